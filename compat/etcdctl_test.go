@@ -53,17 +53,24 @@ lease() { cut -d' ' -f2 lease; }
 member() { etcdctl member list | cut -d, -f1; }
 `
 
+func (e etcdctl) command(ctx context.Context, script string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, "sh", "-c", functions+script)
+	cmd.Dir = e.dir
+	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(e.program)+":"+os.Getenv("PATH"))
+	if e.endpoint != "" {
+		cmd.Env = append(cmd.Env, "ETCDCTL_ENDPOINTS="+e.endpoint, "endpoint="+e.endpoint)
+	}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) } // with what it has started
+	return cmd
+}
+
 // run returns what a line prints, and with which status it ends.
 func (e etcdctl) run(t *testing.T, line string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "sh", "-c", functions+": >printed; "+line)
-	cmd.Dir = e.dir
-	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(e.program)+":"+os.Getenv("PATH"), "ETCDCTL_ENDPOINTS="+e.endpoint, "endpoint="+e.endpoint)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) } // with what it has started
-	out, err := cmd.CombinedOutput()
+	out, err := e.command(ctx, ": >printed; "+line).CombinedOutput()
 	if ctx.Err() != nil {
 		t.Errorf("%s: takes longer than a minute", line)
 	}

@@ -32,6 +32,11 @@ func buildEtcdctl(t *testing.T) string {
 	return build(t, "etcdctl", ".", "go.etcd.io/etcd/etcdctl/v3")
 }
 
+func buildEtcd(t *testing.T) string {
+	t.Helper()
+	return build(t, "etcd", ".", "go.etcd.io/etcd/server/v3")
+}
+
 // process is a server that runs as a user starts it. It listens at sockets in the file system, which nobody else can
 // take.
 type process struct {
@@ -56,7 +61,7 @@ func startCastaway(t *testing.T, flags ...string) process {
 
 func startRealEtcd(t *testing.T, flags ...string) process {
 	t.Helper()
-	return start(t, build(t, "etcd", ".", "go.etcd.io/etcd/server/v3"), append(flags, "--listen-peer-urls", "http://127.0.0.1:0")...)
+	return start(t, buildEtcd(t), append(flags, "--listen-peer-urls", "http://127.0.0.1:0")...)
 }
 
 // httpClient returns a client that asks at a socket, whatever the URL. It trusts every certificate.

@@ -22,23 +22,29 @@ type Backup struct {
 	Bump kv.Revision
 }
 
-// Restore writes the snapshot with which every member of the new cluster starts. It returns the snapshot's
-// name and the record with which their logs begin.
+// Restore is Begin for a saved state. It returns the record with which the members' logs begin.
 func (b Backup) Restore(config machine.Config, state io.Reader, snapshot io.Writer) (raft.Snapshot, wal.Encoded, error) {
 	m := machine.New(config)
 	if err := m.Restore(state); err != nil {
 		return raft.Snapshot{}, wal.Encoded{}, fmt.Errorf("replica: %w", err)
 	}
-	if b.Bump > 0 {
-		if err := m.Store().Bump(b.Bump); err != nil {
-			return raft.Snapshot{}, wal.Encoded{}, fmt.Errorf("replica: %w", err)
-		}
-	}
-	size, checksum, err := (&Save{Last: b.Last, machine: m}).To(snapshot)
+	base, err := b.Begin(m, snapshot)
 	if err != nil {
 		return raft.Snapshot{}, wal.Encoded{}, err
 	}
-	name := raft.Snapshot{Last: b.Last, Members: b.Members, Size: size, Checksum: checksum}
 	var log wal.Writer
-	return name, log.Append(raft.Base{TermVote: raft.TermVote{Term: b.Last.Term}, Snapshot: name}), nil
+	return base.Snapshot, log.Append(base), nil
+}
+
+// Begin writes the snapshot with which every member of the new cluster starts, and returns the beginning
+// of their logs. Bump changes the state.
+func (b Backup) Begin(state *machine.Machine, snapshot io.Writer) (raft.Base, error) {
+	if b.Bump > 0 {
+		if err := state.Store().Bump(b.Bump); err != nil {
+			return raft.Base{}, fmt.Errorf("replica: %w", err)
+		}
+	}
+	size, checksum, err := (&Save{Last: b.Last, machine: state}).To(snapshot)
+	name := raft.Snapshot{Last: b.Last, Members: b.Members, Size: size, Checksum: checksum}
+	return raft.Base{TermVote: raft.TermVote{Term: b.Last.Term}, Snapshot: name}, err
 }

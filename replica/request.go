@@ -102,8 +102,12 @@ func (r *Replica) nextID() raft.RequestID {
 
 // named gives a lease without an ID one that is unique in the cluster.
 func (r *Replica) named(x kv.LeaseGrantRequest) kv.LeaseGrantRequest {
-	if x.ID == 0 {
+	for x.ID == 0 {
 		x.ID = kv.LeaseID(uint64(r.id)<<48&(1<<63-1) | uint64(r.incarnation)<<32&(1<<48-1) | (r.sequence+1)&(1<<32-1))
+		if r.machine.Leases().Granted(x.ID) { // a client has chosen it, or it comes from a backup
+			x.ID = 0
+			r.sequence++
+		}
 	}
 	return x
 }

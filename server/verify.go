@@ -94,7 +94,7 @@ func (r *Report) replay(dir string, log *wal.Recovery) error {
 		}
 		_, _ = state.Apply(time.Duration(0), request) // it was refused then too
 	}
-	r.Revision, r.Keys = state.Store().Revision(), countKeys(state)
+	r.Revision, r.Keys = state.Store().Revision(), state.Store().Len()
 	return nil
 }
 
@@ -125,13 +125,4 @@ func readState(dir, name string, s *raft.Snapshot, into *machine.Machine) error 
 		return replica.ErrChecksum
 	}
 	return into.Restore(bytes.NewReader(data))
-}
-
-// countKeys returns how many keys the store has now.
-func countKeys(m *machine.Machine) int64 {
-	answer, err := m.Store().Range(kv.RangeRequest{Span: kv.Prefix(""), CountOnly: true})
-	if err != nil {
-		return 0
-	}
-	return answer.Count
 }

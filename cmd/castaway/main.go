@@ -82,6 +82,6 @@ Exit status, unless the command says otherwise:
 		RunE:          func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	root.SetFlagErrorFunc(flagError)
-	root.AddCommand(newRun(), newLink(), newOpen(), newDiff(), newCheck(), newBugs(), newGrade(), newFuzz(), newFmt(), newPlay(), newServe(), newCluster(), newVerify(), newRepair(), newVersion())
+	root.AddCommand(newRun(), newLink(), newOpen(), newDiff(), newCheck(), newBugs(), newGrade(), newFuzz(), newFmt(), newPlay(), newServe(), newCluster(), newVerify(), newRepair(), newRestore(), newVersion())
 	return root
 }

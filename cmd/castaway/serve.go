@@ -152,7 +152,8 @@ func (o *serveOptions) checkDir() error {
 	if _, err := os.Stat(filepath.Join(o.dataDir, "member")); errors.Is(err, fs.ErrNotExist) || o.memory {
 		return nil
 	}
-	return fmt.Errorf("%s is a data directory of etcd: nothing was changed; give castaway another one with --data-dir", o.dataDir)
+	return fmt.Errorf("%s is a data directory of etcd: nothing was changed; give castaway another one with --data-dir; "+
+		"castaway restore takes over etcd's data", o.dataDir)
 }
 
 // listener listens at a URL.

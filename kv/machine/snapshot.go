@@ -3,6 +3,7 @@ package machine
 import (
 	"fmt"
 	"io"
+	"iter"
 	"math"
 
 	"github.com/castaway-kv/castaway/internal/blocks"
@@ -60,17 +61,41 @@ func (m *Machine) Restore(r io.Reader) error {
 	if err != nil {
 		return err
 	}
+	if err := n.attach(store); err != nil {
+		return fmt.Errorf("snapshot: %w: %w", mvcc.ErrDamaged, err)
+	}
+	m.Adopt(n)
+	return nil
+}
+
+// Assemble returns a machine with a store, which then belongs to it, and with leases. It
+// fails if a lease can't be granted, or if a key has a lease that is not among them.
+func Assemble(config Config, store *mvcc.Store, leases iter.Seq2[kv.LeaseID, kv.TTL]) (*Machine, error) {
+	m := New(config)
+	for id, ttl := range leases {
+		if _, err := m.leases.Grant(0, id, ttl); err != nil {
+			return nil, fmt.Errorf("the lease %v of %d seconds: %w", id, ttl, err)
+		}
+	}
+	if err := m.attach(store); err != nil {
+		return nil, err
+	}
+	return m, nil
+}
+
+// attach gives a new machine its store, and attaches the keys to their leases.
+func (m *Machine) attach(store *mvcc.Store) error {
 	for pair := range store.All() {
 		if pair.Lease == 0 {
 			continue
 		}
-		if !n.leases.Granted(pair.Lease) {
-			return fmt.Errorf("snapshot: %w: the key %q has the lease %v, which is not there", mvcc.ErrDamaged, pair.Key, pair.Lease)
+		if !m.leases.Granted(pair.Lease) {
+			return fmt.Errorf("the key %q has the lease %v, which is not there", pair.Key, pair.Lease)
 		}
-		n.leases.Attach(pair.Key, pair.Lease)
+		m.leases.Attach(pair.Key, pair.Lease)
 	}
-	n.store = store
-	m.Adopt(n)
+	m.store = store
+	m.watches.Restore(store)
 	return nil
 }
 

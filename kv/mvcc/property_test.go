@@ -54,6 +54,7 @@ func (w world) check(t *rapid.T) {
 		t.Fatalf("revision %d compacted at %d, want %d at %d", w.store.Revision(), w.store.Compacted(), w.model.revision(), w.model.compacted)
 	}
 	checkStore(t, w.store)
+	checkRebuild(t, w.store, slices.Collect(w.store.Versions()))
 	for i, state := range w.model.states {
 		w.checkState(t, kv.Revision(i+1), state)
 	}

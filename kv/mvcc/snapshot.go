@@ -19,7 +19,8 @@ import (
 //	gone · key …                                changes after it; in front of those of
 //	next                                        each revision
 //
-// Each of the three lists ends with end. The other fields of a change after the compacted
+// Each of the three lists ends with end. In the first two, "sub · number" stands before an
+// element whose sub-revision is not 0. The other fields of a change after the compacted
 // revision follow from the changes before it. So equal stores have equal snapshots, and a
 // snapshot can hardly contradict itself.
 const (
@@ -34,6 +35,7 @@ const (
 	markPut
 	markGone
 	markNext
+	markSub
 )
 
 // ErrDamaged: the bytes are not a valid snapshot. Errors that wrap it name the block and
@@ -54,10 +56,8 @@ func (s *Store) Save(w io.Writer) error {
 
 // saveBefore writes the versions from before the compacted revision.
 func (s *Store) saveBefore(b *blocks.Writer) {
-	for newest := range s.index.scan(kv.Prefix("")) {
-		if v := newest.last(s.compacted); v != nil && v.mod < s.compacted {
-			saveKept(b, v)
-		}
+	for v := range s.survivors() {
+		saveKept(b, v)
 	}
 	b.Number(markEnd)
 }
@@ -68,12 +68,7 @@ func (s *Store) saveAt(b *blocks.Writer) {
 		if v.mod > s.compacted {
 			break
 		}
-		if v.live() {
-			saveKept(b, v)
-			continue
-		}
-		b.Number(markGone)
-		b.Text(v.key)
+		saveKept(b, v)
 	}
 	b.Number(markEnd)
 }
@@ -99,7 +94,17 @@ func (s *Store) saveAfter(b *blocks.Writer) {
 	b.Number(markEnd)
 }
 
+// saveKept writes a version from the compacted revision or before.
 func saveKept(b *blocks.Writer, v *version) {
+	if v.sub != 0 {
+		b.Number(markSub)
+		b.Number(uint64(v.sub))
+	}
+	if !v.live() {
+		b.Number(markGone)
+		b.Text(v.key)
+		return
+	}
 	b.Number(markKept)
 	b.Text(v.key)
 	b.Text(v.value)
@@ -147,14 +152,14 @@ func (l *loader) load() {
 // loadKept reads the versions from before the compacted revision.
 func (l *loader) loadKept() {
 	last := ""
-	for l.mark(markKept) == markKept {
+	for mark, sub := l.subMark(markKept); mark != markEnd; mark, sub = l.subMark(markKept) {
 		key := l.key()
 		if l.Err() == nil && key <= last {
 			l.Fail("the key %q after %q", key, last)
 			return
 		}
 		last = key
-		if v := l.kept(key); v.mod >= l.store.compacted {
+		if v := l.kept(key, sub); v.mod >= l.store.compacted {
 			l.Fail("mod revision %d, expected one before %d", v.mod, l.store.compacted)
 		} else {
 			l.add(v)
@@ -163,12 +168,12 @@ func (l *loader) loadKept() {
 }
 
 // kept reads the part after the key.
-func (l *loader) kept(key string) *version {
+func (l *loader) kept(key string, sub int64) *version {
 	v := &version{
 		key: key, value: l.text(), create: l.revision(), mod: l.revision(),
-		number: int64(l.revision()), lease: l.lease(),
+		number: int64(l.revision()), lease: l.lease(), sub: sub,
 	}
-	if v.create < 2 || v.create > v.mod || v.number < 1 || (v.create == v.mod) != (v.number == 1) {
+	if !v.plausible() {
 		l.Fail("version %d of the key %q, created at revision %d and changed at %d", v.number, v.key, v.create, v.mod)
 	}
 	return v
@@ -177,10 +182,10 @@ func (l *loader) kept(key string) *version {
 // loadCompacted reads the remaining changes at the compacted revision.
 func (l *loader) loadCompacted() {
 	at := l.store.compacted
-	for mark := l.mark(markKept, markGone); mark != markEnd; mark = l.mark(markKept, markGone) {
-		v := &version{key: l.key(), mod: at}
+	for mark, sub := l.subMark(markKept, markGone); mark != markEnd; mark, sub = l.subMark(markKept, markGone) {
+		v := &version{key: l.key(), mod: at, sub: sub}
 		if mark == markKept {
-			v = l.kept(v.key)
+			v = l.kept(v.key, sub)
 		}
 		switch {
 		case v.mod != at || at < 2:
@@ -201,11 +206,11 @@ func (l *loader) loadChanges() {
 		for mark = l.mark(markPut, markGone, markNext); mark == markPut || mark == markGone; mark = l.mark(markPut, markGone, markNext) {
 			l.change(&w, mark)
 		}
-		if !w.changed {
+		if w.changes == 0 {
 			l.Fail("revision %d has no change", w.next())
 		}
 		l.store.revision = w.revision()
-		w.changed = false
+		w.changes = 0
 	}
 }
 
@@ -240,8 +245,21 @@ func (l *loader) add(v *version) bool {
 }
 
 // mark reads a mark, which must be markEnd or one of the expected ones.
-func (l *loader) mark(expected ...uint64) uint64 {
-	mark := l.Number(markNext)
+func (l *loader) mark(expected ...uint64) uint64 { return l.expect(l.Number(markNext), expected) }
+
+// subMark is mark for lists in which a sub-revision can stand before an element.
+func (l *loader) subMark(expected ...uint64) (mark uint64, sub int64) {
+	if mark = l.Number(markSub); mark != markSub {
+		return l.expect(mark, expected), 0
+	}
+	sub, mark = int64(l.Number(maxSub)), l.mark(expected...)
+	if sub == 0 || mark == markEnd {
+		l.Fail("the sub-revision %d before the mark %d", sub, mark)
+	}
+	return mark, sub
+}
+
+func (l *loader) expect(mark uint64, expected []uint64) uint64 {
 	if mark == markEnd {
 		return markEnd
 	}

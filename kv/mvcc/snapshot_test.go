@@ -135,7 +135,7 @@ func TestImpossibleSnapshots(t *testing.T) {
 		{lists(0), "block 1, byte 25: revision 0, expected at least 1"},
 		{lists(3, 5), "the number 5, expected at most 4"},
 		{lists(1, 0, markPut), "the mark 2, expected 0 or one of [1]"},
-		{lists(1, 0, 9), "the number 9, expected at most 4"},
+		{lists(1, 0, 9), "the number 9, expected at most 5"},
 		{lists(1, 0, markEnd, markEnd, markPut), "the mark 2, expected 0 or one of [4]"},
 		{lists(1, 0, markEnd, markEnd, markEnd, 0), "1 bytes more than expected"},
 		{lists(1, 0, markEnd, markEnd), "ends too early"},

@@ -39,6 +39,11 @@ func (s *Store) Compacted() kv.Revision { return s.compacted }
 // that are kept, and the same on every member. Quotas refer to it.
 func (s *Store) Size() int64 { return s.size }
 
+// Len returns the number of keys at the current revision.
+func (s *Store) Len() int64 {
+	return s.read(kv.RangeRequest{Span: kv.Prefix(""), CountOnly: true}, s.revision).Count
+}
+
 // Clone returns an independent copy of the store, in constant time. The first writes to
 // either store copy the parts of the index that they change.
 func (s *Store) Clone() *Store {

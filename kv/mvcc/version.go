@@ -9,6 +9,8 @@ type version struct {
 	value  string
 	create kv.Revision
 	mod    kv.Revision
+	// sub is the position of the change among those of its revision, from 0.
+	sub int64
 	// number is the number of puts since the key was created. 0 marks a deletion, which has
 	// no value, create revision or lease.
 	number int64
@@ -20,6 +22,14 @@ type version struct {
 
 // live reports whether the key exists in this version. For nil, it does not.
 func (v *version) live() bool { return v != nil && v.number > 0 }
+
+// maxSub bounds the sub-revisions that are read from files.
+const maxSub = 1 << 40
+
+// plausible reports whether puts can have given the version its revisions and its number.
+func (v *version) plausible() bool {
+	return 2 <= v.create && v.create <= v.mod && v.number >= 1 && (v.create == v.mod) == (v.number == 1)
+}
 
 // last returns the newest version at a revision, starting from v. It may be a deletion. If
 // there is none, last returns nil.

@@ -9,14 +9,15 @@ import (
 // writer executes a request that can no longer fail. Its changes belong to the next
 // revision. The store moves to that revision after the request, if there were changes.
 type writer struct {
-	store   *Store
-	changed bool
+	store *Store
+	// changes counts the changes so far.
+	changes int64
 }
 
 // revision returns the revision for the next answer. Until the first change, it is the
 // store's.
 func (w *writer) revision() kv.Revision {
-	if w.changed {
+	if w.changes > 0 {
 		return w.next()
 	}
 	return w.store.revision
@@ -27,12 +28,18 @@ func (w *writer) next() kv.Revision { return w.store.revision + 1 }
 
 func (w *writer) header() kv.Header { return kv.Header{Revision: w.revision()} }
 
-// change makes v the newest version of its key, whose place is p.
+// change adds the request's next change.
 func (w *writer) change(p place, v *version) {
-	w.store.index.put(p, v)
-	w.store.log.append(v)
-	w.store.size += v.size()
-	w.changed = true
+	v.sub = w.changes
+	w.store.add(p, v)
+	w.changes++
+}
+
+// add makes v the newest version of its key, whose place is p.
+func (s *Store) add(p place, v *version) {
+	s.index.put(p, v)
+	s.log.append(v)
+	s.size += v.size()
 }
 
 func (w *writer) put(r kv.PutRequest) kv.PutResponse {

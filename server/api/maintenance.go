@@ -2,9 +2,7 @@ package api
 
 import (
 	"context"
-	"crypto/sha256"
 	"fmt"
-	"io"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc/codes"
@@ -12,6 +10,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/etcddb"
 )
 
 type maintenanceService struct {
@@ -71,12 +70,12 @@ func (s *maintenanceService) HashKV(ctx context.Context, r *pb.HashKVRequest) (*
 	if at == 0 {
 		at = store.Revision()
 	}
-	hash, err := store.HashAt(at)
+	hash, err := etcddb.Hash(store, at)
 	if err != nil {
 		return nil, wireError(err)
 	}
 	return &pb.HashKVResponse{
-		Header: s.newHeader(), Hash: fold(hash), HashRevision: int64(at), CompactRevision: max(-1, int64(store.Compacted())),
+		Header: s.newHeader(), Hash: hash, HashRevision: int64(at), CompactRevision: max(-1, int64(store.Compacted())),
 	}, nil
 }
 
@@ -95,67 +94,14 @@ func (s *maintenanceService) MoveLeader(ctx context.Context, r *pb.MoveLeaderReq
 	return &pb.MoveLeaderResponse{Header: s.newHeader()}, nil
 }
 
-// blobBytes is how much of a snapshot is in one message, as in etcd.
-const blobBytes = 32 << 10
-
-// Snapshot sends the state in our own format, followed by its SHA-256 checksum, which etcdctl checks. Like a database file
-// of etcd it is a multiple of 512 bytes long without the checksum: clients look at that to know whether there is one.
+// Snapshot sends the state as a database of etcd.
 func (s *maintenanceService) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_SnapshotServer) error {
 	state, err := s.backend.State(stream.Context())
 	if err != nil {
 		return wireError(err)
 	}
-	const page = 512
-	size := counter(0)
-	if err := state.Save(&size); err != nil {
-		return err
+	send := func(blob []byte, remaining int64) error {
+		return stream.Send(&pb.SnapshotResponse{RemainingBytes: uint64(remaining), Blob: blob, Version: storageVersion})
 	}
-	padding := make([]byte, (page-int(size)%page)%page)
-	out := blobs{stream: stream, service: &s.service, remaining: uint64(size) + uint64(len(padding)) + sha256.Size}
-	sum := sha256.New()
-	w := io.MultiWriter(&out, sum)
-	if err := state.Save(w); err != nil {
-		return err
-	}
-	if _, err := w.Write(padding); err != nil {
-		return err
-	}
-	if _, err := out.Write(sum.Sum(nil)); err != nil {
-		return err
-	}
-	return out.flush()
-}
-
-// counter counts the bytes that are written to it.
-type counter int64
-
-func (c *counter) Write(b []byte) (int, error) {
-	*c += counter(len(b))
-	return len(b), nil
-}
-
-// blobs sends what is written to it.
-type blobs struct {
-	stream    pb.Maintenance_SnapshotServer
-	service   *service
-	buffer    []byte
-	remaining uint64
-}
-
-func (b *blobs) Write(data []byte) (int, error) {
-	b.buffer = append(b.buffer, data...)
-	for len(b.buffer) >= blobBytes {
-		if err := b.send(b.buffer[:blobBytes]); err != nil {
-			return 0, err
-		}
-		b.buffer = append([]byte(nil), b.buffer[blobBytes:]...)
-	}
-	return len(data), nil
-}
-
-func (b *blobs) flush() error { return b.send(b.buffer) }
-
-func (b *blobs) send(blob []byte) error {
-	b.remaining -= uint64(len(blob))
-	return b.stream.Send(&pb.SnapshotResponse{Header: b.service.newHeader(), RemainingBytes: b.remaining, Blob: blob, Version: storageVersion})
+	return wireError(etcddb.Save(stream.Context(), state, send))
 }

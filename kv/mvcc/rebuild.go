@@ -1,0 +1,110 @@
+package mvcc
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"math"
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// Change is a version of a key, as etcd keeps it on disk. A deletion has only Key, ModRevision and Sub.
+type Change struct {
+	kv.KeyValue
+	// Sub is the sub-revision: the position of the change among those of its revision, from 0.
+	Sub int64
+}
+
+// Deletion reports whether the change deletes its key.
+func (c *Change) Deletion() bool { return c.Version == 0 }
+
+// Versions iterates over all versions that are kept, in strictly ascending order of revision and sub-revision. The store
+// must not be changed during the iteration, but a clone may be.
+func (s *Store) Versions() iter.Seq[Change] {
+	return func(yield func(Change) bool) {
+		var last Change
+		for _, part := range []iter.Seq[*version]{slices.Values(slices.SortedStableFunc(s.survivors(), byRevision)), s.changes(0)} {
+			for v := range part {
+				c := Change{v.keyValue(), v.sub}
+				if c.ModRevision == last.ModRevision { // a snapshot may leave out sub-revisions
+					c.Sub = max(c.Sub, last.Sub+1)
+				}
+				if last = c; !yield(c) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// survivors iterates over the versions from before the compacted revision, by key.
+func (s *Store) survivors() iter.Seq[*version] {
+	return func(yield func(*version) bool) {
+		for newest := range s.index.scan(kv.Prefix("")) {
+			if v := newest.last(s.compacted); v != nil && v.mod < s.compacted && !yield(v) {
+				return
+			}
+		}
+	}
+}
+
+func byRevision(a, b *version) int { return cmp.Or(cmp.Compare(a.mod, b.mod), cmp.Compare(a.sub, b.sub)) }
+
+// Rebuild returns the store that has a history and a compacted revision, which is -1 if there was no compaction. The history
+// may still contain versions that the compaction removes. After the compacted revision it must be complete. The error is the
+// first one of the history, or names the first change that no store can have had.
+func Rebuild(history iter.Seq2[Change, error], compacted kv.Revision) (*Store, error) {
+	if compacted < neverCompacted || compacted > math.MaxInt64/2 {
+		return nil, fmt.Errorf("a compaction at revision %d", compacted)
+	}
+	s, last := New(), &version{mod: 1, sub: maxSub}
+	s.revision = max(compacted, 1)
+	for c, err := range history {
+		if err != nil {
+			return nil, err
+		}
+		p := s.index.find(c.Key)
+		v := &version{key: c.Key, mod: c.ModRevision, sub: c.Sub, older: p.newest()}
+		if !c.Deletion() {
+			v.value, v.create, v.number, v.lease = c.Value, c.CreateRevision, c.Version, c.Lease
+		}
+		if why := contradiction(v, last, compacted); why != "" {
+			return nil, fmt.Errorf("the change of the key %q at revision %d: %s", v.key, v.mod, why)
+		}
+		s.add(p, v)
+		s.revision, last = max(s.revision, v.mod), v
+	}
+	if compacted == neverCompacted {
+		return s, nil
+	}
+	return s, s.compact(compacted)
+}
+
+// contradiction returns why v can't follow last in a history, or "" if it can.
+func contradiction(v, last *version, compacted kv.Revision) string {
+	create, number := v.mod, int64(1)
+	if v.older.live() {
+		create, number = v.older.create, v.older.number+1
+	}
+	switch {
+	case v.key == "":
+		return "the key is empty"
+	case v.sub < 0 || v.sub > maxSub || byRevision(last, v) >= 0:
+		return "it is out of order"
+	case v.number != 0 && !v.plausible():
+		return fmt.Sprintf("it has version %d and create revision %d", v.number, v.create)
+	case v.mod <= compacted:
+		return ""
+	case v.mod > max(last.mod, compacted)+1, v.mod > last.mod && v.sub != 0, v.mod == last.mod && v.sub != last.sub+1:
+		return "a change before it is missing"
+	case !v.live() && !v.older.live():
+		return "it deletes a key that is not there"
+	case v.live() && v.older.live() && v.older.mod == v.mod:
+		return "it is a second put"
+	case v.live() && (v.create != create || v.number != number):
+		return fmt.Sprintf("it has version %d and create revision %d, expected %d and %d", v.number, v.create, number, create)
+	}
+	return ""
+}

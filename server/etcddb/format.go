@@ -1,0 +1,103 @@
+// Package etcddb writes and reads snapshots in etcd's format, and computes etcd's hash of a store.
+//
+// A snapshot is a bbolt database, followed by its SHA-256 checksum. These buckets matter here:
+//
+//	key    revision '_' sub-revision, and 't' for a deletion → mvccpb.KeyValue
+//	lease  ID → ID and TTL
+//	meta   storageVersion; scheduledCompactRev and finishedCompactRev, as in the keys of "key"
+//	auth   authEnabled
+//
+// Numbers in keys have 8 bytes and are big-endian. Members, alarms, users and roles are neither written nor read.
+package etcddb
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/protoadapt"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/mvcc"
+)
+
+// storageVersion is the version of the format that Save writes. etcd 3.5, 3.6 and 3.7 start with it.
+const storageVersion = "3.6.0"
+
+var (
+	keyBucket, leaseBucket, metaBucket, authBucket = []byte("key"), []byte("lease"), []byte("meta"), []byte("auth")
+
+	versionKey, authKey = []byte("storageVersion"), []byte("authEnabled")
+	// compactionKeys differ in their values while etcd is compacting.
+	compactionKeys = [][]byte{[]byte("scheduledCompactRev"), []byte("finishedCompactRev")}
+)
+
+const (
+	revisionBytes = 8 + 1 + 8
+	tombstone     = 't'
+)
+
+// leaseRecord has the same first two fields as etcd's record of a lease, whose own type only the module of etcd's server
+// has. Remaining_TTL stands for the full time to live.
+type leaseRecord = pb.LeaseCheckpoint
+
+func encodeRevision(r kv.Revision, sub int64) []byte {
+	b := binary.BigEndian.AppendUint64(make([]byte, 0, revisionBytes+1), uint64(r))
+	return binary.BigEndian.AppendUint64(append(b, '_'), uint64(sub))
+}
+
+func decodeRevision(b []byte) (r kv.Revision, sub int64, err error) {
+	if len(b) != revisionBytes || b[8] != '_' {
+		return 0, 0, fmt.Errorf("%.40q is not a revision", b)
+	}
+	return kv.Revision(binary.BigEndian.Uint64(b)), int64(binary.BigEndian.Uint64(b[9:])), nil
+}
+
+// encodeChange returns a record of the bucket "key". Hash needs it byte for byte as etcd writes it.
+func encodeChange(c *mvcc.Change) (key, value []byte) {
+	key = encodeRevision(c.ModRevision, c.Sub)
+	if c.Deletion() {
+		return append(key, tombstone), marshal(&mvccpb.KeyValue{Key: []byte(c.Key)})
+	}
+	return key, marshal(&mvccpb.KeyValue{
+		Key: []byte(c.Key), Value: []byte(c.Value), Version: c.Version, Lease: int64(c.Lease),
+		CreateRevision: int64(c.CreateRevision), ModRevision: int64(c.ModRevision),
+	})
+}
+
+func decodeChange(key, value []byte) (c mvcc.Change, err error) {
+	deletion := len(key) == revisionBytes+1 && key[revisionBytes] == tombstone
+	if deletion {
+		key = key[:revisionBytes]
+	}
+	if c.ModRevision, c.Sub, err = decodeRevision(key); err != nil {
+		return c, err
+	}
+	var pair mvccpb.KeyValue
+	if err := unmarshal(value, &pair); err != nil {
+		return c, fmt.Errorf("a change at revision %d: %w", c.ModRevision, err)
+	}
+	if c.Key = string(pair.Key); deletion {
+		return c, nil
+	}
+	if pair.Version < 1 || pair.ModRevision != int64(c.ModRevision) {
+		return c, fmt.Errorf("the put of the key %q at revision %d has version %d and mod revision %d", c.Key, c.ModRevision, pair.Version, pair.ModRevision)
+	}
+	c.Value, c.Version, c.Lease, c.CreateRevision = string(pair.Value), pair.Version, kv.LeaseID(pair.Lease), kv.Revision(pair.CreateRevision)
+	return c, nil
+}
+
+// marshal and unmarshal work with the generated types of both etcd 3.6 and 3.7.
+func marshal(m protoadapt.MessageV1) []byte {
+	data, err := proto.Marshal(protoadapt.MessageV2Of(m))
+	if err != nil {
+		panic(fmt.Sprintf("etcddb: %T: %v", m, err)) // it has only numbers and bytes
+	}
+	return data
+}
+
+func unmarshal(data []byte, m protoadapt.MessageV1) error {
+	return proto.Unmarshal(data, protoadapt.MessageV2Of(m))
+}

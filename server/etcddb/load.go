@@ -1,0 +1,178 @@
+package etcddb
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"maps"
+	"os"
+	"runtime/debug"
+	"slices"
+	"time"
+
+	"go.etcd.io/bbolt"
+	berrors "go.etcd.io/bbolt/errors"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/kv/mvcc"
+)
+
+// Errors of Load. They don't name the file.
+var (
+	// ErrNotSnapshot: the file is something else.
+	ErrNotSnapshot = errors.New("it is not a snapshot of etcd")
+	// ErrNoChecksum: the file is incomplete, or was copied from a data directory.
+	ErrNoChecksum = errors.New("it does not end with a checksum")
+	// ErrDamaged: the checksum is wrong, or the contents contradict each other.
+	ErrDamaged = errors.New("it is damaged")
+	// ErrInUse: the file is the database of an etcd that runs.
+	ErrInUse = errors.New("another process uses it")
+	// ErrAuth: the data was protected, and would not be here.
+	ErrAuth = errors.New("it comes from a cluster with authentication")
+)
+
+// knownVersions are the storage versions that Load reads. Up to etcd 3.5, a database has none.
+var knownVersions = []string{"", "3.6.0", "3.7.0"}
+
+// Options say what Load accepts.
+type Options struct {
+	// NoChecksum accepts a database without a checksum. A wrong one is never accepted.
+	NoChecksum bool
+	// DropAuth accepts a snapshot in which authentication is enabled.
+	DropAuth bool
+}
+
+// Load reads the keys, their history and the leases of a snapshot. It does not change the file.
+func Load(path string, o Options) (state *machine.Machine, err error) {
+	// bbolt trusts its files: it panics, or reads beyond what is mapped.
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer func() {
+		if p := recover(); p != nil {
+			state, err = nil, fmt.Errorf("%w: %v", ErrDamaged, p)
+		}
+	}()
+	if err := verify(path); err != nil && (!o.NoChecksum || !errors.Is(err, ErrNoChecksum)) {
+		return nil, err
+	}
+	db, err := bbolt.Open(path, 0, &bbolt.Options{ReadOnly: true, Timeout: time.Millisecond})
+	if errors.Is(err, berrors.ErrTimeout) {
+		return nil, ErrInUse
+	} else if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
+	}
+	defer db.Close() //nolint:errcheck // it was only read
+	err = db.View(func(tx *bbolt.Tx) error {
+		if err := o.admit(tx); err != nil {
+			return err
+		}
+		if state, err = readState(tx); err != nil {
+			return fmt.Errorf("%w: %w", ErrDamaged, err)
+		}
+		return nil
+	})
+	return state, err
+}
+
+// verify checks that a file is a bbolt database with the right checksum.
+func verify(path string) error {
+	const magic, magicOffset, sector = 0xed0cdaed, 16, 512
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close() //nolint:errcheck // it was only read
+	var word [4]byte
+	if _, err := file.ReadAt(word[:], magicOffset); err != nil || binary.NativeEndian.Uint32(word[:]) != magic {
+		return ErrNotSnapshot
+	}
+	info, err := file.Stat()
+	if err != nil {
+		return err
+	}
+	if info.Size()%sector != sha256.Size {
+		return ErrNoChecksum
+	}
+	sum := sha256.New()
+	if _, err := io.CopyN(sum, file, info.Size()-sha256.Size); err != nil {
+		return err
+	}
+	want, err := io.ReadAll(file)
+	if err == nil && !bytes.Equal(sum.Sum(nil), want) {
+		return fmt.Errorf("%w: its checksum is wrong", ErrDamaged)
+	}
+	return err
+}
+
+func (o Options) admit(tx *bbolt.Tx) error {
+	if tx.Bucket(keyBucket) == nil || tx.Bucket(metaBucket) == nil {
+		return ErrNotSnapshot
+	}
+	if v := tx.Bucket(metaBucket).Get(versionKey); !slices.Contains(knownVersions, string(v)) {
+		return fmt.Errorf("it has the storage version %.20q, and the newest known one is %s", v, slices.Max(knownVersions))
+	}
+	if auth := tx.Bucket(authBucket); auth != nil && bytes.Equal(auth.Get(authKey), []byte{1}) && !o.DropAuth {
+		return ErrAuth
+	}
+	return nil
+}
+
+func readState(tx *bbolt.Tx) (*machine.Machine, error) {
+	compacted := kv.Revision(-1)
+	for _, key := range compactionKeys {
+		if value := tx.Bucket(metaBucket).Get(key); value != nil {
+			r, _, err := decodeRevision(value)
+			if err != nil {
+				return nil, fmt.Errorf("%s: %w", key, err)
+			}
+			compacted = max(compacted, r)
+		}
+	}
+	store, err := mvcc.Rebuild(history(tx.Bucket(keyBucket)), compacted)
+	if err != nil {
+		return nil, err
+	}
+	leases, err := readLeases(tx.Bucket(leaseBucket))
+	if err != nil {
+		return nil, err
+	}
+	for pair := range store.All() {
+		if _, granted := leases[pair.Lease]; pair.Lease != 0 && !granted {
+			leases[pair.Lease] = kv.MaxTTL // etcd keeps a key for ever if its lease is missing
+		}
+	}
+	config := machine.Default(0)
+	config.Lease.MinTTL = 1
+	return machine.Assemble(config, store, maps.All(leases))
+}
+
+func history(keys *bbolt.Bucket) iter.Seq2[mvcc.Change, error] {
+	return func(yield func(mvcc.Change, error) bool) {
+		c := keys.Cursor()
+		for key, value := c.First(); key != nil; key, value = c.Next() {
+			// etcdutl's --bump-revision leaves an empty record.
+			if len(value) > 0 && !yield(decodeChange(key, value)) {
+				return
+			}
+		}
+	}
+}
+
+func readLeases(bucket *bbolt.Bucket) (map[kv.LeaseID]kv.TTL, error) {
+	leases := map[kv.LeaseID]kv.TTL{}
+	if bucket == nil {
+		return leases, nil
+	}
+	return leases, bucket.ForEach(func(key, value []byte) error {
+		var l leaseRecord
+		if err := unmarshal(value, &l); err != nil {
+			return fmt.Errorf("the lease %.8x: %w", key, err)
+		}
+		leases[kv.LeaseID(l.ID)] = kv.TTL(l.Remaining_TTL)
+		return nil
+	})
+}

@@ -1,0 +1,120 @@
+package etcddb
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"os"
+
+	"go.etcd.io/bbolt"
+
+	"github.com/castaway-kv/castaway/kv/machine"
+)
+
+const (
+	// partBytes is how much of a snapshot is sent at once, as in etcd.
+	partBytes = 32 << 10
+	// batchBytes bounds a transaction, which bbolt keeps in memory.
+	batchBytes = 4 << 20
+)
+
+// Save sends a snapshot of a state part by part, each with the number of the database's bytes that remain. The checksum is
+// the last part. Save builds the database in os.TempDir. Its errors are those of that file, of the context and of send.
+func Save(ctx context.Context, state *machine.Machine, send func(part []byte, remaining int64) error) error {
+	file, err := os.CreateTemp("", "castaway-snapshot-")
+	if err != nil {
+		return noRoom(err)
+	}
+	if os.Remove(file.Name()) != nil { // without a name, it is gone after a crash too
+		defer os.Remove(file.Name()) //nolint:errcheck // there is nothing else to try
+	}
+	db, err := bbolt.Open(file.Name(), 0, &bbolt.Options{
+		NoSync: true, NoGrowSync: true, OpenFile: func(string, int, os.FileMode) (*os.File, error) { return file, nil },
+	})
+	if err != nil {
+		return noRoom(err)
+	}
+	defer db.Close() //nolint:errcheck // the file is not kept
+	if err := fill(ctx, db, state); err != nil {
+		return noRoom(err)
+	}
+	return db.View(func(tx *bbolt.Tx) error { return stream(io.NewSectionReader(file, 0, tx.Size()), send) })
+}
+
+func noRoom(err error) error {
+	return fmt.Errorf("castaway: can't build the snapshot in %s: %w; the server's TMPDIR chooses another directory", os.TempDir(), err)
+}
+
+func fill(ctx context.Context, db *bbolt.DB, state *machine.Machine) error {
+	keys := batch{db: db, bucket: keyBucket}
+	for c := range state.Store().Versions() {
+		if keys.put(encodeChange(&c)); keys.bytes < batchBytes {
+			continue
+		}
+		if err := keys.commit(ctx); err != nil {
+			return err
+		}
+	}
+	leases := batch{db: db, bucket: leaseBucket}
+	for id, ttl := range state.Leases().All() {
+		leases.put(binary.BigEndian.AppendUint64(nil, uint64(id)), marshal(&leaseRecord{ID: int64(id), Remaining_TTL: int64(ttl)}))
+	}
+	meta := batch{db: db, bucket: metaBucket}
+	meta.put(versionKey, []byte(storageVersion))
+	if compacted := state.Store().Compacted(); compacted >= 0 {
+		for _, key := range compactionKeys {
+			meta.put(key, encodeRevision(compacted, 0))
+		}
+	}
+	return cmp.Or(keys.commit(ctx), leases.commit(ctx), meta.commit(ctx))
+}
+
+// batch gathers records for one transaction on a bucket.
+type batch struct {
+	db      *bbolt.DB
+	bucket  []byte
+	records [][2][]byte
+	bytes   int
+}
+
+func (b *batch) put(key, value []byte) {
+	b.records = append(b.records, [2][]byte{key, value})
+	b.bytes += len(key) + len(value)
+}
+
+// commit writes the records so far. It creates the bucket even if there are none.
+func (b *batch) commit(ctx context.Context) error {
+	records := b.records
+	b.records, b.bytes = nil, 0
+	return b.db.Update(func(tx *bbolt.Tx) error {
+		bucket, err := tx.CreateBucketIfNotExists(b.bucket)
+		if err != nil {
+			return err
+		}
+		bucket.FillPercent = 1 // records come in ascending order
+		for _, r := range records {
+			if err := bucket.Put(r[0], r[1]); err != nil {
+				return err
+			}
+		}
+		return ctx.Err()
+	})
+}
+
+func stream(database *io.SectionReader, send func([]byte, int64) error) error {
+	sum := sha256.New()
+	for remaining := database.Size(); remaining > 0; {
+		part := make([]byte, min(partBytes, remaining))
+		if _, err := io.ReadFull(io.TeeReader(database, sum), part); err != nil {
+			return err
+		}
+		remaining -= int64(len(part))
+		if err := send(part, remaining); err != nil {
+			return err
+		}
+	}
+	return send(sum.Sum(nil), 0)
+}
