@@ -155,11 +155,13 @@ func (s *storage) trim(number uint64, n replica.Core) {
 
 // readChunk returns a chunk of a snapshot file, or false if the file is damaged or missing.
 func (s *storage) readChunk(m *raft.InstallSnapshot) (string, bool) {
-	data, err := s.disk.Read(snapshotName(&m.Snapshot))
-	if err != nil || m.Offset+m.Length > uint64(len(data)) || m.Offset == 0 && !replica.IsWhole(&m.Snapshot, data) {
-		return "", false
+	name := snapshotName(&m.Snapshot)
+	if m.Offset == 0 {
+		if data, err := s.disk.Read(name); err != nil || !replica.IsWhole(&m.Snapshot, data) {
+			return "", false
+		}
 	}
-	return string(data[m.Offset : m.Offset+m.Length]), true
+	return s.disk.ReadPart(name, int(m.Offset), int(m.Length))
 }
 
 // persist writes to the disk what a member wants to persist, and starts the syncs.

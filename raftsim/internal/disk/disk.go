@@ -200,8 +200,8 @@ func (d *Disk) Read(name string) ([]byte, error) {
 	data := f.cache.bytes()
 	var err error
 	for _, i := range f.unreadable {
-		if f.inFlight(i) || i*SectorSize >= len(data) {
-			continue // the cache has a newer version
+		if !f.isRead(i) {
+			continue
 		}
 		clear(data[i*SectorSize : min(len(data), (i+1)*SectorSize)])
 		if err == nil {
@@ -210,6 +210,24 @@ func (d *Disk) Read(name string) ([]byte, error) {
 	}
 	return data, err
 }
+
+// ReadPart returns n bytes at an offset of what Read returns, without copying the rest. It
+// returns false if Read fails or the file is too short.
+func (d *Disk) ReadPart(name string, offset, n int) (string, bool) {
+	f := d.present(name)
+	if f == nil || int64(offset+n) > f.cache.size || slices.ContainsFunc(f.unreadable, f.isRead) {
+		return "", false
+	}
+	var part strings.Builder
+	part.Grow(n + 2*SectorSize)
+	for i := offset / SectorSize; i*SectorSize < offset+n; i++ {
+		part.WriteString(f.cache.at(i))
+	}
+	return part.String()[offset%SectorSize:][:n], true
+}
+
+// isRead reports whether reading the file needs a sector from the medium.
+func (f *file) isRead(index int) bool { return !f.inFlight(index) && int64(index)*SectorSize < f.cache.size }
 
 // ReadDurable returns a whole file as it is on the medium.
 func (d *Disk) ReadDurable(name string) ([]byte, error) {

@@ -226,6 +226,11 @@ func (p *diskModel) check(t *rapid.T) {
 		if err != nil || !bytes.Equal(got, f.written) {
 			t.Fatalf("%s: what was written is not what is read: %v", name, err)
 		}
+		from := rapid.IntRange(0, len(got)).Draw(t, "from")
+		to := rapid.IntRange(from, len(got)+1).Draw(t, "to")
+		if part, ok := p.disk.ReadPart(name, from, to-from); ok != (to <= len(got)) || ok && part != string(got[from:to]) {
+			t.Fatalf("%s: the bytes from %d to %d of %d are %q, %v", name, from, to, len(got), part, ok)
+		}
 	}
 	if got := p.disk.List(""); !slices.Equal(got, names) {
 		t.Fatalf("files %v, want %v", got, names)
