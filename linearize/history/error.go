@@ -37,8 +37,10 @@ func at(line int, err error) error {
 
 // Limits of a reader, so that a malicious file can't exhaust the memory.
 const (
-	// MaxLine limits a line of JSON or of a log, and a value of EDN, in bytes.
+	// MaxLine limits a line of a log, a value of EDN, and a JSON object of several lines, in bytes.
 	MaxLine = 16 << 20
+	// MaxJSONLine is larger, because one answer can contain all keys of a store.
+	MaxJSONLine = 128 << 20
 	// maxDepth limits how deeply values are nested.
 	maxDepth = 100
 )

@@ -217,7 +217,8 @@ func TestBadInput(t *testing.T) {
 		{"edn two wrong halves", `{:process 0, :type :invoke, :f :write, :value "\ud83d\u0041"}`, 1, `\ud83d\u0041 is no character`},
 		{"log value", "INFO  jepsen.util - 0\t:invoke\t:cas\t[1 2", 1, "cut off"},
 		{"neither", "hello", 1, `no operations found: looked for Jepsen's lines such as "1 :invoke :read nil", with tabs between the words; the file begins with "hello"`},
-		{"long line", `{"type":"` + strings.Repeat("x", history.MaxLine) + `"}`, 1, "more than"},
+		{"long line", `{"type":"` + strings.Repeat("x", history.MaxJSONLine) + `"}`, 1, "more than 134217728"},
+		{"long line of a log", strings.Repeat("x", history.MaxLine+1), 1, "more than 16777216"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			_, _, err := read(test.text, history.Options{})

@@ -131,7 +131,7 @@ func logEvents(in *bufio.Reader, independent bool) func() (event, error) {
 	line := 0
 	return func() (event, error) {
 		for {
-			text, err := readLine(in, line+1)
+			text, err := readLine(in, line+1, MaxLine)
 			if err != nil {
 				return event{line: line}, err
 			}
@@ -209,7 +209,7 @@ func cutBlank(text string) (word, rest string) {
 }
 
 // readLine returns the next line without its line break, or io.EOF.
-func readLine(in *bufio.Reader, line int) ([]byte, error) {
+func readLine(in *bufio.Reader, line, limit int) ([]byte, error) {
 	var long []byte
 	for {
 		part, err := in.ReadSlice('\n')
@@ -217,8 +217,8 @@ func readLine(in *bufio.Reader, line int) ([]byte, error) {
 			long = append(long, part...)
 			part = long
 		}
-		if len(part) > MaxLine {
-			return nil, errorAt(line, "a line of more than %d bytes", MaxLine)
+		if len(part) > limit {
+			return nil, errorAt(line, "a line of more than %d bytes", limit)
 		}
 		switch {
 		case errors.Is(err, bufio.ErrBufferFull):

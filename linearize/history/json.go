@@ -55,7 +55,7 @@ func (o *jsonObjects) next() ([]byte, int, error) {
 }
 
 func (o *jsonObjects) read() (err error) {
-	o.rest, err = readLine(o.in, o.line+1)
+	o.rest, err = readLine(o.in, o.line+1, MaxJSONLine)
 	if err == nil {
 		o.line++
 	}
