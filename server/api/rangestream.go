@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/protoadapt"
 	"google.golang.org/protobuf/types/known/emptypb"
 
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
 )
 
@@ -17,8 +18,11 @@ import (
 // users, don't have it: so it is served apart, and its answers are encoded by hand.
 const rangeStreamMethod = "/etcdserverpb.KV/RangeStream"
 
-// pageKeys is how many keys are in one message of a stream.
-const pageKeys = 1000
+// A message of a stream ends after pageKeys keys or pageBytes bytes of keys and values, whichever comes first.
+const (
+	pageKeys  = 1000
+	pageBytes = 512 << 10
+)
 
 // rangeStreamer returns an interceptor that serves RangeStream, whether the generated code knows it or not.
 func rangeStreamer(b server.Backend) grpc.StreamServerInterceptor {
@@ -43,17 +47,29 @@ func (s *service) rangeStream(stream grpc.ServerStream) error {
 	if err := stream.RecvMsg(&r); err != nil {
 		return err
 	}
-	all, err := do[*pb.RangeResponse](stream.Context(), s, &r)
+	answer, err := s.backend.Do(stream.Context(), FromWire(&r))
 	if err != nil {
-		return err
+		return wireError(err)
 	}
-	for len(all.Kvs) > pageKeys {
-		if err := sendPart(stream, &pb.RangeResponse{Kvs: all.Kvs[:pageKeys]}); err != nil {
+	// The answer shares its bytes with the store. Only one part at a time is copied.
+	rest := answer.(kv.RangeResponse)
+	for n := pageLength(rest.KVs); n < len(rest.KVs); n = pageLength(rest.KVs) {
+		if err := sendPart(stream, &pb.RangeResponse{Kvs: pairsToWire(rest.KVs[:n])}); err != nil {
 			return err
 		}
-		all.Kvs = all.Kvs[pageKeys:]
+		rest.KVs = rest.KVs[n:]
 	}
-	return sendPart(stream, all)
+	last := ToWire(rest).(*pb.RangeResponse)
+	s.header(last.Header)
+	return sendPart(stream, last)
+}
+
+// pageLength returns how many of the pairs go into the next message.
+func pageLength(pairs []kv.KeyValue) (n int) {
+	for bytes := 0; n < min(len(pairs), pageKeys) && bytes < pageBytes; n++ {
+		bytes += len(pairs[n].Key) + len(pairs[n].Value)
+	}
+	return n
 }
 
 // sendPart sends a RangeStreamResponse, whose only field, number 1, is a RangeResponse.
