@@ -148,7 +148,7 @@ test-go: ## Run the Go tests; of the long ones, fewer cases than go test ./... r
 .PHONY: test-race
 test-race: ## Run the tests of concurrent packages under the race detector.
 	@scripts/need "the race detector" gcc gcc libc6-dev
-	go test -race -vet=off -skip '^TestReadme$$|^TestRepairEveryDamage$$|^TestScripts$$/^fuzz-(shrink|resume)$$' ./cmd/castaway ./server ./server/api ./linearize/model
+	go test -race -vet=off -skip '^TestReadme$$|^TestRepairEveryDamage$$|^TestScripts$$/^fuzz-(shrink|resume)$$' ./cmd/castaway ./server ./server/api ./server/apiv2 ./linearize/model
 	go test -race -vet=off ./linearize -rapid.checks=10 -rapid.seed=1
 
 .PHONY: test-hashes
@@ -158,6 +158,8 @@ test-hashes: ## Run 20 random configurations natively, on 32 bits and in wasm, a
 .PHONY: test-compat
 test-compat: ## Run random programs and clients made for etcd on the real etcd and on ours, and etcd's Raft core in our replicas.
 	@[ -z "$(COMPLETE)" ] || LEFT_OUT= scripts/need "testing etcd's client for Python" python3-etcd3 || true # only Debian has it
+	@[ -z "$(COMPLETE)" ] || LEFT_OUT= scripts/need "testing the v2 API with Python" python3-etcd || true
+	@[ -z "$(COMPLETE)" ] || LEFT_OUT= scripts/need "testing the v2 API with curl" curl || true
 	cd compat && go test -vet=off $(if $(COMPLETE),,-short) . ./raft -rapid.checks=300 -rapid.seed=1 && go test -vet=off ./peer
 
 .PHONY: test-etcdtest
@@ -208,6 +210,22 @@ bench-server: build ## Measure castaway serve in turn with a real etcd.
 	cd compat && go build -o ../bin/etcd go.etcd.io/etcd/server/v3 && go build -o ../bin/serverbench ./serverbench
 	bin/serverbench -etcd bin/etcd $(ARGS)
 
+# kube-apiserver takes about ten minutes to compile for the first time.
+.PHONY: kubernetes-programs
+kubernetes-programs:
+	go build -o bin/compat/castaway ./cmd/castaway
+	cd compat && go build -o ../bin/compat/etcd go.etcd.io/etcd/server/v3 && go build -o ../bin/compat/ go.etcd.io/etcd/etcdctl/v3 go.etcd.io/etcd/etcdutl/v3
+	cd compat/kubernetes && go build -o ../../bin/compat/ \
+		-ldflags "-X k8s.io/component-base/version.gitVersion=$$(go list -m -f '{{.Version}}' k8s.io/kubernetes)" k8s.io/kubernetes/cmd/kube-apiserver
+
+.PHONY: kubernetes
+kubernetes: kubernetes-programs ## Run a real kube-apiserver on castaway serve and on castaway cluster.
+	cd compat/kubernetes && go test -v -count=1 -timeout 1h -skip TestCost $(ARGS)
+
+.PHONY: bench-kubernetes
+bench-kubernetes: kubernetes-programs ## Measure castaway serve and a real etcd in turn under kube-apiserver.
+	cd compat/kubernetes && go test -v -count=1 -timeout 2h -run TestCost -rounds 5 $(ARGS)
+
 .PHONY: bench-applications
 bench-applications: ## Measure etcd's client against simulated clusters: medians beside their bars.
 	cd etcdtest && go test -c -o ../bin/etcdtest.test .
@@ -251,6 +269,10 @@ harsh: ## Make SEEDS runs with every fault there is.
 compat: ## Run PROGRAMS random programs on the real etcd and on ours.
 	cd compat && go test . -run '^TestPrograms$$' -v -count=1 -timeout 3h -rapid.checks=$(PROGRAMS)
 
+.PHONY: compat-v2
+compat-v2: ## Compare the v2 API with that of etcd 3.5 on RUNS random programs (ARGS=-update records its answers).
+	cd compat && go test . -run '^TestV2' -v -count=1 -timeout 3h -etcd35 -rapid.checks=$(RUNS) $(ARGS)
+
 .PHONY: bench-compat
 bench-compat: ## Measure etcd's store and ours in turn and print the medians of ten.
 	@mkdir -p bin
@@ -284,6 +306,8 @@ install-deps: $(LINT) $(NODE_MODULES) ## Install all that the other targets need
 	@scripts/need "the race detector" gcc gcc libc6-dev
 	@scripts/need "testing the page in a browser" "$(CHROMIUM)" chromium
 	@scripts/need "testing etcd's client for Python" python3-etcd3
+	@scripts/need "testing the v2 API with Python" python3-etcd
+	@scripts/need "testing the v2 API with curl" curl
 
 # Versions are pinned in a module of their own, so that the linter's hundred
 # dependencies don't choose the versions of ours.

@@ -7,15 +7,15 @@ import (
 	"time"
 )
 
-// pythonWithClient returns a Python that has the package etcd3. Debian's is only for Debian's Python.
-func pythonWithClient(t *testing.T) string {
+// pythonWithClient returns a Python that has a module. Debian's is only for Debian's Python.
+func pythonWithClient(t *testing.T, module string) string {
 	t.Helper()
 	for _, python := range []string{"python3", "/usr/bin/python3"} {
-		if exec.CommandContext(t.Context(), python, "-c", "import etcd3").Run() == nil {
+		if exec.CommandContext(t.Context(), python, "-c", "import "+module).Run() == nil {
 			return python
 		}
 	}
-	t.Skip("needs the client for Python: apt-get install python3-etcd3")
+	t.Skip("needs the client for Python: apt-get install python3-" + module)
 	return ""
 }
 
@@ -24,7 +24,7 @@ func TestPython(t *testing.T) {
 	if testing.Short() {
 		t.Skip("without -short")
 	}
-	python := pythonWithClient(t)
+	python := pythonWithClient(t, "etcd3")
 	for name, start := range map[string]func(*testing.T, ...string) process{"etcd": startRealEtcd, "castaway": startCastaway} {
 		t.Run(name, func(t *testing.T) {
 			server := start(t)

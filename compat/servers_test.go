@@ -56,7 +56,7 @@ func (p process) endpoint() string { return "unix://" + p.plain }
 // startCastaway starts the command, which has the types of etcd 3.6.
 func startCastaway(t *testing.T, flags ...string) process {
 	t.Helper()
-	return start(t, build(t, "castaway", "..", "./cmd/castaway"), append(flags, "serve")...)
+	return start(t, build(t, "castaway", "..", "./cmd/castaway"), append([]string{"serve"}, flags...)...)
 }
 
 func startRealEtcd(t *testing.T, flags ...string) process {

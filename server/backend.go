@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
@@ -35,6 +36,12 @@ type Watcher interface {
 	Tick()
 	Close()
 }
+
+// PeerURL is in lists of members, because clients expect one. Nothing listens there.
+const PeerURL = "http://localhost:2380"
+
+// ErrAlone refuses changes of the members.
+var ErrAlone = errors.New("castaway: this server is a cluster of one member, which can't change")
 
 // Member is a member of a cluster, as clients know it.
 type Member struct {

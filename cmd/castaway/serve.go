@@ -8,12 +8,15 @@ import (
 	"io/fs"
 	"log/slog"
 	"net"
+	"net/http"
 	"net/url"
 	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
 	"sync"
+	"syscall"
+	"time"
 
 	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/prometheus/client_golang/prometheus"
@@ -22,6 +25,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/server"
 	"github.com/castaway-kv/castaway/server/api"
+	"github.com/castaway-kv/castaway/server/apiv2"
 )
 
 func newServe() *cobra.Command {
@@ -76,13 +80,10 @@ func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	dir, syncs := o.dataDir, api.NewSyncTimes()
-	if o.memory {
-		dir = ""
-	}
-	prepareHeap(dir)
-	limits := server.Limits{Limits: kv.Limits{TxnOps: o.txnOps, RequestBytes: o.requestBytes}, Quota: o.quota}
-	node, err := server.Open(server.Config{Dir: dir, NoSync: o.noSync || o.memory, Limits: limits, Synced: syncs.Observe})
+	syncs := api.NewSyncTimes()
+	config := o.nodeConfig(syncs.Observe)
+	prepareHeap(config.Dir)
+	node, err := server.Open(config)
 	if err != nil {
 		return err
 	}
@@ -95,9 +96,10 @@ func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
 	if urls == nil {
 		urls = addresses(listeners)
 	}
+	v2, runV2 := o.newV2(backend, urls, log)
 	s, err := api.New(backend, api.Config{
 		Name: o.name, ClientURLs: urls, Quota: o.quota, RequestBytes: o.requestBytes, ProgressInterval: o.progressInterval,
-		Metrics: []prometheus.Collector{syncs}, Origins: o.cors, Profile: o.profile,
+		Metrics: []prometheus.Collector{syncs}, Origins: o.cors, Profile: o.profile, V2: v2,
 	})
 	if err != nil {
 		return errors.Join(err, node.Close())
@@ -110,12 +112,13 @@ func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
 	for _, l := range pages {
 		serving.Go(func() { failed <- s.ServePages(l.Listener) })
 	}
-	compacting, stopCompacting := context.WithCancel(ctx)
-	defer stopCompacting()
-	serving.Go(func() { o.compaction.Run(compacting, backend, log) })
-	serving.Go(func() { boundGarbage(compacting, node) })
+	background, stopBackground := context.WithCancel(ctx)
+	defer stopBackground()
+	serving.Go(func() { o.compaction.Run(background, backend, log) })
+	serving.Go(func() { boundGarbage(background, node) })
+	serving.Go(func() { runV2(background) })
 
-	log.Info("ready to serve client requests", "listen-client-urls", strings.Join(addresses(listeners), ","), "data-dir", dir)
+	log.Info("ready to serve client requests", "listen-client-urls", strings.Join(addresses(listeners), ","), "data-dir", config.Dir)
 	_, _ = daemon.SdNotify(false, daemon.SdNotifyReady) // nobody is told without systemd
 	select {
 	case <-ctx.Done():
@@ -124,13 +127,37 @@ func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
 	case <-node.Stopped(): // Close says why
 	case err = <-failed:
 	}
-	stopCompacting()
+	stopBackground()
 	err = errors.Join(err, s.Stop())
 	for _, l := range listeners {
 		_ = l.Close() // Serve may have closed it
 	}
 	serving.Wait()
 	return errors.Join(err, node.Close())
+}
+
+func (o *serveOptions) nodeConfig(synced func(seconds float64)) server.Config {
+	limits := server.Limits{Limits: kv.Limits{TxnOps: o.txnOps, RequestBytes: o.requestBytes}, Quota: o.quota}
+	c := server.Config{Dir: o.dataDir, NoSync: o.noSync || o.memory, Limits: limits, Synced: synced}
+	if o.memory {
+		c.Dir = ""
+	}
+	if o.v2 {
+		c.ElectionTimeout = time.Second / 2 // v2 needs leases of one second
+	}
+	return c
+}
+
+// newV2 returns the v2 API and its work in the background. Without --enable-v2, the API is nil.
+func (o *serveOptions) newV2(b server.Backend, urls []string, log *slog.Logger) (http.Handler, func(context.Context)) {
+	if !o.v2 {
+		return nil, func(context.Context) {}
+	}
+	if o.compaction == (server.Compaction{}) {
+		log.Warn("clients of v2 never compact, so the history grows until the quota is used up: set --auto-compaction-retention")
+	}
+	h := apiv2.New(b, o.name, urls)
+	return h, h.Run
 }
 
 // recorded returns a node with a recorder in front of it, if --record names a file, and a function that closes that.
@@ -177,6 +204,7 @@ func listenAll(ctx context.Context, urls []*url.URL) (all []listener, err error)
 		network, address := "tcp", u.Host
 		if strings.HasPrefix(u.Scheme, "unix") {
 			network, address = "unix", u.Host+u.Path
+			removeStaleSocket(ctx, address)
 		}
 		l, err := config.Listen(ctx, network, address)
 		if err != nil {
@@ -188,6 +216,19 @@ func listenAll(ctx context.Context, urls []*url.URL) (all []listener, err error)
 		all = append(all, listener{l, u})
 	}
 	return all, nil
+}
+
+// removeStaleSocket removes a socket that a killed server has left behind. Other files and sockets in use stay.
+func removeStaleSocket(ctx context.Context, path string) {
+	if info, err := os.Lstat(path); err != nil || info.Mode().Type() != fs.ModeSocket {
+		return
+	}
+	var dialer net.Dialer
+	if c, err := dialer.DialContext(ctx, "unix", path); err == nil {
+		_ = c.Close() // nothing was sent
+	} else if errors.Is(err, syscall.ECONNREFUSED) {
+		_ = os.Remove(path) // otherwise listening fails
+	}
 }
 
 // addresses are the URLs of listeners, with the ports that they have got.

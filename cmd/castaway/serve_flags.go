@@ -21,7 +21,7 @@ import (
 
 // serveOptions are the flags of `castaway serve`.
 type serveOptions struct {
-	version, memory, noSync, profile       bool
+	version, memory, noSync, profile, v2   bool
 	name, dataDir, configFile              string
 	listenClient, advertiseClient, metrics []string
 	cors                                   []string
@@ -61,6 +61,7 @@ func (o *serveOptions) addTo(f *pflag.FlagSet) {
 	f.StringVar(&o.logFormat, "log-format", "json", "`json` or console")
 	f.BoolVar(&o.noSync, "unsafe-no-fsync", false, "don't wait for the disk: a power failure loses acknowledged writes")
 	f.BoolVar(&o.profile, "enable-pprof", false, "serve profiles at /debug/pprof/")
+	f.BoolVar(&o.v2, "enable-v2", false, "serve etcd's old v2 API too, on the same keys")
 	o.certificates.addTo(f)
 	addIgnored(f)
 }

@@ -4,6 +4,7 @@ package api
 
 import (
 	"context"
+	"net/http"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -38,6 +39,8 @@ type Config struct {
 	Origins []string
 	// Profile serves profiles of the process under /debug/pprof/.
 	Profile bool
+	// V2 serves the paths below /v2/, unless it is nil.
+	V2 http.Handler
 }
 
 // service has what all services need.

@@ -10,8 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// errAlone refuses changes of the members.
-var errAlone = status.Error(codes.FailedPrecondition, "castaway: this server is a cluster of one member, which can't change")
+var errAlone = status.Error(codes.FailedPrecondition, server.ErrAlone.Error())
 
 type clusterService struct {
 	pb.UnimplementedClusterServer
@@ -29,7 +28,7 @@ func (s *clusterService) MemberList(context.Context, *pb.MemberListRequest) (*pb
 	}
 	for _, m := range list {
 		answer.Members = append(answer.Members, &pb.Member{
-			ID: m.ID, Name: m.Name, ClientURLs: m.ClientURLs, PeerURLs: []string{"http://localhost:2380"}, IsLearner: m.Learner,
+			ID: m.ID, Name: m.Name, ClientURLs: m.ClientURLs, PeerURLs: []string{server.PeerURL}, IsLearner: m.Learner,
 		})
 	}
 	return answer, nil

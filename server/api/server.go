@@ -74,6 +74,9 @@ func New(b server.Backend, c Config) (*Server, error) {
 	if c.Profile {
 		handler.Handle("/debug/pprof/", http.DefaultServeMux)
 	}
+	if c.V2 != nil {
+		handler.Handle("/v2/", c.V2)
+	}
 	s.http = &http.Server{Handler: allowOrigins(c.Origins, handler), ReadHeaderTimeout: time.Minute}
 	s.secure = &http.Server{
 		Handler: http.HandlerFunc(s.serveBoth), ReadHeaderTimeout: time.Minute, TLSConfig: withHTTP2(&tls.Config{MinVersion: tls.VersionTLS12}),

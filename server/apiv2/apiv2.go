@@ -1,0 +1,112 @@
+// Package apiv2 serves etcd's v2 API on the keys and leases of v3. docs/V2.md lists what differs from etcd.
+//
+//	v2                      v3
+//	index                   revision
+//	key /a/b                key "/a/b"
+//	its TTL                 a lease of its own
+//	directory /a            all keys that begin with "/a/"; the marker "/a/" keeps an empty one
+//	its TTL                 a deadline in the marker's value
+//	action of an event      the value of ".v2-change" at that revision
+//
+// A write reads the path, decides, and commits one transaction on the condition that the path is still the same.
+package apiv2
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/server"
+)
+
+// Handler serves the paths below /v2/ for a cluster of one member.
+type Handler struct {
+	backend server.Backend
+	self    member
+	began   time.Time
+	mux     *http.ServeMux
+	turns   turns
+	stats   stats
+}
+
+// New returns a handler for the member with a name and client URLs. Directories expire only while Run runs.
+func New(b server.Backend, name string, urls []string) *Handler {
+	h := &Handler{backend: b, began: time.Now(), mux: http.NewServeMux(), stats: newStats(), self: member{
+		ID: fmt.Sprintf("%x", b.Identity().Member), Name: name, PeerURLs: []string{server.PeerURL}, ClientURLs: urls,
+	}}
+	for _, method := range []string{"GET ", "PUT ", "POST ", "DELETE "} {
+		h.mux.HandleFunc(method+keysPath, h.serveKeys)
+		h.mux.HandleFunc(method+keysPath+"/", h.serveKeys)
+	}
+	h.routeStatus()
+	return h
+}
+
+// ServeHTTP implements http.Handler.
+func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("X-Etcd-Cluster-Id", fmt.Sprintf("%x", h.backend.Identity().Cluster))
+	h.mux.ServeHTTP(w, r)
+}
+
+func (h *Handler) serveKeys(w http.ResponseWriter, r *http.Request) {
+	q, err := parse(r)
+	switch {
+	case err != nil:
+	case q.wait:
+		err = h.wait(r.Context(), w, q)
+	default:
+		err = h.answer(r.Context(), w, q)
+		h.stats.count(q.action, err)
+	}
+	if err != nil {
+		f := asFailure(err)
+		h.begin(w, f.status, f.Index)
+		send(w, f)
+	}
+}
+
+// answer serves a request that does not wait. After an error it has sent nothing.
+func (h *Handler) answer(ctx context.Context, w http.ResponseWriter, q *request) error {
+	carryOut := h.write
+	if q.action == actionGet {
+		carryOut = h.get
+	}
+	e, index, err := carryOut(ctx, q)
+	if err != nil {
+		return err
+	}
+	status := http.StatusOK
+	if q.action.puts() && e.PrevNode == nil {
+		status = http.StatusCreated
+	}
+	if q.action.puts() && q.noValue {
+		e.Node, e.PrevNode = nil, nil
+	}
+	h.begin(w, status, index)
+	send(w, e)
+	return nil
+}
+
+// begin writes the header of an answer about keys.
+func (h *Handler) begin(w http.ResponseWriter, status int, index kv.Revision) {
+	now := h.backend.Status()
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("X-Etcd-Index", fmt.Sprint(index))
+	w.Header().Set("X-Raft-Index", fmt.Sprint(uint64(now.Index)))
+	w.Header().Set("X-Raft-Term", fmt.Sprint(uint64(now.Term)))
+	w.WriteHeader(status)
+}
+
+func send(w http.ResponseWriter, v any) {
+	_ = json.NewEncoder(w).Encode(v) // the client is gone
+}
+
+// do carries out a request whose response has the type R.
+func do[R kv.Response](ctx context.Context, h *Handler, r kv.Request) (R, error) {
+	answer, err := h.backend.Do(ctx, r)
+	typed, _ := answer.(R)
+	return typed, err
+}

@@ -1,0 +1,140 @@
+package apiv2
+
+import (
+	"fmt"
+	"math"
+	"net/http"
+	"net/url"
+	"path"
+	"strconv"
+	"strings"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+const (
+	keysPath = "/v2/keys"
+	// maxDepth bounds the names in a path. Each takes two of a transaction's kv.MaxTxnOps operations.
+	maxDepth = 60
+)
+
+// action is the kind of a request or an event.
+type action string
+
+const (
+	actionGet              action = "get"
+	actionSet              action = "set"
+	actionCreate           action = "create"
+	actionUpdate           action = "update"
+	actionCompareAndSwap   action = "compareAndSwap"
+	actionDelete           action = "delete"
+	actionCompareAndDelete action = "compareAndDelete"
+	actionExpire           action = "expire"
+)
+
+func (a action) deletes() bool {
+	return a == actionDelete || a == actionCompareAndDelete || a == actionExpire
+}
+
+func (a action) puts() bool { return a != actionGet && !a.deletes() }
+
+// request is a request to /v2/keys. Options that are not set are zero.
+type request struct {
+	action action
+	// path is clean and absolute. With inOrder it is the directory, and the server chooses the name.
+	path    string
+	inOrder bool
+
+	value, prevValue                               string
+	ttl                                            kv.TTL
+	prevIndex, waitIndex                           kv.Revision
+	dir, recursive, refresh, noValue, wait, stream bool
+}
+
+func parse(r *http.Request) (*request, error) {
+	if err := r.ParseForm(); err != nil {
+		return nil, &failure{code: invalidForm, Cause: err.Error()}
+	}
+	f := form{Values: r.Form}
+	q := &request{
+		path: path.Join("/", strings.TrimPrefix(r.URL.Path, keysPath)), inOrder: r.Method == http.MethodPost,
+		value: f.Get("value"), prevValue: f.Get("prevValue"), prevIndex: f.index("prevIndex"), waitIndex: f.index("waitIndex"),
+		recursive: f.flag("recursive"), wait: f.flag("wait"), dir: f.flag("dir"), stream: f.flag("stream"),
+		noValue: f.flag("noValueOnSuccess"), ttl: f.ttl(), refresh: f.flag("refresh"),
+	}
+	f.flag("sorted") // all lists are sorted,
+	f.flag("quorum") // and all reads are linearizable
+	q.action = f.action(r.Method, q.prevValue != "" || q.prevIndex != 0)
+	f.refuse(q.wait && r.Method != http.MethodGet, invalidField, `"wait" can only be used with GET requests`)
+	f.refuse(f.Has("prevValue") && q.prevValue == "", noPrevValue, `"prevValue" cannot be empty`)
+	f.refuse(q.refresh && q.value != "", refreshValue, "A value was provided on a refresh")
+	f.refuse(q.refresh && q.ttl == 0, refreshNoTTL, "No TTL value set")
+	depth := strings.Count(q.path, "/")
+	f.refuse(depth > maxDepth || q.inOrder && depth == maxDepth, invalidField, "a key can have at most "+strconv.Itoa(maxDepth)+" levels")
+	q.refresh = q.refresh && q.action.puts() && q.action != actionCreate
+	return q, f.err
+}
+
+// form reads the fields of a request, and remembers the first error.
+type form struct {
+	url.Values
+	err error
+}
+
+func (f *form) refuse(wrong bool, c code, cause string) {
+	if wrong && f.err == nil {
+		f.err = &failure{code: c, Cause: cause}
+	}
+}
+
+func (f *form) flag(name string) bool {
+	if !f.Has(name) {
+		return false
+	}
+	value, err := strconv.ParseBool(f.Get(name))
+	if name != "prevExist" && name != "refresh" { // as in etcd
+		name = strconv.Quote(name)
+	}
+	f.refuse(err != nil, invalidField, "invalid value for "+name)
+	return value
+}
+
+// number reads a number. One that is too large for the store counts as the limit.
+func (f *form) number(name string, limit uint64, invalid code) uint64 {
+	n, err := strconv.ParseUint(f.Get(name), 10, 64)
+	f.refuse(err != nil, invalid, fmt.Sprintf("invalid value for %q", name))
+	return min(n, limit)
+}
+
+func (f *form) index(name string) kv.Revision {
+	if !f.Has(name) {
+		return 0
+	}
+	return kv.Revision(f.number(name, math.MaxInt64, invalidIndex))
+}
+
+// ttl reads the time to live. An empty one means for ever, and 0 as short as possible.
+func (f *form) ttl() kv.TTL {
+	if f.Get("ttl") == "" {
+		return 0
+	}
+	return max(1, kv.TTL(f.number("ttl", uint64(kv.MaxTTL), invalidTTL)))
+}
+
+func (f *form) action(method string, compares bool) action {
+	switch exists := f.flag("prevExist"); {
+	case method == http.MethodGet, method == http.MethodHead:
+		return actionGet
+	case method == http.MethodDelete && compares:
+		return actionCompareAndDelete
+	case method == http.MethodDelete:
+		return actionDelete
+	case method == http.MethodPost, f.Has("prevExist") && !exists:
+		return actionCreate
+	case compares:
+		return actionCompareAndSwap
+	case exists:
+		return actionUpdate
+	}
+	return actionSet
+}

@@ -1,0 +1,85 @@
+package apiv2
+
+import (
+	"io"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/castaway-kv/castaway/server"
+)
+
+type member struct {
+	ID         string   `json:"id"`
+	Name       string   `json:"name"`
+	PeerURLs   []string `json:"peerURLs"`
+	ClientURLs []string `json:"clientURLs"`
+}
+
+type object = map[string]any
+
+// routeStatus serves the members and the statistics.
+func (h *Handler) routeStatus() {
+	route := func(pattern string, status int, page func() any) {
+		h.mux.HandleFunc(pattern, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			w.WriteHeader(status)
+			send(w, page())
+		})
+	}
+	for _, pattern := range []string{"GET /v2/members", "GET /v2/members/{$}"} {
+		route(pattern, http.StatusOK, func() any { return object{"members": []member{h.self}} })
+	}
+	for _, pattern := range []string{"POST /v2/members", "PUT /v2/members/{id}", "DELETE /v2/members/{id}"} {
+		route(pattern, http.StatusForbidden, func() any { return object{"message": server.ErrAlone.Error()} })
+	}
+	route("GET /v2/members/leader", http.StatusOK, func() any { return h.self })
+	route("GET /v2/stats/store", http.StatusOK, h.stats.page)
+	route("GET /v2/stats/leader", http.StatusOK, func() any { return object{"leader": h.self.ID, "followers": object{}} })
+	route("GET /v2/stats/self", http.StatusOK, func() any {
+		return object{
+			"name": h.self.Name, "id": h.self.ID, "state": "StateLeader", "startTime": h.began,
+			"leaderInfo":           object{"leader": h.self.ID, "uptime": time.Since(h.began).String(), "startTime": h.began},
+			"recvAppendRequestCnt": 0, "sendAppendRequestCnt": 0, // there are no peers
+		}
+	})
+	h.mux.HandleFunc("GET /v2/machines", func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, strings.Join(h.self.ClientURLs, ", ")) // the client is gone
+	})
+}
+
+// stats are the counters of /v2/stats/store since the start, by name. The map itself never changes.
+type stats map[string]*atomic.Int64
+
+const watchers, expiries = "watchers", "expireCount"
+
+// counterNames are followed by Success or Fail.
+var counterNames = map[action]string{
+	actionGet: "gets", actionSet: "sets", actionCreate: "create", actionUpdate: "update", actionDelete: "delete",
+	actionCompareAndSwap: "compareAndSwap", actionCompareAndDelete: "compareAndDelete",
+}
+
+func newStats() stats {
+	s := stats{watchers: {}, expiries: {}}
+	for _, name := range counterNames {
+		s[name+"Success"], s[name+"Fail"] = new(atomic.Int64), new(atomic.Int64)
+	}
+	return s
+}
+
+func (s stats) count(a action, err error) {
+	outcome := "Success"
+	if err != nil {
+		outcome = "Fail"
+	}
+	s[counterNames[a]+outcome].Add(1)
+}
+
+func (s stats) page() any {
+	page := object{}
+	for name, n := range s {
+		page[name] = n.Load()
+	}
+	return page
+}
