@@ -159,7 +159,7 @@ test-hashes: ## Run 20 random configurations natively, on 32 bits and in wasm, a
 test-compat: ## Run random programs and clients made for etcd on the real etcd and on ours, and etcd's Raft core in our replicas.
 	@[ -z "$(COMPLETE)" ] || LEFT_OUT= scripts/need "testing etcd's client for Python" python3-etcd3 || true # only Debian has it
 	@[ -z "$(COMPLETE)" ] || LEFT_OUT= scripts/need "testing the v2 API with Python" python3-etcd || true
-	@[ -z "$(COMPLETE)" ] || LEFT_OUT= scripts/need "testing the v2 API with curl" curl || true
+	@scripts/need "testing the v2 API with curl" curl || true # the tests skip it
 	cd compat && go test -vet=off $(if $(COMPLETE),,-short) . ./raft -rapid.checks=300 -rapid.seed=1 && go test -vet=off ./peer
 
 .PHONY: test-etcdtest

@@ -64,10 +64,12 @@ etcdctl lease timetolive $(lease) --keys | sed 's/remaining([0-9]*s)//'
 etcdctl endpoint hashkv | cut -d, -f2
 `
 
+const awaitHealth = "until etcdctl endpoint health --dial-timeout 200ms --command-timeout 200ms >health 2>&1; do sleep 0.05; done\n"
+
 // sameData compares what two servers have of someHistory.
 func sameData(t *testing.T, from, to etcdctl) {
 	t.Helper()
-	to.succeed(t, "until etcdctl endpoint health --dial-timeout 200ms --command-timeout 200ms; do sleep 0.05; done")
+	to.succeed(t, awaitHealth)
 	if want, got := from.succeed(t, everything), to.succeed(t, everything); got != want || !strings.Contains(got, "keys([app/leased])") {
 		t.Errorf("%s has\n%s\nand %s has\n%s", from.endpoint, indent(want), to.endpoint, indent(got))
 	}
@@ -116,6 +118,21 @@ func TestOutgrow(t *testing.T) {
 		})
 	}
 	t.Run("restore", func(t *testing.T) { testRestore(t, etcd) })
+	t.Run("bump", func(t *testing.T) { testBump(t, shell) })
+}
+
+// testBump moves a store to etcd whose revision has no change.
+func testBump(t *testing.T, shell etcdctl) {
+	ours, theirs := shell.at("unix://ours:2379"), shell.at("unix://theirs:2379")
+	shell.background(t, "export ETCD_DATA_DIR=ours; castaway restore move.db --bump-revision 1000; castaway serve --listen-client-urls "+ours.endpoint)
+	if got := ours.succeed(t, awaitHealth+"etcdctl snapshot save bump.db; etcdutl snapshot status bump.db"); !strings.Contains(got, ", 1007, 4, ") {
+		t.Errorf("want revision 1007 and 4 keys:\n%s", got)
+	}
+	shell.background(t, fmt.Sprintf("etcdutl snapshot restore bump.db; etcd --listen-peer-urls unix://theirs:2380 --listen-client-urls %s --advertise-client-urls %[1]s", theirs.endpoint))
+	const script = awaitHealth + `etcdctl endpoint hashkv | cut -d, -f2-; etcdctl put next 1; until_lines 3 etcdctl watch '' --prefix --rev 1007 || true`
+	if got, want := theirs.succeed(t, script), ours.succeed(t, script); got != want {
+		t.Errorf("castaway has\n%s\nand etcd\n%s", want, got)
+	}
 }
 
 // testRestore tries castaway restore on unusual files, in the directory of TestOutgrow.

@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 
 	"github.com/spf13/cobra"
 
@@ -44,7 +46,7 @@ Exit status: 0 if the directory is ready, 1 if it can't be written, 2 for bad in
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.dataDir, "data-dir", "default.castaway", "`directory` to make")
+	f.StringVar(&o.dataDir, "data-dir", cmp.Or(os.Getenv("ETCD_DATA_DIR"), "default.castaway"), "`directory` to make; also ETCD_DATA_DIR")
 	f.BoolVar(&o.DropAuth, "drop-auth", false, "accept a snapshot with authentication: every client can then read and change its data")
 	f.BoolVar(&o.NoChecksum, "skip-hash-check", false, "accept a file without a checksum, such as member/snap/db of an etcd that is stopped")
 	f.Uint64Var(&o.bump, "bump-revision", 0, "raise the revision by this `number` and compact, so that clients that have seen later writes read again")
@@ -86,6 +88,8 @@ func adviseOnSnapshot(file string, err error) error {
 		advice = "castaway has none, and would serve the data to every client; --drop-auth accepts that"
 	case errors.Is(err, etcddb.ErrNoChecksum):
 		advice = "if it is incomplete, save it again; if it comes from etcd's data directory, add --skip-hash-check"
+	case errors.Is(err, etcddb.ErrInconsistent):
+		advice = "if etcd still serves, compact it at its current revision, and save it again"
 	case errors.Is(err, etcddb.ErrNotSnapshot), errors.Is(err, etcddb.ErrDamaged), errors.Is(err, etcddb.ErrInUse):
 		advice = "make a snapshot with etcdctl snapshot save"
 	}

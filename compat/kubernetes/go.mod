@@ -145,6 +145,7 @@ require (
 
 tool k8s.io/kubernetes/cmd/kube-apiserver
 
+// k8s.io/kubernetes v1.N.P requires its staging modules as v0.0.0. They are published as v0.N.P.
 replace (
 	k8s.io/api => k8s.io/api v0.37.2
 	k8s.io/apiextensions-apiserver => k8s.io/apiextensions-apiserver v0.37.2

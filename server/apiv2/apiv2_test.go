@@ -162,7 +162,8 @@ func TestKeysOfV3(t *testing.T) {
 	})
 }
 
-func TestLeasesOfV3Stay(t *testing.T) {
+// The leases of deleted keys are revoked, unless v3 uses them.
+func TestLeasesOfDeletedKeys(t *testing.T) {
 	inVirtualTime(t, func(c client) {
 		c.ask("PUT /a?ttl=100")
 		c.v3(kv.PutRequest{Key: "shares", Lease: c.leases()[0]})
@@ -170,8 +171,12 @@ func TestLeasesOfV3Stay(t *testing.T) {
 		c.v3(kv.PutRequest{Key: "/b", Lease: 7})
 		c.expect("DELETE /a", "delete /a@5")
 		c.expect("DELETE /b", "delete /b@6")
+		for range 100 {
+			c.ask("POST /d?ttl=100")
+		}
+		c.expect("DELETE /d?recursive=true", "delete /d@107[]")
 		if len(c.leases()) != 2 {
-			t.Errorf("of two leases, %v are left", c.leases())
+			t.Errorf("%v are left, want two", c.leases())
 		}
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -38,6 +39,20 @@ func (h *Handler) release(ctx context.Context, id kv.LeaseID) {
 	if l, err := do[kv.LeaseTimeToLiveResponse](ctx, h, kv.LeaseTimeToLiveRequest{ID: id, Keys: true}); err == nil && len(l.Keys) == 0 {
 		_, _ = h.backend.Do(ctx, kv.LeaseRevokeRequest{ID: id})
 	}
+}
+
+// releaseAll releases the leases of deleted keys, many at a time, so that they share syncs.
+func (h *Handler) releaseAll(ctx context.Context, deleted []kv.KeyValue) {
+	const workers = 64
+	var all sync.WaitGroup
+	for part := range slices.Chunk(deleted, 1+len(deleted)/workers) {
+		all.Go(func() {
+			for _, pair := range part {
+				h.release(ctx, pair.Lease)
+			}
+		})
+	}
+	all.Wait()
 }
 
 // leaseEnd returns when a lease ends, up to a second late. It is now for a lease that has ended, and zero for none.
@@ -75,7 +90,7 @@ const retryAfter = time.Second
 
 // Run deletes directories whose time is over, until the context ends.
 func (h *Handler) Run(ctx context.Context) {
-	for h.trackDeadlines(ctx); pause(ctx); {
+	for again := true; again; again = pause(ctx) {
 		h.trackDeadlines(ctx)
 	}
 }

@@ -67,15 +67,10 @@ func (h *Handler) attempt(ctx context.Context, q *request) (*event, error) {
 	if err != nil {
 		return nil, err
 	}
-	apply := h.put
 	if q.action.deletes() {
-		apply = h.remove
+		return h.remove(ctx, q, v)
 	}
-	e, err := apply(ctx, q, v)
-	if err == nil {
-		h.release(ctx, v.target.pair.Lease)
-	}
-	return e, err
+	return h.put(ctx, q, v)
 }
 
 // index returns the current revision. That of the backend's status can be older than the last answer.
@@ -152,6 +147,7 @@ func (h *Handler) put(ctx context.Context, q *request, v *view) (_ *event, err e
 		h.release(ctx, put.Lease)
 		return nil, err
 	}
+	defer h.release(ctx, t.pair.Lease) // the answer tells its time to live
 	stored := answer.Responses[len(answer.Responses)-1].(kv.RangeResponse).KVs[0]
 	return h.change(ctx, q.action, answer.Revision, t, entry{t.path, stored}), nil
 }
@@ -165,7 +161,7 @@ func (h *Handler) remove(ctx context.Context, q *request, v *view) (*event, erro
 			txn.Compare = append(txn.Compare, absent(kv.Span{Key: doomed.Key + "\x00", End: doomed.End}))
 		}
 	}
-	txn.Success = []kv.Request{kv.DeleteRangeRequest{Span: doomed}, q.note(t.path)}
+	txn.Success = []kv.Request{kv.DeleteRangeRequest{Span: doomed, PrevKV: true}, q.note(t.path)}
 	answer, err := h.commit(ctx, txn)
 	if errors.Is(err, kv.ErrNoSpace) { // a full store has no room for the note, and needs the deletion most
 		txn.Success = txn.Success[:1]
@@ -174,6 +170,7 @@ func (h *Handler) remove(ctx context.Context, q *request, v *view) (*event, erro
 	if err != nil {
 		return nil, err
 	}
+	defer h.releaseAll(ctx, answer.Responses[0].(kv.DeleteRangeResponse).PrevKVs)
 	return h.change(ctx, q.action, answer.Revision, t, entry{}), nil
 }
 

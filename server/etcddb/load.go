@@ -28,8 +28,10 @@ var (
 	ErrNotSnapshot = errors.New("it is not a snapshot of etcd")
 	// ErrNoChecksum: the file is incomplete, or was copied from a data directory.
 	ErrNoChecksum = errors.New("it does not end with a checksum")
-	// ErrDamaged: the checksum is wrong, or the contents contradict each other.
+	// ErrDamaged: the checksum is wrong, or the database can't be read.
 	ErrDamaged = errors.New("it is damaged")
+	// ErrInconsistent: no store can have had these records. A bug of etcd can cause that.
+	ErrInconsistent = errors.New("its records are inconsistent")
 	// ErrInUse: the file is the database of an etcd that runs.
 	ErrInUse = errors.New("another process uses it")
 	// ErrAuth: the data was protected, and would not be here.
@@ -71,7 +73,7 @@ func Load(path string, o Options) (state *machine.Machine, err error) {
 			return err
 		}
 		if state, err = readState(tx); err != nil {
-			return fmt.Errorf("%w: %w", ErrDamaged, err)
+			return fmt.Errorf("%w: %w", ErrInconsistent, err)
 		}
 		return nil
 	})
@@ -154,7 +156,7 @@ func history(keys *bbolt.Bucket) iter.Seq2[mvcc.Change, error] {
 	return func(yield func(mvcc.Change, error) bool) {
 		c := keys.Cursor()
 		for key, value := c.First(); key != nil; key, value = c.Next() {
-			// etcdutl's --bump-revision leaves an empty record.
+			// An empty record only marks a revision that was bumped.
 			if len(value) > 0 && !yield(decodeChange(key, value)) {
 				return
 			}

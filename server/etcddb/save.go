@@ -49,8 +49,8 @@ func noRoom(err error) error {
 }
 
 func fill(ctx context.Context, db *bbolt.DB, state *machine.Machine) error {
-	keys := batch{db: db, bucket: keyBucket}
-	for c := range state.Store().Versions() {
+	store, keys := state.Store(), batch{db: db, bucket: keyBucket}
+	for c := range store.Versions() {
 		if keys.put(encodeChange(&c)); keys.bytes < batchBytes {
 			continue
 		}
@@ -58,13 +58,17 @@ func fill(ctx context.Context, db *bbolt.DB, state *machine.Machine) error {
 			return err
 		}
 	}
+	// etcdutl takes the revision from the last record, and a bumped one has none. A deletion there does not change the hash.
+	if store.Revision() > 1 && len(store.Latest()) == 0 {
+		keys.put(append(encodeRevision(store.Revision(), 0), tombstone), []byte{})
+	}
 	leases := batch{db: db, bucket: leaseBucket}
 	for id, ttl := range state.Leases().All() {
 		leases.put(binary.BigEndian.AppendUint64(nil, uint64(id)), marshal(&leaseRecord{ID: int64(id), Remaining_TTL: int64(ttl)}))
 	}
 	meta := batch{db: db, bucket: metaBucket}
 	meta.put(versionKey, []byte(storageVersion))
-	if compacted := state.Store().Compacted(); compacted >= 0 {
+	if compacted := store.Compacted(); compacted >= 0 {
 		for _, key := range compactionKeys {
 			meta.put(key, encodeRevision(compacted, 0))
 		}
