@@ -50,7 +50,9 @@ func (s *Store) survivors() iter.Seq[*version] {
 	}
 }
 
-func byRevision(a, b *version) int { return cmp.Or(cmp.Compare(a.mod, b.mod), cmp.Compare(a.sub, b.sub)) }
+func byRevision(a, b *version) int {
+	return cmp.Or(cmp.Compare(a.mod, b.mod), cmp.Compare(a.sub, b.sub))
+}
 
 // Rebuild returns the store that has a history and a compacted revision, which is -1 if there was no compaction. The history
 // may still contain versions that the compaction removes. After the compacted revision it must be complete. The error is the

@@ -105,7 +105,9 @@ func (c client) v3(r kv.Request) kv.Response {
 	return answer
 }
 
-func (c client) leases() []kv.LeaseID { return c.v3(kv.LeaseListRequest{}).(kv.LeaseListResponse).Leases }
+func (c client) leases() []kv.LeaseID {
+	return c.v3(kv.LeaseListRequest{}).(kv.LeaseListResponse).Leases
+}
 
 func TestTimeToLive(t *testing.T) {
 	inVirtualTime(t, func(c client) {

@@ -227,7 +227,9 @@ func (d *Disk) ReadPart(name string, offset, n int) (string, bool) {
 }
 
 // isRead reports whether reading the file needs a sector from the medium.
-func (f *file) isRead(index int) bool { return !f.inFlight(index) && int64(index)*SectorSize < f.cache.size }
+func (f *file) isRead(index int) bool {
+	return !f.inFlight(index) && int64(index)*SectorSize < f.cache.size
+}
 
 // ReadDurable returns a whole file as it is on the medium.
 func (d *Disk) ReadDurable(name string) ([]byte, error) {
