@@ -208,8 +208,16 @@ func appendText(dst []byte, field byte, s string) []byte {
 // produces. The error wraps ErrMalformed and contains the offset. DecodeRequest does not
 // check whether the store accepts the request; see Validate. The result shares no memory
 // with b.
-func DecodeRequest(b []byte) (Request, error) {
-	d := decoder{wire.NewReader(b, ErrMalformed)}
+func DecodeRequest(b []byte) (Request, error) { return decode(wire.NewReader(b, ErrMalformed)) }
+
+// DecodeRequestString is DecodeRequest for a string. A large value may share its memory, so
+// that a log and a store hold it only once.
+func DecodeRequestString(s string) (Request, error) {
+	return decode(wire.NewStringReader(s, ErrMalformed))
+}
+
+func decode(from wire.Reader) (Request, error) {
+	d := decoder{from}
 	r := d.request(maxDepth)
 	if err := d.End(); err != nil {
 		return nil, err

@@ -136,12 +136,11 @@ func encode(in Request) string {
 // Decode decodes the data of a log entry of kind raft.Normal. The ticket is 0 for requests that
 // members make themselves.
 func Decode(data string) (ticket uint64, request kv.Request, err error) {
-	b := []byte(data)
-	ticket, n := binary.Uvarint(b)
+	ticket, n := binary.Uvarint([]byte(data[:min(len(data), binary.MaxVarintLen64)]))
 	if n <= 0 {
 		return 0, nil, fmt.Errorf("replica: a command of %d bytes has no ticket", len(data))
 	}
-	request, err = kv.DecodeRequest(b[n:])
+	request, err = kv.DecodeRequestString(data[n:])
 	return ticket, request, err
 }
 

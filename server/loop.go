@@ -12,8 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// leastSnapshotBytes is the least size that the log reaches between two snapshots.
-const leastSnapshotBytes = 64 << 20
+// leastSnapshotBytes is the least size that the log reaches between two snapshots. Until then it stays in memory too.
+const leastSnapshotBytes = 16 << 20
 
 // task is something for the goroutine that steps the replica.
 type task func()

@@ -115,7 +115,7 @@ func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
 	background, stopBackground := context.WithCancel(ctx)
 	defer stopBackground()
 	serving.Go(func() { o.compaction.Run(background, backend, log) })
-	serving.Go(func() { boundGarbage(background, node) })
+	serving.Go(func() { boundGarbage(background) })
 	serving.Go(func() { runV2(background) })
 
 	log.Info("ready to serve client requests", "listen-client-urls", strings.Join(addresses(listeners), ","), "data-dir", config.Dir)

@@ -6,9 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"runtime/metrics"
 	"time"
-
-	"github.com/castaway-kv/castaway/server"
 )
 
 // prepareHeap lets the heap grow by huge pages where the system has them, if a large store is about to be loaded: about a
@@ -31,20 +30,24 @@ func prepareHeap(dir string) {
 	}
 }
 
-// boundGarbage lets about 64 MiB of garbage gather between two collections, whatever the size of the store. By default, it
-// would be as much as is alive: with a small store, collections would take much of the processor, and with a large one,
-// garbage half of the memory.
-func boundGarbage(ctx context.Context, node *server.Node) {
-	const garbage, program = 64 << 20, 8 << 20
+// boundGarbage sets how much garbage gathers between two collections. By default, it would be as much as is alive: with a small
+// store under load, collections would take much of the processor, and with a large one, garbage half of the memory.
+func boundGarbage(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	for last := int64(0); ; {
-		if percent := min(max(100*garbage/(program+node.Status().Size), 30), 400); percent != last {
-			last = percent
-			debug.SetGCPercent(int(percent))
+	heap := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
+	var allocated, percent uint64
+	for {
+		metrics.Read(heap)
+		live, total := heap[0].Value.Uint64(), heap[1].Value.Uint64()
+		garbage := min(max(total-allocated, 6<<20), 128<<20) // about one collection a second
+		allocated = total
+		if p := min(max(100*garbage/max(live, 1), 30), 400); p != percent {
+			percent = p
+			debug.SetGCPercent(int(p))
 		}
 		select {
 		case <-ctx.Done():

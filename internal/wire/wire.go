@@ -13,6 +13,8 @@ import (
 type Reader struct {
 	data   []byte
 	offset int
+	// source is data as a string, or empty; see NewStringReader.
+	source string
 	// malformed is what all errors wrap.
 	malformed error
 	err       error
@@ -22,6 +24,15 @@ type Reader struct {
 func NewReader(data []byte, malformed error) Reader {
 	return Reader{data: data, malformed: malformed}
 }
+
+// NewStringReader is NewReader for a string. A long text that makes up most of it shares its
+// memory. Others are copied, so that they don't keep all of it alive.
+func NewStringReader(data string, malformed error) Reader {
+	return Reader{data: []byte(data), source: data, malformed: malformed}
+}
+
+// longText is the length from which sharing pays.
+const longText = 512
 
 // Err returns the first error.
 func (r *Reader) Err() error { return r.err }
@@ -68,6 +79,9 @@ func (r *Reader) Text(length uint64) string {
 	}
 	start := r.offset
 	r.offset += int(length)
+	if r.source != "" && int(length) >= max(longText, len(r.source)/4*3) {
+		return r.source[start:r.offset]
+	}
 	return string(r.data[start:r.offset])
 }
 

@@ -4,9 +4,24 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"unsafe"
 )
 
 var errMalformed = errors.New("malformed")
+
+func TestSharing(t *testing.T) {
+	for _, c := range []struct {
+		size, length int
+		shared       bool
+	}{{1000, 900, true}, {2000, 900, false}, {100, 90, false}} {
+		data := strings.Repeat("0123456789", c.size/10)
+		r := NewStringReader(data, errMalformed)
+		r.Text(3)
+		if s := r.Text(uint64(c.length)); s != data[3:][:c.length] || (unsafe.StringData(s) == unsafe.StringData(data[3:])) != c.shared {
+			t.Errorf("%+v: wrong, or not so: %q", c, s)
+		}
+	}
+}
 
 func TestReader(t *testing.T) {
 	r := NewReader([]byte("\xac\x02\x03keyrest"), errMalformed)
