@@ -1,3 +1,6 @@
+// The server, which these tests need, does not compile for the browser.
+//go:build !js
+
 package session
 
 import (
