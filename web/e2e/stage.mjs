@@ -35,8 +35,9 @@ async function badge(p, id, words) {
   );
 }
 
-/** The text of the story and of what was refused. */
+/** The text of the story and of what was refused, once the engine has answered the last click. */
 async function told(p) {
+  await p.settled();
   return `${(await p.story()).join("\n")}\n${await p.page.locator(".sentence").textContent()}`;
 }
 
