@@ -75,6 +75,8 @@ func TestCluster(t *testing.T) {
 		{"etcdctl put a 2", "OK\n"},
 		{"etcdctl get a --print-value-only", "2\n"},
 		{"restart", ""},
+		// As in etcd, a member refuses etcdctl's watch until it knows the leader. A health check waits for that.
+		{"etcdctl endpoint health 2>&1 | grep -c 'is healthy'", "3\n"},
 		{"until_lines 3 etcdctl watch a --rev 3", "PUT\na\n2\n"},
 	} {
 		if step.want == "" {
