@@ -54,26 +54,23 @@ type annotations struct {
 }
 
 func (c *Case) annotate() (s annotations) {
-	planted := c.withBug()
-	schedule := planted.Config.Schedule
+	schedule := c.withBug().Config.Schedule
 	slices.SortStableFunc(schedule, byTime)
 	s.notes = make([][]string, len(schedule))
-	w, err := raftsim.New(planted.Config)
-	if err != nil {
-		return s
-	}
-	done := 0 // actions so far: each takes one step, before the other events of its time
-	for next, ok := w.Next(); ok && next <= c.Length; next, ok = w.Next() {
-		if done < len(schedule) && schedule[done].At == next {
-			s.add(done, noteBefore(w, schedule[done].Action))
-			done++
+	c.replay(func(w *raftsim.World) {
+		done := 0 // actions so far: each takes one step, before the other events of its time
+		for next, ok := w.Next(); ok && next <= c.Length; next, ok = w.Next() {
+			if done < len(schedule) && schedule[done].At == next {
+				s.add(done, noteBefore(w, schedule[done].Action))
+				done++
+			}
+			w.Step()
+			events := w.Events()
+			for i := range events {
+				s.observe(schedule, &events[i], done-1)
+			}
 		}
-		w.Step()
-		events := w.Events()
-		for i := range events {
-			s.observe(schedule, &events[i], done-1)
-		}
-	}
+	})
 	if o, _ := Run(c, nil); o.Property != "" && len(s.last) == 0 {
 		s.last = append(s.last, o.Property+" is broken: "+o.Detail)
 	}

@@ -25,7 +25,7 @@ type Finding struct {
 // in the same case. The run may only contain a fault beyond the fault model if the bug needs
 // one.
 func (f *Finding) Shows(b *bugs.Bug) bool {
-	return (f.Outcome.Excuse != "") == b.BeyondModel && PassesWithoutBug(&f.Case)
+	return f.Outcome.Property != NoPanic && (f.Outcome.Excuse != "") == b.BeyondModel && PassesWithoutBug(&f.Case)
 }
 
 // Campaign searches for runs that break a property. It makes one run after the other: new ones,
@@ -41,6 +41,8 @@ type Campaign struct {
 	Seed uint64
 	// Stop, if set, is polled during a run. The run is abandoned when it returns true.
 	Stop func() bool
+	// OnUndecided, if set, receives each run that the checker could not decide. Step returns its error.
+	OnUndecided func(*Finding) error
 
 	// Runs counts the finished runs. Simulated is the sum of their simulated times, and
 	// Undecided counts those that the judge could not decide.
@@ -83,19 +85,26 @@ func (c *Campaign) Step() (*Finding, error) {
 	c.Simulated += o.At
 	if o.Undecided {
 		c.Undecided++
+		if c.OnUndecided != nil {
+			err = c.OnUndecided(&Finding{x, o, c.Runs})
+		}
 	}
-	if c.Coverage.Add(&c.current) > 0 && o.Property == "" {
+	if !isFaultFree(c.Runs) && c.Coverage.Add(&c.current) > 0 && o.Property == "" {
 		c.addToCorpus(x)
 	}
 	if o.Property == "" || o.Excuse != "" && c.Bug == "" {
-		return nil, nil
+		return nil, err
 	}
 	if c.Broken == nil {
 		c.Broken = map[string]int{}
 	}
 	c.Broken[o.Property]++
-	return &Finding{x, o, c.Runs}, nil
+	return &Finding{x, o, c.Runs}, err
 }
+
+// isFaultFree reports whether the run with that number, from 1, is a burst without faults. These
+// runs stay out of the corpus, where their many clients would slow down every mutation.
+func isFaultFree(run int) bool { return run%64 == 0 }
 
 // next returns the case of the next run and its adversary, nil if it has none.
 func (c *Campaign) next() (Case, *adversary) {
@@ -103,6 +112,9 @@ func (c *Campaign) next() (Case, *adversary) {
 	h.Word(uint64(c.Shard.I)<<32 | uint64(c.Shard.N))
 	h.Word(uint64(c.Runs))
 	draw := NewSource(h.Sum())
+	if isFaultFree(c.Runs + 1) {
+		return generateFaultFree(c.Profile, draw), nil
+	}
 	if len(c.Corpus) > 0 && draw("changed", 5) == 4 {
 		kept := &c.Corpus[draw("kept", len(c.Corpus))].Case
 		other := &c.Corpus[draw("other", len(c.Corpus))].Case

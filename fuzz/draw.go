@@ -29,6 +29,27 @@ func Draw(p *Profile, draw Source) Case {
 	return Case{Config: c, Length: length + settleLimit}
 }
 
+// generateFaultFree generates a case for the property Responsiveness: a healthy cluster, its usual
+// clients, and a burst of up to 256 concurrent requests at one member.
+func generateFaultFree(p *Profile, rng Source) Case {
+	c := Draw(p, rng).Config
+	c.Schedule, c.Network.Drop, c.Network.Bandwidth = nil, 0, 0
+	at := c.Timing.Election.Max + rng.millis("burst at", 100, 400)
+	member := raftsim.Target(1 + rng("burst member", c.Members))
+	for i := range 1 + rng("burst size", 256) {
+		name, key := fmt.Sprint("b", i), fmt.Sprint("burst/", rng("burst key", 8))
+		invoke := raftsim.Invoke{Client: name, Member: member, Request: kv.PutRequest{Key: key, Value: name}}
+		if rng.oneInThree("burst read") {
+			invoke.Request = kv.RangeRequest{Span: kv.Span{Key: key}}
+		}
+		c.Clients = append(c.Clients, raftsim.Client{Name: name, Manual: true, Timeout: settleLimit / 2})
+		c.Schedule = append(c.Schedule, raftsim.Scheduled{At: at, Action: invoke})
+	}
+	end := at + 200*ms
+	c.Schedule = append(c.Schedule, raftsim.Scheduled{At: end, Action: raftsim.Settle{Within: settleLimit}})
+	return Case{Config: c, Length: end + settleLimit}
+}
+
 // sizes lists the cluster sizes. Common ones appear more than once, so that they are drawn more
 // often.
 var sizes = []int{1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 5, 6, 7}

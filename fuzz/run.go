@@ -23,6 +23,9 @@ const (
 	// Stability: a working leader is not deposed again and again. It is checked only if the
 	// planted bug breaks it, because the paper's rules do not guarantee it.
 	Stability = "Stability"
+	// NoPanic: neither the simulated code nor the simulator nor a checker panics. No fault
+	// excuses a panic.
+	NoPanic = "NoPanic"
 )
 
 // Case describes a run.
@@ -55,7 +58,7 @@ type Outcome struct {
 	// QuorumLost reports that the cluster could not settle because too many members had lost
 	// data: see raftsim.QuorumLost.
 	QuorumLost bool
-	// Undecided reports that the judge gave up on the history.
+	// Undecided reports that the judge gave up on the history. Detail says why.
 	Undecided bool
 }
 
@@ -73,16 +76,22 @@ const stopEvery = 1000
 // run is Run with an optional adversary, whose faults it adds to the case's schedule: Run then
 // repeats the same run without the adversary. If stop is not nil and returns true, run returns
 // ErrStopped.
-func run(c *Case, cover *Coverage, a *adversary, stop func() bool) (Outcome, error) {
-	planted := c.withBug()
-	w, err := raftsim.New(planted.Config)
-	if err != nil {
+func run(c *Case, cover *Coverage, a *adversary, stop func() bool) (o Outcome, err error) {
+	var w *raftsim.World
+	defer func() {
+		if p := recover(); p != nil {
+			o = Outcome{Property: NoPanic, Detail: strings.ReplaceAll(fmt.Sprint("panic: ", p), "\n", " ")}
+			if w != nil {
+				o.recordEnd(w, c, a)
+			}
+		}
+	}()
+	if w, err = raftsim.New(c.withBug().Config); err != nil {
 		return Outcome{}, err
 	}
 	if a != nil {
 		a.attach(w)
 	}
-	var o Outcome
 	resting, steps := false, 0
 	for next, ok := w.Next(); ok && next <= c.Length && !resting; next, ok = w.Next() {
 		if steps++; stop != nil && steps%stopEvery == 0 && stop() {
@@ -108,10 +117,8 @@ func run(c *Case, cover *Coverage, a *adversary, stop func() bool) (Outcome, err
 			}
 		}
 	}
-	o.At, o.Events, o.Hash, o.Operations, o.Excuse = w.Now(), w.Count(), w.Hash(), w.Ops(), w.Excuse()
-	if a != nil {
-		c.Config.Schedule = slices.Clone(w.Config().Schedule)
-	}
+	o.recordEnd(w, c, a)
+	o.Excuse = w.Excuse()
 	if c.Judge != nil {
 		o.Property, o.Detail = c.Judge(w)
 	} else {
@@ -121,6 +128,25 @@ func run(c *Case, cover *Coverage, a *adversary, stop func() bool) (Outcome, err
 		o.Property, o.Detail = Stability, fmt.Sprintf("%d elections were won, one after the other", o.Leaders)
 	}
 	return o, nil
+}
+
+// recordEnd records how far a run got, and adds the faults of its adversary, if any, to its case.
+func (o *Outcome) recordEnd(w *raftsim.World, c *Case, a *adversary) {
+	o.At, o.Events, o.Hash, o.Operations = w.Now(), w.Count(), w.Hash(), w.Ops()
+	if a != nil {
+		c.Config.Schedule = slices.Clone(w.Config().Schedule)
+	}
+}
+
+// replay passes a new world of the case to drive, and returns it as far as it got, or nil if it
+// can't be created. A panic only ends the replay, because Run has already reported it.
+func (c *Case) replay(drive func(*raftsim.World)) (w *raftsim.World) {
+	defer func() { _ = recover() }()
+	w, err := raftsim.New(c.withBug().Config)
+	if err == nil {
+		drive(w)
+	}
+	return w
 }
 
 // fewLeaders is how many elections may be won in a run whose bug breaks Stability.
@@ -150,7 +176,7 @@ func (o *Outcome) setVerdict(v *raftsim.Verdict) {
 	case v.Result == linearize.Violation:
 		o.Property, o.Detail = Linearizability, v.Reason()
 	case v.Result == linearize.Undecided:
-		o.Undecided = true
+		o.Undecided, o.Detail = true, v.Reason()
 	}
 }
 

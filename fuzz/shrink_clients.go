@@ -183,12 +183,10 @@ func (s *Shrinker) operations() {
 
 // requests returns the requests that a client makes in the run, with their times.
 func (c *Case) requests(client int) (list []raftsim.Scheduled) {
-	planted := c.withBug()
-	w, err := raftsim.New(planted.Config)
-	if err != nil {
+	w := c.replay(func(w *raftsim.World) { w.RunUntil(c.Length) })
+	if w == nil {
 		return nil
 	}
-	w.RunUntil(c.Length)
 	for i := range w.Ops() {
 		op := w.Op(i)
 		if op.Client == client {

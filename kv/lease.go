@@ -69,13 +69,18 @@ type LeaseKeepAliveResponse struct {
 type LeaseTimeToLiveResponse struct {
 	Header
 	ID LeaseID
-	// TTL is the remaining time, rounded down; -1 means that the lease does not exist.
+	// TTL is the remaining time, rounded towards zero, or -1 if the lease does not exist. As in
+	// etcd, it is also negative while an expired lease awaits its revocation, and can exceed Granted
+	// after an election, because a new leader extends all leases.
 	TTL TTL
-	// Granted is the full time to live.
+	// Granted is the full time to live, or 0 if the lease does not exist.
 	Granted TTL
 	// Keys attached to the lease, in ascending order, if they were requested.
 	Keys []string
 }
+
+// Exists reports whether the lease was found. It may have expired without being revoked yet.
+func (r LeaseTimeToLiveResponse) Exists() bool { return r.TTL >= 0 || r.Granted > 0 }
 
 // LeaseListResponse answers a LeaseListRequest.
 type LeaseListResponse struct {

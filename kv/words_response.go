@@ -62,7 +62,7 @@ func (r LeaseKeepAliveResponse) String() string {
 // String returns text such as `lease 1f granted with TTL(60s), remaining(55s)`, with the
 // attached keys if there are any.
 func (r LeaseTimeToLiveResponse) String() string {
-	if r.TTL < 0 {
+	if !r.Exists() {
 		return fmt.Sprintf("lease %v already expired", r.ID)
 	}
 	words := fmt.Sprintf("lease %v granted with TTL(%ds), remaining(%ds)", r.ID, r.Granted, r.TTL)

@@ -227,7 +227,7 @@ func eachShown(op *Operation, show func(id kv.LeaseID, there bool)) {
 	case kv.LeaseKeepAliveResponse:
 		show(resp.ID, resp.TTL > 0)
 	case kv.LeaseTimeToLiveResponse:
-		show(resp.ID, resp.TTL >= 0)
+		show(resp.ID, resp.Exists())
 	case kv.LeaseListResponse:
 		for _, id := range resp.Leases {
 			show(id, true)

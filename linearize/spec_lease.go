@@ -186,8 +186,8 @@ func isLeaseRequest(r kv.Request) bool {
 }
 
 // leaseStep executes a request on leases and reports whether it can have had this answer. A
-// nil response means that the outcome is unknown. The remaining TTL depends on clocks, and
-// is judged by CheckLeases.
+// nil response means that the outcome is unknown. The remaining TTL depends on clocks and
+// elections, which a history does not show, so that any value is accepted.
 func (s *store) leaseStep(r kv.Request, seen kv.Response) bool {
 	s.begin()
 	ok := s.leaseRun(r, seen)
@@ -252,10 +252,10 @@ func (s *store) timeToLive(r kv.LeaseTimeToLiveRequest, seen kv.Response) bool {
 	if resp.ID != r.ID {
 		return false
 	}
-	if resp.TTL < 0 {
-		return s.observeGone(r.ID)
+	if !resp.Exists() {
+		return len(resp.Keys) == 0 && s.observeGone(r.ID)
 	}
-	if !s.observeAlive(r.ID) || resp.TTL > resp.Granted || !s.lasts(r.ID, resp.Granted) {
+	if !s.observeAlive(r.ID) || !s.lasts(r.ID, resp.Granted) {
 		return false
 	}
 	if !r.Keys {

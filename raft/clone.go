@@ -19,6 +19,9 @@ func (n *Node) Clone() *Node {
 	}
 	c.reads.queue, c.reads.asked = slices.Clone(n.reads.queue), slices.Clone(n.reads.asked)
 	c.forwards = slices.Clone(n.forwards)
+	for i := range c.forwards {
+		c.forwards[i].gaps = slices.Clone(n.forwards[i].gaps)
+	}
 	c.out = Output{}
 	c.appends, c.replies, c.records = arena[AppendEntries]{}, arena[AppendEntriesReply]{}, arena[Append]{}
 	return &c
@@ -38,10 +41,12 @@ func (n *Node) Hash() uint64 {
 	n.lead.hash(&h)
 	n.reads.hash(&h)
 	n.incoming.hash(&h)
-	h.Word(uint64(len(n.forwards)))
+	hashWords(&h, n.forwarded, uint64(len(n.forwards)))
 	for _, o := range n.forwards {
-		RequestID{o.member, o.incarnation, o.newest}.hash(&h)
-		h.Word(o.taken)
+		hashWords(&h, uint64(o.member), uint64(o.incarnation), o.next, uint64(len(o.gaps)))
+		for _, g := range o.gaps {
+			hashWords(&h, g.from, g.to)
+		}
 	}
 	h.Word(uint64(len(n.configurations)))
 	for i := range n.configurations {

@@ -97,7 +97,7 @@ func strayFrom(n *raft.Node, now time.Duration, sequence uint64, choose chooser)
 		n.Step(now, raft.Read{Request: id})
 		return
 	case 2:
-		m = &raft.ForwardProposal{Term: n.Term(), Request: id}
+		m = &raft.ForwardProposal{Term: n.Term(), Request: id, Number: id.Sequence}
 	case 3:
 		m = &raft.ReadIndex{Term: n.Term(), Request: id}
 	case 4:

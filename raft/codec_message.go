@@ -126,6 +126,7 @@ func (m *ForwardProposal) fields(c *codec) {
 	number(c, &m.Leader)
 	m.Request.fields(c)
 	c.text(&m.Data)
+	number(c, &m.Number)
 }
 
 func (m *ReadIndex) fields(c *codec) {

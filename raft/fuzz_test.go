@@ -273,7 +273,7 @@ func (b *fuzzBytes) message() raft.Message {
 	case 8:
 		return &raft.TimeoutNow{Term: term}
 	case 9:
-		return &raft.ForwardProposal{Term: term, Leader: b.id(), Request: b.request(), Data: "y"}
+		return &raft.ForwardProposal{Term: term, Leader: b.id(), Request: b.request(), Data: "y", Number: uint64(b.id())}
 	case 10:
 		return &raft.ReadIndex{Term: term, Request: b.request()}
 	default:

@@ -74,28 +74,41 @@ func compareLogs(t *rapid.T, l *log, model []slot, written uint64) {
 	}
 }
 
-// TestForwardsTakeOnce: no request is taken twice, whatever the order; and
-// those that come in order, or at most 63 late, are all taken.
+// TestForwardsTakeOnce: every proposal of the newest incarnation is taken exactly once, in any order.
 func TestForwardsTakeOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var f forwards
 		taken := map[RequestID]bool{}
-		newest := map[[2]uint64]uint64{}
 		incarnation := map[ID]Incarnation{}
-		for range rapid.IntRange(1, 100).Draw(t, "requests") {
+		for range rapid.IntRange(1, 300).Draw(t, "requests") {
 			id := RequestID{
 				Member:      ID(rapid.IntRange(1, 3).Draw(t, "member")),
-				Incarnation: Incarnation(rapid.IntRange(1, 3).Draw(t, "life")),
-				Sequence:    uint64(rapid.IntRange(1, 200).Draw(t, "sequence")),
+				Incarnation: Incarnation(rapid.IntRange(1, 3).Draw(t, "incarnation")),
+				Sequence:    rapid.Uint64Range(0, 2000).Draw(t, "number"),
 			}
-			key := [2]uint64{uint64(id.Member), uint64(id.Incarnation)}
-			want := !taken[id] && id.Incarnation >= incarnation[id.Member] && id.Sequence+64 > newest[key]
-			if got := f.take(id); got != want {
-				t.Fatalf("%v after up to %d: taken %v, want %v", id, newest[key], got, want)
+			want := !taken[id] && id.Incarnation >= incarnation[id.Member]
+			if got := f.take(id.Member, id.Incarnation, id.Sequence); got != want {
+				t.Fatalf("%v: taken %v, want %v", id, got, want)
 			}
-			taken[id] = taken[id] || want
+			taken[id] = true
 			incarnation[id.Member] = max(incarnation[id.Member], id.Incarnation)
-			newest[key] = max(newest[key], id.Sequence)
 		}
 	})
+}
+
+func TestForwardsAreBounded(t *testing.T) {
+	var o origin
+	for i := range uint64(10 * maxGaps) {
+		o.add(i + 1)
+	}
+	if !o.add(0) || len(o.gaps) != 0 {
+		t.Fatalf("the overtaken proposal was rejected, or gaps remain: %v", o.gaps)
+	}
+	oldest := o.next
+	for range 2 * maxGaps {
+		o.add(o.next + 1) // every other message is lost
+	}
+	if len(o.gaps) != maxGaps || o.add(oldest+1) || !o.add(o.next-2) {
+		t.Fatalf("with %d gaps, a duplicate was taken or a recent proposal was not", len(o.gaps))
+	}
 }

@@ -124,6 +124,9 @@ type ForwardProposal struct {
 	Leader  ID
 	Request RequestID
 	Data    string
+	// Number counts the proposals that the sender's incarnation has forwarded before this one.
+	// The leader detects duplicates by it, because Request.Sequence also counts reads.
+	Number uint64
 }
 
 // ReadIndex asks the leader for the index that a linearizable read must wait for (thesis §6.4).

@@ -41,6 +41,8 @@ type Node struct {
 	reads    reads
 	forwards forwards
 	incoming incoming
+	// forwarded counts the proposals that this incarnation has forwarded.
+	forwarded uint64
 
 	// now is the latest time passed to Step. It never decreases.
 	now time.Duration
@@ -285,6 +287,10 @@ func (n *Node) send(to ID, m Message, after uint64) {
 func (n *Node) echo(round uint64, sent time.Duration) Echo {
 	return Echo{Round: round, Sent: sent, Incarnation: n.incarnation, Lost: n.isLost()}
 }
+
+// staleEcho is the Echo for a message of an earlier term. It confirms no round and no lease: the
+// sender may lead the current term too, in which it numbers its rounds from 1 again.
+func (n *Node) staleEcho() Echo { return n.echo(0, 0) }
 
 // writesDurable counts what this member may count only when it is on disk: its own vote, and
 // its own copy of entries.

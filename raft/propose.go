@@ -3,6 +3,7 @@ package raft
 import (
 	"cmp"
 	"slices"
+	"sort"
 )
 
 // propose appends a command if this member leads, and otherwise forwards it to the leader.
@@ -73,7 +74,9 @@ func (n *Node) hasRoom(bytes int) bool {
 }
 
 func (n *Node) forward(in Propose) {
-	n.send(n.leader, &ForwardProposal{Term: n.term, Leader: n.leader, Request: in.Request, Data: in.Data}, 0)
+	m := &ForwardProposal{Term: n.term, Leader: n.leader, Request: in.Request, Data: in.Data, Number: n.forwarded}
+	n.forwarded++
+	n.send(n.leader, m, 0)
 }
 
 // mayForward reports whether the request can be forwarded to a leader, and refuses the request
@@ -98,11 +101,11 @@ func (n *Node) refuse(request RequestID, reason RefusalReason) {
 // names. Otherwise a duplicated or delayed message would apply the command twice.
 func (n *Node) forwardedProposal(from ID, m *ForwardProposal) {
 	switch {
-	case from != m.Request.Member:
+	case from != m.Request.Member || m.Number > uint64(maxIndex):
 		n.ignore(Malformed)
 	case n.role != Leader || m.Term != n.term || m.Leader != n.config.ID:
 		n.ignore(Stale)
-	case !n.forwards.take(m.Request):
+	case !n.forwards.take(from, m.Request.Incarnation, m.Number):
 		n.ignore(Duplicate)
 	case n.lead.transfer.to != 0 || !n.hasRoom(len(m.Data)):
 		// The member that forwarded it refuses it when it applies an entry of a later term.
@@ -115,39 +118,51 @@ func (n *Node) forwardedProposal(from ID, m *ForwardProposal) {
 // forwards records which forwarded proposals a leader has accepted in its term.
 type forwards []origin
 
-// origin describes the proposals of one member: its incarnation, the highest accepted sequence
-// number, and which of the 64 numbers up to it were accepted.
+// origin is the set of proposal numbers that have arrived from one incarnation of a member: all
+// below next, except those in gaps.
 type origin struct {
 	member      ID
 	incarnation Incarnation
-	newest      uint64
-	taken       uint64
+	next        uint64
+	// gaps are ascending, disjoint and not empty.
+	gaps []gap
 }
 
-// take records a request and reports whether it is new. It rejects requests of earlier
-// incarnations, and those 64 or more behind the highest sequence number, because they can't be
-// distinguished from duplicates.
-func (f *forwards) take(id RequestID) bool {
-	i, known := slices.BinarySearchFunc(*f, id.Member, func(o origin, m ID) int { return cmp.Compare(o.member, m) })
+// gap is a range [from, to) of proposal numbers that were overtaken or lost.
+type gap struct{ from, to uint64 }
+
+// maxGaps bounds the memory for one member, because the gap of a lost message never closes.
+// Proposals in older gaps count as duplicates.
+const maxGaps = 1 << 14
+
+// take records a proposal and reports whether it is new. It rejects those of earlier incarnations,
+// for which no client waits any more.
+func (f *forwards) take(member ID, incarnation Incarnation, number uint64) bool {
+	i, known := slices.BinarySearchFunc(*f, member, func(o origin, m ID) int { return cmp.Compare(o.member, m) })
 	if !known {
-		*f = slices.Insert(*f, i, origin{member: id.Member})
+		*f = slices.Insert(*f, i, origin{member: member})
 	}
 	o := &(*f)[i]
-	if id.Incarnation < o.incarnation {
+	if incarnation > o.incarnation {
+		*o = origin{member: member, incarnation: incarnation}
+	}
+	return incarnation == o.incarnation && o.add(number)
+}
+
+// add adds a number to the set and reports whether it was missing.
+func (o *origin) add(number uint64) bool {
+	if number >= o.next {
+		o.gaps, o.next = append(o.gaps, gap{o.next, number + 1}), number+1
+	}
+	i := sort.Search(len(o.gaps), func(i int) bool { return number < o.gaps[i].to })
+	if i == len(o.gaps) || number < o.gaps[i].from {
 		return false
 	}
-	if id.Incarnation > o.incarnation {
-		*o = origin{member: id.Member, incarnation: id.Incarnation}
+	rest := []gap{{o.gaps[i].from, number}, {number + 1, o.gaps[i].to}}
+	rest = slices.DeleteFunc(rest, func(g gap) bool { return g.from == g.to })
+	o.gaps = slices.Replace(o.gaps, i, i+1, rest...)
+	if len(o.gaps) > maxGaps {
+		o.gaps = o.gaps[1:]
 	}
-	if id.Sequence > o.newest {
-		o.taken = o.taken<<min(id.Sequence-o.newest, 64) | 1
-		o.newest = id.Sequence
-		return true
-	}
-	behind := o.newest - id.Sequence
-	if behind >= 64 || o.taken&(1<<behind) != 0 {
-		return false
-	}
-	o.taken |= 1 << behind
 	return true
 }

@@ -91,6 +91,9 @@ func (n *Node) holdsLease() bool {
 		return false
 	}
 	asked := time.Duration(n.quorumValue(measureSent))
+	if asked == 0 {
+		return false // no majority has acknowledged a message of this term, and votes grant no lease
+	}
 	return n.config.Rules.LeaseHolds(asked, n.now, n.config.MinElectionTimeout, n.config.ClockDrift)
 }
 

@@ -197,7 +197,7 @@ func (n *Node) appendEntries(from ID, m *AppendEntries) {
 		if !n.config.Rules.Corrects() {
 			return
 		}
-		n.send(from, &AppendEntriesReply{Term: n.term, Prev: m.Prev.Index, Echo: n.echo(m.Round, m.Sent)}, 0)
+		n.send(from, &AppendEntriesReply{Term: n.term, Prev: m.Prev.Index, Echo: n.staleEcho()}, 0)
 		return
 	}
 	if n.role == Leader || !m.wellFormed() {

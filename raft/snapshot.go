@@ -107,7 +107,7 @@ func (n *Node) installSnapshot(from ID, m *InstallSnapshot) {
 	echo := n.echo(m.Round, m.Sent)
 	if m.Term < n.term {
 		n.ignore(Stale)
-		n.send(from, &InstallSnapshotReply{Term: n.term, Checksum: m.Snapshot.Checksum, Echo: echo}, 0)
+		n.send(from, &InstallSnapshotReply{Term: n.term, Checksum: m.Snapshot.Checksum, Echo: n.staleEcho()}, 0)
 		return
 	}
 	if n.role == Leader || !m.wellFormed() {

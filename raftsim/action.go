@@ -34,6 +34,9 @@ func Retarget(a Action, rename func(Target) Target) Action { return a.retarget(r
 
 // act carries out an action, or traces why it is skipped.
 func (w *World) act(a Action) {
+	if disturbsCluster(a) {
+		w.responses = responseCheck{disabled: true}
+	}
 	if cause := a.do(w); cause != NoCause {
 		w.emit(Event{Kind: ActionSkipped, Action: a, Cause: cause})
 	}

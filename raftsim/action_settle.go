@@ -190,6 +190,9 @@ func (w *World) unsettled() string {
 			return fmt.Sprintf("client %s has no answer", w.config.Clients[i].Name)
 		}
 	}
+	if pending := w.responses.pending; len(pending) > 0 {
+		return w.formatPending(pending[0])
+	}
 	last := w.host(leader).replica.Node().Last()
 	for _, id := range w.present() {
 		if text := w.behind(w.host(id), last); text != "" {

@@ -39,6 +39,8 @@ type client struct {
 	byHand  bool
 	arrived bool
 	timer   timer
+	// backingOff is set during the pause between two attempts, when no request is in flight.
+	backingOff bool
 	// answer is what an EditRequest has decided about the answer.
 	answer answerEdit
 	// manual is the current manual request.
@@ -210,6 +212,7 @@ func (w *World) handleClientEvent(h scheduledEvent) {
 		c.timer = stopped
 		w.endUnanswered(c.op, CauseTimeout)
 	case doRetry:
+		c.backingOff = false
 		w.sendRequest(h.client, OpRetried)
 	case doResume:
 		w.wakeUp(h.client)
@@ -243,6 +246,7 @@ func (w *World) arrive(x scheduledEvent) {
 		return
 	}
 	w.emit(e)
+	w.expectResponse(h, a)
 	patience := time.Duration(w.config.Clients[x.client].Timeout)
 	w.drive(h, replica.Request{Ticket: a.ticket(), Request: op.Request, Timeout: patience})
 }
@@ -259,6 +263,7 @@ func (w *World) sendReply(member raft.ID, r replica.Reply) {
 		return
 	}
 	a := attempt(r.Ticket - 1)
+	w.responses.remove(a)
 	x := scheduledEvent{
 		kind: doReply, client: w.ops.At(a.op()).Client, incarnation: w.host(member).incarnation, number: uint64(a), reply: &reply{r.Response, r.Err},
 	}
@@ -379,6 +384,7 @@ func isTransient(op Op) bool {
 
 // retryLater schedules another attempt of the current operation.
 func (w *World) retryLater(number int, op Op) {
+	w.clients[op.Client].backingOff = true
 	op.Retries++
 	op.Outcome = linearize.Unknown
 	w.ops.Set(number, op)

@@ -86,9 +86,10 @@ func signed(t Time) string {
 }
 
 // setClock changes the rate and the value of a member's clock. With lease reads, a larger drift
-// than Clocks.Drift is beyond the fault model.
+// than Clocks.Drift is beyond the fault model, and so is any jump: forward, it ends a follower's
+// support of a lease early, and backward, it extends the leader's lease (thesis §6.4.1).
 func (w *World) setClock(h *host, rate int64, by Time) Cause {
-	drifts := by > 0 || 2*rate > w.config.Clocks.Drift || -2*rate > w.config.Clocks.Drift
+	drifts := by != 0 || 2*rate > w.config.Clocks.Drift || -2*rate > w.config.Clocks.Drift
 	if drifts && w.config.Options.LeaseRead && !w.allowBeyondModel(h, "its clock went further wrong than lease reads allow") {
 		return CauseModel
 	}

@@ -115,7 +115,7 @@ func (a Disconnect) do(w *World) Cause {
 	}
 	c := &w.clients[i]
 	w.done(a)
-	if c.op >= 0 {
+	if c.op >= 0 && !c.backingOff {
 		w.handleClientEvent(scheduledEvent{kind: doBreak, client: i, number: uint64(newAttempt(c.op, w.ops.At(c.op).Retries))})
 	}
 	if number := c.watcher.stream; number != 0 {

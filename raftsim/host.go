@@ -272,6 +272,10 @@ func (w *World) noteRole(h *host) {
 	before := h.role
 	w.checkTerm(h, n.Term())
 	h.role, h.term = n.Role(), n.Term()
+	w.responses.reset()
+	if h.role == raft.Leader {
+		h.promised.advance(h.term, h.id) // a single voter is elected without any message
+	}
 	e := Event{Kind: RoleChanged, Member: h.id, Term: h.term, Role: h.role, Before: before, Index: n.Last().Index}
 	if h.role == raft.Leader && !w.config.Options.NoOp {
 		e.N = uint64(n.Last().Index - n.Commit())

@@ -3,6 +3,7 @@ package raftsim
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
@@ -23,6 +24,8 @@ type promise struct {
 	// in that term, or 0.
 	term raft.Term
 	vote raft.ID
+	// previousVoteTerm is the last term before term in which the member has voted, or 0.
+	previousVoteTerm raft.Term
 	// index is the last durable index of the log, digest the digest of the log up to it.
 	index  raft.Index
 	digest uint64
@@ -41,7 +44,15 @@ func (p *promise) note(self raft.ID, s *replica.Envelope) {
 			voted = s.To
 		}
 	}
-	if term := s.Message.MessageTerm(); term > p.term {
+	p.advance(s.Message.MessageTerm(), voted)
+}
+
+// advance records that the member has acted in a term, and its vote unless that is 0.
+func (p *promise) advance(term raft.Term, voted raft.ID) {
+	if term > p.term {
+		if p.vote != 0 {
+			p.previousVoteTerm = p.term
+		}
 		p.term, p.vote = term, 0
 	}
 	if voted != 0 {
@@ -59,7 +70,8 @@ func (w *World) open(h *host) (*replica.Replica, replica.Opening, error) {
 	if w.mayForget(h, r) {
 		h.storage.disk.Accept()
 		w.emit(Event{Kind: Forgotten, Member: h.id, Term: h.promised.term, Index: h.promised.index})
-		h.promised = promise{any: true, term: r.Node().Term(), vote: r.Node().State().Vote}
+		s := r.Node().State()
+		h.promised = promise{any: true, term: s.Term, vote: s.Vote, previousVoteTerm: h.promised.previousVoteTerm}
 		return r, opening, nil
 	}
 	if w.allowBeyondModel(h, "it forgot what it had promised, and could not know it") {
@@ -128,12 +140,13 @@ func (w *World) hasLostEntries(h *host, r *replica.Replica) bool {
 // guarantees must hold without this member. The check is stricter than necessary, because it
 // includes promises that no longer matter.
 func (w *World) mayForget(h *host, r *replica.Replica) bool {
-	p := &h.promised
-	if h.isRepeated(r) {
+	p, s := &h.promised, r.Node().State()
+	previousVote := s.Term < p.previousVoteTerm || s.Term > 0 && s.Term == p.previousVoteTerm && s.Vote == 0
+	if h.isRepeated(r) || previousVote {
 		return false
 	}
-	term := r.Node().Term() < p.term
-	vote := p.vote != 0 && (term || r.Node().State().Vote != p.vote)
+	term := s.Term < p.term
+	vote := p.vote != 0 && (term || s.Vote != p.vote)
 	if w.hasLostEntries(h, r) && !w.hasQuorumWithout(h, func(x *host) bool {
 		return x.promised.index >= p.index && w.digest(x.id, p.index) == p.digest
 	}) {
@@ -149,16 +162,14 @@ func (w *World) mayForget(h *host, r *replica.Replica) bool {
 // because its candidate has given up or was elected by others.
 func (w *World) voteIsMoot(h *host) bool {
 	p := &h.promised
-	if candidate := w.host(p.vote); candidate == h || candidate.replica == nil {
-		return true // a candidacy ends with the crash of the candidate
+	if p.vote == h.id {
+		return false // it could win the term again, with the votes for the log that it had then
 	}
-	n := w.host(p.vote).replica.Node()
-	if n.Term() != p.term || n.Role() == raft.Follower || n.Role() == raft.PreCandidate {
-		return true
+	if slices.Contains(w.checks.leaders, termLeader{p.term, p.vote}) {
+		return w.hasQuorumWithout(h, func(x *host) bool { return x.promised.term == p.term && x.promised.vote == p.vote })
 	}
-	return n.Role() == raft.Leader && w.hasQuorumWithout(h, func(x *host) bool {
-		return x.promised.term > p.term || x.promised.term == p.term && x.promised.vote == p.vote
-	})
+	candidate := w.host(p.vote)
+	return candidate.replica == nil || candidate.term != p.term || candidate.role != raft.Candidate
 }
 
 // hasQuorumWithout reports whether the members for which holds returns true, except h, are a

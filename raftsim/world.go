@@ -55,6 +55,7 @@ type World struct {
 	streams    cow.List[WatchStream]
 	deliveries cow.List[Delivery]
 	checks     checks
+	responses  responseCheck
 	// settleDeadline is the time by which the cluster must have settled, or 0.
 	settleDeadline Time
 	// quorumDeadline is the time by which a settling cluster without an intact quorum must have
@@ -146,6 +147,7 @@ func New(c Config) (*World, error) {
 		return nil, fmt.Errorf("raftsim: %w", err)
 	}
 	w := &World{config: c, chance: newChooser(&c), checks: newChecks(c.Members), action: stopped}
+	w.responses.disabled = c.Network.Drop > 0 || c.Network.Bandwidth > 0
 	for i := range c.Members {
 		w.addHost(raft.ID(i + 1))
 		w.queue.add(0, scheduledEvent{kind: doStart, member: raft.ID(i + 1)})
@@ -222,6 +224,7 @@ func (w *World) Step() {
 		defer w.recoverUserPanic()
 	}
 	w.execute(h)
+	w.checkResponses()
 	w.skipStale()
 	if w.derive != nil {
 		w.derived = w.derive(w, w.derived)
@@ -325,6 +328,7 @@ func (w *World) Clone() *World {
 	c.ops, c.effects, c.log, c.holdings = w.ops.Clone(), w.effects.Clone(), w.log.Clone(), w.holdings.Clone()
 	c.leaseEnds, c.streams, c.deliveries = w.leaseEnds.Clone(), w.streams.Clone(), w.deliveries.Clone()
 	c.checks = w.checks.clone()
+	c.responses.pending = slices.Clone(w.responses.pending)
 	c.trace = nil
 	return &c
 }

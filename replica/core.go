@@ -67,6 +67,8 @@ func (r *Replica) driveOther(now time.Duration, in raft.Input) *raft.Output {
 		return r.node.Step(now, in)
 	case raft.Read:
 		return r.node.Step(now, in)
+	case raft.Answer:
+		return r.node.Step(now, in)
 	case raft.Change:
 		return r.node.Step(now, in)
 	case raft.Transfer:

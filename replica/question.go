@@ -2,10 +2,12 @@ package replica
 
 import (
 	"encoding/binary"
+	"errors"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/wire"
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/raft"
 )
 
@@ -39,9 +41,13 @@ func (r *Replica) answerQuestions(now time.Duration) {
 		if err != nil {
 			continue // no member sends that
 		}
-		if response, err := r.machine.Apply(now, request); err == nil {
+		switch response, err := r.machine.Apply(now, request); {
+		case err == nil:
 			r.stepCore(now, raft.Answer{Read: q, Answer: encodeAnswer(response)})
-		} // else this member can't tell yet, and will be asked again
+		case errors.Is(err, lease.ErrExpired):
+			r.questions = append(r.questions, q) // until the lease is revoked
+		default: // this member does not keep the deadlines, and the follower will ask again
+		}
 	}
 }
 

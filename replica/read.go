@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/raft"
 )
 
@@ -77,8 +78,7 @@ func (r *Replica) serveReads(now time.Duration) {
 	}
 	kept := r.reads[:0]
 	for _, q := range r.reads {
-		if q.ready && r.config.Rules.MayServe(q.index, r.applied.Index) {
-			r.complete(now, &q)
+		if q.ready && r.config.Rules.MayServe(q.index, r.applied.Index) && r.complete(now, &q) {
 			continue
 		}
 		kept = append(kept, q)
@@ -87,21 +87,26 @@ func (r *Replica) serveReads(now time.Duration) {
 	r.reads = kept
 }
 
-// complete answers a read whose index has been applied.
-func (r *Replica) complete(now time.Duration, q *read) {
+// complete responds to a read whose index has been applied, and reports whether it did.
+func (r *Replica) complete(now time.Duration, q *read) bool {
 	if q.answer == "" {
-		r.serve(now, q.ticket, q.request)
-		return
+		return r.serve(now, q.ticket, q.request)
 	}
 	response, err := decodeAnswer(q.request, q.answer)
 	r.reply(Reply{Ticket: q.ticket, Response: response, Err: err})
+	return true
 }
 
-// serve answers a request from the current state.
-func (r *Replica) serve(now time.Duration, ticket uint64, request kv.Request) {
+// serve responds to a request from the current state, and reports whether it did. As in etcd, a
+// keep-alive of an expired lease has to wait until the lease is revoked.
+func (r *Replica) serve(now time.Duration, ticket uint64, request kv.Request) bool {
 	response, err := r.machine.Apply(now, request)
-	if errors.Is(err, kv.ErrNotLeader) {
+	switch {
+	case errors.Is(err, lease.ErrExpired):
+		return false
+	case errors.Is(err, kv.ErrNotLeader):
 		err = notLeader(r.node.Leader())
 	}
 	r.reply(Reply{Ticket: ticket, Response: response, Err: err})
+	return true
 }

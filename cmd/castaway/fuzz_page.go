@@ -29,11 +29,14 @@ func findingPage(c *fuzz.Case, o *fuzz.Outcome, title string) ([]byte, error) {
 	return file.Bytes(), err
 }
 
-// savePage writes the page of a case next to its scenario.
-func (d *directory) savePage(c *fuzz.Case, o *fuzz.Outcome, name string) error {
+// savePage writes the page of a case next to its scenario. A run that panics has none.
+func savePage(write func(name string, data []byte) error, c *fuzz.Case, o *fuzz.Outcome, name string) error {
+	if o.Property == fuzz.NoPanic {
+		return nil
+	}
 	text, err := findingPage(c, o, filepath.Base(name))
 	if err != nil {
 		return err
 	}
-	return d.write(name+".html", text)
+	return write(name+".html", text)
 }

@@ -59,13 +59,11 @@ func (s *search) run(ctx context.Context, cancel func(), campaigns []*fuzz.Campa
 	errs := make([]error, len(campaigns))
 	var wait sync.WaitGroup
 	for i := range campaigns {
-		wait.Add(1)
-		go func() {
-			defer wait.Done()
+		wait.Go(func() {
 			if errs[i] = s.work(ctx, cancel, campaigns[i], shares[i]); errs[i] != nil {
 				cancel()
 			}
-		}()
+		})
 	}
 	wait.Wait()
 	return errors.Join(errs...)
@@ -98,6 +96,7 @@ func splitRuns(runs int, campaigns []*fuzz.Campaign) []int {
 func (s *search) work(ctx context.Context, cancel func(), c *fuzz.Campaign, share int) (err error) {
 	defer func() { err = errors.Join(err, s.save(c)) }()
 	c.Stop = func() bool { return ctx.Err() != nil }
+	c.OnUndecided = func(f *fuzz.Finding) error { return s.reportUndecided(c, f) }
 	saved := time.Now()
 	for made := 0; made != share && ctx.Err() == nil; made++ {
 		before, kept := c.Simulated, len(c.Corpus)
@@ -113,7 +112,7 @@ func (s *search) work(ctx context.Context, cancel func(), c *fuzz.Campaign, shar
 			if err := s.report(c, found); err != nil {
 				return err
 			}
-			if c.Bug != "" {
+			if c.Bug != "" && found.Outcome.Property != fuzz.NoPanic {
 				cancel()
 			}
 		}
@@ -161,9 +160,9 @@ func (s *search) status() string {
 }
 
 // isWanted counts a finding and reports whether to report it. With a planted bug it must be a
-// finding of that bug.
+// finding of that bug, or a panic.
 func (s *search) isWanted(c *fuzz.Campaign, f *fuzz.Finding) bool {
-	if b, ok := bugs.Find(f.Case.Bug); ok && !f.Shows(&b) {
+	if b, ok := bugs.Find(f.Case.Bug); ok && f.Outcome.Property != fuzz.NoPanic && !f.Shows(&b) {
 		return false
 	}
 	if c.Reported == nil {
@@ -188,7 +187,7 @@ func (s *search) report(c *fuzz.Campaign, f *fuzz.Finding) error {
 		return nil
 	}
 	x := fuzz.NewShrinker(&f.Case, f.Outcome)
-	x.RequireBug = c.Bug != ""
+	x.RequireBug = c.Bug != "" && f.Outcome.Property != fuzz.NoPanic
 	x.Stop = func() bool { return x.Runs >= s.flags.shrinks || s.interrupted() }
 	x.Run()
 	t := reportedFinding{
@@ -198,7 +197,7 @@ func (s *search) report(c *fuzz.Campaign, f *fuzz.Finding) error {
 	if s.dir != nil {
 		name, err := s.dir.saveFinding(&x.Best, f.Outcome.Property)
 		if err == nil {
-			err = s.dir.savePage(&x.Best, &x.Outcome, name)
+			err = savePage(s.dir.write, &x.Best, &x.Outcome, name)
 		}
 		if err != nil {
 			return s.printUnsaved(f, t.Scenario, err)
@@ -206,6 +205,28 @@ func (s *search) report(c *fuzz.Campaign, f *fuzz.Finding) error {
 		t.File = name + ".scenario"
 	}
 	return s.print(f, &t, x.Runs)
+}
+
+// reportUndecided says why a run is undecided and saves it, so that it can be checked with a larger
+// budget.
+func (s *search) reportUndecided(c *fuzz.Campaign, f *fuzz.Finding) error {
+	if c.Undecided > maxSaved || c.Bug != "" {
+		return nil
+	}
+	next := "use --out to save such runs"
+	if s.dir != nil {
+		name, err := s.dir.saveFinding(&f.Case, "undecided")
+		if err != nil {
+			return failure{err}
+		}
+		next = "castaway run " + name + ".scenario has a larger budget"
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.progress.close()
+	_, err := fmt.Fprintf(s.stderr, "run %d of shard %d/%d is undecided: %s; %s\n",
+		f.Run, c.Shard.I, c.Shard.N, f.Outcome.Detail, next)
+	return failureOf(err)
 }
 
 // print prints a shrunk finding, unless the JSON summary will contain it.
@@ -219,6 +240,9 @@ func (s *search) print(f *fuzz.Finding, t *reportedFinding, runs int) error {
 	s.progress.close()
 	text := fmt.Sprintf("%s broke in run %d of shard %d/%d; shrunk to %d lines by %d runs:\n\n%s\n",
 		t.Property, f.Run, t.Shard, t.Shards, t.Lines, runs, t.Scenario)
+	if t.Property == fuzz.NoPanic {
+		text += "This is a bug in Castaway. castaway run with this scenario prints the stack trace.\n"
+	}
 	if t.File != "" {
 		text = fmt.Sprintf("%s%s\n\n", text, t.File)
 	}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -116,11 +115,7 @@ func writeShrunk(cmd *cobra.Command, s *fuzz.Shrinker, name string) error {
 	if err := writeWhole(name+".scenario", []byte(text)); err != nil {
 		return failureOf(errors.Join(failed, err))
 	}
-	html, err := findingPage(&s.Best, &s.Outcome, filepath.Base(name))
-	if err == nil {
-		err = writeWhole(name+".html", html)
-	}
-	return failureOf(errors.Join(failed, err))
+	return failureOf(errors.Join(failed, savePage(writeWhole, &s.Best, &s.Outcome, name)))
 }
 
 // failureOf wraps an error that the input has not caused. It returns nil for nil.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime/debug"
 
 	"github.com/spf13/cobra"
 )
@@ -44,7 +45,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 	root.SetIn(stdin)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	err := root.ExecuteContext(ctx)
+	err := executeCommand(ctx, root)
 	switch {
 	case err == nil:
 		return statusOK
@@ -58,6 +59,18 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 		return statusFailed
 	}
 	return statusBadInput
+}
+
+// executeCommand runs a command. A panic becomes a failure, because Go's exit status for it would mean
+// invalid input.
+func executeCommand(ctx context.Context, root *cobra.Command) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = failure{fmt.Errorf("panic: %v\n\n%s\nThis is a bug in Castaway %s: please report it with the command and its input",
+				p, debug.Stack(), version())}
+		}
+	}()
+	return root.ExecuteContext(ctx)
 }
 
 func newRoot() *cobra.Command {

@@ -208,7 +208,7 @@ func (e *Etcd) proposalsToCastaway(m *pb.Message) (list []castaway.Message) {
 		e.sequence++
 		list = append(list, &castaway.ForwardProposal{
 			Term: e.Status().Term, Leader: castaway.ID(m.GetTo()), Data: string(entry.GetData()),
-			Request: castaway.RequestID{Member: e.id, Incarnation: e.life, Sequence: e.sequence},
+			Request: castaway.RequestID{Member: e.id, Incarnation: e.life, Sequence: e.sequence}, Number: e.sequence,
 		})
 	}
 	return list
