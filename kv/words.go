@@ -17,8 +17,8 @@ func (r RangeRequest) String() string {
 			fmt.Fprintf(&words, " --%s=%d", option, n)
 		}
 	}
-	number("rev", max(0, int64(r.Revision)))
-	number("limit", max(0, r.Limit))
+	number("rev", int64(r.Revision))
+	number("limit", r.Limit)
 	if r.Order != SortNone {
 		fmt.Fprintf(&words, " --order=%v", r.Order)
 	}
@@ -77,7 +77,7 @@ func (t SortTarget) String() string {
 // String returns the request as a command of etcdctl, such as `put counter 6`.
 func (r PutRequest) String() string {
 	words := "put " + word(r.Key)
-	if !r.IgnoreValue {
+	if !r.IgnoreValue || r.Value != "" {
 		words += " " + word(r.Value)
 	}
 	if r.Lease != 0 {

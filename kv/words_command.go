@@ -24,12 +24,23 @@ func Command(r Request) string {
 		words.WriteString(" --compare " + Quote(compareCommand(c)))
 	}
 	for _, op := range txn.Success {
-		words.WriteString(" --then " + Quote(Command(op)))
+		words.WriteString(" --then " + quoteOperation(op))
 	}
 	for _, op := range txn.Failure {
-		words.WriteString(" --else " + Quote(Command(op)))
+		words.WriteString(" --else " + quoteOperation(op))
 	}
 	return words.String()
+}
+
+// quoteOperation returns an operation of a transaction as one word.
+func quoteOperation(op Request) string {
+	text := Command(op)
+	quoted := Quote(text)
+	if _, nested := op.(TxnRequest); !nested || quoted[0] != '"' || !strings.Contains(text, `\`) {
+		return quoted
+	}
+	// The usual escapes would double the number of backslashes with every level of nesting.
+	return `"` + strings.NewReplacer(`\\`, `\x5c`, `\"`, `\x22`).Replace(quoted[1:len(quoted)-1]) + `"`
 }
 
 // compareCommand returns c in the syntax of etcdctl, with both operands in quotes.

@@ -149,6 +149,11 @@ func (f *forwards) take(member ID, incarnation Incarnation, number uint64) bool 
 	return incarnation == o.incarnation && o.add(number)
 }
 
+// has reports whether a member has forwarded any proposal.
+func (f *forwards) has(member ID) bool {
+	return slices.ContainsFunc(*f, func(o origin) bool { return o.member == member })
+}
+
 // add adds a number to the set and reports whether it was missing.
 func (o *origin) add(number uint64) bool {
 	if number >= o.next {

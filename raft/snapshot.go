@@ -26,7 +26,9 @@ func (n *Node) snapshotTaken(in SnapshotTaken) {
 
 // removable returns the last index that can be removed from the log: all up to the snapshot but
 // the last KeepEntries. While a snapshot travels, the entries after it stay, too, until its
-// receiver has caught up. Otherwise it would need another snapshot, and so on for ever.
+// receiver has caught up. Otherwise it would need another snapshot, and so on for ever. So do the
+// entries that a responsive follower lacks if it forwards proposals: a snapshot would not tell it
+// the results for which its clients wait.
 func (n *Node) removable() Index {
 	last := n.snapshot.Last.Index
 	usual := last - min(last, Index(n.config.KeepEntries))
@@ -37,7 +39,8 @@ func (n *Node) removable() Index {
 		switch {
 		case has >= usual && p.state != snapshotting:
 			p.sending, p.offset = Snapshot{}, 0 // it has caught up
-		case p.sending.Last.Index > 0 && n.isReceiving(p) && has+Index(n.config.MaxKeepEntries) >= last:
+		case !n.isReceiving(p) || has+Index(n.config.MaxKeepEntries) < last: // not worth waiting for
+		case p.sending.Last.Index > 0 || n.forwards.has(p.id):
 			removable = min(removable, has)
 		}
 	}

@@ -95,7 +95,7 @@ func (r *Replica) reconfigure(now time.Duration, in Reconfigure) {
 		return
 	}
 	id := r.nextID()
-	r.pending = append(r.pending, proposal{id.Sequence, in.Ticket, r.node.Term()})
+	r.pending = append(r.pending, proposal{sequence: id.Sequence, ticket: in.Ticket, term: r.node.Term()})
 	r.stepCore(now, raft.Change{Request: id, Target: target})
 }
 

@@ -45,6 +45,8 @@ type proposal struct {
 	ticket   uint64
 	// term is when it was proposed or forwarded. It can't be appended in any other term.
 	term raft.Term
+	// maybeApplied is set if an installed snapshot may include it, so that it must not be refused.
+	maybeApplied bool
 }
 
 // request processes a client's operation.
@@ -80,7 +82,7 @@ func (r *Replica) pass(now time.Duration, in Request) {
 		return
 	}
 	id := r.nextID()
-	r.pending = append(r.pending, proposal{id.Sequence, in.Ticket, r.node.Term()})
+	r.pending = append(r.pending, proposal{sequence: id.Sequence, ticket: in.Ticket, term: r.node.Term()})
 	r.stepCore(now, raft.Propose{Request: id, Data: encode(in)})
 }
 
@@ -194,15 +196,19 @@ func (r *Replica) take(sequence uint64) (proposal, bool) {
 func (r *Replica) refuseBefore(term raft.Term) {
 	k := 0
 	for ; k < len(r.pending) && r.config.Rules.IsRefused(r.pending[k].term, term); k++ {
-		r.reply(Reply{Ticket: r.pending[k].ticket, Err: kv.ErrLeaderChanged})
+		if !r.pending[k].maybeApplied {
+			r.reply(Reply{Ticket: r.pending[k].ticket, Err: kv.ErrLeaderChanged})
+		}
 	}
 	r.pending = slices.Delete(r.pending, 0, k)
 }
 
-// forgetPending drops the proposals of terms up to term without an answer. A snapshot of that
-// term may or may not include them.
-func (r *Replica) forgetPending(term raft.Term) {
-	r.pending = slices.DeleteFunc(r.pending, func(p proposal) bool { return p.term <= term })
+// markMaybeApplied marks the proposals that a snapshot of that term may include. Those that
+// follow the snapshot in the log still get their response.
+func (r *Replica) markMaybeApplied(term raft.Term) {
+	for i := 0; i < len(r.pending) && r.pending[i].term <= term; i++ {
+		r.pending[i].maybeApplied = true
+	}
 }
 
 // refused passes on a refusal by the core.

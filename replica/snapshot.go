@@ -94,5 +94,5 @@ func (r *Replica) install(s *raft.Snapshot) {
 	r.machine.Adopt(r.received)
 	r.applied, r.primary = s.Last, 0
 	r.enter(s.Members)
-	r.forgetPending(s.Last.Term)
+	r.markMaybeApplied(s.Last.Term)
 }

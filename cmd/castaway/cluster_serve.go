@@ -276,12 +276,8 @@ func (o *clusterOptions) saveHistory(w *raftsim.World) error {
 		return nil
 	}
 	var out bytes.Buffer
-	lines := newJSONLines(&out)
-	for i := range w.Ops() {
-		lines.operation(i, w.Op(i))
-	}
-	if lines.err != nil {
-		return lines.err
+	if err := w.WriteHistory(&out); err != nil {
+		return err
 	}
 	return writeFile(o.record, out.Bytes(), 0o666)
 }

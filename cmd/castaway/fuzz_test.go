@@ -12,6 +12,9 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/replica"
 )
 
 // A finding is never lost when the disk or the output is full: it is in a file, in the output,
@@ -94,5 +97,37 @@ func TestSplitRuns(t *testing.T) {
 	}
 	if shares := splitRuns(0, whole); shares[0] >= 0 {
 		t.Errorf("without an end: %v", shares)
+	}
+}
+
+// A panic is saved, shrunk and reported, and the campaign continues.
+func TestPanicIsAFinding(t *testing.T) {
+	var out bytes.Buffer
+	flags := &fuzzFlags{profile: "disks", shard: "0/1", out: t.TempDir(), jobs: 1, runs: 20, shrinks: 300, saveEvery: time.Hour}
+	campaigns, dir, err := openCampaigns(&out, flags)
+	if err != nil {
+		t.Fatal(err)
+	}
+	campaigns[0].Core = &fuzz.Core{
+		Restore: func(c raft.Config, base raft.Base, tail []raft.Record, n raft.Incarnation) (replica.Core, error) {
+			if n > 1 {
+				panic("planted\nat a restart")
+			}
+			return raft.Restore(c, base, tail, n)
+		},
+		Restrict:  func(*raftsim.Config) {},
+		Tolerates: func(raftsim.Action) bool { return true },
+	}
+	s := &search{flags: flags, dir: dir, out: &out, stderr: &out, progress: &progress{}, interrupted: func() bool { return false }}
+	if err := s.run(t.Context(), func() {}, campaigns); err != nil || s.runs != flags.runs || len(s.reported) == 0 {
+		t.Fatalf("%d runs, %d findings: %v", s.runs, len(s.reported), err)
+	}
+	if err := s.summary(campaigns); err == nil || !strings.Contains(out.String(), "broken: NoPanic in") {
+		t.Errorf("%v after\n%s", err, &out)
+	}
+	found := s.reported[0]
+	saved, err := open(found.File, nil)
+	if err != nil || found.Lines > 5 || !strings.Contains(saved.String(), "panic: planted at a restart") {
+		t.Errorf("%v: %+v", err, found)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize/history"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -15,6 +16,7 @@ import (
 // jsonLines tells a run as JSON, one object a line: the scenario, its events,
 // the history, the expectations, the result. docs/CLI.md names the fields.
 type jsonLines struct {
+	out     io.Writer
 	encoder *json.Encoder
 	// err is the first error of the encoder.
 	err error
@@ -23,7 +25,7 @@ type jsonLines struct {
 func newJSONLines(out io.Writer) *jsonLines {
 	encoder := json.NewEncoder(out)
 	encoder.SetEscapeHTML(false)
-	return &jsonLines{encoder: encoder}
+	return &jsonLines{out: out, encoder: encoder}
 }
 
 func (j *jsonLines) put(line any) {
@@ -74,8 +76,8 @@ func (j *jsonLines) event(e *raftsim.Event) {
 	line := eventLine{
 		Type: "event", Time: int64(e.Time), Kind: e.Kind.String(),
 		Member: memberName(e.Member), Peer: memberName(e.Peer), Term: uint64(e.Term), Index: uint64(e.Index),
-		Number: e.N, Client: e.Client, Request: command(e.Request), Response: response(e.Response),
-		Error: errorText(e.Err), Cause: causes[e.Cause],
+		Number: e.N, Client: e.Client, Request: command(e.Request), Response: history.ResponseJSON(e.Response),
+		Error: errorText(e.Err), Cause: e.Cause.Name(),
 	}
 	if e.Kind == raftsim.RoleChanged {
 		line.Role = roles[e.Role]
@@ -90,40 +92,6 @@ func (j *jsonLines) event(e *raftsim.Event) {
 		line.Action = fmt.Sprint(e.Action)
 	}
 	line.Text, _ = e.Sentence()
-	j.put(line)
-}
-
-type operationLine struct {
-	Type     string `json:"type"`
-	Op       int    `json:"op"`
-	Client   string `json:"client"`
-	Member   string `json:"member"`
-	Called   int64  `json:"called"`
-	Returned *int64 `json:"returned,omitempty"`
-	Call     int64  `json:"call"`
-	Return   int64  `json:"return,omitempty"`
-	Outcome  string `json:"outcome"`
-	Request  string `json:"request"`
-	Response any    `json:"response,omitempty"`
-	Error    string `json:"error,omitempty"`
-	Cause    string `json:"cause,omitempty"`
-	Index    uint64 `json:"index,omitempty"`
-}
-
-func (j *jsonLines) operation(i int, op raftsim.Op) {
-	line := operationLine{
-		Type: "operation", Op: i, Client: op.Name, Member: memberName(op.Member),
-		Called: int64(op.Called), Call: op.Call, Return: op.Return,
-		Outcome: op.Outcome.String(), Request: command(op.Request), Response: response(op.Response),
-		Error: errorText(op.Err), Cause: causes[op.Cause], Index: uint64(op.Effect.Index),
-	}
-	if _, ok := op.Request.(kv.AlarmRequest); ok {
-		line.Type = "alarm" // the judge does not know alarms
-	}
-	if op.Ended {
-		returned := int64(op.Returned)
-		line.Returned = &returned
-	}
 	j.put(line)
 }
 
@@ -146,8 +114,8 @@ type resultLine struct {
 }
 
 func (j *jsonLines) end(r *scenario.Result) error {
-	for i := range r.World.Ops() {
-		j.operation(i, r.World.Op(i))
+	if j.err == nil {
+		j.err = r.World.WriteHistory(j.out)
 	}
 	for _, e := range r.Expectations {
 		j.put(expectationLine{"expectation", e.Text, e.Holds, e.Found})
@@ -182,44 +150,6 @@ func errorText(err error) string {
 
 // Names in the output; they never change.
 var (
-	causes = [...]string{
-		raftsim.NoCause:          "",
-		raftsim.CauseCut:         "cut",
-		raftsim.CauseLoss:        "loss",
-		raftsim.CauseDown:        "down",
-		raftsim.CauseUp:          "up",
-		raftsim.CauseNoLeader:    "no-leader",
-		raftsim.CauseTimeout:     "timeout",
-		raftsim.CauseConnection:  "connection",
-		raftsim.CauseBusy:        "busy",
-		raftsim.CauseDuplicate:   "doubled",
-		raftsim.CauseHand:        "hand",
-		raftsim.CauseNotInFlight: "not-in-flight",
-		raftsim.CauseAbsent:      "absent",
-		raftsim.CauseExists:      "exists",
-		raftsim.CauseTooMany:     "too-many",
-		raftsim.CauseRefused:     "refused",
-		raftsim.CausePaused:      "paused",
-		raftsim.CauseDead:        "dead",
-		raftsim.CauseEmpty:       "empty",
-		raftsim.CauseNoClient:    "no-client",
-		raftsim.CauseCompacted:   "compacted",
-		raftsim.CauseCanceled:    "canceled",
-		raftsim.CauseReplaced:    "replaced",
-		raftsim.CauseRemoved:     "removed",
-		raftsim.CauseGivenUp:     "given-up",
-		raftsim.CauseLearner:     "learner",
-		raftsim.CauseNotMember:   "not-member",
-		raftsim.CauseLeads:       "leads",
-		raftsim.CauseDiskHangs:   "disk-hangs",
-		raftsim.CauseNoCopy:      "no-copy",
-		raftsim.CauseCluster:     "cluster",
-		raftsim.CauseNoBackup:    "no-backup",
-		raftsim.CauseFounded:     "founded",
-		raftsim.CauseNoWatch:     "no-watch",
-		raftsim.CauseStopped:     "stopped",
-		raftsim.CauseModel:       "model",
-	}
 	messages = [...]string{
 		raftsim.KindRequestVote:          "request-vote",
 		raftsim.KindRequestVoteReply:     "request-vote-reply",

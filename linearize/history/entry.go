@@ -25,6 +25,23 @@ type Entry struct {
 	F             string
 	Key           string
 	Value, Result any
+	// Details are optional, and only written.
+	Details *Details
+}
+
+// Details describe an operation of a simulated run for people and scripts. No checker reads them.
+type Details struct {
+	// Command is the request in the syntax of etcdctl.
+	Command string `json:"command"`
+	// Member received the request.
+	Member string `json:"member"`
+	// Called and Returned are simulated nanoseconds. Returned is 0 if the operation has not ended.
+	Called   int64 `json:"called"`
+	Returned int64 `json:"returned,omitempty"`
+	// Cause of an unknown outcome.
+	Cause string `json:"cause,omitempty"`
+	// Index in the log, or 0 if the request was not applied.
+	Index uint64 `json:"index,omitempty"`
 }
 
 // Band is a period of a history during which a fault was active.

@@ -20,7 +20,7 @@ func (w *Writer) Call(client string, request kv.Request) error {
 	if err != nil {
 		return err
 	}
-	return w.encoder.Encode(eventJSON{Type: string(invoke), Client: client, Request: &r})
+	return w.encoder.Encode(eventJSON{Type: string(invoke), Client: client, Request: r})
 }
 
 // Return writes the end of a client's request: its answer, or why it was refused, or why nobody knows whether it took effect.

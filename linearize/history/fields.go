@@ -16,7 +16,7 @@ var (
 		"op", "call", "return", "outcome", "model", "from", "to", "label", "index", "revision",
 	}
 	// ignoredFields are further fields of Jepsen and of castaway run --json.
-	ignoredFields = []string{"time", "node", "thread", "exception", "final?", "member", "called", "returned", "cause"}
+	ignoredFields = []string{"time", "node", "thread", "exception", "final?", "member", "called", "returned", "cause", "command"}
 
 	requestFields = []string{
 		"range", "put", "delete_range", "txn", "compact", "lease_grant", "lease_revoke", "lease_keep_alive", "lease_time_to_live", "lease_list",

@@ -57,6 +57,8 @@ type jsonLines struct {
 	model         string
 	bands         []Band
 	applied       []Applied
+	// alarms are the ascending numbers of the operations on alarms, which are skipped.
+	alarms []int
 }
 
 func newJSONLines(in *bufio.Reader, options *Options) *jsonLines {
@@ -165,10 +167,15 @@ func (j *jsonLines) other(l *line) error {
 			return fmt.Errorf("a band from %d to %d: it must end after it begins, and timestamps can't be negative", l.From, l.To)
 		}
 		j.bands = append(j.bands, Band{l.From, l.To, l.Label})
+	case "alarm":
+		if l.Op != nil {
+			j.alarms = append(j.alarms, *l.Op)
+		}
 	case "applied":
 		a := Applied{Line: j.number, Op: -1, Index: l.Index, Revision: l.Revision}
 		if l.Op != nil {
-			a.Op = *l.Op
+			skipped, _ := slices.BinarySearch(j.alarms, *l.Op)
+			a.Op = *l.Op - skipped
 		}
 		request, err := j.request(l.Request)
 		a.Request = request
@@ -245,7 +252,7 @@ func (j *jsonLines) outcome(l *line, e *Entry) (err error) {
 		return err
 	}
 	if text := errorText(l.Error); text != "" {
-		e.Err = errors.New(text)
+		e.Err = parseError(text)
 	}
 	if e.Outcome == linearize.Refused && e.Err == nil {
 		e.Err = errors.New("refused")
@@ -327,6 +334,16 @@ func (l *line) read(b json.RawMessage) (any, error) {
 		v = keywords(v)
 	}
 	return v, err
+}
+
+// parseError returns the error with that text. It keeps the identity of those that checkers look for.
+func parseError(text string) error {
+	for _, known := range []error{kv.ErrCompacted, kv.ErrFutureRevision} {
+		if text == known.Error() {
+			return known
+		}
+	}
+	return errors.New(text)
 }
 
 // errorText returns an error as text. Tools write it as a text or as another value.

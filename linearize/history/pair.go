@@ -161,7 +161,7 @@ func (w *waiting) finish(e *event) error {
 	case info:
 		w.Outcome = linearize.Unknown
 		if e.failed != "" {
-			w.Err = errors.New(e.failed)
+			w.Err = parseError(e.failed)
 		}
 	case invoke:
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -89,9 +90,9 @@ type deleteJSON struct {
 }
 
 type txnJSON struct {
-	Compare []compareJSON `json:"compare,omitempty"`
-	Success []requestJSON `json:"success,omitempty"`
-	Failure []requestJSON `json:"failure,omitempty"`
+	Compare []compareJSON  `json:"compare,omitempty"`
+	Success []*requestJSON `json:"success,omitempty"`
+	Failure []*requestJSON `json:"failure,omitempty"`
 }
 
 type compareJSON struct {
@@ -136,13 +137,28 @@ func named[T fmt.Stringer](kind, name string, all []T) (T, error) {
 	return all[i], nil
 }
 
-// decodeRequest reads a request as an object.
+// namedConstant is named for the enumerations of etcd's API. It also accepts the names that
+// undefined values are written with, because clients can send those.
+func namedConstant[T interface {
+	~uint8
+	fmt.Stringer
+}](kind, name string, defined []T) (T, error) {
+	v, err := named(kind, name, defined)
+	for n := 0; err != nil && n <= math.MaxUint8; n++ {
+		if T(n).String() == name {
+			return T(n), nil
+		}
+	}
+	return v, err
+}
+
+// decodeRequest reads a request as an object. Package json bounds the depth of nesting.
 func decodeRequest(b []byte) (kv.Request, error) {
 	var r requestJSON
 	if err := strict(b, &r, requestFields); err != nil {
 		return nil, fmt.Errorf("request: %w", err)
 	}
-	return r.request(0)
+	return r.request()
 }
 
 // strict decodes an object, and refuses fields that to does not have, at any depth.
@@ -161,8 +177,10 @@ func strict(b []byte, to any, known []string) error {
 	return jsonProblem(err)
 }
 
-func (r *requestJSON) request(depth int) (kv.Request, error) {
+func (r *requestJSON) request() (kv.Request, error) {
 	switch {
+	case r == nil:
+		return nil, nil // an empty operation in a transaction, which the store refuses
 	case r.Range != nil:
 		return r.Range.request()
 	case r.Put != nil:
@@ -175,7 +193,7 @@ func (r *requestJSON) request(depth int) (kv.Request, error) {
 		d := r.DeleteRange
 		return kv.DeleteRangeRequest{Span: kv.Span{Key: string(d.Key), End: string(d.End)}, PrevKV: d.PrevKV}, nil
 	case r.Txn != nil:
-		return r.Txn.request(depth)
+		return r.Txn.request()
 	case r.Compact != nil:
 		return kv.CompactRequest{Revision: r.Compact.Revision}, nil
 	case r.Grant != nil:
@@ -194,8 +212,8 @@ func (r *requestJSON) request(depth int) (kv.Request, error) {
 }
 
 func (r *rangeJSON) request() (kv.Request, error) {
-	order, err1 := named("order", r.Order, orders)
-	target, err2 := named("sort_by", r.Target, sorts)
+	order, err1 := namedConstant("order", r.Order, orders)
+	target, err2 := namedConstant("sort_by", r.Target, sorts)
 	return kv.RangeRequest{
 		Span: kv.Span{Key: string(r.Key), End: string(r.End)}, Revision: r.Revision, Limit: r.Limit, Order: order, Target: target,
 		KeysOnly: r.KeysOnly, CountOnly: r.CountOnly, Serializable: r.Serializable,
@@ -203,14 +221,11 @@ func (r *rangeJSON) request() (kv.Request, error) {
 	}, errors.Join(err1, err2)
 }
 
-func (t *txnJSON) request(depth int) (kv.Request, error) {
-	if depth > maxDepth {
-		return nil, fmt.Errorf("transactions are nested more than %d levels deep", maxDepth)
-	}
+func (t *txnJSON) request() (kv.Request, error) {
 	txn := kv.TxnRequest{}
 	for _, c := range t.Compare {
-		target, err1 := named("target", c.Target, targets)
-		operator, err2 := named("operator", c.Operator, operators)
+		target, err1 := namedConstant("target", c.Target, targets)
+		operator, err2 := namedConstant("operator", c.Operator, operators)
 		if err := errors.Join(err1, err2); err != nil {
 			return nil, err
 		}
@@ -219,11 +234,11 @@ func (t *txnJSON) request(depth int) (kv.Request, error) {
 		})
 	}
 	for _, branch := range []struct {
-		from []requestJSON
+		from []*requestJSON
 		to   *[]kv.Request
 	}{{t.Success, &txn.Success}, {t.Failure, &txn.Failure}} {
 		for i := range branch.from {
-			op, err := branch.from[i].request(depth + 1)
+			op, err := branch.from[i].request()
 			if err != nil {
 				return nil, err
 			}
@@ -234,33 +249,35 @@ func (t *txnJSON) request(depth int) (kv.Request, error) {
 }
 
 // encodeRequest returns a request as an object.
-func encodeRequest(r kv.Request) (requestJSON, error) {
+func encodeRequest(r kv.Request) (*requestJSON, error) {
 	switch r := r.(type) {
+	case nil:
+		return nil, nil
 	case kv.RangeRequest:
-		return requestJSON{Range: encodeRange(r)}, nil
+		return &requestJSON{Range: encodeRange(r)}, nil
 	case kv.PutRequest:
-		return requestJSON{Put: &putJSON{
+		return &requestJSON{Put: &putJSON{
 			Key: text(r.Key), Value: text(r.Value), Lease: r.Lease,
 			PrevKV: r.PrevKV, IgnoreValue: r.IgnoreValue, IgnoreLease: r.IgnoreLease,
 		}}, nil
 	case kv.DeleteRangeRequest:
-		return requestJSON{DeleteRange: &deleteJSON{Key: text(r.Key), End: text(r.End), PrevKV: r.PrevKV}}, nil
+		return &requestJSON{DeleteRange: &deleteJSON{Key: text(r.Key), End: text(r.End), PrevKV: r.PrevKV}}, nil
 	case kv.TxnRequest:
 		return encodeTxn(r)
 	case kv.CompactRequest:
-		return requestJSON{Compact: &compactJSON{r.Revision}}, nil
+		return &requestJSON{Compact: &compactJSON{r.Revision}}, nil
 	case kv.LeaseGrantRequest:
-		return requestJSON{Grant: &leaseJSON{ID: r.ID, TTL: r.TTL}}, nil
+		return &requestJSON{Grant: &leaseJSON{ID: r.ID, TTL: r.TTL}}, nil
 	case kv.LeaseRevokeRequest:
-		return requestJSON{Revoke: &leaseJSON{ID: r.ID}}, nil
+		return &requestJSON{Revoke: &leaseJSON{ID: r.ID}}, nil
 	case kv.LeaseKeepAliveRequest:
-		return requestJSON{KeepAlive: &leaseJSON{ID: r.ID}}, nil
+		return &requestJSON{KeepAlive: &leaseJSON{ID: r.ID}}, nil
 	case kv.LeaseTimeToLiveRequest:
-		return requestJSON{TimeToLive: &leaseJSON{ID: r.ID, Keys: r.Keys}}, nil
+		return &requestJSON{TimeToLive: &leaseJSON{ID: r.ID, Keys: r.Keys}}, nil
 	case kv.LeaseListRequest:
-		return requestJSON{List: &struct{}{}}, nil
+		return &requestJSON{List: &struct{}{}}, nil
 	}
-	return requestJSON{}, fmt.Errorf("history: a %T can't be written", r)
+	return nil, fmt.Errorf("history: a %T can't be written", r)
 }
 
 func encodeRange(r kv.RangeRequest) *rangeJSON {
@@ -278,7 +295,7 @@ func encodeRange(r kv.RangeRequest) *rangeJSON {
 	return j
 }
 
-func encodeTxn(r kv.TxnRequest) (requestJSON, error) {
+func encodeTxn(r kv.TxnRequest) (*requestJSON, error) {
 	txn := &txnJSON{}
 	for _, c := range r.Compare {
 		txn.Compare = append(txn.Compare, compareJSON{
@@ -287,17 +304,17 @@ func encodeTxn(r kv.TxnRequest) (requestJSON, error) {
 	}
 	for _, branch := range []struct {
 		from []kv.Request
-		to   *[]requestJSON
+		to   *[]*requestJSON
 	}{{r.Success, &txn.Success}, {r.Failure, &txn.Failure}} {
 		for _, op := range branch.from {
 			j, err := encodeRequest(op)
 			if err != nil {
-				return requestJSON{}, err
+				return nil, err
 			}
 			*branch.to = append(*branch.to, j)
 		}
 	}
-	return requestJSON{Txn: txn}, nil
+	return &requestJSON{Txn: txn}, nil
 }
 
 // jsonProblem describes an error in JSON on one line.

@@ -27,12 +27,11 @@ type responseJSON struct {
 	Granted   kv.TTL         `json:"granted,omitempty"`
 	Keys      []text         `json:"keys,omitempty"`
 	Leases    []leaseID      `json:"leases,omitempty"`
-	// GrantedTTL is the same as Granted, as castaway run --json writes it.
+	// GrantedTTL is the same as Granted, as older files name it.
 	GrantedTTL kv.TTL `json:"granted_ttl,omitempty"`
 }
 
-// leaseID is written as a number, or as hexadecimal text, as by etcdctl and castaway run
-// --json.
+// leaseID is written as a number. It is also read as hexadecimal text, as etcdctl prints it.
 type leaseID kv.LeaseID
 
 func (id *leaseID) UnmarshalJSON(b []byte) error {
@@ -171,6 +170,19 @@ func encodePairs(list []kv.KeyValue) []pairJSON {
 		all = append(all, encodePair(p))
 	}
 	return all
+}
+
+// ResponseJSON returns a value that package json encodes as a response in a history. It returns
+// nil for nil, and for responses that are not about keys or leases.
+func ResponseJSON(resp kv.Response) any {
+	if resp == nil {
+		return nil
+	}
+	j, err := encodeResponse(resp)
+	if err != nil {
+		return nil
+	}
+	return j
 }
 
 func encodeResponse(resp kv.Response) (responseJSON, error) {

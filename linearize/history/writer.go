@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 )
 
@@ -36,6 +37,7 @@ type operationJSON struct {
 	Value    any           `json:"value,omitempty"`
 	Result   any           `json:"result,omitempty"`
 	Error    string        `json:"error,omitempty"`
+	*Details
 }
 
 // WriteModel writes the line that names the history's model. Call it first.
@@ -62,19 +64,25 @@ func (w *Writer) WriteOperation(op linearize.Operation) error {
 }
 
 // Write writes one operation. Write operations in the order of their calls, so that the
-// file can be judged while it is read.
-func (w *Writer) Write(e *Entry) error {
+// file can be judged while it is read. A request about alarms gets a line that readers skip.
+func (w *Writer) Write(e *Entry) (err error) {
 	j := operationJSON{
 		Type: "operation", Op: w.count, Client: e.Name, Call: e.Call, Return: e.Return, Outcome: e.Outcome.String(),
-		F: e.F, Key: e.Key, Value: e.Value, Result: e.Result,
+		F: e.F, Key: e.Key, Value: e.Value, Result: e.Result, Details: e.Details,
 	}
 	w.count++
-	if e.Request != nil {
-		r, err := encodeRequest(e.Request)
-		if err != nil {
-			return err
+	if e.Err != nil {
+		j.Error = e.Err.Error()
+	}
+	if _, ok := e.Request.(kv.AlarmRequest); ok {
+		j.Type = "alarm"
+		if e.Response != nil {
+			j.Result = e.Response.String()
 		}
-		j.Request = &r
+		return w.encoder.Encode(j)
+	}
+	if j.Request, err = encodeRequest(e.Request); err != nil {
+		return err
 	}
 	if e.Response != nil {
 		r, err := encodeResponse(e.Response)
@@ -83,8 +91,26 @@ func (w *Writer) Write(e *Entry) error {
 		}
 		j.Response = &r
 	}
-	if e.Err != nil {
-		j.Error = e.Err.Error()
+	return w.encoder.Encode(j)
+}
+
+// WriteApplied writes a record of the applied log. Write them in order, after the operations.
+func (w *Writer) WriteApplied(a *linearize.Applied) (err error) {
+	j := struct {
+		Type     string       `json:"type"`
+		Index    uint64       `json:"index"`
+		Revision kv.Revision  `json:"revision,omitempty"`
+		Op       *int         `json:"op,omitempty"`
+		Request  *requestJSON `json:"request"`
+	}{Type: "applied", Index: a.Index}
+	if a.Changed {
+		j.Revision = a.Revision
+	}
+	if a.Op >= 0 {
+		j.Op = &a.Op
+	}
+	if j.Request, err = encodeRequest(a.Request); err != nil {
+		return err
 	}
 	return w.encoder.Encode(j)
 }

@@ -43,7 +43,7 @@ func parseInvoke(r *reader) (parsedAction, error) {
 		return parsedAction{action: raftsim.AskProgress{Client: name}}, r.sc.checkManual(name, r.at)
 	}
 	place := r.at
-	c, err := parseCommand(r)
+	c, err := parseCommand(r, 0)
 	if err != nil {
 		return parsedAction{}, err
 	}

@@ -61,7 +61,7 @@ func ReadCommand(text string) (Command, error) {
 	if err != nil {
 		return Command{}, unplaced(err)
 	}
-	c, err := parseCommand(newReader(words, nil))
+	c, err := parseCommand(newReader(words, nil), 0)
 	return c, unplaced(err)
 }
 
@@ -69,7 +69,8 @@ func ReadCommand(text string) (Command, error) {
 // knows, the text means exactly r.
 func FormatCommand(r kv.Request) string { return kv.Command(r) }
 
-func parseCommand(r *reader) (Command, error) {
+// parseCommand reads a command that is inside depth transactions.
+func parseCommand(r *reader, depth int) (Command, error) {
 	name, err := r.choice("command", commands...)
 	if err != nil {
 		return Command{}, err
@@ -83,7 +84,7 @@ func parseCommand(r *reader) (Command, error) {
 	case "del":
 		c.Request, c.Ranged, err = parseDel(r, c.output())
 	case "txn":
-		c, err = parseTxn(r)
+		c, err = parseTxn(r, depth)
 	case "lease":
 		c.Request, err = parseLeaseCommand(r)
 	case "alarm":
@@ -124,17 +125,13 @@ func parsePut(r *reader, output option) (kv.Request, error) {
 	if err != nil {
 		return nil, err
 	}
-	want, expected := 2, "a key and a value"
-	if put.IgnoreValue {
-		want, expected = 1, "a key alone with --ignore-value"
+	if put.IgnoreValue && len(args) == 1 {
+		args = append(args, "")
 	}
-	if len(args) != want {
-		return nil, fmt.Errorf("expected %s, found %s", expected, countWords(args))
+	if len(args) != 2 {
+		return nil, fmt.Errorf("expected a key and a value, found %s", countWords(args))
 	}
-	put.Key = args[0]
-	if !put.IgnoreValue {
-		put.Value = args[1]
-	}
+	put.Key, put.Value = args[0], args[1]
 	return put, nil
 }
 
@@ -149,7 +146,7 @@ func parseDel(r *reader, output option) (request kv.Request, ranged bool, err er
 }
 
 func parseCompaction(r *reader) (kv.Request, error) {
-	n, err := value(r, "a revision", func(text string) (int64, error) { return parseNumber(text, 0, math.MaxInt64) })
+	n, err := value(r, "a revision", func(text string) (int64, error) { return parseNumber(text, math.MinInt64, math.MaxInt64) })
 	if err == nil {
 		err = r.atEnd()
 	}
@@ -172,10 +169,10 @@ func parseLeaseID(text string) (kv.LeaseID, error) {
 	return kv.LeaseID(n), nil
 }
 
-// numberValue reads a number of at least 0.
+// numberValue reads a number. Like etcd's API, it allows negative ones.
 func numberValue[N ~int64](n *N) func(string) error {
 	return func(text string) error {
-		v, err := parseNumber(text, 0, math.MaxInt64)
+		v, err := parseNumber(text, math.MinInt64, math.MaxInt64)
 		*n = N(v)
 		return err
 	}

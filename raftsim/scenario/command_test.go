@@ -252,7 +252,7 @@ func genSpan() *rapid.Generator[kv.Span] {
 
 func genOperation() *rapid.Generator[kv.Request] {
 	return rapid.Custom(func(t *rapid.T) kv.Request {
-		number := func(label string) int64 { return rapid.Int64Range(0, 9).Draw(t, label) }
+		number := func(label string) int64 { return rapid.Int64Range(-1, 9).Draw(t, label) }
 		flag := func(label string) bool { return rapid.Bool().Draw(t, label) }
 		switch rapid.IntRange(0, 2).Draw(t, "kind") {
 		case 0:
@@ -283,7 +283,7 @@ func genLone() *rapid.Generator[kv.Request] {
 	return rapid.Custom(func(t *rapid.T) kv.Request {
 		id := genLease().Draw(t, "id")
 		return rapid.SampledFrom([]kv.Request{
-			kv.CompactRequest{Revision: kv.Revision(rapid.Int64Range(0, 9).Draw(t, "revision"))},
+			kv.CompactRequest{Revision: kv.Revision(rapid.Int64Range(-1, 9).Draw(t, "revision"))},
 			kv.LeaseGrantRequest{ID: id, TTL: kv.TTL(rapid.Int64().Draw(t, "ttl"))},
 			kv.LeaseRevokeRequest{ID: id},
 			kv.LeaseKeepAliveRequest{ID: id},
@@ -318,12 +318,23 @@ func genRequest() *rapid.Generator[kv.Request] {
 		case 1:
 			return genLone().Draw(t, "lone")
 		}
+		return genTxn(3).Draw(t, "txn")
+	})
+}
+
+// genTxn generates a transaction with up to depth levels of transactions in it.
+func genTxn(depth int) *rapid.Generator[kv.Request] {
+	op := genOperation()
+	if depth > 0 {
+		op = rapid.OneOf(op, genTxn(depth-1))
+	}
+	return rapid.Custom(func(t *rapid.T) kv.Request {
 		return kv.TxnRequest{
 			Compare: rapid.SliceOfN(genCompare(), 0, 2).Draw(t, "compare"),
-			Success: rapid.SliceOfN(genOperation(), 0, 2).Draw(t, "then"),
-			Failure: rapid.SliceOfN(genOperation(), 0, 2).Draw(t, "else"),
+			Success: rapid.SliceOfN(op, 0, 2).Draw(t, "then"),
+			Failure: rapid.SliceOfN(op, 0, 2).Draw(t, "else"),
 		}
-	}).Filter(func(r kv.Request) bool { return kv.Validate(r) == nil })
+	})
 }
 
 // Every request has words, and they mean the same request.

@@ -11,6 +11,8 @@ import (
 // transaction is a txn that is being parsed.
 type transaction struct {
 	kv.TxnRequest
+	// depth is the number of enclosing transactions.
+	depth int
 	// key to which the following short comparisons refer.
 	key string
 	// then is the compaction that follows the transaction.
@@ -25,8 +27,11 @@ type transaction struct {
 // form that some tutorials use:
 //
 //	txn --key=/counter --compare=value=5 --action=/counter,put,6 --action=/status,put,success
-func parseTxn(r *reader) (Command, error) {
-	var t transaction
+func parseTxn(r *reader, depth int) (Command, error) {
+	if depth > kv.MaxTxnOps {
+		return Command{}, fmt.Errorf("transactions are nested more than %d levels deep", kv.MaxTxnOps)
+	}
+	t := transaction{depth: depth}
 	var c Command
 	args, err := (&syntax{options: []option{
 		{name: "compare", repeated: true, value: t.compare},
@@ -52,9 +57,11 @@ func parseTxn(r *reader) (Command, error) {
 // branch reads one command of a list of them.
 func (t *transaction) branch(ops *[]kv.Request, name string) func(string) error {
 	return func(text string) error {
-		op, err := parseOperation(text)
+		op, err := parseOperation(text, t.depth+1)
 		if err == nil {
 			*ops = append(*ops, op)
+		}
+		if err == nil && t.depth == 0 {
 			t.words.WriteString(" " + name + " " + kv.Quote(kv.Command(op)))
 		}
 		return err
@@ -71,22 +78,23 @@ func (t *transaction) spellShort(name, text string) {
 }
 
 // parseOperation reads a command inside a transaction.
-func parseOperation(text string) (kv.Request, error) {
+func parseOperation(text string, depth int) (kv.Request, error) {
 	words, _, err := split(text)
 	if err != nil {
 		return nil, unplaced(err)
 	}
 	if len(words) > 0 {
 		switch words[0].text {
-		case "txn":
-			return nil, fmt.Errorf("a transaction can't contain another one, as in etcdctl")
 		case "lease", "alarm", "watch", "compact", "compaction":
-			return nil, fmt.Errorf("%s can't be in a transaction: expected put, get or del", words[0].text)
+			return nil, fmt.Errorf("%s can't be in a transaction: expected put, get, del or txn", words[0].text)
 		}
 	}
-	c, err := parseCommand(newReader(words, nil))
+	c, err := parseCommand(newReader(words, nil), depth)
 	if err == nil && c.JSON {
 		err = fmt.Errorf("-w json belongs to the whole transaction")
+	}
+	if err == nil && c.Then != nil {
+		err = fmt.Errorf("a compaction belongs to the outermost transaction")
 	}
 	return c.Request, unplaced(err)
 }

@@ -88,6 +88,9 @@ type Frame struct {
 	OnTheWay bool `json:"onTheWay,omitempty"`
 	// Problem explains why the last command failed. In that case nothing has changed.
 	Problem *Problem `json:"problem,omitempty"`
+	// Panicked is set if the engine has panicked and closed the run. The frame then contains only
+	// Problem, and Link if there was a run.
+	Panicked bool `json:"panicked,omitempty"`
 }
 
 // Role is the current role of a member.

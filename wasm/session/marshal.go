@@ -132,6 +132,9 @@ func (x *Frame) encode(e *encoder) {
 		e.key(`,"problem":`)
 		x.Problem.encode(e)
 	}
+	if x.Panicked {
+		e.bool(`,"panicked":`, true)
+	}
 	e.end('}')
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/scenario/link"
 )
 
 // Limits of the cost of a command and the size of a session.
@@ -73,11 +74,20 @@ type sent struct {
 func New() *Session { return &Session{} }
 
 // Do executes a command and returns the new frame. If the command fails, Frame.Problem says
-// why, and nothing has changed.
-func (s *Session) Do(c Command) Frame {
+// why, and nothing has changed. For a bug in the engine, see Frame.Panicked.
+func (s *Session) Do(c Command) (f Frame) {
+	before := s.timeline
+	defer func() {
+		if p := recover(); p != nil {
+			f = Frame{Panicked: true, Problem: problemOf(fmt.Errorf("this is a bug in Castaway (panic: %v)", p))}
+			if s.timeline != nil && (s.timeline != before || !c.opensRun()) {
+				f.Link = (&link.Link{Scenario: s.current().scenario}).String()
+			}
+			*s = Session{}
+		}
+	}()
 	s.answer, s.onTheWay = answer{}, false
 	err := s.do(c)
-	var f Frame
 	if s.timeline != nil {
 		s.replayOn()
 		f = s.frame()
@@ -167,6 +177,11 @@ func (s *Session) doOpen(c Command) error {
 
 // isFull reports whether the playhead is at the end of a run that has reached its maximum size.
 func (s *Session) isFull() bool { return s.timeline.Landmarks() >= maxLandmarks && s.atHead() }
+
+// opensRun reports whether a command replaces the current run.
+func (c *Command) opensRun() bool {
+	return c.Kind == Open || c.Kind == OpenLink || c.Kind == Restore || c.Kind == Follow
+}
 
 // goesForward reports whether a command moves the playhead forward.
 func (c *Command) goesForward(now raftsim.Time) bool {

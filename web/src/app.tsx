@@ -17,6 +17,7 @@ import { Header } from "./view/header";
 import { Help } from "./view/help";
 import { Notice } from "./view/notice";
 import { PaneBar } from "./view/panebar";
+import { EngineStopped } from "./view/stopped";
 import { VerdictPanel } from "./view/verdict";
 import { Watchdog } from "./view/watchdog";
 
@@ -40,7 +41,7 @@ export function App({ player }: { player: Player }) {
         <Header there={there} player={player} onHelp={openHelp} />
       )}
       {there ? <Desk player={player} /> : <Waiting player={player} />}
-      {there && player.dead.value !== "" && <Dead player={player} />}
+      {there && <EngineStopped player={player} onRestart={() => void player.restart()} />}
       {there && !address.embed && <PaneBar player={player} onHelp={openHelp} />}
       {there && <VerdictPanel player={player} />}
       {there && <Bugs player={player} />}
@@ -96,17 +97,6 @@ function Starting({ player }: { player: Player }) {
         Start a new run
       </button>
     </>
-  );
-}
-
-function Dead({ player }: { player: Player }) {
-  return (
-    <div class="dead" role="alert">
-      <p>The engine has stopped: {player.dead.value}.</p>
-      <button type="button" class="primary" onClick={() => void player.restart()}>
-        Start again
-      </button>
-    </div>
   );
 }
 

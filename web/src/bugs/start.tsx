@@ -4,6 +4,7 @@ import { installOffline } from "../offline";
 import { applyFigureOnly, partOf } from "../site";
 import { Player } from "../state/player";
 import { applyTheme } from "../state/theme";
+import { withStopAlert } from "../view/stopped";
 import { Gallery } from "./gallery";
 import { StoryPage } from "./story";
 import { stories } from "./texts";
@@ -21,7 +22,7 @@ export function startBugs(root: HTMLElement): void {
       render(<Gallery />, root);
       return;
     }
-    player ??= new Player(() => new WorkerEngine());
+    player ??= withStopAlert(new Player(() => new WorkerEngine()));
     render(<StoryPage key={story.name} story={story} player={player} />, root);
     scrollTo(0, 0);
   };

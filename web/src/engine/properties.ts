@@ -13,6 +13,7 @@ export const meanings: Readonly<Record<string, string>> = {
   SyncedIsKept: "A member whose disk works still has after a restart what it had saved.",
   MonotonicTerm: "The term of a member never goes back.",
   Liveness: "Once all faults have ended, the cluster works again: it has a leader, and every client gets its answer.",
+  Responsiveness: "Without faults, every request gets a response.",
   CommitInLog: "A member only counts entries as committed that are in its log, and never takes that back.",
   OneVote: "A member votes for at most one candidate in a term.",
   DurableInLog: "What a member counts as saved is in its log.",
@@ -39,5 +40,6 @@ export const meanings: Readonly<Record<string, string>> = {
   LeaseIsKept: "A lease does not end before the time that its client was promised.",
   Fencing: "Whoever has lost a lock can't change what the lock protects.",
   BankKeepsMoney: "Transfers between accounts never change the total.",
+  NoPanic: "The code of the members, the simulator and the checkers never panics.",
   Stability: "A leader that works is not replaced again and again.",
 };

@@ -159,6 +159,11 @@ export interface Frame {
   onTheWay?: boolean;
   /** Problem explains why the last command failed. In that case nothing has changed. */
   problem?: Problem;
+  /**
+   * Panicked is set if the engine has panicked and closed the run. The frame then contains only
+   * Problem, and Link if there was a run.
+   */
+  panicked?: boolean;
 }
 
 /** CommandKind names the kind of a Command. */

@@ -6,12 +6,13 @@ import { everyPicture } from "../pictures";
 import { applyFigureOnly } from "../site";
 import { Player } from "../state/player";
 import { applyTheme } from "../state/theme";
+import { withStopAlert } from "../view/stopped";
 import { Front } from "./front";
 import { Show } from "./show";
 
 /** Starts the front page. */
 export function startFront(root: HTMLElement): void {
-  const player = new Player(() => new WorkerEngine());
+  const player = withStopAlert(new Player(() => new WorkerEngine()));
   const show = new Show(player, matchMedia("(prefers-reduced-motion: reduce)").matches);
   applyTheme();
   applyFigureOnly();

@@ -6,6 +6,7 @@ import { applyFigureOnly, partOf } from "../site";
 import { still } from "../state/motion";
 import { Player } from "../state/player";
 import { applyTheme, presenter } from "../state/theme";
+import { withStopAlert } from "../view/stopped";
 import { lessons, scenarioOf } from "./lessons";
 import { Overview } from "./overview";
 import { LessonPage } from "./page";
@@ -26,7 +27,7 @@ export function startLessons(root: HTMLElement): void {
       render(<Overview />, root);
       return;
     }
-    player ??= new Player(() => new WorkerEngine());
+    player ??= withStopAlert(new Player(() => new WorkerEngine()));
     run = new LessonRun(player, scenarioOf(name), still, () => presenter.value);
     render(<LessonPage key={name} text={text} run={run} />, root);
     scrollTo(0, 0);

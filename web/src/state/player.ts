@@ -70,6 +70,8 @@ export class Player {
   readonly scheduler = new RenderScheduler();
   /** Why the engine has stopped, "" while it runs. */
   readonly dead = signal("");
+  /** The link to the run in which the engine has panicked, starting with "#"; "" if there is none. */
+  readonly panicLink = signal("");
 
   /** Starts another engine, for work that must not disturb this one. */
   readonly newEngine: () => Engine;
@@ -381,7 +383,13 @@ export class Player {
     const engine = this.#engine;
     this.#asked = performance.now();
     try {
-      const frame = merge(this.frame.value, await engine.call(command));
+      const response = await engine.call(command);
+      if (response.panicked) {
+        this.panicLink.value = response.link ?? "";
+        this.stop(response.problem?.text ?? "panic");
+        return { frame: null, problem: response.problem };
+      }
+      const frame = merge(this.frame.value, response);
       if (frame.problem) this.#refused(command, frame.problem);
       // If the first scenario has an error, there is nothing to show.
       if (frame.members.length > 0) this.#show(frame, command);
@@ -410,12 +418,13 @@ export class Player {
 
   #died(reason: string): void {
     this.playing.value = false;
-    this.dead.value = reason;
+    this.dead.value ||= reason; // commands that were waiting fail too, and say less
   }
 
   #revive(): void {
     this.#engine.stop();
     this.#engine = this.newEngine();
     this.dead.value = "";
+    this.panicLink.value = "";
   }
 }

@@ -1,15 +1,11 @@
-package main
+package raftsim
 
-import (
-	"testing"
-
-	"github.com/castaway-kv/castaway/raftsim"
-)
+import "testing"
 
 // Whatever the reason for an event, the output has a name for it.
 func TestCausesHaveNames(t *testing.T) {
-	for _, c := range raftsim.Causes()[1:] {
-		if int(c) >= len(causes) || causes[c] == "" {
+	for _, c := range Causes()[1:] {
+		if int(c) >= len(causeNames) || c.Name() == "" {
 			t.Errorf("no name for the cause %q", c.Because("S1"))
 		}
 	}

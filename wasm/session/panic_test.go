@@ -1,0 +1,26 @@
+package session
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+// A panic gives a message and a link to the run, with the user's actions.
+func TestPanic(t *testing.T) {
+	s := New()
+	s.Do(Command{Kind: Open, Text: "castaway 1\nrun 5s\n"})
+	s.Do(Command{Kind: Act, Text: "crash S2"})
+	s.timeline.World().Derive(func(*raftsim.World, any) any { panic("planted") })
+	f := s.Do(Command{Kind: Advance, Time: int64(raftsim.Second)})
+	if !f.Panicked || f.Problem == nil || !strings.Contains(f.Problem.Text, "bug in Castaway (panic: planted)") {
+		t.Fatalf("panicked: %v, problem: %+v", f.Panicked, f.Problem)
+	}
+	if f = s.Do(Command{Kind: OpenLink, Text: f.Link}); f.Problem != nil {
+		t.Fatal(f.Problem)
+	}
+	if text := s.current().scenario.String(); !strings.Contains(text, "crash S2") {
+		t.Errorf("the link opens another run:\n%s", text)
+	}
+}
