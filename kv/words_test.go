@@ -12,7 +12,7 @@ func TestRequestWords(t *testing.T) {
 		{RangeRequest{Span: Prefix("")}, `get --prefix ""`},
 		{RangeRequest{Span: Span{"k", "\x00"}}, `get --from-key k`},
 		{RangeRequest{Span: Span{"a", "m"}, Revision: 7, Limit: 2, Serializable: true}, `get a m --rev=7 --limit=2 --consistency=s`},
-		{RangeRequest{Span: Span{Key: "k"}, Revision: -1, Limit: -1}, `get k`},
+		{RangeRequest{Span: Span{Key: "k"}, Revision: -1, Limit: -1}, `get k --rev=-1 --limit=-1`},
 		{
 			RangeRequest{
 				Span: Span{Key: "k"}, Order: SortDescend, Target: SortByMod, KeysOnly: true, CountOnly: true,

@@ -58,7 +58,7 @@ var samples = []struct {
 	{&raft.TimeoutNow{Term: 4}, "\x09\x01\x02" + "\x04"},
 	{
 		&raft.ForwardProposal{Term: 4, Leader: 2, Request: raft.RequestID{Member: 1, Incarnation: 2, Sequence: 3}, Data: "x", Number: 5},
-		"\x0a\x01\x02" + "\x04\x02" + "\x01\x02\x03" + "\x01x",
+		"\x0a\x01\x02" + "\x04\x02" + "\x01\x02\x03" + "\x01x" + "\x05",
 	},
 	{
 		&raft.ReadIndex{Term: 4, Request: raft.RequestID{Member: 1, Incarnation: 2, Sequence: 3}, Question: "x"},

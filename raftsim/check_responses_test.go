@@ -79,8 +79,10 @@ func TestResponsivenessFindsDroppedRequests(t *testing.T) {
 // Impatient clients and a long backlog are no violation.
 func TestResponsivenessAcceptsSlowClusters(t *testing.T) {
 	c := Default(3)
-	c.Batch, c.Network.Latency.Max = 1, 40*Millisecond
-	w := runBursts(t, c, 100, Millisecond, kv.PutRequest{Key: "k"})
+	c.Batch, c.Snapshots.Every = 1, 0
+	c.Network.Latency.Range = Range{100 * Millisecond, 100 * Millisecond}
+	c.Timing.Election = Range{300 * Millisecond, 400 * Millisecond}
+	w := runBursts(t, c, 1000, Millisecond, kv.PutRequest{Key: "k"})
 	last := w.Op(w.OpOfEffect(w.Effects() - 1))
 	if waited := last.Effect.At - last.Called; waited < maxResponseRounds*c.responseRound() {
 		t.Errorf("a backlog of %v is too short for this test", waited)

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
-	"slices"
 	"strconv"
 
 	"github.com/castaway-kv/castaway/linearize"
@@ -32,6 +31,10 @@ func (c *checking) verdict(v linearize.Verdict, e *explained) error {
 		v.Result = linearize.Undecided
 		e.Result, e.Reason = v.Result.String(), "no operation had an answer that can be judged"
 	}
+	if p := linearize.FirstBroken(e.Beyond); p != nil && v.Result != linearize.Violation {
+		v.Result = linearize.Violation
+		e.Result, e.Reason = v.Result.String(), p.Reason
+	}
 	e.Model, e.Guessed = c.model, c.guessed
 	e.Reason = named(e.Reason, e.client)
 	if err := c.print(&e.Explanation); err != nil {
@@ -42,14 +45,14 @@ func (c *checking) verdict(v linearize.Verdict, e *explained) error {
 			return failure{err}
 		}
 	}
-	broken := slices.ContainsFunc(e.Beyond, func(p linearize.Property) bool { return p.Result == linearize.Broken })
-	switch {
-	case v.Result == linearize.Violation || broken:
+	switch v.Result {
+	case linearize.Violation:
 		return errBroken
-	case v.Result == linearize.Linearizable:
+	case linearize.Linearizable:
 		return nil
+	default:
+		return errUndecided
 	}
-	return errUndecided
 }
 
 func (c *checking) print(e *linearize.Explanation) error {

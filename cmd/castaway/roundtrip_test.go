@@ -60,6 +60,9 @@ func checkHistoryRoundTrip(t rapid.TB, r *scenario.Result, check func(input []by
 			t.Fatalf("wrote\n%s\nread\n%s", want, got)
 		}
 	}
+	if want == statusOK && r.Verdict.Answered == 0 {
+		want = statusUndecided // nor does one without a response
+	}
 	inFile := linearize.CheckRecord(&linearize.Record{History: r.History, Applied: r.World.AppliedLog()})
 	if r.Verdict.Result == linearize.Violation || linearize.FirstBroken(inFile) != nil {
 		want = statusFailed

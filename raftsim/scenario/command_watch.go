@@ -22,6 +22,9 @@ func parseWatch(r *reader, stops []string) (raftsim.Watch, error) {
 	if err != nil {
 		return watch, err
 	}
+	if watch.Start < 0 {
+		return watch, fmt.Errorf(`--rev: expected a number of at least 0, found "%d"`, watch.Start)
+	}
 	if watch.Span, err = span.span(args); err != nil {
 		return watch, err
 	}
