@@ -34,7 +34,7 @@ type ProposeBatch struct {
 type Read struct {
 	Request RequestID
 	// Question, if not empty, is for the driver of the leader: it asks what is not in the log, such
-	// as a reading of the leader's clock. If this member leads, it is ignored.
+	// as a reading of the leader's clock. It is not passed on if this member leads.
 	Question string
 }
 
