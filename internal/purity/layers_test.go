@@ -11,11 +11,17 @@ const module = "github.com/castaway-kv/castaway"
 // layers lists the top directories that contain Go packages, the highest first. A package imports
 // packages of its own directory and of those below. docs/ARCHITECTURE.md shows the same order.
 var layers = []string{
-	"cmd", "web", "wasm", "lessons", "simtest", "fuzz", "server", "raftsim", "linearize", "replica", "raft", "kv", "examples", "internal",
+	"cmd", "web", "wasm", "lessons", "etcdtest", "rafttest", "simtest", "fuzz", "server",
+	"raftsim", "linearize", "replica", "raft", "kv", "examples", "internal",
 }
 
 // pureLayers lists the layers whose packages must be pure.
 var pureLayers = []string{"fuzz", "raftsim", "linearize", "replica", "raft", "kv", "internal"}
+
+// isPure reports whether a package of this module, given by its import path, must be pure.
+func isPure(path string) bool {
+	return slices.Contains(pureLayers, layerOf(path)) && path != module+"/internal/cputime"
+}
 
 // sees restricts the imports of a layer to some of the packages below it. A
 // specification that shared code with the store would share its bugs. A path that
@@ -89,7 +95,7 @@ func within(path, p string) bool {
 func refusedAsImpure(layer, path string) string {
 	switch {
 	case within(path, module+"/"):
-		if !slices.Contains(pureLayers, layerOf(path)) {
+		if !isPure(path) {
 			return "it is not pure: a pure package imports only pure packages"
 		}
 	case !slices.Contains(pureImports, path) && !slices.Contains(layerImports[layer], path):

@@ -55,7 +55,9 @@ func readModule(t *testing.T, fset *token.FileSet) []pkg {
 
 func notOurs(path, name string) bool {
 	_, err := os.Stat(filepath.Join(path, "go.mod"))
-	return err == nil || name == "testdata" || name == "node_modules" || name[0] == '.' || name[0] == '_'
+	// The playground may be built while this test runs.
+	built := path == filepath.Join(root, "bin") || filepath.Dir(path) == filepath.Join(root, "web")
+	return err == nil || built || name == "testdata" || name[0] == '.' || name[0] == '_'
 }
 
 func readPackage(path string, fset *token.FileSet) (pkg, error) {
@@ -120,7 +122,7 @@ func TestPurePackages(t *testing.T) {
 	imports := exports(t, fset)
 	var seen []string
 	for _, p := range readModule(t, fset) {
-		if !slices.Contains(pureLayers, layerOf(p.dir)) {
+		if !isPure(p.path()) {
 			continue
 		}
 		seen = append(seen, layerOf(p.dir))

@@ -27,7 +27,10 @@ import (
 func TestCastaway(t *testing.T) { rafttest.Run(t, rafttest.Labrpc(Make)) }
 `
 
-const rafttest = "github.com/castaway-kv/castaway/rafttest"
+const (
+	ownModule = "github.com/castaway-kv/castaway"
+	rafttest  = ownModule + "/rafttest"
+)
 
 // build compiles the package with the test, and returns the program. Without a program, output says why it does not build.
 //
@@ -114,7 +117,7 @@ func prepare(ctx context.Context) error {
 // workspace writes a go.work to dir, with the given modules and the version of rafttest to which this program belongs. It returns its name.
 func workspace(dir string, modules ...string) (string, error) {
 	_, source, _, _ := runtime.Caller(0)
-	source = filepath.Dir(filepath.Dir(source))
+	source = filepath.Join(filepath.Dir(source), "..", "..")
 	if _, err := os.Stat(filepath.Join(source, "go.mod")); err != nil || strings.Contains(source, "@") { // it is no checkout
 		version, err := ownVersion()
 		if err != nil {
@@ -124,7 +127,7 @@ func workspace(dir string, modules ...string) (string, error) {
 		if err := os.Mkdir(source, 0o700); err != nil {
 			return "", err
 		}
-		text := fmt.Appendf(nil, "module version\n\ngo 1.26.0\n\nrequire %s %s\n", rafttest, version)
+		text := fmt.Appendf(nil, "module version\n\ngo 1.26.0\n\nrequire %s %s\n", ownModule, version)
 		if err := os.WriteFile(filepath.Join(source, "go.mod"), text, 0o600); err != nil {
 			return "", err
 		}
@@ -142,7 +145,7 @@ func ownVersion() (string, error) {
 	info, _ := debug.ReadBuildInfo()
 	if info != nil {
 		for _, m := range append(info.Deps, &info.Main) {
-			if m.Path == rafttest {
+			if m.Path == ownModule {
 				return m.Version, nil
 			}
 		}

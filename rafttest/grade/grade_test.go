@@ -94,8 +94,17 @@ func contents(t *testing.T, dir string) map[string]string {
 	return files
 }
 
-func TestGrade(t *testing.T) {
+// goOffline downloads what rafttest needs, and then forbids further downloads.
+func goOffline(t *testing.T) {
+	t.Helper()
+	if err := prepare(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 	t.Setenv("GOPROXY", "off")
+}
+
+func TestGrade(t *testing.T) {
+	goOffline(t)
 	dir, out := t.TempDir(), t.TempDir()
 	handIn(t, dir+"/Zoë [7], B.Sc.")
 	handIn(t, dir+"/bob", "rafts.None", "rafts.TimerResetByEverything")
@@ -175,7 +184,7 @@ const endless = `func init() {
 type role int`
 
 func TestTimeout(t *testing.T) {
-	t.Setenv("GOPROXY", "off")
+	goOffline(t)
 	dir := t.TempDir()
 	handIn(t, dir+"/heidi", "type role int", endless)
 	if got := grade(t, t.TempDir(), "-timeout", "2s", dir+"/heidi")["heidi"]; got.Result != timedOut {
@@ -192,7 +201,7 @@ func (c canceler) Write(p []byte) (int, error) {
 }
 
 func TestInterrupt(t *testing.T) {
-	t.Setenv("GOPROXY", "off")
+	goOffline(t)
 	dir, out := t.TempDir(), t.TempDir()
 	handIn(t, dir+"/grace", "func Make(", "func Build(")
 	handIn(t, dir+"/heidi", "type role int", endless)

@@ -21,9 +21,12 @@ export function Doors() {
       </a>
       <div class="door" id="test">
         <h2>Test your own</h2>
-        <p>Run your program with etcd's own client, against a cluster that breaks.</p>
+        <p>
+          Run your program with etcd's own client, against a cluster that breaks. Add your clone of Castaway
+          to your Go module, and import <code>etcdtest</code>:
+        </p>
         <pre>
-          <i>$ </i>go get github.com/castaway-kv/castaway/etcdtest@latest
+          <i>$ </i>go work init . ~/castaway
         </pre>
         <p>
           Or have you written Raft yourself? <a href={yourRaft}>Test it in three minutes</a>, and see what

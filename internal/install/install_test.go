@@ -1,0 +1,210 @@
+//go:build unix
+
+// Package install follows the guides as a new user does: in an empty directory, with the commands and the code that
+// they show.
+package install
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+const (
+	module = "github.com/castaway-kv/castaway"
+	root   = "../.."
+)
+
+// guide describes the first steps of a page.
+type guide struct {
+	page string
+	// hasRaft is set if the reader starts with a module that contains a Raft.
+	hasRaft bool
+	// file is where the reader pastes the page's first Go code.
+	file string
+	// command runs that code. Its output must contain want.
+	command, want string
+	needsGRPC     bool
+}
+
+var applications = guide{
+	page: "APPLICATIONS.md", file: "seats_test.go", needsGRPC: true,
+	command: "go test -run 'TestBook/seed=0$'", want: "is taken, and nobody else books seats",
+}
+
+var guides = []guide{
+	applications,
+	{
+		page: "YOUR-RAFT.md", file: "castaway_test.go", hasRaft: true,
+		command: "go test -v -run Castaway .", want: "The likely mistake: " + mistake,
+	},
+	{page: "TESTING.md", file: "votes_test.go", command: "go test", want: "PASS\nok"},
+	{page: "INSTALL.md", file: "main.go", command: "go run .", want: "linearizable (1 operation"},
+}
+
+func TestFromClone(t *testing.T) {
+	shell{dir: root}.succeed(t, "go mod download")
+	offline := []string{"GOPROXY=off", "GOSUMDB=off"}
+	for _, g := range guides {
+		t.Run(g.page, func(t *testing.T) {
+			g.run(t, g.setUp(t, offline, codeBlock(t, g.page, "sh", "~/castaway")))
+		})
+	}
+	t.Run("GRADING.md", func(t *testing.T) { grade(t, offline, "~/castaway") })
+	t.Run("site", func(t *testing.T) {
+		script, prompt := "go mod init example.com/seats", regexp.MustCompile(`<i>\$ </i>(.*)`)
+		for _, match := range prompt.FindAllStringSubmatch(read(t, "web/src/front/doors.tsx"), -1) {
+			script += "\n" + match[1]
+		}
+		applications.setUp(t, offline, script)
+	})
+}
+
+// With a new module cache, all dependencies must be compiled again. So -short only resolves and downloads them.
+func TestPublished(t *testing.T) {
+	shell{dir: root}.succeed(t, "go mod download")
+	env := publish(t)
+	for _, g := range guides {
+		t.Run(g.page, func(t *testing.T) {
+			if user := g.setUp(t, env, codeBlock(t, g.page, "sh", "go get ")); !testing.Short() {
+				g.run(t, user)
+			}
+		})
+	}
+	if testing.Short() {
+		return
+	}
+	t.Run("GRADING.md", func(t *testing.T) { grade(t, env, "@latest") })
+	t.Run("command", func(t *testing.T) {
+		user := shell{t.TempDir(), env}
+		user.succeed(t, "export GOBIN=$PWD\n"+codeBlock(t, "INSTALL.md", "sh", "go install "))
+		if got := user.succeed(t, "./castaway version"); !strings.HasPrefix(got, "castaway v0.1.0 ") {
+			t.Errorf("castaway version prints %q", got)
+		}
+	})
+}
+
+// setUp pastes the guide's code into an empty directory, runs script there, and checks what the code then depends on.
+func (g guide) setUp(t *testing.T, env []string, script string) shell {
+	user := shell{t.TempDir(), env}
+	if g.hasRaft {
+		writeRaft(t, user.dir)
+	}
+	// A guide either shows the code first, or the commands. go get and go mod tidy notice the difference.
+	page, code := read(t, "docs/"+g.page), codeBlock(t, g.page, "go", "package ")
+	if strings.Index(page, code) < strings.Index(page, script) {
+		write(t, filepath.Join(user.dir, g.file), code)
+		user.succeed(t, script)
+	} else {
+		user.succeed(t, script)
+		write(t, filepath.Join(user.dir, g.file), code)
+	}
+	packages := user.succeed(t, "go list -deps -test .")
+	if got := strings.Contains(packages, "google.golang.org/grpc"); got != g.needsGRPC {
+		t.Errorf("depends on gRPC: %v, want %v\n%s", got, g.needsGRPC, packages)
+	}
+	return user
+}
+
+func (g guide) run(t *testing.T, user shell) {
+	if page := read(t, "docs/"+g.page); !strings.Contains(page, g.command) || !strings.Contains(page, g.file) {
+		t.Fatalf("the page must mention %q and %q", g.command, g.file)
+	}
+	if got, err := user.run(t, g.command); !strings.Contains(got, g.want) { // some guides show a failing test
+		t.Errorf("%s: %v, want %q in the output:\n%s", g.command, err, g.want, got)
+	}
+}
+
+// grade runs the commands of the grading guide that contain marker, on one submission.
+func grade(t *testing.T, env []string, marker string) {
+	user := shell{t.TempDir(), env}
+	writeRaft(t, filepath.Join(user.dir, "submissions", "ann"))
+	if got := user.succeed(t, codeBlock(t, "GRADING.md", "sh", marker)); !strings.Contains(got, mistake) {
+		t.Errorf("want %q in the output:\n%s", mistake, got)
+	}
+}
+
+// mistake is the bug in the Raft of writeRaft. The first run finds it.
+const mistake = "the lock is held during an RPC"
+
+// writeRaft writes a student's module to dir.
+func writeRaft(t *testing.T, dir string) {
+	const rafts = "rafttest/internal/rafts"
+	write(t, filepath.Join(dir, "go.mod"), "module student\n\ngo 1.22\n")
+	rewrite := strings.NewReplacer(
+		module+"/"+rafts, "student/rafts", "package mutex", "package raft", "rafts.None", "rafts.LockHeldOverRPC")
+	for from, to := range map[string]string{rafts: "rafts", rafts + "/labrpc": "rafts/labrpc", rafts + "/mutex": "."} {
+		entries, err := os.ReadDir(filepath.Join(root, from))
+		must(t, err)
+		for _, entry := range entries {
+			if name := entry.Name(); strings.HasSuffix(name, ".go") && !strings.HasSuffix(name, "_test.go") {
+				write(t, filepath.Join(dir, to, name), rewrite.Replace(read(t, from+"/"+name)))
+			}
+		}
+	}
+}
+
+// codeBlock returns the first block of a page in docs that has the language and contains marker.
+func codeBlock(t *testing.T, page, language, marker string) string {
+	t.Helper()
+	for _, block := range strings.Split(read(t, "docs/"+page), "```"+language+"\n")[1:] {
+		if block, _, _ = strings.Cut(block, "```"); strings.Contains(block, marker) {
+			return block
+		}
+	}
+	t.Fatalf("%s has no %s block with %q", page, language, marker)
+	return ""
+}
+
+// shell runs scripts in dir. In them, ~/castaway is the checkout, and any other ~ is dir.
+type shell struct {
+	dir string
+	env []string
+}
+
+func (s shell) run(t *testing.T, script string) (string, error) {
+	checkout, err := filepath.Abs(root)
+	must(t, err)
+	script = strings.NewReplacer("~/castaway", `"$1"`, "~/", `"$2"/`).Replace(script)
+	cmd := exec.CommandContext(t.Context(), "sh", "-ec", script, "sh", checkout, s.dir)
+	cmd.Dir = s.dir
+	cmd.Env = append(cmd.Environ(), s.env...)
+	if s.dir != root {
+		cmd.Env = append(cmd.Env, "GOWORK=", "TMPDIR="+t.TempDir()) // the Makefile turns workspaces off
+	}
+	out, err := cmd.CombinedOutput()
+	return string(out), err
+}
+
+func (s shell) succeed(t *testing.T, script string) string {
+	t.Helper()
+	out, err := s.run(t, script)
+	if err != nil {
+		t.Fatalf("%s\n%v\n%s", script, err, out)
+	}
+	return out
+}
+
+// read returns a file of the checkout.
+func read(t *testing.T, name string) string {
+	t.Helper()
+	content, err := os.ReadFile(filepath.Join(root, name))
+	must(t, err)
+	return string(content)
+}
+
+func write(t *testing.T, name, content string) {
+	t.Helper()
+	must(t, os.MkdirAll(filepath.Dir(name), 0o700))
+	must(t, os.WriteFile(name, []byte(content), 0o600))
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
