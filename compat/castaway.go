@@ -48,7 +48,7 @@ func (c *Castaway) Compacted() int64 { return int64(c.machine.Store().Compacted(
 // of it. The error says what was wrong by itself, whatever etcd does: a state that
 // changed though there was an error, or in a clone.
 func (c *Castaway) Do(step Step) (Outcome, error) {
-	c.now += time.Second / 1000
+	c.now += stepInterval
 	before := c.machine.Clone()
 	hash := before.Hash()
 	var o Outcome

@@ -2,6 +2,7 @@ package compat
 
 import (
 	"errors"
+	"sync"
 	"testing"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -35,10 +36,11 @@ func TestMistakesAreFound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const nowhere, anywhere = -1, -2
+	const nowhere = -1
 	closing := len(program)
 	rightly := func(step Step) Step { return step }
 	nothing := func(*Outcome) {}
+	var once sync.Once
 	for name, test := range map[string]struct {
 		do   func(Step) Step
 		say  func(*Outcome)
@@ -63,12 +65,15 @@ func TestMistakesAreFound(t *testing.T) {
 			}
 			return step
 		}, nothing, 6},
-		"an event that is not told": {rightly, func(o *Outcome) { o.Deliveries = nil }, anywhere},
+		"an event that is not told": {rightly, func(o *Outcome) { o.Deliveries = nil }, 1},
+		"wrong only the first time": {rightly, func(o *Outcome) { once.Do(func() { o.Answer = "" }) }, 0},
 		"another text":              {rightly, func(o *Outcome) { o.Answer += " " }, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			err := compare(program, func() player { return wrong{NewCastaway(), test.do, test.say} })
+			ours, err := record(program, wrong{NewCastaway(), test.do, test.say})
+			must(t, err)
+			err = ours.compareWithEtcd(t)
 			var d *Difference
 			switch {
 			case test.step == nowhere:
@@ -77,7 +82,7 @@ func TestMistakesAreFound(t *testing.T) {
 				}
 			case !errors.As(err, &d):
 				t.Fatalf("it was not found: %v", err)
-			case test.step != anywhere && d.Step != test.step:
+			case d.Step != test.step:
 				t.Fatalf("found at step %d instead of %d: %v", d.Step, test.step, err)
 			}
 		})

@@ -67,6 +67,8 @@ func TestCluster(t *testing.T) {
 	record, saved := filepath.Join(t.TempDir(), "history"), filepath.Join(t.TempDir(), "run")
 	cluster, endpoints := startCluster(t, "--record", record, "--save", saved)
 	client := etcdctl{buildEtcdctl(t), endpoints, t.TempDir()}
+	// The new leader's term depends on the moment of the crash.
+	consequences := map[string][]string{"crash leader": {"crashes", "leads term"}, "restart": {"restarts"}}
 	for _, step := range []struct{ line, want string }{
 		{"etcdctl put a 1", "OK\n"},
 		{"etcdctl member list | wc -l", "3\n"},
@@ -81,7 +83,9 @@ func TestCluster(t *testing.T) {
 	} {
 		if step.want == "" {
 			cluster.say(t, step.line)
-			cluster.await(t, map[string]string{"crash leader": "leads term 2", "restart": "restarts"}[step.line])
+			for _, event := range consequences[step.line] {
+				cluster.await(t, event)
+			}
 		} else if got := client.run(t, step.line); !strings.HasPrefix(got, step.want) {
 			t.Errorf("%s: %q, want %q", step.line, got, step.want)
 		}

@@ -50,7 +50,7 @@ func TestConcurrency(t *testing.T) {
 	var all sync.WaitGroup
 	for w := range workers {
 		all.Go(func() {
-			session, err := concurrency.NewSession(client)
+			session, err := concurrency.NewSession(client, concurrency.WithTTL(3600))
 			if err != nil {
 				t.Error(err)
 				return

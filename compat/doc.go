@@ -5,9 +5,9 @@
 // case in testdata. The differences that are meant are in docs/ETCD.md.
 //
 // The judge is a whole etcd server, of one member, in this process: a fresh one
-// for each program, spoken to by gRPC over memory. That costs some ten
+// for each program, spoken to by gRPC over memory, in virtual time. That costs some ten
 // milliseconds, so nothing needs to be imitated or reset. Ours is the state machine
 // of kv, behind a translation of its words.
 //
-// It is a module of its own, so that nothing of etcd becomes a dependency of ours.
+// It is a module of its own, so that etcd's server does not become a dependency of ours.
 package compat

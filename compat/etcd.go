@@ -51,9 +51,8 @@ const (
 func init() {
 	// A log of its usual 64 MB would be written for every program.
 	wal.SegmentSizeBytes = 64 * 1024
-	// Lagging watchers are looked after at this interval; only the waiting is
-	// shorter than with the usual 100 ms.
-	watchResyncPeriod = 2 * time.Millisecond
+	// Lagging watchers catch up by 1,000 revisions at this interval. They must finish before the next step.
+	watchResyncPeriod = stepInterval / 4
 }
 
 //go:linkname watchResyncPeriod go.etcd.io/etcd/server/v3/storage/mvcc.watchResyncPeriod

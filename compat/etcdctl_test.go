@@ -13,7 +13,6 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
 )
@@ -25,7 +24,7 @@ var varying = []struct {
 }{
 	{regexp.MustCompile(`"(cluster_id|member_id|memberID|ID|id|lease|leader|raft_?[tT]erm|raft(Applied)?Index|dbSize(InUse)?|hash)":[1-9]\d*`), `"$1":N`},
 	{regexp.MustCompile(`"(ClusterID|MemberID|ID|Lease|Leader|Raft(Term|Index|AppliedIndex)|DBSize(InUse)?|Hash)" : [1-9a-f][0-9a-f]*`), `"$1" : N`},
-	{regexp.MustCompile(`("ttl":|"TTL" : )9\d\d\b`), "${1}N"}, // what is left of 1000 s
+	{regexp.MustCompile(`("ttl":|"TTL" : )[1-9]\d\d\b`), "${1}N"}, // what is left of 1000 s
 	{regexp.MustCompile(`\b[0-9a-f]{13,16}\b`), "ID"},
 	{regexp.MustCompile(`\b[\d.]+([mµ]?s\b| [kM]?B\b|%)`), "N"},
 	{regexp.MustCompile(`(memberID: ?|ENDPOINT, |│ +)\d+\b`), "${1}N"},
@@ -57,6 +56,9 @@ func (e etcdctl) command(ctx context.Context, script string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "sh", "-c", functions+script)
 	cmd.Dir = e.dir
 	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(e.program)+":"+os.Getenv("PATH"))
+	for _, timeout := range []string{"DIAL", "COMMAND", "KEEPALIVE"} { // the defaults are 2 to 6 seconds
+		cmd.Env = append(cmd.Env, "ETCDCTL_"+timeout+"_TIMEOUT=1h")
+	}
 	if e.endpoint != "" {
 		cmd.Env = append(cmd.Env, "ETCDCTL_ENDPOINTS="+e.endpoint, "endpoint="+e.endpoint)
 	}
@@ -68,11 +70,10 @@ func (e etcdctl) command(ctx context.Context, script string) *exec.Cmd {
 // run returns what a line prints, and with which status it ends.
 func (e etcdctl) run(t *testing.T, line string) string {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
+	ctx := beforeTimeout(t)
 	out, err := e.command(ctx, ": >printed; "+line).CombinedOutput()
 	if ctx.Err() != nil {
-		t.Errorf("%s: takes longer than a minute", line)
+		t.Errorf("%s: did not finish", line)
 	}
 	if err != nil {
 		out = append(out, err.Error()...)

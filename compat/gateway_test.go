@@ -16,7 +16,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 )
 
 // request is a line of testdata/gateway.requests.
@@ -71,13 +70,16 @@ func (r request) newAnswer(status int, h http.Header, body *bufio.Reader) (answe
 // varyingJSON is what differs between any two servers.
 var varyingJSON = regexp.MustCompile(`"(raft_?[tT]erm|raft(Applied)?Index|dbSize(InUse)?)":"\d+"|"hash":\d+|"\d{13,20}"|"clientURLs":\[[^]]*\]`)
 
+// remainingTTL matches what is left of a lease of 1000 s.
+var remainingTTL = regexp.MustCompile(`"TTL":"\d{3}"`)
+
 func normalJSON(line string) string {
 	line = strings.ReplaceAll(line, "\u00a0", " ") // protobuf's errors have either, by chance
 	var compact bytes.Buffer
 	if json.Compact(&compact, []byte(line)) != nil {
 		return line
 	}
-	return varyingJSON.ReplaceAllString(compact.String(), "…")
+	return varyingJSON.ReplaceAllString(remainingTTL.ReplaceAllString(compact.String(), `"TTL":N`), "…")
 }
 
 // curl asks with the program.
@@ -159,9 +161,7 @@ func TestGateway(t *testing.T) {
 					r := parseRequest(t, line)
 					var answers [2]answer
 					for i, p := range []process{etcd, castaway} {
-						ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-						answers[i], err = ask(ctx, r, p.socket(scheme), scheme+"://localhost"+r.path)
-						cancel()
+						answers[i], err = ask(beforeTimeout(t), r, p.socket(scheme), scheme+"://localhost"+r.path)
 						if err != nil {
 							t.Errorf("%s: %v", line, err)
 						}

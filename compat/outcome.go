@@ -41,15 +41,6 @@ func (o *Outcome) sort() {
 	})
 }
 
-// perStream counts the messages on each stream.
-func (o *Outcome) perStream() map[int]int {
-	counts := map[int]int{}
-	for _, d := range o.Deliveries {
-		counts[d.Stream]++
-	}
-	return counts
-}
-
 // String is the outcome as text, a line for the answer and for each message.
 func (o Outcome) String() string {
 	var lines []string

@@ -64,7 +64,7 @@ etcdctl lease timetolive $(lease) --keys | sed 's/remaining([0-9]*s)//'
 etcdctl endpoint hashkv | cut -d, -f2
 `
 
-const awaitHealth = "until etcdctl endpoint health --dial-timeout 200ms --command-timeout 200ms >health 2>&1; do sleep 0.05; done\n"
+const awaitHealth = "until etcdctl endpoint health >health 2>&1; do sleep 0.05; done\n"
 
 // sameData compares what two servers have of someHistory.
 func sameData(t *testing.T, from, to etcdctl) {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/protobuf/encoding/prototext"
@@ -59,12 +58,6 @@ func (s Step) String() string {
 		text += " " + fields
 	}
 	return text
-}
-
-// wait is how long to wait, if the step is a wait.
-func (s Step) wait() (time.Duration, bool) {
-	d, ok := s.Request.(*durationpb.Duration)
-	return d.AsDuration(), ok
 }
 
 func (s Step) verb() string {

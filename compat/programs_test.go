@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -16,7 +15,7 @@ import (
 // wrong, and what random programs have found.
 func TestCases(t *testing.T) {
 	eachCase(t, func(t *testing.T, p Program) {
-		if err := Compare(p); err != nil {
+		if err := Compare(t, p); err != nil {
 			t.Fatal(err)
 		}
 	})
@@ -47,20 +46,14 @@ func eachCase(t *testing.T, test func(*testing.T, Program)) {
 // TestPrograms runs random programs. When one fails, keep its shortest form in
 // testdata, by a name that says what was wrong.
 func TestPrograms(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		if err := Compare(Generate(t)); err != nil {
-			t.Fatal(err)
-		}
-	})
+	rapid.Check(t, func(rt *rapid.T) { must(rt, Compare(t, Generate(rt))) })
 }
 
-// TestExpiry runs random programs in which a lease runs out half-way: a few, all
-// at the same time, as that takes seconds.
+// TestExpiry runs random programs in which a lease runs out half-way.
 func TestExpiry(t *testing.T) {
 	t.Parallel()
 	const id = 50
 	programs := rapid.Custom(Generate)
-	var all sync.WaitGroup
 	for i := range 12 {
 		p := Program{{Request: &pb.LeaseGrantRequest{ID: id, TTL: minLeaseTTL}}}
 		p = append(p, outlasting(programs.Example(2*i))...)
@@ -69,13 +62,8 @@ func TestExpiry(t *testing.T) {
 		}
 		p = append(p, Step{Request: &durationpb.Duration{Seconds: 3}})
 		p = append(p, outlasting(programs.Example(2*i+1))...)
-		all.Go(func() {
-			if err := Compare(p); err != nil {
-				t.Error(err)
-			}
-		})
+		must(t, Compare(t, p))
 	}
-	all.Wait()
 }
 
 // outlasting makes all leases outlast the wait: when several run out together,

@@ -1,10 +1,8 @@
 package compat
 
 import (
-	"context"
 	"os/exec"
 	"testing"
-	"time"
 )
 
 // pythonWithClient returns a Python that has a module. Debian's is only for Debian's Python.
@@ -28,8 +26,7 @@ func TestPython(t *testing.T) {
 	for name, start := range map[string]func(*testing.T, ...string) process{"etcd": startRealEtcd, "castaway": startCastaway} {
 		t.Run(name, func(t *testing.T) {
 			server := start(t)
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			defer cancel()
+			ctx := beforeTimeout(t)
 			if out, err := exec.CommandContext(ctx, python, "testdata/client.py", server.plain).CombinedOutput(); err != nil {
 				t.Errorf("%v\n%s", err, out)
 			}

@@ -2,8 +2,8 @@ package compat
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"testing/synctest"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -13,11 +13,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 )
 
-// Remote plays a program's steps to a server by its gRPC API.
+// Remote plays a program's steps to a server by its gRPC API. Both must be in the same synctest bubble.
 type Remote struct {
-	// Patience is how long it waits for a message of a watch that should come.
-	Patience time.Duration
-
 	ctx         context.Context
 	cancel      context.CancelFunc
 	kv          pb.KVClient
@@ -26,9 +23,6 @@ type Remote struct {
 	maintenance pb.MaintenanceClient
 	keepAlive   pb.Lease_LeaseKeepAliveClient
 	streams     map[int]*watchStream
-	probe       *watchStream
-	// sent, if not nil, is called after each request on a watch stream.
-	sent func()
 }
 
 // watchStream is a stream of watches with what has come on it.
@@ -42,7 +36,6 @@ type watchStream struct {
 func NewRemote(conn grpc.ClientConnInterface) *Remote {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Remote{
-		Patience:    2 * time.Second,
 		ctx:         ctx,
 		cancel:      cancel,
 		kv:          pb.NewKVClient(conn),
@@ -56,10 +49,8 @@ func NewRemote(conn grpc.ClientConnInterface) *Remote {
 // Close ends the streams.
 func (r *Remote) Close() { r.cancel() }
 
-// Do plays a step and returns what came of it. On stream n it waits for expect[n]
-// messages, until it loses patience; if more come, they show here or at one of
-// the next steps.
-func (r *Remote) Do(step Step, expect map[int]int) (Outcome, error) {
+// Do plays a step and returns its outcome, with all that the server sends to watchers until the next step is due.
+func (r *Remote) Do(step Step) (Outcome, error) {
 	var o Outcome
 	var err error
 	switch request := step.Request.(type) {
@@ -79,9 +70,11 @@ func (r *Remote) Do(step Step, expect map[int]int) (Outcome, error) {
 	if err != nil {
 		return o, fmt.Errorf("%s: %w", step, err)
 	}
-	for n := range r.streams {
-		for _, response := range r.receive(n, expect[n]) {
-			o.deliver(n, response)
+	time.Sleep(stepInterval)
+	synctest.Wait()
+	for n, stream := range r.streams {
+		for len(stream.received) > 0 {
+			o.deliver(n, <-stream.received)
 		}
 	}
 	o.sort()
@@ -136,33 +129,7 @@ func (r *Remote) doWatch(number int, request *pb.WatchRequest) error {
 	if err != nil {
 		return err
 	}
-	if err := r.ask(stream, request); err != nil {
-		return err
-	}
-	if request.GetCreateRequest().GetStartRevision() > 0 {
-		return r.catchUp()
-	}
-	return nil
-}
-
-// ask sends a request on a watch stream.
-func (r *Remote) ask(stream *watchStream, request *pb.WatchRequest) error {
-	err := stream.Send(request)
-	if err == nil && r.sent != nil && !isEmpty(request) {
-		r.sent()
-	}
-	return err
-}
-
-// isEmpty reports whether a request asks for nothing, which servers ignore.
-func isEmpty(r *pb.WatchRequest) bool {
-	switch r := r.RequestUnion.(type) {
-	case *pb.WatchRequest_CreateRequest:
-		return r.CreateRequest == nil
-	case *pb.WatchRequest_CancelRequest:
-		return r.CancelRequest == nil
-	}
-	return r.RequestUnion == nil
+	return stream.Send(request)
 }
 
 func (r *Remote) stream(number int) (*watchStream, error) {
@@ -184,7 +151,6 @@ func (r *Remote) openStream() (*watchStream, error) {
 	}
 	stream := &watchStream{client, make(chan *pb.WatchResponse, 1024)}
 	go func() {
-		defer close(stream.received)
 		for {
 			response, err := client.Recv()
 			if err != nil {
@@ -194,66 +160,4 @@ func (r *Remote) openStream() (*watchStream, error) {
 		}
 	}()
 	return stream, nil
-}
-
-// receive waits for count messages of a stream, and takes any more that are there.
-func (r *Remote) receive(number, count int) (responses []*pb.WatchResponse) {
-	received := r.streams[number].received
-	deadline := time.NewTimer(r.Patience)
-	defer deadline.Stop()
-	for len(responses) < count || len(received) > 0 {
-		select {
-		case response, ok := <-received:
-			if !ok {
-				return responses
-			}
-			responses = append(responses, response)
-		case <-deadline.C:
-			return responses
-		}
-	}
-	return responses
-}
-
-// catchUp returns when the server has looked after all its lagging watchers once:
-// when a watcher made after them has what it waits for, which is the newest
-// revision. Watchers that lag when the next step comes are another story, and
-// whether they do is chance.
-func (r *Remote) catchUp() error {
-	all, end := []byte{0}, []byte{0}
-	now, err := r.kv.Range(r.ctx, &pb.RangeRequest{Key: all, RangeEnd: end, CountOnly: true, Serializable: true})
-	if err != nil {
-		return err
-	}
-	if now.Header.Revision == 1 {
-		time.Sleep(20 * watchResyncPeriod) // nothing that a probe could wait for
-		return nil
-	}
-	if r.probe == nil {
-		if r.probe, err = r.openStream(); err != nil {
-			return err
-		}
-	}
-	err = r.ask(r.probe, &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{
-		Key: all, RangeEnd: end, StartRevision: now.Header.Revision,
-	}}})
-	if err != nil {
-		return err
-	}
-	deadline := time.After(5 * r.Patience)
-	for {
-		select {
-		case response, ok := <-r.probe.received:
-			switch {
-			case !ok:
-				return errors.New("the stream of the probe ended")
-			case len(response.Events) > 0:
-				return r.ask(r.probe, &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CancelRequest{CancelRequest: &pb.WatchCancelRequest{
-					WatchId: response.WatchId,
-				}}})
-			}
-		case <-deadline:
-			return errors.New("the probe got no event")
-		}
-	}
 }

@@ -3,8 +3,9 @@ package compat
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
+	"testing"
+	"testing/synctest"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -27,13 +28,12 @@ func (d *Difference) Error() string {
 
 func indent(text string) string { return "    " + strings.ReplaceAll(text, "\n", "\n    ") }
 
-// errTooSlow: a program took so long that the clock of etcd, which is a real one,
-// may be a second ahead of ours.
-var errTooSlow = errors.New("too slow to compare what remains of leases")
+// etcdAttempts is how often etcd may run a program. Its results depend on map order and on goroutine scheduling, so
+// ours must equal those of any one attempt. Our store is deterministic, and runs the program once.
+const etcdAttempts = 3
 
-// attempts to see a difference: etcd is full of threads, so only one that it
-// shows each time counts.
-const attempts = 3
+// stepInterval is the virtual time between two steps of a program.
+const stepInterval = time.Millisecond
 
 // player is a store that plays a program's steps.
 type player interface {
@@ -49,68 +49,76 @@ type player interface {
 // Compare runs a program on both stores, and at its end compares the contents at
 // each revision and what is left of the leases. The error is a *Difference, or
 // says what is wrong with our store by itself, or why etcd couldn't be asked.
-func Compare(p Program) error {
-	return compare(p, func() player { return NewCastaway() })
+//
+// etcd runs in a synctest bubble, so that remaining TTLs do not depend on the speed of the machine.
+func Compare(t *testing.T, p Program) error {
+	ours, err := record(p, NewCastaway())
+	if err != nil {
+		return err
+	}
+	return ours.compareWithEtcd(t)
 }
 
-func compare(p Program, fresh func() player) error {
-	var err error
-	for range attempts {
-		if err = compareOnce(p, fresh()); err == nil {
-			return nil
+// recording is what our store did in its only run of a program.
+type recording struct {
+	program Program
+	// steps are the program and its closing steps. Each has one outcome.
+	steps    Program
+	outcomes []Outcome
+}
+
+// record runs a program and its closing steps on our store.
+func record(p Program, ours player) (*recording, error) {
+	r := &recording{program: p}
+	if err := r.add(p, ours); err != nil {
+		return nil, err
+	}
+	if err := r.add(closing(p, ours), ours); err != nil {
+		return nil, err
+	}
+	return r, ours.Check()
+}
+
+func (r *recording) add(steps Program, ours player) error {
+	for _, step := range steps {
+		outcome, err := ours.Do(step)
+		if err != nil {
+			return err
+		}
+		r.steps, r.outcomes = append(r.steps, step), append(r.outcomes, outcome)
+	}
+	return nil
+}
+
+// compareWithEtcd returns nil if etcd has the recorded outcomes in one of its attempts.
+func (r *recording) compareWithEtcd(t *testing.T) (err error) {
+	for range etcdAttempts {
+		synctest.Test(t, func(*testing.T) { err = r.replayOnEtcd() })
+		if !errors.As(err, new(*Difference)) {
+			break
 		}
 	}
 	return err
 }
 
-func compareOnce(p Program, ours player) error {
-	etcd, err := StartEtcd(p)
+func (r *recording) replayOnEtcd() error {
+	etcd, err := StartEtcd(r.program)
 	if err != nil {
 		return err
 	}
 	defer etcd.Close()
-	theirs := NewRemote(etcd.Conn)
-	defer theirs.Close()
-	pair := &pair{program: p, ours: ours, theirs: theirs, begin: time.Now()}
-	for i, step := range p {
-		if err := pair.do(i, step); err != nil {
+	remote := NewRemote(etcd.Conn)
+	defer remote.Close()
+	for i, step := range r.steps {
+		theirs, err := remote.Do(step)
+		if err != nil {
 			return err
 		}
-	}
-	for _, step := range closing(p, ours) {
-		if err := pair.do(len(p), step); err != nil {
-			return err
+		if ours := r.outcomes[i]; ours.String() != theirs.String() {
+			return &Difference{
+				Program: r.program, Step: min(i, len(r.program)), Request: step, Ours: ours, Theirs: theirs,
+			}
 		}
-	}
-	return ours.Check()
-}
-
-// pair is the two stores while they run a program.
-type pair struct {
-	program Program
-	ours    player
-	theirs  *Remote
-	begin   time.Time
-	waited  time.Duration
-}
-
-func (s *pair) do(i int, step Step) error {
-	if grants(s.program) && time.Since(s.begin)-s.waited > 900*time.Millisecond {
-		return errTooSlow
-	}
-	ours, err := s.ours.Do(step)
-	if err != nil {
-		return err
-	}
-	theirs, err := s.theirs.Do(step, ours.perStream())
-	if err != nil {
-		return err
-	}
-	if wait, ok := step.wait(); ok {
-		s.waited += wait
-	}
-	if ours.String() != theirs.String() {
-		return &Difference{Program: s.program, Step: i, Request: step, Ours: ours, Theirs: theirs}
 	}
 	return nil
 }
@@ -152,14 +160,6 @@ func closing(p Program, ours player) Program {
 		steps = append(steps, Step{Request: &pb.RangeRequest{Key: all, RangeEnd: all, Revision: r, Serializable: true}})
 	}
 	return steps
-}
-
-// grants says whether the program has leases, and so a time.
-func grants(p Program) bool {
-	return slices.ContainsFunc(p, func(step Step) bool {
-		_, ok := step.Request.(*pb.LeaseGrantRequest)
-		return ok
-	})
 }
 
 // streams is one more than the highest number of a watch stream.

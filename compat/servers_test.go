@@ -8,9 +8,25 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync"
 	"testing"
 	"time"
 )
+
+// beforeTimeout returns a context that ends shortly before the -timeout of go test, the only time limit of these tests.
+// A test that hangs can then still name the command, and stop its servers.
+func beforeTimeout(t *testing.T) context.Context {
+	deadline, ok := t.Deadline()
+	if !ok {
+		return t.Context()
+	}
+	ctx, cancel := context.WithDeadline(t.Context(), deadline.Add(-5*time.Second))
+	t.Cleanup(cancel)
+	return ctx
+}
+
+// built has the paths of the programs that this process has built.
+var built sync.Map
 
 // build returns the path of a program. It stays in the project's bin, so that the next run need not link it again.
 func build(t *testing.T, name, dir, pkg string) string {
@@ -19,11 +35,15 @@ func build(t *testing.T, name, dir, pkg string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), "go", "build", "-o", path, pkg)
+	if _, ok := built.Load(path); ok {
+		return path
+	}
+	cmd := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s -w", "-o", path, pkg)
 	cmd.Dir = dir
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s can't be built: %v\n%s", name, err, out)
 	}
+	built.Store(path, true)
 	return path
 }
 
@@ -66,7 +86,7 @@ func startRealEtcd(t *testing.T, flags ...string) process {
 
 // httpClient returns a client that asks at a socket, whatever the URL. It trusts every certificate.
 func httpClient(socket string) *http.Client {
-	return &http.Client{Timeout: time.Minute, Transport: &http.Transport{
+	return &http.Client{Transport: &http.Transport{
 		ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // the server makes one for each run
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			var d net.Dialer
@@ -82,27 +102,29 @@ func start(t *testing.T, program string, args ...string) process {
 		t.Fatal(err)
 	}
 	p := process{filepath.Join(dir, "plain"), filepath.Join(dir, "secure")}
-	cmd := exec.CommandContext(t.Context(), program, append(args, "--data-dir", filepath.Join(dir, "data"), "--log-level", "error",
+	cmd := exec.CommandContext(beforeTimeout(t), program, append(args, "--data-dir", filepath.Join(dir, "data"), "--log-level", "error",
 		"--listen-client-urls", p.endpoint()+",unixs://"+p.secure, "--advertise-client-urls", p.endpoint(), "--auto-tls")...)
+	cmd.Env = append(os.Environ(), "GOGC=") // make test sets it, and castaway serve would not tune its collector
 	cmd.Stderr = t.Output()
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
+	running, exited := context.WithCancelCause(context.Background())
+	go func() { exited(cmd.Wait()) }()
 	t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait() // it was killed
+		<-running.Done() // the end of the test kills it
 		_ = os.RemoveAll(dir)
 	})
-	for began := time.Now(); ; time.Sleep(10 * time.Millisecond) {
-		answer, err := httpClient(p.plain).Get("http://localhost/health") //nolint:noctx // the client has a time limit
+	for ; ; time.Sleep(10 * time.Millisecond) {
+		answer, err := httpClient(p.plain).Get("http://localhost/health")
 		if err == nil {
 			_ = answer.Body.Close()
 			if answer.StatusCode == http.StatusOK {
 				return p
 			}
 		}
-		if time.Since(began) > time.Minute {
-			t.Fatalf("%s is not ready after a minute: %v", program, err)
+		if running.Err() != nil {
+			t.Fatalf("%s exited before it was ready: %v", program, context.Cause(running))
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"testing/synctest"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/protobuf/encoding/prototext"
@@ -17,7 +18,7 @@ func run(t *testing.T, requests ...proto.Message) {
 	for _, r := range requests {
 		p = append(p, Step{Request: r})
 	}
-	if err := Compare(p); err != nil {
+	if err := Compare(t, p); err != nil {
 		text := err.Error()
 		t.Fatalf("%s ...", text[:min(len(text), 1000)])
 	}
@@ -66,6 +67,10 @@ func TestFragments(t *testing.T) {
 // store to decide, so only the events are compared.
 func TestCatchUp(t *testing.T) {
 	t.Parallel()
+	synctest.Test(t, testCatchUp)
+}
+
+func testCatchUp(t *testing.T) {
 	etcd, err := StartEtcd(nil)
 	if err != nil {
 		t.Fatal(err)
@@ -77,7 +82,7 @@ func TestCatchUp(t *testing.T) {
 		if o, err = ours.Do(Step{Request: request}); err != nil {
 			t.Fatal(err)
 		}
-		if o2, err = theirs.Do(Step{Request: request}, nil); err != nil {
+		if o2, err = theirs.Do(Step{Request: request}); err != nil {
 			t.Fatal(err)
 		}
 		return o, o2
@@ -90,18 +95,7 @@ func TestCatchUp(t *testing.T) {
 		Key: []byte{0}, RangeEnd: []byte{0}, StartRevision: 1, PrevKv: true,
 	}}})
 	got, want := events(t, told), events(t, theirsTold)
-	for len(want) < revisions {
-		more := theirs.receive(0, 1)
-		if len(more) == 0 {
-			t.Fatalf("etcd tells only %d events", len(want))
-		}
-		var o Outcome
-		for _, response := range more {
-			o.deliver(0, response)
-		}
-		want = append(want, events(t, o)...)
-	}
-	if !slices.Equal(got, want) {
+	if len(want) != revisions || !slices.Equal(got, want) {
 		t.Fatalf("etcd tells %d events, we %d, or others", len(want), len(got))
 	}
 }

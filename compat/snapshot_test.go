@@ -29,9 +29,9 @@ func must(t rapid.TB, err error) {
 // After the same random program, both servers have the same hashes and the same records in their snapshots. etcd's snapshot
 // gives the state that ours has.
 func TestSnapshots(t *testing.T) {
-	ctx, ourFile, theirFile := t.Context(), filepath.Join(t.TempDir(), "ours"), filepath.Join(t.TempDir(), "theirs")
-	rapid.Check(t, func(t *rapid.T) {
-		p := timeless(Generate(t))
+	ourFile, theirFile := filepath.Join(t.TempDir(), "ours"), filepath.Join(t.TempDir(), "theirs")
+	property := func(t *rapid.T) {
+		ctx, p := t.Context(), timeless(Generate(t))
 		etcd, err := StartEtcd(p)
 		must(t, err)
 		defer etcd.Close()
@@ -42,7 +42,7 @@ func TestSnapshots(t *testing.T) {
 		defer func() { must(t, ours.Close()) }()
 		for _, step := range p {
 			_, ourErr := ours.Do(step)
-			_, theirErr := theirs.Do(step, nil)
+			_, theirErr := theirs.Do(step)
 			must(t, errors.Join(ourErr, theirErr))
 		}
 		describe := func(conn grpc.ClientConnInterface, file string) string {
@@ -59,7 +59,8 @@ func TestSnapshots(t *testing.T) {
 		if !bytes.Equal(got.Bytes(), want.Bytes()) {
 			t.Fatalf("etcd's snapshot gives\n%q, want\n%q\nafter\n%s", &got, &want, p)
 		}
-	})
+	}
+	rapid.Check(t, func(t *rapid.T) { rapid.SyncTest(t, property) })
 }
 
 // timeless returns the writes of a program. No lease expires, and no compaction goes on in the background.

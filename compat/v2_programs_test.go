@@ -12,7 +12,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"pgregory.net/rapid"
 )
@@ -109,7 +108,7 @@ func (p *v2Pair) compare(what, got, want string) {
 func (s v2Server) open(t *rapid.T, method, query string) *http.Response {
 	request, err := http.NewRequestWithContext(t.Context(), method, "http://"+s.address+"/v2/keys"+query, nil)
 	must(t, err)
-	answer, err := (&http.Client{Timeout: time.Minute}).Do(request)
+	answer, err := http.DefaultClient.Do(request)
 	must(t, err)
 	t.Cleanup(func() { _ = answer.Body.Close() })
 	return answer

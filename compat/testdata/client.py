@@ -62,7 +62,7 @@ class Client(unittest.TestCase):
         self.client.put("unseen", "")
         self.client.put("w/1", "b")
         self.client.delete("w/1")
-        self.assertTrue(done.wait(10))
+        done.wait()
         self.client.cancel_watch(watch)
         self.assertEqual([type(e) for e in seen], [etcd3.events.PutEvent] * 2 + [etcd3.events.DeleteEvent])
         self.assertEqual([e.prev_value for e in seen], [b"", b"a", b"b"])
@@ -84,24 +84,24 @@ class Client(unittest.TestCase):
         cancel()
 
     def test_leases(self):
-        lease = self.client.lease(100)
+        lease = self.client.lease(3600)
         self.client.put("leased", "x", lease=lease)
-        self.assertEqual((lease.granted_ttl, lease.keys), (100, [b"leased"]))
-        self.assertLessEqual(lease.remaining_ttl, 100)
-        self.assertEqual(lease.refresh()[0].TTL, 100)
+        self.assertEqual((lease.granted_ttl, lease.keys), (3600, [b"leased"]))
+        self.assertLessEqual(lease.remaining_ttl, 3600)
+        self.assertEqual(lease.refresh()[0].TTL, 3600)
         lease.revoke()
         self.assertEqual(self.client.get("leased"), (None, None))
-        self.assertEqual(self.client.lease(100, lease_id=7).id, 7)
+        self.assertEqual(self.client.lease(3600, lease_id=7).id, 7)
         with self.assertRaises(etcd3.exceptions.PreconditionFailedError):
-            self.client.lease(100, lease_id=7)
+            self.client.lease(3600, lease_id=7)
         self.client.revoke_lease(7)
 
     def test_locks(self):  # one that waits for another fails in Debian 12, whatever the server
-        with self.client.lock("door", ttl=100) as first:
+        with self.client.lock("door", ttl=3600) as first:
             self.assertTrue(first.is_acquired())
-            self.assertEqual(first.refresh()[0].TTL, 100)
+            self.assertEqual(first.refresh()[0].TTL, 3600)
         self.assertFalse(first.is_acquired())
-        second = self.client.lock("door", ttl=100)
+        second = self.client.lock("door", ttl=3600)
         self.assertTrue(second.acquire())
         self.assertFalse(first.is_acquired())
         self.assertTrue(second.release())

@@ -126,7 +126,6 @@ etcdctl watch foo --rev 2 -w json
 
 # leases
 etcdctl lease grant 1000 | tee lease
-etcdctl lease grant 0
 etcdctl lease grant 10000000000
 etcdctl lease grant x
 etcdctl lease grant 1000 -w json
@@ -159,14 +158,16 @@ etcdctl lease revoke 7 -w json
 etcdctl get --prefix leased/ --count-only -w fields
 etcdctl lease timetolive $(lease)
 etcdctl lease timetolive $(lease) -w fields
+# These expire at some moment of the script, so no list of leases may follow.
+etcdctl lease grant 0
 etcdctl lease grant 1
 
 # locks and elections
-etcdctl lock l echo held
-etcdctl lock l -- sh -c 'echo $ETCD_LOCK_KEY at $ETCD_LOCK_REV; exit 3'
-etcdctl lock l false
-until_lines 2 etcdctl lock l
-until_lines 12 etcdctl lock l --ttl 5 -w fields
+etcdctl lock --ttl 3600 l echo held
+etcdctl lock --ttl 3600 l -- sh -c 'echo $ETCD_LOCK_KEY at $ETCD_LOCK_REV; exit 3'
+etcdctl lock --ttl 3600 l false
+until_lines 2 etcdctl lock --ttl 3600 l
+until_lines 12 etcdctl lock --ttl 3600 l -w fields
 etcdctl get --prefix l/
 etcdctl lock
 until_lines 2 etcdctl elect e me
