@@ -41,7 +41,6 @@ scenario says (FILE), at random (--seed), or as you type:
   help                status            quit
 
 docs/SCENARIO.md describes these actions. c1 is the first connection of a client.
-With --page, you see the cluster and its clients in the playground, and break it there.
 At the end, the answers that clients got are judged. No data is kept.
 
 Exit status: 0 if the verdict holds, 1 if not, 2 for invalid input.`,
@@ -67,8 +66,10 @@ Exit status: 0 if the verdict holds, 1 if not, 2 for invalid input.`,
 	flags.DurationVar(&o.span, "for", 0, "end after this `time`; without it, Ctrl-C or quit ends the cluster")
 	flags.StringVar(&o.save, "save", "", "save the run to this `file`: a scenario that makes the same run without clients")
 	flags.StringVar(&o.record, "record", "", "write all requests and answers to this `file`, which castaway check reads")
-	flags.BoolVar(&o.page, "page", false, "show the cluster in the playground")
+	flags.BoolVar(&o.page, "page", false, "show the cluster and its clients in the playground, and break it there")
 	flags.BoolVar(&o.noOpen, "no-open", false, "with --page: do not open a browser")
+	flags.Lookup("page").Hidden = !hasPlayground()
+	flags.Lookup("no-open").Hidden = !hasPlayground()
 	return cmd
 }
 

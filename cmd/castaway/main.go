@@ -11,6 +11,8 @@ import (
 	"runtime/debug"
 
 	"github.com/spf13/cobra"
+
+	"github.com/castaway-kv/castaway/web"
 )
 
 // Exit statuses of all commands.
@@ -73,13 +75,23 @@ func executeCommand(ctx context.Context, root *cobra.Command) (err error) {
 	return root.ExecuteContext(ctx)
 }
 
+// hasPlayground reports whether the playground is built in. If not, help does not offer it.
+func hasPlayground() bool {
+	_, built := web.Page()
+	return built
+}
+
 func newRoot() *cobra.Command {
+	firstStep := "castaway play."
+	if !hasPlayground() {
+		firstStep = "castaway cluster. This binary was built without the playground."
+	}
 	root := &cobra.Command{
 		Use:   "castaway",
 		Short: "A laboratory for replicated key-value stores with etcd's semantics",
 		Long: `Castaway simulates clusters of a replicated key-value store, injects faults, and
 checks whether the answers that clients got are linearizable. To see a cluster at
-work, begin with castaway play.
+work, begin with ` + firstStep + `
 
 Exit status, unless the command says otherwise:
   0    everything holds

@@ -24,7 +24,8 @@ import (
 // defaultPort of the playground.
 const defaultPort = 8473
 
-var errNoPage = errors.New("this binary was built without the playground: run `make play` in the source directory, which builds and serves it")
+var errNoPage = errors.New("this binary was built without the playground: " +
+	"run `make install` in a clone of the repository to get one that has it")
 
 // player serves the playground for castaway play.
 type player struct {
@@ -47,7 +48,8 @@ scenario; "-" reads the standard input. Other machines can't reach the playgroun
 unless --addr allows it. Ctrl-C ends it.
 
 Exit status: 0 if a signal ended it, 1 if it can't be served, 2 for invalid input.`,
-		Args: arguments(0, 1),
+		Hidden: !hasPlayground(),
+		Args:   arguments(0, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				var err error

@@ -223,9 +223,28 @@ func TestPlayWithoutPage(t *testing.T) {
 	}
 	var stderr bytes.Buffer
 	status := run(context.Background(), []string{"play", "--no-open"}, strings.NewReader(""), io.Discard, &stderr)
-	const want = "this binary was built without the playground: run `make play` in the source directory, which builds and serves it\n"
+	const want = "this binary was built without the playground: " +
+		"run `make install` in a clone of the repository to get one that has it\n"
 	if status != statusFailed || stderr.String() != want {
 		t.Errorf("status %d, %q", status, stderr.String())
+	}
+}
+
+// Help and suggestions offer the playground only if it is built in. make test-install checks a binary that has it.
+func TestHelpOffersPlayground(t *testing.T) {
+	offer := regexp.MustCompile(`\bplay\b|--page`)
+	commands := []string{"--help", "plai"}
+	for _, cmd := range newRoot().Commands() {
+		if cmd.Name() != "play" {
+			commands = append(commands, cmd.Name()+" --help")
+		}
+	}
+	var out bytes.Buffer
+	for _, command := range commands {
+		run(t.Context(), strings.Fields(command), strings.NewReader(""), &out, &out)
+	}
+	if _, built := web.Page(); offer.Match(out.Bytes()) != built {
+		t.Errorf("playground built in: %v, but help offers %q", built, offer.FindAll(out.Bytes(), -1))
 	}
 }
 
