@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/cputime"
 	"github.com/castaway-kv/castaway/internal/mix"
 )
 
@@ -29,9 +30,9 @@ func BenchmarkSeek(b *testing.B) {
 	var took []time.Duration
 	for b.Loop() {
 		draw.Word(1)
-		began := processorTime(b)
+		began := cputime.Used()
 		tl.Seek(Time(draw.Sum()%uint64(tl.Head())), 0)
-		took = append(took, processorTime(b)-began)
+		took = append(took, cputime.Used()-began)
 	}
 	slices.Sort(took)
 	b.ReportMetric(took[len(took)*95/100].Seconds()*1000, "ms-p95")

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/cputime"
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -12,18 +13,19 @@ import (
 // beats counts the events of the runs in this process.
 var beats atomic.Uint64
 
-// spinningAfter is how long one event may take. It is far more than any needs, even on a busy machine.
+// spinningAfter is how much CPU time one event may take, far more than any needs. Wall time would blame a correct Raft
+// for a busy or suspended machine.
 const spinningAfter = 20 * time.Second
 
 // watch calls stuck if virtual time stands still for ever: members wait for each other's locks, or with loops, one never waits. It never
 // returns otherwise, and runs outside the bubble.
 func watch(loops bool, stuck func(*trace.Finding)) {
 	const interval = 100 * time.Millisecond
-	last, since := beats.Load(), time.Now()
+	last, since, used := beats.Load(), time.Now(), cputime.Used()
 	for {
 		time.Sleep(interval)
 		if now := beats.Load(); now != last {
-			last, since = now, time.Now()
+			last, since, used = now, time.Now(), cputime.Used()
 			continue
 		}
 		if time.Since(since) < 3*interval {
@@ -31,7 +33,7 @@ func watch(loops bool, stuck func(*trace.Finding)) {
 		}
 		// Goroutines that wait for locks wait for ever, however fast the machine is. Only a loop needs time to be recognised.
 		f, sure := failure.Deadlock(stacks())
-		if !sure && loops && time.Since(since) > spinningAfter {
+		if !sure && loops && cputime.Used()-used > spinningAfter {
 			f = failure.Spinning(stacks())
 			sure = f != nil
 		}

@@ -77,9 +77,10 @@ func someRequest(random *rand.Rand, value string) kv.Request {
 func powerCuts(t *testing.T, times int, noSync bool) (linearize.Verdict, error) {
 	t.Helper()
 	d := newDisk(t)
-	noteAfter := 5 * time.Millisecond
+	noteAfter, minEvents := 5*time.Millisecond, int64(0)
 	if noSync {
 		noteAfter = time.Hour // it comes with a sync
+		minEvents = 1000      // too many writes to survive by chance
 	}
 	var clients crowd
 	for range times {
@@ -87,8 +88,12 @@ func powerCuts(t *testing.T, times int, noSync bool) (linearize.Verdict, error) 
 		if err != nil {
 			return linearize.Verdict{}, err
 		}
+		// The moment is one of the clients' logical clock, so that a slow machine has as much to lose as a fast one.
+		moment := clients.clock.Load() + minEvents + d.random.Int64N(500)
 		working := clients.start(n, d.random)
-		time.Sleep(time.Duration(d.random.IntN(30)) * time.Millisecond)
+		for clients.clock.Load() < moment {
+			time.Sleep(100 * time.Microsecond)
+		}
 		d.off.Store(true)
 		n.fail(errPower)
 		working.Wait()

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -111,7 +112,9 @@ func TestLimitsAndRestart(t *testing.T) {
 }
 
 // One stream has many watchers, and a slow reader misses nothing.
-func TestWatch(t *testing.T) {
+func TestWatch(t *testing.T) { synctest.Test(t, testWatch) }
+
+func testWatch(t *testing.T) {
 	n := open(t, Config{})
 	w := n.Watch(t.Context())
 	defer w.Close()
@@ -122,13 +125,9 @@ func TestWatch(t *testing.T) {
 	}
 	heard := map[watch.ID]int{}
 	for heard[0]+heard[1] < 100 {
-		select {
-		case r := <-w.Responses():
-			heard[r.ID] += len(r.Events)
-			w.Next()
-		case <-time.After(time.Minute):
-			t.Fatalf("heard only of %v", heard)
-		}
+		r := <-w.Responses()
+		heard[r.ID] += len(r.Events)
+		w.Next()
 	}
 	if heard[0] != 50 || heard[1] != 50 {
 		t.Errorf("heard of %v, want 50 each", heard)
@@ -136,7 +135,9 @@ func TestWatch(t *testing.T) {
 }
 
 // A lease ends by itself, with its keys.
-func TestLease(t *testing.T) {
+func TestLease(t *testing.T) { synctest.Test(t, testLease) }
+
+func testLease(t *testing.T) {
 	n := open(t, Config{})
 	answer, err := n.Do(t.Context(), kv.LeaseGrantRequest{TTL: 1})
 	if err != nil {
@@ -156,7 +157,7 @@ func TestLease(t *testing.T) {
 			break
 		}
 	}
-	if lived := time.Since(began); lived < time.Duration(granted.TTL)*time.Second-time.Second/2 {
+	if lived := time.Since(began); lived < time.Duration(granted.TTL)*time.Second {
 		t.Errorf("the lease of %d s lived for %v", granted.TTL, lived)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/cputime"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 )
 
@@ -99,15 +100,15 @@ func (s *scoring) start(b *bugs.Bug, seed uint64, result *score) error {
 	result.tried++
 	profile, _ := fuzz.FindProfile("everything")
 	c := &fuzz.Campaign{Profile: &profile, Bug: b.Name, Seed: seed, Shard: fuzz.Shard{I: 0, N: 1}}
-	began := processorTime()
-	for processorTime()-began < s.limit {
+	began := cputime.Used()
+	for cputime.Used()-began < s.limit {
 		found, err := c.Step()
 		if err != nil {
 			return err
 		}
 		if found != nil && found.Shows(b) {
 			result.runs = append(result.runs, c.Runs)
-			result.seconds = append(result.seconds, (processorTime() - began).Seconds())
+			result.seconds = append(result.seconds, (cputime.Used() - began).Seconds())
 			result.broken[found.Outcome.Property]++
 			s.shrink(found, result)
 			return nil
@@ -121,13 +122,13 @@ func (s *scoring) shrink(f *fuzz.Finding, result *score) {
 	if s.shrinks == 0 {
 		return
 	}
-	began := processorTime()
+	began := cputime.Used()
 	x := fuzz.NewShrinker(&f.Case, f.Outcome)
 	x.RequireBug = true
 	x.Stop = func() bool { return x.Runs >= s.shrinks }
 	x.Run()
 	result.lines = append(result.lines, x.Lines())
-	result.shrinking = append(result.shrinking, (processorTime() - began).Seconds())
+	result.shrinking = append(result.shrinking, (cputime.Used() - began).Seconds())
 }
 
 func (r *score) print(out io.Writer, b *bugs.Bug) error {

@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -48,7 +49,9 @@ func TestLiveNeedsToken(t *testing.T) {
 }
 
 // The page acts on the cluster, and hears of it in the next part of the run.
-func TestLiveActs(t *testing.T) {
+func TestLiveActs(t *testing.T) { synctest.Test(t, testLiveActs) }
+
+func testLiveActs(t *testing.T) {
 	handler := startLive(t)
 	known := map[string]string{"Authorization": "Bearer secret"}
 	for _, test := range []struct{ action, refusal string }{

@@ -15,6 +15,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	progressAfter = 0
 	testscript.Main(m, map[string]func(){"castaway": main})
 }
 
@@ -105,12 +106,11 @@ func await(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: await FILE")
 	}
-	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
+	for ; ; time.Sleep(10 * time.Millisecond) {
 		if _, err := os.Stat(ts.MkAbs(args[0])); err == nil {
 			return
 		}
 	}
-	ts.Fatalf("there is no %s", args[0])
 }
 
 // write FILE TEXT [TIMES]: makes a file of a text with Go's escapes.

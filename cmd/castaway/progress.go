@@ -10,8 +10,8 @@ import (
 	"golang.org/x/term"
 )
 
-// progressAfter is the time after which a command shows its progress.
-const progressAfter = time.Second
+// progressAfter is the time after which a command shows its progress. Tests set it to zero.
+var progressAfter = time.Second
 
 // progress shows the progress of a long command on a terminal. Without a terminal, its methods
 // do nothing.

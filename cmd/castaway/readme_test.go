@@ -16,17 +16,14 @@ var shown = []string{"README.md", "docs/CHECK.md"}
 
 // TestReadme runs what the documents show: each line of a console block that
 // begins with "$ " is a command, and what follows is all that it prints.
+// TestMain has put castaway on the PATH.
 func TestReadme(t *testing.T) {
-	bin := t.TempDir()
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", bin, ".").CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
-	}
 	for _, file := range shown {
-		t.Run(file, func(t *testing.T) { runShown(t, file, bin) })
+		t.Run(file, func(t *testing.T) { runShown(t, file) })
 	}
 }
 
-func runShown(t *testing.T, file, bin string) {
+func runShown(t *testing.T, file string) {
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
@@ -42,7 +39,6 @@ func runShown(t *testing.T, file, bin string) {
 			command, want, _ := strings.Cut(step, "\n")
 			shell := exec.CommandContext(t.Context(), "sh", "-c", command)
 			shell.Dir = root
-			shell.Env = append(os.Environ(), "PATH="+bin+string(os.PathListSeparator)+os.Getenv("PATH"))
 			got, err := shell.CombinedOutput()
 			if err != nil {
 				t.Errorf("$ %s\n%v", command, err)

@@ -84,13 +84,14 @@ func TestSecondSignal(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer reader.Close() //nolint:errcheck // the end of the test
-	if err := writer.SetWriteDeadline(time.Now().Add(10 * time.Millisecond)); err != nil {
+	fd := int(writer.Fd())
+	for err = syscall.SetNonblock(fd, true); err == nil; { // until the pipe is full
+		_, err = syscall.Write(fd, make([]byte, atomicWrite))
+	}
+	if !errors.Is(err, syscall.EAGAIN) {
 		t.Fatal(err)
 	}
-	for err == nil { // until the pipe is full
-		_, err = writer.Write(make([]byte, atomicWrite))
-	}
-	if !errors.Is(err, os.ErrDeadlineExceeded) {
+	if err := syscall.SetNonblock(fd, false); err != nil {
 		t.Fatal(err)
 	}
 	c.Stdout = writer

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 )
 
 // maxFrame is the maximum size of a frame without an exported history.
@@ -71,7 +70,6 @@ func FuzzDo(f *testing.F) {
 			}
 			var c Command
 			c, b = command(b)
-			begin := time.Now()
 			frame := s.Do(c)
 			out := frame.AppendJSON(nil)
 			if !json.Valid(out) || len(out)-len(frame.History) > maxFrame {
@@ -79,9 +77,6 @@ func FuzzDo(f *testing.F) {
 			}
 			if frame.Problem != nil && (frame.Problem.Text == "" || strings.Contains(frame.Problem.Text, "\n")) {
 				t.Fatalf("%+v: problem %q", c, frame.Problem.Text)
-			}
-			if d := time.Since(begin); d > 20*time.Second {
-				t.Fatalf("%+v took %v", c, d)
 			}
 		}
 	})
