@@ -14,20 +14,16 @@ SITE ?=
 RUNS ?= 1000
 SEEDS ?= 20000
 ARGS ?=
+PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64 windows/arm64
+
+# Builds print one line per step. V=1 also prints the commands.
+Q := $(if $(V),,@)
 
 NPM := npm --prefix web
 NODE_MODULES := web/node_modules/.package-lock.json
 LINT := bin/tools/golangci-lint
 PAGE := web/dist/index.html
 WASM := web/engine/castaway.wasm web/engine/wasm_exec.js
-
-# Without inlining, code is smaller to download. Of what a run does all the time, only raftsim, kv and its index
-# are among it: in wasm they are hardly slower so.
-CASTAWAY := github.com/castaway-kv/castaway
-COLD := fmt reflect strconv internal/strconv time slices strings bytes sort os context internal/poll syscall syscall/js compress/flate \
-	github.com/anishathalye/porcupine github.com/google/btree $(CASTAWAY)/kv $(CASTAWAY)/kv/... \
-	$(CASTAWAY)/raftsim/... $(CASTAWAY)/linearize/... $(CASTAWAY)/fuzz $(CASTAWAY)/wasm/...
-WASM_FLAGS := -trimpath $(patsubst %,-gcflags=%=-l,$(COLD))
 
 # The engine in the browser has the version that castaway version shows; to read it there
 # would cost 7 kB to download. Every program of this module has it.
@@ -59,7 +55,8 @@ help: ## List the targets.
 
 .PHONY: build
 build: $(PAGE) ## Build bin/castaway with the page inside.
-	go build -tags page -o bin/castaway ./cmd/castaway
+	@echo "build bin/castaway"
+	$(Q)go build -tags page -o bin/castaway ./cmd/castaway
 
 .PHONY: play
 play: build ## Build everything and serve the playground on loopback (ARGS: flags of castaway play).
@@ -69,13 +66,15 @@ play: build ## Build everything and serve the playground on loopback (ARGS: flag
 web: $(PAGE) ## Build the page in web/dist.
 
 $(PAGE): $(WASM) $(NODE_MODULES) $(PAGE_SOURCES)
-	$(NPM) run --silent build
+	@echo "build web/dist"
+	$(Q)$(NPM) run --silent build -- --logLevel warn
 	@touch $@
 
 .PHONY: site
 site: $(PAGE) ## Write the pages as a static folder, and as one file, to bin/site (SITE: its address, for link previews).
-	$(NPM) run --silent build:single
-	node scripts/site.mjs bin/site
+	@echo "build bin/site"
+	$(Q)$(NPM) run --silent build:single
+	$(Q)node scripts/site.mjs bin/site
 ifneq ($(SITE),)
 	@if command -v "$(CHROMIUM)" >/dev/null; then \
 		CHROMIUM="$$(command -v "$(CHROMIUM)")" $(NPM) run --silent previews -- "$(CURDIR)/bin/site"; \
@@ -92,9 +91,10 @@ wasm: $(WASM) ## Build the engine for the browser.
 # when its bytes differ, so that the page isn't built again for nothing.
 web/engine/castaway.wasm: FORCE
 	@mkdir -p bin $(@D)
-	go build -o bin/slim ./wasm/slim
-	GOOS=js GOARCH=wasm go build $(WASM_FLAGS) -ldflags="-s -w -X '$(ENGINE)=$(VERSION)'" -o bin/castaway-whole.wasm ./wasm
-	bin/slim bin/castaway-whole.wasm bin/castaway.wasm
+	@echo "build $@"
+	$(Q)go build -o bin/slim ./wasm/slim
+	$(Q)scripts/go-wasm build -ldflags="-s -w -X '$(ENGINE)=$(VERSION)'" -o bin/castaway-whole.wasm ./wasm
+	$(Q)bin/slim bin/castaway-whole.wasm bin/castaway.wasm
 	@cmp -s bin/castaway.wasm $@ || cp bin/castaway.wasm $@
 
 web/engine/wasm_exec.js: FORCE
@@ -106,7 +106,8 @@ FORCE:
 
 .PHONY: clean
 clean: ## Remove what was built; installed packages stay.
-	rm -rf bin/compat bin/etcdtest.test bin/rafts.test bin/castaway bin/castaway.wasm bin/castaway-whole.wasm bin/slim bin/site web/dist web/dist-single $(WASM)
+	rm -rf bin/compat bin/etcdtest.test bin/rafts.test bin/castaway bin/castaway.wasm bin/castaway-whole.wasm bin/slim \
+		bin/dist bin/installed bin/parts bin/site web/dist web/dist-single $(WASM)
 
 ##: Check:
 
@@ -120,8 +121,6 @@ lint: $(LINT) $(NODE_MODULES) ## Check formatting, lint, and that go.mod is tidy
 	$(LINT) run ./...
 	GOOS=js GOARCH=wasm $(LINT) run ./wasm/...
 	cd compat && go mod tidy -diff && ../$(LINT) run ./...
-	cd etcdtest && go mod tidy -diff && ../$(LINT) run ./...
-	cd rafttest && go mod tidy -diff && ../$(LINT) run ./...
 	$(NPM) run --silent lint
 
 .PHONY: fmt
@@ -134,41 +133,59 @@ vet: ## Vet the Go code, natively and for the browser; lint leaves out what tool
 	go vet ./...
 	GOOS=js GOARCH=wasm go vet ./wasm/...
 
-# Tests of properties draw random cases. Here they are always the same, so that a commit passes
-# every time or never; go test ./... draws new ones. make vet does the vetting.
-PACKAGES = go list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./...
-.PHONY: test-go
-test-go: ## Run the Go tests; of the long ones, fewer cases than go test ./... runs.
-	go test -vet=off $$($(PACKAGES) | awk '/rapid/ { print $$1 }') -rapid.seed=1
-	go test -vet=off $$($(PACKAGES) | awk '!/rapid/ && $$1 !~ /fuzz$$/ { print $$1 }')
-	go test -vet=off -short ./fuzz
+# Property tests get a fixed seed, so that a commit passes every time or never; go test ./... generates new cases.
+# Most tests have small heaps, and a higher GOGC saves them many collections. The timeout only ends a test that hangs.
+GO_TEST := RAPID_SEED=1 go test -vet=off -timeout 30m -exec 'env GOGC=400'
 
-# The race detector sees nothing in programs built without it, which TestReadme runs, nor in a
-# search or a repair by one goroutine.
+# $(call quick,FLAGS) are flags that reduce the depth of tests, unless COMPLETE is set.
+quick = $(if $(COMPLETE),,$(1))
+
+.PHONY: test-go
+test-go: ## Test the Go packages that have no target of their own, and follow the guides from an empty directory.
+	$(Q)$(GO_TEST) $(call quick,-short -skip '^Test(TestingPage|Nondeterministic)$$') \
+		$$(go list ./... | grep -Ev '/castaway/(etcdtest|rafttest|fuzz)(/|$$)')
+
+# The runs of a campaign depend on the number of jobs.
+.PHONY: test-campaign
+test-campaign: ## Run a fuzz campaign of 20,000 runs with a fixed seed.
+	$(Q)go run ./cmd/castaway fuzz --seeds 20000 --seed 1 --jobs 2 --quiet
+
+.PHONY: test-fuzz
+test-fuzz: ## Test the fuzzer and the shrinker, with some hundred runs of a campaign.
+	$(Q)$(GO_TEST) -short $(call quick,-skip '^TestShrink(Hidden|EditedMessages)$$') ./fuzz/...
+
+.PHONY: test-install
+test-install: ## Install into bin/installed, and check that the binary offers the playground.
+	$(Q)GOBIN="$(CURDIR)/bin/installed" $(MAKE) --no-print-directory install
+	$(Q)bin/installed/castaway --help | grep '^  play '
+
+# The race detector sees nothing in a run, a search or a repair by one goroutine.
 .PHONY: test-race
 test-race: ## Run the tests of concurrent packages under the race detector.
 	@scripts/need "the race detector" gcc gcc libc6-dev
-	go test -race -vet=off -skip '^TestReadme$$|^TestRepairEveryDamage$$|^TestScripts$$/^fuzz-(shrink|resume)$$' ./cmd/castaway ./server ./server/api ./server/apiv2 ./linearize/model
-	go test -race -vet=off ./linearize -rapid.checks=10 -rapid.seed=1
+	$(Q)$(GO_TEST) -race -skip '^TestReadme$$|^TestRepairEveryDamage$$|^TestScripts$$/^fuzz-(shrink|resume)$$' \
+		./cmd/castaway ./server ./server/api ./server/apiv2 ./linearize/model
+	$(Q)$(GO_TEST) -race ./linearize -rapid.checks=10
 
 .PHONY: test-hashes
-test-hashes: ## Run 20 random configurations natively, on 32 bits and in wasm, and compare their hashes.
-	@scripts/same-hash 20
+test-hashes: ## Run 20 random configurations natively and in wasm (COMPLETE=1: and on 32 bits), and compare hashes.
+	$(Q)scripts/same-hash 20 $(call quick,wasm)
 
 .PHONY: test-compat
 test-compat: ## Run random programs and clients made for etcd on the real etcd and on ours, and etcd's Raft core in our replicas.
 	@[ -z "$(COMPLETE)" ] || LEFT_OUT= scripts/need "testing etcd's client for Python" python3-etcd3 || true # only Debian has it
 	@[ -z "$(COMPLETE)" ] || LEFT_OUT= scripts/need "testing the v2 API with Python" python3-etcd || true
 	@scripts/need "testing the v2 API with curl" curl || true # the tests skip it
-	cd compat && go test -vet=off $(if $(COMPLETE),,-short) . ./raft -rapid.checks=300 -rapid.seed=1 && go test -vet=off ./peer
+	$(Q)cd compat && RAPID_CHECKS=300 $(GO_TEST) $(call quick,-short -skip '^TestOutgrow$$') . ./raft ./peer
 
 .PHONY: test-etcdtest
 test-etcdtest: ## Test programs that use etcd's client against simulated clusters with faults.
-	cd etcdtest && go test -vet=off -short ./...
+	$(Q)$(GO_TEST) -short ./etcdtest/...
 
 .PHONY: test-rafttest
 test-rafttest: ## Test small Rafts of our own, with and without mistakes, as those of students are tested.
-	cd rafttest && go test -vet=off -short ./...
+	$(Q)$(GO_TEST) -short $(call quick,-skip '^TestGrade$$|^TestExamples$$/service|^TestMistakes$$/^(channels|peers)$$') \
+		./rafttest/...
 
 .PHONY: test-web
 test-web: $(PAGE) ## Type-check the page, run its unit tests, and build it.
@@ -228,18 +245,18 @@ bench-kubernetes: kubernetes-programs ## Measure castaway serve and a real etcd 
 
 .PHONY: bench-applications
 bench-applications: ## Measure etcd's client against simulated clusters: medians beside their bars.
-	cd etcdtest && go test -c -o ../bin/etcdtest.test .
+	go test -c -o bin/etcdtest.test ./etcdtest
 	bin/etcdtest.test -test.run '^TestSpeed$$' -speed 5
 
 .PHONY: bench-rafttest
 bench-rafttest: ## Measure how soon the usual mistakes in a Raft are found: medians beside their bars.
 	@mkdir -p bin
-	cd rafttest && go test -c -o ../bin/rafts.test ./internal/rafts
+	go test -c -o bin/rafts.test ./rafttest/internal/rafts
 	cd rafttest/internal/rafts && ../../../bin/rafts.test -test.run '^TestSpeed$$' -speed
 
 .PHONY: rafts
 rafts: ## Make 2,000 runs of each of our own small Rafts, and find every mistake in them.
-	cd rafttest && go test ./internal/rafts -count=1 -timeout 3h -castaway.seeds=2000
+	go test ./rafttest/internal/rafts -count=1 -timeout 3h -castaway.seeds=2000
 
 .PHONY: bench-memory
 bench-memory: ## Measure the memory and the restarts of castaway serve with 1,000,000 keys, in turn with a real etcd.
@@ -247,7 +264,7 @@ bench-memory: ## Measure the memory and the restarts of castaway serve with 1,00
 
 .PHONY: applications
 applications: ## Run the programs of docs/APPLICATIONS.md with 1,000 seeds each, and the wrong ones as the page shows them.
-	cd etcdtest && go test ./programs -count=1 -timeout 3h -seeds 1000
+	go test ./etcdtest/programs -count=1 -timeout 3h -seeds 1000
 
 .PHONY: crash
 crash: ## Cut the power of a server under load 1,000 times, and let its disk fail as often.
@@ -301,6 +318,15 @@ fuzz-targets: ## Run every target of Go's own fuzzer for FUZZTIME.
 
 ##: Install:
 
+.PHONY: install
+install: $(PAGE) ## Install castaway, with the playground inside, where go install puts programs (GOBIN: elsewhere).
+	@echo "install $$(go list -f '{{.Target}}' ./cmd/castaway)"
+	$(Q)go install -tags page ./cmd/castaway
+
+.PHONY: dist
+dist: $(PAGE) ## Write release archives and their checksums to bin/dist (PLATFORMS: for which).
+	$(Q)scripts/dist $(PLATFORMS)
+
 .PHONY: install-deps
 install-deps: $(LINT) $(NODE_MODULES) ## Install all that the other targets need: the linter, the page's packages, and programs from Debian.
 	@scripts/need "the race detector" gcc gcc libc6-dev
@@ -312,8 +338,10 @@ install-deps: $(LINT) $(NODE_MODULES) ## Install all that the other targets need
 # Versions are pinned in a module of their own, so that the linter's hundred
 # dependencies don't choose the versions of ours.
 $(LINT): tools/go.mod tools/go.sum
-	cd tools && GOWORK=off go build -o ../$@ github.com/golangci/golangci-lint/v2/cmd/golangci-lint
+	@echo "build $@"
+	$(Q)cd tools && go build -ldflags='-s -w' -o ../$@ github.com/golangci/golangci-lint/v2/cmd/golangci-lint
 
 $(NODE_MODULES): web/package.json web/package-lock.json
-	$(NPM) ci --no-audit --no-fund --prefer-offline
+	@echo "install web/node_modules"
+	$(Q)$(NPM) ci --no-audit --no-fund --prefer-offline >/dev/null
 	@touch $@

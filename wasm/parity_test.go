@@ -63,8 +63,7 @@ func startNode(t *testing.T) node {
 		t.Fatalf("the wasm build is tested under Node: install it (apt-get install nodejs): %v", err)
 	}
 	wasm := filepath.Join(t.TempDir(), "castaway.wasm")
-	build := exec.Command("go", "build", "-o", wasm, ".")
-	build.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm")
+	build := exec.Command("../scripts/go-wasm", "build", "-o", wasm, ".")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build: %v\n%s", err, out)
 	}

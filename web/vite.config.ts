@@ -24,6 +24,7 @@ export default defineConfig({
     cssTarget: ["chrome123", "firefox120", "safari17.5"],
     modulePreload: { polyfill: false },
     rollupOptions: {
+      checks: { bundlerTimings: false }, // brotli is known to take most of the time
       input: {
         index: "index.html",
         lab: "lab.html",

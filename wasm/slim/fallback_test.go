@@ -97,8 +97,7 @@ func TestDamagedTables(t *testing.T) {
 func built(t *testing.T) []byte {
 	t.Helper()
 	out := filepath.Join(t.TempDir(), "whole.wasm")
-	build := exec.Command("go", "build", "-o", out, "./testdata/program")
-	build.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm")
+	build := exec.Command("../../scripts/go-wasm", "build", "-o", out, "./testdata/program")
 	if text, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build: %v\n%s", err, text)
 	}

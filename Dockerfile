@@ -1,0 +1,16 @@
+# An image with the castaway command and its playground. See docs/INSTALL.md.
+
+FROM node:22-bookworm AS build
+COPY --from=golang:1.26-bookworm /usr/local/go /usr/local/go
+ENV PATH=/usr/local/go/bin:$PATH
+WORKDIR /src
+COPY . .
+RUN CGO_ENABLED=0 GOBIN=/out make install
+
+# The job in docs/FUZZ.md needs a shell.
+FROM debian:bookworm-slim
+COPY --from=build /out/castaway /usr/local/bin/castaway
+RUN install -d -o 65532 -g 65532 /data
+USER 65532:65532
+WORKDIR /data
+ENTRYPOINT ["castaway"]
