@@ -39,10 +39,14 @@ ifneq ($(shell test -w "$$HOME" && echo yes),yes)
 export HOME := $(CURDIR)/bin/.home
 endif
 
+# Debug information is slow to compile. All targets omit it, so that they share the build cache.
+# Stack traces and profiles do not need it; for a debugger, use go build.
+export GOFLAGS := -gcflags=all=-dwarf=false $(shell go env GOFLAGS)
+
 # Git refuses to read a checkout that belongs to somebody else, such as one mounted into a
 # container. Without git, a build has no version, but it succeeds.
 ifneq ($(shell git rev-parse HEAD >/dev/null 2>&1 && echo yes),yes)
-export GOFLAGS := $(shell go env GOFLAGS) -buildvcs=false
+GOFLAGS += -buildvcs=false
 endif
 
 PAGE_SOURCES := $(shell find web/*.html web/vite.config.ts web/tsconfig.json web/public web/src web/build web/engine examples lessons -type f 2>/dev/null)
@@ -168,8 +172,8 @@ test-race: ## Run the tests of concurrent packages under the race detector.
 	$(Q)$(GO_TEST) -race ./linearize -rapid.checks=10
 
 .PHONY: test-hashes
-test-hashes: ## Run 20 random configurations natively and in wasm (COMPLETE=1: and on 32 bits), and compare hashes.
-	$(Q)scripts/same-hash 20 $(call quick,wasm)
+test-hashes: ## Run 20 random configurations natively, on 32 bits and in wasm, and compare their hashes.
+	$(Q)scripts/same-hash 20
 
 .PHONY: test-compat
 test-compat: ## Run random programs and clients made for etcd on the real etcd and on ours, and etcd's Raft core in our replicas.

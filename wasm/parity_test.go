@@ -109,6 +109,9 @@ var thorough = []string{"calm", "cas-counter", "split-minority"}
 func TestSameHashEverywhere(t *testing.T) {
 	engines := map[string]engine{runtime.GOARCH: native{session.New()}, "wasm": startNode(t)}
 	for name, text := range examples.All() {
+		if testing.Short() && name != "cas-counter" {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			parsed, err := scenario.Parse(text)
 			if err != nil {

@@ -30,7 +30,7 @@ func publish(t *testing.T) (env []string) {
 	return []string{
 		"GOPROXY=file://" + proxy + ",file://" + cache + "/cache/download",
 		"GOMODCACHE=" + t.TempDir(),
-		"GOFLAGS=-modcacherw", // so that the cache can be removed
+		"GOFLAGS=" + os.Getenv("GOFLAGS") + " -modcacherw", // so that the cache can be removed
 		"GOSUMDB=off",
 	}
 }

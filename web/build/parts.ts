@@ -16,6 +16,7 @@ export async function prerenderer(): Promise<{ prerender: () => string; parts: (
   const server = await createServer({
     configFile: false,
     appType: "custom",
+    optimizeDeps: { noDiscovery: true }, // no browser loads anything from this server
     server: { middlewareMode: true },
   });
   try {
