@@ -144,6 +144,9 @@ GO_TEST := RAPID_SEED=1 go test -vet=off -timeout 30m -exec 'env GOGC=400'
 # $(call quick,FLAGS) are flags that reduce the depth of tests, unless COMPLETE is set.
 quick = $(if $(COMPLETE),,$(1))
 
+# Some tests run go test themselves, whose vetting analyzes every dependency first.
+GOFLAGS += $(call quick,-vet=off)
+
 .PHONY: test-go
 test-go: ## Test the Go packages that have no target of their own, and follow the guides from an empty directory.
 	$(Q)$(GO_TEST) $(call quick,-short -skip '^Test(TestingPage|Nondeterministic)$$') \

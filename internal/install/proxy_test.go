@@ -30,7 +30,8 @@ func publish(t *testing.T) (env []string) {
 	return []string{
 		"GOPROXY=file://" + proxy + ",file://" + cache + "/cache/download",
 		"GOMODCACHE=" + t.TempDir(),
-		"GOFLAGS=" + os.Getenv("GOFLAGS") + " -modcacherw", // so that the cache can be removed
+		// The cache must be removable. TestFromClone vets the same code.
+		"GOFLAGS=" + os.Getenv("GOFLAGS") + " -modcacherw -vet=off",
 		"GOSUMDB=off",
 	}
 }

@@ -30,6 +30,9 @@ func arrive(t testing.TB, s *Session, to int64) Frame {
 // parts.
 func TestPurity(t *testing.T) {
 	for name, text := range examples.All() {
+		if testing.Short() && name != "cas-counter" && name != "all-events" {
+			continue
+		}
 		t.Run(name, func(t *testing.T) {
 			played, f := opened(t, text)
 			must(t, played, Command{Kind: LookAt, Look: everything(2)})
