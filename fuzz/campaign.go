@@ -43,12 +43,16 @@ type Campaign struct {
 	Stop func() bool
 	// OnUndecided, if set, receives each run that the checker could not decide. Step returns its error.
 	OnUndecided func(*Finding) error
+	// CrossCheckEvery is n if porcupine also checks every n-th run, and 0 if it checks none.
+	CrossCheckEvery int
 
 	// Runs counts the finished runs. Simulated is the sum of their simulated times, and
 	// Undecided counts those that the judge could not decide.
 	Runs      int
 	Simulated raftsim.Time
 	Undecided int
+	// CrossChecks counts the runs that porcupine checked.
+	CrossChecks CrossChecks
 	// Coverage is the union of the coverage of all runs.
 	Coverage Coverage
 	Corpus   []CorpusRun
@@ -75,6 +79,7 @@ const maxCorpus = 400
 func (c *Campaign) Step() (*Finding, error) {
 	x, a := c.next()
 	x.Bug = c.Bug
+	x.CrossCheck = c.CrossCheckEvery > 0 && c.Runs%c.CrossCheckEvery == 0
 	c.Core.Apply(&x)
 	c.current = Coverage{}
 	o, err := run(&x, &c.current, a, c.Stop)
@@ -83,6 +88,7 @@ func (c *Campaign) Step() (*Finding, error) {
 	}
 	c.Runs++
 	c.Simulated += o.At
+	c.CrossChecks.count(o.Agreement)
 	if o.Undecided {
 		c.Undecided++
 		if c.OnUndecided != nil {

@@ -39,6 +39,8 @@ type Case struct {
 	// Judge, if set, decides instead of the usual judge what the run broke: it returns the
 	// property, "" for none, and how it broke. It must be a pure function of the world.
 	Judge func(*raftsim.World) (property, detail string)
+	// CrossCheck also passes the history to porcupine: see CheckersAgree.
+	CrossCheck bool
 }
 
 // Outcome is the result of a run.
@@ -60,6 +62,8 @@ type Outcome struct {
 	QuorumLost bool
 	// Undecided reports that the judge gave up on the history. Detail says why.
 	Undecided bool
+	// Agreement is the result of Case.CrossCheck.
+	Agreement linearize.Agreement
 }
 
 // Run runs a case, judges it, and adds its coverage to cover, unless that is nil. It returns an
@@ -126,6 +130,9 @@ func run(c *Case, cover *Coverage, a *adversary, stop func() bool) (o Outcome, e
 	}
 	if b, _ := bugs.Find(c.Bug); o.Property == "" && b.Breaks == Stability && o.Leaders > fewLeaders {
 		o.Property, o.Detail = Stability, fmt.Sprintf("%d elections were won, one after the other", o.Leaders)
+	}
+	if c.CrossCheck {
+		o.crossCheck(w)
 	}
 	return o, nil
 }

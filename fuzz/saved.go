@@ -26,6 +26,8 @@ type Saved struct {
 	Broken    map[string]int `json:"broken"`
 	Reported  map[string]int `json:"told,omitempty"`
 	Features  int            `json:"features"`
+	// CrossChecks counts the runs that porcupine checked.
+	CrossChecks CrossChecks `json:"cross_checks"`
 	// Corpus lists the runs of the corpus in order, because the next runs are derived from
 	// them.
 	Corpus []SavedRun `json:"corpus"`
@@ -45,7 +47,7 @@ func (c *Campaign) Save() Saved {
 	s := Saved{
 		Profile: c.Profile.Name, Bug: c.Bug, Seed: c.Seed, Shard: c.Shard.I, Shards: c.Shard.N, Runs: c.Runs,
 		Simulated: c.Simulated, Undecided: c.Undecided, Broken: maps.Clone(c.Broken), Reported: maps.Clone(c.Reported),
-		Features: c.Coverage.size, Coverage: c.Coverage.encode(),
+		Features: c.Coverage.size, Coverage: c.Coverage.encode(), CrossChecks: c.CrossChecks,
 	}
 	for i := range c.Corpus {
 		s.Corpus = append(s.Corpus, c.Corpus[i].Saved)
@@ -96,6 +98,7 @@ func (c *Campaign) Restore(s *Saved, read func(digest string) (*Case, error)) er
 	}
 	c.Corpus, c.Coverage = kept, Coverage{}
 	c.Coverage.Add(&seen)
+	c.CrossChecks = s.CrossChecks
 	c.Runs, c.Simulated, c.Undecided, c.Broken, c.Reported = s.Runs, s.Simulated, s.Undecided, maps.Clone(s.Broken), maps.Clone(s.Reported)
 	return nil
 }
@@ -159,6 +162,8 @@ type Total struct {
 	Undecided int            `json:"undecided"`
 	Features  int            `json:"features"`
 	Broken    map[string]int `json:"broken"`
+	// CrossChecks counts the runs that porcupine checked.
+	CrossChecks CrossChecks `json:"cross_checks"`
 
 	seen Coverage
 }
@@ -173,6 +178,7 @@ func (t *Total) Add(s *Saved) error {
 	t.Runs += s.Runs
 	t.Simulated += int64(s.Simulated / raftsim.Second)
 	t.Undecided += s.Undecided
+	t.CrossChecks.add(s.CrossChecks)
 	t.seen.Add(&seen)
 	t.Features = t.seen.size
 	if t.Broken == nil {

@@ -36,7 +36,11 @@ const MaxEvents = 12_000_000
 // NewShrinker returns a Shrinker for a case that breaks the property named in its outcome.
 func NewShrinker(c *Case, o Outcome) *Shrinker {
 	_, err := c.Text()
-	return &Shrinker{Best: c.clone(), Outcome: o, property: o.Property, excused: o.Excuse != "", own: err != nil, tried: map[string]bool{}}
+	best := c.clone()
+	best.CrossCheck = o.Property == CheckersAgree
+	return &Shrinker{
+		Best: best, Outcome: o, property: o.Property, excused: o.Excuse != "", own: err != nil, tried: map[string]bool{},
+	}
 }
 
 // Lines returns the number of lines of the smallest case, without the first line.

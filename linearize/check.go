@@ -218,7 +218,7 @@ func (c *checker) search() {
 		v.Why += fmt.Sprintf("; a search chose the operations that made %s", c.gapWords())
 	}
 	total := c.budget.limit
-	porcupineToo := len(c.gaps) > 0 && !c.quiet && len(c.order)+len(c.writers) <= porcupineMost
+	porcupineToo := len(c.gaps) > 0 && !c.quiet && !c.grants && len(c.order)+len(c.writers) <= porcupineMost
 	if porcupineToo {
 		c.budget.limit = min(total, DefaultSteps(len(c.history))/2)
 	}

@@ -51,6 +51,7 @@ func (s *store) digestLease(l *lease) {
 	if s.digesting && l.state == alive {
 		var h mix.Hash
 		h.Word(uint64(l.id))
+		h.Word(uint64(l.ttl))
 		h.Word(7)
 		s.digest.a ^= h.Sum()
 		s.digest.b ^= mix.Bits(h.Sum())
@@ -193,7 +194,7 @@ func (s *store) leaseStep(r kv.Request, seen kv.Response) bool {
 	ok := s.leaseRun(r, seen)
 	if ok {
 		s.commit()
-		ok = seen == nil || seen.At() == s.revision
+		ok = seen == nil || s.valuesOnly || seen.At() == s.revision
 	}
 	return ok
 }

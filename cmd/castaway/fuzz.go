@@ -22,6 +22,7 @@ type fuzzFlags struct {
 	profile, bug, out, shard string
 	duration, saveEvery      time.Duration
 	runs, jobs, shrinks      int
+	crossCheck               int
 	seed                     uint64
 	json, quiet              bool
 }
@@ -58,6 +59,8 @@ input.`,
 	f.StringVar(&flags.shard, "shard", "0/1", "make part `i/n` of the campaign, i from 0")
 	f.Uint64Var(&flags.seed, "seed", 0, "`number` that selects the runs of the campaign")
 	f.IntVar(&flags.shrinks, "shrink", 20_000, "maximum number of `runs` for shrinking one finding")
+	f.IntVar(&flags.crossCheck, "cross-check", fuzz.DefaultCrossCheckEvery,
+		"also check every `n`-th run with porcupine; 0 for none")
 	f.BoolVar(&flags.json, "json", false, "print only the summary, as JSON with all findings")
 	f.BoolVar(&flags.quiet, "quiet", false, "do not show progress")
 	cmd.AddCommand(newFuzzMerge(), newFuzzShrink(), newFuzzScore())
@@ -115,6 +118,8 @@ func (f *fuzzFlags) check() error {
 		return fmt.Errorf("--seeds: expected a positive number of runs, or 0 for no end, found %d", f.runs)
 	case f.shrinks < 1:
 		return fmt.Errorf("--shrink: expected a positive number of runs, found %d", f.shrinks)
+	case f.crossCheck < 0:
+		return fmt.Errorf("--cross-check: expected a positive number, or 0 for no run, found %d", f.crossCheck)
 	case f.duration < 0:
 		return fmt.Errorf("--for: expected a time such as 10m, found %v", f.duration)
 	case f.saveEvery <= 0:
@@ -148,6 +153,7 @@ func openCampaigns(stderr io.Writer, flags *fuzzFlags) ([]*fuzz.Campaign, *direc
 	for i := range flags.jobs {
 		list = append(list, &fuzz.Campaign{
 			Profile: &profile, Bug: flags.bug, Seed: flags.seed, Shard: fuzz.Shard{I: part*flags.jobs + i, N: parts * flags.jobs},
+			CrossCheckEvery: flags.crossCheck,
 		})
 	}
 	if flags.out == "" {
@@ -221,6 +227,8 @@ func (s *search) printSummary(total *fuzz.Total) error {
 
 func totalText(t *fuzz.Total) string {
 	text := fmt.Sprintf("runs: %d\nsimulated: %d s\nfeatures: %d\nundecided: %d\n", t.Runs, t.Simulated, t.Features, t.Undecided)
+	text += fmt.Sprintf("porcupine: %d agreed, %d disagreed, %d out of budget, %d not compared\n",
+		t.CrossChecks.Agreed, t.CrossChecks.Disagreed, t.CrossChecks.OutOfBudget, t.CrossChecks.NotCompared)
 	if len(t.Broken) == 0 {
 		return text + "broken: nothing\n"
 	}

@@ -92,6 +92,7 @@ func readBroken(file string, stdin io.Reader) (fuzz.Case, fuzz.Outcome, error) {
 	if err != nil {
 		return c, fuzz.Outcome{}, inFile(file, err)
 	}
+	c.CrossCheck = true
 	o, err := fuzz.Run(&c, nil)
 	if err != nil {
 		return c, o, inFile(file, err)

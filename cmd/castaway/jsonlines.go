@@ -111,6 +111,16 @@ type resultLine struct {
 	Conflict   []int  `json:"conflict,omitempty"`
 	Elections  int    `json:"elections"`
 	Hash       string `json:"hash"`
+
+	CrossCheck crossCheckResult `json:"cross_check"`
+}
+
+// crossCheckResult holds the results of both checkers on the history, and porcupine's steps.
+type crossCheckResult struct {
+	Agreement string `json:"agreement"`
+	Castaway  string `json:"castaway"`
+	Porcupine string `json:"porcupine"`
+	Steps     int64  `json:"steps"`
 }
 
 func (j *jsonLines) end(r *scenario.Result) error {
@@ -123,6 +133,10 @@ func (j *jsonLines) end(r *scenario.Result) error {
 	j.put(resultLine{
 		Type: "result", OK: r.OK(), Verdict: r.VerdictWord(), Operations: r.Verdict.Operations,
 		Reason: r.Reason(), Conflict: r.Verdict.Conflict, Elections: r.Elections, Hash: r.Hash(),
+		CrossCheck: crossCheckResult{
+			Agreement: string(r.CrossCheck.Agreement()), Castaway: r.CrossCheck.Main.String(),
+			Porcupine: r.CrossCheck.Porcupine.Result.String(), Steps: r.CrossCheck.Porcupine.Steps,
+		},
 	})
 	return j.err
 }

@@ -150,6 +150,7 @@ func judgement(w *markup.Writer, result *scenario.Result) {
 		w.Put("<p><b>Why:</b> %s</p>\n", reason)
 	}
 	meaning(w, result.BrokenProperty())
+	w.Put("<p class=\"soft\"><b>Checkers:</b> %s</p>\n", result.CrossCheck.String())
 }
 
 // figures lists expectations, goals, properties and counters.

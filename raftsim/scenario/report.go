@@ -27,6 +27,7 @@ func (r *Result) String() string {
 	for _, e := range r.Expectations {
 		fmt.Fprintf(&text, "%v\n", e)
 	}
+	fmt.Fprintf(&text, "checkers: %v\n", r.CrossCheck)
 	if name := r.BrokenProperty(); name != "" && raftsim.Meaning(name) != "" {
 		fmt.Fprintf(&text, "%s means: %s\n", name, raftsim.Meaning(name))
 	}
@@ -50,10 +51,18 @@ func (r *Result) Reason() string {
 	if broken := r.World.Violation(); broken != nil {
 		return broken.Error()
 	}
-	if p := linearize.FirstBroken(r.Beyond); p != nil && r.Verdict.Result != linearize.Violation {
+	if p := linearize.FirstBroken(r.Beyond); p != nil && !r.violatesLinearizability() {
 		return p.String()
 	}
+	if r.CrossCheck.Agreement() == linearize.Disagreed {
+		return "the checkers disagree, which is a bug in Castaway"
+	}
 	return r.Verdict.Reason
+}
+
+// violatesLinearizability reports whether the history has a violation that porcupine does not dispute.
+func (r *Result) violatesLinearizability() bool {
+	return r.Verdict.Result == linearize.Violation && r.CrossCheck.Agreement() != linearize.Disagreed
 }
 
 // BrokenProperty returns the name of the property that Reason is about, or "".
@@ -61,7 +70,7 @@ func (r *Result) BrokenProperty() string {
 	if broken := r.World.Violation(); broken != nil {
 		return broken.Property
 	}
-	if r.Verdict.Result == linearize.Violation {
+	if r.violatesLinearizability() {
 		return linearizability
 	}
 	if p := linearize.FirstBroken(r.Beyond); p != nil {

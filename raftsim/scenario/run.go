@@ -27,6 +27,8 @@ type Result struct {
 	// History contains what the clients saw, and Verdict the judge's result.
 	History linearize.History
 	Verdict linearize.Verdict
+	// CrossCheck compares Verdict with porcupine's result on the same history.
+	CrossCheck linearize.CrossCheck
 	// Beyond are the results of the checks beyond linearizability.
 	Beyond []linearize.Property
 	// Elections is the number of elections that were won.
@@ -95,6 +97,7 @@ func Run(s *Scenario, options Options) (*Result, error) {
 	whole := world.Judge(options.Check)
 	r.Goals = s.GoalsAt(world)
 	r.History, r.Verdict, r.Beyond = whole.History, whole.Store, whole.Beyond
+	r.CrossCheck = world.CrossCheck(world.Stamps()+1, r.Verdict.Result)
 	r.count(s)
 	for _, e := range s.expects {
 		r.expects = append(r.expects, e.(expectStatement).expectation)
@@ -151,10 +154,13 @@ func (r *Result) value(key string) (string, bool) {
 }
 
 // Judgement returns the verdict on the whole run. It is also a violation if a property of
-// the cluster broke without any client noticing.
+// the cluster broke without any client noticing. Otherwise it is undecided if the checkers disagree.
 func (r *Result) Judgement() linearize.Result {
 	if r.World.Violation() != nil || linearize.FirstBroken(r.Beyond) != nil {
 		return linearize.Violation
+	}
+	if r.CrossCheck.Agreement() == linearize.Disagreed {
+		return linearize.Undecided
 	}
 	return r.Verdict.Result
 }
@@ -169,8 +175,12 @@ func (r *Result) VerdictWord() string {
 }
 
 // OK reports whether all expectations hold and the run is linearizable. It need not be
-// linearizable if the scenario expects another verdict or a broken property.
+// linearizable if the scenario expects another verdict or a broken property. A run on which the
+// checkers disagree is never OK.
 func (r *Result) OK() bool {
+	if r.CrossCheck.Agreement() == linearize.Disagreed {
+		return false
+	}
 	asExpected := r.Judgement() == linearize.Linearizable
 	for i, e := range r.Expectations {
 		if !e.Holds {

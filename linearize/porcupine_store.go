@@ -1,0 +1,331 @@
+package linearize
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"sort"
+	"strings"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// NewPorcupine returns a checker that decides the same question as Check.
+func NewPorcupine(h History) *PorcupineChecker { return newPorcupineStore(h, withoutRevisions(h)) }
+
+// NewPorcupineValues returns a checker that decides the same question as CheckValues.
+func NewPorcupineValues(h History) *PorcupineChecker { return newPorcupineStore(h, true) }
+
+// storeModel is the specification as a model for porcupine. Its inputs are indices of the history.
+//
+// A lease can expire at any time, and no operation shows when. So the model is nondeterministic:
+// before each operation any leases may expire, and a state is the set of all resulting stores.
+//
+// Revisions never decrease. The model therefore rejects a new revision at once if it makes a
+// response impossible: see mayAdvance and mayAdvanceUnobserved. Otherwise porcupine would try
+// every permutation of the timed-out writes before each response. These two rules do not look at
+// times, and they only reject, so a mistake in them can't make a history pass.
+type storeModel struct {
+	history History
+	checker *PorcupineChecker
+	// revisions are those in the headers of all responses, sorted. written are the revisions that
+	// a response says its own request made.
+	revisions []kv.Revision
+	written   map[kv.Revision]bool
+
+	// store is changed in place. It holds the version current, and moveTo takes it to another.
+	store   *store
+	current *storeVersion
+}
+
+// storeVersion is a state of the specification, represented by the change that led to it.
+type storeVersion struct {
+	id     storeID
+	parent *storeVersion
+	change storeChange
+	// mark is the length of the store's journal in this version. It exceeds that of the parent.
+	mark int
+}
+
+// storeID is equal for equal states of the specification.
+type storeID struct {
+	digest              digest
+	revision, compacted kv.Revision
+}
+
+// storeChange is an operation, or the expiry of a lease if op is nil.
+type storeChange struct {
+	op      *Operation
+	expired kv.LeaseID
+	// grantsUntil is that of the storeState in which op runs.
+	grantsUntil int64
+}
+
+// storeState is a state of a storeModel. Only versions depends on the order of the operations.
+type storeState struct {
+	model    *storeModel
+	versions []*storeVersion
+	// responses counts the linearized operations that have a response.
+	responses int
+	// grantsUntil is the latest call of a linearized grant with an unknown outcome.
+	grantsUntil int64
+}
+
+func newPorcupineStore(h History, valuesOnly bool) *PorcupineChecker {
+	if err := h.validate(valuesOnly); err != nil {
+		return &PorcupineChecker{counts: Verdict{Err: err, Reason: err.Error()}}
+	}
+	m := &storeModel{history: h, store: newStore(), written: map[kv.Revision]bool{}}
+	m.store.journaling, m.store.digesting, m.store.valuesOnly = true, true, valuesOnly
+	m.current = &storeVersion{id: m.id()}
+	counts := Verdict{valuesOnly: valuesOnly}
+	events := make([]Event[int, struct{}], len(h))
+	for i := range h {
+		events[i] = m.add(i, &counts)
+	}
+	slices.Sort(m.revisions)
+	model := Model[storeState, int, struct{}]{
+		Init: storeState{model: m, versions: []*storeVersion{m.current}, grantsUntil: math.MinInt64},
+		Step: m.step, Equal: storeState.equal, Hash: storeState.hash,
+		Describe: func(i int, _ *struct{}) string { return h[i].words() },
+	}
+	if valuesOnly && !slices.ContainsFunc(h, func(op Operation) bool { return theKey(op.Request) == "" }) {
+		model.Partition = func(i int) string { return theKey(h[i].Request) }
+	}
+	m.checker = NewPorcupineModel(model, events)
+	m.checker.counts = counts
+	return m.checker
+}
+
+// add counts operation i and returns its event, with the outcome Refused if porcupine skips it.
+func (m *storeModel) add(i int, counts *Verdict) Event[int, struct{}] {
+	op := &m.history[i]
+	skipped := Event[int, struct{}]{Outcome: Refused}
+	if op.Outcome != Refused && serializable(op.Request) {
+		counts.Serializable++
+		return skipped
+	}
+	counts.count(op.Outcome)
+	e := Event[int, struct{}]{Client: op.Client, Call: op.Call, Return: op.Return, Input: i, Outcome: op.Outcome}
+	switch {
+	case op.Outcome == Answered:
+		m.revisions = append(m.revisions, op.Response.At())
+		if Wrote(op.Response) {
+			m.written[op.Response.At()] = true
+		}
+	case isUnknownGrant(op):
+		// The lease's ID may be unknown too, so the specification creates the lease when another
+		// operation needs it. This event only marks the time from which it may do so.
+		m.store.offerGrant(op)
+		e.Outcome, e.Return = Answered, e.Call
+	case op.Outcome == Refused || !mayWrite(op.Request) || isLeaseRequest(op.Request):
+		// No response can depend on it. A revoke without a response looks like an expiry.
+		return skipped
+	}
+	m.store.keepPast = m.store.keepPast || readsPast(op.Request)
+	return e
+}
+
+func isUnknownGrant(op *Operation) bool {
+	_, grant := op.Request.(kv.LeaseGrantRequest)
+	return grant && op.Outcome == Unknown
+}
+
+// step lets any leases expire, and then runs operation i.
+func (m *storeModel) step(s storeState, i int, _ *struct{}) (storeState, bool) {
+	op := &m.history[i]
+	if isUnknownGrant(op) {
+		s.grantsUntil = max(s.grantsUntil, op.Call)
+		return s, true
+	}
+	var results versionSet
+	for k, v := range m.withExpiries(s) {
+		if k > 0 && !m.checker.spend() {
+			break
+		}
+		results.add(m.run(s, v, op))
+	}
+	if s.versions = results.list; op.Outcome == Answered {
+		s.responses++
+	}
+	m.checker.bytes += prefixBytes * int64(max(0, len(s.versions)-1))
+	return s, len(s.versions) > 0
+}
+
+// withExpiries returns the versions of s, and all that follow from them if leases with keys
+// expire. The specification itself ends a lease without keys, when a response shows it gone.
+func (m *storeModel) withExpiries(s storeState) []*storeVersion {
+	all := versionSet{list: slices.Clip(s.versions)}
+	for k := 0; k < len(all.list); k++ {
+		v := all.list[k]
+		if !m.mayAdvanceUnobserved(s, v) {
+			continue
+		}
+		m.moveTo(v)
+		for _, id := range m.leasesWithKeys() {
+			if !m.checker.spend() {
+				return nil
+			}
+			if all.add(m.derive(v, storeChange{expired: id})) {
+				m.checker.bytes += prefixBytes
+			}
+		}
+	}
+	return all.list
+}
+
+func (m *storeModel) leasesWithKeys() (ids []kv.LeaseID) {
+	//castaway:unordered they are sorted next
+	for id, l := range m.store.leases {
+		if len(l.keys) > 0 {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// run returns the version after an operation, or nil if the operation can't take effect in v.
+func (m *storeModel) run(s storeState, v *storeVersion, op *Operation) *storeVersion {
+	if op.Outcome == Unknown && !m.mayAdvanceUnobserved(s, v) {
+		return nil
+	}
+	next := m.derive(v, storeChange{op: op, grantsUntil: s.grantsUntil})
+	if next == nil || op.Outcome == Unknown && next == v || next.id.revision > v.id.revision && !m.mayAdvance(s, v) {
+		return nil
+	}
+	return next
+}
+
+// mayAdvance reports whether all responses up to the revision of v are linearized. None of them
+// could follow the next revision.
+func (m *storeModel) mayAdvance(s storeState, v *storeVersion) bool {
+	return s.responses == sort.Search(len(m.revisions), func(k int) bool { return m.revisions[k] > v.id.revision })
+}
+
+// mayAdvanceUnobserved reports whether an expiry or an operation without a response may make the
+// revision after v. It may not if a response claims that revision.
+func (m *storeModel) mayAdvanceUnobserved(s storeState, v *storeVersion) bool {
+	return m.store.valuesOnly || !m.written[v.id.revision+1] && m.mayAdvance(s, v)
+}
+
+// derive returns the version after a change: v if nothing changed, nil if the change is impossible.
+func (m *storeModel) derive(v *storeVersion, c storeChange) *storeVersion {
+	m.moveTo(v)
+	if !m.apply(c) {
+		m.store.undo(v.mark)
+		return nil
+	}
+	if m.store.mark() > v.mark {
+		m.current = &storeVersion{id: m.id(), parent: v, change: c, mark: m.store.mark()}
+	}
+	return m.current
+}
+
+// apply makes a change, and reports whether the specification allows it and its response.
+func (m *storeModel) apply(c storeChange) bool {
+	s := m.store
+	s.until = c.grantsUntil
+	switch {
+	case c.op == nil:
+		return s.expire(c.expired)
+	case isLeaseRequest(c.op.Request):
+		return s.leaseStep(c.op.Request, c.op.Response)
+	case s.apply(c.op.Request) != nil:
+		return false
+	}
+	return c.op.Outcome == Unknown || s.out.matches(c.op.Request, c.op.Response, comparison{valuesOnly: s.valuesOnly})
+}
+
+// moveTo undoes changes back to the common ancestor of the current version and v, and repeats those
+// that lead to v. Each of them costs a step.
+func (m *storeModel) moveTo(v *storeVersion) {
+	var redo []*storeVersion
+	for ancestor := v; ancestor != m.current; {
+		if ancestor.mark > m.current.mark {
+			redo, ancestor = append(redo, ancestor), ancestor.parent
+		} else {
+			m.current = m.current.parent
+		}
+	}
+	m.store.undo(m.current.mark)
+	for _, next := range slices.Backward(redo) {
+		m.checker.spend()
+		m.apply(next.change)
+	}
+	m.current = v
+}
+
+func (m *storeModel) id() storeID {
+	id := storeID{m.store.digest, m.store.revision, m.store.compacted}
+	if m.store.valuesOnly {
+		id.revision = 0
+	}
+	return id
+}
+
+// versionSet is a list of distinct versions. Most have one element, and need no index.
+type versionSet struct {
+	list  []*storeVersion
+	index map[storeID]bool
+}
+
+// add adds v unless it is nil or in the set, and reports whether it did.
+func (s *versionSet) add(v *storeVersion) bool {
+	if v == nil || s.contains(v) {
+		return false
+	}
+	s.list = append(s.list, v)
+	return true
+}
+
+func (s *versionSet) contains(v *storeVersion) bool {
+	if len(s.list) <= 1 {
+		return len(s.list) == 1 && s.list[0].id == v.id
+	}
+	if s.index == nil {
+		s.index = map[storeID]bool{}
+	}
+	for _, added := range s.list[len(s.index):] {
+		s.index[added.id] = true
+	}
+	return s.index[v.id]
+}
+
+func (s storeState) equal(other storeState) bool {
+	set := versionSet{list: s.versions}
+	return len(s.versions) == len(other.versions) &&
+		!slices.ContainsFunc(other.versions, func(v *storeVersion) bool { return !set.contains(v) })
+}
+
+func (s storeState) hash() (sum uint64) {
+	for _, v := range s.versions {
+		sum += v.id.digest.a
+	}
+	return sum
+}
+
+// String returns the first keys of one possible store, for porcupine's visualization.
+func (s storeState) String() string {
+	const maxKeys = 12
+	store := s.model.store
+	s.model.moveTo(s.versions[0])
+	var pairs []string
+	store.each(kv.Span{End: "\x00"}, func(c *cell) bool {
+		if c.live {
+			pairs = append(pairs, shorten(c.pair.String()))
+		}
+		return len(pairs) <= maxKeys
+	})
+	if len(pairs) > maxKeys {
+		pairs[maxKeys] = "…"
+	}
+	text := "{" + strings.Join(pairs, ", ") + "}"
+	if !store.valuesOnly {
+		text += fmt.Sprintf(" at revision %d", store.revision)
+	}
+	if n := len(s.versions); n > 1 {
+		text += fmt.Sprintf(" (one of %d states, depending on which leases expired)", n)
+	}
+	return text
+}
