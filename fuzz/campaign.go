@@ -25,7 +25,7 @@ type Finding struct {
 // in the same case. The run may only contain a fault beyond the fault model if the bug needs
 // one.
 func (f *Finding) Shows(b *bugs.Bug) bool {
-	return f.Outcome.Property != NoPanic && (f.Outcome.Excuse != "") == b.BeyondModel && PassesWithoutBug(&f.Case)
+	return !f.Outcome.IsCastawayBug() && (f.Outcome.Excuse != "") == b.BeyondModel && PassesWithoutBug(&f.Case)
 }
 
 // Campaign searches for runs that break a property. It makes one run after the other: new ones,

@@ -9,8 +9,9 @@ import (
 // A violation is a bug in Castaway, which no fault and no planted bug excuses.
 const CheckersAgree = "CheckersAgree"
 
-// DefaultCrossCheckEvery is a value of Campaign.CrossCheckEvery that costs little throughput.
-const DefaultCrossCheckEvery = 16
+// DefaultCrossCheckEvery is a value of Campaign.CrossCheckEvery that costs little throughput. It is
+// odd, so that the sample includes fault-free runs: see isFaultFree.
+const DefaultCrossCheckEvery = 5
 
 // CrossChecks counts the runs whose history was also passed to porcupine, by linearize.Agreement.
 type CrossChecks struct {

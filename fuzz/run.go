@@ -66,6 +66,9 @@ type Outcome struct {
 	Agreement linearize.Agreement
 }
 
+// IsCastawayBug reports whether the outcome is a bug in Castaway even if the run has a planted bug.
+func (o *Outcome) IsCastawayBug() bool { return o.Property == NoPanic || o.Property == CheckersAgree }
+
 // Run runs a case, judges it, and adds its coverage to cover, unless that is nil. It returns an
 // error if the configuration is invalid.
 func Run(c *Case, cover *Coverage) (Outcome, error) { return run(c, cover, nil, nil) }

@@ -37,7 +37,7 @@ const MaxEvents = 12_000_000
 func NewShrinker(c *Case, o Outcome) *Shrinker {
 	_, err := c.Text()
 	best := c.clone()
-	best.CrossCheck = o.Property == CheckersAgree
+	best.CrossCheck = c.CrossCheck && o.IsCastawayBug() // other properties do not depend on porcupine
 	return &Shrinker{
 		Best: best, Outcome: o, property: o.Property, excused: o.Excuse != "", own: err != nil, tried: map[string]bool{},
 	}

@@ -256,6 +256,7 @@ func TestCheck(t *testing.T) {
 			if !strings.Contains(v.Reason, test.reason) {
 				t.Errorf("reason %q, want %q in it", v.Reason, test.reason)
 			}
+			wantFromPorcupine(t, NewPorcupine, test.history, test.result)
 			small := len(test.history) <= 6
 			if small && !slices.ContainsFunc(test.history, func(op Operation) bool { return serializable(op.Request) }) {
 				if explainable(test.history) != (test.result == Linearizable) {

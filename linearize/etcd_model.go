@@ -230,6 +230,11 @@ func (v *Verdict) translate(indices []int) {
 // don't have etcd's revisions, or to see whether a violation shows in the values alone. If
 // no request spans several keys, each key is judged separately.
 func CheckValues(h History, opts Options) Verdict {
+	if grantsLeases(h) { // only porcupine's model lets them expire
+		v := NewPorcupineValues(h).Check(opts)
+		v.Why = "only values are compared, and leases can expire at any time"
+		return v
+	}
 	v := Verdict{valuesOnly: true}
 	if err := h.validate(true); err != nil {
 		v.Err, v.Reason = err, err.Error()
@@ -248,6 +253,13 @@ func CheckValues(h History, opts Options) Verdict {
 	return v
 }
 
+func grantsLeases(h History) bool {
+	return slices.ContainsFunc(h, func(op Operation) bool {
+		_, grant := op.Request.(kv.LeaseGrantRequest)
+		return grant && op.Outcome != Refused
+	})
+}
+
 // valuesModel returns the store without revisions as a model, the operations to judge, and
 // their indices in the history.
 func valuesModel(p *plan) (Model[*node, int, struct{}], []Event[int, struct{}], []int) {
@@ -262,6 +274,9 @@ func valuesModel(p *plan) (Model[*node, int, struct{}], []Event[int, struct{}], 
 
 // valuesCore does the work of ModelCore for a violation that CheckValues found.
 func valuesCore(h History, v Verdict, opts Options) Contradiction {
+	if grantsLeases(h) {
+		return Contradiction{Operations: v.Conflict}
+	}
 	m, events, indices := valuesModel(makePlan(h, new(Verdict)))
 	event := make(map[int]int, len(indices))
 	for k, i := range indices {

@@ -42,6 +42,9 @@ func agree(t tester, h History) Result {
 	if a != b && a != Undecided && b != Undecided {
 		t.Fatalf("the witness says %v, porcupine %v\n%s", a, b, historyWords(h))
 	}
+	if c := NewCrossCheck(h, a); c.Agreement() == Disagreed {
+		t.Fatalf("%v\n%s", c, historyWords(h))
+	}
 	return a
 }
 

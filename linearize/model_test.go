@@ -130,6 +130,13 @@ func modelIsRight(t tester, choose chooser) Result {
 		if v.Result != want {
 			t.Fatalf("brute force says %v, the check %v (narrowed: %v)\n%+v", want, v, narrow, h)
 		}
+		alone := NewPorcupineModel(m, h).Check(Options{})
+		if alone.Result != want {
+			t.Fatalf("brute force says %v, porcupine alone %v\n%+v", want, alone, h)
+		}
+		if want == Linearizable {
+			explains(t, m, h, alone.Order)
+		}
 		for _, quick := range []bool{false, true} {
 			j := newModelJudge(m, h, Options{})
 			ok := true

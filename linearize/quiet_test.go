@@ -185,6 +185,7 @@ func TestQuietHistories(t *testing.T) {
 		if quietBrute(h, make([]bool, len(h)), s) {
 			want = Linearizable
 		}
+		wantFromPorcupine(t, NewPorcupine, h, want)
 		v := Check(h, Options{})
 		if v.Result != want && v.Result != Undecided || !spoilt && v.Result != Linearizable {
 			t.Fatalf("seed %d: brute force says %v, the check %v\n%s", seed, want, v, historyWords(h))
@@ -250,6 +251,7 @@ func TestQuietHistoriesAreRight(t *testing.T) {
 	undecided := 0
 	for seed := range uint64(300) {
 		h := byCall(quietHistory(seeded(seed), 60, false))
+		wantFromPorcupine(t, NewPorcupine, h, Linearizable)
 		v := Check(h, Options{})
 		if v.Result == Violation {
 			t.Fatalf("seed %d: %v\n%s", seed, v, historyWords(h))
@@ -278,6 +280,7 @@ func TestValuesAgainstBruteForce(t *testing.T) {
 			if valuesBrute(h, make([]bool, len(h)), newNaive()) {
 				want = Linearizable
 			}
+			wantFromPorcupine(t, NewPorcupineValues, h, want)
 			v := CheckValues(h, Options{})
 			if v.Result != want {
 				t.Fatalf("%v, seed %d: brute force says %v, the check %v\n%s", f, seed, want, v, historyWords(h))

@@ -6,15 +6,15 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 )
 
-// maxCrossCheckOps is the length of the longest history that is unpacked for porcupine, whose
+// MaxCrossCheckOps is the length of the longest history that is unpacked for porcupine, whose
 // memory grows with the square of the length.
-const maxCrossCheckOps = 20_000
+const MaxCrossCheckOps = 10_000
 
 // CrossCheck passes the requests to the store up to a stamp, and their responses, to porcupine. main
 // is the result of the main checker on them: that of Verdict.Store, not of the whole run.
 func (w *World) CrossCheck(stamp int64, main linearize.Result) linearize.CrossCheck {
-	if w.Ops() > maxCrossCheckOps && w.Op(maxCrossCheckOps).Call <= stamp {
-		reason := fmt.Sprintf("porcupine ran out of budget: the history has more than %d operations", maxCrossCheckOps)
+	if w.Ops() > MaxCrossCheckOps && w.Op(MaxCrossCheckOps).Call <= stamp {
+		reason := fmt.Sprintf("porcupine ran out of budget: the history has more than %d operations", MaxCrossCheckOps)
 		return linearize.CrossCheck{Main: main, Porcupine: linearize.Verdict{Reason: reason}}
 	}
 	store, _ := storeOnly(w.historyUntil(stamp))

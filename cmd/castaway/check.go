@@ -23,6 +23,7 @@ var errUndecided = errors.New("undecided")
 // checkFlags are the flags of castaway check.
 type checkFlags struct {
 	model, format, report string
+	checker               string
 	initial               []string
 	timeout               time.Duration
 	steps                 int64
@@ -53,6 +54,8 @@ input, 3 if one is undecided. Errors begin with FILE:LINE.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&flags.model, "model", "", "judge with the model of this `name`: "+strings.Join(modelNames(), ", ")+" (default: the one that the history names or fits)")
+	f.StringVar(&flags.checker, "checker", castawayChecker,
+		"use the checker of this `name`: castaway, or porcupine, whose --report is its own visualization")
 	f.StringArrayVar(&flags.initial, "initial", nil, "initial `value`, such as 0, or KEY=VALUE for a single key; \"observed\" takes it from the answers (can be repeated)")
 	f.StringVar(&flags.format, "format", "detect", "read this `format`: detect, jsonl, edn, jepsen-log, etcd-report")
 	f.DurationVar(&flags.timeout, "timeout", 0, "stop after this `time`, such as 30s, with the result undecided (default: no limit)")
@@ -82,6 +85,9 @@ const (
 func check(cmd *cobra.Command, args []string, flags *checkFlags) error {
 	if flags.model != "" && !slices.Contains(modelNames(), flags.model) {
 		return fmt.Errorf("--model: unknown model %q: use one of %s", flags.model, strings.Join(modelNames(), ", "))
+	}
+	if flags.checker != castawayChecker && flags.checker != porcupineChecker {
+		return fmt.Errorf("--checker: unknown checker %q: use %s or %s", flags.checker, castawayChecker, porcupineChecker)
 	}
 	format, err := history.ParseFormat(flags.format)
 	if err != nil {

@@ -111,7 +111,7 @@ func (c *checking) run() error {
 			return c.verdict(linearize.Verdict{Reason: "the time limit was reached while reading the history: use a longer --timeout"}, nil)
 		}
 		c.entries = append(c.entries, *e)
-		if len(c.entries) == wholeMost {
+		if len(c.entries) == wholeMost && c.flags.checker != porcupineChecker { // porcupine needs the whole history
 			return c.stream()
 		}
 	}

@@ -19,10 +19,13 @@ func (c *checking) judge() error {
 	if p == nil {
 		return c.judgeStore()
 	}
+	if c.flags.checker == porcupineChecker {
+		return c.checkWithPorcupine(p.Porcupine(), p.Words)
+	}
 	v := p.Check(c.options())
 	e := linearize.NewExplanation(v, p.Core(v, c.options()), func(i int) linearize.CoreOperation { return c.operation(i, p.Words(i)) })
 	e.Hints = p.Hints(v, c.options())
-	return c.verdict(v, &explained{e, c.client, c.bars(p.Words)})
+	return c.verdict(v, &explained{Explanation: e, client: c.client, bars: c.bars(p.Words)})
 }
 
 // prepare finds the model and converts the operations for it. It returns nil for a store
@@ -65,23 +68,26 @@ func (c *checking) judgeStore() error {
 	if err != nil {
 		return err
 	}
-	check := linearize.Check
+	words := func(i int) string { return c.entries[i].Words() + ": " + c.entries[i].Answer() }
+	check, newPorcupine := linearize.Check, linearize.NewPorcupine
 	if c.model == valuesModel {
-		check = linearize.CheckValues
+		check, newPorcupine = linearize.CheckValues, linearize.NewPorcupineValues
+	}
+	if c.flags.checker == porcupineChecker {
+		return c.checkWithPorcupine(newPorcupine(h), words)
 	}
 	v := check(h, options)
 	if v.Err != nil {
 		return fmt.Errorf("%s: %w", shownName(c.name), v.Err)
 	}
 	e := linearize.Explain(h, v, options)
-	words := func(i int) string { return c.entries[i].Words() + ": " + c.entries[i].Answer() }
 	for i := range e.Core {
 		e.Core[i] = c.operation(e.Core[i].Op, e.Core[i].Words)
 	}
 	if record != nil {
 		e.Beyond = linearize.CheckRecord(record)
 	}
-	return c.verdict(v, &explained{e, c.client, c.bars(words)})
+	return c.verdict(v, &explained{Explanation: e, client: c.client, bars: c.bars(words)})
 }
 
 // notOfStore returns the error for a function where requests are expected.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"io"
 	"regexp"
 	"strconv"
 
@@ -18,6 +19,8 @@ type explained struct {
 	client func(op int) string
 	// bars returns the operations that are still in memory.
 	bars func() []report.Bar
+	// visualize, if not nil, writes the report.
+	visualize func(io.Writer) error
 }
 
 // verdict prints a verdict and returns the error for the exit status. If e is nil, no
@@ -25,7 +28,11 @@ type explained struct {
 func (c *checking) verdict(v linearize.Verdict, e *explained) error {
 	c.progress.close()
 	if e == nil {
-		e = &explained{linearize.NewExplanation(v, linearize.Contradiction{}, nil), func(int) string { return "" }, func() []report.Bar { return nil }}
+		e = &explained{
+			Explanation: linearize.NewExplanation(v, linearize.Contradiction{}, nil),
+			client:      func(int) string { return "" },
+			bars:        func() []report.Bar { return nil },
+		}
 	}
 	if v.Result == linearize.Linearizable && v.Answered == 0 {
 		v.Result = linearize.Undecided
@@ -94,13 +101,20 @@ func shownName(name string) string {
 
 // writeReport writes the HTML page.
 func (c *checking) writeReport(e *explained) error {
+	var html bytes.Buffer
+	if err := c.renderReport(&html, e); err != nil {
+		return err
+	}
+	return writeFile(c.flags.report, html.Bytes(), 0o666)
+}
+
+func (c *checking) renderReport(out io.Writer, e *explained) error {
+	if e.visualize != nil {
+		return e.visualize(out)
+	}
 	p := &report.Picture{Bars: e.bars(), Bands: c.reader.Bands(), Order: e.Order}
 	for _, w := range e.Core {
 		p.Core = append(p.Core, w.Op)
 	}
-	var html bytes.Buffer
-	if err := report.HTML(&html, shownName(c.name), e.Explanation, p); err != nil {
-		return err
-	}
-	return writeFile(c.flags.report, html.Bytes(), 0o666)
+	return report.HTML(out, shownName(c.name), e.Explanation, p)
 }

@@ -188,7 +188,7 @@ func (s *search) summary(campaigns []*fuzz.Campaign) error {
 	if err := s.printSummary(&total); err != nil {
 		return failure{fmt.Errorf("can't write the summary: %w", err)}
 	}
-	if wanted := s.flags.bug != ""; wanted != (s.found > 0) {
+	if wanted := s.flags.bug != ""; wanted != (s.found > 0) || s.castawayBug {
 		return errBroken
 	}
 	return nil

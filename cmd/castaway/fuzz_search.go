@@ -31,6 +31,8 @@ type search struct {
 	// found counts the findings. reported lists those that were shrunk and printed.
 	found    int
 	reported []reportedFinding
+	// castawayBug is set after a finding that fails even the search for a planted bug.
+	castawayBug bool
 }
 
 // reportedFinding is a finding in the JSON summary.
@@ -112,7 +114,7 @@ func (s *search) work(ctx context.Context, cancel func(), c *fuzz.Campaign, shar
 			if err := s.report(c, found); err != nil {
 				return err
 			}
-			if c.Bug != "" && found.Outcome.Property != fuzz.NoPanic {
+			if c.Bug != "" && !found.Outcome.IsCastawayBug() {
 				cancel()
 			}
 		}
@@ -160,9 +162,9 @@ func (s *search) status() string {
 }
 
 // isWanted counts a finding and reports whether to report it. With a planted bug it must be a
-// finding of that bug, or a panic.
+// finding of that bug, or a bug in Castaway.
 func (s *search) isWanted(c *fuzz.Campaign, f *fuzz.Finding) bool {
-	if b, ok := bugs.Find(f.Case.Bug); ok && f.Outcome.Property != fuzz.NoPanic && !f.Shows(&b) {
+	if b, ok := bugs.Find(f.Case.Bug); ok && !f.Outcome.IsCastawayBug() && !f.Shows(&b) {
 		return false
 	}
 	if c.Reported == nil {
@@ -172,6 +174,7 @@ func (s *search) isWanted(c *fuzz.Campaign, f *fuzz.Finding) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.found++
+	s.castawayBug = s.castawayBug || f.Outcome.IsCastawayBug()
 	return c.Reported[f.Outcome.Property] <= maxSaved
 }
 
@@ -187,7 +190,7 @@ func (s *search) report(c *fuzz.Campaign, f *fuzz.Finding) error {
 		return nil
 	}
 	x := fuzz.NewShrinker(&f.Case, f.Outcome)
-	x.RequireBug = c.Bug != "" && f.Outcome.Property != fuzz.NoPanic
+	x.RequireBug = c.Bug != "" && !f.Outcome.IsCastawayBug()
 	x.Stop = func() bool { return x.Runs >= s.flags.shrinks || s.interrupted() }
 	x.Run()
 	t := reportedFinding{
@@ -242,6 +245,9 @@ func (s *search) print(f *fuzz.Finding, t *reportedFinding, runs int) error {
 		t.Property, f.Run, t.Shard, t.Shards, t.Lines, runs, t.Scenario)
 	if t.Property == fuzz.NoPanic {
 		text += "This is a bug in Castaway. castaway run with this scenario prints the stack trace.\n"
+	}
+	if t.Property == fuzz.CheckersAgree {
+		text += "This is a bug in Castaway. castaway run with this scenario prints the results of both checkers.\n"
 	}
 	if t.File != "" {
 		text = fmt.Sprintf("%s%s\n\n", text, t.File)

@@ -34,6 +34,8 @@ type Options struct {
 type Prepared interface {
 	// Check judges the history.
 	Check(linearize.Options) linearize.Verdict
+	// Porcupine returns a checker that uses porcupine alone.
+	Porcupine() *linearize.PorcupineChecker
 	// Core returns a small set of operations that contradict each other; see
 	// linearize.ModelCore.
 	Core(linearize.Verdict, linearize.Options) linearize.Contradiction
@@ -209,6 +211,10 @@ func (n Named) unknown(f string, guessed bool) string {
 
 func (p *prepared[S, I, O]) Check(opts linearize.Options) linearize.Verdict {
 	return linearize.CheckModel(p.model, p.ops, opts)
+}
+
+func (p *prepared[S, I, O]) Porcupine() *linearize.PorcupineChecker {
+	return linearize.NewPorcupineModel(p.model, p.ops)
 }
 
 // Core removes answers. Then a later answer may be the first to show the initial state.

@@ -49,7 +49,7 @@ func (s *Session) comparison() *Comparison {
 	s.findParting(c)
 	out := &Comparison{
 		Branch: int(c.id), At: -1, Sentence: sentence(w), Members: s.members(w), Store: s.store(other),
-		Verdict: s.paths[c.id].judge.verdict(w, s.onTheWay),
+		Verdict: s.verdict(s.paths[c.id].judge, w),
 	}
 	out.Tracks, out.TracksPatch = s.send(&s.sent.compared, c.id, s.tracks(other))
 	if c.parts {

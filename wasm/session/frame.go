@@ -518,6 +518,15 @@ type Verdict struct {
 	Excuse string `json:"excuse,omitempty"`
 	// Cause is set for a violation.
 	Cause *Cause `json:"cause,omitempty"`
+	// CrossCheck is set from the end of the scenario on, if it has operations.
+	CrossCheck *CrossCheck `json:"crossCheck,omitempty"`
+}
+
+// CrossCheck says whether porcupine confirms the verdict on the linearizability of the history.
+type CrossCheck struct {
+	Text string `json:"text"`
+	// Disagreed is set if the checkers have opposite results, which is a bug in Castaway.
+	Disagreed bool `json:"disagreed"`
 }
 
 // Check is one promise to clients, and whether the run keeps it.

@@ -34,6 +34,7 @@ type judge struct {
 	// change.
 	last       Verdict
 	verdictKey verdictKey
+	final      finalCheck
 }
 
 func newJudge(s *scenario.Scenario) *judge {
@@ -44,6 +45,7 @@ func newJudge(s *scenario.Scenario) *judge {
 
 // endsWith updates the end after a change of the scenario.
 func (j *judge) endsWith(s *scenario.Scenario) {
+	j.final.worldStamps = 0 // the history may end at another stamp
 	if j.end != s.Length() {
 		j.end, j.endStamp = s.Length(), 0
 	}
@@ -115,15 +117,15 @@ func (j *judge) stampFor(w *raftsim.World) int64 {
 		return stamp
 	}
 	if j.endStamp == 0 {
-		j.endStamp = lastStamp(w, j.end)
+		j.endStamp = lastStamp(w, w.Ops(), j.end)
 	}
 	return max(stamp, j.endStamp)
 }
 
-// lastStamp returns the last stamp of an operation up to a time, or 1.
-func lastStamp(w *raftsim.World, until raftsim.Time) int64 {
+// lastStamp returns the last stamp of the first n operations up to a time, or 1.
+func lastStamp(w *raftsim.World, n int, until raftsim.Time) int64 {
 	last := int64(1)
-	for i := range w.Ops() {
+	for i := range n {
 		op := w.Op(i)
 		if op.Called <= until {
 			last = max(last, op.Call)

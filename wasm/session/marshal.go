@@ -334,6 +334,10 @@ func (x *Verdict) encode(e *encoder) {
 		e.key(`,"cause":`)
 		x.Cause.encode(e)
 	}
+	if x.CrossCheck != nil {
+		e.key(`,"crossCheck":`)
+		x.CrossCheck.encode(e)
+	}
 	e.end('}')
 }
 
@@ -609,6 +613,12 @@ func (x *Cause) encode(e *encoder) {
 	e.strings(`,"text":`, x.Text)
 	e.ints(`,"ops":`, x.Ops)
 	e.ints(`,"members":`, x.Members)
+	e.end('}')
+}
+
+func (x *CrossCheck) encode(e *encoder) {
+	e.string(`{"text":`, x.Text)
+	e.bool(`,"disagreed":`, x.Disagreed)
 	e.end('}')
 }
 

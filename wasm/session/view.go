@@ -27,7 +27,7 @@ func (s *Session) frame() Frame {
 		Time: int64(w.Now()), Head: int64(s.timeline.Head()), Events: w.Count(), Hash: hashOf(w),
 		Rules: p.scenario.Rules(), Seed: w.Config().Seed, Bug: p.scenario.Bug(), Sentence: sentence(w), Caption: caption(p.scenario, w.Now()), Lesson: lesson(p.scenario, w),
 		Members: s.members(w), Membership: membership(w), Cuts: cuts(w), Links: links(w), Messages: messages(w), Store: s.store(s.playhead()),
-		Story: s.story(), Console: s.console(), Verdict: p.judge.verdict(w, s.onTheWay),
+		Story: s.story(), Console: s.console(), Verdict: s.verdict(p.judge, w),
 		Branches: s.branches(), Branch: int(s.timeline.Branch()), CanUndo: p.canUndo(), CanRedo: len(p.undone) > 0,
 		Inspection: s.inspection(w), SpaceTime: s.spaceTime(), Comparison: compared,
 	}

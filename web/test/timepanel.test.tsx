@@ -54,6 +54,14 @@ describe("time panel", () => {
 });
 
 describe("verdict panel", () => {
+  it.each([false, true])("shows the cross-check, and highlights a disagreement (%s)", (disagreed) => {
+    overlay.value = "verdict";
+    const verdict = { ...frame.verdict, crossCheck: { text: "The result of porcupine.", disagreed } };
+    const html = renderToString(<VerdictPanel player={at({ ...frame, verdict })} />);
+    expect(html).toContain("The result of porcupine.");
+    expect(html.includes('class="disagreement"')).toBe(disagreed);
+  });
+
   it("names all checks, and the way to what broke", () => {
     overlay.value = "verdict";
     const html = renderToString(<VerdictPanel player={at(broken)} />);

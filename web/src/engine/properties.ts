@@ -40,6 +40,7 @@ export const meanings: Readonly<Record<string, string>> = {
   LeaseIsKept: "A lease does not end before the time that its client was promised.",
   Fencing: "Whoever has lost a lock can't change what the lock protects.",
   BankKeepsMoney: "Transfers between accounts never change the total.",
+  CheckersAgree: "Castaway's checker and porcupine never have opposite results on a history.",
   NoPanic: "The code of the members, the simulator and the checkers never panics.",
   Stability: "A leader that works is not replaced again and again.",
 };

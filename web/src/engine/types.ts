@@ -520,6 +520,8 @@ export interface Verdict {
   excuse?: string;
   /** Cause is set for a violation. */
   cause?: Cause;
+  /** CrossCheck is set from the end of the scenario on, if it has operations. */
+  crossCheck?: CrossCheck;
 }
 
 /** Branch is one version of the run. */
@@ -845,6 +847,13 @@ export interface Cause {
   /** Ops lists the contradicting operations by ID. Members lists the affected members. */
   ops: number[];
   members: number[];
+}
+
+/** CrossCheck says whether porcupine confirms the verdict on the linearizability of the history. */
+export interface CrossCheck {
+  text: string;
+  /** Disagreed is set if the checkers have opposite results, which is a bug in Castaway. */
+  disagreed: boolean;
 }
 
 /** Peer is what a member knows about another one. */

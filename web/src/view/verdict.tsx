@@ -121,6 +121,9 @@ function AllChecks({ player }: { player: Player }) {
           </p>
         )}
         <Violation player={player} />
+        {verdict.crossCheck && (
+          <p class={verdict.crossCheck.disagreed ? "disagreement" : "soft"}>{verdict.crossCheck.text}</p>
+        )}
         <Checks checks={verdict.checks} />
       </div>
     </section>

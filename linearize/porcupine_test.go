@@ -1,0 +1,114 @@
+package linearize
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+func wantFromPorcupine(t tester, newChecker func(History) *PorcupineChecker, h History, want Result) {
+	t.Helper()
+	if v := newChecker(h).Check(Options{}); v.Result != want {
+		t.Fatalf("porcupine: %v, want %v\n%s", v, want, historyWords(h))
+	}
+}
+
+func granted(client int, call, ret int64, id kv.LeaseID, ttl kv.TTL) Operation {
+	return answered(client, call, ret,
+		kv.LeaseGrantRequest{ID: id, TTL: ttl}, kv.LeaseGrantResponse{Header: at(1), ID: id, TTL: ttl})
+}
+
+func TestLeaseExpiry(t *testing.T) {
+	grant := granted(1, 1, 2, 1, 5)
+	attach := answered(1, 3, 4, kv.PutRequest{Key: "a", Lease: 1}, done(2))
+	gone := answered(1, 5, 6, get("a"), nothing(3))
+	renew := answered(1, 7, 8, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: at(3), ID: 1, TTL: 5})
+	for _, test := range []struct {
+		name         string
+		h            History
+		want, values Result
+	}{
+		{"deletes keys", History{grant, attach, gone}, Linearizable, Linearizable},
+		{"makes a revision", History{grant, attach, answered(1, 5, 6, get("a"), nothing(2))}, Violation, Linearizable},
+		{"makes only one", History{grant, attach, answered(1, 5, 6, get("a"), nothing(4))}, Violation, Linearizable},
+		{"spares other keys", History{grant, answered(1, 3, 4, put("a", ""), done(2)), gone}, Violation, Violation},
+		{"is final", History{grant, attach, gone, renew}, Violation, Violation},
+		{"unknown grant", History{unknown(2, 4, grant.Request), attach, gone}, Linearizable, Linearizable},
+		{"unknown grant too late", History{unknown(2, 5, grant.Request), attach, gone}, Violation, Violation},
+		{"TTL is state", History{
+			granted(2, 0, 2, 1, 5), granted(1, 1, 2, 1, 9), attach, answered(1, 5, 6, put("b", ""), done(3)), renew,
+		}, Linearizable, Linearizable},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			wantFromPorcupine(t, NewPorcupine, test.h, test.want)
+			if v := CheckValues(test.h, Options{}); v.Result != test.values {
+				t.Errorf("values alone: %v, want %v", v, test.values)
+			}
+		})
+	}
+}
+
+// However early the budget ends, the result is right or undecided.
+func TestPorcupineBudgetNeverDecides(t *testing.T) {
+	for seed := range uint64(100) {
+		h := quietHistory(seeded(seed), 20, seed%2 == 0)
+		c := NewPorcupine(h)
+		full := c.Check(Options{})
+		for steps := int64(1); steps <= min(full.Steps, 100); steps++ {
+			v := NewPorcupine(h).Check(Options{Steps: steps})
+			if v.Steps > steps || v.Result != full.Result && (v.Result != Undecided || steps == full.Steps) {
+				t.Fatalf("seed %d, %d of %d steps: %v, want %v", seed, steps, full.Steps, v, full)
+			}
+		}
+	}
+}
+
+// Any subset of 30 leases may have expired. That must end within the budget, in one call of the model.
+func TestPorcupineLimits(t *testing.T) {
+	var h History
+	for i := range int64(30) {
+		id := kv.LeaseID(i + 1)
+		h = append(h, granted(1, 2*i, 2*i+1, id, 5),
+			answered(1, 100+2*i, 101+2*i, kv.PutRequest{Key: fmt.Sprint(i), Lease: id}, done(kv.Revision(i+2))))
+	}
+	h = append(h, answered(1, 200, 201, get("a"), nothing(46)))
+	if c := NewCrossCheck(h, Linearizable); c.Agreement() != OutOfBudget || c.Porcupine.Steps != CrossCheckSteps {
+		t.Errorf("steps: %v", c)
+	}
+	c := NewPorcupine(h)
+	c.maxBytes = 1 << 20
+	if v := c.Check(Options{}); v.Result != Undecided || !strings.Contains(v.Reason, "more than 1 MB") {
+		t.Errorf("memory: %v", v)
+	}
+	v := NewPorcupine(h).Check(Options{Poll: func(int64) bool { return false }})
+	if v.Result != Undecided || v.Steps != yieldSteps {
+		t.Errorf("poll: %v", v)
+	}
+}
+
+func TestPorcupinePanicReachesCaller(t *testing.T) {
+	defer func() {
+		if p := recover(); p != "step" {
+			t.Errorf("recovered %v", p)
+		}
+	}()
+	m := Model[int, int, int]{Step: func(int, int, *int) (int, bool) { panic("step") }}
+	NewPorcupineModel(m, []Event[int, int]{{Outcome: Answered}, {Outcome: Answered}}).Check(Options{})
+}
+
+func TestAgreement(t *testing.T) {
+	for main, row := range [...][3]Agreement{
+		Undecided:    {NotCompared, NotCompared, NotCompared},
+		Linearizable: {OutOfBudget, Agreed, Disagreed},
+		Violation:    {OutOfBudget, Disagreed, Agreed},
+	} {
+		for second, want := range row {
+			c := CrossCheck{Main: Result(main), Porcupine: Verdict{Result: Result(second)}}
+			if c.Agreement() != want || strings.Contains(c.String(), "bug in Castaway") != (want == Disagreed) {
+				t.Errorf("%v and %v: %s (%v), want %s", c.Main, c.Porcupine.Result, c.Agreement(), c, want)
+			}
+		}
+	}
+}

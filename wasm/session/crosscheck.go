@@ -1,0 +1,74 @@
+package session
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+// finalCheck caches the cross-check of the history at the end of a scenario.
+type finalCheck struct {
+	result linearize.CrossCheck
+	// stamp is the end of the checked history, or 0 if there is no result.
+	stamp int64
+	// worldStamps is World.Stamps when stamp was computed, or -1 if the playhead was past the end.
+	worldStamps int64
+}
+
+// verdict returns the verdict at the playhead. From the end of the scenario on, it includes the
+// cross-check by porcupine. A live cluster has no end.
+func (s *Session) verdict(j *judge, w *raftsim.World) Verdict {
+	v := j.verdict(w, s.onTheWay)
+	if s.onTheWay || s.live != nil || w.Now() < j.end && w.Violation() == nil {
+		return v
+	}
+	return withCrossCheck(v, j.crossCheck(w), min(j.end, w.Now()))
+}
+
+// crossCheck compares porcupine with the checker whose verdict the playground shows: the
+// incremental one up to its first doubt, and then the full one.
+func (j *judge) crossCheck(w *raftsim.World) linearize.CrossCheck {
+	f, stamps := &j.final, w.Stamps()
+	if w.Now() > j.end {
+		stamps = -1
+	}
+	if f.stamp != 0 && f.worldStamps == stamps {
+		return f.result
+	}
+	f.worldStamps = stamps
+	if stamp := lastStamp(w, min(w.Ops(), raftsim.MaxCrossCheckOps+1), j.end); stamp != f.stamp {
+		main := linearize.Linearizable
+		if doubt, _ := j.follower.Doubt(); doubt != 0 && doubt <= stamp {
+			main = w.JudgeUntil(stamp, linearize.Options{}).Store.Result
+		}
+		f.stamp, f.result = stamp, w.CrossCheck(stamp, main)
+	}
+	return f.result
+}
+
+// withCrossCheck adds the cross-check of the history up to a time to a verdict. If the checkers
+// disagree, linearizability is undecided, and so is the run unless it violates another property.
+func withCrossCheck(v Verdict, c linearize.CrossCheck, until raftsim.Time) Verdict {
+	if c.Agreement() == linearize.Agreed && c.Porcupine.Operations == 0 {
+		return v
+	}
+	v.CrossCheck = &CrossCheck{
+		Text:      fmt.Sprintf("Cross-check up to %s: %v.", momentWords(until), c),
+		Disagreed: c.Agreement() == linearize.Disagreed,
+	}
+	if !v.CrossCheck.Disagreed {
+		return v
+	}
+	v.Checks = slices.Clone(v.Checks)
+	for i := range v.Checks {
+		if v.Checks[i].Name == linearizability {
+			v.Checks[i] = Check{linearizability, Undecided, "the checkers disagree"}
+		}
+	}
+	if !slices.ContainsFunc(v.Checks, func(c Check) bool { return c.Result == Violation }) {
+		v.Result, v.Reason, v.Cause = Undecided, "The checkers disagree.", nil
+	}
+	return v
+}
