@@ -170,7 +170,7 @@ test-install: ## Install into bin/installed, and check that the binary offers th
 .PHONY: test-race
 test-race: ## Run the tests of concurrent packages under the race detector.
 	@scripts/need "the race detector" gcc gcc libc6-dev
-	$(Q)$(GO_TEST) -race -skip '^TestReadme$$|^TestRepairEveryDamage$$|^TestScripts$$/^fuzz-(shrink|resume)$$' \
+	$(Q)$(GO_TEST) -race -skip '^Test(Readme|RepairEveryDamage|RoundTripOf.*|PlantedCheckerBugs)$$|^TestScripts$$/^fuzz-(shrink|resume)$$' \
 		./cmd/castaway ./server ./server/api ./server/apiv2 ./linearize/model
 	$(Q)$(GO_TEST) -race ./linearize -rapid.checks=10
 
@@ -200,14 +200,14 @@ test-web: $(PAGE) ## Type-check the page, run its unit tests, and build it.
 	$(NPM) run --silent test
 
 .PHONY: e2e
-e2e: build site ## Test the page from end to end in Chromium (CHROMIUM: its path).
+e2e: build site ## Test the page from end to end in Chromium (CHROMIUM: its path; ARGS: for playwright test).
 	@scripts/need "testing the page in a browser" "$(CHROMIUM)" chromium
-	CHROMIUM="$$(command -v "$(CHROMIUM)")" $(NPM) run --silent e2e
+	CHROMIUM="$$(command -v "$(CHROMIUM)")" $(NPM) run --silent e2e -- $(ARGS)
 
 .PHONY: e2e-main
 e2e-main: build site ## Test only the page's main functions in Chromium.
 	@scripts/need "testing the page in a browser" "$(CHROMIUM)" chromium
-	CHROMIUM="$$(command -v "$(CHROMIUM)")" $(NPM) run --silent e2e -- --main
+	CHROMIUM="$$(command -v "$(CHROMIUM)")" $(NPM) run --silent e2e -- --grep @main $(ARGS)
 
 .PHONY: film
 film: build ## Make the README's pictures, and that of link previews, from the page.

@@ -9,11 +9,13 @@ type logFiller struct {
 	// record is the index of the log's record for each gap.
 	record []int32
 	next   int
+	// used are the operations that have filled a gap.
+	used map[int]bool
 }
 
 // newLogFiller returns nil if the log doesn't cover every gap.
 func newLogFiller(w *witness, applied []Applied) *logFiller {
-	f := &logFiller{witness: w, applied: applied, record: make([]int32, 0, len(w.gaps))}
+	f := &logFiller{witness: w, applied: applied, record: make([]int32, 0, len(w.gaps)), used: map[int]bool{}}
 	revision := kv.Revision(1)
 	for k := range applied {
 		a := &applied[k]
@@ -46,11 +48,11 @@ func (f *logFiller) fill(at int) bool {
 	switch {
 	case !f.spend():
 		return false
+	case a.Op >= 0 && !f.mayFill(a, at):
+		return false
 	case isLeaseRequest(a.Request):
 		revoke, _ := a.Request.(kv.LeaseRevokeRequest)
 		ok = f.store.expire(revoke.ID)
-	case a.Op >= 0 && f.history[a.Op].Call > f.firstReturn[at]:
-		return false // the log and real time disagree
 	default:
 		ok = f.store.apply(a.Request) == nil
 	}
@@ -58,12 +60,24 @@ func (f *logFiller) fill(at int) bool {
 		return false
 	}
 	if a.Op >= 0 {
+		f.used[a.Op] = true
 		f.placed = append(f.placed, int32(a.Op))
 		if f.history[a.Op].Outcome == Answered {
 			f.early[int32(a.Op)] = true // a revoke
 		}
 	}
 	return true
+}
+
+// mayFill reports whether the history allows the operation of a record to make the next revision.
+// The log is only a hint: a faulty store may have applied a request twice, or one that it refused.
+func (f *logFiller) mayFill(a *Applied, at int) bool {
+	op := &f.history[a.Op]
+	if f.used[a.Op] || op.Call > f.firstReturn[at] || !sameRequest(a.Request, op.Request) {
+		return false
+	}
+	_, revoked := op.Response.(kv.LeaseRevokeResponse) // which does not say whether it made a revision
+	return op.Outcome == Unknown || revoked && op.Response.At() == f.store.revision+1
 }
 
 func (f *logFiller) goBack(*keySet) int { return -1 }

@@ -112,3 +112,18 @@ func TestAgreement(t *testing.T) {
 		}
 	}
 }
+
+// The applied log can't make a history pass that is not linearizable without it.
+func TestLogIsOnlyAHint(t *testing.T) {
+	write, read := put("a", "1"), answered(2, 5, 6, get("b"), nothing(3))
+	refused := Operation{Client: 1, Call: 1, Return: 2, Request: write, Outcome: Refused, Err: kv.ErrNoLeader}
+	noEffect := unknown(3, 1, kv.DeleteRangeRequest{Span: kv.Span{Key: "c"}})
+	log := []Applied{{1, 2, 0, write, true}, {2, 3, 0, write, true}}
+	for _, first := range []Operation{answered(1, 1, 2, write, done(3)), unknown(1, 1, write), refused} {
+		h := History{first, noEffect, unknown(4, 1, noEffect.Request), read}
+		wantFromPorcupine(t, NewPorcupine, h, Violation)
+		if v := Check(h, Options{Applied: log}); v.Result != Violation {
+			t.Errorf("%v put, applied twice: %v", first.Outcome, v)
+		}
+	}
+}

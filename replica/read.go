@@ -89,7 +89,7 @@ func (r *Replica) serveReads(now time.Duration) {
 
 // complete responds to a read whose index has been applied, and reports whether it did.
 func (r *Replica) complete(now time.Duration, q *read) bool {
-	if q.answer == "" {
+	if q.answer == "" || question(q.request) == "" { // a replaced rule can mix up the answers of two reads
 		return r.serve(now, q.ticket, q.request)
 	}
 	response, err := decodeAnswer(q.request, q.answer)

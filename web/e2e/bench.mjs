@@ -86,13 +86,13 @@ async function firstPicture() {
     const browser = await startBrowser();
     const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
     const page = await context.newPage();
-    await Playground.open(page, `${server.url}lab.html`);
+    await new Playground(page).open(`${server.url}lab.html`);
     cold.push(await drawn(page));
     await page.evaluate(() => navigator.serviceWorker.ready);
     await page.waitForTimeout(1000); // the browser keeps compiled code some time after it was used
     await page.close();
     const again = await context.newPage();
-    await Playground.open(again, `${server.url}lab.html`);
+    await new Playground(again).open(`${server.url}lab.html`);
     warm.push(await drawn(again));
     await browser.close();
   }
@@ -136,7 +136,7 @@ async function withLoad(minutes, at, measure) {
     });
     const page = await context.newPage();
     await page.route("**/worker-*.js", showMemory);
-    const p = await Playground.open(page, `${server.url}lab.html#file${at ? `&at=${at}` : ""}`);
+    const p = await new Playground(page).open(`${server.url}lab.html#file${at ? `&at=${at}` : ""}`);
     await measure({ page, p, browser });
   } finally {
     await browser.close();

@@ -2,7 +2,8 @@
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { chromium } from "playwright-core";
+import { chromium } from "@playwright/test";
+import { instrument } from "./instrument.mjs";
 
 export const root = fileURLToPath(new URL("../../", import.meta.url));
 export const binary = process.env.CASTAWAY ?? join(root, "bin", "castaway");
@@ -88,39 +89,22 @@ const exactly = [
   "--disable-skia-runtime-opts",
 ];
 
-/** Runs in a page before its own scripts: tells whether an engine was asked something and has not answered yet. */
-function watchEngines() {
-  const open = new Map();
-  globalThis.engineIsBusy = () => [...open.values()].some((n) => n > 0);
-  const { postMessage, terminate } = Worker.prototype;
-  Worker.prototype.postMessage = function (message, ...rest) {
-    if (!open.has(this)) {
-      open.set(this, 0);
-      // The page's own listener comes first, and what it asks next is counted before.
-      this.addEventListener("message", ({ data }) => {
-        if (data.kind === "frame") open.set(this, open.get(this) - 1);
-      });
-    }
-    if (typeof message === "string") open.set(this, open.get(this) + 1);
-    postMessage.call(this, message, ...rest);
-  };
-  Worker.prototype.terminate = function () {
-    open.delete(this);
-    terminate.call(this);
+/** Options for the system's Chromium. With exact, equal pages give equal screenshots. */
+export function launchOptions(exact = false) {
+  return {
+    executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
+    args: exact ? [...flags, ...exactly] : flags,
   };
 }
 
-/** Debian's Chromium, with an empty profile; exact for pictures that are to be the same each time. */
-export async function startBrowser({ exact = false } = {}) {
-  const browser = await chromium.launch({
-    executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
-    args: exact ? [...flags, ...exactly] : flags,
-  });
+/** Starts Chromium for a script that is not a test. For manualClock, see instrument.mjs. */
+export async function startBrowser({ exact = false, manualClock = false } = {}) {
+  const browser = await chromium.launch(launchOptions(exact));
   const newContext = browser.newContext.bind(browser);
   browser.newContext = async (options) => {
     const context = await newContext(options);
     context.setDefaultTimeout(300_000); // only what hangs fails, not what is slow
-    await context.addInitScript(watchEngines);
+    await context.addInitScript(instrument, { manualClock });
     return context;
   };
   return browser;

@@ -57,20 +57,20 @@ function runHash() {
 async function main() {
   const hash = runHash();
   const server = await servePlayground();
-  const browser = await startBrowser({ exact: true });
+  const browser = await startBrowser({ exact: true, manualClock: true });
   try {
     const page = await browser.newPage({ serviceWorkers: "block" });
     await page.emulateMedia({ colorScheme: "light", reducedMotion: "reduce" });
     await page.setViewportSize({ width: 1280, height: 820 });
     const gif = encodeGif(
-      await film(await Playground.open(page, `${server.url}lab.html?at=0s`)),
+      await film(await new Playground(page).open(`${server.url}lab.html?at=0s`)),
       `castaway ${scenario} hash ${hash}`,
     );
     mkdirSync(images, { recursive: true });
     writeFileSync(join(images, "playground.gif"), gif);
     console.log(`playground.gif: ${Math.round(gif.length / 1024)} KiB`);
     await page.setViewportSize({ width: 1440, height: 900 });
-    await stills(await Playground.open(page, `${server.url}lab.html?at=0s`));
+    await stills(await new Playground(page).open(`${server.url}lab.html?at=0s`));
     await frontPreview(browser, server.url, join(root, "web", "public", "preview.png"));
   } finally {
     await browser.close();

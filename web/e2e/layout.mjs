@@ -1,12 +1,21 @@
 // What can be wrong with the layout of a page, whatever it shows.
-import assert from "node:assert/strict";
+import { expect } from "@playwright/test";
+import { Site } from "./site.mjs";
 
 /**
  * Asserts that nothing is beside the window or too small, that nothing covers what can be pressed, and that no two texts
  * lie on each other.
  */
 export async function tidy(page, where) {
-  assert.deepEqual(await page.evaluate(faults), [], where);
+  await new Site(page).settled();
+  await expect.poll(() => page.evaluate(faults), where).toEqual([]);
+}
+
+/** Asserts that the page does not scroll horizontally. */
+export async function fitsWidth(page) {
+  await new Site(page).settled();
+  const overflow = () => page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
+  await expect.poll(overflow, `horizontal overflow of ${page.url()}`).toBeLessThanOrEqual(0);
 }
 
 /** Runs in the page: its faults in words. */

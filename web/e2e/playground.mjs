@@ -1,37 +1,53 @@
-// The page as a person handles it; every wait is for something seen on it.
-import assert from "node:assert/strict";
+import { expect } from "@playwright/test";
+import { Site } from "./site.mjs";
 
-export class Playground {
-  constructor(page) {
-    this.page = page;
+/** Drives the lab. Methods that return a value from the page wait for the engine first. */
+export class Playground extends Site {
+  frameTime = 1000 / 60;
+
+  /** Opens the lab, by default paused at the start of the first scenario. */
+  async open(url = "lab.html?at=0s") {
+    await this.page.goto(url);
+    await this.page.locator(".picture .member").first().waitFor();
+    await this.settled();
+    return this;
   }
 
-  /** Opens the page and waits for its first picture. */
-  static async open(page, url) {
-    await page.goto(url);
-    await page.waitForSelector(".picture .member");
-    return new Playground(page);
+  /** Opens the scenario of a server that runs `castaway play FILE`. */
+  openFile(server) {
+    return this.open(`${server.url}lab.html#file&at=0s`);
+  }
+
+  playButton() {
+    return this.page.locator("button.play");
   }
 
   async pause() {
-    if (await this.isPlaying()) await this.page.getByRole("button", { name: "Pause", exact: true }).click();
+    await this.#clickIfLabeled("Pause");
     await this.settled();
   }
 
-  async play() {
-    if (!(await this.isPlaying())) await this.page.getByRole("button", { name: "Play", exact: true }).click();
+  /** Starts playing. With the manual clock, time still passes only in runUntil. */
+  play() {
+    return this.#clickIfLabeled("Play");
   }
 
-  isPlaying() {
-    return this.page.getByRole("button", { name: "Pause", exact: true }).isVisible();
+  /** Reads the label and clicks in one step, because playing can stop by itself in between. */
+  #clickIfLabeled(label) {
+    return this.playButton().evaluate((button, wanted) => {
+      if (button.textContent !== wanted) return;
+      button.focus(); // as a real click does
+      button.click();
+    }, label);
   }
 
   speed(label) {
     return this.page.getByLabel("speed").selectOption({ label });
   }
 
-  choose(title) {
-    return this.page.getByRole("combobox", { name: "Scenario" }).selectOption({ label: title });
+  async choose(title) {
+    await this.page.getByRole("combobox", { name: "Scenario" }).selectOption({ label: title });
+    await this.settled();
   }
 
   /** Shows all tracks of the timeline. In a low window, there is only one at first. */
@@ -41,6 +57,7 @@ export class Playground {
 
   /** Milliseconds of virtual time at the playhead. */
   async time() {
+    await this.settled();
     return Number(await this.slider().getAttribute("aria-valuenow"));
   }
 
@@ -48,28 +65,16 @@ export class Playground {
     return this.page.getByRole("slider", { name: "Playhead" });
   }
 
-  /** Waits until the engine has nothing to do and the page shows the same moment for some pictures. */
-  async settled() {
-    // One promise for all of it: waitForFunction takes any promise for a yes.
-    await this.page.waitForFunction(async () => {
-      const look = () =>
-        document.querySelector(".events")?.textContent + document.querySelector(".picture")?.outerHTML;
-      for (let [still, before] = [0, ""]; still < 4; ) {
-        // What the page does after a picture is done after it, too.
-        await new Promise((done) => requestAnimationFrame(() => setTimeout(done)));
-        const now = globalThis.engineIsBusy() ? "" : look();
-        still = now !== "" && now === before ? still + 1 : 0;
-        before = now;
-      }
-      return true;
-    });
+  events() {
+    return this.page.locator(".events");
   }
 
+  /** Presses a key that must move the playhead. */
   async press(key, times = 1) {
     for (let i = 0; i < times; i++) {
       const before = await this.moment();
-      await this.page.keyboard.press(key);
-      await this.page.waitForFunction((b) => document.querySelector(".events")?.dataset.moment !== b, before);
+      await this.key(key);
+      await expect(this.events()).not.toHaveAttribute("data-moment", before);
     }
   }
 
@@ -85,38 +90,34 @@ export class Playground {
   }
 
   /** Time and event number, which every step changes. */
-  moment() {
-    return this.page.locator(".events").evaluate((e) => e.dataset.moment);
+  async moment() {
+    await this.settled();
+    return this.events().getAttribute("data-moment");
   }
 
   /** The picture as text, without what the pointer and the focus do to it. */
-  picture() {
+  async picture() {
+    await this.settled();
     return this.page.locator(".picture").evaluate((svg) => svg.outerHTML);
   }
 
-  /** Plays fast until the page shows what a selector describes, and pauses in the same instant. */
-  async playUntil(selector, { speed = "1/2" } = {}) {
+  /** Plays up to the first frame in which an element matches a CSS selector and contains a text, and pauses. */
+  async playUntil(selector, { speed = "1/2", text } = {}) {
     await this.speed(speed);
-    // Watched in the page from the first picture on: what lasts some milliseconds would be over before it is asked for from here.
-    await this.page.evaluate(
-      ([wanted, playing]) => {
-        const press = () => document.querySelector("button.play").click();
-        const look = () => {
-          if (!document.querySelector(wanted)) {
-            requestAnimationFrame(look);
-            return;
-          }
-          press();
-          globalThis.shown = wanted;
-        };
-        globalThis.shown = "";
-        if (!playing) press();
-        requestAnimationFrame(look);
-      },
-      [selector, await this.isPlaying()],
+    await this.play();
+    await this.runUntilShown(selector, text);
+    await this.pause();
+  }
+
+  /** Plays up to a simulated time in milliseconds, or up to three frames beyond it, and pauses. */
+  async playTo(time, speed = "5") {
+    await this.speed(speed);
+    await this.play();
+    await this.runUntil(
+      (t) => Number.parseFloat(document.querySelector(".clock").textContent) * 1000 >= t,
+      time,
     );
-    await this.page.waitForFunction((wanted) => globalThis.shown === wanted, selector);
-    await this.settled();
+    await this.pause();
   }
 
   member(id) {
@@ -124,49 +125,52 @@ export class Playground {
   }
 
   async leader() {
+    await this.settled();
     const id = await this.page.locator(".member.leader:not(.cut-off)").first().getAttribute("id");
     return Number(id.replace("member-", ""));
   }
 
   async follower() {
+    await this.settled();
     const id = await this.page.locator(".member.follower").first().getAttribute("id");
     return Number(id.replace("member-", ""));
   }
 
   /** The selectors of all tabs in the panels. */
-  tabs() {
+  async tabs() {
+    await this.settled();
     return this.page.locator("[id^=tab-]").evaluateAll((all) => all.map((e) => `#${e.id}`));
   }
 
-  /** Picks an item of a member's menu. */
-  async pick(id, item) {
-    await this.member(id).click();
-    await this.page.getByRole("menuitem", { name: item, exact: true }).click();
+  /** Picks an item of the open menu, through submenus if there are several, and waits for its effect. */
+  async menu(...items) {
+    for (const name of items) await this.page.getByRole("menuitem", { name, exact: true }).click();
+    await this.settled();
   }
 
-  /** Sends a command from the console and waits until it has ended, however it did. */
+  /** Picks an item of a member's menu. */
+  async pick(id, ...items) {
+    await this.member(id).click();
+    await this.menu(...items);
+  }
+
+  /** Sends a command from the console, plays until it has any outcome, and returns its entry in the console. */
   async send(member, command) {
     const { page } = this;
-    const before = await page.locator(".exchange").count();
+    await this.settled();
+    const index = await page.locator(".exchange").count();
     await page.getByLabel("Send to").selectOption(String(member));
     await page.locator("#command").fill(command);
     await page.getByRole("button", { name: "Send" }).click();
-    await page.waitForFunction((n) => document.querySelectorAll(".exchange").length > n, before);
-    await page.waitForFunction(() => ![...document.querySelectorAll(".exchange")].at(-1).matches(".pending"));
-    const last = page.locator(".exchange").last();
-    return { class: await last.getAttribute("class"), answer: await last.locator(".answer").textContent() };
+    await this.runUntil((i) => document.querySelectorAll(".exchange")[i]?.matches(":not(.pending)"), index);
+    return page.locator(".exchange").nth(index);
   }
 
-  async verdict() {
-    return this.page.locator(".verdict").textContent();
+  verdict() {
+    return this.page.locator(".verdict");
   }
 
-  async story() {
-    return this.page.locator(".story li").allTextContents();
+  story() {
+    return this.page.locator(".story ol");
   }
-}
-
-/** Asserts that a text contains another. */
-export function contains(text, part) {
-  assert.ok(text.includes(part), `${JSON.stringify(text)} should contain ${JSON.stringify(part)}`);
 }

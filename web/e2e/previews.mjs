@@ -4,7 +4,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { startBrowser } from "./browser.mjs";
-import { keepPace } from "./harness.mjs";
+import { Site } from "./site.mjs";
 import { serveStatic } from "./static.mjs";
 
 /** All previews have 1200 by 630 pixels. */
@@ -19,7 +19,6 @@ async function figure(browser, address, scale) {
     serviceWorkers: "block",
     bypassCSP: true, // for the style below
   });
-  await context.addInitScript(keepPace, 100);
   const page = await context.newPage();
   await page.goto(`${address}?figure`);
   return page;
@@ -29,7 +28,7 @@ async function figure(browser, address, scale) {
 export async function frontPreview(browser, url, path) {
   const page = await figure(browser, url, 1.2);
   await page.getByRole("button", { name: "Cut the leader off" }).click();
-  await page.waitForFunction(() => document.querySelector(".state").textContent.includes("leads now"));
+  await new Site(page).runUntilShown(".state", "leads now");
   await page.addStyleTag({ content: ".do { display: none !important }" });
   await page.screenshot({ path });
   await page.context().close();
@@ -46,7 +45,7 @@ async function storyPreview(browser, url, path) {
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const folder = process.argv[2];
   const site = await serveStatic(folder);
-  const browser = await startBrowser();
+  const browser = await startBrowser({ manualClock: true });
   const pages = readdirSync(join(folder, "bugs")).filter((name) => name.endsWith(".html"));
   for (const name of pages) {
     const path = join(folder, "bugs", name.replace(/html$/, "png"));

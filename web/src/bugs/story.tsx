@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Frame, Member } from "../engine/types";
 import { Figure, Note } from "../figure/figure";
 import { inRow, type Layout } from "../figure/layout";
@@ -25,11 +25,12 @@ export function StoryPage({ story, player }: { story: Story; player: Player | nu
   const [step, setStep] = useState(last);
   const [shown, setShown] = useState<Shown | null>(null);
   const moments = story.steps.map((s) => s.at);
+  const loaded = useRef(Promise.resolve());
 
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (!player) return;
     let gone = false;
-    void load(player, story).then((whole) => {
+    loaded.current = load(player, story).then((whole) => {
       if (!gone && whole) setShown({ whole, moment: whole });
     });
     return () => {
@@ -42,6 +43,7 @@ export function StoryPage({ story, player }: { story: Story; player: Player | nu
     const next = to === step ? last : to;
     setStep(next);
     if (!player) return;
+    await loaded.current; // loading moves the playhead too
     await player.arrive(moments[next] ?? 0);
     const moment = player.frame.value;
     if (moment) setShown((old) => old && { ...old, moment });

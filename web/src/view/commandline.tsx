@@ -30,8 +30,10 @@ export function CommandLine({ player, input, text, label, onText, onSend, histor
   };
   const press = (event: KeyboardEvent) => {
     const chosen = choices[active];
-    if (event.key === "Escape" && choices.length > 0) close();
-    else if (event.key === "Tab" && !event.shiftKey && choices.length > 0) {
+    if (event.key === "Escape") {
+      close(); // also discards completions that are still in flight
+      if (choices.length === 0) return;
+    } else if (event.key === "Tab" && !event.shiftKey && choices.length > 0) {
       accept(chosen ?? (choices[0] as Completion));
     } else if (event.key === "Enter" && chosen) accept(chosen);
     else if (event.key === "ArrowDown" && choices.length > 0) move(1);

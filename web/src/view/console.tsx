@@ -42,7 +42,8 @@ export function Console({ player, member, onMember }: ConsoleProps) {
     const refused = await player.act(`client ${client}@${name} ${command}`);
     setProblem(refused ?? null);
     if (refused) return;
-    setText("");
+    // The user may have typed the next command while the engine was busy.
+    setText((current) => (current === text ? "" : current));
     player.play();
   };
   const fill = (example: string) => {

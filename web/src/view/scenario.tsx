@@ -18,8 +18,10 @@ export function ScenarioView({ player }: ScenarioProps) {
   const problem = edited?.problem ?? null;
   const submit = async (how: (text: string) => Promise<Problem | undefined>) => {
     const refused = await how(edited?.text ?? text);
+    if (!refused && edited) chosen.value = "";
+    // Keep what the user has typed while the engine was busy.
+    if (unopened.peek()?.text !== edited?.text) return;
     if (!refused) {
-      if (edited) chosen.value = "";
       unopened.value = null;
       return;
     }

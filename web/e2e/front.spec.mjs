@@ -1,0 +1,93 @@
+// The front page, as somebody meets it who knows nothing of it.
+import { expect, main, screenshot, test } from "./fixtures.mjs";
+
+/** Plays until the sentence below the figure contains a text. */
+const says = (site, text) => site.runUntilShown(".state", text);
+
+/** Selects the value of the counter at each member. */
+const counters = ".f-member text:nth-of-type(2)";
+
+/** A member of the figure; a click cuts it off or connects it again. */
+const member = (page, name) =>
+  page.getByRole("button", { name: new RegExp(`^${name}, .*: (cut off|reconnect)$`) });
+
+test(
+  "the front page: a leader is cut off, a majority goes on, and the log heals",
+  main,
+  async ({ page, site }) => {
+    await site.openFront();
+    await expect(page.locator(counters)).toHaveText(["17", "17", "17", "17", "17"]);
+    await says(site, "S1 leads.");
+    await page.getByRole("button", { name: "Cut the leader off" }).click();
+    await says(site, "S1 is cut off.");
+    await says(site, "asks for votes.");
+    await says(site, "leads now. Four go on counting. S1 has no majority and can't write.");
+    await screenshot(page, "front-cut");
+    await expect(page.locator(".figure")).toContainText("no majority:1 of 5");
+    await expect(page.locator(".figure")).toContainText("no answer");
+    // The others go on counting, and S1 stays behind.
+    await site.runUntil((selector) => {
+      const all = [...document.querySelectorAll(selector)];
+      const [alone, ...others] = all.map((t) => Number(t.textContent));
+      return Math.max(...others) >= 20 && alone < Math.max(...others);
+    }, counters);
+    await page.getByRole("button", { name: "Reconnect S1", exact: true }).click();
+    await says(site, "S1 is back. Nobody had confirmed its last +1. It is gone, and the log of the others");
+    await screenshot(page, "front-healed");
+    await site.runUntilShown(".figure .f-gone");
+    await site.runUntil((selector) => {
+      const all = [...document.querySelectorAll(selector)].map((t) => t.textContent);
+      return Number(all[0]) >= 20 && new Set(all).size === 1;
+    }, counters);
+  },
+);
+
+test("the front page: whoever cuts off three has stopped them, and nothing is lost", async ({
+  page,
+  site,
+}) => {
+  await site.openFront();
+  for (const name of ["S1", "S2", "S3"]) await member(page, name).click();
+  await says(site, "You have stopped them. Only 2 of 5 are connected, and a change needs 3.");
+  const max = Math.max(...(await page.locator(counters).allTextContents()).map(Number));
+  await page.getByRole("button", { name: "Reconnect all" }).click();
+  await says(site, "nothing was lost.");
+  await site.runUntil(
+    ([selector, n]) => [...document.querySelectorAll(selector)].every((t) => Number(t.textContent) > n),
+    [counters, max],
+  );
+});
+
+test("the front page: a compare fails, and the page says what that means", async ({ page, site }) => {
+  await site.openFront();
+  await says(site, "Client B is refused. The number has changed since it looked. So nothing is written");
+  await expect(page.locator(".figure")).toContainText(/no: it is \d+ by now/);
+  await screenshot(page, "front-refused");
+  await page.getByRole("button", { name: "Copy the figure for a slide" }).click();
+  const [, src] = /^<iframe src="(.+\?figure)" /.exec(await page.locator(".embed code").textContent()) ?? [];
+  await site.openFront(src);
+  await expect(page.locator("[data-figure] .f-member").first()).toBeVisible();
+  await expect(page.locator("a:visible")).toHaveCount(0);
+  await expect(page.getByRole("button", { name: "Cut the leader off" })).toBeVisible();
+});
+
+test("the front page by keyboard, without motion", async ({ page, site }) => {
+  await page.emulateMedia({ reducedMotion: "reduce" });
+  await site.openFront();
+  await page.locator(".do").focus();
+  await expect(page.locator(".f-ghost")).toHaveCount(1); // the cut is shown before it is made
+  await page.keyboard.press("Enter");
+  await says(site, "leads now.");
+  await member(page, "S1").focus();
+  await page.keyboard.press("Enter");
+  await says(site, "S1 is back.");
+});
+
+test("addresses of runs, and slides, open the lab as they always did", async ({ page }) => {
+  for (const rest of ["?embed=cluster", "#at=1s", "#embed=timeline"]) {
+    await page.goto("about:blank");
+    await page.goto(`./${rest}`, { waitUntil: "commit" });
+    await expect(page.locator(".app")).toBeVisible();
+    await expect(page).toHaveURL(/lab\.html/);
+  }
+});

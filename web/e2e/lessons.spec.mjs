@@ -1,0 +1,119 @@
+// The lessons: each can be played to its end, by whoever does what it offers and by whoever does something else.
+import { audit, expect, main, screenshot, test } from "./fixtures.mjs";
+import { fitsWidth } from "./layout.mjs";
+
+/** Opens a lesson; resolves once its question can be answered. */
+async function open(site, address) {
+  await site.page.goto(address);
+  await expect(site.page.locator(".guess")).toBeVisible();
+  await site.settled();
+}
+
+const fourth = "lessons/04-two-leaders.html";
+
+/** Plays until so many goals are reached. */
+const reached = (site, count) =>
+  site.runUntil((n) => document.querySelectorAll(".goals .done").length === n, count);
+
+test("every lesson is played to its end by the key for the next step", async ({ page, site }) => {
+  await page.emulateMedia({ reducedMotion: "reduce" });
+  await page.goto("lessons.html");
+  await expect(page.locator(".parts li a")).toHaveCount(16);
+  const all = await page
+    .locator(".parts li a")
+    .evaluateAll((links) => links.map((a) => a.href.replace(/^.*\/|\.html$/g, "")));
+  const pdf = (await page.pdf({ format: "A4" })).toString("latin1");
+  expect(pdf.match(/\/Type \/Page\b/g).length).toBe(1);
+  for (const name of all) {
+    await page.evaluate((hash) => location.assign(hash), `#${name}`); // one engine for all
+    await expect(page.locator(".guess")).toBeVisible();
+    await site.settled();
+    for (let steps = 0; !(await page.locator(".ways").isVisible()); steps++) {
+      expect(steps, `steps in ${name}`).toBeLessThan(100);
+      // The second press arrives while the step is in progress, or else takes the next one.
+      await page.evaluate(() => {
+        for (let i = 0; i < 2; i++) dispatchEvent(new KeyboardEvent("keydown", { key: "ArrowRight" }));
+      });
+      await site.settled();
+    }
+    await expect(page.locator(".goals .done"), name).not.toHaveCount(0);
+    await expect(page.locator(".goals li:not(.done)"), name).toHaveCount(0);
+  }
+  await page.evaluate(() => location.assign("#"));
+  await expect(page.locator(".parts")).toBeVisible();
+  await expect(page.locator(".parts .done")).toHaveCount(all.length);
+});
+
+test("a lesson by keyboard alone, and the same run in the lab", main, async ({ page, site }) => {
+  await open(site, fourth);
+  await page.locator(".guess input").first().focus();
+  await page.keyboard.press("ArrowDown"); // moves between the answers, and chooses none yet
+  await page.keyboard.press("Enter");
+  await expect(page.locator(".said")).toContainText("You said: “Neither”.");
+  // The focus is at the new heading, and what can be done comes next.
+  await page.keyboard.press("Tab");
+  await page.keyboard.press("Enter");
+  await reached(site, 1);
+  await page.keyboard.press("Space");
+  await expect(page.locator(".situation")).toContainText("Paused.");
+  await page.keyboard.press("Space");
+  for (const name of ["write x = 1", "write x = 2"]) {
+    await site.runUntilShown(".offer", name);
+    await page.getByRole("button", { name }).focus();
+    await site.key("Enter");
+  }
+  await site.runUntilShown(".ways");
+  await expect(page.locator(".said")).toContainText("It was: “Only the one on the larger side”.");
+  await expect(page.locator(".figure")).toContainText("no answer");
+  await screenshot(page, "lesson-end");
+  await page.getByRole("button", { name: "Open in the lab" }).press("Enter");
+  await expect(page.locator(".picture .member.leader")).toHaveCount(2);
+});
+
+test("a lesson on a phone: whoever does something else sees what it leads to, and still gets there", async ({
+  page,
+  site,
+}) => {
+  await page.setViewportSize({ width: 390, height: 844 });
+  await open(site, fourth);
+  await page.getByLabel("Both clients").click();
+  const member = (name) => page.getByRole("button", { name: new RegExp(`^${name}, `) });
+  await member("S2").click();
+  await site.runUntilShown(".figure", "majority: 4 of 5");
+  await expect(page.locator(".goals .done")).toHaveCount(0);
+  await page.getByRole("button", { name: "Start again" }).click();
+  await page.getByLabel("Both clients").click();
+  await expect(page.locator(".figure .f-ghost")).toHaveCount(1); // nothing is cut, and the line is shown
+  await member("S1").click(); // the same as the button at the line, and it counts
+  await reached(site, 1);
+  await screenshot(page, "lesson-phone");
+  await fitsWidth(page);
+});
+
+test("lessons in both themes, and as a lecture", async ({ page, site }) => {
+  await page.emulateMedia({ reducedMotion: "reduce" });
+  for (const colorScheme of ["dark", "light"]) {
+    await page.emulateMedia({ colorScheme });
+    await page.goto("lessons.html");
+    await expect(page.locator(".parts li").first()).toBeVisible();
+    await audit(page, `lessons, ${colorScheme}`);
+    await open(site, fourth);
+    await audit(page, `a lesson's question, ${colorScheme}`);
+    await page.keyboard.press("ArrowRight");
+    await expect(page.locator(".figure .offer").first()).toBeVisible();
+    await audit(page, `a lesson's act, ${colorScheme}`);
+  }
+  await page.keyboard.press("p");
+  await page.keyboard.press("PageUp");
+  await expect(page.locator(".guess")).toBeVisible();
+  // The explanation waits until the lecturer asks for it.
+  await site.key("PageDown");
+  await expect(page.locator(".goals")).toBeVisible();
+  for (let steps = 0; (await page.locator(".goals li:not(.done)").count()) > 0; steps++) {
+    expect(steps).toBeLessThan(100);
+    await site.key("PageDown");
+  }
+  await expect(page.locator(".ways")).toHaveCount(0);
+  await site.key("PageDown");
+  await expect(page.locator(".ways")).toBeVisible();
+});

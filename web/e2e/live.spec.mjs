@@ -1,0 +1,51 @@
+// Tests the page of a live cluster, which a real client uses.
+
+import { serveCluster } from "./browser.mjs";
+import { expect, main, screenshot, test } from "./fixtures.mjs";
+
+/** Writes a key through a member's JSON gateway, as a program without a library for etcd does. */
+async function put(member, key, value) {
+  const [k, v] = [key, value].map((text) => Buffer.from(text).toString("base64"));
+  const response = await fetch(`${member}/v3/kv/put`, {
+    method: "POST",
+    body: JSON.stringify({ key: k, value: v }),
+  });
+  expect(response.status, await response.text()).toBe(200);
+}
+
+test.use({ expectedErrors: /net::ERR_/ }); // the test stops the cluster, possibly during a request
+
+test("a live cluster shows its clients, and is broken by a click", main, async ({ page, p, servers }) => {
+  const cluster = servers.add(await serveCluster());
+  await p.open(cluster.page);
+  await expect(page.locator(".member.leader")).toBeVisible();
+  await put(cluster.members[0], "color", "red");
+  await expect(page.getByRole("button", { name: /^c1: client/ })).toBeVisible();
+  await expect(p.story()).toContainText("c1: put color red");
+
+  const old = await p.leader();
+  await p.pick(old, "Cut off from all");
+  await expect(page.locator(`.member.leader:not(.cut-off):not(#member-${old})`)).toBeVisible();
+  const next = await p.leader();
+  await put(cluster.members[next - 1], "color", "green");
+  await expect(p.story()).toContainText("put color green");
+  await screenshot(page, "live");
+
+  // The past is as it was, while the present goes on.
+  await p.pause();
+  await p.press("Home");
+  await expect(p.slider()).toHaveAttribute("aria-valuenow", "0");
+  await p.pick(1, "Crash");
+  await expect(page.locator(".notice")).toContainText("The cluster has moved on");
+  await expect(p.slider()).toHaveAttribute("aria-valuenow", "0");
+  await page.getByRole("button", { name: "To the present" }).click();
+  await expect(page.locator(".live")).toBeVisible();
+  await expect(page.locator(`#member-${old}.cut-off`)).toBeVisible();
+
+  cluster.stop();
+  await expect(page.getByText("the cluster has ended")).toBeVisible();
+  await page.getByRole("button", { name: "Open as a scenario" }).click();
+  await expect(page.getByRole("button", { name: "Share" })).toBeVisible();
+  await p.pick(old, "Heal its links");
+  await expect(page.locator(`#member-${old}:not(.cut-off)`)).toBeVisible();
+});

@@ -1,0 +1,427 @@
+// The page as a whole: what everybody who opens it can do.
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { binary, root, servePlayground } from "./browser.mjs";
+import { audit, expect, interceptEngine, main, test } from "./fixtures.mjs";
+import { gifComment } from "./gif.mjs";
+
+const minority = join(root, "examples", "split-minority.scenario");
+const counter = readFileSync(join(root, "examples", "cas-counter.scenario"), "utf8");
+
+test(
+  "shows a picture at once, and plays from just before something happens; bars reach the playhead",
+  main,
+  async ({ page, p }) => {
+    await p.open("lab.html");
+    await expect
+      .poll(() => page.evaluate(() => performance.getEntriesByName("first-picture").length))
+      .toBe(1);
+    await expect(page.locator(".member")).toHaveCount(5);
+    // Both scenarios begin their first partition at 1000 ms.
+    await p.runUntilShown(".cut-line");
+    await expect(p.slider()).toHaveAttribute("aria-valuenow", /^10\d\d$/);
+    await p.runUntil(barsReachPlayhead, (await p.time()) + 50);
+    await p.choose("Split minority");
+    await p.runUntilShown(".cut-list", "S1 S2 | S3");
+    await expect.poll(() => p.time()).toBeLessThan(1100);
+    await p.settled();
+    await expect(p.playButton()).toHaveText("Pause");
+    await p.pause();
+    await page.getByRole("button", { name: "Keys" }).click();
+    await page.getByRole("button", { name: "Open a scenario" }).press("Enter");
+    await expect(page.locator(".chooser select:open")).toBeVisible();
+  },
+);
+
+/** Runs in the page: throws if the tracks end before the playhead, and returns whether a time in ms is reached. */
+function barsReachPlayhead(until) {
+  const ends = [...document.querySelectorAll(".track")].map((e) => e.getBoundingClientRect().right);
+  const gap = document.querySelector(".playhead").getBoundingClientRect().left - Math.max(...ends);
+  if (gap > 1) throw new Error(`the bars end ${gap} pixels before the playhead`);
+  return Number.parseFloat(document.querySelector(".clock").textContent) * 1000 >= until;
+}
+
+test.describe(() => {
+  test.use({ manualClock: false });
+
+  test("plays by the browser's own clock", main, async ({ page, p }) => {
+    await p.open();
+    await p.choose("Calm");
+    await p.speed("5");
+    await p.playButton().click();
+    await expect(page.locator(".halted")).toHaveText("the scenario ends here");
+    await expect(p.slider()).toHaveAttribute("aria-valuenow", "4000");
+  });
+});
+
+test("a leader is elected within three virtual seconds", async ({ p }) => {
+  await p.open();
+  await p.playUntil(".member.leader");
+  await expect.poll(() => p.time()).toBeLessThan(3000);
+  await expect(p.story()).toContainText("leads term");
+});
+
+test("runs with an engine that was not slimmed", main, async ({ page, p }) => {
+  // The build uses this engine if wasm/slim does not recognize the output of a new version of Go.
+  const whole = { path: join(root, "bin", "castaway-whole.wasm"), contentType: "application/wasm" };
+  await page.route("**/castaway-*.wasm", (route) => route.fulfill(whole));
+  await p.open();
+  await p.playUntil(".member.leader");
+  await p.playTo(500);
+  await expect(p.verdict()).toContainText("operation");
+});
+
+test("messages travel", async ({ page, p }) => {
+  await p.open();
+  await p.playUntil(".member.leader");
+  await p.press("ArrowRight", 3);
+  const message = page.locator(".message").first();
+  await expect(message).toBeVisible();
+  const id = await message.getAttribute("data-id");
+  const glyph = page.locator(`.message[data-id="${id}"] > g`);
+  const before = await glyph.getAttribute("transform");
+  await p.speed("1/1000");
+  await page.getByLabel("Skip quiet time").uncheck();
+  await p.play();
+  await p.runFrames(3);
+  await expect(glyph).not.toHaveAttribute("transform", before);
+});
+
+test("scrubbing back shows what was seen before", async ({ p }) => {
+  await p.open();
+  await p.playUntil(".member.leader");
+  await p.press("ArrowRight", 2);
+  const seen = [];
+  for (let i = 0; i < 40; i++) {
+    seen.push([await p.moment(), await p.picture()]);
+    await p.press("ArrowRight");
+  }
+  for (const [moment, picture] of seen.reverse()) {
+    await p.press("ArrowLeft");
+    await expect(p.events()).toHaveAttribute("data-moment", moment);
+    await expect.poll(() => p.picture()).toBe(picture);
+  }
+  await drag(p, 0.02);
+  const early = await p.picture();
+  await drag(p, 0.2);
+  await drag(p, 0.02);
+  await expect.poll(() => p.picture()).toBe(early);
+});
+
+test("playing shows what scrubbing shows", main, async ({ p }) => {
+  await p.open();
+  await p.playUntil(".member.leader", { speed: "1/5" });
+  const [moment, picture] = [await p.moment(), await p.picture()];
+  await p.press("Home");
+  await p.key("End");
+  await expect(p.events()).toHaveAttribute("data-moment", moment);
+  await expect.poll(() => p.picture()).toBe(picture);
+});
+
+test("a member crashes and comes back by click", main, async ({ page, p }) => {
+  await p.open();
+  await p.playUntil(".member.leader");
+  const id = await p.leader();
+  await p.pick(id, "Crash");
+  await expect(page.locator(`#member-${id}.down`)).toBeVisible();
+  await expect(p.story()).toContainText(`S${id} crash`);
+  await p.playUntil(".member.leader");
+  await expect.poll(() => p.leader()).not.toBe(id);
+  await p.pick(id, "Restart");
+  await expect(page.locator(`#member-${id}.follower`)).toBeVisible();
+});
+
+test("a member is cut off and healed by click", main, async ({ page, p }) => {
+  await p.open();
+  await p.playUntil(".member.leader");
+  const id = await p.leader();
+  await p.pick(id, "Cut off from all");
+  await expect(page.locator(".cut-line").first()).toBeVisible();
+  await expect(page.locator(".cut-list")).toContainText(`S${id} |`);
+  await p.playUntil(`.member.leader:not(#member-${id})`);
+  await page.getByRole("button", { name: "Heal" }).click();
+  await expect(page.locator(".cut-list")).toHaveCount(0);
+});
+
+test("a link is cut and healed by click", async ({ page, p }) => {
+  await p.open();
+  await p.playUntil(".member.leader");
+  await clickLink(page, "2-5");
+  await page.getByRole("menuitem", { name: "Cut link S2 – S5" }).click();
+  await expect(page.locator(".cut-link")).not.toHaveCount(0);
+  await expect(page.locator(".cut-list")).toContainText("S2 | S5");
+  await clickLink(page, "2-5");
+  await page.getByRole("menuitem", { name: "Heal link S2 – S5" }).click();
+  await expect(page.locator(".cut-link")).toHaveCount(0);
+});
+
+test("all of it by keyboard", main, async ({ page, p }) => {
+  await p.open();
+  await p.playUntil(".member.leader");
+  const id = await p.follower();
+  await p.member(id).focus();
+  await page.keyboard.press("Enter");
+  await page.keyboard.press("ArrowDown");
+  await expect(page.locator(".menu :focus")).toContainText("Cut off from all");
+  await page.keyboard.press("Enter");
+  await expect(page.locator(".cut-line").first()).toBeVisible();
+  await expect(page.locator(`#member-${id}`)).toBeFocused();
+  await page.keyboard.press("Enter");
+  await expect(page.locator(".menu")).toBeVisible();
+  await page.keyboard.press("Escape");
+  await expect(page.locator(".menu")).toHaveCount(0);
+  await page.evaluate(() => document.activeElement.blur());
+  await page.keyboard.press("?");
+  await expect(page.locator("dialog[open]")).toBeVisible();
+  await page.keyboard.press("Escape");
+  await expect(page.locator("dialog[open]")).toHaveCount(0);
+  await page.evaluate(() => document.activeElement.blur());
+  await page.keyboard.press("Space");
+  await expect(page.getByRole("button", { name: "Pause" })).toBeVisible();
+});
+
+test("put, get and compare-and-swap from the console", main, async ({ page, p }) => {
+  await p.open();
+  await calm(p);
+  await p.playUntil(".member.leader");
+  await p.speed("1/2");
+  const id = await p.leader();
+  await expect(await p.send(id, "put mine 5")).toContainClass("answered");
+  const got = await p.send(id, "get mine");
+  await expect(got).toContainClass("answered");
+  await expect(got.locator(".answer")).toContainText("5");
+  const swap = `txn --compare 'value("mine") = "5"' --then 'put mine 6' --else 'get mine'`;
+  await expect(await p.send(id, swap)).toContainClass("answered");
+  await page.locator("#command").fill(swap);
+  const lines = ['if value(mine)="5"', "then put mine 6", "else get mine"];
+  await expect(page.locator(".typed")).toBeVisible();
+  await expect(page.locator(".typed .txn > span")).toHaveText(lines);
+  await expect(await p.send(id, swap)).toContainClass("failed");
+  await expect(page.locator(".exchange").last().locator(".txn > span")).toHaveText(lines);
+  await expect((await p.send(id, "get mine")).locator(".answer")).toContainText("6");
+  await p.pause();
+  await expect(page.locator(".store tbody")).toContainText("mine6");
+});
+
+test("another member answers a client too", async ({ p }) => {
+  await p.open();
+  await calm(p);
+  await p.playUntil(".member.leader");
+  await p.speed("1/2");
+  await expect(await p.send(await p.follower(), "put x 1")).toContainClass("answered");
+});
+
+test("an unknown outcome is spelled out", async ({ p }) => {
+  await p.open();
+  await calm(p);
+  await p.playUntil(".member.leader");
+  const id = await p.leader();
+  await p.pick(id, "Cut off from all");
+  await p.speed("2");
+  const put = await p.send(id, "put x 1");
+  await expect(put).toContainClass("unknown");
+  await expect(put.locator(".answer")).toContainText("may have happened");
+});
+
+test("a command that can't be read says why", async ({ page, p }) => {
+  await p.open();
+  await p.playUntil(".member.leader");
+  await page.locator("#command").fill("putt x");
+  await page.getByRole("button", { name: "Send" }).click();
+  const alert = page.locator(".console .problem");
+  await expect(alert).toContainText("putt");
+});
+
+test("the verdict counts and holds", main, async ({ p }) => {
+  await p.open();
+  await p.speed("5");
+  await p.play();
+  await p.runUntil(() => {
+    const words = document.querySelector(".verdict")?.textContent ?? "";
+    return Number(/(\d+) operations/.exec(words)?.[1] ?? 0) >= 10;
+  });
+  await p.pause();
+  await expect(p.verdict()).toContainText("linearizable");
+});
+
+test("acting in the past starts a new future", main, async ({ page, p }) => {
+  await p.open();
+  await p.playUntil(".member.leader", { speed: "1" });
+  await p.press("ArrowLeft", 5);
+  await expect(page.locator(".past")).toBeVisible();
+  await p.pick(await p.follower(), "Crash");
+  await expect(page.locator(".member.down")).toBeVisible();
+  await expect(page.locator(".past")).toHaveCount(0);
+});
+
+test("a bad scenario names its line and reason, a good one runs", main, async ({ page, p }) => {
+  await p.open();
+  await page.getByRole("tab", { name: "Scenario" }).click();
+  const area = page.getByRole("textbox", { name: "Scenario" });
+  await expect(area).toHaveValue(/castaway 1/);
+  const lines = counter.split("\n");
+  await area.fill([...lines.slice(0, 2), "nonsense here", ...lines.slice(2)].join("\n"));
+  await page.getByRole("button", { name: "Run" }).click();
+  const alert = page.locator(".scenario .problem");
+  await expect(alert).toContainText("line 3");
+  await expect(alert).toContainText("nonsense");
+  await expect(page.locator(".gutter .wrong")).toHaveText("3");
+  await area.fill(counter);
+  await page.getByRole("button", { name: "Run" }).click();
+  await expect(p.playButton()).toHaveText("Pause");
+  await expect(alert).toHaveCount(0);
+  await expect(page.locator(".picture")).toBeVisible();
+});
+
+test("actions of the page stand in the scenario", async ({ page, p }) => {
+  await p.open();
+  await p.playUntil(".member.leader");
+  await p.pick(2, "Crash");
+  await page.getByRole("tab", { name: "Scenario" }).click();
+  await expect(page.getByRole("textbox", { name: "Scenario" })).toHaveValue(/crash S2/);
+});
+
+test("every scenario that comes with the page opens", async ({ page, p }) => {
+  await p.open();
+  const options = page.getByRole("combobox", { name: "Scenario" }).locator("option");
+  await expect.poll(() => options.count()).toBeGreaterThanOrEqual(2);
+  const titles = await options.allTextContents();
+  for (const title of titles) {
+    await p.choose(title);
+    await expect(page.locator(".sentence.problem"), title).toHaveCount(0);
+    await p.playUntil(".member.leader", { speed: "1" });
+    await expect(page.locator(".sentence.problem"), title).toHaveCount(0);
+  }
+});
+
+test("light and dark", async ({ page, p }) => {
+  await p.open();
+  const body = page.locator("body");
+  const before = await body.evaluate((e) => getComputedStyle(e).backgroundColor);
+  await page.getByRole("button", { name: "Light or dark" }).click();
+  await expect(body).not.toHaveCSS("background-color", before);
+  await page.reload();
+  await expect(page.locator(".picture")).toBeVisible();
+  await expect(body).not.toHaveCSS("background-color", before);
+});
+
+test("axe finds nothing, in all views, light and dark", async ({ page, p }) => {
+  await p.open();
+  await p.playUntil(".member.leader");
+  await p.pick(1, "Cut off from all");
+  for (const scheme of ["light", "dark"]) {
+    await page.emulateMedia({ colorScheme: scheme });
+    await audit(page, `cluster, ${scheme}`);
+    await p.member(2).click();
+    await audit(page, `menu, ${scheme}`);
+    await page.keyboard.press("Escape");
+    await page.getByRole("tab", { name: "Scenario" }).click();
+    await audit(page, `scenario, ${scheme}`);
+    await page.getByRole("tab", { name: "Cluster" }).click();
+    await page.getByRole("button", { name: "Keys" }).click();
+    await audit(page, `keys, ${scheme}`);
+    await page.keyboard.press("Escape");
+  }
+});
+
+test("waits for a press where less motion is wished, at the moment from which it would play", async ({
+  page,
+  p,
+}) => {
+  await page.emulateMedia({ reducedMotion: "reduce" });
+  await p.open("lab.html");
+  await expect(p.slider()).toHaveAttribute("aria-valuenow", "950");
+  await p.settled();
+  await expect(p.playButton()).toHaveText("Play");
+});
+
+test.describe(() => {
+  test.use({ expectedErrors: /404/ });
+
+  test("says so when the engine can't be had", async ({ page }) => {
+    await page.route("**/castaway-*.wasm", (route) => route.fulfill({ status: 404 }));
+    await page.goto("lab.html");
+    const alert = page.locator(".waiting [role=alert]");
+    await expect(alert).toContainText("can't start");
+  });
+});
+
+test("says so when the engine dies, and starts it again", main, async ({ page, p }) => {
+  await interceptEngine(page, (engine, command, call) => {
+    if (call === 20) throw new Error("out of memory");
+    return engine(command);
+  });
+  await p.open("lab.html");
+  await p.runUntilShown(".dead", "has stopped");
+  const alert = page.locator(".dead");
+  await expect(alert).toContainText("The engine has stopped: out of memory");
+  await page.getByRole("button", { name: "Start again" }).click();
+  await expect(alert).toHaveCount(0);
+  await expect(p.slider()).toHaveAttribute("aria-valuenow", "0");
+});
+
+test("opens the file of castaway play FILE", main, async ({ page, p, servers }) => {
+  await p.openFile(servers.add(await servePlayground(minority)));
+  await expect(page.getByRole("combobox", { name: "Scenario" })).toHaveValue("");
+  await page.getByRole("tab", { name: "Scenario" }).click();
+  await expect(page.getByRole("textbox", { name: "Scenario" })).toHaveValue(readFileSync(minority, "utf8"));
+});
+
+test("the README's moving picture is current", main, async () => {
+  const out = execFileSync(binary, ["run", join(root, "examples", "cas-counter.scenario")], {
+    encoding: "utf8",
+  });
+  const hash = /^hash: ([0-9a-f]{16})$/m.exec(out)?.[1];
+  const comment = gifComment(readFileSync(join(root, "docs", "img", "playground.gif")));
+  expect(comment, "run make film and commit the pictures").toBe(
+    `castaway examples/cas-counter.scenario hash ${hash}`,
+  );
+});
+
+/** Presses the timeline at a part of its axis, by way of a drag. */
+async function drag(p, part) {
+  const { page } = p;
+  const box = await page.locator(".timeline").boundingBox();
+  const y = box.y + 20;
+  await page.mouse.move(box.x + 64, y);
+  await page.mouse.down();
+  await page.mouse.move(box.x + 64 + (box.width - 80) * part, y, { steps: 4 });
+  await page.mouse.up();
+  await p.settled();
+}
+
+/** Clicks a link a third along its way, where no other crosses it. */
+async function clickLink(page, link) {
+  const at = await page.locator(`[data-link="${link}"] .link-line`).evaluate((path) => {
+    const point = path.getPointAtLength(path.getTotalLength() / 2.6);
+    const { x, y } = point.matrixTransform(path.getScreenCTM());
+    return { x, y };
+  });
+  await page.mouse.click(at.x, at.y);
+}
+
+/** Opens a quiet cluster of three members, with no client except "you". */
+async function calm(p) {
+  await p.choose("Calm");
+  await expect(p.page.locator(".member")).toHaveCount(3);
+}
+
+for (const url of ["lab.html?at=0s", "./", "bugs.html#commit-old-term"]) {
+  test(`a panic on ${url} gives a message and a link to the run`, async ({ page, site, other }) => {
+    // The engine's side is TestPanic in wasm/session.
+    await interceptEngine(page, (engine, command, call) => {
+      if (call < 2) return engine(command);
+      const { link } = JSON.parse(engine(`{"kind":"share"}`));
+      return JSON.stringify({ panicked: true, link, problem: { text: "this is a bug in Castaway (panic: x)" } });
+    });
+    await page.goto(url);
+    await expect(page.getByRole("alert")).toContainText("this is a bug in Castaway (panic: x)");
+    await site.settled();
+    await screenshot(page, `panic-${url.slice(0, 3).replace(/\W/g, "")}`);
+    const link = page.getByRole("link", { name: "link to the run" });
+    await other.open(await link.evaluate((a) => a.href));
+    await expect(other.page.locator(".notice")).not.toContainText("can't be opened");
+    await expect(other.page).toHaveURL(/lab\.html#s=1\./);
+  });
+}

@@ -1,0 +1,498 @@
+// Time: the playhead, the branches, the tracks, the verdict, bugs.
+import { audit, auditBusy, expect, screenshot, test } from "./fixtures.mjs";
+import { tidy } from "./layout.mjs";
+
+/** What the timeline's tracks hold, by class. */
+const bars = (page, outcome) => page.locator(`.tracks-scroll .op.${outcome}`);
+
+async function choose(p, title, speed = "1/2") {
+  await p.choose(title);
+  await p.speed(speed);
+}
+
+/** Begins a branch: the first leader crashes in it as soon as it leads. */
+async function crashInThePast(p) {
+  await p.playTo(900);
+  await p.key("Home");
+  await p.press("e");
+  const leader = await p.leader();
+  await p.pick(leader, "Crash");
+  return leader;
+}
+
+const present = (page) =>
+  page.getByRole("tablist", { name: "Branches of the run" }).getByRole("tab", { selected: true });
+
+test("the next and last election, commit, answer and fault, by button and by key", async ({ page, p }) => {
+  await p.open();
+  await choose(p, "CAS counter");
+  for (const [word, key] of [
+    ["election", "e"],
+    ["commit", "o"],
+    ["answer", "n"],
+    ["fault", "f"],
+  ]) {
+    await p.key("Home");
+    await page.getByRole("button", { name: `Next ${word}` }).click();
+    await p.settled();
+    await expect.poll(() => p.time(), `the first ${word}`).toBeGreaterThan(0);
+    const [first, time] = [await p.moment(), await p.time()];
+    await p.press(key);
+    await expect.poll(() => p.time(), `a later ${word}`).toBeGreaterThanOrEqual(time);
+    await p.press(`Shift+${key}`);
+    await expect(p.events(), `back at the first ${word}`).toHaveAttribute("data-moment", first);
+    await p.press(key);
+    await page.getByRole("button", { name: `Previous ${word}` }).click();
+    await p.settled();
+    await expect(p.events(), `back at the first ${word} by button`).toHaveAttribute("data-moment", first);
+  }
+  await expect(p.story().locator("li").first()).toContainText("cut");
+  await p.key("Home");
+  await page.keyboard.press("Shift+F");
+  await expect(page.locator(".sentence.problem")).toBeVisible();
+  await expect(page.locator(".sentence.problem")).toContainText("no earlier fault");
+});
+
+test("steps both ways, Home and End", async ({ page, p }) => {
+  await p.open();
+  await choose(p, "CAS counter");
+  await p.press("e");
+  const moment = await p.moment();
+  await page.getByRole("button", { name: "Step forward" }).click();
+  await p.settled();
+  await expect(p.events()).not.toHaveAttribute("data-moment", moment);
+  await page.getByRole("button", { name: "Step back" }).click();
+  await p.settled();
+  await expect(p.events()).toHaveAttribute("data-moment", moment);
+  await p.press("ArrowRight", 3);
+  const furthest = await p.moment();
+  await p.press("Home");
+  await expect(p.slider()).toHaveAttribute("aria-valuenow", "0");
+  await p.press("End");
+  await expect(p.events()).toHaveAttribute("data-moment", furthest);
+});
+
+test("from a thousandth to as fast as it goes", async ({ page, p }) => {
+  await p.open();
+  await choose(p, "Calm");
+  const labels = page.getByLabel("speed").locator("option");
+  await expect(labels.first()).toHaveText("1/1000");
+  await expect(labels.last()).toHaveText("fastest");
+  // The step length adapts to the duration of calls. Here they take no time, on any machine.
+  await page.evaluate(() => {
+    performance.now = () => 0;
+  });
+  await p.speed("fastest");
+  await p.play();
+  await p.runUntilShown("button.play", "Play");
+  await expect(p.slider()).toHaveAttribute("aria-valuenow", "4000");
+  await expect(page.locator(".halted")).toContainText("the scenario ends here");
+  // At the next lower speed, 60 frames would end at 14 s.
+  await p.play();
+  await p.runUntil(() => Number.parseFloat(document.querySelector(".clock").textContent) > 20, null, {
+    maxFrames: 60,
+  });
+  await p.pause();
+  await page.keyboard.press("-");
+  await expect(page.getByLabel("speed")).toHaveValue("10");
+});
+
+test("undo and redo, by key and by button", async ({ page, p }) => {
+  await p.open();
+  await choose(p, "CAS counter");
+  await p.press("e");
+  const before = await p.moment();
+  const picture = await p.picture();
+  const undo = page.getByRole("button", { name: "Undo", exact: true });
+  await expect(undo).toBeDisabled();
+  const id = await p.follower();
+  await p.pick(id, "Crash");
+  await expect(page.locator(`#member-${id}.down`)).toBeVisible();
+  await page.evaluate(() => document.activeElement.blur());
+  await page.keyboard.press("Control+z");
+  await expect(page.locator(`#member-${id}.follower`)).toBeVisible();
+  await p.settled();
+  await expect(p.events()).toHaveAttribute("data-moment", before);
+  await expect.poll(() => p.picture()).toBe(picture);
+  await page.keyboard.press("Control+Shift+z");
+  await expect(page.locator(`#member-${id}.down`)).toBeVisible();
+  await undo.click();
+  await expect(page.locator(`#member-${id}.follower`)).toBeVisible();
+  await page.getByRole("button", { name: "Redo", exact: true }).click();
+  await expect(page.locator(`#member-${id}.down`)).toBeVisible();
+});
+
+test("what is done in the past makes a branch; branches are switched and dropped", async ({ page, p }) => {
+  await p.open();
+  await choose(p, "CAS counter");
+  await p.playTo(800);
+  const end = await p.moment();
+  await p.key("Home");
+  await p.press("e");
+  await p.pick(await p.leader(), "Crash");
+  await expect(page.locator(".branches")).toBeVisible();
+  await expect(present(page)).toContainText("crash S");
+  await p.playTo(400, "1/5");
+  await screenshot(page, "branches");
+  const tabs = page.getByRole("tablist", { name: "Branches of the run" }).getByRole("tab");
+  await expect(tabs).toHaveCount(2);
+  await tabs.first().click();
+  await p.settled();
+  await expect(present(page)).toContainText("main");
+  await expect(page.locator(".member.down")).toHaveCount(0);
+  await page.evaluate(() => document.activeElement.blur());
+  await p.key("End");
+  await expect(p.events(), "the future that was seen stays").toHaveAttribute("data-moment", end);
+  await tabs.first().focus();
+  await page.keyboard.press("ArrowRight");
+  await expect(page.locator(".member.down")).toBeVisible();
+  await expect(present(page)).toContainText("crash S");
+  await audit(page, "branches", "footer");
+  await page.getByRole("button", { name: "delete this branch" }).click();
+  await expect(page.locator(".branches")).toHaveCount(0);
+  await expect(page.locator(".member.down")).toHaveCount(0);
+});
+
+test("two branches side by side, with the first difference in words", async ({ page, p }) => {
+  await p.open();
+  await choose(p, "CAS counter");
+  const leader = await crashInThePast(p);
+  await p.playTo(1500);
+  await page.getByLabel("compare with").selectOption({ label: "main" });
+  await expect(page.locator("section.compared")).toBeVisible();
+  await p.settled();
+  await expect(page.locator(".compared .timeline")).toHaveCount(2);
+  await expect(page.locator(".difference-words")).toContainText(`crash`);
+  await expect(page.locator(".difference"), "the difference is marked on both").toHaveCount(2);
+  await expect(
+    page.locator(".side-by-side tr.differs", { hasText: `S${leader}` }).filter({ hasText: "crashed" }),
+  ).not.toHaveCount(0);
+  await screenshot(page, "compare");
+  await audit(page, "comparison", "footer");
+  await page.setViewportSize({ width: 1280, height: 720 });
+  await page.evaluate(() => document.activeElement.blur());
+  await p.key("p");
+  const field = page.locator("[data-presenter] .field");
+  await expect.poll(async () => (await field.boundingBox()).height).toBeGreaterThan(360);
+  for (const part of ["Cluster", "Timeline"]) {
+    await page.getByRole("button", { name: part, exact: true }).click();
+    await p.settled();
+    await screenshot(page, `compare-lecture-${part.toLowerCase()}`);
+    await tidy(page, `comparison in a lecture, ${part}`);
+  }
+  await page.getByRole("button", { name: "switch to it" }).click();
+  await expect(present(page)).toContainText("main");
+  await page.getByLabel("compare with").selectOption({ label: "none" });
+  await expect(page.locator(".compared")).toHaveCount(0);
+});
+
+test("a reload keeps the branches, the one beside, what can be taken back, the moment and the tabs", async ({
+  page,
+  p,
+}) => {
+  await p.open();
+  const look = async () => ({
+    branches: await page
+      .getByRole("tablist", { name: "Branches of the run" })
+      .getByRole("tab")
+      .allTextContents(),
+    present: await present(page).textContent(),
+    beside: await page.getByLabel("compare with").locator("option:checked").textContent(),
+    table: await page.locator(".side-by-side").textContent(),
+    bars: await page
+      .locator(".timeline > svg:first-child")
+      .evaluateAll((list) => list.map((e) => e.innerHTML)),
+    moment: await p.moment(),
+    tabs: await page.locator("[role=tab][aria-selected=true]").allTextContents(),
+    picture: await p.picture(),
+  });
+  await choose(p, "CAS counter");
+  const leader = await crashInThePast(p);
+  await p.playTo(700);
+  await page.getByLabel("compare with").selectOption({ label: "main" });
+  await page.getByRole("tab", { name: "Disk" }).click();
+  await page.getByRole("tab", { name: "Watchers" }).click();
+  await p.key("Control+z");
+  await p.key("Control+Shift+z");
+  await expect(page.locator(`#member-${leader}.down`)).toBeVisible();
+  await page.getByLabel("compare with").selectOption({ label: "main" });
+  await p.playTo(600);
+  await p.press("ArrowLeft", 3);
+  const before = await look();
+  expect(before.branches.length).toBe(2);
+  await page.reload();
+  await expect(page.locator(".picture .member").first()).toBeVisible();
+  await p.settled();
+  await expect.poll(() => look()).toEqual(before);
+  await page.keyboard.press("Control+z");
+  await expect(page.locator(`#member-${leader}.leader`)).toBeVisible();
+  await expect(page.locator(".branches")).toHaveCount(0);
+  await p.settled();
+  await page.reload();
+  await expect(page.locator(`#member-${leader}.leader`)).toBeVisible();
+  await p.settled();
+  await page.keyboard.press("Control+Shift+z");
+  await expect(page.locator(`#member-${leader}.down`)).toBeVisible();
+  await expect(present(page)).toHaveText(before.present);
+});
+
+test("how operations ended is told by shape: tracks, ticks, legend", async ({ page, p }) => {
+  await p.open();
+  await choose(p, "CAS counter");
+  await p.unfoldTimeline();
+  await p.playTo(4700);
+  for (const outcome of ["answered", "failed", "refused", "unknown"]) {
+    await expect(bars(page, outcome), outcome).not.toHaveCount(0);
+    await expect(page.locator(".tracks-legend")).toContainText(
+      { failed: "comparison failed" }[outcome] ?? outcome,
+    );
+  }
+  await expect.poll(() => page.locator(".op .effect").count(), "ticks of effect").toBeGreaterThan(10);
+  const shape = (outcome) =>
+    bars(page, outcome)
+      .first()
+      .evaluate((g) =>
+        [...g.children]
+          .filter((c) => !/title|effect/.test(c.outerHTML))
+          .map((c) => c.tagName)
+          .join(),
+      );
+  const shapes = () => Promise.all(["answered", "failed", "unknown"].map(shape));
+  await expect.poll(async () => new Set(await shapes()).size).toBe(3);
+  await choose(p, "Reads");
+  await p.playTo(3000);
+  await expect(page.locator(".tracks-legend")).toContainText("serializable read");
+  await screenshot(page, "tracks-reads");
+});
+
+test("captions and marks of the scenario", async ({ page, p }) => {
+  await p.open();
+  await choose(p, "First lesson");
+  const caption = page.locator(".caption");
+  await p.key("m");
+  await expect(caption).toContainText("Members that hear from no leader ask for votes.");
+  await p.key("m");
+  await expect(caption).toContainText("The leader is cut off");
+  await expect(p.slider()).toHaveAttribute("aria-valuenow", "1000");
+  await page.getByRole("button", { name: "Previous mark" }).click();
+  await p.settled();
+  await expect(p.slider()).toHaveAttribute("aria-valuenow", "200");
+  await expect.poll(() => page.locator(".marks .mark-flag").count()).toBeGreaterThanOrEqual(3);
+  await screenshot(page, "captions");
+});
+
+test("the verdict with all its checks; show me goes to what broke", async ({ page, p }) => {
+  await p.open();
+  await choose(p, "CAS counter");
+  await p.playTo(2000);
+  await page.locator("#verdict-chip").click();
+  const panel = page.getByRole("region", { name: "Verdict" });
+  await expect(panel).toBeVisible();
+  await expect(panel).toContainText("linearizable");
+  await expect.poll(() => panel.locator(".checks li").count()).toBeGreaterThanOrEqual(3);
+  await screenshot(page, "verdict");
+  await audit(page, "verdict", ".verdict-panel");
+  await page.keyboard.press("Escape");
+  await expect(panel).toHaveCount(0);
+  await expect(page.locator("#verdict-chip")).toBeFocused();
+
+  await choose(p, "Planted bug");
+  await p.playTo(4500);
+  await expect(p.verdict()).toContainText("violation");
+  await page.locator("#verdict-chip").click();
+  await panel.getByRole("button", { name: "Show me" }).click();
+  const cause = page.getByRole("region", { name: "Cause" });
+  await expect(cause).toBeVisible();
+  await p.settled();
+  await expect.poll(() => p.time()).toBeGreaterThan(3000);
+  await expect.poll(() => p.time()).toBeLessThan(3500);
+  await expect(cause).toContainText("get x");
+  await expect(cause).toContainText("put x new");
+  await expect
+    .poll(() => page.locator(".op .halo").count(), "the operations are ringed")
+    .toBeGreaterThanOrEqual(2);
+  await expect(page.locator(".violation-mark")).toHaveCount(1);
+  await screenshot(page, "violation");
+  await audit(page, "violation", "footer");
+  await cause.getByRole("button").click();
+  await expect(cause).toHaveCount(0);
+  await expect(page.locator(".op .halo")).toHaveCount(0);
+});
+
+test("a bug is planted, its example is watched, and it is removed again", async ({ page, p }) => {
+  await p.open("lab.html");
+  await page.locator("#bug-pill").click();
+  const dialog = page.getByRole("dialog", { name: "Known bugs" });
+  await dialog.getByLabel("commit-old-term").check();
+  await expect(dialog).toContainText(
+    "An entry of an earlier term counts as committed once it is on a majority.",
+  );
+  await expect(dialog).toContainText("LeaderCompleteness. The rule: A new leader has all committed entries.");
+  await expect(dialog.getByRole("link", { name: "logcabin#44" })).toHaveAttribute("href", /\/44$/);
+  await expect(dialog.getByRole("button", { name: "S1 commits an old entry" })).toBeVisible();
+  await screenshot(page, "bugs");
+  await audit(page, "bugs", "dialog");
+  await dialog.getByRole("button", { name: "Break it yourself" }).click();
+  await expect(dialog).toBeHidden();
+  await expect(page.locator("#bug-pill")).toContainText("commit-old-term");
+  await p.pause();
+  await page.locator("#bug-pill").click();
+  await dialog.getByRole("button", { name: "Watch an example" }).click();
+  await expect(dialog).toBeHidden();
+  await p.runUntilShown(".verdict.violation");
+  await p.runUntilShown("button.play", "Play");
+  await expect(page.locator(".halted")).toContainText("time stands still");
+  await page.locator("#verdict-chip").click();
+  await page.getByRole("button", { name: "Show me" }).click();
+  const cause = page.getByRole("region", { name: "Cause" });
+  await cause.getByRole("button", { name: "S1 commits an old entry" }).click();
+  await p.settled();
+  await expect(cause.locator("[aria-pressed=true]")).toHaveCount(1);
+  await expect(page.locator(".verdict.violation"), "a step before the break has no violation").toHaveCount(0);
+  await audit(page, "the steps of a bug's story", "footer");
+  await screenshot(page, "bug-story");
+  await page.locator("#bug-pill").click();
+  await dialog.getByRole("button", { name: "Remove commit-old-term" }).click();
+  await expect(page.locator("#bug-pill")).toContainText("none");
+});
+
+test("a search shows its progress, is cancelled, finds a run and shortens it, and the run is watched", async ({
+  page,
+  p,
+}) => {
+  await p.open("lab.html");
+  await page.locator("#bug-pill").click();
+  const dialog = page.getByRole("dialog", { name: "Known bugs" });
+  await dialog.getByLabel("torn-middle-accepted").check();
+  const search = dialog.getByRole("region", { name: "Search" });
+  // Otherwise the search could end before it is cancelled.
+  await p.withEngineHeld(async () => {
+    await dialog.getByRole("button", { name: "Search for a failing run" }).click();
+    await expect(search.getByRole("button", { name: "Cancel" })).toBeVisible();
+    await screenshot(page, "search");
+    await auditBusy(page, "search in progress", "dialog");
+    await search.getByRole("button", { name: "Cancel" }).click();
+  });
+  await expect(search).toContainText("Cancelled");
+  await dialog.getByLabel("local-leader-read").check();
+  await dialog.getByRole("button", { name: "Search for a failing run" }).click();
+  await expect(search.locator("dd").first()).toHaveText(/^[1-9]/);
+  await audit(page, "finished search", "dialog");
+  const watch = search.getByRole("button", { name: "Watch the run" });
+  await expect(watch).toBeVisible();
+  await screenshot(page, "search-found");
+  await watch.click();
+  await expect(dialog).toBeHidden();
+  await expect(page.locator("#bug-pill")).toContainText("local-leader-read");
+  await p.speed("fastest");
+  await p.runUntilShown(".verdict.violation");
+  await p.pause();
+});
+
+/** Listens to the frames from now on; says when the election timers run out, in the members' order. */
+async function electionTimers(page) {
+  await page.evaluate(() => {
+    const parse = JSON.parse;
+    JSON.parse = (text) => {
+      const value = parse(text);
+      if (value?.members) globalThis.newest = value;
+      return value;
+    };
+  });
+  return () =>
+    page.evaluate(() =>
+      globalThis.newest.members
+        .filter((m) => m.role !== "leader" && m.role !== "down")
+        .map((m) => m.timerUntil),
+    );
+}
+
+test("what users of RaftScope know, each by a key", async ({ page, p }) => {
+  await p.open();
+  await choose(p, "Calm");
+  await p.press("e");
+  const leader = await p.leader();
+  await page.keyboard.press("c");
+  await expect(page.locator(".exchange")).toBeVisible();
+  await expect(page.locator(".exchange .request")).toContainText("request");
+  await p.key("r");
+  await expect(page.locator(`#member-${leader}.follower`)).toBeVisible();
+  await p.playUntil(".member.leader", { speed: "1/5" });
+  const other = await p.follower();
+  await p.pick(other, "Crash");
+  await expect(page.locator(`#member-${other}.down`)).toBeVisible();
+  await page.evaluate(() => document.activeElement.blur());
+  await page.keyboard.press("u");
+  await expect(page.locator(`#member-${other}.follower`)).toBeVisible();
+  await p.playUntil(".member.leader", { speed: "1/5" });
+  const term = () => page.locator(".member.leader").first().textContent();
+  const before = await term();
+  await page.keyboard.press("r");
+  await expect(page.locator(".member.leader")).toHaveCount(0);
+  await p.settled();
+  const timers = await electionTimers(page);
+  await p.key("a");
+  await expect.poll(async () => new Set(await timers()).size, "all timers run out at once").toBe(1);
+  await p.playUntil(".member.leader", { speed: "1/5" });
+  await expect.poll(() => term()).not.toBe(before);
+  await page.keyboard.press("r");
+  await expect(page.locator(".member.leader")).toHaveCount(0);
+  await p.settled();
+  await p.key("t");
+  const offsets = async () => (await timers()).map((time, _, [first]) => time - first);
+  await expect.poll(offsets).toEqual([0, 100e6, 200e6]);
+  for (const [key, name, members, time] of [
+    ["l", "Log replication", 5, 1040],
+    ["7", "Figure 7", 7, 562],
+    ["8", "Figure 8", 5, 190],
+  ]) {
+    await page.keyboard.press(key);
+    await expect(p.slider()).toHaveAttribute("aria-valuenow", String(time));
+    await p.settled();
+    await expect(p.playButton()).toHaveText("Play");
+    await expect(page.locator(".member"), name).toHaveCount(members);
+    await screenshot(page, `raftscope-${key}`);
+  }
+  await page.keyboard.press("?");
+  const help = page.getByRole("dialog", { name: "Keys" });
+  await expect(help).toBeVisible();
+  for (const words of [
+    "Figure 7 of the Raft paper",
+    "restart the leader",
+    "to the next election",
+    "undo the last action",
+  ]) {
+    await expect(help).toContainText(words);
+  }
+});
+
+test("zoom: a part of the run, larger, that goes with the playhead", async ({ page, p }) => {
+  await p.open();
+  await choose(p, "CAS counter");
+  await p.unfoldTimeline();
+  await p.playTo(4000);
+  const width = () =>
+    bars(page, "answered")
+      .last()
+      .evaluate((bar) => bar.getBoundingClientRect().width);
+  const shown = page.getByRole("group", { name: "Part of the run" });
+  const before = await width();
+  await expect(shown).toContainText("the whole run");
+  await shown.getByRole("button", { name: "Zoom in" }).click();
+  await page.keyboard.press("z");
+  await page.keyboard.press("z");
+  await expect(shown).toContainText("500 ms of the run");
+  await expect.poll(() => width(), "the bars are wider").toBeGreaterThan(2 * before);
+  const inSight = async () => {
+    await p.settled();
+    const [line, head] = [await page.locator(".tracks-scroll").boundingBox(), await p.slider().boundingBox()];
+    return head.x >= line.x && head.x + head.width <= line.x + line.width;
+  };
+  await expect.poll(inSight, "the playhead is in sight at the head").toBe(true);
+  await screenshot(page, "timeline-part");
+  await p.key("Home");
+  await expect.poll(inSight, "the playhead is in sight at the beginning").toBe(true);
+  await expect(page.locator(".axis").first()).toContainText("0 s");
+  for (let i = 0; i < 3; i++) await page.keyboard.press("Shift+Z");
+  await expect(shown).toContainText("the whole run");
+});
