@@ -1,4 +1,4 @@
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Frame, Member } from "../engine/types";
 import { Figure, Note } from "../figure/figure";
 import { inRow, type Layout } from "../figure/layout";
@@ -169,7 +169,7 @@ function calm(bug: string): string {
 
 /** Goes through the steps by the arrow keys. */
 function useArrows(go: (by: number) => void): void {
-  useEffect(() => {
+  useLayoutEffect(() => {
     const hear = (event: KeyboardEvent) => {
       if (event.key === "ArrowRight") go(1);
       if (event.key === "ArrowLeft") go(-1);
