@@ -413,7 +413,11 @@ for (const url of ["lab.html?at=0s", "./", "bugs.html#commit-old-term"]) {
     await interceptEngine(page, (engine, command, call) => {
       if (call < 2) return engine(command);
       const { link } = JSON.parse(engine(`{"kind":"share"}`));
-      return JSON.stringify({ panicked: true, link, problem: { text: "this is a bug in Castaway (panic: x)" } });
+      return JSON.stringify({
+        panicked: true,
+        link,
+        problem: { text: "this is a bug in Castaway (panic: x)" },
+      });
     });
     await page.goto(url);
     await expect(page.getByRole("alert")).toContainText("this is a bug in Castaway (panic: x)");
