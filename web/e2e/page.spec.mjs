@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { binary, root, servePlayground } from "./browser.mjs";
-import { audit, expect, interceptEngine, main, test } from "./fixtures.mjs";
+import { audit, expect, interceptEngine, main, screenshot, test } from "./fixtures.mjs";
 import { gifComment } from "./gif.mjs";
 
 const minority = join(root, "examples", "split-minority.scenario");
