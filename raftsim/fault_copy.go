@@ -66,15 +66,17 @@ func (s *storage) copy() *disk.Disk {
 func (s *storage) revert() {
 	if s.replaced == nil {
 		before := s.disk.Clone()
+		before.ClearFaults() // repair must not bring back a fault that has ended since
 		s.replaced = &before
 	}
-	s.harmed, s.disk = true, s.copied.Clone()
+	s.harmed = true
+	s.disk.ReplaceFiles(s.copied)
 }
 
 // repair gives the member back what its disk has lost.
 func (s *storage) repair() {
 	if s.replaced != nil {
-		s.disk = s.replaced.Clone()
+		s.disk.ReplaceFiles(s.replaced)
 	}
 	s.disk.Repair()
 }

@@ -18,6 +18,10 @@ func (d *Disk) SetLimit(bytes int64) { d.limit = bytes }
 // Wipe removes all files, immediately and durably.
 func (d *Disk) Wipe() { *d = Disk{limit: d.limit} }
 
+// ReplaceFiles replaces all files by copies of those of another disk. The capacity and the fault of
+// the next sync belong to the device, and stay as they are.
+func (d *Disk) ReplaceFiles(from *Disk) { d.files = from.Clone().files }
+
 // FlipBit flips one bit of a file on the medium, and in the cache if the sector is not dirty.
 // It reports whether the file has that bit.
 func (d *Disk) FlipBit(name string, bit int64) bool {
