@@ -13,7 +13,8 @@ func (f *searchFiller) likely(fr *frame) {
 	// An expiring lease deletes its keys, so a deletion leaves all choices open.
 	fr.must = len(musts) > 0 && !musts[0].deleted
 	for k := fr.at; k < len(f.order) && f.slots[k].revision() == fr.gap; k++ {
-		if _, ok := f.history[f.order[k]].Request.(kv.LeaseRevokeRequest); ok && !f.early[f.order[k]] {
+		op := &f.history[f.order[k]]
+		if _, ok := op.Request.(kv.LeaseRevokeRequest); ok && !f.early[f.order[k]] && op.Call <= f.firstReturn[fr.at] {
 			fr.choices = append(fr.choices, choice{kind: chooseRevoke, of: f.order[k]})
 		}
 	}

@@ -127,3 +127,18 @@ func TestLogIsOnlyAHint(t *testing.T) {
 		}
 	}
 }
+
+// A revoke can't have made a revision that a read saw before the revoke was called.
+func TestRevokeRespectsRealTime(t *testing.T) {
+	for call, want := range map[int64]Result{5: Linearizable, 7: Violation} {
+		h := History{
+			granted(1, 1, 2, 1, 5), answered(1, 3, 4, kv.PutRequest{Key: "a", Lease: 1}, done(2)),
+			answered(1, 5, 6, get("a"), nothing(3)),
+			answered(2, call, 8, kv.LeaseRevokeRequest{ID: 1}, kv.LeaseRevokeResponse{Header: at(3)}),
+		}
+		wantFromPorcupine(t, NewPorcupine, h, want)
+		if v := Check(h, Options{}); v.Result != want {
+			t.Errorf("called at %d: %v, want %v", call, v, want)
+		}
+	}
+}

@@ -41,6 +41,8 @@ type invariants struct {
 	owners map[Claim]int
 	// alive contains, for each lease, the answered keep-alive that lasts longest.
 	alive map[kv.LeaseID]keepAlive
+	// granted contains the time of the newest grant of each ID. An ID can be granted again.
+	granted map[kv.LeaseID]Time
 	// ended contains the expirations of each lease. ends is the number of those that were
 	// processed.
 	ended map[kv.LeaseID][]leaseEnd
@@ -62,6 +64,7 @@ type keepAlive struct {
 
 func newInvariants(w *World) *invariants {
 	v := &invariants{owners: map[Claim]int{}, alive: map[kv.LeaseID]keepAlive{}, ended: map[kv.LeaseID][]leaseEnd{}}
+	v.granted = map[kv.LeaseID]Time{}
 	v.locks.Property = unchecked(LockOwnership)
 	v.leases.Property = unchecked(LeaseIsKept)
 	for i := range w.config.Clients {
@@ -119,10 +122,15 @@ func (v *invariants) apply(w *World, stamp int64, a *linearize.Applied) {
 	for ; v.ends < w.leaseEnds.Len() && uint64(w.leaseEnds.At(v.ends).index) <= a.Index; v.ends++ {
 		v.endLease(w, stamp, w.leaseEnds.At(v.ends))
 	}
-	if a.Op < 0 || len(v.stated) == 0 {
+	grant, grants := a.Request.(kv.LeaseGrantRequest)
+	if a.Op < 0 || len(v.stated) == 0 && !grants {
 		return
 	}
 	if op := w.Op(a.Op); uint64(op.Effect.Index) == a.Index && op.Effect.Response != nil {
+		if grants {
+			v.granted[grant.ID] = op.Effect.At
+			delete(v.alive, grant.ID)
+		}
 		v.observe(stamp, a.Op, &op, op.Effect.Response)
 	}
 }
@@ -137,6 +145,9 @@ func (v *invariants) end(w *World, stamp int64, number int, op *Op) {
 	told, ok := op.Response.(kv.LeaseKeepAliveResponse)
 	if !asked || !ok || told.TTL <= 0 {
 		return
+	}
+	if v.granted[r.ID] > op.Called {
+		return // it may have renewed this lease or an earlier one with the same ID
 	}
 	k := keepAlive{number, op.Called, op.Called + w.shortestTTL(told.TTL)}
 	for _, end := range v.ended[r.ID] {
@@ -184,7 +195,11 @@ func (v *invariants) compare(w *World, stamp int64, k keepAlive, end leaseEnd) {
 // are not guaranteed.
 func (w *World) hasTrueClocks() bool {
 	return !slices.ContainsFunc(w.config.Schedule, func(s Scheduled) bool {
-		switch s.Action.(type) {
+		a := Innermost(s.Action)
+		if each, ok := a.(Each); ok {
+			a = each.Action
+		}
+		switch a.(type) {
 		case ClockJump, ClockRate:
 			return true
 		}

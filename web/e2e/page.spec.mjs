@@ -429,3 +429,15 @@ for (const url of ["lab.html?at=0s", "./", "bugs.html#commit-old-term"]) {
     await expect(other.page).toHaveURL(/lab\.html#s=1\./);
   });
 }
+
+test("the final verdict says that porcupine agrees", async ({ page, p }) => {
+  const link = execFileSync(binary, ["link", join(root, "examples/cas-counter.scenario")], {
+    encoding: "utf8",
+  });
+  await p.open(`lab.html${link.trim()}&at=20s`);
+  await p.verdict().click();
+  await expect(page.getByText("porcupine agree that the history is linearizable")).toBeVisible();
+  await screenshot(page, "cross-check");
+  await page.setViewportSize({ width: 390, height: 800 });
+  await screenshot(page, "cross-check-phone");
+});

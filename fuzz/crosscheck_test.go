@@ -1,0 +1,82 @@
+package fuzz
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+// Correct runs test only whether the checkers accept. With lost, refused and moved responses, many
+// of the histories are not linearizable, and the checkers must still agree.
+func TestCheckersAgreeOnMutatedHistories(t *testing.T) {
+	agreed := map[linearize.Result]int{}
+	rapid.Check(t, func(t *rapid.T) {
+		seed := rapid.Uint64().Draw(t, "seed")
+		c, err := Parse(fmt.Sprintf(`castaway 1
+			members 1
+			seed %d
+			network latency 1ms..60ms
+			client A B mixed k leases 40%% compact 5%% ttl 1s
+			client C lease s/ ttl 1s life 0s..300ms
+			run 2s`, seed))
+		if err != nil {
+			t.Fatal(err)
+		}
+		w := c.replay(func(w *raftsim.World) { w.RunUntil(c.Length) })
+		rng := NewSource(seed)
+		for range 20 {
+			h := mutateHistory(w.History(), rng)
+			for _, log := range [][]linearize.Applied{nil, w.AppliedLog()} {
+				main := linearize.Check(h, linearize.Options{Applied: log})
+				switch check := linearize.NewCrossCheck(h, main.Result); check.Agreement() {
+				case linearize.Disagreed:
+					t.Fatalf("with %d log records: %v\nporcupine: %v\n%s", len(log), main, check.Porcupine, formatHistory(h))
+				case linearize.Agreed:
+					agreed[main.Result]++
+				default:
+				}
+			}
+		}
+	})
+	if t.Log(agreed); len(agreed) != 2 {
+		t.Error("want agreement on both results")
+	}
+}
+
+func mutateHistory(h linearize.History, rng Source) linearize.History {
+	h = slices.Clone(h)
+	for i := range h {
+		h[i].Client = i // so that a moved operation overlaps no other of its client
+	}
+	for range 1 + rng("mutations", 12) {
+		op := &h[rng("operation", len(h))]
+		switch kind := rng("kind", 12); {
+		case kind == 0:
+			op.Outcome, op.Response, op.Err, op.Return = linearize.Refused, nil, kv.ErrNoLeader, op.Call+1
+		case kind <= 3:
+			op.Call = max(1, op.Call+int64(rng("shift", 17)-8))
+			op.Return = op.Call + 1 + int64(rng("duration", 8))
+		default:
+			op.Outcome, op.Response, op.Err = linearize.Unknown, nil, nil
+		}
+	}
+	return h
+}
+
+func formatHistory(h linearize.History) string {
+	var text strings.Builder
+	for i, op := range h {
+		fmt.Fprintf(&text, "\n%d [%d, %d] %v: %v", i, op.Call, op.Return, op.Request, op.Outcome)
+		if op.Response != nil {
+			fmt.Fprintf(&text, " at revision %d: %v", op.Response.At(), op.Response)
+		}
+	}
+	return text.String()
+}
