@@ -95,7 +95,7 @@ func (c *Campaign) Step() (*Finding, error) {
 			err = c.OnUndecided(&Finding{x, o, c.Runs})
 		}
 	}
-	if !isFaultFree(c.Runs) && c.Coverage.Add(&c.current) > 0 && o.Property == "" {
+	if !isBurstRun(c.Runs) && c.Coverage.Add(&c.current) > 0 && o.Property == "" {
 		c.addToCorpus(x)
 	}
 	if o.Property == "" || o.Excuse != "" && c.Bug == "" {
@@ -108,9 +108,9 @@ func (c *Campaign) Step() (*Finding, error) {
 	return &Finding{x, o, c.Runs}, err
 }
 
-// isFaultFree reports whether the run with that number, from 1, is a burst without faults. These
+// isBurstRun reports whether the run with that number, from 1, is a burst without faults. These
 // runs stay out of the corpus, where their many clients would slow down every mutation.
-func isFaultFree(run int) bool { return run%64 == 0 }
+func isBurstRun(run int) bool { return run%64 == 0 }
 
 // next returns the case of the next run and its adversary, nil if it has none.
 func (c *Campaign) next() (Case, *adversary) {
@@ -118,7 +118,7 @@ func (c *Campaign) next() (Case, *adversary) {
 	h.Word(uint64(c.Shard.I)<<32 | uint64(c.Shard.N))
 	h.Word(uint64(c.Runs))
 	draw := NewSource(h.Sum())
-	if isFaultFree(c.Runs + 1) {
+	if isBurstRun(c.Runs + 1) {
 		return generateFaultFree(c.Profile, draw), nil
 	}
 	if len(c.Corpus) > 0 && draw("changed", 5) == 4 {

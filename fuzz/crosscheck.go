@@ -10,7 +10,7 @@ import (
 const CheckersAgree = "CheckersAgree"
 
 // DefaultCrossCheckEvery is a value of Campaign.CrossCheckEvery that costs little throughput. It is
-// odd, so that the sample includes fault-free runs: see isFaultFree.
+// odd, so that the sample includes fault-free runs: see isBurstRun.
 const DefaultCrossCheckEvery = 5
 
 // CrossChecks counts the runs whose history was also passed to porcupine, by linearize.Agreement.

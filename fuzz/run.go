@@ -86,6 +86,9 @@ const stopEvery = 1000
 func run(c *Case, cover *Coverage, a *adversary, stop func() bool) (o Outcome, err error) {
 	var w *raftsim.World
 	defer func() {
+		if c.Judge != nil {
+			return // in a Go test, a panic may be the user's own, and needs its stack trace
+		}
 		if p := recover(); p != nil {
 			o = Outcome{Property: NoPanic, Detail: strings.ReplaceAll(fmt.Sprint("panic: ", p), "\n", " ")}
 			if w != nil {

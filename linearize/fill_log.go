@@ -40,7 +40,12 @@ func (f *logFiller) fill(at int) bool {
 	if f.next >= len(f.gaps) || f.gaps[f.next] != f.store.revision+1 {
 		return false
 	}
-	a := &f.applied[f.record[f.next]]
+	a := f.applied[f.record[f.next]]
+	if a.Op < 0 && !isLeaseRequest(a.Request) { // only an expiry needs no operation
+		if a.Op = f.findWriter(a.Request); a.Op < 0 {
+			return false
+		}
+	}
 	f.next++
 	before := f.store.revision
 	f.store.until = f.firstReturn[at]
@@ -69,9 +74,19 @@ func (f *logFiller) fill(at int) bool {
 	return true
 }
 
+// findWriter returns the first unused operation with that request and no response, or −1.
+func (f *logFiller) findWriter(r kv.Request) int {
+	for _, i := range f.writers {
+		if !f.used[int(i)] && sameRequest(r, f.history[i].Request) {
+			return int(i)
+		}
+	}
+	return -1
+}
+
 // mayFill reports whether the history allows the operation of a record to make the next revision.
 // The log is only a hint: a faulty store may have applied a request twice, or one that it refused.
-func (f *logFiller) mayFill(a *Applied, at int) bool {
+func (f *logFiller) mayFill(a Applied, at int) bool {
 	op := &f.history[a.Op]
 	if f.used[a.Op] || op.Call > f.firstReturn[at] || !sameRequest(a.Request, op.Request) {
 		return false

@@ -54,7 +54,7 @@ func (w *witness) group(from int) int {
 		w.replay(&w.history[i], untils[k])
 	}
 	w.placed = append(w.placed, g.best...)
-	w.doubt = w.doubt || g.most < g.bound || g.grantedTwice(ops)
+	w.doubt = w.doubt || g.most < g.bound && g.tries > 1 || g.grantedTwice(ops)
 	return to
 }
 

@@ -12,6 +12,7 @@ import (
 // PorcupineChecker checks one history with porcupine alone. It shares the sequential
 // specification with Check and CheckModel, but none of their searches. Porcupine gets the call
 // and return times as they were recorded. An operation with an unknown outcome never returns.
+// For the store, storeModel describes how unknown lease requests and revisions are treated.
 type PorcupineChecker struct {
 	// counts holds the numbers of operations, or the error of a malformed history.
 	counts Verdict

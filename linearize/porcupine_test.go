@@ -125,6 +125,10 @@ func TestLogIsOnlyAHint(t *testing.T) {
 		if v := Check(h, Options{Applied: log}); v.Result != Violation {
 			t.Errorf("%v put, applied twice: %v", first.Outcome, v)
 		}
+		anonymous := []Applied{{1, 2, -1, write, true}, {2, 3, -1, write, true}}
+		if v := Check(h, Options{Applied: anonymous}); v.Result != Violation {
+			t.Errorf("%v put, and one that nobody sent: %v", first.Outcome, v)
+		}
 	}
 }
 
@@ -140,5 +144,14 @@ func TestRevokeRespectsRealTime(t *testing.T) {
 		if v := Check(h, Options{}); v.Result != want {
 			t.Errorf("called at %d: %v, want %v", call, v, want)
 		}
+	}
+}
+
+// Requests on leases that have only one order leave no doubt.
+func TestSequentialLeaseRequestsAreDecided(t *testing.T) {
+	revoke := answered(1, 3, 4, kv.LeaseRevokeRequest{ID: 1}, kv.LeaseRevokeResponse{Header: at(1)})
+	h := History{granted(1, 1, 2, 1, 5), revoke, answered(1, 5, 6, get("a"), nothing(2))}
+	if v := Check(h, Options{}); v.Result != Violation {
+		t.Error(v)
 	}
 }

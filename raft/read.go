@@ -28,7 +28,7 @@ type queuedRead struct {
 // read asks for the index at which a linearizable read can be served.
 func (n *Node) read(in Read) {
 	if n.role == Leader {
-		n.fenceQuestion(in.Question)
+		n.requireCommitInTerm(in.Question)
 		n.queueRead(queuedRead{from: n.config.ID, request: in.Request})
 		return
 	}
@@ -59,14 +59,14 @@ func (n *Node) readIndex(from ID, m *ReadIndex) {
 		n.ignore(Stale)
 		return
 	}
-	n.fenceQuestion(m.Question)
+	n.requireCommitInTerm(m.Question)
 	n.queueRead(queuedRead{from: from, request: m.Request, question: m.Question})
 }
 
-// fenceQuestion makes a read with a question wait until an entry of this term is committed. Before
+// requireCommitInTerm delays a read with a question until an entry of this term is committed. Before
 // that, an entry that only a deposed leader has can still be committed (Figure 8), and may
 // contradict the answer: for example, the expiry of a lease that this leader has renewed.
-func (n *Node) fenceQuestion(question string) {
+func (n *Node) requireCommitInTerm(question string) {
 	if question != "" {
 		n.beginTerm()
 	}

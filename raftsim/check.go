@@ -415,7 +415,7 @@ func (w *World) checkSaved(h *host, s *raft.Snapshot) {
 // installed records that a snapshot from another member has replaced the start of the log.
 func (w *World) installed(h *host, s *raft.Snapshot) {
 	w.emit(Event{Kind: SnapshotInstalled, Member: h.id, Term: s.Last.Term, Index: s.Last.Index, N: s.Size})
-	w.responses.reset()
+	w.responses.excusePending()
 	if w.leftBehind(h) {
 		return
 	}

@@ -41,7 +41,7 @@ func disturbsCluster(a Action) bool {
 	switch a.(type) {
 	case Invoke, StartWatch, StopWatch, AskProgress, SaveSnapshot, Settle, Calm:
 		return false
-	case TimeOut: // see reset
+	case TimeOut: // see excusePending
 		return false
 	case When, Each: // their actions count when they are carried out
 		return false
@@ -49,9 +49,9 @@ func disturbsCluster(a Action) bool {
 	return true
 }
 
-// reset excuses all pending requests. As in etcd, a proposal can be lost in an election, and a
+// excusePending excuses all pending requests. As in etcd, a proposal can be lost in an election, and a
 // member that installs a snapshot never learns the results of the proposals in it.
-func (c *responseCheck) reset() { c.pending, c.roundIndex = c.pending[:0], 0 }
+func (c *responseCheck) excusePending() { c.pending, c.roundIndex = c.pending[:0], 0 }
 
 // remove records that a request has its response.
 func (c *responseCheck) remove(a attempt) {

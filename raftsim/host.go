@@ -272,7 +272,7 @@ func (w *World) noteRole(h *host) {
 	before := h.role
 	w.checkTerm(h, n.Term())
 	h.role, h.term = n.Role(), n.Term()
-	w.responses.reset()
+	w.responses.excusePending()
 	if h.role == raft.Leader {
 		h.promised.advance(h.term, h.id) // a single voter is elected without any message
 	}

@@ -14,7 +14,7 @@ import (
 var beats atomic.Uint64
 
 // spinningAfter is how much CPU time one event may take, far more than any needs. Wall time would blame a correct Raft
-// for a busy or suspended machine.
+// for a busy or suspended machine, but outside Unix, package cputime has nothing else.
 const spinningAfter = 20 * time.Second
 
 // watch calls stuck if virtual time stands still for ever: members wait for each other's locks, or with loops, one never waits. It never

@@ -91,7 +91,15 @@ func powerCuts(t *testing.T, times int, noSync bool) (linearize.Verdict, error) 
 		// The moment is one of the clients' logical clock, so that a slow machine has as much to lose as a fast one.
 		moment := clients.clock.Load() + minEvents + d.random.Int64N(500)
 		working := clients.start(n, d.random)
+		var stopped atomic.Bool
+		go func() {
+			working.Wait()
+			stopped.Store(true)
+		}()
 		for clients.clock.Load() < moment {
+			if stopped.Load() {
+				t.Fatalf("all clients failed before the power was cut: %v", n.Close())
+			}
 			time.Sleep(100 * time.Microsecond)
 		}
 		d.off.Store(true)

@@ -35,7 +35,7 @@ func call(s *session.Session, args []js.Value) session.Frame {
 	} else if command, err := parse(args[0]); err != nil {
 		problem = "the command is no JSON: " + err.Error()
 	} else {
-		return s.Do(command)
+		return s.DoAndRecover(command)
 	}
 	return session.Frame{Problem: &session.Problem{Text: problem}}
 }

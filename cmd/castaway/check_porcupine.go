@@ -48,7 +48,7 @@ func (c *checking) visualize(w io.Writer, model porcupine.Model, partitions [][]
 			ops[i].Metadata = html.EscapeString("client " + c.client(ops[i].Input.(int)))
 		}
 	}
-	m := serialized(model)
+	m := withStepLock(model)
 	m.Partition = func([]porcupine.Operation) [][]porcupine.Operation { return partitions }
 	// The page inserts states and metadata as HTML, and operations as text.
 	m.DescribeState = func(state any) string { return html.EscapeString(model.DescribeState(state)) }
@@ -81,8 +81,8 @@ func assignRows(partitions [][]porcupine.Operation) {
 	}
 }
 
-// serialized returns the model with a lock around Step, because porcupine checks partitions in parallel.
-func serialized(model porcupine.Model) porcupine.Model {
+// withStepLock returns the model with a lock around Step, because porcupine checks partitions in parallel.
+func withStepLock(model porcupine.Model) porcupine.Model {
 	var mu sync.Mutex
 	step := model.Step
 	model.Step = func(state, input, output any) (bool, any) {

@@ -106,6 +106,9 @@ func (s *scoring) start(b *bugs.Bug, seed uint64, result *score) error {
 		if err != nil {
 			return err
 		}
+		if found != nil && found.Outcome.IsCastawayBug() {
+			return failure{fmt.Errorf("this run shows a bug in Castaway:\n%s", found.Case.Annotated())}
+		}
 		if found != nil && found.Shows(b) {
 			result.runs = append(result.runs, c.Runs)
 			result.seconds = append(result.seconds, (cputime.Used() - began).Seconds())

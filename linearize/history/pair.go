@@ -157,11 +157,11 @@ func (w *waiting) finish(e *event) error {
 		w.Response = resp
 		return err
 	case fail:
-		w.Outcome, w.Err = linearize.Refused, errors.New(or(e.failed, "failed"))
+		w.Outcome, w.Err = linearize.Refused, parseError(or(e.failed, "failed"))
 	case info:
 		w.Outcome = linearize.Unknown
 		if e.failed != "" {
-			w.Err = parseError(e.failed)
+			w.Err = errors.New(e.failed)
 		}
 	case invoke:
 	}

@@ -13,7 +13,7 @@ func TestPanic(t *testing.T) {
 	s.Do(Command{Kind: Open, Text: "castaway 1\nrun 5s\n"})
 	s.Do(Command{Kind: Act, Text: "crash S2"})
 	s.timeline.World().Derive(func(*raftsim.World, any) any { panic("planted") })
-	f := s.Do(Command{Kind: Advance, Time: int64(raftsim.Second)})
+	f := s.DoAndRecover(Command{Kind: Advance, Time: int64(raftsim.Second)})
 	if !f.Panicked || f.Problem == nil || !strings.Contains(f.Problem.Text, "bug in Castaway (panic: planted)") {
 		t.Fatalf("panicked: %v, problem: %+v", f.Panicked, f.Problem)
 	}

@@ -63,11 +63,11 @@ func newSearch(bug string) (*search, error) {
 // run makes one run.
 func (s *search) run() error {
 	found, err := s.campaign.Step()
-	if err != nil || found == nil || !found.Shows(&s.bug) {
+	if err != nil || found == nil || !found.Outcome.IsCastawayBug() && !found.Shows(&s.bug) {
 		return err
 	}
 	s.shrinker = fuzz.NewShrinker(&found.Case, found.Outcome)
-	s.shrinker.RequireBug = true
+	s.shrinker.RequireBug = !found.Outcome.IsCastawayBug()
 	s.next, s.stop = iter.Pull(func(yield func(struct{}) bool) {
 		stopped := false
 		s.shrinker.Stop = func() bool {

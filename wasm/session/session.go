@@ -73,9 +73,8 @@ type sent struct {
 // New returns a session without an open scenario.
 func New() *Session { return &Session{} }
 
-// Do executes a command and returns the new frame. If the command fails, Frame.Problem says
-// why, and nothing has changed. For a bug in the engine, see Frame.Panicked.
-func (s *Session) Do(c Command) (f Frame) {
+// DoAndRecover is like Do, but reports a panic in the frame: see Frame.Panicked.
+func (s *Session) DoAndRecover(c Command) (f Frame) {
 	before := s.timeline
 	defer func() {
 		if p := recover(); p != nil {
@@ -86,6 +85,12 @@ func (s *Session) Do(c Command) (f Frame) {
 			*s = Session{}
 		}
 	}()
+	return s.Do(c)
+}
+
+// Do executes a command and returns the new frame. If the command fails, Frame.Problem says
+// why, and nothing has changed.
+func (s *Session) Do(c Command) (f Frame) {
 	s.answer, s.onTheWay = answer{}, false
 	err := s.do(c)
 	if s.timeline != nil {

@@ -1,0 +1,24 @@
+package session
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/castaway-kv/castaway/linearize"
+)
+
+func TestCrossCheckAtTheEnd(t *testing.T) {
+	s, _ := opened(t, "castaway 1\nat 1s client you put k v\nrun 2s\n")
+	if c := arrive(t, s, 3*second/2).Verdict.CrossCheck; c != nil {
+		t.Errorf("before the end: %+v", c)
+	}
+	v := arrive(t, s, 2*second).Verdict
+	if c := v.CrossCheck; c == nil || c.Disagreed || !strings.Contains(c.Text, "porcupine agree") {
+		t.Errorf("at the end: %+v", c)
+	}
+	opposite := linearize.CrossCheck{Main: linearize.Linearizable}
+	opposite.Porcupine.Result = linearize.Violation
+	if v = withCrossCheck(v, opposite, 0); v.Result != Undecided || !v.CrossCheck.Disagreed {
+		t.Errorf("after a disagreement: %+v", v)
+	}
+}
