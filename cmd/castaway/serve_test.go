@@ -108,7 +108,7 @@ func TestServeRecord(t *testing.T) {
 	args := []string{"--data-dir", dir, "--record", record}
 	for range 2 {
 		s := startServe(t, args...)
-		s.post(t, "/v3/lease/grant", `{"ID":7,"TTL":100}`)
+		s.post(t, "/v3/lease/grant", `{"ID":7,"TTL":3600}`)
 		s.post(t, "/v3/kv/put", `{"key":"Zm9v","value":"YmFy","lease":7}`)
 		s.post(t, "/v3/kv/range", `{"key":"Zm9v"}`)
 		if status, log := s.end(); status != statusOK {
