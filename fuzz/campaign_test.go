@@ -63,7 +63,7 @@ func TestFindAndShrink(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if found == nil {
+			if found == nil || found.Outcome.IsCastawayBug() {
 				t.Fatalf("%s is not found", bug)
 			}
 			s := NewShrinker(&found.Case, found.Outcome)

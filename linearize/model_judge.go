@@ -139,6 +139,7 @@ func (j *modelJudge[S, I, O]) byCall(part []int) []int {
 // Rounds of a search. Each section gets few steps at first and more later, so that an
 // obvious violation is found before a difficult section uses up the budget.
 const (
+	quickSteps = 48 // for each operation, in a round before the first
 	firstRound = 4096
 	nextRounds = 16
 )
@@ -147,10 +148,10 @@ const (
 // of the sweeps.
 func (j *modelJudge[S, I, O]) search(v *Verdict, left []section[S], orders [][]int) {
 	full := false
-	for share := int64(firstRound); len(left) > 0; share *= nextRounds {
+	for share := int64(0); len(left) > 0; share = max(firstRound, share*nextRounds) {
 		var hard []section[S]
 		for _, part := range left {
-			if share == firstRound {
+			if share == 0 {
 				v.by(Values)
 				order, wrong := judgeRegister(j, part)
 				if wrong != nil {
@@ -163,8 +164,7 @@ func (j *modelJudge[S, I, O]) search(v *Verdict, left []section[S], orders [][]i
 				}
 			}
 			v.by(Porcupine)
-			s := newModelSearch(j, part, share)
-			ok := s.run()
+			s, ok := j.searchFor(part, share)
 			switch {
 			case s.full:
 				full = true
@@ -203,6 +203,18 @@ func (j *modelJudge[S, I, O]) misfit(v *Verdict, part section[S], wrong *misfit)
 			v.Conflict = append(v.Conflict, a.number)
 		}
 	}
+}
+
+// searchFor looks for an order of a section. The first round uses a simpler search. It does
+// not check which operations without an answer are needed, because that takes too long for
+// the many histories that are easy.
+func (j *modelJudge[S, I, O]) searchFor(part section[S], share int64) (*modelSearch[S, I, O], bool) {
+	if share == 0 {
+		s := newModelSearch(j, part, int64(quickSteps*len(part.ops)))
+		return s, s.quick()
+	}
+	s := newModelSearch(j, part, share)
+	return s, s.run()
 }
 
 // parts lists the operations to judge, part by part. It omits operations without an answer

@@ -14,7 +14,7 @@ const searchRoom = 256 << 20
 // pointSize is roughly the size of a point, including its entry in the search's memory.
 const pointSize = 256
 
-// modelSearch searches for an order of a section with porcupine. Porcupine
+// modelSearch searches for an order of a section, with porcupine or quickSearch. Porcupine
 // runs it in one goroutine while the caller waits, so the fields need no lock.
 //
 // Many orders are equivalent. Porcupine sees only one of them:

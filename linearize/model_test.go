@@ -113,8 +113,8 @@ func bruteModel(m Model[int, cellInput, int], h []Event[cellInput, int], relaxed
 	return false
 }
 
-// modelIsRight: the verdict is that of brute force, for every checker,
-// with and without what narrows the search; the order explains all
+// modelIsRight: the verdict is that of brute force, in the quick round as in the
+// others, with and without what narrows the search; the order explains all
 // answers; and a core is a minimal contradiction.
 func modelIsRight(t tester, choose chooser) Result {
 	t.Helper()
@@ -137,13 +137,20 @@ func modelIsRight(t tester, choose chooser) Result {
 		if want == Linearizable {
 			explains(t, m, h, alone.Order)
 		}
-		j := newModelJudge(m, h, Options{})
-		ok := true
-		for _, ops := range j.parts() {
-			ok = ok && newModelSearch(j, section[int]{ops: j.byCall(ops)}, 1<<30).run()
-		}
-		if ok != (want == Linearizable) {
-			t.Fatalf("brute force says %v, a search %v\n%+v", want, ok, h)
+		for _, quick := range []bool{false, true} {
+			j := newModelJudge(m, h, Options{})
+			ok := true
+			for _, ops := range j.parts() {
+				s := newModelSearch(j, section[int]{ops: j.byCall(ops)}, 1<<30)
+				if quick {
+					ok = s.quick()
+				} else {
+					ok = s.run()
+				}
+			}
+			if ok != (want == Linearizable) {
+				t.Fatalf("brute force says %v, a search (quick: %v) %v\n%+v", want, quick, ok, h)
+			}
 		}
 		for most := range 4 { // a sweep that gives up early leaves the rest to a search
 			j := newModelJudge(m, h, Options{})

@@ -56,6 +56,37 @@ func concurrent(n, clients int) []registerEvent {
 	return h
 }
 
+// repeatedValues has clients that are all busy with five values, so that no value identifies its write.
+func repeatedValues(n, clients int) (h []registerEvent) {
+	r := rand.New(rand.NewPCG(1, 2))
+	pending := make([]*registerEvent, clients)
+	var value any
+	for now := int64(0); len(h) < n; now++ {
+		client := r.IntN(clients)
+		e := pending[client]
+		if e == nil {
+			pending[client] = &registerEvent{Client: client, Call: now, Outcome: linearize.Answered}
+			continue
+		}
+		if r.IntN(2) == 0 {
+			value = r.Int64N(5)
+			e.Input = &registerInput{f: write, value: value}
+		} else {
+			e.Input, e.Output.value = &registerInput{}, value
+		}
+		e.Return, pending[client] = now, nil
+		h = append(h, *e)
+	}
+	return h
+}
+
+func TestLongConcurrentHistory(t *testing.T) {
+	v := linearize.CheckModel(register, repeatedValues(90_000, 12), linearize.Options{})
+	if v.Result != linearize.Linearizable {
+		t.Error(v)
+	}
+}
+
 // writers are n writes at once, of different values, and then reads of two of
 // them, the first one twice.
 func writers(n int) []registerEvent {
@@ -78,6 +109,7 @@ func BenchmarkRegister(b *testing.B) {
 	}{
 		{"sequential/operations=1000000", sequential(1_000_000), linearize.Linearizable},
 		{"clients=64/operations=10000", concurrent(10_000, 64), linearize.Linearizable},
+		{"values=5/clients=12/operations=90000", repeatedValues(90_000, 12), linearize.Linearizable},
 		{"writers=16", writers(16), linearize.Violation},
 	} {
 		b.Run(test.name, func(b *testing.B) {
