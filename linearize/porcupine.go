@@ -21,6 +21,9 @@ type PorcupineChecker struct {
 	// partitions are checked separately. decided are those that the last verdict rests on.
 	partitions, decided [][]porcupine.Operation
 
+	// lookAhead lets the store's model reject a write because of a response that is still to come.
+	lookAhead bool
+
 	budget budget
 	// maxBytes limits the memory of one search, and bytes is its use so far. Bytes are counted,
 	// not measured, so that the verdict is the same on every machine.
@@ -175,7 +178,7 @@ func (c *PorcupineChecker) checkPartitions(v *Verdict) {
 			switch {
 			case result == Violation:
 				c.decided = [][]porcupine.Operation{ops}
-				c.describeViolation(v, ops, longest)
+				c.describeViolation(v, ops, c.withoutLookAhead(ops, longest))
 				return
 			case result == Linearizable:
 				if len(c.partitions) == 1 {
@@ -238,6 +241,21 @@ func (c *PorcupineChecker) search(ops []porcupine.Operation, maxSteps int64) (Re
 		return Undecided, longest
 	}
 	return Violation, longest
+}
+
+// withoutLookAhead repeats the search for a violation, so that the longest prefix ends before a
+// stale read and not before the write that it missed. If that takes too long, it returns longest.
+func (c *PorcupineChecker) withoutLookAhead(ops []porcupine.Operation, longest *prefix) *prefix {
+	if !c.lookAhead {
+		return longest
+	}
+	defer func(b budget) { c.budget = b }(c.budget)
+	c.lookAhead, c.budget = false, budget{limit: 10 * (c.budget.steps + yieldSteps), poll: c.budget.poll}
+	if result, longer := c.search(ops, math.MaxInt64); result == Violation {
+		return longer
+	}
+	c.lookAhead = true
+	return longest
 }
 
 // spend takes one step from the budget. It returns false if steps or memory are used up.

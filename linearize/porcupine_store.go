@@ -93,7 +93,7 @@ func newPorcupineStore(h History, valuesOnly bool) *PorcupineChecker {
 		model.Partition = func(i int) string { return theKey(h[i].Request) }
 	}
 	m.checker = NewPorcupineModel(model, events)
-	m.checker.counts = counts
+	m.checker.counts, m.checker.lookAhead = counts, !valuesOnly
 	return m.checker
 }
 
@@ -200,6 +200,9 @@ func (m *storeModel) run(s storeState, v *storeVersion, op *Operation) *storeVer
 // mayAdvance reports whether all responses up to the revision of v are linearized. None of them
 // could follow the next revision.
 func (m *storeModel) mayAdvance(s storeState, v *storeVersion) bool {
+	if !m.checker.lookAhead {
+		return true
+	}
 	return s.responses == sort.Search(len(m.revisions), func(k int) bool { return m.revisions[k] > v.id.revision })
 }
 

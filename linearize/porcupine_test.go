@@ -155,3 +155,10 @@ func TestSequentialLeaseRequestsAreDecided(t *testing.T) {
 		t.Error(v)
 	}
 }
+
+func TestPorcupineNamesTheStaleRead(t *testing.T) {
+	h := History{answered(1, 1, 2, put("a", "1"), done(2)), answered(1, 3, 4, get("a"), nothing(1))}
+	if v := NewPorcupine(h).Check(Options{}); v.Result != Violation || v.Conflict[0] != 1 {
+		t.Error(v)
+	}
+}
