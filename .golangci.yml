@@ -15,7 +15,7 @@ linters:
   settings:
     depguard:
       rules:
-        # internal/purity tests all rules for pure packages. These are the ones that
+        # internal/sourcetest tests all rules for pure packages. These are the ones that
         # an editor can show while you type.
         pure:
           list-mode: lax

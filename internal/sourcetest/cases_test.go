@@ -1,4 +1,4 @@
-package purity
+package sourcetest
 
 import (
 	"go/ast"

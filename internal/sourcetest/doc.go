@@ -1,5 +1,5 @@
-// Package purity contains the tests that read the source of this module and check the
-// boundaries between its packages.
+// Package sourcetest contains the tests that read the source of this repository. They enforce its structure: size
+// limits, layers, determinism, and working links in the documentation.
 //
 // Pure packages are deterministic: their results depend only on their input. They use no
 // clock, goroutine, channel, I/O, randomness, logging, platform-dependent file or visible
@@ -15,4 +15,4 @@
 //
 // The top directories are ordered in layers. A package never imports one from a higher
 // layer. linearize, the specification, may use only the types of the store's API.
-package purity
+package sourcetest
