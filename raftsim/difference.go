@@ -74,7 +74,11 @@ func (e *Event) same(f *Event) bool {
 	var x, y mix.Hash
 	e.hash(&x)
 	f.hash(&y)
-	return x == y && e.Client == f.Client
+	if x != y || e.Client != f.Client {
+		return false
+	}
+	// The hash omits the text of actions and errors.
+	return e.Action == nil && e.Err == nil || fmt.Sprint(e.Action, e.Err) == fmt.Sprint(f.Action, f.Err)
 }
 
 // stream iterates over the events of a world.

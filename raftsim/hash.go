@@ -1,7 +1,7 @@
 package raftsim
 
 import (
-	"fmt"
+	"strings"
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
@@ -9,7 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// hash adds the event to a run's hash.
+// hash adds the event to a run's hash. No text that Castaway formats is hashed, so that rewording a message or a keyword
+// changes no hash. An action is an input of the run: the hash covers its time and its effects, not its parameters.
 func (e *Event) hash(h *mix.Hash) {
 	h.Word(uint64(e.Time))
 	h.Word(uint64(e.Kind) | uint64(e.Cause)<<8 | uint64(e.Role)<<16 | uint64(e.Member)<<24 | uint64(e.Peer)<<32 | uint64(e.Op)<<40)
@@ -27,20 +28,33 @@ func (e *Event) hash(h *mix.Hash) {
 		h.Word(uint64(e.Claim.Token))
 	}
 	if e.Watch != nil {
-		h.String(fmt.Sprint(e.Watch))
+		hashWatchRequest(h, e.Watch)
 	}
 	if e.WatchResponse != nil {
 		hashWatchResponse(h, e.WatchResponse)
 	}
 	if e.Err != nil {
-		h.String(e.Err.Error())
+		hashError(h, e.Err.Error())
 	}
 	if e.Members != nil {
-		h.String(e.Members.String())
+		h.String(e.Members.Encode())
 	}
-	if e.Action != nil {
-		h.String(fmt.Sprint(e.Action))
+}
+
+// hashError hashes the text of etcd's errors, which is part of its protocol, and only the presence of other errors.
+func hashError(h *mix.Hash, text string) {
+	h.Word(bit(text != ""))
+	if strings.HasPrefix(text, "etcdserver: ") {
+		h.String(text)
 	}
+}
+
+func hashWatchRequest(h *mix.Hash, r *watch.CreateRequest) {
+	h.String(r.Key)
+	h.String(r.End)
+	h.Word(uint64(r.ID))
+	h.Word(uint64(r.Start))
+	h.Word(bit(r.PrevKV) | bit(r.Fragment)<<1 | bit(r.ProgressNotify)<<2 | bit(r.NoPut)<<3 | bit(r.NoDelete)<<4)
 }
 
 func hashMessage(h *mix.Hash, m raft.Message) {
@@ -166,7 +180,7 @@ func hashWatchResponse(h *mix.Hash, r *watch.Response) {
 	h.Word(uint64(r.ID))
 	h.Word(uint64(r.Revision))
 	h.Word(uint64(r.CompactRevision)<<3 | bit(r.Created)<<2 | bit(r.Canceled)<<1 | bit(r.Fragment))
-	h.String(r.Reason)
+	hashError(h, r.Reason)
 	h.Word(uint64(len(r.Events)))
 	for i := range r.Events {
 		e := &r.Events[i]

@@ -340,7 +340,7 @@ func TestLinks(t *testing.T) {
 	s, _ := opened(t, busy)
 	arrive(t, s, 3*second)
 	link := must(t, s, Command{Kind: Share}).Link
-	if !strings.HasPrefix(link, "#s=1.") {
+	if !strings.HasPrefix(link, "#s=2.") {
 		t.Fatalf("link %q", link)
 	}
 	other := New()

@@ -426,7 +426,7 @@ for (const url of ["lab.html?at=0s", "./", "bugs.html#commit-old-term"]) {
     const link = page.getByRole("link", { name: "link to the run" });
     await other.open(await link.evaluate((a) => a.href));
     await expect(other.page.locator(".notice")).not.toContainText("can't be opened");
-    await expect(other.page).toHaveURL(/lab\.html#s=1\./);
+    await expect(other.page).toHaveURL(/lab\.html#s=2\./);
   });
 }
 

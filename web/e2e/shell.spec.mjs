@@ -193,7 +193,7 @@ test("links: made, copied, and opened in another window", async ({ page, p, othe
   await expect(page.getByText("Copied.")).toBeVisible();
   const link = await field.inputValue();
   await expect.poll(() => page.evaluate(() => navigator.clipboard.readText())).toBe(link);
-  expect(link.split("#s=1.")[0]).toBe(`${baseURL}lab.html`);
+  expect(link.split("#s=2.")[0]).toBe(`${baseURL}lab.html`);
   await other.open(link);
   await expect(other.events()).toHaveAttribute("data-moment", moment);
   await tab(other.page, "Scenario");
@@ -210,12 +210,12 @@ test("links: made, copied, and opened in another window", async ({ page, p, othe
 
 test("links: what strangers send gets a sentence, and the page lives on", async ({ page, p }) => {
   const texts = [
-    "#s=1.",
-    "#s=1.AAAA",
-    "#s=2.AAAAAAAA",
+    "#s=2.",
+    "#s=2.AAAA",
+    "#s=3.AAAAAAAA",
     "#s=99999999999999999999.x",
-    "#s=1.%00%ff</script><script>alert(1)</script>",
-    `#s=1.${"A".repeat(150_000)}`,
+    "#s=2.%00%ff</script><script>alert(1)</script>",
+    `#s=2.${"A".repeat(150_000)}`,
   ];
   for (const [i, text] of texts.entries()) {
     await page.goto(`./?at=0s&n=${i}${text}`, { waitUntil: "commit" });
@@ -226,7 +226,7 @@ test("links: what strangers send gets a sentence, and the page lives on", async 
   await page.getByRole("button", { name: "Dismiss" }).click();
   await expect(notice(page)).toBeHidden();
   await page.evaluate(() => {
-    location.hash = "#s=1.BBBB";
+    location.hash = "#s=2.BBBB";
   });
   await expect(notice(page)).toContainText("can't be opened");
   await alive(p);
@@ -483,6 +483,6 @@ test("castaway.html runs from a file, alone", async ({ page, p, context }) => {
   await p.open(`${file}#lab`);
   await alive(p);
   await page.getByRole("button", { name: "Share" }).click();
-  await expect(page.getByRole("textbox", { name: "Link" })).toHaveValue(/castaway\.html#s=1\./);
+  await expect(page.getByRole("textbox", { name: "Link" })).toHaveValue(/castaway\.html#s=2\./);
   expect(requests.filter((r) => !r.startsWith(file) && !/^(blob|data):/.test(r))).toEqual([]);
 });

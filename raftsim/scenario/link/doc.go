@@ -2,7 +2,7 @@
 // scenario, the version of the engine that made it, and the hash of the run at a few marks.
 // Another engine can run it again and report the first mark at which the run differs.
 //
-//	#s=1.<base64url( deflate( payload ) checksum )>
+//	#s=2.<base64url( deflate( payload ) checksum )>
 //
 // The number before the dot is the version of the format. The payload consists of
 //

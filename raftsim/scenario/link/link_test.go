@@ -91,7 +91,7 @@ func packed(payload []byte) string {
 	w, _ := flate.NewWriterDict(&out, flate.BestCompression, []byte(dictionary))
 	_, _ = w.Write(payload)
 	_ = w.Close()
-	return "#s=1." + base64.RawURLEncoding.EncodeToString(binary.LittleEndian.AppendUint32(out.Bytes(), crc32.Checksum(payload, polynomial)))
+	return "#s=2." + base64.RawURLEncoding.EncodeToString(binary.LittleEndian.AppendUint32(out.Bytes(), crc32.Checksum(payload, polynomial)))
 }
 
 func TestBadLinks(t *testing.T) {
@@ -103,11 +103,11 @@ func TestBadLinks(t *testing.T) {
 		"empty":           {"", ErrNoLink},
 		"an address":      {"https://example.org/", ErrNoLink},
 		"a scenario":      {"castaway 1\nrun 1.5s\n", ErrNoLink},
-		"newer":           {"#s=2.AAAA", ErrVersion},
+		"newer":           {"#s=3.AAAA", ErrVersion},
 		"cut short":       {good[:len(good)-5], ErrDamaged},
 		"another letter":  {good[:20] + "A" + good[21:], ErrDamaged},
-		"no base64":       {"#s=1.!!!!", ErrDamaged},
-		"nothing":         {"#s=1.", ErrDamaged},
+		"no base64":       {"#s=2.!!!!", ErrDamaged},
+		"nothing":         {"#s=2.", ErrDamaged},
 		"empty payload":   {packed(nil), ErrDamaged},
 		"a bomb":          {packed(make([]byte, 30<<20)), ErrTooLarge},
 		"too long":        {strings.Repeat("A", MaxText+1), ErrTooLarge},
@@ -146,7 +146,7 @@ func FuzzParse(f *testing.F) {
 	}
 	f.Add(packed(make([]byte, 1<<20)))
 	f.Add(packed([]byte("\x03v1 \x01\x05abcdcastaway 1\nrun 1s\n")))
-	f.Add("#s=1.")
+	f.Add("#s=2.")
 	f.Fuzz(func(t *testing.T, text string) {
 		l, err := Parse(text)
 		if err != nil {
@@ -176,5 +176,16 @@ func BenchmarkBomb(b *testing.B) {
 		if _, err := Parse(bomb); err == nil {
 			b.Fatal("no error")
 		}
+	}
+}
+
+func TestFormat1OpensWithoutHashes(t *testing.T) {
+	l, err := Parse("#s=1.Uioz0DPQM9A1MjAyMzQyMjWwMDY3MdRNtjCxTLFMSrVINEjhODD9xSbG6FP69WDG47rOrWBGYPQkczAjZOa0R2DGZpeVFWDGUatzV8CM6rjVymDGEZXDnkgJFjn2oJEBDmhoGAECAAD__6Xukwk")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const want = "castaway 1\nat 1s cut S1\nat 2s heal\nrun 3s\n"
+	if got := l.Scenario.String(); got != want || len(l.Marks) != 0 {
+		t.Errorf("got %d marks and %q, want no marks and %q", len(l.Marks), got, want)
 	}
 }

@@ -40,7 +40,7 @@ func (r *Replay) Look(w *raftsim.World) {
 func (r *Replay) Words(engine string) string {
 	switch {
 	case len(r.link.Marks) == 0:
-		return "the link has no hashes, so nobody knows whether this is the run that was shared"
+		return "the link has no hashes in the current format, so this run was not compared with the one that was shared"
 	case !r.Differs:
 		return "this is exactly the run that was shared"
 	}

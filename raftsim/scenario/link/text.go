@@ -18,7 +18,9 @@ import (
 // prefix is the beginning of a link. It contains the version of the format.
 const (
 	prefix  = "#s="
-	version = "1."
+	version = "2."
+	// oldVersion has the same payload, but its hashes covered the wording of actions and errors.
+	oldVersion = "1."
 )
 
 // maxPayload limits the size of an unpacked payload.
@@ -26,7 +28,7 @@ const maxPayload = scenario.MaxBytes + MaxEngine + 16*MaxMarks + 16
 
 // Errors of Parse, for errors.Is. Errors in the scenario are *scenario.Error.
 var (
-	ErrNoLink   = errors.New("this is not a link to a run: it must contain #s=1.…")
+	ErrNoLink   = errors.New("this is not a link to a run: it must contain #s=2.…")
 	ErrVersion  = errors.New("the link has a newer format: use a newer version of castaway")
 	ErrDamaged  = errors.New("the link is damaged or incomplete: copy it again")
 	ErrTooLarge = errors.New("the link is too large")
@@ -67,7 +69,7 @@ func (l *Link) payload() []byte {
 }
 
 // Parse reads a link. It can be a complete URL, or begin with the number sign or with the
-// version. The error is one of those above, or a *scenario.Error.
+// version. A link of format 1 is returned without marks. The error is one of those above, or a *scenario.Error.
 func Parse(text string) (*Link, error) {
 	if len(text) > MaxText {
 		return nil, fmt.Errorf("%w: %d bytes, at most %d", ErrTooLarge, len(text), MaxText)
@@ -81,14 +83,18 @@ func Parse(text string) (*Link, error) {
 	switch {
 	case !ok || number == "" || strings.Trim(number, "0123456789") != "":
 		return nil, ErrNoLink
-	case number+"." != version:
+	case number+"." != version && number+"." != oldVersion:
 		return nil, ErrVersion
 	}
 	payload, err := unpack(data)
 	if err != nil {
 		return nil, err
 	}
-	return read(payload)
+	l, err := read(payload)
+	if err == nil && number+"." == oldVersion {
+		l.Marks = nil
+	}
+	return l, err
 }
 
 // unpack decompresses a payload, up to the size limit.

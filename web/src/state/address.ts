@@ -21,7 +21,7 @@ export interface Address {
 
 /**
  * Reads the options of an address, such as `?embed=cluster,timeline&at=3.1s&keys=off`. They can
- * also follow a link, as in `#s=1.…&at=3.1s&hide=scenario`. There they are never sent to a server.
+ * also follow a link, as in `#s=2.…&at=3.1s&hide=scenario`. There they are never sent to a server.
  */
 export function readAddress(search: string, hash: string): Address {
   const [head = "", ...rest] = hash.replace(/^#/, "").split("&");
