@@ -1,4 +1,4 @@
-# An image with the castaway command and its playground. See docs/INSTALL.md.
+# An image with the castaway command and its playground. See docs/install.md.
 
 FROM node:22-bookworm AS build
 COPY --from=golang:1.26-bookworm /usr/local/go /usr/local/go
@@ -7,7 +7,7 @@ WORKDIR /src
 COPY . .
 RUN CGO_ENABLED=0 GOBIN=/out make install
 
-# The job in docs/FUZZ.md needs a shell.
+# The job in docs/test/fuzz.md needs a shell.
 FROM debian:bookworm-slim
 COPY --from=build /out/castaway /usr/local/bin/castaway
 RUN install -d -o 65532 -g 65532 /data

@@ -27,7 +27,7 @@ WASM := web/engine/castaway.wasm web/engine/wasm_exec.js
 
 # The engine in the browser has the version that castaway version shows; to read it there
 # would cost 7 kB to download. Every program of this module has it.
-ENGINE := github.com/castaway-kv/castaway/wasm/session.Engine
+ENGINE := github.com/castaway-kv/castaway/wasm/internal/session.Engine
 VERSION = $$(go version -m bin/slim | awk '$$1 == "mod" { print $$3 }')
 
 # What is built and tested depends on each go.mod alone, whatever go.work is around.
@@ -49,7 +49,7 @@ ifneq ($(shell git rev-parse HEAD >/dev/null 2>&1 && echo yes),yes)
 GOFLAGS += -buildvcs=false
 endif
 
-PAGE_SOURCES := $(shell find web/*.html web/vite.config.ts web/tsconfig.json web/public web/src web/build web/engine examples lessons -type f 2>/dev/null)
+PAGE_SOURCES := $(shell find web/*.html web/vite.config.ts web/tsconfig.json web/public web/src web/build web/engine examples web/lessons -type f 2>/dev/null)
 
 .PHONY: help
 help: ## List the targets.
@@ -78,14 +78,14 @@ $(PAGE): $(WASM) $(NODE_MODULES) $(PAGE_SOURCES)
 site: $(PAGE) ## Write the pages as a static folder, and as one file, to bin/site (SITE: its address, for link previews).
 	@echo "build bin/site"
 	$(Q)$(NPM) run --silent build:single
-	$(Q)node scripts/site.mjs bin/site
+	$(Q)node tools/scripts/site.mjs bin/site
 ifneq ($(SITE),)
 	@if command -v "$(CHROMIUM)" >/dev/null; then \
 		CHROMIUM="$$(command -v "$(CHROMIUM)")" $(NPM) run --silent previews -- "$(CURDIR)/bin/site"; \
 	else \
 		echo "without Chromium, previews of all pages show the same picture"; \
 	fi
-	node scripts/addresses.mjs bin/site "$(SITE)"
+	node tools/scripts/addresses.mjs bin/site "$(SITE)"
 endif
 
 .PHONY: wasm
@@ -96,8 +96,8 @@ wasm: $(WASM) ## Build the engine for the browser.
 web/engine/castaway.wasm: FORCE
 	@mkdir -p bin $(@D)
 	@echo "build $@"
-	$(Q)go build -o bin/slim ./wasm/slim
-	$(Q)scripts/go-wasm build -ldflags="-s -w -X '$(ENGINE)=$(VERSION)'" -o bin/castaway-whole.wasm ./wasm
+	$(Q)go build -o bin/slim ./tools/slim
+	$(Q)tools/scripts/go-wasm build -ldflags="-s -w -X '$(ENGINE)=$(VERSION)'" -o bin/castaway-whole.wasm ./wasm
 	$(Q)bin/slim bin/castaway-whole.wasm bin/castaway.wasm
 	@cmp -s bin/castaway.wasm $@ || cp bin/castaway.wasm $@
 
@@ -117,14 +117,14 @@ clean: ## Remove what was built; installed packages stay.
 
 .PHONY: test
 test: ## Run the tests, and say what was left out and how long each part took (COMPLETE=1: all of them).
-	@MAKE="$(MAKE)" CHROMIUM="$(CHROMIUM)" scripts/test
+	@MAKE="$(MAKE)" CHROMIUM="$(CHROMIUM)" tools/scripts/test
 
 .PHONY: lint
 lint: $(LINT) $(NODE_MODULES) ## Check formatting, lint, and that go.mod is tidy.
 	go mod tidy -diff
 	$(LINT) run ./...
 	GOOS=js GOARCH=wasm $(LINT) run ./wasm/...
-	cd compat && go mod tidy -diff && ../$(LINT) run ./...
+	cd tools/compat && go mod tidy -diff && ../../$(LINT) run ./...
 	$(NPM) run --silent lint
 
 .PHONY: fmt
@@ -169,21 +169,21 @@ test-install: ## Install into bin/installed, and check that the binary offers th
 # The race detector sees nothing in a run, a search or a repair by one goroutine.
 .PHONY: test-race
 test-race: ## Run the tests of concurrent packages under the race detector.
-	@scripts/need "the race detector" gcc gcc libc6-dev
+	@tools/scripts/need "the race detector" gcc gcc libc6-dev
 	$(Q)$(GO_TEST) -race -skip '^Test(Readme|RepairEveryDamage|RoundTripOf.*|PlantedCheckerBugs)$$|^TestScripts$$/^fuzz-(shrink|resume)$$' \
 		./cmd/castaway ./server ./server/api ./server/apiv2 ./linearize/model
 	$(Q)$(GO_TEST) -race ./linearize -rapid.checks=10
 
 .PHONY: test-hashes
 test-hashes: ## Run 20 random configurations natively, on 32 bits and in wasm, and compare their hashes.
-	$(Q)scripts/same-hash 20
+	$(Q)tools/scripts/same-hash 20
 
 .PHONY: test-compat
 test-compat: ## Run random programs and clients made for etcd on the real etcd and on ours, and etcd's Raft core in our replicas.
-	@[ -z "$(COMPLETE)" ] || LEFT_OUT= scripts/need "testing etcd's client for Python" python3-etcd3 || true # only Debian has it
-	@[ -z "$(COMPLETE)" ] || LEFT_OUT= scripts/need "testing the v2 API with Python" python3-etcd || true
-	@scripts/need "testing the v2 API with curl" curl || true # the tests skip it
-	$(Q)cd compat && RAPID_CHECKS=300 $(GO_TEST) $(call quick,-short -skip '^TestOutgrow$$') . ./raft ./peer
+	@[ -z "$(COMPLETE)" ] || LEFT_OUT= tools/scripts/need "testing etcd's client for Python" python3-etcd3 || true # only Debian has it
+	@[ -z "$(COMPLETE)" ] || LEFT_OUT= tools/scripts/need "testing the v2 API with Python" python3-etcd || true
+	@tools/scripts/need "testing the v2 API with curl" curl || true # the tests skip it
+	$(Q)cd tools/compat && RAPID_CHECKS=300 $(GO_TEST) $(call quick,-short -skip '^TestOutgrow$$') . ./raft ./peer
 
 .PHONY: test-etcdtest
 test-etcdtest: ## Test programs that use etcd's client against simulated clusters with faults.
@@ -201,54 +201,54 @@ test-web: $(PAGE) ## Type-check the page, run its unit tests, and build it.
 
 .PHONY: e2e
 e2e: build site ## Test the page from end to end in Chromium (CHROMIUM: its path; ARGS: for playwright test).
-	@scripts/need "testing the page in a browser" "$(CHROMIUM)" chromium
+	@tools/scripts/need "testing the page in a browser" "$(CHROMIUM)" chromium
 	CHROMIUM="$$(command -v "$(CHROMIUM)")" $(NPM) run --silent e2e -- $(ARGS)
 
 .PHONY: e2e-main
 e2e-main: build site ## Test only the page's main functions in Chromium.
-	@scripts/need "testing the page in a browser" "$(CHROMIUM)" chromium
+	@tools/scripts/need "testing the page in a browser" "$(CHROMIUM)" chromium
 	CHROMIUM="$$(command -v "$(CHROMIUM)")" $(NPM) run --silent e2e -- --grep @main $(ARGS)
 
 .PHONY: film
 film: build ## Make the README's pictures, and that of link previews, from the page.
-	@scripts/need "this target" "$(CHROMIUM)" chromium
+	@tools/scripts/need "this target" "$(CHROMIUM)" chromium
 	CHROMIUM="$$(command -v "$(CHROMIUM)")" $(NPM) run --silent film
 
 .PHONY: bench
 bench: build ## Run the benchmarks (BENCH: which); print the page's download and the time to its first picture.
-	@scripts/need "this target" "$(CHROMIUM)" chromium
+	@tools/scripts/need "this target" "$(CHROMIUM)" chromium
 	go test -run '^$$' -bench '$(BENCH)' -benchmem ./...
 	@echo "the judge in wasm:"
-	GOOS=js GOARCH=wasm go test -exec="'$(CURDIR)/scripts/in-node'" -run '^$$' -bench 'With(Log|outLog)/clients=(16|64)/.*operations=10000$$' ./linearize
+	GOOS=js GOARCH=wasm go test -exec="'$(CURDIR)/tools/scripts/in-node'" -run '^$$' -bench 'With(Log|outLog)/clients=(16|64)/.*operations=10000$$' ./linearize
 	@echo "seeking in a million events, in wasm:"
-	GOOS=js GOARCH=wasm go test -exec="'$(CURDIR)/scripts/in-node'" -run '^$$' -bench 'Seek|StepBack' ./raftsim
+	GOOS=js GOARCH=wasm go test -exec="'$(CURDIR)/tools/scripts/in-node'" -run '^$$' -bench 'Seek|StepBack' ./raftsim
 	@CHROMIUM="$$(command -v "$(CHROMIUM)")" $(NPM) run --silent bench
 
 .PHONY: bench-web
 bench-web: build ## Measure the page in Chromium against its bars.
-	@scripts/need "this target" "$(CHROMIUM)" chromium
+	@tools/scripts/need "this target" "$(CHROMIUM)" chromium
 	@CHROMIUM="$$(command -v "$(CHROMIUM)")" $(NPM) run --silent bench
 
 .PHONY: bench-server
 bench-server: build ## Measure castaway serve in turn with a real etcd.
-	cd compat && go build -o ../bin/etcd go.etcd.io/etcd/server/v3 && go build -o ../bin/serverbench ./serverbench
+	cd tools/compat && go build -o ../../bin/etcd go.etcd.io/etcd/server/v3 && go build -o ../../bin/serverbench ./serverbench
 	bin/serverbench -etcd bin/etcd $(ARGS)
 
 # kube-apiserver takes about ten minutes to compile for the first time.
 .PHONY: kubernetes-programs
 kubernetes-programs:
 	go build -o bin/compat/castaway ./cmd/castaway
-	cd compat && go build -o ../bin/compat/etcd go.etcd.io/etcd/server/v3 && go build -o ../bin/compat/ go.etcd.io/etcd/etcdctl/v3 go.etcd.io/etcd/etcdutl/v3
-	cd compat/kubernetes && go build -o ../../bin/compat/ \
+	cd tools/compat && go build -o ../../bin/compat/etcd go.etcd.io/etcd/server/v3 && go build -o ../../bin/compat/ go.etcd.io/etcd/etcdctl/v3 go.etcd.io/etcd/etcdutl/v3
+	cd tools/compat/kubernetes && go build -o ../../../bin/compat/ \
 		-ldflags "-X k8s.io/component-base/version.gitVersion=$$(go list -m -f '{{.Version}}' k8s.io/kubernetes)" k8s.io/kubernetes/cmd/kube-apiserver
 
 .PHONY: kubernetes
 kubernetes: kubernetes-programs ## Run a real kube-apiserver on castaway serve and on castaway cluster.
-	cd compat/kubernetes && go test -v -count=1 -timeout 1h -skip TestCost $(ARGS)
+	cd tools/compat/kubernetes && go test -v -count=1 -timeout 1h -skip TestCost $(ARGS)
 
 .PHONY: bench-kubernetes
 bench-kubernetes: kubernetes-programs ## Measure castaway serve and a real etcd in turn under kube-apiserver.
-	cd compat/kubernetes && go test -v -count=1 -timeout 2h -run TestCost -rounds 5 $(ARGS)
+	cd tools/compat/kubernetes && go test -v -count=1 -timeout 2h -run TestCost -rounds 5 $(ARGS)
 
 .PHONY: bench-applications
 bench-applications: ## Measure etcd's client against simulated clusters: medians beside their bars.
@@ -259,7 +259,7 @@ bench-applications: ## Measure etcd's client against simulated clusters: medians
 bench-rafttest: ## Measure how soon the usual mistakes in a Raft are found: medians beside their bars.
 	@mkdir -p bin
 	go test -c -o bin/rafts.test ./rafttest/internal/rafts
-	cd rafttest/internal/rafts && ../../../bin/rafts.test -test.run '^TestSpeed$$' -speed
+	cd rafttest/internal/rafts && ../../../../bin/rafts.test -test.run '^TestSpeed$$' -speed
 
 .PHONY: rafts
 rafts: ## Make 2,000 runs of each of our own small Rafts, and find every mistake in them.
@@ -270,7 +270,7 @@ bench-memory: ## Measure the memory and the restarts of castaway serve with 1,00
 	@$(MAKE) --no-print-directory bench-server ARGS="-large -rounds 3 $(ARGS)"
 
 .PHONY: applications
-applications: ## Run the programs of docs/APPLICATIONS.md with 1,000 seeds each, and the wrong ones as the page shows them.
+applications: ## Run the programs of docs/test/etcd-clients.md with 1,000 seeds each, and the wrong ones as the page shows them.
 	go test ./etcdtest/programs -count=1 -timeout 3h -seeds 1000
 
 .PHONY: crash
@@ -283,7 +283,7 @@ bench-engine: $(WASM) ## Measure the engine under Node: its memory over an hour 
 
 .PHONY: hashes
 hashes: ## Compare the hashes of RUNS random configurations natively, on 32 bits and in wasm.
-	scripts/same-hash $(RUNS)
+	tools/scripts/same-hash $(RUNS)
 
 .PHONY: harsh
 harsh: ## Make SEEDS runs with every fault there is.
@@ -291,20 +291,20 @@ harsh: ## Make SEEDS runs with every fault there is.
 
 .PHONY: compat
 compat: ## Run PROGRAMS random programs on the real etcd and on ours.
-	cd compat && go test . -run '^TestPrograms$$' -v -count=1 -timeout 3h -rapid.checks=$(PROGRAMS)
+	cd tools/compat && go test . -run '^TestPrograms$$' -v -count=1 -timeout 3h -rapid.checks=$(PROGRAMS)
 
 .PHONY: compat-v2
 compat-v2: ## Compare the v2 API with that of etcd 3.5 on RUNS random programs (ARGS=-update records its answers).
-	cd compat && go test . -run '^TestV2' -v -count=1 -timeout 3h -etcd35 -rapid.checks=$(RUNS) $(ARGS)
+	cd tools/compat && go test . -run '^TestV2' -v -count=1 -timeout 3h -etcd35 -rapid.checks=$(RUNS) $(ARGS)
 
 .PHONY: bench-compat
 bench-compat: ## Measure etcd's store and ours in turn and print the medians of ten.
 	@mkdir -p bin
-	cd compat && go test . ./raft -run '^$$' -bench '$(BENCH)' -timeout 1h -rounds 10 | tee ../bin/bench-compat.txt | go run ./medians
+	cd tools/compat && go test . ./raft -run '^$$' -bench '$(BENCH)' -timeout 1h -rounds 10 | tee ../../bin/bench-compat.txt | go run ./medians
 
 .PHONY: campaign-compat
 campaign-compat: ## Make RUNS runs of each campaign with etcd's Raft core in our replicas, and with ours.
-	cd compat && go test ./peer -run '^TestCampaigns$$' -v -count=1 -timeout 3h -runs $(RUNS)
+	cd tools/compat && go test ./peer -run '^TestCampaigns$$' -v -count=1 -timeout 3h -runs $(RUNS)
 
 .PHONY: fuzz
 fuzz: ## Search for ten minutes for runs that break something, with everything there is.
@@ -316,12 +316,12 @@ campaign: ## Search until interrupted, and add up in bin/campaign what was run o
 	nice -n 19 bin/castaway-fuzz fuzz --out bin/campaign
 
 .PHONY: mutants
-mutants: ## Measure how soon each known bug is found: the table of docs/BUGS.md.
+mutants: ## Measure how soon each known bug is found: the table of docs/learn/bugs.md.
 	go run ./cmd/castaway fuzz score
 
 .PHONY: fuzz-targets
 fuzz-targets: ## Run every target of Go's own fuzzer for FUZZTIME.
-	scripts/fuzz $(FUZZTIME)
+	tools/scripts/fuzz $(FUZZTIME)
 
 ##: Install:
 
@@ -332,21 +332,21 @@ install: $(PAGE) ## Install castaway, with the playground inside, where go insta
 
 .PHONY: dist
 dist: $(PAGE) ## Write release archives and their checksums to bin/dist (PLATFORMS: for which).
-	$(Q)scripts/dist $(PLATFORMS)
+	$(Q)tools/scripts/dist $(PLATFORMS)
 
 .PHONY: install-deps
 install-deps: $(LINT) $(NODE_MODULES) ## Install all that the other targets need: the linter, the page's packages, and programs from Debian.
-	@scripts/need "the race detector" gcc gcc libc6-dev
-	@scripts/need "testing the page in a browser" "$(CHROMIUM)" chromium
-	@scripts/need "testing etcd's client for Python" python3-etcd3
-	@scripts/need "testing the v2 API with Python" python3-etcd
-	@scripts/need "testing the v2 API with curl" curl
+	@tools/scripts/need "the race detector" gcc gcc libc6-dev
+	@tools/scripts/need "testing the page in a browser" "$(CHROMIUM)" chromium
+	@tools/scripts/need "testing etcd's client for Python" python3-etcd3
+	@tools/scripts/need "testing the v2 API with Python" python3-etcd
+	@tools/scripts/need "testing the v2 API with curl" curl
 
 # Versions are pinned in a module of their own, so that the linter's hundred
 # dependencies don't choose the versions of ours.
-$(LINT): tools/go.mod tools/go.sum
+$(LINT): tools/lint/go.mod tools/lint/go.sum
 	@echo "build $@"
-	$(Q)cd tools && go build -ldflags='-s -w' -o ../$@ github.com/golangci/golangci-lint/v2/cmd/golangci-lint
+	$(Q)cd tools/lint && go build -ldflags='-s -w' -o ../../$@ github.com/golangci/golangci-lint/v2/cmd/golangci-lint
 
 $(NODE_MODULES): web/package.json web/package-lock.json
 	@echo "install web/node_modules"

@@ -22,7 +22,7 @@
 //
 // Without a bubble, the same cluster runs in real time, and Endpoints serves programs in other processes.
 //
-// docs/APPLICATIONS.md begins with a first test and continues with common mistakes.
+// docs/test/etcd-clients.md begins with a first test and continues with common mistakes.
 package etcdtest
 
 import (
@@ -36,16 +36,16 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
 
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/server/api"
-	"github.com/castaway-kv/castaway/server/sim"
 )
 
 // Cluster is a simulated etcd cluster. Its methods can be called from several goroutines.
 type Cluster struct {
 	t       testing.TB
-	cluster *sim.Cluster
+	cluster *simserver.Cluster
 	members int
 	servers []*grpc.Server
 	serving sync.WaitGroup
@@ -64,12 +64,12 @@ type Cluster struct {
 	clients int
 	closers []func() error
 	// ports are the endpoints for other processes, one for each member.
-	ports []*sim.Port
+	ports []*simserver.Port
 	locks map[string]*Lock
 	// wrong is the first thing that the program did wrong.
 	wrong error
 	// faults are the random ones so far.
-	faults []sim.Attack
+	faults []simserver.Attack
 }
 
 // New starts a cluster and returns when it has a leader. It ends with the test. Without options, it is a single member
@@ -93,7 +93,7 @@ func New(t testing.TB, options ...Option) *Cluster {
 	c := &Cluster{t: t, members: config.Members, locks: map[string]*Lock{}, seed: s.seed, calm: func() {}}
 	c.story.failed = t.Failed
 	c.ctx, c.cancel = context.WithCancel(context.Background())
-	c.cluster = sim.Start(world, c.story.see)
+	c.cluster = simserver.Start(world, c.story.see)
 	t.Cleanup(c.close)
 	for id := range c.members {
 		c.serve(c.cluster.Member(raft.ID(id + 1)))
@@ -112,14 +112,14 @@ func (c *Cluster) inject() {
 	ctx, calm := context.WithCancel(c.ctx)
 	c.calm = calm
 	chosen := chosenFaults(c.t.Name(), c.seed)
-	i := sim.Injector{
+	i := simserver.Injector{
 		Cluster: c.cluster, Seed: c.seed, Members: c.members,
 		Clients: func() int {
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			return c.clients
 		},
-		Begins: func(a sim.Attack) bool {
+		Begins: func(a simserver.Attack) bool {
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			if chosen.has(a.Number) {
@@ -132,11 +132,11 @@ func (c *Cluster) inject() {
 }
 
 // serve serves a member to clients within the process.
-func (c *Cluster) serve(m *sim.Member) {
+func (c *Cluster) serve(m *simserver.Member) {
 	g := grpc.NewServer(
 		grpc.WaitForHandlers(true), grpc.MaxRecvMsgSize(math.MaxInt32), grpc.MaxConcurrentStreams(math.MaxInt32),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: time.Second, PermitWithoutStream: true}),
-		grpc.StreamInterceptor(sim.OrderKeepAlives),
+		grpc.StreamInterceptor(simserver.OrderKeepAlives),
 	)
 	api.Register(g, m, api.Config{ProgressInterval: 10 * time.Minute})
 	c.servers = append(c.servers, g)

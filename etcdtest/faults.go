@@ -12,7 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// Do does something to the cluster, or waits for a moment to do it, in the language of docs/SCENARIO.md:
+// Do does something to the cluster, or waits for a moment to do it, in the language of docs/reference/scenario.md:
 //
 //	cut leader                          the leader is cut off from the others
 //	heal                                all can talk again

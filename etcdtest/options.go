@@ -58,7 +58,7 @@ func Faults(seed uint64) Option {
 	}
 }
 
-// Scenario makes the cluster of a scenario, in the language of docs/SCENARIO.md, with its faults at their times. Its clients
+// Scenario makes the cluster of a scenario, in the language of docs/reference/scenario.md, with its faults at their times. Its clients
 // work beside the program. It replaces the other options.
 func Scenario(text string) Option {
 	return func(s *settings) (err error) {

@@ -14,9 +14,9 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/server/api"
-	"github.com/castaway-kv/castaway/server/sim"
 )
 
 // recorder notes what the program's calls saw. It sits within the clients, because only they know when a call was given up:
@@ -35,12 +35,12 @@ type recorder struct {
 func (r *recorder) unary(
 	ctx context.Context, method string, request, reply any, cc *grpc.ClientConn, next grpc.UnaryInvoker, options ...grpc.CallOption,
 ) error {
-	ctx = metadata.AppendToOutgoingContext(ctx, sim.LabelKey, labels(ctx))
+	ctx = metadata.AppendToOutgoingContext(ctx, simserver.LabelKey, labels(ctx))
 	if !isJudged(request) {
 		return next(ctx, method, request, reply, cc, options...)
 	}
 	number := r.call(request)
-	err := next(metadata.AppendToOutgoingContext(ctx, sim.CallKey, strconv.Itoa(number)), method, request, reply, cc, options...)
+	err := next(metadata.AppendToOutgoingContext(ctx, simserver.CallKey, strconv.Itoa(number)), method, request, reply, cc, options...)
 	r.end(number, reply, err)
 	return err
 }

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/server/sim"
-	"github.com/castaway-kv/castaway/simtest/rerun"
 )
 
 // story keeps the last events that are worth telling, up to the moment at which the test fails.
@@ -59,7 +59,7 @@ func (s *story) String() string {
 // Scenario returns what has happened in the cluster so far as a scenario, which makes the same run without the program. It
 // can be run by `castaway run` and opened in the playground. The error says why there are no words for the run.
 func (c *Cluster) Scenario() (text string, err error) {
-	c.cluster.Look(func(w *raftsim.World) { text, err = sim.Scenario(w) })
+	c.cluster.Look(func(w *raftsim.World) { text, err = simserver.Scenario(w) })
 	return text, err
 }
 
@@ -69,9 +69,9 @@ func (c *Cluster) report() {
 	if saved, err := c.Scenario(); err != nil {
 		text += fmt.Sprintf("The run can't be saved: %v\n", err)
 	} else {
-		text += "To see it: castaway play " + rerun.Save(c.t, ".scenario", []byte(saved)) + "\n"
+		text += "To see it: castaway play " + seedtest.Save(c.t, ".scenario", []byte(saved)) + "\n"
 	}
-	text += "To repeat it: " + rerun.Command(c.t.Name())
+	text += "To repeat it: " + seedtest.Command(c.t.Name())
 	if few := c.shrink(); few != "" {
 		text += "\n" + few
 	}

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/internal/minimise"
-	"github.com/castaway-kv/castaway/server/sim"
-	"github.com/castaway-kv/castaway/simtest/rerun"
+	"github.com/castaway-kv/castaway/internal/seedtest"
 )
 
 // A failing test with random faults is run again, as a process of its own, with fewer of them. This variable tells that
@@ -55,7 +55,7 @@ func (c *Cluster) shrink() string {
 	}
 	again := filepath.Join(c.t.TempDir(), "again")
 	runs := 0
-	fails := func(list []sim.Attack) bool {
+	fails := func(list []simserver.Attack) bool {
 		runs++
 		return runs <= mostRuns && c.failsWith(list, again)
 	}
@@ -75,12 +75,12 @@ func (c *Cluster) shrink() string {
 }
 
 // failsWith reports whether the test fails if only some faults happen. It saves that run in a file.
-func (c *Cluster) failsWith(list []sim.Attack, saved string) bool {
+func (c *Cluster) failsWith(list []simserver.Attack, saved string) bool {
 	value := fmt.Sprint(c.t.Name(), " ", c.seed)
 	for _, f := range list {
 		value += fmt.Sprint(" ", f.Number)
 	}
-	flags := append(rerun.Flags(), "-test.run="+rerun.Pattern(c.t.Name()), "-test.count=1", "-test.timeout=1m")
+	flags := append(seedtest.Flags(), "-test.run="+seedtest.Pattern(c.t.Name()), "-test.count=1", "-test.timeout=1m")
 	run := exec.Command(os.Args[0], flags...) //nolint:gosec // it is this program
 	run.Env = append(os.Environ(), faultsVariable+"="+value, runVariable+"="+saved)
 	return run.Run() != nil

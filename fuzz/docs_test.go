@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// The scenario in docs/FUZZ.md breaks the property that it names.
+// The scenario in docs/test/fuzz.md breaks the property that it names.
 func TestDocs(t *testing.T) {
-	page, err := os.ReadFile("../docs/FUZZ.md")
+	page, err := os.ReadFile("../docs/test/fuzz.md")
 	if err != nil {
 		t.Fatal(err)
 	}

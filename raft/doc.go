@@ -25,7 +25,7 @@
 // It follows Ongaro and Ousterhout, "In Search of an Understandable Consensus
 // Algorithm (Extended Version)", 2014 (cited as §), and Ongaro's thesis
 // "Consensus: Bridging Theory and Practice", 2014 (cited as thesis §).
-// docs/RAFT.md maps each part of Figure 2 of the paper to a function.
+// docs/internals/raft.md maps each part of Figure 2 of the paper to a function.
 //
 // # Writes and sends
 //

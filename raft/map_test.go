@@ -11,10 +11,10 @@ import (
 	"testing"
 )
 
-// TestMapIsCurrent: everything that docs/RAFT.md sets in code font exists, and
+// TestMapIsCurrent: everything that docs/internals/raft.md sets in code font exists, and
 // every story is told of there.
 func TestMapIsCurrent(t *testing.T) {
-	text, err := os.ReadFile("../docs/RAFT.md")
+	text, err := os.ReadFile("../docs/internals/raft.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,7 +26,7 @@ func TestMapIsCurrent(t *testing.T) {
 	for _, story := range stories {
 		known[filepath.Base(story)] = true
 		if !strings.Contains(string(text), "`"+filepath.Base(story)+"`") {
-			t.Errorf("docs/RAFT.md does not mention %s", story)
+			t.Errorf("docs/internals/raft.md does not mention %s", story)
 		}
 	}
 	named := regexp.MustCompile("`[^`]+`").FindAllString(string(text), -1)
@@ -35,7 +35,7 @@ func TestMapIsCurrent(t *testing.T) {
 	}
 	for _, name := range named {
 		if name = strings.Trim(name, "`"); !known[name] {
-			t.Errorf("docs/RAFT.md names %s, which does not exist", name)
+			t.Errorf("docs/internals/raft.md names %s, which does not exist", name)
 		}
 	}
 }

@@ -15,7 +15,7 @@
 //
 // # Faults
 //
-// docs/FAULTS.md is the fault model: which faults of networks, disks, clocks, clients and
+// docs/reference/faults.md is the fault model: which faults of networks, disks, clocks, clients and
 // membership changes the cluster must survive, and which the simulation prevents unless
 // Config.BeyondModel permits them. After every event, the properties of the whole cluster
 // are checked. The first violation ends the run (World.Violation). The action Settle ends all

@@ -13,7 +13,7 @@ var hashes = flag.Int("hashes", 10, "how many harsh runs to hash")
 
 // TestHashes executes each run twice, once with a stop and a clone in between, and prints the
 // hash of all hashes. It must be the same natively, in wasm and on 32 bits. See
-// scripts/same-hash.
+// tools/scripts/same-hash.
 func TestHashes(t *testing.T) {
 	var all mix.Hash
 	for seed := range uint64(*hashes) {

@@ -10,7 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
-// This file implements the fault model of docs/FAULTS.md. A member may lose acknowledged data
+// This file implements the fault model of docs/reference/faults.md. A member may lose acknowledged data
 // if its disk proves the loss, because the member then takes precautions. No member can detect
 // a loss without a trace. Such a loss is allowed only if the other members can tolerate it.
 // Otherwise the simulation repairs the disk and reports that, unless the run permits faults

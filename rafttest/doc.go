@@ -8,5 +8,5 @@
 // state machine.
 //
 // Run makes hundreds of runs, each with other faults. The first one that breaks a property of the paper fails the test: with the likely
-// mistake, the few faults that matter, a page with pictures, and a command that repeats it. docs/YOUR-RAFT.md explains all of that.
+// mistake, the few faults that matter, a page with pictures, and a command that repeats it. docs/teach/your-raft.md explains all of that.
 package rafttest

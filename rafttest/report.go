@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/page"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
-	"github.com/castaway-kv/castaway/simtest/rerun"
 )
 
 // lastMessages is how many messages before the end a report shows.
@@ -27,7 +27,7 @@ var searchFlags = []string{"castaway.seeds", "castaway.seed", "castaway.faults",
 func report(t *testing.T, run *trace.Run, before int) {
 	t.Helper()
 	run.Test = t.Name()
-	again := rerun.Command(t.Name(), searchFlags...) + sentence(" -castaway.seed=%d -castaway.faults=%s", run.Seed, numbers(run.Faults))
+	again := seedtest.Command(t.Name(), searchFlags...) + sentence(" -castaway.seed=%d -castaway.faults=%s", run.Seed, numbers(run.Faults))
 	say(t, "%s\nPicture: %s\nAgain:   %s", text(run, before), savePage(t, run, again), again)
 	t.Fail()
 }
@@ -38,7 +38,7 @@ func savePage(t *testing.T, run *trace.Run, again string) string {
 	var b bytes.Buffer
 	err := page.Write(&b, run, []string{again})
 	if err == nil && *pageFlag == "" {
-		return rerun.Save(t, ".html", b.Bytes())
+		return seedtest.Save(t, ".html", b.Bytes())
 	}
 	if err == nil {
 		err = os.WriteFile(*pageFlag, b.Bytes(), 0o600)

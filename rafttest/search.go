@@ -14,12 +14,12 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/minimise"
+	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/judge"
 	"github.com/castaway-kv/castaway/rafttest/internal/tail"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
-	"github.com/castaway-kv/castaway/simtest/rerun"
 )
 
 const (
@@ -154,7 +154,7 @@ func (s *search) process(t task) results {
 	}
 	var output tail.Buffer
 	//nolint:gosec // it is this program
-	run := exec.Command(os.Args[0], append(rerun.Flags(), "-test.run="+rerun.Pattern(t.Test), "-test.count=1", "-test.timeout=0")...)
+	run := exec.Command(os.Args[0], append(seedtest.Flags(), "-test.run="+seedtest.Pattern(t.Test), "-test.count=1", "-test.timeout=0")...)
 	run.Env = append(os.Environ(), taskVariable+"="+string(text), "GOTRACEBACK=all")
 	run.Stdout, run.Stderr = &output, &output
 	_ = run.Run() // what matters is in the file

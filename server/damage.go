@@ -6,7 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
-	"github.com/castaway-kv/castaway/server/files"
+	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 // DamagedError says that a data directory lacks something that was acknowledged. Nothing was changed.

@@ -13,7 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
-	"github.com/castaway-kv/castaway/server/files"
+	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 // ErrStopped: the node has stopped. A request that it was working on may have taken effect.

@@ -13,7 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
-	"github.com/castaway-kv/castaway/server/files"
+	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 // Repair is what can be done about a damaged data directory. The directory stays locked until Close.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/server/files"
+	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 // Whatever damage makes a node refuse its directory can be repaired: it then serves what it had at some moment.

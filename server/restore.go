@@ -15,7 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
-	"github.com/castaway-kv/castaway/server/files"
+	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 // ErrNotEmpty: Restore never replaces data.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
-	"github.com/castaway-kv/castaway/server/files"
+	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
 func stateOf(t *testing.T, n *Node) *machine.Machine {

@@ -10,7 +10,7 @@ import (
 	"syscall/js"
 
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/wasm/session"
+	"github.com/castaway-kv/castaway/wasm/internal/session"
 )
 
 func main() {

@@ -17,7 +17,7 @@ import (
 
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/wasm/session"
+	"github.com/castaway-kv/castaway/wasm/internal/session"
 )
 
 // engine carries out commands, one after the other.
@@ -63,7 +63,7 @@ func startNode(t *testing.T) node {
 		t.Fatalf("the wasm build is tested under Node: install it (apt-get install nodejs): %v", err)
 	}
 	wasm := filepath.Join(t.TempDir(), "castaway.wasm")
-	build := exec.Command("../scripts/go-wasm", "build", "-o", wasm, ".")
+	build := exec.Command("../tools/scripts/go-wasm", "build", "-o", wasm, ".")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build: %v\n%s", err, out)
 	}

@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/examples"
-	"github.com/castaway-kv/castaway/lessons"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/web/lessons"
 )
 
 func newBugs() *cobra.Command {
@@ -109,7 +109,7 @@ func describe(b *bugs.Bug) string {
 	}
 	line("note", b.Note)
 	if !ok {
-		line("story", "none yet: see docs/BUGS.md")
+		line("story", "none yet: see docs/learn/bugs.md")
 	}
 	return text.String() + rest
 }

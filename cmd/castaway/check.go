@@ -39,7 +39,7 @@ func newCheck() *cobra.Command {
 		Long: `Decide whether a recorded history is linearizable, and explain the verdict. A
 history contains the requests of all clients and their answers. It can be a file
 with JSON lines, Jepsen's EDN or a log of Jepsen, or a report directory of etcd's
-robustness tests. docs/CHECK.md describes these formats. Without FILE, or if it is
+robustness tests. docs/test/histories.md describes these formats. Without FILE, or if it is
 "-", read the standard input.
 
 Exit status: 0 if every history is linearizable, 1 if one is not, 2 for invalid

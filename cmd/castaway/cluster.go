@@ -40,7 +40,7 @@ scenario says (FILE), at random (--seed), or as you type:
   heal                pause S1          disconnect c1
   help                status            quit
 
-docs/SCENARIO.md describes these actions. c1 is the first connection of a client.
+docs/reference/scenario.md describes these actions. c1 is the first connection of a client.
 At the end, the answers that clients got are judged. No data is kept.
 
 Exit status: 0 if the verdict holds, 1 if not, 2 for invalid input.`,

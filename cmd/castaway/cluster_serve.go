@@ -13,19 +13,19 @@ import (
 	"sync"
 	"time"
 
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/server/sim"
 	"github.com/castaway-kv/castaway/web"
 )
 
 // servedCluster is a simulated cluster with its endpoints on this machine.
 type servedCluster struct {
-	cluster *sim.Cluster
+	cluster *simserver.Cluster
 	members int
-	ports   []*sim.Port
+	ports   []*simserver.Port
 	serving sync.WaitGroup
 
 	mu sync.Mutex
@@ -42,7 +42,7 @@ func (o *clusterOptions) run(ctx context.Context, config raftsim.Config, console
 		return err
 	}
 	s := &servedCluster{members: config.Members, out: out}
-	s.cluster = sim.Start(world, s.tell)
+	s.cluster = simserver.Start(world, s.tell)
 	defer s.stop()
 	if err := s.cluster.Await(ctx, hasBegun); err != nil {
 		return failure{err}
@@ -63,7 +63,7 @@ func (o *clusterOptions) run(ctx context.Context, config raftsim.Config, console
 		time.AfterFunc(o.span, quit)
 	}
 	if o.seed != "" {
-		i := sim.Injector{Cluster: s.cluster, Seed: config.Seed, Members: s.members, Clients: s.countClients, Begins: func(sim.Attack) bool { return true }}
+		i := simserver.Injector{Cluster: s.cluster, Seed: config.Seed, Members: s.members, Clients: s.countClients, Begins: func(simserver.Attack) bool { return true }}
 		go i.Run(ctx, forever)
 	}
 	go s.obey(console, quit)
@@ -176,9 +176,9 @@ func (s *servedCluster) obey(console io.Reader, quit func()) {
 func hasBegun(w *raftsim.World) bool { return w.Now() > 0 }
 
 // parseAction reads an action as the next line of a cluster's run, so that it can name members that were added.
-func parseAction(c *sim.Cluster, text string) (a raftsim.Action, err error) {
+func parseAction(c *simserver.Cluster, text string) (a raftsim.Action, err error) {
 	var now string
-	c.Look(func(w *raftsim.World) { now, err = sim.Part(w, w.Now(), "") })
+	c.Look(func(w *raftsim.World) { now, err = simserver.Part(w, w.Now(), "") })
 	if err != nil {
 		return nil, err
 	}
@@ -263,7 +263,7 @@ func (o *clusterOptions) saveRun(w *raftsim.World) error {
 	if o.save == "" {
 		return nil
 	}
-	text, err := sim.Part(w, -1, o.bug)
+	text, err := simserver.Part(w, -1, o.bug)
 	if err != nil {
 		return fmt.Errorf("--save: %w", err)
 	}

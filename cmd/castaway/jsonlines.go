@@ -14,7 +14,7 @@ import (
 )
 
 // jsonLines tells a run as JSON, one object a line: the scenario, its events,
-// the history, the expectations, the result. docs/CLI.md names the fields.
+// the history, the expectations, the result. docs/reference/cli.md names the fields.
 type jsonLines struct {
 	out     io.Writer
 	encoder *json.Encoder

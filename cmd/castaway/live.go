@@ -12,14 +12,14 @@ import (
 	"net/http"
 	"strconv"
 
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/server/sim"
 )
 
 // live lets the playground follow a cluster and act on it. Only who knows the token can do so.
 type live struct {
-	cluster *sim.Cluster
+	cluster *simserver.Cluster
 	// bug is planted in the cluster, "" for none.
 	bug   string
 	token string
@@ -95,7 +95,7 @@ func (l *live) part(w http.ResponseWriter, r *http.Request) error {
 			err = errors.New("the cluster goes on, but the page can follow it only for an hour")
 			return
 		}
-		p.Run, err = sim.Part(world, raftsim.Time(after), l.bug)
+		p.Run, err = simserver.Part(world, raftsim.Time(after), l.bug)
 		p.Until, p.Hash = int64(world.Now()), fmt.Sprintf("%016x", world.Hash())
 	})
 	if err != nil {

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"github.com/castaway-kv/castaway/server/sim"
 )
 
 // ask sends a request to a live cluster and returns the status and the body.
@@ -92,7 +92,7 @@ func startLive(t *testing.T) http.Handler {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cluster := sim.Start(world, nil)
+	cluster := simserver.Start(world, nil)
 	t.Cleanup(cluster.Close)
 	if err := errors.Join(cluster.Await(t.Context(), hasBegun), cluster.Join("c1")); err != nil {
 		t.Fatal(err)

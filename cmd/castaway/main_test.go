@@ -51,7 +51,7 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// leaveOut tells scripts/test what this machine can't test, and why.
+// leaveOut tells tools/scripts/test what this machine can't test, and why.
 func leaveOut(what string) error {
 	name := os.Getenv("LEFT_OUT")
 	if name == "" {

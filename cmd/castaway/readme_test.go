@@ -12,7 +12,7 @@ import (
 var update = flag.Bool("update", false, "write what the commands print into the documents")
 
 // shown are the documents whose commands are run.
-var shown = []string{"README.md", "docs/CHECK.md"}
+var shown = []string{"README.md", "docs/test/histories.md"}
 
 // TestReadme runs what the documents show: each line of a console block that
 // begins with "$ " is a command, and what follows is all that it prints.

@@ -33,7 +33,7 @@ func newRun() *cobra.Command {
 		Use:   "run FILE",
 		Short: "Run a scenario and judge it",
 		Long: `Run a scenario: a text file that describes a cluster, its clients and its faults
-(docs/SCENARIO.md). Print the important events, such as elections, faults and
+(docs/reference/scenario.md). Print the important events, such as elections, faults and
 answers. Then print the results of the scenario's expectations, the verdict on the
 clients' answers, and the hash of all events. If FILE is "-", read the standard
 input.

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-const page = "../../docs/APPLICATIONS.md"
+const page = "../../docs/test/etcd-clients.md"
 
 // TestPageCode compares the code that the page and the README show with the files.
 func TestPageCode(t *testing.T) {

@@ -31,18 +31,18 @@ type guide struct {
 }
 
 var applications = guide{
-	page: "APPLICATIONS.md", file: "seats_test.go", needsGRPC: true,
+	page: "test/etcd-clients.md", file: "seats_test.go", needsGRPC: true,
 	command: "go test -run 'TestBook/seed=0$'", want: "is taken, and nobody else books seats",
 }
 
 var guides = []guide{
 	applications,
 	{
-		page: "YOUR-RAFT.md", file: "castaway_test.go", hasRaft: true,
+		page: "teach/your-raft.md", file: "castaway_test.go", hasRaft: true,
 		command: "go test -v -run Castaway .", want: "The likely mistake: " + mistake,
 	},
-	{page: "TESTING.md", file: "votes_test.go", command: "go test", want: "PASS\nok"},
-	{page: "INSTALL.md", file: "main.go", command: "go run .", want: "linearizable (1 operation"},
+	{page: "test/state-machines.md", file: "votes_test.go", command: "go test", want: "PASS\nok"},
+	{page: "install.md", file: "main.go", command: "go run .", want: "linearizable (1 operation"},
 }
 
 func TestFromClone(t *testing.T) {
@@ -53,7 +53,7 @@ func TestFromClone(t *testing.T) {
 			g.run(t, g.setUp(t, offline, codeBlock(t, g.page, "sh", "~/castaway")))
 		})
 	}
-	t.Run("GRADING.md", func(t *testing.T) { grade(t, offline, "~/castaway") })
+	t.Run("teach/grading.md", func(t *testing.T) { grade(t, offline, "~/castaway") })
 	t.Run("site", func(t *testing.T) {
 		script, prompt := "go mod init example.com/seats", regexp.MustCompile(`<i>\$ </i>(.*)`)
 		for _, match := range prompt.FindAllStringSubmatch(read(t, "web/src/front/doors.tsx"), -1) {
@@ -77,10 +77,10 @@ func TestPublished(t *testing.T) {
 	if testing.Short() {
 		return
 	}
-	t.Run("GRADING.md", func(t *testing.T) { grade(t, env, "@latest") })
+	t.Run("teach/grading.md", func(t *testing.T) { grade(t, env, "@latest") })
 	t.Run("command", func(t *testing.T) {
 		user := shell{t.TempDir(), env}
-		user.succeed(t, "export GOBIN=$PWD\n"+codeBlock(t, "INSTALL.md", "sh", "go install "))
+		user.succeed(t, "export GOBIN=$PWD\n"+codeBlock(t, "install.md", "sh", "go install "))
 		if got := user.succeed(t, "./castaway version"); !strings.HasPrefix(got, "castaway v0.1.0 ") {
 			t.Errorf("castaway version prints %q", got)
 		}
@@ -122,7 +122,7 @@ func (g guide) run(t *testing.T, user shell) {
 func grade(t *testing.T, env []string, marker string) {
 	user := shell{t.TempDir(), env}
 	writeRaft(t, filepath.Join(user.dir, "submissions", "ann"))
-	if got := user.succeed(t, codeBlock(t, "GRADING.md", "sh", marker)); !strings.Contains(got, mistake) {
+	if got := user.succeed(t, codeBlock(t, "teach/grading.md", "sh", marker)); !strings.Contains(got, mistake) {
 		t.Errorf("want %q in the output:\n%s", mistake, got)
 	}
 }

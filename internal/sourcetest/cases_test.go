@@ -221,7 +221,7 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 		{"kv", "raft", true},
 		{"raft", "replica", true},
 		{"replica", "raftsim", true},
-		{"raftsim", "wasm/session", true},
+		{"raftsim", "wasm/internal/session", true},
 		{"wasm", "cmd/castaway", true},
 		{"internal/mix", "kv", true},
 		{"attic", "kv", true},

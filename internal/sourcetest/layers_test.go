@@ -9,18 +9,25 @@ import (
 const module = "github.com/castaway-kv/castaway"
 
 // layers lists the top directories that contain Go packages, the highest first. A package imports
-// packages of its own directory and of those below. docs/ARCHITECTURE.md shows the same order.
+// packages of its own directory and of those below. docs/internals/architecture.md shows the same order.
 var layers = []string{
-	"cmd", "web", "wasm", "lessons", "etcdtest", "rafttest", "simtest", "fuzz", "server",
+	"tools", "cmd", "wasm", "web", "etcdtest", "rafttest", "fuzz", "server",
 	"raftsim", "linearize", "replica", "raft", "kv", "examples", "internal",
 }
 
 // pureLayers lists the layers whose packages must be pure.
 var pureLayers = []string{"fuzz", "raftsim", "linearize", "replica", "raft", "kv", "internal"}
 
+// impure lists the exceptions within pureLayers. No pure package may import them.
+var impure = []string{
+	"fuzz/simtest",
+	"internal/cputime",
+	"internal/seedtest",
+}
+
 // isPure reports whether a package of this module, given by its import path, must be pure.
 func isPure(path string) bool {
-	return slices.Contains(pureLayers, layerOf(path)) && path != module+"/internal/cputime"
+	return slices.Contains(pureLayers, layerOf(path)) && !slices.Contains(impure, strings.TrimPrefix(path, module+"/"))
 }
 
 // sees restricts the imports of a layer to some of the packages below it. A

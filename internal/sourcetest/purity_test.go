@@ -56,7 +56,7 @@ func readModule(t *testing.T, fset *token.FileSet) []pkg {
 func notOurs(path, name string) bool {
 	_, err := os.Stat(filepath.Join(path, "go.mod"))
 	// The playground may be built while this test runs.
-	built := path == filepath.Join(root, "bin") || filepath.Dir(path) == filepath.Join(root, "web")
+	built := path == filepath.Join(root, "bin") || filepath.Dir(path) == filepath.Join(root, "web") && name != "lessons"
 	return err == nil || built || name == "testdata" || name[0] == '.' || name[0] == '_'
 }
 
@@ -163,7 +163,7 @@ func onePlatform(t *testing.T, name string) bool {
 
 // The page on the architecture shows the layers as they are.
 func TestArchitecturePage(t *testing.T) {
-	page, err := os.ReadFile(root + "/docs/ARCHITECTURE.md")
+	page, err := os.ReadFile(root + "/docs/internals/architecture.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -174,7 +174,7 @@ func TestArchitecturePage(t *testing.T) {
 		}
 	}
 	if !slices.Equal(shown, layers) {
-		t.Errorf("docs/ARCHITECTURE.md shows the layers %v; they are %v", shown, layers)
+		t.Errorf("docs/internals/architecture.md shows the layers %v; they are %v", shown, layers)
 	}
 }
 

@@ -16,5 +16,5 @@
 // in canonical form. [Run] executes the scenario and judges what the clients saw.
 //
 // Commands of clients use the syntax of etcdctl. [ParseCommand] parses them for scenarios
-// and consoles. docs/SCENARIO.md describes every word of the language.
+// and consoles. docs/reference/scenario.md describes every word of the language.
 package scenario

@@ -27,7 +27,7 @@ func examplesOf(t *testing.T, file string) []string {
 // Every example of the documentation is one, and each word has an example.
 func TestDocumentation(t *testing.T) {
 	var words []string
-	for _, example := range examplesOf(t, "../../docs/SCENARIO.md") {
+	for _, example := range examplesOf(t, "../../docs/reference/scenario.md") {
 		text := example
 		if !strings.HasPrefix(text, version) {
 			text = version + "\nmembers 5\n" + example
@@ -46,16 +46,16 @@ func TestDocumentation(t *testing.T) {
 	listed := slices.Concat(raftsim.EventNames(), kindNames(raftsim.Draws()), kindNames(raftsim.MessageKinds()), properties()[:10])
 	for _, word := range vocabulary() {
 		if !slices.Contains(words, word) && !slices.Contains(listed, word) {
-			t.Errorf("docs/SCENARIO.md has no example of %s", word)
+			t.Errorf("docs/reference/scenario.md has no example of %s", word)
 		}
 	}
-	whole, err := os.ReadFile("../../docs/SCENARIO.md")
+	whole, err := os.ReadFile("../../docs/reference/scenario.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, word := range listed {
 		if !strings.Contains(string(whole), "`"+word+"`") {
-			t.Errorf("docs/SCENARIO.md does not list %s", word)
+			t.Errorf("docs/reference/scenario.md does not list %s", word)
 		}
 	}
 }

@@ -42,7 +42,7 @@ func TestExamplesUseEveryWord(t *testing.T) {
 	for _, text := range examples.All() {
 		used = append(used, wordsOf(text)...)
 	}
-	lessons, err := filepath.Glob("../../lessons/en/*.scenario")
+	lessons, err := filepath.Glob("../../web/lessons/en/*.scenario")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,15 +60,15 @@ func TestExamplesUseEveryWord(t *testing.T) {
 	}
 }
 
-// docs/EXAMPLES.md leads to every example.
+// docs/learn/examples.md leads to every example.
 func TestExamplesAreListed(t *testing.T) {
-	index, err := os.ReadFile("../../docs/EXAMPLES.md")
+	index, err := os.ReadFile("../../docs/learn/examples.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name := range examples.All() {
-		if !strings.Contains(string(index), "(../examples/"+name+".scenario)") {
-			t.Errorf("docs/EXAMPLES.md does not list %s", name)
+		if !strings.Contains(string(index), "(../../examples/"+name+".scenario)") {
+			t.Errorf("docs/learn/examples.md does not list %s", name)
 		}
 	}
 }

@@ -71,9 +71,9 @@ func hear(e *raftsim.Event) string {
 	return ""
 }
 
-// Every line of docs/TUTORIALS.md is executed, and says what stands there.
+// Every line of docs/learn/tutorials.md is executed, and says what stands there.
 func TestTutorials(t *testing.T) {
-	text, err := os.ReadFile("../../docs/TUTORIALS.md")
+	text, err := os.ReadFile("../../docs/learn/tutorials.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,7 +2,7 @@
 //
 //	go run github.com/castaway-kv/castaway/rafttest/grade submissions/*
 //
-// docs/GRADING.md describes it.
+// docs/teach/grading.md describes it.
 package main
 
 import (

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/server/api/coordination"
+	"github.com/castaway-kv/castaway/server/internal/coordination"
 )
 
 // coordinator serves etcd's locks and elections. Its errors have no code but Unknown, as with etcd, where the services are

@@ -63,7 +63,7 @@ test("a leader is elected within three virtual seconds", async ({ p }) => {
 });
 
 test("runs with an engine that was not slimmed", main, async ({ page, p }) => {
-  // The build uses this engine if wasm/slim does not recognize the output of a new version of Go.
+  // The build uses this engine if tools/slim does not recognize the output of a new version of Go.
   const whole = { path: join(root, "bin", "castaway-whole.wasm"), contentType: "application/wasm" };
   await page.route("**/castaway-*.wasm", (route) => route.fulfill(whole));
   await p.open();
@@ -409,7 +409,7 @@ async function calm(p) {
 
 for (const url of ["lab.html?at=0s", "./", "bugs.html#commit-old-term"]) {
   test(`a panic on ${url} gives a message and a link to the run`, async ({ page, site, other }) => {
-    // The engine's side is TestPanic in wasm/session.
+    // The engine's side is TestPanic in wasm/internal/session.
     await interceptEngine(page, (engine, command, call) => {
       if (call < 2) return engine(command);
       const { link } = JSON.parse(engine(`{"kind":"share"}`));

@@ -11,7 +11,7 @@ afterEach(() => {
 
 describe("tabs", () => {
   it("are all described as parts for slides", () => {
-    const text = readFileSync(new URL("../../docs/PLAYGROUND.md", import.meta.url), "utf8");
+    const text = readFileSync(new URL("../../docs/learn/playground.md", import.meta.url), "utf8");
     expect(parts.filter((part) => !text.includes(`\`${part}\``))).toEqual([]);
   });
 

@@ -1,4 +1,4 @@
-// Package guide tests what docs/YOUR-RAFT.md shows.
+// Package guide tests what docs/teach/your-raft.md shows.
 package guide
 
 import (
@@ -15,7 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-const page = "../../../docs/YOUR-RAFT.md"
+const page = "../../../docs/teach/your-raft.md"
 
 var update = flag.Bool("update", false, "write the output and the tables into the page")
 
@@ -84,7 +84,7 @@ func TestMistakes(t *testing.T) {
 		}
 		story := ""
 		if f.Story != "" {
-			story = "[see it happen](../examples/bugs/" + f.Story + ".md)"
+			story = "[see it happen](../../examples/bugs/" + f.Story + ".md)"
 		}
 		table += fmt.Sprintf("| %s | %s | %s |\n", f.Mistake, f.Rule, story)
 	}

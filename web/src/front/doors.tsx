@@ -1,7 +1,7 @@
 import { addressOf } from "../site";
 import { Embed } from "./embed";
 
-const yourRaft = "https://github.com/castaway-kv/castaway/blob/main/docs/YOUR-RAFT.md";
+const yourRaft = "https://github.com/castaway-kv/castaway/blob/main/docs/teach/your-raft.md";
 
 /** The ways into the rest of the site. */
 export function Doors() {

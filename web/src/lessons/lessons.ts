@@ -4,10 +4,10 @@ const read = (all: Record<string, string>) =>
   new Map(Object.entries(all).map(([path, text]) => [path.replace(/^.*\/|\.[a-z]+$/g, ""), text]));
 
 const texts = read(
-  import.meta.glob<string>("../../../lessons/en/*.md", { query: "?raw", import: "default", eager: true }),
+  import.meta.glob<string>("../../lessons/en/*.md", { query: "?raw", import: "default", eager: true }),
 );
 const scenarios = read(
-  import.meta.glob<string>(["../../../lessons/en/*.scenario", "!**/*.second.scenario"], {
+  import.meta.glob<string>(["../../lessons/en/*.scenario", "!**/*.second.scenario"], {
     query: "?raw",
     import: "default",
     eager: true,

@@ -24,7 +24,7 @@ export interface LessonText {
   notes: [label: string, text: string][];
 }
 
-/** Reads a text of the form that docs/LESSONS.md describes. */
+/** Reads a text of the form that docs/teach/lessons.md describes. */
 export function parse(name: string, text: string): LessonText {
   const [top = "", ...rest] = text.split(/^## /m);
   const [title = "", ...intro] = blocks(top.replace(/^# /, ""));

@@ -1,3 +1,0 @@
-// Package kubernetes tests castaway under a real kube-apiserver. It is a module of its own because of its dependencies.
-// make kubernetes builds the programs and runs the tests; see docs/KUBERNETES.md.
-package kubernetes

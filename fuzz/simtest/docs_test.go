@@ -1,0 +1,53 @@
+package simtest
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// Every piece of Go code in docs/test/state-machines.md is a file that can be pasted: in a package of its own, in
+// another module, it compiles and its tests pass.
+func TestTestingPage(t *testing.T) {
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	read := func(name string) string {
+		text, err := os.ReadFile(filepath.Join(root, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(text)
+	}
+	const module = "github.com/castaway-kv/castaway"
+	files := map[string]string{
+		"go.mod": strings.Replace(read("go.mod"), "module "+module, "module example.com/page", 1) +
+			fmt.Sprintf("\nrequire %s v0.0.0\nreplace %s => %q\n", module, module, root),
+		"go.sum": read("go.sum"),
+	}
+	blocks := strings.Split(read("docs/test/state-machines.md"), "```go\n")[1:]
+	for i, block := range blocks {
+		code, _, _ := strings.Cut(block, "```")
+		files[fmt.Sprintf("part%d/part_test.go", i)] = code
+	}
+	dir := t.TempDir()
+	for name, text := range files {
+		name = filepath.Join(dir, name)
+		if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	cmd := exec.Command("go", "test", "-mod=mod", "-v", "./...")
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOWORK=off")
+	out, err := cmd.CombinedOutput()
+	if passed := strings.Count(string(out), "\nok "); err != nil || passed != len(blocks) || len(blocks) < 4 {
+		t.Errorf("%d of %d pass: %v\n%s", passed, len(blocks), err, out)
+	}
+}

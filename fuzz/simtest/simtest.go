@@ -1,0 +1,137 @@
+// Package simtest runs simulated clusters in Go tests.
+//
+// Run tries many seeds. If one fails, it shrinks the run to the few actions that matter, prints
+// them with what happened, and says how to repeat that seed alone:
+//
+//	func TestCounter(t *testing.T) {
+//		simtest.Run(t, 100, func(seed uint64) raftsim.Config {
+//			config := raftsim.Default(3)
+//			config.Seed = seed
+//			config.Clients = []raftsim.Client{{Workload: &workload.CASCounter{Key: "n"}}}
+//			return config
+//		})
+//	}
+//
+// docs/test/state-machines.md continues with state machines and workloads of your own.
+package simtest
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+// Run simulates the cluster that config returns for each seed from 0 to seeds-1, each in a
+// parallel subtest of its own. A subtest fails if the cluster breaks one of its properties, if
+// what clients saw is not linearizable, if a check returns an error, or if the same seed makes
+// another run the second time.
+//
+// A configuration without a schedule gets random faults of all kinds for five seconds. Then the
+// cluster must recover, and the run ends with the checks. A schedule can end its faults with a
+// raftsim.Settle; without one, they end a second after its last action.
+//
+// Run calls config several times for each seed, from several goroutines: it must return new
+// values each time.
+func Run(t *testing.T, seeds uint64, config func(seed uint64) raftsim.Config, checks ...func(*raftsim.World) error) {
+	t.Helper()
+	r := &runner{config: config, checks: checks, broken: map[string]int{}}
+	t.Cleanup(func() {
+		t.Helper()
+		r.summarize(t)
+	})
+	for seed := range seeds {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			t.Helper()
+			t.Parallel()
+			r.test(t, seed)
+		})
+	}
+}
+
+// runner tests the seeds of one call of Run.
+type runner struct {
+	config func(uint64) raftsim.Config
+	checks []func(*raftsim.World) error
+
+	mu sync.Mutex
+	// tested counts the seeds so far, and broken those that broke each property.
+	tested int
+	broken map[string]int
+}
+
+func (r *runner) test(t *testing.T, seed uint64) {
+	t.Helper()
+	c := r.newCase(seed)
+	o, err := fuzz.Run(&c, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if hashAfter(r.newCase(seed).Config, o.Events) != o.Hash {
+		o.Property, o.Detail = nondeterministic, r.difference(seed)
+	}
+	switch first := r.count(o.Property); {
+	case o.Property == "":
+	case !first:
+		t.Skipf("seed %d: %s (%s): another seed shows the same", seed, o.Detail, o.Property)
+	case o.Property == nondeterministic, o.Property == undecided:
+		t.Errorf("seed %d: %s: %s\nTo repeat it: %s", seed, o.Property, o.Detail, seedtest.Command(t.Name()))
+	default:
+		f := explain(&c, o)
+		t.Errorf("seed %d: %v\nTo repeat it: %s\nAs a page with pictures: %s", seed, f, seedtest.Command(t.Name()), seedtest.Save(t, ".html", f.page))
+	}
+}
+
+// count counts a seed, and reports whether it is the first that broke the property. The others
+// need no explanation: they would show the same.
+func (r *runner) count(property string) (first bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.tested++
+	r.broken[property]++
+	return r.broken[property] == 1
+}
+
+// summarize logs how many seeds broke each property, once all have ended.
+func (r *runner) summarize(t *testing.T) {
+	t.Helper()
+	delete(r.broken, "")
+	for _, property := range slices.Sorted(maps.Keys(r.broken)) {
+		t.Logf("%d of %d seeds fail: %s", r.broken[property], r.tested, property)
+	}
+}
+
+const (
+	// faultsFor is how long random faults are injected.
+	faultsFor = 5 * raftsim.Second
+	// settleAfter is the time between the last action of a schedule and its end, settleWithin
+	// that in which the cluster must then recover.
+	settleAfter  = raftsim.Second
+	settleWithin = 30 * raftsim.Second
+)
+
+// newCase returns the run of a seed.
+func (r *runner) newCase(seed uint64) fuzz.Case {
+	config := r.config(seed)
+	if len(config.Schedule) == 0 {
+		config.Schedule = fuzz.DrawFaults(&config, faultsFor, fuzz.NewSource(seed))
+	}
+	last, length := raftsim.Time(0), raftsim.Time(0)
+	for _, s := range config.Schedule {
+		last = max(last, s.At)
+		if a, ok := s.Action.(raftsim.Settle); ok {
+			length = max(length, s.At+a.Within)
+		}
+	}
+	if length == 0 {
+		end := raftsim.Scheduled{At: last + settleAfter, Action: raftsim.Settle{Within: settleWithin}}
+		config.Schedule = append(slices.Clip(config.Schedule), end)
+		length = end.At + settleWithin
+	}
+	return fuzz.Case{Config: config, Length: length, Judge: func(w *raftsim.World) (string, string) { return judge(w, r.checks) }}
+}

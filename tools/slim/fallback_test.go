@@ -1,0 +1,165 @@
+package main
+
+import (
+	"bytes"
+	"encoding/binary"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// A module that slim does not recognise is copied unchanged, with one line that says so, and it
+// still runs.
+func TestUnknownModulesStayWhole(t *testing.T) {
+	module := built(t)
+	for name, test := range map[string]struct {
+		module []byte
+		runs   bool
+	}{
+		// With another magic number, the runtime refuses to start.
+		"another function table": {replaced(t, module, tableMagic, "\xf2"+tableMagic[1:]), false},
+		"other data segments":    {withExplicitMemory(t, module), true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			in, out := filepath.Join(dir, "in.wasm"), filepath.Join(dir, "out.wasm")
+			if err := os.WriteFile(in, test.module, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			var log strings.Builder
+			if err := run(in, out, &log); err != nil {
+				t.Fatal(err)
+			}
+			if text := log.String(); strings.Count(text, "\n") != 1 || !strings.Contains(text, " MB to download: this version of Go writes ") {
+				t.Errorf("it says %q", text)
+			}
+			if got, err := os.ReadFile(out); err != nil || !bytes.Equal(got, test.module) {
+				t.Errorf("the module has changed (%v)", err)
+			}
+			if test.runs {
+				runs(t, out)
+			}
+		})
+	}
+}
+
+// The modules of the installed Go are recognised, and the smaller ones run.
+func TestModulesOfThisGo(t *testing.T) {
+	module := built(t)
+	slim, err := shrink(module)
+	if err != nil {
+		t.Fatalf("slim must learn the format of this version of Go: %v", err)
+	}
+	if before, after := compressed(module), compressed(slim); after >= before {
+		t.Errorf("%d bytes to download have become %d", before, after)
+	}
+	out := filepath.Join(t.TempDir(), "slim.wasm")
+	if err := os.WriteFile(out, slim, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	runs(t, out)
+}
+
+// Damaged tables give an error or a smaller table, and never a panic.
+func TestDamagedTables(t *testing.T) {
+	var section []byte
+	for rest := built(t)[len(preamble):]; len(rest) > 0; {
+		id := rest[0]
+		r := reader{b: rest[1:]}
+		if body := r.bytes(r.uint()); id == dataSection {
+			section = body
+		}
+		rest = r.b
+	}
+	whole, err := readData(section)
+	if err != nil {
+		t.Fatal(err)
+	}
+	at := bytes.Index(whole.bytes, []byte(tableMagic))
+	if at < 0 {
+		t.Fatal("there is no function table")
+	}
+	first := at + int(binary.LittleEndian.Uint64(whole.bytes[at+headerSize-8:]))
+	for _, place := range []int{at + 8, first} { // the words of the header, and those of the functions
+		for offset := 0; offset < 64; offset += 4 {
+			for _, value := range []uint32{0, 1 << 20, 1<<32 - 1} {
+				damaged := &memory{whole.first, bytes.Clone(whole.bytes)}
+				binary.LittleEndian.PutUint32(damaged.bytes[place+offset:], value)
+				_ = forgetTraces(damaged)
+			}
+		}
+	}
+}
+
+// built compiles the test program to WebAssembly.
+func built(t *testing.T) []byte {
+	t.Helper()
+	out := filepath.Join(t.TempDir(), "whole.wasm")
+	build := exec.Command("../scripts/go-wasm", "build", "-o", out, "./testdata/program")
+	if text, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("build: %v\n%s", err, text)
+	}
+	module, err := os.ReadFile(out)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return module
+}
+
+// runs runs the compiled test program under Node.
+func runs(t *testing.T, module string) {
+	t.Helper()
+	out, err := exec.Command("../scripts/in-node", module).CombinedOutput()
+	if string(out) != "recovered: true 2000\n" {
+		t.Errorf("under Node it prints %q (%v)", out, err)
+	}
+}
+
+func replaced(t *testing.T, module []byte, old, by string) []byte {
+	t.Helper()
+	if bytes.Count(module, []byte(old)) != 1 {
+		t.Fatalf("%q occurs %d times", old, bytes.Count(module, []byte(old)))
+	}
+	return bytes.Replace(module, []byte(old), []byte(by), 1)
+}
+
+// withExplicitMemory returns the same module with another encoding of its data: each segment names
+// the memory that it belongs to.
+func withExplicitMemory(t *testing.T, module []byte) []byte {
+	t.Helper()
+	out := []byte(preamble)
+	for rest := module[len(preamble):]; len(rest) > 0; {
+		id := rest[0]
+		r := reader{b: rest[1:]}
+		body := r.bytes(r.uint())
+		if id == dataSection {
+			body = renumbered(body)
+		}
+		out = binary.AppendUvarint(append(out, id), uint64(len(body)))
+		out = append(out, body...)
+		if rest = r.b; r.err != nil {
+			t.Fatal(r.err)
+		}
+	}
+	return out
+}
+
+// renumbered adds the number of the memory to each segment of a data section.
+func renumbered(section []byte) []byte {
+	r := reader{b: section}
+	n := r.uint()
+	out := binary.AppendUvarint(nil, uint64(n))
+	for range n {
+		r.byte()
+		begin := r.b
+		r.byte()
+		r.int()
+		r.byte()
+		r.bytes(r.uint())
+		out = append(out, 2, 0) // mode 2: the number of the memory follows, which is 0
+		out = append(out, begin[:len(begin)-len(r.b)]...)
+	}
+	return out
+}

@@ -1,0 +1,50 @@
+// Command slim makes the engine's WebAssembly file smaller to download. It removes data that Go's
+// runtime needs only to print stack traces, merges the data segments, and shortens the code.
+//
+// It relies on tables inside Go's linker output. If a new version of Go writes them differently,
+// slim copies the file unchanged and says so. docs/internals/decisions/0008-a-slim-engine.md explains why it
+// exists and how to update it.
+package main
+
+import (
+	"bytes"
+	"compress/gzip"
+	"fmt"
+	"io"
+	"os"
+)
+
+func main() {
+	if len(os.Args) != 3 {
+		fmt.Fprintln(os.Stderr, "usage: slim IN OUT")
+		os.Exit(2)
+	}
+	if err := run(os.Args[1], os.Args[2], os.Stderr); err != nil {
+		fmt.Fprintln(os.Stderr, "slim:", err)
+		os.Exit(1)
+	}
+}
+
+// run writes the module in file in to file out: smaller, or unchanged if slim does not recognise it.
+func run(in, out string, log io.Writer) error {
+	module, err := os.ReadFile(in)
+	if err != nil {
+		return err
+	}
+	slim, err := shrink(module)
+	if err != nil {
+		slim = module
+		_, _ = fmt.Fprintf(log, "slim: the engine stays as it is, %.1f MB to download: %v (see docs/internals/decisions/0008-a-slim-engine.md)\n",
+			float64(compressed(module))/1e6, err)
+	}
+	return os.WriteFile(out, slim, 0o644)
+}
+
+// compressed returns the size of a module with gzip.
+func compressed(module []byte) int {
+	var b bytes.Buffer
+	w := gzip.NewWriter(&b)
+	_, _ = w.Write(module) // a bytes.Buffer never fails
+	_ = w.Close()
+	return b.Len()
+}
