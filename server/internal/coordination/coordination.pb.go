@@ -36,7 +36,7 @@ type Header struct {
 
 func (x *Header) Reset() {
 	*x = Header{}
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[0]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -48,7 +48,7 @@ func (x *Header) String() string {
 func (*Header) ProtoMessage() {}
 
 func (x *Header) ProtoReflect() protoreflect.Message {
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[0]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -61,7 +61,7 @@ func (x *Header) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Header.ProtoReflect.Descriptor instead.
 func (*Header) Descriptor() ([]byte, []int) {
-	return file_server_api_coordination_coordination_proto_rawDescGZIP(), []int{0}
+	return file_server_internal_coordination_coordination_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *Header) GetClusterId() uint64 {
@@ -102,7 +102,7 @@ type LockRequest struct {
 
 func (x *LockRequest) Reset() {
 	*x = LockRequest{}
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[1]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -114,7 +114,7 @@ func (x *LockRequest) String() string {
 func (*LockRequest) ProtoMessage() {}
 
 func (x *LockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[1]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -127,7 +127,7 @@ func (x *LockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LockRequest.ProtoReflect.Descriptor instead.
 func (*LockRequest) Descriptor() ([]byte, []int) {
-	return file_server_api_coordination_coordination_proto_rawDescGZIP(), []int{1}
+	return file_server_internal_coordination_coordination_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *LockRequest) GetName() []byte {
@@ -154,7 +154,7 @@ type LockResponse struct {
 
 func (x *LockResponse) Reset() {
 	*x = LockResponse{}
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[2]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -166,7 +166,7 @@ func (x *LockResponse) String() string {
 func (*LockResponse) ProtoMessage() {}
 
 func (x *LockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[2]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -179,7 +179,7 @@ func (x *LockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LockResponse.ProtoReflect.Descriptor instead.
 func (*LockResponse) Descriptor() ([]byte, []int) {
-	return file_server_api_coordination_coordination_proto_rawDescGZIP(), []int{2}
+	return file_server_internal_coordination_coordination_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *LockResponse) GetHeader() *Header {
@@ -205,7 +205,7 @@ type UnlockRequest struct {
 
 func (x *UnlockRequest) Reset() {
 	*x = UnlockRequest{}
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[3]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -217,7 +217,7 @@ func (x *UnlockRequest) String() string {
 func (*UnlockRequest) ProtoMessage() {}
 
 func (x *UnlockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[3]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -230,7 +230,7 @@ func (x *UnlockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlockRequest.ProtoReflect.Descriptor instead.
 func (*UnlockRequest) Descriptor() ([]byte, []int) {
-	return file_server_api_coordination_coordination_proto_rawDescGZIP(), []int{3}
+	return file_server_internal_coordination_coordination_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *UnlockRequest) GetKey() []byte {
@@ -251,7 +251,7 @@ type CampaignRequest struct {
 
 func (x *CampaignRequest) Reset() {
 	*x = CampaignRequest{}
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[4]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -263,7 +263,7 @@ func (x *CampaignRequest) String() string {
 func (*CampaignRequest) ProtoMessage() {}
 
 func (x *CampaignRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[4]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -276,7 +276,7 @@ func (x *CampaignRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CampaignRequest.ProtoReflect.Descriptor instead.
 func (*CampaignRequest) Descriptor() ([]byte, []int) {
-	return file_server_api_coordination_coordination_proto_rawDescGZIP(), []int{4}
+	return file_server_internal_coordination_coordination_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *CampaignRequest) GetName() []byte {
@@ -310,7 +310,7 @@ type CampaignResponse struct {
 
 func (x *CampaignResponse) Reset() {
 	*x = CampaignResponse{}
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[5]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -322,7 +322,7 @@ func (x *CampaignResponse) String() string {
 func (*CampaignResponse) ProtoMessage() {}
 
 func (x *CampaignResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[5]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -335,7 +335,7 @@ func (x *CampaignResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CampaignResponse.ProtoReflect.Descriptor instead.
 func (*CampaignResponse) Descriptor() ([]byte, []int) {
-	return file_server_api_coordination_coordination_proto_rawDescGZIP(), []int{5}
+	return file_server_internal_coordination_coordination_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CampaignResponse) GetHeader() *Header {
@@ -365,7 +365,7 @@ type LeaderKey struct {
 
 func (x *LeaderKey) Reset() {
 	*x = LeaderKey{}
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[6]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -377,7 +377,7 @@ func (x *LeaderKey) String() string {
 func (*LeaderKey) ProtoMessage() {}
 
 func (x *LeaderKey) ProtoReflect() protoreflect.Message {
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[6]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -390,7 +390,7 @@ func (x *LeaderKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaderKey.ProtoReflect.Descriptor instead.
 func (*LeaderKey) Descriptor() ([]byte, []int) {
-	return file_server_api_coordination_coordination_proto_rawDescGZIP(), []int{6}
+	return file_server_internal_coordination_coordination_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *LeaderKey) GetName() []byte {
@@ -430,7 +430,7 @@ type LeaderRequest struct {
 
 func (x *LeaderRequest) Reset() {
 	*x = LeaderRequest{}
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[7]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -442,7 +442,7 @@ func (x *LeaderRequest) String() string {
 func (*LeaderRequest) ProtoMessage() {}
 
 func (x *LeaderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[7]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -455,7 +455,7 @@ func (x *LeaderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaderRequest.ProtoReflect.Descriptor instead.
 func (*LeaderRequest) Descriptor() ([]byte, []int) {
-	return file_server_api_coordination_coordination_proto_rawDescGZIP(), []int{7}
+	return file_server_internal_coordination_coordination_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *LeaderRequest) GetName() []byte {
@@ -475,7 +475,7 @@ type LeaderResponse struct {
 
 func (x *LeaderResponse) Reset() {
 	*x = LeaderResponse{}
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[8]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -487,7 +487,7 @@ func (x *LeaderResponse) String() string {
 func (*LeaderResponse) ProtoMessage() {}
 
 func (x *LeaderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[8]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -500,7 +500,7 @@ func (x *LeaderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaderResponse.ProtoReflect.Descriptor instead.
 func (*LeaderResponse) Descriptor() ([]byte, []int) {
-	return file_server_api_coordination_coordination_proto_rawDescGZIP(), []int{8}
+	return file_server_internal_coordination_coordination_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *LeaderResponse) GetHeader() *Header {
@@ -531,7 +531,7 @@ type KeyValue struct {
 
 func (x *KeyValue) Reset() {
 	*x = KeyValue{}
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[9]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -543,7 +543,7 @@ func (x *KeyValue) String() string {
 func (*KeyValue) ProtoMessage() {}
 
 func (x *KeyValue) ProtoReflect() protoreflect.Message {
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[9]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -556,7 +556,7 @@ func (x *KeyValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyValue.ProtoReflect.Descriptor instead.
 func (*KeyValue) Descriptor() ([]byte, []int) {
-	return file_server_api_coordination_coordination_proto_rawDescGZIP(), []int{9}
+	return file_server_internal_coordination_coordination_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *KeyValue) GetKey() []byte {
@@ -611,7 +611,7 @@ type ProclaimRequest struct {
 
 func (x *ProclaimRequest) Reset() {
 	*x = ProclaimRequest{}
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[10]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -623,7 +623,7 @@ func (x *ProclaimRequest) String() string {
 func (*ProclaimRequest) ProtoMessage() {}
 
 func (x *ProclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[10]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -636,7 +636,7 @@ func (x *ProclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProclaimRequest.ProtoReflect.Descriptor instead.
 func (*ProclaimRequest) Descriptor() ([]byte, []int) {
-	return file_server_api_coordination_coordination_proto_rawDescGZIP(), []int{10}
+	return file_server_internal_coordination_coordination_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ProclaimRequest) GetLeader() *LeaderKey {
@@ -662,7 +662,7 @@ type ResignRequest struct {
 
 func (x *ResignRequest) Reset() {
 	*x = ResignRequest{}
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[11]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -674,7 +674,7 @@ func (x *ResignRequest) String() string {
 func (*ResignRequest) ProtoMessage() {}
 
 func (x *ResignRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[11]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -687,7 +687,7 @@ func (x *ResignRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResignRequest.ProtoReflect.Descriptor instead.
 func (*ResignRequest) Descriptor() ([]byte, []int) {
-	return file_server_api_coordination_coordination_proto_rawDescGZIP(), []int{11}
+	return file_server_internal_coordination_coordination_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ResignRequest) GetLeader() *LeaderKey {
@@ -707,7 +707,7 @@ type DoneResponse struct {
 
 func (x *DoneResponse) Reset() {
 	*x = DoneResponse{}
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[12]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -719,7 +719,7 @@ func (x *DoneResponse) String() string {
 func (*DoneResponse) ProtoMessage() {}
 
 func (x *DoneResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_server_api_coordination_coordination_proto_msgTypes[12]
+	mi := &file_server_internal_coordination_coordination_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -732,7 +732,7 @@ func (x *DoneResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DoneResponse.ProtoReflect.Descriptor instead.
 func (*DoneResponse) Descriptor() ([]byte, []int) {
-	return file_server_api_coordination_coordination_proto_rawDescGZIP(), []int{12}
+	return file_server_internal_coordination_coordination_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *DoneResponse) GetHeader() *Header {
@@ -742,11 +742,11 @@ func (x *DoneResponse) GetHeader() *Header {
 	return nil
 }
 
-var File_server_api_coordination_coordination_proto protoreflect.FileDescriptor
+var File_server_internal_coordination_coordination_proto protoreflect.FileDescriptor
 
-const file_server_api_coordination_coordination_proto_rawDesc = "" +
+const file_server_internal_coordination_coordination_proto_rawDesc = "" +
 	"\n" +
-	"*server/internal/coordination/coordination.proto\x12\x15castaway.coordination\"}\n" +
+	"/server/internal/coordination/coordination.proto\x12\x15castaway.coordination\"}\n" +
 	"\x06Header\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\x04R\tclusterId\x12\x1b\n" +
@@ -794,19 +794,19 @@ const file_server_api_coordination_coordination_proto_rawDesc = "" +
 	"\x06header\x18\x01 \x01(\v2\x1d.castaway.coordination.HeaderR\x06headerB9Z7github.com/castaway-kv/castaway/server/api/coordinationb\x06proto3"
 
 var (
-	file_server_api_coordination_coordination_proto_rawDescOnce sync.Once
-	file_server_api_coordination_coordination_proto_rawDescData []byte
+	file_server_internal_coordination_coordination_proto_rawDescOnce sync.Once
+	file_server_internal_coordination_coordination_proto_rawDescData []byte
 )
 
-func file_server_api_coordination_coordination_proto_rawDescGZIP() []byte {
-	file_server_api_coordination_coordination_proto_rawDescOnce.Do(func() {
-		file_server_api_coordination_coordination_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_server_api_coordination_coordination_proto_rawDesc), len(file_server_api_coordination_coordination_proto_rawDesc)))
+func file_server_internal_coordination_coordination_proto_rawDescGZIP() []byte {
+	file_server_internal_coordination_coordination_proto_rawDescOnce.Do(func() {
+		file_server_internal_coordination_coordination_proto_rawDescData = protoimpl.X.CompressGZIP(unsafe.Slice(unsafe.StringData(file_server_internal_coordination_coordination_proto_rawDesc), len(file_server_internal_coordination_coordination_proto_rawDesc)))
 	})
-	return file_server_api_coordination_coordination_proto_rawDescData
+	return file_server_internal_coordination_coordination_proto_rawDescData
 }
 
-var file_server_api_coordination_coordination_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
-var file_server_api_coordination_coordination_proto_goTypes = []any{
+var file_server_internal_coordination_coordination_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_server_internal_coordination_coordination_proto_goTypes = []any{
 	(*Header)(nil),           // 0: castaway.coordination.Header
 	(*LockRequest)(nil),      // 1: castaway.coordination.LockRequest
 	(*LockResponse)(nil),     // 2: castaway.coordination.LockResponse
@@ -821,7 +821,7 @@ var file_server_api_coordination_coordination_proto_goTypes = []any{
 	(*ResignRequest)(nil),    // 11: castaway.coordination.ResignRequest
 	(*DoneResponse)(nil),     // 12: castaway.coordination.DoneResponse
 }
-var file_server_api_coordination_coordination_proto_depIdxs = []int32{
+var file_server_internal_coordination_coordination_proto_depIdxs = []int32{
 	0, // 0: castaway.coordination.LockResponse.header:type_name -> castaway.coordination.Header
 	0, // 1: castaway.coordination.CampaignResponse.header:type_name -> castaway.coordination.Header
 	6, // 2: castaway.coordination.CampaignResponse.leader:type_name -> castaway.coordination.LeaderKey
@@ -837,26 +837,26 @@ var file_server_api_coordination_coordination_proto_depIdxs = []int32{
 	0, // [0:8] is the sub-list for field type_name
 }
 
-func init() { file_server_api_coordination_coordination_proto_init() }
-func file_server_api_coordination_coordination_proto_init() {
-	if File_server_api_coordination_coordination_proto != nil {
+func init() { file_server_internal_coordination_coordination_proto_init() }
+func file_server_internal_coordination_coordination_proto_init() {
+	if File_server_internal_coordination_coordination_proto != nil {
 		return
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
-			RawDescriptor: unsafe.Slice(unsafe.StringData(file_server_api_coordination_coordination_proto_rawDesc), len(file_server_api_coordination_coordination_proto_rawDesc)),
+			RawDescriptor: unsafe.Slice(unsafe.StringData(file_server_internal_coordination_coordination_proto_rawDesc), len(file_server_internal_coordination_coordination_proto_rawDesc)),
 			NumEnums:      0,
 			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
-		GoTypes:           file_server_api_coordination_coordination_proto_goTypes,
-		DependencyIndexes: file_server_api_coordination_coordination_proto_depIdxs,
-		MessageInfos:      file_server_api_coordination_coordination_proto_msgTypes,
+		GoTypes:           file_server_internal_coordination_coordination_proto_goTypes,
+		DependencyIndexes: file_server_internal_coordination_coordination_proto_depIdxs,
+		MessageInfos:      file_server_internal_coordination_coordination_proto_msgTypes,
 	}.Build()
-	File_server_api_coordination_coordination_proto = out.File
-	file_server_api_coordination_coordination_proto_goTypes = nil
-	file_server_api_coordination_coordination_proto_depIdxs = nil
+	File_server_internal_coordination_coordination_proto = out.File
+	file_server_internal_coordination_coordination_proto_goTypes = nil
+	file_server_internal_coordination_coordination_proto_depIdxs = nil
 }
