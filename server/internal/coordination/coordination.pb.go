@@ -791,7 +791,7 @@ const file_server_internal_coordination_coordination_proto_rawDesc = "" +
 	"\rResignRequest\x128\n" +
 	"\x06leader\x18\x01 \x01(\v2 .castaway.coordination.LeaderKeyR\x06leader\"E\n" +
 	"\fDoneResponse\x125\n" +
-	"\x06header\x18\x01 \x01(\v2\x1d.castaway.coordination.HeaderR\x06headerB9Z7github.com/castaway-kv/castaway/server/api/coordinationb\x06proto3"
+	"\x06header\x18\x01 \x01(\v2\x1d.castaway.coordination.HeaderR\x06headerB>Z<github.com/castaway-kv/castaway/server/internal/coordinationb\x06proto3"
 
 var (
 	file_server_internal_coordination_coordination_proto_rawDescOnce sync.Once
