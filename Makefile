@@ -212,7 +212,7 @@ e2e-main: build site ## Test only the page's main functions in Chromium.
 .PHONY: film
 film: build ## Make the README's pictures, and that of link previews, from the page.
 	@tools/scripts/need "this target" "$(CHROMIUM)" chromium
-	CHROMIUM="$$(command -v "$(CHROMIUM)")" $(NPM) run --silent film
+	CHROMIUM="$$(command -v "$(CHROMIUM)")" $(NPM) run --silent screenshots
 
 .PHONY: bench
 bench: build ## Run the benchmarks (BENCH: which); print the page's download and the time to its first picture.

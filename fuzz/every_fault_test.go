@@ -40,7 +40,7 @@ func actionTypes(t *testing.T) (names []string) {
 
 // Whoever adds a fault must also let the search draw it, scenarios say it, and the page offer it.
 func TestEveryFault(t *testing.T) {
-	menus, err := os.ReadFile("../web/src/pure/choices.ts")
+	menus, err := os.ReadFile("../web/src/lab/stage/menu-items.ts")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +82,7 @@ func TestEveryFault(t *testing.T) {
 			t.Errorf("a scenario can't say %q: add it to raftsim/scenario/action_*.go (read as %v, %v)", a, parsed, err)
 		}
 		if word := menuWord(a.Action); !strings.Contains(string(menus), word) {
-			t.Errorf("raftsim.%s: no menu in web/src/pure/choices.ts has %q", name, word)
+			t.Errorf("raftsim.%s: no menu in web/src/lab/stage/menu-items.ts has %q", name, word)
 		}
 	}
 }

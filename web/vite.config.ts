@@ -1,11 +1,11 @@
 import { defineConfig } from "vite";
 import { compressedCopies } from "./build/compress.ts";
-import { startEngineEarly } from "./build/early.ts";
-import { precache } from "./build/offline.ts";
-import { partPages } from "./build/parts.ts";
-import { contentSecurityPolicy } from "./build/policy.ts";
+import { contentSecurityPolicy } from "./build/csp.ts";
+import { styleInside } from "./build/inline-css.ts";
+import { precache } from "./build/precache.ts";
+import { startEngineEarly } from "./build/preload-engine.ts";
 import { prerendered } from "./build/prerender.ts";
-import { styleInside } from "./build/style.ts";
+import { partPages } from "./build/subpages.ts";
 
 export default defineConfig({
   // Relative, so that the built page works from any folder.

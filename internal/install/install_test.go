@@ -56,7 +56,7 @@ func TestFromClone(t *testing.T) {
 	t.Run("teach/grading.md", func(t *testing.T) { grade(t, offline, "~/castaway") })
 	t.Run("site", func(t *testing.T) {
 		script, prompt := "go mod init example.com/seats", regexp.MustCompile(`<i>\$ </i>(.*)`)
-		for _, match := range prompt.FindAllStringSubmatch(read(t, "web/src/front/doors.tsx"), -1) {
+		for _, match := range prompt.FindAllStringSubmatch(read(t, "web/src/front/site-links.tsx"), -1) {
 			script += "\n" + match[1]
 		}
 		applications.setUp(t, offline, script)

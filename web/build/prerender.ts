@@ -1,5 +1,5 @@
 import type { Plugin } from "vite";
-import { prerenderer } from "./parts.ts";
+import { prerenderer } from "./subpages.ts";
 
 /** Puts the still front page into index.html. */
 export function prerendered(): Plugin {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { Branch } from "../src/engine/types";
-import { title, tree } from "../src/pure/branches";
+import { title, tree } from "../src/lab/timeline/branch-tree";
 
 const branch = (id: number, parent: number, at = 0, label = ""): Branch => ({
   id,

@@ -4,7 +4,7 @@ export type Theme = "light" | "dark" | "presenter light" | "presenter dark";
 
 /** The colours of a theme by name, read from the page's style sheet. */
 export function tokens(theme: Theme): Map<string, string> {
-  const css = readFileSync(new URL("../src/style/tokens.css", import.meta.url), "utf8");
+  const css = readFileSync(new URL("../src/shared/tokens.css", import.meta.url), "utf8");
   const [common = "", presenter = ""] = css.split(":root[data-presenter]");
   const blocks = theme.startsWith("presenter") ? [common, presenter] : [common];
   return new Map(

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { hues } from "../src/pure/term";
+import { hues } from "../src/shared/term";
 import { contrast, type Theme, tokens } from "./color";
 
 const terms = Array.from({ length: hues }, (_, i) => `t${i}`);

@@ -2,18 +2,18 @@
 // /test/fixture.html, with ?members=3 for another number of members, ?show=forked
 // or ?show=broken for other frames.
 import { render } from "preact";
-import { App } from "../src/app";
 import type { Engine } from "../src/engine/client";
 import type { Command, Frame } from "../src/engine/types";
-import { Player } from "../src/state/player";
-import { applyTheme } from "../src/state/theme";
-import "../src/style/tokens.css";
-import "../src/style/page.css";
-import "../src/style/stage.css";
-import "../src/style/spacetime.css";
-import "../src/style/panels.css";
-import "../src/style/timeline.css";
-import "../src/style/branches.css";
+import { App } from "../src/lab/app";
+import { Player } from "../src/shared/playback/player";
+import { applyTheme } from "../src/shared/theme";
+import "../src/shared/tokens.css";
+import "../src/lab/shell/shell.css";
+import "../src/lab/stage/stage.css";
+import "../src/lab/stage/spacetime.css";
+import "../src/lab/inspector/inspector.css";
+import "../src/lab/timeline/timeline.css";
+import "../src/lab/timeline/branches.css";
 import { broken, forked, frame as plain } from "./fixture";
 
 const shown = new URLSearchParams(location.search).get("show");

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { boundary, cutLabel, cutLinks, groups } from "../src/pure/cuts";
-import { along, linkPath, memberAt, progress, spot, stripOffset } from "../src/pure/geometry";
-import { ring } from "../src/pure/layout";
-import { boxAt, covers, meets } from "../src/pure/strips";
+import { boxAt, covers, meets } from "../src/lab/stage/log-strip-layout";
+import { boundary, cutLabel, cutLinks, groups } from "../src/lab/stage/partition-geometry";
+import { ring } from "../src/lab/stage/ring-layout";
+import { along, linkPath, memberAt, progress, spot, stripOffset } from "../src/shared/geometry";
 
 const sizes: [number, number][] = [
   [640, 470],

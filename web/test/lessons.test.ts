@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
 import type { ClientState } from "../src/engine/types";
-import { answerOf } from "../src/lessons/answers";
+import { layOutLesson } from "../src/lessons/layout";
 import { lessons, scenarioOf } from "../src/lessons/lessons";
-import { layOutLesson } from "../src/lessons/places";
+import { answerOf } from "../src/lessons/responses";
 import { parse } from "../src/lessons/texts";
-import { pageOf } from "../src/site";
+import { pageOf } from "../src/shared/site";
 
 const text = `# Two at once?
 

@@ -3,10 +3,10 @@ import { describe, expect, it } from "vitest";
 import type { Engine } from "../src/engine/client";
 import { merge } from "../src/engine/merge";
 import type { Command, Frame, Line, Role } from "../src/engine/types";
-import { Pace, turns } from "../src/pure/pace";
-import { narrate, shownLines } from "../src/pure/story";
-import type { Live } from "../src/state/live";
-import { Player } from "../src/state/player";
+import type { Live } from "../src/lab/state/live-cluster";
+import { narrate, shownLines } from "../src/shared/event-log";
+import { Pace, turns } from "../src/shared/playback/pacing";
+import { Player } from "../src/shared/playback/player";
 import { frame } from "./fixture";
 
 /** An engine that answers when told to. */

@@ -1,20 +1,26 @@
 import { renderToString } from "preact-render-to-string";
 import { describe, expect, it } from "vitest";
 import type { Frame, Member, MemberKind, MessageKind } from "../src/engine/types";
-import { badges, offsetWords, rateWords } from "../src/pure/badges";
-import { type Choice, clusterChoices, linkChoices, memberChoices, messageChoices } from "../src/pure/choices";
-import { clientSpots, clientsOf } from "../src/pure/clients";
-import { ring } from "../src/pure/layout";
-import { roleWord, standing } from "../src/pure/member";
-import { arrowWay, sheet, timeMarks, timeToY } from "../src/pure/spacetime";
-import { duration } from "../src/pure/time";
-import { DiskView } from "../src/view/disk";
-import { Glyph, rareSigns, usualSigns } from "../src/view/glyph";
-import { Leases } from "../src/view/leases";
-import { membershipWords } from "../src/view/membership";
-import { RaftState } from "../src/view/raftstate";
-import { SpaceTimePicture } from "../src/view/spacetime";
-import { Picture } from "../src/view/stage";
+import { DiskView } from "../src/lab/inspector/disk";
+import { Leases } from "../src/lab/inspector/leases";
+import { RaftState } from "../src/lab/inspector/raft-state";
+import { badges, offsetWords, rateWords } from "../src/lab/stage/badges";
+import { clientSpots, clientsOf } from "../src/lab/stage/client-layout";
+import { roleWord, standing } from "../src/lab/stage/member-status";
+import { membershipWords } from "../src/lab/stage/membership";
+import {
+  type Choice,
+  clusterChoices,
+  linkChoices,
+  memberChoices,
+  messageChoices,
+} from "../src/lab/stage/menu-items";
+import { ring } from "../src/lab/stage/ring-layout";
+import { SpaceTimePicture } from "../src/lab/stage/spacetime";
+import { arrowWay, sheet, timeMarks, timeToY } from "../src/lab/stage/spacetime-layout";
+import { Picture } from "../src/lab/stage/stage";
+import { Glyph, rareSigns, usualSigns } from "../src/shared/glyph";
+import { duration } from "../src/shared/time";
 import { frame, now } from "./fixture";
 
 const ms = 1e6;

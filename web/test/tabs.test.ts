@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { afterEach, describe, expect, it } from "vitest";
-import { parts } from "../src/pure/tabs";
-import { readAddress } from "../src/state/address";
-import { openTab, selectTab } from "../src/state/tabs";
-import { choices, choose, pane } from "../src/state/view";
+import { openTab, selectTab } from "../src/lab/state/active-tabs";
+import { parts } from "../src/lab/state/tabs";
+import { readAddress } from "../src/lab/state/url-params";
+import { choices, choose, pane } from "../src/lab/state/view-state";
 
 afterEach(() => {
   choose({ mainTab: "cluster", inspectorTab: "logs", storeTab: "store", pane: "main" });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { marks, niceSpan, type Scale, toPixel, toTime } from "../src/pure/scale";
-import { clock, mark, millisecond as ms, second as s, speeds } from "../src/pure/time";
+import { marks, niceSpan, type Scale, toPixel, toTime } from "../src/lab/timeline/scale";
+import { clock, mark, millisecond as ms, second as s, speeds } from "../src/shared/time";
 
 describe("clock", () => {
   it.each([

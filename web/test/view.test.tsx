@@ -1,17 +1,17 @@
 import { renderToString } from "preact-render-to-string";
 import { describe, expect, it } from "vitest";
-import { App } from "../src/app";
 import type { Engine } from "../src/engine/client";
 import type { Frame, OpOutcome, VerdictResult } from "../src/engine/types";
-import { clientsOf } from "../src/pure/clients";
-import { answer } from "../src/pure/console";
-import { ring } from "../src/pure/layout";
-import { sentence as inWords } from "../src/pure/member";
-import { Player } from "../src/state/player";
-import { title } from "../src/state/scenarios";
-import { Logs, shownIndexes } from "../src/view/logs";
-import { Picture } from "../src/view/stage";
-import { VerdictChip } from "../src/view/verdict";
+import { App } from "../src/lab/app";
+import { answer } from "../src/lab/console/transcript";
+import { Logs, shownIndexes } from "../src/lab/inspector/logs";
+import { clientsOf } from "../src/lab/stage/client-layout";
+import { sentence as inWords } from "../src/lab/stage/member-status";
+import { ring } from "../src/lab/stage/ring-layout";
+import { Picture } from "../src/lab/stage/stage";
+import { title } from "../src/lab/state/examples";
+import { VerdictChip } from "../src/lab/verdict/verdict";
+import { Player } from "../src/shared/playback/player";
 import { frame } from "./fixture";
 
 const idle: Engine = { call: () => Promise.resolve(frame), stop: () => {} };

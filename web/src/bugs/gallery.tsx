@@ -1,5 +1,5 @@
-import { Top } from "../front/top";
-import { addressOf } from "../site";
+import { addressOf } from "../shared/site";
+import { Top } from "../shared/site-header";
 import { stories, topics } from "./texts";
 
 /** All known bugs, by what they break. */

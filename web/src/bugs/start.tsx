@@ -1,12 +1,12 @@
 import { render } from "preact";
 import { WorkerEngine } from "../engine/client";
-import { installOffline } from "../offline";
-import { applyFigureOnly, partOf } from "../site";
-import { Player } from "../state/player";
-import { applyTheme } from "../state/theme";
-import { withStopAlert } from "../view/stopped";
+import { withStopAlert } from "../shared/engine-stopped";
+import { installOffline } from "../shared/offline";
+import { Player } from "../shared/playback/player";
+import { applyFigureOnly, partOf } from "../shared/site";
+import { applyTheme } from "../shared/theme";
 import { Gallery } from "./gallery";
-import { StoryPage } from "./story";
+import { StoryPage } from "./page";
 import { stories } from "./texts";
 
 /** Starts the page of the bugs: the gallery, or the story that the address names. */

@@ -1,6 +1,6 @@
 import wasm from "../../engine/castaway.wasm?url";
 import type { Start } from "./protocol";
-import { ownScript } from "./trusted";
+import { ownScript } from "./trusted-types";
 import worker from "./worker.ts?worker&url";
 
 /** Returns a part of the engine that is embedded in the page. Only castaway.html has such parts, because a local file can't fetch others. */
@@ -20,7 +20,7 @@ export function keep(module: WebAssembly.Module): void {
   compiled = module;
 }
 
-/** The worker that the page's HTML has started, before there was any other script; see build/early.ts. */
+/** The worker that the page's HTML has started, before there was any other script; see build/preload-engine.ts. */
 const early = globalThis as { engine?: Worker | undefined };
 
 /** Returns a worker in which the engine starts. */

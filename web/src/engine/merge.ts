@@ -1,4 +1,4 @@
-import { share } from "./share";
+import { share } from "./structural-sharing";
 import type { Frame, Member, Tracks, TracksPatch } from "./types";
 
 /**

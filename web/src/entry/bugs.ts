@@ -1,5 +1,5 @@
 // The gallery of bugs and their stories: bugs.html.
 import { startBugs } from "../bugs/start";
-import { root } from "../site";
+import { root } from "../shared/site";
 
 startBugs(root());

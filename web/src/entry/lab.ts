@@ -1,5 +1,5 @@
 // The lab: lab.html.
-import { startLab } from "../lab";
-import { root } from "../site";
+import { startLab } from "../lab/start";
+import { root } from "../shared/site";
 
 startLab(root());

@@ -1,5 +1,5 @@
 // The lessons: lessons.html.
 import { startLessons } from "../lessons/start";
-import { root } from "../site";
+import { root } from "../shared/site";
 
 startLessons(root());

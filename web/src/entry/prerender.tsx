@@ -1,11 +1,11 @@
 // Draws pages for their HTML, so that they are there before any script.
 import { signal } from "@preact/signals";
 import { renderToString } from "preact-render-to-string";
-import type { PartHead } from "../../build/parts";
-import { StoryPage } from "../bugs/story";
+import type { PartHead } from "../../build/subpages";
+import { StoryPage } from "../bugs/page";
 import { stories } from "../bugs/texts";
 import { Front } from "../front/front";
-import { still } from "../front/still";
+import { still } from "../front/initial-scene";
 import { lessons } from "../lessons/lessons";
 import { LessonPage } from "../lessons/page";
 import type { LessonText } from "../lessons/texts";

@@ -1,9 +1,9 @@
 // All pages in one file: castaway.html. The fragment of its address chooses one.
 import { startBugs } from "../bugs/start";
 import { startFront } from "../front/start";
-import { startLab } from "../lab";
+import { startLab } from "../lab/start";
 import { startLessons } from "../lessons/start";
-import { page, pageOf, root } from "../site";
+import { page, pageOf, root } from "../shared/site";
 
 for (const style of document.querySelectorAll<HTMLStyleElement>("style[data-page]")) {
   style.media = style.dataset.page === page ? "" : "not all";

@@ -1,9 +1,9 @@
 import type { ClientState } from "../engine/types";
-import { Note } from "../figure/figure";
-import type { Layout } from "../figure/layout";
-import type { Shown } from "../figure/shown";
-import { px } from "../pure/geometry";
-import { clientNote, type Swap, swapOf } from "./story";
+import { Note } from "../shared/figure/figure";
+import type { Shown } from "../shared/figure/frame";
+import type { Layout } from "../shared/figure/layout";
+import { px } from "../shared/geometry";
+import { clientNote, type Swap, swapOf } from "./narrator";
 
 /** What each client asked for last, so that it can still be read when the answer is there. */
 export type Asked = Map<string, Swap>;

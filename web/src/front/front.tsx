@@ -1,14 +1,14 @@
 import type { ReadonlySignal } from "@preact/signals";
 import { useRef, useState } from "preact/hooks";
-import { EntrySign, Figure, Note, scissors } from "../figure/figure";
-import { type Layout, layOut } from "../figure/layout";
-import type { Point } from "../pure/geometry";
-import { useMedia, useSize } from "../view/size";
+import { EntrySign, Figure, Note, scissors } from "../shared/figure/figure";
+import { type Layout, layOut } from "../shared/figure/layout";
+import type { Point } from "../shared/geometry";
+import { Top } from "../shared/site-header";
+import { useMedia, useSize } from "../shared/size";
 import { Clients } from "./clients";
-import { Doors } from "./doors";
-import type { Scene } from "./show";
-import { candidates, majority } from "./story";
-import { Top } from "./top";
+import type { Scene } from "./demo";
+import { candidates, majority } from "./narrator";
+import { Doors } from "./site-links";
 
 interface FrontProps {
   scene: ReadonlySignal<Scene>;

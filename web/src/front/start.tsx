@@ -1,14 +1,14 @@
 import { hydrate } from "preact";
 import run from "../../../examples/front.scenario?raw";
 import { WorkerEngine } from "../engine/client";
-import { installOffline } from "../offline";
-import { everyPicture } from "../pictures";
-import { applyFigureOnly } from "../site";
-import { Player } from "../state/player";
-import { applyTheme } from "../state/theme";
-import { withStopAlert } from "../view/stopped";
+import { withStopAlert } from "../shared/engine-stopped";
+import { installOffline } from "../shared/offline";
+import { everyPicture } from "../shared/playback/animation-loop";
+import { Player } from "../shared/playback/player";
+import { applyFigureOnly } from "../shared/site";
+import { applyTheme } from "../shared/theme";
+import { Show } from "./demo";
 import { Front } from "./front";
-import { Show } from "./show";
 
 /** Starts the front page. */
 export function startFront(root: HTMLElement): void {

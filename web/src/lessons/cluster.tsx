@@ -1,14 +1,14 @@
 import { useRef } from "preact/hooks";
 import type { ClientState, Frame, Offer } from "../engine/types";
-import { cutAround, Figure, Note } from "../figure/figure";
-import type { Layout } from "../figure/layout";
-import { isolated, majority } from "../front/story";
-import { type Point, px } from "../pure/geometry";
-import { presenter } from "../state/theme";
-import { useSize } from "../view/size";
-import { answerOf } from "./answers";
+import { isolated, majority } from "../front/narrator";
+import { cutAround, Figure, Note } from "../shared/figure/figure";
+import type { Layout } from "../shared/figure/layout";
+import { type Point, px } from "../shared/geometry";
+import { useSize } from "../shared/size";
+import { presenter } from "../shared/theme";
+import { type Guest, layOutLesson } from "./layout";
 import { Logs } from "./logs";
-import { type Guest, layOutLesson } from "./places";
+import { answerOf } from "./responses";
 
 interface ClusterProps {
   frame: Frame;

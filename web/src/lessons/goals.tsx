@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import type { Goal } from "../engine/types";
+import { Words } from "./prose";
 import type { LessonRun } from "./run";
-import { Words } from "./words";
 
 const signs = {
   done: "M4 12l5 5L19 6",

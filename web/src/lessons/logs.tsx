@@ -1,7 +1,7 @@
 import type { Entry, Member } from "../engine/types";
-import type { Layout } from "../figure/layout";
-import { px } from "../pure/geometry";
-import { termClass } from "../pure/term";
+import type { Layout } from "../shared/figure/layout";
+import { px } from "../shared/geometry";
+import { termClass } from "../shared/term";
 
 /** How many entries stand below a member. */
 const most = 3;

@@ -1,6 +1,6 @@
-import { Top } from "../front/top";
-import { termClass } from "../pure/term";
-import { addressOf } from "../site";
+import { addressOf } from "../shared/site";
+import { Top } from "../shared/site-header";
+import { termClass } from "../shared/term";
 import { lessons } from "./lessons";
 import { done } from "./progress";
 

@@ -1,18 +1,18 @@
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { meanings } from "../engine/properties";
 import type { Frame } from "../engine/types";
-import { addressOf } from "../site";
-import { openInLab } from "../state/leave";
-import { Announcer } from "../view/announcer";
+import { Announcer } from "../shared/announcer";
+import { openInLab } from "../shared/open-in-lab";
+import { addressOf } from "../shared/site";
 import { Cluster } from "./cluster";
 import { Goals } from "./goals";
-import { useKeys } from "./keys";
 import { lessons } from "./lessons";
 import { finish } from "./progress";
+import { Text, Words } from "./prose";
 import { Question } from "./question";
 import type { LessonRun, Step } from "./run";
+import { useKeys } from "./shortcuts";
 import type { LessonText } from "./texts";
-import { Text, Words } from "./words";
 
 interface PageProps {
   text: LessonText;

@@ -1,5 +1,5 @@
 import { signal } from "@preact/signals";
-import { store, stored } from "../state/stored";
+import { store, stored } from "../shared/storage";
 
 const key = "castaway.lessons";
 

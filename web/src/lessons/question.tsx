@@ -1,6 +1,6 @@
 import { useRef, useState } from "preact/hooks";
 import type { Question as Asked } from "../engine/types";
-import { Words } from "./words";
+import { Words } from "./prose";
 
 interface QuestionProps {
   question: Asked;

@@ -1,10 +1,10 @@
 import { batch, computed, signal } from "@preact/signals";
 import type { Frame, Goal, Offer } from "../engine/types";
-import { turns } from "../pure/pace";
-import { millisecond, second } from "../pure/time";
-import type { Player } from "../state/player";
-import { Walk } from "../state/walk";
-import type { Guest } from "./places";
+import { turns } from "../shared/playback/pacing";
+import type { Player } from "../shared/playback/player";
+import { Walk } from "../shared/playback/slow-motion";
+import { millisecond, second } from "../shared/time";
+import type { Guest } from "./layout";
 
 /** Where somebody is in a lesson: before the question, at a goal, or behind the last one. */
 export type Step = { at: "question" } | { at: "goal"; goal: number } | { at: "end" };

@@ -1,0 +1,39 @@
+import { Embed } from "../shared/embed-button";
+import { addressOf } from "../shared/site";
+
+const yourRaft = "https://github.com/castaway-kv/castaway/blob/main/docs/teach/your-raft.md";
+
+/** The ways into the rest of the site. */
+export function Doors() {
+  return (
+    <section class="doors">
+      <a class="door" href={addressOf("lessons")}>
+        <h2>Learn</h2>
+        <p>Raft in sixteen short lessons. In the last, you find a bug yourself.</p>
+      </a>
+      <a class="door" href={addressOf("lab")}>
+        <h2>Lab</h2>
+        <p>Every message, log and disk in your hands, forwards and back in time.</p>
+      </a>
+      <a class="door" href={addressOf("bugs")}>
+        <h2>Bugs</h2>
+        <p>Watch real bugs of etcd and other systems happen, and see why.</p>
+      </a>
+      <div class="door" id="test">
+        <h2>Test your own</h2>
+        <p>
+          Run your program with etcd's own client, against a cluster that breaks. Add your clone of Castaway
+          to your Go module, and import <code>etcdtest</code>:
+        </p>
+        <pre>
+          <i>$ </i>go work init . ~/castaway
+        </pre>
+        <p>
+          Or have you written Raft yourself? <a href={yourRaft}>Test it in three minutes</a>, and see what
+          breaks it.
+        </p>
+      </div>
+      <Embed title="Five computers agree on one number" />
+    </section>
+  );
+}

@@ -1,0 +1,265 @@
+import { useEffect, useRef, useState } from "preact/hooks";
+import type { Frame, Op, Problem, Watcher } from "../../engine/types";
+import type { Player } from "../../shared/playback/player";
+import { ready } from "../state/console-prefill";
+import { useOf, usePaced } from "../ui/frame-hooks";
+import { Panel, Title } from "../ui/panel";
+import { Request } from "../ui/request";
+import { CommandLine } from "./command-line";
+import { answer, exchanges, nextName, speakers, withClient, you } from "./transcript";
+
+/** Example commands. They only fill the input line, so that the person can read and change them. */
+const examples: readonly { word: string; text: string }[] = [
+  { word: "put", text: "put counter 5" },
+  { word: "get", text: "get counter" },
+  {
+    word: "txn",
+    text: `txn --compare 'value("counter") = "5"' --then 'put counter 6' --else 'get counter'`,
+  },
+];
+
+export interface ConsoleProps {
+  player: Player;
+  /** The member that receives the commands, 0 for the leader. */
+  member: number;
+  onMember: (member: number) => void;
+}
+
+/** A console for etcdctl's commands. The person chooses the client and the member. */
+export function Console({ player, member, onMember }: ConsoleProps) {
+  const input = useRef<HTMLInputElement>(null);
+  const [text, setText] = useState("");
+  const [chosen, setClient] = useState(you);
+  const [problem, setProblem] = useState<Problem | null>(null);
+  useOf(player, choices);
+  const frame = usePaced(player, chosen === you ? "console" : "time", "store");
+  const client = speakers(frame).includes(chosen) ? chosen : you;
+  const ops = exchanges(frame, client);
+  const name = frame.members.find((m) => m.id === member)?.name ?? "leader";
+  const send = async () => {
+    const command = text.trim();
+    if (command === "") return;
+    const refused = await player.act(`client ${client}@${name} ${command}`);
+    setProblem(refused ?? null);
+    if (refused) return;
+    // The user may have typed the next command while the engine was busy.
+    setText((current) => (current === text ? "" : current));
+    player.play();
+  };
+  const fill = (example: string) => {
+    setText(example);
+    input.current?.focus();
+  };
+  useEffect(() => {
+    if (ready.value === null) return;
+    fill(ready.value);
+    ready.value = null;
+  }, [ready.value]);
+  return (
+    <Panel
+      class="console"
+      label="Console"
+      folds="console"
+      bar={<Examples onPick={fill} />}
+      aside={
+        <>
+          <ClientSelect frame={frame} player={player} value={client} onChange={setClient} />
+          <MemberSelect frame={frame} value={member} onChange={onMember} />
+        </>
+      }
+    >
+      <Answers ops={ops} client={client} frame={frame} typed={useTyped(player, text)} />
+      {problem && (
+        <p class="problem" role="alert">
+          {problem.text}
+        </p>
+      )}
+      <CommandLine
+        player={player}
+        input={input}
+        text={text}
+        label={`Command from ${client} to ${name}`}
+        onText={setText}
+        onSend={() => void send()}
+        history={ops.map((op) => op.command ?? op.request)}
+      />
+    </Panel>
+  );
+}
+
+/** The options of the two selects as a text, which changes when they do. */
+function choices(frame: Frame): string {
+  return [...speakers(frame), ...frame.members.map((m) => `${m.name} ${m.role}`)].join();
+}
+
+function Examples({ onPick }: { onPick: (text: string) => void }) {
+  return (
+    <>
+      <Title label="Console" folds="console" />
+      <div class="examples">
+        {examples.map((example) => (
+          <button key={example.word} type="button" title={example.text} onClick={() => onPick(example.text)}>
+            {example.word}
+          </button>
+        ))}
+      </div>
+    </>
+  );
+}
+
+/** The value of the option that adds a client. */
+const another = "\0";
+
+interface ClientSelectProps {
+  frame: Frame;
+  player: Player;
+  value: string;
+  onChange: (client: string) => void;
+}
+
+/** Selects the client: "you", one of the scenario, or a new one. */
+function ClientSelect({ frame, player, value, onChange }: ClientSelectProps) {
+  const choose = async (name: string) => {
+    if (name !== another) {
+      onChange(name);
+      return;
+    }
+    const fresh = nextName(frame);
+    if (!(await player.edit(withClient(frame.scenario ?? "", fresh)))) onChange(fresh);
+  };
+  return (
+    <select
+      aria-label="Client"
+      title="Who sends the command"
+      value={value}
+      onChange={(event) => void choose(event.currentTarget.value)}
+    >
+      {speakers(frame).map((name) => (
+        <option key={name} value={name}>
+          {name}
+        </option>
+      ))}
+      <option value={another}>add a client</option>
+    </select>
+  );
+}
+
+interface SelectProps {
+  frame: Frame;
+  value: number;
+  onChange: (member: number) => void;
+}
+
+function MemberSelect({ frame, value, onChange }: SelectProps) {
+  return (
+    <label class="pick">
+      → <span class="unseen">Send to</span>
+      <select value={value} onChange={(event) => onChange(Number(event.currentTarget.value))}>
+        <option value="0">leader</option>
+        {frame.members.map((m) => (
+          <option key={m.id} value={`${m.id}`}>
+            {m.name}
+            {m.role === "leader" ? " leader" : m.role === "down" ? " crashed" : ""}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+}
+
+interface AnswersProps {
+  ops: Op[];
+  client: string;
+  frame: Frame;
+  /** The transaction that is being typed, or "". */
+  typed: string;
+}
+
+/** Requests and answers, and what is being typed. It scrolls to the newest one. */
+function Answers({ ops, client, frame, typed }: AnswersProps) {
+  const box = useRef<HTMLDivElement>(null);
+  const newest = ops.at(-1);
+  const watches = frame.store.watchers.filter((w) => w.client === client);
+  const name = (member: number) => frame.members.find((m) => m.id === member)?.name ?? "";
+  useEffect(() => {
+    if (box.current) box.current.scrollTop = box.current.scrollHeight;
+  }, [ops.length, newest?.outcome, newest?.answer, watches.map((w) => `${w.span} ${w.heard}`).join(), typed]);
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by keyboard.
+    <div class="answers" ref={box} role="log" aria-label="Answers" tabIndex={0}>
+      {ops.length === 0 && watches.length === 0 && (
+        <p class="empty">
+          {client === you
+            ? "put writes a key, get reads it, txn checks a condition first."
+            : `${client} has not sent anything yet.`}
+        </p>
+      )}
+      {ops.map((op) => (
+        <Exchange key={op.id} op={op} to={name(op.member)} />
+      ))}
+      {watches.map((watch) => (
+        <Watch key={watch.span} watch={watch} to={name(watch.member)} />
+      ))}
+      {typed !== "" && (
+        <div class="typed" aria-hidden="true">
+          <Request text={typed} />
+        </div>
+      )}
+    </div>
+  );
+}
+
+function Exchange({ op, to }: { op: Op; to: string }) {
+  return (
+    <div class={`exchange ${op.outcome}`}>
+      <div class="request">
+        <b>
+          {op.client || you} → {to}
+        </b>{" "}
+        <Request text={op.request} outcome={op.outcome} />
+      </div>
+      <div class="answer">{answer(op)}</div>
+    </div>
+  );
+}
+
+/** An open watch with its last changes. It stands below all answers, because more can follow. */
+function Watch({ watch, to }: { watch: Watcher; to: string }) {
+  const { client, span, changes, heard } = watch;
+  const earlier = heard - changes.length;
+  return (
+    <div class="watching">
+      <div class="request">
+        <b>
+          {client} → {to}
+        </b>{" "}
+        watch {span}
+      </div>
+      <div class="answer">
+        {earlier > 0 && <div class="soft">{earlier} earlier</div>}
+        {changes.map((change) => (
+          <div key={change}>{change}</div>
+        ))}
+        {heard === 0 && "no change yet"}
+      </div>
+    </div>
+  );
+}
+
+/** The transaction that is being typed, in the words of Op.request; "" if there is none or it is not complete. */
+function useTyped(player: Player, text: string): string {
+  const [words, setWords] = useState("");
+  useEffect(() => {
+    let gone = false;
+    const ask = async () => {
+      const { frame } = await player.ask({ kind: "complete", text });
+      if (!gone) setWords(frame?.typed ?? "");
+    };
+    if (/^\s*txn\s/.test(text)) void ask();
+    else setWords("");
+    return () => {
+      gone = true;
+    };
+  }, [text, player]);
+  return words;
+}

@@ -1,0 +1,54 @@
+import { useState } from "preact/hooks";
+import type { Line } from "../../engine/types";
+import { shownLines } from "../../shared/event-log";
+import type { Player } from "../../shared/playback/player";
+import { clock } from "../../shared/time";
+import { usePaced } from "../ui/frame-hooks";
+import { Panel } from "../ui/panel";
+
+/** The newest important events, the last one at the top. Each has a button that goes to its time. */
+export function Story({ player }: { player: Player }) {
+  const { story } = usePaced(player, "story");
+  const [all, setAll] = useState(false);
+  const lines = shownLines(story, all);
+  // Numbers lines with the same time, so that their keys stay the same when older lines disappear.
+  const nth = (time: number, i: number) => lines.findLastIndex((l) => l.line.time === time) - i;
+  return (
+    <Panel
+      class="story"
+      label="Story"
+      folds="story"
+      aside={
+        <button
+          type="button"
+          class="small"
+          title="Show every request, not only the newest ones"
+          aria-pressed={all}
+          onClick={() => setAll(!all)}
+        >
+          every request
+        </button>
+      }
+    >
+      <div class="story-list">
+        <ol aria-label="Newest events first">
+          {lines.map(({ line, before }, i) => (
+            <li key={`${line.time} ${nth(line.time, i)}`} class={line.kind}>
+              <button type="button" title="Go to this moment" onClick={() => void player.seek(line.time)}>
+                {clock(line.time)}
+              </button>{" "}
+              {line.text}
+              {before > 0 && <p class="before">{earlier(line, before)}</p>}
+            </li>
+          ))}
+        </ol>
+      </div>
+      {story.length === 0 && <p class="empty">Nothing has happened yet.</p>}
+    </Panel>
+  );
+}
+
+function earlier({ kind }: Line, count: number): string {
+  const word = kind === "refused" ? "refusal" : "answer";
+  return `and ${count} earlier ${word}${count === 1 ? "" : "s"}`;
+}

@@ -1,0 +1,83 @@
+import type { Lease, Member, Watcher } from "../../engine/types";
+import { px } from "../../shared/geometry";
+import { duration } from "../../shared/time";
+
+/** The leases, and when each expires if nobody keeps it alive. */
+export function Leases({ leases }: { leases: Lease[] }) {
+  if (leases.length === 0) return <p class="empty">No leases.</p>;
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by keyboard.
+    <section class="scroll" tabIndex={0} aria-label="Leases">
+      <table class="plain leases">
+        <thead>
+          <tr>
+            <th scope="col">lease</th>
+            <th scope="col">remaining</th>
+            <th scope="col">keys</th>
+          </tr>
+        </thead>
+        <tbody>
+          {leases.map((lease) => (
+            <tr key={lease.id}>
+              <td title={lease.id}>{lease.id}</td>
+              <td>
+                <Remaining lease={lease} />
+              </td>
+              <td title={lease.keys.join(" ")}>{lease.keys.join(" ") || "none"}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </section>
+  );
+}
+
+function Remaining({ lease }: { lease: Lease }) {
+  if (lease.remaining < 0) return <>waits for a leader (of {duration(lease.ttl)})</>;
+  const part = lease.ttl > 0 ? Math.min(1, lease.remaining / lease.ttl) : 0;
+  return (
+    <span class="remaining">
+      <svg width="48" height="8" viewBox="0 0 48 8" aria-hidden="true">
+        <rect class="rest-ground" x=".5" y=".5" width="47" height="7" />
+        <rect class="rest" width={px(48 * part)} height="8" />
+      </svg>
+      {duration(lease.remaining)} of {duration(lease.ttl)}
+    </span>
+  );
+}
+
+/** The watches of clients, and whether each is up to date. */
+export function Watchers({ watchers, members }: { watchers: Watcher[]; members: Member[] }) {
+  if (watchers.length === 0) return <p class="empty">No watches.</p>;
+  const name = (id: number) => members.find((m) => m.id === id)?.name ?? "nobody";
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by keyboard.
+    <section class="scroll" tabIndex={0} aria-label="Watchers">
+      <table class="plain">
+        <thead>
+          <tr>
+            <th scope="col">client</th>
+            <th scope="col">member</th>
+            <th scope="col">keys</th>
+            <th scope="col">next</th>
+            <th scope="col">events</th>
+          </tr>
+        </thead>
+        <tbody>
+          {watchers.map((w) => (
+            <tr key={`${w.client} ${w.member} ${w.span}`}>
+              <td title={w.client}>{w.client}</td>
+              <td>{name(w.member)}</td>
+              <td title={w.span}>{w.span}</td>
+              <td>
+                {w.next}
+                {w.lags && <span class="just">lags</span>}
+              </td>
+              <td>{w.heard}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </section>
+  );
+}

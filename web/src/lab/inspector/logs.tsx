@@ -1,0 +1,142 @@
+import { useRef } from "preact/hooks";
+import type { Member } from "../../engine/types";
+import type { Player } from "../../shared/playback/player";
+import { useMedia, useSize } from "../../shared/size";
+import { termClass } from "../../shared/term";
+import { Deferred } from "../ui/deferred";
+import { Memo } from "../ui/memo";
+
+/** The number of columns, and the number on wide screens. */
+const fewColumns = 7;
+const manyColumns = 10;
+
+/** The widths in the style sheet, in pixels: of the column of names, of a cell's frame, and of a letter. */
+const namesWidth = 64;
+const cellFrame = 15;
+const letterWidth = 6.6;
+
+/** The number of rows, including the header, that are rendered in one animation frame. */
+const rowsAtOnce = 2;
+
+/** All logs, aligned by index, so that differences are visible. */
+export function Logs({ members, player }: { members: Member[]; player: Player }) {
+  const box = useRef<HTMLElement>(null);
+  const { width } = useSize(box, { width: 464, height: 0 });
+  const indexes = shownIndexes(members, useMedia("(min-width: 1700px)") ? manyColumns : undefined);
+  const letters = Math.round(((width - namesWidth) / indexes.length - cellFrame) / letterWidth);
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by keyboard.
+    <section class="scroll logs" ref={box} tabIndex={0} aria-label="Logs by index">
+      <div class="laid" style={{ height: `${24 + 27 * members.length}px` }}>
+        <table>
+          <thead>
+            <tr>
+              <td />
+              {indexes.map((index, i) => (
+                // The key is the column, so that only the text changes when the logs grow.
+                <th key={i} scope="col">
+                  {index}
+                </th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {members.map((member, i) => (
+              <Deferred key={member.id} player={player} by={Math.floor((i + 1) / rowsAtOnce)}>
+                {() => (
+                  <tr>
+                    <th scope="row">
+                      {member.name} <span class={`role-mark ${member.role}`}>{roleMark(member)}</span>
+                    </th>
+                    {indexes.map((index, k) => (
+                      <Cell key={k} member={member} index={index} letters={letters} />
+                    ))}
+                  </tr>
+                )}
+              </Deferred>
+            ))}
+          </tbody>
+        </table>
+      </div>
+    </section>
+  );
+}
+
+/** The indexes to show: the newest ones of all members. Short logs leave empty columns. */
+export function shownIndexes(members: Member[], columns = fewColumns): number[] {
+  const all = members.flatMap((m) => m.log.map((e) => e.index));
+  const start = all.length === 0 ? 1 : Math.max(Math.min(...all), Math.max(...all) - columns + 1);
+  return Array.from({ length: columns }, (_, i) => start + i);
+}
+
+/** A letter for the role. Followers have none. */
+function roleMark(member: Member): string {
+  switch (member.role) {
+    case "leader":
+      return member.cutOff ? "L?" : "L";
+    case "candidate":
+    case "pre-candidate":
+      return "C";
+    case "down":
+      return "×";
+    case "follower":
+      return "";
+  }
+}
+
+function Cell({ member, index, letters }: { member: Member; index: number; letters: number }) {
+  const entry = member.log.find((e) => e.index === index);
+  const committed = index <= member.commit;
+  const durable = index <= member.durable;
+  const packed = index <= member.snapshotIndex;
+  return (
+    <Memo deps={[entry, committed, durable, packed, letters]}>
+      {() => {
+        if (!entry) {
+          return packed ? (
+            <td class="cell in-snapshot" title="in the snapshot">
+              snap
+            </td>
+          ) : (
+            <td />
+          );
+        }
+        const state = `${committed ? ", committed" : ""}${durable ? ", durable" : ""}`;
+        return (
+          <td
+            class={`cell ${termClass(entry.term)}${committed ? " committed" : ""}${durable ? " on-disk" : ""}`}
+            title={`index ${entry.index}, term ${entry.term}${state}: ${entry.detail}`}
+          >
+            <sup>{entry.term}</sup>
+            {clip(entry.label, letters)}
+          </td>
+        );
+      }}
+    </Memo>
+  );
+}
+
+/**
+ * Shortens a label, but keeps its value, because that distinguishes entries. The style sheet could do it too, but browsers
+ * are slower with many clipped elements.
+ */
+export function clip(label: string, letters: number): string {
+  if (label.length <= letters) return label;
+  const value = label.includes("=") ? label.slice(label.lastIndexOf("=")) : "";
+  return `${label.slice(0, Math.max(0, letters - value.length - 1))}…${value}`;
+}
+
+/** The meaning of the marks at an entry. */
+export function LogsKey() {
+  return (
+    <span class="key-words">
+      <span class="term-key">
+        <span class="key-mark term-mark">
+          <sup>t</sup>
+        </span>{" "}
+        term{" "}
+      </span>
+      <span class="key-mark framed" /> committed <span class="key-mark lined" /> durable
+    </span>
+  );
+}

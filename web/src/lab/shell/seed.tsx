@@ -1,0 +1,40 @@
+import { useEffect, useState } from "preact/hooks";
+import type { Frame } from "../../engine/types";
+import type { Player } from "../../shared/playback/player";
+import { say } from "../state/notice";
+import { sentence } from "../state/open-scenario";
+
+/** The seed, which determines all random choices. Another seed gives another run of the same scenario. */
+export function Seed({ frame, player }: { frame: Frame; player: Player }) {
+  const [text, setText] = useState(frame.seed);
+  useEffect(() => setText(frame.seed), [frame.seed]);
+  const apply = async () => {
+    if (text === frame.seed) return;
+    const problem = await player.edit(withSeed(frame.scenario ?? "", text));
+    if (problem) {
+      say(sentence(problem));
+      setText(frame.seed);
+    }
+  };
+  return (
+    <label class="pill seed wide" title="Another seed gives another run of the same scenario">
+      seed{" "}
+      <input
+        type="text"
+        inputMode="numeric"
+        size={Math.max(3, text.length)}
+        maxLength={20}
+        value={text}
+        onInput={(event) => setText(event.currentTarget.value.replace(/\D/g, ""))}
+        onChange={() => void apply()}
+      />
+    </label>
+  );
+}
+
+/** Replaces the seed in a scenario, or adds one after the first line. */
+export function withSeed(scenario: string, seed: string): string {
+  const line = `seed ${seed}`;
+  if (/^seed\s.*$/m.test(scenario)) return scenario.replace(/^seed\s.*$/m, line);
+  return scenario.replace(/^castaway\s.*$/m, (first) => `${first}\n${line}`);
+}

@@ -1,0 +1,105 @@
+import { useRef, useState } from "preact/hooks";
+import type { Player } from "../../shared/playback/player";
+import { clock } from "../../shared/time";
+import { sentence } from "../state/open-scenario";
+import { inSeconds } from "../state/url-params";
+import { Dialog } from "../ui/dialog";
+import { usePaced } from "../ui/frame-hooks";
+
+/** Creates a link to the run. The link contains the whole run; nothing is stored on a server. */
+export function Share({ player }: { player: Player }) {
+  const { time } = usePaced(player); // sharing pauses, and then this is updated
+  const [open, setOpen] = useState(false);
+  const [link, setLink] = useState("");
+  const [problem, setProblem] = useState("");
+  const make = async () => {
+    player.pause();
+    setLink("");
+    setProblem("");
+    setOpen(true);
+    const answer = await player.ask({ kind: "share" });
+    if (answer.problem) setProblem(sentence(answer.problem));
+    else setLink(answer.frame?.link ?? "");
+  };
+  return (
+    <>
+      <button type="button" id="share-button" class="pill" onClick={() => void make()}>
+        Share
+      </button>
+      <Dialog open={open} title="Share this run" onClose={() => setOpen(false)}>
+        {problem !== "" && (
+          <p class="problem" role="alert">
+            {problem}
+          </p>
+        )}
+        {problem === "" && link === "" && <p>Creating the link …</p>}
+        {link !== "" && <Link link={link} time={time} />}
+      </Dialog>
+    </>
+  );
+}
+
+/** The link with its options. */
+function Link({ link, time }: { link: string; time: number }) {
+  const field = useRef<HTMLTextAreaElement>(null);
+  const [here, setHere] = useState(true);
+  const [hide, setHide] = useState(false);
+  const [result, setResult] = useState("");
+  const whole = address(link, here ? time : null, hide);
+  const copy = async () => setResult(await copied(whole, field.current));
+  return (
+    <>
+      <p>
+        The link contains the whole run, including your actions. Everyone who opens it sees exactly the same
+        run.
+      </p>
+      <textarea
+        ref={field}
+        class="link"
+        aria-label="Link"
+        readOnly
+        rows={4}
+        value={whole}
+        onFocus={(event) => event.currentTarget.select()}
+      />
+      <label class="check">
+        <input type="checkbox" checked={here} onChange={(event) => setHere(event.currentTarget.checked)} />
+        start at {clock(time)}
+      </label>
+      <label class="check">
+        <input type="checkbox" checked={hide} onChange={(event) => setHide(event.currentTarget.checked)} />
+        hide the text of the scenario
+      </label>
+      <p>
+        <button type="button" class="primary" onClick={() => void copy()}>
+          Copy
+        </button>{" "}
+        <span role="status">{result}</span>
+      </p>
+    </>
+  );
+}
+
+/** The link as an address of this page. */
+function address(link: string, at: number | null, hide: boolean): string {
+  const { origin, pathname, protocol, href } = location;
+  const page = protocol === "file:" ? href.replace(/[?#].*$/, "") : `${origin}${pathname}`;
+  const fragment = link.replace(/^[^#]*/, "");
+  return [
+    `${page}${fragment}`,
+    ...(at === null ? [] : [`at=${inSeconds(at)}`]),
+    ...(hide ? ["hide=scenario"] : []),
+  ].join("&");
+}
+
+/** Copies a text. If the browser forbids that, it selects the text, so that the person can copy it. */
+async function copied(text: string, field: HTMLTextAreaElement | null): Promise<string> {
+  try {
+    await navigator.clipboard.writeText(text);
+    return "Copied.";
+  } catch {
+    field?.focus();
+    field?.select();
+    return "The browser does not allow the page to copy it. Press Ctrl C.";
+  }
+}

@@ -1,0 +1,50 @@
+import type { Member, MemberKind } from "../../engine/types";
+import { millisecond, second } from "../../shared/time";
+
+/** A short note about something unusual at a member. */
+export interface Badge {
+  text: string;
+  tone: "bad" | "odd" | "quiet";
+}
+
+const kinds: Record<MemberKind, string> = {
+  voter: "",
+  learner: "learner",
+  joining: "joining",
+  leaving: "leaving",
+  outsider: "not a member",
+};
+
+/** Smaller deviations of a clock are not shown. In nanoseconds and in millionths. */
+const offsetShown = 10 * millisecond;
+const rateShown = 1000;
+
+/** The badges of a member, the most serious first. */
+export function badges(m: Member): Badge[] {
+  const list: Badge[] = [];
+  const add = (text: string, tone: Badge["tone"]) => text !== "" && list.push({ text, tone });
+  if (m.paused) add("paused", "bad");
+  add(m.lost ? "lost data" : "", "bad");
+  add(m.diskState ? `disk ${m.diskState}` : "", "bad");
+  add(m.role === "follower" && m.kind === "learner" ? "" : kinds[m.kind], "odd");
+  add(clockWords(m), "odd");
+  return list;
+}
+
+function clockWords(m: Pick<Member, "clockOffset" | "clockRate">): string {
+  if (Math.abs(m.clockRate) >= rateShown) return `clock ${rateWords(m.clockRate)}`;
+  if (Math.abs(m.clockOffset) >= offsetShown) return `clock ${offsetWords(m.clockOffset)}`;
+  return "";
+}
+
+/** "+500 ms", "−2.5 s". */
+export function offsetWords(offset: number): string {
+  const size = Math.abs(offset);
+  const words = size < second ? `${Math.round(size / millisecond)} ms` : `${Math.round(size / 1e8) / 10} s`;
+  return `${offset < 0 ? "−" : "+"}${words}`;
+}
+
+/** The speed of a clock: "× 1.5" for one that gains 500,000 millionths. */
+export function rateWords(rate: number): string {
+  return `× ${Math.round((1 + rate / 1e6) * 1000) / 1000}`;
+}

@@ -1,0 +1,55 @@
+import type { RefObject } from "preact";
+import { useState } from "preact/hooks";
+import { memberAt, type Point, type Ring } from "../../shared/geometry";
+
+/** A line that the person draws from a member to the pointer. */
+export interface Drag {
+  from: number;
+  to: Point;
+  /** The member under the pointer, 0 for none. */
+  over: number;
+}
+
+/** A shorter movement of the pointer is a click. In pixels. */
+const slack = 8;
+
+/** Lets the person draw a line from one member to another with the pointer. */
+export function useDrag(
+  picture: RefObject<HTMLElement | null>,
+  ring: Ring,
+  onLink: (between: [number, number], at: Point) => void,
+) {
+  const [drag, setDrag] = useState<Drag | null>(null);
+  const start = (event: PointerEvent) => {
+    const member = (event.target as Element).closest("[data-member]")?.getAttribute("data-member");
+    const box = picture.current?.getBoundingClientRect();
+    if (!member || !box || event.button !== 0) return;
+    const from = Number(member);
+    const begin = { x: event.clientX, y: event.clientY };
+    const scale = box.width / ring.width;
+    const at = (e: PointerEvent): Point => ({
+      x: (e.clientX - box.x) / scale,
+      y: (e.clientY - box.y) / scale,
+    });
+    const far = (e: PointerEvent) => Math.hypot(e.clientX - begin.x, e.clientY - begin.y) > slack;
+    let moved = false;
+    const move = (e: PointerEvent) => {
+      moved ||= far(e);
+      if (!moved) return;
+      const over = memberAt(ring, at(e));
+      setDrag({ from, to: at(e), over: over === from ? 0 : over });
+    };
+    const end = (e: PointerEvent) => {
+      document.removeEventListener("pointermove", move);
+      document.removeEventListener("pointerup", end);
+      document.removeEventListener("pointercancel", end);
+      setDrag(null);
+      const over = memberAt(ring, at(e));
+      if (e.type === "pointerup" && moved && over !== 0 && over !== from) onLink([from, over], at(e));
+    };
+    document.addEventListener("pointermove", move);
+    document.addEventListener("pointerup", end);
+    document.addEventListener("pointercancel", end);
+  };
+  return { drag, start };
+}

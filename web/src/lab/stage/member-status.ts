@@ -1,0 +1,48 @@
+import type { Member } from "../../engine/types";
+import { badges } from "./badges";
+
+/** The role in one short word. For a dead member or a learner, that is more important than its role in Raft. */
+export function roleWord(
+  m: Pick<Member, "role" | "cutOff"> & Partial<Pick<Member, "kind" | "dead">>,
+): string {
+  if (m.dead !== undefined) return "dead";
+  switch (m.role) {
+    case "leader":
+      return m.cutOff ? "leader?" : "leader";
+    case "pre-candidate":
+      return "pre-vote";
+    case "down":
+      return "crashed";
+    case "candidate":
+      return "candidate";
+    case "follower":
+      return m.kind === "learner" ? "learner" : "follower";
+  }
+}
+
+/** Describes everything that the picture shows of a member. */
+export function sentence(m: Member): string {
+  const rest = badges(m).map((b) => `, ${b.text}`);
+  if (m.role === "down") return [visible(m), `, its disk holds ${m.durable} entries`, ...rest].join("");
+  const off = m.cutOff ? ", cut off from the majority" : "";
+  return [visible(m), off, `, log up to ${m.last}, committed up to ${m.commit}`, ...rest].join("");
+}
+
+/** The visible words. The name for screen readers must begin with them. */
+function visible(m: Member): string {
+  return `${m.name} ${roleWord(m)} term ${m.term}`;
+}
+
+/** The maximum number of members on the ring, which is also the maximum in a cluster. */
+const mostStanding = 9;
+
+/**
+ * The members on the ring: all members of the cluster, and the newest removed ones
+ * that still run, if there is room.
+ */
+export function standing(members: Member[]): Member[] {
+  const room = mostStanding - members.filter((m) => m.kind !== "outsider").length;
+  const running = members.filter((m) => m.kind === "outsider" && m.role !== "down");
+  const shown = new Set(running.slice(Math.max(0, running.length - Math.max(0, room))));
+  return members.filter((m) => m.kind !== "outsider" || shown.has(m));
+}

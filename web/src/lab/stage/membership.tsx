@@ -1,0 +1,56 @@
+import type { Membership } from "../../engine/types";
+import type { Player } from "../../shared/playback/player";
+import { usePaced } from "../ui/frame-hooks";
+import { standing } from "./member-status";
+import type { Open } from "./menu-triggers";
+
+/** The members of the newest configuration, and a button for the menu of the cluster. */
+export function MembershipLine({ player, onOpen }: { player: Player; onOpen: Open }) {
+  const frame = usePaced(player, "membership");
+  const shown = standing(frame.members);
+  const gone = frame.members.filter((m) => !shown.includes(m));
+  const name = (id: number) => frame.members.find((m) => m.id === id)?.name ?? `S${id}`;
+  return (
+    <div class="membership">
+      <p>
+        {membershipWords(frame.membership, name)}
+        {!frame.membership.committed && <span class="uncommitted">not committed</span>}
+      </p>
+      {gone.length > 0 && (
+        <span class="gone">
+          removed:
+          {gone.map((m) => (
+            <button
+              key={m.id}
+              type="button"
+              class="small"
+              aria-haspopup="menu"
+              onClick={(event) => onOpen({ kind: "member", id: m.id }, event.currentTarget)}
+            >
+              {m.name}
+            </button>
+          ))}
+        </span>
+      )}
+      <button
+        type="button"
+        class="small"
+        aria-haspopup="menu"
+        onClick={(event) => onOpen({ kind: "cluster" }, event.currentTarget)}
+      >
+        Change cluster
+      </button>
+    </div>
+  );
+}
+
+/** Describes a configuration: "S1 S2 S3 vote, majority 2; learning: S4". */
+export function membershipWords(m: Membership, name: (id: number) => string): string {
+  const list = (ids: number[]) => ids.map(name).join(" ");
+  const majority = (ids: number[]) => Math.floor(ids.length / 2) + 1;
+  const votes = m.joint
+    ? `joint: ${majority(m.outgoing)} of ${list(m.outgoing)} and ${majority(m.voters)} of ${list(m.voters)}`
+    : `${list(m.voters)} ${m.voters.length === 1 ? "votes" : "vote"}, majority ${majority(m.voters)}`;
+  const learners = m.learners.length > 0 ? `; learning: ${list(m.learners)}` : "";
+  return votes + learners;
+}

@@ -1,0 +1,109 @@
+import type { Arrow, Frame, Message } from "../../engine/types";
+import { Glyph } from "../../shared/glyph";
+import { clock, duration } from "../../shared/time";
+import type { Open } from "./menu-triggers";
+import { PointMark } from "./spacetime";
+import { messageTitle } from "./target-menu";
+
+/** The messages in flight as a list, the next to arrive first, for people who can't see or click them in the picture. */
+export function Flight({ frame, onOpen }: { frame: Frame; onOpen: Open }) {
+  const sorted = [...frame.messages].sort((a, b) => a.arrives - b.arrives || a.id - b.id);
+  return (
+    <ul class="flight" aria-label="Messages in flight">
+      {sorted.map((m) => (
+        <li key={m.id}>
+          <MessageLine
+            frame={frame}
+            kind="message"
+            message={m}
+            label={m.label}
+            when={when(m, frame.time)}
+            onOpen={onOpen}
+          />
+        </li>
+      ))}
+      {sorted.length === 0 && <li class="empty">No messages are in flight.</li>}
+    </ul>
+  );
+}
+
+/** The maximum number of past messages in the list. */
+const mostPast = 200;
+
+/** The contents of the space-time diagram as a list, the newest first. The lines open the same menus as the diagram. */
+export function Past({
+  frame,
+  onOpen,
+  onSeek,
+}: {
+  frame: Frame;
+  onOpen: Open;
+  onSeek: (time: number) => void;
+}) {
+  const { arrows, points } = frame.spaceTime ?? { arrows: [], points: [] };
+  const lines = [
+    ...points.map((point) => ({ time: point.time, point, arrow: null })),
+    ...arrows
+      .filter((a) => !a.flying)
+      .slice(-mostPast)
+      .map((arrow) => ({ time: arrow.arrived, point: null, arrow })),
+  ].sort((a, b) => b.time - a.time);
+  return (
+    <ul class="flight" aria-label="What happened, newest first">
+      {lines.map(({ time, point, arrow }, i) => (
+        <li key={arrow ? arrow.id : `${time} ${i}`}>
+          {arrow ? (
+            <MessageLine
+              frame={frame}
+              kind="arrow"
+              message={arrow}
+              label={arrow.dropped ? `${arrow.label} (${arrow.dropped})` : arrow.label}
+              when={clock(time)}
+              onOpen={onOpen}
+            />
+          ) : (
+            <button type="button" title="Go to this moment" onClick={() => onSeek(time)}>
+              <svg width="28" height="22" viewBox="-14 -11 28 22" aria-hidden="true">
+                <PointMark kind={point.kind} />
+              </svg>
+              <span>{point.text}</span>
+              <span class="quiet">{clock(time)}</span>
+            </button>
+          )}
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+interface MessageLineProps {
+  frame: Frame;
+  /** Whether the message is in flight, or is an arrow of the past. */
+  kind: "message" | "arrow";
+  message: Message | Arrow;
+  label: string;
+  when: string;
+  onOpen: Open;
+}
+
+/** One message of a list. It opens the menu of the message. */
+function MessageLine({ frame, kind, message, label, when, onOpen }: MessageLineProps) {
+  return (
+    <button
+      type="button"
+      aria-haspopup="menu"
+      onClick={(event) => onOpen({ kind, id: message.id }, event.currentTarget)}
+    >
+      <svg width="28" height="22" viewBox="-14 -11 28 22" aria-hidden="true">
+        <Glyph message={message} />
+      </svg>
+      <span>{messageTitle(frame, message)}</span>
+      <span class="quiet">{label}</span>
+      <span class="quiet">{when}</span>
+    </button>
+  );
+}
+
+function when(m: Message, now: number): string {
+  return m.lost ? "lost: the link is cut" : `arrives in ${duration(m.arrives - now)}`;
+}

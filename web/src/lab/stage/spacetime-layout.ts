@@ -1,0 +1,116 @@
+import type { Arrow, Frame } from "../../engine/types";
+import type { Point } from "../../shared/geometry";
+import { millisecond, second } from "../../shared/time";
+
+/** The spans of time that can be shown. */
+export const windows: readonly { label: string; value: number }[] = [
+  { label: "20 ms", value: 20 * millisecond },
+  { label: "50 ms", value: 50 * millisecond },
+  { label: "100 ms", value: 100 * millisecond },
+  { label: "200 ms", value: 200 * millisecond },
+  { label: "500 ms", value: 500 * millisecond },
+  { label: "1 s", value: second },
+  { label: "2 s", value: 2 * second },
+  { label: "5 s", value: 5 * second },
+];
+
+/** The layout of the space-time diagram. Time runs downwards, and the playhead is at the lower end once the run is long enough. */
+export interface Sheet {
+  width: number;
+  height: number;
+  top: number;
+  bottom: number;
+  /** The times at the top and at the bottom. At the beginning of a run, the bottom is in the future. */
+  from: number;
+  until: number;
+  /** The playhead. */
+  now: number;
+  /**
+   * A time at or before `from` that seldom changes. Elements are placed relative to it, so
+   * that they stay the same while the whole diagram moves up.
+   */
+  origin: number;
+  /** The distance between the tracks of members. */
+  pitch: number;
+  members: Map<number, number>;
+  clients: Map<string, number>;
+}
+
+const axis = 58;
+const head = 56;
+const foot = 12;
+/** The width of a client's track in relation to a member's. */
+const clientPart = 0.6;
+
+/** Lays out the tracks of the members and, to their right, those of the clients. */
+export function sheet(frame: Frame, clients: string[], span: number, width: number, height: number): Sheet {
+  const ids = frame.members.map((m) => m.id);
+  const pitch = Math.min(150, (width - axis - 8) / Math.max(1, ids.length + clients.length * clientPart));
+  const firstClient = axis + pitch * ids.length;
+  return {
+    width,
+    height,
+    top: head,
+    bottom: Math.max(head + 1, height - foot),
+    from: Math.max(0, frame.time - span),
+    until: Math.max(span, frame.time),
+    now: frame.time,
+    origin: Math.floor(Math.max(0, frame.time - span) / span) * span,
+    pitch,
+    members: new Map(ids.map((id, i) => [id, axis + pitch * (i + 0.5)])),
+    clients: new Map(clients.map((name, i) => [name, firstClient + pitch * clientPart * (i + 0.5)])),
+  };
+}
+
+/** Converts a length of time to pixels. */
+export function timeToHeight(s: Sheet, time: number): number {
+  return (time / (s.until - s.from)) * (s.bottom - s.top);
+}
+
+/** The distance of a time from the origin, in pixels. */
+export function depth(s: Sheet, time: number): number {
+  return timeToHeight(s, time - s.origin);
+}
+
+/** The distance of the origin from the upper end of the diagram, in pixels. */
+export function risen(s: Sheet): number {
+  return timeToHeight(s, s.from - s.origin);
+}
+
+/** The vertical place of a time. */
+export function timeToY(s: Sheet, time: number): number {
+  return s.top + timeToHeight(s, time - s.from);
+}
+
+/** The path of a message as far as it has come, relative to the origin; null if one of its ends has no track. */
+export function arrowWay(s: Sheet, arrow: Arrow): { from: Point; to: Point } | null {
+  const track = (id: number) => (id === 0 ? s.clients.get(arrow.client ?? "") : s.members.get(id));
+  const [a, b] = [track(arrow.from), track(arrow.to)];
+  if (a === undefined || b === undefined) return null;
+  const whole = Math.max(1, arrow.arrived - arrow.sent);
+  const came = arrow.flying ? (s.now - arrow.sent) / whole : arrow.halfway ? between(s, a, b) : 1;
+  return {
+    from: { x: a, y: depth(s, arrow.sent) },
+    to: { x: a + (b - a) * came, y: depth(s, arrow.flying ? s.now : arrow.arrived) },
+  };
+}
+
+/** About half of the way from one track to another, but not on a third: a message lost there seems to end at its member. */
+function between(s: Sheet, a: number, b: number): number {
+  const tracks = Math.round(Math.abs(b - a) / s.pitch);
+  return tracks > 0 && tracks % 2 === 0 ? 0.5 - 0.5 / tracks : 0.5;
+}
+
+/** The round times to label on the axis, at least 44 pixels apart. */
+export function timeMarks(s: Sheet): number[] {
+  const most = Math.max(1, Math.floor((s.bottom - s.top) / 44));
+  const span = s.until - s.from;
+  let step = 1000;
+  for (let power = 1000; span / step > most; power *= 10) {
+    step = [1, 2, 5, 10].map((n) => n * power).find((n) => span / n <= most) ?? power * 10;
+  }
+  const first = Math.max(0, Math.ceil(s.from / step) * step);
+  const found: number[] = [];
+  for (let time = first; time <= s.now; time += step) found.push(time);
+  return found;
+}

@@ -1,0 +1,105 @@
+import { signal } from "@preact/signals";
+
+/** A scenario that comes with the page. */
+export interface Scenario {
+  name: string;
+  title: string;
+  text: string;
+}
+
+/** The scenarios of one topic. */
+export interface Topic {
+  title: string;
+  scenarios: readonly Scenario[];
+}
+
+const runs = load(
+  import.meta.glob<string>("../../../../examples/*.scenario", {
+    query: "?raw",
+    import: "default",
+    eager: true,
+  }),
+);
+
+const stories = load(
+  import.meta.glob<string>("../../../../examples/bugs/*.scenario", {
+    query: "?raw",
+    import: "default",
+    eager: true,
+  }),
+);
+
+/** The topics with the names of their scenarios, in the recommended order. */
+const order: readonly [string, string][] = [
+  ["Start here", "cas-counter front first-lesson calm compare-and-swap split-minority"],
+  [
+    "Elections and logs",
+    "log-replication figure-7 figure-8 figure-8e before-and-after-commit leadership-transfer member-returns member-returns-paper election-aborts-request four-against-three",
+  ],
+  ["Paused and stuck members", "paused-leader stalled-minority waiting-for-a-leader standing-still"],
+  [
+    "The network",
+    "flapping-link partial-partition partial-partition-paper ring three-islands rough-network messages-by-hand",
+  ],
+  [
+    "Membership and snapshots",
+    "members-replaced learner leader-removed removed-member second-site snapshot-for-a-laggard",
+  ],
+  [
+    "Disks",
+    "torn-write failed-fsync lost-fsync-survived lying-disk unreadable-sector wiped-disk slow-and-full-disks proven-loss corrupt-member",
+  ],
+  ["Reads and clocks", "reads stale-read older-than-the-clock lease-reads lease-reads-and-a-bad-clock"],
+  [
+    "Keys, leases and watches",
+    "bank refused-and-surprising leases-by-hand watching watch-resumes watch-without-leader",
+  ],
+  ["Recipes", "election-recipe lock-with-fencing lock-without-fencing service-registration"],
+  ["How the simulation works", "all-events what-chance-decides planted-bug undecided"],
+];
+
+/** All bundled scenarios by topic. Those of known bugs come last. */
+export const topics: readonly Topic[] = [
+  ...order.map(([title, names]) => ({
+    title,
+    scenarios: names.split(" ").flatMap((name) => runs.find((s) => s.name === name) ?? []),
+  })),
+  {
+    title: "More",
+    scenarios: runs.filter((s) => !order.some(([, names]) => names.split(" ").includes(s.name))),
+  },
+  { title: "Known bugs", scenarios: stories },
+].filter((topic) => topic.scenarios.length > 0);
+
+/** All bundled scenarios. The one for a known bug is named "bugs/" and the bug's name. */
+export const scenarios: readonly Scenario[] = topics.flatMap((topic) => topic.scenarios);
+
+/** The scenario that opens if nothing else is asked for. */
+export const first = scenarios.find((s) => s.name === "cas-counter") ?? scenarios[0];
+
+/** The name of the open bundled scenario; "" if the text is from somewhere else. */
+export const chosen = signal(first?.name ?? "");
+
+/** Fetches the scenario that `castaway play FILE` serves. The address then ends in #file. */
+export async function served(): Promise<string | null> {
+  const response = await fetch(new URL("run.scenario", document.baseURI));
+  return response.ok ? response.text() : null;
+}
+
+function load(files: Record<string, string>): Scenario[] {
+  return Object.entries(files)
+    .map(([path, text]) => {
+      const name = path.replace(/^.*\/examples\//, "").replace(/\.scenario$/, "");
+      return { name, title: title(name), text };
+    })
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** The title of a scenario: "CAS counter" for "cas-counter". */
+export function title(name: string): string {
+  const words = name
+    .replace(/^.*\//, "")
+    .replaceAll("-", " ")
+    .replace(/\bcas\b/g, "CAS");
+  return words.charAt(0).toUpperCase() + words.slice(1);
+}

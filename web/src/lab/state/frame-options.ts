@@ -1,0 +1,25 @@
+import { signal } from "@preact/signals";
+import type { Look } from "../../engine/types";
+import { millisecond } from "../../shared/time";
+import { openTab, selectTab } from "./active-tabs";
+import { fold } from "./collapsed-panels";
+
+/** The optional parts of frames that the page shows. The page sends it to the engine when it changes. */
+export const look = signal<Omit<Look, "until">>({ member: 0, revision: 0, inspect: 0, window: 0 });
+
+/** Changes some properties of the look. If nothing is different, the engine receives nothing. */
+export function lookAt(change: Partial<typeof look.value>): void {
+  const next = { ...look.peek(), ...change };
+  const same = (Object.keys(next) as (keyof typeof next)[]).every((key) => next[key] === look.peek()[key]);
+  if (!same) look.value = next;
+}
+
+/** Shows the variables of a member, or its disk if that tab is open; 0 for the leader. */
+export function inspect(member: number): void {
+  if (openTab("inspector") === "logs") selectTab("inspector", "state");
+  fold("inspector", false);
+  lookAt({ inspect: member });
+}
+
+/** How much time the space-time diagram shows, in simulated nanoseconds. */
+export const past = signal(100 * millisecond);

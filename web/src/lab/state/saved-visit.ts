@@ -1,0 +1,114 @@
+import type { Player, SavedRun } from "../../shared/playback/player";
+import { unopened } from "./draft";
+import { chosen } from "./examples";
+import { longest } from "./open-scenario";
+import { type Choices, choices } from "./view-state";
+
+/** Where browsers store it, and in which format. Other formats are not read. */
+const key = "castaway.run";
+const version = 2;
+
+/** A visit that the browser has saved: the run, and what the page showed of it. */
+export interface SavedVisit extends SavedRun {
+  version: number;
+  /** The name of the bundled scenario, "" for none. */
+  chosen: string;
+  /** The link that the page was opened with. */
+  link: string;
+  speed: number;
+  /** Whether quiet time is skipped. Visits saved by older versions don't have it. */
+  hurry?: boolean;
+  view: Choices;
+  /** The text in the editor that was not applied yet, "" for none. */
+  edited: string;
+}
+
+/** Reads the last visit; "bad" if it can't be read. */
+export function savedVisit(): SavedVisit | "bad" | null {
+  const text = read();
+  if (text === null) return null;
+  try {
+    const value: unknown = JSON.parse(text);
+    return isVisit(value) ? value : "bad";
+  } catch {
+    return "bad";
+  }
+}
+
+function isVisit(value: unknown): value is SavedVisit {
+  if (typeof value !== "object" || value === null) return false;
+  const v = value as Record<string, unknown>;
+  return (
+    v.version === version &&
+    typeof v.run === "string" &&
+    Number.isFinite(v.time) &&
+    Number.isFinite(v.events) &&
+    Array.isArray(v.heads) &&
+    v.heads.every(Number.isFinite) &&
+    (v.counts === undefined || (Array.isArray(v.counts) && v.counts.every(Number.isFinite))) &&
+    typeof v.chosen === "string" &&
+    typeof v.link === "string" &&
+    Number.isFinite(v.speed) &&
+    (v.hurry === undefined || typeof v.hurry === "boolean") &&
+    typeof v.edited === "string" &&
+    v.edited.length <= longest &&
+    typeof v.view === "object" &&
+    v.view !== null
+  );
+}
+
+/** After a reload, a tab continues its own run. A new tab continues the last one of any tab. */
+function read(): string | null {
+  try {
+    return sessionStorage.getItem(key) ?? localStorage.getItem(key);
+  } catch {
+    return null; // storage may be forbidden
+  }
+}
+
+function write(text: string): void {
+  try {
+    sessionStorage.setItem(key, text);
+    localStorage.setItem(key, text);
+  } catch {
+    // Storage is full or forbidden: this visit is not saved.
+  }
+}
+
+/** Deletes the saved visit. */
+export function forgetVisit(): void {
+  try {
+    sessionStorage.removeItem(key);
+    localStorage.removeItem(key);
+  } catch {
+    // Without storage, nothing was saved.
+  }
+}
+
+/** Saves the visit from now on: every second if it changed, and when the page is closed. */
+export function saveVisit(player: Player, link: () => string): void {
+  let last = "";
+  const save = () => {
+    const frame = player.frame.peek();
+    if (!frame?.saved || player.dead.peek() !== "" || player.live.peek()) return;
+    const visit: SavedVisit = {
+      version,
+      run: frame.saved,
+      time: frame.time,
+      events: frame.events,
+      heads: frame.branches.map((b) => b.head),
+      counts: frame.branches.map((b) => b.events),
+      chosen: chosen.peek(),
+      link: link(),
+      speed: player.speed.peek(),
+      hurry: player.hurry.peek(),
+      view: choices(),
+      edited: (unopened.peek()?.text ?? "").slice(0, longest),
+    };
+    const text = JSON.stringify(visit);
+    if (text !== last) write(text);
+    last = text;
+  };
+  setInterval(save, 1000);
+  addEventListener("pagehide", save);
+}

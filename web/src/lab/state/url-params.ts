@@ -1,0 +1,73 @@
+import { second } from "../../shared/time";
+import { type Part, parts } from "./tabs";
+
+/** The options in the page's address. */
+export interface Address {
+  /** A link to a run, starting with "#"; "" for none. */
+  link: string;
+  /** Whether to open the scenario of `castaway play FILE`. */
+  file: boolean;
+  /** The token of the live cluster to follow, "" for none. */
+  live: string;
+  /** The parts to show, for slides; null for the whole page. */
+  embed: ReadonlySet<Part> | null;
+  /** The time to start at, in simulated nanoseconds; null for none. */
+  at: number | null;
+  /** Whether the page reacts to keys. */
+  keys: boolean;
+  /** Whether the text of the scenario is hidden. */
+  hidden: boolean;
+}
+
+/**
+ * Reads the options of an address, such as `?embed=cluster,timeline&at=3.1s&keys=off`. They can
+ * also follow a link, as in `#s=2.…&at=3.1s&hide=scenario`. There they are never sent to a server.
+ */
+export function readAddress(search: string, hash: string): Address {
+  const [head = "", ...rest] = hash.replace(/^#/, "").split("&");
+  const isLink = head.startsWith("s=");
+  const live = /^live=(\w+)$/.exec(head)?.[1] ?? "";
+  const query = new URLSearchParams(search);
+  const fragment = new URLSearchParams(
+    (isLink || live !== "" || head === "file" ? rest : [head, ...rest]).join("&"),
+  );
+  const get = (name: string) => fragment.get(name) ?? query.get(name);
+  return {
+    link: isLink ? `#${head}` : "",
+    file: head === "file",
+    live,
+    embed: embedded(get("embed")),
+    at: duration(get("at") ?? ""),
+    keys: get("keys") !== "off",
+    hidden: get("hide") === "scenario",
+  };
+}
+
+function embedded(value: string | null): ReadonlySet<Part> | null {
+  if (value === null) return null;
+  const names = value.split(",");
+  return new Set(parts.filter((part) => names.includes(part)));
+}
+
+const units: Record<string, number> = { ns: 1, us: 1e3, ms: 1e6, s: second, m: 60 * second };
+
+/** Parses a time as in scenarios: "3.1s", "250ms". */
+export function duration(text: string): number | null {
+  const found = /^(\d{1,9}(?:\.\d{1,9})?)(ns|us|ms|s|m)$/.exec(text);
+  return found ? Math.round(Number(found[1]) * (units[found[2] ?? ""] ?? 0)) : null;
+}
+
+/** Formats a time so that duration can parse it. */
+export function inSeconds(time: number): string {
+  return `${time / second}s`;
+}
+
+/** The options of this page. In tests, without a document, there are none. */
+export const address: Address =
+  typeof location === "undefined" ? readAddress("", "") : readAddress(location.search, location.hash);
+
+/** Whether the page shows a part. */
+export function shows(part: Part): boolean {
+  if (part === "scenario" && address.hidden) return false;
+  return address.embed === null || address.embed.has(part);
+}

@@ -1,0 +1,28 @@
+import type { Branch } from "../../engine/types";
+import { clock } from "../../shared/time";
+
+/** A branch with its place in the tree. */
+export interface TreeItem {
+  branch: Branch;
+  /** The number of branches between it and the root. */
+  depth: number;
+  title: string;
+}
+
+/** The branches in the order of a tree: each after its parent, and siblings by number. */
+export function tree(branches: readonly Branch[]): TreeItem[] {
+  const ids = new Set(branches.map((b) => b.id));
+  const children = (parent: number) => branches.filter((b) => b.parent === parent);
+  const below = (branch: Branch, depth: number): TreeItem[] => [
+    { branch, depth, title: title(branch) },
+    ...children(branch.id).flatMap((b) => below(b, depth + 1)),
+  ];
+  // If its parent was deleted, a branch becomes a root.
+  return branches.filter((b) => b.parent < 0 || !ids.has(b.parent)).flatMap((b) => below(b, 0));
+}
+
+/** The title of a branch: "main", "fork at 3.100 s: cut S1". */
+export function title(branch: Branch): string {
+  if (branch.parent < 0) return branch.label || "main";
+  return branch.label ? `fork at ${clock(branch.at)}: ${branch.label}` : `fork at ${clock(branch.at)}`;
+}

@@ -1,0 +1,106 @@
+import type { Op } from "../../engine/types";
+import { px } from "../../shared/geometry";
+import { clock } from "../../shared/time";
+import { answer } from "../console/transcript";
+import { Memo } from "../ui/memo";
+import { type Scale, toPixel } from "./scale";
+
+export interface OpBarProps {
+  op: Op;
+  scale: Scale;
+  y: number;
+  /** The end of the bar. For a pending operation, that is how far the run is simulated. */
+  until: number;
+  spotlit: boolean;
+}
+
+/** The height of bars and their minimum width. */
+const height = 11;
+const narrowest = 6;
+
+/**
+ * An operation from its call to its answer. Shape and colour show how it ended:
+ * answered bars are round and filled, failed ones square with a line along them,
+ * refused ones empty and crossed out. Unknown and pending ones are open to the
+ * right, because their end is not known. Serializable reads are half as high. A
+ * tick shows when the operation took effect.
+ */
+export function OpBar({ op, scale, y, until, spotlit }: OpBarProps) {
+  // In most frames, most operations do not change.
+  return (
+    <Memo deps={[op, until, scale, y, spotlit]}>
+      {() => {
+        const x = toPixel(scale, op.call);
+        const width = Math.max(narrowest, toPixel(scale, until) - x);
+        return (
+          <g class={`op ${op.outcome}`} data-op={op.id}>
+            <title>{words(op)}</title>
+            {spotlit && (
+              <g class="halo">
+                <rect x={px(x - 4)} y={y - 3} width={px(width + 8)} height={height + 8} rx="9" />
+                <text x={px(x + width + 7)} y={y + 11}>
+                  {op.id}
+                </text>
+              </g>
+            )}
+            <Shape op={op} x={x} y={y + 1} width={width} />
+            {op.effect > 0 && <Effect at={toPixel(scale, op.effect)} from={x} until={x + width} y={y + 1} />}
+          </g>
+        );
+      }}
+    </Memo>
+  );
+}
+
+/** Describes the operation in a sentence. */
+function words(op: Op): string {
+  const kind = op.serializable ? " (serializable: the answer may be old)" : "";
+  const effect = op.effect > 0 ? `; took effect at ${clock(op.effect)}, revision ${op.revision}` : "";
+  return `${op.client}: ${op.request}${kind} → ${answer(op)}${effect}`;
+}
+
+/** The bar without its tick, also for the legend. */
+export function Shape(props: {
+  op: Pick<Op, "outcome" | "serializable">;
+  x: number;
+  y: number;
+  width: number;
+}) {
+  const { op, x, width } = props;
+  const half = op.serializable;
+  const y = half ? props.y + 3 : props.y;
+  const high = half ? 5 : height;
+  switch (op.outcome) {
+    case "answered":
+      return <rect class="body" x={px(x)} y={y} width={px(width)} height={high} rx={high / 2} />;
+    case "failed":
+      return (
+        <>
+          <rect class="body" x={px(x)} y={y} width={px(width)} height={high} />
+          <path class="across" d={`M${px(x)} ${y + high / 2}h${px(width)}`} />
+        </>
+      );
+    case "refused": {
+      const middle = x + width / 2;
+      return (
+        <>
+          <rect class="body" x={px(x)} y={y} width={px(width)} height={high} rx="2" />
+          <path class="through" d={`M${px(middle - 3)} ${y + high + 2}l6 ${-high - 4}`} />
+        </>
+      );
+    }
+    default:
+      return (
+        <path
+          class="body"
+          d={`M${px(x + width)} ${y}H${px(x + 3)}q-3 0-3 3v${high - 6}q0 3 3 3H${px(x + width)}`}
+        />
+      );
+  }
+}
+
+/** A tick at the time when the operation took effect. If that was after the end of the bar, a line connects them. */
+function Effect({ at, from, until, y }: { at: number; from: number; until: number; y: number }) {
+  const thread = at > until + 1 ? `M${px(until)} ${y + height / 2}H${px(at)}` : "";
+  return <path class="effect" d={`${thread}M${px(Math.max(from, at))} ${y - 2}v${height + 4}`} />;
+}

@@ -1,0 +1,57 @@
+import { millisecond, second } from "../../shared/time";
+
+/** The time axis: converts between simulated nanoseconds and pixels. */
+export interface Scale {
+  /** The ends of the axis, in pixels. */
+  left: number;
+  right: number;
+  /** The times at its ends. */
+  from: number;
+  until: number;
+}
+
+/** The shortest span of an axis, so that the first milliseconds do not fill it. */
+const shortest = second / 2;
+
+/** The spans up to ten times the shortest. With these steps, a run fills at least two thirds of the axis. */
+const growth = [1, 1.5, 2, 3, 4, 6, 8];
+
+/**
+ * The span of the axis for a run up to head. It grows in steps, so that the bars
+ * do not move all the time while the run continues.
+ */
+export function niceSpan(head: number): number {
+  for (let least = shortest; ; least *= 10) {
+    const factor = growth.find((f) => least * f >= head);
+    if (factor !== undefined) return least * factor;
+  }
+}
+
+function* steps(): Generator<number> {
+  for (let power = 1; power < 1e9; power *= 10) {
+    yield power * 2;
+    yield power * 5;
+    yield power * 10;
+  }
+}
+
+export function toPixel(scale: Scale, time: number): number {
+  return scale.left + ((scale.right - scale.left) * (time - scale.from)) / (scale.until - scale.from);
+}
+
+/** The time at a pixel, but at most head, because later times are not simulated yet. */
+export function toTime(scale: Scale, x: number, head: number): number {
+  const width = Math.max(1, scale.right - scale.left);
+  const part = Math.min(1, Math.max(0, (x - scale.left) / width));
+  return Math.round(Math.min(head, scale.from + part * (scale.until - scale.from)));
+}
+
+/** The round times to label on the axis, at least 70 pixels apart. */
+export function marks(scale: Scale): number[] {
+  const most = Math.max(1, Math.floor((scale.right - scale.left) / 70));
+  const span = scale.until - scale.from;
+  const step = [1, ...steps()].map((n) => n * millisecond).find((s) => span / s <= most) ?? span;
+  const found: number[] = [];
+  for (let time = Math.ceil(scale.from / step) * step; time <= scale.until; time += step) found.push(time);
+  return found;
+}

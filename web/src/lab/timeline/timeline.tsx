@@ -1,0 +1,226 @@
+import { effect } from "@preact/signals";
+import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
+import type { Tracks } from "../../engine/types";
+import { px } from "../../shared/geometry";
+import type { Player } from "../../shared/playback/player";
+import { useMedia, useSize } from "../../shared/size";
+import { clock } from "../../shared/time";
+import { spotlight } from "../state/spotlight";
+import { Deferred } from "../ui/deferred";
+import { now, useOf, usePaced } from "../ui/frame-hooks";
+import { Memo } from "../ui/memo";
+import { rows } from "./rows";
+import { niceSpan, type Scale, toPixel, toTime } from "./scale";
+import { Bars, Leaders, Ops } from "./tracks";
+import { part, zoomIn, zoomOut } from "./viewport";
+import type { Part } from "./zoom";
+
+export interface TimelineProps {
+  tracks: Tracks;
+  /** The current members. Former members have tracks too. */
+  members: readonly number[];
+  /** How far the run was simulated when the tracks were made. */
+  head: number;
+  /** Moves the playhead. */
+  player: Player;
+  /** The minimum end of the axis, so that two timelines can have the same one. */
+  reach?: number;
+  /** Whether the axis has no times, because the timeline below shows them. */
+  bare?: boolean;
+  /** The time of the first difference between two branches. */
+  difference?: number;
+  /** Whether the members share one track, which shows who leads. */
+  folded?: boolean;
+  /** Whether this is the other branch of a comparison. */
+  beside?: boolean;
+  onSeek: (time: number) => void;
+}
+
+/** The maximum distance of the playhead from the visible part, in pixels. */
+const farthest = 1e5;
+
+const none: readonly number[] = [];
+
+/** The movement of the mouse wheel for one step of the zoom. */
+const notch = 50;
+
+/** The timeline of the run: roles, faults, operations and the playhead. */
+export function Timeline(props: TimelineProps) {
+  const { head, player, onSeek } = props;
+  const close = props.difference !== undefined;
+  const tracks = useMemo(() => (close ? withoutIdle(props.tracks) : props.tracks), [close, props.tracks]);
+  const box = useRef<HTMLDivElement>(null);
+  const turned = useRef(0);
+  const { width } = useSize(box, { width: 1000, height: 190 });
+  const dense = useMedia("(max-height: 780px) and (min-width: 901px)") || close;
+  const ids = trackMembers(tracks, props.members).join(" ");
+  // The axis is updated at once, so that the playhead is always inside.
+  const span = useOf(player, (f) => niceSpan(Math.max(f.head, props.reach ?? 0)));
+  const shown = part.value;
+  const scale = useMemo(() => axis(width, shown, span), [width, shown, span]);
+  const bare = props.bare ?? false;
+  const folded = props.folded ?? false;
+  const marks = tracks.marks.length > 0 || tracks.violation >= 0;
+  const layout = useMemo(
+    () => rows(ids.split(" ").map(Number), tracks.clients.length, { dense, marks, bare, folded }),
+    [ids, tracks.clients.length, dense, marks, bare, folded],
+  );
+  // While the run grows, what goes on is drawn to the end of the axis, and the playhead covers what has not happened yet.
+  // Thus the bars always reach the playhead, although they are drawn less often.
+  const grows = useOf(player, (f) => f.time === f.head) && player.playing.value && !close;
+  const reach = grows ? scale.until : head;
+  const spotlit = (!props.beside && spotlight.value?.ops) || none;
+  const seekTo = (event: PointerEvent) => {
+    const x = event.clientX - (box.current?.getBoundingClientRect().left ?? 0);
+    onSeek(toTime(scale, x, head));
+  };
+  return (
+    // For keyboards and screen readers, there are the slider and the story.
+    <div
+      class="timeline"
+      ref={box}
+      style={{ height: `${layout.height}px` }}
+      onPointerDown={(event) => {
+        if (event.button !== 0) return;
+        event.currentTarget.setPointerCapture(event.pointerId);
+        seekTo(event);
+      }}
+      onWheel={(event) => {
+        if (!event.ctrlKey) return; // browsers also set it for a pinch on a touchpad
+        event.preventDefault();
+        turned.current += event.deltaY;
+        if (Math.abs(turned.current) < notch) return;
+        if (player.frame.value) (turned.current < 0 ? zoomIn : zoomOut)(player.frame.value);
+        turned.current = 0;
+      }}
+      onPointerMove={(event) => {
+        if (event.currentTarget.hasPointerCapture(event.pointerId)) seekTo(event);
+      }}
+    >
+      <svg width={width} height={layout.height} viewBox={`0 0 ${width} ${layout.height}`} aria-hidden="true">
+        {/* When the playhead moves through the past, the bars do not change. */}
+        <Memo deps={[tracks, scale, layout, head, reach, bare]}>
+          {() => {
+            const Tracks = folded ? Leaders : Bars;
+            return (
+              <Tracks tracks={tracks} scale={scale} rows={layout} head={head} reach={reach} bare={bare} />
+            );
+          }}
+        </Memo>
+        {props.difference !== undefined && props.difference >= 0 && (
+          <path class="difference" d={`M${px(toPixel(scale, props.difference))} 0V${layout.axis}`} />
+        )}
+      </svg>
+      <Deferred player={player} by={1} unless={scale}>
+        {() => (
+          <Memo deps={[tracks, scale, layout, reach, spotlit]}>
+            {() => <Ops tracks={tracks} scale={scale} rows={layout} reach={reach} spotlit={spotlit} />}
+          </Memo>
+        )}
+      </Deferred>
+      <Playhead player={player} scale={scale} axis={layout.axis}>
+        {grows && (
+          <div
+            class="future"
+            style={{
+              top: `${layout.top - 4}px`,
+              width: `${width}px`,
+              height: `${layout.axis - layout.top + 4}px`,
+            }}
+          />
+        )}
+        {!props.beside && <Slider y={layout.axis} player={player} onSeek={onSeek} />}
+      </Playhead>
+    </div>
+  );
+}
+
+interface PlayheadProps {
+  player: Player;
+  scale: Scale;
+  axis: number;
+  children: ComponentChildren;
+}
+
+/**
+ * The playhead. Its place is the time of a paused animation, because browsers can then move it without a repaint.
+ */
+function Playhead({ player, scale, axis, children }: PlayheadProps) {
+  const box = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    if (!box.current) return;
+    const way = box.current.animate(
+      { transform: [`translateX(${-farthest}px)`, `translateX(${farthest}px)`] },
+      { duration: 2 * farthest, fill: "both" },
+    );
+    way.pause();
+    const stop = effect(() => {
+      way.currentTime = farthest + toPixel(scale, now(player).value.time);
+    });
+    return () => {
+      stop();
+      way.cancel();
+    };
+  }, [player, scale]);
+  return (
+    <div class="playhead" ref={box}>
+      <Memo deps={[axis]}>
+        {() => (
+          <svg width="14" height={axis + 7} viewBox={`-7 0 14 ${axis + 7}`} aria-hidden="true">
+            <path d={`M0 2V${axis}`} />
+            <circle cy={axis} r="6" />
+          </svg>
+        )}
+      </Memo>
+      {children}
+    </div>
+  );
+}
+
+/** Removes the clients without operations, to save space. */
+function withoutIdle(tracks: Tracks): Tracks {
+  return { ...tracks, clients: tracks.clients.filter((name) => tracks.ops.some((op) => op.client === name)) };
+}
+
+/** All current and former members, in order. */
+function trackMembers(tracks: Tracks, now: readonly number[]): number[] {
+  return [...new Set([...now, ...tracks.roles.map((r) => r.member)])].sort((a, b) => a - b);
+}
+
+function axis(width: number, shown: Part | null, span: number): Scale {
+  const { from, until } = shown ?? { from: 0, until: span };
+  return { left: width < 600 ? 44 : 64, right: width - 16, from, until };
+}
+
+interface SliderProps {
+  y: number;
+  player: Player;
+  onSeek: (time: number) => void;
+}
+
+/** The handle of the playhead: a slider, so that keyboards and screen readers can use it. */
+function Slider({ y, player, onSeek }: SliderProps) {
+  const { time, head } = usePaced(player, "time");
+  return (
+    <div
+      class="slider"
+      style={{ top: `${y}px` }}
+      role="slider"
+      tabIndex={0}
+      aria-label="Playhead"
+      aria-valuemin={0}
+      aria-valuemax={Math.round(head / 1e6)}
+      aria-valuenow={Math.round(time / 1e6)}
+      aria-valuetext={`${clock(time)} of ${clock(head)}`}
+      onKeyDown={(event) => {
+        const { time, head } = now(player).value;
+        const page = niceSpan(head) / 20;
+        const step = { PageUp: page, PageDown: -page }[event.key];
+        if (step === undefined) return;
+        event.preventDefault();
+        onSeek(Math.min(head, Math.max(0, time + step)));
+      }}
+    />
+  );
+}

@@ -1,0 +1,371 @@
+import type { ComponentChildren } from "preact";
+import type { FaultSpan, Op, RoleSpan, Tracks } from "../../engine/types";
+import { px } from "../../shared/geometry";
+import { mark } from "../../shared/time";
+import { roleWord } from "../stage/member-status";
+import { Memo } from "../ui/memo";
+import { Spacer } from "../ui/spacer";
+import { OpBar } from "./op-bar";
+import { clientRow, memberRow, type Rows } from "./rows";
+import { marks, type Scale, toPixel } from "./scale";
+
+export interface BarsProps {
+  tracks: Tracks;
+  scale: Scale;
+  rows: Rows;
+  /** How far the run is simulated. */
+  head: number;
+  /** How far to draw what has not ended. */
+  reach: number;
+  bare: boolean | undefined;
+  /** The IDs of the operations that are highlighted because they contradict each other. */
+  spotlit: readonly number[];
+}
+
+/** The timeline without the playhead and the operations: names, roles, faults, marks and axis. */
+export function Bars({ tracks, scale, rows, head, reach, bare }: Omit<BarsProps, "spotlit">) {
+  return (
+    <>
+      <Axis scale={scale} y={rows.axis} bare={bare ?? false} />
+      <Marks tracks={tracks} scale={scale} rows={rows} />
+      {rows.members.map((id) => (
+        <TrackName key={`member ${id}`} name={`S${id}`} y={memberRow(rows, id) + 11} />
+      ))}
+      <ClientNames tracks={tracks} rows={rows} />
+      <Within scale={scale} height={rows.axis}>
+        {tracks.roles
+          .filter((span) => end(span.until, reach) >= scale.from)
+          .map((span) => (
+            <RoleBar
+              key={`${span.member} ${span.from}`}
+              span={span}
+              scale={scale}
+              y={memberRow(rows, span.member)}
+              until={end(span.until, reach)}
+            />
+          ))}
+        {tracks.faults.map((span) => (
+          <FaultBand
+            key={`${span.label} ${span.from}`}
+            span={span}
+            scale={scale}
+            rows={rows}
+            head={head}
+            reach={reach}
+            covered={isCovered(span, tracks.faults, head)}
+          />
+        ))}
+      </Within>
+    </>
+  );
+}
+
+/** The same with one track for all members, which shows who led, or wanted to. Faults are lines below it. */
+export function Leaders({ tracks, scale, rows, reach, bare }: Omit<BarsProps, "spotlit">) {
+  const wanted = tracks.roles
+    .filter(
+      (span) => span.role !== "follower" && span.role !== "down" && end(span.until, reach) >= scale.from,
+    )
+    .sort((a, b) => a.from - b.from);
+  return (
+    <>
+      <Axis scale={scale} y={rows.axis} bare={bare ?? false} />
+      <Marks tracks={tracks} scale={scale} rows={rows} />
+      <ClientNames tracks={tracks} rows={rows} />
+      <Within scale={scale} height={rows.axis}>
+        {wanted.map((span) => (
+          <RoleBar
+            key={`${span.member} ${span.from}`}
+            span={span}
+            scale={scale}
+            y={rows.top}
+            until={end(span.until, reach)}
+            named
+          />
+        ))}
+        {tracks.faults.map((span) => {
+          const x = toPixel(scale, span.from);
+          const width = Math.max(3, toPixel(scale, end(span.until, reach)) - x);
+          return (
+            <path
+              key={`${span.label} ${span.from}`}
+              class="fault-line"
+              d={`M${px(x)} ${rows.top + 17}h${px(width)}`}
+            >
+              <title>{span.label}</title>
+            </path>
+          );
+        })}
+      </Within>
+    </>
+  );
+}
+
+/** The number of operations in one group. */
+const groupSize = 32;
+
+/**
+ * The operations in groups by their numbers. There are many operations, and only the newest change. Each group is a separate
+ * SVG element, because a browser redraws an SVG as a whole.
+ */
+export function Ops({ tracks, reach, ...rest }: Omit<BarsProps, "bare" | "head">) {
+  return (
+    <>
+      {groups(tracks.ops).map((ops) => (
+        <OpGroup
+          key={groupOf(ops[0])}
+          ops={ops}
+          clients={tracks.clients}
+          reach={ops.some((op) => op.return === 0) ? reach : 0}
+          {...rest}
+        />
+      ))}
+    </>
+  );
+}
+
+function groupOf(op: Op | undefined): number {
+  return Math.floor((op?.id ?? 0) / groupSize);
+}
+
+function groups(ops: readonly Op[]): Op[][] {
+  const found: Op[][] = [];
+  for (const op of ops) {
+    const last = found.at(-1);
+    if (last && groupOf(last[0]) === groupOf(op)) last.push(op);
+    else found.push([op]);
+  }
+  return found;
+}
+
+interface OpGroupProps extends Omit<BarsProps, "tracks" | "bare" | "head"> {
+  ops: Op[];
+  clients: readonly string[];
+}
+
+function OpGroup({ ops, clients, scale, rows, reach, spotlit }: OpGroupProps) {
+  return (
+    <Memo deps={[...ops, clients, scale, rows, reach, spotlit]}>
+      {() => (
+        <Within class="over" scale={scale} height={rows.axis}>
+          {ops.map((op) => (
+            <OpBar
+              key={op.id}
+              op={op}
+              scale={scale}
+              y={clientRow(rows, clients.indexOf(op.client))}
+              until={end(op.return, reach)}
+              spotlit={spotlit.includes(op.id)}
+            />
+          ))}
+        </Within>
+      )}
+    </Memo>
+  );
+}
+
+interface WithinProps {
+  /** Set if it is a separate SVG element above the others. */
+  class?: string;
+  scale: Scale;
+  height: number;
+  children: ComponentChildren;
+}
+
+/** Clips its children to the part of the run that the axis shows. */
+function Within({ class: kind, scale, height, children }: WithinProps) {
+  const [x, width] = [scale.left - 8, Math.max(0, scale.right - scale.left + 16)];
+  return (
+    <svg
+      class={kind}
+      x={x}
+      y="0"
+      width={width}
+      height={height}
+      viewBox={`${x} 0 ${width} ${height}`}
+      style={kind && { left: `${x}px` }}
+      aria-hidden="true"
+    >
+      <Spacer x={x} width={width} height={height} />
+      {children}
+    </svg>
+  );
+}
+
+/** The end of a span. One that has not ended has 0, and goes on as far as it is drawn. */
+function end(until: number, reach: number): number {
+  return until === 0 ? reach : until;
+}
+
+function ClientNames({ tracks, rows }: Pick<BarsProps, "tracks" | "rows">) {
+  return (
+    <>
+      {tracks.clients.map((name, i) => (
+        <TrackName key={name} name={name} y={clientRow(rows, i) + 10} />
+      ))}
+    </>
+  );
+}
+
+function TrackName({ name, y }: { name: string; y: number }) {
+  const short = name.length > 7 ? `${name.slice(0, 6)}…` : name;
+  return (
+    <text class="track-name" x="12" y={y}>
+      {short}
+    </text>
+  );
+}
+
+function Axis({ scale, y, bare }: { scale: Scale; y: number; bare: boolean }) {
+  return (
+    <Memo deps={[scale, y, bare]}>
+      {() => {
+        const all = marks(scale).map((time) => ({ time, x: px(toPixel(scale, time)) }));
+        return (
+          <g class="axis">
+            <path
+              d={`M${px(scale.left)} ${y + 0.5}H${px(scale.right)}${all.map(({ x }) => `M${x} ${y}v4`).join("")}`}
+            />
+            {!bare &&
+              all.map(({ time, x }) => (
+                <text key={time} x={x} y={y + 16} text-anchor={time === scale.until ? "end" : "middle"}>
+                  {mark(time)}
+                </text>
+              ))}
+          </g>
+        );
+      }}
+    </Memo>
+  );
+}
+
+/** The marks of the scenario and of the first violation, above the tracks. */
+function Marks({ tracks, scale, rows }: Pick<BarsProps, "tracks" | "scale" | "rows">) {
+  const shown = tracks.marks.filter((m) => m.time >= scale.from && m.time <= scale.until);
+  return (
+    <g class="marks">
+      {shown.map((m, i) => {
+        const x = toPixel(scale, m.time);
+        const room = toPixel(scale, shown[i + 1]?.time ?? scale.until) - x - 14;
+        const letters = Math.floor(room / 6);
+        return (
+          <g key={`${m.time} ${m.text}`} transform={`translate(${px(x)} 0)`}>
+            <title>{m.text}</title>
+            <path class="mark-line" d={`M0.5 14V${rows.axis}`} />
+            <path class="mark-flag" d="M0.5 15V4l8 4-8 4" />
+            {letters > 3 && (
+              <text x="12" y="12">
+                {m.text.length > letters ? `${m.text.slice(0, letters - 1)}…` : m.text}
+              </text>
+            )}
+          </g>
+        );
+      })}
+      {tracks.violation >= scale.from && tracks.violation <= scale.until && (
+        <g class="violation-mark" transform={`translate(${px(toPixel(scale, tracks.violation))} 0)`}>
+          <title>The first violation</title>
+          <path d={`M0 16V${rows.axis}`} />
+          <circle cy="9" r="7" />
+          <path class="cross" d="M-3 6l6 6M3 6l-6 6" />
+        </g>
+      )}
+    </g>
+  );
+}
+
+interface RoleProps {
+  span: RoleSpan;
+  scale: Scale;
+  y: number;
+  until: number;
+  /** Whether the bar has the name of the member, because the track has none. */
+  named?: boolean;
+}
+
+/** The bar for a role: thick for leaders and candidates, a thin line for followers, a dashed one for crashed members. */
+function RoleBar({ span, scale, y, until, named }: RoleProps) {
+  const x = toPixel(scale, Math.max(span.from, scale.from)); // keeps its text visible
+  const width = Math.max(1, toPixel(scale, until) - x);
+  const title = <title>{`${roleWord({ role: span.role, cutOff: false })}, term ${span.term}`}</title>;
+  if (span.role === "follower" || span.role === "down") {
+    return (
+      <path class={`track ${span.role}`} d={`M${px(x)} ${y + 6.5}h${px(width)}`}>
+        {title}
+      </path>
+    );
+  }
+  return (
+    <g>
+      <rect class={`track ${span.role}`} x={px(x)} y={y} width={px(width)} height="13" rx="3">
+        {title}
+      </rect>
+      {width > (named ? 24 : 14) && (
+        <text class={`track-term on-${span.role}`} x={px(x + 4)} y={y + 10.5}>
+          {named ? `S${span.member}` : ""}
+          {width > 60 ? ` term ${span.term}` : named ? "" : span.term}
+        </text>
+      )}
+    </g>
+  );
+}
+
+/** Whether another fault of the same member covers the label of this one. */
+function isCovered(span: FaultSpan, faults: readonly FaultSpan[], head: number): boolean {
+  const last = end(span.until, head);
+  return faults.some(
+    (f) => f !== span && f.members[0] === span.members[0] && f.from > span.from && f.from < last,
+  );
+}
+
+interface FaultProps {
+  span: FaultSpan;
+  scale: Scale;
+  rows: Rows;
+  head: number;
+  reach: number;
+  /** Whether there is no room for its label. */
+  covered: boolean;
+}
+
+/** A fault as a frame around the tracks of the affected members. */
+function FaultBand({ span, scale, rows, head, reach, covered }: FaultProps) {
+  const x = toPixel(scale, span.from);
+  const width = Math.max(3, toPixel(scale, end(span.until, head)) - x);
+  const first = span.members[0];
+  const room = (text: string) => text.length * 6.4 + 60 < width / 2;
+  // If there is little room, only the kind of fault is shown: the track has the member's name.
+  const bare = span.label.replace(/^S\d+ /, "");
+  const word = room(span.label) ? span.label : (bare.split(/[ :]/, 1)[0] ?? "");
+  return (
+    <g class="fault">
+      {span.members.map((member) => (
+        <rect
+          key={member}
+          x={px(x)}
+          y={memberRow(rows, member) - 3}
+          width={px(Math.max(3, toPixel(scale, end(span.until, reach)) - x))}
+          height={rows.memberPitch}
+          rx="4"
+        >
+          <title>{span.label}</title>
+        </rect>
+      ))}
+      {width > 60 && !covered && first !== undefined && (
+        <FaultWord x={x + width} y={memberRow(rows, first)} word={word} />
+      )}
+    </g>
+  );
+}
+
+/** The label of a fault at the end of its band, where the bars have no text. */
+function FaultWord({ x, y, word }: { x: number; y: number; word: string }) {
+  const width = word.length * 6.4 + 8;
+  return (
+    <g class="fault-word" transform={`translate(${px(x - width - 4)} ${y})`}>
+      <rect width={px(width)} height="13" rx="3" />
+      <text x={px(width / 2)} y="10.5">
+        {word}
+      </text>
+    </g>
+  );
+}

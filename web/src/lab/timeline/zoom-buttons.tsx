@@ -1,0 +1,27 @@
+import type { Player } from "../../shared/playback/player";
+import { mark } from "../../shared/time";
+import { part, zoomIn, zoomOut } from "./viewport";
+
+/** The buttons that zoom the timeline. */
+export function Zoom({ player }: { player: Player }) {
+  const shown = part.value;
+  const turn = (zoom: typeof zoomIn) => () => player.frame.value && zoom(player.frame.value);
+  return (
+    // biome-ignore lint/a11y/useSemanticElements: two buttons and their word are no fieldset.
+    <div class="zoom" role="group" aria-label="Part of the run">
+      <span>{shown ? `${mark(shown.until - shown.from)} of the run` : "the whole run"}</span>
+      <button
+        type="button"
+        title="Zoom out (Shift Z)"
+        aria-label="Zoom out"
+        disabled={!shown}
+        onClick={turn(zoomOut)}
+      >
+        −
+      </button>
+      <button type="button" title="Zoom in (Z)" aria-label="Zoom in" onClick={turn(zoomIn)}>
+        +
+      </button>
+    </div>
+  );
+}

@@ -1,0 +1,28 @@
+import { Component, type ComponentChildren } from "preact";
+import type { Player } from "../../shared/playback/player";
+
+interface DeferredProps {
+  player: Player;
+  /** The delay in animation frames. */
+  by: number;
+  /** When this value changes, the content is rendered at once. */
+  unless?: unknown;
+  /** Renders the content. It is a function, because an element would hold references to older ones. */
+  children: () => ComponentChildren;
+}
+
+/**
+ * A part of a panel that is rendered some animation frames after the rest while time runs. The whole panel would take too
+ * long for one animation frame.
+ */
+export class Deferred extends Component<DeferredProps> {
+  override shouldComponentUpdate({ player, by, unless }: DeferredProps): boolean {
+    if (by === 0 || unless !== this.props.unless || !player.playing.peek()) return true;
+    player.scheduler.defer(by, () => this.forceUpdate());
+    return false;
+  }
+
+  override render({ children }: DeferredProps): ComponentChildren {
+    return children();
+  }
+}

@@ -1,0 +1,58 @@
+import { computed, type ReadonlySignal, useComputed } from "@preact/signals";
+import { useMemo } from "preact/hooks";
+import type { Frame } from "../../engine/types";
+import type { Player } from "../../shared/playback/player";
+
+/** The newest frame. A component that reads its value is rendered in every animation frame. */
+export interface Now {
+  readonly value: Frame;
+}
+
+/** Returns the newest frame, for components that are rendered in every animation frame. */
+export function useFrame(player: Player): Frame {
+  return now(player).value;
+}
+
+export function now(player: Player): Now {
+  return player.frame as Now;
+}
+
+/** A text or attribute that changes in every animation frame. It is updated without rendering the component around it. */
+export function useMoving(of: () => string, on: readonly unknown[]): ReadonlySignal<string> {
+  return useMemo(() => computed(of), on);
+}
+
+/** Returns one value of the newest frame. The component is rendered again only when that value changes. */
+export function useOf<T extends string | number | boolean | null>(
+  player: Player,
+  of: (frame: Frame) => T,
+): T {
+  return useComputed(() => of(player.frame.value as Frame)).value;
+}
+
+/**
+ * The minimum time between two updates of a panel while time runs, in animation frames. Text needs more time, because
+ * people read it.
+ */
+const textInterval = 24;
+const pictureInterval = 12;
+
+/**
+ * Returns the frame for a panel of text. While time runs, the scheduler decides when the panel is rendered again, and only if
+ * one of the named parts has changed. Panels that name the same parts are rendered together.
+ */
+export function usePaced(player: Player, ...parts: (keyof Frame)[]): Frame {
+  return useScheduled(player, textInterval, parts);
+}
+
+/** The same for pictures, which are updated more often. */
+export function useLively(player: Player, ...parts: (keyof Frame)[]): Frame {
+  return useScheduled(player, pictureInterval, parts);
+}
+
+function useScheduled(player: Player, interval: number, parts: (keyof Frame)[]): Frame {
+  const newest = player.frame.peek() as Frame;
+  // Reading the signal subscribes the component. It always shows the newest frame, also when it is rendered for another reason.
+  void player.scheduler.subscribe(newest, interval, parts).value;
+  return newest;
+}

@@ -1,0 +1,245 @@
+import { useEffect, useRef, useState } from "preact/hooks";
+import { Sources } from "../../bugs/sources";
+import { Steps } from "../../bugs/steps";
+import type { Story } from "../../bugs/texts";
+import { type Bug, bugs } from "../../engine/bugs";
+import type { Frame, SearchState } from "../../engine/types";
+import type { Player } from "../../shared/playback/player";
+import { chosen, scenarios } from "../state/examples";
+import { openBundled, openText } from "../state/open-scenario";
+import { close, overlay } from "../state/overlay";
+import { usePaced } from "../ui/frame-hooks";
+import { Cross } from "../ui/icons";
+import { search } from "./bug-search";
+import { Meaning, showCause, useStory } from "./cause";
+
+/** A button with the planted bug or the progress of the search. It opens the list of known bugs. */
+export function BugPill({ frame }: { frame: Frame }) {
+  const progress = search.running.value ? "searching …" : search.unseen.value ? "found one" : "";
+  const state = progress || frame.bug || "none";
+  return (
+    <button
+      type="button"
+      id="bug-pill"
+      class="pill bug"
+      title="Known bugs: choose one and see what it breaks"
+      onClick={() => {
+        overlay.value = "bugs";
+      }}
+    >
+      Bug <b>{state}</b>
+    </button>
+  );
+}
+
+/** The list of known bugs, and what the person can do with the selected one. */
+export function Bugs({ player }: { player: Player }) {
+  const frame = usePaced(player, "bug");
+  const dialog = useRef<HTMLDialogElement>(null);
+  const open = overlay.value === "bugs";
+  const [name, setName] = useState("");
+  useEffect(() => {
+    if (open && !dialog.current?.open) dialog.current?.showModal();
+    if (!open) dialog.current?.close();
+  }, [open]);
+  const wanted = name || search.state.value?.bug || frame.bug || bugs[0]?.name;
+  const bug = bugs.find((b) => b.name === wanted);
+  return (
+    <dialog
+      class="bugs"
+      ref={dialog}
+      aria-labelledby="bugs-title"
+      onClose={() => {
+        if (overlay.value === "bugs") close();
+      }}
+    >
+      {open && (
+        <>
+          <div class="dialog-head">
+            <h2 id="bugs-title">Known bugs</h2>
+            <form method="dialog">
+              <button type="submit" class="round" aria-label="Close">
+                <Cross />
+              </button>
+            </form>
+          </div>
+          <p>
+            Each bug comes from a real system, or leaves out a rule of the Raft paper. Choose one and break
+            the cluster yourself, or let the page search for a run that fails.
+          </p>
+          <div class="bugs-body">
+            <BugList value={bug?.name ?? ""} onChange={setName} />
+            {bug && <BugDetail key={bug.name} bug={bug} frame={frame} player={player} />}
+          </div>
+        </>
+      )}
+    </dialog>
+  );
+}
+
+function BugList({ value, onChange }: { value: string; onChange: (name: string) => void }) {
+  const list = useRef<HTMLFieldSetElement>(null);
+  useEffect(() => {
+    list.current?.querySelector(":checked")?.parentElement?.scrollIntoView({ block: "nearest" });
+  }, []);
+  return (
+    <fieldset class="bug-list" ref={list}>
+      <legend class="unseen">Bug</legend>
+      {bugs.map((bug) => (
+        <label key={bug.name} class={bug.name === value ? "chosen" : undefined}>
+          <input
+            type="radio"
+            name="bug"
+            value={bug.name}
+            checked={bug.name === value}
+            onChange={() => onChange(bug.name)}
+          />
+          <span>{bug.name}</span>
+        </label>
+      ))}
+    </fieldset>
+  );
+}
+
+interface DetailProps {
+  bug: Bug;
+  frame: Frame;
+  player: Player;
+}
+
+function BugDetail({ bug, frame, player }: DetailProps) {
+  const found = useStory(bug.name);
+  const example = scenarios.find((s) => s.name === `bugs/${bug.name}`);
+  return (
+    <section class="bug-detail" aria-label={bug.name}>
+      <h3>{bug.name}</h3>
+      <p>{bug.sentence}</p>
+      <p class="soft">
+        It breaks <b>{bug.breaks}</b>. <Meaning of={bug.breaks} /> <Sources of={bug.sources} />
+      </p>
+      <div class="doors">
+        <button type="button" onClick={() => void plant(player, bug.name)}>
+          Break it yourself
+        </button>
+        {example && (
+          <button
+            type="button"
+            onClick={() => {
+              close();
+              void openBundled(player, example.name);
+            }}
+          >
+            Watch an example
+          </button>
+        )}
+        <button
+          type="button"
+          class="primary"
+          disabled={search.running.value}
+          onClick={() => void search.start(bug.name, player.newEngine)}
+        >
+          Search for a failing run
+        </button>
+        {frame.bug !== "" && (
+          <button type="button" onClick={() => void plant(player, "")}>
+            Remove {frame.bug}
+          </button>
+        )}
+      </div>
+      {found && (
+        <Steps
+          steps={found.story.steps}
+          current={-1}
+          onPick={(i) => void explain(player, found.run, found.story, i)}
+        />
+      )}
+      <Search player={player} />
+    </section>
+  );
+}
+
+/** The progress of the search, and what it has found. */
+function Search({ player }: { player: Player }) {
+  const state = search.state.value;
+  const problem = search.problem.value;
+  const unseen = search.unseen.value;
+  useEffect(() => {
+    search.unseen.value = false;
+  }, [unseen]);
+  if (!state) return null;
+  return (
+    <section class="search" aria-label="Search">
+      <h3>Search for {state.bug}</h3>
+      <dl>
+        <Count name="runs" value={state.runs.toLocaleString("en")} />
+        <Count name="runs per second" value={search.rate.value.toFixed(search.rate.value < 10 ? 1 : 0)} />
+        <Count name="behaviours seen" value={state.features.toLocaleString("en")} />
+        <Count name="simulated" value={`${Math.round(state.simulated / 1e9).toLocaleString("en")} s`} />
+      </dl>
+      {/* The sentence changes with the phase of the search, not with each number. */}
+      <p role="status">{phase(state, search.running.value, problem)}</p>
+      {state.property && (
+        <p class="soft">
+          {state.lines} lines left after {state.tries.toLocaleString("en")} attempts to remove some.
+        </p>
+      )}
+      <div class="doors">
+        {search.running.value && (
+          <>
+            <progress aria-label="Searching" />
+            <button type="button" onClick={() => search.stop()}>
+              Cancel
+            </button>
+          </>
+        )}
+        {state.done && state.scenario && (
+          <button
+            type="button"
+            class="primary"
+            onClick={() => {
+              close();
+              void openText(player, state.scenario ?? "", "The run");
+            }}
+          >
+            Watch the run
+          </button>
+        )}
+      </div>
+    </section>
+  );
+}
+
+function Count({ name, value }: { name: string; value: string }) {
+  return (
+    <div>
+      <dt>{name}</dt>
+      <dd>{value}</dd>
+    </div>
+  );
+}
+
+function phase(state: SearchState, running: boolean, problem: string): string {
+  if (problem) return `The search ended: ${problem}.`;
+  if (state.done) return state.scenario ? `Found: ${state.property} breaks.` : "Nothing was found.";
+  if (!running) return "Cancelled.";
+  if (state.property)
+    return `Found a run that breaks ${state.property}. Now the page makes it as short as possible.`;
+  return "The page tries runs with random faults. If one shows something new, it tries similar ones.";
+}
+
+/** Plants a bug, or removes it if the name is "", and starts the run again. */
+async function plant(player: Player, name: string): Promise<void> {
+  if (await player.plant(name)) return;
+  close();
+  player.play();
+}
+
+/** Opens the run of a bug's story at one of its steps. */
+async function explain(player: Player, run: string, story: Story, step: number): Promise<void> {
+  if (await player.open(run)) return;
+  chosen.value = `bugs/${story.name}`;
+  close();
+  await player.arrive(story.steps.at(-1)?.at ?? 0);
+  await showCause(player);
+  await player.seek(story.steps[step]?.at ?? 0);
+}

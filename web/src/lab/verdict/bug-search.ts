@@ -1,0 +1,76 @@
+import { signal } from "@preact/signals";
+import type { Engine } from "../../engine/client";
+import type { SearchState } from "../../engine/types";
+
+/** The wanted duration of one command, in milliseconds. The page shows the progress after each one. */
+const sliceTime = 250;
+
+/** A search for a run that shows a known bug. It has its own engine, so that the open run is not disturbed. */
+export class BugSearch {
+  readonly state = signal<SearchState | null>(null);
+  readonly running = signal(false);
+  /** Recent runs per second. */
+  readonly rate = signal(0);
+  /** Whether it has found something that nobody has looked at yet. */
+  readonly unseen = signal(false);
+  /** The error that ended the search, "" for none. */
+  readonly problem = signal("");
+
+  #engine: Engine | null = null;
+
+  /** Searches until a run is found and shortened, or until it is stopped. */
+  async start(bug: string, newEngine: () => Engine): Promise<void> {
+    this.stop();
+    const engine = newEngine();
+    this.#engine = engine;
+    this.state.value = { bug, runs: 0, simulated: 0, features: 0, tries: 0, lines: 0, done: false };
+    this.problem.value = "";
+    this.unseen.value = false;
+    this.rate.value = 0;
+    this.running.value = true;
+    try {
+      await this.#search(engine, bug);
+    } catch (error) {
+      if (engine === this.#engine)
+        this.problem.value = error instanceof Error ? error.message : String(error);
+    }
+    if (engine === this.#engine) this.stop();
+  }
+
+  /** Ends the search at once. */
+  stop(): void {
+    this.#engine?.stop();
+    this.#engine = null;
+    this.running.value = false;
+  }
+
+  async #search(engine: Engine, bug: string): Promise<void> {
+    let runs = 4;
+    while (engine === this.#engine) {
+      const before = this.state.value;
+      const began = performance.now();
+      const { search, problem } = await engine.call({ kind: "searchBug", text: bug, events: runs });
+      const took = performance.now() - began;
+      if (engine !== this.#engine) return;
+      if (problem || !search) {
+        this.problem.value = problem?.text ?? "the engine can't search";
+        return;
+      }
+      this.state.value = search;
+      if (search.done) {
+        this.unseen.value = true;
+        return;
+      }
+      this.#measure(search.runs + search.tries - (before?.runs ?? 0) - (before?.tries ?? 0), took);
+      runs = Math.max(1, Math.min(1000, Math.round(runs * Math.min(2, Math.max(0.25, sliceTime / took)))));
+    }
+  }
+
+  #measure(runs: number, took: number): void {
+    const now = (runs * 1000) / Math.max(1, took);
+    this.rate.value = this.rate.value === 0 ? now : this.rate.value * 0.8 + now * 0.2;
+  }
+}
+
+/** The page's search. There is only one at a time. */
+export const search = new BugSearch();

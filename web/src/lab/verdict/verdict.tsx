@@ -1,0 +1,200 @@
+import { useEffect, useRef } from "preact/hooks";
+import { meanings } from "../../engine/properties";
+import type { Check as CheckResult, Verdict, VerdictResult } from "../../engine/types";
+import type { Player } from "../../shared/playback/player";
+import { clock } from "../../shared/time";
+import { close, overlay } from "../state/overlay";
+import { Digits } from "../ui/digits";
+import { usePaced } from "../ui/frame-hooks";
+import { Check, Cross, Question } from "../ui/icons";
+import { Meaning, showCause } from "./cause";
+
+const marks: Record<VerdictResult, () => preact.JSX.Element> = {
+  linearizable: Check,
+  violation: Cross,
+  undecided: Question,
+};
+
+/** A verdict as a sign and a word. “Undecided” never looks like a success. */
+export function VerdictMark({ verdict }: { verdict: Pick<Verdict, "result"> }) {
+  const Mark = marks[verdict.result];
+  return (
+    <span class={`verdict-word ${verdict.result}`}>
+      <Mark /> {verdict.result}
+    </span>
+  );
+}
+
+/** The verdict on the current run. */
+export function RunVerdict({ player }: { player: Player }) {
+  return <VerdictChip verdict={usePaced(player, "time").verdict} />;
+}
+
+/** A button with the verdict on the run so far. It opens the list of all checks. */
+export function VerdictChip({ verdict }: { verdict: Verdict }) {
+  const Mark = marks[verdict.result];
+  const open = overlay.value === "verdict";
+  const judged = !isAboutNothing(verdict);
+  return (
+    <button
+      type="button"
+      id="verdict-chip"
+      class={`pill verdict ${judged ? verdict.result : ""}`}
+      title={verdict.reason ?? "Everything that was checked, and what it means"}
+      aria-expanded={open}
+      onClick={() => {
+        overlay.value = open ? "none" : "verdict";
+      }}
+    >
+      {judged && (
+        <>
+          <Mark /> {verdict.result}
+          <span class="count"> · </span>
+        </>
+      )}
+      <span class="count">
+        <Operations of={verdict} />
+      </span>
+      {verdict.excuse && <span class="count"> · excused</span>}
+      {verdict.reason && <span class="unseen">: {verdict.reason}</span>}
+    </button>
+  );
+}
+
+/** Whether there is nothing yet that a verdict could be about. It must not look like a success. */
+function isAboutNothing(verdict: Verdict): boolean {
+  return verdict.operations === 0 && verdict.result === "linearizable";
+}
+
+function Operations({ of: { operations: n } }: { of: Verdict }) {
+  if (n === 0) return <>no operation yet</>;
+  return (
+    <>
+      <Digits of={n} /> {n === 1 ? "operation" : "operations"}
+    </>
+  );
+}
+
+/** The panel with all checks, the excuse, and a button that goes to the violation. */
+export function VerdictPanel({ player }: { player: Player }) {
+  return overlay.value === "verdict" ? <AllChecks player={player} /> : null;
+}
+
+function AllChecks({ player }: { player: Player }) {
+  const { verdict } = usePaced(player, "time");
+  const box = useRef<HTMLElement>(null);
+  useEffect(() => box.current?.focus(), []);
+  const leave = () => {
+    close();
+    document.getElementById("verdict-chip")?.focus();
+  };
+  return (
+    <section
+      class="panel popup verdict-panel"
+      aria-label="Verdict"
+      ref={box}
+      tabIndex={-1}
+      onKeyDown={(event) => {
+        if (event.key === "Escape") leave();
+      }}
+    >
+      <div class="bar">
+        <h2>
+          {!isAboutNothing(verdict) && (
+            <>
+              <VerdictMark verdict={verdict} /> ·{" "}
+            </>
+          )}
+          <Operations of={verdict} />
+        </h2>
+        <div class="aside">
+          <button type="button" class="round" aria-label="Close" onClick={leave}>
+            <Cross />
+          </button>
+        </div>
+      </div>
+      <div class="popup-body">
+        {!isAboutNothing(verdict) && <p>{meaning(verdict)}</p>}
+        {verdict.excuse && (
+          <p class="excuse">
+            Excused: {verdict.excuse} No replicated system survives this, so later violations prove nothing.
+          </p>
+        )}
+        <Violation player={player} />
+        {verdict.crossCheck && (
+          <p class={verdict.crossCheck.disagreed ? "disagreement" : "soft"}>{verdict.crossCheck.text}</p>
+        )}
+        <Checks checks={verdict.checks} />
+      </div>
+    </section>
+  );
+}
+
+function meaning(verdict: Verdict): string {
+  if (verdict.reason) return verdict.reason;
+  switch (verdict.result) {
+    case "linearizable":
+      return "One order of all operations explains every answer. Each operation took effect at one moment between its call and its answer.";
+    case "violation":
+      return "No order of the operations explains what the clients saw.";
+    default:
+      return "The check is not complete, so this does not count as correct.";
+  }
+}
+
+/** The first violation, and a button that goes to it. */
+function Violation({ player }: { player: Player }) {
+  const frame = usePaced(player, "time");
+  const at = frame.tracks?.violation ?? -1;
+  if (at < 0 && !frame.verdict.cause) return null;
+  const { cause } = frame.verdict;
+  return (
+    <div class="broken">
+      <p>
+        {cause ? (
+          <>
+            <b>{cause.property}</b> broke at {clock(cause.time)}. <Meaning of={cause.property} />
+          </>
+        ) : (
+          <>There is a violation later in this run, at {clock(at)}.</>
+        )}
+      </p>
+      <button type="button" class="primary" onClick={() => void showCause(player)}>
+        Show me
+      </button>
+    </div>
+  );
+}
+
+/** The engine's reason for a check that did not apply to the run so far. */
+const notApplied = "there was nothing to check";
+
+function Checks({ checks }: { checks: readonly CheckResult[] }) {
+  if (checks.length === 0) return null;
+  const idle = checks.filter((c) => c.reason === notApplied);
+  return (
+    <ul class="checks" aria-label="Checks">
+      {checks
+        .filter((c) => c.reason !== notApplied)
+        .map((check) => (
+          <OneCheck key={check.name} check={check} />
+        ))}
+      {idle.length > 0 && <li class="unchecked">Not checked yet: {idle.map((c) => c.name).join(", ")}.</li>}
+    </ul>
+  );
+}
+
+function OneCheck({ check }: { check: CheckResult }) {
+  const Mark = marks[check.result];
+  return (
+    <li class={check.result}>
+      <Mark />
+      <span>
+        <b>{check.name}</b>
+        <span class="unseen"> {check.result}</span>
+        {check.reason && <> {check.reason}.</>}
+        {meanings[check.name] && <span class="soft"> {meanings[check.name]}</span>}
+      </span>
+    </li>
+  );
+}

@@ -1,0 +1,48 @@
+import { useEffect } from "preact/hooks";
+import { blank } from "../lab/shell/lecture-shortcuts";
+import { presenter, togglePresenter } from "../shared/theme";
+import type { LessonRun } from "./run";
+
+/** What a key does to a lesson. Slide remotes send the keys for pages, which scroll as usual unless it is a lecture. */
+function actionOf(key: string, run: LessonRun): (() => void) | undefined {
+  switch (key) {
+    case "ArrowRight":
+      return () => void run.next();
+    case "ArrowLeft":
+      return () => void run.back();
+    case "PageDown":
+      return presenter.value ? () => void run.next() : undefined;
+    case "PageUp":
+      return presenter.value ? () => void run.back() : undefined;
+    case " ":
+      return () => {
+        run.paused.value = !run.paused.value;
+      };
+    case "p":
+      return togglePresenter;
+    case "b":
+    case ".":
+      return () => {
+        blank.value = !blank.value;
+      };
+  }
+  return undefined;
+}
+
+/** Hears the keys of a lesson, unless something has the focus that uses them itself. */
+export function useKeys(run: LessonRun | null): void {
+  useEffect(() => {
+    if (!run) return;
+    const hear = (event: KeyboardEvent) => {
+      if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
+      const own = event.key === " " ? "button, a, summary, input, [role=button]" : "input";
+      if ((event.target as Element).closest?.(own)) return;
+      const action = actionOf(event.key, run);
+      if (!action) return;
+      event.preventDefault();
+      action();
+    };
+    addEventListener("keydown", hear);
+    return () => removeEventListener("keydown", hear);
+  }, [run]);
+}

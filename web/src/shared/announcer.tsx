@@ -1,0 +1,27 @@
+import { useEffect, useRef, useState } from "preact/hooks";
+import { narrate } from "./event-log";
+import type { Player } from "./playback/player";
+
+/** The minimum time between two updates of the live region, in milliseconds. Nobody can listen faster. */
+const rate = 2500;
+
+/** Tells screen readers what happens. */
+export function Announcer({ player }: { player: Player }) {
+  const [text, setText] = useState("");
+  const announced = useRef(0);
+  useEffect(() => {
+    const timer = setInterval(() => {
+      const frame = player.frame.peek();
+      if (!frame) return;
+      const words = narrate(frame, Math.min(announced.current, frame.time));
+      announced.current = frame.time;
+      if (words !== "") setText(words);
+    }, rate);
+    return () => clearInterval(timer);
+  }, [player]);
+  return (
+    <div class="unseen" aria-live="polite">
+      {text}
+    </div>
+  );
+}

@@ -1,0 +1,32 @@
+import { render } from "preact";
+import type { Player } from "./playback/player";
+import { addressOf } from "./site";
+
+/** Says why the engine has stopped, if it has. After a panic, it links to the run. */
+export function EngineStopped({ player, onRestart }: { player: Player; onRestart: () => void }) {
+  if (player.dead.value === "") return null;
+  const link = player.panicLink.value;
+  return (
+    <div class="dead" role="alert">
+      <p>
+        The engine has stopped: {player.dead.value}.
+        {link !== "" && (
+          <>
+            {" "}
+            Please report it with this <a href={addressOf("lab", link.slice(1))}>link to the run</a>.
+          </>
+        )}
+      </p>
+      <button type="button" class="primary" onClick={onRestart}>
+        Start again
+      </button>
+    </div>
+  );
+}
+
+/** Adds EngineStopped to a page other than the lab, and returns the player. */
+export function withStopAlert(player: Player): Player {
+  const container = document.body.appendChild(document.createElement("div"));
+  render(<EngineStopped player={player} onRestart={() => location.reload()} />, container);
+  return player;
+}

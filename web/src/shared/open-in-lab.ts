@@ -1,0 +1,9 @@
+import type { Player } from "./playback/player";
+import { addressOf } from "./site";
+
+/** Opens the lab with the player's run, at a moment of it or where the lab begins. */
+export async function openInLab(player: Player, at?: number): Promise<void> {
+  const { frame } = await player.ask({ kind: "share" });
+  const moment = at === undefined ? "" : `&at=${at / 1e9}s`;
+  location.href = addressOf("lab", `${frame?.link?.slice(1) ?? ""}${moment}`);
+}

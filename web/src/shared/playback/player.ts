@@ -1,0 +1,430 @@
+import { batch, signal } from "@preact/signals";
+import type { Engine } from "../../engine/client";
+import { merge } from "../../engine/merge";
+import type { Command, Frame, Look, MarkKind, Problem } from "../../engine/types";
+import type { Live } from "../../lab/state/live-cluster";
+import { defaultSpeed, fastest } from "../time";
+import { Pace, type Step, Stride, turns } from "./pacing";
+import { RenderScheduler } from "./scheduler";
+
+/** What the engine needs to restore a run. */
+export interface SavedRun {
+  /** The run with all its branches, in the engine's own format. */
+  run: string;
+  /** The playhead, and how far the branches were simulated. */
+  time: number;
+  events: number;
+  heads: number[];
+  /** The number of events of each branch. Runs saved by older versions don't have it. */
+  counts?: number[];
+}
+
+/** A command that waits for the engine, and the function that receives its answer. */
+interface QueuedCommand {
+  command: Command;
+  done: (answer: Answer) => void;
+}
+
+/** The result of a command: the new frame, or why it failed. */
+interface Answer {
+  frame: Frame | null;
+  problem: Problem | undefined;
+}
+
+/** The engine simulates at most this many events for one find command. */
+const findBudget = 20_000;
+/** After this time, the page says why it makes the person wait. In milliseconds. */
+const patience = 500;
+/** The maximum number of find commands for one key press. */
+const mostFinds = 40;
+/** Quiet time is skipped at most at this speed, in simulated seconds per second, so that one sees it pass. */
+const quickest = 1;
+
+/** Up to this speed, time rests for so many milliseconds after each turn, so that one can see what has changed. */
+const readable = 1 / 20;
+const breath = 1500;
+
+/** Why playing has stopped by itself: the scenario ended, or time stands still. */
+export type Halt = "" | "end" | "still";
+
+/**
+ * The playhead. It sends commands to the engine, one at a time, and holds the
+ * newest frame. While playing, each tick moves the time forward, unless the
+ * engine is still busy.
+ */
+export class Player {
+  readonly frame = signal<Frame | null>(null);
+  readonly playing = signal(false);
+  readonly speed = signal(defaultSpeed);
+  /** Whether time passes faster while nothing happens that matters. */
+  readonly hurry = signal(true);
+  /** Why playing has stopped by itself, "" if it has not. */
+  readonly halt = signal<Halt>("");
+  /** Whether it is restoring a saved run, and that takes long. */
+  readonly restoring = signal(false);
+  /** The cluster whose run it follows, null if there is none. */
+  readonly live = signal<Live | null>(null);
+  /** Whether it plays the present of that cluster. */
+  readonly present = signal(false);
+  /** Decides which panel shows a new frame when. */
+  readonly scheduler = new RenderScheduler();
+  /** Why the engine has stopped, "" while it runs. */
+  readonly dead = signal("");
+  /** The link to the run in which the engine has panicked, starting with "#"; "" if there is none. */
+  readonly panicLink = signal("");
+
+  /** Starts another engine, for work that must not disturb this one. */
+  readonly newEngine: () => Engine;
+  readonly #pace = new Pace();
+  readonly #stride = new Stride();
+  #engine: Engine;
+  #queue: QueuedCommand[] = [];
+  #busy = false;
+  #lastScenario = "";
+  #look: Look | null = null;
+  /** Counts the person's commands, so that a long one notices when it is replaced. */
+  #requests = 0;
+  /** When the current command was sent, null if there is none. */
+  #asked: number | null = null;
+  /** The part of the run that is worth watching. */
+  #start = 0;
+  #end = Number.POSITIVE_INFINITY;
+  /** The moment up to which it plays. */
+  #until = Number.POSITIVE_INFINITY;
+
+  constructor(newEngine: () => Engine) {
+    this.newEngine = newEngine;
+    this.#engine = newEngine();
+    this.playing.subscribe((playing) => {
+      const frame = this.frame.peek();
+      if (frame && !playing) this.scheduler.all(frame);
+    });
+  }
+
+  /** Starts a scenario from its beginning. If that fails, it returns the reason and keeps the previous run. */
+  open(text: string): Promise<Problem | undefined> {
+    return this.#begin({ kind: "open", text });
+  }
+
+  /** Starts the run of a link, like open. */
+  openLink(text: string): Promise<Problem | undefined> {
+    return this.#begin({ kind: "openLink", text });
+  }
+
+  /** Restores a saved run with its playhead, like open. */
+  restore({ run, time, events, heads, counts = [] }: SavedRun): Promise<Problem | undefined> {
+    return this.#begin({ kind: "restore", text: run, time, events, heads, counts });
+  }
+
+  /** Starts the run of a live cluster with its first part, at the present, like open. */
+  async follow(live: Live, text: string, hash: string): Promise<Problem | undefined> {
+    const problem = await this.#begin({ kind: "follow", text, hash, present: true });
+    if (problem) return problem;
+    this.live.value = live;
+    this.toPresent();
+    return this.extend("", "");
+  }
+
+  /** Adds the next part of the live run, and moves to the present if it is shown. */
+  async extend(text: string, hash: string): Promise<Problem | undefined> {
+    let { frame, problem } = await this.ask({ kind: "extend", text, hash, present: this.present.value });
+    while (frame?.onTheWay && !problem && this.live.value) {
+      ({ frame, problem } = await this.ask({ kind: "extend", present: this.present.value }));
+    }
+    return problem;
+  }
+
+  async #begin(command: Command): Promise<Problem | undefined> {
+    if (this.dead.value !== "") this.#revive();
+    let { frame, problem } = await this.ask(command);
+    const began = performance.now();
+    while (frame?.restoring) {
+      this.restoring.value = performance.now() - began > patience;
+      ({ frame, problem } = await this.ask({ kind: "restore" }));
+    }
+    this.restoring.value = false;
+    if (problem) return problem;
+    this.live.value = null;
+    this.present.value = false;
+    this.#start = frame?.start ?? 0;
+    this.#end = frame?.end ?? Number.POSITIVE_INFINITY;
+    this.#lastScenario = (command.kind === "open" ? command.text : frame?.scenario) ?? "";
+    // A new run shows the same parts as the previous one.
+    if (this.#look) void this.look(this.#look);
+    return undefined;
+  }
+
+  /** Replaces the text of the scenario and keeps the playhead. */
+  edit(text: string): Promise<Problem | undefined> {
+    return this.#send({ kind: "edit", text });
+  }
+
+  /** Goes to a time that may not be simulated yet, with as many commands as necessary. It stops if the person does something else. */
+  async arrive(time: number): Promise<void> {
+    const request = ++this.#requests;
+    for (let more = true; more && request === this.#requests; ) {
+      const { frame, problem } = await this.ask({ kind: "seek", time });
+      more = !problem && frame?.onTheWay === true;
+    }
+  }
+
+  /** Starts a new engine after the old one has stopped, and opens the live cluster or the last scenario again. */
+  async restart(): Promise<Problem | undefined> {
+    if (await this.live.value?.open()) return undefined;
+    return this.open(this.#lastScenario);
+  }
+
+  /** When the current command was sent, as in performance.now; null if there is none. */
+  get waitsSince(): number | null {
+    return this.#asked;
+  }
+
+  /** Stops an engine that does not answer. */
+  stop(reason: string): void {
+    this.#engine.stop();
+    this.#died(reason);
+  }
+
+  /** Plants a bug, or removes it if the name is "", and starts the run again. */
+  plant(bug: string): Promise<Problem | undefined> {
+    return this.#send({ kind: "plant", text: bug });
+  }
+
+  /** Does an action at the playhead, written as in a scenario. If the run is live, its cluster does it. */
+  act(text: string): Promise<Problem | undefined> {
+    return this.live.value?.act(text) ?? this.#send({ kind: "act", text });
+  }
+
+  undo(): Promise<Problem | undefined> {
+    return this.#send({ kind: "undo" });
+  }
+
+  redo(): Promise<Problem | undefined> {
+    return this.#send({ kind: "redo" });
+  }
+
+  /** Moves the playhead. A new seek replaces those that still wait. */
+  seek(time: number): Promise<Problem | undefined> {
+    this.present.value = false;
+    this.#dropWaiting("seek");
+    return this.#send({ kind: "seek", time: Math.max(0, Math.round(time)) });
+  }
+
+  /** Moves by single events and pauses. */
+  step(events: number): Promise<Problem | undefined> {
+    this.pause();
+    return this.#send({ kind: "step", events });
+  }
+
+  /** Moves by a duration, which may be negative, and pauses. */
+  nudge(duration: number): Promise<Problem | undefined> {
+    this.pause();
+    if (duration > 0) return this.#send({ kind: "advance", time: duration });
+    return this.seek((this.frame.value?.time ?? 0) + duration);
+  }
+
+  /** Moves to the next or previous mark of a kind and pauses. */
+  async find(mark: MarkKind, direction: 1 | -1): Promise<Problem | undefined> {
+    this.pause();
+    for (let tries = 0; tries < mostFinds; tries++) {
+      const before = this.frame.value?.events ?? 0;
+      const problem = await this.#send({ kind: "find", mark, events: direction });
+      const went = (this.frame.value?.events ?? 0) - before;
+      // If the engine has simulated fewer events than it may, it has found the mark.
+      if (problem || went < findBudget || this.playing.value || this.#queue.length > 0) return problem;
+    }
+    return undefined;
+  }
+
+  /** Moves to the first violation and pauses. */
+  showViolation(): Promise<Problem | undefined> {
+    this.pause();
+    return this.#send({ kind: "showViolation" });
+  }
+
+  /** Switches to another branch and keeps the time. */
+  switchTo(branch: number): Promise<Problem | undefined> {
+    return this.#send({ kind: "switch", branch });
+  }
+
+  drop(branch: number): Promise<Problem | undefined> {
+    return this.#send({ kind: "drop", branch });
+  }
+
+  /** Compares the current branch with another one; -1 ends the comparison. */
+  compare(branch: number): Promise<Problem | undefined> {
+    return this.#send({ kind: "compare", branch });
+  }
+
+  /** Selects what frames show from now on. A new selection replaces those that still wait. */
+  look(look: Look): Promise<Problem | undefined> {
+    this.#look = look;
+    this.#dropWaiting("look");
+    return this.#send({ kind: "look", look });
+  }
+
+  /** Sends any command. */
+  ask(command: Command): Promise<Answer> {
+    return new Promise((done) => {
+      this.#queue.push({ command, done });
+      void this.#work();
+    });
+  }
+
+  play(): void {
+    this.playTo(Number.POSITIVE_INFINITY);
+  }
+
+  /** Plays up to a time, without quiet time, and pauses exactly there. */
+  playTo(time: number): void {
+    this.#until = time;
+    this.halt.value = "";
+    this.playing.value = true;
+  }
+
+  /** Plays the present of a live cluster. */
+  toPresent(): void {
+    this.play();
+    this.present.value = true;
+  }
+
+  /** Whether it plays up to a time. */
+  playsTo(time: number): boolean {
+    return this.playing.value && this.#until === time;
+  }
+
+  /** Goes to where the run begins to be worth watching. */
+  toStart(): Promise<void> {
+    return this.arrive(this.#start);
+  }
+
+  pause(): void {
+    this.present.value = false;
+    this.playing.value = false;
+  }
+
+  toggle(): void {
+    if (this.playing.value) this.pause();
+    else this.play();
+  }
+
+  /** Whether quiet time is skipped: always on the way to a certain moment. */
+  get #hurries(): boolean {
+    return this.hurry.value || this.#until < Number.POSITIVE_INFINITY;
+  }
+
+  /** Moves the time forward while playing. The argument is how much real time has passed. */
+  tick(milliseconds: number): void {
+    const frame = this.frame.value;
+    if (!frame || !this.playing.value || this.present.value || this.#busy || this.dead.value !== "") return;
+    const speed = this.speed.value;
+    const step =
+      speed === fastest
+        ? { time: this.#stride.length, calm: false }
+        : this.#pace.step(frame.messages, milliseconds, speed, this.#hurries ? quickest : 0);
+    if (step.time > 0) void this.#advance(frame, step, speed === fastest);
+  }
+
+  /**
+   * Moves forward from a frame, and pauses at the wanted moment, at the end of the scenario, and where time stands still.
+   * At the highest speed, its duration determines the length of the next step.
+   */
+  async #advance(from: Frame, { time, calm }: Step, measured: boolean): Promise<void> {
+    const stop = Math.min(...[this.#until, this.#end].filter((t) => t > from.time));
+    const began = performance.now();
+    const { frame, problem } = await this.ask({
+      kind: "advance",
+      time: Math.min(time, stop - from.time),
+      ...(calm && { calm }),
+    });
+    if (!frame || problem) return;
+    if (measured) this.#stride.learn(performance.now() - began);
+    if (!this.playing.value) return;
+    const moved = frame.time > from.time || frame.events > from.events || frame.onTheWay;
+    if (this.#hurries && this.speed.value <= readable && turns(from, frame)) {
+      this.#pace.rest(breath);
+      this.scheduler.all(frame);
+    }
+    if (this.live.value?.ended.value === "" && frame.time >= frame.head) {
+      this.toPresent();
+      return;
+    }
+    if (moved && frame.time !== stop) return;
+    this.pause();
+    if (!moved) this.halt.value = "still";
+    else if (stop !== this.#until) this.halt.value = "end";
+  }
+
+  /** Drops the waiting commands of a kind. */
+  #dropWaiting(kind: Command["kind"]): void {
+    const dropped = this.#queue.filter((o) => o.command.kind === kind);
+    this.#queue = this.#queue.filter((o) => o.command.kind !== kind);
+    for (const queued of dropped) queued.done({ frame: this.frame.value, problem: undefined });
+  }
+
+  async #send(command: Command): Promise<Problem | undefined> {
+    if (command.kind !== "look") {
+      this.#requests++;
+      this.halt.value = "";
+    }
+    return (await this.ask(command)).problem;
+  }
+
+  async #work(): Promise<void> {
+    if (this.#busy) return;
+    this.#busy = true;
+    for (let queued = this.#queue.shift(); queued; queued = this.#queue.shift()) {
+      queued.done(await this.#run(queued.command));
+    }
+    this.#busy = false;
+  }
+
+  async #run(command: Command): Promise<Answer> {
+    const engine = this.#engine;
+    this.#asked = performance.now();
+    try {
+      const response = await engine.call(command);
+      if (response.panicked) {
+        this.panicLink.value = response.link ?? "";
+        this.stop(response.problem?.text ?? "panic");
+        return { frame: null, problem: response.problem };
+      }
+      const frame = merge(this.frame.value, response);
+      if (frame.problem) this.#refused(command, frame.problem);
+      // If the first scenario has an error, there is nothing to show.
+      if (frame.members.length > 0) this.#show(frame, command);
+      return { frame, problem: frame.problem };
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error);
+      if (engine === this.#engine) this.#died(reason);
+      return { frame: null, problem: { line: 0, column: 0, text: reason } };
+    } finally {
+      this.#asked = null;
+    }
+  }
+
+  #show(frame: Frame, { kind }: Command): void {
+    batch(() => {
+      this.frame.value = frame;
+      if (this.playing.peek() && (kind === "advance" || kind === "extend")) this.scheduler.next(frame);
+      else this.scheduler.all(frame);
+    });
+  }
+
+  #refused(command: Command, problem: Problem): void {
+    if (command.kind === "advance") this.playing.value = false;
+    if (!this.frame.value) this.#died(problem.text);
+  }
+
+  #died(reason: string): void {
+    this.playing.value = false;
+    this.dead.value ||= reason; // commands that were waiting fail too, and say less
+  }
+
+  #revive(): void {
+    this.#engine.stop();
+    this.#engine = this.newEngine();
+    this.dead.value = "";
+    this.panicLink.value = "";
+  }
+}

@@ -1,0 +1,61 @@
+import { effect, signal } from "@preact/signals";
+import { store, stored } from "./storage";
+
+export type Theme = "auto" | "light" | "dark";
+
+const key = "castaway.theme";
+const presenterKey = "castaway.presenter";
+
+/** The chosen theme; auto follows the system. */
+export const theme = signal<Theme>(storedTheme());
+
+/** Whether the presenter theme is on: larger text, more contrast, one part of the page at a time. It can be light or dark. */
+export const presenter = signal(stored(presenterKey) === "on");
+
+/** Whether one part of the page is shown at a time: on phones and in the presenter theme. */
+export const single = signal(false);
+
+function storedTheme(): Theme {
+  const value = stored(key);
+  return value === "light" || value === "dark" ? value : "auto";
+}
+
+/** The active theme: light or dark. */
+export function resolved(): "light" | "dark" {
+  if (theme.value !== "auto") return theme.value;
+  return matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light";
+}
+
+export function toggleTheme(): void {
+  theme.value = resolved() === "dark" ? "light" : "dark";
+}
+
+export function togglePresenter(): void {
+  presenter.value = !presenter.value;
+}
+
+/** Applies the theme to the document and saves it, now and after each change. */
+export function applyTheme(): void {
+  const root = document.documentElement;
+  const narrow = matchMedia("(max-width: 900px)");
+  effect(() => {
+    root.dataset.theme = theme.value;
+    store(key, theme.value === "auto" ? null : theme.value);
+  });
+  effect(() => {
+    root.toggleAttribute("data-presenter", presenter.value);
+    store(presenterKey, presenter.value ? "on" : null);
+    measure();
+  });
+  function measure(): void {
+    single.value = narrow.matches || presenter.value;
+    root.toggleAttribute("data-single", single.value);
+    root.style.setProperty("--zoom", String(presenter.value ? magnified(innerWidth, innerHeight) : 1));
+  }
+  addEventListener("resize", measure);
+}
+
+/** The zoom of the presenter theme: 14 pixels become 24 at 1280 by 720, and more on larger screens. */
+export function magnified(width: number, height: number): number {
+  return Math.max(1, (24 / 14) * Math.min(width / 1280, height / 720));
+}

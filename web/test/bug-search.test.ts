@@ -1,0 +1,63 @@
+import { describe, expect, it } from "vitest";
+import type { Engine } from "../src/engine/client";
+import type { Command, Frame, SearchState } from "../src/engine/types";
+import { BugSearch } from "../src/lab/verdict/bug-search";
+import { frame } from "./fixture";
+
+const none: SearchState = { bug: "b", runs: 0, simulated: 0, features: 0, tries: 0, lines: 0, done: false };
+
+/** An engine that finds something after so many slices. */
+function finder(slices: number, asked: Command[] = []): Engine {
+  let runs = 0;
+  return {
+    call(command: Command): Promise<Frame> {
+      asked.push(command);
+      runs += command.events ?? 0;
+      const done = asked.length >= slices;
+      const search = {
+        ...none,
+        runs,
+        done,
+        ...(done && { property: "ElectionSafety", scenario: "castaway 1\n" }),
+      };
+      return Promise.resolve({ ...frame, search });
+    },
+    stop() {},
+  };
+}
+
+describe("search", () => {
+  it("asks slice by slice until something is found", async () => {
+    const search = new BugSearch();
+    const asked: Command[] = [];
+    await search.start("b", () => finder(3, asked));
+    expect(asked.map((c) => [c.kind, c.text])).toEqual(Array(3).fill(["searchBug", "b"]));
+    expect(search.state.value?.scenario).toBe("castaway 1\n");
+    expect(search.running.value).toBe(false);
+    expect(search.problem.value).toBe("");
+  });
+
+  it("is stopped at once, and what comes later is not heard", async () => {
+    const search = new BugSearch();
+    let stopped = false;
+    const stop = () => {
+      stopped = true;
+    };
+    const never: Engine = { call: () => new Promise(() => {}), stop };
+    void search.start("b", () => never);
+    search.stop();
+    expect(stopped).toBe(true);
+    expect(search.running.value).toBe(false);
+    expect(search.state.value?.runs).toBe(0);
+  });
+
+  it("says why it can't go on", async () => {
+    const search = new BugSearch();
+    const problem = { line: 0, column: 0, text: "there is no bug b" };
+    await search.start("b", () => ({ call: () => Promise.resolve({ ...frame, problem }), stop() {} }));
+    expect(search.problem.value).toBe("there is no bug b");
+    await search.start("b", () => ({ call: () => Promise.reject(new Error("out of memory")), stop() {} }));
+    expect(search.problem.value).toBe("out of memory");
+    expect(search.running.value).toBe(false);
+  });
+});
