@@ -74,7 +74,7 @@ func (r *recorder) call(request any) (number int) {
 	}
 	r.busy[client] = true
 	r.clock++
-	r.history = append(r.history, linearize.Operation{Client: client, Call: r.clock, Request: api.FromWire(request), Outcome: linearize.Unknown})
+	r.history = append(r.history, linearize.Operation{Client: client, Call: r.clock, Request: api.RequestFromWire(request), Outcome: linearize.Unknown})
 	return len(r.history) - 1
 }
 
@@ -86,7 +86,7 @@ func (r *recorder) end(number int, reply any, err error) {
 	r.busy[op.Client], op.Return, op.Err = false, r.clock, err
 	switch {
 	case err == nil:
-		op.Outcome, op.Response = linearize.Answered, api.AnswerFromWire(reply)
+		op.Outcome, op.Response = linearize.Answered, api.ResponseFromWire(reply)
 	case isDefinite(err):
 		op.Outcome = linearize.Refused
 	}

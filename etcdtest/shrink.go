@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
-	"github.com/castaway-kv/castaway/internal/minimise"
+	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 )
 
@@ -63,7 +63,7 @@ func (c *Cluster) shrink() string {
 	if !fails(list) {
 		return "It does not fail again, because the program itself behaves differently each time.\n" + c.parting(again)
 	}
-	list = minimise.List(list, fails)
+	list = minimize.List(list, fails)
 	if len(list) == 0 {
 		return "It fails without any fault."
 	}

@@ -9,7 +9,7 @@ import (
 
 // Core replaces our consensus core in a campaign's runs. A nil Core means our own.
 type Core struct {
-	Restore replica.Restore
+	Restore replica.RestoreFunc
 	// Restrict turns off the options that the core does not offer.
 	Restrict func(*raftsim.Config)
 	// Tolerates reports whether the core must stay correct under that action.

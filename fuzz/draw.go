@@ -56,7 +56,7 @@ var sizes = []int{1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 5, 6, 7}
 
 func drawOptions(draw Source, s *swarm, c *raftsim.Config) {
 	if s[paperRules] {
-		c.Options = raft.Paper()
+		c.Options = raft.PaperOptions()
 		c.Options.FastBacktrack = draw.yes("fast backtrack")
 		c.Options.Forward = draw.yes("forward")
 		c.Options.EmptyHeartbeat = draw.yes("empty heartbeat")

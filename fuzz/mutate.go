@@ -76,7 +76,7 @@ var mutations = []func(c, other *Case, draw Source){
 	func(c, other *Case, _ Source) { c.Config.Snapshots = other.Config.Snapshots },
 	func(c, _ *Case, draw Source) { c.Config.Options.PreVote = draw.yes("pre-vote") },
 	func(c, _ *Case, draw Source) {
-		c.Config.Options = []raft.Options{raft.Etcd(), raft.Paper()}[draw("rules", 2)]
+		c.Config.Options = []raft.Options{raft.EtcdOptions(), raft.PaperOptions()}[draw("rules", 2)]
 	},
 	func(c, _ *Case, draw Source) { c.Config.Members = 1 + draw("members", 7) },
 }

@@ -3,7 +3,7 @@ package fuzz
 import (
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/minimise"
+	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
@@ -42,7 +42,7 @@ func (s *Shrinker) benign() {
 
 // fewerPins removes pinned choices that are not needed.
 func (s *Shrinker) fewerPins() {
-	minimise.List(s.Best.Config.Choices, func(list []raftsim.Choice) bool {
+	minimize.List(s.Best.Config.Choices, func(list []raftsim.Choice) bool {
 		return s.attempt(func(c *Case) { c.Config.Choices = slices.Clone(list) })
 	})
 }

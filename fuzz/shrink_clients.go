@@ -3,7 +3,7 @@ package fuzz
 import (
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/minimise"
+	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -11,7 +11,7 @@ import (
 )
 
 func (s *Shrinker) fewerClients() {
-	minimise.List(s.Best.Config.Clients, func(list []raftsim.Client) bool {
+	minimize.List(s.Best.Config.Clients, func(list []raftsim.Client) bool {
 		return s.try(func(c *Case) {
 			c.Config.Clients = slices.Clone(list)
 			c.dropInvalidActions()
@@ -164,7 +164,7 @@ func (s *Shrinker) operations() {
 		if len(requests) > 200 || !s.attempt(func(c *Case) { replace(c, i, requests) }) {
 			continue
 		}
-		minimise.List(requests, func(list []raftsim.Scheduled) bool {
+		minimize.List(requests, func(list []raftsim.Scheduled) bool {
 			return s.attempt(func(c *Case) {
 				*c = kept.Best.clone()
 				replace(c, i, list)

@@ -88,8 +88,8 @@ func joins(list []raftsim.Scheduled) (adding []raftsim.Scheduled) {
 func (s *Shrinker) defaultSettings() {
 	usual := raftsim.Default(3)
 	for _, plain := range []func(*raftsim.Config){
-		func(c *raftsim.Config) { c.Options = raft.Etcd() },
-		func(c *raftsim.Config) { c.Options = raft.Paper() },
+		func(c *raftsim.Config) { c.Options = raft.EtcdOptions() },
+		func(c *raftsim.Config) { c.Options = raft.PaperOptions() },
 		func(c *raftsim.Config) { c.Clocks = usual.Clocks },
 		func(c *raftsim.Config) { c.Clocks.Offset = 0 },
 		func(c *raftsim.Config) { c.Clocks.Drift = 0 },

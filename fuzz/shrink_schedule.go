@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/minimise"
+	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
@@ -45,7 +45,7 @@ func byTime(a, b raftsim.Scheduled) int { return cmp.Compare(a.At, b.At) }
 
 // fewerActions removes actions that are not needed, in ever smaller pieces.
 func (s *Shrinker) fewerActions() {
-	minimise.List(s.Best.Config.Schedule, func(list []raftsim.Scheduled) bool {
+	minimize.List(s.Best.Config.Schedule, func(list []raftsim.Scheduled) bool {
 		return s.try(func(c *Case) { c.Config.Schedule = slices.Clone(list) })
 	})
 }

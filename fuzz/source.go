@@ -7,7 +7,7 @@ import (
 
 // Source is a random source: it returns a number from 0 to n-1. The label names the choice. The
 // numbers come from a seed or from a fuzzer's input. 0 should be the simplest choice, because
-// fuzzers minimise their input.
+// fuzzers minimize their input.
 type Source func(label string, n int) int
 
 // NewSource returns a source that depends only on the seed.

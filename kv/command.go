@@ -12,7 +12,7 @@ type CommandRequest struct {
 // command does not change.
 type CommandResponse struct {
 	Header
-	Answer string
+	Result string
 }
 
 func (CommandRequest) request()   {}
@@ -27,4 +27,4 @@ func (r CommandRequest) String() string {
 }
 
 // String returns the answer, in quotes if necessary.
-func (r CommandResponse) String() string { return word(r.Answer) }
+func (r CommandResponse) String() string { return word(r.Result) }

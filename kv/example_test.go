@@ -10,7 +10,7 @@ import (
 
 // A put, a compare-and-swap that succeeds once, and a watcher that sees every change.
 func Example() {
-	store := machine.New(machine.Default(1))
+	store := machine.New(machine.DefaultConfig(1))
 	apply := func(r kv.Request) {
 		response, err := store.Apply(0, r)
 		if err != nil {

@@ -18,7 +18,7 @@ type bench struct {
 
 // newBench returns n members of which the first leads.
 func newBench(b *testing.B, n int, change func(*raft.Config)) *bench {
-	config := testConfig(raft.Etcd())
+	config := testConfig(raft.EtcdOptions())
 	config.CheckInvariants = false
 	config.MaxEntries = 64
 	change(&config)

@@ -47,7 +47,7 @@ func newChaos(choose chooser) *chaos {
 // with clocks that drift.
 func chaosConfig(choose chooser) raft.Config {
 	options := []raft.Options{
-		raft.Paper(), raft.Etcd(), anyOptions(choose("mix", 128)), leaseOptions(choose("mix", 128)),
+		raft.PaperOptions(), raft.EtcdOptions(), anyOptions(choose("mix", 128)), leaseOptions(choose("mix", 128)),
 	}[choose("options", 4)]
 	config := testConfig(options)
 	config.MaxEntries = 1 + choose("entries", 4)

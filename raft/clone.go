@@ -112,8 +112,8 @@ func (r *reads) hash(h *mix.Hash) {
 	h.Word(uint64(len(r.asked)))
 	for _, a := range r.asked {
 		a.Request.hash(h)
-		if a.Question != "" {
-			h.String(a.Question)
+		if a.Query != "" {
+			h.String(a.Query)
 		}
 	}
 }

@@ -161,7 +161,7 @@ func (id *RequestID) fields(c *codec) {
 	number(c, &id.Sequence)
 }
 
-func (e *Echo) fields(c *codec) {
+func (e *ReplyHeader) fields(c *codec) {
 	number(c, &e.Round)
 	number(c, &e.Sent)
 	number(c, &e.Incarnation)

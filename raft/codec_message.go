@@ -98,7 +98,7 @@ func (m *AppendEntriesReply) fields(c *codec) {
 	number(c, &m.Prev)
 	number(c, &m.Match)
 	m.Conflict.fields(c)
-	m.Echo.fields(c)
+	m.ReplyHeader.fields(c)
 }
 
 func (m *InstallSnapshot) fields(c *codec) {
@@ -116,7 +116,7 @@ func (m *InstallSnapshotReply) fields(c *codec) {
 	number(c, &m.Checksum)
 	number(c, &m.Offset)
 	number(c, &m.Match)
-	m.Echo.fields(c)
+	m.ReplyHeader.fields(c)
 }
 
 func (m *TimeoutNow) fields(c *codec) { number(c, &m.Term) }
@@ -132,12 +132,12 @@ func (m *ForwardProposal) fields(c *codec) {
 func (m *ReadIndex) fields(c *codec) {
 	number(c, &m.Term)
 	m.Request.fields(c)
-	c.text(&m.Question)
+	c.text(&m.Query)
 }
 
 func (m *ReadIndexReply) fields(c *codec) {
 	number(c, &m.Term)
 	m.Request.fields(c)
 	number(c, &m.Index)
-	c.text(&m.Answer)
+	c.text(&m.Result)
 }

@@ -37,7 +37,7 @@ var samples = []struct {
 	{
 		&raft.AppendEntriesReply{
 			Term: 4, Success: true, Prev: 5, Match: 6, Conflict: raft.Position{Term: 2, Index: 3},
-			Echo: raft.Echo{Round: 7, Sent: 8, Incarnation: 9, Lost: true},
+			ReplyHeader: raft.ReplyHeader{Round: 7, Sent: 8, Incarnation: 9, Lost: true},
 		},
 		"\x06\x01\x02" + "\x04\x01\x05\x06" + "\x02\x03" + "\x07\x08\x09\x01",
 	},
@@ -52,7 +52,7 @@ var samples = []struct {
 		"\x07\x01\x02" + "\x04" + "\x02\x03\x0a\x0b" + "\x08\x02\x01\x02\x00\x01\x03\x00\x00" + "\x05\x01\x07\x08" + "\x01x",
 	},
 	{
-		&raft.InstallSnapshotReply{Term: 4, Checksum: 5, Offset: 6, Match: 7, Echo: raft.Echo{Round: 8}},
+		&raft.InstallSnapshotReply{Term: 4, Checksum: 5, Offset: 6, Match: 7, ReplyHeader: raft.ReplyHeader{Round: 8}},
 		"\x08\x01\x02" + "\x04\x05\x06\x07" + "\x08\x00\x00\x00",
 	},
 	{&raft.TimeoutNow{Term: 4}, "\x09\x01\x02" + "\x04"},
@@ -61,11 +61,11 @@ var samples = []struct {
 		"\x0a\x01\x02" + "\x04\x02" + "\x01\x02\x03" + "\x01x" + "\x05",
 	},
 	{
-		&raft.ReadIndex{Term: 4, Request: raft.RequestID{Member: 1, Incarnation: 2, Sequence: 3}, Question: "x"},
+		&raft.ReadIndex{Term: 4, Request: raft.RequestID{Member: 1, Incarnation: 2, Sequence: 3}, Query: "x"},
 		"\x0b\x01\x02" + "\x04" + "\x01\x02\x03" + "\x01x",
 	},
 	{
-		&raft.ReadIndexReply{Term: 4, Request: raft.RequestID{Member: 1, Incarnation: 2, Sequence: 3}, Index: 5, Answer: "x"},
+		&raft.ReadIndexReply{Term: 4, Request: raft.RequestID{Member: 1, Incarnation: 2, Sequence: 3}, Index: 5, Result: "x"},
 		"\x0c\x01\x02" + "\x04" + "\x01\x02\x03" + "\x05" + "\x01x",
 	},
 }

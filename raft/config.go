@@ -90,21 +90,21 @@ type Options struct {
 	BlockingSync bool
 }
 
-// Paper returns the options of Figure 2: none.
-func Paper() Options { return Options{} }
+// PaperOptions returns the options of Figure 2: none.
+func PaperOptions() Options { return Options{} }
 
-// Etcd returns the options that etcd uses in production.
-func Etcd() Options {
+// EtcdOptions returns the options that etcd uses in production.
+func EtcdOptions() Options {
 	return Options{
 		PreVote: true, CheckQuorum: true, Stickiness: true, FastBacktrack: true, Forward: true, NoOp: true, BlockingSync: true,
 	}
 }
 
-// Default returns a configuration for a member with etcd's options and time-outs: a leader sends
+// DefaultConfig returns a configuration for a member with etcd's options and time-outs: a leader sends
 // heartbeats every 100 ms, and an election starts after one to two seconds without any.
-func Default(id ID) Config {
+func DefaultConfig(id ID) Config {
 	return Config{
-		ID: id, Options: Etcd(), Rules: StandardRules(),
+		ID: id, Options: EtcdOptions(), Rules: StandardRules(),
 		MinElectionTimeout: 1000 * time.Millisecond, HeartbeatInterval: 100 * time.Millisecond,
 		MaxEntries: 1024, MaxMessageBytes: 1 << 20, MaxInflight: 256, MaxInflightBytes: 16 << 20,
 		MaxUncommittedBytes: 1 << 30, MaxChunk: 1 << 20, KeepEntries: 5000, MaxKeepEntries: 100_000,

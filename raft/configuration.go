@@ -140,7 +140,7 @@ func DecodeConfiguration(data string) (Configuration, error) {
 	var c Configuration
 	r := wire.NewReader([]byte(data), ErrMalformed)
 	for _, list := range c.lists() {
-		if list == &c.Removing && r.Left() == 0 {
+		if list == &c.Removing && r.Remaining() == 0 {
 			continue
 		}
 		n := r.Uvarint()

@@ -51,11 +51,11 @@ func describe(m raft.Message) string {
 	case *raft.AppendEntries:
 		return text + fmt.Sprintf("prev %v, %s, commit %d%s", m.Prev, describeEntries(m.Entries), m.Commit, round(m.Round))
 	case *raft.AppendEntriesReply:
-		return text + outcome(m) + echo(m.Echo)
+		return text + outcome(m) + echo(m.ReplyHeader)
 	case *raft.InstallSnapshot:
 		return text + fmt.Sprintf("%s, bytes %d to %d%s", describeSnapshot(m.Snapshot), m.Offset, m.Offset+m.Length, round(m.Round))
 	case *raft.InstallSnapshotReply:
-		return text + piece(m) + echo(m.Echo)
+		return text + piece(m) + echo(m.ReplyHeader)
 	case *raft.TimeoutNow:
 		return strings.TrimSuffix(text, ", ")
 	case *raft.ForwardProposal:
@@ -76,7 +76,7 @@ func granted(yes bool) string {
 }
 
 // echo tells what is not the same in every answer.
-func echo(e raft.Echo) string {
+func echo(e raft.ReplyHeader) string {
 	text := round(e.Round)
 	if e.Lost {
 		text += fmt.Sprintf(", life %d has lost entries", e.Incarnation)

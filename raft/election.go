@@ -112,7 +112,7 @@ func (n *Node) requestVote(from ID, m *RequestVote) {
 		n.ignore(Sticky)
 		return
 	}
-	granted := m.Term == n.term && (m.Transfer || !n.supportsLease()) && n.config.Rules.MayAnswer(n.mayBeVoter()) &&
+	granted := m.Term == n.term && (m.Transfer || !n.supportsLease()) && n.config.Rules.MayVote(n.mayBeVoter()) &&
 		n.config.Rules.MayGrantVote(n.vote, from) && n.config.Rules.UpToDate(m.Last, n.promised())
 	if granted {
 		n.grantVote(from)
@@ -132,7 +132,7 @@ func (n *Node) grantVote(candidate ID) {
 // requestPreVote replies whether this member would grant a vote. It changes no state (thesis
 // §9.6).
 func (n *Node) requestPreVote(from ID, m *RequestPreVote) {
-	if m.Term > n.term && !n.ignoresCandidates() && n.config.Rules.MayAnswer(n.mayBeVoter()) && n.config.Rules.UpToDate(m.Last, n.promised()) {
+	if m.Term > n.term && !n.ignoresCandidates() && n.config.Rules.MayVote(n.mayBeVoter()) && n.config.Rules.UpToDate(m.Last, n.promised()) {
 		n.send(from, &RequestPreVoteReply{Term: m.Term, Granted: true}, 0)
 		return
 	}
@@ -190,7 +190,7 @@ func (n *Node) ignoreVote(from ID, counted bool) {
 	case from == n.config.ID:
 		// Its own vote may be reported durable more than once.
 	case !n.members.IsVoter(from):
-		n.ignore(Stranger)
+		n.ignore(UnknownSender)
 	case counted:
 		n.ignore(Duplicate)
 	default:

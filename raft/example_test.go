@@ -13,7 +13,7 @@ func Example() {
 	base := raft.Base{Snapshot: raft.Snapshot{Members: raft.Configuration{Voters: []raft.ID{1, 2, 3}}}}
 	nodes := map[raft.ID]*raft.Node{}
 	for _, id := range base.Snapshot.Members.Voters {
-		node, err := raft.Restore(raft.Default(id), base, nil, 1)
+		node, err := raft.Restore(raft.DefaultConfig(id), base, nil, 1)
 		if err != nil {
 			panic(err)
 		}

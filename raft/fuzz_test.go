@@ -62,7 +62,7 @@ func FuzzRestore(f *testing.F) {
 	f.Add([]byte{0, 1, 1, 1, 2, 1, 1, 0, 0, 2, 0, 0})
 	f.Fuzz(func(t *testing.T, data []byte) {
 		b := &fuzzBytes{data: data}
-		config := testConfig(raft.Etcd())
+		config := testConfig(raft.EtcdOptions())
 		config.ID = 1
 		base := raft.Base{TermVote: b.termVote(), Snapshot: b.snapshot()}
 		base.Entries = b.entries(base.Snapshot.Last, base.Term)
@@ -186,8 +186,8 @@ func (b *fuzzBytes) snapshot() raft.Snapshot {
 	return s
 }
 
-func (b *fuzzBytes) echo() raft.Echo {
-	return raft.Echo{Round: b.number(), Sent: time.Duration(b.number()), Incarnation: raft.Incarnation(b.number()), Lost: b.flag()}
+func (b *fuzzBytes) echo() raft.ReplyHeader {
+	return raft.ReplyHeader{Round: b.number(), Sent: time.Duration(b.number()), Incarnation: raft.Incarnation(b.number()), Lost: b.flag()}
 }
 
 // entries are often such as may follow on p, in term or earlier.
@@ -262,13 +262,13 @@ func (b *fuzzBytes) message() raft.Message {
 		return m
 	case 5:
 		return &raft.AppendEntriesReply{
-			Term: term, Success: b.flag(), Prev: b.index(), Match: b.index(), Conflict: b.at(), Echo: b.echo(),
+			Term: term, Success: b.flag(), Prev: b.index(), Match: b.index(), Conflict: b.at(), ReplyHeader: b.echo(),
 		}
 	case 6:
 		return b.piece(term)
 	case 7:
 		return &raft.InstallSnapshotReply{
-			Term: term, Checksum: uint64(b.next() % 2), Offset: b.number(), Match: b.index(), Echo: b.echo(),
+			Term: term, Checksum: uint64(b.next() % 2), Offset: b.number(), Match: b.index(), ReplyHeader: b.echo(),
 		}
 	case 8:
 		return &raft.TimeoutNow{Term: term}

@@ -33,15 +33,15 @@ type ProposeBatch struct {
 // Read asks for an index at which a linearizable read can be served.
 type Read struct {
 	Request RequestID
-	// Question, if not empty, is for the driver of the leader: it asks what is not in the log, such
+	// Query, if not empty, is for the driver of the leader: it asks what is not in the log, such
 	// as a reading of the leader's clock. It is not passed on if this member leads.
-	Question string
+	Query string
 }
 
-// Answer answers another member's Question, which was in a ReadReady.
-type Answer struct {
+// QueryResponse answers another member's Question, which was in a ReadReady.
+type QueryResponse struct {
 	Read   ReadReady
-	Answer string
+	Result string
 }
 
 // Change asks for another configuration. Target must have no Outgoing and no Demoting members.
@@ -85,7 +85,7 @@ func (Receive) input()          {}
 func (Propose) input()          {}
 func (ProposeBatch) input()     {}
 func (Read) input()             {}
-func (Answer) input()           {}
+func (QueryResponse) input()    {}
 func (Change) input()           {}
 func (Transfer) input()         {}
 func (Written) input()          {}

@@ -73,11 +73,11 @@ type AppendEntriesReply struct {
 	// that term. If the follower's log is too short, it is the index after its end, with term 0
 	// (§5.3).
 	Conflict Position
-	Echo
+	ReplyHeader
 }
 
-// Echo holds the fields that all replies to a leader have.
-type Echo struct {
+// ReplyHeader holds the fields that all replies to a leader have.
+type ReplyHeader struct {
 	// Round and Sent are copied from the request.
 	Round uint64
 	Sent  time.Duration
@@ -109,7 +109,7 @@ type InstallSnapshotReply struct {
 	// Match is 0 until the snapshot is installed. Then it is the last index up to which the log
 	// agrees with the leader's.
 	Match Index
-	Echo
+	ReplyHeader
 }
 
 // TimeoutNow asks a member to start an election immediately (thesis §3.10).
@@ -133,8 +133,8 @@ type ForwardProposal struct {
 type ReadIndex struct {
 	Term    Term
 	Request RequestID
-	// Question is that of the Read, usually empty.
-	Question string
+	// Query is that of the Read, usually empty.
+	Query string
 }
 
 // ReadIndexReply answers ReadIndex.
@@ -142,8 +142,8 @@ type ReadIndexReply struct {
 	Term    Term
 	Request RequestID
 	Index   Index
-	// Answer of the leader's driver to the Question, if there was one.
-	Answer string
+	// Result of the leader's driver to the Question, if there was one.
+	Result string
 }
 
 // MessageTerm implements Message.

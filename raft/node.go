@@ -83,7 +83,7 @@ func (n *Node) Step(now time.Duration, in Input) *Output {
 		n.proposeBatch(in)
 	case Read:
 		n.read(in)
-	case Answer:
+	case QueryResponse:
 		n.answer(in)
 	case Change:
 		n.change(in)
@@ -213,7 +213,7 @@ func (n *Node) adoptsTerm(m Message) bool {
 }
 
 // ignore records why the input is ignored. Only the first reason counts.
-func (n *Node) ignore(why Ignored) {
+func (n *Node) ignore(why IgnoreReason) {
 	if n.out.Ignored == NotIgnored {
 		n.out.Ignored = why
 	}
@@ -240,7 +240,7 @@ func (n *Node) follow(term Term, leader ID) {
 func (n *Node) enterTerm(term Term) {
 	n.setTermVote(term, 0)
 	n.setAttempt(0)
-	if n.config.Rules.RollsBack() && n.log.last().Index > n.commit {
+	if n.config.Rules.TruncatesOnNewTerm() && n.log.last().Index > n.commit {
 		n.truncate(n.commit)
 	}
 }
@@ -248,7 +248,7 @@ func (n *Node) enterTerm(term Term) {
 // setTermVote changes term and vote and writes both as one record. Consecutive changes in one
 // step share a record.
 func (n *Node) setTermVote(term Term, vote ID) {
-	if n.config.Rules.VoteIsApart() {
+	if n.config.Rules.WritesVoteSeparately() {
 		n.write(TermVote{n.term, vote})
 	}
 	n.term, n.vote = term, vote
@@ -276,7 +276,7 @@ func (n *Node) writeEntries(entries []Entry) {
 // send adds a message to the output. It is sent once the write with number after and the record
 // of the current term are durable.
 func (n *Node) send(to ID, m Message, after uint64) {
-	after = n.config.Rules.Waits(after, n.termWrite)
+	after = n.config.Rules.SendAfter(after, n.termWrite)
 	if after <= n.written {
 		after = 0
 	}
@@ -284,13 +284,13 @@ func (n *Node) send(to ID, m Message, after uint64) {
 }
 
 // echo returns the common fields of replies to a leader.
-func (n *Node) echo(round uint64, sent time.Duration) Echo {
-	return Echo{Round: round, Sent: sent, Incarnation: n.incarnation, Lost: n.isLost()}
+func (n *Node) echo(round uint64, sent time.Duration) ReplyHeader {
+	return ReplyHeader{Round: round, Sent: sent, Incarnation: n.incarnation, Lost: n.isLost()}
 }
 
 // staleEcho is the Echo for a message of an earlier term. It confirms no round and no lease: the
 // sender may lead the current term too, in which it numbers its rounds from 1 again.
-func (n *Node) staleEcho() Echo { return n.echo(0, 0) }
+func (n *Node) staleEcho() ReplyHeader { return n.echo(0, 0) }
 
 // writesDurable counts what this member may count only when it is on disk: its own vote, and
 // its own copy of entries.

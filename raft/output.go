@@ -22,7 +22,7 @@ type Output struct {
 	// applied, or nil.
 	Installed *Snapshot
 	// Ignored says why the input was ignored, or NotIgnored.
-	Ignored Ignored
+	Ignored IgnoreReason
 	// Wake is the latest time for the next Step.
 	Wake time.Duration
 	// Violation is the first invariant that does not hold after this step. It is nil if all
@@ -132,11 +132,11 @@ type ReadReady struct {
 	Request RequestID
 	// Index must be applied before the read is served.
 	Index Index
-	// Question, if not empty, is that of another member, Request.Member. The driver replies with
+	// Query, if not empty, is that of another member, Request.Member. The driver replies with
 	// the input Answer.
-	Question string
-	// Answer is that of the leader's driver to this member's question.
-	Answer string
+	Query string
+	// Result is that of the leader's driver to this member's question.
+	Result string
 }
 
 // Refusal rejects a proposal or a read. The request has not taken effect and never will.
@@ -176,17 +176,17 @@ func (r RefusalReason) String() string {
 	}[r]
 }
 
-// Ignored says why an input was ignored.
-type Ignored uint8
+// IgnoreReason says why an input was ignored.
+type IgnoreReason uint8
 
 // Reasons to ignore an input.
 const (
 	// NotIgnored: the input was processed.
-	NotIgnored Ignored = iota
+	NotIgnored IgnoreReason = iota
 	// Stale: it belongs to an earlier term, round or incarnation.
 	Stale
-	// Stranger: it is a reply from a member that was not asked.
-	Stranger
+	// UnknownSender: it is a reply from a member that was not asked.
+	UnknownSender
 	// Malformed: no correct member sends such a message, there was none in the input, or a
 	// proposal has the RequestID of another member or incarnation.
 	Malformed
@@ -196,6 +196,6 @@ const (
 	Duplicate
 )
 
-func (i Ignored) String() string {
+func (i IgnoreReason) String() string {
 	return [...]string{"heeded", "stale", "stranger", "malformed", "sticky", "doubled"}[i]
 }

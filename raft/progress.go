@@ -110,7 +110,7 @@ func (p *progress) ready(c *Config) bool {
 // observeIncarnation records the incarnation in a reply and reports whether the reply counts.
 // One from an earlier incarnation does not. A restarted follower is probed from scratch,
 // because its disk may have lost acknowledged entries without noticing.
-func (p *progress) observeIncarnation(e Echo) bool {
+func (p *progress) observeIncarnation(e ReplyHeader) bool {
 	if e.Incarnation < p.incarnation {
 		return false
 	}

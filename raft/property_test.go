@@ -60,7 +60,7 @@ func quiet(n int, options raft.Options) *chaos {
 func TestRequestsAreAnswered(t *testing.T) {
 	for _, n := range []int{1, 2, 3, 5} {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
-			c := quiet(n, raft.Etcd())
+			c := quiet(n, raft.EtcdOptions())
 			if v := c.converge(); v != "" {
 				t.Fatal(v)
 			}
@@ -81,7 +81,7 @@ func TestRequestsAreAnswered(t *testing.T) {
 // TestLongLog: logs of several chunks replicate, restart and catch up whole,
 // message by message.
 func TestLongLog(t *testing.T) {
-	c := quiet(3, raft.Etcd())
+	c := quiet(3, raft.EtcdOptions())
 	if v := c.converge(); v != "" {
 		t.Fatal(v)
 	}

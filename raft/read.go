@@ -28,7 +28,7 @@ type queuedRead struct {
 // read asks for the index at which a linearizable read can be served.
 func (n *Node) read(in Read) {
 	if n.role == Leader {
-		n.requireCommitInTerm(in.Question)
+		n.requireCommitInTerm(in.Query)
 		n.queueRead(queuedRead{from: n.config.ID, request: in.Request})
 		return
 	}
@@ -50,7 +50,7 @@ func (n *Node) retryReads() {
 }
 
 func (n *Node) askLeader(r Read) {
-	n.send(n.leader, &ReadIndex{Term: n.term, Request: r.Request, Question: r.Question}, 0)
+	n.send(n.leader, &ReadIndex{Term: n.term, Request: r.Request, Query: r.Query}, 0)
 }
 
 // readIndex handles a follower's read.
@@ -59,8 +59,8 @@ func (n *Node) readIndex(from ID, m *ReadIndex) {
 		n.ignore(Stale)
 		return
 	}
-	n.requireCommitInTerm(m.Question)
-	n.queueRead(queuedRead{from: from, request: m.Request, question: m.Question})
+	n.requireCommitInTerm(m.Query)
+	n.queueRead(queuedRead{from: from, request: m.Request, question: m.Query})
 }
 
 // requireCommitInTerm delays a read with a question until an entry of this term is committed. Before
@@ -80,7 +80,7 @@ func (n *Node) readIndexReply(m *ReadIndexReply) {
 		return
 	}
 	n.reads.asked = slices.Delete(n.reads.asked, i, i+1)
-	n.out.Reads = append(n.out.Reads, ReadReady{Request: m.Request, Index: m.Index, Answer: m.Answer})
+	n.out.Reads = append(n.out.Reads, ReadReady{Request: m.Request, Index: m.Index, Result: m.Result})
 }
 
 func (n *Node) queueRead(r queuedRead) {
@@ -150,7 +150,7 @@ func (n *Node) releaseReads() {
 
 func (n *Node) releaseRead(r queuedRead) {
 	if r.from == n.config.ID || r.question != "" {
-		n.out.Reads = append(n.out.Reads, ReadReady{Request: r.request, Index: r.index, Question: r.question})
+		n.out.Reads = append(n.out.Reads, ReadReady{Request: r.request, Index: r.index, Query: r.question})
 		return
 	}
 	n.send(r.from, &ReadIndexReply{Term: n.term, Request: r.request, Index: r.index}, 0)
@@ -158,10 +158,10 @@ func (n *Node) releaseRead(r queuedRead) {
 
 // answer sends the answer of this leader's driver to the member that asked. If another one leads
 // meanwhile, the member asks it again.
-func (n *Node) answer(in Answer) {
+func (n *Node) answer(in QueryResponse) {
 	if n.role == Leader {
 		r := in.Read
-		n.send(r.Request.Member, &ReadIndexReply{Term: n.term, Request: r.Request, Index: r.Index, Answer: in.Answer}, 0)
+		n.send(r.Request.Member, &ReadIndexReply{Term: n.term, Request: r.Request, Index: r.Index, Result: in.Result}, 0)
 	}
 }
 

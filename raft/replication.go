@@ -194,10 +194,10 @@ func (n *Node) hearLeader(term Term, leader ID) {
 func (n *Node) appendEntries(from ID, m *AppendEntries) {
 	if m.Term < n.term {
 		n.ignore(Stale)
-		if !n.config.Rules.Corrects() {
+		if !n.config.Rules.RepliesToStaleTerm() {
 			return
 		}
-		n.send(from, &AppendEntriesReply{Term: n.term, Prev: m.Prev.Index, Echo: n.staleEcho()}, 0)
+		n.send(from, &AppendEntriesReply{Term: n.term, Prev: m.Prev.Index, ReplyHeader: n.staleEcho()}, 0)
 		return
 	}
 	if n.role == Leader || !m.wellFormed() {
@@ -211,7 +211,7 @@ func (n *Node) appendEntries(from ID, m *AppendEntries) {
 	}
 	if !n.log.holds(m.Prev) {
 		n.send(from, &AppendEntriesReply{
-			Term: n.term, Prev: m.Prev.Index, Conflict: n.log.conflict(m.Prev.Index), Echo: n.echo(m.Round, m.Sent),
+			Term: n.term, Prev: m.Prev.Index, Conflict: n.log.conflict(m.Prev.Index), ReplyHeader: n.echo(m.Round, m.Sent),
 		}, 0)
 		return
 	}
@@ -219,11 +219,11 @@ func (n *Node) appendEntries(from ID, m *AppendEntries) {
 		return
 	}
 	verified := m.Prev.Index + Index(len(m.Entries))
-	if verified < n.log.last().Index && n.config.Rules.CutsBehind(len(m.Entries)) {
+	if verified < n.log.last().Index && n.config.Rules.TruncatesAfterAppend(len(m.Entries)) {
 		n.truncate(verified)
 	}
 	n.learnCommit(min(n.config.Rules.CommitBound(m.Commit, verified), n.log.last().Index))
-	n.acknowledge(from, m, n.config.Rules.Acknowledges(verified, n.log.last().Index))
+	n.acknowledge(from, m, n.config.Rules.AckIndex(verified, n.log.last().Index))
 }
 
 // learnCommit implements Figure 2, AppendEntries 5.
@@ -243,7 +243,7 @@ func (n *Node) acknowledge(from ID, m *AppendEntries, match Index) {
 	}
 	reply := n.replies.take()
 	reply.Term, reply.Success, reply.Prev, reply.Match = n.term, true, m.Prev.Index, match
-	reply.Echo = n.echo(m.Round, m.Sent)
+	reply.ReplyHeader = n.echo(m.Round, m.Sent)
 	n.send(from, reply, n.log.writeOf(match))
 }
 
@@ -293,7 +293,7 @@ func (n *Node) merge(entries []Entry) bool {
 // them.
 func (n *Node) withTail(entries []Entry) []Entry {
 	last := entries[len(entries)-1].Index
-	if n.config.Rules.ConflictTakesTail() || n.log.last().Index <= last {
+	if n.config.Rules.ConflictRemovesTail() || n.log.last().Index <= last {
 		return entries
 	}
 	return slices.Concat(entries, n.log.between(last, n.log.last().Index))
@@ -309,7 +309,7 @@ func (n *Node) truncate(last Index) {
 // appendEntriesReply implements Figure 2, Leaders: advance after a success, and try an earlier
 // entry after a failure.
 func (n *Node) appendEntriesReply(from ID, m *AppendEntriesReply) {
-	p := n.acceptReply(from, m.Term, m.Echo)
+	p := n.acceptReply(from, m.Term, m.ReplyHeader)
 	if p == nil {
 		return
 	}
@@ -327,14 +327,14 @@ func (n *Node) appendEntriesReply(from ID, m *AppendEntriesReply) {
 
 // acceptReply processes the common fields of a reply. It returns nil if the reply must be
 // ignored.
-func (n *Node) acceptReply(from ID, term Term, e Echo) *progress {
+func (n *Node) acceptReply(from ID, term Term, e ReplyHeader) *progress {
 	p := n.progressOf(from)
 	switch {
 	case term != n.term || n.role != Leader:
 		n.ignore(Stale)
 		return nil
 	case p == nil:
-		n.ignore(Stranger)
+		n.ignore(UnknownSender)
 		return nil
 	case !p.observeIncarnation(e):
 		n.ignore(Stale)

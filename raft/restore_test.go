@@ -40,7 +40,7 @@ func TestRestoreRejects(t *testing.T) {
 		{name: "base in the tail", tail: []raft.Record{raft.Base{}}, want: "unexpected raft.Base"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			config := testConfig(raft.Paper())
+			config := testConfig(raft.PaperOptions())
 			config.ID = 1
 			if test.config != nil {
 				test.config(&config)
@@ -60,7 +60,7 @@ func TestRestoreRejects(t *testing.T) {
 // TestObserverNeverCampaigns: a member that is not a voter waits for a leader
 // for ever, and follows the one that comes.
 func TestObserverNeverCampaigns(t *testing.T) {
-	config := testConfig(raft.Etcd())
+	config := testConfig(raft.EtcdOptions())
 	config.ID = 9
 	n, err := raft.Restore(config, raft.Base{Snapshot: raft.Snapshot{Members: raft.Configuration{Voters: []raft.ID{1, 2}}}}, nil, 1)
 	if err != nil {
@@ -82,7 +82,7 @@ func TestObserverNeverCampaigns(t *testing.T) {
 
 // TestUnknownInputPanics: an input of no known kind is our own bug.
 func TestUnknownInputPanics(t *testing.T) {
-	c := newCluster(1, 1, testConfig(raft.Paper()))
+	c := newCluster(1, 1, testConfig(raft.PaperOptions()))
 	if err := c.start(c.members[0]); err != nil {
 		t.Fatal(err)
 	}
@@ -101,7 +101,7 @@ func TestDefaultTimeouts(t *testing.T) {
 	base := raft.Base{Snapshot: raft.Snapshot{Members: raft.Configuration{Voters: firstIDs(5)}}}
 	timeouts := map[time.Duration]raft.ID{}
 	for _, id := range firstIDs(5) {
-		n, err := raft.Restore(raft.Default(id), base, nil, 1)
+		n, err := raft.Restore(raft.DefaultConfig(id), base, nil, 1)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -15,12 +15,12 @@ type Rules struct {
 	// ForgetsVote: Figure 2, votedFor is the vote in the current term. It is cleared when the
 	// term increases, not when a candidate steps down within a term.
 	ForgetsVote func(heard, current Term) bool
-	// VoteIsApart: Figure 2, currentTerm and votedFor are written to disk together. It returns
+	// WritesVoteSeparately: Figure 2, currentTerm and votedFor are written to disk together. It returns
 	// true to write the vote before the term.
-	VoteIsApart func() bool
-	// MayAnswer: thesis §4.1 and §4.2.1, a member answers vote requests even if it is not a
+	WritesVoteSeparately func() bool
+	// MayVote: thesis §4.1 and §4.2.1, a member answers vote requests even if it is not a
 	// voter by its own log, because the entry that made it one may be missing.
-	MayAnswer func(voter bool) bool
+	MayVote func(voter bool) bool
 	// VoteCounts: §5.2, a vote counts only in the term in which it was given, and only once for
 	// each voter.
 	VoteCounts func(reply, current Term, counted bool) bool
@@ -29,34 +29,34 @@ type Rules struct {
 	MayCampaign func(voter, lost bool) bool
 	// IsQuorum: §5.2, a majority is more than half of all voters, reachable or not.
 	IsQuorum func(votes, voters int) bool
-	// Waits: Figure 2, state is durable before a message about it is sent. It returns the write
+	// SendAfter: Figure 2, state is durable before a message about it is sent. It returns the write
 	// to wait for, given the writes with the message's contents and with the current term and
 	// vote.
-	Waits func(contents, termVote uint64) uint64
+	SendAfter func(contents, termVote uint64) uint64
 
-	// Corrects: §5.1, a sender from an earlier term is told the current one. Otherwise a leader
+	// RepliesToStaleTerm: §5.1, a sender from an earlier term is told the current one. Otherwise a leader
 	// without followers would never learn it.
-	Corrects func() bool
-	// CountsOwn: thesis §10.2.1, a leader counts its own copy of an entry only when it is on
+	RepliesToStaleTerm func() bool
+	// LeaderMatch: thesis §10.2.1, a leader counts its own copy of an entry only when it is on
 	// disk.
-	CountsOwn func(durable, last Index) Index
+	LeaderMatch func(durable, last Index) Index
 	// FollowerAppends: Figure 2, Leaders, only the leader appends clients' commands. A deposed
 	// leader that does not know its successor yet must not.
 	FollowerAppends func(leader ID) bool
-	// RollsBack: §5.3, a higher term alone removes nothing from the log.
-	RollsBack func() bool
+	// TruncatesOnNewTerm: §5.3, a higher term alone removes nothing from the log.
+	TruncatesOnNewTerm func() bool
 
 	// MustTruncate: Figure 2, AppendEntries 3, an entry conflicts with a new one at the same
 	// index if their terms differ. Nothing else removes entries.
 	MustTruncate func(existing, incoming Term) bool
-	// ConflictTakesTail: Figure 2, AppendEntries 3, a conflicting entry is removed together
+	// ConflictRemovesTail: Figure 2, AppendEntries 3, a conflicting entry is removed together
 	// with all entries after it.
-	ConflictTakesTail func() bool
-	// CutsBehind: Figure 2, AppendEntries, entries after those in the message stay as they are.
-	CutsBehind func(entries int) bool
-	// Acknowledges: §5.3, a follower acknowledges only the entries that this message has
+	ConflictRemovesTail func() bool
+	// TruncatesAfterAppend: Figure 2, AppendEntries, entries after those in the message stay as they are.
+	TruncatesAfterAppend func(entries int) bool
+	// AckIndex: §5.3, a follower acknowledges only the entries that this message has
 	// verified, not its whole log.
-	Acknowledges func(verified, last Index) Index
+	AckIndex func(verified, last Index) Index
 	// CommitBound: Figure 2, AppendEntries 5, a follower commits no entry after the last one
 	// that this message has verified.
 	CommitBound func(leaderCommit, lastNew Index) Index
@@ -93,9 +93,9 @@ type Rules struct {
 	// SnapshotIsRedundant: Figure 13, InstallSnapshot 6, if the log contains the snapshot's
 	// last entry, the entries after it are kept.
 	SnapshotIsRedundant func(holds bool) bool
-	// InstallKeeps: Figure 13, InstallSnapshot 7, otherwise the snapshot replaces the whole
+	// InstallKeepsLog: Figure 13, InstallSnapshot 7, otherwise the snapshot replaces the whole
 	// log, including entries after it.
-	InstallKeeps func(last, snapshot Index) bool
+	InstallKeepsLog func(last, snapshot Index) bool
 	// SnapshotMembers: thesis §5.1, a snapshot contains the configuration at its last index,
 	// not the newest one in the log.
 	SnapshotMembers func(there, newest Configuration) Configuration
@@ -110,27 +110,27 @@ func UpToDate(candidate, own Position) bool {
 // StandardRules returns the rules of the paper and the thesis.
 func StandardRules() Rules {
 	return Rules{
-		UpToDate:     UpToDate,
-		MayGrantVote: func(vote, candidate ID) bool { return vote == 0 || vote == candidate },
-		ForgetsVote:  func(heard, current Term) bool { return heard > current },
-		VoteIsApart:  func() bool { return false },
-		MayAnswer:    func(bool) bool { return true },
-		VoteCounts:   func(reply, current Term, counted bool) bool { return reply == current && !counted },
-		MayCampaign:  func(voter, lost bool) bool { return voter && !lost },
-		IsQuorum:     func(votes, voters int) bool { return votes > voters/2 },
-		Waits:        func(contents, termVote uint64) uint64 { return max(contents, termVote) },
+		UpToDate:             UpToDate,
+		MayGrantVote:         func(vote, candidate ID) bool { return vote == 0 || vote == candidate },
+		ForgetsVote:          func(heard, current Term) bool { return heard > current },
+		WritesVoteSeparately: func() bool { return false },
+		MayVote:              func(bool) bool { return true },
+		VoteCounts:           func(reply, current Term, counted bool) bool { return reply == current && !counted },
+		MayCampaign:          func(voter, lost bool) bool { return voter && !lost },
+		IsQuorum:             func(votes, voters int) bool { return votes > voters/2 },
+		SendAfter:            func(contents, termVote uint64) uint64 { return max(contents, termVote) },
 
-		Corrects:        func() bool { return true },
-		CountsOwn:       func(durable, _ Index) Index { return durable },
-		FollowerAppends: func(ID) bool { return false },
-		RollsBack:       func() bool { return false },
+		RepliesToStaleTerm: func() bool { return true },
+		LeaderMatch:        func(durable, _ Index) Index { return durable },
+		FollowerAppends:    func(ID) bool { return false },
+		TruncatesOnNewTerm: func() bool { return false },
 
-		MustTruncate:      func(existing, incoming Term) bool { return existing != incoming },
-		ConflictTakesTail: func() bool { return true },
-		CutsBehind:        func(int) bool { return false },
-		Acknowledges:      func(verified, _ Index) Index { return verified },
-		CommitBound:       func(leaderCommit, lastNew Index) Index { return min(leaderCommit, lastNew) },
-		MayCommit:         func(entry, current Term) bool { return entry == current },
+		MustTruncate:         func(existing, incoming Term) bool { return existing != incoming },
+		ConflictRemovesTail:  func() bool { return true },
+		TruncatesAfterAppend: func(int) bool { return false },
+		AckIndex:             func(verified, _ Index) Index { return verified },
+		CommitBound:          func(leaderCommit, lastNew Index) Index { return min(leaderCommit, lastNew) },
+		MayCommit:            func(entry, current Term) bool { return entry == current },
 
 		MayRead:           func(committed, current Term) bool { return committed == current },
 		ReadConfirmed:     func(round, confirmed uint64) bool { return round <= confirmed },
@@ -143,7 +143,7 @@ func StandardRules() Rules {
 		MustStepDown:        func(voter bool) bool { return !voter },
 
 		SnapshotIsRedundant: func(holds bool) bool { return holds },
-		InstallKeeps:        func(Index, Index) bool { return false },
+		InstallKeepsLog:     func(Index, Index) bool { return false },
 		SnapshotMembers:     func(there, _ Configuration) Configuration { return there },
 	}
 }
@@ -157,16 +157,16 @@ func (r *Rules) complete() bool {
 	return r.completeElections() && r.completeLog() &&
 		r.MayRead != nil && r.ReadConfirmed != nil && r.LeaseHolds != nil && r.TransferEndsLease != nil &&
 		r.MayChange != nil && r.ConfigurationCounts != nil && r.RemovalWaits != nil && r.MustStepDown != nil &&
-		r.SnapshotIsRedundant != nil && r.InstallKeeps != nil && r.SnapshotMembers != nil
+		r.SnapshotIsRedundant != nil && r.InstallKeepsLog != nil && r.SnapshotMembers != nil
 }
 
 func (r *Rules) completeElections() bool {
-	return r.UpToDate != nil && r.MayGrantVote != nil && r.ForgetsVote != nil && r.VoteIsApart != nil &&
-		r.MayAnswer != nil && r.VoteCounts != nil && r.MayCampaign != nil && r.IsQuorum != nil && r.Waits != nil
+	return r.UpToDate != nil && r.MayGrantVote != nil && r.ForgetsVote != nil && r.WritesVoteSeparately != nil &&
+		r.MayVote != nil && r.VoteCounts != nil && r.MayCampaign != nil && r.IsQuorum != nil && r.SendAfter != nil
 }
 
 func (r *Rules) completeLog() bool {
-	return r.Corrects != nil && r.CountsOwn != nil && r.FollowerAppends != nil && r.RollsBack != nil &&
-		r.MustTruncate != nil && r.ConflictTakesTail != nil && r.CutsBehind != nil &&
-		r.Acknowledges != nil && r.CommitBound != nil && r.MayCommit != nil
+	return r.RepliesToStaleTerm != nil && r.LeaderMatch != nil && r.FollowerAppends != nil && r.TruncatesOnNewTerm != nil &&
+		r.MustTruncate != nil && r.ConflictRemovesTail != nil && r.TruncatesAfterAppend != nil &&
+		r.AckIndex != nil && r.CommitBound != nil && r.MayCommit != nil
 }

@@ -23,12 +23,12 @@ var replacements = map[string]func(*raft.Rules){
 	"MayCampaign=learner": func(r *raft.Rules) { r.MayCampaign = func(_, lost bool) bool { return !lost } },
 	"MayCampaign=lost":    func(r *raft.Rules) { r.MayCampaign = func(voter, _ bool) bool { return voter } },
 	"IsQuorum=half":       func(r *raft.Rules) { r.IsQuorum = func(votes, voters int) bool { return votes >= voters/2 } },
-	"Waits=contents":      func(r *raft.Rules) { r.Waits = func(contents, _ uint64) uint64 { return contents } },
-	"Waits=term":          func(r *raft.Rules) { r.Waits = func(_, termVote uint64) uint64 { return termVote } },
+	"Waits=contents":      func(r *raft.Rules) { r.SendAfter = func(contents, _ uint64) uint64 { return contents } },
+	"Waits=term":          func(r *raft.Rules) { r.SendAfter = func(_, termVote uint64) uint64 { return termVote } },
 
 	"MustTruncate=always": func(r *raft.Rules) { r.MustTruncate = func(_, _ raft.Term) bool { return true } },
 	"MustTruncate=never":  func(r *raft.Rules) { r.MustTruncate = func(_, _ raft.Term) bool { return false } },
-	"Acknowledges=last":   func(r *raft.Rules) { r.Acknowledges = func(_, last raft.Index) raft.Index { return last } },
+	"AckIndex=last":       func(r *raft.Rules) { r.AckIndex = func(_, last raft.Index) raft.Index { return last } },
 	"CommitBound=leader":  func(r *raft.Rules) { r.CommitBound = func(leader, _ raft.Index) raft.Index { return leader } },
 	"MayCommit=always":    func(r *raft.Rules) { r.MayCommit = func(_, _ raft.Term) bool { return true } },
 
@@ -76,7 +76,7 @@ func TestReplacedRuleIsCaught(t *testing.T) {
 
 		"MustTruncate=always": {breaks: "CommittedIsDurable CommittedIsKept"},
 		"MustTruncate=never":  {breaks: "StateMachineSafety LogMatching CommittedIsDurable"},
-		"Acknowledges=last":   {breaks: "CommittedIsDurable", story: "rule-acknowledges"},
+		"AckIndex=last":       {breaks: "CommittedIsDurable", story: "rule-acknowledges"},
 		"CommitBound=leader":  {breaks: "StateMachineSafety", story: "rule-commit-bound"},
 		"MayCommit=always":    {breaks: "NeverCommitPrevTerms", story: "rule-may-commit"},
 

@@ -9,7 +9,7 @@ import (
 
 // optionSets are the options a story may name. All but "figure2" have the empty first entry of §8.
 var optionSets = map[string]raft.Options{
-	"figure2": raft.Paper(), "paper": anyOptions(0b1000000), "etcd": raft.Etcd(), "lease": leaseOptions(0b1011111), "empty": anyOptions(0b1100000),
+	"figure2": raft.PaperOptions(), "paper": anyOptions(0b1000000), "etcd": raft.EtcdOptions(), "lease": leaseOptions(0b1011111), "empty": anyOptions(0b1100000),
 }
 
 // bounds of a "cluster" line.

@@ -110,7 +110,7 @@ func (n *Node) installSnapshot(from ID, m *InstallSnapshot) {
 	echo := n.echo(m.Round, m.Sent)
 	if m.Term < n.term {
 		n.ignore(Stale)
-		n.send(from, &InstallSnapshotReply{Term: n.term, Checksum: m.Snapshot.Checksum, Echo: n.staleEcho()}, 0)
+		n.send(from, &InstallSnapshotReply{Term: n.term, Checksum: m.Snapshot.Checksum, ReplyHeader: n.staleEcho()}, 0)
 		return
 	}
 	if n.role == Leader || !m.wellFormed() {
@@ -141,7 +141,7 @@ func (m *InstallSnapshot) wellFormed() bool {
 
 // receiveChunk accepts a chunk that continues the received part. An interrupted transfer
 // continues, even with another leader, if the checksum is the same.
-func (n *Node) receiveChunk(from ID, m *InstallSnapshot, echo Echo) {
+func (n *Node) receiveChunk(from ID, m *InstallSnapshot, echo ReplyHeader) {
 	in := &n.incoming
 	if !in.snapshot.same(&m.Snapshot) {
 		*in = incoming{snapshot: m.Snapshot}
@@ -182,7 +182,7 @@ func (n *Node) install(s Snapshot) {
 	n.snapshot = s
 	n.commit, n.delivered = s.Last.Index, s.Last.Index
 	n.configurations = []placedConfiguration{{index: s.Last.Index, Configuration: s.Members}}
-	if !n.config.Rules.InstallKeeps(n.log.last().Index, s.Last.Index) {
+	if !n.config.Rules.InstallKeepsLog(n.log.last().Index, s.Last.Index) {
 		n.log.reset(s.Last)
 	}
 	n.log.writing(n.writeBase(), s.Last.Index)
@@ -192,14 +192,14 @@ func (n *Node) install(s Snapshot) {
 
 // replySnapshot replies with the offset of the next chunk, or with a match above 0 once the
 // snapshot is installed.
-func (n *Node) replySnapshot(to ID, s *Snapshot, offset uint64, match Index, echo Echo) {
-	reply := &InstallSnapshotReply{Term: n.term, Checksum: s.Checksum, Offset: offset, Match: match, Echo: echo}
+func (n *Node) replySnapshot(to ID, s *Snapshot, offset uint64, match Index, echo ReplyHeader) {
+	reply := &InstallSnapshotReply{Term: n.term, Checksum: s.Checksum, Offset: offset, Match: match, ReplyHeader: echo}
 	n.send(to, reply, n.log.writeOf(min(match, n.log.last().Index)))
 }
 
 // installSnapshotReply sends the next chunk, or continues with the log.
 func (n *Node) installSnapshotReply(from ID, m *InstallSnapshotReply) {
-	p := n.acceptReply(from, m.Term, m.Echo)
+	p := n.acceptReply(from, m.Term, m.ReplyHeader)
 	if p == nil {
 		return
 	}

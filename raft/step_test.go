@@ -31,7 +31,7 @@ func TestStrangersCountForNothing(t *testing.T) {
 		message raft.Message
 	}{
 		{"pre-vote", candidate, &raft.RequestPreVoteReply{Term: candidate.Term() + 1, Granted: true}},
-		{"acknowledgement", leader, &raft.AppendEntriesReply{Term: 1, Success: true, Match: 1, Echo: raft.Echo{Round: 1}}},
+		{"acknowledgement", leader, &raft.AppendEntriesReply{Term: 1, Success: true, Match: 1, ReplyHeader: raft.ReplyHeader{Round: 1}}},
 		{"refusal", leader, &raft.AppendEntriesReply{Term: 1, Prev: 1, Conflict: raft.Position{Index: 1}}},
 		{"answer to a read", leader, &raft.ReadIndexReply{Term: 1, Index: 1}},
 	} {
@@ -145,7 +145,7 @@ func TestOldRoundsConfirmNothing(t *testing.T) {
 // TestBackAfterALoss: a crash between the last missing entry and the record that
 // says so leaves no member that waits for ever.
 func TestBackAfterALoss(t *testing.T) {
-	config := testConfig(raft.Etcd())
+	config := testConfig(raft.EtcdOptions())
 	config.ID = 1
 	base := raft.Base{TermVote: raft.TermVote{Term: 1}, Snapshot: raft.Snapshot{Members: raft.Configuration{Voters: []raft.ID{1}}}}
 	tail := []raft.Record{

@@ -102,7 +102,7 @@ func readEntries(r *wire.Reader) []Entry {
 		return nil
 	}
 	// An entry takes 7 bytes at least: a count can't ask for more memory than that.
-	entries := make([]Entry, 0, min(n, uint64(r.Left()/7)))
+	entries := make([]Entry, 0, min(n, uint64(r.Remaining()/7)))
 	for ; n > 0 && r.Err() == nil; n-- {
 		e := Entry{Term: Term(r.Uvarint()), Index: Index(r.Uvarint())}
 		kind := r.Uvarint()

@@ -51,7 +51,7 @@ func (w *World) separate(h *host) error {
 	if err != nil {
 		return err
 	}
-	log, err := replica.Alone(w.replicaConfig(h), found)
+	log, err := replica.ForceNewCluster(w.replicaConfig(h), found)
 	if err != nil {
 		return err
 	}

@@ -229,7 +229,7 @@ func (w *World) extend(id raft.ID, x *chain, n replica.Core) {
 
 // checkHealthyDisk: SyncedIsKept, a member whose disk never had a fault starts again with everything that was synced. Only
 // the world knows which disks had faults, so the member's own recovery is not believed when it reports a loss.
-func (w *World) checkHealthyDisk(h *host, opening *replica.Opening, err error) {
+func (w *World) checkHealthyDisk(h *host, opening *replica.OpenReport, err error) {
 	if h.storage.harmed || err == nil && opening.Loss == nil && opening.SnapshotErr == nil {
 		return
 	}
@@ -331,7 +331,7 @@ func (w *World) hasDurable(h *host, i raft.Index) bool {
 // checkApplied: StateMachineSafety, no two members apply different entries at the same index,
 // or get different responses. It also records the effect on the client's operation and on the
 // configuration.
-func (w *World) checkApplied(h *host, a *replica.Applied) {
+func (w *World) checkApplied(h *host, a *replica.AppliedEntry) {
 	c := &w.checks
 	var d mix.Hash
 	d.Word(w.digest(h.id, a.Position.Index))

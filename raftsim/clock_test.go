@@ -67,7 +67,7 @@ func TestFastClockCampaignsFirst(t *testing.T) {
 func TestTimeOutNow(t *testing.T) {
 	for _, a := range []Action{TimeOut{3}, ClockJump{3, Second}} {
 		c := Default(3)
-		c.Options = raft.Paper()
+		c.Options = raft.PaperOptions()
 		c.Schedule = []Scheduled{{Second, a}}
 		w := newWorld(t, c)
 		w.RunUntil(Second - 1)

@@ -173,7 +173,7 @@ func (j *commandJudge) command(i int) string {
 // answerOf returns the answer of a state machine, or "" for other responses.
 func answerOf(r kv.Response) string {
 	command, _ := r.(kv.CommandResponse)
-	return command.Answer
+	return command.Result
 }
 
 func (j *commandJudge) violated(conflict []int, format string, args ...any) {

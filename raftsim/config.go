@@ -62,14 +62,14 @@ type Config struct {
 	// Chosen, if set, is called for each choice that is not benign. It can be called more than
 	// once for the same choice.
 	Chosen func(Choice)
-	// Options of the Raft core: raft.Etcd() or raft.Paper().
+	// Options of the Raft core: raft.EtcdOptions() or raft.PaperOptions().
 	Options raft.Options
 	Rules   Rules
 	// Batch is the maximum number of entries in one message, from 1 to MaxBatch.
 	Batch int
 	// Core replaces the consensus core of the members; nil means our own. Like the rules, it is
 	// not part of a scenario's text. A world with another core can't be cloned.
-	Core   replica.Restore
+	Core   replica.RestoreFunc
 	Timing Timing
 	Clocks Clocks
 	// Network describes all links between members, except those that SetLink has changed.
@@ -173,7 +173,7 @@ type Scheduled struct {
 func Default(members int) Config {
 	return Config{
 		Members:   members,
-		Options:   raft.Etcd(),
+		Options:   raft.EtcdOptions(),
 		Rules:     StandardRules(),
 		Batch:     64,
 		Timing:    Timing{Election: Range{150 * Millisecond, 300 * Millisecond}, Heartbeat: 50 * Millisecond},

@@ -41,7 +41,7 @@ func (a CorruptValue) do(w *World) Cause {
 		w.emit(Event{Kind: ActionDone, Member: h.id, Action: CorruptValue{Target(h.id), a.Key}})
 		w.allowBeyondModel(h, "a value in its store has changed by itself")
 		w.checks.corrupted = true
-		w.drive(h, replica.Snapshot{})
+		w.drive(h, replica.TakeSnapshot{})
 		return NoCause
 	})
 }

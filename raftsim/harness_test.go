@@ -37,7 +37,7 @@ func roughConfig(roll dice) Config {
 	c := Default(1 + roll("members", MaxMembers))
 	c.Seed = uint64(roll("seed", 1<<30))
 	if roll("paper", 2) == 1 {
-		c.Options = raft.Paper()
+		c.Options = raft.PaperOptions()
 		c.Options.NoOp = roll("no-op", 2) == 1
 	}
 	c.Network.Drop = PerMillion(roll("drop", 200_001))

@@ -65,7 +65,7 @@ func TestHarshClients(t *testing.T) {
 // applies the same entries.
 func runHarshClients(t Checker, c Config) {
 	w := NewWorld(t, c)
-	m := &mirror{machine: machine.New(machine.Default(1))}
+	m := &mirror{machine: machine.New(machine.DefaultConfig(1))}
 	settled := false
 	for next, ok := w.Next(); ok && next <= Rough+Patience && !settled; next, ok = w.Next() {
 		w.Step()

@@ -80,7 +80,7 @@ func hashMessage(h *mix.Hash, m raft.Message) {
 		h.Word(uint64(m.Prev)<<1 | bit(m.Success))
 		h.Word(uint64(m.Match))
 		hashPosition(h, m.Conflict)
-		hashEcho(h, m.Echo)
+		hashEcho(h, m.ReplyHeader)
 	case *raft.InstallSnapshot:
 		hashPosition(h, m.Snapshot.Last)
 		h.Word(m.Snapshot.Checksum)
@@ -91,25 +91,25 @@ func hashMessage(h *mix.Hash, m raft.Message) {
 		h.Word(m.Checksum)
 		h.Word(m.Offset)
 		h.Word(uint64(m.Match))
-		hashEcho(h, m.Echo)
+		hashEcho(h, m.ReplyHeader)
 	case *raft.ForwardProposal:
 		h.Word(m.Request.Sequence)
 		h.String(m.Data)
 	case *raft.ReadIndex:
 		h.Word(m.Request.Sequence)
-		if m.Question != "" {
-			h.String(m.Question)
+		if m.Query != "" {
+			h.String(m.Query)
 		}
 	case *raft.ReadIndexReply:
 		h.Word(m.Request.Sequence)
 		h.Word(uint64(m.Index))
-		if m.Answer != "" {
-			h.String(m.Answer)
+		if m.Result != "" {
+			h.String(m.Result)
 		}
 	}
 }
 
-func hashEcho(h *mix.Hash, e raft.Echo) {
+func hashEcho(h *mix.Hash, e raft.ReplyHeader) {
 	h.Word(e.Round)
 	h.Word(uint64(e.Incarnation)<<1 | bit(e.Lost))
 }
@@ -134,7 +134,7 @@ func hashResponse(h *mix.Hash, r kv.Response) {
 			hashKeyValue(h, &r.PrevKVs[i])
 		}
 	case kv.CommandResponse:
-		h.String(r.Answer)
+		h.String(r.Result)
 	case kv.LeaseGrantResponse:
 		h.Word(uint64(r.ID))
 		h.Word(uint64(r.TTL))

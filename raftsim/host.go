@@ -116,19 +116,19 @@ func (w *World) replicaConfig(h *host) replica.Config {
 	for i := range c.Members {
 		members.Voters = append(members.Voters, raft.ID(i+1))
 	}
-	core := raft.Default(h.id)
+	core := raft.DefaultConfig(h.id)
 	core.Options, core.Rules, core.CheckInvariants = c.Options, c.Rules.Raft, !c.SkipInvariants
 	core.ElectionTimeout = w.chance.electionTimeout(c.Timing.Election)
 	core.MinElectionTimeout = time.Duration(c.Timing.Election.Min)
 	core.HeartbeatInterval = time.Duration(c.Timing.Heartbeat)
 	core.MaxEntries, core.MaxInflight = c.Batch, 64
 	core.KeepEntries, core.MaxChunk, core.ClockDrift = c.Snapshots.Keep, c.Snapshots.Chunk, c.Clocks.Drift
-	state := machine.Default(uint64(h.id))
+	state := machine.DefaultConfig(uint64(h.id))
 	state.Quota = c.Quota
 	state.Lease.MinTTL, state.Lease.Rules = lease.MinTTL(time.Duration(c.Timing.Election.Max)), c.Rules.Lease
 	state.Watch.Rules, state.User = c.Rules.Watch, guarded(c.Machine)
 	return replica.Config{
-		Raft: core, Core: c.Core, Members: members, New: !h.promised.any, Machine: state,
+		Raft: core, Core: c.Core, Members: members, FirstStart: !h.promised.any, Machine: state,
 		Wal: c.Rules.Wal, Rules: c.Rules.Replica, SnapshotEvery: c.Snapshots.Every,
 		CorruptCheckTime: time.Duration(c.CorruptCheckTime),
 	}
@@ -145,7 +145,7 @@ func (w *World) start(h *host) {
 		w.refuse(h, err)
 		return
 	}
-	h.storage.reopen(opening.Torn, opening.Cut)
+	h.storage.reopen(opening.Torn, opening.End)
 	h.incarnation++
 	h.replica, h.offline, h.paused = r, nil, false
 	h.role, h.term = raft.Follower, r.Node().Term()
@@ -232,7 +232,7 @@ func (w *World) drive(h *host, in replica.Input) {
 	for i := range e.Replies {
 		w.sendReply(h.id, e.Replies[i])
 	}
-	w.sendResponses(h, e.Watched)
+	w.sendResponses(h, e.WatchResponses)
 	h.storage.wake = e.Wake
 	w.arm(h)
 	w.checkCommit(h)
@@ -241,7 +241,7 @@ func (w *World) drive(h *host, in replica.Input) {
 	}
 	if unreadable && w.violation == nil {
 		w.emit(Event{Kind: SnapshotDamaged, Member: h.id})
-		w.drive(h, replica.Unreadable{})
+		w.drive(h, replica.SnapshotUnreadable{})
 	}
 	if removed {
 		w.remove(h, 0)
@@ -291,7 +291,7 @@ func (w *World) noteRole(h *host) {
 }
 
 // traceApplied traces and checks an applied entry.
-func (w *World) traceApplied(h *host, a *replica.Applied) {
+func (w *World) traceApplied(h *host, a *replica.AppliedEntry) {
 	first := int(a.Position.Index) > w.checks.applied.Len() && !w.leftBehind(h)
 	w.emit(Event{
 		Kind: EntryApplied, Member: h.id, Term: a.Position.Term, Index: a.Position.Index,

@@ -127,7 +127,7 @@ func TestChangeWaits(t *testing.T) {
 // Without a no-op, a new leader can't continue a change until a client writes.
 func TestChangeWaitsForAWrite(t *testing.T) {
 	c := changing(3)
-	c.Options, c.Clients = raft.Paper(), nil
+	c.Options, c.Clients = raft.PaperOptions(), nil
 	c.Schedule = []Scheduled{
 		{0, TimeOut{1}},
 		{Second, Reconfigure{Add: []Target{4}}},

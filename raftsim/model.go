@@ -62,7 +62,7 @@ func (p *promise) advance(term raft.Term, voted raft.ID) {
 
 // open starts a member from its disk. If the member has lost promised state without detecting
 // it, and the cluster can't tolerate that, open repairs the disk.
-func (w *World) open(h *host) (*replica.Replica, replica.Opening, error) {
+func (w *World) open(h *host) (*replica.Replica, replica.OpenReport, error) {
 	r, opening, err := w.openAsIs(h)
 	if err != nil || w.leftBehind(h) || !w.hasForgotten(h, r) || w.isAware(h, r, &opening) {
 		return r, opening, err
@@ -86,7 +86,7 @@ func (w *World) open(h *host) (*replica.Replica, replica.Opening, error) {
 
 // isAware reports whether a member with a loss knows its full extent: its term, its vote and
 // the length of its log. Damage in several places can prove a loss and hide its extent.
-func (w *World) isAware(h *host, r *replica.Replica, opening *replica.Opening) bool {
+func (w *World) isAware(h *host, r *replica.Replica, opening *replica.OpenReport) bool {
 	if opening.Loss == nil && opening.SnapshotErr == nil {
 		return w.isProvable(h) // a replaced rule can hide a loss that the disk proves
 	}
@@ -95,10 +95,10 @@ func (w *World) isAware(h *host, r *replica.Replica, opening *replica.Opening) b
 	return s.Term >= p.term && (s.Term > p.term || p.vote == 0 || s.Vote == p.vote) && known >= p.index
 }
 
-func (w *World) openAsIs(h *host) (*replica.Replica, replica.Opening, error) {
+func (w *World) openAsIs(h *host) (*replica.Replica, replica.OpenReport, error) {
 	found, err := h.storage.found()
 	if err != nil {
-		return nil, replica.Opening{}, err
+		return nil, replica.OpenReport{}, err
 	}
 	return replica.Open(w.replicaConfig(h), found)
 }

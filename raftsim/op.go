@@ -70,7 +70,7 @@ func (a attempt) retries() int   { return int(a >> 32) }
 func (a attempt) ticket() uint64 { return uint64(a) + 1 }
 
 // noteEffect records the effect of an applied entry on the client's operation.
-func (w *World) noteEffect(a *replica.Applied) {
+func (w *World) noteEffect(a *replica.AppliedEntry) {
 	if a.Ticket == 0 || a.Ticket >= operatorTicket {
 		return
 	}

@@ -15,7 +15,7 @@ import (
 
 // noteApplied records an applied entry. It skips alarms and user state machine commands, which
 // the judge does not model, and requests that had no effect because of an alarm or the quota.
-func (w *World) noteApplied(a *replica.Applied) {
+func (w *World) noteApplied(a *replica.AppliedEntry) {
 	if errors.Is(a.Err, kv.ErrNoSpace) || errors.Is(a.Err, kv.ErrCorrupt) {
 		return
 	}

@@ -29,7 +29,7 @@ func (w *World) remove(h *host, by raft.ID) {
 }
 
 // noteRemoved records which members an entry removes from a configuration.
-func (w *World) noteRemoved(before raft.Configuration, a *replica.Applied) {
+func (w *World) noteRemoved(before raft.Configuration, a *replica.AppliedEntry) {
 	for _, id := range before.Members() {
 		if h := w.host(id); !a.Members.IsMember(id) {
 			h.removedAt = a.Position.Index

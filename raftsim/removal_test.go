@@ -82,7 +82,7 @@ func TestRemovedWhileDown(t *testing.T) {
 func TestRemovedMemberOfThePaper(t *testing.T) {
 	for _, of := range []string{"a follower", "the leader"} {
 		c := watched()
-		c.Options = raft.Paper()
+		c.Options = raft.PaperOptions()
 		w := newWorld(t, c)
 		w.RunUntil(2 * Second)
 		id := w.Leader()

@@ -33,7 +33,7 @@ func TestPauseDuringStall(t *testing.T) {
 	for _, test := range []struct {
 		options raft.Options
 		leads   bool
-	}{{raft.Etcd(), false}, {raft.Paper(), true}} {
+	}{{raft.EtcdOptions(), false}, {raft.PaperOptions(), true}} {
 		c := Default(3)
 		c.Options = test.options
 		c.Clients = []Client{{Name: "a", Timeout: Second, Workload: &putter{key: "k"}}}

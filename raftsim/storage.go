@@ -58,8 +58,8 @@ func (s *storage) stop() {
 }
 
 // found returns the data with which a member starts.
-func (s *storage) found() (replica.Found, error) {
-	f := replica.Found{Snapshot: func(name raft.Snapshot) (io.Reader, error) {
+func (s *storage) found() (replica.DiskContents, error) {
+	f := replica.DiskContents{Snapshot: func(name raft.Snapshot) (io.Reader, error) {
 		data, err := s.disk.Read(snapshotName(&name))
 		return bytes.NewReader(data), err
 	}}
@@ -75,7 +75,7 @@ func (s *storage) found() (replica.Found, error) {
 
 // reopen prepares the log for writing. It syncs what the member has read and cuts off a torn
 // tail.
-func (s *storage) reopen(torn bool, c wal.Cut) {
+func (s *storage) reopen(torn bool, c wal.LogEnd) {
 	s.replaced = nil
 	s.disk.BeginSync(logFiles)
 	s.disk.EndSync(logFiles)
@@ -157,7 +157,7 @@ func (s *storage) trim(number uint64, n replica.Core) {
 func (s *storage) readChunk(m *raft.InstallSnapshot) (string, bool) {
 	name := snapshotName(&m.Snapshot)
 	if m.Offset == 0 {
-		if data, err := s.disk.Read(name); err != nil || !replica.IsWhole(&m.Snapshot, data) {
+		if data, err := s.disk.Read(name); err != nil || !replica.IsSnapshotIntact(&m.Snapshot, data) {
 			return "", false
 		}
 	}
@@ -210,9 +210,9 @@ func (w *World) later(h *host, ordinal uint64, x scheduledEvent) Time {
 const filesOrdinal = 1 << 40
 
 // save writes a member's own snapshot.
-func (w *World) save(h *host, save *replica.Save) {
+func (w *World) save(h *host, save *replica.SnapshotJob) {
 	var file bytes.Buffer
-	size, checksum, _ := save.To(&file) // writing to memory can't fail
+	size, checksum, _ := save.Encode(&file) // writing to memory can't fail
 	name := raft.Snapshot{Last: save.Last, Size: size, Checksum: checksum}
 	w.copied += int64(file.Len())
 	// Members save equal snapshots. Their disks share the memory.
@@ -269,7 +269,7 @@ func (w *World) saved(x scheduledEvent) {
 	}
 	w.checkSaved(h, x.snapshot)
 	w.emit(Event{Kind: SnapshotSaved, Member: h.id, Term: x.snapshot.Last.Term, Index: x.snapshot.Last.Index, N: x.snapshot.Size})
-	w.drive(h, replica.Saved{Index: x.snapshot.Last.Index, Size: x.snapshot.Size, Checksum: x.snapshot.Checksum})
+	w.drive(h, replica.SnapshotSaved{Index: x.snapshot.Last.Index, Size: x.snapshot.Size, Checksum: x.snapshot.Checksum})
 }
 
 // received handles the end of a received snapshot.
@@ -284,7 +284,7 @@ func (w *World) received(x scheduledEvent) {
 		w.diskFailed(h, err)
 		return
 	}
-	w.drive(h, replica.Received{Snapshot: *x.snapshot, File: bytes.NewReader(data)})
+	w.drive(h, replica.SnapshotReceived{Snapshot: *x.snapshot, File: bytes.NewReader(data)})
 }
 
 // persisted ends a sync. It reports whether the member is still running and can be notified.

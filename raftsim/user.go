@@ -88,7 +88,7 @@ func (w *World) recoverUserPanic() {
 
 // otherAnswer describes the difference if the user's state machine answers a command
 // differently on this member than on the first one that applied it. Otherwise it returns "".
-func (w *World) otherAnswer(h *host, a *replica.Applied) string {
+func (w *World) otherAnswer(h *host, a *replica.AppliedEntry) string {
 	command, ok := a.Request.(kv.CommandRequest)
 	for i := 0; ok && i < w.ops.Len(); i++ {
 		op := w.ops.At(i)

@@ -173,7 +173,7 @@ func drawCommands(t *rapid.T) *commandJudge {
 	for i := range j.history {
 		op := &j.history[i]
 		if op.Request.(kv.CommandRequest).Query {
-			op.Response = kv.CommandResponse{Answer: strconv.Itoa(rapid.IntRange(0, n).Draw(t, "answer"))}
+			op.Response = kv.CommandResponse{Result: strconv.Itoa(rapid.IntRange(0, n).Draw(t, "answer"))}
 			j.queries = append(j.queries, query{op: i})
 			continue
 		}
@@ -184,7 +184,7 @@ func drawCommands(t *rapid.T) *commandJudge {
 	}
 	for _, i := range j.commands {
 		sum++
-		j.history[i].Response = kv.CommandResponse{Answer: strconv.Itoa(sum)}
+		j.history[i].Response = kv.CommandResponse{Result: strconv.Itoa(sum)}
 	}
 	return j
 }

@@ -151,18 +151,18 @@ func (w *World) deliverToStream(x scheduledEvent) {
 	case x.kind == doWatch && h.replica == nil:
 		w.sendToClient(x.member, scheduledEvent{kind: doWatchBreak, client: x.client, number: x.number, cause: CauseDown})
 	case x.kind == doWatch:
-		w.drive(h, replica.Watch{
+		w.drive(h, replica.WatchCreate{
 			Stream: x.number, Create: w.streams.At(int(x.number - 1)).Create, RequireLeader: c.watcher.watch.RequireLeader,
 		})
-		w.stepIfUp(h, replica.Pull{Stream: x.number, N: c.watcher.watch.window()})
+		w.stepIfUp(h, replica.WatchCredit{Stream: x.number, N: c.watcher.watch.window()})
 	case x.kind == doPull:
-		w.stepIfUp(h, replica.Pull{Stream: x.number, N: 1})
+		w.stepIfUp(h, replica.WatchCredit{Stream: x.number, N: 1})
 	case x.kind == doProgress && h.replica != nil:
-		w.drive(h, replica.Progress{Stream: x.number})
+		w.drive(h, replica.WatchProgress{Stream: x.number})
 		w.sendToClient(x.member, scheduledEvent{kind: doAlive, client: x.client, number: x.number})
 	case x.kind == doProgress:
 	case x.kind == doUnwatch:
-		w.stepIfUp(h, replica.Unwatch{Stream: x.number})
+		w.stepIfUp(h, replica.WatchClose{Stream: x.number})
 	default:
 		panic(fmt.Sprintf("raftsim: event %d does not belong to a stream", x.kind))
 	}
@@ -175,7 +175,7 @@ func (w *World) stepIfUp(h *host, in replica.Input) {
 }
 
 // sendResponses sends a member's watch responses to the clients.
-func (w *World) sendResponses(h *host, list []replica.Watched) {
+func (w *World) sendResponses(h *host, list []replica.WatchResponse) {
 	for i := range list {
 		x := list[i]
 		client := w.streams.At(int(x.Stream - 1)).Client

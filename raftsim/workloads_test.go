@@ -216,7 +216,7 @@ func TestMixedRuns(t *testing.T) {
 		})
 		c.Snapshots.Every, c.Snapshots.Keep = 50, 10
 		w := NewWorld(t, Watching(c, 700*Millisecond))
-		m := &mirror{machine: machine.New(machine.Default(1))}
+		m := &mirror{machine: machine.New(machine.DefaultConfig(1))}
 		if !untilSettled(w, func() { m.see(w) }) {
 			t.Fatal(w.Violation())
 		}

@@ -156,7 +156,7 @@ func New(c Config) (*World, error) {
 	for i := range c.Clients {
 		w.clients = append(w.clients, w.newClient(i))
 	}
-	if _, _, err := replica.Open(w.replicaConfig(w.host(1)), replica.Found{}); err != nil {
+	if _, _, err := replica.Open(w.replicaConfig(w.host(1)), replica.DiskContents{}); err != nil {
 		return nil, fmt.Errorf("raftsim: %w", err)
 	}
 	return w, nil

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/castaway-kv/castaway/internal/minimise"
+	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
@@ -194,7 +194,7 @@ func (s *search) shrink(found *trace.Run) *trace.Run {
 		return same
 	}
 	for list := needed; ; { // what could not be removed at first may be superfluous later
-		shorter := minimise.List(list, fails)
+		shorter := minimize.List(list, fails)
 		if len(shorter) == len(list) {
 			break
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
-// Alone makes a member that is not running the only member of a new cluster, with the data on its
+// ForceNewCluster makes a member that is not running the only member of a new cluster, with the data on its
 // disk. This is for a cluster that has lost its majority for good. Raft's guarantees end here:
 // entries that only the other members had are gone.
 //
@@ -15,7 +15,7 @@ import (
 // it, and delete the older segments. Then it starts the member with Open.
 //
 // The member keeps its whole log, because it can't know which entries are committed.
-func Alone(config Config, found Found) (wal.Encoded, error) {
+func ForceNewCluster(config Config, found DiskContents) (wal.Encoded, error) {
 	log, err := wal.Recover(found.Log, config.Wal)
 	if err != nil {
 		return wal.Encoded{}, err

@@ -11,7 +11,7 @@ import (
 // started opens a member and returns it with the segments of its log after its first step.
 func started(t *testing.T, c replica.Config, log [][]byte) (*replica.Replica, [][]byte) {
 	t.Helper()
-	r, _, err := replica.Open(c, replica.Found{Log: log})
+	r, _, err := replica.Open(c, replica.DiskContents{Log: log})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -26,14 +26,14 @@ func started(t *testing.T, c replica.Config, log [][]byte) (*replica.Replica, []
 
 // One of three members becomes a cluster of its own and elects itself. A member without data can't.
 func TestAlone(t *testing.T) {
-	c := replica.Default(2, 1, 2, 3)
-	if _, err := replica.Alone(c, replica.Found{}); !errors.Is(err, replica.ErrWiped) {
+	c := replica.DefaultConfig(2, 1, 2, 3)
+	if _, err := replica.ForceNewCluster(c, replica.DiskContents{}); !errors.Is(err, replica.ErrWiped) {
 		t.Error(err)
 	}
-	c.New = true
+	c.FirstStart = true
 	_, log := started(t, c, nil)
-	c.New = false
-	base, err := replica.Alone(c, replica.Found{Log: log})
+	c.FirstStart = false
+	base, err := replica.ForceNewCluster(c, replica.DiskContents{Log: log})
 	if err != nil || !base.Base {
 		t.Fatal(base, err)
 	}

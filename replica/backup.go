@@ -28,7 +28,7 @@ func (b Backup) Restore(config machine.Config, state io.Reader, snapshot io.Writ
 	if err := m.Restore(state); err != nil {
 		return raft.Snapshot{}, wal.Encoded{}, fmt.Errorf("replica: %w", err)
 	}
-	base, err := b.Begin(m, snapshot)
+	base, err := b.Bootstrap(m, snapshot)
 	if err != nil {
 		return raft.Snapshot{}, wal.Encoded{}, err
 	}
@@ -36,15 +36,15 @@ func (b Backup) Restore(config machine.Config, state io.Reader, snapshot io.Writ
 	return base.Snapshot, log.Append(base), nil
 }
 
-// Begin writes the snapshot with which every member of the new cluster starts, and returns the beginning
+// Bootstrap writes the snapshot with which every member of the new cluster starts, and returns the beginning
 // of their logs. Bump changes the state.
-func (b Backup) Begin(state *machine.Machine, snapshot io.Writer) (raft.Base, error) {
+func (b Backup) Bootstrap(state *machine.Machine, snapshot io.Writer) (raft.Base, error) {
 	if b.Bump > 0 {
-		if err := state.Store().Bump(b.Bump); err != nil {
+		if err := state.Store().BumpRevision(b.Bump); err != nil {
 			return raft.Base{}, fmt.Errorf("replica: %w", err)
 		}
 	}
-	size, checksum, err := (&Save{Last: b.Last, machine: state}).To(snapshot)
+	size, checksum, err := (&SnapshotJob{Last: b.Last, machine: state}).Encode(snapshot)
 	name := raft.Snapshot{Last: b.Last, Members: b.Members, Size: size, Checksum: checksum}
 	return raft.Base{TermVote: raft.TermVote{Term: b.Last.Term}, Snapshot: name}, err
 }

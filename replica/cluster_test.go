@@ -35,9 +35,9 @@ type cluster struct {
 	members []*member
 	flight  []packet
 	replies map[uint64]replica.Reply
-	applied map[uint64]replica.Applied
+	applied map[uint64]replica.AppliedEntry
 	// watched is what the last step had for watching clients.
-	watched []replica.Watched
+	watched []replica.WatchResponse
 	// story is told if it is not nil.
 	story *strings.Builder
 	// wrong is the first thing that is.
@@ -62,7 +62,7 @@ func (c *cluster) tell(format string, args ...any) {
 }
 
 func newCluster(n int, story *strings.Builder) *cluster {
-	c := &cluster{replies: map[uint64]replica.Reply{}, applied: map[uint64]replica.Applied{}, story: story}
+	c := &cluster{replies: map[uint64]replica.Reply{}, applied: map[uint64]replica.AppliedEntry{}, story: story}
 	for i := range n {
 		c.members = append(c.members, &member{id: raft.ID(i + 1)})
 	}
@@ -78,20 +78,20 @@ func (c *cluster) config(id raft.ID) replica.Config {
 	for _, m := range c.members {
 		members.Voters = append(members.Voters, m.id)
 	}
-	core := raft.Default(id)
+	core := raft.DefaultConfig(id)
 	core.ElectionTimeout = func(id raft.ID, _ raft.Term, attempt int) time.Duration {
 		return time.Duration(100+50*int(id)+10*attempt) * millisecond
 	}
 	core.MinElectionTimeout, core.HeartbeatInterval = 100*millisecond, 30*millisecond
 	core.MaxEntries, core.MaxInflight, core.CheckInvariants = 4, 4, true
 	return replica.Config{
-		Members: members, Raft: core, New: true,
-		Machine: machine.Default(uint64(id)), Wal: wal.StandardRules(), Rules: replica.StandardRules(),
+		Members: members, Raft: core, FirstStart: true,
+		Machine: machine.DefaultConfig(uint64(id)), Wal: wal.StandardRules(), Rules: replica.StandardRules(),
 	}
 }
 
 // found is a log in one segment, without snapshots.
-func found(file []byte) replica.Found { return replica.Found{Log: [][]byte{file}} }
+func found(file []byte) replica.DiskContents { return replica.DiskContents{Log: [][]byte{file}} }
 
 func (c *cluster) start(m *member) {
 	r, opening, err := replica.Open(c.config(m.id), found(m.file))
@@ -99,7 +99,7 @@ func (c *cluster) start(m *member) {
 		c.fail("S%d can't start: %v", m.id, err)
 		return
 	}
-	m.file = m.file[:opening.Cut.Size:opening.Cut.Size]
+	m.file = m.file[:opening.End.Size:opening.End.Size]
 	m.replica, m.synced, m.busy = r, len(m.file), false
 	c.step(m, replica.Wake{})
 }
@@ -117,7 +117,7 @@ func (c *cluster) step(m *member, in replica.Input) {
 		c.fail("S%d: %v", m.id, e.Violation)
 	}
 	c.store(m, e)
-	c.watched = slices.Clone(e.Watched)
+	c.watched = slices.Clone(e.WatchResponses)
 	for _, s := range e.Sends {
 		c.tell("   send S%d %s", s.To, words(s.Message))
 		c.promised(m, s)

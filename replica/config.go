@@ -13,16 +13,16 @@ import (
 type Config struct {
 	Raft raft.Config
 	// Core starts the member's consensus core. Nil means raft.Restore.
-	Core Restore
+	Core RestoreFunc
 	// Members is the initial configuration of the cluster, without members that were added
 	// later.
 	Members raft.Configuration
-	// New means that this member has never been started before. Any other member must not start
+	// FirstStart means that this member has never been started before. Any other member must not start
 	// with an empty disk, because it would not remember its promises.
-	New     bool
-	Machine machine.Config
-	Wal     wal.Rules
-	Rules   Rules
+	FirstStart bool
+	Machine    machine.Config
+	Wal        wal.Rules
+	Rules      Rules
 	// SnapshotEvery is how many entries are applied between snapshots. 0 means no snapshots.
 	SnapshotEvery int
 	// CorruptCheckTime is the time between two comparisons of this member's store with the leader's.
@@ -31,13 +31,13 @@ type Config struct {
 	CorruptCheckTime time.Duration
 }
 
-// Default returns a configuration for a member of a cluster that began with these voters. It has
+// DefaultConfig returns a configuration for a member of a cluster that began with these voters. It has
 // the defaults of raft and machine, and a snapshot after every 10,000 entries. The caller must set
 // New for the first start.
-func Default(id raft.ID, voters ...raft.ID) Config {
+func DefaultConfig(id raft.ID, voters ...raft.ID) Config {
 	return Config{
-		Raft: raft.Default(id), Members: raft.Configuration{Voters: voters},
-		Machine: machine.Default(uint64(id)), Wal: wal.StandardRules(), Rules: StandardRules(),
+		Raft: raft.DefaultConfig(id), Members: raft.Configuration{Voters: voters},
+		Machine: machine.DefaultConfig(uint64(id)), Wal: wal.StandardRules(), Rules: StandardRules(),
 		SnapshotEvery: 10_000,
 	}
 }
@@ -46,7 +46,7 @@ func (c *Config) validate() error {
 	switch {
 	case !c.Rules.complete():
 		return errors.New("replica: Config.Rules must be set; see Default")
-	case c.Machine.Lease.Rules.Expired == nil || c.Machine.Watch.Rules.MayReport == nil:
+	case c.Machine.Lease.Rules.Expired == nil || c.Machine.Watch.Rules.MayReportProgress == nil:
 		return errors.New("replica: Config.Machine must be set; see Default")
 	}
 	return nil

@@ -31,9 +31,9 @@ type Core interface {
 	State() raft.State
 }
 
-// Restore starts a core from the records on a disk, like raft.Restore. It returns an error if
+// RestoreFunc starts a core from the records on a disk, like raft.Restore. It returns an error if
 // the core does not support the configuration or can't start from these records.
-type Restore func(config raft.Config, base raft.Base, tail []raft.Record, incarnation raft.Incarnation) (Core, error)
+type RestoreFunc func(config raft.Config, base raft.Base, tail []raft.Record, incarnation raft.Incarnation) (Core, error)
 
 // setCore starts the core: raft.Node, unless Config.Core names another one.
 func (r *Replica) setCore(base raft.Base, tail []raft.Record) (err error) {
@@ -67,7 +67,7 @@ func (r *Replica) driveOther(now time.Duration, in raft.Input) *raft.Output {
 		return r.node.Step(now, in)
 	case raft.Read:
 		return r.node.Step(now, in)
-	case raft.Answer:
+	case raft.QueryResponse:
 		return r.node.Step(now, in)
 	case raft.Change:
 		return r.node.Step(now, in)

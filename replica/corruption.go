@@ -44,7 +44,7 @@ func (r *Replica) compareStores(now time.Duration) {
 			revision := r.Store().Revision()
 			id := r.nextID()
 			c.sequence, c.hash = id.Sequence, r.hashAt(revision)
-			r.stepCore(now, raft.Read{Request: id, Question: hashQuestion(revision)})
+			r.stepCore(now, raft.Read{Request: id, Query: hashQuestion(revision)})
 		}
 	}
 	r.out.Wake = min(r.out.Wake, c.next)

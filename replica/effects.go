@@ -50,30 +50,30 @@ type Transfer struct{ To raft.ID }
 // Synced reports that the requested Sync is complete: everything written before it is durable.
 type Synced struct{}
 
-// Saved reports that the file of a Save is durable, with the size and checksum returned by
+// SnapshotSaved reports that the file of a Save is durable, with the size and checksum returned by
 // Save.To. If writing fails, the driver must stop the member and restart it from its disk.
-type Saved struct {
+type SnapshotSaved struct {
 	Index          raft.Index
 	Size, Checksum uint64
 }
 
-// Unreadable reports that a snapshot file is damaged or missing, so that the member must save a
+// SnapshotUnreadable reports that a snapshot file is damaged or missing, so that the member must save a
 // new one.
-type Unreadable struct{}
+type SnapshotUnreadable struct{}
 
-// Snapshot asks for a snapshot now, unless one is being saved.
-type Snapshot struct{}
+// TakeSnapshot asks for a snapshot now, unless one is being saved.
+type TakeSnapshot struct{}
 
-// Received reports that all chunks of a snapshot are in a durable file. The member reads the
+// SnapshotReceived reports that all chunks of a snapshot are in a durable file. The member reads the
 // file and installs it if it is complete.
-type Received struct {
+type SnapshotReceived struct {
 	Snapshot raft.Snapshot
 	File     io.Reader
 }
 
-// Watch adds a watcher to a client's stream, and opens the stream if there is none with that number.
+// WatchCreate adds a watcher to a client's stream, and opens the stream if there is none with that number.
 // The driver chooses the numbers in ascending order, and uses each only once per incarnation.
-type Watch struct {
+type WatchCreate struct {
 	Stream uint64
 	Create watch.CreateRequest
 	// RequireLeader refuses the watcher if the member knows no leader, and ends the stream if it knows
@@ -81,47 +81,47 @@ type Watch struct {
 	RequireLeader bool
 }
 
-// Pull allows a stream to send N more responses. It starts with none. If a client reads slowly,
+// WatchCredit allows a stream to send N more responses. It starts with none. If a client reads slowly,
 // its watcher lags, and the member's memory does not grow.
-type Pull struct {
+type WatchCredit struct {
 	Stream uint64
 	N      int
 }
 
-// Cancel removes a watcher from a stream.
-type Cancel struct {
+// WatchCancel removes a watcher from a stream.
+type WatchCancel struct {
 	Stream uint64
 	ID     watch.ID
 }
 
-// Tick notifies those watchers of a stream that asked for it (ProgressNotify) that there was nothing to
+// WatchTick notifies those watchers of a stream that asked for it (ProgressNotify) that there was nothing to
 // tell since the last Tick.
-type Tick struct{ Stream uint64 }
+type WatchTick struct{ Stream uint64 }
 
-// Progress asks for a notification that all events so far have been sent. There is none while
+// WatchProgress asks for a notification that all events so far have been sent. There is none while
 // the watcher lags.
-type Progress struct{ Stream uint64 }
+type WatchProgress struct{ Stream uint64 }
 
-// Unwatch closes a stream.
-type Unwatch struct{ Stream uint64 }
+// WatchClose closes a stream.
+type WatchClose struct{ Stream uint64 }
 
-func (Wake) input()        {}
-func (Campaign) input()    {}
-func (Receive) input()     {}
-func (Request) input()     {}
-func (Reconfigure) input() {}
-func (Transfer) input()    {}
-func (Synced) input()      {}
-func (Saved) input()       {}
-func (Received) input()    {}
-func (Unreadable) input()  {}
-func (Watch) input()       {}
-func (Pull) input()        {}
-func (Progress) input()    {}
-func (Cancel) input()      {}
-func (Tick) input()        {}
-func (Snapshot) input()    {}
-func (Unwatch) input()     {}
+func (Wake) input()               {}
+func (Campaign) input()           {}
+func (Receive) input()            {}
+func (Request) input()            {}
+func (Reconfigure) input()        {}
+func (Transfer) input()           {}
+func (Synced) input()             {}
+func (SnapshotSaved) input()      {}
+func (SnapshotReceived) input()   {}
+func (SnapshotUnreadable) input() {}
+func (WatchCreate) input()        {}
+func (WatchCredit) input()        {}
+func (WatchProgress) input()      {}
+func (WatchCancel) input()        {}
+func (WatchTick) input()          {}
+func (TakeSnapshot) input()       {}
+func (WatchClose) input()         {}
 
 // Effects is the work that Step returns to the driver. It is valid until the next Step.
 type Effects struct {
@@ -136,7 +136,7 @@ type Effects struct {
 	Trim uint64
 	// Save asks for a snapshot file, after which the driver must report Saved. It is nil if
 	// none is needed. No other one is requested before that.
-	Save *Save
+	Save *SnapshotJob
 	// Chunks are parts of another member's snapshot to write to a file, in order. After the
 	// last one, the driver must report Received.
 	Chunks []raft.Chunk
@@ -146,7 +146,7 @@ type Effects struct {
 	// effects, the driver must stop it for good.
 	Removed bool
 	// Sends are messages to send now. An InstallSnapshot has no Data: the driver adds it from
-	// the file (WithData). At offset 0 it must first check the whole file (IsWhole). If the
+	// the file (WithData). At offset 0 it must first check the whole file (IsSnapshotIntact). If the
 	// file is damaged or missing, it drops the message and reports Unreadable.
 	Sends []Envelope
 	// Appended is the first log index written by this step, 0 if there is none.
@@ -154,11 +154,11 @@ type Effects struct {
 	// Replies answer requests that this member received.
 	Replies []Reply
 	// Applied lists the log entries applied to the state machine, in order.
-	Applied []Applied
-	// Watched lists responses for watching clients, in order.
-	Watched []Watched
+	Applied []AppliedEntry
+	// WatchResponses lists responses for watching clients, in order.
+	WatchResponses []WatchResponse
 	// Ignored says why a message was ignored, or raft.NotIgnored.
-	Ignored raft.Ignored
+	Ignored raft.IgnoreReason
 	// Wake is the latest time for the next Step.
 	Wake time.Duration
 	// Violation is a broken invariant of the core, or nil.
@@ -171,8 +171,8 @@ type Envelope struct {
 	Message raft.Message
 }
 
-// Save is a snapshot to write: the state after applying Last.
-type Save struct {
+// SnapshotJob is a snapshot to write: the state after applying Last.
+type SnapshotJob struct {
 	Last raft.Position
 	// machine is a clone, so that the member can continue meanwhile.
 	machine *machine.Machine
@@ -188,8 +188,8 @@ type Reply struct {
 	Index raft.Index
 }
 
-// Applied is a log entry that was applied.
-type Applied struct {
+// AppliedEntry is a log entry that was applied.
+type AppliedEntry struct {
 	Position raft.Position
 	// Members is the configuration that the entry introduced, or nil.
 	Members *raft.Configuration
@@ -204,8 +204,8 @@ type Applied struct {
 	Revision kv.Revision
 }
 
-// Watched is a response on a client's stream.
-type Watched struct {
+// WatchResponse is a response on a client's stream.
+type WatchResponse struct {
 	Stream   uint64
 	Response watch.Response
 }

@@ -10,9 +10,9 @@ import (
 // The only member of a cluster answers a put and a get. A real driver also carries messages
 // between members, and steps the member with a Wake when its clock reaches Effects.Wake.
 func Example() {
-	config := replica.Default(1, 1)
-	config.New = true // the disk is empty
-	member, _, err := replica.Open(config, replica.Found{})
+	config := replica.DefaultConfig(1, 1)
+	config.FirstStart = true // the disk is empty
+	member, _, err := replica.Open(config, replica.DiskContents{})
 	if err != nil {
 		panic(err)
 	}

@@ -96,9 +96,9 @@ func (r *Replica) endWatches(now time.Duration) {
 	}
 	for _, s := range slices.Clone(r.streams) {
 		if s.needsLeader {
-			r.unwatch(Unwatch{s.number})
+			r.unwatch(WatchClose{s.number})
 			end := watch.Response{ID: watch.NoID, Canceled: true, Reason: kv.ErrNoLeader.Error()}
-			r.out.Watched = append(r.out.Watched, Watched{s.number, end})
+			r.out.WatchResponses = append(r.out.WatchResponses, WatchResponse{s.number, end})
 		}
 	}
 }

@@ -109,8 +109,8 @@ func TestClientGivesUp(t *testing.T) {
 // A member that does not forward requests refuses them at once, as in the paper (§8).
 func TestPaperRefusesAtOnce(t *testing.T) {
 	config := newCluster(3, nil).config(1)
-	config.Raft.Options = raft.Paper()
-	r, _, err := replica.Open(config, replica.Found{})
+	config.Raft.Options = raft.PaperOptions()
+	r, _, err := replica.Open(config, replica.DiskContents{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,16 +127,16 @@ func TestPaperRefusesAtOnce(t *testing.T) {
 func TestWatchNeedsLeader(t *testing.T) {
 	c := newCluster(3, nil)
 	m := c.members[0]
-	var heard []replica.Watched
+	var heard []replica.WatchResponse
 	step := func(in replica.Input) {
 		c.step(m, in)
 		heard = append(heard, c.watched...)
 	}
 	open := func(stream uint64, needs bool) {
-		step(replica.Watch{Stream: stream, Create: watch.CreateRequest{Span: kv.Span{Key: "x"}}, RequireLeader: needs})
-		step(replica.Pull{Stream: stream, N: 10})
+		step(replica.WatchCreate{Stream: stream, Create: watch.CreateRequest{Span: kv.Span{Key: "x"}}, RequireLeader: needs})
+		step(replica.WatchCredit{Stream: stream, N: 10})
 	}
-	check := func(when string, want ...replica.Watched) {
+	check := func(when string, want ...replica.WatchResponse) {
 		t.Helper()
 		if fmt.Sprint(heard) != fmt.Sprint(want) {
 			t.Errorf("%s: heard %v, want %v", when, heard, want)
@@ -147,13 +147,13 @@ func TestWatchNeedsLeader(t *testing.T) {
 	created := watch.Response{Revision: 1, Created: true}
 	open(1, true)
 	open(2, false)
-	check("without a leader", replica.Watched{Stream: 1, Response: refusal}, replica.Watched{Stream: 2, Response: created})
+	check("without a leader", replica.WatchResponse{Stream: 1, Response: refusal}, replica.WatchResponse{Stream: 2, Response: created})
 
 	leader := c.members[1]
 	c.settle()
 	c.elect(leader)
 	open(3, true)
-	check("with a leader", replica.Watched{Stream: 3, Response: created})
+	check("with a leader", replica.WatchResponse{Stream: 3, Response: created})
 
 	c.flight = nil
 	for m.replica.Node().Leader() != 0 {
@@ -168,7 +168,7 @@ func TestWatchNeedsLeader(t *testing.T) {
 	check("for less than three election time-outs")
 	m.now = lost + 300*time.Millisecond
 	step(replica.Wake{})
-	check("after them", replica.Watched{Stream: 3, Response: watch.Response{ID: watch.NoID, Canceled: true, Reason: kv.ErrNoLeader.Error()}})
+	check("after them", replica.WatchResponse{Stream: 3, Response: watch.Response{ID: watch.NoID, Canceled: true, Reason: kv.ErrNoLeader.Error()}})
 	if m.now = m.wake; c.wrong != "" {
 		t.Error(c.wrong)
 	}

@@ -15,21 +15,21 @@ import (
 var ErrWiped = errors.New("replica: the disk is empty, but this member has been started before: " +
 	"its votes and its log are gone, and it must be replaced under a new id")
 
-// Found gives Open access to a member's disk.
-type Found struct {
+// DiskContents gives Open access to a member's disk.
+type DiskContents struct {
 	// Log holds the segments of the log, oldest first.
 	Log [][]byte
 	// Snapshot opens the file of a snapshot. It may be nil if there are no snapshots.
 	Snapshot func(raft.Snapshot) (io.Reader, error)
 }
 
-// Opening reports what Open found on the disk.
-type Opening struct {
+// OpenReport reports what Open found on the disk.
+type OpenReport struct {
 	// Records is the number of the last record that was found.
 	Records uint64
 	// Torn means that the driver must durably cut the log at Cut before it writes anything.
 	Torn bool
-	Cut  wal.Cut
+	End  wal.LogEnd
 	// Loss is proof that synced records are missing, nil if there is none.
 	Loss *wal.Loss
 	// Lost is the position that the log once reached, if some entries up to it are missing.
@@ -44,31 +44,31 @@ type Opening struct {
 //
 // Open returns ErrWiped, the errors of wal.Recover, and errors for an invalid configuration.
 // After any of them the member must not run.
-func Open(config Config, found Found) (*Replica, Opening, error) {
+func Open(config Config, found DiskContents) (*Replica, OpenReport, error) {
 	if err := config.validate(); err != nil {
-		return nil, Opening{}, err
+		return nil, OpenReport{}, err
 	}
 	log, err := wal.Recover(found.Log, config.Wal)
 	if err != nil {
-		return nil, Opening{}, err
+		return nil, OpenReport{}, err
 	}
-	if !config.Rules.MayStart(log.Base == nil, !config.New) {
-		return nil, Opening{}, ErrWiped
+	if !config.Rules.MayStart(log.Base == nil, !config.FirstStart) {
+		return nil, OpenReport{}, ErrWiped
 	}
 	r := &Replica{
 		config: config, id: config.Raft.ID, incarnation: log.Incarnation + 1, machine: machine.New(config.Machine),
 		disk: disk{writer: log.Writer, durable: log.Writer.Number()},
 	}
-	opening := Opening{Records: log.Writer.Number(), Torn: log.Torn, Cut: log.Cut, Loss: log.Loss, Lost: log.Lost}
+	opening := OpenReport{Records: log.Writer.Number(), Torn: log.Torn, End: log.End, Loss: log.Loss, Lost: log.Lost}
 	if err := r.restore(log, found, &opening); err != nil {
-		return nil, Opening{}, fmt.Errorf("replica: %w", err)
+		return nil, OpenReport{}, fmt.Errorf("replica: %w", err)
 	}
 	r.begun(log.Base == nil || log.Loss != nil || opening.SnapshotErr != nil)
 	return r, opening, nil
 }
 
 // restore rebuilds the core from the log, and the state machine from the snapshot.
-func (r *Replica) restore(log *wal.Recovery, found Found, opening *Opening) (err error) {
+func (r *Replica) restore(log *wal.Recovery, found DiskContents, opening *OpenReport) (err error) {
 	base := log.Base
 	if base == nil {
 		base = &raft.Base{Snapshot: raft.Snapshot{Members: r.config.Members}}
@@ -90,7 +90,7 @@ func (r *Replica) restore(log *wal.Recovery, found Found, opening *Opening) (err
 }
 
 // readSnapshot loads the state from a snapshot file.
-func (r *Replica) readSnapshot(s raft.Snapshot, found Found) error {
+func (r *Replica) readSnapshot(s raft.Snapshot, found DiskContents) error {
 	file, err := found.Snapshot(s)
 	if err == nil {
 		r.machine, err = r.load(s, file)
@@ -107,7 +107,7 @@ func (r *Replica) readSnapshot(s raft.Snapshot, found Found) error {
 
 // forget starts without the log if the snapshot that it depends on can't be read. The member
 // then knows that it has lost all entries.
-func (r *Replica) forget(opening *Opening) (err error) {
+func (r *Replica) forget(opening *OpenReport) (err error) {
 	whole := r.node.Base()
 	lost := whole.Lost
 	if last := r.node.Last(); raft.UpToDate(last, lost) {

@@ -33,17 +33,17 @@ func (r *Replica) answerQuestions(now time.Duration) {
 			r.questions = append(r.questions, q)
 			continue
 		}
-		if hash, ok := r.answerHash(q.Question); ok {
-			r.stepCore(now, raft.Answer{Read: q, Answer: hash})
+		if hash, ok := r.answerHash(q.Query); ok {
+			r.stepCore(now, raft.QueryResponse{Read: q, Result: hash})
 			continue
 		}
-		request, err := kv.DecodeRequest([]byte(q.Question))
+		request, err := kv.DecodeRequest([]byte(q.Query))
 		if err != nil {
 			continue // no member sends that
 		}
 		switch response, err := r.machine.Apply(now, request); {
 		case err == nil:
-			r.stepCore(now, raft.Answer{Read: q, Answer: encodeAnswer(response)})
+			r.stepCore(now, raft.QueryResponse{Read: q, Result: encodeAnswer(response)})
 		case errors.Is(err, lease.ErrExpired):
 			r.questions = append(r.questions, q) // until the lease is revoked
 		default: // this member does not keep the deadlines, and the follower will ask again

@@ -40,22 +40,22 @@ func (r *Replica) read(now time.Duration, in Request) {
 		q.ready = true
 	}
 	r.reads = append(r.reads, q)
-	r.stepCore(now, raft.Read{Request: id, Question: question(in.Request)})
+	r.stepCore(now, raft.Read{Request: id, Query: question(in.Request)})
 }
 
 // readReady records the index that a read must wait for.
 func (r *Replica) readReady(x raft.ReadReady) {
-	if x.Question != "" {
+	if x.Query != "" {
 		r.questions = append(r.questions, x)
 		return
 	}
 	if x.Request.Sequence == r.comparison.sequence {
-		r.comparison.compared(x.Answer)
+		r.comparison.compared(x.Result)
 		return
 	}
 	for i := range r.reads {
 		if r.reads[i].sequence == x.Request.Sequence {
-			r.reads[i].index, r.reads[i].ready, r.reads[i].answer = x.Index, true, x.Answer
+			r.reads[i].index, r.reads[i].ready, r.reads[i].answer = x.Index, true, x.Result
 		}
 	}
 }

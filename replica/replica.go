@@ -65,29 +65,29 @@ func (r *Replica) Step(now time.Duration, in Input) *Effects {
 		r.stepCore(now, raft.Transfer(in))
 	case Synced:
 		r.synced(now)
-	case Saved:
+	case SnapshotSaved:
 		r.saved(now, in)
-	case Unreadable, Snapshot:
+	case SnapshotUnreadable, TakeSnapshot:
 		r.wanted = true
 		r.stepCore(now, raft.Wake{})
-	case Received:
+	case SnapshotReceived:
 		r.receivedSnapshot(now, in)
-	case Watch:
+	case WatchCreate:
 		r.watch(in)
 		r.stepCore(now, raft.Wake{})
-	case Pull:
+	case WatchCredit:
 		r.pull(in)
 		r.stepCore(now, raft.Wake{})
-	case Progress:
+	case WatchProgress:
 		r.progress(in)
 		r.stepCore(now, raft.Wake{})
-	case Cancel:
+	case WatchCancel:
 		r.cancel(in)
 		r.stepCore(now, raft.Wake{})
-	case Tick:
+	case WatchTick:
 		r.tick(in)
 		r.stepCore(now, raft.Wake{})
-	case Unwatch:
+	case WatchClose:
 		r.unwatch(in)
 		r.stepCore(now, raft.Wake{})
 	default:
@@ -106,7 +106,7 @@ func (r *Replica) begin() {
 	}
 	r.disk.started = true
 	o.Sync, o.Trim, o.Save, o.Installed, o.Removed = false, 0, nil, nil, false
-	o.Sends, o.Replies, o.Watched, o.Chunks = o.Sends[:0], o.Replies[:0], o.Watched[:0], o.Chunks[:0]
+	o.Sends, o.Replies, o.WatchResponses, o.Chunks = o.Sends[:0], o.Replies[:0], o.WatchResponses[:0], o.Chunks[:0]
 	clear(o.Applied)
 	o.Applied, o.Appended = o.Applied[:0], 0
 	o.Ignored, o.Violation = raft.NotIgnored, nil

@@ -293,7 +293,7 @@ func TestClone(t *testing.T) {
 		}
 		play := func(m *member) string {
 			var story strings.Builder
-			d := &cluster{members: c.members, replies: map[uint64]replica.Reply{}, applied: map[uint64]replica.Applied{}, story: &story}
+			d := &cluster{members: c.members, replies: map[uint64]replica.Reply{}, applied: map[uint64]replica.AppliedEntry{}, story: &story}
 			for i := range 9 {
 				d.step(m, inputs[i%len(inputs)](m))
 			}
@@ -320,8 +320,8 @@ func TestOpenRefuses(t *testing.T) {
 		t.Errorf("a log that lost synced records: %+v, %v", opening, err)
 	}
 	config := c.config(1)
-	config.New = false
-	if _, _, err := replica.Open(config, replica.Found{}); !errors.Is(err, replica.ErrWiped) {
+	config.FirstStart = false
+	if _, _, err := replica.Open(config, replica.DiskContents{}); !errors.Is(err, replica.ErrWiped) {
 		t.Errorf("an empty disk of a member that was there: %v", err)
 	}
 	var w wal.Writer
@@ -337,14 +337,14 @@ func TestOpenRefuses(t *testing.T) {
 	}
 	config = c.config(1)
 	config.Raft.HeartbeatInterval = 0
-	if _, _, err := replica.Open(config, replica.Found{}); err == nil || !strings.HasPrefix(err.Error(), "replica: raft: Config.HeartbeatInterval") {
+	if _, _, err := replica.Open(config, replica.DiskContents{}); err == nil || !strings.HasPrefix(err.Error(), "replica: raft: Config.HeartbeatInterval") {
 		t.Errorf("a heartbeat of 0: %v", err)
 	}
 }
 
 func TestDecode(t *testing.T) {
 	for _, data := range []string{"", "\x80", "\x01", "\x01\xff\xff"} {
-		if ticket, r, err := replica.Decode(data); err == nil {
+		if ticket, r, err := replica.DecodeEntry(data); err == nil {
 			t.Errorf("%q decodes to %d, %v", data, ticket, r)
 		}
 	}
@@ -358,12 +358,12 @@ func TestEmptyInputs(t *testing.T) {
 		replica.Reconfigure{},
 		replica.Transfer{},
 		replica.Synced{},
-		replica.Saved{},
-		replica.Received{},
-		replica.Watch{},
-		replica.Pull{},
-		replica.Progress{},
-		replica.Unwatch{},
+		replica.SnapshotSaved{},
+		replica.SnapshotReceived{},
+		replica.WatchCreate{},
+		replica.WatchCredit{},
+		replica.WatchProgress{},
+		replica.WatchClose{},
 	} {
 		c := newCluster(1, nil)
 		m := c.members[0]
@@ -393,10 +393,10 @@ func TestOpenNeeds(t *testing.T) {
 		{func(c *replica.Config) { c.Raft = raft.Config{} }, "Config.ID"},
 		{func(c *replica.Config) { c.Members = raft.Configuration{} }, "needs a voter"},
 	} {
-		config := replica.Default(1, 1)
-		config.New = true
+		config := replica.DefaultConfig(1, 1)
+		config.FirstStart = true
 		test.change(&config)
-		if _, _, err := replica.Open(config, replica.Found{}); err == nil || !strings.Contains(err.Error(), test.want) {
+		if _, _, err := replica.Open(config, replica.DiskContents{}); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("got %v, want an error with %q", err, test.want)
 		}
 	}
@@ -404,7 +404,7 @@ func TestOpenNeeds(t *testing.T) {
 	base := w.Append(raft.Base{TermVote: raft.TermVote{Term: 1}, Snapshot: raft.Snapshot{
 		Last: raft.Position{Term: 1, Index: 1}, Members: raft.Configuration{Voters: []raft.ID{1}},
 	}})
-	if _, _, err := replica.Open(replica.Default(1, 1), found(base.Data)); err == nil || !strings.Contains(err.Error(), "Found.Snapshot") {
+	if _, _, err := replica.Open(replica.DefaultConfig(1, 1), found(base.Data)); err == nil || !strings.Contains(err.Error(), "Found.Snapshot") {
 		t.Errorf("got %v, want an error with Found.Snapshot", err)
 	}
 }

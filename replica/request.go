@@ -121,7 +121,7 @@ func (r *Replica) propose(now time.Duration) {
 		return
 	}
 	var due []kv.Request
-	for request := range r.machine.Due(now) {
+	for request := range r.machine.DueProposals(now) {
 		due = append(due, request)
 	}
 	for _, request := range due {
@@ -135,9 +135,9 @@ func encode(in Request) string {
 	return string(kv.AppendRequest(b, in.Request))
 }
 
-// Decode decodes the data of a log entry of kind raft.Normal. The ticket is 0 for requests that
+// DecodeEntry decodes the data of a log entry of kind raft.Normal. The ticket is 0 for requests that
 // members make themselves.
-func Decode(data string) (ticket uint64, request kv.Request, err error) {
+func DecodeEntry(data string) (ticket uint64, request kv.Request, err error) {
 	ticket, n := binary.Uvarint([]byte(data[:min(len(data), binary.MaxVarintLen64)]))
 	if n <= 0 {
 		return 0, nil, fmt.Errorf("replica: a command of %d bytes has no ticket", len(data))
@@ -150,10 +150,10 @@ func Decode(data string) (ticket uint64, request kv.Request, err error) {
 func (r *Replica) apply(now time.Duration, e *raft.Entry) {
 	r.lead(now, e)
 	r.applied = e.Position()
-	a := Applied{Position: e.Position()}
+	a := AppliedEntry{Position: e.Position()}
 	switch e.Kind {
 	case raft.Normal:
-		a.Ticket, a.Request, a.Err = Decode(e.Data)
+		a.Ticket, a.Request, a.Err = DecodeEntry(e.Data)
 		if a.Err == nil {
 			a.Response, a.Err = r.machine.Apply(now, a.Request)
 		}

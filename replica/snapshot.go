@@ -16,9 +16,9 @@ var ErrChecksum = errors.New("replica: size or checksum of the snapshot is not w
 
 var crcTable = crc64.MakeTable(crc64.ECMA)
 
-// To writes the snapshot and returns its size in bytes and its checksum. It can run
+// Encode writes the snapshot and returns its size in bytes and its checksum. It can run
 // concurrently with the member's next steps. It fails only if w does.
-func (s *Save) To(w io.Writer) (size, checksum uint64, err error) {
+func (s *SnapshotJob) Encode(w io.Writer) (size, checksum uint64, err error) {
 	sum := &summer{}
 	err = s.machine.Save(io.MultiWriter(w, sum))
 	return sum.size, sum.crc, err
@@ -33,8 +33,8 @@ func (s *summer) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// IsWhole reports whether file is the complete, undamaged file of a snapshot.
-func IsWhole(s *raft.Snapshot, file []byte) bool {
+// IsSnapshotIntact reports whether file is the complete, undamaged file of a snapshot.
+func IsSnapshotIntact(s *raft.Snapshot, file []byte) bool {
 	return uint64(len(file)) == s.Size && crc64.Checksum(file, crcTable) == s.Checksum
 }
 
@@ -53,17 +53,17 @@ func (r *Replica) save() {
 		return
 	}
 	r.saving, r.wanted = true, false
-	r.out.Save = &Save{Last: r.applied, machine: r.machine.Clone()}
+	r.out.Save = &SnapshotJob{Last: r.applied, machine: r.machine.Clone()}
 }
 
 // saved lets the core compact its log.
-func (r *Replica) saved(now time.Duration, in Saved) {
+func (r *Replica) saved(now time.Duration, in SnapshotSaved) {
 	r.saving = false
 	r.stepCore(now, raft.SnapshotTaken(in))
 }
 
 // receivedSnapshot checks another member's snapshot and reports the result to the core.
-func (r *Replica) receivedSnapshot(now time.Duration, in Received) {
+func (r *Replica) receivedSnapshot(now time.Duration, in SnapshotReceived) {
 	m, err := r.load(in.Snapshot, in.File)
 	r.received = m
 	r.stepCore(now, raft.SnapshotReceived{Snapshot: in.Snapshot, OK: err == nil})

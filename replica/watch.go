@@ -19,7 +19,7 @@ type stream struct {
 	needsLeader bool
 }
 
-func (r *Replica) watch(in Watch) {
+func (r *Replica) watch(in WatchCreate) {
 	switch {
 	case r.isLearner():
 		r.refuseWatch(in.Stream, kv.ErrNotSupportedForLearner)
@@ -34,7 +34,7 @@ func (r *Replica) watch(in Watch) {
 
 func (r *Replica) refuseWatch(stream uint64, err error) {
 	refusal := watch.Response{ID: watch.NoID, Created: true, Canceled: true, Reason: err.Error()}
-	r.out.Watched = append(r.out.Watched, Watched{stream, refusal})
+	r.out.WatchResponses = append(r.out.WatchResponses, WatchResponse{stream, refusal})
 }
 
 // open returns the stream with that number, a new one if there is none.
@@ -47,31 +47,31 @@ func (r *Replica) open(number uint64) *watch.Stream {
 	return s
 }
 
-func (r *Replica) cancel(in Cancel) {
+func (r *Replica) cancel(in WatchCancel) {
 	if s := r.stream(in.Stream); s != nil {
 		r.machine.Watches().Stream(s.id).Cancel(in.ID)
 	}
 }
 
-func (r *Replica) tick(in Tick) {
+func (r *Replica) tick(in WatchTick) {
 	if s := r.stream(in.Stream); s != nil {
 		r.machine.Watches().Stream(s.id).Tick()
 	}
 }
 
-func (r *Replica) pull(in Pull) {
+func (r *Replica) pull(in WatchCredit) {
 	if s := r.stream(in.Stream); s != nil {
 		s.credit += in.N
 	}
 }
 
-func (r *Replica) progress(in Progress) {
+func (r *Replica) progress(in WatchProgress) {
 	if s := r.stream(in.Stream); s != nil {
 		r.machine.Watches().Stream(s.id).RequestProgress()
 	}
 }
 
-func (r *Replica) unwatch(in Unwatch) {
+func (r *Replica) unwatch(in WatchClose) {
 	if s := r.stream(in.Stream); s != nil {
 		r.machine.Watches().Stream(s.id).Close()
 		r.streams = slices.DeleteFunc(r.streams, func(x stream) bool { return x.number == in.Stream })
@@ -105,6 +105,6 @@ func (r *Replica) deliverTo(to *stream, s *watch.Stream) {
 			return
 		}
 		to.credit--
-		r.out.Watched = append(r.out.Watched, Watched{to.number, response})
+		r.out.WatchResponses = append(r.out.WatchResponses, WatchResponse{to.number, response})
 	}
 }

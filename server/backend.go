@@ -17,15 +17,15 @@ type Backend interface {
 	// Do carries out a request. The errors are documented at Node.Do.
 	Do(ctx context.Context, request kv.Request) (kv.Response, error)
 	// Watch opens a stream of watch responses for the client to which the context belongs.
-	Watch(ctx context.Context) Watcher
+	Watch(ctx context.Context) WatchStream
 	// State returns an independent copy of the member's state. It costs the same whatever the state holds.
 	State(ctx context.Context) (*machine.Machine, error)
 	Status() Status
 	Identity() Identity
 }
 
-// Watcher is a client's stream of watch responses; see Stream.
-type Watcher interface {
+// WatchStream is a client's stream of watch responses; see Stream.
+type WatchStream interface {
 	// Responses is closed when the member ends the stream. Err then says why.
 	Responses() <-chan watch.Response
 	Err() error
@@ -40,8 +40,8 @@ type Watcher interface {
 // PeerURL is in lists of members, because clients expect one. Nothing listens there.
 const PeerURL = "http://localhost:2380"
 
-// ErrAlone refuses changes of the members.
-var ErrAlone = errors.New("castaway: this server is a cluster of one member, which can't change")
+// ErrSingleMember refuses changes of the members.
+var ErrSingleMember = errors.New("castaway: this server is a cluster of one member, which can't change")
 
 // Member is a member of a cluster, as clients know it.
 type Member struct {
@@ -51,8 +51,8 @@ type Member struct {
 	Learner    bool
 }
 
-// Peer is a Backend that belongs to a cluster of several members.
-type Peer interface {
+// ClusterBackend is a Backend that belongs to a cluster of several members.
+type ClusterBackend interface {
 	Backend
 	// Members returns all members of the cluster.
 	Members() []Member

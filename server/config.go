@@ -22,8 +22,8 @@ type Config struct {
 	// so they can be changed between two starts without losing anything.
 	Limits Limits
 
-	// Synced, unless it is nil, is told how many seconds each sync of the log took.
-	Synced func(seconds float64)
+	// OnSync, unless it is nil, is told how many seconds each sync of the log took.
+	OnSync func(seconds float64)
 
 	// snapshotBytes, in tests, replaces leastSnapshotBytes.
 	snapshotBytes int64
@@ -45,5 +45,5 @@ var unlimited = kv.Limits{TxnOps: math.MaxInt, RequestBytes: math.MaxInt}
 
 // fits reports whether the quota has room for a request.
 func (n *Node) fits(r kv.Request) bool {
-	return n.replica.Machine().Fits(r, cmp.Or(n.config.Limits.Quota, machine.DefaultQuota))
+	return n.replica.Machine().FitsQuota(r, cmp.Or(n.config.Limits.Quota, machine.DefaultQuota))
 }

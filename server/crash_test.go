@@ -126,12 +126,12 @@ func (c *crowd) judge(t *testing.T, d *disk, least int) (linearize.Verdict, erro
 		numbers[c.seen[i].Request.String()] = i
 	}
 	var log []linearize.Applied
-	state := machine.New(machine.Default(1))
+	state := machine.New(machine.DefaultConfig(1))
 	for _, e := range d.entries {
 		if e.Kind != raft.Normal {
 			continue
 		}
-		_, request, err := replica.Decode(e.Data)
+		_, request, err := replica.DecodeEntry(e.Data)
 		if err != nil {
 			return linearize.Verdict{}, err
 		}

@@ -12,12 +12,12 @@ import (
 // DamagedError says that a data directory lacks something that was acknowledged. Nothing was changed.
 type DamagedError struct {
 	Dir string
-	// What is damaged, and where.
-	What string
+	// Detail is damaged, and where.
+	Detail string
 }
 
 func (e *DamagedError) Error() string {
-	return fmt.Sprintf("server: %s is damaged: %s; nothing was changed; castaway repair %s says what can be saved", e.Dir, e.What, e.Dir)
+	return fmt.Sprintf("server: %s is damaged: %s; nothing was changed; castaway repair %s says what can be saved", e.Dir, e.Detail, e.Dir)
 }
 
 // damaged makes a *DamagedError of an error of wal.Recover that only damage can cause.
@@ -30,7 +30,7 @@ func damaged(dir string, log files.Log, err error) error {
 }
 
 // findDamage returns a *DamagedError if something is missing in a directory that was synced.
-func findDamage(dir string, log files.Log, found replica.Opening) error {
+func findDamage(dir string, log files.Log, found replica.OpenReport) error {
 	if x := found.Loss; x != nil {
 		return &DamagedError{dir, fmt.Sprintf("record %d is damaged or missing: it should be in %s at byte %d, and record %d proves that it was synced",
 			x.Number, log.Files[x.Segment], x.Offset, x.Proof)}
@@ -44,16 +44,16 @@ func findDamage(dir string, log files.Log, found replica.Opening) error {
 	}
 	if found.Records < synced {
 		return &DamagedError{dir, fmt.Sprintf("its log was synced up to record %d, and is whole only up to record %d%s",
-			synced, found.Records, place(log, found.Cut))}
+			synced, found.Records, place(log, found.End))}
 	}
-	if found.Torn && !files.IsTorn(log.Segments, found.Cut) {
-		return &DamagedError{dir, fmt.Sprintf("record %d was written to its end, and then damaged%s", found.Records+1, place(log, found.Cut))}
+	if found.Torn && !files.IsTorn(log.Segments, found.End) {
+		return &DamagedError{dir, fmt.Sprintf("record %d was written to its end, and then damaged%s", found.Records+1, place(log, found.End))}
 	}
 	return nil
 }
 
 // place says where a log ends.
-func place(log files.Log, end wal.Cut) string {
+func place(log files.Log, end wal.LogEnd) string {
 	if len(log.Files) == 0 {
 		return ""
 	}

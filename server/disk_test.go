@@ -53,14 +53,14 @@ func newDisk(t *testing.T) *disk {
 // open is for Config.open.
 func (d *disk) open(dir string) (storage, error) {
 	d.off.Store(false)
-	opened, err := files.OpenFaulty(dir, d.step)
+	opened, err := files.OpenWithHook(dir, d.step)
 	if err != nil {
 		return nil, err
 	}
 	return &attached{opened, d}, nil
 }
 
-// step is for files.OpenFaulty.
+// step is for files.OpenWithHook.
 func (d *disk) step(name string, do func() error) error {
 	if d.off.Load() {
 		return errPower

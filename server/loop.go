@@ -88,7 +88,7 @@ func (n *Node) run() {
 			tasks[i] = nil
 		}
 		if n.wantsSnapshot() {
-			n.step(replica.Snapshot{})
+			n.step(replica.TakeSnapshot{})
 		}
 		n.publish()
 		timer.Reset(n.untilWake())
@@ -129,9 +129,9 @@ func (n *Node) step(in replica.Input) {
 		n.calls[reply.Ticket](reply)
 		delete(n.calls, reply.Ticket)
 	}
-	for i := range e.Watched {
-		if s := n.streams[e.Watched[i].Stream]; s != nil {
-			s.responses <- e.Watched[i].Response
+	for i := range e.WatchResponses {
+		if s := n.streams[e.WatchResponses[i].Stream]; s != nil {
+			s.responses <- e.WatchResponses[i].Response
 		}
 	}
 	if e.Violation != nil {
@@ -153,12 +153,12 @@ func (n *Node) wantsSnapshot() bool {
 }
 
 // save writes a snapshot while the replica goes on.
-func (n *Node) save(s *replica.Save) {
+func (n *Node) save(s *replica.SnapshotJob) {
 	n.saving, n.logged = true, 0
 	n.working.Go(func() {
 		var taken raft.Snapshot
 		err := n.storage.SaveSnapshot(func(w io.Writer) (string, error) {
-			size, checksum, err := s.To(w)
+			size, checksum, err := s.Encode(w)
 			taken = raft.Snapshot{Last: s.Last, Size: size, Checksum: checksum}
 			return snapshotName(&taken), err
 		})
@@ -168,7 +168,7 @@ func (n *Node) save(s *replica.Save) {
 		}
 		n.submit(func() {
 			n.saving, n.saved = false, int64(taken.Size)
-			n.step(replica.Saved{Index: taken.Last.Index, Size: taken.Size, Checksum: taken.Checksum})
+			n.step(replica.SnapshotSaved{Index: taken.Last.Index, Size: taken.Size, Checksum: taken.Checksum})
 		})
 	})
 }

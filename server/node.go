@@ -38,7 +38,7 @@ type Node struct {
 	// What follows belongs to the goroutine that steps the replica. calls are those who wait for an answer, by ticket.
 	calls   map[uint64]func(replica.Reply)
 	tickets uint64
-	streams map[uint64]*Stream
+	streams map[uint64]*nodeStream
 	opened  uint64
 	// records are not yet given to the storage, and wake is when the replica wants to be woken.
 	records []wal.Encoded
@@ -68,7 +68,7 @@ type Node struct {
 func Open(config Config) (*Node, error) {
 	n := &Node{
 		config: config, began: time.Now(), arrived: make(chan struct{}, 1), calls: map[uint64]func(replica.Reply){},
-		streams: map[uint64]*Stream{}, jobs: make(chan job, 4), leading: make(chan struct{}), stopped: make(chan struct{}),
+		streams: map[uint64]*nodeStream{}, jobs: make(chan job, 4), leading: make(chan struct{}), stopped: make(chan struct{}),
 	}
 	if err := n.open(); err != nil {
 		if n.storage != nil {
@@ -100,7 +100,7 @@ func (n *Node) open() (err error) {
 	if err != nil {
 		return err
 	}
-	r, opening, err := replica.Open(n.replicaConfig(), replica.Found{Log: log.Segments, Snapshot: snapshots(n.storage)})
+	r, opening, err := replica.Open(n.replicaConfig(), replica.DiskContents{Log: log.Segments, Snapshot: snapshots(n.storage)})
 	if err != nil {
 		return damaged(n.config.Dir, log, err)
 	}
@@ -108,7 +108,7 @@ func (n *Node) open() (err error) {
 		return err
 	}
 	if opening.Torn {
-		if err := n.storage.Cut(opening.Cut); err != nil {
+		if err := n.storage.Truncate(opening.End); err != nil {
 			return err
 		}
 	}
@@ -135,11 +135,11 @@ func (n *Node) openStorage() (storage, error) {
 }
 
 func (n *Node) replicaConfig() replica.Config {
-	c := replica.Default(member, member)
-	c.New = true           // findDamage notices a log that is missing
+	c := replica.DefaultConfig(member, member)
+	c.FirstStart = true    // findDamage notices a log that is missing
 	c.SnapshotEvery = 0    // the node asks for snapshots itself
 	c.Raft.KeepEntries = 0 // nobody else needs them
-	c.Machine = machine.Default(n.identity.Member)
+	c.Machine = machine.DefaultConfig(n.identity.Member)
 	c.Machine.Lease.MinTTL = lease.MinTTL(cmp.Or(n.config.ElectionTimeout, time.Second))
 	c.Machine.Quota, c.Machine.Limits = -1, unlimited // see Config.Limits
 	return c

@@ -33,9 +33,9 @@ type Recorder struct {
 	err   error
 }
 
-// Record returns a recorder in front of a backend. A history begins with an empty store. So the file must be new if the store is, and
+// NewRecorder returns a recorder in front of a backend. A history begins with an empty store. So the file must be new if the store is, and
 // otherwise contain the history up to now.
-func Record(b Backend, name string, failed func(error)) (*Recorder, error) {
+func NewRecorder(b Backend, name string, failed func(error)) (*Recorder, error) {
 	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, err

@@ -16,8 +16,8 @@ import (
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
-// Repair is what can be done about a damaged data directory. The directory stays locked until Close.
-type Repair struct {
+// RepairPlan is what can be done about a damaged data directory. The directory stays locked until Close.
+type RepairPlan struct {
 	// Damage says what is wrong.
 	Damage *DamagedError
 	// Revision and Keys are what the store will have: it goes back to the last moment up to which nothing is missing.
@@ -36,8 +36,8 @@ type Repair struct {
 
 // PlanRepair finds out what can be saved of a data directory, and changes nothing yet. It returns nil if the directory is
 // not damaged, and the errors of Verify that no repair can help against.
-func PlanRepair(path string) (*Repair, error) {
-	r := &Repair{}
+func PlanRepair(path string) (*RepairPlan, error) {
+	r := &RepairPlan{}
 	if _, err := Verify(path); err == nil || !errors.As(err, &r.Damage) {
 		return nil, err
 	}
@@ -55,7 +55,7 @@ func PlanRepair(path string) (*Repair, error) {
 	return r, nil
 }
 
-func (r *Repair) plan(path string) error {
+func (r *RepairPlan) plan(path string) error {
 	log, err := r.dir.ReadLog()
 	if err != nil && !errors.Is(err, syscall.EIO) {
 		return err
@@ -132,7 +132,7 @@ func wholeSnapshots(path string) (whole []raft.Snapshot, err error) {
 			return nil, err
 		}
 		s.Size = uint64(len(data))
-		if replica.IsWhole(&s, data) {
+		if replica.IsSnapshotIntact(&s, data) {
 			whole = append(whole, s)
 		}
 	}
@@ -155,8 +155,8 @@ func freeName(path string) (string, error) {
 	}
 }
 
-// Do copies the directory and repairs it. If that is interrupted, nothing more is lost, and it can be done again.
-func (r *Repair) Do() error {
+// Apply copies the directory and repairs it. If that is interrupted, nothing more is lost, and it can be done again.
+func (r *RepairPlan) Apply() error {
 	if err := r.dir.Backup(r.Backup); err != nil {
 		return fmt.Errorf("server: can't make a copy before the repair, and nothing was changed: %w", err)
 	}
@@ -179,4 +179,4 @@ func (r *Repair) Do() error {
 }
 
 // Close unlocks the directory.
-func (r *Repair) Close() error { return r.dir.Close() }
+func (r *RepairPlan) Close() error { return r.dir.Close() }

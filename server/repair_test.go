@@ -79,7 +79,7 @@ func checkRepair(t *testing.T, what, dir string, moments [][]kv.KeyValue) int {
 	if err != nil || r == nil {
 		t.Fatalf("%s: %v", what, err)
 	}
-	if err := errors.Join(r.Do(), r.Close()); err != nil {
+	if err := errors.Join(r.Apply(), r.Close()); err != nil {
 		t.Fatalf("%s: %v", what, err)
 	}
 	report, err := Verify(dir)
@@ -162,7 +162,7 @@ func repairFor(t *testing.T, dir string, steps int) (int64, error) {
 		t.Fatal(err)
 	}
 	begun := false
-	r.dir, err = files.OpenFaulty(dir, func(_ string, do func() error) error {
+	r.dir, err = files.OpenWithHook(dir, func(_ string, do func() error) error {
 		if begun {
 			steps--
 		}
@@ -175,7 +175,7 @@ func repairFor(t *testing.T, dir string, steps int) (int64, error) {
 		t.Fatal(err)
 	}
 	begun = true
-	err = r.Do()
+	err = r.Apply()
 	_ = r.Close() // after an interrupt it has nothing to say
 	return r.Keys, err
 }

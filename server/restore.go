@@ -53,7 +53,7 @@ func restore(to storage, state *machine.Machine, bump kv.Revision) error {
 	backup := replica.Backup{Last: raft.Position{Term: 1, Index: 1}, Members: raft.Configuration{Voters: []raft.ID{member}}, Bump: bump}
 	var base raft.Base
 	if err := to.SaveSnapshot(func(w io.Writer) (name string, err error) {
-		base, err = backup.Begin(state, w)
+		base, err = backup.Bootstrap(state, w)
 		return snapshotName(&base.Snapshot), err
 	}); err != nil {
 		return err

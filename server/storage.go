@@ -18,7 +18,7 @@ import (
 // *files.Dir implements it.
 type storage interface {
 	Load() (files.Log, error)
-	Cut(wal.Cut) error
+	Truncate(wal.LogEnd) error
 	Append([]wal.Encoded) error
 	Sync() error
 	Trim(number uint64) error
@@ -35,7 +35,7 @@ var _ storage = (*files.Dir)(nil)
 type forgetful struct{}
 
 func (forgetful) Load() (files.Log, error)                { return files.Log{}, nil }
-func (forgetful) Cut(wal.Cut) error                       { return nil }
+func (forgetful) Truncate(wal.LogEnd) error               { return nil }
 func (forgetful) Append([]wal.Encoded) error              { return nil }
 func (forgetful) Sync() error                             { return nil }
 func (forgetful) Trim(uint64) error                       { return nil }
@@ -129,8 +129,8 @@ func (n *Node) perform(j job) error {
 		if err := n.storage.Sync(); err != nil {
 			return err
 		}
-		if n.config.Synced != nil {
-			n.config.Synced(time.Since(began).Seconds())
+		if n.config.OnSync != nil {
+			n.config.OnSync(time.Since(began).Seconds())
 		}
 	}
 	n.written = j.records[len(j.records)-1].Number

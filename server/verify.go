@@ -47,8 +47,8 @@ func Verify(dir string) (Report, error) {
 	if err != nil {
 		return r, damaged(dir, log, err)
 	}
-	if err := findDamage(dir, log, replica.Opening{
-		Records: recovered.Writer.Number(), Torn: recovered.Torn, Cut: recovered.Cut, Loss: recovered.Loss,
+	if err := findDamage(dir, log, replica.OpenReport{
+		Records: recovered.Writer.Number(), Torn: recovered.Torn, End: recovered.End, Loss: recovered.Loss,
 	}); err != nil {
 		return r, err
 	}
@@ -57,9 +57,9 @@ func Verify(dir string) (Report, error) {
 	}
 	for i, segment := range log.Segments {
 		r.Bytes += int64(len(segment))
-		if recovered.Torn && i == recovered.Cut.Segment {
-			r.Torn += int64(len(segment)) - recovered.Cut.Size
-		} else if recovered.Torn && i > recovered.Cut.Segment {
+		if recovered.Torn && i == recovered.End.Segment {
+			r.Torn += int64(len(segment)) - recovered.End.Size
+		} else if recovered.Torn && i > recovered.End.Segment {
 			r.Torn += int64(len(segment))
 		}
 	}
@@ -71,7 +71,7 @@ func (r *Report) replay(dir string, log *wal.Recovery) error {
 	if log.Base == nil {
 		return nil // nothing was ever acknowledged
 	}
-	config := machine.Default(1)
+	config := machine.DefaultConfig(1)
 	config.Quota, config.Limits = -1, unlimited
 	state := machine.New(config)
 	if s := log.Base.Snapshot; s.Last.Index > 0 {
@@ -88,7 +88,7 @@ func (r *Report) replay(dir string, log *wal.Recovery) error {
 		if e.Kind != raft.Normal {
 			continue
 		}
-		_, request, err := replica.Decode(e.Data)
+		_, request, err := replica.DecodeEntry(e.Data)
 		if err != nil {
 			return fmt.Errorf("server: the entry %v: %w", e.Position(), err)
 		}
@@ -121,7 +121,7 @@ func readState(dir, name string, s *raft.Snapshot, into *machine.Machine) error 
 	if err != nil {
 		return err
 	}
-	if !replica.IsWhole(s, data) {
+	if !replica.IsSnapshotIntact(s, data) {
 		return replica.ErrChecksum
 	}
 	return into.Restore(bytes.NewReader(data))

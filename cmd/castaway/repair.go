@@ -53,7 +53,7 @@ func repair(dir, backup string, yes bool, in io.Reader, out io.Writer) (err erro
 		lost = fmt.Sprintf("Later writes are lost: the entries %d to %d of the log, and others if there were any.", r.First, r.Last)
 	}
 	if _, err := fmt.Fprintf(out, "%s is damaged: %s.\nIt can go back to revision %d, with %d keys. %s\nThe directory as it is now will be kept in %s.\n",
-		dir, r.Damage.What, r.Revision, r.Keys, lost, r.Backup); err != nil {
+		dir, r.Damage.Detail, r.Revision, r.Keys, lost, r.Backup); err != nil {
 		return err
 	}
 	if !yes {
@@ -64,7 +64,7 @@ func repair(dir, backup string, yes bool, in io.Reader, out io.Writer) (err erro
 			return errors.New("there was no consent, and nothing was changed")
 		}
 	}
-	if err := r.Do(); err != nil {
+	if err := r.Apply(); err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(out, "%s is repaired\nRevisions after %d will be used again: restart clients that watch, or that remember what they have read.\n", dir, r.Revision)

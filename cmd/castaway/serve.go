@@ -80,7 +80,7 @@ func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	syncs := api.NewSyncTimes()
+	syncs := api.NewSyncHistogram()
 	config := o.nodeConfig(syncs.Observe)
 	prepareHeap(config.Dir)
 	node, err := server.Open(config)
@@ -110,7 +110,7 @@ func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
 		serving.Go(func() { failed <- s.Serve(l.Listener, l.secured(secure)) })
 	}
 	for _, l := range pages {
-		serving.Go(func() { failed <- s.ServePages(l.Listener) })
+		serving.Go(func() { failed <- s.ServeStatus(l.Listener) })
 	}
 	background, stopBackground := context.WithCancel(ctx)
 	defer stopBackground()
@@ -138,7 +138,7 @@ func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
 
 func (o *serveOptions) nodeConfig(synced func(seconds float64)) server.Config {
 	limits := server.Limits{Limits: kv.Limits{TxnOps: o.txnOps, RequestBytes: o.requestBytes}, Quota: o.quota}
-	c := server.Config{Dir: o.dataDir, NoSync: o.noSync || o.memory, Limits: limits, Synced: synced}
+	c := server.Config{Dir: o.dataDir, NoSync: o.noSync || o.memory, Limits: limits, OnSync: synced}
 	if o.memory {
 		c.Dir = ""
 	}
@@ -165,7 +165,7 @@ func (o *serveOptions) recorded(node *server.Node, log *slog.Logger) (server.Bac
 	if o.record == "" {
 		return node, func() {}, nil
 	}
-	r, err := server.Record(node, o.record, func(err error) {
+	r, err := server.NewRecorder(node, o.record, func(err error) {
 		log.Error("requests are no longer recorded: the history ends here", "file", o.record, "error", err)
 	})
 	if err != nil {

@@ -25,7 +25,7 @@ type Member struct {
 	dialed chan *conn
 }
 
-var _ server.Peer = (*Member)(nil)
+var _ server.ClusterBackend = (*Member)(nil)
 
 // Member returns a member by its number, from 1.
 func (c *Cluster) Member(id raft.ID) *Member {

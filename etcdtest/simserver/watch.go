@@ -47,7 +47,7 @@ type watcher struct {
 const window = 16
 
 // Watch implements server.Backend.
-func (m *Member) Watch(ctx context.Context) server.Watcher {
+func (m *Member) Watch(ctx context.Context) server.WatchStream {
 	s := &stream{member: m, requireLeader: requiresLeader(ctx), responses: make(chan watch.Response, window), watchers: map[watch.ID]*watcher{}}
 	s.client, s.label = identify(ctx)
 	return s

@@ -89,7 +89,7 @@ func election(bug string) func(uint64) raftsim.Config {
 func countedOnce(w *raftsim.World) error {
 	for _, op := range w.History() {
 		command := op.Request.(kv.CommandRequest).Command
-		if _, n, _ := strings.Cut(command, " "); op.Response != nil && op.Response.(kv.CommandResponse).Answer != n {
+		if _, n, _ := strings.Cut(command, " "); op.Response != nil && op.Response.(kv.CommandResponse).Result != n {
 			return fmt.Errorf("vote %q is answered %v", command, op.Response)
 		}
 	}

@@ -18,7 +18,7 @@ func encode(t rapid.TB, texts []string) []byte {
 	t.Helper()
 	var out bytes.Buffer
 	w := NewWriter(&out, kind, version)
-	w.Number(uint64(len(texts)))
+	w.Uvarint(uint64(len(texts)))
 	for _, s := range texts {
 		w.Text(s)
 	}
@@ -31,7 +31,7 @@ func encode(t rapid.TB, texts []string) []byte {
 func decode(in io.Reader) ([]string, error) {
 	r := NewReader(in, kind, version)
 	var texts []string
-	for n := r.Number(1 << 20); n > 0 && r.Err() == nil; n-- {
+	for n := r.Uvarint(1 << 20); n > 0 && r.Err() == nil; n-- {
 		texts = append(texts, r.Text(1<<20))
 	}
 	if err := r.Close(); err != nil {
@@ -117,15 +117,15 @@ func TestValuesOutOfBounds(t *testing.T) {
 		read  func(*Reader)
 		want  string
 	}{
-		{func(w *Writer) { w.Number(8) }, func(r *Reader) { r.Number(7) }, "byte 24: the number 8, expected at most 7"},
+		{func(w *Writer) { w.Uvarint(8) }, func(r *Reader) { r.Uvarint(7) }, "byte 24: the number 8, expected at most 7"},
 		{func(w *Writer) { w.Text("abcd") }, func(r *Reader) { r.Text(3) }, "the number 4, expected at most 3"},
-		{func(w *Writer) { w.Number(5) }, func(r *Reader) { r.Text(9) }, "block 2, byte 32: ends too early"},
-		{func(w *Writer) { w.Number(5); w.Number(6) }, func(r *Reader) { r.Number(9) }, "1 bytes more than expected"},
-		{func(w *Writer) { write(w, "\x80\x00") }, func(r *Reader) { r.Number(9) }, "longer than it needs to be"},
-		{func(w *Writer) { write(w, strings.Repeat("\xff", 10)) }, func(r *Reader) { r.Number(9) }, "more than 64 bits"},
-		{func(w *Writer) { write(w, strings.Repeat("\xff", 9)+"\x02") }, func(r *Reader) { r.Number(9) }, "more than 64 bits"},
+		{func(w *Writer) { w.Uvarint(5) }, func(r *Reader) { r.Text(9) }, "block 2, byte 32: ends too early"},
+		{func(w *Writer) { w.Uvarint(5); w.Uvarint(6) }, func(r *Reader) { r.Uvarint(9) }, "1 bytes more than expected"},
+		{func(w *Writer) { write(w, "\x80\x00") }, func(r *Reader) { r.Uvarint(9) }, "longer than it needs to be"},
+		{func(w *Writer) { write(w, strings.Repeat("\xff", 10)) }, func(r *Reader) { r.Uvarint(9) }, "more than 64 bits"},
+		{func(w *Writer) { write(w, strings.Repeat("\xff", 9)+"\x02") }, func(r *Reader) { r.Uvarint(9) }, "more than 64 bits"},
 		{func(w *Writer) { w.flush(); w.flush() }, func(*Reader) {}, ""},
-		{func(w *Writer) { w.Number(1); w.flush(); w.Number(2) }, func(r *Reader) { r.Number(9); r.Number(9) }, "a block after one of 1 bytes"},
+		{func(w *Writer) { w.Uvarint(1); w.flush(); w.Uvarint(2) }, func(r *Reader) { r.Uvarint(9); r.Uvarint(9) }, "a block after one of 1 bytes"},
 	} {
 		var out bytes.Buffer
 		w := NewWriter(&out, kind, version)
@@ -149,7 +149,7 @@ func TestValuesOutOfBounds(t *testing.T) {
 func TestErrorsOfTheStream(t *testing.T) {
 	broken := errors.New("the disk is on fire")
 	r := NewReader(iotest.ErrReader(broken), kind, version)
-	r.Number(9)
+	r.Uvarint(9)
 	if err := r.Close(); !errors.Is(err, broken) || errors.Is(err, ErrDamaged) {
 		t.Errorf("reading: %v", err)
 	}

@@ -52,8 +52,8 @@ func (r *Reader) Fail(format string, args ...any) {
 	}
 }
 
-// Number reads an integer that is at most limit.
-func (r *Reader) Number(limit uint64) uint64 {
+// Uvarint reads an integer that is at most limit.
+func (r *Reader) Uvarint(limit uint64) uint64 {
 	var buffer [binary.MaxVarintLen64]byte
 	for i := range buffer {
 		if !r.fill() {
@@ -88,7 +88,7 @@ func (r *Reader) shortest(b []byte, limit uint64) uint64 {
 
 // Text reads a string of at most limit bytes.
 func (r *Reader) Text(limit int) string {
-	length := int(r.Number(uint64(limit)))
+	length := int(r.Uvarint(uint64(limit)))
 	if r.err != nil || length == 0 {
 		return ""
 	}

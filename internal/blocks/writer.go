@@ -30,15 +30,15 @@ func NewWriter(out io.Writer, kind string, version byte) *Writer {
 	return w
 }
 
-// Number writes an integer, small ones in few bytes.
-func (w *Writer) Number(n uint64) {
+// Uvarint writes an integer, small ones in few bytes.
+func (w *Writer) Uvarint(n uint64) {
 	var buffer [binary.MaxVarintLen64]byte
 	write(w, binary.AppendUvarint(buffer[:0], n))
 }
 
 // Text writes the length of a string and its bytes.
 func (w *Writer) Text(s string) {
-	w.Number(uint64(len(s)))
+	w.Uvarint(uint64(len(s)))
 	write(w, s)
 }
 

@@ -37,8 +37,8 @@ const longText = 512
 // Err returns the first error.
 func (r *Reader) Err() error { return r.err }
 
-// Left returns the number of bytes that were not read yet.
-func (r *Reader) Left() int { return len(r.data) - r.offset }
+// Remaining returns the number of bytes that were not read yet.
+func (r *Reader) Remaining() int { return len(r.data) - r.offset }
 
 // Fail records an error at the current place, unless there is one already.
 func (r *Reader) Fail(format string, args ...any) {
@@ -73,8 +73,8 @@ func (r *Reader) Text(length uint64) string {
 	if r.err != nil {
 		return ""
 	}
-	if length > uint64(r.Left()) {
-		r.Fail("a string of %d bytes, only %d left", length, r.Left())
+	if length > uint64(r.Remaining()) {
+		r.Fail("a string of %d bytes, only %d left", length, r.Remaining())
 		return ""
 	}
 	start := r.offset
@@ -87,8 +87,8 @@ func (r *Reader) Text(length uint64) string {
 
 // End returns the first error. Bytes that were not read are one.
 func (r *Reader) End() error {
-	if r.Left() > 0 {
-		r.Fail("%d bytes after its end", r.Left())
+	if r.Remaining() > 0 {
+		r.Fail("%d bytes after its end", r.Remaining())
 	}
 	return r.err
 }

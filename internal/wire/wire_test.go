@@ -25,8 +25,8 @@ func TestSharing(t *testing.T) {
 
 func TestReader(t *testing.T) {
 	r := NewReader([]byte("\xac\x02\x03keyrest"), errMalformed)
-	if n, s := r.Uvarint(), r.Text(r.Uvarint()); n != 300 || s != "key" || r.Left() != 4 || r.Err() != nil {
-		t.Errorf("got %d, %q, %d bytes left, %v", n, s, r.Left(), r.Err())
+	if n, s := r.Uvarint(), r.Text(r.Uvarint()); n != 300 || s != "key" || r.Remaining() != 4 || r.Err() != nil {
+		t.Errorf("got %d, %q, %d bytes left, %v", n, s, r.Remaining(), r.Err())
 	}
 	if s := r.Text(4); s != "rest" || r.End() != nil {
 		t.Errorf("got %q, %v", s, r.End())

@@ -106,7 +106,7 @@ func (l *Lessor) Grant(now time.Duration, id kv.LeaseID, ttl kv.TTL) (kv.TTL, er
 	ttl = max(ttl, l.config.MinTTL)
 	l.leases.Set(id, ttl)
 	if l.primary {
-		l.schedule(id, l.config.Rules.Renewed(now, ttl))
+		l.schedule(id, l.config.Rules.RenewalDeadline(now, ttl))
 	}
 	return ttl, nil
 }

@@ -118,10 +118,10 @@ func TestRulesAreNeeded(t *testing.T) {
 			r.Expired = func(deadline, now time.Duration) bool { return now+5*time.Second >= deadline }
 		},
 		"renewed": func(r *Rules) {
-			r.Promoted = func(now, _ time.Duration, _ kv.TTL) time.Duration { return now }
+			r.PromotionDeadline = func(now, _ time.Duration, _ kv.TTL) time.Duration { return now }
 		},
 		"promoted": func(r *Rules) {
-			r.Promoted = func(time.Duration, time.Duration, kv.TTL) time.Duration { return 10 * time.Second }
+			r.PromotionDeadline = func(time.Duration, time.Duration, kv.TTL) time.Duration { return 10 * time.Second }
 		},
 	} {
 		if got := early(broken); got != (name != "none") {

@@ -27,7 +27,7 @@ func (l *Lessor) Promote(now, extend time.Duration) {
 	l.primary = true
 	all := make([]appointment, 0, l.leases.Len())
 	for id, ttl := range l.leases.All() {
-		all = append(all, appointment{l.config.Rules.Promoted(now, extend, ttl), id})
+		all = append(all, appointment{l.config.Rules.PromotionDeadline(now, extend, ttl), id})
 	}
 	sortByDue(all)
 	for i := range all {
@@ -93,7 +93,7 @@ func (l *Lessor) Renew(now time.Duration, id kv.LeaseID) (kv.TTL, error) {
 		return 0, ErrExpired
 	}
 	ttl := l.TTL(id)
-	l.schedule(id, l.config.Rules.Renewed(now, ttl))
+	l.schedule(id, l.config.Rules.RenewalDeadline(now, ttl))
 	return ttl, nil
 }
 

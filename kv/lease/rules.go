@@ -14,11 +14,11 @@ type Rules struct {
 	// MayRenew: an expired lease is not renewed, even if its revocation has not been
 	// applied yet. Otherwise it would be renewed and then revoked.
 	MayRenew func(deadline, now time.Duration) bool
-	// Renewed: after a grant or a renewal, a lease has its full time to live.
-	Renewed func(now time.Duration, ttl kv.TTL) time.Duration
-	// Promoted: a new leader gives every lease its full time to live, plus extend for the
+	// RenewalDeadline: after a grant or a renewal, a lease has its full time to live.
+	RenewalDeadline func(now time.Duration, ttl kv.TTL) time.Duration
+	// PromotionDeadline: a new leader gives every lease its full time to live, plus extend for the
 	// time without a leader, when it could not be renewed.
-	Promoted func(now, extend time.Duration, ttl kv.TTL) time.Duration
+	PromotionDeadline func(now, extend time.Duration, ttl kv.TTL) time.Duration
 }
 
 func expired(deadline, now time.Duration) bool { return now >= deadline }

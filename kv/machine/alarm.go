@@ -31,7 +31,7 @@ func (m *Machine) Alarms() []kv.MemberAlarm { return slices.Clone(m.alarms) }
 // and answer nevertheless that there was no space, if the store fills up in the meantime.
 // Here, a refused request has never taken effect.
 func (m *Machine) admit(now time.Duration, r kv.Request) error {
-	if !m.Fits(r, cmp.Or(m.config.Quota, DefaultQuota)) {
+	if !m.FitsQuota(r, cmp.Or(m.config.Quota, DefaultQuota)) {
 		if m.alarmDue == lease.Never && !m.raised(kv.NoSpace) {
 			m.alarmDue = now
 		}
@@ -71,8 +71,8 @@ func changes(r kv.Request) bool {
 	}
 }
 
-// Fits reports whether a quota in bytes has room for a request. A quota less than 0 means no bound.
-func (m *Machine) Fits(r kv.Request, quota int64) bool {
+// FitsQuota reports whether a quota in bytes has room for a request. A quota less than 0 means no bound.
+func (m *Machine) FitsQuota(r kv.Request, quota int64) bool {
 	if quota < 0 {
 		return true
 	}

@@ -56,7 +56,7 @@ func (m *Machine) publish(before kv.Revision) {
 	if m.store.Revision() == before {
 		return
 	}
-	events := m.store.Latest()
+	events := m.store.LatestEvents()
 	for i := range events {
 		m.leases.Observe(&events[i])
 	}

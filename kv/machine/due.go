@@ -19,12 +19,12 @@ func (m *Machine) Promote(now, extend time.Duration) { m.leases.Promote(now, ext
 // Demote ends this member's leadership.
 func (m *Machine) Demote() { m.leases.Demote() }
 
-// Due iterates over the requests that the leader must propose for the machine: revocations
+// DueProposals iterates over the requests that the leader must propose for the machine: revocations
 // of expired leases, and the alarm if the store is full. They must only be valid in the
 // leader's own term, so that a deposed leader can't commit them. A request that has not
 // been applied after three seconds is returned again. The caller can stop early: the
 // remaining requests stay due. On other members, Due returns nothing.
-func (m *Machine) Due(now time.Duration) iter.Seq[kv.Request] {
+func (m *Machine) DueProposals(now time.Duration) iter.Seq[kv.Request] {
 	return func(yield func(kv.Request) bool) {
 		if m.leases.Primary() && m.alarmDue <= now {
 			m.alarmDue = now + retryInterval

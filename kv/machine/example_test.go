@@ -32,7 +32,7 @@ func get(m *machine.Machine, key string) (pair kv.KeyValue) {
 // transaction that fails if the counter has changed. Then it reads again. The machine never
 // retries by itself.
 func Example_counter() {
-	m := machine.New(machine.Default(1))
+	m := machine.New(machine.DefaultConfig(1))
 	swap := func(read kv.KeyValue) bool {
 		n, _ := strconv.Atoi(read.Value)
 		return must(m, 0, kv.TxnRequest{
@@ -58,7 +58,7 @@ func Example_counter() {
 // not know that it has lost the lock. So all writes to the protected resource compare the
 // key's create revision, which serves as a fencing token.
 func Example_lock() {
-	m := machine.New(machine.Default(1))
+	m := machine.New(machine.DefaultConfig(1))
 	m.Promote(0, 0)
 	acquire := func(now time.Duration, name string, id kv.LeaseID) (token kv.Revision, ok bool) {
 		must(m, now, kv.LeaseGrantRequest{ID: id, TTL: 10})
@@ -82,7 +82,7 @@ func Example_lock() {
 
 	// Ann is paused, and her lease expires. The leader proposes the requests that are due.
 	later := 10 * time.Second
-	for r := range m.Due(later) {
+	for r := range m.DueProposals(later) {
 		fmt.Println("due:", r)
 		must(m, later, r)
 	}
@@ -105,7 +105,7 @@ func Example_lock() {
 // In an election, each candidate creates a key with a lease under a common prefix. The
 // candidate with the oldest key leads. The others wait until all older keys are deleted.
 func Example_election() {
-	m := machine.New(machine.Default(1))
+	m := machine.New(machine.DefaultConfig(1))
 	leader := func() string {
 		r := must(m, 0, kv.RangeRequest{
 			Span: kv.Prefix("election/"), Target: kv.SortByCreate, Order: kv.SortAscend, Limit: 1,
@@ -142,7 +142,7 @@ func Example_election() {
 // has received. If that revision has been compacted, the watch is canceled. The client then
 // reads all keys, and watches from the next revision on.
 func Example_watch() {
-	m := machine.New(machine.Default(1))
+	m := machine.New(machine.DefaultConfig(1))
 	var heard kv.Revision
 	resume := func() {
 		s := m.Watches().Open()

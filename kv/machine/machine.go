@@ -26,9 +26,9 @@ type Config struct {
 	User StateMachine
 }
 
-// Default returns the defaults of etcd: a quota of 2 GiB and leases of at least two
+// DefaultConfig returns the defaults of etcd: a quota of 2 GiB and leases of at least two
 // seconds, for an election time-out of one second.
-func Default(member uint64) Config {
+func DefaultConfig(member uint64) Config {
 	return Config{
 		Member: member,
 		Lease:  lease.Config{MinTTL: lease.MinTTL(time.Second), Rules: lease.StandardRules()},

@@ -239,10 +239,10 @@ func (w *world) install(t *rapid.T) {
 func (w *world) pass(t *rapid.T) {
 	w.now += time.Duration(rapid.Int64Range(0, 4).Draw(t, "pass")) * time.Second
 	now := w.now + w.leader.ahead
-	for range w.follower.m.Due(w.now + w.follower.ahead) {
+	for range w.follower.m.DueProposals(w.now + w.follower.ahead) {
 		t.Fatal("a follower has something to propose")
 	}
-	for r := range w.leader.m.Due(now) {
+	for r := range w.leader.m.DueProposals(now) {
 		id := r.(kv.LeaseRevokeRequest).ID
 		if w.now < w.promised[id] {
 			t.Fatalf("lease %v runs out %d ns early", id, w.promised[id]-w.now)

@@ -46,12 +46,12 @@ type script struct {
 // replacements are rules gone wrong, one at a time.
 var replacements = map[string]func(*machine.Config){
 	"progress-overtakes": func(c *machine.Config) {
-		c.Watch.Rules.MayReport = func(bool, kv.Revision, kv.Revision) bool { return true }
+		c.Watch.Rules.MayReportProgress = func(bool, kv.Revision, kv.Revision) bool { return true }
 	},
 	"watch-gap-on-compact": func(c *machine.Config) { c.Watch.Rules.IsCompacted = func(_, _ kv.Revision) bool { return false } },
-	"revision-split":       func(c *machine.Config) { c.Watch.Rules.MayCut = func(_, _ kv.Revision) bool { return true } },
+	"revision-split":       func(c *machine.Config) { c.Watch.Rules.MayEndBatch = func(_, _ kv.Revision) bool { return true } },
 	"lease-not-extended": func(c *machine.Config) {
-		c.Lease.Rules.Promoted = func(now, _ time.Duration, _ kv.TTL) time.Duration { return now }
+		c.Lease.Rules.PromotionDeadline = func(now, _ time.Duration, _ kv.TTL) time.Duration { return now }
 	},
 	"expired-lease-renewed": func(c *machine.Config) { c.Lease.Rules.MayRenew = func(_, _ time.Duration) bool { return true } },
 }
@@ -160,7 +160,7 @@ func (s *script) apply(r kv.Request) {
 }
 
 func (s *script) due(apply bool) {
-	for r := range s.m.Due(s.now) {
+	for r := range s.m.DueProposals(s.now) {
 		s.say("proposes %v", r)
 		if apply {
 			s.apply(r)

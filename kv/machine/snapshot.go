@@ -30,15 +30,15 @@ const (
 // the same time, save a Clone. Save only returns errors of w.
 func (m *Machine) Save(w io.Writer) error {
 	b := blocks.NewWriter(w, snapshotKind, snapshotVersion)
-	b.Number(uint64(m.leases.Len()))
+	b.Uvarint(uint64(m.leases.Len()))
 	for id, ttl := range m.leases.All() {
-		b.Number(uint64(id))
-		b.Number(uint64(ttl))
+		b.Uvarint(uint64(id))
+		b.Uvarint(uint64(ttl))
 	}
-	b.Number(uint64(len(m.alarms)))
+	b.Uvarint(uint64(len(m.alarms)))
 	for _, a := range m.alarms {
-		b.Number(a.Member)
-		b.Number(uint64(a.Alarm))
+		b.Uvarint(a.Member)
+		b.Uvarint(uint64(a.Alarm))
 	}
 	b.Text(m.saveUser())
 	if err := b.Close(); err != nil {
@@ -109,11 +109,11 @@ func (m *Machine) Adopt(n *Machine) {
 // restoreLeases reads leases and alarms.
 func (m *Machine) restoreLeases(r io.Reader) error {
 	b := blocks.NewReader(r, snapshotKind, snapshotVersion)
-	for n := b.Number(math.MaxInt64); n > 0 && b.Err() == nil; n-- {
+	for n := b.Uvarint(math.MaxInt64); n > 0 && b.Err() == nil; n-- {
 		m.restoreLease(b)
 	}
-	for n := b.Number(math.MaxInt64); n > 0 && b.Err() == nil; n-- {
-		a := kv.AlarmRequest{Member: b.Number(math.MaxUint64), Alarm: kv.Alarm(b.Number(uint64(kv.Corrupt)))}
+	for n := b.Uvarint(math.MaxInt64); n > 0 && b.Err() == nil; n-- {
+		a := kv.AlarmRequest{Member: b.Uvarint(math.MaxUint64), Alarm: kv.Alarm(b.Uvarint(uint64(kv.Corrupt)))}
 		before := len(m.alarms)
 		if m.raise(a); len(m.alarms) == before && b.Err() == nil {
 			b.Fail("the alarm %v of member %d, which is none or there already", a.Alarm, a.Member)
@@ -141,7 +141,7 @@ func (m *Machine) restoreUser(b *blocks.Reader) {
 }
 
 func (m *Machine) restoreLease(b *blocks.Reader) {
-	id, ttl := kv.LeaseID(b.Number(math.MaxUint64)), kv.TTL(b.Number(uint64(kv.MaxTTL)))
+	id, ttl := kv.LeaseID(b.Uvarint(math.MaxUint64)), kv.TTL(b.Uvarint(uint64(kv.MaxTTL)))
 	if b.Err() != nil {
 		return
 	}

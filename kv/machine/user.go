@@ -24,9 +24,9 @@ func (m *Machine) command(r kv.CommandRequest) (kv.Response, error) {
 	}
 	response := kv.CommandResponse{Header: m.header()}
 	if r.Query {
-		response.Answer = m.user.Query(r.Command)
+		response.Result = m.user.Query(r.Command)
 	} else {
-		response.Answer = m.user.Apply(r.Command)
+		response.Result = m.user.Apply(r.Command)
 	}
 	return response, nil
 }

@@ -26,9 +26,9 @@ func (s *Store) compact(r kv.Revision) error {
 	return nil
 }
 
-// Bump raises the revision by n, which must be positive, without a change, and removes all states before the new revision. A
+// BumpRevision raises the revision by n, which must be positive, without a change, and removes all states before the new revision. A
 // store from a backup then has no revision in common with what its clients may have seen after the backup.
-func (s *Store) Bump(n kv.Revision) error {
+func (s *Store) BumpRevision(n kv.Revision) error {
 	s.revision += n
 	return s.compact(s.revision)
 }

@@ -254,7 +254,7 @@ func TestBump(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := s.Bump(1000); err != nil || s.Revision() != 1004 || s.Compacted() != 1004 {
+	if err := s.BumpRevision(1000); err != nil || s.Revision() != 1004 || s.Compacted() != 1004 {
 		t.Fatalf("revision %d, compacted %d: %v", s.Revision(), s.Compacted(), err)
 	}
 	var file bytes.Buffer

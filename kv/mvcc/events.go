@@ -34,8 +34,8 @@ func (s *Store) Events(since kv.Revision) (iter.Seq2[kv.Revision, []kv.Event], e
 	}, nil
 }
 
-// Latest returns the events of the newest revision, as Events does.
-func (s *Store) Latest() (events []kv.Event) {
+// LatestEvents returns the events of the newest revision, as Events does.
+func (s *Store) LatestEvents() (events []kv.Event) {
 	for v := range s.changes(s.revision) {
 		events = append(events, v.event())
 	}

@@ -83,7 +83,7 @@ func (w world) checkState(t *rapid.T, revision kv.Revision, state map[string]kv.
 }
 
 func (w world) checkEvents(t *rapid.T) {
-	if got, want := w.store.Latest(), w.model.told(w.model.revision()); !reflect.DeepEqual(got, want) {
+	if got, want := w.store.LatestEvents(), w.model.told(w.model.revision()); !reflect.DeepEqual(got, want) {
 		t.Fatalf("events of the newest revision %d: %v, want %v", w.model.revision(), got, want)
 	}
 	if _, err := w.store.Events(w.model.compacted - 1); !errors.Is(err, kv.ErrCompacted) {

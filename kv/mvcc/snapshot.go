@@ -46,8 +46,8 @@ var ErrDamaged = blocks.ErrDamaged
 // continue using the store at the same time, save a Clone. Save only returns errors of w.
 func (s *Store) Save(w io.Writer) error {
 	b := blocks.NewWriter(w, snapshotKind, snapshotVersion)
-	b.Number(uint64(s.revision))
-	b.Number(uint64(s.compacted + 1))
+	b.Uvarint(uint64(s.revision))
+	b.Uvarint(uint64(s.compacted + 1))
 	s.saveBefore(b)
 	s.saveAt(b)
 	s.saveAfter(b)
@@ -59,7 +59,7 @@ func (s *Store) saveBefore(b *blocks.Writer) {
 	for v := range s.survivors() {
 		saveKept(b, v)
 	}
-	b.Number(markEnd)
+	b.Uvarint(markEnd)
 }
 
 // saveAt writes the remaining changes at the compacted revision.
@@ -70,7 +70,7 @@ func (s *Store) saveAt(b *blocks.Writer) {
 		}
 		saveKept(b, v)
 	}
-	b.Number(markEnd)
+	b.Uvarint(markEnd)
 }
 
 // saveAfter writes the changes after the compacted revision.
@@ -78,40 +78,40 @@ func (s *Store) saveAfter(b *blocks.Writer) {
 	revision := s.compacted
 	for v := range s.changes(s.compacted + 1) {
 		if v.mod > revision {
-			b.Number(markNext)
+			b.Uvarint(markNext)
 			revision = v.mod
 		}
 		if !v.live() {
-			b.Number(markGone)
+			b.Uvarint(markGone)
 			b.Text(v.key)
 			continue
 		}
-		b.Number(markPut)
+		b.Uvarint(markPut)
 		b.Text(v.key)
 		b.Text(v.value)
-		b.Number(uint64(v.lease))
+		b.Uvarint(uint64(v.lease))
 	}
-	b.Number(markEnd)
+	b.Uvarint(markEnd)
 }
 
 // saveKept writes a version from the compacted revision or before.
 func saveKept(b *blocks.Writer, v *version) {
 	if v.sub != 0 {
-		b.Number(markSub)
-		b.Number(uint64(v.sub))
+		b.Uvarint(markSub)
+		b.Uvarint(uint64(v.sub))
 	}
 	if !v.live() {
-		b.Number(markGone)
+		b.Uvarint(markGone)
 		b.Text(v.key)
 		return
 	}
-	b.Number(markKept)
+	b.Uvarint(markKept)
 	b.Text(v.key)
 	b.Text(v.value)
-	b.Number(uint64(v.create))
-	b.Number(uint64(v.mod))
-	b.Number(uint64(v.number))
-	b.Number(uint64(v.lease))
+	b.Uvarint(uint64(v.create))
+	b.Uvarint(uint64(v.mod))
+	b.Uvarint(uint64(v.number))
+	b.Uvarint(uint64(v.lease))
 }
 
 // Restore reads a store that Save wrote, and not a byte more. If the snapshot is damaged or
@@ -134,12 +134,12 @@ type loader struct {
 }
 
 func (l *loader) load() {
-	revision := kv.Revision(l.Number(math.MaxInt64 - 1))
+	revision := kv.Revision(l.Uvarint(math.MaxInt64 - 1))
 	if revision < 1 {
 		l.Fail("revision %d, expected at least 1", revision)
 	}
 	s := l.store
-	s.compacted = kv.Revision(l.Number(uint64(revision+1))) - 1
+	s.compacted = kv.Revision(l.Uvarint(uint64(revision+1))) - 1
 	l.loadKept()
 	l.loadCompacted()
 	s.revision = max(s.compacted, 1)
@@ -245,14 +245,14 @@ func (l *loader) add(v *version) bool {
 }
 
 // mark reads a mark, which must be markEnd or one of the expected ones.
-func (l *loader) mark(expected ...uint64) uint64 { return l.expect(l.Number(markNext), expected) }
+func (l *loader) mark(expected ...uint64) uint64 { return l.expect(l.Uvarint(markNext), expected) }
 
 // subMark is mark for lists in which a sub-revision can stand before an element.
 func (l *loader) subMark(expected ...uint64) (mark uint64, sub int64) {
-	if mark = l.Number(markSub); mark != markSub {
+	if mark = l.Uvarint(markSub); mark != markSub {
 		return l.expect(mark, expected), 0
 	}
-	sub, mark = int64(l.Number(maxSub)), l.mark(expected...)
+	sub, mark = int64(l.Uvarint(maxSub)), l.mark(expected...)
 	if sub == 0 || mark == markEnd {
 		l.Fail("the sub-revision %d before the mark %d", sub, mark)
 	}
@@ -287,6 +287,6 @@ const maxText = 1 << 30
 // text reads a string.
 func (l *loader) text() string { return l.Text(maxText) }
 
-func (l *loader) revision() kv.Revision { return kv.Revision(l.Number(math.MaxInt64)) }
+func (l *loader) revision() kv.Revision { return kv.Revision(l.Uvarint(math.MaxInt64)) }
 
-func (l *loader) lease() kv.LeaseID { return kv.LeaseID(l.Number(math.MaxUint64)) }
+func (l *loader) lease() kv.LeaseID { return kv.LeaseID(l.Uvarint(math.MaxUint64)) }

@@ -186,7 +186,7 @@ func compose(t testing.TB, fields []any) []byte {
 	for _, field := range fields {
 		switch field := field.(type) {
 		case int:
-			w.Number(uint64(field))
+			w.Uvarint(uint64(field))
 		case string:
 			w.Text(field)
 		}

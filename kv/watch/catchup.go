@@ -89,7 +89,7 @@ func (b *batch) read(from kv.Revision) {
 	last := from - 1
 	for revision, events := range history {
 		for _, e := range events {
-			if b.enough() && b.stream.hub.config.Rules.MayCut(last, revision) {
+			if b.enough() && b.stream.hub.config.Rules.MayEndBatch(last, revision) {
 				b.reached = last
 				return
 			}

@@ -184,7 +184,7 @@ func (s *Stream) Tick() {
 }
 
 func (w *watcher) mayReport() bool {
-	return w.stream.hub.config.Rules.MayReport(!w.behind && !w.canceled, w.start, w.stream.hub.revision)
+	return w.stream.hub.config.Rules.MayReportProgress(!w.behind && !w.canceled, w.start, w.stream.hub.revision)
 }
 
 // Close removes the stream and all its watchers. Unread responses are lost.

@@ -9,10 +9,10 @@ import (
 func disks() []Bug {
 	return []Bug{
 		{
-			Name: "ack-before-fsync", Source: "etcd#14370", Rule: "Raft.CountsOwn", Breaks: "CommittedIsDurable",
+			Name: "ack-before-fsync", Source: "etcd#14370", Rule: "Raft.LeaderMatch", Breaks: "CommittedIsDurable",
 			Sentence: "A leader counts its own copy of an entry before the entry is on its disk, and answers the client.",
 			apply: func(c *raftsim.Config) {
-				c.Rules.Raft.CountsOwn = func(_, last raft.Index) raft.Index { return last }
+				c.Rules.Raft.LeaderMatch = func(_, last raft.Index) raft.Index { return last }
 			},
 		},
 		{
@@ -39,9 +39,9 @@ func disks() []Bug {
 			},
 		},
 		{
-			Name: "torn-tail-rejected", Source: "etcd#5230; etcd#6515", Rule: "Wal.MayCutTail", Breaks: "Liveness",
+			Name: "torn-tail-rejected", Source: "etcd#5230; etcd#6515", Rule: "Wal.MayTruncateTail", Breaks: "Liveness",
 			Sentence: "A member refuses to start because a crash has torn its last record, although that was never acknowledged.",
-			apply:    func(c *raftsim.Config) { c.Rules.Wal.MayCutTail = never },
+			apply:    func(c *raftsim.Config) { c.Rules.Wal.MayTruncateTail = never },
 		},
 		{
 			Name: "torn-middle-accepted", Source: "a paper at FAST '18 (Alagappan et al.)", Rule: "Wal.ProvesLoss", Breaks: "LeaderCompleteness",

@@ -9,10 +9,10 @@ import (
 func elections() []Bug {
 	return []Bug{
 		{
-			Name: "vote-not-persisted", Source: "nodedb#161", Rule: "Raft.Waits", Breaks: "ElectionSafety",
+			Name: "vote-not-persisted", Source: "nodedb#161", Rule: "Raft.SendAfter", Breaks: "ElectionSafety",
 			Sentence: "A member answers a candidate before its vote is on disk. After a crash, it votes for another one.",
 			apply: func(c *raftsim.Config) {
-				c.Rules.Raft.Waits = func(contents, _ uint64) uint64 { return contents }
+				c.Rules.Raft.SendAfter = func(contents, _ uint64) uint64 { return contents }
 			},
 		},
 		{
@@ -23,11 +23,11 @@ func elections() []Bug {
 			},
 		},
 		{
-			Name: "vote-two-writes", Source: "hashicorp/raft#661", Rule: "Raft.VoteIsApart", Breaks: "ElectionSafety",
+			Name: "vote-two-writes", Source: "hashicorp/raft#661", Rule: "Raft.WritesVoteSeparately", Breaks: "ElectionSafety",
 			Sentence: "Vote and term are written separately. A crash in between leaves a vote that belongs to another term.",
 			Note: "In the original, the remaining pair let a candidate win without a check of its log (LeaderCompleteness). Here logs are " +
 				"always compared, and the vote is lost.",
-			apply: func(c *raftsim.Config) { c.Rules.Raft.VoteIsApart = always },
+			apply: func(c *raftsim.Config) { c.Rules.Raft.WritesVoteSeparately = always },
 		},
 		{
 			Name: "duplicate-vote-counted", Source: "xraft#27", Rule: "Raft.VoteCounts", Breaks: "ElectionSafety",
@@ -51,15 +51,15 @@ func elections() []Bug {
 			},
 		},
 		{
-			Name: "prevote-deadlock", Source: "etcd#8243; etcd#8501", Rule: "Raft.Corrects", Breaks: "Liveness",
+			Name: "prevote-deadlock", Source: "etcd#8243; etcd#8501", Rule: "Raft.RepliesToStaleTerm", Breaks: "Liveness",
 			Sentence: "A leader never learns of a member's later term. The member's log is too short to win, and neither accepts the other.",
-			apply:    func(c *raftsim.Config) { c.Rules.Raft.Corrects = never },
+			apply:    func(c *raftsim.Config) { c.Rules.Raft.RepliesToStaleTerm = never },
 		},
 		{
 			Name: "partial-partition", Source: "Cloudflare's report of November 2020", Rule: "Options.PreVote", Breaks: "Stability",
 			Sentence: "A member that the leader can't reach asks for votes again and again, and gets them, although the leader works.",
 			Note:     "This replaces the options, not a rule: it uses those of the paper instead of etcd's.",
-			apply:    func(c *raftsim.Config) { c.Options = raft.Paper() },
+			apply:    func(c *raftsim.Config) { c.Options = raft.PaperOptions() },
 		},
 	}
 }

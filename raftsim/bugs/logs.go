@@ -16,10 +16,10 @@ func logs() []Bug {
 			},
 		},
 		{
-			Name: "heartbeat-truncates", Source: "willemt/raft#37", Rule: "Raft.CutsBehind", Breaks: "CommittedIsDurable",
+			Name: "heartbeat-truncates", Source: "willemt/raft#37", Rule: "Raft.TruncatesAfterAppend", Breaks: "CommittedIsDurable",
 			Sentence: "A late heartbeat deletes all entries after the one that it refers to.",
 			apply: func(c *raftsim.Config) {
-				c.Rules.Raft.CutsBehind = func(entries int) bool { return entries == 0 }
+				c.Rules.Raft.TruncatesAfterAppend = func(entries int) bool { return entries == 0 }
 			},
 		},
 		{
@@ -30,9 +30,9 @@ func logs() []Bug {
 			},
 		},
 		{
-			Name: "conflict-tail-kept", Source: "mofa#1151", Rule: "Raft.ConflictTakesTail", Breaks: "LogMatching",
+			Name: "conflict-tail-kept", Source: "mofa#1151", Rule: "Raft.ConflictRemovesTail", Breaks: "LogMatching",
 			Sentence: "A conflicting entry is replaced, but the entries after it are kept.",
-			apply:    func(c *raftsim.Config) { c.Rules.Raft.ConflictTakesTail = never },
+			apply:    func(c *raftsim.Config) { c.Rules.Raft.ConflictRemovesTail = never },
 		},
 		{
 			Name: "commit-past-verified", Source: "copycat#265; scylladb#9965", Rule: "Raft.CommitBound", Breaks: "StateMachineSafety",
@@ -49,16 +49,16 @@ func logs() []Bug {
 			},
 		},
 		{
-			Name: "ack-own-tail", Source: "CCF#6016", Rule: "Raft.Acknowledges", Breaks: "CommittedIsDurable",
+			Name: "ack-own-tail", Source: "CCF#6016", Rule: "Raft.AckIndex", Breaks: "CommittedIsDurable",
 			Sentence: "A follower acknowledges the end of its own log, including entries that the leader never sent.",
 			apply: func(c *raftsim.Config) {
-				c.Rules.Raft.Acknowledges = func(_, last raft.Index) raft.Index { return last }
+				c.Rules.Raft.AckIndex = func(_, last raft.Index) raft.Index { return last }
 			},
 		},
 		{
-			Name: "rollback-on-follow", Source: "CCF#5674", Rule: "Raft.RollsBack", Breaks: "CommittedIsDurable",
+			Name: "rollback-on-follow", Source: "CCF#5674", Rule: "Raft.TruncatesOnNewTerm", Breaks: "CommittedIsDurable",
 			Sentence: "A member that learns of a later term removes its uncommitted entries, although it has acknowledged them.",
-			apply:    func(c *raftsim.Config) { c.Rules.Raft.RollsBack = always },
+			apply:    func(c *raftsim.Config) { c.Rules.Raft.TruncatesOnNewTerm = always },
 		},
 		{
 			Name: "deposed-appends", Source: "camunda#5360", Rule: "Raft.FollowerAppends", Breaks: "LogMatching",
@@ -76,10 +76,10 @@ func logs() []Bug {
 			},
 		},
 		{
-			Name: "snapshot-keeps-conflict", Source: "hashicorp/raft#704", Rule: "Raft.InstallKeeps", Breaks: "Liveness",
+			Name: "snapshot-keeps-conflict", Source: "hashicorp/raft#704", Rule: "Raft.InstallKeepsLog", Breaks: "Liveness",
 			Sentence: "A log that is longer than a snapshot but conflicts with it is kept when the snapshot is installed. Later entries never fit.",
 			apply: func(c *raftsim.Config) {
-				c.Rules.Raft.InstallKeeps = func(last, snapshot raft.Index) bool { return last >= snapshot }
+				c.Rules.Raft.InstallKeepsLog = func(last, snapshot raft.Index) bool { return last >= snapshot }
 			},
 		},
 	}

@@ -37,10 +37,10 @@ func memberships() []Bug {
 			},
 		},
 		{
-			Name: "learner-refuses-vote", Source: "etcd#10998; raft-rs#57", Rule: "Raft.MayAnswer", Breaks: "Liveness",
+			Name: "learner-refuses-vote", Source: "etcd#10998; raft-rs#57", Rule: "Raft.MayVote", Breaks: "Liveness",
 			Sentence: "A member that has become a voter, but does not know it yet, refuses to vote.",
 			apply: func(c *raftsim.Config) {
-				c.Rules.Raft.MayAnswer = func(voter bool) bool { return voter }
+				c.Rules.Raft.MayVote = func(voter bool) bool { return voter }
 			},
 		},
 		{

@@ -32,10 +32,10 @@ func services() []Bug {
 			apply:    unfence,
 		},
 		{
-			Name: "progress-overtakes", Source: "etcd#15220", Rule: "Watch.MayReport", Breaks: "WatchIsComplete",
+			Name: "progress-overtakes", Source: "etcd#15220", Rule: "Watch.MayReportProgress", Breaks: "WatchIsComplete",
 			Sentence: "A progress notification arrives before events that it reports as sent.",
 			apply: func(c *raftsim.Config) {
-				c.Rules.Watch.MayReport = func(_ bool, start, current kv.Revision) bool { return start <= current }
+				c.Rules.Watch.MayReportProgress = func(_ bool, start, current kv.Revision) bool { return start <= current }
 			},
 		},
 		{

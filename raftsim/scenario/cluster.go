@@ -156,9 +156,9 @@ func (s rulesStatement) words() string {
 
 func (s rulesStatement) apply(sc *Scenario) error {
 	sc.rules = s.set
-	options := raft.Etcd()
+	options := raft.EtcdOptions()
 	if s.set == rulesPaper {
-		options = raft.Paper()
+		options = raft.PaperOptions()
 	}
 	for _, name := range s.options {
 		bare, off := strings.CutPrefix(name, not)

@@ -57,7 +57,7 @@ func TestParse(t *testing.T) {
 	s := mustRead(t, full)
 	want := raftsim.Default(5)
 	want.Seed = 42
-	want.Options = raft.Paper()
+	want.Options = raft.PaperOptions()
 	want.Timing = raftsim.Timing{
 		Election:  raftsim.Range{Min: 100 * raftsim.Millisecond, Max: 200 * raftsim.Millisecond},
 		Heartbeat: 20 * raftsim.Millisecond,

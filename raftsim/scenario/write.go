@@ -175,7 +175,7 @@ func rulesOf(o raft.Options) rulesStatement {
 		}
 		return s
 	}
-	etcd, paper := from(rulesEtcd, raft.Etcd()), from(rulesPaper, raft.Paper())
+	etcd, paper := from(rulesEtcd, raft.EtcdOptions()), from(rulesPaper, raft.PaperOptions())
 	if len(paper.options) < len(etcd.options) {
 		return paper
 	}

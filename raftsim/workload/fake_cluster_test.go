@@ -44,7 +44,7 @@ type scheduledCall struct {
 var errUnavailable = errors.New("the fake cluster is unavailable")
 
 func newFakeCluster(t *rapid.T, workloads ...raftsim.Workload) *fakeCluster {
-	config := machine.Default(1)
+	config := machine.DefaultConfig(1)
 	config.Lease.MinTTL = 1
 	s := &fakeCluster{t: t, machine: machine.New(config), owners: map[raftsim.Claim]int{}}
 	s.machine.Promote(0, 0)
@@ -94,7 +94,7 @@ func (s *fakeCluster) run() {
 // pass advances the time, and lets leases expire.
 func (s *fakeCluster) pass(to raftsim.Time) {
 	for wake := s.machine.Wake(); raftsim.Time(wake) <= to; wake = s.machine.Wake() {
-		for r := range s.machine.Due(wake) {
+		for r := range s.machine.DueProposals(wake) {
 			if _, err := s.machine.Apply(wake, r); err != nil {
 				panic(err)
 			}

@@ -235,7 +235,7 @@ func (b *book) check(segments [][]byte) (*Recovery, string) {
 
 func (b *book) compare(got *Recovery, want read) string {
 	if want.base < 0 {
-		if got.Base != nil || got.Loss != nil || got.Writer != (Writer{}) || got.Cut != (Cut{}) {
+		if got.Base != nil || got.Loss != nil || got.Writer != (Writer{}) || got.End != (LogEnd{}) {
 			return fmt.Sprintf("%+v; want an empty log", got)
 		}
 		return ""
@@ -256,9 +256,9 @@ func (b *book) compare(got *Recovery, want read) string {
 		got = &Recovery{Base: got.Base, Tail: got.Tail[:len(got.Tail)-2]}
 	case got.Loss != nil:
 		return fmt.Sprintf("loss of record %d, which nothing proves", got.Loss.Number)
-	case got.Writer.number != last.number || got.Writer.through != last.number || got.Cut != (Cut{last.segment, int64(last.end)}):
+	case got.Writer.number != last.number || got.Writer.through != last.number || got.End != (LogEnd{last.segment, int64(last.end)}):
 		return fmt.Sprintf("the log ends with record %d at %v; want %d at %d of segment %d",
-			got.Writer.number, got.Cut, last.number, last.end, last.segment)
+			got.Writer.number, got.End, last.number, last.end, last.segment)
 	}
 	if !reflect.DeepEqual(*got.Base, base) {
 		return fmt.Sprintf("base\n%v, want\n%v", *got.Base, base)
@@ -272,7 +272,7 @@ func (b *book) compare(got *Recovery, want read) string {
 // compareLoss checks that nothing is forgotten of what the newest record knows.
 func (b *book) compareLoss(got *Recovery, want read) string {
 	bad, newest := b.written[want.end], b.written[want.newest]
-	wantLoss := Loss{b.written[want.end-1].number + 1, Place{b.written[want.end-1].segment, int64(b.written[want.end-1].end)}, b.written[want.proof].number}
+	wantLoss := Loss{b.written[want.end-1].number + 1, Location{b.written[want.end-1].segment, int64(b.written[want.end-1].end)}, b.written[want.proof].number}
 	if got.Loss == nil || *got.Loss != wantLoss {
 		return fmt.Sprintf("record %d is lost, as record %d proves; got %+v", bad.number, b.written[want.proof].number, got.Loss)
 	}

@@ -139,7 +139,7 @@ func checkCrash(t interface{ Fatalf(string, ...any) }, b *book, segments [][]byt
 
 // goOn starts a new incarnation after a torn tail, and recovers again.
 func goOn(t interface{ Fatalf(string, ...any) }, b *book, r *Recovery, segments [][]byte) {
-	next := &book{writer: r.Writer, segments: cutAt(segments, r.Cut)}
+	next := &book{writer: r.Writer, segments: cutAt(segments, r.End)}
 	for _, w := range b.written {
 		if r.Base != nil && w.number <= r.Writer.number {
 			next.written = append(next.written, w)
@@ -157,7 +157,7 @@ func goOn(t interface{ Fatalf(string, ...any) }, b *book, r *Recovery, segments 
 	}
 }
 
-func cutAt(segments [][]byte, c Cut) [][]byte {
+func cutAt(segments [][]byte, c LogEnd) [][]byte {
 	if len(segments) == 0 {
 		return nil
 	}
@@ -185,7 +185,7 @@ func TestOldSegments(t *testing.T) {
 		"in two":  {old[:b.written[3].end], old[b.written[3].end:], b.segments[1]},
 	} {
 		r, err := Recover(segments, StandardRules())
-		if err != nil || r.Writer != want.Writer || r.Torn || r.Cut.Segment != len(segments)-1 {
+		if err != nil || r.Writer != want.Writer || r.Torn || r.End.Segment != len(segments)-1 {
 			t.Errorf("%s: %+v, %v", name, r, err)
 		}
 	}
@@ -197,7 +197,7 @@ func TestRules(t *testing.T) {
 	torn := slices.Clone(b.segments)
 	torn[1] = torn[1][:len(torn[1])-1]
 	rules := StandardRules()
-	rules.MayCutTail = func() bool { return false }
+	rules.MayTruncateTail = func() bool { return false }
 	if _, err := Recover(torn, rules); !errors.As(err, new(*TornTailError)) {
 		t.Errorf("a torn tail that may not be cut: %v", err)
 	}

@@ -106,7 +106,7 @@ func checkDamage(t interface{ Fatalf(string, ...any) }, b *book, segments [][]by
 // and what is known to be lost, in a new segment. A crash at any byte of that
 // leaves the loss as it was, or noted; nothing is ever forgotten.
 func afterLoss(t interface{ Fatalf(string, ...any) }, b *book, r *Recovery, segments [][]byte) {
-	config := raft.Default(1)
+	config := raft.DefaultConfig(1)
 	config.MinElectionTimeout, config.HeartbeatInterval = 100, 10
 	config.ElectionTimeout = func(raft.ID, raft.Term, int) time.Duration { return 100 }
 	n, err := raft.Restore(config, *r.Base, r.Tail, r.Incarnation+1)
@@ -189,7 +189,7 @@ func TestEmpty(t *testing.T) {
 		"half a Base": {first[:50]}, "the second record of the first write": {append(make([]byte, 100), first[100:]...)},
 	} {
 		r, err := Recover(segments, StandardRules())
-		if err != nil || r.Base != nil || r.Loss != nil || r.Cut != (Cut{}) || r.Writer != (Writer{}) {
+		if err != nil || r.Base != nil || r.Loss != nil || r.End != (LogEnd{}) || r.Writer != (Writer{}) {
 			t.Errorf("%s: %+v, %v", name, r, err)
 		}
 	}
@@ -268,7 +268,7 @@ func TestVersion(t *testing.T) {
 		segments := slices.Clone(b.segments)
 		segments[w.segment] = data
 		var version *VersionError
-		if _, err := Recover(segments, StandardRules()); !errors.As(err, &version) || *version != (VersionError{Place{w.segment, int64(w.at)}, Version + 1}) {
+		if _, err := Recover(segments, StandardRules()); !errors.As(err, &version) || *version != (VersionError{Location{w.segment, int64(w.at)}, Version + 1}) {
 			t.Errorf("record %d: %v", w.number, err)
 		}
 	}

@@ -11,7 +11,7 @@ type NoBaseError struct {
 	// Records counts the remaining records. The first has the number First and is at Place.
 	Records int
 	First   uint64
-	Place
+	Location
 }
 
 func (e *NoBaseError) Error() string {
@@ -22,7 +22,7 @@ func (e *NoBaseError) Error() string {
 
 // VersionError means that a record has another version of the format.
 type VersionError struct {
-	Place
+	Location
 	Version uint16
 }
 
@@ -35,7 +35,7 @@ func (e *VersionError) Error() string {
 // can cause that, not a crash or a damaged disk.
 type ContradictionError struct {
 	Number uint64
-	Place
+	Location
 	// Reason says what the contradiction is.
 	Reason error
 }
@@ -47,11 +47,11 @@ func (e *ContradictionError) Error() string {
 
 func (e *ContradictionError) Unwrap() error { return e.Reason }
 
-// TornTailError means that the rule MayCutTail refuses to cut a torn tail.
+// TornTailError means that the rule MayTruncateTail refuses to cut a torn tail.
 type TornTailError struct {
 	// Number is that of the first damaged or missing record.
 	Number uint64
-	Place
+	Location
 }
 
 func (e *TornTailError) Error() string {

@@ -144,13 +144,13 @@ func FuzzRecover(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if r.Cut.Segment < 0 || r.Cut.Segment > 1 || r.Cut.Size < 0 || r.Cut.Size > int64(len(segments[r.Cut.Segment])) {
-			t.Fatalf("cut at %v", r.Cut)
+		if r.End.Segment < 0 || r.End.Segment > 1 || r.End.Size < 0 || r.End.Size > int64(len(segments[r.End.Segment])) {
+			t.Fatalf("cut at %v", r.End)
 		}
 		if r.Base == nil || r.Incarnation+1 == 0 {
 			return
 		}
-		kept := cutAt(segments, r.Cut)
+		kept := cutAt(segments, r.End)
 		again, err := Recover(kept, StandardRules())
 		if err != nil || again.Torn || again.Writer != r.Writer || len(again.Tail) != len(r.Tail) || again.Lost != r.Lost {
 			t.Fatalf("recovery of what was good: %+v, %v; want %+v", again, err, r)

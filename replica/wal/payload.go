@@ -29,7 +29,7 @@ func decodeBase(payload []byte, s state) (raft.Base, error) {
 		return raft.Base{}, errPayload
 	}
 	snapshot.Members = members
-	entries, err := raft.DecodeEntries(payload[len(payload)-r.Left():])
+	entries, err := raft.DecodeEntries(payload[len(payload)-r.Remaining():])
 	if err != nil {
 		return raft.Base{}, errPayload
 	}

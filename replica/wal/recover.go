@@ -29,15 +29,15 @@ type Recovery struct {
 	// Torn means that there are bytes after Cut. The driver must durably remove them before it
 	// writes anything.
 	Torn bool
-	// Cut is the end of the log. If Torn is set, the driver must cut it there.
-	Cut Cut
+	// End is the end of the log. If Torn is set, the driver must cut it there.
+	End LogEnd
 	// Writer continues the log at its end.
 	Writer Writer
 }
 
-// Cut is the end of a log: earlier segments are kept, Segment is cut to Size bytes, and later
+// LogEnd is the end of a log: earlier segments are kept, Segment is cut to Size bytes, and later
 // ones are deleted.
-type Cut struct {
+type LogEnd struct {
 	Segment int
 	Size    int64
 }
@@ -46,7 +46,7 @@ type Cut struct {
 type Loss struct {
 	// Number is that of the first damaged or missing record, which should be at Place.
 	Number uint64
-	Place
+	Location
 	// Proof is the number of a later record that was written when Number was known to be
 	// synced.
 	Proof uint64
@@ -58,7 +58,7 @@ type Loss struct {
 // It returns a *NoBaseError if too much is lost to start at all, a *VersionError or
 // *ContradictionError for undamaged records that it can't use, and no error after a mere crash.
 func Recover(segments [][]byte, rules Rules) (*Recovery, error) {
-	if rules.ProvesLoss == nil || rules.MayCutTail == nil {
+	if rules.ProvesLoss == nil || rules.MayTruncateTail == nil {
 		return nil, errRules
 	}
 	records, err := scan(segments)
@@ -213,14 +213,14 @@ func (c *chain) lost(segments [][]byte, proof *record) (*Recovery, error) {
 		return nil, &ContradictionError{newest.number, newest.at, errTerm}
 	}
 	r := &c.recovery
-	r.Loss = &Loss{c.last.number + 1, Place{c.last.at.Segment, c.last.end()}, proof.number}
+	r.Loss = &Loss{c.last.number + 1, Location{c.last.at.Segment, c.last.end()}, proof.number}
 	if promised := newest.promised(); !raft.UpToDate(c.last.last, promised) {
 		r.Lost = promised
 	}
 	c.keep(newest.termVote())
 	c.keep(raft.Loss{Last: r.Lost})
 	r.Incarnation = c.newestIncarnation()
-	r.Cut = Cut{len(segments) - 1, int64(len(segments[len(segments)-1]))}
+	r.End = LogEnd{len(segments) - 1, int64(len(segments[len(segments)-1]))}
 	r.Writer = Writer{number: newest.number, crc: newest.crc, through: newest.number, state: newest.state}
 	return r, nil
 }
@@ -232,7 +232,7 @@ func (c *chain) withoutBase(segments [][]byte, rules Rules) (*Recovery, error) {
 		first := &c.records[0]
 		return nil, &NoBaseError{len(c.records), first.number, first.at}
 	}
-	if err := c.recovery.cut(segments, Cut{}, 1, rules); err != nil {
+	if err := c.recovery.cut(segments, LogEnd{}, 1, rules); err != nil {
 		return nil, err
 	}
 	c.recovery.Incarnation = c.newestIncarnation()
@@ -240,20 +240,20 @@ func (c *chain) withoutBase(segments [][]byte, rules Rules) (*Recovery, error) {
 }
 
 // cut notes that the log ends at c, where record bad is torn if anything follows.
-func (r *Recovery) cut(segments [][]byte, c Cut, bad uint64, rules Rules) error {
-	r.Cut = c
+func (r *Recovery) cut(segments [][]byte, c LogEnd, bad uint64, rules Rules) error {
+	r.End = c
 	for i := c.Segment; i < len(segments); i++ {
 		size := int64(len(segments[i]))
 		r.Torn = r.Torn || size > c.Size || size > 0 && i > c.Segment
 	}
-	if r.Torn && !rules.MayCutTail() {
-		return &TornTailError{bad, Place{c.Segment, c.Size}}
+	if r.Torn && !rules.MayTruncateTail() {
+		return &TornTailError{bad, Location{c.Segment, c.Size}}
 	}
 	return nil
 }
 
 // end is where the last record of the chain ends.
-func (c *chain) end() Cut { return Cut{c.last.at.Segment, c.last.end()} }
+func (c *chain) end() LogEnd { return LogEnd{c.last.at.Segment, c.last.end()} }
 
 // newestIncarnation returns the highest incarnation in any record.
 func (c *chain) newestIncarnation() raft.Incarnation {

@@ -6,15 +6,15 @@ type Rules struct {
 	// ProvesLoss: if record bad was known to be synced when a later record was written, but
 	// can't be read now, the disk has lost it.
 	ProvesLoss func(through, bad uint64) bool
-	// MayCutTail: a crash may damage records at the end that were not synced. Nothing depends
+	// MayTruncateTail: a crash may damage records at the end that were not synced. Nothing depends
 	// on them, so the member starts without them.
-	MayCutTail func() bool
+	MayTruncateTail func() bool
 }
 
 // StandardRules returns the rules that keep all promises.
 func StandardRules() Rules {
 	return Rules{
-		ProvesLoss: func(through, bad uint64) bool { return through >= bad },
-		MayCutTail: func() bool { return true },
+		ProvesLoss:      func(through, bad uint64) bool { return through >= bad },
+		MayTruncateTail: func() bool { return true },
 	}
 }

@@ -5,8 +5,8 @@ import (
 	"encoding/binary"
 )
 
-// Place is where something stands in a log.
-type Place struct {
+// Location is where something stands in a log.
+type Location struct {
 	// Segment counts from 0, Offset in bytes from its beginning.
 	Segment int
 	Offset  int64
@@ -16,7 +16,7 @@ type Place struct {
 type record struct {
 	header
 	crc  uint32
-	at   Place
+	at   Location
 	data []byte
 }
 
@@ -49,7 +49,7 @@ func scan(segments [][]byte) ([]record, error) {
 				at++
 				continue
 			}
-			place := Place{s, int64(at)}
+			place := Location{s, int64(at)}
 			if v := binary.LittleEndian.Uint16(frame[versionOffset:]); v != Version {
 				return nil, &VersionError{place, v}
 			}
@@ -80,8 +80,8 @@ func frameAt(data []byte) []byte {
 	return frame
 }
 
-// IsBeginning reports whether b can be the beginning of a record of a certain length, but not all of it.
-func IsBeginning(b []byte, length uint64) bool {
+// IsPartialRecord reports whether b can be the beginning of a record of a certain length, but not all of it.
+func IsPartialRecord(b []byte, length uint64) bool {
 	n := min(len(b), len(magic))
 	return uint64(len(b)) < length && string(b[:n]) == magic[:n] &&
 		(len(b) < crcOffset || uint64(binary.LittleEndian.Uint32(b[lengthOffset:]))+frameSize == length)

@@ -9,9 +9,9 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// AnswerFromWire translates one of etcd's responses, a pointer to a message of etcdserverpb, as ToWire does the other way.
+// ResponseFromWire translates one of etcd's responses, a pointer to a message of etcdserverpb, as ResponseToWire does the other way.
 // It panics for other types.
-func AnswerFromWire(response any) kv.Response {
+func ResponseFromWire(response any) kv.Response {
 	header := func(h *pb.ResponseHeader) kv.Header { return kv.Header{Revision: kv.Revision(h.GetRevision())} }
 	switch r := response.(type) {
 	case *pb.RangeResponse:
@@ -54,13 +54,13 @@ func AnswerFromWire(response any) kv.Response {
 func operationFromWire(op *pb.ResponseOp) kv.Response {
 	switch r := op.Response.(type) {
 	case *pb.ResponseOp_ResponseRange:
-		return AnswerFromWire(r.ResponseRange)
+		return ResponseFromWire(r.ResponseRange)
 	case *pb.ResponseOp_ResponsePut:
-		return AnswerFromWire(r.ResponsePut)
+		return ResponseFromWire(r.ResponsePut)
 	case *pb.ResponseOp_ResponseDeleteRange:
-		return AnswerFromWire(r.ResponseDeleteRange)
+		return ResponseFromWire(r.ResponseDeleteRange)
 	case *pb.ResponseOp_ResponseTxn:
-		return AnswerFromWire(r.ResponseTxn)
+		return ResponseFromWire(r.ResponseTxn)
 	default:
 		panic(fmt.Sprintf("api: %T in a transaction", op.Response))
 	}

@@ -66,11 +66,11 @@ type response interface{ GetHeader() *pb.ResponseHeader }
 
 // do carries out a request and translates the answer.
 func do[R response](ctx context.Context, s *service, request any) (r R, err error) {
-	answer, err := s.backend.Do(ctx, FromWire(request))
+	answer, err := s.backend.Do(ctx, RequestFromWire(request))
 	if err != nil {
 		return r, wireError(err)
 	}
-	r = ToWire(answer).(R)
+	r = ResponseToWire(answer).(R)
 	s.header(r.GetHeader())
 	return r, nil
 }

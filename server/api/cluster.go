@@ -10,7 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-var errAlone = status.Error(codes.FailedPrecondition, server.ErrAlone.Error())
+var errAlone = status.Error(codes.FailedPrecondition, server.ErrSingleMember.Error())
 
 type clusterService struct {
 	pb.UnimplementedClusterServer
@@ -20,7 +20,7 @@ type clusterService struct {
 func (s *clusterService) MemberList(context.Context, *pb.MemberListRequest) (*pb.MemberListResponse, error) {
 	id := s.backend.Identity()
 	list := []server.Member{{ID: id.Member, Name: s.config.Name, ClientURLs: s.config.ClientURLs}}
-	if peer, ok := s.backend.(server.Peer); ok {
+	if peer, ok := s.backend.(server.ClusterBackend); ok {
 		list = peer.Members()
 	}
 	answer := &pb.MemberListResponse{

@@ -84,7 +84,7 @@ func fold(hash uint64) uint32 { return uint32(hash ^ hash>>32) }
 
 // MoveLeader finds that the only member of a cluster leads already.
 func (s *maintenanceService) MoveLeader(ctx context.Context, r *pb.MoveLeaderRequest) (*pb.MoveLeaderResponse, error) {
-	if peer, ok := s.backend.(server.Peer); ok {
+	if peer, ok := s.backend.(server.ClusterBackend); ok {
 		if err := peer.MoveLeader(ctx, r.TargetID); err != nil {
 			return nil, wireError(err)
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// NewSyncTimes returns etcd's metric of how long it takes to sync the log, for server.Config.Synced and Config.Metrics.
-func NewSyncTimes() prometheus.Histogram {
+// NewSyncHistogram returns etcd's metric of how long it takes to sync the log, for server.Config.Synced and Config.Metrics.
+func NewSyncHistogram() prometheus.Histogram {
 	return prometheus.NewHistogram(prometheus.HistogramOpts{
 		Name: "etcd_disk_wal_fsync_duration_seconds", Help: "How long syncs of the log take.", Buckets: prometheus.ExponentialBuckets(0.001, 2, 14),
 	})

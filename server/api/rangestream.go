@@ -47,7 +47,7 @@ func (s *service) rangeStream(stream grpc.ServerStream) error {
 	if err := stream.RecvMsg(&r); err != nil {
 		return err
 	}
-	answer, err := s.backend.Do(stream.Context(), FromWire(&r))
+	answer, err := s.backend.Do(stream.Context(), RequestFromWire(&r))
 	if err != nil {
 		return wireError(err)
 	}
@@ -59,7 +59,7 @@ func (s *service) rangeStream(stream grpc.ServerStream) error {
 		}
 		rest.KVs = rest.KVs[n:]
 	}
-	last := ToWire(rest).(*pb.RangeResponse)
+	last := ResponseToWire(rest).(*pb.RangeResponse)
 	s.header(last.Header)
 	return sendPart(stream, last)
 }

@@ -117,8 +117,8 @@ func (s *Server) serveBoth(w http.ResponseWriter, r *http.Request) {
 	s.http.Handler.ServeHTTP(w, r)
 }
 
-// ServePages serves only the pages for health checks and metrics.
-func (s *Server) ServePages(l net.Listener) error { return closed(s.pages.Serve(l)) }
+// ServeStatus serves only the pages for health checks and metrics.
+func (s *Server) ServeStatus(l net.Listener) error { return closed(s.pages.Serve(l)) }
 
 // closed drops the errors that say that the server was stopped.
 func closed(err error) error {

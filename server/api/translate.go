@@ -16,8 +16,8 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// FromWire translates one of etcd's requests, a pointer to a message of etcdserverpb. It panics for other types.
-func FromWire(request any) kv.Request {
+// RequestFromWire translates one of etcd's requests, a pointer to a message of etcdserverpb. It panics for other types.
+func RequestFromWire(request any) kv.Request {
 	switch r := request.(type) {
 	case *pb.RangeRequest:
 		return rangeFromWire(r)
@@ -115,22 +115,22 @@ func operationsFromWire(ops []*pb.RequestOp) (requests []kv.Request) {
 		var r kv.Request
 		switch op := op.Request.(type) {
 		case *pb.RequestOp_RequestRange:
-			r = FromWire(op.RequestRange)
+			r = RequestFromWire(op.RequestRange)
 		case *pb.RequestOp_RequestPut:
-			r = FromWire(op.RequestPut)
+			r = RequestFromWire(op.RequestPut)
 		case *pb.RequestOp_RequestDeleteRange:
-			r = FromWire(op.RequestDeleteRange)
+			r = RequestFromWire(op.RequestDeleteRange)
 		case *pb.RequestOp_RequestTxn:
-			r = FromWire(op.RequestTxn)
+			r = RequestFromWire(op.RequestTxn)
 		}
 		requests = append(requests, r)
 	}
 	return requests
 }
 
-// ToWire translates a response into one of etcd's, a pointer to a message of etcdserverpb. Its header has only the
+// ResponseToWire translates a response into one of etcd's, a pointer to a message of etcdserverpb. Its header has only the
 // revision.
-func ToWire(response kv.Response) any {
+func ResponseToWire(response kv.Response) any {
 	header := &pb.ResponseHeader{Revision: int64(response.At())}
 	switch r := response.(type) {
 	case kv.RangeResponse:
@@ -177,7 +177,7 @@ func ToWire(response kv.Response) any {
 }
 
 func operationToWire(response kv.Response) *pb.ResponseOp {
-	switch r := ToWire(response).(type) {
+	switch r := ResponseToWire(response).(type) {
 	case *pb.RangeResponse:
 		return &pb.ResponseOp{Response: &pb.ResponseOp_ResponseRange{ResponseRange: r}}
 	case *pb.PutResponse:

@@ -50,7 +50,7 @@ func (s *watchService) Watch(stream pb.Watch_WatchServer) error {
 }
 
 // listen passes on what a client asks for until it has nothing more to ask.
-func listen(stream pb.Watch_WatchServer, w server.Watcher) error {
+func listen(stream pb.Watch_WatchServer, w server.WatchStream) error {
 	for {
 		r, err := stream.Recv()
 		if errors.Is(err, io.EOF) {

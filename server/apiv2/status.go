@@ -32,7 +32,7 @@ func (h *Handler) routeStatus() {
 		route(pattern, http.StatusOK, func() any { return object{"members": []member{h.self}} })
 	}
 	for _, pattern := range []string{"POST /v2/members", "PUT /v2/members/{id}", "DELETE /v2/members/{id}"} {
-		route(pattern, http.StatusForbidden, func() any { return object{"message": server.ErrAlone.Error()} })
+		route(pattern, http.StatusForbidden, func() any { return object{"message": server.ErrSingleMember.Error()} })
 	}
 	route("GET /v2/members/leader", http.StatusOK, func() any { return h.self })
 	route("GET /v2/stats/store", http.StatusOK, h.stats.page)

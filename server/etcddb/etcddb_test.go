@@ -21,7 +21,7 @@ import (
 
 // someState has a lease, a compaction, and puts of 256 bytes.
 func someState(t testing.TB, puts int) *machine.Machine {
-	m := machine.New(machine.Default(1))
+	m := machine.New(machine.DefaultConfig(1))
 	apply := func(r kv.Request) {
 		if _, err := m.Apply(0, r); err != nil {
 			t.Fatal(err)
@@ -76,7 +76,7 @@ func edited(t testing.TB, bucket, key, value []byte) string {
 }
 
 func TestSaveAndLoad(t *testing.T) {
-	for _, m := range []*machine.Machine{machine.New(machine.Default(1)), someState(t, 0), someState(t, 2*batchBytes/256)} {
+	for _, m := range []*machine.Machine{machine.New(machine.DefaultConfig(1)), someState(t, 0), someState(t, 2*batchBytes/256)} {
 		loaded, err := Load(file(t, saved(t, m)), Options{})
 		if err != nil {
 			t.Fatal(err)

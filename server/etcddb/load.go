@@ -147,7 +147,7 @@ func readState(tx *bbolt.Tx) (*machine.Machine, error) {
 			leases[pair.Lease] = kv.MaxTTL // etcd keeps a key for ever if its lease is missing
 		}
 	}
-	config := machine.Default(0)
+	config := machine.DefaultConfig(0)
 	config.Lease.MinTTL = 1
 	return machine.Assemble(config, store, maps.All(leases))
 }

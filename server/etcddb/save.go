@@ -59,7 +59,7 @@ func fill(ctx context.Context, db *bbolt.DB, state *machine.Machine) error {
 		}
 	}
 	// etcdutl takes the revision from the last record, and a bumped one has none. A deletion there does not change the hash.
-	if store.Revision() > 1 && len(store.Latest()) == 0 {
+	if store.Revision() > 1 && len(store.LatestEvents()) == 0 {
 		keys.put(append(encodeRevision(store.Revision(), 0), tombstone), []byte{})
 	}
 	leases := batch{db: db, bucket: leaseBucket}

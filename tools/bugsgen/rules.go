@@ -78,7 +78,7 @@ func (p *sourcePackage) add(file *ast.File) {
 	})
 }
 
-// right returns what a rule of raftsim.StandardRules returns. The rule is named like "Raft.Waits".
+// right returns what a rule of raftsim.StandardRules returns. The rule is named like "Raft.SendAfter".
 func (s *source) right(rule string) (string, error) {
 	p, err := s.load("raftsim")
 	if err != nil {

@@ -60,9 +60,9 @@ func (c *Castaway) Do(step Step) (Outcome, error) {
 	case *pb.WatchRequest:
 		c.watch(c.stream(step.Stream), request)
 	default:
-		response, err := c.machine.Apply(c.now, api.FromWire(request))
+		response, err := c.machine.Apply(c.now, api.RequestFromWire(request))
 		if err == nil {
-			o.Answer = oneLine(api.ToWire(response).(proto.Message))
+			o.Answer = oneLine(api.ResponseToWire(response).(proto.Message))
 			break
 		}
 		o.Answer = errorLine(api.Code(err), err.Error())
@@ -80,7 +80,7 @@ func (c *Castaway) Do(step Step) (Outcome, error) {
 // wait lets time pass and leases end.
 func (c *Castaway) wait(duration time.Duration) error {
 	c.now += duration
-	for request := range c.machine.Due(c.now) {
+	for request := range c.machine.DueProposals(c.now) {
 		if _, err := c.machine.Apply(c.now, request); err != nil {
 			return fmt.Errorf("%s: %w", request, err)
 		}

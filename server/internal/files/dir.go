@@ -29,18 +29,18 @@ type Dir struct {
 	// err is the first error of a write or a sync. It is permanent.
 	err error
 	// steps runs the steps of all writes, nil means one after the other.
-	steps Steps
+	steps StepHook
 }
 
-// Steps runs one step of a write. Tests inject faults with it: it can fail instead of the step, or after it.
-type Steps func(name string, do func() error) error
+// StepHook runs one step of a write. Tests inject faults with it: it can fail instead of the step, or after it.
+type StepHook func(name string, do func() error) error
 
 // Open opens a directory and locks it. It creates the directory if necessary, and removes
 // incomplete snapshots. It returns ErrLocked if another process has opened the directory.
-func Open(path string) (*Dir, error) { return OpenFaulty(path, nil) }
+func Open(path string) (*Dir, error) { return OpenWithHook(path, nil) }
 
-// OpenFaulty is Open for tests with faults.
-func OpenFaulty(path string, steps Steps) (*Dir, error) {
+// OpenWithHook is Open for tests with faults.
+func OpenWithHook(path string, steps StepHook) (*Dir, error) {
 	d := &Dir{path: path, steps: steps}
 	if err := d.prepare(); err != nil {
 		if d.lock != nil {

@@ -37,7 +37,7 @@ type member struct {
 func start(path string, kill func(string) error) (*member, *wal.Recovery, error) {
 	m := &member{records: map[uint64]wal.Encoded{}}
 	var err error
-	if m.dir, err = OpenFaulty(path, before(kill)); err != nil {
+	if m.dir, err = OpenWithHook(path, before(kill)); err != nil {
 		return nil, nil, err
 	}
 	log, err := m.dir.Load()
@@ -49,7 +49,7 @@ func start(path string, kill func(string) error) (*member, *wal.Recovery, error)
 		return m, nil, err
 	}
 	if r.Torn {
-		if err := m.dir.Cut(r.Cut); err != nil {
+		if err := m.dir.Truncate(r.End); err != nil {
 			return m, r, err
 		}
 	}
@@ -75,7 +75,7 @@ func start(path string, kill func(string) error) (*member, *wal.Recovery, error)
 }
 
 // before returns steps that call kill first, unless it is nil.
-func before(kill func(step string) error) Steps {
+func before(kill func(step string) error) StepHook {
 	return func(name string, do func() error) error {
 		if kill != nil {
 			if err := kill(name); err != nil {
@@ -195,10 +195,10 @@ func TestSameRecords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if real.Torn || real.Cut.Segment != len(segments)-1 || real.Cut.Size != int64(len(segments[len(segments)-1])) {
-		t.Errorf("the log ends at %v", real.Cut)
+	if real.Torn || real.End.Segment != len(segments)-1 || real.End.Size != int64(len(segments[len(segments)-1])) {
+		t.Errorf("the log ends at %v", real.End)
 	}
-	real.Cut, simulated.Cut = wal.Cut{}, wal.Cut{}
+	real.End, simulated.End = wal.LogEnd{}, wal.LogEnd{}
 	if !reflect.DeepEqual(real, simulated) {
 		t.Errorf("the real log recovers to\n%+v, the simulated one to\n%+v", real, simulated)
 	}
@@ -515,7 +515,7 @@ func TestErrorIsFinal(t *testing.T) {
 		}
 		fail = false
 		for name, err := range map[string]error{
-			"append": m.dir.Append(nil), "sync": m.dir.Sync(), "trim": m.dir.Trim(1), "cut": m.dir.Cut(wal.Cut{}),
+			"append": m.dir.Append(nil), "sync": m.dir.Sync(), "trim": m.dir.Trim(1), "cut": m.dir.Truncate(wal.LogEnd{}),
 			"snapshot": m.dir.SaveSnapshot(nil), "piece": m.dir.ReceiveSnapshot("x", 0, nil),
 		} {
 			if !errors.Is(err, broken) {

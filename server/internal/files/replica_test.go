@@ -79,7 +79,7 @@ func (m *memory) sync() {
 	}
 }
 
-func (m *memory) cut(c wal.Cut) {
+func (m *memory) cut(c wal.LogEnd) {
 	m.segments = m.segments[:min(len(m.segments), c.Segment+1)]
 	if c.Segment < len(m.segments) {
 		m.segments[c.Segment].data = m.segments[c.Segment].data[:c.Size:c.Size]
@@ -99,7 +99,7 @@ func snapshotName(s *raft.Snapshot) string {
 }
 
 func (s *site) config() replica.Config {
-	core := raft.Default(s.id)
+	core := raft.DefaultConfig(s.id)
 	core.ElectionTimeout = func(id raft.ID, _ raft.Term, attempt int) time.Duration {
 		return time.Duration(100+50*int(id)+10*attempt) * millisecond
 	}
@@ -107,8 +107,8 @@ func (s *site) config() replica.Config {
 	core.MaxEntries, core.MaxInflight, core.CheckInvariants = 4, 4, true
 	core.KeepEntries, core.MaxChunk = 2, 50
 	return replica.Config{
-		Members: members, Raft: core, New: !s.started, SnapshotEvery: 7,
-		Machine: machine.Default(uint64(s.id)), Wal: wal.StandardRules(), Rules: replica.StandardRules(),
+		Members: members, Raft: core, FirstStart: !s.started, SnapshotEvery: 7,
+		Machine: machine.DefaultConfig(uint64(s.id)), Wal: wal.StandardRules(), Rules: replica.StandardRules(),
 	}
 }
 
@@ -124,13 +124,13 @@ func (s *site) start(now time.Duration) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	real, opening, err := replica.Open(s.config(), replica.Found{Log: log.Segments, Snapshot: func(x raft.Snapshot) (io.Reader, error) {
+	real, opening, err := replica.Open(s.config(), replica.DiskContents{Log: log.Segments, Snapshot: func(x raft.Snapshot) (io.Reader, error) {
 		return s.dir.OpenSnapshot(snapshotName(&x))
 	}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	simulated, opening2, err := replica.Open(s.config(), replica.Found{Log: s.memory.log(), Snapshot: func(x raft.Snapshot) (io.Reader, error) {
+	simulated, opening2, err := replica.Open(s.config(), replica.DiskContents{Log: s.memory.log(), Snapshot: func(x raft.Snapshot) (io.Reader, error) {
 		data, ok := s.memory.snapshots[snapshotName(&x)]
 		if !ok {
 			return nil, fs.ErrNotExist
@@ -147,12 +147,12 @@ func (s *site) start(now time.Duration) {
 		t.Fatalf("S%d starts from\n%+v on files,\n%+v in memory", s.id, a, b)
 	}
 	if opening.Torn {
-		if err := s.dir.Cut(opening.Cut); err != nil {
+		if err := s.dir.Truncate(opening.End); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if opening2.Torn {
-		s.memory.cut(opening2.Cut)
+		s.memory.cut(opening2.End)
 	}
 	s.memory.sync()
 	s.kept = measure(t, s.path)
@@ -216,15 +216,15 @@ func (s *site) trim(number uint64) {
 	s.memory.segments = slices.DeleteFunc(s.memory.segments, func(x segment) bool { return x.number < number })
 }
 
-func (s *site) save(x, y *replica.Save) [2]replica.Input {
-	var done replica.Saved
+func (s *site) save(x, y *replica.SnapshotJob) [2]replica.Input {
+	var done replica.SnapshotSaved
 	err := s.dir.SaveSnapshot(func(w io.Writer) (string, error) {
-		size, sum, err := x.To(w)
-		done = replica.Saved{Index: x.Last.Index, Size: size, Checksum: sum}
+		size, sum, err := x.Encode(w)
+		done = replica.SnapshotSaved{Index: x.Last.Index, Size: size, Checksum: sum}
 		return snapshotName(&raft.Snapshot{Last: x.Last, Checksum: sum}), err
 	})
 	var file bytes.Buffer
-	_, sum, err2 := y.To(&file)
+	_, sum, err2 := y.Encode(&file)
 	if err := errors.Join(err, err2); err != nil || sum != done.Checksum {
 		s.t.Fatal(err)
 	}
@@ -250,7 +250,7 @@ func (s *site) receive(c *raft.Chunk) {
 		}
 		whole := s.memory.snapshots[name+".part"]
 		s.memory.snapshots[name] = whole
-		return [2]replica.Input{replica.Received{Snapshot: snapshot, File: f}, replica.Received{Snapshot: snapshot, File: bytes.NewReader(whole)}}
+		return [2]replica.Input{replica.SnapshotReceived{Snapshot: snapshot, File: f}, replica.SnapshotReceived{Snapshot: snapshot, File: bytes.NewReader(whole)}}
 	})
 }
 
@@ -369,7 +369,7 @@ func runOnFiles(t *testing.T, chance *rand.Rand, all *happened) {
 			next := s.todo[0]
 			s.todo = s.todo[1:]
 			in := next()
-			if _, ok := in[0].(replica.Received); ok {
+			if _, ok := in[0].(replica.SnapshotReceived); ok {
 				all.installs++
 			}
 			s.stepBoth(now, in[0], in[1])

@@ -78,7 +78,7 @@ func TestSnapshotKilled(t *testing.T) {
 	for n := 0; ; n++ {
 		path := t.TempDir()
 		steps := 0
-		d, err := OpenFaulty(path, before(func(string) error {
+		d, err := OpenWithHook(path, before(func(string) error {
 			if steps++; steps > n {
 				return killed
 			}

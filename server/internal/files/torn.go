@@ -12,7 +12,7 @@ const sector = 512
 
 // IsTorn reports whether what a log holds after its end can be what a crash has left of a write: some of its sectors are
 // on the disk, and the others are missing or zero. Otherwise it was written to its end and damaged later.
-func IsTorn(segments [][]byte, end wal.Cut) bool {
+func IsTorn(segments [][]byte, end wal.LogEnd) bool {
 	for i := end.Segment; i < len(segments); i++ {
 		from := int64(0)
 		if i == end.Segment {
@@ -28,7 +28,7 @@ func IsTorn(segments [][]byte, end wal.Cut) bool {
 // isCutShort reports whether the file ends within a record. The library writes the length of each record before it.
 func isCutShort(b []byte) bool {
 	length, n := binary.Uvarint(b)
-	return n == 0 || n > 0 && wal.IsBeginning(b[n:], length)
+	return n == 0 || n > 0 && wal.IsPartialRecord(b[n:], length)
 }
 
 // hasEmptySector reports whether the part of some sector that is in data[from:] is zero.

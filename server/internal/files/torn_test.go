@@ -34,7 +34,7 @@ func TestIsTorn(t *testing.T) {
 		if err != nil || r.Loss != nil {
 			t.Fatalf("%s %d: %+v, %v", what, at, r, err)
 		}
-		if r.Torn && IsTorn(segments, r.Cut) != want {
+		if r.Torn && IsTorn(segments, r.End) != want {
 			t.Errorf("%s %d: torn is %v", what, at, !want)
 		}
 	}

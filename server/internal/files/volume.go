@@ -107,9 +107,9 @@ func syncFile(path string) error {
 // fsync is replaced in tests that sync ten thousand times.
 var fsync = (*os.File).Sync
 
-// Cut permanently removes everything after a place in the log that Load returned. It is for
+// Truncate permanently removes everything after a place in the log that Load returned. It is for
 // a torn tail, before the first Append.
-func (d *Dir) Cut(c wal.Cut) error {
+func (d *Dir) Truncate(c wal.LogEnd) error {
 	return d.do("cutting the log", func() error {
 		files := d.log.loaded
 		for i := len(files) - 1; i >= 0 && i >= c.Segment; i-- {

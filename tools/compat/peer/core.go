@@ -239,6 +239,6 @@ func (c *Core) receive(from castaway.ID, m castaway.Message) {
 // take steps a message. The errors say that it is of no use.
 func (c *Core) take(m *pb.Message) {
 	if err := c.node.Step(m); err != nil {
-		c.out.Ignored = castaway.Stranger
+		c.out.Ignored = castaway.UnknownSender
 	}
 }

@@ -41,7 +41,7 @@ type Jitter func(id castaway.ID, term castaway.Term, attempt int) int
 
 // NewCastaway returns member id of a cluster of voters.
 func NewCastaway(id castaway.ID, voters []castaway.ID, hooks Hooks, jitter Jitter) *Castaway {
-	config := castaway.Default(id)
+	config := castaway.DefaultConfig(id)
 	config.MinElectionTimeout = electionTicks * tick
 	config.HeartbeatInterval = heartbeatTicks * tick
 	config.KeepEntries = 0

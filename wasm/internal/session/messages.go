@@ -85,12 +85,12 @@ func describe(m *Message, x raft.Message) {
 		m.Kind, m.Label = Forward, "forwards a client's request to the leader"
 	case *raft.ReadIndex:
 		m.Kind, m.Label = ReadIndex, "asks how new a read must be"
-		if x.Question != "" {
+		if x.Query != "" {
 			m.Label = "asks about a lease, whose time only the leader knows"
 		}
 	case *raft.ReadIndexReply:
 		m.Kind, m.Positive, m.Label = ReadIndexReply, true, fmt.Sprintf("a read must include index %d", x.Index)
-		if x.Answer != "" {
+		if x.Result != "" {
 			m.Label = "answers about a lease"
 		}
 	case *raft.InstallSnapshot:
@@ -172,7 +172,7 @@ func fieldsOf(x *raftsim.Flight) fields {
 	case *raft.InstallSnapshotReply:
 		f.add("offset", m.Offset)
 		f.add("matchIndex", m.Match)
-		f.echo(m.Echo)
+		f.echo(m.ReplyHeader)
 	case *raft.ForwardProposal:
 		f.add("leaderId", raftsim.Name(m.Leader))
 		f.add("request", commandWords(m.Data))
@@ -194,10 +194,10 @@ func (f *fields) appendReply(m *raft.AppendEntriesReply) {
 		f.add("conflictIndex", m.Conflict.Index)
 		f.add("conflictTerm", m.Conflict.Term)
 	}
-	f.echo(m.Echo)
+	f.echo(m.ReplyHeader)
 }
 
-func (f *fields) echo(e raft.Echo) {
+func (f *fields) echo(e raft.ReplyHeader) {
 	f.add("round", e.Round)
 	f.add("starts", e.Incarnation)
 	if e.Lost {

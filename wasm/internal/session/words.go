@@ -78,7 +78,7 @@ func entryWords(e *raft.Entry) (label, detail string) {
 		}
 		return "cfg", "the members: " + members.String()
 	}
-	_, request, err := replica.Decode(e.Data)
+	_, request, err := replica.DecodeEntry(e.Data)
 	if err != nil {
 		return "?", err.Error()
 	}
@@ -110,7 +110,7 @@ func (c *entryCache) entry(e *raft.Entry) (label, detail string) {
 
 // commandWords describes the command in an entry.
 func commandWords(data string) string {
-	_, request, err := replica.Decode(data)
+	_, request, err := replica.DecodeEntry(data)
 	if err != nil {
 		return err.Error()
 	}

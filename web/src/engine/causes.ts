@@ -17,7 +17,7 @@ export const causes: readonly Cause[] = [
   {
     name: "vote-not-persisted",
     moments: [2000000, 5000000, 22000000],
-    rule: "Raft.Waits",
+    rule: "Raft.SendAfter",
     wrong: "contents",
     right: "max(contents, termVote)",
   },
@@ -31,7 +31,7 @@ export const causes: readonly Cause[] = [
   {
     name: "vote-two-writes",
     moments: [11510000, 13000000, 33020000],
-    rule: "Raft.VoteIsApart",
+    rule: "Raft.WritesVoteSeparately",
     wrong: "true",
     right: "false",
   },
@@ -59,7 +59,7 @@ export const causes: readonly Cause[] = [
   {
     name: "prevote-deadlock",
     moments: [949764466, 1000000000, 61000000000],
-    rule: "Raft.Corrects",
+    rule: "Raft.RepliesToStaleTerm",
     wrong: "false",
     right: "true",
   },
@@ -80,7 +80,7 @@ export const causes: readonly Cause[] = [
   {
     name: "heartbeat-truncates",
     moments: [282329298, 286415237, 289994357],
-    rule: "Raft.CutsBehind",
+    rule: "Raft.TruncatesAfterAppend",
     wrong: "entries == 0",
     right: "false",
   },
@@ -94,7 +94,7 @@ export const causes: readonly Cause[] = [
   {
     name: "conflict-tail-kept",
     moments: [781449813, 1051552172, 1055703523],
-    rule: "Raft.ConflictTakesTail",
+    rule: "Raft.ConflictRemovesTail",
     wrong: "false",
     right: "true",
   },
@@ -115,14 +115,14 @@ export const causes: readonly Cause[] = [
   {
     name: "ack-own-tail",
     moments: [61000000, 154530000, 155530000],
-    rule: "Raft.Acknowledges",
+    rule: "Raft.AckIndex",
     wrong: "last",
     right: "verified",
   },
   {
     name: "rollback-on-follow",
     moments: [2083602780, 2092710500, 2099966861],
-    rule: "Raft.RollsBack",
+    rule: "Raft.TruncatesOnNewTerm",
     wrong: "true",
     right: "false",
   },
@@ -143,7 +143,7 @@ export const causes: readonly Cause[] = [
   {
     name: "snapshot-keeps-conflict",
     moments: [201000000, 504530000, 10500000000],
-    rule: "Raft.InstallKeeps",
+    rule: "Raft.InstallKeepsLog",
     wrong: "last >= snapshot",
     right: "false",
   },
@@ -178,7 +178,7 @@ export const causes: readonly Cause[] = [
   {
     name: "learner-refuses-vote",
     moments: [206000000, 400000000, 5500000000],
-    rule: "Raft.MayAnswer",
+    rule: "Raft.MayVote",
     wrong: "voter",
     right: "true",
   },
@@ -255,7 +255,7 @@ export const causes: readonly Cause[] = [
   {
     name: "progress-overtakes",
     moments: [104129384, 167088967, 269072068],
-    rule: "Watch.MayReport",
+    rule: "Watch.MayReportProgress",
     wrong: "start <= current",
     right: "inStep && start <= current",
   },
@@ -269,7 +269,7 @@ export const causes: readonly Cause[] = [
   {
     name: "ack-before-fsync",
     moments: [155020000, 156530000, 157530000],
-    rule: "Raft.CountsOwn",
+    rule: "Raft.LeaderMatch",
     wrong: "last",
     right: "durable",
   },
@@ -297,7 +297,7 @@ export const causes: readonly Cause[] = [
   {
     name: "torn-tail-rejected",
     moments: [1448000141, 2000000000, 62000000000],
-    rule: "Wal.MayCutTail",
+    rule: "Wal.MayTruncateTail",
     wrong: "false",
     right: "true",
   },

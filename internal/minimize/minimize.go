@@ -1,5 +1,5 @@
-// Package minimise makes lists shorter that still show a failure.
-package minimise
+// Package minimize makes lists shorter that still show a failure.
+package minimize
 
 import "slices"
 
