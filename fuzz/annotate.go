@@ -54,10 +54,10 @@ type annotations struct {
 }
 
 func (c *Case) annotate() (s annotations) {
-	schedule := c.withBug().Config.Schedule
-	slices.SortStableFunc(schedule, byTime)
+	schedule := c.WithBugApplied().Config.Schedule
+	SortByTime(schedule)
 	s.notes = make([][]string, len(schedule))
-	c.replay(func(w *raftsim.World) {
+	c.Replay(func(w *raftsim.World) {
 		done := 0 // actions so far: each takes one step, before the other events of its time
 		for next, ok := w.Next(); ok && next <= c.Length; next, ok = w.Next() {
 			if done < len(schedule) && schedule[done].At == next {

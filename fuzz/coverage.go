@@ -1,6 +1,12 @@
 package fuzz
 
 import (
+	"encoding/base64"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math/bits"
+
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -62,4 +68,57 @@ func (c *Coverage) set(feature uint64) {
 		*word |= 1 << (bit % 64)
 		c.size++
 	}
+}
+
+func (c *Coverage) EncodeBitmap() string {
+	b := make([]byte, 0, coverageBits/8)
+	for _, word := range c.bits {
+		b = binary.LittleEndian.AppendUint64(b, word)
+	}
+	return base64.StdEncoding.EncodeToString(b)
+}
+
+func (c *Coverage) DecodeBitmap(text string) error {
+	b, err := base64.StdEncoding.DecodeString(text)
+	if err != nil || len(b) != coverageBits/8 {
+		return fmt.Errorf("fuzz: the map of features is damaged")
+	}
+	c.size = 0
+	for i := range c.bits {
+		c.bits[i] = binary.LittleEndian.Uint64(b[8*i:])
+		c.size += bits.OnesCount64(c.bits[i])
+	}
+	return nil
+}
+
+var errFeatures = errors.New("fuzz: the list of features is damaged")
+
+// EncodeSparse encodes a small set of features.
+func (c *Coverage) EncodeSparse() string {
+	var b []byte
+	last := 0
+	for bit := range coverageBits {
+		if c.bits[bit/64]&(1<<(bit%64)) != 0 {
+			b = binary.AppendUvarint(b, uint64(bit-last))
+			last = bit
+		}
+	}
+	return base64.StdEncoding.EncodeToString(b)
+}
+
+func (c *Coverage) DecodeSparse(text string) error {
+	b, err := base64.StdEncoding.DecodeString(text)
+	if err != nil {
+		return errFeatures
+	}
+	for bit := uint64(0); len(b) > 0; {
+		gap, n := binary.Uvarint(b)
+		if n <= 0 || gap >= coverageBits || bit+gap >= coverageBits {
+			return errFeatures
+		}
+		bit, b = bit+gap, b[n:]
+		c.bits[bit/64] |= 1 << (bit % 64)
+		c.size++
+	}
+	return nil
 }

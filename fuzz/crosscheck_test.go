@@ -1,4 +1,4 @@
-package fuzz
+package fuzz_test
 
 import (
 	"fmt"
@@ -8,6 +8,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -19,7 +21,7 @@ func TestCheckersAgreeOnMutatedHistories(t *testing.T) {
 	agreed := map[linearize.Result]int{}
 	rapid.Check(t, func(t *rapid.T) {
 		seed := rapid.Uint64().Draw(t, "seed")
-		c, err := Parse(fmt.Sprintf(`castaway 1
+		c, err := fuzz.Parse(fmt.Sprintf(`castaway 1
 			members 1
 			seed %d
 			network latency 1ms..60ms
@@ -29,8 +31,8 @@ func TestCheckersAgreeOnMutatedHistories(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		w := c.replay(func(w *raftsim.World) { w.RunUntil(c.Length) })
-		rng := NewSource(seed)
+		w := c.Replay(func(w *raftsim.World) { w.RunUntil(c.Length) })
+		rng := generate.NewSource(seed)
 		for range 20 {
 			h := mutateHistory(w.History(), rng)
 			for _, log := range [][]linearize.Applied{nil, w.AppliedLog()} {
@@ -50,7 +52,7 @@ func TestCheckersAgreeOnMutatedHistories(t *testing.T) {
 	}
 }
 
-func mutateHistory(h linearize.History, rng Source) linearize.History {
+func mutateHistory(h linearize.History, rng generate.Source) linearize.History {
 	h = slices.Clone(h)
 	for i := range h {
 		h[i].Client = i // so that a moved operation overlaps no other of its client

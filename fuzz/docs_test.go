@@ -1,9 +1,12 @@
-package fuzz
+package fuzz_test
 
 import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 )
 
 // The scenario in docs/test/fuzz.md breaks the property that it names.
@@ -14,14 +17,14 @@ func TestDocs(t *testing.T) {
 	}
 	_, text, _ := strings.Cut(string(page), "```\ncastaway 1\n")
 	text, _, ok := strings.Cut("castaway 1\n"+text, "```")
-	c, err := Parse(text)
+	c, err := fuzz.Parse(text)
 	if err != nil || !ok {
 		t.Fatalf("%v in\n%s", err, text)
 	}
-	if o, err := Run(&c, nil); err != nil || o.Property == "" || !strings.Contains(text, o.Property+" is broken: "+o.Detail) || !PassesWithoutBug(&c) {
+	if o, err := fuzz.Run(&c, nil); err != nil || o.Property == "" || !strings.Contains(text, o.Property+" is broken: "+o.Detail) || !fuzz.PassesWithoutBug(&c) {
 		t.Errorf("%+v, %v of\n%s", o, err, text)
 	}
-	for _, p := range Profiles {
+	for _, p := range generate.Profiles {
 		if line := "| `" + p.Name + "` | "; !strings.Contains(string(page), line) {
 			t.Errorf("%s is missing", line)
 		}

@@ -3,22 +3,24 @@ package fuzz_test
 import (
 	"fmt"
 
-	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
+	"github.com/castaway-kv/castaway/fuzz/generate"
+	"github.com/castaway-kv/castaway/fuzz/shrink"
 )
 
 // Random runs find a planted bug, and the shrinker leaves what it takes to see it.
 func Example() {
-	profile, _ := fuzz.FindProfile("elections")
-	campaign := fuzz.Campaign{Profile: &profile, Bug: "local-leader-read"}
+	profile, _ := generate.FindProfile("elections")
+	search := campaign.Campaign{Profile: &profile, Bug: "local-leader-read"}
 	for {
-		finding, err := campaign.Step()
+		finding, err := search.Step()
 		if err != nil {
 			panic(err)
 		}
 		if finding == nil {
 			continue
 		}
-		shrinker := fuzz.NewShrinker(&finding.Case, finding.Outcome)
+		shrinker := shrink.New(&finding.Case, finding.Outcome)
 		shrinker.Run()
 		fmt.Println(shrinker.Outcome.Property)
 		fmt.Println(&shrinker.Best)

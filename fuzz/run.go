@@ -28,21 +28,6 @@ const (
 	NoPanic = "NoPanic"
 )
 
-// Case describes a run.
-type Case struct {
-	Config raftsim.Config
-	// Length is the simulated time of the run. After a Settle, the run ends earlier if the
-	// cluster has settled.
-	Length raftsim.Time
-	// Bug is the name of the bug that is planted in the run, "" for none.
-	Bug string
-	// Judge, if set, decides instead of the usual judge what the run broke: it returns the
-	// property, "" for none, and how it broke. It must be a pure function of the world.
-	Judge func(*raftsim.World) (property, detail string)
-	// CrossCheck also passes the history to porcupine: see CheckersAgree.
-	CrossCheck bool
-}
-
 // Outcome is the result of a run.
 type Outcome struct {
 	// Property is the first property that broke, "" if none did, and Detail explains how.
@@ -71,7 +56,26 @@ func (o *Outcome) IsCastawayBug() bool { return o.Property == NoPanic || o.Prope
 
 // Run runs a case, judges it, and adds its coverage to cover, unless that is nil. It returns an
 // error if the configuration is invalid.
-func Run(c *Case, cover *Coverage) (Outcome, error) { return run(c, cover, nil, nil) }
+func Run(c *Case, cover *Coverage) (Outcome, error) { return RunWith(c, Options{Coverage: cover}) }
+
+// Observer follows a run event by event, and may react by scheduling actions in its world.
+type Observer interface {
+	// Attach is called once, before the first event.
+	Attach(*raftsim.World)
+	// Observe is called for each event. The event is valid only during the call.
+	Observe(*raftsim.Event)
+}
+
+// Options are the optional arguments of RunWith.
+type Options struct {
+	// Coverage accumulates the features that the run reaches.
+	Coverage *Coverage
+	// Observer follows the run. The actions that it schedules are added to the case, which then reproduces the run
+	// without the observer.
+	Observer Observer
+	// Stop is polled during the run. If it returns true, RunWith returns ErrStopped.
+	Stop func() bool
+}
 
 // ErrStopped is returned by Campaign.Step when Campaign.Stop has ended the run.
 var ErrStopped = errors.New("fuzz: the run was stopped")
@@ -80,10 +84,9 @@ var ErrStopped = errors.New("fuzz: the run was stopped")
 // of work.
 const stopEvery = 1000
 
-// run is Run with an optional adversary, whose faults it adds to the case's schedule: Run then
-// repeats the same run without the adversary. If stop is not nil and returns true, run returns
-// ErrStopped.
-func run(c *Case, cover *Coverage, a *adversary, stop func() bool) (o Outcome, err error) {
+// RunWith is like Run, with more options.
+func RunWith(c *Case, options Options) (o Outcome, err error) {
+	cover, observer, stop := options.Coverage, options.Observer, options.Stop
 	var w *raftsim.World
 	defer func() {
 		if c.Judge != nil {
@@ -92,15 +95,15 @@ func run(c *Case, cover *Coverage, a *adversary, stop func() bool) (o Outcome, e
 		if p := recover(); p != nil {
 			o = Outcome{Property: NoPanic, Detail: strings.ReplaceAll(fmt.Sprint("panic: ", p), "\n", " ")}
 			if w != nil {
-				o.recordEnd(w, c, a)
+				o.recordEnd(w, c, observer)
 			}
 		}
 	}()
-	if w, err = raftsim.New(c.withBug().Config); err != nil {
+	if w, err = raftsim.New(c.WithBugApplied().Config); err != nil {
 		return Outcome{}, err
 	}
-	if a != nil {
-		a.attach(w)
+	if observer != nil {
+		observer.Attach(w)
 	}
 	resting, steps := false, 0
 	for next, ok := w.Next(); ok && next <= c.Length && !resting; next, ok = w.Next() {
@@ -114,8 +117,8 @@ func run(c *Case, cover *Coverage, a *adversary, stop func() bool) (o Outcome, e
 			if cover != nil {
 				cover.observe(e)
 			}
-			if a != nil {
-				a.observe(e)
+			if observer != nil {
+				observer.Observe(e)
 			}
 			switch {
 			case e.Kind == raftsim.RoleChanged && e.Role == raft.Leader:
@@ -127,7 +130,7 @@ func run(c *Case, cover *Coverage, a *adversary, stop func() bool) (o Outcome, e
 			}
 		}
 	}
-	o.recordEnd(w, c, a)
+	o.recordEnd(w, c, observer)
 	o.Excuse = w.Excuse()
 	if c.Judge != nil {
 		o.Property, o.Detail = c.Judge(w)
@@ -144,18 +147,18 @@ func run(c *Case, cover *Coverage, a *adversary, stop func() bool) (o Outcome, e
 }
 
 // recordEnd records how far a run got, and adds the faults of its adversary, if any, to its case.
-func (o *Outcome) recordEnd(w *raftsim.World, c *Case, a *adversary) {
+func (o *Outcome) recordEnd(w *raftsim.World, c *Case, observer Observer) {
 	o.At, o.Events, o.Hash, o.Operations = w.Now(), w.Count(), w.Hash(), w.Ops()
-	if a != nil {
+	if observer != nil {
 		c.Config.Schedule = slices.Clone(w.Config().Schedule)
 	}
 }
 
-// replay passes a new world of the case to drive, and returns it as far as it got, or nil if it
+// Replay passes a new world of the case to drive, and returns it as far as it got, or nil if it
 // can't be created. A panic only ends the replay, because Run has already reported it.
-func (c *Case) replay(drive func(*raftsim.World)) (w *raftsim.World) {
+func (c *Case) Replay(drive func(*raftsim.World)) (w *raftsim.World) {
 	defer func() { _ = recover() }()
-	w, err := raftsim.New(c.withBug().Config)
+	w, err := raftsim.New(c.WithBugApplied().Config)
 	if err == nil {
 		drive(w)
 	}
@@ -212,3 +215,25 @@ func propertyName(check linearize.PropertyName) string {
 
 // judgeSteps bounds the judge's work on one history.
 const judgeSteps = 100_000
+
+// CheckersAgree is the property that the main checker and porcupine never have opposite results.
+// A violation is a bug in Castaway, which no fault and no planted bug excuses.
+const CheckersAgree = "CheckersAgree"
+
+// crossCheck passes the history to both checkers, even if the run violated another property. A
+// disagreement replaces that property.
+func (o *Outcome) crossCheck(w *raftsim.World) {
+	end := w.Stamps() + 1
+	c := w.CrossCheck(end, w.JudgeUntil(end, linearize.Options{Steps: judgeSteps}).Store.Result)
+	if o.Agreement = c.Agreement(); o.Agreement == linearize.Disagreed {
+		o.Property, o.Detail, o.Excuse = CheckersAgree, c.String(), ""
+	}
+}
+
+// PassesWithoutBug reports whether the case violates no property once its planted bug is removed.
+func PassesWithoutBug(c *Case) bool {
+	correct := *c
+	correct.Bug = ""
+	o, err := Run(&correct, nil)
+	return err == nil && o.Property == ""
+}

@@ -11,7 +11,7 @@ import (
 const patience = 60 * Second
 
 // harshConfig returns a run with every fault that a cluster must survive, followed by the end
-// of all faults. It does not use fuzz.Draw, which leaves out half of the faults in each run and
+// of all faults. It does not use generate.Case, which leaves out half of the faults in each run and
 // changes with the search. Here all faults occur together, with up to seven members, and the
 // benchmark's run stays the same.
 func harshConfig(roll dice) Config {

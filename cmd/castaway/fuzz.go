@@ -13,7 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
@@ -59,7 +60,7 @@ input.`,
 	f.StringVar(&flags.shard, "shard", "0/1", "make part `i/n` of the campaign, i from 0")
 	f.Uint64Var(&flags.seed, "seed", 0, "`number` that selects the runs of the campaign")
 	f.IntVar(&flags.shrinks, "shrink", 20_000, "maximum number of `runs` for shrinking one finding")
-	f.IntVar(&flags.crossCheck, "cross-check", fuzz.DefaultCrossCheckEvery,
+	f.IntVar(&flags.crossCheck, "cross-check", campaign.DefaultCrossCheckEvery,
 		"also check every `n`-th run with porcupine; 0 for none")
 	f.BoolVar(&flags.json, "json", false, "print only the summary, as JSON with all findings")
 	f.BoolVar(&flags.quiet, "quiet", false, "do not show progress")
@@ -68,7 +69,7 @@ input.`,
 }
 
 func profileNames() (names []string) {
-	for _, p := range fuzz.Profiles {
+	for _, p := range generate.Profiles {
 		names = append(names, p.Name)
 	}
 	return names
@@ -103,7 +104,7 @@ func runFuzz(cmd *cobra.Command, flags *fuzzFlags) error {
 
 // check returns an error that names the first invalid flag.
 func (f *fuzzFlags) check() error {
-	if _, ok := fuzz.FindProfile(f.profile); !ok {
+	if _, ok := generate.FindProfile(f.profile); !ok {
 		return fmt.Errorf("--profile: there is no profile %q: use one of %s", f.profile, strings.Join(profileNames(), ", "))
 	}
 	if f.bug != "" {
@@ -140,19 +141,19 @@ func parseShard(text string) (part, parts int, err error) {
 }
 
 // openCampaigns creates or resumes one campaign for each job.
-func openCampaigns(stderr io.Writer, flags *fuzzFlags) ([]*fuzz.Campaign, *directory, error) {
+func openCampaigns(stderr io.Writer, flags *fuzzFlags) ([]*campaign.Campaign, *directory, error) {
 	if err := flags.check(); err != nil {
 		return nil, nil, err
 	}
-	profile, _ := fuzz.FindProfile(flags.profile)
+	profile, _ := generate.FindProfile(flags.profile)
 	part, parts, err := parseShard(flags.shard)
 	if err != nil {
 		return nil, nil, err
 	}
-	var list []*fuzz.Campaign
+	var list []*campaign.Campaign
 	for i := range flags.jobs {
-		list = append(list, &fuzz.Campaign{
-			Profile: &profile, Bug: flags.bug, Seed: flags.seed, Shard: fuzz.Shard{I: part*flags.jobs + i, N: parts * flags.jobs},
+		list = append(list, &campaign.Campaign{
+			Profile: &profile, Bug: flags.bug, Seed: flags.seed, Shard: campaign.Shard{I: part*flags.jobs + i, N: parts * flags.jobs},
 			CrossCheckEvery: flags.crossCheck,
 		})
 	}
@@ -170,8 +171,8 @@ func openCampaigns(stderr io.Writer, flags *fuzzFlags) ([]*fuzz.Campaign, *direc
 }
 
 // summary prints the results of this call and of all calls that used the same directory.
-func (s *search) summary(campaigns []*fuzz.Campaign) error {
-	var total fuzz.Total
+func (s *search) summary(campaigns []*campaign.Campaign) error {
+	var total campaign.Total
 	for _, c := range campaigns {
 		saved := c.Save()
 		if err := total.Add(&saved); err != nil {
@@ -196,7 +197,7 @@ func (s *search) summary(campaigns []*fuzz.Campaign) error {
 
 // summary is the summary in JSON.
 type summary struct {
-	*fuzz.Total
+	*campaign.Total
 	// This holds the results of this call only.
 	This thisCall `json:"this_call"`
 }
@@ -210,7 +211,7 @@ type thisCall struct {
 	Found     []reportedFinding `json:"found"`
 }
 
-func (s *search) printSummary(total *fuzz.Total) error {
+func (s *search) printSummary(total *campaign.Total) error {
 	seconds := time.Since(s.started).Seconds()
 	this := thisCall{s.runs, int64(s.simulated / raftsim.Second), seconds, s.found, s.flags.bug, append([]reportedFinding{}, s.reported...)}
 	if s.flags.json {
@@ -225,7 +226,7 @@ func (s *search) printSummary(total *fuzz.Total) error {
 	return err
 }
 
-func totalText(t *fuzz.Total) string {
+func totalText(t *campaign.Total) string {
 	text := fmt.Sprintf("runs: %d\nsimulated: %d s\nfeatures: %d\nundecided: %d\n", t.Runs, t.Simulated, t.Features, t.Undecided)
 	text += fmt.Sprintf("porcupine: %d agreed, %d disagreed, %d out of budget, %d not compared\n",
 		t.CrossChecks.Agreed, t.CrossChecks.Disagreed, t.CrossChecks.OutOfBudget, t.CrossChecks.NotCompared)

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
 )
 
 // directory is where a campaign is saved:
@@ -43,7 +44,7 @@ func openDirectory(path string, stderr io.Writer) (*directory, error) {
 	return &directory{path, stderr, writeWhole}, nil
 }
 
-func shardFile(s fuzz.Shard) string { return fmt.Sprintf("shard-%d-of-%d.json", s.I, s.N) }
+func shardFile(s campaign.Shard) string { return fmt.Sprintf("shard-%d-of-%d.json", s.I, s.N) }
 
 // lock locks the directory until this process ends.
 func (d *directory) lock() error {
@@ -59,7 +60,7 @@ func (d *directory) lock() error {
 
 // resume continues each shard where it stopped. A new shard starts with the corpus of the
 // others.
-func (d *directory) resume(list []*fuzz.Campaign) error {
+func (d *directory) resume(list []*campaign.Campaign) error {
 	for _, c := range list {
 		saved, err := d.saved(c)
 		if err != nil {
@@ -78,7 +79,7 @@ func (d *directory) resume(list []*fuzz.Campaign) error {
 }
 
 // saved returns the saved state of a shard, nil if there is none. It sets damaged files aside.
-func (d *directory) saved(c *fuzz.Campaign) (*fuzz.Saved, error) {
+func (d *directory) saved(c *campaign.Campaign) (*campaign.Saved, error) {
 	name := filepath.Join(d.path, shardFile(c.Shard))
 	saved, err := readSaved(name)
 	switch {
@@ -95,7 +96,7 @@ func (d *directory) saved(c *fuzz.Campaign) (*fuzz.Saved, error) {
 }
 
 // restore continues a shard from its saved state.
-func (d *directory) restore(c *fuzz.Campaign, saved *fuzz.Saved) error {
+func (d *directory) restore(c *campaign.Campaign, saved *campaign.Saved) error {
 	err := c.Restore(saved, func(digest string) (*fuzz.Case, error) {
 		return d.readCase(filepath.Join(d.path, corpusDir, digest+".scenario"))
 	})
@@ -106,7 +107,7 @@ func (d *directory) restore(c *fuzz.Campaign, saved *fuzz.Saved) error {
 }
 
 // loadCorpus adds all runs of the corpus to a new shard.
-func (d *directory) loadCorpus(c *fuzz.Campaign) error {
+func (d *directory) loadCorpus(c *campaign.Campaign) error {
 	files, err := filepath.Glob(filepath.Join(d.path, corpusDir, "*.scenario"))
 	if err != nil {
 		return err
@@ -163,12 +164,12 @@ func (d *directory) warn(format string, args ...any) {
 // errDamaged means that a file does not contain what castaway has written.
 var errDamaged = errors.New("the file is damaged")
 
-func readSaved(name string) (*fuzz.Saved, error) {
+func readSaved(name string) (*campaign.Saved, error) {
 	data, err := os.ReadFile(name)
 	if err != nil {
 		return nil, err
 	}
-	var saved fuzz.Saved
+	var saved campaign.Saved
 	if err := json.Unmarshal(data, &saved); err != nil {
 		return nil, fmt.Errorf("%s: %w: %w", name, errDamaged, err)
 	}
@@ -179,7 +180,7 @@ func readSaved(name string) (*fuzz.Saved, error) {
 }
 
 // save writes the state of a shard, after the corpus that the state refers to.
-func (d *directory) save(c *fuzz.Campaign) error {
+func (d *directory) save(c *campaign.Campaign) error {
 	if err := d.saveCorpus(c); err != nil {
 		return err
 	}
@@ -191,7 +192,7 @@ func (d *directory) save(c *fuzz.Campaign) error {
 }
 
 // saveCorpus writes the runs of a shard's corpus that have no file yet.
-func (d *directory) saveCorpus(c *fuzz.Campaign) error {
+func (d *directory) saveCorpus(c *campaign.Campaign) error {
 	for i := range c.Corpus {
 		kept := &c.Corpus[i]
 		name := filepath.Join(d.path, corpusDir, kept.Saved.Digest+".scenario")
@@ -211,7 +212,7 @@ func (d *directory) saveCorpus(c *fuzz.Campaign) error {
 
 // others returns the saved states of all shards that are not in the list, such as those of
 // earlier calls with another --jobs.
-func (d *directory) others(list []*fuzz.Campaign) (others []*fuzz.Saved) {
+func (d *directory) others(list []*campaign.Campaign) (others []*campaign.Saved) {
 	files, _ := filepath.Glob(filepath.Join(d.path, "shard-*.json")) // the pattern is a good one
 	for _, name := range files {
 		saved, err := readSaved(name)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
 )
 
 func newFuzzMerge() *cobra.Command {
@@ -43,8 +43,8 @@ func newFuzzMerge() *cobra.Command {
 }
 
 // merge adds up all shards in the given directories.
-func merge(dirs []string, into string) (*fuzz.Total, error) {
-	var total fuzz.Total
+func merge(dirs []string, into string) (*campaign.Total, error) {
+	var total campaign.Total
 	seen := map[string]string{}
 	for _, dir := range dirs {
 		shards, err := filepath.Glob(filepath.Join(dir, "shard-*.json"))
@@ -68,7 +68,7 @@ func merge(dirs []string, into string) (*fuzz.Total, error) {
 
 // mergeShard adds one shard to the total. It returns an error if the same shard was added
 // before.
-func mergeShard(total *fuzz.Total, name string, seen map[string]string) error {
+func mergeShard(total *campaign.Total, name string, seen map[string]string) error {
 	saved, err := readSaved(name)
 	if errors.Is(err, errDamaged) {
 		return fmt.Errorf("%w: move it away to add up the others", err)

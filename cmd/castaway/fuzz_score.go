@@ -11,7 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
+	"github.com/castaway-kv/castaway/fuzz/generate"
+	"github.com/castaway-kv/castaway/fuzz/shrink"
 	"github.com/castaway-kv/castaway/internal/cputime"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 )
@@ -98,8 +100,8 @@ func (s *scoring) table(cmd *cobra.Command) error {
 // start searches for a bug from a cold start.
 func (s *scoring) start(b *bugs.Bug, seed uint64, result *score) error {
 	result.tried++
-	profile, _ := fuzz.FindProfile("everything")
-	c := &fuzz.Campaign{Profile: &profile, Bug: b.Name, Seed: seed, Shard: fuzz.Shard{I: 0, N: 1}}
+	profile, _ := generate.FindProfile("everything")
+	c := &campaign.Campaign{Profile: &profile, Bug: b.Name, Seed: seed, Shard: campaign.Shard{I: 0, N: 1}}
 	began := cputime.Used()
 	for cputime.Used()-began < s.limit {
 		found, err := c.Step()
@@ -121,12 +123,12 @@ func (s *scoring) start(b *bugs.Bug, seed uint64, result *score) error {
 }
 
 // shrink measures the size of a shrunk finding.
-func (s *scoring) shrink(f *fuzz.Finding, result *score) {
+func (s *scoring) shrink(f *campaign.Finding, result *score) {
 	if s.shrinks == 0 {
 		return
 	}
 	began := cputime.Used()
-	x := fuzz.NewShrinker(&f.Case, f.Outcome)
+	x := shrink.New(&f.Case, f.Outcome)
 	x.RequireBug = true
 	x.Stop = func() bool { return x.Runs >= s.shrinks }
 	x.Run()

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
+	"github.com/castaway-kv/castaway/fuzz/shrink"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 )
@@ -56,7 +58,7 @@ const (
 )
 
 // run runs all jobs until the time is over or one of them fails.
-func (s *search) run(ctx context.Context, cancel func(), campaigns []*fuzz.Campaign) error {
+func (s *search) run(ctx context.Context, cancel func(), campaigns []*campaign.Campaign) error {
 	shares := splitRuns(s.flags.runs, campaigns)
 	errs := make([]error, len(campaigns))
 	var wait sync.WaitGroup
@@ -74,7 +76,7 @@ func (s *search) run(ctx context.Context, cancel func(), campaigns []*fuzz.Campa
 // splitRuns returns how many runs each job makes, or negative numbers if there is no limit.
 // Each run goes to the job that has made the fewest, so that the totals do not depend on the
 // number of calls.
-func splitRuns(runs int, campaigns []*fuzz.Campaign) []int {
+func splitRuns(runs int, campaigns []*campaign.Campaign) []int {
 	shares := make([]int, len(campaigns))
 	if runs == 0 {
 		for i := range shares {
@@ -95,10 +97,10 @@ func splitRuns(runs int, campaigns []*fuzz.Campaign) []int {
 }
 
 // work makes the runs of one job and saves its state however it ends.
-func (s *search) work(ctx context.Context, cancel func(), c *fuzz.Campaign, share int) (err error) {
+func (s *search) work(ctx context.Context, cancel func(), c *campaign.Campaign, share int) (err error) {
 	defer func() { err = errors.Join(err, s.save(c)) }()
 	c.Stop = func() bool { return ctx.Err() != nil }
-	c.OnUndecided = func(f *fuzz.Finding) error { return s.reportUndecided(c, f) }
+	c.OnUndecided = func(f *campaign.Finding) error { return s.reportUndecided(c, f) }
 	saved := time.Now()
 	for made := 0; made != share && ctx.Err() == nil; made++ {
 		before, kept := c.Simulated, len(c.Corpus)
@@ -132,7 +134,7 @@ func (s *search) work(ctx context.Context, cancel func(), c *fuzz.Campaign, shar
 	return nil
 }
 
-func (s *search) save(c *fuzz.Campaign) error {
+func (s *search) save(c *campaign.Campaign) error {
 	if s.dir == nil {
 		return nil
 	}
@@ -143,7 +145,7 @@ func (s *search) save(c *fuzz.Campaign) error {
 }
 
 // count adds a run to the totals.
-func (s *search) count(c *fuzz.Campaign, simulated raftsim.Time) {
+func (s *search) count(c *campaign.Campaign, simulated raftsim.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.runs++
@@ -163,7 +165,7 @@ func (s *search) status() string {
 
 // isWanted counts a finding and reports whether to report it. With a planted bug it must be a
 // finding of that bug, or a bug in Castaway.
-func (s *search) isWanted(c *fuzz.Campaign, f *fuzz.Finding) bool {
+func (s *search) isWanted(c *campaign.Campaign, f *campaign.Finding) bool {
 	if b, ok := bugs.Find(f.Case.Bug); ok && !f.Outcome.IsCastawayBug() && !f.Shows(&b) {
 		return false
 	}
@@ -180,7 +182,7 @@ func (s *search) isWanted(c *fuzz.Campaign, f *fuzz.Finding) bool {
 
 // report saves a finding, shrinks it and prints the result. It saves first, so that nothing is
 // lost if shrinking is interrupted.
-func (s *search) report(c *fuzz.Campaign, f *fuzz.Finding) error {
+func (s *search) report(c *campaign.Campaign, f *campaign.Finding) error {
 	if s.dir != nil {
 		if _, err := s.dir.saveFinding(&f.Case, f.Outcome.Property+"-whole"); err != nil {
 			return s.printUnsaved(f, f.Case.String(), err)
@@ -189,7 +191,7 @@ func (s *search) report(c *fuzz.Campaign, f *fuzz.Finding) error {
 	if c.Reported[f.Outcome.Property] > maxShrunk {
 		return nil
 	}
-	x := fuzz.NewShrinker(&f.Case, f.Outcome)
+	x := shrink.New(&f.Case, f.Outcome)
 	x.RequireBug = c.Bug != "" && !f.Outcome.IsCastawayBug()
 	x.Stop = func() bool { return x.Runs >= s.flags.shrinks || s.interrupted() }
 	x.Run()
@@ -212,7 +214,7 @@ func (s *search) report(c *fuzz.Campaign, f *fuzz.Finding) error {
 
 // reportUndecided says why a run is undecided and saves it, so that it can be checked with a larger
 // budget.
-func (s *search) reportUndecided(c *fuzz.Campaign, f *fuzz.Finding) error {
+func (s *search) reportUndecided(c *campaign.Campaign, f *campaign.Finding) error {
 	if c.Undecided > maxSaved || c.Bug != "" {
 		return nil
 	}
@@ -233,7 +235,7 @@ func (s *search) reportUndecided(c *fuzz.Campaign, f *fuzz.Finding) error {
 }
 
 // print prints a shrunk finding, unless the JSON summary will contain it.
-func (s *search) print(f *fuzz.Finding, t *reportedFinding, runs int) error {
+func (s *search) print(f *campaign.Finding, t *reportedFinding, runs int) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.reported = append(s.reported, *t)
@@ -260,7 +262,7 @@ func (s *search) print(f *fuzz.Finding, t *reportedFinding, runs int) error {
 }
 
 // printUnsaved prints a finding that can't be saved, to stderr if stdout fails too.
-func (s *search) printUnsaved(f *fuzz.Finding, scenario string, why error) error {
+func (s *search) printUnsaved(f *campaign.Finding, scenario string, why error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.progress.close()

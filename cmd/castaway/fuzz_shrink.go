@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/shrink"
 )
 
 // shrinkFlags holds the flags of castaway fuzz shrink.
@@ -53,14 +54,14 @@ func runShrink(cmd *cobra.Command, file string, flags *shrinkFlags) error {
 	endsItself.Store(true)
 	name := flags.target(file)
 	bar := newProgress(cmd.ErrOrStderr(), flags.quiet)
-	s := fuzz.NewShrinker(&c, o)
+	s := shrink.New(&c, o)
 	s.RequireBug = c.Bug != "" && fuzz.PassesWithoutBug(&c)
 	s.Stop = func() bool {
 		bar.status(fmt.Sprintf("%d lines after %d runs", s.Lines(), s.Runs))
 		return s.Runs >= flags.most || cmd.Context().Err() != nil
 	}
 	saved := time.Now()
-	s.Progress = func(s *fuzz.Shrinker) {
+	s.Progress = func(s *shrink.Shrinker) {
 		if name != "" && time.Since(saved) > time.Second {
 			saved = time.Now()
 			_ = writeWhole(name+".scenario", []byte(s.Best.Annotated())) // it is written again at the end, where an error is reported
@@ -104,7 +105,7 @@ func readBroken(file string, stdin io.Reader) (fuzz.Case, fuzz.Outcome, error) {
 }
 
 // writeShrunk prints the smallest scenario, and writes it to a file together with its page.
-func writeShrunk(cmd *cobra.Command, s *fuzz.Shrinker, name string) error {
+func writeShrunk(cmd *cobra.Command, s *shrink.Shrinker, name string) error {
 	text := s.Best.Annotated()
 	_, failed := io.WriteString(cmd.OutOrStdout(), text)
 	if failed != nil {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/replica"
@@ -81,9 +82,9 @@ func (fullOutput) Write([]byte) (int, error) { return 0, syscall.ENOSPC }
 // Several calls give each job as many runs as one call.
 func TestSplitRuns(t *testing.T) {
 	const jobs = 3
-	var parts, whole []*fuzz.Campaign
+	var parts, whole []*campaign.Campaign
 	for range jobs {
-		parts, whole = append(parts, &fuzz.Campaign{}), append(whole, &fuzz.Campaign{})
+		parts, whole = append(parts, &campaign.Campaign{}), append(whole, &campaign.Campaign{})
 	}
 	for _, runs := range []int{7, 1, 50, 2} {
 		for i, share := range splitRuns(runs, parts) {

@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
@@ -141,8 +142,8 @@ func checkRoundTrips(t rapid.TB, c *fuzz.Case, check func([]byte) (int, string))
 func TestRoundTripOfGeneratedRuns(t *testing.T) {
 	check := piped(t, "check", "--quiet")
 	rapid.Check(t, func(t *rapid.T) {
-		profile := rapid.SampledFrom(fuzz.Profiles).Draw(t, "profile")
-		c := fuzz.Draw(&profile, fuzz.NewSource(rapid.Uint64().Draw(t, "seed")))
+		profile := rapid.SampledFrom(generate.Profiles).Draw(t, "profile")
+		c := generate.Case(&profile, generate.NewSource(rapid.Uint64().Draw(t, "seed")))
 		c.Bug = rapid.SampledFrom([]string{"", "quorum-miscounted", "local-leader-read"}).Draw(t, "bug")
 		c.Length = raftsim.Time(rapid.IntRange(500, 3000).Draw(t, "milliseconds")) * raftsim.Millisecond
 		c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(s raftsim.Scheduled) bool { return s.At > c.Length })

@@ -23,7 +23,7 @@ type failure struct {
 
 // explain shrinks a run and runs the result once more, to see what happens in it.
 func explain(c *fuzz.Case, o fuzz.Outcome) *failure {
-	s := shrink(c, o)
+	s := shrinkCase(c, o)
 	f := &failure{outcome: s.Outcome, steps: strings.TrimPrefix(s.Best.Annotated(), "castaway 1\n")}
 	w, err := raftsim.New(s.Best.Config)
 	if err != nil {

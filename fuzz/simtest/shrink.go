@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/shrink"
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
@@ -25,19 +26,19 @@ func Shrink(config raftsim.Config, length raftsim.Time, fails func(*raftsim.Worl
 	if o.Property == "" {
 		return nil, errors.New("simtest: this run does not fail, so that there is nothing to shrink")
 	}
-	return &shrink(&c, o).Best, nil
+	return &shrinkCase(&c, o).Best, nil
 }
 
 // maxEvents bounds the events that are simulated to shrink one run. They take some seconds.
 const maxEvents = 4_000_000
 
-func shrink(c *fuzz.Case, o fuzz.Outcome) *fuzz.Shrinker {
+func shrinkCase(c *fuzz.Case, o fuzz.Outcome) *shrink.Shrinker {
 	x, judge := *c, c.Judge
 	x.Judge = func(w *raftsim.World) (string, string) {
 		defer func() { _ = recover() }() // a check may rely on something that is not in a smaller run
 		return judge(w)
 	}
-	s := fuzz.NewShrinker(&x, o)
+	s := shrink.New(&x, o)
 	s.Stop = func() bool { return s.Events >= maxEvents }
 	s.Run()
 	return s

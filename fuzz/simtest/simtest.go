@@ -23,6 +23,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raftsim"
 )
@@ -119,7 +120,7 @@ const (
 func (r *runner) newCase(seed uint64) fuzz.Case {
 	config := r.config(seed)
 	if len(config.Schedule) == 0 {
-		config.Schedule = fuzz.DrawFaults(&config, faultsFor, fuzz.NewSource(seed))
+		config.Schedule = generate.Faults(&config, faultsFor, generate.NewSource(seed))
 	}
 	last, length := raftsim.Time(0), raftsim.Time(0)
 	for _, s := range config.Schedule {

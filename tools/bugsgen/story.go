@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/shrink"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 )
@@ -22,7 +23,7 @@ type story struct {
 	// is the break.
 	about   [3]string
 	moments [3]raftsim.Time
-	cause   fuzz.Cause
+	cause   shrink.Cause
 	// replacesRule is false for bugs that replace options or a client.
 	replacesRule bool
 	// events of the run until the break.
@@ -99,8 +100,8 @@ func (s *story) run(scenario string) error {
 	if err != nil {
 		return err
 	}
-	s.cause, err = fuzz.Explain(&c)
-	if s.replacesRule = err == nil; err != nil && !errors.Is(err, fuzz.ErrNoRule) {
+	s.cause, err = shrink.Explain(&c)
+	if s.replacesRule = err == nil; err != nil && !errors.Is(err, shrink.ErrNoRule) {
 		return err
 	}
 	s.bug.Apply(&c.Config)

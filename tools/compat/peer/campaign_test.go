@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
+	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
@@ -16,16 +18,16 @@ var (
 // TestCampaigns makes the same campaigns on both cores, side by side: neither breaks
 // anything.
 func TestCampaigns(t *testing.T) {
-	for i := range fuzz.Profiles {
-		t.Run(fuzz.Profiles[i].Name, func(t *testing.T) {
-			t.Run("castaway", func(t *testing.T) { campaign(t, &fuzz.Profiles[i], nil) })
-			t.Run("etcd", func(t *testing.T) { campaign(t, &fuzz.Profiles[i], Options{}.Core()) })
+	for i := range generate.Profiles {
+		t.Run(generate.Profiles[i].Name, func(t *testing.T) {
+			t.Run("castaway", func(t *testing.T) { newCampaign(t, &generate.Profiles[i], nil) })
+			t.Run("etcd", func(t *testing.T) { newCampaign(t, &generate.Profiles[i], Options{}.Core()) })
 		})
 	}
 }
 
-func campaign(t *testing.T, p *fuzz.Profile, core *fuzz.Core) {
-	c := fuzz.Campaign{Profile: p, Core: core, Shard: fuzz.Shard{I: 0, N: 1}, Seed: *seed}
+func newCampaign(t *testing.T, p *generate.Profile, core *fuzz.Core) {
+	c := campaign.Campaign{Profile: p, Core: core, Shard: campaign.Shard{I: 0, N: 1}, Seed: *seed}
 	for range *runs {
 		if found := step(t, &c); found != nil {
 			t.Errorf("run %d: %+v in\n%s", found.Run, found.Outcome, found.Case.Annotated())
@@ -34,7 +36,7 @@ func campaign(t *testing.T, p *fuzz.Profile, core *fuzz.Core) {
 	t.Logf("%d runs, %d s simulated, %d undecided, %d features", c.Runs, c.Simulated/raftsim.Second, c.Undecided, c.Coverage.Size())
 }
 
-func step(t *testing.T, c *fuzz.Campaign) *fuzz.Finding {
+func step(t *testing.T, c *campaign.Campaign) *campaign.Finding {
 	t.Helper()
 	found, err := c.Step()
 	if err != nil {
@@ -45,11 +47,11 @@ func step(t *testing.T, c *fuzz.Campaign) *fuzz.Finding {
 
 // Chance comes from the world alone: a run is the same every time.
 func TestDeterminism(t *testing.T) {
-	everything, _ := fuzz.FindProfile("everything")
+	everything, _ := generate.FindProfile("everything")
 	for seed := range uint64(20) {
 		var hashes [2]uint64
 		for k := range hashes {
-			c := fuzz.Draw(&everything, fuzz.NewSource(seed))
+			c := generate.Case(&everything, generate.NewSource(seed))
 			Options{}.Core().Apply(&c)
 			o, err := fuzz.Run(&c, nil)
 			if err != nil {
@@ -75,8 +77,8 @@ func TestEnemies(t *testing.T) {
 		{"eager", "elections", Options{Eager: true}, 400},
 	} {
 		t.Run(x.name, func(t *testing.T) {
-			p, _ := fuzz.FindProfile(x.profile)
-			c := fuzz.Campaign{Profile: &p, Core: x.options.Core(), Shard: fuzz.Shard{I: 0, N: 1}}
+			p, _ := generate.FindProfile(x.profile)
+			c := campaign.Campaign{Profile: &p, Core: x.options.Core(), Shard: campaign.Shard{I: 0, N: 1}}
 			for c.Runs < x.within {
 				if found := step(t, &c); found != nil {
 					t.Logf("run %d: %s: %s", found.Run, found.Outcome.Property, found.Outcome.Detail)

@@ -1,6 +1,6 @@
 // Package peer makes etcd's Raft core, go.etcd.io/raft, the core of our replicas: so our
 // world, its faults, clients and judges are the same for both cores. Options.Restore goes
-// into raftsim.Config.Core, Options.Core into fuzz.Campaign.Core.
+// into raftsim.Config.Core, Options.Core into campaign.Campaign.Core.
 //
 //	raft.Input ─► RawNode ─► Ready ─► MsgStorageAppend ─► writes ─► disk ─► Written
 //	                           │                          answers to self ◄────┤

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"iter"
 
-	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
+	"github.com/castaway-kv/castaway/fuzz/generate"
+	"github.com/castaway-kv/castaway/fuzz/shrink"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 )
 
@@ -15,9 +17,9 @@ const maxRuns = 50
 // such run. It makes the same runs in every browser.
 type search struct {
 	bug      bugs.Bug
-	campaign fuzz.Campaign
+	campaign campaign.Campaign
 	// shrinker minimises the failing run; nil until one is found.
-	shrinker *fuzz.Shrinker
+	shrinker *shrink.Shrinker
 	next     func() (struct{}, bool)
 	stop     func()
 	scenario string
@@ -53,11 +55,11 @@ func newSearch(bug string) (*search, error) {
 	if !ok {
 		return nil, fmt.Errorf("there is no bug %q", shorten(bug, 40))
 	}
-	profile, ok := fuzz.FindProfile("everything")
+	profile, ok := generate.FindProfile("everything")
 	if !ok {
 		panic("session: fuzz has no profile named everything")
 	}
-	return &search{bug: b, campaign: fuzz.Campaign{Profile: &profile, Bug: bug, Shard: fuzz.Shard{N: 1}}}, nil
+	return &search{bug: b, campaign: campaign.Campaign{Profile: &profile, Bug: bug, Shard: campaign.Shard{N: 1}}}, nil
 }
 
 // run makes one run.
@@ -66,7 +68,7 @@ func (s *search) run() error {
 	if err != nil || found == nil || !found.Outcome.IsCastawayBug() && !found.Shows(&s.bug) {
 		return err
 	}
-	s.shrinker = fuzz.NewShrinker(&found.Case, found.Outcome)
+	s.shrinker = shrink.New(&found.Case, found.Outcome)
 	s.shrinker.RequireBug = !found.Outcome.IsCastawayBug()
 	s.next, s.stop = iter.Pull(func(yield func(struct{}) bool) {
 		stopped := false

@@ -1,0 +1,143 @@
+package campaign
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+// Saved is the state of a campaign. A campaign that is restored from it makes the same runs as
+// one that never stopped.
+type Saved struct {
+	Profile   string         `json:"profile"`
+	Bug       string         `json:"bug,omitempty"`
+	Seed      uint64         `json:"seed"`
+	Shard     int            `json:"shard"`
+	Shards    int            `json:"shards"`
+	Runs      int            `json:"runs"`
+	Simulated raftsim.Time   `json:"simulated_ns"`
+	Undecided int            `json:"undecided"`
+	Broken    map[string]int `json:"broken"`
+	Reported  map[string]int `json:"told,omitempty"`
+	Features  int            `json:"features"`
+	// CrossChecks counts the runs that porcupine checked.
+	CrossChecks CrossChecks `json:"cross_checks"`
+	// Corpus lists the runs of the corpus in order, because the next runs are derived from
+	// them.
+	Corpus []SavedRun `json:"corpus"`
+	// Coverage is the bitmap of features, in base64.
+	Coverage string `json:"coverage"`
+}
+
+// SavedRun identifies a run of the corpus.
+type SavedRun struct {
+	Digest string `json:"digest"`
+	// Coverage lists its features: the gaps between their numbers as varints, in base64.
+	Coverage string `json:"shown"`
+}
+
+// Save returns the state of the campaign.
+func (c *Campaign) Save() Saved {
+	s := Saved{
+		Profile: c.Profile.Name, Bug: c.Bug, Seed: c.Seed, Shard: c.Shard.I, Shards: c.Shard.N, Runs: c.Runs,
+		Simulated: c.Simulated, Undecided: c.Undecided, Broken: maps.Clone(c.Broken), Reported: maps.Clone(c.Reported),
+		Features: c.Coverage.Size(), Coverage: c.Coverage.EncodeBitmap(), CrossChecks: c.CrossChecks,
+	}
+	for i := range c.Corpus {
+		s.Corpus = append(s.Corpus, c.Corpus[i].Saved)
+	}
+	return s
+}
+
+// Matches reports whether s was saved by a campaign with the same profile, bug, seed and shard
+// as c.
+func (s *Saved) Matches(c *Campaign) bool {
+	return s.Profile == c.Profile.Name && s.Bug == c.Bug && s.Seed == c.Seed && s.Shard == c.Shard.I && s.Shards == c.Shard.N
+}
+
+// Validate returns an error if s is not a valid state of a campaign.
+func (s *Saved) Validate() error {
+	if s.Runs < 0 || s.Shard < 0 || s.Shard >= s.Shards {
+		return fmt.Errorf("fuzz: %d runs of shard %d of %d", s.Runs, s.Shard, s.Shards)
+	}
+	for _, run := range s.Corpus {
+		if err := new(fuzz.Coverage).DecodeSparse(run.Coverage); err != nil {
+			return err
+		}
+		if !fuzz.IsDigest(run.Digest) {
+			return fmt.Errorf("fuzz: invalid digest %q in the corpus", run.Digest)
+		}
+	}
+	return new(fuzz.Coverage).DecodeBitmap(s.Coverage)
+}
+
+// Restore continues the campaign from a saved state. It calls read to load each run of the
+// corpus by its digest; read may return nil to leave a run out.
+func (c *Campaign) Restore(s *Saved, read func(digest string) (*fuzz.Case, error)) error {
+	var seen fuzz.Coverage
+	if err := seen.DecodeBitmap(s.Coverage); err != nil {
+		return err
+	}
+	kept := make([]CorpusRun, 0, len(s.Corpus))
+	for _, run := range s.Corpus {
+		x, err := read(run.Digest)
+		if err != nil {
+			return err
+		}
+		if x == nil {
+			continue
+		}
+		k := CorpusRun{Case: *x, Saved: run}
+		if err := k.Coverage.DecodeSparse(run.Coverage); err != nil {
+			return err
+		}
+		kept = append(kept, k)
+	}
+	c.Corpus, c.Coverage = kept, fuzz.Coverage{}
+	c.Coverage.Add(&seen)
+	c.CrossChecks = s.CrossChecks
+	c.Runs, c.Simulated, c.Undecided, c.Broken, c.Reported = s.Runs, s.Simulated, s.Undecided, maps.Clone(s.Broken), maps.Clone(s.Reported)
+	return nil
+}
+
+// Total is the sum of several campaigns.
+type Total struct {
+	Campaigns int            `json:"campaigns"`
+	Runs      int            `json:"runs"`
+	Simulated int64          `json:"simulated_seconds"`
+	Undecided int            `json:"undecided"`
+	Features  int            `json:"features"`
+	Broken    map[string]int `json:"broken"`
+	// CrossChecks counts the runs that porcupine checked.
+	CrossChecks CrossChecks `json:"cross_checks"`
+
+	seen fuzz.Coverage
+}
+
+// Add adds a campaign.
+func (t *Total) Add(s *Saved) error {
+	var seen fuzz.Coverage
+	if err := seen.DecodeBitmap(s.Coverage); err != nil {
+		return err
+	}
+	t.Campaigns++
+	t.Runs += s.Runs
+	t.Simulated += int64(s.Simulated / raftsim.Second)
+	t.Undecided += s.Undecided
+	t.CrossChecks.add(s.CrossChecks)
+	t.seen.Add(&seen)
+	t.Features = t.seen.Size()
+	if t.Broken == nil {
+		t.Broken = map[string]int{}
+	}
+	for _, property := range slices.Sorted(maps.Keys(s.Broken)) {
+		t.Broken[property] += s.Broken[property]
+	}
+	return nil
+}
+
+// Properties returns the properties that broke, sorted.
+func (t *Total) Properties() []string { return slices.Sorted(maps.Keys(t.Broken)) }

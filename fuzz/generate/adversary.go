@@ -1,0 +1,203 @@
+package generate
+
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+// adversary observes a run and injects faults at critical moments: when a vote is granted but
+// not yet on disk, or when a leader has sent an entry to only half of the others. It adds its
+// faults to the run's schedule, so that the same run can be repeated without it.
+type adversary struct {
+	draw Source
+	w    *raftsim.World
+	// core is the members' consensus core, nil for our own.
+	core *fuzz.Core
+	// until is when all faults end. The adversary does nothing from then on.
+	until     raftsim.Time
+	sequences []sequence
+	// awaited counts, for each kind of event, the sequences that wait for one.
+	awaited [256]int
+	// terms holds the highest term that was observed at each member.
+	terms [raftsim.MaxIDs + 1]raft.Term
+	// checked is when expired sequences were last restarted.
+	checked raftsim.Time
+	// newest is the member that was added last.
+	newest raft.ID
+	// founders is the number of initial members, which is also their highest ID.
+	founders raft.ID
+	// written counts the values that the adversary had clients write.
+	written int
+	// canRemove reports whether members may be removed.
+	canRemove bool
+}
+
+// maxFaults bounds the number of actions in one run's schedule.
+const maxFaults = 150
+
+// checkEvery is how often the adversary looks for expired sequences.
+const checkEvery = 20 * ms
+
+// Adversary generates the adversary of one run. For one run in six it returns nil.
+//
+// If fresh is not nil, it must be a result of Case. Adversary may then remove its faults and change its cluster to suit
+// the attack. The adversary keeps using the random source during the run.
+func Adversary(p *Profile, core *fuzz.Core, draw Source, fresh *fuzz.Case) fuzz.Observer {
+	if draw("adversary", 6) == 0 {
+		return nil
+	}
+	var setup *fuzz.Case
+	if fresh != nil && draw("alone", 4) > 0 {
+		setup = fresh
+		setup.Config.Schedule = setup.Config.Schedule[len(setup.Config.Schedule)-1:]
+	}
+	return &adversary{draw: draw, core: core, sequences: drawSequences(p, draw, setup)}
+}
+
+// Attach makes the adversary observe a run from its beginning.
+func (a *adversary) Attach(w *raftsim.World) {
+	c := w.Config()
+	a.w, a.newest, a.founders, a.canRemove = w, raft.ID(c.Members), raft.ID(c.Members), c.Options.Stickiness
+	for _, s := range c.Schedule {
+		switch x := s.Action.(type) {
+		case raftsim.Settle:
+			a.until = s.At
+		case raftsim.Reconfigure:
+			for _, t := range x.Newcomers() {
+				a.newest = max(a.newest, raft.ID(t))
+			}
+		}
+	}
+	for i := range a.sequences {
+		a.await(&a.sequences[i], 1)
+	}
+}
+
+// await adds n to the number of sequences that wait for the event of s's next step.
+func (a *adversary) await(s *sequence, n int) {
+	if s.next == len(s.steps) {
+		return
+	}
+	step := &s.steps[s.next]
+	a.awaited[step.when.kind] += n
+	if step.meanwhile != nil {
+		a.awaited[step.meanwhile.when.kind] += n
+	}
+}
+
+// Observe processes one event of the run.
+func (a *adversary) Observe(e *raftsim.Event) {
+	if e.Time > a.checked+checkEvery {
+		a.checked = e.Time
+		a.restartExpired()
+	}
+	if a.awaited[e.Kind] > 0 && e.Time < a.until {
+		for i := range a.sequences {
+			a.advance(&a.sequences[i], e)
+		}
+	}
+	if e.Kind == raftsim.RoleChanged {
+		a.terms[e.Member] = max(a.terms[e.Member], e.Term)
+	}
+}
+
+// restartExpired restarts the sequences whose next step has waited too long.
+func (a *adversary) restartExpired() {
+	for i := range a.sequences {
+		if s := &a.sequences[i]; s.timeout > 0 && s.next > 0 && s.next < len(s.steps) && a.checked > s.advanced+s.timeout {
+			a.await(s, -1)
+			s.next, s.skipped, s.bindings.held = 0, 0, nil
+			a.await(s, 1)
+		}
+	}
+}
+
+// advance runs the sequence's next step if e triggers it.
+func (a *adversary) advance(s *sequence, e *raftsim.Event) {
+	if s.next == len(s.steps) {
+		return
+	}
+	step := &s.steps[s.next]
+	if x := step.meanwhile; x != nil {
+		if _, _, ok := a.matches(x, s, e); ok {
+			s.bindings.message = e.N
+			a.inject(x, s, e)
+		}
+	}
+	member, peer, ok := a.matches(step, s, e)
+	if !ok {
+		return
+	}
+	if s.skipped < step.skip {
+		s.skipped++
+		return
+	}
+	a.await(s, -1)
+	s.bindings.bind(member, peer, s.next == 0)
+	s.bindings.message, s.bindings.client, s.bindings.term = e.N, e.Client, e.Term
+	a.inject(step, s, e)
+	s.skipped, s.advanced = 0, e.Time
+	if s.next++; s.next == len(s.steps) && s.repeats > 0 {
+		s.repeats--
+		s.next = 0
+	}
+	a.await(s, 1)
+}
+
+// matches reports whether e triggers a step, and which members e is about.
+func (a *adversary) matches(step *step, s *sequence, e *raftsim.Event) (member, peer raft.ID, ok bool) {
+	if step.when.kind != e.Kind || step.sameTerm && e.Term != s.bindings.term {
+		return 0, 0, false
+	}
+	member, peer, ok = step.when.match(a, e)
+	return member, peer, ok && step.member.matches(&s.bindings, member, peer)
+}
+
+// inject runs the injections of a step.
+func (a *adversary) inject(step *step, s *sequence, e *raftsim.Event) {
+	at := e.Time + 1 + a.duration(step.within)
+	for _, do := range step.do {
+		do(a, &s.bindings, at)
+	}
+}
+
+// plan adds an action to the run's schedule, unless all faults have ended by then.
+func (a *adversary) plan(at raftsim.Time, action raftsim.Action) {
+	if at < a.until && len(a.w.Config().Schedule) < maxFaults && a.core.Allows(action) {
+		_ = a.w.Plan(raftsim.Scheduled{At: max(at, a.w.Now()+1), Action: action}) // invalid actions are left out
+	}
+}
+
+// duration draws a duration of up to limit. Short ones are as likely as long ones.
+func (a *adversary) duration(limit raftsim.Time) raftsim.Time {
+	if limit < raftsim.Microsecond {
+		return 0
+	}
+	limit >>= a.draw("magnitude", 6)
+	return raftsim.Time(a.draw("span", int(limit/raftsim.Microsecond)+1)) * raftsim.Microsecond
+}
+
+// others returns all members except those given.
+func (a *adversary) others(but ...raft.ID) []raft.ID {
+	return slices.DeleteFunc(a.w.MemberIDs(), func(id raft.ID) bool { return slices.Contains(but, id) })
+}
+
+// pick draws one member of a list, or returns 0 if it is empty.
+func (a *adversary) pick(list []raft.ID) raft.ID {
+	if len(list) == 0 {
+		return 0
+	}
+	return list[a.draw("who", len(list))]
+}
+
+// shuffled shuffles a list in place and returns it.
+func (a *adversary) shuffled(list []raft.ID) []raft.ID {
+	for i := len(list) - 1; i > 0; i-- {
+		k := a.draw("shuffled", i+1)
+		list[i], list[k] = list[k], list[i]
+	}
+	return list
+}

@@ -1,0 +1,24 @@
+package generate
+
+import (
+	"testing"
+
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+// An adversary injects nothing after the end of all faults.
+func TestAdversaryEnds(t *testing.T) {
+	for seed := range uint64(100) {
+		draw := NewSource(seed)
+		x := Case(&Profiles[len(Profiles)-1], draw)
+		a := &adversary{draw: draw, sequences: drawSequences(&Profiles[len(Profiles)-1], draw, nil)}
+		if _, err := fuzz.RunWith(&x, fuzz.Options{Observer: a}); err != nil {
+			t.Fatal(err)
+		}
+		last := x.Config.Schedule[len(x.Config.Schedule)-1]
+		if _, ok := last.Action.(raftsim.Settle); !ok {
+			t.Fatalf("seed %d: the last action is %v", seed, last.Action)
+		}
+	}
+}

@@ -1,0 +1,65 @@
+package generate
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/bugs"
+)
+
+// A follower, which checks a run while it is made, doubts every run that the judge finds
+// broken at its end, and no run without a bug.
+func TestFollower(t *testing.T) {
+	for _, p := range Profiles {
+		for seed := range uint64(100) {
+			c := Case(&p, NewSource(seed))
+			if doubt, broken := followed(t, &c); doubt != "" || broken != "" {
+				t.Errorf("%s, seed %d: the follower doubts %q, the judge says %q", p.Name, seed, doubt, broken)
+			}
+		}
+	}
+	for _, b := range bugs.All() {
+		for seed := range uint64(12) {
+			c := Case(&Profiles[seed%uint64(len(Profiles))], NewSource(seed))
+			c.Bug = b.Name
+			if doubt, broken := followed(t, &c); doubt == "" && broken != "" {
+				t.Errorf("%s, seed %d: the follower has no doubt, and the judge says %q", b.Name, seed, broken)
+			}
+		}
+	}
+}
+
+// followed runs a case while a follower checks it now and then. It returns the follower's doubt
+// and the judge's reason, "" if they have none.
+func followed(t *testing.T, c *fuzz.Case) (doubt, broken string) {
+	t.Helper()
+	w, err := raftsim.New(c.WithBugApplied().Config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := raftsim.NewFollower()
+	settled := func(e raftsim.Event) bool { return e.Kind == raftsim.Settled }
+	for next, ok := w.Next(); ok && next <= c.Length && !slices.ContainsFunc(w.Events(), settled); next, ok = w.Next() {
+		w.Step()
+		if w.Count()%1000 == 0 {
+			f.Follow(w, w.Stamps())
+		}
+	}
+	f.Follow(w, w.Stamps())
+	whole := w.Invariants()
+	for i, x := range f.Invariants() {
+		if x.Result != whole[i].Result || x.Reason != whole[i].Reason {
+			t.Errorf("the follower finds %v, and at the end it is %v", x.Property, whole[i])
+		}
+	}
+	v := w.JudgeUntil(w.Stamps()+1, linearize.Options{})
+	if v.Store.Result != linearize.Linearizable || linearize.FirstBroken(v.Beyond) != nil {
+		v.Broken = nil
+		broken = v.Reason()
+	}
+	_, doubt = f.Doubt()
+	return doubt, broken
+}

@@ -1,0 +1,48 @@
+package generate
+
+import (
+	"fmt"
+	"reflect"
+	"testing"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+// Every message of the simulator's runs can cross a real network: it comes back from its encoding
+// as it was.
+func TestMessagesCanBeEncoded(t *testing.T) {
+	kinds := map[string]int{}
+	for i := range Profiles {
+		for seed := range uint64(8) {
+			c := Case(&Profiles[i], NewSource(seed))
+			// Few runs draw a transfer of the leadership, which has a message of its own.
+			transfer := raftsim.Transfer{To: raftsim.Target(c.Config.Members)}
+			c.Config.Schedule = append(c.Config.Schedule, raftsim.Scheduled{At: raftsim.Second, Action: transfer})
+			w, err := raftsim.New(c.Config)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for next, ok := w.Next(); ok && next <= c.Length; next, ok = w.Next() {
+				w.Step()
+				for _, e := range w.Events() {
+					if e.Kind == raftsim.MessageDelivered {
+						kinds[fmt.Sprintf("%T", e.Message)]++
+						crosses(t, e.Peer, e.Member, e.Message)
+					}
+				}
+			}
+		}
+	}
+	if len(kinds) < 12 {
+		t.Errorf("only these kinds of messages were sent: %v", kinds)
+	}
+}
+
+func crosses(t *testing.T, from, to raft.ID, m raft.Message) {
+	t.Helper()
+	in, err := raft.DecodeMessage(raft.AppendMessage(nil, from, to, m), to)
+	if want := (raft.Receive{From: from, Message: m}); err != nil || !reflect.DeepEqual(in, want) {
+		t.Fatalf("%+v becomes %+v, %v", m, in.Message, err)
+	}
+}

@@ -1,0 +1,87 @@
+package shrink
+
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/minimize"
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+const (
+	// maxPins is how many random choices may be pinned one by one instead of using a seed.
+	maxPins = 4
+	// maxChoices is the number of random choices above which benign does not search for those
+	// that matter.
+	maxChoices = 20_000
+)
+
+// benign makes all random choices harmless, except for a few if necessary.
+func (s *Shrinker) benign() {
+	if s.Best.Config.Benign || s.property == "Liveness" && !s.RequireBug {
+		return // with equal time-outs there may never be a leader
+	}
+	if s.attempt(func(c *fuzz.Case) { c.Config.Benign = true }) {
+		return
+	}
+	if !s.holdsForAllRequests() {
+		return // workloads remain, and make too many choices
+	}
+	kept := *s
+	all := recordChoices(&s.Best)
+	if len(all) > maxChoices || !s.attempt(func(c *fuzz.Case) { c.Config.Benign, c.Config.Choices = true, all }) {
+		return
+	}
+	s.fewerPins()
+	if len(s.Best.Config.Choices) <= 3*maxPins {
+		s.repeat()
+	}
+	if len(s.Best.Config.Choices) > maxPins || s.Lines() > kept.Lines()+2 {
+		s.Best, s.Outcome = kept.Best, kept.Outcome
+	}
+}
+
+// fewerPins removes pinned choices that are not needed.
+func (s *Shrinker) fewerPins() {
+	minimize.List(s.Best.Config.Choices, func(list []raftsim.Choice) bool {
+		return s.attempt(func(c *fuzz.Case) { c.Config.Choices = slices.Clone(list) })
+	})
+}
+
+// roundPins rounds the values of pinned choices.
+func (s *Shrinker) roundPins() {
+	for i := range s.Best.Config.Choices {
+		value := s.Best.Config.Choices[i].Value
+		for unit := highestUnit(value); unit > 1; unit /= 10 {
+			down := value / unit * unit
+			if down == value || s.attempt(func(c *fuzz.Case) { c.Config.Choices[i].Value = down }) ||
+				s.attempt(func(c *fuzz.Case) { c.Config.Choices[i].Value = down + unit }) {
+				break
+			}
+		}
+	}
+}
+
+// highestUnit returns the largest power of ten that is not above n.
+func highestUnit(n uint64) uint64 {
+	unit := uint64(1)
+	for n >= 10*unit {
+		unit *= 10
+	}
+	return unit
+}
+
+// recordChoices returns all random choices of the run that are not harmless ones.
+func recordChoices(c *fuzz.Case) []raftsim.Choice {
+	x := c.Clone()
+	seen := map[raftsim.Key]bool{}
+	var list []raftsim.Choice
+	x.Config.Chosen = func(choice raftsim.Choice) {
+		if !seen[choice.Key] {
+			seen[choice.Key] = true
+			list = append(list, choice)
+		}
+	}
+	_, _ = fuzz.Run(&x, nil) // it ran without an error before
+	return list
+}

@@ -1,0 +1,253 @@
+package shrink
+
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/minimize"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/workload"
+)
+
+func (s *Shrinker) fewerClients() {
+	minimize.List(s.Best.Config.Clients, func(list []raftsim.Client) bool {
+		return s.try(func(c *fuzz.Case) {
+			c.Config.Clients = slices.Clone(list)
+			dropInvalidActions(c)
+		})
+	})
+}
+
+// simpleClients resets the settings of clients to their defaults, and replaces their workloads
+// by simpler ones.
+func (s *Shrinker) simpleClients() {
+	changes := simplerSettings
+	if !s.own {
+		changes = slices.Concat(simplerSettings, simplerWorkloads)
+	}
+	for i := range s.Best.Config.Clients {
+		for _, simple := range changes {
+			change := func(c *fuzz.Case) { simple(&c.Config.Clients[i]) }
+			if s.makesShorter(change) {
+				s.try(change)
+			}
+		}
+	}
+}
+
+var simplerSettings = []func(*raftsim.Client){
+	func(x *raftsim.Client) { x.Retries = 0 },
+	func(x *raftsim.Client) { x.Entry = 0 },
+	func(x *raftsim.Client) { x.Timeout = raftsim.Second },
+	func(x *raftsim.Client) {
+		if x.Workload != nil {
+			x.Think = raftsim.Range{Min: 20 * ms, Max: 80 * ms}
+		}
+	},
+	func(x *raftsim.Client) {
+		if x.Watch != nil {
+			x.Think = raftsim.Range{}
+		}
+	},
+	func(x *raftsim.Client) {
+		if x.Watch != nil {
+			x.Watch.Window, x.Watch.Progress, x.Watch.PrevKV, x.Watch.RequireLeader = 0, false, false, false
+		}
+	},
+}
+
+var simplerWorkloads = []func(*raftsim.Client){
+	func(x *raftsim.Client) {
+		if usual := usualWorkload(x.Workload); usual != nil {
+			x.Workload = usual
+		}
+	},
+	func(x *raftsim.Client) {
+		if x.Workload != nil {
+			x.Workload = &workload.CASCounter{Key: "n"}
+		}
+	},
+	func(x *raftsim.Client) {
+		if x.Workload != nil {
+			x.Workload = &workload.Register{Prefix: "k", Keys: 1, Writes: raftsim.Always / 2}
+		}
+	},
+}
+
+// usualWorkload returns a workload of the same kind with the default settings of a scenario,
+// nil if there is none.
+func usualWorkload(w raftsim.Workload) raftsim.Workload {
+	words := ""
+	switch w := w.(type) {
+	case *workload.Bank:
+		words = "bank " + kv.Quote(w.Prefix)
+	case *workload.Lock:
+		words = "lock " + kv.Quote(w.Key) + " " + kv.Quote(w.Resource)
+		if w.Fenced {
+			words = "fenced-" + words
+		}
+	case *workload.Election:
+		words = "election " + kv.Quote(w.Prefix)
+	case *workload.Lease:
+		words = "lease " + kv.Quote(w.Prefix)
+	case *workload.Mixed:
+		words = "mixed " + kv.Quote(w.Prefix)
+	case *workload.Register:
+		words = "register " + kv.Quote(w.Prefix)
+	default:
+		return nil
+	}
+	c, err := fuzz.Parse("castaway 1\nclient x " + words + "\nrun 1s\n")
+	if err != nil {
+		return nil
+	}
+	return c.Config.Clients[0].Workload
+}
+
+// shortNames names the clients A, B, C and so on.
+func (s *Shrinker) shortNames() {
+	if s.own {
+		return // requests and checks may contain the names
+	}
+	s.attempt(func(c *fuzz.Case) {
+		next := 'A'
+		for i := range c.Config.Clients {
+			if x := &c.Config.Clients[i]; !x.Manual && next <= 'Z' {
+				old := x.Name
+				x.Name = string(next)
+				renameClient(c, old, x.Name)
+				next++
+			}
+		}
+	})
+}
+
+// renameClient updates the actions that name a client.
+func renameClient(c *fuzz.Case, old, name string) {
+	for i := range c.Config.Schedule {
+		if pause, ok := c.Config.Schedule[i].Action.(raftsim.PauseClient); ok && pause.Client == old {
+			c.Config.Schedule[i].Action = raftsim.PauseClient{Client: name, For: pause.For}
+		}
+	}
+}
+
+// maxOperations is how many single requests may replace a client's workload. A workload of the
+// user's own explains less than its requests do, so that more of them may replace it.
+const (
+	maxOperations    = 2
+	maxOwnOperations = 12
+)
+
+// holdsForAllRequests reports whether the property must hold whatever clients ask. A judge of the
+// user's own may rely on what their workloads never do, such as to release a lock that they do not
+// hold.
+func (s *Shrinker) holdsForAllRequests() bool {
+	return s.Best.Judge == nil || s.property == fuzz.Linearizability || slices.Contains(raftsim.Properties(), s.property)
+}
+
+// operations replaces a client's workload by the few of its requests that matter.
+func (s *Shrinker) operations() {
+	if !s.holdsForAllRequests() {
+		return
+	}
+	limit, replace := maxOperations, replaceClient
+	if s.own {
+		limit, replace = maxOwnOperations, replaceWorkload
+	}
+	for i := 0; i < len(s.Best.Config.Clients); i++ {
+		if s.Best.Config.Clients[i].Workload == nil {
+			continue
+		}
+		kept := *s
+		requests := recordRequests(&s.Best, i)
+		if len(requests) > 200 || !s.attempt(func(c *fuzz.Case) { replace(c, i, requests) }) {
+			continue
+		}
+		minimize.List(requests, func(list []raftsim.Scheduled) bool {
+			return s.attempt(func(c *fuzz.Case) {
+				*c = kept.Best.Clone()
+				replace(c, i, list)
+			})
+		})
+		if len(s.Best.Config.Schedule) > len(kept.Best.Config.Schedule)+limit {
+			s.Best, s.Outcome = kept.Best, kept.Outcome
+			continue
+		}
+		if !s.own {
+			s.simpleRequests()
+			i-- // the client is gone
+		}
+	}
+}
+
+// recordRequests returns the requests that a client makes in the run, with their times.
+func recordRequests(c *fuzz.Case, client int) (list []raftsim.Scheduled) {
+	w := c.Replay(func(w *raftsim.World) { w.RunUntil(c.Length) })
+	if w == nil {
+		return nil
+	}
+	for i := range w.Ops() {
+		op := w.Op(i)
+		if op.Client == client {
+			list = append(list, raftsim.Scheduled{
+				At: op.Called, Action: raftsim.Invoke{Client: op.Name, Member: raftsim.Target(op.Member), Request: op.Request},
+			})
+		}
+	}
+	return list
+}
+
+// replaceWorkload makes a client send the given requests instead of those of its workload.
+func replaceWorkload(c *fuzz.Case, client int, requests []raftsim.Scheduled) {
+	x := &c.Config.Clients[client]
+	x.Workload, x.Manual, x.Think = nil, true, raftsim.Range{}
+	addActions(c, requests)
+}
+
+// replaceClient replaces a client by requests of the console's client.
+func replaceClient(c *fuzz.Case, client int, requests []raftsim.Scheduled) {
+	name := c.Config.Clients[client].Name
+	c.Config.Clients = slices.Delete(c.Config.Clients, client, client+1)
+	if !slices.ContainsFunc(c.Config.Clients, func(x raftsim.Client) bool { return x.Name == scenario.You }) {
+		c.Config.Clients = append(c.Config.Clients, raftsim.Client{Name: scenario.You, Manual: true, Timeout: raftsim.Second})
+	}
+	c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(x raftsim.Scheduled) bool {
+		pause, ok := x.Action.(raftsim.PauseClient)
+		return ok && pause.Client == name
+	})
+	requests = slices.Clone(requests)
+	for i := range requests {
+		invoke := requests[i].Action.(raftsim.Invoke)
+		invoke.Client = scenario.You
+		requests[i].Action = invoke
+	}
+	addActions(c, requests)
+}
+
+// addActions adds actions to the schedule.
+func addActions(c *fuzz.Case, list []raftsim.Scheduled) {
+	c.Config.Schedule = append(c.Config.Schedule, list...)
+	fuzz.SortByTime(c.Config.Schedule)
+}
+
+// simpleRequests replaces requests by shorter ones.
+func (s *Shrinker) simpleRequests() {
+	for i := range s.Best.Config.Schedule {
+		a, ok := s.Best.Config.Schedule[i].Action.(raftsim.Invoke)
+		if !ok {
+			continue
+		}
+		for _, simple := range []kv.Request{kv.PutRequest{Key: "x", Value: "1"}, kv.RangeRequest{Span: kv.Span{Key: "x"}}} {
+			for _, member := range []raftsim.Target{raftsim.TheLeader, a.Member} {
+				change := func(c *fuzz.Case) {
+					c.Config.Schedule[i].Action = raftsim.Invoke{Client: a.Client, Member: member, Request: simple}
+				}
+				if s.makesShorter(change) && s.attempt(change) {
+					break
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,208 @@
+package shrink
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+// fewerMembers removes members, the last one first.
+func (s *Shrinker) fewerMembers() {
+	for s.Best.Config.Members > 1 {
+		fewer := false
+		for m := s.Best.Config.Members; m > 0 && !fewer; m-- {
+			fewer = s.try(func(c *fuzz.Case) { removeMember(c, raftsim.Target(m)) })
+		}
+		if !fewer {
+			return
+		}
+	}
+}
+
+// removeMember removes a member and renumbers those after it.
+func removeMember(c *fuzz.Case, m raftsim.Target) {
+	c.Config.Members--
+	rename := func(t raftsim.Target) (raftsim.Target, bool) {
+		if t > m {
+			t--
+		}
+		return t, t != m || int(m) <= c.Config.Members
+	}
+	dropActionsOf(c, m)
+	for i := range c.Config.Schedule {
+		c.Config.Schedule[i].Action = raftsim.Retarget(c.Config.Schedule[i].Action, func(t raftsim.Target) raftsim.Target {
+			t, _ = rename(t)
+			return t
+		})
+	}
+	for i := range c.Config.Clients {
+		if x := &c.Config.Clients[i]; x.Entry == m {
+			x.Entry = 0
+		} else {
+			x.Entry, _ = rename(x.Entry)
+		}
+	}
+	dropInvalidActions(c)
+}
+
+// dropActionsOf removes the actions that name a member.
+func dropActionsOf(c *fuzz.Case, m raftsim.Target) {
+	c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(x raftsim.Scheduled) bool {
+		named := false
+		raftsim.Retarget(x.Action, func(t raftsim.Target) raftsim.Target {
+			named = named || t == m
+			return t
+		})
+		return named
+	})
+}
+
+// dropInvalidActions removes the actions that refer to missing members and clients.
+func dropInvalidActions(c *fuzz.Case) {
+	for i := range c.Config.Clients {
+		if x := &c.Config.Clients[i]; int(x.Entry) > c.Config.Members {
+			x.Entry = 0
+		}
+	}
+	all := c.Config.Schedule
+	c.Config.Schedule = slices.DeleteFunc(slices.Clone(all), func(x raftsim.Scheduled) bool {
+		alone := c.Config
+		alone.Schedule = append(joins(all), x)
+		return alone.Validate() != nil
+	})
+}
+
+// joins returns the actions that add members.
+func joins(list []raftsim.Scheduled) (adding []raftsim.Scheduled) {
+	for _, x := range list {
+		if r, ok := x.Action.(raftsim.Reconfigure); ok && len(r.Newcomers()) > 0 {
+			adding = append(adding, raftsim.Scheduled{Action: raftsim.Reconfigure{Add: r.Newcomers()}})
+		}
+	}
+	return adding
+}
+
+// defaultSettings resets one setting after the other to its default or to a rounder value.
+func (s *Shrinker) defaultSettings() {
+	usual := raftsim.Default(3)
+	for _, plain := range []func(*raftsim.Config){
+		func(c *raftsim.Config) { c.Options = raft.EtcdOptions() },
+		func(c *raftsim.Config) { c.Options = raft.PaperOptions() },
+		func(c *raftsim.Config) { c.Clocks = usual.Clocks },
+		func(c *raftsim.Config) { c.Clocks.Offset = 0 },
+		func(c *raftsim.Config) { c.Clocks.Drift = 0 },
+		func(c *raftsim.Config) { c.Network = usual.Network },
+		func(c *raftsim.Config) { c.Network.Drop = 0 },
+		func(c *raftsim.Config) { c.Network.Duplicate = 0 },
+		func(c *raftsim.Config) { c.Network.Bandwidth = 0 },
+		func(c *raftsim.Config) { c.Network.Reorder = raftsim.Always },
+		func(c *raftsim.Config) { c.Network.Reorder = 0 },
+		func(c *raftsim.Config) { c.Network.Latency.Shape = raftsim.Uniform },
+		func(c *raftsim.Config) { c.Network.Latency = usual.Network.Latency },
+		func(c *raftsim.Config) { c.Network.Latency.Range = wholeMillis(c.Network.Latency.Range) },
+		func(c *raftsim.Config) { c.Network.Latency.Min = min(ms, c.Network.Latency.Max) },
+		func(c *raftsim.Config) { c.Network.Latency.Min = c.Network.Latency.Max },
+		func(c *raftsim.Config) { c.Network.Drop = raftsim.Always / 10 },
+		func(c *raftsim.Config) { c.Network.Drop = roundChance(c.Network.Drop) },
+		func(c *raftsim.Config) { c.Network.Duplicate = roundChance(c.Network.Duplicate) },
+		func(c *raftsim.Config) { c.Disk = usual.Disk },
+		func(c *raftsim.Config) { c.Disk.Write = usual.Disk.Write },
+		func(c *raftsim.Config) { c.Disk.Sync = wholeMillis(c.Disk.Sync) },
+		func(c *raftsim.Config) { c.Disk.Sync.Max = max(c.Disk.Sync.Min, c.Disk.Sync.Max/(10*ms)*10*ms) },
+		func(c *raftsim.Config) { c.Disk.Sync.Max = (c.Disk.Sync.Max/(10*ms) + 1) * 10 * ms },
+		func(c *raftsim.Config) { c.Snapshots = usual.Snapshots },
+		func(c *raftsim.Config) { c.Snapshots.Keep = usual.Snapshots.Keep },
+		func(c *raftsim.Config) { c.Snapshots.Keep = 0 },
+		func(c *raftsim.Config) { c.Snapshots.Chunk = usual.Snapshots.Chunk },
+		func(c *raftsim.Config) { c.Snapshots.Every = max(1, c.Snapshots.Every/10*10) },
+		func(c *raftsim.Config) { c.Quota = 0 },
+		func(c *raftsim.Config) { c.CorruptCheckTime = 0 },
+		func(c *raftsim.Config) { c.Timing = usual.Timing },
+		func(c *raftsim.Config) { c.Batch = usual.Batch },
+		func(c *raftsim.Config) { c.Options.EmptyHeartbeat = false },
+		func(c *raftsim.Config) { c.BeyondModel = false },
+		func(c *raftsim.Config) { c.Members = 3 },
+		func(c *raftsim.Config) { c.Seed = 1 },
+	} {
+		if s.makesShorter(func(c *fuzz.Case) { plain(&c.Config) }) {
+			s.try(func(c *fuzz.Case) { plain(&c.Config) })
+		}
+	}
+	for seed := uint64(2); s.Best.Config.Seed > 99 && seed <= 99; seed++ {
+		s.attempt(func(c *fuzz.Case) { c.Config.Seed = seed })
+	}
+}
+
+// moreSnapshots makes members save snapshots after fewer entries, so that fewer requests are
+// needed to see what a snapshot lacks.
+func (s *Shrinker) moreSnapshots() {
+	if s.Best.Config.Snapshots == raftsim.Default(1).Snapshots {
+		return // they don't matter
+	}
+	for _, every := range []int{1, 2, 5, 10} {
+		if every >= s.Best.Config.Snapshots.Every || s.try(func(c *fuzz.Case) { c.Config.Snapshots.Every, c.Config.Snapshots.Keep = every, 0 }) {
+			return
+		}
+	}
+}
+
+// fewerWords removes lines about the cluster, or words from them, without interpreting them.
+func (s *Shrinker) fewerWords() {
+	if s.own {
+		return // the lines are not the whole case
+	}
+	for i := 1; i < s.Lines(); i++ {
+		for s.fewerWordsOf(i) {
+		}
+	}
+}
+
+// fewerWordsOf removes a line or up to three words of it. It returns false if nothing can be
+// removed.
+func (s *Shrinker) fewerWordsOf(i int) bool {
+	lines := strings.Split(s.Best.String(), "\n")
+	words := strings.Fields(lines[i])
+	if len(words) == 0 || slices.Contains([]string{"bug", "client", "at", "run", "pin", "seed"}, words[0]) {
+		return false
+	}
+	if s.tryText(slices.Concat(lines[:i], lines[i+1:])) {
+		return true
+	}
+	for from := 1; from < len(words); from++ {
+		for until := from + 1; until <= min(from+3, len(words)); until++ {
+			fewer := strings.Join(slices.Concat(words[:from], words[until:]), " ")
+			if s.tryText(slices.Concat(lines[:i], []string{fewer}, lines[i+1:])) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// tryText tries the case that the lines describe, if they are valid.
+func (s *Shrinker) tryText(lines []string) bool {
+	x, err := fuzz.Parse(strings.Join(lines, "\n"))
+	return err == nil && len(x.String()) < len(s.Best.String()) && s.try(func(c *fuzz.Case) { *c = x.Clone() })
+}
+
+// makesShorter reports whether a change makes the case's text shorter.
+func (s *Shrinker) makesShorter(change func(*fuzz.Case)) bool {
+	changed := s.Best.Clone()
+	change(&changed)
+	return len(changed.String()) < len(s.Best.String())
+}
+
+// wholeMillis widens a range of times to whole milliseconds.
+func wholeMillis(s raftsim.Range) raftsim.Range {
+	s.Min, s.Max = max(1, s.Min/ms)*ms, (s.Max+ms-1)/ms*ms
+	return raftsim.Range{Min: min(s.Min, s.Max), Max: s.Max}
+}
+
+// roundChance rounds a probability up to whole per cent.
+func roundChance(c raftsim.PerMillion) raftsim.PerMillion {
+	const percent = raftsim.Always / 100
+	return (c + percent - 1) / percent * percent
+}

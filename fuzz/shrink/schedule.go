@@ -1,0 +1,123 @@
+package shrink
+
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/internal/minimize"
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+// shorten ends the run where the property breaks, or as early as it still does.
+func (s *Shrinker) shorten() {
+	at := (s.Outcome.At/ms + 1) * ms
+	if at < s.Best.Length {
+		s.attempt(func(c *fuzz.Case) { truncateAt(c, at) })
+	}
+	for step := s.Best.Length / 2; step >= 50*ms; step /= 2 {
+		for s.Best.Length > step {
+			if !s.attempt(func(c *fuzz.Case) { truncateAt(c, (c.Length-step)/ms*ms) }) {
+				break
+			}
+		}
+	}
+	s.roundEnd()
+}
+
+// roundEnd moves the end of the run to a slightly later, round time if that changes nothing.
+func (s *Shrinker) roundEnd() {
+	for _, unit := range []raftsim.Time{raftsim.Second, 100 * ms, 10 * ms, ms} {
+		at := (s.Best.Length + unit - 1) / unit * unit
+		if at == s.Best.Length || at-s.Best.Length < unit/2 && s.attempt(func(c *fuzz.Case) { c.Length = at }) {
+			return
+		}
+	}
+}
+
+// truncateAt makes the run end at the given time.
+func truncateAt(c *fuzz.Case, at raftsim.Time) {
+	c.Length = at
+	c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(x raftsim.Scheduled) bool { return x.At > at })
+}
+
+// fewerActions removes actions that are not needed, in ever smaller pieces.
+func (s *Shrinker) fewerActions() {
+	minimize.List(s.Best.Config.Schedule, func(list []raftsim.Scheduled) bool {
+		return s.try(func(c *fuzz.Case) { c.Config.Schedule = slices.Clone(list) })
+	})
+}
+
+// maxPaired is the longest schedule whose pairs of actions are tried.
+const maxPaired = 30
+
+// fewerPairs removes pairs of actions that depend on each other, such as a cut and its repair.
+func (s *Shrinker) fewerPairs() {
+	luck := s.extraSeeds
+	defer func() { s.extraSeeds = luck }()
+	s.extraSeeds = 0
+	for i := 0; i < len(s.Best.Config.Schedule); i++ {
+		for k := i + 1; k < len(s.Best.Config.Schedule) && len(s.Best.Config.Schedule) <= maxPaired; {
+			if !s.try(func(c *fuzz.Case) {
+				c.Config.Schedule = slices.Delete(c.Config.Schedule, k, k+1)
+				c.Config.Schedule = slices.Delete(c.Config.Schedule, i, i+1)
+			}) {
+				k++
+			}
+		}
+	}
+}
+
+// removeIdleTime removes the time in which nothing is done: it moves each action and all later
+// ones closer to the action before.
+func (s *Shrinker) removeIdleTime() {
+	for i := range s.Best.Config.Schedule {
+		for _, part := range []raftsim.Time{1, 2, 4} {
+			before := raftsim.Time(0)
+			if i > 0 {
+				before = s.Best.Config.Schedule[i-1].At
+			}
+			by := (s.Best.Config.Schedule[i].At - before) / part
+			if by >= 10*ms && s.try(func(c *fuzz.Case) { moveEarlier(c, i, by) }) {
+				break
+			}
+		}
+	}
+}
+
+// moveEarlier moves an action and all later ones to an earlier time.
+func moveEarlier(c *fuzz.Case, i int, by raftsim.Time) {
+	for k := i; k < len(c.Config.Schedule); k++ {
+		c.Config.Schedule[k].At -= by
+	}
+	c.Length -= by
+}
+
+// units lists units of time, the roundest first.
+var units = []raftsim.Time{
+	raftsim.Second, 500 * ms, 100 * ms, 50 * ms, 10 * ms, 5 * ms, ms,
+	100 * raftsim.Microsecond, 10 * raftsim.Microsecond, raftsim.Microsecond,
+}
+
+// roundTimes moves actions to rounder times without changing their order, alone or together
+// with all later ones.
+func (s *Shrinker) roundTimes() {
+	for i := range s.Best.Config.Schedule {
+		for _, unit := range units {
+			at := s.Best.Config.Schedule[i].At
+			if at%unit == 0 || s.moveTo(i, at/unit*unit) || s.moveTo(i, (at/unit+1)*unit) {
+				break
+			}
+		}
+	}
+}
+
+// moveTo moves an action to another time.
+func (s *Shrinker) moveTo(i int, at raftsim.Time) bool {
+	list := s.Best.Config.Schedule
+	ordered := (i == 0 || list[i-1].At <= at) && (i == len(list)-1 || at <= list[i+1].At) && at <= s.Best.Length
+	if ordered && s.attempt(func(c *fuzz.Case) { c.Config.Schedule[i].At = at }) {
+		return true
+	}
+	by := list[i].At - at
+	return (i == 0 || list[i-1].At <= at) && s.attempt(func(c *fuzz.Case) { moveEarlier(c, i, by) })
+}
