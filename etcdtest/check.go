@@ -7,6 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 // Check judges what the program has seen and done so far, and fails the test if something can't be right:
@@ -28,7 +29,7 @@ func (c *Cluster) judge() error {
 	options, err := linearize.Options{}, error(nil)
 	c.cluster.Look(func(w *raftsim.World) {
 		options.Applied = w.AppliedLog()
-		if v := w.Verdict(); v.Result != linearize.Linearizable && w.Excuse() == "" {
+		if v := check.Run(w); v.Result != linearize.Linearizable && w.Excuse() == "" {
 			err = errors.New(v.Reason())
 		}
 	})

@@ -10,9 +10,10 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
-// Names of client guarantees, in addition to raftsim.Properties and the invariants of workloads.
+// Names of client guarantees, in addition to check.Properties and the invariants of workloads.
 const (
 	// Linearizability: clients see the store as if a single copy processed one request at a
 	// time.
@@ -174,17 +175,17 @@ func (o *Outcome) judge(w *raftsim.World) {
 		o.Property, o.Detail, o.At = v.Property, v.Detail, v.Time
 		return
 	}
-	if broken := linearize.FirstBroken(w.Invariants()); broken != nil {
+	if broken := linearize.FirstBroken(check.Invariants(w)); broken != nil {
 		o.Property, o.Detail = string(broken.Name), broken.Reason
 		return
 	}
-	v := w.JudgeUntil(w.Stamps()+1, linearize.Options{Steps: judgeSteps})
+	v := check.RunUntil(w, w.Stamps()+1, linearize.Options{Steps: judgeSteps})
 	o.setVerdict(&v)
 }
 
 // setVerdict records the judge's verdict on a run that kept all properties of the cluster.
-func (o *Outcome) setVerdict(v *raftsim.Verdict) {
-	switch beyond := linearize.FirstBroken(v.Beyond); {
+func (o *Outcome) setVerdict(v *check.Verdict) {
+	switch beyond := linearize.FirstBroken(v.Guarantees); {
 	case v.Store.Result == linearize.Violation:
 		o.Property, o.Detail = Linearizability, v.Store.Reason
 	case beyond != nil:
@@ -224,7 +225,7 @@ const CheckersAgree = "CheckersAgree"
 // disagreement replaces that property.
 func (o *Outcome) crossCheck(w *raftsim.World) {
 	end := w.Stamps() + 1
-	c := w.CrossCheck(end, w.JudgeUntil(end, linearize.Options{Steps: judgeSteps}).Store.Result)
+	c := check.CrossCheck(w, end, check.RunUntil(w, end, linearize.Options{Steps: judgeSteps}).Store.Result)
 	if o.Agreement = c.Agreement(); o.Agreement == linearize.Disagreed {
 		o.Property, o.Detail, o.Excuse = CheckersAgree, c.String(), ""
 	}

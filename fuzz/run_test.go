@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/linearize"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 // Every broken check is a finding, under a name that a scenario can have without quotes.
@@ -13,16 +13,16 @@ func TestEveryBrokenCheckIsAFinding(t *testing.T) {
 	well := linearize.Verdict{Result: linearize.Linearizable}
 	for _, name := range append(linearize.PropertyNames(), "a new check") {
 		var o Outcome
-		o.setVerdict(&raftsim.Verdict{
+		o.setVerdict(&check.Verdict{
 			Result: linearize.Violation, Store: well, Commands: well,
-			Beyond: []linearize.Property{{Name: name, Result: linearize.Broken, Reason: "it is so"}},
+			Guarantees: []linearize.Property{{Name: name, Result: linearize.Broken, Reason: "it is so"}},
 		})
 		if o.Property == "" || strings.Contains(o.Property, " ") || o.Detail != "it is so" {
 			t.Errorf("%s breaks, and the outcome is %+v", name, o)
 		}
 	}
 	var o Outcome
-	if o.setVerdict(&raftsim.Verdict{Result: linearize.Linearizable, Store: well, Commands: well}); o != (Outcome{}) {
+	if o.setVerdict(&check.Verdict{Result: linearize.Linearizable, Store: well, Commands: well}); o != (Outcome{}) {
 		t.Errorf("all is well, and the outcome is %+v", o)
 	}
 }

@@ -61,7 +61,7 @@ func TestWhen(t *testing.T) {
 	}
 }
 
-// A run with such actions is the same in clones, after going back, and with the schedule that Do
+// A run with such actions is the same in clones, and with the schedule that Do
 // has left behind.
 func TestWhenReplays(t *testing.T) {
 	whole := newWorld(t, whenConfig())
@@ -73,13 +73,6 @@ func TestWhenReplays(t *testing.T) {
 		if clone.RunUntil(6 * Second); clone.Hash() != whole.Hash() {
 			t.Errorf("a clone of %v differs", at)
 		}
-	}
-	line := NewTimeline(newWorld(t, whenConfig()))
-	for _, at := range []Time{6 * Second, 3 * Second, 1500 * Millisecond, 6 * Second} {
-		line.Seek(at, 1<<30)
-	}
-	if line.World().Hash() != whole.Hash() {
-		t.Error("after going back, the run differs")
 	}
 
 	c := whenConfig()

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 )
@@ -28,23 +27,6 @@ func runBursts(t *testing.T, c Config, clients int, timeout Time, request kv.Req
 	}
 	w.RunUntil(60 * Second)
 	return w
-}
-
-func TestBurstAtAFollower(t *testing.T) {
-	for seed := range uint64(12) {
-		c := Default(3)
-		c.Seed, c.Network.Duplicate = seed, 10*Percent
-		c.Snapshots.Every, c.Snapshots.Keep = 100, 10 // the follower lags by more than that
-		w := runBursts(t, c, 256, 7*Second, kv.PutRequest{Key: "k"})
-		if err := w.Verdict().Err(); err != nil || w.CommittedStore().Revision() != 1+3*256 {
-			t.Fatalf("seed %d: revision %d: %v", seed, w.CommittedStore().Revision(), err)
-		}
-		for i, op := range w.History() {
-			if op.Outcome != linearize.Answered {
-				t.Fatalf("seed %d: operation %d is %v", seed, i, op.Outcome)
-			}
-		}
-	}
 }
 
 // deafCore ignores one kind of message.

@@ -267,3 +267,6 @@ func (s Range) Validate() error {
 	}
 	return nil
 }
+
+// ValidateAction returns an error if an action is not valid in a run with this configuration.
+func (c *Config) ValidateAction(a Action) error { return validateAction(c, a) }

@@ -22,7 +22,7 @@ func TestCore(t *testing.T) {
 		if own.Hash() != other.Hash() || own.Count() == 0 {
 			t.Errorf("seed %d: %d events with hash %x, behind the interface %d with %x", seed, own.Count(), own.Hash(), other.Count(), other.Hash())
 		}
-		if other.Clone() != nil || NewTimeline(other) != nil {
+		if other.Clone() != nil {
 			t.Error("a clone of what can't be cloned")
 		}
 	}

@@ -313,3 +313,60 @@ func Causes() []Cause {
 	}
 	return list
 }
+
+// Name returns the name of the cause in JSON, which never changes.
+func (c Cause) Name() string { return causeNames[c] }
+
+var causeNames = [...]string{
+	NoCause:          "",
+	CauseCut:         "cut",
+	CauseLoss:        "loss",
+	CauseDown:        "down",
+	CauseUp:          "up",
+	CauseNoLeader:    "no-leader",
+	CauseTimeout:     "timeout",
+	CauseConnection:  "connection",
+	CauseBusy:        "busy",
+	CauseDuplicate:   "doubled",
+	CauseHand:        "hand",
+	CauseNotInFlight: "not-in-flight",
+	CauseAbsent:      "absent",
+	CauseExists:      "exists",
+	CauseTooMany:     "too-many",
+	CauseRefused:     "refused",
+	CausePaused:      "paused",
+	CauseDead:        "dead",
+	CauseEmpty:       "empty",
+	CauseNoClient:    "no-client",
+	CauseCompacted:   "compacted",
+	CauseCanceled:    "canceled",
+	CauseReplaced:    "replaced",
+	CauseRemoved:     "removed",
+	CauseGivenUp:     "given-up",
+	CauseLearner:     "learner",
+	CauseNotMember:   "not-member",
+	CauseLeads:       "leads",
+	CauseDiskHangs:   "disk-hangs",
+	CauseNoCopy:      "no-copy",
+	CauseCluster:     "cluster",
+	CauseNoBackup:    "no-backup",
+	CauseFounded:     "founded",
+	CauseNoWatch:     "no-watch",
+	CauseStopped:     "stopped",
+	CauseModel:       "model",
+}
+
+// IsLandmark reports whether an overview of the whole run shows the event.
+func (e *Event) IsLandmark() bool {
+	switch e.Kind {
+	case MemberStarted, MemberRefused, LossFound, Forgotten, FaultSkipped, BeyondModel, MemberCrashed, DiskFailed,
+		SnapshotSaved, SnapshotDamaged, SnapshotInstalled, LinkFlapped, MembersChanged, AlarmRaised, RoleChanged, ActionDone, ActionSkipped, ChangeWaits, Settled, QuorumLost, PropertyBroken, ActionWithoutEffect, DiskHangs, MemberRemoved,
+		OpInvoked, OpRetried, OpAnswered, OpRefused, OpUnknown,
+		WatchOpened, WatchDelivered, WatchBroken, LockClaimed, LockGivenUp, ClientResumed,
+		ClusterFounded, OpLost, ClusterSplit:
+		return true
+	case TimerFired, MessageSent, MessageDelivered, MessageDropped, DiskWritten, DiskSynced, EntryApplied, OpArrived:
+		return false
+	}
+	panic("raftsim: unknown event")
+}

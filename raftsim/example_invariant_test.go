@@ -6,6 +6,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 // Worker is a workload that takes jobs: it reads the number of the next job, and writes the
@@ -77,7 +78,7 @@ func ExampleInvariant() {
 		w, err := raftsim.New(config)
 		must(err)
 		w.RunUntil(10 * raftsim.Second)
-		v := w.Verdict()
+		v := check.Run(w)
 		fmt.Println(v.Store.Result == linearize.Linearizable, v)
 	}
 	// Output:

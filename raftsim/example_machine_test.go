@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 // Till is an example of a user's state machine: an account. With Forgetful it has a bug: its
@@ -102,7 +103,7 @@ func firstBroken(seeds uint64, till *Till) error {
 			return err
 		}
 		w.Run(15 * raftsim.Second)
-		if err := w.Verdict().Err(); err != nil {
+		if err := check.Run(w).Err(); err != nil {
 			return fmt.Errorf("seed %d, event %d: %w", seed, w.Count(), err)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 // A cluster with a client, a cut and a crash, step by step.
@@ -37,7 +38,7 @@ func Example() {
 	response, err := w.Ask("ann", 1, kv.RangeRequest{Span: kv.Span{Key: "color"}})
 	must(err)
 	fmt.Println("read:", response)
-	fmt.Println(w.Verdict())
+	fmt.Println(check.Run(w))
 	// Output:
 	// unknown: true
 	// read: color=blue

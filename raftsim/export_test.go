@@ -14,6 +14,7 @@ var (
 	CheckEffects = checkEffects
 	Watching     = watching
 	EventsOf     = eventsOf
+	RunBursts    = runBursts
 	Words        = words
 	RapidDice    = rapidDice
 	SeededDice   = seededDice
@@ -29,12 +30,6 @@ const (
 	Rough    = rough
 	Patience = patience
 )
-
-// SetOp replaces an operation of the history.
-func (w *World) SetOp(i int, op Op) { w.ops.Set(i, op) }
-
-// SetDelivery replaces a response that a client has received.
-func (w *World) SetDelivery(i int, d Delivery) { w.deliveries.Set(i, d) }
 
 // IsMember reports whether a member belongs to the committed configuration.
 func (w *World) IsMember(id raft.ID) bool { return w.checks.members.IsMember(id) }

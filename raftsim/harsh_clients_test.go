@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/linearize"
 	. "github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/workload"
-	"pgregory.net/rapid"
 )
 
 // harshLock is the lock in harsh runs.
@@ -85,7 +87,7 @@ func runHarshClients(t Checker, c Config) {
 		m.see(w)
 	}
 	CheckEffects(t, w)
-	if v := w.Verdict(); v.Result == linearize.Violation {
+	if v := check.Run(w); v.Result == linearize.Violation {
 		t.Errorf("%v", v)
 	}
 	if err := harshBank.Check(w.History()); err != nil {

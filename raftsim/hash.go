@@ -1,6 +1,7 @@
 package raftsim
 
 import (
+	"fmt"
 	"strings"
 
 	"github.com/castaway-kv/castaway/internal/mix"
@@ -195,4 +196,16 @@ func hashWatchResponse(h *mix.Hash, r *watch.Response) {
 func hashPosition(h *mix.Hash, p raft.Position) {
 	h.Word(uint64(p.Term))
 	h.Word(uint64(p.Index))
+}
+
+// Equal reports whether two events are equal, including their times.
+func (e *Event) Equal(f *Event) bool {
+	var x, y mix.Hash
+	e.hash(&x)
+	f.hash(&y)
+	if x != y || e.Client != f.Client {
+		return false
+	}
+	// The hash omits the text of actions and errors.
+	return e.Action == nil && e.Err == nil || fmt.Sprint(e.Action, e.Err) == fmt.Sprint(f.Action, f.Err)
 }

@@ -25,27 +25,3 @@ type Checked interface {
 	// workload guarantees nothing in its current configuration.
 	Invariant() Invariant
 }
-
-// Properties of locks and leases, which every run must have.
-const (
-	// LockOwnership: no two clients hold a lock with the same token.
-	LockOwnership linearize.PropertyName = "LockOwnership"
-	// LeaseIsKept: no lease expires before its TTL has passed since the last answered
-	// keep-alive.
-	LeaseIsKept linearize.PropertyName = "LeaseIsKept"
-)
-
-// Invariants checks LockOwnership, LeaseIsKept and the workloads' own invariants for the run so
-// far.
-func (w *World) Invariants() []linearize.Property {
-	v := newInvariants(w)
-	if len(v.stated) > 0 || w.holdings.Len() > 0 || w.leaseEnds.Len() > 0 {
-		f := Follower{invariants: v}
-		f.Follow(w, w.stamps)
-	}
-	var list []linearize.Property
-	for _, x := range v.findings() {
-		list = append(list, x.Property)
-	}
-	return list
-}

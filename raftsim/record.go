@@ -40,17 +40,17 @@ func (w *World) noteApplied(a *replica.AppliedEntry) {
 	}
 	w.log.Append(x)
 	if r, ok := a.Request.(kv.LeaseRevokeRequest); ok && a.Ticket == 0 && a.Err == nil {
-		w.leaseEnds.Append(leaseEnd{r.ID, a.Position.Index, w.now, w.stamps})
+		w.leaseEnds.Append(LeaseEnd{r.ID, a.Position.Index, w.now, w.stamps})
 	}
 }
 
-// leaseEnd is the expiration of a lease: a revocation in the log that no client requested.
-type leaseEnd struct {
-	lease kv.LeaseID
-	index raft.Index
-	// at is the time at which the first member applied it, stamp the number of stamps at that
+// LeaseEnd is the expiration of a lease: a revocation in the log that no client requested.
+type LeaseEnd struct {
+	Lease kv.LeaseID
+	Index raft.Index
+	// At is the time at which the first member applied it, stamp the number of stamps at that
 	// time.
-	at    Time
+	At    Time
 	stamp int64
 }
 
@@ -66,8 +66,8 @@ func (w *World) isAsked(op int, r kv.Request) bool {
 	return bytes.Equal(b[:n], b[n:])
 }
 
-// appliedAt returns record i of the applied log.
-func (w *World) appliedAt(i int) linearize.Applied {
+// AppliedAt returns record i of the applied log.
+func (w *World) AppliedAt(i int) linearize.Applied {
 	a := w.log.At(i).Applied
 	if a.Request == nil {
 		a.Request = w.ops.At(a.Op).Request
@@ -85,7 +85,7 @@ func (w *World) appliedBefore(stamp int64) []linearize.Applied {
 	log := make([]linearize.Applied, 0, n)
 	for i := range n {
 		if !slices.ContainsFunc(w.losses, func(x loss) bool { return x.from <= i && i < x.to && x.stamp < stamp }) {
-			log = append(log, w.appliedAt(i))
+			log = append(log, w.AppliedAt(i))
 		}
 	}
 	return log
@@ -107,11 +107,11 @@ func (w *World) HasWatched(stamp int64) bool {
 
 // Record returns the data of the run for the checks beyond linearizability, see
 // linearize.CheckRecord.
-func (w *World) Record() *linearize.Record { return w.recordUntil(w.stamps + 1) }
+func (w *World) Record() *linearize.Record { return w.RecordUntil(w.stamps + 1) }
 
-// recordUntil returns the record as it was at a stamp.
-func (w *World) recordUntil(stamp int64) *linearize.Record {
-	r := &linearize.Record{History: w.historyUntil(stamp), Applied: w.appliedBefore(stamp)}
+// RecordUntil returns the record as it was at a stamp.
+func (w *World) RecordUntil(stamp int64) *linearize.Record {
+	r := &linearize.Record{History: w.HistoryUntil(stamp), Applied: w.appliedBefore(stamp)}
 	r.Served = make([]linearize.Served, 0, len(r.History))
 	for i := range r.History {
 		op := w.ops.At(i)
@@ -120,7 +120,7 @@ func (w *World) recordUntil(stamp int64) *linearize.Record {
 	for i := range w.streams.Len() {
 		s := w.streams.At(i)
 		if s.Opened <= stamp {
-			r.Watches = append(r.Watches, watchRecord(&s))
+			r.Watches = append(r.Watches, WatchRecord(&s))
 		}
 	}
 	for i := range w.deliveries.Len() {
@@ -133,8 +133,8 @@ func (w *World) recordUntil(stamp int64) *linearize.Record {
 	return r
 }
 
-// watchRecord returns the record of a watch stream without any responses.
-func watchRecord(s *WatchStream) linearize.Watch {
+// WatchRecord returns the record of a watch stream without any responses.
+func WatchRecord(s *WatchStream) linearize.Watch {
 	return linearize.Watch{
 		Name: s.Name, Span: s.Create.Span, Next: s.Next, From: s.Create.Start, PrevKV: s.Create.PrevKV,
 		NoPut: s.Create.NoPut, NoDelete: s.Create.NoDelete,
@@ -146,13 +146,13 @@ func hear(x *linearize.Watch, d *Delivery) {
 	if d.Response.Created && x.From == 0 {
 		x.From = d.Response.Revision + 1
 	}
-	if b, ok := batch(&d.Response); ok {
+	if b, ok := WatchBatch(&d.Response); ok {
 		x.Batches = append(x.Batches, b)
 	}
 }
 
-// batch converts a response. It returns false if the response says nothing about the log.
-func batch(r *watch.Response) (linearize.Batch, bool) {
+// WatchBatch converts a response. It returns false if the response says nothing about the log.
+func WatchBatch(r *watch.Response) (linearize.Batch, bool) {
 	progress := !r.Created && !r.Canceled && len(r.Events) == 0
 	return linearize.Batch{
 		Revision: r.Revision, Events: r.Events, Progress: progress, Fragment: r.Fragment, Compacted: r.CompactRevision,

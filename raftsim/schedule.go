@@ -13,12 +13,12 @@ import (
 func (w *World) Reschedule(schedule []Scheduled) {
 	schedule = slices.Clone(schedule)
 	slices.SortStableFunc(schedule, func(a, b Scheduled) int { return cmp.Compare(a.At, b.At) })
-	w.share(schedule)
+	w.ShareSchedule(schedule)
 	w.ownsSchedule = true
 }
 
-// share replaces the schedule by one that is in order, and that other worlds may have too.
-func (w *World) share(schedule []Scheduled) {
+// ShareSchedule replaces the schedule by one that is in order, and that other worlds may have too.
+func (w *World) ShareSchedule(schedule []Scheduled) {
 	w.config.Schedule, w.ownsSchedule = schedule, false
 	w.awaitAction()
 	w.skipStale()
@@ -73,3 +73,6 @@ func (w *World) takeAction() {
 	w.awaitAction()
 	w.act(a)
 }
+
+// ActionsDone returns how many actions of the schedule have been executed or skipped.
+func (w *World) ActionsDone() int { return w.acted }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
@@ -80,7 +82,7 @@ func TestWords(t *testing.T) {
 		if text, ok := e.Sentence(); ok && text == "" {
 			t.Errorf("event %d is worth telling and has no words", kind)
 		}
-		e.isLandmark()
+		e.IsLandmark()
 	}
 	for _, cause := range Causes() {
 		if cause.Because("S1") == "" {
@@ -117,4 +119,19 @@ func TestInFlight(t *testing.T) {
 	if messages == 0 || requests == 0 || replies == 0 || lost == 0 {
 		t.Errorf("%d messages, %d requests, %d replies, %d of them lost", messages, requests, replies, lost)
 	}
+}
+
+// All events have a description.
+func TestEveryEventHasWords(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		w := newWorld(t, roughConfig(rapidDice(t)))
+		for next, ok := w.Next(); ok && next <= Second; next, ok = w.Next() {
+			w.Step()
+			for i := range w.Events() {
+				if w.Events()[i].Words() == "" {
+					t.Fatalf("%+v has no words", w.Events()[i])
+				}
+			}
+		}
+	})
 }

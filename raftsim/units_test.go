@@ -1,12 +1,6 @@
 package raftsim
 
-import (
-	"os"
-	"path/filepath"
-	"regexp"
-	"slices"
-	"testing"
-)
+import "testing"
 
 func TestUnits(t *testing.T) {
 	for _, test := range []struct{ got, want string }{
@@ -29,33 +23,6 @@ func TestUnits(t *testing.T) {
 		if test.got != test.want {
 			t.Errorf("%s, want %s", test.got, test.want)
 		}
-	}
-}
-
-// Properties lists the names of all properties that can be violated, and no others.
-func TestProperties(t *testing.T) {
-	call := regexp.MustCompile(`(?:broken|violate)\((?:\d+, )?"(\w+)"`)
-	var named []string
-	for _, pattern := range []string{"*.go", "../raft/*.go"} {
-		files, err := filepath.Glob(pattern)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, file := range files {
-			text, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, match := range call.FindAllStringSubmatch(string(text), -1) {
-				named = append(named, match[1])
-			}
-		}
-	}
-	listed := Properties()
-	slices.Sort(named)
-	slices.Sort(listed)
-	if named = slices.Compact(named); !slices.Equal(named, listed) {
-		t.Errorf("named in the source are\n%v\nlisted\n%v", named, listed)
 	}
 }
 

@@ -141,3 +141,9 @@ func (w *World) savedState(h *host, file string) (string, bool) {
 	}
 	return m.User().Save(), true
 }
+
+// answerOf returns the answer of a state machine, or "" for other responses.
+func answerOf(r kv.Response) string {
+	command, _ := r.(kv.CommandResponse)
+	return command.Result
+}

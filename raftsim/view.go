@@ -252,9 +252,9 @@ func (w *World) streamFlight(f *Flight, h *scheduledEvent) {
 // Stamps returns the number of stamps so far. They are the logical clock of the history.
 func (w *World) Stamps() int64 { return w.stamps }
 
-// historyUntil returns the history as it was at a stamp. Operations that had not returned are
+// HistoryUntil returns the history as it was at a stamp. Operations that had not returned are
 // unknown.
-func (w *World) historyUntil(stamp int64) linearize.History {
+func (w *World) HistoryUntil(stamp int64) linearize.History {
 	n := sort.Search(w.ops.Len(), func(i int) bool { return w.ops.At(i).Call > stamp })
 	if n == 0 {
 		return nil

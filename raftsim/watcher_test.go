@@ -3,14 +3,14 @@ package raftsim
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
+
+	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/linearize"
-	"pgregory.net/rapid"
 )
 
 // watching adds clients that watch: all keys from the start; one key from then on, slowly; and
@@ -225,29 +225,8 @@ func TestWatchCompacted(t *testing.T) {
 	if end := events[len(events)-1]; end.KV.Value != "last" {
 		t.Errorf("the last event is %v", end)
 	}
-	if p := linearize.FirstBroken(w.Judge(linearize.Options{}).Beyond); p != nil {
+	if p := linearize.FirstBroken(linearize.CheckRecord(w.Record())); p != nil {
 		t.Error(p)
-	}
-}
-
-// A client that does not read again never learns what happened in the compacted revisions. The
-// judge notices that, also while the run continues.
-func TestWatchCompactedWithoutRead(t *testing.T) {
-	c := missesRevisions()
-	c.Rules.Client.MustRead = func(kv.Revision, kv.Revision) bool { return false }
-	w := newWorld(t, c)
-	follower := NewFollower()
-	for at := Time(0); at <= 10*Second; at += 100 * Millisecond {
-		w.RunUntil(at)
-		follower.Follow(w, w.stamps)
-	}
-	const want = "never learns of revision"
-	p := linearize.FirstBroken(w.Judge(linearize.Options{}).Beyond)
-	if p == nil || p.Name != linearize.PropertyWatches || !strings.Contains(p.Reason, want) {
-		t.Errorf("found %v", p)
-	}
-	if _, doubt := follower.Doubt(); !strings.Contains(doubt, want) {
-		t.Errorf("the follower's doubt: %q", doubt)
 	}
 }
 

@@ -48,7 +48,7 @@ type World struct {
 	log cow.Packed[appliedEntry, appliedCodec]
 	// losses are the parts of log that a new cluster does not have, in the order of time.
 	losses    []loss
-	leaseEnds cow.List[leaseEnd]
+	leaseEnds cow.List[LeaseEnd]
 	// holdings are the locks that clients believed they held.
 	holdings cow.List[Holding]
 	// streams that clients have opened, and the responses that they received.
@@ -377,4 +377,11 @@ func (w *World) CommittedStore() *mvcc.Store {
 
 // History returns what the clients have observed so far. Operations without an answer are
 // unknown.
-func (w *World) History() linearize.History { return w.historyUntil(w.stamps) }
+func (w *World) History() linearize.History { return w.HistoryUntil(w.stamps) }
+
+// StepCost estimates the CPU cost of the last step, in units of about 250 ns. It counts events and
+// copied bytes instead of measuring time, so that it is the same on every machine.
+func (w *World) StepCost() int64 {
+	const bytesPerUnit = 64
+	return 1 + int64(len(w.trace)) + w.copied/bytesPerUnit
+}

@@ -9,7 +9,7 @@ import (
 	"math"
 	"syscall/js"
 
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/wasm/internal/session"
 )
 
@@ -82,7 +82,7 @@ func word(o js.Value, name string) string {
 // numbers is a field that holds a number for each branch, nil if there is none.
 func numbers(o js.Value, name string) (list []int64) {
 	if v := o.Get(name); v.Type() == js.TypeObject {
-		for i := range min(v.Length(), raftsim.MaxBranches) {
+		for i := range min(v.Length(), timeline.MaxBranches) {
 			list = append(list, int64(v.Index(i).Float()))
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/castaway-kv/castaway/examples"
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/web/lessons"
 )
 
@@ -103,7 +103,7 @@ func describe(b *bugs.Bug) string {
 	line("what", b.Sentence)
 	line("source", b.Source)
 	line("rule", b.Rule)
-	line("breaks", b.Breaks+": "+raftsim.Meaning(b.Breaks))
+	line("breaks", b.Breaks+": "+check.Meaning(b.Breaks))
 	if b.BeyondModel {
 		line("model", "beyond the fault model: correct rules don't survive this either")
 	}

@@ -49,7 +49,7 @@ input, 3 if one is undecided. Errors begin with FILE:LINE.`,
 			if len(args) == 0 {
 				args = []string{"-"}
 			}
-			return check(cmd, args, &flags)
+			return runCheck(cmd, args, &flags)
 		},
 	}
 	f := cmd.Flags()
@@ -81,8 +81,8 @@ const (
 	valuesModel = "etcd-no-revisions"
 )
 
-// check judges the files one after the other. The worst result determines the exit status.
-func check(cmd *cobra.Command, args []string, flags *checkFlags) error {
+// runCheck judges the files one after the other. The worst result determines the exit status.
+func runCheck(cmd *cobra.Command, args []string, flags *checkFlags) error {
 	if flags.model != "" && !slices.Contains(modelNames(), flags.model) {
 		return fmt.Errorf("--model: unknown model %q: use one of %s", flags.model, strings.Join(modelNames(), ", "))
 	}

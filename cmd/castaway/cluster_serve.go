@@ -17,6 +17,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/web"
 )
@@ -239,7 +240,7 @@ func (s *servedCluster) stop() {
 // finish judges the run, and writes the files about it.
 func (o *clusterOptions) finish(s *servedCluster) (err error) {
 	s.cluster.Look(func(w *raftsim.World) {
-		v := w.Verdict()
+		v := check.Run(w)
 		switch {
 		case v.Operations() == 0:
 			s.say("no client has sent a request: there is nothing to judge\n")
@@ -276,7 +277,7 @@ func (o *clusterOptions) saveHistory(w *raftsim.World) error {
 		return nil
 	}
 	var out bytes.Buffer
-	if err := w.WriteHistory(&out); err != nil {
+	if err := check.WriteHistory(w, &out); err != nil {
 		return err
 	}
 	return writeFile(o.record, out.Bytes(), 0o666)

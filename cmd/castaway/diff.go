@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/timeline"
 )
 
 // diffBudget is the maximum number of events that castaway diff compares.
@@ -79,14 +80,14 @@ Exit status: 0 if the runs are the same, 1 if not, 2 for invalid input.`,
 
 // difference describes the first difference between two runs.
 func difference(left, right *raftsim.World, which func(*raftsim.Event) bool, until raftsim.Time) (string, error) {
-	d, differ, err := raftsim.FirstDifference(left, right, which, until, diffBudget)
+	d, differ, err := timeline.FirstDifference(left, right, which, until, diffBudget)
 	switch {
-	case errors.Is(err, raftsim.ErrBudget):
+	case errors.Is(err, timeline.ErrBudget):
 		return "", failure{fmt.Errorf("the first %d events are the same; the rest was not compared: make the runs shorter", int64(diffBudget))}
 	case err != nil:
 		return "", err
 	case !differ:
 		return fmt.Sprintf("the runs are the same up to %s", scenario.FormatTime(until)), nil
 	}
-	return fmt.Sprintf("the first %d events are the same; then\n%v", d.Alike, d), errBroken
+	return fmt.Sprintf("the first %d events are the same; then\n%v", d.EqualEvents, d), errBroken
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
@@ -125,7 +126,7 @@ type crossCheckResult struct {
 
 func (j *jsonLines) end(r *scenario.Result) error {
 	if j.err == nil {
-		j.err = r.World.WriteHistory(j.out)
+		j.err = check.WriteHistory(r.World, j.out)
 	}
 	for _, e := range r.Expectations {
 		j.put(expectationLine{"expectation", e.Text, e.Holds, e.Found})

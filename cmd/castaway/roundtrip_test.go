@@ -19,6 +19,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/scenario/link"
 )
@@ -38,7 +39,7 @@ func runScenario(t rapid.TB, text string) (*scenario.Scenario, *scenario.Result)
 
 // checkHistoryRoundTrip checks that the output of run --json contains exactly the run's operations,
 // and that castaway check reaches the run's verdict on them.
-func checkHistoryRoundTrip(t rapid.TB, r *scenario.Result, check func(input []byte) (int, string)) {
+func checkHistoryRoundTrip(t rapid.TB, r *scenario.Result, checkHistory func(input []byte) (int, string)) {
 	var file bytes.Buffer
 	if err := newJSONLines(&file).end(r); err != nil {
 		t.Fatal(err)
@@ -68,7 +69,7 @@ func checkHistoryRoundTrip(t rapid.TB, r *scenario.Result, check func(input []by
 	if r.Verdict.Result == linearize.Violation || linearize.FirstBroken(inFile) != nil {
 		want = statusFailed
 	}
-	if got, output := check(file.Bytes()); got != want {
+	if got, output := checkHistory(file.Bytes()); got != want {
 		t.Fatalf("the run is %s, but castaway check exits with %d:\n%s", r.VerdictWord(), got, output)
 	}
 }
@@ -111,7 +112,7 @@ func TestRoundTripOfExamples(t *testing.T) {
 }
 
 // checkRoundTrips writes a case as a scenario, a link and a history, and reads each of them back.
-func checkRoundTrips(t rapid.TB, c *fuzz.Case, check func([]byte) (int, string)) {
+func checkRoundTrips(t rapid.TB, c *fuzz.Case, checkHistory func([]byte) (int, string)) {
 	config := c.Config
 	if bug, ok := bugs.Find(c.Bug); ok {
 		bug.Apply(&config)
@@ -132,15 +133,15 @@ func checkRoundTrips(t rapid.TB, c *fuzz.Case, check func([]byte) (int, string))
 	}
 	_, fromLink := runScenario(t, l.Scenario.String())
 	for _, r := range []*scenario.Result{fromText, fromLink} {
-		if want := w.Verdict().Result; r.World.Hash() != w.Hash() || r.Judgement() != want {
+		if want := check.Run(w).Result; r.World.Hash() != w.Hash() || r.Judgement() != want {
 			t.Fatalf("%v with hash %x, but %v with %s from\n%s", want, w.Hash(), r.Judgement(), r.Hash(), text)
 		}
 	}
-	checkHistoryRoundTrip(t, fromText, check)
+	checkHistoryRoundTrip(t, fromText, checkHistory)
 }
 
 func TestRoundTripOfGeneratedRuns(t *testing.T) {
-	check := piped(t, "check", "--quiet")
+	checkHistory := piped(t, "check", "--quiet")
 	rapid.Check(t, func(t *rapid.T) {
 		profile := rapid.SampledFrom(generate.Profiles).Draw(t, "profile")
 		c := generate.Case(&profile, generate.NewSource(rapid.Uint64().Draw(t, "seed")))
@@ -152,7 +153,7 @@ func TestRoundTripOfGeneratedRuns(t *testing.T) {
 			invoke := raftsim.Invoke{Client: c.Config.Clients[0].Name, Member: raftsim.TheLeader, Request: request}
 			c.Config.Schedule = append(c.Config.Schedule, raftsim.Scheduled{At: c.Length / 2, Action: invoke})
 		}
-		checkRoundTrips(t, &c, check)
+		checkRoundTrips(t, &c, checkHistory)
 	})
 }
 

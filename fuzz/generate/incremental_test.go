@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 // A follower, which checks a run while it is made, doubts every run that the judge finds
@@ -40,26 +41,26 @@ func followed(t *testing.T, c *fuzz.Case) (doubt, broken string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := raftsim.NewFollower()
+	f := check.NewIncremental()
 	settled := func(e raftsim.Event) bool { return e.Kind == raftsim.Settled }
 	for next, ok := w.Next(); ok && next <= c.Length && !slices.ContainsFunc(w.Events(), settled); next, ok = w.Next() {
 		w.Step()
 		if w.Count()%1000 == 0 {
-			f.Follow(w, w.Stamps())
+			f.Advance(w, w.Stamps())
 		}
 	}
-	f.Follow(w, w.Stamps())
-	whole := w.Invariants()
+	f.Advance(w, w.Stamps())
+	whole := check.Invariants(w)
 	for i, x := range f.Invariants() {
 		if x.Result != whole[i].Result || x.Reason != whole[i].Reason {
 			t.Errorf("the follower finds %v, and at the end it is %v", x.Property, whole[i])
 		}
 	}
-	v := w.JudgeUntil(w.Stamps()+1, linearize.Options{})
-	if v.Store.Result != linearize.Linearizable || linearize.FirstBroken(v.Beyond) != nil {
-		v.Broken = nil
+	v := check.RunUntil(w, w.Stamps()+1, linearize.Options{})
+	if v.Store.Result != linearize.Linearizable || linearize.FirstBroken(v.Guarantees) != nil {
+		v.Violation = nil
 		broken = v.Reason()
 	}
-	_, doubt = f.Doubt()
+	_, doubt = f.SuspectedViolation()
 	return doubt, broken
 }

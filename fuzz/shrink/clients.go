@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
@@ -144,7 +145,7 @@ const (
 // user's own may rely on what their workloads never do, such as to release a lock that they do not
 // hold.
 func (s *Shrinker) holdsForAllRequests() bool {
-	return s.Best.Judge == nil || s.property == fuzz.Linearizability || slices.Contains(raftsim.Properties(), s.property)
+	return s.Best.Judge == nil || s.property == fuzz.Linearizability || slices.Contains(check.Properties(), s.property)
 }
 
 // operations replaces a client's workload by the few of its requests that matter.

@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 // undecided is the property of runs that the judge of histories gave up on.
@@ -19,10 +20,10 @@ func judge(w *raftsim.World, checks []func(*raftsim.World) error) (property, det
 	if w.Excuse() != "" {
 		return "", ""
 	}
-	v := w.Verdict()
-	switch beyond := linearize.FirstBroken(v.Beyond); {
-	case v.Broken != nil:
-		return v.Broken.Property, v.Broken.Detail
+	v := check.Run(w)
+	switch beyond := linearize.FirstBroken(v.Guarantees); {
+	case v.Violation != nil:
+		return v.Violation.Property, v.Violation.Detail
 	case v.Result == linearize.Undecided:
 		return undecided, v.Reason()
 	case v.Result == linearize.Violation && v.Store.Result != linearize.Violation && beyond != nil:

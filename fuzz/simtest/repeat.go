@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/timeline"
 )
 
 // nondeterministic is the property of runs that differ the second time.
@@ -36,16 +37,16 @@ func (r *runner) difference(seed uint64) string {
 		if err != nil {
 			return err.Error()
 		}
-		d, differ, err := raftsim.FirstDifference(left, right, nil, c.Length, math.MaxInt64)
+		d, differ, err := timeline.FirstDifference(left, right, nil, c.Length, math.MaxInt64)
 		if err == nil && differ {
-			return fmt.Sprintf("two runs are alike for %d events, and then differ:\n    first:  %v\n    second: %v", d.Alike, words(d.Left), words(d.Right))
+			return fmt.Sprintf("two runs are alike for %d events, and then differ:\n    first:  %v\n    second: %v", d.EqualEvents, words(d.Left), words(d.Right))
 		}
 	}
 	return fmt.Sprintf("two runs differed, but %d more pairs did not", attempts)
 }
 
 // words says what happens on one side, with the answer of a command that a member applies.
-func words(s raftsim.Side) string {
+func words(s timeline.Side) string {
 	text := s.String()
 	if s.Event.Kind == raftsim.EntryApplied && s.Event.Response != nil {
 		text += fmt.Sprintf(", %v → %v", s.Event.Request, s.Event.Response)

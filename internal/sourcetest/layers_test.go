@@ -23,6 +23,7 @@ var impure = []string{
 	"fuzz/simtest",
 	"internal/cputime",
 	"internal/seedtest",
+	"raftsim/internal/simtestutil",
 }
 
 // isPure reports whether a package of this module, given by its import path, must be pure.

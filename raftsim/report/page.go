@@ -13,6 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/spacetime"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
@@ -46,8 +47,8 @@ func (r *Recorder) HTML(out io.Writer, about Page, s *scenario.Scenario, result 
 
 // WorldHTML is HTML for a run without a scenario. It judges the run as it stands.
 func (r *Recorder) WorldHTML(out io.Writer, about Page, w *raftsim.World) error {
-	v := w.Verdict()
-	result := &scenario.Result{World: w, History: v.History, Verdict: v.Store, Beyond: v.Beyond, Elections: r.elections}
+	v := check.Run(w)
+	result := &scenario.Result{World: w, History: v.History, Verdict: v.Store, Beyond: v.Guarantees, Elections: r.elections}
 	if v.Store.Operations == 0 || v.Commands.Result == linearize.Violation {
 		result.Verdict = v.Commands
 	}
@@ -135,7 +136,7 @@ func summary(w *markup.Writer, about Page, s *scenario.Scenario, result *scenari
 
 // meaning explains a broken property to readers who don't know its name.
 func meaning(w *markup.Writer, property string) {
-	if text := raftsim.Meaning(property); text != "" {
+	if text := check.Meaning(property); text != "" {
 		w.Put("<p class=\"soft\"><b>%s</b> means: %s</p>\n", property, text)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 // condition is a state of the cluster or of a client that a goal can require.
@@ -130,6 +131,6 @@ func parseIsBroken(r *reader) (condition, error) {
 	if r.empty() || slices.Contains([]string{"and", "for", "then"}, r.peek()) {
 		return condition{holds: func(w *raftsim.World) bool { return w.Violation() != nil }}, nil
 	}
-	name, err := r.choice("property", raftsim.Properties()...)
+	name, err := r.choice("property", check.Properties()...)
 	return condition{name, func(w *raftsim.World) bool { return w.Violation() != nil && w.Violation().Property == name }}, err
 }

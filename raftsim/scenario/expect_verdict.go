@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 // excused is the verdict on a violation after a fault that no replicated system can
@@ -39,13 +40,13 @@ const linearizability = string(linearize.PropertyLinearizability)
 // properties returns the names of all properties that can hold or break. Those that end a
 // run when they break come first.
 func properties() []string {
-	return append(append(raftsim.Properties(), linearizability), beyondNames...)
+	return append(append(check.Properties(), linearizability), beyondNames...)
 }
 
 // beyondNames are the checks beyond linearizability: the judge's, those of every run's locks and
 // leases, and what workloads promise.
 var beyondNames = func() (names []string) {
-	for _, name := range append(linearize.PropertyNames(), raftsim.LockOwnership, raftsim.LeaseIsKept) {
+	for _, name := range append(linearize.PropertyNames(), check.LockOwnership, check.LeaseIsKept) {
 		names = append(names, string(name))
 	}
 	for _, kind := range workloads {

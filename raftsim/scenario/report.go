@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 // String returns a summary of the run in a few lines. The last two are the verdict and the
@@ -28,8 +29,8 @@ func (r *Result) String() string {
 		fmt.Fprintf(&text, "%v\n", e)
 	}
 	fmt.Fprintf(&text, "checkers: %v\n", r.CrossCheck)
-	if name := r.BrokenProperty(); name != "" && raftsim.Meaning(name) != "" {
-		fmt.Fprintf(&text, "%s means: %s\n", name, raftsim.Meaning(name))
+	if name := r.BrokenProperty(); name != "" && check.Meaning(name) != "" {
+		fmt.Fprintf(&text, "%s means: %s\n", name, check.Meaning(name))
 	}
 	fmt.Fprintf(&text, "verdict: %s\nhash: %s\n", r.verdictWords(), r.Hash())
 	return text.String()

@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
@@ -94,10 +95,10 @@ func Run(s *Scenario, options Options) (*Result, error) {
 	if options.Check.Steps == 0 {
 		options.Check.Steps = int64(s.steps)
 	}
-	whole := world.Judge(options.Check)
+	whole := check.RunWithOptions(world, options.Check)
 	r.Goals = s.GoalsAt(world)
-	r.History, r.Verdict, r.Beyond = whole.History, whole.Store, whole.Beyond
-	r.CrossCheck = world.CrossCheck(world.Stamps()+1, r.Verdict.Result)
+	r.History, r.Verdict, r.Beyond = whole.History, whole.Store, whole.Guarantees
+	r.CrossCheck = check.CrossCheck(world, world.Stamps()+1, r.Verdict.Result)
 	r.count(s)
 	for _, e := range s.expects {
 		r.expects = append(r.expects, e.(expectStatement).expectation)

@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 // run runs a text and returns its result and its story.
@@ -105,7 +106,7 @@ func TestBrokenRule(t *testing.T) {
 // Every property that a scenario can name is explained.
 func TestMeanings(t *testing.T) {
 	for _, name := range properties() {
-		if raftsim.Meaning(name) == "" {
+		if check.Meaning(name) == "" {
 			t.Errorf("nothing explains %s", name)
 		}
 	}

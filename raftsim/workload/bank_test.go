@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 func accounts(balances ...int64) kv.Response {
@@ -74,8 +75,8 @@ func TestCheckBank(t *testing.T) {
 func TestBankKeepsMoneyBreaks(t *testing.T) {
 	w := contest(t, 1, func() raftsim.Workload { return &carelessBank{Bank{Prefix: "b/", Accounts: 3, Balance: 100}} })
 	w.RunUntil(10 * raftsim.Second)
-	v := w.Verdict()
-	if p := linearize.FirstBroken(v.Beyond); p == nil || p.Name != BankKeepsMoney || v.Store.Result != linearize.Linearizable {
+	v := check.Run(w)
+	if p := linearize.FirstBroken(v.Guarantees); p == nil || p.Name != BankKeepsMoney || v.Store.Result != linearize.Linearizable {
 		t.Error(v)
 	}
 }

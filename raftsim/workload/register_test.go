@@ -6,6 +6,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 func TestRegister(t *testing.T) {
@@ -48,7 +49,7 @@ func TestRegisterRun(t *testing.T) {
 			return &Register{Keys: 2, Prefix: "r", Writes: raftsim.Always / 2, Serializable: raftsim.PerMillion(seed%2) * raftsim.Always / 2}
 		})
 		w.RunUntil(4 * raftsim.Second)
-		if v := w.Verdict(); v.Result != linearize.Linearizable {
+		if v := check.Run(w); v.Result != linearize.Linearizable {
 			t.Error(v)
 		}
 		newest := kv.Revision(0)

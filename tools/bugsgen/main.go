@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/examples"
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 //go:generate go run . -root ../.. -out ../../web/src/engine
@@ -93,7 +93,7 @@ func properties() []byte {
 /** What the properties mean whose names the page shows. A property of a user's own workload is not among them. */
 export const meanings: Readonly<Record<string, string>> = {
 `)
-	for name, meaning := range raftsim.Meanings() {
+	for name, meaning := range check.Meanings() {
 		if strings.Contains(name, " ") {
 			name = quote(name)
 		}

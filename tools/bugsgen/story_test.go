@@ -10,6 +10,7 @@ import (
 
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 var (
@@ -53,7 +54,7 @@ func TestStories(t *testing.T) {
 // check compares the text with the run.
 func (s *story) check(t *testing.T) {
 	const most = 7
-	if raftsim.Meaning(s.cause.Property) == "" {
+	if check.Meaning(s.cause.Property) == "" {
 		t.Errorf("nothing explains %s", s.cause.Property)
 	}
 	if len(strings.Fields(s.title)) > most {

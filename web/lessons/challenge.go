@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/examples"
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
@@ -23,7 +23,7 @@ func Challenge(bug string) (*scenario.Scenario, error) {
 		return nil, fmt.Errorf("there is no bug %q: see the list of castaway bugs", bug)
 	}
 	story, ok := examples.Bug(b.Name)
-	if !ok || !slices.Contains(raftsim.Properties(), b.Breaks) || b.Breaks == liveness {
+	if !ok || !slices.Contains(check.Properties(), b.Breaks) || b.Breaks == liveness {
 		return nil, fmt.Errorf("%s makes no challenge: %s is not checked after each event", b.Name, b.Breaks)
 	}
 	told, err := scenario.Parse(story)

@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/campaign"
 	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/timeline"
 )
 
 var (
@@ -99,7 +100,7 @@ func TestNoClones(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.RunUntil(raftsim.Second)
-	if w.Leader() == 0 || w.Clone() != nil || raftsim.NewTimeline(w) != nil {
+	if w.Leader() == 0 || w.Clone() != nil || timeline.New(w) != nil {
 		t.Error("a clone of what can't be cloned")
 	}
 }

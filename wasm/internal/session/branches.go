@@ -8,6 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/timeline"
 )
 
 // maxLabel is the maximum length of a branch's label, in characters.
@@ -81,14 +82,14 @@ func (s *Session) doAct(text string) error {
 // atHead reports whether nothing beyond the playhead was simulated.
 func (s *Session) atHead() bool {
 	w := s.timeline.World()
-	return w.Now() == s.timeline.Head() && w.Count() == s.timeline.Events()
+	return w.Now() == s.timeline.Head() && w.Count() == s.timeline.NumEvents()
 }
 
 // fork creates a branch at the playhead.
 func (s *Session) fork(p *path) error {
 	id, err := s.timeline.Fork(p.scenario.Config().Schedule)
-	if errors.Is(err, raftsim.ErrTooManyBranches) {
-		return fmt.Errorf("there are already %d branches: delete one first", raftsim.MaxBranches)
+	if errors.Is(err, timeline.ErrTooManyBranches) {
+		return fmt.Errorf("there are already %d branches: delete one first", timeline.MaxBranches)
 	}
 	if err == nil {
 		s.paths[id] = p
@@ -160,7 +161,7 @@ func (s *Session) changed() {
 }
 
 // switchTo moves the playhead to another branch.
-func (s *Session) switchTo(id raftsim.BranchID) error {
+func (s *Session) switchTo(id timeline.BranchID) error {
 	if s.paths[id] == nil {
 		return fmt.Errorf("there is no branch %d", id)
 	}
@@ -172,7 +173,7 @@ func (s *Session) switchTo(id raftsim.BranchID) error {
 }
 
 // drop removes a branch.
-func (s *Session) drop(id raftsim.BranchID) error {
+func (s *Session) drop(id timeline.BranchID) error {
 	switch {
 	case s.paths[id] == nil:
 		return fmt.Errorf("there is no branch %d", id)
@@ -193,7 +194,7 @@ func (s *Session) drop(id raftsim.BranchID) error {
 }
 
 // branch returns a branch of the timeline.
-func (s *Session) branch(id raftsim.BranchID) raftsim.Branch {
+func (s *Session) branch(id timeline.BranchID) timeline.Branch {
 	for _, b := range s.timeline.Branches() {
 		if b.ID == id {
 			return b

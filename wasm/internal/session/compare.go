@@ -4,11 +4,12 @@ import (
 	"fmt"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/timeline"
 )
 
 // comparing is the comparison with another branch.
 type comparing struct {
-	id raftsim.BranchID
+	id timeline.BranchID
 	// known reports whether the fields below are valid, for the runs up to the time until.
 	// final reports that they can't change any more.
 	known, parts, final bool
@@ -18,7 +19,7 @@ type comparing struct {
 }
 
 // compare starts the comparison with another branch; −1 ends it.
-func (s *Session) compare(id raftsim.BranchID) error {
+func (s *Session) compare(id timeline.BranchID) error {
 	switch {
 	case id < 0:
 		s.compared = nil
@@ -81,7 +82,7 @@ func (s *Session) findParting(c *comparing) {
 	c.left, c.right = sideWords(&d.Left), sideWords(&d.Right)
 }
 
-func sideWords(x *raftsim.Side) string {
+func sideWords(x *timeline.Side) string {
 	if x.Ended {
 		return "nothing else happens"
 	}

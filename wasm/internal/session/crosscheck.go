@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 // finalCheck caches the cross-check of the history at the end of a scenario.
@@ -38,12 +39,12 @@ func (j *judge) crossCheck(w *raftsim.World) linearize.CrossCheck {
 		return f.result
 	}
 	f.worldStamps = stamps
-	if stamp := lastStamp(w, min(w.Ops(), raftsim.MaxCrossCheckOps+1), j.end); stamp != f.stamp {
+	if stamp := lastStamp(w, min(w.Ops(), check.MaxCrossCheckOps+1), j.end); stamp != f.stamp {
 		main := linearize.Linearizable
-		if doubt, _ := j.follower.Doubt(); doubt != 0 && doubt <= stamp {
-			main = w.JudgeUntil(stamp, linearize.Options{}).Store.Result
+		if doubt, _ := j.follower.SuspectedViolation(); doubt != 0 && doubt <= stamp {
+			main = check.RunUntil(w, stamp, linearize.Options{}).Store.Result
 		}
-		f.stamp, f.result = stamp, w.CrossCheck(stamp, main)
+		f.stamp, f.result = stamp, check.CrossCheck(w, stamp, main)
 	}
 	return f.result
 }

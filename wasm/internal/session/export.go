@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 // maxExport is the maximum length of an exported history, in bytes.
@@ -19,7 +21,7 @@ func (s *Session) export() error {
 		return errors.New("no client has asked for anything yet")
 	}
 	var out exportBuffer
-	if err := w.WriteHistory(&out); err != nil {
+	if err := check.WriteHistory(w, &out); err != nil {
 		return err
 	}
 	s.answer.history = out.text.String()

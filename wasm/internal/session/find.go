@@ -7,6 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/timeline"
 )
 
 // found is the result of a search for a mark.
@@ -31,9 +32,9 @@ func (s *Session) find(kind MarkKind, n int) error {
 		return fmt.Errorf("find: there is no kind of mark %q", shorten(string(kind), 40))
 	}
 	word := map[bool]string{true: "later", false: "earlier"}[n > 0]
-	start := s.timeline.Events()
+	start := s.timeline.NumEvents()
 	for range max(n, -n) {
-		switch step(n > 0, max(0, maxEvents-(s.timeline.Events()-start))) {
+		switch step(n > 0, max(0, maxEvents-(s.timeline.NumEvents()-start))) {
 		case foundNotYet:
 			return nil
 		case foundNone:
@@ -49,8 +50,8 @@ func (s *Session) stepTo(kind MarkKind) (func(on bool, budget int64) found, bool
 	if kind == MarkCaption {
 		return s.stepToCaption, true
 	}
-	mark, ok := map[MarkKind]raftsim.Mark{
-		MarkElection: raftsim.MarkElection, MarkCommit: raftsim.MarkCommit, MarkAnswer: raftsim.MarkAnswer, MarkFault: raftsim.MarkFault,
+	mark, ok := map[MarkKind]timeline.Mark{
+		MarkElection: timeline.MarkElection, MarkCommit: timeline.MarkCommit, MarkAnswer: timeline.MarkResponse, MarkFault: timeline.MarkFault,
 	}[kind]
 	return func(on bool, budget int64) found {
 		switch {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
@@ -18,14 +19,14 @@ type judge struct {
 	// stamp before it, or 0 if it is not known yet.
 	end      raftsim.Time
 	endStamp int64
-	follower *raftsim.Follower
+	follower *check.Incremental
 	counters counters
 	// good is the last stamp up to which the whole history was judged to be correct.
 	good int64
 	// broken is the first known violation, or nil. undecided contains the undecided verdicts by
 	// stamp.
 	broken    *violation
-	undecided map[int64]raftsim.Verdict
+	undecided map[int64]check.Verdict
 	// next is the verdict that is being computed, or nil. rate is the number of steps per stamp
 	// that the previous one took.
 	next *pendingVerdict
@@ -38,8 +39,8 @@ type judge struct {
 }
 
 func newJudge(s *scenario.Scenario) *judge {
-	j := &judge{end: s.Length(), follower: raftsim.NewFollower()}
-	j.follower.Ended = j.counters.add
+	j := &judge{end: s.Length(), follower: check.NewIncremental()}
+	j.follower.OnOpEnd = j.counters.add
 	return j
 }
 
@@ -68,7 +69,7 @@ func (j *judge) verdict(w *raftsim.World, onTheWay bool) Verdict {
 	if onTheWay && j.verdictKey.known && !j.isKnown(w) {
 		return j.last
 	}
-	j.follower.Follow(w, now)
+	j.follower.Advance(w, now)
 	j.lookAtInvariants(w)
 	j.lookAtLoss(w)
 	stamp := j.stampFor(w)
@@ -102,7 +103,7 @@ func grid(stamp int64) int64 { return stamp - stamp%gridStep(stamp) }
 // scenario. A short run is judged completely, and so is one that has ended with a violation of
 // the cluster's properties.
 func (j *judge) stampFor(w *raftsim.World) int64 {
-	doubt, _ := j.follower.Doubt()
+	doubt, _ := j.follower.SuspectedViolation()
 	if doubt == 0 || w.Stamps() < doubt {
 		return 0
 	}
@@ -138,9 +139,9 @@ func lastStamp(w *raftsim.World, n int, until raftsim.Time) int64 {
 }
 
 // known returns the verdict on a stamp. It computes the verdict if necessary.
-func (j *judge) known(w *raftsim.World, stamp int64) raftsim.Verdict {
+func (j *judge) known(w *raftsim.World, stamp int64) check.Verdict {
 	if stamp <= j.good {
-		return raftsim.Verdict{Result: linearize.Linearizable, Broken: w.Violation()}
+		return check.Verdict{Result: linearize.Linearizable, Violation: w.Violation()}
 	}
 	if j.broken != nil && j.broken.stamp <= stamp {
 		return j.broken.verdict
@@ -159,7 +160,7 @@ func (j *judge) known(w *raftsim.World, stamp int64) raftsim.Verdict {
 		j.breaks(w, stamp, &v)
 	default:
 		if j.undecided == nil {
-			j.undecided = map[int64]raftsim.Verdict{}
+			j.undecided = map[int64]check.Verdict{}
 		}
 		j.undecided[stamp] = v
 	}
@@ -167,7 +168,7 @@ func (j *judge) known(w *raftsim.World, stamp int64) raftsim.Verdict {
 }
 
 // breaks records a violation unless an earlier one is known.
-func (j *judge) breaks(w *raftsim.World, stamp int64, v *raftsim.Verdict) {
+func (j *judge) breaks(w *raftsim.World, stamp int64, v *check.Verdict) {
 	if b := violationOf(w, stamp, v); j.broken == nil || b.time < j.broken.time {
 		j.broken = b
 	}
@@ -180,8 +181,8 @@ func (j *judge) lookAtInvariants(w *raftsim.World) {
 	}
 	for _, x := range j.follower.Invariants() {
 		if x.Result == linearize.Broken {
-			j.breaks(w, x.Broke, &raftsim.Verdict{
-				Result: linearize.Violation, Store: linearize.Verdict{Result: linearize.Linearizable}, Beyond: []linearize.Property{x.Property},
+			j.breaks(w, x.ViolatedAt, &check.Verdict{
+				Result: linearize.Violation, Store: linearize.Verdict{Result: linearize.Linearizable}, Guarantees: []linearize.Property{x.Property},
 			})
 		}
 	}
@@ -200,7 +201,7 @@ func (j *judge) lookAtLoss(w *raftsim.World) {
 func (j *judge) ahead(w *raftsim.World) {
 	now := w.Stamps()
 	stamp, step := grid(now), gridStep(now)
-	doubt, _ := j.follower.Doubt()
+	doubt, _ := j.follower.SuspectedViolation()
 	if doubt == 0 || stamp < doubt || step == 1 || stamp <= j.good || j.broken != nil || w.Violation() != nil {
 		return
 	}
@@ -238,10 +239,10 @@ const (
 
 // isKnown reports whether the verdict at the playhead is known or almost free.
 func (j *judge) isKnown(w *raftsim.World) bool {
-	if w.Stamps() > j.follower.Stamp()+stride {
+	if w.Stamps() > j.follower.LogicalTime()+stride {
 		return false
 	}
-	j.follower.Follow(w, w.Stamps())
+	j.follower.Advance(w, w.Stamps())
 	stamp := j.stampFor(w)
 	_, ok := j.undecided[stamp]
 	return ok || stamp <= j.good || j.broken != nil && j.broken.stamp <= stamp
@@ -253,8 +254,8 @@ func (j *judge) isReady(w *raftsim.World) bool {
 	if j.isKnown(w) {
 		return true
 	}
-	if now := w.Stamps(); j.follower.Stamp() < now {
-		j.follower.Follow(w, min(now, j.follower.Stamp()+stride))
+	if now := w.Stamps(); j.follower.LogicalTime() < now {
+		j.follower.Advance(w, min(now, j.follower.LogicalTime()+stride))
 		return false
 	}
 	j.begin(w, j.stampFor(w))
@@ -278,7 +279,7 @@ type pendingVerdict struct {
 	done  bool
 	// polls counts the steps.
 	polls int64
-	value raftsim.Verdict
+	value check.Verdict
 	step  func() (struct{}, bool)
 	stop  func()
 }
@@ -287,7 +288,7 @@ func newPendingVerdict(w *raftsim.World, stamp int64) *pendingVerdict {
 	x := &pendingVerdict{stamp: stamp}
 	x.step, x.stop = iter.Pull(func(yield func(struct{}) bool) {
 		more := true
-		x.value = w.JudgeUntil(stamp, linearize.Options{Poll: func(int64) bool {
+		x.value = check.RunUntil(w, stamp, linearize.Options{Poll: func(int64) bool {
 			more = more && yield(struct{}{})
 			return more
 		}})
@@ -304,7 +305,7 @@ func (x *pendingVerdict) advance() {
 	}
 }
 
-func (x *pendingVerdict) finish() raftsim.Verdict {
+func (x *pendingVerdict) finish() check.Verdict {
 	for !x.done {
 		x.advance()
 	}

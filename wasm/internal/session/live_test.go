@@ -54,8 +54,8 @@ func (f *follower) hear(present bool) Frame {
 	for frame.OnTheWay {
 		frame = must(f, f.Session, Command{Kind: Extend, Present: present})
 	}
-	if frame.Head != int64(f.until) || f.timeline.Events() != count {
-		f.Errorf("the page's run has %d events up to %d, the cluster's %d up to %d", f.timeline.Events(), frame.Head, count, f.until)
+	if frame.Head != int64(f.until) || f.timeline.NumEvents() != count {
+		f.Errorf("the page's run has %d events up to %d, the cluster's %d up to %d", f.timeline.NumEvents(), frame.Head, count, f.until)
 	}
 	return frame
 }

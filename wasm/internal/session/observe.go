@@ -3,6 +3,7 @@ package session
 import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/timeline"
 )
 
 // observer records the last events before the playhead for the frame. The result does not
@@ -34,14 +35,14 @@ func (s *Session) observe() {
 	member, window := looksAt(w, s.look.Inspect), raftsim.Time(s.look.Window)
 	if member == 0 && window == 0 {
 		s.observer = nil
-		s.timeline.Observe(nil)
+		s.timeline.SetObserver(nil)
 		return
 	}
 	if x := s.observer; x == nil || x.member != member || (x.window == 0) != (window == 0) {
 		s.observer = &observer{count: gap, member: member, window: window}
 	}
 	s.observer.window = window
-	s.timeline.Observe(s.observer)
+	s.timeline.SetObserver(s.observer)
 	s.observer.catchUp(s.timeline, w)
 }
 
@@ -95,7 +96,7 @@ func concerns(events []raftsim.Event, id raft.ID) bool {
 }
 
 // catchUp replays the missed events, if there are any.
-func (x *observer) catchUp(t *raftsim.Timeline, w *raftsim.World) {
+func (x *observer) catchUp(t *timeline.Timeline, w *raftsim.World) {
 	if x.count == w.Count() {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/timeline"
 )
 
 // restoring repeats a saved run in a session of its own.
@@ -81,7 +82,7 @@ func readSaved(c *Command) (*restoring, error) {
 		return nil, errSaved
 	}
 	r := &restoring{run: New(), playhead: newPlace(c.Time, int64(c.Events))}
-	n := in.number(1, raftsim.MaxBranches)
+	n := in.number(1, timeline.MaxBranches)
 	r.current, r.compared = in.number(0, n-1), in.number(-1, n-1)
 	for i := range n {
 		r.branches = append(r.branches, in.path(i))
@@ -127,7 +128,7 @@ func (r *restoring) play(pause func() bool) error {
 	}
 	r.goTo(r.playhead)
 	if r.compared >= 0 && r.compared != r.current {
-		r.run.compared = &comparing{id: raftsim.BranchID(r.compared)}
+		r.run.compared = &comparing{id: timeline.BranchID(r.compared)}
 	}
 	for !r.run.current().judge.isReady(r.run.timeline.World()) {
 		if !pause() {
@@ -189,7 +190,7 @@ func (r *restoring) begin(i int) error {
 	if err := r.switchTo(b.parent); err != nil {
 		return err
 	}
-	r.goTo(place{b.at, min(r.heads[i].events, r.run.timeline.Events())})
+	r.goTo(place{b.at, min(r.heads[i].events, r.run.timeline.NumEvents())})
 	return r.run.fork(&b.path)
 }
 
@@ -198,7 +199,7 @@ func (r *restoring) begin(i int) error {
 func (r *restoring) switchTo(i int) error {
 	t := r.run.timeline
 	t.SeekEvent(0, 0)
-	err := t.Switch(raftsim.BranchID(i), 0)
+	err := t.Switch(timeline.BranchID(i), 0)
 	t.SeekEvent(0, 0)
 	return err
 }
@@ -212,7 +213,7 @@ func (r *restoring) goTo(to place) bool {
 			return !r.run.isFull()
 		}
 	}
-	for last := t.Events() + maxEvents; t.World().Count() < last; t.Step(1) {
+	for last := t.NumEvents() + maxEvents; t.World().Count() < last; t.Step(1) {
 		if next, ok := t.World().Next(); !ok || next > to.time || t.World().Count() >= to.events {
 			if t.World().Now() < to.time {
 				t.Seek(to.time, maxEvents)

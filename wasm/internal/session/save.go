@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/timeline"
 )
 
 // A run is saved as text that contains only what can't be computed again: the scenario and the
@@ -21,7 +22,7 @@ const (
 func (s *Session) save() string {
 	var k saver
 	branches := s.timeline.Branches()
-	index := map[raftsim.BranchID]int{raftsim.NoBranch: -1}
+	index := map[timeline.BranchID]int{timeline.NoBranch: -1}
 	for i := range branches {
 		index[branches[i].ID] = i
 	}
@@ -30,7 +31,7 @@ func (s *Session) save() string {
 		compared = index[s.compared.id]
 	}
 	k.header(len(branches), index[s.timeline.Branch()], compared)
-	bases := map[raftsim.BranchID]string{}
+	bases := map[timeline.BranchID]string{}
 	for _, b := range branches {
 		p := s.paths[b.ID]
 		bases[b.ID] = p.base()

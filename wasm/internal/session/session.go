@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/scenario/link"
+	"github.com/castaway-kv/castaway/raftsim/timeline"
 )
 
 // Limits of the cost of a command and the size of a session.
@@ -29,9 +30,9 @@ var Engine = "(devel)"
 
 // Session is one run of the playground, with all its branches.
 type Session struct {
-	timeline *raftsim.Timeline
+	timeline *timeline.Timeline
 	// paths contains the page's data for each branch of the timeline.
-	paths map[raftsim.BranchID]*path
+	paths map[timeline.BranchID]*path
 	look  Look
 	// compared is the comparison with another branch, or nil.
 	compared *comparing
@@ -165,7 +166,7 @@ func (s *Session) doOpen(c Command) error {
 	case Step:
 		n := int64(max(-maxEvents, min(c.Events, maxEvents)))
 		if s.live != nil {
-			n = min(n, s.timeline.Events()-s.timeline.World().Count())
+			n = min(n, s.timeline.NumEvents()-s.timeline.World().Count())
 		}
 		s.timeline.Step(n)
 	case Find:
@@ -181,7 +182,7 @@ func (s *Session) doOpen(c Command) error {
 }
 
 // isFull reports whether the playhead is at the end of a run that has reached its maximum size.
-func (s *Session) isFull() bool { return s.timeline.Landmarks() >= maxLandmarks && s.atHead() }
+func (s *Session) isFull() bool { return s.timeline.NumLandmarks() >= maxLandmarks && s.atHead() }
 
 // opensRun reports whether a command replaces the current run.
 func (c *Command) opensRun() bool {
@@ -224,11 +225,11 @@ func (s *Session) doMore(c Command) error {
 	case Plant:
 		return s.plant(c.Text)
 	case Switch:
-		return s.switchTo(raftsim.BranchID(c.Branch))
+		return s.switchTo(timeline.BranchID(c.Branch))
 	case Drop:
-		return s.drop(raftsim.BranchID(c.Branch))
+		return s.drop(timeline.BranchID(c.Branch))
 	case Compare:
-		return s.compare(raftsim.BranchID(c.Branch))
+		return s.compare(timeline.BranchID(c.Branch))
 	case Share:
 		return s.share()
 	case Export:
@@ -259,7 +260,7 @@ func (s *Session) begin(parsed *scenario.Scenario) error {
 	parsed.Track(world)
 	s.leave()
 	*s = Session{
-		timeline: raftsim.NewTimeline(world), paths: map[raftsim.BranchID]*path{0: {scenario: parsed, judge: newJudge(parsed), label: "main"}},
+		timeline: timeline.New(world), paths: map[timeline.BranchID]*path{0: {scenario: parsed, judge: newJudge(parsed), label: "main"}},
 		look: s.look, search: s.search, answer: answer{start: start(parsed), end: parsed.Length()},
 	}
 	s.seek(0)

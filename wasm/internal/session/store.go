@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/timeline"
 )
 
 // Limits of the displayed part of a store.
@@ -148,7 +149,7 @@ func (s *Session) watchers(at playhead) []Watcher {
 // changes describes the last changes that a client has received by a watch. marks are the landmarks
 // of all of them.
 func (s *Session) changes(at playhead, marks []int32) []string {
-	mark := func(i int) raftsim.Landmark { return s.timeline.LandmarkOf(at.branch, int(marks[i])) }
+	mark := func(i int) timeline.Landmark { return s.timeline.LandmarkOf(at.branch, int(marks[i])) }
 	n := sort.Search(len(marks), func(i int) bool { return mark(i).Count > at.world.Count() })
 	list := []string{}
 	for ; n > 0 && len(list) < maxChanges; n-- {

@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/timeline"
 )
 
 // you is the name of the client that sends the page's requests.
@@ -75,7 +76,7 @@ type pair struct{ a, b raftsim.Target }
 // playhead is a branch and its world at some time. The two stay together, because operations have
 // the same numbers in all branches, but not the same effects.
 type playhead struct {
-	branch raftsim.BranchID
+	branch timeline.BranchID
 	world  *raftsim.World
 }
 
@@ -85,7 +86,7 @@ func (s *Session) playhead() playhead { return playhead{s.timeline.Branch(), s.t
 // tracks returns the history of the playhead's branch up to its head, after adding what is new.
 func (s *Session) tracks(at playhead) *history {
 	p := s.paths[at.branch]
-	marks := s.timeline.LandmarksOf(at.branch)
+	marks := s.timeline.NumLandmarksOf(at.branch)
 	if p.history == nil || p.history.marks > marks {
 		p.history = newHistory()
 	}
@@ -131,7 +132,7 @@ func (h *history) noteEffects(w *raftsim.World) {
 const atHead = 1 << 62
 
 // op returns an operation as it was after an event.
-func (s *Session) op(id raftsim.BranchID, h *history, i int, count int64) Op {
+func (s *Session) op(id timeline.BranchID, h *history, i int, count int64) Op {
 	x := h.ops.At(i)
 	o, ok := h.cachedOps[i]
 	if ok && count == atHead {
@@ -182,7 +183,7 @@ func (h *history) dropOld(newest int) {
 }
 
 // wholeLanes returns the complete tracks of a branch.
-func (s *Session) wholeLanes(id raftsim.BranchID, h *history) *Tracks {
+func (s *Session) wholeLanes(id timeline.BranchID, h *history) *Tracks {
 	roles, faults, ops := s.countUntil(id, h, s.look.Until)
 	out := &Tracks{
 		Roles: newest(h.roles[:roles], maxRoles), Faults: newest(h.faults[:faults], maxFaults), Ops: []Op{}, Clients: h.clients,
@@ -197,7 +198,7 @@ func (s *Session) wholeLanes(id raftsim.BranchID, h *history) *Tracks {
 // newest returns a copy of the last n elements of a list.
 func newest[T any](list []T, n int) []T { return slices.Clone(list[max(0, len(list)-n):]) }
 
-func (h *history) add(m *raftsim.Landmark) {
+func (h *history) add(m *timeline.Landmark) {
 	switch m.Kind {
 	case raftsim.OpInvoked:
 	case raftsim.OpAnswered, raftsim.OpRefused:
@@ -245,7 +246,7 @@ func (h *history) add(m *raftsim.Landmark) {
 }
 
 // begin starts the period of a fault, unless it has already started.
-func (h *history) begin(span *int, m *raftsim.Landmark, label string, members ...int) {
+func (h *history) begin(span *int, m *timeline.Landmark, label string, members ...int) {
 	if *span == 0 {
 		h.faults = append(h.faults, FaultSpan{From: int64(m.Time), Members: members, Label: clip(label)})
 		*span = len(h.faults)
@@ -253,7 +254,7 @@ func (h *history) begin(span *int, m *raftsim.Landmark, label string, members ..
 }
 
 // end ends the period of a fault, if there is one.
-func (h *history) end(span *int, m *raftsim.Landmark) {
+func (h *history) end(span *int, m *timeline.Landmark) {
 	if *span > 0 {
 		h.faults[*span-1].Until = int64(m.Time)
 		*span = 0
@@ -261,7 +262,7 @@ func (h *history) end(span *int, m *raftsim.Landmark) {
 }
 
 // addRole ends a member's current period and starts the next one.
-func (h *history) addRole(m *raftsim.Landmark, r Role) {
+func (h *history) addRole(m *timeline.Landmark, r Role) {
 	if k := h.role[m.Member]; k > 0 {
 		h.roles[k-1].Until = int64(m.Time)
 	}
@@ -270,7 +271,7 @@ func (h *history) addRole(m *raftsim.Landmark, r Role) {
 }
 
 // addAction starts the period of a fault, or ends the periods of repaired ones.
-func (h *history) addAction(m *raftsim.Landmark) {
+func (h *history) addAction(m *timeline.Landmark) {
 	about := actedOn(m.Action)
 	if len(about) == 1 {
 		m.Member = raft.ID(about[0])
@@ -322,7 +323,7 @@ func smaller(a, b []raftsim.Target) []raftsim.Target {
 	return a
 }
 
-func (h *history) addCut(m *raftsim.Landmark, side []raftsim.Target, apart []pair, label string) {
+func (h *history) addCut(m *timeline.Landmark, side []raftsim.Target, apart []pair, label string) {
 	span := FaultSpan{From: int64(m.Time), Members: []int{}, Label: clip(label)}
 	for _, t := range side {
 		span.Members = append(span.Members, int(t))
@@ -332,7 +333,7 @@ func (h *history) addCut(m *raftsim.Landmark, side []raftsim.Target, apart []pai
 }
 
 // addFlap starts or ends a period of a flapping cut.
-func (h *history) addFlap(m *raftsim.Landmark) {
+func (h *history) addFlap(m *timeline.Landmark) {
 	label := fmt.Sprint(m.Action)
 	span := h.flaps[label]
 	if m.N == 1 {
@@ -344,7 +345,7 @@ func (h *history) addFlap(m *raftsim.Landmark) {
 }
 
 // heal ends the cuts whose pairs have all been healed.
-func (h *history) heal(m *raftsim.Landmark, a raftsim.Heal) {
+func (h *history) heal(m *timeline.Landmark, a raftsim.Heal) {
 	if slices.Equal(a.A, a.B) {
 		h.healAll(m)
 		return
@@ -361,7 +362,7 @@ func (h *history) heal(m *raftsim.Landmark, a raftsim.Heal) {
 	})
 }
 
-func (h *history) healAll(m *raftsim.Landmark) {
+func (h *history) healAll(m *timeline.Landmark) {
 	for _, c := range h.cuts {
 		h.faults[c.fault].Until = int64(m.Time)
 	}

@@ -3,13 +3,13 @@ package session
 import (
 	"sort"
 
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/timeline"
 )
 
 // sentTracks describes the tracks that the page has. It has none if history is nil. Tracks change
 // with every event, but mostly at their end, so only the difference is sent.
 type sentTracks struct {
-	branch   raftsim.BranchID
+	branch   timeline.BranchID
 	history  *history
 	scenario string
 	// marks, effects and violation change when the tracks do. clients is the number of clients.
@@ -50,7 +50,7 @@ func (x *sentList[T]) diff(n, most int, now func(i int) T) (gone int, at []int) 
 
 // send returns what the page needs to show a branch: its tracks, or a patch for those that it has,
 // or neither if nothing has changed.
-func (s *Session) send(x *sentTracks, id raftsim.BranchID, h *history) (*Tracks, *TracksPatch) {
+func (s *Session) send(x *sentTracks, id timeline.BranchID, h *history) (*Tracks, *TracksPatch) {
 	p := s.paths[id]
 	text, violation := p.scenario.String(), s.violation(p)
 	whole := x.history != h || x.branch != id || x.scenario != text || x.until != s.look.Until || x.clients != len(h.clients)
@@ -70,7 +70,7 @@ func (s *Session) send(x *sentTracks, id raftsim.BranchID, h *history) (*Tracks,
 }
 
 // diff returns the patch that updates the page's tracks, and notes that the page has them.
-func (s *Session) diff(x *sentTracks, id raftsim.BranchID, h *history) *TracksPatch {
+func (s *Session) diff(x *sentTracks, id timeline.BranchID, h *history) *TracksPatch {
 	p := &TracksPatch{Roles: []RoleSpan{}, Faults: []FaultSpan{}, Ops: []Op{}, Violation: x.violation}
 	roles, faults, ops := s.countUntil(id, h, x.until)
 	p.RolesGone, p.RolesAt = x.roles.diff(roles, maxRoles, func(i int) int64 { return h.roles[i].Until })
@@ -90,7 +90,7 @@ func (s *Session) diff(x *sentTracks, id raftsim.BranchID, h *history) *TracksPa
 
 // countUntil returns the numbers of roles, faults and operations that had started at a time; 0
 // means the head.
-func (s *Session) countUntil(id raftsim.BranchID, h *history, at int64) (roles, faults, ops int) {
+func (s *Session) countUntil(id timeline.BranchID, h *history, at int64) (roles, faults, ops int) {
 	if at == 0 {
 		return len(h.roles), len(h.faults), h.ops.Len()
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 // linearizability is the name of the judge's main check.
@@ -24,14 +25,14 @@ var clusterProperties = []string{
 
 // frameVerdict returns a verdict as the page shows it. b is an earlier violation that was found
 // later, or nil.
-func (j *judge) frameVerdict(w *raftsim.World, stamp int64, v *raftsim.Verdict, b *violation) Verdict {
+func (j *judge) frameVerdict(w *raftsim.World, stamp int64, v *check.Verdict, b *violation) Verdict {
 	if b != nil && !broken(v) {
 		v = &b.verdict
 	}
 	names, checked := beyondNames, j.counters.checked(w, stamp)
 	for _, x := range j.follower.Invariants() {
 		names = append(names, x.Name)
-		checked[x.Name] = x.Checked > 0 && x.Since <= stamp
+		checked[x.Name] = x.Checked > 0 && x.CheckedSince <= stamp
 	}
 	out := Verdict{Operations: j.counters.until(stamp), Excuse: clip(w.Excuse()), Checks: checksOf(w, v, names, checked)}
 	switch {
@@ -47,11 +48,11 @@ func (j *judge) frameVerdict(w *raftsim.World, stamp int64, v *raftsim.Verdict, 
 }
 
 // isWellOrSkipped reports whether a history is correct, including one that needed no judgement.
-func isWellOrSkipped(v *raftsim.Verdict) bool {
-	return isWell(v) || v.Result == linearize.Linearizable && v.Beyond == nil
+func isWellOrSkipped(v *check.Verdict) bool {
+	return isWell(v) || v.Result == linearize.Linearizable && v.Guarantees == nil
 }
 
-func reasonOf(w *raftsim.World, v *raftsim.Verdict) string {
+func reasonOf(w *raftsim.World, v *check.Verdict) string {
 	if x := w.Violation(); x != nil {
 		return x.Error()
 	}
@@ -73,7 +74,7 @@ var beyondNames = func() (names []linearize.PropertyName) {
 }()
 
 // checksOf returns all checks with their results. names are those beyond linearizability.
-func checksOf(w *raftsim.World, v *raftsim.Verdict, names []linearize.PropertyName, checked map[linearize.PropertyName]bool) []Check {
+func checksOf(w *raftsim.World, v *check.Verdict, names []linearize.PropertyName, checked map[linearize.PropertyName]bool) []Check {
 	list := []Check{}
 	violated := w.Violation()
 	for _, name := range clusterProperties {
@@ -97,17 +98,17 @@ func checksOf(w *raftsim.World, v *raftsim.Verdict, names []linearize.PropertyNa
 	for _, name := range names {
 		list = append(list, beyondCheck(name, v, checked[name]))
 	}
-	for i := range v.Beyond {
-		if p := &v.Beyond[i]; p.Result == linearize.Broken && !slices.Contains(names, p.Name) {
+	for i := range v.Guarantees {
+		if p := &v.Guarantees[i]; p.Result == linearize.Broken && !slices.Contains(names, p.Name) {
 			list = append(list, beyondCheck(p.Name, v, true))
 		}
 	}
 	return list
 }
 
-func beyondCheck(name linearize.PropertyName, v *raftsim.Verdict, checked bool) Check {
-	for i := range v.Beyond {
-		if p := &v.Beyond[i]; p.Name == name && p.Result == linearize.Broken {
+func beyondCheck(name linearize.PropertyName, v *check.Verdict, checked bool) Check {
+	for i := range v.Guarantees {
+		if p := &v.Guarantees[i]; p.Name == name && p.Result == linearize.Broken {
 			return Check{string(name), Violation, clip(p.Reason)}
 		}
 	}
@@ -118,7 +119,7 @@ func beyondCheck(name linearize.PropertyName, v *raftsim.Verdict, checked bool) 
 }
 
 // causeOf explains a violation as far as possible.
-func causeOf(w *raftsim.World, v *raftsim.Verdict) *Cause {
+func causeOf(w *raftsim.World, v *check.Verdict) *Cause {
 	if x := w.Violation(); x != nil {
 		c := &Cause{Time: int64(x.Time), Property: x.Property, Text: []string{fullSentence(w, x.Detail)}, Ops: []int{}, Members: numbers(x.Members)}
 		if x.Excuse != "" {
@@ -128,7 +129,7 @@ func causeOf(w *raftsim.World, v *raftsim.Verdict) *Cause {
 	}
 	c := &Cause{Property: linearizability, Text: []string{}, Ops: slices.Sorted(slices.Values(conflict(v))), Members: []int{}}
 	c.Time = int64(violationOf(w, w.Stamps(), v).time)
-	p := linearize.FirstBroken(v.Beyond)
+	p := linearize.FirstBroken(v.Guarantees)
 	switch {
 	case v.Store.Result == linearize.Violation:
 		c.Text = append(c.Text, fullSentence(w, v.Store.Reason))

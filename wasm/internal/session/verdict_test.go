@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 // The page knows when each check had something to examine, except for checks without recorded
@@ -40,7 +41,7 @@ func TestEveryBrokenCheckIsShown(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range append(linearize.PropertyNames(), "a new check") {
-		v := raftsim.Verdict{Result: linearize.Violation, Beyond: []linearize.Property{{Name: name, Result: linearize.Broken}}}
+		v := check.Verdict{Result: linearize.Violation, Guarantees: []linearize.Property{{Name: name, Result: linearize.Broken}}}
 		if !slices.Contains(checksOf(w, &v, beyondNames, nil), Check{Name: string(name), Result: Violation}) {
 			t.Errorf("%s breaks, and is not among the checks", name)
 		}

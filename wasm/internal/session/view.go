@@ -77,7 +77,7 @@ func cuts(w *raftsim.World) []Cut {
 func (s *Session) story() []Line {
 	var all []int32
 	h := s.tracks(s.playhead())
-	until := s.timeline.LandmarksUntil(s.timeline.World().Count())
+	until := s.timeline.NumLandmarksUntil(s.timeline.World().Count())
 	for k := range h.lines {
 		numbers := &h.lines[k]
 		n := sort.Search(numbers.Len(), func(i int) bool { return int(numbers.At(i)) >= until })

@@ -5,6 +5,7 @@ import (
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 // violation is a violated guarantee to clients.
@@ -12,12 +13,12 @@ type violation struct {
 	// stamp and time are those at which it becomes visible.
 	stamp   int64
 	time    raftsim.Time
-	verdict raftsim.Verdict
+	verdict check.Verdict
 }
 
 // violationOf returns when a violation becomes visible: when the last of the contradicting
 // operations has ended.
-func violationOf(w *raftsim.World, stamp int64, v *raftsim.Verdict) *violation {
+func violationOf(w *raftsim.World, stamp int64, v *check.Verdict) *violation {
 	b := &violation{stamp: stamp, verdict: *v, time: -1}
 	for _, i := range conflict(v) {
 		if i < w.Ops() {
@@ -35,8 +36,8 @@ func violationOf(w *raftsim.World, stamp int64, v *raftsim.Verdict) *violation {
 }
 
 // conflict returns the operations that contradict each other.
-func conflict(v *raftsim.Verdict) []int {
-	switch p := linearize.FirstBroken(v.Beyond); {
+func conflict(v *check.Verdict) []int {
+	switch p := linearize.FirstBroken(v.Guarantees); {
 	case v.Store.Result == linearize.Violation:
 		return v.Store.Conflict
 	case p != nil:
@@ -73,11 +74,11 @@ func (s *Session) violation(p *path) int64 {
 
 // isWell reports whether the judge accepts what clients saw, regardless of the cluster's own
 // properties.
-func isWell(v *raftsim.Verdict) bool {
-	return v.Store.Result == linearize.Linearizable && v.Commands.Result == linearize.Linearizable && linearize.FirstBroken(v.Beyond) == nil
+func isWell(v *check.Verdict) bool {
+	return v.Store.Result == linearize.Linearizable && v.Commands.Result == linearize.Linearizable && linearize.FirstBroken(v.Guarantees) == nil
 }
 
 // broken reports whether clients saw a violation.
-func broken(v *raftsim.Verdict) bool {
-	return v.Store.Result == linearize.Violation || v.Commands.Result == linearize.Violation || linearize.FirstBroken(v.Beyond) != nil
+func broken(v *check.Verdict) bool {
+	return v.Store.Result == linearize.Violation || v.Commands.Result == linearize.Violation || linearize.FirstBroken(v.Guarantees) != nil
 }

@@ -1,16 +1,16 @@
-package raftsim
+package timeline
 
 import (
 	"errors"
 	"fmt"
 
-	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/raftsim"
 )
 
 // Difference is the point at which two runs diverge.
 type Difference struct {
-	// Alike is the number of equal events before the difference.
-	Alike int64
+	// EqualEvents is the number of equal events before the difference.
+	EqualEvents int64
 	// Left and Right are the first events that differ.
 	Left, Right Side
 }
@@ -19,19 +19,19 @@ type Difference struct {
 type Side struct {
 	// Ended reports that the run has no more events. The other fields are then empty.
 	Ended bool
-	Event Event
+	Event raftsim.Event
 	// Count is the number of events of the run, including this one.
 	Count int64
 }
 
 // ErrBudget: the budget was used up before a difference was found.
-var ErrBudget = errors.New("raftsim: the budget of events was used up before a difference was found")
+var ErrBudget = errors.New("timeline: the budget of events was used up before a difference was found")
 
 // Compare finds the first difference between two branches, up to the time until. It compares
 // only the events for which which returns true, or all events if which is nil. It returns false
 // if there is no difference. Compare simulates at most budget new events of each branch, and
 // returns ErrBudget if that is not enough. The playhead does not move.
-func (t *Timeline) Compare(left, right BranchID, which func(*Event) bool, until Time, budget int64) (Difference, bool, error) {
+func (t *Timeline) Compare(left, right BranchID, which func(*raftsim.Event) bool, until raftsim.Time, budget int64) (Difference, bool, error) {
 	a, err := t.branchOf(left)
 	if err != nil {
 		return Difference{}, false, err
@@ -52,7 +52,7 @@ func (t *Timeline) Compare(left, right BranchID, which func(*Event) bool, until 
 // the difference, or false if there is none. It compares only the events for which which
 // returns true, or all events if which is nil. It runs at most budget events of each world, and
 // returns ErrBudget if that is not enough.
-func FirstDifference(left, right *World, which func(*Event) bool, until Time, budget int64) (Difference, bool, error) {
+func FirstDifference(left, right *raftsim.World, which func(*raftsim.Event) bool, until raftsim.Time, budget int64) (Difference, bool, error) {
 	x, y := newStream(left, which, until, budget), newStream(right, which, until, budget)
 	var d Difference
 	for {
@@ -62,47 +62,35 @@ func FirstDifference(left, right *World, which func(*Event) bool, until Time, bu
 			return Difference{}, false, ErrBudget
 		case d.Left.Ended && d.Right.Ended:
 			return Difference{}, false, nil
-		case d.Left.Ended != d.Right.Ended || !d.Left.Event.same(&d.Right.Event):
+		case d.Left.Ended != d.Right.Ended || !d.Left.Event.Equal(&d.Right.Event):
 			return d, true, nil
 		}
-		d.Alike++
+		d.EqualEvents++
 	}
-}
-
-// same reports whether two events are equal, including their times.
-func (e *Event) same(f *Event) bool {
-	var x, y mix.Hash
-	e.hash(&x)
-	f.hash(&y)
-	if x != y || e.Client != f.Client {
-		return false
-	}
-	// The hash omits the text of actions and errors.
-	return e.Action == nil && e.Err == nil || fmt.Sprint(e.Action, e.Err) == fmt.Sprint(f.Action, f.Err)
 }
 
 // stream iterates over the events of a world.
 type stream struct {
-	w     *World
-	which func(*Event) bool
-	until Time
+	w     *raftsim.World
+	which func(*raftsim.Event) bool
+	until raftsim.Time
 	// left is the remaining budget. i is the index of the next event in the world's last step.
 	left int64
 	i    int
 }
 
 // newStream returns a stream that starts with the world's next step.
-func newStream(w *World, which func(*Event) bool, until Time, budget int64) stream {
-	return stream{w, which, until, budget, len(w.trace)}
+func newStream(w *raftsim.World, which func(*raftsim.Event) bool, until raftsim.Time, budget int64) stream {
+	return stream{w, which, until, budget, len(w.Events())}
 }
 
 // next runs the world to the next event.
 func (s *stream) next() Side {
 	for {
-		for ; s.i < len(s.w.trace); s.i++ {
-			if e := &s.w.trace[s.i]; s.which == nil || s.which(e) {
+		for ; s.i < len(s.w.Events()); s.i++ {
+			if e := &s.w.Events()[s.i]; s.which == nil || s.which(e) {
 				s.i++
-				return Side{Event: *e, Count: s.w.count}
+				return Side{Event: *e, Count: s.w.Count()}
 			}
 		}
 		if next, ok := s.w.Next(); !ok || next > s.until {
@@ -126,5 +114,5 @@ func (s Side) String() string {
 	if s.Ended {
 		return "nothing more happens"
 	}
-	return fmt.Sprintf("%d.%09d s: %s", s.Event.Time/Second, s.Event.Time%Second, s.Event.Words())
+	return fmt.Sprintf("%d.%09d s: %s", s.Event.Time/raftsim.Second, s.Event.Time%raftsim.Second, s.Event.Words())
 }

@@ -1,9 +1,10 @@
-package raftsim
+package timeline
 
 import (
 	"sort"
 
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
 )
 
 // Mark is a kind of event to which the playhead can move.
@@ -15,8 +16,8 @@ const (
 	MarkElection Mark = iota
 	// MarkCommit: a new entry was committed.
 	MarkCommit
-	// MarkAnswer: a client's operation ended, with or without an answer.
-	MarkAnswer
+	// MarkResponse: a client's operation ended, with or without an answer.
+	MarkResponse
 	// MarkFault: a fault happened, was detected or ended.
 	MarkFault
 	markKinds
@@ -26,16 +27,16 @@ func (m Mark) String() string { return [...]string{"election", "commit", "answer
 
 // markOf returns the mark of an event, or false if it has none. Commits are not visible in
 // events.
-func markOf(e *Event) (Mark, bool) {
+func markOf(e *raftsim.Event) (Mark, bool) {
 	switch e.Kind {
-	case RoleChanged:
+	case raftsim.RoleChanged:
 		return MarkElection, e.Role == raft.Leader
-	case OpAnswered, OpRefused, OpUnknown:
-		return MarkAnswer, true
-	case MemberCrashed, MemberRefused, MemberRemoved, LossFound, Forgotten, BeyondModel, DiskFailed, SnapshotDamaged, LinkFlapped, ActionDone,
-		ClusterSplit, PropertyBroken:
+	case raftsim.OpAnswered, raftsim.OpRefused, raftsim.OpUnknown:
+		return MarkResponse, true
+	case raftsim.MemberCrashed, raftsim.MemberRefused, raftsim.MemberRemoved, raftsim.LossFound, raftsim.Forgotten, raftsim.BeyondModel, raftsim.DiskFailed, raftsim.SnapshotDamaged, raftsim.LinkFlapped, raftsim.ActionDone,
+		raftsim.ClusterSplit, raftsim.PropertyBroken:
 		return MarkFault, true
-	case MemberStarted:
+	case raftsim.MemberStarted:
 		return MarkFault, e.N > 1
 	default:
 		return 0, false
@@ -45,7 +46,7 @@ func markOf(e *Event) (Mark, bool) {
 // Next moves the playhead to the next event with the mark m, no further than until. It returns
 // false if there is none. Then the playhead is at until, or where the budget of new events was
 // used up.
-func (t *Timeline) Next(m Mark, until Time, budget int64) bool {
+func (t *Timeline) Next(m Mark, until raftsim.Time, budget int64) bool {
 	list, now := &t.branch.marks[m], t.world.Count()
 	if i := sort.Search(list.Len(), func(i int) bool { return list.At(i) > now }); i < list.Len() {
 		return t.goTo(list.At(i), until)
@@ -56,12 +57,12 @@ func (t *Timeline) Next(m Mark, until Time, budget int64) bool {
 	}
 	t.SeekEvent(t.branch.count, 0)
 	seen := list.Len()
-	return t.Find(func(*World) bool { return list.Len() > seen }, until, budget)
+	return t.Find(func(*raftsim.World) bool { return list.Len() > seen }, until, budget)
 }
 
 // goTo moves the playhead to an event before the head. If the event lies after until, the
 // playhead moves only to until, and never backward.
-func (t *Timeline) goTo(count int64, until Time) bool {
+func (t *Timeline) goTo(count int64, until raftsim.Time) bool {
 	now := t.world.Now()
 	t.SeekEvent(count, 0)
 	if t.world.Now() <= until {
@@ -86,7 +87,7 @@ func (t *Timeline) Previous(m Mark) bool {
 // Find moves the playhead forward to the next event after which which(world) is true, no
 // further than until. It returns false if there is none. Then the playhead is at until, or
 // where the budget of new events was used up. World.Events returns the events of the step.
-func (t *Timeline) Find(which func(*World) bool, until Time, budget int64) bool {
+func (t *Timeline) Find(which func(*raftsim.World) bool, until raftsim.Time, budget int64) bool {
 	for last := t.last(budget); t.due(until); {
 		if t.world.Count() >= last {
 			return false
@@ -102,7 +103,7 @@ func (t *Timeline) Find(which func(*World) bool, until Time, budget int64) bool 
 // FindBack moves the playhead back to the last earlier event after which which(world) is true.
 // It searches the last budget events. If there is none, it returns false and the playhead does
 // not move.
-func (t *Timeline) FindBack(which func(*World) bool, budget int64) bool {
+func (t *Timeline) FindBack(which func(*raftsim.World) bool, budget int64) bool {
 	now := t.world.Count()
 	for last := now - 1; last > max(0, now-1-budget); {
 		w := t.branch.restoredAt(last - 1)

@@ -1,4 +1,4 @@
-package raftsim
+package check
 
 import (
 	"fmt"
@@ -6,69 +6,71 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// Finding is the result for one property, with the stamps at which it became known.
-type Finding struct {
+// InvariantResult is the result for one property, with the stamps at which it became known.
+type InvariantResult struct {
 	linearize.Property
-	// Since is the first stamp after something could be checked. Broke is the last stamp before
+	// CheckedSince is the first stamp after something could be checked. Broke is the last stamp before
 	// the violation. Both are 0 if there is none.
-	Since, Broke int64
+	CheckedSince, ViolatedAt int64
 }
 
 // check counts one more check. It returns false if the property is already violated.
-func (f *Finding) check(stamp int64) bool {
+func (f *InvariantResult) check(stamp int64) bool {
 	if f.Result == linearize.Broken {
 		return false
 	}
 	if f.Checked == 0 {
-		f.Result, f.Reason, f.Since = linearize.Holds, "", stamp+1
+		f.Result, f.Reason, f.CheckedSince = linearize.Holds, "", stamp+1
 	}
 	f.Checked++
 	return true
 }
 
-func (f *Finding) breaks(stamp int64, reason string, operations ...int) {
-	f.Result, f.Reason, f.Operations, f.Broke = linearize.Broken, reason, operations, stamp
+func (f *InvariantResult) breaks(stamp int64, reason string, operations ...int) {
+	f.Result, f.Reason, f.Operations, f.ViolatedAt = linearize.Broken, reason, operations, stamp
 }
 
 // invariants checks the properties of locks and leases, and the workloads' own invariants,
 // while a run continues.
 type invariants struct {
-	locks, leases Finding
+	locks, leases InvariantResult
 	stated        []stated
 	// owners contains the first client that held a lock with a given token.
-	owners map[Claim]int
+	owners map[raftsim.Claim]int
 	// alive contains, for each lease, the answered keep-alive that lasts longest.
 	alive map[kv.LeaseID]keepAlive
 	// granted contains the time of the newest grant of each ID. An ID can be granted again.
-	granted map[kv.LeaseID]Time
+	granted map[kv.LeaseID]raftsim.Time
 	// ended contains the expirations of each lease. ends is the number of those that were
 	// processed.
-	ended map[kv.LeaseID][]leaseEnd
+	ended map[kv.LeaseID][]raftsim.LeaseEnd
 	ends  int
 }
 
 // stated is an invariant of workloads. Several workloads can state the same invariant for
 // different keys.
 type stated struct {
-	Finding
+	InvariantResult
 	observers []func(kv.Request, kv.Response) string
 }
 
 // keepAlive is an answered keep-alive. The lease must not expire between from and until.
 type keepAlive struct {
 	op          int
-	from, until Time
+	from, until raftsim.Time
 }
 
-func newInvariants(w *World) *invariants {
-	v := &invariants{owners: map[Claim]int{}, alive: map[kv.LeaseID]keepAlive{}, ended: map[kv.LeaseID][]leaseEnd{}}
-	v.granted = map[kv.LeaseID]Time{}
+func newInvariants(w *raftsim.World) *invariants {
+	v := &invariants{owners: map[raftsim.Claim]int{}, alive: map[kv.LeaseID]keepAlive{}, ended: map[kv.LeaseID][]raftsim.LeaseEnd{}}
+	v.granted = map[kv.LeaseID]raftsim.Time{}
 	v.locks.Property = unchecked(LockOwnership)
 	v.leases.Property = unchecked(LeaseIsKept)
-	for i := range w.config.Clients {
-		x, ok := w.config.Clients[i].Workload.(Checked)
+	clients := w.Config().Clients
+	for i := range clients {
+		x, ok := clients[i].Workload.(raftsim.Checked)
 		if !ok {
 			continue
 		}
@@ -83,26 +85,26 @@ func unchecked(name linearize.PropertyName) linearize.Property {
 	return linearize.Property{Name: name, Reason: "there was nothing to check"}
 }
 
-func (v *invariants) state(x Invariant) {
+func (v *invariants) state(x raftsim.Invariant) {
 	i := slices.IndexFunc(v.stated, func(s stated) bool { return s.Name == x.Name })
 	if i < 0 {
 		i = len(v.stated)
-		v.stated = append(v.stated, stated{Finding: Finding{Property: unchecked(x.Name)}})
+		v.stated = append(v.stated, stated{InvariantResult: InvariantResult{Property: unchecked(x.Name)}})
 	}
 	v.stated[i].observers = append(v.stated[i].observers, x.Observe)
 }
 
 // findings returns the results for all invariants.
-func (v *invariants) findings() []Finding {
-	list := []Finding{v.locks, v.leases}
+func (v *invariants) findings() []InvariantResult {
+	list := []InvariantResult{v.locks, v.leases}
 	for i := range v.stated {
-		list = append(list, v.stated[i].Finding)
+		list = append(list, v.stated[i].InvariantResult)
 	}
 	return list
 }
 
 // observe passes a request that took effect to the workloads' invariants.
-func (v *invariants) observe(stamp int64, number int, op *Op, response kv.Response) {
+func (v *invariants) observe(stamp int64, number int, op *raftsim.Op, response kv.Response) {
 	for i := range v.stated {
 		s := &v.stated[i]
 		if !s.check(stamp) {
@@ -118,9 +120,9 @@ func (v *invariants) observe(stamp int64, number int, op *Op, response kv.Respon
 }
 
 // apply processes a record of the applied log.
-func (v *invariants) apply(w *World, stamp int64, a *linearize.Applied) {
-	for ; v.ends < w.leaseEnds.Len() && uint64(w.leaseEnds.At(v.ends).index) <= a.Index; v.ends++ {
-		v.endLease(w, stamp, w.leaseEnds.At(v.ends))
+func (v *invariants) apply(w *raftsim.World, stamp int64, a *linearize.Applied) {
+	for ; v.ends < w.Recording().LeaseEnds.Len() && uint64(w.Recording().LeaseEnds.At(v.ends).Index) <= a.Index; v.ends++ {
+		v.endLease(w, stamp, w.Recording().LeaseEnds.At(v.ends))
 	}
 	grant, grants := a.Request.(kv.LeaseGrantRequest)
 	if a.Op < 0 || len(v.stated) == 0 && !grants {
@@ -136,7 +138,7 @@ func (v *invariants) apply(w *World, stamp int64, a *linearize.Applied) {
 }
 
 // end processes a finished operation. Operations in the log were already observed there.
-func (v *invariants) end(w *World, stamp int64, number int, op *Op) {
+func (v *invariants) end(w *raftsim.World, stamp int64, number int, op *raftsim.Op) {
 	if op.Outcome != linearize.Answered || op.Effect.Applied {
 		return
 	}
@@ -149,7 +151,7 @@ func (v *invariants) end(w *World, stamp int64, number int, op *Op) {
 	if v.granted[r.ID] > op.Called {
 		return // it may have renewed this lease or an earlier one with the same ID
 	}
-	k := keepAlive{number, op.Called, op.Called + w.shortestTTL(told.TTL)}
+	k := keepAlive{number, op.Called, op.Called + shortestTTL(w, told.TTL)}
 	for _, end := range v.ended[r.ID] {
 		v.compare(w, stamp, k, end)
 	}
@@ -159,48 +161,48 @@ func (v *invariants) end(w *World, stamp int64, number int, op *Op) {
 }
 
 // hold processes a client's claim to a lock.
-func (v *invariants) hold(w *World, stamp int64, x *Holding) {
+func (v *invariants) hold(w *raftsim.World, stamp int64, x *raftsim.Holding) {
 	if !v.locks.check(stamp) {
 		return
 	}
 	if first, ok := v.owners[x.Claim]; !ok {
 		v.owners[x.Claim] = x.Client
 	} else if first != x.Client {
-		v.locks.breaks(stamp, fmt.Sprintf("%s and %s both hold lock %s with token %d", w.config.Clients[first].Name, x.Name, x.Key, x.Token))
+		v.locks.breaks(stamp, fmt.Sprintf("%s and %s both hold lock %s with token %d", w.Config().Clients[first].Name, x.Name, x.Key, x.Token))
 	}
 }
 
 // endLease processes the expiration of a lease.
-func (v *invariants) endLease(w *World, stamp int64, end leaseEnd) {
-	if !w.hasTrueClocks() || !v.leases.check(stamp) {
+func (v *invariants) endLease(w *raftsim.World, stamp int64, end raftsim.LeaseEnd) {
+	if !hasTrueClocks(w) || !v.leases.check(stamp) {
 		return
 	}
-	v.ended[end.lease] = append(v.ended[end.lease], end)
-	v.compare(w, stamp, v.alive[end.lease], end)
+	v.ended[end.Lease] = append(v.ended[end.Lease], end)
+	v.compare(w, stamp, v.alive[end.Lease], end)
 }
 
 // compare compares the expiration of a lease with a keep-alive, which has renewed the lease for
 // its full TTL. A later expiration can belong to another lease with the same ID.
-func (v *invariants) compare(w *World, stamp int64, k keepAlive, end leaseEnd) {
-	if v.leases.Result == linearize.Broken || end.at <= k.from || k.until <= end.at || !w.hasTrueClocks() {
+func (v *invariants) compare(w *raftsim.World, stamp int64, k keepAlive, end raftsim.LeaseEnd) {
+	if v.leases.Result == linearize.Broken || end.At <= k.from || k.until <= end.At || !hasTrueClocks(w) {
 		return
 	}
 	op := w.Op(k.op)
-	ttl := Time(op.Response.(kv.LeaseKeepAliveResponse).TTL) * Second
+	ttl := raftsim.Time(op.Response.(kv.LeaseKeepAliveResponse).TTL) * raftsim.Second
 	v.leases.breaks(stamp, fmt.Sprintf("lease %d ends by itself at %v, at index %d of the log, though %s was told after %v that it lives for %v more",
-		end.lease, end.at, end.index, op.Name, op.Called, ttl), k.op)
+		end.Lease, end.At, end.Index, op.Name, op.Called, ttl), k.op)
 }
 
 // hasTrueClocks reports whether all clocks stay within the configured drift. Otherwise leases
 // are not guaranteed.
-func (w *World) hasTrueClocks() bool {
-	return !slices.ContainsFunc(w.config.Schedule, func(s Scheduled) bool {
-		a := Innermost(s.Action)
-		if each, ok := a.(Each); ok {
+func hasTrueClocks(w *raftsim.World) bool {
+	return !slices.ContainsFunc(w.Config().Schedule, func(s raftsim.Scheduled) bool {
+		a := raftsim.Innermost(s.Action)
+		if each, ok := a.(raftsim.Each); ok {
 			a = each.Action
 		}
 		switch a.(type) {
-		case ClockJump, ClockRate:
+		case raftsim.ClockJump, raftsim.ClockRate:
 			return true
 		}
 		return false
@@ -208,7 +210,31 @@ func (w *World) hasTrueClocks() bool {
 }
 
 // shortestTTL returns how long a TTL lasts by the fastest possible clock.
-func (w *World) shortestTTL(ttl kv.TTL) Time {
-	t := Time(ttl) * Second
-	return t - t/1_000_000*Time(w.config.Clocks.Drift)
+func shortestTTL(w *raftsim.World, ttl kv.TTL) raftsim.Time {
+	t := raftsim.Time(ttl) * raftsim.Second
+	return t - t/1_000_000*raftsim.Time(w.Config().Clocks.Drift)
 }
+
+// Invariants checks LockOwnership, LeaseIsKept and the workloads' own invariants for the run so
+// far.
+func Invariants(w *raftsim.World) []linearize.Property {
+	v := newInvariants(w)
+	if len(v.stated) > 0 || w.Recording().Holdings.Len() > 0 || w.Recording().LeaseEnds.Len() > 0 {
+		f := Incremental{invariants: v}
+		f.Advance(w, w.Stamps())
+	}
+	var list []linearize.Property
+	for _, x := range v.findings() {
+		list = append(list, x.Property)
+	}
+	return list
+}
+
+// Properties of locks and leases, which every run must have.
+const (
+	// LockOwnership: no two clients hold a lock with the same token.
+	LockOwnership linearize.PropertyName = "LockOwnership"
+	// LeaseIsKept: no lease expires before its TTL has passed since the last answered
+	// keep-alive.
+	LeaseIsKept linearize.PropertyName = "LeaseIsKept"
+)

@@ -1,4 +1,4 @@
-package raftsim
+package check
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raftsim"
 )
 
 // commandJudge decides whether the clients' requests to the user's state machine are
@@ -33,12 +34,12 @@ type query struct {
 	least, most int
 }
 
-// judgeCommands judges the requests to the user's state machine up to a stamp.
-func (w *World) judgeCommands(stamp int64) linearize.Verdict {
-	j := commandJudge{machine: w.config.Machine}
+// checkCommands judges the requests to the user's state machine up to a stamp.
+func checkCommands(w *raftsim.World, stamp int64) linearize.Verdict {
+	j := commandJudge{machine: w.Config().Machine}
 	j.verdict.Result = linearize.Linearizable
 	if j.machine != nil {
-		j.history = w.historyUntil(stamp)
+		j.history = w.HistoryUntil(stamp)
 		j.collect(w)
 		j.bound()
 		j.run()
@@ -47,7 +48,7 @@ func (w *World) judgeCommands(stamp int64) linearize.Verdict {
 }
 
 // collect selects the requests to judge.
-func (j *commandJudge) collect(w *World) {
+func (j *commandJudge) collect(w *raftsim.World) {
 	for i := range j.history {
 		r, ok := j.history[i].Request.(kv.CommandRequest)
 		op := w.Op(i)
@@ -133,8 +134,8 @@ func (j *commandJudge) run() {
 			latest = i
 		}
 		j.verdict.Order = append(j.verdict.Order, i)
-		if answer := m.Apply(j.command(i)); op.Outcome == linearize.Answered && answerOf(op.Response) != answer {
-			j.violated([]int{i}, "%q was answered %q; carried out in the order of the log it is answered %q", j.command(i), answerOf(op.Response), answer)
+		if answer := m.Apply(j.command(i)); op.Outcome == linearize.Answered && commandResult(op.Response) != answer {
+			j.violated([]int{i}, "%q was answered %q; carried out in the order of the log it is answered %q", j.command(i), commandResult(op.Response), answer)
 			return
 		}
 		ok = j.answer(m.Query, k+1)
@@ -151,12 +152,12 @@ func (j *commandJudge) answer(ask func(string) string, place int) bool {
 	first := int64(math.MaxInt64) // earliest return of the queries that remain
 	for _, q := range j.waiting {
 		op := &j.history[q.op]
-		if first >= op.Call && ask(j.command(q.op)) == answerOf(op.Response) {
+		if first >= op.Call && ask(j.command(q.op)) == commandResult(op.Response) {
 			j.verdict.Order = append(j.verdict.Order, q.op)
 			continue
 		}
 		if q.most <= place {
-			j.violated([]int{q.op}, "the query %q was answered %q, which fits no state between its call and its answer", j.command(q.op), answerOf(op.Response))
+			j.violated([]int{q.op}, "the query %q was answered %q, which fits no state between its call and its answer", j.command(q.op), commandResult(op.Response))
 			return false
 		}
 		first = min(first, op.Return)
@@ -170,8 +171,8 @@ func (j *commandJudge) command(i int) string {
 	return j.history[i].Request.(kv.CommandRequest).Command
 }
 
-// answerOf returns the answer of a state machine, or "" for other responses.
-func answerOf(r kv.Response) string {
+// commandResult returns the answer of a state machine, or "" for other responses.
+func commandResult(r kv.Response) string {
 	command, _ := r.(kv.CommandResponse)
 	return command.Result
 }

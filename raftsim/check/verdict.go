@@ -1,4 +1,4 @@
-package raftsim
+package check
 
 import (
 	"errors"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raftsim"
 )
 
 // Verdict is the result of a run so far: the violation of a cluster property, if any, and
@@ -15,43 +16,43 @@ type Verdict struct {
 	// Result is Violation if a property was violated or the history is not linearizable, even
 	// if a fault beyond the model excuses it.
 	Result linearize.Result
-	// Broken is the violated property of the cluster, or nil.
-	Broken *Violation
+	// Violation is the violated property of the cluster, or nil.
+	Violation *raftsim.Violation
 	// History contains everything that clients observed. Verdicts refer to operations by their
 	// index in it.
 	History linearize.History
 	// Store is the verdict on the requests to the store. Order and Conflict are indexes of
 	// History.
 	Store linearize.Verdict
-	// Beyond contains the checks beyond linearizability, for example of serializable reads,
+	// Guarantees contains the checks beyond linearizability, for example of serializable reads,
 	// watches and durability, and the workloads' invariants.
-	Beyond []linearize.Property
+	Guarantees []linearize.Property
 	// Commands is the verdict on the requests to the state machine of Config.Machine.
 	// Operations is 0 in Store or Commands if there are no such requests.
 	Commands linearize.Verdict
 }
 
-// Verdict judges the run so far, with the default budget.
-func (w *World) Verdict() Verdict { return w.Judge(linearize.Options{}) }
+// Run judges the run so far, with the default budget.
+func Run(w *raftsim.World) Verdict { return RunWithOptions(w, linearize.Options{}) }
 
-// Judge judges the run so far.
-func (w *World) Judge(options linearize.Options) Verdict {
-	return w.judge(w.stamps+1, w.Invariants(), options)
+// RunWithOptions judges the run so far.
+func RunWithOptions(w *raftsim.World, options linearize.Options) Verdict {
+	return checkUntil(w, w.Stamps()+1, Invariants(w), options)
 }
 
-// JudgeUntil judges what the clients had observed at a stamp. It includes a violation of a
+// RunUntil judges what the clients had observed at a stamp. It includes a violation of a
 // cluster property even if it happened later. It leaves out invariants, for which there are
 // World.Invariants and Follower.
-func (w *World) JudgeUntil(stamp int64, options linearize.Options) Verdict {
-	return w.judge(stamp, nil, options)
+func RunUntil(w *raftsim.World, stamp int64, options linearize.Options) Verdict {
+	return checkUntil(w, stamp, nil, options)
 }
 
-func (w *World) judge(stamp int64, invariants []linearize.Property, options linearize.Options) Verdict {
-	record := w.recordUntil(stamp)
+func checkUntil(w *raftsim.World, stamp int64, invariants []linearize.Property, options linearize.Options) Verdict {
+	record := w.RecordUntil(stamp)
 	if options.Poll != nil {
 		record.Poll = func() { options.Poll(0) }
 	}
-	v := Verdict{Broken: w.violation, History: record.History, Beyond: append(linearize.CheckRecord(record), invariants...)}
+	v := Verdict{Violation: w.Violation(), History: record.History, Guarantees: append(linearize.CheckRecord(record), invariants...)}
 	store, numbers := storeOnly(v.History)
 	if options.Applied == nil {
 		options.Applied = renumbered(record.Applied, numbers)
@@ -62,9 +63,9 @@ func (w *World) judge(stamp int64, invariants []linearize.Property, options line
 			list[i] = numbers[list[i]]
 		}
 	}
-	v.Commands = w.judgeCommands(stamp)
+	v.Commands = checkCommands(w, stamp)
 	switch {
-	case v.Broken != nil || linearize.FirstBroken(v.Beyond) != nil || v.Store.Result == linearize.Violation || v.Commands.Result == linearize.Violation:
+	case v.Violation != nil || linearize.FirstBroken(v.Guarantees) != nil || v.Store.Result == linearize.Violation || v.Commands.Result == linearize.Violation:
 		v.Result = linearize.Violation
 	case v.Store.Result == linearize.Linearizable && v.Commands.Result == linearize.Linearizable:
 		v.Result = linearize.Linearizable
@@ -117,10 +118,10 @@ func (v Verdict) Operations() int { return v.Store.Operations + v.Commands.Opera
 
 // Reason returns a sentence that says why the result is not Linearizable.
 func (v Verdict) Reason() string {
-	broken := linearize.FirstBroken(v.Beyond)
+	broken := linearize.FirstBroken(v.Guarantees)
 	switch {
-	case v.Broken != nil:
-		return v.Broken.Error()
+	case v.Violation != nil:
+		return v.Violation.Error()
 	case broken != nil && v.Store.Result != linearize.Violation:
 		return broken.String()
 	case v.Commands.Result != linearize.Linearizable && v.Store.Result != linearize.Violation:

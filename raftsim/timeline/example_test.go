@@ -1,15 +1,16 @@
-package raftsim_test
+package timeline_test
 
 import (
 	"fmt"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
 // A timeline goes back, does something else, and finds the first difference between the two
 // runs.
-func ExampleTimeline() {
+func Example() {
 	config := raftsim.Default(3)
 	config.Clients = []raftsim.Client{{
 		Name: "ann", Timeout: raftsim.Second, Workload: &workload.CASCounter{Key: "n", Increments: 50},
@@ -20,20 +21,24 @@ func ExampleTimeline() {
 		panic(err)
 	}
 	const budget = 1_000_000 // the maximum number of events that a call simulates
-	film := raftsim.NewTimeline(w)
-	film.Seek(2*raftsim.Second, budget)
+	tl := timeline.New(w)
+	tl.Seek(2*raftsim.Second, budget)
 
-	film.Previous(raftsim.MarkAnswer)
-	film.Step(-1)
-	other, err := film.Act(raftsim.Crash{Member: raftsim.TheLeader})
-	must(err)
-	film.Next(raftsim.MarkElection, 10*raftsim.Second, budget)
-	fmt.Printf("in branch %d, S%d leads\n", other, film.World().Leader())
+	tl.Previous(timeline.MarkResponse)
+	tl.Step(-1)
+	other, err := tl.ForkWithAction(raftsim.Crash{Member: raftsim.TheLeader})
+	if err != nil {
+		panic(err)
+	}
+	tl.Next(timeline.MarkElection, 10*raftsim.Second, budget)
+	fmt.Printf("in branch %d, S%d leads\n", other, tl.World().Leader())
 
 	answers := func(e *raftsim.Event) bool { return e.Kind == raftsim.OpAnswered || e.Kind == raftsim.OpUnknown }
-	difference, _, err := film.Compare(0, other, answers, 5*raftsim.Second, budget)
-	must(err)
-	fmt.Println(difference.Alike, "answers are alike")
+	difference, _, err := tl.Compare(0, other, answers, 5*raftsim.Second, budget)
+	if err != nil {
+		panic(err)
+	}
+	fmt.Println(difference.EqualEvents, "answers are alike")
 	fmt.Println(difference)
 	// Output:
 	// in branch 1, S1 leads

@@ -1,10 +1,12 @@
-package raftsim
+package timeline
 
 import (
 	"cmp"
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/castaway-kv/castaway/raftsim"
 )
 
 // BranchID identifies a branch of a timeline. The first one is 0. IDs are never reused.
@@ -22,18 +24,18 @@ type Branch struct {
 	ID, Parent BranchID
 	// At is the time of the fork, and Shared the number of events up to it, which the branch
 	// shares with its parent.
-	At     Time
+	At     raftsim.Time
 	Shared int64
 	// Head is the time up to which the branch was simulated, and Events the number of events up
 	// to it.
-	Head   Time
+	Head   raftsim.Time
 	Events int64
 	// Schedule of the whole run.
-	Schedule []Scheduled
+	Schedule []raftsim.Scheduled
 }
 
 // ErrTooManyBranches: the limit is reached, and a branch must be dropped first.
-var ErrTooManyBranches = fmt.Errorf("raftsim: there are %d branches already: drop one first", MaxBranches)
+var ErrTooManyBranches = fmt.Errorf("timeline: there are %d branches already: drop one first", MaxBranches)
 
 // Branch returns the ID of the playhead's branch.
 func (t *Timeline) Branch() BranchID { return t.branch.ID }
@@ -54,7 +56,7 @@ func (t *Timeline) Branches() []Branch {
 // Reschedule replaces the schedule after the playhead and forgets the branch's old future. The
 // new schedule must start with the actions that are already done. To keep the old future, use
 // Fork.
-func (t *Timeline) Reschedule(schedule []Scheduled) {
+func (t *Timeline) Reschedule(schedule []raftsim.Scheduled) {
 	for _, b := range t.branches {
 		if b != nil && b.Parent == t.branch.ID && b.Shared > t.world.Count() {
 			b.At, b.Shared = t.world.Now(), t.world.Count()
@@ -67,7 +69,7 @@ func (t *Timeline) Reschedule(schedule []Scheduled) {
 // Fork creates a branch at the playhead, with another schedule from there on, and moves the
 // playhead to it. The old branch does not change. Fork returns an error if the schedule is not
 // valid, or if it differs from the current one before the playhead.
-func (t *Timeline) Fork(schedule []Scheduled) (BranchID, error) {
+func (t *Timeline) Fork(schedule []raftsim.Scheduled) (BranchID, error) {
 	if err := t.mayGoOn(schedule); err != nil {
 		return NoBranch, err
 	}
@@ -89,22 +91,22 @@ func (t *Timeline) Fork(schedule []Scheduled) (BranchID, error) {
 	return b.ID, nil
 }
 
-// Act forks with one more action, one nanosecond after the playhead, so that it comes before
+// ForkWithAction forks with one more action, one nanosecond after the playhead, so that it comes before
 // all other events of that time.
-func (t *Timeline) Act(a Action) (BranchID, error) {
-	return t.Fork(withAction(t.branch.edition.schedule, Scheduled{t.world.Now() + 1, a}))
+func (t *Timeline) ForkWithAction(a raftsim.Action) (BranchID, error) {
+	return t.Fork(withAction(t.branch.edition.schedule, raftsim.Scheduled{At: t.world.Now() + 1, Action: a}))
 }
 
 // withAction returns a schedule with one more action, after those of the same time.
-func withAction(schedule []Scheduled, s Scheduled) []Scheduled {
+func withAction(schedule []raftsim.Scheduled, s raftsim.Scheduled) []raftsim.Scheduled {
 	list := slices.Clone(schedule)
-	slices.SortStableFunc(list, func(a, b Scheduled) int { return cmp.Compare(a.At, b.At) })
-	i, _ := slices.BinarySearchFunc(list, s.At+1, func(x Scheduled, at Time) int { return cmp.Compare(x.At, at) })
+	slices.SortStableFunc(list, func(a, b raftsim.Scheduled) int { return cmp.Compare(a.At, b.At) })
+	i, _ := slices.BinarySearchFunc(list, s.At+1, func(x raftsim.Scheduled, at raftsim.Time) int { return cmp.Compare(x.At, at) })
 	return slices.Insert(list, i, s)
 }
 
 // resume continues with another schedule from the playhead, which is at the head.
-func (t *Timeline) resume(schedule []Scheduled) {
+func (t *Timeline) resume(schedule []raftsim.Scheduled) {
 	t.branch.edition = &edition{slices.Clone(schedule)}
 	t.world.Reschedule(schedule)
 	t.near, t.nearCost, t.sidePlayhead = nil, 0, sidePlayhead{}
@@ -112,29 +114,29 @@ func (t *Timeline) resume(schedule []Scheduled) {
 }
 
 // mayGoOn returns an error if the playhead's world can't continue with a schedule.
-func (t *Timeline) mayGoOn(schedule []Scheduled) error {
-	c := t.world.config
+func (t *Timeline) mayGoOn(schedule []raftsim.Scheduled) error {
+	c := t.world.Config()
 	c.Schedule = schedule
 	if err := c.Validate(); err != nil {
-		return fmt.Errorf("raftsim: %w", err)
+		return fmt.Errorf("timeline: %w", err)
 	}
 	list := slices.Clone(schedule)
-	slices.SortStableFunc(list, func(a, b Scheduled) int { return cmp.Compare(a.At, b.At) })
-	done := t.world.acted
+	slices.SortStableFunc(list, func(a, b raftsim.Scheduled) int { return cmp.Compare(a.At, b.At) })
+	done := t.world.ActionsDone()
 	if len(list) < done {
-		return fmt.Errorf("raftsim: %d actions are already done, but the schedule has only %d", done, len(list))
+		return fmt.Errorf("timeline: %d actions are already done, but the schedule has only %d", done, len(list))
 	}
-	same := func(a, b Scheduled) bool { return a.At == b.At && fmt.Sprint(a.Action) == fmt.Sprint(b.Action) }
-	old := t.world.config.Schedule
+	same := func(a, b raftsim.Scheduled) bool { return a.At == b.At && fmt.Sprint(a.Action) == fmt.Sprint(b.Action) }
+	old := t.world.Config().Schedule
 	for i, s := range list[:done] {
 		if !same(s, old[i]) {
-			return fmt.Errorf("raftsim: the schedule has %v at %s, but %v was done at %s", s.Action, s.At.String(), old[i].Action, old[i].At.String())
+			return fmt.Errorf("timeline: the schedule has %v at %s, but %v was done at %s", s.Action, s.At.String(), old[i].Action, old[i].At.String())
 		}
 	}
 	for i, s := range list[done:] {
 		// The playhead can stand between two actions of one moment. Then the second one is still to come.
-		if s.At <= t.world.now && (done+i >= len(old) || !same(s, old[done+i])) {
-			return fmt.Errorf("raftsim: %v at %s lies in the past", s.Action, s.At.String())
+		if s.At <= t.world.Now() && (done+i >= len(old) || !same(s, old[done+i])) {
+			return fmt.Errorf("timeline: %v at %s lies in the past", s.Action, s.At.String())
 		}
 	}
 	return nil
@@ -165,9 +167,9 @@ func (t *Timeline) Drop(id BranchID) error {
 	case err != nil:
 		return err
 	case b == t.branch:
-		return errors.New("raftsim: the playhead is on that branch: switch to another one first")
+		return errors.New("timeline: the playhead is on that branch: switch to another one first")
 	case id == 0:
-		return errors.New("raftsim: the first branch can't be dropped")
+		return errors.New("timeline: the first branch can't be dropped")
 	}
 	for _, child := range t.branches {
 		if child != nil && child.Parent == id {
@@ -185,7 +187,7 @@ func (t *Timeline) Drop(id BranchID) error {
 
 func (t *Timeline) branchOf(id BranchID) (*branch, error) {
 	if id < 0 || int(id) >= len(t.branches) || t.branches[id] == nil {
-		return nil, fmt.Errorf("raftsim: branch %d does not exist", id)
+		return nil, fmt.Errorf("timeline: branch %d does not exist", id)
 	}
 	return t.branches[id], nil
 }

@@ -1,4 +1,4 @@
-package raftsim
+package timeline
 
 import (
 	"runtime"
@@ -8,6 +8,8 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/cputime"
 	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 )
 
 // longTimeline returns a timeline of a million events under load, and its size in megabytes.
@@ -15,7 +17,7 @@ func longTimeline(b *testing.B) (*Timeline, float64) {
 	var before, after runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&before)
-	tl := NewTimeline(busy(b))
+	tl := New(simtestutil.BusyWorld(b))
 	tl.SeekEvent(1_000_000, 1_000_000)
 	runtime.GC()
 	runtime.ReadMemStats(&after)
@@ -31,7 +33,7 @@ func BenchmarkSeek(b *testing.B) {
 	for b.Loop() {
 		draw.Word(1)
 		began := cputime.Used()
-		tl.Seek(Time(draw.Sum()%uint64(tl.Head())), 0)
+		tl.Seek(raftsim.Time(draw.Sum()%uint64(tl.Head())), 0)
 		took = append(took, cputime.Used()-began)
 	}
 	slices.Sort(took)

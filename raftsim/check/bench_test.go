@@ -1,11 +1,12 @@
-package raftsim_test
+package check
 
 import (
 	"fmt"
 	"testing"
 
 	"github.com/castaway-kv/castaway/linearize"
-	. "github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
@@ -13,22 +14,22 @@ import (
 // operation.
 func BenchmarkJudge(b *testing.B) {
 	for _, load := range []string{"counter", "mixed"} {
-		c := Default(5)
+		c := raftsim.Default(5)
 		for i := range 5 {
-			var w Workload = &workload.CASCounter{Key: "n"}
+			var w raftsim.Workload = &workload.CASCounter{Key: "n"}
 			if load == "mixed" {
-				w = &workload.Mixed{Prefix: "k/", Keys: 5, TTL: 2, Leases: Always / 10, Compact: Always / 50, Serializable: Always / 5}
+				w = &workload.Mixed{Prefix: "k/", Keys: 5, TTL: 2, Leases: raftsim.Always / 10, Compact: raftsim.Always / 50, Serializable: raftsim.Always / 5}
 			}
-			c.Clients = append(c.Clients, Client{Name: fmt.Sprint(i), Timeout: Second, Workload: w, Think: Range{10 * Millisecond, 40 * Millisecond}})
+			c.Clients = append(c.Clients, raftsim.Client{Name: fmt.Sprint(i), Timeout: raftsim.Second, Workload: w, Think: raftsim.Range{Min: 10 * raftsim.Millisecond, Max: 40 * raftsim.Millisecond}})
 		}
-		w := NewWorld(b, c)
+		w := simtestutil.NewWorld(b, c)
 		for _, n := range []int{500, 2000, 8000, 32000} {
 			for w.Ops() < n {
 				w.Step()
 			}
 			b.Run(fmt.Sprintf("%s/ops=%d", load, n), func(b *testing.B) {
 				for b.Loop() {
-					if v := w.Judge(linearize.Options{}); v.Result != linearize.Linearizable {
+					if v := RunWithOptions(w, linearize.Options{}); v.Result != linearize.Linearizable {
 						b.Fatal(v)
 					}
 				}

@@ -1,6 +1,11 @@
-package raftsim
+package timeline
 
-import "sort"
+import (
+	"math"
+	"sort"
+
+	"github.com/castaway-kv/castaway/raftsim"
+)
 
 // Timeline is a run whose past is kept. It moves a playhead over the run, and simulates what
 // lies beyond the head.
@@ -16,7 +21,7 @@ import "sort"
 // playhead is on one of them. Head, Landmarks and similar methods refer to that branch.
 type Timeline struct {
 	// world is the world at the playhead.
-	world *World
+	world *raftsim.World
 	// branch is the playhead's branch. branches contains all branches by ID, with nil for
 	// dropped ones.
 	branch   *branch
@@ -25,7 +30,7 @@ type Timeline struct {
 	alive int
 	// near contains at most nearClones clones between the last checkpoint and the playhead.
 	// They make single steps back fast.
-	near []*World
+	near []*raftsim.World
 	// nearCost is the cost of the events since the last clone in near.
 	nearCost int64
 	// version changes whenever the landmarks change.
@@ -39,23 +44,23 @@ type Timeline struct {
 // Observer observes the steps of a playhead. When the playhead jumps, it skips events.
 type Observer interface {
 	// Before is called before a step, After after it.
-	Before(w *World)
-	After(w *World)
+	Before(w *raftsim.World)
+	After(w *raftsim.World)
 }
 
-// Observe sets the observer for all following steps of the playhead; nil removes it.
-func (t *Timeline) Observe(o Observer) { t.observer = o }
+// SetObserver sets the observer for all following steps of the playhead; nil removes it.
+func (t *Timeline) SetObserver(o Observer) { t.observer = o }
 
 // WorldAt returns the world of the current branch right after an event before the head. It is a
 // clone that the caller can keep.
-func (t *Timeline) WorldAt(count int64) *World {
+func (t *Timeline) WorldAt(count int64) *raftsim.World {
 	return t.branch.worldAt(min(max(0, count), t.branch.count))
 }
 
-// NewTimeline starts the run of w, which must be new. It returns nil for a world that
+// New starts the run of w, which must be new. It returns nil for a world that
 // can't be cloned (Config.Core).
-func NewTimeline(w *World) *Timeline {
-	if w.config.Core != nil {
+func New(w *raftsim.World) *Timeline {
+	if w.Config().Core != nil {
 		return nil
 	}
 	b := newBranch(w)
@@ -63,30 +68,30 @@ func NewTimeline(w *World) *Timeline {
 }
 
 // World returns the world at the playhead. The caller must not change it.
-func (t *Timeline) World() *World { return t.world }
+func (t *Timeline) World() *raftsim.World { return t.world }
 
 // Head returns the time up to which the branch was simulated.
-func (t *Timeline) Head() Time { return t.branch.head }
+func (t *Timeline) Head() raftsim.Time { return t.branch.head }
 
-// Landmarks returns the number of landmarks up to the head. They change only when Version does.
-func (t *Timeline) Landmarks() int { return t.branch.landmarks.len() }
+// NumLandmarks returns the number of landmarks up to the head. They change only when Version does.
+func (t *Timeline) NumLandmarks() int { return t.branch.landmarks.len() }
 
-// LandmarksUntil returns the number of landmarks up to an event.
-func (t *Timeline) LandmarksUntil(count int64) int { return t.branch.landmarks.until(count) }
+// NumLandmarksUntil returns the number of landmarks up to an event.
+func (t *Timeline) NumLandmarksUntil(count int64) int { return t.branch.landmarks.until(count) }
 
 // Landmark returns landmark i, in order of time.
-func (t *Timeline) Landmark(i int) Landmark { return t.branch.landmarks.at(&t.world.config, i) }
+func (t *Timeline) Landmark(i int) Landmark { return t.branch.landmarks.at(i) }
 
-// Events returns the number of events up to the head.
-func (t *Timeline) Events() int64 { return t.branch.count }
+// NumEvents returns the number of events up to the head.
+func (t *Timeline) NumEvents() int64 { return t.branch.count }
 
 // Version returns a number that changes whenever the landmarks change.
 func (t *Timeline) Version() int64 { return t.version }
 
 // Seek moves the playhead to a time, after all events of that time. It simulates at most budget
 // new events, and stops early if they are not enough.
-func (t *Timeline) Seek(to Time, budget int64) {
-	t.restore(func(w *World) bool { return w.Now() <= to }, to < t.world.Now())
+func (t *Timeline) Seek(to raftsim.Time, budget int64) {
+	t.restore(func(w *raftsim.World) bool { return w.Now() <= to }, to < t.world.Now())
 	for last := t.last(budget); t.world.Count() < last; {
 		if !t.due(to) {
 			t.world.RunUntil(to)
@@ -101,8 +106,8 @@ func (t *Timeline) Seek(to Time, budget int64) {
 // in Seek. The playhead also stops if the run ends earlier.
 func (t *Timeline) SeekEvent(count, budget int64) {
 	count = max(0, count)
-	t.restore(func(w *World) bool { return w.Count() <= count }, count < t.world.Count())
-	for last := min(count, t.last(budget)); t.world.Count() < last && t.due(never); {
+	t.restore(func(w *raftsim.World) bool { return w.Count() <= count }, count < t.world.Count())
+	for last := min(count, t.last(budget)); t.world.Count() < last && t.due(math.MaxInt64); {
 		t.advance()
 	}
 }
@@ -114,14 +119,14 @@ func (t *Timeline) Step(n int64) { t.SeekEvent(t.world.Count()+n, max(0, n)) }
 func (t *Timeline) last(budget int64) int64 { return t.branch.count + budget }
 
 // due reports whether there is another event up to the given time.
-func (t *Timeline) due(until Time) bool {
+func (t *Timeline) due(until raftsim.Time) bool {
 	next, ok := t.world.Next()
 	return ok && next <= until
 }
 
 // restore replaces the world by the last clone before a target if the playhead has to go back,
 // or if that clone is ahead of it. before reports whether a world is before the target.
-func (t *Timeline) restore(before func(*World) bool, back bool) {
+func (t *Timeline) restore(before func(*raftsim.World) bool, back bool) {
 	b := t.branch
 	k := sort.Search(len(b.checkpoints), func(i int) bool { return !before(b.checkpoints[i].world) })
 	from := &b.checkpoints[max(0, k-1)]
@@ -161,7 +166,7 @@ const nearClones = 8
 
 // cloneNearby adds a clone to near if the last one is far enough away.
 func (t *Timeline) cloneNearby() {
-	t.nearCost += cost(t.world)
+	t.nearCost += t.world.StepCost()
 	if t.nearCost < t.branch.spacing/nearClones {
 		return
 	}
@@ -170,19 +175,4 @@ func (t *Timeline) cloneNearby() {
 		t.near = append(t.near[:0], t.near[1:]...)
 	}
 	t.near = append(t.near, t.world.Clone())
-}
-
-// isLandmark reports whether an overview of the whole run shows the event.
-func (e *Event) isLandmark() bool {
-	switch e.Kind {
-	case MemberStarted, MemberRefused, LossFound, Forgotten, FaultSkipped, BeyondModel, MemberCrashed, DiskFailed,
-		SnapshotSaved, SnapshotDamaged, SnapshotInstalled, LinkFlapped, MembersChanged, AlarmRaised, RoleChanged, ActionDone, ActionSkipped, ChangeWaits, Settled, QuorumLost, PropertyBroken, ActionWithoutEffect, DiskHangs, MemberRemoved,
-		OpInvoked, OpRetried, OpAnswered, OpRefused, OpUnknown,
-		WatchOpened, WatchDelivered, WatchBroken, LockClaimed, LockGivenUp, ClientResumed,
-		ClusterFounded, OpLost, ClusterSplit:
-		return true
-	case TimerFired, MessageSent, MessageDelivered, MessageDropped, DiskWritten, DiskSynced, EntryApplied, OpArrived:
-		return false
-	}
-	panic("raftsim: unknown event")
 }

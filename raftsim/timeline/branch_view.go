@@ -1,18 +1,22 @@
-package raftsim
+package timeline
 
-import "sort"
+import (
+	"sort"
+
+	"github.com/castaway-kv/castaway/raftsim"
+)
 
 // sidePlayhead is a second playhead, on any branch.
 type sidePlayhead struct {
 	branch *branch
-	world  *World
+	world  *raftsim.World
 }
 
 // WorldOf returns the world of a branch at a given time, without moving the playhead. The
 // caller must not change it, and it is valid until the next call. WorldOf simulates at most
 // budget new events. It continues from the world of the previous call, so that it is cheap to
 // play two branches side by side.
-func (t *Timeline) WorldOf(id BranchID, to Time, budget int64) (*World, error) {
+func (t *Timeline) WorldOf(id BranchID, to raftsim.Time, budget int64) (*raftsim.World, error) {
 	b, err := t.branchOf(id)
 	if err != nil {
 		return nil, err
@@ -40,7 +44,7 @@ func (t *Timeline) WorldOf(id BranchID, to Time, budget int64) (*World, error) {
 }
 
 // HashAt returns the hash of the current branch at a time before its head.
-func (t *Timeline) HashAt(at Time) uint64 {
+func (t *Timeline) HashAt(at raftsim.Time) uint64 {
 	b := t.branch
 	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Now() > at })
 	w := b.restored(&b.checkpoints[max(0, k-1)])
@@ -48,8 +52,8 @@ func (t *Timeline) HashAt(at Time) uint64 {
 	return w.Hash()
 }
 
-// LandmarksOf returns the number of landmarks of a branch.
-func (t *Timeline) LandmarksOf(id BranchID) int {
+// NumLandmarksOf returns the number of landmarks of a branch.
+func (t *Timeline) NumLandmarksOf(id BranchID) int {
 	if b, err := t.branchOf(id); err == nil {
 		return b.landmarks.len()
 	}
@@ -58,5 +62,5 @@ func (t *Timeline) LandmarksOf(id BranchID) int {
 
 // LandmarkOf returns landmark i of a branch, which must exist.
 func (t *Timeline) LandmarkOf(id BranchID, i int) Landmark {
-	return t.branches[id].landmarks.at(&t.world.config, i)
+	return t.branches[id].landmarks.at(i)
 }

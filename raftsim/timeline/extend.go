@@ -1,18 +1,20 @@
-package raftsim
+package timeline
 
 import (
 	"errors"
 	"fmt"
+
+	"github.com/castaway-kv/castaway/raftsim"
 )
 
 // Extend adds manual clients, and actions after the head, to the only branch. It is for a run that is made elsewhere and
 // becomes known part by part, so that the caller must not move the playhead beyond the known part. The past stays as it is,
 // because an idle manual client does nothing.
-func (t *Timeline) Extend(clients []Client, actions []Scheduled) error {
+func (t *Timeline) Extend(clients []raftsim.Client, actions []raftsim.Scheduled) error {
 	if t.alive > 1 {
-		return errors.New("raftsim: a timeline with several branches can't be extended")
+		return errors.New("timeline: a timeline with several branches can't be extended")
 	}
-	moving := append([]*World{t.world}, t.near...)
+	moving := append([]*raftsim.World{t.world}, t.near...)
 	if t.sidePlayhead.world != nil {
 		moving = append(moving, t.sidePlayhead.world)
 	}
@@ -31,13 +33,13 @@ func (t *Timeline) Extend(clients []Client, actions []Scheduled) error {
 	}
 	t.branch.edition = &edition{schedule} // checkpoints get it when they are restored
 	for _, w := range moving {
-		w.share(schedule)
+		w.ShareSchedule(schedule)
 	}
 	return nil
 }
 
 // addClient adds a client to all worlds. Only the first one can refuse it, because all have the same clients.
-func (t *Timeline) addClient(moving []*World, c Client) error {
+func (t *Timeline) addClient(moving []*raftsim.World, c raftsim.Client) error {
 	for _, w := range moving {
 		if err := w.AddClient(c); err != nil {
 			return err
@@ -52,16 +54,16 @@ func (t *Timeline) addClient(moving []*World, c Client) error {
 }
 
 // continues returns an error if the last n actions of a schedule can't follow the others, or the head.
-func (t *Timeline) continues(schedule []Scheduled, n int) error {
-	c := t.world.config
+func (t *Timeline) continues(schedule []raftsim.Scheduled, n int) error {
+	c := t.world.Config()
 	c.Schedule = schedule
 	for i := len(schedule) - n; i < len(schedule); i++ {
 		a := schedule[i]
 		if a.At <= t.branch.head || i > 0 && a.At < schedule[i-1].At {
-			return fmt.Errorf("raftsim: %v at %s comes too late", a.Action, a.At.String())
+			return fmt.Errorf("timeline: %v at %s comes too late", a.Action, a.At.String())
 		}
-		if err := validateAction(&c, a.Action); err != nil {
-			return fmt.Errorf("raftsim: %w", err)
+		if err := c.ValidateAction(a.Action); err != nil {
+			return fmt.Errorf("timeline: %w", err)
 		}
 	}
 	return nil

@@ -1,4 +1,4 @@
-package raftsim
+package timeline
 
 import (
 	"errors"
@@ -7,13 +7,16 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 )
 
 // forest is a timeline, together with a separate run for each branch.
 type forest struct {
 	*Timeline
-	config Config
-	end    Time
+	config raftsim.Config
+	end    raftsim.Time
 	runs   map[BranchID]*straight
 }
 
@@ -30,29 +33,29 @@ func (f *forest) run(t interface{ Fatal(...any) }) *straight {
 }
 
 // move does anything that is possible with a timeline.
-func (f *forest) move(t *rapid.T, roll dice, actions []Scheduled) {
+func (f *forest) move(t *rapid.T, rng simtestutil.Rand, actions []raftsim.Scheduled) {
 	const much = 1 << 40
-	switch roll("move", 7) {
+	switch rng("move", 7) {
 	case 0, 1:
-		f.Seek(Time(roll("to", int(f.end/Millisecond)))*Millisecond, much)
+		f.Seek(raftsim.Time(rng("to", int(f.end/raftsim.Millisecond)))*raftsim.Millisecond, much)
 	case 2:
-		if f.Step(int64(roll("n", 400) - 200)); f.World().Now() > f.end {
+		if f.Step(int64(rng("n", 400) - 200)); f.World().Now() > f.end {
 			f.Seek(f.end, much)
 		}
 	case 3, 4:
 		n := f.alive
-		if _, err := f.Act(actions[roll("action", len(actions))].Action); (err != nil) != (n == MaxBranches) {
+		if _, err := f.ForkWithAction(actions[rng("action", len(actions))].Action); (err != nil) != (n == MaxBranches) {
 			t.Fatalf("a fork beside %d branches: %v", n, err)
 		}
 	case 5:
 		list := f.Branches()
-		to, now := list[roll("branch", len(list))].ID, f.World().Now()
+		to, now := list[rng("branch", len(list))].ID, f.World().Now()
 		if err := f.Switch(to, much); err != nil || f.Branch() != to || f.World().Now() != now {
 			t.Fatalf("from %d to branch %d: %v, at %d on branch %d", now, to, err, f.World().Now(), f.Branch())
 		}
 	case 6:
 		list := f.Branches()
-		id := list[roll("branch", len(list))].ID
+		id := list[rng("branch", len(list))].ID
 		if err := f.Drop(id); (err != nil) != (id == 0 || id == f.Branch()) {
 			t.Fatalf("drop %d on %d: %v", id, f.Branch(), err)
 		}
@@ -62,25 +65,25 @@ func (f *forest) move(t *rapid.T, roll dice, actions []Scheduled) {
 // After any operations, each branch is equal to a separate run with the same schedule.
 func TestBranches(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		roll := rapidDice(t)
-		c := roughConfig(roll)
-		f := &forest{Timeline: NewTimeline(newWorld(t, c)), config: c, end: 600 * Millisecond, runs: map[BranchID]*straight{}}
+		rng := simtestutil.RapidRand(t)
+		c := simtestutil.FaultyConfig(rng)
+		f := &forest{Timeline: New(simtestutil.NewWorld(t, c)), config: c, end: 600 * raftsim.Millisecond, runs: map[BranchID]*straight{}}
 		f.branch.spacing = 1 + rapid.Int64Range(0, 60).Draw(t, "spacing")
 		for range rapid.IntRange(1, 12).Draw(t, "moves") {
-			f.move(t, roll, c.Schedule)
+			f.move(t, rng, c.Schedule)
 			s, w := f.run(t), f.World()
 			if w.Count() >= int64(len(s.hashes)) || w.Hash() != s.hashes[w.Count()] {
 				t.Fatalf("branch %d differs from its own run at event %d", f.Branch(), w.Count())
 			}
 		}
-		f.checkCompare(t, roll)
+		f.checkCompare(t, rng)
 	})
 }
 
 // checkCompare compares two branches, and separate runs with their schedules step by step.
-func (f *forest) checkCompare(t *rapid.T, roll dice) {
+func (f *forest) checkCompare(t *rapid.T, rng simtestutil.Rand) {
 	list := f.Branches()
-	left, right := list[roll("left", len(list))], list[roll("right", len(list))]
+	left, right := list[rng("left", len(list))], list[rng("right", len(list))]
 	if left.ID != 0 && !slices.ContainsFunc(list, func(b Branch) bool { return b.ID == left.Parent }) {
 		t.Fatalf("the parent of branch %d is gone", left.ID)
 	}
@@ -110,19 +113,19 @@ func (d Difference) first() int64 { return min(d.Left.Count, d.Right.Count) }
 // Moving to a mark is the same as moving event by event until there is one.
 func TestMarks(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		roll := rapidDice(t)
-		c := roughConfig(roll)
-		end := Second
-		marks := straightMarks(newWorld(t, c), end)
-		tl := NewTimeline(newWorld(t, c))
+		rng := simtestutil.RapidRand(t)
+		c := simtestutil.FaultyConfig(rng)
+		end := raftsim.Second
+		marks := straightMarks(simtestutil.NewWorld(t, c), end)
+		tl := New(simtestutil.NewWorld(t, c))
 		tl.branch.spacing = 1 + rapid.Int64Range(0, 200).Draw(t, "spacing")
 		for range rapid.IntRange(1, 20).Draw(t, "moves") {
-			m, now := Mark(roll("mark", int(markKinds))), tl.World().Count()
+			m, now := Mark(rng("mark", int(markKinds))), tl.World().Count()
 			list := marks[m]
 			i, found := slices.BinarySearch(list, now)
-			switch roll("move", 4) {
+			switch rng("move", 4) {
 			case 0:
-				tl.Seek(Time(roll("to", int(end/Millisecond)))*Millisecond, 1<<40)
+				tl.Seek(raftsim.Time(rng("to", int(end/raftsim.Millisecond)))*raftsim.Millisecond, 1<<40)
 			case 1:
 				if found {
 					i++
@@ -138,10 +141,10 @@ func TestMarks(t *testing.T) {
 					t.Fatalf("the %v before %d: %v, %d; they are %v", m, now, ok, tl.World().Count(), list)
 				}
 			case 3:
-				answered := func(w *World) bool {
-					return slices.ContainsFunc(w.Events(), func(e Event) bool { m, ok := markOf(&e); return ok && m == MarkAnswer })
+				answered := func(w *raftsim.World) bool {
+					return slices.ContainsFunc(w.Events(), func(e raftsim.Event) bool { m, ok := markOf(&e); return ok && m == MarkResponse })
 				}
-				list := marks[MarkAnswer]
+				list := marks[MarkResponse]
 				i, _ := slices.BinarySearch(list, now)
 				if ok := tl.FindBack(answered, 1<<40); ok != (i > 0) || ok && tl.World().Count() != list[i-1] {
 					t.Fatalf("the answer before %d: %v, %d; they are %v", now, ok, tl.World().Count(), list)
@@ -152,9 +155,9 @@ func TestMarks(t *testing.T) {
 }
 
 // straightMarks returns the event counts of each mark.
-func straightMarks(w *World, end Time) (marks [markKinds][]int64) {
+func straightMarks(w *raftsim.World, end raftsim.Time) (marks [markKinds][]int64) {
 	for next, ok := w.Next(); ok && next <= end; next, ok = w.Next() {
-		committed := w.checks.committed()
+		committed := w.Committed()
 		w.Step()
 		var has [markKinds]bool
 		for i := range w.Events() {
@@ -162,7 +165,7 @@ func straightMarks(w *World, end Time) (marks [markKinds][]int64) {
 				has[m] = true
 			}
 		}
-		has[MarkCommit] = w.checks.committed() > committed
+		has[MarkCommit] = w.Committed() > committed
 		for m := range has {
 			if has[m] {
 				marks[m] = append(marks[m], w.Count())
@@ -174,26 +177,26 @@ func straightMarks(w *World, end Time) (marks [markKinds][]int64) {
 
 // A search ends when its budget is used up.
 func TestFindBudget(t *testing.T) {
-	tl := NewTimeline(newWorld(t, Default(3)))
-	if tl.Next(MarkElection, Second, 3) || tl.World().Count() != 3 {
+	tl := New(simtestutil.NewWorld(t, raftsim.Default(3)))
+	if tl.Next(MarkElection, raftsim.Second, 3) || tl.World().Count() != 3 {
 		t.Errorf("it is at event %d", tl.World().Count())
 	}
-	if !tl.Next(MarkElection, Second, 1000) || tl.World().Leader() == 0 {
+	if !tl.Next(MarkElection, raftsim.Second, 1000) || tl.World().Leader() == 0 {
 		t.Error("no election")
 	}
 }
 
 // A schedule is refused if it is invalid or contradicts the past.
 func TestForkRefuses(t *testing.T) {
-	c := Default(3)
-	c.Schedule = []Scheduled{{Second, Crash{Member: 1}}, {3 * Second, Restart{}}}
-	tl := NewTimeline(newWorld(t, c))
-	tl.Seek(2*Second, 1<<40)
-	for want, schedule := range map[string][]Scheduled{
-		"S4 does not exist":              {c.Schedule[0], {4 * Second, Crash{Member: 4}}},
+	c := raftsim.Default(3)
+	c.Schedule = []raftsim.Scheduled{{At: raftsim.Second, Action: raftsim.Crash{Member: 1}}, {At: 3 * raftsim.Second, Action: raftsim.Restart{}}}
+	tl := New(simtestutil.NewWorld(t, c))
+	tl.Seek(2*raftsim.Second, 1<<40)
+	for want, schedule := range map[string][]raftsim.Scheduled{
+		"S4 does not exist":              {c.Schedule[0], {At: 4 * raftsim.Second, Action: raftsim.Crash{Member: 4}}},
 		"1 actions are already done":     nil,
-		"but crash S1 was done at 1s":    {{Second, Crash{Member: 2}}},
-		"restart at 2s lies in the past": {c.Schedule[0], {2 * Second, Restart{}}},
+		"but crash S1 was done at 1s":    {{At: raftsim.Second, Action: raftsim.Crash{Member: 2}}},
+		"restart at 2s lies in the past": {c.Schedule[0], {At: 2 * raftsim.Second, Action: raftsim.Restart{}}},
 	} {
 		if _, err := tl.Fork(schedule); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v; want %q", err, want)
@@ -203,47 +206,32 @@ func TestForkRefuses(t *testing.T) {
 		t.Error("it has forked")
 	}
 	for range MaxBranches - 1 {
-		if _, err := tl.Act(Crash{Member: 2}); err != nil {
+		if _, err := tl.ForkWithAction(raftsim.Crash{Member: 2}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := tl.Act(Crash{Member: 2}); !errors.Is(err, ErrTooManyBranches) {
+	if _, err := tl.ForkWithAction(raftsim.Crash{Member: 2}); !errors.Is(err, ErrTooManyBranches) {
 		t.Error(err)
 	}
 }
 
 // A branch can begin between two actions of one moment. Played from the beginning, it is the same run.
 func TestForkBetweenActionsOfOneMoment(t *testing.T) {
-	c := Default(3)
-	c.Schedule = []Scheduled{{Second, Crash{Member: 1}}, {Second, Crash{Member: 2}}}
-	tl := NewTimeline(newWorld(t, c))
-	tl.Seek(Second-1, 1<<40)
+	c := raftsim.Default(3)
+	c.Schedule = []raftsim.Scheduled{{At: raftsim.Second, Action: raftsim.Crash{Member: 1}}, {At: raftsim.Second, Action: raftsim.Crash{Member: 2}}}
+	tl := New(simtestutil.NewWorld(t, c))
+	tl.Seek(raftsim.Second-1, 1<<40)
 	tl.Step(1)
-	if tl.World().Now() != Second || !tl.World().Member(2).Up {
+	if tl.World().Now() != raftsim.Second || !tl.World().Member(2).Up {
 		t.Fatal("the playhead does not stand between the two")
 	}
-	if _, err := tl.Act(Restart{Member: 1}); err != nil {
+	if _, err := tl.ForkWithAction(raftsim.Restart{Member: 1}); err != nil {
 		t.Fatal(err)
 	}
-	tl.Seek(3*Second, 1<<40)
-	again := newWorld(t, tl.World().Config())
-	again.RunUntil(3 * Second)
+	tl.Seek(3*raftsim.Second, 1<<40)
+	again := simtestutil.NewWorld(t, tl.World().Config())
+	again.RunUntil(3 * raftsim.Second)
 	if again.Hash() != tl.World().Hash() || again.Member(2).Up || !again.Member(1).Up {
 		t.Errorf("%x, from the beginning %x", tl.World().Hash(), again.Hash())
 	}
-}
-
-// All events have a description.
-func TestEveryEventHasWords(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		w := newWorld(t, roughConfig(rapidDice(t)))
-		for next, ok := w.Next(); ok && next <= Second; next, ok = w.Next() {
-			w.Step()
-			for i := range w.Events() {
-				if w.Events()[i].Words() == "" {
-					t.Fatalf("%+v has no words", w.Events()[i])
-				}
-			}
-		}
-	})
 }

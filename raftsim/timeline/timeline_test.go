@@ -1,4 +1,4 @@
-package raftsim
+package timeline
 
 import (
 	"fmt"
@@ -6,24 +6,29 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
+	"github.com/castaway-kv/castaway/replica"
 )
 
 // straight is a run from its start to its end, without any jumps.
 type straight struct {
 	// hashes and times, by event count.
 	hashes    []uint64
-	times     []Time
+	times     []raftsim.Time
 	landmarks []string
 }
 
-func runStraight(t interface{ Fatal(...any) }, c Config, until Time) straight {
-	w := newWorld(t, c)
-	s := straight{hashes: []uint64{w.Hash()}, times: []Time{0}}
+func runStraight(t interface{ Fatal(...any) }, c raftsim.Config, until raftsim.Time) straight {
+	w := simtestutil.NewWorld(t, c)
+	s := straight{hashes: []uint64{w.Hash()}, times: []raftsim.Time{0}}
 	for next, ok := w.Next(); ok && next <= until; next, ok = w.Next() {
 		w.Step()
 		s.hashes, s.times = append(s.hashes, w.Hash()), append(s.times, w.Now())
 		for _, e := range w.Events() {
-			if e.isLandmark() {
+			if e.IsLandmark() {
 				s.landmarks = append(s.landmarks, mark(&Landmark{e, w.Count()}))
 			}
 		}
@@ -34,7 +39,7 @@ func runStraight(t interface{ Fatal(...any) }, c Config, until Time) straight {
 func mark(m *Landmark) string { return fmt.Sprint(m.Count, m.Time, m.Kind, m.Member, m.Term, m.Op) }
 
 // at returns the number of events up to a time.
-func (s *straight) at(t Time) int64 {
+func (s *straight) at(t raftsim.Time) int64 {
 	n, _ := slices.BinarySearch(s.times, t+1)
 	return int64(n - 1)
 }
@@ -42,10 +47,10 @@ func (s *straight) at(t Time) int64 {
 // A moment is always the same, no matter how the playhead got there.
 func TestTimeline(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := roughConfig(rapidDice(t))
-		end := Second + Time(rapid.Int64Range(0, int64(Second)).Draw(t, "end"))
+		c := simtestutil.FaultyConfig(simtestutil.RapidRand(t))
+		end := raftsim.Second + raftsim.Time(rapid.Int64Range(0, int64(raftsim.Second)).Draw(t, "end"))
 		s := runStraight(t, c, end)
-		tl := NewTimeline(newWorld(t, c))
+		tl := New(simtestutil.NewWorld(t, c))
 		tl.branch.spacing = 1 + rapid.Int64Range(0, 60).Draw(t, "spacing")
 		for range rapid.IntRange(1, 12).Draw(t, "moves") {
 			move(t, tl, &s, end)
@@ -56,7 +61,7 @@ func TestTimeline(t *testing.T) {
 		}
 		tl.Seek(end, 1<<40)
 		var marks []string
-		for i := range tl.Landmarks() {
+		for i := range tl.NumLandmarks() {
 			m := tl.Landmark(i)
 			marks = append(marks, mark(&m))
 		}
@@ -70,17 +75,17 @@ func TestTimeline(t *testing.T) {
 }
 
 // move moves the playhead and checks its position.
-func move(t *rapid.T, tl *Timeline, s *straight, end Time) {
+func move(t *rapid.T, tl *Timeline, s *straight, end raftsim.Time) {
 	before, head := tl.World().Count(), tl.Head()
 	switch rapid.IntRange(0, 2).Draw(t, "move") {
 	case 0:
-		to := Time(rapid.Int64Range(0, int64(end)).Draw(t, "to"))
+		to := raftsim.Time(rapid.Int64Range(0, int64(end)).Draw(t, "to"))
 		tl.Seek(to, 1<<40)
 		if w := tl.World(); w.Count() != s.at(to) || w.Now() != to {
 			t.Fatalf("Seek(%d) is at %d after %d events, want %d", to, w.Now(), w.Count(), s.at(to))
 		}
 	case 1:
-		to := Time(rapid.Int64Range(0, int64(end)).Draw(t, "to"))
+		to := raftsim.Time(rapid.Int64Range(0, int64(end)).Draw(t, "to"))
 		budget := rapid.Int64Range(0, 50).Draw(t, "budget")
 		last := tl.branch.count + budget
 		tl.Seek(to, budget)
@@ -103,25 +108,25 @@ func move(t *rapid.T, tl *Timeline, s *straight, end Time) {
 // An action in the past gives the same run as one that was in the schedule.
 func TestTimelineReschedule(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		roll := rapidDice(t)
-		c := roughConfig(roll)
+		rng := simtestutil.RapidRand(t)
+		c := simtestutil.FaultyConfig(rng)
 		actions := c.Schedule
 		c.Schedule = nil
-		tl := NewTimeline(newWorld(t, c))
+		tl := New(simtestutil.NewWorld(t, c))
 		tl.branch.spacing = 1 + rapid.Int64Range(0, 60).Draw(t, "spacing")
-		var schedule []Scheduled
+		var schedule []raftsim.Scheduled
 		for range rapid.IntRange(1, 6).Draw(t, "acts") {
-			tl.Seek(Time(roll("ahead", 1500))*Millisecond, 1<<40)
-			tl.Seek(Time(roll("to", 1500))*Millisecond, 1<<40)
+			tl.Seek(raftsim.Time(rng("ahead", 1500))*raftsim.Millisecond, 1<<40)
+			tl.Seek(raftsim.Time(rng("to", 1500))*raftsim.Millisecond, 1<<40)
 			at := tl.World().Now() + 1
-			schedule = slices.DeleteFunc(schedule, func(s Scheduled) bool { return s.At > at })
-			schedule = append(schedule, Scheduled{at, actions[roll("action", len(actions))].Action})
+			schedule = slices.DeleteFunc(schedule, func(s raftsim.Scheduled) bool { return s.At > at })
+			schedule = append(schedule, raftsim.Scheduled{At: at, Action: actions[rng("action", len(actions))].Action})
 			tl.Reschedule(schedule)
 			if tl.Head() != at-1 {
 				t.Fatalf("the head is %d after acting at %d", tl.Head(), at)
 			}
 		}
-		const end = 2 * Second
+		const end = 2 * raftsim.Second
 		tl.Seek(end, 1<<40)
 		c.Schedule = schedule
 		s := runStraight(t, c, end)
@@ -134,13 +139,52 @@ func TestTimelineReschedule(t *testing.T) {
 // A jump to a distant moment starts at a checkpoint, and does not run all events from the
 // playhead.
 func TestSeekTakesCheckpoint(t *testing.T) {
-	tl := NewTimeline(newWorld(t, Default(3)))
-	tl.Seek(20*Second, 1<<40)
-	for _, to := range []Time{0, 19 * Second, Second, 20 * Second} {
+	tl := New(simtestutil.NewWorld(t, raftsim.Default(3)))
+	tl.Seek(20*raftsim.Second, 1<<40)
+	for _, to := range []raftsim.Time{0, 19 * raftsim.Second, raftsim.Second, 20 * raftsim.Second} {
 		from := tl.World()
 		tl.Seek(to, 1)
 		if tl.World() == from || tl.World().Now() != to {
 			t.Errorf("to %d it went event by event", to)
 		}
+	}
+}
+
+// The playhead can go back to before a new cluster was founded, and forward again.
+func TestTimelineOfNewClusters(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		c := simtestutil.RecoveryConfig(simtestutil.RapidRand(t))
+		s := runStraight(t, c, simtestutil.FaultPeriod)
+		tl := New(simtestutil.NewWorld(t, c))
+		tl.branch.spacing = 1 + rapid.Int64Range(0, 60).Draw(t, "spacing")
+		for range rapid.IntRange(1, 12).Draw(t, "moves") {
+			move(t, tl, &s, simtestutil.FaultPeriod)
+			if w := tl.World(); w.Hash() != s.hashes[w.Count()] {
+				t.Fatalf("event %d has hash %x, want %x", w.Count(), w.Hash(), s.hashes[w.Count()])
+			}
+		}
+	})
+}
+
+// Actions that wait for an event happen again after a seek into the past.
+func TestSeekReplaysTriggeredActions(t *testing.T) {
+	reference := simtestutil.NewWorld(t, simtestutil.TriggerConfig())
+	reference.RunUntil(6 * raftsim.Second)
+	tl := New(simtestutil.NewWorld(t, simtestutil.TriggerConfig()))
+	for _, at := range []raftsim.Time{6 * raftsim.Second, 3 * raftsim.Second, 1500 * raftsim.Millisecond, 6 * raftsim.Second} {
+		tl.Seek(at, 1<<30)
+	}
+	if tl.World().Hash() != reference.Hash() {
+		t.Error("after going back, the run differs")
+	}
+}
+
+func TestNewRejectsReplacedCore(t *testing.T) {
+	c := raftsim.Default(3)
+	c.Core = func(config raft.Config, base raft.Base, tail []raft.Record, n raft.Incarnation) (replica.Core, error) {
+		return raft.Restore(config, base, tail, n)
+	}
+	if New(simtestutil.NewWorld(t, c)) != nil {
+		t.Error("got a timeline of a world that can't be cloned")
 	}
 }

@@ -1,15 +1,16 @@
-package raftsim
+package timeline
 
 import (
 	"sort"
 
 	"github.com/castaway-kv/castaway/internal/cow"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
 )
 
 // Landmark is an event that is shown in an overview of the whole run.
 type Landmark struct {
-	Event
+	raftsim.Event
 	// Count is the number of events up to and including this one.
 	Count int64
 }
@@ -19,28 +20,27 @@ type Landmark struct {
 type landmarks struct {
 	list cow.Vector[landmark]
 	// whole contains the complete events of all other landmarks.
-	whole cow.Vector[Event]
+	whole cow.Vector[raftsim.Event]
 	// recent contains the newest events. ops is the history before them.
-	recent []Event
-	ops    cow.Packed[Op, opCodec]
+	recent []raftsim.Event
+	ops    raftsim.OpList
 }
 
 // landmark is a compact landmark. what is the index of an operation, or −1−i for whole[i].
 type landmark struct {
-	time   Time
+	time   raftsim.Time
 	count  uint32
 	what   int32
-	client uint16
-	kind   EventKind
+	kind   raftsim.EventKind
 	member uint8
-	cause  Cause
+	cause  raftsim.Cause
 }
 
 // mostRecent is the maximum length of recent.
 const mostRecent = 256
 
 func (l *landmarks) clone() landmarks {
-	return landmarks{l.list.Clone(), l.whole.Clone(), append([]Event(nil), l.recent...), l.ops.Clone()}
+	return landmarks{l.list.Clone(), l.whole.Clone(), append([]raftsim.Event(nil), l.recent...), l.ops.Clone()}
 }
 
 // len returns the number of landmarks.
@@ -52,7 +52,7 @@ func (l *landmarks) until(count int64) int {
 }
 
 // truncate keeps the first n landmarks, which must be those of w.
-func (l *landmarks) truncate(n int, w *World) {
+func (l *landmarks) truncate(n int, w *raftsim.World) {
 	for i := n; i < l.list.Len(); i++ {
 		if what := l.list.At(i).what; what < 0 {
 			l.whole.Truncate(int(-1 - what))
@@ -60,49 +60,47 @@ func (l *landmarks) truncate(n int, w *World) {
 		}
 	}
 	l.list.Truncate(n)
-	l.recent, l.ops = nil, w.ops.Clone()
+	l.recent, l.ops = nil, w.Recording().Ops.Clone()
 }
 
 // add adds an event of a world.
-func (l *landmarks) add(w *World, e *Event) {
-	x := landmark{time: e.Time, count: uint32(w.count), kind: e.Kind, member: uint8(e.Member), what: int32(e.Op), cause: e.Cause}
-	if isPlain(e) {
-		x.client = uint16(w.ops.At(e.Op).Client)
-	} else {
+func (l *landmarks) add(w *raftsim.World, e *raftsim.Event) {
+	x := landmark{time: e.Time, count: uint32(w.Count()), kind: e.Kind, member: uint8(e.Member), what: int32(e.Op), cause: e.Cause}
+	if !isPlain(e) {
 		x.what = int32(-1 - l.whole.Len())
 		l.whole.Append(*e)
 	}
 	l.list.Append(x)
 	l.recent = append(l.recent, plain(e))
 	if len(l.recent) == mostRecent {
-		l.recent, l.ops = l.recent[:0], w.ops.Clone()
+		l.recent, l.ops = l.recent[:0], w.Recording().Ops.Clone()
 	}
 }
 
 // isPlain reports whether the history contains all the data of a workload's event.
-func isPlain(e *Event) bool {
+func isPlain(e *raftsim.Event) bool {
 	switch {
 	case e.Hand:
 		return false
-	case e.Kind == OpInvoked:
-		return e.Cause == NoCause && e.Err == nil
-	case e.Kind == OpAnswered:
+	case e.Kind == raftsim.OpInvoked:
+		return e.Cause == raftsim.NoCause && e.Err == nil
+	case e.Kind == raftsim.OpAnswered:
 		return e.Err == nil
-	case e.Kind == OpRefused:
+	case e.Kind == raftsim.OpRefused:
 		return e.Response == nil
 	}
-	return e.Kind == OpUnknown
+	return e.Kind == raftsim.OpUnknown
 }
 
 // plain returns the fields of an operation's event that a landmark needs.
-func plain(e *Event) Event {
-	return Event{
+func plain(e *raftsim.Event) raftsim.Event {
+	return raftsim.Event{
 		Time: e.Time, Kind: e.Kind, Member: e.Member, Client: e.Client, Op: e.Op, Request: e.Request, Response: e.Response, Err: e.Err, Cause: e.Cause,
 	}
 }
 
 // at returns landmark i.
-func (l *landmarks) at(c *Config, i int) Landmark {
+func (l *landmarks) at(i int) Landmark {
 	x := l.list.At(i)
 	if x.what < 0 {
 		return Landmark{l.whole.At(int(-1 - x.what)), int64(x.count)}
@@ -111,13 +109,13 @@ func (l *landmarks) at(c *Config, i int) Landmark {
 		return Landmark{l.recent[k], int64(x.count)}
 	}
 	op := l.ops.At(int(x.what))
-	e := Event{
-		Time: x.time, Kind: x.kind, Member: raft.ID(x.member), Client: c.Clients[x.client].Name, Op: int(x.what), Request: op.Request, Cause: x.cause,
+	e := raftsim.Event{
+		Time: x.time, Kind: x.kind, Member: raft.ID(x.member), Client: op.Name, Op: int(x.what), Request: op.Request, Cause: x.cause,
 	}
 	switch e.Kind {
-	case OpAnswered:
+	case raftsim.OpAnswered:
 		e.Response = op.Response
-	case OpRefused:
+	case raftsim.OpRefused:
 		e.Err = op.Err
 	default:
 		// the request is enough

@@ -1,4 +1,4 @@
-package raftsim
+package timeline
 
 import (
 	"math"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/cow"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
 )
 
 // branch is one run of a timeline, from the start to the head.
@@ -22,7 +23,7 @@ type branch struct {
 	// count and head are the event count and the time at the head: the furthest point that was
 	// simulated.
 	count int64
-	head  Time
+	head  raftsim.Time
 	// landmarks of the run, and for each mark the event counts at which it occurred.
 	landmarks landmarks
 	marks     [markKinds]cow.Vector[int64]
@@ -32,23 +33,26 @@ type branch struct {
 
 // edition identifies a schedule. Checkpoints with another edition than their branch need to be
 // rescheduled.
-type edition struct{ schedule []Scheduled }
+type edition struct{ schedule []raftsim.Scheduled }
 
 // checkpoint is a clone of the world, with the schedule that the clone contains.
 type checkpoint struct {
-	world   *World
+	world   *raftsim.World
 	edition *edition
 	// held is the total number of log entries of all members, last the sum of their last
 	// indexes.
 	held, last int
+	// members is the number of members that exist.
+	members int
 	// snapshot is the newest snapshot of any member. Members share equal snapshots.
 	snapshot raft.Snapshot
 }
 
-func newCheckpoint(w *World, e *edition) checkpoint {
+func newCheckpoint(w *raftsim.World, e *edition) checkpoint {
 	c := checkpoint{world: w.Clone(), edition: e}
-	for i := range w.hosts {
-		if r := w.hosts[i].replica; r != nil {
+	for _, id := range w.MemberIDs() {
+		c.members++
+		if r := w.Replica(id); r != nil {
 			last := r.Node().Last().Index
 			c.held += int(last - r.Node().First())
 			c.last += int(last)
@@ -64,7 +68,7 @@ func newCheckpoint(w *World, e *edition) checkpoint {
 // The two share all log entries except new ones, and the snapshot if it is the same.
 func (c *checkpoint) size(before *checkpoint) int {
 	const member, entry = 23 << 10, 250
-	size := member*len(c.world.hosts) + entry*min(c.held, max(0, c.last-before.last))
+	size := member*c.members + entry*min(c.held, max(0, c.last-before.last))
 	if c.snapshot.Last != before.snapshot.Last {
 		size += int(c.snapshot.Size)
 	}
@@ -87,16 +91,9 @@ const (
 // Landmarks use up part of it, so that a longer run keeps fewer checkpoints.
 func (b *branch) roomFor(n int) int { return room/max(1, n) - landmarkSize*b.landmarks.len() }
 
-// cost estimates the cost of a world's last step, in units of about 250 ns. It counts events
-// and copied bytes instead of time, so that a run is the same on every machine.
-func cost(w *World) int64 {
-	const bytes = 64
-	return 1 + int64(len(w.trace)) + w.copied/bytes
-}
-
 // newBranch returns a branch that starts with a new world.
-func newBranch(w *World) *branch {
-	e := &edition{w.config.Schedule}
+func newBranch(w *raftsim.World) *branch {
+	e := &edition{w.Config().Schedule}
 	return &branch{
 		Branch:  Branch{Parent: NoBranch},
 		edition: e, checkpoints: []checkpoint{newCheckpoint(w, e)}, spacing: firstSpacing,
@@ -104,7 +101,7 @@ func newBranch(w *World) *branch {
 }
 
 // restored returns a clone of a checkpoint's world, with the branch's schedule.
-func (b *branch) restored(c *checkpoint) *World {
+func (b *branch) restored(c *checkpoint) *raftsim.World {
 	w := c.world.Clone()
 	if c.edition != b.edition {
 		w.Reschedule(b.edition.schedule)
@@ -113,13 +110,13 @@ func (b *branch) restored(c *checkpoint) *World {
 }
 
 // restoredAt returns the world of the last checkpoint at or before an event.
-func (b *branch) restoredAt(count int64) *World {
+func (b *branch) restoredAt(count int64) *raftsim.World {
 	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Count() > count })
 	return b.restored(&b.checkpoints[max(0, k-1)])
 }
 
 // worldAt returns the world right after an event before the head.
-func (b *branch) worldAt(count int64) *World {
+func (b *branch) worldAt(count int64) *raftsim.World {
 	w := b.restoredAt(count)
 	for w.Count() < count {
 		w.Step()
@@ -129,12 +126,12 @@ func (b *branch) worldAt(count int64) *World {
 
 // note records the last step of a world that has passed the head. It reports whether the step
 // contained a landmark.
-func (b *branch) note(w *World) (landmark bool) {
+func (b *branch) note(w *raftsim.World) (landmark bool) {
 	b.count, b.head = w.Count(), max(b.head, w.Now())
 	var seen [markKinds]bool
-	for i := range w.trace {
-		e := &w.trace[i]
-		if e.isLandmark() {
+	for i := range w.Events() {
+		e := &w.Events()[i]
+		if e.IsLandmark() {
 			b.landmarks.add(w, e)
 			landmark = true
 		}
@@ -142,7 +139,7 @@ func (b *branch) note(w *World) (landmark bool) {
 			seen[m] = true
 		}
 	}
-	if n := int(w.checks.committed()); n > b.committed {
+	if n := int(w.Committed()); n > b.committed {
 		b.committed, seen[MarkCommit] = n, true
 	}
 	for m := range seen {
@@ -155,8 +152,8 @@ func (b *branch) note(w *World) (landmark bool) {
 
 // addCheckpoint adds a checkpoint of w if the last one is far enough away, and reports whether
 // it did. room is the memory budget for all checkpoints.
-func (b *branch) addCheckpoint(w *World, room int) bool {
-	b.cost += cost(w)
+func (b *branch) addCheckpoint(w *raftsim.World, room int) bool {
+	b.cost += w.StepCost()
 	if b.cost < b.spacing {
 		return false
 	}
@@ -201,7 +198,7 @@ func (b *branch) leastUseful() int {
 }
 
 // forget drops everything after the world's last event.
-func (b *branch) forget(w *World) {
+func (b *branch) forget(w *raftsim.World) {
 	count := w.Count()
 	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Count() > count })
 	clear(b.checkpoints[k:])
@@ -212,7 +209,7 @@ func (b *branch) forget(w *World) {
 		list.Truncate(sort.Search(list.Len(), func(i int) bool { return list.At(i) > count }))
 	}
 	b.count, b.head, b.cost = count, w.Now(), 0
-	b.committed = int(w.checks.committed())
+	b.committed = int(w.Committed())
 }
 
 // clone returns a copy that shares the recorded data.

@@ -1,0 +1,136 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
+)
+
+// The judge of commands agrees with one that tries every position of each query.
+func TestCommandJudge(t *testing.T) {
+	found := map[linearize.Result]int{}
+	rapid.Check(t, func(t *rapid.T) {
+		j := drawCommands(t)
+		want := linearize.Violation
+		if tryPlaces(j, nil, 0, j.queriesOf()) {
+			want = linearize.Linearizable
+		}
+		j.bound()
+		j.run()
+		if j.verdict.Result != want {
+			t.Fatalf("%+v; the judge says %v, want %v", j.history, j.verdict, want)
+		}
+		if want == linearize.Linearizable && len(j.verdict.Order) != len(j.history) {
+			t.Fatalf("the order is %v", j.verdict.Order)
+		}
+		found[want]++
+	})
+	if found[linearize.Violation] == 0 || found[linearize.Linearizable] == 0 {
+		t.Error(found)
+	}
+}
+
+// drawCommands returns a short history of additions and queries, with answers for some order.
+func drawCommands(t *rapid.T) *commandJudge {
+	n := rapid.IntRange(1, 7).Draw(t, "operations")
+	stamps := rapid.Permutation(slices.Collect(countTo(2*n))).Draw(t, "stamps")
+	j := &commandJudge{machine: &simtestutil.Accumulator{}, verdict: linearize.Verdict{Result: linearize.Linearizable}}
+	for i := range n {
+		op := linearize.Operation{Client: i, Call: min(stamps[2*i], stamps[2*i+1]), Return: max(stamps[2*i], stamps[2*i+1]), Outcome: linearize.Answered}
+		op.Request = kv.CommandRequest{Command: "1", Query: rapid.Bool().Draw(t, "query")}
+		j.history = append(j.history, op)
+	}
+	slices.SortFunc(j.history, func(a, b linearize.Operation) int { return int(a.Call - b.Call) })
+	sum := 0
+	for i := range j.history {
+		op := &j.history[i]
+		if op.Request.(kv.CommandRequest).Query {
+			op.Response = kv.CommandResponse{Result: strconv.Itoa(rapid.IntRange(0, n).Draw(t, "answer"))}
+			j.queries = append(j.queries, query{op: i})
+			continue
+		}
+		j.commands = append(j.commands, i)
+	}
+	if rapid.Bool().Draw(t, "shuffled") {
+		j.commands = rapid.Permutation(j.commands).Draw(t, "commands")
+	}
+	for _, i := range j.commands {
+		sum++
+		j.history[i].Response = kv.CommandResponse{Result: strconv.Itoa(sum)}
+	}
+	return j
+}
+
+func countTo(n int) func(func(int64) bool) {
+	return func(yield func(int64) bool) {
+		for i := range n {
+			if !yield(int64(i + 1)) {
+				return
+			}
+		}
+	}
+}
+
+func (j *commandJudge) queriesOf() (list []int) {
+	for _, q := range j.queries {
+		list = append(list, q.op)
+	}
+	return list
+}
+
+// tryPlaces tries all orders of the remaining operations. The state is the number of commands
+// in the order.
+func tryPlaces(j *commandJudge, order []int, commands int, queries []int) bool {
+	ok := func(i int) bool { // operations that returned before i was called must come first
+		for k := range j.history {
+			if j.history[k].Return < j.history[i].Call && !slices.Contains(order, k) {
+				return false
+			}
+		}
+		return true
+	}
+	if len(order) == len(j.history) {
+		return true
+	}
+	if commands < len(j.commands) && ok(j.commands[commands]) &&
+		tryPlaces(j, append(slices.Clip(order), j.commands[commands]), commands+1, queries) {
+		return true
+	}
+	for k, i := range queries {
+		if ok(i) && commandResult(j.history[i].Response) == fmt.Sprint(commands) &&
+			tryPlaces(j, append(slices.Clip(order), i), commands, slices.Delete(slices.Clone(queries), k, k+1)) {
+			return true
+		}
+	}
+	return false
+}
+
+// A command of the user's state machine that was acknowledged, and that a new cluster lacks, breaks the history.
+func TestLostCommand(t *testing.T) {
+	c := raftsim.Default(3)
+	c.Machine = &simtestutil.Accumulator{}
+	c.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: raftsim.Second}}
+	w := simtestutil.NewWorld(t, c)
+	w.Run(raftsim.Second)
+	survivor := 1 + raftsim.Target(w.Leader())%3
+	if err := w.Do(raftsim.Cut{A: []raftsim.Target{survivor}}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := w.Ask("ann", raftsim.TheLeader, kv.CommandRequest{Command: "5"}); err != nil || Run(w).Err() != nil {
+		t.Fatal(err, Run(w))
+	}
+	if err := w.Do(raftsim.ForceNewCluster{Member: survivor}); err != nil {
+		t.Fatal(err)
+	}
+	if v := Run(w); v.Commands.Result != linearize.Violation || w.Excuse() == "" {
+		t.Errorf("%v, excuse %q", v, w.Excuse())
+	}
+}

@@ -1,0 +1,32 @@
+package check
+
+import (
+	"io"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize/history"
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+// WriteHistory writes the clients' operations and the applied log as JSON lines, which package
+// history and castaway check read. It returns the errors of out, and an error for a request to
+// Config.Machine, which the format can't express.
+func WriteHistory(w *raftsim.World, out io.Writer) error {
+	file := history.NewWriter(out)
+	for i, operation := range w.History() {
+		op := w.Op(i)
+		details := history.Details{
+			Command: kv.Command(op.Request), Member: raftsim.Name(op.Member), Called: int64(op.Called),
+			Returned: int64(op.Returned), Cause: op.Cause.Name(), Index: uint64(op.Effect.Index),
+		}
+		if err := file.Write(&history.Entry{Operation: operation, Name: op.Name, Details: &details}); err != nil {
+			return err
+		}
+	}
+	for _, a := range w.AppliedLog() {
+		if err := file.WriteApplied(&a); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,168 @@
+package check
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
+	"github.com/castaway-kv/castaway/raftsim/workload"
+)
+
+// followedConfig returns a run with all kinds of observations by clients.
+func followedConfig(seed uint64) raftsim.Config {
+	c := raftsim.Default(3)
+	c.Seed = seed
+	for _, name := range []string{"a", "b", "c"} {
+		c.Clients = append(c.Clients, raftsim.Client{
+			Name: name, Timeout: 300 * raftsim.Millisecond, Think: raftsim.Range{Min: raftsim.Millisecond, Max: 20 * raftsim.Millisecond},
+			Workload: &workload.Mixed{Keys: 3, Prefix: "k", Serializable: raftsim.Always / 4, Compact: raftsim.Always / 40, Leases: raftsim.Always / 6, TTL: 1},
+		})
+	}
+	c.Clients = append(c.Clients, raftsim.Client{Name: "ear", Timeout: raftsim.Second, Watch: &raftsim.Watch{Span: kv.Prefix("k"), PrevKV: true, Start: 1}})
+	c.Schedule = []raftsim.Scheduled{{At: raftsim.Second, Action: raftsim.Cut{A: []raftsim.Target{raftsim.TheLeader}}}, {At: 2 * raftsim.Second, Action: raftsim.Heal{}}}
+	return c
+}
+
+// After any change to the clients' observations: if the judge finds a violation, the follower
+// has a doubt.
+func TestFollowerDoubtsWhatIsWrong(t *testing.T) {
+	wrong, missed := 0, 0
+	for seed := range uint64(300) {
+		w := simtestutil.NewWorld(t, followedConfig(seed/10))
+		w.RunUntil(3 * raftsim.Second)
+		corrupt(w, simtestutil.SeededRand(seed))
+		f := NewIncremental()
+		f.Advance(w, w.Stamps())
+		v := RunUntil(w, w.Stamps(), linearize.Options{})
+		broken := v.Store.Result != linearize.Linearizable || linearize.FirstBroken(v.Guarantees) != nil
+		if broken {
+			wrong++
+		}
+		doubted, _ := f.SuspectedViolation()
+		if broken && doubted == 0 {
+			t.Errorf("seed %d: the follower has no doubt, and the judge says %q", seed, v.Reason())
+		}
+		if !broken && doubted > 0 {
+			missed++
+		}
+	}
+	if t.Logf("%d of 300 are wrong; %d others raise a doubt", wrong, missed); wrong < 100 {
+		t.Errorf("only %d of 300 spoiled runs are wrong: that proves little", wrong)
+	}
+}
+
+// A run records data for all of the judge's checks except one, because no client asks members
+// for hashes.
+func TestEveryCheckIsMade(t *testing.T) {
+	w := simtestutil.NewWorld(t, followedConfig(1))
+	w.RunUntil(10 * raftsim.Second)
+	for _, p := range linearize.CheckRecord(w.Record()) {
+		if made := p.Result == linearize.Holds; made == (p.Name == linearize.PropertyCompaction) {
+			t.Error(p)
+		}
+	}
+}
+
+// Old revisions can be read and watched, also by a member that was cut off since.
+func TestFollowerRecallsLongAgo(t *testing.T) {
+	c := raftsim.Default(3)
+	for _, name := range []string{"a", "b", "c"} {
+		c.Clients = append(c.Clients, raftsim.Client{
+			Name: name, Timeout: raftsim.Second, Entry: 1, Think: raftsim.Range{Min: raftsim.Millisecond, Max: 2 * raftsim.Millisecond}, Workload: &workload.Mixed{Keys: 3, Prefix: "k"},
+		})
+	}
+	c.Clients = append(c.Clients, raftsim.Client{Name: "you", Timeout: raftsim.Second, Manual: true}, raftsim.Client{Name: "ear", Timeout: raftsim.Second, Manual: true})
+	read := kv.RangeRequest{Span: kv.Prefix("k"), Serializable: true}
+	long := read
+	long.Revision = 9
+	c.Schedule = []raftsim.Scheduled{
+		{At: raftsim.Second, Action: raftsim.Cut{A: []raftsim.Target{3}}},
+		{At: 50 * raftsim.Second, Action: raftsim.Invoke{Client: "you", Member: 3, Request: read}},
+		{At: 51 * raftsim.Second, Action: raftsim.Invoke{Client: "you", Member: 1, Request: long}},
+		{At: 52 * raftsim.Second, Action: raftsim.StartWatch{Client: "ear", Member: 1, Watch: raftsim.Watch{Span: kv.Prefix("k"), Start: 7}}},
+	}
+	w, f := simtestutil.NewWorld(t, c), NewIncremental()
+	for at := raftsim.Second; at <= 54*raftsim.Second; at += raftsim.Second {
+		w.RunUntil(at)
+		f.Advance(w, w.Stamps())
+		if stamp, what := f.SuspectedViolation(); stamp > 0 {
+			t.Fatalf("after %v: %s", at, what)
+		}
+	}
+	if w.Applied() < 3000 || w.Deliveries()[1].Response.Events[0].KV.ModRevision != 7 {
+		t.Errorf("%d records are no long past, or nothing of it was heard: %v", w.Applied(), w.Deliveries()[:2])
+	}
+	for i := range w.Ops() {
+		if op := w.Op(i); op.Name == "you" && op.Outcome != linearize.Answered {
+			t.Errorf("%v is not answered but %v", op.Request, op.Outcome)
+		}
+	}
+}
+
+// corrupt changes one observation of a client.
+func corrupt(w *raftsim.World, rng simtestutil.Rand) {
+	if heard := w.Deliveries(); rng("watch", 5) == 0 && len(heard) > 1 {
+		i, j := rng("delivery", len(heard)), rng("delivery", len(heard))
+		heard[i].Response = heard[j].Response
+		w.Recording().Deliveries.Set(i, heard[i])
+		return
+	}
+	i, j := rng("operation", w.Ops()), rng("operation", w.Ops())
+	op, other := w.Op(i), w.Op(j)
+	switch how := rng("how", 4); {
+	case how == 0 && op.Outcome == linearize.Answered:
+		op.Outcome, op.Response, op.Err = linearize.Refused, nil, kv.ErrKeyNotFound
+	case how == 1 && op.Outcome == linearize.Refused:
+		op.Outcome, op.Err = linearize.Unknown, nil
+	case op.Response != nil && other.Response != nil:
+		op.Response = sameKind(op.Response, other.Response)
+	}
+	w.Recording().Ops.Set(i, op)
+}
+
+// sameKind returns another response to the same kind of request, or the first one with another
+// revision.
+func sameKind(a, b kv.Response) kv.Response {
+	switch a := a.(type) {
+	case kv.RangeResponse:
+		if b, ok := b.(kv.RangeResponse); ok {
+			return b
+		}
+		a.Revision++
+		return a
+	case kv.PutResponse:
+		a.Revision--
+		return a
+	case kv.DeleteRangeResponse:
+		a.Deleted++
+		return a
+	case kv.TxnResponse:
+		a.Revision++
+		return a
+	}
+	return a
+}
+
+// A client that does not read again never learns what happened in the compacted revisions. The
+// judge notices that, also while the run continues.
+func TestWatchCompactedWithoutRead(t *testing.T) {
+	c := simtestutil.CompactedWatchConfig()
+	c.Rules.Client.MustRead = func(kv.Revision, kv.Revision) bool { return false }
+	w := simtestutil.NewWorld(t, c)
+	follower := NewIncremental()
+	for at := raftsim.Time(0); at <= 10*raftsim.Second; at += 100 * raftsim.Millisecond {
+		w.RunUntil(at)
+		follower.Advance(w, w.Stamps())
+	}
+	const want = "never learns of revision"
+	p := linearize.FirstBroken(RunWithOptions(w, linearize.Options{}).Guarantees)
+	if p == nil || p.Name != linearize.PropertyWatches || !strings.Contains(p.Reason, want) {
+		t.Errorf("found %v", p)
+	}
+	if _, doubt := follower.SuspectedViolation(); !strings.Contains(doubt, want) {
+		t.Errorf("the follower's doubt: %q", doubt)
+	}
+}
