@@ -1,21 +1,28 @@
 package main
 
 import (
+	"bytes"
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/web"
 )
 
 func TestMain(m *testing.M) {
-	progressAfter = 0
+	cli.ProgressDelay = 0
 	testscript.Main(m, map[string]func(){"castaway": main})
 }
 
@@ -126,4 +133,69 @@ func write(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Check(err)
 	}
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(strings.Repeat(text, times)), 0o644))
+}
+
+// A binary without the page says so, and how to get one.
+func TestPlayWithoutPage(t *testing.T) {
+	if _, built := web.Page(); built {
+		t.Skip("the page is built in")
+	}
+	var stderr bytes.Buffer
+	status := cli.Execute(context.Background(), newRoot(), []string{"play", "--no-open"}, strings.NewReader(""), io.Discard, &stderr)
+	const want = "this binary was built without the playground: " +
+		"run `make install` in a clone of the repository to get one that has it\n"
+	if status != cli.StatusFailed || stderr.String() != want {
+		t.Errorf("status %d, %q", status, stderr.String())
+	}
+}
+
+// Help and suggestions offer the playground only if it is built in. make test-install checks a binary that has it.
+func TestHelpOffersPlayground(t *testing.T) {
+	offer := regexp.MustCompile(`\bplay\b|--page`)
+	commands := []string{"--help", "plai"}
+	for _, cmd := range newRoot().Commands() {
+		if cmd.Name() != "play" {
+			commands = append(commands, cmd.Name()+" --help")
+		}
+	}
+	var out bytes.Buffer
+	for _, command := range commands {
+		cli.Execute(t.Context(), newRoot(), strings.Fields(command), strings.NewReader(""), &out, &out)
+	}
+	if _, built := web.Page(); offer.Match(out.Bytes()) != built {
+		t.Errorf("playground built in: %v, but help offers %q", built, offer.FindAll(out.Bytes(), -1))
+	}
+}
+
+// A reader that goes away ends a run with a failure, not with bad input.
+func TestRunToNobody(t *testing.T) {
+	reader, writer := io.Pipe()
+	if err := reader.Close(); err != nil {
+		t.Fatal(err)
+	}
+	var stderr bytes.Buffer
+	status := cli.Execute(context.Background(), newRoot(), []string{"run", "-"}, strings.NewReader("castaway 1\nrun 1s\n"), writer, &stderr)
+	if status != cli.StatusFailed || !strings.Contains(stderr.String(), "closed pipe") {
+		t.Errorf("status %d, %q", status, stderr.String())
+	}
+}
+
+// An interrupt cancels the command's context. Shrinking then ends with the smallest scenario so far.
+func TestShrinkInterrupted(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	cli.SetGracefulShutdown(false)
+	name := filepath.Join(t.TempDir(), "shrunk.scenario")
+	var out bytes.Buffer
+	args := []string{"fuzz", "shrink", "../../examples/bugs/commit-old-term.scenario", "--out", name}
+	if status := cli.Execute(ctx, newRoot(), args, nil, &out, t.Output()); status != cli.StatusOK {
+		t.Fatalf("exit status %d", status)
+	}
+	if !cli.SetGracefulShutdown(false) {
+		t.Error("an interrupt would end the process instead of canceling the context")
+	}
+	saved, err := os.ReadFile(name)
+	if err != nil || !bytes.Equal(saved, out.Bytes()) || !bytes.Contains(saved, []byte("\nbug commit-old-term\n")) {
+		t.Errorf("printed\n%s\nand saved (%v)\n%s", &out, err, saved)
+	}
 }

@@ -86,7 +86,7 @@ func TestSecondSignal(t *testing.T) {
 	defer reader.Close() //nolint:errcheck // the end of the test
 	fd := int(writer.Fd())
 	for err = syscall.SetNonblock(fd, true); err == nil; { // until the pipe is full
-		_, err = syscall.Write(fd, make([]byte, atomicWrite))
+		_, err = syscall.Write(fd, make([]byte, 4096))
 	}
 	if !errors.Is(err, syscall.EAGAIN) {
 		t.Fatal(err)

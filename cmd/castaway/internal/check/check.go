@@ -1,0 +1,137 @@
+package check
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/linearize/history"
+	"github.com/castaway-kv/castaway/linearize/model"
+)
+
+// checkFlags are the flags of castaway check.
+type checkFlags struct {
+	model, format, report string
+	checker               string
+	initial               []string
+	timeout               time.Duration
+	steps                 int64
+	independent, json     bool
+	quiet                 bool
+}
+
+// Commands returns the subcommands that this package implements.
+func Commands() []*cobra.Command {
+	return []*cobra.Command{newCheck()}
+}
+
+func newCheck() *cobra.Command {
+	var flags checkFlags
+	cmd := &cobra.Command{
+		Use:   "check [FILE…]",
+		Short: "Judge a recorded history",
+		Long: `Decide whether a recorded history is linearizable, and explain the verdict. A
+history contains the requests of all clients and their answers. It can be a file
+with JSON lines, Jepsen's EDN or a log of Jepsen, or a report directory of etcd's
+robustness tests. docs/test/histories.md describes these formats. Without FILE, or if it is
+"-", read the standard input.
+
+Exit status: 0 if every history is linearizable, 1 if one is not, 2 for invalid
+input, 3 if one is undecided. Errors begin with FILE:LINE.`,
+		Example: "  castaway check --model cas-register --report out.html history.edn",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				args = []string{"-"}
+			}
+			return runCheck(cmd, args, &flags)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&flags.model, "model", "", "judge with the model of this `name`: "+strings.Join(modelNames(), ", ")+" (default: the one that the history names or fits)")
+	f.StringVar(&flags.checker, "checker", castawayChecker,
+		"use the checker of this `name`: castaway, or porcupine, whose --report is its own visualization")
+	f.StringArrayVar(&flags.initial, "initial", nil, "initial `value`, such as 0, or KEY=VALUE for a single key; \"observed\" takes it from the answers (can be repeated)")
+	f.StringVar(&flags.format, "format", "detect", "read this `format`: detect, jsonl, edn, jepsen-log, etcd-report")
+	f.DurationVar(&flags.timeout, "timeout", 0, "stop after this `time`, such as 30s, with the result undecided (default: no limit)")
+	f.Int64Var(&flags.steps, "steps", 0, "stop after this `number` of steps, with the result undecided; unlike a time, it gives the same result on every machine")
+	f.StringVar(&flags.report, "report", "", "also write the verdict and a picture of the history to this HTML `file`")
+	f.BoolVar(&flags.independent, "independent", false, "each value is a pair [key value], as from Jepsen's independent generators")
+	f.BoolVar(&flags.json, "json", false, "print each verdict as a JSON object")
+	f.BoolVar(&flags.quiet, "quiet", false, "do not show progress")
+	return cmd
+}
+
+func modelNames() []string {
+	names := []string{etcdModel, valuesModel}
+	for _, m := range model.All {
+		names = append(names, m.Name)
+	}
+	return names
+}
+
+// The models of package linearize.
+const (
+	etcdModel   = "etcd"
+	valuesModel = "etcd-no-revisions"
+)
+
+// runCheck judges the files one after the other. The worst result determines the exit status.
+func runCheck(cmd *cobra.Command, args []string, flags *checkFlags) error {
+	if flags.model != "" && !slices.Contains(modelNames(), flags.model) {
+		return fmt.Errorf("--model: unknown model %q: use one of %s", flags.model, strings.Join(modelNames(), ", "))
+	}
+	if flags.checker != castawayChecker && flags.checker != porcupineChecker {
+		return fmt.Errorf("--checker: unknown checker %q: use %s or %s", flags.checker, castawayChecker, porcupineChecker)
+	}
+	format, err := history.ParseFormat(flags.format)
+	if err != nil {
+		return fmt.Errorf("--format: %w", err)
+	}
+	if flags.steps < 0 || flags.timeout < 0 {
+		return errors.New("--steps and --timeout: expected positive values; leave them out for the defaults")
+	}
+	initial, err := model.ParseInitial(flags.initial)
+	if err != nil {
+		return fmt.Errorf("--initial: %w", err)
+	}
+	if flags.report != "" && len(args) > 1 {
+		return fmt.Errorf("--report: expected a single history, found %d files: call castaway check once for each", len(args))
+	}
+	if flags.report != "" && sameFile(flags.report, args[0]) {
+		return fmt.Errorf("--report: %s is the history itself, which the report would overwrite: choose another name", flags.report)
+	}
+	out := cli.Buffered(cmd.OutOrStdout())
+	var worst error
+	for _, name := range args {
+		c := &checking{flags: flags, format: format, initial: initial, name: name, out: out, ctx: cmd.Context(), many: len(args) > 1}
+		c.progress = cli.NewProgress(cmd.ErrOrStderr(), flags.quiet)
+		err := c.open(cmd.InOrStdin())
+		c.progress.Clear()
+		if err != nil && !errors.Is(err, cli.ErrCheckFailed) && !errors.Is(err, cli.ErrUndecided) {
+			return errors.Join(err, out.Flush())
+		}
+		if worst == nil || errors.Is(err, cli.ErrCheckFailed) {
+			worst = err
+		}
+	}
+	if err := out.Flush(); err != nil {
+		return cli.Failure(err)
+	}
+	return worst
+}
+
+// sameFile reports whether two names refer to the same existing file.
+func sameFile(a, b string) bool {
+	one, err := os.Stat(a)
+	if err != nil {
+		return false
+	}
+	other, err := os.Stat(b)
+	return err == nil && os.SameFile(one, other)
+}

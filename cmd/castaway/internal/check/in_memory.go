@@ -1,0 +1,151 @@
+package check
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/history"
+	"github.com/castaway-kv/castaway/linearize/model"
+	"github.com/castaway-kv/castaway/linearize/report"
+)
+
+// judge judges the whole history.
+func (c *checking) judge() error {
+	p, err := c.prepare()
+	if err != nil {
+		return inHistory(c.name, err)
+	}
+	if p == nil {
+		return c.judgeStore()
+	}
+	if c.flags.checker == porcupineChecker {
+		return c.checkWithPorcupine(p.Porcupine(), p.Words)
+	}
+	v := p.Check(c.options())
+	e := linearize.NewExplanation(v, p.Core(v, c.options()), func(i int) linearize.CoreOperation { return c.operation(i, p.Words(i)) })
+	e.Hints = p.Hints(v, c.options())
+	return c.verdict(v, &explained{Explanation: e, client: c.client, bars: c.bars(p.Words)})
+}
+
+// prepare finds the model and converts the operations for it. It returns nil for a store
+// with etcd's semantics.
+func (c *checking) prepare() (model.Prepared, error) {
+	c.entries, c.pairs = model.Split(c.entries)
+	name, guessed, err := c.modelName()
+	if err != nil {
+		return nil, err
+	}
+	if c.pairs && guessed != "" {
+		guessed += ", and its values are pairs [key value]"
+	}
+	c.model, c.guessed = name, guessed
+	if name == etcdModel || name == valuesModel {
+		if len(c.flags.initial) > 0 {
+			err = fmt.Errorf("--initial: the model %s always begins with an empty store: leave it out", name)
+		}
+		return nil, err
+	}
+	m, ok := model.Find(name)
+	if !ok {
+		return nil, fmt.Errorf("unknown model %q: use --model with one of %s", name, strings.Join(modelNames(), ", "))
+	}
+	p, err := m.Prepare(c.entries, model.Options{Initial: c.initial, Guessed: guessed != ""})
+	return p, err
+}
+
+// judgeStore judges a history of a store with etcd's semantics.
+func (c *checking) judgeStore() error {
+	h := make(linearize.History, len(c.entries))
+	for i := range c.entries {
+		e := &c.entries[i]
+		if e.Request == nil {
+			return inHistory(c.name, notOfStore(e))
+		}
+		h[i] = e.Operation
+	}
+	options, record, err := c.record(h)
+	if err != nil {
+		return err
+	}
+	words := func(i int) string { return c.entries[i].Words() + ": " + c.entries[i].Answer() }
+	check, newPorcupine := linearize.Check, linearize.NewPorcupine
+	if c.model == valuesModel {
+		check, newPorcupine = linearize.CheckValues, linearize.NewPorcupineValues
+	}
+	if c.flags.checker == porcupineChecker {
+		return c.checkWithPorcupine(newPorcupine(h), words)
+	}
+	v := check(h, options)
+	if v.Err != nil {
+		return fmt.Errorf("%s: %w", cli.DisplayName(c.name), v.Err)
+	}
+	e := linearize.Explain(h, v, options)
+	for i := range e.Core {
+		e.Core[i] = c.operation(e.Core[i].Op, e.Core[i].Words)
+	}
+	if record != nil {
+		e.Beyond = linearize.CheckRecord(record)
+	}
+	return c.verdict(v, &explained{Explanation: e, client: c.client, bars: c.bars(words)})
+}
+
+// notOfStore returns the error for a function where requests are expected.
+func notOfStore(e *history.Entry) error {
+	return &history.Error{Line: e.Line, Text: fmt.Sprintf("%q is not a request to a store: use --model with one of %s",
+		e.F, strings.Join(modelNames()[2:], ", "))}
+}
+
+// record returns the applied log and other data of the history for the checks beyond
+// linearizability, or nil if there are none.
+func (c *checking) record(h linearize.History) (linearize.Options, *linearize.Record, error) {
+	options := c.options()
+	for _, a := range c.reader.Applied() {
+		if a.Op >= len(h) || a.Request == nil && a.Op < 0 {
+			return options, nil, inHistory(c.name, &history.Error{Line: a.Line, Text: fmt.Sprintf("an applied record belongs to operation %d, which is not in the history, and has no request: add one of them", a.Op)})
+		}
+		if n := len(options.Applied); n > 0 && options.Applied[n-1].Index >= a.Index {
+			return options, nil, inHistory(c.name, &history.Error{Line: a.Line, Text: fmt.Sprintf("the index %d comes after %d: put the applied records in the order of the log", a.Index, options.Applied[n-1].Index)})
+		}
+		r := linearize.Applied{Index: a.Index, Revision: a.Revision, Op: a.Op, Request: a.Request, Changed: a.Revision > 0}
+		if r.Request == nil {
+			r.Request = h[a.Op].Request
+		}
+		options.Applied = append(options.Applied, r)
+	}
+	if len(options.Applied) == 0 {
+		return options, nil, nil
+	}
+	return options, &linearize.Record{History: h, Applied: options.Applied}, nil
+}
+
+// client returns the name of an operation's client, as in the file.
+func (c *checking) client(op int) string {
+	if op >= len(c.entries) {
+		return ""
+	}
+	return c.entries[op].Name
+}
+
+// bars returns a function that returns a bar for each operation.
+func (c *checking) bars(words func(int) string) func() []report.Bar {
+	return func() []report.Bar {
+		bars := make([]report.Bar, len(c.entries))
+		for i := range c.entries {
+			e := &c.entries[i]
+			bars[i] = report.Bar{Op: i, Client: e.Name, Call: e.Call, Return: e.Return, Outcome: e.Outcome, Words: words(i)}
+		}
+		return bars
+	}
+}
+
+// operation describes an operation with the names of the file.
+func (c *checking) operation(i int, words string) linearize.CoreOperation {
+	e := &c.entries[i]
+	op := linearize.CoreOperation{Op: i, Client: e.Name, Call: e.Call, Return: e.Return, Words: words}
+	if e.Outcome == linearize.Unknown {
+		op.Return = 0
+	}
+	return op
+}

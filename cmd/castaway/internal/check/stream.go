@@ -1,0 +1,100 @@
+package check
+
+import (
+	"errors"
+	"io"
+
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/history"
+	"github.com/castaway-kv/castaway/linearize/model"
+	"github.com/castaway-kv/castaway/linearize/report"
+)
+
+// stream judges a long history while it reads the rest.
+func (c *checking) stream() error {
+	s, err := c.newStream()
+	if err != nil {
+		return inHistory(c.name, err)
+	}
+	c.entries = nil
+	for more := true; more && c.goOn(); {
+		e, err := c.reader.Next()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err == nil {
+			if c.pairs {
+				model.Unpair(e)
+			}
+			more, err = s.Add(e)
+		}
+		if err != nil {
+			return inHistory(c.name, err)
+		}
+	}
+	if !c.goOn() {
+		return c.verdict(linearize.Verdict{Reason: "the time limit was reached while reading the history: use a longer --timeout"}, nil)
+	}
+	v, core := s.Finish()
+	held := s.Around()
+	around := make(map[int]linearize.CoreOperation, len(held))
+	for _, op := range held {
+		around[op.Op] = op
+	}
+	return c.verdict(v, &explained{
+		Explanation: linearize.NewExplanation(v, core, func(i int) linearize.CoreOperation { return around[i] }),
+		client:      func(i int) string { return around[i].Client },
+		bars: func() []report.Bar {
+			var bars []report.Bar
+			for _, op := range held {
+				b := report.Bar{Op: op.Op, Client: op.Client, Call: op.Call, Return: op.Return, Outcome: linearize.Answered, Words: op.Words}
+				if op.Return == 0 {
+					b.Outcome = linearize.Unknown
+				}
+				bars = append(bars, b)
+			}
+			return bars
+		},
+	})
+}
+
+// newStream returns a judge that has received the operations read so far.
+func (c *checking) newStream() (model.Stream, error) {
+	p, err := c.prepare()
+	if err != nil {
+		return nil, err
+	}
+	if p != nil {
+		return p.Stream(c.options())
+	}
+	s := storeStream{linearize.NewStream(c.options())}
+	for i := range c.entries {
+		if more, err := s.Add(&c.entries[i]); err != nil || !more {
+			return s, err
+		}
+	}
+	return s, nil
+}
+
+// storeStream adapts linearize.Stream to the interface of the models.
+type storeStream struct{ *linearize.Stream }
+
+// Add judges the next operation.
+func (s storeStream) Add(e *history.Entry) (bool, error) {
+	if e.Request == nil {
+		return false, notOfStore(e)
+	}
+	more, err := s.Stream.Add(e.Operation)
+	if err != nil {
+		err = &history.Error{Line: e.Line, Text: err.Error()}
+	}
+	return more, err
+}
+
+// Finish returns the verdict. There is no explanation besides its reason.
+func (s storeStream) Finish() (linearize.Verdict, linearize.Contradiction) {
+	return s.Stream.Finish(), linearize.Contradiction{}
+}
+
+// Around returns nothing, because the operations are no longer in memory.
+func (s storeStream) Around() []linearize.CoreOperation { return nil }

@@ -1,0 +1,131 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"runtime/debug"
+
+	"github.com/spf13/cobra"
+)
+
+// Exit statuses of all commands.
+const (
+	StatusOK = 0
+	// StatusFailed means that a check failed, or that the environment kept the command from doing its work.
+	StatusFailed = 1
+	// StatusBadInput means that a flag, an argument or an input file is invalid.
+	StatusBadInput = 2
+	// StatusUndecided means that a check ended without a verdict.
+	StatusUndecided = 3
+)
+
+// These errors only select the exit status. They are not printed, because the command's output explains the result.
+var (
+	ErrCheckFailed = errors.New("an expectation or a check failed")
+	ErrUndecided   = errors.New("undecided")
+)
+
+type failureError struct{ error }
+
+func (f failureError) Unwrap() error { return f.error }
+
+// Failure marks an error as not caused by the input, so that it leads to StatusFailed. Failure(nil) is nil.
+func Failure(err error) error {
+	if err == nil {
+		return nil
+	}
+	return failureError{err}
+}
+
+// IsFailure reports whether err, or an error that it wraps, was returned by Failure.
+func IsFailure(err error) bool { return errors.As(err, new(failureError)) }
+
+// Main installs the signal handler, runs the command line of the process, and exits.
+func Main(root *cobra.Command) {
+	ctx, cancel := context.WithCancel(context.Background())
+	out := &Output{to: os.Stdout}
+	endOnSignal(cancel, out)
+	os.Exit(Execute(ctx, root, os.Args[1:], os.Stdin, out, os.Stderr))
+}
+
+// Execute runs a command line, prints its error, if any, and returns the exit status.
+func Execute(ctx context.Context, root *cobra.Command, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	root.SilenceErrors, root.SilenceUsage = true, true
+	root.SetFlagErrorFunc(flagError)
+	root.SetArgs(args)
+	root.SetIn(stdin)
+	root.SetOut(stdout)
+	root.SetErr(stderr)
+	err := executeCommand(ctx, root)
+	switch {
+	case err == nil:
+		return StatusOK
+	case errors.Is(err, ErrCheckFailed):
+		return StatusFailed
+	case errors.Is(err, ErrUndecided):
+		return StatusUndecided
+	}
+	fmt.Fprintln(stderr, err) //nolint:errcheck // there is no place to report it
+	if IsFailure(err) {
+		return StatusFailed
+	}
+	return StatusBadInput
+}
+
+// executeCommand runs a command. A panic becomes a failure, because Go's exit status for it would mean
+// invalid input.
+func executeCommand(ctx context.Context, root *cobra.Command) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = Failure(fmt.Errorf("panic: %v\n\n%s\nThis is a bug in Castaway %s: please report it with the command and its input",
+				p, debug.Stack(), Version()))
+		}
+	}()
+	return root.ExecuteContext(ctx)
+}
+
+// Version returns the module's version. It contains the commit if the build knows it.
+func Version() string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok || info.Main.Version == "" {
+		return "(devel)"
+	}
+	return info.Main.Version
+}
+
+// ArgCount returns a check that a command has from least to most arguments. A negative most
+// means that there is no limit.
+func ArgCount(least, most int) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		switch n := len(args); {
+		case n >= least && (n <= most || most < 0):
+			return nil
+		case cmd.HasSubCommands():
+			return unknownCommand(cmd, args[0])
+		case n == 1:
+			return fmt.Errorf("expected %q, found 1 argument: see %s --help", usage(cmd), cmd.CommandPath())
+		default:
+			return fmt.Errorf("expected %q, found %d arguments: see %s --help", usage(cmd), n, cmd.CommandPath())
+		}
+	}
+}
+
+// usage returns the command line of a command, such as "castaway run FILE".
+func usage(cmd *cobra.Command) string { return cmd.Parent().CommandPath() + " " + cmd.Use }
+
+// unknownCommand returns the error for a subcommand that does not exist.
+func unknownCommand(cmd *cobra.Command, name string) error {
+	cmd.SuggestionsMinimumDistance = 2
+	if near := cmd.SuggestionsFor(name); len(near) > 0 {
+		return fmt.Errorf("unknown command %q: did you mean %q?", name, near[0])
+	}
+	return fmt.Errorf("unknown command %q: see %s --help", name, cmd.CommandPath())
+}
+
+// flagError adds to an error in a flag where the flags are described.
+func flagError(cmd *cobra.Command, err error) error {
+	return fmt.Errorf("%w: see %s --help", err, cmd.CommandPath())
+}

@@ -1,0 +1,85 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+)
+
+// ReadScenario reads a scenario. Its errors begin with FILE:LINE:COLUMN.
+func ReadScenario(name string, stdin io.Reader) (*scenario.Scenario, error) {
+	in := stdin
+	if name != "-" {
+		file, err := os.Open(name)
+		if err != nil {
+			return nil, FileError(name, err)
+		}
+		defer file.Close() //nolint:errcheck // it is only read
+		in = file
+	}
+	s, err := scenario.Read(in)
+	if err != nil {
+		return nil, FileError(name, err)
+	}
+	return s, nil
+}
+
+func FileError(name string, err error) error {
+	name = DisplayName(name)
+	var problem *scenario.Error
+	if errors.As(err, &problem) && problem.Column == 0 {
+		return fmt.Errorf("%s:%d: %s", name, problem.Line, problem.Text)
+	}
+	if problem != nil {
+		return fmt.Errorf("%s:%d:%d: %s", name, problem.Line, problem.Column, problem.Text)
+	}
+	var path *fs.PathError
+	if errors.As(err, &path) {
+		err = path.Err
+	}
+	return fmt.Errorf("%s: %w", name, err)
+}
+
+func DisplayName(name string) string {
+	if name == "-" {
+		return "<stdin>"
+	}
+	return name
+}
+
+// WriteFile does the same as os.WriteFile, but a signal does not interrupt it.
+func WriteFile(name string, data []byte, perm fs.FileMode) error {
+	ending.RLock()
+	defer ending.RUnlock()
+	return os.WriteFile(name, data, perm)
+}
+
+// WriteFileAtomic writes a file completely or not at all, even if the power fails.
+func WriteFileAtomic(name string, data []byte) error {
+	ending.RLock()
+	defer ending.RUnlock()
+	file, err := os.CreateTemp(filepath.Dir(name), "."+strings.TrimPrefix(filepath.Base(name), ".")+"-*")
+	if err != nil {
+		return fmt.Errorf("can't write %s: %w", name, err)
+	}
+	_, err = file.Write(data)
+	err = errors.Join(err, file.Chmod(0o644), file.Sync(), file.Close())
+	if err == nil {
+		err = os.Rename(file.Name(), name)
+	}
+	if err != nil {
+		os.Remove(file.Name()) //nolint:errcheck // the error before says more
+		return fmt.Errorf("can't write %s: %w", name, err)
+	}
+	if dir, err := os.Open(filepath.Dir(name)); err == nil {
+		dir.Sync()  //nolint:errcheck // not every file system can; the file is whole in any case
+		dir.Close() //nolint:errcheck // it is only read
+	}
+	return nil
+}

@@ -1,0 +1,101 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"github.com/schollz/progressbar/v3"
+	"golang.org/x/term"
+)
+
+// ProgressDelay is the time after which a command shows its progress. Tests set it to zero.
+var ProgressDelay = time.Second
+
+// Progress shows the progress of a long command on a terminal. Without a terminal, its methods
+// do nothing.
+type Progress struct {
+	out     io.Writer
+	started time.Time
+	bar     *progressbar.ProgressBar
+	// counting is what the bar counts: bytes, or steps of a search.
+	counting string
+}
+
+// NewProgress returns a progress that shows nothing unless out is a terminal.
+func NewProgress(out io.Writer, quiet bool) *Progress {
+	file, ok := out.(*os.File)
+	if quiet || !ok || !term.IsTerminal(int(file.Fd())) {
+		return &Progress{}
+	}
+	return &Progress{out: out, started: time.Now()}
+}
+
+// Reader returns a reader that counts the bytes read from in. A negative size is unknown.
+func (p *Progress) Reader(in io.Reader, size int64) io.Reader {
+	if p.out == nil {
+		return in
+	}
+	return &countingReader{in: in, progress: p, size: size}
+}
+
+type countingReader struct {
+	in         io.Reader
+	progress   *Progress
+	size, read int64
+}
+
+func (r *countingReader) Read(b []byte) (int, error) {
+	n, err := r.in.Read(b)
+	r.read += int64(n)
+	r.progress.set("reading", r.read, r.size)
+	return n, err
+}
+
+// ShowSteps shows the steps of a search. Their total number is unknown.
+func (p *Progress) ShowSteps(steps int64) { p.set("searching", steps, -1) }
+
+func (p *Progress) set(counting string, n, of int64) {
+	if p.out == nil || time.Since(p.started) < ProgressDelay {
+		return
+	}
+	if p.counting != counting {
+		p.Clear()
+		p.counting = counting
+		p.bar = p.newBar(of, progressbar.OptionSetDescription(counting),
+			progressbar.OptionShowBytes(counting == "reading"), progressbar.OptionShowCount(), progressbar.OptionFullWidth())
+	}
+	p.bar.Set64(n) //nolint:errcheck // without a terminal there is nothing to show
+}
+
+// ShowStatus shows a line of text that changes.
+func (p *Progress) ShowStatus(text string) {
+	if p.out == nil || time.Since(p.started) < ProgressDelay {
+		return
+	}
+	if p.counting != "status" {
+		p.Clear()
+		p.counting = "status"
+		p.bar = p.newBar(-1)
+	}
+	p.bar.Describe(text)
+}
+
+// newBar returns a bar that changes only when its methods are called. By default, a goroutine
+// turns the spinner of a bar without a known end, and races with Clear.
+func (p *Progress) newBar(of int64, options ...progressbar.Option) *progressbar.ProgressBar {
+	return progressbar.NewOptions64(of, append(options,
+		progressbar.OptionSetSpinnerChangeInterval(0), progressbar.OptionSetWriter(p.out), progressbar.OptionThrottle(100*time.Millisecond),
+		progressbar.OptionClearOnFinish(), progressbar.OptionSetElapsedTime(true))...)
+}
+
+// Clear removes the bar.
+func (p *Progress) Clear() {
+	if p.bar == nil {
+		return
+	}
+	p.bar.Clear()           //nolint:errcheck // without a terminal there is nothing to show
+	fmt.Fprint(p.out, "\r") //nolint:errcheck // as above
+	p.bar, p.counting = nil, ""
+}

@@ -1,0 +1,112 @@
+package fuzz
+
+import (
+	"fmt"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/spf13/cobra"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/examples"
+	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/web/lessons"
+)
+
+func newBugs() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "bugs",
+		Short: "List known bugs of Raft and etcd",
+		Long: `List bugs that real implementations of Raft and etcd have had, with the property that
+each one breaks. The line "bug NAME" in a scenario plants one.`,
+		Args: cli.ArgCount(0, 0),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
+			for _, b := range bugs.All() {
+				fmt.Fprintf(table, "%s\t%s\t%s\n", b.Name, b.Breaks, b.Sentence) //nolint:errcheck // Flush returns the error
+			}
+			if err := table.Flush(); err != nil {
+				return cli.Failure(err)
+			}
+			return nil
+		},
+	}
+	cmd.AddCommand(newShowBug(), newChallenge())
+	return cmd
+}
+
+func newShowBug() *cobra.Command {
+	return &cobra.Command{
+		Use:     "show NAME",
+		Short:   "Describe a bug, and print a scenario that shows it",
+		Example: "  castaway bugs show commit-old-term",
+		Args:    cli.ArgCount(1, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			b, err := findBug(args[0])
+			if err != nil {
+				return err
+			}
+			_, err = fmt.Fprint(cmd.OutOrStdout(), describe(&b))
+			return cli.Failure(err)
+		},
+	}
+}
+
+func newChallenge() *cobra.Command {
+	return &cobra.Command{
+		Use:   "challenge NAME",
+		Short: "Print an exercise: a cluster with this bug, which is not named",
+		Long: `Print a scenario with the bug, but without its name and without anything that happens.
+The goal is to break a property of the cluster. Send the link to students, and grade what
+they hand in. To find out which bug a code stands for, use castaway bugs show.`,
+		Example: `  castaway bugs challenge commit-old-term > challenge.scenario
+  castaway link challenge.scenario
+  castaway grade challenge.scenario submissions/`,
+		Args: cli.ArgCount(1, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			challenge, err := lessons.Challenge(args[0])
+			if err != nil {
+				return err
+			}
+			_, err = fmt.Fprint(cmd.OutOrStdout(), challenge)
+			return cli.Failure(err)
+		},
+	}
+}
+
+func findBug(name string) (bugs.Bug, error) {
+	b, ok := bugs.Find(name)
+	if !ok {
+		return b, fmt.Errorf("there is no bug %q: see the list of castaway bugs", name)
+	}
+	return b, nil
+}
+
+// describe returns a scenario that shows the bug. Its comments describe the bug.
+func describe(b *bugs.Bug) string {
+	var text strings.Builder
+	line := func(label, words string) {
+		if words != "" {
+			fmt.Fprintf(&text, "# %-8s %s\n", label, words)
+		}
+	}
+	story, ok := examples.Bug(b.Name)
+	rest, _ := strings.CutPrefix(story, "castaway 1\n")
+	if ok {
+		text.WriteString("castaway 1\n")
+	}
+	line("bug", b.Name)
+	line("what", b.Sentence)
+	line("source", b.Source)
+	line("rule", b.Rule)
+	line("breaks", b.Breaks+": "+check.Meaning(b.Breaks))
+	if b.BeyondModel {
+		line("model", "beyond the fault model: correct rules don't survive this either")
+	}
+	line("note", b.Note)
+	if !ok {
+		line("story", "none yet: see docs/learn/bugs.md")
+	}
+	return text.String() + rest
+}

@@ -1,0 +1,234 @@
+package fuzz
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
+)
+
+// directory is where a campaign is saved:
+//
+//	shard-I-of-N.json   state of each shard
+//	corpus/             runs that reached new coverage
+//	found/              runs that broke a property: whole, shrunk, and as a page
+//
+// Files are written under a temporary name and then renamed, so that an interrupt never leaves
+// a partial file. Files that can't be read are renamed to end in .broken.
+type directory struct {
+	path   string
+	stderr io.Writer
+	// write writes a file completely or not at all.
+	write func(name string, data []byte) error
+}
+
+const (
+	corpusDir = "corpus"
+	foundDir  = "found"
+)
+
+func openDirectory(path string, stderr io.Writer) (*directory, error) {
+	for _, sub := range []string{corpusDir, foundDir} {
+		if err := os.MkdirAll(filepath.Join(path, sub), 0o755); err != nil {
+			return nil, cli.Failure(fmt.Errorf("%w: name another directory, or make this one writable", err))
+		}
+	}
+	return &directory{path, stderr, cli.WriteFileAtomic}, nil
+}
+
+func shardFile(s campaign.Shard) string { return fmt.Sprintf("shard-%d-of-%d.json", s.I, s.N) }
+
+// lock locks the directory until this process ends.
+func (d *directory) lock() error {
+	ok, err := lock(d.path)
+	if err != nil {
+		return cli.Failure(err)
+	}
+	if !ok {
+		return cli.Failure(fmt.Errorf("%s: another castaway fuzz uses this directory: wait until it ends, or use another --out", d.path))
+	}
+	return nil
+}
+
+// resume continues each shard where it stopped. A new shard starts with the corpus of the
+// others.
+func (d *directory) resume(list []*campaign.Campaign) error {
+	for _, c := range list {
+		saved, err := d.saved(c)
+		if err != nil {
+			return err
+		}
+		if saved == nil {
+			err = d.loadCorpus(c)
+		} else {
+			err = d.restore(c, saved)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// saved returns the saved state of a shard, nil if there is none. It sets damaged files aside.
+func (d *directory) saved(c *campaign.Campaign) (*campaign.Saved, error) {
+	name := filepath.Join(d.path, shardFile(c.Shard))
+	saved, err := readSaved(name)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil, nil
+	case errors.Is(err, errDamaged):
+		return nil, d.setAside(name, err, "the shard starts again with the corpus; findings are kept")
+	case err != nil:
+		return nil, cli.Failure(err)
+	case !saved.Matches(c):
+		return nil, fmt.Errorf("%s: it belongs to another campaign (profile %s, bug %q, seed %d): use another --out", name, saved.Profile, saved.Bug, saved.Seed)
+	}
+	return saved, nil
+}
+
+// restore continues a shard from its saved state.
+func (d *directory) restore(c *campaign.Campaign, saved *campaign.Saved) error {
+	err := c.Restore(saved, func(digest string) (*fuzz.Case, error) {
+		return d.readCase(filepath.Join(d.path, corpusDir, digest+".scenario"))
+	})
+	if err != nil && !cli.IsFailure(err) {
+		err = fmt.Errorf("%s: %w", filepath.Join(d.path, shardFile(c.Shard)), err)
+	}
+	return err
+}
+
+// loadCorpus adds all runs of the corpus to a new shard.
+func (d *directory) loadCorpus(c *campaign.Campaign) error {
+	files, err := filepath.Glob(filepath.Join(d.path, corpusDir, "*.scenario"))
+	if err != nil {
+		return err
+	}
+	for _, name := range files {
+		x, err := d.readCase(name)
+		if err != nil {
+			return err
+		}
+		if x == nil {
+			continue
+		}
+		if err := c.Load(*x); err != nil {
+			if err := d.setAside(name, err, "the campaign continues without it"); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// readCase reads a run of the corpus. It returns nil if the file is missing or damaged, and
+// sets a damaged one aside.
+func (d *directory) readCase(name string) (*fuzz.Case, error) {
+	text, err := os.ReadFile(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		d.warn("%s is missing: the campaign continues without it, so its runs will be different", name)
+		return nil, nil
+	}
+	if err != nil {
+		return nil, cli.Failure(err)
+	}
+	x, err := fuzz.Parse(string(text))
+	if err != nil {
+		return nil, d.setAside(name, cli.FileError(name, err), "the campaign continues without it")
+	}
+	return &x, nil
+}
+
+// setAside renames a damaged file, and prints the reason and the consequence.
+func (d *directory) setAside(name string, why error, follows string) error {
+	aside := name + ".broken"
+	if err := os.Rename(name, aside); err != nil {
+		return cli.Failure(fmt.Errorf("%w; it can't be renamed: %w: move it away", why, err))
+	}
+	d.warn("%v: %s; it is now called %s: delete it if you don't need it", why, follows, aside)
+	return nil
+}
+
+func (d *directory) warn(format string, args ...any) {
+	fmt.Fprintf(d.stderr, format+"\n", args...) //nolint:errcheck // there is no place to report it
+}
+
+// errDamaged means that a file does not contain what castaway has written.
+var errDamaged = errors.New("the file is damaged")
+
+func readSaved(name string) (*campaign.Saved, error) {
+	data, err := os.ReadFile(name)
+	if err != nil {
+		return nil, err
+	}
+	var saved campaign.Saved
+	if err := json.Unmarshal(data, &saved); err != nil {
+		return nil, fmt.Errorf("%s: %w: %w", name, errDamaged, err)
+	}
+	if err := saved.Validate(); err != nil {
+		return nil, fmt.Errorf("%s: %w: %w", name, errDamaged, err)
+	}
+	return &saved, nil
+}
+
+// save writes the state of a shard, after the corpus that the state refers to.
+func (d *directory) save(c *campaign.Campaign) error {
+	if err := d.saveCorpus(c); err != nil {
+		return err
+	}
+	data, err := json.MarshalIndent(c.Save(), "", "  ")
+	if err != nil {
+		return err
+	}
+	return d.write(filepath.Join(d.path, shardFile(c.Shard)), append(data, '\n'))
+}
+
+// saveCorpus writes the runs of a shard's corpus that have no file yet.
+func (d *directory) saveCorpus(c *campaign.Campaign) error {
+	for i := range c.Corpus {
+		kept := &c.Corpus[i]
+		name := filepath.Join(d.path, corpusDir, kept.Saved.Digest+".scenario")
+		if _, err := os.Stat(name); err == nil {
+			continue
+		}
+		text, err := kept.Case.Text()
+		if err != nil {
+			return err
+		}
+		if err := d.write(name, []byte(text)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// others returns the saved states of all shards that are not in the list, such as those of
+// earlier calls with another --jobs.
+func (d *directory) others(list []*campaign.Campaign) (others []*campaign.Saved) {
+	files, _ := filepath.Glob(filepath.Join(d.path, "shard-*.json")) // the pattern is a good one
+	for _, name := range files {
+		saved, err := readSaved(name)
+		switch {
+		case err != nil:
+			d.warn("%v: it is not included in the sum", err)
+		case !slices.ContainsFunc(list, saved.Matches):
+			others = append(others, saved)
+		}
+	}
+	return others
+}
+
+// saveFinding writes a case that broke a property, and returns the file's name without its
+// extension.
+func (d *directory) saveFinding(x *fuzz.Case, label string) (name string, err error) {
+	name = filepath.Join(d.path, foundDir, label+"-"+x.Digest()[:8])
+	return name, d.write(name+".scenario", []byte(x.Annotated()))
+}

@@ -1,0 +1,246 @@
+package fuzz
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"runtime"
+	"runtime/debug"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
+	"github.com/castaway-kv/castaway/fuzz/generate"
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+// fuzzFlags holds the flags of castaway fuzz.
+type fuzzFlags struct {
+	profile, bug, out, shard string
+	duration, saveEvery      time.Duration
+	runs, jobs, shrinks      int
+	crossCheck               int
+	seed                     uint64
+	json, quiet              bool
+}
+
+// maxJobs bounds --jobs, because each job keeps a corpus in memory.
+const maxJobs = 1024
+
+// Commands returns the subcommands that this package implements.
+func Commands() []*cobra.Command {
+	return []*cobra.Command{newFuzz(), newBugs()}
+}
+
+func newFuzz() *cobra.Command {
+	var flags fuzzFlags
+	cmd := &cobra.Command{
+		Use:   "fuzz",
+		Short: "Search for runs that break a property, and shrink them",
+		Long: `Make one random run after the other, each with a random subset of all faults and
+clients, and judge it. A run that breaks a property is shrunk to a short scenario.
+With --bug, plant a known bug and stop when it is found. With --out, save the state
+of the search however it ends, and continue from there with the next call. With the
+same number of jobs, it then makes exactly the runs that this call would have made.
+
+Exit status: 0 if nothing broke, or the planted bug was found; 1 if a property
+broke, the bug was not found, or the results can't be written; 2 for invalid
+input.`,
+		Example: "  castaway fuzz --for 10m --out campaign\n  castaway fuzz --bug commit-old-term --for 1m",
+		Args:    cli.ArgCount(0, 0),
+		RunE:    func(cmd *cobra.Command, _ []string) error { return runFuzz(cmd, &flags) },
+	}
+	f := cmd.Flags()
+	f.StringVar(&flags.profile, "profile", "everything", "search with the faults and clients of this profile `name`: "+strings.Join(profileNames(), ", "))
+	f.StringVar(&flags.bug, "bug", "", "plant the bug of this `name`")
+	f.DurationVar(&flags.duration, "for", 0, "stop after this `time`, such as 10m (default: when interrupted)")
+	f.IntVar(&flags.runs, "seeds", 0, "stop after this `number` of runs")
+	f.IntVar(&flags.jobs, "jobs", runtime.GOMAXPROCS(0), "`number` of parallel runs")
+	f.StringVar(&flags.out, "out", "", "save the corpus, findings and state in this `directory`")
+	f.DurationVar(&flags.saveEvery, "save-every", 10*time.Second, "with --out, save the state at this `interval`")
+	f.StringVar(&flags.shard, "shard", "0/1", "make part `i/n` of the campaign, i from 0")
+	f.Uint64Var(&flags.seed, "seed", 0, "`number` that selects the runs of the campaign")
+	f.IntVar(&flags.shrinks, "shrink", 20_000, "maximum number of `runs` for shrinking one finding")
+	f.IntVar(&flags.crossCheck, "cross-check", campaign.DefaultCrossCheckEvery,
+		"also check every `n`-th run with porcupine; 0 for none")
+	f.BoolVar(&flags.json, "json", false, "print only the summary, as JSON with all findings")
+	f.BoolVar(&flags.quiet, "quiet", false, "do not show progress")
+	cmd.AddCommand(newFuzzMerge(), newFuzzShrink(), newFuzzScore())
+	return cmd
+}
+
+func profileNames() (names []string) {
+	for _, p := range generate.Profiles {
+		names = append(names, p.Name)
+	}
+	return names
+}
+
+// runFuzz runs the jobs, shows their progress, and prints a summary.
+func runFuzz(cmd *cobra.Command, flags *fuzzFlags) error {
+	debug.SetGCPercent(fuzzGarbage)
+	campaigns, dir, err := openCampaigns(cmd.ErrOrStderr(), flags)
+	if err != nil {
+		return err
+	}
+	cli.SetGracefulShutdown(true)
+	ctx, cancel := context.WithCancel(cmd.Context())
+	defer cancel()
+	if flags.duration > 0 {
+		ctx, cancel = context.WithTimeout(ctx, flags.duration)
+		defer cancel()
+	}
+	s := &search{
+		flags: flags, dir: dir, out: cmd.OutOrStdout(), stderr: cmd.ErrOrStderr(),
+		progress: cli.NewProgress(cmd.ErrOrStderr(), flags.quiet), started: time.Now(),
+	}
+	s.interrupted = func() bool { return cmd.Context().Err() != nil }
+	err = s.run(ctx, cancel, campaigns)
+	s.progress.Clear()
+	if err != nil {
+		return err
+	}
+	return s.summary(campaigns)
+}
+
+// check returns an error that names the first invalid flag.
+func (f *fuzzFlags) check() error {
+	if _, ok := generate.FindProfile(f.profile); !ok {
+		return fmt.Errorf("--profile: there is no profile %q: use one of %s", f.profile, strings.Join(profileNames(), ", "))
+	}
+	if f.bug != "" {
+		if _, err := findBug(f.bug); err != nil {
+			return fmt.Errorf("--bug: %w", err)
+		}
+	}
+	switch {
+	case f.jobs < 1 || f.jobs > maxJobs:
+		return fmt.Errorf("--jobs: expected a number from 1 to %d, found %d", maxJobs, f.jobs)
+	case f.runs < 0:
+		return fmt.Errorf("--seeds: expected a positive number of runs, or 0 for no end, found %d", f.runs)
+	case f.shrinks < 1:
+		return fmt.Errorf("--shrink: expected a positive number of runs, found %d", f.shrinks)
+	case f.crossCheck < 0:
+		return fmt.Errorf("--cross-check: expected a positive number, or 0 for no run, found %d", f.crossCheck)
+	case f.duration < 0:
+		return fmt.Errorf("--for: expected a time such as 10m, found %v", f.duration)
+	case f.saveEvery <= 0:
+		return fmt.Errorf("--save-every: expected a time such as 10s, found %v", f.saveEvery)
+	}
+	return nil
+}
+
+// parseShard reads i/n.
+func parseShard(text string) (part, parts int, err error) {
+	i, n, _ := strings.Cut(text, "/")
+	part, err1 := strconv.Atoi(i)
+	parts, err2 := strconv.Atoi(n)
+	if err1 != nil || err2 != nil || part < 0 || part >= parts {
+		return 0, 0, fmt.Errorf("--shard: expected i/n with i from 0 to n-1, such as 0/4, found %q", text)
+	}
+	return part, parts, nil
+}
+
+// openCampaigns creates or resumes one campaign for each job.
+func openCampaigns(stderr io.Writer, flags *fuzzFlags) ([]*campaign.Campaign, *directory, error) {
+	if err := flags.check(); err != nil {
+		return nil, nil, err
+	}
+	profile, _ := generate.FindProfile(flags.profile)
+	part, parts, err := parseShard(flags.shard)
+	if err != nil {
+		return nil, nil, err
+	}
+	var list []*campaign.Campaign
+	for i := range flags.jobs {
+		list = append(list, &campaign.Campaign{
+			Profile: &profile, Bug: flags.bug, Seed: flags.seed, Shard: campaign.Shard{I: part*flags.jobs + i, N: parts * flags.jobs},
+			CrossCheckEvery: flags.crossCheck,
+		})
+	}
+	if flags.out == "" {
+		return list, nil, nil
+	}
+	dir, err := openDirectory(flags.out, stderr)
+	if err == nil {
+		err = dir.lock()
+	}
+	if err == nil {
+		err = dir.resume(list)
+	}
+	return list, dir, err
+}
+
+// summary prints the results of this call and of all calls that used the same directory.
+func (s *search) summary(campaigns []*campaign.Campaign) error {
+	var total campaign.Total
+	for _, c := range campaigns {
+		saved := c.Save()
+		if err := total.Add(&saved); err != nil {
+			return err
+		}
+	}
+	if s.dir != nil {
+		for _, saved := range s.dir.others(campaigns) {
+			if err := total.Add(saved); err != nil {
+				return err
+			}
+		}
+	}
+	if err := s.printSummary(&total); err != nil {
+		return cli.Failure(fmt.Errorf("can't write the summary: %w", err))
+	}
+	if wanted := s.flags.bug != ""; wanted != (s.found > 0) || s.castawayBug {
+		return cli.ErrCheckFailed
+	}
+	return nil
+}
+
+// summary is the summary in JSON.
+type summary struct {
+	*campaign.Total
+	// This holds the results of this call only.
+	This thisCall `json:"this_call"`
+}
+
+type thisCall struct {
+	Runs      int               `json:"runs"`
+	Simulated int64             `json:"simulated_seconds"`
+	Seconds   float64           `json:"seconds"`
+	Broken    int               `json:"broken"`
+	Bug       string            `json:"bug,omitempty"`
+	Found     []reportedFinding `json:"found"`
+}
+
+func (s *search) printSummary(total *campaign.Total) error {
+	seconds := time.Since(s.started).Seconds()
+	this := thisCall{s.runs, int64(s.simulated / raftsim.Second), seconds, s.found, s.flags.bug, append([]reportedFinding{}, s.reported...)}
+	if s.flags.json {
+		return json.NewEncoder(s.out).Encode(summary{total, this})
+	}
+	text := totalText(total) + fmt.Sprintf("this time: %d runs of %d simulated seconds in %.1f s, %.0f a second; %d broken\n",
+		this.Runs, this.Simulated, seconds, float64(s.runs)/seconds, s.found)
+	if s.flags.bug != "" && s.found == 0 {
+		text += fmt.Sprintf("%s was not found: try more time, another --seed or another --profile\n", s.flags.bug)
+	}
+	_, err := io.WriteString(s.out, text)
+	return err
+}
+
+func totalText(t *campaign.Total) string {
+	text := fmt.Sprintf("runs: %d\nsimulated: %d s\nfeatures: %d\nundecided: %d\n", t.Runs, t.Simulated, t.Features, t.Undecided)
+	text += fmt.Sprintf("porcupine: %d agreed, %d disagreed, %d out of budget, %d not compared\n",
+		t.CrossChecks.Agreed, t.CrossChecks.Disagreed, t.CrossChecks.OutOfBudget, t.CrossChecks.NotCompared)
+	if len(t.Broken) == 0 {
+		return text + "broken: nothing\n"
+	}
+	for _, property := range t.Properties() {
+		text += fmt.Sprintf("broken: %s in %d runs\n", property, t.Broken[property])
+	}
+	return text
+}

@@ -1,0 +1,135 @@
+package fuzz
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/replica"
+)
+
+// A finding is never lost when the disk or the output is full: it is in a file, in the output,
+// or in the error.
+func TestNothingFoundIsLost(t *testing.T) {
+	for room := range 6 {
+		for _, canPrint := range []bool{true, false} {
+			t.Run(fmt.Sprint(room, canPrint), func(t *testing.T) { searchOnFullDisk(t, room, canPrint) })
+		}
+	}
+}
+
+func searchOnFullDisk(t *testing.T, room int, canPrint bool) {
+	var stdout, stderr bytes.Buffer
+	flags := &fuzzFlags{profile: "everything", bug: "quorum-miscounted", shard: "0/1", out: t.TempDir(), jobs: 1, runs: 50, shrinks: 100, saveEvery: time.Hour}
+	campaigns, dir, err := openCampaigns(&stderr, flags)
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir.write = func(name string, data []byte) error {
+		if room--; room < 0 {
+			return fmt.Errorf("can't write %s: %w", name, syscall.ENOSPC)
+		}
+		return cli.WriteFileAtomic(name, data)
+	}
+	s := &search{flags: flags, dir: dir, out: &stdout, stderr: &stderr, progress: &cli.Progress{}, interrupted: func() bool { return false }}
+	if !canPrint {
+		s.out = fullOutput{}
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	err = s.run(ctx, cancel, campaigns)
+	if room < 0 && (err == nil || !strings.Contains(err.Error(), "free some space")) {
+		t.Errorf("the disk was full, and the error is %v", err)
+	}
+	text := stdout.String() + stderr.String()
+	files, _ := filepath.Glob(filepath.Join(flags.out, foundDir, "*.scenario"))
+	for _, name := range files {
+		data, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text += string(data)
+	}
+	i := strings.Index(text, "castaway 1\n")
+	if i < 0 {
+		t.Fatalf("the finding is lost: %v\n%s", err, text)
+	}
+	text, _, _ = strings.Cut(text[i:], "\n\n")
+	x, err := fuzz.Parse(text)
+	if err != nil {
+		t.Fatalf("%v in\n%s", err, text)
+	}
+	if o, err := fuzz.Run(&x, nil); err != nil || o.Property != "CommittedIsDurable" {
+		t.Errorf("what was kept breaks %q, %v:\n%s", o.Property, err, text)
+	}
+}
+
+// fullOutput is a writer on a full disk.
+type fullOutput struct{}
+
+func (fullOutput) Write([]byte) (int, error) { return 0, syscall.ENOSPC }
+
+// Several calls give each job as many runs as one call.
+func TestSplitRuns(t *testing.T) {
+	const jobs = 3
+	var parts, whole []*campaign.Campaign
+	for range jobs {
+		parts, whole = append(parts, &campaign.Campaign{}), append(whole, &campaign.Campaign{})
+	}
+	for _, runs := range []int{7, 1, 50, 2} {
+		for i, share := range splitRuns(runs, parts) {
+			parts[i].Runs += share
+		}
+	}
+	for i, share := range splitRuns(60, whole) {
+		if parts[i].Runs != share {
+			t.Errorf("job %d: %d runs in parts, %d in one", i, parts[i].Runs, share)
+		}
+	}
+	if shares := splitRuns(0, whole); shares[0] >= 0 {
+		t.Errorf("without an end: %v", shares)
+	}
+}
+
+// A panic is saved, shrunk and reported, and the campaign continues.
+func TestPanicIsAFinding(t *testing.T) {
+	var out bytes.Buffer
+	flags := &fuzzFlags{profile: "disks", shard: "0/1", out: t.TempDir(), jobs: 1, runs: 20, shrinks: 300, saveEvery: time.Hour}
+	campaigns, dir, err := openCampaigns(&out, flags)
+	if err != nil {
+		t.Fatal(err)
+	}
+	campaigns[0].Core = &fuzz.Core{
+		Restore: func(c raft.Config, base raft.Base, tail []raft.Record, n raft.Incarnation) (replica.Core, error) {
+			if n > 1 {
+				panic("planted\nat a restart")
+			}
+			return raft.Restore(c, base, tail, n)
+		},
+		Restrict:  func(*raftsim.Config) {},
+		Tolerates: func(raftsim.Action) bool { return true },
+	}
+	s := &search{flags: flags, dir: dir, out: &out, stderr: &out, progress: &cli.Progress{}, interrupted: func() bool { return false }}
+	if err := s.run(t.Context(), func() {}, campaigns); err != nil || s.runs != flags.runs || len(s.reported) == 0 {
+		t.Fatalf("%d runs, %d findings: %v", s.runs, len(s.reported), err)
+	}
+	if err := s.summary(campaigns); err == nil || !strings.Contains(out.String(), "broken: NoPanic in") {
+		t.Errorf("%v after\n%s", err, &out)
+	}
+	found := s.reported[0]
+	saved, err := cli.ReadScenario(found.File, nil)
+	if err != nil || found.Lines > 5 || !strings.Contains(saved.String(), "panic: planted at a restart") {
+		t.Errorf("%v: %+v", err, found)
+	}
+}

@@ -1,0 +1,275 @@
+package fuzz
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
+	"github.com/castaway-kv/castaway/fuzz/shrink"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/bugs"
+)
+
+// search runs the jobs of one call.
+type search struct {
+	flags       *fuzzFlags
+	dir         *directory
+	out, stderr io.Writer
+	progress    *cli.Progress
+	started     time.Time
+	// interrupted reports whether the user stopped the search. The end of --for does not count.
+	interrupted func() bool
+
+	mu sync.Mutex
+	// runs and simulated are totals of all jobs in this call. features is that of the job with
+	// the highest coverage.
+	runs, features int
+	simulated      raftsim.Time
+	// found counts the findings. reported lists those that were shrunk and printed.
+	found    int
+	reported []reportedFinding
+	// castawayBug is set after a finding that fails even the search for a planted bug.
+	castawayBug bool
+}
+
+// reportedFinding is a finding in the JSON summary.
+type reportedFinding struct {
+	Property string `json:"property"`
+	Detail   string `json:"detail"`
+	Run      int    `json:"run"`
+	Shard    int    `json:"shard"`
+	Shards   int    `json:"shards"`
+	Lines    int    `json:"lines"`
+	Scenario string `json:"scenario"`
+	// File is the path of the shrunk scenario, if --out is set.
+	File string `json:"file,omitempty"`
+}
+
+const (
+	// maxShrunk is how many findings of one property each shard shrinks, and maxSaved how many
+	// it saves unshrunk.
+	maxShrunk = 3
+	maxSaved  = 20
+)
+
+// run runs all jobs until the time is over or one of them fails.
+func (s *search) run(ctx context.Context, cancel func(), campaigns []*campaign.Campaign) error {
+	shares := splitRuns(s.flags.runs, campaigns)
+	errs := make([]error, len(campaigns))
+	var wait sync.WaitGroup
+	for i := range campaigns {
+		wait.Go(func() {
+			if errs[i] = s.work(ctx, cancel, campaigns[i], shares[i]); errs[i] != nil {
+				cancel()
+			}
+		})
+	}
+	wait.Wait()
+	return errors.Join(errs...)
+}
+
+// splitRuns returns how many runs each job makes, or negative numbers if there is no limit.
+// Each run goes to the job that has made the fewest, so that the totals do not depend on the
+// number of calls.
+func splitRuns(runs int, campaigns []*campaign.Campaign) []int {
+	shares := make([]int, len(campaigns))
+	if runs == 0 {
+		for i := range shares {
+			shares[i] = -1
+		}
+		return shares
+	}
+	for range runs {
+		least := 0
+		for i := range campaigns {
+			if campaigns[i].Runs+shares[i] < campaigns[least].Runs+shares[least] {
+				least = i
+			}
+		}
+		shares[least]++
+	}
+	return shares
+}
+
+// work makes the runs of one job and saves its state however it ends.
+func (s *search) work(ctx context.Context, cancel func(), c *campaign.Campaign, share int) (err error) {
+	defer func() { err = errors.Join(err, s.save(c)) }()
+	c.Stop = func() bool { return ctx.Err() != nil }
+	c.OnUndecided = func(f *campaign.Finding) error { return s.reportUndecided(c, f) }
+	saved := time.Now()
+	for made := 0; made != share && ctx.Err() == nil; made++ {
+		before, kept := c.Simulated, len(c.Corpus)
+		found, err := c.Step()
+		if errors.Is(err, fuzz.ErrStopped) {
+			return nil
+		}
+		if err != nil {
+			return fmt.Errorf("run %d of shard %d/%d: %w", c.Runs+1, c.Shard.I, c.Shard.N, err)
+		}
+		s.count(c, c.Simulated-before)
+		if found != nil && s.isWanted(c, found) {
+			if err := s.report(c, found); err != nil {
+				return err
+			}
+			if c.Bug != "" && !found.Outcome.IsCastawayBug() {
+				cancel()
+			}
+		}
+		switch {
+		case time.Since(saved) > s.flags.saveEvery:
+			saved = time.Now()
+			err = s.save(c)
+		case s.dir != nil && len(c.Corpus) != kept:
+			err = s.dir.saveCorpus(c) // at once, because there is no time for many files after an interrupt
+		}
+		if err != nil {
+			break // the deferred save tries again and reports the error
+		}
+	}
+	return nil
+}
+
+func (s *search) save(c *campaign.Campaign) error {
+	if s.dir == nil {
+		return nil
+	}
+	if err := s.dir.save(c); err != nil {
+		return cli.Failure(fmt.Errorf("%w: earlier findings are saved; free some space and call the same command again to continue", err))
+	}
+	return nil
+}
+
+// count adds a run to the totals.
+func (s *search) count(c *campaign.Campaign, simulated raftsim.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.runs++
+	s.simulated += simulated
+	s.features = max(s.features, c.Coverage.Size())
+	if s.runs%16 == 0 {
+		s.progress.ShowStatus(s.status())
+	}
+}
+
+// status returns one line about the progress of this call.
+func (s *search) status() string {
+	seconds := time.Since(s.started).Seconds()
+	return fmt.Sprintf("%d runs, %.0f/s, %v simulated, %d features, %d broken",
+		s.runs, float64(s.runs)/seconds, (time.Duration(s.simulated) * time.Nanosecond).Round(time.Second), s.features, s.found)
+}
+
+// isWanted counts a finding and reports whether to report it. With a planted bug it must be a
+// finding of that bug, or a bug in Castaway.
+func (s *search) isWanted(c *campaign.Campaign, f *campaign.Finding) bool {
+	if b, ok := bugs.Find(f.Case.Bug); ok && !f.Outcome.IsCastawayBug() && !f.Shows(&b) {
+		return false
+	}
+	if c.Reported == nil {
+		c.Reported = map[string]int{}
+	}
+	c.Reported[f.Outcome.Property]++
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.found++
+	s.castawayBug = s.castawayBug || f.Outcome.IsCastawayBug()
+	return c.Reported[f.Outcome.Property] <= maxSaved
+}
+
+// report saves a finding, shrinks it and prints the result. It saves first, so that nothing is
+// lost if shrinking is interrupted.
+func (s *search) report(c *campaign.Campaign, f *campaign.Finding) error {
+	if s.dir != nil {
+		if _, err := s.dir.saveFinding(&f.Case, f.Outcome.Property+"-whole"); err != nil {
+			return s.printUnsaved(f, f.Case.String(), err)
+		}
+	}
+	if c.Reported[f.Outcome.Property] > maxShrunk {
+		return nil
+	}
+	x := shrink.New(&f.Case, f.Outcome)
+	x.RequireBug = c.Bug != "" && !f.Outcome.IsCastawayBug()
+	x.Stop = func() bool { return x.Runs >= s.flags.shrinks || s.interrupted() }
+	x.Run()
+	t := reportedFinding{
+		Property: f.Outcome.Property, Detail: x.Outcome.Detail, Run: f.Run, Shard: c.Shard.I, Shards: c.Shard.N,
+		Lines: x.Lines(), Scenario: x.Best.Annotated(),
+	}
+	if s.dir != nil {
+		name, err := s.dir.saveFinding(&x.Best, f.Outcome.Property)
+		if err == nil {
+			err = savePage(s.dir.write, &x.Best, &x.Outcome, name)
+		}
+		if err != nil {
+			return s.printUnsaved(f, t.Scenario, err)
+		}
+		t.File = name + ".scenario"
+	}
+	return s.print(f, &t, x.Runs)
+}
+
+// reportUndecided says why a run is undecided and saves it, so that it can be checked with a larger
+// budget.
+func (s *search) reportUndecided(c *campaign.Campaign, f *campaign.Finding) error {
+	if c.Undecided > maxSaved || c.Bug != "" {
+		return nil
+	}
+	next := "use --out to save such runs"
+	if s.dir != nil {
+		name, err := s.dir.saveFinding(&f.Case, "undecided")
+		if err != nil {
+			return cli.Failure(err)
+		}
+		next = "castaway run " + name + ".scenario has a larger budget"
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.progress.Clear()
+	_, err := fmt.Fprintf(s.stderr, "run %d of shard %d/%d is undecided: %s; %s\n",
+		f.Run, c.Shard.I, c.Shard.N, f.Outcome.Detail, next)
+	return cli.Failure(err)
+}
+
+// print prints a shrunk finding, unless the JSON summary will contain it.
+func (s *search) print(f *campaign.Finding, t *reportedFinding, runs int) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.reported = append(s.reported, *t)
+	if s.flags.json {
+		return nil
+	}
+	s.progress.Clear()
+	text := fmt.Sprintf("%s broke in run %d of shard %d/%d; shrunk to %d lines by %d runs:\n\n%s\n",
+		t.Property, f.Run, t.Shard, t.Shards, t.Lines, runs, t.Scenario)
+	if t.Property == fuzz.NoPanic {
+		text += "This is a bug in Castaway. castaway run with this scenario prints the stack trace.\n"
+	}
+	if t.Property == fuzz.CheckersAgree {
+		text += "This is a bug in Castaway. castaway run with this scenario prints the results of both checkers.\n"
+	}
+	if t.File != "" {
+		text = fmt.Sprintf("%s%s\n\n", text, t.File)
+	}
+	if _, err := io.WriteString(s.out, text); err != nil {
+		io.WriteString(s.stderr, text) //nolint:errcheck // the error says enough
+		return cli.Failure(fmt.Errorf("can't write the output: %w", err))
+	}
+	return nil
+}
+
+// printUnsaved prints a finding that can't be saved, to stderr if stdout fails too.
+func (s *search) printUnsaved(f *campaign.Finding, scenario string, why error) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.progress.Clear()
+	text := fmt.Sprintf("# %s broke in run %d, but the scenario can't be saved:\n%s\n", f.Outcome.Property, f.Run, scenario)
+	if _, err := io.WriteString(s.out, text); err != nil {
+		io.WriteString(s.stderr, text) //nolint:errcheck // there is no place to report it
+	}
+	return cli.Failure(fmt.Errorf("%w: keep the printed scenario, which breaks %s; free some space and call the same command again to continue", why, f.Outcome.Property))
+}

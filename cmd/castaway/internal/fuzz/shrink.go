@@ -1,0 +1,158 @@
+package fuzz
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/shrink"
+	"github.com/castaway-kv/castaway/raftsim/report"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+)
+
+// shrinkFlags holds the flags of castaway fuzz shrink.
+type shrinkFlags struct {
+	most  int
+	out   string
+	quiet bool
+}
+
+func newFuzzShrink() *cobra.Command {
+	var flags shrinkFlags
+	cmd := &cobra.Command{
+		Use:   "shrink FILE",
+		Short: "Shrink a scenario that breaks a property",
+		Long: `Search for the smallest scenario that breaks the same property, and print it with
+comments about what happens. Also write it to NAME-shrunk.scenario next to
+NAME.scenario, and a page with diagrams to NAME-shrunk.html. If FILE is "-", read the
+standard input, and write files only with --out.
+
+After an interrupt, print the smallest scenario so far. The same scenario always
+shrinks to the same result.`,
+		Example: "  castaway fuzz shrink campaign/found/LogMatching-whole-0123abcd.scenario",
+		Args:    cli.ArgCount(1, 1),
+		RunE:    func(cmd *cobra.Command, args []string) error { return runShrink(cmd, args[0], &flags) },
+	}
+	f := cmd.Flags()
+	f.IntVar(&flags.most, "shrink", 20_000, "maximum number of `runs`")
+	f.StringVar(&flags.out, "out", "", "write to `NAME`.scenario and NAME.html; \"-\" writes no files (default: next to FILE)")
+	f.BoolVar(&flags.quiet, "quiet", false, "do not show progress")
+	return cmd
+}
+
+func runShrink(cmd *cobra.Command, file string, flags *shrinkFlags) error {
+	if flags.most < 1 {
+		return fmt.Errorf("--shrink: expected a positive number of runs, found %d", flags.most)
+	}
+	c, o, err := readBroken(file, cmd.InOrStdin())
+	if err != nil {
+		return err
+	}
+	cli.SetGracefulShutdown(true)
+	name := flags.target(file)
+	bar := cli.NewProgress(cmd.ErrOrStderr(), flags.quiet)
+	s := shrink.New(&c, o)
+	s.RequireBug = c.Bug != "" && fuzz.PassesWithoutBug(&c)
+	s.Stop = func() bool {
+		bar.ShowStatus(fmt.Sprintf("%d lines after %d runs", s.Lines(), s.Runs))
+		return s.Runs >= flags.most || cmd.Context().Err() != nil
+	}
+	saved := time.Now()
+	s.Progress = func(s *shrink.Shrinker) {
+		if name != "" && time.Since(saved) > time.Second {
+			saved = time.Now()
+			_ = cli.WriteFileAtomic(name+".scenario", []byte(s.Best.Annotated())) // it is written again at the end, where an error is reported
+		}
+	}
+	s.Run()
+	bar.Clear()
+	return writeShrunk(cmd, s, name)
+}
+
+// target returns the name of the output files without their extension, "" for no output files.
+func (f *shrinkFlags) target(file string) string {
+	switch {
+	case f.out == "-" || f.out == "" && file == "-":
+		return ""
+	case f.out != "":
+		return strings.TrimSuffix(f.out, ".scenario")
+	}
+	return strings.TrimSuffix(file, ".scenario") + "-shrunk"
+}
+
+// readBroken reads a scenario that breaks a property.
+func readBroken(file string, stdin io.Reader) (fuzz.Case, fuzz.Outcome, error) {
+	s, err := cli.ReadScenario(file, stdin)
+	if err != nil {
+		return fuzz.Case{}, fuzz.Outcome{}, err
+	}
+	c, err := fuzz.Parse(s.String())
+	if err != nil {
+		return c, fuzz.Outcome{}, cli.FileError(file, err)
+	}
+	c.CrossCheck = true
+	o, err := fuzz.Run(&c, nil)
+	if err != nil {
+		return c, o, cli.FileError(file, err)
+	}
+	if o.Property == "" {
+		return c, o, fmt.Errorf("%s: the scenario breaks no property, so there is nothing to shrink: look at it with castaway run", cli.DisplayName(file))
+	}
+	return c, o, nil
+}
+
+// writeShrunk prints the smallest scenario, and writes it to a file together with its page.
+func writeShrunk(cmd *cobra.Command, s *shrink.Shrinker, name string) error {
+	text := s.Best.Annotated()
+	_, failed := io.WriteString(cmd.OutOrStdout(), text)
+	if failed != nil {
+		failed = fmt.Errorf("can't write the output: %w", failed)
+	}
+	if name == "" {
+		return cli.Failure(failed)
+	}
+	if err := cli.WriteFileAtomic(name+".scenario", []byte(text)); err != nil {
+		return cli.Failure(errors.Join(failed, err))
+	}
+	return cli.Failure(errors.Join(failed, savePage(cli.WriteFileAtomic, &s.Best, &s.Outcome, name)))
+}
+
+// findingPage returns an HTML page with diagrams of a case that breaks a property.
+func findingPage(c *fuzz.Case, o *fuzz.Outcome, title string) ([]byte, error) {
+	s, err := scenario.Parse(c.Annotated())
+	if err != nil {
+		return nil, err
+	}
+	recorder := report.New()
+	result, err := scenario.Run(s, scenario.Options{Look: recorder.Look})
+	if err != nil {
+		return nil, err
+	}
+	var file bytes.Buffer
+	about := report.Page{
+		Title: title, Engine: cli.Version(), Broken: &report.Broken{Property: o.Property, Detail: o.Detail, Excuse: o.Excuse},
+		Again: []string{"castaway run " + title + ".scenario"},
+	}
+	err = recorder.HTML(&file, about, s, result)
+	return file.Bytes(), err
+}
+
+// savePage writes the page of a case next to its scenario. A run that panics has none.
+func savePage(write func(name string, data []byte) error, c *fuzz.Case, o *fuzz.Outcome, name string) error {
+	if o.Property == fuzz.NoPanic {
+		return nil
+	}
+	text, err := findingPage(c, o, filepath.Base(name))
+	if err != nil {
+		return err
+	}
+	return write(name+".html", text)
+}

@@ -1,0 +1,99 @@
+package play
+
+import (
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+)
+
+// clusterOptions are the flags of castaway cluster.
+type clusterOptions struct {
+	members int
+	port    uint16
+	seed    string
+	span    time.Duration
+	// save and record name the files for the run and for its history, "" if there are none.
+	save, record string
+	// page reports whether to serve the playground, and noOpen that no browser is to be opened.
+	page, noOpen bool
+	// bug is planted in the cluster, "" for none.
+	bug string
+}
+
+func newCluster() *cobra.Command {
+	var o clusterOptions
+	cmd := &cobra.Command{
+		Use:   "cluster [FILE]",
+		Short: "Serve a simulated cluster to real clients, and break it",
+		Long: `Serve a simulated cluster of etcd members on this machine, in real time. etcdctl
+and programs in every language can use it as they use etcd. Its members fail as a
+scenario says (FILE), at random (--seed), or as you type:
+
+  cut leader          crash S2          restart
+  heal                pause S1          disconnect c1
+  help                status            quit
+
+docs/reference/scenario.md describes these actions. c1 is the first connection of a client.
+At the end, the answers that clients got are judged. No data is kept.
+
+Exit status: 0 if the verdict holds, 1 if not, 2 for invalid input.`,
+		Example: "  castaway cluster --members 5 --seed 7",
+		Args:    cli.ArgCount(0, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			config, err := o.config(args, cmd.InOrStdin())
+			if err != nil {
+				return err
+			}
+			console := cmd.InOrStdin()
+			if len(args) > 0 && args[0] == "-" {
+				console = strings.NewReader("") // it was the scenario
+			}
+			cli.SetGracefulShutdown(true)
+			return o.run(cmd.Context(), config, console, cmd.OutOrStdout())
+		},
+	}
+	flags := cmd.Flags()
+	flags.IntVar(&o.members, "members", 3, "`number` of members, unless FILE says it")
+	flags.Uint16Var(&o.port, "port", 2379, "`port` of the first member; the others have the next ones; 0 selects free ones")
+	flags.StringVar(&o.seed, "seed", "", "inject random faults, which this `number` selects")
+	flags.DurationVar(&o.span, "for", 0, "end after this `time`; without it, Ctrl-C or quit ends the cluster")
+	flags.StringVar(&o.save, "save", "", "save the run to this `file`: a scenario that makes the same run without clients")
+	flags.StringVar(&o.record, "record", "", "write all requests and answers to this `file`, which castaway check reads")
+	flags.BoolVar(&o.page, "page", false, "show the cluster and its clients in the playground, and break it there")
+	flags.BoolVar(&o.noOpen, "no-open", false, "with --page: do not open a browser")
+	flags.Lookup("page").Hidden = !HasPlayground()
+	flags.Lookup("no-open").Hidden = !HasPlayground()
+	return cmd
+}
+
+// config returns the configuration of the cluster.
+func (o *clusterOptions) config(args []string, stdin io.Reader) (raftsim.Config, error) {
+	if o.members < 1 || o.members > raftsim.MaxMembers {
+		return raftsim.Config{}, fmt.Errorf("--members: expected a number from 1 to %d, found %d", raftsim.MaxMembers, o.members)
+	}
+	c := raftsim.Default(o.members)
+	c.Clients = []raftsim.Client{{Name: scenario.You, Manual: true, Timeout: raftsim.Second}} // as every scenario has it
+	if len(args) > 0 {
+		s, err := cli.ReadScenario(args[0], stdin)
+		if err != nil {
+			return c, err
+		}
+		c, o.bug = s.Config(), s.Bug()
+	}
+	if o.seed != "" {
+		n, err := strconv.ParseUint(o.seed, 10, 64)
+		if err != nil {
+			return c, fmt.Errorf("--seed: expected a number from 0 to 18446744073709551615, found %q", o.seed)
+		}
+		c.Seed = n
+	}
+	return c, nil
+}

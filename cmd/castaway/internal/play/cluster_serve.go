@@ -1,0 +1,285 @@
+package play
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/web"
+)
+
+// servedCluster is a simulated cluster with its endpoints on this machine.
+type servedCluster struct {
+	cluster *simserver.Cluster
+	members int
+	ports   []*simserver.Port
+	serving sync.WaitGroup
+
+	mu sync.Mutex
+	// out is written to by the cluster, the console and the command.
+	out io.Writer
+	// clients counts the connections so far.
+	clients int
+}
+
+// run serves the cluster until the context ends, the console says quit, or the time is over. Then it judges the run.
+func (o *clusterOptions) run(ctx context.Context, config raftsim.Config, console io.Reader, out io.Writer) error {
+	world, err := raftsim.New(config)
+	if err != nil {
+		return err
+	}
+	s := &servedCluster{members: config.Members, out: out}
+	s.cluster = simserver.Start(world, s.tell)
+	defer s.stop()
+	if err := s.cluster.Await(ctx, hasBegun); err != nil {
+		return cli.Failure(err)
+	}
+	urls, err := s.listen(ctx, o.port)
+	if err != nil {
+		return cli.Failure(err)
+	}
+	s.say("castaway: %d members serve etcd's API. For etcdctl:\n  export ETCDCTL_ENDPOINTS=%s\n", s.members, strings.Join(urls, ","))
+	ctx, quit := context.WithCancel(ctx)
+	defer quit()
+	if o.page {
+		if err := o.showPage(ctx, s); err != nil {
+			return cli.Failure(err)
+		}
+	}
+	if o.span > 0 {
+		time.AfterFunc(o.span, quit)
+	}
+	if o.seed != "" {
+		i := simserver.Injector{Cluster: s.cluster, Seed: config.Seed, Members: s.members, Clients: s.countClients, Begins: func(simserver.Attack) bool { return true }}
+		go i.Run(ctx, forever)
+	}
+	go s.obey(console, quit)
+	<-ctx.Done()
+	return o.finish(s)
+}
+
+// showPage serves the playground for the cluster and opens it.
+func (o *clusterOptions) showPage(ctx context.Context, s *servedCluster) error {
+	page, built := web.Page()
+	if !built {
+		return errNoPage
+	}
+	port := uint16(defaultPort)
+	if o.port == 0 {
+		port = 0
+	}
+	url, err := s.servePage(ctx, page, port, o.bug)
+	if err != nil {
+		return err
+	}
+	s.say("castaway: see it and break it at %s\n", url)
+	if !o.noOpen {
+		openBrowser(url)
+	}
+	return nil
+}
+
+const forever = time.Duration(1<<62 - 1)
+
+func (s *servedCluster) say(format string, args ...any) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	fmt.Fprintf(s.out, format, args...) //nolint:errcheck // there is no place to report it
+}
+
+// tell prints what matters of an event. The answers to clients are left out: they can be many.
+func (s *servedCluster) tell(e *raftsim.Event) {
+	switch e.Kind {
+	case raftsim.OpAnswered, raftsim.WatchOpened, raftsim.WatchDelivered, raftsim.WatchBroken:
+		return
+	case raftsim.ActionDone:
+		switch e.Action.(type) {
+		case raftsim.StartWatch, raftsim.StopWatch, raftsim.AskProgress:
+			return
+		}
+	default:
+	}
+	if line, ok := scenario.Line(e); ok {
+		s.say("%s\n", line)
+	}
+}
+
+// listen opens an endpoint for each member and returns their URLs.
+func (s *servedCluster) listen(ctx context.Context, port uint16) (urls []string, err error) {
+	for i := range s.members {
+		address := "127.0.0.1:0"
+		if port != 0 {
+			address = net.JoinHostPort("127.0.0.1", strconv.Itoa(int(port)+i))
+		}
+		p, err := s.cluster.Member(raft.ID(i+1)).Open(ctx, address, s.nameClient)
+		if err != nil {
+			return nil, fmt.Errorf("%w; choose other ports with --port", err)
+		}
+		s.ports = append(s.ports, p)
+		urls = append(urls, p.URL)
+	}
+	return urls, nil
+}
+
+// nameClient names a new connection.
+func (s *servedCluster) nameClient() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.clients++
+	return fmt.Sprint("c", s.clients)
+}
+
+func (s *servedCluster) countClients() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.clients
+}
+
+// obey carries out what somebody types, until there is no more.
+func (s *servedCluster) obey(console io.Reader, quit func()) {
+	for lines := bufio.NewScanner(console); lines.Scan(); {
+		switch words := strings.TrimSpace(lines.Text()); words {
+		case "":
+		case "quit", "exit":
+			quit()
+			return
+		case "help":
+			s.say("%s", clusterHelp)
+		case "status":
+			s.cluster.Look(func(w *raftsim.World) { s.say("%s", memberLines(w)) })
+		default:
+			a, err := parseAction(s.cluster, words)
+			if err == nil {
+				err = s.cluster.Do(a)
+			}
+			if err != nil {
+				s.say("%v\n", err)
+			}
+		}
+	}
+}
+
+// hasBegun reports whether there is a run that a scenario can describe. None has the length 0.
+func hasBegun(w *raftsim.World) bool { return w.Now() > 0 }
+
+// parseAction reads an action as the next line of a cluster's run, so that it can name members that were added.
+func parseAction(c *simserver.Cluster, text string) (a raftsim.Action, err error) {
+	var now string
+	c.Look(func(w *raftsim.World) { now, err = simserver.Part(w, w.Now(), "") })
+	if err != nil {
+		return nil, err
+	}
+	run, err := scenario.Parse(now)
+	if err != nil {
+		return nil, err
+	}
+	next, err := run.WithAction(run.Length(), text)
+	if problem, ok := errors.AsType[*scenario.Error](err); ok {
+		return nil, errors.New(problem.Text) // there is only one line
+	}
+	if err != nil {
+		return nil, err
+	}
+	schedule := next.Config().Schedule
+	return schedule[len(schedule)-1].Action, nil
+}
+
+const clusterHelp = `  cut leader, cut S1 S2, heal           cut members off, and connect them again
+  crash S1, kill S1, restart            with and without the loss of what was not synced
+  pause S1, resume                      stop a process for a while
+  transfer S2                           let another member lead
+  disk S1 slow 100, disk S1 full 0B     also fail-sync, lose-sync and mend
+  pause client c1 5s, disconnect c1     c1 is the first connection
+  when op-arrived of put drop answer    the next put takes effect, and its client does not hear of it
+  calm                                  end all faults
+  status, quit
+`
+
+// memberLines describes the members, a line each.
+func memberLines(w *raftsim.World) string {
+	var text strings.Builder
+	for _, id := range w.MemberIDs() {
+		m := w.Member(id)
+		state := fmt.Sprintf("%v of term %d, revision %d", m.Role, m.Term, m.Revision)
+		switch {
+		case !m.Up:
+			state = "down"
+		case m.Paused:
+			state = "paused"
+		case m.CutOff:
+			state += ", cut off"
+		}
+		fmt.Fprintf(&text, "  %s  %s\n", raftsim.Name(id), state)
+	}
+	return text.String()
+}
+
+// stop ends the endpoints and the cluster.
+func (s *servedCluster) stop() {
+	s.cluster.Close()
+	for _, p := range s.ports {
+		p.Close()
+	}
+	s.serving.Wait()
+}
+
+// finish judges the run, and writes the files about it.
+func (o *clusterOptions) finish(s *servedCluster) (err error) {
+	s.cluster.Look(func(w *raftsim.World) {
+		v := check.Run(w)
+		switch {
+		case v.Operations() == 0:
+			s.say("no client has sent a request: there is nothing to judge\n")
+		case w.Excuse() != "" && v.Result == linearize.Violation:
+			s.say("verdict: excused (%s)\n", w.Excuse())
+		default:
+			s.say("verdict: %v\n", v)
+			if v.Result != linearize.Linearizable {
+				err = cli.ErrCheckFailed
+			}
+		}
+		if failed := errors.Join(o.saveRun(w), o.saveHistory(w)); failed != nil {
+			err = cli.Failure(failed)
+		}
+	})
+	return err
+}
+
+// saveRun writes the run as a scenario, if that is wanted.
+func (o *clusterOptions) saveRun(w *raftsim.World) error {
+	if o.save == "" {
+		return nil
+	}
+	text, err := simserver.Part(w, -1, o.bug)
+	if err != nil {
+		return fmt.Errorf("--save: %w", err)
+	}
+	return cli.WriteFile(o.save, []byte(text), 0o666)
+}
+
+// saveHistory writes what clients asked and got, if that is wanted.
+func (o *clusterOptions) saveHistory(w *raftsim.World) error {
+	if o.record == "" {
+		return nil
+	}
+	var out bytes.Buffer
+	if err := check.WriteHistory(w, &out); err != nil {
+		return err
+	}
+	return cli.WriteFile(o.record, out.Bytes(), 0o666)
+}

@@ -1,0 +1,161 @@
+package play
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"runtime"
+	"strconv"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/web"
+)
+
+// defaultPort of the playground.
+const defaultPort = 8473
+
+var errNoPage = errors.New("this binary was built without the playground: " +
+	"run `make install` in a clone of the repository to get one that has it")
+
+// player serves the playground for castaway play.
+type player struct {
+	addr   string
+	port   uint16
+	noOpen bool
+	// page contains the built page. run is the scenario to open, or nil.
+	page fs.FS
+	run  *scenario.Scenario
+	out  io.Writer
+}
+
+// Commands returns the subcommands that this package implements.
+func Commands() []*cobra.Command {
+	return []*cobra.Command{newPlay(), newCluster()}
+}
+
+func newPlay() *cobra.Command {
+	var p player
+	cmd := &cobra.Command{
+		Use:   "play [FILE]",
+		Short: "Serve the playground and open it in a browser",
+		Long: `Serve the playground and open it in a browser. With FILE, it starts with this
+scenario; "-" reads the standard input. Other machines can't reach the playground,
+unless --addr allows it. Ctrl-C ends it.
+
+Exit status: 0 if a signal ended it, 1 if it can't be served, 2 for invalid input.`,
+		Hidden: !HasPlayground(),
+		Args:   cli.ArgCount(0, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				var err error
+				if p.run, err = cli.ReadScenario(args[0], cmd.InOrStdin()); err != nil {
+					return err
+				}
+			}
+			var built bool
+			if p.page, built = web.Page(); !built {
+				return cli.Failure(errNoPage)
+			}
+			p.out = cmd.OutOrStdout()
+			cli.SetGracefulShutdown(true)
+			return p.play(cmd.Context())
+		},
+	}
+	cmd.Flags().StringVar(&p.addr, "addr", "127.0.0.1", "listen on this `address`")
+	cmd.Flags().Uint16Var(&p.port, "port", defaultPort, "listen on this `port`; 0 selects a free one")
+	cmd.Flags().BoolVar(&p.noOpen, "no-open", false, "do not open a browser")
+	return cmd
+}
+
+// play serves until the context ends.
+func (p *player) play(ctx context.Context) error {
+	handler, err := newSite(p.page, p.run)
+	if err != nil {
+		return cli.Failure(fmt.Errorf("the playground in this binary can't be read: %w", err))
+	}
+	listener, err := p.listen(ctx)
+	if err != nil {
+		return cli.Failure(err)
+	}
+	address := listener.Addr().(*net.TCPAddr)
+	if address.IP.IsLoopback() {
+		handler = onlyLocalNames(handler)
+	}
+	url := "http://" + address.String() + "/"
+	fmt.Fprintf(p.out, "castaway: playground at %s\n", url) //nolint:errcheck // there is no place to report it
+	if p.run != nil {
+		url += "lab.html#file"
+	}
+	if !p.noOpen {
+		openBrowser(url)
+	}
+	return serve(ctx, listener, handler)
+}
+
+func (p *player) listen(ctx context.Context) (net.Listener, error) {
+	var config net.ListenConfig
+	listener, err := config.Listen(ctx, "tcp", net.JoinHostPort(p.addr, strconv.Itoa(int(p.port))))
+	switch {
+	case errors.Is(err, syscall.EADDRINUSE):
+		return nil, fmt.Errorf("port %d of %s is in use: stop the program that uses it, or use a free port with --port 0", p.port, p.addr)
+	case err != nil:
+		return nil, fmt.Errorf("can't listen on %s, port %d: %w: try another --addr or --port", p.addr, p.port, err)
+	}
+	return listener, nil
+}
+
+// serve answers requests until the context ends. It does not wait for open connections,
+// because browsers keep idle ones.
+func serve(ctx context.Context, listener net.Listener, handler http.Handler) error {
+	server := &http.Server{Handler: handler, ReadHeaderTimeout: 5 * time.Second, IdleTimeout: time.Minute}
+	ended := make(chan error, 1)
+	go func() { ended <- server.Serve(listener) }()
+	select {
+	case err := <-ended:
+		return cli.Failure(fmt.Errorf("castaway: %w", err))
+	case <-ctx.Done():
+	}
+	if err := server.Close(); err != nil {
+		return cli.Failure(fmt.Errorf("castaway: %w", err))
+	}
+	if err := <-ended; !errors.Is(err, http.ErrServerClosed) {
+		return cli.Failure(fmt.Errorf("castaway: %w", err))
+	}
+	return nil
+}
+
+// openBrowser opens the URL in a browser if there is a desktop. It ignores errors, because
+// the URL has been printed.
+func openBrowser(url string) {
+	var cmd *exec.Cmd
+	switch {
+	case runtime.GOOS == "darwin":
+		cmd = exec.Command("open", url)
+	case runtime.GOOS == "windows":
+		cmd = exec.Command("rundll32", "url.dll,FileProtocolHandler", url)
+	case os.Getenv("DISPLAY") != "" || os.Getenv("WAYLAND_DISPLAY") != "":
+		cmd = exec.Command("xdg-open", url)
+	default:
+		return
+	}
+	if cmd.Start() == nil {
+		go cmd.Wait() //nolint:errcheck // see above
+	}
+}
+
+// HasPlayground reports whether the playground is built in. If not, help does not offer it.
+func HasPlayground() bool {
+	_, built := web.Page()
+	return built
+}

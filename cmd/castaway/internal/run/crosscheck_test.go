@@ -1,0 +1,113 @@
+package run
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/castaway-kv/castaway/examples"
+	"github.com/castaway-kv/castaway/fuzz/campaign"
+	"github.com/castaway-kv/castaway/linearize"
+)
+
+func TestPorcupineDecidesExamples(t *testing.T) {
+	all, agreed, maxSteps := 0, 0, int64(0)
+	for name, text := range examples.All() {
+		_, r := runScenario(t, text)
+		all++
+		switch r.CrossCheck.Agreement() {
+		case linearize.Agreed:
+			agreed, maxSteps = agreed+1, max(maxSteps, r.CrossCheck.Porcupine.Steps)
+		case linearize.Disagreed:
+			t.Errorf("%s: %v", name, r.CrossCheck)
+		default:
+			t.Logf("%s: %v", name, r.CrossCheck)
+		}
+	}
+	t.Logf("porcupine decided %d of %d examples, in at most %d steps", agreed, all, maxSteps)
+	if all == 0 || 100*agreed < 95*all {
+		t.Error("want at least 95%")
+	}
+}
+
+// checkerBugs are changes to the main checker, each active if $PLANTED is its name. storeBug makes
+// the histories that a false pass needs; without one, the change causes false alarms.
+var checkerBugs = []struct{ name, file, old, planted, storeBug string }{
+	{"no-real-time", "check.go", "c.contradiction(); found != nil", " && !PLANTED", "local-leader-read"},
+	{"trusts-the-log", "fill_log.go", "!f.mayFill(a, at)", " && !PLANTED", "retry-without-session"},
+	{"no-past-revisions", "witness.go", "w.store.keepPast = p.past", " && !PLANTED", ""},
+	{"no-lease-expiry", "check.go", "func (c *checker) expiries() int {", "\nif PLANTED { return 0 }", ""},
+}
+
+// buildWithCheckerBugs returns the path of a castaway that contains all checkerBugs.
+func buildWithCheckerBugs(t *testing.T) string {
+	sources := map[string]string{"planted.go": `package linearize; import "os"; var planted = os.Getenv("PLANTED")`}
+	for _, b := range checkerBugs {
+		if sources[b.file] == "" {
+			source, err := os.ReadFile("../../../../linearize/" + b.file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			sources[b.file] = string(source)
+		}
+		if strings.Count(sources[b.file], b.old) != 1 {
+			t.Fatalf("%s: %s must contain %q once", b.name, b.file, b.old)
+		}
+		planted := strings.ReplaceAll(b.planted, "PLANTED", `(planted == "`+b.name+`")`)
+		sources[b.file] = strings.Replace(sources[b.file], b.old, b.old+planted, 1)
+	}
+	dir, replace := t.TempDir(), map[string]string{}
+	for name := range sources {
+		replace["../../../../linearize/"+name] = filepath.Join(dir, name)
+	}
+	overlay, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		t.Fatal(err)
+	}
+	sources["overlay.json"] = string(overlay)
+	for name, text := range sources {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	binary := filepath.Join(dir, "castaway")
+	build := exec.CommandContext(t.Context(), "go", "build", "-overlay", filepath.Join(dir, "overlay.json"), "-o", binary, "../..")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return binary
+}
+
+// The cross-check catches both false passes and false alarms of the main checker.
+func TestPlantedCheckerBugs(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it compiles castaway again")
+	}
+	binary := buildWithCheckerBugs(t)
+	for _, b := range checkerBugs {
+		t.Run(b.name, func(t *testing.T) {
+			t.Setenv("PLANTED", b.name)
+			out, err := exec.CommandContext(t.Context(), binary, "fuzz", "--json", "--quiet", "--jobs=1", "--seeds=300",
+				"--shrink=20", "--cross-check=1", "--profile=leases", "--bug="+b.storeBug).Output()
+			var s struct {
+				campaign.Total
+				This struct{ Found []struct{ Scenario string } } `json:"this_call"`
+			}
+			if json.Unmarshal(out, &s) != nil || err == nil || s.CrossChecks.Disagreed == 0 {
+				t.Fatalf("%v: %.500s", err, out)
+			}
+			found := s.This.Found[0].Scenario
+			run := exec.CommandContext(t.Context(), binary, "run", "-")
+			run.Stdin = strings.NewReader(found)
+			if out, err := run.Output(); err == nil || !strings.Contains(string(out), "this is a bug in Castaway") {
+				t.Errorf("castaway run: %v\n%s", err, out)
+			}
+			if _, r := runScenario(t, found); r.CrossCheck.Agreement() != linearize.Agreed {
+				t.Errorf("without the planted bug: %v", r.CrossCheck)
+			}
+		})
+	}
+}

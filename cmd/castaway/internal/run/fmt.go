@@ -1,0 +1,82 @@
+package run
+
+import (
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+)
+
+// formatter holds the flags of castaway fmt.
+type formatter struct {
+	list, write bool
+}
+
+func newFmt() *cobra.Command {
+	var f formatter
+	cmd := &cobra.Command{
+		Use:   "fmt FILE…",
+		Short: "Print scenarios in canonical form",
+		Long: `Print scenarios in canonical form, with one blank between words and one spelling for
+times and commands. Comments, blank lines and the order of lines are kept. If FILE
+is "-", read the standard input.
+
+Exit status: 0 if all files are valid, 1 if a file can't be written, 2 for invalid
+input. Errors begin with FILE:LINE:COLUMN.`,
+		Example: "  castaway fmt -w examples/*.scenario",
+		Args:    cli.ArgCount(1, -1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			for _, name := range args {
+				if err := f.format(name, cmd.InOrStdin(), cmd.OutOrStdout()); err != nil {
+					return err
+				}
+			}
+			return nil
+		},
+	}
+	cmd.Flags().BoolVarP(&f.list, "list", "l", false, "only print the names of files that are not in canonical form")
+	cmd.Flags().BoolVarP(&f.write, "write", "w", false, "write the result to the files instead of printing it")
+	return cmd
+}
+
+func (f *formatter) format(name string, in io.Reader, out io.Writer) error {
+	if f.write && name == "-" {
+		return fmt.Errorf("-w: the standard input can't be written: leave out -w, or name a file")
+	}
+	s, err := cli.ReadScenario(name, in)
+	if err != nil {
+		return err
+	}
+	if f.list && s.Format() != s.String() {
+		if _, err := fmt.Fprintln(out, name); err != nil {
+			return cli.Failure(err)
+		}
+	}
+	switch {
+	case f.write:
+		return rewrite(name, s)
+	case f.list:
+		return nil
+	}
+	_, err = fmt.Fprint(out, s.Format())
+	return cli.Failure(err)
+}
+
+// rewrite writes a scenario in canonical form, unless the file is already in that form.
+func rewrite(name string, s *scenario.Scenario) error {
+	if s.Format() == s.String() {
+		return nil
+	}
+	info, err := os.Stat(name)
+	if err == nil {
+		err = cli.WriteFile(name, []byte(s.Format()), info.Mode().Perm())
+	}
+	if err != nil {
+		return cli.Failure(err)
+	}
+	return nil
+}

@@ -1,0 +1,180 @@
+package run
+
+import (
+	"encoding/csv"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/scenario/link"
+	"github.com/castaway-kv/castaway/web/lessons"
+)
+
+// maxHandedIn is the maximum length of a run that is graded.
+const maxHandedIn = 10 * 60 * raftsim.Second
+
+func newGrade() *cobra.Command {
+	var g grader
+	cmd := &cobra.Command{
+		Use:   "grade LESSON SUBMISSION…",
+		Short: "Grade the runs that students hand in",
+		Long: `Repeat the runs that students hand in, and print which goals of a lesson each of them
+reaches, as CSV. LESSON is a lesson's number or name, or a scenario with goals.
+
+A student hands in a file with the link to a run, or with the scenario. SUBMISSION is
+such a file, whose name is the student's ID, or a directory of such files. A file can
+also have a line for each student: the ID, and then the link.
+
+A run is refused if its members, rules, bug, seed, clients or goals are not those of
+the lesson. The column "reason" says what differs.
+
+With --seed-from-id, each student needs another run, which belongs to the ID. To send
+the students their links, call the command with --links and their IDs first.
+
+Exit status: 0 if everything was graded, 1 if the environment prevents it, 2 for invalid
+input.`,
+		Example: `  castaway grade 4 submissions/ > results.csv
+  castaway grade 4 --seed-from-id --links --base https://example.org/lab.html anna ben`,
+		Args: cli.ArgCount(2, -1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			var err error
+			if g.lesson, err = openLesson(args[0]); err != nil {
+				return err
+			}
+			out := cli.Buffered(cmd.OutOrStdout())
+			g.table = csv.NewWriter(out)
+			if g.links {
+				err = g.printLinks(args[1:])
+			} else {
+				err = g.grade(args[1:])
+			}
+			if err != nil {
+				return err
+			}
+			g.table.Flush()
+			if err := errors.Join(g.table.Error(), out.Flush()); err != nil {
+				return cli.Failure(err)
+			}
+			return nil
+		},
+	}
+	cmd.Flags().BoolVar(&g.seedFromID, "seed-from-id", false, "each student has another run, which depends on the ID")
+	cmd.Flags().BoolVar(&g.links, "links", false, "grade nothing: print the link to the lesson for each ID in the arguments")
+	cmd.Flags().StringVar(&g.base, "base", "", "put this `address` before links, such as https://example.org/lab.html")
+	return cmd
+}
+
+// openLesson reads a lesson, or the scenario of a file.
+func openLesson(name string) (*scenario.Scenario, error) {
+	if !strings.HasSuffix(name, ".scenario") {
+		l, err := lessons.Find(name)
+		if err != nil {
+			return nil, fmt.Errorf("%w, or a file that ends in .scenario", err)
+		}
+		return l.Scenario, nil
+	}
+	s, err := cli.ReadScenario(name, nil)
+	if err == nil && len(s.Goals()) == 0 {
+		err = fmt.Errorf("%s: there is nothing to grade: add a line that begins with goal", name)
+	}
+	return s, err
+}
+
+// grader compares runs with a lesson.
+type grader struct {
+	lesson            *scenario.Scenario
+	seedFromID, links bool
+	base              string
+	table             *csv.Writer
+}
+
+// lessonOf returns the lesson as a student has it.
+func (g *grader) lessonOf(id string) *scenario.Scenario {
+	if g.seedFromID {
+		return lessons.ForStudent(g.lesson, id)
+	}
+	return g.lesson
+}
+
+// printLinks prints for each ID the link to the student's run.
+func (g *grader) printLinks(ids []string) error {
+	g.row("id", "link")
+	for _, id := range ids {
+		l, err := link.Make(g.lessonOf(id), cli.Version())
+		if err != nil {
+			return err
+		}
+		g.row(id, strings.TrimSuffix(g.base, "#")+l.String())
+	}
+	return nil
+}
+
+// row adds a row to the table, whose Error returns the first error of all.
+func (g *grader) row(cells ...string) { g.table.Write(cells) } //nolint:errcheck // see above
+
+func (g *grader) grade(paths []string) error {
+	list, err := submissions(paths)
+	if err != nil {
+		return err
+	}
+	g.row("id", "goals", "all", "hash", "seed", "reason")
+	for i := range list {
+		s := &list[i]
+		r, seed := grade{}, ""
+		if s.err != nil {
+			r.reason = s.err.Error()
+		} else {
+			r, seed = g.repeat(s), strconv.FormatUint(s.run.Scenario.Config().Seed, 10)
+		}
+		all := "no"
+		if r.goals == len(g.lesson.Goals()) {
+			all = "yes"
+		}
+		g.row(s.id, strconv.Itoa(r.goals), all, r.hash, seed, r.reason)
+	}
+	return nil
+}
+
+// grade is the result of a run. reason says why it counts for nothing, or what is missing.
+type grade struct {
+	goals        int
+	hash, reason string
+}
+
+// repeat repeats a run that a student has handed in.
+func (g *grader) repeat(s *submission) grade {
+	run, marks := s.run.Scenario, link.NewReplay(s.run)
+	if reason := lessons.Differs(g.lessonOf(s.id), run); reason != "" {
+		return grade{reason: reason}
+	}
+	if run.Length() > maxHandedIn {
+		return grade{reason: fmt.Sprintf("the run lasts %v: expected at most %v", run.Length(), maxHandedIn)}
+	}
+	w, err := raftsim.New(run.Config())
+	if err != nil {
+		return grade{reason: err.Error()}
+	}
+	run.Track(w)
+	for next, ok := w.Next(); ok && next <= run.Length(); next, ok = w.Next() {
+		w.Step()
+		marks.Look(w)
+	}
+	r := grade{hash: fmt.Sprintf("%016x", w.Hash())}
+	for _, goal := range run.GoalsAt(w) {
+		if goal.Reached {
+			r.goals++
+		} else if r.reason == "" {
+			r.reason = "not reached: " + goal.Text
+		}
+	}
+	if marks.Differs {
+		r.reason = marks.Words("castaway " + cli.Version())
+	}
+	return r
+}

@@ -1,0 +1,105 @@
+package run
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/scenario/link"
+)
+
+// submission is a run that a student hands in, or why it can't be read.
+type submission struct {
+	id  string
+	run *link.Link
+	err error
+}
+
+// submissions reads what students have handed in. A single directory contains a file or a directory
+// for each student.
+func submissions(paths []string) ([]submission, error) {
+	if len(paths) == 1 {
+		if entries, err := os.ReadDir(paths[0]); err == nil {
+			dir := paths[0]
+			paths = nil
+			for _, e := range entries {
+				paths = append(paths, filepath.Join(dir, e.Name()))
+			}
+		}
+	}
+	var list []submission
+	for _, path := range paths {
+		id := strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))
+		err := filepath.WalkDir(path, func(file string, e fs.DirEntry, err error) error {
+			if err == nil && !e.IsDir() && !strings.HasPrefix(e.Name(), ".") {
+				list = append(list, readSubmissions(file, id)...)
+			}
+			return err
+		})
+		if err != nil {
+			return nil, cli.FileError(path, err)
+		}
+	}
+	return list, nil
+}
+
+// linkInText finds a link, with the address before it.
+var linkInText = regexp.MustCompile(`[^\s,;"']*#s=[^\s,;"'&]+`)
+
+// readSubmissions reads the runs in a file. If there are several, each line begins with an ID.
+func readSubmissions(file, id string) []submission {
+	text, err := readText(file)
+	if err != nil {
+		return []submission{{id: id, err: cli.FileError(filepath.Base(file), err)}}
+	}
+	var list []submission
+	if !strings.HasPrefix(text, "castaway ") {
+		for line := range strings.Lines(text) {
+			if at := linkInText.FindStringIndex(line); at != nil {
+				run, err := parseLink(line[at[0]:at[1]], nil)
+				list = append(list, submission{cmp.Or(lastCell(line[:at[0]]), id), run, err})
+			}
+		}
+	}
+	switch len(list) {
+	case 0:
+		run, err := scenario.Parse(text)
+		if err != nil {
+			err = fmt.Errorf("expected a link or a scenario: %w", cli.FileError(filepath.Base(file), err))
+		}
+		return []submission{{id, &link.Link{Scenario: run}, err}}
+	case 1:
+		list[0].id = id // what stands before the link may be a sentence
+	}
+	return list
+}
+
+// readText reads a file, as far as it can be a scenario.
+func readText(file string) (string, error) {
+	in, err := os.Open(file)
+	if err != nil {
+		return "", err
+	}
+	defer in.Close() //nolint:errcheck // it is only read
+	text, err := io.ReadAll(io.LimitReader(in, scenario.MaxBytes+1))
+	return string(text), err
+}
+
+// lastCell returns the last cell of a line of a table that is not empty.
+func lastCell(line string) string {
+	cells := strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(",;\t\"", r) })
+	for _, cell := range slices.Backward(cells) {
+		if cell = strings.TrimSpace(cell); cell != "" {
+			return cell
+		}
+	}
+	return ""
+}

@@ -1,0 +1,124 @@
+package run
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/scenario/link"
+)
+
+func newLink() *cobra.Command {
+	var base string
+	cmd := &cobra.Command{
+		Use:   "link FILE",
+		Short: "Print a link to a scenario",
+		Long: `Run a scenario and print a link to it: the part of a URL from the number sign on. It
+contains the compressed scenario, the version of castaway, and hashes of the run.
+Open it in the playground or with castaway open. If FILE is "-", read the standard
+input.`,
+		Example: "  castaway link --base http://localhost:8473/ examples/cas-counter.scenario",
+		Args:    cli.ArgCount(1, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			s, err := cli.ReadScenario(args[0], cmd.InOrStdin())
+			if err != nil {
+				return err
+			}
+			l, err := link.Make(s, cli.Version())
+			if err != nil {
+				return err
+			}
+			text := strings.TrimSuffix(base, "#") + l.String()
+			if len(text) > link.MaxText {
+				return fmt.Errorf("%s: the link has %d characters, but only %d are allowed: share the file instead", cli.DisplayName(args[0]), len(text), link.MaxText)
+			}
+			_, err = fmt.Fprintln(cmd.OutOrStdout(), text)
+			return cli.Failure(err)
+		},
+	}
+	cmd.Flags().StringVar(&base, "base", "", "put this `address` before the link, such as http://localhost:8473/")
+	return cmd
+}
+
+func newOpen() *cobra.Command {
+	var text bool
+	var page string
+	cmd := &cobra.Command{
+		Use:   "open LINK",
+		Short: "Run the scenario in a link",
+		Long: `Run the scenario in a link as castaway run does. Then compare the run with the hashes
+in the link, to find out whether it is the same as in the version that made the
+link. LINK is a URL, or its part from the number sign on. If it is "-", read it from
+the standard input.
+
+Exit status: 0 if all expectations, the verdict and the hashes agree, 1 if not, 2 for
+invalid input.`,
+		Example: "  castaway open \"$(castaway link examples/cas-counter.scenario)\"",
+		Args:    cli.ArgCount(1, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			l, err := parseLink(args[0], cmd.InOrStdin())
+			if err != nil {
+				return err
+			}
+			if text {
+				_, err = io.WriteString(cmd.OutOrStdout(), l.Scenario.String())
+				return cli.Failure(err)
+			}
+			return replay(l, cli.Buffered(cmd.OutOrStdout()), page)
+		},
+	}
+	cmd.Flags().BoolVar(&text, "text", false, "print the scenario instead of running it")
+	cmd.Flags().StringVar(&page, "report", "", "also write a page with diagrams of the run to this HTML `file`")
+	return cmd
+}
+
+// parseLink reads a link. Its errors fit on one line.
+func parseLink(text string, stdin io.Reader) (*link.Link, error) {
+	if text == "-" {
+		all, err := io.ReadAll(io.LimitReader(stdin, link.MaxText+1))
+		if err != nil {
+			return nil, cli.Failure(err)
+		}
+		text = string(all)
+	}
+	l, err := link.Parse(text)
+	var problem *scenario.Error
+	switch {
+	case errors.As(err, &problem):
+		return nil, cli.FileError("link", err)
+	case err != nil:
+		return nil, fmt.Errorf("link: %w", err)
+	}
+	return l, nil
+}
+
+// replay runs the scenario of a link.
+func replay(l *link.Link, out *cli.Output, page string) error {
+	marks := link.NewReplay(l)
+	r := &running{reporter: &replayed{story{out: out}, marks}, out: out, name: "link", page: page, looks: []func(*raftsim.World){marks.Look}}
+	if err := execute(l.Scenario, r); err != nil {
+		return err
+	}
+	if marks.Differs {
+		return cli.ErrCheckFailed
+	}
+	return nil
+}
+
+// replayed prints a run, and the result of comparing it with the link.
+type replayed struct {
+	story
+	marks *link.Replay
+}
+
+func (r *replayed) end(result *scenario.Result) error {
+	err := r.story.end(result)
+	_, again := fmt.Fprintf(r.out, "link: %s\n", r.marks.Words("castaway "+cli.Version()))
+	return errors.Join(err, again)
+}

@@ -1,0 +1,188 @@
+package run
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"pgregory.net/rapid"
+
+	checkcmd "github.com/castaway-kv/castaway/cmd/castaway/internal/check"
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/fuzz"
+	"github.com/castaway-kv/castaway/fuzz/generate"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/history"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/scenario/link"
+)
+
+// runScenario parses and runs a scenario.
+func runScenario(t rapid.TB, text string) (*scenario.Scenario, *scenario.Result) {
+	s, err := scenario.Parse(text)
+	if err != nil {
+		t.Fatalf("%v in\n%s", err, text)
+	}
+	r, err := scenario.Run(s, scenario.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s, r
+}
+
+// checkHistoryRoundTrip checks that the output of run --json contains exactly the run's operations,
+// and that castaway check reaches the run's verdict on them.
+func checkHistoryRoundTrip(t rapid.TB, r *scenario.Result, checkHistory func(input []byte) (int, string)) {
+	var file bytes.Buffer
+	if err := newJSONLines(&file).end(r); err != nil {
+		t.Fatal(err)
+	}
+	reader, err := history.NewReader(bytes.NewReader(file.Bytes()), history.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := cli.StatusBadInput // an empty history never passes
+	for _, op := range r.History {
+		if _, ok := op.Request.(kv.AlarmRequest); ok {
+			continue
+		}
+		want = cli.StatusOK
+		e, err := reader.Next()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, want := formatOperation(t, e.Operation), formatOperation(t, op); got != want {
+			t.Fatalf("wrote\n%s\nread\n%s", want, got)
+		}
+	}
+	if want == cli.StatusOK && r.Verdict.Answered == 0 {
+		want = cli.StatusUndecided // nor does one without a response
+	}
+	inFile := linearize.CheckRecord(&linearize.Record{History: r.History, Applied: r.World.AppliedLog()})
+	if r.Verdict.Result == linearize.Violation || linearize.FirstBroken(inFile) != nil {
+		want = cli.StatusFailed
+	}
+	if got, output := checkHistory(file.Bytes()); got != want {
+		t.Fatalf("the run is %s, but castaway check exits with %d:\n%s", r.VerdictWord(), got, output)
+	}
+}
+
+// formatOperation shows all fields of an operation except the client's number, without the history writer.
+func formatOperation(t rapid.TB, op linearize.Operation) string {
+	fields, err := json.Marshal([]any{op.Call, op.Return, op.Outcome, op.Request, op.Response, fmt.Sprint(op.Err)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.ReplaceAll(string(fields), "[]", "null")
+}
+
+// piped returns a function that runs castaway with an input, and returns its status and output.
+func piped(t *testing.T, args ...string) func([]byte) (int, string) {
+	return func(input []byte) (int, string) {
+		var out bytes.Buffer
+		status := cli.Execute(t.Context(), newRoot(), args, bytes.NewReader(input), &out, &out)
+		return status, out.String()
+	}
+}
+
+func TestRoundTripOfExamples(t *testing.T) {
+	for _, dir := range []string{"examples", "examples/bugs", "fuzz/regress"} {
+		files, err := filepath.Glob(filepath.Join("../../../..", dir, "*.scenario"))
+		if err != nil || len(files) == 0 {
+			t.Fatal(dir, err)
+		}
+		for _, name := range files {
+			t.Run(filepath.Base(name), func(t *testing.T) {
+				text, err := os.ReadFile(name)
+				if err != nil {
+					t.Fatal(err)
+				}
+				_, r := runScenario(t, string(text))
+				checkHistoryRoundTrip(t, r, piped(t, "check", "--quiet"))
+			})
+		}
+	}
+}
+
+// checkRoundTrips writes a case as a scenario, a link and a history, and reads each of them back.
+func checkRoundTrips(t rapid.TB, c *fuzz.Case, checkHistory func([]byte) (int, string)) {
+	config := c.Config
+	if bug, ok := bugs.Find(c.Bug); ok {
+		bug.Apply(&config)
+	}
+	w, err := raftsim.New(config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.RunUntil(c.Length)
+	text, err := c.Text()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, fromText := runScenario(t, text)
+	l, err := link.Parse((&link.Link{Scenario: s}).String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, fromLink := runScenario(t, l.Scenario.String())
+	for _, r := range []*scenario.Result{fromText, fromLink} {
+		if want := check.Run(w).Result; r.World.Hash() != w.Hash() || r.Judgement() != want {
+			t.Fatalf("%v with hash %x, but %v with %s from\n%s", want, w.Hash(), r.Judgement(), r.Hash(), text)
+		}
+	}
+	checkHistoryRoundTrip(t, fromText, checkHistory)
+}
+
+func TestRoundTripOfGeneratedRuns(t *testing.T) {
+	checkHistory := piped(t, "check", "--quiet")
+	rapid.Check(t, func(t *rapid.T) {
+		profile := rapid.SampledFrom(generate.Profiles).Draw(t, "profile")
+		c := generate.Case(&profile, generate.NewSource(rapid.Uint64().Draw(t, "seed")))
+		c.Bug = rapid.SampledFrom([]string{"", "quorum-miscounted", "local-leader-read"}).Draw(t, "bug")
+		c.Length = raftsim.Time(rapid.IntRange(500, 3000).Draw(t, "milliseconds")) * raftsim.Millisecond
+		c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(s raftsim.Scheduled) bool { return s.At > c.Length })
+		// The requests of the mixed workload, which has nested transactions, become lines of the scenario.
+		for _, request := range mixedRequests(t, c.Config.Seed) {
+			invoke := raftsim.Invoke{Client: c.Config.Clients[0].Name, Member: raftsim.TheLeader, Request: request}
+			c.Config.Schedule = append(c.Config.Schedule, raftsim.Scheduled{At: c.Length / 2, Action: invoke})
+		}
+		checkRoundTrips(t, &c, checkHistory)
+	})
+}
+
+func mixedRequests(t rapid.TB, seed uint64) (list []kv.Request) {
+	_, r := runScenario(t, fmt.Sprintf("castaway 1\nseed %d\nclient A mixed \"m\\xff\" requests 20\nrun 2s\n", seed))
+	for _, op := range r.History {
+		list = append(list, op.Request)
+	}
+	return list
+}
+
+func TestRoundTripOfDeepestTransaction(t *testing.T) {
+	var request kv.Request = kv.PutRequest{Key: "it's", Value: "\"\\\xff", PrevKV: true}
+	for range kv.MaxTxnOps {
+		request = kv.TxnRequest{Success: []kv.Request{request}}
+	}
+	c := fuzz.Case{Config: raftsim.Default(1), Length: 2 * raftsim.Second}
+	c.Config.Clients = []raftsim.Client{{Name: "A", Manual: true, Timeout: raftsim.Second}}
+	c.Config.Schedule = []raftsim.Scheduled{
+		{At: raftsim.Second, Action: raftsim.Invoke{Client: "A", Member: 1, Request: request}},
+	}
+	checkRoundTrips(t, &c, piped(t, "check", "--quiet"))
+}
+
+func newRoot() *cobra.Command {
+	root := &cobra.Command{Use: "castaway"}
+	root.AddCommand(checkcmd.Commands()...)
+	return root
+}

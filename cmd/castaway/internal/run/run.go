@@ -1,0 +1,127 @@
+package run
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/report"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/scenario/link"
+)
+
+// reporter prints a run while it continues.
+type reporter interface {
+	begin(*scenario.Scenario)
+	event(*raftsim.Event)
+	// end prints the result. It returns the first error of all output.
+	end(*scenario.Result) error
+}
+
+// Commands returns the subcommands that this package implements.
+func Commands() []*cobra.Command {
+	return []*cobra.Command{newRun(), newLink(), newOpen(), newDiff(), newFmt(), newGrade()}
+}
+
+func newRun() *cobra.Command {
+	var seed, page string
+	var asJSON bool
+	cmd := &cobra.Command{
+		Use:   "run FILE",
+		Short: "Run a scenario and judge it",
+		Long: `Run a scenario: a text file that describes a cluster, its clients and its faults
+(docs/reference/scenario.md). Print the important events, such as elections, faults and
+answers. Then print the results of the scenario's expectations, the verdict on the
+clients' answers, and the hash of all events. If FILE is "-", read the standard
+input.
+
+Exit status: 0 if all expectations and the verdict hold, 1 if not, 2 for invalid
+input. Errors begin with FILE:LINE:COLUMN.`,
+		Example: "  castaway run examples/cas-counter.scenario",
+		Args:    cli.ArgCount(1, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			s, err := cli.ReadScenario(args[0], cmd.InOrStdin())
+			if err != nil {
+				return err
+			}
+			if seed != "" {
+				n, err := strconv.ParseUint(seed, 10, 64)
+				if err != nil {
+					return fmt.Errorf("--seed: expected a number from 0 to 18446744073709551615, found %q", seed)
+				}
+				s = s.WithSeed(n)
+			}
+			out := cli.Buffered(cmd.OutOrStdout())
+			var r reporter = &story{out: out}
+			if asJSON {
+				r = newJSONLines(out)
+			}
+			return execute(s, &running{reporter: r, out: out, name: args[0], page: page})
+		},
+	}
+	cmd.Flags().StringVar(&seed, "seed", "", "replace the scenario's seed by this `number`")
+	cmd.Flags().StringVar(&page, "report", "", "also write a page with diagrams of the run to this HTML `file`")
+	cmd.Flags().BoolVar(&asJSON, "json", false, "print all events and the history as JSON lines")
+	return cmd
+}
+
+// running is a run that is printed while it continues. At the end it also writes a page, if
+// one was requested.
+type running struct {
+	reporter
+	out *cli.Output
+	// name of the scenario's file, and page the name of the page's file or "".
+	name, page string
+	// looks are called after every event.
+	looks []func(*raftsim.World)
+}
+
+func execute(s *scenario.Scenario, r *running) error {
+	r.begin(s)
+	recorder, marker := report.New(), link.NewMarker(s)
+	if r.page != "" {
+		r.looks = append(r.looks, recorder.Look, marker.Look)
+	}
+	options := scenario.Options{Observe: r.event, Look: func(w *raftsim.World) {
+		for _, look := range r.looks {
+			look(w)
+		}
+	}}
+	result, err := scenario.Run(s, options)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(r.end(result), r.out.Flush()); err != nil {
+		return cli.Failure(err)
+	}
+	if r.page != "" {
+		if err := r.draw(recorder, marker.Marks, s, result); err != nil {
+			return cli.Failure(err)
+		}
+	}
+	if !result.OK() {
+		return cli.ErrCheckFailed
+	}
+	return nil
+}
+
+// draw writes the page.
+func (r *running) draw(recorder *report.Recorder, marks []link.Mark, s *scenario.Scenario, result *scenario.Result) error {
+	about := report.Page{Title: filepath.Base(cli.DisplayName(r.name)), Engine: cli.Version()}
+	const most = 4000 // a longer link would clutter the page
+	again := &link.Link{Scenario: s, Engine: cli.Version(), Marks: marks}
+	if text := again.String(); len(text) <= most {
+		about.Again = append(about.Again, "castaway open '"+text+"'")
+	}
+	var html bytes.Buffer
+	if err := recorder.HTML(&html, about, s, result); err != nil {
+		return err
+	}
+	return cli.WriteFile(r.page, html.Bytes(), 0o666)
+}

@@ -1,0 +1,170 @@
+package serve
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/pflag"
+	"go.yaml.in/yaml/v2"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/server"
+)
+
+// serveOptions are the flags of `castaway serve`.
+type serveOptions struct {
+	version, memory, noSync, profile, v2   bool
+	name, dataDir, configFile              string
+	listenClient, advertiseClient, metrics []string
+	cors                                   []string
+	initialCluster                         string
+	quota                                  int64
+	requestBytes, txnOps                   int
+	compactionMode, compactionRetention    string
+	progressInterval                       time.Duration
+	record                                 string
+	logLevel, logFormat                    string
+	certificates
+
+	// What complete makes of them.
+	clientURLs, metricsURLs []*url.URL
+	compaction              server.Compaction
+}
+
+func (o *serveOptions) addTo(f *pflag.FlagSet) {
+	f.BoolVar(&o.version, "version", false, "print the version of etcd whose API is served, and exit")
+	f.BoolVar(&o.memory, "memory", false, "keep nothing: when the server stops, its data is gone")
+	f.StringVar(&o.name, "name", "default", "`name` of the member")
+	f.StringVar(&o.dataDir, "data-dir", "", "`directory` of the data (default NAME.castaway)")
+	f.StringVar(&o.configFile, "config-file", "", "YAML `file` with the other flags")
+	f.StringSliceVar(&o.listenClient, "listen-client-urls", []string{"http://127.0.0.1:2379"}, "`URLs` to serve clients at: http, https, unix or unixs")
+	f.StringSliceVar(&o.advertiseClient, "advertise-client-urls", nil, "`URLs` that clients are told (default --listen-client-urls)")
+	f.StringSliceVar(&o.metrics, "listen-metrics-urls", nil, "more `URLs` to serve /metrics and the health checks at")
+	f.StringSliceVar(&o.cors, "cors", []string{"*"}, "`origins` whose pages may use the server in a browser; * means all")
+	f.StringVar(&o.initialCluster, "initial-cluster", "", "accepted with one `member`")
+	f.Int64Var(&o.quota, "quota-backend-bytes", 0, "largest size of the store in `bytes`; 0 means 2 GiB, less than 0 no limit")
+	f.IntVar(&o.requestBytes, "max-request-bytes", kv.MaxRequestBytes, "largest request in `bytes`")
+	f.IntVar(&o.txnOps, "max-txn-ops", kv.MaxTxnOps, "largest `number` of operations in a transaction")
+	f.StringVar(&o.compactionMode, "auto-compaction-mode", "periodic", "`periodic` or revision")
+	f.StringVar(&o.compactionRetention, "auto-compaction-retention", "0", "how `much` history to keep: 1h, 30m, or a number of hours or revisions; 0 means all")
+	f.DurationVar(&o.progressInterval, "watch-progress-notify-interval", 10*time.Minute, "how `often` idle watchers are told that nothing has happened")
+	f.StringVar(&o.record, "record", "", "write all requests and answers to this `file`, which castaway check reads")
+	f.StringVar(&o.logLevel, "log-level", "info", "`debug`, info, warn or error")
+	f.StringVar(&o.logFormat, "log-format", "json", "`json` or console")
+	f.BoolVar(&o.noSync, "unsafe-no-fsync", false, "don't wait for the disk: a power failure loses acknowledged writes")
+	f.BoolVar(&o.profile, "enable-pprof", false, "serve profiles at /debug/pprof/")
+	f.BoolVar(&o.v2, "enable-v2", false, "serve etcd's old v2 API too, on the same keys")
+	o.certificates.addTo(f)
+	addIgnored(f)
+}
+
+// complete reads the configuration file and the environment, and checks what they and the flags say. As with etcd, a
+// flag comes before the environment, and a file replaces both.
+func (o *serveOptions) complete(f *pflag.FlagSet) (err error) {
+	if err := setFromEnvironment(f); err != nil {
+		return err
+	}
+	if o.configFile != "" {
+		if err := setFromFile(f, o.configFile); err != nil {
+			return err
+		}
+	}
+	if strings.Count(o.initialCluster, "=") > 1 {
+		return errors.New("--initial-cluster names several members: castaway serves a cluster of one")
+	}
+	if o.clientURLs, err = parseURLs("listen-client-urls", o.listenClient); err != nil {
+		return err
+	}
+	if o.metricsURLs, err = parseURLs("listen-metrics-urls", o.metrics); err != nil {
+		return err
+	}
+	if _, err = parseURLs("advertise-client-urls", o.advertiseClient); err != nil {
+		return err
+	}
+	if o.dataDir == "" {
+		o.dataDir = o.name + ".castaway"
+	}
+	if o.quota == 0 {
+		o.quota = machine.DefaultQuota
+	}
+	if o.requestBytes < 1 || o.txnOps < 1 {
+		return errors.New("--max-request-bytes and --max-txn-ops must be at least 1")
+	}
+	if o.progressInterval <= 0 {
+		return errors.New("--watch-progress-notify-interval must be more than 0")
+	}
+	o.compaction, err = server.ParseCompaction(o.compactionMode, o.compactionRetention)
+	return err
+}
+
+// setFromEnvironment sets the flags that the command line leaves out: ETCD_DATA_DIR is --data-dir.
+func setFromEnvironment(f *pflag.FlagSet) (err error) {
+	f.VisitAll(func(flag *pflag.Flag) {
+		name := "ETCD_" + strings.ToUpper(strings.ReplaceAll(flag.Name, "-", "_"))
+		value := os.Getenv(name)
+		if flag.Changed || value == "" || err != nil {
+			return
+		}
+		if wrong := f.Set(flag.Name, value); wrong != nil {
+			err = fmt.Errorf("%s=%s: %w", name, value, wrong)
+		}
+	})
+	return err
+}
+
+// setFromFile sets flags from a file in etcd's format: names and values in YAML.
+func setFromFile(f *pflag.FlagSet, name string) error {
+	data, err := os.ReadFile(name)
+	if err != nil {
+		return err
+	}
+	var values map[string]any
+	if err := yaml.Unmarshal(data, &values); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	for key, value := range values {
+		flag := f.Lookup(key)
+		if flag == nil {
+			return fmt.Errorf("%s: castaway has no setting %q", name, key)
+		}
+		if n, isInt := value.(int); isInt && flag.Value.Type() == "duration" {
+			value = time.Duration(n) // etcd's files have nanoseconds
+		}
+		if err := f.Set(key, fmt.Sprint(value)); err != nil {
+			return fmt.Errorf("%s: %s: %w", name, key, err)
+		}
+	}
+	return nil
+}
+
+func parseURLs(flag string, texts []string) (urls []*url.URL, err error) {
+	for _, text := range texts {
+		u, err := url.Parse(text)
+		if err != nil || !slices.Contains([]string{"http", "https", "unix", "unixs"}, u.Scheme) || u.Host+u.Path == "" {
+			return nil, fmt.Errorf("--%s: %q is not a URL such as http://127.0.0.1:2379 or unix://castaway.sock", flag, text)
+		}
+		urls = append(urls, u)
+	}
+	return urls, nil
+}
+
+// newLog returns the log of the server.
+func newLog(w io.Writer, level, format string) *slog.Logger {
+	var least slog.Level
+	if err := least.UnmarshalText([]byte(level)); err != nil {
+		least = slog.LevelInfo
+	}
+	options := &slog.HandlerOptions{Level: least}
+	if format == "console" {
+		return slog.New(slog.NewTextHandler(w, options))
+	}
+	return slog.New(slog.NewJSONHandler(w, options))
+}

@@ -1,0 +1,84 @@
+package serve
+
+import (
+	"fmt"
+	"log/slog"
+	"slices"
+
+	"github.com/spf13/pflag"
+)
+
+// ignored are flags of etcd that are accepted without effect, by the reason for it. Flags that protect clients are not among
+// them: a user who sets one must hear that castaway lacks it.
+var ignored = []struct {
+	why             string
+	values, toggles []string
+}{
+	{
+		why: "a single member has no peers",
+		values: []string{
+			"initial-advertise-peer-urls", "listen-peer-urls", "initial-cluster-state", "initial-cluster-token", "max-learners",
+			"peer-cert-file", "peer-key-file", "peer-client-cert-file", "peer-client-key-file", "peer-trusted-ca-file",
+			"peer-cert-allowed-cn", "peer-cert-allowed-hostname", "peer-crl-file", "raft-read-timeout", "raft-write-timeout",
+			"snapshot-catchup-entries", "corrupt-check-time", "compact-hash-check-time", "downgrade-check-time",
+		},
+		toggles: []string{"strict-reconfig-check", "peer-client-cert-auth", "peer-auto-tls", "peer-skip-client-san-verification"},
+	},
+	{
+		why:     "a single member always leads",
+		values:  []string{"heartbeat-interval", "election-timeout"},
+		toggles: []string{"pre-vote", "initial-election-tick-advance"},
+	},
+	{
+		why:    "the size of the log decides when a snapshot is written",
+		values: []string{"snapshot-count"},
+	},
+	{
+		why:    "files are removed as soon as a newer snapshot replaces them",
+		values: []string{"max-snapshots", "max-wals"},
+	},
+	{
+		why:    "the store is in memory",
+		values: []string{"backend-batch-interval", "backend-batch-limit", "backend-bbolt-freelist-type", "bootstrap-defrag-threshold-megabytes"},
+	},
+	{
+		why:    "a compaction is a single step",
+		values: []string{"compaction-batch-limit", "compaction-sleep-interval"},
+	},
+	{
+		why:    "the log goes to standard error",
+		values: []string{"logger", "log-outputs"},
+	},
+	{
+		why:    "the metrics are always etcd's basic ones",
+		values: []string{"metrics"},
+	},
+	{
+		why:     "the gateway is always served",
+		toggles: []string{"enable-grpc-gateway"},
+	},
+}
+
+func addIgnored(f *pflag.FlagSet) {
+	for _, group := range ignored {
+		for _, name := range group.values {
+			f.String(name, "", "no effect: "+group.why)
+			_ = f.MarkHidden(name) // it exists
+		}
+		for _, name := range group.toggles {
+			f.Bool(name, false, "no effect: "+group.why)
+			_ = f.MarkHidden(name) // it exists
+		}
+	}
+}
+
+// warnOfIgnored logs a warning for each flag that was set and has no effect.
+func warnOfIgnored(f *pflag.FlagSet, log *slog.Logger) {
+	for _, group := range ignored {
+		for _, name := range slices.Concat(group.values, group.toggles) {
+			if f.Changed(name) {
+				log.Warn(fmt.Sprintf("--%s has no effect: %s", name, group.why))
+			}
+		}
+	}
+}

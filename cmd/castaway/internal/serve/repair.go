@@ -1,0 +1,98 @@
+package serve
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/server"
+)
+
+func newRepair() *cobra.Command {
+	var yes bool
+	var backup string
+	cmd := &cobra.Command{
+		Use:   "repair DIR",
+		Short: "Repair the damaged data directory of a server that is stopped",
+		Long: `Bring a data directory that castaway serve refuses to a state with which it starts:
+that of the last moment up to which nothing is missing. What would be lost is said
+before, and nothing is changed without consent. A copy of the directory is kept.
+
+Exit status: 0 if the directory is whole now, 1 if not.`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := repair(args[0], backup, yes, cmd.InOrStdin(), cmd.OutOrStdout()); err != nil {
+				return cli.Failure(fmt.Errorf("castaway repair: %w", err))
+			}
+			return nil
+		},
+	}
+	cmd.Flags().StringVar(&backup, "backup", "", "keep the copy in this new `directory` (default: DIR.damaged-1)")
+	cmd.Flags().BoolVar(&yes, "yes", false, "consent without being asked")
+	return cmd
+}
+
+func repair(dir, backup string, yes bool, in io.Reader, out io.Writer) (err error) {
+	r, err := server.PlanRepair(dir)
+	if err != nil {
+		return err
+	}
+	if r == nil {
+		_, err := fmt.Fprintf(out, "%s is whole: there is nothing to repair\n", dir)
+		return err
+	}
+	defer func() { err = errors.Join(err, r.Close()) }()
+	r.Backup = cmp.Or(backup, r.Backup)
+	lost := "Later writes are lost, if there were any."
+	if r.Last > 0 {
+		lost = fmt.Sprintf("Later writes are lost: the entries %d to %d of the log, and others if there were any.", r.First, r.Last)
+	}
+	if _, err := fmt.Fprintf(out, "%s is damaged: %s.\nIt can go back to revision %d, with %d keys. %s\nThe directory as it is now will be kept in %s.\n",
+		dir, r.Damage.Detail, r.Revision, r.Keys, lost, r.Backup); err != nil {
+		return err
+	}
+	if !yes {
+		if _, err := fmt.Fprintln(out, `To repair it, type "yes":`); err != nil {
+			return err
+		}
+		if answer, _ := bufio.NewReader(in).ReadString('\n'); strings.TrimSpace(answer) != "yes" {
+			return errors.New("there was no consent, and nothing was changed")
+		}
+	}
+	if err := r.Apply(); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(out, "%s is repaired\nRevisions after %d will be used again: restart clients that watch, or that remember what they have read.\n", dir, r.Revision)
+	return err
+}
+
+func newVerify() *cobra.Command {
+	return &cobra.Command{
+		Use:   "verify DIR",
+		Short: "Check the data directory of a server that is stopped",
+		Long: `Read a data directory of castaway serve as a start would, and say what it holds,
+or what is damaged and where. Nothing is changed.
+
+Exit status: 0 if everything that was acknowledged can be read, 1 if not.`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			r, err := server.Verify(args[0])
+			if err != nil {
+				return cli.Failure(fmt.Errorf("castaway verify: %w", err))
+			}
+			text := fmt.Sprintf("%s: whole: %d keys at revision %d; %d entries of the log up to index %d, %d bytes",
+				args[0], r.Keys, r.Revision, r.Entries, r.Last.Index, r.Bytes)
+			if r.Torn > 0 {
+				text += fmt.Sprintf(", the last %d of them left by a crash", r.Torn)
+			}
+			_, err = fmt.Fprintln(cmd.OutOrStdout(), text)
+			return err
+		},
+	}
+}

@@ -1,0 +1,98 @@
+package serve
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/etcddb"
+)
+
+// restoreOptions are the flags of castaway restore.
+type restoreOptions struct {
+	etcddb.Options
+	dataDir string
+	bump    uint64
+}
+
+// maxBump keeps revisions far from an overflow.
+const maxBump = 1_000_000_000_000_000
+
+func newRestore() *cobra.Command {
+	var o restoreOptions
+	cmd := &cobra.Command{
+		Use:   "restore FILE",
+		Short: "Make a data directory from a snapshot of etcd or of castaway serve",
+		Long: `Make a data directory for castaway serve from a file that etcdctl snapshot save has
+written. Keys, revisions, leases and the history since the last compaction are kept.
+The directory must be empty or not exist.
+
+Exit status: 0 if the directory is ready, 1 if it can't be written, 2 for bad input.`,
+		Example: "  etcdctl snapshot save backup.db\n  castaway restore backup.db\n  castaway serve",
+		Args:    cli.ArgCount(1, 1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := o.restore(args[0], cmd.OutOrStdout()); err != nil {
+				return fmt.Errorf("castaway restore: %w", err)
+			}
+			return nil
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&o.dataDir, "data-dir", cmp.Or(os.Getenv("ETCD_DATA_DIR"), "default.castaway"), "`directory` to make; also ETCD_DATA_DIR")
+	f.BoolVar(&o.DropAuth, "drop-auth", false, "accept a snapshot with authentication: every client can then read and change its data")
+	f.BoolVar(&o.NoChecksum, "skip-hash-check", false, "accept a file without a checksum, such as member/snap/db of an etcd that is stopped")
+	f.Uint64Var(&o.bump, "bump-revision", 0, "raise the revision by this `number` and compact, so that clients that have seen later writes read again")
+	return cmd
+}
+
+func (o *restoreOptions) restore(file string, out io.Writer) error {
+	if o.bump > maxBump {
+		return fmt.Errorf("--bump-revision: expected at most %d, found %d", uint64(maxBump), o.bump)
+	}
+	if o.dataDir == "" {
+		return errors.New("--data-dir: expected the name of a directory")
+	}
+	state, err := etcddb.Load(file, o.Options)
+	if err != nil {
+		return adviseOnSnapshot(file, err)
+	}
+	if err := server.Restore(o.dataDir, state, kv.Revision(o.bump)); errors.Is(err, server.ErrNotEmpty) {
+		return fmt.Errorf("%w; choose another one with --data-dir", err)
+	} else if err != nil {
+		return cli.Failure(err)
+	}
+	store, quota := state.Store(), ""
+	if state.Size() > machine.DefaultQuota/2 {
+		quota = fmt.Sprint(" --quota-backend-bytes ", 2*state.Size())
+	}
+	_, err = fmt.Fprintf(out, "restored revision %d, with the history from revision %d on; keys: %d, leases: %d\nTo serve it: castaway serve --data-dir %s%s\n",
+		store.Revision(), max(1, store.Compacted()), store.Len(), state.Leases().Len(), o.dataDir, quota)
+	return err
+}
+
+// adviseOnSnapshot adds the file and the next step to an error of etcddb.Load.
+func adviseOnSnapshot(file string, err error) error {
+	advice := "etcdctl make-mirror copies the keys without a file"
+	switch {
+	case errors.As(err, new(*fs.PathError)):
+		return err
+	case errors.Is(err, etcddb.ErrAuth):
+		advice = "castaway has none, and would serve the data to every client; --drop-auth accepts that"
+	case errors.Is(err, etcddb.ErrNoChecksum):
+		advice = "if it is incomplete, save it again; if it comes from etcd's data directory, add --skip-hash-check"
+	case errors.Is(err, etcddb.ErrInconsistent):
+		advice = "if etcd still serves, compact it at its current revision, and save it again"
+	case errors.Is(err, etcddb.ErrNotSnapshot), errors.Is(err, etcddb.ErrDamaged), errors.Is(err, etcddb.ErrInUse):
+		advice = "make a snapshot with etcdctl snapshot save"
+	}
+	return fmt.Errorf("%s: %w: %s", file, err, advice)
+}

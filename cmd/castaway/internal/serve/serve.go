@@ -1,0 +1,251 @@
+package serve
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/coreos/go-systemd/v22/daemon"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/spf13/cobra"
+
+	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/server"
+	"github.com/castaway-kv/castaway/server/api"
+	"github.com/castaway-kv/castaway/server/apiv2"
+)
+
+// Commands returns the subcommands that this package implements.
+func Commands() []*cobra.Command {
+	return []*cobra.Command{newServe(), newVerify(), newRepair(), newRestore()}
+}
+
+func newServe() *cobra.Command {
+	var o serveOptions
+	cmd := &cobra.Command{
+		Use:   "serve",
+		Short: "Serve etcd's API as a durable cluster of one member",
+		Long: `Serve etcd's API: etcdctl, clientv3 and everything else that is made for etcd can
+be pointed here. It is a cluster of one member, which keeps its data in --data-dir.
+
+The flags are those of etcd; each can also be set by the environment variable
+that etcd has for it (--data-dir by ETCD_DATA_DIR), or in a --config-file.
+
+Exit status: 0 after SIGINT or SIGTERM, 1 if it can't serve, 2 for bad input.`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if o.version {
+				_, err := fmt.Fprintf(cmd.OutOrStdout(), "etcd Version: %s\nGit SHA: castaway\nGo Version: %s\nGo OS/Arch: %s/%s\n",
+					api.Version, runtime.Version(), runtime.GOOS, runtime.GOARCH)
+				return err
+			}
+			if err := o.complete(cmd.Flags()); err != nil {
+				return fmt.Errorf("castaway serve: %w", err)
+			}
+			cli.SetGracefulShutdown(true)
+			log := newLog(cmd.ErrOrStderr(), o.logLevel, o.logFormat)
+			warnOfIgnored(cmd.Flags(), log)
+			if err := o.serve(cmd.Context(), log); err != nil {
+				return cli.Failure(fmt.Errorf("castaway serve: %w", err))
+			}
+			return nil
+		},
+	}
+	o.addTo(cmd.Flags())
+	return cmd
+}
+
+// serve opens the node and serves it until the context ends.
+func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
+	if err := o.checkDir(); err != nil {
+		return err
+	}
+	secure, err := o.tls()
+	if err != nil {
+		return err
+	}
+	listeners, err := listenAll(ctx, o.clientURLs)
+	if err != nil {
+		return err
+	}
+	pages, err := listenAll(ctx, o.metricsURLs)
+	if err != nil {
+		return err
+	}
+	syncs := api.NewSyncHistogram()
+	config := o.nodeConfig(syncs.Observe)
+	prepareHeap(config.Dir)
+	node, err := server.Open(config)
+	if err != nil {
+		return err
+	}
+	backend, endRecord, err := o.recorded(node, log)
+	if err != nil {
+		return errors.Join(err, node.Close())
+	}
+	defer endRecord()
+	urls := o.advertiseClient
+	if urls == nil {
+		urls = addresses(listeners)
+	}
+	v2, runV2 := o.newV2(backend, urls, log)
+	s, err := api.New(backend, api.Config{
+		Name: o.name, ClientURLs: urls, Quota: o.quota, RequestBytes: o.requestBytes, ProgressInterval: o.progressInterval,
+		Metrics: []prometheus.Collector{syncs}, Origins: o.cors, Profile: o.profile, V2: v2,
+	})
+	if err != nil {
+		return errors.Join(err, node.Close())
+	}
+	var serving sync.WaitGroup
+	failed := make(chan error, len(listeners)+len(pages))
+	for _, l := range listeners {
+		serving.Go(func() { failed <- s.Serve(l.Listener, l.secured(secure)) })
+	}
+	for _, l := range pages {
+		serving.Go(func() { failed <- s.ServeStatus(l.Listener) })
+	}
+	background, stopBackground := context.WithCancel(ctx)
+	defer stopBackground()
+	serving.Go(func() { o.compaction.Run(background, backend, log) })
+	serving.Go(func() { boundGarbage(background) })
+	serving.Go(func() { runV2(background) })
+
+	log.Info("ready to serve client requests", "listen-client-urls", strings.Join(addresses(listeners), ","), "data-dir", config.Dir)
+	_, _ = daemon.SdNotify(false, daemon.SdNotifyReady) // nobody is told without systemd
+	select {
+	case <-ctx.Done():
+		log.Info("stopping")
+		err = nil
+	case <-node.Stopped(): // Close says why
+	case err = <-failed:
+	}
+	stopBackground()
+	err = errors.Join(err, s.Stop())
+	for _, l := range listeners {
+		_ = l.Close() // Serve may have closed it
+	}
+	serving.Wait()
+	return errors.Join(err, node.Close())
+}
+
+func (o *serveOptions) nodeConfig(synced func(seconds float64)) server.Config {
+	limits := server.Limits{Limits: kv.Limits{TxnOps: o.txnOps, RequestBytes: o.requestBytes}, Quota: o.quota}
+	c := server.Config{Dir: o.dataDir, NoSync: o.noSync || o.memory, Limits: limits, OnSync: synced}
+	if o.memory {
+		c.Dir = ""
+	}
+	if o.v2 {
+		c.ElectionTimeout = time.Second / 2 // v2 needs leases of one second
+	}
+	return c
+}
+
+// newV2 returns the v2 API and its work in the background. Without --enable-v2, the API is nil.
+func (o *serveOptions) newV2(b server.Backend, urls []string, log *slog.Logger) (http.Handler, func(context.Context)) {
+	if !o.v2 {
+		return nil, func(context.Context) {}
+	}
+	if o.compaction == (server.Compaction{}) {
+		log.Warn("clients of v2 never compact, so the history grows until the quota is used up: set --auto-compaction-retention")
+	}
+	h := apiv2.New(b, o.name, urls)
+	return h, h.Run
+}
+
+// recorded returns a node with a recorder in front of it, if --record names a file, and a function that closes that.
+func (o *serveOptions) recorded(node *server.Node, log *slog.Logger) (server.Backend, func(), error) {
+	if o.record == "" {
+		return node, func() {}, nil
+	}
+	r, err := server.NewRecorder(node, o.record, func(err error) {
+		log.Error("requests are no longer recorded: the history ends here", "file", o.record, "error", err)
+	})
+	if err != nil {
+		return nil, nil, fmt.Errorf("--record: %w", err)
+	}
+	return r, func() { _ = r.Close() }, nil
+}
+
+// checkDir refuses a data directory of etcd.
+func (o *serveOptions) checkDir() error {
+	if _, err := os.Stat(filepath.Join(o.dataDir, "member")); errors.Is(err, fs.ErrNotExist) || o.memory {
+		return nil
+	}
+	return fmt.Errorf("%s is a data directory of etcd: nothing was changed; give castaway another one with --data-dir; "+
+		"castaway restore takes over etcd's data", o.dataDir)
+}
+
+// listener listens at a URL.
+type listener struct {
+	net.Listener
+	url *url.URL
+}
+
+// secured returns the TLS configuration for the listener, nil if its URL asks for none.
+func (l *listener) secured(c *tls.Config) *tls.Config {
+	if l.url.Scheme == "https" || l.url.Scheme == "unixs" {
+		return c
+	}
+	return nil
+}
+
+// listenAll listens at every URL, or at none.
+func listenAll(ctx context.Context, urls []*url.URL) (all []listener, err error) {
+	var config net.ListenConfig
+	for _, u := range urls {
+		network, address := "tcp", u.Host
+		if strings.HasPrefix(u.Scheme, "unix") {
+			network, address = "unix", u.Host+u.Path
+			removeStaleSocket(ctx, address)
+		}
+		l, err := config.Listen(ctx, network, address)
+		if err != nil {
+			for _, other := range all {
+				_ = other.Close() // the first error counts
+			}
+			return nil, fmt.Errorf("can't listen at %v: %w; choose another address with --listen-client-urls", u, err)
+		}
+		all = append(all, listener{l, u})
+	}
+	return all, nil
+}
+
+// removeStaleSocket removes a socket that a killed server has left behind. Other files and sockets in use stay.
+func removeStaleSocket(ctx context.Context, path string) {
+	if info, err := os.Lstat(path); err != nil || info.Mode().Type() != fs.ModeSocket {
+		return
+	}
+	var dialer net.Dialer
+	if c, err := dialer.DialContext(ctx, "unix", path); err == nil {
+		_ = c.Close() // nothing was sent
+	} else if errors.Is(err, syscall.ECONNREFUSED) {
+		_ = os.Remove(path) // otherwise listening fails
+	}
+}
+
+// addresses are the URLs of listeners, with the ports that they have got.
+func addresses(all []listener) (list []string) {
+	for _, l := range all {
+		u := *l.url
+		if l.Addr().Network() == "tcp" {
+			_, port, _ := net.SplitHostPort(l.Addr().String()) // it has one
+			u.Host = net.JoinHostPort(u.Hostname(), port)
+		}
+		list = append(list, u.String())
+	}
+	return list
+}
