@@ -1,6 +1,7 @@
 package rafttest
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -117,6 +118,7 @@ func (c *cluster) answeredClient(k *client, o *clients.Operation) {
 	default:
 		k.seen[o.Key] = o.Answer.Version
 	}
+	c.story.hash.String(fmt.Sprint(o.Client, o.Key, o.Value, o.Answer.Value, o.Answer.Version, o.Answer.Refused))
 	c.record(trace.Event{Kind: trace.Answered, Member: o.Member, Peer: -1, Text: sentence("has answered client %s: %v: %s", clients.Name(o.Client), o, o.Result())})
 	if c.calm.since == 0 || k.last <= len(keys) {
 		return

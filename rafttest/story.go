@@ -33,7 +33,12 @@ type told struct {
 func (c *cluster) record(e trace.Event) {
 	e.At = c.now()
 	c.story.hash.Word(uint64(e.At)) //nolint:gosec // it is not negative
-	c.story.hash.String(e.Text)
+	// Text is not hashed, so that rewording it changes no hash.
+	c.story.hash.String(string(e.Kind))
+	c.story.hash.String(e.Command)
+	for _, n := range [...]int{e.Member, e.Peer, e.RPC, e.Term, e.Index} {
+		c.story.hash.Word(uint64(n)) //nolint:gosec // only the bits matter
+	}
 	c.story.tell(told{Event: e})
 }
 

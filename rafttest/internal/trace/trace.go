@@ -25,7 +25,7 @@ type Run struct {
 	Finding *Finding
 }
 
-// Kind is the kind of an event.
+// Kind is the kind of an event. Its values are identifiers that are part of a run's hash.
 type Kind string
 
 // Events of messages. An RPC is a request and its reply: two messages with the same number.
@@ -58,8 +58,8 @@ const (
 // Events of a key-value service, at one of its members.
 const (
 	// Asked and Answered: a client asks a member, and has its answer.
-	Asked    Kind = "asked"
-	Answered Kind = "answered"
+	Asked    Kind = "client request"
+	Answered Kind = "client response"
 )
 
 // Other events.
@@ -68,9 +68,9 @@ const (
 	FaultBegan Kind = "fault began"
 	FaultEnded Kind = "fault ended"
 	// Calm: all faults have ended; from now on, the cluster must make progress.
-	Calm Kind = "calm"
+	Calm Kind = "all faults ended"
 	// Broke is the last event of a run with a finding.
-	Broke Kind = "broke"
+	Broke Kind = "violation"
 )
 
 // Event is something that happened.
