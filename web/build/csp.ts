@@ -1,8 +1,7 @@
 import { createHash } from "node:crypto";
 import type { Plugin } from "vite";
 
-// The page runs no script and no style that is not its own, and talks to no
-// other host.
+// The playground loads only its own scripts and styles, and connects to no other host.
 const policy = (scripts: string[], styles: string[]) =>
   [
     "default-src 'none'",
@@ -17,7 +16,7 @@ const policy = (scripts: string[], styles: string[]) =>
     "trusted-types castaway engine",
   ].join("; ");
 
-/** The hashes of the parts of a page that stand between two tags. */
+/** Returns the CSP hashes of a page's inline scripts or styles. */
 function hashes(html: string, tag: "script" | "style"): string[] {
   return [...html.matchAll(new RegExp(`<${tag}>([^]*?)</${tag}>`, "g"))].map(
     ([, code = ""]) => `'sha256-${createHash("sha256").update(code).digest("base64")}'`,
@@ -33,7 +32,7 @@ export function contentSecurityPolicy(): Plugin {
       order: "post",
       handler: (html) => {
         const content = policy(hashes(html, "script"), hashes(html, "style"));
-        // The declaration of the page's characters must come first.
+        // The charset declaration must come first.
         const first = '<meta charset="utf-8" />';
         if (!html.includes(first)) throw new Error(`a page has no ${first}`);
         return html.replace(

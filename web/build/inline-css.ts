@@ -1,6 +1,6 @@
 import type { Plugin } from "vite";
 
-/** Puts the front page's style into its HTML, so that the first picture needs nothing else. */
+/** Inlines the front page's CSS, so that the first paint needs no further request. */
 export function styleInside(): Plugin {
   return {
     name: "style-inside",

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { Plugin } from "vite";
 
-/** Tells the service worker what to keep, and makes its version of the contents. */
+/** Injects the list of files to cache, and a hash of their contents, into the service worker. */
 export function precache(): Plugin {
   return {
     name: "precache",
@@ -13,7 +13,7 @@ export function precache(): Plugin {
       const names = Object.keys(bundle).sort();
       const pages = names.filter((f) => f.endsWith(".html"));
       const files = names.filter((f) => f !== "sw.js" && !pages.includes(f));
-      // The names of the files are made of their contents already.
+      // Asset names already contain a content hash.
       const contents = createHash("sha256").update(files.join());
       for (const name of pages) {
         const page = bundle[name];

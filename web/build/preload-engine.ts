@@ -17,7 +17,7 @@ export function startEngineEarly(): Plugin {
           names.find((name) => name.startsWith(`assets/${part}`)),
         );
         if (!worker || !wasm) throw new Error("the build has no engine");
-        // Behind what is to be seen, so that it does not wait.
+        // At the end of the body, so that it does not delay the first paint.
         return html.replace("</body>", () => `  <script>${script(worker, wasm)}</script>\n  </body>`);
       },
     },

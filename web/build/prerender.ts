@@ -1,7 +1,7 @@
 import type { Plugin } from "vite";
 import { prerenderer } from "./subpages.ts";
 
-/** Puts the still front page into index.html. */
+/** Prerenders the front page into index.html. */
 export function prerendered(): Plugin {
   return {
     name: "prerendered",

@@ -1,17 +1,17 @@
 import { createServer, type Plugin } from "vite";
 
-/** What the page of a bug's story or of a lesson begins with, and what previews of links to it show. */
+/** The prerendered content and link preview metadata of a bug or lesson. */
 export interface PartHead {
-  /** The page of which it is a part: bugs or lessons. */
+  /** The parent page: bugs or lessons. */
   page: string;
   name: string;
   title: string;
   description: string;
-  /** The page's contents before the engine is there. */
+  /** The content to show until the engine has loaded. */
   html: string;
 }
 
-/** Loads the functions that draw pages without a browser. */
+/** Loads the functions that render pages without a browser. */
 export async function prerenderer(): Promise<{ prerender: () => string; parts: () => PartHead[] }> {
   const server = await createServer({
     configFile: false,
@@ -26,7 +26,7 @@ export async function prerenderer(): Promise<{ prerender: () => string; parts: (
   }
 }
 
-/** Writes a page for each bug and each lesson, so that links to it have a preview: whoever makes one runs no scripts. */
+/** Emits a page for each bug and lesson, because the crawlers that generate link previews run no scripts. */
 export function partPages(): Plugin {
   return {
     name: "part-pages",
@@ -44,10 +44,10 @@ export function partPages(): Plugin {
   };
 }
 
-/** Makes the page of a bug or a lesson from that of all of them. */
+/** Derives the HTML of a subpage from its parent page. */
 function partPage(whole: string, { name, title, description, html }: PartHead): string {
   const replace = (page: string, [from, to]: [RegExp, string]) => {
-    if (!from.test(page)) throw new Error(`the page of all has nothing like ${from}`);
+    if (!from.test(page)) throw new Error(`the parent page does not match ${from}`);
     return page.replace(from, () => to);
   };
   const changes: [RegExp, string][] = [

@@ -1,5 +1,5 @@
-// The service worker: after the first visit, the page works without a network.
-// The build fills in the list of files and a version that is computed from their contents.
+// The service worker, which makes the playground work offline after the first visit. The build fills in the
+// list of files and a hash of their contents.
 
 /** The part of a service worker's global scope that this file uses. */
 interface WorkerScope {
@@ -29,7 +29,7 @@ const { version, files, pages } = __PRECACHE__;
 const family = `castaway ${root} `;
 const cacheName = family + version;
 
-/** After this time without an answer from the network, the page comes from the cache. In milliseconds. */
+/** A page is served from the cache if the network does not respond within this time. */
 const patience = 3000;
 
 scope.addEventListener("install", (event) => event.waitUntil(fill()));
@@ -60,18 +60,20 @@ async function tidy(): Promise<void> {
   await Promise.all(old.map((key) => caches.delete(key)));
 }
 
-/** The address of a page. The front page has no name in it. */
+/** Returns the URL of a page. The front page's URL has no file name. */
 function pageUrl(name: string): string {
   return new URL(name === "index.html" ? "./" : name, root).href;
 }
 
-/** The name of the page at an address, undefined if it is none. */
+/** Returns the file name of the page at a URL, or undefined if the URL is not a page. */
 function pageAt(url: URL): string | undefined {
   const asked = `${url.origin}${url.pathname}`.replace(/index\.html$/, "");
   return pages.find((name) => pageUrl(name) === asked);
 }
 
-/** For the page of a single bug or lesson, its address in the page of all of them, which is kept. */
+/**
+ * Maps the URL of a single bug or lesson, which is not cached, to its equivalent on the cached index page.
+ */
 function partAt(url: URL): string | undefined {
   const path = `${url.origin}${url.pathname}`.slice(root.length);
   const [, page, name] = path.match(/^(bugs|lessons)\/([a-z0-9-]+)\.html$/) ?? [];

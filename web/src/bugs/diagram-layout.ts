@@ -1,12 +1,12 @@
 import type { Arrow, Frame, RoleSpan } from "../engine/types";
 
-/** A stretch of time on the strip: each step of the story has the same width, however long it takes. */
+/** A piecewise linear time axis: each step of the narrative gets a fixed width, however long it takes. */
 export class Axis {
   readonly #times: readonly number[];
   readonly #left: number;
   readonly #width: number;
 
-  /** The moments are in order; the strip begins some time before the first and ends some time after the last. */
+  /** moments must be sorted. The axis adds a margin before the first and after the last. */
   constructor(moments: readonly number[], left: number, width: number) {
     const [first = 0, last = 0] = [moments[0], moments.at(-1)];
     const margin = Math.max((last - first) / 8, 1e6);
@@ -23,13 +23,13 @@ export class Axis {
     return this.#times.at(-1) ?? 0;
   }
 
-  /** The places where the strip is divided: before the first step, at each moment, and at the end. */
+  /** Returns the x coordinate of breakpoint i: the start, each step, or the end. */
   #place(i: number): number {
     const shares = [0, 0.1, 0.4, 0.85, 1];
     return this.#left + this.#width * (shares[i] ?? 1);
   }
 
-  /** The place of a time; times outside are at the ends. */
+  /** Returns the x coordinate of a time, clamped to the axis. */
   x(time: number): number {
     const t = this.#times;
     const i = t.findIndex((end, k) => k > 0 && time <= end);
@@ -40,10 +40,10 @@ export class Axis {
   }
 }
 
-/** The most messages on a strip. */
+/** The maximum number of messages in the diagram. */
 const mostArrows = 14;
 
-/** The messages that matter for a story: those of votes and entries, and of them the ones nearest to its moments. */
+/** Selects the election and replication messages that are closest in time to the narrative's steps. */
 export function arrowsOf(frame: Frame, moments: readonly number[], axis: Axis): Arrow[] {
   const distance = (a: Arrow) =>
     Math.min(...moments.flatMap((m) => [Math.abs(a.sent - m), Math.abs(a.arrived - m)]));
@@ -56,7 +56,7 @@ export function arrowsOf(frame: Frame, moments: readonly number[], axis: Axis): 
     .slice(0, mostArrows);
 }
 
-/** The roles on the strip: elections of a member that follow each other are one. */
+/** Returns the role spans to draw, merging a member's consecutive candidacies. */
 export function barsOf(roles: readonly RoleSpan[], axis: Axis): RoleSpan[] {
   const bars: RoleSpan[] = [];
   for (const r of roles) {
@@ -68,7 +68,7 @@ export function barsOf(roles: readonly RoleSpan[], axis: Axis): RoleSpan[] {
   return bars;
 }
 
-/** What a member was doing for a time, in words for a bar on the strip. */
+/** Returns the label of a role bar. */
 export function roleWords({ role, term }: Pick<RoleSpan, "role" | "term">): string {
   switch (role) {
     case "leader":
@@ -83,13 +83,13 @@ export function roleWords({ role, term }: Pick<RoleSpan, "role" | "term">): stri
   }
 }
 
-/** Words for a bar, and whether they stand in it or, because it is too short, above it. */
+/** The label of a bar. It is drawn inside the bar if it fits, and above it otherwise. */
 export interface Label {
   text: string;
   inside: boolean;
 }
 
-/** The words that fit a bar of so many pixels: all of them, or the first. */
+/** Returns the full label if it fits a bar of the given width, or else its first word. */
 export function labelOf(bar: Pick<RoleSpan, "role" | "term">, width: number): Label {
   const all = roleWords(bar);
   const first = all.split(" ")[0] ?? "";
@@ -97,5 +97,5 @@ export function labelOf(bar: Pick<RoleSpan, "role" | "term">, width: number): La
   return text === undefined ? { text: first, inside: false } : { text, inside: true };
 }
 
-/** The width of a letter on the strip, in pixels. */
+/** The approximate width of a character, in pixels. */
 const letter = 8;

@@ -6,9 +6,9 @@ import { millisecond } from "../shared/time";
 import { Axis, arrowsOf, barsOf, labelOf } from "./diagram-layout";
 
 interface StripProps {
-  /** The run at its end, with its messages. */
+  /** The last frame of the run, including all past messages. */
   frame: Frame;
-  /** The moments of the story, and the one that is shown. */
+  /** The times of the narrative's steps, and the index of the selected step. */
   moments: readonly number[];
   current: number;
 }
@@ -117,7 +117,7 @@ function Lost({ x, from, down }: { x: number; from: number; down: boolean }) {
   return <path class="s-arrow lost" d={`M${px(x)} ${px(from)}l9 ${by}m-4-4 8 8m0-8-8 8`} />;
 }
 
-/** A time as short as it can be read. */
+/** Formats a time with few significant digits. */
 function inWords(time: number): string {
   return time < 1000 * millisecond
     ? `${Number((time / millisecond).toPrecision(3))} ms`

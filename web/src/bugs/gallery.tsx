@@ -2,7 +2,7 @@ import { addressOf } from "../shared/site";
 import { Top } from "../shared/site-header";
 import { stories, topics } from "./texts";
 
-/** All known bugs, by what they break. */
+/** All known bugs, grouped by the property that they violate. */
 export function Gallery() {
   return (
     <>

@@ -13,13 +13,15 @@ import { Sources } from "./sources";
 import { Steps } from "./steps";
 import { type Story, scenarioOf } from "./texts";
 
-/** What the page shows of a run: the moment of the chosen step, and the whole run for the strip. */
+/** The frame at the selected step, for the figure, and the final frame, for the diagram. */
 interface Shown {
   moment: Frame;
   whole: Frame;
 }
 
-/** The story of one bug: the moment it breaks, and the three steps that lead there. The still page in its HTML has no player. */
+/**
+ * Explains one bug: the violation and the three steps that lead to it. player is null during prerendering.
+ */
 export function StoryPage({ story, player }: { story: Story; player: Player | null }) {
   const last = story.steps.length - 1;
   const [step, setStep] = useState(last);
@@ -39,7 +41,7 @@ export function StoryPage({ story, player }: { story: Story; player: Player | nu
   }, [story, player]);
 
   const go = async (to: number) => {
-    // The same step again leads back to the break.
+    // Selecting the current step again returns to the violation.
     const next = to === step ? last : to;
     setStep(next);
     if (!player) return;
@@ -78,7 +80,7 @@ export function StoryPage({ story, player }: { story: Story; player: Player | nu
   );
 }
 
-/** Runs the whole story, and returns its last frame with all messages. */
+/** Runs the bug's scenario to the violation, and returns that frame with all past messages. */
 async function load(player: Player, story: Story): Promise<Frame | null> {
   const end = story.steps.at(-1)?.at ?? 0;
   if (await player.open(scenarioOf(story.name))) return null;
@@ -87,7 +89,7 @@ async function load(player: Player, story: Story): Promise<Frame | null> {
   return player.frame.value;
 }
 
-/** The members at a moment, with the votes of those that gave it to another one if the story is about votes. */
+/** The members at the selected step. If votes is set, it also shows whom each has voted for. */
 function Moment({ frame, votes }: { frame: Frame | null; votes: boolean }) {
   const box = useRef<HTMLDivElement>(null);
   const { width, height } = useSize(box, { width: 760, height: 236 });
@@ -140,7 +142,7 @@ function Rule({ story }: { story: Story }) {
   );
 }
 
-/** The ways into the lab: with this run at this moment, or with the bug in a calm cluster. */
+/** Buttons that open the lab, either with this run or with the bug planted in a fault-free cluster. */
 function Ways({ story, player }: { story: Story; player: Player | null }) {
   const [waiting, setWaiting] = useState(false);
   const open = async (make?: string) => {
@@ -148,7 +150,7 @@ function Ways({ story, player }: { story: Story; player: Player | null }) {
     setWaiting(true);
     if (make) await player.open(make);
     await openInLab(player, make ? undefined : player.frame.value?.time);
-    setWaiting(false); // whoever comes back finds the page as it was
+    setWaiting(false); // the browser may restore this page from its back/forward cache
   };
   return (
     <div class="ways">
@@ -162,12 +164,12 @@ function Ways({ story, player }: { story: Story; player: Player | null }) {
   );
 }
 
-/** A calm cluster with a bug, for whoever wants to find out how to make it show. */
+/** Returns a fault-free scenario with the bug planted, for users who want to trigger it themselves. */
 function calm(bug: string): string {
   return `castaway 1\nmembers 3\nseed 1\nbug ${bug}\nclient A B cas-counter counter think 50ms..150ms\nrun 60s\n`;
 }
 
-/** Goes through the steps by the arrow keys. */
+/** Calls go with -1 or 1 when the left or right arrow key is pressed. */
 function useArrows(go: (by: number) => void): void {
   useLayoutEffect(() => {
     const hear = (event: KeyboardEvent) => {

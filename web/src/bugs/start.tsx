@@ -9,7 +9,7 @@ import { Gallery } from "./gallery";
 import { StoryPage } from "./page";
 import { stories } from "./texts";
 
-/** Starts the page of the bugs: the gallery, or the story that the address names. */
+/** Renders the bug that the URL names, or else the gallery. */
 export function startBugs(root: HTMLElement): void {
   applyTheme();
   applyFigureOnly();

@@ -7,7 +7,7 @@ interface StepsProps {
   onPick: (step: number) => void;
 }
 
-/** The steps that lead to a break. Each is a button that goes to its moment. */
+/** The steps that lead to a violation. Each is a button that seeks to its time. */
 export function Steps({ steps, current, onPick }: StepsProps) {
   return (
     <div class="steps">

@@ -2,7 +2,9 @@ import { keep, startWorker } from "./load";
 import type { Report } from "./protocol";
 import type { Command, Frame } from "./types";
 
-/** Answers commands with frames. After a fatal error, it rejects every command with the same reason. */
+/**
+ * Executes commands and returns a frame for each. After a fatal error, every call rejects with that error.
+ */
 export interface Engine {
   call(command: Command): Promise<Frame>;
   stop(): void;

@@ -3,27 +3,30 @@ import type { Start } from "./protocol";
 import { ownScript } from "./trusted-types";
 import worker from "./worker.ts?worker&url";
 
-/** Returns a part of the engine that is embedded in the page. Only castaway.html has such parts, because a local file can't fetch others. */
+/**
+ * Returns an engine asset that is inlined in the HTML. Only castaway.html inlines them, because a file: URL
+ * can't fetch.
+ */
 function inlined(id: string): string | null {
   return document.getElementById(id)?.textContent ?? null;
 }
 
-/** Whether the page is a single file. */
+/** Whether this is castaway.html, the single-file build. */
 export function isSingleFile(): boolean {
   return typeof document !== "undefined" && document.getElementById("engine-wasm") !== null;
 }
 
 let compiled: WebAssembly.Module | undefined;
 
-/** Keeps the compiled engine, so that the next worker starts quickly. */
+/** Caches the compiled module, so that the next worker starts quickly. */
 export function keep(module: WebAssembly.Module): void {
   compiled = module;
 }
 
-/** The worker that the page's HTML has started, before there was any other script; see build/preload-engine.ts. */
+/** The worker that an inline script started before the bundle loaded; see build/preload-engine.ts. */
 const early = globalThis as { engine?: Worker | undefined };
 
-/** Returns a worker in which the engine starts. */
+/** Returns the preloaded engine worker, or starts a new one. */
 export function startWorker(): Worker {
   const started = early.engine;
   early.engine = undefined;
@@ -41,7 +44,7 @@ function newWorker(): Worker {
   return new Worker(ownScript(url), { name: "engine" });
 }
 
-/** The engine that is embedded in the page, as gzip in base64. */
+/** Returns the gzipped WebAssembly binary that the single-file build inlines as base64. */
 function packed(): Blob | undefined {
   const text = inlined("engine-wasm");
   return text === null ? undefined : new Blob([Uint8Array.from(atob(text), (c) => c.charCodeAt(0))]);

@@ -1,16 +1,17 @@
-// The messages between the page and the worker in which the engine runs.
+// The messages between the main thread and the engine's worker.
 
 /**
- * The first message to the worker: the compiled engine, its address, or the packed file itself. After it, the worker
- * receives commands as JSON.
+ * The first message to the worker: the compiled module, its URL, or the gzipped binary. All later messages
+ * are commands as JSON.
  */
 export interface Start {
   engine: WebAssembly.Module | string | Blob;
 }
 
 /**
- * A message from the worker: it answers the oldest open command, or the engine has stopped. Before its first answer, it
- * hands over the engine that it has compiled. It says nothing unless it is asked, because the page may not listen yet.
+ * A message from the worker: the response to the oldest pending command, or a fatal error. The compiled
+ * module precedes the first response. The worker is silent until its first command, because the main thread
+ * may not have a listener yet.
  */
 export type Report =
   | { kind: "frame"; json: string }

@@ -1,5 +1,4 @@
-// The page's security policy requires that script addresses are marked as trusted, if the
-// browser supports Trusted Types.
+// In browsers that support Trusted Types, the Content Security Policy only allows trusted script URLs.
 
 interface TypesPolicy {
   createScriptURL(url: string): string;
@@ -13,7 +12,7 @@ const factory = (globalThis as { trustedTypes?: TypesFactory }).trustedTypes;
 
 const policy = factory?.createPolicy("castaway", { createScriptURL: (url) => url });
 
-/** Marks the address of one of the page's own scripts as trusted. */
+/** Marks the URL of one of our own scripts as trusted. */
 export function ownScript(url: string): string {
   return policy ? policy.createScriptURL(url) : url;
 }

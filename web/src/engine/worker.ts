@@ -1,4 +1,4 @@
-// The worker in which the engine runs. It receives commands and answers each with a frame.
+// The worker in which the engine runs. It responds to each command with a frame.
 import "../../engine/wasm_exec.js";
 import type { Report, Start } from "./protocol";
 
@@ -23,7 +23,7 @@ function dead(error: unknown): void {
 
 /** Settles when the engine runs, or when it can't be started. */
 let running: Promise<void> = Promise.resolve();
-/** The engine that this worker has compiled, until the page has it. */
+/** The module that this worker compiled, until it has been sent to the main thread. */
 let compiled: WebAssembly.Module | undefined;
 
 async function start({ engine }: Start): Promise<void> {

@@ -1,4 +1,4 @@
-// The gallery of bugs and their stories: bugs.html.
+// The gallery of bugs and their narratives: bugs.html.
 import { startBugs } from "../bugs/start";
 import { root } from "../shared/site";
 

@@ -1,4 +1,4 @@
-// Draws pages for their HTML, so that they are there before any script.
+// Renders pages to HTML at build time, so that they are visible before any script runs.
 import { signal } from "@preact/signals";
 import { renderToString } from "preact-render-to-string";
 import type { PartHead } from "../../build/subpages";

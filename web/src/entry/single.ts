@@ -1,4 +1,4 @@
-// All pages in one file: castaway.html. The fragment of its address chooses one.
+// All pages in one file: castaway.html. The URL's fragment selects one.
 import { startBugs } from "../bugs/start";
 import { startFront } from "../front/start";
 import { startLab } from "../lab/start";
@@ -9,7 +9,7 @@ for (const style of document.querySelectorAll<HTMLStyleElement>("style[data-page
   style.media = style.dataset.page === page ? "" : "not all";
 }
 const start = { front: startFront, lab: startLab, bugs: startBugs, lessons: startLessons };
-root().replaceChildren(); // the file begins with the still front page, whose links lead to other files
+root().replaceChildren(); // the prerendered front page links to other files
 start[page](root());
 
 addEventListener("hashchange", () => {

@@ -5,10 +5,10 @@ import type { Layout } from "../shared/figure/layout";
 import { px } from "../shared/geometry";
 import { clientNote, type Swap, swapOf } from "./narrator";
 
-/** What each client asked for last, so that it can still be read when the answer is there. */
+/** Each client's latest compare-and-swap, kept so that it stays visible after the response arrives. */
 export type Asked = Map<string, Swap>;
 
-/** Remembers the requests of a frame. */
+/** Records the pending compare-and-swap of each client. */
 export function remember(asked: Asked, clients: readonly ClientState[]): void {
   for (const c of clients) {
     const swap = swapOf(c.request);
@@ -16,7 +16,7 @@ export function remember(asked: Asked, clients: readonly ClientState[]): void {
   }
 }
 
-/** The clients, with the compare-and-swap that the first one does in three lines. */
+/** The clients. The first one is annotated with its compare-and-swap. */
 export function Clients({ frame, layout, asked }: { frame: Shown; layout: Layout; asked: Asked }) {
   return (
     <>

@@ -11,20 +11,20 @@ import { isolated, key, type Lonely, leaderOf, type Sentence, Story, type Turn }
 export interface Scene {
   frame: Shown;
   off: readonly number[];
-  /** The member that leads those that are connected, 0 for none. */
+  /** The leader among the connected members, 0 for none. */
   leader: number;
   lonely: Lonely | undefined;
   sentence: Sentence;
   asked: Asked;
 }
 
-/** The time of the first picture: a leader is there, the clients count, and one of them has just asked for the next number. */
+/** The time of the first frame: a leader is established, and a client has just sent an increment. */
 const begin = 1.998 * second;
 
-/** How long the figure rests after a turn, in milliseconds. */
+/** How long playback holds after each kind of key event. */
 const rests: Record<Turn, number> = { leader: 1500, replaced: 2500, failed: 1500, commit: 400 };
 
-/** Runs the cluster of the front page, and says what there is to see. */
+/** Runs the front page's cluster and publishes a scene for each frame. */
 export class Show {
   readonly scene = signal<Scene>(still);
   readonly #player: Player;
@@ -38,7 +38,7 @@ export class Show {
     this.#walk = new Walk(player, still, () => this.#hear());
   }
 
-  /** Opens the run. Returns false if the engine can't. */
+  /** Opens the scenario and reports whether that succeeded. */
   start(scenario: string): Promise<boolean> {
     this.#started = this.#open(scenario);
     return this.#started;
@@ -54,20 +54,20 @@ export class Show {
     return true;
   }
 
-  /** Moves on after a tick of real milliseconds. */
+  /** Advances playback by a tick of real time. */
   tick(milliseconds: number): void {
     this.#walk.tick(milliseconds);
   }
 
-  /** Cuts a member off from all others, or connects it again; 0 connects all. */
+  /** Isolates or reconnects a member; 0 reconnects all. */
   async toggle(member: number): Promise<void> {
-    if (!(await this.#started)) return; // whoever is quicker than the engine waits for it
+    if (!(await this.#started)) return; // a click may come before the engine has loaded
     const { off } = this.scene.value;
     const action = member === 0 ? "heal" : off.includes(member) ? `heal S${member}` : `cut S${member}`;
     await this.#walk.do(() => this.#player.act(action));
   }
 
-  /** Takes in the new frame, and returns how long it is to be looked at. */
+  /** Updates the scene from the new frame, and returns how many milliseconds to hold it. */
   #hear(): number {
     const frame = this.#player.frame.value;
     if (!frame) return 0;

@@ -12,7 +12,7 @@ import { Doors } from "./site-links";
 
 interface FrontProps {
   scene: ReadonlySignal<Scene>;
-  /** Cuts a member off or connects it again; 0 connects all. */
+  /** Isolates or reconnects a member; 0 reconnects all. */
   onToggle: (member: number) => void;
 }
 
@@ -56,7 +56,7 @@ interface ActProps {
   onAim: (aims: boolean) => void;
 }
 
-/** The one button of the page. */
+/** The main button, which isolates the leader or heals the partition. */
 function Act({ scene, onToggle, onAim }: ActProps) {
   const { off, leader } = scene;
   const words =
@@ -88,7 +88,7 @@ function Act({ scene, onToggle, onAim }: ActProps) {
 interface ClusterProps {
   scene: Scene;
   onToggle: (member: number) => void;
-  /** Whether the cut around the leader is shown. */
+  /** Whether to preview the partition around the leader. */
   aims: boolean;
 }
 
@@ -112,7 +112,7 @@ function Cluster({ scene, onToggle, aims }: ClusterProps) {
   );
 }
 
-/** What is written at the members. */
+/** The annotations next to the members. */
 function Notes({ scene, layout }: { scene: Scene; layout: Layout }) {
   const { frame, off, lonely } = scene;
   const size = layout.small ? 14 : 17 * layout.scale;

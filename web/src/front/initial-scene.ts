@@ -14,7 +14,7 @@ function client(name: string) {
   return { name, member: 1, ...last, paused: false };
 }
 
-/** What the page shows before the engine is there: the run's first picture, without its messages. */
+/** The scene to show until the engine has loaded: the first frame, without its messages. */
 export const still: Scene = {
   frame: {
     time: 15,

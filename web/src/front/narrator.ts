@@ -11,7 +11,7 @@ export interface Sentence {
   rest: string;
 }
 
-/** The members that are cut off from all others, by number. */
+/** Returns the IDs of the members that are isolated from all others. */
 export function isolated(frame: Shown): number[] {
   const others = frame.members.length - 1;
   return frame.members
@@ -19,13 +19,13 @@ export function isolated(frame: Shown): number[] {
     .filter((id) => frame.cuts.filter((c) => c.from === id).length === others);
 }
 
-/** The leader of those that are connected, the newest if there are two. */
+/** Returns the connected leader with the highest term. */
 export function leaderOf(frame: Shown, off: readonly number[]): ShownMember | undefined {
   const leaders = frame.members.filter((m) => m.role === "leader" && !off.includes(m.id));
   return leaders.sort((a, b) => b.term - a.term)[0];
 }
 
-/** The members that ask for votes and can still win, the newest term first. */
+/** Returns the candidates that can still win, highest term first. */
 export function candidates(frame: Shown, off: readonly number[]): ShownMember[] {
   const led = leaderOf(frame, off)?.term ?? 0;
   return frame.members
@@ -33,7 +33,7 @@ export function candidates(frame: Shown, off: readonly number[]): ShownMember[] 
     .sort((a, b) => b.term - a.term);
 }
 
-/** An entry that its member could not get to a majority. */
+/** An entry that an isolated leader could not replicate to a majority. */
 export interface Lonely {
   member: number;
   entry: Entry;
@@ -41,7 +41,7 @@ export interface Lonely {
   replaced: boolean;
 }
 
-/** The newest entry that an isolated leader has appended and nobody has confirmed. */
+/** Returns the last entry of an isolated leader, if it is uncommitted. */
 export function lonelyEntry(frame: Shown, off: readonly number[]): Lonely | undefined {
   for (const m of frame.members) {
     const entry = m.log.at(-1);
@@ -55,22 +55,22 @@ function has(m: ShownMember, { index, term }: Entry): boolean {
   return m.log.some((e) => e.index === index && e.term === term);
 }
 
-/** What a client asks for: if the number is still the one that it knows, make it the next one. */
+/** A client's compare-and-swap on the counter. */
 export interface Swap {
   is: number;
   becomes: number;
 }
 
-/** Reads a compare-and-swap from the words of a request. */
+/** Parses a compare-and-swap from the engine's description of a request. */
 export function swapOf(request: string): Swap | undefined {
   const found = /="?(\d+)"?\nthen put \S+ (\d+)/.exec(request);
   return found ? { is: Number(found[1]), becomes: Number(found[2]) } : undefined;
 }
 
-/** How long a client waits until the figure says so. */
+/** A request that is pending for longer than this simulated time is labelled "no response". */
 const patience = 60 * millisecond;
 
-/** What is to be said about a client's last request, in few words if there is little room; "" for nothing. */
+/** Returns a note if a client's last request failed or is overdue, and "" otherwise. */
 export function clientNote(client: ClientState, now: number, short = false): string {
   if (client.request !== "" && now - client.since > patience) return "no answer";
   if (client.request === "" && client.outcome === "unknown") return "no answer";
@@ -78,26 +78,26 @@ export function clientNote(client: ClientState, now: number, short = false): str
   return newer ? `no: it is ${newer[1]}${short ? "" : " by now"}` : "";
 }
 
-/** How long the page speaks about a client that was refused. */
+/** How long a failed compare-and-swap stays in the status sentence, in simulated time. */
 const attention = 30 * millisecond;
 
-/** What changed between two frames, so that the figure rests; in the order of importance. */
+/** A change between two frames that briefly holds playback, from most to least important. */
 export type Turn = "leader" | "replaced" | "failed" | "commit";
 
-/** Follows a run and says in a sentence where it stands. */
+/** Observes a run and summarizes its state in a sentence. */
 export class Story {
   lonely: Lonely | undefined;
-  /** Who was cut off before everybody was connected again, 0 for nobody. */
+  /** The member that was most recently isolated, 0 for none. */
   #back = 0;
   #stopped = false;
   #leader = 0;
   #term = 0;
   #commit = 0;
   #failures = -1;
-  /** The client that was refused last, and when. */
+  /** The client whose compare-and-swap failed last, and when. */
   #refused = { name: "", at: Number.NEGATIVE_INFINITY };
 
-  /** Takes in the next frame. Returns the turn that it brings, if any. */
+  /** Processes the next frame and returns its most important key event, if any. */
   hear(frame: Shown): Turn | undefined {
     const off = isolated(frame);
     const leader = leaderOf(frame, off);
@@ -146,7 +146,7 @@ export class Story {
     return more ? "commit" : undefined;
   }
 
-  /** Says where the run stands. */
+  /** Describes the current state of the cluster. */
   sentence(frame: Shown): Sentence {
     const off = isolated(frame);
     const names = off.map((id) => `S${id}`).join(" and ");

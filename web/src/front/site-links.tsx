@@ -3,7 +3,7 @@ import { addressOf } from "../shared/site";
 
 const yourRaft = "https://github.com/castaway-kv/castaway/blob/main/docs/teach/your-raft.md";
 
-/** The ways into the rest of the site. */
+/** Cards that link to the other sections of the site. */
 export function Doors() {
   return (
     <section class="doors">

@@ -63,7 +63,7 @@ function useEngineNotice(player: Player): void {
   }, [words]);
 }
 
-/** Where playing has stopped by itself, explains what is broken, if anything is. */
+/** Explains the violation, if there is one, when playback stops on its own. */
 function useHalt(player: Player): void {
   const halt = player.halt.value;
   useEffect(() => {
@@ -100,7 +100,7 @@ function Starting({ player }: { player: Player }) {
   );
 }
 
-/** Marks the first picture in the browser's performance timeline. */
+/** Marks the first rendered frame in the browser's performance timeline. */
 function useFirstPicture(drawn: boolean): void {
   useEffect(() => {
     if (drawn) performance.mark("first-picture");

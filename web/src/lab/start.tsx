@@ -33,7 +33,7 @@ export function startLab(root: HTMLElement): void {
   });
 }
 
-/** Opens the run that the address names, or else the last one, or else the first scenario. */
+/** Opens the run in the URL, or else the saved visit, or else the default example. */
 async function begin(player: Player): Promise<void> {
   if (address.live !== "" && (await openLive(player, address.live))) return;
   const saved = address.embed ? null : savedVisit();
@@ -48,20 +48,20 @@ async function begin(player: Player): Promise<void> {
   if (!(await openAddressed(player))) await openBundled(player, first?.name ?? "");
 }
 
-/** Whether the browser shows a page again, and not because somebody followed a link to it. */
+/** Whether this page load is a reload or a back/forward navigation. */
 function isReturn(): boolean {
   const [visit] = performance.getEntriesByType("navigation");
   return visit instanceof PerformanceNavigationTiming && visit.type !== "navigate";
 }
 
-/** Opens the file or link of the address. Returns false if there is none, or if it can't be opened. */
+/** Opens the file or link in the URL. Returns false if there is none, or if it can't be opened. */
 async function openAddressed(player: Player): Promise<boolean> {
   if (address.link !== "") return openLink(player, address.link);
   const file = address.file ? await served() : null;
   return file !== null && openText(player, file, "The file");
 }
 
-/** Follows a live cluster. If that fails, the page says why. */
+/** Connects to a live cluster, and shows a notice if that fails. */
 async function openLive(player: Player, token: string): Promise<boolean> {
   const live = new Live(player, token);
   const followed = await live.open();

@@ -13,12 +13,15 @@ import { answerOf } from "./responses";
 interface ClusterProps {
   frame: Frame;
   offers: readonly Offer[];
-  /** The clients that take part at any time, each beside the member that it asks first. */
+  /** All clients of the lesson. Each is drawn beside the first member that it contacts. */
   guests: readonly Guest[];
   onAct: (action: string) => void;
 }
 
-/** The lesson's cluster: members with their logs, clients with their answers, and what can be done at its place. */
+/**
+ * The lesson's figure: members with their logs, clients with their responses, and buttons for the offered
+ * actions.
+ */
 export function Cluster({ frame, offers, guests, onAct }: ClusterProps) {
   const box = useRef<HTMLDivElement>(null);
   const { width, height } = useSize(box, { width: 780, height: 740 });
@@ -55,12 +58,12 @@ function isCut(o: Offer): boolean {
   return /^cut (S\d+|leader)$/.test(o.action) && o.member > 0;
 }
 
-/** Whether an offer ends the cut around a member. */
+/** Whether an offered action reconnects an isolated member. */
 function isHeal(o: Offer): boolean {
   return /^heal S\d+$/.test(o.action);
 }
 
-/** How many members those who are cut off can reach, and how many the others. */
+/** Labels each side of a partition with its size and whether it is a majority. */
 function Majorities({ frame, layout, off }: { frame: Frame; layout: Layout; off: readonly number[] }) {
   const size = layout.small ? 14 : 17 * layout.scale;
   const count = frame.members.length;
@@ -101,13 +104,13 @@ function Majorities({ frame, layout, off }: { frame: Frame; layout: Layout; off:
   );
 }
 
-/** A place for words amid some members. */
+/** Returns a position for a label in the middle of a group of members. */
 function amid(ids: readonly number[], { members, radius }: Layout): Point {
   const all = ids.flatMap((id) => members[id - 1] ?? []);
   const mean = (v: (p: Point) => number) => all.reduce((sum, p) => sum + v(p), 0) / all.length;
   const [x, y] = [mean((p) => p.x), mean((p) => p.y)];
   const sideBySide = all.every((p) => Math.abs(p.y - y) < radius);
-  // Not where the lines between them cross.
+  // Avoid the point where their links cross.
   return { x, y: y + radius * (sideBySide ? -1.6 : all.length > 3 ? 0.7 : -0.3) };
 }
 
@@ -144,12 +147,12 @@ function Clients({ frame, layout, guests, offers }: ClientsProps) {
 
 interface ClientProps {
   guest: Guest;
-  /** Its state, if it has done something. */
+  /** Undefined until the client has sent a request. */
   client: ClientState | undefined;
   at: Point;
   layout: Layout;
   now: number;
-  /** Whether a button stands where its answer would. */
+  /** Set if an action button occupies the position of the response. */
   quiet: boolean;
 }
 
@@ -205,7 +208,7 @@ interface OfferProps {
   onAct: (action: string) => void;
 }
 
-/** A button where its effect will be seen. The same one stands in the text, for keyboards and screen readers. */
+/** An action button next to its target. Goals renders a duplicate for keyboards and screen readers. */
 function OfferButton({ offer, layout, guests, onAct }: OfferProps) {
   const { x, y } = placeOf(offer, layout, guests);
   return (
@@ -222,7 +225,10 @@ function OfferButton({ offer, layout, guests, onAct }: OfferProps) {
   );
 }
 
-/** The middle of an offer's button: beside its client, at the end of its cut, or at its member, towards the middle of the cluster. */
+/**
+ * Returns the center of an action button: beside its client, at the end of its partition boundary, or on
+ * the inner side of its member.
+ */
 function placeOf(offer: Offer, layout: Layout, guests: readonly Guest[]): Point {
   const { small, width, height, scale, radius, members } = layout;
   const half = (offer.text.length * (small ? 7.5 : 9 * scale) + (small ? 24 : 36)) / 2;

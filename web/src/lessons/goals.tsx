@@ -9,7 +9,7 @@ const signs = {
   turn: "M4 11h14m-6-6 6 6-6 6",
 };
 
-/** The goals, ticked off by the run. What can be done for the current one is there for keyboards and screen readers. */
+/** The checklist of goals, and the current goal's actions for keyboards and screen readers. */
 export function Goals({ run, current }: { run: LessonRun; current: number }) {
   const goals = run.lesson.value?.goals ?? [];
   const goal = goals[current];
@@ -49,7 +49,7 @@ export function Goals({ run, current }: { run: LessonRun; current: number }) {
   );
 }
 
-/** Hints, one after the other, and a way to begin anew. */
+/** Buttons that reveal the hints one at a time and restart the lesson. */
 function Help({ goal, run }: { goal: Goal; run: LessonRun }) {
   const [shown, setShown] = useState(0);
   return (

@@ -1,17 +1,20 @@
 import { type Layout, ring } from "../shared/figure/layout";
 import type { Point } from "../shared/geometry";
 
-/** Somebody who stands beside a member: a client. */
+/** A client in a lesson's figure. */
 export interface Guest {
   name: string;
-  /** The member beside which it stands. */
+  /** The member beside which it is drawn. */
   member: number;
 }
 
-/** The height for which the sizes are chosen, in pixels. */
+/** The height at which the scale is 1, in pixels. */
 const usual = 740;
 
-/** Lays out a cluster with the members' logs below them and the clients beside them. The clients have the order of guests. Texts can be larger than usual. */
+/**
+ * Lays out a ring with room for a log below each member and for clients beside them. The client positions
+ * are parallel to lessonClients.
+ */
 export function layOutLesson(
   width: number,
   height: number,
@@ -24,7 +27,8 @@ export function layOutLesson(
   const radius = small ? Math.min(33, height / 9) : Math.min(60 * scale, (larger * height) / 12);
   const around = ring(count, { left: 0, right: 1, top: 0, bottom: 1 });
   const place = (g: Guest) => around[g.member - 1]?.x ?? 1;
-  // A client stands on the outer side of its member. On the right its answer stands beside it, on the left below.
+  // A client is on the outer side of its member. Its response goes beside it on the right half, and below
+  // it on the left.
   const isRight = (g: Guest) => place(g) > 0.49;
   const away = small ? 31 : 60 * scale;
   const need = (g: Guest) =>

@@ -3,10 +3,13 @@ import type { Layout } from "../shared/figure/layout";
 import { px } from "../shared/geometry";
 import { termClass } from "../shared/term";
 
-/** How many entries stand below a member. */
+/** The maximum number of entries drawn below a member. */
 const most = 3;
 
-/** The newest entries of each log, below its member. A full edge means that the member knows them to be committed. */
+/**
+ * The newest entries of each log, below its member. A solid border marks those the member knows are
+ * committed.
+ */
 export function Logs({ members, layout }: { members: readonly Member[]; layout: Layout }) {
   const { small, scale, radius } = layout;
   const all = members.flatMap((m) => m.log.filter(isWrite).map((e) => e.index));
@@ -44,7 +47,7 @@ function isWrite({ label }: Entry): boolean {
   return label.includes("=") || label.startsWith("−");
 }
 
-/** An entry in at most so many letters as fit: its value says more than its key. */
+/** Abbreviates an entry's label, preferring the value to the key. */
 function short(label: string, small: boolean): string {
   const spaced = small ? label : label.replace("=", " = ");
   const fits = small ? 4 : 7;

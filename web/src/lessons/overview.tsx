@@ -8,7 +8,7 @@ import { done } from "./progress";
 const parts = ["Agree", "Keep going", "Write clients", "Build and break"];
 const size = 4;
 
-/** All lessons: what was done has a full edge, the next one a ring. */
+/** The list of lessons. Completed ones have a solid border, and the next one has a ring. */
 export function Overview() {
   const next = lessons.find((l) => !done.value.includes(l.name));
   const count = lessons.filter((l) => done.value.includes(l.name)).length;

@@ -16,16 +16,16 @@ import type { LessonText } from "./texts";
 
 interface PageProps {
   text: LessonText;
-  /** The run; null in the HTML, which is there before the engine. */
+  /** Null during prerendering. */
   run: LessonRun | null;
 }
 
-/** The page of a lesson: a question, acts on the cluster until all goals are reached, and what happened. */
+/** A lesson: a quiz question, then goals to reach by acting on the cluster, then an explanation. */
 export function LessonPage({ text, run }: PageProps) {
   const step: Step = run?.step.value ?? { at: "question" };
   const ended = step.at === "end";
   useKeys(run);
-  // Before the end is shown: whoever leaves at once has done the lesson, too.
+  // Save progress before painting, in case the user leaves immediately.
   useLayoutEffect(() => {
     if (ended) finish(text.name);
   }, [ended, text]);
@@ -46,7 +46,7 @@ export function LessonPage({ text, run }: PageProps) {
   );
 }
 
-/** The head: the way back, the lesson's number, and how far one is in it. */
+/** The header: a link to the overview, the lesson's number, and a progress indicator. */
 function Top({ text, run, step }: PageProps & { step: Step }) {
   const goals = text.goals.length;
   const place = step.at === "question" ? 0 : step.at === "end" ? goals + 1 : step.goal + 1;
@@ -72,7 +72,7 @@ function Top({ text, run, step }: PageProps & { step: Step }) {
   );
 }
 
-/** What was guessed, and at the end what was right. */
+/** The user's guess and, once the lesson has ended, the correct answer. */
 function Said({ run, ended }: { run: LessonRun; ended: boolean }) {
   const choices = run.question.value?.choices ?? [];
   const guess = choices.find((c) => c.text === run.guess.value);
@@ -86,7 +86,7 @@ function Said({ run, ended }: { run: LessonRun; ended: boolean }) {
   );
 }
 
-/** What is to be read now: the introduction with its question, what to do for a goal, or what happened. */
+/** The text of the current step: the introduction and question, a goal's instructions, or the explanation. */
 function Now({ text, run, step }: PageProps & { step: Step }) {
   const head = useRef<HTMLHeadingElement>(null);
   const place = step.at === "goal" ? step.goal : step.at;
@@ -113,7 +113,7 @@ function Now({ text, run, step }: PageProps & { step: Step }) {
   );
 }
 
-/** Moves the focus to a new heading if what had it has gone, so that nobody loses the place. */
+/** Focuses the new heading if the focused element was removed, so that keyboard users keep their position. */
 function useNewHeading(head: { current: HTMLElement | null }, place: unknown): void {
   useLayoutEffect(() => {
     const { activeElement: active } = document;
@@ -162,7 +162,7 @@ function Notes({ text }: { text: LessonText }) {
   );
 }
 
-/** The figure, with a sentence about where the run stands. */
+/** The figure and its status line. */
 function Stage({ run }: { run: LessonRun | null }) {
   const frame = run?.frame.value;
   return (
@@ -191,7 +191,7 @@ function Stage({ run }: { run: LessonRun | null }) {
   );
 }
 
-/** Where a run stands, in a sentence. */
+/** Describes the state of the run, or its violation, in a sentence. */
 function situation({ sentence, verdict }: Frame): string {
   const broken = meanings[verdict.cause?.property ?? ""];
   if (broken) return `A promise is broken: “${broken}”`;

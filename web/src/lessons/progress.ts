@@ -3,10 +3,10 @@ import { store, stored } from "../shared/storage";
 
 const key = "castaway.lessons";
 
-/** The names of the lessons that were done in this browser. */
+/** The names of the lessons completed in this browser. */
 export const done = signal<readonly string[]>(stored(key)?.split(" ") ?? []);
 
-/** Keeps that a lesson is done. */
+/** Records a lesson as completed. */
 export function finish(name: string): void {
   if (done.peek().includes(name)) return;
   done.value = [...done.peek(), name];

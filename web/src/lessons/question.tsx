@@ -7,7 +7,7 @@ interface QuestionProps {
   onGuess: (choice: string) => void;
 }
 
-/** The question before the first act. A choice goes on at once, but not while arrow keys still move between the choices. */
+/** The quiz question that opens a lesson. A click submits a choice at once; arrow keys only select it. */
 export function Question({ question, onGuess }: QuestionProps) {
   const [chosen, setChosen] = useState<string | null>(null);
   const byArrow = useRef(false);

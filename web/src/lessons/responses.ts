@@ -1,10 +1,10 @@
 import type { ClientState } from "../engine/types";
 import { millisecond } from "../shared/time";
 
-/** How long a client waits until the figure says so. */
+/** A request that is pending for longer than this simulated time is labelled "no response". */
 const patience = 100 * millisecond;
 
-/** The words at a client about its last request, and their colour; undefined for none. */
+/** Returns the text and CSS class of the label for a client's last request, if it needs one. */
 export function answerOf(client: ClientState, now: number): { text: string; kind: string } | undefined {
   if (client.paused) return { text: "paused", kind: "warn" };
   if (client.request !== "") {
@@ -20,12 +20,12 @@ export function answerOf(client: ClientState, now: number): { text: string; kind
     case "failed":
       return { text: `no${spaced(client.answer).replace("FAILURE", "")}`, kind: "bad" };
     case "answered":
-      if (client.answer.startsWith("lease")) return undefined; // it only keeps what it has
+      if (client.answer.startsWith("lease")) return undefined; // keep-alives are not worth a label
       return { text: spaced(client.answer).replace(/^SUCCESS.*/, "OK"), kind: "good" };
   }
 }
 
-/** An answer without its revision, as it is written in texts. */
+/** Formats a response as the lesson texts do: without the revision, and with spaces around "=". */
 function spaced(answer: string): string {
   return answer.replace(/ \(revision \d+\)$/, "").replace(/=/g, " = ");
 }

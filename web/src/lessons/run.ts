@@ -6,51 +6,54 @@ import { Walk } from "../shared/playback/slow-motion";
 import { millisecond, second } from "../shared/time";
 import type { Guest } from "./layout";
 
-/** Where somebody is in a lesson: before the question, at a goal, or behind the last one. */
+/** The user's position in a lesson: at the question, at a goal, or finished. */
 export type Step = { at: "question" } | { at: "goal"; goal: number } | { at: "end" };
 
-/** The answer of whoever goes on without one. */
+/** The guess of a user who skips the question. */
 export const noGuess = "";
 
-/** While the run waits for the learner, calm time passes at this speed, so that one sees that it lives. */
+/** The speed limit for idle time while waiting for the user. Heartbeats stay visible at this speed. */
 const idle = 1 / 40;
 
-/** The least time between two acts that follow each other by themselves, in simulated nanoseconds. */
+/** The minimum time between two actions performed by next, in simulated nanoseconds. */
 const effect = 500 * millisecond;
 
-/** How long an act may take to show its effect, in simulated nanoseconds. Then it can be done again. */
+/**
+ * How long an action may take to have its effect, in simulated nanoseconds. After that, it is offered
+ * again.
+ */
 const patience = 10 * second;
 
-/** The figure has room for so many clients. */
+/** The number of clients that fit into the figure. */
 const mostGuests = 4;
 
-/** How long the figure rests after a turn, in milliseconds. */
+/** How long playback holds after a key event. */
 const rest = 1500;
 
 function same(a: Step, b: Step): boolean {
   return a.at === b.at && (a.at !== "goal" || b.at !== "goal" || a.goal === b.goal);
 }
 
-/** A lesson as it goes on: the run, what the learner has guessed and done, and how far that has led. */
+/** A lesson in progress: the simulation, the user's guess and actions, and the current step. */
 export class LessonRun {
   readonly player: Player;
   /** The chosen answer, null before one is chosen. */
   readonly guess = signal<string | null>(null);
-  /** What was done so far, by the goals for which it was done. */
+  /** The actions performed so far, as returned by actionKey. */
   readonly #acts = signal<readonly string[]>([]);
   readonly paused = signal(false);
-  /** Whether the explanation waits until it is asked for, as in a lecture. */
+  /** Whether the explanation stays hidden until the user advances to it, as in a lecture. */
   readonly #waits: () => boolean;
   readonly #told = signal(false);
-  /** Why an act was refused, "" if none was. */
+  /** Why the last action was rejected, "" if it was not. */
   readonly problem = signal("");
   readonly #walk: Walk;
   readonly #still: boolean;
   readonly #scenario: string;
   #before: Frame | null = null;
-  /** When the last act was done. */
+  /** The simulated time of the last action. */
   #acted = Number.NEGATIVE_INFINITY;
-  /** Whether a step is under way. */
+  /** Whether a call of next is in progress. */
   #steps = false;
 
   constructor(player: Player, scenario: string, still: boolean, waits: () => boolean) {
@@ -61,11 +64,14 @@ export class LessonRun {
     this.#walk = new Walk(player, still, () => this.#hear());
   }
 
-  /** The frame to show, null until the run is open: the player may still have that of another lesson. */
+  /**
+   * The frame to show. Null until the run is open, because the player may still hold another lesson's
+   * frame.
+   */
   readonly frame = computed(() => (this.#isOpen.value ? this.player.frame.value : null));
   readonly #isOpen = signal(false);
   readonly lesson = computed(() => this.frame.value?.lesson);
-  /** What is asked before the first act. */
+  /** The quiz question that opens the lesson. */
   readonly question = computed(() => this.lesson.value?.question);
 
   readonly step = computed((): Step => {
@@ -76,7 +82,9 @@ export class LessonRun {
     return this.#waits() && !this.#told.value ? { at: "goal", goal: lesson.goals.length - 1 } : { at: "end" };
   });
 
-  /** What the learner can do next for the current goal: for each client and each member, the first that is not done yet. */
+  /**
+   * The actions on offer for the current goal: the first one not yet performed for each client and member.
+   */
   readonly offers = computed((): readonly Offer[] => {
     const goal = this.#goal();
     if (!goal || goal.reached) return [];
@@ -86,7 +94,7 @@ export class LessonRun {
     return all.filter((o, i) => all.findIndex((other) => place(other) === place(o)) === i);
   });
 
-  /** The clients that take part at any time. Each stands beside the member that it asks first. */
+  /** All clients of the lesson, each with the first member that it contacts. */
   readonly guests = computed((): readonly Guest[] => {
     const known = new Map(this.#guests);
     const add = (to: Map<string, number>, name: string, member: number) => {
@@ -95,7 +103,7 @@ export class LessonRun {
     for (const c of this.frame.value?.clients ?? []) add(known, c.name, c.member);
     for (const o of this.offers.value) add(known, o.client, o.member);
     this.#guests = known;
-    // Those of later goals get their room now, so that the figure moves less.
+    // Reserve room for the clients of later goals, so that the layout stays stable.
     const all = new Map(known);
     for (const o of this.lesson.value?.goals.flatMap((g) => g.offers) ?? []) add(all, o.client, o.member);
     return [...all].map(([name, member]) => ({ name, member })).slice(0, mostGuests);
@@ -107,18 +115,18 @@ export class LessonRun {
     return step.at === "goal" ? this.lesson.value?.goals[step.goal] : undefined;
   }
 
-  /** An act for the current goal. Another goal may need the same one again. */
+  /** Qualifies an action with the current goal, because another goal may need the same action again. */
   #nameOf(action: string): string {
     const step = this.step.value;
     return `${step.at === "goal" ? step.goal : ""} ${action}`;
   }
 
-  /** Whether the last act has had its time. */
+  /** Whether actionTimeout has elapsed since the last action. */
   #isOver(): boolean {
     return this.#now() > this.#acted + patience;
   }
 
-  /** Opens the run, or begins it anew. */
+  /** Starts or restarts the lesson. */
   async start(): Promise<void> {
     await this.#walk.do(async () => {
       const problem = await this.player.open(this.#scenario);
@@ -137,12 +145,12 @@ export class LessonRun {
     });
   }
 
-  /** Takes the answer to the question, and begins. */
+  /** Records the answer to the quiz question, which advances to the first goal. */
   answer(choice: string): void {
     this.guess.value = choice;
   }
 
-  /** Moves on after a tick of real milliseconds. */
+  /** Advances playback by a tick of real time. */
   tick(milliseconds: number): void {
     if (this.paused.value) return;
     const goal = this.#goal();
@@ -151,7 +159,7 @@ export class LessonRun {
     else if (!this.#still) this.#walk.tick(milliseconds, idle);
   }
 
-  /** Does something to the cluster, as written in a scenario, and shows what comes of it. */
+  /** Performs an action, given in scenario syntax, and resumes playback. */
   async act(action: string): Promise<void> {
     await this.#walk.do(() => this.#do(action));
     this.paused.value = false;
@@ -166,7 +174,10 @@ export class LessonRun {
     this.#acts.value = [...this.#acts.value, name];
   }
 
-  /** Goes one step on: from the question to the first act, to the next act, to its effect, and to the explanation. */
+  /**
+   * Advances by one step: skips the question, performs the next action, runs to its effect, or reveals the
+   * explanation.
+   */
   async next(): Promise<void> {
     if (this.#steps || !this.frame.value) return;
     this.#steps = true;
@@ -175,7 +186,7 @@ export class LessonRun {
     else if (this.#goal()?.reached) this.#told.value = true;
     else if (this.step.value.at === "goal") {
       await this.#walk.do(async () => {
-        // What was done before has its effect first. It may be all that was missing.
+        // Let the previous action take effect first. That alone may reach the goal.
         const before = this.step.value;
         if (offer) await this.#pass(this.#acted + effect, () => !same(before, this.step.value));
         else
@@ -189,7 +200,7 @@ export class LessonRun {
     this.#steps = false;
   }
 
-  /** Lets time pass, at most until a moment, and ends where a frame says so. */
+  /** Advances to the given time, or until the predicate holds. */
   async #pass(until: number, ends: (before: Frame, after: Frame) => boolean): Promise<void> {
     const before = this.player.frame.value;
     while (before && this.#now() < until) {
@@ -202,7 +213,7 @@ export class LessonRun {
     return this.player.frame.value?.time ?? 0;
   }
 
-  /** Takes back the last step. */
+  /** Undoes the last step. */
   async back(): Promise<void> {
     if (this.#told.value) {
       this.#told.value = false;
@@ -215,7 +226,7 @@ export class LessonRun {
     }
   }
 
-  /** Takes in a new frame, and returns how long it is to be looked at. */
+  /** Returns how many milliseconds to hold the new frame. */
   #hear(): number {
     const { value: now } = this.player.frame;
     const before = this.#before;

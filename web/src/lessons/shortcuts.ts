@@ -3,7 +3,10 @@ import { blank } from "../lab/shell/lecture-shortcuts";
 import { presenter, togglePresenter } from "../shared/theme";
 import type { LessonRun } from "./run";
 
-/** What a key does to a lesson. Slide remotes send the keys for pages, which scroll as usual unless it is a lecture. */
+/**
+ * Returns the handler for a key. Page Up and Page Down, which slide remotes send, are only captured in the
+ * presenter theme.
+ */
 function actionOf(key: string, run: LessonRun): (() => void) | undefined {
   switch (key) {
     case "ArrowRight":
@@ -29,7 +32,7 @@ function actionOf(key: string, run: LessonRun): (() => void) | undefined {
   return undefined;
 }
 
-/** Hears the keys of a lesson, unless something has the focus that uses them itself. */
+/** Installs the lesson's keyboard shortcuts. Keys that the focused element handles are ignored. */
 export function useKeys(run: LessonRun | null): void {
   useEffect(() => {
     if (!run) return;

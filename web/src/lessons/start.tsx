@@ -12,7 +12,7 @@ import { Overview } from "./overview";
 import { LessonPage } from "./page";
 import { LessonRun } from "./run";
 
-/** Starts the page of the lessons: the list of all, or the one that the address names. */
+/** Renders the lesson that the URL names, or else the overview. */
 export function startLessons(root: HTMLElement): void {
   applyTheme();
   applyFigureOnly();

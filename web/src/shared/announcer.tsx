@@ -5,7 +5,7 @@ import type { Player } from "./playback/player";
 /** The minimum time between two updates of the live region, in milliseconds. Nobody can listen faster. */
 const rate = 2500;
 
-/** Tells screen readers what happens. */
+/** Announces new events to screen readers through a live region. */
 export function Announcer({ player }: { player: Player }) {
   const [text, setText] = useState("");
   const announced = useRef(0);

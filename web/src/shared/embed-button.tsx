@@ -1,12 +1,15 @@
 import { useState } from "preact/hooks";
 import { iframeOf } from "./site";
 
-/** Copies the line that shows the page's figure in a slide or on another page, and shows it, for whoever can't copy so. */
+/**
+ * Copies an iframe snippet that embeds this page's figure. Also displays it, in case the clipboard is
+ * unavailable.
+ */
 export function Embed({ title }: { title: string }) {
   const [line, setLine] = useState("");
   const copy = async () => {
     const made = iframeOf(title);
-    await navigator.clipboard?.writeText(made).catch(() => {}); // the line can be selected, too
+    await navigator.clipboard?.writeText(made).catch(() => {}); // the user can still copy it manually
     setLine(made);
   };
   return (

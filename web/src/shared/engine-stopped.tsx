@@ -2,7 +2,7 @@ import { render } from "preact";
 import type { Player } from "./playback/player";
 import { addressOf } from "./site";
 
-/** Says why the engine has stopped, if it has. After a panic, it links to the run. */
+/** An alert with the engine's fatal error, if any. After a panic, it links to the run. */
 export function EngineStopped({ player, onRestart }: { player: Player; onRestart: () => void }) {
   if (player.dead.value === "") return null;
   const link = player.panicLink.value;

@@ -1,15 +1,18 @@
 import type { Frame, Line } from "../engine/types";
 
-/** A line of the story, and the number of similar lines before it that are hidden. */
+/** A line of the event log, and the number of similar lines before it that are hidden. */
 export interface StoryLine {
   line: Line;
   before: number;
 }
 
-/** Of several answers or refusals in a row, only this many are shown. */
+/** The maximum number of consecutive responses or rejections to show. */
 const mostInARow = 2;
 
-/** The lines to show, the newest first. Unless all is set, repeated answers are hidden, so that they do not displace events of the cluster. */
+/**
+ * Returns the lines to show, newest first. Unless all is set, runs of responses are collapsed, so that they
+ * do not displace cluster events.
+ */
 export function shownLines(story: readonly Line[], all: boolean): StoryLine[] {
   const list: StoryLine[] = [];
   let row = 0;
@@ -23,12 +26,12 @@ export function shownLines(story: readonly Line[], all: boolean): StoryLine[] {
   return list;
 }
 
-/** The lines of the story after a time. */
+/** Returns the lines later than the given time. */
 export function since(story: Line[], time: number): Line[] {
   return story.filter((line) => line.time > time);
 }
 
-/** What screen readers say about the events after a time: only the last three, because nobody would listen to more. */
+/** Summarizes the events after a time for screen readers. Only the last three are read out. */
 export function narrate(frame: Frame, after: number): string {
   const fresh = since(frame.story, after);
   if (fresh.length === 0) return "";

@@ -5,7 +5,7 @@ export interface Point {
   y: number;
 }
 
-/** The places of the members, in pixels of the picture. */
+/** The positions of the members on the stage, in pixels. */
 export interface Ring {
   width: number;
   height: number;
@@ -15,7 +15,7 @@ export interface Ring {
   ids: number[];
   spots: Point[];
   center: Point;
-  /** The place of each member's log strip: the middle of its upper edge, relative to the member's center. */
+  /** The top center of each member's log strip, relative to the member's center. */
   strips: Point[];
   /** The maximum width of a strip; 0 if there is no room for strips. */
   stripWidth: number;
@@ -50,7 +50,7 @@ export function linkPath(r: Ring, from: number, to: number): Path {
   };
 }
 
-/** The place of a member on the ring. For a member that is not on the ring, it is the center. */
+/** Returns the position of a member, or the center of the ring if the member is not on it. */
 export function spot(r: Ring, member: number): Point {
   return r.spots[r.ids.indexOf(member)] ?? r.center;
 }
@@ -62,7 +62,7 @@ export function memberAt(r: Ring, point: Point): number {
   return (far[near] ?? Infinity) <= r.radius + 6 ? (r.ids[near] ?? 0) : 0;
 }
 
-/** The part of its path that a message has travelled, from 0 to 1. A lost one stops at the cut, halfway. */
+/** Returns the fraction of its path that a message has travelled. A lost message stops halfway. */
 export function progress(message: Pick<Message, "sent" | "arrives" | "lost">, now: number): number {
   const whole = message.arrives - message.sent;
   const part = whole <= 0 ? 1 : Math.min(1, Math.max(0, (now - message.sent) / whole));
@@ -86,7 +86,7 @@ export function stripAbove(r: Ring, member: number): boolean {
   return stripOffset(r, member).y < 0;
 }
 
-/** The place of a member's log strip: the middle of its upper edge, relative to the member's center. */
+/** Returns the top center of a member's log strip, relative to the member's center. */
 export function stripOffset(r: Ring, member: number): Point {
   return r.strips[r.ids.indexOf(member)] ?? { x: 0, y: 0 };
 }

@@ -9,7 +9,7 @@ export interface Drawn {
   term: number;
   count: number;
   positive: boolean;
-  /** How a client's read is answered, "linearizable" or "serializable"; "" if it writes. */
+  /** The consistency of a client's read, "linearizable" or "serializable"; "" for a write. */
   read?: string;
 }
 
@@ -42,7 +42,7 @@ function yesNo(positive: boolean, size = 1): Stroke {
   return [positive ? "g-yes" : "g-no", way.replace(/-?[\d.]+/g, (n) => px(Number(n) * size))];
 }
 
-/** A triangle with a yes or no inside. */
+/** A triangle with a check mark or a cross inside. */
 function vote(kind: string, positive: boolean): Stroke[] {
   const [mark, way] = yesNo(positive, 0.8);
   return [
@@ -53,7 +53,10 @@ function vote(kind: string, positive: boolean): Stroke[] {
 
 const eye = "m-11 0c5-8.5 17-8.5 22 0c-5 8.5-17 8.5-22 0z";
 
-/** The paths of a message's glyph. Each kind has its own shape. Replies are hollow and contain a yes or no. Some glyphs point in the direction of the message. */
+/**
+ * Returns the paths of a message's glyph. Each kind has its own shape. Replies are hollow and contain a
+ * check mark or a cross. Some glyphs point in the direction of travel.
+ */
 export function strokes(m: Drawn, heading = 0): Stroke[] {
   switch (m.kind) {
     case "heartbeat":

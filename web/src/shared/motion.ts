@@ -1,3 +1,3 @@
-/** Whether the person wants less motion. Then nothing moves by itself. In tests, without a browser, it does. */
+/** Whether the user prefers reduced motion, which disables autoplay. False outside a browser. */
 export const still =
   typeof matchMedia !== "undefined" && matchMedia("(prefers-reduced-motion: reduce)").matches;

@@ -1,7 +1,7 @@
 import type { Player } from "./playback/player";
 import { addressOf } from "./site";
 
-/** Opens the lab with the player's run, at a moment of it or where the lab begins. */
+/** Navigates to the lab with the player's run, optionally at a given simulated time. */
 export async function openInLab(player: Player, at?: number): Promise<void> {
   const { frame } = await player.ask({ kind: "share" });
   const moment = at === undefined ? "" : `&at=${at / 1e9}s`;

@@ -1,6 +1,6 @@
 import { addressOf, type Page } from "./site";
 
-/** The head of every page but the lab's. */
+/** The site's navigation header. The lab has its own. */
 export function Top({ current }: { current?: Page }) {
   return (
     <header class="top">

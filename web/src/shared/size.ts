@@ -6,7 +6,7 @@ export interface Size {
   height: number;
 }
 
-/** Returns the current size of an element in pixels. Pictures are laid out in pixels, so that text is never stretched. */
+/** Tracks the size of an element. Diagrams are laid out in pixels, so that text is never stretched. */
 export function useSize(ref: RefObject<Element | null>, first: Size): Size {
   const [size, setSize] = useState(first);
   useLayoutEffect(() => {

@@ -1,4 +1,4 @@
-/** Reads a value that the browser keeps; null if there is none. */
+/** Reads a value from localStorage; null if it is missing. */
 export function stored(name: string): string | null {
   try {
     return localStorage.getItem(name);
@@ -7,12 +7,12 @@ export function stored(name: string): string | null {
   }
 }
 
-/** Keeps a value beyond this visit; null deletes it. */
+/** Writes a value to localStorage; null deletes it. */
 export function store(name: string, value: string | null): void {
   try {
     if (value === null) localStorage.removeItem(name);
     else localStorage.setItem(name, value);
   } catch {
-    // The choice holds for this visit only.
+    // Storage is unavailable, so the setting lasts only for this visit.
   }
 }

@@ -9,10 +9,13 @@ const presenterKey = "castaway.presenter";
 /** The chosen theme; auto follows the system. */
 export const theme = signal<Theme>(storedTheme());
 
-/** Whether the presenter theme is on: larger text, more contrast, one part of the page at a time. It can be light or dark. */
+/**
+ * Whether the presenter theme is on: larger text, more contrast, one pane at a time. It can be light or
+ * dark.
+ */
 export const presenter = signal(stored(presenterKey) === "on");
 
-/** Whether one part of the page is shown at a time: on phones and in the presenter theme. */
+/** Whether only one pane is visible at a time, as on phones and in the presenter theme. */
 export const single = signal(false);
 
 function storedTheme(): Theme {

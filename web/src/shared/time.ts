@@ -1,4 +1,4 @@
-// Simulated time is always in nanoseconds. Only people see seconds.
+// Simulated time is always in nanoseconds. It is converted only for display.
 
 export const millisecond = 1e6;
 export const second = 1e9;

@@ -114,7 +114,7 @@ function Choices({ choices, active, onPick }: ChoicesProps) {
   );
 }
 
-/** Asks the engine for completions. Answers for an older text are ignored. */
+/** Requests completions from the engine. Responses for outdated input are ignored. */
 function useCompletions(player: Player) {
   const [choices, setChoices] = useState<readonly Completion[]>([]);
   const [active, setActive] = useState(-1);
@@ -140,7 +140,7 @@ function useCompletions(player: Player) {
       asked.current++;
       show([]);
     },
-    /** Moves through the options and the line itself, in a circle. */
+    /** Cycles through the options and the input line itself. */
     move: (by: number) => {
       const places = choices.length + 1;
       setActive(((active + 1 + by + places) % places) - 1);

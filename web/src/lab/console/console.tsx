@@ -8,7 +8,7 @@ import { Request } from "../ui/request";
 import { CommandLine } from "./command-line";
 import { answer, exchanges, nextName, speakers, withClient, you } from "./transcript";
 
-/** Example commands. They only fill the input line, so that the person can read and change them. */
+/** Example commands. They only fill the input line, so that the user can read and change them. */
 const examples: readonly { word: string; text: string }[] = [
   { word: "put", text: "put counter 5" },
   { word: "get", text: "get counter" },
@@ -87,7 +87,7 @@ export function Console({ player, member, onMember }: ConsoleProps) {
   );
 }
 
-/** The options of the two selects as a text, which changes when they do. */
+/** Returns a key that changes whenever the options of the client or member select do. */
 function choices(frame: Frame): string {
   return [...speakers(frame), ...frame.members.map((m) => `${m.name} ${m.role}`)].join();
 }
@@ -175,7 +175,7 @@ interface AnswersProps {
   typed: string;
 }
 
-/** Requests and answers, and what is being typed. It scrolls to the newest one. */
+/** The requests and responses, and a preview of the transaction being typed. Scrolls to the newest entry. */
 function Answers({ ops, client, frame, typed }: AnswersProps) {
   const box = useRef<HTMLDivElement>(null);
   const newest = ops.at(-1);
@@ -185,7 +185,7 @@ function Answers({ ops, client, frame, typed }: AnswersProps) {
     if (box.current) box.current.scrollTop = box.current.scrollHeight;
   }, [ops.length, newest?.outcome, newest?.answer, watches.map((w) => `${w.span} ${w.heard}`).join(), typed]);
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by keyboard.
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable.
     <div class="answers" ref={box} role="log" aria-label="Answers" tabIndex={0}>
       {ops.length === 0 && watches.length === 0 && (
         <p class="empty">
@@ -223,7 +223,7 @@ function Exchange({ op, to }: { op: Op; to: string }) {
   );
 }
 
-/** An open watch with its last changes. It stands below all answers, because more can follow. */
+/** An open watch with its latest events. It stays below all responses, because more events can arrive. */
 function Watch({ watch, to }: { watch: Watcher; to: string }) {
   const { client, span, changes, heard } = watch;
   const earlier = heard - changes.length;
@@ -246,7 +246,9 @@ function Watch({ watch, to }: { watch: Watcher; to: string }) {
   );
 }
 
-/** The transaction that is being typed, in the words of Op.request; "" if there is none or it is not complete. */
+/**
+ * Returns the transaction being typed, formatted like Op.request; "" if there is none or it is incomplete.
+ */
 function useTyped(player: Player, text: string): string {
   const [words, setWords] = useState("");
   useEffect(() => {

@@ -10,7 +10,7 @@ export interface ScenarioProps {
   player: Player;
 }
 
-/** The run as text. Actions on the page appear in it, and the person can edit and apply it. An error is shown at its place. */
+/** An editor for the run's scenario, which includes the user's actions. Errors are shown inline. */
 export function ScenarioView({ player }: ScenarioProps) {
   const { scenario: text = "" } = usePaced(player, "scenario");
   const area = useRef<HTMLTextAreaElement>(null);
@@ -125,7 +125,7 @@ function Editor({ area, text, problem, onText, onApply }: EditorProps) {
   );
 }
 
-/** The maximum number of line numbers. It protects the page from texts with very many lines. */
+/** Caps the line numbers rendered, so that a huge scenario does not freeze the tab. */
 const mostNumbers = 10_000;
 
 function Numbers({ count, wrong }: { count: number; wrong: number }) {
@@ -144,7 +144,7 @@ function Numbers({ count, wrong }: { count: number; wrong: number }) {
 const lineHeight = 20;
 const padding = 10;
 
-/** Shows an error below its place in the text. */
+/** Shows an error below its position in the text. */
 function WrongPlace({ problem, scroll }: { problem: Problem; scroll: { top: number; left: number } }) {
   const top = padding + problem.line * lineHeight - scroll.top;
   const column = Math.min(60, Math.max(0, problem.column - 1));

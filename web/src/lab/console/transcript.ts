@@ -1,6 +1,6 @@
 import type { Frame, Op, OpOutcome } from "../../engine/types";
 
-/** The text for each outcome if the engine has no answer to show. */
+/** The fallback text for an operation that has no response text. */
 const wordless: Record<OpOutcome, string> = {
   pending: "waiting for an answer",
   answered: "done",
@@ -41,7 +41,7 @@ export function nextName(frame: Frame): string {
   for (let n = 2; ; n++) if (!taken.has(`${you}${n}`)) return `${you}${n}`;
 }
 
-/** Adds a client to a scenario that sends nothing by itself. */
+/** Adds a manual client, which has no workload, to a scenario. */
 export function withClient(scenario: string, name: string): string {
   const lines = scenario.split("\n");
   const statement = `client ${name} manual`;

@@ -3,10 +3,10 @@ import type { File } from "../../engine/types";
 /** The number of sectors that fit in one row. */
 const shown = 44;
 
-/** The files of a member. It shows what its process reads, and what is really on disk. */
+/** The files of a member, as seen through the page cache and as stored on disk. */
 export function DiskView({ files }: { files: File[] }) {
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by keyboard.
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable.
     <section class="scroll disk" tabIndex={0} aria-label="Files">
       {files.map((file) => (
         <FileView key={file.name} file={file} />

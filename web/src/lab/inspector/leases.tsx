@@ -6,7 +6,7 @@ import { duration } from "../../shared/time";
 export function Leases({ leases }: { leases: Lease[] }) {
   if (leases.length === 0) return <p class="empty">No leases.</p>;
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by keyboard.
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable.
     <section class="scroll" tabIndex={0} aria-label="Leases">
       <table class="plain leases">
         <thead>
@@ -51,7 +51,7 @@ export function Watchers({ watchers, members }: { watchers: Watcher[]; members: 
   if (watchers.length === 0) return <p class="empty">No watches.</p>;
   const name = (id: number) => members.find((m) => m.id === id)?.name ?? "nobody";
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by keyboard.
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable.
     <section class="scroll" tabIndex={0} aria-label="Watchers">
       <table class="plain">
         <thead>

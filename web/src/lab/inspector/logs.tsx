@@ -10,7 +10,7 @@ import { Memo } from "../ui/memo";
 const fewColumns = 7;
 const manyColumns = 10;
 
-/** The widths in the style sheet, in pixels: of the column of names, of a cell's frame, and of a letter. */
+/** Widths from the style sheet, in pixels: the name column, a cell's border and padding, and a character. */
 const namesWidth = 64;
 const cellFrame = 15;
 const letterWidth = 6.6;
@@ -25,7 +25,7 @@ export function Logs({ members, player }: { members: Member[]; player: Player })
   const indexes = shownIndexes(members, useMedia("(min-width: 1700px)") ? manyColumns : undefined);
   const letters = Math.round(((width - namesWidth) / indexes.length - cellFrame) / letterWidth);
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by keyboard.
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable.
     <section class="scroll logs" ref={box} tabIndex={0} aria-label="Logs by index">
       <div class="laid" style={{ height: `${24 + 27 * members.length}px` }}>
         <table>
@@ -126,7 +126,7 @@ export function clip(label: string, letters: number): string {
   return `${label.slice(0, Math.max(0, letters - value.length - 1))}…${value}`;
 }
 
-/** The meaning of the marks at an entry. */
+/** The legend of the log table. */
 export function LogsKey() {
   return (
     <span class="key-words">

@@ -4,7 +4,7 @@ import type { Field, Inspection, Member, Peer } from "../../engine/types";
 export function RaftState({ inspection: i, members }: { inspection: Inspection; members: Member[] }) {
   const name = (id: number) => members.find((m) => m.id === id)?.name ?? String(id);
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by keyboard.
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable.
     <section class="scroll raft-state" tabIndex={0} aria-label="Variables">
       <Variables title="Persistent state" fields={i.persistent} />
       <Variables title="Volatile state" fields={i.volatile} />

@@ -95,7 +95,7 @@ function Revision({ store, look, onLook }: Omit<StoreProps, "members">) {
 function Keys({ store }: { store: Store }) {
   const leased = store.keys.some((k) => k.lease);
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by keyboard.
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable.
     <section class="scroll" tabIndex={0} aria-label="Keys">
       <div class="laid" style={{ height: `${26 * (store.keys.length + 1)}px` }}>
         <table>

@@ -1,11 +1,11 @@
-/** Downloads a text or picture as a file. */
+/** Downloads a blob as a file. */
 export function save(name: string, content: Blob): void {
   const url = URL.createObjectURL(content);
   const anchor = document.createElement("a");
   anchor.href = url;
   anchor.download = name;
   anchor.click();
-  // By then, the browser has read it.
+  // Give the browser time to start the download.
   setTimeout(() => URL.revokeObjectURL(url), 10_000);
 }
 

@@ -1,5 +1,5 @@
-// Exports the picture as a file. The rules of the style sheets become attributes,
-// so that it looks the same in other documents.
+// Exports the stage as an image. Computed styles become attributes, so that it looks the same in other
+// documents.
 
 /** The style properties that elements inherit. They are written only where they change. */
 const inherited = [
@@ -16,15 +16,15 @@ const inherited = [
   "paint-order",
 ] as const;
 
-/** Elements that only the page needs, for the pointer and the focus. */
+/** Matches hit areas, focus rings and other elements that an image does not need. */
 const onlyOnPage = ".touch, .link-handle, .focus-ring, .drag";
 
-/** The picture of the cluster, or the space-time diagram, as an SVG file in the colours of the current theme. */
+/** Returns the cluster or the space-time diagram as SVG, in the colours of the current theme. */
 export function exportSvg(): string {
   return new XMLSerializer().serializeToString(drawn());
 }
 
-/** The same as a PNG, enlarged by a factor. */
+/** Rasterizes the result of exportSvg at the given scale. */
 export async function exportPng(scale: number): Promise<Blob> {
   const image = new Image();
   image.src = `data:image/svg+xml;charset=utf-8,${encodeURIComponent(exportSvg())}`;
@@ -57,7 +57,7 @@ function styled(shown: Element): Element {
   return copy;
 }
 
-/** The title for people who can't see the picture: the current sentence of the page. */
+/** Returns the image's accessible title, which is the current status sentence. */
 function title(): Element {
   const element = svg("title");
   element.textContent = document.querySelector(".sentence")?.textContent ?? "";

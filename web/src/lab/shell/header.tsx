@@ -67,7 +67,7 @@ function Rules({ player }: { player: Player }) {
   );
 }
 
-/** Opens the list of bundled scenarios. In a browser that can't do that by script, it is only focused. */
+/** Opens the list of examples, or only focuses it in browsers without showPicker. */
 export function openChooser(): void {
   const list = document.querySelector<HTMLSelectElement>(".chooser select");
   list?.focus();

@@ -10,7 +10,7 @@ export interface HelpProps {
   onClose: () => void;
 }
 
-/** The list of keys, and a short introduction. */
+/** The list of keyboard shortcuts, and a short introduction. */
 export const Help = memoized(({ open, onClose }: HelpProps) => {
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => {

@@ -7,7 +7,7 @@ import type { Keys } from "./shortcuts";
 /** Whether the screen is black, so that the audience looks at the speaker. */
 export const blank = signal(false);
 
-/** Plays to the next caption or mark. On the way there, and with reduced motion, it arrives at once. */
+/** Plays to the next caption or mark. Jumps there if it is already doing so, or with reduced motion. */
 function next(player: Player): void {
   const frame = player.frame.value;
   const mark = frame?.tracks?.marks.find((m) => m.time > frame.time);
@@ -15,7 +15,7 @@ function next(player: Player): void {
   else player.playTo(mark.time);
 }
 
-/** The keys that slide remotes send: the pages, and B for a black screen. */
+/** Shortcuts for slide remotes, which send Page Up, Page Down, and B for a black screen. */
 export const lecture: Keys = {
   title: "Lecture",
   keys: [

@@ -16,7 +16,7 @@ export interface PageMenuProps {
   onHelp: () => void;
 }
 
-/** The menu for the whole page: files, pictures and themes. */
+/** The main menu: files, image export and themes. */
 export const PageMenu = memoized(({ player, onHelp }: PageMenuProps) => {
   const box = useRef<HTMLElement>(null);
   const done = (action: () => unknown) => () => {
@@ -83,7 +83,7 @@ function OpenButton({ player, onDone }: { player: Player; onDone: () => void }) 
   );
 }
 
-/** Buttons that save the picture as it is shown. */
+/** Buttons that export the stage as an image. */
 function Pictures({ done }: { done: (action: () => unknown) => () => void }) {
   if (openTab("main") === "scenario" && single.value) return null;
   return (
@@ -98,7 +98,7 @@ function Pictures({ done }: { done: (action: () => unknown) => () => void }) {
   );
 }
 
-/** Saves the picture with twice the resolution of the page, for print and projectors. */
+/** Saves the stage at twice the screen resolution, for print and projectors. */
 async function savePng(): Promise<void> {
   try {
     save(fileName(".png"), await exportPng(2));
@@ -134,7 +134,7 @@ function Themes() {
   );
 }
 
-/** The name for a file with the open run. */
+/** Returns a download file name for the current run. */
 export function fileName(ending: string): string {
   const name = chosen.value.replace(/^.*\//, "");
   return `${name === "" ? "run" : name}${ending}`;

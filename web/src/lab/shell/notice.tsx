@@ -1,7 +1,7 @@
 import { notice } from "../state/notice";
 import { Cross } from "../ui/icons";
 
-/** A message that the person can dismiss. */
+/** A message that the user can dismiss. */
 export function Notice() {
   return (
     <div class="notice" role="status" hidden={notice.value === ""}>

@@ -4,7 +4,10 @@ import { pane } from "../state/view-state";
 import { memoized } from "../ui/memoized";
 import { PageMenu, type PageMenuProps } from "./main-menu";
 
-/** Selects the visible part of the page, on phones and in the presenter theme. Otherwise all parts are visible, and this bar is hidden. The presenter theme has no header, so the page menu is here. */
+/**
+ * Switches panes on phones and in the presenter theme; hidden otherwise. It also holds the main menu in the
+ * presenter theme, which has no header.
+ */
 export const PaneBar = memoized(({ player, onHelp }: PageMenuProps) => {
   return (
     <nav class="panes" aria-label="Parts of the page">

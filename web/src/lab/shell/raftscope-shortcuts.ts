@@ -57,7 +57,7 @@ async function spread(player: Player): Promise<void> {
   await setTimers(player, members, (i) => first + i * apart);
 }
 
-/** Makes clocks jump, so that the timers expire at the wanted times. */
+/** Makes clocks jump, so that the timers expire at the given times. */
 async function setTimers(player: Player, members: Member[], wanted: (i: number) => number): Promise<void> {
   const playing = player.playing.value;
   player.pause();

@@ -80,7 +80,7 @@ function Link({ link, time }: { link: string; time: number }) {
   );
 }
 
-/** The link as an address of this page. */
+/** Builds the full URL for a link, with its optional parameters. */
 function address(link: string, at: number | null, hide: boolean): string {
   const { origin, pathname, protocol, href } = location;
   const page = protocol === "file:" ? href.replace(/[?#].*$/, "") : `${origin}${pathname}`;
@@ -92,7 +92,7 @@ function address(link: string, at: number | null, hide: boolean): string {
   ].join("&");
 }
 
-/** Copies a text. If the browser forbids that, it selects the text, so that the person can copy it. */
+/** Copies a text. If the browser forbids that, it selects the text, so that the user can copy it. */
 async function copied(text: string, field: HTMLTextAreaElement | null): Promise<string> {
   try {
     await navigator.clipboard.writeText(text);

@@ -4,24 +4,24 @@ import { zoomIn, zoomOut } from "../timeline/viewport";
 import { lecture } from "./lecture-shortcuts";
 import { raftscope } from "./raftscope-shortcuts";
 
-/** What keys can act on. */
+/** What a shortcut's handler has access to. */
 export interface Reach {
   player: Player;
   help: () => void;
   faster: (steps: number) => void;
 }
 
-/** A key of the page. The list of keys in the help is made from the same data. */
+/** A keyboard shortcut. The help dialog is generated from the same data. */
 export interface Key {
-  /** Its name in the help. A key without a name is not listed. */
+  /** The key's name in the help dialog. A shortcut without one is not listed. */
   key: string;
-  /** The keys that trigger it, as `combination` returns them. */
+  /** The key combinations that trigger it, in the format of keyCombination. */
   on: readonly string[];
   does: string;
   run: (reach: Reach) => void;
 }
 
-/** A group of keys with a heading. */
+/** A section of the help dialog. */
 export interface Keys {
   title: string;
   keys: readonly Key[];
@@ -59,14 +59,17 @@ const page: Keys = {
   keys: [{ key: "?", on: ["?"], does: "show this list", run: ({ help }) => help() }],
 };
 
-/** All keys by topic. */
+/** All shortcuts by topic. */
 export const keys: readonly Keys[] = [time, raftscope, lecture, page];
 
 function step(key: string, on: string, does: string, run: (player: Player) => unknown): Key {
   return { key, on: [on], does, run: ({ player }) => void run(player) };
 }
 
-/** A letter that goes to the next event of a kind, and with Shift to the previous one. */
+/**
+ * Returns two shortcuts: a letter that seeks to the next event of a kind, and Shift with it for the
+ * previous one.
+ */
 function finders(letter: string, mark: Parameters<Player["find"]>[0], name: string): Key[] {
   const low = letter.toLowerCase();
   return [
@@ -76,8 +79,8 @@ function finders(letter: string, mark: Parameters<Player["find"]>[0], name: stri
 }
 
 /**
- * Names the pressed keys as the tables do: "Shift+ArrowRight", "Ctrl+z". Characters
- * such as "?" and "+" have no "Shift+", because keyboards differ in how to type them.
+ * Formats the pressed keys: "Shift+ArrowRight", "Ctrl+z". Characters such as "?" and "+" never get
+ * "Shift+", because that depends on the keyboard layout.
  */
 export function combination(event: KeyboardEvent): string {
   const letter = /^\p{L}$/u.test(event.key);
@@ -91,7 +94,7 @@ export function combination(event: KeyboardEvent): string {
   ].join("");
 }
 
-/** Handles a key press. Returns whether the page uses that key. */
+/** Runs the shortcut for a key press, and reports whether there was one. */
 export function press(event: KeyboardEvent, player: Player, actions: Omit<Reach, "player">): boolean {
   if (event.defaultPrevented || isTaken(event.target, event.key)) return false;
   const pressed = combination(event);

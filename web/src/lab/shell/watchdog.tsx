@@ -1,10 +1,10 @@
 import { useEffect, useState } from "preact/hooks";
 import type { Player } from "../../shared/playback/player";
 
-/** After this time without an answer, the page asks the person what to do. In milliseconds. */
+/** The engine counts as unresponsive once a command has been pending for this long. */
 const patience = 5000;
 
-/** A message with a button that stops the engine, if it does not answer. */
+/** An alert that offers to stop an unresponsive engine. */
 export function Watchdog({ player }: { player: Player }) {
   const [slow, setSlow] = useState(false);
   useEffect(() => {

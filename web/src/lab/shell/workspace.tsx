@@ -40,7 +40,7 @@ export function Desk({ player }: DeskProps) {
   );
 }
 
-/** The panels at the side. If the page shows one part at a time, the story is below the picture instead. */
+/** The side panels. In single-pane mode, the event log is below the stage instead. */
 function Side({ player }: DeskProps) {
   const story = !address.embed && !single.value;
   const inspector = shownTabs("inspector").length > 0;
@@ -68,9 +68,9 @@ function setConsoleMember(id: number): void {
   consoleMember.value = id;
 }
 
-/** The large panel. */
+/** The panel with the stage and the scenario editor. */
 function Main({ player }: DeskProps) {
-  // The picture with the story, or with a text in place of the story. On small screens, only the text.
+  // In single-pane mode, the editor replaces the stage, and the event log goes below the stage.
   const picture = (view: StageProps["view"], text?: ComponentChildren) => (
     <>
       {text}
@@ -118,7 +118,7 @@ function Sentence({ player }: DeskProps) {
   );
 }
 
-/** Tells the engine which optional parts of frames are visible. Members that do not exist are ignored. */
+/** Sends the frame options to the engine whenever they change. Members that do not exist are ignored. */
 function useLook(player: Player): void {
   const asked = useRef("");
   useSignalEffect(() => {
@@ -127,7 +127,7 @@ function useLook(player: Player): void {
     const there = (id: number) => (frame.members.some((m) => m.id === id) ? id : 0);
     const { revision, window, ...of } = look.value;
     const member = there(of.member);
-    // If the newest part is visible, the engine sends the tracks as they grow.
+    // If the viewport includes the end of the run, the engine sends the tracks as they grow.
     const until = part.value && part.value.until < frame.head ? part.value.until : 0;
     const inspect = (openTab("inspector") ?? "logs") === "logs" ? 0 : there(of.inspect) || leader(frame);
     const wanted = { member, revision, inspect, window, until };

@@ -1,7 +1,7 @@
 import type { Member, MemberKind } from "../../engine/types";
 import { millisecond, second } from "../../shared/time";
 
-/** A short note about something unusual at a member. */
+/** A short label for an abnormal condition of a member. */
 export interface Badge {
   text: string;
   tone: "bad" | "odd" | "quiet";
@@ -15,7 +15,7 @@ const kinds: Record<MemberKind, string> = {
   outsider: "not a member",
 };
 
-/** Smaller deviations of a clock are not shown. In nanoseconds and in millionths. */
+/** Smaller clock errors get no badge. In nanoseconds and in parts per million. */
 const offsetShown = 10 * millisecond;
 const rateShown = 1000;
 
@@ -37,14 +37,14 @@ function clockWords(m: Pick<Member, "clockOffset" | "clockRate">): string {
   return "";
 }
 
-/** "+500 ms", "−2.5 s". */
+/** Formats a clock offset: "+500 ms", "−2.5 s". */
 export function offsetWords(offset: number): string {
   const size = Math.abs(offset);
   const words = size < second ? `${Math.round(size / millisecond)} ms` : `${Math.round(size / 1e8) / 10} s`;
   return `${offset < 0 ? "−" : "+"}${words}`;
 }
 
-/** The speed of a clock: "× 1.5" for one that gains 500,000 millionths. */
+/** Formats a clock's drift as a factor: "× 1.5" for 500,000 ppm. */
 export function rateWords(rate: number): string {
   return `× ${Math.round((1 + rate / 1e6) * 1000) / 1000}`;
 }

@@ -4,7 +4,7 @@ import { useOf } from "../ui/frame-hooks";
 
 /**
  * The current caption of the scenario, or the name of the last mark. If a scenario has marks, the
- * space is always reserved, so that the picture does not move when one appears.
+ * space is always reserved, so that the stage does not move when one appears.
  */
 export function Caption({ player }: { player: Player }) {
   const text = useOf(player, words);
@@ -16,7 +16,7 @@ export function Caption({ player }: { player: Player }) {
   );
 }
 
-/** The text, or null if the scenario never has one. */
+/** Returns the current caption, or null if the scenario has none at all. */
 function words(frame: Frame): string | null {
   const marks = frame.tracks?.marks ?? [];
   const last = marks.findLast((m) => m.time <= frame.time)?.text;

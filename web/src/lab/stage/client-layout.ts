@@ -1,9 +1,9 @@
 import type { ClientState, Frame, Watcher } from "../../engine/types";
 import { type Point, type Ring, spot } from "../../shared/geometry";
 
-/** A client as the picture shows it. */
+/** A client as the stage shows it. */
 export interface Client extends ClientState {
-  /** What it watches. */
+  /** The client's open watches. */
   watches: Watcher[];
 }
 
@@ -15,7 +15,7 @@ export function clientsOf(frame: Frame): Client[] {
   });
 }
 
-/** A client's place at the left or right edge of the picture. */
+/** A client's position at the left or right edge of the stage. */
 export interface ClientSpot {
   at: Point;
   side: 1 | -1;
@@ -27,7 +27,7 @@ const pitch = 40;
 const tightPitch = 26;
 const edge = 6;
 
-/** The number of letters of a client's name that are shown. */
+/** The number of characters of a client's name that are shown. */
 export const mostLetters = 6;
 
 /** The width of a client's box. */
@@ -58,7 +58,7 @@ export function clientSpots(r: Ring, clients: Client[]): Map<string, ClientSpot>
   return spots;
 }
 
-/** Moves heights apart so that the boxes do not overlap, but changes them as little as possible. */
+/** Spreads y coordinates just enough that the boxes do not overlap. */
 function spread(wished: number[], height: number): number[] {
   const gap = wished.length * pitch > height - 60 ? tightPitch : pitch;
   const found: number[] = [];

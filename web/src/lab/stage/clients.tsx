@@ -9,7 +9,7 @@ export interface ClientsProps {
   onOpen: Open;
 }
 
-/** The clients at the edges, each next to the member that it uses, with the request that has no answer yet. */
+/** The clients at the edges of the stage, each next to its member and labelled with its pending request. */
 export function Clients({ clients, spots, ring, onOpen }: ClientsProps) {
   return (
     <g class="clients">

@@ -2,7 +2,7 @@ import type { RefObject } from "preact";
 import { useState } from "preact/hooks";
 import { memberAt, type Point, type Ring } from "../../shared/geometry";
 
-/** A line that the person draws from a member to the pointer. */
+/** A drag gesture that started on a member. */
 export interface Drag {
   from: number;
   to: Point;
@@ -13,7 +13,7 @@ export interface Drag {
 /** A shorter movement of the pointer is a click. In pixels. */
 const slack = 8;
 
-/** Lets the person draw a line from one member to another with the pointer. */
+/** Lets the user select a link by dragging from one member to another. */
 export function useDrag(
   picture: RefObject<HTMLElement | null>,
   ring: Ring,

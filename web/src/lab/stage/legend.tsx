@@ -3,7 +3,7 @@ import { Glyph, rareSigns, type Sign, usualSigns } from "../../shared/glyph";
 import { memoized } from "../ui/memoized";
 import { MemberShape } from "./member";
 
-/** The meaning of the shapes: of the common ones, or of all. */
+/** The legend of the stage. Unless all is set, it lists only the common glyphs. */
 export const Legend = memoized(({ all }: { all: boolean }) => {
   return (
     <ul class={all ? "legend all-signs" : "legend"} aria-label="Legend">

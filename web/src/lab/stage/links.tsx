@@ -63,7 +63,7 @@ function OddLink({ link, both, ring: r }: { link: LinkState; both: boolean; ring
   );
 }
 
-/** The line that the person draws from one member to another. */
+/** The line that follows the pointer during a drag from a member. */
 export function DragLine({ ring: r, drag }: { ring: Ring; drag: Drag }) {
   const from = spot(r, drag.from);
   const to = drag.over === 0 ? drag.to : spot(r, drag.over);

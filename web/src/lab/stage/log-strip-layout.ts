@@ -46,7 +46,7 @@ export function placeStrips(spots: Point[], radius: number, width: number, insid
   return found;
 }
 
-/** The possible places of a strip: above, below or beside its member. */
+/** Returns the candidate offsets of a strip: above, below or beside its member. */
 function offsets(radius: number, width: number): Point[] {
   const shifts = [0, 0.35 * radius, 0.8 * radius, width / 2].flatMap((x) => [x, -x]);
   const side = radius + 10 + width / 2;

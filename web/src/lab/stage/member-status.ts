@@ -20,7 +20,7 @@ export function roleWord(
   }
 }
 
-/** Describes everything that the picture shows of a member. */
+/** Describes a member for screen readers. */
 export function sentence(m: Member): string {
   const rest = badges(m).map((b) => `, ${b.text}`);
   if (m.role === "down") return [visible(m), `, its disk holds ${m.durable} entries`, ...rest].join("");
@@ -28,7 +28,7 @@ export function sentence(m: Member): string {
   return [visible(m), off, `, log up to ${m.last}, committed up to ${m.commit}`, ...rest].join("");
 }
 
-/** The visible words. The name for screen readers must begin with them. */
+/** Returns a member's visible label. Its accessible name must begin with this text. */
 function visible(m: Member): string {
   return `${m.name} ${roleWord(m)} term ${m.term}`;
 }

@@ -1,27 +1,27 @@
 import type { Cut, Frame, Member, Message } from "../../engine/types";
 import { rateWords } from "./badges";
 
-/** Where a choice leads, if it does not act on the cluster. */
+/** The destination of a menu item that navigates instead of acting on the cluster. */
 export type Place = { console: number } | { inspect: number } | { seek: number };
 
-/** One line of a menu: an action as written in a scenario, a place to go to, or a submenu. */
+/** A menu item: an action in scenario syntax, a navigation, or a submenu. */
 export interface Choice {
   label: string;
-  /** What it means, in a few words, where the label can't say it. */
+  /** A short explanation, shown below the label. */
   hint?: string;
   act?: string;
   go?: Place;
   more?: Choice[];
   /** A value to type, with an example, and the action that uses it. The engine checks the value. */
   field?: { label: string; example: string; act: (value: string) => string };
-  /** Whether a line separates it from the previous choice. */
+  /** Whether a separator precedes the item. */
   apart?: boolean;
 }
 
 /** The maximum number of members in a scenario. */
 const mostMembers = 9;
 
-/** A choice with a value to type. */
+/** Returns an item that prompts for a value. */
 function free(label: string, field: NonNullable<Choice["field"]>): Choice {
   return { label, field, more: [] };
 }
@@ -30,7 +30,7 @@ function names(members: Member[]): string {
   return members.map((m) => m.name).join(" ");
 }
 
-/** The choices for a member. */
+/** Returns the menu of a member. */
 export function memberChoices(frame: Frame, member: Member): Choice[] {
   const { name, id } = member;
   const others = frame.members.filter((m) => m.id !== id && m.kind !== "outsider");
@@ -213,7 +213,7 @@ function nextName(frame: Frame): string {
   return `S${Math.max(0, ...frame.members.map((m) => m.id)) + 1}`;
 }
 
-/** The choices for the whole cluster. */
+/** Returns the menu of the whole cluster. */
 export function clusterChoices(frame: Frame): Choice[] {
   const down = frame.members.some((m) => m.role === "down");
   return [
@@ -228,7 +228,7 @@ export function clusterChoices(frame: Frame): Choice[] {
   ];
 }
 
-/** The choices for a link. */
+/** Returns the menu of a link. */
 export function linkChoices(frame: Frame, a: Member, b: Member): Choice[] {
   const there = cutFrom(frame.cuts, a.id, b.id);
   const back = cutFrom(frame.cuts, b.id, a.id);
@@ -246,7 +246,7 @@ export function linkChoices(frame: Frame, a: Member, b: Member): Choice[] {
   ];
 }
 
-/** The choices for a message. No action can refer to a message without a name. */
+/** Returns the menu of a message. Actions can only refer to messages that have a name. */
 export function messageChoices(message: Message): Choice[] {
   const { name, sent } = message;
   const origin = { label: "Go back to when it was sent", go: { seek: sent }, apart: true };
@@ -265,7 +265,7 @@ export function messageChoices(message: Message): Choice[] {
   ];
 }
 
-/** The choices for a client. */
+/** Returns the menu of a client. */
 export function clientChoices(name: string, member: number): Choice[] {
   if (name === "you") return [{ label: "Send a command", go: { console: member } }];
   const pause = (seconds: number) => ({

@@ -6,7 +6,7 @@ import { inspect } from "../state/frame-options";
 import type { Choice } from "./menu-items";
 import { type Target, TargetMenu } from "./target-menu";
 
-/** Opens the menu of a target: at a point of the picture, where the pointer is, or at an element. */
+/** Opens the menu of a target: at a point of the stage, where the pointer is, or at an element. */
 export type Open = (target: Target, at: Point | MouseEvent | Element) => void;
 
 interface Opened {
@@ -19,7 +19,7 @@ interface Opened {
 export interface HandlesProps {
   player: Player;
   field: RefObject<HTMLElement | null>;
-  /** How much the picture is enlarged. */
+  /** The magnification of the stage. */
   scale: number;
   onConsole: (member: number) => void;
 }
@@ -29,7 +29,7 @@ export function useHandles({ player, field, scale, onConsole }: HandlesProps) {
   const [opened, setOpened] = useState<Opened | null>(null);
   const open = useCallback<Open>(
     (target, where) => {
-      // Otherwise the message would arrive before the person has read its menu.
+      // Otherwise the message would arrive before the user has read its menu.
       if (target.kind === "message") player.pause();
       const seen = where instanceof Element || where instanceof MouseEvent;
       const at = seen ? within(where, field.current) : { x: where.x * scale, y: where.y * scale };
@@ -63,7 +63,10 @@ export function useHandles({ player, field, scale, onConsole }: HandlesProps) {
   return { target: opened?.target ?? null, open, menu };
 }
 
-/** The pointer or the center of an element, relative to the field around it. The presenter theme zooms the page. */
+/**
+ * Returns the position of the pointer or of an element's center within the container, correcting for the
+ * presenter theme's zoom.
+ */
 function within(where: MouseEvent | Element, field: HTMLElement | null): Point {
   const around = field?.getBoundingClientRect();
   const zoom = around && field?.clientWidth ? around.width / field.clientWidth : 1;

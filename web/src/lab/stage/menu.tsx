@@ -13,9 +13,8 @@ export interface MenuProps {
 }
 
 /**
- * A small menu next to the clicked element. The arrow keys move through it and open
- * and leave submenus. A letter goes to the next choice that begins with it. Escape or
- * a click elsewhere closes it.
+ * A context menu. Arrow keys move through it and enter or leave submenus. A letter jumps to the next item
+ * that begins with it. Escape or a click elsewhere closes it.
  */
 export function Menu({ label, head, choices, at, onPick, onClose }: MenuProps) {
   const box = useRef<HTMLDivElement>(null);
@@ -140,20 +139,20 @@ function Field({ field: { label, example, act }, onBack, onPick }: FieldProps) {
   );
 }
 
-/** The choice at the end of a path. */
+/** Returns the item at a path of labels. */
 function chosenAt(choices: Choice[], path: string[]): Choice | undefined {
   const within = follow(choices, path.slice(0, -1));
   return path.length > 0 ? within.find((c) => c.label === path.at(-1)) : undefined;
 }
 
-/** The choices at the end of a path. If a part of the path no longer exists, it is ignored. */
+/** Returns the submenu at a path of labels, skipping labels that no longer exist. */
 function follow(choices: Choice[], path: string[]): Choice[] {
   let shown = choices;
   for (const label of path) shown = shown.find((c) => c.label === label)?.more ?? shown;
   return shown;
 }
 
-/** Places the menu below a point, inside the picture. On small screens, the style sheet places it. */
+/** Places the menu below a point, inside the stage. On small screens, the style sheet places it. */
 function place(element: HTMLElement, at: Point): void {
   if (matchMedia("(max-width: 900px)").matches) return;
   const around = element.offsetParent;

@@ -5,7 +5,7 @@ import type { Open } from "./menu-triggers";
 import { PointMark } from "./spacetime";
 import { messageTitle } from "./target-menu";
 
-/** The messages in flight as a list, the next to arrive first, for people who can't see or click them in the picture. */
+/** An accessible list of the messages in flight, in order of arrival. */
 export function Flight({ frame, onOpen }: { frame: Frame; onOpen: Open }) {
   const sorted = [...frame.messages].sort((a, b) => a.arrives - b.arrives || a.id - b.id);
   return (
@@ -78,7 +78,7 @@ export function Past({
 
 interface MessageLineProps {
   frame: Frame;
-  /** Whether the message is in flight, or is an arrow of the past. */
+  /** "message" if it is in flight, "arrow" if it has arrived or was dropped. */
   kind: "message" | "arrow";
   message: Message | Arrow;
   label: string;

@@ -19,12 +19,12 @@ export interface MessagesProps {
   now: Now;
   ring: Ring;
   spots: Map<string, ClientSpot>;
-  /** Whether time runs too fast to follow a single message. */
+  /** Whether playback is too fast to follow a single message. */
   swift: boolean;
   onOpen: Open;
 }
 
-/** The messages in flight. Their places depend only on the time. */
+/** The messages in flight. Their positions depend only on the time. */
 export function Messages({ now, ring, spots, swift, onOpen }: MessagesProps) {
   const { messages, time } = now.value;
   const swarms = (m: Message) => swift && !m.lost;
@@ -71,7 +71,7 @@ function Swarm({
   );
 }
 
-/** The path of a message; null if one of its ends is not in the picture. */
+/** The path of a message; null if one of its ends is not on the stage. */
 function route(message: Message, ring: Ring, spots: Map<string, ClientSpot>): Path | null {
   const shown = [message.from, message.to].every((id) => id === 0 || ring.ids.includes(id));
   if (!shown) return null;

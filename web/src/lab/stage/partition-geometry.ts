@@ -1,15 +1,15 @@
 import type { Cut } from "../../engine/types";
 import { mean, type Point, type Ring, spot } from "../../shared/geometry";
 
-/** A pair of members with a cut between them, the lower number first. */
+/** A pair of members whose link is blocked, with a < b. */
 export interface CutLink {
   a: number;
   b: number;
-  /** Cut in both directions, or only from a to b, or from b to a. */
+  /** Whether both directions are blocked, or only a to b, or only b to a. */
   way: "both" | "ab" | "ba";
 }
 
-/** Combines the cuts of each pair of members. */
+/** Merges the two directions of each blocked link. */
 export function cutLinks(cuts: Cut[]): CutLink[] {
   const links = new Map<string, CutLink>();
   for (const cut of cuts) {
@@ -24,8 +24,8 @@ export function cutLinks(cuts: Cut[]): CutLink[] {
 }
 
 /**
- * The groups into which the cuts split the members, the largest last. Null if the
- * cuts are not a clean split, because a link within a group is cut too.
+ * Returns the sides of the partition, largest last. Returns null for a partial or one-way partition, which
+ * has no clear sides.
  */
 export function groups(members: number[], links: CutLink[]): number[][] | null {
   if (links.length === 0 || links.some((l) => l.way !== "both")) return null;
@@ -55,7 +55,7 @@ function components(members: number[], isCut: (a: number, b: number) => boolean)
   return found;
 }
 
-/** Describes the cuts: "S1 | S2 S3", or the number of links if they are not a clean split. */
+/** Describes a partition: "S1 | S2 S3", or the number of blocked links if it is partial. */
 export function cutLabel(
   split: number[][] | null,
   links: CutLink[],

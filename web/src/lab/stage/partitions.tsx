@@ -4,7 +4,7 @@ import { usePaced } from "../ui/frame-hooks";
 import { Scissors, ScissorsShape } from "../ui/icons";
 import { boundary, type Curve, type CutLink, cutLabel, cutLinks, groups } from "./partition-geometry";
 
-/** The boundaries of a clean split, one around each group except the largest. */
+/** The boundaries of a complete partition, one around each side except the largest. */
 export function Boundaries({ ring, split }: { ring: Ring; split: number[][] }) {
   const curves = split.slice(0, -1).map((group) => boundary(ring, group));
   return (
@@ -25,7 +25,7 @@ function curvePath({ from, bend, to }: Curve): string {
   return `M${px(from.x)} ${px(from.y)}Q${px(bend.x)} ${px(bend.y)} ${px(to.x)} ${px(to.y)}`;
 }
 
-/** A cut link: a dashed line with scissors. If only one direction is cut, an arrow shows which. */
+/** A blocked link: a dashed line with scissors. If only one direction is blocked, an arrow shows which. */
 export function CutLinkLine({ ring, link, snip }: { ring: Ring; link: CutLink; snip: boolean }) {
   const [a, b] = [spot(ring, link.a), spot(ring, link.b)];
   const path = { from: a, to: b };
@@ -62,7 +62,7 @@ function Snip({ x, y, degrees }: { x: number; y: number; degrees: number }) {
   );
 }
 
-/** The cuts in words, with a button that heals them. */
+/** A description of the current partition, with a button that heals it. */
 export function CutList({ player }: { player: Player }) {
   const frame = usePaced(player, "cuts");
   const links = cutLinks(frame.cuts);

@@ -14,7 +14,7 @@ const largest = 58;
 const usual = 36;
 const smallest = 14;
 
-/** The maximum ratio of an ellipse's width to its height. A flat picture needs a flat ellipse. */
+/** The maximum ratio of an ellipse's width to its height. A flat stage needs a flat ellipse. */
 const widest = [2.2, 3.2, 5, 8] as const;
 const highest = 2.4;
 
@@ -24,10 +24,10 @@ const entryWidth = 18;
 /** One more entry in the strips is as valuable as this many pixels of radius. */
 const entryWorth = 3;
 
-/** The smallest picture that is enlarged. In pixels. */
+/** The stage is magnified once it exceeds this size, in pixels. */
 const small = { width: 820, height: 520 };
 
-/** How much the signs and words of a picture are enlarged. In a larger picture, not only the distances grow. */
+/** Returns the magnification of the stage, so that glyphs and text grow along with the distances. */
 export function enlarged(width: number, height: number): number {
   return Math.max(1, Math.min(width / small.width, height / small.height));
 }
@@ -39,7 +39,7 @@ interface Plan {
 }
 
 /**
- * Places the members on an ellipse that fills a picture of the given size, the
+ * Places the members on an ellipse that fills a stage of the given size, the
  * first one at the top. It makes them and their log strips as large as possible
  * without overlaps.
  */
@@ -52,7 +52,7 @@ export function ring(ids: number[], width: number, height: number): Ring {
   return loose(ids, width, height, { radius: smallest, aspect: widest[0], entries: 0 });
 }
 
-/** All possible plans, the best first. */
+/** Returns all candidate layout parameters, best first. */
 function plans(count: number, width: number, height: number): Plan[] {
   const room = Math.min(width, height) / (count <= 5 ? 10.5 : 8 + count / 2);
   const top = Math.max(usual, Math.min(largest, room));
@@ -66,13 +66,13 @@ function plans(count: number, width: number, height: number): Plan[] {
       }
     }
   }
-  // A flat picture has room for a flat ellipse, with longer links. The rest is for members, strips and clients.
+  // A flat stage has room for a flat ellipse, with longer links. The rest is for members, strips and clients.
   const flat = (width - 250) / Math.max(1, height - 140);
   const worth = (p: Plan) => p.radius + entryWorth * p.entries - Math.abs(p.aspect - flat) / 10;
   return list.sort((a, b) => worth(b) - worth(a));
 }
 
-/** The layout of a plan, or null if something would overlap. */
+/** Returns the layout for the given parameters, or null if something would overlap. */
 function tried(ids: number[], width: number, height: number, plan: Plan): Ring | null {
   const made = loose(ids, width, height, plan);
   const { spots, radius, stripWidth } = made;

@@ -77,12 +77,15 @@ export function risen(s: Sheet): number {
   return timeToHeight(s, s.from - s.origin);
 }
 
-/** The vertical place of a time. */
+/** Returns the y coordinate of a time. */
 export function timeToY(s: Sheet, time: number): number {
   return s.top + timeToHeight(s, time - s.from);
 }
 
-/** The path of a message as far as it has come, relative to the origin; null if one of its ends has no track. */
+/**
+ * Returns the path that a message has travelled so far, relative to the origin; null if an endpoint has no
+ * track.
+ */
 export function arrowWay(s: Sheet, arrow: Arrow): { from: Point; to: Point } | null {
   const track = (id: number) => (id === 0 ? s.clients.get(arrow.client ?? "") : s.members.get(id));
   const [a, b] = [track(arrow.from), track(arrow.to)];
@@ -95,7 +98,10 @@ export function arrowWay(s: Sheet, arrow: Arrow): { from: Point; to: Point } | n
   };
 }
 
-/** About half of the way from one track to another, but not on a third: a message lost there seems to end at its member. */
+/**
+ * Returns where a lost message ends: about halfway, but never on another track, where it would look
+ * delivered.
+ */
 function between(s: Sheet, a: number, b: number): number {
   const tracks = Math.round(Math.abs(b - a) / s.pitch);
   return tracks > 0 && tracks % 2 === 0 ? 0.5 - 0.5 / tracks : 0.5;

@@ -10,13 +10,13 @@ import { roleWord, sentence } from "./member-status";
 import type { Open } from "./menu-triggers";
 import { arrowWay, depth, risen, type Sheet, timeMarks, timeToY } from "./spacetime-layout";
 
-/** With more arrows than this, glyphs are left out, because they would hide the lines. */
+/** With more arrows than this, glyphs are omitted, because they would hide the lines. */
 const mostGlyphs = 120;
 
 export interface SpaceTimeProps {
   frame: Frame;
   sheet: Sheet;
-  /** How much the picture is enlarged. */
+  /** The magnification of the stage. */
   scale?: number;
   onOpen?: Open;
   onSeek?: (time: number) => void;
@@ -27,7 +27,7 @@ export function SpaceTimePicture(props: SpaceTimeProps) {
   const { frame, sheet: s, scale = 1, onOpen = () => {}, onSeek = () => {} } = props;
   const { arrows, points } = frame.spaceTime ?? { arrows: [], points: [] };
   return (
-    // biome-ignore lint/a11y/useSemanticElements: an SVG picture can't be a fieldset.
+    // biome-ignore lint/a11y/useSemanticElements: an SVG can't be a fieldset.
     <svg
       class="picture space-time"
       width={px(s.width * scale)}
@@ -108,7 +108,7 @@ function MemberTrack({ member, spans, sheet: s }: { member: Member; spans: RoleS
   );
 }
 
-/** The crashes, pauses and cuts of a member, next to its track. */
+/** The crashes, pauses and partitions of a member, next to its track. */
 function Faults({ member, faults, sheet: s }: { member: number; faults: FaultSpan[]; sheet: Sheet }) {
   const x = px((s.members.get(member) ?? 0) - 12);
   const seen = faults.filter(
@@ -231,7 +231,7 @@ function Way({ arrow, sheet: s, glyph, onOpen }: WayProps) {
   const at = { x: from.x + (to.x - from.x) * part, y: from.y + (to.y - from.y) * part };
   const state = arrow.dropped ? " dropped" : arrow.flying ? " flying" : "";
   return (
-    // biome-ignore lint/a11y/noStaticElementInteractions: the list below the picture offers the same by keyboard.
+    // biome-ignore lint/a11y/noStaticElementInteractions: the list below the stage offers the same by keyboard.
     <g
       class={`arrow ${arrow.kind}${state}`}
       data-id={arrow.id}
@@ -268,7 +268,7 @@ const pointShapes: Record<Point["kind"], string> = {
   other: "M-4 0 0-4 4 0 0 4z",
 };
 
-/** The sign for a kind of event. */
+/** The icon for a kind of event. */
 export function PointMark({ kind }: Pick<Point, "kind">) {
   return <path class={`point-mark ${kind}`} d={pointShapes[kind]} />;
 }
@@ -294,7 +294,7 @@ function Points({
         const free = y - (lowest.get(point.member) ?? -Infinity) >= 13 && room >= 6;
         if (free) lowest.set(point.member, y);
         return (
-          // biome-ignore lint/a11y/noStaticElementInteractions: the list below the picture leads to the same moments by keyboard.
+          // biome-ignore lint/a11y/noStaticElementInteractions: the list below the stage leads to the same moments by keyboard.
           <g
             key={`${point.time} ${point.member} ${i}`}
             class="point"

@@ -35,11 +35,11 @@ export interface StageProps {
   onConsole: (member: number) => void;
 }
 
-/** The picture of the cluster, with its menus, lists and legend. */
+/** The stage: the lab's main diagram of the cluster, with its menus, lists and legend. */
 export function Stage({ player, view, onConsole }: StageProps) {
   const field = useRef<HTMLDivElement>(null);
   const whole = useSize(field, { width: 640, height: 470 });
-  // The picture is laid out for a smaller size, and then enlarged.
+  // The stage is laid out for a smaller size, and then enlarged.
   const scale = enlarged(whole.width, whole.height);
   const size = { width: whole.width / scale, height: whole.height / scale };
   const [listed, setListed] = useState(false);
@@ -86,7 +86,7 @@ function InFlight({ player }: { player: Player }) {
   );
 }
 
-/** The contents of the picture as lists. */
+/** The messages and events on the stage, as accessible lists. */
 function Lists({ player, past: all, onOpen }: { player: Player; past: boolean; onOpen: Open }) {
   const frame = usePaced(player, "time");
   return (
@@ -99,7 +99,7 @@ function Lists({ player, past: all, onOpen }: { player: Player; past: boolean; o
 
 interface ViewProps {
   size: Size;
-  /** How much the picture is enlarged. */
+  /** The magnification of the stage. */
   scale: number;
   player: Player;
   onOpen: Open;
@@ -129,7 +129,7 @@ function RingView({ size, scale, player, target, onOpen }: ViewProps & { target:
   );
 }
 
-/** The state that must always be up to date, as a text: the roles of the members, the cuts, and the clients' members. */
+/** Returns a key for the state that bypasses throttling: roles, partitions, and each client's member. */
 function looks({ members, clients, cuts }: Frame): string {
   const faces = members.map(
     (m) => `${m.name} ${m.role} ${m.term} ${m.kind} ${m.cutOff} ${m.paused} ${m.dead}`,
@@ -206,10 +206,10 @@ export interface PictureProps {
   frame: Frame;
   /** The source of the newest frame for everything that moves. By default, it is the given frame. */
   now?: Now;
-  /** Whether time runs too fast to follow a single message. */
+  /** Whether playback is too fast to follow a single message. */
   swift?: boolean;
   ring: Ring;
-  /** How much the picture is enlarged. */
+  /** The magnification of the stage. */
   scale?: number;
   clients: Client[];
   target?: Target | null;
@@ -221,7 +221,7 @@ export interface PictureProps {
 
 const nowhere: Open = () => {};
 
-/** The picture of a frame. It depends only on the frame, so that going back shows exactly the same picture again. */
+/** The cluster as a ring. It is a pure function of the frame, so rewinding reproduces it exactly. */
 export function Picture(props: PictureProps) {
   const {
     frame,
@@ -293,7 +293,7 @@ export function Picture(props: PictureProps) {
   );
 }
 
-/** A separate SVG for a part of the picture. The browser can redraw the moving parts without the others. */
+/** A separate SVG for a part of the stage. The browser can redraw the moving parts without the others. */
 function Layer({ ring: r, scale, children }: { ring: Ring; scale: number; children: ComponentChildren }) {
   return (
     // biome-ignore lint/a11y/noSvgWithoutTitle: the members and clients in it have names of their own.

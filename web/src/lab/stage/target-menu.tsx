@@ -17,7 +17,7 @@ import {
   messageChoices,
 } from "./menu-items";
 
-/** What a menu belongs to. */
+/** The object on the stage that a context menu acts on. */
 export type Target =
   | { kind: "member"; id: number }
   | { kind: "link"; between: [number, number] }

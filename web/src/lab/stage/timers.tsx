@@ -47,13 +47,13 @@ function timerRadius(ring: Ring): number {
   return ring.radius - 2;
 }
 
-/** The part of a member's timer that is left, 0 if none is running. */
+/** Returns the remaining fraction of a member's timer, 0 if none is running. */
 function left({ timerFrom, timerUntil }: Frame["members"][number], time: number): number {
   const whole = timerUntil - timerFrom;
   return whole <= 0 ? 0 : Math.min(1, Math.max(0, (timerUntil - time) / whole));
 }
 
-/** A part of the ring around a member, clockwise from the top. */
+/** Returns path data for a fraction of the ring around a member, clockwise from the top. */
 function arc(ring: Ring, member: number, part: number): string {
   if (part === 0) return "";
   const { x, y } = spot(ring, member);

@@ -2,7 +2,7 @@ import { type Signal, signal } from "@preact/signals";
 import { type Group, groups, type Tab, tabsOf } from "./tabs";
 import { shows } from "./url-params";
 
-/** The tab that the person has selected in each group, at first the first one. */
+/** The selected tab of each group, initially its first. */
 const selected = Object.fromEntries(groups.map((group) => [group, signal(tabsOf(group)[0])])) as {
   [G in Group]: Signal<Tab<G>>;
 };
@@ -12,7 +12,7 @@ export function shownTabs<G extends Group>(group: G): Tab<G>[] {
   return tabsOf(group).filter(shows);
 }
 
-/** The open tab of a group: the selected one, or the first if the page does not show that. */
+/** Returns the selected tab of a group, or the first visible one if that tab is hidden. */
 export function openTab<G extends Group>(group: G): Tab<G> | undefined {
   const shown = shownTabs(group);
   return shown.find((tab) => tab === selected[group].value) ?? shown[0];
@@ -22,7 +22,7 @@ export function selectTab<G extends Group>(group: G, tab: Tab<G>): void {
   (selected[group] as Signal<Tab>).value = tab;
 }
 
-/** The selected tabs as browsers save them: "mainTab", "inspectorTab", "storeTab". */
+/** Returns the selected tabs under their keys in a saved visit: "mainTab", "inspectorTab", "storeTab". */
 export function savedTabs(): Record<string, unknown> {
   return Object.fromEntries(groups.map((group) => [`${group}Tab`, selected[group].value]));
 }

@@ -3,17 +3,17 @@ import { store, stored } from "../../shared/storage";
 import { single } from "../../shared/theme";
 import { address } from "./url-params";
 
-/** The panels that can be folded, so that the cluster has more room. */
+/** The panels that can be collapsed. These names are stored in localStorage; "story" is the event log. */
 export const foldable = ["story", "inspector", "store", "console", "timeline"] as const;
 
 export type Foldable = (typeof foldable)[number];
 
 const key = "castaway.folds";
 
-/** The panels that the person has folded or opened. */
+/** The panels that the user has explicitly collapsed (true) or expanded (false). */
 const chosen = signal(saved());
 
-/** The heights of windows, in pixels, in which there is no room for some panels. */
+/** The window height, in pixels, below which a panel is collapsed by default. */
 const needs: Partial<Record<Foldable, number>> = { timeline: 1000, store: 780 };
 
 const height = signal(Infinity);
@@ -26,7 +26,7 @@ if (typeof window !== "undefined") {
   measure();
 }
 
-/** The saved choices, as in "story:1 timeline:0". Others are ignored. */
+/** Parses the stored overrides, such as "story:1 timeline:0". Unknown tokens are ignored. */
 function saved(): ReadonlyMap<Foldable, boolean> {
   const words = new Set((stored(key) ?? "").split(" "));
   return new Map(
@@ -38,15 +38,18 @@ function word(panel: Foldable, folded: boolean): string {
   return `${panel}:${folded ? 1 : 0}`;
 }
 
-/** Whether panels can be folded: not if the page shows one part at a time, or only some. */
+/** Whether panels can be collapsed. They can't in single-pane mode or when embedded. */
 export function mayFold(): boolean {
   return !single.value && !address.embed;
 }
 
-/** The height of an embedded page, in pixels, in which there is no room for the whole timeline. */
+/** The height, in pixels, below which an embedded lab collapses the timeline. */
 const lowSlide = 500;
 
-/** Whether only the title of a panel is shown, or one track of the timeline. Until the person decides, the height of the window does. */
+/**
+ * Whether a panel shows only its title, or the timeline only one track. The default depends on the window
+ * height.
+ */
 export function isFolded(panel: Foldable): boolean {
   if (address.embed) return panel === "timeline" && height.value < lowSlide;
   return mayFold() && (chosen.value.get(panel) ?? height.value < (needs[panel] ?? 0));

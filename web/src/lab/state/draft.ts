@@ -1,11 +1,11 @@
 import { signal } from "@preact/signals";
 import type { Problem } from "../../engine/types";
 
-/** A changed text in the scenario editor that is not applied yet, and its error, if it has been found. */
+/** Unapplied text in the scenario editor, with its error if applying it failed. */
 export interface Unopened {
   text: string;
   problem: Problem | null;
 }
 
-/** The text that is not applied yet; null if there is none. It stays when the editor's tab is closed. */
+/** The current draft, or null. It survives switching to another tab. */
 export const unopened = signal<Unopened | null>(null);

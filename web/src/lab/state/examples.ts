@@ -1,6 +1,6 @@
 import { signal } from "@preact/signals";
 
-/** A scenario that comes with the page. */
+/** An example scenario that is bundled with the playground. */
 export interface Scenario {
   name: string;
   title: string;
@@ -74,13 +74,13 @@ export const topics: readonly Topic[] = [
 /** All bundled scenarios. The one for a known bug is named "bugs/" and the bug's name. */
 export const scenarios: readonly Scenario[] = topics.flatMap((topic) => topic.scenarios);
 
-/** The scenario that opens if nothing else is asked for. */
+/** The example that opens by default. */
 export const first = scenarios.find((s) => s.name === "cas-counter") ?? scenarios[0];
 
 /** The name of the open bundled scenario; "" if the text is from somewhere else. */
 export const chosen = signal(first?.name ?? "");
 
-/** Fetches the scenario that `castaway play FILE` serves. The address then ends in #file. */
+/** Fetches the scenario that `castaway play FILE` serves. The URL then ends in #file. */
 export async function served(): Promise<string | null> {
   const response = await fetch(new URL("run.scenario", document.baseURI));
   return response.ok ? response.text() : null;

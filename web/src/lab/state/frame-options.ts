@@ -4,10 +4,10 @@ import { millisecond } from "../../shared/time";
 import { openTab, selectTab } from "./active-tabs";
 import { fold } from "./collapsed-panels";
 
-/** The optional parts of frames that the page shows. The page sends it to the engine when it changes. */
+/** Selects the optional data that the engine includes in frames. */
 export const look = signal<Omit<Look, "until">>({ member: 0, revision: 0, inspect: 0, window: 0 });
 
-/** Changes some properties of the look. If nothing is different, the engine receives nothing. */
+/** Updates some frame options. Subscribers are only notified if a value changes. */
 export function lookAt(change: Partial<typeof look.value>): void {
   const next = { ...look.peek(), ...change };
   const same = (Object.keys(next) as (keyof typeof next)[]).every((key) => next[key] === look.peek()[key]);

@@ -3,25 +3,25 @@ import type { Problem } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 import { say } from "./notice";
 
-/** The next part of a live run, as `castaway cluster --page` sends it. */
+/** An increment of a live run, as `castaway cluster --page` sends it. */
 interface Part {
-  /** A scenario with what was done to the cluster since the previous part. */
+  /** A scenario with the cluster's inputs since the previous update. */
   run: string;
   /** The time at which it ends, and the hash of all events up to then. */
   until: number;
   hash: string;
 }
 
-/** The time between two parts: while the page shows the present, and while it shows the past. In milliseconds. */
+/** The polling intervals while the playhead is at the live edge, and while it is in the past. */
 const often = 30;
 const seldom = 250;
 
 /**
- * A cluster outside the page that real programs use. The server tells what was done to it, and the page's engine makes
- * the same run from that.
+ * A connection to `castaway cluster`, which serves real clients. The server reports the cluster's inputs,
+ * and the engine replays them to reproduce the run.
  */
 export class Live {
-  /** Why the page no longer follows the cluster, "" while it does. */
+  /** Why the connection ended, "" while it is open. */
   readonly ended = signal("");
   readonly #player: Player;
   readonly #token: string;
@@ -31,7 +31,10 @@ export class Live {
     this.#token = token;
   }
 
-  /** Opens the run. Returns false if there is no cluster. Otherwise it is followed until it ends, or until the page opens another run. */
+  /**
+   * Opens the live run and polls until the cluster stops or another run is opened. Returns false on
+   * failure.
+   */
   async open(): Promise<boolean> {
     this.ended.value = "";
     const part = await this.#next(-1);
@@ -60,7 +63,7 @@ export class Live {
     }
   }
 
-  /** Does something to the cluster. That is possible only in the present. */
+  /** Sends an action to the cluster. This is only possible at the live edge. */
   async act(text: string): Promise<Problem | undefined> {
     const refused = this.#player.present.peek()
       ? await this.#send(text)
@@ -70,7 +73,7 @@ export class Live {
     return { line: 0, column: 0, text: refused };
   }
 
-  /** Leaves the cluster and keeps its run so far, which can be changed like any other. */
+  /** Disconnects from the cluster and turns its run so far into an editable scenario. */
   async keep(): Promise<void> {
     const { problem } = await this.#player.ask({ kind: "keep" });
     if (problem) {
@@ -83,7 +86,7 @@ export class Live {
     history.pushState(null, "", location.href.replace(/#.*$/, ""));
   }
 
-  /** Returns what happened after a time, null if the cluster has ended. */
+  /** Fetches the update that follows the given time; null if the cluster has stopped. */
   async #next(after: number): Promise<Part | null> {
     try {
       const response = await this.#fetch(`live?after=${after}`, {});

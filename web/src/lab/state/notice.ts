@@ -1,6 +1,6 @@
 import { signal } from "@preact/signals";
 
-/** A message to the person, until it is dismissed; "" for none. */
+/** A message to the user, until it is dismissed; "" for none. */
 export const notice = signal("");
 
 export function say(text: string): void {

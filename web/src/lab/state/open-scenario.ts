@@ -11,7 +11,7 @@ import { pane } from "./view-state";
 /** The maximum length of a scenario in bytes. With longer ones, the editor would be slow. */
 export const longest = 4 << 20;
 
-/** Shows a run that was just opened: at the moment in the address, or else playing from where it begins to be worth watching. */
+/** Seeks a newly opened run to the time in the URL, or else plays it from the scenario's start time. */
 async function show(player: Player): Promise<void> {
   const { at } = readAddress(location.search, location.hash);
   player.pause();
@@ -20,7 +20,7 @@ async function show(player: Player): Promise<void> {
   if (!still) player.play();
 }
 
-/** Opens a scenario that comes with the page. */
+/** Opens a bundled example. */
 export async function openBundled(player: Player, name: string): Promise<void> {
   const scenario = scenarios.find((s) => s.name === name);
   if (!scenario) return;
@@ -30,7 +30,10 @@ export async function openBundled(player: Player, name: string): Promise<void> {
   if (!(await player.open(scenario.text))) await show(player);
 }
 
-/** Opens a text from outside. If it has an error, the editor shows the text and the error. */
+/**
+ * Opens scenario text; from names its source in messages. Invalid text is shown in the editor with its
+ * error.
+ */
 export async function openText(player: Player, text: string, from: string): Promise<boolean> {
   const problem = await player.open(text);
   if (problem) {
@@ -47,7 +50,7 @@ export async function openText(player: Player, text: string, from: string): Prom
   return true;
 }
 
-/** Removes the link from the address, because the page no longer shows its run. */
+/** Removes the link from the URL once a different run is open. */
 function leaveLink(): void {
   if (location.hash !== "") history.replaceState(null, "", location.href.replace(/#.*$/, ""));
 }
@@ -78,7 +81,7 @@ function decode(bytes: Uint8Array): string | null {
   }
 }
 
-/** Opens a link. If that fails, the page says why and keeps its run. */
+/** Opens a link. On failure, it shows a notice and keeps the current run. */
 export async function openLink(player: Player, link: string): Promise<boolean> {
   const problem = await player.openLink(link);
   if (problem) {
@@ -91,12 +94,12 @@ export async function openLink(player: Player, link: string): Promise<boolean> {
   return true;
 }
 
-/** Describes a problem, with its place in the scenario if it has one. */
+/** Formats an error, with its position in the scenario if it has one. */
 export function sentence(problem: Problem): string {
   return `${place(problem)}${problem.text}`;
 }
 
-/** The place of a problem: "line 3, column 7: ", or "" if it has none. */
+/** Formats the position of an error: "line 3, column 7: ", or "" if it has none. */
 export function place({ line, column }: Problem): string {
   if (line < 1) return "";
   return column < 1 ? `line ${line}: ` : `line ${line}, column ${column}: `;

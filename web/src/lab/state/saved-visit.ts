@@ -4,11 +4,11 @@ import { chosen } from "./examples";
 import { longest } from "./open-scenario";
 import { type Choices, choices } from "./view-state";
 
-/** Where browsers store it, and in which format. Other formats are not read. */
+/** The storage key and the format version. Other versions are rejected. */
 const key = "castaway.run";
 const version = 2;
 
-/** A visit that the browser has saved: the run, and what the page showed of it. */
+/** The run and the view state, as stored in the browser. The field names are part of the stored format. */
 export interface SavedVisit extends SavedRun {
   version: number;
   /** The name of the bundled scenario, "" for none. */
@@ -16,7 +16,7 @@ export interface SavedVisit extends SavedRun {
   /** The link that the page was opened with. */
   link: string;
   speed: number;
-  /** Whether quiet time is skipped. Visits saved by older versions don't have it. */
+  /** Whether idle time is skipped. Visits saved by older versions don't have it. */
   hurry?: boolean;
   view: Choices;
   /** The text in the editor that was not applied yet, "" for none. */

@@ -2,7 +2,7 @@ import { signal } from "@preact/signals";
 import type { Cause } from "../../engine/types";
 
 /**
- * The violation that the page explains at the moment, null for none. The timeline highlights
- * its operations, the picture its members, and a text between them gives the reasons.
+ * The violation that is being explained, or null. The timeline highlights its operations, the stage
+ * highlights its members, and a banner between them describes it.
  */
 export const spotlight = signal<Cause | null>(null);

@@ -1,6 +1,6 @@
 /**
- * The tabs of the page, by group and in the order in which they appear, with their titles. Types, labels, saved choices and
- * the parts of an embedded page all follow from this list. CONTRIBUTING.md describes how to add a tab.
+ * The titles of the lab's tabs, by group and in display order. Types, labels, the saved view state and the
+ * embeddable views all derive from this list. CONTRIBUTING.md describes how to add a tab.
  */
 export const tabs = {
   main: { cluster: "Cluster", spacetime: "Space-time", scenario: "Scenario" },
@@ -21,12 +21,12 @@ export function tabsOf<G extends Group>(group: G): Tab<G>[] {
   return Object.keys(tabs[group]) as Tab<G>[];
 }
 
-/** The parts of the page that can be embedded: all tabs, and the parts without tabs. */
+/** The values of the embed parameter: all tabs, and the views that have no tab. */
 export const parts = [...groups.flatMap((group) => tabsOf(group)), "timeline", "console", "verdict"] as const;
 
 export type Part = (typeof parts)[number];
 
-/** The parts of which a phone and the presenter theme show one at a time, in the order of the buttons. */
+/** The panes of single-pane mode, in the order of their buttons. The keys are stored in saved visits. */
 export const panes = {
   main: "Cluster",
   timeline: "Timeline",

@@ -1,7 +1,7 @@
 import { second } from "../../shared/time";
 import { type Part, parts } from "./tabs";
 
-/** The options in the page's address. */
+/** The lab's URL parameters. */
 export interface Address {
   /** A link to a run, starting with "#"; "" for none. */
   link: string;
@@ -9,19 +9,19 @@ export interface Address {
   file: boolean;
   /** The token of the live cluster to follow, "" for none. */
   live: string;
-  /** The parts to show, for slides; null for the whole page. */
+  /** The views to show when embedded in a slide; null for the whole lab. */
   embed: ReadonlySet<Part> | null;
   /** The time to start at, in simulated nanoseconds; null for none. */
   at: number | null;
-  /** Whether the page reacts to keys. */
+  /** Whether keyboard shortcuts are enabled. */
   keys: boolean;
   /** Whether the text of the scenario is hidden. */
   hidden: boolean;
 }
 
 /**
- * Reads the options of an address, such as `?embed=cluster,timeline&at=3.1s&keys=off`. They can
- * also follow a link, as in `#s=2.…&at=3.1s&hide=scenario`. There they are never sent to a server.
+ * Parses parameters such as `?embed=cluster,timeline&at=3.1s&keys=off`. They can also follow a link in the
+ * fragment, as in `#s=2.…&at=3.1s&hide=scenario`, where they are never sent to a server.
  */
 export function readAddress(search: string, hash: string): Address {
   const [head = "", ...rest] = hash.replace(/^#/, "").split("&");
@@ -57,16 +57,16 @@ export function duration(text: string): number | null {
   return found ? Math.round(Number(found[1]) * (units[found[2] ?? ""] ?? 0)) : null;
 }
 
-/** Formats a time so that duration can parse it. */
+/** Formats a time for parseDuration. */
 export function inSeconds(time: number): string {
   return `${time / second}s`;
 }
 
-/** The options of this page. In tests, without a document, there are none. */
+/** The parameters of the current URL; the defaults outside a browser. */
 export const address: Address =
   typeof location === "undefined" ? readAddress("", "") : readAddress(location.search, location.hash);
 
-/** Whether the page shows a part. */
+/** Whether the URL parameters allow a view to be shown. */
 export function shows(part: Part): boolean {
   if (part === "scenario" && address.hidden) return false;
   return address.embed === null || address.embed.has(part);

@@ -3,13 +3,13 @@ import { restoreTabs, savedTabs } from "./active-tabs";
 import { look, lookAt, past } from "./frame-options";
 import { type Pane, panes } from "./tabs";
 
-/** The visible part of the page on phones and in the presenter theme. */
+/** The visible pane on phones and in the presenter theme. */
 export const pane = signal<Pane>("main");
 
 /** The member that receives the commands of the console, 0 for the leader. */
 export const consoleMember = signal(0);
 
-/** Everything that the person has selected on the page, to be restored after a reload. */
+/** The user's selections in the lab, to be restored after a reload. */
 export type Choices = Record<string, unknown>;
 
 export function choices(): Choices {
@@ -22,7 +22,7 @@ export function choices(): Choices {
   };
 }
 
-/** Restores saved choices. What is missing or invalid is ignored. */
+/** Restores a saved view state, ignoring missing and invalid values. */
 export function choose(saved: Choices): void {
   restoreTabs(saved);
   if (typeof saved.pane === "string" && Object.hasOwn(panes, saved.pane)) pane.value = saved.pane as Pane;

@@ -1,7 +1,7 @@
 import type { Branch } from "../../engine/types";
 import { clock } from "../../shared/time";
 
-/** A branch with its place in the tree. */
+/** A branch with its position in the tree. */
 export interface TreeItem {
   branch: Branch;
   /** The number of branches between it and the root. */
@@ -9,7 +9,7 @@ export interface TreeItem {
   title: string;
 }
 
-/** The branches in the order of a tree: each after its parent, and siblings by number. */
+/** Returns the branches in preorder, with siblings ordered by ID. */
 export function tree(branches: readonly Branch[]): TreeItem[] {
   const ids = new Set(branches.map((b) => b.id));
   const children = (parent: number) => branches.filter((b) => b.parent === parent);

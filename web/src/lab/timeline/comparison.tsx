@@ -105,7 +105,7 @@ function SideBySide({
   const ids = [...new Set([...frame.members, ...comparison.members].map((m) => m.id))].sort((a, b) => a - b);
   const keys = [...new Set([...frame.store.keys, ...comparison.store.keys].map((k) => k.key))].sort();
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reachable by keyboard.
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable.
     <section class="scroll" tabIndex={0} aria-label="Both branches at this moment">
       <table>
         <thead>

@@ -12,7 +12,7 @@ const kinds: readonly (Kind & { word: string })[] = [
   { outcome: "unknown", serializable: false, word: "unknown: no answer" },
 ];
 
-/** The meaning of the clients' bars. It lists only the shapes that occur. */
+/** The legend for operation bars. It lists only the shapes that occur. */
 export function TracksLegend({ ops }: { ops: readonly Op[] }) {
   const there = new Set(ops.map((op) => word(op)));
   const shown = kinds.filter((k) => there.has(k.word));

@@ -7,7 +7,7 @@ export interface LiveProps {
   player: Player;
 }
 
-/** Whether the page shows the present of a live cluster, or the way there. */
+/** The status of the live connection, or a button that returns to the live edge. */
 export function LiveState({ live, player }: LiveProps) {
   const ended = live.ended.value;
   if (ended === "" && !player.present.value) {
@@ -28,7 +28,7 @@ export function LiveState({ live, player }: LiveProps) {
   );
 }
 
-/** Makes a scenario of the run so far. */
+/** A button that turns the live run into an editable scenario. */
 export function Keep({ live }: { live: Live }) {
   return (
     <button

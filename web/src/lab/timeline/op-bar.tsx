@@ -19,11 +19,10 @@ const height = 11;
 const narrowest = 6;
 
 /**
- * An operation from its call to its answer. Shape and colour show how it ended:
- * answered bars are round and filled, failed ones square with a line along them,
- * refused ones empty and crossed out. Unknown and pending ones are open to the
- * right, because their end is not known. Serializable reads are half as high. A
- * tick shows when the operation took effect.
+ * An operation from its call to its response. Shape and colour show the outcome: successful bars are round
+ * and filled, failed comparisons square with a line along them, rejected requests empty and crossed out.
+ * Unknown and pending ones are open to the right. Serializable reads are half as high. A tick shows when
+ * the operation took effect.
  */
 export function OpBar({ op, scale, y, until, spotlit }: OpBarProps) {
   // In most frames, most operations do not change.

@@ -1,4 +1,4 @@
-/** The vertical places of the timeline's tracks, in pixels from its top. */
+/** The y coordinates of the timeline's tracks, in pixels. */
 export interface Rows {
   /** The members that have a track, in order. */
   members: readonly number[];
@@ -24,9 +24,9 @@ const pitches = {
 };
 
 export interface RowsOptions {
-  /** Whether to use less space, for a low window. */
+  /** Whether to use less space, for a short window. */
   dense?: boolean;
-  /** Whether the axis has no times. */
+  /** Whether the axis has no tick labels. */
   bare?: boolean;
   /** Whether there are marks above the tracks. */
   marks?: boolean;

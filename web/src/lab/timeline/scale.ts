@@ -13,7 +13,7 @@ export interface Scale {
 /** The shortest span of an axis, so that the first milliseconds do not fill it. */
 const shortest = second / 2;
 
-/** The spans up to ten times the shortest. With these steps, a run fills at least two thirds of the axis. */
+/** The axis spans within one power of ten. With these steps, a run fills at least two thirds of the axis. */
 const growth = [1, 1.5, 2, 3, 4, 6, 8];
 
 /**

@@ -15,7 +15,7 @@ import { Transport } from "./transport";
 import { followPlayhead } from "./viewport";
 import { Zoom } from "./zoom-buttons";
 
-/** The panel for time: the buttons that move the playhead, the branches, and the timeline. */
+/** The bottom panel: playback controls, branches and the timeline. */
 export function TimePanel({ player }: { player: Player }) {
   const seek = useCallback(
     (time: number) => {
@@ -47,12 +47,12 @@ export function TimePanel({ player }: { player: Player }) {
 
 interface WholeProps {
   player: Player;
-  /** Whether only one track is shown: who leads. */
+  /** Whether to show only a single track with the leaders. */
   folded: boolean;
   onSeek: (time: number) => void;
 }
 
-/** The timeline of the current branch. While time runs, the bars are updated less often than the playhead. */
+/** The timeline of the current branch. During playback, the bars are updated less often than the playhead. */
 function Whole({ player, folded, onSeek }: WholeProps) {
   const { tracks: all, members, head } = useLively(player, "tracks", "head");
   const tracks = useMemo(() => (folded && all ? { ...all, clients: [], ops: [] } : all), [folded, all]);

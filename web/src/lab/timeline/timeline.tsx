@@ -26,7 +26,7 @@ export interface TimelineProps {
   player: Player;
   /** The minimum end of the axis, so that two timelines can have the same one. */
   reach?: number;
-  /** Whether the axis has no times, because the timeline below shows them. */
+  /** Whether to omit the tick labels, because the timeline below shows them. */
   bare?: boolean;
   /** The time of the first difference between two branches. */
   difference?: number;
@@ -66,8 +66,8 @@ export function Timeline(props: TimelineProps) {
     () => rows(ids.split(" ").map(Number), tracks.clients.length, { dense, marks, bare, folded }),
     [ids, tracks.clients.length, dense, marks, bare, folded],
   );
-  // While the run grows, what goes on is drawn to the end of the axis, and the playhead covers what has not happened yet.
-  // Thus the bars always reach the playhead, although they are drawn less often.
+  // While the run grows, open spans are drawn to the end of the axis, and a mask attached to the playhead
+  // hides the future. So the bars always reach the playhead, although they are rendered less often.
   const grows = useOf(player, (f) => f.time === f.head) && player.playing.value && !close;
   const reach = grows ? scale.until : head;
   const spotlit = (!props.beside && spotlight.value?.ops) || none;
@@ -76,7 +76,7 @@ export function Timeline(props: TimelineProps) {
     onSeek(toTime(scale, x, head));
   };
   return (
-    // For keyboards and screen readers, there are the slider and the story.
+    // Keyboards and screen readers use the slider and the event log instead.
     <div
       class="timeline"
       ref={box}
@@ -143,9 +143,7 @@ interface PlayheadProps {
   children: ComponentChildren;
 }
 
-/**
- * The playhead. Its place is the time of a paused animation, because browsers can then move it without a repaint.
- */
+/** The playhead. It is positioned by seeking a paused animation, which browsers can do without a repaint. */
 function Playhead({ player, scale, axis, children }: PlayheadProps) {
   const box = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {

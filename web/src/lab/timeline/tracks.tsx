@@ -15,7 +15,7 @@ export interface BarsProps {
   rows: Rows;
   /** How far the run is simulated. */
   head: number;
-  /** How far to draw what has not ended. */
+  /** The time up to which spans that have not ended are drawn. */
   reach: number;
   bare: boolean | undefined;
   /** The IDs of the operations that are highlighted because they contradict each other. */
@@ -60,7 +60,10 @@ export function Bars({ tracks, scale, rows, head, reach, bare }: Omit<BarsProps,
   );
 }
 
-/** The same with one track for all members, which shows who led, or wanted to. Faults are lines below it. */
+/**
+ * The collapsed form of MemberTracks: a single track of leaders and candidates, with faults as lines below
+ * it.
+ */
 export function Leaders({ tracks, scale, rows, reach, bare }: Omit<BarsProps, "spotlit">) {
   const wanted = tracks.roles
     .filter(
@@ -192,7 +195,7 @@ function Within({ class: kind, scale, height, children }: WithinProps) {
   );
 }
 
-/** The end of a span. One that has not ended has 0, and goes on as far as it is drawn. */
+/** Returns the end of a span, or openEnd if it has not ended (until is 0). */
 function end(until: number, reach: number): number {
   return until === 0 ? reach : until;
 }

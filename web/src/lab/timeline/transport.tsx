@@ -110,7 +110,7 @@ const Finders = memoized(({ player, marked }: { player: Player; marked: boolean 
       {finders
         .filter((f) => f.mark !== "caption" || marked)
         .map(({ mark, word, key }) => (
-          // biome-ignore lint/a11y/useSemanticElements: two buttons and their word are no fieldset.
+          // biome-ignore lint/a11y/useSemanticElements: a fieldset is too heavy for two buttons.
           <div key={mark} class="finder" role="group" aria-label={word}>
             <button
               type="button"
@@ -170,7 +170,7 @@ const Speed = memoized(({ player }: { player: Player }) => {
   );
 });
 
-/** Why playing has stopped by itself. */
+/** Shows why playback stopped on its own. */
 function Halted({ player }: { player: Player }) {
   const broken = useOf(player, (f) => f.verdict.cause !== undefined);
   const words = {
@@ -204,10 +204,10 @@ function Moment({ player }: { player: Player }) {
   );
 }
 
-/** While time runs, the clock is updated once in this many animation frames. */
+/** During playback, the clock is updated once in this many animation frames. */
 const clockInterval = 3;
 
-/** The clock. Its width depends only on the number of letters, as in Digits. */
+/** The clock. Its width depends only on the number of characters, as in Digits. */
 function Clock({ player }: { player: Player }) {
   const shown = useRef({ text: "", frames: 0 });
   const text = useMoving(() => {

@@ -2,7 +2,7 @@ import { signal } from "@preact/signals";
 import type { Frame } from "../../engine/types";
 import { follow, type Part, zoom } from "./zoom";
 
-/** The part of the run that the timeline shows, null for the whole run. It always includes the playhead. */
+/** The time range that the timeline shows, null for the whole run. It always includes the playhead. */
 export const part = signal<Part | null>(null);
 
 type Moment = Pick<Frame, "time" | "head">;
@@ -15,7 +15,7 @@ export function zoomOut({ time, head }: Moment): void {
   part.value = zoom(part.peek(), false, time, head);
 }
 
-/** Moves the part so that it includes the playhead. */
+/** Scrolls the viewport so that it includes the playhead. */
 export function followPlayhead(time: number): void {
   const shown = part.peek();
   if (shown) part.value = follow(shown, time);

@@ -7,7 +7,7 @@ export function Zoom({ player }: { player: Player }) {
   const shown = part.value;
   const turn = (zoom: typeof zoomIn) => () => player.frame.value && zoom(player.frame.value);
   return (
-    // biome-ignore lint/a11y/useSemanticElements: two buttons and their word are no fieldset.
+    // biome-ignore lint/a11y/useSemanticElements: a fieldset is too heavy for two buttons.
     <div class="zoom" role="group" aria-label="Part of the run">
       <span>{shown ? `${mark(shown.until - shown.from)} of the run` : "the whole run"}</span>
       <button

@@ -1,16 +1,16 @@
 import { millisecond } from "../../shared/time";
 import { niceSpan } from "./scale";
 
-/** The part of a run that the timeline shows, in simulated nanoseconds. */
+/** A range of simulated time, in nanoseconds. */
 export interface Part {
   from: number;
   until: number;
 }
 
-/** The shortest part that can be shown. */
+/** The length of the viewport at maximum zoom. */
 const least = 10 * millisecond;
 
-/** Returns a part that contains a time: the same part if it does, or else one with the time in its middle. */
+/** Returns the range unchanged if it contains the time, or else centered on that time. */
 export function follow(part: Part, time: number): Part {
   if (part.from <= time && time <= part.until) return part;
   const width = part.until - part.from;
@@ -19,8 +19,8 @@ export function follow(part: Part, time: number): Part {
 }
 
 /**
- * Returns a shorter or longer part in which the given time keeps its place on the screen. Null stands for the whole run, up to
- * head.
+ * Zooms a range in or out by one step, keeping the given time fixed on the screen. Null stands for the
+ * whole run, up to head.
  */
 export function zoom(part: Part | null, closer: boolean, time: number, head: number): Part | null {
   const now = part ?? { from: 0, until: niceSpan(head) };

@@ -12,7 +12,7 @@ interface DeferredProps {
 }
 
 /**
- * A part of a panel that is rendered some animation frames after the rest while time runs. The whole panel would take too
+ * A part of a panel that is rendered some animation frames after the rest during playback. The whole panel would take too
  * long for one animation frame.
  */
 export class Deferred extends Component<DeferredProps> {

@@ -1,5 +1,5 @@
 /**
- * A number that changes while time runs. Its width depends only on the number of digits, so that a change does not cause a
+ * A number that changes during playback. Its width depends only on the number of digits, so that a change does not cause a
  * new layout of what is around it.
  */
 export function Digits({ of }: { of: number }) {

@@ -31,21 +31,21 @@ export function useOf<T extends string | number | boolean | null>(
 }
 
 /**
- * The minimum time between two updates of a panel while time runs, in animation frames. Text needs more time, because
+ * The minimum time between two updates of a panel during playback, in animation frames. Text needs more time, because
  * people read it.
  */
 const textInterval = 24;
 const pictureInterval = 12;
 
 /**
- * Returns the frame for a panel of text. While time runs, the scheduler decides when the panel is rendered again, and only if
- * one of the named parts has changed. Panels that name the same parts are rendered together.
+ * Returns the frame for a text panel. During playback, the panel re-renders when the scheduler allows it,
+ * and only if one of the named fields has changed. Panels that name the same fields render together.
  */
 export function usePaced(player: Player, ...parts: (keyof Frame)[]): Frame {
   return useScheduled(player, textInterval, parts);
 }
 
-/** The same for pictures, which are updated more often. */
+/** Like useTextFrame, but for diagrams, which are updated more often. */
 export function useLively(player: Player, ...parts: (keyof Frame)[]): Frame {
   return useScheduled(player, pictureInterval, parts);
 }

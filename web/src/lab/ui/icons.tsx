@@ -2,7 +2,7 @@ import type { ComponentChildren } from "preact";
 
 // Icons are drawn here, so that they do not depend on the fonts of the machine.
 
-/** An icon. The text or label around it tells its meaning. */
+/** A decorative icon. The surrounding text or label provides its accessible name. */
 function Icon({ children }: { children: ComponentChildren }) {
   return (
     <svg class="icon" viewBox="0 0 16 16" width="16" height="16" aria-hidden="true">

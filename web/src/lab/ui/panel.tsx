@@ -12,12 +12,12 @@ export interface PanelProps {
   aside?: ComponentChildren;
   /** The content of the bar instead of the label. */
   bar?: ComponentChildren;
-  /** The name by which it can be folded, if it can. */
+  /** The key of the panel's collapsed state. Without one, it can't be collapsed. */
   folds?: Foldable | undefined;
   children: ComponentChildren;
 }
 
-/** A part of the page with a frame and a bar at the top. */
+/** A bordered section with a title bar. */
 export function Panel({ class: name, label, aside, bar, folds, children }: PanelProps) {
   const folded = folds !== undefined && isFolded(folds);
   return (
@@ -31,7 +31,7 @@ export function Panel({ class: name, label, aside, bar, folds, children }: Panel
   );
 }
 
-/** The title of a panel. If the panel can be folded, a click on the title does it. */
+/** The title of a panel. Clicking it collapses or expands the panel, where that is possible. */
 export function Title({ label, folds }: Pick<PanelProps, "label" | "folds">) {
   if (folds === undefined || !mayFold()) return <h2>{label}</h2>;
   const folded = isFolded(folds);
@@ -55,7 +55,7 @@ interface TabsProps<G extends Group> {
   counts: Counts<G>;
 }
 
-/** The tabs of a panel. The arrow keys switch between them. A click on the open one folds the panel. */
+/** The tabs of a panel. Arrow keys switch between them. Clicking the active tab collapses the panel. */
 function Tabs<G extends Group>({ label, group, open, counts, folds }: TabsProps<G>) {
   const shown = shownTabs(group);
   const panel = folds !== undefined && mayFold() ? folds : null;
@@ -114,7 +114,7 @@ export interface TabPanelProps<G extends Group> extends Omit<PanelProps, "bar" |
   views: Record<Tab<G>, () => ComponentChildren>;
 }
 
-/** A panel with the tabs of a group in its bar, and the content of the open one below. It is empty if the page shows none of them. */
+/** A panel with a group of tabs. It renders nothing if all of them are hidden. */
 export function TabPanel<G extends Group>(props: TabPanelProps<G>) {
   const { group, counts = {}, top, views, ...panel } = props;
   const tab = openTab(group);

@@ -1,8 +1,8 @@
 import type { OpOutcome } from "../../engine/types";
 
 /**
- * A request in words. Of a transaction, each condition and each step has a line. Once its outcome is known, the
- * steps that were not taken are paler.
+ * The text of a request. A transaction gets one line per comparison and operation. Once its outcome is
+ * known, the branch that was not taken is dimmed.
  */
 export function Request({ text, outcome = "pending" }: { text: string; outcome?: OpOutcome }) {
   const [first, ...lines] = text.split("\n");

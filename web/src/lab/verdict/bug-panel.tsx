@@ -32,7 +32,7 @@ export function BugPill({ frame }: { frame: Frame }) {
   );
 }
 
-/** The list of known bugs, and what the person can do with the selected one. */
+/** The list of known bugs, and what the user can do with the selected one. */
 export function Bugs({ player }: { player: Player }) {
   const frame = usePaced(player, "bug");
   const dialog = useRef<HTMLDialogElement>(null);
@@ -234,7 +234,7 @@ async function plant(player: Player, name: string): Promise<void> {
   player.play();
 }
 
-/** Opens the run of a bug's story at one of its steps. */
+/** Opens a bug's scenario at one step of its narrative. */
 async function explain(player: Player, run: string, story: Story, step: number): Promise<void> {
   if (await player.open(run)) return;
   chosen.value = `bugs/${story.name}`;

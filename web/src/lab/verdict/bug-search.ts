@@ -2,23 +2,25 @@ import { signal } from "@preact/signals";
 import type { Engine } from "../../engine/client";
 import type { SearchState } from "../../engine/types";
 
-/** The wanted duration of one command, in milliseconds. The page shows the progress after each one. */
+/** The target duration of one search command. Progress is updated after each. */
 const sliceTime = 250;
 
-/** A search for a run that shows a known bug. It has its own engine, so that the open run is not disturbed. */
+/**
+ * Fuzzes for a run that triggers a known bug. It has its own engine, so that the open run is not disturbed.
+ */
 export class BugSearch {
   readonly state = signal<SearchState | null>(null);
   readonly running = signal(false);
   /** Recent runs per second. */
   readonly rate = signal(0);
-  /** Whether it has found something that nobody has looked at yet. */
+  /** Whether the search has a result that the user has not seen yet. */
   readonly unseen = signal(false);
   /** The error that ended the search, "" for none. */
   readonly problem = signal("");
 
   #engine: Engine | null = null;
 
-  /** Searches until a run is found and shortened, or until it is stopped. */
+  /** Searches until a failing run is found and shrunk, or until stop is called. */
   async start(bug: string, newEngine: () => Engine): Promise<void> {
     this.stop();
     const engine = newEngine();
@@ -72,5 +74,5 @@ export class BugSearch {
   }
 }
 
-/** The page's search. There is only one at a time. */
+/** The lab's bug search. Only one runs at a time. */
 export const search = new BugSearch();

@@ -13,7 +13,7 @@ import { pane } from "../state/view-state";
 import { useOf } from "../ui/frame-hooks";
 import { Cross } from "../ui/icons";
 
-/** The story of a bug with its run, once their texts are loaded. */
+/** Lazily loads a bug's narrative and scenario. Returns null until they are available. */
 export function useStory(bug: string): { story: Story; run: string } | null {
   const [found, setFound] = useState<{ story: Story; run: string } | null>(null);
   useEffect(() => {
@@ -32,7 +32,7 @@ export function useStory(bug: string): { story: Story; run: string } | null {
   return found;
 }
 
-/** The explanation of a violation, between the picture and the timeline. */
+/** The explanation of a violation, between the stage and the timeline. */
 export function CauseStrip({ cause, player }: { cause: Cause; player: Player }) {
   const violation = useOf(player, (f) => f.tracks?.violation ?? -1);
   const bug = useOf(player, (f) => f.bug);
@@ -81,7 +81,7 @@ export function Meaning({ of }: { of: string }) {
   return meaning ? <span class="soft">The rule: {meaning}</span> : null;
 }
 
-/** The steps of a bug's story, in the run that is open. */
+/** The steps of a bug's narrative, as buttons that seek in the current run. */
 function StorySteps({ story, player }: { story: Story; player: Player }) {
   const current = useOf(player, (f) => story.steps.findLastIndex((s) => s.at <= f.time));
   const go = (step: number) => {
@@ -91,7 +91,7 @@ function StorySteps({ story, player }: { story: Story; player: Player }) {
   return <Steps steps={story.steps} current={current} onPick={go} />;
 }
 
-/** What is known about a violation in any other run. */
+/** The checker's explanation of a violation, for runs that have no narrative. */
 function Known({ cause, bug }: { cause: Cause; bug: string }) {
   const planted = bugs.find((b) => b.name === bug);
   return (

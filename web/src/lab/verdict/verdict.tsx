@@ -15,7 +15,7 @@ const marks: Record<VerdictResult, () => preact.JSX.Element> = {
   undecided: Question,
 };
 
-/** A verdict as a sign and a word. “Undecided” never looks like a success. */
+/** A verdict as an icon and a label. “Undecided” never looks like a success. */
 export function VerdictMark({ verdict }: { verdict: Pick<Verdict, "result"> }) {
   const Mark = marks[verdict.result];
   return (
@@ -61,7 +61,7 @@ export function VerdictChip({ verdict }: { verdict: Verdict }) {
   );
 }
 
-/** Whether there is nothing yet that a verdict could be about. It must not look like a success. */
+/** Whether the verdict holds only because there are no operations yet. That must not look like a success. */
 function isAboutNothing(verdict: Verdict): boolean {
   return verdict.operations === 0 && verdict.result === "linearizable";
 }
@@ -75,7 +75,7 @@ function Operations({ of: { operations: n } }: { of: Verdict }) {
   );
 }
 
-/** The panel with all checks, the excuse, and a button that goes to the violation. */
+/** The popup with the result of every check, and a button that seeks to the violation. */
 export function VerdictPanel({ player }: { player: Player }) {
   return overlay.value === "verdict" ? <AllChecks player={player} /> : null;
 }

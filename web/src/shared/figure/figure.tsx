@@ -10,25 +10,25 @@ import { MemberSign, roleWord } from "./member";
 interface FigureProps {
   frame: Shown;
   layout: Layout;
-  /** The members that are cut off from all others. */
+  /** The members that are isolated from all others. */
   off: readonly number[];
-  /** The member around which a cut is only shown, 0 for none. */
+  /** The member whose isolation is previewed, 0 for none. */
   aimed?: number;
-  /** What a click on a member does. Without it, members are no buttons. */
+  /** Handles a click on a member. Without it, members are not interactive. */
   onMember?: (id: number) => void;
-  /** What stands in a member: the number that it holds, or its role and term. */
+  /** How members are labelled: with the value that they store, or with their role and term. */
   shows?: "number" | "term";
-  /** The members with a red ring, because something broke there. */
+  /** The members involved in a violation. They get a red ring. */
   marked?: readonly number[];
-  /** The names of the clients in the order of their places. Without it, they have the order of the frame. */
+  /** The names of the clients, parallel to layout.clients. Defaults to their order in the frame. */
   clients?: readonly string[];
-  /** What stands behind the members. */
+  /** Content drawn behind the members. */
   behind?: ComponentChildren;
-  /** What is written at the things. */
+  /** Annotations drawn on top. */
   children?: ComponentChildren;
 }
 
-/** A cluster, its clients and its messages, at the size of its box. */
+/** The simplified cluster diagram of the front page, the lessons and the bug pages. */
 export function Figure({
   frame,
   layout,
@@ -44,7 +44,7 @@ export function Figure({
   const place = (id: number) => layout.members[id - 1] ?? { x: 0, y: 0 };
   const around = [...off, ...(aimed ? [aimed] : [])];
   return (
-    // biome-ignore lint/a11y/useSemanticElements: a picture with buttons in it is no fieldset.
+    // biome-ignore lint/a11y/useSemanticElements: an SVG can't be a fieldset.
     <svg role="group" aria-label="The cluster" viewBox={`0 0 ${layout.width} ${layout.height}`}>
       <Links frame={frame} layout={layout} />
       {behind}
@@ -79,13 +79,13 @@ export function Figure({
   );
 }
 
-/** What a click on a member does, for its name. */
+/** Returns a member's accessible name, which includes what a click does. */
 function wordsFor(m: ShownMember, off: boolean): string {
   const act = m.role === "down" ? "start" : off ? "reconnect" : "cut off";
   return `${m.name}, ${roleWord(m, off)}: ${act}`;
 }
 
-/** A button in a picture. */
+/** A keyboard-accessible button inside an SVG. */
 function Target({
   words,
   onPress,
@@ -96,7 +96,7 @@ function Target({
   children: ComponentChildren;
 }) {
   return (
-    // biome-ignore lint/a11y/useSemanticElements: there are no buttons in pictures.
+    // biome-ignore lint/a11y/useSemanticElements: SVG has no button element.
     <g
       class="f-target"
       role="button"
@@ -118,7 +118,7 @@ function isShown(m: Message): boolean {
   return m.matters === true || m.lost || m.kind === "heartbeat";
 }
 
-/** The lines between members that reach each other. In a row, those of distant ones pass below the others. */
+/** The lines between connected members. In a row layout, links between non-neighbours curve below the row. */
 function Links({ frame, layout }: { frame: Shown; layout: Layout }) {
   const isCut = (a: number, b: number) => frame.cuts.some((c) => c.from === a && c.to === b);
   const line = (a: number, b: number) => {
@@ -136,7 +136,7 @@ function Links({ frame, layout }: { frame: Shown; layout: Layout }) {
   return <path class="f-link" d={lines.join("")} />;
 }
 
-/** A message on its way. One that a cut holds back ends at the cut, with a cross. */
+/** A message in flight. If a partition drops it, it stops halfway and turns into a cross. */
 function Flying({
   message: m,
   now,
@@ -149,7 +149,7 @@ function Flying({
   clients: readonly string[];
 }) {
   const client = layout.clients[clients.indexOf(m.client ?? "")];
-  if (layout.row && Math.abs(m.from - m.to) > 1) return null; // others are in between
+  if (layout.row && Math.abs(m.from - m.to) > 1) return null; // it would pass through other members
   const from = m.from === 0 ? client : layout.members[m.from - 1];
   const to = m.to === 0 ? client : layout.members[m.to - 1];
   if (!from || !to) return null;
@@ -165,11 +165,11 @@ function Flying({
   );
 }
 
-/** The drawing of a cut, 16 pixels wide. */
+/** SVG path data for the scissors icon, 16 pixels wide. */
 export const scissors =
   "M5.7 4a2.2 2.2 0 1 1-4.4 0a2.2 2.2 0 1 1 4.4 0zM5.7 12a2.2 2.2 0 1 1-4.4 0a2.2 2.2 0 1 1 4.4 0zM5.3 5.3 14 11.5M5.3 10.7 14 4.5";
 
-/** The ends of a cut around a member, open to the outside, and the point towards which it bends. */
+/** Returns the quadratic curve that separates an isolated member from the center of the cluster. */
 export function cutAround(
   { members, radius, logs }: Layout,
   at: Point,
@@ -188,7 +188,7 @@ export function cutAround(
   return [put(radius * ends, radius * wide), put(radius * deep, 0), put(radius * ends, -radius * wide)];
 }
 
-/** A cut around a member, open to the outside. */
+/** The partition boundary around an isolated member. */
 function CutOff({ layout, at, ghost }: { layout: Layout; at: Point; ghost: boolean }) {
   const [from, bend, to] = cutAround(layout, at);
   const turned = (Math.atan2(bend.y - from.y, bend.x - from.x) * 180) / Math.PI;
@@ -212,11 +212,11 @@ interface NoteProps {
   at: Point;
   lines: readonly string[];
   size: number;
-  /** Classes: bad, good or vote for the colour, f-start or f-end for the side at which it begins or ends. */
+  /** CSS classes: bad, good or vote for the colour, f-start or f-end for the text anchor. */
   kind?: string;
 }
 
-/** Words at a thing, a line each. */
+/** A multi-line text annotation. */
 export function Note({ at, lines, size, kind = "" }: NoteProps): JSX.Element {
   return (
     <>
@@ -234,11 +234,11 @@ interface EntryProps {
   scale: number;
   label: string;
   term: number;
-  /** Whether it was replaced. */
+  /** Whether another leader has overwritten the entry. */
   gone: boolean;
 }
 
-/** An entry of a log that only some members have. */
+/** A single log entry, drawn next to a member. */
 export function EntrySign({ at, scale, label, term, gone }: EntryProps): JSX.Element {
   return (
     <g transform={`translate(${px(at.x)} ${px(at.y)}) scale(${px(scale)})`}>

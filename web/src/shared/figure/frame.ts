@@ -1,12 +1,12 @@
 import type { Frame, Member } from "../../engine/types";
 
-/** What a figure shows of a member. */
+/** The fields of a member that a figure needs. */
 export type ShownMember = Pick<
   Member,
   "id" | "name" | "role" | "term" | "value" | "timerFrom" | "timerUntil" | "log" | "commit"
 >;
 
-/** What a figure shows of a run. */
+/** The fields of a frame that a figure needs. */
 export interface Shown extends Pick<Frame, "time" | "cuts" | "messages" | "clients"> {
   members: readonly ShownMember[];
 }

@@ -1,12 +1,12 @@
 import type { Point } from "../geometry";
 
-/** Where everything stands in a figure of a cluster, in pixels of its box. */
+/** The positions and sizes in a cluster figure, in pixels. */
 export interface Layout {
   width: number;
   height: number;
-  /** Whether there is room only for what matters most, as on a phone. */
+  /** Whether to use the compact layout for phones. */
   small: boolean;
-  /** How much larger than usual everything is, on a large screen. */
+  /** The magnification on large screens, at least 1. */
   scale: number;
   /** The outer radius of a member. */
   radius: number;
@@ -14,16 +14,16 @@ export interface Layout {
   members: Point[];
   /** The clients, from top to bottom. */
   clients: Point[];
-  /** Whether the members stand side by side. */
+  /** Whether the members form a row instead of a ring. */
   row?: boolean;
-  /** Whether each member's log stands below it. */
+  /** Whether each member's log is drawn below it. */
   logs?: boolean;
 }
 
-/** The height for which the sizes are chosen, in pixels. */
+/** The height at which the scale is 1, in pixels. */
 const usual = 580;
 
-/** Lays out a cluster and its two clients anew for a box. Texts get larger on large screens, but never smaller. */
+/** Lays out a ring of members and two clients. Text grows on large screens, but never shrinks. */
 export function layOut(width: number, height: number, count: number): Layout {
   const small = width < 520;
   const scale = Math.max(1, Math.min(height / usual, width / 780));
@@ -63,7 +63,7 @@ interface Box {
   bottom: number;
 }
 
-/** Places on a ring that fills a box, the first on top, clockwise. */
+/** Returns points on a ring that fills a box, clockwise from the top. */
 export function ring(count: number, box: Box): Point[] {
   const round = Array.from({ length: count }, (_, i) => {
     const angle = (i * 2 * Math.PI) / count;
@@ -86,7 +86,7 @@ export function ring(count: number, box: Box): Point[] {
   return round.map((p) => ({ x: x(p.x), y: y(p.y) }));
 }
 
-/** The place of something that has gone a part of its way between two points, without what covers the ends. */
+/** Returns the point at a fraction of the line from a to b, after trimming a margin from each end. */
 export function between(a: Point, b: Point, part: number, from: number, to: number): Point {
   const length = Math.hypot(b.x - a.x, b.y - a.y) || 1;
   const gone = (from + (length - from - to) * part) / length;

@@ -7,7 +7,7 @@ interface MemberProps {
   radius: number;
   /** The simulated time, for its timer. */
   now: number;
-  /** Whether it is cut off from all others. */
+  /** Whether the member is isolated from all others. */
   off: boolean;
   shows: "number" | "term";
   /** Whether it has a red ring. */
@@ -16,7 +16,7 @@ interface MemberProps {
 
 const crown = "M-10 0-11-10-5-5.5 0-13 5-5.5 11-10 10 0z";
 
-/** A member with the number that it holds. Its fill, crown and form tell its role, and the ring its timer. */
+/** A member in a figure. Fill, crown and shape show its role; the outer ring shows its election timer. */
 export function MemberSign({ member, at, radius, now, off, shows, marked }: MemberProps) {
   const role = member.role === "pre-candidate" ? "candidate" : member.role;
   const round = 2 * Math.PI * (radius - 2.5);
@@ -58,7 +58,7 @@ interface WordsProps {
 }
 
 function NumberWords({ member, radius, off }: WordsProps) {
-  // In a small hexagon there is no room for this word; its form and the words below it say it.
+  // "candidate" does not fit into a small hexagon. The shape and the note below it convey the role.
   const candidate = roleWord(member, off) === "candidate";
   return (
     <>
@@ -78,7 +78,7 @@ function NumberWords({ member, radius, off }: WordsProps) {
 }
 
 function TermWords({ member, radius, off }: WordsProps) {
-  // In a small sign there is no room for the role; its form tells it.
+  // A small member has no room for the role, but its shape shows it.
   const small = radius < 40;
   return (
     <>
@@ -101,13 +101,15 @@ function TermWords({ member, radius, off }: WordsProps) {
   );
 }
 
-/** What stands in a member; a leader that is cut off can't know whether it still is one. */
+/**
+ * Returns the label for a role. An isolated leader gets a question mark, because it may have been deposed.
+ */
 export function roleWord({ role }: ShownMember, off: boolean): string {
   if (role === "leader" && off) return "leader?";
   return role === "pre-candidate" ? "candidate" : role;
 }
 
-/** The part of its timer that is left. Leaders need none. */
+/** Returns the remaining fraction of the election timeout; 1 for leaders. */
 function left(m: ShownMember, now: number): number {
   if (m.role === "leader") return 1;
   if (m.timerUntil <= m.timerFrom) return 0;

@@ -1,4 +1,4 @@
-/** Calls a function before each picture that the browser draws, with the milliseconds since the last one. */
+/** Calls tick on every animation frame, with the milliseconds since the previous one. */
 export function everyPicture(tick: (passed: number) => void): void {
   let before = performance.now();
   requestAnimationFrame(function next(now) {

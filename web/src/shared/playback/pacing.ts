@@ -1,33 +1,33 @@
 import type { Frame, Message } from "../../engine/types";
 
-/** What to do with the time of a run: how far to go, and whether to stop where calm ends. */
+/** How far to advance simulated time, and whether to stop early when the cluster is no longer idle. */
 export interface Step {
   time: number;
   calm: boolean;
 }
 
-/** How fast calm time speeds up, per second. */
+/** The exponential growth rate of the playback speed while the cluster is idle, per second. */
 const growth = 5.6;
 /** The longest tick in milliseconds. Time in which the tab was in the background does not count. */
 const longestTick = 100;
 
 /**
- * Decides how fast a run is shown: at the chosen speed while something happens, ever faster through calm, and with a
- * rest where somebody has to read.
+ * Controls the playback speed. It uses the selected speed while significant messages are in flight,
+ * accelerates while the cluster is idle, and can hold playback to give the user time to read.
  */
 export class Pace {
-  /** How long it has been calm, and how long the run still rests, in milliseconds. */
+  /** How long the cluster has been idle, and how much of the hold remains, in real milliseconds. */
   #calm = 0;
   #rest = 0;
 
-  /** Holds the run for a time, so that one can read what has just happened. */
+  /** Suspends playback for a while, so that the user can read what just happened. */
   rest(milliseconds: number): void {
     this.#rest = Math.max(this.#rest, milliseconds);
   }
 
   /**
-   * Returns what to do after a tick, which is in real milliseconds. Speeds are in simulated seconds per second. Calm time
-   * passes at most at the speed quickest.
+   * Returns the step for a tick, which is given in real milliseconds. Speeds are in simulated seconds per
+   * second.
    */
   step(messages: readonly Pick<Message, "matters">[], tick: number, speed: number, quickest: number): Step {
     const passed = Math.min(tick, longestTick);
@@ -42,7 +42,9 @@ export class Pace {
   }
 }
 
-/** Whether the run takes a turn between two frames: a cut, a crash, a new leader, or a caption. */
+/**
+ * Whether a partition changed, a member crashed, a leader was elected or a mark passed between two frames.
+ */
 export function turns(before: Frame, after: Frame): boolean {
   const role = (frame: Frame, id: number) => frame.members.find((m) => m.id === id)?.role;
   return (
@@ -52,12 +54,12 @@ export function turns(before: Frame, after: Frame): boolean {
   );
 }
 
-/** The wanted duration of one call of the engine at the highest speed, in milliseconds. */
+/** The target duration of one engine call at the highest speed, in milliseconds. */
 const callTime = 40;
 
 /**
- * How far to move per tick at the highest speed. It adapts the length so that a call takes
- * callTime, or three times as long as the shortest call if that is more.
+ * The simulated time per tick at the highest speed. It adapts so that a call takes targetCallMs, or three
+ * times as long as the shortest recent call if that is more.
  */
 export class Stride {
   /** In virtual nanoseconds. */

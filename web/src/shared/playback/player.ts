@@ -19,7 +19,7 @@ export interface SavedRun {
   counts?: number[];
 }
 
-/** A command that waits for the engine, and the function that receives its answer. */
+/** A command that waits for the engine, and the callback for its result. */
 interface QueuedCommand {
   command: Command;
   done: (answer: Answer) => void;
@@ -33,18 +33,21 @@ interface Answer {
 
 /** The engine simulates at most this many events for one find command. */
 const findBudget = 20_000;
-/** After this time, the page says why it makes the person wait. In milliseconds. */
+/** A restore that takes longer than this shows a progress message. */
 const patience = 500;
 /** The maximum number of find commands for one key press. */
 const mostFinds = 40;
-/** Quiet time is skipped at most at this speed, in simulated seconds per second, so that one sees it pass. */
+/** The speed limit for skipping idle time, in simulated seconds per second. It keeps the skip visible. */
 const quickest = 1;
 
-/** Up to this speed, time rests for so many milliseconds after each turn, so that one can see what has changed. */
+/**
+ * Up to this speed, playback holds for keyEventHoldMs after each key event, so that the user sees the
+ * change.
+ */
 const readable = 1 / 20;
 const breath = 1500;
 
-/** Why playing has stopped by itself: the scenario ended, or time stands still. */
+/** Why playback stopped on its own: the scenario ended, or the simulation can't advance. */
 export type Halt = "" | "end" | "still";
 
 /**
@@ -56,15 +59,15 @@ export class Player {
   readonly frame = signal<Frame | null>(null);
   readonly playing = signal(false);
   readonly speed = signal(defaultSpeed);
-  /** Whether time passes faster while nothing happens that matters. */
+  /** Whether playback accelerates while the cluster is idle. */
   readonly hurry = signal(true);
-  /** Why playing has stopped by itself, "" if it has not. */
+  /** Why playback stopped on its own, "" if it has not. */
   readonly halt = signal<Halt>("");
-  /** Whether it is restoring a saved run, and that takes long. */
+  /** Whether restoring a saved run is taking long enough to show a progress message. */
   readonly restoring = signal(false);
-  /** The cluster whose run it follows, null if there is none. */
+  /** The live cluster that the player mirrors, or null. */
   readonly live = signal<Live | null>(null);
-  /** Whether it plays the present of that cluster. */
+  /** Whether the playhead tracks the live cluster's current time. */
   readonly present = signal(false);
   /** Decides which panel shows a new frame when. */
   readonly scheduler = new RenderScheduler();
@@ -82,14 +85,14 @@ export class Player {
   #busy = false;
   #lastScenario = "";
   #look: Look | null = null;
-  /** Counts the person's commands, so that a long one notices when it is replaced. */
+  /** Counts user commands, so that a long seek can detect that it has been superseded. */
   #requests = 0;
   /** When the current command was sent, null if there is none. */
   #asked: number | null = null;
-  /** The part of the run that is worth watching. */
+  /** The simulated times at which playback of the scenario starts and stops. */
   #start = 0;
   #end = Number.POSITIVE_INFINITY;
-  /** The moment up to which it plays. */
+  /** The simulated time at which playTo pauses. */
   #until = Number.POSITIVE_INFINITY;
 
   constructor(newEngine: () => Engine) {
@@ -116,7 +119,7 @@ export class Player {
     return this.#begin({ kind: "restore", text: run, time, events, heads, counts });
   }
 
-  /** Starts the run of a live cluster with its first part, at the present, like open. */
+  /** Like open, but starts from the first update of a live cluster and tracks its current time. */
   async follow(live: Live, text: string, hash: string): Promise<Problem | undefined> {
     const problem = await this.#begin({ kind: "follow", text, hash, present: true });
     if (problem) return problem;
@@ -125,7 +128,7 @@ export class Player {
     return this.extend("", "");
   }
 
-  /** Adds the next part of the live run, and moves to the present if it is shown. */
+  /** Appends an update to the live run. The playhead moves along if it is at the live edge. */
   async extend(text: string, hash: string): Promise<Problem | undefined> {
     let { frame, problem } = await this.ask({ kind: "extend", text, hash, present: this.present.value });
     while (frame?.onTheWay && !problem && this.live.value) {
@@ -149,7 +152,7 @@ export class Player {
     this.#start = frame?.start ?? 0;
     this.#end = frame?.end ?? Number.POSITIVE_INFINITY;
     this.#lastScenario = (command.kind === "open" ? command.text : frame?.scenario) ?? "";
-    // A new run shows the same parts as the previous one.
+    // Carry the frame options over to the new run.
     if (this.#look) void this.look(this.#look);
     return undefined;
   }
@@ -159,7 +162,10 @@ export class Player {
     return this.#send({ kind: "edit", text });
   }
 
-  /** Goes to a time that may not be simulated yet, with as many commands as necessary. It stops if the person does something else. */
+  /**
+   * Seeks to a time that may not be simulated yet, using as many commands as necessary. Another user
+   * command cancels it.
+   */
   async arrive(time: number): Promise<void> {
     const request = ++this.#requests;
     for (let more = true; more && request === this.#requests; ) {
@@ -179,7 +185,7 @@ export class Player {
     return this.#asked;
   }
 
-  /** Stops an engine that does not answer. */
+  /** Terminates the engine, for example because it is unresponsive. */
   stop(reason: string): void {
     this.#engine.stop();
     this.#died(reason);
@@ -190,7 +196,9 @@ export class Player {
     return this.#send({ kind: "plant", text: bug });
   }
 
-  /** Does an action at the playhead, written as in a scenario. If the run is live, its cluster does it. */
+  /**
+   * Performs an action, given in scenario syntax, at the playhead. In a live run, the cluster performs it.
+   */
   act(text: string): Promise<Problem | undefined> {
     return this.live.value?.act(text) ?? this.#send({ kind: "act", text });
   }
@@ -230,7 +238,7 @@ export class Player {
       const before = this.frame.value?.events ?? 0;
       const problem = await this.#send({ kind: "find", mark, events: direction });
       const went = (this.frame.value?.events ?? 0) - before;
-      // If the engine has simulated fewer events than it may, it has found the mark.
+      // If the engine did not exhaust its budget, it found the mark.
       if (problem || went < findBudget || this.playing.value || this.#queue.length > 0) return problem;
     }
     return undefined;
@@ -256,14 +264,14 @@ export class Player {
     return this.#send({ kind: "compare", branch });
   }
 
-  /** Selects what frames show from now on. A new selection replaces those that still wait. */
+  /** Selects the optional data in future frames. Replaces any selection that is still queued. */
   look(look: Look): Promise<Problem | undefined> {
     this.#look = look;
     this.#dropWaiting("look");
     return this.#send({ kind: "look", look });
   }
 
-  /** Sends any command. */
+  /** Queues a command for the engine and resolves with its result. */
   ask(command: Command): Promise<Answer> {
     return new Promise((done) => {
       this.#queue.push({ command, done });
@@ -275,25 +283,25 @@ export class Player {
     this.playTo(Number.POSITIVE_INFINITY);
   }
 
-  /** Plays up to a time, without quiet time, and pauses exactly there. */
+  /** Plays up to a time, skipping idle periods, and pauses exactly there. */
   playTo(time: number): void {
     this.#until = time;
     this.halt.value = "";
     this.playing.value = true;
   }
 
-  /** Plays the present of a live cluster. */
+  /** Jumps to the live cluster's current time and keeps tracking it. */
   toPresent(): void {
     this.play();
     this.present.value = true;
   }
 
-  /** Whether it plays up to a time. */
+  /** Whether playTo(time) is in progress. */
   playsTo(time: number): boolean {
     return this.playing.value && this.#until === time;
   }
 
-  /** Goes to where the run begins to be worth watching. */
+  /** Seeks to the scenario's suggested start time. */
   toStart(): Promise<void> {
     return this.arrive(this.#start);
   }
@@ -308,7 +316,7 @@ export class Player {
     else this.play();
   }
 
-  /** Whether quiet time is skipped: always on the way to a certain moment. */
+  /** Whether idle time is being skipped. playTo always skips it. */
   get #hurries(): boolean {
     return this.hurry.value || this.#until < Number.POSITIVE_INFINITY;
   }
@@ -326,8 +334,8 @@ export class Player {
   }
 
   /**
-   * Moves forward from a frame, and pauses at the wanted moment, at the end of the scenario, and where time stands still.
-   * At the highest speed, its duration determines the length of the next step.
+   * Advances by one step. Pauses at the target of playTo, at the end of the scenario, or if the simulation
+   * can't advance. If measured is set, the duration of the call tunes the next step.
    */
   async #advance(from: Frame, { time, calm }: Step, measured: boolean): Promise<void> {
     const stop = Math.min(...[this.#until, this.#end].filter((t) => t > from.time));
@@ -418,7 +426,7 @@ export class Player {
 
   #died(reason: string): void {
     this.playing.value = false;
-    this.dead.value ||= reason; // commands that were waiting fail too, and say less
+    this.dead.value ||= reason; // keep the first error: queued commands then fail with less specific ones
   }
 
   #revive(): void {

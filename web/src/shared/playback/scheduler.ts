@@ -4,7 +4,7 @@ import type { Frame } from "../../engine/types";
 /** A group of panels that are rendered together. */
 interface Subscriber {
   readonly frame: Signal<Frame>;
-  /** The parts of the frame that they show. They are rendered again only when one of these changes. */
+  /** The fields of the frame that the panels read. They re-render only when one of these changes. */
   readonly parts: readonly (keyof Frame)[];
   /** The minimum time between two updates, in animation frames. */
   readonly interval: number;
@@ -13,17 +13,19 @@ interface Subscriber {
 }
 
 /**
- * Decides which panels are rendered when. While time runs, nobody can read what changes sixty times
- * a second, and to render all panels takes longer than an animation frame. Therefore each animation
- * frame updates only one group: the one that has waited longest in relation to its interval.
+ * Spreads the rendering of panels over animation frames. Rendering all of them takes longer than one frame,
+ * and nobody can read sixty updates per second. So during playback, each animation frame updates only the
+ * group that is most overdue relative to its interval.
  */
 export class RenderScheduler {
   readonly #subscribers = new Map<string, Subscriber>();
   #now = 0;
-  /** What is deferred to the next animation frame, to the one after it, and so on. */
+  /** Deferred renders, indexed by the number of animation frames left to wait. */
   #deferred: (() => void)[][] = [];
 
-  /** Returns the frame as a signal for panels that show the given parts. Equal arguments give the same signal. */
+  /**
+   * Returns a throttled frame signal for panels that read the given fields. Equal arguments share a signal.
+   */
   subscribe(frame: Frame, interval: number, parts: readonly (keyof Frame)[]): ReadonlySignal<Frame> {
     const key = [interval, ...parts].join();
     const known = this.#subscribers.get(key);
@@ -33,13 +35,13 @@ export class RenderScheduler {
     return subscriber.frame;
   }
 
-  /** Renders something some animation frames later, in which no group is updated. */
+  /** Schedules a render for a later animation frame. No group is updated in that frame. */
   defer(frames: number, render: () => void): void {
     for (let i = this.#deferred.length; i < frames; i++) this.#deferred.push([]);
     this.#deferred[frames - 1]?.push(render);
   }
 
-  /** Renders what is due while time runs. It is called once per animation frame. */
+  /** Runs this animation frame's deferred renders, or else updates the most overdue group. */
   next(frame: Frame): void {
     this.#now++;
     const deferred = this.#deferred.shift() ?? [];
@@ -57,7 +59,7 @@ export class RenderScheduler {
     if (first) this.#update(first, frame);
   }
 
-  /** Renders everything at once: when time stands still, all panels show the same moment. */
+  /** Renders everything at once, so that all panels are consistent while playback is paused. */
   all(frame: Frame): void {
     for (const subscriber of this.#subscribers.values()) this.#update(subscriber, frame);
     for (const render of this.#deferred.splice(0).flat()) render();

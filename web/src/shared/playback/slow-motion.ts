@@ -2,15 +2,15 @@ import { millisecond, second } from "../time";
 import { Pace } from "./pacing";
 import type { Player } from "./player";
 
-/** While something matters, a message takes about a second: a real second shows so many simulated ones. */
+/** In simulated seconds per second. At this speed, a message travels for about one real second. */
 const slow = 1 / 150;
 
-/** With reduced motion, how long each moment stands, in milliseconds. */
+/** How long each still frame is shown with reduced motion. */
 const moment = 2500;
 
 /**
- * Moves a run on slowly enough for people to see each message that matters, and quickly through calm time. Without motion,
- * it goes from one such moment to the next.
+ * Plays a run slowly enough to follow each significant message, and fast-forwards through idle time. With
+ * reduced motion, it jumps from one group of messages to the next instead.
  */
 export class Walk {
   readonly #player: Player;
@@ -19,27 +19,27 @@ export class Walk {
   readonly #pace = new Pace();
   #busy = true;
 
-  /** The function hears of each new frame, and returns for how many milliseconds it is to be looked at. */
+  /** onFrame is called for each new frame, and returns how many milliseconds to hold it. */
   constructor(player: Player, still: boolean, hear: () => number) {
     this.#player = player;
     this.#still = still;
     this.#hear = hear;
   }
 
-  /** Moves on after a tick of real milliseconds. Calm time passes at most at the speed quickest; nothing moves before the first call of do. */
+  /** Advances playback by a tick of real time. Does nothing before the first call of update. */
   tick(milliseconds: number, quickest = Number.POSITIVE_INFINITY): void {
     if (this.#busy) return;
     const messages = this.#player.frame.peek()?.messages ?? [];
     const { time, calm } = this.#pace.step(messages, milliseconds, slow, quickest);
     if (time === 0) return;
     void this.do(async () => {
-      // After a long calm, the pace would ask for more than the engine can count.
+      // After a long idle period, an uncapped step would overflow the engine's clock.
       if (!this.#still) await this.#player.ask({ kind: "advance", time: Math.min(time, second), calm });
       else await this.#toNextMoment();
     });
   }
 
-  /** Without motion, the figure goes to the middle of the next messages that matter. */
+  /** Jumps to a time at which the next significant messages are in mid-flight. */
   async #toNextMoment(): Promise<void> {
     await this.#player.ask({ kind: "advance", time: 4 * millisecond });
     await this.#player.ask({ kind: "advance", time: second, calm: true });
@@ -47,7 +47,7 @@ export class Walk {
     this.#pace.rest(moment);
   }
 
-  /** Does something with the run, while its time stands still. */
+  /** Suspends ticks while work changes the run, then reports the new frame. */
   async do(work: () => Promise<unknown>): Promise<void> {
     this.#busy = true;
     await work();
