@@ -17,18 +17,19 @@ import (
 
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 	"github.com/castaway-kv/castaway/wasm/internal/session"
 )
 
 // engine carries out commands, one after the other.
 type engine interface {
-	do(t *testing.T, c session.Command) session.Frame
+	do(t *testing.T, c protocol.Command) protocol.Frame
 }
 
 // native is the engine in this process.
 type native struct{ *session.Session }
 
-func (n native) do(_ *testing.T, c session.Command) session.Frame { return n.Do(c) }
+func (n native) do(_ *testing.T, c protocol.Command) protocol.Frame { return n.Do(c) }
 
 // node is the engine in wasm, under Node, as the page's worker runs it.
 type node struct {
@@ -36,7 +37,7 @@ type node struct {
 	out *bufio.Scanner
 }
 
-func (n node) do(t *testing.T, c session.Command) session.Frame {
+func (n node) do(t *testing.T, c protocol.Command) protocol.Frame {
 	t.Helper()
 	line, err := json.Marshal(c)
 	if err != nil {
@@ -48,7 +49,7 @@ func (n node) do(t *testing.T, c session.Command) session.Frame {
 	if !n.out.Scan() {
 		t.Fatalf("the engine under Node gave no frame: %v", n.out.Err())
 	}
-	var f session.Frame
+	var f protocol.Frame
 	if err := json.Unmarshal(n.out.Bytes(), &f); err != nil {
 		t.Fatalf("%v in %s", err, n.out.Text())
 	}
@@ -67,7 +68,7 @@ func startNode(t *testing.T) node {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build: %v\n%s", err, out)
 	}
-	if out, err := exec.Command("go", "run", "./slim", wasm, wasm).CombinedOutput(); err != nil || len(out) > 0 {
+	if out, err := exec.Command("go", "run", "../tools/slim", wasm, wasm).CombinedOutput(); err != nil || len(out) > 0 {
 		t.Fatalf("the engine is not slimmed: %v\n%s", err, out)
 	}
 	root, err := exec.Command("go", "env", "GOROOT").Output()
@@ -132,7 +133,7 @@ func TestSameHashEverywhere(t *testing.T) {
 						}
 					}
 					for range times {
-						open := e.do(t, session.Command{Kind: session.Open, Text: text})
+						open := e.do(t, protocol.Command{Kind: protocol.CmdOpen, Text: text})
 						if open.Problem != nil {
 							t.Fatalf("%s: %+v", arch, open.Problem)
 						}
@@ -151,29 +152,29 @@ func TestSameHashEverywhere(t *testing.T) {
 const atOnce = "at once"
 
 // ways to the end of a run.
-var ways = map[string]func(t *testing.T, e engine, end int64) session.Frame{
+var ways = map[string]func(t *testing.T, e engine, end int64) protocol.Frame{
 	atOnce: seekTo,
-	"in small steps": func(t *testing.T, e engine, end int64) session.Frame {
-		f := e.do(t, session.Command{Kind: session.LookAt, Look: &session.Look{}})
+	"in small steps": func(t *testing.T, e engine, end int64) protocol.Frame {
+		f := e.do(t, protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{}})
 		for f.Time < end {
-			f = e.do(t, session.Command{Kind: session.Advance, Time: min(130e6, end-f.Time)})
+			f = e.do(t, protocol.Command{Kind: protocol.CmdAdvance, Time: min(130e6, end-f.Time)})
 		}
 		return f
 	},
-	"back and forth": func(t *testing.T, e engine, end int64) session.Frame {
+	"back and forth": func(t *testing.T, e engine, end int64) protocol.Frame {
 		for _, to := range []int64{end / 2, end / 10, end, 0} {
 			seekTo(t, e, to)
-			e.do(t, session.Command{Kind: session.Step, Events: -100})
-			e.do(t, session.Command{Kind: session.Step, Events: 37})
+			e.do(t, protocol.Command{Kind: protocol.CmdStep, Events: -100})
+			e.do(t, protocol.Command{Kind: protocol.CmdStep, Events: 37})
 		}
 		return seekTo(t, e, end)
 	},
 }
 
 // seekTo repeats a seek until it is there: one command does a bounded amount of work.
-func seekTo(t *testing.T, e engine, to int64) session.Frame {
+func seekTo(t *testing.T, e engine, to int64) protocol.Frame {
 	for {
-		f := e.do(t, session.Command{Kind: session.Seek, Time: to})
+		f := e.do(t, protocol.Command{Kind: protocol.CmdSeek, Time: to})
 		if f.Time == to || f.Problem != nil {
 			return f
 		}
@@ -187,12 +188,12 @@ func TestNonsense(t *testing.T) {
 		if _, err := fmt.Fprintln(n.in, line); err != nil {
 			t.Fatal(err)
 		}
-		var f session.Frame
+		var f protocol.Frame
 		if !n.out.Scan() || json.Unmarshal(n.out.Bytes(), &f) != nil || f.Problem == nil {
 			t.Errorf("%q is answered %s", line, n.out.Text())
 		}
 	}
-	if f := n.do(t, session.Command{Kind: session.Open, Text: "castaway 1\nrun 1s\n"}); f.Problem != nil {
+	if f := n.do(t, protocol.Command{Kind: protocol.CmdOpen, Text: "castaway 1\nrun 1s\n"}); f.Problem != nil {
 		t.Errorf("a scenario after all that: %+v", f.Problem)
 	}
 }

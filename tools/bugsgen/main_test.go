@@ -14,7 +14,7 @@ func TestTextsAreCurrent(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !bytes.Equal(got, want) {
-			t.Errorf("%s is out of date: run go generate ./wasm/... and commit it", name)
+			t.Errorf("%s is out of date: run go generate ./tools/... and commit it", name)
 		}
 	}
 }

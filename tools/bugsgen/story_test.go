@@ -47,7 +47,7 @@ func TestStories(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, err := os.ReadFile(path); err != nil || !bytes.Equal(got, want) {
-		t.Errorf("%s is out of date: run go generate ./wasm/... and commit it (%v)", path, err)
+		t.Errorf("%s is out of date: run go generate ./tools/... and commit it (%v)", path, err)
 	}
 }
 

@@ -187,12 +187,12 @@ test("put, get and compare-and-swap from the console", main, async ({ page, p })
   await p.playUntil(".member.leader");
   await p.speed("1/2");
   const id = await p.leader();
-  await expect(await p.send(id, "put mine 5")).toContainClass("answered");
+  await expect(await p.send(id, "put mine 5")).toContainClass("succeeded");
   const got = await p.send(id, "get mine");
-  await expect(got).toContainClass("answered");
+  await expect(got).toContainClass("succeeded");
   await expect(got.locator(".answer")).toContainText("5");
   const swap = `txn --compare 'value("mine") = "5"' --then 'put mine 6' --else 'get mine'`;
-  await expect(await p.send(id, swap)).toContainClass("answered");
+  await expect(await p.send(id, swap)).toContainClass("succeeded");
   await page.locator("#command").fill(swap);
   const lines = ['if value(mine)="5"', "then put mine 6", "else get mine"];
   await expect(page.locator(".typed")).toBeVisible();
@@ -209,7 +209,7 @@ test("another member answers a client too", async ({ p }) => {
   await calm(p);
   await p.playUntil(".member.leader");
   await p.speed("1/2");
-  await expect(await p.send(await p.follower(), "put x 1")).toContainClass("answered");
+  await expect(await p.send(await p.follower(), "put x 1")).toContainClass("succeeded");
 });
 
 test("an unknown outcome is spelled out", async ({ p }) => {

@@ -58,7 +58,7 @@ test("console: several clients, and what was sent comes back", async ({ page, p 
   await p.speed("1");
   await expect((await p.send(0, "put a 1")).locator(".answer")).toContainText("OK");
   await page.getByRole("combobox", { name: "Client" }).selectOption("W");
-  await expect(await p.send(0, "put a 2")).toContainClass("answered");
+  await expect(await p.send(0, "put a 2")).toContainClass("succeeded");
   await expect(page.locator(".exchange").last()).toContainText("W →");
   await p.pause();
   await page.locator("#command").focus();
@@ -76,13 +76,13 @@ test("console: watch, lease and transaction", async ({ page, p }) => {
   await p.settled();
   await p.playUntil(".member.leader", { speed: "1/5" });
   await p.speed("1");
-  await expect(await p.send(0, "lease grant 60 --id=1f")).toContainClass("answered");
+  await expect(await p.send(0, "lease grant 60 --id=1f")).toContainClass("succeeded");
   await page.locator("#command").fill("watch a");
   await page.getByRole("button", { name: "Send" }).click();
-  await expect(await p.send(0, "put a 1 --lease=1f")).toContainClass("answered");
+  await expect(await p.send(0, "put a 1 --lease=1f")).toContainClass("succeeded");
   await p.runUntilShown(".watching", "a=1");
   await expect(await p.send(0, `txn --compare 'version("a") = "1"' --then 'put a 2'`)).toContainClass(
-    "answered",
+    "succeeded",
   );
   await expect(await p.send(0, `txn --compare 'version("a") = "1"' --then 'put a 2'`)).toContainClass(
     "failed",
@@ -147,7 +147,7 @@ test("files: pictures and the history", async ({ page, p }) => {
   await p.speed("5");
   await p.play();
   await p.unfoldTimeline();
-  await p.runUntil(() => document.querySelectorAll(".op.answered").length > 3);
+  await p.runUntil(() => document.querySelectorAll(".op.succeeded").length > 3);
   await p.pause();
   const saved = async (item) => {
     const [download] = await Promise.all([page.waitForEvent("download"), menu(page, item)]);

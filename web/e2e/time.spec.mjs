@@ -241,7 +241,7 @@ test("how operations ended is told by shape: tracks, ticks, legend", async ({ pa
   await choose(p, "CAS counter");
   await p.unfoldTimeline();
   await p.playTo(4700);
-  for (const outcome of ["answered", "failed", "refused", "unknown"]) {
+  for (const outcome of ["succeeded", "failed", "refused", "unknown"]) {
     await expect(bars(page, outcome), outcome).not.toHaveCount(0);
     await expect(page.locator(".tracks-legend")).toContainText(
       { failed: "comparison failed" }[outcome] ?? outcome,
@@ -257,7 +257,7 @@ test("how operations ended is told by shape: tracks, ticks, legend", async ({ pa
           .map((c) => c.tagName)
           .join(),
       );
-  const shapes = () => Promise.all(["answered", "failed", "unknown"].map(shape));
+  const shapes = () => Promise.all(["succeeded", "failed", "unknown"].map(shape));
   await expect.poll(async () => new Set(await shapes()).size).toBe(3);
   await choose(p, "Reads");
   await p.playTo(3000);
@@ -472,7 +472,7 @@ test("zoom: a part of the run, larger, that goes with the playhead", async ({ pa
   await p.unfoldTimeline();
   await p.playTo(4000);
   const width = () =>
-    bars(page, "answered")
+    bars(page, "succeeded")
       .last()
       .evaluate((bar) => bar.getBoundingClientRect().width);
   const shown = page.getByRole("group", { name: "Part of the run" });

@@ -4,7 +4,15 @@ import type { Command, Frame, SearchState } from "../src/engine/types";
 import { BugSearch } from "../src/lab/verdict/bug-search";
 import { frame } from "./fixture";
 
-const none: SearchState = { bug: "b", runs: 0, simulated: 0, features: 0, tries: 0, lines: 0, done: false };
+const none: SearchState = {
+  bug: "b",
+  runs: 0,
+  simulated: 0,
+  features: 0,
+  shrinkAttempts: 0,
+  lines: 0,
+  done: false,
+};
 
 /** An engine that finds something after so many slices. */
 function finder(slices: number, asked: Command[] = []): Engine {

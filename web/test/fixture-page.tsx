@@ -30,7 +30,7 @@ const members = Array.from({ length: count }, (_, i) => ({
 const still: Frame = {
   ...frame,
   members,
-  cuts: members.slice(1).flatMap((m) => [
+  blockedLinks: members.slice(1).flatMap((m) => [
     { from: 1, to: m.id },
     { from: m.id, to: 1 },
   ]),

@@ -88,7 +88,7 @@ describe("what stands at a client", () => {
     since: 0,
     serializable: false,
     outcome: "pending",
-    answer: "",
+    response: "",
     paused: false,
     ...state,
   });
@@ -98,10 +98,10 @@ describe("what stands at a client", () => {
     expect(at({})).toBeUndefined();
     expect(at({ request: "put x 1" }, 50e6)).toBeUndefined();
     expect(at({ request: "put x 1" }, 200e6)).toBe("no answer");
-    expect(at({ outcome: "unknown", answer: "unknown: timeout" })).toBe("no answer");
-    expect(at({ outcome: "answered", answer: "x=1 (revision 2)" })).toBe("x = 1");
-    expect(at({ outcome: "answered", answer: "SUCCESS: OK (revision 3)" })).toBe("OK");
-    expect(at({ outcome: "failed", answer: "FAILURE: n=6 (revision 3)" })).toBe("no: n = 6");
+    expect(at({ outcome: "unknown", response: "unknown: timeout" })).toBe("no answer");
+    expect(at({ outcome: "succeeded", response: "x=1 (revision 2)" })).toBe("x = 1");
+    expect(at({ outcome: "succeeded", response: "SUCCESS: OK (revision 3)" })).toBe("OK");
+    expect(at({ outcome: "failed", response: "FAILURE: n=6 (revision 3)" })).toBe("no: n = 6");
   });
 });
 

@@ -2,7 +2,7 @@ import { signal } from "@preact/signals";
 import { describe, expect, it } from "vitest";
 import type { Engine } from "../src/engine/client";
 import { merge } from "../src/engine/merge";
-import type { Command, Frame, Line, Role } from "../src/engine/types";
+import type { Command, Frame, Role, TraceLine } from "../src/engine/types";
 import type { Live } from "../src/lab/state/live-cluster";
 import { narrate, shownLines } from "../src/shared/event-log";
 import { Pace, turns } from "../src/shared/playback/pacing";
@@ -55,14 +55,14 @@ describe("player of a live cluster", () => {
   it("shows the present until the person goes to the past", async () => {
     const { player, engine } = await followed();
     void player.extend("castaway 1", "");
-    expect(engine.asked.at(-1)).toMatchObject({ kind: "extend", present: true });
+    expect(engine.asked.at(-1)).toMatchObject({ kind: "extend", seekToEnd: true });
     await engine.answer();
     player.tick(16); // the cluster moves time on, not the page
     expect(engine.asked.at(-1)?.kind).toBe("extend");
     void player.seek(0);
     await engine.answer({ time: 0 });
     void player.extend("castaway 1", "");
-    expect(engine.asked.at(-1)).toMatchObject({ kind: "extend", present: false });
+    expect(engine.asked.at(-1)).toMatchObject({ kind: "extend", seekToEnd: false });
   });
 
   it("returns to the present when it has played the past", async () => {
@@ -121,8 +121,8 @@ describe("player", () => {
   it("goes to a moment until it is there, also where time stands still on the way", async () => {
     const { player, engine } = await opened();
     void player.arrive(1000);
-    await engine.answer({ time: 999, onTheWay: true });
-    await engine.answer({ time: 999, onTheWay: true });
+    await engine.answer({ time: 999, seeking: true });
+    await engine.answer({ time: 999, seeking: true });
     await engine.answer({ time: 1000 });
     expect(engine.asked.filter((c) => c.kind === "seek").map((c) => c.time)).toEqual([1000, 1000, 1000]);
   });
@@ -131,7 +131,7 @@ describe("player", () => {
     const { player, engine } = await opened();
     void player.arrive(1000);
     void player.seek(5);
-    await engine.answer({ time: 400, onTheWay: true });
+    await engine.answer({ time: 400, seeking: true });
     await engine.answer({ time: 5 });
     expect(engine.asked.filter((c) => c.kind === "seek").map((c) => c.time)).toEqual([1000, 5]);
   });
@@ -233,7 +233,7 @@ describe("player", () => {
 });
 
 describe("pace", () => {
-  const vote = [{ matters: true }];
+  const vote = [{ significant: true }];
   const heartbeat = [{}];
 
   it("goes at the chosen speed while something happens that matters", () => {
@@ -266,7 +266,7 @@ describe("pace", () => {
     });
     expect(turns(with1("candidate"), with1("leader"))).toBe(true);
     expect(turns(with1("leader"), with1("follower"))).toBe(false);
-    expect(turns(frame, { ...frame, cuts: [] })).toBe(true);
+    expect(turns(frame, { ...frame, blockedLinks: [] })).toBe(true);
   });
 
   it("does not make up for a tab that slept", () => {
@@ -282,10 +282,12 @@ describe("merge", () => {
     expect(merged.scenario).toBe(frame.scenario);
   });
 
-  it("makes empty lists of Go's null", () => {
-    const bare = JSON.parse(JSON.stringify({ ...frame, messages: null, cuts: null })) as Frame;
-    expect(merge(null, bare).messages).toEqual([]);
-    expect(merge(null, bare).cuts).toEqual([]);
+  it("distinguishes an unchanged list from an empty one", () => {
+    const before = merge(null, frame);
+    expect(before.trace).not.toEqual([]);
+    const unchanged = { ...frame, trace: [], tracePatch: { removed: [], lines: [] } };
+    expect(merge(before, unchanged).trace).toBe(before.trace);
+    expect(merge(before, { ...frame, trace: [] }).trace).toEqual([]);
   });
 
   it("puts what is new into the tracks, and keeps the lists in which nothing is", () => {
@@ -294,8 +296,14 @@ describe("merge", () => {
     if (!tracks?.ops[0]) throw new Error("the fixture has no operations");
     const { tracks: _, ...rest } = frame;
     const op = { ...tracks.ops[0], id: 99 };
-    const nothing = { rolesGone: 0, rolesAt: [], roles: [], faultsGone: 0, faultsAt: [], faults: [] };
-    const tracksPatch = { ...nothing, opsGone: 1, opsAt: [tracks.ops.length - 1], ops: [op], violation: 7 };
+    const nothing = { rolesRemoved: 0, rolesAt: [], roles: [], faultsRemoved: 0, faultsAt: [], faults: [] };
+    const tracksPatch = {
+      ...nothing,
+      opsRemoved: 1,
+      opsAt: [tracks.ops.length - 1],
+      ops: [op],
+      violation: 7,
+    };
     const after = merge(before, { ...rest, tracksPatch });
     expect(after.tracks).toEqual({ ...tracks, ops: [...tracks.ops.slice(1), op], violation: 7 });
     expect(after.tracks?.roles).toBe(tracks.roles);
@@ -317,9 +325,9 @@ describe("narrate", () => {
 });
 
 describe("shownLines", () => {
-  const line = (time: number, kind: Line["kind"]): Line => ({ time, kind, text: String(time) });
+  const line = (time: number, kind: TraceLine["kind"]): TraceLine => ({ time, kind, text: String(time) });
   const story = [1, 2, 3, 4].map((time) => line(time, "refused"));
-  story.push(line(5, "election"), line(6, "fault"), line(7, "fault"), line(8, "fault"), line(9, "answer"));
+  story.push(line(5, "election"), line(6, "fault"), line(7, "fault"), line(8, "fault"), line(9, "response"));
 
   it("keeps refusals in a row from pushing out an election", () => {
     const lines = shownLines(story, false).map(({ line: { time }, before }) => [time, before]);

@@ -65,7 +65,7 @@ describe("what is out of the ordinary with a member", () => {
 
   it.each<[Partial<Member>, string, string]>([
     [{ kind: "learner" }, "learner", '<rect class="body"'],
-    [{ role: "down", dead: "its disk was wiped" }, "dead", 'class="dead-cross"'],
+    [{ role: "down", fatalError: "its disk was wiped" }, "dead", 'class="dead-cross"'],
     [{ role: "pre-candidate" }, "pre-vote", "<polygon"],
   ])("%o has a word and a shape", (change, word, shape) => {
     expect(roleWord({ ...s2, ...change })).toBe(word);
@@ -103,7 +103,7 @@ describe("membership in words", () => {
 
 describe("choices", () => {
   it("of a member are actions of the language", () => {
-    const offered = acts(memberChoices({ ...frame, cuts: [] }, s2));
+    const offered = acts(memberChoices({ ...frame, blockedLinks: [] }, s2));
     for (const action of [
       "crash S2",
       "kill S2",
@@ -216,7 +216,7 @@ const travelled: Frame = {
         term: 5,
         sent: now - 50 * ms,
         arrived: now - 30 * ms,
-        flying: false,
+        inFlight: false,
         label: "two entries",
         count: 2,
         positive: false,
@@ -229,7 +229,7 @@ const travelled: Frame = {
         term: 5,
         sent: now - 40 * ms,
         arrived: now - 35 * ms,
-        flying: false,
+        inFlight: false,
         dropped: "S5 is down",
         label: "heartbeat",
         count: 0,
@@ -243,9 +243,9 @@ const travelled: Frame = {
         term: 5,
         sent: now - 40 * ms,
         arrived: now - 35 * ms,
-        flying: false,
+        inFlight: false,
         dropped: "the link is cut",
-        halfway: true,
+        lostInTransit: true,
         label: "heartbeat",
         count: 0,
         positive: false,
@@ -258,7 +258,7 @@ const travelled: Frame = {
         term: 5,
         sent: now - 10 * ms,
         arrived: now + 10 * ms,
-        flying: true,
+        inFlight: true,
         label: "agrees",
         count: 0,
         positive: true,
@@ -317,7 +317,7 @@ describe("inspector", () => {
           member: 1,
           persistent: [{ name: "currentTerm", value: "4", changed: true }],
           volatile: [{ name: "commitIndex", value: "23" }],
-          beyond: [],
+          extra: [],
           peers: [{ id: 2, next: 25, match: 24, changed: true }],
           files: [],
         }}

@@ -72,7 +72,7 @@ describe("verdict panel", () => {
 
   it("says what excuses a violation, and that undecided is not correct", () => {
     overlay.value = "verdict";
-    const excused = { ...broken, verdict: { ...broken.verdict, excuse: "S1's disk was wiped." } };
+    const excused = { ...broken, verdict: { ...broken.verdict, excusedBy: "S1's disk was wiped." } };
     expect(renderToString(<VerdictPanel player={at(excused)} />)).toContain("S1's disk was wiped.");
     const undecided: Frame = { ...frame, verdict: { result: "undecided", operations: 3, checks: [] } };
     expect(renderToString(<VerdictPanel player={at(undecided)} />)).toContain("does not count as correct");
@@ -93,7 +93,7 @@ describe("bars", () => {
     ).replace(/<title>.*<\/title>/, "");
 
   it("have a shape of their own for each outcome", () => {
-    const shapes = (["answered", "failed", "refused", "unknown"] as OpOutcome[]).map((outcome) =>
+    const shapes = (["succeeded", "failed", "refused", "unknown"] as OpOutcome[]).map((outcome) =>
       bar({ outcome, effect: 0 }).replace(/class="[^"]*"/g, ""),
     );
     expect(new Set(shapes).size).toBe(4);

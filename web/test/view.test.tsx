@@ -53,7 +53,7 @@ describe("picture", () => {
 
   it("draws a clean cut once, others link by link", () => {
     expect(count(draw(frame), 'class="cut-line"')).toBe(1);
-    const one = draw({ ...frame, cuts: [{ from: 1, to: 2 }] });
+    const one = draw({ ...frame, blockedLinks: [{ from: 1, to: 2 }] });
     expect(count(one, 'class="cut-line"')).toBe(0);
     expect(count(one, 'class="cut-link"')).toBe(1);
     expect(count(one, 'class="one-way"')).toBe(1);
@@ -67,7 +67,7 @@ describe("picture", () => {
     for (let n = 1; n <= 9; n++) {
       const [model] = frame.members;
       const members = Array.from({ length: n }, (_, i) => ({ ...model, id: i + 1, name: `S${i + 1}` }));
-      const svg = draw({ ...frame, members: members as Frame["members"], cuts: [], messages: [] });
+      const svg = draw({ ...frame, members: members as Frame["members"], blockedLinks: [], messages: [] });
       expect(count(svg, 'class="name"')).toBe(n);
       expect(svg).not.toContain("NaN");
     }
@@ -93,12 +93,12 @@ describe("words", () => {
 
   it.each<[OpOutcome, string, string]>([
     ["unknown", "", "unknown: no answer came. It may have happened, or may still happen."],
-    ["answered", "counter = 6", "counter = 6"],
+    ["succeeded", "counter = 6", "counter = 6"],
     ["failed", "", "not done: a comparison failed"],
     ["refused", "no leader", "no leader"],
     ["pending", "", "waiting for an answer"],
   ])("answer of an operation that is %s", (outcome, text, want) => {
-    expect(answer({ outcome, answer: text })).toBe(want);
+    expect(answer({ outcome, response: text })).toBe(want);
   });
 
   it("titles of scenarios", () => expect(title("cas-counter")).toBe("CAS counter"));

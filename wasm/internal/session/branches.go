@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // maxLabel is the maximum length of a branch's label, in characters.
@@ -203,10 +204,10 @@ func (s *Session) branch(id timeline.BranchID) timeline.Branch {
 	panic(fmt.Sprintf("session: no branch %d", id))
 }
 
-func (s *Session) branches() []Branch {
-	list := []Branch{}
+func (s *Session) branches() []protocol.Branch {
+	list := []protocol.Branch{}
 	for _, b := range s.timeline.Branches() {
-		list = append(list, Branch{
+		list = append(list, protocol.Branch{
 			ID: int(b.ID), Parent: int(b.Parent), At: int64(b.At), Head: int64(b.Head), Events: b.Events, Label: s.paths[b.ID].label,
 		})
 	}

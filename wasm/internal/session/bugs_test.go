@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // unseen contains the bugs that do not violate any property in a single run.
@@ -27,15 +28,15 @@ func TestBugsAreSeen(t *testing.T) {
 			}
 			f = arriveOrEnd(t, s, int64(parsed.Length()))
 			if reason := unseen[name]; reason != "" {
-				if f.Verdict.Result == Violation {
+				if f.Verdict.Result == protocol.ResultViolation {
 					t.Errorf("it is seen: %s", f.Verdict.Reason)
 				}
 				return
 			}
-			if f.Verdict.Result != Violation || f.Verdict.Cause == nil {
+			if f.Verdict.Result != protocol.ResultViolation || f.Verdict.Cause == nil {
 				t.Fatalf("at %d: %s, %s", f.Time, f.Verdict.Result, f.Verdict.Reason)
 			}
-			f = must(t, s, Command{Kind: ShowViolation})
+			f = must(t, s, protocol.Command{Kind: protocol.CmdShowViolation})
 			c := f.Verdict.Cause
 			if c == nil || c.Property == "" || len(c.Text) == 0 {
 				t.Fatalf("shown at %d: %+v", f.Time, f.Verdict)
@@ -51,9 +52,9 @@ func TestBugsAreSeen(t *testing.T) {
 }
 
 // arriveOrEnd plays to a time, or to the end of the run.
-func arriveOrEnd(t *testing.T, s *Session, to int64) Frame {
+func arriveOrEnd(t *testing.T, s *Session, to int64) protocol.Frame {
 	for {
-		f := must(t, s, Command{Kind: Seek, Time: to})
+		f := must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: to})
 		if !s.onTheWay {
 			return f
 		}

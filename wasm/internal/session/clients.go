@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // maxClients is the maximum number of clients in a frame.
@@ -13,14 +14,14 @@ const maxClients = 12
 
 // clients returns the first clients at the playhead, or in a live run the last ones that asked for something, and the number
 // of all clients. The page's own client is always included.
-func clients(w *raftsim.World, live bool) ([]ClientState, int) {
+func clients(w *raftsim.World, live bool) ([]protocol.ClientState, int) {
 	config := w.Config()
 	n := len(config.Clients)
 	shown := func(i int) bool { return i < maxClients-1 }
 	if live {
 		shown = askedLast(w, n)
 	}
-	list := []ClientState{}
+	list := []protocol.ClientState{}
 	for i := range config.Clients {
 		if shown(i) || config.Clients[i].Name == you {
 			list = append(list, client(w, i))
@@ -42,22 +43,22 @@ func askedLast(w *raftsim.World, n int) func(i int) bool {
 	return func(i int) bool { return asked[i] >= least }
 }
 
-func client(w *raftsim.World, i int) ClientState {
+func client(w *raftsim.World, i int) protocol.ClientState {
 	v := w.Client(i)
-	c := ClientState{Name: v.Name, Member: int(v.Member), Outcome: Pending, Paused: v.PausedUntil > w.Now(), About: clip(v.About)}
+	c := protocol.ClientState{Name: v.Name, Member: int(v.Member), Outcome: protocol.OpPending, Paused: v.PausedUntil > w.Now(), Workload: clip(v.About)}
 	if v.Op >= 0 {
 		op := w.Op(v.Op)
 		c.Request, c.Since, c.Serializable = linesOf(op.Request), int64(op.Called), serializable(op.Request)
 	}
 	if v.Last >= 0 {
 		op := w.Op(v.Last)
-		c.Outcome, c.Answer = outcomeOf(&op)
+		c.Outcome, c.Response = outcomeOf(&op)
 	}
 	return c
 }
 
 // outcomeOf returns the outcome of an operation and its description, like answerOf.
-func outcomeOf(op *raftsim.Op) (OpOutcome, string) {
+func outcomeOf(op *raftsim.Op) (protocol.OpOutcome, string) {
 	e := raftsim.Event{Kind: raftsim.OpUnknown, Member: op.Member, Cause: op.Cause, Response: op.Response, Err: op.Err}
 	switch op.Outcome {
 	case linearize.Answered:
@@ -69,13 +70,13 @@ func outcomeOf(op *raftsim.Op) (OpOutcome, string) {
 	return answerOf(&e)
 }
 
-func links(w *raftsim.World) []LinkState {
+func links(w *raftsim.World) []protocol.LinkState {
 	views := w.Links()
-	list := []LinkState{}
+	list := []protocol.LinkState{}
 	config := w.Config()
 	for i := range views {
 		v := &views[i]
-		list = append(list, LinkState{int(v.From), int(v.To), linkWords(&config.Network, v)})
+		list = append(list, protocol.LinkState{From: int(v.From), To: int(v.To), Text: linkWords(&config.Network, v)})
 	}
 	return list
 }

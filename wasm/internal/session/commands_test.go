@@ -1,7 +1,6 @@
 package session
 
 import (
-	"encoding/json"
 	"fmt"
 	"reflect"
 	"slices"
@@ -11,15 +10,18 @@ import (
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/linearize"
 	recorded "github.com/castaway-kv/castaway/linearize/history"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // everything selects all optional parts of a frame.
-func everything(member int) *Look { return &Look{Inspect: member, Window: second} }
+func everything(member int) *protocol.ViewOptions {
+	return &protocol.ViewOptions{Inspect: member, Window: second}
+}
 
 // arrive repeats a command until the playhead has reached a time.
-func arrive(t testing.TB, s *Session, to int64) Frame {
+func arrive(t testing.TB, s *Session, to int64) protocol.Frame {
 	for {
-		f := must(t, s, Command{Kind: Seek, Time: to})
+		f := must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: to})
 		if f.Time == to || f.Next == 0 {
 			return f
 		}
@@ -35,90 +37,30 @@ func TestPurity(t *testing.T) {
 		}
 		t.Run(name, func(t *testing.T) {
 			played, f := opened(t, text)
-			must(t, played, Command{Kind: LookAt, Look: everything(2)})
+			must(t, played, protocol.Command{Kind: protocol.CmdSetView, View: everything(2)})
 			seen := map[int64]string{}
 			counts := map[int64]int64{}
 			for f.Time < 6*second && f.Next != 0 {
 				for range 29 {
-					f = must(t, played, Command{Kind: Advance, Time: second / 30})
+					f = must(t, played, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 30})
 				}
 				seen[f.Time], counts[f.Time] = moment(t, f), f.Events
 			}
 			sought, _ := opened(t, text)
-			must(t, sought, Command{Kind: LookAt, Look: everything(2)})
+			must(t, sought, protocol.Command{Kind: protocol.CmdSetView, View: everything(2)})
 			arrive(t, sought, f.Time)
 			for at, want := range seen {
 				got := arrive(t, sought, at)
 				if moment(t, got) != want {
 					t.Fatalf("at %d: sought %s", at, different(moment(t, got), want))
 				}
-				must(t, sought, Command{Kind: Step, Events: 53})
-				must(t, sought, Command{Kind: Step, Events: -53})
-				if got = must(t, sought, Command{Kind: Seek, Time: at}); moment(t, got) != want {
+				must(t, sought, protocol.Command{Kind: protocol.CmdStep, Events: 53})
+				must(t, sought, protocol.Command{Kind: protocol.CmdStep, Events: -53})
+				if got = must(t, sought, protocol.Command{Kind: protocol.CmdSeek, Time: at}); moment(t, got) != want {
 					t.Fatalf("at %d: stepped back %s", at, different(moment(t, got), want))
 				}
 			}
 		})
-	}
-}
-
-// No list of a frame is null, whatever it shows.
-func TestNothingIsNull(t *testing.T) {
-	for _, f := range []Frame{{}, {Inspection: &Inspection{}, SpaceTime: &SpaceTime{}, Comparison: &Comparison{Tracks: &Tracks{}}, Tracks: &Tracks{}, Search: &SearchState{}}} {
-		out := f.AppendJSON(nil)
-		if strings.Contains(string(out), "null") {
-			t.Errorf("null in %s", out)
-		}
-	}
-}
-
-// fill sets every field of a value to something that is not zero.
-func fill(v reflect.Value, depth int) {
-	switch v.Kind() {
-	case reflect.String:
-		v.SetString("a \"text\"\n\x01 – ü \xff")
-	case reflect.Int, reflect.Int64:
-		v.SetInt(-int64(v.NumMethod()) - 1234567890123)
-	case reflect.Uint64:
-		v.SetUint(1<<63 - 7)
-	case reflect.Bool:
-		v.SetBool(true)
-	case reflect.Slice:
-		v.Set(reflect.MakeSlice(v.Type(), 2, 2))
-		for i := range 2 {
-			fill(v.Index(i), depth+1)
-		}
-	case reflect.Pointer:
-		v.Set(reflect.New(v.Type().Elem()))
-		fill(v.Elem(), depth+1)
-	case reflect.Struct:
-		for i := range v.NumField() {
-			if v.Type().Field(i).IsExported() {
-				fill(v.Field(i), depth+1)
-			}
-		}
-	default:
-		panic(v.Kind().String())
-	}
-}
-
-// The generated code writes the same as encoding/json.
-func TestAppendJSON(t *testing.T) {
-	var f Frame
-	fill(reflect.ValueOf(&f).Elem(), 0)
-	var got, want any
-	plain, err := json.Marshal(f)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := json.Unmarshal(f.AppendJSON(nil), &got); err != nil {
-		t.Fatal(err)
-	}
-	if err := json.Unmarshal(plain, &want); err != nil {
-		t.Fatal(err)
-	}
-	if !reflect.DeepEqual(got, want) {
-		t.Errorf("%s, not %s", f.AppendJSON(nil), plain)
 	}
 }
 
@@ -127,22 +69,22 @@ func TestUndoRedo(t *testing.T) {
 	if f.CanUndo || f.CanRedo {
 		t.Error("there is something to undo in the beginning")
 	}
-	before := must(t, s, Command{Kind: Seek, Time: second})
-	must(t, s, Command{Kind: Act, Text: "crash S3"})
-	later := must(t, s, Command{Kind: Advance, Time: second})
-	f = must(t, s, Command{Kind: Undo})
+	before := must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
+	must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "crash S3"})
+	later := must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second})
+	f = must(t, s, protocol.Command{Kind: protocol.CmdUndo})
 	if moment(t, f) != moment(t, before) || f.CanUndo || !f.CanRedo || strings.Contains(f.Scenario, "crash S3") {
 		t.Fatalf("undone %s", different(moment(t, f), moment(t, before)))
 	}
-	f = must(t, s, Command{Kind: Redo})
+	f = must(t, s, protocol.Command{Kind: protocol.CmdRedo})
 	if f.CanRedo || !f.CanUndo {
 		t.Errorf("done again: %v, %v", f.CanUndo, f.CanRedo)
 	}
 	if f = arrive(t, s, later.Time); moment(t, f) != moment(t, later) {
 		t.Errorf("done again %s", different(moment(t, f), moment(t, later)))
 	}
-	for _, kind := range []CommandKind{Redo, Undo, Undo} {
-		f = s.Do(Command{Kind: kind})
+	for _, kind := range []protocol.CommandKind{protocol.CmdRedo, protocol.CmdUndo, protocol.CmdUndo} {
+		f = s.Do(protocol.Command{Kind: kind})
 	}
 	if f.Problem == nil {
 		t.Error("what was undone is undone again")
@@ -152,15 +94,15 @@ func TestUndoRedo(t *testing.T) {
 // An action can wait for an event. It happens again after going back, and in an edited past.
 func TestActWhen(t *testing.T) {
 	s, _ := opened(t, busy)
-	must(t, s, Command{Kind: Seek, Time: second})
-	f := must(t, s, Command{Kind: Act, Text: "when becomes-leader crash leader"})
+	must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
+	f := must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "when becomes-leader crash leader"})
 	if !strings.Contains(f.Scenario, "when becomes-leader crash leader") {
 		t.Fatalf("the scenario is\n%s", f.Scenario)
 	}
-	must(t, s, Command{Kind: Act, Text: "crash leader"})
-	down := func(f Frame) (n int) {
+	must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "crash leader"})
+	down := func(f protocol.Frame) (n int) {
 		for _, m := range f.Members {
-			if m.Role == Down {
+			if m.Role == protocol.RoleDown {
 				n++
 			}
 		}
@@ -170,7 +112,7 @@ func TestActWhen(t *testing.T) {
 	if down(later) < 2 {
 		t.Errorf("%d members are down", down(later))
 	}
-	must(t, s, Command{Kind: Seek, Time: second / 2})
+	must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second / 2})
 	if f = arrive(t, s, later.Time); moment(t, f) != moment(t, later) {
 		t.Errorf("after going back %s", different(moment(t, f), moment(t, later)))
 	}
@@ -183,45 +125,45 @@ func TestBranches(t *testing.T) {
 		t.Fatalf("%+v", f.Branches)
 	}
 	main := arrive(t, s, 3*second)
-	must(t, s, Command{Kind: Seek, Time: second})
-	f = must(t, s, Command{Kind: Act, Text: "cut S1"})
+	must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
+	f = must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "cut S1"})
 	if len(f.Branches) != 2 || f.Branch != 1 || f.Branches[1].Label != "cut S1" || f.Branches[1].Parent != 0 || f.Branches[0].Head != 3*second {
 		t.Fatalf("%+v", f.Branches)
 	}
 	other := arrive(t, s, 3*second)
-	f = must(t, s, Command{Kind: Compare, Branch: 0})
+	f = must(t, s, protocol.Command{Kind: protocol.CmdCompare, Branch: 0})
 	c := f.Comparison
 	if c == nil || c.Branch != 0 || c.At < second || c.At > second+1 || c.Left == "" || c.Left == c.Right || c.Tracks == nil || len(c.Members) != 3 {
 		t.Fatalf("%+v", c)
 	}
-	f = must(t, s, Command{Kind: Switch, Branch: 0})
+	f = must(t, s, protocol.Command{Kind: protocol.CmdSwitchBranch, Branch: 0})
 	if f.Comparison == nil || f.Comparison.Branch != 1 {
 		t.Errorf("after the switch %+v", f.Comparison)
 	}
-	must(t, s, Command{Kind: Compare, Branch: -1})
+	must(t, s, protocol.Command{Kind: protocol.CmdCompare, Branch: -1})
 	if f = arrive(t, s, 3*second); moment(t, f) != moment(t, main) || f.Branch != 0 {
 		t.Errorf("the first branch %s", different(moment(t, f), moment(t, main)))
 	}
-	must(t, s, Command{Kind: Switch, Branch: 1})
+	must(t, s, protocol.Command{Kind: protocol.CmdSwitchBranch, Branch: 1})
 	if f = arrive(t, s, 3*second); moment(t, f) != moment(t, other) {
 		t.Errorf("the second branch %s", different(moment(t, f), moment(t, other)))
 	}
-	if f = s.Do(Command{Kind: Drop, Branch: 1}); f.Problem == nil {
+	if f = s.Do(protocol.Command{Kind: protocol.CmdDropBranch, Branch: 1}); f.Problem == nil {
 		t.Error("the present branch was dropped")
 	}
-	f = must(t, s, Command{Kind: Undo})
+	f = must(t, s, protocol.Command{Kind: protocol.CmdUndo})
 	if f.Branch != 0 || len(f.Branches) != 1 || f.Time != second || !f.CanRedo {
 		t.Errorf("undone: %+v", f.Branches)
 	}
-	f = must(t, s, Command{Kind: Redo})
+	f = must(t, s, protocol.Command{Kind: protocol.CmdRedo})
 	if f.Branch != 2 || len(f.Branches) != 2 {
 		t.Errorf("done again: %+v", f.Branches)
 	}
-	must(t, s, Command{Kind: Switch, Branch: 0})
-	if f = must(t, s, Command{Kind: Drop, Branch: 2}); len(f.Branches) != 1 {
+	must(t, s, protocol.Command{Kind: protocol.CmdSwitchBranch, Branch: 0})
+	if f = must(t, s, protocol.Command{Kind: protocol.CmdDropBranch, Branch: 2}); len(f.Branches) != 1 {
 		t.Errorf("dropped: %+v", f.Branches)
 	}
-	for _, c := range []Command{{Kind: Switch, Branch: 9}, {Kind: Drop, Branch: 0}, {Kind: Drop, Branch: -3}, {Kind: Compare, Branch: 7}} {
+	for _, c := range []protocol.Command{{Kind: protocol.CmdSwitchBranch, Branch: 9}, {Kind: protocol.CmdDropBranch, Branch: 0}, {Kind: protocol.CmdDropBranch, Branch: -3}, {Kind: protocol.CmdCompare, Branch: 7}} {
 		if f := s.Do(c); f.Problem == nil {
 			t.Errorf("%+v", c)
 		}
@@ -230,12 +172,12 @@ func TestBranches(t *testing.T) {
 
 // A comparison shows the other branch as it is, and does not change what the current one shows.
 func TestCompareKeepsBranchesApart(t *testing.T) {
-	play := func(compared int) (*Session, Frame) {
+	play := func(compared int) (*Session, protocol.Frame) {
 		s, _ := opened(t, strings.Replace(busy, "at 600ms", "client W watch --prefix ''\nat 600ms", 1))
 		arrive(t, s, second/2)
-		must(t, s, Command{Kind: Seek, Time: 300e6})
-		must(t, s, Command{Kind: Act, Text: "client you put x 1"})
-		must(t, s, Command{Kind: Compare, Branch: compared})
+		must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 300e6})
+		must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "client you put x 1"})
+		must(t, s, protocol.Command{Kind: protocol.CmdCompare, Branch: compared})
 		return s, arrive(t, s, second/2)
 	}
 	alone, _ := play(-1)
@@ -243,7 +185,7 @@ func TestCompareKeepsBranchesApart(t *testing.T) {
 	if got, want := bars(s), bars(alone); got != want {
 		t.Errorf("beside another branch the tracks are %s", different(got, want))
 	}
-	if other := must(t, s, Command{Kind: Switch, Branch: 0}); !reflect.DeepEqual(f.Comparison.Store, other.Store) {
+	if other := must(t, s, protocol.Command{Kind: protocol.CmdSwitchBranch, Branch: 0}); !reflect.DeepEqual(f.Comparison.Store, other.Store) {
 		t.Errorf("the other branch has the store\n%+v, and is shown with\n%+v", other.Store, f.Comparison.Store)
 	}
 }
@@ -253,12 +195,12 @@ func TestManyBranches(t *testing.T) {
 	s, _ := opened(t, busy)
 	arrive(t, s, 2*second)
 	for i := range 40 {
-		must(t, s, Command{Kind: Seek, Time: second})
-		f := s.Do(Command{Kind: Act, Text: "crash S3"})
+		must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
+		f := s.Do(protocol.Command{Kind: protocol.CmdAct, Text: "crash S3"})
 		if (f.Problem != nil) != (i >= 31) {
 			t.Fatalf("branch %d: %+v", i, f.Problem)
 		}
-		must(t, s, Command{Kind: Switch, Branch: 0})
+		must(t, s, protocol.Command{Kind: protocol.CmdSwitchBranch, Branch: 0})
 	}
 }
 
@@ -267,29 +209,29 @@ func TestFind(t *testing.T) {
 	if len(f.Tracks.Marks) != 2 || f.Tracks.Violation != -1 {
 		t.Errorf("marks %+v", f.Tracks.Marks)
 	}
-	for kind, want := range map[MarkKind]int64{MarkCaption: 1300e6, MarkFault: 600e6} {
-		must(t, s, Command{Kind: Seek})
-		if f := must(t, s, Command{Kind: Find, Mark: kind, Events: 1}); f.Time != want {
+	for kind, want := range map[protocol.MarkKind]int64{protocol.MarkCaption: 1300e6, protocol.MarkFault: 600e6} {
+		must(t, s, protocol.Command{Kind: protocol.CmdSeek})
+		if f := must(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: 1}); f.Time != want {
 			t.Errorf("the first %s is at %d, want %d", kind, f.Time, want)
 		}
-		if f := s.Do(Command{Kind: Find, Mark: kind, Events: -1}); f.Problem == nil || f.Time != want {
+		if f := s.Do(protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: -1}); f.Problem == nil || f.Time != want {
 			t.Errorf("before the first %s: %+v", kind, f.Problem)
 		}
 	}
-	for _, kind := range []MarkKind{MarkElection, MarkAnswer, MarkCommit} {
-		must(t, s, Command{Kind: Seek})
-		first := must(t, s, Command{Kind: Find, Mark: kind, Events: 1})
-		third := must(t, s, Command{Kind: Find, Mark: kind, Events: 2})
-		back := must(t, s, Command{Kind: Find, Mark: kind, Events: -2})
+	for _, kind := range []protocol.MarkKind{protocol.MarkElection, protocol.MarkResponse, protocol.MarkCommit} {
+		must(t, s, protocol.Command{Kind: protocol.CmdSeek})
+		first := must(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: 1})
+		third := must(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: 2})
+		back := must(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: -2})
 		if moment(t, back) != moment(t, first) || third.Time <= first.Time {
 			t.Errorf("%s: %s", kind, different(moment(t, back), moment(t, first)))
 		}
 	}
-	must(t, s, Command{Kind: Seek, Time: 1400e6})
-	if f := must(t, s, Command{Kind: Find, Mark: MarkCaption, Events: -1}); f.Caption != "Look." {
+	must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 1400e6})
+	if f := must(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: protocol.MarkCaption, Events: -1}); f.Caption != "Look." {
 		t.Errorf("caption %q", f.Caption)
 	}
-	if f := s.Do(Command{Kind: Find, Mark: "egg", Events: 1}); f.Problem == nil {
+	if f := s.Do(protocol.Command{Kind: protocol.CmdFind, Mark: "egg", Events: 1}); f.Problem == nil {
 		t.Error("an egg was found")
 	}
 }
@@ -297,41 +239,41 @@ func TestFind(t *testing.T) {
 func TestEdit(t *testing.T) {
 	s, _ := opened(t, busy)
 	arrive(t, s, 2*second)
-	before := must(t, s, Command{Kind: Seek, Time: second})
-	f := must(t, s, Command{Kind: Edit, Text: strings.Replace(busy, "at 1.5s crash S1", "at 1.5s crash S2", 1)})
+	before := must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
+	f := must(t, s, protocol.Command{Kind: protocol.CmdEdit, Text: strings.Replace(busy, "at 1.5s crash S1", "at 1.5s crash S2", 1)})
 	if f.Branch != 1 || f.Time != second || moment(t, f) != moment(t, before) {
 		t.Errorf("a later edit: branch %d, %s", f.Branch, different(moment(t, f), moment(t, before)))
 	}
-	f = must(t, s, Command{Kind: Edit, Text: busy + "# nothing new\n"})
+	f = must(t, s, protocol.Command{Kind: protocol.CmdEdit, Text: busy + "# nothing new\n"})
 	if len(f.Branches) != 2 || !strings.Contains(f.Scenario, "nothing new") {
 		t.Errorf("back again: %+v", f.Branches)
 	}
-	f = must(t, s, Command{Kind: Edit, Text: busy + "# nothing at all\n"})
+	f = must(t, s, protocol.Command{Kind: protocol.CmdEdit, Text: busy + "# nothing at all\n"})
 	if len(f.Branches) != 2 || !strings.Contains(f.Scenario, "at all") {
 		t.Errorf("a comment: %+v", f.Branches)
 	}
-	f = must(t, s, Command{Kind: Edit, Text: strings.Replace(busy, "seed 5", "seed 6", 1)})
+	f = must(t, s, protocol.Command{Kind: protocol.CmdEdit, Text: strings.Replace(busy, "seed 5", "seed 6", 1)})
 	if len(f.Branches) != 1 || f.Time != second || f.Seed != 6 {
 		t.Errorf("another seed: %+v at %d", f.Branches, f.Time)
 	}
-	if f = s.Do(Command{Kind: Edit, Text: "castaway 1\nmembers 3\nbug\nrun 1s\n"}); f.Problem == nil || f.Problem.Line != 3 || f.Problem.Column != 4 {
+	if f = s.Do(protocol.Command{Kind: protocol.CmdEdit, Text: "castaway 1\nmembers 3\nbug\nrun 1s\n"}); f.Problem == nil || f.Problem.Line != 3 || f.Problem.Column != 4 {
 		t.Errorf("an error is at %+v", f.Problem)
 	}
-	if f = s.Do(Command{Kind: CheckText, Text: "castaway 1\nrun no\n"}); f.Problem == nil || f.Problem.Line != 2 || f.Problem.Column != 5 {
+	if f = s.Do(protocol.Command{Kind: protocol.CmdCheckText, Text: "castaway 1\nrun no\n"}); f.Problem == nil || f.Problem.Line != 2 || f.Problem.Column != 5 {
 		t.Errorf("an error is at %+v", f.Problem)
 	}
 }
 
 func TestPlant(t *testing.T) {
 	s, _ := opened(t, busy)
-	f := must(t, s, Command{Kind: Plant, Text: "commit-old-term"})
+	f := must(t, s, protocol.Command{Kind: protocol.CmdPlantBug, Text: "commit-old-term"})
 	if f.Bug != "commit-old-term" || !strings.Contains(f.Scenario, "bug commit-old-term\n") || f.Time != 0 {
 		t.Errorf("%q at %d", f.Scenario, f.Time)
 	}
-	if f = s.Do(Command{Kind: Plant, Text: "commit-olt"}); f.Problem == nil {
+	if f = s.Do(protocol.Command{Kind: protocol.CmdPlantBug, Text: "commit-olt"}); f.Problem == nil {
 		t.Error("no such bug")
 	}
-	if f = must(t, s, Command{Kind: Plant}); f.Bug != "" || f.Scenario != busy {
+	if f = must(t, s, protocol.Command{Kind: protocol.CmdPlantBug}); f.Bug != "" || f.Scenario != busy {
 		t.Errorf("without: %q", f.Scenario)
 	}
 }
@@ -339,19 +281,19 @@ func TestPlant(t *testing.T) {
 func TestLinks(t *testing.T) {
 	s, _ := opened(t, busy)
 	arrive(t, s, 3*second)
-	link := must(t, s, Command{Kind: Share}).Link
+	link := must(t, s, protocol.Command{Kind: protocol.CmdShare}).Link
 	if !strings.HasPrefix(link, "#s=2.") {
 		t.Fatalf("link %q", link)
 	}
 	other := New()
-	f := must(t, other, Command{Kind: OpenLink, Text: "https://example.org/" + link})
+	f := must(t, other, protocol.Command{Kind: protocol.CmdOpenLink, Text: "https://example.org/" + link})
 	if f.Scenario != busy || f.Notice != "This is exactly the run that was shared." {
 		t.Errorf("opened: %q, %q", f.Scenario, f.Notice)
 	}
-	if f = must(t, other, Command{Kind: Advance, Time: 1}); f.Notice != "" {
+	if f = must(t, other, protocol.Command{Kind: protocol.CmdAdvance, Time: 1}); f.Notice != "" {
 		t.Errorf("said twice: %q", f.Notice)
 	}
-	if f = New().Do(Command{Kind: OpenLink, Text: link[:40]}); f.Problem == nil {
+	if f = New().Do(protocol.Command{Kind: protocol.CmdOpenLink, Text: link[:40]}); f.Problem == nil {
 		t.Error("a damaged link")
 	}
 }
@@ -360,8 +302,8 @@ func TestExport(t *testing.T) {
 	for name, text := range examples.All() {
 		s, _ := opened(t, text)
 		arrive(t, s, 3*second)
-		must(t, s, Command{Kind: Seek, Time: second})
-		f := s.Do(Command{Kind: Export})
+		must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
+		f := s.Do(protocol.Command{Kind: protocol.CmdExport})
 		if f.Problem != nil {
 			continue // not a client
 		}
@@ -396,7 +338,7 @@ func TestComplete(t *testing.T) {
 		"": "get", "g": "get", "lease ": "lease grant", "lease gr": "lease grant", "get ": "get n", "get n --con": "get n --consistency=s",
 		"put n 5 --le": "put n 5 --lease=", "txn --comp": "txn --compare ", "del --pre": "del --prefix",
 	} {
-		f := must(t, s, Command{Kind: Complete, Text: text})
+		f := must(t, s, protocol.Command{Kind: protocol.CmdComplete, Text: text})
 		if len(f.Completions) == 0 || f.Completions[0].Text != want || f.Completions[0].Hint == "" {
 			t.Errorf("%q goes on as %+v, want %q", text, f.Completions, want)
 		}
@@ -413,16 +355,16 @@ func TestConsole(t *testing.T) {
 	s, _ := opened(t, "castaway 1\nrun 20s\n")
 	arrive(t, s, second)
 	for _, command := range []string{"watch --prefix \"\"", "put x 1", typed, typed} {
-		must(t, s, Command{Kind: Act, Text: "client you@leader " + command})
-		must(t, s, Command{Kind: Advance, Time: second})
+		must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "client you@leader " + command})
+		must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second})
 	}
 	for text, want := range map[string]string{typed: lines, typed[:len(typed)-1]: "", "put x 1": ""} {
-		if f := must(t, s, Command{Kind: Complete, Text: text}); f.Typed != want {
-			t.Errorf("typed %s: %q, want %q", text, f.Typed, want)
+		if f := must(t, s, protocol.Command{Kind: protocol.CmdComplete, Text: text}); f.TxnPreview != want {
+			t.Errorf("typed %s: %q, want %q", text, f.TxnPreview, want)
 		}
 	}
-	f := must(t, s, Command{Kind: Advance, Time: second})
-	if op := f.Console[2]; op.Request != lines || op.Command != typed || op.Outcome != Failed || f.Console[1].Outcome != Answered {
+	f := must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second})
+	if op := f.Console[2]; op.Request != lines || op.Command != typed || op.Outcome != protocol.OpFailed || f.Console[1].Outcome != protocol.OpSucceeded {
 		t.Errorf("console: %+v", f.Console)
 	}
 	want := []string{"x=1 (revision 2)", "x=2 (revision 3)", "y=1 (revision 3)"}
@@ -430,7 +372,7 @@ func TestConsole(t *testing.T) {
 		t.Errorf("watches: %+v", w)
 	}
 	var story strings.Builder
-	for _, line := range f.Story {
+	for _, line := range f.Trace {
 		story.WriteString(line.Text + "\n")
 	}
 	for _, want := range []string{"you: watch --prefix \"\" from now on, at S", "you: watch → x=1 (revision 2)\n", `then put x 2 and put y 1 → FAILURE`} {
@@ -450,11 +392,11 @@ func TestStoreInThePast(t *testing.T) {
 	if newest.At != newest.Revision || len(newest.Keys) != 1 {
 		t.Fatalf("%+v", newest)
 	}
-	f = must(t, s, Command{Kind: LookAt, Look: &Look{Revision: 5}})
+	f = must(t, s, protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{Revision: 5}})
 	if f.Store.At != 5 || f.Store.Revision != newest.Revision || f.Store.Keys[0].ModRevision > 5 {
 		t.Errorf("at revision 5: %+v", f.Store)
 	}
-	if f = must(t, s, Command{Kind: LookAt, Look: &Look{Revision: 1 << 40, Member: 9}}); f.Store.At != newest.Revision {
+	if f = must(t, s, protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{Revision: 1 << 40, Member: 9}}); f.Store.At != newest.Revision {
 		t.Errorf("in the future: %+v", f.Store)
 	}
 }
@@ -464,13 +406,13 @@ func TestInspection(t *testing.T) {
 	arrive(t, s, second/2)
 	leader := 0
 	for range 200 {
-		f := must(t, s, Command{Kind: Step, Events: 1})
+		f := must(t, s, protocol.Command{Kind: protocol.CmdStep, Events: 1})
 		for _, m := range f.Members {
-			if m.Role == Leader {
+			if m.Role == protocol.RoleLeader {
 				leader = m.ID
 			}
 		}
-		f = must(t, s, Command{Kind: LookAt, Look: everything(leader)})
+		f = must(t, s, protocol.Command{Kind: protocol.CmdSetView, View: everything(leader)})
 		x := f.Inspection
 		if x == nil || x.Member != leader || len(x.Persistent) != 3 || len(x.Volatile) != 2 || len(x.Peers) != 2 || len(x.Files) == 0 || len(x.Files[0].Records) == 0 {
 			t.Fatalf("%+v", x)
@@ -484,31 +426,31 @@ func TestInspection(t *testing.T) {
 // A search finds a bug, and its scenario breaks the same property.
 func TestSearch(t *testing.T) {
 	s := New()
-	if f := s.Do(Command{Kind: SearchBug, Text: "no-such-bug", Events: 1}); f.Problem == nil || f.Search != nil {
+	if f := s.Do(protocol.Command{Kind: protocol.CmdSearchBug, Text: "no-such-bug", Events: 1}); f.Problem == nil || f.Search != nil {
 		t.Errorf("no such bug: %+v", f.Search)
 	}
 	const bug = "heartbeat-truncates"
-	var h *SearchState
+	var h *protocol.SearchState
 	for range 400 {
-		h = must(t, s, Command{Kind: SearchBug, Text: bug, Events: 50}).Search
+		h = must(t, s, protocol.Command{Kind: protocol.CmdSearchBug, Text: bug, Events: 50}).Search
 		if h.Done {
 			break
 		}
 	}
-	if h == nil || !h.Done || h.Property == "" || h.Runs == 0 || h.Tries == 0 || h.Bug != bug {
+	if h == nil || !h.Done || h.Property == "" || h.Runs == 0 || h.ShrinkAttempts == 0 || h.Bug != bug {
 		t.Fatalf("%+v", h)
 	}
-	t.Logf("%d runs, %d tries, %d lines:\n%s", h.Runs, h.Tries, h.Lines, h.Scenario)
-	f := must(t, s, Command{Kind: Open, Text: h.Scenario})
+	t.Logf("%d runs, %d tries, %d lines:\n%s", h.Runs, h.ShrinkAttempts, h.Lines, h.Scenario)
+	f := must(t, s, protocol.Command{Kind: protocol.CmdOpen, Text: h.Scenario})
 	if f.Bug != bug {
 		t.Errorf("%q is planted", f.Bug)
 	}
 	f = arrive(t, s, 600*second)
-	if f.Verdict.Result != Violation || f.Verdict.Cause == nil || f.Verdict.Cause.Property != h.Property {
+	if f.Verdict.Result != protocol.ResultViolation || f.Verdict.Cause == nil || f.Verdict.Cause.Property != h.Property {
 		t.Errorf("%+v", f.Verdict)
 	}
-	shown := must(t, s, Command{Kind: ShowViolation})
-	if shown.Time != f.Verdict.Cause.Time || shown.Verdict.Result != Violation {
+	shown := must(t, s, protocol.Command{Kind: protocol.CmdShowViolation})
+	if shown.Time != f.Verdict.Cause.Time || shown.Verdict.Result != protocol.ResultViolation {
 		t.Errorf("shown at %d: %+v", shown.Time, shown.Verdict)
 	}
 }

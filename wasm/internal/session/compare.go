@@ -5,6 +5,7 @@ import (
 
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // comparing is the comparison with another branch.
@@ -34,7 +35,7 @@ func (s *Session) compare(id timeline.BranchID) error {
 }
 
 // comparison returns the state of the other branch at the playhead.
-func (s *Session) comparison() *Comparison {
+func (s *Session) comparison() *protocol.Comparison {
 	c := s.compared
 	if c == nil {
 		s.sent.compared = sentTracks{}
@@ -48,8 +49,8 @@ func (s *Session) comparison() *Comparison {
 	}
 	other := playhead{c.id, w}
 	s.findParting(c)
-	out := &Comparison{
-		Branch: int(c.id), At: -1, Sentence: sentence(w), Members: s.members(w), Store: s.store(other),
+	out := &protocol.Comparison{
+		Branch: int(c.id), At: -1, Summary: sentence(w), Members: s.members(w), Store: s.store(other),
 		Verdict: s.verdict(s.paths[c.id].judge, w),
 	}
 	out.Tracks, out.TracksPatch = s.send(&s.sent.compared, c.id, s.tracks(other))

@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // maxCompletions is the maximum number of completions.
@@ -82,17 +83,17 @@ func typed(text string) string {
 }
 
 // complete returns the completions of the last word of a client's command.
-func (s *Session) complete(text string) []Completion {
+func (s *Session) complete(text string) []protocol.Completion {
 	if len(text) > maxText*4 {
 		return nil
 	}
 	begin := strings.LastIndexByte(text, ' ') + 1
 	before, last := text[:begin], text[begin:]
 	words := strings.Fields(before)
-	out := []Completion{}
+	out := []protocol.Completion{}
 	offer := func(h hinted) {
 		if len(out) < maxCompletions && strings.HasPrefix(h.word, last) && h.word != last {
-			out = append(out, Completion{Text: before + h.word, Word: strings.TrimSpace(h.word), Hint: h.hint})
+			out = append(out, protocol.Completion{Text: before + h.word, Word: strings.TrimSpace(h.word), Hint: h.hint})
 		}
 	}
 	if len(words) == 0 {

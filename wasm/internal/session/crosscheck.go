@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // finalCheck caches the cross-check of the history at the end of a scenario.
@@ -20,7 +21,7 @@ type finalCheck struct {
 
 // verdict returns the verdict at the playhead. From the end of the scenario on, it includes the
 // cross-check by porcupine. A live cluster has no end.
-func (s *Session) verdict(j *judge, w *raftsim.World) Verdict {
+func (s *Session) verdict(j *judge, w *raftsim.World) protocol.Verdict {
 	v := j.verdict(w, s.onTheWay)
 	if s.onTheWay || s.live != nil || w.Now() < j.end && w.Violation() == nil {
 		return v
@@ -51,11 +52,11 @@ func (j *judge) crossCheck(w *raftsim.World) linearize.CrossCheck {
 
 // withCrossCheck adds the cross-check of the history up to a time to a verdict. If the checkers
 // disagree, linearizability is undecided, and so is the run unless it violates another property.
-func withCrossCheck(v Verdict, c linearize.CrossCheck, until raftsim.Time) Verdict {
+func withCrossCheck(v protocol.Verdict, c linearize.CrossCheck, until raftsim.Time) protocol.Verdict {
 	if c.Agreement() == linearize.Agreed && c.Porcupine.Operations == 0 {
 		return v
 	}
-	v.CrossCheck = &CrossCheck{
+	v.CrossCheck = &protocol.CrossCheck{
 		Text:      fmt.Sprintf("Cross-check up to %s: %v.", momentWords(until), c),
 		Disagreed: c.Agreement() == linearize.Disagreed,
 	}
@@ -65,11 +66,11 @@ func withCrossCheck(v Verdict, c linearize.CrossCheck, until raftsim.Time) Verdi
 	v.Checks = slices.Clone(v.Checks)
 	for i := range v.Checks {
 		if v.Checks[i].Name == linearizability {
-			v.Checks[i] = Check{linearizability, Undecided, "the checkers disagree"}
+			v.Checks[i] = protocol.Check{Name: linearizability, Result: protocol.ResultUndecided, Reason: "the checkers disagree"}
 		}
 	}
-	if !slices.ContainsFunc(v.Checks, func(c Check) bool { return c.Result == Violation }) {
-		v.Result, v.Reason, v.Cause = Undecided, "The checkers disagree.", nil
+	if !slices.ContainsFunc(v.Checks, func(c protocol.Check) bool { return c.Result == protocol.ResultViolation }) {
+		v.Result, v.Reason, v.Cause = protocol.ResultUndecided, "The checkers disagree.", nil
 	}
 	return v
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 func TestCrossCheckAtTheEnd(t *testing.T) {
@@ -18,7 +19,7 @@ func TestCrossCheckAtTheEnd(t *testing.T) {
 	}
 	opposite := linearize.CrossCheck{Main: linearize.Linearizable}
 	opposite.Porcupine.Result = linearize.Violation
-	if v = withCrossCheck(v, opposite, 0); v.Result != Undecided || !v.CrossCheck.Disagreed {
+	if v = withCrossCheck(v, opposite, 0); v.Result != protocol.ResultUndecided || !v.CrossCheck.Disagreed {
 		t.Errorf("after a disagreement: %+v", v)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // found is the result of a search for a mark.
@@ -25,7 +26,7 @@ const (
 // find moves the playhead by n marks of a kind. If the budget of new events is used up, the
 // playhead stops on the way, and the command can be repeated. If there are not enough marks,
 // find returns an error.
-func (s *Session) find(kind MarkKind, n int) error {
+func (s *Session) find(kind protocol.MarkKind, n int) error {
 	n = max(-maxMarks, min(n, maxMarks))
 	step, ok := s.stepTo(kind)
 	if !ok {
@@ -46,12 +47,12 @@ func (s *Session) find(kind MarkKind, n int) error {
 }
 
 // stepTo returns the function that moves the playhead to the next or previous mark of a kind.
-func (s *Session) stepTo(kind MarkKind) (func(on bool, budget int64) found, bool) {
-	if kind == MarkCaption {
+func (s *Session) stepTo(kind protocol.MarkKind) (func(on bool, budget int64) found, bool) {
+	if kind == protocol.MarkCaption {
 		return s.stepToCaption, true
 	}
-	mark, ok := map[MarkKind]timeline.Mark{
-		MarkElection: timeline.MarkElection, MarkCommit: timeline.MarkCommit, MarkAnswer: timeline.MarkResponse, MarkFault: timeline.MarkFault,
+	mark, ok := map[protocol.MarkKind]timeline.Mark{
+		protocol.MarkElection: timeline.MarkElection, protocol.MarkCommit: timeline.MarkCommit, protocol.MarkResponse: timeline.MarkResponse, protocol.MarkFault: timeline.MarkFault,
 	}[kind]
 	return func(on bool, budget int64) found {
 		switch {
@@ -90,15 +91,15 @@ func (s *Session) stepToCaption(on bool, budget int64) found {
 }
 
 // marksOf returns the captions and marks of a scenario, ordered by time.
-func marksOf(sc *scenario.Scenario) []Mark {
-	list := []Mark{}
+func marksOf(sc *scenario.Scenario) []protocol.Mark {
+	list := []protocol.Mark{}
 	for _, m := range sc.Marks() {
-		list = append(list, Mark{int64(m.At), clip(m.Name)})
+		list = append(list, protocol.Mark{Time: int64(m.At), Text: clip(m.Name)})
 	}
 	for _, c := range sc.Captions() {
-		list = append(list, Mark{int64(c.At), clip(c.Text)})
+		list = append(list, protocol.Mark{Time: int64(c.At), Text: clip(c.Text)})
 	}
-	slices.SortStableFunc(list, func(a, b Mark) int { return cmp.Compare(a.Time, b.Time) })
+	slices.SortStableFunc(list, func(a, b protocol.Mark) int { return cmp.Compare(a.Time, b.Time) })
 	return list
 }
 

@@ -6,14 +6,16 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // maxFrame is the maximum size of a frame without an exported history.
 const maxFrame = 3 << 20
 
-var kinds = []CommandKind{
-	Open, OpenLink, Edit, Plant, Advance, Seek, Step, Find, Act, Undo, Redo, Switch, Drop, Compare, ShowViolation, LookAt,
-	Complete, CheckText, Share, Export, SearchBug, Restore, "", "egg",
+var kinds = []protocol.CommandKind{
+	protocol.CmdOpen, protocol.CmdOpenLink, protocol.CmdEdit, protocol.CmdPlantBug, protocol.CmdAdvance, protocol.CmdSeek, protocol.CmdStep, protocol.CmdFind, protocol.CmdAct, protocol.CmdUndo, protocol.CmdRedo, protocol.CmdSwitchBranch, protocol.CmdDropBranch, protocol.CmdCompare, protocol.CmdShowViolation, protocol.CmdSetView,
+	protocol.CmdComplete, protocol.CmdCheckText, protocol.CmdShare, protocol.CmdExport, protocol.CmdSearchBug, protocol.CmdRestore, "", "egg",
 }
 
 var hostileTexts = []string{
@@ -28,25 +30,25 @@ var hostileTexts = []string{
 // savedBusy returns a saved run with two branches.
 func savedBusy() string {
 	s := New()
-	for _, c := range []Command{{Kind: Open, Text: busy}, {Kind: Seek, Time: second}, {Kind: Seek, Time: second / 2}, {Kind: Act, Text: "crash S1"}} {
+	for _, c := range []protocol.Command{{Kind: protocol.CmdOpen, Text: busy}, {Kind: protocol.CmdSeek, Time: second}, {Kind: protocol.CmdSeek, Time: second / 2}, {Kind: protocol.CmdAct, Text: "crash S1"}} {
 		s.Do(c)
 	}
 	return s.save()
 }
 
 // command decodes a command from bytes.
-func command(b []byte) (c Command, rest []byte) {
+func command(b []byte) (c protocol.Command, rest []byte) {
 	var x [12]byte
 	n := copy(x[:], b)
-	c = Command{
+	c = protocol.Command{
 		Kind: kinds[int(x[0])%len(kinds)], Text: hostileTexts[int(x[1])%len(hostileTexts)],
-		Time: int64(binary.LittleEndian.Uint64(x[2:10])) >> (x[10] % 64), Events: int(int8(x[11])), Mark: []MarkKind{MarkElection, MarkCommit, MarkAnswer, MarkFault, MarkCaption, "x"}[x[2]%6],
+		Time: int64(binary.LittleEndian.Uint64(x[2:10])) >> (x[10] % 64), Events: int(int8(x[11])), Mark: []protocol.MarkKind{protocol.MarkElection, protocol.MarkCommit, protocol.MarkResponse, protocol.MarkFault, protocol.MarkCaption, "x"}[x[2]%6],
 		Branch: int(int8(x[3])) % 5,
 	}
 	if x[4]&1 == 1 {
-		c.Look = &Look{Member: int(int8(x[5])) % 12, Revision: int64(int8(x[6])), Inspect: int(x[7]) % 11, Window: int64(x[8]) << 25}
+		c.View = &protocol.ViewOptions{Member: int(int8(x[5])) % 12, Revision: int64(int8(x[6])), Inspect: int(x[7]) % 11, Window: int64(x[8]) << 25}
 	}
-	if c.Kind == SearchBug {
+	if c.Kind == protocol.CmdSearchBug {
 		c.Events = 1
 	}
 	return c, b[n:]
@@ -63,15 +65,15 @@ func FuzzDo(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		s := New()
-		s.Do(Command{Kind: Open, Text: busy})
+		s.Do(protocol.Command{Kind: protocol.CmdOpen, Text: busy})
 		for range 30 {
 			if len(b) == 0 {
 				return
 			}
-			var c Command
+			var c protocol.Command
 			c, b = command(b)
 			frame := s.Do(c)
-			out := frame.AppendJSON(nil)
+			out := protocol.Marshal(&frame)
 			if !json.Valid(out) || len(out)-len(frame.History) > maxFrame {
 				t.Fatalf("%+v is answered by %d bytes", c, len(out))
 			}

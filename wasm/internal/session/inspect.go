@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/replica/wal"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // Limits of the displayed part of a disk.
@@ -19,7 +20,7 @@ const (
 )
 
 // inspection returns the internal state of the selected member.
-func (s *Session) inspection(w *raftsim.World) *Inspection {
+func (s *Session) inspection(w *raftsim.World) *protocol.Inspection {
 	id := looksAt(w, s.look.Inspect)
 	if id == 0 {
 		return nil
@@ -29,14 +30,14 @@ func (s *Session) inspection(w *raftsim.World) *Inspection {
 	if s.observer != nil {
 		was = s.observer.before(w)
 	}
-	return &Inspection{
+	return &protocol.Inspection{
 		Member: int(id), Persistent: changed(persistent, &now, was), Volatile: changed(volatile, &now, was),
-		Beyond: changed(beyond, &now, was), Peers: peers(&now, was), Files: files(w, id),
+		Extra: changed(beyond, &now, was), Peers: peers(&now, was), Files: files(w, id),
 	}
 }
 
 // changed marks the fields that the last event has changed.
-func changed(of func(*raftsim.MemberView) fields, now, was *raftsim.MemberView) []Field {
+func changed(of func(*raftsim.MemberView) fields, now, was *raftsim.MemberView) []protocol.Field {
 	list := of(now)
 	if was == nil {
 		return list
@@ -118,12 +119,12 @@ func snapshotWords(i raft.Index) string {
 }
 
 // peers returns what a leader or candidate knows about the other members.
-func peers(now, was *raftsim.MemberView) []Peer {
+func peers(now, was *raftsim.MemberView) []protocol.Peer {
 	list := peersOf(now)
 	if was == nil {
 		return list
 	}
-	old := map[int]Peer{}
+	old := map[int]protocol.Peer{}
 	for _, p := range peersOf(was) {
 		old[p.ID] = p
 	}
@@ -133,31 +134,31 @@ func peers(now, was *raftsim.MemberView) []Peer {
 	return list
 }
 
-func peersOf(v *raftsim.MemberView) []Peer {
-	list := []Peer{}
+func peersOf(v *raftsim.MemberView) []protocol.Peer {
+	list := []protocol.Peer{}
 	if !v.Up {
 		return list
 	}
 	if v.Role == raft.Leader {
 		for _, p := range v.Followers {
-			list = append(list, Peer{ID: int(p.ID), Next: uint64(p.Next), Match: uint64(p.Match)})
+			list = append(list, protocol.Peer{ID: int(p.ID), Next: uint64(p.Next), Match: uint64(p.Match)})
 		}
 		return list
 	}
 	for _, id := range v.Granted {
 		if id != v.ID {
-			list = append(list, Peer{ID: int(id), Vote: "granted"})
+			list = append(list, protocol.Peer{ID: int(id), Vote: "granted"})
 		}
 	}
 	for _, id := range v.Refused {
-		list = append(list, Peer{ID: int(id), Vote: "refused"})
+		list = append(list, protocol.Peer{ID: int(id), Vote: "refused"})
 	}
 	return list
 }
 
 // files returns the newest files on a member's disk.
-func files(w *raftsim.World, id raft.ID) []File {
-	list := []File{}
+func files(w *raftsim.World, id raft.ID) []protocol.File {
+	list := []protocol.File{}
 	views := w.Files(id)
 	newest := ""
 	for i := range views {
@@ -167,7 +168,7 @@ func files(w *raftsim.World, id raft.ID) []File {
 	}
 	for i := max(0, len(views)-maxFiles); i < len(views); i++ {
 		v := &views[i]
-		f := File{Name: v.Name, Cached: v.Size, Durable: v.Synced, Sectors: sectors(v.Sectors), Records: []string{}}
+		f := protocol.File{Name: v.Name, Cached: v.Size, Durable: v.Synced, Sectors: sectors(v.Sectors), Records: []string{}}
 		if v.Name == newest {
 			f.Records = wal.Describe(w.FileTail(id, v.Name, maxTail), maxRecords)
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // judge computes the verdicts on a branch. A follower judges the run while it continues. As
@@ -33,7 +34,7 @@ type judge struct {
 	rate float64
 	// last is the last verdict in a frame. It is valid as long as its verdictKey does not
 	// change.
-	last       Verdict
+	last       protocol.Verdict
 	verdictKey verdictKey
 	final      finalCheck
 }
@@ -64,7 +65,7 @@ type verdictKey struct {
 
 // verdict returns the verdict on the history at the playhead. While the playhead is still
 // moving, the last verdict is good enough.
-func (j *judge) verdict(w *raftsim.World, onTheWay bool) Verdict {
+func (j *judge) verdict(w *raftsim.World, onTheWay bool) protocol.Verdict {
 	now := w.Stamps()
 	if onTheWay && j.verdictKey.known && !j.isKnown(w) {
 		return j.last

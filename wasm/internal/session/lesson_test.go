@@ -1,6 +1,10 @@
 package session
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
+)
 
 const twoLeaders = `castaway 1
 members 5
@@ -18,7 +22,7 @@ offer 'write x = 2' client B@leader put x 2
 `
 
 // reached lists which goals of the frame are reached, such as "10".
-func reached(f *Frame) string {
+func reached(f *protocol.Frame) string {
 	text := ""
 	for _, g := range f.Lesson.Goals {
 		text += map[bool]string{true: "1", false: "0"}[g.Reached]
@@ -29,23 +33,23 @@ func reached(f *Frame) string {
 // Goals are reached by what the page does, and are open again before that and in other branches.
 func TestLesson(t *testing.T) {
 	s, f := opened(t, twoLeaders)
-	if f.Lesson.Question.Text != "Who gets an answer?" || !f.Lesson.Question.Choices[0].Right || f.Lesson.Goals[1].Hints[0] != "A asks S1." {
+	if f.Lesson.Question.Text != "Who gets an answer?" || !f.Lesson.Question.Choices[0].Correct || f.Lesson.Goals[1].Hints[0] != "A asks S1." {
 		t.Errorf("the lesson is %+v", f.Lesson)
 	}
 	f = arrive(t, s, second)
-	if cut := f.Lesson.Goals[0].Offers[0]; cut != (Offer{"Cut here", "cut leader", 1, ""}) {
+	if cut := f.Lesson.Goals[0].Offers[0]; cut != (protocol.Offer{Text: "Cut here", Action: "cut leader", Member: 1, Client: ""}) {
 		t.Errorf("the first offer is %+v", cut)
 	}
-	f = must(t, s, Command{Kind: Act, Text: f.Lesson.Goals[0].Offers[0].Action})
+	f = must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: f.Lesson.Goals[0].Offers[0].Action})
 	if reached(&f) != "00" {
 		t.Error("a goal is reached by the action alone")
 	}
 	f = arrive(t, s, 3*second)
-	if write := f.Lesson.Goals[1].Offers[1]; reached(&f) != "10" || write != (Offer{"write x = 2", "client B@leader put x 2", 3, "B"}) {
+	if write := f.Lesson.Goals[1].Offers[1]; reached(&f) != "10" || write != (protocol.Offer{Text: "write x = 2", Action: "client B@leader put x 2", Member: 3, Client: "B"}) {
 		t.Errorf("after the cut: %+v", f.Lesson)
 	}
 	for _, offer := range f.Lesson.Goals[1].Offers {
-		must(t, s, Command{Kind: Act, Text: offer.Action})
+		must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: offer.Action})
 	}
 	f = arrive(t, s, 5*second)
 	at := f.Lesson.Goals[1].At
@@ -61,11 +65,11 @@ func TestLesson(t *testing.T) {
 		}
 	}
 	arrive(t, s, 2*second)
-	must(t, s, Command{Kind: Act, Text: "heal"}) // a branch without the writes
+	must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "heal"}) // a branch without the writes
 	if f = arrive(t, s, 5*second); reached(&f) != "10" {
 		t.Errorf("in another branch, the goals are %s", reached(&f))
 	}
-	must(t, s, Command{Kind: Undo})
+	must(t, s, protocol.Command{Kind: protocol.CmdUndo})
 	if f = arrive(t, s, 5*second); reached(&f) != "11" {
 		t.Errorf("back in the first branch, the goals are %s", reached(&f))
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // live is the run of a cluster outside the page. A run is the same wherever it is made, so that the page needs only what
@@ -25,7 +26,7 @@ var (
 )
 
 // follow starts the run of a live cluster with its first part.
-func (s *Session) follow(c *Command) error {
+func (s *Session) follow(c *protocol.Command) error {
 	part, err := scenario.Parse(c.Text)
 	if err != nil {
 		return err
@@ -42,12 +43,12 @@ func (s *Session) follow(c *Command) error {
 		return err
 	}
 	s.answer.end = scenario.MaxRun
-	return s.catchUp(c.Present)
+	return s.catchUp(c.SeekToEnd)
 }
 
 // extend adds the next part, if there is one, and simulates what is known. A part that arrives after another run was opened
 // is ignored.
-func (s *Session) extend(c *Command) error {
+func (s *Session) extend(c *protocol.Command) error {
 	if s.live == nil {
 		return nil
 	}
@@ -61,7 +62,7 @@ func (s *Session) extend(c *Command) error {
 		}
 		s.live.until, s.live.hash = part.Length(), c.Hash
 	}
-	return s.catchUp(c.Present)
+	return s.catchUp(c.SeekToEnd)
 }
 
 // add adds the clients and the actions of a part that are new.

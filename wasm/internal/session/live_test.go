@@ -18,6 +18,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // connection is the name of a client's connection.
@@ -36,11 +37,11 @@ type follower struct {
 }
 
 // hear sends the session the next part of the run, and compares the two.
-func (f *follower) hear(present bool) Frame {
+func (f *follower) hear(present bool) protocol.Frame {
 	f.Helper()
-	c := Command{Kind: Extend, Present: present}
+	c := protocol.Command{Kind: protocol.CmdExtend, SeekToEnd: present}
 	if f.until < 0 {
-		c.Kind = Follow
+		c.Kind = protocol.CmdFollow
 	}
 	var count int64
 	f.cluster.Look(func(w *raftsim.World) {
@@ -51,8 +52,8 @@ func (f *follower) hear(present bool) Frame {
 		f.until, c.Hash, count = w.Now(), hashOf(w), w.Count()
 	})
 	frame := must(f, f.Session, c)
-	for frame.OnTheWay {
-		frame = must(f, f.Session, Command{Kind: Extend, Present: present})
+	for frame.Seeking {
+		frame = must(f, f.Session, protocol.Command{Kind: protocol.CmdExtend, SeekToEnd: present})
 	}
 	if frame.Head != int64(f.until) || f.timeline.NumEvents() != count {
 		f.Errorf("the page's run has %d events up to %d, the cluster's %d up to %d", f.timeline.NumEvents(), frame.Head, count, f.until)
@@ -102,7 +103,7 @@ func TestFollow(t *testing.T) {
 		time.Sleep(time.Second)
 		f.do("cut leader")
 		f.hear(true)
-		past := must(t, f.Session, Command{Kind: Seek, Time: 5e8})
+		past := must(t, f.Session, protocol.Command{Kind: protocol.CmdSeek, Time: 5e8})
 		for range 20 {
 			time.Sleep(100 * time.Millisecond)
 			if now := f.hear(false); now.Time != past.Time || now.Hash != past.Hash {
@@ -125,29 +126,29 @@ func TestFollow(t *testing.T) {
 
 // keep makes an ordinary run, which can be changed and is the same as that of its text.
 func (f *follower) keep(t *testing.T) {
-	if now := f.Do(Command{Kind: Act, Text: "heal"}); now.Problem == nil {
+	if now := f.Do(protocol.Command{Kind: protocol.CmdAct, Text: "heal"}); now.Problem == nil {
 		t.Error("a live run was changed")
 	}
-	if now := must(t, f.Session, Command{Kind: Advance, Time: 1e9}); now.Time != int64(f.until) {
+	if now := must(t, f.Session, protocol.Command{Kind: protocol.CmdAdvance, Time: 1e9}); now.Time != int64(f.until) {
 		t.Errorf("the page knows the future: %d after %d", now.Time, f.until)
 	}
-	kept := must(t, f.Session, Command{Kind: Keep})
+	kept := must(t, f.Session, protocol.Command{Kind: protocol.CmdDetach})
 	_, again := opened(t, kept.Scenario)
 	for again.Time < int64(f.until) {
-		again = must(t, f.Session, Command{Kind: Seek, Time: int64(f.until)})
+		again = must(t, f.Session, protocol.Command{Kind: protocol.CmdSeek, Time: int64(f.until)})
 	}
 	if again.Hash != kept.Hash {
 		t.Errorf("the text of the run makes another one")
 	}
-	must(t, f.Session, Command{Kind: Seek, Time: 1e9})
-	if now := must(t, f.Session, Command{Kind: Act, Text: "crash S1"}); len(now.Branches) != 2 {
+	must(t, f.Session, protocol.Command{Kind: protocol.CmdSeek, Time: 1e9})
+	if now := must(t, f.Session, protocol.Command{Kind: protocol.CmdAct, Text: "crash S1"}); len(now.Branches) != 2 {
 		t.Errorf("an action in the past made %d branches of 1", len(now.Branches))
 	}
 }
 
 // A run that parts from the cluster's is reported.
 func TestFollowReportsDifference(t *testing.T) {
-	f := New().Do(Command{Kind: Follow, Text: "castaway 1\nrun 1s\n", Hash: "0123456789abcdef", Present: true})
+	f := New().Do(protocol.Command{Kind: protocol.CmdFollow, Text: "castaway 1\nrun 1s\n", Hash: "0123456789abcdef", SeekToEnd: true})
 	if f.Problem == nil {
 		t.Error("the hashes differ, but nobody says so")
 	}

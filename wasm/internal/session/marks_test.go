@@ -3,6 +3,8 @@ package session
 import (
 	"fmt"
 	"testing"
+
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // Faults of members appear as marks in their tracks, and lasting ones as periods.
@@ -22,12 +24,12 @@ func TestFaultsOfMembers(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.act, func(t *testing.T) {
 			s, _ := opened(t, "castaway 1\nmembers 3\nrun 3s\n")
-			must(t, s, Command{Kind: LookAt, Look: everything(2)})
+			must(t, s, protocol.Command{Kind: protocol.CmdSetView, View: everything(2)})
 			arrive(t, s, second)
-			f := must(t, s, Command{Kind: Act, Text: test.act})
+			f := must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: test.act})
 			marked := []int{}
 			for _, p := range f.SpaceTime.Points {
-				if p.Kind == LineFault && p.Time > second {
+				if p.Kind == protocol.LineFault && p.Time > second {
 					marked = append(marked, p.Member)
 				}
 			}

@@ -8,10 +8,11 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // members returns all current and former members.
-func (s *Session) members(w *raftsim.World) []Member {
+func (s *Session) members(w *raftsim.World) []protocol.Member {
 	ids := w.MemberIDs()
 	first := raft.Index(1)
 	views := make([]raftsim.MemberView, len(ids))
@@ -22,7 +23,7 @@ func (s *Session) members(w *raftsim.World) []Member {
 		}
 	}
 	newest := newestMembers(w).Members
-	list := make([]Member, len(ids))
+	list := make([]protocol.Member, len(ids))
 	for i := range views {
 		list[i] = member(w, &views[i])
 		list[i].Kind = kindOf(&newest, views[i].ID)
@@ -45,49 +46,49 @@ func (s *Session) valueAt(w *raftsim.World, id raft.ID) string {
 	return clip(r.KVs[0].Value)
 }
 
-func member(w *raftsim.World, v *raftsim.MemberView) Member {
-	m := Member{
-		ID: int(v.ID), Name: raftsim.Name(v.ID), Role: Down,
+func member(w *raftsim.World, v *raftsim.MemberView) protocol.Member {
+	m := protocol.Member{
+		ID: int(v.ID), Name: raftsim.Name(v.ID), Role: protocol.RoleDown,
 		Term: uint64(v.Term), Vote: int(v.Vote),
 		Last: uint64(v.Last.Index), Durable: uint64(v.Durable), Commit: uint64(v.Commit),
 		Applied: uint64(v.Applied), Revision: int64(v.Revision),
-		DiskBytes: v.DiskBytes, UnsyncedBytes: v.UnsyncedBytes, CutOff: v.CutOff,
+		DiskBytes: v.DiskBytes, UnsyncedBytes: v.UnsyncedBytes, Isolated: v.CutOff,
 		Paused: v.Paused, ClockOffset: int64(v.Clock - w.Now()), ClockRate: v.ClockRate,
-		DiskState: diskState(&v.Disk), SnapshotIndex: uint64(v.Snapshot), Lost: lostWords(v.Lost),
+		DiskState: diskState(&v.Disk), SnapshotIndex: uint64(v.Snapshot), LostLog: lostWords(v.Lost),
 	}
 	if v.Dead {
-		m.Dead = clip(fmt.Sprint(v.Why))
+		m.FatalError = clip(fmt.Sprint(v.Why))
 	}
 	if v.Up {
-		m.Role, m.Leads = role(v.Role), int(v.Leader)
+		m.Role, m.Leader = role(v.Role), int(v.Leader)
 		m.TimerFrom, m.TimerUntil = int64(v.TimerFrom), int64(v.TimerUntil)
 	}
 	return m
 }
 
-func role(r raft.Role) Role {
+func role(r raft.Role) protocol.Role {
 	switch r {
 	case raft.Follower:
-		return Follower
+		return protocol.RoleFollower
 	case raft.PreCandidate:
-		return PreCandidate
+		return protocol.RolePreCandidate
 	case raft.Candidate:
-		return Candidate
+		return protocol.RoleCandidate
 	case raft.Leader:
-		return Leader
+		return protocol.RoleLeader
 	}
 	panic(fmt.Sprintf("session: unknown role %d", r))
 }
 
-func (s *Session) entries(w *raftsim.World, id raft.ID, first, last raft.Index) []Entry {
-	list := make([]Entry, 0, maxEntries)
+func (s *Session) entries(w *raftsim.World, id raft.ID, first, last raft.Index) []protocol.Entry {
+	list := make([]protocol.Entry, 0, maxEntries)
 	for i := first; i <= last; i++ {
 		e, ok := w.Entry(id, i)
 		if !ok {
 			continue // the snapshot contains it
 		}
 		label, detail := s.entryCache.entry(&e)
-		list = append(list, Entry{Index: uint64(i), Term: uint64(e.Term), Label: label, Detail: detail})
+		list = append(list, protocol.Entry{Index: uint64(i), Term: uint64(e.Term), Label: label, Detail: detail})
 	}
 	return list
 }
@@ -144,10 +145,10 @@ func isLater(a, b raft.Position) bool {
 	return a.Term > b.Term || a.Term == b.Term && a.Index > b.Index
 }
 
-func membership(w *raftsim.World) Membership {
+func membership(w *raftsim.World) protocol.Membership {
 	v := newestMembers(w)
 	c := &v.Members
-	return Membership{
+	return protocol.Membership{
 		Index: uint64(v.MembersAt), Committed: v.MembersAt <= v.Commit, Joint: c.Joint(),
 		Voters: numbers(c.Voters), Outgoing: numbers(c.Outgoing), Learners: numbers(c.Learners),
 	}
@@ -162,17 +163,17 @@ func numbers(ids []raft.ID) []int {
 }
 
 // kindOf returns a member's place in a configuration.
-func kindOf(c *raft.Configuration, id raft.ID) MemberKind {
+func kindOf(c *raft.Configuration, id raft.ID) protocol.MemberKind {
 	voter, outgoing := slices.Contains(c.Voters, id), slices.Contains(c.Outgoing, id)
 	switch {
 	case slices.Contains(c.Learners, id):
-		return Learner
+		return protocol.MemberLearner
 	case voter && c.Joint() && !outgoing:
-		return Joining
+		return protocol.MemberJoining
 	case outgoing && !voter:
-		return Leaving
+		return protocol.MemberLeaving
 	case voter:
-		return Voter
+		return protocol.MemberVoter
 	}
-	return Outsider
+	return protocol.MemberOutsider
 }

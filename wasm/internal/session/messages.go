@@ -7,24 +7,25 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // maxMessages is the maximum number of messages in a frame. It shows the newest.
 const maxMessages = 400
 
-func messages(w *raftsim.World) []Message {
+func messages(w *raftsim.World) []protocol.Message {
 	flights := w.InFlight()
-	list := make([]Message, 0, len(flights))
+	list := make([]protocol.Message, 0, len(flights))
 	for i := range flights {
 		list = append(list, message(w, &flights[i]))
 	}
 	return newestMessages(list)
 }
 
-func message(w *raftsim.World, x *raftsim.Flight) Message {
-	m := Message{
+func message(w *raftsim.World, x *raftsim.Flight) protocol.Message {
+	m := protocol.Message{
 		ID: x.ID, From: int(x.From), To: int(x.To), Client: x.Client, Sent: int64(x.Sent), Arrives: int64(x.Arrives), Lost: x.Lost,
-		Matters: matters(w, x),
+		Significant: matters(w, x),
 	}
 	switch {
 	case x.Message != nil:
@@ -40,7 +41,7 @@ func message(w *raftsim.World, x *raftsim.Flight) Message {
 }
 
 // newestMessages returns the newest messages of a list that is ordered by ID.
-func newestMessages(list []Message) []Message {
+func newestMessages(list []protocol.Message) []protocol.Message {
 	if len(list) <= maxMessages {
 		return list
 	}
@@ -49,7 +50,7 @@ func newestMessages(list []Message) []Message {
 		sent[i] = list[i].Sent
 	}
 	from := nthLargest(sent, maxMessages)
-	kept := make([]Message, 0, maxMessages)
+	kept := make([]protocol.Message, 0, maxMessages)
 	for i := range list {
 		if list[i].Sent >= from && len(kept) < maxMessages {
 			kept = append(kept, list[i])
@@ -59,49 +60,49 @@ func newestMessages(list []Message) []Message {
 }
 
 // describe sets the kind and the description of a message between members.
-func describe(m *Message, x raft.Message) {
+func describe(m *protocol.Message, x raft.Message) {
 	m.Term = uint64(x.MessageTerm())
 	switch x := x.(type) {
 	case *raft.RequestVote:
-		m.Kind, m.Label = VoteRequest, fmt.Sprintf("asks for a vote in term %d; its log ends at %v", x.Term, x.Last)
+		m.Kind, m.Label = protocol.MsgVoteRequest, fmt.Sprintf("asks for a vote in term %d; its log ends at %v", x.Term, x.Last)
 	case *raft.RequestPreVote:
-		m.Kind, m.Label = PreVoteRequest, fmt.Sprintf("asks whether a vote in term %d would be granted", x.Term)
+		m.Kind, m.Label = protocol.MsgPreVoteRequest, fmt.Sprintf("asks whether a vote in term %d would be granted", x.Term)
 	case *raft.RequestVoteReply:
-		m.Kind, m.Positive, m.Label = VoteReply, x.Granted, granted(x.Granted, "the vote")
+		m.Kind, m.Positive, m.Label = protocol.MsgVoteReply, x.Granted, granted(x.Granted, "the vote")
 	case *raft.RequestPreVoteReply:
-		m.Kind, m.Positive, m.Label = PreVoteReply, x.Granted, granted(x.Granted, "the pre-vote")
+		m.Kind, m.Positive, m.Label = protocol.MsgPreVoteReply, x.Granted, granted(x.Granted, "the pre-vote")
 	case *raft.AppendEntries:
 		m.Count = len(x.Entries)
-		m.Kind, m.Label = Heartbeat, fmt.Sprintf("heartbeat; commit index %d", x.Commit)
+		m.Kind, m.Label = protocol.MsgHeartbeat, fmt.Sprintf("heartbeat; commit index %d", x.Commit)
 		if m.Count > 0 {
-			m.Kind, m.Label = Entries, fmt.Sprintf("%d %s after %v; commit index %d", m.Count, entriesWord(m.Count), x.Prev, x.Commit)
+			m.Kind, m.Label = protocol.MsgEntries, fmt.Sprintf("%d %s after %v; commit index %d", m.Count, entriesWord(m.Count), x.Prev, x.Commit)
 		}
 	case *raft.AppendEntriesReply:
-		m.Kind, m.Positive, m.Label = AppendReply, x.Success, fmt.Sprintf("agrees up to index %d", x.Match)
+		m.Kind, m.Positive, m.Label = protocol.MsgAppendReply, x.Success, fmt.Sprintf("agrees up to index %d", x.Match)
 		if !x.Success {
 			m.Label = fmt.Sprintf("does not have the entry at index %d", x.Prev)
 		}
 	case *raft.ForwardProposal:
-		m.Kind, m.Label = Forward, "forwards a client's request to the leader"
+		m.Kind, m.Label = protocol.MsgForward, "forwards a client's request to the leader"
 	case *raft.ReadIndex:
-		m.Kind, m.Label = ReadIndex, "asks how new a read must be"
+		m.Kind, m.Label = protocol.MsgReadIndex, "asks how new a read must be"
 		if x.Query != "" {
 			m.Label = "asks about a lease, whose time only the leader knows"
 		}
 	case *raft.ReadIndexReply:
-		m.Kind, m.Positive, m.Label = ReadIndexReply, true, fmt.Sprintf("a read must include index %d", x.Index)
+		m.Kind, m.Positive, m.Label = protocol.MsgReadIndexReply, true, fmt.Sprintf("a read must include index %d", x.Index)
 		if x.Result != "" {
 			m.Label = "answers about a lease"
 		}
 	case *raft.InstallSnapshot:
-		m.Kind, m.Label = SnapshotChunk, fmt.Sprintf("a snapshot up to index %d, %d of %d bytes", x.Snapshot.Last.Index, x.Offset+x.Length, x.Snapshot.Size)
+		m.Kind, m.Label = protocol.MsgSnapshotChunk, fmt.Sprintf("a snapshot up to index %d, %d of %d bytes", x.Snapshot.Last.Index, x.Offset+x.Length, x.Snapshot.Size)
 	case *raft.InstallSnapshotReply:
-		m.Kind, m.Positive, m.Label = SnapshotReply, true, fmt.Sprintf("has %d bytes of the snapshot", x.Offset)
+		m.Kind, m.Positive, m.Label = protocol.MsgSnapshotReply, true, fmt.Sprintf("has %d bytes of the snapshot", x.Offset)
 		if x.Match > 0 {
 			m.Label = fmt.Sprintf("has the snapshot, and agrees up to index %d", x.Match)
 		}
 	case *raft.TimeoutNow:
-		m.Kind, m.Label = TimeoutNow, "asks it to start an election now"
+		m.Kind, m.Label = protocol.MsgTimeoutNow, "asks it to start an election now"
 	default:
 		panic(fmt.Sprintf("session: unknown message %T", x))
 	}
@@ -122,10 +123,10 @@ func granted(yes bool, what string) string {
 }
 
 // fields is a list of names and values.
-type fields []Field
+type fields []protocol.Field
 
 func (f *fields) add(name string, value any) {
-	*f = append(*f, Field{Name: name, Value: fmt.Sprint(value)})
+	*f = append(*f, protocol.Field{Name: name, Value: fmt.Sprint(value)})
 }
 
 // position adds the index and term of a log position, with the names from the paper.
@@ -228,7 +229,7 @@ func entryList(entries []raft.Entry) string {
 }
 
 // describeClient sets the description of a message between a client and a member.
-func describeClient(m *Message, op raftsim.Op, x *raftsim.Flight) {
+func describeClient(m *protocol.Message, op raftsim.Op, x *raftsim.Flight) {
 	request := clip(fmt.Sprint(op.Request))
 	f := fields{}
 	f.add("operation", x.Op)
@@ -236,9 +237,9 @@ func describeClient(m *Message, op raftsim.Op, x *raftsim.Flight) {
 	if x.Retry > 0 {
 		f.add("attempt", x.Retry+1)
 	}
-	m.Kind, m.Label, m.Read = ClientRequest, request, readKind(op.Request)
+	m.Kind, m.Label, m.Read = protocol.MsgClientRequest, request, readKind(op.Request)
 	if x.To == 0 {
-		m.Kind, m.Positive, m.Label = ClientReply, x.Err == nil, "answer to "+request
+		m.Kind, m.Positive, m.Label = protocol.MsgClientReply, x.Err == nil, "answer to "+request
 		if x.Err != nil {
 			f.add("error", clip(x.Err.Error()))
 		} else if x.Response != nil {
@@ -250,10 +251,10 @@ func describeClient(m *Message, op raftsim.Op, x *raftsim.Flight) {
 }
 
 // describeStream sets the description of a watch message.
-func describeStream(m *Message, x *raftsim.Flight) {
+func describeStream(m *protocol.Message, x *raftsim.Flight) {
 	f := fields{}
 	f.add("stream", x.Stream)
-	m.Kind = WatchRequest
+	m.Kind = protocol.MsgWatchRequest
 	switch x.Step {
 	case raftsim.StreamOpens:
 		m.Label = "starts a watch"
@@ -264,7 +265,7 @@ func describeStream(m *Message, x *raftsim.Flight) {
 	case raftsim.StreamCloses:
 		m.Label = "ends the watch"
 	case raftsim.StreamSays:
-		m.Kind, m.Positive, m.Label = WatchResponse, !x.WatchResponse.Canceled, clip(x.WatchResponse.String())
+		m.Kind, m.Positive, m.Label = protocol.MsgWatchResponse, !x.WatchResponse.Canceled, clip(x.WatchResponse.String())
 		m.Count = len(x.WatchResponse.Events)
 		f.add("revision", x.WatchResponse.Revision)
 		f.add("events", eventList(x.WatchResponse.Events))

@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // restoring repeats a saved run in a session of its own.
@@ -42,7 +43,7 @@ func newPlace(time, events int64) place {
 var errSaved = errors.New("the saved run can't be read")
 
 // restore starts to repeat a saved run, or continues with it.
-func (s *Session) restore(c *Command) error {
+func (s *Session) restore(c *protocol.Command) error {
 	if c.Text != "" {
 		r, err := readSaved(c)
 		if err != nil {
@@ -76,7 +77,7 @@ func (s *Session) stopRestoring() {
 	}
 }
 
-func readSaved(c *Command) (*restoring, error) {
+func readSaved(c *protocol.Command) (*restoring, error) {
 	in := &savedReader{rest: c.Text}
 	if len(c.Text) > maxSaved || in.text() != savedFormat {
 		return nil, errSaved
@@ -86,7 +87,7 @@ func readSaved(c *Command) (*restoring, error) {
 	r.current, r.compared = in.number(0, n-1), in.number(-1, n-1)
 	for i := range n {
 		r.branches = append(r.branches, in.path(i))
-		r.heads = append(r.heads, c.head(i, n, r.playhead))
+		r.heads = append(r.heads, savedHead(c, i, n, r.playhead))
 	}
 	if in.bad || in.rest != "" {
 		return nil, errSaved
@@ -166,7 +167,7 @@ func (b *savedBranch) write(pause func() bool) error {
 }
 
 // head returns the head of branch i of n.
-func (c *Command) head(i, n int, playhead place) place {
+func savedHead(c *protocol.Command, i, n int, playhead place) place {
 	switch {
 	case len(c.Heads) != n: // only the current branch was saved
 		return playhead

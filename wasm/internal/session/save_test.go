@@ -6,29 +6,31 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // reloaded restores a saved run in a new session and returns it with its first frame.
-func reloaded(t interface{ Fatalf(string, ...any) }, saved string, f *Frame) (*Session, Frame) {
-	c := Command{Kind: Restore, Text: saved, Time: f.Time, Events: int(f.Events)}
+func reloaded(t interface{ Fatalf(string, ...any) }, saved string, f *protocol.Frame) (*Session, protocol.Frame) {
+	c := protocol.Command{Kind: protocol.CmdRestore, Text: saved, Time: f.Time, Events: int(f.Events)}
 	for _, b := range f.Branches {
 		c.Heads, c.Counts = append(c.Heads, b.Head), append(c.Counts, b.Events)
 	}
 	return restored(t, c)
 }
 
-func restored(t interface{ Fatalf(string, ...any) }, c Command) (*Session, Frame) {
+func restored(t interface{ Fatalf(string, ...any) }, c protocol.Command) (*Session, protocol.Frame) {
 	for s := New(); ; {
 		if f := must(t, s, c); !f.Restoring {
 			return s, f
 		}
-		c = Command{Kind: Restore}
+		c = protocol.Command{Kind: protocol.CmdRestore}
 	}
 }
 
 // tree returns a frame's description of branches, without their IDs, which change after a
 // reload.
-func tree(f *Frame) string {
+func tree(f *protocol.Frame) string {
 	index := map[int]int{-1: -1}
 	for i, b := range f.Branches {
 		index[b.ID] = i
@@ -46,7 +48,7 @@ func tree(f *Frame) string {
 // bars returns the tracks of all branches.
 func bars(s *Session) (text string) {
 	for _, b := range s.timeline.Branches() {
-		text += s.wholeLanes(b.ID, s.paths[b.ID].history).words() + "\n"
+		text += tracksJSON(s.wholeLanes(b.ID, s.paths[b.ID].history)) + "\n"
 	}
 	return text
 }
@@ -57,7 +59,7 @@ func TestReload(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s, f := opened(t, busy)
 		saved := f.Saved
-		do := func(c Command) {
+		do := func(c protocol.Command) {
 			f = s.Do(c)
 			if f.Saved != "" {
 				saved = f.Saved
@@ -67,28 +69,28 @@ func TestReload(t *testing.T) {
 		for range rapid.IntRange(1, 12).Draw(t, "commands") {
 			switch rapid.IntRange(0, 9).Draw(t, "kind") {
 			case 0, 1:
-				do(Command{Kind: Seek, Time: rapid.Int64Range(0, 3000).Draw(t, "to") * 1e6})
+				do(protocol.Command{Kind: protocol.CmdSeek, Time: rapid.Int64Range(0, 3000).Draw(t, "to") * 1e6})
 			case 2:
-				do(Command{Kind: Step, Events: rapid.IntRange(-20, 20).Draw(t, "events")})
+				do(protocol.Command{Kind: protocol.CmdStep, Events: rapid.IntRange(-20, 20).Draw(t, "events")})
 			case 3, 4, 5:
-				do(Command{Kind: Act, Text: rapid.SampledFrom(acts).Draw(t, "act")})
+				do(protocol.Command{Kind: protocol.CmdAct, Text: rapid.SampledFrom(acts).Draw(t, "act")})
 			case 6:
-				do(Command{Kind: Undo})
+				do(protocol.Command{Kind: protocol.CmdUndo})
 			case 7:
-				do(Command{Kind: Redo})
+				do(protocol.Command{Kind: protocol.CmdRedo})
 			case 8:
-				do(Command{Kind: Switch, Branch: branch()})
-				do(Command{Kind: Drop, Branch: branch()})
+				do(protocol.Command{Kind: protocol.CmdSwitchBranch, Branch: branch()})
+				do(protocol.Command{Kind: protocol.CmdDropBranch, Branch: branch()})
 			case 9:
-				do(Command{Kind: Compare, Branch: branch()})
+				do(protocol.Command{Kind: protocol.CmdCompare, Branch: branch()})
 			}
 		}
-		do(Command{Kind: LookAt, Look: &Look{}})
+		do(protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{}})
 		other, g := reloaded(t, saved, &f)
 		if bars(other) != bars(s) {
 			t.Fatalf("the tracks are %s", different(bars(other), bars(s)))
 		}
-		for _, next := range []Command{{Kind: LookAt, Look: &Look{}}, {Kind: Undo}, {Kind: Undo}, {Kind: Redo}, {Kind: Act, Text: "crash S2"}, {Kind: Advance, Time: second}} {
+		for _, next := range []protocol.Command{{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{}}, {Kind: protocol.CmdUndo}, {Kind: protocol.CmdUndo}, {Kind: protocol.CmdRedo}, {Kind: protocol.CmdAct, Text: "crash S2"}, {Kind: protocol.CmdAdvance, Time: second}} {
 			if tree(&g) != tree(&f) {
 				t.Fatalf("branches\n%s\nwere\n%s", tree(&g), tree(&f))
 			}
@@ -104,9 +106,9 @@ func TestReload(t *testing.T) {
 // The playhead, or the head of a branch, can be between two events of the same time. A reload
 // preserves that. If the event counts were not saved, the run is restored all the same.
 func TestReloadWithinAMoment(t *testing.T) {
-	for name, commands := range map[string][]Command{
-		"playhead":      {{Kind: Act, Text: "crash S1"}, {Kind: Seek}, {Kind: Act, Text: "restart"}, {Kind: Step, Events: -1}},
-		"end of branch": {{Kind: Seek, Time: 1e6 - 1}, {Kind: Step, Events: 1}, {Kind: Seek}, {Kind: Act, Text: "crash S3"}},
+	for name, commands := range map[string][]protocol.Command{
+		"playhead":      {{Kind: protocol.CmdAct, Text: "crash S1"}, {Kind: protocol.CmdSeek}, {Kind: protocol.CmdAct, Text: "restart"}, {Kind: protocol.CmdStep, Events: -1}},
+		"end of branch": {{Kind: protocol.CmdSeek, Time: 1e6 - 1}, {Kind: protocol.CmdStep, Events: 1}, {Kind: protocol.CmdSeek}, {Kind: protocol.CmdAct, Text: "crash S3"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s, f := opened(t, "castaway 1\nmembers 3\nat 1ms crash S1\nat 1ms crash S2\nrun 1s\n")
@@ -120,7 +122,7 @@ func TestReloadWithinAMoment(t *testing.T) {
 			if tree(&g) != tree(&f) {
 				t.Errorf("branches\n%s\nwere\n%s", tree(&g), tree(&f))
 			}
-			older := Command{Kind: Restore, Text: s.save(), Time: f.Time, Events: int(f.Events)}
+			older := protocol.Command{Kind: protocol.CmdRestore, Text: s.save(), Time: f.Time, Events: int(f.Events)}
 			for _, b := range f.Branches {
 				older.Heads = append(older.Heads, b.Head)
 			}
@@ -146,9 +148,9 @@ func TestSavedByStrangers(t *testing.T) {
 	}
 	s, before := opened(t, busy)
 	for _, text := range texts {
-		f := s.Do(Command{Kind: Restore, Text: text})
+		f := s.Do(protocol.Command{Kind: protocol.CmdRestore, Text: text})
 		for f.Restoring {
-			f = s.Do(Command{Kind: Restore})
+			f = s.Do(protocol.Command{Kind: protocol.CmdRestore})
 		}
 		if f.Problem == nil || moment(t, f) != moment(t, before) {
 			t.Fatalf("%.40q is restored: %+v", text, f.Problem)
@@ -160,14 +162,14 @@ func TestSavedByStrangers(t *testing.T) {
 			b[rapid.IntRange(0, len(b)-1).Draw(t, "at")] = rapid.SampledFrom([]byte("0123456789:-\n S")).Draw(t, "byte")
 		}
 		s := New()
-		f := s.Do(Command{Kind: Restore, Text: string(b), Time: second, Events: 1 << 60, Heads: []int64{-5, 2 * second}})
+		f := s.Do(protocol.Command{Kind: protocol.CmdRestore, Text: string(b), Time: second, Events: 1 << 60, Heads: []int64{-5, 2 * second}})
 		for n := 0; f.Restoring; n++ {
-			if f = s.Do(Command{Kind: Restore}); n > 10_000 {
+			if f = s.Do(protocol.Command{Kind: protocol.CmdRestore}); n > 10_000 {
 				t.Fatal("it does not end")
 			}
 		}
 		if f.Problem == nil {
-			must(t, s, Command{Kind: Advance, Time: 1})
+			must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: 1})
 		}
 	})
 }
@@ -177,9 +179,9 @@ func TestSavedIsBounded(t *testing.T) {
 	s, f := opened(t, busy)
 	arrive(t, s, second)
 	for i := range 3 {
-		must(t, s, Command{Kind: Seek, Time: second / 2})
-		f = must(t, s, Command{Kind: Edit, Text: strings.Replace(busy, "at 1.2s heal\n", fmt.Sprintf("at %dms heal # %s\n", 800+i, strings.Repeat("x", 900<<10)), 1)})
-		must(t, s, Command{Kind: Seek, Time: second})
+		must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second / 2})
+		f = must(t, s, protocol.Command{Kind: protocol.CmdEdit, Text: strings.Replace(busy, "at 1.2s heal\n", fmt.Sprintf("at %dms heal # %s\n", 800+i, strings.Repeat("x", 900<<10)), 1)})
+		must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
 	}
 	if len(f.Branches) != 4 || len(f.Saved) > maxSaved {
 		t.Fatalf("%d branches are saved in %d bytes", len(f.Branches), len(f.Saved))

@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/fuzz/shrink"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // maxRuns is the maximum number of runs in one command, including attempts to shrink a run.
@@ -28,7 +29,7 @@ type search struct {
 
 // continueSearch makes at most c.Events more runs, or as many attempts to shrink the one it
 // found.
-func (s *Session) continueSearch(c Command) error {
+func (s *Session) continueSearch(c protocol.Command) error {
 	if s.search == nil || s.search.campaign.Bug != c.Text {
 		fresh, err := newSearch(c.Text)
 		if err != nil {
@@ -101,11 +102,11 @@ func (s *search) end() {
 	}
 }
 
-func (s *search) state() *SearchState {
+func (s *search) state() *protocol.SearchState {
 	c := &s.campaign
-	state := &SearchState{Bug: c.Bug, Runs: c.Runs, Simulated: int64(c.Simulated), Features: c.Coverage.Size(), Scenario: s.scenario, Done: s.done}
+	state := &protocol.SearchState{Bug: c.Bug, Runs: c.Runs, Simulated: int64(c.Simulated), Features: c.Coverage.Size(), Scenario: s.scenario, Done: s.done}
 	if x := s.shrinker; x != nil {
-		state.Property, state.Tries, state.Lines = x.Outcome.Property, x.Runs, x.Lines()
+		state.Property, state.ShrinkAttempts, state.Lines = x.Outcome.Property, x.Runs, x.Lines()
 	}
 	return state
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/scenario/link"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // Limits of the cost of a command and the size of a session.
@@ -33,7 +34,7 @@ type Session struct {
 	timeline *timeline.Timeline
 	// paths contains the page's data for each branch of the timeline.
 	paths map[timeline.BranchID]*path
-	look  Look
+	look  protocol.ViewOptions
 	// compared is the comparison with another branch, or nil.
 	compared *comparing
 	// replay is the comparison with the run of a link, or nil if it has finished.
@@ -58,7 +59,7 @@ type Session struct {
 type answer struct {
 	start, end                   raftsim.Time
 	notice, link, history, typed string
-	completions                  []Completion
+	completions                  []protocol.Completion
 	searches                     bool
 }
 
@@ -75,12 +76,12 @@ type sent struct {
 func New() *Session { return &Session{} }
 
 // DoAndRecover is like Do, but reports a panic in the frame: see Frame.Panicked.
-func (s *Session) DoAndRecover(c Command) (f Frame) {
+func (s *Session) DoAndRecover(c protocol.Command) (f protocol.Frame) {
 	before := s.timeline
 	defer func() {
 		if p := recover(); p != nil {
-			f = Frame{Panicked: true, Problem: problemOf(fmt.Errorf("this is a bug in Castaway (panic: %v)", p))}
-			if s.timeline != nil && (s.timeline != before || !c.opensRun()) {
+			f = protocol.Frame{Panicked: true, Problem: problemOf(fmt.Errorf("this is a bug in Castaway (panic: %v)", p))}
+			if s.timeline != nil && (s.timeline != before || !opensRun(&c)) {
 				f.Link = (&link.Link{Scenario: s.current().scenario}).String()
 			}
 			*s = Session{}
@@ -91,17 +92,17 @@ func (s *Session) DoAndRecover(c Command) (f Frame) {
 
 // Do executes a command and returns the new frame. If the command fails, Frame.Problem says
 // why, and nothing has changed.
-func (s *Session) Do(c Command) (f Frame) {
+func (s *Session) Do(c protocol.Command) (f protocol.Frame) {
 	s.answer, s.onTheWay = answer{}, false
 	err := s.do(c)
 	if s.timeline != nil {
 		s.replayOn()
 		f = s.frame()
-		f.OnTheWay = s.onTheWay
+		f.Seeking = s.onTheWay
 	}
 	f.Start, f.End = int64(s.answer.start), int64(s.answer.end)
 	f.Notice, f.Link, f.History, f.Completions = s.answer.notice, s.answer.link, s.answer.history, s.answer.completions
-	f.Typed = s.answer.typed
+	f.TxnPreview = s.answer.typed
 	if s.answer.searches {
 		f.Search = s.search.state()
 	}
@@ -111,36 +112,36 @@ func (s *Session) Do(c Command) (f Frame) {
 }
 
 // problemOf returns the description of an error, or nil.
-func problemOf(err error) *Problem {
+func problemOf(err error) *protocol.Problem {
 	if err == nil {
 		return nil
 	}
 	var problem *scenario.Error
 	if errors.As(err, &problem) {
-		return &Problem{Line: problem.Line, Column: problem.Column, Text: shorten(problem.Text, maxProblem)}
+		return &protocol.Problem{Line: problem.Line, Column: problem.Column, Text: shorten(problem.Text, maxProblem)}
 	}
-	return &Problem{Text: shorten(err.Error(), maxProblem)}
+	return &protocol.Problem{Text: shorten(err.Error(), maxProblem)}
 }
 
 // maxProblem is the maximum length of a problem's description, in characters.
 const maxProblem = 400
 
-func (s *Session) do(c Command) error {
+func (s *Session) do(c protocol.Command) error {
 	switch c.Kind {
-	case Open:
+	case protocol.CmdOpen:
 		return s.open(c.Text)
-	case OpenLink:
+	case protocol.CmdOpenLink:
 		return s.openLink(c.Text)
-	case Restore:
+	case protocol.CmdRestore:
 		return s.restore(&c)
-	case Follow:
+	case protocol.CmdFollow:
 		return s.follow(&c)
-	case Extend:
+	case protocol.CmdExtend:
 		return s.extend(&c)
-	case CheckText:
+	case protocol.CmdCheckText:
 		_, err := scenario.Parse(c.Text)
 		return err
-	case SearchBug:
+	case protocol.CmdSearchBug:
 		return s.continueSearch(c)
 	default:
 		if s.timeline == nil {
@@ -151,29 +152,29 @@ func (s *Session) do(c Command) error {
 }
 
 // doOpen executes a command that needs an open scenario.
-func (s *Session) doOpen(c Command) error {
-	if s.isFull() && c.goesForward(s.timeline.World().Now()) {
+func (s *Session) doOpen(c protocol.Command) error {
+	if s.isFull() && movesForward(&c, s.timeline.World().Now()) {
 		return fmt.Errorf("this run is too large to continue: it has %d important events. Go back to an earlier time, or open a shorter run", maxLandmarks)
 	}
 	switch c.Kind {
-	case Advance:
+	case protocol.CmdAdvance:
 		to := min(s.end(), s.timeline.World().Now()+raftsim.Time(max(0, c.Time)))
-		if !c.Calm || s.isCalmUntil(to) {
+		if !c.StopAtActivity || s.isCalmUntil(to) {
 			s.travel(to)
 		}
-	case Seek:
+	case protocol.CmdSeek:
 		s.travel(raftsim.Time(max(0, c.Time)))
-	case Step:
+	case protocol.CmdStep:
 		n := int64(max(-maxEvents, min(c.Events, maxEvents)))
 		if s.live != nil {
 			n = min(n, s.timeline.NumEvents()-s.timeline.World().Count())
 		}
 		s.timeline.Step(n)
-	case Find:
+	case protocol.CmdFind:
 		return s.find(c.Mark, c.Events)
-	case LookAt:
-		return s.lookAt(c.Look)
-	case ShowViolation:
+	case protocol.CmdSetView:
+		return s.lookAt(c.View)
+	case protocol.CmdShowViolation:
 		return s.showViolation()
 	default:
 		return s.doMore(c)
@@ -185,20 +186,20 @@ func (s *Session) doOpen(c Command) error {
 func (s *Session) isFull() bool { return s.timeline.NumLandmarks() >= maxLandmarks && s.atHead() }
 
 // opensRun reports whether a command replaces the current run.
-func (c *Command) opensRun() bool {
-	return c.Kind == Open || c.Kind == OpenLink || c.Kind == Restore || c.Kind == Follow
+func opensRun(c *protocol.Command) bool {
+	return c.Kind == protocol.CmdOpen || c.Kind == protocol.CmdOpenLink || c.Kind == protocol.CmdRestore || c.Kind == protocol.CmdFollow
 }
 
-// goesForward reports whether a command moves the playhead forward.
-func (c *Command) goesForward(now raftsim.Time) bool {
+// movesForward reports whether a command moves the playhead forward.
+func movesForward(c *protocol.Command, now raftsim.Time) bool {
 	switch c.Kind {
-	case Advance:
+	case protocol.CmdAdvance:
 		return c.Time > 0
-	case Seek:
+	case protocol.CmdSeek:
 		return c.Time > int64(now)
-	case Step, Find:
+	case protocol.CmdStep, protocol.CmdFind:
 		return c.Events > 0
-	case Act:
+	case protocol.CmdAct:
 		return true
 	default:
 		return false
@@ -206,35 +207,35 @@ func (c *Command) goesForward(now raftsim.Time) bool {
 }
 
 // doMore executes the commands that change the run or return additional results.
-func (s *Session) doMore(c Command) error {
-	if s.live != nil && c.Kind != Keep && c.Kind != Export && c.Kind != Complete {
+func (s *Session) doMore(c protocol.Command) error {
+	if s.live != nil && c.Kind != protocol.CmdDetach && c.Kind != protocol.CmdExport && c.Kind != protocol.CmdComplete {
 		return errLive
 	}
 	s.sent.saved = ""
 	switch c.Kind {
-	case Keep:
+	case protocol.CmdDetach:
 		return s.keep()
-	case Act:
+	case protocol.CmdAct:
 		return s.act(c.Text)
-	case Undo:
+	case protocol.CmdUndo:
 		return s.undo()
-	case Redo:
+	case protocol.CmdRedo:
 		return s.redo()
-	case Edit:
+	case protocol.CmdEdit:
 		return s.edit(c.Text)
-	case Plant:
+	case protocol.CmdPlantBug:
 		return s.plant(c.Text)
-	case Switch:
+	case protocol.CmdSwitchBranch:
 		return s.switchTo(timeline.BranchID(c.Branch))
-	case Drop:
+	case protocol.CmdDropBranch:
 		return s.drop(timeline.BranchID(c.Branch))
-	case Compare:
+	case protocol.CmdCompare:
 		return s.compare(timeline.BranchID(c.Branch))
-	case Share:
+	case protocol.CmdShare:
 		return s.share()
-	case Export:
+	case protocol.CmdExport:
 		return s.export()
-	case Complete:
+	case protocol.CmdComplete:
 		s.answer.completions, s.answer.typed = s.complete(c.Text), typed(c.Text)
 		return nil
 	default:
@@ -275,7 +276,7 @@ func (s *Session) leave() {
 	s.stopRestoring()
 }
 
-func (s *Session) lookAt(look *Look) error {
+func (s *Session) lookAt(look *protocol.ViewOptions) error {
 	if look == nil {
 		return errors.New("look: at what? The command has no Look")
 	}

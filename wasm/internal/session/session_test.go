@@ -6,9 +6,11 @@ import (
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"pgregory.net/rapid"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 const second = int64(1e9)
@@ -26,9 +28,9 @@ run 3s
 `
 
 // opened returns a session with an open scenario.
-func opened(t interface{ Fatalf(string, ...any) }, text string) (*Session, Frame) {
+func opened(t interface{ Fatalf(string, ...any) }, text string) (*Session, protocol.Frame) {
 	s := New()
-	f := s.Do(Command{Kind: Open, Text: text})
+	f := s.Do(protocol.Command{Kind: protocol.CmdOpen, Text: text})
 	if f.Problem != nil {
 		t.Fatalf("open: %+v", *f.Problem)
 	}
@@ -36,7 +38,7 @@ func opened(t interface{ Fatalf(string, ...any) }, text string) (*Session, Frame
 }
 
 // must executes a command that has to succeed.
-func must(t interface{ Fatalf(string, ...any) }, s *Session, c Command) Frame {
+func must(t interface{ Fatalf(string, ...any) }, s *Session, c protocol.Command) protocol.Frame {
 	f := s.Do(c)
 	if f.Problem != nil {
 		t.Fatalf("%+v: %+v", c, *f.Problem)
@@ -45,10 +47,10 @@ func must(t interface{ Fatalf(string, ...any) }, s *Session, c Command) Frame {
 }
 
 // moment returns a frame as JSON, without the parts that depend on how the playhead got there.
-func moment(t interface{ Fatalf(string, ...any) }, f Frame) string {
+func moment(t interface{ Fatalf(string, ...any) }, f protocol.Frame) string {
 	f.Tracks, f.TracksPatch, f.Scenario, f.Saved, f.Head, f.Problem = nil, nil, "", "", 0, nil
 	f.Branches, f.Branch, f.CanUndo, f.CanRedo, f.Start, f.End = nil, 0, false, false, 0, 0
-	out := f.AppendJSON(nil)
+	out := protocol.Marshal(&f)
 	if !json.Valid(out) {
 		t.Fatalf("no JSON: %s", out)
 	}
@@ -70,38 +72,38 @@ func TestCommands(t *testing.T) {
 	if f.Time != 0 || f.Scenario != busy || f.Tracks == nil || len(f.Members) != 3 || f.Rules != "etcd" || f.Seed != 5 || len(f.Hash) != 16 {
 		t.Errorf("opened: %+v", f)
 	}
-	f = must(t, s, Command{Kind: Advance, Time: second / 2})
+	f = must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 2})
 	if f.Time != second/2 || f.Head != second/2 || f.Next <= f.Time || f.Scenario != "" {
 		t.Errorf("advanced: %+v", f)
 	}
 	events := f.Events
-	f = must(t, s, Command{Kind: Step, Events: 7})
+	f = must(t, s, protocol.Command{Kind: protocol.CmdStep, Events: 7})
 	if f.Events != events+7 {
 		t.Errorf("7 events after %d the frame is at %d", events, f.Events)
 	}
-	f = must(t, s, Command{Kind: Step, Events: -3})
+	f = must(t, s, protocol.Command{Kind: protocol.CmdStep, Events: -3})
 	if f.Events != events+4 || f.Head < second/2 {
 		t.Errorf("3 events before %d the frame is at %d", events+7, f.Events)
 	}
-	f = must(t, s, Command{Kind: Seek, Time: second / 4})
+	f = must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second / 4})
 	if f.Time != second/4 || f.Head < second/2 {
 		t.Errorf("sought: %+v", f)
 	}
-	f = must(t, s, Command{Kind: LookAt, Look: &Look{Member: 2}})
+	f = must(t, s, protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{Member: 2}})
 	if f.Store.Member != 2 || f.Time != second/4 {
 		t.Errorf("looked at 2: %+v", f.Store)
 	}
-	f = must(t, s, Command{Kind: Seek, Time: second / 2})
-	f = must(t, s, Command{Kind: Act, Text: "client you@leader put x 1"})
+	f = must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second / 2})
+	f = must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "client you@leader put x 1"})
 	if f.Time != second/2+1 || f.Head != f.Time || !strings.Contains(f.Scenario, "put x 1") || len(f.Console) != 1 {
 		t.Errorf("acted: %+v", f)
 	}
-	f = must(t, s, Command{Kind: Advance, Time: second / 20})
-	if op := f.Console[0]; op.Outcome != Answered || op.Return == 0 || op.Client != "you" {
+	f = must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 20})
+	if op := f.Console[0]; op.Outcome != protocol.OpSucceeded || op.Return == 0 || op.Client != "you" {
 		t.Errorf("answered: %+v", f.Console)
 	}
-	f = must(t, s, Command{Kind: Seek, Time: second/2 + 1})
-	if op := f.Console[0]; op.Outcome != Pending || op.Return != 0 {
+	f = must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second/2 + 1})
+	if op := f.Console[0]; op.Outcome != protocol.OpPending || op.Return != 0 {
 		t.Errorf("before the answer: %+v", f.Console)
 	}
 }
@@ -109,30 +111,30 @@ func TestCommands(t *testing.T) {
 func TestBadInput(t *testing.T) {
 	tests := []struct {
 		name    string
-		command Command
+		command protocol.Command
 		line    int
 		want    string
 	}{
-		{"unknown kind", Command{Kind: "jump"}, 0, `unknown command "jump"`},
-		{"no kind", Command{}, 0, `unknown command ""`},
-		{"no such member", Command{Kind: LookAt, Look: &Look{Member: 99}}, 0, "there is no member 99"},
-		{"member below", Command{Kind: LookAt, Look: &Look{Member: -1}}, 0, "there is no member -1"},
-		{"no scenario", Command{Kind: Open, Text: "hello"}, 1, "castaway 1"},
-		{"nothing at all", Command{Kind: Open}, 1, "empty"},
-		{"wrong in line 3", Command{Kind: Open, Text: "castaway 1\nmembers 3\nmembres 3\nrun 1s\n"}, 3, "membres"},
-		{"too large", Command{Kind: Open, Text: busy + strings.Repeat("# x\n", 3<<20)}, 0, ""},
-		{"no UTF-8", Command{Kind: Open, Text: "castaway 1\nrun 1s\n\xff"}, 3, "UTF-8"},
-		{"unknown action", Command{Kind: Act, Text: "explode S1"}, 0, "explode"},
-		{"no action", Command{Kind: Act}, 0, "expected"},
-		{"action on nobody", Command{Kind: Act, Text: "crash S9"}, 0, "S9"},
-		{"two lines", Command{Kind: Act, Text: "crash S1\nrun 9s"}, 0, ""},
-		{"unknown client", Command{Kind: Act, Text: "client nobody put x 1"}, 0, "nobody"},
-		{"a huge value", Command{Kind: Act, Text: "client you put x " + strings.Repeat("y", scenario.MaxBytes)}, 0, ""},
+		{"unknown kind", protocol.Command{Kind: "jump"}, 0, `unknown command "jump"`},
+		{"no kind", protocol.Command{}, 0, `unknown command ""`},
+		{"no such member", protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{Member: 99}}, 0, "there is no member 99"},
+		{"member below", protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{Member: -1}}, 0, "there is no member -1"},
+		{"no scenario", protocol.Command{Kind: protocol.CmdOpen, Text: "hello"}, 1, "castaway 1"},
+		{"nothing at all", protocol.Command{Kind: protocol.CmdOpen}, 1, "empty"},
+		{"wrong in line 3", protocol.Command{Kind: protocol.CmdOpen, Text: "castaway 1\nmembers 3\nmembres 3\nrun 1s\n"}, 3, "membres"},
+		{"too large", protocol.Command{Kind: protocol.CmdOpen, Text: busy + strings.Repeat("# x\n", 3<<20)}, 0, ""},
+		{"no UTF-8", protocol.Command{Kind: protocol.CmdOpen, Text: "castaway 1\nrun 1s\n\xff"}, 3, "UTF-8"},
+		{"unknown action", protocol.Command{Kind: protocol.CmdAct, Text: "explode S1"}, 0, "explode"},
+		{"no action", protocol.Command{Kind: protocol.CmdAct}, 0, "expected"},
+		{"action on nobody", protocol.Command{Kind: protocol.CmdAct, Text: "crash S9"}, 0, "S9"},
+		{"two lines", protocol.Command{Kind: protocol.CmdAct, Text: "crash S1\nrun 9s"}, 0, ""},
+		{"unknown client", protocol.Command{Kind: protocol.CmdAct, Text: "client nobody put x 1"}, 0, "nobody"},
+		{"a huge value", protocol.Command{Kind: protocol.CmdAct, Text: "client you put x " + strings.Repeat("y", scenario.MaxBytes)}, 0, ""},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			s, _ := opened(t, busy)
-			before := must(t, s, Command{Kind: Seek, Time: second})
+			before := must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
 			f := s.Do(test.command)
 			if f.Problem == nil || f.Problem.Text == "" || !strings.Contains(f.Problem.Text, test.want) || strings.Contains(f.Problem.Text, "\n") {
 				t.Fatalf("problem %+v, want one that says %q", f.Problem, test.want)
@@ -146,9 +148,9 @@ func TestBadInput(t *testing.T) {
 			if moment(t, f) != moment(t, before) || f.Scenario != "" || f.Tracks != nil {
 				t.Error("something changed")
 			}
-			after := must(t, s, Command{Kind: Advance, Time: second})
+			after := must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second})
 			other, _ := opened(t, busy)
-			if want := must(t, other, Command{Kind: Seek, Time: 2 * second}); moment(t, after) != moment(t, want) {
+			if want := must(t, other, protocol.Command{Kind: protocol.CmdSeek, Time: 2 * second}); moment(t, after) != moment(t, want) {
 				t.Error("the run goes on differently")
 			}
 		})
@@ -156,8 +158,8 @@ func TestBadInput(t *testing.T) {
 }
 
 func TestNothingOpen(t *testing.T) {
-	for _, kind := range []CommandKind{Advance, Seek, Step, Act, LookAt, "jump"} {
-		f := New().Do(Command{Kind: kind, Text: "crash S1", Time: 1, Events: 1, Look: &Look{}})
+	for _, kind := range []protocol.CommandKind{protocol.CmdAdvance, protocol.CmdSeek, protocol.CmdStep, protocol.CmdAct, protocol.CmdSetView, "jump"} {
+		f := New().Do(protocol.Command{Kind: kind, Text: "crash S1", Time: 1, Events: 1, View: &protocol.ViewOptions{}})
 		if f.Problem == nil || !strings.Contains(f.Problem.Text, "open a scenario first") {
 			t.Errorf("%s: %+v", kind, f.Problem)
 		}
@@ -168,13 +170,13 @@ func TestNothingOpen(t *testing.T) {
 func TestExtremes(t *testing.T) {
 	const most = 1<<63 - 1
 	s, _ := opened(t, "castaway 1\nmembers 1\nrun 1s\n")
-	for _, c := range []Command{
-		{Kind: Seek, Time: -most - 1},
-		{Kind: Advance, Time: -5},
-		{Kind: Step, Events: -most - 1},
-		{Kind: Step, Events: most},
-		{Kind: Seek, Time: most},
-		{Kind: Advance, Time: most},
+	for _, c := range []protocol.Command{
+		{Kind: protocol.CmdSeek, Time: -most - 1},
+		{Kind: protocol.CmdAdvance, Time: -5},
+		{Kind: protocol.CmdStep, Events: -most - 1},
+		{Kind: protocol.CmdStep, Events: most},
+		{Kind: protocol.CmdSeek, Time: most},
+		{Kind: protocol.CmdAdvance, Time: most},
 	} {
 		before := s.timeline.World().Count()
 		f := must(t, s, c)
@@ -189,13 +191,13 @@ func TestBoundedWork(t *testing.T) {
 	s, f := opened(t, busy)
 	events := f.Events
 	for range 5 {
-		f := must(t, s, Command{Kind: Seek, Time: 3000 * second})
+		f := must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 3000 * second})
 		if f.Events > events+maxEvents || f.Events <= events || f.Time >= 3000*second {
 			t.Fatalf("from event %d it went to %d at %d", events, f.Events, f.Time)
 		}
 		events = f.Events
 	}
-	if f := must(t, s, Command{Kind: Step, Events: 1 << 40}); f.Events != events+maxEvents {
+	if f := must(t, s, protocol.Command{Kind: protocol.CmdStep, Events: 1 << 40}); f.Events != events+maxEvents {
 		t.Errorf("it stepped %d events", f.Events-events)
 	}
 }
@@ -207,16 +209,16 @@ func TestScrubbing(t *testing.T) {
 		seen := map[int64]string{}
 		for i := range rapid.IntRange(2, 8).Draw(t, "moves") {
 			to := rapid.Int64Range(0, 12).Draw(t, "quarter") * second / 4
-			f := must(t, s, Command{Kind: Seek, Time: to})
+			f := must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: to})
 			if before, ok := seen[to]; ok && before != moment(t, f) {
 				t.Fatalf("move %d: at %d %s", i, to, different(moment(t, f), before))
 			}
 			seen[to] = moment(t, f)
-			must(t, s, Command{Kind: Step, Events: rapid.IntRange(-400, 400).Draw(t, "events")})
+			must(t, s, protocol.Command{Kind: protocol.CmdStep, Events: rapid.IntRange(-400, 400).Draw(t, "events")})
 		}
 		fresh, _ := opened(t, busy)
 		for to, want := range seen {
-			if got := moment(t, must(t, fresh, Command{Kind: Seek, Time: to})); got != want {
+			if got := moment(t, must(t, fresh, protocol.Command{Kind: protocol.CmdSeek, Time: to})); got != want {
 				t.Fatalf("at %d a fresh session shows %s", to, different(got, want))
 			}
 		}
@@ -227,9 +229,9 @@ func TestScrubbing(t *testing.T) {
 // text always describes the run.
 func TestActInThePast(t *testing.T) {
 	s, _ := opened(t, busy)
-	act := func(at int64, text string) Frame {
-		must(t, s, Command{Kind: Seek, Time: at})
-		return must(t, s, Command{Kind: Act, Text: text})
+	act := func(at int64, text string) protocol.Frame {
+		must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: at})
+		return must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: text})
 	}
 	act(second/2, "client you put early 1")
 	act(2*second, "client you put late 1")
@@ -243,9 +245,9 @@ func TestActInThePast(t *testing.T) {
 		t.Errorf("head %d, console %+v", f.Head, f.Console)
 	}
 	text := f.Scenario
-	f = must(t, s, Command{Kind: Seek, Time: 3 * second})
+	f = must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 3 * second})
 	other, _ := opened(t, text)
-	if want := must(t, other, Command{Kind: Seek, Time: 3 * second}); moment(t, f) != moment(t, want) {
+	if want := must(t, other, protocol.Command{Kind: protocol.CmdSeek, Time: 3 * second}); moment(t, f) != moment(t, want) {
 		t.Errorf("played and from its text: %s", different(moment(t, f), moment(t, want)))
 	}
 }
@@ -253,15 +255,15 @@ func TestActInThePast(t *testing.T) {
 // A run with the maximum number of actions.
 func TestManyActions(t *testing.T) {
 	s, _ := opened(t, busy)
-	must(t, s, Command{Kind: Seek, Time: second})
+	must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
 	for range maxAdded {
-		must(t, s, Command{Kind: Act, Text: "client you get n"})
+		must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "client you get n"})
 	}
-	if f := s.Do(Command{Kind: Act, Text: "client you get n"}); f.Problem == nil || !strings.Contains(f.Problem.Text, "1000 actions") {
+	if f := s.Do(protocol.Command{Kind: protocol.CmdAct, Text: "client you get n"}); f.Problem == nil || !strings.Contains(f.Problem.Text, "1000 actions") {
 		t.Errorf("one more: %+v", f.Problem)
 	}
-	must(t, s, Command{Kind: Seek, Time: second / 2})
-	if f := must(t, s, Command{Kind: Act, Text: "crash S1"}); strings.Contains(f.Scenario, "get n") {
+	must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second / 2})
+	if f := must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "crash S1"}); strings.Contains(f.Scenario, "get n") {
 		t.Error("the future is not forgotten")
 	}
 }
@@ -271,14 +273,14 @@ func TestExamples(t *testing.T) {
 	for name, text := range examples.All() {
 		s, _ := opened(t, text)
 		well := !strings.Contains(text, "expect verdict ") || strings.Contains(text, "expect verdict linearizable")
-		var f Frame
+		var f protocol.Frame
 		for range 100 {
-			f = must(t, s, Command{Kind: Advance, Time: second / 10})
+			f = must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 10})
 			if n := len(moment(t, f)); n > 200_000 {
 				t.Fatalf("%s: a frame of %d bytes", name, n)
 			}
-			if f.Sentence == "" || well && f.Verdict.Result != Linearizable {
-				t.Fatalf("%s at %d: %q, %+v", name, f.Time, f.Sentence, f.Verdict)
+			if f.Summary == "" || well && f.Verdict.Result != protocol.ResultLinearizable {
+				t.Fatalf("%s at %d: %q, %+v", name, f.Time, f.Summary, f.Verdict)
 			}
 		}
 	}
@@ -287,22 +289,22 @@ func TestExamples(t *testing.T) {
 // The tracks show the whole run, independent of the playhead.
 func TestLanes(t *testing.T) {
 	s, _ := opened(t, busy)
-	f := must(t, s, Command{Kind: Seek, Time: 3 * second})
+	f := must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 3 * second})
 	if f.Tracks == nil && f.TracksPatch == nil {
 		t.Fatal("no tracks are sent")
 	}
-	want := s.wholeLanes(0, s.tracks(s.playhead())).words()
-	if f = must(t, s, Command{Kind: Seek, Time: second}); f.Tracks != nil || f.TracksPatch != nil {
+	want := tracksJSON(s.wholeLanes(0, s.tracks(s.playhead())))
+	if f = must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second}); f.Tracks != nil || f.TracksPatch != nil {
 		t.Error("tracks are sent again though nothing is new")
 	}
 	stepped, f := opened(t, busy)
 	var p page
 	p.hear(&f)
 	for range 60 {
-		f = must(t, stepped, Command{Kind: Advance, Time: second / 20})
+		f = must(t, stepped, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 20})
 		p.hear(&f)
 	}
-	if got := p.tracks.words(); got != want {
+	if got := tracksJSON(p.tracks); got != want {
 		t.Errorf("in small steps the tracks are\n%s\nwant\n%s", got, want)
 	}
 	for _, r := range s.tracks(s.playhead()).roles {
@@ -327,7 +329,26 @@ run 5s
 	arrive(t, s, 4*second)
 	others := s.timeline.World().Ops()
 	f := arrive(t, s, 5*second)
-	if x := f.Console[0]; x.Outcome != Unknown || x.Effect < 4*second || others-x.ID < 2*maxOps {
+	if x := f.Console[0]; x.Outcome != protocol.OpUnknown || x.Effect < 4*second || others-x.ID < 2*maxOps {
 		t.Errorf("%d operations later: %+v", others-x.ID, x)
+	}
+}
+
+// While time runs, a frame contains only changes. The first one is complete.
+func TestDeltasShrinkFrames(t *testing.T) {
+	s, _ := opened(t, busy)
+	arrive(t, s, second)
+	var delta protocol.DeltaEncoder
+	f := must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 60})
+	whole := len(protocol.Marshal(&f))
+	delta.Encode(&f)
+	if n := len(protocol.Marshal(&f)); n != whole {
+		t.Errorf("the first frame has %d bytes, not %d", n, whole)
+	}
+	f = must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 60})
+	whole = len(protocol.Marshal(&f))
+	delta.Encode(&f)
+	if n := len(protocol.Marshal(&f)); n > whole*2/3 {
+		t.Errorf("the second frame has %d bytes of %d", n, whole)
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // Limits of the space-time diagram. It shows the newest arrows and points.
@@ -18,8 +19,8 @@ const (
 
 // recent contains the arrows and points of the last maxBack events, in order.
 type recent struct {
-	arrows []counted[Arrow]
-	points []counted[Point]
+	arrows []counted[protocol.Arrow]
+	points []counted[protocol.Point]
 	// moments contains the time of each event.
 	moments []counted[raftsim.Time]
 	commit  raft.Index
@@ -37,16 +38,16 @@ func (r *recent) add(w *raftsim.World, events []raftsim.Event) {
 	for i := range events {
 		e := &events[i]
 		if a, ok := arrowOf(w, e); ok {
-			r.arrows = append(r.arrows, counted[Arrow]{count, a})
+			r.arrows = append(r.arrows, counted[protocol.Arrow]{count, a})
 		}
 		for _, p := range pointsOf(e) {
-			r.points = append(r.points, counted[Point]{count, p})
+			r.points = append(r.points, counted[protocol.Point]{count, p})
 		}
 	}
 	if committed := w.Committed(); committed > r.commit {
 		if id := w.Leader(); id != 0 {
 			text := fmt.Sprintf("index %d is committed", committed)
-			r.points = append(r.points, counted[Point]{count, Point{int64(w.Now()), int(id), LineOther, text}})
+			r.points = append(r.points, counted[protocol.Point]{count, protocol.Point{Time: int64(w.Now()), Member: int(id), Kind: protocol.LineOther, Text: text}})
 		}
 		r.commit = committed
 	}
@@ -69,7 +70,7 @@ func since[T any](list []counted[T], count int64) []counted[T] {
 }
 
 // spaceTime returns the diagram of the window before the playhead.
-func (s *Session) spaceTime() *SpaceTime {
+func (s *Session) spaceTime() *protocol.SpaceTime {
 	if s.observer == nil || s.observer.window == 0 {
 		return nil
 	}
@@ -80,7 +81,7 @@ func (s *Session) spaceTime() *SpaceTime {
 	if moments := since(r.moments, first); first > 0 && len(moments) > 0 {
 		from = max(from, moments[0].value)
 	}
-	out := &SpaceTime{From: int64(from), Until: int64(now), Arrows: []Arrow{}, Points: []Point{}}
+	out := &protocol.SpaceTime{From: int64(from), Until: int64(now), Arrows: []protocol.Arrow{}, Points: []protocol.Point{}}
 	for _, a := range since(r.arrows, first) {
 		if a.value.Arrived >= int64(from) {
 			out.Arrows = append(out.Arrows, a.value)
@@ -100,34 +101,34 @@ func (s *Session) spaceTime() *SpaceTime {
 }
 
 // flying returns the arrow of a message in flight.
-func flying(m *Message) Arrow {
-	return Arrow{
+func flying(m *protocol.Message) protocol.Arrow {
+	return protocol.Arrow{
 		ID: m.ID, Kind: m.Kind, From: m.From, To: m.To, Client: m.Client, Term: m.Term, Sent: m.Sent, Arrived: m.Arrives,
-		Flying: true, Label: m.Label, Count: m.Count, Positive: m.Positive, Read: m.Read,
+		InFlight: true, Label: m.Label, Count: m.Count, Positive: m.Positive, Read: m.Read,
 	}
 }
 
 // arrowOf returns the arrow of a message that has arrived or was dropped, or false for other
 // events.
-func arrowOf(w *raftsim.World, e *raftsim.Event) (Arrow, bool) {
-	var m Message
+func arrowOf(w *raftsim.World, e *raftsim.Event) (protocol.Arrow, bool) {
+	var m protocol.Message
 	switch e.Kind {
 	case raftsim.MessageDelivered, raftsim.MessageDropped:
-		m = Message{ID: int64(e.N), From: int(e.Member), To: int(e.Peer)}
+		m = protocol.Message{ID: int64(e.N), From: int(e.Member), To: int(e.Peer)}
 		describe(&m, e.Message)
 	case raftsim.OpArrived, raftsim.OpAnswered, raftsim.OpRefused:
 		m = clientMessage(w, e)
 	case raftsim.WatchDelivered:
-		m = Message{ID: -int64(e.N), From: int(e.Member), Client: e.Client, Kind: WatchResponse, Positive: !e.WatchResponse.Canceled, Label: clip(e.WatchResponse.String()), Count: len(e.WatchResponse.Events)}
+		m = protocol.Message{ID: -int64(e.N), From: int(e.Member), Client: e.Client, Kind: protocol.MsgWatchResponse, Positive: !e.WatchResponse.Canceled, Label: clip(e.WatchResponse.String()), Count: len(e.WatchResponse.Events)}
 	default:
-		return Arrow{}, false
+		return protocol.Arrow{}, false
 	}
 	m.Sent, m.Arrives = int64(e.Sent), int64(e.Time)
 	a := flying(&m)
-	a.Flying = false
+	a.InFlight = false
 	if e.Kind == raftsim.MessageDropped {
 		a.Dropped = e.Cause.Because(raftsim.Name(e.Peer))
-		a.Halfway = e.Cause != raftsim.CauseDown && e.Cause != raftsim.CauseCluster
+		a.LostInTransit = e.Cause != raftsim.CauseDown && e.Cause != raftsim.CauseCluster
 	} else if e.Kind == raftsim.OpArrived && e.Cause == raftsim.CauseDown {
 		a.Dropped = e.Cause.Because(raftsim.Name(e.Member))
 	}
@@ -135,10 +136,10 @@ func arrowOf(w *raftsim.World, e *raftsim.Event) (Arrow, bool) {
 }
 
 // clientMessage returns the message for an arrived request or response.
-func clientMessage(w *raftsim.World, e *raftsim.Event) Message {
+func clientMessage(w *raftsim.World, e *raftsim.Event) protocol.Message {
 	op := w.Op(e.Op)
 	x := raftsim.Flight{Op: e.Op, From: e.Member, Client: e.Client, Err: e.Err}
-	m := Message{ID: -int64(2*e.Op + 2), From: int(e.Member), Client: e.Client}
+	m := protocol.Message{ID: -int64(2*e.Op + 2), From: int(e.Member), Client: e.Client}
 	if e.Kind == raftsim.OpArrived {
 		m.ID++
 		m.From, m.To = 0, int(e.Member)
@@ -149,7 +150,7 @@ func clientMessage(w *raftsim.World, e *raftsim.Event) Message {
 }
 
 // pointsOf returns the points for an event, if it has any.
-func pointsOf(e *raftsim.Event) (points []Point) {
+func pointsOf(e *raftsim.Event) (points []protocol.Point) {
 	if isOfClient(e.Kind) {
 		return nil
 	}
@@ -163,7 +164,7 @@ func pointsOf(e *raftsim.Event) (points []Point) {
 	text, ok := e.Sentence()
 	for _, t := range about {
 		if ok {
-			points = append(points, Point{int64(e.Time), int(t), lineKind(e.Kind), clip(text)})
+			points = append(points, protocol.Point{Time: int64(e.Time), Member: int(t), Kind: lineKind(e.Kind), Text: clip(text)})
 		}
 	}
 	return points

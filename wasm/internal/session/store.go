@@ -12,6 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // Limits of the displayed part of a store.
@@ -24,7 +25,7 @@ const (
 
 // store returns the store of the selected member. Without a selection, it is the leader's, or
 // the newest one.
-func (s *Session) store(at playhead) Store {
+func (s *Session) store(at playhead) protocol.Store {
 	w := at.world
 	id := looksAt(w, s.look.Member)
 	if id == 0 {
@@ -36,7 +37,7 @@ func (s *Session) store(at playhead) Store {
 	} else {
 		id = 0
 	}
-	out := Store{
+	out := protocol.Store{
 		Member: int(id), Revision: int64(from.Revision()), Compacted: max(0, int64(from.Compacted())),
 		Leases: leases(w, id), Watchers: s.watchers(at),
 	}
@@ -46,7 +47,7 @@ func (s *Session) store(at playhead) Store {
 
 // keysAt returns the keys of a store at a revision. If the revision is 0 or not available, it
 // returns the newest keys.
-func keysAt(from *mvcc.Store, at int64) (revision int64, keys []Key, count int64) {
+func keysAt(from *mvcc.Store, at int64) (revision int64, keys []protocol.Key, count int64) {
 	revision, all := int64(from.Revision()), from.All()
 	if at > 0 && at < revision {
 		r, err := from.Range(kv.RangeRequest{Span: kv.Prefix(""), Revision: kv.Revision(at), Limit: maxKeys})
@@ -54,7 +55,7 @@ func keysAt(from *mvcc.Store, at int64) (revision int64, keys []Key, count int64
 			return at, keysOf(slices.Values(r.KVs)), r.Count
 		}
 	}
-	keys = []Key{}
+	keys = []protocol.Key{}
 	for p := range all {
 		if count++; count <= maxKeys {
 			keys = append(keys, keyOf(&p))
@@ -63,16 +64,16 @@ func keysAt(from *mvcc.Store, at int64) (revision int64, keys []Key, count int64
 	return revision, keys, count
 }
 
-func keysOf(all iter.Seq[kv.KeyValue]) []Key {
-	keys := []Key{}
+func keysOf(all iter.Seq[kv.KeyValue]) []protocol.Key {
+	keys := []protocol.Key{}
 	for p := range all {
 		keys = append(keys, keyOf(&p))
 	}
 	return keys
 }
 
-func keyOf(p *kv.KeyValue) Key {
-	k := Key{
+func keyOf(p *kv.KeyValue) protocol.Key {
+	k := protocol.Key{
 		Key: clip(p.Key), Value: clip(p.Value),
 		CreateRevision: int64(p.CreateRevision), ModRevision: int64(p.ModRevision), Version: p.Version,
 	}
@@ -104,8 +105,8 @@ func leasesOf(w *raftsim.World, id raft.ID) *lease.Lessor {
 
 // leases returns the leases of a member. Their remaining time is measured by the leader's
 // clock.
-func leases(w *raftsim.World, id raft.ID) []Lease {
-	list := []Lease{}
+func leases(w *raftsim.World, id raft.ID) []protocol.Lease {
+	list := []protocol.Lease{}
 	if id == 0 {
 		id = leaderOrNewest(w)
 	}
@@ -117,7 +118,7 @@ func leases(w *raftsim.World, id raft.ID) []Lease {
 		if len(list) == maxLeases {
 			break
 		}
-		l := Lease{ID: x.String(), TTL: int64(ttl) * int64(raftsim.Second), Remaining: w.LeaseRemaining(x), Keys: []string{}}
+		l := protocol.Lease{ID: x.String(), TTL: int64(ttl) * int64(raftsim.Second), Remaining: w.LeaseRemaining(x), Keys: []string{}}
 		for key := range lessor.Keys(x) {
 			if len(l.Keys) == maxLeaseKeys {
 				break
@@ -130,17 +131,17 @@ func leases(w *raftsim.World, id raft.ID) []Lease {
 }
 
 // watchers returns the watching clients.
-func (s *Session) watchers(at playhead) []Watcher {
-	list := []Watcher{}
+func (s *Session) watchers(at playhead) []protocol.Watcher {
+	list := []protocol.Watcher{}
 	marks := s.tracks(at).changes
 	newest := at.world.CommittedStore().Revision()
 	for _, v := range at.world.Watchers() {
 		if len(list) == maxWatchers {
 			break
 		}
-		list = append(list, Watcher{
-			Client: v.Name, Member: int(v.Member), Span: clip(fmt.Sprint(v.Span)), Next: int64(v.Next), Heard: v.Heard,
-			Lags: v.Next > 0 && v.Next <= newest, Changes: s.changes(at, marks[v.Name]),
+		list = append(list, protocol.Watcher{
+			Client: v.Name, Member: int(v.Member), Span: clip(fmt.Sprint(v.Span)), Next: int64(v.Next), Received: v.Heard,
+			Lagging: v.Next > 0 && v.Next <= newest, Changes: s.changes(at, marks[v.Name]),
 		})
 	}
 	return list

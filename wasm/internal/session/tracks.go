@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // you is the name of the client that sends the page's requests.
@@ -26,13 +27,13 @@ const (
 type history struct {
 	// marks is the number of processed landmarks.
 	marks  int
-	roles  []RoleSpan
-	faults []FaultSpan
+	roles  []protocol.RoleSpan
+	faults []protocol.FaultSpan
 	ops    cow.Vector[tracedOp]
 	// lines are the landmarks of the story: answers to clients, and all others.
 	lines [2]cow.Vector[int32]
 	// sentences caches some of them as text.
-	sentences map[int32]Line
+	sentences map[int32]protocol.TraceLine
 	// console contains the numbers of the page's own operations.
 	console []int
 	// clients are the names of all clients, manual those that only send what a person tells them
@@ -49,7 +50,7 @@ type history struct {
 	// effects is the number of processed effects of operations.
 	effects int
 	// cachedOps caches operations for the page.
-	cachedOps map[int]Op
+	cachedOps map[int]protocol.Op
 	// property is the time at which a property of the cluster was violated, or −1.
 	property raftsim.Time
 }
@@ -101,7 +102,7 @@ func (s *Session) tracks(at playhead) *history {
 }
 
 func newHistory() *history {
-	h := &history{flaps: map[string]int{}, cachedOps: map[int]Op{}, sentences: map[int32]Line{}, changes: map[string][]int32{}, property: -1}
+	h := &history{flaps: map[string]int{}, cachedOps: map[int]protocol.Op{}, sentences: map[int32]protocol.TraceLine{}, changes: map[string][]int32{}, property: -1}
 	h.role, h.down, h.paused = make([]int, raftsim.MaxIDs+1), make([]int, raftsim.MaxIDs+1), make([]int, raftsim.MaxIDs+1)
 	return h
 }
@@ -132,7 +133,7 @@ func (h *history) noteEffects(w *raftsim.World) {
 const atHead = 1 << 62
 
 // op returns an operation as it was after an event.
-func (s *Session) op(id timeline.BranchID, h *history, i int, count int64) Op {
+func (s *Session) op(id timeline.BranchID, h *history, i int, count int64) protocol.Op {
 	x := h.ops.At(i)
 	o, ok := h.cachedOps[i]
 	if ok && count == atHead {
@@ -140,9 +141,9 @@ func (s *Session) op(id timeline.BranchID, h *history, i int, count int64) Op {
 	}
 	called := s.timeline.LandmarkOf(id, int(x.called-1))
 	if !ok {
-		o = Op{
+		o = protocol.Op{
 			ID: i, Client: called.Client, Member: int(called.Member), Call: int64(called.Time), Request: linesOf(called.Request),
-			Outcome: Pending, Serializable: serializable(called.Request), Effect: x.effect, Revision: x.revision,
+			Outcome: protocol.OpPending, Serializable: serializable(called.Request), Effect: x.effect, Revision: x.revision,
 		}
 		if slices.Contains(h.manual, called.Client) {
 			o.Command = commandOf(called.Request)
@@ -150,19 +151,16 @@ func (s *Session) op(id timeline.BranchID, h *history, i int, count int64) Op {
 		if x.ended > 0 {
 			end := s.timeline.LandmarkOf(id, int(x.ended-1))
 			o.Member, o.Return = int(end.Member), int64(end.Time)
-			o.Outcome, o.Answer = answerOf(&end.Event)
+			o.Outcome, o.Response = answerOf(&end.Event)
 		}
-		e := &encoder{}
-		o.encode(e)
-		o.raw = e.b
 		h.cachedOps[i] = o
 		h.dropOld(i)
 	}
 	if x.count > count {
-		o.Effect, o.Revision, o.raw = 0, 0, nil
+		o.Effect, o.Revision = 0, 0
 	}
 	if x.ended > 0 && s.timeline.LandmarkOf(id, int(x.ended-1)).Count > count {
-		o.Member, o.Return, o.Outcome, o.Answer, o.raw = int(called.Member), 0, Pending, "", nil
+		o.Member, o.Return, o.Outcome, o.Response = int(called.Member), 0, protocol.OpPending, ""
 	}
 	return o
 }
@@ -183,10 +181,10 @@ func (h *history) dropOld(newest int) {
 }
 
 // wholeLanes returns the complete tracks of a branch.
-func (s *Session) wholeLanes(id timeline.BranchID, h *history) *Tracks {
+func (s *Session) wholeLanes(id timeline.BranchID, h *history) *protocol.Tracks {
 	roles, faults, ops := s.countUntil(id, h, s.look.Until)
-	out := &Tracks{
-		Roles: newest(h.roles[:roles], maxRoles), Faults: newest(h.faults[:faults], maxFaults), Ops: []Op{}, Clients: h.clients,
+	out := &protocol.Tracks{
+		Roles: newest(h.roles[:roles], maxRoles), Faults: newest(h.faults[:faults], maxFaults), Ops: []protocol.Op{}, Clients: h.clients,
 		Marks: marksOf(s.paths[id].scenario), Violation: s.violation(s.paths[id]),
 	}
 	for i := max(0, ops-maxOps); i < ops; i++ {
@@ -216,12 +214,12 @@ func (h *history) add(m *timeline.Landmark) {
 	}
 	switch m.Kind {
 	case raftsim.MemberStarted:
-		h.addRole(m, Follower)
+		h.addRole(m, protocol.RoleFollower)
 		h.end(&h.down[m.Member], m)
 	case raftsim.RoleChanged:
 		h.addRole(m, role(m.Role))
 	case raftsim.MemberCrashed, raftsim.MemberRemoved, raftsim.DiskFailed:
-		h.addRole(m, Down)
+		h.addRole(m, protocol.RoleDown)
 		h.end(&h.paused[m.Member], m)
 		h.begin(&h.down[m.Member], m, raftsim.Name(m.Member)+" down", int(m.Member))
 	case raftsim.PropertyBroken:
@@ -248,7 +246,7 @@ func (h *history) add(m *timeline.Landmark) {
 // begin starts the period of a fault, unless it has already started.
 func (h *history) begin(span *int, m *timeline.Landmark, label string, members ...int) {
 	if *span == 0 {
-		h.faults = append(h.faults, FaultSpan{From: int64(m.Time), Members: members, Label: clip(label)})
+		h.faults = append(h.faults, protocol.FaultSpan{From: int64(m.Time), Members: members, Label: clip(label)})
 		*span = len(h.faults)
 	}
 }
@@ -262,11 +260,11 @@ func (h *history) end(span *int, m *timeline.Landmark) {
 }
 
 // addRole ends a member's current period and starts the next one.
-func (h *history) addRole(m *timeline.Landmark, r Role) {
+func (h *history) addRole(m *timeline.Landmark, r protocol.Role) {
 	if k := h.role[m.Member]; k > 0 {
 		h.roles[k-1].Until = int64(m.Time)
 	}
-	h.roles = append(h.roles, RoleSpan{Member: int(m.Member), From: int64(m.Time), Role: r, Term: uint64(m.Term)})
+	h.roles = append(h.roles, protocol.RoleSpan{Member: int(m.Member), From: int64(m.Time), Role: r, Term: uint64(m.Term)})
 	h.role[m.Member] = len(h.roles)
 }
 
@@ -286,7 +284,7 @@ func (h *history) addAction(m *timeline.Landmark) {
 	case raftsim.Ring:
 		h.addCut(m, nil, []pair{{}}, "ring")
 	case raftsim.Kill:
-		h.addRole(m, Down)
+		h.addRole(m, protocol.RoleDown)
 		h.begin(&h.down[m.Member], m, raftsim.Name(m.Member)+" down", int(m.Member))
 	case raftsim.Pause:
 		h.begin(&h.paused[m.Member], m, raftsim.Name(m.Member)+" paused", int(m.Member))
@@ -324,7 +322,7 @@ func smaller(a, b []raftsim.Target) []raftsim.Target {
 }
 
 func (h *history) addCut(m *timeline.Landmark, side []raftsim.Target, apart []pair, label string) {
-	span := FaultSpan{From: int64(m.Time), Members: []int{}, Label: clip(label)}
+	span := protocol.FaultSpan{From: int64(m.Time), Members: []int{}, Label: clip(label)}
 	for _, t := range side {
 		span.Members = append(span.Members, int(t))
 	}
@@ -384,25 +382,25 @@ func pairs(a, b []raftsim.Target) []pair {
 }
 
 // answerOf returns the outcome of an operation and its description.
-func answerOf(e *raftsim.Event) (OpOutcome, string) {
+func answerOf(e *raftsim.Event) (protocol.OpOutcome, string) {
 	switch e.Kind {
 	case raftsim.OpAnswered:
-		outcome := Answered
+		outcome := protocol.OpSucceeded
 		if txn, ok := e.Response.(kv.TxnResponse); ok && !txn.Succeeded {
-			outcome = Failed
+			outcome = protocol.OpFailed
 		}
 		if e.JSON {
 			return outcome, clip(kv.JSON(e.Response))
 		}
 		return outcome, fmt.Sprintf("%s (revision %d)", clip(fmt.Sprint(e.Response)), e.Response.At())
 	case raftsim.OpRefused:
-		return Refused, fmt.Sprintf("refused, it did not happen: %v", e.Err)
+		return protocol.OpRefused, fmt.Sprintf("refused, it did not happen: %v", e.Err)
 	case raftsim.OpUnknown:
 		text := fmt.Sprintf("unknown: %s.", e.Cause.Because(raftsim.Name(e.Member)))
 		if !kv.ReadOnly(e.Request) {
 			text += " It may have happened, or may still happen."
 		}
-		return Unknown, text
+		return protocol.OpUnknown, text
 	default:
 		panic(fmt.Sprintf("session: event %d ends no operation", e.Kind))
 	}
@@ -421,12 +419,12 @@ func serializable(r kv.Request) bool {
 }
 
 // readKind returns the kind of a read-only request, or "".
-func readKind(r kv.Request) ReadKind {
+func readKind(r kv.Request) protocol.ReadKind {
 	switch {
 	case r == nil || !kv.ReadOnly(r):
 		return ""
 	case serializable(r):
-		return ReadSerializable
+		return protocol.ReadSerializable
 	}
-	return ReadLinearizable
+	return protocol.ReadLinearizable
 }

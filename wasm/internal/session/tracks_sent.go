@@ -4,6 +4,7 @@ import (
 	"sort"
 
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // sentTracks describes the tracks that the page has. It has none if history is nil. Tracks change
@@ -50,7 +51,7 @@ func (x *sentList[T]) diff(n, most int, now func(i int) T) (gone int, at []int) 
 
 // send returns what the page needs to show a branch: its tracks, or a patch for those that it has,
 // or neither if nothing has changed.
-func (s *Session) send(x *sentTracks, id timeline.BranchID, h *history) (*Tracks, *TracksPatch) {
+func (s *Session) send(x *sentTracks, id timeline.BranchID, h *history) (*protocol.Tracks, *protocol.TracksPatch) {
 	p := s.paths[id]
 	text, violation := p.scenario.String(), s.violation(p)
 	whole := x.history != h || x.branch != id || x.scenario != text || x.until != s.look.Until || x.clients != len(h.clients)
@@ -70,18 +71,18 @@ func (s *Session) send(x *sentTracks, id timeline.BranchID, h *history) (*Tracks
 }
 
 // diff returns the patch that updates the page's tracks, and notes that the page has them.
-func (s *Session) diff(x *sentTracks, id timeline.BranchID, h *history) *TracksPatch {
-	p := &TracksPatch{Roles: []RoleSpan{}, Faults: []FaultSpan{}, Ops: []Op{}, Violation: x.violation}
+func (s *Session) diff(x *sentTracks, id timeline.BranchID, h *history) *protocol.TracksPatch {
+	p := &protocol.TracksPatch{Roles: []protocol.RoleSpan{}, Faults: []protocol.FaultSpan{}, Ops: []protocol.Op{}, Violation: x.violation}
 	roles, faults, ops := s.countUntil(id, h, x.until)
-	p.RolesGone, p.RolesAt = x.roles.diff(roles, maxRoles, func(i int) int64 { return h.roles[i].Until })
+	p.RolesRemoved, p.RolesAt = x.roles.diff(roles, maxRoles, func(i int) int64 { return h.roles[i].Until })
 	for _, i := range p.RolesAt {
 		p.Roles = append(p.Roles, h.roles[x.roles.first+i])
 	}
-	p.FaultsGone, p.FaultsAt = x.faults.diff(faults, maxFaults, func(i int) int64 { return h.faults[i].Until })
+	p.FaultsRemoved, p.FaultsAt = x.faults.diff(faults, maxFaults, func(i int) int64 { return h.faults[i].Until })
 	for _, i := range p.FaultsAt {
 		p.Faults = append(p.Faults, h.faults[x.faults.first+i])
 	}
-	p.OpsGone, p.OpsAt = x.ops.diff(ops, maxOps, func(i int) tracedOp { return h.ops.At(i) })
+	p.OpsRemoved, p.OpsAt = x.ops.diff(ops, maxOps, func(i int) tracedOp { return h.ops.At(i) })
 	for _, i := range p.OpsAt {
 		p.Ops = append(p.Ops, s.op(id, h, x.ops.first+i, atHead))
 	}

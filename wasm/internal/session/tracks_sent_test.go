@@ -5,12 +5,14 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // page contains the tracks that a page has assembled.
-type page struct{ tracks, compared *Tracks }
+type page struct{ tracks, compared *protocol.Tracks }
 
-func (p *page) hear(f *Frame) {
+func (p *page) hear(f *protocol.Frame) {
 	p.tracks = patched(p.tracks, f.Tracks, f.TracksPatch)
 	if c := f.Comparison; c != nil {
 		p.compared = patched(p.compared, c.Tracks, c.TracksPatch)
@@ -19,16 +21,16 @@ func (p *page) hear(f *Frame) {
 	}
 }
 
-func patched(l, whole *Tracks, p *TracksPatch) *Tracks {
+func patched(l, whole *protocol.Tracks, p *protocol.TracksPatch) *protocol.Tracks {
 	if whole != nil || p == nil {
 		if whole == nil {
 			whole = l
 		}
 		return whole
 	}
-	return &Tracks{
-		Roles: patchedList(l.Roles, p.RolesGone, p.RolesAt, p.Roles), Faults: patchedList(l.Faults, p.FaultsGone, p.FaultsAt, p.Faults),
-		Ops: patchedList(l.Ops, p.OpsGone, p.OpsAt, p.Ops), Clients: l.Clients, Marks: l.Marks, Violation: p.Violation,
+	return &protocol.Tracks{
+		Roles: patchedList(l.Roles, p.RolesRemoved, p.RolesAt, p.Roles), Faults: patchedList(l.Faults, p.FaultsRemoved, p.FaultsAt, p.Faults),
+		Ops: patchedList(l.Ops, p.OpsRemoved, p.OpsAt, p.Ops), Clients: l.Clients, Marks: l.Marks, Violation: p.Violation,
 	}
 }
 
@@ -43,11 +45,8 @@ func patchedList[T any](list []T, gone int, at []int, items []T) []T {
 	return list
 }
 
-// words returns the tracks as JSON.
-func (l *Tracks) words() string {
-	e := &encoder{}
-	l.encode(e)
-	return string(e.b)
+func tracksJSON(tracks *protocol.Tracks) string {
+	return string(protocol.Marshal(&protocol.Frame{Tracks: tracks}))
 }
 
 // The patches always give the complete tracks.
@@ -63,36 +62,36 @@ run 3s
 	rapid.Check(t, func(t *rapid.T) {
 		s := New()
 		var p page
-		do := func(c Command) {
+		do := func(c protocol.Command) {
 			f := s.Do(c)
 			p.hear(&f)
 			id := s.timeline.Branch()
-			if got, want := p.tracks.words(), s.wholeLanes(id, s.tracks(s.playhead())).words(); got != want {
+			if got, want := tracksJSON(p.tracks), tracksJSON(s.wholeLanes(id, s.tracks(s.playhead()))); got != want {
 				t.Fatalf("%+v: the page has %s", c, different(got, want))
 			}
 			if b := s.compared; b != nil {
-				if got, want := p.compared.words(), s.wholeLanes(b.id, s.paths[b.id].history).words(); got != want {
+				if got, want := tracksJSON(p.compared), tracksJSON(s.wholeLanes(b.id, s.paths[b.id].history)); got != want {
 					t.Fatalf("%+v: beside it the page has %s", c, different(got, want))
 				}
 			}
 		}
-		do(Command{Kind: Open, Text: text})
+		do(protocol.Command{Kind: protocol.CmdOpen, Text: text})
 		for range rapid.IntRange(1, 40).Draw(t, "commands") {
 			switch rapid.IntRange(0, 10).Draw(t, "command") {
 			case 0:
-				do(Command{Kind: Seek, Time: rapid.Int64Range(0, 8).Draw(t, "half") * second / 2})
+				do(protocol.Command{Kind: protocol.CmdSeek, Time: rapid.Int64Range(0, 8).Draw(t, "half") * second / 2})
 			case 1:
-				do(Command{Kind: Act, Text: rapid.SampledFrom([]string{"crash S1", "restart", "cut S2", "heal", "client you put x 1", "nonsense"}).Draw(t, "text")})
+				do(protocol.Command{Kind: protocol.CmdAct, Text: rapid.SampledFrom([]string{"crash S1", "restart", "cut S2", "heal", "client you put x 1", "nonsense"}).Draw(t, "text")})
 			case 2:
-				do(Command{Kind: rapid.SampledFrom([]CommandKind{Undo, Redo}).Draw(t, "kind")})
+				do(protocol.Command{Kind: rapid.SampledFrom([]protocol.CommandKind{protocol.CmdUndo, protocol.CmdRedo}).Draw(t, "kind")})
 			case 3:
-				do(Command{Kind: rapid.SampledFrom([]CommandKind{Switch, Compare, Drop}).Draw(t, "kind"), Branch: rapid.IntRange(-1, 3).Draw(t, "branch")})
+				do(protocol.Command{Kind: rapid.SampledFrom([]protocol.CommandKind{protocol.CmdSwitchBranch, protocol.CmdCompare, protocol.CmdDropBranch}).Draw(t, "kind"), Branch: rapid.IntRange(-1, 3).Draw(t, "branch")})
 			case 5:
-				do(Command{Kind: LookAt, Look: &Look{Until: rapid.Int64Range(0, 8).Draw(t, "half") * second / 2}})
+				do(protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{Until: rapid.Int64Range(0, 8).Draw(t, "half") * second / 2}})
 			case 4:
-				do(Command{Kind: Step, Events: rapid.IntRange(-100, 100).Draw(t, "events")})
+				do(protocol.Command{Kind: protocol.CmdStep, Events: rapid.IntRange(-100, 100).Draw(t, "events")})
 			default:
-				do(Command{Kind: Advance, Time: rapid.Int64Range(0, second/2).Draw(t, "time")})
+				do(protocol.Command{Kind: protocol.CmdAdvance, Time: rapid.Int64Range(0, second/2).Draw(t, "time")})
 			}
 		}
 	})
@@ -104,14 +103,12 @@ func TestLanesPatchIsSmall(t *testing.T) {
 	arrive(t, s, 30*second)
 	most := 0
 	for range 100 {
-		f := must(t, s, Command{Kind: Advance, Time: second / 60})
+		f := must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 60})
 		if f.Tracks != nil {
 			t.Fatal("all tracks are sent again")
 		}
 		if p := f.TracksPatch; p != nil {
-			e := &encoder{}
-			p.encode(e)
-			most = max(most, len(e.b))
+			most = max(most, len(protocol.Marshal(&protocol.Frame{TracksPatch: p})))
 		}
 	}
 	if most > 8000 {
@@ -123,7 +120,7 @@ func TestLanesPatchIsSmall(t *testing.T) {
 func TestLanesOfThePast(t *testing.T) {
 	s, _ := opened(t, "castaway 1\nmembers 3\nseed 7\nclient A B C mixed k keys 5 think 5ms..20ms\nrun 60m\n")
 	arrive(t, s, 60*second)
-	f := must(t, s, Command{Kind: LookAt, Look: &Look{Until: 10 * second}})
+	f := must(t, s, protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{Until: 10 * second}})
 	if f.Tracks == nil || len(f.Tracks.Ops) != maxOps {
 		t.Fatalf("there are not %d operations", maxOps)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // linearizability is the name of the judge's main check.
@@ -25,7 +26,7 @@ var clusterProperties = []string{
 
 // frameVerdict returns a verdict as the page shows it. b is an earlier violation that was found
 // later, or nil.
-func (j *judge) frameVerdict(w *raftsim.World, stamp int64, v *check.Verdict, b *violation) Verdict {
+func (j *judge) frameVerdict(w *raftsim.World, stamp int64, v *check.Verdict, b *violation) protocol.Verdict {
 	if b != nil && !broken(v) {
 		v = &b.verdict
 	}
@@ -34,15 +35,15 @@ func (j *judge) frameVerdict(w *raftsim.World, stamp int64, v *check.Verdict, b 
 		names = append(names, x.Name)
 		checked[x.Name] = x.Checked > 0 && x.CheckedSince <= stamp
 	}
-	out := Verdict{Operations: j.counters.until(stamp), Excuse: clip(w.Excuse()), Checks: checksOf(w, v, names, checked)}
+	out := protocol.Verdict{Operations: j.counters.until(stamp), ExcusedBy: clip(w.Excuse()), Checks: checksOf(w, v, names, checked)}
 	switch {
 	case w.Violation() != nil || broken(v):
-		out.Result, out.Cause = Violation, causeOf(w, v)
+		out.Result, out.Cause = protocol.ResultViolation, causeOf(w, v)
 		out.Reason = clip(reasonOf(w, v))
 	case isWellOrSkipped(v):
-		out.Result = Linearizable
+		out.Result = protocol.ResultLinearizable
 	default:
-		out.Result, out.Reason = Undecided, clip(v.Store.Reason)
+		out.Result, out.Reason = protocol.ResultUndecided, clip(v.Store.Reason)
 	}
 	return out
 }
@@ -74,25 +75,25 @@ var beyondNames = func() (names []linearize.PropertyName) {
 }()
 
 // checksOf returns all checks with their results. names are those beyond linearizability.
-func checksOf(w *raftsim.World, v *check.Verdict, names []linearize.PropertyName, checked map[linearize.PropertyName]bool) []Check {
-	list := []Check{}
+func checksOf(w *raftsim.World, v *check.Verdict, names []linearize.PropertyName, checked map[linearize.PropertyName]bool) []protocol.Check {
+	list := []protocol.Check{}
 	violated := w.Violation()
 	for _, name := range clusterProperties {
-		c := Check{Name: name, Result: Linearizable}
+		c := protocol.Check{Name: name, Result: protocol.ResultLinearizable}
 		if violated != nil && violated.Property == name {
-			c.Result, c.Reason = Violation, clip(violated.Detail)
+			c.Result, c.Reason = protocol.ResultViolation, clip(violated.Detail)
 			violated = nil
 		}
 		list = append(list, c)
 	}
 	if violated != nil {
-		list = append(list, Check{violated.Property, Violation, clip(violated.Detail)})
+		list = append(list, protocol.Check{Name: violated.Property, Result: protocol.ResultViolation, Reason: clip(violated.Detail)})
 	}
-	c := Check{Name: linearizability, Result: Linearizable}
+	c := protocol.Check{Name: linearizability, Result: protocol.ResultLinearizable}
 	if v.Store.Result == linearize.Violation {
-		c.Result, c.Reason = Violation, clip(v.Store.Reason)
+		c.Result, c.Reason = protocol.ResultViolation, clip(v.Store.Reason)
 	} else if !isWellOrSkipped(v) && !broken(v) {
-		c.Result, c.Reason = Undecided, clip(v.Store.Reason)
+		c.Result, c.Reason = protocol.ResultUndecided, clip(v.Store.Reason)
 	}
 	list = append(list, c)
 	for _, name := range names {
@@ -106,28 +107,28 @@ func checksOf(w *raftsim.World, v *check.Verdict, names []linearize.PropertyName
 	return list
 }
 
-func beyondCheck(name linearize.PropertyName, v *check.Verdict, checked bool) Check {
+func beyondCheck(name linearize.PropertyName, v *check.Verdict, checked bool) protocol.Check {
 	for i := range v.Guarantees {
 		if p := &v.Guarantees[i]; p.Name == name && p.Result == linearize.Broken {
-			return Check{string(name), Violation, clip(p.Reason)}
+			return protocol.Check{Name: string(name), Result: protocol.ResultViolation, Reason: clip(p.Reason)}
 		}
 	}
 	if checked {
-		return Check{Name: string(name), Result: Linearizable}
+		return protocol.Check{Name: string(name), Result: protocol.ResultLinearizable}
 	}
-	return Check{string(name), Undecided, "there was nothing to check"}
+	return protocol.Check{Name: string(name), Result: protocol.ResultUndecided, Reason: "there was nothing to check"}
 }
 
 // causeOf explains a violation as far as possible.
-func causeOf(w *raftsim.World, v *check.Verdict) *Cause {
+func causeOf(w *raftsim.World, v *check.Verdict) *protocol.Cause {
 	if x := w.Violation(); x != nil {
-		c := &Cause{Time: int64(x.Time), Property: x.Property, Text: []string{fullSentence(w, x.Detail)}, Ops: []int{}, Members: numbers(x.Members)}
+		c := &protocol.Cause{Time: int64(x.Time), Property: x.Property, Text: []string{fullSentence(w, x.Detail)}, Ops: []int{}, Members: numbers(x.Members)}
 		if x.Excuse != "" {
 			c.Text = append(c.Text, fullSentence(w, "this is excused, because no replicated system survives it: "+x.Excuse))
 		}
 		return c
 	}
-	c := &Cause{Property: linearizability, Text: []string{}, Ops: slices.Sorted(slices.Values(conflict(v))), Members: []int{}}
+	c := &protocol.Cause{Property: linearizability, Text: []string{}, Ops: slices.Sorted(slices.Values(conflict(v))), Members: []int{}}
 	c.Time = int64(violationOf(w, w.Stamps(), v).time)
 	p := linearize.FirstBroken(v.Guarantees)
 	switch {

@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // The page knows when each check had something to examine, except for checks without recorded
@@ -42,7 +43,7 @@ func TestEveryBrokenCheckIsShown(t *testing.T) {
 	}
 	for _, name := range append(linearize.PropertyNames(), "a new check") {
 		v := check.Verdict{Result: linearize.Violation, Guarantees: []linearize.Property{{Name: name, Result: linearize.Broken}}}
-		if !slices.Contains(checksOf(w, &v, beyondNames, nil), Check{Name: string(name), Result: Violation}) {
+		if !slices.Contains(checksOf(w, &v, beyondNames, nil), protocol.Check{Name: string(name), Result: protocol.ResultViolation}) {
 			t.Errorf("%s breaks, and is not among the checks", name)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"sort"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // Limits of the contents of a frame.
@@ -19,15 +20,15 @@ const (
 )
 
 // frame returns the frame at the playhead.
-func (s *Session) frame() Frame {
+func (s *Session) frame() protocol.Frame {
 	s.observe()
 	w, p := s.timeline.World(), s.current()
 	compared := s.comparison() // may simulate more of the other branch
-	f := Frame{
+	f := protocol.Frame{
 		Time: int64(w.Now()), Head: int64(s.timeline.Head()), Events: w.Count(), Hash: hashOf(w),
-		Rules: p.scenario.Rules(), Seed: w.Config().Seed, Bug: p.scenario.Bug(), Sentence: sentence(w), Caption: caption(p.scenario, w.Now()), Lesson: lesson(p.scenario, w),
-		Members: s.members(w), Membership: membership(w), Cuts: cuts(w), Links: links(w), Messages: messages(w), Store: s.store(s.playhead()),
-		Story: s.story(), Console: s.console(), Verdict: s.verdict(p.judge, w),
+		Rules: p.scenario.Rules(), Seed: w.Config().Seed, Bug: p.scenario.Bug(), Summary: sentence(w), Caption: caption(p.scenario, w.Now()), Lesson: lesson(p.scenario, w),
+		Members: s.members(w), Membership: membership(w), BlockedLinks: cuts(w), Links: links(w), Messages: messages(w), Store: s.store(s.playhead()),
+		Trace: s.story(), Console: s.console(), Verdict: s.verdict(p.judge, w),
 		Branches: s.branches(), Branch: int(s.timeline.Branch()), CanUndo: p.canUndo(), CanRedo: len(p.undone) > 0,
 		Inspection: s.inspection(w), SpaceTime: s.spaceTime(), Comparison: compared,
 	}
@@ -43,7 +44,7 @@ func (s *Session) frame() Frame {
 }
 
 // sendOnce adds the parts that have changed since the last frame.
-func (s *Session) sendOnce(f *Frame) {
+func (s *Session) sendOnce(f *protocol.Frame) {
 	id, p := s.timeline.Branch(), s.current()
 	h := s.tracks(s.playhead())
 	text := p.scenario.String()
@@ -61,20 +62,20 @@ func (s *Session) sendOnce(f *Frame) {
 // hashOf returns the hash of all events so far, as frames have it.
 func hashOf(w *raftsim.World) string { return fmt.Sprintf("%016x", w.Hash()) }
 
-func cuts(w *raftsim.World) []Cut {
-	list := []Cut{}
+func cuts(w *raftsim.World) []protocol.BlockedLink {
+	list := []protocol.BlockedLink{}
 	ids := w.MemberIDs()
 	for _, from := range ids {
 		for _, to := range ids {
 			if from != to && w.IsCut(from, to) {
-				list = append(list, Cut{int(from), int(to)})
+				list = append(list, protocol.BlockedLink{From: int(from), To: int(to)})
 			}
 		}
 	}
 	return list
 }
 
-func (s *Session) story() []Line {
+func (s *Session) story() []protocol.TraceLine {
 	var all []int32
 	h := s.tracks(s.playhead())
 	until := s.timeline.NumLandmarksUntil(s.timeline.World().Count())
@@ -89,7 +90,7 @@ func (s *Session) story() []Line {
 		}
 	}
 	slices.Sort(all)
-	list := []Line{}
+	list := []protocol.TraceLine{}
 	for _, number := range all {
 		list = append(list, s.sentence(h, number))
 	}
@@ -98,7 +99,7 @@ func (s *Session) story() []Line {
 
 // sentence returns a landmark of the current branch as a line of the story. Its text is empty
 // if the landmark is not part of the story.
-func (s *Session) sentence(h *history, number int32) Line {
+func (s *Session) sentence(h *history, number int32) protocol.TraceLine {
 	line, ok := h.sentences[number]
 	if !ok {
 		if len(h.sentences) > 4*maxStory {
@@ -106,7 +107,7 @@ func (s *Session) sentence(h *history, number int32) Line {
 		}
 		mark := s.timeline.Landmark(int(number))
 		if text, ok := mark.Sentence(); ok {
-			line = Line{int64(mark.Time), lineKind(mark.Kind), clip(inWords(text, mark.Request))}
+			line = protocol.TraceLine{Time: int64(mark.Time), Kind: lineKind(mark.Kind), Text: clip(inWords(text, mark.Request))}
 		}
 		h.sentences[number] = line
 	}
@@ -114,8 +115,8 @@ func (s *Session) sentence(h *history, number int32) Line {
 }
 
 // console returns the page's own operations at the playhead.
-func (s *Session) console() []Op {
-	list := []Op{}
+func (s *Session) console() []protocol.Op {
+	list := []protocol.Op{}
 	count := s.timeline.World().Count()
 	id := s.timeline.Branch()
 	h := s.tracks(s.playhead())

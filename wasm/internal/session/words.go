@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/replica"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // sentence describes the current situation, the most important part of it.
@@ -207,21 +208,21 @@ func shortKey(key string) string {
 	return string([]rune(shorten(key, 3))[:min(1, len(key))])
 }
 
-func lineKind(k raftsim.EventKind) LineKind {
+func lineKind(k raftsim.EventKind) protocol.LineKind {
 	switch k {
 	case raftsim.RoleChanged:
-		return LineElection
+		return protocol.LineElection
 	case raftsim.MemberCrashed, raftsim.MemberStarted, raftsim.MemberRefused, raftsim.MemberRemoved, raftsim.ActionDone,
 		raftsim.ActionSkipped, raftsim.ActionWithoutEffect, raftsim.PropertyBroken:
-		return LineFault
+		return protocol.LineFault
 	case raftsim.OpAnswered, raftsim.WatchDelivered:
-		return LineAnswer
+		return protocol.LineResponse
 	case raftsim.OpRefused:
-		return LineRefused
+		return protocol.LineRefused
 	case raftsim.OpUnknown:
-		return LineUnknown
+		return protocol.LineUnknown
 	default:
-		return LineOther
+		return protocol.LineOther
 	}
 }
 

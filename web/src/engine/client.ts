@@ -10,6 +10,11 @@ export interface Engine {
   stop(): void;
 }
 
+/** Encodes a command as JSON. The engine accepts only integers, but times computed from pixels have fractions. */
+export function encodeCommand(command: Command): string {
+  return JSON.stringify(command, (_, value) => (typeof value === "number" ? Math.trunc(value) : value));
+}
+
 /** The real engine: WebAssembly in a worker. Its frames contain only changes; see merge. */
 export class WorkerEngine implements Engine {
   readonly #worker: Worker;
@@ -26,7 +31,7 @@ export class WorkerEngine implements Engine {
     if (this.#dead) return Promise.reject(this.#dead);
     return new Promise((resolve, reject) => {
       this.#waiting.push({ resolve, reject });
-      this.#worker.postMessage(JSON.stringify(command));
+      this.#worker.postMessage(encodeCommand(command));
     });
   }
 

@@ -10,7 +10,7 @@ function member(id: number): ShownMember {
 }
 
 function client(name: string) {
-  const last = { request: "", since: 0, serializable: false, outcome: "answered", answer: "" } as const;
+  const last = { request: "", since: 0, serializable: false, outcome: "succeeded", response: "" } as const;
   return { name, member: 1, ...last, paused: false };
 }
 
@@ -18,7 +18,7 @@ function client(name: string) {
 export const still: Scene = {
   frame: {
     time: 15,
-    cuts: [],
+    blockedLinks: [],
     messages: [],
     clients: [client("A"), client("B")],
     members: [1, 2, 3, 4, 5].map(member),

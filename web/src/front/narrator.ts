@@ -16,7 +16,7 @@ export function isolated(frame: Shown): number[] {
   const others = frame.members.length - 1;
   return frame.members
     .map((m) => m.id)
-    .filter((id) => frame.cuts.filter((c) => c.from === id).length === others);
+    .filter((id) => frame.blockedLinks.filter((c) => c.from === id).length === others);
 }
 
 /** Returns the connected leader with the highest term. */
@@ -74,7 +74,7 @@ const patience = 60 * millisecond;
 export function clientNote(client: ClientState, now: number, short = false): string {
   if (client.request !== "" && now - client.since > patience) return "no answer";
   if (client.request === "" && client.outcome === "unknown") return "no answer";
-  const newer = client.outcome === "failed" ? /=(\d+)/.exec(client.answer) : null;
+  const newer = client.outcome === "failed" ? /=(\d+)/.exec(client.response) : null;
   return newer ? `no: it is ${newer[1]}${short ? "" : " by now"}` : "";
 }
 

@@ -76,12 +76,12 @@ function Top({ text, run, step }: PageProps & { step: Step }) {
 function Said({ run, ended }: { run: LessonRun; ended: boolean }) {
   const choices = run.question.value?.choices ?? [];
   const guess = choices.find((c) => c.text === run.guess.value);
-  const right = choices.find((c) => c.right);
+  const right = choices.find((c) => c.correct);
   if (!guess && !(ended && right)) return null;
   return (
     <p class="said">
       {guess && <>You said: “{guess.text}”. </>}
-      {ended && (guess?.right ? <b>Right.</b> : right && <>It was: “{right.text}”.</>)}
+      {ended && (guess?.correct ? <b>Right.</b> : right && <>It was: “{right.text}”.</>)}
     </p>
   );
 }
@@ -192,7 +192,7 @@ function Stage({ run }: { run: LessonRun | null }) {
 }
 
 /** Describes the state of the run, or its violation, in a sentence. */
-function situation({ sentence, verdict }: Frame): string {
+function situation({ summary: sentence, verdict }: Frame): string {
   const broken = meanings[verdict.cause?.property ?? ""];
   if (broken) return `A promise is broken: “${broken}”`;
   return sentence.charAt(0).toUpperCase() + sentence.slice(1);

@@ -18,10 +18,10 @@ export function answerOf(client: ClientState, now: number): { text: string; kind
     case "refused":
       return { text: "refused", kind: "bad" };
     case "failed":
-      return { text: `no${spaced(client.answer).replace("FAILURE", "")}`, kind: "bad" };
-    case "answered":
-      if (client.answer.startsWith("lease")) return undefined; // keep-alives are not worth a label
-      return { text: spaced(client.answer).replace(/^SUCCESS.*/, "OK"), kind: "good" };
+      return { text: `no${spaced(client.response).replace("FAILURE", "")}`, kind: "bad" };
+    case "succeeded":
+      if (client.response.startsWith("lease")) return undefined; // keep-alives are not worth a label
+      return { text: spaced(client.response).replace(/^SUCCESS.*/, "OK"), kind: "good" };
   }
 }
 

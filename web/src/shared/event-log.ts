@@ -1,8 +1,8 @@
-import type { Frame, Line } from "../engine/types";
+import type { Frame, TraceLine } from "../engine/types";
 
 /** A line of the event log, and the number of similar lines before it that are hidden. */
 export interface StoryLine {
-  line: Line;
+  line: TraceLine;
   before: number;
 }
 
@@ -13,13 +13,13 @@ const mostInARow = 2;
  * Returns the lines to show, newest first. Unless all is set, runs of responses are collapsed, so that they
  * do not displace cluster events.
  */
-export function shownLines(story: readonly Line[], all: boolean): StoryLine[] {
+export function shownLines(story: readonly TraceLine[], all: boolean): StoryLine[] {
   const list: StoryLine[] = [];
   let row = 0;
   for (const line of story.toReversed()) {
     const last = list.at(-1);
     row = line.kind === last?.line.kind ? row + 1 : 1;
-    const routine = line.kind === "answer" || line.kind === "refused";
+    const routine = line.kind === "response" || line.kind === "refused";
     if (last && !all && routine && row > mostInARow) last.before++;
     else list.push({ line, before: 0 });
   }
@@ -27,13 +27,13 @@ export function shownLines(story: readonly Line[], all: boolean): StoryLine[] {
 }
 
 /** Returns the lines later than the given time. */
-export function since(story: Line[], time: number): Line[] {
+export function since(story: TraceLine[], time: number): TraceLine[] {
   return story.filter((line) => line.time > time);
 }
 
 /** Summarizes the events after a time for screen readers. Only the last three are read out. */
 export function narrate(frame: Frame, after: number): string {
-  const fresh = since(frame.story, after);
+  const fresh = since(frame.trace, after);
   if (fresh.length === 0) return "";
   const last = fresh.slice(-3).map((line) => line.text);
   const skipped = fresh.length - last.length;

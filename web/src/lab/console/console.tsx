@@ -183,7 +183,13 @@ function Answers({ ops, client, frame, typed }: AnswersProps) {
   const name = (member: number) => frame.members.find((m) => m.id === member)?.name ?? "";
   useEffect(() => {
     if (box.current) box.current.scrollTop = box.current.scrollHeight;
-  }, [ops.length, newest?.outcome, newest?.answer, watches.map((w) => `${w.span} ${w.heard}`).join(), typed]);
+  }, [
+    ops.length,
+    newest?.outcome,
+    newest?.response,
+    watches.map((w) => `${w.span} ${w.received}`).join(),
+    typed,
+  ]);
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable.
     <div class="answers" ref={box} role="log" aria-label="Answers" tabIndex={0}>
@@ -225,7 +231,7 @@ function Exchange({ op, to }: { op: Op; to: string }) {
 
 /** An open watch with its latest events. It stays below all responses, because more events can arrive. */
 function Watch({ watch, to }: { watch: Watcher; to: string }) {
-  const { client, span, changes, heard } = watch;
+  const { client, span, changes, received: heard } = watch;
   const earlier = heard - changes.length;
   return (
     <div class="watching">
@@ -255,7 +261,7 @@ function useTyped(player: Player, text: string): string {
     let gone = false;
     const ask = async () => {
       const { frame } = await player.ask({ kind: "complete", text });
-      if (!gone) setWords(frame?.typed ?? "");
+      if (!gone) setWords(frame?.txnPreview ?? "");
     };
     if (/^\s*txn\s/.test(text)) void ask();
     else setWords("");

@@ -3,15 +3,15 @@ import type { Frame, Op, OpOutcome } from "../../engine/types";
 /** The fallback text for an operation that has no response text. */
 const wordless: Record<OpOutcome, string> = {
   pending: "waiting for an answer",
-  answered: "done",
+  succeeded: "done",
   failed: "not done: a comparison failed",
   refused: "refused: it did not happen",
   unknown: "unknown: no answer came. It may have happened, or may still happen.",
 };
 
 /** Describes how an operation ended. */
-export function answer(op: Pick<Op, "outcome" | "answer">): string {
-  return op.answer || wordless[op.outcome];
+export function answer(op: Pick<Op, "outcome" | "response">): string {
+  return op.response || wordless[op.outcome];
 }
 
 /** The client that sends the commands of the console unless another one is chosen. */
@@ -26,7 +26,7 @@ export function exchanges(frame: Frame, client: string): Op[] {
   return (frame.tracks?.ops ?? [])
     .filter((op) => op.client === client && op.call <= frame.time)
     .slice(-most)
-    .map((op) => (op.return > frame.time ? { ...op, outcome: "pending", answer: "", return: 0 } : op));
+    .map((op) => (op.return > frame.time ? { ...op, outcome: "pending", response: "", return: 0 } : op));
 }
 
 /** The clients that can send commands, "you" first. */

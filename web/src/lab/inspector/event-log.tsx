@@ -1,5 +1,5 @@
 import { useState } from "preact/hooks";
-import type { Line } from "../../engine/types";
+import type { TraceLine } from "../../engine/types";
 import { shownLines } from "../../shared/event-log";
 import type { Player } from "../../shared/playback/player";
 import { clock } from "../../shared/time";
@@ -8,7 +8,7 @@ import { Panel } from "../ui/panel";
 
 /** The newest important events, the last one at the top. Each has a button that goes to its time. */
 export function Story({ player }: { player: Player }) {
-  const { story } = usePaced(player, "story");
+  const { trace: story } = usePaced(player, "trace");
   const [all, setAll] = useState(false);
   const lines = shownLines(story, all);
   // Numbers lines with the same time, so that their keys stay the same when older lines disappear.
@@ -48,7 +48,7 @@ export function Story({ player }: { player: Player }) {
   );
 }
 
-function earlier({ kind }: Line, count: number): string {
+function earlier({ kind }: TraceLine, count: number): string {
   const word = kind === "refused" ? "refusal" : "answer";
   return `and ${count} earlier ${word}${count === 1 ? "" : "s"}`;
 }

@@ -71,9 +71,9 @@ export function Watchers({ watchers, members }: { watchers: Watcher[]; members: 
               <td title={w.span}>{w.span}</td>
               <td>
                 {w.next}
-                {w.lags && <span class="just">lags</span>}
+                {w.lagging && <span class="just">lags</span>}
               </td>
-              <td>{w.heard}</td>
+              <td>{w.received}</td>
             </tr>
           ))}
         </tbody>

@@ -73,7 +73,7 @@ export function shownIndexes(members: Member[], columns = fewColumns): number[] 
 function roleMark(member: Member): string {
   switch (member.role) {
     case "leader":
-      return member.cutOff ? "L?" : "L";
+      return member.isolated ? "L?" : "L";
     case "candidate":
     case "pre-candidate":
       return "C";

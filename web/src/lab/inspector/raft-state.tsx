@@ -9,7 +9,7 @@ export function RaftState({ inspection: i, members }: { inspection: Inspection; 
       <Variables title="Persistent state" fields={i.persistent} />
       <Variables title="Volatile state" fields={i.volatile} />
       <Peers peers={i.peers} name={name} />
-      <Variables title="Not in the paper" fields={i.beyond} />
+      <Variables title="Not in the paper" fields={i.extra} />
     </section>
   );
 }

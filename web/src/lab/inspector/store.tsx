@@ -1,4 +1,4 @@
-import type { Key, Look, Member, Store } from "../../engine/types";
+import type { Key, Member, Store, ViewOptions } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 import { Deferred } from "../ui/deferred";
 import { Digits } from "../ui/digits";
@@ -9,8 +9,8 @@ export interface StoreProps {
   store: Store;
   members: Member[];
   /** The requested member and revision. */
-  look: Pick<Look, "member" | "revision">;
-  onLook: (change: Partial<Look>) => void;
+  look: Pick<ViewOptions, "member" | "revision">;
+  onLook: (change: Partial<ViewOptions>) => void;
 }
 
 /** The store of one member: its keys with their revisions, its leases and its watchers. */

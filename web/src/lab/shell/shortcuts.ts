@@ -37,7 +37,7 @@ const time: Keys = {
     step("Shift ←", "Shift+ArrowLeft", "one millisecond back", (player) => player.nudge(-millisecond)),
     ...finders("E", "election", "election"),
     ...finders("O", "commit", "commit"),
-    ...finders("N", "answer", "answer to a client"),
+    ...finders("N", "response", "answer to a client"),
     ...finders("F", "fault", "fault"),
     ...finders("M", "caption", "caption or mark"),
     step("Home", "Home", "to the beginning", (player) => player.seek(0)),

@@ -110,10 +110,10 @@ function toConsole(id: number): void {
 
 /** Describes the current situation, or why the last command failed. */
 function Sentence({ player }: DeskProps) {
-  const frame = usePaced(player, "sentence", "problem");
+  const frame = usePaced(player, "summary", "problem");
   return (
     <div class="says">
-      <p class={frame.problem ? "sentence problem" : "sentence"}>{frame.problem?.text ?? frame.sentence}</p>
+      <p class={frame.problem ? "sentence problem" : "sentence"}>{frame.problem?.text ?? frame.summary}</p>
     </div>
   );
 }

@@ -24,7 +24,7 @@ export function badges(m: Member): Badge[] {
   const list: Badge[] = [];
   const add = (text: string, tone: Badge["tone"]) => text !== "" && list.push({ text, tone });
   if (m.paused) add("paused", "bad");
-  add(m.lost ? "lost data" : "", "bad");
+  add(m.lostLog ? "lost data" : "", "bad");
   add(m.diskState ? `disk ${m.diskState}` : "", "bad");
   add(m.role === "follower" && m.kind === "learner" ? "" : kinds[m.kind], "odd");
   add(clockWords(m), "odd");

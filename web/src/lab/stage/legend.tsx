@@ -83,7 +83,7 @@ function MemberMarks() {
       </Mark>
       <Mark word="dead: can't start again">
         <g class="down">
-          <MemberShape of={{ role: "down", kind: "voter", dead: "for good" }} radius={9} />
+          <MemberShape of={{ role: "down", kind: "voter", fatalError: "for good" }} radius={9} />
         </g>
       </Mark>
     </>

@@ -3,12 +3,12 @@ import { badges } from "./badges";
 
 /** The role in one short word. For a dead member or a learner, that is more important than its role in Raft. */
 export function roleWord(
-  m: Pick<Member, "role" | "cutOff"> & Partial<Pick<Member, "kind" | "dead">>,
+  m: Pick<Member, "role" | "isolated"> & Partial<Pick<Member, "kind" | "fatalError">>,
 ): string {
-  if (m.dead !== undefined) return "dead";
+  if (m.fatalError !== undefined) return "dead";
   switch (m.role) {
     case "leader":
-      return m.cutOff ? "leader?" : "leader";
+      return m.isolated ? "leader?" : "leader";
     case "pre-candidate":
       return "pre-vote";
     case "down":
@@ -24,7 +24,7 @@ export function roleWord(
 export function sentence(m: Member): string {
   const rest = badges(m).map((b) => `, ${b.text}`);
   if (m.role === "down") return [visible(m), `, its disk holds ${m.durable} entries`, ...rest].join("");
-  const off = m.cutOff ? ", cut off from the majority" : "";
+  const off = m.isolated ? ", cut off from the majority" : "";
   return [visible(m), off, `, log up to ${m.last}, committed up to ${m.commit}`, ...rest].join("");
 }
 

@@ -18,7 +18,7 @@ export interface MemberProps {
 export function MemberNode({ member, ring, open, onOpen }: MemberProps) {
   const at = spot(ring, member.id);
   // The log changes all the time, but these properties seldom do.
-  const { name, term, role, kind, cutOff, paused, dead } = member;
+  const { name, term, role, kind, isolated, paused, fatalError: dead } = member;
   return (
     // biome-ignore lint/a11y/useSemanticElements: SVG has no button element.
     <g
@@ -41,7 +41,7 @@ export function MemberNode({ member, ring, open, onOpen }: MemberProps) {
       <circle class="touch" r={px(ring.radius)} />
       <circle class="focus-ring" r={px(ring.radius + 7)} />
       {spotlight.value?.members.includes(member.id) && <circle class="spotlit" r={px(ring.radius + 6)} />}
-      <Memo deps={[name, term, role, kind, cutOff, paused, dead, ring.radius]}>
+      <Memo deps={[name, term, role, kind, isolated, paused, dead, ring.radius]}>
         {() => <Face member={member} radius={ring.radius} />}
       </Memo>
       {ring.radius < roleFits && <title>{sentence(member)}</title>}
@@ -67,15 +67,15 @@ function Face({ member, radius }: { member: Member; radius: number }) {
 
 function classes(m: Member): string {
   const flags: [boolean, string][] = [
-    [m.cutOff, "cut-off"],
+    [m.isolated, "cut-off"],
     [m.paused, "paused"],
-    [m.dead !== undefined, "dead-member"],
+    [m.fatalError !== undefined, "dead-member"],
   ];
   return ["member", m.role, m.kind, ...flags.filter(([on]) => on).map(([, word]) => word)].join(" ");
 }
 
 interface ShapeProps {
-  of: Pick<Member, "role" | "kind" | "dead">;
+  of: Pick<Member, "role" | "kind" | "fatalError">;
   radius: number;
 }
 
@@ -85,7 +85,7 @@ export function MemberShape({ of, radius }: ShapeProps) {
   return (
     <>
       <Body of={of} radius={radius} />
-      {of.dead !== undefined && (
+      {of.fatalError !== undefined && (
         <path
           class="dead-cross"
           d={`M-${cross}-${cross} ${cross} ${cross}M${cross}-${cross}-${cross} ${cross}`}

@@ -1,4 +1,4 @@
-import type { Cut, Frame, Member, Message } from "../../engine/types";
+import type { BlockedLink, Frame, Member, Message } from "../../engine/types";
 import { rateWords } from "./badges";
 
 /** The destination of a menu item that navigates instead of acting on the cluster. */
@@ -74,7 +74,7 @@ function runningChoices({ name, paused, role }: Member): Choice[] {
 function linksChoices(frame: Frame, member: Member, others: Member[]): Choice[] {
   return [
     ...others.map((other) => ({
-      label: `Link to ${other.name}${isCut(frame.cuts, member.id, other.id) ? ", cut" : ""}`,
+      label: `Link to ${other.name}${isCut(frame.blockedLinks, member.id, other.id) ? ", cut" : ""}`,
       more: linkChoices(frame, member, other),
     })),
     ...(others.length > 1
@@ -218,7 +218,7 @@ export function clusterChoices(frame: Frame): Choice[] {
   const down = frame.members.some((m) => m.role === "down");
   return [
     ...addChoices(frame),
-    ...(frame.cuts.length > 0 ? [{ label: "Heal all cuts", act: "heal", apart: true }] : []),
+    ...(frame.blockedLinks.length > 0 ? [{ label: "Heal all cuts", act: "heal", apart: true }] : []),
     ...(down ? [{ label: "Restart all crashed members", act: "restart" }] : []),
     ...(frame.members.some((m) => m.paused) ? [{ label: "Resume all paused members", act: "resume" }] : []),
     { label: "Connect each member only to its neighbours", act: "ring", apart: true },
@@ -230,8 +230,8 @@ export function clusterChoices(frame: Frame): Choice[] {
 
 /** Returns the menu of a link. */
 export function linkChoices(frame: Frame, a: Member, b: Member): Choice[] {
-  const there = cutFrom(frame.cuts, a.id, b.id);
-  const back = cutFrom(frame.cuts, b.id, a.id);
+  const there = cutFrom(frame.blockedLinks, a.id, b.id);
+  const back = cutFrom(frame.blockedLinks, b.id, a.id);
   const pair = `${a.name} | ${b.name}`;
   return [
     ...(there && back ? [] : [{ label: `Cut link ${a.name} – ${b.name}`, act: `cut ${pair}` }]),
@@ -282,13 +282,13 @@ export function clientChoices(name: string, member: number): Choice[] {
 }
 
 function touches(frame: Frame, id: number): boolean {
-  return frame.cuts.some((c) => c.from === id || c.to === id);
+  return frame.blockedLinks.some((c) => c.from === id || c.to === id);
 }
 
-function cutFrom(cuts: Cut[], from: number, to: number): boolean {
+function cutFrom(cuts: BlockedLink[], from: number, to: number): boolean {
   return cuts.some((c) => c.from === from && c.to === to);
 }
 
-function isCut(cuts: Cut[], a: number, b: number): boolean {
+function isCut(cuts: BlockedLink[], a: number, b: number): boolean {
   return cutFrom(cuts, a, b) || cutFrom(cuts, b, a);
 }

@@ -44,7 +44,7 @@ export function Past({
   const lines = [
     ...points.map((point) => ({ time: point.time, point, arrow: null })),
     ...arrows
-      .filter((a) => !a.flying)
+      .filter((a) => !a.inFlight)
       .slice(-mostPast)
       .map((arrow) => ({ time: arrow.arrived, point: null, arrow })),
   ].sort((a, b) => b.time - a.time);

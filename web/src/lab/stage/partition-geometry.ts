@@ -1,4 +1,4 @@
-import type { Cut } from "../../engine/types";
+import type { BlockedLink } from "../../engine/types";
 import { mean, type Point, type Ring, spot } from "../../shared/geometry";
 
 /** A pair of members whose link is blocked, with a < b. */
@@ -10,7 +10,7 @@ export interface CutLink {
 }
 
 /** Merges the two directions of each blocked link. */
-export function cutLinks(cuts: Cut[]): CutLink[] {
+export function cutLinks(cuts: BlockedLink[]): CutLink[] {
   const links = new Map<string, CutLink>();
   for (const cut of cuts) {
     const a = Math.min(cut.from, cut.to);

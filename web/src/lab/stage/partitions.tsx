@@ -64,8 +64,8 @@ function Snip({ x, y, degrees }: { x: number; y: number; degrees: number }) {
 
 /** A description of the current partition, with a button that heals it. */
 export function CutList({ player }: { player: Player }) {
-  const frame = usePaced(player, "cuts");
-  const links = cutLinks(frame.cuts);
+  const frame = usePaced(player, "blockedLinks");
+  const links = cutLinks(frame.blockedLinks);
   if (links.length === 0) return null;
   const names = new Map(frame.members.map((m) => [m.id, m.name]));
   const split = groups([...names.keys()], links);

@@ -91,10 +91,10 @@ export function arrowWay(s: Sheet, arrow: Arrow): { from: Point; to: Point } | n
   const [a, b] = [track(arrow.from), track(arrow.to)];
   if (a === undefined || b === undefined) return null;
   const whole = Math.max(1, arrow.arrived - arrow.sent);
-  const came = arrow.flying ? (s.now - arrow.sent) / whole : arrow.halfway ? between(s, a, b) : 1;
+  const came = arrow.inFlight ? (s.now - arrow.sent) / whole : arrow.lostInTransit ? between(s, a, b) : 1;
   return {
     from: { x: a, y: depth(s, arrow.sent) },
-    to: { x: a + (b - a) * came, y: depth(s, arrow.flying ? s.now : arrow.arrived) },
+    to: { x: a + (b - a) * came, y: depth(s, arrow.inFlight ? s.now : arrow.arrived) },
   };
 }
 

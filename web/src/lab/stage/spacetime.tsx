@@ -93,7 +93,7 @@ function MemberTrack({ member, spans, sheet: s }: { member: Member; spans: RoleS
         return (
           <g key={span.from} class={`span ${span.role}`}>
             <path d={`M${x} ${px(from)}V${px(to)}`}>
-              <title>{`${member.name} ${roleWord({ role: span.role, cutOff: false })}, term ${span.term}`}</title>
+              <title>{`${member.name} ${roleWord({ role: span.role, isolated: false })}, term ${span.term}`}</title>
             </path>
             {named && (
               <g class="term-mark" transform={`translate(${x} ${px(from + 9)})`}>
@@ -151,7 +151,7 @@ function ClientTrack({ name, x, sheet: s }: { name: string; x: number; sheet: Sh
 function Head({ member, sheet: s, onOpen }: { member: Member; sheet: Sheet; onOpen: Open }) {
   const x = s.members.get(member.id) ?? 0;
   const open = () => onOpen({ kind: "member", id: member.id }, { x, y: 20 });
-  const off = member.cutOff ? " cut-off" : "";
+  const off = member.isolated ? " cut-off" : "";
   return (
     // biome-ignore lint/a11y/useSemanticElements: SVG has no button element.
     <g
@@ -204,8 +204,8 @@ function Arrows({ arrows, sheet, onOpen }: ArrowsProps) {
   const known = cache.current.laid === laid ? cache.current.drawn : new Map<string, JSX.Element>();
   const drawn = new Map<string, JSX.Element>();
   const ways = arrows.map((arrow) => {
-    const key = `${arrow.id} ${arrow.flying} ${arrow.arrived} ${arrow.dropped}`;
-    const old = arrow.flying ? undefined : known.get(key);
+    const key = `${arrow.id} ${arrow.inFlight} ${arrow.arrived} ${arrow.dropped}`;
+    const old = arrow.inFlight ? undefined : known.get(key);
     const way = old ?? <Way key={arrow.id} arrow={arrow} sheet={sheet} glyph={glyphs} onOpen={onOpen} />;
     drawn.set(key, way);
     return way;
@@ -227,20 +227,20 @@ function Way({ arrow, sheet: s, glyph, onOpen }: WayProps) {
   if (!way) return null;
   const { from, to } = way;
   const d = `M${px(from.x)} ${px(from.y)}L${px(to.x)} ${px(to.y)}`;
-  const part = arrow.flying ? 1 : 0.4;
+  const part = arrow.inFlight ? 1 : 0.4;
   const at = { x: from.x + (to.x - from.x) * part, y: from.y + (to.y - from.y) * part };
-  const state = arrow.dropped ? " dropped" : arrow.flying ? " flying" : "";
+  const state = arrow.dropped ? " dropped" : arrow.inFlight ? " flying" : "";
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: the list below the stage offers the same by keyboard.
     <g
       class={`arrow ${arrow.kind}${state}`}
       data-id={arrow.id}
-      onClick={(event) => onOpen({ kind: arrow.flying ? "message" : "arrow", id: arrow.id }, event)}
+      onClick={(event) => onOpen({ kind: arrow.inFlight ? "message" : "arrow", id: arrow.id }, event)}
     >
       <title>{arrow.dropped ? `${arrow.label} (${arrow.dropped})` : arrow.label}</title>
       <path class="touch" d={d} />
       <path class="way" d={d} />
-      {!arrow.dropped && !arrow.flying && (
+      {!arrow.dropped && !arrow.inFlight && (
         <path
           class="tip"
           d="M0 0-7-3.5V3.5z"
@@ -250,7 +250,7 @@ function Way({ arrow, sheet: s, glyph, onOpen }: WayProps) {
       {arrow.dropped && (
         <path class="lost-mark" d="M-5-5 5 5M5-5-5 5" transform={`translate(${px(to.x)} ${px(to.y)})`} />
       )}
-      {(glyph || arrow.flying) && (
+      {(glyph || arrow.inFlight) && (
         <g transform={`translate(${px(at.x)} ${px(at.y)}) scale(.8)`}>
           <Glyph message={arrow} heading={heading(way)} />
         </g>
@@ -262,7 +262,7 @@ function Way({ arrow, sheet: s, glyph, onOpen }: WayProps) {
 const pointShapes: Record<Point["kind"], string> = {
   election: "M-7 0-3.5-6H3.5L7 0 3.5 6H-3.5z",
   fault: "M1-8-6 2H-1L-2 8 6-3H1z",
-  answer: "M-5 0-1.5 4 5-4",
+  response: "M-5 0-1.5 4 5-4",
   refused: "M-4-4 4 4M4-4-4 4",
   unknown: "M-4-3a4 4 0 1 1 5 4l-1 2M0 6v1",
   other: "M-4 0 0-4 4 0 0 4z",

@@ -108,7 +108,7 @@ interface ViewProps {
 function RingView({ size, scale, player, target, onOpen }: ViewProps & { target: Target | null }) {
   const picture = useRef<HTMLDivElement>(null);
   useOf(player, looks);
-  const frame = useLively(player, "members", "clients", "cuts", "links");
+  const frame = useLively(player, "members", "clients", "blockedLinks", "links");
   const ids = standing(frame.members).map((m) => m.id);
   const layout = useMemo(() => ring(ids, size.width, size.height), [ids.join(), size.width, size.height]);
   const { drag, start } = useDrag(picture, layout, (between, at) => onOpen({ kind: "link", between }, at));
@@ -130,9 +130,9 @@ function RingView({ size, scale, player, target, onOpen }: ViewProps & { target:
 }
 
 /** Returns a key for the state that bypasses throttling: roles, partitions, and each client's member. */
-function looks({ members, clients, cuts }: Frame): string {
+function looks({ members, clients, blockedLinks: cuts }: Frame): string {
   const faces = members.map(
-    (m) => `${m.name} ${m.role} ${m.term} ${m.kind} ${m.cutOff} ${m.paused} ${m.dead}`,
+    (m) => `${m.name} ${m.role} ${m.term} ${m.kind} ${m.isolated} ${m.paused} ${m.fatalError}`,
   );
   return [...faces, cuts.length, ...clients.map((c) => c.member)].join();
 }
@@ -237,7 +237,7 @@ export function Picture(props: PictureProps) {
     box,
   } = props;
   const members = frame.members.filter((m) => r.ids.includes(m.id));
-  const links = cutLinks(frame.cuts).filter((l) => r.ids.includes(l.a) && r.ids.includes(l.b));
+  const links = cutLinks(frame.blockedLinks).filter((l) => r.ids.includes(l.a) && r.ids.includes(l.b));
   const split = groups(r.ids, links);
   const spots = clientSpots(r, clients);
   return (

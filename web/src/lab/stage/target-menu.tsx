@@ -79,8 +79,8 @@ function Summary({ member: m }: { member: Member }) {
   const facts = [
     m.unsyncedBytes > 0 ? `${m.unsyncedBytes} of ${m.diskBytes} bytes not yet on disk` : "",
     m.snapshotIndex > 0 ? `snapshot up to ${m.snapshotIndex}` : "",
-    m.dead ? `dead: ${m.dead}` : "",
-    m.lost ?? "",
+    m.fatalError ? `dead: ${m.fatalError}` : "",
+    m.lostLog ?? "",
   ];
   return (
     <div class="menu-head">
@@ -176,7 +176,7 @@ function Inside({ frame, message: m }: { frame: Frame; message: Message }) {
 }
 
 function ClientMenu({ frame, client, ...rest }: { frame: Frame; client: Client } & Rest) {
-  const { name, request, since, answer, outcome, about, watches, member } = client;
+  const { name, request, since, response: answer, outcome, workload: about, watches, member } = client;
   const head = (
     <div class="menu-head">
       <b>client {name}</b> {about}
@@ -190,7 +190,7 @@ function ClientMenu({ frame, client, ...rest }: { frame: Frame; client: Client }
       {watches.map((w) => (
         <div key={w.span}>
           watches {w.span}, next revision {w.next}
-          {w.lags ? ", lags behind" : ""}
+          {w.lagging ? ", lags behind" : ""}
         </div>
       ))}
     </div>

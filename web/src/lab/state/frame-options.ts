@@ -1,11 +1,11 @@
 import { signal } from "@preact/signals";
-import type { Look } from "../../engine/types";
+import type { ViewOptions } from "../../engine/types";
 import { millisecond } from "../../shared/time";
 import { openTab, selectTab } from "./active-tabs";
 import { fold } from "./collapsed-panels";
 
 /** Selects the optional data that the engine includes in frames. */
-export const look = signal<Omit<Look, "until">>({ member: 0, revision: 0, inspect: 0, window: 0 });
+export const look = signal<Omit<ViewOptions, "until">>({ member: 0, revision: 0, inspect: 0, window: 0 });
 
 /** Updates some frame options. Subscribers are only notified if a value changes. */
 export function lookAt(change: Partial<typeof look.value>): void {

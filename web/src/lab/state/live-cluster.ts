@@ -75,7 +75,7 @@ export class Live {
 
   /** Disconnects from the cluster and turns its run so far into an editable scenario. */
   async keep(): Promise<void> {
-    const { problem } = await this.#player.ask({ kind: "keep" });
+    const { problem } = await this.#player.ask({ kind: "detach" });
     if (problem) {
       say(`The run can't be opened as a scenario: ${problem.text}`);
       return;

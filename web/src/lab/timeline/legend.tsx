@@ -5,8 +5,8 @@ type Kind = Pick<Op, "outcome" | "serializable">;
 
 /** The shapes in the order of the legend. */
 const kinds: readonly (Kind & { word: string })[] = [
-  { outcome: "answered", serializable: false, word: "answered" },
-  { outcome: "answered", serializable: true, word: "serializable read: may be old" },
+  { outcome: "succeeded", serializable: false, word: "succeeded" },
+  { outcome: "succeeded", serializable: true, word: "serializable read: may be old" },
   { outcome: "failed", serializable: false, word: "comparison failed" },
   { outcome: "refused", serializable: false, word: "refused: did not happen" },
   { outcome: "unknown", serializable: false, word: "unknown: no answer" },

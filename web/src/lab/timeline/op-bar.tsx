@@ -70,7 +70,7 @@ export function Shape(props: {
   const y = half ? props.y + 3 : props.y;
   const high = half ? 5 : height;
   switch (op.outcome) {
-    case "answered":
+    case "succeeded":
       return <rect class="body" x={px(x)} y={y} width={px(width)} height={high} rx={high / 2} />;
     case "failed":
       return (

@@ -289,7 +289,7 @@ interface RoleProps {
 function RoleBar({ span, scale, y, until, named }: RoleProps) {
   const x = toPixel(scale, Math.max(span.from, scale.from)); // keeps its text visible
   const width = Math.max(1, toPixel(scale, until) - x);
-  const title = <title>{`${roleWord({ role: span.role, cutOff: false })}, term ${span.term}`}</title>;
+  const title = <title>{`${roleWord({ role: span.role, isolated: false })}, term ${span.term}`}</title>;
   if (span.role === "follower" || span.role === "down") {
     return (
       <path class={`track ${span.role}`} d={`M${px(x)} ${y + 6.5}h${px(width)}`}>

@@ -98,7 +98,7 @@ function Round({ label, keys, disabled, run, children }: RoundProps) {
 const finders: readonly { mark: MarkKind; word: string; key: string }[] = [
   { mark: "election", word: "election", key: "E" },
   { mark: "commit", word: "commit", key: "O" },
-  { mark: "answer", word: "answer", key: "N" },
+  { mark: "response", word: "answer", key: "N" },
   { mark: "fault", word: "fault", key: "F" },
   { mark: "caption", word: "mark", key: "M" },
 ];

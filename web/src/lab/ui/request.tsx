@@ -13,7 +13,8 @@ export function Request({ text, outcome = "pending" }: { text: string; outcome?:
       {lines.map((line, i) => {
         const [word = "", rest = ""] = split(line);
         if (word !== "and") part = word;
-        const idle = (outcome === "answered" && part === "else") || (outcome === "failed" && part === "then");
+        const idle =
+          (outcome === "succeeded" && part === "else") || (outcome === "failed" && part === "then");
         return (
           <span key={i} class={idle ? "idle" : undefined}>
             <b>{word}</b> <span>{rest}</span>

@@ -180,7 +180,7 @@ function Search({ player }: { player: Player }) {
       <p role="status">{phase(state, search.running.value, problem)}</p>
       {state.property && (
         <p class="soft">
-          {state.lines} lines left after {state.tries.toLocaleString("en")} attempts to remove some.
+          {state.lines} lines left after {state.shrinkAttempts.toLocaleString("en")} attempts to remove some.
         </p>
       )}
       <div class="doors">

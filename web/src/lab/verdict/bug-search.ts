@@ -25,7 +25,7 @@ export class BugSearch {
     this.stop();
     const engine = newEngine();
     this.#engine = engine;
-    this.state.value = { bug, runs: 0, simulated: 0, features: 0, tries: 0, lines: 0, done: false };
+    this.state.value = { bug, runs: 0, simulated: 0, features: 0, shrinkAttempts: 0, lines: 0, done: false };
     this.problem.value = "";
     this.unseen.value = false;
     this.rate.value = 0;
@@ -63,7 +63,10 @@ export class BugSearch {
         this.unseen.value = true;
         return;
       }
-      this.#measure(search.runs + search.tries - (before?.runs ?? 0) - (before?.tries ?? 0), took);
+      this.#measure(
+        search.runs + search.shrinkAttempts - (before?.runs ?? 0) - (before?.shrinkAttempts ?? 0),
+        took,
+      );
       runs = Math.max(1, Math.min(1000, Math.round(runs * Math.min(2, Math.max(0.25, sliceTime / took)))));
     }
   }

@@ -55,7 +55,7 @@ export function VerdictChip({ verdict }: { verdict: Verdict }) {
       <span class="count">
         <Operations of={verdict} />
       </span>
-      {verdict.excuse && <span class="count"> · excused</span>}
+      {verdict.excusedBy && <span class="count"> · excused</span>}
       {verdict.reason && <span class="unseen">: {verdict.reason}</span>}
     </button>
   );
@@ -115,9 +115,10 @@ function AllChecks({ player }: { player: Player }) {
       </div>
       <div class="popup-body">
         {!isAboutNothing(verdict) && <p>{meaning(verdict)}</p>}
-        {verdict.excuse && (
+        {verdict.excusedBy && (
           <p class="excuse">
-            Excused: {verdict.excuse} No replicated system survives this, so later violations prove nothing.
+            Excused: {verdict.excusedBy} No replicated system survives this, so later violations prove
+            nothing.
           </p>
         )}
         <Violation player={player} />

@@ -115,12 +115,12 @@ function Target({
 }
 
 function isShown(m: Message): boolean {
-  return m.matters === true || m.lost || m.kind === "heartbeat";
+  return m.significant === true || m.lost || m.kind === "heartbeat";
 }
 
 /** The lines between connected members. In a row layout, links between non-neighbours curve below the row. */
 function Links({ frame, layout }: { frame: Shown; layout: Layout }) {
-  const isCut = (a: number, b: number) => frame.cuts.some((c) => c.from === a && c.to === b);
+  const isCut = (a: number, b: number) => frame.blockedLinks.some((c) => c.from === a && c.to === b);
   const line = (a: number, b: number) => {
     const [from, to] = [layout.members[a - 1], layout.members[b - 1]];
     if (!from || !to) return "";

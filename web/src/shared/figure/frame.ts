@@ -7,6 +7,6 @@ export type ShownMember = Pick<
 >;
 
 /** The fields of a frame that a figure needs. */
-export interface Shown extends Pick<Frame, "time" | "cuts" | "messages" | "clients"> {
+export interface Shown extends Pick<Frame, "time" | "blockedLinks" | "messages" | "clients"> {
   members: readonly ShownMember[];
 }

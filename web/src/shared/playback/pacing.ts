@@ -29,13 +29,18 @@ export class Pace {
    * Returns the step for a tick, which is given in real milliseconds. Speeds are in simulated seconds per
    * second.
    */
-  step(messages: readonly Pick<Message, "matters">[], tick: number, speed: number, quickest: number): Step {
+  step(
+    messages: readonly Pick<Message, "significant">[],
+    tick: number,
+    speed: number,
+    quickest: number,
+  ): Step {
     const passed = Math.min(tick, longestTick);
     if (this.#rest > 0) {
       this.#rest -= passed;
       return { time: 0, calm: false };
     }
-    const calm = speed < quickest && !messages.some((m) => m.matters);
+    const calm = speed < quickest && !messages.some((m) => m.significant);
     this.#calm = calm ? this.#calm + passed : 0;
     const now = calm ? Math.min(quickest, speed * Math.exp((growth * this.#calm) / 1000)) : speed;
     return { time: Math.round(now * passed * 1e6), calm };
@@ -48,7 +53,7 @@ export class Pace {
 export function turns(before: Frame, after: Frame): boolean {
   const role = (frame: Frame, id: number) => frame.members.find((m) => m.id === id)?.role;
   return (
-    before.cuts.length !== after.cuts.length ||
+    before.blockedLinks.length !== after.blockedLinks.length ||
     after.members.some(({ id, role: now }) => /leader|down/.test(now) && now !== role(before, id)) ||
     (after.tracks?.marks ?? []).some((m) => m.time > before.time && m.time <= after.time)
   );

@@ -1,7 +1,7 @@
 import { batch, signal } from "@preact/signals";
 import type { Engine } from "../../engine/client";
 import { merge } from "../../engine/merge";
-import type { Command, Frame, Look, MarkKind, Problem } from "../../engine/types";
+import type { Command, Frame, MarkKind, Problem, ViewOptions } from "../../engine/types";
 import type { Live } from "../../lab/state/live-cluster";
 import { defaultSpeed, fastest } from "../time";
 import { Pace, type Step, Stride, turns } from "./pacing";
@@ -84,7 +84,7 @@ export class Player {
   #queue: QueuedCommand[] = [];
   #busy = false;
   #lastScenario = "";
-  #look: Look | null = null;
+  #look: ViewOptions | null = null;
   /** Counts user commands, so that a long seek can detect that it has been superseded. */
   #requests = 0;
   /** When the current command was sent, null if there is none. */
@@ -121,7 +121,7 @@ export class Player {
 
   /** Like open, but starts from the first update of a live cluster and tracks its current time. */
   async follow(live: Live, text: string, hash: string): Promise<Problem | undefined> {
-    const problem = await this.#begin({ kind: "follow", text, hash, present: true });
+    const problem = await this.#begin({ kind: "follow", text, hash, seekToEnd: true });
     if (problem) return problem;
     this.live.value = live;
     this.toPresent();
@@ -130,9 +130,9 @@ export class Player {
 
   /** Appends an update to the live run. The playhead moves along if it is at the live edge. */
   async extend(text: string, hash: string): Promise<Problem | undefined> {
-    let { frame, problem } = await this.ask({ kind: "extend", text, hash, present: this.present.value });
-    while (frame?.onTheWay && !problem && this.live.value) {
-      ({ frame, problem } = await this.ask({ kind: "extend", present: this.present.value }));
+    let { frame, problem } = await this.ask({ kind: "extend", text, hash, seekToEnd: this.present.value });
+    while (frame?.seeking && !problem && this.live.value) {
+      ({ frame, problem } = await this.ask({ kind: "extend", seekToEnd: this.present.value }));
     }
     return problem;
   }
@@ -170,7 +170,7 @@ export class Player {
     const request = ++this.#requests;
     for (let more = true; more && request === this.#requests; ) {
       const { frame, problem } = await this.ask({ kind: "seek", time });
-      more = !problem && frame?.onTheWay === true;
+      more = !problem && frame?.seeking === true;
     }
   }
 
@@ -265,10 +265,10 @@ export class Player {
   }
 
   /** Selects the optional data in future frames. Replaces any selection that is still queued. */
-  look(look: Look): Promise<Problem | undefined> {
+  look(look: ViewOptions): Promise<Problem | undefined> {
     this.#look = look;
-    this.#dropWaiting("look");
-    return this.#send({ kind: "look", look });
+    this.#dropWaiting("setView");
+    return this.#send({ kind: "setView", view: look });
   }
 
   /** Queues a command for the engine and resolves with its result. */
@@ -343,12 +343,12 @@ export class Player {
     const { frame, problem } = await this.ask({
       kind: "advance",
       time: Math.min(time, stop - from.time),
-      ...(calm && { calm }),
+      ...(calm && { stopAtActivity: true }),
     });
     if (!frame || problem) return;
     if (measured) this.#stride.learn(performance.now() - began);
     if (!this.playing.value) return;
-    const moved = frame.time > from.time || frame.events > from.events || frame.onTheWay;
+    const moved = frame.time > from.time || frame.events > from.events || frame.seeking;
     if (this.#hurries && this.speed.value <= readable && turns(from, frame)) {
       this.#pace.rest(breath);
       this.scheduler.all(frame);
@@ -371,7 +371,7 @@ export class Player {
   }
 
   async #send(command: Command): Promise<Problem | undefined> {
-    if (command.kind !== "look") {
+    if (command.kind !== "setView") {
       this.#requests++;
       this.halt.value = "";
     }

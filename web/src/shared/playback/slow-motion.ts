@@ -34,7 +34,8 @@ export class Walk {
     if (time === 0) return;
     void this.do(async () => {
       // After a long idle period, an uncapped step would overflow the engine's clock.
-      if (!this.#still) await this.#player.ask({ kind: "advance", time: Math.min(time, second), calm });
+      if (!this.#still)
+        await this.#player.ask({ kind: "advance", time: Math.min(time, second), stopAtActivity: calm });
       else await this.#toNextMoment();
     });
   }
@@ -42,7 +43,7 @@ export class Walk {
   /** Jumps to a time at which the next significant messages are in mid-flight. */
   async #toNextMoment(): Promise<void> {
     await this.#player.ask({ kind: "advance", time: 4 * millisecond });
-    await this.#player.ask({ kind: "advance", time: second, calm: true });
+    await this.#player.ask({ kind: "advance", time: second, stopAtActivity: true });
     await this.#player.ask({ kind: "advance", time: 3 * millisecond });
     this.#pace.rest(moment);
   }
