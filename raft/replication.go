@@ -376,8 +376,13 @@ func (n *Node) backtrack(p *progress, m *AppendEntriesReply) {
 		return
 	}
 	next := m.Prev
-	if n.config.Options.FastBacktrack {
+	switch {
+	case n.config.Options.FastBacktrack:
 		next = min(next, n.skipConflict(m.Conflict))
+	case p.state == replicating:
+		// Pipelining advanced next optimistically (thesis §10.2.2). Stepping back from there would cost a round trip
+		// per entry in flight, each time that a message is lost or overtaken.
+		next = p.match + 1
 	}
 	p.probe(next)
 }
