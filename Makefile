@@ -271,7 +271,7 @@ bench-memory: ## Measure the memory and the restarts of castaway serve with 1,00
 
 .PHONY: applications
 applications: ## Run the programs of docs/test/etcd-clients.md with 1,000 seeds each, and the wrong ones as the page shows them.
-	go test ./etcdtest/programs -count=1 -timeout 3h -seeds 1000
+	go test ./etcdtest/programs -count=1 -timeout 3h -castaway.seeds=1000
 
 .PHONY: crash
 crash: ## Cut the power of a server under load 1,000 times, and let its disk fail as often.

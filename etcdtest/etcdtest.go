@@ -4,7 +4,7 @@
 // without ports, files or global state. Run tries many seeds, each with other faults:
 //
 //	func TestCounter(t *testing.T) {
-//		etcdtest.Run(t, 100, func(t *testing.T, cluster *etcdtest.Cluster) {
+//		etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 //			client := cluster.Client()
 //			… // your code
 //		})
@@ -29,14 +29,17 @@ import (
 	"context"
 	"errors"
 	"math"
+	"os"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
 
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
+	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/server/api"
@@ -58,7 +61,10 @@ type Cluster struct {
 	injecting sync.WaitGroup
 	// calm ends the random faults.
 	calm context.CancelFunc
+	// seed is the value of -castaway.seed that selects this cluster.
 	seed uint64
+	// repeatCommand repeats this seed of Run. It is empty for a cluster from New.
+	repeatCommand string
 
 	mu      sync.Mutex
 	clients int
@@ -72,16 +78,38 @@ type Cluster struct {
 	faults []simserver.Attack
 }
 
-// New starts a cluster and returns when it has a leader. It ends with the test. Without options, it is a single member
-// that answers without delay.
+// Run calls test with a new cluster for each seed, and then calls the cluster's Check. Each seed is a subtest in
+// virtual time, with the random faults of that seed. Seeds run in parallel; after a failure, no further one is started.
+func Run(t *testing.T, test func(t *testing.T, cluster *Cluster), options ...Option) {
+	t.Helper()
+	testName := t.Name()
+	queue := seedtest.NewQueue(t, applyOptions(t, settings{seeds: seedtest.DefaultSeeds(100)}, options).seeds)
+	queue.RunSubtests(t, func(t *testing.T, seed uint64) {
+		t.Cleanup(func() {
+			if t.Failed() {
+				queue.StopAt(seed)
+			}
+		})
+		synctest.Test(t, func(t *testing.T) {
+			s := applyOptions(t, settings{seed: seed, faults: true}, options)
+			s.members = seedtest.Members(s.members)
+			cluster := newCluster(t, s, seed, seedtest.Command(testName, seedtest.SeedFlag(seed)))
+			test(t, cluster)
+			cluster.Check()
+		})
+	})
+}
+
+// New starts a cluster and returns when it has a leader. The cluster stops when the test ends. Without options, it has
+// a single member that responds without delay.
 func New(t testing.TB, options ...Option) *Cluster {
 	t.Helper()
-	var s settings
-	for _, o := range options {
-		if err := o(&s); err != nil {
-			t.Fatalf("etcdtest: %v", err)
-		}
-	}
+	s := applyOptions(t, settings{}, options)
+	return newCluster(t, s, s.seed, "")
+}
+
+func newCluster(t testing.TB, s settings, seed uint64, repeatCommand string) *Cluster {
+	t.Helper()
 	config := s.config()
 	world, err := raftsim.New(config)
 	if err != nil {
@@ -90,7 +118,8 @@ func New(t testing.TB, options ...Option) *Cluster {
 	if world.RunWhile(func(w *raftsim.World) bool { return w.Leader() == 0 }, 60*raftsim.Second) {
 		t.Fatal("etcdtest: the cluster has no leader after a minute")
 	}
-	c := &Cluster{t: t, members: config.Members, locks: map[string]*Lock{}, seed: s.seed, calm: func() {}}
+	c := &Cluster{t: t, members: config.Members, locks: map[string]*Lock{}, calm: func() {}}
+	c.seed, c.repeatCommand = seed, repeatCommand
 	c.story.failed = t.Failed
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.cluster = simserver.Start(world, c.story.see)
@@ -99,7 +128,7 @@ func New(t testing.TB, options ...Option) *Cluster {
 		c.serve(c.cluster.Member(raft.ID(id + 1)))
 	}
 	if s.faults {
-		c.inject()
+		c.inject(s.seed)
 	}
 	return c
 }
@@ -108,12 +137,11 @@ func New(t testing.TB, options ...Option) *Cluster {
 const faultsFor = time.Minute
 
 // inject lets the random faults of the seed happen.
-func (c *Cluster) inject() {
+func (c *Cluster) inject(seed uint64) {
 	ctx, calm := context.WithCancel(c.ctx)
 	c.calm = calm
-	chosen := chosenFaults(c.t.Name(), c.seed)
 	i := simserver.Injector{
-		Cluster: c.cluster, Seed: c.seed, Members: c.members,
+		Cluster: c.cluster, Seed: seed, Members: c.members,
 		Clients: func() int {
 			c.mu.Lock()
 			defer c.mu.Unlock()
@@ -122,10 +150,11 @@ func (c *Cluster) inject() {
 		Begins: func(a simserver.Attack) bool {
 			c.mu.Lock()
 			defer c.mu.Unlock()
-			if chosen.has(a.Number) {
+			enabled := seedtest.FaultEnabled(c.seed, a.Number)
+			if enabled {
 				c.faults = append(c.faults, a)
 			}
-			return chosen.has(a.Number)
+			return enabled
 		},
 	}
 	c.injecting.Go(func() { i.Run(ctx, faultsFor) })
@@ -146,10 +175,11 @@ func (c *Cluster) serve(m *simserver.Member) {
 // close ends clients, servers and cluster, in this order, so that no goroutine is left.
 func (c *Cluster) close() {
 	c.t.Helper()
-	if c.t.Failed() {
+	if file := os.Getenv(scenarioFileEnv); file != "" {
+		c.saveForParent(file)
+	} else if c.t.Failed() {
 		c.report()
 	}
-	c.saveRun()
 	c.cancel()
 	c.injecting.Wait()
 	c.mu.Lock()

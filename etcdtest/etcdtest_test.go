@@ -1,8 +1,6 @@
 package etcdtest_test
 
 import (
-	"flag"
-	"fmt"
 	"strconv"
 	"sync"
 	"testing"
@@ -12,38 +10,35 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/castaway-kv/castaway/etcdtest"
+	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
-var seeds = flag.Uint64("seeds", 10, "how many seeds each test tries")
-
 // repeat runs a program with random faults, twice for each seed. Both runs must be the same, and so must the one that their
 // scenario makes without the program.
 func repeat(t *testing.T, program func(*testing.T, *etcdtest.Cluster)) {
-	for seed := range *seeds {
-		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			var hashes [2]uint64
-			for i := range hashes {
-				synctest.Test(t, func(t *testing.T) {
-					cluster := etcdtest.New(t, etcdtest.Members(3), etcdtest.Faults(seed))
-					program(t, cluster)
-					cluster.Check()
-					hashes[i] = cluster.Hash()
-					text, err := cluster.Scenario()
-					if err != nil {
-						t.Fatal(err)
-					}
-					if again := replay(t, text); again != hashes[i] {
-						t.Errorf("the run has the hash %x, and its scenario %x", hashes[i], again)
-					}
-				})
-			}
-			if hashes[0] != hashes[1] {
-				t.Errorf("two runs have the hashes %x", hashes)
-			}
-		})
-	}
+	seedtest.NewQueue(t, 10).RunSubtests(t, func(t *testing.T, seed uint64) {
+		var hashes [2]uint64
+		for i := range hashes {
+			synctest.Test(t, func(t *testing.T) {
+				cluster := etcdtest.New(t, etcdtest.Members(3), etcdtest.Faults(seed))
+				program(t, cluster)
+				cluster.Check()
+				hashes[i] = cluster.Hash()
+				text, err := cluster.Scenario()
+				if err != nil {
+					t.Fatal(err)
+				}
+				if again := replay(t, text); again != hashes[i] {
+					t.Errorf("the run has the hash %x, and its scenario %x", hashes[i], again)
+				}
+			})
+		}
+		if hashes[0] != hashes[1] {
+			t.Errorf("two runs have the hashes %x", hashes)
+		}
+	})
 }
 
 // replay runs a scenario to its end and returns the hash.

@@ -3,6 +3,7 @@ package etcdtest
 import (
 	"cmp"
 	"fmt"
+	"testing"
 
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
@@ -12,12 +13,23 @@ import (
 type Option func(*settings) error
 
 type settings struct {
-	members int
+	members, seeds int
 	// seed is that of the random faults, if there are any.
 	seed   uint64
 	faults bool
 	// scenario replaces everything else.
 	scenario *scenario.Scenario
+}
+
+// applyOptions returns s with the options applied. An invalid option fails the test.
+func applyOptions(t testing.TB, s settings, options []Option) settings {
+	t.Helper()
+	for _, option := range options {
+		if err := option(&s); err != nil {
+			t.Fatalf("etcdtest: %v", err)
+		}
+	}
+	return s
 }
 
 // config returns the configuration of the simulated cluster.
@@ -34,6 +46,15 @@ func (s *settings) config() raftsim.Config {
 	c := raftsim.Default(cmp.Or(s.members, 3))
 	c.Seed = s.seed
 	return c
+}
+
+// Seeds makes Run test the seeds from 0 to n-1. The default is 100, or 10 with -short. The flags -castaway.seeds and
+// -castaway.seed take precedence.
+func Seeds(n int) Option {
+	return func(s *settings) error {
+		s.seeds = n
+		return nil
+	}
 }
 
 // Members makes a cluster of n members, with the delays of a data center: 1 to 5 ms for a message, 0.5 to 2 ms for an

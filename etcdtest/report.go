@@ -1,6 +1,7 @@
 package etcdtest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -69,9 +70,9 @@ func (c *Cluster) report() {
 	if saved, err := c.Scenario(); err != nil {
 		text += fmt.Sprintf("The run can't be saved: %v\n", err)
 	} else {
-		text += "To see it: castaway play " + seedtest.Save(c.t, ".scenario", []byte(saved)) + "\n"
+		text += "To see it: castaway play " + seedtest.SaveReport(c.t, ".scenario", []byte(saved)) + "\n"
 	}
-	text += "To repeat it: " + seedtest.Command(c.t.Name())
+	text += "To repeat it: " + cmp.Or(c.repeatCommand, seedtest.Command(c.t.Name()))
 	if few := c.shrink(); few != "" {
 		text += "\n" + few
 	}

@@ -19,7 +19,7 @@ func TestFickle(t *testing.T) {
 	if os.Getenv(fickle) == "" {
 		t.Skip("TestParting runs it")
 	}
-	etcdtest.Run(t, 1, func(t *testing.T, cluster *etcdtest.Cluster) {
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		client := cluster.Client()
 		for _, value := range []string{"same", strconv.Itoa(rand.Int())} { //nolint:gosec // it is to differ each time
 			if _, err := client.Put(t.Context(), "k", value); err != nil {
@@ -27,16 +27,16 @@ func TestFickle(t *testing.T) {
 			}
 		}
 		time.Sleep(10 * time.Second) // the faults begin later
-		if os.Getenv("CASTAWAY_FAULTS") == "" {
+		if os.Getenv("CASTAWAY_RUN") == "" {
 			t.Error("it fails the first time")
 		}
-	})
+	}, etcdtest.Seeds(1))
 }
 
 // A program that does something else each time is told where.
 func TestParting(t *testing.T) {
 	run := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestFickle$", "-test.v") //nolint:gosec // it is this program
-	run.Env = append(os.Environ(), fickle+"=1", "CASTAWAY_FAULTS=")
+	run.Env = append(os.Environ(), fickle+"=1", "CASTAWAY_RUN=")
 	out, err := run.CombinedOutput()
 	_, parting, _ := strings.Cut(string(out), "The first difference:\n")
 	lines := strings.Split(parting, "\n")

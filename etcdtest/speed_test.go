@@ -155,7 +155,7 @@ func firstPut(t *testing.T, options ...etcdtest.Option) {
 }
 
 func countSeeds(t *testing.T) {
-	etcdtest.Run(t, 100, func(t *testing.T, cluster *etcdtest.Cluster) {
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		var all sync.WaitGroup
 		for range 3 {
 			client := cluster.Client()
@@ -167,5 +167,5 @@ func countSeeds(t *testing.T) {
 			})
 		}
 		all.Wait()
-	})
+	}, etcdtest.Seeds(100))
 }

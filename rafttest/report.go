@@ -4,15 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/seedtest"
-	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/page"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -20,33 +17,27 @@ import (
 // lastMessages is how many messages before the end a report shows.
 const lastMessages = 12
 
-// searchFlags are left out of the command that repeats a run.
-var searchFlags = []string{"castaway.seeds", "castaway.seed", "castaway.faults", "castaway.page", "castaway.json"}
-
 // report fails the test with what was found. before is the number of faults before those were removed that don't matter.
 func report(t *testing.T, run *trace.Run, before int) {
 	t.Helper()
 	run.Test = t.Name()
-	again := seedtest.Command(t.Name(), searchFlags...) + sentence(" -castaway.seed=%d -castaway.faults=%s", run.Seed, numbers(run.Faults))
-	say(t, "%s\nPicture: %s\nAgain:   %s", text(run, before), savePage(t, run, again), again)
+	var numbers []int
+	for _, f := range run.Faults {
+		numbers = append(numbers, f.Number)
+	}
+	command := seedtest.Command(t.Name(), seedtest.SeedFlag(run.Seed), seedtest.FaultsFlag(numbers))
+	say(t, "%s\nReport: %s\nTo repeat it: %s", text(run, before), saveHTML(t, run, command), command)
 	t.Fail()
 }
 
-// savePage writes a page about a run, and returns the name of the file, or why there is none.
-func savePage(t *testing.T, run *trace.Run, again string) string {
+// saveHTML writes the HTML report of a run. It returns the name of the file, or the error as text.
+func saveHTML(t *testing.T, run *trace.Run, repeatCommand string) string {
 	t.Helper()
 	var b bytes.Buffer
-	err := page.Write(&b, run, []string{again})
-	if err == nil && *pageFlag == "" {
-		return seedtest.Save(t, ".html", b.Bytes())
+	if err := page.Write(&b, run, []string{repeatCommand}); err != nil {
+		return fmt.Sprintf("(not saved: %v)", err)
 	}
-	if err == nil {
-		err = os.WriteFile(*pageFlag, b.Bytes(), 0o600)
-	}
-	if err != nil {
-		return sentence("it can't be written: %v", err)
-	}
-	return *pageFlag
+	return seedtest.SaveReport(t, ".html", b.Bytes())
 }
 
 // text describes a run that found something.
@@ -125,29 +116,3 @@ func messagesBefore(run *trace.Run, end time.Duration) (list []string) {
 
 // clock returns a time in seconds.
 func clock(d time.Duration) string { return fmt.Sprintf("%.4f s", d.Seconds()) }
-
-// numbers returns the numbers of faults for the flag -castaway.faults.
-func numbers(list []trace.Fault) string {
-	if len(list) == 0 {
-		return "0"
-	}
-	var words []string
-	for _, f := range list {
-		words = append(words, strconv.Itoa(f.Number))
-	}
-	return strings.Join(words, ",")
-}
-
-// chosen returns the faults with the numbers in the flag.
-func chosen(t *testing.T, list []faults.Fault, flag string) []faults.Fault {
-	t.Helper()
-	wanted := map[int]bool{}
-	for word := range strings.SplitSeq(flag, ",") {
-		n, err := strconv.Atoi(word)
-		if err != nil {
-			t.Fatalf("-castaway.faults=%s: %q is not a number; write numbers with commas between them, such as 2,5", flag, word)
-		}
-		wanted[n] = true
-	}
-	return slices.DeleteFunc(list, func(f faults.Fault) bool { return !wanted[f.Number] })
-}

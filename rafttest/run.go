@@ -1,22 +1,15 @@
 package rafttest
 
 import (
-	"flag"
 	"fmt"
 	"os"
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
-)
-
-var (
-	seedFlag    = flag.Int64("castaway.seed", -1, "make only the run with this seed, within the test's own process")
-	faultsFlag  = flag.String("castaway.faults", "", "with -castaway.seed: let only the faults with these numbers happen, such as 2,5")
-	membersFlag = flag.Int("castaway.members", 0, "how many members a cluster has (default: three or five, as the seed decides)")
-	seedsFlag   = flag.Int("castaway.seeds", 0, "how many runs to make (default 500, with -short 50)")
-	pageFlag    = flag.String("castaway.page", "", "the file for the page about a failure (default: a new one in the directory for temporary files)")
 )
 
 // Option changes how a Raft is tested.
@@ -30,7 +23,8 @@ type settings struct {
 // Members sets the number of members. Without it, most runs have three, and some have five.
 func Members(n int) Option { return func(s *settings) { s.members = n } }
 
-// Seeds sets how many runs are made: those of the seeds from 0 to n-1.
+// Seeds makes Run test the seeds from 0 to n-1. The default is 500, or 50 with -short. The flags -castaway.seeds and
+// -castaway.seed take precedence.
 func Seeds(n int) Option { return func(s *settings) { s.seeds = n } }
 
 // NoCrashes is for a Raft that can't restart yet, because it saves nothing. Members are cut off where they would crash, and nobody looks
@@ -43,30 +37,19 @@ func NoCrashes() Option { return func(s *settings) { s.noCrashes = true } }
 // The runs are made by other processes of the same test, so that a panic, a deadlock or a leak only ends one of them.
 func Run(t *testing.T, start Start, options ...Option) {
 	t.Helper()
-	s := settings{seeds: 500}
-	if testing.Short() {
-		s.seeds = 50
-	}
+	s := settings{seeds: seedtest.DefaultSeeds(500)}
 	for _, option := range options {
 		option(&s)
 	}
-	if *membersFlag > 0 {
-		s.members = *membersFlag
-	}
-	if *seedsFlag > 0 {
-		s.seeds = *seedsFlag
-	}
-	if s.seeds < 1 {
-		t.Fatalf("rafttest: %d runs would show nothing: ask for at least one", s.seeds)
-	}
+	s.members = seedtest.Members(s.members)
 	leaveBubble(t, func() {
 		t.Helper()
 		if task, ok := taskFor(t.Name()); ok {
 			work(t, start, task)
 			os.Exit(0)
 		}
-		if *seedFlag >= 0 {
-			replay(t, start, uint64(*seedFlag), s)
+		if seed, ok := seedtest.SingleSeed(); ok {
+			replay(t, start, seed, s)
 		} else {
 			newSearch(t, s).run()
 		}
@@ -77,9 +60,8 @@ func Run(t *testing.T, start Start, options ...Option) {
 func replay(t *testing.T, start Start, seed uint64, s settings) {
 	t.Helper()
 	plan := faults.Draw(seed, s.members)
-	if *faultsFlag != "" {
-		plan.Faults = chosen(t, plan.Faults, *faultsFlag)
-	}
+	disabled := func(f faults.Fault) bool { return !seedtest.FaultEnabled(seed, f.Number) }
+	plan.Faults = slices.DeleteFunc(plan.Faults, disabled)
 	before := len(plan.Faults)
 	go watch(false, func(f *trace.Finding) {
 		fmt.Fprintln(os.Stderr, text(&trace.Run{Seed: seed, Members: plan.Members, Finding: f}, before))

@@ -4,10 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -34,11 +31,10 @@ type search struct {
 	t        *testing.T
 	settings settings
 	dir      string
+	queue    *seedtest.Queue
 
-	mu sync.Mutex
-	// next is the first seed that nobody has taken, and end the one after the last that is still of interest.
-	next, end uint64
-	runs      int
+	mu   sync.Mutex
+	runs int
 	// broken and differs are the runs with the lowest seeds that found something.
 	broken, differs *trace.Run
 	// electionsOnly is as in cluster.
@@ -54,25 +50,13 @@ type search struct {
 
 func newSearch(t *testing.T, s settings) *search {
 	t.Helper()
-	return &search{t: t, settings: s, dir: t.TempDir(), end: uint64(s.seeds)} //nolint:gosec // it is positive
+	return &search{t: t, settings: s, dir: t.TempDir(), queue: seedtest.NewQueue(t, s.seeds)}
 }
 
 // run makes the runs and reports what was found.
 func (s *search) run() {
 	s.t.Helper()
-	var workers sync.WaitGroup
-	for range runtime.GOMAXPROCS(0) {
-		workers.Go(func() {
-			for {
-				from, to := s.take()
-				if from >= to {
-					return
-				}
-				s.make(task{From: from, To: to})
-			}
-		})
-	}
-	workers.Wait()
+	s.queue.RunBatches(batch, func(from, to uint64) { s.make(task{From: from, To: to}) })
 	found := cmp.Or(s.broken, s.differs)
 	if found != nil {
 		found = s.shrink(found)
@@ -94,20 +78,11 @@ func (s *search) run() {
 	}
 }
 
-// take returns the next seeds to run.
-func (s *search) take() (from, to uint64) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	from, to = s.next, min(s.next+batch, s.end)
-	s.next = to
-	return from, to
-}
-
 // make lets processes make the runs of a task, and notes the results.
 func (s *search) make(t task) {
 	for t.From < t.To {
 		s.mu.Lock()
-		t.To, t.Quiet = min(t.To, s.end), s.quiet
+		t.To, t.Quiet = min(t.To, s.queue.End()), s.quiet
 		s.mu.Unlock()
 		r := s.process(t)
 		s.mu.Lock()
@@ -121,7 +96,8 @@ func (s *search) make(t task) {
 			s.races = r.races
 		}
 		if r.problem != "" && s.problem == "" {
-			s.problem, s.end = r.problem, 0
+			s.problem = r.problem
+			s.queue.StopAt(0)
 		}
 		s.mu.Unlock()
 		t.From = max(r.next, t.From+1)
@@ -134,13 +110,13 @@ func (s *search) found(run *trace.Run) {
 		s.quiet = s.quiet || run.Hash == "" // it has never ended
 		if s.differs == nil || run.Seed < s.differs.Seed {
 			s.differs = run
-			s.end = min(s.end, run.Seed+afterDifference)
+			s.queue.StopAt(run.Seed + afterDifference)
 		}
 		return
 	}
 	if s.broken == nil || run.Seed < s.broken.Seed {
 		s.broken = run
-		s.end = min(s.end, run.Seed)
+		s.queue.StopAt(run.Seed)
 	}
 }
 
@@ -153,9 +129,8 @@ func (s *search) process(t task) results {
 		return results{problem: err.Error()}
 	}
 	var output tail.Buffer
-	//nolint:gosec // it is this program
-	run := exec.Command(os.Args[0], append(seedtest.Flags(), "-test.run="+seedtest.Pattern(t.Test), "-test.count=1", "-test.timeout=0")...)
-	run.Env = append(os.Environ(), taskVariable+"="+string(text), "GOTRACEBACK=all")
+	run := seedtest.Reexec(t.Test, 0)
+	run.Env = append(run.Env, taskVariable+"="+string(text), "GOTRACEBACK=all")
 	run.Stdout, run.Stderr = &output, &output
 	_ = run.Run() // what matters is in the file
 	lines, err := readLines(t.Out)

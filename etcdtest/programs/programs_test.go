@@ -18,11 +18,12 @@ import (
 )
 
 var (
-	wrong = flag.Bool("wrong", false, "test the wrong programs")
-	seeds = flag.Uint64("seeds", 10, "how many seeds to test")
-
+	wrong  = flag.Bool("wrong", false, "test the wrong programs")
 	update = flag.Bool("update", false, "write what tests print into the page")
 )
+
+// seeds keeps the tests short. Use -castaway.seeds for more.
+var seeds = etcdtest.Seeds(10)
 
 // choose returns the program to test.
 func choose[F any](wrongOne, rightOne F) F {
@@ -33,7 +34,7 @@ func choose[F any](wrongOne, rightOne F) F {
 }
 
 func TestSeats(t *testing.T) {
-	etcdtest.Run(t, *seeds, func(t *testing.T, cluster *etcdtest.Cluster) {
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		client := cluster.Client()
 		for seat := range 30 {
 			if booked, err := programs.Book(t.Context(), client, fmt.Sprint("seat/", seat), "ann"); !booked || err != nil {
@@ -41,12 +42,12 @@ func TestSeats(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 		}
-	})
+	}, seeds)
 }
 
 func TestCounter(t *testing.T) {
 	add := choose(programs.AddBlindly, programs.Add)
-	etcdtest.Run(t, *seeds, func(t *testing.T, cluster *etcdtest.Cluster) {
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		var done, unknown atomic.Int64
 		together(3, func(int) {
 			client := cluster.Client()
@@ -62,12 +63,12 @@ func TestCounter(t *testing.T) {
 		if n := finalNumber(t, cluster, "n"); n < done.Load() || n > done.Load()+unknown.Load() {
 			t.Errorf("%d additions are done, %d perhaps, and the counter is %d", done.Load(), unknown.Load(), n)
 		}
-	})
+	}, seeds)
 }
 
 func TestRetry(t *testing.T) {
 	sell := choose(programs.SellAgain, programs.SellOnce)
-	etcdtest.Run(t, *seeds, func(t *testing.T, cluster *etcdtest.Cluster) {
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		together(2, func(counter int) {
 			client := cluster.Client()
 			for i := range 20 {
@@ -80,12 +81,12 @@ func TestRetry(t *testing.T) {
 		if n := finalNumber(t, cluster, "sold"); n != 40 {
 			t.Errorf("40 tickets are sold, and %d are counted", n)
 		}
-	})
+	}, seeds)
 }
 
 func TestLock(t *testing.T) {
 	write := choose(programs.WriteLocked, programs.WriteFenced)
-	etcdtest.Run(t, *seeds, func(t *testing.T, cluster *etcdtest.Cluster) {
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		together(3, func(int) {
 			client := cluster.Client()
 			for range 4 {
@@ -93,12 +94,12 @@ func TestLock(t *testing.T) {
 				time.Sleep(time.Second)
 			}
 		})
-	})
+	}, seeds)
 }
 
 func TestCache(t *testing.T) {
 	follow := choose((*programs.Cache).FollowOnce, (*programs.Cache).Follow)
-	etcdtest.Run(t, *seeds, func(t *testing.T, cluster *etcdtest.Cluster) {
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		cache := &programs.Cache{Client: cluster.Client(), Prefix: "config/"}
 		ctx, cancel := context.WithCancel(t.Context())
 		var following sync.WaitGroup
@@ -126,12 +127,12 @@ func TestCache(t *testing.T) {
 		}
 		cancel()
 		following.Wait()
-	})
+	}, seeds)
 }
 
 func TestLeader(t *testing.T) {
 	number := choose(programs.NumberBlindly, programs.Number)
-	etcdtest.Run(t, *seeds, func(t *testing.T, cluster *etcdtest.Cluster) {
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		ctx, cancel := context.WithTimeout(t.Context(), 40*time.Second)
 		defer cancel()
 		var mu sync.Mutex
@@ -150,12 +151,12 @@ func TestLeader(t *testing.T) {
 				time.Sleep(100 * time.Millisecond)
 			}
 		})
-	})
+	}, seeds)
 }
 
 func TestRegistration(t *testing.T) {
 	register := choose(programs.RegisterOnce, programs.Register)
-	etcdtest.Run(t, *seeds, func(t *testing.T, cluster *etcdtest.Cluster) {
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		client := cluster.Client()
 		ctx, cancel := context.WithCancel(t.Context())
 		var registered sync.WaitGroup
@@ -170,7 +171,7 @@ func TestRegistration(t *testing.T) {
 		}
 		cancel()
 		registered.Wait()
-	})
+	}, seeds)
 }
 
 // together calls a function n times at once, and waits until all calls have returned.

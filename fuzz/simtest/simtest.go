@@ -4,7 +4,7 @@
 // them with what happened, and says how to repeat that seed alone:
 //
 //	func TestCounter(t *testing.T) {
-//		simtest.Run(t, 100, func(seed uint64) raftsim.Config {
+//		simtest.Run(t, func(seed uint64) raftsim.Config {
 //			config := raftsim.Default(3)
 //			config.Seed = seed
 //			config.Clients = []raftsim.Client{{Workload: &workload.CASCounter{Key: "n"}}}
@@ -18,7 +18,10 @@ package simtest
 import (
 	"fmt"
 	"maps"
+	"path/filepath"
+	"runtime"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 
@@ -28,37 +31,52 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// Run simulates the cluster that config returns for each seed from 0 to seeds-1, each in a
-// parallel subtest of its own. A subtest fails if the cluster breaks one of its properties, if
-// what clients saw is not linearizable, if a check returns an error, or if the same seed makes
-// another run the second time.
+// Option configures Run.
+type Option func(*runner)
+
+// Seeds makes Run test the seeds from 0 to n-1. The default is 100, or 10 with -short. The flags -castaway.seeds and
+// -castaway.seed take precedence.
+func Seeds(n int) Option { return func(r *runner) { r.seeds = n } }
+
+// Check adds a check that is called at the end of each run. The function's name is reported as the violated property.
+func Check(check func(*raftsim.World) error) Option {
+	return func(r *runner) { r.checks = append(r.checks, check) }
+}
+
+// Run simulates the cluster that config returns for each seed, in parallel subtests, and waits for them. A subtest
+// fails if the cluster violates a safety property, if the history is not linearizable, if a check returns an error, or
+// if two runs of the same seed differ.
 //
-// A configuration without a schedule gets random faults of all kinds for five seconds. Then the
-// cluster must recover, and the run ends with the checks. A schedule can end its faults with a
-// raftsim.Settle; without one, they end a second after its last action.
+// A configuration without a schedule gets random faults of all kinds for five seconds. Then the cluster must recover,
+// and the run ends with the checks. A schedule can end its faults with a Settle action; without one, they end a second
+// after its last action.
 //
-// Run calls config several times for each seed, from several goroutines: it must return new
-// values each time.
-func Run(t *testing.T, seeds uint64, config func(seed uint64) raftsim.Config, checks ...func(*raftsim.World) error) {
+// Run calls config several times for each seed, from several goroutines: it must return new values each time.
+func Run(t *testing.T, config func(seed uint64) raftsim.Config, options ...Option) {
 	t.Helper()
-	r := &runner{config: config, checks: checks, broken: map[string]int{}}
-	t.Cleanup(func() {
-		t.Helper()
-		r.summarize(t)
-	})
-	for seed := range seeds {
-		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			t.Helper()
-			t.Parallel()
-			r.test(t, seed)
-		})
+	_, file, line, _ := runtime.Caller(1)
+	r := &runner{
+		testName: t.Name(),
+		callSite: fmt.Sprintf("%s:%d", filepath.Base(file), line),
+		seeds:    seedtest.DefaultSeeds(100),
+		config:   config,
+		broken:   map[string]int{},
 	}
+	for _, option := range options {
+		option(r)
+	}
+	seedtest.NewQueue(t, r.seeds).RunSubtests(t, r.test)
+	r.summarize(t)
 }
 
 // runner tests the seeds of one call of Run.
 type runner struct {
-	config func(uint64) raftsim.Config
-	checks []func(*raftsim.World) error
+	testName string
+	// callSite is the file and line of the call of Run. t.Helper can't find it from the queue's worker goroutines.
+	callSite string
+	seeds    int
+	config   func(uint64) raftsim.Config
+	checks   []func(*raftsim.World) error
 
 	mu sync.Mutex
 	// tested counts the seeds so far, and broken those that broke each property.
@@ -81,11 +99,18 @@ func (r *runner) test(t *testing.T, seed uint64) {
 	case !first:
 		t.Skipf("seed %d: %s (%s): another seed shows the same", seed, o.Detail, o.Property)
 	case o.Property == nondeterministic, o.Property == undecided:
-		t.Errorf("seed %d: %s: %s\nTo repeat it: %s", seed, o.Property, o.Detail, seedtest.Command(t.Name()))
+		r.fail(t, seed, o.Property+": "+o.Detail)
 	default:
 		f := explain(&c, o)
-		t.Errorf("seed %d: %v\nTo repeat it: %s\nAs a page with pictures: %s", seed, f, seedtest.Command(t.Name()), seedtest.Save(t, ".html", f.page))
+		r.fail(t, seed, fmt.Sprintf("%v\nReport: %s", f, seedtest.SaveReport(t, ".html", f.page)))
 	}
+}
+
+// fail fails the subtest of a seed with a message and the command that repeats it.
+func (r *runner) fail(t *testing.T, seed uint64, message string) {
+	message += "\nTo repeat it: " + seedtest.Command(r.testName, seedtest.SeedFlag(seed))
+	_, _ = fmt.Fprintf(t.Output(), "%s: seed %d: %s\n", r.callSite, seed, strings.TrimSpace(indent(message)))
+	t.Fail()
 }
 
 // count counts a seed, and reports whether it is the first that broke the property. The others

@@ -96,12 +96,12 @@ func countedOnce(w *raftsim.World) error {
 	return nil
 }
 
-func TestRun(t *testing.T) { Run(t, 30, election(""), countedOnce) }
+func TestRun(t *testing.T) { Run(t, election(""), Seeds(30), Check(countedOnce)) }
 
 // TestPlanted fails, for TestFindings, if BUG names a bug.
 func TestPlanted(t *testing.T) {
 	if bug, ok := os.LookupEnv("BUG"); ok {
-		Run(t, 30, election(bug), countedOnce)
+		Run(t, election(bug), Seeds(30), Check(countedOnce))
 	}
 }
 
@@ -133,15 +133,16 @@ func TestFindings(t *testing.T) {
 		if n := strings.Count(out, "\n                at "); n == 0 || n > 8 {
 			t.Errorf("%s: %d actions are left", bug, n)
 		}
-		page, err := os.ReadFile(between(out, "As a page with pictures: ", "\n"))
+		page, err := os.ReadFile(between(out, "Report: ", "\n"))
 		if err != nil || !strings.Contains(string(page), "The way there") {
 			t.Errorf("%s: the page is missing: %v", bug, err)
 		}
 		pattern, seed := between(out, "go test -run '", "'"), between(out, ": seed ", ":")
-		if want := "^TestPlanted$/^seed=" + seed + "$"; pattern != want {
-			t.Errorf("%s: the command runs %s, want %s", bug, pattern, want)
+		seedFlag := "-castaway.seed=" + seed
+		if pattern != "^TestPlanted$" || !strings.Contains(out, seedFlag+"\n") {
+			t.Errorf("%s: the command runs %s, want TestPlanted with %s", bug, pattern, seedFlag)
 		}
-		if again, _ := planted(t, bug, pattern); between(again, ": seed ", "Its last") != between(out, ": seed ", "Its last") {
+		if again, _ := planted(t, bug, pattern, seedFlag); between(again, ": seed ", "Its last") != between(out, ": seed ", "Its last") {
 			t.Errorf("%s: alone, the seed shows something else:\n%s", bug, again)
 		}
 		if pages, _ := filepath.Glob(temp + "/*.html"); len(pages) != 1 {
@@ -172,7 +173,7 @@ func TestNondeterministic(t *testing.T) {
 func TestArtifacts(t *testing.T) {
 	dir := t.TempDir()
 	out, _ := planted(t, "repeated", "^TestPlanted$", "-test.artifacts", "-test.outputdir", dir)
-	if page := between(out, "As a page with pictures: ", "\n"); !strings.HasPrefix(page, dir) {
+	if page := between(out, "Report: ", "\n"); !strings.HasPrefix(page, dir) {
 		t.Errorf("the page is %s, not in %s", page, dir)
 	}
 }

@@ -62,7 +62,7 @@ func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, err
 		return outcome{}, err
 	}
 	result, page := filepath.Join(dir, "result.json"), filepath.Join(dir, "page.html")
-	cmd := limited(ctx, program, "-test.failfast", "-castaway.json="+result, "-castaway.page="+page, fmt.Sprintf("-castaway.seeds=%d", g.runs))
+	cmd := limited(ctx, program, "-test.failfast", "-castaway.json="+result, "-castaway.report="+page, fmt.Sprintf("-castaway.seeds=%d", g.runs))
 	cmd.Dir = temp
 	// One processor for each submission, so that all are treated alike. Nothing else from the environment, where there may be secrets.
 	cmd.Env = []string{"GOMAXPROCS=1", "GOTRACEBACK=crash", "PATH=" + os.Getenv("PATH"), "HOME=" + temp, "TMPDIR=" + temp, "TMP=" + temp}

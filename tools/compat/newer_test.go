@@ -11,7 +11,7 @@ import (
 
 // This module has a newer client than etcdtest asks for. Both work: here with sessions, watches and locks that are waited for.
 func TestNewerClient(t *testing.T) {
-	etcdtest.Run(t, 10, func(t *testing.T, cluster *etcdtest.Cluster) {
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		ledger := cluster.Lock("ledger")
 		var workers sync.WaitGroup
 		for range 3 {
@@ -31,5 +31,5 @@ func TestNewerClient(t *testing.T) {
 			})
 		}
 		workers.Wait()
-	})
+	}, etcdtest.Seeds(10))
 }

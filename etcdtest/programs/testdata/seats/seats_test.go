@@ -26,7 +26,7 @@ func book(ctx context.Context, client *clientv3.Client, seat string) bool {
 }
 
 func TestBook(t *testing.T) {
-	etcdtest.Run(t, 100, func(t *testing.T, cluster *etcdtest.Cluster) {
+	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		client := cluster.Client()
 		for seat := range 30 {
 			if !book(t.Context(), client, fmt.Sprint("seat/", seat)) {

@@ -1,0 +1,43 @@
+package etcdtest_test
+
+import (
+	"flag"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/castaway-kv/castaway/etcdtest"
+	"github.com/castaway-kv/castaway/fuzz/simtest"
+	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/rafttest"
+)
+
+var allRunners = flag.Bool("all-runners", false, "run the child process of TestSharedFlags")
+
+// idleRaft never elects a leader, so rafttest reports the first seed that it tests.
+type idleRaft struct{}
+
+func (idleRaft) Propose(any) (index, term int, leader bool) { return 0, 0, false }
+func (idleRaft) State() (term int, leader bool)             { return 0, false }
+func (idleRaft) Stop()                                      {}
+
+// One test binary can import all three runners, and the same flag selects the seed of each.
+func TestSharedFlags(t *testing.T) {
+	if *allRunners {
+		t.Run("simtest", func(t *testing.T) { simtest.Run(t, func(uint64) raftsim.Config { return raftsim.Default(3) }) })
+		t.Run("etcdtest", func(t *testing.T) { etcdtest.Run(t, func(*testing.T, *etcdtest.Cluster) {}) })
+		t.Run("rafttest", func(t *testing.T) { rafttest.Run(t, func(*rafttest.Node) rafttest.Raft { return idleRaft{} }) })
+		return
+	}
+	child := seedtest.Reexec(t.Name(), 5*time.Minute, "-all-runners", "-test.v", "-castaway.seed=4711")
+	child.Env = append(child.Env, "TMPDIR="+t.TempDir())
+	out, _ := child.CombinedOutput() // idleRaft fails
+	passed := regexp.MustCompile(`PASS: \S+/seed=\d+`).FindAllString(string(out), -1)
+	want := []string{"PASS: TestSharedFlags/simtest/seed=4711", "PASS: TestSharedFlags/etcdtest/seed=4711"}
+	if !slices.Equal(passed, want) || !strings.Contains(string(out), "Seed 4711, ") {
+		t.Errorf("want only seed 4711 from each runner:\n%s", out)
+	}
+}

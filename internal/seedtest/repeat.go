@@ -1,0 +1,95 @@
+package seedtest
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// Command returns the shell command that runs only the named test, with the flags of this process and the given ones.
+func Command(test string, flags ...string) string {
+	words := []string{"go test -run", "'" + runPattern(test) + "'"}
+	if info, ok := debug.ReadBuildInfo(); ok {
+		if path, ok := strings.CutSuffix(info.Path, ".test"); ok && path != "command-line-arguments" { // go test FILE
+			words = append(words, path)
+		}
+	}
+	return strings.Join(append(words, inheritFlags(flags)...), " ")
+}
+
+// Reexec returns a command that runs only the named test in a child process, with the flags and the environment of
+// this process and the given flags. A timeout of 0 means no limit.
+func Reexec(test string, timeout time.Duration, flags ...string) *exec.Cmd {
+	args := []string{"-test.run=" + runPattern(test), "-test.count=1", "-test.timeout=" + timeout.String()}
+	cmd := exec.Command(os.Args[0], append(args, inheritFlags(flags)...)...) //nolint:gosec // this test binary
+	cmd.Env = os.Environ()
+	return cmd
+}
+
+// runPattern returns the value of go test -run that selects only the named test.
+func runPattern(test string) string {
+	parts := strings.Split(test, "/")
+	for i, part := range parts {
+		parts[i] = "^" + regexp.QuoteMeta(part) + "$"
+	}
+	return strings.ReplaceAll(strings.Join(parts, "/"), "'", ".") // Command puts the pattern in single quotes
+}
+
+// inheritFlags returns the flags of this process followed by overrides. It omits the flags of go test itself, the
+// overridden ones, and those that name output files, which a repetition must not overwrite.
+func inheritFlags(overrides []string) []string {
+	omit := []string{"castaway.report", "castaway.page", "castaway.json"}
+	for _, f := range overrides {
+		name, _, _ := strings.Cut(strings.TrimPrefix(f, "-"), "=")
+		omit = append(omit, name)
+		if name == "castaway.seed" {
+			omit = append(omit, "castaway.seeds")
+		}
+	}
+	var flags []string
+	flag.Visit(func(f *flag.Flag) {
+		if !strings.HasPrefix(f.Name, "test.") && !slices.Contains(omit, f.Name) {
+			flags = append(flags, fmt.Sprintf("-%s=%v", f.Name, f.Value))
+		}
+	})
+	return append(flags, overrides...)
+}
+
+// reportFileUsed is set once a report has been written to the file that -castaway.report names.
+var reportFileUsed atomic.Bool
+
+// SaveReport writes a file that outlives the test. It returns text for the test's log: the file's name, or the error.
+//
+// The first report goes to the file that -castaway.report names. Otherwise a report gets a new file with the given
+// suffix: among the test's artifacts with go test -artifacts, or else in the directory for temporary files.
+func SaveReport(t testing.TB, suffix string, data []byte) string {
+	file, err := createReport(t, suffix)
+	if err == nil {
+		_, err = file.Write(data)
+		err = errors.Join(err, file.Close())
+	}
+	if err != nil {
+		return fmt.Sprintf("(not saved: %v)", err)
+	}
+	return file.Name()
+}
+
+func createReport(t testing.TB, suffix string) (*os.File, error) {
+	if *reportFlag != "" && !reportFileUsed.Swap(true) {
+		return os.OpenFile(*reportFlag, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	}
+	dir := os.TempDir()
+	if f := flag.Lookup("test.artifacts"); f != nil && f.Value.String() == "true" {
+		dir = t.ArtifactDir()
+	}
+	return os.CreateTemp(dir, "castaway-"+strings.ReplaceAll(t.Name(), "/", "-")+"-*"+suffix)
+}
