@@ -51,7 +51,7 @@ func (s *story) String() string {
 	defer s.mu.Unlock()
 	var text strings.Builder
 	for i := range s.events {
-		line, _ := scenario.Line(&s.events[i])
+		line, _ := scenario.FormatEvent(&s.events[i])
 		text.WriteString(line + "\n")
 	}
 	return text.String()

@@ -211,8 +211,8 @@ func replaceWorkload(c *fuzz.Case, client int, requests []raftsim.Scheduled) {
 func replaceClient(c *fuzz.Case, client int, requests []raftsim.Scheduled) {
 	name := c.Config.Clients[client].Name
 	c.Config.Clients = slices.Delete(c.Config.Clients, client, client+1)
-	if !slices.ContainsFunc(c.Config.Clients, func(x raftsim.Client) bool { return x.Name == scenario.You }) {
-		c.Config.Clients = append(c.Config.Clients, raftsim.Client{Name: scenario.You, Manual: true, Timeout: raftsim.Second})
+	if !slices.ContainsFunc(c.Config.Clients, func(x raftsim.Client) bool { return x.Name == scenario.ConsoleClient }) {
+		c.Config.Clients = append(c.Config.Clients, raftsim.Client{Name: scenario.ConsoleClient, Manual: true, Timeout: raftsim.Second})
 	}
 	c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(x raftsim.Scheduled) bool {
 		pause, ok := x.Action.(raftsim.PauseClient)
@@ -221,7 +221,7 @@ func replaceClient(c *fuzz.Case, client int, requests []raftsim.Scheduled) {
 	requests = slices.Clone(requests)
 	for i := range requests {
 		invoke := requests[i].Action.(raftsim.Invoke)
-		invoke.Client = scenario.You
+		invoke.Client = scenario.ConsoleClient
 		requests[i].Action = invoke
 	}
 	addActions(c, requests)

@@ -34,7 +34,7 @@ func explain(c *fuzz.Case, o fuzz.Outcome) *failure {
 		w.Step()
 		recorder.Look(w)
 		for i := range w.Events() {
-			if line, ok := scenario.Line(&w.Events()[i]); ok {
+			if line, ok := scenario.FormatEvent(&w.Events()[i]); ok {
 				f.story = append(f.story, strings.TrimPrefix(line, "   "))
 			}
 		}

@@ -48,7 +48,7 @@ func (r *Recorder) HTML(out io.Writer, about Page, s *scenario.Scenario, result 
 // WorldHTML is HTML for a run without a scenario. It judges the run as it stands.
 func (r *Recorder) WorldHTML(out io.Writer, about Page, w *raftsim.World) error {
 	v := check.Run(w)
-	result := &scenario.Result{World: w, History: v.History, Verdict: v.Store, Beyond: v.Guarantees, Elections: r.elections}
+	result := &scenario.Result{World: w, History: v.History, Verdict: v.Store, Guarantees: v.Guarantees, Elections: r.elections}
 	if v.Store.Operations == 0 || v.Commands.Result == linearize.Violation {
 		result.Verdict = v.Commands
 	}
@@ -143,14 +143,14 @@ func meaning(w *markup.Writer, property string) {
 
 // judgement writes the judge's verdict.
 func judgement(w *markup.Writer, result *scenario.Result) {
-	verdict := result.Judgement()
+	verdict := result.OverallResult()
 	sign := map[linearize.Result]string{linearize.Linearizable: "✓", linearize.Violation: "✗"}[verdict]
 	w.Put(`<p><span class="chip %s">%s %s</span> <span class="soft">%d operations judged</span></p>`+"\n",
-		verdict, cmp.Or(sign, "?"), result.VerdictWord(), result.Verdict.Operations)
+		verdict, cmp.Or(sign, "?"), result.VerdictName(), result.Verdict.Operations)
 	if reason := result.Reason(); reason != "" {
 		w.Put("<p><b>Why:</b> %s</p>\n", reason)
 	}
-	meaning(w, result.BrokenProperty())
+	meaning(w, result.ViolatedProperty())
 	w.Put("<p class=\"soft\"><b>Checkers:</b> %s</p>\n", result.CrossCheck.String())
 }
 
@@ -163,7 +163,7 @@ func figures(w *markup.Writer, result *scenario.Result) {
 	for _, g := range result.Goals {
 		item(w, g.Reached, g.String())
 	}
-	for _, p := range result.Beyond {
+	for _, p := range result.Guarantees {
 		if p.Result != linearize.NotChecked {
 			item(w, p.Result == linearize.Holds, p.String())
 		}

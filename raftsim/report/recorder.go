@@ -91,7 +91,7 @@ func (r *Recorder) see(e *raftsim.Event) {
 	default:
 		r.mark(e)
 	}
-	if _, ok := scenario.Line(e); !ok {
+	if _, ok := scenario.FormatEvent(e); !ok {
 		return
 	}
 	if len(r.story) == maxStory {

@@ -24,7 +24,7 @@ func pageOf(t interface{ Fatalf(string, ...any) }, title, text string, change fu
 		t.Fatalf("%v in\n%s", err, text)
 	}
 	r := New()
-	result, err := scenario.Run(s, scenario.Options{Look: r.Look})
+	result, err := scenario.Run(s, scenario.Options{AfterStep: r.Look})
 	if err != nil {
 		t.Fatalf("%v", err)
 	}
@@ -48,7 +48,7 @@ func TestBroken(t *testing.T) {
 	}
 	for _, b := range []*Broken{{Property: "CommittedIsDurable", Detail: "S1 </p><script>alert(1)</script>"}, {Property: "<x>", Excuse: "<y>"}} {
 		r := New()
-		result, err := scenario.Run(s, scenario.Options{Look: r.Look})
+		result, err := scenario.Run(s, scenario.Options{AfterStep: r.Look})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -258,7 +258,7 @@ func BenchmarkHTML(b *testing.B) {
 	}
 	for b.Loop() {
 		r := New()
-		result, err := scenario.Run(s, scenario.Options{Look: r.Look})
+		result, err := scenario.Run(s, scenario.Options{AfterStep: r.Look})
 		if err != nil {
 			b.Fatal(err)
 		}

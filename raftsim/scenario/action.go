@@ -7,13 +7,13 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// parsedAction is an action with its words, if they differ from its String.
+// parsedAction is an action together with its canonical text, which is empty if it equals the action's String.
 type parsedAction struct {
 	action raftsim.Action
 	text   string
 }
 
-func (d parsedAction) words() string {
+func (d parsedAction) format() string {
 	if d.text != "" {
 		return d.text
 	}
@@ -26,31 +26,31 @@ type actionForm struct {
 	parse func(*reader) (raftsim.Action, error)
 }
 
-// actions lists the actions that can follow a time. `link`, `client` and `when` have their own
-// parsers, because their words may differ from the action's String.
+// actions maps each action keyword to its parser. parseActionArgs handles `link`, `client` and `when` itself, because
+// their canonical text can differ from the action's String.
 var actions = []actionForm{
 	{"crash", parseCrash},
-	{"kill", parseEach(func(t raftsim.Target) raftsim.Action { return raftsim.Kill{Member: t} })},
+	{"kill", multiMemberParser(func(t raftsim.Target) raftsim.Action { return raftsim.Kill{Member: t} })},
 	{"restart", parseRestart},
-	{"force-new-cluster", parseMemberAction(func(t raftsim.Target) raftsim.Action { return raftsim.ForceNewCluster{Member: t} })},
-	{"snapshot", parseBackup},
+	{"force-new-cluster", singleMemberParser(func(t raftsim.Target) raftsim.Action { return raftsim.ForceNewCluster{Member: t} })},
+	{"snapshot", parseSnapshotAction},
 	{"pause", parsePause},
 	{"resume", parseResume},
 	{"clock", parseClock},
-	{"timeout", parseMemberAction(func(t raftsim.Target) raftsim.Action { return raftsim.TimeOut{Member: t} })},
-	{"transfer", parseMemberAction(func(t raftsim.Target) raftsim.Action { return raftsim.Transfer{To: t} })},
+	{"timeout", singleMemberParser(func(t raftsim.Target) raftsim.Action { return raftsim.TimeOut{Member: t} })},
+	{"transfer", singleMemberParser(func(t raftsim.Target) raftsim.Action { return raftsim.Transfer{To: t} })},
 	{"settle", parseSettle},
 	{"calm", func(*reader) (raftsim.Action, error) { return raftsim.Calm{}, nil }},
-	{"cut", parseCut},
+	{"cut", parsePartition},
 	{"heal", parseHeal},
-	{"bridge", parseMemberAction(func(t raftsim.Target) raftsim.Action { return raftsim.Bridge{Member: t} })},
+	{"bridge", singleMemberParser(func(t raftsim.Target) raftsim.Action { return raftsim.Bridge{Member: t} })},
 	{"ring", func(*reader) (raftsim.Action, error) { return raftsim.Ring{}, nil }},
 	{"flap", parseFlap},
 	{"link", nil},
-	{"drop", parseEdit(raftsim.DropIt)},
-	{"double", parseEdit(raftsim.DoubleIt)},
-	{"delay", parseEdit(raftsim.DelayIt)},
-	{"deliver", parseEdit(raftsim.DeliverIt)},
+	{"drop", messageFaultParser(raftsim.DropIt)},
+	{"double", messageFaultParser(raftsim.DoubleIt)},
+	{"delay", messageFaultParser(raftsim.DelayIt)},
+	{"deliver", messageFaultParser(raftsim.DeliverIt)},
 	{"disconnect", parseDisconnect},
 	{"disk", parseDisk},
 	{"members", parseReconfigure},
@@ -58,10 +58,10 @@ var actions = []actionForm{
 	{"when", nil},
 }
 
-// actionNames are the names of actions. atWords are all words that can follow a time.
+// actionNames are the action keywords. timedKeywords are all keywords that can follow `at TIME`.
 var (
-	actionNames = namesOf(actions, func(a actionForm) string { return a.word })
-	atWords     = append(slices.Clip(actionNames), teachingNames()...)
+	actionNames   = namesOf(actions, func(a actionForm) string { return a.word })
+	timedKeywords = append(slices.Clip(actionNames), teachingNames()...)
 )
 
 func namesOf[T any](list []T, name func(T) string) []string {
@@ -93,7 +93,7 @@ func (s *Scenario) parseAction(text string) (parsedAction, error) {
 	return d, nil
 }
 
-// readAction does the work of parseAction. at is the byte that an error is about.
+// readAction does the work of parseAction. On failure, at is the byte offset of the error in text.
 func (s *Scenario) readAction(text string) (d parsedAction, at int, err error) {
 	if err := checkText(text); err != nil {
 		return parsedAction{}, placeOf(err, 0), err
@@ -107,7 +107,7 @@ func (s *Scenario) readAction(text string) (d parsedAction, at int, err error) {
 	if err != nil {
 		return parsedAction{}, r.at, err
 	}
-	if d, err = parseNamed(r, name); err == nil {
+	if d, err = parseActionArgs(r, name); err == nil {
 		err = r.atEnd()
 	}
 	if err != nil {
@@ -116,8 +116,8 @@ func (s *Scenario) readAction(text string) (d parsedAction, at int, err error) {
 	return d, placeOf(err, r.at), err
 }
 
-// parseNamed reads what follows the name of an action.
-func parseNamed(r *reader, name string) (parsedAction, error) {
+// parseActionArgs reads the arguments of the action with the given keyword.
+func parseActionArgs(r *reader, name string) (parsedAction, error) {
 	switch name {
 	case "link":
 		return parseLink(r)

@@ -5,9 +5,9 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// parseBackup reads `save NAME MEMBER`, or `restore NAME MEMBER…` and perhaps `bump N`.
-func parseBackup(r *reader) (raftsim.Action, error) {
-	what, err := r.choice("action on snapshots", "save", "restore")
+// parseSnapshotAction reads `save NAME MEMBER` or `restore NAME MEMBER… [bump N]`.
+func parseSnapshotAction(r *reader) (raftsim.Action, error) {
+	what, err := r.choice("snapshot action", "save", "restore")
 	if err != nil {
 		return nil, err
 	}
@@ -21,7 +21,7 @@ func parseBackup(r *reader) (raftsim.Action, error) {
 	}
 	a := raftsim.RestoreSnapshot{Name: name}
 	if a.Members, err = r.members("bump"); err == nil && r.take("bump") {
-		a.Bump, err = value(r, "by how much the revision rises", func(text string) (kv.Revision, error) {
+		a.Bump, err = value(r, "a revision increment", func(text string) (kv.Revision, error) {
 			n, err := parseNumber(text, 1, raftsim.MaxBump)
 			return kv.Revision(n), err
 		})

@@ -11,7 +11,7 @@ import (
 
 // parseClientName reads the name of a client that must exist.
 func (s *Scenario) parseClientName(name string) (string, error) {
-	if err := checkName(name); err != nil {
+	if err := checkClientName(name); err != nil {
 		return "", err
 	}
 	if !s.anyClient && !s.hasClient(name) {
@@ -42,28 +42,29 @@ func parseInvoke(r *reader) (parsedAction, error) {
 	case r.take("progress"):
 		return parsedAction{action: raftsim.AskProgress{Client: name}}, r.sc.checkManual(name, r.at)
 	}
-	place := r.at
+	pos := r.at
 	c, err := parseCommand(r, 0)
 	if err != nil {
 		return parsedAction{}, err
 	}
 	if c.Watch == nil {
 		d := parsedAction{action: raftsim.Invoke{Client: name, Member: member, Request: c.Request, Then: c.Then, Ranged: c.Ranged, JSON: c.JSON}}
-		if c.short != "" {
-			d.text = fmt.Sprintf("client %s@%v %s", name, member, c.short)
+		if c.ShortForm != "" {
+			d.text = fmt.Sprintf("client %s@%v %s", name, member, c.ShortForm)
 		}
 		return d, nil
 	}
-	return parsedAction{action: raftsim.StartWatch{Client: name, Member: member, Watch: *c.Watch}}, r.sc.checkManual(name, place)
+	return parsedAction{action: raftsim.StartWatch{Client: name, Member: member, Watch: *c.Watch}}, r.sc.checkManual(name, pos)
 }
 
-// checkManual returns an error about a word if a client can't be told what to watch.
-func (s *Scenario) checkManual(client string, place int) error {
+// checkManual returns an error at the given byte offset if the client runs a workload, because only manual clients
+// accept watch commands.
+func (s *Scenario) checkManual(client string, pos int) error {
 	i := slices.IndexFunc(s.config.Clients, func(x raftsim.Client) bool { return x.Name == client })
 	if i < 0 || s.config.Clients[i].Manual {
 		return nil
 	}
-	return &located{place, fmt.Errorf("client %s has a workload: only a manual client can be told to watch", client)}
+	return &offsetError{pos, fmt.Errorf("client %s has a workload: only a manual client accepts watch commands", client)}
 }
 
 // parseDisconnect reads a client's name.
@@ -72,9 +73,9 @@ func parseDisconnect(r *reader) (raftsim.Action, error) {
 	return raftsim.Disconnect{Client: name}, err
 }
 
-// parseEditRequest reads `[of CLIENT] [by TIME]`, which follows `drop request` and the like.
-func parseEditRequest(r *reader, edit raftsim.Edit, answer bool) (raftsim.Action, error) {
-	a := raftsim.EditRequest{Edit: edit, Answer: answer}
+// parseRequestFault reads `[of CLIENT] [by TIME]`, which follows `drop request` and the like.
+func parseRequestFault(r *reader, edit raftsim.Edit, response bool) (raftsim.Action, error) {
+	a := raftsim.EditRequest{Edit: edit, Answer: response}
 	var err error
 	if r.take("of") {
 		if a.Client, err = value(r, "a client's name", r.sc.parseClientName); err != nil {
@@ -89,11 +90,11 @@ func parseEditRequest(r *reader, edit raftsim.Edit, answer bool) (raftsim.Action
 	return a, err
 }
 
-// parseArrow reads a link such as S1>S2.
-func parseArrow(text string) (raftsim.MessageName, error) {
+// parseDirectedLink reads a link such as S1>S2.
+func parseDirectedLink(text string) (raftsim.MessageName, error) {
 	left, right, ok := strings.Cut(text, ">")
-	from, ok1 := numbered(left)
-	to, ok2 := numbered(right)
+	from, ok1 := memberByName(left)
+	to, ok2 := memberByName(right)
 	if !ok || !ok1 || !ok2 || from == to {
 		return raftsim.MessageName{}, fmt.Errorf("expected a link such as S1>S2, found %s", quote(text))
 	}

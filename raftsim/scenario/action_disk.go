@@ -6,7 +6,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// diskFaults are the possible changes to a disk.
+// diskFaults are the keywords that can follow `disk MEMBER`.
 var diskFaults = []string{"slow", "full", "fail-sync", "lose-sync", "flip", "unreadable", "copy", "revert", "corrupt-value", "mend", "wipe"}
 
 // parseDisk reads `MEMBER FAULT …`.
@@ -21,10 +21,10 @@ func parseDisk(r *reader) (raftsim.Action, error) {
 	}
 	switch fault {
 	case "slow":
-		factor, err := value(r, "how many times slower", func(text string) (int64, error) { return parseNumber(text, 1, 1_000_000) })
+		factor, err := value(r, "a slowdown factor", func(text string) (int64, error) { return parseNumber(text, 1, 1_000_000) })
 		return raftsim.SlowDisk{Member: member, Factor: factor}, err
 	case "full":
-		return parseFull(r, member)
+		return parseDiskFull(r, member)
 	case "flip":
 		part, at, err := parseDamage(r)
 		return raftsim.FlipBit{Member: member, Part: part, FromEnd: at}, err
@@ -49,12 +49,12 @@ func parseDisk(r *reader) (raftsim.Action, error) {
 	}
 }
 
-// parseFull reads the number of bytes that are left, or unlimited.
-func parseFull(r *reader, member raftsim.Target) (raftsim.Action, error) {
+// parseDiskFull reads the free space of a disk: a size, or `unlimited`.
+func parseDiskFull(r *reader, member raftsim.Target) (raftsim.Action, error) {
 	if r.take(raftsim.Unlimited) {
 		return raftsim.FillDisk{Member: member, Bytes: -1}, nil
 	}
-	bytes, err := value(r, "how much room is left, such as 4KiB, or "+raftsim.Unlimited, parseSize)
+	bytes, err := value(r, "the free space, such as 4KiB, or "+raftsim.Unlimited, parseSize)
 	return raftsim.FillDisk{Member: member, Bytes: bytes}, err
 }
 

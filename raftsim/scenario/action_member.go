@@ -6,27 +6,27 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// parseMemberAction returns the parser of an action on one member.
-func parseMemberAction(action func(raftsim.Target) raftsim.Action) func(*reader) (raftsim.Action, error) {
+// singleMemberParser returns the parser of an action on one member.
+func singleMemberParser(action func(raftsim.Target) raftsim.Action) func(*reader) (raftsim.Action, error) {
 	return func(r *reader) (raftsim.Action, error) {
 		member, err := r.member()
 		return action(member), err
 	}
 }
 
-// parseEach returns the parser of an action that can name several members.
-func parseEach(action func(raftsim.Target) raftsim.Action) func(*reader) (raftsim.Action, error) {
+// multiMemberParser returns the parser of an action that can name several members.
+func multiMemberParser(action func(raftsim.Target) raftsim.Action) func(*reader) (raftsim.Action, error) {
 	return func(r *reader) (raftsim.Action, error) {
 		members, err := r.members()
 		if err != nil {
 			return nil, err
 		}
-		return onEach(members, action(members[0])), nil
+		return forMembers(members, action(members[0])), nil
 	}
 }
 
-// onEach returns an action on one or several members.
-func onEach(members []raftsim.Target, a raftsim.Action) raftsim.Action {
+// forMembers returns an action on one or several members.
+func forMembers(members []raftsim.Target, a raftsim.Action) raftsim.Action {
 	if len(members) == 1 {
 		return a
 	}
@@ -38,7 +38,7 @@ func parseCrash(r *reader) (raftsim.Action, error) {
 	if err != nil {
 		return nil, err
 	}
-	return onEach(members, raftsim.Crash{Member: members[0], Torn: r.take("torn")}), nil
+	return forMembers(members, raftsim.Crash{Member: members[0], Torn: r.take("torn")}), nil
 }
 
 func parseRestart(r *reader) (raftsim.Action, error) {
@@ -48,7 +48,7 @@ func parseRestart(r *reader) (raftsim.Action, error) {
 	if r.take(raftsim.TheLeader.String()) {
 		return nil, fmt.Errorf("the leader is running: expected a member, or nothing to restart all members that are down")
 	}
-	return parseEach(func(t raftsim.Target) raftsim.Action { return raftsim.Restart{Member: t} })(r)
+	return multiMemberParser(func(t raftsim.Target) raftsim.Action { return raftsim.Restart{Member: t} })(r)
 }
 
 // parsePause reads `MEMBER`, or `client NAME TIME`.
@@ -58,13 +58,13 @@ func parsePause(r *reader) (raftsim.Action, error) {
 		if err != nil {
 			return nil, err
 		}
-		return onEach(members, raftsim.Pause{Member: members[0]}), nil
+		return forMembers(members, raftsim.Pause{Member: members[0]}), nil
 	}
 	name, err := value(r, "a client's name", r.sc.parseClientName)
 	if err != nil {
 		return nil, err
 	}
-	t, err := value(r, "for how long", parseSpan)
+	t, err := value(r, "a duration", parseSpan)
 	return raftsim.PauseClient{Client: name, For: t}, err
 }
 
@@ -72,7 +72,7 @@ func parseResume(r *reader) (raftsim.Action, error) {
 	if r.empty() {
 		return raftsim.Resume{}, nil
 	}
-	return parseEach(func(t raftsim.Target) raftsim.Action { return raftsim.Resume{Member: t} })(r)
+	return multiMemberParser(func(t raftsim.Target) raftsim.Action { return raftsim.Resume{Member: t} })(r)
 }
 
 // parseClock reads `MEMBER rate ±PPM`, `MEMBER jump ±TIME` or `MEMBER wall ±TIME`.
@@ -97,12 +97,12 @@ func parseClock(r *reader) (raftsim.Action, error) {
 }
 
 func parseSettle(r *reader) (raftsim.Action, error) {
-	within, err := value(r, "within which time, such as 5s", parseSpan)
+	within, err := value(r, "a time limit such as 5s", parseSpan)
 	return raftsim.Settle{Within: within}, err
 }
 
-// changes of `members`, in the order in which they are written.
-var changes = []struct {
+// membershipChanges lists the keywords of the `members` action in canonical order. isNew marks those that take new members.
+var membershipChanges = []struct {
 	word  string
 	isNew bool
 	field func(*raftsim.Reconfigure) *[]raftsim.Target
@@ -118,7 +118,7 @@ var changes = []struct {
 func parseReconfigure(r *reader) (raftsim.Action, error) {
 	var a raftsim.Reconfigure
 	var names []string
-	for _, c := range changes {
+	for _, c := range membershipChanges {
 		names = append(names, c.word)
 	}
 	at, err := r.choice("change", names...)
@@ -127,11 +127,11 @@ func parseReconfigure(r *reader) (raftsim.Action, error) {
 	}
 	seen := map[raftsim.Target]bool{}
 	for current := at; ; {
-		for _, c := range changes {
+		for _, c := range membershipChanges {
 			if c.word != current {
 				continue
 			}
-			t, err := r.changed(c.isNew)
+			t, err := r.changedMember(c.isNew)
 			if err == nil && seen[t] {
 				err = fmt.Errorf("%v is named twice", t)
 			}
@@ -153,13 +153,12 @@ func parseReconfigure(r *reader) (raftsim.Action, error) {
 	}
 }
 
-// changed reads a member to be changed. The number of a new member must not belong to one
-// that exists from the beginning.
-func (r *reader) changed(isNew bool) (raftsim.Target, error) {
+// changedMember reads a member that a membership change affects. If isNew is set, it must not be an initial member.
+func (r *reader) changedMember(isNew bool) (raftsim.Target, error) {
 	if !isNew {
 		return r.member()
 	}
-	t, err := value(r, "a new member", parseID)
+	t, err := value(r, "a new member", parseMemberID)
 	if err == nil && int(t) <= r.sc.config.Members {
 		err = fmt.Errorf("%v exists from the beginning: expected a new member from S%d to S%d", t, r.sc.config.Members+1, raftsim.MaxIDs)
 	}

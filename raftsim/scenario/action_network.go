@@ -9,20 +9,20 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// parseCut reads two groups of members, or more than two with | between them.
-func parseCut(r *reader) (raftsim.Action, error) {
-	if strings.Count(" "+strings.Join(texts(r.words), " ")+" ", " | ") > 1 {
-		return parseSplit(r)
+// parsePartition reads two groups of members, or more than two with | between them.
+func parsePartition(r *reader) (raftsim.Action, error) {
+	if strings.Count(" "+strings.Join(texts(r.remaining), " ")+" ", " | ") > 1 {
+		return parseMultiwayPartition(r)
 	}
 	a, b, oneWay, err := r.groups()
 	if err == nil && a == nil {
-		_, err = r.next("the members to cut off")
+		_, err = r.next("the members to isolate")
 	}
 	return raftsim.Cut{A: a, B: b, OneWay: oneWay}, err
 }
 
-// parseSplit reads groups of members with | between them.
-func parseSplit(r *reader) (raftsim.Action, error) {
+// parseMultiwayPartition reads groups of members with | between them.
+func parseMultiwayPartition(r *reader) (raftsim.Action, error) {
 	var a raftsim.Split
 	for {
 		part, err := r.members("|")
@@ -60,13 +60,13 @@ func parseFlap(r *reader) (raftsim.Action, error) {
 	return raftsim.Flap{Period: period, A: a, B: b, OneWay: oneWay}, err
 }
 
-// normal restores the settings of the whole network for some links.
-const normal = "normal"
+// resetLinkKeyword is the keyword that resets links to the settings of the `network` statement.
+const resetLinkKeyword = "normal"
 
 // parseLink reads `[GROUPS] normal` or `[GROUPS] SETTINGS`. Settings that are not given are
 // those of the network.
 func parseLink(r *reader) (parsedAction, error) {
-	words := append(settingNames(linkSettings), normal)
+	words := append(settingNames(linkSettings), resetLinkKeyword)
 	a, b, oneWay, err := r.groups(words...)
 	if err != nil {
 		return parsedAction{}, err
@@ -76,7 +76,7 @@ func parseLink(r *reader) (parsedAction, error) {
 		_, err := r.next(oneOf(words))
 		return parsedAction{}, err
 	}
-	if r.take(normal) {
+	if r.take(resetLinkKeyword) {
 		return parsedAction{action: action}, nil
 	}
 	list, err := parseSettings(r, "setting", linkSettings)
@@ -89,18 +89,18 @@ func parseLink(r *reader) (parsedAction, error) {
 	}
 	// String would print all settings; text has only the given ones.
 	d := parsedAction{action: action, text: action.String()}
-	d.text = d.text[:len(d.text)-len(" "+normal)] + settingWords(list)
+	d.text = d.text[:len(d.text)-len(" "+resetLinkKeyword)] + formatSettings(list)
 	action.Link = &quality
 	d.action = action
 	return d, nil
 }
 
-// parseEdit returns the parser of a change to a message in flight.
-func parseEdit(edit raftsim.Edit) func(*reader) (raftsim.Action, error) {
+// messageFaultParser returns the parser of a change to a message in flight.
+func messageFaultParser(edit raftsim.Edit) func(*reader) (raftsim.Action, error) {
 	return func(r *reader) (raftsim.Action, error) {
 		if edit == raftsim.DropIt || edit == raftsim.DelayIt {
-			if answer := r.take("answer"); answer || r.take("request") {
-				return parseEditRequest(r, edit, answer)
+			if response := r.take("answer"); response || r.take("request") {
+				return parseRequestFault(r, edit, response)
 			}
 		}
 		name, err := parseMessage(r, "a message such as S1>S2 AppendEntries 3.7")
@@ -131,7 +131,7 @@ func parseMessage(r *reader, expected string) (raftsim.MessageName, error) {
 	if err != nil {
 		return raftsim.MessageName{}, err
 	}
-	name, err := parseArrow(text)
+	name, err := parseDirectedLink(text)
 	if err != nil {
 		return name, err
 	}

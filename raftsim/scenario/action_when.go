@@ -24,10 +24,10 @@ func parseWhen(r *reader) (parsedAction, error) {
 	if err != nil {
 		return parsedAction{}, err
 	}
-	d, err := parseNamed(r, name)
+	d, err := parseActionArgs(r, name)
 	if err != nil {
 		return parsedAction{}, fmt.Errorf("%s: %w", name, err)
 	}
 	when.Action = d.action
-	return parsedAction{action: when, text: strings.TrimSuffix(when.String(), d.action.String()) + d.words()}, nil
+	return parsedAction{action: when, text: strings.TrimSuffix(when.String(), d.action.String()) + d.format()}, nil
 }

@@ -12,7 +12,7 @@ type bugStatement string
 func parseBug(r *reader) (statement, error) {
 	if _, ok := bugs.Find(r.peek()); ok {
 		name, err := r.next("")
-		return bugStatement(name), err // the code of a bug stays as it is
+		return bugStatement(name), err // a challenge code is kept, so that it does not reveal the bug
 	}
 	name, err := r.choice("bug", bugNames()...)
 	return bugStatement(name), err
@@ -26,7 +26,7 @@ func bugNames() []string {
 	return names
 }
 
-func (s bugStatement) words() string { return "bug " + string(s) }
+func (s bugStatement) format() string { return "bug " + string(s) }
 
 func (s bugStatement) apply(sc *Scenario) error {
 	sc.bug = string(s)
@@ -50,17 +50,17 @@ func (s *Scenario) WithBug(name string) (*Scenario, error) {
 		return nil, &Error{Text: unknown("bug", name, bugNames()).Error()}
 	}
 	s = s.WithoutBug()
-	place := s.find("client")
-	if place < 0 {
-		place = s.find("at")
+	pos := s.findLine("client")
+	if pos < 0 {
+		pos = s.findLine("at")
 	}
-	if place < 0 {
-		place = s.find("run")
+	if pos < 0 {
+		pos = s.findLine("run")
 	}
-	for place > 1 && isComment(s.lines[place-1]) {
-		place--
+	for pos > 1 && isComment(s.lines[pos-1]) {
+		pos--
 	}
-	next, err := Parse((&Scenario{lines: s.insert(place, bugStatement(name).words())}).String())
+	next, err := Parse((&Scenario{lines: s.insert(pos, bugStatement(name).format())}).String())
 	if problem := (*Error)(nil); errors.As(err, &problem) {
 		return nil, &Error{Text: problem.Text}
 	}
@@ -69,7 +69,7 @@ func (s *Scenario) WithBug(name string) (*Scenario, error) {
 
 // WithoutBug returns the scenario without a planted bug.
 func (s *Scenario) WithoutBug() *Scenario {
-	i := s.find("bug")
+	i := s.findLine("bug")
 	if i < 0 {
 		return s
 	}

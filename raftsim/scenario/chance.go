@@ -9,38 +9,38 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// benign is `benign`: every random choice is harmless unless a pin sets it.
-type benign struct{}
+// benignStatement is `benign`: every random choice is harmless unless a pin sets it.
+type benignStatement struct{}
 
-func parseBenign(*reader) (statement, error) { return benign{}, nil }
+func parseBenign(*reader) (statement, error) { return benignStatement{}, nil }
 
-func (benign) words() string { return "benign" }
+func (benignStatement) format() string { return "benign" }
 
-func (benign) apply(sc *Scenario) error {
+func (benignStatement) apply(sc *Scenario) error {
 	sc.config.Benign = true
 	return nil
 }
 
-// pin is `pin DRAW … VALUE`, which sets one choice regardless of the seed.
-type pin raftsim.Choice
+// pinStatement is `pin KIND … VALUE`, which fixes one random choice regardless of the seed.
+type pinStatement raftsim.Choice
 
 func parsePin(r *reader) (statement, error) {
-	draws := raftsim.Draws()
+	kinds := raftsim.Draws()
 	var names []string
-	for _, d := range draws {
+	for _, d := range kinds {
 		names = append(names, d.String())
 	}
-	name, err := r.choice("draw", names...)
+	name, err := r.choice("kind of choice", names...)
 	if err != nil {
 		return nil, err
 	}
-	p := pin{Key: raftsim.Key{Draw: draws[slices.Index(names, name)]}}
+	p := pinStatement{Key: raftsim.Key{Draw: kinds[slices.Index(names, name)]}}
 	switch p.Key.Draw.Place() {
 	case raftsim.AtLink:
 		err = p.parseLink(r)
 	case raftsim.AtMember:
 		var t raftsim.Target
-		t, err = value(r, "a member", parseID)
+		t, err = value(r, "a member", parseMemberID)
 		p.Key.From = uint16(t)
 	default:
 		var n int64
@@ -53,18 +53,18 @@ func parsePin(r *reader) (statement, error) {
 		p.Key.Term, p.Key.Ordinal, err = parseOrdinal(r)
 	}
 	if err == nil {
-		p.Value, err = value(r, "the choice: a number, 0 is the benign one", parseChoice)
+		p.Value, err = value(r, "the choice: a number, 0 is the benign one", parseUint64)
 	}
 	return p, err
 }
 
-func (p *pin) parseLink(r *reader) error {
+func (p *pinStatement) parseLink(r *reader) error {
 	name, err := parseMessage(r, "a link such as S1>S2")
 	p.Key.From, p.Key.To, p.Key.Kind = uint16(name.From), uint16(name.To), name.Kind
 	return err
 }
 
-func parseChoice(text string) (uint64, error) {
+func parseUint64(text string) (uint64, error) {
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
 		return 0, fmt.Errorf("expected a number from 0 to 18446744073709551615, found %s", quote(text))
@@ -88,9 +88,9 @@ func parseOrdinal(r *reader) (term, ordinal uint64, err error) {
 	return term, ordinal, nil
 }
 
-func (p pin) words() string { return fmt.Sprintf("pin %v %d", p.Key, p.Value) }
+func (p pinStatement) format() string { return fmt.Sprintf("pin %v %d", p.Key, p.Value) }
 
-func (p pin) apply(sc *Scenario) error {
+func (p pinStatement) apply(sc *Scenario) error {
 	if sc.pinned[p.Key] {
 		return fmt.Errorf("there is already a pin for %v", p.Key)
 	}

@@ -9,9 +9,9 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// You is the name of the console's client, which every scenario has. It sends the requests
+// ConsoleClient is the name of the console's client, which every scenario has. It sends the requests
 // of the schedule and of the user.
-const You = "you"
+const ConsoleClient = "you"
 
 // Defaults for clients.
 const (
@@ -25,7 +25,7 @@ type clientStatement struct {
 	workload *clientKind
 	args     []string
 	watch    raftsim.Watch
-	chosen   []chosen[raftsim.Client]
+	settings []parsedSetting[raftsim.Client]
 }
 
 func parseClient(r *reader) (statement, error) {
@@ -48,7 +48,7 @@ func parseClient(r *reader) (statement, error) {
 		}
 	}
 	var err error
-	s.chosen, err = parseSettings(r, "setting of a client", settings)
+	s.settings, err = parseSettings(r, "setting of a client", settings)
 	return s, err
 }
 
@@ -58,12 +58,12 @@ func (s *clientStatement) parseNames(r *reader) error {
 	for {
 		text, err := r.next("a workload: " + oneOf(workloadNames()))
 		if err != nil {
-			return s.withNearest(err)
+			return s.suggestWorkload(err)
 		}
-		if s.workload = workloadOf(text); s.workload != nil {
+		if s.workload = findClientKind(text); s.workload != nil {
 			break
 		}
-		if err := checkName(text); err != nil {
+		if err := checkClientName(text); err != nil {
 			return err
 		}
 		if seen[text] {
@@ -76,14 +76,14 @@ func (s *clientStatement) parseNames(r *reader) error {
 		s.names = append(s.names, text)
 	}
 	if len(s.names) == 0 {
-		return fmt.Errorf("expected a name before %s", s.workload.word)
+		return fmt.Errorf("expected a name before %s", s.workload.keyword)
 	}
 	return nil
 }
 
-// withNearest extends the error for a missing workload by the name that was probably meant
-// to be one.
-func (s *clientStatement) withNearest(err error) error {
+// suggestWorkload replaces the error for a missing workload with a suggestion, if one of the client names looks like a
+// misspelled workload.
+func (s *clientStatement) suggestWorkload(err error) error {
 	for _, name := range s.names {
 		if near := nearest(name, workloadNames()); near != "" {
 			return fmt.Errorf("unknown workload %s: did you mean %q?", quote(name), near)
@@ -92,35 +92,35 @@ func (s *clientStatement) withNearest(err error) error {
 	return err
 }
 
-// checkName returns an error if text can't be a client's name.
-func checkName(name string) error {
-	const longest = 32
+// checkClientName returns an error if text can't be a client's name.
+func checkClientName(name string) error {
+	const maxLength = 32
 	plain := strings.Trim(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_/") == ""
-	if name == "" || len(name) > longest || !plain || name[0] == '-' {
-		return fmt.Errorf("%s is not a client's name: expected 1 to %d letters, digits, -, _ and /", quote(name), longest)
+	if name == "" || len(name) > maxLength || !plain || name[0] == '-' {
+		return fmt.Errorf("%s is not a client's name: expected 1 to %d letters, digits, -, _ and /", quote(name), maxLength)
 	}
 	return nil
 }
 
-func (s *clientStatement) words() string {
+func (s *clientStatement) format() string {
 	var words strings.Builder
-	words.WriteString("client " + strings.Join(s.names, " ") + " " + s.workload.word)
+	words.WriteString("client " + strings.Join(s.names, " ") + " " + s.workload.keyword)
 	for _, arg := range s.args {
 		words.WriteString(" " + kv.Quote(arg))
 	}
 	if s.workload.watches {
 		words.WriteString(" " + watchWords(s.watch, s.workload.watchStops()))
 	}
-	return words.String() + settingWords(s.chosen)
+	return words.String() + formatSettings(s.settings)
 }
 
 func (s *clientStatement) apply(sc *Scenario) error {
-	most := raftsim.MaxClients
-	if !sc.hasClient(You) && !slices.Contains(s.names, You) {
-		most--
+	limit := raftsim.MaxClients
+	if !sc.hasClient(ConsoleClient) && !slices.Contains(s.names, ConsoleClient) {
+		limit--
 	}
-	if len(sc.config.Clients)+len(s.names) > most {
-		return fmt.Errorf("too many clients: expected at most %d, including %q", raftsim.MaxClients, You)
+	if len(sc.config.Clients)+len(s.names) > limit {
+		return fmt.Errorf("too many clients: expected at most %d, including %q", raftsim.MaxClients, ConsoleClient)
 	}
 	for _, name := range s.names {
 		client := s.client(name)
@@ -140,11 +140,11 @@ func (s *clientStatement) client(name string) raftsim.Client {
 	case s.workload.watches:
 		watch := s.watch
 		client.Watch, client.Manual, client.Think = &watch, false, raftsim.Range{}
-	case s.workload.make != nil:
-		client.Workload, client.Manual = s.workload.make(s.args), false
+	case s.workload.newWorkload != nil:
+		client.Workload, client.Manual = s.workload.newWorkload(s.args), false
 		client.Think = raftsim.Range{Min: defaultThink, Max: 4 * defaultThink}
 	}
-	for _, c := range s.chosen {
+	for _, c := range s.settings {
 		c.set(&client)
 	}
 	return client

@@ -21,7 +21,7 @@ func parseMembers(r *reader) (statement, error) {
 	return membersStatement(n), err
 }
 
-func (s membersStatement) words() string { return "members " + strconv.Itoa(int(s)) }
+func (s membersStatement) format() string { return "members " + strconv.Itoa(int(s)) }
 
 func (s membersStatement) apply(sc *Scenario) error {
 	sc.config.Members = int(s)
@@ -38,7 +38,7 @@ func parseBatch(r *reader) (statement, error) {
 	return batchStatement(n), err
 }
 
-func (s batchStatement) words() string { return "batch " + strconv.Itoa(int(s)) }
+func (s batchStatement) format() string { return "batch " + strconv.Itoa(int(s)) }
 
 func (s batchStatement) apply(sc *Scenario) error {
 	sc.config.Batch = int(s)
@@ -56,7 +56,7 @@ func parseQuota(r *reader) (statement, error) {
 	return quotaStatement(n), err
 }
 
-func (s quotaStatement) words() string { return "quota-backend-bytes " + raftsim.FormatSize(int64(s)) }
+func (s quotaStatement) format() string { return "quota-backend-bytes " + raftsim.FormatSize(int64(s)) }
 
 func (s quotaStatement) apply(sc *Scenario) error {
 	sc.config.Quota = int64(s)
@@ -71,7 +71,7 @@ func parseCorruptCheck(r *reader) (statement, error) {
 	return corruptCheckStatement(t), err
 }
 
-func (s corruptCheckStatement) words() string {
+func (s corruptCheckStatement) format() string {
 	return "corrupt-check-time " + raftsim.Time(s).String()
 }
 
@@ -94,7 +94,7 @@ func parseSeed(r *reader) (statement, error) {
 	return seedStatement(n), err
 }
 
-func (s seedStatement) words() string { return "seed " + strconv.FormatUint(uint64(s), 10) }
+func (s seedStatement) format() string { return "seed " + strconv.FormatUint(uint64(s), 10) }
 
 func (s seedStatement) apply(sc *Scenario) error {
 	sc.config.Seed = uint64(s)
@@ -103,7 +103,7 @@ func (s seedStatement) apply(sc *Scenario) error {
 
 // rulesStatement is `rules etcd|paper OPTION…`.
 type rulesStatement struct {
-	set     string
+	preset  string
 	options []string
 }
 
@@ -129,20 +129,20 @@ var ruleOptions = []struct {
 	{"blocking-sync", func(o *raft.Options) *bool { return &o.BlockingSync }},
 }
 
-const not = "no-"
+const disablePrefix = "no-"
 
 func parseRules(r *reader) (statement, error) {
 	set, err := r.choice("rules", rulesEtcd, rulesPaper)
-	s := rulesStatement{set: set}
+	s := rulesStatement{preset: set}
 	var valid []string
 	for _, o := range ruleOptions {
-		valid = append(valid, o.name, not+o.name)
+		valid = append(valid, o.name, disablePrefix+o.name)
 	}
 	for err == nil && !r.empty() {
 		var name string
 		name, err = r.choice("option", valid...)
-		bare := strings.TrimPrefix(name, not)
-		if slices.Contains(s.options, bare) || slices.Contains(s.options, not+bare) {
+		bare := strings.TrimPrefix(name, disablePrefix)
+		if slices.Contains(s.options, bare) || slices.Contains(s.options, disablePrefix+bare) {
 			err = fmt.Errorf("%s is given twice", bare)
 		}
 		s.options = append(s.options, name)
@@ -150,18 +150,18 @@ func parseRules(r *reader) (statement, error) {
 	return s, err
 }
 
-func (s rulesStatement) words() string {
-	return strings.Join(append([]string{"rules", s.set}, s.options...), " ")
+func (s rulesStatement) format() string {
+	return strings.Join(append([]string{"rules", s.preset}, s.options...), " ")
 }
 
 func (s rulesStatement) apply(sc *Scenario) error {
-	sc.rules = s.set
+	sc.rules = s.preset
 	options := raft.EtcdOptions()
-	if s.set == rulesPaper {
+	if s.preset == rulesPaper {
 		options = raft.PaperOptions()
 	}
 	for _, name := range s.options {
-		bare, off := strings.CutPrefix(name, not)
+		bare, off := strings.CutPrefix(name, disablePrefix)
 		i := slices.IndexFunc(ruleOptions, func(o struct {
 			name  string
 			field func(*raft.Options) *bool
@@ -178,10 +178,10 @@ func (s rulesStatement) apply(sc *Scenario) error {
 	return nil
 }
 
-// clusterStatement is a word and its settings, such as `disk sync 1ms..2ms`.
+// clusterStatement is a keyword followed by cluster settings, such as `disk sync 1ms..2ms`.
 type clusterStatement struct {
-	word   string
-	chosen []chosen[raftsim.Config]
+	keyword  string
+	settings []parsedSetting[raftsim.Config]
 }
 
 var timingSettings = []setting[raftsim.Config]{
@@ -200,8 +200,8 @@ var diskSettings = []setting[raftsim.Config]{
 }
 
 var snapshotsSettings = []setting[raftsim.Config]{
-	numberSetting("every", 0, maxNumber, func(c *raftsim.Config) *int { return &c.Snapshots.Every }),
-	numberSetting("keep", 0, maxNumber, func(c *raftsim.Config) *int { return &c.Snapshots.Keep }),
+	intSetting("every", 0, maxNumber, func(c *raftsim.Config) *int { return &c.Snapshots.Every }),
+	intSetting("keep", 0, maxNumber, func(c *raftsim.Config) *int { return &c.Snapshots.Keep }),
 	newSetting("chunk", "a size such as 64KiB", parseChunk, func(n int) string { return raftsim.FormatSize(int64(n)) },
 		func(c *raftsim.Config) *int { return &c.Snapshots.Chunk }),
 }
@@ -214,8 +214,8 @@ func parseChunk(text string) (int, error) {
 	return int(n), err
 }
 
-// parseCluster returns the parser of a statement that consists of a word and settings.
-func parseCluster(word string, settings []setting[raftsim.Config]) func(*reader) (statement, error) {
+// clusterSettingsParser returns the parser of a statement that consists of a keyword and cluster settings.
+func clusterSettingsParser(word string, settings []setting[raftsim.Config]) func(*reader) (statement, error) {
 	return func(r *reader) (statement, error) {
 		if r.empty() {
 			return nil, fmt.Errorf("the line ends too early: expected %s", oneOf(settingNames(settings)))
@@ -225,48 +225,48 @@ func parseCluster(word string, settings []setting[raftsim.Config]) func(*reader)
 	}
 }
 
-func (s *clusterStatement) words() string { return s.word + settingWords(s.chosen) }
+func (s *clusterStatement) format() string { return s.keyword + formatSettings(s.settings) }
 
 // apply refuses settings that contradict each other. Related settings are in one statement,
 // so the other statements don't matter.
 func (s *clusterStatement) apply(sc *Scenario) error {
 	alone := raftsim.Default(1)
-	for _, c := range s.chosen {
+	for _, c := range s.settings {
 		c.set(&alone)
 		c.set(&sc.config)
 	}
 	if err := alone.Validate(); err != nil {
-		return errors.New(strings.TrimPrefix(strings.TrimPrefix(err.Error(), s.word+": "), s.word+" "))
+		return errors.New(strings.TrimPrefix(strings.TrimPrefix(err.Error(), s.keyword+": "), s.keyword+" "))
 	}
 	return nil
 }
 
-// beyondModel is `beyond-model`.
-type beyondModel struct{}
+// beyondModelStatement is `beyond-model`.
+type beyondModelStatement struct{}
 
-func parseBeyondModel(*reader) (statement, error) { return beyondModel{}, nil }
+func parseBeyondModel(*reader) (statement, error) { return beyondModelStatement{}, nil }
 
-func (beyondModel) words() string { return "beyond-model" }
+func (beyondModelStatement) format() string { return "beyond-model" }
 
-func (beyondModel) apply(sc *Scenario) error {
+func (beyondModelStatement) apply(sc *Scenario) error {
 	sc.config.BeyondModel = true
 	return nil
 }
 
-// judgeStatement is `judge steps N`, the budget of the check for linearizability.
-type judgeStatement int
+// checkerStatement is `checker steps N`, the step budget of the linearizability checker.
+type checkerStatement int
 
-func parseJudge(r *reader) (statement, error) {
+func parseChecker(r *reader) (statement, error) {
 	if _, err := r.choice("setting", "steps"); err != nil {
 		return nil, err
 	}
 	n, err := value(r, "a number of steps", func(text string) (int64, error) { return parseNumber(text, 1, maxNumber) })
-	return judgeStatement(n), err
+	return checkerStatement(n), err
 }
 
-func (s judgeStatement) words() string { return "judge steps " + strconv.Itoa(int(s)) }
+func (s checkerStatement) format() string { return "judge steps " + strconv.Itoa(int(s)) }
 
-func (s judgeStatement) apply(sc *Scenario) error {
-	sc.steps = int(s)
+func (s checkerStatement) apply(sc *Scenario) error {
+	sc.checkerSteps = int(s)
 	return nil
 }

@@ -9,23 +9,24 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// commands of clients have the names of etcdctl. compact is short for compaction.
+// commands lists the supported etcdctl commands. compact is short for compaction.
 var commands = []string{"put", "get", "del", "txn", "compaction", "compact", "lease", "alarm", "watch"}
 
-// Command is a command of a client.
+// Command is a parsed etcdctl command line: a request, possibly with a follow-up request, or a watch.
 type Command struct {
 	// Request to send; nil for a watch.
 	Request kv.Request
-	// Then follows the request: see raftsim.Invoke.
+	// Then is an optional follow-up request: the compaction after a successful transaction, or the disarming of the
+	// listed alarms.
 	Then kv.Request
 	// Watch is nil for other commands.
 	Watch *raftsim.Watch
-	// Ranged has the meaning of the same field in raftsim.Invoke.
+	// Ranged is set if a range that equals a prefix was written as two keys, so that it is printed that way again.
 	Ranged bool
-	// JSON has the meaning of the same field in raftsim.Invoke.
+	// JSON is set by -w json, which prints the full response.
 	JSON bool
-	// short is the text of a transaction that was written in the short form.
-	short string
+	// ShortForm is the canonical text of a transaction that was written in the short form, and otherwise empty.
+	ShortForm string
 }
 
 // ParseCommand reads a request in the syntax of etcdctl, such as `put counter 6`, `get
@@ -33,16 +34,16 @@ type Command struct {
 //
 //	txn --compare 'value("counter") = "5"' --then 'put counter 6' --else 'get counter'
 //
-// etcdctl reads the parts of a transaction from its input. Here they are options, which can
-// be repeated. Quotes work as in a scenario. A member can still refuse the request for its form:
-// see kv.Validate. ReadCommand also reads commands that are not a single request.
+// etcdctl reads the parts of a transaction from standard input. Here they are options, which can be repeated. Quoting
+// works as in a scenario. The request is not validated; see kv.Validate. Use [Parse] for commands that are not a
+// single request.
 func ParseCommand(text string) (kv.Request, error) {
 	c, err := ReadCommand(text)
 	switch {
 	case err != nil:
 		return nil, err
 	case c.Watch != nil:
-		return nil, fmt.Errorf("watch: expected a request, because a watch has many answers")
+		return nil, fmt.Errorf("watch: expected a request, because a watch has many responses")
 	case c.Then == kv.Request(kv.AlarmRequest{Action: kv.DisarmAlarm}):
 		return nil, fmt.Errorf("alarm disarm: each alarm has a request of its own, which is not possible here")
 	case c.Then != nil:
@@ -51,8 +52,8 @@ func ParseCommand(text string) (kv.Request, error) {
 	return c.Request, nil
 }
 
-// ReadCommand reads a command of a client: everything that ParseCommand reads, and also
-// watches and transactions with a compaction afterwards.
+// ReadCommand parses any command: those that [ParseRequest] accepts, and also watches and commands with a follow-up
+// request.
 func ReadCommand(text string) (Command, error) {
 	if err := checkText(text); err != nil {
 		return Command{}, unplaced(err)
@@ -65,11 +66,7 @@ func ReadCommand(text string) (Command, error) {
 	return c, unplaced(err)
 }
 
-// FormatCommand returns r in the syntax of ParseCommand. For every request that etcdctl
-// knows, the text means exactly r.
-func FormatCommand(r kv.Request) string { return kv.Command(r) }
-
-// parseCommand reads a command that is inside depth transactions.
+// parseCommand reads a command. depth is the number of enclosing transactions.
 func parseCommand(r *reader, depth int) (Command, error) {
 	name, err := r.choice("command", commands...)
 	if err != nil {
@@ -78,11 +75,11 @@ func parseCommand(r *reader, depth int) (Command, error) {
 	var c Command
 	switch name {
 	case "put":
-		c.Request, err = parsePut(r, c.output())
+		c.Request, err = parsePut(r, c.writeOutOption())
 	case "get":
-		c.Request, c.Ranged, err = parseGet(r, c.output())
+		c.Request, c.Ranged, err = parseGet(r, c.writeOutOption())
 	case "del":
-		c.Request, c.Ranged, err = parseDel(r, c.output())
+		c.Request, c.Ranged, err = parseDel(r, c.writeOutOption())
 	case "txn":
 		c, err = parseTxn(r, depth)
 	case "lease":
@@ -102,8 +99,8 @@ func parseCommand(r *reader, depth int) (Command, error) {
 	return c, nil
 }
 
-// output returns the option for the form of the answer.
-func (c *Command) output() option {
+// writeOutOption returns the --write-out option, which sets c.JSON.
+func (c *Command) writeOutOption() option {
 	return option{name: "write-out", short: "w", value: func(text string) error {
 		if text != "json" {
 			return unknown("output", text, []string{"json"})
@@ -116,7 +113,7 @@ func (c *Command) output() option {
 func parsePut(r *reader, output option) (kv.Request, error) {
 	var put kv.PutRequest
 	args, err := (&syntax{options: []option{
-		{name: "lease", value: leaseValue(&put.Lease)},
+		{name: "lease", value: leaseIDSetter(&put.Lease)},
 		{name: "prev-kv", flag: &put.PrevKV},
 		{name: "ignore-value", flag: &put.IgnoreValue},
 		{name: "ignore-lease", flag: &put.IgnoreLease},
@@ -129,7 +126,7 @@ func parsePut(r *reader, output option) (kv.Request, error) {
 		args = append(args, "")
 	}
 	if len(args) != 2 {
-		return nil, fmt.Errorf("expected a key and a value, found %s", countWords(args))
+		return nil, fmt.Errorf("expected a key and a value, found %s", formatWordCount(args))
 	}
 	put.Key, put.Value = args[0], args[1]
 	return put, nil
@@ -153,8 +150,8 @@ func parseCompaction(r *reader) (kv.Request, error) {
 	return kv.CompactRequest{Revision: kv.Revision(n)}, err
 }
 
-// leaseValue reads a lease's ID in hexadecimal digits, as in etcdctl.
-func leaseValue(id *kv.LeaseID) func(string) error {
+// leaseIDSetter returns an option setter that parses a hexadecimal lease ID into id.
+func leaseIDSetter(id *kv.LeaseID) func(string) error {
 	return func(text string) (err error) {
 		*id, err = parseLeaseID(text)
 		return err
@@ -169,8 +166,8 @@ func parseLeaseID(text string) (kv.LeaseID, error) {
 	return kv.LeaseID(n), nil
 }
 
-// numberValue reads a number. Like etcd's API, it allows negative ones.
-func numberValue[N ~int64](n *N) func(string) error {
+// intSetter returns an option setter that parses an integer into n. Like etcd's API, it allows negative ones.
+func intSetter[N ~int64](n *N) func(string) error {
 	return func(text string) error {
 		v, err := parseNumber(text, math.MinInt64, math.MaxInt64)
 		*n = N(v)
@@ -178,7 +175,7 @@ func numberValue[N ~int64](n *N) func(string) error {
 	}
 }
 
-func countWords(args []string) string {
+func formatWordCount(args []string) string {
 	if len(args) == 1 {
 		return "1 word"
 	}

@@ -7,24 +7,24 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// orders and sorts are etcdctl's words for sorting an answer.
+// The values of --order and --sort-by.
 var (
-	orders = []kv.SortOrder{kv.SortNone, kv.SortAscend, kv.SortDescend}
-	sorts  = []kv.SortTarget{kv.SortByKey, kv.SortByVersion, kv.SortByCreate, kv.SortByMod, kv.SortByValue}
+	sortOrders  = []kv.SortOrder{kv.SortNone, kv.SortAscend, kv.SortDescend}
+	sortTargets = []kv.SortTarget{kv.SortByKey, kv.SortByVersion, kv.SortByCreate, kv.SortByMod, kv.SortByValue}
 )
 
 func parseGet(r *reader, output option) (request kv.Request, ranged bool, err error) {
 	var get kv.RangeRequest
 	var span spanOptions
 	args, err := (&syntax{options: span.options(
-		option{name: "rev", value: numberValue(&get.Revision)},
-		option{name: "limit", value: numberValue(&get.Limit)},
-		option{name: "order", value: wordValue("order", orders, &get.Order)},
-		option{name: "sort-by", value: wordValue("target", sorts, &get.Target)},
-		option{name: "min-mod-rev", value: numberValue(&get.MinModRevision)},
-		option{name: "max-mod-rev", value: numberValue(&get.MaxModRevision)},
-		option{name: "min-create-rev", value: numberValue(&get.MinCreateRevision)},
-		option{name: "max-create-rev", value: numberValue(&get.MaxCreateRevision)},
+		option{name: "rev", value: intSetter(&get.Revision)},
+		option{name: "limit", value: intSetter(&get.Limit)},
+		option{name: "order", value: enumSetter("order", sortOrders, &get.Order)},
+		option{name: "sort-by", value: enumSetter("target", sortTargets, &get.Target)},
+		option{name: "min-mod-rev", value: intSetter(&get.MinModRevision)},
+		option{name: "max-mod-rev", value: intSetter(&get.MaxModRevision)},
+		option{name: "min-create-rev", value: intSetter(&get.MinCreateRevision)},
+		option{name: "max-create-rev", value: intSetter(&get.MaxCreateRevision)},
 		option{name: "keys-only", flag: &get.KeysOnly},
 		option{name: "count-only", flag: &get.CountOnly},
 		option{name: "consistency", value: func(text string) error {
@@ -42,8 +42,8 @@ func parseGet(r *reader, output option) (request kv.Request, ranged bool, err er
 	return get, isRanged(get.Span, args), err
 }
 
-// wordValue reads one of several words, in upper or lower case.
-func wordValue[T interface {
+// enumSetter returns an option setter that stores the element of all with the given name in field, ignoring case.
+func enumSetter[T interface {
 	comparable
 	String() string
 }](kind string, all []T, field *T) func(string) error {

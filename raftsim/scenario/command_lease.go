@@ -42,7 +42,7 @@ func parseLeaseArguments(r *reader, name string) (kv.Request, error) {
 		return nil, err
 	}
 	if len(args) != 1 {
-		return nil, fmt.Errorf("expected the id of a lease, found %s", countWords(args))
+		return nil, fmt.Errorf("expected the id of a lease, found %s", formatWordCount(args))
 	}
 	id, err := parseLeaseID(args[0])
 	if err != nil {
@@ -62,12 +62,12 @@ func parseLeaseArguments(r *reader, name string) (kv.Request, error) {
 // etcdctl leaves to the server.
 func parseGrant(r *reader) (kv.Request, error) {
 	var grant kv.LeaseGrantRequest
-	args, err := (&syntax{dashes: true, options: []option{{name: "id", value: leaseValue(&grant.ID)}}}).parse(r)
+	args, err := (&syntax{dashes: true, options: []option{{name: "id", value: leaseIDSetter(&grant.ID)}}}).parse(r)
 	if err != nil {
 		return nil, err
 	}
 	if len(args) != 1 {
-		return nil, fmt.Errorf("expected a time to live in seconds, found %s", countWords(args))
+		return nil, fmt.Errorf("expected a time to live in seconds, found %s", formatWordCount(args))
 	}
 	ttl, err := parseNumber(args[0], math.MinInt64, math.MaxInt64)
 	grant.TTL = kv.TTL(ttl)

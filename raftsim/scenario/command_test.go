@@ -88,7 +88,7 @@ func TestParseCommand(t *testing.T) {
 	}
 }
 
-// What is no request, or more than one.
+// Parse also accepts watches and commands with a follow-up request.
 func TestReadCommand(t *testing.T) {
 	same := kv.TxnRequest{
 		Compare: []kv.Compare{{Key: "/counter", Target: kv.TargetValue, Value: "5"}, {Key: "/new", Target: kv.TargetCreate}},
@@ -121,7 +121,7 @@ func TestReadCommand(t *testing.T) {
 	}
 	for _, test := range tests {
 		got, err := ReadCommand(test.text)
-		got.short = ""
+		got.ShortForm = ""
 		if err != nil || !reflect.DeepEqual(got, test.want) {
 			t.Errorf("ParseCommand(%s) = %#v, %v; want %#v", test.text, got, err, test.want)
 		}
@@ -135,18 +135,18 @@ func TestParseCommandErrors(t *testing.T) {
 		{`put a`, `put: expected a key and a value, found 1 word`},
 		{`put a b c`, `put: expected a key and a value, found 3 words`},
 		{`get k -w table`, `get: --write-out: unknown output "table": expected json`},
-		{`put a -5`, `put: unknown option "-5": expected --lease, --prev-kv, --ignore-value, --ignore-lease or --write-out (what is no option stands in quotes)`},
+		{`put a -5`, `put: unknown option "-5": expected --lease, --prev-kv, --ignore-value, --ignore-lease or --write-out (quote an argument that begins with a dash)`},
 		{`get`, `get: expected a key, or a key and the end of a range, found 0 words`},
 		{`get a b --prefix`, `get: expected one key with --prefix or --from-key, found two`},
 		{`get a --prefix --from-key`, `get: --prefix and --from-key exclude each other`},
 		{`get a --prefix --prefix`, `get: --prefix is given twice`},
 		{`get a --prefix=yes`, `get: --prefix takes no value, found "--prefix=yes"`},
-		{`get a --pefix`, `get: unknown option "--pefix": did you mean "--prefix"? (what is no option stands in quotes)`},
+		{`get a --pefix`, `get: unknown option "--pefix": did you mean "--prefix"? (quote an argument that begins with a dash)`},
 		{`get a --rev`, `get: the line ends too early: expected a value after --rev`},
 		{`get a --limit 1e3`, `get: --limit: expected a number, found "1e3"`},
 		{`get a --consistency=x`, `get: --consistency: unknown consistency "x": did you mean "l"?`},
 		{`put 'a b`, `the quote "'a b" is never closed`},
-		{`put a "b\q"`, `the quote "\"b\\q\"" is never closed, or an escape in it is none of Go's`},
+		{`put a "b\q"`, `the quote "\"b\\q\"" is never closed, or contains an invalid escape`},
 		{`put a \`, `the line ends in a backslash: expected a character after it`},
 		{"put a \xff", `not UTF-8: save the file as UTF-8, and write other bytes as "\xff" in double quotes`},
 		{"put a \x00", `control character '\x00': write it as an escape in double quotes`},
@@ -171,7 +171,7 @@ func TestParseCommandErrors(t *testing.T) {
 		{`lease grant`, `lease: grant: expected a time to live in seconds, found 0 words`},
 		{`lease grant 5s`, `lease: grant: expected a number, found "5s"`},
 		{`lease revoke 1 2`, `lease: revoke: expected the id of a lease, found 2 words`},
-		{`lease revoke 1 --keys`, `lease: revoke: unknown option "--keys": there are none (what is no option stands in quotes)`},
+		{`lease revoke 1 --keys`, `lease: revoke: unknown option "--keys": there are none (quote an argument that begins with a dash)`},
 		{`lease timetolive xyz`, `lease: timetolive: expected the id of a lease in hexadecimal digits, such as 1f, found "xyz"`},
 		{`lease list all`, `lease: list: unexpected "all": expected the end of the line`},
 		{`watch b a`, `watch: the range from b up to a is empty: the second key must come after the first`},
@@ -186,7 +186,7 @@ func TestParseCommandErrors(t *testing.T) {
 		{`txn --action=k,del`, `txn: --action: unknown action "del": expected put, delete or create`},
 		{`txn --action=compaction --action=compaction,5`, `txn: --action: there is already a compaction`},
 		{`txn --action=compaction,0`, `txn: --action: expected a number of at least 1, found "0"`},
-		{`watch a`, `watch: expected a request, because a watch has many answers`},
+		{`watch a`, `watch: expected a request, because a watch has many responses`},
 		{`alarm disarm`, `alarm disarm: each alarm has a request of its own, which is not possible here`},
 		{`alarm raise`, `alarm: unknown alarm command "raise": expected list or disarm`},
 		{`txn --action=compaction`, `txn: --action: a compaction is a separate request, which is not possible here`},
@@ -201,7 +201,7 @@ func TestParseCommandErrors(t *testing.T) {
 	}
 }
 
-// The short form of a transaction stays what it is.
+// A transaction that is written in the short form is also formatted in it.
 func TestShortForm(t *testing.T) {
 	for _, test := range []struct{ text, want string }{
 		{
@@ -213,17 +213,17 @@ func TestShortForm(t *testing.T) {
 		{`txn --then 'put k 1'`, ``},
 	} {
 		got, err := ReadCommand(test.text)
-		if err != nil || got.short != test.want {
-			t.Errorf("%s: %s, %v; want %s", test.text, got.short, err, test.want)
+		if err != nil || got.ShortForm != test.want {
+			t.Errorf("%s: %s, %v; want %s", test.text, got.ShortForm, err, test.want)
 		}
-		again, err := ReadCommand(got.short)
+		again, err := ReadCommand(got.ShortForm)
 		if test.want != "" && (err != nil || !reflect.DeepEqual(got, again)) {
-			t.Errorf("%s: %+v, %v; want %+v", got.short, again, err, got)
+			t.Errorf("%s: %+v, %v; want %+v", got.ShortForm, again, err, got)
 		}
 	}
 }
 
-// genText draws text that is hard to quote.
+// genText generates text that is hard to quote.
 func genText() *rapid.Generator[string] {
 	return rapid.Custom(func(t *rapid.T) string {
 		pieces := rapid.SliceOfN(rapid.SampledFrom([]string{
@@ -264,7 +264,7 @@ func genOperation() *rapid.Generator[kv.Request] {
 		default:
 			return kv.RangeRequest{
 				Span: genSpan().Draw(t, "span"), Revision: kv.Revision(number("revision")), Limit: number("limit"),
-				Order: rapid.SampledFrom(orders).Draw(t, "order"), Target: rapid.SampledFrom(sorts).Draw(t, "target"),
+				Order: rapid.SampledFrom(sortOrders).Draw(t, "order"), Target: rapid.SampledFrom(sortTargets).Draw(t, "target"),
 				KeysOnly: flag("keys"), CountOnly: flag("count"), Serializable: flag("serializable"),
 				MinModRevision: kv.Revision(number("a")), MaxModRevision: kv.Revision(number("b")),
 				MinCreateRevision: kv.Revision(number("c")), MaxCreateRevision: kv.Revision(number("d")),
@@ -336,11 +336,11 @@ func genTxn(depth int) *rapid.Generator[kv.Request] {
 	})
 }
 
-// Every request has words, and they mean the same request.
+// Formatting a request and parsing the result gives the same request.
 func TestCommandWords(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := genRequest().Draw(t, "request")
-		words := FormatCommand(want)
+		words := kv.Command(want)
 		got, err := ParseCommand(words)
 		if err != nil {
 			t.Fatalf("%s: %v", words, err)

@@ -8,77 +8,76 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// transaction is a txn that is being parsed.
-type transaction struct {
+// txnBuilder accumulates the options of a txn command into a request.
+type txnBuilder struct {
 	kv.TxnRequest
 	// depth is the number of enclosing transactions.
 	depth int
-	// key to which the following short comparisons refer.
+	// key is the value of the last --key option, to which short-form comparisons refer.
 	key string
 	// then is the compaction that follows the transaction.
 	then kv.Request
-	// words are the options in canonical form. short reports whether some of them use the
-	// short form.
-	words strings.Builder
-	short bool
+	// canonical contains the options read so far, in canonical form. short is set if any of them uses the short form.
+	canonical strings.Builder
+	short     bool
 }
 
-// parseTxn reads a transaction. There is a long form with the words of etcdctl, and a short
-// form that some tutorials use:
+// parseTxn reads a transaction, either in the long form with etcdctl's comparisons and commands, or in the short form
+// that some tutorials use:
 //
 //	txn --key=/counter --compare=value=5 --action=/counter,put,6 --action=/status,put,success
 func parseTxn(r *reader, depth int) (Command, error) {
 	if depth > kv.MaxTxnOps {
 		return Command{}, fmt.Errorf("transactions are nested more than %d levels deep", kv.MaxTxnOps)
 	}
-	t := transaction{depth: depth}
+	t := txnBuilder{depth: depth}
 	var c Command
 	args, err := (&syntax{options: []option{
-		{name: "compare", repeated: true, value: t.compare},
-		{name: "then", repeated: true, value: t.branch(&t.Success, "--then")},
-		{name: "else", repeated: true, value: t.branch(&t.Failure, "--else")},
+		{name: "compare", repeated: true, value: t.addCompare},
+		{name: "then", repeated: true, value: t.branchSetter(&t.Success, "--then")},
+		{name: "else", repeated: true, value: t.branchSetter(&t.Failure, "--else")},
 		{name: "key", repeated: true, value: t.setKey},
-		{name: "action", repeated: true, value: t.action},
-		c.output(),
+		{name: "action", repeated: true, value: t.addAction},
+		c.writeOutOption(),
 	}}).parse(r)
 	if err == nil && len(args) > 0 {
 		err = fmt.Errorf("unexpected %s: expected --compare, --then, --else, --key or --action before it", quote(args[0]))
 	}
 	c.Request, c.Then = t.TxnRequest, t.then
 	if t.short {
-		c.short = "txn" + t.words.String()
+		c.ShortForm = "txn" + t.canonical.String()
 		if c.JSON {
-			c.short += " -w json"
+			c.ShortForm += " -w json"
 		}
 	}
 	return c, err
 }
 
-// branch reads one command of a list of them.
-func (t *transaction) branch(ops *[]kv.Request, name string) func(string) error {
+// branchSetter returns the setter of --then or --else, which parses a command and appends it to ops.
+func (t *txnBuilder) branchSetter(ops *[]kv.Request, name string) func(string) error {
 	return func(text string) error {
-		op, err := parseOperation(text, t.depth+1)
+		op, err := parseTxnOp(text, t.depth+1)
 		if err == nil {
 			*ops = append(*ops, op)
 		}
 		if err == nil && t.depth == 0 {
-			t.words.WriteString(" " + name + " " + kv.Quote(kv.Command(op)))
+			t.canonical.WriteString(" " + name + " " + kv.Quote(kv.Command(op)))
 		}
 		return err
 	}
 }
 
-// spellShort records an option in the short form.
-func (t *transaction) spellShort(name, text string) {
+// recordShortOption appends a short-form option to the canonical text.
+func (t *txnBuilder) recordShortOption(name, text string) {
 	t.short = true
-	t.words.WriteString(" " + name + "=")
+	t.canonical.WriteString(" " + name + "=")
 	if text != "" {
-		t.words.WriteString(kv.Quote(text))
+		t.canonical.WriteString(kv.Quote(text))
 	}
 }
 
-// parseOperation reads a command inside a transaction.
-func parseOperation(text string, depth int) (kv.Request, error) {
+// parseTxnOp reads a command inside a transaction.
+func parseTxnOp(text string, depth int) (kv.Request, error) {
 	words, _, err := split(text)
 	if err != nil {
 		return nil, unplaced(err)
@@ -99,17 +98,17 @@ func parseOperation(text string, depth int) (kv.Request, error) {
 	return c.Request, unplaced(err)
 }
 
-func (t *transaction) setKey(text string) error {
+func (t *txnBuilder) setKey(text string) error {
 	t.key = text
 	if text == "" {
 		return fmt.Errorf("expected a key, found an empty word")
 	}
-	t.spellShort("--key", text)
+	t.recordShortOption("--key", text)
 	return nil
 }
 
-// compare reads a comparison in either form.
-func (t *transaction) compare(text string) error {
+// addCompare reads a comparison in either form.
+func (t *txnBuilder) addCompare(text string) error {
 	name := text
 	if i := strings.IndexAny(text, "=!<>("); i >= 0 {
 		name = text[:i]
@@ -118,7 +117,7 @@ func (t *transaction) compare(text string) error {
 		c, err := parseCompare(text)
 		if err == nil {
 			t.Compare = append(t.Compare, c)
-			t.words.WriteString(kv.Command(kv.TxnRequest{Compare: []kv.Compare{c}})[len("txn"):])
+			t.canonical.WriteString(kv.Command(kv.TxnRequest{Compare: []kv.Compare{c}})[len("txn"):])
 		}
 		return err
 	}
@@ -127,13 +126,13 @@ func (t *transaction) compare(text string) error {
 		return fmt.Errorf("comparison %s: %w", quote(text), err)
 	}
 	t.Compare = append(t.Compare, c)
-	t.spellShort("--compare", text)
+	t.recordShortOption("--compare", text)
 	return nil
 }
 
 // shortCompare returns a comparison of the key that was named before it. An empty value
 // means that the key does not exist.
-func (t *transaction) shortCompare(name, rest string) (kv.Compare, error) {
+func (t *txnBuilder) shortCompare(name, rest string) (kv.Compare, error) {
 	c := kv.Compare{Key: t.key}
 	if t.key == "" {
 		return c, fmt.Errorf(`expected --key before it, or a comparison such as value("counter") = "5"`)
@@ -155,16 +154,16 @@ func (t *transaction) shortCompare(name, rest string) (kv.Compare, error) {
 	return c, setOperand(&c, rest)
 }
 
-// compaction is an action that is executed separately, after the transaction.
-const compaction = "compaction"
+// compactionAction is an action that is executed separately, after the transaction.
+const compactionAction = "compaction"
 
-// action reads an action in the short form: KEY,put,VALUE or KEY,delete or KEY,create,VALUE
+// addAction reads an action in the short form: KEY,put,VALUE or KEY,delete or KEY,create,VALUE
 // or compaction or compaction,REVISION.
-func (t *transaction) action(text string) error {
-	t.spellShort("--action", text)
+func (t *txnBuilder) addAction(text string) error {
+	t.recordShortOption("--action", text)
 	parts := strings.SplitN(text, ",", 3)
-	if parts[0] == compaction && len(parts) < 3 {
-		return t.compact(parts[1:])
+	if parts[0] == compactionAction && len(parts) < 3 {
+		return t.setCompaction(parts[1:])
 	}
 	if len(parts) < 2 {
 		return fmt.Errorf("%s is not an action: expected one such as /counter,put,6 or /counter,delete or compaction", quote(text))
@@ -188,7 +187,7 @@ func (t *transaction) action(text string) error {
 	return nil
 }
 
-func (t *transaction) compact(rest []string) error {
+func (t *txnBuilder) setCompaction(rest []string) error {
 	if t.then != nil {
 		return fmt.Errorf("there is already a compaction")
 	}

@@ -9,12 +9,12 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// parseWatch reads the arguments of a watch, up to one of the words in stops.
+// parseWatch reads the arguments of a watch command, up to the end of the line or an unquoted word in stops.
 func parseWatch(r *reader, stops []string) (raftsim.Watch, error) {
 	var watch raftsim.Watch
 	var span spanOptions
 	args, err := (&syntax{stops: stops, options: span.options(
-		option{name: "rev", value: numberValue(&watch.Start)},
+		option{name: "rev", value: intSetter(&watch.Start)},
 		option{name: "prev-kv", flag: &watch.PrevKV},
 		option{name: "require-leader", flag: &watch.RequireLeader},
 		option{name: "once", flag: &watch.Once},
@@ -34,7 +34,7 @@ func parseWatch(r *reader, stops []string) (raftsim.Watch, error) {
 	return watch, nil
 }
 
-// watchWords returns a watch in the syntax of parseWatch.
+// watchWords returns the arguments of a watch command, such that [ReadWatch] with the same stops reads them back.
 func watchWords(watch raftsim.Watch, stops []string) string {
 	if !slices.Contains(stops, watch.End) {
 		return watch.String()

@@ -8,8 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// targets of comparisons, with etcdctl's short names.
-var targets = []struct {
+// compareTargets lists the fields that a comparison can test, with etcdctl's abbreviations.
+var compareTargets = []struct {
 	name, short string
 	target      kv.Target
 }{
@@ -20,8 +20,8 @@ var targets = []struct {
 	{"lease", "l", kv.TargetLease},
 }
 
-// operators, with longer ones before their prefixes.
-var operators = []struct {
+// compareOperators lists the comparison operators, longest first.
+var compareOperators = []struct {
 	sign     string
 	operator kv.Operator
 }{
@@ -113,7 +113,7 @@ func cutKeys(c *kv.Compare, s string) (rest string, err error) {
 
 func parseCompareTarget(name string) (kv.Target, error) {
 	var valid []string
-	for _, t := range targets {
+	for _, t := range compareTargets {
 		if name == t.name || name == t.short {
 			return t.target, nil
 		}
@@ -123,7 +123,7 @@ func parseCompareTarget(name string) (kv.Target, error) {
 }
 
 func cutOperator(s string) (kv.Operator, string, error) {
-	for _, o := range operators {
+	for _, o := range compareOperators {
 		if rest, ok := strings.CutPrefix(s, o.sign); ok {
 			return o.operator, rest, nil
 		}

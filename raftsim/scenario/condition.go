@@ -11,28 +11,28 @@ import (
 
 // condition is a state of the cluster or of a client that a goal can require.
 type condition struct {
-	// words are the condition as it is read.
-	words string
+	// text is the condition in canonical form.
+	text  string
 	holds func(*raftsim.World) bool
 }
 
-// conditions by name. Each parser reads what follows the name.
+// conditions maps each condition keyword to the parser of its arguments.
 var conditions = []struct {
 	word  string
 	parse func(*reader) (condition, error)
 }{
 	{"leader", parseIsLeader},
-	{"leaders", parseIsNumber(leaders)},
-	{"term", parseIsNumber(newestTerm)},
-	{"split-vote", parseIs(isSplitVote)},
+	{"leaders", countCondition(countLeaders)},
+	{"term", countCondition(highestTerm)},
+	{"split-vote", simpleCondition(isSplitVote)},
 	{"value", parseIsValue},
 	{"absent", parseIsAbsent},
-	{"equal", parseIs(isEqual)},
-	{"behind", parseIs(isBehind)},
-	{"unanswered", parseIsClient(isUnanswered)},
-	{"stale", parseIsClient(isStale)},
-	{"lost", parseIs((*raftsim.World).HasLostWrite)},
-	{"broken", parseIsBroken},
+	{"equal", simpleCondition(membersConverged)},
+	{"behind", simpleCondition(hasLaggingMember)},
+	{"unanswered", clientCondition(isUnanswered)},
+	{"stale", clientCondition(isStale)},
+	{"lost", simpleCondition((*raftsim.World).HasLostWrite)},
+	{"broken", parseIsViolated},
 }
 
 func conditionNames() []string {
@@ -51,28 +51,28 @@ func parseCondition(r *reader) (condition, error) {
 	}
 	i := slices.Index(conditionNames(), name)
 	c, err := conditions[i].parse(r)
-	if c.words != "" {
-		name += " " + c.words
+	if c.text != "" {
+		name += " " + c.text
 	}
-	c.words = name
+	c.text = name
 	return c, err
 }
 
-// parseIs returns the parser of a condition without arguments.
-func parseIs(holds func(*raftsim.World) bool) func(*reader) (condition, error) {
+// simpleCondition returns the parser of a condition without arguments.
+func simpleCondition(holds func(*raftsim.World) bool) func(*reader) (condition, error) {
 	return func(*reader) (condition, error) { return condition{holds: holds}, nil }
 }
 
-// parseIsNumber returns the parser of a condition on a number.
-func parseIsNumber(number func(*raftsim.World) int) func(*reader) (condition, error) {
+// countCondition returns the parser of a condition on a number.
+func countCondition(number func(*raftsim.World) int) func(*reader) (condition, error) {
 	return func(r *reader) (condition, error) {
-		a, err := r.amount()
-		return condition{a.String(), func(w *raftsim.World) bool { return a.has(number(w)) }}, err
+		a, err := r.countRange()
+		return condition{a.String(), func(w *raftsim.World) bool { return a.contains(number(w)) }}, err
 	}
 }
 
-// parseIsClient returns the parser of a condition on a client's newest operation.
-func parseIsClient(holds func(*raftsim.World, *raftsim.Op) bool) func(*reader) (condition, error) {
+// clientCondition returns the parser of a condition on a client's newest operation.
+func clientCondition(holds func(*raftsim.World, *raftsim.Op) bool) func(*reader) (condition, error) {
 	return func(r *reader) (condition, error) {
 		name, err := value(r, "a client's name", r.sc.parseClientName)
 		i := slices.Index(r.sc.clientNames(), name)
@@ -89,7 +89,7 @@ func parseIsLeader(r *reader) (condition, error) {
 		return condition{}, err
 	}
 	leader := e.(expectLeader)
-	return condition{leader.who, func(w *raftsim.World) bool { return leader.is(w.Leader()) }}, nil
+	return condition{leader.want, func(w *raftsim.World) bool { return leader.matches(w.Leader()) }}, nil
 }
 
 // parseIsValue reads `KEY VALUE [at MEMBER]`.
@@ -99,7 +99,7 @@ func parseIsValue(r *reader) (condition, error) {
 		return condition{}, err
 	}
 	want := e.(expectValue)
-	return parseStored(r, want.key, kv.Quote(want.key)+" "+kv.Quote(want.value), func(value string, ok bool) bool { return ok && value == want.value })
+	return parseKeyCondition(r, want.key, kv.Quote(want.key)+" "+kv.Quote(want.value), func(value string, ok bool) bool { return ok && value == want.value })
 }
 
 // parseIsAbsent reads `KEY [at MEMBER]`.
@@ -108,26 +108,26 @@ func parseIsAbsent(r *reader) (condition, error) {
 	if err != nil {
 		return condition{}, err
 	}
-	return parseStored(r, key, kv.Quote(key), func(_ string, ok bool) bool { return !ok })
+	return parseKeyCondition(r, key, kv.Quote(key), func(_ string, ok bool) bool { return !ok })
 }
 
-// parseStored reads `[at MEMBER]`, and returns a condition on a key in the store of that member,
+// parseKeyCondition reads `[at MEMBER]`, and returns a condition on a key in the store of that member,
 // or of the one that has applied the most entries.
-func parseStored(r *reader, key, words string, is func(value string, ok bool) bool) (condition, error) {
+func parseKeyCondition(r *reader, key, words string, matches func(value string, ok bool) bool) (condition, error) {
 	if !r.take(atMember) {
-		return condition{words, func(w *raftsim.World) bool { return is(valueIn(w.CommittedStore(), key)) }}, nil
+		return condition{words, func(w *raftsim.World) bool { return matches(lookupValue(w.CommittedStore(), key)) }}, nil
 	}
 	t, err := r.numberedMember()
 	return condition{words + " at " + t.String(), func(w *raftsim.World) bool {
 		if !slices.Contains(w.MemberIDs(), raft.ID(t)) || w.Store(raft.ID(t)) == nil {
 			return false
 		}
-		return is(valueIn(w.Store(raft.ID(t)), key))
+		return matches(lookupValue(w.Store(raft.ID(t)), key))
 	}}, err
 }
 
-// parseIsBroken reads `[PROPERTY]`.
-func parseIsBroken(r *reader) (condition, error) {
+// parseIsViolated reads `[PROPERTY]`.
+func parseIsViolated(r *reader) (condition, error) {
 	if r.empty() || slices.Contains([]string{"and", "for", "then"}, r.peek()) {
 		return condition{holds: func(w *raftsim.World) bool { return w.Violation() != nil }}, nil
 	}

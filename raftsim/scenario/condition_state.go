@@ -11,8 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// running returns all running members.
-func running(w *raftsim.World) []*replica.Replica {
+// runningReplicas returns all running members.
+func runningReplicas(w *raftsim.World) []*replica.Replica {
 	var list []*replica.Replica
 	for _, id := range w.MemberIDs() {
 		if r := w.Replica(id); r != nil {
@@ -22,9 +22,9 @@ func running(w *raftsim.World) []*replica.Replica {
 	return list
 }
 
-// leaders returns how many members consider themselves the leader.
-func leaders(w *raftsim.World) (n int) {
-	for _, r := range running(w) {
+// countLeaders returns how many members consider themselves the leader.
+func countLeaders(w *raftsim.World) (n int) {
+	for _, r := range runningReplicas(w) {
 		if r.Node().Role() == raft.Leader {
 			n++
 		}
@@ -32,10 +32,10 @@ func leaders(w *raftsim.World) (n int) {
 	return n
 }
 
-// newestTerm returns the highest term of a running member.
-func newestTerm(w *raftsim.World) int {
+// highestTerm returns the highest term of a running member.
+func highestTerm(w *raftsim.World) int {
 	term := raft.Term(0)
-	for _, r := range running(w) {
+	for _, r := range runningReplicas(w) {
 		term = max(term, r.Node().Term())
 	}
 	return int(term)
@@ -44,11 +44,11 @@ func newestTerm(w *raftsim.World) int {
 // isSplitVote reports whether several members ask for votes in the newest term, and none of them
 // can win any more, because too many votes went to others.
 func isSplitVote(w *raftsim.World) bool {
-	term := raft.Term(newestTerm(w))
-	// votes counts those for each member, open the running members that can still vote.
+	term := raft.Term(highestTerm(w))
+	// votes counts the votes for each member. open counts the running members that have not voted yet.
 	var votes [raftsim.MaxIDs + 1]int
 	candidates, open, voters := 0, 0, 0
-	for _, r := range running(w) {
+	for _, r := range runningReplicas(w) {
 		s := r.Node().State()
 		voters = max(voters, len(s.Members.Voters))
 		if s.Term < term || s.Vote == 0 {
@@ -63,9 +63,9 @@ func isSplitVote(w *raftsim.World) bool {
 	return candidates > 1 && 2*(slices.Max(votes[:])+open) <= voters
 }
 
-// isEqual reports whether all running members have the same log and have applied all of it.
-func isEqual(w *raftsim.World) bool {
-	members := running(w)
+// membersConverged reports whether all running members have the same log and have applied all of it.
+func membersConverged(w *raftsim.World) bool {
+	members := runningReplicas(w)
 	for _, r := range members {
 		if last := r.Node().Last(); last != members[0].Node().Last() || r.Applied() != last.Index {
 			return false
@@ -74,8 +74,8 @@ func isEqual(w *raftsim.World) bool {
 	return len(members) > 0
 }
 
-// isBehind reports whether a member, running or not, lacks a committed entry.
-func isBehind(w *raftsim.World) bool {
+// hasLaggingMember reports whether a member, running or not, lacks a committed entry.
+func hasLaggingMember(w *raftsim.World) bool {
 	committed := w.Committed()
 	for _, id := range w.MemberIDs() {
 		if _, ok := w.Entry(id, committed); ok || committed == 0 {
@@ -88,15 +88,15 @@ func isBehind(w *raftsim.World) bool {
 	return false
 }
 
-// isUnanswered reports whether a client waits for the answer, or has stopped waiting for it.
+// isUnanswered reports whether an operation is still pending or has ended without a response.
 func isUnanswered(_ *raftsim.World, op *raftsim.Op) bool {
 	return !op.Ended || op.Outcome == linearize.Unknown
 }
 
 func isStale(w *raftsim.World, op *raftsim.Op) bool { return w.IsStale(op) }
 
-// valueIn returns the value of a key in a store.
-func valueIn(s *mvcc.Store, key string) (string, bool) {
+// lookupValue returns the value of a key in a store.
+func lookupValue(s *mvcc.Store, key string) (string, bool) {
 	response, err := s.Range(kv.RangeRequest{Span: kv.Span{Key: key}})
 	if err != nil || len(response.KVs) == 0 {
 		return "", false

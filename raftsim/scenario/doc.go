@@ -11,10 +11,14 @@
 //	run 10s
 //	expect increments counter
 //
-// [Parse] checks everything that can be known before the run. [Scenario.String] returns the
-// text byte for byte, including edits by the playground, and [Scenario.Format] returns it
-// in canonical form. [Run] executes the scenario and judges what the clients saw.
+// [Parse] checks everything that can be known before the run. [Scenario.String] returns the text byte for byte,
+// including edits by the playground, and [Scenario.Format] returns it in canonical form. [Run] executes the scenario
+// and checks the client history. [Write] is the inverse of Parse: it turns a configuration into a scenario.
 //
-// Commands of clients use the syntax of etcdctl. [ParseCommand] parses them for scenarios
-// and consoles. docs/reference/scenario.md describes every word of the language.
+// Each line is one statement, selected by its first keyword from the table statementKinds. A statement can refer to a
+// later line, such as an action to a client, so lines are parsed in phases: member count, cluster settings, clients,
+// schedule, expectations. Every statement can format itself, and settings are declared in tables that serve both
+// parsing and writing. Keywords of earlier versions are listed in alias.go.
+//
+// Package etcdctl parses client commands. docs/reference/scenario.md describes every keyword.
 package scenario

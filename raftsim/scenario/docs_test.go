@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// examplesOf returns the blocks of a document that are scenarios or parts of one.
+// examplesOf returns the ```scenario code blocks of a Markdown file.
 func examplesOf(t *testing.T, file string) []string {
 	t.Helper()
 	text, err := os.ReadFile(file)
@@ -24,15 +24,15 @@ func examplesOf(t *testing.T, file string) []string {
 	return examples
 }
 
-// Every example of the documentation is one, and each word has an example.
+// Every example in the reference parses, and every keyword appears in one.
 func TestDocumentation(t *testing.T) {
 	var words []string
 	for _, example := range examplesOf(t, "../../docs/reference/scenario.md") {
 		text := example
-		if !strings.HasPrefix(text, version) {
-			text = version + "\nmembers 5\n" + example
+		if !strings.HasPrefix(text, versionLine) {
+			text = versionLine + "\nmembers 5\n" + example
 			if strings.HasPrefix(example, "members 5") {
-				text = version + "\n" + example
+				text = versionLine + "\n" + example
 			}
 			if !strings.Contains(example, "run") {
 				text += "run 20s\n"
@@ -43,7 +43,7 @@ func TestDocumentation(t *testing.T) {
 		}
 		words = append(words, wordsOf(example)...)
 	}
-	listed := slices.Concat(raftsim.EventNames(), kindNames(raftsim.Draws()), kindNames(raftsim.MessageKinds()), properties()[:10])
+	listed := slices.Concat(raftsim.EventNames(), kindNames(raftsim.Draws()), kindNames(raftsim.MessageKinds()), propertyNames()[:10])
 	for _, word := range vocabulary() {
 		if !slices.Contains(words, word) && !slices.Contains(listed, word) {
 			t.Errorf("docs/reference/scenario.md has no example of %s", word)

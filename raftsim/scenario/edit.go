@@ -11,10 +11,10 @@ import (
 
 // WithSeed returns the scenario with another seed.
 func (s *Scenario) WithSeed(seed uint64) *Scenario {
-	text := seedStatement(seed).words()
+	text := seedStatement(seed).format()
 	lines := slices.Clone(s.lines)
-	if i := s.find("seed"); i >= 0 {
-		lines[i].text = withEnd(text+before(" ", lines[i].comment), lines[i].text)
+	if i := s.findLine("seed"); i >= 0 {
+		lines[i].text = withLineEnding(text+prefixIfSet(" ", lines[i].comment), lines[i].text)
 	} else {
 		lines = s.insert(1, text)
 	}
@@ -31,14 +31,14 @@ func (s *Scenario) WithAction(at raftsim.Time, text string) (*Scenario, error) {
 		return nil, err
 	}
 	if at < 0 || at > MaxRun {
-		return nil, &Error{Text: FormatTime(at) + " lies outside of every run"}
+		return nil, &Error{Text: at.String() + " lies outside of every run"}
 	}
-	added := &atStatement{moment(at), action}
+	added := &atStatement{statementTime(at), action}
 	lines := s.lines
 	if at > s.length {
 		lines = s.withLength(min(MaxRun, (at/raftsim.Second+1)*raftsim.Second))
 	}
-	edited := (&Scenario{lines: lines}).insert(s.place(at), added.words())
+	edited := (&Scenario{lines: lines}).insert(s.insertionIndex(at), added.format())
 	next, err := Parse((&Scenario{lines: edited}).String())
 	if problem := (*Error)(nil); errors.As(err, &problem) {
 		return nil, &Error{Text: problem.Text}
@@ -46,26 +46,26 @@ func (s *Scenario) WithAction(at raftsim.Time, text string) (*Scenario, error) {
 	return next, err
 }
 
-// place returns the index of the line before which an action at that time belongs: after
+// insertionIndex returns the index of the line before which an action at that time belongs: after
 // the last action up to that time, or else before the first later one, or else before
 // `run`. Comments directly above a line stay with it.
-func (s *Scenario) place(at raftsim.Time) int {
-	place := -1
+func (s *Scenario) insertionIndex(at raftsim.Time) int {
+	pos := -1
 	for i, l := range s.lines {
-		if a, ok := l.statement.(timed); ok && a.when() <= at {
-			place = i + 1
+		if a, ok := l.statement.(timedStatement); ok && a.when() <= at {
+			pos = i + 1
 		}
 	}
-	if place >= 0 {
-		return place
+	if pos >= 0 {
+		return pos
 	}
-	if place = s.find("at"); place < 0 {
-		place = s.find("run")
+	if pos = s.findLine("at"); pos < 0 {
+		pos = s.findLine("run")
 	}
-	for place > 1 && isComment(s.lines[place-1]) {
-		place--
+	for pos > 1 && isComment(s.lines[pos-1]) {
+		pos--
 	}
-	return place
+	return pos
 }
 
 // insert returns the lines with a new one before index i.
@@ -81,31 +81,31 @@ func (s *Scenario) insert(i int, text string) []line {
 
 func (s *Scenario) withLength(length raftsim.Time) []line {
 	lines := slices.Clone(s.lines)
-	i := s.find("run")
-	lines[i].text = withEnd(runStatement(length).words()+before(" ", lines[i].comment), lines[i].text)
+	i := s.findLine("run")
+	lines[i].text = withLineEnding(runStatement(length).format()+prefixIfSet(" ", lines[i].comment), lines[i].text)
 	return lines
 }
 
 func isComment(l line) bool { return l.statement == nil && l.comment != "" }
 
-// before returns text after lead, or "" if text is empty.
-func before(lead, text string) string {
+// prefixIfSet returns lead + text, or "" if text is empty.
+func prefixIfSet(lead, text string) string {
 	if text == "" {
 		return ""
 	}
 	return lead + text
 }
 
-// withEnd returns text with the line break of the line old.
-func withEnd(text, old string) string { return text + lineEnd(old) }
+// withLineEnding returns text with the same line ending as old.
+func withLineEnding(text, old string) string { return text + lineEnd(old) }
 
 func lineEnd(text string) string { return text[len(strings.TrimRight(text, "\r\n")):] }
 
-// mustParse makes a scenario of lines that are known to be one.
+// mustParse parses edited lines, and panics if they are not a valid scenario.
 func mustParse(lines []line) *Scenario {
 	s, err := Parse((&Scenario{lines: lines}).String())
 	if err != nil {
-		panic("scenario: an edit made no scenario: " + strconv.Quote(err.Error()))
+		panic("scenario: an edit produced an invalid scenario: " + strconv.Quote(err.Error()))
 	}
 	return s
 }

@@ -10,10 +10,9 @@ import (
 	"github.com/castaway-kv/castaway/internal/spell"
 )
 
-// Error is an error in a scenario's text.
+// Error is a syntax error with its position in the source text.
 type Error struct {
-	// Line and Column of the error, both from 1. The column counts characters. Both are 0
-	// if the error has no place.
+	// Line and Column locate the error, counting from 1. The column counts characters. 0 means unknown.
 	Line, Column int
 	// Text says on one line what was found, what was expected, and what to do.
 	Text string
@@ -23,31 +22,32 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("line %d, column %d: %s", e.Line, e.Column, e.Text)
 }
 
-// located is an error with its position in the line, in bytes.
-type located struct {
+// offsetError is an error with a byte offset into its line.
+type offsetError struct {
 	at int
 	error
 }
 
-func (e *located) Unwrap() error { return e.error }
+func (e *offsetError) Unwrap() error { return e.error }
 
-// columnOf returns the column of a byte in a line.
+// columnOf converts a byte offset in a line to a column, counting characters from 1.
 func columnOf(line string, at int) int { return utf8.RuneCountInString(line[:min(at, len(line))]) + 1 }
 
 // quote returns s in quotes for an error, shortened if it is long.
 func quote(s string) string {
-	const most = 40
-	if len(s) <= most {
+	const maxLength = 40
+	if len(s) <= maxLength {
 		return strconv.Quote(s)
 	}
-	end := most
+	end := maxLength
 	for !utf8.RuneStart(s[end]) {
 		end--
 	}
 	return strconv.Quote(s[:end]) + "…"
 }
 
-// unknown returns the error for a word that is not valid.
+// unknown returns the error for a word that is not in valid. It suggests the closest valid word, or else lists them
+// all. kind names what was expected, such as "action".
 func unknown(kind, found string, valid []string) error {
 	if near := nearest(found, valid); near != "" {
 		return fmt.Errorf("unknown %s %s: did you mean %q?", kind, quote(found), near)
@@ -66,13 +66,13 @@ func oneOf(words []string) string {
 
 // nearest returns the valid word that found was probably meant to be, or "".
 func nearest(found string, valid []string) string {
-	const longest = 32
-	if len(found) > longest {
+	const maxLength = 32
+	if len(found) > maxLength {
 		return ""
 	}
 	best, bestDistance := "", 0
 	for _, word := range valid {
-		if most := max(1, len(word)/3); len(word)-len(found) > most || len(found)-len(word) > most {
+		if maxDistance := max(1, len(word)/3); len(word)-len(found) > maxDistance || len(found)-len(word) > maxDistance {
 			continue
 		}
 		d := spell.Distance(strings.ToLower(found), strings.ToLower(word))
@@ -83,15 +83,16 @@ func nearest(found string, valid []string) string {
 	return best
 }
 
-// placeOf returns the position that err contains, or else at.
+// placeOf returns the byte offset that [ErrorAt] attached to err, or at if there is none.
 func placeOf(err error, at int) int {
-	if place := (*located)(nil); errors.As(err, &place) {
-		return place.at
+	if pos := (*offsetError)(nil); errors.As(err, &pos) {
+		return pos.at
 	}
 	return at
 }
 
-// unplaced returns err without its position, which refers to a text inside the line.
+// unplaced strips the byte offset from err. Use it after parsing a quoted word, whose offsets do not refer to the
+// enclosing line.
 func unplaced(err error) error {
 	if err == nil {
 		return nil

@@ -6,7 +6,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
-// The leader is cut off while two clients count. No increment is lost.
+// The leader is isolated while two clients increment a counter. No increment is lost.
 func Example() {
 	s, err := scenario.Parse(`castaway 1
 members 5
@@ -25,7 +25,7 @@ expect increments counter
 		panic(err)
 	}
 	fmt.Println(result.Counters[0])
-	fmt.Println("verdict:", result.VerdictWord())
+	fmt.Println("verdict:", result.VerdictName())
 	// Output:
 	// counter is 86 at the end; increments: 86 acknowledged, 0 unknown of which 0 took effect; 66 lost races
 	// verdict: linearizable

@@ -15,10 +15,10 @@ func TestExamples(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r, story := run(t, text)
 			if !r.OK() {
-				t.Errorf("it does not hold:\n%v", r)
+				t.Errorf("expectations are not met:\n%v", r)
 			}
 			if len(r.Expectations) == 0 || !strings.HasPrefix(text, "castaway 1\n# ") {
-				t.Error("it does not say what it teaches, or what is expected")
+				t.Error("the example lacks an opening comment or expectations")
 			}
 			if s := mustRead(t, text); s.Format() != text {
 				t.Errorf("it is not in canonical form:\n%s", s.Format())
@@ -27,13 +27,13 @@ func TestExamples(t *testing.T) {
 				t.Errorf("%d actions are skipped", skipped)
 			}
 			if _, again := run(t, text); again != story {
-				t.Error("it went another way the second time")
+				t.Error("a second run has a different trace")
 			}
 		})
 	}
 }
 
-// The examples and the lessons use every word of the language.
+// The examples and the lessons use every keyword of the language.
 func TestExamplesUseEveryWord(t *testing.T) {
 	var used []string
 	for _, text := range examples.Bugs() {
@@ -60,7 +60,7 @@ func TestExamplesUseEveryWord(t *testing.T) {
 	}
 }
 
-// docs/learn/examples.md leads to every example.
+// docs/learn/examples.md links to every example.
 func TestExamplesAreListed(t *testing.T) {
 	index, err := os.ReadFile("../../docs/learn/examples.md")
 	if err != nil {
@@ -73,10 +73,10 @@ func TestExamplesAreListed(t *testing.T) {
 	}
 }
 
-// lucky examples show what happens with some seeds only.
+// lucky lists the examples whose expectations hold only for some seeds.
 var lucky = []string{"lock-without-fencing", "lost-fsync-survived", "lying-disk", "standing-still"}
 
-// What the other examples expect does not depend on luck.
+// The expectations of all other examples hold for any seed.
 func TestExamplesUnderOtherSeeds(t *testing.T) {
 	for name, text := range examples.All() {
 		if slices.Contains(lucky, name) {

@@ -13,29 +13,29 @@ import (
 // expectation is a condition on the end of a run.
 type expectation interface {
 	statement
-	// check says in a few words what was found, and whether the condition holds.
+	// check returns a short description of the actual outcome, and whether it meets the expectation.
 	check(*Result) (found string, holds bool)
 }
 
-// expectations by name. Each parser reads what follows the name.
+// expectations maps each keyword after `expect` to the parser of its arguments.
 var expectations = []struct {
 	word  string
 	parse func(*reader) (expectation, error)
 }{
 	{"verdict", parseExpectVerdict},
 	{"holds", parseExpectHolds},
-	{"breaks", parseExpectBreaks},
+	{"breaks", parseExpectViolated},
 	{"settled", func(*reader) (expectation, error) { return expectSettled{}, nil }},
 	{"leader", parseExpectLeader},
 	{"elections", parseExpectElections},
 	{"count", parseExpectCount},
 	{"goals", func(*reader) (expectation, error) { return expectGoals{}, nil }},
-	{"answer", parseExpectAnswer},
+	{"answer", parseExpectResponse},
 	{"value", parseExpectValue},
 	{"absent", parseExpectAbsent},
 	{"increments", parseExpectIncrements},
 	{"bank", parseExpectBank},
-	{"stale-writes", parseExpectStale},
+	{"stale-writes", parseExpectStaleWrites},
 }
 
 func expectationNames() []string {
@@ -66,20 +66,20 @@ func parseExpect(r *reader) (statement, error) {
 // expectStatement is `expect …`.
 type expectStatement struct{ expectation }
 
-func (e expectStatement) words() string { return "expect " + e.expectation.words() }
+func (e expectStatement) format() string { return "expect " + e.expectation.format() }
 
 func (e expectStatement) apply(sc *Scenario) error {
-	const most = 100
-	if len(sc.expects) == most {
-		return fmt.Errorf("too many expectations: expected at most %d", most)
+	const maxExpectations = 100
+	if len(sc.expects) == maxExpectations {
+		return fmt.Errorf("too many expectations: expected at most %d", maxExpectations)
 	}
-	if sc.said[e.words()] {
-		return fmt.Errorf("%s is already in an earlier line", e.words())
+	if sc.seenExpects[e.format()] {
+		return fmt.Errorf("%s is already in an earlier line", e.format())
 	}
-	if sc.said == nil {
-		sc.said = map[string]bool{}
+	if sc.seenExpects == nil {
+		sc.seenExpects = map[string]bool{}
 	}
-	sc.said[e.words()] = true
+	sc.seenExpects[e.format()] = true
 	if err := e.expectation.apply(sc); err != nil {
 		return err
 	}
@@ -87,15 +87,15 @@ func (e expectStatement) apply(sc *Scenario) error {
 	return nil
 }
 
-// anywhere is embedded in expectations that are valid in every scenario.
-type anywhere struct{}
+// alwaysValid provides a no-op apply method for expectations that are valid in every scenario.
+type alwaysValid struct{}
 
-func (anywhere) apply(*Scenario) error { return nil }
+func (alwaysValid) apply(*Scenario) error { return nil }
 
 // expectLeader is `expect leader [S2|any|none]`.
 type expectLeader struct {
-	anywhere
-	who string
+	alwaysValid
+	want string
 }
 
 // Words that can follow `expect leader` instead of a member.
@@ -106,61 +106,61 @@ const (
 
 func parseExpectLeader(r *reader) (expectation, error) {
 	if r.empty() {
-		return expectLeader{who: anyLeader}, nil
+		return expectLeader{want: anyLeader}, nil
 	}
 	who, err := r.choice("leader", append(r.sc.memberNames(), anyLeader, noLeader)...)
-	return expectLeader{who: who}, err
+	return expectLeader{want: who}, err
 }
 
-func (e expectLeader) words() string { return "leader " + e.who }
+func (e expectLeader) format() string { return "leader " + e.want }
 
 func (e expectLeader) check(r *Result) (string, bool) {
 	found := noLeader
 	if id := r.World.Leader(); id != 0 {
 		found = raftsim.Name(id)
 	}
-	return found, e.is(r.World.Leader())
+	return found, e.matches(r.World.Leader())
 }
 
-// is reports whether id, or 0 for none, is the expected leader.
-func (e expectLeader) is(id raft.ID) bool {
-	switch e.who {
+// matches reports whether id, or 0 for none, is the expected leader.
+func (e expectLeader) matches(id raft.ID) bool {
+	switch e.want {
 	case anyLeader:
 		return id != 0
 	case noLeader:
 		return id == 0
 	}
-	return id != 0 && raftsim.Name(id) == e.who
+	return id != 0 && raftsim.Name(id) == e.want
 }
 
 // expectElections is `expect elections AMOUNT`.
 type expectElections struct {
-	anywhere
-	amount
+	alwaysValid
+	countRange
 }
 
-// amount reads 2, 1..3 or 2.. .
-func (r *reader) amount() (amount, error) {
-	return value(r, "how many, such as 2, 1..3 or 2..", parseAmount)
+// countRange reads a count or a range of counts, such as `2`, `1..3` or `2..`.
+func (r *reader) countRange() (countRange, error) {
+	return value(r, "how many, such as 2, 1..3 or 2..", parseCountRange)
 }
 
 func parseExpectElections(r *reader) (expectation, error) {
-	a, err := r.amount()
-	return expectElections{amount: a}, err
+	a, err := r.countRange()
+	return expectElections{countRange: a}, err
 }
 
-func (e expectElections) words() string { return "elections " + e.String() }
+func (e expectElections) format() string { return "elections " + e.String() }
 
 func (e expectElections) check(r *Result) (string, bool) {
-	return fmt.Sprintf("%d won", r.Elections), e.has(r.Elections)
+	return fmt.Sprintf("%d won", r.Elections), e.contains(r.Elections)
 }
 
 // expectCount is `expect count PATTERN AMOUNT`.
 type expectCount struct {
 	raftsim.Pattern
-	amount
-	// number points to the index of the count in the result.
-	number *int
+	countRange
+	// index points to this expectation's index in Result.counts, which apply assigns.
+	index *int
 }
 
 func parseExpectCount(r *reader) (expectation, error) {
@@ -168,30 +168,32 @@ func parseExpectCount(r *reader) (expectation, error) {
 	if err != nil {
 		return nil, err
 	}
-	a, err := r.amount()
+	a, err := r.countRange()
 	return expectCount{p, a, new(int)}, err
 }
 
-func (e expectCount) words() string { return "count " + e.Pattern.String() + " " + e.amount.String() }
+func (e expectCount) format() string {
+	return "count " + e.Pattern.String() + " " + e.countRange.String()
+}
 
 func (e expectCount) apply(sc *Scenario) error {
-	*e.number = len(sc.counts)
-	sc.counts = append(sc.counts, e.Pattern)
+	*e.index = len(sc.countPatterns)
+	sc.countPatterns = append(sc.countPatterns, e.Pattern)
 	return nil
 }
 
 func (e expectCount) check(r *Result) (string, bool) {
-	n := r.counts[*e.number]
-	return strconv.Itoa(n), e.has(n)
+	n := r.counts[*e.index]
+	return strconv.Itoa(n), e.contains(n)
 }
 
 // expectGoals is `expect goals`: all goals must be reached.
 type expectGoals struct{}
 
-func (expectGoals) words() string { return "goals" }
+func (expectGoals) format() string { return "goals" }
 
 func (expectGoals) apply(sc *Scenario) error {
-	if len(sc.goals) == 0 && !slices.ContainsFunc(sc.lines, func(l line) bool { return l.form != nil && l.form.word == "goal" }) {
+	if len(sc.goals) == 0 && !slices.ContainsFunc(sc.lines, func(l line) bool { return l.kind != nil && l.kind.keyword == "goal" }) {
 		return fmt.Errorf("goals: there is no goal")
 	}
 	return nil
@@ -209,7 +211,7 @@ func (expectGoals) check(r *Result) (string, bool) {
 
 // expectValue is `expect value KEY VALUE`.
 type expectValue struct {
-	anywhere
+	alwaysValid
 	key, value string
 }
 
@@ -222,10 +224,10 @@ func parseExpectValue(r *reader) (expectation, error) {
 	return expectValue{key: key, value: value}, err
 }
 
-func (e expectValue) words() string { return "value " + kv.Quote(e.key) + " " + kv.Quote(e.value) }
+func (e expectValue) format() string { return "value " + kv.Quote(e.key) + " " + kv.Quote(e.value) }
 
 func (e expectValue) check(r *Result) (string, bool) {
-	value, ok := r.value(e.key)
+	value, ok := r.finalValue(e.key)
 	if !ok {
 		return "there is no such key", false
 	}
@@ -234,7 +236,7 @@ func (e expectValue) check(r *Result) (string, bool) {
 
 // expectAbsent is `expect absent KEY`.
 type expectAbsent struct {
-	anywhere
+	alwaysValid
 	key string
 }
 
@@ -243,10 +245,10 @@ func parseExpectAbsent(r *reader) (expectation, error) {
 	return expectAbsent{key: key}, err
 }
 
-func (e expectAbsent) words() string { return "absent " + kv.Quote(e.key) }
+func (e expectAbsent) format() string { return "absent " + kv.Quote(e.key) }
 
 func (e expectAbsent) check(r *Result) (string, bool) {
-	value, ok := r.value(e.key)
+	value, ok := r.finalValue(e.key)
 	if ok {
 		return "it is " + quote(value), false
 	}

@@ -9,21 +9,21 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// expectAnswer is `expect answer CLIENT COMMAND ANSWER…`, with one answer for each time that the
-// client sent the request.
-type expectAnswer struct {
-	anywhere
+// expectResponse is `expect response CLIENT COMMAND RESPONSE…`, with one response for each time that the client sent
+// the request.
+type expectResponse struct {
+	alwaysValid
 	client, command string
-	answers         []string
+	responses       []string
 }
 
-// Words for the results of requests without a response.
+// Keywords for the outcomes of requests without a response.
 const (
-	refused   = "refused"
-	unknownIs = "unknown"
+	outcomeRefused = "refused"
+	outcomeUnknown = "unknown"
 )
 
-func parseExpectAnswer(r *reader) (expectation, error) {
+func parseExpectResponse(r *reader) (expectation, error) {
 	client, err := value(r, "a client's name", r.sc.parseClientName)
 	if err != nil {
 		return nil, err
@@ -32,35 +32,35 @@ func parseExpectAnswer(r *reader) (expectation, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := expectAnswer{client: client, command: kv.Command(request)}
-	for len(e.answers) == 0 || !r.empty() {
-		answer, err := r.text("an answer in quotes, or " + refused + ", or " + unknownIs)
+	e := expectResponse{client: client, command: kv.Command(request)}
+	for len(e.responses) == 0 || !r.empty() {
+		response, err := r.text("a response in quotes, or " + outcomeRefused + ", or " + outcomeUnknown)
 		if err != nil {
 			return nil, err
 		}
-		e.answers = append(e.answers, answer)
+		e.responses = append(e.responses, response)
 	}
 	return e, nil
 }
 
-// parseQuotedCommand parses a command that is one word of its line. Without quotes, only its name is.
+// parseQuotedCommand parses a command that is given as a single quoted word. Its error points out missing quotes.
 func parseQuotedCommand(text string) (kv.Request, error) {
 	request, err := ParseCommand(text)
 	if err != nil && !strings.Contains(text, " ") {
-		err = fmt.Errorf("%w; a command and its arguments stand in quotes, such as 'get k'", err)
+		err = fmt.Errorf("%w; put the command and its arguments in quotes, such as 'get k'", err)
 	}
 	return request, err
 }
 
-func (e expectAnswer) words() string {
+func (e expectResponse) format() string {
 	words := "answer " + e.client + " " + kv.Quote(e.command)
-	for _, a := range e.answers {
+	for _, a := range e.responses {
 		words += " " + kv.Quote(a)
 	}
 	return words
 }
 
-func (e expectAnswer) check(r *Result) (string, bool) {
+func (e expectResponse) check(r *Result) (string, bool) {
 	var found []string
 	holds := true
 	for i := range r.World.Ops() {
@@ -68,26 +68,26 @@ func (e expectAnswer) check(r *Result) (string, bool) {
 		if op.Name != e.client || kv.Command(op.Request) != e.command {
 			continue
 		}
-		answer := answerOf(&op)
-		if n := len(found); n < len(e.answers) {
-			holds = holds && (e.answers[n] == answer || e.answers[n] == refused && op.Outcome == linearize.Refused)
+		outcome := formatOutcome(&op)
+		if n := len(found); n < len(e.responses) {
+			holds = holds && (e.responses[n] == outcome || e.responses[n] == outcomeRefused && op.Outcome == linearize.Refused)
 		}
-		found = append(found, answer)
+		found = append(found, outcome)
 	}
 	if len(found) == 0 {
 		return fmt.Sprintf("%s never sent this request", e.client), false
 	}
-	return strings.Join(found, "; "), holds && len(found) == len(e.answers)
+	return strings.Join(found, "; "), holds && len(found) == len(e.responses)
 }
 
-// answerOf returns the result of an operation as the story tells it.
-func answerOf(op *raftsim.Op) string {
+// formatOutcome formats the outcome of an operation as it appears in the trace.
+func formatOutcome(op *raftsim.Op) string {
 	switch op.Outcome {
 	case linearize.Answered:
 		return op.Response.String()
 	case linearize.Refused:
 		return op.Err.Error()
 	default:
-		return unknownIs
+		return outcomeUnknown
 	}
 }

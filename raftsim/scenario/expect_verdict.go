@@ -10,16 +10,16 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
-// excused is the verdict on a violation after a fault that no replicated system can
+// verdictExcused is the verdict on a violation after a fault that no replicated system can
 // survive.
-const excused = "excused"
+const verdictExcused = "excused"
 
-// verdicts as text.
-var verdicts = []string{linearize.Linearizable.String(), linearize.Violation.String(), excused, linearize.Undecided.String()}
+// verdicts are the keywords that can follow `expect verdict`.
+var verdicts = []string{linearize.Linearizable.String(), linearize.Violation.String(), verdictExcused, linearize.Undecided.String()}
 
 // expectVerdict is `expect verdict linearizable|violation|excused|undecided`.
 type expectVerdict struct {
-	anywhere
+	alwaysValid
 	verdict string
 }
 
@@ -28,32 +28,32 @@ func parseExpectVerdict(r *reader) (expectation, error) {
 	return expectVerdict{verdict: verdict}, err
 }
 
-func (e expectVerdict) words() string { return "verdict " + e.verdict }
+func (e expectVerdict) format() string { return "verdict " + e.verdict }
 
 func (e expectVerdict) check(r *Result) (string, bool) {
-	return r.VerdictWord(), r.VerdictWord() == e.verdict
+	return r.VerdictName(), r.VerdictName() == e.verdict
 }
 
-// linearizability is the property that the judge checks.
+// linearizability is the property name under which the linearizability verdict is reported.
 const linearizability = string(linearize.PropertyLinearizability)
 
-// properties returns the names of all properties that can hold or break. Those that end a
-// run when they break come first.
-func properties() []string {
-	return append(append(check.Properties(), linearizability), beyondNames...)
+// propertyNames returns the names that `expect holds` and `expect violated` accept, starting with the cluster
+// properties.
+func propertyNames() []string {
+	return append(append(check.Properties(), linearizability), guaranteeNames...)
 }
 
-// beyondNames are the checks beyond linearizability: the judge's, those of every run's locks and
-// leases, and what workloads promise.
-var beyondNames = func() (names []string) {
+// guaranteeNames lists the client guarantees other than linearizability, including the invariants of locks, leases and
+// workloads.
+var guaranteeNames = func() (names []string) {
 	for _, name := range append(linearize.PropertyNames(), check.LockOwnership, check.LeaseIsKept) {
 		names = append(names, string(name))
 	}
 	for _, kind := range workloads {
-		if kind.make == nil {
+		if kind.newWorkload == nil {
 			continue
 		}
-		if w, ok := kind.make(make([]string, len(kind.args))).(raftsim.Checked); ok && w.Invariant().Name != "" {
+		if w, ok := kind.newWorkload(make([]string, len(kind.args))).(raftsim.Checked); ok && w.Invariant().Name != "" {
 			names = append(names, string(w.Invariant().Name))
 		}
 	}
@@ -62,86 +62,86 @@ var beyondNames = func() (names []string) {
 
 // expectHolds is `expect holds PROPERTY`.
 type expectHolds struct {
-	anywhere
+	alwaysValid
 	property string
 }
 
 func parseExpectHolds(r *reader) (expectation, error) {
-	property, err := r.choice("property", properties()...)
+	property, err := r.choice("property", propertyNames()...)
 	return expectHolds{property: property}, err
 }
 
-func (e expectHolds) words() string { return "holds " + kv.Quote(e.property) }
+func (e expectHolds) format() string { return "holds " + kv.Quote(e.property) }
 
 // check fails for a property that was not checked.
 func (e expectHolds) check(r *Result) (string, bool) {
-	if p := r.beyond(e.property); p != nil {
+	if p := r.findGuarantee(e.property); p != nil {
 		return p.String(), p.Result == linearize.Holds
 	}
-	found, broken := r.breaks(e.property)
-	return found, !broken
+	found, violation := r.findViolation(e.property)
+	return found, !violation
 }
 
-// expectBreaks is `expect breaks PROPERTY`.
-type expectBreaks struct {
-	anywhere
+// expectViolated is `expect breaks PROPERTY`.
+type expectViolated struct {
+	alwaysValid
 	property string
 }
 
-func parseExpectBreaks(r *reader) (expectation, error) {
-	property, err := r.choice("property", properties()...)
-	return expectBreaks{property: property}, err
+func parseExpectViolated(r *reader) (expectation, error) {
+	property, err := r.choice("property", propertyNames()...)
+	return expectViolated{property: property}, err
 }
 
-func (e expectBreaks) words() string { return "breaks " + kv.Quote(e.property) }
+func (e expectViolated) format() string { return "breaks " + kv.Quote(e.property) }
 
-func (e expectBreaks) check(r *Result) (string, bool) {
-	if p := r.beyond(e.property); p != nil {
+func (e expectViolated) check(r *Result) (string, bool) {
+	if p := r.findGuarantee(e.property); p != nil {
 		return p.String(), p.Result == linearize.Broken
 	}
-	return r.breaks(e.property)
+	return r.findViolation(e.property)
 }
 
-// beyond returns the check beyond linearizability with a name, or nil. An invariant that no
-// client has was not checked.
-func (r *Result) beyond(name string) *linearize.Property {
-	for i := range r.Beyond {
-		if string(r.Beyond[i].Name) == name {
-			return &r.Beyond[i]
+// findGuarantee returns the result for the named guarantee, or nil if the name is not a guarantee. The invariant of a
+// workload that no client runs is reported as not checked.
+func (r *Result) findGuarantee(name string) *linearize.Property {
+	for i := range r.Guarantees {
+		if string(r.Guarantees[i].Name) == name {
+			return &r.Guarantees[i]
 		}
 	}
-	if slices.Contains(beyondNames, name) {
+	if slices.Contains(guaranteeNames, name) {
 		return &linearize.Property{Name: linearize.PropertyName(name), Reason: "no client has this invariant"}
 	}
 	return nil
 }
 
-// breaks reports whether a property broke, and says what is known about it. A run ends with
-// the first property of the cluster that breaks.
-func (r *Result) breaks(property string) (string, bool) {
-	broken := r.World.Violation()
+// findViolation describes the outcome for linearizability or a cluster property, and reports whether it was violated. A run
+// ends at the first violation of a cluster property.
+func (r *Result) findViolation(property string) (string, bool) {
+	violation := r.World.Violation()
 	switch {
 	case property == linearizability && r.Verdict.Result == linearize.Violation:
 		return r.Verdict.Reason, true
 	case property == linearizability && r.Verdict.Result == linearize.Undecided:
 		return "undecided", false
-	case broken != nil && broken.Property == property:
-		return broken.Detail, true
-	case broken != nil && property != linearizability:
-		return fmt.Sprintf("it holds until the end of the run, which is when %s breaks", broken.Property), false
+	case violation != nil && violation.Property == property:
+		return violation.Detail, true
+	case violation != nil && property != linearizability:
+		return fmt.Sprintf("it holds until a violation of %s ends the run", violation.Property), false
 	default:
 		return "it holds", false
 	}
 }
 
 // expectSettled is `expect settled`.
-type expectSettled struct{ anywhere }
+type expectSettled struct{ alwaysValid }
 
-func (expectSettled) words() string { return "settled" }
+func (expectSettled) format() string { return "settled" }
 
 func (expectSettled) check(r *Result) (string, bool) {
-	if r.Settled == 0 {
+	if r.SettledAt == 0 {
 		return "the cluster did not recover", false
 	}
-	return fmt.Sprintf("at %v", r.Settled), true
+	return fmt.Sprintf("at %v", r.SettledAt), true
 }

@@ -10,10 +10,10 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
-// workloadOfClient returns the first workload of a type for which is returns true, or nil.
-func workloadOfClient[W any](sc *Scenario, is func(*W) bool) *W {
+// findWorkload returns the first client workload of type W that matches, or nil.
+func findWorkload[W any](sc *Scenario, matches func(*W) bool) *W {
 	for i := range sc.config.Clients {
-		if w, ok := any(sc.config.Clients[i].Workload).(*W); ok && is(w) {
+		if w, ok := any(sc.config.Clients[i].Workload).(*W); ok && matches(w) {
 			return w
 		}
 	}
@@ -25,13 +25,13 @@ type expectIncrements string
 
 func parseExpectIncrements(r *reader) (expectation, error) {
 	key, err := r.text("the counter's key")
-	if err == nil && workloadOfClient(r.sc, func(w *workload.CASCounter) bool { return w.Key == key }) == nil {
+	if err == nil && findWorkload(r.sc, func(w *workload.CASCounter) bool { return w.Key == key }) == nil {
 		err = fmt.Errorf("no client increments %s", quote(key))
 	}
 	return expectIncrements(key), err
 }
 
-func (e expectIncrements) words() string { return "increments " + kv.Quote(string(e)) }
+func (e expectIncrements) format() string { return "increments " + kv.Quote(string(e)) }
 
 func (expectIncrements) apply(*Scenario) error { return nil }
 
@@ -50,7 +50,7 @@ func (e expectIncrements) check(r *Result) (string, bool) {
 
 // expectBank is `expect bank PREFIX`: the total must stay the same.
 type expectBank struct {
-	anywhere
+	alwaysValid
 	bank *workload.Bank
 }
 
@@ -59,14 +59,14 @@ func parseExpectBank(r *reader) (expectation, error) {
 	if err != nil {
 		return nil, err
 	}
-	bank := workloadOfClient(r.sc, func(w *workload.Bank) bool { return w.Prefix == prefix })
+	bank := findWorkload(r.sc, func(w *workload.Bank) bool { return w.Prefix == prefix })
 	if bank == nil {
 		return nil, fmt.Errorf("no client has a bank %s", quote(prefix))
 	}
 	return expectBank{bank: bank}, nil
 }
 
-func (e expectBank) words() string { return "bank " + kv.Quote(e.bank.Prefix) }
+func (e expectBank) format() string { return "bank " + kv.Quote(e.bank.Prefix) }
 
 func (e expectBank) check(r *Result) (string, bool) {
 	if err := e.bank.Check(r.History); err != nil {
@@ -75,32 +75,32 @@ func (e expectBank) check(r *Result) (string, bool) {
 	return fmt.Sprintf("every read finds a total of %d", int64(e.bank.Accounts)*e.bank.Balance), true
 }
 
-// expectStale is `expect stale-writes LOCK AMOUNT`. It counts the writes to a protected
+// expectStaleWrites is `expect stale-writes LOCK AMOUNT`. It counts the writes to a protected
 // resource that took effect after the lock had passed to another client.
-type expectStale struct {
-	anywhere
+type expectStaleWrites struct {
+	alwaysValid
 	lock *workload.Lock
-	amount
+	countRange
 }
 
-func parseExpectStale(r *reader) (expectation, error) {
+func parseExpectStaleWrites(r *reader) (expectation, error) {
 	key, err := r.text("the lock's key")
 	if err != nil {
 		return nil, err
 	}
-	lock := workloadOfClient(r.sc, func(w *workload.Lock) bool { return w.Key == key })
+	lock := findWorkload(r.sc, func(w *workload.Lock) bool { return w.Key == key })
 	if lock == nil {
 		return nil, fmt.Errorf("no client takes the lock %s", quote(key))
 	}
-	a, err := r.amount()
-	return expectStale{lock: lock, amount: a}, err
+	a, err := r.countRange()
+	return expectStaleWrites{lock: lock, countRange: a}, err
 }
 
-func (e expectStale) words() string {
+func (e expectStaleWrites) format() string {
 	return "stale-writes " + kv.Quote(e.lock.Key) + " " + e.String()
 }
 
-func (e expectStale) check(r *Result) (string, bool) {
+func (e expectStaleWrites) check(r *Result) (string, bool) {
 	n := len(e.lock.StaleWrites(r.World))
-	return strconv.Itoa(n), e.has(n)
+	return strconv.Itoa(n), e.contains(n)
 }

@@ -10,8 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// genFaults draws runs in which anything may happen up to a moment; then the cluster
-// has to come to rest.
+// genFaults generates scenarios with random crashes and partitions, followed by `settle`.
 func genFaults() *rapid.Generator[string] {
 	return rapid.Custom(func(t *rapid.T) string {
 		members := rapid.IntRange(1, 5).Draw(t, "members")
@@ -35,8 +34,8 @@ func genFaults() *rapid.Generator[string] {
 	})
 }
 
-// Whatever happens: linearizable, no property of the cluster broken, every
-// increment counted as it should be, and rest in the end.
+// Under any faults, the history is linearizable, no cluster property is violated, every increment counts once, and
+// the cluster settles.
 func TestFaults(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := genFaults().Draw(t, "text")

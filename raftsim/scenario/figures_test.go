@@ -40,7 +40,7 @@ func logsAt(t *testing.T, example, mark string) []string {
 	return logs
 }
 
-// The examples show what the figures of the paper show.
+// The examples reproduce the logs in Figures 7 and 8 of the Raft paper.
 func TestFigures(t *testing.T) {
 	for _, test := range []struct {
 		example, mark string

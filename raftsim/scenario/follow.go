@@ -13,37 +13,37 @@ type GoalResult struct {
 	At      raftsim.Time
 }
 
-// standing is how far a run has got with a goal, and when that changed.
-type standing struct {
-	Progress
+// goalState is the progress towards a goal, with the time of its last change.
+type goalState struct {
+	goalProgress
 	at raftsim.Time
 }
 
-// Track makes a world of this scenario keep track of the goals.
-func (s *Scenario) Track(w *raftsim.World) {
+// TrackGoals makes a world of this scenario keep track of the goals.
+func (s *Scenario) TrackGoals(w *raftsim.World) {
 	if len(s.goals) > 0 {
-		w.Derive(s.track)
+		w.Derive(s.updateGoals)
 	}
 }
 
-// track returns the standings after a step of a world. It never changes the old ones, because
-// clones of the world share them.
-func (s *Scenario) track(w *raftsim.World, before any) any {
-	old, _ := before.([]standing)
+// updateGoals returns the []goalState after a step of a world. It never modifies the previous slice, which clones of the
+// world share.
+func (s *Scenario) updateGoals(w *raftsim.World, before any) any {
+	old, _ := before.([]goalState)
 	if old == nil {
-		old = make([]standing, len(s.goals))
+		old = make([]goalState, len(s.goals))
 		before = old
 	}
-	var changed []standing
+	var changed []goalState
 	for i := range s.goals {
-		p := s.goals[i].After(old[i].Progress, w)
-		if p == old[i].Progress {
+		p := s.goals[i].advance(old[i].goalProgress, w)
+		if p == old[i].goalProgress {
 			continue
 		}
 		if changed == nil {
 			changed = slices.Clone(old)
 		}
-		changed[i] = standing{p, w.Now()}
+		changed[i] = goalState{p, w.Now()}
 	}
 	if changed == nil {
 		return before
@@ -51,15 +51,14 @@ func (s *Scenario) track(w *raftsim.World, before any) any {
 	return changed
 }
 
-// GoalsAt returns the goals as a world that was given to Track, or a clone of it, has reached
-// them.
+// GoalsAt reports which goals w has reached. w must have been passed to TrackGoals, or be a clone of such a world.
 func (s *Scenario) GoalsAt(w *raftsim.World) []GoalResult {
-	standings, _ := w.Derived().([]standing)
+	states, _ := w.Derived().([]goalState)
 	var list []GoalResult
 	for i := range s.goals {
 		g := GoalResult{Text: s.goals[i].Text}
-		if standings != nil && s.goals[i].Reached(standings[i].Progress) {
-			g.Reached, g.At = true, standings[i].at
+		if states != nil && s.goals[i].isReached(states[i].goalProgress) {
+			g.Reached, g.At = true, states[i].at
 		}
 		list = append(list, g)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/examples"
+	"github.com/castaway-kv/castaway/kv"
 )
 
 func FuzzParse(f *testing.F) {
@@ -62,9 +63,9 @@ func FuzzCommand(f *testing.F) {
 		if err != nil || c.Request == nil {
 			return
 		}
-		words := FormatCommand(c.Request)
+		words := kv.Command(c.Request)
 		again, err := ParseCommand(words)
-		if err != nil || FormatCommand(again) != words {
+		if err != nil || kv.Command(again) != words {
 			t.Fatalf("%q is printed as %q, which reads as %v, %v", text, words, again, err)
 		}
 	})

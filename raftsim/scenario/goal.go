@@ -10,71 +10,70 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// Goal is something to achieve in a run. The scenario or the reader can cause it.
+// Goal is a sequence of events and states to bring about in a run, by scheduled actions or interactively.
 type Goal struct {
 	// Text describes the goal. Hints are shown one after the other.
 	Text  string
 	Hints []string
 	// Offers are actions that lead to the goal, in this order.
 	Offers []Offer
-	steps  []step
+	steps  []goalStep
 }
 
-// step is a kind of event that must occur several times, or a state.
-type step struct {
+// goalStep is one stage of a goal: an event that must occur a number of times, or a state that must be reached.
+type goalStep struct {
 	event raftsim.Pattern
 	times int
-	// state is not empty if the step is a state. All conditions must hold at the same time, and
-	// then for a while.
-	state []condition
-	lasts raftsim.Time
+	// state is set instead of event if the step is a state. All conditions must hold together for minDuration.
+	state       []condition
+	minDuration raftsim.Time
 }
 
-// Progress is the progress towards a goal. It is a plain value. The zero value is the beginning.
-type Progress struct {
+// goalProgress is the progress towards a goal. It is a plain value. The zero value is the beginning.
+type goalProgress struct {
 	// Steps is the number of steps done, and Seen how often the event of the next one has
 	// occurred. For a state, Seen is 1 while it holds, and Since is when that began.
 	Steps, Seen int
 	Since       raftsim.Time
 }
 
-// After returns the progress after one more step of a world.
-func (g *Goal) After(p Progress, w *raftsim.World) Progress {
+// advance returns the progress after one more step of a world.
+func (g *Goal) advance(p goalProgress, w *raftsim.World) goalProgress {
 	events := w.Events()
 	for i := range events {
-		if s := g.next(p); s != nil && s.state == nil && s.event.Matches(&events[i]) {
+		if s := g.nextStep(p); s != nil && s.state == nil && s.event.Matches(&events[i]) {
 			if p.Seen++; p.Seen == s.times {
-				p = Progress{Steps: p.Steps + 1}
+				p = goalProgress{Steps: p.Steps + 1}
 			}
 		}
 	}
-	for s := g.next(p); s != nil && s.state != nil; s = g.next(p) {
+	for s := g.nextStep(p); s != nil && s.state != nil; s = g.nextStep(p) {
 		if !s.holds(w) {
-			return Progress{Steps: p.Steps}
+			return goalProgress{Steps: p.Steps}
 		}
 		if p.Seen == 0 {
 			p.Seen, p.Since = 1, w.Now()
 		}
-		if w.Now()-p.Since < s.lasts {
+		if w.Now()-p.Since < s.minDuration {
 			return p
 		}
-		p = Progress{Steps: p.Steps + 1}
+		p = goalProgress{Steps: p.Steps + 1}
 	}
 	return p
 }
 
-// next returns the next step, or nil if the goal is reached.
-func (g *Goal) next(p Progress) *step {
-	if g.Reached(p) {
+// nextStep returns the next step, or nil if the goal is reached.
+func (g *Goal) nextStep(p goalProgress) *goalStep {
+	if g.isReached(p) {
 		return nil
 	}
 	return &g.steps[p.Steps]
 }
 
-// Reached reports whether the goal is reached.
-func (g *Goal) Reached(p Progress) bool { return p.Steps == len(g.steps) }
+// isReached reports whether the goal is reached.
+func (g *Goal) isReached(p goalProgress) bool { return p.Steps == len(g.steps) }
 
-func (s *step) holds(w *raftsim.World) bool {
+func (s *goalStep) holds(w *raftsim.World) bool {
 	return !slices.ContainsFunc(s.state, func(c condition) bool { return !c.holds(w) })
 }
 
@@ -88,33 +87,33 @@ func (s *Scenario) Goals() []Goal {
 }
 
 const (
-	maxGoals = 100
-	maxSteps = 20
+	maxGoals     = 100
+	maxGoalSteps = 20
 )
 
 // goalStatement is `goal TEXT STEP then STEP …`.
 type goalStatement struct {
 	text  string
-	steps []step
+	steps []goalStep
 }
 
 func parseGoal(r *reader) (statement, error) {
-	text, err := r.text("what is to be done, in quotes")
+	text, err := r.text("a description in quotes")
 	s := goalStatement{text: text}
 	for more := err == nil; more; more = r.take("then") {
-		x, err := parseStep(r)
+		x, err := parseGoalStep(r)
 		if err != nil {
 			return s, err
 		}
-		if s.steps = append(s.steps, x); len(s.steps) > maxSteps {
-			return s, fmt.Errorf("too many steps: expected at most %d", maxSteps)
+		if s.steps = append(s.steps, x); len(s.steps) > maxGoalSteps {
+			return s, fmt.Errorf("too many steps: expected at most %d", maxGoalSteps)
 		}
 	}
 	return s, err
 }
 
-// parseStep reads `EVENT … [times N]` or `is CONDITION and CONDITION … [for TIME]`.
-func parseStep(r *reader) (s step, err error) {
+// parseGoalStep reads `EVENT … [times N]` or `is CONDITION and CONDITION … [for TIME]`.
+func parseGoalStep(r *reader) (s goalStep, err error) {
 	if !r.take("is") {
 		if s.event, err = parsePattern(r); err == nil {
 			s.times, err = parseTimes(r)
@@ -129,12 +128,12 @@ func parseStep(r *reader) (s step, err error) {
 		s.state = append(s.state, c)
 	}
 	if r.take("for") {
-		s.lasts, err = value(r, "how long, such as 500ms", parseSpan)
+		s.minDuration, err = value(r, "a duration such as 500ms", parseSpan)
 	}
 	return s, err
 }
 
-func (s *step) words() string {
+func (s *goalStep) format() string {
 	if s.state == nil {
 		words := s.event.String()
 		if s.times > 1 {
@@ -147,15 +146,15 @@ func (s *step) words() string {
 		if i > 0 {
 			words += " and "
 		}
-		words += c.words
+		words += c.text
 	}
-	if s.lasts > 0 {
-		words += " for " + s.lasts.String()
+	if s.minDuration > 0 {
+		words += " for " + s.minDuration.String()
 	}
 	return words
 }
 
-func (s goalStatement) words() string { return (&Goal{Text: s.text, steps: s.steps}).String() }
+func (s goalStatement) format() string { return (&Goal{Text: s.text, steps: s.steps}).String() }
 
 // String returns the goal as a line of a scenario.
 func (g *Goal) String() string {
@@ -164,7 +163,7 @@ func (g *Goal) String() string {
 		if i > 0 {
 			words += " then"
 		}
-		words += " " + g.steps[i].words()
+		words += " " + g.steps[i].format()
 	}
 	return words
 }
@@ -185,7 +184,7 @@ func parseHint(r *reader) (statement, error) {
 	return hintStatement(text), err
 }
 
-func (s hintStatement) words() string { return "hint " + kv.Quote(string(s)) }
+func (s hintStatement) format() string { return "hint " + kv.Quote(string(s)) }
 
 func (s hintStatement) apply(sc *Scenario) error {
 	g := sc.lastGoal()

@@ -8,7 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 )
 
-// Goals by state are reached when the state is there, and not before.
+// A goal with state conditions is reached exactly if they hold in order and for long enough.
 func TestStates(t *testing.T) {
 	const head = "castaway 1\nmembers 3\nseed 1\nrules paper\nclient A manual timeout 5s\nat 0s timeout S1\n"
 	tests := []struct{ name, acts, steps, want string }{

@@ -10,10 +10,10 @@ import (
 	"unicode/utf8"
 )
 
-// word is one word of a line.
+// word is a token of a line, with quotes and escapes resolved.
 type word struct {
 	text string
-	// at and end are where the word begins and ends in its line, in bytes.
+	// at and end are the byte offsets of the word in its line.
 	at, end int
 	// literal reports whether the word begins with a quote or a backslash. Such a word is
 	// never an option.
@@ -37,7 +37,7 @@ func split(line string) (words []word, comment string, err error) {
 		at := len(line) - len(rest)
 		var w word
 		if w, rest, err = cutWord(rest); err != nil {
-			return nil, "", &located{at, err}
+			return nil, "", &offsetError{at, err}
 		}
 		w.at, w.end = at, len(line)-len(rest)
 		words = append(words, w)
@@ -65,7 +65,8 @@ func cutWord(s string) (w word, rest string, err error) {
 	return w, s, nil
 }
 
-// cutPiece reads a quoted or an unquoted piece of a word.
+// cutPiece removes a quoted string, an escaped character or a run of plain characters from the start of s, which must
+// not be empty. It returns the unquoted piece and the remainder.
 func cutPiece(s string) (piece, rest string, err error) {
 	switch s[0] {
 	case '\'':
@@ -77,7 +78,7 @@ func cutPiece(s string) (piece, rest string, err error) {
 	case '"':
 		quoted, err := strconv.QuotedPrefix(s)
 		if err != nil {
-			return "", "", fmt.Errorf("the quote %s is never closed, or an escape in it is none of Go's", quote(s))
+			return "", "", fmt.Errorf("the quote %s is never closed, or contains an invalid escape", quote(s))
 		}
 		piece, err := strconv.Unquote(quoted)
 		return piece, s[len(quoted):], err
@@ -96,18 +97,18 @@ func cutPiece(s string) (piece, rest string, err error) {
 	}
 }
 
-// checkText refuses characters that no scenario may contain.
+// checkText rejects invalid UTF-8 and control characters other than tab.
 func checkText(line string) error {
 	if !utf8.ValidString(line) {
 		at := 0
 		for r, size := utf8.DecodeRuneInString(line); r != utf8.RuneError || size != 1; r, size = utf8.DecodeRuneInString(line[at:]) {
 			at += size
 		}
-		return &located{at, errors.New(`not UTF-8: save the file as UTF-8, and write other bytes as "\xff" in double quotes`)}
+		return &offsetError{at, errors.New(`not UTF-8: save the file as UTF-8, and write other bytes as "\xff" in double quotes`)}
 	}
 	for i, r := range line {
 		if unicode.IsControl(r) && r != '\t' {
-			return &located{i, fmt.Errorf("control character %q: write it as an escape in double quotes", r)}
+			return &offsetError{i, fmt.Errorf("control character %q: write it as an escape in double quotes", r)}
 		}
 	}
 	return nil

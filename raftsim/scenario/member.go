@@ -9,8 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// numbered returns the member with a name such as S3, whether it exists or not.
-func numbered(text string) (raftsim.Target, bool) {
+// memberByName parses a member name such as S3, without checking that the member exists.
+func memberByName(text string) (raftsim.Target, bool) {
 	digits, ok := strings.CutPrefix(text, "S")
 	if !ok || !isDigits(digits) || digits[0] == '0' || len(digits) > 2 {
 		return 0, false
@@ -19,9 +19,9 @@ func numbered(text string) (raftsim.Target, bool) {
 	return raftsim.Target(n), n <= raftsim.MaxIDs
 }
 
-// parseID reads the name of a member, whether it exists or not.
-func parseID(text string) (raftsim.Target, error) {
-	t, ok := numbered(text)
+// parseMemberID reads the name of a member, whether it exists or not.
+func parseMemberID(text string) (raftsim.Target, error) {
+	t, ok := memberByName(text)
 	if !ok {
 		return 0, fmt.Errorf("expected a member from S1 to S%d, found %s", raftsim.MaxIDs, quote(text))
 	}
@@ -35,7 +35,7 @@ func (r *reader) member() (raftsim.Target, error) { return value(r, "a member", 
 func (r *reader) members(ends ...string) ([]raftsim.Target, error) {
 	var list []raftsim.Target
 	for len(list) == 0 || !r.empty() && !slices.Contains(ends, r.peek()) {
-		t, err := value(r, "a member", func(text string) (raftsim.Target, error) { return r.sc.memberOr(text, ends) })
+		t, err := value(r, "a member", func(text string) (raftsim.Target, error) { return r.sc.parseMemberOrSuggest(text, ends) })
 		if err == nil && slices.Contains(list, t) {
 			err = fmt.Errorf("%v is named twice", t)
 		}
@@ -63,7 +63,7 @@ func (s *Scenario) parseMember(text string) (raftsim.Target, error) {
 	if text == raftsim.TheLeader.String() {
 		return raftsim.TheLeader, nil
 	}
-	t, ok := numbered(text)
+	t, ok := memberByName(text)
 	if ok && (int(t) <= s.config.Members || slices.Contains(s.joining, t)) {
 		return t, nil
 	}
@@ -91,13 +91,13 @@ func (s *Scenario) memberNames() []string {
 // word in ends.
 func (r *reader) groups(ends ...string) (a, b []raftsim.Target, oneWay bool, err error) {
 	group, sides := &a, 1
-	for !r.empty() && (r.words[0].literal || !slices.Contains(ends, r.peek())) {
+	for !r.empty() && (r.remaining[0].literal || !slices.Contains(ends, r.peek())) {
 		if r.peek() == "|" || r.peek() == ">" {
 			sign, _ := r.next("")
 			group, sides, oneWay = &b, sides+1, sign == ">"
 			continue
 		}
-		member, err := value(r, "a member", func(text string) (raftsim.Target, error) { return r.sc.memberOr(text, ends) })
+		member, err := value(r, "a member", func(text string) (raftsim.Target, error) { return r.sc.parseMemberOrSuggest(text, ends) })
 		if err != nil {
 			return nil, nil, false, err
 		}
@@ -112,8 +112,9 @@ func (r *reader) groups(ends ...string) (a, b []raftsim.Target, oneWay bool, err
 	return a, b, oneWay, nil
 }
 
-// memberOr reads a member where other words are possible too.
-func (s *Scenario) memberOr(text string, others []string) (raftsim.Target, error) {
+// parseMemberOrSuggest parses a member at a position where the keywords in others are also valid, and suggests one of them for a
+// misspelling.
+func (s *Scenario) parseMemberOrSuggest(text string, others []string) (raftsim.Target, error) {
 	member, err := s.parseMember(text)
 	if err == nil {
 		return member, nil

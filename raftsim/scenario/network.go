@@ -10,19 +10,19 @@ import (
 // linkSettings are the settings of `network` and of the action `link`.
 var linkSettings = []setting[raftsim.Link]{
 	{"latency", parseLatency},
-	chanceSetting("drop", func(l *raftsim.Link) *raftsim.PerMillion { return &l.Drop }),
-	chanceSetting("duplicate", func(l *raftsim.Link) *raftsim.PerMillion { return &l.Duplicate }),
-	chanceSetting("reorder", func(l *raftsim.Link) *raftsim.PerMillion { return &l.Reorder }),
-	newSetting("bandwidth", "bytes a second such as 1MiB, or "+raftsim.Unlimited, parseBandwidth, formatBandwidth,
+	probabilitySetting("drop", func(l *raftsim.Link) *raftsim.PerMillion { return &l.Drop }),
+	probabilitySetting("duplicate", func(l *raftsim.Link) *raftsim.PerMillion { return &l.Duplicate }),
+	probabilitySetting("reorder", func(l *raftsim.Link) *raftsim.PerMillion { return &l.Reorder }),
+	newSetting("bandwidth", "bytes per second such as 1MiB, or "+raftsim.Unlimited, parseBandwidth, formatBandwidth,
 		func(l *raftsim.Link) *int64 { return &l.Bandwidth }),
 }
 
-// shapes of latencies. The first one is the default and need not be named.
-var shapes = []raftsim.Shape{raftsim.Uniform, raftsim.Normal, raftsim.HeavyTail}
+// latencyShapes lists the latency distributions. The first one is the default.
+var latencyShapes = []raftsim.Shape{raftsim.Uniform, raftsim.Normal, raftsim.HeavyTail}
 
 func shapeNames() []string {
 	var names []string
-	for _, s := range shapes {
+	for _, s := range latencyShapes {
 		names = append(names, s.String())
 	}
 	return names
@@ -37,7 +37,7 @@ func parseLatency(r *reader) (string, func(*raftsim.Link), error) {
 	latency := raftsim.Latency{Range: spread}
 	if names := shapeNames(); slices.Contains(names, r.peek()) {
 		name, _ := r.next("")
-		latency.Shape = shapes[slices.Index(names, name)]
+		latency.Shape = latencyShapes[slices.Index(names, name)]
 	} else if near := nearest(r.peek(), names); near != "" {
 		name, _ := r.next("")
 		return "", nil, unknown("shape", name, names)
@@ -67,7 +67,7 @@ func formatBandwidth(n int64) string {
 }
 
 // networkStatement is `network SETTINGS`.
-type networkStatement []chosen[raftsim.Link]
+type networkStatement []parsedSetting[raftsim.Link]
 
 func parseNetwork(r *reader) (statement, error) {
 	if r.empty() {
@@ -77,7 +77,7 @@ func parseNetwork(r *reader) (statement, error) {
 	return networkStatement(list), err
 }
 
-func (s networkStatement) words() string { return "network" + settingWords(s) }
+func (s networkStatement) format() string { return "network" + formatSettings(s) }
 
 func (s networkStatement) apply(sc *Scenario) error {
 	for _, c := range s {

@@ -5,21 +5,21 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// observer collects a result's figures while the run continues.
-type observer struct {
+// eventCounter counts elections and expected events during a run.
+type eventCounter struct {
 	sc     *Scenario
 	result *Result
 }
 
-func (w *observer) see(e *raftsim.Event, observe func(*raftsim.Event)) {
+func (w *eventCounter) observe(e *raftsim.Event, observe func(*raftsim.Event)) {
 	switch {
 	case e.Kind == raftsim.RoleChanged && e.Role == raft.Leader:
 		w.result.Elections++
 	case e.Kind == raftsim.Settled:
-		w.result.Settled = e.Time
+		w.result.SettledAt = e.Time
 	}
-	for i := range w.sc.counts {
-		if w.sc.counts[i].Matches(e) {
+	for i := range w.sc.countPatterns {
+		if w.sc.countPatterns[i].Matches(e) {
 			w.result.counts[i]++
 		}
 	}

@@ -8,12 +8,12 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// Offer is an action that leads to a goal. The reader decides when it happens.
+// Offer is a suggested action that leads to a goal. A lesson shows it as a button labeled Text.
 type Offer struct {
 	Text string
-	// Action can be carried out with Scenario.WithAction, as Words.
-	Action raftsim.Action
-	Words  string
+	// Action is the suggested action, and ActionText its source text for Scenario.WithAction.
+	Action     raftsim.Action
+	ActionText string
 }
 
 // maxOffers is the maximum number of offers of a goal.
@@ -26,7 +26,7 @@ type offerStatement struct {
 }
 
 func parseOffer(r *reader) (statement, error) {
-	text, err := r.text("what the button says, in quotes")
+	text, err := r.text("a button label in quotes")
 	if err != nil {
 		return nil, err
 	}
@@ -34,15 +34,15 @@ func parseOffer(r *reader) (statement, error) {
 	if err != nil {
 		return nil, err
 	}
-	d, err := parseNamed(r, name)
+	d, err := parseActionArgs(r, name)
 	if err != nil {
 		err = fmt.Errorf("%s: %w", name, err)
 	}
 	return offerStatement{text, d}, err
 }
 
-func (s offerStatement) words() string {
-	return "offer " + kv.Quote(s.text) + " " + s.parsedAction.words()
+func (s offerStatement) format() string {
+	return "offer " + kv.Quote(s.text) + " " + s.parsedAction.format()
 }
 
 func (s offerStatement) apply(sc *Scenario) error {
@@ -56,9 +56,9 @@ func (s offerStatement) apply(sc *Scenario) error {
 	// The action must be valid after those of the schedule, which may add the member that it names.
 	c := sc.config
 	c.Schedule = append(c.Schedule[:len(c.Schedule):len(c.Schedule)], raftsim.Scheduled{At: sc.length, Action: s.action})
-	if wrong := (*raftsim.ScheduleError)(nil); errors.As(c.Validate(), &wrong) && wrong.Index == len(sc.config.Schedule) {
-		return wrong.Err
+	if invalid := (*raftsim.ScheduleError)(nil); errors.As(c.Validate(), &invalid) && invalid.Index == len(sc.config.Schedule) {
+		return invalid.Err
 	}
-	g.Offers = append(g.Offers, Offer{s.text, s.action, s.parsedAction.words()})
+	g.Offers = append(g.Offers, Offer{s.text, s.action, s.parsedAction.format()})
 	return nil
 }

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// option is an option of a command. --NAME alone sets flag. For --NAME VALUE or
-// --NAME=VALUE, value gets the value.
+// option describes a command-line option. Exactly one of Flag and Set is non-nil: --NAME sets *Flag, whereas --NAME
+// VALUE and --NAME=VALUE call Set. Only a Repeated option can be given more than once.
 type option struct {
 	name string
 	// short is the name after a single dash, or "".
@@ -22,7 +22,7 @@ type syntax struct {
 	options []option
 	// stops are words that end the command after its first argument.
 	stops []string
-	// dashes: arguments can begin with a dash, as negative numbers do.
+	// dashes allows arguments that begin with a single dash, such as negative numbers.
 	dashes bool
 }
 
@@ -31,17 +31,17 @@ type syntax struct {
 func (x *syntax) parse(r *reader) (args []string, err error) {
 	seen := map[string]bool{}
 	for !r.empty() {
-		w := r.words[0]
+		w := r.remaining[0]
 		if len(args) > 0 && !w.literal && slices.Contains(x.stops, w.text) {
 			break
 		}
-		r.words, r.at = r.words[1:], w.at
+		r.remaining, r.at = r.remaining[1:], w.at
 		switch {
 		case x.isArgument(w):
 			args = append(args, w.text)
 		case w.text == "--":
-			args = append(args, texts(r.words)...)
-			r.words = nil
+			args = append(args, texts(r.remaining)...)
+			r.remaining = nil
 		default:
 			if err := takeOption(w.text, x.options, seen, r); err != nil {
 				return nil, err
@@ -91,7 +91,7 @@ func findOption(name string, options []option) (option, error) {
 		}
 		valid = append(valid, "--"+o.name)
 	}
-	const hint = " (what is no option stands in quotes)"
+	const hint = " (quote an argument that begins with a dash)"
 	if len(valid) == 0 {
 		return option{}, fmt.Errorf("unknown option %s: there are none%s", quote(name), hint)
 	}

@@ -17,25 +17,25 @@ const (
 	MaxLines = 200_000
 )
 
-// version is the first line of every scenario.
-const version = "castaway 1"
+// versionLine is the first line of every scenario.
+const versionLine = "castaway 1"
 
-// statement is the meaning of one line.
+// statement is a parsed line of a scenario.
 type statement interface {
-	// words returns the statement in canonical form, which its parser can read.
-	words() string
+	// format returns the statement in canonical form, which its parser can read.
+	format() string
 	// apply adds the statement to the scenario. It returns an error if they contradict each
 	// other.
 	apply(*Scenario) error
 }
 
-// form is a kind of statement.
-type form struct {
-	word string
+// statementKind describes the statements that begin with one keyword.
+type statementKind struct {
+	keyword string
 	// parse reads the statement. It can use what statements of earlier phases have set.
 	parse func(*reader) (statement, error)
-	// many: the statement can appear several times.
-	many bool
+	// repeatable is set if the statement can appear more than once.
+	repeatable bool
 	// phase orders the statements, because a statement can refer to a later line.
 	phase int
 }
@@ -43,50 +43,49 @@ type form struct {
 // The phases: the number of members, the cluster, its clients, the schedule, and the
 // expectations.
 const (
-	membersFirst = iota
-	thenCluster
-	thenClients
-	thenSchedule
-	thenHopes
-	phases
+	phaseMembers = iota
+	phaseCluster
+	phaseClients
+	phaseSchedule
+	phaseExpectations
+	numPhases
 )
 
-// forms lists the kinds of statements.
-var forms = []form{
-	{word: "members", parse: parseMembers},
-	{word: "seed", parse: parseSeed, phase: thenCluster},
-	{word: "rules", parse: parseRules, phase: thenCluster},
-	{word: "batch", parse: parseBatch, phase: thenCluster},
-	{word: "timing", parse: parseCluster("timing", timingSettings), phase: thenCluster},
-	{word: "clocks", parse: parseCluster("clocks", clocksSettings), phase: thenCluster},
-	{word: "network", parse: parseNetwork, phase: thenCluster},
-	{word: "disk", parse: parseCluster("disk", diskSettings), phase: thenCluster},
-	{word: "snapshots", parse: parseCluster("snapshots", snapshotsSettings), phase: thenCluster},
-	{word: "quota-backend-bytes", parse: parseQuota, phase: thenCluster},
-	{word: "corrupt-check-time", parse: parseCorruptCheck, phase: thenCluster},
-	{word: "beyond-model", parse: parseBeyondModel, phase: thenCluster},
-	{word: "benign", parse: parseBenign, phase: thenCluster},
-	{word: "pin", parse: parsePin, many: true, phase: thenCluster},
-	{word: "judge", parse: parseJudge, phase: thenCluster},
-	{word: "run", parse: parseRun, phase: thenCluster},
-	{word: "bug", parse: parseBug, phase: thenClients},
-	{word: "client", parse: parseClient, many: true, phase: thenClients},
-	{word: "at", parse: parseAt, many: true, phase: thenSchedule},
-	{word: "goal", parse: parseGoal, many: true, phase: thenHopes},
-	{word: "hint", parse: parseHint, many: true, phase: thenHopes},
-	{word: "offer", parse: parseOffer, many: true, phase: thenHopes},
-	{word: "expect", parse: parseExpect, many: true, phase: thenHopes},
+// statementKinds lists the kinds of statements.
+var statementKinds = []statementKind{
+	{keyword: "members", parse: parseMembers},
+	{keyword: "seed", parse: parseSeed, phase: phaseCluster},
+	{keyword: "rules", parse: parseRules, phase: phaseCluster},
+	{keyword: "batch", parse: parseBatch, phase: phaseCluster},
+	{keyword: "timing", parse: clusterSettingsParser("timing", timingSettings), phase: phaseCluster},
+	{keyword: "clocks", parse: clusterSettingsParser("clocks", clocksSettings), phase: phaseCluster},
+	{keyword: "network", parse: parseNetwork, phase: phaseCluster},
+	{keyword: "disk", parse: clusterSettingsParser("disk", diskSettings), phase: phaseCluster},
+	{keyword: "snapshots", parse: clusterSettingsParser("snapshots", snapshotsSettings), phase: phaseCluster},
+	{keyword: "quota-backend-bytes", parse: parseQuota, phase: phaseCluster},
+	{keyword: "corrupt-check-time", parse: parseCorruptCheck, phase: phaseCluster},
+	{keyword: "beyond-model", parse: parseBeyondModel, phase: phaseCluster},
+	{keyword: "benign", parse: parseBenign, phase: phaseCluster},
+	{keyword: "pin", parse: parsePin, repeatable: true, phase: phaseCluster},
+	{keyword: "judge", parse: parseChecker, phase: phaseCluster},
+	{keyword: "run", parse: parseRun, phase: phaseCluster},
+	{keyword: "bug", parse: parseBug, phase: phaseClients},
+	{keyword: "client", parse: parseClient, repeatable: true, phase: phaseClients},
+	{keyword: "at", parse: parseAt, repeatable: true, phase: phaseSchedule},
+	{keyword: "goal", parse: parseGoal, repeatable: true, phase: phaseExpectations},
+	{keyword: "hint", parse: parseHint, repeatable: true, phase: phaseExpectations},
+	{keyword: "offer", parse: parseOffer, repeatable: true, phase: phaseExpectations},
+	{keyword: "expect", parse: parseExpect, repeatable: true, phase: phaseExpectations},
 }
 
 // line is one line of a scenario.
 type line struct {
 	// text of the line, including its line break.
 	text string
-	// form and statement are nil for a line without a statement. rest is the text after the
-	// first word.
-	form      *form
+	// kind and statement are nil for a blank or comment line. args are the words after the keyword.
+	kind      *statementKind
 	statement statement
-	rest      []word
+	args      []word
 	comment   string
 }
 
@@ -109,7 +108,7 @@ func Parse(text string) (*Scenario, error) {
 		}
 	}
 	if text == "" {
-		return nil, &Error{Line: 1, Column: 1, Text: fmt.Sprintf("the file is empty: expected %q", version)}
+		return nil, &Error{Line: 1, Column: 1, Text: fmt.Sprintf("the file is empty: expected %q", versionLine)}
 	}
 	s := &Scenario{rules: rulesEtcd, config: raftsim.Default(defaultMembers)}
 	s.config.Seed = defaultSeed
@@ -117,25 +116,25 @@ func Parse(text string) (*Scenario, error) {
 		if len(s.lines) == MaxLines {
 			return nil, &Error{Line: MaxLines + 1, Column: 1, Text: fmt.Sprintf("the text is longer than %d lines", MaxLines)}
 		}
-		l, err := cutLine(text, len(s.lines) == 0)
+		l, err := splitLine(text, len(s.lines) == 0)
 		s.lines = append(s.lines, l)
 		if err != nil {
-			return nil, s.blame(len(s.lines)-1, 0, err)
+			return nil, s.errorInLine(len(s.lines)-1, 0, err)
 		}
 	}
 	return s, s.build()
 }
 
-// blame returns an error about a line. at is its position, unless err contains one.
-func (s *Scenario) blame(i, at int, err error) error {
-	if place := (*located)(nil); errors.As(err, &place) {
-		at = place.at
+// errorInLine returns err as an *Error in the line with index i. at is the byte offset to use if err carries none.
+func (s *Scenario) errorInLine(i, at int, err error) error {
+	if pos := (*offsetError)(nil); errors.As(err, &pos) {
+		at = pos.at
 	}
 	return &Error{Line: i + 1, Column: columnOf(s.lines[i].text, at), Text: err.Error()}
 }
 
-// cutLine splits a line and finds its form.
-func cutLine(text string, first bool) (line, error) {
+// splitLine splits a line into words and looks up its keyword.
+func splitLine(text string, first bool) (line, error) {
 	l := line{text: text}
 	text = strings.TrimSuffix(strings.TrimSuffix(text, "\n"), "\r")
 	if err := checkText(text); err != nil {
@@ -152,54 +151,54 @@ func cutLine(text string, first bool) (line, error) {
 	if len(words) == 0 {
 		return l, nil
 	}
-	l.rest = words[1:]
-	if l.form, err = formOf(words[0].text); err != nil {
-		return l, &located{words[0].at, err}
+	l.args = words[1:]
+	if l.kind, err = findStatementKind(words[0].text); err != nil {
+		return l, &offsetError{words[0].at, err}
 	}
 	return l, nil
 }
 
 func checkVersion(words []word) error {
 	found := strings.Join(texts(words), " ")
-	if found == version {
+	if found == versionLine {
 		return nil
 	}
 	if len(words) > 1 && words[0].text == "castaway" {
-		return &located{words[1].at, fmt.Errorf("version %s of the language is unknown: expected %q", quote(words[1].text), version)}
+		return &offsetError{words[1].at, fmt.Errorf("version %s of the language is unknown: expected %q", quote(words[1].text), versionLine)}
 	}
 	if found == "" {
-		return fmt.Errorf("the first line must be %q, found an empty line or a comment", version)
+		return fmt.Errorf("the first line must be %q, found an empty line or a comment", versionLine)
 	}
-	return fmt.Errorf("the first line must be %q, found %s", version, quote(found))
+	return fmt.Errorf("the first line must be %q, found %s", versionLine, quote(found))
 }
 
-// formOf returns the form that begins with a word.
-func formOf(found string) (*form, error) {
-	for i := range forms {
-		if forms[i].word == found {
-			return &forms[i], nil
+// findStatementKind returns the kind of statement that begins with a keyword.
+func findStatementKind(found string) (*statementKind, error) {
+	for i := range statementKinds {
+		if statementKinds[i].keyword == found {
+			return &statementKinds[i], nil
 		}
 	}
-	return nil, unknown("word", found, formWords())
+	return nil, unknown("word", found, statementKeywords())
 }
 
-func formWords() []string {
+func statementKeywords() []string {
 	var words []string
-	for i := range forms {
-		words = append(words, forms[i].word)
+	for i := range statementKinds {
+		words = append(words, statementKinds[i].keyword)
 	}
 	return words
 }
 
 // build creates the scenario from its lines, phase by phase.
 func (s *Scenario) build() error {
-	if err := s.checkOnce(); err != nil {
+	if err := s.checkStatementCounts(); err != nil {
 		return err
 	}
-	for phase := range phases {
+	for phase := range numPhases {
 		for i := range s.lines {
-			if l := &s.lines[i]; l.form != nil && l.form.phase == phase {
-				if err := s.state(i); err != nil {
+			if l := &s.lines[i]; l.kind != nil && l.kind.phase == phase {
+				if err := s.parseStatement(i); err != nil {
 					return err
 				}
 			}
@@ -207,15 +206,16 @@ func (s *Scenario) build() error {
 		s.endPhase(phase)
 	}
 	if err := s.config.Validate(); err != nil {
-		return s.blameAction(err)
+		return s.locateConfigError(err)
 	}
 	return nil
 }
 
-// blameAction returns the error of a configuration. If an action is wrong, it names its line.
-func (s *Scenario) blameAction(err error) error {
-	var wrong *raftsim.ScheduleError
-	if !errors.As(err, &wrong) {
+// locateConfigError converts a validation error of the configuration to an *Error, at the line of the invalid action if
+// there is one.
+func (s *Scenario) locateConfigError(err error) error {
+	var invalid *raftsim.ScheduleError
+	if !errors.As(err, &invalid) {
 		return &Error{Line: 1, Column: 1, Text: err.Error()}
 	}
 	actions := 0
@@ -223,23 +223,23 @@ func (s *Scenario) blameAction(err error) error {
 		if _, ok := l.statement.(*atStatement); !ok {
 			continue
 		}
-		if actions == wrong.Index {
-			return s.blame(i, l.rest[1].at, fmt.Errorf("at: %w", wrong.Err))
+		if actions == invalid.Index {
+			return s.errorInLine(i, l.args[1].at, fmt.Errorf("at: %w", invalid.Err))
 		}
 		actions++
 	}
 	return err
 }
 
-// state parses and applies the statement of a line.
-func (s *Scenario) state(i int) error {
+// parseStatement parses and applies the statement of a line.
+func (s *Scenario) parseStatement(i int) error {
 	l := &s.lines[i]
-	r := newReader(l.rest, s)
+	r := newReader(l.args, s)
 	if r.empty() {
 		r.at = len(strings.TrimRight(strings.TrimSuffix(l.text, l.comment), "\r\n\t "))
 		r.end = r.at
 	}
-	st, err := l.form.parse(r)
+	st, err := l.kind.parse(r)
 	if err == nil {
 		err = r.atEnd()
 	}
@@ -248,7 +248,7 @@ func (s *Scenario) state(i int) error {
 		err = st.apply(s)
 	}
 	if err != nil {
-		return s.blame(i, r.at, fmt.Errorf("%s: %w", l.form.word, err))
+		return s.errorInLine(i, r.at, fmt.Errorf("%s: %w", l.kind.keyword, err))
 	}
 	return nil
 }
@@ -256,13 +256,13 @@ func (s *Scenario) state(i int) error {
 // endPhase prepares the next phase.
 func (s *Scenario) endPhase(phase int) {
 	switch phase {
-	case thenClients:
-		if !s.hasClient(You) {
-			s.config.Clients = append(s.config.Clients, newClient(You))
+	case phaseClients:
+		if !s.hasClient(ConsoleClient) {
+			s.config.Clients = append(s.config.Clients, newClient(ConsoleClient))
 		}
 		s.plantBug()
 		s.findJoining()
-	case thenSchedule:
+	case phaseSchedule:
 		s.joining = nil
 		for _, scheduled := range s.config.Schedule {
 			if a, ok := raftsim.Innermost(scheduled.Action).(raftsim.Reconfigure); ok {
@@ -277,14 +277,14 @@ func (s *Scenario) endPhase(phase int) {
 func (s *Scenario) findJoining() {
 	for i := range s.lines {
 		l := &s.lines[i]
-		words := texts(l.rest)
+		words := texts(l.args)
 		from := slices.Index(words, "members")
-		if l.form == nil || l.form.word != "at" || from < 0 {
+		if l.kind == nil || l.kind.keyword != "at" || from < 0 {
 			continue
 		}
 		adds := false
 		for _, w := range words[from:] {
-			t, named := numbered(w)
+			t, named := memberByName(w)
 			switch {
 			case !named:
 				adds = slices.Contains([]string{"add", "add-voter", "add-learner"}, w)
@@ -296,25 +296,25 @@ func (s *Scenario) findJoining() {
 	slices.Sort(s.joining)
 }
 
-// checkOnce finds statements that contradict each other or are missing.
-func (s *Scenario) checkOnce() error {
+// checkStatementCounts rejects duplicates of statements that can appear only once, and a missing `run`.
+func (s *Scenario) checkStatementCounts() error {
 	seen := map[string]int{}
 	for i, l := range s.lines {
-		if l.form == nil || l.form.many {
+		if l.kind == nil || l.kind.repeatable {
 			continue
 		}
-		if before := seen[l.form.word]; before > 0 {
-			return s.blame(i, 0, fmt.Errorf("%s", l.form.word+" is already in line "+strconv.Itoa(before)))
+		if before := seen[l.kind.keyword]; before > 0 {
+			return s.errorInLine(i, 0, fmt.Errorf("%s", l.kind.keyword+" is already in line "+strconv.Itoa(before)))
 		}
-		seen[l.form.word] = i + 1
+		seen[l.kind.keyword] = i + 1
 	}
 	if seen["run"] == 0 {
-		return s.blame(len(s.lines)-1, 0, errors.New(`the length of the run is missing: add a line such as "run 20s"`))
+		return s.errorInLine(len(s.lines)-1, 0, errors.New(`the length of the run is missing: add a line such as "run 20s"`))
 	}
 	return nil
 }
 
-// find returns the index of the first line that begins with word, or -1.
-func (s *Scenario) find(word string) int {
-	return slices.IndexFunc(s.lines, func(l line) bool { return l.form != nil && l.form.word == word })
+// findLine returns the index of the first line that begins with word, or -1.
+func (s *Scenario) findLine(word string) int {
+	return slices.IndexFunc(s.lines, func(l line) bool { return l.kind != nil && l.kind.keyword == word })
 }

@@ -50,6 +50,6 @@ func parseTimes(r *reader) (int, error) {
 	if !r.take("times") {
 		return 1, nil
 	}
-	n, err := value(r, "how often", func(text string) (int64, error) { return parseNumber(text, 1, maxNumber) })
+	n, err := value(r, "a count", func(text string) (int64, error) { return parseNumber(text, 1, maxNumber) })
 	return int(n), err
 }

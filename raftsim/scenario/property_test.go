@@ -16,7 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
-// genScenario draws texts of which nearly all are scenarios, oddly spaced.
+// genScenario generates valid scenarios with irregular whitespace and comments.
 func genScenario() *rapid.Generator[string] {
 	return rapid.Custom(func(t *rapid.T) string {
 		w := writer{t: t, end: rapid.SampledFrom([]string{"\n", "\r\n"}).Draw(t, "end")}
@@ -44,7 +44,7 @@ func genScenario() *rapid.Generator[string] {
 	})
 }
 
-// writer writes lines in odd ways.
+// writer writes scenario lines with random whitespace, comments and blank lines.
 type writer struct {
 	t    *rapid.T
 	text strings.Builder
@@ -83,12 +83,12 @@ func genCluster() *rapid.Generator[[]string] {
 	})
 }
 
-// genAction draws an action in words.
+// genAction generates the source text of an action.
 func genAction() *rapid.Generator[string] {
 	return rapid.Map(genDeed(), raftsim.Action.String)
 }
 
-// genDeed draws any action in a cluster of 5, of 7 later.
+// genDeed generates any action for a cluster that grows from 5 to 7 members.
 func genDeed() *rapid.Generator[raftsim.Action] {
 	return rapid.Custom(func(t *rapid.T) raftsim.Action {
 		return rapid.SampledFrom(everyAction(t)).Draw(t, "action")
@@ -181,7 +181,7 @@ func genLink(t *rapid.T) *raftsim.Link {
 	least := raftsim.Time(rapid.Int64Range(int64(raftsim.MinLatency), int64(raftsim.Second)).Draw(t, "min"))
 	return &raftsim.Link{
 		Latency: raftsim.Latency{
-			Shape: rapid.SampledFrom(shapes).Draw(t, "shape"),
+			Shape: rapid.SampledFrom(latencyShapes).Draw(t, "shape"),
 			Range: raftsim.Range{Min: least, Max: least + raftsim.Time(rapid.Int64Range(0, 99).Draw(t, "more"))},
 		},
 		Drop: chance("drop"), Duplicate: chance("duplicate"), Reorder: chance("reorder"),
@@ -223,7 +223,7 @@ func genHope() *rapid.Generator[string] {
 	)
 }
 
-// Every action has words, and they mean the same action.
+// Formatting an action and parsing the result gives the same action.
 func TestActionWords(t *testing.T) {
 	sc := mustRead(t, "castaway 1\nmembers 5\nclient W manual\nat 1s members add S6 add-learner S7\nrun 2s\n")
 	rapid.Check(t, func(t *rapid.T) {
@@ -232,8 +232,8 @@ func TestActionWords(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v: %v", want, err)
 		}
-		if got.words() != want.String() && !strings.Contains(got.words(), "link") {
-			t.Fatalf("%v is printed as %v", want, got.words())
+		if got.format() != want.String() && !strings.Contains(got.format(), "link") {
+			t.Fatalf("%v is printed as %v", want, got.format())
 		}
 		if i, ok := want.(raftsim.Invoke); ok { // as bytes: nil and empty lists are the same
 			j := got.action.(raftsim.Invoke)
@@ -256,11 +256,11 @@ func sameRun(a, b *Scenario) bool {
 		slices.Equal(hopes(a), hopes(b))
 }
 
-// hopes returns the expectations and goals in words.
+// hopes returns the expectations and goals of a scenario in canonical form.
 func hopes(s *Scenario) []string {
 	var words []string
 	for _, e := range s.expects {
-		words = append(words, e.words())
+		words = append(words, e.format())
 	}
 	for _, g := range s.goals {
 		words = append(words, g.String()+fmt.Sprint(g.Hints, g.Offers))
@@ -373,7 +373,7 @@ func TestWithActionErrors(t *testing.T) {
 	}
 }
 
-// A configuration that was used leaves the scenario as it was.
+// Modifying the result of Config does not affect the scenario.
 func TestConfigIsACopy(t *testing.T) {
 	s := mustRead(t, full)
 	c := s.Config()

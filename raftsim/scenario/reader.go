@@ -7,7 +7,7 @@ import (
 
 // reader returns the words of a statement one by one.
 type reader struct {
-	words []word
+	remaining []word
 	// sc is the scenario, as far as it has been read.
 	sc *Scenario
 	// at is where the word that was read last begins in the line, in bytes; errors refer to
@@ -18,21 +18,21 @@ type reader struct {
 }
 
 func newReader(words []word, sc *Scenario) *reader {
-	r := &reader{words: words, sc: sc}
+	r := &reader{remaining: words, sc: sc}
 	if len(words) > 0 {
 		r.at, r.end = words[0].at, words[len(words)-1].end
 	}
 	return r
 }
 
-func (r *reader) empty() bool { return len(r.words) == 0 }
+func (r *reader) empty() bool { return len(r.remaining) == 0 }
 
 // peek returns the next word, or "" at the end.
 func (r *reader) peek() string {
 	if r.empty() {
 		return ""
 	}
-	return r.words[0].text
+	return r.remaining[0].text
 }
 
 // next reads one word. If there is none, the error names what was expected.
@@ -41,17 +41,17 @@ func (r *reader) next(expected string) (string, error) {
 		r.at = r.end
 		return "", fmt.Errorf("the line ends too early: expected %s", expected)
 	}
-	w := r.words[0]
-	r.words, r.at = r.words[1:], w.at
+	w := r.remaining[0]
+	r.remaining, r.at = r.remaining[1:], w.at
 	return w.text, nil
 }
 
 // take reads the next word only if it equals text.
 func (r *reader) take(text string) bool {
-	if r.empty() || r.words[0].literal || r.words[0].text != text {
+	if r.empty() || r.remaining[0].literal || r.remaining[0].text != text {
 		return false
 	}
-	r.at, r.words = r.words[0].at, r.words[1:]
+	r.at, r.remaining = r.remaining[0].at, r.remaining[1:]
 	return true
 }
 
@@ -60,7 +60,7 @@ func (r *reader) atEnd() error {
 	if r.empty() {
 		return nil
 	}
-	r.at = r.words[0].at
+	r.at = r.remaining[0].at
 	return fmt.Errorf("unexpected %s: expected the end of the line", quote(r.peek()))
 }
 

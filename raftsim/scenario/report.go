@@ -29,19 +29,19 @@ func (r *Result) String() string {
 		fmt.Fprintf(&text, "%v\n", e)
 	}
 	fmt.Fprintf(&text, "checkers: %v\n", r.CrossCheck)
-	if name := r.BrokenProperty(); name != "" && check.Meaning(name) != "" {
+	if name := r.ViolatedProperty(); name != "" && check.Meaning(name) != "" {
 		fmt.Fprintf(&text, "%s means: %s\n", name, check.Meaning(name))
 	}
-	fmt.Fprintf(&text, "verdict: %s\nhash: %s\n", r.verdictWords(), r.Hash())
+	fmt.Fprintf(&text, "verdict: %s\nhash: %s\n", r.formatVerdict(), r.Hash())
 	return text.String()
 }
 
-func (r *Result) verdictWords() string {
-	words := fmt.Sprintf("%s (%d operations)", r.VerdictWord(), r.Verdict.Operations)
+func (r *Result) formatVerdict() string {
+	words := fmt.Sprintf("%s (%d operations)", r.VerdictName(), r.Verdict.Operations)
 	if reason := r.Reason(); reason != "" {
 		words += ": " + reason
 	}
-	if r.VerdictWord() == excused && r.World.Violation() == nil { // a Violation contains its excuse
+	if r.VerdictName() == verdictExcused && r.World.Violation() == nil { // a Violation already names the fault
 		words += " (excused, for this is beyond the fault model: " + r.World.Excuse() + ")"
 	}
 	return words
@@ -49,10 +49,10 @@ func (r *Result) verdictWords() string {
 
 // Reason returns one sentence that says why the run is not linearizable.
 func (r *Result) Reason() string {
-	if broken := r.World.Violation(); broken != nil {
-		return broken.Error()
+	if violation := r.World.Violation(); violation != nil {
+		return violation.Error()
 	}
-	if p := linearize.FirstBroken(r.Beyond); p != nil && !r.violatesLinearizability() {
+	if p := linearize.FirstBroken(r.Guarantees); p != nil && !r.violatesLinearizability() {
 		return p.String()
 	}
 	if r.CrossCheck.Agreement() == linearize.Disagreed {
@@ -66,15 +66,15 @@ func (r *Result) violatesLinearizability() bool {
 	return r.Verdict.Result == linearize.Violation && r.CrossCheck.Agreement() != linearize.Disagreed
 }
 
-// BrokenProperty returns the name of the property that Reason is about, or "".
-func (r *Result) BrokenProperty() string {
-	if broken := r.World.Violation(); broken != nil {
-		return broken.Property
+// ViolatedProperty returns the name of the property that Reason is about, or "".
+func (r *Result) ViolatedProperty() string {
+	if violation := r.World.Violation(); violation != nil {
+		return violation.Property
 	}
 	if r.violatesLinearizability() {
 		return linearizability
 	}
-	if p := linearize.FirstBroken(r.Beyond); p != nil {
+	if p := linearize.FirstBroken(r.Guarantees); p != nil {
 		return string(p.Name)
 	}
 	return ""
@@ -103,17 +103,17 @@ func (e Expectation) String() string {
 	return fmt.Sprintf("%s: %s: %s", e.Text, holds, e.Found)
 }
 
-// Line returns the sentence about an event with its time, without a line break. It returns
-// false if the event is not reported.
-func Line(e *raftsim.Event) (string, bool) {
+// FormatEvent formats an event as a line of the trace, with its time and without a line break. It returns false for events
+// that the trace omits.
+func FormatEvent(e *raftsim.Event) (string, bool) {
 	sentence, ok := e.Sentence()
 	if !ok {
 		return "", false
 	}
-	return LineAt(e.Time, sentence), true
+	return FormatTraceLine(e.Time, sentence), true
 }
 
-// LineAt returns a line with a time and a text.
-func LineAt(at raftsim.Time, text string) string {
+// FormatTraceLine formats a line of the trace from a time and a text.
+func FormatTraceLine(at raftsim.Time, text string) string {
 	return fmt.Sprintf("%5d.%06d s  %s", int64(at/raftsim.Second), int64(at%raftsim.Second/raftsim.Microsecond), text)
 }

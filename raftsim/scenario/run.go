@@ -15,9 +15,9 @@ import (
 type Options struct {
 	// Observe is called for every event, in order. The event is valid only during the call.
 	Observe func(*raftsim.Event)
-	// Look is called after every event. It must not change the world.
-	Look func(*raftsim.World)
-	// Check are the options of the judge.
+	// AfterStep is called after every step of the world. It must not change the world.
+	AfterStep func(*raftsim.World)
+	// Check configures the linearizability checker.
 	Check linearize.Options
 }
 
@@ -25,13 +25,13 @@ type Options struct {
 type Result struct {
 	// World at the end of the run, for everything that the other fields don't contain.
 	World *raftsim.World
-	// History contains what the clients saw, and Verdict the judge's result.
+	// History contains the clients' operations, and Verdict says whether it is linearizable.
 	History linearize.History
 	Verdict linearize.Verdict
 	// CrossCheck compares Verdict with porcupine's result on the same history.
 	CrossCheck linearize.CrossCheck
-	// Beyond are the results of the checks beyond linearizability.
-	Beyond []linearize.Property
+	// Guarantees contains the results for the client guarantees other than linearizability.
+	Guarantees []linearize.Property
 	// Elections is the number of elections that were won.
 	Elections int
 	// Counters that clients of the scenario increment.
@@ -40,11 +40,11 @@ type Result struct {
 	Expectations []Expectation
 	// Goals of the scenario, in order.
 	Goals []GoalResult
-	// Settled is when the cluster had recovered after `settle`. It is 0 if that did not
+	// SettledAt is when the cluster had recovered after `settle`. It is 0 if that did not
 	// happen or was not requested.
-	Settled raftsim.Time
+	SettledAt raftsim.Time
 
-	// expects and counts are those of the scenario.
+	// expects are the parsed expectations. counts has the number of matching events for each `expect count`.
 	expects []expectation
 	counts  []int
 }
@@ -55,61 +55,60 @@ type Counter struct {
 	Key string
 	// Final is the value at the end, or "" if the key does not exist.
 	Final string
-	// Acknowledged is the number of increments with a successful answer, and LostRaces the
-	// number of those whose comparison failed.
+	// Acknowledged is the number of increments with a successful response, and LostRaces the number whose comparison
+	// failed.
 	Acknowledged, LostRaces int64
-	// Unknown is the number of increments without an answer, and TookEffect how many of
-	// them counted nevertheless.
+	// Unknown is the number of increments without a response, and TookEffect how many of them were applied anyway.
 	Unknown, TookEffect int64
 }
 
-// Expectation is an expectation of the scenario, and what was found.
+// Expectation is the result of one `expect` statement.
 type Expectation struct {
 	// Text is the line in canonical form, such as `expect value k 5`.
 	Text  string
 	Holds bool
-	// Found says in a few words what was found.
+	// Found briefly describes the actual outcome.
 	Found string
 }
 
-// Run runs a scenario and judges what the clients saw. The run ends early if a property of
-// the cluster breaks. A failed expectation is not an error: see Result.OK.
+// Run runs a scenario and checks the client history. The run ends early if a cluster property is violated. A failed
+// expectation is not an error: see Result.OK.
 func Run(s *Scenario, options Options) (*Result, error) {
 	world, err := raftsim.New(s.Config())
 	if err != nil {
 		return nil, err
 	}
-	r := &Result{World: world, counts: make([]int, len(s.counts))}
-	watch := observer{s, r}
-	s.Track(world)
+	r := &Result{World: world, counts: make([]int, len(s.countPatterns))}
+	watch := eventCounter{s, r}
+	s.TrackGoals(world)
 	for next, ok := world.Next(); ok && next <= s.length; next, ok = world.Next() {
 		world.Step()
 		for i := range world.Events() {
-			watch.see(&world.Events()[i], options.Observe)
+			watch.observe(&world.Events()[i], options.Observe)
 		}
-		if options.Look != nil {
-			options.Look(world)
+		if options.AfterStep != nil {
+			options.AfterStep(world)
 		}
 	}
 	world.RunUntil(s.length)
 	if options.Check.Steps == 0 {
-		options.Check.Steps = int64(s.steps)
+		options.Check.Steps = int64(s.checkerSteps)
 	}
 	whole := check.RunWithOptions(world, options.Check)
 	r.Goals = s.GoalsAt(world)
-	r.History, r.Verdict, r.Beyond = whole.History, whole.Store, whole.Guarantees
+	r.History, r.Verdict, r.Guarantees = whole.History, whole.Store, whole.Guarantees
 	r.CrossCheck = check.CrossCheck(world, world.Stamps()+1, r.Verdict.Result)
-	r.count(s)
+	r.collectCounters(s)
 	for _, e := range s.expects {
 		r.expects = append(r.expects, e.(expectStatement).expectation)
 		found, holds := e.check(r)
-		r.Expectations = append(r.Expectations, Expectation{e.words(), holds, found})
+		r.Expectations = append(r.Expectations, Expectation{e.format(), holds, found})
 	}
 	return r, nil
 }
 
-// count fills in the counters.
-func (r *Result) count(s *Scenario) {
+// collectCounters sets r.Counters, with one entry for each key of a cas-counter workload.
+func (r *Result) collectCounters(s *Scenario) {
 	for _, c := range s.config.Clients {
 		w, ok := c.Workload.(*workload.CASCounter)
 		if ok && !slices.ContainsFunc(r.Counters, func(c Counter) bool { return c.Key == w.Key }) {
@@ -120,7 +119,7 @@ func (r *Result) count(s *Scenario) {
 
 func (r *Result) counter(key string) Counter {
 	c := Counter{Key: key}
-	c.Final, _ = r.value(key)
+	c.Final, _ = r.finalValue(key)
 	for i, op := range r.History {
 		if !workload.IsIncrement(op.Request, key) {
 			continue
@@ -148,16 +147,16 @@ func succeeded(r kv.Response) bool {
 	return ok && txn.Succeeded
 }
 
-// value returns the value of a key at the end, from the member that has applied the most
+// finalValue returns the value of a key at the end, from the member that has applied the most
 // entries.
-func (r *Result) value(key string) (string, bool) {
-	return valueIn(r.World.CommittedStore(), key)
+func (r *Result) finalValue(key string) (string, bool) {
+	return lookupValue(r.World.CommittedStore(), key)
 }
 
-// Judgement returns the verdict on the whole run. It is also a violation if a property of
-// the cluster broke without any client noticing. Otherwise it is undecided if the checkers disagree.
-func (r *Result) Judgement() linearize.Result {
-	if r.World.Violation() != nil || linearize.FirstBroken(r.Beyond) != nil {
+// OverallResult returns the verdict on the whole run. A violated cluster property or guarantee makes it a violation, even
+// if the history is linearizable. Otherwise it is undecided if the two checkers disagree.
+func (r *Result) OverallResult() linearize.Result {
+	if r.World.Violation() != nil || linearize.FirstBroken(r.Guarantees) != nil {
 		return linearize.Violation
 	}
 	if r.CrossCheck.Agreement() == linearize.Disagreed {
@@ -166,29 +165,29 @@ func (r *Result) Judgement() linearize.Result {
 	return r.Verdict.Result
 }
 
-// VerdictWord returns the Judgement as one word. A violation after a fault that no
-// replicated system can survive is "excused".
-func (r *Result) VerdictWord() string {
-	if r.Judgement() == linearize.Violation && r.World.Excuse() != "" {
-		return excused
+// VerdictName returns OverallResult as a keyword of `expect verdict`. A violation after a fault that no replicated
+// system can survive is "excused".
+func (r *Result) VerdictName() string {
+	if r.OverallResult() == linearize.Violation && r.World.Excuse() != "" {
+		return verdictExcused
 	}
-	return r.Judgement().String()
+	return r.OverallResult().String()
 }
 
 // OK reports whether all expectations hold and the run is linearizable. It need not be
-// linearizable if the scenario expects another verdict or a broken property. A run on which the
+// linearizable if the scenario expects another verdict or a violated property. A run on which the
 // checkers disagree is never OK.
 func (r *Result) OK() bool {
 	if r.CrossCheck.Agreement() == linearize.Disagreed {
 		return false
 	}
-	asExpected := r.Judgement() == linearize.Linearizable
+	asExpected := r.OverallResult() == linearize.Linearizable
 	for i, e := range r.Expectations {
 		if !e.Holds {
 			return false
 		}
 		switch r.expects[i].(type) {
-		case expectVerdict, expectBreaks:
+		case expectVerdict, expectViolated:
 			asExpected = true
 		}
 	}

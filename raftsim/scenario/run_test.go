@@ -13,12 +13,12 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
-// run runs a text and returns its result and its story.
+// run runs a scenario text and returns its result, and its trace followed by the summary.
 func run(t *testing.T, text string) (*Result, string) {
 	t.Helper()
 	var story strings.Builder
 	r, err := Run(mustRead(t, text), Options{Observe: func(e *raftsim.Event) {
-		if line, ok := Line(e); ok {
+		if line, ok := FormatEvent(e); ok {
 			story.WriteString(line + "\n")
 		}
 	}})
@@ -28,7 +28,7 @@ func run(t *testing.T, text string) (*Result, string) {
 	return r, story.String() + r.String()
 }
 
-// What the example about unknown outcomes is there for does happen in it.
+// The cas-counter example has lost races, and unknown outcomes both with and without effect.
 func TestCASCounterExample(t *testing.T) {
 	r, _ := run(t, examples.All()["cas-counter"])
 	c := r.Counters[0]
@@ -83,7 +83,7 @@ func TestExpectations(t *testing.T) {
 	}
 }
 
-// A cluster that breaks a rule of the paper is found out, and the run ends there.
+// A wrong quorum rule causes a violation, which ends the run and appears in the summary.
 func TestBrokenRule(t *testing.T) {
 	s := mustRead(t, examples.All()["split-minority"])
 	s.config.Rules.Raft.IsQuorum = func(votes, voters int) bool { return votes >= voters/2 }
@@ -91,32 +91,32 @@ func TestBrokenRule(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r.World.Violation() == nil || r.Judgement() != linearize.Violation || r.OK() || r.Reason() == "" {
-		t.Errorf("two of five count as a majority, and nobody minds:\n%v", r)
+	if r.World.Violation() == nil || r.OverallResult() != linearize.Violation || r.OK() || r.Reason() == "" {
+		t.Errorf("two of five count as a majority, but no violation is reported:\n%v", r)
 	}
 	if want := "expect verdict linearizable: FAILS: violation"; r.Expectations[0].String() != want {
 		t.Errorf("%v; want %s", r.Expectations[0], want)
 	}
 	if lines := strings.Split(r.String(), "\n"); !strings.HasPrefix(lines[len(lines)-3], "verdict: violation (") ||
-		!strings.HasPrefix(lines[len(lines)-4], r.BrokenProperty()+" means: ") {
+		!strings.HasPrefix(lines[len(lines)-4], r.ViolatedProperty()+" means: ") {
 		t.Errorf("the report is\n%v", r)
 	}
 }
 
 // Every property that a scenario can name is explained.
 func TestMeanings(t *testing.T) {
-	for _, name := range properties() {
+	for _, name := range propertyNames() {
 		if check.Meaning(name) == "" {
 			t.Errorf("nothing explains %s", name)
 		}
 	}
 }
 
-// With the rule replaced and the violation expected, all is as expected.
+// A run with a violation is OK if the scenario expects one.
 func TestExpectedViolation(t *testing.T) {
 	text := strings.Replace(examples.All()["split-minority"], "expect verdict linearizable", "expect verdict violation", 1)
 	s := mustRead(t, text)
-	s.expects = slices.DeleteFunc(s.expects, func(e expectation) bool { return e.words() != "expect verdict violation" })
+	s.expects = slices.DeleteFunc(s.expects, func(e expectation) bool { return e.format() != "expect verdict violation" })
 	s.config.Rules.Raft.IsQuorum = func(votes, voters int) bool { return votes >= voters/2 }
 	r, err := Run(s, Options{})
 	if err != nil || !r.OK() {
@@ -124,19 +124,19 @@ func TestExpectedViolation(t *testing.T) {
 	}
 }
 
-// An undecided run is not all right.
+// An undecided run is not OK.
 func TestUndecided(t *testing.T) {
 	s := mustRead(t, examples.All()["calm"])
 	r, err := Run(s, Options{Check: linearize.Options{Steps: 1}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r.Judgement() != linearize.Undecided || r.OK() {
-		t.Errorf("with one step the verdict is %v, OK %v", r.Judgement(), r.OK())
+	if r.OverallResult() != linearize.Undecided || r.OK() {
+		t.Errorf("with one step the verdict is %v, OK %v", r.OverallResult(), r.OK())
 	}
 }
 
-// The scenario that the edits write is the run that was edited.
+// An action added by WithAction happens when the resulting text is run.
 func TestEditedRun(t *testing.T) {
 	s := mustRead(t, examples.All()["calm"])
 	edited, err := s.WithAction(2*raftsim.Second, "crash leader")
@@ -183,10 +183,10 @@ at 20s say 'The leader is cut off: it takes requests, but reaches no majority.'
 	}
 }
 
-// A scenario may expect each of the judge's checks to hold or to break.
+// `expect holds` and `expect violated` accept the name of every guarantee.
 func TestExpectEveryCheck(t *testing.T) {
 	for _, name := range linearize.PropertyNames() {
-		for _, word := range []string{"holds", "breaks"} {
+		for _, word := range []string{"holds", "violated"} {
 			if _, err := Parse("castaway 1\nrun 1s\nexpect " + word + " " + kv.Quote(string(name)) + "\n"); err != nil {
 				t.Error(err)
 			}

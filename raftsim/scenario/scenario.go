@@ -22,21 +22,21 @@ type Scenario struct {
 	rules  string
 	bug    string
 	length raftsim.Time
-	// steps is the judge's budget, or 0 for the default.
-	steps  int
-	lesson lesson
-	goals  []Goal
+	// checkerSteps is the step budget of the linearizability checker, or 0 for the default.
+	checkerSteps int
+	lesson       lesson
+	goals        []Goal
 
 	expects []expectation
-	// counts are the events that expectations count.
-	counts []raftsim.Pattern
-	// said contains the expectations so far, and pinned the random choices that are set.
-	said   map[string]bool
-	pinned map[raftsim.Key]bool
-	// joining are the members that the schedule adds. last is the time of its last line.
-	joining []raftsim.Target
-	last    raftsim.Time
-	// anyClient accepts every client name.
+	// countPatterns are the event patterns of the `expect count` statements.
+	countPatterns []raftsim.Pattern
+	// seenExpects and pinned detect duplicate `expect` and `pin` statements.
+	seenExpects map[string]bool
+	pinned      map[raftsim.Key]bool
+	// joining are the members that the schedule adds. lastTime is the time of the latest `at` line parsed so far.
+	joining  []raftsim.Target
+	lastTime raftsim.Time
+	// anyClient disables the check that a named client exists.
 	anyClient bool
 }
 
@@ -57,9 +57,9 @@ func (s *Scenario) Format() string {
 		words := ""
 		switch {
 		case i == 0:
-			words = version
+			words = versionLine
 		case l.statement != nil:
-			words = l.statement.words()
+			words = l.statement.format()
 		}
 		if words != "" && l.comment != "" {
 			words += " "
@@ -76,9 +76,9 @@ func (s *Scenario) Lines() iter.Seq2[string, string] {
 		for i, l := range s.lines {
 			words := ""
 			if i == 0 {
-				words = version
+				words = versionLine
 			} else if l.statement != nil {
-				words = l.statement.words()
+				words = l.statement.format()
 			}
 			if !yield(words, strings.TrimSpace(strings.TrimLeft(l.comment, "#"))) {
 				return

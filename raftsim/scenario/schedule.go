@@ -6,35 +6,35 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// timed is a statement that begins with `at TIME`.
-type timed interface {
+// timedStatement is a statement that begins with `at TIME`.
+type timedStatement interface {
 	statement
 	when() raftsim.Time
 }
 
-// moment is the time of a timed statement.
-type moment raftsim.Time
+// statementTime is the time of a timed statement.
+type statementTime raftsim.Time
 
-func (m moment) when() raftsim.Time { return raftsim.Time(m) }
+func (m statementTime) when() raftsim.Time { return raftsim.Time(m) }
 
-func (m moment) prefix() string { return "at " + m.when().String() + " " }
+func (m statementTime) prefix() string { return "at " + m.when().String() + " " }
 
-// enter checks that the moment is not before earlier lines.
-func (m moment) enter(sc *Scenario) error {
+// enter checks that the time is within the run and not before that of an earlier line, and records it.
+func (m statementTime) enter(sc *Scenario) error {
 	at := m.when()
-	if at < sc.last {
-		return fmt.Errorf("%v is earlier than %v in a line before: put the lines in order of time", at, sc.last)
+	if at < sc.lastTime {
+		return fmt.Errorf("%v is earlier than %v in a line before: put the lines in order of time", at, sc.lastTime)
 	}
 	if at > sc.length {
 		return fmt.Errorf("%v is after the end of the run at %v: make the run longer, or choose an earlier time", at, sc.length)
 	}
-	sc.last = at
+	sc.lastTime = at
 	return nil
 }
 
 // atStatement is `at TIME ACTION`.
 type atStatement struct {
-	moment
+	statementTime
 	parsedAction
 }
 
@@ -43,29 +43,29 @@ func parseAt(r *reader) (statement, error) {
 	if err != nil {
 		return nil, err
 	}
-	place := r.at
-	name, err := r.choice("action", atWords...)
+	pos := r.at
+	name, err := r.choice("action", timedKeywords...)
 	if err != nil {
 		return nil, err
 	}
-	var st timed
+	var st timedStatement
 	if parse := teachingOf(name); parse != nil {
-		st, err = parse(r, moment(at))
+		st, err = parse(r, statementTime(at))
 	} else {
 		var d parsedAction
-		d, err = parseNamed(r, name)
-		st = &atStatement{moment(at), d}
+		d, err = parseActionArgs(r, name)
+		st = &atStatement{statementTime(at), d}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	if err := st.(interface{ enter(*Scenario) error }).enter(r.sc); err != nil {
-		return nil, &located{place, err}
+		return nil, &offsetError{pos, err}
 	}
 	return st, nil
 }
 
-func (s *atStatement) words() string { return s.prefix() + s.parsedAction.words() }
+func (s *atStatement) format() string { return s.prefix() + s.parsedAction.format() }
 
 func (s *atStatement) apply(sc *Scenario) error {
 	sc.config.Schedule = append(sc.config.Schedule, raftsim.Scheduled{At: s.when(), Action: s.action})
@@ -80,7 +80,7 @@ func parseRun(r *reader) (statement, error) {
 	return runStatement(length), err
 }
 
-func (s runStatement) words() string { return "run " + raftsim.Time(s).String() }
+func (s runStatement) format() string { return "run " + raftsim.Time(s).String() }
 
 func (s runStatement) apply(sc *Scenario) error {
 	sc.length = raftsim.Time(s)

@@ -20,10 +20,10 @@ type setting[C any] struct {
 	parse func(*reader) (canonical string, set func(*C), err error)
 }
 
-// chosen is a setting with its values, in canonical form.
-type chosen[C any] struct {
-	words string
-	set   func(*C)
+// parsedSetting is a setting with its values, in canonical form.
+type parsedSetting[C any] struct {
+	text string
+	set  func(*C)
 }
 
 // newSetting returns a setting with one word as its value. expected describes the value in
@@ -46,23 +46,23 @@ func timeSetting[C any](name string, field func(*C) *raftsim.Time) setting[C] {
 	return newSetting(name, "a time such as 20ms", parseTime, raftsim.Time.String, field)
 }
 
-// spanSetting returns a setting whose value is a time longer than 0.
-func spanSetting[C any](name string, field func(*C) *raftsim.Time) setting[C] {
+// positiveTimeSetting returns a setting whose value is a time longer than 0.
+func positiveTimeSetting[C any](name string, field func(*C) *raftsim.Time) setting[C] {
 	return newSetting(name, "a time such as 20ms", parseSpan, raftsim.Time.String, field)
 }
 
-func chanceSetting[C any](name string, field func(*C) *raftsim.PerMillion) setting[C] {
+func probabilitySetting[C any](name string, field func(*C) *raftsim.PerMillion) setting[C] {
 	return newSetting(name, "a percentage such as 0.5%", parseChance, raftsim.PerMillion.String, field)
 }
 
-func numberSetting[C any](name string, low, high int64, field func(*C) *int) setting[C] {
+func intSetting[C any](name string, low, high int64, field func(*C) *int) setting[C] {
 	return newSetting(name, "a number"+bounds(low, high), func(text string) (int, error) {
 		n, err := parseNumber(text, low, high)
 		return int(n), err
 	}, strconv.Itoa, field)
 }
 
-func longSetting[C any](name string, low, high int64, field func(*C) *int64) setting[C] {
+func int64Setting[C any](name string, low, high int64, field func(*C) *int64) setting[C] {
 	return newSetting(name, "a number"+bounds(low, high), func(text string) (int64, error) {
 		return parseNumber(text, low, high)
 	}, func(n int64) string { return strconv.FormatInt(n, 10) }, field)
@@ -88,8 +88,8 @@ func settingNames[C any](settings []setting[C]) []string {
 }
 
 // parseSettings reads the rest of the line as settings. Each can appear once.
-func parseSettings[C any](r *reader, kind string, settings []setting[C]) ([]chosen[C], error) {
-	var list []chosen[C]
+func parseSettings[C any](r *reader, kind string, settings []setting[C]) ([]parsedSetting[C], error) {
+	var list []parsedSetting[C]
 	seen := map[string]bool{}
 	for !r.empty() {
 		name, err := settingName(r, kind, settingNames(settings))
@@ -105,7 +105,7 @@ func parseSettings[C any](r *reader, kind string, settings []setting[C]) ([]chos
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
-		list = append(list, chosen[C]{strings.TrimRight(name+" "+words, " "), set})
+		list = append(list, parsedSetting[C]{strings.TrimRight(name+" "+words, " "), set})
 	}
 	return list, nil
 }
@@ -125,10 +125,10 @@ func settingName(r *reader, kind string, names []string) (string, error) {
 	return r.choice(kind, names...)
 }
 
-func settingWords[C any](list []chosen[C]) string {
+func formatSettings[C any](list []parsedSetting[C]) string {
 	var words strings.Builder
 	for _, c := range list {
-		words.WriteString(" " + c.words)
+		words.WriteString(" " + c.text)
 	}
 	return words.String()
 }

@@ -14,13 +14,13 @@ type Caption struct {
 	Text string
 }
 
-// Mark is a moment with a name.
+// Mark is a named point in time.
 type Mark struct {
 	At   raftsim.Time
 	Name string
 }
 
-// Question is asked before the run continues.
+// Question is a multiple-choice quiz question that pauses playback.
 type Question struct {
 	At      raftsim.Time
 	Text    string
@@ -33,7 +33,7 @@ type Answer struct {
 	Right bool
 }
 
-// lesson contains the texts for readers. They don't change the run.
+// lesson contains the captions, marks and questions of a scenario. They don't affect the run.
 type lesson struct {
 	captions  []Caption
 	marks     []Mark
@@ -49,10 +49,10 @@ func (s *Scenario) Marks() []Mark { return slices.Clone(s.lesson.marks) }
 // Questions returns the questions in order of time.
 func (s *Scenario) Questions() []Question { return slices.Clone(s.lesson.questions) }
 
-// teachings lists the words that can follow a time but are not actions.
-var teachings = []struct {
+// lessonStatements lists the keywords that can follow `at TIME` but are not actions.
+var lessonStatements = []struct {
 	word  string
-	parse func(*reader, moment) (timed, error)
+	parse func(*reader, statementTime) (timedStatement, error)
 }{
 	{"say", parseSay},
 	{"mark", parseMark},
@@ -61,14 +61,14 @@ var teachings = []struct {
 
 func teachingNames() []string {
 	var names []string
-	for _, t := range teachings {
+	for _, t := range lessonStatements {
 		names = append(names, t.word)
 	}
 	return names
 }
 
-func teachingOf(word string) func(*reader, moment) (timed, error) {
-	for _, t := range teachings {
+func teachingOf(word string) func(*reader, statementTime) (timedStatement, error) {
+	for _, t := range lessonStatements {
 		if t.word == word {
 			return t.parse
 		}
@@ -78,16 +78,16 @@ func teachingOf(word string) func(*reader, moment) (timed, error) {
 
 // sayStatement is `at TIME say TEXT`.
 type sayStatement struct {
-	moment
+	statementTime
 	text string
 }
 
-func parseSay(r *reader, at moment) (timed, error) {
+func parseSay(r *reader, at statementTime) (timedStatement, error) {
 	text, err := r.text("a sentence in quotes")
 	return &sayStatement{at, text}, err
 }
 
-func (s *sayStatement) words() string { return s.prefix() + "say " + kv.Quote(s.text) }
+func (s *sayStatement) format() string { return s.prefix() + "say " + kv.Quote(s.text) }
 
 func (s *sayStatement) apply(sc *Scenario) error {
 	sc.lesson.captions = append(sc.lesson.captions, Caption{s.when(), s.text})
@@ -96,16 +96,16 @@ func (s *sayStatement) apply(sc *Scenario) error {
 
 // markStatement is `at TIME mark NAME`.
 type markStatement struct {
-	moment
+	statementTime
 	name string
 }
 
-func parseMark(r *reader, at moment) (timed, error) {
+func parseMark(r *reader, at statementTime) (timedStatement, error) {
 	name, err := r.text("a name for the moment")
 	return &markStatement{at, name}, err
 }
 
-func (s *markStatement) words() string { return s.prefix() + "mark " + kv.Quote(s.name) }
+func (s *markStatement) format() string { return s.prefix() + "mark " + kv.Quote(s.name) }
 
 func (s *markStatement) apply(sc *Scenario) error {
 	for _, m := range sc.lesson.marks {
@@ -119,19 +119,19 @@ func (s *markStatement) apply(sc *Scenario) error {
 
 // askStatement is `at TIME ask QUESTION right ANSWER wrong ANSWER …`.
 type askStatement struct {
-	moment
+	statementTime
 	text    string
 	answers []Answer
 }
 
-// Words before an answer.
+// Keywords that mark a quiz answer as right or wrong.
 const (
 	rightAnswer = "right"
 	wrongAnswer = "wrong"
 )
 
-func parseAsk(r *reader, at moment) (timed, error) {
-	s := &askStatement{moment: at}
+func parseAsk(r *reader, at statementTime) (timedStatement, error) {
+	s := &askStatement{statementTime: at}
 	var err error
 	if s.text, err = r.text("a question in quotes"); err != nil {
 		return s, err
@@ -155,7 +155,7 @@ func parseAsk(r *reader, at moment) (timed, error) {
 	return s, nil
 }
 
-func (s *askStatement) words() string {
+func (s *askStatement) format() string {
 	words := s.prefix() + "ask " + kv.Quote(s.text)
 	for _, a := range s.answers {
 		kind := wrongAnswer

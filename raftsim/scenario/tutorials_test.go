@@ -10,8 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// tutorial is a session of the document: commands, each with what is said until the
-// next one.
+// tutorial is a console session from tutorials.md: commands with their times and expected output lines.
 type tutorial struct {
 	commands []string
 	at       []raftsim.Time
@@ -43,7 +42,7 @@ func readTutorial(t *testing.T, text string) *tutorial {
 
 func (x *tutorial) scenario() string {
 	var text strings.Builder
-	text.WriteString(version + "\nseed 5\n")
+	text.WriteString(versionLine + "\nseed 5\n")
 	for i, command := range x.commands {
 		fmt.Fprintf(&text, "at %v client you %s\n", x.at[i], command)
 	}
@@ -51,12 +50,12 @@ func (x *tutorial) scenario() string {
 	return text.String()
 }
 
-// hear returns what an event says to the person at the console, "" if nothing.
+// hear returns the line that the console prints for an event, or "".
 func hear(e *raftsim.Event) string {
 	sentence, _ := e.Sentence()
 	switch e.Kind {
 	case raftsim.OpAnswered:
-		// After the request, which may hold an arrow itself.
+		// Strip the whole request, which may itself contain an arrow.
 		return "→ " + strings.TrimPrefix(sentence, fmt.Sprintf("you: %v → ", e.Request))
 	case raftsim.OpRefused:
 		return "✗ " + e.Err.Error()
@@ -71,7 +70,7 @@ func hear(e *raftsim.Event) string {
 	return ""
 }
 
-// Every line of docs/learn/tutorials.md is executed, and says what stands there.
+// Every command in docs/learn/tutorials.md produces the documented output.
 func TestTutorials(t *testing.T) {
 	text, err := os.ReadFile("../../docs/learn/tutorials.md")
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 // MaxRun is the maximum length of a run.
 const MaxRun = 3600 * raftsim.Second
 
-// units of time; µ is U+00B5.
-var units = []struct {
+// timeUnits lists the suffixes of a time; µ is U+00B5.
+var timeUnits = []struct {
 	name string
 	size raftsim.Time
 }{
@@ -29,7 +29,7 @@ var units = []struct {
 // parseTime reads a time such as 20ms or 1.5s, at most MaxRun.
 func parseTime(text string) (raftsim.Time, error) {
 	digits := strings.TrimRight(text, "mnsuµ")
-	for _, unit := range units {
+	for _, unit := range timeUnits {
 		if text[len(digits):] != unit.name {
 			continue
 		}
@@ -45,7 +45,7 @@ func parseTime(text string) (raftsim.Time, error) {
 	return 0, fmt.Errorf("%s is not a time: expected one such as 20ms or 1.5s, in ns, us, ms, s or m", quote(text))
 }
 
-// parseSpan reads a time longer than 0.
+// parseSpan is like ParseTime, but rejects 0.
 func parseSpan(text string) (raftsim.Time, error) {
 	t, err := parseTime(text)
 	if err == nil && t == 0 {
@@ -142,7 +142,7 @@ func cutSign(text, kind, example string) (rest string, negative bool, err error)
 	return text[1:], text[0] == '-', nil
 }
 
-// parseParts reads a number of millionths such as 100ppm.
+// parseParts reads parts per million such as 100ppm, up to MaxDrift.
 func parseParts(text string) (int64, error) {
 	digits, ok := strings.CutSuffix(text, "ppm")
 	n, err := strconv.ParseInt(digits, 10, 64)
@@ -176,15 +176,15 @@ func parseChance(text string) (raftsim.PerMillion, error) {
 	return raftsim.PerMillion(n), nil
 }
 
-// sizes of bytes, from the longest name.
-var sizes = []struct {
+// sizeUnits lists the suffixes of a size, longest first.
+var sizeUnits = []struct {
 	name string
 	size int64
 }{{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}, {"B", 1}}
 
 // parseSize reads a number of bytes such as 512B, 64KiB or 1MiB.
 func parseSize(text string) (int64, error) {
-	for _, unit := range sizes {
+	for _, unit := range sizeUnits {
 		digits, ok := strings.CutSuffix(text, unit.name)
 		if !ok {
 			continue
@@ -234,40 +234,40 @@ func bounds(low, high int64) string {
 	}
 }
 
-// amount is a number from least to most.
-type amount struct{ least, most int }
+// countRange is an inclusive range of counts.
+type countRange struct{ min, max int }
 
-// parseAmount reads 3, 1..3, or 2.. without an upper limit.
-func parseAmount(text string) (amount, error) {
+// parseCountRange reads 3, 1..3, or 2.. without an upper limit.
+func parseCountRange(text string) (countRange, error) {
 	low, high, isRange := strings.Cut(text, "..")
-	least, err := parseNumber(low, 0, maxNumber)
+	from, err := parseNumber(low, 0, maxNumber)
 	if err != nil {
-		return amount{}, err
+		return countRange{}, err
 	}
-	a := amount{int(least), int(least)}
+	a := countRange{int(from), int(from)}
 	if !isRange {
 		return a, nil
 	}
-	a.most = maxNumber
+	a.max = maxNumber
 	if high != "" {
-		most, err := parseNumber(high, least, maxNumber)
+		to, err := parseNumber(high, from, maxNumber)
 		if err != nil {
-			return amount{}, err
+			return countRange{}, err
 		}
-		a.most = int(most)
+		a.max = int(to)
 	}
 	return a, nil
 }
 
-func (a amount) String() string {
-	switch a.most {
-	case a.least:
-		return strconv.Itoa(a.least)
+func (a countRange) String() string {
+	switch a.max {
+	case a.min:
+		return strconv.Itoa(a.min)
 	case maxNumber:
-		return strconv.Itoa(a.least) + ".."
+		return strconv.Itoa(a.min) + ".."
 	default:
-		return strconv.Itoa(a.least) + ".." + strconv.Itoa(a.most)
+		return strconv.Itoa(a.min) + ".." + strconv.Itoa(a.max)
 	}
 }
 
-func (a amount) has(n int) bool { return a.least <= n && n <= a.most }
+func (a countRange) contains(n int) bool { return a.min <= n && n <= a.max }

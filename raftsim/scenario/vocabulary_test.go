@@ -8,13 +8,12 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// vocabulary returns every word of the language but names: those of members, clients,
-// keys, marks and properties.
+// vocabulary returns every keyword of the language, except for aliases and property names.
 func vocabulary() []string {
 	words := slices.Concat(
-		formWords(), atWords, commands, leaseCommands, alarmCommands, workloadNames(), expectationNames(), conditionNames(), raftsim.EventNames(), diskFaults,
+		statementKeywords(), timedKeywords, commands, leaseCommands, alarmCommands, workloadNames(), expectationNames(), conditionNames(), raftsim.EventNames(), diskFaults,
 		settingNames(timingSettings), settingNames(clocksSettings), settingNames(diskSettings), settingNames(snapshotsSettings),
-		settingNames(linkSettings), shapeNames()[1:], settingNames(clientSettings), settingNames(workingSettings),
+		settingNames(linkSettings), shapeNames()[1:], settingNames(clientSettings), settingNames(workloadClientSettings),
 		kindNames(raftsim.MessageKinds()), kindNames(raftsim.Draws()), verdicts,
 	)
 	for i := range workloads {
@@ -23,10 +22,10 @@ func vocabulary() []string {
 	for _, o := range ruleOptions {
 		words = append(words, o.name)
 	}
-	for _, t := range targets {
+	for _, t := range compareTargets {
 		words = append(words, t.name)
 	}
-	for _, c := range changes {
+	for _, c := range membershipChanges {
 		words = append(words, c.word)
 	}
 	words = append(words, strings.Fields(`
@@ -41,8 +40,7 @@ func vocabulary() []string {
 
 var anyWord = regexp.MustCompile(`!=|\.\.|--[a-z-]+|[A-Za-z][A-Za-z0-9-]*|[=<>|]`)
 
-// wordsOf returns the words of a text that could be some of the language, those in
-// comments left out.
+// wordsOf returns the tokens of a text that could be keywords, skipping comments.
 func wordsOf(text string) []string {
 	var words []string
 	for line := range strings.Lines(text) {

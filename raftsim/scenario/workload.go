@@ -8,16 +8,16 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
-// clientKind is a kind of work that a client does.
+// clientKind describes a workload keyword of the `client` statement.
 type clientKind struct {
-	word string
-	// args describe the words that follow the name.
+	keyword string
+	// args describe the positional arguments, for error messages.
 	args []string
-	// make is nil for clients without a workload.
-	make func(args []string) raftsim.Workload
+	// newWorkload returns the workload with its default settings. It is nil for manual and watching clients.
+	newWorkload func(args []string) raftsim.Workload
 	// settings of this workload, in addition to those of every client.
 	settings []setting[raftsim.Client]
-	// watches: the arguments are those of a watch.
+	// watches is set if the keyword takes the arguments of etcdctl's watch.
 	watches bool
 }
 
@@ -26,87 +26,87 @@ const second = raftsim.Second
 // workloads lists all workloads with their defaults.
 var workloads = []clientKind{
 	{
-		word: "register", args: []string{"a prefix of keys"},
-		make: func(args []string) raftsim.Workload {
+		keyword: "register", args: []string{"a prefix of keys"},
+		newWorkload: func(args []string) raftsim.Workload {
 			return &workload.Register{Prefix: args[0], Keys: 1, Writes: raftsim.Always / 2}
 		},
 		settings: []setting[raftsim.Client]{
-			numberSetting("keys", 1, maxNumber, of(func(w *workload.Register) *int { return &w.Keys })),
-			chanceSetting("writes", of(func(w *workload.Register) *raftsim.PerMillion { return &w.Writes })),
-			chanceSetting("serializable", of(func(w *workload.Register) *raftsim.PerMillion { return &w.Serializable })),
-			numberSetting("requests", 1, maxNumber, of(func(w *workload.Register) *int { return &w.Requests })),
+			intSetting("keys", 1, maxNumber, inWorkload(func(w *workload.Register) *int { return &w.Keys })),
+			probabilitySetting("writes", inWorkload(func(w *workload.Register) *raftsim.PerMillion { return &w.Writes })),
+			probabilitySetting("serializable", inWorkload(func(w *workload.Register) *raftsim.PerMillion { return &w.Serializable })),
+			intSetting("requests", 1, maxNumber, inWorkload(func(w *workload.Register) *int { return &w.Requests })),
 		},
 	},
 	{
-		word: "cas-counter", args: []string{"the counter's key"},
-		make: func(args []string) raftsim.Workload { return &workload.CASCounter{Key: args[0]} },
+		keyword: "cas-counter", args: []string{"the counter's key"},
+		newWorkload: func(args []string) raftsim.Workload { return &workload.CASCounter{Key: args[0]} },
 		settings: []setting[raftsim.Client]{
-			numberSetting("increments", 1, maxNumber, of(func(w *workload.CASCounter) *int { return &w.Increments })),
-			flagSetting("else", of(func(w *workload.CASCounter) *bool { return &w.Else })),
+			intSetting("increments", 1, maxNumber, inWorkload(func(w *workload.CASCounter) *int { return &w.Increments })),
+			flagSetting("else", inWorkload(func(w *workload.CASCounter) *bool { return &w.Else })),
 		},
 	},
 	{
-		word: "bank", args: []string{"a prefix of accounts"},
-		make: func(args []string) raftsim.Workload {
+		keyword: "bank", args: []string{"a prefix of accounts"},
+		newWorkload: func(args []string) raftsim.Workload {
 			return &workload.Bank{Prefix: args[0], Accounts: 3, Balance: 100}
 		},
 		settings: []setting[raftsim.Client]{
-			numberSetting("accounts", 2, workload.MaxAccounts, of(func(w *workload.Bank) *int { return &w.Accounts })),
-			longSetting("balance", 1, 1<<40, of(func(w *workload.Bank) *int64 { return &w.Balance })),
-			numberSetting("transfers", 1, maxNumber, of(func(w *workload.Bank) *int { return &w.Transfers })),
+			intSetting("accounts", 2, workload.MaxAccounts, inWorkload(func(w *workload.Bank) *int { return &w.Accounts })),
+			int64Setting("balance", 1, 1<<40, inWorkload(func(w *workload.Bank) *int64 { return &w.Balance })),
+			intSetting("transfers", 1, maxNumber, inWorkload(func(w *workload.Bank) *int { return &w.Transfers })),
 		},
 	},
-	{word: "lock", args: lockArgs, make: newLock(false), settings: lockSettings},
-	{word: "fenced-lock", args: lockArgs, make: newLock(true), settings: lockSettings},
+	{keyword: "lock", args: lockArgs, newWorkload: newLock(false), settings: lockSettings},
+	{keyword: "fenced-lock", args: lockArgs, newWorkload: newLock(true), settings: lockSettings},
 	{
-		word: "election", args: []string{"a prefix of candidates"},
-		make: func(args []string) raftsim.Workload {
+		keyword: "election", args: []string{"a prefix of candidates"},
+		newWorkload: func(args []string) raftsim.Workload {
 			return &workload.Election{
 				Prefix: args[0], TTL: 2, Term: raftsim.Range{Min: second, Max: 3 * second},
 				Pause: raftsim.Range{Min: second / 10, Max: second / 2},
 			}
 		},
 		settings: []setting[raftsim.Client]{
-			ttlSetting("ttl", of(func(w *workload.Election) *kv.TTL { return &w.TTL })),
-			rangeSetting("term", of(func(w *workload.Election) *raftsim.Range { return &w.Term })),
-			rangeSetting("pause", of(func(w *workload.Election) *raftsim.Range { return &w.Pause })),
-			numberSetting("terms", 1, maxNumber, of(func(w *workload.Election) *int { return &w.Terms })),
+			ttlSetting("ttl", inWorkload(func(w *workload.Election) *kv.TTL { return &w.TTL })),
+			rangeSetting("term", inWorkload(func(w *workload.Election) *raftsim.Range { return &w.Term })),
+			rangeSetting("pause", inWorkload(func(w *workload.Election) *raftsim.Range { return &w.Pause })),
+			intSetting("terms", 1, maxNumber, inWorkload(func(w *workload.Election) *int { return &w.Terms })),
 		},
 	},
 	{
-		word: "lease", args: []string{"a prefix of services"},
-		make: func(args []string) raftsim.Workload {
+		keyword: "lease", args: []string{"a prefix of services"},
+		newWorkload: func(args []string) raftsim.Workload {
 			return &workload.Lease{Prefix: args[0], TTL: 2, Life: raftsim.Range{Min: 2 * second, Max: 5 * second}, Expire: raftsim.Always / 2}
 		},
 		settings: []setting[raftsim.Client]{
-			ttlSetting("ttl", of(func(w *workload.Lease) *kv.TTL { return &w.TTL })),
-			rangeSetting("life", of(func(w *workload.Lease) *raftsim.Range { return &w.Life })),
-			chanceSetting("expire", of(func(w *workload.Lease) *raftsim.PerMillion { return &w.Expire })),
-			numberSetting("rounds", 1, maxNumber, of(func(w *workload.Lease) *int { return &w.Rounds })),
+			ttlSetting("ttl", inWorkload(func(w *workload.Lease) *kv.TTL { return &w.TTL })),
+			rangeSetting("life", inWorkload(func(w *workload.Lease) *raftsim.Range { return &w.Life })),
+			probabilitySetting("expire", inWorkload(func(w *workload.Lease) *raftsim.PerMillion { return &w.Expire })),
+			intSetting("rounds", 1, maxNumber, inWorkload(func(w *workload.Lease) *int { return &w.Rounds })),
 		},
 	},
 	{
-		word: "mixed", args: []string{"a prefix of keys"},
-		make: func(args []string) raftsim.Workload {
+		keyword: "mixed", args: []string{"a prefix of keys"},
+		newWorkload: func(args []string) raftsim.Workload {
 			return &workload.Mixed{Prefix: args[0], Keys: 3, Serializable: raftsim.Always / 10, Compact: raftsim.Always / 100, Leases: raftsim.Always / 10, TTL: 2}
 		},
 		settings: []setting[raftsim.Client]{
-			numberSetting("keys", 1, workload.MaxMixedKeys, of(func(w *workload.Mixed) *int { return &w.Keys })),
-			chanceSetting("serializable", of(func(w *workload.Mixed) *raftsim.PerMillion { return &w.Serializable })),
-			chanceSetting("compact", of(func(w *workload.Mixed) *raftsim.PerMillion { return &w.Compact })),
-			chanceSetting("leases", of(func(w *workload.Mixed) *raftsim.PerMillion { return &w.Leases })),
-			ttlSetting("ttl", of(func(w *workload.Mixed) *kv.TTL { return &w.TTL })),
-			numberSetting("requests", 1, maxNumber, of(func(w *workload.Mixed) *int { return &w.Requests })),
+			intSetting("keys", 1, workload.MaxMixedKeys, inWorkload(func(w *workload.Mixed) *int { return &w.Keys })),
+			probabilitySetting("serializable", inWorkload(func(w *workload.Mixed) *raftsim.PerMillion { return &w.Serializable })),
+			probabilitySetting("compact", inWorkload(func(w *workload.Mixed) *raftsim.PerMillion { return &w.Compact })),
+			probabilitySetting("leases", inWorkload(func(w *workload.Mixed) *raftsim.PerMillion { return &w.Leases })),
+			ttlSetting("ttl", inWorkload(func(w *workload.Mixed) *kv.TTL { return &w.TTL })),
+			intSetting("requests", 1, maxNumber, inWorkload(func(w *workload.Mixed) *int { return &w.Requests })),
 		},
 	},
 	{
-		word: "watch", watches: true,
+		keyword: "watch", watches: true,
 		settings: []setting[raftsim.Client]{
-			numberSetting("window", 1, 1<<20, func(c *raftsim.Client) *int { return &c.Watch.Window }),
+			intSetting("window", 1, 1<<20, func(c *raftsim.Client) *int { return &c.Watch.Window }),
 			flagSetting("progress", func(c *raftsim.Client) *bool { return &c.Watch.Progress }),
 		},
 	},
-	{word: "manual"},
+	{keyword: "manual"},
 }
 
 var lockArgs = []string{"the lock's key", "the key that the lock protects"}
@@ -121,27 +121,27 @@ func newLock(fenced bool) func(args []string) raftsim.Workload {
 }
 
 var lockSettings = []setting[raftsim.Client]{
-	ttlSetting("ttl", of(func(w *workload.Lock) *kv.TTL { return &w.TTL })),
-	rangeSetting("work", of(func(w *workload.Lock) *raftsim.Range { return &w.Work })),
-	numberSetting("writes", 1, maxNumber, of(func(w *workload.Lock) *int { return &w.Writes })),
-	numberSetting("rounds", 1, maxNumber, of(func(w *workload.Lock) *int { return &w.Rounds })),
+	ttlSetting("ttl", inWorkload(func(w *workload.Lock) *kv.TTL { return &w.TTL })),
+	rangeSetting("work", inWorkload(func(w *workload.Lock) *raftsim.Range { return &w.Work })),
+	intSetting("writes", 1, maxNumber, inWorkload(func(w *workload.Lock) *int { return &w.Writes })),
+	intSetting("rounds", 1, maxNumber, inWorkload(func(w *workload.Lock) *int { return &w.Rounds })),
 }
 
-// of returns a field of a client's workload.
-func of[W, T any](field func(*W) *T) func(*raftsim.Client) *T {
+// inWorkload adapts an accessor for a field of a workload to the client that runs the workload.
+func inWorkload[W, T any](field func(*W) *T) func(*raftsim.Client) *T {
 	return func(c *raftsim.Client) *T { return field(any(c.Workload).(*W)) }
 }
 
 // clientSettings are available to every client.
 var clientSettings = []setting[raftsim.Client]{
 	{endpoint, parseEndpoint},
-	spanSetting("timeout", func(c *raftsim.Client) *raftsim.Time { return &c.Timeout }),
+	positiveTimeSetting("timeout", func(c *raftsim.Client) *raftsim.Time { return &c.Timeout }),
 }
 
-// workingSettings are available to clients with a workload.
-var workingSettings = []setting[raftsim.Client]{
+// workloadClientSettings are available to clients with a workload.
+var workloadClientSettings = []setting[raftsim.Client]{
 	rangeSetting("think", func(c *raftsim.Client) *raftsim.Range { return &c.Think }),
-	numberSetting("retries", 1, 1000, func(c *raftsim.Client) *int { return &c.Retries }),
+	intSetting("retries", 1, 1000, func(c *raftsim.Client) *int { return &c.Retries }),
 }
 
 // parseEndpoint reads the member to which a client sends its requests.
@@ -150,28 +150,28 @@ func parseEndpoint(r *reader) (string, func(*raftsim.Client), error) {
 		return anyLeader, func(c *raftsim.Client) { c.Entry = 0 }, nil
 	}
 	t, err := value(r, "a member, or any", func(text string) (raftsim.Target, error) {
-		return r.sc.memberOr(text, []string{anyLeader})
+		return r.sc.parseMemberOrSuggest(text, []string{anyLeader})
 	})
 	return t.String(), func(c *raftsim.Client) { c.Entry = t }, err
 }
 
 func (w *clientKind) allSettings() []setting[raftsim.Client] {
-	switch w.word {
+	switch w.keyword {
 	case "manual":
 		return []setting[raftsim.Client]{clientSettings[1]}
 	case "watch":
-		return slices.Concat(w.settings, clientSettings, workingSettings[:1])
+		return slices.Concat(w.settings, clientSettings, workloadClientSettings[:1])
 	default:
-		return slices.Concat(w.settings, clientSettings, workingSettings)
+		return slices.Concat(w.settings, clientSettings, workloadClientSettings)
 	}
 }
 
 // watchStops returns the words that end the arguments of a watch.
 func (w *clientKind) watchStops() []string { return append(settingNames(w.allSettings()), oldEndpoint) }
 
-func workloadOf(word string) *clientKind {
+func findClientKind(word string) *clientKind {
 	for i := range workloads {
-		if workloads[i].word == word {
+		if workloads[i].keyword == word {
 			return &workloads[i]
 		}
 	}
@@ -181,7 +181,7 @@ func workloadOf(word string) *clientKind {
 func workloadNames() []string {
 	var names []string
 	for i := range workloads {
-		names = append(names, workloads[i].word)
+		names = append(names, workloads[i].keyword)
 	}
 	return names
 }

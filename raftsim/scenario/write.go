@@ -13,31 +13,30 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
-// Write returns a scenario that makes a configuration, with its schedule in order of time.
-// It leaves out settings that have their defaults, and rules, unless bug names the one that
-// is replaced. The error names what the language has no words for, such as a workload of
-// the user's own.
+// Write returns the text of a scenario with the given configuration and length. It sorts the schedule by time and
+// omits default settings. Replaced rules are not written; pass the name of the planted bug instead. It returns an
+// error if the language can't express the configuration, for example a custom workload.
 func Write(c *raftsim.Config, length raftsim.Time, bug string) (string, error) {
 	w := describe(c, length, bug)
-	if w.unsayable != "" {
-		return "", fmt.Errorf("scenario: there are no words for %s", w.unsayable)
+	if w.unsupported != "" {
+		return "", fmt.Errorf("scenario: the language can't express %s", w.unsupported)
 	}
 	text := w.text.String()
 	if _, err := Parse(text); err != nil {
-		return "", fmt.Errorf("scenario: there are no words for a part of the run: %w", err)
+		return "", fmt.Errorf("scenario: the language can't express a part of the run: %w", err)
 	}
 	return text, nil
 }
 
-// Describe lists what Write would write, for every configuration. For what the language has
-// no words for, it names the Go type.
+// Describe is like Write, but never fails: it writes the Go type of a custom workload or state machine, so its result
+// may not parse.
 func Describe(c *raftsim.Config, length raftsim.Time, bug string) string {
 	return describe(c, length, bug).text.String()
 }
 
 func describe(c *raftsim.Config, length raftsim.Time, bug string) *printer {
 	w := &printer{usual: raftsim.Default(defaultMembers)}
-	w.line(version)
+	w.line(versionLine)
 	w.writeCluster(c)
 	if c.Machine != nil {
 		w.line("machine " + w.typeName("the state machine", c.Machine))
@@ -49,9 +48,9 @@ func describe(c *raftsim.Config, length raftsim.Time, bug string) *printer {
 	schedule := slices.Clone(c.Schedule)
 	slices.SortStableFunc(schedule, func(a, b raftsim.Scheduled) int { return cmp.Compare(a.At, b.At) })
 	for _, s := range schedule {
-		w.line("at " + s.At.String() + " " + w.actionWords(&c.Network, s.Action))
+		w.line("at " + s.At.String() + " " + w.formatAction(&c.Network, s.Action))
 	}
-	w.line(runStatement(length).words())
+	w.line(runStatement(length).format())
 	return w
 }
 
@@ -59,14 +58,14 @@ func describe(c *raftsim.Config, length raftsim.Time, bug string) *printer {
 type printer struct {
 	text  strings.Builder
 	usual raftsim.Config
-	// unsayable is the first thing for which the language has no words, "" if there is none.
-	unsayable string
+	// unsupported describes the first value that the language can't express, or is empty.
+	unsupported string
 }
 
-// typeName names something for which the language has no words by its Go type.
+// typeName returns the Go type of a value that the language can't express, and records it in w.unsupported.
 func (w *printer) typeName(what string, x any) string {
 	name := fmt.Sprintf("%T", x)
-	w.unsayable = cmp.Or(w.unsayable, what+" "+name)
+	w.unsupported = cmp.Or(w.unsupported, what+" "+name)
 	return name
 }
 
@@ -97,16 +96,16 @@ func flag(on bool, name string) string {
 func (w *printer) writeCluster(c *raftsim.Config) {
 	usual := &w.usual
 	if c.Members != defaultMembers {
-		w.line(membersStatement(c.Members).words())
+		w.line(membersStatement(c.Members).format())
 	}
 	if c.Seed != defaultSeed && !c.Benign {
-		w.line(seedStatement(c.Seed).words())
+		w.line(seedStatement(c.Seed).format())
 	}
 	if c.Options != usual.Options {
-		w.line(rulesOf(c.Options).words())
+		w.line(rulesStatementFor(c.Options).format())
 	}
 	if c.Batch != usual.Batch {
-		w.line(batchStatement(c.Batch).words())
+		w.line(batchStatement(c.Batch).format())
 	}
 	w.settings("timing", unless(usual.Timing.Election, c.Timing.Election, "election", raftsim.Range.String),
 		unless(usual.Timing.Heartbeat, c.Timing.Heartbeat, "heartbeat", raftsim.Time.String))
@@ -119,10 +118,10 @@ func (w *printer) writeCluster(c *raftsim.Config) {
 		unless(usual.Snapshots.Keep, c.Snapshots.Keep, "keep", strconv.Itoa),
 		unless(usual.Snapshots.Chunk, c.Snapshots.Chunk, "chunk", func(n int) string { return raftsim.FormatSize(int64(n)) }))
 	if c.Quota != 0 {
-		w.line(quotaStatement(c.Quota).words())
+		w.line(quotaStatement(c.Quota).format())
 	}
 	if c.CorruptCheckTime != 0 {
-		w.line(corruptCheckStatement(c.CorruptCheckTime).words())
+		w.line(corruptCheckStatement(c.CorruptCheckTime).format())
 	}
 	if c.BeyondModel {
 		w.line("beyond-model")
@@ -131,13 +130,13 @@ func (w *printer) writeCluster(c *raftsim.Config) {
 		w.line("benign")
 	}
 	for _, choice := range c.Choices {
-		w.line(pin(choice).words())
+		w.line(pinStatement(choice).format())
 	}
 }
 
-// actionWords returns an action in the syntax of its parser. For a link, it omits settings
+// formatAction returns an action in the syntax of its parser. For a link, it omits settings
 // that equal the network's.
-func (w *printer) actionWords(network *raftsim.Link, a raftsim.Action) string {
+func (w *printer) formatAction(network *raftsim.Link, a raftsim.Action) string {
 	link, ok := a.(raftsim.SetLink)
 	if !ok || link.Link == nil {
 		return a.String()
@@ -146,7 +145,7 @@ func (w *printer) actionWords(network *raftsim.Link, a raftsim.Action) string {
 	if len(words) == 0 {
 		words = []string{"latency " + network.Latency.String()}
 	}
-	return strings.TrimSuffix(raftsim.SetLink{A: link.A, B: link.B, OneWay: link.OneWay}.String(), normal) + strings.Join(words, " ")
+	return strings.TrimSuffix(raftsim.SetLink{A: link.A, B: link.B, OneWay: link.OneWay}.String(), resetLinkKeyword) + strings.Join(words, " ")
 }
 
 // linkWords returns the settings of a link that differ from the usual ones.
@@ -160,17 +159,17 @@ func linkWords(usual, l *raftsim.Link) []string {
 	}
 }
 
-// rulesOf returns the words for the core's options: a set, and the differences from it.
-func rulesOf(o raft.Options) rulesStatement {
+// rulesStatementFor returns the shortest `rules` statement for the options: a preset, and the differences from it.
+func rulesStatementFor(o raft.Options) rulesStatement {
 	from := func(set string, base raft.Options) rulesStatement {
-		s := rulesStatement{set: set}
+		s := rulesStatement{preset: set}
 		for _, option := range ruleOptions {
 			switch on := *option.field(&o); {
 			case on == *option.field(&base):
 			case on:
 				s.options = append(s.options, option.name)
 			default:
-				s.options = append(s.options, not+option.name)
+				s.options = append(s.options, disablePrefix+option.name)
 			}
 		}
 		return s
@@ -185,28 +184,28 @@ func rulesOf(o raft.Options) rulesStatement {
 // writeClients writes the clients. Consecutive clients with equal settings share a line. The console's client need not be
 // written if it is the last one, as in a scenario without it.
 func (w *printer) writeClients(clients []raftsim.Client) {
-	if n := len(clients); n > 0 && clients[n-1].Manual && clients[n-1] == newClient(You) {
+	if n := len(clients); n > 0 && clients[n-1].Manual && clients[n-1] == newClient(ConsoleClient) {
 		clients = clients[:n-1]
 	}
 	for i := 0; i < len(clients); {
-		words := w.clientWords(&clients[i])
+		words := w.formatClient(&clients[i])
 		line := "client"
-		for ; i < len(clients) && w.clientWords(&clients[i]) == words; i++ {
+		for ; i < len(clients) && w.formatClient(&clients[i]) == words; i++ {
 			line += " " + clients[i].Name
 		}
 		w.line(line + " " + words)
 	}
 }
 
-// clientWords returns what follows a client's name.
-func (w *printer) clientWords(c *raftsim.Client) string {
+// formatClient returns the part of a `client` statement after the names.
+func (w *printer) formatClient(c *raftsim.Client) string {
 	think := raftsim.Range{Min: defaultThink, Max: 4 * defaultThink}
 	var words []string
 	switch {
 	case c.Manual:
 		words, think = append(words, "manual"), raftsim.Range{}
 	case c.Watch != nil:
-		stops := workloadOf("watch").watchStops()
+		stops := findClientKind("watch").watchStops()
 		words = append(words, "watch", watchWords(*c.Watch, stops), unless(0, c.Watch.Window, "window", strconv.Itoa), flag(c.Watch.Progress, "progress"))
 		think = raftsim.Range{}
 	default:

@@ -122,7 +122,7 @@ func structure(sc *scenario.Scenario) string {
 	for _, g := range sc.Goals() {
 		lines = append(lines, fmt.Sprint(len(g.Hints), " hints"))
 		for _, o := range g.Offers {
-			lines = append(lines, "offer "+o.Words)
+			lines = append(lines, "offer "+o.ActionText)
 		}
 	}
 	return strings.Join(lines, "\n")

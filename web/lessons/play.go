@@ -20,7 +20,7 @@ func Play(sc *scenario.Scenario, pause raftsim.Time, observe func(*raftsim.Event
 	if err != nil {
 		return nil, err
 	}
-	sc.Track(w)
+	sc.TrackGoals(w)
 	// until runs the world up to a time, or until a goal is reached, if there is one.
 	until := func(to raftsim.Time, goal int) {
 		for next, ok := w.Next(); ok && next <= to; next, ok = w.Next() {

@@ -28,7 +28,7 @@ func TestOffersReachTheGoals(t *testing.T) {
 			for _, pause := range []raftsim.Time{500 * raftsim.Millisecond, 3 * raftsim.Second} {
 				var story strings.Builder
 				goals, err := Play(l.Scenario, pause, func(e *raftsim.Event) {
-					if line, ok := scenario.Line(e); ok {
+					if line, ok := scenario.FormatEvent(e); ok {
 						fmt.Fprintln(&story, line)
 					}
 				})

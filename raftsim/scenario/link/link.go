@@ -16,11 +16,11 @@ const (
 	// version.
 	MaxMarks  = 64
 	MaxEngine = 100
-	// marks is the number of marks for a scenario that names no moments.
+	// marks is the number of evenly spaced marks that every link has.
 	marks = 8
 )
 
-// Link is a scenario with the marks of its run.
+// Link is a scenario together with hashes of its run, which let a recipient verify the replay.
 type Link struct {
 	Scenario *scenario.Scenario
 	// Engine is the version that made the link. It may be empty.
@@ -29,7 +29,7 @@ type Link struct {
 	Marks []Mark
 }
 
-// Mark is the hash of a run after all events up to a moment.
+// Mark is the hash of a run after all events up to a time.
 type Mark struct {
 	At raftsim.Time
 	// Hash is the lower half of World.Hash, which is enough to detect a difference.
@@ -58,15 +58,15 @@ func Make(s *scenario.Scenario, engine string) (*Link, error) {
 type Marker struct {
 	// Marks so far.
 	Marks []Mark
-	// times are those of the remaining marks.
+	// times contains the times of the marks that are not recorded yet.
 	times []raftsim.Time
 }
 
-// NewMarker returns a Marker for a run of the scenario; see Moments.
+// NewMarker returns a Marker that records a run of the scenario at its MarkTimes.
 func NewMarker(s *scenario.Scenario) *Marker { return &Marker{times: Moments(s)} }
 
-// Moments returns the times that a link marks, in order: the end of each eighth of the run,
-// and the moments with a name, as far as there is room.
+// Moments returns the sorted times at which a link records hashes: the end of each eighth of the run, and the
+// scenario's `mark` statements, up to MaxMarks in total.
 func Moments(s *scenario.Scenario) []raftsim.Time {
 	var times []raftsim.Time
 	for i := range marks {
@@ -82,8 +82,8 @@ func Moments(s *scenario.Scenario) []raftsim.Time {
 	return slices.Compact(times)
 }
 
-// Look records a mark if it is due. Call it after every event, for example as
-// scenario.Options.Look.
+// Look records the marks whose time has been reached. Call it after every step, for example as
+// scenario.Options.AfterStep.
 func (m *Marker) Look(w *raftsim.World) {
 	next, more := w.Next()
 	for len(m.times) > 0 && (!more || next > m.times[0]) {

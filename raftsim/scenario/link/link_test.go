@@ -32,7 +32,7 @@ func made(t interface{ Fatalf(string, ...any) }, text string) *Link {
 	return l
 }
 
-// A link gives back what was put in, as an address, alone, or without its beginning.
+// Parse restores a link from a full URL, a fragment, or a fragment without its prefix.
 func TestRoundTrip(t *testing.T) {
 	for name, text := range examples.All() {
 		l := made(t, text)
@@ -76,7 +76,7 @@ func TestReplay(t *testing.T) {
 		{l.Scenario.WithSeed(9), 0, "they differ before 0.500000000 s"},
 	} {
 		r := NewReplay(l)
-		if _, err := scenario.Run(test.s, scenario.Options{Look: r.Look}); err != nil {
+		if _, err := scenario.Run(test.s, scenario.Options{AfterStep: r.Look}); err != nil {
 			t.Fatal(err)
 		}
 		if r.Passed != test.passed || r.Differs != (test.passed < marks) || !strings.Contains(r.Words("castaway v9"), test.want) {
@@ -85,7 +85,7 @@ func TestReplay(t *testing.T) {
 	}
 }
 
-// packed returns a link with any payload.
+// packed encodes an arbitrary payload as a link with a valid checksum.
 func packed(payload []byte) string {
 	var out bytes.Buffer
 	w, _ := flate.NewWriterDict(&out, flate.BestCompression, []byte(dictionary))
@@ -123,11 +123,11 @@ func TestBadLinks(t *testing.T) {
 		t.Errorf("a bad scenario: %v", err)
 	}
 	if _, err := Make(parsed(t, "castaway 1\nrun 1s\n"), strings.Repeat("v", MaxEngine+1)); err == nil {
-		t.Error("a version of any length")
+		t.Error("Make accepted a version longer than MaxEngine")
 	}
 }
 
-// Text of any kind survives.
+// Arbitrary comments and engine versions survive a round trip.
 func TestAnyComment(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		comment := rapid.StringMatching(`[ -~äöü→]{0,300}`).Draw(t, "comment")
@@ -139,7 +139,7 @@ func TestAnyComment(t *testing.T) {
 	})
 }
 
-// Whatever bytes a link holds, reading it ends, and what is read is written the same.
+// Parse terminates on any input, and a link that it accepts survives a round trip.
 func FuzzParse(f *testing.F) {
 	for _, text := range examples.All() {
 		f.Add(made(f, text).String())
@@ -168,7 +168,7 @@ func BenchmarkParse(b *testing.B) {
 	}
 }
 
-// BenchmarkBomb: the worst that a link of the greatest length can do.
+// BenchmarkBomb measures the rejection of a decompression bomb.
 func BenchmarkBomb(b *testing.B) {
 	bomb := packed(make([]byte, 100<<20))
 	b.ReportAllocs()

@@ -16,11 +16,11 @@ type Replay struct {
 	Differs bool
 }
 
-// NewReplay returns a Replay for a run that begins.
+// NewReplay returns a Replay for a run that has not started yet.
 func NewReplay(l *Link) *Replay { return &Replay{link: l} }
 
-// Look compares the next mark if it is due. Call it after every event, for example as
-// scenario.Options.Look.
+// Look compares the marks whose time has been reached. Call it after every step, for example as
+// scenario.Options.AfterStep.
 func (r *Replay) Look(w *raftsim.World) {
 	next, more := w.Next()
 	for !r.Differs && r.Passed < len(r.link.Marks) {
@@ -51,7 +51,7 @@ func (r *Replay) Words(engine string) string {
 	return fmt.Sprintf("%s. The link was made by castaway %s, and this is %s", text, printable(r.link.Engine), engine)
 }
 
-// seconds returns a time for a sentence.
+// seconds formats a time in seconds with nine decimals.
 func seconds(t raftsim.Time) string {
 	return fmt.Sprintf("%d.%09d s", t/raftsim.Second, t%raftsim.Second)
 }

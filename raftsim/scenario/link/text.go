@@ -15,7 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
-// prefix is the beginning of a link. It contains the version of the format.
+// A link begins with prefix and the version of its format.
 const (
 	prefix  = "#s="
 	version = "2."
@@ -34,10 +34,10 @@ var (
 	ErrTooLarge = errors.New("the link is too large")
 )
 
-// polynomial of the checksum.
+// polynomial is the CRC-32C table for the payload's checksum.
 var polynomial = crc32.MakeTable(crc32.Castagnoli)
 
-// String returns the link as the last part of a URL, from the number sign on.
+// String returns the link as a URL fragment, including the #.
 func (l *Link) String() string {
 	payload := l.payload()
 	var packed bytes.Buffer
@@ -140,8 +140,8 @@ func read(payload []byte) (*Link, error) {
 	return l, nil
 }
 
-// number reads a number up to most. If it is missing or larger, it returns most, and
-// reading the rest then fails. A checksum has already excluded accidental errors.
+// number reads an unsigned varint. If it is missing or exceeds limit, the result is limit, which makes decoding the
+// rest fail. The checksum has already excluded accidental damage.
 func number(r io.ByteReader, most uint64) uint64 {
 	n, err := binary.ReadUvarint(r)
 	if err != nil {

@@ -26,7 +26,7 @@ func lesson(sc *scenario.Scenario, w *raftsim.World) *protocol.Lesson {
 			g.Hints = append(g.Hints, clip(hint))
 		}
 		for _, o := range goals[i].Offers {
-			g.Offers = append(g.Offers, protocol.Offer{Text: clip(o.Text), Action: o.Words, Member: memberOf(w, o.Action), Client: clientOf(o.Action)})
+			g.Offers = append(g.Offers, protocol.Offer{Text: clip(o.Text), Action: o.ActionText, Member: memberOf(w, o.Action), Client: clientOf(o.Action)})
 		}
 		l.Goals = append(l.Goals, g)
 	}

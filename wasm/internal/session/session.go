@@ -258,7 +258,7 @@ func (s *Session) begin(parsed *scenario.Scenario) error {
 	if err != nil {
 		return err
 	}
-	parsed.Track(world)
+	parsed.TrackGoals(world)
 	s.leave()
 	*s = Session{
 		timeline: timeline.New(world), paths: map[timeline.BranchID]*path{0: {scenario: parsed, judge: newJudge(parsed), label: "main"}},

@@ -132,7 +132,7 @@ func findingPage(c *fuzz.Case, o *fuzz.Outcome, title string) ([]byte, error) {
 		return nil, err
 	}
 	recorder := report.New()
-	result, err := scenario.Run(s, scenario.Options{Look: recorder.Look})
+	result, err := scenario.Run(s, scenario.Options{AfterStep: recorder.Look})
 	if err != nil {
 		return nil, err
 	}

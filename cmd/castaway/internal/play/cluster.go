@@ -80,7 +80,7 @@ func (o *clusterOptions) config(args []string, stdin io.Reader) (raftsim.Config,
 		return raftsim.Config{}, fmt.Errorf("--members: expected a number from 1 to %d, found %d", raftsim.MaxMembers, o.members)
 	}
 	c := raftsim.Default(o.members)
-	c.Clients = []raftsim.Client{{Name: scenario.You, Manual: true, Timeout: raftsim.Second}} // as every scenario has it
+	c.Clients = []raftsim.Client{{Name: scenario.ConsoleClient, Manual: true, Timeout: raftsim.Second}} // as every scenario has it
 	if len(args) > 0 {
 		s, err := cli.ReadScenario(args[0], stdin)
 		if err != nil {

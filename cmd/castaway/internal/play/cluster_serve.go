@@ -114,7 +114,7 @@ func (s *servedCluster) tell(e *raftsim.Event) {
 		}
 	default:
 	}
-	if line, ok := scenario.Line(e); ok {
+	if line, ok := scenario.FormatEvent(e); ok {
 		s.say("%s\n", line)
 	}
 }

@@ -115,8 +115,8 @@ func (l *live) act(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if x, ok := raftsim.Innermost(a).(raftsim.Invoke); ok && x.Client != scenario.You {
-		return fmt.Errorf("%s is a program of its own: send the request as client %q", x.Client, scenario.You)
+	if x, ok := raftsim.Innermost(a).(raftsim.Invoke); ok && x.Client != scenario.ConsoleClient {
+		return fmt.Errorf("%s is a program of its own: send the request as client %q", x.Client, scenario.ConsoleClient)
 	}
 	return l.cluster.Do(a)
 }

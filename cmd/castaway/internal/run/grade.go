@@ -160,7 +160,7 @@ func (g *grader) repeat(s *submission) grade {
 	if err != nil {
 		return grade{reason: err.Error()}
 	}
-	run.Track(w)
+	run.TrackGoals(w)
 	for next, ok := w.Next(); ok && next <= run.Length(); next, ok = w.Next() {
 		w.Step()
 		marks.Look(w)

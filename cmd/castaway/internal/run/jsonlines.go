@@ -132,7 +132,7 @@ func (j *jsonLines) end(r *scenario.Result) error {
 		j.put(expectationLine{"expectation", e.Text, e.Holds, e.Found})
 	}
 	j.put(resultLine{
-		Type: "result", OK: r.OK(), Verdict: r.VerdictWord(), Operations: r.Verdict.Operations,
+		Type: "result", OK: r.OK(), Verdict: r.VerdictName(), Operations: r.Verdict.Operations,
 		Reason: r.Reason(), Conflict: r.Verdict.Conflict, Elections: r.Elections, Hash: r.Hash(),
 		CrossCheck: crossCheckResult{
 			Agreement: string(r.CrossCheck.Agreement()), Castaway: r.CrossCheck.Main.String(),
@@ -153,7 +153,7 @@ func command(r kv.Request) string {
 	if r == nil {
 		return ""
 	}
-	return scenario.FormatCommand(r)
+	return kv.Command(r)
 }
 
 func errorText(err error) string {

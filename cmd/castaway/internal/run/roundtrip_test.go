@@ -73,7 +73,7 @@ func checkHistoryRoundTrip(t rapid.TB, r *scenario.Result, checkHistory func(inp
 		want = cli.StatusFailed
 	}
 	if got, output := checkHistory(file.Bytes()); got != want {
-		t.Fatalf("the run is %s, but castaway check exits with %d:\n%s", r.VerdictWord(), got, output)
+		t.Fatalf("the run is %s, but castaway check exits with %d:\n%s", r.VerdictName(), got, output)
 	}
 }
 
@@ -136,8 +136,8 @@ func checkRoundTrips(t rapid.TB, c *fuzz.Case, checkHistory func([]byte) (int, s
 	}
 	_, fromLink := runScenario(t, l.Scenario.String())
 	for _, r := range []*scenario.Result{fromText, fromLink} {
-		if want := check.Run(w).Result; r.World.Hash() != w.Hash() || r.Judgement() != want {
-			t.Fatalf("%v with hash %x, but %v with %s from\n%s", want, w.Hash(), r.Judgement(), r.Hash(), text)
+		if want := check.Run(w).Result; r.World.Hash() != w.Hash() || r.OverallResult() != want {
+			t.Fatalf("%v with hash %x, but %v with %s from\n%s", want, w.Hash(), r.OverallResult(), r.Hash(), text)
 		}
 	}
 	checkHistoryRoundTrip(t, fromText, checkHistory)

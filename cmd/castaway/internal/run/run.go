@@ -88,7 +88,7 @@ func execute(s *scenario.Scenario, r *running) error {
 	if r.page != "" {
 		r.looks = append(r.looks, recorder.Look, marker.Look)
 	}
-	options := scenario.Options{Observe: r.event, Look: func(w *raftsim.World) {
+	options := scenario.Options{Observe: r.event, AfterStep: func(w *raftsim.World) {
 		for _, look := range r.looks {
 			look(w)
 		}

@@ -106,6 +106,6 @@ func (f *fold) flush() {
 
 // print prints a line. The newest is the first in printed.
 func (f *fold) print(x told) {
-	fmt.Fprintln(f.out, scenario.LineAt(x.at, x.text)) //nolint:errcheck // buffered; Flush returns the error
+	fmt.Fprintln(f.out, scenario.FormatTraceLine(x.at, x.text)) //nolint:errcheck // buffered; Flush returns the error
 	f.printed = slices.Insert(f.printed[:min(len(f.printed), longestGroup-1)], 0, x)
 }
