@@ -42,6 +42,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/server/api"
 )
 
@@ -115,7 +116,7 @@ func newCluster(t testing.TB, s settings, seed uint64, repeatCommand string) *Cl
 	if err != nil {
 		t.Fatalf("etcdtest: %v", err)
 	}
-	if world.RunWhile(func(w *raftsim.World) bool { return w.Leader() == 0 }, 60*raftsim.Second) {
+	if world.RunWhile(func(w *raftsim.World) bool { return w.Leader() == 0 }, 60*unit.Second) {
 		t.Fatal("etcdtest: the cluster has no leader after a minute")
 	}
 	c := &Cluster{t: t, members: config.Members, locks: map[string]*Lock{}, calm: func() {}}

@@ -1,13 +1,13 @@
 package etcdtest
 
 import (
-	"google.golang.org/grpc/metadata"
-
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc/metadata"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/server"
 )
@@ -26,14 +26,14 @@ import (
 //	when op-arrived of put on k drop answer    the next put of k takes effect, and its client does not hear of it
 //	when op-arrived by c2 delay answer by 3s   the next answer to c2 comes late
 //	when entry-committed of put crash leader   the leader crashes before it answers
-func (c *Cluster) Do(action string) {
+func (c *Cluster) Do(command string) {
 	c.t.Helper()
-	a, err := scenario.ParseAction(action, c.members)
+	a, err := scenario.ParseAction(command, c.members)
 	if err == nil {
 		err = c.cluster.Do(a)
 	}
 	if err != nil {
-		c.t.Fatalf("etcdtest: %s: %v", action, err)
+		c.t.Fatalf("etcdtest: %s: %v", command, err)
 	}
 }
 
@@ -42,7 +42,7 @@ func (c *Cluster) Calm() {
 	c.t.Helper()
 	c.calm()
 	c.injecting.Wait()
-	c.Do(raftsim.Calm{}.String())
+	c.Do(action.Calm{}.String())
 }
 
 // Compact removes all revisions before the present one. Watches that have not seen them yet end, and reads of the past fail.

@@ -6,7 +6,9 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Option configures a cluster.
@@ -39,7 +41,7 @@ func (s *settings) config() raftsim.Config {
 		return s.scenario.Config()
 	case s.members == 0 && !s.faults: // a single member that is as fast as possible
 		c := raftsim.Default(1)
-		c.Network.Latency = raftsim.Latency{Range: raftsim.Range{Min: raftsim.MinLatency, Max: raftsim.MinLatency}}
+		c.Network.Latency = action.Latency{Range: unit.Range{Min: action.MinLatency, Max: action.MinLatency}}
 		c.Disk = raftsim.Disk{}
 		return c
 	}
@@ -61,8 +63,8 @@ func Seeds(n int) Option {
 // fsync.
 func Members(n int) Option {
 	return func(s *settings) error {
-		if n < 1 || n > raftsim.MaxMembers {
-			return fmt.Errorf("Members(%d): expected 1 to %d", n, raftsim.MaxMembers)
+		if n < 1 || n > action.MaxMembers {
+			return fmt.Errorf("Members(%d): expected 1 to %d", n, action.MaxMembers)
 		}
 		s.members = n
 		return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // story keeps the last events that are worth telling, up to the moment at which the test fails.
@@ -18,13 +19,13 @@ type story struct {
 	failed func() bool
 
 	mu     sync.Mutex
-	events []raftsim.Event
+	events []trace.Event
 	over   bool
 }
 
 const storyLines = 5
 
-func (s *story) see(e *raftsim.Event) {
+func (s *story) see(e *trace.Event) {
 	if _, worth := e.Sentence(); !worth || s.failed() {
 		return
 	}

@@ -7,6 +7,8 @@ import (
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // Annotated returns the lines of String with comments that tell what happens after each
@@ -78,11 +80,11 @@ func (c *Case) annotate() (s annotations) {
 }
 
 // observe adds the comment for an event after the last action that was done.
-func (s *annotations) observe(schedule []raftsim.Scheduled, e *raftsim.Event, last int) {
+func (s *annotations) observe(schedule []action.Scheduled, e *trace.Event, last int) {
 	switch e.Kind {
-	case raftsim.PropertyBroken:
+	case trace.PropertyViolated:
 		s.last = append(s.last, e.Err.Error())
-	case raftsim.OpAnswered, raftsim.OpRefused, raftsim.OpUnknown:
+	case trace.OpCompleted, trace.OpRefused, trace.OpUnknown:
 		if k := invokedBy(schedule[:last+1], e); k >= 0 {
 			s.add(k, answer(e))
 		}
@@ -93,9 +95,9 @@ func (s *annotations) observe(schedule []raftsim.Scheduled, e *raftsim.Event, la
 
 // invokedBy returns the index of the last action that made the request which e completes, or -1
 // if it was no action's.
-func invokedBy(schedule []raftsim.Scheduled, e *raftsim.Event) int {
+func invokedBy(schedule []action.Scheduled, e *trace.Event) int {
 	for i, x := range slices.Backward(schedule) {
-		if a, ok := x.Action.(raftsim.Invoke); ok && a.Client == e.Client && fmt.Sprint(a.Request) == fmt.Sprint(e.Request) {
+		if a, ok := x.Action.(action.Invoke); ok && a.Client == e.Client && fmt.Sprint(a.Request) == fmt.Sprint(e.Request) {
 			return i
 		}
 	}
@@ -103,47 +105,47 @@ func invokedBy(schedule []raftsim.Scheduled, e *raftsim.Event) int {
 }
 
 // answer describes how a request ended.
-func answer(e *raftsim.Event) string {
+func answer(e *trace.Event) string {
 	switch e.Kind {
-	case raftsim.OpAnswered:
-		return fmt.Sprintf("%s answers: %v", raftsim.Name(e.Member), e.Response)
-	case raftsim.OpRefused:
-		return "refused by " + raftsim.Name(e.Member)
+	case trace.OpCompleted:
+		return fmt.Sprintf("%s answers: %v", raft.Name(e.Member), e.Response)
+	case trace.OpRefused:
+		return "refused by " + raft.Name(e.Member)
 	default:
 		return "no answer"
 	}
 }
 
 // add adds comments to an action, or before the first action if it is negative.
-func (s *annotations) add(action int, sentences ...string) {
+func (s *annotations) add(act int, sentences ...string) {
 	for _, text := range sentences {
 		switch {
 		case text == "":
-		case action < 0:
+		case act < 0:
 			s.first = append(s.first, text)
 		default:
-			s.notes[action] = append(s.notes[action], text)
+			s.notes[act] = append(s.notes[act], text)
 		}
 	}
 }
 
 // noteBefore describes what an action refers to just before it is done: who the leader is, or what
 // a message contains.
-func noteBefore(w *raftsim.World, a raftsim.Action) string {
+func noteBefore(w *raftsim.World, a action.Action) string {
 	switch a := a.(type) {
-	case raftsim.EditMessage:
+	case action.EditMessage:
 		for _, f := range w.InFlight() {
 			if f.Name == a.Message {
 				return contents(f.Message)
 			}
 		}
 		return ""
-	case raftsim.Invoke:
+	case action.Invoke:
 		return "" // its answer names the member
 	}
 	leader := w.Leader()
-	if leader != 0 && slices.Contains(strings.Fields(fmt.Sprint(a)), raftsim.TheLeader.String()) {
-		return "that is " + raftsim.Name(leader)
+	if leader != 0 && slices.Contains(strings.Fields(fmt.Sprint(a)), action.Leader.String()) {
+		return "that is " + raft.Name(leader)
 	}
 	return ""
 }
@@ -174,24 +176,24 @@ func contents(m raft.Message) string {
 
 // notable lists the events worth a comment, besides changes of leader and answers to the
 // console's client.
-var notable = []raftsim.EventKind{
-	raftsim.MemberRefused, raftsim.LossFound, raftsim.Forgotten, raftsim.DiskFailed, raftsim.SnapshotInstalled,
-	raftsim.MembersChanged, raftsim.MemberRemoved, raftsim.Settled, raftsim.BeyondModel, raftsim.FaultSkipped, raftsim.QuorumLost,
+var notable = []trace.Kind{
+	trace.StartFailed, trace.DataLossDetected, trace.DataLossUndetected, trace.DiskFailed, trace.SnapshotInstalled,
+	trace.MembersChanged, trace.MemberRemoved, trace.Settled, trace.BeyondModel, trace.FaultSkipped, trace.QuorumLost,
 }
 
 // eventNote returns the comment for an event, "" for none.
-func eventNote(e *raftsim.Event) string {
+func eventNote(e *trace.Event) string {
 	switch e.Kind {
-	case raftsim.RoleChanged:
+	case trace.RoleChanged:
 		switch {
 		case e.Role == raft.Leader:
-			return fmt.Sprintf("%s leads term %d", raftsim.Name(e.Member), e.Term)
+			return fmt.Sprintf("%s leads term %d", raft.Name(e.Member), e.Term)
 		case e.Before == raft.Leader:
-			return raftsim.Name(e.Member) + " leads no more"
+			return raft.Name(e.Member) + " leads no more"
 		}
 		return ""
-	case raftsim.ActionSkipped:
-		return "nothing: " + e.Cause.Because("it")
+	case trace.ActionSkipped:
+		return "nothing: " + e.Cause.Describe("it")
 	default:
 	}
 	if !slices.Contains(notable, e.Kind) {

@@ -9,8 +9,10 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -19,7 +21,7 @@ type Case struct {
 	Config raftsim.Config
 	// Length is the simulated time of the run. After a Settle, the run ends earlier if the
 	// cluster has settled.
-	Length raftsim.Time
+	Length unit.Time
 	// Bug is the name of the bug that is planted in the run, "" for none.
 	Bug string
 	// Judge, if set, decides instead of the usual judge what the run broke: it returns the
@@ -94,15 +96,15 @@ func (c *Case) Clone() Case {
 // member may be removed: one that does not know of its removal disturbs the others for ever
 // (§6).
 func (c *Case) IsFair() bool {
-	return c.Config.Options.Stickiness || !slices.ContainsFunc(c.Config.Schedule, func(x raftsim.Scheduled) bool {
-		r, ok := x.Action.(raftsim.Reconfigure)
+	return c.Config.Options.Stickiness || !slices.ContainsFunc(c.Config.Schedule, func(x action.Scheduled) bool {
+		r, ok := x.Action.(action.Reconfigure)
 		return ok && len(r.Remove) > 0
 	})
 }
 
 // SortByTime sorts a schedule by time. Simultaneous actions keep their order.
-func SortByTime(schedule []raftsim.Scheduled) {
-	slices.SortStableFunc(schedule, func(a, b raftsim.Scheduled) int { return cmp.Compare(a.At, b.At) })
+func SortByTime(schedule []action.Scheduled) {
+	slices.SortStableFunc(schedule, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
 }
 
 // IsDigest reports whether s has the format of a result of Case.Digest.
@@ -116,7 +118,7 @@ type Core struct {
 	// Restrict turns off the options that the core does not offer.
 	Restrict func(*raftsim.Config)
 	// Tolerates reports whether the core must stay correct under that action.
-	Tolerates func(raftsim.Action) bool
+	Tolerates func(action.Action) bool
 }
 
 // Apply makes the members of a case run this core, and removes the actions that it does not
@@ -127,8 +129,8 @@ func (k *Core) Apply(x *Case) {
 	}
 	k.Restrict(&x.Config)
 	x.Config.Core = k.Restore
-	x.Config.Schedule = slices.DeleteFunc(slices.Clone(x.Config.Schedule), func(s raftsim.Scheduled) bool { return !k.Tolerates(s.Action) })
+	x.Config.Schedule = slices.DeleteFunc(slices.Clone(x.Config.Schedule), func(s action.Scheduled) bool { return !k.Tolerates(s.Action) })
 }
 
 // Allows reports whether an adversary may schedule the action.
-func (k *Core) Allows(a raftsim.Action) bool { return k == nil || k.Tolerates(a) }
+func (k *Core) Allows(a action.Action) bool { return k == nil || k.Tolerates(a) }

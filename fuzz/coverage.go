@@ -9,7 +9,8 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // coverageBits is the size of the bitmap of features. Few runs show more than 5,000.
@@ -22,8 +23,8 @@ type Coverage struct {
 	bits [coverageBits / 64]uint64
 	size int
 	// roles and last hold the current role of each member, and the last feature seen there.
-	roles [raftsim.MaxIDs + 1]raft.Role
-	last  [raftsim.MaxIDs + 1]uint64
+	roles [action.MaxIDs + 1]raft.Role
+	last  [action.MaxIDs + 1]uint64
 }
 
 // Size returns the number of features.
@@ -42,20 +43,20 @@ func (c *Coverage) Add(other *Coverage) int {
 }
 
 // observe adds the features that an event shows.
-func (c *Coverage) observe(e *raftsim.Event) {
+func (c *Coverage) observe(e *trace.Event) {
 	m := int(e.Member)
-	if m > raftsim.MaxIDs {
+	if m > action.MaxIDs {
 		return
 	}
-	if e.Kind == raftsim.RoleChanged {
+	if e.Kind == trace.RoleChanged {
 		c.roles[m] = e.Role
 	}
 	feature := uint64(e.Kind)<<8 | uint64(e.Cause)<<16 | uint64(c.roles[m])
 	if e.Message != nil {
-		feature |= uint64(raftsim.KindOf(e.Message)+1) << 24
+		feature |= uint64(raft.KindOf(e.Message)+1) << 24
 	}
 	c.set(feature)
-	if e.Kind != raftsim.MessageSent {
+	if e.Kind != trace.MessageSent {
 		c.set(feature<<32 | c.last[m])
 		c.last[m] = feature
 	}

@@ -11,6 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Names of client guarantees, in addition to check.Properties and the invariants of workloads.
@@ -35,7 +37,7 @@ type Outcome struct {
 	// Excuse names an earlier fault that no replication can survive, if there was one.
 	Property, Detail, Excuse string
 	// At is when the property broke, or when the run ended.
-	At raftsim.Time
+	At unit.Time
 	// Events counts the events of the run, and Hash is the hash of all of them.
 	Events int64
 	Hash   uint64
@@ -64,7 +66,7 @@ type Observer interface {
 	// Attach is called once, before the first event.
 	Attach(*raftsim.World)
 	// Observe is called for each event. The event is valid only during the call.
-	Observe(*raftsim.Event)
+	Observe(*trace.Event)
 }
 
 // Options are the optional arguments of RunWith.
@@ -122,11 +124,11 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 				observer.Observe(e)
 			}
 			switch {
-			case e.Kind == raftsim.RoleChanged && e.Role == raft.Leader:
+			case e.Kind == trace.RoleChanged && e.Role == raft.Leader:
 				o.Leaders++
-			case e.Kind == raftsim.Settled:
+			case e.Kind == trace.Settled:
 				o.Settled, resting = true, true
-			case e.Kind == raftsim.QuorumLost:
+			case e.Kind == trace.QuorumLost:
 				o.QuorumLost, resting = true, true
 			}
 		}

@@ -5,21 +5,24 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // whenConfig returns a run in which the leader crashes as soon as the third put is committed, and
 // the next leader is cut off as soon as it is elected.
 func whenConfig() Config {
 	c := Default(5)
-	c.Clients = []Client{{Name: "you", Manual: true, Timeout: Second}}
-	committed := Pattern{Event: "entry-committed", Of: "put", On: "a"}
-	c.Schedule = []Scheduled{
-		{Second, When{Pattern: committed, Times: 3, Action: Crash{Member: TheLeader}}},
-		{Second, When{Pattern: Pattern{Event: "member-crashed"}, Action: When{Pattern: Pattern{Event: "becomes-leader"}, Action: Cut{A: []Target{TheLeader}}}}},
-		{Second, When{Pattern: Pattern{Event: "settled"}, Action: Crash{Member: 1}}},
+	c.Clients = []Client{{Name: "you", Manual: true, Timeout: unit.Second}}
+	committed := action.Pattern{Event: "entry-committed", Of: "put", On: "a"}
+	c.Schedule = []action.Scheduled{
+		{At: unit.Second, Action: action.When{Pattern: committed, Times: 3, Action: action.Crash{Member: action.Leader}}},
+		{At: unit.Second, Action: action.When{Pattern: action.Pattern{Event: "member-crashed"}, Action: action.When{Pattern: action.Pattern{Event: "becomes-leader"}, Action: action.Cut{A: []action.Target{action.Leader}}}}},
+		{At: unit.Second, Action: action.When{Pattern: action.Pattern{Event: "settled"}, Action: action.Crash{Member: 1}}},
 	}
 	for i := range 3 {
-		c.Schedule = append(c.Schedule, Scheduled{Time(i+2) * Second, Invoke{Client: "you", Member: TheLeader, Request: put("a", "v")}})
+		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Time(i+2) * unit.Second, Action: action.Invoke{Client: "you", Member: action.Leader, Request: put("a", "v")}})
 	}
 	return c
 }
@@ -28,20 +31,20 @@ func whenConfig() Config {
 func TestWhen(t *testing.T) {
 	w := newWorld(t, whenConfig())
 	committed, crashed, elected, cut := 0, int64(0), int64(0), int64(0)
-	for w.Now() < 6*Second {
+	for w.Now() < 6*unit.Second {
 		w.Step()
 		for _, e := range w.Events() {
 			_, isPut := e.Request.(kv.PutRequest)
 			switch {
-			case e.Kind == EntryApplied && isPut && e.First:
+			case e.Kind == trace.EntryApplied && isPut && e.First:
 				if committed++; committed == 3 {
 					crashed = w.Count() + 1
 				}
-			case e.Kind == MemberCrashed && w.Count() != crashed:
+			case e.Kind == trace.MemberCrashed && w.Count() != crashed:
 				t.Errorf("the crash is event %d, not %d", w.Count(), crashed)
-			case e.Kind == RoleChanged && crashed > 0 && w.Leader() == e.Member && elected == 0:
+			case e.Kind == trace.RoleChanged && crashed > 0 && w.Leader() == e.Member && elected == 0:
 				elected = w.Count()
-			case e.Kind == ActionDone && strings.HasPrefix(e.Action.String(), "cut"):
+			case e.Kind == trace.ActionDone && strings.HasPrefix(e.Action.String(), "cut"):
 				cut = w.Count()
 			}
 		}
@@ -52,10 +55,10 @@ func TestWhen(t *testing.T) {
 	if list := w.Awaited(); len(list) != 1 || list[0].Event != "settled" {
 		t.Errorf("still waiting: %v", list)
 	}
-	if err := w.Do(Settle{5 * Second}); err != nil {
+	if err := w.Do(action.Settle{Within: 5 * unit.Second}); err != nil {
 		t.Fatal(err)
 	}
-	w.Run(5 * Second)
+	w.Run(5 * unit.Second)
 	if w.settleDeadline != 0 || w.host(1).replica == nil {
 		t.Error("settling does not end the waiting")
 	}
@@ -65,12 +68,12 @@ func TestWhen(t *testing.T) {
 // has left behind.
 func TestWhenReplays(t *testing.T) {
 	whole := newWorld(t, whenConfig())
-	whole.RunUntil(6 * Second)
+	whole.RunUntil(6 * unit.Second)
 	w := newWorld(t, whenConfig())
-	for at := Time(0); at < 6*Second; at += 500 * Millisecond {
+	for at := unit.Time(0); at < 6*unit.Second; at += 500 * unit.Millisecond {
 		w.RunUntil(at)
 		clone := w.Clone()
-		if clone.RunUntil(6 * Second); clone.Hash() != whole.Hash() {
+		if clone.RunUntil(6 * unit.Second); clone.Hash() != whole.Hash() {
 			t.Errorf("a clone of %v differs", at)
 		}
 	}
@@ -85,9 +88,9 @@ func TestWhenReplays(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	byHand.RunUntil(6 * Second)
+	byHand.RunUntil(6 * unit.Second)
 	again := newWorld(t, byHand.Config())
-	again.RunUntil(6 * Second)
+	again.RunUntil(6 * unit.Second)
 	if again.Hash() != byHand.Hash() || len(again.Awaited()) != 1 {
 		t.Error("the schedule that Do leaves behind is another run")
 	}
@@ -95,26 +98,26 @@ func TestWhenReplays(t *testing.T) {
 
 func TestWhenValidates(t *testing.T) {
 	c := whenConfig()
-	deep := Action(Ring{})
-	for range MaxWhen + 1 {
-		deep = When{Pattern: Pattern{Event: "settled"}, Action: deep}
+	deep := action.Action(action.Ring{})
+	for range action.MaxWhenDepth + 1 {
+		deep = action.When{Pattern: action.Pattern{Event: "settled"}, Action: deep}
 	}
 	for _, test := range []struct {
-		a    Action
+		a    action.Action
 		want string
 	}{
-		{When{Pattern: Pattern{Event: "rain"}, Action: Ring{}}, `no event "rain"`},
-		{When{Pattern: Pattern{Event: "settled", Client: "me"}, Action: Ring{}}, `client "me" does not exist`},
-		{When{Pattern: Pattern{Event: "settled"}}, "the action is missing"},
-		{When{Pattern: Pattern{Event: "settled"}, Action: Crash{Member: 9}}, "S9 does not exist"},
+		{action.When{Pattern: action.Pattern{Event: "rain"}, Action: action.Ring{}}, `no event "rain"`},
+		{action.When{Pattern: action.Pattern{Event: "settled", Client: "me"}, Action: action.Ring{}}, `client "me" does not exist`},
+		{action.When{Pattern: action.Pattern{Event: "settled"}}, "the action is missing"},
+		{action.When{Pattern: action.Pattern{Event: "settled"}, Action: action.Crash{Member: 9}}, "S9 does not exist"},
 		{deep, "at most 10 events"},
-		{Each{}, "missing"},
-		{Each{Action: Crash{Member: 1}, Members: []Target{1, 9}}, "S9 does not exist"},
-		{Split{[][]Target{{1}}}, "at least two parts"},
-		{Split{[][]Target{{1}, {2}, {1}}}, "S1 is in both groups"},
-		{Split{[][]Target{{1}, {}, {2}}}, "a part has no member"},
+		{action.Each{}, "missing"},
+		{action.Each{Action: action.Crash{Member: 1}, Members: []action.Target{1, 9}}, "S9 does not exist"},
+		{action.Split{Parts: [][]action.Target{{1}}}, "at least two parts"},
+		{action.Split{Parts: [][]action.Target{{1}, {2}, {1}}}, "S1 is in both groups"},
+		{action.Split{Parts: [][]action.Target{{1}, {}, {2}}}, "a part has no member"},
 	} {
-		c.Schedule = []Scheduled{{1, test.a}}
+		c.Schedule = []action.Scheduled{{At: 1, Action: test.a}}
 		if err := c.Validate(); err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%#v: %v; want %s", test.a, err, test.want)
 		}
@@ -124,35 +127,35 @@ func TestWhenValidates(t *testing.T) {
 // The story says why an action has no effect.
 func TestWithoutEffect(t *testing.T) {
 	c := Default(3)
-	c.Clients = []Client{{Name: "you", Manual: true, Timeout: Second}}
-	for i, a := range []Action{
-		TimeOut{1},
-		Reconfigure{AddLearner: []Target{4}},
-		Transfer{4},
-		Transfer{1},
-		Reconfigure{Remove: []Target{4}},
-		Transfer{4},
-		Reconfigure{Add: []Target{4}},
-		Crash{Member: 2},
-		Transfer{2},
-		Restart{2},
-		Cut{A: []Target{1}, B: []Target{2}},
-		Transfer{2},
-		Heal{},
-		Each{Crash{Member: 2}, []Target{2, 3}},
-		Reconfigure{Add: []Target{5}},
-		Crash{Member: 2},
-		Invoke{Client: "you", Member: 2, Request: read("k")},
-		Invoke{Client: "you", Member: 1, Request: read("k")},
+	c.Clients = []Client{{Name: "you", Manual: true, Timeout: unit.Second}}
+	for i, a := range []action.Action{
+		action.TimeOut{Member: 1},
+		action.Reconfigure{AddLearner: []action.Target{4}},
+		action.Transfer{To: 4},
+		action.Transfer{To: 1},
+		action.Reconfigure{Remove: []action.Target{4}},
+		action.Transfer{To: 4},
+		action.Reconfigure{Add: []action.Target{4}},
+		action.Crash{Member: 2},
+		action.Transfer{To: 2},
+		action.Restart{Member: 2},
+		action.Cut{A: []action.Target{1}, B: []action.Target{2}},
+		action.Transfer{To: 2},
+		action.Heal{},
+		action.Each{Action: action.Crash{Member: 2}, Members: []action.Target{2, 3}},
+		action.Reconfigure{Add: []action.Target{5}},
+		action.Crash{Member: 2},
+		action.Invoke{Client: "you", Member: 2, Request: read("k")},
+		action.Invoke{Client: "you", Member: 1, Request: read("k")},
 	} {
-		c.Schedule = append(c.Schedule, Scheduled{Time(i) * 500 * Millisecond, a})
+		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Time(i) * 500 * unit.Millisecond, Action: a})
 	}
 	w := newWorld(t, c)
 	var said []string
-	for w.Now() < 12*Second {
+	for w.Now() < 12*unit.Second {
 		w.Step()
 		for _, e := range w.Events() {
-			if e.Kind == ActionSkipped || e.Kind == ActionWithoutEffect {
+			if e.Kind == trace.ActionSkipped || e.Kind == trace.ActionWithoutEffect {
 				text, _ := e.Sentence()
 				said = append(said, text)
 			}

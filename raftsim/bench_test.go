@@ -5,12 +5,13 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // idle returns an idle cluster of five members, one second after its start.
 func idle(b *testing.B) *World {
 	w := newWorld(b, Default(5))
-	w.RunUntil(Second)
+	w.RunUntil(unit.Second)
 	return w
 }
 
@@ -20,7 +21,7 @@ func BenchmarkIdle(b *testing.B) {
 	w := idle(b)
 	b.ReportAllocs()
 	for b.Loop() {
-		w.RunUntil(w.Now() + Second)
+		w.RunUntil(w.Now() + unit.Second)
 	}
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "sim-s/s")
 }
@@ -29,7 +30,7 @@ func BenchmarkIdle(b *testing.B) {
 func busy(b *testing.B) *World {
 	c := Default(5)
 	for i := range 10 {
-		c.Clients = append(c.Clients, Client{Name: fmt.Sprint(i), Timeout: Second, Workload: &putter{key: fmt.Sprint("k", i)}})
+		c.Clients = append(c.Clients, Client{Name: fmt.Sprint(i), Timeout: unit.Second, Workload: &putter{key: fmt.Sprint("k", i)}})
 	}
 	return newWorld(b, c)
 }
@@ -41,7 +42,7 @@ func BenchmarkBusy(b *testing.B) {
 	events, ops := int64(0), 0
 	for b.Loop() {
 		w := busy(b)
-		w.RunUntil(2 * Second)
+		w.RunUntil(2 * unit.Second)
 		events += w.Count()
 		ops += w.Ops()
 	}
@@ -52,7 +53,7 @@ func BenchmarkBusy(b *testing.B) {
 // BenchmarkFaults measures simulated seconds per second with all kinds of faults, five members,
 // and eight clients that send about 100 requests per simulated second.
 func BenchmarkFaults(b *testing.B) {
-	const length = 20 * Second
+	const length = 20 * unit.Second
 	b.ReportAllocs()
 	events, ops, seed := int64(0), 0, uint64(0)
 	for b.Loop() {
@@ -65,24 +66,24 @@ func BenchmarkFaults(b *testing.B) {
 		events += w.Count()
 		ops += w.Ops()
 	}
-	runs := float64(length/Second) * float64(b.N)
+	runs := float64(length/unit.Second) * float64(b.N)
 	b.ReportMetric(runs/b.Elapsed().Seconds(), "sim-s/s")
 	b.ReportMetric(float64(events)/b.Elapsed().Seconds(), "events/s")
 	b.ReportMetric(float64(ops)/runs, "ops/sim-s")
 }
 
 // faulty returns a long run with five faults or repairs per second.
-func faulty(seed uint64, length Time) Config {
+func faulty(seed uint64, length unit.Time) Config {
 	roll := seededDice(seed)
 	c := Default(5)
 	c.Seed = seed
 	c.Options.LeaseRead = true
-	c.Clocks = Clocks{Offset: Second, Drift: 1000}
-	c.Network.Drop, c.Network.Duplicate, c.Network.Reorder = 10_000, 10_000, Always/2
+	c.Clocks = Clocks{Offset: unit.Second, Drift: 1000}
+	c.Network.Drop, c.Network.Duplicate, c.Network.Reorder = 10_000, 10_000, unit.Always/2
 	c.Snapshots = Snapshots{Every: 200, Keep: 20, Chunk: 4096}
 	for i := range 8 {
 		c.Clients = append(c.Clients, Client{
-			Name: fmt.Sprint("c", i), Timeout: 500 * Millisecond, Think: Range{40 * Millisecond, 60 * Millisecond},
+			Name: fmt.Sprint("c", i), Timeout: 500 * unit.Millisecond, Think: unit.Range{Min: 40 * unit.Millisecond, Max: 60 * unit.Millisecond},
 			Workload: &counter{key: fmt.Sprint("k", i/2), left: -1},
 		})
 	}
@@ -95,11 +96,11 @@ func large(b *testing.B) *World {
 	c := Default(5)
 	c.Snapshots.Every = 0
 	for i := range 8 {
-		c.Clients = append(c.Clients, Client{Name: fmt.Sprint(i), Timeout: Second, Workload: &filler{prefix: fmt.Sprint("k", i, "/")}})
+		c.Clients = append(c.Clients, Client{Name: fmt.Sprint(i), Timeout: unit.Second, Workload: &filler{prefix: fmt.Sprint("k", i, "/")}})
 	}
 	w := newWorld(b, c)
 	for w.checks.committed() < 10_000 {
-		w.RunUntil(w.Now() + 100*Millisecond)
+		w.RunUntil(w.Now() + 100*unit.Millisecond)
 	}
 	if n := w.CommittedStore().Revision(); n < 10_000 {
 		b.Fatalf("%d revisions", n)

@@ -9,31 +9,9 @@ import (
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/replica"
 )
-
-// Violation is a broken property of the whole cluster.
-type Violation struct {
-	// Property is its usual name: ElectionSafety, LogMatching, …
-	Property string
-	Members  []raft.ID
-	// Detail is a sentence that describes the contradiction.
-	Detail string
-	// Time and Count belong to the event that broke the property.
-	Time  Time
-	Count int64
-	// Excuse is an earlier fault that no replication can survive, or "". Such faults need
-	// Config.BeyondModel.
-	Excuse string
-}
-
-func (v *Violation) Error() string {
-	text := v.Property + " is broken: " + v.Detail
-	if v.Excuse != "" {
-		text += " (excused, for this is beyond the fault model: " + v.Excuse + ")"
-	}
-	return text
-}
 
 // checks contains the data for checking the properties of Figure 3 after every event. Logs are
 // compared by digests. The digest of an entry covers the whole log up to that entry.
@@ -134,8 +112,8 @@ func (w *World) violate(property string, members []raft.ID, format string, args 
 	if w.violation != nil {
 		return
 	}
-	w.violation = &Violation{property, members, fmt.Sprintf(format, args...), w.now, w.count, w.excuse}
-	e := Event{Kind: PropertyBroken, Err: w.violation}
+	w.violation = &trace.Violation{Property: property, Members: members, Detail: fmt.Sprintf(format, args...), Time: w.now, Count: w.count, Excuse: w.excuse}
+	e := trace.Event{Kind: trace.PropertyViolated, Err: w.violation}
 	if len(members) > 0 {
 		e.Member = members[0]
 	}
@@ -146,7 +124,7 @@ func (w *World) violate(property string, members []raft.ID, format string, args 
 // binding message.
 func (w *World) checkTerm(h *host, term raft.Term) {
 	if term < h.promised.term {
-		w.violate("MonotonicTerm", []raft.ID{h.id}, "%s is in term %d and has spoken in term %d", Name(h.id), term, h.promised.term)
+		w.violate("MonotonicTerm", []raft.ID{h.id}, "%s is in term %d and has spoken in term %d", raft.Name(h.id), term, h.promised.term)
 	}
 }
 
@@ -159,7 +137,7 @@ func (w *World) checkLeader(h *host) {
 	if !found {
 		c.leaders = slices.Insert(c.leaders, i, termLeader{h.term, h.id})
 	} else if other := c.leaders[i].leader; other != h.id {
-		w.violate("ElectionSafety", []raft.ID{h.id, other}, "%s and %s both lead term %d", Name(other), Name(h.id), h.term)
+		w.violate("ElectionSafety", []raft.ID{h.id, other}, "%s and %s both lead term %d", raft.Name(other), raft.Name(h.id), h.term)
 	}
 	w.checkComplete(h)
 }
@@ -171,7 +149,7 @@ func (w *World) checkComplete(h *host) {
 	last := c.committed()
 	if h.term > c.term && last > 0 && w.digest(h.id, last) != c.agreedAt(last) {
 		w.violate("LeaderCompleteness", []raft.ID{h.id},
-			"%s leads term %d, but its log lacks an entry that was committed, at or before index %d", Name(h.id), h.term, last)
+			"%s leads term %d, but its log lacks an entry that was committed, at or before index %d", raft.Name(h.id), h.term, last)
 	}
 }
 
@@ -191,7 +169,7 @@ func (w *World) checkLog(h *host, from raft.Index) {
 	n := h.replica.Node()
 	if from > 0 {
 		if from <= x.last() && h.role == raft.Leader && n.Role() == raft.Leader {
-			w.violate("LeaderAppendOnly", []raft.ID{h.id}, "%s leads term %d and replaces index %d of its own log", Name(h.id), h.term, from)
+			w.violate("LeaderAppendOnly", []raft.ID{h.id}, "%s leads term %d and replaces index %d of its own log", raft.Name(h.id), h.term, from)
 		}
 		x.digests.Truncate(int(max(from-1, x.base) - x.base))
 		w.extend(h.id, x, n)
@@ -222,7 +200,7 @@ func (w *World) extend(id raft.ID, x *chain, n replica.Core) {
 		x.digests.Append(digest.Sum())
 		if !w.checks.note(i, e.Term, digest.Sum()) {
 			w.violate("LogMatching", []raft.ID{id},
-				"the log of %s has index %d of term %d like another member's, but differs from it at or before there", Name(id), i, e.Term)
+				"the log of %s has index %d of term %d like another member's, but differs from it at or before there", raft.Name(id), i, e.Term)
 		}
 	}
 }
@@ -240,7 +218,7 @@ func (w *World) checkHealthyDisk(h *host, opening *replica.OpenReport, err error
 	case opening.SnapshotErr != nil:
 		finds = fmt.Sprintf("it can't read its snapshot: %v", opening.SnapshotErr)
 	}
-	w.violate("SyncedIsKept", []raft.ID{h.id}, "the disk of %s never had a fault, and yet %s", Name(h.id), finds)
+	w.violate("SyncedIsKept", []raft.ID{h.id}, "the disk of %s never had a fault, and yet %s", raft.Name(h.id), finds)
 }
 
 // checkRestart compares a log that was read from disk with all others.
@@ -297,7 +275,7 @@ func (w *World) checkCommit(h *host) {
 	}
 	if w.digest(h.id, before) != c.agreedAt(before) {
 		w.violate("CommittedLogAppendOnly", []raft.ID{h.id},
-			"%s takes index %d for committed, but its log differs from what was committed up to %d", Name(h.id), commit, before)
+			"%s takes index %d for committed, but its log differs from what was committed up to %d", raft.Name(h.id), commit, before)
 	}
 	for i := before + 1; i <= commit; i++ {
 		c.agreed.Append(w.digest(h.id, i))
@@ -316,7 +294,7 @@ func (w *World) checkCommit(h *host) {
 	if members := n.CommittedBy(); !isQuorum(holders, members) {
 		w.violate("CommittedIsDurable", []raft.ID{h.id},
 			"%s takes index %d for committed, but only %d of the %d voters have it on disk",
-			Name(h.id), commit, len(holders), len(members.Voters))
+			raft.Name(h.id), commit, len(holders), len(members.Voters))
 	}
 }
 
@@ -336,7 +314,7 @@ func (w *World) checkApplied(h *host, a *replica.AppliedEntry) {
 	var d mix.Hash
 	d.Word(w.digest(h.id, a.Position.Index))
 	d.Word(uint64(a.Revision))
-	hashResponse(&d, a.Response)
+	trace.HashResponse(&d, a.Response)
 	if a.Err != nil {
 		d.String(a.Err.Error())
 	}
@@ -346,7 +324,7 @@ func (w *World) checkApplied(h *host, a *replica.AppliedEntry) {
 			c.applied.Set(i, d.Sum())
 		} else if before != d.Sum() && !c.corrupted {
 			w.violate("StateMachineSafety", []raft.ID{h.id}, "%s", cmp.Or(w.otherAnswer(h, a), fmt.Sprintf(
-				"%s applied something else at index %d than another member before it, or got another answer", Name(h.id), a.Position.Index)))
+				"%s applied something else at index %d than another member before it, or got another answer", raft.Name(h.id), a.Position.Index)))
 		}
 		return
 	}
@@ -355,11 +333,11 @@ func (w *World) checkApplied(h *host, a *replica.AppliedEntry) {
 	if a.Members != nil {
 		w.noteRemoved(c.members, a)
 		c.members = *a.Members
-		w.emit(Event{Kind: MembersChanged, Member: h.id, Term: a.Position.Term, Index: a.Position.Index, Members: a.Members})
+		w.emit(trace.Event{Kind: trace.MembersChanged, Member: h.id, Term: a.Position.Term, Index: a.Position.Index, Members: a.Members})
 		w.checkTolerance(h)
 	}
 	if r, ok := a.Request.(kv.AlarmRequest); ok && r.Action == kv.RaiseAlarm && a.Err == nil {
-		w.emit(Event{Kind: AlarmRaised, Member: raft.ID(r.Member), Term: a.Position.Term, Index: a.Position.Index, Request: r})
+		w.emit(trace.Event{Kind: trace.AlarmRaised, Member: raft.ID(r.Member), Term: a.Position.Term, Index: a.Position.Index, Request: r})
 	}
 	w.noteEffect(a)
 }
@@ -372,7 +350,7 @@ func (w *World) checkTolerance(h *host) {
 	if now < min(before, after) {
 		w.violate("ToleranceIsKept", []raft.ID{h.id},
 			"the voters are now %s: the cluster survives %d failures during the change, but %d before and %d after it",
-			names(c.members.Voters), now, before, after)
+			raft.Names(c.members.Voters), now, before, after)
 	}
 	if !w.isChanging() {
 		c.settled = c.members
@@ -408,19 +386,19 @@ func (w *World) checkSaved(h *host, s *raft.Snapshot) {
 		c.saved = slices.Insert(c.saved, i, savedState{index, s.Checksum})
 	case c.saved[i].checksum != s.Checksum && !c.corrupted:
 		w.violate("StateMachineSafety", []raft.ID{h.id}, "the state of %s after index %d is not that of another member%s",
-			Name(h.id), index, w.otherState(h, s))
+			raft.Name(h.id), index, w.otherState(h, s))
 	}
 }
 
 // installed records that a snapshot from another member has replaced the start of the log.
 func (w *World) installed(h *host, s *raft.Snapshot) {
-	w.emit(Event{Kind: SnapshotInstalled, Member: h.id, Term: s.Last.Term, Index: s.Last.Index, N: s.Size})
+	w.emit(trace.Event{Kind: trace.SnapshotInstalled, Member: h.id, Term: s.Last.Term, Index: s.Last.Index, N: s.Size})
 	w.responses.excusePending()
 	if w.leftBehind(h) {
 		return
 	}
 	if s.Last.Index > w.checks.committed() {
-		w.violate("StateMachineSafety", []raft.ID{h.id}, "%s installs a snapshot up to index %d, which is not committed", Name(h.id), s.Last.Index)
+		w.violate("StateMachineSafety", []raft.ID{h.id}, "%s installs a snapshot up to index %d, which is not committed", raft.Name(h.id), s.Last.Index)
 	}
 	w.checks.chains[h.id-1] = chain{base: s.Last.Index}
 }

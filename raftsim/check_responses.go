@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // responseCheck holds the state of the property Responsiveness: without faults, every request gets
@@ -22,7 +24,7 @@ type responseCheck struct {
 	pending []pendingRequest
 	// The current round began at roundStart, when the leader's log ended at roundIndex.
 	round      int
-	roundStart Time
+	roundStart unit.Time
 	roundIndex raft.Index
 }
 
@@ -37,13 +39,13 @@ type pendingRequest struct {
 const maxResponseRounds = 4
 
 // disturbsCluster reports whether an action can make a correct cluster lose or delay a request.
-func disturbsCluster(a Action) bool {
+func disturbsCluster(a action.Action) bool {
 	switch a.(type) {
-	case Invoke, StartWatch, StopWatch, AskProgress, SaveSnapshot, Settle, Calm:
+	case action.Invoke, action.StartWatch, action.StopWatch, action.AskProgress, action.SaveSnapshot, action.Settle, action.Calm:
 		return false
-	case TimeOut: // see excusePending
+	case action.TimeOut: // see excusePending
 		return false
-	case When, Each: // their actions count when they are carried out
+	case action.When, action.Each: // their actions count when they are carried out
 		return false
 	}
 	return true
@@ -69,7 +71,7 @@ func (w *World) expectResponse(h *host, a attempt) {
 
 // responseRound returns a time that suffices for a follower to repeat a read, and for several
 // exchanges between members with a sync before each message.
-func (c *Config) responseRound() Time {
+func (c *Config) responseRound() unit.Time {
 	return c.Timing.Election.Max + 10*(c.Network.Latency.Max+c.Disk.Write.Max+c.Disk.Sync.Max)
 }
 
@@ -93,5 +95,5 @@ func (w *World) checkResponses() {
 func (w *World) formatPending(p pendingRequest) string {
 	op := w.ops.At(p.attempt.op())
 	return fmt.Sprintf("%s has not responded to the request of client %s at %v: %v",
-		Name(p.member), op.Name, op.Called, op.Request)
+		raft.Name(p.member), op.Name, op.Called, op.Request)
 }

@@ -4,15 +4,16 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // A leader must have all entries that were committed in earlier terms. That is not required of
 // a leader of an old term whose votes arrive late, because it can't commit anything.
 func TestLateLeader(t *testing.T) {
 	c := Default(3)
-	c.Clients = []Client{{Name: "a", Timeout: Second, Workload: &putter{key: "k"}}}
+	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Workload: &putter{key: "k"}}}
 	w := newWorld(t, c)
-	w.RunUntil(Second)
+	w.RunUntil(unit.Second)
 	committed := w.checks.term
 	if w.checks.committed() < 10 || committed == 0 {
 		t.Fatalf("up to index %d is committed in term %d", w.checks.committed(), committed)

@@ -3,12 +3,15 @@ package raftsim
 import (
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -33,7 +36,7 @@ type client struct {
 	// from the schedule, and arrived whether it has reached its member. The timer is its
 	// time-out.
 	op    int
-	entry Target
+	entry action.Target
 	// done is the number of the last finished operation plus one, or 0.
 	done    int
 	byHand  bool
@@ -44,9 +47,9 @@ type client struct {
 	// answer is what an EditRequest has decided about the answer.
 	answer answerEdit
 	// manual is the current manual request.
-	manual Invoke
+	manual action.Invoke
 	// waiting are the queued manual requests.
-	waiting []Invoke
+	waiting []action.Invoke
 
 	// endpoint is the member to which requests for AnyMember go.
 	endpoint raft.ID
@@ -61,7 +64,7 @@ type client struct {
 // line is a connection. It preserves the order of messages in each direction.
 type line struct {
 	// requests and replies are the arrival times of the last message in each direction.
-	requests, replies Time
+	requests, replies unit.Time
 }
 
 const (
@@ -69,12 +72,12 @@ const (
 	maxWaiting = 100
 	// retryPause is the minimum pause of a client after a refusal. maxRetryPause limits the pause
 	// between two attempts of the same request.
-	retryPause    = 10 * Millisecond
-	maxRetryPause = 500 * Millisecond
+	retryPause    = 10 * unit.Millisecond
+	maxRetryPause = 500 * unit.Millisecond
 )
 
 // pauseAfter returns the pause before the next attempt, which doubles with each earlier failure.
-func pauseAfter(failures int) Time { return min(retryPause<<min(failures, 10), maxRetryPause) }
+func pauseAfter(failures int) unit.Time { return min(retryPause<<min(failures, 10), maxRetryPause) }
 
 type reply struct {
 	response kv.Response
@@ -82,15 +85,15 @@ type reply struct {
 }
 
 func (w *World) newClient(i int) client {
-	c := client{op: -1, claim: -1, timer: stopped, source: source{chance: w.chance}}
+	c := client{op: -1, claim: -1, timer: stopped, source: source{rng: w.rng}}
 	config := &w.config.Clients[i]
 	if config.Manual {
 		return c
 	}
-	c.endpoint = raft.ID(1 + w.chance.choose(c.key(DrawEndpoint, i), uint64(w.config.Members)))
+	c.endpoint = raft.ID(1 + w.rng.Choose(c.key(random.Endpoint, i), uint64(w.config.Members)))
 	if config.Watch != nil {
 		c.watcher = watcher{watch: config.Watch, entry: config.Entry, next: config.Watch.Start}
-		w.watchLater(i, w.chance.duration(c.key(DrawThink, i), config.Think))
+		w.watchLater(i, w.rng.Duration(c.key(random.ThinkTime, i), config.Think))
 		return c
 	}
 	c.workload = config.Workload.Clone()
@@ -110,9 +113,9 @@ func (c *client) clone() client {
 }
 
 // key returns the key of the client's next choice.
-func (c *client) key(d Draw, i int) Key {
+func (c *client) key(d random.Purpose, i int) random.Key {
 	c.draws++
-	return Key{Draw: d, From: uint16(i), Ordinal: c.draws}
+	return random.Key{Purpose: d, From: uint16(i), Ordinal: c.draws}
 }
 
 // line returns the connection to a member.
@@ -126,7 +129,7 @@ func (c *client) line(member raft.ID) *line {
 // sendToMember sends h from a client to a member.
 func (w *World) sendToMember(c *client, member raft.ID, h scheduledEvent) {
 	at := &c.line(member).requests
-	*at = max(*at, w.now+w.chance.duration(c.key(DrawRequest, h.client), w.config.Network.Latency.Range))
+	*at = max(*at, w.now+w.rng.Duration(c.key(random.RequestLatency, h.client), w.config.Network.Latency.Range))
 	h.member, h.sent = member, w.now
 	w.queue.add(*at, h)
 }
@@ -135,7 +138,7 @@ func (w *World) sendToMember(c *client, member raft.ID, h scheduledEvent) {
 func (w *World) sendToClient(member raft.ID, h scheduledEvent) {
 	c := &w.clients[h.client]
 	at := &c.line(member).replies
-	*at = max(*at, w.now+w.chance.duration(c.key(DrawReply, h.client), w.config.Network.Latency.Range))
+	*at = max(*at, w.now+w.rng.Duration(c.key(random.ResponseLatency, h.client), w.config.Network.Latency.Range))
 	h.from, h.sent = member, w.now
 	w.queue.add(*at, h)
 }
@@ -145,17 +148,10 @@ func (w *World) clientNamed(name string) int {
 	return slices.IndexFunc(w.config.Clients, func(c Client) bool { return c.Name == name })
 }
 
-// isConnection reports whether a name is that of a client, or of one of its other connections:
-// A/2 belongs to A.
-func isConnection(name, client string) bool {
-	rest, ok := strings.CutPrefix(name, client)
-	return ok && (rest == "" || rest[0] == '/')
-}
-
 // memberFor returns the member to which a client's request for t goes now. If t is the leader
 // and there is none, it returns the first member that is up.
-func (w *World) memberFor(c *client, t Target) raft.ID {
-	if t == AnyMember {
+func (w *World) memberFor(c *client, t action.Target) raft.ID {
+	if t == action.AnyMember {
 		return c.endpoint
 	}
 	if h := w.resolve(t); h != nil {
@@ -170,22 +166,22 @@ func (w *World) memberFor(c *client, t Target) raft.ID {
 }
 
 // invoke starts an operation.
-func (w *World) invoke(i int, entry Target, request kv.Request, byHand bool) {
+func (w *World) invoke(i int, entry action.Target, request kv.Request, byHand bool) {
 	c := &w.clients[i]
 	c.op, c.entry, c.byHand = w.ops.Len(), entry, byHand
 	w.ops.Append(Op{
 		Operation: linearize.Operation{Client: i, Call: w.stamp(), Request: request, Outcome: linearize.Unknown},
 		Name:      w.config.Clients[i].Name, Called: w.now,
 	})
-	w.sendRequest(i, OpInvoked)
+	w.sendRequest(i, trace.OpInvoked)
 }
 
 // sendRequest sends the request of the client's current operation.
-func (w *World) sendRequest(i int, kind EventKind) {
+func (w *World) sendRequest(i int, kind trace.Kind) {
 	c := &w.clients[i]
 	op := w.ops.At(c.op)
-	e := Event{Kind: kind, Client: op.Name, Op: c.op, Request: op.Request, Cause: op.Cause, Err: op.Err}
-	op.Member, op.Cause, op.Err = w.memberFor(c, c.entry), NoCause, nil
+	e := trace.Event{Kind: kind, Client: op.Name, Op: c.op, Request: op.Request, Cause: op.Cause, Err: op.Err}
+	op.Member, op.Cause, op.Err = w.memberFor(c, c.entry), trace.NoCause, nil
 	e.Member = op.Member
 	w.ops.Set(c.op, op)
 	w.emit(e)
@@ -210,10 +206,10 @@ func (w *World) handleClientEvent(h scheduledEvent) {
 		w.connectionBroken(h)
 	case doTimeout:
 		c.timer = stopped
-		w.endUnanswered(c.op, CauseTimeout)
+		w.endUnanswered(c.op, trace.CauseTimeout)
 	case doRetry:
 		c.backingOff = false
-		w.sendRequest(h.client, OpRetried)
+		w.sendRequest(h.client, trace.OpRetried)
 	case doResume:
 		w.wakeUp(h.client)
 	default:
@@ -238,9 +234,9 @@ func (w *World) arrive(x scheduledEvent) {
 	if h.defers(x) {
 		return
 	}
-	e := Event{Kind: OpArrived, Member: x.member, Client: op.Name, Op: a.op(), Request: op.Request, Sent: x.sent}
+	e := trace.Event{Kind: trace.OpArrived, Member: x.member, Client: op.Name, Op: a.op(), Request: op.Request, Sent: x.sent}
 	if h.replica == nil {
-		e.Cause = CauseDown
+		e.Cause = trace.CauseDown
 		w.emit(e)
 		w.sendReply(x.member, replica.Reply{Ticket: a.ticket(), Err: ErrConnectionRefused})
 		return
@@ -291,15 +287,15 @@ func (w *World) receiveReply(h scheduledEvent) {
 	}
 	number := attempt(h.number).op()
 	op := w.ops.At(number)
-	e := Event{Kind: OpAnswered, Member: h.from, Client: op.Name, Op: number, Request: op.Request, Sent: h.sent}
+	e := trace.Event{Kind: trace.OpCompleted, Member: h.from, Client: op.Name, Op: number, Request: op.Request, Sent: h.sent}
 	op.Outcome, op.Response, op.Err, op.Incarnation = linearize.Answered, h.reply.response, h.reply.err, uint64(h.incarnation)
 	if op.Err != nil {
-		e.Kind, op.Outcome = OpRefused, linearize.Refused
+		e.Kind, op.Outcome = trace.OpRefused, linearize.Refused
 	}
 	e.Response, e.Err = op.Response, op.Err
 	if w.clients[op.Client].byHand {
 		manual := &w.clients[op.Client].manual
-		e.Hand, e.Ranged, e.JSON, e.Unmet = true, manual.Ranged, manual.JSON, w.unmet(op.Request, op.Response)
+		e.Manual, e.Ranged, e.JSON, e.FailedCompares = true, manual.Ranged, manual.JSON, w.unmet(op.Request, op.Response)
 		w.follow(&w.clients[op.Client], op)
 	}
 	w.conclude(number, op, e)
@@ -307,29 +303,29 @@ func (w *World) receiveReply(h scheduledEvent) {
 
 // follow queues the requests that follow an answer, before all other waiting requests.
 func (w *World) follow(c *client, op Op) {
-	for i, request := range c.manual.following(op.Response) {
-		c.waiting = slices.Insert(c.waiting, i, Invoke{Client: op.Name, Member: c.entry, Request: request})
+	for i, request := range c.manual.FollowUps(op.Response) {
+		c.waiting = slices.Insert(c.waiting, i, action.Invoke{Client: op.Name, Member: c.entry, Request: request})
 	}
 }
 
 // connectionBroken handles the loss of the connection on which a client waits.
 func (w *World) connectionBroken(h scheduledEvent) {
 	if w.isUnderWay(h.client, attempt(h.number)) {
-		w.endUnanswered(attempt(h.number).op(), CauseConnection)
+		w.endUnanswered(attempt(h.number).op(), trace.CauseConnection)
 	}
 }
 
 // endUnanswered ends an attempt without a reply.
-func (w *World) endUnanswered(number int, cause Cause) {
+func (w *World) endUnanswered(number int, cause trace.Cause) {
 	op := w.ops.At(number)
 	op.Outcome, op.Cause, op.Err = linearize.Unknown, cause, nil
-	w.conclude(number, op, Event{
-		Kind: OpUnknown, Member: op.Member, Client: op.Name, Op: number, Request: op.Request, Cause: cause,
+	w.conclude(number, op, trace.Event{
+		Kind: trace.OpUnknown, Member: op.Member, Client: op.Name, Op: number, Request: op.Request, Cause: cause,
 	})
 }
 
 // conclude ends an attempt. It finishes the operation or schedules a retry.
-func (w *World) conclude(number int, op Op, e Event) {
+func (w *World) conclude(number int, op Op, e trace.Event) {
 	c := &w.clients[op.Client]
 	c.timer.due, c.arrived = never, false
 	w.chooseEndpoint(c, op)
@@ -348,7 +344,7 @@ func (w *World) conclude(number int, op Op, e Event) {
 		w.hasRead(&op)
 	}
 	if !w.invokeWaiting(op.Client) && c.workload != nil {
-		least := Time(0)
+		least := unit.Time(0)
 		if op.Outcome != linearize.Answered {
 			least = retryPause
 		}
@@ -406,3 +402,13 @@ func (w *World) chooseEndpoint(c *client, op Op) {
 
 // nextEndpoint returns the member after id, in a ring.
 func (w *World) nextEndpoint(id raft.ID) raft.ID { return id%raft.ID(len(w.hosts)) + 1 }
+
+// unmet explains a failed transaction. It returns nil for any other response.
+func (w *World) unmet(request kv.Request, response kv.Response) []trace.FailedCompare {
+	txn, isTxn := request.(kv.TxnRequest)
+	result, ok := response.(kv.TxnResponse)
+	if !isTxn || !ok || result.Succeeded {
+		return nil
+	}
+	return trace.FailedCompares(w.CommittedStore(), txn, result)
+}

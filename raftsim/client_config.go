@@ -5,6 +5,8 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Client configures one client, which has at most one operation in progress. It has a Workload
@@ -19,20 +21,20 @@ type Client struct {
 	// Workload decides what the client does.
 	Workload Workload
 	// Watch makes the client a pure watcher.
-	Watch *Watch
+	Watch *action.Watch
 	// Manual clients only do what the schedule says.
 	Manual bool
 	// Entry is the member to which the client sends its requests. With AnyMember it starts with
 	// a random one, follows refusals to the leader, and tries the next member if there is no
-	// reply. With TheLeader it chooses the current leader for each request, or any member that
+	// reply. With Leader it chooses the current leader for each request, or any member that
 	// is up if there is no leader.
-	Entry Target
+	Entry action.Target
 	// Think is the pause between a reply and the client's next turn. For a watcher, it is the
 	// time to process one response.
-	Think Range
+	Think unit.Range
 	// Timeout is how long the client waits for a reply. After that, the outcome is unknown. For a
 	// watch, see Watch.Progress.
-	Timeout Time
+	Timeout unit.Time
 	// Retries is how often the client repeats a request after a time-out, a broken connection
 	// or a temporary refusal, as client libraries do. Each attempt has its own time-out, and the
 	// pauses between them become longer. The client repeats a request only if Rules.Client allows
@@ -90,14 +92,14 @@ func (x *Client) validate(c *Config) error {
 	if err := x.Think.Validate(); err != nil {
 		return fmt.Errorf("think: %w", err)
 	}
-	if x.Timeout <= 0 || x.Timeout > MaxSpan {
+	if x.Timeout <= 0 || x.Timeout > unit.MaxDuration {
 		return fmt.Errorf("timeout: %d ns is not more than 0 and at most 1 h", x.Timeout)
 	}
 	if x.Retries < 0 || x.Retries > maxRetries {
 		return fmt.Errorf("retries: %d is not between 0 and %d", x.Retries, maxRetries)
 	}
-	if x.Entry != AnyMember {
-		if err := x.Entry.validate(c); err != nil {
+	if x.Entry != action.AnyMember {
+		if err := x.Entry.Validate(c.Scope()); err != nil {
 			return fmt.Errorf("entry: %w", err)
 		}
 	}
@@ -114,7 +116,7 @@ func (x *Client) validateWork() error {
 	case x.Workload != nil && x.Watch != nil:
 		return fmt.Errorf("watch: a client can't have both a watch and a workload")
 	case x.Watch != nil:
-		return x.Watch.validate()
+		return x.Watch.Validate()
 	}
 	if v, ok := x.Workload.(interface{ Validate() error }); ok {
 		if err := v.Validate(); err != nil {

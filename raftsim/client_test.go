@@ -6,16 +6,19 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // impatient returns a run whose client stops waiting before most answers can arrive.
 func impatient() Config {
 	c := Default(1)
-	c.Network.Latency.Range = Range{Millisecond, 100 * Millisecond}
-	c.Clients = []Client{{Name: "you", Timeout: 10 * Millisecond, Manual: true}}
+	c.Network.Latency.Range = unit.Range{Min: unit.Millisecond, Max: 100 * unit.Millisecond}
+	c.Clients = []Client{{Name: "you", Timeout: 10 * unit.Millisecond, Manual: true}}
 	for i := range 50 {
 		put := kv.PutRequest{Key: "k", Value: fmt.Sprint(i)}
-		c.Schedule = append(c.Schedule, Scheduled{Time(500+i) * Millisecond, Invoke{"you", 1, put, nil, false, false}})
+		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Time(500+i) * unit.Millisecond, Action: action.Invoke{Client: "you", Member: 1, Request: put, Then: nil, Ranged: false, JSON: false}})
 	}
 	return c
 }
@@ -25,19 +28,19 @@ func impatient() Config {
 func TestConnectionsAreInOrder(t *testing.T) {
 	w := newWorld(t, impatient())
 	arrived, invoked, ended := -1, -1, -1
-	for next, ok := w.Next(); ok && next < 3*Second; next, ok = w.Next() {
+	for next, ok := w.Next(); ok && next < 3*unit.Second; next, ok = w.Next() {
 		w.Step()
 		for _, e := range w.Events() {
 			switch e.Kind {
-			case OpInvoked:
+			case trace.OpInvoked:
 				if invoked++; e.Op != invoked || ended != invoked-1 {
 					t.Errorf("operation %d begins after %d ended", e.Op, ended)
 				}
-			case OpArrived:
+			case trace.OpArrived:
 				if arrived++; e.Op != arrived {
 					t.Errorf("operation %d arrives as number %d", e.Op, arrived)
 				}
-			case OpAnswered, OpRefused, OpUnknown:
+			case trace.OpCompleted, trace.OpRefused, trace.OpUnknown:
 				ended = e.Op
 			default:
 			}
@@ -56,14 +59,14 @@ func TestBusyClient(t *testing.T) {
 	c := impatient()
 	c.Schedule = nil
 	for range maxWaiting + 3 {
-		c.Schedule = append(c.Schedule, Scheduled{Second, Invoke{"you", 1, read("k"), nil, false, false}})
+		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Second, Action: action.Invoke{Client: "you", Member: 1, Request: read("k"), Then: nil, Ranged: false, JSON: false}})
 	}
 	w := newWorld(t, c)
 	skipped := 0
-	for next, ok := w.Next(); ok && next <= Second; next, ok = w.Next() {
+	for next, ok := w.Next(); ok && next <= unit.Second; next, ok = w.Next() {
 		w.Step()
 		for _, e := range w.Events() {
-			if e.Kind == ActionSkipped && e.Cause == CauseBusy {
+			if e.Kind == trace.ActionSkipped && e.Cause == trace.CauseBusy {
 				skipped++
 			}
 		}
@@ -77,12 +80,12 @@ func TestBusyClient(t *testing.T) {
 // time-outs do not accumulate in the queue.
 func TestOneThoughtAtATime(t *testing.T) {
 	c := Default(3)
-	c.Clients = []Client{{Name: "a", Timeout: 10 * Second, Think: Range{0, 200 * Millisecond}, Workload: &putter{key: "k"}}}
+	c.Clients = []Client{{Name: "a", Timeout: 10 * unit.Second, Think: unit.Range{Min: 0, Max: 200 * unit.Millisecond}, Workload: &putter{key: "k"}}}
 	for i := range 100 {
-		c.Schedule = append(c.Schedule, Scheduled{Second + Time(i)*20*Millisecond, Invoke{"a", TheLeader, read("k"), nil, false, false}})
+		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Second + unit.Time(i)*20*unit.Millisecond, Action: action.Invoke{Client: "a", Member: action.Leader, Request: read("k"), Then: nil, Ranged: false, JSON: false}})
 	}
 	w := newWorld(t, c)
-	for w.Now() < 4*Second {
+	for w.Now() < 4*unit.Second {
 		w.Step()
 		thoughts, timeouts := 0, 0
 		for _, k := range w.queue.heap {
@@ -105,17 +108,17 @@ func TestOneThoughtAtATime(t *testing.T) {
 // arrived, the outcome is unknown.
 func TestRequestsToTheFallen(t *testing.T) {
 	c := Default(1)
-	c.Network.Latency.Range = Range{2 * Millisecond, 2 * Millisecond}
-	c.Clients = []Client{{Name: "a", Timeout: 5 * Second, Manual: true}, {Name: "b", Timeout: 5 * Second, Manual: true}}
-	c.Schedule = []Scheduled{
-		{Second, Invoke{"a", 1, kv.PutRequest{Key: "k", Value: "1"}, nil, false, false}},
-		{Second + 3*Millisecond, Crash{Member: 1}},
-		{2 * Second, Invoke{"b", 1, read("k"), nil, false, false}},
-		{3 * Second, Restart{1}},
+	c.Network.Latency.Range = unit.Range{Min: 2 * unit.Millisecond, Max: 2 * unit.Millisecond}
+	c.Clients = []Client{{Name: "a", Timeout: 5 * unit.Second, Manual: true}, {Name: "b", Timeout: 5 * unit.Second, Manual: true}}
+	c.Schedule = []action.Scheduled{
+		{At: unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: kv.PutRequest{Key: "k", Value: "1"}, Then: nil, Ranged: false, JSON: false}},
+		{At: unit.Second + 3*unit.Millisecond, Action: action.Crash{Member: 1}},
+		{At: 2 * unit.Second, Action: action.Invoke{Client: "b", Member: 1, Request: read("k"), Then: nil, Ranged: false, JSON: false}},
+		{At: 3 * unit.Second, Action: action.Restart{Member: 1}},
 	}
 	w := newWorld(t, c)
-	w.RunUntil(4 * Second)
-	if op := w.Op(0); op.Outcome != linearize.Unknown || op.Cause != CauseConnection || !op.Ended {
+	w.RunUntil(4 * unit.Second)
+	if op := w.Op(0); op.Outcome != linearize.Unknown || op.Cause != trace.CauseConnection || !op.Ended {
 		t.Errorf("the put under way: %+v", op)
 	}
 	if op := w.Op(1); op.Outcome != linearize.Refused || op.Effect.Applied {
@@ -127,30 +130,30 @@ func TestRequestsToTheFallen(t *testing.T) {
 func TestRequestsToThePaused(t *testing.T) {
 	c := Default(1)
 	c.Clients = []Client{
-		{Name: "a", Timeout: 5 * Second, Manual: true},
-		{Name: "w", Timeout: 5 * Second, Watch: &Watch{Span: kv.Prefix("")}, Think: Range{1100 * Millisecond, 1100 * Millisecond}},
+		{Name: "a", Timeout: 5 * unit.Second, Manual: true},
+		{Name: "w", Timeout: 5 * unit.Second, Watch: &action.Watch{Span: kv.Prefix("")}, Think: unit.Range{Min: 1100 * unit.Millisecond, Max: 1100 * unit.Millisecond}},
 	}
-	c.Schedule = []Scheduled{
-		{Second, Pause{1}},
-		{1100 * Millisecond, Invoke{"a", 1, put("k", "1"), nil, false, false}},
-		{2 * Second, Resume{1}},
-		{3 * Second, Pause{1}},
-		{3100 * Millisecond, Invoke{"a", 1, put("k", "2"), nil, false, false}},
-		{4 * Second, Crash{Member: 1}},
-		{5 * Second, Restart{}},
+	c.Schedule = []action.Scheduled{
+		{At: unit.Second, Action: action.Pause{Member: 1}},
+		{At: 1100 * unit.Millisecond, Action: action.Invoke{Client: "a", Member: 1, Request: put("k", "1"), Then: nil, Ranged: false, JSON: false}},
+		{At: 2 * unit.Second, Action: action.Resume{Member: 1}},
+		{At: 3 * unit.Second, Action: action.Pause{Member: 1}},
+		{At: 3100 * unit.Millisecond, Action: action.Invoke{Client: "a", Member: 1, Request: put("k", "2"), Then: nil, Ranged: false, JSON: false}},
+		{At: 4 * unit.Second, Action: action.Crash{Member: 1}},
+		{At: 5 * unit.Second, Action: action.Restart{}},
 	}
 	w := newWorld(t, c)
-	w.RunUntil(10 * Second)
-	if op := w.Op(0); op.Outcome != linearize.Answered || op.Returned < 2*Second {
+	w.RunUntil(10 * unit.Second)
+	if op := w.Op(0); op.Outcome != linearize.Answered || op.Returned < 2*unit.Second {
 		t.Errorf("asked while the member is paused: %+v", op)
 	}
-	if op := w.Op(1); op.Outcome != linearize.Unknown || op.Cause != CauseConnection || op.Effect.Applied {
+	if op := w.Op(1); op.Outcome != linearize.Unknown || op.Cause != trace.CauseConnection || op.Effect.Applied {
 		t.Errorf("asked before the paused member crashes: %+v", op)
 	}
-	if d := w.Deliveries()[0]; d.At < 2*Second {
+	if d := w.Deliveries()[0]; d.At < 2*unit.Second {
 		t.Errorf("it hears from a paused member: %+v", d)
 	}
-	if s := w.Streams()[0]; s.Cause != CauseConnection {
+	if s := w.Streams()[0]; s.Cause != trace.CauseConnection {
 		t.Errorf("the stream to the member that crashes: %+v", s)
 	}
 }

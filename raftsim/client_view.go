@@ -6,6 +6,8 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // ClientView describes the current state of a client.
@@ -18,9 +20,9 @@ type ClientView struct {
 	// Last is the last finished operation, or −1.
 	Last int
 	// PausedUntil is the time at which a paused client resumes, or 0.
-	PausedUntil Time
+	PausedUntil unit.Time
 	// Claim is the lock that the client believes it holds.
-	Claim Claim
+	Claim trace.Claim
 	// Stream is the number of the client's open watch stream, or 0. Next is the first revision
 	// whose events it has not received completely.
 	Stream uint64

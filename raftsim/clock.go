@@ -4,13 +4,14 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // clock is a member's monotonic clock. It has its own rate, continues while the member is down
 // or paused, and never runs backward.
 type clock struct {
 	// reading is the clock's value at the time since. From then on, it gains rate millionths.
-	reading, since Time
+	reading, since unit.Time
 	rate           int64
 	// latest is the highest value returned so far. After a jump backward, the clock stands
 	// still at it.
@@ -20,23 +21,23 @@ type clock struct {
 const million = 1_000_000
 
 // ahead returns the clock's value without the guarantee that it is monotonic.
-func (c *clock) ahead(now Time) Time {
-	d, rate := now-c.since, Time(million+c.rate)
+func (c *clock) ahead(now unit.Time) unit.Time {
+	d, rate := now-c.since, unit.Time(million+c.rate)
 	return c.reading + d/million*rate + d%million*rate/million
 }
 
 // read returns the clock's current value.
-func (c *clock) read(now Time) time.Duration {
+func (c *clock) read(now unit.Time) time.Duration {
 	c.latest = max(c.latest, time.Duration(c.ahead(now)))
 	return c.latest
 }
 
 // when returns the first time, not before now, at which the clock reaches t.
-func (c *clock) when(t time.Duration, now Time) Time {
+func (c *clock) when(t time.Duration, now unit.Time) unit.Time {
 	if t == raft.Never {
 		return never
 	}
-	x, rate := Time(t)-c.reading, Time(million+c.rate)
+	x, rate := unit.Time(t)-c.reading, unit.Time(million+c.rate)
 	if x <= 0 {
 		return now
 	}
@@ -45,17 +46,17 @@ func (c *clock) when(t time.Duration, now Time) Time {
 
 // moment converts t to the world's time, approximately. It assumes the current rate for the
 // past as well.
-func (c *clock) moment(t time.Duration) Time {
-	x, rate := Time(t)-c.reading, Time(million+c.rate)
+func (c *clock) moment(t time.Duration) unit.Time {
+	x, rate := unit.Time(t)-c.reading, unit.Time(million+c.rate)
 	return c.since + x/rate*million + x%rate*million/rate
 }
 
 // setRate makes the clock gain rate millionths from now on.
-func (c *clock) setRate(now Time, rate int64) {
+func (c *clock) setRate(now unit.Time, rate int64) {
 	c.reading, c.since, c.rate = c.ahead(now), now, rate
 }
 
 // jump changes the clock's value at once.
-func (c *clock) jump(now, by Time) {
+func (c *clock) jump(now, by unit.Time) {
 	c.reading, c.since = c.ahead(now)+by, now
 }

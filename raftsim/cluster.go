@@ -9,6 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // This file is about operators who start a new cluster from the remains of an old one. From then
@@ -21,11 +23,11 @@ type loss struct {
 	from, to int
 	// stamp is the number of stamps at that time.
 	stamp int64
-	at    Time
+	at    unit.Time
 }
 
 // FirstLoss returns the stamp and the time at which a new cluster first lost a part of the applied log, or 0.
-func (w *World) FirstLoss() (stamp int64, at Time) {
+func (w *World) FirstLoss() (stamp int64, at unit.Time) {
 	if len(w.losses) == 0 {
 		return 0, 0
 	}
@@ -51,16 +53,16 @@ func (w *World) foundCluster(members raft.Configuration, kept raft.Index) {
 		w.checks.applied.Append(0) // the former cluster has applied it
 	}
 	gone := w.loseAfter(kept)
-	w.emit(Event{Kind: ClusterFounded, Member: first, Index: kept, N: uint64(len(gone)), Members: &members})
+	w.emit(trace.Event{Kind: trace.ClusterCreated, Member: first, Index: kept, N: uint64(len(gone)), Members: &members})
 	for _, number := range gone {
 		op := w.ops.At(number)
-		w.emit(Event{Kind: OpLost, Member: first, Client: op.Name, Op: number, Request: op.Request})
+		w.emit(trace.Event{Kind: trace.OpLost, Member: first, Client: op.Name, Op: number, Request: op.Request})
 	}
 	if kept < before {
-		w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s went on without what had been committed after index %d", names(members.Voters), kept))
+		w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s went on without what had been committed after index %d", raft.Names(members.Voters), kept))
 	}
 	for _, a := range w.operator.changes {
-		w.emit(Event{Kind: ActionSkipped, Action: a, Cause: CauseFounded})
+		w.emit(trace.Event{Kind: trace.ActionSkipped, Action: a, Cause: trace.CauseNewCluster})
 	}
 	w.operator.changes, w.operator.ticket = nil, 0
 	for i := range w.hosts {
@@ -73,8 +75,8 @@ func (w *World) foundCluster(members raft.Configuration, kept raft.Index) {
 // goesOn records that a former cluster has a leader: what its clients write there is not in the
 // new cluster.
 func (w *World) goesOn(h *host) {
-	w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s leads members that were left behind, so that there is more than one cluster", Name(h.id)))
-	w.emit(Event{Kind: ClusterSplit, Member: h.id, Term: h.term})
+	w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s leads members that were left behind, so that there is more than one cluster", raft.Name(h.id)))
+	w.emit(trace.Event{Kind: trace.ClusterSplit, Member: h.id, Term: h.term})
 }
 
 // lastKept returns the last record of the applied log before record n that no new cluster has lost, or

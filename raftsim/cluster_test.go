@@ -7,9 +7,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/linearize"
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // A new cluster has all properties and settles, no matter when it is founded. Clients notice it only if committed entries
@@ -20,7 +20,7 @@ func TestNewClusters(t *testing.T) {
 		atRest := false
 		for next, ok := w.Next(); ok && next <= simtestutil.FaultPeriod+simtestutil.SettleTimeout && !atRest; next, ok = w.Next() {
 			w.Step()
-			atRest = slices.ContainsFunc(w.Events(), func(e raftsim.Event) bool { return e.Kind == raftsim.Settled || e.Kind == raftsim.QuorumLost })
+			atRest = slices.ContainsFunc(w.Events(), func(e trace.Event) bool { return e.Kind == trace.Settled || e.Kind == trace.QuorumLost })
 		}
 		if w.Violation() != nil || !atRest {
 			t.Fatalf("at rest: %v; %v", atRest, w.Violation())

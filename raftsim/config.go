@@ -2,47 +2,31 @@ package raftsim
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
-// Time is a moment in virtual time or a duration, in nanoseconds. A run starts at 0. The clocks
-// of members run ahead or behind, so their readings have another type, [time.Duration].
-type Time int64
-
-// Units of virtual time.
+// Limits of a configuration. Package action defines those that also apply to actions.
 const (
-	Nanosecond  Time = 1
-	Microsecond      = 1000 * Nanosecond
-	Millisecond      = 1000 * Microsecond
-	Second           = 1000 * Millisecond
-)
-
-// Limits of a configuration.
-const (
-	MaxMembers = 9
 	MaxClients = 1000
 	// MaxBatch limits the entries of one message.
 	MaxBatch = 1024
-	// MinLatency guarantees that virtual time advances.
-	MinLatency = Microsecond
 	// MinHeartbeat prevents a run that consists of nothing but heartbeats.
-	MinHeartbeat = Millisecond
-	// MaxIDs is the maximum number of members during a whole run, including removed ones.
-	MaxIDs = 32
-	// MaxDrift limits the rates of clocks, in millionths.
-	MaxDrift = 900_000
-	// MaxSpan limits every duration.
-	MaxSpan = 3600 * Second
+	MinHeartbeat = unit.Millisecond
 )
 
 // never is later than any moment of a run.
-const never = Time(1<<63 - 1)
+const never = unit.Time(1<<63 - 1)
 
 // Config describes a run. It determines everything that happens in it.
 type Config struct {
@@ -52,16 +36,16 @@ type Config struct {
 	// Seed of all random choices.
 	Seed uint64
 	// Choices replace single choices of the seed, in any order, with each key at most once.
-	Choices []Choice
+	Choices []random.Choice
 	// Benign replaces the seed: every choice that is not in Choices is the benign one, 0.
 	Benign bool
 	// Choose, if set, makes the choices that are not in Choices, for example from a fuzzer's
 	// input. It returns a number below n, or false to leave the choice to Seed and Benign. It
 	// must always return the same value for the same key, also in clones of the world.
-	Choose func(k Key, n uint64) (value uint64, ok bool)
+	Choose func(k random.Key, n uint64) (value uint64, ok bool)
 	// Chosen, if set, is called for each choice that is not benign. It can be called more than
 	// once for the same choice.
-	Chosen func(Choice)
+	Chosen func(random.Choice)
 	// Options of the Raft core: raft.EtcdOptions() or raft.PaperOptions().
 	Options raft.Options
 	Rules   Rules
@@ -73,19 +57,19 @@ type Config struct {
 	Timing Timing
 	Clocks Clocks
 	// Network describes all links between members, except those that SetLink has changed.
-	Network   Link
+	Network   action.Link
 	Disk      Disk
 	Snapshots Snapshots
 	// Quota limits the store of each member, in bytes. 0 means machine.DefaultQuota.
 	Quota int64
 	// CorruptCheckTime is the time between two comparisons of each member's store with the leader's.
 	// 0 means no comparisons.
-	CorruptCheckTime Time
+	CorruptCheckTime unit.Time
 	// Machine is an optional state machine of the user's own. The cluster replicates it in
 	// addition to the store, and clients access it with kv.CommandRequest.
 	Machine  machine.StateMachine
 	Clients  []Client
-	Schedule []Scheduled
+	Schedule []action.Scheduled
 	// BeyondModel permits faults that no replication can survive, such as a disk that loses
 	// synced data without leaving a trace. Violations after such a fault are excused, see
 	// Violation.Excuse.
@@ -116,31 +100,18 @@ func StandardRules() Rules {
 	}
 }
 
-// Range is a range of durations, from Min to Max inclusive. Durations are drawn from it
-// uniformly.
-type Range struct{ Min, Max Time }
-
-// PerMillion is a probability in millionths. Write 5*Percent for 5%.
-type PerMillion uint32
-
-// Probabilities to calculate with: 5*Percent, Always/2.
-const (
-	Percent PerMillion = 10_000
-	Always  PerMillion = 1_000_000
-)
-
 // Timing configures the Raft cores.
 type Timing struct {
 	// Election is the range of election time-outs. Each attempt draws a new one.
-	Election Range
+	Election unit.Range
 	// Heartbeat is the time between two heartbeats of a leader.
-	Heartbeat Time
+	Heartbeat unit.Time
 }
 
 // Clocks configures the clocks of the members.
 type Clocks struct {
 	// Offset is the maximum initial difference between two clocks.
-	Offset Time
+	Offset unit.Time
 	// Drift is the maximum difference between the rates of two clocks, in millionths. Lease
 	// reads rely on it. Each rate is drawn from −Drift/2 to +Drift/2.
 	Drift int64
@@ -149,7 +120,7 @@ type Clocks struct {
 // Disk configures the disk of each member.
 type Disk struct {
 	// Write is the duration of a write to the page cache, Sync that of an fsync.
-	Write, Sync Range
+	Write, Sync unit.Range
 }
 
 // Snapshots configures when members take snapshots and compact their logs.
@@ -162,12 +133,6 @@ type Snapshots struct {
 	Chunk int
 }
 
-// Scheduled is an action with its time. It comes before all other events of the same time.
-type Scheduled struct {
-	At     Time
-	Action Action
-}
-
 // Default returns a cluster of n members with the paper's time-outs (§9.3), and a network and
 // disks as in a data center.
 func Default(members int) Config {
@@ -176,17 +141,17 @@ func Default(members int) Config {
 		Options:   raft.EtcdOptions(),
 		Rules:     StandardRules(),
 		Batch:     64,
-		Timing:    Timing{Election: Range{150 * Millisecond, 300 * Millisecond}, Heartbeat: 50 * Millisecond},
-		Network:   Link{Latency: Latency{Range: Range{1 * Millisecond, 5 * Millisecond}}, Reorder: Always},
-		Disk:      Disk{Write: Range{10 * Microsecond, 50 * Microsecond}, Sync: Range{500 * Microsecond, 2 * Millisecond}},
+		Timing:    Timing{Election: unit.Range{Min: 150 * unit.Millisecond, Max: 300 * unit.Millisecond}, Heartbeat: 50 * unit.Millisecond},
+		Network:   action.Link{Latency: action.Latency{Range: unit.Range{Min: 1 * unit.Millisecond, Max: 5 * unit.Millisecond}}, Reorder: unit.Always},
+		Disk:      Disk{Write: unit.Range{Min: 10 * unit.Microsecond, Max: 50 * unit.Microsecond}, Sync: unit.Range{Min: 500 * unit.Microsecond, Max: 2 * unit.Millisecond}},
 		Snapshots: Snapshots{Every: 1000, Keep: 100, Chunk: 64 << 10},
 	}
 }
 
 // Validate returns an error that names the first invalid field.
 func (c *Config) Validate() error {
-	if c.Members < 1 || c.Members > MaxMembers {
-		return fmt.Errorf("members: %d is not between 1 and %d", c.Members, MaxMembers)
+	if c.Members < 1 || c.Members > action.MaxMembers {
+		return fmt.Errorf("members: %d is not between 1 and %d", c.Members, action.MaxMembers)
 	}
 	if c.Batch < 1 || c.Batch > MaxBatch {
 		return fmt.Errorf("batch: %d is not between 1 and %d", c.Batch, MaxBatch)
@@ -194,16 +159,16 @@ func (c *Config) Validate() error {
 	if c.Timing.Heartbeat < MinHeartbeat || c.Timing.Heartbeat >= c.Timing.Election.Min {
 		return fmt.Errorf("timing: the heartbeat interval must be at least 1ms and less than the shortest election time-out")
 	}
-	if c.Clocks.Offset < 0 || c.Clocks.Offset > MaxSpan {
+	if c.Clocks.Offset < 0 || c.Clocks.Offset > unit.MaxDuration {
 		return fmt.Errorf("clocks offset: %d ns is not between 0 and 1 h", c.Clocks.Offset)
 	}
-	if c.Clocks.Drift < 0 || c.Clocks.Drift > MaxDrift {
-		return fmt.Errorf("clocks drift: %d millionths are not between 0 and %d", c.Clocks.Drift, MaxDrift)
+	if c.Clocks.Drift < 0 || c.Clocks.Drift > action.MaxDrift {
+		return fmt.Errorf("clocks drift: %d millionths are not between 0 and %d", c.Clocks.Drift, action.MaxDrift)
 	}
 	if s := c.Snapshots; s.Every < 0 || s.Keep < 0 || s.Chunk < 1 {
 		return fmt.Errorf("snapshots: every %d, keep %d, chunk %d: they must be at least 0, 0 and 1", s.Every, s.Keep, s.Chunk)
 	}
-	if c.CorruptCheckTime < 0 || c.CorruptCheckTime > MaxSpan {
+	if c.CorruptCheckTime < 0 || c.CorruptCheckTime > unit.MaxDuration {
 		return fmt.Errorf("corrupt-check-time: %d ns is not between 0 and 1 h", c.CorruptCheckTime)
 	}
 	if c.Quota < 0 {
@@ -211,7 +176,7 @@ func (c *Config) Validate() error {
 	}
 	for _, s := range []struct {
 		name   string
-		spread Range
+		spread unit.Range
 	}{
 		{"timing election", c.Timing.Election},
 		{"disk write", c.Disk.Write},
@@ -221,7 +186,7 @@ func (c *Config) Validate() error {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
 	}
-	if err := c.Network.validate(); err != nil {
+	if err := c.Network.Validate(); err != nil {
 		return fmt.Errorf("network %w", err)
 	}
 	if err := c.validateClients(); err != nil {
@@ -243,30 +208,38 @@ func (e *ScheduleError) Unwrap() error { return e.Err }
 
 func (c *Config) validateSchedule() error {
 	for i, s := range c.Schedule {
-		if err := s.validate(c); err != nil {
+		if err := s.Validate(c.Scope()); err != nil {
 			return &ScheduleError{i, err}
 		}
 	}
 	return nil
 }
 
-func (s *Scheduled) validate(c *Config) error {
-	if s.At < 0 {
-		return fmt.Errorf("the time %d ns is negative", s.At)
-	}
-	if s.Action == nil {
-		return fmt.Errorf("the action at %d ns is missing", s.At)
-	}
-	return validateAction(c, s.Action)
-}
-
-// Validate returns an error unless 0 ≤ Min ≤ Max ≤ MaxSpan.
-func (s Range) Validate() error {
-	if s.Min < 0 || s.Max < s.Min || s.Max > MaxSpan {
-		return fmt.Errorf("%d to %d ns is not a range between 0 and 1 h", s.Min, s.Max)
-	}
-	return nil
-}
-
 // ValidateAction returns an error if an action is not valid in a run with this configuration.
-func (c *Config) ValidateAction(a Action) error { return validateAction(c, a) }
+func (c *Config) ValidateAction(a action.Action) error { return action.Validate(c.Scope(), a) }
+
+// Scope returns the members, clients and events that actions may refer to in a run of c.
+func (c *Config) Scope() action.Scope { return (*configScope)(c) }
+
+// configScope implements action.Scope. It searches the configuration on demand, so that validating one action
+// usually does not depend on the length of the schedule.
+type configScope Config
+
+func (c *configScope) InitialMembers() int { return c.Members }
+
+func (c *configScope) Joins(member action.Target) bool {
+	return slices.ContainsFunc(c.Schedule, func(s action.Scheduled) bool {
+		change, ok := action.Innermost(s.Action).(action.Reconfigure)
+		return ok && slices.Contains(change.NewMembers(), member)
+	})
+}
+
+func (c *configScope) HasClient(name string) bool {
+	return slices.ContainsFunc(c.Clients, func(x Client) bool { return x.Name == name })
+}
+
+func (c *configScope) IsManual(name string) bool {
+	return slices.ContainsFunc(c.Clients, func(x Client) bool { return x.Name == name && x.Manual })
+}
+
+func (*configScope) HasEvent(name string) bool { return slices.Contains(trace.EventNames(), name) }

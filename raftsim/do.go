@@ -6,6 +6,9 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // ErrUnknown: a request was not answered. It may have taken effect, or may still do so.
@@ -19,12 +22,12 @@ var ErrEnded = errors.New("raftsim: the run has ended with a violation")
 // this schedule is the same run. An action that is not valid returns an error. One that is
 // impossible at the moment, for example the crash of a crashed member, is skipped, as in a
 // schedule.
-func (w *World) Do(a Action) error {
+func (w *World) Do(a action.Action) error {
 	if a == nil {
 		return errors.New("raftsim: the action is missing")
 	}
 	at := w.now + 1
-	if err := w.Plan(Scheduled{at, a}); err != nil {
+	if err := w.Plan(action.Scheduled{At: at, Action: a}); err != nil {
 		return err
 	}
 	w.RunUntil(at)
@@ -32,7 +35,7 @@ func (w *World) Do(a Action) error {
 }
 
 // Run runs all events within the given duration.
-func (w *World) Run(span Time) { w.RunUntil(w.now + max(0, span)) }
+func (w *World) Run(span unit.Time) { w.RunUntil(w.now + max(0, span)) }
 
 // RunWhile runs events as long as the condition holds, for at most the given duration. It
 // reports whether the condition still holds. A violation ends the run as well. For example, to
@@ -41,7 +44,7 @@ func (w *World) Run(span Time) { w.RunUntil(w.now + max(0, span)) }
 //	if w.RunWhile(func(w *World) bool { return w.Leader() == 0 }, 10*Second) {
 //		t.Fatal("no leader after 10 s")
 //	}
-func (w *World) RunWhile(condition func(*World) bool, span Time) bool {
+func (w *World) RunWhile(condition func(*World) bool, span unit.Time) bool {
 	until := w.now + max(0, span)
 	for condition(w) {
 		if next, ok := w.Next(); !ok || next > until {
@@ -61,20 +64,20 @@ func (w *World) RunWhile(condition func(*World) bool, span Time) bool {
 // request is not valid.
 //
 // A schedule with Invoke gives the same run.
-func (w *World) Ask(client string, member Target, request kv.Request) (kv.Response, error) {
-	action := Invoke{Client: client, Member: member, Request: request}
-	if err := action.validate(&w.config); err != nil {
+func (w *World) Ask(client string, member action.Target, request kv.Request) (kv.Response, error) {
+	invoke := action.Invoke{Client: client, Member: member, Request: request}
+	if err := action.Validate(w.config.Scope(), invoke); err != nil {
 		return nil, fmt.Errorf("raftsim: %w", err)
 	}
 	c := &w.clients[w.clientNamed(client)]
-	if w.RunWhile(func(w *World) bool { return c.op >= 0 || w.sleeps(c) }, MaxSpan) && w.violation == nil {
+	if w.RunWhile(func(w *World) bool { return c.op >= 0 || w.sleeps(c) }, unit.MaxDuration) && w.violation == nil {
 		return nil, fmt.Errorf("raftsim: client %s was busy for more than an hour", client)
 	}
 	number := w.Ops()
-	if err := w.Do(action); err != nil {
+	if err := w.Do(invoke); err != nil {
 		return nil, err
 	}
-	w.RunWhile(func(w *World) bool { return c.op == number }, MaxSpan)
+	w.RunWhile(func(w *World) bool { return c.op == number }, unit.MaxDuration)
 	if number >= w.Ops() || !w.Op(number).Ended {
 		return nil, ErrEnded
 	}
@@ -85,6 +88,6 @@ func (w *World) Ask(client string, member Target, request kv.Request) (kv.Respon
 	case linearize.Refused:
 		return nil, op.Err
 	default:
-		return nil, fmt.Errorf("%w: %s", ErrUnknown, op.Cause.Because(Name(op.Member)))
+		return nil, fmt.Errorf("%w: %s", ErrUnknown, op.Cause.Describe(raft.Name(op.Member)))
 	}
 }

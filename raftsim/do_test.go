@@ -12,8 +12,10 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // A run that is controlled by calls is equal to a run with the resulting schedule, even if the
@@ -22,29 +24,29 @@ func TestDoIsLikeTheSchedule(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := simtestutil.RapidRand(t)
 		c := simtestutil.FaultyConfig(rng)
-		c.Clients = append(c.Clients, raftsim.Client{Name: "hand", Manual: true, Timeout: 300 * raftsim.Millisecond})
-		actions := append(slices.Clip(c.Schedule), raftsim.Scheduled{Action: raftsim.Reconfigure{Add: []raftsim.Target{raftsim.Target(c.Members + 1)}}})
+		c.Clients = append(c.Clients, raftsim.Client{Name: "hand", Manual: true, Timeout: 300 * unit.Millisecond})
+		actions := append(slices.Clip(c.Schedule), action.Scheduled{Action: action.Reconfigure{Add: []action.Target{action.Target(c.Members + 1)}}})
 		c.Schedule = c.Schedule[:rng("scheduled", len(c.Schedule))]
 		w := simtestutil.NewWorld(t, c)
 		for range rapid.IntRange(1, 10).Draw(t, "calls") {
 			switch rng("call", 4) {
 			case 0, 1:
-				action := actions[rng("action", len(actions))].Action
+				act := actions[rng("action", len(actions))].Action
 				if rng("cloned", 3) == 0 {
-					if err := w.Clone().Do(raftsim.Heal{}); err != nil {
+					if err := w.Clone().Do(action.Heal{}); err != nil {
 						t.Fatal(err)
 					}
 				}
-				if err := w.Do(action); err != nil {
-					t.Fatalf("%v: %v", action, err)
+				if err := w.Do(act); err != nil {
+					t.Fatalf("%v: %v", act, err)
 				}
 			case 2:
-				_, err := w.Ask("hand", raftsim.TheLeader, kv.PutRequest{Key: "k", Value: strconv.Itoa(w.Ops())})
+				_, err := w.Ask("hand", action.Leader, kv.PutRequest{Key: "k", Value: strconv.Itoa(w.Ops())})
 				if op := lastOp(w, "hand"); (err == nil) != (op.Outcome == linearize.Answered) {
 					t.Fatalf("%v, and it was %v", err, op.Outcome)
 				}
 			case 3:
-				w.Run(raftsim.Time(rng("run", 1000)) * raftsim.Millisecond)
+				w.Run(unit.Time(rng("run", 1000)) * unit.Millisecond)
 			}
 		}
 		w.Run(0) // Ask ends between two events of the same time
@@ -71,7 +73,7 @@ func lastOp(w *raftsim.World, client string) (last raftsim.Op) {
 
 func TestDoRefuses(t *testing.T) {
 	w := simtestutil.NewWorld(t, raftsim.Default(3))
-	for _, a := range []raftsim.Action{nil, (*raftsim.Crash)(nil), raftsim.Crash{}, raftsim.Crash{Member: 4}, raftsim.Invoke{Client: "nobody", Member: 1}, raftsim.Invoke{Client: "nobody", Member: 1, Request: kv.PutRequest{Key: "k"}}} {
+	for _, a := range []action.Action{nil, (*action.Crash)(nil), action.Crash{}, action.Crash{Member: 4}, action.Invoke{Client: "nobody", Member: 1}, action.Invoke{Client: "nobody", Member: 1, Request: kv.PutRequest{Key: "k"}}} {
 		if err := w.Do(a); err == nil || w.Now() != 0 {
 			t.Errorf("%v: %v at %d", a, err, w.Now())
 		}
@@ -80,7 +82,7 @@ func TestDoRefuses(t *testing.T) {
 		t.Error("nobody asked")
 	}
 	c := raftsim.Default(3)
-	c.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: raftsim.Second}}
+	c.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: unit.Second}}
 	if _, err := simtestutil.NewWorld(t, c).Ask("ann", 1, nil); err == nil || err.Error() != "raftsim: client ann: the request is missing" {
 		t.Error(err)
 	}
@@ -89,27 +91,27 @@ func TestDoRefuses(t *testing.T) {
 // The possible results of Ask.
 func TestAsk(t *testing.T) {
 	c := raftsim.Default(3)
-	c.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: 200 * raftsim.Millisecond}}
+	c.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: 200 * unit.Millisecond}}
 	w := simtestutil.NewWorld(t, c)
-	if w.RunWhile(func(w *raftsim.World) bool { return w.Leader() == 0 }, 10*raftsim.Second) {
+	if w.RunWhile(func(w *raftsim.World) bool { return w.Leader() == 0 }, 10*unit.Second) {
 		t.Fatal("nobody leads")
 	}
-	if r, err := w.Ask("ann", raftsim.TheLeader, kv.PutRequest{Key: "k", Value: "v"}); err != nil || r.At() != 2 {
+	if r, err := w.Ask("ann", action.Leader, kv.PutRequest{Key: "k", Value: "v"}); err != nil || r.At() != 2 {
 		t.Errorf("%v, %v", r, err)
 	}
 	if r, err := w.Ask("ann", 2, kv.RangeRequest{Span: kv.Span{Key: "k"}, Revision: 7}); r != nil || !errors.Is(err, kv.ErrFutureRevision) {
 		t.Errorf("%v, %v", r, err)
 	}
-	if err := w.Do(raftsim.Cut{A: []raftsim.Target{raftsim.TheLeader}}); err != nil {
+	if err := w.Do(action.Cut{A: []action.Target{action.Leader}}); err != nil {
 		t.Fatal(err)
 	}
-	if r, err := w.Ask("ann", raftsim.Target(w.Leader()), kv.PutRequest{Key: "k", Value: "w"}); r != nil || !errors.Is(err, raftsim.ErrUnknown) {
+	if r, err := w.Ask("ann", action.Target(w.Leader()), kv.PutRequest{Key: "k", Value: "w"}); r != nil || !errors.Is(err, raftsim.ErrUnknown) {
 		t.Errorf("%v, %v", r, err)
 	}
-	if err := w.Do(raftsim.PauseClient{Client: "ann", For: raftsim.Second}); err != nil {
+	if err := w.Do(action.PauseClient{Client: "ann", For: unit.Second}); err != nil {
 		t.Fatal(err)
 	}
-	if r, err := w.Ask("ann", raftsim.TheLeader, kv.RangeRequest{Span: kv.Span{Key: "k"}}); r == nil || err != nil || w.Now() < raftsim.Second {
+	if r, err := w.Ask("ann", action.Leader, kv.RangeRequest{Span: kv.Span{Key: "k"}}); r == nil || err != nil || w.Now() < unit.Second {
 		t.Errorf("%v, %v at %d", r, err, w.Now())
 	}
 	if v := check.Run(w); v.Err() != nil || v.Operations() != 3 || v.Store.Refused != 1 {
@@ -120,15 +122,15 @@ func TestAsk(t *testing.T) {
 // All methods report that a run has ended.
 func TestAfterViolation(t *testing.T) {
 	c := simtestutil.AccumulatorConfig(&simtestutil.Accumulator{Poison: 30})
-	c.Clients = append(c.Clients, raftsim.Client{Name: "ann", Manual: true, Timeout: raftsim.Second})
+	c.Clients = append(c.Clients, raftsim.Client{Name: "ann", Manual: true, Timeout: unit.Second})
 	w := simtestutil.NewWorld(t, c)
-	if !w.RunWhile(func(*raftsim.World) bool { return true }, 10*raftsim.Second) || w.Violation() == nil {
+	if !w.RunWhile(func(*raftsim.World) bool { return true }, 10*unit.Second) || w.Violation() == nil {
 		t.Fatal("it did not end", w.Now(), w.Violation(), w.Ops())
 	}
 	if _, err := w.Ask("ann", 1, kv.PutRequest{Key: "k"}); !errors.Is(err, raftsim.ErrEnded) {
 		t.Error(err)
 	}
-	if err := w.Do(raftsim.Heal{}); !errors.Is(err, raftsim.ErrEnded) {
+	if err := w.Do(action.Heal{}); !errors.Is(err, raftsim.ErrEnded) {
 		t.Error(err)
 	}
 	v := check.Run(w)
@@ -140,9 +142,9 @@ func TestAfterViolation(t *testing.T) {
 func TestBurstAtAFollower(t *testing.T) {
 	for seed := range uint64(12) {
 		c := raftsim.Default(3)
-		c.Seed, c.Network.Duplicate = seed, 10*raftsim.Percent
+		c.Seed, c.Network.Duplicate = seed, 10*unit.Percent
 		c.Snapshots.Every, c.Snapshots.Keep = 100, 10 // the follower lags by more than that
-		w := raftsim.RunBursts(t, c, 256, 7*raftsim.Second, kv.PutRequest{Key: "k"})
+		w := raftsim.RunBursts(t, c, 256, 7*unit.Second, kv.PutRequest{Key: "k"})
 		if err := check.Run(w).Err(); err != nil || w.CommittedStore().Revision() != 1+3*256 {
 			t.Fatalf("seed %d: revision %d: %v", seed, w.CommittedStore().Revision(), err)
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Worker is a workload that takes jobs: it reads the number of the next job, and writes the
@@ -72,12 +73,12 @@ func ExampleInvariant() {
 		config := raftsim.Default(3)
 		for _, name := range []string{"ann", "bob"} {
 			config.Clients = append(config.Clients, raftsim.Client{
-				Name: name, Timeout: raftsim.Second, Workload: &Worker{Careless: careless, Jobs: 20},
+				Name: name, Timeout: unit.Second, Workload: &Worker{Careless: careless, Jobs: 20},
 			})
 		}
 		w, err := raftsim.New(config)
 		must(err)
-		w.RunUntil(10 * raftsim.Second)
+		w.RunUntil(10 * unit.Second)
 		v := check.Run(w)
 		fmt.Println(v.Store.Result == linearize.Linearizable, v)
 	}

@@ -9,7 +9,9 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Till is an example of a user's state machine: an account. With Forgetful it has a bug: its
@@ -59,7 +61,7 @@ type Cashier struct {
 // Next implements raftsim.Workload.
 func (c *Cashier) Next(t *raftsim.Turn) (kv.Request, bool) {
 	c.made++
-	t.Pause = t.Duration(raftsim.Range{Min: raftsim.Millisecond, Max: 20 * raftsim.Millisecond})
+	t.Pause = t.Duration(unit.Range{Min: unit.Millisecond, Max: 20 * unit.Millisecond})
 	switch {
 	case c.made > c.Adds:
 		return nil, false
@@ -83,14 +85,14 @@ func tillConfig(seed uint64, till *Till) raftsim.Config {
 	config.Seed, config.Machine = seed, till
 	config.Snapshots = raftsim.Snapshots{Every: 20, Keep: 5, Chunk: 1000}
 	for _, name := range []string{"ann", "bob"} {
-		config.Clients = append(config.Clients, raftsim.Client{Name: name, Timeout: raftsim.Second, Workload: &Cashier{Adds: 60}})
+		config.Clients = append(config.Clients, raftsim.Client{Name: name, Timeout: unit.Second, Workload: &Cashier{Adds: 60}})
 	}
-	for at := raftsim.Second; at < 4*raftsim.Second; at += raftsim.Second / 2 {
+	for at := unit.Second; at < 4*unit.Second; at += unit.Second / 2 {
 		config.Schedule = append(config.Schedule,
-			raftsim.Scheduled{At: at, Action: raftsim.Crash{Member: raftsim.TheLeader}},
-			raftsim.Scheduled{At: at + 400*raftsim.Millisecond, Action: raftsim.Restart{}})
+			action.Scheduled{At: at, Action: action.Crash{Member: action.Leader}},
+			action.Scheduled{At: at + 400*unit.Millisecond, Action: action.Restart{}})
 	}
-	config.Schedule = append(config.Schedule, raftsim.Scheduled{At: 4 * raftsim.Second, Action: raftsim.Settle{Within: 10 * raftsim.Second}})
+	config.Schedule = append(config.Schedule, action.Scheduled{At: 4 * unit.Second, Action: action.Settle{Within: 10 * unit.Second}})
 	return config
 }
 
@@ -102,7 +104,7 @@ func firstBroken(seeds uint64, till *Till) error {
 		if err != nil {
 			return err
 		}
-		w.Run(15 * raftsim.Second)
+		w.Run(15 * unit.Second)
 		if err := check.Run(w).Err(); err != nil {
 			return fmt.Errorf("seed %d, event %d: %w", seed, w.Count(), err)
 		}

@@ -6,34 +6,36 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // A cluster with a client, a cut and a crash, step by step.
 func Example() {
 	config := raftsim.Default(3)
-	config.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: 500 * raftsim.Millisecond}}
+	config.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: 500 * unit.Millisecond}}
 	w, err := raftsim.New(config)
 	if err != nil {
 		panic(err)
 	}
-	w.RunWhile(func(w *raftsim.World) bool { return w.Leader() == 0 }, 10*raftsim.Second)
-	leader := raftsim.Target(w.Leader())
+	w.RunWhile(func(w *raftsim.World) bool { return w.Leader() == 0 }, 10*unit.Second)
+	leader := action.Target(w.Leader())
 
 	// The leader is cut off from the others. Clients can reach it, but it can't reach a
 	// majority. Therefore the outcome of the request is unknown.
-	must(w.Do(raftsim.Cut{A: []raftsim.Target{leader}}))
+	must(w.Do(action.Cut{A: []action.Target{leader}}))
 	_, err = w.Ask("ann", leader, kv.PutRequest{Key: "color", Value: "red"})
 	fmt.Println("unknown:", errors.Is(err, raftsim.ErrUnknown))
 
 	// The majority has elected a new leader. It crashes, and restarts from its disk.
-	w.RunWhile(func(w *raftsim.World) bool { return raftsim.Target(w.Leader()) == leader }, 10*raftsim.Second)
-	must(w.Do(raftsim.Heal{}))
-	_, err = w.Ask("ann", raftsim.TheLeader, kv.PutRequest{Key: "color", Value: "blue"})
+	w.RunWhile(func(w *raftsim.World) bool { return action.Target(w.Leader()) == leader }, 10*unit.Second)
+	must(w.Do(action.Heal{}))
+	_, err = w.Ask("ann", action.Leader, kv.PutRequest{Key: "color", Value: "blue"})
 	must(err)
-	must(w.Do(raftsim.Crash{Member: raftsim.TheLeader}))
-	must(w.Do(raftsim.Restart{}))
-	w.Run(raftsim.Second)
+	must(w.Do(action.Crash{Member: action.Leader}))
+	must(w.Do(action.Restart{}))
+	w.Run(unit.Second)
 
 	response, err := w.Ask("ann", 1, kv.RangeRequest{Span: kv.Span{Key: "color"}})
 	must(err)

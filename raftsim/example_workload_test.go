@@ -6,6 +6,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Ticker is a simple workload: it puts the time under its client's name, and sometimes reads
@@ -28,7 +30,7 @@ func (k *Ticker) Next(t *raftsim.Turn) (kv.Request, bool) {
 		return kv.RangeRequest{Span: kv.Span{Key: t.Name}}, true
 	}
 	k.made++
-	t.Pause = t.Duration(raftsim.Range{Min: raftsim.Millisecond, Max: raftsim.Second})
+	t.Pause = t.Duration(unit.Range{Min: unit.Millisecond, Max: unit.Second})
 	return kv.PutRequest{Key: t.Name, Value: fmt.Sprint(t.Now)}, true
 }
 
@@ -48,18 +50,18 @@ func ExampleWorkload() {
 	config := raftsim.Default(3)
 	for _, name := range []string{"ann", "bob"} {
 		config.Clients = append(config.Clients, raftsim.Client{
-			Name: name, Timeout: raftsim.Second, Workload: &Ticker{Puts: 5},
+			Name: name, Timeout: unit.Second, Workload: &Ticker{Puts: 5},
 		})
 	}
-	config.Schedule = []raftsim.Scheduled{
-		{At: 2 * raftsim.Second, Action: raftsim.Crash{Member: raftsim.TheLeader}},
-		{At: 3 * raftsim.Second, Action: raftsim.Restart{}},
+	config.Schedule = []action.Scheduled{
+		{At: 2 * unit.Second, Action: action.Crash{Member: action.Leader}},
+		{At: 3 * unit.Second, Action: action.Restart{}},
 	}
 	world, err := raftsim.New(config)
 	if err != nil {
 		panic(err)
 	}
-	world.RunUntil(10 * raftsim.Second)
+	world.RunUntil(10 * unit.Second)
 	puts := 0
 	for _, op := range world.History() {
 		if _, ok := op.Request.(kv.PutRequest); ok && op.Outcome == linearize.Answered {

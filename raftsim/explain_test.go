@@ -5,24 +5,27 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // byHand runs a cluster without faults in which one client executes one action after the other.
 // It returns what the story says about each.
-func byHand(t *testing.T, invokes ...Invoke) []string {
+func byHand(t *testing.T, invokes ...action.Invoke) []string {
 	t.Helper()
 	c := Default(3)
-	c.Clients = []Client{{Name: "you", Manual: true, Timeout: Second}}
+	c.Clients = []Client{{Name: "you", Manual: true, Timeout: unit.Second}}
 	for i, a := range invokes {
-		a.Client, a.Member = "you", TheLeader
-		c.Schedule = append(c.Schedule, Scheduled{At: Second + Time(i)*100*Millisecond, Action: a})
+		a.Client, a.Member = "you", action.Leader
+		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Second + unit.Time(i)*100*unit.Millisecond, Action: a})
 	}
 	w := newWorld(t, c)
 	var said []string
-	for next, ok := w.Next(); ok && next < 10*Second; next, ok = w.Next() {
+	for next, ok := w.Next(); ok && next < 10*unit.Second; next, ok = w.Next() {
 		w.Step()
 		for _, e := range w.Events() {
-			if e.Kind == OpAnswered || e.Kind == OpRefused {
+			if e.Kind == trace.OpCompleted || e.Kind == trace.OpRefused {
 				sentence, _ := e.Sentence()
 				said = append(said, sentence)
 			}
@@ -37,7 +40,7 @@ func compareOf(key string, t kv.Target, o kv.Operator, n int64) kv.Request {
 
 // For a failed comparison, the story says what was found and what was probably meant.
 func TestUnmet(t *testing.T) {
-	put := Invoke{Request: kv.PutRequest{Key: "k", Value: "v"}}
+	put := action.Invoke{Request: kv.PutRequest{Key: "k", Value: "v"}}
 	changing := kv.TxnRequest{
 		Compare: []kv.Compare{{Key: "k", Target: kv.TargetValue, Value: "x"}},
 		Failure: []kv.Request{kv.PutRequest{Key: "k", Value: "w"}},
@@ -57,8 +60,8 @@ func TestUnmet(t *testing.T) {
 		{compareOf("j", kv.TargetMod, kv.NotEqual, 0), "(j does not exist: its mod is 0)"},
 		{changing, `(value(k) is "v")`},
 	} {
-		first := Invoke{Request: kv.PutRequest{Key: "other", Value: "v"}}
-		said := byHand(t, first, put, put, Invoke{Request: test.request})
+		first := action.Invoke{Request: kv.PutRequest{Key: "other", Value: "v"}}
+		said := byHand(t, first, put, put, action.Invoke{Request: test.request})
 		if len(said) != 4 || !strings.HasSuffix(said[3], " "+test.want) {
 			t.Errorf("%q; want %s", said, test.want)
 		}
@@ -79,7 +82,7 @@ func TestNumbersAsText(t *testing.T) {
 		{"b", "a", kv.Less, false},
 	} {
 		txn := kv.TxnRequest{Compare: []kv.Compare{{Key: "n", Target: kv.TargetValue, Operator: test.operator, Value: test.than}}}
-		said := byHand(t, Invoke{Request: kv.PutRequest{Key: "n", Value: test.value}}, Invoke{Request: txn})
+		said := byHand(t, action.Invoke{Request: kv.PutRequest{Key: "n", Value: test.value}}, action.Invoke{Request: txn})
 		if len(said) != 2 || !strings.Contains(said[1], "FAILURE") || strings.Contains(said[1], "byte by byte") != test.told {
 			t.Errorf("%s %v %s: %q", test.value, test.operator, test.than, said)
 		}
@@ -89,7 +92,7 @@ func TestNumbersAsText(t *testing.T) {
 // Only a request that changes something may have happened without an answer.
 func TestUnanswered(t *testing.T) {
 	for _, request := range []kv.Request{read("k"), put("k", "v")} {
-		e := Event{Kind: OpUnknown, Client: "you", Member: 1, Request: request, Cause: CauseTimeout}
+		e := trace.Event{Kind: trace.OpUnknown, Client: "you", Member: 1, Request: request, Cause: trace.CauseTimeout}
 		if text, _ := e.Sentence(); strings.Contains(text, "may have happened") == kv.ReadOnly(request) {
 			t.Errorf("%v: %s", request, text)
 		}
@@ -100,16 +103,16 @@ func TestUnanswered(t *testing.T) {
 // else.
 func TestRangesAreTold(t *testing.T) {
 	for _, test := range []struct {
-		a    Invoke
+		a    action.Invoke
 		told bool
 	}{
-		{Invoke{Request: kv.RangeRequest{Span: kv.Span{Key: "a", End: "c"}}}, true},
-		{Invoke{Request: kv.RangeRequest{Span: kv.Span{Key: "c", End: "a"}}}, true},
-		{Invoke{Request: kv.DeleteRangeRequest{Span: kv.Span{Key: "a", End: "c"}}}, true},
-		{Invoke{Request: kv.RangeRequest{Span: kv.Prefix("a")}}, false},
-		{Invoke{Request: kv.RangeRequest{Span: kv.Prefix("a")}, Ranged: true}, true},
-		{Invoke{Request: kv.RangeRequest{Span: kv.Span{Key: "a"}}}, false},
-		{Invoke{Request: kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}}}, false},
+		{action.Invoke{Request: kv.RangeRequest{Span: kv.Span{Key: "a", End: "c"}}}, true},
+		{action.Invoke{Request: kv.RangeRequest{Span: kv.Span{Key: "c", End: "a"}}}, true},
+		{action.Invoke{Request: kv.DeleteRangeRequest{Span: kv.Span{Key: "a", End: "c"}}}, true},
+		{action.Invoke{Request: kv.RangeRequest{Span: kv.Prefix("a")}}, false},
+		{action.Invoke{Request: kv.RangeRequest{Span: kv.Prefix("a")}, Ranged: true}, true},
+		{action.Invoke{Request: kv.RangeRequest{Span: kv.Span{Key: "a"}}}, false},
+		{action.Invoke{Request: kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}}}, false},
 	} {
 		if said := byHand(t, test.a); len(said) != 1 || strings.Contains(said[0], "two words are a range") != test.told {
 			t.Errorf("%v says %q", test.a, said)
@@ -121,14 +124,14 @@ func TestRangesAreTold(t *testing.T) {
 func TestThen(t *testing.T) {
 	txn := compareOf("k", kv.TargetMod, kv.Equal, 0).(kv.TxnRequest)
 	txn.Success = []kv.Request{kv.PutRequest{Key: "k", Value: "v"}}
-	twice := []Invoke{{Request: txn, Then: kv.CompactRequest{}}, {Request: txn, Then: kv.CompactRequest{Revision: 2}}}
+	twice := []action.Invoke{{Request: txn, Then: kv.CompactRequest{}}, {Request: txn, Then: kv.CompactRequest{Revision: 2}}}
 	said := byHand(t, twice...)
 	if len(said) != 3 || said[1] != "you: compaction 2 → compacted" || !strings.Contains(said[2], "FAILURE") {
 		t.Errorf("%q", said)
 	}
 	c := Default(1)
-	c.Clients = []Client{{Name: "you", Manual: true, Timeout: Second}}
-	c.Schedule = []Scheduled{{At: 1, Action: Invoke{Client: "you", Member: 1, Request: txn, Then: txn}}}
+	c.Clients = []Client{{Name: "you", Manual: true, Timeout: unit.Second}}
+	c.Schedule = []action.Scheduled{{At: 1, Action: action.Invoke{Client: "you", Member: 1, Request: txn, Then: txn}}}
 	if err := c.Validate(); err == nil || !strings.Contains(err.Error(), "only a compaction") {
 		t.Errorf("another transaction may follow: %v", err)
 	}

@@ -1,17 +1,22 @@
 package raftsim
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+)
 
 // withCopies adds copies of disks to a schedule, some of which are put back.
 func withCopies(roll dice, c *Config) {
-	var list []Scheduled
+	var list []action.Scheduled
 	for _, s := range c.Schedule {
-		member := Target(1 + roll("member", c.Members))
+		member := action.Target(1 + roll("member", c.Members))
 		switch roll("copy", 5) {
 		case 0:
-			list = append(list, Scheduled{s.At, CopyDisk{member}})
+			list = append(list, action.Scheduled{At: s.At, Action: action.CopyDisk{Member: member}})
 		case 1:
-			list = append(list, Scheduled{s.At, RevertDisk{member}}, Scheduled{s.At, Restart{member}})
+			list = append(list, action.Scheduled{At: s.At, Action: action.RevertDisk{Member: member}}, action.Scheduled{At: s.At, Action: action.Restart{Member: member}})
 		}
 		list = append(list, s)
 	}
@@ -21,7 +26,7 @@ func withCopies(roll dice, c *Config) {
 // A member whose files are put back from an old copy loses nothing that the cluster needs, whatever
 // else happens.
 func TestOldCopiesWithFaults(t *testing.T) {
-	seen := map[EventKind]int{}
+	seen := map[trace.Kind]int{}
 	for seed := range uint64(100) {
 		roll := seededDice(seed)
 		c := harshConfig(roll)
@@ -38,8 +43,8 @@ func TestOldCopiesWithFaults(t *testing.T) {
 		}
 		checkHistory(t, w)
 	}
-	if seen[Forgotten] == 0 || seen[FaultSkipped] == 0 {
-		t.Errorf("members forgot something %d times, and got it back %d times", seen[Forgotten], seen[FaultSkipped])
+	if seen[trace.DataLossUndetected] == 0 || seen[trace.FaultSkipped] == 0 {
+		t.Errorf("members forgot something %d times, and got it back %d times", seen[trace.DataLossUndetected], seen[trace.FaultSkipped])
 	}
 }
 

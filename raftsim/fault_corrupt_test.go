@@ -6,29 +6,32 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // corruptConfig returns a cluster led by S1 in which a value of one member's store is corrupt after a second.
-func corruptConfig(member Target) Config {
+func corruptConfig(member action.Target) Config {
 	c := Default(3)
-	c.BeyondModel, c.CorruptCheckTime = true, 500*Millisecond
-	c.Clients = []Client{{Name: "you", Timeout: Second, Manual: true}}
-	c.Schedule = []Scheduled{
-		{0, TimeOut{1}},
-		{500 * Millisecond, Invoke{Client: "you", Member: 1, Request: kv.PutRequest{Key: "a", Value: "0"}}},
-		{Second, CorruptValue{member, "a"}},
+	c.BeyondModel, c.CorruptCheckTime = true, 500*unit.Millisecond
+	c.Clients = []Client{{Name: "you", Timeout: unit.Second, Manual: true}}
+	c.Schedule = []action.Scheduled{
+		{At: 0, Action: action.TimeOut{Member: 1}},
+		{At: 500 * unit.Millisecond, Action: action.Invoke{Client: "you", Member: 1, Request: kv.PutRequest{Key: "a", Value: "0"}}},
+		{At: unit.Second, Action: action.CorruptValue{Member: member, Key: "a"}},
 	}
 	return c
 }
 
 // runCorrupt runs a world for some time and returns the members that raised an alarm.
-func runCorrupt(t *testing.T, c Config, until Time) (w *World, raised []raft.ID) {
+func runCorrupt(t *testing.T, c Config, until unit.Time) (w *World, raised []raft.ID) {
 	t.Helper()
 	w = newWorld(t, c)
 	for next, ok := w.Next(); ok && next <= until; next, ok = w.Next() {
 		w.Step()
 		for _, e := range w.Events() {
-			if e.Kind == AlarmRaised {
+			if e.Kind == trace.AlarmRaised {
 				raised = append(raised, e.Member)
 			}
 		}
@@ -45,10 +48,10 @@ func TestCorruptValueIsFound(t *testing.T) {
 	unchecked, forbidden := corruptConfig(2), corruptConfig(2)
 	unchecked.CorruptCheckTime, forbidden.BeyondModel = 0, false
 	restarted := corruptConfig(2)
-	restarted.CorruptCheckTime = 3 * Second
-	restarted.Schedule = append(restarted.Schedule, Scheduled{2 * Second, Crash{Member: 2}}, Scheduled{2100 * Millisecond, Restart{2}})
+	restarted.CorruptCheckTime = 3 * unit.Second
+	restarted.Schedule = append(restarted.Schedule, action.Scheduled{At: 2 * unit.Second, Action: action.Crash{Member: 2}}, action.Scheduled{At: 2100 * unit.Millisecond, Action: action.Restart{Member: 2}})
 	disarmed := corruptConfig(2)
-	disarmed.Schedule = append(disarmed.Schedule, Scheduled{3 * Second, Invoke{Client: "you", Member: 1, Request: kv.AlarmRequest{}, Then: disarm}})
+	disarmed.Schedule = append(disarmed.Schedule, action.Scheduled{At: 3 * unit.Second, Action: action.Invoke{Client: "you", Member: 1, Request: kv.AlarmRequest{}, Then: kv.AlarmRequest{Action: kv.DisarmAlarm}}})
 	for _, test := range []struct {
 		name string
 		c    Config
@@ -62,7 +65,7 @@ func TestCorruptValueIsFound(t *testing.T) {
 		{"without beyond-model", forbidden, nil},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			if _, raised := runCorrupt(t, test.c, 8*Second); !slices.Equal(raised, test.want) {
+			if _, raised := runCorrupt(t, test.c, 8*unit.Second); !slices.Equal(raised, test.want) {
 				t.Errorf("the alarm is raised by %v, want %v", raised, test.want)
 			}
 		})
@@ -74,15 +77,15 @@ func TestCorruptValueIsFound(t *testing.T) {
 func TestCorruptValueIsNoViolation(t *testing.T) {
 	c := corruptConfig(2)
 	c.CorruptCheckTime, c.Snapshots.Every = 0, 2
-	for i := range Time(4) {
-		c.Schedule = append(c.Schedule, Scheduled{
-			2*Second + i*100*Millisecond, Invoke{Client: "you", Member: 1, Request: kv.PutRequest{Key: "a", Value: "2", PrevKV: true}},
+	for i := range unit.Time(4) {
+		c.Schedule = append(c.Schedule, action.Scheduled{
+			At: 2*unit.Second + i*100*unit.Millisecond, Action: action.Invoke{Client: "you", Member: 1, Request: kv.PutRequest{Key: "a", Value: "2", PrevKV: true}},
 		})
 	}
-	runCorrupt(t, c, 3*Second)
-	w, _ := runCorrupt(t, c, 1500*Millisecond)
+	runCorrupt(t, c, 3*unit.Second)
+	w, _ := runCorrupt(t, c, 1500*unit.Millisecond)
 	w.checks.corrupted = false
-	w.RunUntil(3 * Second)
+	w.RunUntil(3 * unit.Second)
 	if v := w.Violation(); v == nil || v.Property != "StateMachineSafety" {
 		t.Errorf("the difference without a fault: %v, want StateMachineSafety", v)
 	}
@@ -92,7 +95,7 @@ func TestCorruptValueIsNoViolation(t *testing.T) {
 func TestCorruptCheckWithFaults(t *testing.T) {
 	for seed := range uint64(100) {
 		c := harshConfig(seededDice(seed))
-		c.CorruptCheckTime = 20 * Millisecond
+		c.CorruptCheckTime = 20 * unit.Millisecond
 		w := runHarsh(t, c)
 		for i := range w.hosts {
 			if r := w.hosts[i].replica; r != nil && len(r.Machine().Alarms()) > 0 {

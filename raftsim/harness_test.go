@@ -6,11 +6,14 @@ import (
 	"strconv"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
-	"pgregory.net/rapid"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // dice draws numbers in [0, n), with rapid or from a seed.
@@ -29,24 +32,24 @@ func seededDice(seed uint64) dice {
 }
 
 // rough is the period with faults in a rough run.
-const rough = 4 * Second
+const rough = 4 * unit.Second
 
 // roughConfig returns a run full of faults, on a network with which Raft can make progress.
 // After the time rough, there are no cuts and all members are up.
 func roughConfig(roll dice) Config {
-	c := Default(1 + roll("members", MaxMembers))
+	c := Default(1 + roll("members", action.MaxMembers))
 	c.Seed = uint64(roll("seed", 1<<30))
 	if roll("paper", 2) == 1 {
 		c.Options = raft.PaperOptions()
 		c.Options.NoOp = roll("no-op", 2) == 1
 	}
-	c.Network.Drop = PerMillion(roll("drop", 200_001))
-	longest := Time(1+roll("latency", 20)) * Millisecond
-	c.Network.Latency.Range = Range{longest / Time(1+roll("shortest", 4)), longest}
-	c.Disk.Sync.Max = c.Disk.Sync.Min + Time(roll("sync", 20))*Millisecond
+	c.Network.Drop = unit.PerMillion(roll("drop", 200_001))
+	longest := unit.Time(1+roll("latency", 20)) * unit.Millisecond
+	c.Network.Latency.Range = unit.Range{Min: longest / unit.Time(1+roll("shortest", 4)), Max: longest}
+	c.Disk.Sync.Max = c.Disk.Sync.Min + unit.Time(roll("sync", 20))*unit.Millisecond
 	for i := range 1 + roll("clients", 4) {
 		c.Clients = append(c.Clients, Client{
-			Name: fmt.Sprint("c", i), Timeout: 500 * Millisecond, Think: Range{Millisecond, 40 * Millisecond},
+			Name: fmt.Sprint("c", i), Timeout: 500 * unit.Millisecond, Think: unit.Range{Min: unit.Millisecond, Max: 40 * unit.Millisecond},
 			Workload: &counter{key: fmt.Sprint("k", i/3), left: 10},
 		})
 	}
@@ -54,37 +57,37 @@ func roughConfig(roll dice) Config {
 	return c
 }
 
-func roughSchedule(roll dice, members int) []Scheduled {
-	var list []Scheduled
-	someone := func() Target {
+func roughSchedule(roll dice, members int) []action.Scheduled {
+	var list []action.Scheduled
+	someone := func() action.Target {
 		if roll("leader", 3) == 0 {
-			return TheLeader
+			return action.Leader
 		}
-		return Target(1 + roll("member", members))
+		return action.Target(1 + roll("member", members))
 	}
-	for at := Time(0); ; {
-		at += Time(1+roll("pause", 800)) * Millisecond
+	for at := unit.Time(0); ; {
+		at += unit.Time(1+roll("pause", 800)) * unit.Millisecond
 		if at >= rough {
 			break
 		}
-		var a Action
+		var a action.Action
 		switch roll("action", 5) {
 		case 0:
-			a = Crash{Member: someone()}
+			a = action.Crash{Member: someone()}
 		case 1, 2:
-			a = Restart{}
+			a = action.Restart{}
 		case 3:
-			cut := Cut{A: []Target{someone()}}
+			cut := action.Cut{A: []action.Target{someone()}}
 			if other := someone(); !slices.Contains(cut.A, other) && roll("more", 2) == 1 {
 				cut.A = append(cut.A, other)
 			}
 			a = cut
 		case 4:
-			a = Heal{}
+			a = action.Heal{}
 		}
-		list = append(list, Scheduled{at, a})
+		list = append(list, action.Scheduled{At: at, Action: a})
 	}
-	return append(list, Scheduled{rough, Heal{}}, Scheduled{rough, Restart{}})
+	return append(list, action.Scheduled{At: rough, Action: action.Heal{}}, action.Scheduled{At: rough, Action: action.Restart{}})
 }
 
 func newWorld(t interface{ Fatal(...any) }, c Config) *World {
@@ -113,10 +116,10 @@ func unsettled(w *World) string {
 	for i := range w.hosts {
 		m := w.Member(w.hosts[i].id)
 		if !m.Up || m.Last != last || m.Durable != last.Index || mayCommit && m.Applied != last.Index {
-			return fmt.Sprintf("%s is not up to date: %v", Name(m.ID), m.State)
+			return fmt.Sprintf("%s is not up to date: %v", raft.Name(m.ID), m.State)
 		}
 		if mayCommit && w.Store(m.ID).Hash() != w.Store(leader).Hash() {
-			return fmt.Sprintf("%s has another store than %s", Name(m.ID), Name(leader))
+			return fmt.Sprintf("%s has another store than %s", raft.Name(m.ID), raft.Name(leader))
 		}
 	}
 	return ""
@@ -159,7 +162,7 @@ func checkEffects(t interface {
 func hashAfter(t *testing.T, c Config) uint64 {
 	t.Helper()
 	w := newWorld(t, c)
-	w.RunUntil(Second)
+	w.RunUntil(unit.Second)
 	return w.Hash()
 }
 

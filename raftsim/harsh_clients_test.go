@@ -10,12 +10,15 @@ import (
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/linearize"
 	. "github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
 // harshLock is the lock in harsh runs.
-var harshLock = workload.Lock{Key: "lock", Resource: "precious", Fenced: true, TTL: 1, Work: Range{0, 300 * Millisecond}, Writes: 3}
+var harshLock = workload.Lock{Key: "lock", Resource: "precious", Fenced: true, TTL: 1, Work: unit.Range{Min: 0, Max: 300 * unit.Millisecond}, Writes: 3}
 
 // harshBank is the bank in harsh runs.
 var harshBank = workload.Bank{Prefix: "b/", Accounts: 3, Balance: 50}
@@ -23,13 +26,13 @@ var harshBank = workload.Bank{Prefix: "b/", Accounts: 3, Balance: 50}
 // harshWorkload returns one of all workloads, by number.
 func harshWorkload(n int) Workload {
 	return []Workload{
-		&workload.Register{Keys: 3, Prefix: "k", Writes: Always / 2, Serializable: Always / 4},
+		&workload.Register{Keys: 3, Prefix: "k", Writes: unit.Always / 2, Serializable: unit.Always / 4},
 		&workload.CASCounter{Key: "n"},
 		harshBank.Clone(),
 		harshLock.Clone(),
-		&workload.Election{Prefix: "e/", TTL: 1, Term: Range{0, Second}, Pause: Range{0, 300 * Millisecond}},
-		&workload.Lease{Prefix: "s/", TTL: 1, Life: Range{0, Second}, Expire: Always / 2},
-		&workload.Mixed{Keys: 3, Prefix: "k", Serializable: Always / 4, Compact: Always / 30, Leases: Always / 5, TTL: 1},
+		&workload.Election{Prefix: "e/", TTL: 1, Term: unit.Range{Min: 0, Max: unit.Second}, Pause: unit.Range{Min: 0, Max: 300 * unit.Millisecond}},
+		&workload.Lease{Prefix: "s/", TTL: 1, Life: unit.Range{Min: 0, Max: unit.Second}, Expire: unit.Always / 2},
+		&workload.Mixed{Keys: 3, Prefix: "k", Serializable: unit.Always / 4, Compact: unit.Always / 30, Leases: unit.Always / 5, TTL: 1},
 	}[n]
 }
 
@@ -41,19 +44,19 @@ func harshClientsConfig(roll Dice) Config {
 	c.Clients = nil
 	for i := range 1 + roll("clients", 5) {
 		x := Client{
-			Name: fmt.Sprint("c", i), Timeout: 300 * Millisecond, Think: Range{Millisecond, 40 * Millisecond},
+			Name: fmt.Sprint("c", i), Timeout: 300 * unit.Millisecond, Think: unit.Range{Min: unit.Millisecond, Max: 40 * unit.Millisecond},
 			Workload: harshWorkload(roll("workload", harshWorkloads)), Retries: roll("retries", 3),
 		}
 		if roll("entry", 3) == 0 {
-			x.Entry = []Target{TheLeader, 1}[roll("which", 2)]
+			x.Entry = []action.Target{action.Leader, 1}[roll("which", 2)]
 		}
 		c.Clients = append(c.Clients, x)
 	}
-	for at := Time(0); at < Rough; at += Time(1+roll("awake", 1500)) * Millisecond {
-		a := PauseClient{c.Clients[roll("sleeper", len(c.Clients))].Name, Time(1+roll("asleep", 3000)) * Millisecond}
-		c.Schedule = append(c.Schedule, Scheduled{at, a})
+	for at := unit.Time(0); at < Rough; at += unit.Time(1+roll("awake", 1500)) * unit.Millisecond {
+		a := action.PauseClient{Client: c.Clients[roll("sleeper", len(c.Clients))].Name, For: unit.Time(1+roll("asleep", 3000)) * unit.Millisecond}
+		c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: a})
 	}
-	return Watching(c, 500*Millisecond)
+	return Watching(c, 500*unit.Millisecond)
 }
 
 // With every kind of fault and client, clients observe what really happens, watchers receive
@@ -73,16 +76,16 @@ func runHarshClients(t Checker, c Config) {
 		w.Step()
 		m.see(w)
 		for _, e := range w.Events() {
-			if e.Kind == QuorumLost {
+			if e.Kind == trace.QuorumLost {
 				return
 			}
-			settled = settled || e.Kind == Settled
+			settled = settled || e.Kind == trace.Settled
 		}
 	}
 	if w.Violation() != nil || !settled {
 		t.Fatal(w.Violation(), settled)
 	}
-	for until := w.Now() + 20*Second; w.Now() < until; {
+	for until := w.Now() + 20*unit.Second; w.Now() < until; {
 		w.Step()
 		m.see(w)
 	}

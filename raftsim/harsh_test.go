@@ -3,12 +3,17 @@ package raftsim
 import (
 	"testing"
 
-	"github.com/castaway-kv/castaway/linearize"
 	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // patience is the time in which a cluster must settle.
-const patience = 60 * Second
+const patience = 60 * unit.Second
 
 // harshConfig returns a run with every fault that a cluster must survive, followed by the end
 // of all faults. It does not use generate.Case, which leaves out half of the faults in each run and
@@ -20,118 +25,118 @@ func harshConfig(roll dice) Config {
 	if c.Options.PreVote && roll("lease reads", 2) == 1 {
 		c.Options.LeaseRead = true
 	}
-	c.Clocks = Clocks{Offset: Time(roll("offset", 2000)) * Millisecond, Drift: int64(roll("drift", 20_000))}
-	c.Network.Duplicate = PerMillion(roll("duplicate", 100_000))
-	c.Network.Reorder = PerMillion(roll("reorder", 1_000_001))
-	c.Network.Latency.Shape = Shape(roll("shape", 3))
+	c.Clocks = Clocks{Offset: unit.Time(roll("offset", 2000)) * unit.Millisecond, Drift: int64(roll("drift", 20_000))}
+	c.Network.Duplicate = unit.PerMillion(roll("duplicate", 100_000))
+	c.Network.Reorder = unit.PerMillion(roll("reorder", 1_000_001))
+	c.Network.Latency.Shape = random.Shape(roll("shape", 3))
 	c.Network.Bandwidth = int64(roll("bandwidth", 3)) * 1_000_000
 	c.Snapshots = Snapshots{Every: 1 + roll("snapshots", 60), Keep: roll("keep", 20), Chunk: 64 + roll("chunk", 4000)}
-	c.Schedule = append(harshSchedule(roll, &c, rough), Scheduled{rough, Settle{patience}})
+	c.Schedule = append(harshSchedule(roll, &c, rough), action.Scheduled{At: rough, Action: action.Settle{Within: patience}})
 	return c
 }
 
 // harshSchedule returns faults and repairs up to a time.
-func harshSchedule(roll dice, c *Config, until Time) []Scheduled {
-	var list []Scheduled
+func harshSchedule(roll dice, c *Config, until unit.Time) []action.Scheduled {
+	var list []action.Scheduled
 	next := c.Members
-	for at := Time(0); ; {
-		at += Time(1+roll("pause", 400)) * Millisecond
+	for at := unit.Time(0); ; {
+		at += unit.Time(1+roll("pause", 400)) * unit.Millisecond
 		if at >= until {
 			return list
 		}
 		a := harshAction(roll, c, &next)
-		list = append(list, Scheduled{at, a})
-		if lie, ok := a.(LoseSync); ok && roll("power", 2) == 1 { // a lost sync is noticed only after a power failure
-			at = min(at+Time(1+roll("soon", 40))*Millisecond, until-1)
-			list = append(list, Scheduled{at, Crash{Member: lie.Member}})
+		list = append(list, action.Scheduled{At: at, Action: a})
+		if lie, ok := a.(action.LoseSync); ok && roll("power", 2) == 1 { // a lost sync is noticed only after a power failure
+			at = min(at+unit.Time(1+roll("soon", 40))*unit.Millisecond, until-1)
+			list = append(list, action.Scheduled{At: at, Action: action.Crash{Member: lie.Member}})
 		}
 	}
 }
 
 // harshAction returns a fault or a repair.
-func harshAction(roll dice, c *Config, next *int) Action {
-	someone := func() Target {
+func harshAction(roll dice, c *Config, next *int) action.Action {
+	someone := func() action.Target {
 		if roll("leader", 3) == 0 {
-			return TheLeader
+			return action.Leader
 		}
-		return Target(1 + roll("member", c.Members))
+		return action.Target(1 + roll("member", c.Members))
 	}
-	group := func() []Target { return []Target{someone()} }
-	part := Damaged(roll("part", 2))
+	group := func() []action.Target { return []action.Target{someone()} }
+	part := action.Damaged(roll("part", 2))
 	yes := func(label string) bool { return roll(label, 2) == 1 }
 	switch roll("action", 26) {
 	case 0:
-		return Crash{someone(), yes("torn")}
+		return action.Crash{Member: someone(), Torn: yes("torn")}
 	case 1:
-		return Kill{someone()}
+		return action.Kill{Member: someone()}
 	case 2, 3, 4:
-		return Restart{}
+		return action.Restart{}
 	case 5:
-		return Pause{someone()}
+		return action.Pause{Member: someone()}
 	case 6, 7:
-		return Resume{}
+		return action.Resume{}
 	case 8:
-		return Cut{A: group(), OneWay: yes("one way")}
+		return action.Cut{A: group(), OneWay: yes("one way")}
 	case 9, 10:
-		return Heal{}
+		return action.Heal{}
 	case 11:
-		return Bridge{someone()}
+		return action.Bridge{Member: someone()}
 	case 12:
-		return Ring{}
+		return action.Ring{}
 	case 13:
-		return Flap{A: group(), OneWay: yes("one way"), Period: Time(1+roll("period", 300)) * Millisecond}
+		return action.Flap{A: group(), OneWay: yes("one way"), Period: unit.Time(1+roll("period", 300)) * unit.Millisecond}
 	case 14:
-		slow := Link{Latency: Latency{Range: Range{Millisecond, Time(1+roll("slow", 200)) * Millisecond}}, Drop: PerMillion(roll("loss", 500_000))}
-		return SetLink{A: group(), OneWay: yes("one way"), Link: &slow}
+		slow := action.Link{Latency: action.Latency{Range: unit.Range{Min: unit.Millisecond, Max: unit.Time(1+roll("slow", 200)) * unit.Millisecond}}, Drop: unit.PerMillion(roll("loss", 500_000))}
+		return action.SetLink{A: group(), OneWay: yes("one way"), Link: &slow}
 	case 15:
-		return SlowDisk{someone(), int64(1 + roll("factor", 100))}
+		return action.SlowDisk{Member: someone(), Factor: int64(1 + roll("factor", 100))}
 	case 16:
-		return FillDisk{someone(), int64(roll("bytes", 4000))}
+		return action.FillDisk{Member: someone(), Bytes: int64(roll("bytes", 4000))}
 	case 17:
-		return FailSync{someone()}
+		return action.FailSync{Member: someone()}
 	case 18:
-		return LoseSync{someone()}
+		return action.LoseSync{Member: someone()}
 	case 19:
-		return FlipBit{someone(), part, int64(roll("bit", 2)*(1+roll("byte", 800))) - 1}
+		return action.FlipBit{Member: someone(), Part: part, FromEnd: int64(roll("bit", 2)*(1+roll("byte", 800))) - 1}
 	case 20:
-		return BreakSector{someone(), part, int64(roll("bit", 2)*(1+roll("byte", 800))) - 1}
+		return action.BreakSector{Member: someone(), Part: part, FromEnd: int64(roll("bit", 2)*(1+roll("byte", 800))) - 1}
 	case 21:
-		return MendDisk{someone()}
+		return action.MendDisk{Member: someone()}
 	case 22:
-		return Wipe{someone()}
+		return action.Wipe{Member: someone()}
 	case 23:
-		return []Action{ClockJump{someone(), Time(roll("jump", 1000)-500) * Millisecond}, ClockRate{someone(), int64(roll("rate", 40_000) - 20_000)}}[roll("clock", 2)]
+		return []action.Action{action.ClockJump{Member: someone(), By: unit.Time(roll("jump", 1000)-500) * unit.Millisecond}, action.ClockRate{Member: someone(), Rate: int64(roll("rate", 40_000) - 20_000)}}[roll("clock", 2)]
 	case 24:
-		return []Action{TimeOut{someone()}, Transfer{someone()}}[roll("leadership", 2)]
+		return []action.Action{action.TimeOut{Member: someone()}, action.Transfer{To: someone()}}[roll("leadership", 2)]
 	}
 	return harshChange(roll, c, next)
 }
 
 // harshChange returns a membership change. If candidates are heard even while there is a
 // leader, it removes nobody, because a removed member would disturb the others forever (§6).
-func harshChange(roll dice, c *Config, next *int) Action {
-	old := []Target{Target(1 + roll("member", c.Members))}
+func harshChange(roll dice, c *Config, next *int) action.Action {
+	old := []action.Target{action.Target(1 + roll("member", c.Members))}
 	if !c.Options.Stickiness {
 		old = nil
 	}
-	if *next == MaxIDs {
-		return Heal{}
+	if *next == action.MaxIDs {
+		return action.Heal{}
 	}
 	switch roll("change", 4) {
 	case 0:
 		if old == nil {
-			return Heal{}
+			return action.Heal{}
 		}
-		return Reconfigure{Remove: old}
+		return action.Reconfigure{Remove: old}
 	case 1:
 		*next++
-		return Reconfigure{AddLearner: []Target{Target(*next)}}
+		return action.Reconfigure{AddLearner: []action.Target{action.Target(*next)}}
 	case 2:
 		*next++
-		return Reconfigure{Add: []Target{Target(*next)}, Remove: old}
+		return action.Reconfigure{Add: []action.Target{action.Target(*next)}, Remove: old}
 	}
 	*next++
-	return Reconfigure{Add: []Target{Target(*next)}}
+	return action.Reconfigure{Add: []action.Target{action.Target(*next)}}
 }
 
 // checker is a test, with or without rapid.
@@ -148,7 +153,7 @@ func runHarsh(t checker, c Config) *World {
 	for next, ok := w.Next(); ok && next <= rough+patience && !settled; next, ok = w.Next() {
 		w.Step()
 		for _, e := range w.Events() {
-			settled = settled || e.Kind == Settled || e.Kind == QuorumLost
+			settled = settled || e.Kind == trace.Settled || e.Kind == trace.QuorumLost
 		}
 	}
 	if w.violation != nil {

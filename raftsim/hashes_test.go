@@ -7,6 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	. "github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 var hashes = flag.Int("hashes", 10, "how many harsh runs to hash")
@@ -19,11 +20,11 @@ func TestHashes(t *testing.T) {
 	for seed := range uint64(*hashes) {
 		c := harshClientsConfig(SeededDice(seed))
 		w := NewWorld(t, c)
-		w.RunUntil(Rough + Second)
+		w.RunUntil(Rough + unit.Second)
 		again := NewWorld(t, c)
 		again.RunUntil(Rough / 2)
 		again = again.Clone()
-		again.RunUntil(Rough + Second)
+		again.RunUntil(Rough + unit.Second)
 		if w.Hash() != again.Hash() || w.Count() != again.Count() {
 			t.Errorf("seed %d: hash %x after %d events, then %x after %d", seed, w.Hash(), w.Count(), again.Hash(), again.Count())
 		}

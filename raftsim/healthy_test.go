@@ -1,17 +1,22 @@
 package raftsim
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
 
 // A log that was trimmed too early is found when its member restarts, though the cluster could do without that member.
 func TestSyncedIsKept(t *testing.T) {
 	c := Default(3)
 	c.Snapshots = Snapshots{Every: 10, Keep: 2, Chunk: 1000}
-	c.Clients = []Client{{Name: "you", Manual: true, Timeout: Second}}
+	c.Clients = []Client{{Name: "you", Manual: true, Timeout: unit.Second}}
 	w, err := New(c)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.Run(2 * Second)
+	w.Run(2 * unit.Second)
 	h := w.host(1)
 	files := h.storage.disk.List(logFiles)
 	if len(files) == 0 {
@@ -20,7 +25,7 @@ func TestSyncedIsKept(t *testing.T) {
 	h.storage.disk.Remove(files[len(files)-1]) // as by a slip in the trimming
 	h.storage.disk.BeginSync("")
 	h.storage.disk.EndSync("")
-	for _, a := range []Action{Crash{Member: 1}, Restart{Member: 1}} {
+	for _, a := range []action.Action{action.Crash{Member: 1}, action.Restart{Member: 1}} {
 		if err := w.Do(a); err != nil {
 			t.Fatal(err)
 		}

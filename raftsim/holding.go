@@ -1,18 +1,22 @@
 package raftsim
 
-import "github.com/castaway-kv/castaway/internal/cow"
+import (
+	"github.com/castaway-kv/castaway/internal/cow"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
 
 // Holding is a period during which a client believed that it held a lock.
 type Holding struct {
 	// Client is the client's number, and Name its name.
 	Client int
 	Name   string
-	Claim
+	trace.Claim
 	// From and Until are the stamps of the start and the end of the period. They use the same
 	// counter as the history. Until is 0 if the period has not ended.
 	From, Until int64
 	// Since and To are the times of From and Until.
-	Since, To Time
+	Since, To unit.Time
 }
 
 // Holdings returns all periods during which clients believed that they held a lock, ordered by
@@ -20,15 +24,15 @@ type Holding struct {
 func (w *World) Holdings() []Holding { return collect(&w.holdings) }
 
 // claimOf returns the lock that a client believes it holds.
-func (w *World) claimOf(c *client) Claim {
+func (w *World) claimOf(c *client) trace.Claim {
 	if c.claim < 0 {
-		return Claim{}
+		return trace.Claim{}
 	}
 	return w.holdings.At(c.claim).Claim
 }
 
 // claim records the lock that a client now believes it holds.
-func (w *World) claim(c *client, i int, claim Claim) {
+func (w *World) claim(c *client, i int, claim trace.Claim) {
 	if w.claimOf(c) == claim {
 		return
 	}
@@ -36,14 +40,14 @@ func (w *World) claim(c *client, i int, claim Claim) {
 		held := w.holdings.At(c.claim)
 		held.Until, held.To = w.stamp(), w.now
 		w.holdings.Set(c.claim, held)
-		w.emit(Event{Kind: LockGivenUp, Client: held.Name, Claim: &held.Claim})
+		w.emit(trace.Event{Kind: trace.LockReleased, Client: held.Name, Claim: &held.Claim})
 		c.claim = -1
 	}
-	if claim != (Claim{}) {
+	if claim != (trace.Claim{}) {
 		c.claim = w.holdings.Len()
 		held := Holding{Client: i, Name: w.config.Clients[i].Name, Claim: claim, From: w.stamp(), Since: w.now}
 		w.holdings.Append(held)
-		w.emit(Event{Kind: LockClaimed, Client: held.Name, Claim: &held.Claim})
+		w.emit(trace.Event{Kind: trace.LockClaimed, Client: held.Name, Claim: &held.Claim})
 	}
 }
 

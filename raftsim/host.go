@@ -7,6 +7,9 @@ import (
 	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -99,11 +102,11 @@ func (w *World) addHost(id raft.ID) {
 	}
 	h := w.host(id)
 	h.absent, h.cluster, h.storage.slow = false, w.cluster, 1
-	k := Key{Draw: DrawOffset, From: uint16(id)}
-	h.clock.reading = Time(w.chance.choose(k, uint64(w.config.Clocks.Offset)+1))
-	k.Draw = DrawRate
+	k := random.Key{Purpose: random.ClockOffset, From: uint16(id)}
+	h.clock.reading = unit.Time(w.rng.Choose(k, uint64(w.config.Clocks.Offset)+1))
+	k.Purpose = random.ClockRate
 	drift := w.config.Clocks.Drift
-	h.clock.rate = int64(w.chance.choose(k, uint64(drift)+1)) - drift/2
+	h.clock.rate = int64(w.rng.Choose(k, uint64(drift)+1)) - drift/2
 	if w.config.Benign {
 		h.clock.rate = 0
 	}
@@ -118,7 +121,7 @@ func (w *World) replicaConfig(h *host) replica.Config {
 	}
 	core := raft.DefaultConfig(h.id)
 	core.Options, core.Rules, core.CheckInvariants = c.Options, c.Rules.Raft, !c.SkipInvariants
-	core.ElectionTimeout = w.chance.electionTimeout(c.Timing.Election)
+	core.ElectionTimeout = w.rng.ElectionTimeout(c.Timing.Election)
 	core.MinElectionTimeout = time.Duration(c.Timing.Election.Min)
 	core.HeartbeatInterval = time.Duration(c.Timing.Heartbeat)
 	core.MaxEntries, core.MaxInflight = c.Batch, 64
@@ -149,12 +152,12 @@ func (w *World) start(h *host) {
 	h.incarnation++
 	h.replica, h.offline, h.paused = r, nil, false
 	h.role, h.term = raft.Follower, r.Node().Term()
-	w.emit(Event{Kind: MemberStarted, Member: h.id, Term: h.term, Index: r.Node().Last().Index, N: uint64(h.incarnation)})
+	w.emit(trace.Event{Kind: trace.MemberStarted, Member: h.id, Term: h.term, Index: r.Node().Last().Index, N: uint64(h.incarnation)})
 	if opening.Loss != nil || opening.SnapshotErr != nil {
 		if h.lostIndex == 0 {
 			h.lost, h.lostIndex = w.checks.chains[h.id-1], h.promised.index
 		}
-		w.emit(Event{Kind: LossFound, Member: h.id, Term: opening.Lost.Term, Index: opening.Lost.Index, Err: opening.SnapshotErr})
+		w.emit(trace.Event{Kind: trace.DataLossDetected, Member: h.id, Term: opening.Lost.Term, Index: opening.Lost.Index, Err: opening.SnapshotErr})
 	}
 	w.checkRestart(h)
 	w.drive(h, replica.Wake{})
@@ -166,12 +169,12 @@ func (w *World) refuse(h *host, err error) {
 	if isDead(err) {
 		h.dead = err
 	}
-	w.emit(Event{Kind: MemberRefused, Member: h.id, Err: err})
+	w.emit(trace.Event{Kind: trace.StartFailed, Member: h.id, Err: err})
 }
 
 // crash simulates a power failure of a member.
 func (w *World) crash(h *host, torn bool) {
-	w.emit(Event{Kind: MemberCrashed, Member: h.id, Term: h.term, N: uint64(h.incarnation)})
+	w.emit(trace.Event{Kind: trace.MemberCrashed, Member: h.id, Term: h.term, N: uint64(h.incarnation)})
 	w.powerLoss(h, torn)
 	w.stop(h)
 }
@@ -188,7 +191,7 @@ func (w *World) stop(h *host) {
 // wake handles the member's expired timer.
 func (w *World) wake(h *host) {
 	h.timer = stopped
-	w.emit(Event{Kind: TimerFired, Member: h.id})
+	w.emit(trace.Event{Kind: trace.TimerFired, Member: h.id})
 	w.drive(h, replica.Wake{})
 }
 
@@ -240,7 +243,7 @@ func (w *World) drive(h *host, in replica.Input) {
 		w.violate(e.Violation.Name, []raft.ID{h.id}, "%v", e.Violation)
 	}
 	if unreadable && w.violation == nil {
-		w.emit(Event{Kind: SnapshotDamaged, Member: h.id})
+		w.emit(trace.Event{Kind: trace.SnapshotDamaged, Member: h.id})
 		w.drive(h, replica.SnapshotUnreadable{})
 	}
 	if removed {
@@ -276,7 +279,7 @@ func (w *World) noteRole(h *host) {
 	if h.role == raft.Leader {
 		h.promised.advance(h.term, h.id) // a single voter is elected without any message
 	}
-	e := Event{Kind: RoleChanged, Member: h.id, Term: h.term, Role: h.role, Before: before, Index: n.Last().Index}
+	e := trace.Event{Kind: trace.RoleChanged, Member: h.id, Term: h.term, Role: h.role, Before: before, Index: n.Last().Index}
 	if h.role == raft.Leader && !w.config.Options.NoOp {
 		e.N = uint64(n.Last().Index - n.Commit())
 	}
@@ -293,8 +296,8 @@ func (w *World) noteRole(h *host) {
 // traceApplied traces and checks an applied entry.
 func (w *World) traceApplied(h *host, a *replica.AppliedEntry) {
 	first := int(a.Position.Index) > w.checks.applied.Len() && !w.leftBehind(h)
-	w.emit(Event{
-		Kind: EntryApplied, Member: h.id, Term: a.Position.Term, Index: a.Position.Index,
+	w.emit(trace.Event{
+		Kind: trace.EntryApplied, Member: h.id, Term: a.Position.Term, Index: a.Position.Index,
 		N: a.Ticket, Request: a.Request, Response: a.Response, Err: a.Err, First: first,
 	})
 	if !w.leftBehind(h) {

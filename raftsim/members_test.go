@@ -6,19 +6,22 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
 
 // changing returns a cluster under load whose members change. Snapshots are frequent, so that
 // new members receive one.
-func changing(members int, changes ...Action) Config {
+func changing(members int, changes ...action.Action) Config {
 	c := Default(members)
 	c.Snapshots = Snapshots{Every: 20, Keep: 5, Chunk: 500}
-	c.Clients = []Client{{Name: "a", Timeout: Second, Workload: &putter{key: "k"}, Think: Range{5 * Millisecond, 10 * Millisecond}}}
+	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Workload: &putter{key: "k"}, Think: unit.Range{Min: 5 * unit.Millisecond, Max: 10 * unit.Millisecond}}}
 	for i, a := range changes {
-		c.Schedule = append(c.Schedule, Scheduled{Time(i+1) * Second, a})
+		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Time(i+1) * unit.Second, Action: a})
 	}
-	c.Schedule = append(c.Schedule, Scheduled{Time(len(changes)+2) * Second, Settle{20 * Second}})
+	c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Time(len(changes)+2) * unit.Second, Action: action.Settle{Within: 20 * unit.Second}})
 	return c
 }
 
@@ -28,11 +31,11 @@ func runSettled(t *testing.T, c Config) (*World, string) {
 	w := newWorld(t, c)
 	var story strings.Builder
 	end := false
-	for next, ok := w.Next(); ok && next <= 60*Second && !end; next, ok = w.Next() {
+	for next, ok := w.Next(); ok && next <= 60*unit.Second && !end; next, ok = w.Next() {
 		w.Step()
 		for i := range w.Events() {
 			e := &w.Events()[i]
-			end = end || e.Kind == Settled
+			end = end || e.Kind == trace.Settled
 			if text, ok := e.Sentence(); ok && e.Client == "" {
 				fmt.Fprintln(&story, text)
 			}
@@ -48,16 +51,16 @@ func runSettled(t *testing.T, c Config) (*World, string) {
 // A cluster grows from one member to nine and shrinks to one again, while a client writes. New
 // members receive a snapshot, and leaders transfer their leadership before they leave.
 func TestGrowAndShrink(t *testing.T) {
-	var changes []Action
-	for id := Target(2); id <= MaxMembers; id++ {
-		changes = append(changes, Reconfigure{Add: []Target{id}})
+	var changes []action.Action
+	for id := action.Target(2); id <= action.MaxMembers; id++ {
+		changes = append(changes, action.Reconfigure{Add: []action.Target{id}})
 	}
-	for id := Target(1); id < MaxMembers; id++ {
-		changes = append(changes, Reconfigure{Remove: []Target{id}})
+	for id := action.Target(1); id < action.MaxMembers; id++ {
+		changes = append(changes, action.Reconfigure{Remove: []action.Target{id}})
 	}
 	w, story := runSettled(t, changing(1, changes...))
-	members := w.Member(MaxMembers).Members
-	if len(members.Voters) != 1 || members.Voters[0] != MaxMembers || w.Leader() != MaxMembers {
+	members := w.Member(action.MaxMembers).Members
+	if len(members.Voters) != 1 || members.Voters[0] != action.MaxMembers || w.Leader() != action.MaxMembers {
 		t.Errorf("%v; S%d leads", members, w.Leader())
 	}
 	if !strings.Contains(story, "the members are now S1 S2 S3 S4 S5 S6 S7 S8 S9\n") || !strings.Contains(story, "S9 installs a snapshot") {
@@ -70,7 +73,7 @@ func TestGrowAndShrink(t *testing.T) {
 
 // All members are replaced by one change, with a joint configuration.
 func TestReplaceAll(t *testing.T) {
-	w, story := runSettled(t, changing(3, Reconfigure{Add: []Target{4, 5, 6}, Remove: []Target{1, 2, 3}}))
+	w, story := runSettled(t, changing(3, action.Reconfigure{Add: []action.Target{4, 5, 6}, Remove: []action.Target{1, 2, 3}}))
 	if got := fmt.Sprint(w.Member(6).Members.Voters); got != "[4 5 6]" {
 		t.Errorf("the voters are %s\n%s", got, story)
 	}
@@ -80,19 +83,19 @@ func TestReplaceAll(t *testing.T) {
 // Three connected members are enough to replace one member while another one is down, in one step
 // or in two.
 func TestReplaceWithOneDown(t *testing.T) {
-	for name, changes := range map[string][]Action{
-		"a new member": {Crash{Member: 1}, Reconfigure{Add: []Target{4}, Remove: []Target{3}}},
+	for name, changes := range map[string][]action.Action{
+		"a new member": {action.Crash{Member: 1}, action.Reconfigure{Add: []action.Target{4}, Remove: []action.Target{3}}},
 		"a learner": {
-			Reconfigure{AddLearner: []Target{4}}, Crash{Member: 1}, Reconfigure{Promote: []Target{4}, Remove: []Target{3}},
+			action.Reconfigure{AddLearner: []action.Target{4}}, action.Crash{Member: 1}, action.Reconfigure{Promote: []action.Target{4}, Remove: []action.Target{3}},
 		},
 		"in two steps": {
-			Reconfigure{AddLearner: []Target{4}}, Crash{Member: 1}, Reconfigure{Promote: []Target{4}}, Reconfigure{Remove: []Target{3}},
+			action.Reconfigure{AddLearner: []action.Target{4}}, action.Crash{Member: 1}, action.Reconfigure{Promote: []action.Target{4}}, action.Reconfigure{Remove: []action.Target{3}},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := changing(3, changes...)
 			w := newWorld(t, c)
-			w.RunUntil(Time(len(changes)+1) * Second) // S1 is still down
+			w.RunUntil(unit.Time(len(changes)+1) * unit.Second) // S1 is still down
 			if got := fmt.Sprint(w.present()); got != "[1 2 4]" || w.Leader() == 0 || w.Violation() != nil {
 				t.Errorf("the members are %s, S%d leads, %v", got, w.Leader(), w.Violation())
 			}
@@ -104,14 +107,14 @@ func TestReplaceWithOneDown(t *testing.T) {
 // it up, and the member that was to be replaced stays.
 func TestChangeWaits(t *testing.T) {
 	c := changing(3)
-	c.Schedule = []Scheduled{
-		{Second, Reconfigure{Add: []Target{4}, Remove: []Target{3}}},
-		{Second, Crash{Member: 4}},
-		{3 * Second, Reconfigure{Remove: []Target{4}}},
-		{4 * Second, Crash{Member: 1}},
-		{4 * Second, Crash{Member: 2}},
-		{5 * Second, Reconfigure{Remove: []Target{1}}},
-		{7 * Second, Settle{20 * Second}},
+	c.Schedule = []action.Scheduled{
+		{At: unit.Second, Action: action.Reconfigure{Add: []action.Target{4}, Remove: []action.Target{3}}},
+		{At: unit.Second, Action: action.Crash{Member: 4}},
+		{At: 3 * unit.Second, Action: action.Reconfigure{Remove: []action.Target{4}}},
+		{At: 4 * unit.Second, Action: action.Crash{Member: 1}},
+		{At: 4 * unit.Second, Action: action.Crash{Member: 2}},
+		{At: 5 * unit.Second, Action: action.Reconfigure{Remove: []action.Target{1}}},
+		{At: 7 * unit.Second, Action: action.Settle{Within: 20 * unit.Second}},
 	}
 	w, story := runSettled(t, c)
 	if got := fmt.Sprint(w.present()); got != "[2 3]" {
@@ -128,13 +131,13 @@ func TestChangeWaits(t *testing.T) {
 func TestChangeWaitsForAWrite(t *testing.T) {
 	c := changing(3)
 	c.Options, c.Clients = raft.PaperOptions(), nil
-	c.Schedule = []Scheduled{
-		{0, TimeOut{1}},
-		{Second, Reconfigure{Add: []Target{4}}},
-		{Second, Cut{A: []Target{4}}},
-		{2500 * Millisecond, Crash{Member: 1}},
-		{3 * Second, Heal{}},
-		{5 * Second, Settle{20 * Second}},
+	c.Schedule = []action.Scheduled{
+		{At: 0, Action: action.TimeOut{Member: 1}},
+		{At: unit.Second, Action: action.Reconfigure{Add: []action.Target{4}}},
+		{At: unit.Second, Action: action.Cut{A: []action.Target{4}}},
+		{At: 2500 * unit.Millisecond, Action: action.Crash{Member: 1}},
+		{At: 3 * unit.Second, Action: action.Heal{}},
+		{At: 5 * unit.Second, Action: action.Settle{Within: 20 * unit.Second}},
 	}
 	w, story := runSettled(t, c)
 	if got := fmt.Sprint(w.present()); got != "[1 2 3 4]" {
@@ -157,12 +160,12 @@ func mustTell(t *testing.T, story string, sentences ...string) {
 
 // A learner has no vote until it is promoted.
 func TestLearner(t *testing.T) {
-	c := changing(3, Reconfigure{AddLearner: []Target{4}})
+	c := changing(3, action.Reconfigure{AddLearner: []action.Target{4}})
 	w, _ := runSettled(t, c)
 	if m := w.Member(4); m.Members.IsVoter(4) || m.Applied == 0 {
 		t.Errorf("%v", m.State)
 	}
-	w, _ = runSettled(t, changing(3, Reconfigure{AddLearner: []Target{4}}, Reconfigure{Promote: []Target{4}}))
+	w, _ = runSettled(t, changing(3, action.Reconfigure{AddLearner: []action.Target{4}}, action.Reconfigure{Promote: []action.Target{4}}))
 	if m := w.Member(4); !m.Members.IsVoter(4) {
 		t.Errorf("%v, members %v", m.State, m.Members)
 	}
@@ -171,16 +174,16 @@ func TestLearner(t *testing.T) {
 // Impossible changes are skipped, with the reason.
 func TestChangesSkipped(t *testing.T) {
 	_, story := runSettled(t, changing(3,
-		Reconfigure{Add: []Target{4}},
-		Reconfigure{Add: []Target{4}},
-		Reconfigure{Promote: []Target{1}},
-		Reconfigure{Remove: []Target{4}},
-		Reconfigure{Remove: []Target{4}},
-		Reconfigure{Add: []Target{4}},
-		Reconfigure{AddLearner: []Target{5}},
-		Transfer{5},
-		Reconfigure{Add: []Target{10, 11, 12, 13, 14, 15, 16}},
-		Reconfigure{Remove: []Target{1, 2, 3}},
+		action.Reconfigure{Add: []action.Target{4}},
+		action.Reconfigure{Add: []action.Target{4}},
+		action.Reconfigure{Promote: []action.Target{1}},
+		action.Reconfigure{Remove: []action.Target{4}},
+		action.Reconfigure{Remove: []action.Target{4}},
+		action.Reconfigure{Add: []action.Target{4}},
+		action.Reconfigure{AddLearner: []action.Target{5}},
+		action.Transfer{To: 5},
+		action.Reconfigure{Add: []action.Target{10, 11, 12, 13, 14, 15, 16}},
+		action.Reconfigure{Remove: []action.Target{1, 2, 3}},
 	))
 	mustTell(t, story,
 		"skipped: members add S4: this member exists already",
@@ -195,15 +198,15 @@ func TestChangesSkipped(t *testing.T) {
 // over.
 func TestTransferLeadership(t *testing.T) {
 	c := changing(3)
-	c.Schedule = []Scheduled{{Second, Transfer{1}}, {2 * Second, Transfer{2}}, {3 * Second, Crash{Member: 3}}, {3*Second + 1, Transfer{3}}}
+	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Transfer{To: 1}}, {At: 2 * unit.Second, Action: action.Transfer{To: 2}}, {At: 3 * unit.Second, Action: action.Crash{Member: 3}}, {At: 3*unit.Second + 1, Action: action.Transfer{To: 3}}}
 	w := newWorld(t, c)
 	for i, want := range []raft.ID{1, 2, 2} {
-		if w.RunUntil(Time(i+1)*Second + 900*Millisecond); w.Leader() != want {
+		if w.RunUntil(unit.Time(i+1)*unit.Second + 900*unit.Millisecond); w.Leader() != want {
 			t.Errorf("at %d: S%d leads, want S%d", w.Now(), w.Leader(), want)
 		}
 	}
 	ops := w.Ops()
-	if w.RunUntil(5 * Second); w.Violation() != nil || w.Ops() < ops+10 {
+	if w.RunUntil(5 * unit.Second); w.Violation() != nil || w.Ops() < ops+10 {
 		t.Errorf("%v; %d operations, %d a second later", w.Violation(), ops, w.Ops())
 	}
 }
@@ -212,15 +215,15 @@ func TestTransferLeadership(t *testing.T) {
 // has to catch up first doesn't.
 func TestMemberNotStarted(t *testing.T) {
 	for _, x := range []struct {
-		change Reconfigure
+		change action.Reconfigure
 		leads  bool
 	}{
-		{Reconfigure{Add: []Target{2}, NotStarted: true}, true},
-		{Reconfigure{AddVoter: []Target{2}, NotStarted: true}, false},
+		{action.Reconfigure{Add: []action.Target{2}, NotStarted: true}, true},
+		{action.Reconfigure{AddVoter: []action.Target{2}, NotStarted: true}, false},
 	} {
 		c := changing(1, x.change)
 		w := newWorld(t, c)
-		w.RunUntil(3*Second - 1)
+		w.RunUntil(3*unit.Second - 1)
 		if leads := w.Leader() != 0; leads != x.leads {
 			t.Errorf("%v: there is a leader: %v", x.change, leads)
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
 )
@@ -69,7 +70,7 @@ func (w *World) open(h *host) (*replica.Replica, replica.OpenReport, error) {
 	}
 	if w.mayForget(h, r) {
 		h.storage.disk.Accept()
-		w.emit(Event{Kind: Forgotten, Member: h.id, Term: h.promised.term, Index: h.promised.index})
+		w.emit(trace.Event{Kind: trace.DataLossUndetected, Member: h.id, Term: h.promised.term, Index: h.promised.index})
 		s := r.Node().State()
 		h.promised = promise{any: true, term: s.Term, vote: s.Vote, previousVoteTerm: h.promised.previousVoteTerm}
 		return r, opening, nil
@@ -79,7 +80,7 @@ func (w *World) open(h *host) (*replica.Replica, replica.OpenReport, error) {
 		h.promised = promise{any: true}
 		return r, opening, nil
 	}
-	w.emit(Event{Kind: FaultSkipped, Member: h.id, Cause: CauseModel})
+	w.emit(trace.Event{Kind: trace.FaultSkipped, Member: h.id, Cause: trace.CauseBeyondModel})
 	h.storage.repair()
 	return w.openAsIs(h)
 }
@@ -217,8 +218,8 @@ func (w *World) allowBeyondModel(h *host, what string) bool {
 		return false
 	}
 	if w.excuse == "" {
-		w.excuse = fmt.Sprintf("%s: %s", Name(h.id), what)
+		w.excuse = fmt.Sprintf("%s: %s", raft.Name(h.id), what)
 	}
-	w.emit(Event{Kind: BeyondModel, Member: h.id})
+	w.emit(trace.Event{Kind: trace.BeyondModel, Member: h.id})
 	return true
 }

@@ -5,6 +5,9 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // liar returns a cluster in which S1 loses the data of one fsync without a trace on its disk. A
@@ -12,8 +15,8 @@ import (
 func liar(members int) Config {
 	c := Default(members)
 	c.Snapshots.Every = 0
-	c.Disk.Sync = Range{Millisecond, Millisecond}
-	c.Clients = []Client{{Name: "a", Timeout: Second, Think: Range{40 * Millisecond, 40 * Millisecond}, Workload: &putter{key: "k"}, Entry: 1}}
+	c.Disk.Sync = unit.Range{Min: unit.Millisecond, Max: unit.Millisecond}
+	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Think: unit.Range{Min: 40 * unit.Millisecond, Max: 40 * unit.Millisecond}, Workload: &putter{key: "k"}, Entry: 1}}
 	return c
 }
 
@@ -21,27 +24,27 @@ func liar(members int) Config {
 func lose(t *testing.T, c Config, at func(w *World) bool) *World {
 	t.Helper()
 	w := newWorld(t, c)
-	w.RunUntil(Second)
+	w.RunUntil(unit.Second)
 	for !at(w) {
-		if w.Now() > 5*Second {
+		if w.Now() > 5*unit.Second {
 			t.Fatal("the moment does not come")
 		}
 		w.Step()
 	}
 	// The last sync before the power failure is lost.
-	w.Reschedule([]Scheduled{
-		{w.Now() + 160*Millisecond, LoseSync{1}},
-		{w.Now() + 200*Millisecond, Crash{Member: 1}},
-		{w.Now() + 400*Millisecond, Restart{1}},
-		{w.Now() + 2*Second, Settle{20 * Second}},
+	w.Reschedule([]action.Scheduled{
+		{At: w.Now() + 160*unit.Millisecond, Action: action.LoseSync{Member: 1}},
+		{At: w.Now() + 200*unit.Millisecond, Action: action.Crash{Member: 1}},
+		{At: w.Now() + 400*unit.Millisecond, Action: action.Restart{Member: 1}},
+		{At: w.Now() + 2*unit.Second, Action: action.Settle{Within: 20 * unit.Second}},
 	})
 	return w
 }
 
 // tellAll runs a world to its end and counts the events of each kind.
-func tellAll(w *World) map[EventKind]int {
-	kinds := map[EventKind]int{}
-	for next, ok := w.Next(); ok && next <= 30*Second; next, ok = w.Next() {
+func tellAll(w *World) map[trace.Kind]int {
+	kinds := map[trace.Kind]int{}
+	for next, ok := w.Next(); ok && next <= 30*unit.Second; next, ok = w.Next() {
 		w.Step()
 		for i := range w.Events() {
 			kinds[w.Events()[i].Kind]++
@@ -51,7 +54,7 @@ func tellAll(w *World) map[EventKind]int {
 }
 
 // search tries seeds until a run contains an event of a kind.
-func search(t *testing.T, c Config, kind EventKind) (*World, map[EventKind]int) {
+func search(t *testing.T, c Config, kind trace.Kind) (*World, map[trace.Kind]int) {
 	t.Helper()
 	for c.Seed = range uint64(200) {
 		w := lose(t, c, func(w *World) bool { return w.Leader() != 0 })
@@ -65,8 +68,8 @@ func search(t *testing.T, c Config, kind EventKind) (*World, map[EventKind]int) 
 
 // A member may forget entries that the others have as well.
 func TestForgettingIsStood(t *testing.T) {
-	w, kinds := search(t, liar(5), Forgotten)
-	if w.Violation() != nil || kinds[Settled] != 1 || kinds[FaultSkipped] > 0 {
+	w, kinds := search(t, liar(5), trace.DataLossUndetected)
+	if w.Violation() != nil || kinds[trace.Settled] != 1 || kinds[trace.FaultSkipped] > 0 {
 		t.Errorf("%v, %v", w.Violation(), kinds)
 	}
 	checkHistory(t, w)
@@ -74,8 +77,8 @@ func TestForgettingIsStood(t *testing.T) {
 
 // A single member must not forget anything, so that its disk is repaired.
 func TestForgettingIsSkipped(t *testing.T) {
-	w, kinds := search(t, liar(1), FaultSkipped)
-	if w.Violation() != nil || kinds[Settled] != 1 || kinds[Forgotten] > 0 {
+	w, kinds := search(t, liar(1), trace.FaultSkipped)
+	if w.Violation() != nil || kinds[trace.Settled] != 1 || kinds[trace.DataLossUndetected] > 0 {
 		t.Errorf("%v, %v", w.Violation(), kinds)
 	}
 	checkHistory(t, w)
@@ -85,7 +88,7 @@ func TestForgettingIsSkipped(t *testing.T) {
 func TestBeyondModel(t *testing.T) {
 	c := liar(1)
 	c.BeyondModel = true
-	w, _ := search(t, c, BeyondModel)
+	w, _ := search(t, c, trace.BeyondModel)
 	v := w.Violation()
 	if v == nil || !strings.Contains(v.Excuse, "S1: it forgot what it had promised") || !strings.Contains(v.Error(), "excused") {
 		t.Errorf("%v", v)
@@ -97,13 +100,13 @@ func TestForgettingIsSkippedByCount(t *testing.T) {
 	c := liar(3)
 	for c.Seed = range uint64(200) {
 		w := lose(t, c, func(w *World) bool { return w.Leader() != 0 })
-		schedule := append([]Scheduled{{w.Now() + 1, Cut{A: []Target{3}}}}, w.config.Schedule...)
+		schedule := append([]action.Scheduled{{At: w.Now() + 1, Action: action.Cut{A: []action.Target{3}}}}, w.config.Schedule...)
 		w.Reschedule(schedule)
 		kinds := tellAll(w)
-		if w.Violation() != nil || kinds[Forgotten] > 0 {
-			t.Fatalf("seed %d: %v, forgotten %d times", c.Seed, w.Violation(), kinds[Forgotten])
+		if w.Violation() != nil || kinds[trace.DataLossUndetected] > 0 {
+			t.Fatalf("seed %d: %v, forgotten %d times", c.Seed, w.Violation(), kinds[trace.DataLossUndetected])
 		}
-		if kinds[FaultSkipped] > 0 {
+		if kinds[trace.FaultSkipped] > 0 {
 			return
 		}
 	}
@@ -111,10 +114,10 @@ func TestForgettingIsSkippedByCount(t *testing.T) {
 }
 
 // damaged returns a cluster in which S2 restarts with a damaged disk.
-func damaged(c Config, damage Action) Config {
-	const at = 2 * Second
-	c.Schedule = []Scheduled{
-		{at, damage}, {at + 1, Crash{Member: 2}}, {at + Second, Restart{2}}, {at + 2*Second, Settle{20 * Second}},
+func damaged(c Config, damage action.Action) Config {
+	const at = 2 * unit.Second
+	c.Schedule = []action.Scheduled{
+		{At: at, Action: damage}, {At: at + 1, Action: action.Crash{Member: 2}}, {At: at + unit.Second, Action: action.Restart{Member: 2}}, {At: at + 2*unit.Second, Action: action.Settle{Within: 20 * unit.Second}},
 	}
 	return c
 }
@@ -122,15 +125,15 @@ func damaged(c Config, damage Action) Config {
 // A cluster survives damage that a later record proves: the member knows that it has lost
 // something, and recovers it.
 func TestProvenLoss(t *testing.T) {
-	w := newWorld(t, damaged(liar(3), FlipBit{2, TheLog, 2000}))
+	w := newWorld(t, damaged(liar(3), action.FlipBit{Member: 2, Part: action.TheLog, FromEnd: 2000}))
 	lost, leads := raft.Position{}, false
-	for next, ok := w.Next(); ok && next <= 20*Second; next, ok = w.Next() {
+	for next, ok := w.Next(); ok && next <= 20*unit.Second; next, ok = w.Next() {
 		w.Step()
 		for _, e := range w.Events() {
-			if e.Kind == LossFound {
+			if e.Kind == trace.DataLossDetected {
 				lost = raft.Position{Term: e.Term, Index: e.Index}
 			}
-			leads = leads || e.Kind == RoleChanged && e.Member == 2 && e.Role == raft.Leader && w.host(2).replica.Node().State().Lost != raft.Position{}
+			leads = leads || e.Kind == trace.RoleChanged && e.Member == 2 && e.Role == raft.Leader && w.host(2).replica.Node().State().Lost != raft.Position{}
 		}
 	}
 	if w.Violation() != nil || lost.Index == 0 || leads || w.Member(2).Lost != (raft.Position{}) || w.Member(2).Last != w.Member(1).Last {
@@ -143,9 +146,9 @@ func TestProvenLoss(t *testing.T) {
 func TestDamagedSnapshot(t *testing.T) {
 	c := liar(3)
 	c.Snapshots = Snapshots{Every: 10, Keep: 2, Chunk: 500}
-	w := newWorld(t, damaged(c, FlipBit{2, TheSnapshot, 5}))
+	w := newWorld(t, damaged(c, action.FlipBit{Member: 2, Part: action.TheSnapshot, FromEnd: 5}))
 	kinds := tellAll(w)
-	if w.Violation() != nil || kinds[LossFound] != 1 || kinds[SnapshotInstalled] != 1 || kinds[Settled] != 1 {
+	if w.Violation() != nil || kinds[trace.DataLossDetected] != 1 || kinds[trace.SnapshotInstalled] != 1 || kinds[trace.Settled] != 1 {
 		t.Errorf("%v, %v", w.Violation(), kinds)
 	}
 	checkHistory(t, w)
@@ -156,16 +159,16 @@ func TestDamagedSnapshotIsNotServed(t *testing.T) {
 	c := liar(3)
 	c.Seed = 1 // with seed 0, the snapshot is already on its way when it is damaged
 	c.Snapshots = Snapshots{Every: 10, Keep: 0, Chunk: 500}
-	c.Schedule = []Scheduled{
-		{500 * Millisecond, Crash{Member: 2}},
-		{2 * Second, FlipBit{1, TheSnapshot, 5}},
-		{2 * Second, FlipBit{3, TheSnapshot, 5}},
-		{2*Second + 1, Restart{2}},
-		{3 * Second, Settle{20 * Second}},
+	c.Schedule = []action.Scheduled{
+		{At: 500 * unit.Millisecond, Action: action.Crash{Member: 2}},
+		{At: 2 * unit.Second, Action: action.FlipBit{Member: 1, Part: action.TheSnapshot, FromEnd: 5}},
+		{At: 2 * unit.Second, Action: action.FlipBit{Member: 3, Part: action.TheSnapshot, FromEnd: 5}},
+		{At: 2*unit.Second + 1, Action: action.Restart{Member: 2}},
+		{At: 3 * unit.Second, Action: action.Settle{Within: 20 * unit.Second}},
 	}
 	w := newWorld(t, c)
 	kinds := tellAll(w)
-	if w.Violation() != nil || kinds[SnapshotDamaged] == 0 || kinds[SnapshotInstalled] == 0 || kinds[Settled] != 1 {
+	if w.Violation() != nil || kinds[trace.SnapshotDamaged] == 0 || kinds[trace.SnapshotInstalled] == 0 || kinds[trace.Settled] != 1 {
 		t.Errorf("%v, %v", w.Violation(), kinds)
 	}
 	checkHistory(t, w)
@@ -173,9 +176,9 @@ func TestDamagedSnapshotIsNotServed(t *testing.T) {
 
 // A member with an empty disk must not start again. It has lost its identity, and is replaced.
 func TestWipedMember(t *testing.T) {
-	w := newWorld(t, damaged(liar(3), Wipe{2}))
+	w := newWorld(t, damaged(liar(3), action.Wipe{Member: 2}))
 	kinds := tellAll(w)
-	if w.Violation() != nil || kinds[MemberRefused] == 0 || kinds[Settled] != 1 || !w.Member(2).Dead || !w.Member(2).Removed || !w.Member(4).Up {
+	if w.Violation() != nil || kinds[trace.StartFailed] == 0 || kinds[trace.Settled] != 1 || !w.Member(2).Dead || !w.Member(2).Removed || !w.Member(4).Up {
 		t.Errorf("%v, %v", w.Violation(), kinds)
 	}
 	checkHistory(t, w)
@@ -183,12 +186,12 @@ func TestWipedMember(t *testing.T) {
 
 // Members with failing disks stop, and restart when the disks work again.
 func TestFailingDisks(t *testing.T) {
-	for _, a := range []Action{FailSync{2}, FillDisk{2, 500}} {
+	for _, a := range []action.Action{action.FailSync{Member: 2}, action.FillDisk{Member: 2, Bytes: 500}} {
 		c := liar(3)
-		c.Schedule = []Scheduled{{2 * Second, a}, {4 * Second, Settle{20 * Second}}}
+		c.Schedule = []action.Scheduled{{At: 2 * unit.Second, Action: a}, {At: 4 * unit.Second, Action: action.Settle{Within: 20 * unit.Second}}}
 		w := newWorld(t, c)
 		kinds := tellAll(w)
-		if w.Violation() != nil || kinds[DiskFailed] != 1 || kinds[Settled] != 1 {
+		if w.Violation() != nil || kinds[trace.DiskFailed] != 1 || kinds[trace.Settled] != 1 {
 			t.Errorf("%v: %v, %v", a, w.Violation(), kinds)
 		}
 	}
@@ -196,12 +199,12 @@ func TestFailingDisks(t *testing.T) {
 
 // An unreadable sector prevents a member from starting. The error contains its position.
 func TestReadErrorRefuses(t *testing.T) {
-	w := newWorld(t, damaged(liar(3), BreakSector{2, TheLog, 600}))
+	w := newWorld(t, damaged(liar(3), action.BreakSector{Member: 2, Part: action.TheLog, FromEnd: 600}))
 	var refusal error
-	for next, ok := w.Next(); ok && next <= 20*Second; next, ok = w.Next() {
+	for next, ok := w.Next(); ok && next <= 20*unit.Second; next, ok = w.Next() {
 		w.Step()
 		for _, e := range w.Events() {
-			if e.Kind == MemberRefused {
+			if e.Kind == trace.StartFailed {
 				refusal = e.Err
 			}
 		}

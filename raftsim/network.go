@@ -4,6 +4,10 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -22,12 +26,12 @@ type link struct {
 	cut bool
 	// set reports whether quality replaces the default of the network.
 	set     bool
-	quality Link
+	quality action.Link
 	// latest is the arrival time of the last message that must not be overtaken. free is the
 	// time at which the link has transmitted all previous messages.
-	latest, free Time
+	latest, free unit.Time
 	// ordinals counts the messages of each kind since the highest term so far.
-	ordinals [messageKinds]ordinal
+	ordinals [raft.NumMessageKinds]ordinal
 }
 
 type ordinal struct {
@@ -78,7 +82,7 @@ func (n *network) setCut(s sides, oneWay, cut bool) {
 }
 
 // setQuality replaces the quality of links, or restores the default if q is nil.
-func (n *network) setQuality(s sides, oneWay bool, q *Link) {
+func (n *network) setQuality(s sides, oneWay bool, q *action.Link) {
 	n.between(s, oneWay, func(l *link) {
 		l.set = q != nil
 		if l.set {
@@ -89,18 +93,18 @@ func (n *network) setQuality(s sides, oneWay bool, q *Link) {
 
 // key returns the key for the choices about the next message. A message of an earlier term
 // counts as one of the highest term so far, so that each key is unique.
-func (l *link) key(from, to raft.ID, m raft.Message) Key {
-	kind, term := KindOf(m), m.MessageTerm()
+func (l *link) key(from, to raft.ID, m raft.Message) random.Key {
+	kind, term := raft.KindOf(m), m.MessageTerm()
 	o := &l.ordinals[kind]
 	if o.term < term {
 		*o = ordinal{term: term}
 	}
 	o.n++
-	return Key{Kind: kind, From: uint16(from), To: uint16(to), Term: uint64(o.term), Ordinal: o.n}
+	return random.Key{Kind: kind, From: uint16(from), To: uint16(to), Term: uint64(o.term), Ordinal: o.n}
 }
 
 // qualityOf returns the current quality of a link.
-func (w *World) qualityOf(l *link) *Link {
+func (w *World) qualityOf(l *link) *action.Link {
 	if l.set {
 		return &l.quality
 	}
@@ -116,42 +120,42 @@ func (w *World) send(from, to raft.ID, m raft.Message) {
 	key := l.key(from, to, m)
 	w.network.messages++
 	id := w.network.messages
-	e := Event{Kind: MessageSent, Member: from, Peer: to, Term: m.MessageTerm(), Message: m, N: id, Sent: w.now}
+	e := trace.Event{Kind: trace.MessageSent, Member: from, Peer: to, Term: m.MessageTerm(), Message: m, N: id, Sent: w.now}
 	w.emit(e)
-	e.Kind = MessageDropped
+	e.Kind = trace.MessageDropped
 	if l.cut {
-		e.Cause = CauseCut
+		e.Cause = trace.CausePartition
 		w.emit(e)
 		return
 	}
 	q := w.qualityOf(l)
-	key.Draw = DrawDrop
-	if w.chance.happens(key, q.Drop) {
-		e.Cause = CauseLoss
+	key.Purpose = random.Drop
+	if w.rng.Happens(key, q.Drop) {
+		e.Cause = trace.CauseLoss
 		w.emit(e)
 		return
 	}
 	x := scheduledEvent{kind: doDeliver, from: from, member: to, number: id, sent: w.now, message: m}
-	x.name = MessageName{from, to, key.Kind, raft.Term(key.Term), key.Ordinal}
-	key.Draw = DrawLatency
+	x.name = action.MessageName{From: from, To: to, Kind: key.Kind, Term: raft.Term(key.Term), Ordinal: key.Ordinal}
+	key.Purpose = random.Latency
 	w.queue.add(w.arrival(l, q, key, messageBytes(m)), x)
-	key.Draw = DrawDuplicate
-	if w.chance.happens(key, q.Duplicate) {
-		key.Draw = DrawCopy
-		w.double(x, w.now+q.Latency.draw(w.chance, key))
+	key.Purpose = random.Duplicate
+	if w.rng.Happens(key, q.Duplicate) {
+		key.Purpose = random.DuplicateLatency
+		w.double(x, w.now+w.rng.Sample(key, q.Latency.Range, q.Latency.Shape))
 	}
 }
 
 // arrival returns the arrival time of a message that is sent now.
-func (w *World) arrival(l *link, q *Link, key Key, bytes int64) Time {
+func (w *World) arrival(l *link, q *action.Link, key random.Key, bytes int64) unit.Time {
 	at := w.now
 	if q.Bandwidth > 0 {
-		l.free = max(l.free, w.now) + Time(bytes*int64(Second)/q.Bandwidth)
+		l.free = max(l.free, w.now) + unit.Time(bytes*int64(unit.Second)/q.Bandwidth)
 		at = l.free
 	}
-	at += q.Latency.draw(w.chance, key)
-	key.Draw = DrawReorder
-	if q.Reorder < Always && !w.chance.happens(key, q.Reorder) {
+	at += w.rng.Sample(key, q.Latency.Range, q.Latency.Shape)
+	key.Purpose = random.Reorder
+	if q.Reorder < unit.Always && !w.rng.Happens(key, q.Reorder) {
 		l.latest = max(l.latest, at)
 		return l.latest
 	}
@@ -159,12 +163,12 @@ func (w *World) arrival(l *link, q *Link, key Key, bytes int64) Time {
 }
 
 // double sends a duplicate of a message in flight.
-func (w *World) double(x scheduledEvent, at Time) {
+func (w *World) double(x scheduledEvent, at unit.Time) {
 	w.network.messages++
 	x.number = w.network.messages
-	w.emit(Event{
-		Kind: MessageSent, Member: x.from, Peer: x.member, Term: x.message.MessageTerm(), Message: x.message,
-		N: x.number, Cause: CauseDuplicate, Sent: w.now,
+	w.emit(trace.Event{
+		Kind: trace.MessageSent, Member: x.from, Peer: x.member, Term: x.message.MessageTerm(), Message: x.message,
+		N: x.number, Cause: trace.CauseDuplicate, Sent: w.now,
 	})
 	w.queue.add(at, x)
 }
@@ -193,20 +197,20 @@ func (w *World) deliver(x scheduledEvent) {
 	if to.defers(x) {
 		return
 	}
-	e := Event{
-		Kind: MessageDelivered, Member: x.from, Peer: x.member,
+	e := trace.Event{
+		Kind: trace.MessageDelivered, Member: x.from, Peer: x.member,
 		Term: x.message.MessageTerm(), Message: x.message, N: x.number, Sent: x.sent,
 	}
 	switch {
 	case w.network.link(x.from, x.member).cut:
-		e.Kind, e.Cause = MessageDropped, CauseCut
+		e.Kind, e.Cause = trace.MessageDropped, trace.CausePartition
 	case to.replica == nil:
-		e.Kind, e.Cause = MessageDropped, CauseDown
+		e.Kind, e.Cause = trace.MessageDropped, trace.CauseDown
 	case w.host(x.from).cluster != to.cluster, w.cluster > 0 && to.cluster == w.cluster && x.sent <= w.founded:
-		e.Kind, e.Cause = MessageDropped, CauseCluster
+		e.Kind, e.Cause = trace.MessageDropped, trace.CauseOtherCluster
 	}
 	w.emit(e)
-	if e.Kind == MessageDelivered {
+	if e.Kind == trace.MessageDelivered {
 		w.drive(to, replica.Receive{From: x.from, Message: x.message})
 	}
 }
@@ -216,14 +220,14 @@ type flap struct {
 	sides  sides
 	oneWay bool
 	// period is the duration of each cut, and of the pause until the next one.
-	period Time
+	period unit.Time
 	on     bool
 	// number identifies the flap.
 	number uint64
 }
 
 // startFlap cuts the links now, and then heals and cuts them alternately.
-func (w *World) startFlap(s sides, oneWay bool, period Time) {
+func (w *World) startFlap(s sides, oneWay bool, period unit.Time) {
 	w.network.messages++ // a unique number
 	f := flap{sides: s, oneWay: oneWay, period: period, number: w.network.messages}
 	w.network.flaps = append(w.network.flaps, f)
@@ -239,7 +243,7 @@ func (w *World) toggle(number uint64) {
 	f := &w.network.flaps[i]
 	f.on = !f.on
 	w.network.setCut(f.sides, f.oneWay, f.on)
-	w.emit(Event{Kind: LinkFlapped, N: bit(f.on), Action: Flap{w.targets(f.sides.a), w.targets(f.sides.b), f.oneWay, f.period}})
+	w.emit(trace.Event{Kind: trace.LinkFlapped, N: bit(f.on), Action: action.Flap{A: w.targets(f.sides.a), B: w.targets(f.sides.b), OneWay: f.oneWay, Period: f.period}})
 	w.queue.add(w.now+f.period, scheduledEvent{kind: doFlap, number: number})
 }
 

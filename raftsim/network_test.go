@@ -3,8 +3,13 @@ package raftsim
 import (
 	"testing"
 
-	"github.com/castaway-kv/castaway/raft"
 	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 func drawMessage(t *rapid.T) raft.Message {
@@ -19,7 +24,7 @@ func drawMessage(t *rapid.T) raft.Message {
 func TestKeys(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		alone, busy := newNetwork(3), newNetwork(3)
-		seen := map[Key]bool{}
+		seen := map[random.Key]bool{}
 		for range rapid.IntRange(1, 30).Draw(t, "messages") {
 			if rapid.Bool().Draw(t, "elsewhere") {
 				busy.link(2, 1).key(2, 1, drawMessage(t))
@@ -52,22 +57,22 @@ func TestLossDisturbsNothingElse(t *testing.T) {
 }
 
 func TestSpreadAndChance(t *testing.T) {
-	c := &chooser{seed: 7}
-	s := Range{5, 9}
+	c := random.New(random.Options{Seed: 7})
+	s := unit.Range{Min: 5, Max: 9}
 	var seen [5]bool
 	happened := 0
 	const n = 10_000
 	for i := range uint64(n) {
-		k := Key{Ordinal: i}
-		x := c.duration(k, s)
+		k := random.Key{Ordinal: i}
+		x := c.Duration(k, s)
 		if x < s.Min || x > s.Max {
 			t.Fatalf("%d is not in %v", x, s)
 		}
 		seen[x-s.Min] = true
-		if c.happens(k, Always/5) {
+		if c.Happens(k, unit.Always/5) {
 			happened++
 		}
-		if c.happens(k, 0) || !c.happens(k, Always) {
+		if c.Happens(k, 0) || !c.Happens(k, unit.Always) {
 			t.Fatal("what never happens did, or what always does did not")
 		}
 	}
@@ -82,23 +87,23 @@ func TestSpreadAndChance(t *testing.T) {
 // A cut drops messages in both directions, including those in flight, until it heals.
 func TestCut(t *testing.T) {
 	c := Default(5)
-	c.Schedule = []Scheduled{
-		{Second, Cut{A: []Target{1, 2}, B: []Target{3}}},
-		{2 * Second, Heal{A: []Target{1}, B: []Target{3}}},
-		{3 * Second, Heal{}},
-		{4 * Second, Cut{A: []Target{4}}},
-		{5 * Second, Heal{A: []Target{4}}},
+	c.Schedule = []action.Scheduled{
+		{At: unit.Second, Action: action.Cut{A: []action.Target{1, 2}, B: []action.Target{3}}},
+		{At: 2 * unit.Second, Action: action.Heal{A: []action.Target{1}, B: []action.Target{3}}},
+		{At: 3 * unit.Second, Action: action.Heal{}},
+		{At: 4 * unit.Second, Action: action.Cut{A: []action.Target{4}}},
+		{At: 5 * unit.Second, Action: action.Heal{A: []action.Target{4}}},
 	}
 	w := newWorld(t, c)
 	for _, step := range []struct {
-		until Time
+		until unit.Time
 		cuts  [][2]raft.ID
 	}{
-		{Second, [][2]raft.ID{{1, 3}, {2, 3}}},
-		{2 * Second, [][2]raft.ID{{2, 3}}},
-		{3 * Second, nil},
-		{4 * Second, [][2]raft.ID{{4, 1}, {4, 2}, {4, 3}, {4, 5}}},
-		{5 * Second, nil},
+		{unit.Second, [][2]raft.ID{{1, 3}, {2, 3}}},
+		{2 * unit.Second, [][2]raft.ID{{2, 3}}},
+		{3 * unit.Second, nil},
+		{4 * unit.Second, [][2]raft.ID{{4, 1}, {4, 2}, {4, 3}, {4, 5}}},
+		{5 * unit.Second, nil},
 	} {
 		w.RunUntil(step.until)
 		count := 0
@@ -123,16 +128,16 @@ func TestCut(t *testing.T) {
 // No message crosses a cut, whether it was sent before or after the cut was made.
 func TestNothingCrossesCut(t *testing.T) {
 	c := Default(3)
-	c.Schedule = []Scheduled{{Second, Cut{A: []Target{1}}}}
+	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Cut{A: []action.Target{1}}}}
 	w := newWorld(t, c)
 	lost := 0
-	for next, ok := w.Next(); ok && next < 3*Second; next, ok = w.Next() {
+	for next, ok := w.Next(); ok && next < 3*unit.Second; next, ok = w.Next() {
 		w.Step()
 		for _, e := range w.Events() {
-			if w.Now() >= Second && e.Kind == MessageDelivered && (e.Member == 1) != (e.Peer == 1) {
+			if w.Now() >= unit.Second && e.Kind == trace.MessageDelivered && (e.Member == 1) != (e.Peer == 1) {
 				t.Fatalf("a message from %d to %d crosses the cut", e.Member, e.Peer)
 			}
-			if e.Kind == MessageDropped && e.Cause == CauseCut {
+			if e.Kind == trace.MessageDropped && e.Cause == trace.CausePartition {
 				lost++
 			}
 		}

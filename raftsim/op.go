@@ -4,6 +4,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -17,12 +19,12 @@ type Op struct {
 	Incarnation uint64
 	// Called and Returned are the times of the start and the end. Ended reports whether there
 	// is an end.
-	Called, Returned Time
+	Called, Returned unit.Time
 	Ended            bool
 	// Retries is the number of repeated requests.
 	Retries int
 	// Cause of an unknown outcome.
-	Cause Cause
+	Cause trace.Cause
 	// Effect of the operation in the log.
 	Effect Effect
 }
@@ -36,7 +38,7 @@ type Effect struct {
 	Response kv.Response
 	// At and Count are the time and the number of the event in which the first member applied
 	// the operation. Revision is the store's revision after it.
-	At       Time
+	At       unit.Time
 	Count    int64
 	Revision kv.Revision
 	// Lost reports that a new cluster does not have the entry.

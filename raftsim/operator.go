@@ -6,22 +6,25 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
 
 // operator carries out the membership changes one after the other. It repeats each request
 // until the leader has accepted it, and then waits until the change is complete.
 type operator struct {
-	changes []Reconfigure
+	changes []action.Reconfigure
 	// running reports whether the operator's next step is scheduled.
 	running bool
 	// asked counts the requests. ticket belongs to the current one, and is 0 if there is none.
 	asked, ticket uint64
 	// again is the time at which an unanswered request is repeated.
-	again Time
+	again unit.Time
 	// began is when the operator started the first change, and told the obstacle that it
 	// reported last.
-	began Time
+	began unit.Time
 	told  string
 }
 
@@ -30,8 +33,8 @@ const (
 	operatorTicket = uint64(1) << 63
 	// operatorPause is the time between two steps of the operator, operatorPatience its
 	// time-out for an answer, and how long a change may take before the operator reports why.
-	operatorPause    = 100 * Millisecond
-	operatorPatience = Second
+	operatorPause    = 100 * unit.Millisecond
+	operatorPatience = unit.Second
 )
 
 func (o *operator) clone() operator {
@@ -42,35 +45,35 @@ func (o *operator) clone() operator {
 
 // adds reports whether a change that is not complete adds a member.
 func (o *operator) adds(id raft.ID) bool {
-	return slices.ContainsFunc(o.changes, func(a Reconfigure) bool {
-		return slices.Contains(a.Newcomers(), Target(id))
+	return slices.ContainsFunc(o.changes, func(a action.Reconfigure) bool {
+		return slices.Contains(a.NewMembers(), action.Target(id))
 	})
 }
 
 // removes reports whether a change that is not complete removes a member.
 func (o *operator) removes(id raft.ID) bool {
-	return slices.ContainsFunc(o.changes, func(a Reconfigure) bool { return slices.Contains(a.Remove, Target(id)) })
+	return slices.ContainsFunc(o.changes, func(a action.Reconfigure) bool { return slices.Contains(a.Remove, action.Target(id)) })
 }
 
 // present returns the members of the newest committed configuration.
 func (w *World) present() []raft.ID { return w.checks.members.Members() }
 
 // membersAfter returns the number of members after all queued changes and a.
-func (w *World) membersAfter(a Reconfigure) int {
+func (w *World) membersAfter(a action.Reconfigure) int {
 	members := slices.Clone(w.present())
 	for _, x := range append(slices.Clone(w.operator.changes), a) {
-		for _, t := range x.Newcomers() {
+		for _, t := range x.NewMembers() {
 			if id := raft.ID(t); !slices.Contains(members, id) {
 				members = append(members, id)
 			}
 		}
-		members = slices.DeleteFunc(members, func(id raft.ID) bool { return slices.Contains(x.Remove, Target(id)) })
+		members = slices.DeleteFunc(members, func(id raft.ID) bool { return slices.Contains(x.Remove, action.Target(id)) })
 	}
 	return len(members)
 }
 
 // enqueue adds a change to the operator's list.
-func (w *World) enqueue(a Reconfigure) {
+func (w *World) enqueue(a action.Reconfigure) {
 	o := &w.operator
 	if len(o.changes) == 0 {
 		o.began = w.now
@@ -91,7 +94,7 @@ func (w *World) operate() {
 	w.queue.add(w.now+operatorPause, scheduledEvent{kind: doOperate})
 	w.giveUp()
 	w.tellObstacle()
-	leader := w.resolve(TheLeader)
+	leader := w.resolve(action.Leader)
 	switch {
 	case o.ticket != 0 && w.now < o.again, leader == nil, !leader.up():
 		return
@@ -103,7 +106,7 @@ func (w *World) operate() {
 	}
 	o.asked++
 	o.ticket, o.again = operatorTicket|o.asked, w.now+operatorPatience
-	w.drive(leader, replica.Reconfigure{Ticket: o.ticket, Change: o.changes[0].change()})
+	w.drive(leader, replica.Reconfigure{Ticket: o.ticket, Change: toChange(o.changes[0])})
 }
 
 // isChanging reports whether the members have accepted a change that is not complete.
@@ -113,7 +116,7 @@ func (w *World) isChanging() bool {
 
 // mustWait reports whether the first change can't begin yet, or has begun.
 func (w *World) mustWait() bool {
-	_, err := w.operator.changes[0].change().Target(w.checks.members)
+	_, err := toChange(w.operator.changes[0]).Target(w.checks.members)
 	return errors.Is(err, replica.ErrChangePending)
 }
 
@@ -123,8 +126,8 @@ func (w *World) mustWait() bool {
 func (w *World) giveUp() {
 	o := &w.operator
 	for i, a := range o.changes[1:] {
-		if slices.ContainsFunc(w.checks.members.Promoting, func(id raft.ID) bool { return slices.Contains(a.Remove, Target(id)) }) {
-			w.emit(Event{Kind: ActionSkipped, Action: o.changes[0], Cause: CauseGivenUp})
+		if slices.ContainsFunc(w.checks.members.Promoting, func(id raft.ID) bool { return slices.Contains(a.Remove, action.Target(id)) }) {
+			w.emit(trace.Event{Kind: trace.ActionSkipped, Action: o.changes[0], Cause: trace.CauseSuperseded})
 			if len(a.Add) > 0 {
 				a.Remove = slices.Concat(a.Remove, o.changes[0].Remove)
 			}
@@ -145,7 +148,7 @@ func (w *World) tellObstacle() {
 	}
 	if text := w.obstacle(); text != o.told {
 		o.told = text
-		w.emit(Event{Kind: ChangeWaits, Action: o.changes[0], Err: errors.New(text)})
+		w.emit(trace.Event{Kind: trace.ReconfigureBlocked, Action: o.changes[0], Err: errors.New(text)})
 	}
 }
 
@@ -154,24 +157,24 @@ func (w *World) obstacle() string {
 	c := w.newestMembers()
 	list := c.Promoting
 	var text string
-	leader := w.resolve(TheLeader)
+	leader := w.resolve(action.Leader)
 	switch {
 	case leader != nil && leader.node().Last().Term < leader.term:
-		return fmt.Sprintf("until a client writes: %s must first commit an entry of its term", Name(leader.id))
+		return fmt.Sprintf("until a client writes: %s must first commit an entry of its term", raft.Name(leader.id))
 	case leader != nil && len(list) > 0:
-		text = fmt.Sprintf("until %s %s caught up", names(list), plural(len(list), "has", "have"))
+		text = fmt.Sprintf("until %s %s caught up", raft.Names(list), plural(len(list), "has", "have"))
 	case c.Joint():
 		list = slices.Concat(c.Outgoing, c.Voters)
-		text = fmt.Sprintf("for a majority of %s and one of %s", names(c.Outgoing), names(c.Voters))
+		text = fmt.Sprintf("for a majority of %s and one of %s", raft.Names(c.Outgoing), raft.Names(c.Voters))
 	default:
 		list = c.Voters
-		text = "for " + plural(len(list), "", "a majority of ") + names(list)
+		text = "for " + plural(len(list), "", "a majority of ") + raft.Names(list)
 	}
 	down := slices.DeleteFunc(slices.Clone(list), func(id raft.ID) bool { return w.host(id).up() })
 	slices.Sort(down)
 	down = slices.Compact(down)
 	if len(down) > 0 {
-		text += fmt.Sprintf("; %s %s down", names(down), plural(len(down), "is", "are"))
+		text += fmt.Sprintf("; %s %s down", raft.Names(down), plural(len(down), "is", "are"))
 	}
 	return text
 }
@@ -196,13 +199,14 @@ func plural(n int, one, many string) string {
 	return many
 }
 
-func (a Reconfigure) change() replica.Change {
+// toChange converts an action whose targets are resolved to the request for the leader.
+func toChange(a action.Reconfigure) replica.Change {
 	return replica.Change{
 		Add: ids(a.Add), AddVoter: ids(a.AddVoter), AddLearner: ids(a.AddLearner), Promote: ids(a.Promote), Remove: ids(a.Remove),
 	}
 }
 
-func ids(list []Target) []raft.ID {
+func ids(list []action.Target) []raft.ID {
 	var out []raft.ID
 	for _, t := range list {
 		out = append(out, raft.ID(t))
@@ -211,7 +215,7 @@ func ids(list []Target) []raft.ID {
 }
 
 // isDone reports whether a change is complete, no matter who requested it.
-func (w *World) isDone(a Reconfigure) bool {
+func (w *World) isDone(a action.Reconfigure) bool {
 	members := w.checks.members
 	for _, t := range slices.Concat(a.Add, a.AddVoter, a.Promote) {
 		if !members.IsVoter(raft.ID(t)) {
@@ -248,9 +252,9 @@ func (w *World) operatorAnswered(ticket uint64, err error) {
 	}
 	// The leader may have refused because of a configuration that is not committed yet. The
 	// change is impossible only if it contradicts the committed one.
-	_, impossible := o.changes[0].change().Target(w.checks.members)
+	_, impossible := toChange(o.changes[0]).Target(w.checks.members)
 	if impossible != nil && !errors.Is(impossible, replica.ErrChangePending) {
-		w.emit(Event{Kind: ActionSkipped, Action: o.changes[0], Cause: CauseRefused, Err: impossible})
+		w.emit(trace.Event{Kind: trace.ActionSkipped, Action: o.changes[0], Cause: trace.CauseRefused, Err: impossible})
 		w.changed()
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // opCodec encodes operations in about a sixth of their size. It stores times and other growing
@@ -72,11 +74,11 @@ func (u *unpacker) op(before *Op) (o Op) {
 	o.Name = u.text()
 	o.Member = raft.ID(u.int())
 	o.Incarnation = uint64(u.int())
-	o.Called = before.Called + Time(u.int())
-	o.Returned = o.Called + Time(u.int())
+	o.Called = before.Called + unit.Time(u.int())
+	o.Returned = o.Called + unit.Time(u.int())
 	o.Ended = u.flag()
 	o.Retries = int(u.int())
-	o.Cause = Cause(u.int())
+	o.Cause = trace.Cause(u.int())
 	if u.flag() {
 		o.Effect = u.effect(&o, before)
 	}
@@ -104,7 +106,7 @@ func (u *unpacker) effect(o, before *Op) (e Effect) {
 	is := u.int()
 	e.Applied, e.Lost = is&1 != 0, is&2 != 0
 	e.Index = raft.Index(int64(before.Effect.Index) + u.int())
-	e.At = o.Called + Time(u.int())
+	e.At = o.Called + unit.Time(u.int())
 	e.Count = before.Effect.Count + u.int()
 	e.Revision = before.Effect.Revision + kv.Revision(u.int())
 	e.Again = raft.Index(u.int())

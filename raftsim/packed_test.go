@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Decoding returns all fields of the encoded operations. In requests, nil and empty lists are
@@ -13,7 +14,7 @@ func TestOpsArePacked(t *testing.T) {
 	for seed := range uint64(20) {
 		c := harshConfig(seededDice(seed))
 		w := newWorld(t, c)
-		w.RunUntil(5 * Second)
+		w.RunUntil(5 * unit.Second)
 		ops := make([]Op, w.Ops())
 		for i := range ops {
 			ops[i] = w.Op(i)

@@ -1,35 +1,40 @@
 package raftsim
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
 
 // A planned action gives the same run as one that was in the schedule from the start, and
 // becomes part of the schedule.
 func TestPlan(t *testing.T) {
 	c := Default(3)
-	c.Schedule = []Scheduled{{100 * Millisecond, TimeOut{Member: 1}}, {2 * Second, Settle{Within: 10 * Second}}}
+	c.Schedule = []action.Scheduled{{At: 100 * unit.Millisecond, Action: action.TimeOut{Member: 1}}, {At: 2 * unit.Second, Action: action.Settle{Within: 10 * unit.Second}}}
 	w, err := New(c)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.RunUntil(300 * Millisecond)
-	cut := Scheduled{500 * Millisecond, Cut{A: []Target{1}}}
+	w.RunUntil(300 * unit.Millisecond)
+	cut := action.Scheduled{At: 500 * unit.Millisecond, Action: action.Cut{A: []action.Target{1}}}
 	if err := w.Plan(cut); err != nil {
 		t.Fatal(err)
 	}
-	for _, wrong := range []Scheduled{
-		{300 * Millisecond, Crash{Member: 1}}, {400 * Millisecond, nil}, {400 * Millisecond, Crash{Member: 9}},
+	for _, wrong := range []action.Scheduled{
+		{At: 300 * unit.Millisecond, Action: action.Crash{Member: 1}}, {At: 400 * unit.Millisecond, Action: nil}, {At: 400 * unit.Millisecond, Action: action.Crash{Member: 9}},
 	} {
 		if w.Plan(wrong) == nil {
 			t.Errorf("%v was planned", wrong)
 		}
 	}
-	w.RunUntil(5 * Second)
+	w.RunUntil(5 * unit.Second)
 
 	again, err := New(w.Config())
 	if err != nil {
 		t.Fatal(err)
 	}
-	again.RunUntil(5 * Second)
+	again.RunUntil(5 * unit.Second)
 	if again.Hash() != w.Hash() || len(w.Config().Schedule) != 3 || w.Config().Schedule[1].At != cut.At {
 		t.Errorf("hash %x, and from its own configuration %x; schedule %v", w.Hash(), again.Hash(), w.Config().Schedule)
 	}

@@ -1,8 +1,12 @@
 package raftsim
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // queue contains the scheduled events, ordered by (time, sequence). It is a binary heap of
@@ -19,7 +23,7 @@ type queue struct {
 // the class, the sequence number and the event's slot in the arena. A timer has its owner's
 // number instead of a sequence number, so that it does not matter when it was added.
 type heapKey struct {
-	at    Time
+	at    unit.Time
 	order uint64
 }
 
@@ -44,7 +48,7 @@ func (a heapKey) before(b heapKey) bool {
 func (a heapKey) slot() uint32 { return uint32(a.order & (1<<slotBits - 1)) }
 
 // add schedules h.
-func (q *queue) add(at Time, h scheduledEvent) {
+func (q *queue) add(at unit.Time, h scheduledEvent) {
 	var slot uint32
 	if k := len(q.free); k > 0 {
 		slot = q.free[k-1]
@@ -67,7 +71,7 @@ func (q *queue) rank(h *scheduledEvent) uint64 {
 	case doWake:
 		return classTimer | uint64(h.member)
 	case doTimeout:
-		return classTimer | uint64(MaxIDs+1+h.client)
+		return classTimer | uint64(action.MaxIDs+1+h.client)
 	case doStart:
 		return classStart | q.count()
 	case doAction:
@@ -85,7 +89,7 @@ func (q *queue) count() uint64 {
 }
 
 // next returns the time of the next event, or false if there is none.
-func (q *queue) next() (Time, bool) {
+func (q *queue) next() (unit.Time, bool) {
 	if len(q.heap) == 0 {
 		return 0, false
 	}
@@ -93,7 +97,7 @@ func (q *queue) next() (Time, bool) {
 }
 
 // take removes and returns the next event.
-func (q *queue) take() (Time, scheduledEvent) {
+func (q *queue) take() (unit.Time, scheduledEvent) {
 	k := q.heap[0]
 	last := len(q.heap) - 1
 	q.heap[0] = q.heap[last]
@@ -107,7 +111,7 @@ func (q *queue) take() (Time, scheduledEvent) {
 }
 
 // reschedule moves every event to the time that the function returns for it.
-func (q *queue) reschedule(move func(h *scheduledEvent, at Time) Time) {
+func (q *queue) reschedule(move func(h *scheduledEvent, at unit.Time) unit.Time) {
 	for i := range q.heap {
 		q.heap[i].at = move(&q.arena[q.heap[i].slot()], q.heap[i].at)
 	}
@@ -146,4 +150,33 @@ func (q *queue) down(i int) {
 
 func (q *queue) clone() queue {
 	return queue{slices.Clone(q.heap), slices.Clone(q.arena), slices.Clone(q.free), q.sequence}
+}
+
+// due is a scheduled event with its time.
+type due struct {
+	at unit.Time
+	scheduledEvent
+}
+
+// remove takes the events for which which returns true out of the queue, and returns them in
+// order.
+func (q *queue) remove(which func(*scheduledEvent) bool) []due {
+	var found []heapKey
+	for _, k := range q.heap {
+		if which(&q.arena[k.slot()]) {
+			found = append(found, k)
+		}
+	}
+	slices.SortFunc(found, func(a, b heapKey) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.order, b.order)) })
+	var list []due
+	for _, k := range found {
+		list = append(list, due{k.at, q.arena[k.slot()]})
+		q.arena[k.slot()] = scheduledEvent{}
+		q.free = append(q.free, k.slot())
+	}
+	q.heap = slices.DeleteFunc(q.heap, func(k heapKey) bool { return slices.Contains(found, k) })
+	for i := len(q.heap)/2 - 1; i >= 0; i-- {
+		q.down(i)
+	}
+	return list
 }

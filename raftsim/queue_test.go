@@ -4,13 +4,16 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/castaway-kv/castaway/raft"
 	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // modelEvent is a scheduled event in the model of the queue.
 type modelEvent struct {
-	at    Time
+	at    unit.Time
 	class int
 	// place among the events of its class: a sequence number, or a timer's owner.
 	place int
@@ -37,7 +40,7 @@ func TestQueue(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {
 				n++
-				p := modelEvent{at: Time(rapid.IntRange(0, 5).Draw(t, "at")), place: n}
+				p := modelEvent{at: unit.Time(rapid.IntRange(0, 5).Draw(t, "at")), place: n}
 				p.h = scheduledEvent{kind: rapid.SampledFrom([]scheduledKind{doStart, doAction, doDeliver, doReply, doWake, doTimeout}).Draw(t, "kind")}
 				p.h.number = uint64(n)
 				switch p.h.kind {
@@ -45,7 +48,7 @@ func TestQueue(t *testing.T) {
 				case doAction:
 					p.class, p.place = 1, 0
 				case doWake:
-					p.h.member = raft.ID(rapid.IntRange(1, MaxMembers).Draw(t, "member"))
+					p.h.member = raft.ID(rapid.IntRange(1, action.MaxMembers).Draw(t, "member"))
 					p.class, p.place = 3, int(p.h.member)
 				case doTimeout:
 					p.h.client = rapid.IntRange(0, MaxClients-1).Draw(t, "client")

@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -50,7 +51,7 @@ type LeaseEnd struct {
 	Index raft.Index
 	// At is the time at which the first member applied it, stamp the number of stamps at that
 	// time.
-	At    Time
+	At    unit.Time
 	stamp int64
 }
 

@@ -4,6 +4,8 @@ import (
 	"errors"
 
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -12,7 +14,7 @@ import (
 // in that case, so that only removed members make some.
 
 // connectPause is the time between two attempts of a member to connect to the others, as in etcd.
-const connectPause = 100 * Millisecond
+const connectPause = 100 * unit.Millisecond
 
 // removed reports whether a member has stopped for good because it was removed from the cluster.
 func (h *host) removed() bool { return errors.Is(h.dead, replica.ErrRemoved) }
@@ -24,7 +26,7 @@ func (w *World) remove(h *host, by raft.ID) {
 		return
 	}
 	h.dead = replica.ErrRemoved
-	w.emit(Event{Kind: MemberRemoved, Member: h.id, Peer: by, Term: h.term})
+	w.emit(trace.Event{Kind: trace.MemberRemoved, Member: h.id, Peer: by, Term: h.term})
 	w.stop(h)
 }
 

@@ -6,22 +6,24 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // watched returns a cluster of three with a client that watches at S3.
-func watched(schedule ...Scheduled) Config {
+func watched(schedule ...action.Scheduled) Config {
 	c := Default(3)
-	c.Clients = []Client{{Name: "you", Manual: true, Timeout: Second}, {Name: "v", Manual: true, Timeout: Second}}
-	c.Schedule = append([]Scheduled{{Second, StartWatch{Client: "v", Member: 3, Watch: Watch{Span: kv.Span{Key: "k"}}}}}, schedule...)
+	c.Clients = []Client{{Name: "you", Manual: true, Timeout: unit.Second}, {Name: "v", Manual: true, Timeout: unit.Second}}
+	c.Schedule = append([]action.Scheduled{{At: unit.Second, Action: action.StartWatch{Client: "v", Member: 3, Watch: action.Watch{Span: kv.Span{Key: "k"}}}}}, schedule...)
 	return c
 }
 
-func at(member Target, request kv.Request) Action {
-	return Invoke{Client: "you", Member: member, Request: request}
+func at(member action.Target, request kv.Request) action.Action {
+	return action.Invoke{Client: "you", Member: member, Request: request}
 }
 
 // storyOf runs a world until a moment and returns its story.
-func storyOf(w *World, until Time) string {
+func storyOf(w *World, until unit.Time) string {
 	var story strings.Builder
 	for next, ok := w.Next(); ok && next <= until; next, ok = w.Next() {
 		w.Step()
@@ -39,16 +41,16 @@ func storyOf(w *World, until Time) string {
 func TestRemovedMemberStops(t *testing.T) {
 	stale := kv.RangeRequest{Span: kv.Span{Key: "k"}, Serializable: true}
 	w := newWorld(t, watched(
-		Scheduled{2 * Second, Cut{A: []Target{3}}},
-		Scheduled{3 * Second, Reconfigure{Remove: []Target{3}}},
-		Scheduled{4 * Second, at(TheLeader, kv.PutRequest{Key: "k", Value: "new"})},
-		Scheduled{5 * Second, at(3, stale)},
-		Scheduled{6 * Second, Heal{}},
-		Scheduled{7 * Second, at(3, stale)},
-		Scheduled{8 * Second, Restart{3}},
-		Scheduled{9 * Second, Settle{10 * Second}},
+		action.Scheduled{At: 2 * unit.Second, Action: action.Cut{A: []action.Target{3}}},
+		action.Scheduled{At: 3 * unit.Second, Action: action.Reconfigure{Remove: []action.Target{3}}},
+		action.Scheduled{At: 4 * unit.Second, Action: at(action.Leader, kv.PutRequest{Key: "k", Value: "new"})},
+		action.Scheduled{At: 5 * unit.Second, Action: at(3, stale)},
+		action.Scheduled{At: 6 * unit.Second, Action: action.Heal{}},
+		action.Scheduled{At: 7 * unit.Second, Action: at(3, stale)},
+		action.Scheduled{At: 8 * unit.Second, Action: action.Restart{Member: 3}},
+		action.Scheduled{At: 9 * unit.Second, Action: action.Settle{Within: 10 * unit.Second}},
 	))
-	story := storyOf(w, 20*Second)
+	story := storyOf(w, 20*unit.Second)
 	mustTell(t, story,
 		"you: get k --consistency=s → (none)",
 		"S3 hears from S1 that it was removed from the cluster: it stops for good",
@@ -67,13 +69,13 @@ func TestRemovedMemberStops(t *testing.T) {
 
 // A member that was down while it was removed hears of that when it is back, and a learner too.
 func TestRemovedWhileDown(t *testing.T) {
-	for _, add := range []Reconfigure{{Add: []Target{4}}, {AddLearner: []Target{4}}} {
+	for _, add := range []action.Reconfigure{{Add: []action.Target{4}}, {AddLearner: []action.Target{4}}} {
 		story := storyOf(newWorld(t, watched(
-			Scheduled{Second, add},
-			Scheduled{2 * Second, Kill{4}},
-			Scheduled{3 * Second, Reconfigure{Remove: []Target{4}}},
-			Scheduled{4 * Second, Restart{4}},
-		)), 5*Second)
+			action.Scheduled{At: unit.Second, Action: add},
+			action.Scheduled{At: 2 * unit.Second, Action: action.Kill{Member: 4}},
+			action.Scheduled{At: 3 * unit.Second, Action: action.Reconfigure{Remove: []action.Target{4}}},
+			action.Scheduled{At: 4 * unit.Second, Action: action.Restart{Member: 4}},
+		)), 5*unit.Second)
 		mustTell(t, story, "S4 hears from S1 that it was removed from the cluster: it stops for good")
 	}
 }
@@ -84,15 +86,15 @@ func TestRemovedMemberOfThePaper(t *testing.T) {
 		c := watched()
 		c.Options = raft.PaperOptions()
 		w := newWorld(t, c)
-		w.RunUntil(2 * Second)
+		w.RunUntil(2 * unit.Second)
 		id := w.Leader()
 		if of == "a follower" {
 			id = w.nextEndpoint(id)
 		}
-		if err := w.Do(Reconfigure{Remove: []Target{Target(id)}}); err != nil {
+		if err := w.Do(action.Reconfigure{Remove: []action.Target{action.Target(id)}}); err != nil {
 			t.Fatal(err)
 		}
-		if w.RunUntil(5 * Second); !w.Member(id).Up || !w.Member(id).Removed {
+		if w.RunUntil(5 * unit.Second); !w.Member(id).Up || !w.Member(id).Removed {
 			t.Errorf("removal of %s: %+v", of, w.Member(id))
 		}
 	}
@@ -101,17 +103,17 @@ func TestRemovedMemberOfThePaper(t *testing.T) {
 // A member that has not applied the removal itself does not tell of it.
 func TestUnawareMembersDontTell(t *testing.T) {
 	c := Default(5)
-	c.Schedule = []Scheduled{
-		{0, TimeOut{1}},
-		{Second, Cut{A: []Target{4, 5}, B: []Target{1, 2, 3}}},
-		{2 * Second, Reconfigure{Remove: []Target{5}}},
-		{4 * Second, Heal{}},
+	c.Schedule = []action.Scheduled{
+		{At: 0, Action: action.TimeOut{Member: 1}},
+		{At: unit.Second, Action: action.Cut{A: []action.Target{4, 5}, B: []action.Target{1, 2, 3}}},
+		{At: 2 * unit.Second, Action: action.Reconfigure{Remove: []action.Target{5}}},
+		{At: 4 * unit.Second, Action: action.Heal{}},
 	}
 	w := newWorld(t, c)
-	if w.RunUntil(4*Second - 1); !w.Member(5).Removed || !w.Member(5).Up {
+	if w.RunUntil(4*unit.Second - 1); !w.Member(5).Removed || !w.Member(5).Up {
 		t.Errorf("with S4 alone: %+v", w.Member(5))
 	}
-	if w.RunUntil(5 * Second); w.Member(5).Up {
+	if w.RunUntil(5 * unit.Second); w.Member(5).Up {
 		t.Error("it goes on when it reaches the others")
 	}
 }

@@ -4,9 +4,13 @@ import (
 	"errors"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
-	"pgregory.net/rapid"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // A naive client library retries every request without an answer. That is the bug
@@ -17,13 +21,13 @@ func retryAlways(kv.Request, linearize.Outcome) bool { return true }
 // crashes when the followers have the entry. The next leader commits it.
 func lostReply(r kv.Request) Config {
 	c := Default(3)
-	c.Network.Latency.Range = Range{20 * Millisecond, 20 * Millisecond}
-	c.Disk.Sync = Range{Millisecond, Millisecond}
-	c.Clients = []Client{{Name: "a", Timeout: 5 * Second, Retries: 100, Entry: TheLeader, Workload: &script{
-		lines: []func(*Turn) (kv.Request, bool){say(r, Second, Claim{})},
+	c.Network.Latency.Range = unit.Range{Min: 20 * unit.Millisecond, Max: 20 * unit.Millisecond}
+	c.Disk.Sync = unit.Range{Min: unit.Millisecond, Max: unit.Millisecond}
+	c.Clients = []Client{{Name: "a", Timeout: 5 * unit.Second, Retries: 100, Entry: action.Leader, Workload: &script{
+		lines: []func(*Turn) (kv.Request, bool){say(r, unit.Second, trace.Claim{})},
 	}}}
 	// 20 ms to the leader, 20 ms to the followers, and a little for the disks.
-	c.Schedule = []Scheduled{{1050 * Millisecond, Crash{Member: TheLeader}}, {3 * Second, Restart{}}}
+	c.Schedule = []action.Scheduled{{At: 1050 * unit.Millisecond, Action: action.Crash{Member: action.Leader}}, {At: 3 * unit.Second, Action: action.Restart{}}}
 	return c
 }
 
@@ -31,7 +35,7 @@ func TestRetryRule(t *testing.T) {
 	increment := kv.TxnRequest{Success: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: "n"}}, kv.PutRequest{Key: "n", Value: "x"}}}
 	c := lostReply(increment)
 	w := newWorld(t, c)
-	w.RunUntil(10 * Second)
+	w.RunUntil(10 * unit.Second)
 	if op := w.Op(0); op.Outcome != linearize.Unknown || op.Retries != 0 || !op.Effect.Applied || op.Effect.Again != 0 {
 		t.Errorf("a write without an answer: %+v", op)
 	}
@@ -39,7 +43,7 @@ func TestRetryRule(t *testing.T) {
 
 	c.Rules.Client.MayRetry = retryAlways
 	w = newWorld(t, c)
-	w.RunUntil(10 * Second)
+	w.RunUntil(10 * unit.Second)
 	op := w.Op(0)
 	if op.Outcome != linearize.Answered || op.Retries == 0 || op.Effect.Again <= op.Effect.Index {
 		t.Fatalf("retried by a naive client: %+v", op)
@@ -49,7 +53,7 @@ func TestRetryRule(t *testing.T) {
 	}
 
 	w = newWorld(t, lostReply(read("k")))
-	w.RunUntil(10 * Second)
+	w.RunUntil(10 * unit.Second)
 	if op := w.Op(0); w.Ops() != 1 || op.Outcome != linearize.Answered || op.Retries == 0 {
 		t.Errorf("a read without an answer: %+v", op)
 	}
@@ -58,22 +62,22 @@ func TestRetryRule(t *testing.T) {
 // Each attempt has its own time-out, and after the last one the outcome is final.
 func TestRetriesEnd(t *testing.T) {
 	c := Default(3)
-	c.Clients = []Client{{Name: "a", Timeout: 100 * Millisecond, Retries: 3, Entry: 1, Workload: forever(read("k"))}}
-	c.Schedule = []Scheduled{{Second, Cut{A: []Target{1}}}}
+	c.Clients = []Client{{Name: "a", Timeout: 100 * unit.Millisecond, Retries: 3, Entry: 1, Workload: forever(read("k"))}}
+	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Cut{A: []action.Target{1}}}}
 	w := newWorld(t, c)
 	retried := 0
-	for w.Now() < 3*Second {
+	for w.Now() < 3*unit.Second {
 		w.Step()
 		for _, e := range w.Events() {
-			if e.Kind == OpRetried {
-				if retried++; e.Cause == NoCause && e.Err == nil {
+			if e.Kind == trace.OpRetried {
+				if retried++; e.Cause == trace.NoCause && e.Err == nil {
 					t.Error("it does not say why")
 				}
 			}
 		}
 	}
 	op := w.Op(w.Ops() - 2)
-	if took := op.Returned - op.Called; op.Outcome == linearize.Answered || op.Retries != 3 || took > 4*100*Millisecond+pauseAfter(0)+pauseAfter(1)+pauseAfter(2) {
+	if took := op.Returned - op.Called; op.Outcome == linearize.Answered || op.Retries != 3 || took > 4*100*unit.Millisecond+pauseAfter(0)+pauseAfter(1)+pauseAfter(2) {
 		t.Errorf("after %d ns: %+v", took, op)
 	}
 	if retried < 9 {
@@ -90,7 +94,7 @@ func TestRoughRetries(t *testing.T) {
 			c.Clients[i].Retries = 5
 		}
 		w := newWorld(t, c)
-		w.RunUntil(rough + Second)
+		w.RunUntil(rough + unit.Second)
 		if w.violation != nil {
 			t.Fatal(w.violation)
 		}
@@ -111,11 +115,11 @@ func TestRoughRetries(t *testing.T) {
 func TestStoreRefusalsStand(t *testing.T) {
 	c := Default(1)
 	r := kv.PutRequest{Key: "k", IgnoreValue: true}
-	c.Clients = []Client{{Name: "a", Timeout: Second, Retries: 5, Workload: &script{
-		lines: []func(*Turn) (kv.Request, bool){say(r, Second, Claim{})},
+	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Retries: 5, Workload: &script{
+		lines: []func(*Turn) (kv.Request, bool){say(r, unit.Second, trace.Claim{})},
 	}}}
 	w := newWorld(t, c)
-	w.RunUntil(5 * Second)
+	w.RunUntil(5 * unit.Second)
 	if op := w.Op(0); op.Outcome != linearize.Refused || op.Retries != 0 || !errors.Is(op.Err, kv.ErrKeyNotFound) {
 		t.Errorf("%+v", op)
 	}

@@ -7,6 +7,8 @@ import (
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Each check is proven by a violation that it finds: a rule of the paper is replaced, and rough
@@ -72,9 +74,9 @@ func TestReplacedRules(t *testing.T) {
 // breaks runs a configuration and returns the name of the violated property, or "".
 func breaks(t *testing.T, c Config) string {
 	w := newWorld(t, c)
-	w.RunUntil(rough + Second)
+	w.RunUntil(rough + unit.Second)
 	if v := w.Violation(); v != nil {
-		told := slices.ContainsFunc(w.Events(), func(e Event) bool { return e.Kind == PropertyBroken && errors.Is(e.Err, v) })
+		told := slices.ContainsFunc(w.Events(), func(e trace.Event) bool { return e.Kind == trace.PropertyViolated && errors.Is(e.Err, v) })
 		if !told {
 			t.Errorf("the trace does not tell that %s broke", v.Property)
 		}

@@ -6,19 +6,21 @@ import (
 	"fmt"
 	"slices"
 	"sort"
+
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // Reschedule replaces the schedule. The new one must start with the actions that are already
 // done, in order of time.
-func (w *World) Reschedule(schedule []Scheduled) {
+func (w *World) Reschedule(schedule []action.Scheduled) {
 	schedule = slices.Clone(schedule)
-	slices.SortStableFunc(schedule, func(a, b Scheduled) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(schedule, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
 	w.ShareSchedule(schedule)
 	w.ownsSchedule = true
 }
 
 // ShareSchedule replaces the schedule by one that is in order, and that other worlds may have too.
-func (w *World) ShareSchedule(schedule []Scheduled) {
+func (w *World) ShareSchedule(schedule []action.Scheduled) {
 	w.config.Schedule, w.ownsSchedule = schedule, false
 	w.awaitAction()
 	w.skipStale()
@@ -26,7 +28,7 @@ func (w *World) ShareSchedule(schedule []Scheduled) {
 
 // Plan adds a future action to the schedule, after existing ones of the same time. As with Do,
 // Config then contains it.
-func (w *World) Plan(s Scheduled) error {
+func (w *World) Plan(s action.Scheduled) error {
 	if s.Action == nil || s.At <= w.now {
 		return errors.New("raftsim: an action can be planned only for the future")
 	}
@@ -48,28 +50,28 @@ func (w *World) Plan(s Scheduled) error {
 }
 
 // allows returns an error if an action is not valid.
-func (w *World) allows(a Action) error {
+func (w *World) allows(a action.Action) error {
 	c := w.config
-	if _, ok := Innermost(a).(Reconfigure); ok {
-		c.Schedule = append(slices.Clip(c.Schedule), Scheduled{Action: a}) // the change may name new members
+	if _, ok := action.Innermost(a).(action.Reconfigure); ok {
+		c.Schedule = append(slices.Clip(c.Schedule), action.Scheduled{Action: a}) // the change may name new members
 	}
-	return validateAction(&c, a)
+	return action.Validate(c.Scope(), a)
 }
 
 // awaitAction sets the timer of the schedule to the next action.
 func (w *World) awaitAction() {
 	if w.acted == len(w.config.Schedule) {
-		w.action.due = never
+		w.actionTimer.due = never
 		return
 	}
-	w.set(&w.action, w.config.Schedule[w.acted].At, scheduledEvent{kind: doAction})
+	w.set(&w.actionTimer, w.config.Schedule[w.acted].At, scheduledEvent{kind: doAction})
 }
 
 // takeAction carries out the next action of the schedule.
 func (w *World) takeAction() {
 	a := w.config.Schedule[w.acted].Action
 	w.acted++
-	w.action = stopped
+	w.actionTimer = stopped
 	w.awaitAction()
 	w.act(a)
 }

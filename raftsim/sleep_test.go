@@ -3,36 +3,40 @@ package raftsim
 import (
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
-	"pgregory.net/rapid"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // A paused client sends nothing and receives nothing. When it resumes, it processes the
 // postponed messages first, and then its time-out.
 func TestPauseClient(t *testing.T) {
 	c := Default(1)
-	c.Network.Latency.Range = Range{50 * Millisecond, 50 * Millisecond}
-	c.Clients = []Client{{Name: "a", Timeout: Second, Workload: &script{lines: []func(*Turn) (kv.Request, bool){
-		say(put("k", "1"), Second, Claim{}),            // answered during the pause
-		say(put("k", "2"), 4*Second, Claim{"lock", 1}), // chosen before the pause, and sent after it
-		say(nil, Second, Claim{}),
+	c.Network.Latency.Range = unit.Range{Min: 50 * unit.Millisecond, Max: 50 * unit.Millisecond}
+	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Workload: &script{lines: []func(*Turn) (kv.Request, bool){
+		say(put("k", "1"), unit.Second, trace.Claim{}),                        // answered during the pause
+		say(put("k", "2"), 4*unit.Second, trace.Claim{Key: "lock", Token: 1}), // chosen before the pause, and sent after it
+		say(nil, unit.Second, trace.Claim{}),
 	}}}}
-	c.Schedule = []Scheduled{
-		{1020 * Millisecond, PauseClient{"a", 2 * Second}},
-		{1500 * Millisecond, PauseClient{"a", Second}},             // shorter: no effect
-		{2 * Second, Invoke{"a", 1, read("k"), nil, false, false}}, // waits
-		{5 * Second, PauseClient{"a", 5 * Second}},
+	c.Schedule = []action.Scheduled{
+		{At: 1020 * unit.Millisecond, Action: action.PauseClient{Client: "a", For: 2 * unit.Second}},
+		{At: 1500 * unit.Millisecond, Action: action.PauseClient{Client: "a", For: unit.Second}},                                        // shorter: no effect
+		{At: 2 * unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: read("k"), Then: nil, Ranged: false, JSON: false}}, // waits
+		{At: 5 * unit.Second, Action: action.PauseClient{Client: "a", For: 5 * unit.Second}},
 	}
 	w := newWorld(t, c)
-	w.RunUntil(20 * Second)
+	w.RunUntil(20 * unit.Second)
 	for i, want := range []struct {
 		request          string
-		called, returned Time
+		called, returned unit.Time
 	}{
-		{"put k 1", Second, 3020 * Millisecond},
-		{"get k", 3020 * Millisecond, 3120 * Millisecond},
-		{"put k 2", 10 * Second, 0},
+		{"put k 1", unit.Second, 3020 * unit.Millisecond},
+		{"get k", 3020 * unit.Millisecond, 3120 * unit.Millisecond},
+		{"put k 2", 10 * unit.Second, 0},
 	} {
 		op := w.Op(i)
 		if op.Request.String() != want.request || op.Called != want.called || op.Outcome != linearize.Answered ||
@@ -40,7 +44,7 @@ func TestPauseClient(t *testing.T) {
 			t.Errorf("operation %d: %v, called %d, returned %d, %v; want %+v", i, op.Request, op.Called, op.Returned, op.Outcome, want)
 		}
 	}
-	if held := w.Holdings(); len(held) != 1 || held[0].Since >= 5*Second || held[0].To <= 10*Second {
+	if held := w.Holdings(); len(held) != 1 || held[0].Since >= 5*unit.Second || held[0].To <= 10*unit.Second {
 		t.Errorf("it did not sleep over its lock: %+v", held)
 	}
 }
@@ -48,19 +52,19 @@ func TestPauseClient(t *testing.T) {
 // If no answer arrived during the pause, the time-out has expired when the client resumes.
 func TestTimeoutInSleep(t *testing.T) {
 	c := Default(3)
-	c.Clients = []Client{{Name: "a", Timeout: Second, Entry: 1, Workload: forever(put("k", "1"))}}
-	c.Schedule = []Scheduled{
-		{Second, Cut{A: []Target{1}}},
-		{1500 * Millisecond, PauseClient{"a", 5 * Second}},
-		{2 * Second, Heal{}}, // too late for the request to S1: it is refused before that, or never
+	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Entry: 1, Workload: forever(put("k", "1"))}}
+	c.Schedule = []action.Scheduled{
+		{At: unit.Second, Action: action.Cut{A: []action.Target{1}}},
+		{At: 1500 * unit.Millisecond, Action: action.PauseClient{Client: "a", For: 5 * unit.Second}},
+		{At: 2 * unit.Second, Action: action.Heal{}}, // too late for the request to S1: it is refused before that, or never
 	}
 	w := newWorld(t, c)
-	w.RunUntil(10 * Second)
+	w.RunUntil(10 * unit.Second)
 	woken := 0
 	for i := range w.Ops() {
 		op := w.Op(i)
-		if op.Ended && op.Called < 1500*Millisecond && op.Returned > 1500*Millisecond {
-			if woken++; op.Returned != 6500*Millisecond {
+		if op.Ended && op.Called < 1500*unit.Millisecond && op.Returned > 1500*unit.Millisecond {
+			if woken++; op.Returned != 6500*unit.Millisecond {
 				t.Errorf("%v ended at %d", op.Request, op.Returned)
 			}
 		}
@@ -77,16 +81,16 @@ func TestRoughSleep(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		roll := rapidDice(t)
 		c := roughConfig(roll)
-		for at := Time(0); at < rough; at += Time(1+roll("awake", 600)) * Millisecond {
-			a := PauseClient{c.Clients[roll("client", len(c.Clients))].Name, Time(1+roll("asleep", 1000)) * Millisecond}
-			c.Schedule = append(c.Schedule, Scheduled{at, a})
+		for at := unit.Time(0); at < rough; at += unit.Time(1+roll("awake", 600)) * unit.Millisecond {
+			a := action.PauseClient{Client: c.Clients[roll("client", len(c.Clients))].Name, For: unit.Time(1+roll("asleep", 1000)) * unit.Millisecond}
+			c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: a})
 		}
 		w := newWorld(t, c)
-		half := Time(rapid.Int64Range(0, int64(rough)).Draw(t, "half"))
+		half := unit.Time(rapid.Int64Range(0, int64(rough)).Draw(t, "half"))
 		w.RunUntil(half)
 		clone := w.Clone()
 		missing := "?"
-		for at := rough; at <= rough+60*Second && missing != "" && w.violation == nil; at += Second {
+		for at := rough; at <= rough+60*unit.Second && missing != "" && w.violation == nil; at += unit.Second {
 			w.RunUntil(at)
 			missing = unsettled(w)
 		}
@@ -104,28 +108,28 @@ func TestRoughSleep(t *testing.T) {
 // Settle resumes paused clients, once. A client that does not exist can't be paused.
 func TestWokenClients(t *testing.T) {
 	c := Default(1)
-	c.Clients = []Client{{Name: "a", Timeout: Second, Manual: true}}
-	c.Schedule = []Scheduled{
-		{Second, PauseClient{"a", 5 * Second}},
-		{2 * Second, Invoke{"a", 1, read("k"), nil, false, false}},
-		{3 * Second, Settle{10 * Second}},
+	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Manual: true}}
+	c.Schedule = []action.Scheduled{
+		{At: unit.Second, Action: action.PauseClient{Client: "a", For: 5 * unit.Second}},
+		{At: 2 * unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: read("k"), Then: nil, Ranged: false, JSON: false}},
+		{At: 3 * unit.Second, Action: action.Settle{Within: 10 * unit.Second}},
 	}
 	w := newWorld(t, c)
-	w.RunUntil(500 * Millisecond)
-	w.Reschedule(append(c.Schedule, Scheduled{Second, PauseClient{"b", Second}}, Scheduled{Second, Invoke{"b", 1, read("k"), nil, false, false}}))
+	w.RunUntil(500 * unit.Millisecond)
+	w.Reschedule(append(c.Schedule, action.Scheduled{At: unit.Second, Action: action.PauseClient{Client: "b", For: unit.Second}}, action.Scheduled{At: unit.Second, Action: action.Invoke{Client: "b", Member: 1, Request: read("k"), Then: nil, Ranged: false, JSON: false}}))
 	resumed, skipped := 0, 0
-	for w.Now() < 8*Second {
+	for w.Now() < 8*unit.Second {
 		w.Step()
 		for _, e := range w.Events() {
 			switch {
-			case e.Kind == ClientResumed:
+			case e.Kind == trace.ClientResumed:
 				resumed++
-			case e.Kind == ActionSkipped && e.Cause == CauseNoClient:
+			case e.Kind == trace.ActionSkipped && e.Cause == trace.CauseNoClient:
 				skipped++
 			}
 		}
 	}
-	if op := w.Op(0); resumed != 1 || skipped != 2 || op.Called != 3*Second || op.Outcome != linearize.Answered {
+	if op := w.Op(0); resumed != 1 || skipped != 2 || op.Called != 3*unit.Second || op.Outcome != linearize.Answered {
 		t.Errorf("%d times it goes on, %d actions are skipped; %+v", resumed, skipped, op)
 	}
 }

@@ -1,6 +1,10 @@
 package raftsim
 
-import "github.com/castaway-kv/castaway/raft"
+import (
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
 
 // In etcd, the goroutine that drives the Raft core also saves the log. While an fsync hangs, that
 // goroutine sends no heartbeats, hands over no committed entries and counts no ticks, so that the
@@ -11,13 +15,13 @@ import "github.com/castaway-kv/castaway/raft"
 // the others don't notice. Members don't stall for it, so that runs with healthy disks stay fast.
 
 // stall suspends a member until the sync of its log ends after the given time.
-func (w *World) stall(h *host, span Time) {
+func (w *World) stall(h *host, span unit.Time) {
 	if h.stalled || !w.config.Options.BlockingSync || span <= w.config.Timing.Heartbeat {
 		return
 	}
 	h.stalled, h.timer.due = true, never
 	if h.role == raft.Leader && span >= w.config.Timing.Election.Min && len(w.present()) > 1 {
-		w.emit(Event{Kind: DiskHangs, Member: h.id})
+		w.emit(trace.Event{Kind: trace.DiskStalled, Member: h.id})
 	}
 }
 
@@ -43,12 +47,12 @@ func (w *World) setDiskSpeed(h *host, slow int64) {
 	if slow == before {
 		return
 	}
-	w.queue.reschedule(func(x *scheduledEvent, at Time) Time {
+	w.queue.reschedule(func(x *scheduledEvent, at unit.Time) unit.Time {
 		isDisk := x.kind == doSynced || x.kind == doSaved || x.kind == doReceived
 		if !isDisk || x.heard || x.member != h.id || x.incarnation != h.incarnation {
 			return at
 		}
-		left := (at - w.now) / Time(before) * Time(slow)
+		left := (at - w.now) / unit.Time(before) * unit.Time(slow)
 		if x.kind == doSynced && h.replica != nil {
 			w.stall(h, left)
 		}

@@ -4,24 +4,27 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Requests that arrive while a member waits for its disk share the next sync.
 func TestStalledRequestsShareASync(t *testing.T) {
 	c := Default(1)
-	c.Disk.Sync = Range{100 * Millisecond, 100 * Millisecond}
+	c.Disk.Sync = unit.Range{Min: 100 * unit.Millisecond, Max: 100 * unit.Millisecond}
 	for _, name := range []string{"a", "b", "c", "d", "e", "f", "g", "h"} {
-		c.Clients = append(c.Clients, Client{Name: name, Timeout: 5 * Second, Workload: &putter{key: name}})
+		c.Clients = append(c.Clients, Client{Name: name, Timeout: 5 * unit.Second, Workload: &putter{key: name}})
 	}
 	w := newWorld(t, c)
 	answered, synced := 0, 0
 	w.RunWhile(func(w *World) bool {
 		for _, e := range w.Events() {
-			answered += int(bit(e.Kind == OpAnswered))
-			synced += int(bit(e.Kind == DiskSynced && e.N == 0))
+			answered += int(bit(e.Kind == trace.OpCompleted))
+			synced += int(bit(e.Kind == trace.DiskSynced && e.N == 0))
 		}
 		return true
-	}, 10*Second)
+	}, 10*unit.Second)
 	if answered < 3*synced {
 		t.Errorf("%d requests were answered after %d syncs", answered, synced)
 	}
@@ -36,24 +39,24 @@ func TestPauseDuringStall(t *testing.T) {
 	}{{raft.EtcdOptions(), false}, {raft.PaperOptions(), true}} {
 		c := Default(3)
 		c.Options = test.options
-		c.Clients = []Client{{Name: "a", Timeout: Second, Workload: &putter{key: "k"}}}
+		c.Clients = []Client{{Name: "a", Timeout: unit.Second, Workload: &putter{key: "k"}}}
 		w := newWorld(t, c)
 		leader := firstLeader(t, w)
-		w.RunUntil(Second)
-		w.Reschedule([]Scheduled{
-			{Second + 1, SlowDisk{Target(leader), 10_000}},
-			{2 * Second, Pause{Target(leader)}},
-			{2*Second + 10*Millisecond, Resume{}},
-			{3 * Second, TimeOut{Target(leader)}},
-			{4 * Second, MendDisk{Target(leader)}},
-			{5 * Second, Settle{5 * Second}},
+		w.RunUntil(unit.Second)
+		w.Reschedule([]action.Scheduled{
+			{At: unit.Second + 1, Action: action.SlowDisk{Member: action.Target(leader), Factor: 10_000}},
+			{At: 2 * unit.Second, Action: action.Pause{Member: action.Target(leader)}},
+			{At: 2*unit.Second + 10*unit.Millisecond, Action: action.Resume{}},
+			{At: 3 * unit.Second, Action: action.TimeOut{Member: action.Target(leader)}},
+			{At: 4 * unit.Second, Action: action.MendDisk{Member: action.Target(leader)}},
+			{At: 5 * unit.Second, Action: action.Settle{Within: 5 * unit.Second}},
 		})
-		w.RunUntil(2*Second - 1)
+		w.RunUntil(2*unit.Second - 1)
 		if (w.Leader() == leader) != test.leads {
 			t.Errorf("S%d led, and now S%d does", leader, w.Leader())
 		}
 		kinds := tellAll(w)
-		if w.Violation() != nil || kinds[Settled] != 1 || (kinds[ActionSkipped] == 0) != test.leads {
+		if w.Violation() != nil || kinds[trace.Settled] != 1 || (kinds[trace.ActionSkipped] == 0) != test.leads {
 			t.Errorf("%v, %v", w.Violation(), kinds)
 		}
 		checkHistory(t, w)

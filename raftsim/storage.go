@@ -9,7 +9,11 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/internal/disk"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
 )
@@ -173,7 +177,7 @@ func (w *World) persist(h *host, e *replica.Effects) {
 			w.diskFailed(h, err)
 			return
 		}
-		w.emit(Event{Kind: DiskWritten, Member: h.id, N: uint64(n)})
+		w.emit(trace.Event{Kind: trace.DiskWritten, Member: h.id, N: uint64(n)})
 	}
 	if e.Sync {
 		s.disk.BeginSync(logFiles)
@@ -195,12 +199,12 @@ func (w *World) persist(h *host, e *replica.Effects) {
 
 // later schedules the end of a disk operation, after the duration of a write and a sync, which it
 // returns.
-func (w *World) later(h *host, ordinal uint64, x scheduledEvent) Time {
-	k := Key{Draw: DrawWrite, From: uint16(h.id), Term: uint64(h.incarnation), Ordinal: ordinal}
-	span := w.chance.duration(k, w.config.Disk.Write)
-	k.Draw = DrawSync
-	span += w.chance.duration(k, w.config.Disk.Sync)
-	span *= Time(h.storage.slow)
+func (w *World) later(h *host, ordinal uint64, x scheduledEvent) unit.Time {
+	k := random.Key{Purpose: random.DiskWrite, From: uint16(h.id), Term: uint64(h.incarnation), Ordinal: ordinal}
+	span := w.rng.Duration(k, w.config.Disk.Write)
+	k.Purpose = random.DiskSync
+	span += w.rng.Duration(k, w.config.Disk.Sync)
+	span *= unit.Time(h.storage.slow)
 	x.member, x.incarnation = h.id, h.incarnation
 	w.queue.add(w.now+span, x)
 	return span
@@ -268,7 +272,7 @@ func (w *World) saved(x scheduledEvent) {
 		return
 	}
 	w.checkSaved(h, x.snapshot)
-	w.emit(Event{Kind: SnapshotSaved, Member: h.id, Term: x.snapshot.Last.Term, Index: x.snapshot.Last.Index, N: x.snapshot.Size})
+	w.emit(trace.Event{Kind: trace.SnapshotSaved, Member: h.id, Term: x.snapshot.Last.Term, Index: x.snapshot.Last.Index, N: x.snapshot.Size})
 	w.drive(h, replica.SnapshotSaved{Index: x.snapshot.Last.Index, Size: x.snapshot.Size, Checksum: x.snapshot.Checksum})
 }
 
@@ -299,7 +303,7 @@ func (w *World) persisted(h *host, x *scheduledEvent, files string) bool {
 	if h.storage.disk.SyncFails() {
 		h.storage.disk.EndFailedSync(files, w.sectors(h))
 		if w.config.Rules.Host.TrustsDisk(errSync) {
-			w.emit(Event{Kind: DiskSynced, Member: h.id, N: bit(files != logFiles)})
+			w.emit(trace.Event{Kind: trace.DiskSynced, Member: h.id, N: bit(files != logFiles)})
 			return true
 		}
 		w.diskFailed(h, errSync)
@@ -308,13 +312,13 @@ func (w *World) persisted(h *host, x *scheduledEvent, files string) bool {
 		return false
 	}
 	h.storage.disk.EndSync(files)
-	w.emit(Event{Kind: DiskSynced, Member: h.id, N: bit(files != logFiles)})
+	w.emit(trace.Event{Kind: trace.DiskSynced, Member: h.id, N: bit(files != logFiles)})
 	return true
 }
 
 // diskFailed stops a member after a disk error, because it can't know what is durable.
 func (w *World) diskFailed(h *host, err error) {
-	w.emit(Event{Kind: DiskFailed, Member: h.id, Err: err})
+	w.emit(trace.Event{Kind: trace.DiskFailed, Member: h.id, Err: err})
 	w.stop(h)
 }
 
@@ -323,8 +327,8 @@ func (w *World) powerLoss(h *host, torn bool) {
 	var kept func(i, n int) int
 	if torn {
 		kept = func(i, n int) int {
-			k := Key{Draw: DrawTorn, From: uint16(h.id), Term: uint64(h.incarnation), Ordinal: uint64(i)}
-			return n - int(w.chance.choose(k, uint64(n)+1))
+			k := random.Key{Purpose: random.TornWrite, From: uint16(h.id), Term: uint64(h.incarnation), Ordinal: uint64(i)}
+			return n - int(w.rng.Choose(k, uint64(n)+1))
 		}
 	}
 	h.storage.disk.Crash(w.sectors(h), kept)
@@ -333,7 +337,66 @@ func (w *World) powerLoss(h *host, torn bool) {
 // sectors returns a function that decides which sectors are lost.
 func (w *World) sectors(h *host) func(i int) bool {
 	return func(i int) bool {
-		k := Key{Draw: DrawSector, From: uint16(h.id), Term: uint64(h.incarnation), Ordinal: uint64(i)}
-		return w.chance.choose(k, 2) == 1
+		k := random.Key{Purpose: random.SectorLoss, From: uint16(h.id), Term: uint64(h.incarnation), Ordinal: uint64(i)}
+		return w.rng.Choose(k, 2) == 1
 	}
+}
+
+// fill limits the free space of the disk, or removes the limit if bytes is negative.
+func (s *storage) fill(bytes int64) {
+	if bytes < 0 {
+		s.disk.SetLimit(0)
+		return
+	}
+	s.harmed = true
+	s.disk.SetLimit(max(1, s.disk.Size()+bytes))
+}
+
+// errSync is the error of a failed fsync.
+var errSync = errors.New("fsync: input/output error")
+
+// copy returns a disk with the files as a process reads them. Unreadable sectors become zeros.
+func (s *storage) copy() *disk.Disk {
+	var c disk.Disk
+	for _, name := range s.disk.List("") {
+		data, _ := s.disk.Read(name)
+		_ = c.Append(name, data) // it has no limit
+	}
+	c.BeginSync("")
+	c.EndSync("")
+	return &c
+}
+
+// revert puts the copy in the place of the disk.
+func (s *storage) revert() {
+	if s.replaced == nil {
+		before := s.disk.Clone()
+		before.ClearFaults() // repair must not bring back a fault that has ended since
+		s.replaced = &before
+	}
+	s.harmed = true
+	s.disk.ReplaceFiles(s.copied)
+}
+
+// repair gives the member back what its disk has lost.
+func (s *storage) repair() {
+	if s.replaced != nil {
+		s.disk.ReplaceFiles(s.replaced)
+	}
+	s.disk.Repair()
+}
+
+// part returns the newest file of a part, and the size of its durable data.
+func (s *storage) part(part action.Damaged) (name string, size int64) {
+	prefix := logFiles
+	if part == action.TheSnapshot {
+		prefix = snapshotFiles
+	}
+	names := s.disk.List(prefix)
+	if len(names) == 0 {
+		return "", 0
+	}
+	name = names[len(names)-1]
+	data, _ := s.disk.ReadDurable(name)
+	return name, int64(len(data))
 }

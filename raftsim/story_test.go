@@ -12,39 +12,44 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 var update = flag.Bool("update", false, "rewrite the story in testdata")
 
 // storyConfig returns a run with a little of everything.
 func storyConfig() Config {
-	you := func(member Target, r kv.Request) Action { return Invoke{"you", member, r, nil, false, false} }
+	you := func(member action.Target, r kv.Request) action.Action {
+		return action.Invoke{Client: "you", Member: member, Request: r, Then: nil, Ranged: false, JSON: false}
+	}
 	put := func(value string) kv.Request { return kv.PutRequest{Key: "k", Value: value} }
 	c := Default(3)
 	c.Seed = 3
 	c.Clients = []Client{
-		{Name: "you", Timeout: Second, Manual: true},
-		{Name: "c", Timeout: 500 * Millisecond, Think: Range{200 * Millisecond, 400 * Millisecond}, Workload: &counter{key: "n", left: 4}},
+		{Name: "you", Timeout: unit.Second, Manual: true},
+		{Name: "c", Timeout: 500 * unit.Millisecond, Think: unit.Range{Min: 200 * unit.Millisecond, Max: 400 * unit.Millisecond}, Workload: &counter{key: "n", left: 4}},
 	}
-	c.Schedule = []Scheduled{
-		{500 * Millisecond, you(2, put("1"))},
-		{600 * Millisecond, you(3, kv.TxnRequest{
+	c.Schedule = []action.Scheduled{
+		{At: 500 * unit.Millisecond, Action: you(2, put("1"))},
+		{At: 600 * unit.Millisecond, Action: you(3, kv.TxnRequest{
 			Compare: []kv.Compare{{Key: "k", Target: kv.TargetValue, Value: "2"}},
 			Success: []kv.Request{put("3")}, Failure: []kv.Request{read("k")},
 		})},
-		{Second, Cut{A: []Target{TheLeader}}},
-		{1100 * Millisecond, you(TheLeader, put("4"))},
-		{2 * Second, Heal{}},
-		{2500 * Millisecond, Crash{Member: 1}},
-		{2500 * Millisecond, Crash{Member: 1}},
-		{2600 * Millisecond, Crash{Member: TheLeader}},
-		{2600 * Millisecond, Crash{Member: TheLeader}},
-		{2700 * Millisecond, you(1, read("k"))},
-		{3 * Second, Restart{}},
-		{3 * Second, Restart{}},
-		{3 * Second, Restart{2}},
-		{4 * Second, you(1, kv.RangeRequest{Span: kv.Span{Key: "k"}, Serializable: true})},
-		{4100 * Millisecond, you(1, kv.DeleteRangeRequest{Span: kv.Prefix("")})},
+		{At: unit.Second, Action: action.Cut{A: []action.Target{action.Leader}}},
+		{At: 1100 * unit.Millisecond, Action: you(action.Leader, put("4"))},
+		{At: 2 * unit.Second, Action: action.Heal{}},
+		{At: 2500 * unit.Millisecond, Action: action.Crash{Member: 1}},
+		{At: 2500 * unit.Millisecond, Action: action.Crash{Member: 1}},
+		{At: 2600 * unit.Millisecond, Action: action.Crash{Member: action.Leader}},
+		{At: 2600 * unit.Millisecond, Action: action.Crash{Member: action.Leader}},
+		{At: 2700 * unit.Millisecond, Action: you(1, read("k"))},
+		{At: 3 * unit.Second, Action: action.Restart{}},
+		{At: 3 * unit.Second, Action: action.Restart{}},
+		{At: 3 * unit.Second, Action: action.Restart{Member: 2}},
+		{At: 4 * unit.Second, Action: you(1, kv.RangeRequest{Span: kv.Span{Key: "k"}, Serializable: true})},
+		{At: 4100 * unit.Millisecond, Action: you(1, kv.DeleteRangeRequest{Span: kv.Prefix("")})},
 	}
 	return c
 }
@@ -54,7 +59,7 @@ func TestStory(t *testing.T) {
 	const file = "testdata/story.txt"
 	w := newWorld(t, storyConfig())
 	var story strings.Builder
-	for next, ok := w.Next(); ok && next <= 5*Second; next, ok = w.Next() {
+	for next, ok := w.Next(); ok && next <= 5*unit.Second; next, ok = w.Next() {
 		w.Step()
 		for _, e := range w.Events() {
 			if text, ok := e.Sentence(); ok {
@@ -77,15 +82,15 @@ func TestStory(t *testing.T) {
 
 // Every event and cause has a description, and every message in flight a kind.
 func TestWords(t *testing.T) {
-	for _, kind := range EventKinds() {
-		e := Event{Kind: kind, Member: 1, N: 2, Action: Cut{}, Err: ErrConnectionRefused, Request: read("k"), Members: &raft.Configuration{}, Watch: &watch.CreateRequest{}, WatchResponse: &watch.Response{}, Claim: &Claim{}}
+	for _, kind := range trace.Kinds() {
+		e := trace.Event{Kind: kind, Member: 1, N: 2, Action: action.Cut{}, Err: ErrConnectionRefused, Request: read("k"), Members: &raft.Configuration{}, Watch: &watch.CreateRequest{}, WatchResponse: &watch.Response{}, Claim: &trace.Claim{}}
 		if text, ok := e.Sentence(); ok && text == "" {
 			t.Errorf("event %d is worth telling and has no words", kind)
 		}
 		e.IsLandmark()
 	}
-	for _, cause := range Causes() {
-		if cause.Because("S1") == "" {
+	for _, cause := range trace.Causes() {
+		if cause.Describe("S1") == "" {
 			t.Errorf("cause %d has no words", cause)
 		}
 	}
@@ -95,7 +100,7 @@ func TestWords(t *testing.T) {
 func TestInFlight(t *testing.T) {
 	w := newWorld(t, storyConfig())
 	var messages, requests, replies, lost int
-	for w.Now() < 4*Second {
+	for w.Now() < 4*unit.Second {
 		w.Step()
 		last := int64(-1 << 62)
 		for _, f := range w.InFlight() {
@@ -125,10 +130,10 @@ func TestInFlight(t *testing.T) {
 func TestEveryEventHasWords(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld(t, roughConfig(rapidDice(t)))
-		for next, ok := w.Next(); ok && next <= Second; next, ok = w.Next() {
+		for next, ok := w.Next(); ok && next <= unit.Second; next, ok = w.Next() {
 			w.Step()
 			for i := range w.Events() {
-				if w.Events()[i].Words() == "" {
+				if w.Events()[i].Describe() == "" {
 					t.Fatalf("%+v has no words", w.Events()[i])
 				}
 			}

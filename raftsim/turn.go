@@ -1,12 +1,18 @@
 package raftsim
 
+import (
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
 // scheduleTurn schedules the client's next turn after its think time, at least after least.
-func (w *World) scheduleTurn(c *client, i int, least Time) {
+func (w *World) scheduleTurn(c *client, i int, least unit.Time) {
 	if c.thinking {
 		return
 	}
 	c.thinking = true
-	pause := max(least, w.chance.duration(c.key(DrawThink, i), w.config.Clients[i].Think))
+	pause := max(least, w.rng.Duration(c.key(random.ThinkTime, i), w.config.Clients[i].Think))
 	w.queue.add(w.now+pause, scheduledEvent{kind: doThink, client: i})
 }
 
@@ -46,12 +52,12 @@ func (w *World) takeTurn(c *client, i int) bool {
 		return true
 	}
 	c.thinking = true
-	w.queue.add(w.now+min(pause, MaxSpan), scheduledEvent{kind: doThink, client: i})
+	w.queue.add(w.now+min(pause, unit.MaxDuration), scheduledEvent{kind: doThink, client: i})
 	return false
 }
 
 // finish ends the client's workload and gives up its lock.
 func (w *World) finish(c *client, i int) {
 	c.workload, c.next = nil, nil
-	w.claim(c, i, Claim{})
+	w.claim(c, i, trace.Claim{})
 }

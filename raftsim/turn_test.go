@@ -5,9 +5,14 @@ import (
 	"slices"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
-	"pgregory.net/rapid"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // script is a workload with a fixed list of turns. It records what it is told.
@@ -36,7 +41,7 @@ func (s *script) String() string { return fmt.Sprintf("script: %d turns", len(s.
 // turnsOf returns the turns of a client's script so far.
 func turnsOf(w *World, i int) []Turn { return w.clients[i].workload.(*script).turns }
 
-func say(r kv.Request, pause Time, claim Claim) func(*Turn) (kv.Request, bool) {
+func say(r kv.Request, pause unit.Time, claim trace.Claim) func(*Turn) (kv.Request, bool) {
 	return func(t *Turn) (kv.Request, bool) {
 		t.Pause, t.Claim = pause, claim
 		return r, true
@@ -47,7 +52,7 @@ func say(r kv.Request, pause Time, claim Claim) func(*Turn) (kv.Request, bool) {
 func forever(r kv.Request) *script {
 	s := &script{}
 	for range 1000 {
-		s.lines = append(s.lines, say(r, 0, Claim{}))
+		s.lines = append(s.lines, say(r, 0, trace.Claim{}))
 	}
 	return s
 }
@@ -56,25 +61,25 @@ func forever(r kv.Request) *script {
 // request is followed by another one.
 func TestTurns(t *testing.T) {
 	c := Default(1)
-	c.Clients = []Client{{Name: "a", Timeout: 5 * Second, Workload: &script{lines: []func(*Turn) (kv.Request, bool){
-		say(nil, 0, Claim{}),
-		say(nil, Second, Claim{}),
-		say(put("k", "1"), 0, Claim{}),
-		say(put("k", "2"), 2*Second, Claim{"lock", 7}),
-		say(nil, Second, Claim{"lock", 7}),
-		say(read("k"), 0, Claim{}),
-		say(put("k", "3"), 0, Claim{"lock", 9}),
-		say(nil, 60*Second, Claim{"lock", 9}),
+	c.Clients = []Client{{Name: "a", Timeout: 5 * unit.Second, Workload: &script{lines: []func(*Turn) (kv.Request, bool){
+		say(nil, 0, trace.Claim{}),
+		say(nil, unit.Second, trace.Claim{}),
+		say(put("k", "1"), 0, trace.Claim{}),
+		say(put("k", "2"), 2*unit.Second, trace.Claim{Key: "lock", Token: 7}),
+		say(nil, unit.Second, trace.Claim{Key: "lock", Token: 7}),
+		say(read("k"), 0, trace.Claim{}),
+		say(put("k", "3"), 0, trace.Claim{Key: "lock", Token: 9}),
+		say(nil, 60*unit.Second, trace.Claim{Key: "lock", Token: 9}),
 	}}}}
 	// A manual request, during the pause before the second put. The workload does not see it.
-	c.Schedule = []Scheduled{{2 * Second, Invoke{"a", 1, read("by hand"), nil, false, false}}}
+	c.Schedule = []action.Scheduled{{At: 2 * unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: read("by hand"), Then: nil, Ranged: false, JSON: false}}}
 	w := newWorld(t, c)
-	w.RunUntil(10 * Second)
+	w.RunUntil(10 * unit.Second)
 	turns := turnsOf(w, 0)
 	if len(turns) != 8 {
 		t.Fatalf("%d turns", len(turns))
 	}
-	if at := turns[1].Now; at != retryPause || turns[2].Now != at+Second {
+	if at := turns[1].Now; at != retryPause || turns[2].Now != at+unit.Second {
 		t.Errorf("it was not asked again after its pauses: %d, %d", at, turns[2].Now)
 	}
 	for i, want := range []kv.Request{nil, nil, nil, put("k", "1"), put("k", "2"), nil, read("k"), put("k", "3")} {
@@ -87,14 +92,14 @@ func TestTurns(t *testing.T) {
 		}
 	}
 	second := w.Op(2)
-	if second.Request.String() != "put k 2" || second.Called != turns[3].Now+2*Second || turns[4].Last.Called != second.Called {
+	if second.Request.String() != "put k 2" || second.Called != turns[3].Now+2*unit.Second || turns[4].Last.Called != second.Called {
 		t.Errorf("the second put is called at %d, decided at %d: %v", second.Called, turns[3].Now, second.Request)
 	}
-	if turns[4].Claim != (Claim{"lock", 7}) || turns[6].Claim != (Claim{}) {
+	if turns[4].Claim != (trace.Claim{Key: "lock", Token: 7}) || turns[6].Claim != (trace.Claim{}) {
 		t.Errorf("claims %v, %v", turns[4].Claim, turns[6].Claim)
 	}
 	held := w.Holdings()
-	if len(held) != 2 || held[0].Claim != (Claim{"lock", 7}) || held[0].Since != turns[3].Now || held[0].To != turns[5].Now ||
+	if len(held) != 2 || held[0].Claim != (trace.Claim{Key: "lock", Token: 7}) || held[0].Since != turns[3].Now || held[0].To != turns[5].Now ||
 		held[0].From > second.Call || held[0].Until < second.Return || held[1].Until != 0 || held[1].Name != "a" {
 		t.Errorf("holdings %+v", held)
 	}
@@ -103,11 +108,11 @@ func TestTurns(t *testing.T) {
 // A finished client holds no lock.
 func TestDoneHoldsNothing(t *testing.T) {
 	c := Default(1)
-	c.Clients = []Client{{Name: "a", Timeout: Second, Workload: &script{lines: []func(*Turn) (kv.Request, bool){
-		say(nil, 0, Claim{"lock", 7}),
+	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Workload: &script{lines: []func(*Turn) (kv.Request, bool){
+		say(nil, 0, trace.Claim{Key: "lock", Token: 7}),
 	}}}}
 	w := newWorld(t, c)
-	w.RunUntil(Second)
+	w.RunUntil(unit.Second)
 	if held := w.Holdings(); len(held) != 1 || held[0].Until == 0 {
 		t.Errorf("holdings %+v", held)
 	}
@@ -123,16 +128,16 @@ func TestChoices(t *testing.T) {
 			s := &script{}
 			for range 20 {
 				s.lines = append(s.lines, func(t *Turn) (kv.Request, bool) {
-					return put(fmt.Sprint(t.Choose(1000), t.Duration(Range{5, 10}), t.Happens(Always/2), t.ID()), t.Name), true
+					return put(fmt.Sprint(t.Choose(1000), t.Duration(unit.Range{Min: 5, Max: 10}), t.Happens(unit.Always/2), t.ID()), t.Name), true
 				})
 			}
-			c.Clients = append(c.Clients, Client{Name: name, Timeout: 60 * Second, Workload: s})
+			c.Clients = append(c.Clients, Client{Name: name, Timeout: 60 * unit.Second, Workload: s})
 		}
 		if byHand {
-			c.Schedule = []Scheduled{{Second, Invoke{"a", 1, read("k"), nil, false, false}}}
+			c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: read("k"), Then: nil, Ranged: false, JSON: false}}}
 		}
 		w := newWorld(t, c)
-		w.RunUntil(10 * Second)
+		w.RunUntil(10 * unit.Second)
 		for i := range w.Ops() {
 			if op := w.Op(i); !kv.ReadOnly(op.Request) {
 				all = append(all, op.Request.String())
@@ -167,7 +172,7 @@ func TestTurnAlone(t *testing.T) {
 				t.Fatal("ids differ")
 			}
 		}
-		if a.Happens(0) || !a.Happens(Always) {
+		if a.Happens(0) || !a.Happens(unit.Always) {
 			t.Fatal("chances 0 and 1")
 		}
 	})
@@ -175,38 +180,38 @@ func TestTurnAlone(t *testing.T) {
 
 // A client sends its requests to the member that Entry selects.
 func TestEntries(t *testing.T) {
-	asked := func(entry Target, schedule ...Scheduled) (w *World, members map[string]int) {
+	asked := func(entry action.Target, schedule ...action.Scheduled) (w *World, members map[string]int) {
 		c := Default(3)
-		c.Clients = []Client{{Name: "a", Timeout: 200 * Millisecond, Think: Range{Max: 10 * Millisecond}, Entry: entry, Workload: &putter{key: "k"}}}
+		c.Clients = []Client{{Name: "a", Timeout: 200 * unit.Millisecond, Think: unit.Range{Max: 10 * unit.Millisecond}, Entry: entry, Workload: &putter{key: "k"}}}
 		c.Schedule = schedule
 		w = newWorld(t, c)
-		w.RunUntil(3 * Second)
+		w.RunUntil(3 * unit.Second)
 		members = map[string]int{}
 		for i := range w.Ops() {
-			members[Name(w.Op(i).Member)]++
+			members[raft.Name(w.Op(i).Member)]++
 		}
 		return w, members
 	}
-	down := Scheduled{Second, Crash{Member: 2}}
+	down := action.Scheduled{At: unit.Second, Action: action.Crash{Member: 2}}
 	if _, m := asked(2, down); m["S2"] < 50 || len(m) != 1 {
 		t.Errorf("a client of S2 asks %v", m)
 	}
-	if _, m := asked(0, down, Scheduled{Second, Crash{Member: 1}}, Scheduled{2 * Second, Restart{}}); len(m) != 3 {
+	if _, m := asked(0, down, action.Scheduled{At: unit.Second, Action: action.Crash{Member: 1}}, action.Scheduled{At: 2 * unit.Second, Action: action.Restart{}}); len(m) != 3 {
 		t.Errorf("a client of any member, two of which crash, asks %v", m)
 	}
-	w, m := asked(TheLeader, Scheduled{Second, Crash{Member: TheLeader}})
+	w, m := asked(action.Leader, action.Scheduled{At: unit.Second, Action: action.Crash{Member: action.Leader}})
 	if len(m) != 2 {
 		t.Errorf("a client of two leaders asks %v", m)
 	}
 	if last := w.Op(w.Ops() - 2); last.Outcome != linearize.Answered || last.Member != w.Leader() {
-		t.Errorf("at the end it asked %v and %s leads: %v", Name(last.Member), Name(w.Leader()), last.Outcome)
+		t.Errorf("at the end it asked %v and %s leads: %v", raft.Name(last.Member), raft.Name(w.Leader()), last.Outcome)
 	}
 }
 
 func TestIdleClientStaysWithItsMember(t *testing.T) {
 	c := Default(3)
-	for entry := Target(1); entry <= 3; entry++ {
-		c.Clients = append(c.Clients, Client{Name: fmt.Sprint("c", int(entry)), Timeout: Second, Entry: entry, Manual: true})
+	for entry := action.Target(1); entry <= 3; entry++ {
+		c.Clients = append(c.Clients, Client{Name: fmt.Sprint("c", int(entry)), Timeout: unit.Second, Entry: entry, Manual: true})
 	}
 	w := newWorld(t, c)
 	for i := range c.Clients {
@@ -219,30 +224,30 @@ func TestIdleClientStaysWithItsMember(t *testing.T) {
 func TestClientView(t *testing.T) {
 	c := Default(1)
 	c.Clients = []Client{
-		{Name: "you", Timeout: Second, Manual: true},
-		{Name: "ann", Timeout: Second, Entry: 1, Workload: &script{lines: []func(*Turn) (kv.Request, bool){
-			say(put("lock", "ann"), Second, Claim{}),
-			say(put("k", "1"), 2*Second, Claim{"lock", 2}),
+		{Name: "you", Timeout: unit.Second, Manual: true},
+		{Name: "ann", Timeout: unit.Second, Entry: 1, Workload: &script{lines: []func(*Turn) (kv.Request, bool){
+			say(put("lock", "ann"), unit.Second, trace.Claim{}),
+			say(put("k", "1"), 2*unit.Second, trace.Claim{Key: "lock", Token: 2}),
 		}}},
-		{Name: "ear", Timeout: Second, Watch: &Watch{Span: kv.Prefix("")}},
+		{Name: "ear", Timeout: unit.Second, Watch: &action.Watch{Span: kv.Prefix("")}},
 	}
-	c.Schedule = []Scheduled{
-		{1500 * Millisecond, PauseClient{"ann", 5 * Second}},
-		{2 * Second, Crash{Member: 1}},
-		{2*Second + 1, Invoke{"you", 1, read("k"), nil, false, false}},
-		{2*Second + 1, Invoke{"you", 1, read("k"), nil, false, false}},
+	c.Schedule = []action.Scheduled{
+		{At: 1500 * unit.Millisecond, Action: action.PauseClient{Client: "ann", For: 5 * unit.Second}},
+		{At: 2 * unit.Second, Action: action.Crash{Member: 1}},
+		{At: 2*unit.Second + 1, Action: action.Invoke{Client: "you", Member: 1, Request: read("k"), Then: nil, Ranged: false, JSON: false}},
+		{At: 2*unit.Second + 1, Action: action.Invoke{Client: "you", Member: 1, Request: read("k"), Then: nil, Ranged: false, JSON: false}},
 	}
 	w := newWorld(t, c)
-	w.RunUntil(1900 * Millisecond)
+	w.RunUntil(1900 * unit.Millisecond)
 	if v := w.Client(2); v.Stream == 0 || v.Next != 3 || v.Member != 1 {
 		t.Errorf("%+v", v)
 	}
-	w.RunUntil(2*Second + 1)
+	w.RunUntil(2*unit.Second + 1)
 	if v := w.Client(0); v.Name != "you" || v.Op < 0 || v.Waiting != 1 || v.Member != 1 || v.About != "" {
 		t.Errorf("%+v", v)
 	}
 	want := "script: 2 turns"
-	if v := w.Client(1); v.About != want || v.Claim != (Claim{"lock", 2}) || v.PausedUntil != 6500*Millisecond || v.Op != -1 {
+	if v := w.Client(1); v.About != want || v.Claim != (trace.Claim{Key: "lock", Token: 2}) || v.PausedUntil != 6500*unit.Millisecond || v.Op != -1 {
 		t.Errorf("%+v", v)
 	}
 }

@@ -81,7 +81,7 @@ func (w *World) recoverUserPanic() {
 	text := "the state machine panics"
 	if w.stepping != 0 {
 		members = []raft.ID{w.stepping}
-		text = fmt.Sprintf("the state machine of %s panics", Name(w.stepping))
+		text = fmt.Sprintf("the state machine of %s panics", raft.Name(w.stepping))
 	}
 	w.violate("StateMachineSafety", members, "%s: %v", text, blamed.value)
 }
@@ -94,7 +94,7 @@ func (w *World) otherAnswer(h *host, a *replica.AppliedEntry) string {
 		op := w.ops.At(i)
 		if mine, other := answerOf(a.Response), answerOf(op.Effect.Response); op.Effect.Index == a.Position.Index && mine != other {
 			return fmt.Sprintf("the state machine of %s answers %q at index %d with %q, and that of another member answered %q",
-				Name(h.id), command.Command, a.Position.Index, mine, other)
+				raft.Name(h.id), command.Command, a.Position.Index, mine, other)
 		}
 	}
 	return ""
@@ -109,7 +109,7 @@ func (w *World) checkUserState(id, other raft.ID) {
 	}
 	if x, y := a.Machine().User().Save(), b.Machine().User().Save(); x != y {
 		w.violate("StateMachineSafety", []raft.ID{id, other}, "after index %d of the log, the state machine of %s saves %q, that of %s %q",
-			a.Applied(), Name(id), x, Name(other), y)
+			a.Applied(), raft.Name(id), x, raft.Name(other), y)
 	}
 }
 
@@ -122,7 +122,7 @@ func (w *World) otherState(h *host, s *raft.Snapshot) string {
 		x := &w.hosts[i]
 		for _, name := range x.storage.disk.List(fmt.Sprintf("%s%016x-", snapshotFiles, uint64(s.Last.Index))) {
 			if other, ok := w.savedState(x, name); ok && other != mine {
-				return fmt.Sprintf(": its state machine saves %q, that of %s %q", mine, Name(x.id), other)
+				return fmt.Sprintf(": its state machine saves %q, that of %s %q", mine, raft.Name(x.id), other)
 			}
 		}
 	}

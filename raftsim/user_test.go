@@ -8,6 +8,9 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // accumulator is a user's state machine that adds numbers.
@@ -71,9 +74,9 @@ func tallyConfig(m *accumulator) Config {
 	c := Default(3)
 	c.Machine = m
 	c.Snapshots = Snapshots{Every: 10, Keep: 2, Chunk: 100}
-	c.Clients = []Client{{Name: "a", Workload: &adder{most: 50}, Timeout: Second}}
-	c.Schedule = []Scheduled{
-		{100 * Millisecond, Crash{Member: 2}}, {Second, Restart{}}, {2 * Second, Settle{10 * Second}},
+	c.Clients = []Client{{Name: "a", Workload: &adder{most: 50}, Timeout: unit.Second}}
+	c.Schedule = []action.Scheduled{
+		{At: 100 * unit.Millisecond, Action: action.Crash{Member: 2}}, {At: unit.Second, Action: action.Restart{}}, {At: 2 * unit.Second, Action: action.Settle{Within: 10 * unit.Second}},
 	}
 	return c
 }
@@ -82,10 +85,10 @@ func tallyConfig(m *accumulator) Config {
 func TestUserMachine(t *testing.T) {
 	w := newWorld(t, tallyConfig(&accumulator{}))
 	installed := false
-	for next, ok := w.Next(); ok && next <= 12*Second; next, ok = w.Next() {
+	for next, ok := w.Next(); ok && next <= 12*unit.Second; next, ok = w.Next() {
 		w.Step()
 		for _, e := range w.Events() {
-			installed = installed || e.Kind == SnapshotInstalled
+			installed = installed || e.Kind == trace.SnapshotInstalled
 		}
 	}
 	if w.Violation() != nil {
@@ -124,7 +127,7 @@ func TestUserMachineAtFault(t *testing.T) {
 		c := tallyConfig(test.machine)
 		c.Snapshots.Every = test.snapshots
 		w := newWorld(t, c)
-		w.RunUntil(12 * Second)
+		w.RunUntil(12 * unit.Second)
 		v := w.Violation()
 		if v == nil || v.Property != "StateMachineSafety" || !regexp.MustCompile(test.want).MatchString(v.Detail) || len(v.Members) == 0 || v.Count == 0 {
 			t.Errorf("%+v; want %q", v, test.want)

@@ -11,7 +11,9 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/internal/disk"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -25,7 +27,7 @@ type MemberView struct {
 	// Why is the reason if it is dead.
 	Why error
 	// Clock is the value of its clock, and ClockRate how many millionths the clock gains.
-	Clock     Time
+	Clock     unit.Time
 	ClockRate int64
 	// CutOff reports whether cuts separate the member from every majority.
 	CutOff  bool
@@ -101,9 +103,9 @@ func (w *World) IsCut(from, to raft.ID) bool { return w.network.link(from, to).c
 type LinkView struct {
 	From, To raft.ID
 	// Link is nil if the link has the default quality.
-	Link *Link
+	Link *action.Link
 	// Flaps is the period of a flapping cut, or 0.
-	Flaps Time
+	Flaps unit.Time
 }
 
 // Links returns all links that have another quality than the default, or flap.
@@ -127,7 +129,7 @@ func (w *World) Links() []LinkView {
 }
 
 // flapping returns the period of the link's flapping cut, or 0.
-func (n *network) flapping(from, to raft.ID) Time {
+func (n *network) flapping(from, to raft.ID) unit.Time {
 	x, y := uint64(1)<<from, uint64(1)<<to
 	for _, f := range n.flaps {
 		if f.sides.a&x != 0 && f.sides.b&y != 0 || !f.oneWay && f.sides.b&x != 0 && f.sides.a&y != 0 {
@@ -145,7 +147,7 @@ type Flight struct {
 	From, To raft.ID
 	// Message and Name are set for a message between members.
 	Message raft.Message
-	Name    MessageName
+	Name    action.MessageName
 	// Op is the index of the operation in the history. It is −1 for messages between members
 	// and for those of a watch stream, whose number is Stream.
 	Op     int
@@ -160,7 +162,7 @@ type Flight struct {
 	Client        string
 	Step          StreamStep
 	WatchResponse *watch.Response
-	Sent, Arrives Time
+	Sent, Arrives unit.Time
 	// Lost reports that the message will not arrive unless something changes.
 	Lost bool
 }
@@ -214,13 +216,13 @@ func (w *World) InFlight() []Flight {
 
 // NameOf returns the name of the message with that number (Event.N), or false if it is not in
 // flight.
-func (w *World) NameOf(number uint64) (MessageName, bool) {
+func (w *World) NameOf(number uint64) (action.MessageName, bool) {
 	for _, k := range w.queue.heap {
 		if h := &w.queue.arena[k.slot()]; h.kind == doDeliver && h.number == number {
 			return h.name, true
 		}
 	}
-	return MessageName{}, false
+	return action.MessageName{}, false
 }
 
 // clientFlight fills in the fields of a message between a client and a member.

@@ -1,12 +1,17 @@
 package raftsim
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -16,8 +21,8 @@ import (
 //	                             └─ compacted ────────► read the keys, then open
 type watcher struct {
 	// watch is what the client watches, or nil. entry selects the member.
-	watch *Watch
-	entry Target
+	watch *action.Watch
+	entry action.Target
 	// next is the first revision whose events the client does not know completely, or 0 if
 	// there is none yet.
 	next kv.Revision
@@ -33,12 +38,12 @@ type watcher struct {
 	arrived bool
 	// heard is the time of the last response. asked reports whether the client has requested a
 	// progress notification since then.
-	heard Time
+	heard unit.Time
 	asked bool
 	// events counts the received events.
 	events int64
 	// busy is the time until which the client processes the received responses.
-	busy Time
+	busy unit.Time
 }
 
 // WatchStream is a watch stream that a client has opened at a member.
@@ -54,7 +59,7 @@ type WatchStream struct {
 	// Opened and Closed are the stamps of the stream's start and end. They use the same counter
 	// as the history. Closed is 0 while the stream is open. Cause is the reason for the end.
 	Opened, Closed int64
-	Cause          Cause
+	Cause          trace.Cause
 }
 
 // Delivery is a response that a client received on a watch stream.
@@ -66,7 +71,7 @@ type Delivery struct {
 	// Stamp and At are the stamp and the time at which the response was received. Stamp uses
 	// the same counter as the history.
 	Stamp    int64
-	At       Time
+	At       unit.Time
 	Response watch.Response
 }
 
@@ -77,7 +82,7 @@ func (w *World) Streams() []WatchStream { return collect(&w.streams) }
 func (w *World) Deliveries() []Delivery { return collect(&w.deliveries) }
 
 // watchLater opens a client's next stream after a pause.
-func (w *World) watchLater(i int, pause Time) {
+func (w *World) watchLater(i int, pause unit.Time) {
 	w.queue.add(w.now+pause, scheduledEvent{kind: doOpen, client: i})
 }
 
@@ -124,13 +129,14 @@ func (w *World) openStream(i int, start kv.Revision) {
 	c, config := &w.clients[i], &w.config.Clients[i]
 	x := &c.watcher
 	c.endpoint = w.memberFor(c, x.entry)
+	create := watch.CreateRequest{Span: x.watch.Span, Start: start, PrevKV: x.watch.PrevKV}
 	s := WatchStream{
-		Client: i, Name: config.Name, Member: c.endpoint, Create: x.watch.request(start), Next: x.next, Opened: w.stamp(),
+		Client: i, Name: config.Name, Member: c.endpoint, Create: create, Next: x.next, Opened: w.stamp(),
 	}
 	w.streams.Append(s)
 	number := uint64(w.streams.Len())
 	x.stream, x.oldest, x.heard, x.asked, x.busy = number, 0, w.now, false, w.now
-	w.emit(Event{Kind: WatchOpened, Member: s.Member, Client: s.Name, N: number, Watch: &s.Create})
+	w.emit(trace.Event{Kind: trace.WatchOpened, Member: s.Member, Client: s.Name, N: number, Watch: &s.Create})
 	w.sendToMember(c, s.Member, scheduledEvent{kind: doWatch, client: i, number: number})
 	if x.watch.Progress {
 		w.queue.add(w.now+config.Timeout/2, scheduledEvent{kind: doSilence, client: i, number: number})
@@ -149,12 +155,12 @@ func (w *World) deliverToStream(x scheduledEvent) {
 	}
 	switch {
 	case x.kind == doWatch && h.replica == nil:
-		w.sendToClient(x.member, scheduledEvent{kind: doWatchBreak, client: x.client, number: x.number, cause: CauseDown})
+		w.sendToClient(x.member, scheduledEvent{kind: doWatchBreak, client: x.client, number: x.number, cause: trace.CauseDown})
 	case x.kind == doWatch:
 		w.drive(h, replica.WatchCreate{
 			Stream: x.number, Create: w.streams.At(int(x.number - 1)).Create, RequireLeader: c.watcher.watch.RequireLeader,
 		})
-		w.stepIfUp(h, replica.WatchCredit{Stream: x.number, N: c.watcher.watch.window()})
+		w.stepIfUp(h, replica.WatchCredit{Stream: x.number, N: cmp.Or(c.watcher.watch.Window, action.DefaultWindow)})
 	case x.kind == doPull:
 		w.stepIfUp(h, replica.WatchCredit{Stream: x.number, N: 1})
 	case x.kind == doProgress && h.replica != nil:
@@ -188,7 +194,7 @@ func (w *World) breakStreams(id raft.ID) {
 	for i := range w.clients {
 		x := &w.clients[i].watcher
 		if x.stream != 0 && x.arrived && w.streams.At(int(x.stream-1)).Member == id {
-			w.sendToClient(id, scheduledEvent{kind: doWatchBreak, client: i, number: x.stream, cause: CauseConnection})
+			w.sendToClient(id, scheduledEvent{kind: doWatchBreak, client: i, number: x.stream, cause: trace.CauseConnection})
 		}
 	}
 }
@@ -224,7 +230,7 @@ func (w *World) receiveResponse(h scheduledEvent) {
 	w.deliveries.Append(Delivery{
 		Client: h.client, Stream: h.number, Member: h.from, Stamp: w.stamp(), At: w.now, Response: r,
 	})
-	w.emit(Event{Kind: WatchDelivered, Member: h.from, Client: w.config.Clients[h.client].Name, N: h.number, WatchResponse: h.response, Sent: h.sent})
+	w.emit(trace.Event{Kind: trace.WatchDelivered, Member: h.from, Client: w.config.Clients[h.client].Name, N: h.number, WatchResponse: h.response, Sent: h.sent})
 	x := &c.watcher
 	x.heard, x.asked = w.now, false
 	if !r.Created || !r.Canceled { // else the member refuses the watch
@@ -234,18 +240,18 @@ func (w *World) receiveResponse(h scheduledEvent) {
 	x.next = after(x.next, &r)
 	switch {
 	case r.CompactRevision != 0:
-		w.cancelStream(h.client, CauseCompacted)
+		w.cancelStream(h.client, trace.CauseCompacted)
 		if !x.watch.Once {
 			x.oldest = r.CompactRevision
 			w.watchLater(h.client, retryPause)
 		}
 		return
 	case r.Canceled:
-		w.cancelStream(h.client, CauseCanceled)
+		w.cancelStream(h.client, trace.CauseCanceled)
 		w.openAtNextMember(h.client)
 		return
 	}
-	x.busy = max(x.busy, w.now) + w.chance.duration(c.key(DrawThink, h.client), w.config.Clients[h.client].Think)
+	x.busy = max(x.busy, w.now) + w.rng.Duration(c.key(random.ThinkTime, h.client), w.config.Clients[h.client].Think)
 	w.queue.add(x.busy, scheduledEvent{kind: doTook, client: h.client, member: h.from, number: h.number})
 }
 
@@ -277,7 +283,7 @@ func (w *World) checkSilence(h scheduledEvent) {
 	x := &c.watcher
 	switch {
 	case x.asked:
-		w.cancelStream(h.client, CauseTimeout)
+		w.cancelStream(h.client, trace.CauseTimeout)
 		w.openAtNextMember(h.client)
 	case w.now < x.heard+half:
 		w.queue.add(x.heard+half, h)
@@ -289,19 +295,19 @@ func (w *World) checkSilence(h scheduledEvent) {
 }
 
 // cancelStream closes a stream from the client's side.
-func (w *World) cancelStream(i int, cause Cause) {
+func (w *World) cancelStream(i int, cause trace.Cause) {
 	c := &w.clients[i]
 	w.sendToMember(c, c.endpoint, scheduledEvent{kind: doUnwatch, client: i, number: c.watcher.stream})
 	w.closeStream(i, cause)
 }
 
 // closeStream records the end of a stream.
-func (w *World) closeStream(i int, cause Cause) {
+func (w *World) closeStream(i int, cause trace.Cause) {
 	x := &w.clients[i].watcher
 	s := w.streams.At(int(x.stream - 1))
 	s.Closed, s.Cause = w.stamp(), cause
 	w.streams.Set(int(x.stream-1), s)
-	w.emit(Event{Kind: WatchBroken, Member: s.Member, Client: s.Name, N: x.stream, Cause: cause})
+	w.emit(trace.Event{Kind: trace.WatchClosed, Member: s.Member, Client: s.Name, N: x.stream, Cause: cause})
 	x.stream, x.arrived = 0, false
 }
 
@@ -313,7 +319,7 @@ func (w *World) openAtNextMember(i int) {
 		return
 	}
 	if h := w.resolve(c.watcher.entry); h != nil && h.removed() {
-		c.watcher.entry = AnyMember
+		c.watcher.entry = action.AnyMember
 	}
 	c.endpoint = w.nextEndpoint(c.endpoint)
 	w.tryAgainLater(i)

@@ -11,15 +11,18 @@ import (
 	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // watching adds clients that watch: all keys from the start; one key from then on, slowly; and
 // all keys with their previous values.
-func watching(c Config, timeout Time) Config {
+func watching(c Config, timeout unit.Time) Config {
 	for _, x := range []Client{
-		{Name: "all", Watch: &Watch{Span: kv.Prefix(""), Start: 1, RequireLeader: true}},
-		{Name: "slow", Watch: &Watch{Span: kv.Span{Key: "k0"}, Window: 1}, Think: Range{Min: 50 * Millisecond, Max: 300 * Millisecond}},
-		{Name: "prev", Watch: &Watch{Span: kv.Prefix("k"), Start: 1, PrevKV: true, Progress: true}},
+		{Name: "all", Watch: &action.Watch{Span: kv.Prefix(""), Start: 1, RequireLeader: true}},
+		{Name: "slow", Watch: &action.Watch{Span: kv.Span{Key: "k0"}, Window: 1}, Think: unit.Range{Min: 50 * unit.Millisecond, Max: 300 * unit.Millisecond}},
+		{Name: "prev", Watch: &action.Watch{Span: kv.Prefix("k"), Start: 1, PrevKV: true, Progress: true}},
 	} {
 		x.Timeout = timeout
 		c.Clients = append(c.Clients, x)
@@ -41,7 +44,7 @@ func heard(w *World, client int) (events []kv.Event, compactions int) {
 }
 
 // eventsOf returns the events that a watch covers, from one revision until another.
-func eventsOf(t interface{ Fatal(...any) }, store *mvcc.Store, x *Watch, from, until kv.Revision) (events []kv.Event) {
+func eventsOf(t interface{ Fatal(...any) }, store *mvcc.Store, x *action.Watch, from, until kv.Revision) (events []kv.Event) {
 	revisions, err := store.Events(max(from, 1))
 	if err != nil {
 		t.Fatal(err)
@@ -73,7 +76,7 @@ func words(events []kv.Event) (all []string) {
 
 // firstHeard returns the first revision whose events a client must receive: the one after the
 // revision at which its first stream was created.
-func firstHeard(w *World, client int, x *Watch) kv.Revision {
+func firstHeard(w *World, client int, x *action.Watch) kv.Revision {
 	for _, d := range w.Deliveries() {
 		if d.Client == client && x.Start == 0 {
 			return d.Response.Revision + 1
@@ -104,23 +107,23 @@ func checkWatchers(t interface {
 // Watching clients always receive all events, in order, once. Their streams break, and clones
 // behave the same.
 func TestWatchers(t *testing.T) {
-	streams := map[Cause]int{}
+	streams := map[trace.Cause]int{}
 	rapid.Check(t, func(t *rapid.T) {
-		c := watching(roughConfig(rapidDice(t)), 700*Millisecond)
+		c := watching(roughConfig(rapidDice(t)), 700*unit.Millisecond)
 		c.Options.NoOp = true // the last events must come without another request
 		w := newWorld(t, c)
-		half := Time(rapid.Int64Range(0, int64(rough)).Draw(t, "half"))
+		half := unit.Time(rapid.Int64Range(0, int64(rough)).Draw(t, "half"))
 		w.RunUntil(half)
 		clone := w.Clone()
 		missing := "?"
-		for at := rough; at <= rough+60*Second && missing != "" && w.violation == nil; at += Second {
+		for at := rough; at <= rough+60*unit.Second && missing != "" && w.violation == nil; at += unit.Second {
 			w.RunUntil(at)
 			missing = unsettled(w)
 		}
 		if w.violation != nil || missing != "" {
 			t.Fatal(w.violation, missing)
 		}
-		w.RunUntil(w.Now() + 20*Second) // the slow client
+		w.RunUntil(w.Now() + 20*unit.Second) // the slow client
 		checkWatchers(t, w)
 		clone.RunUntil(w.Now())
 		if clone.Hash() != w.Hash() || len(clone.Deliveries()) != len(w.Deliveries()) {
@@ -130,9 +133,9 @@ func TestWatchers(t *testing.T) {
 			streams[s.Cause]++
 		}
 	})
-	for _, cause := range []Cause{NoCause, CauseDown, CauseConnection} {
+	for _, cause := range []trace.Cause{trace.NoCause, trace.CauseDown, trace.CauseConnection} {
 		if streams[cause] == 0 {
-			t.Errorf("no stream ended because %s", cause.Because("S1"))
+			t.Errorf("no stream ended because %s", cause.Describe("S1"))
 		}
 	}
 }
@@ -142,11 +145,11 @@ func TestWatchers(t *testing.T) {
 func TestSilence(t *testing.T) {
 	c := Default(3)
 	c.Clients = []Client{
-		{Name: "waits", Entry: 2, Timeout: Second, Watch: &Watch{Span: kv.Prefix("")}},
-		{Name: "asks", Timeout: Second, Watch: &Watch{Span: kv.Prefix(""), Progress: true}},
+		{Name: "waits", Entry: 2, Timeout: unit.Second, Watch: &action.Watch{Span: kv.Prefix("")}},
+		{Name: "asks", Timeout: unit.Second, Watch: &action.Watch{Span: kv.Prefix(""), Progress: true}},
 	}
 	w := newWorld(t, c)
-	w.RunUntil(10 * Second)
+	w.RunUntil(10 * unit.Second)
 	if n := len(w.Streams()); n != 2 {
 		t.Errorf("%d streams", n)
 	}
@@ -154,15 +157,15 @@ func TestSilence(t *testing.T) {
 		t.Errorf("%d responses are heard", n)
 	}
 	asked := w.Client(1).Member
-	if err := w.Do(Pause{Target(asked)}); err != nil {
+	if err := w.Do(action.Pause{Member: action.Target(asked)}); err != nil {
 		t.Fatal(err)
 	}
-	if err := w.Do(Pause{2}); err != nil {
+	if err := w.Do(action.Pause{Member: 2}); err != nil {
 		t.Fatal(err)
 	}
-	w.Run(3 * Second)
+	w.Run(3 * unit.Second)
 	for _, s := range w.Streams()[:2] {
-		if closed := s.Closed != 0; closed != (s.Name == "asks") || closed && s.Cause != CauseTimeout {
+		if closed := s.Closed != 0; closed != (s.Name == "asks") || closed && s.Cause != trace.CauseTimeout {
 			t.Errorf("%+v", s)
 		}
 	}
@@ -171,10 +174,10 @@ func TestSilence(t *testing.T) {
 // A client that was asleep processes what has arrived before it gives up its stream.
 func TestSilenceAfterSleep(t *testing.T) {
 	c := Default(3)
-	c.Clients = []Client{{Name: "w", Timeout: Second, Watch: &Watch{Span: kv.Prefix(""), Progress: true}}}
-	c.Schedule = []Scheduled{{1200 * Millisecond, PauseClient{"w", 5 * Second}}}
+	c.Clients = []Client{{Name: "w", Timeout: unit.Second, Watch: &action.Watch{Span: kv.Prefix(""), Progress: true}}}
+	c.Schedule = []action.Scheduled{{At: 1200 * unit.Millisecond, Action: action.PauseClient{Client: "w", For: 5 * unit.Second}}}
 	w := newWorld(t, c)
-	w.RunUntil(10 * Second)
+	w.RunUntil(10 * unit.Second)
 	if n := len(w.Streams()); n != 1 {
 		t.Errorf("%d streams", n)
 	}
@@ -185,29 +188,29 @@ func TestSilenceAfterSleep(t *testing.T) {
 func missesRevisions() Config {
 	c := Default(3)
 	c.Clients = []Client{
-		{Name: "you", Manual: true, Timeout: Second},
-		{Name: "w", Timeout: 5 * Second, Entry: 1, Watch: &Watch{Span: kv.Prefix("k"), Start: 1}},
+		{Name: "you", Manual: true, Timeout: unit.Second},
+		{Name: "w", Timeout: 5 * unit.Second, Entry: 1, Watch: &action.Watch{Span: kv.Prefix("k"), Start: 1}},
 	}
-	by := func(at Time, r kv.Request) {
-		c.Schedule = append(c.Schedule, Scheduled{at, Invoke{"you", TheLeader, r, nil, false, false}})
+	by := func(at unit.Time, r kv.Request) {
+		c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: action.Invoke{Client: "you", Member: action.Leader, Request: r, Then: nil, Ranged: false, JSON: false}})
 	}
 	for i := range 10 {
-		by(Second+Time(i)*100*Millisecond, put("k", fmt.Sprint(i)))
+		by(unit.Second+unit.Time(i)*100*unit.Millisecond, put("k", fmt.Sprint(i)))
 	}
-	c.Schedule = append(c.Schedule, Scheduled{1250 * Millisecond, PauseClient{"w", 4 * Second}},
-		Scheduled{2500 * Millisecond, Crash{Member: 1}}, Scheduled{2600 * Millisecond, Restart{1}})
+	c.Schedule = append(c.Schedule, action.Scheduled{At: 1250 * unit.Millisecond, Action: action.PauseClient{Client: "w", For: 4 * unit.Second}},
+		action.Scheduled{At: 2500 * unit.Millisecond, Action: action.Crash{Member: 1}}, action.Scheduled{At: 2600 * unit.Millisecond, Action: action.Restart{Member: 1}})
 	for i := range 20 {
-		by(2*Second+Time(i)*10*Millisecond, put("k", fmt.Sprint(10+i)))
+		by(2*unit.Second+unit.Time(i)*10*unit.Millisecond, put("k", fmt.Sprint(10+i)))
 	}
-	by(4*Second, kv.CompactRequest{Revision: 25})
-	by(8*Second, put("k", "last"))
+	by(4*unit.Second, kv.CompactRequest{Revision: 25})
+	by(8*unit.Second, put("k", "last"))
 	return c
 }
 
 // A client that is told of a compaction reads the keys, and continues right after the answer.
 func TestWatchCompacted(t *testing.T) {
 	w := newWorld(t, missesRevisions())
-	w.RunUntil(10 * Second)
+	w.RunUntil(10 * unit.Second)
 	events, compactions := heard(w, 1)
 	if compactions != 1 {
 		t.Fatalf("%d compactions are heard of", compactions)
@@ -256,9 +259,9 @@ func TestAfter(t *testing.T) {
 
 // The messages of watch streams are visible in flight.
 func TestStreamsInFlight(t *testing.T) {
-	w := newWorld(t, watching(storyConfig(), 700*Millisecond))
+	w := newWorld(t, watching(storyConfig(), 700*unit.Millisecond))
 	var there, back int
-	for w.Now() < 4*Second {
+	for w.Now() < 4*unit.Second {
 		w.Step()
 		seen := map[int64]bool{}
 		for _, f := range w.InFlight() {

@@ -1,6 +1,11 @@
 package raftsim
 
-import "github.com/castaway-kv/castaway/kv"
+import (
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
 
 // Workload decides what a client does: it returns one request after the other. It must be
 // deterministic: it depends only on its own state and its turns, and uses no clock or
@@ -27,17 +32,17 @@ type Turn struct {
 	// Client is the number of the client, from 0, and Name its name.
 	Client int
 	Name   string
-	Now    Time
+	Now    unit.Time
 	// Last is the result of the client's last request, or nil if there was none since the
 	// previous turn. It does not include requests from the schedule.
 	Last *LastResult
 
 	// Pause, if set, delays the returned request, for example to simulate work. The client can
 	// be paused during that time.
-	Pause Time
+	Pause unit.Time
 	// Claim is the lock that the client believes it holds from now on, or the zero Claim. It
 	// persists until it is changed.
-	Claim Claim
+	Claim trace.Claim
 
 	source *source
 }
@@ -46,7 +51,7 @@ type Turn struct {
 type LastResult struct {
 	Request kv.Request
 	// Called is the time at which the request was first sent.
-	Called Time
+	Called unit.Time
 	// Response, or nil if there was none.
 	Response kv.Response
 	// Err is a definite error: the request had no effect. If Response and Err are both nil, the
@@ -58,18 +63,9 @@ type LastResult struct {
 // still do so.
 func (e *LastResult) Unknown() bool { return e.Response == nil && e.Err == nil }
 
-// Claim is a lock that a client believes it holds.
-type Claim struct {
-	// Key of the lock.
-	Key string
-	// Token is the fencing token: the revision that created the key. It increases with each
-	// holder.
-	Token kv.Revision
-}
-
 // source provides a client's random choices and IDs.
 type source struct {
-	chance  *chooser
+	rng     *random.Source
 	choices uint64
 	ids     int64
 }
@@ -77,23 +73,25 @@ type source struct {
 // NewTurn returns a first turn with its own random choices, for testing a workload without a
 // world. For the following turns, change Now and Last. For another client, change Client too.
 func NewTurn(seed uint64) *Turn {
-	return &Turn{Name: "client", source: &source{chance: &chooser{seed: seed}}}
+	return &Turn{Name: "client", source: &source{rng: random.New(random.Options{Seed: seed})}}
 }
 
 // Choose returns a random number below n, for n > 0. If one of the options is the most
 // harmless, make it 0, because a failing run is shrunk towards it.
 func (t *Turn) Choose(n uint64) uint64 {
 	t.source.choices++
-	return t.source.chance.choose(Key{Draw: DrawWorkload, From: uint16(t.Client), Ordinal: t.source.choices}, n)
+	return t.source.rng.Choose(random.Key{Purpose: random.Workload, From: uint16(t.Client), Ordinal: t.source.choices}, n)
 }
 
 // Happens returns true with the given probability.
-func (t *Turn) Happens(chance PerMillion) bool {
-	return chance > 0 && t.Choose(uint64(Always)) >= uint64(Always-chance)
+func (t *Turn) Happens(chance unit.PerMillion) bool {
+	return chance > 0 && t.Choose(uint64(unit.Always)) >= uint64(unit.Always-chance)
 }
 
 // Duration returns a random duration from r.
-func (t *Turn) Duration(r Range) Time { return r.Min + Time(t.Choose(uint64(r.Max-r.Min)+1)) }
+func (t *Turn) Duration(r unit.Range) unit.Time {
+	return r.Min + unit.Time(t.Choose(uint64(r.Max-r.Min)+1))
+}
 
 // ID returns a positive number that is unique in the run, for example for a lease.
 func (t *Turn) ID() int64 {

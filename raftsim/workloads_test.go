@@ -5,42 +5,46 @@ import (
 	"slices"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/raft"
 	. "github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
-	"pgregory.net/rapid"
 )
 
 // leaseRun returns a rough run whose clients have leases, are paused, and pause members. After
 // the faults, the cluster must settle. The run is long enough for leases to expire.
 func leaseRun(roll Dice, make func(i int) Workload) Config {
 	c := RoughConfig(roll)
-	c.Clocks = Clocks{Offset: Second, Drift: 1000}
+	c.Clocks = Clocks{Offset: unit.Second, Drift: 1000}
 	c.Clients = nil
 	for i := range 3 {
 		c.Clients = append(c.Clients, Client{
-			Name: string(rune('a' + i)), Timeout: 400 * Millisecond, Think: Range{Millisecond, 40 * Millisecond}, Workload: make(i),
+			Name: string(rune('a' + i)), Timeout: 400 * unit.Millisecond, Think: unit.Range{Min: unit.Millisecond, Max: 40 * unit.Millisecond}, Workload: make(i),
 		})
 	}
-	for at := Time(0); at < 3*Rough; at += Time(1+roll("awake", 3000)) * Millisecond {
-		asleep := Time(1+roll("asleep", 4000)) * Millisecond
-		c.Schedule = append(c.Schedule, Scheduled{at, PauseClient{c.Clients[roll("client", 3)].Name, asleep}})
+	for at := unit.Time(0); at < 3*Rough; at += unit.Time(1+roll("awake", 3000)) * unit.Millisecond {
+		asleep := unit.Time(1+roll("asleep", 4000)) * unit.Millisecond
+		c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: action.PauseClient{Client: c.Clients[roll("client", 3)].Name, For: asleep}})
 		if roll("leader falls", 3) == 0 {
-			c.Schedule = append(c.Schedule, Scheduled{at, Pause{TheLeader}}, Scheduled{at + asleep/2, Resume{}})
+			c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: action.Pause{Member: action.Leader}}, action.Scheduled{At: at + asleep/2, Action: action.Resume{}})
 		}
 	}
-	c.Schedule = append(c.Schedule, Scheduled{3 * Rough, Settle{60 * Second}})
+	c.Schedule = append(c.Schedule, action.Scheduled{At: 3 * Rough, Action: action.Settle{Within: 60 * unit.Second}})
 	return c
 }
 
 // runLeases runs until the cluster has settled.
 func runLeases(t *rapid.T, c Config) *World {
 	w := NewWorld(t, c)
-	half := Time(rapid.Int64Range(0, int64(3*Rough)).Draw(t, "half"))
+	half := unit.Time(rapid.Int64Range(0, int64(3*Rough)).Draw(t, "half"))
 	w.RunUntil(half)
 	clone := w.Clone()
 	if !untilSettled(w, func() {}) {
@@ -62,7 +66,7 @@ func untilSettled(w *World, afterStep func()) (settled bool) {
 		}
 		w.Step()
 		afterStep()
-		settled = slices.ContainsFunc(w.Events(), func(e Event) bool { return e.Kind == Settled })
+		settled = slices.ContainsFunc(w.Events(), func(e trace.Event) bool { return e.Kind == trace.Settled })
 	}
 	return true
 }
@@ -91,7 +95,7 @@ func TestLockRuns(t *testing.T) {
 		t.Run(fmt.Sprint("fenced ", fenced), func(t *testing.T) {
 			stale, overlapping, holdings := 0, 0, 0
 			rapid.Check(t, func(t *rapid.T) {
-				lock := workload.Lock{Key: "lock", Resource: "precious", Fenced: fenced, TTL: 1, Work: Range{0, 500 * Millisecond}, Writes: 3}
+				lock := workload.Lock{Key: "lock", Resource: "precious", Fenced: fenced, TTL: 1, Work: unit.Range{Min: 0, Max: 500 * unit.Millisecond}, Writes: 3}
 				w := runLeases(t, leaseRun(RapidDice(t), func(int) Workload { return lock.Clone() }))
 				n, same := overlaps(w.Holdings())
 				if same {
@@ -114,7 +118,7 @@ func TestElectionRuns(t *testing.T) {
 	overlapping, terms := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		w := runLeases(t, leaseRun(RapidDice(t), func(int) Workload {
-			return &workload.Election{Prefix: "e/", TTL: 1, Term: Range{0, 2 * Second}, Pause: Range{0, 300 * Millisecond}}
+			return &workload.Election{Prefix: "e/", TTL: 1, Term: unit.Range{Min: 0, Max: 2 * unit.Second}, Pause: unit.Range{Min: 0, Max: 300 * unit.Millisecond}}
 		}))
 		n, same := overlaps(w.Holdings())
 		if same {
@@ -135,9 +139,9 @@ func TestLeaseRuns(t *testing.T) {
 	registered, revoked, gone := 0, 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		w := runLeases(t, leaseRun(RapidDice(t), func(int) Workload {
-			return &workload.Lease{Prefix: "s/", TTL: 1, Life: Range{0, 3 * Second}, Expire: Always / 2}
+			return &workload.Lease{Prefix: "s/", TTL: 1, Life: unit.Range{Min: 0, Max: 3 * unit.Second}, Expire: unit.Always / 2}
 		}))
-		w.RunUntil(w.Now() + 60*Second)
+		w.RunUntil(w.Now() + 60*unit.Second)
 		if left, _ := w.CommittedStore().Range(kv.RangeRequest{Span: kv.Prefix("s/")}); left.Count != 0 {
 			t.Errorf("a minute after the last keep-alive there are %v", left.KVs)
 		}
@@ -173,7 +177,7 @@ func TestBankRun(t *testing.T) {
 		}
 		w := NewWorld(t, c)
 		missing := "?"
-		for at := Rough; at <= Rough+60*Second && missing != ""; at += Second {
+		for at := Rough; at <= Rough+60*unit.Second && missing != ""; at += unit.Second {
 			w.RunUntil(at)
 			missing = Unsettled(w)
 		}
@@ -196,7 +200,7 @@ type mirror struct {
 // see processes one step of a world.
 func (m *mirror) see(w *World) {
 	for _, e := range w.Events() {
-		if e.Kind != EntryApplied || e.Index <= m.applied {
+		if e.Kind != trace.EntryApplied || e.Index <= m.applied {
 			continue
 		}
 		m.applied = e.Index
@@ -212,15 +216,15 @@ func TestMixedRuns(t *testing.T) {
 	kinds, compactions, streams := map[string]int{}, 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		c := leaseRun(RapidDice(t), func(int) Workload {
-			return &workload.Mixed{Keys: 4, Prefix: "k", Serializable: Always / 5, Compact: Always / 40, Leases: Always / 5, TTL: 1}
+			return &workload.Mixed{Keys: 4, Prefix: "k", Serializable: unit.Always / 5, Compact: unit.Always / 40, Leases: unit.Always / 5, TTL: 1}
 		})
 		c.Snapshots.Every, c.Snapshots.Keep = 50, 10
-		w := NewWorld(t, Watching(c, 700*Millisecond))
+		w := NewWorld(t, Watching(c, 700*unit.Millisecond))
 		m := &mirror{machine: machine.New(machine.DefaultConfig(1))}
 		if !untilSettled(w, func() { m.see(w) }) {
 			t.Fatal(w.Violation())
 		}
-		for until := w.Now() + 20*Second; w.Now() < until; {
+		for until := w.Now() + 20*unit.Second; w.Now() < until; {
 			w.Step()
 			m.see(w)
 		}
@@ -262,7 +266,7 @@ func checkStreams(t Checker, w *World, client int, store *mvcc.Store) (compactio
 		for _, r := range told[uint64(i+1)] {
 			next = checkResponse(t, &r, x, next, store)
 		}
-		if s.Cause == CauseCompacted {
+		if s.Cause == trace.CauseCompacted {
 			compactions++
 		}
 	}
@@ -287,7 +291,7 @@ func lastRead(w *World, client int, stamp int64) (revision kv.Revision) {
 }
 
 // checkResponse checks a response and returns the next revision.
-func checkResponse(t Checker, r *watch.Response, x *Watch, next kv.Revision, store *mvcc.Store) kv.Revision {
+func checkResponse(t Checker, r *watch.Response, x *action.Watch, next kv.Revision, store *mvcc.Store) kv.Revision {
 	until := r.Revision
 	switch {
 	case r.Canceled: // a learner refuses a watch with the response that creates it
@@ -316,26 +320,26 @@ func checkResponse(t Checker, r *watch.Response, x *Watch, next kv.Revision, sto
 func TestPauseTheHolder(t *testing.T) {
 	for _, fenced := range []bool{false, true} {
 		c := Default(3)
-		lock := workload.Lock{Key: "lock", Resource: "precious", Fenced: fenced, TTL: 2, Work: Range{500 * Millisecond, 500 * Millisecond}, Rounds: 1}
+		lock := workload.Lock{Key: "lock", Resource: "precious", Fenced: fenced, TTL: 2, Work: unit.Range{Min: 500 * unit.Millisecond, Max: 500 * unit.Millisecond}, Rounds: 1}
 		c.Clients = []Client{
-			{Name: "ann", Timeout: Second, Workload: lock.Clone()},
-			{Name: "bob", Timeout: Second, Think: Range{100 * Millisecond, 500 * Millisecond}, Workload: lock.Clone()},
+			{Name: "ann", Timeout: unit.Second, Workload: lock.Clone()},
+			{Name: "bob", Timeout: unit.Second, Think: unit.Range{Min: 100 * unit.Millisecond, Max: 500 * unit.Millisecond}, Workload: lock.Clone()},
 		}
-		var asleep Time
+		var asleep unit.Time
 		w := NewWorld(t, c)
 		for asleep == 0 {
 			w.Step()
 			if held := w.Holdings(); len(held) > 0 {
-				asleep = w.Now() + 100*Millisecond
-				w.Reschedule([]Scheduled{{asleep, PauseClient{held[0].Name, 10 * Second}}})
+				asleep = w.Now() + 100*unit.Millisecond
+				w.Reschedule([]action.Scheduled{{At: asleep, Action: action.PauseClient{Client: held[0].Name, For: 10 * unit.Second}}})
 			}
 		}
-		w.RunUntil(20 * Second)
+		w.RunUntil(20 * unit.Second)
 		held, stale := w.Holdings(), lock.StaleWrites(w)
 		if len(held) != 2 || held[0].Name == held[1].Name {
 			t.Fatalf("fenced %v: %+v", fenced, held)
 		}
-		if n, _ := overlaps(held); n != 1 || held[1].Since > asleep+5*Second {
+		if n, _ := overlaps(held); n != 1 || held[1].Since > asleep+5*unit.Second {
 			t.Errorf("fenced %v: the second holder does not come while the first one sleeps: %+v", fenced, held)
 		}
 		last, _ := w.CommittedStore().Range(kv.RangeRequest{Span: kv.Span{Key: "precious"}})

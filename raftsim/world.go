@@ -10,6 +10,10 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -17,22 +21,22 @@ import (
 // returns an independent copy.
 type World struct {
 	config Config
-	chance *chooser
-	now    Time
+	rng    *random.Source
+	now    unit.Time
 	// count is the number of events, stamps the number of stamps, and acted the number of
 	// executed actions of the schedule.
 	count  int64
 	stamps int64
 	acted  int
 	queue  queue
-	// action is the timer of the next action of the schedule.
-	action timer
+	// actionTimer is the timer of the next action of the schedule.
+	actionTimer timer
 
 	hosts []host
 	// cluster is the number of the newest cluster, 0 for the first one. founded is when it began. forks
 	// contains, for each cluster after the first one, the last index that it has taken over.
 	cluster int
-	founded Time
+	founded unit.Time
 	forks   []raft.Index
 	backups []backup
 
@@ -57,10 +61,10 @@ type World struct {
 	checks     checks
 	responses  responseCheck
 	// settleDeadline is the time by which the cluster must have settled, or 0.
-	settleDeadline Time
+	settleDeadline unit.Time
 	// quorumDeadline is the time by which a settling cluster without an intact quorum must have
 	// settled. After that, it is given up.
-	quorumDeadline Time
+	quorumDeadline unit.Time
 	// draining reports that workloads start nothing new.
 	draining bool
 	// stepping is the member that was driven last.
@@ -75,9 +79,9 @@ type World struct {
 	savedFile string
 	// copied is the number of bytes of whole files that the last step read or wrote.
 	copied    int64
-	trace     []Event
+	events    []trace.Event
 	hash      mix.Hash
-	violation *Violation
+	violation *trace.Violation
 	// derive and derived are those of Derive.
 	derive  func(*World, any) any
 	derived any
@@ -93,14 +97,14 @@ type scheduledEvent struct {
 	// number of an operation, a message, a stream or an action of the schedule.
 	number  uint64
 	client  int
-	sent    Time
+	sent    unit.Time
 	message raft.Message
 	// name of the message.
-	name  MessageName
+	name  action.MessageName
 	reply *reply
 	// response of a watch stream, or the cause of its end.
 	response *watch.Response
-	cause    Cause
+	cause    trace.Cause
 	// snapshot that was written. heard reports whether the disk operation has ended.
 	snapshot *raft.Snapshot
 	heard    bool
@@ -146,7 +150,10 @@ func New(c Config) (*World, error) {
 	if err := c.Validate(); err != nil {
 		return nil, fmt.Errorf("raftsim: %w", err)
 	}
-	w := &World{config: c, chance: newChooser(&c), checks: newChecks(c.Members), action: stopped}
+	rng := random.New(random.Options{
+		Pinned: c.Choices, Override: c.Choose, Benign: c.Benign, Seed: c.Seed, OnChoice: c.Chosen,
+	})
+	w := &World{config: c, rng: rng, checks: newChecks(c.Members), actionTimer: stopped}
 	w.responses.disabled = c.Network.Drop > 0 || c.Network.Bandwidth > 0
 	for i := range c.Members {
 		w.addHost(raft.ID(i + 1))
@@ -163,7 +170,7 @@ func New(c Config) (*World, error) {
 }
 
 // Now returns the current time: that of the last event or the last call of RunUntil.
-func (w *World) Now() Time { return w.now }
+func (w *World) Now() unit.Time { return w.now }
 
 // Count returns the number of events so far.
 func (w *World) Count() int64 { return w.count }
@@ -179,18 +186,18 @@ func (w *World) Config() Config {
 }
 
 // Violation returns the first failed check, or nil. It ends the run.
-func (w *World) Violation() *Violation { return w.violation }
+func (w *World) Violation() *trace.Violation { return w.violation }
 
 // Excuse returns the first fault that no replication can survive, or "". Violations after it
 // prove nothing.
 func (w *World) Excuse() string { return w.excuse }
 
 // Events returns the events of the last Step. They are valid until the next one.
-func (w *World) Events() []Event { return w.trace }
+func (w *World) Events() []trace.Event { return w.events }
 
 // Next returns the time of the next event, or false if there is none or the run has ended with
 // a violation.
-func (w *World) Next() (Time, bool) {
+func (w *World) Next() (unit.Time, bool) {
 	if w.violation != nil {
 		return 0, false
 	}
@@ -198,7 +205,7 @@ func (w *World) Next() (Time, bool) {
 }
 
 // RunUntil runs all events up to and including time t, and advances the clock to t.
-func (w *World) RunUntil(t Time) {
+func (w *World) RunUntil(t unit.Time) {
 	for {
 		next, ok := w.Next()
 		if !ok || next > t {
@@ -213,7 +220,7 @@ func (w *World) RunUntil(t Time) {
 
 // Step runs the next event, if there is one.
 func (w *World) Step() {
-	w.trace, w.copied = w.trace[:0], 0
+	w.events, w.copied = w.events[:0], 0
 	if _, ok := w.Next(); !ok {
 		return
 	}
@@ -283,7 +290,7 @@ func (w *World) skipStale() {
 		h := &w.queue.arena[k.slot()]
 		switch h.kind {
 		case doAction:
-			stale = w.skip(&w.action, k.at, *h)
+			stale = w.skip(&w.actionTimer, k.at, *h)
 		case doWake:
 			stale = w.skip(&w.host(h.member).timer, k.at, *h)
 		case doTimeout:
@@ -295,14 +302,14 @@ func (w *World) skipStale() {
 }
 
 // emit adds an event to the trace and the hash.
-func (w *World) emit(e Event) {
+func (w *World) emit(e trace.Event) {
 	e.Time = w.now
-	if e.Kind != ActionWithoutEffect {
-		e.hash(&w.hash)
+	if e.Kind != trace.ActionWithoutEffect {
+		e.Hash(&w.hash)
 	}
-	w.trace = append(w.trace, e)
+	w.events = append(w.events, e)
 	if len(w.awaited) > 0 {
-		w.notice(&w.trace[len(w.trace)-1])
+		w.notice(&w.events[len(w.events)-1])
 	}
 }
 
@@ -329,7 +336,7 @@ func (w *World) Clone() *World {
 	c.leaseEnds, c.streams, c.deliveries = w.leaseEnds.Clone(), w.streams.Clone(), w.deliveries.Clone()
 	c.checks = w.checks.clone()
 	c.responses.pending = slices.Clone(w.responses.pending)
-	c.trace = nil
+	c.events = nil
 	return &c
 }
 
@@ -383,5 +390,5 @@ func (w *World) History() linearize.History { return w.HistoryUntil(w.stamps) }
 // copied bytes instead of measuring time, so that it is the same on every machine.
 func (w *World) StepCost() int64 {
 	const bytesPerUnit = 64
-	return 1 + int64(len(w.trace)) + w.copied/bytesPerUnit
+	return 1 + int64(len(w.events)) + w.copied/bytesPerUnit
 }

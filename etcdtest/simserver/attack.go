@@ -7,8 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Attack is a fault that begins and ends. Both are actions in the language of scenarios; End is "" if it ends by itself.
@@ -73,7 +74,7 @@ func (d *dice) all() (list []string) {
 
 // span draws a time of that many milliseconds, and a part of one. Clients do many things every half second, and what happens
 // to them at the very same moment could happen before or after.
-func (d *dice) span(ms int) string { return raftsim.Time(d.time(ms)).String() }
+func (d *dice) span(ms int) string { return unit.Time(d.time(ms)).String() }
 
 func (d *dice) time(ms int) time.Duration {
 	return time.Duration(ms)*time.Millisecond + time.Duration(d.IntN(int(time.Millisecond)))
@@ -111,17 +112,17 @@ func (i *Injector) Run(ctx context.Context, span time.Duration) {
 			sleep(ctx, lasts)
 		}
 	}
-	i.act(ctx, raftsim.Calm{}.String())
+	i.act(ctx, action.Calm{}.String())
 }
 
 // act carries out an action of an attack, unless the context has ended.
-func (i *Injector) act(ctx context.Context, action string) {
-	if action == "" || ctx.Err() != nil {
+func (i *Injector) act(ctx context.Context, command string) {
+	if command == "" || ctx.Err() != nil {
 		return
 	}
-	a, err := scenario.ParseAction(action, i.Members)
+	a, err := scenario.ParseAction(command, i.Members)
 	if err != nil {
-		panic(fmt.Sprintf("sim: %s: %v", action, err)) // the table of attacks is wrong
+		panic(fmt.Sprintf("sim: %s: %v", command, err)) // the table of attacks is wrong
 	}
 	_ = i.Cluster.Do(a) // the run has ended, or the client of the attack does not exist
 }

@@ -11,6 +11,8 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/server"
 )
 
@@ -32,7 +34,7 @@ func nameOf(client string, number int) string {
 // Join makes a client known to the world, so that faults can be about it before it has asked for anything.
 func (c *Cluster) Join(client string) error {
 	joined := make(chan error, 1)
-	c.submit(arrival{client: client, take: func(raftsim.Time) {
+	c.submit(arrival{client: client, take: func(unit.Time) {
 		if c.clients[client] != nil {
 			joined <- nil
 			return
@@ -71,15 +73,15 @@ func (c *Cluster) takeName(name string) (int, error) {
 }
 
 // parts returns the actions that do to each connection of a client in the world what is to be done to the client.
-func (c *Cluster) parts(a raftsim.Action) (list []raftsim.Action) {
+func (c *Cluster) parts(a action.Action) (list []action.Action) {
 	switch a := a.(type) {
-	case raftsim.PauseClient:
+	case action.PauseClient:
 		for _, name := range c.namesOf(a.Client) {
-			list = append(list, raftsim.PauseClient{Client: name, For: a.For})
+			list = append(list, action.PauseClient{Client: name, For: a.For})
 		}
-	case raftsim.Disconnect:
+	case action.Disconnect:
 		for _, name := range c.namesOf(a.Client) {
-			list = append(list, raftsim.Disconnect{Client: name})
+			list = append(list, action.Disconnect{Client: name})
 		}
 	default:
 		list = append(list, a)
@@ -99,13 +101,13 @@ func (c *Cluster) namesOf(client string) []string {
 }
 
 // begin plans an action of a client, under a name of its own. The caller hears what happens to it.
-func (c *Cluster) begin(client string, at raftsim.Time, who caller, action func(name string) raftsim.Action) (string, error) {
+func (c *Cluster) begin(client string, at unit.Time, who caller, command func(name string) action.Action) (string, error) {
 	number, err := c.takeName(client)
 	if err != nil {
 		return "", err
 	}
 	name := nameOf(client, number)
-	if err := c.world.Plan(raftsim.Scheduled{At: at, Action: action(name)}); err != nil {
+	if err := c.world.Plan(action.Scheduled{At: at, Action: command(name)}); err != nil {
 		c.release(client, number)
 		return "", err
 	}

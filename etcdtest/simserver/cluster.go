@@ -9,6 +9,9 @@ import (
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/server"
 )
 
@@ -33,11 +36,11 @@ type Cluster struct {
 	// ops are the numbers of operations, by the names that their clients gave them.
 	ops map[string]int
 	// patience is how long a member works on a request.
-	patience raftsim.Time
+	patience unit.Time
 	conns    map[*conn]struct{}
 	// paused are the clients that are paused.
 	paused  map[string]bool
-	observe func(*raftsim.Event)
+	observe func(*trace.Event)
 	// awaited are conditions that somebody waits for.
 	awaited []awaited
 }
@@ -48,24 +51,24 @@ type arrival struct {
 	member                 raft.ID
 	client, label, content string
 	// take plans it for a time.
-	take func(at raftsim.Time)
+	take func(at unit.Time)
 }
 
 // caller is somebody who waits for events about a client of the world.
 type caller interface {
 	// hear processes an event. It returns false when there is nothing more to wait for.
-	hear(*raftsim.Event) bool
+	hear(*trace.Event) bool
 	// fail tells that the cluster has ended.
 	fail(error)
 }
 
 // Start lets a world go on with the clock. From then on, it belongs to the cluster. Observe, if set, sees all events; it
 // must not call the cluster. Close the cluster to stop it.
-func Start(w *raftsim.World, observe func(*raftsim.Event)) *Cluster {
+func Start(w *raftsim.World, observe func(*trace.Event)) *Cluster {
 	c := &Cluster{
 		began: time.Now().Add(-time.Duration(w.Now())), arrived: make(chan struct{}, 1), ended: make(chan struct{}), done: make(chan struct{}),
 		world: w, members: map[raft.ID]*Member{}, clients: map[string]*client{}, callers: map[string]*called{}, ops: map[string]int{}, conns: map[*conn]struct{}{},
-		paused: map[string]bool{}, observe: observe, patience: 6*raftsim.Second + 2*w.Config().Timing.Election.Min,
+		paused: map[string]bool{}, observe: observe, patience: 6*unit.Second + 2*w.Config().Timing.Election.Min,
 	}
 	go c.run()
 	return c
@@ -86,13 +89,13 @@ func (c *Cluster) Look(at func(*raftsim.World)) {
 
 // Do carries out an action, such as a fault, and returns when that has happened. The errors are those of
 // raftsim.World.Plan, and server.ErrStopped.
-func (c *Cluster) Do(a raftsim.Action) error {
+func (c *Cluster) Do(a action.Action) error {
 	planned := make(chan error, 1)
-	c.submit(arrival{content: a.String(), take: func(at raftsim.Time) {
+	c.submit(arrival{content: a.String(), take: func(at unit.Time) {
 		var err error
 		for _, part := range c.parts(a) {
 			if err == nil {
-				err = c.world.Plan(raftsim.Scheduled{At: at, Action: part})
+				err = c.world.Plan(action.Scheduled{At: at, Action: part})
 			}
 		}
 		planned <- err
@@ -140,17 +143,17 @@ func (c *Cluster) turn() time.Duration {
 	defer c.mu.Unlock()
 	now := time.Since(c.began)
 	for _, a := range c.takeArrivals(now) {
-		a.take(raftsim.Time(now))
+		a.take(unit.Time(now))
 	}
 	next, more := c.world.Next()
-	for more && next <= raftsim.Time(now) {
+	for more && next <= unit.Time(now) {
 		c.world.Step()
 		for i := range c.world.Events() {
 			c.tell(&c.world.Events()[i])
 		}
 		next, more = c.world.Next()
 	}
-	c.world.RunUntil(raftsim.Time(now))
+	c.world.RunUntil(unit.Time(now))
 	if c.world.Violation() != nil {
 		c.failAll(errEnded)
 	}
@@ -166,7 +169,7 @@ func (c *Cluster) turn() time.Duration {
 // takeArrivals returns what has arrived before a moment, in order. What arrives at that very moment may not be complete
 // yet, so that it stays.
 func (c *Cluster) takeArrivals(now time.Duration) []arrival {
-	if raftsim.Time(now) <= c.world.Now() {
+	if unit.Time(now) <= c.world.Now() {
 		return nil // the clock has not moved since the last turn
 	}
 	slices.SortStableFunc(c.arrivals, func(a, b arrival) int {
@@ -180,7 +183,7 @@ func (c *Cluster) takeArrivals(now time.Duration) []arrival {
 }
 
 // tell passes an event to those whom it concerns.
-func (c *Cluster) tell(e *raftsim.Event) {
+func (c *Cluster) tell(e *trace.Event) {
 	if c.observe != nil {
 		c.observe(e)
 	}

@@ -11,7 +11,8 @@ import (
 	"google.golang.org/grpc/test/bufconn"
 
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // conn is a member's end of a connection. It breaks when the member stops. While the member or the client is paused,
@@ -104,22 +105,22 @@ func (x *conn) freeze(paused bool) {
 }
 
 // noteConns breaks and pauses connections according to an event.
-func (c *Cluster) noteConns(e *raftsim.Event) {
+func (c *Cluster) noteConns(e *trace.Event) {
 	switch e.Kind {
-	case raftsim.ClientResumed:
+	case trace.ClientResumed:
 		delete(c.paused, e.Client)
-	case raftsim.ActionDone:
+	case trace.ActionDone:
 		switch a := e.Action.(type) {
-		case raftsim.PauseClient:
+		case action.PauseClient:
 			c.paused[a.Client] = true
-		case raftsim.Disconnect:
+		case action.Disconnect:
 			for x := range c.conns {
 				if x.client == a.Client {
 					_ = x.cut() // it was to break
 				}
 			}
 		}
-	case raftsim.MemberCrashed, raftsim.MemberRemoved, raftsim.DiskFailed, raftsim.DiskHangs, raftsim.DiskSynced:
+	case trace.MemberCrashed, trace.MemberRemoved, trace.DiskFailed, trace.DiskStalled, trace.DiskSynced:
 	default:
 		return
 	}
@@ -221,7 +222,7 @@ func (l *inside) Close() error {
 	return nil
 }
 
-func (l *inside) Addr() net.Addr { return address(raftsim.Name(l.member.id)) }
+func (l *inside) Addr() net.Addr { return address(raft.Name(l.member.id)) }
 
 // outside is a listener whose connections are those of a member: they break when it stops.
 type outside struct {

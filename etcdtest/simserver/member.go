@@ -11,6 +11,9 @@ import (
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/server"
 )
@@ -52,12 +55,12 @@ func (m *Member) Do(ctx context.Context, request kv.Request) (kv.Response, error
 	client, label := identify(ctx)
 	m.cluster.submit(arrival{
 		member: m.id, client: client, label: label, content: string(kv.AppendRequest(nil, request)),
-		take: func(at raftsim.Time) {
+		take: func(at unit.Time) {
 			if ctx.Err() != nil {
 				return // a client that was paused has sent the request and its cancellation at once
 			}
-			_, err := m.cluster.begin(client, at, answer, func(name string) raftsim.Action {
-				return raftsim.Invoke{Client: name, Member: raftsim.Target(m.id), Request: request}
+			_, err := m.cluster.begin(client, at, answer, func(name string) action.Action {
+				return action.Invoke{Client: name, Member: action.Target(m.id), Request: request}
 			})
 			if err != nil {
 				answer.fail(err)
@@ -82,18 +85,18 @@ type call struct {
 	reply chan replica.Reply
 }
 
-func (c *call) hear(e *raftsim.Event) bool {
+func (c *call) hear(e *trace.Event) bool {
 	switch e.Kind {
-	case raftsim.OpInvoked:
+	case trace.OpInvoked:
 		if c.name != "" {
 			c.cluster.ops[c.name] = e.Op
 		}
 		return true
-	case raftsim.OpAnswered:
+	case trace.OpCompleted:
 		c.reply <- replica.Reply{Response: e.Response}
-	case raftsim.OpRefused:
+	case trace.OpRefused:
 		c.fail(refusal(e.Err))
-	case raftsim.OpUnknown:
+	case trace.OpUnknown:
 		c.fail(unknown(e.Cause))
 	default:
 		return true
@@ -120,11 +123,11 @@ func refusal(err error) error {
 }
 
 // unknown returns the error for a request whose outcome nobody can tell.
-func unknown(why raftsim.Cause) error {
-	if why == raftsim.CauseTimeout {
+func unknown(why trace.Cause) error {
+	if why == trace.CauseTimeout {
 		return kv.ErrTimeout
 	}
-	return status.Error(codes.Unavailable, "connection error: "+why.Because("the member"))
+	return status.Error(codes.Unavailable, "connection error: "+why.Describe("the member"))
 }
 
 // State implements server.Backend.
@@ -174,7 +177,7 @@ func (m *Member) Members() (list []server.Member) {
 	m.cluster.Look(func(w *raftsim.World) {
 		for _, id := range w.MemberIDs() {
 			if v := w.Member(id); !v.Removed {
-				x := server.Member{ID: uint64(id), Name: raftsim.Name(id), Learner: !v.Members.IsVoter(id)}
+				x := server.Member{ID: uint64(id), Name: raft.Name(id), Learner: !v.Members.IsVoter(id)}
 				if other := m.cluster.members[id]; other != nil {
 					x.ClientURLs = other.urls
 				}
@@ -190,7 +193,7 @@ func (m *Member) MoveLeader(ctx context.Context, to uint64) error {
 	if m.Status().Leader != uint64(m.id) {
 		return status.Error(codes.FailedPrecondition, "etcdserver: not leader")
 	}
-	if err := m.cluster.Do(raftsim.Transfer{To: raftsim.Target(to)}); err != nil {
+	if err := m.cluster.Do(action.Transfer{To: action.Target(to)}); err != nil {
 		return status.Error(codes.FailedPrecondition, "etcdserver: bad leader transferee")
 	}
 	return m.cluster.Await(ctx, func(w *raftsim.World) bool { return w.Leader() == raft.ID(to) })

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"net"
 
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/server/api"
 )
 
@@ -26,7 +26,7 @@ func (m *Member) Open(ctx context.Context, address string, name func() string) (
 	}
 	p := &Port{URL: "http://" + l.Addr().String(), done: make(chan struct{})}
 	m.advertise(p.URL)
-	p.server, err = api.New(m, api.Config{Name: raftsim.Name(m.id), ClientURLs: []string{p.URL}})
+	p.server, err = api.New(m, api.Config{Name: raft.Name(m.id), ClientURLs: []string{p.URL}})
 	if err != nil {
 		_ = l.Close() // the first error counts
 		return nil, err

@@ -8,7 +8,9 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/server"
 )
 
@@ -54,8 +56,8 @@ func (m *Member) Watch(ctx context.Context) server.WatchStream {
 }
 
 // submit passes something to do to the world.
-func (s *stream) submit(content string, take func(at raftsim.Time)) {
-	s.member.cluster.submit(arrival{member: s.member.id, client: s.client, label: s.label, content: content, take: func(at raftsim.Time) {
+func (s *stream) submit(content string, take func(at unit.Time)) {
+	s.member.cluster.submit(arrival{member: s.member.id, client: s.client, label: s.label, content: content, take: func(at unit.Time) {
 		if !s.ended {
 			take(at)
 		}
@@ -106,14 +108,14 @@ func (s *stream) finish(err error) {
 
 // Create implements server.Watcher.
 func (s *stream) Create(r watch.CreateRequest) {
-	s.submit(fmt.Sprintf("watch %+v", r), func(at raftsim.Time) {
+	s.submit(fmt.Sprintf("watch %+v", r), func(at unit.Time) {
 		if err := s.create(r, at); err != nil {
 			s.send(watch.Response{ID: watch.NoID, Created: true, Canceled: true, Reason: err.Error()})
 		}
 	})
 }
 
-func (s *stream) create(r watch.CreateRequest, at raftsim.Time) (err error) {
+func (s *stream) create(r watch.CreateRequest, at unit.Time) (err error) {
 	if r.Key == "" {
 		r.Key = "\x00" // as in etcd
 	}
@@ -130,8 +132,8 @@ func (s *stream) create(r watch.CreateRequest, at raftsim.Time) (err error) {
 		x.id = s.next
 		s.next++
 	}
-	x.name, err = s.member.cluster.begin(s.client, at, x, func(name string) raftsim.Action {
-		return raftsim.StartWatch{Client: name, Member: raftsim.Target(s.member.id), Watch: raftsim.Watch{
+	x.name, err = s.member.cluster.begin(s.client, at, x, func(name string) action.Action {
+		return action.StartWatch{Client: name, Member: action.Target(s.member.id), Watch: action.Watch{
 			Span: r.Span, Start: r.Start, PrevKV: r.PrevKV, RequireLeader: s.requireLeader, Once: true,
 		}}
 	})
@@ -143,7 +145,7 @@ func (s *stream) create(r watch.CreateRequest, at raftsim.Time) (err error) {
 
 // Cancel implements server.Watcher.
 func (s *stream) Cancel(id watch.ID) {
-	s.submit(fmt.Sprint("cancel ", id), func(at raftsim.Time) {
+	s.submit(fmt.Sprint("cancel ", id), func(at unit.Time) {
 		if x := s.watchers[id]; x != nil {
 			s.end(x, at)
 			s.send(watch.Response{ID: id, Canceled: true, Revision: s.revision()})
@@ -152,10 +154,10 @@ func (s *stream) Cancel(id watch.ID) {
 }
 
 // end ends a watcher.
-func (s *stream) end(x *watcher, at raftsim.Time) {
+func (s *stream) end(x *watcher, at unit.Time) {
 	delete(s.watchers, x.id)
 	c := s.member.cluster
-	_ = c.world.Plan(raftsim.Scheduled{At: at, Action: raftsim.StopWatch{Client: x.name}}) // the run has ended otherwise
+	_ = c.world.Plan(action.Scheduled{At: at, Action: action.StopWatch{Client: x.name}}) // the run has ended otherwise
 }
 
 func (s *stream) revision() kv.Revision {
@@ -167,7 +169,7 @@ func (s *stream) revision() kv.Revision {
 
 // RequestProgress implements server.Watcher.
 func (s *stream) RequestProgress() {
-	s.submit("progress", func(at raftsim.Time) {
+	s.submit("progress", func(at unit.Time) {
 		s.asked, s.progress = len(s.watchers), 0
 		if s.asked == 0 {
 			s.send(watch.Response{ID: watch.NoID, Revision: s.revision()})
@@ -181,7 +183,7 @@ func (s *stream) RequestProgress() {
 
 // Tick implements server.Watcher.
 func (s *stream) Tick() {
-	s.submit("tick", func(at raftsim.Time) {
+	s.submit("tick", func(at unit.Time) {
 		for _, id := range s.ids() {
 			x := s.watchers[id]
 			if x.create.ProgressNotify && x.quiet {
@@ -196,13 +198,13 @@ func (s *stream) ids() []watch.ID {
 	return slices.Sorted(maps.Keys(s.watchers))
 }
 
-func (s *stream) ask(x *watcher, at raftsim.Time) {
-	_ = s.member.cluster.world.Plan(raftsim.Scheduled{At: at, Action: raftsim.AskProgress{Client: x.name}}) // the run has ended otherwise
+func (s *stream) ask(x *watcher, at unit.Time) {
+	_ = s.member.cluster.world.Plan(action.Scheduled{At: at, Action: action.AskProgress{Client: x.name}}) // the run has ended otherwise
 }
 
 // Close implements server.Watcher.
 func (s *stream) Close() {
-	s.submit("close", func(at raftsim.Time) {
+	s.submit("close", func(at unit.Time) {
 		for _, id := range s.ids() {
 			s.end(s.watchers[id], at)
 		}
@@ -211,15 +213,15 @@ func (s *stream) Close() {
 }
 
 // hear implements caller.
-func (x *watcher) hear(e *raftsim.Event) bool {
+func (x *watcher) hear(e *trace.Event) bool {
 	switch e.Kind {
-	case raftsim.WatchDelivered:
+	case trace.WatchDelivered:
 		x.receive(*e.WatchResponse)
-	case raftsim.WatchBroken:
+	case trace.WatchClosed:
 		delete(x.stream.watchers, x.id)
 		return false
-	case raftsim.ActionDone: // the watch was stopped before it began
-		_, stopped := e.Action.(raftsim.StopWatch)
+	case trace.ActionDone: // the watch was stopped before it began
+		_, stopped := e.Action.(action.StopWatch)
 		return !stopped
 	default:
 	}

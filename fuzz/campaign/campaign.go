@@ -8,8 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/linearize"
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Shard is part I of N of a campaign, counted from 0. The runs of a shard depend only on the
@@ -52,7 +52,7 @@ type Campaign struct {
 	// Runs counts the finished runs. Simulated is the sum of their simulated times, and
 	// Undecided counts those that the judge could not decide.
 	Runs      int
-	Simulated raftsim.Time
+	Simulated unit.Time
 	Undecided int
 	// CrossChecks counts the runs that porcupine checked.
 	CrossChecks CrossChecks

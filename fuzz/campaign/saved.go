@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Saved is the state of a campaign. A campaign that is restored from it makes the same runs as
@@ -18,7 +18,7 @@ type Saved struct {
 	Shard     int            `json:"shard"`
 	Shards    int            `json:"shards"`
 	Runs      int            `json:"runs"`
-	Simulated raftsim.Time   `json:"simulated_ns"`
+	Simulated unit.Time      `json:"simulated_ns"`
 	Undecided int            `json:"undecided"`
 	Broken    map[string]int `json:"broken"`
 	Reported  map[string]int `json:"told,omitempty"`
@@ -125,7 +125,7 @@ func (t *Total) Add(s *Saved) error {
 	}
 	t.Campaigns++
 	t.Runs += s.Runs
-	t.Simulated += int64(s.Simulated / raftsim.Second)
+	t.Simulated += int64(s.Simulated / unit.Second)
 	t.Undecided += s.Undecided
 	t.CrossChecks.add(s.CrossChecks)
 	t.seen.Add(&seen)

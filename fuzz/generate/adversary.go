@@ -6,6 +6,9 @@ import (
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // adversary observes a run and injects faults at critical moments: when a vote is granted but
@@ -17,14 +20,14 @@ type adversary struct {
 	// core is the members' consensus core, nil for our own.
 	core *fuzz.Core
 	// until is when all faults end. The adversary does nothing from then on.
-	until     raftsim.Time
+	until     unit.Time
 	sequences []sequence
 	// awaited counts, for each kind of event, the sequences that wait for one.
 	awaited [256]int
 	// terms holds the highest term that was observed at each member.
-	terms [raftsim.MaxIDs + 1]raft.Term
+	terms [action.MaxIDs + 1]raft.Term
 	// checked is when expired sequences were last restarted.
-	checked raftsim.Time
+	checked unit.Time
 	// newest is the member that was added last.
 	newest raft.ID
 	// founders is the number of initial members, which is also their highest ID.
@@ -63,10 +66,10 @@ func (a *adversary) Attach(w *raftsim.World) {
 	a.w, a.newest, a.founders, a.canRemove = w, raft.ID(c.Members), raft.ID(c.Members), c.Options.Stickiness
 	for _, s := range c.Schedule {
 		switch x := s.Action.(type) {
-		case raftsim.Settle:
+		case action.Settle:
 			a.until = s.At
-		case raftsim.Reconfigure:
-			for _, t := range x.Newcomers() {
+		case action.Reconfigure:
+			for _, t := range x.NewMembers() {
 				a.newest = max(a.newest, raft.ID(t))
 			}
 		}
@@ -89,7 +92,7 @@ func (a *adversary) await(s *sequence, n int) {
 }
 
 // Observe processes one event of the run.
-func (a *adversary) Observe(e *raftsim.Event) {
+func (a *adversary) Observe(e *trace.Event) {
 	if e.Time > a.checked+checkEvery {
 		a.checked = e.Time
 		a.restartExpired()
@@ -99,7 +102,7 @@ func (a *adversary) Observe(e *raftsim.Event) {
 			a.advance(&a.sequences[i], e)
 		}
 	}
-	if e.Kind == raftsim.RoleChanged {
+	if e.Kind == trace.RoleChanged {
 		a.terms[e.Member] = max(a.terms[e.Member], e.Term)
 	}
 }
@@ -116,7 +119,7 @@ func (a *adversary) restartExpired() {
 }
 
 // advance runs the sequence's next step if e triggers it.
-func (a *adversary) advance(s *sequence, e *raftsim.Event) {
+func (a *adversary) advance(s *sequence, e *trace.Event) {
 	if s.next == len(s.steps) {
 		return
 	}
@@ -148,7 +151,7 @@ func (a *adversary) advance(s *sequence, e *raftsim.Event) {
 }
 
 // matches reports whether e triggers a step, and which members e is about.
-func (a *adversary) matches(step *step, s *sequence, e *raftsim.Event) (member, peer raft.ID, ok bool) {
+func (a *adversary) matches(step *step, s *sequence, e *trace.Event) (member, peer raft.ID, ok bool) {
 	if step.when.kind != e.Kind || step.sameTerm && e.Term != s.bindings.term {
 		return 0, 0, false
 	}
@@ -157,7 +160,7 @@ func (a *adversary) matches(step *step, s *sequence, e *raftsim.Event) (member, 
 }
 
 // inject runs the injections of a step.
-func (a *adversary) inject(step *step, s *sequence, e *raftsim.Event) {
+func (a *adversary) inject(step *step, s *sequence, e *trace.Event) {
 	at := e.Time + 1 + a.duration(step.within)
 	for _, do := range step.do {
 		do(a, &s.bindings, at)
@@ -165,19 +168,19 @@ func (a *adversary) inject(step *step, s *sequence, e *raftsim.Event) {
 }
 
 // plan adds an action to the run's schedule, unless all faults have ended by then.
-func (a *adversary) plan(at raftsim.Time, action raftsim.Action) {
-	if at < a.until && len(a.w.Config().Schedule) < maxFaults && a.core.Allows(action) {
-		_ = a.w.Plan(raftsim.Scheduled{At: max(at, a.w.Now()+1), Action: action}) // invalid actions are left out
+func (a *adversary) plan(at unit.Time, act action.Action) {
+	if at < a.until && len(a.w.Config().Schedule) < maxFaults && a.core.Allows(act) {
+		_ = a.w.Plan(action.Scheduled{At: max(at, a.w.Now()+1), Action: act}) // invalid actions are left out
 	}
 }
 
 // duration draws a duration of up to limit. Short ones are as likely as long ones.
-func (a *adversary) duration(limit raftsim.Time) raftsim.Time {
-	if limit < raftsim.Microsecond {
+func (a *adversary) duration(limit unit.Time) unit.Time {
+	if limit < unit.Microsecond {
 		return 0
 	}
 	limit >>= a.draw("magnitude", 6)
-	return raftsim.Time(a.draw("span", int(limit/raftsim.Microsecond)+1)) * raftsim.Microsecond
+	return unit.Time(a.draw("span", int(limit/unit.Microsecond)+1)) * unit.Microsecond
 }
 
 // others returns all members except those given.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // An adversary injects nothing after the end of all faults.
@@ -17,7 +17,7 @@ func TestAdversaryEnds(t *testing.T) {
 			t.Fatal(err)
 		}
 		last := x.Config.Schedule[len(x.Config.Schedule)-1]
-		if _, ok := last.Action.(raftsim.Settle); !ok {
+		if _, ok := last.Action.(action.Settle); !ok {
 			t.Fatalf("seed %d: the last action is %v", seed, last.Action)
 		}
 	}

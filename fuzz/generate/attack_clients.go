@@ -1,6 +1,6 @@
 package generate
 
-import "github.com/castaway-kv/castaway/raftsim"
+import "github.com/castaway-kv/castaway/raftsim/unit"
 
 // staleReads reads from a deposed leader and from members that lag behind.
 func staleReads(draw Source) []sequence {
@@ -18,7 +18,7 @@ func staleReads(draw Source) []sequence {
 // staleLeases reads from a leader whose lease relies on a slow clock while the others elect a
 // new one.
 func staleLeases(draw Source) []sequence {
-	return single(sequence{repeats: 3, timeout: 2 * raftsim.Second, steps: []step{
+	return single(sequence{repeats: 3, timeout: 2 * unit.Second, steps: []step{
 		{when: isElected, within: 100 * ms, do: []injection{
 			writeAt(self), slowClock(self), maybe(fastClock(other)), maybe(fastClock(other)),
 			later(50*ms, []injection{cutOff(self), cutOff(self), transferTo(anyOther), partition(self)}[draw("cut", 4)]),
@@ -56,6 +56,6 @@ func interruptedTransfers(draw Source) []sequence {
 // pausedLockHolders pauses clients that hold a lock.
 func pausedLockHolders(draw Source) []sequence {
 	return single(sequence{repeats: 3, steps: []step{
-		{when: claimsLock, skip: draw("skip", 6), within: 200 * ms, do: []injection{pauseClient(3 * raftsim.Second)}},
+		{when: claimsLock, skip: draw("skip", 6), within: 200 * ms, do: []injection{pauseClient(3 * unit.Second)}},
 	}})
 }

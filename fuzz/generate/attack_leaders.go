@@ -1,6 +1,6 @@
 package generate
 
-import "github.com/castaway-kv/castaway/raftsim"
+import "github.com/castaway-kv/castaway/raftsim/unit"
 
 // splitVotes makes several members candidates in one term and delays their votes.
 func splitVotes(draw Source) []sequence {
@@ -9,7 +9,7 @@ func splitVotes(draw Source) []sequence {
 	}}}
 	late := []trigger{grantsVote, requestsVote, grantsVote, requestsVote, sendsEntries}[draw("late", 5)]
 	return append(list, sequence{repeats: 10, steps: []step{
-		{when: late, skip: draw("skip", 2), do: []injection{delay([]raftsim.Time{20 * ms, 60 * ms, longest}[draw("by", 3)])}},
+		{when: late, skip: draw("skip", 2), do: []injection{delay([]unit.Time{20 * ms, 60 * ms, longest}[draw("by", 3)])}},
 	}})
 }
 
@@ -30,7 +30,7 @@ func rivalCandidates(draw Source) []sequence {
 	}
 	return single(sequence{repeats: 6, timeout: 150 * ms, steps: append(steps,
 		step{when: isElected, member: firstMember, sameTerm: true, do: []injection{cutOff(self), next}},
-		step{when: learnsTerm, member: heldRecipient, within: 300 * raftsim.Microsecond, do: []injection{crashMidWrite(self)}},
+		step{when: learnsTerm, member: heldRecipient, within: 300 * unit.Microsecond, do: []injection{crashMidWrite(self)}},
 		step{when: starts, member: sameMember, do: []injection{releaseTo(self)}},
 	)})
 }
@@ -75,7 +75,7 @@ func leaderChurn(draw Source) []sequence {
 		together(healAll, cutOff(self)), together(restartAll, crashOnly(self)), partition(self), together(healAll, cutFromSome(self)), together(healAll, restartAll, cutOff(self)),
 		crash(self, 20*ms), together(maybe(healAll), maybe(cutOff(self)), maybe(crash(self, 20*ms)), maybe(cutFromSome(self))),
 	}[draw("fall", 7)]
-	soon := []raftsim.Time{3 * ms, 12 * ms, 40 * ms}[draw("soon", 3)]
+	soon := []unit.Time{3 * ms, 12 * ms, 40 * ms}[draw("soon", 3)]
 	next := []selector{previous, previous, anyOther, first}[draw("next", 4)]
 	return single(sequence{repeats: 10, steps: []step{
 		{when: []trigger{isElected, isElected, isElected, acceptsEntries}[draw("when", 4)], within: soon, do: []injection{
@@ -89,10 +89,10 @@ func leaderChurn(draw Source) []sequence {
 // returns.
 func alternatingLeaders(draw Source) []sequence {
 	return single(sequence{repeats: 3, timeout: 700 * ms, steps: []step{
-		{when: isElected, within: []raftsim.Time{0, ms}[draw("within", 2)], do: []injection{
+		{when: isElected, within: []unit.Time{0, ms}[draw("within", 2)], do: []injection{
 			cutOff(self), maybe(writeAt(self)), later(40*ms, timeOut(other)), later(200*ms, timeOut(other)), later(400*ms, timeOut(other)),
 		}},
-		{when: isElected, member: otherMember, within: []raftsim.Time{0, ms}[draw("within", 2)], do: []injection{
+		{when: isElected, member: otherMember, within: []unit.Time{0, ms}[draw("within", 2)], do: []injection{
 			healAll, cutOff(self), crash(first, 5*ms), later(100*ms, timeOut(first)), later(200*ms, timeOut(first)), later(400*ms, timeOut(first)),
 		}},
 		{when: receivesAcceptance, member: firstMember, skip: draw("skip", 2), do: []injection{

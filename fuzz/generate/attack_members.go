@@ -1,6 +1,6 @@
 package generate
 
-import "github.com/castaway-kv/castaway/raftsim"
+import "github.com/castaway-kv/castaway/raftsim/unit"
 
 // randomChange draws a membership change.
 func randomChange(draw Source) injection {
@@ -59,7 +59,7 @@ func revertedChanges(draw Source) []sequence {
 }
 
 // campaignAgain makes the leader that began the change a candidate several times.
-func campaignAgain(a *adversary, b *bindings, at raftsim.Time) {
+func campaignAgain(a *adversary, b *bindings, at unit.Time) {
 	do := together(maybe(crash(first, 5*ms)), later(100*ms, timeOut(first)), later(300*ms, timeOut(first)), later(600*ms, timeOut(first)), later(900*ms, timeOut(first)))
 	do(a, b, at)
 }

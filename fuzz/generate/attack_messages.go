@@ -1,12 +1,10 @@
 package generate
 
-import (
-	"github.com/castaway-kv/castaway/raftsim"
-)
+import "github.com/castaway-kv/castaway/raftsim/unit"
 
 // delayedMessages delays, duplicates or drops messages of one or two kinds.
 func delayedMessages(draw Source) []sequence {
-	by := []raftsim.Time{10 * ms, 50 * ms, longest}[draw("by", 3)]
+	by := []unit.Time{10 * ms, 50 * ms, longest}[draw("by", 3)]
 	fate := []injection{delay(by), duplicate(by), together(duplicate(by), delay(by/2)), drop}[draw("fate", 4)]
 	var list []sequence
 	for range 1 + draw("kinds", 2) {
@@ -24,7 +22,7 @@ func blockedMessages(draw Source) []sequence {
 		triggers[draw("trigger", len(triggers))],
 	}
 	kind := messageTriggers[draw("kind", len(messageTriggers))]
-	s := sequence{repeats: 4, timeout: raftsim.Second}
+	s := sequence{repeats: 4, timeout: unit.Second}
 	for range 1 + draw("messages", 3) {
 		s.steps = append(s.steps, step{when: kind, skip: draw("skip", 4), do: []injection{hold}})
 	}
@@ -92,7 +90,7 @@ func snapshotFaults(draw Source) []sequence {
 		damageDisk(self, 20*ms), together(delay(50*ms), duplicate(longest)),
 	}
 	return append(laggingMembers(draw), sequence{repeats: 8, steps: []step{
-		{when: when, skip: draw("skip", 4), within: []raftsim.Time{0, 5 * ms}[draw("within", 2)], do: []injection{injections[draw("injection", len(injections))]}},
+		{when: when, skip: draw("skip", 4), within: []unit.Time{0, 5 * ms}[draw("within", 2)], do: []injection{injections[draw("injection", len(injections))]}},
 		{when: []trigger{receivesEntries, acceptsEntries, isElected, sendsEntries}[draw("then", 4)], within: 10 * ms, do: []injection{release, maybe(injections[draw("injection", len(injections))])}},
 	}})
 }

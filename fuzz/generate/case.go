@@ -7,13 +7,16 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
 const (
-	ms = raftsim.Millisecond
+	ms = unit.Millisecond
 	// settleLimit is how long a cluster may take to settle after its faults.
-	settleLimit = 60 * raftsim.Second
+	settleLimit = 60 * unit.Second
 )
 
 // Case draws a random case for a profile: a cluster, clients, and faults that all end after
@@ -26,7 +29,7 @@ func Case(p *Profile, draw Source) fuzz.Case {
 	drawCluster(draw, &s, &c)
 	length := draw.millis("length", 300, 600<<draw("longer", 4))
 	drawClients(draw, &s, &c, length)
-	c.Schedule = append(drawSchedule(draw, &s, &c, length), raftsim.Scheduled{At: length, Action: raftsim.Settle{Within: settleLimit}})
+	c.Schedule = append(drawSchedule(draw, &s, &c, length), action.Scheduled{At: length, Action: action.Settle{Within: settleLimit}})
 	return fuzz.Case{Config: c, Length: length + settleLimit}
 }
 
@@ -36,18 +39,18 @@ func FaultFree(p *Profile, rng Source) fuzz.Case {
 	c := Case(p, rng).Config
 	c.Schedule, c.Network.Drop, c.Network.Bandwidth = nil, 0, 0
 	at := c.Timing.Election.Max + rng.millis("burst at", 100, 400)
-	member := raftsim.Target(1 + rng("burst member", c.Members))
+	member := action.Target(1 + rng("burst member", c.Members))
 	for i := range 1 + rng("burst size", 256) {
 		name, key := fmt.Sprint("b", i), fmt.Sprint("burst/", rng("burst key", 8))
-		invoke := raftsim.Invoke{Client: name, Member: member, Request: kv.PutRequest{Key: key, Value: name}}
+		invoke := action.Invoke{Client: name, Member: member, Request: kv.PutRequest{Key: key, Value: name}}
 		if rng.oneInThree("burst read") {
 			invoke.Request = kv.RangeRequest{Span: kv.Span{Key: key}}
 		}
 		c.Clients = append(c.Clients, raftsim.Client{Name: name, Manual: true, Timeout: settleLimit / 2})
-		c.Schedule = append(c.Schedule, raftsim.Scheduled{At: at, Action: invoke})
+		c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: invoke})
 	}
 	end := at + 200*ms
-	c.Schedule = append(c.Schedule, raftsim.Scheduled{At: end, Action: raftsim.Settle{Within: settleLimit}})
+	c.Schedule = append(c.Schedule, action.Scheduled{At: end, Action: action.Settle{Within: settleLimit}})
 	return fuzz.Case{Config: c, Length: end + settleLimit}
 }
 
@@ -75,16 +78,16 @@ func drawCluster(draw Source, s *swarm, c *raftsim.Config) {
 	c.Timing = timings[draw("timing", len(timings))]
 	c.Batch = []int{64, 64, 1, 2}[draw("batch", 4)]
 	longest := draw.millis("latency", 1, 20)
-	c.Network.Latency = raftsim.Latency{
-		Range: raftsim.Range{Min: longest / raftsim.Time(1+draw("shortest", 4)), Max: longest}, Shape: raftsim.Shape(draw("shape", 3)),
+	c.Network.Latency = action.Latency{
+		Range: unit.Range{Min: longest / unit.Time(1+draw("shortest", 4)), Max: longest}, Shape: random.Shape(draw("shape", 3)),
 	}
-	c.Network.Reorder = raftsim.PerMillion(draw("reorder", 3)) * raftsim.Always / 2
+	c.Network.Reorder = unit.PerMillion(draw("reorder", 3)) * unit.Always / 2
 	c.Network.Bandwidth = int64(draw("bandwidth", 3)) * 1_000_000
 	if s[drops] {
-		c.Network.Drop = raftsim.PerMillion(draw("drop", 200_001))
+		c.Network.Drop = unit.PerMillion(draw("drop", 200_001))
 	}
 	if s[duplicates] {
-		c.Network.Duplicate = raftsim.PerMillion(draw("duplicate", 200_000))
+		c.Network.Duplicate = unit.PerMillion(draw("duplicate", 200_000))
 	}
 	c.Disk.Sync.Max = c.Disk.Sync.Min + draw.millis("sync", 0, 20)
 	if s[snapshots] {
@@ -98,30 +101,30 @@ func drawCluster(draw Source, s *swarm, c *raftsim.Config) {
 // elections to explicit time-outs.
 var timings = []raftsim.Timing{
 	raftsim.Default(1).Timing, raftsim.Default(1).Timing,
-	{Election: raftsim.Range{Min: 50 * ms, Max: 100 * ms}, Heartbeat: 15 * ms},
-	{Election: raftsim.Range{Min: 1000 * ms, Max: 2000 * ms}, Heartbeat: 50 * ms},
+	{Election: unit.Range{Min: 50 * ms, Max: 100 * ms}, Heartbeat: 15 * ms},
+	{Election: unit.Range{Min: 1000 * ms, Max: 2000 * ms}, Heartbeat: 50 * ms},
 }
 
 // drawClients draws clients with workloads, and clients that watch keys.
-func drawClients(draw Source, s *swarm, c *raftsim.Config, length raftsim.Time) {
+func drawClients(draw Source, s *swarm, c *raftsim.Config, length unit.Time) {
 	kinds := workloads(s)
 	for i := range 1 + draw("clients", 5) {
 		x := raftsim.Client{
-			Name: fmt.Sprint("c", i), Timeout: 300 * ms, Think: raftsim.Range{Min: ms, Max: 40 * ms},
+			Name: fmt.Sprint("c", i), Timeout: 300 * ms, Think: unit.Range{Min: ms, Max: 40 * ms},
 			Workload: kinds[draw("workload", len(kinds))].Clone(),
 		}
 		if s[retries] {
 			x.Retries = draw("retries", 3)
 		}
 		if draw.oneInThree("entry") {
-			x.Entry = []raftsim.Target{raftsim.TheLeader, 1}[draw("which", 2)]
+			x.Entry = []action.Target{action.Leader, 1}[draw("which", 2)]
 		}
 		c.Clients = append(c.Clients, x)
 	}
 	if s[clientPauses] {
-		for at := raftsim.Time(0); at < length; at += draw.millis("interval", 1, 1500) {
+		for at := unit.Time(0); at < length; at += draw.millis("interval", 1, 1500) {
 			a := drawClientFault(draw, c.Clients[draw("client", len(c.Clients))].Name)
-			c.Schedule = append(c.Schedule, raftsim.Scheduled{At: at, Action: a})
+			c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: a})
 		}
 	}
 	for _, name := range manualClients {
@@ -133,18 +136,18 @@ func drawClients(draw Source, s *swarm, c *raftsim.Config, length raftsim.Time) 
 }
 
 // drawClientFault draws a fault between a client and the cluster, most often a pause.
-func drawClientFault(draw Source, client string) raftsim.Action {
-	edit := raftsim.EditRequest{Client: client, Answer: draw.yes("answer")}
+func drawClientFault(draw Source, client string) action.Action {
+	edit := action.EditRequest{Client: client, Answer: draw.yes("answer")}
 	switch draw("client fault", 6) {
 	case 0:
-		return raftsim.Disconnect{Client: client}
+		return action.Disconnect{Client: client}
 	case 1:
 		return edit
 	case 2:
-		edit.Edit, edit.By = raftsim.DelayIt, draw.millis("delay", 1, 1000)
+		edit.Edit, edit.By = action.DelayIt, draw.millis("delay", 1, 1000)
 		return edit
 	default:
-		return raftsim.PauseClient{Client: client, For: draw.millis("pause", 1, 3000)}
+		return action.PauseClient{Client: client, For: draw.millis("pause", 1, 3000)}
 	}
 }
 
@@ -156,35 +159,35 @@ func workloads(s *swarm) (list []raftsim.Workload) {
 		}
 	}
 	add(counters, &workload.CASCounter{Key: "n"})
-	add(registers, &workload.Register{Keys: 3, Prefix: "k", Writes: raftsim.Always / 2, Serializable: raftsim.Always / 4})
+	add(registers, &workload.Register{Keys: 3, Prefix: "k", Writes: unit.Always / 2, Serializable: unit.Always / 4})
 	add(banks, &workload.Bank{Prefix: "b/", Accounts: 3, Balance: 50})
 	add(locks, lockWorkload())
-	add(elections, &workload.Election{Prefix: "e/", TTL: 1, Term: raftsim.Range{Max: raftsim.Second}, Pause: raftsim.Range{Max: 300 * ms}})
-	add(leases, &workload.Lease{Prefix: "s/", TTL: 1, Life: raftsim.Range{Max: raftsim.Second}, Expire: raftsim.Always / 2})
+	add(elections, &workload.Election{Prefix: "e/", TTL: 1, Term: unit.Range{Max: unit.Second}, Pause: unit.Range{Max: 300 * ms}})
+	add(leases, &workload.Lease{Prefix: "s/", TTL: 1, Life: unit.Range{Max: unit.Second}, Expire: unit.Always / 2})
 	add(mixed, &workload.Mixed{
-		Keys: 3, Prefix: "k", Serializable: raftsim.Always / 4, Compact: raftsim.Always / 30, Leases: raftsim.Always / 5, TTL: 1,
+		Keys: 3, Prefix: "k", Serializable: unit.Always / 4, Compact: unit.Always / 30, Leases: unit.Always / 5, TTL: 1,
 	})
 	if list == nil {
-		list = append(list, &workload.Register{Keys: 2, Prefix: "k", Writes: raftsim.Always / 2})
+		list = append(list, &workload.Register{Keys: 2, Prefix: "k", Writes: unit.Always / 2})
 	}
 	return list
 }
 
 // lockWorkload returns the workload of clients that compete for one lock.
 func lockWorkload() raftsim.Workload {
-	return &workload.Lock{Key: "lock", Resource: "precious", Fenced: true, TTL: 1, Work: raftsim.Range{Max: 300 * ms}, Writes: 3}
+	return &workload.Lock{Key: "lock", Resource: "precious", Fenced: true, TTL: 1, Work: unit.Range{Max: 300 * ms}, Writes: 3}
 }
 
 func watchers() []raftsim.Client {
 	return []raftsim.Client{
-		{Name: "all", Watch: &raftsim.Watch{Span: kv.Prefix(""), Start: 1}, Timeout: 500 * ms},
+		{Name: "all", Watch: &action.Watch{Span: kv.Prefix(""), Start: 1}, Timeout: 500 * ms},
 		{
-			Name: "slow", Watch: &raftsim.Watch{Span: kv.Span{Key: "k0"}, Start: 1, Window: 1}, Timeout: 500 * ms,
-			Think: raftsim.Range{Min: 50 * ms, Max: 300 * ms},
+			Name: "slow", Watch: &action.Watch{Span: kv.Span{Key: "k0"}, Start: 1, Window: 1}, Timeout: 500 * ms,
+			Think: unit.Range{Min: 50 * ms, Max: 300 * ms},
 		},
 		{
-			Name: "late", Watch: &raftsim.Watch{Span: kv.Prefix("k"), Start: 1, PrevKV: true, Progress: true, Window: 1}, Timeout: 200 * ms,
-			Think: raftsim.Range{Min: 20 * ms, Max: 200 * ms},
+			Name: "late", Watch: &action.Watch{Span: kv.Prefix("k"), Start: 1, PrevKV: true, Progress: true, Window: 1}, Timeout: 200 * ms,
+			Think: unit.Range{Min: 20 * ms, Max: 200 * ms},
 		},
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // A run contains only faults of its profile.
@@ -14,11 +14,11 @@ func TestSwarm(t *testing.T) {
 		c := Case(&Profiles[0], NewSource(seed))
 		for _, s := range c.Config.Schedule {
 			switch s.Action.(type) {
-			case raftsim.Wipe, raftsim.FlipBit, raftsim.Reconfigure:
+			case action.Wipe, action.FlipBit, action.Reconfigure:
 				t.Fatalf("seed %d: %v", seed, s.Action)
-			case raftsim.Crash:
+			case action.Crash:
 				seen["crash"]++
-			case raftsim.Cut:
+			case action.Cut:
 				seen["cut"]++
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // A follower, which checks a run while it is made, doubts every run that the judge finds
@@ -42,7 +43,7 @@ func followed(t *testing.T, c *fuzz.Case) (doubt, broken string) {
 		t.Fatal(err)
 	}
 	f := check.NewIncremental()
-	settled := func(e raftsim.Event) bool { return e.Kind == raftsim.Settled }
+	settled := func(e trace.Event) bool { return e.Kind == trace.Settled }
 	for next, ok := w.Next(); ok && next <= c.Length && !slices.ContainsFunc(w.Events(), settled); next, ok = w.Next() {
 		w.Step()
 		if w.Count()%1000 == 0 {

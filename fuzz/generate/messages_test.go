@@ -7,6 +7,9 @@ import (
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Every message of the simulator's runs can cross a real network: it comes back from its encoding
@@ -17,8 +20,8 @@ func TestMessagesCanBeEncoded(t *testing.T) {
 		for seed := range uint64(8) {
 			c := Case(&Profiles[i], NewSource(seed))
 			// Few runs draw a transfer of the leadership, which has a message of its own.
-			transfer := raftsim.Transfer{To: raftsim.Target(c.Config.Members)}
-			c.Config.Schedule = append(c.Config.Schedule, raftsim.Scheduled{At: raftsim.Second, Action: transfer})
+			transfer := action.Transfer{To: action.Target(c.Config.Members)}
+			c.Config.Schedule = append(c.Config.Schedule, action.Scheduled{At: unit.Second, Action: transfer})
 			w, err := raftsim.New(c.Config)
 			if err != nil {
 				t.Fatal(err)
@@ -26,7 +29,7 @@ func TestMessagesCanBeEncoded(t *testing.T) {
 			for next, ok := w.Next(); ok && next <= c.Length; next, ok = w.Next() {
 				w.Step()
 				for _, e := range w.Events() {
-					if e.Kind == raftsim.MessageDelivered {
+					if e.Kind == trace.MessageDelivered {
 						kinds[fmt.Sprintf("%T", e.Message)]++
 						crosses(t, e.Peer, e.Member, e.Message)
 					}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // Mutate returns a copy of c with some random changes, some of them taken from other. The
@@ -23,8 +23,8 @@ func Mutate(c, other *fuzz.Case, draw Source) fuzz.Case {
 // truncateAfterSettle removes the actions after the end of all faults.
 func truncateAfterSettle(c *fuzz.Case) {
 	list := c.Config.Schedule
-	i := slices.IndexFunc(list, func(x raftsim.Scheduled) bool {
-		_, settles := x.Action.(raftsim.Settle)
+	i := slices.IndexFunc(list, func(x action.Scheduled) bool {
+		_, settles := x.Action.(action.Settle)
 		return settles
 	})
 	if i >= 0 {
@@ -54,9 +54,9 @@ var mutations = []func(c, other *fuzz.Case, draw Source){
 		}
 	},
 	func(c, _ *fuzz.Case, draw Source) { // one more fault
-		s := schedule{draw: draw, c: &c.Config, next: raftsim.MaxIDs}
+		s := schedule{draw: draw, c: &c.Config, next: action.MaxIDs}
 		a := faults[draw("fault", len(faults))].draw(&s)
-		c.Config.Schedule = append(c.Config.Schedule, raftsim.Scheduled{At: draw.millis("at", 1, 5000), Action: a})
+		c.Config.Schedule = append(c.Config.Schedule, action.Scheduled{At: draw.millis("at", 1, 5000), Action: a})
 	},
 	func(c, other *fuzz.Case, draw Source) { // the faults of another
 		c.Config.Schedule = slices.Clone(other.Config.Schedule)

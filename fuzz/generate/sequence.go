@@ -4,7 +4,9 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // sequence is a fault sequence: its steps run in order, each when its trigger occurs.
@@ -14,10 +16,10 @@ type sequence struct {
 	repeats int
 	// timeout is how long a step waits for its trigger before the sequence starts again. 0
 	// means for ever.
-	timeout raftsim.Time
+	timeout unit.Time
 
 	// advanced is when the latest step ran.
-	advanced raftsim.Time
+	advanced unit.Time
 	// next is the step that waits, and skipped how many of its triggers were skipped.
 	next, skipped int
 	bindings      bindings
@@ -32,7 +34,7 @@ type step struct {
 	// skip is how many matching triggers are skipped first.
 	skip int
 	// within is the longest delay between the trigger and the faults.
-	within raftsim.Time
+	within unit.Time
 	do     []injection
 	// meanwhile is a step that runs at each of its own triggers while this one waits; nil for
 	// none.
@@ -49,11 +51,11 @@ type bindings struct {
 	// message is the number of the latest trigger's message.
 	message uint64
 	// held lists the messages that the sequence holds back.
-	held []raftsim.MessageName
+	held []action.MessageName
 }
 
 // bindFirst makes the members of this trigger the first two.
-func bindFirst(_ *adversary, b *bindings, _ raftsim.Time) { b.first, b.firstPeer = b.member, b.peer }
+func bindFirst(_ *adversary, b *bindings, _ unit.Time) { b.first, b.firstPeer = b.member, b.peer }
 
 // bind records the members of a new trigger.
 func (b *bindings) bind(member, peer raft.ID, first bool) {
@@ -92,7 +94,7 @@ func (x memberFilter) matches(b *bindings, member, peer raft.ID) bool {
 	case peerMember:
 		return member == b.peer
 	case heldRecipient:
-		return slices.ContainsFunc(b.held, func(m raftsim.MessageName) bool { return m.To == member })
+		return slices.ContainsFunc(b.held, func(m action.MessageName) bool { return m.To == member })
 	default:
 		return true
 	}
@@ -146,20 +148,20 @@ func (x selector) resolve(a *adversary, b *bindings) raft.ID {
 // trigger matches events of one kind. Its match function reports whether an event matches, and
 // which members it is about.
 type trigger struct {
-	kind  raftsim.EventKind
-	match func(a *adversary, e *raftsim.Event) (member, peer raft.ID, ok bool)
+	kind  trace.Kind
+	match func(a *adversary, e *trace.Event) (member, peer raft.ID, ok bool)
 }
 
 // roleChange returns the trigger for role changes for which is returns true.
-func roleChange(is func(e *raftsim.Event) bool) trigger {
-	return trigger{raftsim.RoleChanged, func(_ *adversary, e *raftsim.Event) (member, peer raft.ID, ok bool) {
+func roleChange(is func(e *trace.Event) bool) trigger {
+	return trigger{trace.RoleChanged, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
 		return e.Member, 0, is(e)
 	}}
 }
 
 // memberEvent returns the trigger for a kind of event at any member.
-func memberEvent(kind raftsim.EventKind) trigger {
-	return trigger{kind, func(_ *adversary, e *raftsim.Event) (member, peer raft.ID, ok bool) {
+func memberEvent(kind trace.Kind) trigger {
+	return trigger{kind, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
 		return e.Member, e.Peer, e.Member > 0
 	}}
 }
@@ -167,16 +169,16 @@ func memberEvent(kind raftsim.EventKind) trigger {
 // sends returns the trigger for sending a message of type M for which is returns true. A nil is
 // accepts all.
 func sends[M raft.Message](is func(M) bool) trigger {
-	return trigger{raftsim.MessageSent, func(_ *adversary, e *raftsim.Event) (member, peer raft.ID, ok bool) {
+	return trigger{trace.MessageSent, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
 		m, ok := e.Message.(M)
-		return e.Member, e.Peer, ok && e.Cause == raftsim.NoCause && (is == nil || is(m))
+		return e.Member, e.Peer, ok && e.Cause == trace.NoCause && (is == nil || is(m))
 	}}
 }
 
 // receives is like sends for receiving a message. At that time the member has already sent the
 // answers that need not wait for its disk.
 func receives[M raft.Message](is func(M) bool) trigger {
-	return trigger{raftsim.MessageDelivered, func(_ *adversary, e *raftsim.Event) (member, peer raft.ID, ok bool) {
+	return trigger{trace.MessageDelivered, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
 		m, ok := e.Message.(M)
 		return e.Peer, e.Member, ok && (is == nil || is(m))
 	}}

@@ -3,7 +3,7 @@ package generate
 import (
 	"slices"
 
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // randomSequences builds sequences from a few random triggers and injections. It draws only a
@@ -35,8 +35,8 @@ func randomSequences(p *Profile, draw Source) (list []sequence) {
 }
 
 // randomDelay draws a limit for a delay: none, some milliseconds, or long.
-func randomDelay(draw Source) raftsim.Time {
-	return []raftsim.Time{0, 2 * ms, 20 * ms, longest}[draw("span", 4)]
+func randomDelay(draw Source) unit.Time {
+	return []unit.Time{0, 2 * ms, 20 * ms, longest}[draw("span", 4)]
 }
 
 func randomMember(draw Source) selector { return selector(draw("who", int(anyOther)+1)) }

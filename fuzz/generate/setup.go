@@ -5,6 +5,8 @@ import (
 
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // prepareForAttack makes the run long enough for the attack, and leaves at most two clients with
@@ -12,8 +14,8 @@ import (
 func prepareForAttack(c *fuzz.Case, draw Source) {
 	end := draw.millis("end", 800, 2500)
 	c.Config.Schedule[len(c.Config.Schedule)-1].At = end
-	if c.Config.Timing.Election.Min >= raftsim.Second {
-		c.Config.Schedule = slices.Insert(c.Config.Schedule, 0, raftsim.Scheduled{At: ms, Action: raftsim.TimeOut{Member: 1}})
+	if c.Config.Timing.Election.Min >= unit.Second {
+		c.Config.Schedule = slices.Insert(c.Config.Schedule, 0, action.Scheduled{At: ms, Action: action.TimeOut{Member: 1}})
 	}
 	c.Length = end + settleLimit
 	working := 0

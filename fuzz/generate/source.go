@@ -4,6 +4,8 @@ import (
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Source is a random source: it returns a number from 0 to n-1. The label names the choice. The
@@ -25,8 +27,8 @@ func (d Source) yes(label string) bool { return d(label, 2) == 1 }
 // oneInThree returns true in one of three draws.
 func (d Source) oneInThree(label string) bool { return d(label, 3) == 2 }
 
-func (d Source) millis(label string, least, limit int) raftsim.Time {
-	return raftsim.Time(least+d(label, limit-least+1)) * raftsim.Millisecond
+func (d Source) millis(label string, least, limit int) unit.Time {
+	return unit.Time(least+d(label, limit-least+1)) * unit.Millisecond
 }
 
 // caseBytes is how many of a fuzzer's bytes decide the case. The rest decide the random choices
@@ -64,11 +66,11 @@ func bytesSource(data []byte) Source {
 
 // decodeChoices runs the case with data as its random choices, and returns these choices in the order
 // in which they were made.
-func decodeChoices(c *fuzz.Case, data []byte) []raftsim.Choice {
-	var list []raftsim.Choice
-	known := map[raftsim.Key]uint64{}
+func decodeChoices(c *fuzz.Case, data []byte) []random.Choice {
+	var list []random.Choice
+	known := map[random.Key]uint64{}
 	x := c.Clone()
-	x.Config.Choose = func(k raftsim.Key, n uint64) (uint64, bool) {
+	x.Config.Choose = func(k random.Key, n uint64) (uint64, bool) {
 		if value, ok := known[k]; ok {
 			return value, true
 		}
@@ -78,7 +80,7 @@ func decodeChoices(c *fuzz.Case, data []byte) []raftsim.Choice {
 		value := scale(data[0], n)
 		data = data[1:]
 		known[k] = value
-		list = append(list, raftsim.Choice{Key: k, Value: value})
+		list = append(list, random.Choice{Key: k, Value: value})
 		return value, true
 	}
 	w, err := raftsim.New(x.WithBugApplied().Config)

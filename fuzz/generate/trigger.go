@@ -3,16 +3,16 @@ package generate
 import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // Triggers for critical moments.
 var (
-	startsElection = roleChange(func(e *raftsim.Event) bool { return e.Role == raft.Candidate })
-	isElected      = roleChange(func(e *raftsim.Event) bool { return e.Role == raft.Leader })
-	stepsDown      = roleChange(func(e *raftsim.Event) bool { return e.Before == raft.Leader && e.Role != raft.Leader })
+	startsElection = roleChange(func(e *trace.Event) bool { return e.Role == raft.Candidate })
+	isElected      = roleChange(func(e *trace.Event) bool { return e.Role == raft.Leader })
+	stepsDown      = roleChange(func(e *trace.Event) bool { return e.Before == raft.Leader && e.Role != raft.Leader })
 	// learnsTerm: a member learns of a higher term and has not written it to disk yet.
-	learnsTerm = trigger{raftsim.RoleChanged, func(a *adversary, e *raftsim.Event) (member, peer raft.ID, ok bool) {
+	learnsTerm = trigger{trace.RoleChanged, func(a *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
 		return e.Member, 0, e.Term > a.terms[e.Member] && e.Role == raft.Follower
 	}}
 
@@ -37,29 +37,29 @@ var (
 	answersReadIndex    = sends[*raft.ReadIndexReply](nil)
 	forwardsProposal    = sends[*raft.ForwardProposal](nil)
 
-	writesDisk       = memberEvent(raftsim.DiskWritten)
-	syncsDisk        = memberEvent(raftsim.DiskSynced)
-	savesSnapshot    = memberEvent(raftsim.SnapshotSaved)
-	installsSnapshot = memberEvent(raftsim.SnapshotInstalled)
-	starts           = memberEvent(raftsim.MemberStarted)
-	stops            = memberEvent(raftsim.MemberCrashed)
-	receivesRequest  = memberEvent(raftsim.OpArrived)
-	answersRequest   = memberEvent(raftsim.OpAnswered)
-	appliesEntry     = memberEvent(raftsim.EntryApplied)
-	claimsLock       = trigger{raftsim.LockClaimed, func(_ *adversary, e *raftsim.Event) (member, peer raft.ID, ok bool) { return 0, 0, true }}
-	deliversWatch    = memberEvent(raftsim.WatchDelivered)
+	writesDisk       = memberEvent(trace.DiskWritten)
+	syncsDisk        = memberEvent(trace.DiskSynced)
+	savesSnapshot    = memberEvent(trace.SnapshotSaved)
+	installsSnapshot = memberEvent(trace.SnapshotInstalled)
+	starts           = memberEvent(trace.MemberStarted)
+	stops            = memberEvent(trace.MemberCrashed)
+	receivesRequest  = memberEvent(trace.OpArrived)
+	answersRequest   = memberEvent(trace.OpCompleted)
+	appliesEntry     = memberEvent(trace.EntryApplied)
+	claimsLock       = trigger{trace.LockClaimed, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) { return 0, 0, true }}
+	deliversWatch    = memberEvent(trace.WatchDelivered)
 
 	// commitsConfig: a membership change is committed.
-	commitsConfig = trigger{raftsim.MembersChanged, func(a *adversary, _ *raftsim.Event) (member, peer raft.ID, ok bool) {
+	commitsConfig = trigger{trace.MembersChanged, func(a *adversary, _ *trace.Event) (member, peer raft.ID, ok bool) {
 		return a.w.Leader(), 0, true
 	}}
 	// sendsNewVoter: a leader tells a member that was added later that it is now a voter.
-	sendsNewVoter = trigger{raftsim.MessageSent, func(a *adversary, e *raftsim.Event) (member, peer raft.ID, ok bool) {
+	sendsNewVoter = trigger{trace.MessageSent, func(a *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
 		m, ok := e.Message.(*raft.AppendEntries)
-		return e.Member, e.Peer, ok && e.Cause == raftsim.NoCause && e.Peer > a.founders && makesVoter(m, e.Peer)
+		return e.Member, e.Peer, ok && e.Cause == trace.NoCause && e.Peer > a.founders && makesVoter(m, e.Peer)
 	}}
 	// changesLease: a lease is granted, renewed or revoked.
-	changesLease = trigger{raftsim.EntryApplied, func(_ *adversary, e *raftsim.Event) (member, peer raft.ID, ok bool) {
+	changesLease = trigger{trace.EntryApplied, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
 		switch e.Request.(type) {
 		case kv.LeaseGrantRequest, kv.LeaseKeepAliveRequest, kv.LeaseRevokeRequest:
 			return e.Member, 0, true

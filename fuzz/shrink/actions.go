@@ -4,7 +4,8 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // simpleActions replaces actions by simpler ones, and two actions by one.
@@ -33,7 +34,7 @@ func (s *Shrinker) simpleActions() {
 // all of that time.
 func (s *Shrinker) shortenSettle() {
 	for i := range s.Best.Config.Schedule {
-		if a, ok := s.Best.Config.Schedule[i].Action.(raftsim.Settle); ok {
+		if a, ok := s.Best.Config.Schedule[i].Action.(action.Settle); ok {
 			for _, sooner := range s.simplifications(a) {
 				if s.attempt(func(c *fuzz.Case) { c.Config.Schedule[i].Action = sooner }) {
 					break
@@ -45,155 +46,155 @@ func (s *Shrinker) shortenSettle() {
 }
 
 // simplifications returns simpler replacements for an action, the simplest first.
-func (s *Shrinker) simplifications(a raftsim.Action) (list []raftsim.Action) {
+func (s *Shrinker) simplifications(a action.Action) (list []action.Action) {
 	switch a := a.(type) {
-	case raftsim.Settle:
-		for _, within := range []raftsim.Time{5, 10, 20} {
-			if s.RequireBug && within*raftsim.Second < a.Within { // the cluster without the bug must settle in that time too
-				list = append(list, raftsim.Settle{Within: within * raftsim.Second})
+	case action.Settle:
+		for _, within := range []unit.Time{5, 10, 20} {
+			if s.RequireBug && within*unit.Second < a.Within { // the cluster without the bug must settle in that time too
+				list = append(list, action.Settle{Within: within * unit.Second})
 			}
 		}
 		return list
-	case raftsim.Crash:
+	case action.Crash:
 		if a.Torn {
-			return []raftsim.Action{raftsim.Crash{Member: a.Member}}
+			return []action.Action{action.Crash{Member: a.Member}}
 		}
-	case raftsim.Bridge:
-		return []raftsim.Action{raftsim.Cut{A: []raftsim.Target{a.Member}}}
-	case raftsim.Flap:
-		return []raftsim.Action{raftsim.Cut{A: a.A}, raftsim.Cut{A: a.A, B: a.B}, raftsim.Cut{A: a.A, B: a.B, OneWay: a.OneWay}}
-	case raftsim.Cut:
+	case action.Bridge:
+		return []action.Action{action.Cut{A: []action.Target{a.Member}}}
+	case action.Flap:
+		return []action.Action{action.Cut{A: a.A}, action.Cut{A: a.A, B: a.B}, action.Cut{A: a.A, B: a.B, OneWay: a.OneWay}}
+	case action.Cut:
 		return simplerCuts(a)
-	case raftsim.Heal:
+	case action.Heal:
 		if a.A != nil {
-			return []raftsim.Action{raftsim.Heal{}}
+			return []action.Action{action.Heal{}}
 		}
-	case raftsim.SetLink:
+	case action.SetLink:
 		return simplerLinks(a)
-	case raftsim.EditMessage:
+	case action.EditMessage:
 		return simplerEdits(a)
 	}
 	return rounderNumbers(a)
 }
 
-func simplerCuts(a raftsim.Cut) []raftsim.Action {
+func simplerCuts(a action.Cut) []action.Action {
 	switch {
 	case a.OneWay:
-		return []raftsim.Action{raftsim.Cut{A: a.A}, raftsim.Cut{A: a.A, B: a.B}}
+		return []action.Action{action.Cut{A: a.A}, action.Cut{A: a.A, B: a.B}}
 	case a.B != nil:
-		return []raftsim.Action{raftsim.Cut{A: a.A}, raftsim.Cut{A: a.B}}
+		return []action.Action{action.Cut{A: a.A}, action.Cut{A: a.B}}
 	}
 	return nil
 }
 
-func simplerLinks(a raftsim.SetLink) []raftsim.Action {
+func simplerLinks(a action.SetLink) []action.Action {
 	if a.Link == nil || len(a.A) == 0 {
 		return nil
 	}
-	list := []raftsim.Action{raftsim.Cut{A: a.A}, raftsim.Cut{A: a.A, B: a.B}, raftsim.Cut{A: a.A, B: a.B, OneWay: a.OneWay}}
+	list := []action.Action{action.Cut{A: a.A}, action.Cut{A: a.A, B: a.B}, action.Cut{A: a.A, B: a.B, OneWay: a.OneWay}}
 	if a.Link.Drop > 0 {
 		sure := *a.Link
 		sure.Drop = 0
-		list = append(list, raftsim.SetLink{A: a.A, B: a.B, OneWay: a.OneWay, Link: &sure})
+		list = append(list, action.SetLink{A: a.A, B: a.B, OneWay: a.OneWay, Link: &sure})
 		round := *a.Link
 		if round.Drop = roundChance(round.Drop); round.Drop != a.Link.Drop {
-			list = append(list, raftsim.SetLink{A: a.A, B: a.B, OneWay: a.OneWay, Link: &round})
+			list = append(list, action.SetLink{A: a.A, B: a.B, OneWay: a.OneWay, Link: &round})
 		}
 	}
 	return list
 }
 
 // simplerEdits prefers dropping a message to delaying it.
-func simplerEdits(a raftsim.EditMessage) (list []raftsim.Action) {
-	if a.Edit != raftsim.DropIt {
-		list = append(list, raftsim.EditMessage{Edit: raftsim.DropIt, Message: a.Message})
+func simplerEdits(a action.EditMessage) (list []action.Action) {
+	if a.Edit != action.DropIt {
+		list = append(list, action.EditMessage{Edit: action.DropIt, Message: a.Message})
 	}
-	if a.Edit == raftsim.DoubleIt && a.By != 0 {
-		list = append(list, raftsim.EditMessage{Edit: raftsim.DoubleIt, Message: a.Message})
+	if a.Edit == action.DoubleIt && a.By != 0 {
+		list = append(list, action.EditMessage{Edit: action.DoubleIt, Message: a.Message})
 	}
 	for _, by := range rounder(a.By) {
-		list = append(list, raftsim.EditMessage{Edit: a.Edit, Message: a.Message, By: by})
+		list = append(list, action.EditMessage{Edit: a.Edit, Message: a.Message, By: by})
 	}
 	return list
 }
 
 // rounder returns rounder durations near t, the roundest first.
-func rounder(t raftsim.Time) (list []raftsim.Time) {
-	for _, unit := range units {
-		if t%unit == 0 {
+func rounder(t unit.Time) (list []unit.Time) {
+	for _, granularity := range units {
+		if t%granularity == 0 {
 			return list
 		}
-		if down := t / unit * unit; down > 0 {
+		if down := t / granularity * granularity; down > 0 {
 			list = append(list, down)
 		}
-		if t > unit/2 {
-			list = append(list, (t/unit+1)*unit)
+		if t > granularity/2 {
+			list = append(list, (t/granularity+1)*granularity)
 		}
 	}
 	return list
 }
 
 // rounderNumbers returns versions of an action with rounder numbers.
-func rounderNumbers(a raftsim.Action) (list []raftsim.Action) {
+func rounderNumbers(a action.Action) (list []action.Action) {
 	switch a := a.(type) {
-	case raftsim.SlowDisk:
+	case action.SlowDisk:
 		for _, f := range []int64{100, 10} {
 			if a.Factor > 10 && a.Factor != f {
-				list = append(list, raftsim.SlowDisk{Member: a.Member, Factor: f})
+				list = append(list, action.SlowDisk{Member: a.Member, Factor: f})
 			}
 		}
-	case raftsim.FillDisk:
+	case action.FillDisk:
 		if a.Bytes > 0 {
-			list = append(list, raftsim.FillDisk{Member: a.Member})
+			list = append(list, action.FillDisk{Member: a.Member})
 		}
-	case raftsim.FlipBit:
+	case action.FlipBit:
 		if a.FromEnd > 0 {
-			list = append(list, raftsim.FlipBit{Member: a.Member, Part: a.Part, FromEnd: -1})
+			list = append(list, action.FlipBit{Member: a.Member, Part: a.Part, FromEnd: -1})
 		}
-	case raftsim.BreakSector:
+	case action.BreakSector:
 		if a.FromEnd > 0 {
-			list = append(list, raftsim.BreakSector{Member: a.Member, Part: a.Part, FromEnd: -1})
+			list = append(list, action.BreakSector{Member: a.Member, Part: a.Part, FromEnd: -1})
 		}
-	case raftsim.ClockJump:
+	case action.ClockJump:
 		for _, by := range rounder(max(a.By, -a.By)) {
 			if a.By < 0 {
 				by = -by
 			}
-			list = append(list, raftsim.ClockJump{Member: a.Member, By: by})
+			list = append(list, action.ClockJump{Member: a.Member, By: by})
 		}
-	case raftsim.PauseClient:
+	case action.PauseClient:
 		for _, t := range rounder(a.For) {
-			list = append(list, raftsim.PauseClient{Client: a.Client, For: t})
+			list = append(list, action.PauseClient{Client: a.Client, For: t})
 		}
 	}
 	return list
 }
 
 // merged returns single actions that may replace two consecutive ones.
-func merged(a, b raftsim.Action) []raftsim.Action {
+func merged(a, b action.Action) []action.Action {
 	switch a := a.(type) {
-	case raftsim.Cut:
-		if b, ok := b.(raftsim.Cut); ok {
+	case action.Cut:
+		if b, ok := b.(action.Cut); ok {
 			return mergedCuts(a, b)
 		}
-	case raftsim.Kill:
-		if _, wiped := b.(raftsim.Wipe); wiped {
-			return []raftsim.Action{b}
+	case action.Kill:
+		if _, wiped := b.(action.Wipe); wiped {
+			return []action.Action{b}
 		}
 	}
 	return nil
 }
 
-func mergedCuts(a, b raftsim.Cut) []raftsim.Action {
-	list := []raftsim.Action{raftsim.Cut{A: union(a.A, b.A)}}
+func mergedCuts(a, b action.Cut) []action.Action {
+	list := []action.Action{action.Cut{A: union(a.A, b.A)}}
 	if a.B != nil && b.B != nil {
-		list = append(list, raftsim.Cut{A: union(a.A, b.A), B: union(a.B, b.B)}, raftsim.Cut{A: union(a.A, b.B), B: union(a.B, b.A)})
+		list = append(list, action.Cut{A: union(a.A, b.A), B: union(a.B, b.B)}, action.Cut{A: union(a.A, b.B), B: union(a.B, b.A)})
 	}
 	return list
 }
 
 // union returns all members of two lists, sorted.
-func union(a, b []raftsim.Target) []raftsim.Target {
+func union(a, b []action.Target) []action.Target {
 	list := slices.Concat(a, b)
 	slices.Sort(list)
 	return slices.Compact(list)
@@ -205,13 +206,13 @@ func (s *Shrinker) nameLeaders() {
 	for i := range s.Best.Config.Schedule {
 		a := s.Best.Config.Schedule[i].Action
 		switch a.(type) {
-		case raftsim.EditMessage, raftsim.Restart: // messages name members by ID, and a stopped member does not lead
+		case action.EditMessage, action.Restart: // messages name members by ID, and a stopped member does not lead
 			continue
 		}
-		for t := raftsim.Target(1); int(t) <= s.Best.Config.Members; t++ {
-			named := raftsim.Retarget(a, func(x raftsim.Target) raftsim.Target {
+		for t := action.Target(1); int(t) <= s.Best.Config.Members; t++ {
+			named := action.Retarget(a, func(x action.Target) action.Target {
 				if x == t {
-					return raftsim.TheLeader
+					return action.Leader
 				}
 				return x
 			})

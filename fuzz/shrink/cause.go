@@ -8,6 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Cause explains in three steps how a planted bug breaks a property. The steps are in the order
@@ -18,12 +19,12 @@ type Cause struct {
 	// Decision is the number of the event in which the wrong rule decided what follows, and Decided
 	// its time: with right answers from there on, nothing breaks.
 	Decision int64
-	Decided  raftsim.Time
+	Decided  unit.Time
 	// Action is the place in the schedule of the last action without which nothing breaks, −1 if
 	// it breaks without any.
 	Action int
 	// At is when the property broke: the length of the shortest run that breaks it.
-	At raftsim.Time
+	At unit.Time
 }
 
 // ErrNoRule: the bug replaces no rule, but options or a client, so that no call of a rule decides.
@@ -59,7 +60,7 @@ func Explain(c *fuzz.Case) (Cause, error) {
 
 // smallest returns the smallest number up to high for which enough is true. It must be true for all
 // numbers from there to high.
-func smallest[N int | raftsim.Time](high N, enough func(N) bool) N {
+func smallest[N int | unit.Time](high N, enough func(N) bool) N {
 	low := N(0)
 	for low < high {
 		if middle := low + (high-low)/2; enough(middle) {
@@ -73,8 +74,8 @@ func smallest[N int | raftsim.Time](high N, enough func(N) bool) N {
 
 // brokeAt returns when the property broke. The cluster's properties are checked all the time, but
 // the history only at the end of a run.
-func brokeAt(c *fuzz.Case, whole *fuzz.Outcome) raftsim.Time {
-	breaks := func(length raftsim.Time) bool {
+func brokeAt(c *fuzz.Case, whole *fuzz.Outcome) unit.Time {
+	breaks := func(length unit.Time) bool {
 		short := *c
 		short.Length = length
 		o, err := fuzz.Run(&short, nil)
@@ -146,7 +147,7 @@ func (t *trial) run() (fuzz.Outcome, error) {
 }
 
 // find returns number and time of the event in which the rule gave a certain wrong answer.
-func (t *trial) find(answer int) (int64, raftsim.Time, error) {
+func (t *trial) find(answer int) (int64, unit.Time, error) {
 	t.wrong, t.differ = answer, 0
 	w, err := raftsim.New(t.c.Config)
 	if err != nil {

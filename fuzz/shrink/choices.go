@@ -5,7 +5,7 @@ import (
 
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/internal/minimize"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/random"
 )
 
 const (
@@ -43,7 +43,7 @@ func (s *Shrinker) benign() {
 
 // fewerPins removes pinned choices that are not needed.
 func (s *Shrinker) fewerPins() {
-	minimize.List(s.Best.Config.Choices, func(list []raftsim.Choice) bool {
+	minimize.List(s.Best.Config.Choices, func(list []random.Choice) bool {
 		return s.attempt(func(c *fuzz.Case) { c.Config.Choices = slices.Clone(list) })
 	})
 }
@@ -52,10 +52,10 @@ func (s *Shrinker) fewerPins() {
 func (s *Shrinker) roundPins() {
 	for i := range s.Best.Config.Choices {
 		value := s.Best.Config.Choices[i].Value
-		for unit := highestUnit(value); unit > 1; unit /= 10 {
-			down := value / unit * unit
+		for granularity := highestUnit(value); granularity > 1; granularity /= 10 {
+			down := value / granularity * granularity
 			if down == value || s.attempt(func(c *fuzz.Case) { c.Config.Choices[i].Value = down }) ||
-				s.attempt(func(c *fuzz.Case) { c.Config.Choices[i].Value = down + unit }) {
+				s.attempt(func(c *fuzz.Case) { c.Config.Choices[i].Value = down + granularity }) {
 				break
 			}
 		}
@@ -64,19 +64,19 @@ func (s *Shrinker) roundPins() {
 
 // highestUnit returns the largest power of ten that is not above n.
 func highestUnit(n uint64) uint64 {
-	unit := uint64(1)
-	for n >= 10*unit {
-		unit *= 10
+	granularity := uint64(1)
+	for n >= 10*granularity {
+		granularity *= 10
 	}
-	return unit
+	return granularity
 }
 
 // recordChoices returns all random choices of the run that are not harmless ones.
-func recordChoices(c *fuzz.Case) []raftsim.Choice {
+func recordChoices(c *fuzz.Case) []random.Choice {
 	x := c.Clone()
-	seen := map[raftsim.Key]bool{}
-	var list []raftsim.Choice
-	x.Config.Chosen = func(choice raftsim.Choice) {
+	seen := map[random.Key]bool{}
+	var list []random.Choice
+	x.Config.Chosen = func(choice random.Choice) {
 		if !seen[choice.Key] {
 			seen[choice.Key] = true
 			list = append(list, choice)

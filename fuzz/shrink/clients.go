@@ -7,8 +7,10 @@ import (
 	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
@@ -41,15 +43,15 @@ func (s *Shrinker) simpleClients() {
 var simplerSettings = []func(*raftsim.Client){
 	func(x *raftsim.Client) { x.Retries = 0 },
 	func(x *raftsim.Client) { x.Entry = 0 },
-	func(x *raftsim.Client) { x.Timeout = raftsim.Second },
+	func(x *raftsim.Client) { x.Timeout = unit.Second },
 	func(x *raftsim.Client) {
 		if x.Workload != nil {
-			x.Think = raftsim.Range{Min: 20 * ms, Max: 80 * ms}
+			x.Think = unit.Range{Min: 20 * ms, Max: 80 * ms}
 		}
 	},
 	func(x *raftsim.Client) {
 		if x.Watch != nil {
-			x.Think = raftsim.Range{}
+			x.Think = unit.Range{}
 		}
 	},
 	func(x *raftsim.Client) {
@@ -72,7 +74,7 @@ var simplerWorkloads = []func(*raftsim.Client){
 	},
 	func(x *raftsim.Client) {
 		if x.Workload != nil {
-			x.Workload = &workload.Register{Prefix: "k", Keys: 1, Writes: raftsim.Always / 2}
+			x.Workload = &workload.Register{Prefix: "k", Keys: 1, Writes: unit.Always / 2}
 		}
 	},
 }
@@ -128,8 +130,8 @@ func (s *Shrinker) shortNames() {
 // renameClient updates the actions that name a client.
 func renameClient(c *fuzz.Case, old, name string) {
 	for i := range c.Config.Schedule {
-		if pause, ok := c.Config.Schedule[i].Action.(raftsim.PauseClient); ok && pause.Client == old {
-			c.Config.Schedule[i].Action = raftsim.PauseClient{Client: name, For: pause.For}
+		if pause, ok := c.Config.Schedule[i].Action.(action.PauseClient); ok && pause.Client == old {
+			c.Config.Schedule[i].Action = action.PauseClient{Client: name, For: pause.For}
 		}
 	}
 }
@@ -166,7 +168,7 @@ func (s *Shrinker) operations() {
 		if len(requests) > 200 || !s.attempt(func(c *fuzz.Case) { replace(c, i, requests) }) {
 			continue
 		}
-		minimize.List(requests, func(list []raftsim.Scheduled) bool {
+		minimize.List(requests, func(list []action.Scheduled) bool {
 			return s.attempt(func(c *fuzz.Case) {
 				*c = kept.Best.Clone()
 				replace(c, i, list)
@@ -184,7 +186,7 @@ func (s *Shrinker) operations() {
 }
 
 // recordRequests returns the requests that a client makes in the run, with their times.
-func recordRequests(c *fuzz.Case, client int) (list []raftsim.Scheduled) {
+func recordRequests(c *fuzz.Case, client int) (list []action.Scheduled) {
 	w := c.Replay(func(w *raftsim.World) { w.RunUntil(c.Length) })
 	if w == nil {
 		return nil
@@ -192,8 +194,8 @@ func recordRequests(c *fuzz.Case, client int) (list []raftsim.Scheduled) {
 	for i := range w.Ops() {
 		op := w.Op(i)
 		if op.Client == client {
-			list = append(list, raftsim.Scheduled{
-				At: op.Called, Action: raftsim.Invoke{Client: op.Name, Member: raftsim.Target(op.Member), Request: op.Request},
+			list = append(list, action.Scheduled{
+				At: op.Called, Action: action.Invoke{Client: op.Name, Member: action.Target(op.Member), Request: op.Request},
 			})
 		}
 	}
@@ -201,26 +203,26 @@ func recordRequests(c *fuzz.Case, client int) (list []raftsim.Scheduled) {
 }
 
 // replaceWorkload makes a client send the given requests instead of those of its workload.
-func replaceWorkload(c *fuzz.Case, client int, requests []raftsim.Scheduled) {
+func replaceWorkload(c *fuzz.Case, client int, requests []action.Scheduled) {
 	x := &c.Config.Clients[client]
-	x.Workload, x.Manual, x.Think = nil, true, raftsim.Range{}
+	x.Workload, x.Manual, x.Think = nil, true, unit.Range{}
 	addActions(c, requests)
 }
 
 // replaceClient replaces a client by requests of the console's client.
-func replaceClient(c *fuzz.Case, client int, requests []raftsim.Scheduled) {
+func replaceClient(c *fuzz.Case, client int, requests []action.Scheduled) {
 	name := c.Config.Clients[client].Name
 	c.Config.Clients = slices.Delete(c.Config.Clients, client, client+1)
 	if !slices.ContainsFunc(c.Config.Clients, func(x raftsim.Client) bool { return x.Name == scenario.ConsoleClient }) {
-		c.Config.Clients = append(c.Config.Clients, raftsim.Client{Name: scenario.ConsoleClient, Manual: true, Timeout: raftsim.Second})
+		c.Config.Clients = append(c.Config.Clients, raftsim.Client{Name: scenario.ConsoleClient, Manual: true, Timeout: unit.Second})
 	}
-	c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(x raftsim.Scheduled) bool {
-		pause, ok := x.Action.(raftsim.PauseClient)
+	c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(x action.Scheduled) bool {
+		pause, ok := x.Action.(action.PauseClient)
 		return ok && pause.Client == name
 	})
 	requests = slices.Clone(requests)
 	for i := range requests {
-		invoke := requests[i].Action.(raftsim.Invoke)
+		invoke := requests[i].Action.(action.Invoke)
 		invoke.Client = scenario.ConsoleClient
 		requests[i].Action = invoke
 	}
@@ -228,7 +230,7 @@ func replaceClient(c *fuzz.Case, client int, requests []raftsim.Scheduled) {
 }
 
 // addActions adds actions to the schedule.
-func addActions(c *fuzz.Case, list []raftsim.Scheduled) {
+func addActions(c *fuzz.Case, list []action.Scheduled) {
 	c.Config.Schedule = append(c.Config.Schedule, list...)
 	fuzz.SortByTime(c.Config.Schedule)
 }
@@ -236,14 +238,14 @@ func addActions(c *fuzz.Case, list []raftsim.Scheduled) {
 // simpleRequests replaces requests by shorter ones.
 func (s *Shrinker) simpleRequests() {
 	for i := range s.Best.Config.Schedule {
-		a, ok := s.Best.Config.Schedule[i].Action.(raftsim.Invoke)
+		a, ok := s.Best.Config.Schedule[i].Action.(action.Invoke)
 		if !ok {
 			continue
 		}
 		for _, simple := range []kv.Request{kv.PutRequest{Key: "x", Value: "1"}, kv.RangeRequest{Span: kv.Span{Key: "x"}}} {
-			for _, member := range []raftsim.Target{raftsim.TheLeader, a.Member} {
+			for _, member := range []action.Target{action.Leader, a.Member} {
 				change := func(c *fuzz.Case) {
-					c.Config.Schedule[i].Action = raftsim.Invoke{Client: a.Client, Member: member, Request: simple}
+					c.Config.Schedule[i].Action = action.Invoke{Client: a.Client, Member: member, Request: simple}
 				}
 				if s.makesShorter(change) && s.attempt(change) {
 					break

@@ -7,6 +7,9 @@ import (
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // fewerMembers removes members, the last one first.
@@ -14,7 +17,7 @@ func (s *Shrinker) fewerMembers() {
 	for s.Best.Config.Members > 1 {
 		fewer := false
 		for m := s.Best.Config.Members; m > 0 && !fewer; m-- {
-			fewer = s.try(func(c *fuzz.Case) { removeMember(c, raftsim.Target(m)) })
+			fewer = s.try(func(c *fuzz.Case) { removeMember(c, action.Target(m)) })
 		}
 		if !fewer {
 			return
@@ -23,9 +26,9 @@ func (s *Shrinker) fewerMembers() {
 }
 
 // removeMember removes a member and renumbers those after it.
-func removeMember(c *fuzz.Case, m raftsim.Target) {
+func removeMember(c *fuzz.Case, m action.Target) {
 	c.Config.Members--
-	rename := func(t raftsim.Target) (raftsim.Target, bool) {
+	rename := func(t action.Target) (action.Target, bool) {
 		if t > m {
 			t--
 		}
@@ -33,7 +36,7 @@ func removeMember(c *fuzz.Case, m raftsim.Target) {
 	}
 	dropActionsOf(c, m)
 	for i := range c.Config.Schedule {
-		c.Config.Schedule[i].Action = raftsim.Retarget(c.Config.Schedule[i].Action, func(t raftsim.Target) raftsim.Target {
+		c.Config.Schedule[i].Action = action.Retarget(c.Config.Schedule[i].Action, func(t action.Target) action.Target {
 			t, _ = rename(t)
 			return t
 		})
@@ -49,10 +52,10 @@ func removeMember(c *fuzz.Case, m raftsim.Target) {
 }
 
 // dropActionsOf removes the actions that name a member.
-func dropActionsOf(c *fuzz.Case, m raftsim.Target) {
-	c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(x raftsim.Scheduled) bool {
+func dropActionsOf(c *fuzz.Case, m action.Target) {
+	c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(x action.Scheduled) bool {
 		named := false
-		raftsim.Retarget(x.Action, func(t raftsim.Target) raftsim.Target {
+		action.Retarget(x.Action, func(t action.Target) action.Target {
 			named = named || t == m
 			return t
 		})
@@ -68,7 +71,7 @@ func dropInvalidActions(c *fuzz.Case) {
 		}
 	}
 	all := c.Config.Schedule
-	c.Config.Schedule = slices.DeleteFunc(slices.Clone(all), func(x raftsim.Scheduled) bool {
+	c.Config.Schedule = slices.DeleteFunc(slices.Clone(all), func(x action.Scheduled) bool {
 		alone := c.Config
 		alone.Schedule = append(joins(all), x)
 		return alone.Validate() != nil
@@ -76,10 +79,10 @@ func dropInvalidActions(c *fuzz.Case) {
 }
 
 // joins returns the actions that add members.
-func joins(list []raftsim.Scheduled) (adding []raftsim.Scheduled) {
+func joins(list []action.Scheduled) (adding []action.Scheduled) {
 	for _, x := range list {
-		if r, ok := x.Action.(raftsim.Reconfigure); ok && len(r.Newcomers()) > 0 {
-			adding = append(adding, raftsim.Scheduled{Action: raftsim.Reconfigure{Add: r.Newcomers()}})
+		if r, ok := x.Action.(action.Reconfigure); ok && len(r.NewMembers()) > 0 {
+			adding = append(adding, action.Scheduled{Action: action.Reconfigure{Add: r.NewMembers()}})
 		}
 	}
 	return adding
@@ -98,14 +101,14 @@ func (s *Shrinker) defaultSettings() {
 		func(c *raftsim.Config) { c.Network.Drop = 0 },
 		func(c *raftsim.Config) { c.Network.Duplicate = 0 },
 		func(c *raftsim.Config) { c.Network.Bandwidth = 0 },
-		func(c *raftsim.Config) { c.Network.Reorder = raftsim.Always },
+		func(c *raftsim.Config) { c.Network.Reorder = unit.Always },
 		func(c *raftsim.Config) { c.Network.Reorder = 0 },
-		func(c *raftsim.Config) { c.Network.Latency.Shape = raftsim.Uniform },
+		func(c *raftsim.Config) { c.Network.Latency.Shape = random.Uniform },
 		func(c *raftsim.Config) { c.Network.Latency = usual.Network.Latency },
 		func(c *raftsim.Config) { c.Network.Latency.Range = wholeMillis(c.Network.Latency.Range) },
 		func(c *raftsim.Config) { c.Network.Latency.Min = min(ms, c.Network.Latency.Max) },
 		func(c *raftsim.Config) { c.Network.Latency.Min = c.Network.Latency.Max },
-		func(c *raftsim.Config) { c.Network.Drop = raftsim.Always / 10 },
+		func(c *raftsim.Config) { c.Network.Drop = unit.Always / 10 },
 		func(c *raftsim.Config) { c.Network.Drop = roundChance(c.Network.Drop) },
 		func(c *raftsim.Config) { c.Network.Duplicate = roundChance(c.Network.Duplicate) },
 		func(c *raftsim.Config) { c.Disk = usual.Disk },
@@ -196,13 +199,13 @@ func (s *Shrinker) makesShorter(change func(*fuzz.Case)) bool {
 }
 
 // wholeMillis widens a range of times to whole milliseconds.
-func wholeMillis(s raftsim.Range) raftsim.Range {
+func wholeMillis(s unit.Range) unit.Range {
 	s.Min, s.Max = max(1, s.Min/ms)*ms, (s.Max+ms-1)/ms*ms
-	return raftsim.Range{Min: min(s.Min, s.Max), Max: s.Max}
+	return unit.Range{Min: min(s.Min, s.Max), Max: s.Max}
 }
 
 // roundChance rounds a probability up to whole per cent.
-func roundChance(c raftsim.PerMillion) raftsim.PerMillion {
-	const percent = raftsim.Always / 100
+func roundChance(c unit.PerMillion) unit.PerMillion {
+	const percent = unit.Always / 100
 	return (c + percent - 1) / percent * percent
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // lodger is a workload of a user, for whom commands are "in" and "out".
@@ -44,11 +46,11 @@ func (g *guests) Restore(string) (machine.StateMachine, error) { return &guests{
 
 // A case that no scenario can say has no text, and the error names the reason.
 func TestNoText(t *testing.T) {
-	ann := raftsim.Client{Name: "ann", Workload: &lodger{}, Timeout: raftsim.Second}
+	ann := raftsim.Client{Name: "ann", Workload: &lodger{}, Timeout: unit.Second}
 	by := func(name string) raftsim.Client {
-		return raftsim.Client{Name: name, Manual: true, Timeout: raftsim.Second}
+		return raftsim.Client{Name: name, Manual: true, Timeout: unit.Second}
 	}
-	command := raftsim.Invoke{Client: "ann", Member: 1, Request: kv.CommandRequest{Command: "in"}}
+	command := action.Invoke{Client: "ann", Member: 1, Request: kv.CommandRequest{Command: "in"}}
 	for want, change := range map[string]func(*fuzz.Case){
 		"the workload *shrink.lodger":      func(c *fuzz.Case) { c.Config.Clients = []raftsim.Client{ann} },
 		"the state machine *shrink.guests": func(c *fuzz.Case) { c.Config.Machine = &guests{} },
@@ -56,10 +58,10 @@ func TestNoText(t *testing.T) {
 		`"ann@1" is not a client's name`:   func(c *fuzz.Case) { c.Config.Clients = []raftsim.Client{by("ann@1")} },
 		"command": func(c *fuzz.Case) {
 			c.Config.Clients = []raftsim.Client{by("ann")}
-			c.Config.Schedule = []raftsim.Scheduled{{At: raftsim.Second, Action: command}}
+			c.Config.Schedule = []action.Scheduled{{At: unit.Second, Action: command}}
 		},
 	} {
-		c := fuzz.Case{Config: raftsim.Default(3), Length: raftsim.Second}
+		c := fuzz.Case{Config: raftsim.Default(3), Length: unit.Second}
 		change(&c)
 		if text, err := c.Text(); err == nil || !strings.Contains(err.Error(), want) || text != "" {
 			t.Errorf("%v, want %q, of\n%s", err, want, &c)

@@ -5,7 +5,8 @@ import (
 
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/internal/minimize"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // shorten ends the run where the property breaks, or as early as it still does.
@@ -26,23 +27,23 @@ func (s *Shrinker) shorten() {
 
 // roundEnd moves the end of the run to a slightly later, round time if that changes nothing.
 func (s *Shrinker) roundEnd() {
-	for _, unit := range []raftsim.Time{raftsim.Second, 100 * ms, 10 * ms, ms} {
-		at := (s.Best.Length + unit - 1) / unit * unit
-		if at == s.Best.Length || at-s.Best.Length < unit/2 && s.attempt(func(c *fuzz.Case) { c.Length = at }) {
+	for _, granularity := range []unit.Time{unit.Second, 100 * ms, 10 * ms, ms} {
+		at := (s.Best.Length + granularity - 1) / granularity * granularity
+		if at == s.Best.Length || at-s.Best.Length < granularity/2 && s.attempt(func(c *fuzz.Case) { c.Length = at }) {
 			return
 		}
 	}
 }
 
 // truncateAt makes the run end at the given time.
-func truncateAt(c *fuzz.Case, at raftsim.Time) {
+func truncateAt(c *fuzz.Case, at unit.Time) {
 	c.Length = at
-	c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(x raftsim.Scheduled) bool { return x.At > at })
+	c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(x action.Scheduled) bool { return x.At > at })
 }
 
 // fewerActions removes actions that are not needed, in ever smaller pieces.
 func (s *Shrinker) fewerActions() {
-	minimize.List(s.Best.Config.Schedule, func(list []raftsim.Scheduled) bool {
+	minimize.List(s.Best.Config.Schedule, func(list []action.Scheduled) bool {
 		return s.try(func(c *fuzz.Case) { c.Config.Schedule = slices.Clone(list) })
 	})
 }
@@ -71,8 +72,8 @@ func (s *Shrinker) fewerPairs() {
 // ones closer to the action before.
 func (s *Shrinker) removeIdleTime() {
 	for i := range s.Best.Config.Schedule {
-		for _, part := range []raftsim.Time{1, 2, 4} {
-			before := raftsim.Time(0)
+		for _, part := range []unit.Time{1, 2, 4} {
+			before := unit.Time(0)
 			if i > 0 {
 				before = s.Best.Config.Schedule[i-1].At
 			}
@@ -85,7 +86,7 @@ func (s *Shrinker) removeIdleTime() {
 }
 
 // moveEarlier moves an action and all later ones to an earlier time.
-func moveEarlier(c *fuzz.Case, i int, by raftsim.Time) {
+func moveEarlier(c *fuzz.Case, i int, by unit.Time) {
 	for k := i; k < len(c.Config.Schedule); k++ {
 		c.Config.Schedule[k].At -= by
 	}
@@ -93,18 +94,18 @@ func moveEarlier(c *fuzz.Case, i int, by raftsim.Time) {
 }
 
 // units lists units of time, the roundest first.
-var units = []raftsim.Time{
-	raftsim.Second, 500 * ms, 100 * ms, 50 * ms, 10 * ms, 5 * ms, ms,
-	100 * raftsim.Microsecond, 10 * raftsim.Microsecond, raftsim.Microsecond,
+var units = []unit.Time{
+	unit.Second, 500 * ms, 100 * ms, 50 * ms, 10 * ms, 5 * ms, ms,
+	100 * unit.Microsecond, 10 * unit.Microsecond, unit.Microsecond,
 }
 
 // roundTimes moves actions to rounder times without changing their order, alone or together
 // with all later ones.
 func (s *Shrinker) roundTimes() {
 	for i := range s.Best.Config.Schedule {
-		for _, unit := range units {
+		for _, granularity := range units {
 			at := s.Best.Config.Schedule[i].At
-			if at%unit == 0 || s.moveTo(i, at/unit*unit) || s.moveTo(i, (at/unit+1)*unit) {
+			if at%granularity == 0 || s.moveTo(i, at/granularity*granularity) || s.moveTo(i, (at/granularity+1)*granularity) {
 				break
 			}
 		}
@@ -112,7 +113,7 @@ func (s *Shrinker) roundTimes() {
 }
 
 // moveTo moves an action to another time.
-func (s *Shrinker) moveTo(i int, at raftsim.Time) bool {
+func (s *Shrinker) moveTo(i int, at unit.Time) bool {
 	list := s.Best.Config.Schedule
 	ordered := (i == 0 || list[i-1].At <= at) && (i == len(list)-1 || at <= list[i+1].At) && at <= s.Best.Length
 	if ordered && s.attempt(func(c *fuzz.Case) { c.Config.Schedule[i].At = at }) {

@@ -4,10 +4,10 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-const ms = raftsim.Millisecond
+const ms = unit.Millisecond
 
 // Shrinker searches for the smallest case that breaks the same property as a given one. Its
 // result is deterministic unless Stop ends it.

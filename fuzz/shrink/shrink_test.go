@@ -8,7 +8,10 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
@@ -19,10 +22,10 @@ func editedRun(t *testing.T, bug string, seed uint64) (fuzz.Case, fuzz.Outcome) 
 	config := raftsim.Default(3 + 2*int(seed%2))
 	config.Seed = seed
 	config.Clients = []raftsim.Client{
-		{Name: "c0", Timeout: 300 * ms, Think: raftsim.Range{Min: ms, Max: 20 * ms}, Workload: &workload.Register{Keys: 1, Prefix: "k", Writes: raftsim.Always / 2}},
-		{Name: "c1", Timeout: 300 * ms, Think: raftsim.Range{Min: ms, Max: 20 * ms}, Workload: &workload.CASCounter{Key: "n"}},
+		{Name: "c0", Timeout: 300 * ms, Think: unit.Range{Min: ms, Max: 20 * ms}, Workload: &workload.Register{Keys: 1, Prefix: "k", Writes: unit.Always / 2}},
+		{Name: "c1", Timeout: 300 * ms, Think: unit.Range{Min: ms, Max: 20 * ms}, Workload: &workload.CASCounter{Key: "n"}},
 	}
-	c := fuzz.Case{Config: config, Length: 4 * raftsim.Second, Bug: bug}
+	c := fuzz.Case{Config: config, Length: 4 * unit.Second, Bug: bug}
 	planted := c.WithBugApplied()
 	w, err := raftsim.New(planted.Config)
 	if err != nil {
@@ -44,25 +47,25 @@ func editedRun(t *testing.T, bug string, seed uint64) (fuzz.Case, fuzz.Outcome) 
 }
 
 // editMessages returns edits of messages that were just sent and, rarely, a fault of a member.
-func editMessages(w *raftsim.World, draw generate.Source) (list []raftsim.Action) {
+func editMessages(w *raftsim.World, draw generate.Source) (list []action.Action) {
 	if draw("member", 600) == 0 {
-		list = append(list, []raftsim.Action{
-			raftsim.Crash{Member: raftsim.TheLeader},
-			raftsim.Restart{},
-			raftsim.TimeOut{Member: raftsim.Target(1 + draw("who", 3))},
-			raftsim.Cut{A: []raftsim.Target{raftsim.TheLeader}},
-			raftsim.Heal{},
-			raftsim.Restart{},
-			raftsim.Heal{},
+		list = append(list, []action.Action{
+			action.Crash{Member: action.Leader},
+			action.Restart{},
+			action.TimeOut{Member: action.Target(1 + draw("who", 3))},
+			action.Cut{A: []action.Target{action.Leader}},
+			action.Heal{},
+			action.Restart{},
+			action.Heal{},
 		}[draw("what", 7)])
 	}
 	for _, e := range w.Events() {
-		if e.Kind != raftsim.MessageSent || draw("meddle", 12) > 0 {
+		if e.Kind != trace.MessageSent || draw("meddle", 12) > 0 {
 			continue
 		}
 		for _, f := range w.InFlight() {
 			if f.Message == e.Message {
-				list = append(list, raftsim.EditMessage{Edit: raftsim.Edit(draw("edit", 3)), Message: f.Name, By: raftsim.Time(1+draw("by", 300))*ms + raftsim.Time(draw("ns", 1_000_000))})
+				list = append(list, action.EditMessage{Edit: action.Edit(draw("edit", 3)), Message: f.Name, By: unit.Time(1+draw("by", 300))*ms + unit.Time(draw("ns", 1_000_000))})
 			}
 		}
 	}
@@ -126,17 +129,17 @@ func TestShrinkHidden(t *testing.T) {
 
 // addRandomEdit adds an action that edits a message.
 func addRandomEdit(c *fuzz.Case, draw generate.Source) {
-	kinds := raftsim.MessageKinds()
+	kinds := raft.MessageKinds()
 	from := 1 + draw("from", c.Config.Members)
-	a := raftsim.EditMessage{
-		Edit: raftsim.Edit(draw("edit", 4)), By: raftsim.Time(draw("by", 300_000_000)),
-		Message: raftsim.MessageName{
+	a := action.EditMessage{
+		Edit: action.Edit(draw("edit", 4)), By: unit.Time(draw("by", 300_000_000)),
+		Message: action.MessageName{
 			From: raft.ID(from), To: raft.ID(1 + (from+draw("to", c.Config.Members-1))%c.Config.Members),
 			Kind: kinds[draw("kind", len(kinds))], Term: raft.Term(1 + draw("term", 3)), Ordinal: uint64(1 + draw("ordinal", 20)),
 		},
 	}
-	at := raftsim.Time(draw("at", int(c.Length)))
-	c.Config.Schedule = append(c.Config.Schedule, raftsim.Scheduled{At: at, Action: a})
+	at := unit.Time(draw("at", int(c.Length)))
+	c.Config.Schedule = append(c.Config.Schedule, action.Scheduled{At: at, Action: a})
 	fuzz.SortByTime(c.Config.Schedule)
 }
 
@@ -156,7 +159,7 @@ func checkShrunk(t *testing.T, c *fuzz.Case, o fuzz.Outcome, lines int) string {
 		t.Errorf("%d actions became %d lines, which break %q (%v), of\n%s", len(c.Config.Schedule), s.Lines(), after.Property, err, text)
 	}
 	for _, x := range s.Best.Config.Schedule {
-		if x.At%raftsim.Microsecond != 0 {
+		if x.At%unit.Microsecond != 0 {
 			t.Errorf("%v is not round", x.At)
 		}
 	}
@@ -189,13 +192,13 @@ func TestShrinkOwnMachine(t *testing.T) {
 	config.Machine = &guests{}
 	config.Snapshots.Every, config.Snapshots.Keep = 20, 5
 	for _, name := range []string{"ann", "bob"} {
-		config.Clients = append(config.Clients, raftsim.Client{Name: name, Timeout: 200 * ms, Think: raftsim.Range{Max: 20 * ms}, Workload: &lodger{}})
+		config.Clients = append(config.Clients, raftsim.Client{Name: name, Timeout: 200 * ms, Think: unit.Range{Max: 20 * ms}, Workload: &lodger{}})
 	}
 	c := fuzz.Case{Config: config}
 	for seed := uint64(0); ; seed++ {
 		c.Config.Seed = seed
-		c.Config.Schedule = generate.Faults(&config, 3*raftsim.Second, generate.NewSource(seed))
-		c.Length = 13 * raftsim.Second
+		c.Config.Schedule = generate.Faults(&config, 3*unit.Second, generate.NewSource(seed))
+		c.Length = 13 * unit.Second
 		o, err := fuzz.Run(&c, nil)
 		if err != nil || seed == 100 {
 			t.Fatalf("seed %d: %+v, %v", seed, o, err)

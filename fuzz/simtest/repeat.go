@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // nondeterministic is the property of runs that differ the second time.
@@ -48,7 +49,7 @@ func (r *runner) difference(seed uint64) string {
 // words says what happens on one side, with the answer of a command that a member applies.
 func words(s timeline.Side) string {
 	text := s.String()
-	if s.Event.Kind == raftsim.EntryApplied && s.Event.Response != nil {
+	if s.Event.Kind == trace.EntryApplied && s.Event.Response != nil {
 		text += fmt.Sprintf(", %v → %v", s.Event.Request, s.Event.Response)
 	}
 	return text

@@ -6,13 +6,14 @@ import (
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/fuzz/shrink"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Shrink returns the smallest run it finds for which fails still returns an error: with fewer
 // faults, clients, members and requests. It begins with a run of the given length, which ends
 // earlier if the cluster settles. The result is a configuration with its length; its String lists
 // it line by line, and Annotated adds what happens after each action.
-func Shrink(config raftsim.Config, length raftsim.Time, fails func(*raftsim.World) error) (*fuzz.Case, error) {
+func Shrink(config raftsim.Config, length unit.Time, fails func(*raftsim.World) error) (*fuzz.Case, error) {
 	c := fuzz.Case{Config: config, Length: length, Judge: func(w *raftsim.World) (property, detail string) {
 		if err := fails(w); err != nil {
 			return nameOf(fails), err.Error()

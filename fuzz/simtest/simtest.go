@@ -29,6 +29,8 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Option configures Run.
@@ -134,11 +136,11 @@ func (r *runner) summarize(t *testing.T) {
 
 const (
 	// faultsFor is how long random faults are injected.
-	faultsFor = 5 * raftsim.Second
+	faultsFor = 5 * unit.Second
 	// settleAfter is the time between the last action of a schedule and its end, settleWithin
 	// that in which the cluster must then recover.
-	settleAfter  = raftsim.Second
-	settleWithin = 30 * raftsim.Second
+	settleAfter  = unit.Second
+	settleWithin = 30 * unit.Second
 )
 
 // newCase returns the run of a seed.
@@ -147,15 +149,15 @@ func (r *runner) newCase(seed uint64) fuzz.Case {
 	if len(config.Schedule) == 0 {
 		config.Schedule = generate.Faults(&config, faultsFor, generate.NewSource(seed))
 	}
-	last, length := raftsim.Time(0), raftsim.Time(0)
+	last, length := unit.Time(0), unit.Time(0)
 	for _, s := range config.Schedule {
 		last = max(last, s.At)
-		if a, ok := s.Action.(raftsim.Settle); ok {
+		if a, ok := s.Action.(action.Settle); ok {
 			length = max(length, s.At+a.Within)
 		}
 	}
 	if length == 0 {
-		end := raftsim.Scheduled{At: last + settleAfter, Action: raftsim.Settle{Within: settleWithin}}
+		end := action.Scheduled{At: last + settleAfter, Action: action.Settle{Within: settleWithin}}
 		config.Schedule = append(slices.Clip(config.Schedule), end)
 		length = end.At + settleWithin
 	}

@@ -15,6 +15,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // ballot counts votes: "ann 3" is ann's third vote, and is answered with the number of hers.
@@ -78,7 +80,7 @@ func election(bug string) func(uint64) raftsim.Config {
 		c.Seed, c.Machine, c.Snapshots.Every = seed, &ballot{votes: map[string]int{}, bug: bug}, 50
 		for _, name := range []string{"ann", "bob"} {
 			c.Clients = append(c.Clients, raftsim.Client{
-				Name: name, Workload: &voter{}, Timeout: 500 * raftsim.Millisecond, Think: raftsim.Range{Max: 100 * raftsim.Millisecond},
+				Name: name, Workload: &voter{}, Timeout: 500 * unit.Millisecond, Think: unit.Range{Max: 100 * unit.Millisecond},
 			})
 		}
 		return c
@@ -180,13 +182,13 @@ func TestArtifacts(t *testing.T) {
 
 func TestShrink(t *testing.T) {
 	config := election("repeated")(1)
-	config.Schedule = []raftsim.Scheduled{
-		{At: 500 * raftsim.Millisecond, Action: raftsim.Transfer{To: 2}},
-		{At: raftsim.Second, Action: raftsim.Pause{Member: raftsim.TheLeader}},
-		{At: 2 * raftsim.Second, Action: raftsim.Resume{}},
-		{At: 3 * raftsim.Second, Action: raftsim.Crash{Member: 1}},
+	config.Schedule = []action.Scheduled{
+		{At: 500 * unit.Millisecond, Action: action.Transfer{To: 2}},
+		{At: unit.Second, Action: action.Pause{Member: action.Leader}},
+		{At: 2 * unit.Second, Action: action.Resume{}},
+		{At: 3 * unit.Second, Action: action.Crash{Member: 1}},
 	}
-	small, err := Shrink(config, 10*raftsim.Second, countedOnce)
+	small, err := Shrink(config, 10*unit.Second, countedOnce)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -196,10 +198,10 @@ func TestShrink(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.RunUntil(small.Length)
-	if countedOnce(w) == nil || len(small.Config.Schedule) > 2 || small.Length > 3*raftsim.Second {
+	if countedOnce(w) == nil || len(small.Config.Schedule) > 2 || small.Length > 3*unit.Second {
 		t.Errorf("%v in\n%s", countedOnce(w), small)
 	}
-	if _, err := Shrink(election("")(1), raftsim.Second, countedOnce); err == nil {
+	if _, err := Shrink(election("")(1), unit.Second, countedOnce); err == nil {
 		t.Error("there is nothing to shrink, and no error")
 	}
 }

@@ -7,8 +7,9 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/fuzz"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 func story(t *testing.T, name string) fuzz.Case {
@@ -59,12 +60,12 @@ func TestStories(t *testing.T) {
 // settle lets a case end with the end of all faults.
 func settle(c *fuzz.Case) {
 	for _, x := range c.Config.Schedule {
-		if _, ok := x.Action.(raftsim.Settle); ok {
+		if _, ok := x.Action.(action.Settle); ok {
 			return
 		}
 	}
-	const patience = 60 * raftsim.Second
-	c.Config.Schedule = append(c.Config.Schedule, raftsim.Scheduled{At: c.Length, Action: raftsim.Settle{Within: patience}})
+	const patience = 60 * unit.Second
+	c.Config.Schedule = append(c.Config.Schedule, action.Scheduled{At: c.Length, Action: action.Settle{Within: patience}})
 	c.Length += patience
 }
 

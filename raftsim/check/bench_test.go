@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
@@ -18,9 +19,9 @@ func BenchmarkJudge(b *testing.B) {
 		for i := range 5 {
 			var w raftsim.Workload = &workload.CASCounter{Key: "n"}
 			if load == "mixed" {
-				w = &workload.Mixed{Prefix: "k/", Keys: 5, TTL: 2, Leases: raftsim.Always / 10, Compact: raftsim.Always / 50, Serializable: raftsim.Always / 5}
+				w = &workload.Mixed{Prefix: "k/", Keys: 5, TTL: 2, Leases: unit.Always / 10, Compact: unit.Always / 50, Serializable: unit.Always / 5}
 			}
-			c.Clients = append(c.Clients, raftsim.Client{Name: fmt.Sprint(i), Timeout: raftsim.Second, Workload: w, Think: raftsim.Range{Min: 10 * raftsim.Millisecond, Max: 40 * raftsim.Millisecond}})
+			c.Clients = append(c.Clients, raftsim.Client{Name: fmt.Sprint(i), Timeout: unit.Second, Workload: w, Think: unit.Range{Min: 10 * unit.Millisecond, Max: 40 * unit.Millisecond}})
 		}
 		w := simtestutil.NewWorld(b, c)
 		for _, n := range []int{500, 2000, 8000, 32000} {

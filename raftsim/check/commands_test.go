@@ -11,7 +11,9 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // The judge of commands agrees with one that tries every position of each query.
@@ -117,17 +119,17 @@ func tryPlaces(j *commandJudge, order []int, commands int, queries []int) bool {
 func TestLostCommand(t *testing.T) {
 	c := raftsim.Default(3)
 	c.Machine = &simtestutil.Accumulator{}
-	c.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: raftsim.Second}}
+	c.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: unit.Second}}
 	w := simtestutil.NewWorld(t, c)
-	w.Run(raftsim.Second)
-	survivor := 1 + raftsim.Target(w.Leader())%3
-	if err := w.Do(raftsim.Cut{A: []raftsim.Target{survivor}}); err != nil {
+	w.Run(unit.Second)
+	survivor := 1 + action.Target(w.Leader())%3
+	if err := w.Do(action.Cut{A: []action.Target{survivor}}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := w.Ask("ann", raftsim.TheLeader, kv.CommandRequest{Command: "5"}); err != nil || Run(w).Err() != nil {
+	if _, err := w.Ask("ann", action.Leader, kv.CommandRequest{Command: "5"}); err != nil || Run(w).Err() != nil {
 		t.Fatal(err, Run(w))
 	}
-	if err := w.Do(raftsim.ForceNewCluster{Member: survivor}); err != nil {
+	if err := w.Do(action.ForceNewCluster{Member: survivor}); err != nil {
 		t.Fatal(err)
 	}
 	if v := Run(w); v.Commands.Result != linearize.Violation || w.Excuse() == "" {

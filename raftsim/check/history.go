@@ -5,6 +5,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize/history"
+	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
@@ -16,7 +17,7 @@ func WriteHistory(w *raftsim.World, out io.Writer) error {
 	for i, operation := range w.History() {
 		op := w.Op(i)
 		details := history.Details{
-			Command: kv.Command(op.Request), Member: raftsim.Name(op.Member), Called: int64(op.Called),
+			Command: kv.Command(op.Request), Member: raft.Name(op.Member), Called: int64(op.Called),
 			Returned: int64(op.Returned), Cause: op.Cause.Name(), Index: uint64(op.Effect.Index),
 		}
 		if err := file.Write(&history.Entry{Operation: operation, Name: op.Name, Details: &details}); err != nil {

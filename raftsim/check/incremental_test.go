@@ -7,7 +7,9 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
@@ -17,12 +19,12 @@ func followedConfig(seed uint64) raftsim.Config {
 	c.Seed = seed
 	for _, name := range []string{"a", "b", "c"} {
 		c.Clients = append(c.Clients, raftsim.Client{
-			Name: name, Timeout: 300 * raftsim.Millisecond, Think: raftsim.Range{Min: raftsim.Millisecond, Max: 20 * raftsim.Millisecond},
-			Workload: &workload.Mixed{Keys: 3, Prefix: "k", Serializable: raftsim.Always / 4, Compact: raftsim.Always / 40, Leases: raftsim.Always / 6, TTL: 1},
+			Name: name, Timeout: 300 * unit.Millisecond, Think: unit.Range{Min: unit.Millisecond, Max: 20 * unit.Millisecond},
+			Workload: &workload.Mixed{Keys: 3, Prefix: "k", Serializable: unit.Always / 4, Compact: unit.Always / 40, Leases: unit.Always / 6, TTL: 1},
 		})
 	}
-	c.Clients = append(c.Clients, raftsim.Client{Name: "ear", Timeout: raftsim.Second, Watch: &raftsim.Watch{Span: kv.Prefix("k"), PrevKV: true, Start: 1}})
-	c.Schedule = []raftsim.Scheduled{{At: raftsim.Second, Action: raftsim.Cut{A: []raftsim.Target{raftsim.TheLeader}}}, {At: 2 * raftsim.Second, Action: raftsim.Heal{}}}
+	c.Clients = append(c.Clients, raftsim.Client{Name: "ear", Timeout: unit.Second, Watch: &action.Watch{Span: kv.Prefix("k"), PrevKV: true, Start: 1}})
+	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Cut{A: []action.Target{action.Leader}}}, {At: 2 * unit.Second, Action: action.Heal{}}}
 	return c
 }
 
@@ -32,7 +34,7 @@ func TestFollowerDoubtsWhatIsWrong(t *testing.T) {
 	wrong, missed := 0, 0
 	for seed := range uint64(300) {
 		w := simtestutil.NewWorld(t, followedConfig(seed/10))
-		w.RunUntil(3 * raftsim.Second)
+		w.RunUntil(3 * unit.Second)
 		corrupt(w, simtestutil.SeededRand(seed))
 		f := NewIncremental()
 		f.Advance(w, w.Stamps())
@@ -58,7 +60,7 @@ func TestFollowerDoubtsWhatIsWrong(t *testing.T) {
 // for hashes.
 func TestEveryCheckIsMade(t *testing.T) {
 	w := simtestutil.NewWorld(t, followedConfig(1))
-	w.RunUntil(10 * raftsim.Second)
+	w.RunUntil(10 * unit.Second)
 	for _, p := range linearize.CheckRecord(w.Record()) {
 		if made := p.Result == linearize.Holds; made == (p.Name == linearize.PropertyCompaction) {
 			t.Error(p)
@@ -71,21 +73,21 @@ func TestFollowerRecallsLongAgo(t *testing.T) {
 	c := raftsim.Default(3)
 	for _, name := range []string{"a", "b", "c"} {
 		c.Clients = append(c.Clients, raftsim.Client{
-			Name: name, Timeout: raftsim.Second, Entry: 1, Think: raftsim.Range{Min: raftsim.Millisecond, Max: 2 * raftsim.Millisecond}, Workload: &workload.Mixed{Keys: 3, Prefix: "k"},
+			Name: name, Timeout: unit.Second, Entry: 1, Think: unit.Range{Min: unit.Millisecond, Max: 2 * unit.Millisecond}, Workload: &workload.Mixed{Keys: 3, Prefix: "k"},
 		})
 	}
-	c.Clients = append(c.Clients, raftsim.Client{Name: "you", Timeout: raftsim.Second, Manual: true}, raftsim.Client{Name: "ear", Timeout: raftsim.Second, Manual: true})
+	c.Clients = append(c.Clients, raftsim.Client{Name: "you", Timeout: unit.Second, Manual: true}, raftsim.Client{Name: "ear", Timeout: unit.Second, Manual: true})
 	read := kv.RangeRequest{Span: kv.Prefix("k"), Serializable: true}
 	long := read
 	long.Revision = 9
-	c.Schedule = []raftsim.Scheduled{
-		{At: raftsim.Second, Action: raftsim.Cut{A: []raftsim.Target{3}}},
-		{At: 50 * raftsim.Second, Action: raftsim.Invoke{Client: "you", Member: 3, Request: read}},
-		{At: 51 * raftsim.Second, Action: raftsim.Invoke{Client: "you", Member: 1, Request: long}},
-		{At: 52 * raftsim.Second, Action: raftsim.StartWatch{Client: "ear", Member: 1, Watch: raftsim.Watch{Span: kv.Prefix("k"), Start: 7}}},
+	c.Schedule = []action.Scheduled{
+		{At: unit.Second, Action: action.Cut{A: []action.Target{3}}},
+		{At: 50 * unit.Second, Action: action.Invoke{Client: "you", Member: 3, Request: read}},
+		{At: 51 * unit.Second, Action: action.Invoke{Client: "you", Member: 1, Request: long}},
+		{At: 52 * unit.Second, Action: action.StartWatch{Client: "ear", Member: 1, Watch: action.Watch{Span: kv.Prefix("k"), Start: 7}}},
 	}
 	w, f := simtestutil.NewWorld(t, c), NewIncremental()
-	for at := raftsim.Second; at <= 54*raftsim.Second; at += raftsim.Second {
+	for at := unit.Second; at <= 54*unit.Second; at += unit.Second {
 		w.RunUntil(at)
 		f.Advance(w, w.Stamps())
 		if stamp, what := f.SuspectedViolation(); stamp > 0 {
@@ -153,7 +155,7 @@ func TestWatchCompactedWithoutRead(t *testing.T) {
 	c.Rules.Client.MustRead = func(kv.Revision, kv.Revision) bool { return false }
 	w := simtestutil.NewWorld(t, c)
 	follower := NewIncremental()
-	for at := raftsim.Time(0); at <= 10*raftsim.Second; at += 100 * raftsim.Millisecond {
+	for at := unit.Time(0); at <= 10*unit.Second; at += 100 * unit.Millisecond {
 		w.RunUntil(at)
 		follower.Advance(w, w.Stamps())
 	}

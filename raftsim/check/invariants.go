@@ -7,6 +7,9 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // InvariantResult is the result for one property, with the stamps at which it became known.
@@ -39,11 +42,11 @@ type invariants struct {
 	locks, leases InvariantResult
 	stated        []stated
 	// owners contains the first client that held a lock with a given token.
-	owners map[raftsim.Claim]int
+	owners map[trace.Claim]int
 	// alive contains, for each lease, the answered keep-alive that lasts longest.
 	alive map[kv.LeaseID]keepAlive
 	// granted contains the time of the newest grant of each ID. An ID can be granted again.
-	granted map[kv.LeaseID]raftsim.Time
+	granted map[kv.LeaseID]unit.Time
 	// ended contains the expirations of each lease. ends is the number of those that were
 	// processed.
 	ended map[kv.LeaseID][]raftsim.LeaseEnd
@@ -60,12 +63,12 @@ type stated struct {
 // keepAlive is an answered keep-alive. The lease must not expire between from and until.
 type keepAlive struct {
 	op          int
-	from, until raftsim.Time
+	from, until unit.Time
 }
 
 func newInvariants(w *raftsim.World) *invariants {
-	v := &invariants{owners: map[raftsim.Claim]int{}, alive: map[kv.LeaseID]keepAlive{}, ended: map[kv.LeaseID][]raftsim.LeaseEnd{}}
-	v.granted = map[kv.LeaseID]raftsim.Time{}
+	v := &invariants{owners: map[trace.Claim]int{}, alive: map[kv.LeaseID]keepAlive{}, ended: map[kv.LeaseID][]raftsim.LeaseEnd{}}
+	v.granted = map[kv.LeaseID]unit.Time{}
 	v.locks.Property = unchecked(LockOwnership)
 	v.leases.Property = unchecked(LeaseIsKept)
 	clients := w.Config().Clients
@@ -188,7 +191,7 @@ func (v *invariants) compare(w *raftsim.World, stamp int64, k keepAlive, end raf
 		return
 	}
 	op := w.Op(k.op)
-	ttl := raftsim.Time(op.Response.(kv.LeaseKeepAliveResponse).TTL) * raftsim.Second
+	ttl := unit.Time(op.Response.(kv.LeaseKeepAliveResponse).TTL) * unit.Second
 	v.leases.breaks(stamp, fmt.Sprintf("lease %d ends by itself at %v, at index %d of the log, though %s was told after %v that it lives for %v more",
 		end.Lease, end.At, end.Index, op.Name, op.Called, ttl), k.op)
 }
@@ -196,13 +199,13 @@ func (v *invariants) compare(w *raftsim.World, stamp int64, k keepAlive, end raf
 // hasTrueClocks reports whether all clocks stay within the configured drift. Otherwise leases
 // are not guaranteed.
 func hasTrueClocks(w *raftsim.World) bool {
-	return !slices.ContainsFunc(w.Config().Schedule, func(s raftsim.Scheduled) bool {
-		a := raftsim.Innermost(s.Action)
-		if each, ok := a.(raftsim.Each); ok {
+	return !slices.ContainsFunc(w.Config().Schedule, func(s action.Scheduled) bool {
+		a := action.Innermost(s.Action)
+		if each, ok := a.(action.Each); ok {
 			a = each.Action
 		}
 		switch a.(type) {
-		case raftsim.ClockJump, raftsim.ClockRate:
+		case action.ClockJump, action.ClockRate:
 			return true
 		}
 		return false
@@ -210,9 +213,9 @@ func hasTrueClocks(w *raftsim.World) bool {
 }
 
 // shortestTTL returns how long a TTL lasts by the fastest possible clock.
-func shortestTTL(w *raftsim.World, ttl kv.TTL) raftsim.Time {
-	t := raftsim.Time(ttl) * raftsim.Second
-	return t - t/1_000_000*raftsim.Time(w.Config().Clocks.Drift)
+func shortestTTL(w *raftsim.World, ttl kv.TTL) unit.Time {
+	t := unit.Time(ttl) * unit.Second
+	return t - t/1_000_000*unit.Time(w.Config().Clocks.Drift)
 }
 
 // Invariants checks LockOwnership, LeaseIsKept and the workloads' own invariants for the run so

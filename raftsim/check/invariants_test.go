@@ -8,6 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Two clients that hold a lock with the same token violate LockOwnership. (For LeaseIsKept, see
@@ -19,10 +21,10 @@ func TestLockOwnershipBreaks(t *testing.T) {
 	}{{8, linearize.Holds}, {7, linearize.Broken}} {
 		c := raftsim.Default(1)
 		for i, token := range []kv.Revision{7, test.second} {
-			c.Clients = append(c.Clients, raftsim.Client{Name: string(rune('a' + i)), Timeout: raftsim.Second, Workload: &lockHolder{token: token}})
+			c.Clients = append(c.Clients, raftsim.Client{Name: string(rune('a' + i)), Timeout: unit.Second, Workload: &lockHolder{token: token}})
 		}
 		w := simtestutil.NewWorld(t, c)
-		w.RunUntil(raftsim.Second)
+		w.RunUntil(unit.Second)
 		locks := Invariants(w)[0]
 		if locks.Name != LockOwnership || locks.Result != test.want || locks.Checked != 2 {
 			t.Errorf("tokens 7 and %d: %v", test.second, locks)
@@ -42,7 +44,7 @@ func (h *lockHolder) Next(t *raftsim.Turn) (kv.Request, bool) {
 	if t.Last != nil {
 		return nil, false
 	}
-	t.Claim = raftsim.Claim{Key: "lock", Token: h.token}
+	t.Claim = trace.Claim{Key: "lock", Token: h.token}
 	return simtestutil.Get("lock"), true
 }
 

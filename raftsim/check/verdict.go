@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // Verdict is the result of a run so far: the violation of a cluster property, if any, and
@@ -17,7 +18,7 @@ type Verdict struct {
 	// if a fault beyond the model excuses it.
 	Result linearize.Result
 	// Violation is the violated property of the cluster, or nil.
-	Violation *raftsim.Violation
+	Violation *trace.Violation
 	// History contains everything that clients observed. Verdicts refer to operations by their
 	// index in it.
 	History linearize.History

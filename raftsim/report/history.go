@@ -8,8 +8,10 @@ import (
 	"github.com/castaway-kv/castaway/internal/spacetime"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // operations returns the operations of a run, in the order of their calls.
@@ -30,9 +32,9 @@ func operations(result *scenario.Result) []spacetime.Operation {
 	return list
 }
 
-func newOperation(i int, op raftsim.Op, now raftsim.Time) spacetime.Operation {
+func newOperation(i int, op raftsim.Op, now unit.Time) spacetime.Operation {
 	o := spacetime.Operation{
-		Number: i, Client: op.Name, From: time.Duration(op.Called), To: time.Duration(now), Member: raftsim.Name(op.Member), Words: fmt.Sprint(op.Request),
+		Number: i, Client: op.Name, From: time.Duration(op.Called), To: time.Duration(now), Member: raft.Name(op.Member), Words: fmt.Sprint(op.Request),
 	}
 	if op.Ended {
 		o.To = time.Duration(op.Returned)
@@ -46,7 +48,7 @@ func newOperation(i int, op raftsim.Op, now raftsim.Time) spacetime.Operation {
 	case op.Outcome == linearize.Refused:
 		o.Class, o.Ending = "refused", fmt.Sprintf("refused, it did not happen: %v", op.Err)
 	case op.Ended:
-		o.Class, o.Ending = "unknown", "unknown: "+op.Cause.Because(o.Member)
+		o.Class, o.Ending = "unknown", "unknown: "+op.Cause.Describe(o.Member)
 	default:
 		o.Class, o.Ending = "unknown", "no answer yet"
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/spacetime"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // stateOf returns the current state of a member.
@@ -104,9 +105,9 @@ func (r *Recorder) stands(b *band) bool {
 func cause(w *raftsim.World) string {
 	for i := range w.Events() {
 		switch e := &w.Events()[i]; e.Kind {
-		case raftsim.LinkFlapped:
-			return e.Words()
-		case raftsim.ActionDone:
+		case trace.LinkFlapped:
+			return e.Describe()
+		case trace.ActionDone:
 			text, _ := e.Sentence()
 			return text
 		default:

@@ -15,6 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // Page contains the parts of a page that don't come from the run.
@@ -190,7 +191,7 @@ func (r *Recorder) annotate(s *scenario.Scenario) {
 	}
 	for _, m := range s.Marks() {
 		r.story = append(r.story, line{at: time.Duration(m.At), said: true, text: "◆ " + m.Name})
-		r.marks = append(r.marks, mark{at: time.Duration(m.At), kind: raftsim.ActionDone, text: "◆ " + m.Name, score: 200, named: true})
+		r.marks = append(r.marks, mark{at: time.Duration(m.At), kind: trace.ActionDone, text: "◆ " + m.Name, score: 200, named: true})
 	}
 	slices.SortStableFunc(r.story, func(a, b line) int { return cmp.Compare(a.at, b.at) })
 	slices.SortStableFunc(r.marks, func(a, b mark) int { return cmp.Compare(a.at, b.at) })
@@ -276,13 +277,13 @@ func (r *Recorder) tell(w *markup.Writer, s *scenario.Scenario) {
 	for _, l := range r.story {
 		class := ""
 		switch l.kind {
-		case raftsim.RoleChanged:
+		case trace.RoleChanged:
 			class = "election"
-		case raftsim.ActionDone, raftsim.MemberCrashed, raftsim.MemberStarted, raftsim.DiskFailed, raftsim.LossFound, raftsim.LinkFlapped:
+		case trace.ActionDone, trace.MemberCrashed, trace.MemberStarted, trace.DiskFailed, trace.DataLossDetected, trace.LinkFlapped:
 			class = "fault"
-		case raftsim.OpUnknown:
+		case trace.OpUnknown:
 			class = "open"
-		case raftsim.PropertyBroken:
+		case trace.PropertyViolated:
 			class = "bad"
 		default:
 		}

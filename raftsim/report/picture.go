@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"github.com/castaway-kv/castaway/internal/spacetime"
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // picture is a space-time diagram of a recorded run, with the operations of its clients.
@@ -30,8 +30,8 @@ func newPicture(r *Recorder, result *scenario.Result) *picture {
 }
 
 // signs mark events on a member's lane.
-var signs = map[raftsim.EventKind]string{
-	raftsim.MemberCrashed: "✕", raftsim.MemberStarted: "▲", raftsim.MemberRefused: "⊘", raftsim.MemberRemoved: "⊘", raftsim.DiskFailed: "!",
-	raftsim.LossFound: "?", raftsim.Forgotten: "?", raftsim.BeyondModel: "!", raftsim.SnapshotDamaged: "!",
-	raftsim.SnapshotInstalled: "▣", raftsim.PropertyBroken: "✗", raftsim.ClusterFounded: "!", raftsim.ClusterSplit: "!",
+var signs = map[trace.Kind]string{
+	trace.MemberCrashed: "✕", trace.MemberStarted: "▲", trace.StartFailed: "⊘", trace.MemberRemoved: "⊘", trace.DiskFailed: "!",
+	trace.DataLossDetected: "?", trace.DataLossUndetected: "?", trace.BeyondModel: "!", trace.SnapshotDamaged: "!",
+	trace.SnapshotInstalled: "▣", trace.PropertyViolated: "✗", trace.ClusterCreated: "!", trace.ClusterSplit: "!",
 }

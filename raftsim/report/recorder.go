@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // Limits on what is recorded of a run.
@@ -43,7 +44,7 @@ func New() *Recorder { return &Recorder{flying: map[uint64]int{}, cuts: map[link
 type mark struct {
 	at     time.Duration
 	member raft.ID
-	kind   raftsim.EventKind
+	kind   trace.Kind
 	text   string
 	// score is the importance of the event. named reports whether the scenario gave it a
 	// name.
@@ -54,7 +55,7 @@ type mark struct {
 // line is a line of the story.
 type line struct {
 	at   time.Duration
-	kind raftsim.EventKind
+	kind trace.Kind
 	text string
 	// said reports whether the line is a caption of the scenario and not an event.
 	said bool
@@ -69,7 +70,7 @@ func (r *Recorder) Look(w *raftsim.World) {
 		e := &events[i]
 		r.see(e)
 		changed = changed || changesMembers(e.Kind)
-		links = links || e.Kind == raftsim.ActionDone || e.Kind == raftsim.LinkFlapped
+		links = links || e.Kind == trace.ActionDone || e.Kind == trace.LinkFlapped
 	}
 	if changed {
 		r.lookAtMembers(w)
@@ -80,13 +81,13 @@ func (r *Recorder) Look(w *raftsim.World) {
 }
 
 // see records an event.
-func (r *Recorder) see(e *raftsim.Event) {
+func (r *Recorder) see(e *trace.Event) {
 	switch e.Kind {
-	case raftsim.MessageSent:
+	case trace.MessageSent:
 		r.sent(e)
-	case raftsim.MessageDelivered:
+	case trace.MessageDelivered:
 		r.ended(e, spacetime.Arrived)
-	case raftsim.MessageDropped:
+	case trace.MessageDropped:
 		r.ended(e, spacetime.Lost)
 	default:
 		r.mark(e)
@@ -102,7 +103,7 @@ func (r *Recorder) see(e *raftsim.Event) {
 	r.story = append(r.story, line{at: time.Duration(e.Time), kind: e.Kind, text: text})
 }
 
-func (r *Recorder) sent(e *raftsim.Event) {
+func (r *Recorder) sent(e *trace.Event) {
 	if len(r.messages) == maxMessages {
 		r.unkept++
 		return
@@ -111,7 +112,7 @@ func (r *Recorder) sent(e *raftsim.Event) {
 	r.messages = append(r.messages, spacetime.Message{From: int(e.Member), To: int(e.Peer), Sent: time.Duration(e.Time), Class: classOf(e.Message)})
 }
 
-func (r *Recorder) ended(e *raftsim.Event, f spacetime.Fate) {
+func (r *Recorder) ended(e *trace.Event, f spacetime.Fate) {
 	if i, ok := r.flying[e.N]; ok {
 		r.messages[i].Ended, r.messages[i].Fate = time.Duration(e.Time), f
 		delete(r.flying, e.N)
@@ -119,27 +120,27 @@ func (r *Recorder) ended(e *raftsim.Event, f spacetime.Fate) {
 }
 
 // mark records an event that the picture shows.
-func (r *Recorder) mark(e *raftsim.Event) {
+func (r *Recorder) mark(e *trace.Event) {
 	score := 0
 	switch e.Kind {
-	case raftsim.PropertyBroken:
+	case trace.PropertyViolated:
 		score = 10_000
-	case raftsim.RoleChanged:
+	case trace.RoleChanged:
 		if e.Role != raft.Leader {
 			return
 		}
 		r.elections++
 		score = 100
-	case raftsim.MemberStarted:
+	case trace.MemberStarted:
 		if e.N == 1 {
 			return
 		}
 		score = 50
-	case raftsim.MemberCrashed, raftsim.MemberRefused, raftsim.DiskFailed, raftsim.LossFound, raftsim.Forgotten,
-		raftsim.BeyondModel, raftsim.SnapshotDamaged, raftsim.ActionDone, raftsim.MembersChanged, raftsim.AlarmRaised, raftsim.ChangeWaits, raftsim.QuorumLost,
-		raftsim.DiskHangs, raftsim.MemberRemoved, raftsim.ClusterFounded, raftsim.OpLost, raftsim.ClusterSplit:
+	case trace.MemberCrashed, trace.StartFailed, trace.DiskFailed, trace.DataLossDetected, trace.DataLossUndetected,
+		trace.BeyondModel, trace.SnapshotDamaged, trace.ActionDone, trace.MembersChanged, trace.AlarmRaised, trace.ReconfigureBlocked, trace.QuorumLost,
+		trace.DiskStalled, trace.MemberRemoved, trace.ClusterCreated, trace.OpLost, trace.ClusterSplit:
 		score = 80
-	case raftsim.OpUnknown, raftsim.OpRefused, raftsim.SnapshotInstalled, raftsim.Settled:
+	case trace.OpUnknown, trace.OpRefused, trace.SnapshotInstalled, trace.Settled:
 		score = 20
 	default:
 		return
@@ -151,10 +152,10 @@ func (r *Recorder) mark(e *raftsim.Event) {
 }
 
 // changesMembers reports whether an event of this kind can change the state of a member.
-func changesMembers(k raftsim.EventKind) bool {
+func changesMembers(k trace.Kind) bool {
 	switch k {
-	case raftsim.RoleChanged, raftsim.MemberStarted, raftsim.MemberCrashed, raftsim.MemberRefused, raftsim.MemberRemoved, raftsim.DiskFailed,
-		raftsim.ActionDone, raftsim.MembersChanged, raftsim.PropertyBroken, raftsim.FaultSkipped:
+	case trace.RoleChanged, trace.MemberStarted, trace.MemberCrashed, trace.StartFailed, trace.MemberRemoved, trace.DiskFailed,
+		trace.ActionDone, trace.MembersChanged, trace.PropertyViolated, trace.FaultSkipped:
 		return true
 	default:
 		return false

@@ -7,14 +7,17 @@ import (
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/internal/markup"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
-	"pgregory.net/rapid"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // pageOf runs a scenario and draws it.
@@ -151,17 +154,17 @@ func TestViolationPage(t *testing.T) {
 func TestWorldPage(t *testing.T) {
 	c := raftsim.Default(3)
 	c.Machine = echo{}
-	c.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: raftsim.Second}}
-	c.Schedule = []raftsim.Scheduled{
-		{At: raftsim.Second, Action: raftsim.Invoke{Client: "ann", Member: raftsim.TheLeader, Request: kv.CommandRequest{Command: "<hello>"}}},
-		{At: 2 * raftsim.Second, Action: raftsim.Crash{Member: raftsim.TheLeader}},
+	c.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: unit.Second}}
+	c.Schedule = []action.Scheduled{
+		{At: unit.Second, Action: action.Invoke{Client: "ann", Member: action.Leader, Request: kv.CommandRequest{Command: "<hello>"}}},
+		{At: 2 * unit.Second, Action: action.Crash{Member: action.Leader}},
 	}
 	w, err := raftsim.New(c)
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := New()
-	for w.Now() < 3*raftsim.Second {
+	for w.Now() < 3*unit.Second {
 		w.Step()
 		r.Look(w)
 	}

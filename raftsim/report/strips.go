@@ -8,7 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/spacetime"
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // Limits on what is drawn.
@@ -112,7 +112,7 @@ func (p *picture) closeUps() []strip {
 	}
 	for _, m := range p.marks {
 		switch {
-		case m.kind == raftsim.PropertyBroken, m.kind == raftsim.RoleChanged && len(list) < maxCloseUps-1:
+		case m.kind == trace.PropertyViolated, m.kind == trace.RoleChanged && len(list) < maxCloseUps-1:
 			add(m.at, size*3/4, m.text)
 		case m.named && len(list) < maxCloseUps-1:
 			add(m.at, size/4, m.text)
@@ -166,7 +166,7 @@ func membersOf(r *Recorder) []spacetime.Member {
 	var list []spacetime.Member
 	for id, k := range r.present {
 		if k > 0 {
-			list = append(list, spacetime.Member{ID: id, Name: raftsim.Name(raft.ID(id))})
+			list = append(list, spacetime.Member{ID: id, Name: raft.Name(raft.ID(id))})
 		}
 	}
 	return list

@@ -5,11 +5,12 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // parsedAction is an action together with its canonical text, which is empty if it equals the action's String.
 type parsedAction struct {
-	action raftsim.Action
+	action action.Action
 	text   string
 }
 
@@ -23,34 +24,34 @@ func (d parsedAction) format() string {
 // actionForm is a kind of action. Its parser reads what follows the word.
 type actionForm struct {
 	word  string
-	parse func(*reader) (raftsim.Action, error)
+	parse func(*reader) (action.Action, error)
 }
 
 // actions maps each action keyword to its parser. parseActionArgs handles `link`, `client` and `when` itself, because
 // their canonical text can differ from the action's String.
 var actions = []actionForm{
 	{"crash", parseCrash},
-	{"kill", multiMemberParser(func(t raftsim.Target) raftsim.Action { return raftsim.Kill{Member: t} })},
+	{"kill", multiMemberParser(func(t action.Target) action.Action { return action.Kill{Member: t} })},
 	{"restart", parseRestart},
-	{"force-new-cluster", singleMemberParser(func(t raftsim.Target) raftsim.Action { return raftsim.ForceNewCluster{Member: t} })},
+	{"force-new-cluster", singleMemberParser(func(t action.Target) action.Action { return action.ForceNewCluster{Member: t} })},
 	{"snapshot", parseSnapshotAction},
 	{"pause", parsePause},
 	{"resume", parseResume},
 	{"clock", parseClock},
-	{"timeout", singleMemberParser(func(t raftsim.Target) raftsim.Action { return raftsim.TimeOut{Member: t} })},
-	{"transfer", singleMemberParser(func(t raftsim.Target) raftsim.Action { return raftsim.Transfer{To: t} })},
+	{"timeout", singleMemberParser(func(t action.Target) action.Action { return action.TimeOut{Member: t} })},
+	{"transfer", singleMemberParser(func(t action.Target) action.Action { return action.Transfer{To: t} })},
 	{"settle", parseSettle},
-	{"calm", func(*reader) (raftsim.Action, error) { return raftsim.Calm{}, nil }},
+	{"calm", func(*reader) (action.Action, error) { return action.Calm{}, nil }},
 	{"cut", parsePartition},
 	{"heal", parseHeal},
-	{"bridge", singleMemberParser(func(t raftsim.Target) raftsim.Action { return raftsim.Bridge{Member: t} })},
-	{"ring", func(*reader) (raftsim.Action, error) { return raftsim.Ring{}, nil }},
+	{"bridge", singleMemberParser(func(t action.Target) action.Action { return action.Bridge{Member: t} })},
+	{"ring", func(*reader) (action.Action, error) { return action.Ring{}, nil }},
 	{"flap", parseFlap},
 	{"link", nil},
-	{"drop", messageFaultParser(raftsim.DropIt)},
-	{"double", messageFaultParser(raftsim.DoubleIt)},
-	{"delay", messageFaultParser(raftsim.DelayIt)},
-	{"deliver", messageFaultParser(raftsim.DeliverIt)},
+	{"drop", messageFaultParser(action.DropIt)},
+	{"double", messageFaultParser(action.DoubleIt)},
+	{"delay", messageFaultParser(action.DelayIt)},
+	{"deliver", messageFaultParser(action.DeliverIt)},
 	{"disconnect", parseDisconnect},
 	{"disk", parseDisk},
 	{"members", parseReconfigure},
@@ -75,7 +76,7 @@ func namesOf[T any](list []T, name func(T) string) []string {
 // ParseAction reads an action, as it follows `at TIME` in a scenario with that many
 // members. Examples are `crash S2`, `cut leader` and `client you@S1 get counter`. It does
 // not check whether a client exists; Scenario.WithAction does.
-func ParseAction(text string, members int) (raftsim.Action, error) {
+func ParseAction(text string, members int) (action.Action, error) {
 	sc := &Scenario{config: raftsim.Default(members), anyClient: true}
 	d, err := sc.parseAction(text)
 	if err != nil {

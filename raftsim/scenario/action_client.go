@@ -7,6 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // parseClientName reads the name of a client that must exist.
@@ -30,7 +31,7 @@ func parseInvoke(r *reader) (parsedAction, error) {
 	if name, err = r.sc.parseClientName(name); err != nil {
 		return parsedAction{}, err
 	}
-	member := raftsim.TheLeader
+	member := action.Leader
 	if addressed {
 		if member, err = r.sc.parseMember(at); err != nil {
 			return parsedAction{}, fmt.Errorf("%s: %w", name, err)
@@ -38,9 +39,9 @@ func parseInvoke(r *reader) (parsedAction, error) {
 	}
 	switch {
 	case r.take("unwatch"):
-		return parsedAction{action: raftsim.StopWatch{Client: name}}, r.sc.checkManual(name, r.at)
+		return parsedAction{action: action.StopWatch{Client: name}}, r.sc.checkManual(name, r.at)
 	case r.take("progress"):
-		return parsedAction{action: raftsim.AskProgress{Client: name}}, r.sc.checkManual(name, r.at)
+		return parsedAction{action: action.AskProgress{Client: name}}, r.sc.checkManual(name, r.at)
 	}
 	pos := r.at
 	c, err := parseCommand(r, 0)
@@ -48,13 +49,13 @@ func parseInvoke(r *reader) (parsedAction, error) {
 		return parsedAction{}, err
 	}
 	if c.Watch == nil {
-		d := parsedAction{action: raftsim.Invoke{Client: name, Member: member, Request: c.Request, Then: c.Then, Ranged: c.Ranged, JSON: c.JSON}}
+		d := parsedAction{action: action.Invoke{Client: name, Member: member, Request: c.Request, Then: c.Then, Ranged: c.Ranged, JSON: c.JSON}}
 		if c.ShortForm != "" {
 			d.text = fmt.Sprintf("client %s@%v %s", name, member, c.ShortForm)
 		}
 		return d, nil
 	}
-	return parsedAction{action: raftsim.StartWatch{Client: name, Member: member, Watch: *c.Watch}}, r.sc.checkManual(name, pos)
+	return parsedAction{action: action.StartWatch{Client: name, Member: member, Watch: *c.Watch}}, r.sc.checkManual(name, pos)
 }
 
 // checkManual returns an error at the given byte offset if the client runs a workload, because only manual clients
@@ -68,21 +69,21 @@ func (s *Scenario) checkManual(client string, pos int) error {
 }
 
 // parseDisconnect reads a client's name.
-func parseDisconnect(r *reader) (raftsim.Action, error) {
+func parseDisconnect(r *reader) (action.Action, error) {
 	name, err := value(r, "a client's name", r.sc.parseClientName)
-	return raftsim.Disconnect{Client: name}, err
+	return action.Disconnect{Client: name}, err
 }
 
 // parseRequestFault reads `[of CLIENT] [by TIME]`, which follows `drop request` and the like.
-func parseRequestFault(r *reader, edit raftsim.Edit, response bool) (raftsim.Action, error) {
-	a := raftsim.EditRequest{Edit: edit, Answer: response}
+func parseRequestFault(r *reader, edit action.Edit, response bool) (action.Action, error) {
+	a := action.EditRequest{Edit: edit, Answer: response}
 	var err error
 	if r.take("of") {
 		if a.Client, err = value(r, "a client's name", r.sc.parseClientName); err != nil {
 			return nil, err
 		}
 	}
-	if edit == raftsim.DelayIt {
+	if edit == action.DelayIt {
 		if _, err = r.choice("word", "by"); err == nil {
 			a.By, err = value(r, "a time such as 20ms", parseTime)
 		}
@@ -91,12 +92,12 @@ func parseRequestFault(r *reader, edit raftsim.Edit, response bool) (raftsim.Act
 }
 
 // parseDirectedLink reads a link such as S1>S2.
-func parseDirectedLink(text string) (raftsim.MessageName, error) {
+func parseDirectedLink(text string) (action.MessageName, error) {
 	left, right, ok := strings.Cut(text, ">")
 	from, ok1 := memberByName(left)
 	to, ok2 := memberByName(right)
 	if !ok || !ok1 || !ok2 || from == to {
-		return raftsim.MessageName{}, fmt.Errorf("expected a link such as S1>S2, found %s", quote(text))
+		return action.MessageName{}, fmt.Errorf("expected a link such as S1>S2, found %s", quote(text))
 	}
-	return raftsim.MessageName{From: raft.ID(from), To: raft.ID(to)}, nil
+	return action.MessageName{From: raft.ID(from), To: raft.ID(to)}, nil
 }

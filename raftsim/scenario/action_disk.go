@@ -3,14 +3,14 @@ package scenario
 import (
 	"math"
 
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // diskFaults are the keywords that can follow `disk MEMBER`.
 var diskFaults = []string{"slow", "full", "fail-sync", "lose-sync", "flip", "unreadable", "copy", "revert", "corrupt-value", "mend", "wipe"}
 
 // parseDisk reads `MEMBER FAULT …`.
-func parseDisk(r *reader) (raftsim.Action, error) {
+func parseDisk(r *reader) (action.Action, error) {
 	member, err := r.member()
 	if err != nil {
 		return nil, err
@@ -22,48 +22,48 @@ func parseDisk(r *reader) (raftsim.Action, error) {
 	switch fault {
 	case "slow":
 		factor, err := value(r, "a slowdown factor", func(text string) (int64, error) { return parseNumber(text, 1, 1_000_000) })
-		return raftsim.SlowDisk{Member: member, Factor: factor}, err
+		return action.SlowDisk{Member: member, Factor: factor}, err
 	case "full":
 		return parseDiskFull(r, member)
 	case "flip":
 		part, at, err := parseDamage(r)
-		return raftsim.FlipBit{Member: member, Part: part, FromEnd: at}, err
+		return action.FlipBit{Member: member, Part: part, FromEnd: at}, err
 	case "unreadable":
 		part, at, err := parseDamage(r)
-		return raftsim.BreakSector{Member: member, Part: part, FromEnd: at}, err
+		return action.BreakSector{Member: member, Part: part, FromEnd: at}, err
 	case "fail-sync":
-		return raftsim.FailSync{Member: member}, nil
+		return action.FailSync{Member: member}, nil
 	case "lose-sync":
-		return raftsim.LoseSync{Member: member}, nil
+		return action.LoseSync{Member: member}, nil
 	case "copy":
-		return raftsim.CopyDisk{Member: member}, nil
+		return action.CopyDisk{Member: member}, nil
 	case "revert":
-		return raftsim.RevertDisk{Member: member}, nil
+		return action.RevertDisk{Member: member}, nil
 	case "corrupt-value":
 		key, err := r.text("a key")
-		return raftsim.CorruptValue{Member: member, Key: key}, err
+		return action.CorruptValue{Member: member, Key: key}, err
 	case "mend":
-		return raftsim.MendDisk{Member: member}, nil
+		return action.MendDisk{Member: member}, nil
 	default:
-		return raftsim.Wipe{Member: member}, nil
+		return action.Wipe{Member: member}, nil
 	}
 }
 
 // parseDiskFull reads the free space of a disk: a size, or `unlimited`.
-func parseDiskFull(r *reader, member raftsim.Target) (raftsim.Action, error) {
-	if r.take(raftsim.Unlimited) {
-		return raftsim.FillDisk{Member: member, Bytes: -1}, nil
+func parseDiskFull(r *reader, member action.Target) (action.Action, error) {
+	if r.take(action.Unlimited) {
+		return action.FillDisk{Member: member, Bytes: -1}, nil
 	}
-	bytes, err := value(r, "the free space, such as 4KiB, or "+raftsim.Unlimited, parseSize)
-	return raftsim.FillDisk{Member: member, Bytes: bytes}, err
+	bytes, err := value(r, "the free space, such as 4KiB, or "+action.Unlimited, parseSize)
+	return action.FillDisk{Member: member, Bytes: bytes}, err
 }
 
 // parseDamage reads the damaged part of a disk, and optionally the distance from its end in
 // bytes.
-func parseDamage(r *reader) (part raftsim.Damaged, fromEnd int64, err error) {
-	name, err := r.choice("part", raftsim.TheLog.String(), raftsim.TheSnapshot.String())
-	if name == raftsim.TheSnapshot.String() {
-		part = raftsim.TheSnapshot
+func parseDamage(r *reader) (part action.Damaged, fromEnd int64, err error) {
+	name, err := r.choice("part", action.TheLog.String(), action.TheSnapshot.String())
+	if name == action.TheSnapshot.String() {
+		part = action.TheSnapshot
 	}
 	if err != nil || r.empty() {
 		return part, -1, err

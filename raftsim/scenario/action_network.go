@@ -6,11 +6,12 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // parsePartition reads two groups of members, or more than two with | between them.
-func parsePartition(r *reader) (raftsim.Action, error) {
+func parsePartition(r *reader) (action.Action, error) {
 	if strings.Count(" "+strings.Join(texts(r.remaining), " ")+" ", " | ") > 1 {
 		return parseMultiwayPartition(r)
 	}
@@ -18,12 +19,12 @@ func parsePartition(r *reader) (raftsim.Action, error) {
 	if err == nil && a == nil {
 		_, err = r.next("the members to isolate")
 	}
-	return raftsim.Cut{A: a, B: b, OneWay: oneWay}, err
+	return action.Cut{A: a, B: b, OneWay: oneWay}, err
 }
 
 // parseMultiwayPartition reads groups of members with | between them.
-func parseMultiwayPartition(r *reader) (raftsim.Action, error) {
-	var a raftsim.Split
+func parseMultiwayPartition(r *reader) (action.Action, error) {
+	var a action.Split
 	for {
 		part, err := r.members("|")
 		if err != nil {
@@ -40,15 +41,15 @@ func parseMultiwayPartition(r *reader) (raftsim.Action, error) {
 	}
 }
 
-func parseHeal(r *reader) (raftsim.Action, error) {
+func parseHeal(r *reader) (action.Action, error) {
 	a, b, oneWay, err := r.groups()
-	return raftsim.Heal{A: a, B: b, OneWay: oneWay}, err
+	return action.Heal{A: a, B: b, OneWay: oneWay}, err
 }
 
-func parseFlap(r *reader) (raftsim.Action, error) {
+func parseFlap(r *reader) (action.Action, error) {
 	period, err := value(r, "a period such as 500ms", parseTime)
-	if err == nil && period < raftsim.Millisecond {
-		err = fmt.Errorf("a period of %v is shorter than %v", period, raftsim.Millisecond)
+	if err == nil && period < unit.Millisecond {
+		err = fmt.Errorf("a period of %v is shorter than %v", period, unit.Millisecond)
 	}
 	if err != nil {
 		return nil, err
@@ -57,7 +58,7 @@ func parseFlap(r *reader) (raftsim.Action, error) {
 	if err == nil && a == nil {
 		_, err = r.next("the members whose links flap")
 	}
-	return raftsim.Flap{Period: period, A: a, B: b, OneWay: oneWay}, err
+	return action.Flap{Period: period, A: a, B: b, OneWay: oneWay}, err
 }
 
 // resetLinkKeyword is the keyword that resets links to the settings of the `network` statement.
@@ -71,13 +72,13 @@ func parseLink(r *reader) (parsedAction, error) {
 	if err != nil {
 		return parsedAction{}, err
 	}
-	action := raftsim.SetLink{A: a, B: b, OneWay: oneWay}
+	act := action.SetLink{A: a, B: b, OneWay: oneWay}
 	if r.empty() {
 		_, err := r.next(oneOf(words))
 		return parsedAction{}, err
 	}
 	if r.take(resetLinkKeyword) {
-		return parsedAction{action: action}, nil
+		return parsedAction{action: act}, nil
 	}
 	list, err := parseSettings(r, "setting", linkSettings)
 	if err != nil {
@@ -88,17 +89,17 @@ func parseLink(r *reader) (parsedAction, error) {
 		c.set(&quality)
 	}
 	// String would print all settings; text has only the given ones.
-	d := parsedAction{action: action, text: action.String()}
+	d := parsedAction{action: act, text: act.String()}
 	d.text = d.text[:len(d.text)-len(" "+resetLinkKeyword)] + formatSettings(list)
-	action.Link = &quality
-	d.action = action
+	act.Link = &quality
+	d.action = act
 	return d, nil
 }
 
 // messageFaultParser returns the parser of a change to a message in flight.
-func messageFaultParser(edit raftsim.Edit) func(*reader) (raftsim.Action, error) {
-	return func(r *reader) (raftsim.Action, error) {
-		if edit == raftsim.DropIt || edit == raftsim.DelayIt {
+func messageFaultParser(edit action.Edit) func(*reader) (action.Action, error) {
+	return func(r *reader) (action.Action, error) {
+		if edit == action.DropIt || edit == action.DelayIt {
 			if response := r.take("answer"); response || r.take("request") {
 				return parseRequestFault(r, edit, response)
 			}
@@ -108,14 +109,14 @@ func messageFaultParser(edit raftsim.Edit) func(*reader) (raftsim.Action, error)
 			return nil, err
 		}
 		for _, id := range []raft.ID{name.From, name.To} {
-			if _, err := r.sc.parseMember(raftsim.Name(id)); err != nil {
+			if _, err := r.sc.parseMember(raft.Name(id)); err != nil {
 				return nil, err
 			}
 		}
 		term, ordinal, err := parseOrdinal(r)
 		name.Term, name.Ordinal = raft.Term(term), ordinal
-		a := raftsim.EditMessage{Edit: edit, Message: name}
-		if err != nil || edit != raftsim.DelayIt && edit != raftsim.DoubleIt || edit == raftsim.DoubleIt && r.empty() {
+		a := action.EditMessage{Edit: edit, Message: name}
+		if err != nil || edit != action.DelayIt && edit != action.DoubleIt || edit == action.DoubleIt && r.empty() {
 			return a, err
 		}
 		if _, err = r.choice("word", "by"); err == nil {
@@ -126,16 +127,16 @@ func messageFaultParser(edit raftsim.Edit) func(*reader) (raftsim.Action, error)
 }
 
 // parseMessage reads a link and a kind of message: `S1>S2 AppendEntries`.
-func parseMessage(r *reader, expected string) (raftsim.MessageName, error) {
+func parseMessage(r *reader, expected string) (action.MessageName, error) {
 	text, err := r.next(expected)
 	if err != nil {
-		return raftsim.MessageName{}, err
+		return action.MessageName{}, err
 	}
 	name, err := parseDirectedLink(text)
 	if err != nil {
 		return name, err
 	}
-	kinds := raftsim.MessageKinds()
+	kinds := raft.MessageKinds()
 	kind, err := r.choice("message", kindNames(kinds)...)
 	if err == nil {
 		name.Kind = kinds[slices.Index(kindNames(kinds), kind)]

@@ -4,19 +4,19 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // parseWhen reads `EVENT [times N] ACTION`.
 func parseWhen(r *reader) (parsedAction, error) {
-	if r.depth++; r.depth > raftsim.MaxWhen {
-		return parsedAction{}, fmt.Errorf("an action can wait for at most %d events", raftsim.MaxWhen)
+	if r.depth++; r.depth > action.MaxWhenDepth {
+		return parsedAction{}, fmt.Errorf("an action can wait for at most %d events", action.MaxWhenDepth)
 	}
 	p, err := parsePattern(r)
 	if err != nil {
 		return parsedAction{}, err
 	}
-	when := raftsim.When{Pattern: p}
+	when := action.When{Pattern: p}
 	if when.Times, err = parseTimes(r); err != nil {
 		return parsedAction{}, err
 	}

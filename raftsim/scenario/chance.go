@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/random"
 )
 
 // benignStatement is `benign`: every random choice is harmless unless a pin sets it.
@@ -22,10 +24,10 @@ func (benignStatement) apply(sc *Scenario) error {
 }
 
 // pinStatement is `pin KIND … VALUE`, which fixes one random choice regardless of the seed.
-type pinStatement raftsim.Choice
+type pinStatement random.Choice
 
 func parsePin(r *reader) (statement, error) {
-	kinds := raftsim.Draws()
+	kinds := random.Purposes()
 	var names []string
 	for _, d := range kinds {
 		names = append(names, d.String())
@@ -34,12 +36,12 @@ func parsePin(r *reader) (statement, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := pinStatement{Key: raftsim.Key{Draw: kinds[slices.Index(names, name)]}}
-	switch p.Key.Draw.Place() {
-	case raftsim.AtLink:
+	p := pinStatement{Key: random.Key{Purpose: kinds[slices.Index(names, name)]}}
+	switch p.Key.Purpose.Scope() {
+	case random.PerLink:
 		err = p.parseLink(r)
-	case raftsim.AtMember:
-		var t raftsim.Target
+	case random.PerMember:
+		var t action.Target
 		t, err = value(r, "a member", parseMemberID)
 		p.Key.From = uint16(t)
 	default:
@@ -95,9 +97,9 @@ func (p pinStatement) apply(sc *Scenario) error {
 		return fmt.Errorf("there is already a pin for %v", p.Key)
 	}
 	if sc.pinned == nil {
-		sc.pinned = map[raftsim.Key]bool{}
+		sc.pinned = map[random.Key]bool{}
 	}
 	sc.pinned[p.Key] = true
-	sc.config.Choices = append(sc.config.Choices, raftsim.Choice(p))
+	sc.config.Choices = append(sc.config.Choices, random.Choice(p))
 	return nil
 }

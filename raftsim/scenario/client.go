@@ -7,6 +7,8 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // ConsoleClient is the name of the console's client, which every scenario has. It sends the requests
@@ -15,8 +17,8 @@ const ConsoleClient = "you"
 
 // Defaults for clients.
 const (
-	defaultTimeout = raftsim.Second
-	defaultThink   = 20 * raftsim.Millisecond
+	defaultTimeout = unit.Second
+	defaultThink   = 20 * unit.Millisecond
 )
 
 // clientStatement is `client NAME… WORKLOAD …`.
@@ -24,7 +26,7 @@ type clientStatement struct {
 	names    []string
 	workload *clientKind
 	args     []string
-	watch    raftsim.Watch
+	watch    action.Watch
 	settings []parsedSetting[raftsim.Client]
 }
 
@@ -139,10 +141,10 @@ func (s *clientStatement) client(name string) raftsim.Client {
 	switch {
 	case s.workload.watches:
 		watch := s.watch
-		client.Watch, client.Manual, client.Think = &watch, false, raftsim.Range{}
+		client.Watch, client.Manual, client.Think = &watch, false, unit.Range{}
 	case s.workload.newWorkload != nil:
 		client.Workload, client.Manual = s.workload.newWorkload(s.args), false
-		client.Think = raftsim.Range{Min: defaultThink, Max: 4 * defaultThink}
+		client.Think = unit.Range{Min: defaultThink, Max: 4 * defaultThink}
 	}
 	for _, c := range s.settings {
 		c.set(&client)

@@ -9,6 +9,8 @@ import (
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // membersStatement is `members N`.
@@ -16,7 +18,7 @@ type membersStatement int
 
 func parseMembers(r *reader) (statement, error) {
 	n, err := value(r, "how many members", func(text string) (int64, error) {
-		return parseNumber(text, 1, raftsim.MaxMembers)
+		return parseNumber(text, 1, action.MaxMembers)
 	})
 	return membersStatement(n), err
 }
@@ -56,7 +58,7 @@ func parseQuota(r *reader) (statement, error) {
 	return quotaStatement(n), err
 }
 
-func (s quotaStatement) format() string { return "quota-backend-bytes " + raftsim.FormatSize(int64(s)) }
+func (s quotaStatement) format() string { return "quota-backend-bytes " + unit.FormatSize(int64(s)) }
 
 func (s quotaStatement) apply(sc *Scenario) error {
 	sc.config.Quota = int64(s)
@@ -64,7 +66,7 @@ func (s quotaStatement) apply(sc *Scenario) error {
 }
 
 // corruptCheckStatement is `corrupt-check-time TIME`.
-type corruptCheckStatement raftsim.Time
+type corruptCheckStatement unit.Time
 
 func parseCorruptCheck(r *reader) (statement, error) {
 	t, err := value(r, "a time such as 1s", parseSpan)
@@ -72,11 +74,11 @@ func parseCorruptCheck(r *reader) (statement, error) {
 }
 
 func (s corruptCheckStatement) format() string {
-	return "corrupt-check-time " + raftsim.Time(s).String()
+	return "corrupt-check-time " + unit.Time(s).String()
 }
 
 func (s corruptCheckStatement) apply(sc *Scenario) error {
-	sc.config.CorruptCheckTime = raftsim.Time(s)
+	sc.config.CorruptCheckTime = unit.Time(s)
 	return nil
 }
 
@@ -185,24 +187,24 @@ type clusterStatement struct {
 }
 
 var timingSettings = []setting[raftsim.Config]{
-	rangeSetting("election", func(c *raftsim.Config) *raftsim.Range { return &c.Timing.Election }),
-	timeSetting("heartbeat", func(c *raftsim.Config) *raftsim.Time { return &c.Timing.Heartbeat }),
+	rangeSetting("election", func(c *raftsim.Config) *unit.Range { return &c.Timing.Election }),
+	timeSetting("heartbeat", func(c *raftsim.Config) *unit.Time { return &c.Timing.Heartbeat }),
 }
 
 var clocksSettings = []setting[raftsim.Config]{
-	timeSetting("offset", func(c *raftsim.Config) *raftsim.Time { return &c.Clocks.Offset }),
+	timeSetting("offset", func(c *raftsim.Config) *unit.Time { return &c.Clocks.Offset }),
 	newSetting("drift", "millionths such as 100ppm", parseParts, formatParts, func(c *raftsim.Config) *int64 { return &c.Clocks.Drift }),
 }
 
 var diskSettings = []setting[raftsim.Config]{
-	rangeSetting("write", func(c *raftsim.Config) *raftsim.Range { return &c.Disk.Write }),
-	rangeSetting("sync", func(c *raftsim.Config) *raftsim.Range { return &c.Disk.Sync }),
+	rangeSetting("write", func(c *raftsim.Config) *unit.Range { return &c.Disk.Write }),
+	rangeSetting("sync", func(c *raftsim.Config) *unit.Range { return &c.Disk.Sync }),
 }
 
 var snapshotsSettings = []setting[raftsim.Config]{
 	intSetting("every", 0, maxNumber, func(c *raftsim.Config) *int { return &c.Snapshots.Every }),
 	intSetting("keep", 0, maxNumber, func(c *raftsim.Config) *int { return &c.Snapshots.Keep }),
-	newSetting("chunk", "a size such as 64KiB", parseChunk, func(n int) string { return raftsim.FormatSize(int64(n)) },
+	newSetting("chunk", "a size such as 64KiB", parseChunk, func(n int) string { return unit.FormatSize(int64(n)) },
 		func(c *raftsim.Config) *int { return &c.Snapshots.Chunk }),
 }
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // commands lists the supported etcdctl commands. compact is short for compaction.
@@ -20,7 +20,7 @@ type Command struct {
 	// listed alarms.
 	Then kv.Request
 	// Watch is nil for other commands.
-	Watch *raftsim.Watch
+	Watch *action.Watch
 	// Ranged is set if a range that equals a prefix was written as two keys, so that it is printed that way again.
 	Ranged bool
 	// JSON is set by -w json, which prints the full response.
@@ -87,7 +87,7 @@ func parseCommand(r *reader, depth int) (Command, error) {
 	case "alarm":
 		c, err = parseAlarm(r)
 	case "watch":
-		var watch raftsim.Watch
+		var watch action.Watch
 		watch, err = parseWatch(r, nil)
 		c.Watch = &watch
 	default:

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 func get(key, end string) kv.RangeRequest { return kv.RangeRequest{Span: kv.Span{Key: key, End: end}} }
@@ -116,8 +116,8 @@ func TestReadCommand(t *testing.T) {
 			Request: kv.TxnRequest{Success: []kv.Request{kv.PutRequest{Key: "a", Value: "1"}}},
 			Then:    kv.CompactRequest{Revision: 7},
 		}},
-		{`watch a --prefix --rev=3 --prev-kv`, Command{Watch: &raftsim.Watch{Span: kv.Prefix("a"), Start: 3, PrevKV: true}}},
-		{`watch a --require-leader`, Command{Watch: &raftsim.Watch{Span: kv.Span{Key: "a"}, RequireLeader: true}}},
+		{`watch a --prefix --rev=3 --prev-kv`, Command{Watch: &action.Watch{Span: kv.Prefix("a"), Start: 3, PrevKV: true}}},
+		{`watch a --require-leader`, Command{Watch: &action.Watch{Span: kv.Span{Key: "a"}, RequireLeader: true}}},
 	}
 	for _, test := range tests {
 		got, err := ReadCommand(test.text)

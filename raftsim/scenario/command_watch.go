@@ -6,12 +6,12 @@ import (
 	"strconv"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // parseWatch reads the arguments of a watch command, up to the end of the line or an unquoted word in stops.
-func parseWatch(r *reader, stops []string) (raftsim.Watch, error) {
-	var watch raftsim.Watch
+func parseWatch(r *reader, stops []string) (action.Watch, error) {
+	var watch action.Watch
 	var span spanOptions
 	args, err := (&syntax{stops: stops, options: span.options(
 		option{name: "rev", value: intSetter(&watch.Start)},
@@ -35,7 +35,7 @@ func parseWatch(r *reader, stops []string) (raftsim.Watch, error) {
 }
 
 // watchWords returns the arguments of a watch command, such that [ReadWatch] with the same stops reads them back.
-func watchWords(watch raftsim.Watch, stops []string) string {
+func watchWords(watch action.Watch, stops []string) string {
 	if !slices.Contains(stops, watch.End) {
 		return watch.String()
 	}

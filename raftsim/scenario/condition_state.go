@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -46,7 +47,7 @@ func highestTerm(w *raftsim.World) int {
 func isSplitVote(w *raftsim.World) bool {
 	term := raft.Term(highestTerm(w))
 	// votes counts the votes for each member. open counts the running members that have not voted yet.
-	var votes [raftsim.MaxIDs + 1]int
+	var votes [action.MaxIDs + 1]int
 	candidates, open, voters := 0, 0, 0
 	for _, r := range runningReplicas(w) {
 		s := r.Node().State()

@@ -6,7 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // examplesOf returns the ```scenario code blocks of a Markdown file.
@@ -43,7 +45,7 @@ func TestDocumentation(t *testing.T) {
 		}
 		words = append(words, wordsOf(example)...)
 	}
-	listed := slices.Concat(raftsim.EventNames(), kindNames(raftsim.Draws()), kindNames(raftsim.MessageKinds()), propertyNames()[:10])
+	listed := slices.Concat(trace.EventNames(), kindNames(random.Purposes()), kindNames(raft.MessageKinds()), propertyNames()[:10])
 	for _, word := range vocabulary() {
 		if !slices.Contains(words, word) && !slices.Contains(listed, word) {
 			t.Errorf("docs/reference/scenario.md has no example of %s", word)

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // WithSeed returns the scenario with another seed.
@@ -25,18 +25,18 @@ func (s *Scenario) WithSeed(seed uint64) *Scenario {
 // others up to that time. If the run would end earlier, it is extended to the next full
 // second. The error is an *Error. If the action itself is wrong, its Line is 0 and its
 // Column refers to the action's text.
-func (s *Scenario) WithAction(at raftsim.Time, text string) (*Scenario, error) {
-	action, err := s.parseAction(text)
+func (s *Scenario) WithAction(at unit.Time, text string) (*Scenario, error) {
+	act, err := s.parseAction(text)
 	if err != nil {
 		return nil, err
 	}
 	if at < 0 || at > MaxRun {
 		return nil, &Error{Text: at.String() + " lies outside of every run"}
 	}
-	added := &atStatement{statementTime(at), action}
+	added := &atStatement{statementTime(at), act}
 	lines := s.lines
 	if at > s.length {
-		lines = s.withLength(min(MaxRun, (at/raftsim.Second+1)*raftsim.Second))
+		lines = s.withLength(min(MaxRun, (at/unit.Second+1)*unit.Second))
 	}
 	edited := (&Scenario{lines: lines}).insert(s.insertionIndex(at), added.format())
 	next, err := Parse((&Scenario{lines: edited}).String())
@@ -49,7 +49,7 @@ func (s *Scenario) WithAction(at raftsim.Time, text string) (*Scenario, error) {
 // insertionIndex returns the index of the line before which an action at that time belongs: after
 // the last action up to that time, or else before the first later one, or else before
 // `run`. Comments directly above a line stay with it.
-func (s *Scenario) insertionIndex(at raftsim.Time) int {
+func (s *Scenario) insertionIndex(at unit.Time) int {
 	pos := -1
 	for i, l := range s.lines {
 		if a, ok := l.statement.(timedStatement); ok && a.when() <= at {
@@ -79,7 +79,7 @@ func (s *Scenario) insert(i int, text string) []line {
 	return slices.Insert(lines, i, line{text: text + end})
 }
 
-func (s *Scenario) withLength(length raftsim.Time) []line {
+func (s *Scenario) withLength(length unit.Time) []line {
 	lines := slices.Clone(s.lines)
 	i := s.findLine("run")
 	lines[i].text = withLineEnding(runStatement(length).format()+prefixIfSet(" ", lines[i].comment), lines[i].text)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // expectation is a condition on the end of a run.
@@ -117,7 +117,7 @@ func (e expectLeader) format() string { return "leader " + e.want }
 func (e expectLeader) check(r *Result) (string, bool) {
 	found := noLeader
 	if id := r.World.Leader(); id != 0 {
-		found = raftsim.Name(id)
+		found = raft.Name(id)
 	}
 	return found, e.matches(r.World.Leader())
 }
@@ -130,7 +130,7 @@ func (e expectLeader) matches(id raft.ID) bool {
 	case noLeader:
 		return id == 0
 	}
-	return id != 0 && raftsim.Name(id) == e.want
+	return id != 0 && raft.Name(id) == e.want
 }
 
 // expectElections is `expect elections AMOUNT`.
@@ -157,7 +157,7 @@ func (e expectElections) check(r *Result) (string, bool) {
 
 // expectCount is `expect count PATTERN AMOUNT`.
 type expectCount struct {
-	raftsim.Pattern
+	action.Pattern
 	countRange
 	// index points to this expectation's index in Result.counts, which apply assigns.
 	index *int

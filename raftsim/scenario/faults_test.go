@@ -7,7 +7,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // genFaults generates scenarios with random crashes and partitions, followed by `settle`.
@@ -20,16 +21,16 @@ func genFaults() *rapid.Generator[string] {
 			members, rapid.Uint64Range(0, 99).Draw(t, "seed"), pick("rules", rulesEtcd, rulesPaper),
 			pick("latency", "2ms", "30ms"), pick("drop", "0%", "1%", "10%"), pick("sync", "1ms", "20ms"))
 		fmt.Fprintf(&text, "client A B C cas-counter n think 1ms..50ms timeout %s\n", pick("timeout", "50ms", "500ms"))
-		at := 100 * raftsim.Millisecond
+		at := 100 * unit.Millisecond
 		for range rapid.IntRange(0, 10).Draw(t, "actions") {
-			at += raftsim.Time(rapid.Int64Range(0, 500).Draw(t, "later")) * raftsim.Millisecond
-			member := raftsim.Target(rapid.IntRange(1, members).Draw(t, "member")).String()
-			action := pick("action", "crash leader", "crash "+member, "restart", "cut leader", "cut "+member, "heal",
+			at += unit.Time(rapid.Int64Range(0, 500).Draw(t, "later")) * unit.Millisecond
+			member := action.Target(rapid.IntRange(1, members).Draw(t, "member")).String()
+			act := pick("action", "crash leader", "crash "+member, "restart", "cut leader", "cut "+member, "heal",
 				"client you@"+member+" get n", "client you@"+member+" get n --consistency=s")
-			fmt.Fprintf(&text, "at %s %s\n", FormatTime(at), action)
+			fmt.Fprintf(&text, "at %s %s\n", FormatTime(at), act)
 		}
 		end := FormatTime(at)
-		fmt.Fprintf(&text, "at %s settle 60s\nrun %s\nexpect increments n\nexpect settled\n", end, FormatTime(at+60*raftsim.Second))
+		fmt.Fprintf(&text, "at %s settle 60s\nrun %s\nexpect increments n\nexpect settled\n", end, FormatTime(at+60*unit.Second))
 		return text.String()
 	})
 }

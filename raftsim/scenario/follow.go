@@ -4,19 +4,20 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // GoalResult is a goal, and when it was reached.
 type GoalResult struct {
 	Text    string
 	Reached bool
-	At      raftsim.Time
+	At      unit.Time
 }
 
 // goalState is the progress towards a goal, with the time of its last change.
 type goalState struct {
 	goalProgress
-	at raftsim.Time
+	at unit.Time
 }
 
 // TrackGoals makes a world of this scenario keep track of the goals.

@@ -38,11 +38,11 @@ func FuzzParse(f *testing.F) {
 
 func FuzzParseAction(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string, members uint8) {
-		action, err := ParseAction(text, int(members))
+		act, err := ParseAction(text, int(members))
 		if err != nil {
 			return
 		}
-		words := action.String()
+		words := act.String()
 		again, err := ParseAction(words, int(members))
 		if err != nil || again.String() != words {
 			t.Fatalf("%q is printed as %q, which reads as %v, %v", text, words, again, err)

@@ -8,6 +8,8 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Goal is a sequence of events and states to bring about in a run, by scheduled actions or interactively.
@@ -22,11 +24,11 @@ type Goal struct {
 
 // goalStep is one stage of a goal: an event that must occur a number of times, or a state that must be reached.
 type goalStep struct {
-	event raftsim.Pattern
+	event action.Pattern
 	times int
 	// state is set instead of event if the step is a state. All conditions must hold together for minDuration.
 	state       []condition
-	minDuration raftsim.Time
+	minDuration unit.Time
 }
 
 // goalProgress is the progress towards a goal. It is a plain value. The zero value is the beginning.
@@ -34,14 +36,14 @@ type goalProgress struct {
 	// Steps is the number of steps done, and Seen how often the event of the next one has
 	// occurred. For a state, Seen is 1 while it holds, and Since is when that began.
 	Steps, Seen int
-	Since       raftsim.Time
+	Since       unit.Time
 }
 
 // advance returns the progress after one more step of a world.
 func (g *Goal) advance(p goalProgress, w *raftsim.World) goalProgress {
 	events := w.Events()
 	for i := range events {
-		if s := g.nextStep(p); s != nil && s.state == nil && s.event.Matches(&events[i]) {
+		if s := g.nextStep(p); s != nil && s.state == nil && events[i].Matches(&s.event) {
 			if p.Seen++; p.Seen == s.times {
 				p = goalProgress{Steps: p.Steps + 1}
 			}

@@ -6,36 +6,36 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // memberByName parses a member name such as S3, without checking that the member exists.
-func memberByName(text string) (raftsim.Target, bool) {
+func memberByName(text string) (action.Target, bool) {
 	digits, ok := strings.CutPrefix(text, "S")
 	if !ok || !isDigits(digits) || digits[0] == '0' || len(digits) > 2 {
 		return 0, false
 	}
 	n, _ := strconv.Atoi(digits)
-	return raftsim.Target(n), n <= raftsim.MaxIDs
+	return action.Target(n), n <= action.MaxIDs
 }
 
 // parseMemberID reads the name of a member, whether it exists or not.
-func parseMemberID(text string) (raftsim.Target, error) {
+func parseMemberID(text string) (action.Target, error) {
 	t, ok := memberByName(text)
 	if !ok {
-		return 0, fmt.Errorf("expected a member from S1 to S%d, found %s", raftsim.MaxIDs, quote(text))
+		return 0, fmt.Errorf("expected a member from S1 to S%d, found %s", action.MaxIDs, quote(text))
 	}
 	return t, nil
 }
 
 // member reads S1, S2, … or leader.
-func (r *reader) member() (raftsim.Target, error) { return value(r, "a member", r.sc.parseMember) }
+func (r *reader) member() (action.Target, error) { return value(r, "a member", r.sc.parseMember) }
 
 // members reads one or more members, up to the end or to one of the words in ends.
-func (r *reader) members(ends ...string) ([]raftsim.Target, error) {
-	var list []raftsim.Target
+func (r *reader) members(ends ...string) ([]action.Target, error) {
+	var list []action.Target
 	for len(list) == 0 || !r.empty() && !slices.Contains(ends, r.peek()) {
-		t, err := value(r, "a member", func(text string) (raftsim.Target, error) { return r.sc.parseMemberOrSuggest(text, ends) })
+		t, err := value(r, "a member", func(text string) (action.Target, error) { return r.sc.parseMemberOrSuggest(text, ends) })
 		if err == nil && slices.Contains(list, t) {
 			err = fmt.Errorf("%v is named twice", t)
 		}
@@ -48,10 +48,10 @@ func (r *reader) members(ends ...string) ([]raftsim.Target, error) {
 }
 
 // numberedMember reads S1, S2, ….
-func (r *reader) numberedMember() (raftsim.Target, error) {
-	return value(r, "a member", func(text string) (raftsim.Target, error) {
+func (r *reader) numberedMember() (action.Target, error) {
+	return value(r, "a member", func(text string) (action.Target, error) {
 		t, err := r.sc.parseMember(text)
-		if err == nil && t == raftsim.TheLeader {
+		if err == nil && t == action.Leader {
 			err = fmt.Errorf("expected a member's name such as S1, found %s", quote(text))
 		}
 		return t, err
@@ -59,15 +59,15 @@ func (r *reader) numberedMember() (raftsim.Target, error) {
 }
 
 // parseMember reads S1, S2, … or leader.
-func (s *Scenario) parseMember(text string) (raftsim.Target, error) {
-	if text == raftsim.TheLeader.String() {
-		return raftsim.TheLeader, nil
+func (s *Scenario) parseMember(text string) (action.Target, error) {
+	if text == action.Leader.String() {
+		return action.Leader, nil
 	}
 	t, ok := memberByName(text)
 	if ok && (int(t) <= s.config.Members || slices.Contains(s.joining, t)) {
 		return t, nil
 	}
-	names := append(s.memberNames(), raftsim.TheLeader.String())
+	names := append(s.memberNames(), action.Leader.String())
 	digits, named := strings.CutPrefix(text, "S")
 	if named && isDigits(digits) && digits[0] != '0' {
 		return 0, fmt.Errorf("member %s does not exist: expected %s", quote(text), oneOf(names))
@@ -79,7 +79,7 @@ func (s *Scenario) parseMember(text string) (raftsim.Target, error) {
 func (s *Scenario) memberNames() []string {
 	var names []string
 	for i := 1; i <= s.config.Members; i++ {
-		names = append(names, raftsim.Target(i).String())
+		names = append(names, action.Target(i).String())
 	}
 	for _, t := range s.joining {
 		names = append(names, t.String())
@@ -89,7 +89,7 @@ func (s *Scenario) memberNames() []string {
 
 // groups reads members, optionally followed by | or > and more members. It stops before a
 // word in ends.
-func (r *reader) groups(ends ...string) (a, b []raftsim.Target, oneWay bool, err error) {
+func (r *reader) groups(ends ...string) (a, b []action.Target, oneWay bool, err error) {
 	group, sides := &a, 1
 	for !r.empty() && (r.remaining[0].literal || !slices.Contains(ends, r.peek())) {
 		if r.peek() == "|" || r.peek() == ">" {
@@ -97,7 +97,7 @@ func (r *reader) groups(ends ...string) (a, b []raftsim.Target, oneWay bool, err
 			group, sides, oneWay = &b, sides+1, sign == ">"
 			continue
 		}
-		member, err := value(r, "a member", func(text string) (raftsim.Target, error) { return r.sc.parseMemberOrSuggest(text, ends) })
+		member, err := value(r, "a member", func(text string) (action.Target, error) { return r.sc.parseMemberOrSuggest(text, ends) })
 		if err != nil {
 			return nil, nil, false, err
 		}
@@ -114,7 +114,7 @@ func (r *reader) groups(ends ...string) (a, b []raftsim.Target, oneWay bool, err
 
 // parseMemberOrSuggest parses a member at a position where the keywords in others are also valid, and suggests one of them for a
 // misspelling.
-func (s *Scenario) parseMemberOrSuggest(text string, others []string) (raftsim.Target, error) {
+func (s *Scenario) parseMemberOrSuggest(text string, others []string) (action.Target, error) {
 	member, err := s.parseMember(text)
 	if err == nil {
 		return member, nil

@@ -4,21 +4,23 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // linkSettings are the settings of `network` and of the action `link`.
-var linkSettings = []setting[raftsim.Link]{
+var linkSettings = []setting[action.Link]{
 	{"latency", parseLatency},
-	probabilitySetting("drop", func(l *raftsim.Link) *raftsim.PerMillion { return &l.Drop }),
-	probabilitySetting("duplicate", func(l *raftsim.Link) *raftsim.PerMillion { return &l.Duplicate }),
-	probabilitySetting("reorder", func(l *raftsim.Link) *raftsim.PerMillion { return &l.Reorder }),
-	newSetting("bandwidth", "bytes per second such as 1MiB, or "+raftsim.Unlimited, parseBandwidth, formatBandwidth,
-		func(l *raftsim.Link) *int64 { return &l.Bandwidth }),
+	probabilitySetting("drop", func(l *action.Link) *unit.PerMillion { return &l.Drop }),
+	probabilitySetting("duplicate", func(l *action.Link) *unit.PerMillion { return &l.Duplicate }),
+	probabilitySetting("reorder", func(l *action.Link) *unit.PerMillion { return &l.Reorder }),
+	newSetting("bandwidth", "bytes per second such as 1MiB, or "+action.Unlimited, parseBandwidth, formatBandwidth,
+		func(l *action.Link) *int64 { return &l.Bandwidth }),
 }
 
 // latencyShapes lists the latency distributions. The first one is the default.
-var latencyShapes = []raftsim.Shape{raftsim.Uniform, raftsim.Normal, raftsim.HeavyTail}
+var latencyShapes = []random.Shape{random.Uniform, random.Normal, random.HeavyTail}
 
 func shapeNames() []string {
 	var names []string
@@ -29,12 +31,12 @@ func shapeNames() []string {
 }
 
 // parseLatency reads a range of times, and optionally a shape.
-func parseLatency(r *reader) (string, func(*raftsim.Link), error) {
+func parseLatency(r *reader) (string, func(*action.Link), error) {
 	spread, err := value(r, "a time such as 5ms, or 1ms..5ms", parseRange)
 	if err != nil {
 		return "", nil, err
 	}
-	latency := raftsim.Latency{Range: spread}
+	latency := action.Latency{Range: spread}
 	if names := shapeNames(); slices.Contains(names, r.peek()) {
 		name, _ := r.next("")
 		latency.Shape = latencyShapes[slices.Index(names, name)]
@@ -42,32 +44,32 @@ func parseLatency(r *reader) (string, func(*raftsim.Link), error) {
 		name, _ := r.next("")
 		return "", nil, unknown("shape", name, names)
 	}
-	if spread.Min < raftsim.MinLatency {
-		return "", nil, fmt.Errorf("expected a latency of at least %v", raftsim.MinLatency)
+	if spread.Min < action.MinLatency {
+		return "", nil, fmt.Errorf("expected a latency of at least %v", action.MinLatency)
 	}
-	return latency.String(), func(l *raftsim.Link) { l.Latency = latency }, nil
+	return latency.String(), func(l *action.Link) { l.Latency = latency }, nil
 }
 
 func parseBandwidth(text string) (int64, error) {
-	if text == raftsim.Unlimited {
+	if text == action.Unlimited {
 		return 0, nil
 	}
 	n, err := parseSize(text)
 	if err == nil && n == 0 {
-		err = fmt.Errorf("expected more than 0, or %s", raftsim.Unlimited)
+		err = fmt.Errorf("expected more than 0, or %s", action.Unlimited)
 	}
 	return n, err
 }
 
 func formatBandwidth(n int64) string {
 	if n == 0 {
-		return raftsim.Unlimited
+		return action.Unlimited
 	}
-	return raftsim.FormatSize(n)
+	return unit.FormatSize(n)
 }
 
 // networkStatement is `network SETTINGS`.
-type networkStatement []parsedSetting[raftsim.Link]
+type networkStatement []parsedSetting[action.Link]
 
 func parseNetwork(r *reader) (statement, error) {
 	if r.empty() {

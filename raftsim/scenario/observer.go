@@ -2,7 +2,7 @@ package scenario
 
 import (
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // eventCounter counts elections and expected events during a run.
@@ -11,15 +11,15 @@ type eventCounter struct {
 	result *Result
 }
 
-func (w *eventCounter) observe(e *raftsim.Event, observe func(*raftsim.Event)) {
+func (w *eventCounter) observe(e *trace.Event, observe func(*trace.Event)) {
 	switch {
-	case e.Kind == raftsim.RoleChanged && e.Role == raft.Leader:
+	case e.Kind == trace.RoleChanged && e.Role == raft.Leader:
 		w.result.Elections++
-	case e.Kind == raftsim.Settled:
+	case e.Kind == trace.Settled:
 		w.result.SettledAt = e.Time
 	}
 	for i := range w.sc.countPatterns {
-		if w.sc.countPatterns[i].Matches(e) {
+		if e.Matches(&w.sc.countPatterns[i]) {
 			w.result.counts[i]++
 		}
 	}

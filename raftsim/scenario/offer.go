@@ -6,13 +6,14 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // Offer is a suggested action that leads to a goal. A lesson shows it as a button labeled Text.
 type Offer struct {
 	Text string
 	// Action is the suggested action, and ActionText its source text for Scenario.WithAction.
-	Action     raftsim.Action
+	Action     action.Action
 	ActionText string
 }
 
@@ -55,7 +56,7 @@ func (s offerStatement) apply(sc *Scenario) error {
 	}
 	// The action must be valid after those of the schedule, which may add the member that it names.
 	c := sc.config
-	c.Schedule = append(c.Schedule[:len(c.Schedule):len(c.Schedule)], raftsim.Scheduled{At: sc.length, Action: s.action})
+	c.Schedule = append(c.Schedule[:len(c.Schedule):len(c.Schedule)], action.Scheduled{At: sc.length, Action: s.action})
 	if invalid := (*raftsim.ScheduleError)(nil); errors.As(c.Validate(), &invalid) && invalid.Index == len(sc.config.Schedule) {
 		return invalid.Err
 	}

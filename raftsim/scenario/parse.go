@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // Limits of a scenario's text.
@@ -265,8 +266,8 @@ func (s *Scenario) endPhase(phase int) {
 	case phaseSchedule:
 		s.joining = nil
 		for _, scheduled := range s.config.Schedule {
-			if a, ok := raftsim.Innermost(scheduled.Action).(raftsim.Reconfigure); ok {
-				s.joining = slices.Concat(s.joining, a.Newcomers())
+			if a, ok := action.Innermost(scheduled.Action).(action.Reconfigure); ok {
+				s.joining = slices.Concat(s.joining, a.NewMembers())
 			}
 		}
 	}

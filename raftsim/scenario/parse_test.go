@@ -12,6 +12,9 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
@@ -59,41 +62,41 @@ func TestParse(t *testing.T) {
 	want.Seed = 42
 	want.Options = raft.PaperOptions()
 	want.Timing = raftsim.Timing{
-		Election:  raftsim.Range{Min: 100 * raftsim.Millisecond, Max: 200 * raftsim.Millisecond},
-		Heartbeat: 20 * raftsim.Millisecond,
+		Election:  unit.Range{Min: 100 * unit.Millisecond, Max: 200 * unit.Millisecond},
+		Heartbeat: 20 * unit.Millisecond,
 	}
-	want.Network = raftsim.Link{Latency: raftsim.Latency{Range: raftsim.Range{Min: raftsim.Millisecond, Max: raftsim.Millisecond}}, Drop: 5000, Reorder: raftsim.Always}
+	want.Network = action.Link{Latency: action.Latency{Range: unit.Range{Min: unit.Millisecond, Max: unit.Millisecond}}, Drop: 5000, Reorder: unit.Always}
 	got := s.Config()
 	if got.Members != want.Members || got.Seed != want.Seed || got.Options != want.Options ||
 		got.Timing != want.Timing || got.Network != want.Network || got.Disk != want.Disk {
 		t.Errorf("Config = %+v; want %+v", got, want)
 	}
 	clients := []raftsim.Client{
-		{Name: "A", Workload: &workload.CASCounter{Key: "counter", Increments: 10}, Think: raftsim.Range{Min: 1e6, Max: 2e6}, Timeout: 5e8},
-		{Name: "B", Workload: &workload.CASCounter{Key: "counter", Increments: 10}, Think: raftsim.Range{Min: 1e6, Max: 2e6}, Timeout: 5e8},
-		{Name: "W", Manual: true, Timeout: 120 * raftsim.Second},
-		{Name: "you", Timeout: raftsim.Second, Manual: true},
+		{Name: "A", Workload: &workload.CASCounter{Key: "counter", Increments: 10}, Think: unit.Range{Min: 1e6, Max: 2e6}, Timeout: 5e8},
+		{Name: "B", Workload: &workload.CASCounter{Key: "counter", Increments: 10}, Think: unit.Range{Min: 1e6, Max: 2e6}, Timeout: 5e8},
+		{Name: "W", Manual: true, Timeout: 120 * unit.Second},
+		{Name: "you", Timeout: unit.Second, Manual: true},
 	}
 	if !reflect.DeepEqual(got.Clients, clients) {
 		t.Errorf("clients = %+v; want %+v", got.Clients, clients)
 	}
-	leader := raftsim.TheLeader
-	schedule := []raftsim.Scheduled{
-		{At: 1e9, Action: raftsim.Cut{A: []raftsim.Target{1, 2}, B: []raftsim.Target{3, leader, 5}}},
-		{At: 1e9, Action: raftsim.Invoke{Client: "A", Member: 2, Request: kv.PutRequest{Key: "a b", Value: "c"}}},
-		{At: 15e8, Action: raftsim.Invoke{Client: "you", Member: leader, Request: get("counter", "")}},
-		{At: 2e9, Action: raftsim.Heal{A: []raftsim.Target{1, 2}, B: []raftsim.Target{3}}},
-		{At: 25e8, Action: raftsim.Crash{Member: leader}},
-		{At: 25e8 + 1, Action: raftsim.Crash{Member: 2}},
-		{At: 3e9, Action: raftsim.Restart{Member: 2}},
-		{At: 3e9, Action: raftsim.Restart{}},
-		{At: 4e9, Action: raftsim.Cut{A: []raftsim.Target{leader}}},
-		{At: 5e9, Action: raftsim.Heal{}},
+	leader := action.Leader
+	schedule := []action.Scheduled{
+		{At: 1e9, Action: action.Cut{A: []action.Target{1, 2}, B: []action.Target{3, leader, 5}}},
+		{At: 1e9, Action: action.Invoke{Client: "A", Member: 2, Request: kv.PutRequest{Key: "a b", Value: "c"}}},
+		{At: 15e8, Action: action.Invoke{Client: "you", Member: leader, Request: get("counter", "")}},
+		{At: 2e9, Action: action.Heal{A: []action.Target{1, 2}, B: []action.Target{3}}},
+		{At: 25e8, Action: action.Crash{Member: leader}},
+		{At: 25e8 + 1, Action: action.Crash{Member: 2}},
+		{At: 3e9, Action: action.Restart{Member: 2}},
+		{At: 3e9, Action: action.Restart{}},
+		{At: 4e9, Action: action.Cut{A: []action.Target{leader}}},
+		{At: 5e9, Action: action.Heal{}},
 	}
 	if !reflect.DeepEqual(got.Schedule, schedule) {
 		t.Errorf("schedule = %+v; want %+v", got.Schedule, schedule)
 	}
-	if s.Length() != 20*raftsim.Second || s.Rules() != "paper" {
+	if s.Length() != 20*unit.Second || s.Rules() != "paper" {
 		t.Errorf("length %d, rules %s", s.Length(), s.Rules())
 	}
 }
@@ -143,7 +146,7 @@ func TestOldNames(t *testing.T) {
 	if want := strings.ReplaceAll(old, "entry", "endpoint"); s.Format() != want || s.String() != old {
 		t.Errorf("Format =\n%s\nString =\n%s", s.Format(), s)
 	}
-	if c := s.Config().Clients; c[0].Entry != raftsim.TheLeader || c[1].Entry != 2 {
+	if c := s.Config().Clients; c[0].Entry != action.Leader || c[1].Entry != 2 {
 		t.Errorf("clients = %+v", c)
 	}
 }
@@ -152,7 +155,7 @@ func TestDefaults(t *testing.T) {
 	s := mustRead(t, "castaway 1\nrun 1s")
 	want := raftsim.Default(3)
 	want.Seed = 1
-	want.Clients = []raftsim.Client{{Name: "you", Timeout: raftsim.Second, Manual: true}}
+	want.Clients = []raftsim.Client{{Name: "you", Timeout: unit.Second, Manual: true}}
 	got := s.Config()
 	if got.Rules, want.Rules = (raftsim.Rules{}), (raftsim.Rules{}); !reflect.DeepEqual(got, want) {
 		t.Errorf("Config = %+v; want %+v", got, want)
@@ -222,7 +225,7 @@ func TestParseErrors(t *testing.T) {
 		{"in two parts", head + "at 1s cut S1 | S2 | S1\nrun 3s\n", `line 2, column 21: at: cut: S1 is in two parts`},
 		{"crashed twice", head + "at 1s crash S1 S1\nrun 3s\n", `line 2, column 16: at: crash: S1 is named twice`},
 		{"promoted from nothing", head + "at 1s members promote S7\nrun 3s\n", `line 2, column 23: at: members: promote: member "S7" does not exist: expected S1, S2, S3 or leader`},
-		{"when never", head + "at 1s when it-rains crash S1\nrun 3s\n", `line 2, column 12: at: when: unknown event "it-rains": expected ` + oneOf(raftsim.EventNames())},
+		{"when never", head + "at 1s when it-rains crash S1\nrun 3s\n", `line 2, column 12: at: when: unknown event "it-rains": expected ` + oneOf(trace.EventNames())},
 		{"when and nothing", head + "at 1s when becomes-leader at S1\nrun 3s\n", `line 2, column 32: at: when: the line ends too early: expected ` + oneOf(actionNames)},
 		{"when at last", head + "at 1s" + strings.Repeat(" when settled", 11) + " crash S1\nrun 3s\n", `line 2, column 137: at: ` + strings.Repeat("when: ", 11) + `an action can wait for at most 10 events`},
 		{"cut nobody", head + "at 1s cut\nrun 3s\n", `line 2, column 10: at: cut: the line ends too early: expected the members to isolate`},
@@ -351,7 +354,7 @@ func TestReadIsBounded(t *testing.T) {
 func TestTimes(t *testing.T) {
 	tests := []struct {
 		text string
-		want raftsim.Time
+		want unit.Time
 		back string
 	}{
 		{"0s", 0, "0s"},
@@ -384,11 +387,11 @@ func TestTimes(t *testing.T) {
 
 func TestTimesAreExact(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		want := raftsim.Time(rapid.Int64Range(0, int64(MaxRun)).Draw(t, "time"))
+		want := unit.Time(rapid.Int64Range(0, int64(MaxRun)).Draw(t, "time"))
 		if got, err := parseTime(FormatTime(want)); err != nil || got != want {
 			t.Fatalf("%d ns is printed as %s and read as %d, %v", want, FormatTime(want), got, err)
 		}
-		chance := raftsim.PerMillion(rapid.Uint32Range(0, uint32(raftsim.Always)).Draw(t, "chance"))
+		chance := unit.PerMillion(rapid.Uint32Range(0, uint32(unit.Always)).Draw(t, "chance"))
 		if got, err := parseChance(chance.String()); err != nil || got != chance {
 			t.Fatalf("%d is printed as %s and read as %d, %v", chance, chance.String(), got, err)
 		}

@@ -4,7 +4,8 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // Qualifiers of an event.
@@ -20,20 +21,20 @@ var requestKinds = slices.DeleteFunc(slices.Clone(commands), func(c string) bool
 
 // parsePattern reads the name of an event, followed by `at MEMBER`, `by CLIENT`, `of MESSAGE` or
 // `of COMMAND`, and `on KEY` in any order.
-func parsePattern(r *reader) (p raftsim.Pattern, err error) {
-	if p.Event, err = r.choice("event", raftsim.EventNames()...); err != nil {
+func parsePattern(r *reader) (p action.Pattern, err error) {
+	if p.Event, err = r.choice("event", trace.EventNames()...); err != nil {
 		return p, err
 	}
 	for {
 		switch {
 		case p.Member == 0 && r.take(atMember):
-			var t raftsim.Target
+			var t action.Target
 			t, err = r.numberedMember()
 			p.Member = raft.ID(t)
 		case p.Client == "" && r.take(byClient):
 			p.Client, err = value(r, "a client's name", r.sc.parseClientName)
 		case p.Of == "" && r.take(ofKind):
-			p.Of, err = r.choice("message or command", slices.Concat(kindNames(raftsim.MessageKinds()), requestKinds)...)
+			p.Of, err = r.choice("message or command", slices.Concat(kindNames(raft.MessageKinds()), requestKinds)...)
 		case p.On == "" && r.take(onKey):
 			p.On, err = r.text("a key")
 		default:

@@ -13,6 +13,9 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
@@ -26,9 +29,9 @@ func genScenario() *rapid.Generator[string] {
 				w.put(s)
 			}
 		}
-		at := raftsim.Time(0)
+		at := unit.Time(0)
 		for i := range rapid.IntRange(0, 5).Draw(t, "actions") {
-			at += raftsim.Time(rapid.Int64Range(0, int64(2*raftsim.Second)).Draw(t, "later"))
+			at += unit.Time(rapid.Int64Range(0, int64(2*unit.Second)).Draw(t, "later"))
 			w.put("at " + FormatTime(at) + " " + rapid.OneOf(genAction(), genTeaching(i)).Draw(t, "action"))
 		}
 		w.put("at 10s members add S6 add-learner S7")
@@ -85,88 +88,88 @@ func genCluster() *rapid.Generator[[]string] {
 
 // genAction generates the source text of an action.
 func genAction() *rapid.Generator[string] {
-	return rapid.Map(genDeed(), raftsim.Action.String)
+	return rapid.Map(genDeed(), action.Action.String)
 }
 
 // genDeed generates any action for a cluster that grows from 5 to 7 members.
-func genDeed() *rapid.Generator[raftsim.Action] {
-	return rapid.Custom(func(t *rapid.T) raftsim.Action {
+func genDeed() *rapid.Generator[action.Action] {
+	return rapid.Custom(func(t *rapid.T) action.Action {
 		return rapid.SampledFrom(everyAction(t)).Draw(t, "action")
 	})
 }
 
 // everyAction returns at least one action of each type.
-func everyAction(t *rapid.T) []raftsim.Action {
-	anyOf := func(label string, from ...raftsim.Target) raftsim.Target {
+func everyAction(t *rapid.T) []action.Action {
+	anyOf := func(label string, from ...action.Target) action.Target {
 		return rapid.SampledFrom(from).Draw(t, label)
 	}
-	m := anyOf("member", raftsim.TheLeader, 1, 2, 5, 6, 7)
+	m := anyOf("member", action.Leader, 1, 2, 5, 6, 7)
 	orAll := anyOf("member or all", 0, 1, 5, 7)
-	span := raftsim.Time(rapid.Int64Range(1, int64(raftsim.MaxSpan)).Draw(t, "span"))
+	span := unit.Time(rapid.Int64Range(1, int64(unit.MaxDuration)).Draw(t, "span"))
 	a, b, oneWay := genGroups(t)
-	part := rapid.SampledFrom([]raftsim.Damaged{raftsim.TheLog, raftsim.TheSnapshot}).Draw(t, "part")
+	part := rapid.SampledFrom([]action.Damaged{action.TheLog, action.TheSnapshot}).Draw(t, "part")
 	fromEnd := rapid.Int64Range(-1, 9).Draw(t, "from end")
 	client := rapid.SampledFrom([]string{"W", "you"}).Draw(t, "client")
-	return []raftsim.Action{
-		raftsim.Crash{Member: m},
-		raftsim.Crash{Member: m, Torn: true},
-		raftsim.Kill{Member: m},
-		raftsim.Restart{Member: orAll},
-		raftsim.ForceNewCluster{Member: m},
-		raftsim.SaveSnapshot{Name: client, Member: m},
-		raftsim.RestoreSnapshot{Name: "a name", Members: []raftsim.Target{m, 3}, Bump: kv.Revision(fromEnd + 1)},
-		raftsim.Pause{Member: m},
-		raftsim.Resume{Member: orAll},
-		raftsim.TimeOut{Member: m},
-		raftsim.Transfer{To: m},
-		raftsim.ClockRate{Member: m, Rate: rapid.Int64Range(-raftsim.MaxDrift, raftsim.MaxDrift).Draw(t, "rate")},
-		raftsim.ClockJump{Member: m, By: span},
-		raftsim.ClockJump{Member: m, By: -span},
-		raftsim.SetWallClock{Member: m, By: span},
-		raftsim.Settle{Within: span},
-		raftsim.Cut{A: a, B: b, OneWay: oneWay},
-		raftsim.Heal{A: a, B: b, OneWay: oneWay},
-		raftsim.Heal{},
-		raftsim.Bridge{Member: m},
-		raftsim.Ring{},
-		raftsim.Flap{A: a, B: b, OneWay: oneWay, Period: max(span, raftsim.Millisecond)},
-		raftsim.SetLink{A: a, B: b, OneWay: oneWay},
-		raftsim.SetLink{},
-		raftsim.SetLink{A: a, B: b, OneWay: oneWay, Link: genLink(t)},
+	return []action.Action{
+		action.Crash{Member: m},
+		action.Crash{Member: m, Torn: true},
+		action.Kill{Member: m},
+		action.Restart{Member: orAll},
+		action.ForceNewCluster{Member: m},
+		action.SaveSnapshot{Name: client, Member: m},
+		action.RestoreSnapshot{Name: "a name", Members: []action.Target{m, 3}, Bump: kv.Revision(fromEnd + 1)},
+		action.Pause{Member: m},
+		action.Resume{Member: orAll},
+		action.TimeOut{Member: m},
+		action.Transfer{To: m},
+		action.ClockRate{Member: m, Rate: rapid.Int64Range(-action.MaxDrift, action.MaxDrift).Draw(t, "rate")},
+		action.ClockJump{Member: m, By: span},
+		action.ClockJump{Member: m, By: -span},
+		action.SetWallClock{Member: m, By: span},
+		action.Settle{Within: span},
+		action.Cut{A: a, B: b, OneWay: oneWay},
+		action.Heal{A: a, B: b, OneWay: oneWay},
+		action.Heal{},
+		action.Bridge{Member: m},
+		action.Ring{},
+		action.Flap{A: a, B: b, OneWay: oneWay, Period: max(span, unit.Millisecond)},
+		action.SetLink{A: a, B: b, OneWay: oneWay},
+		action.SetLink{},
+		action.SetLink{A: a, B: b, OneWay: oneWay, Link: genLink(t)},
 		genEdit(t, span),
-		raftsim.SlowDisk{Member: m, Factor: 1 + fromEnd + 1},
-		raftsim.FillDisk{Member: m, Bytes: fromEnd},
-		raftsim.FillDisk{Member: m, Bytes: int64(span) % maxSize},
-		raftsim.FailSync{Member: m},
-		raftsim.LoseSync{Member: m},
-		raftsim.FlipBit{Member: m, Part: part, FromEnd: fromEnd},
-		raftsim.BreakSector{Member: m, Part: part, FromEnd: fromEnd},
-		raftsim.CorruptValue{Member: m, Key: "a key"},
-		raftsim.MendDisk{Member: m},
-		raftsim.Wipe{Member: m},
-		raftsim.PauseClient{Client: client, For: span},
-		raftsim.Reconfigure{AddVoter: []raftsim.Target{raftsim.MaxIDs}, Remove: []raftsim.Target{1}, NotStarted: true},
-		raftsim.Reconfigure{Promote: []raftsim.Target{1}, Remove: []raftsim.Target{raftsim.TheLeader, 2}},
-		raftsim.Invoke{Client: client, Member: m, Request: genRequest().Draw(t, "request")},
-		raftsim.Invoke{Client: client, Member: m, Request: kv.TxnRequest{}, Then: kv.CompactRequest{Revision: kv.Revision(fromEnd + 1)}},
-		raftsim.Invoke{Client: client, Member: m, Request: kv.AlarmRequest{}},
-		raftsim.Invoke{Client: client, Member: m, Request: kv.AlarmRequest{}, Then: kv.AlarmRequest{Action: kv.DisarmAlarm}},
-		raftsim.Invoke{Client: client, Member: m, Request: get("a", "b"), Ranged: true},
-		raftsim.Invoke{Client: client, Member: m, Request: kv.DeleteRangeRequest{Span: kv.Prefix("a-"), PrevKV: oneWay}, Ranged: true},
-		raftsim.Invoke{Client: client, Member: m, Request: get("a", ""), JSON: true},
-		raftsim.Each{Action: raftsim.Crash{Member: 2, Torn: oneWay}, Members: []raftsim.Target{2, 1, raftsim.TheLeader}},
-		raftsim.Each{Action: raftsim.Restart{Member: 5}, Members: []raftsim.Target{5, 7}},
-		raftsim.Split{Parts: [][]raftsim.Target{{1, raftsim.TheLeader}, {2}, {5, 7}}},
-		raftsim.When{
-			Pattern: raftsim.Pattern{Event: "op-answered", Member: 5, Client: client, Of: "put", On: "a key"}, Times: 2,
-			Action: raftsim.When{Pattern: raftsim.Pattern{Event: "becomes-leader"}, Times: 1, Action: raftsim.Crash{Member: m}},
+		action.SlowDisk{Member: m, Factor: 1 + fromEnd + 1},
+		action.FillDisk{Member: m, Bytes: fromEnd},
+		action.FillDisk{Member: m, Bytes: int64(span) % maxSize},
+		action.FailSync{Member: m},
+		action.LoseSync{Member: m},
+		action.FlipBit{Member: m, Part: part, FromEnd: fromEnd},
+		action.BreakSector{Member: m, Part: part, FromEnd: fromEnd},
+		action.CorruptValue{Member: m, Key: "a key"},
+		action.MendDisk{Member: m},
+		action.Wipe{Member: m},
+		action.PauseClient{Client: client, For: span},
+		action.Reconfigure{AddVoter: []action.Target{action.MaxIDs}, Remove: []action.Target{1}, NotStarted: true},
+		action.Reconfigure{Promote: []action.Target{1}, Remove: []action.Target{action.Leader, 2}},
+		action.Invoke{Client: client, Member: m, Request: genRequest().Draw(t, "request")},
+		action.Invoke{Client: client, Member: m, Request: kv.TxnRequest{}, Then: kv.CompactRequest{Revision: kv.Revision(fromEnd + 1)}},
+		action.Invoke{Client: client, Member: m, Request: kv.AlarmRequest{}},
+		action.Invoke{Client: client, Member: m, Request: kv.AlarmRequest{}, Then: kv.AlarmRequest{Action: kv.DisarmAlarm}},
+		action.Invoke{Client: client, Member: m, Request: get("a", "b"), Ranged: true},
+		action.Invoke{Client: client, Member: m, Request: kv.DeleteRangeRequest{Span: kv.Prefix("a-"), PrevKV: oneWay}, Ranged: true},
+		action.Invoke{Client: client, Member: m, Request: get("a", ""), JSON: true},
+		action.Each{Action: action.Crash{Member: 2, Torn: oneWay}, Members: []action.Target{2, 1, action.Leader}},
+		action.Each{Action: action.Restart{Member: 5}, Members: []action.Target{5, 7}},
+		action.Split{Parts: [][]action.Target{{1, action.Leader}, {2}, {5, 7}}},
+		action.When{
+			Pattern: action.Pattern{Event: "op-answered", Member: 5, Client: client, Of: "put", On: "a key"}, Times: 2,
+			Action: action.When{Pattern: action.Pattern{Event: "becomes-leader"}, Times: 1, Action: action.Crash{Member: m}},
 		},
-		raftsim.StartWatch{Client: client, Member: m, Watch: raftsim.Watch{Span: kv.Prefix("k"), Start: kv.Revision(fromEnd + 1), PrevKV: oneWay, RequireLeader: !oneWay}},
+		action.StartWatch{Client: client, Member: m, Watch: action.Watch{Span: kv.Prefix("k"), Start: kv.Revision(fromEnd + 1), PrevKV: oneWay, RequireLeader: !oneWay}},
 	}
 }
 
-func genGroups(t *rapid.T) (a, b []raftsim.Target, oneWay bool) {
-	all := rapid.Permutation([]raftsim.Target{raftsim.TheLeader, 1, 2, 3, 7}).Draw(t, "groups")
+func genGroups(t *rapid.T) (a, b []action.Target, oneWay bool) {
+	all := rapid.Permutation([]action.Target{action.Leader, 1, 2, 3, 7}).Draw(t, "groups")
 	n := rapid.IntRange(1, 4).Draw(t, "first")
 	if rapid.Bool().Draw(t, "one side") {
 		return all[:n], nil, false
@@ -174,30 +177,30 @@ func genGroups(t *rapid.T) (a, b []raftsim.Target, oneWay bool) {
 	return all[:n], all[n:], rapid.Bool().Draw(t, "one way")
 }
 
-func genLink(t *rapid.T) *raftsim.Link {
-	chance := func(label string) raftsim.PerMillion {
-		return raftsim.PerMillion(rapid.Uint32Range(0, uint32(raftsim.Always)).Draw(t, label))
+func genLink(t *rapid.T) *action.Link {
+	chance := func(label string) unit.PerMillion {
+		return unit.PerMillion(rapid.Uint32Range(0, uint32(unit.Always)).Draw(t, label))
 	}
-	least := raftsim.Time(rapid.Int64Range(int64(raftsim.MinLatency), int64(raftsim.Second)).Draw(t, "min"))
-	return &raftsim.Link{
-		Latency: raftsim.Latency{
+	least := unit.Time(rapid.Int64Range(int64(action.MinLatency), int64(unit.Second)).Draw(t, "min"))
+	return &action.Link{
+		Latency: action.Latency{
 			Shape: rapid.SampledFrom(latencyShapes).Draw(t, "shape"),
-			Range: raftsim.Range{Min: least, Max: least + raftsim.Time(rapid.Int64Range(0, 99).Draw(t, "more"))},
+			Range: unit.Range{Min: least, Max: least + unit.Time(rapid.Int64Range(0, 99).Draw(t, "more"))},
 		},
 		Drop: chance("drop"), Duplicate: chance("duplicate"), Reorder: chance("reorder"),
 		Bandwidth: rapid.Int64Range(0, maxSize).Draw(t, "bandwidth"),
 	}
 }
 
-func genEdit(t *rapid.T, span raftsim.Time) raftsim.Action {
-	a := raftsim.EditMessage{
-		Edit: raftsim.Edit(rapid.IntRange(0, 3).Draw(t, "edit")),
-		Message: raftsim.MessageName{
-			From: 1, To: 7, Kind: rapid.SampledFrom(raftsim.MessageKinds()).Draw(t, "kind"),
+func genEdit(t *rapid.T, span unit.Time) action.Action {
+	a := action.EditMessage{
+		Edit: action.Edit(rapid.IntRange(0, 3).Draw(t, "edit")),
+		Message: action.MessageName{
+			From: 1, To: 7, Kind: rapid.SampledFrom(raft.MessageKinds()).Draw(t, "kind"),
 			Term: raft.Term(rapid.Uint64().Draw(t, "term")), Ordinal: rapid.Uint64().Draw(t, "ordinal"),
 		},
 	}
-	if a.Edit == raftsim.DelayIt || a.Edit == raftsim.DoubleIt {
+	if a.Edit == action.DelayIt || a.Edit == action.DoubleIt {
 		a.By = span
 	}
 	return a
@@ -218,7 +221,7 @@ func genHope() *rapid.Generator[string] {
 			"goal g is leaders 2.. and value 'a b' \"\" at S2 for 500ms then becomes-leader then is broken and leader none", "goal g is unanswered W\noffer 'cut it' cut S1",
 		}),
 		rapid.Custom(func(t *rapid.T) string {
-			return fmt.Sprintf("expect count %s %d..", rapid.SampledFrom(raftsim.EventNames()).Draw(t, "event"), rapid.IntRange(0, 9).Draw(t, "n"))
+			return fmt.Sprintf("expect count %s %d..", rapid.SampledFrom(trace.EventNames()).Draw(t, "event"), rapid.IntRange(0, 9).Draw(t, "n"))
 		}),
 	)
 }
@@ -235,8 +238,8 @@ func TestActionWords(t *testing.T) {
 		if got.format() != want.String() && !strings.Contains(got.format(), "link") {
 			t.Fatalf("%v is printed as %v", want, got.format())
 		}
-		if i, ok := want.(raftsim.Invoke); ok { // as bytes: nil and empty lists are the same
-			j := got.action.(raftsim.Invoke)
+		if i, ok := want.(action.Invoke); ok { // as bytes: nil and empty lists are the same
+			j := got.action.(action.Invoke)
 			if string(kv.AppendRequest(nil, i.Request)) != string(kv.AppendRequest(nil, j.Request)) || !reflect.DeepEqual(i.Then, j.Then) || i.Ranged != j.Ranged {
 				t.Fatalf("%v means %#v, not %#v", want, j, i)
 			}
@@ -297,19 +300,19 @@ func TestEdits(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		at := raftsim.Time(rapid.Int64Range(0, int64(12*raftsim.Second)).Draw(t, "at"))
-		action := genAction().Draw(t, "action")
-		edited, err := s.WithAction(at, action)
+		at := unit.Time(rapid.Int64Range(0, int64(12*unit.Second)).Draw(t, "at"))
+		act := genAction().Draw(t, "action")
+		edited, err := s.WithAction(at, act)
 		if err != nil {
 			t.Fatal(err)
 		}
-		parsed, err := s.parseAction(action)
+		parsed, err := s.parseAction(act)
 		if err != nil {
 			t.Fatal(err)
 		}
-		want := raftsim.Scheduled{At: at, Action: parsed.action}
+		want := action.Scheduled{At: at, Action: parsed.action}
 		schedule := s.Config().Schedule
-		later := slices.IndexFunc(schedule, func(x raftsim.Scheduled) bool { return x.At > at })
+		later := slices.IndexFunc(schedule, func(x action.Scheduled) bool { return x.At > at })
 		if later < 0 {
 			later = len(schedule)
 		}
@@ -330,12 +333,12 @@ func TestWithAction(t *testing.T) {
 	const text = "castaway 1\n\n# first\nat 1s crash S1\n# second\nat 2s restart\n# the end\nrun 3s # enough\nexpect leader"
 	tests := []struct {
 		name, text string
-		at         raftsim.Time
+		at         unit.Time
 		action     string
 		want       string
 	}{
 		{"before all", text, 5, " crash  S2 # now", strings.Replace(text, "# first\n", "at 5ns crash S2\n# first\n", 1)},
-		{"in between", text, raftsim.Second, "heal", strings.Replace(text, "# second\n", "at 1s heal\n# second\n", 1)},
+		{"in between", text, unit.Second, "heal", strings.Replace(text, "# second\n", "at 1s heal\n# second\n", 1)},
 		{"after all", text, 25e8, "client you put a 'b c'", strings.Replace(text, "restart\n", "restart\nat 2.5s client you@leader put a \"b c\"\n", 1)},
 		{
 			"after the end", text, 3e9 + 1, "heal",
@@ -355,7 +358,7 @@ func TestWithAction(t *testing.T) {
 func TestWithActionErrors(t *testing.T) {
 	s := mustRead(t, "castaway 1\nrun 3s\n")
 	tests := []struct {
-		at         raftsim.Time
+		at         unit.Time
 		text, want string
 	}{
 		{0, "crash S4", "crash: member \"S4\" does not exist: expected S1, S2, S3 or leader"},

@@ -7,8 +7,9 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // String returns a summary of the run in a few lines. The last two are the verdict and the
@@ -105,7 +106,7 @@ func (e Expectation) String() string {
 
 // FormatEvent formats an event as a line of the trace, with its time and without a line break. It returns false for events
 // that the trace omits.
-func FormatEvent(e *raftsim.Event) (string, bool) {
+func FormatEvent(e *trace.Event) (string, bool) {
 	sentence, ok := e.Sentence()
 	if !ok {
 		return "", false
@@ -114,6 +115,6 @@ func FormatEvent(e *raftsim.Event) (string, bool) {
 }
 
 // FormatTraceLine formats a line of the trace from a time and a text.
-func FormatTraceLine(at raftsim.Time, text string) string {
-	return fmt.Sprintf("%5d.%06d s  %s", int64(at/raftsim.Second), int64(at%raftsim.Second/raftsim.Microsecond), text)
+func FormatTraceLine(at unit.Time, text string) string {
+	return fmt.Sprintf("%5d.%06d s  %s", int64(at/unit.Second), int64(at%unit.Second/unit.Microsecond), text)
 }

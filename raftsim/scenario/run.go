@@ -8,13 +8,15 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
 // Options configure a run. The zero value selects the defaults.
 type Options struct {
 	// Observe is called for every event, in order. The event is valid only during the call.
-	Observe func(*raftsim.Event)
+	Observe func(*trace.Event)
 	// AfterStep is called after every step of the world. It must not change the world.
 	AfterStep func(*raftsim.World)
 	// Check configures the linearizability checker.
@@ -42,7 +44,7 @@ type Result struct {
 	Goals []GoalResult
 	// SettledAt is when the cluster had recovered after `settle`. It is 0 if that did not
 	// happen or was not requested.
-	SettledAt raftsim.Time
+	SettledAt unit.Time
 
 	// expects are the parsed expectations. counts has the number of matching events for each `expect count`.
 	expects []expectation

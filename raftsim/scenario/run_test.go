@@ -9,15 +9,16 @@ import (
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // run runs a scenario text and returns its result, and its trace followed by the summary.
 func run(t *testing.T, text string) (*Result, string) {
 	t.Helper()
 	var story strings.Builder
-	r, err := Run(mustRead(t, text), Options{Observe: func(e *raftsim.Event) {
+	r, err := Run(mustRead(t, text), Options{Observe: func(e *trace.Event) {
 		if line, ok := FormatEvent(e); ok {
 			story.WriteString(line + "\n")
 		}
@@ -139,7 +140,7 @@ func TestUndecided(t *testing.T) {
 // An action added by WithAction happens when the resulting text is run.
 func TestEditedRun(t *testing.T) {
 	s := mustRead(t, examples.All()["calm"])
-	edited, err := s.WithAction(2*raftsim.Second, "crash leader")
+	edited, err := s.WithAction(2*unit.Second, "crash leader")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,9 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Defaults of a scenario.
@@ -21,7 +24,7 @@ type Scenario struct {
 	config raftsim.Config
 	rules  string
 	bug    string
-	length raftsim.Time
+	length unit.Time
 	// checkerSteps is the step budget of the linearizability checker, or 0 for the default.
 	checkerSteps int
 	lesson       lesson
@@ -29,13 +32,13 @@ type Scenario struct {
 
 	expects []expectation
 	// countPatterns are the event patterns of the `expect count` statements.
-	countPatterns []raftsim.Pattern
+	countPatterns []action.Pattern
 	// seenExpects and pinned detect duplicate `expect` and `pin` statements.
 	seenExpects map[string]bool
-	pinned      map[raftsim.Key]bool
+	pinned      map[random.Key]bool
 	// joining are the members that the schedule adds. lastTime is the time of the latest `at` line parsed so far.
-	joining  []raftsim.Target
-	lastTime raftsim.Time
+	joining  []action.Target
+	lastTime unit.Time
 	// anyClient disables the check that a named client exists.
 	anyClient bool
 }
@@ -107,7 +110,7 @@ func (s *Scenario) Config() raftsim.Config {
 }
 
 // Length returns the length of the run.
-func (s *Scenario) Length() raftsim.Time { return s.length }
+func (s *Scenario) Length() unit.Time { return s.length }
 
 // Rules returns the name of the Raft core's set of options: "etcd" or "paper".
 func (s *Scenario) Rules() string { return s.rules }

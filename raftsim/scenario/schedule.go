@@ -3,19 +3,20 @@ package scenario
 import (
 	"fmt"
 
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // timedStatement is a statement that begins with `at TIME`.
 type timedStatement interface {
 	statement
-	when() raftsim.Time
+	when() unit.Time
 }
 
 // statementTime is the time of a timed statement.
-type statementTime raftsim.Time
+type statementTime unit.Time
 
-func (m statementTime) when() raftsim.Time { return raftsim.Time(m) }
+func (m statementTime) when() unit.Time { return unit.Time(m) }
 
 func (m statementTime) prefix() string { return "at " + m.when().String() + " " }
 
@@ -68,21 +69,21 @@ func parseAt(r *reader) (statement, error) {
 func (s *atStatement) format() string { return s.prefix() + s.parsedAction.format() }
 
 func (s *atStatement) apply(sc *Scenario) error {
-	sc.config.Schedule = append(sc.config.Schedule, raftsim.Scheduled{At: s.when(), Action: s.action})
+	sc.config.Schedule = append(sc.config.Schedule, action.Scheduled{At: s.when(), Action: s.action})
 	return nil
 }
 
 // runStatement is `run TIME`.
-type runStatement raftsim.Time
+type runStatement unit.Time
 
 func parseRun(r *reader) (statement, error) {
 	length, err := value(r, "how long to run, such as 20s", parseSpan)
 	return runStatement(length), err
 }
 
-func (s runStatement) format() string { return "run " + raftsim.Time(s).String() }
+func (s runStatement) format() string { return "run " + unit.Time(s).String() }
 
 func (s runStatement) apply(sc *Scenario) error {
-	sc.length = raftsim.Time(s)
+	sc.length = unit.Time(s)
 	return nil
 }

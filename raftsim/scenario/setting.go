@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // setting is a named setting of a C. The settings of `network`, `client` and other
@@ -38,21 +38,21 @@ func newSetting[C, T any](name, expected string, parse func(string) (T, error), 
 	}}
 }
 
-func rangeSetting[C any](name string, field func(*C) *raftsim.Range) setting[C] {
-	return newSetting(name, "a time such as 5ms, or 1ms..5ms", parseRange, raftsim.Range.String, field)
+func rangeSetting[C any](name string, field func(*C) *unit.Range) setting[C] {
+	return newSetting(name, "a time such as 5ms, or 1ms..5ms", parseRange, unit.Range.String, field)
 }
 
-func timeSetting[C any](name string, field func(*C) *raftsim.Time) setting[C] {
-	return newSetting(name, "a time such as 20ms", parseTime, raftsim.Time.String, field)
+func timeSetting[C any](name string, field func(*C) *unit.Time) setting[C] {
+	return newSetting(name, "a time such as 20ms", parseTime, unit.Time.String, field)
 }
 
 // positiveTimeSetting returns a setting whose value is a time longer than 0.
-func positiveTimeSetting[C any](name string, field func(*C) *raftsim.Time) setting[C] {
-	return newSetting(name, "a time such as 20ms", parseSpan, raftsim.Time.String, field)
+func positiveTimeSetting[C any](name string, field func(*C) *unit.Time) setting[C] {
+	return newSetting(name, "a time such as 20ms", parseSpan, unit.Time.String, field)
 }
 
-func probabilitySetting[C any](name string, field func(*C) *raftsim.PerMillion) setting[C] {
-	return newSetting(name, "a percentage such as 0.5%", parseChance, raftsim.PerMillion.String, field)
+func probabilitySetting[C any](name string, field func(*C) *unit.PerMillion) setting[C] {
+	return newSetting(name, "a percentage such as 0.5%", parseChance, unit.PerMillion.String, field)
 }
 
 func intSetting[C any](name string, low, high int64, field func(*C) *int) setting[C] {

@@ -5,24 +5,24 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Caption is a text that is shown at a certain time.
 type Caption struct {
-	At   raftsim.Time
+	At   unit.Time
 	Text string
 }
 
 // Mark is a named point in time.
 type Mark struct {
-	At   raftsim.Time
+	At   unit.Time
 	Name string
 }
 
 // Question is a multiple-choice quiz question that pauses playback.
 type Question struct {
-	At      raftsim.Time
+	At      unit.Time
 	Text    string
 	Answers []Answer
 }

@@ -7,20 +7,21 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // tutorial is a console session from tutorials.md: commands with their times and expected output lines.
 type tutorial struct {
 	commands []string
-	at       []raftsim.Time
+	at       []unit.Time
 	said     [][]string
-	length   raftsim.Time
+	length   unit.Time
 }
 
 func readTutorial(t *testing.T, text string) *tutorial {
 	t.Helper()
-	x := &tutorial{length: raftsim.Second}
+	x := &tutorial{length: unit.Second}
 	for line := range strings.Lines(text) {
 		line = strings.TrimSuffix(line, "\n")
 		switch {
@@ -34,7 +35,7 @@ func readTutorial(t *testing.T, text string) *tutorial {
 			x.said[len(x.said)-1] = append(x.said[len(x.said)-1], line)
 		default:
 			x.commands, x.at, x.said = append(x.commands, line), append(x.at, x.length), append(x.said, nil)
-			x.length += 100 * raftsim.Millisecond
+			x.length += 100 * unit.Millisecond
 		}
 	}
 	return x
@@ -46,20 +47,20 @@ func (x *tutorial) scenario() string {
 	for i, command := range x.commands {
 		fmt.Fprintf(&text, "at %v client you %s\n", x.at[i], command)
 	}
-	fmt.Fprintf(&text, "run %v\n", x.length+raftsim.Second)
+	fmt.Fprintf(&text, "run %v\n", x.length+unit.Second)
 	return text.String()
 }
 
 // hear returns the line that the console prints for an event, or "".
-func hear(e *raftsim.Event) string {
+func hear(e *trace.Event) string {
 	sentence, _ := e.Sentence()
 	switch e.Kind {
-	case raftsim.OpAnswered:
+	case trace.OpCompleted:
 		// Strip the whole request, which may itself contain an arrow.
 		return "→ " + strings.TrimPrefix(sentence, fmt.Sprintf("you: %v → ", e.Request))
-	case raftsim.OpRefused:
+	case trace.OpRefused:
 		return "✗ " + e.Err.Error()
-	case raftsim.WatchDelivered:
+	case trace.WatchDelivered:
 		if len(e.WatchResponse.Events) > 0 {
 			_, events, _ := strings.Cut(e.WatchResponse.String(), "@")
 			_, events, _ = strings.Cut(events, " ")
@@ -84,7 +85,7 @@ func TestTutorials(t *testing.T) {
 		block, _, _ = strings.Cut(block, "```")
 		x := readTutorial(t, block)
 		got := make([][]string, len(x.commands))
-		r, err := Run(mustRead(t, x.scenario()), Options{Observe: func(e *raftsim.Event) {
+		r, err := Run(mustRead(t, x.scenario()), Options{Observe: func(e *trace.Event) {
 			i, found := slices.BinarySearch(x.at, e.Time)
 			if !found {
 				i--

@@ -7,46 +7,47 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // MaxRun is the maximum length of a run.
-const MaxRun = 3600 * raftsim.Second
+const MaxRun = 3600 * unit.Second
 
 // timeUnits lists the suffixes of a time; µ is U+00B5.
 var timeUnits = []struct {
 	name string
-	size raftsim.Time
+	size unit.Time
 }{
-	{"m", 60 * raftsim.Second},
-	{"s", raftsim.Second},
-	{"ms", raftsim.Millisecond},
-	{"us", raftsim.Microsecond},
-	{"µs", raftsim.Microsecond},
-	{"ns", raftsim.Nanosecond},
+	{"m", 60 * unit.Second},
+	{"s", unit.Second},
+	{"ms", unit.Millisecond},
+	{"us", unit.Microsecond},
+	{"µs", unit.Microsecond},
+	{"ns", unit.Nanosecond},
 }
 
 // parseTime reads a time such as 20ms or 1.5s, at most MaxRun.
-func parseTime(text string) (raftsim.Time, error) {
+func parseTime(text string) (unit.Time, error) {
 	digits := strings.TrimRight(text, "mnsuµ")
-	for _, unit := range timeUnits {
-		if text[len(digits):] != unit.name {
+	for _, u := range timeUnits {
+		if text[len(digits):] != u.name {
 			continue
 		}
-		n, err := parseDecimal(digits, int64(unit.size))
+		n, err := parseDecimal(digits, int64(u.size))
 		if err != nil {
 			return 0, fmt.Errorf("time %s: %w", quote(text), err)
 		}
 		if n > int64(MaxRun) {
 			return 0, fmt.Errorf("time %s is longer than an hour", quote(text))
 		}
-		return raftsim.Time(n), nil
+		return unit.Time(n), nil
 	}
 	return 0, fmt.Errorf("%s is not a time: expected one such as 20ms or 1.5s, in ns, us, ms, s or m", quote(text))
 }
 
 // parseSpan is like ParseTime, but rejects 0.
-func parseSpan(text string) (raftsim.Time, error) {
+func parseSpan(text string) (unit.Time, error) {
 	t, err := parseTime(text)
 	if err == nil && t == 0 {
 		err = fmt.Errorf("expected more than 0")
@@ -86,30 +87,30 @@ func isDigits(s string) bool {
 }
 
 // FormatTime returns a time as scenarios write it, exact and short: 1.5s, 20ms.
-func FormatTime(t raftsim.Time) string { return t.String() }
+func FormatTime(t unit.Time) string { return t.String() }
 
 // parseRange reads a range such as 1ms..5ms, or a single time.
-func parseRange(text string) (raftsim.Range, error) {
+func parseRange(text string) (unit.Range, error) {
 	low, high, varies := strings.Cut(text, "..")
 	from, err := parseTime(low)
 	if err != nil {
-		return raftsim.Range{}, err
+		return unit.Range{}, err
 	}
 	if !varies {
-		return raftsim.Range{Min: from, Max: from}, nil
+		return unit.Range{Min: from, Max: from}, nil
 	}
 	to, err := parseTime(high)
 	if err != nil {
-		return raftsim.Range{}, err
+		return unit.Range{}, err
 	}
 	if to < from {
-		return raftsim.Range{}, fmt.Errorf("%s is in the wrong order: expected the shorter time first", quote(text))
+		return unit.Range{}, fmt.Errorf("%s is in the wrong order: expected the shorter time first", quote(text))
 	}
-	return raftsim.Range{Min: from, Max: to}, nil
+	return unit.Range{Min: from, Max: to}, nil
 }
 
 // parseShift reads a time with a sign, such as +1s or -20ms.
-func parseShift(text string) (raftsim.Time, error) {
+func parseShift(text string) (unit.Time, error) {
 	digits, negative, err := cutSign(text, "a shift", "+20ms or -1s")
 	if err != nil {
 		return 0, err
@@ -149,8 +150,8 @@ func parseParts(text string) (int64, error) {
 	if !ok || !isDigits(digits) || err != nil {
 		return 0, fmt.Errorf("%s is not a number of millionths: expected one such as 100ppm", quote(text))
 	}
-	if n > raftsim.MaxDrift {
-		return 0, fmt.Errorf("%s is more than %dppm", quote(text), raftsim.MaxDrift)
+	if n > action.MaxDrift {
+		return 0, fmt.Errorf("%s is more than %dppm", quote(text), action.MaxDrift)
 	}
 	return n, nil
 }
@@ -158,10 +159,10 @@ func parseParts(text string) (int64, error) {
 func formatParts(n int64) string { return strconv.FormatInt(n, 10) + "ppm" }
 
 // perCent is a probability of one percent.
-const perCent = raftsim.Always / 100
+const perCent = unit.Always / 100
 
 // parseChance reads a percentage such as 0.5%.
-func parseChance(text string) (raftsim.PerMillion, error) {
+func parseChance(text string) (unit.PerMillion, error) {
 	digits, ok := strings.CutSuffix(text, "%")
 	if !ok {
 		return 0, fmt.Errorf("%s is not a probability: expected a percentage such as 0.5%%", quote(text))
@@ -170,10 +171,10 @@ func parseChance(text string) (raftsim.PerMillion, error) {
 	if err != nil {
 		return 0, fmt.Errorf("probability %s: %w", quote(text), err)
 	}
-	if n > int64(raftsim.Always) {
+	if n > int64(unit.Always) {
 		return 0, fmt.Errorf("probability %s is more than 100%%", quote(text))
 	}
-	return raftsim.PerMillion(n), nil
+	return unit.PerMillion(n), nil
 }
 
 // sizeUnits lists the suffixes of a size, longest first.
@@ -184,8 +185,8 @@ var sizeUnits = []struct {
 
 // parseSize reads a number of bytes such as 512B, 64KiB or 1MiB.
 func parseSize(text string) (int64, error) {
-	for _, unit := range sizeUnits {
-		digits, ok := strings.CutSuffix(text, unit.name)
+	for _, u := range sizeUnits {
+		digits, ok := strings.CutSuffix(text, u.name)
 		if !ok {
 			continue
 		}
@@ -193,10 +194,10 @@ func parseSize(text string) (int64, error) {
 		if !isDigits(digits) {
 			break
 		}
-		if err != nil || n > maxSize/unit.size {
+		if err != nil || n > maxSize/u.size {
 			return 0, fmt.Errorf("size %s is more than 1024GiB", quote(text))
 		}
-		return n * unit.size, nil
+		return n * u.size, nil
 	}
 	return 0, fmt.Errorf("%s is not a size: expected one such as 512B or 64KiB, a whole number of B, KiB, MiB or GiB", quote(text))
 }
@@ -206,10 +207,10 @@ const maxSize = 1 << 40
 // parseTTL reads whole seconds.
 func parseTTL(text string) (kv.TTL, error) {
 	t, err := parseSpan(text)
-	if err == nil && t%raftsim.Second != 0 {
+	if err == nil && t%unit.Second != 0 {
 		err = fmt.Errorf("%s is not a time to live: expected whole seconds such as 5s", quote(text))
 	}
-	return kv.TTL(t / raftsim.Second), err
+	return kv.TTL(t / unit.Second), err
 }
 
 func formatTTL(ttl kv.TTL) string { return strconv.FormatInt(int64(ttl), 10) + "s" }

@@ -5,16 +5,18 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // vocabulary returns every keyword of the language, except for aliases and property names.
 func vocabulary() []string {
 	words := slices.Concat(
-		statementKeywords(), timedKeywords, commands, leaseCommands, alarmCommands, workloadNames(), expectationNames(), conditionNames(), raftsim.EventNames(), diskFaults,
+		statementKeywords(), timedKeywords, commands, leaseCommands, alarmCommands, workloadNames(), expectationNames(), conditionNames(), trace.EventNames(), diskFaults,
 		settingNames(timingSettings), settingNames(clocksSettings), settingNames(diskSettings), settingNames(snapshotsSettings),
 		settingNames(linkSettings), shapeNames()[1:], settingNames(clientSettings), settingNames(workloadClientSettings),
-		kindNames(raftsim.MessageKinds()), kindNames(raftsim.Draws()), verdicts,
+		kindNames(raft.MessageKinds()), kindNames(random.Purposes()), verdicts,
 	)
 	for i := range workloads {
 		words = append(words, settingNames(workloads[i].settings)...)

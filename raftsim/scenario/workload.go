@@ -5,6 +5,8 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
@@ -21,19 +23,19 @@ type clientKind struct {
 	watches bool
 }
 
-const second = raftsim.Second
+const second = unit.Second
 
 // workloads lists all workloads with their defaults.
 var workloads = []clientKind{
 	{
 		keyword: "register", args: []string{"a prefix of keys"},
 		newWorkload: func(args []string) raftsim.Workload {
-			return &workload.Register{Prefix: args[0], Keys: 1, Writes: raftsim.Always / 2}
+			return &workload.Register{Prefix: args[0], Keys: 1, Writes: unit.Always / 2}
 		},
 		settings: []setting[raftsim.Client]{
 			intSetting("keys", 1, maxNumber, inWorkload(func(w *workload.Register) *int { return &w.Keys })),
-			probabilitySetting("writes", inWorkload(func(w *workload.Register) *raftsim.PerMillion { return &w.Writes })),
-			probabilitySetting("serializable", inWorkload(func(w *workload.Register) *raftsim.PerMillion { return &w.Serializable })),
+			probabilitySetting("writes", inWorkload(func(w *workload.Register) *unit.PerMillion { return &w.Writes })),
+			probabilitySetting("serializable", inWorkload(func(w *workload.Register) *unit.PerMillion { return &w.Serializable })),
 			intSetting("requests", 1, maxNumber, inWorkload(func(w *workload.Register) *int { return &w.Requests })),
 		},
 	},
@@ -62,39 +64,39 @@ var workloads = []clientKind{
 		keyword: "election", args: []string{"a prefix of candidates"},
 		newWorkload: func(args []string) raftsim.Workload {
 			return &workload.Election{
-				Prefix: args[0], TTL: 2, Term: raftsim.Range{Min: second, Max: 3 * second},
-				Pause: raftsim.Range{Min: second / 10, Max: second / 2},
+				Prefix: args[0], TTL: 2, Term: unit.Range{Min: second, Max: 3 * second},
+				Pause: unit.Range{Min: second / 10, Max: second / 2},
 			}
 		},
 		settings: []setting[raftsim.Client]{
 			ttlSetting("ttl", inWorkload(func(w *workload.Election) *kv.TTL { return &w.TTL })),
-			rangeSetting("term", inWorkload(func(w *workload.Election) *raftsim.Range { return &w.Term })),
-			rangeSetting("pause", inWorkload(func(w *workload.Election) *raftsim.Range { return &w.Pause })),
+			rangeSetting("term", inWorkload(func(w *workload.Election) *unit.Range { return &w.Term })),
+			rangeSetting("pause", inWorkload(func(w *workload.Election) *unit.Range { return &w.Pause })),
 			intSetting("terms", 1, maxNumber, inWorkload(func(w *workload.Election) *int { return &w.Terms })),
 		},
 	},
 	{
 		keyword: "lease", args: []string{"a prefix of services"},
 		newWorkload: func(args []string) raftsim.Workload {
-			return &workload.Lease{Prefix: args[0], TTL: 2, Life: raftsim.Range{Min: 2 * second, Max: 5 * second}, Expire: raftsim.Always / 2}
+			return &workload.Lease{Prefix: args[0], TTL: 2, Life: unit.Range{Min: 2 * second, Max: 5 * second}, Expire: unit.Always / 2}
 		},
 		settings: []setting[raftsim.Client]{
 			ttlSetting("ttl", inWorkload(func(w *workload.Lease) *kv.TTL { return &w.TTL })),
-			rangeSetting("life", inWorkload(func(w *workload.Lease) *raftsim.Range { return &w.Life })),
-			probabilitySetting("expire", inWorkload(func(w *workload.Lease) *raftsim.PerMillion { return &w.Expire })),
+			rangeSetting("life", inWorkload(func(w *workload.Lease) *unit.Range { return &w.Life })),
+			probabilitySetting("expire", inWorkload(func(w *workload.Lease) *unit.PerMillion { return &w.Expire })),
 			intSetting("rounds", 1, maxNumber, inWorkload(func(w *workload.Lease) *int { return &w.Rounds })),
 		},
 	},
 	{
 		keyword: "mixed", args: []string{"a prefix of keys"},
 		newWorkload: func(args []string) raftsim.Workload {
-			return &workload.Mixed{Prefix: args[0], Keys: 3, Serializable: raftsim.Always / 10, Compact: raftsim.Always / 100, Leases: raftsim.Always / 10, TTL: 2}
+			return &workload.Mixed{Prefix: args[0], Keys: 3, Serializable: unit.Always / 10, Compact: unit.Always / 100, Leases: unit.Always / 10, TTL: 2}
 		},
 		settings: []setting[raftsim.Client]{
 			intSetting("keys", 1, workload.MaxMixedKeys, inWorkload(func(w *workload.Mixed) *int { return &w.Keys })),
-			probabilitySetting("serializable", inWorkload(func(w *workload.Mixed) *raftsim.PerMillion { return &w.Serializable })),
-			probabilitySetting("compact", inWorkload(func(w *workload.Mixed) *raftsim.PerMillion { return &w.Compact })),
-			probabilitySetting("leases", inWorkload(func(w *workload.Mixed) *raftsim.PerMillion { return &w.Leases })),
+			probabilitySetting("serializable", inWorkload(func(w *workload.Mixed) *unit.PerMillion { return &w.Serializable })),
+			probabilitySetting("compact", inWorkload(func(w *workload.Mixed) *unit.PerMillion { return &w.Compact })),
+			probabilitySetting("leases", inWorkload(func(w *workload.Mixed) *unit.PerMillion { return &w.Leases })),
 			ttlSetting("ttl", inWorkload(func(w *workload.Mixed) *kv.TTL { return &w.TTL })),
 			intSetting("requests", 1, maxNumber, inWorkload(func(w *workload.Mixed) *int { return &w.Requests })),
 		},
@@ -115,14 +117,14 @@ func newLock(fenced bool) func(args []string) raftsim.Workload {
 	return func(args []string) raftsim.Workload {
 		return &workload.Lock{
 			Key: args[0], Resource: args[1], Fenced: fenced, TTL: 2,
-			Work: raftsim.Range{Min: second / 10, Max: second / 2}, Writes: 1,
+			Work: unit.Range{Min: second / 10, Max: second / 2}, Writes: 1,
 		}
 	}
 }
 
 var lockSettings = []setting[raftsim.Client]{
 	ttlSetting("ttl", inWorkload(func(w *workload.Lock) *kv.TTL { return &w.TTL })),
-	rangeSetting("work", inWorkload(func(w *workload.Lock) *raftsim.Range { return &w.Work })),
+	rangeSetting("work", inWorkload(func(w *workload.Lock) *unit.Range { return &w.Work })),
 	intSetting("writes", 1, maxNumber, inWorkload(func(w *workload.Lock) *int { return &w.Writes })),
 	intSetting("rounds", 1, maxNumber, inWorkload(func(w *workload.Lock) *int { return &w.Rounds })),
 }
@@ -135,12 +137,12 @@ func inWorkload[W, T any](field func(*W) *T) func(*raftsim.Client) *T {
 // clientSettings are available to every client.
 var clientSettings = []setting[raftsim.Client]{
 	{endpoint, parseEndpoint},
-	positiveTimeSetting("timeout", func(c *raftsim.Client) *raftsim.Time { return &c.Timeout }),
+	positiveTimeSetting("timeout", func(c *raftsim.Client) *unit.Time { return &c.Timeout }),
 }
 
 // workloadClientSettings are available to clients with a workload.
 var workloadClientSettings = []setting[raftsim.Client]{
-	rangeSetting("think", func(c *raftsim.Client) *raftsim.Range { return &c.Think }),
+	rangeSetting("think", func(c *raftsim.Client) *unit.Range { return &c.Think }),
 	intSetting("retries", 1, 1000, func(c *raftsim.Client) *int { return &c.Retries }),
 }
 
@@ -149,7 +151,7 @@ func parseEndpoint(r *reader) (string, func(*raftsim.Client), error) {
 	if r.take(anyLeader) {
 		return anyLeader, func(c *raftsim.Client) { c.Entry = 0 }, nil
 	}
-	t, err := value(r, "a member, or any", func(text string) (raftsim.Target, error) {
+	t, err := value(r, "a member, or any", func(text string) (action.Target, error) {
 		return r.sc.parseMemberOrSuggest(text, []string{anyLeader})
 	})
 	return t.String(), func(c *raftsim.Client) { c.Entry = t }, err

@@ -10,13 +10,15 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
 // Write returns the text of a scenario with the given configuration and length. It sorts the schedule by time and
 // omits default settings. Replaced rules are not written; pass the name of the planted bug instead. It returns an
 // error if the language can't express the configuration, for example a custom workload.
-func Write(c *raftsim.Config, length raftsim.Time, bug string) (string, error) {
+func Write(c *raftsim.Config, length unit.Time, bug string) (string, error) {
 	w := describe(c, length, bug)
 	if w.unsupported != "" {
 		return "", fmt.Errorf("scenario: the language can't express %s", w.unsupported)
@@ -30,11 +32,11 @@ func Write(c *raftsim.Config, length raftsim.Time, bug string) (string, error) {
 
 // Describe is like Write, but never fails: it writes the Go type of a custom workload or state machine, so its result
 // may not parse.
-func Describe(c *raftsim.Config, length raftsim.Time, bug string) string {
+func Describe(c *raftsim.Config, length unit.Time, bug string) string {
 	return describe(c, length, bug).text.String()
 }
 
-func describe(c *raftsim.Config, length raftsim.Time, bug string) *printer {
+func describe(c *raftsim.Config, length unit.Time, bug string) *printer {
 	w := &printer{usual: raftsim.Default(defaultMembers)}
 	w.line(versionLine)
 	w.writeCluster(c)
@@ -46,7 +48,7 @@ func describe(c *raftsim.Config, length raftsim.Time, bug string) *printer {
 	}
 	w.writeClients(c.Clients)
 	schedule := slices.Clone(c.Schedule)
-	slices.SortStableFunc(schedule, func(a, b raftsim.Scheduled) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(schedule, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
 	for _, s := range schedule {
 		w.line("at " + s.At.String() + " " + w.formatAction(&c.Network, s.Action))
 	}
@@ -107,16 +109,16 @@ func (w *printer) writeCluster(c *raftsim.Config) {
 	if c.Batch != usual.Batch {
 		w.line(batchStatement(c.Batch).format())
 	}
-	w.settings("timing", unless(usual.Timing.Election, c.Timing.Election, "election", raftsim.Range.String),
-		unless(usual.Timing.Heartbeat, c.Timing.Heartbeat, "heartbeat", raftsim.Time.String))
-	w.settings("clocks", unless(usual.Clocks.Offset, c.Clocks.Offset, "offset", raftsim.Time.String),
+	w.settings("timing", unless(usual.Timing.Election, c.Timing.Election, "election", unit.Range.String),
+		unless(usual.Timing.Heartbeat, c.Timing.Heartbeat, "heartbeat", unit.Time.String))
+	w.settings("clocks", unless(usual.Clocks.Offset, c.Clocks.Offset, "offset", unit.Time.String),
 		unless(usual.Clocks.Drift, c.Clocks.Drift, "drift", formatParts))
 	w.settings("network", linkWords(&usual.Network, &c.Network)...)
-	w.settings("disk", unless(usual.Disk.Write, c.Disk.Write, "write", raftsim.Range.String),
-		unless(usual.Disk.Sync, c.Disk.Sync, "sync", raftsim.Range.String))
+	w.settings("disk", unless(usual.Disk.Write, c.Disk.Write, "write", unit.Range.String),
+		unless(usual.Disk.Sync, c.Disk.Sync, "sync", unit.Range.String))
 	w.settings("snapshots", unless(usual.Snapshots.Every, c.Snapshots.Every, "every", strconv.Itoa),
 		unless(usual.Snapshots.Keep, c.Snapshots.Keep, "keep", strconv.Itoa),
-		unless(usual.Snapshots.Chunk, c.Snapshots.Chunk, "chunk", func(n int) string { return raftsim.FormatSize(int64(n)) }))
+		unless(usual.Snapshots.Chunk, c.Snapshots.Chunk, "chunk", func(n int) string { return unit.FormatSize(int64(n)) }))
 	if c.Quota != 0 {
 		w.line(quotaStatement(c.Quota).format())
 	}
@@ -136,8 +138,8 @@ func (w *printer) writeCluster(c *raftsim.Config) {
 
 // formatAction returns an action in the syntax of its parser. For a link, it omits settings
 // that equal the network's.
-func (w *printer) formatAction(network *raftsim.Link, a raftsim.Action) string {
-	link, ok := a.(raftsim.SetLink)
+func (w *printer) formatAction(network *action.Link, a action.Action) string {
+	link, ok := a.(action.SetLink)
 	if !ok || link.Link == nil {
 		return a.String()
 	}
@@ -145,16 +147,16 @@ func (w *printer) formatAction(network *raftsim.Link, a raftsim.Action) string {
 	if len(words) == 0 {
 		words = []string{"latency " + network.Latency.String()}
 	}
-	return strings.TrimSuffix(raftsim.SetLink{A: link.A, B: link.B, OneWay: link.OneWay}.String(), resetLinkKeyword) + strings.Join(words, " ")
+	return strings.TrimSuffix(action.SetLink{A: link.A, B: link.B, OneWay: link.OneWay}.String(), resetLinkKeyword) + strings.Join(words, " ")
 }
 
 // linkWords returns the settings of a link that differ from the usual ones.
-func linkWords(usual, l *raftsim.Link) []string {
+func linkWords(usual, l *action.Link) []string {
 	return []string{
-		unless(usual.Latency, l.Latency, "latency", raftsim.Latency.String),
-		unless(usual.Drop, l.Drop, "drop", raftsim.PerMillion.String),
-		unless(usual.Duplicate, l.Duplicate, "duplicate", raftsim.PerMillion.String),
-		unless(usual.Reorder, l.Reorder, "reorder", raftsim.PerMillion.String),
+		unless(usual.Latency, l.Latency, "latency", action.Latency.String),
+		unless(usual.Drop, l.Drop, "drop", unit.PerMillion.String),
+		unless(usual.Duplicate, l.Duplicate, "duplicate", unit.PerMillion.String),
+		unless(usual.Reorder, l.Reorder, "reorder", unit.PerMillion.String),
 		unless(usual.Bandwidth, l.Bandwidth, "bandwidth", formatBandwidth),
 	}
 }
@@ -199,15 +201,15 @@ func (w *printer) writeClients(clients []raftsim.Client) {
 
 // formatClient returns the part of a `client` statement after the names.
 func (w *printer) formatClient(c *raftsim.Client) string {
-	think := raftsim.Range{Min: defaultThink, Max: 4 * defaultThink}
+	think := unit.Range{Min: defaultThink, Max: 4 * defaultThink}
 	var words []string
 	switch {
 	case c.Manual:
-		words, think = append(words, "manual"), raftsim.Range{}
+		words, think = append(words, "manual"), unit.Range{}
 	case c.Watch != nil:
 		stops := findClientKind("watch").watchStops()
 		words = append(words, "watch", watchWords(*c.Watch, stops), unless(0, c.Watch.Window, "window", strconv.Itoa), flag(c.Watch.Progress, "progress"))
-		think = raftsim.Range{}
+		think = unit.Range{}
 	default:
 		known := workloadWords(c.Workload)
 		if known == nil {
@@ -215,8 +217,8 @@ func (w *printer) formatClient(c *raftsim.Client) string {
 		}
 		words = append(words, known...)
 	}
-	words = append(words, unless(0, c.Entry, endpoint, raftsim.Target.String), unless(defaultTimeout, c.Timeout, "timeout", raftsim.Time.String),
-		unless(think, c.Think, "think", raftsim.Range.String), unless(0, c.Retries, "retries", strconv.Itoa))
+	words = append(words, unless(0, c.Entry, endpoint, action.Target.String), unless(defaultTimeout, c.Timeout, "timeout", unit.Time.String),
+		unless(think, c.Think, "think", unit.Range.String), unless(0, c.Retries, "retries", strconv.Itoa))
 	return strings.Join(slices.DeleteFunc(words, func(s string) bool { return s == "" }), " ")
 }
 
@@ -226,8 +228,8 @@ func workloadWords(x raftsim.Workload) []string {
 	switch x := x.(type) {
 	case *workload.Register:
 		return []string{
-			"register", kv.Quote(x.Prefix), unless(1, x.Keys, "keys", strconv.Itoa), unless(raftsim.Always/2, x.Writes, "writes", raftsim.PerMillion.String),
-			unless(0, x.Serializable, "serializable", raftsim.PerMillion.String), unless(0, x.Requests, "requests", strconv.Itoa),
+			"register", kv.Quote(x.Prefix), unless(1, x.Keys, "keys", strconv.Itoa), unless(unit.Always/2, x.Writes, "writes", unit.PerMillion.String),
+			unless(0, x.Serializable, "serializable", unit.PerMillion.String), unless(0, x.Requests, "requests", strconv.Itoa),
 		}
 	case *workload.CASCounter:
 		words := []string{"cas-counter", kv.Quote(x.Key), unless(0, x.Increments, "increments", strconv.Itoa)}
@@ -246,25 +248,25 @@ func workloadWords(x raftsim.Workload) []string {
 			word = "fenced-lock"
 		}
 		return []string{
-			word, kv.Quote(x.Key), kv.Quote(x.Resource), unless(2, x.TTL, "ttl", formatTTL), unless(raftsim.Range{Min: second / 10, Max: second / 2}, x.Work, "work", raftsim.Range.String),
+			word, kv.Quote(x.Key), kv.Quote(x.Resource), unless(2, x.TTL, "ttl", formatTTL), unless(unit.Range{Min: second / 10, Max: second / 2}, x.Work, "work", unit.Range.String),
 			unless(1, max(1, x.Writes), "writes", strconv.Itoa), unless(0, x.Rounds, "rounds", strconv.Itoa),
 		}
 	case *workload.Election:
 		return []string{
-			"election", kv.Quote(x.Prefix), unless(2, x.TTL, "ttl", formatTTL), unless(raftsim.Range{Min: second, Max: 3 * second}, x.Term, "term", raftsim.Range.String),
-			unless(raftsim.Range{Min: second / 10, Max: second / 2}, x.Pause, "pause", raftsim.Range.String),
+			"election", kv.Quote(x.Prefix), unless(2, x.TTL, "ttl", formatTTL), unless(unit.Range{Min: second, Max: 3 * second}, x.Term, "term", unit.Range.String),
+			unless(unit.Range{Min: second / 10, Max: second / 2}, x.Pause, "pause", unit.Range.String),
 			unless(0, x.Terms, "terms", strconv.Itoa),
 		}
 	case *workload.Lease:
 		return []string{
-			"lease", kv.Quote(x.Prefix), unless(2, x.TTL, "ttl", formatTTL), unless(raftsim.Range{Min: 2 * second, Max: 5 * second}, x.Life, "life", raftsim.Range.String),
-			unless(raftsim.Always/2, x.Expire, "expire", raftsim.PerMillion.String),
+			"lease", kv.Quote(x.Prefix), unless(2, x.TTL, "ttl", formatTTL), unless(unit.Range{Min: 2 * second, Max: 5 * second}, x.Life, "life", unit.Range.String),
+			unless(unit.Always/2, x.Expire, "expire", unit.PerMillion.String),
 			unless(0, x.Rounds, "rounds", strconv.Itoa),
 		}
 	case *workload.Mixed:
 		return []string{
-			"mixed", kv.Quote(x.Prefix), unless(3, x.Keys, "keys", strconv.Itoa), unless(raftsim.Always/10, x.Serializable, "serializable", raftsim.PerMillion.String),
-			unless(raftsim.Always/100, x.Compact, "compact", raftsim.PerMillion.String), unless(raftsim.Always/10, x.Leases, "leases", raftsim.PerMillion.String), unless(2, x.TTL, "ttl", formatTTL), unless(0, x.Requests, "requests", strconv.Itoa),
+			"mixed", kv.Quote(x.Prefix), unless(3, x.Keys, "keys", strconv.Itoa), unless(unit.Always/10, x.Serializable, "serializable", unit.PerMillion.String),
+			unless(unit.Always/100, x.Compact, "compact", unit.PerMillion.String), unless(unit.Always/10, x.Leases, "leases", unit.PerMillion.String), unless(2, x.TTL, "ttl", formatTTL), unless(0, x.Requests, "requests", strconv.Itoa),
 		}
 	}
 	return nil

@@ -8,8 +8,8 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/cputime"
 	"github.com/castaway-kv/castaway/internal/mix"
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // longTimeline returns a timeline of a million events under load, and its size in megabytes.
@@ -33,7 +33,7 @@ func BenchmarkSeek(b *testing.B) {
 	for b.Loop() {
 		draw.Word(1)
 		began := cputime.Used()
-		tl.Seek(raftsim.Time(draw.Sum()%uint64(tl.Head())), 0)
+		tl.Seek(unit.Time(draw.Sum()%uint64(tl.Head())), 0)
 		took = append(took, cputime.Used()-began)
 	}
 	slices.Sort(took)

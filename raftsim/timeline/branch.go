@@ -8,6 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/internal/cow"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // branch is one run of a timeline, from the start to the head.
@@ -23,7 +25,7 @@ type branch struct {
 	// count and head are the event count and the time at the head: the furthest point that was
 	// simulated.
 	count int64
-	head  raftsim.Time
+	head  unit.Time
 	// landmarks of the run, and for each mark the event counts at which it occurred.
 	landmarks landmarks
 	marks     [markKinds]cow.Vector[int64]
@@ -33,7 +35,7 @@ type branch struct {
 
 // edition identifies a schedule. Checkpoints with another edition than their branch need to be
 // rescheduled.
-type edition struct{ schedule []raftsim.Scheduled }
+type edition struct{ schedule []action.Scheduled }
 
 // checkpoint is a clone of the world, with the schedule that the clone contains.
 type checkpoint struct {

@@ -4,6 +4,7 @@ import (
 	"sort"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // sidePlayhead is a second playhead, on any branch.
@@ -16,7 +17,7 @@ type sidePlayhead struct {
 // caller must not change it, and it is valid until the next call. WorldOf simulates at most
 // budget new events. It continues from the world of the previous call, so that it is cheap to
 // play two branches side by side.
-func (t *Timeline) WorldOf(id BranchID, to raftsim.Time, budget int64) (*raftsim.World, error) {
+func (t *Timeline) WorldOf(id BranchID, to unit.Time, budget int64) (*raftsim.World, error) {
 	b, err := t.branchOf(id)
 	if err != nil {
 		return nil, err
@@ -44,7 +45,7 @@ func (t *Timeline) WorldOf(id BranchID, to raftsim.Time, budget int64) (*raftsim
 }
 
 // HashAt returns the hash of the current branch at a time before its head.
-func (t *Timeline) HashAt(at raftsim.Time) uint64 {
+func (t *Timeline) HashAt(at unit.Time) uint64 {
 	b := t.branch
 	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Now() > at })
 	w := b.restored(&b.checkpoints[max(0, k-1)])

@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Difference is the point at which two runs diverge.
@@ -19,7 +21,7 @@ type Difference struct {
 type Side struct {
 	// Ended reports that the run has no more events. The other fields are then empty.
 	Ended bool
-	Event raftsim.Event
+	Event trace.Event
 	// Count is the number of events of the run, including this one.
 	Count int64
 }
@@ -31,7 +33,7 @@ var ErrBudget = errors.New("timeline: the budget of events was used up before a 
 // only the events for which which returns true, or all events if which is nil. It returns false
 // if there is no difference. Compare simulates at most budget new events of each branch, and
 // returns ErrBudget if that is not enough. The playhead does not move.
-func (t *Timeline) Compare(left, right BranchID, which func(*raftsim.Event) bool, until raftsim.Time, budget int64) (Difference, bool, error) {
+func (t *Timeline) Compare(left, right BranchID, which func(*trace.Event) bool, until unit.Time, budget int64) (Difference, bool, error) {
 	a, err := t.branchOf(left)
 	if err != nil {
 		return Difference{}, false, err
@@ -52,7 +54,7 @@ func (t *Timeline) Compare(left, right BranchID, which func(*raftsim.Event) bool
 // the difference, or false if there is none. It compares only the events for which which
 // returns true, or all events if which is nil. It runs at most budget events of each world, and
 // returns ErrBudget if that is not enough.
-func FirstDifference(left, right *raftsim.World, which func(*raftsim.Event) bool, until raftsim.Time, budget int64) (Difference, bool, error) {
+func FirstDifference(left, right *raftsim.World, which func(*trace.Event) bool, until unit.Time, budget int64) (Difference, bool, error) {
 	x, y := newStream(left, which, until, budget), newStream(right, which, until, budget)
 	var d Difference
 	for {
@@ -72,15 +74,15 @@ func FirstDifference(left, right *raftsim.World, which func(*raftsim.Event) bool
 // stream iterates over the events of a world.
 type stream struct {
 	w     *raftsim.World
-	which func(*raftsim.Event) bool
-	until raftsim.Time
+	which func(*trace.Event) bool
+	until unit.Time
 	// left is the remaining budget. i is the index of the next event in the world's last step.
 	left int64
 	i    int
 }
 
 // newStream returns a stream that starts with the world's next step.
-func newStream(w *raftsim.World, which func(*raftsim.Event) bool, until raftsim.Time, budget int64) stream {
+func newStream(w *raftsim.World, which func(*trace.Event) bool, until unit.Time, budget int64) stream {
 	return stream{w, which, until, budget, len(w.Events())}
 }
 
@@ -114,5 +116,5 @@ func (s Side) String() string {
 	if s.Ended {
 		return "nothing more happens"
 	}
-	return fmt.Sprintf("%d.%09d s: %s", s.Event.Time/raftsim.Second, s.Event.Time%raftsim.Second, s.Event.Words())
+	return fmt.Sprintf("%d.%09d s: %s", s.Event.Time/unit.Second, s.Event.Time%unit.Second, s.Event.Describe())
 }

@@ -4,7 +4,10 @@ import (
 	"fmt"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
@@ -13,8 +16,8 @@ import (
 func Example() {
 	config := raftsim.Default(3)
 	config.Clients = []raftsim.Client{{
-		Name: "ann", Timeout: raftsim.Second, Workload: &workload.CASCounter{Key: "n", Increments: 50},
-		Think: raftsim.Range{Min: 10 * raftsim.Millisecond, Max: 20 * raftsim.Millisecond},
+		Name: "ann", Timeout: unit.Second, Workload: &workload.CASCounter{Key: "n", Increments: 50},
+		Think: unit.Range{Min: 10 * unit.Millisecond, Max: 20 * unit.Millisecond},
 	}}
 	w, err := raftsim.New(config)
 	if err != nil {
@@ -22,19 +25,19 @@ func Example() {
 	}
 	const budget = 1_000_000 // the maximum number of events that a call simulates
 	tl := timeline.New(w)
-	tl.Seek(2*raftsim.Second, budget)
+	tl.Seek(2*unit.Second, budget)
 
 	tl.Previous(timeline.MarkResponse)
 	tl.Step(-1)
-	other, err := tl.ForkWithAction(raftsim.Crash{Member: raftsim.TheLeader})
+	other, err := tl.ForkWithAction(action.Crash{Member: action.Leader})
 	if err != nil {
 		panic(err)
 	}
-	tl.Next(timeline.MarkElection, 10*raftsim.Second, budget)
+	tl.Next(timeline.MarkElection, 10*unit.Second, budget)
 	fmt.Printf("in branch %d, S%d leads\n", other, tl.World().Leader())
 
-	answers := func(e *raftsim.Event) bool { return e.Kind == raftsim.OpAnswered || e.Kind == raftsim.OpUnknown }
-	difference, _, err := tl.Compare(0, other, answers, 5*raftsim.Second, budget)
+	answers := func(e *trace.Event) bool { return e.Kind == trace.OpCompleted || e.Kind == trace.OpUnknown }
+	difference, _, err := tl.Compare(0, other, answers, 5*unit.Second, budget)
 	if err != nil {
 		panic(err)
 	}

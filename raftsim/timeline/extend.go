@@ -5,12 +5,13 @@ import (
 	"fmt"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // Extend adds manual clients, and actions after the head, to the only branch. It is for a run that is made elsewhere and
 // becomes known part by part, so that the caller must not move the playhead beyond the known part. The past stays as it is,
 // because an idle manual client does nothing.
-func (t *Timeline) Extend(clients []raftsim.Client, actions []raftsim.Scheduled) error {
+func (t *Timeline) Extend(clients []raftsim.Client, actions []action.Scheduled) error {
 	if t.alive > 1 {
 		return errors.New("timeline: a timeline with several branches can't be extended")
 	}
@@ -54,7 +55,7 @@ func (t *Timeline) addClient(moving []*raftsim.World, c raftsim.Client) error {
 }
 
 // continues returns an error if the last n actions of a schedule can't follow the others, or the head.
-func (t *Timeline) continues(schedule []raftsim.Scheduled, n int) error {
+func (t *Timeline) continues(schedule []action.Scheduled, n int) error {
 	c := t.world.Config()
 	c.Schedule = schedule
 	for i := len(schedule) - n; i < len(schedule); i++ {

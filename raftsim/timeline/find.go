@@ -5,6 +5,8 @@ import (
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Mark is a kind of event to which the playhead can move.
@@ -27,16 +29,16 @@ func (m Mark) String() string { return [...]string{"election", "commit", "answer
 
 // markOf returns the mark of an event, or false if it has none. Commits are not visible in
 // events.
-func markOf(e *raftsim.Event) (Mark, bool) {
+func markOf(e *trace.Event) (Mark, bool) {
 	switch e.Kind {
-	case raftsim.RoleChanged:
+	case trace.RoleChanged:
 		return MarkElection, e.Role == raft.Leader
-	case raftsim.OpAnswered, raftsim.OpRefused, raftsim.OpUnknown:
+	case trace.OpCompleted, trace.OpRefused, trace.OpUnknown:
 		return MarkResponse, true
-	case raftsim.MemberCrashed, raftsim.MemberRefused, raftsim.MemberRemoved, raftsim.LossFound, raftsim.Forgotten, raftsim.BeyondModel, raftsim.DiskFailed, raftsim.SnapshotDamaged, raftsim.LinkFlapped, raftsim.ActionDone,
-		raftsim.ClusterSplit, raftsim.PropertyBroken:
+	case trace.MemberCrashed, trace.StartFailed, trace.MemberRemoved, trace.DataLossDetected, trace.DataLossUndetected, trace.BeyondModel, trace.DiskFailed, trace.SnapshotDamaged, trace.LinkFlapped, trace.ActionDone,
+		trace.ClusterSplit, trace.PropertyViolated:
 		return MarkFault, true
-	case raftsim.MemberStarted:
+	case trace.MemberStarted:
 		return MarkFault, e.N > 1
 	default:
 		return 0, false
@@ -46,7 +48,7 @@ func markOf(e *raftsim.Event) (Mark, bool) {
 // Next moves the playhead to the next event with the mark m, no further than until. It returns
 // false if there is none. Then the playhead is at until, or where the budget of new events was
 // used up.
-func (t *Timeline) Next(m Mark, until raftsim.Time, budget int64) bool {
+func (t *Timeline) Next(m Mark, until unit.Time, budget int64) bool {
 	list, now := &t.branch.marks[m], t.world.Count()
 	if i := sort.Search(list.Len(), func(i int) bool { return list.At(i) > now }); i < list.Len() {
 		return t.goTo(list.At(i), until)
@@ -62,7 +64,7 @@ func (t *Timeline) Next(m Mark, until raftsim.Time, budget int64) bool {
 
 // goTo moves the playhead to an event before the head. If the event lies after until, the
 // playhead moves only to until, and never backward.
-func (t *Timeline) goTo(count int64, until raftsim.Time) bool {
+func (t *Timeline) goTo(count int64, until unit.Time) bool {
 	now := t.world.Now()
 	t.SeekEvent(count, 0)
 	if t.world.Now() <= until {
@@ -87,7 +89,7 @@ func (t *Timeline) Previous(m Mark) bool {
 // Find moves the playhead forward to the next event after which which(world) is true, no
 // further than until. It returns false if there is none. Then the playhead is at until, or
 // where the budget of new events was used up. World.Events returns the events of the step.
-func (t *Timeline) Find(which func(*raftsim.World) bool, until raftsim.Time, budget int64) bool {
+func (t *Timeline) Find(which func(*raftsim.World) bool, until unit.Time, budget int64) bool {
 	for last := t.last(budget); t.due(until); {
 		if t.world.Count() >= last {
 			return false

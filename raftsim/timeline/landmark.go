@@ -6,11 +6,13 @@ import (
 	"github.com/castaway-kv/castaway/internal/cow"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Landmark is an event that is shown in an overview of the whole run.
 type Landmark struct {
-	raftsim.Event
+	trace.Event
 	// Count is the number of events up to and including this one.
 	Count int64
 }
@@ -20,27 +22,27 @@ type Landmark struct {
 type landmarks struct {
 	list cow.Vector[landmark]
 	// whole contains the complete events of all other landmarks.
-	whole cow.Vector[raftsim.Event]
+	whole cow.Vector[trace.Event]
 	// recent contains the newest events. ops is the history before them.
-	recent []raftsim.Event
+	recent []trace.Event
 	ops    raftsim.OpList
 }
 
 // landmark is a compact landmark. what is the index of an operation, or −1−i for whole[i].
 type landmark struct {
-	time   raftsim.Time
+	time   unit.Time
 	count  uint32
 	what   int32
-	kind   raftsim.EventKind
+	kind   trace.Kind
 	member uint8
-	cause  raftsim.Cause
+	cause  trace.Cause
 }
 
 // mostRecent is the maximum length of recent.
 const mostRecent = 256
 
 func (l *landmarks) clone() landmarks {
-	return landmarks{l.list.Clone(), l.whole.Clone(), append([]raftsim.Event(nil), l.recent...), l.ops.Clone()}
+	return landmarks{l.list.Clone(), l.whole.Clone(), append([]trace.Event(nil), l.recent...), l.ops.Clone()}
 }
 
 // len returns the number of landmarks.
@@ -64,7 +66,7 @@ func (l *landmarks) truncate(n int, w *raftsim.World) {
 }
 
 // add adds an event of a world.
-func (l *landmarks) add(w *raftsim.World, e *raftsim.Event) {
+func (l *landmarks) add(w *raftsim.World, e *trace.Event) {
 	x := landmark{time: e.Time, count: uint32(w.Count()), kind: e.Kind, member: uint8(e.Member), what: int32(e.Op), cause: e.Cause}
 	if !isPlain(e) {
 		x.what = int32(-1 - l.whole.Len())
@@ -78,23 +80,23 @@ func (l *landmarks) add(w *raftsim.World, e *raftsim.Event) {
 }
 
 // isPlain reports whether the history contains all the data of a workload's event.
-func isPlain(e *raftsim.Event) bool {
+func isPlain(e *trace.Event) bool {
 	switch {
-	case e.Hand:
+	case e.Manual:
 		return false
-	case e.Kind == raftsim.OpInvoked:
-		return e.Cause == raftsim.NoCause && e.Err == nil
-	case e.Kind == raftsim.OpAnswered:
+	case e.Kind == trace.OpInvoked:
+		return e.Cause == trace.NoCause && e.Err == nil
+	case e.Kind == trace.OpCompleted:
 		return e.Err == nil
-	case e.Kind == raftsim.OpRefused:
+	case e.Kind == trace.OpRefused:
 		return e.Response == nil
 	}
-	return e.Kind == raftsim.OpUnknown
+	return e.Kind == trace.OpUnknown
 }
 
 // plain returns the fields of an operation's event that a landmark needs.
-func plain(e *raftsim.Event) raftsim.Event {
-	return raftsim.Event{
+func plain(e *trace.Event) trace.Event {
+	return trace.Event{
 		Time: e.Time, Kind: e.Kind, Member: e.Member, Client: e.Client, Op: e.Op, Request: e.Request, Response: e.Response, Err: e.Err, Cause: e.Cause,
 	}
 }
@@ -109,13 +111,13 @@ func (l *landmarks) at(i int) Landmark {
 		return Landmark{l.recent[k], int64(x.count)}
 	}
 	op := l.ops.At(int(x.what))
-	e := raftsim.Event{
+	e := trace.Event{
 		Time: x.time, Kind: x.kind, Member: raft.ID(x.member), Client: op.Name, Op: int(x.what), Request: op.Request, Cause: x.cause,
 	}
 	switch e.Kind {
-	case raftsim.OpAnswered:
+	case trace.OpCompleted:
 		e.Response = op.Response
-	case raftsim.OpRefused:
+	case trace.OpRefused:
 		e.Err = op.Err
 	default:
 		// the request is enough

@@ -5,6 +5,7 @@ import (
 	"sort"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Timeline is a run whose past is kept. It moves a playhead over the run, and simulates what
@@ -71,7 +72,7 @@ func New(w *raftsim.World) *Timeline {
 func (t *Timeline) World() *raftsim.World { return t.world }
 
 // Head returns the time up to which the branch was simulated.
-func (t *Timeline) Head() raftsim.Time { return t.branch.head }
+func (t *Timeline) Head() unit.Time { return t.branch.head }
 
 // NumLandmarks returns the number of landmarks up to the head. They change only when Version does.
 func (t *Timeline) NumLandmarks() int { return t.branch.landmarks.len() }
@@ -90,7 +91,7 @@ func (t *Timeline) Version() int64 { return t.version }
 
 // Seek moves the playhead to a time, after all events of that time. It simulates at most budget
 // new events, and stops early if they are not enough.
-func (t *Timeline) Seek(to raftsim.Time, budget int64) {
+func (t *Timeline) Seek(to unit.Time, budget int64) {
 	t.restore(func(w *raftsim.World) bool { return w.Now() <= to }, to < t.world.Now())
 	for last := t.last(budget); t.world.Count() < last; {
 		if !t.due(to) {
@@ -119,7 +120,7 @@ func (t *Timeline) Step(n int64) { t.SeekEvent(t.world.Count()+n, max(0, n)) }
 func (t *Timeline) last(budget int64) int64 { return t.branch.count + budget }
 
 // due reports whether there is another event up to the given time.
-func (t *Timeline) due(until raftsim.Time) bool {
+func (t *Timeline) due(until unit.Time) bool {
 	next, ok := t.world.Next()
 	return ok && next <= until
 }

@@ -9,7 +9,9 @@ import (
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -17,13 +19,13 @@ import (
 type straight struct {
 	// hashes and times, by event count.
 	hashes    []uint64
-	times     []raftsim.Time
+	times     []unit.Time
 	landmarks []string
 }
 
-func runStraight(t interface{ Fatal(...any) }, c raftsim.Config, until raftsim.Time) straight {
+func runStraight(t interface{ Fatal(...any) }, c raftsim.Config, until unit.Time) straight {
 	w := simtestutil.NewWorld(t, c)
-	s := straight{hashes: []uint64{w.Hash()}, times: []raftsim.Time{0}}
+	s := straight{hashes: []uint64{w.Hash()}, times: []unit.Time{0}}
 	for next, ok := w.Next(); ok && next <= until; next, ok = w.Next() {
 		w.Step()
 		s.hashes, s.times = append(s.hashes, w.Hash()), append(s.times, w.Now())
@@ -39,7 +41,7 @@ func runStraight(t interface{ Fatal(...any) }, c raftsim.Config, until raftsim.T
 func mark(m *Landmark) string { return fmt.Sprint(m.Count, m.Time, m.Kind, m.Member, m.Term, m.Op) }
 
 // at returns the number of events up to a time.
-func (s *straight) at(t raftsim.Time) int64 {
+func (s *straight) at(t unit.Time) int64 {
 	n, _ := slices.BinarySearch(s.times, t+1)
 	return int64(n - 1)
 }
@@ -48,7 +50,7 @@ func (s *straight) at(t raftsim.Time) int64 {
 func TestTimeline(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := simtestutil.FaultyConfig(simtestutil.RapidRand(t))
-		end := raftsim.Second + raftsim.Time(rapid.Int64Range(0, int64(raftsim.Second)).Draw(t, "end"))
+		end := unit.Second + unit.Time(rapid.Int64Range(0, int64(unit.Second)).Draw(t, "end"))
 		s := runStraight(t, c, end)
 		tl := New(simtestutil.NewWorld(t, c))
 		tl.branch.spacing = 1 + rapid.Int64Range(0, 60).Draw(t, "spacing")
@@ -75,17 +77,17 @@ func TestTimeline(t *testing.T) {
 }
 
 // move moves the playhead and checks its position.
-func move(t *rapid.T, tl *Timeline, s *straight, end raftsim.Time) {
+func move(t *rapid.T, tl *Timeline, s *straight, end unit.Time) {
 	before, head := tl.World().Count(), tl.Head()
 	switch rapid.IntRange(0, 2).Draw(t, "move") {
 	case 0:
-		to := raftsim.Time(rapid.Int64Range(0, int64(end)).Draw(t, "to"))
+		to := unit.Time(rapid.Int64Range(0, int64(end)).Draw(t, "to"))
 		tl.Seek(to, 1<<40)
 		if w := tl.World(); w.Count() != s.at(to) || w.Now() != to {
 			t.Fatalf("Seek(%d) is at %d after %d events, want %d", to, w.Now(), w.Count(), s.at(to))
 		}
 	case 1:
-		to := raftsim.Time(rapid.Int64Range(0, int64(end)).Draw(t, "to"))
+		to := unit.Time(rapid.Int64Range(0, int64(end)).Draw(t, "to"))
 		budget := rapid.Int64Range(0, 50).Draw(t, "budget")
 		last := tl.branch.count + budget
 		tl.Seek(to, budget)
@@ -114,19 +116,19 @@ func TestTimelineReschedule(t *testing.T) {
 		c.Schedule = nil
 		tl := New(simtestutil.NewWorld(t, c))
 		tl.branch.spacing = 1 + rapid.Int64Range(0, 60).Draw(t, "spacing")
-		var schedule []raftsim.Scheduled
+		var schedule []action.Scheduled
 		for range rapid.IntRange(1, 6).Draw(t, "acts") {
-			tl.Seek(raftsim.Time(rng("ahead", 1500))*raftsim.Millisecond, 1<<40)
-			tl.Seek(raftsim.Time(rng("to", 1500))*raftsim.Millisecond, 1<<40)
+			tl.Seek(unit.Time(rng("ahead", 1500))*unit.Millisecond, 1<<40)
+			tl.Seek(unit.Time(rng("to", 1500))*unit.Millisecond, 1<<40)
 			at := tl.World().Now() + 1
-			schedule = slices.DeleteFunc(schedule, func(s raftsim.Scheduled) bool { return s.At > at })
-			schedule = append(schedule, raftsim.Scheduled{At: at, Action: actions[rng("action", len(actions))].Action})
+			schedule = slices.DeleteFunc(schedule, func(s action.Scheduled) bool { return s.At > at })
+			schedule = append(schedule, action.Scheduled{At: at, Action: actions[rng("action", len(actions))].Action})
 			tl.Reschedule(schedule)
 			if tl.Head() != at-1 {
 				t.Fatalf("the head is %d after acting at %d", tl.Head(), at)
 			}
 		}
-		const end = 2 * raftsim.Second
+		const end = 2 * unit.Second
 		tl.Seek(end, 1<<40)
 		c.Schedule = schedule
 		s := runStraight(t, c, end)
@@ -140,8 +142,8 @@ func TestTimelineReschedule(t *testing.T) {
 // playhead.
 func TestSeekTakesCheckpoint(t *testing.T) {
 	tl := New(simtestutil.NewWorld(t, raftsim.Default(3)))
-	tl.Seek(20*raftsim.Second, 1<<40)
-	for _, to := range []raftsim.Time{0, 19 * raftsim.Second, raftsim.Second, 20 * raftsim.Second} {
+	tl.Seek(20*unit.Second, 1<<40)
+	for _, to := range []unit.Time{0, 19 * unit.Second, unit.Second, 20 * unit.Second} {
 		from := tl.World()
 		tl.Seek(to, 1)
 		if tl.World() == from || tl.World().Now() != to {
@@ -169,9 +171,9 @@ func TestTimelineOfNewClusters(t *testing.T) {
 // Actions that wait for an event happen again after a seek into the past.
 func TestSeekReplaysTriggeredActions(t *testing.T) {
 	reference := simtestutil.NewWorld(t, simtestutil.TriggerConfig())
-	reference.RunUntil(6 * raftsim.Second)
+	reference.RunUntil(6 * unit.Second)
 	tl := New(simtestutil.NewWorld(t, simtestutil.TriggerConfig()))
-	for _, at := range []raftsim.Time{6 * raftsim.Second, 3 * raftsim.Second, 1500 * raftsim.Millisecond, 6 * raftsim.Second} {
+	for _, at := range []unit.Time{6 * unit.Second, 3 * unit.Second, 1500 * unit.Millisecond, 6 * unit.Second} {
 		tl.Seek(at, 1<<30)
 	}
 	if tl.World().Hash() != reference.Hash() {

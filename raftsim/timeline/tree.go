@@ -6,7 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // BranchID identifies a branch of a timeline. The first one is 0. IDs are never reused.
@@ -24,14 +25,14 @@ type Branch struct {
 	ID, Parent BranchID
 	// At is the time of the fork, and Shared the number of events up to it, which the branch
 	// shares with its parent.
-	At     raftsim.Time
+	At     unit.Time
 	Shared int64
 	// Head is the time up to which the branch was simulated, and Events the number of events up
 	// to it.
-	Head   raftsim.Time
+	Head   unit.Time
 	Events int64
 	// Schedule of the whole run.
-	Schedule []raftsim.Scheduled
+	Schedule []action.Scheduled
 }
 
 // ErrTooManyBranches: the limit is reached, and a branch must be dropped first.
@@ -56,7 +57,7 @@ func (t *Timeline) Branches() []Branch {
 // Reschedule replaces the schedule after the playhead and forgets the branch's old future. The
 // new schedule must start with the actions that are already done. To keep the old future, use
 // Fork.
-func (t *Timeline) Reschedule(schedule []raftsim.Scheduled) {
+func (t *Timeline) Reschedule(schedule []action.Scheduled) {
 	for _, b := range t.branches {
 		if b != nil && b.Parent == t.branch.ID && b.Shared > t.world.Count() {
 			b.At, b.Shared = t.world.Now(), t.world.Count()
@@ -69,7 +70,7 @@ func (t *Timeline) Reschedule(schedule []raftsim.Scheduled) {
 // Fork creates a branch at the playhead, with another schedule from there on, and moves the
 // playhead to it. The old branch does not change. Fork returns an error if the schedule is not
 // valid, or if it differs from the current one before the playhead.
-func (t *Timeline) Fork(schedule []raftsim.Scheduled) (BranchID, error) {
+func (t *Timeline) Fork(schedule []action.Scheduled) (BranchID, error) {
 	if err := t.mayGoOn(schedule); err != nil {
 		return NoBranch, err
 	}
@@ -93,20 +94,20 @@ func (t *Timeline) Fork(schedule []raftsim.Scheduled) (BranchID, error) {
 
 // ForkWithAction forks with one more action, one nanosecond after the playhead, so that it comes before
 // all other events of that time.
-func (t *Timeline) ForkWithAction(a raftsim.Action) (BranchID, error) {
-	return t.Fork(withAction(t.branch.edition.schedule, raftsim.Scheduled{At: t.world.Now() + 1, Action: a}))
+func (t *Timeline) ForkWithAction(a action.Action) (BranchID, error) {
+	return t.Fork(withAction(t.branch.edition.schedule, action.Scheduled{At: t.world.Now() + 1, Action: a}))
 }
 
 // withAction returns a schedule with one more action, after those of the same time.
-func withAction(schedule []raftsim.Scheduled, s raftsim.Scheduled) []raftsim.Scheduled {
+func withAction(schedule []action.Scheduled, s action.Scheduled) []action.Scheduled {
 	list := slices.Clone(schedule)
-	slices.SortStableFunc(list, func(a, b raftsim.Scheduled) int { return cmp.Compare(a.At, b.At) })
-	i, _ := slices.BinarySearchFunc(list, s.At+1, func(x raftsim.Scheduled, at raftsim.Time) int { return cmp.Compare(x.At, at) })
+	slices.SortStableFunc(list, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
+	i, _ := slices.BinarySearchFunc(list, s.At+1, func(x action.Scheduled, at unit.Time) int { return cmp.Compare(x.At, at) })
 	return slices.Insert(list, i, s)
 }
 
 // resume continues with another schedule from the playhead, which is at the head.
-func (t *Timeline) resume(schedule []raftsim.Scheduled) {
+func (t *Timeline) resume(schedule []action.Scheduled) {
 	t.branch.edition = &edition{slices.Clone(schedule)}
 	t.world.Reschedule(schedule)
 	t.near, t.nearCost, t.sidePlayhead = nil, 0, sidePlayhead{}
@@ -114,19 +115,19 @@ func (t *Timeline) resume(schedule []raftsim.Scheduled) {
 }
 
 // mayGoOn returns an error if the playhead's world can't continue with a schedule.
-func (t *Timeline) mayGoOn(schedule []raftsim.Scheduled) error {
+func (t *Timeline) mayGoOn(schedule []action.Scheduled) error {
 	c := t.world.Config()
 	c.Schedule = schedule
 	if err := c.Validate(); err != nil {
 		return fmt.Errorf("timeline: %w", err)
 	}
 	list := slices.Clone(schedule)
-	slices.SortStableFunc(list, func(a, b raftsim.Scheduled) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(list, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
 	done := t.world.ActionsDone()
 	if len(list) < done {
 		return fmt.Errorf("timeline: %d actions are already done, but the schedule has only %d", done, len(list))
 	}
-	same := func(a, b raftsim.Scheduled) bool { return a.At == b.At && fmt.Sprint(a.Action) == fmt.Sprint(b.Action) }
+	same := func(a, b action.Scheduled) bool { return a.At == b.At && fmt.Sprint(a.Action) == fmt.Sprint(b.Action) }
 	old := t.world.Config().Schedule
 	for i, s := range list[:done] {
 		if !same(s, old[i]) {

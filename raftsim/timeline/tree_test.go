@@ -9,14 +9,17 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // forest is a timeline, together with a separate run for each branch.
 type forest struct {
 	*Timeline
 	config raftsim.Config
-	end    raftsim.Time
+	end    unit.Time
 	runs   map[BranchID]*straight
 }
 
@@ -33,11 +36,11 @@ func (f *forest) run(t interface{ Fatal(...any) }) *straight {
 }
 
 // move does anything that is possible with a timeline.
-func (f *forest) move(t *rapid.T, rng simtestutil.Rand, actions []raftsim.Scheduled) {
+func (f *forest) move(t *rapid.T, rng simtestutil.Rand, actions []action.Scheduled) {
 	const much = 1 << 40
 	switch rng("move", 7) {
 	case 0, 1:
-		f.Seek(raftsim.Time(rng("to", int(f.end/raftsim.Millisecond)))*raftsim.Millisecond, much)
+		f.Seek(unit.Time(rng("to", int(f.end/unit.Millisecond)))*unit.Millisecond, much)
 	case 2:
 		if f.Step(int64(rng("n", 400) - 200)); f.World().Now() > f.end {
 			f.Seek(f.end, much)
@@ -67,7 +70,7 @@ func TestBranches(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := simtestutil.RapidRand(t)
 		c := simtestutil.FaultyConfig(rng)
-		f := &forest{Timeline: New(simtestutil.NewWorld(t, c)), config: c, end: 600 * raftsim.Millisecond, runs: map[BranchID]*straight{}}
+		f := &forest{Timeline: New(simtestutil.NewWorld(t, c)), config: c, end: 600 * unit.Millisecond, runs: map[BranchID]*straight{}}
 		f.branch.spacing = 1 + rapid.Int64Range(0, 60).Draw(t, "spacing")
 		for range rapid.IntRange(1, 12).Draw(t, "moves") {
 			f.move(t, rng, c.Schedule)
@@ -115,7 +118,7 @@ func TestMarks(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := simtestutil.RapidRand(t)
 		c := simtestutil.FaultyConfig(rng)
-		end := raftsim.Second
+		end := unit.Second
 		marks := straightMarks(simtestutil.NewWorld(t, c), end)
 		tl := New(simtestutil.NewWorld(t, c))
 		tl.branch.spacing = 1 + rapid.Int64Range(0, 200).Draw(t, "spacing")
@@ -125,7 +128,7 @@ func TestMarks(t *testing.T) {
 			i, found := slices.BinarySearch(list, now)
 			switch rng("move", 4) {
 			case 0:
-				tl.Seek(raftsim.Time(rng("to", int(end/raftsim.Millisecond)))*raftsim.Millisecond, 1<<40)
+				tl.Seek(unit.Time(rng("to", int(end/unit.Millisecond)))*unit.Millisecond, 1<<40)
 			case 1:
 				if found {
 					i++
@@ -142,7 +145,7 @@ func TestMarks(t *testing.T) {
 				}
 			case 3:
 				answered := func(w *raftsim.World) bool {
-					return slices.ContainsFunc(w.Events(), func(e raftsim.Event) bool { m, ok := markOf(&e); return ok && m == MarkResponse })
+					return slices.ContainsFunc(w.Events(), func(e trace.Event) bool { m, ok := markOf(&e); return ok && m == MarkResponse })
 				}
 				list := marks[MarkResponse]
 				i, _ := slices.BinarySearch(list, now)
@@ -155,7 +158,7 @@ func TestMarks(t *testing.T) {
 }
 
 // straightMarks returns the event counts of each mark.
-func straightMarks(w *raftsim.World, end raftsim.Time) (marks [markKinds][]int64) {
+func straightMarks(w *raftsim.World, end unit.Time) (marks [markKinds][]int64) {
 	for next, ok := w.Next(); ok && next <= end; next, ok = w.Next() {
 		committed := w.Committed()
 		w.Step()
@@ -178,10 +181,10 @@ func straightMarks(w *raftsim.World, end raftsim.Time) (marks [markKinds][]int64
 // A search ends when its budget is used up.
 func TestFindBudget(t *testing.T) {
 	tl := New(simtestutil.NewWorld(t, raftsim.Default(3)))
-	if tl.Next(MarkElection, raftsim.Second, 3) || tl.World().Count() != 3 {
+	if tl.Next(MarkElection, unit.Second, 3) || tl.World().Count() != 3 {
 		t.Errorf("it is at event %d", tl.World().Count())
 	}
-	if !tl.Next(MarkElection, raftsim.Second, 1000) || tl.World().Leader() == 0 {
+	if !tl.Next(MarkElection, unit.Second, 1000) || tl.World().Leader() == 0 {
 		t.Error("no election")
 	}
 }
@@ -189,14 +192,14 @@ func TestFindBudget(t *testing.T) {
 // A schedule is refused if it is invalid or contradicts the past.
 func TestForkRefuses(t *testing.T) {
 	c := raftsim.Default(3)
-	c.Schedule = []raftsim.Scheduled{{At: raftsim.Second, Action: raftsim.Crash{Member: 1}}, {At: 3 * raftsim.Second, Action: raftsim.Restart{}}}
+	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Crash{Member: 1}}, {At: 3 * unit.Second, Action: action.Restart{}}}
 	tl := New(simtestutil.NewWorld(t, c))
-	tl.Seek(2*raftsim.Second, 1<<40)
-	for want, schedule := range map[string][]raftsim.Scheduled{
-		"S4 does not exist":              {c.Schedule[0], {At: 4 * raftsim.Second, Action: raftsim.Crash{Member: 4}}},
+	tl.Seek(2*unit.Second, 1<<40)
+	for want, schedule := range map[string][]action.Scheduled{
+		"S4 does not exist":              {c.Schedule[0], {At: 4 * unit.Second, Action: action.Crash{Member: 4}}},
 		"1 actions are already done":     nil,
-		"but crash S1 was done at 1s":    {{At: raftsim.Second, Action: raftsim.Crash{Member: 2}}},
-		"restart at 2s lies in the past": {c.Schedule[0], {At: 2 * raftsim.Second, Action: raftsim.Restart{}}},
+		"but crash S1 was done at 1s":    {{At: unit.Second, Action: action.Crash{Member: 2}}},
+		"restart at 2s lies in the past": {c.Schedule[0], {At: 2 * unit.Second, Action: action.Restart{}}},
 	} {
 		if _, err := tl.Fork(schedule); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v; want %q", err, want)
@@ -206,11 +209,11 @@ func TestForkRefuses(t *testing.T) {
 		t.Error("it has forked")
 	}
 	for range MaxBranches - 1 {
-		if _, err := tl.ForkWithAction(raftsim.Crash{Member: 2}); err != nil {
+		if _, err := tl.ForkWithAction(action.Crash{Member: 2}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := tl.ForkWithAction(raftsim.Crash{Member: 2}); !errors.Is(err, ErrTooManyBranches) {
+	if _, err := tl.ForkWithAction(action.Crash{Member: 2}); !errors.Is(err, ErrTooManyBranches) {
 		t.Error(err)
 	}
 }
@@ -218,19 +221,19 @@ func TestForkRefuses(t *testing.T) {
 // A branch can begin between two actions of one moment. Played from the beginning, it is the same run.
 func TestForkBetweenActionsOfOneMoment(t *testing.T) {
 	c := raftsim.Default(3)
-	c.Schedule = []raftsim.Scheduled{{At: raftsim.Second, Action: raftsim.Crash{Member: 1}}, {At: raftsim.Second, Action: raftsim.Crash{Member: 2}}}
+	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Crash{Member: 1}}, {At: unit.Second, Action: action.Crash{Member: 2}}}
 	tl := New(simtestutil.NewWorld(t, c))
-	tl.Seek(raftsim.Second-1, 1<<40)
+	tl.Seek(unit.Second-1, 1<<40)
 	tl.Step(1)
-	if tl.World().Now() != raftsim.Second || !tl.World().Member(2).Up {
+	if tl.World().Now() != unit.Second || !tl.World().Member(2).Up {
 		t.Fatal("the playhead does not stand between the two")
 	}
-	if _, err := tl.ForkWithAction(raftsim.Restart{Member: 1}); err != nil {
+	if _, err := tl.ForkWithAction(action.Restart{Member: 1}); err != nil {
 		t.Fatal(err)
 	}
-	tl.Seek(3*raftsim.Second, 1<<40)
+	tl.Seek(3*unit.Second, 1<<40)
 	again := simtestutil.NewWorld(t, tl.World().Config())
-	again.RunUntil(3 * raftsim.Second)
+	again.RunUntil(3 * unit.Second)
 	if again.Hash() != tl.World().Hash() || again.Member(2).Up || !again.Member(1).Up {
 		t.Errorf("%x, from the beginning %x", tl.World().Hash(), again.Hash())
 	}

@@ -8,7 +8,9 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 func accounts(balances ...int64) kv.Response {
@@ -74,7 +76,7 @@ func TestCheckBank(t *testing.T) {
 // although the history is linearizable.
 func TestBankKeepsMoneyBreaks(t *testing.T) {
 	w := contest(t, 1, func() raftsim.Workload { return &carelessBank{Bank{Prefix: "b/", Accounts: 3, Balance: 100}} })
-	w.RunUntil(10 * raftsim.Second)
+	w.RunUntil(10 * unit.Second)
 	v := check.Run(w)
 	if p := linearize.FirstBroken(v.Guarantees); p == nil || p.Name != BankKeepsMoney || v.Store.Result != linearize.Linearizable {
 		t.Error(v)
@@ -104,14 +106,14 @@ func contest(t *testing.T, seed uint64, workload func() raftsim.Workload) *rafts
 	c.Seed = seed
 	for _, name := range []string{"a", "b", "c"} {
 		c.Clients = append(c.Clients, raftsim.Client{
-			Name: name, Timeout: 300 * raftsim.Millisecond, Think: raftsim.Range{Max: 30 * raftsim.Millisecond}, Workload: workload(),
+			Name: name, Timeout: 300 * unit.Millisecond, Think: unit.Range{Max: 30 * unit.Millisecond}, Workload: workload(),
 		})
 	}
-	c.Schedule = []raftsim.Scheduled{
-		{At: raftsim.Second, Action: raftsim.Cut{A: []raftsim.Target{raftsim.TheLeader}}},
-		{At: 2 * raftsim.Second, Action: raftsim.Heal{}},
-		{At: 2500 * raftsim.Millisecond, Action: raftsim.Crash{Member: 1}},
-		{At: 3 * raftsim.Second, Action: raftsim.Restart{Member: 1}},
+	c.Schedule = []action.Scheduled{
+		{At: unit.Second, Action: action.Cut{A: []action.Target{action.Leader}}},
+		{At: 2 * unit.Second, Action: action.Heal{}},
+		{At: 2500 * unit.Millisecond, Action: action.Crash{Member: 1}},
+		{At: 3 * unit.Second, Action: action.Restart{Member: 1}},
 	}
 	w, err := raftsim.New(c)
 	if err != nil {

@@ -5,6 +5,8 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Election takes part in leader elections. Each candidate creates its own key under a common
@@ -22,7 +24,7 @@ type Election struct {
 	TTL kv.TTL
 	// Term is how long a leader leads before it resigns. Pause is the time before each of its
 	// proclamations.
-	Term, Pause raftsim.Range
+	Term, Pause unit.Range
 	// Terms is the number of terms after which the client is finished; 0 means unlimited.
 	Terms int
 
@@ -33,7 +35,7 @@ type Election struct {
 	// leads reports whether the client believes that it is the leader. It resigns at the time
 	// end.
 	leads bool
-	end   raftsim.Time
+	end   unit.Time
 	// terms counts the client's terms as leader, values its proclamations.
 	terms, values int
 }
@@ -115,13 +117,13 @@ func (e *Election) hearOldest(t *raftsim.Turn, response kv.RangeResponse) {
 	case response.KVs[0].CreateRevision == e.token:
 		e.leads, e.end = true, t.Now+t.Duration(e.Term)
 		e.terms++
-		t.Claim = raftsim.Claim{Key: e.Prefix, Token: e.token}
+		t.Claim = trace.Claim{Key: e.Prefix, Token: e.token}
 	}
 }
 
 func (e *Election) lose(t *raftsim.Turn) {
 	e.token, e.leads = 0, false
-	t.Claim = raftsim.Claim{}
+	t.Claim = trace.Claim{}
 }
 
 // observe returns the request for the oldest key.

@@ -3,9 +3,11 @@ package workload
 import (
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
-	"pgregory.net/rapid"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 const (
@@ -17,7 +19,7 @@ const (
 )
 
 func anElection() *Election {
-	return &Election{Prefix: "e/", TTL: 9, Term: raftsim.Range{Min: 5 * raftsim.Second, Max: 5 * raftsim.Second}, Pause: raftsim.Range{Min: raftsim.Second, Max: raftsim.Second}, Terms: 1}
+	return &Election{Prefix: "e/", TTL: 9, Term: unit.Range{Min: 5 * unit.Second, Max: 5 * unit.Second}, Pause: unit.Range{Min: unit.Second, Max: unit.Second}, Terms: 1}
 }
 
 func oldest(revision kv.Revision) kv.Response {
@@ -27,30 +29,30 @@ func oldest(revision kv.Revision) kv.Response {
 func TestElectionConversation(t *testing.T) {
 	k := talkTo(t, anElection()).says(grantFirst).hears(0, granted(firstID, 9), nil).says(campaign1)
 	// There was no answer, but then it finds its own key.
-	k.hears(raftsim.Second, nil, nil).says(campaign1)
-	k.hears(raftsim.Second, no(8, kv.KeyValue{Key: "e/100000001", CreateRevision: 7, Lease: firstID}), nil).says(observe).claims(0)
-	k.hears(2*raftsim.Second, oldest(5), nil).says(observe).claims(0)
-	k.hears(2*raftsim.Second, nil, errRefused).says(observe)
-	k.hears(3*raftsim.Second, oldest(7), nil).says(proclaim1).claims(7)
-	k.hears(3*raftsim.Second, nil, nil).says(proclaim2)
-	k.hears(4*raftsim.Second, yes(12), nil).says(keepFirst).hears(5*raftsim.Second, alive(9), nil).claims(7)
-	k.says(proclaim3).hears(8*raftsim.Second, yes(13), nil).says(keepFirst).hears(8*raftsim.Second, alive(9), nil)
+	k.hears(unit.Second, nil, nil).says(campaign1)
+	k.hears(unit.Second, no(8, kv.KeyValue{Key: "e/100000001", CreateRevision: 7, Lease: firstID}), nil).says(observe).claims(0)
+	k.hears(2*unit.Second, oldest(5), nil).says(observe).claims(0)
+	k.hears(2*unit.Second, nil, errRefused).says(observe)
+	k.hears(3*unit.Second, oldest(7), nil).says(proclaim1).claims(7)
+	k.hears(3*unit.Second, nil, nil).says(proclaim2)
+	k.hears(4*unit.Second, yes(12), nil).says(keepFirst).hears(5*unit.Second, alive(9), nil).claims(7)
+	k.says(proclaim3).hears(8*unit.Second, yes(13), nil).says(keepFirst).hears(8*unit.Second, alive(9), nil)
 	k.rewind()
 	k.says("txn create(e/100000001)=7 → del e/100000001").claims(0)
-	k.hears(9*raftsim.Second, yes(13), nil).says("lease revoke 100000001").hears(9*raftsim.Second, kv.LeaseRevokeResponse{}, nil).says("done")
+	k.hears(9*unit.Second, yes(13), nil).says("lease revoke 100000001").hears(9*unit.Second, kv.LeaseRevokeResponse{}, nil).says("done")
 }
 
 // A leader whose key is gone stops leading. A candidate does not wait for newer ones.
 func TestElectionLost(t *testing.T) {
 	k := talkTo(t, anElection()).says(grantFirst).hears(0, granted(firstID, 9), nil).says(campaign1)
-	k.hears(raftsim.Second, yes(7), nil).says(observe).hears(raftsim.Second, oldest(8), nil).says(campaign1)
-	k.hears(raftsim.Second, yes(7), nil).says(observe).hears(raftsim.Second, kv.RangeResponse{}, nil).says(campaign1)
-	k.hears(raftsim.Second, yes(7), nil).says(observe).hears(raftsim.Second, oldest(7), nil).says(proclaim1).claims(7)
-	k.hears(2*raftsim.Second, kv.TxnResponse{Header: at(20)}, nil).claims(7).says("lease revoke 100000001").claims(0)
+	k.hears(unit.Second, yes(7), nil).says(observe).hears(unit.Second, oldest(8), nil).says(campaign1)
+	k.hears(unit.Second, yes(7), nil).says(observe).hears(unit.Second, kv.RangeResponse{}, nil).says(campaign1)
+	k.hears(unit.Second, yes(7), nil).says(observe).hears(unit.Second, oldest(7), nil).says(proclaim1).claims(7)
+	k.hears(2*unit.Second, kv.TxnResponse{Header: at(20)}, nil).claims(7).says("lease revoke 100000001").claims(0)
 
 	k = talkTo(t, anElection()).says(grantFirst).hears(0, granted(firstID, 9), nil).says(campaign1)
-	k.hears(raftsim.Second, yes(7), nil).says(observe).hears(raftsim.Second, oldest(7), nil).says(proclaim1).claims(7)
-	k.hears(9*raftsim.Second, yes(8), nil).says("done").claims(0)
+	k.hears(unit.Second, yes(7), nil).says(observe).hears(unit.Second, oldest(7), nil).says(proclaim1).claims(7)
+	k.hears(9*unit.Second, yes(8), nil).says("done").claims(0)
 }
 
 // All candidates become leader at some time, each with its own token. Two clients believe that
@@ -60,7 +62,7 @@ func TestElectionsOnFakeCluster(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var all []raftsim.Workload
 		for range 3 {
-			all = append(all, &Election{Prefix: "e/", TTL: 2, Term: raftsim.Range{Min: 0, Max: 5 * raftsim.Second}, Pause: raftsim.Range{Min: 0, Max: raftsim.Second}, Terms: 2})
+			all = append(all, &Election{Prefix: "e/", TTL: 2, Term: unit.Range{Min: 0, Max: 5 * unit.Second}, Pause: unit.Range{Min: 0, Max: unit.Second}, Terms: 2})
 		}
 		s := newFakeCluster(t, all...)
 		s.run()

@@ -5,11 +5,14 @@ import (
 	"slices"
 	"time"
 
+	"pgregory.net/rapid"
+
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
-	"pgregory.net/rapid"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // fakeCluster tests workloads quickly, with a state machine but without a cluster. Answers are
@@ -17,7 +20,7 @@ import (
 type fakeCluster struct {
 	t       *rapid.T
 	machine *machine.Machine
-	now     raftsim.Time
+	now     unit.Time
 	clients []fakeClient
 	due     []scheduledCall
 	// ops are the requests. applied contains the indexes of those that were executed, in order.
@@ -25,7 +28,7 @@ type fakeCluster struct {
 	applied []int
 	// owners contains the first holder of each lock and token. holdings counts all holdings,
 	// overlaps those that start while another client believes that it holds the lock.
-	owners             map[raftsim.Claim]int
+	owners             map[trace.Claim]int
 	holdings, overlaps int
 }
 
@@ -37,7 +40,7 @@ type fakeClient struct {
 
 // scheduledCall is a function to call at a given time.
 type scheduledCall struct {
-	at raftsim.Time
+	at unit.Time
 	do func()
 }
 
@@ -46,7 +49,7 @@ var errUnavailable = errors.New("the fake cluster is unavailable")
 func newFakeCluster(t *rapid.T, workloads ...raftsim.Workload) *fakeCluster {
 	config := machine.DefaultConfig(1)
 	config.Lease.MinTTL = 1
-	s := &fakeCluster{t: t, machine: machine.New(config), owners: map[raftsim.Claim]int{}}
+	s := &fakeCluster{t: t, machine: machine.New(config), owners: map[trace.Claim]int{}}
 	s.machine.Promote(0, 0)
 	for i, w := range workloads {
 		turn := raftsim.NewTurn(uint64(s.roll("seed", 1<<30)))
@@ -59,11 +62,11 @@ func newFakeCluster(t *rapid.T, workloads ...raftsim.Workload) *fakeCluster {
 
 func (s *fakeCluster) roll(label string, n int) int { return rapid.IntRange(0, n-1).Draw(s.t, label) }
 
-func (s *fakeCluster) span(label string, ms int) raftsim.Time {
-	return raftsim.Time(s.roll(label, ms)) * raftsim.Millisecond
+func (s *fakeCluster) span(label string, ms int) unit.Time {
+	return unit.Time(s.roll(label, ms)) * unit.Millisecond
 }
 
-func (s *fakeCluster) later(after raftsim.Time, do func()) {
+func (s *fakeCluster) later(after unit.Time, do func()) {
 	s.due = append(s.due, scheduledCall{s.now + after, do})
 }
 
@@ -77,7 +80,7 @@ func (s *fakeCluster) run() {
 			}
 		}
 		next := s.due[k]
-		if next.at > 600*raftsim.Second {
+		if next.at > 600*unit.Second {
 			break
 		}
 		s.due = slices.Delete(s.due, k, k+1)
@@ -92,8 +95,8 @@ func (s *fakeCluster) run() {
 }
 
 // pass advances the time, and lets leases expire.
-func (s *fakeCluster) pass(to raftsim.Time) {
-	for wake := s.machine.Wake(); raftsim.Time(wake) <= to; wake = s.machine.Wake() {
+func (s *fakeCluster) pass(to unit.Time) {
+	for wake := s.machine.Wake(); unit.Time(wake) <= to; wake = s.machine.Wake() {
 		for r := range s.machine.DueProposals(wake) {
 			if _, err := s.machine.Apply(wake, r); err != nil {
 				panic(err)
@@ -118,7 +121,7 @@ func (s *fakeCluster) takeTurn(i int) {
 	}
 	switch {
 	case !more:
-		c.turn.Claim = raftsim.Claim{}
+		c.turn.Claim = trace.Claim{}
 		return
 	case request == nil:
 		s.later(max(c.turn.Pause, retryPause), func() { s.takeTurn(i) })
@@ -133,8 +136,8 @@ func (s *fakeCluster) takeTurn(i int) {
 
 // claim records that a client believes it holds a lock. No other client may have had the same
 // token.
-func (s *fakeCluster) claim(i int, claim raftsim.Claim) {
-	if claim == (raftsim.Claim{}) {
+func (s *fakeCluster) claim(i int, claim trace.Claim) {
+	if claim == (trace.Claim{}) {
 		return
 	}
 	if owner, ok := s.owners[claim]; ok && owner != i {
@@ -165,10 +168,10 @@ func (s *fakeCluster) ask(i int, request kv.Request) {
 	case 1:
 		s.later(there, end(nil, errUnavailable))
 	case 2:
-		s.later(raftsim.Second, end(nil, nil))
+		s.later(unit.Second, end(nil, nil))
 	case 3, 4:
 		s.later(s.span("late", 3000), func() { _, _ = s.apply(number) })
-		s.later(raftsim.Second, end(nil, nil))
+		s.later(unit.Second, end(nil, nil))
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Lease registers a service, as is common with etcd: with a key that is attached to a lease,
@@ -17,9 +18,9 @@ type Lease struct {
 	// TTL of the lease.
 	TTL kv.TTL
 	// Life is the duration of a registration.
-	Life raftsim.Range
+	Life unit.Range
 	// Expire is the probability that the client lets the lease expire instead of revoking it.
-	Expire raftsim.PerMillion
+	Expire unit.PerMillion
 	// Rounds is the number of registrations after which the client is finished; 0 means
 	// unlimited.
 	Rounds int
@@ -27,7 +28,7 @@ type Lease struct {
 	session session
 	// registered is the lease of the client's key, or 0. end is the end of the registration.
 	registered kv.LeaseID
-	end        raftsim.Time
+	end        unit.Time
 	// waits reports whether the client is waiting for the lease to expire.
 	waits bool
 	// rounds counts the registrations.

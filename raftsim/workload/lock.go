@@ -8,6 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Lock acquires a lock repeatedly, and writes to a resource while it holds the lock. The lock
@@ -32,7 +34,7 @@ type Lock struct {
 	TTL kv.TTL
 	// Work is the duration of the work before each write. Writes is the number of writes while
 	// the client holds the lock; 0 means 1.
-	Work   raftsim.Range
+	Work   unit.Range
 	Writes int
 	// Rounds is how often the client acquires the lock before it is finished; 0 means
 	// unlimited.
@@ -44,7 +46,7 @@ type Lock struct {
 	// since the lock was acquired. ready is the end of the work for the next write.
 	token   kv.Revision
 	written int
-	ready   raftsim.Time
+	ready   unit.Time
 	// rounds counts the acquisitions, values all writes.
 	rounds, values int
 }
@@ -121,12 +123,12 @@ func onlyPair(response kv.TxnResponse) (kv.KeyValue, bool) {
 func (l *Lock) hold(t *raftsim.Turn, token kv.Revision) {
 	l.token, l.written, l.ready = token, 0, 0
 	l.rounds++
-	t.Claim = raftsim.Claim{Key: l.Key, Token: token}
+	t.Claim = trace.Claim{Key: l.Key, Token: token}
 }
 
 func (l *Lock) lose(t *raftsim.Turn) {
 	l.token = 0
-	t.Claim = raftsim.Claim{}
+	t.Claim = trace.Claim{}
 }
 
 // acquire returns the request that creates the lock's key, or reads it if it exists.

@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
-	"pgregory.net/rapid"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // talk tests a workload step by step.
@@ -24,7 +26,7 @@ func talkTo(t *testing.T, w raftsim.Workload) *talk {
 }
 
 // retryPause is the pause of a client without a request.
-const retryPause = 10 * raftsim.Millisecond
+const retryPause = 10 * unit.Millisecond
 
 // rewind makes the next choices the same as those of a first turn.
 func (k *talk) rewind() {
@@ -53,7 +55,7 @@ func (k *talk) says(want string) *talk {
 }
 
 // hears gives the workload a response, an error or an unknown outcome, at a given time.
-func (k *talk) hears(at raftsim.Time, response kv.Response, err error) *talk {
+func (k *talk) hears(at unit.Time, response kv.Response, err error) *talk {
 	k.turn.Last = &raftsim.LastResult{Request: k.last, Called: k.turn.Now + k.turn.Pause, Response: response, Err: err}
 	k.turn.Now = at
 	return k
@@ -96,70 +98,70 @@ const (
 )
 
 func aLock(fenced bool) *Lock {
-	return &Lock{Key: "lock", Resource: "precious", Fenced: fenced, TTL: 9, Work: raftsim.Range{Min: raftsim.Second, Max: raftsim.Second}, Writes: 2, Rounds: 2}
+	return &Lock{Key: "lock", Resource: "precious", Fenced: fenced, TTL: 9, Work: unit.Range{Min: unit.Second, Max: unit.Second}, Writes: 2, Rounds: 2}
 }
 
 func TestLockConversation(t *testing.T) {
 	k := talkTo(t, aLock(true)).says(grantFirst)
-	k.hears(raftsim.Second, granted(firstID, 9), nil).says(acquire1)
+	k.hears(unit.Second, granted(firstID, 9), nil).says(acquire1)
 	// The lock is taken. Meanwhile the lease is kept alive.
-	k.hears(2*raftsim.Second, no(7, kv.KeyValue{Key: "lock", CreateRevision: 5, Lease: 1}), nil).claims(0).says(acquire1)
-	k.hears(4*raftsim.Second, no(7, kv.KeyValue{Key: "lock", CreateRevision: 5, Lease: 1}), nil).says(keepFirst)
-	k.hears(5*raftsim.Second, alive(9), nil).says(acquire1)
+	k.hears(2*unit.Second, no(7, kv.KeyValue{Key: "lock", CreateRevision: 5, Lease: 1}), nil).claims(0).says(acquire1)
+	k.hears(4*unit.Second, no(7, kv.KeyValue{Key: "lock", CreateRevision: 5, Lease: 1}), nil).says(keepFirst)
+	k.hears(5*unit.Second, alive(9), nil).says(acquire1)
 	// There was no answer, but the next attempt finds that the client has the lock.
-	k.hears(6*raftsim.Second, nil, nil).claims(0).says(acquire1)
-	k.hears(6*raftsim.Second, no(8, kv.KeyValue{Key: "lock", CreateRevision: 8, Lease: firstID}), nil)
+	k.hears(6*unit.Second, nil, nil).claims(0).says(acquire1)
+	k.hears(6*unit.Second, no(8, kv.KeyValue{Key: "lock", CreateRevision: 8, Lease: firstID}), nil)
 	k.says(`txn create(lock)=8 → put precious "8 ann.1"`).claims(8)
-	if k.turn.Pause != raftsim.Second {
+	if k.turn.Pause != unit.Second {
 		t.Errorf("it works for %d", k.turn.Pause)
 	}
 	// A write without an answer is not repeated.
-	k.hears(7*raftsim.Second, nil, nil).says(`txn create(lock)=8 → put precious "8 ann.2"`).claims(8)
-	k.hears(8*raftsim.Second, yes(10), nil).says(keepFirst)
-	k.hears(9*raftsim.Second, alive(9), nil)
+	k.hears(7*unit.Second, nil, nil).says(`txn create(lock)=8 → put precious "8 ann.2"`).claims(8)
+	k.hears(8*unit.Second, yes(10), nil).says(keepFirst)
+	k.hears(9*unit.Second, alive(9), nil)
 	k.rewind()
 	k.says("txn create(lock)=8 → del lock").claims(0)
-	k.hears(10*raftsim.Second, yes(11), nil).says(acquire1)
-	k.hears(11*raftsim.Second, yes(12), nil).says(`txn create(lock)=12 → put precious "12 ann.3"`).claims(12)
+	k.hears(10*unit.Second, yes(11), nil).says(acquire1)
+	k.hears(11*unit.Second, yes(12), nil).says(`txn create(lock)=12 → put precious "12 ann.3"`).claims(12)
 	// The write was refused because of the fencing token.
-	k.hears(12*raftsim.Second, kv.TxnResponse{Header: at(15)}, nil).says("lease revoke 100000001").claims(0)
-	k.hears(13*raftsim.Second, nil, nil).says("done")
+	k.hears(12*unit.Second, kv.TxnResponse{Header: at(15)}, nil).says("lease revoke 100000001").claims(0)
+	k.hears(13*unit.Second, nil, nil).says("done")
 }
 
 // When the client learns in any way that its lease is gone, it gives up the lock and the lease.
 func TestLockLosesItsLease(t *testing.T) {
 	held := func() *talk {
-		k := talkTo(t, aLock(false)).says(grantFirst).hears(raftsim.Second, granted(firstID, 9), nil).says(acquire1)
-		return k.hears(2*raftsim.Second, yes(5), nil).says(`put precious "5 ann.1"`).claims(5)
+		k := talkTo(t, aLock(false)).says(grantFirst).hears(unit.Second, granted(firstID, 9), nil).says(acquire1)
+		return k.hears(2*unit.Second, yes(5), nil).says(`put precious "5 ann.1"`).claims(5)
 	}
-	held().hears(9*raftsim.Second, kv.PutResponse{}, nil).says(grantSecond).claims(0)
-	k := held().hears(8*raftsim.Second, kv.PutResponse{}, nil).says(keepFirst).claims(5)
-	k.hears(8*raftsim.Second, alive(0), nil).says(grantSecond).claims(0)
+	held().hears(9*unit.Second, kv.PutResponse{}, nil).says(grantSecond).claims(0)
+	k := held().hears(8*unit.Second, kv.PutResponse{}, nil).says(keepFirst).claims(5)
+	k.hears(8*unit.Second, alive(0), nil).says(grantSecond).claims(0)
 	// The keep-alive is repeated after errors and missing answers, until the lease may have
 	// expired.
-	k = held().hears(8*raftsim.Second, kv.PutResponse{}, nil).says(keepFirst)
-	k.hears(8*raftsim.Second+1, nil, errRefused).says(keepFirst).claims(5)
-	k.hears(8*raftsim.Second+2, nil, nil).says(keepFirst).claims(5)
-	k.hears(9*raftsim.Second, nil, nil).says(grantSecond).claims(0)
+	k = held().hears(8*unit.Second, kv.PutResponse{}, nil).says(keepFirst)
+	k.hears(8*unit.Second+1, nil, errRefused).says(keepFirst).claims(5)
+	k.hears(8*unit.Second+2, nil, nil).says(keepFirst).claims(5)
+	k.hears(9*unit.Second, nil, nil).says(grantSecond).claims(0)
 	// A grant without an answer is repeated. The lease starts with the first request.
-	k = talkTo(t, aLock(false)).says(grantFirst).hears(8*raftsim.Second, nil, nil).says(grantFirst)
-	k.hears(8*raftsim.Second, nil, kv.ErrLeaseExists).says(keepFirst)
-	k = talkTo(t, aLock(false)).says(grantFirst).hears(10*raftsim.Second, nil, nil).says(grantFirst)
-	k.hears(10*raftsim.Second, nil, kv.ErrLeaseExists).says(grantSecond)
+	k = talkTo(t, aLock(false)).says(grantFirst).hears(8*unit.Second, nil, nil).says(grantFirst)
+	k.hears(8*unit.Second, nil, kv.ErrLeaseExists).says(keepFirst)
+	k = talkTo(t, aLock(false)).says(grantFirst).hears(10*unit.Second, nil, nil).says(grantFirst)
+	k.hears(10*unit.Second, nil, kv.ErrLeaseExists).says(grantSecond)
 	// The lease is gone when it is first used.
-	k = talkTo(t, aLock(false)).says(grantFirst).hears(raftsim.Second, granted(firstID, 9), nil).says(acquire1)
-	k.hears(2*raftsim.Second, nil, kv.ErrLeaseNotFound).says(grantSecond).hears(3*raftsim.Second, granted(firstID+1, 9), nil).says(acquire2)
+	k = talkTo(t, aLock(false)).says(grantFirst).hears(unit.Second, granted(firstID, 9), nil).says(acquire1)
+	k.hears(2*unit.Second, nil, kv.ErrLeaseNotFound).says(grantSecond).hears(3*unit.Second, granted(firstID+1, 9), nil).says(acquire2)
 }
 
 // A holder checks before its work that it has the lock, but not before it writes. It divides
 // its work, so that the lease can be kept alive.
 func TestLockWorksLong(t *testing.T) {
 	l := aLock(false)
-	l.Work = raftsim.Range{Min: 7 * raftsim.Second, Max: 7 * raftsim.Second}
+	l.Work = unit.Range{Min: 7 * unit.Second, Max: 7 * unit.Second}
 	k := talkTo(t, l).says(grantFirst).hears(0, granted(firstID, 9), nil).says(acquire1)
-	k.hears(0, yes(5), nil).says("").waits().says("").waits().says(keepFirst).hears(6*raftsim.Second, alive(9), nil)
+	k.hears(0, yes(5), nil).says("").waits().says("").waits().says(keepFirst).hears(6*unit.Second, alive(9), nil)
 	k.says(`put precious "5 ann.1"`)
-	if k.turn.Now != 6*raftsim.Second || k.turn.Pause != raftsim.Second {
+	if k.turn.Now != 6*unit.Second || k.turn.Pause != unit.Second {
 		t.Errorf("it writes %d after %d", k.turn.Pause, k.turn.Now)
 	}
 }
@@ -167,7 +169,7 @@ func TestLockWorksLong(t *testing.T) {
 func lockers(fenced bool) []raftsim.Workload {
 	var all []raftsim.Workload
 	for range 3 {
-		all = append(all, &Lock{Key: "lock", Resource: "precious", Fenced: fenced, TTL: 2, Work: raftsim.Range{Min: 0, Max: raftsim.Second}, Writes: 2, Rounds: 3})
+		all = append(all, &Lock{Key: "lock", Resource: "precious", Fenced: fenced, TTL: 2, Work: unit.Range{Min: 0, Max: unit.Second}, Writes: 2, Rounds: 3})
 	}
 	return all
 }

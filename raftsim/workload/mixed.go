@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Mixed sends all kinds of requests: puts, gets, deletions, nested transactions, compactions
@@ -16,10 +17,10 @@ type Mixed struct {
 	Keys   int
 	Prefix string
 	// Serializable is the proportion of serializable gets among all gets.
-	Serializable raftsim.PerMillion
+	Serializable unit.PerMillion
 	// Compact is the proportion of compactions among all requests, Leases that of lease
 	// requests. They replace some of the gets and puts.
-	Compact, Leases raftsim.PerMillion
+	Compact, Leases unit.PerMillion
 	// TTL of the leases.
 	TTL kv.TTL
 	// Requests is the number of requests after which the client is finished; 0 means unlimited.

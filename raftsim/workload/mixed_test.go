@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
-	"pgregory.net/rapid"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Every kind of request occurs, most succeed, and the store refuses none as malformed.
@@ -17,7 +19,7 @@ func TestMixedOnFakeCluster(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var all []raftsim.Workload
 		for range 3 {
-			all = append(all, &Mixed{Keys: 3, Prefix: "m", Compact: raftsim.Always / 50, Leases: raftsim.Always / 5, TTL: 5, Requests: 100})
+			all = append(all, &Mixed{Keys: 3, Prefix: "m", Compact: unit.Always / 50, Leases: unit.Always / 5, TTL: 5, Requests: 100})
 		}
 		s := newFakeCluster(t, all...)
 		s.run()

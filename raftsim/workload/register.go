@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Register puts and gets random keys. All values are different, also between clients.
@@ -14,9 +15,9 @@ type Register struct {
 	Keys   int
 	Prefix string
 	// Writes is the proportion of puts among all requests.
-	Writes raftsim.PerMillion
+	Writes unit.PerMillion
 	// Serializable is the proportion of serializable gets among all gets.
-	Serializable raftsim.PerMillion
+	Serializable unit.PerMillion
 	// Requests is the number of requests after which the client is finished; 0 means unlimited.
 	Requests int
 

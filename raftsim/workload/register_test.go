@@ -7,10 +7,11 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 func TestRegister(t *testing.T) {
-	g := &Register{Keys: 3, Prefix: "r", Writes: raftsim.Always / 4, Serializable: raftsim.Always / 2, Requests: 2000}
+	g := &Register{Keys: 3, Prefix: "r", Writes: unit.Always / 4, Serializable: unit.Always / 2, Requests: 2000}
 	turn := raftsim.NewTurn(5)
 	puts, stale, keys, values := 0, 0, map[string]int{}, map[string]bool{}
 	for {
@@ -46,9 +47,9 @@ func TestRegisterRun(t *testing.T) {
 	stale := 0
 	for seed := range uint64(20) {
 		w := contest(t, seed, func() raftsim.Workload {
-			return &Register{Keys: 2, Prefix: "r", Writes: raftsim.Always / 2, Serializable: raftsim.PerMillion(seed%2) * raftsim.Always / 2}
+			return &Register{Keys: 2, Prefix: "r", Writes: unit.Always / 2, Serializable: unit.PerMillion(seed%2) * unit.Always / 2}
 		})
-		w.RunUntil(4 * raftsim.Second)
+		w.RunUntil(4 * unit.Second)
 		if v := check.Run(w); v.Result != linearize.Linearizable {
 			t.Error(v)
 		}

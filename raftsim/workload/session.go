@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // session manages a client's lease: it requests one, keeps it alive, and detects its loss.
@@ -20,10 +21,10 @@ import (
 type session struct {
 	// id of the lease, or 0. asked is the time of the first request for it.
 	id    kv.LeaseID
-	asked raftsim.Time
+	asked unit.Time
 	// granted reports that the lease exists, at least until the time until.
 	granted bool
-	until   raftsim.Time
+	until   unit.Time
 }
 
 // request returns the next request for the lease, or nil if none is needed. It renews a lease
@@ -77,7 +78,7 @@ func (s *session) hearGrant(r kv.LeaseGrantRequest, e *raftsim.LastResult) {
 }
 
 // expire gives up a lease that may have expired.
-func (s *session) expire(now raftsim.Time) {
+func (s *session) expire(now unit.Time) {
 	if s.granted && now >= s.until {
 		s.lose()
 	}
@@ -99,4 +100,4 @@ func (s *session) String() string {
 	return fmt.Sprintf("lease %v", s.id)
 }
 
-func seconds(ttl kv.TTL) raftsim.Time { return raftsim.Time(ttl) * raftsim.Second }
+func seconds(ttl kv.TTL) unit.Time { return unit.Time(ttl) * unit.Second }

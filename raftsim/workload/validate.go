@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // firstError returns the first error that is not nil.
@@ -31,14 +31,14 @@ func notEmpty(field, text string) error {
 	return nil
 }
 
-func validChance(field string, c raftsim.PerMillion) error {
-	if c > raftsim.Always {
+func validChance(field string, c unit.PerMillion) error {
+	if c > unit.Always {
 		return fmt.Errorf("%s: %d millionths are more than 100%%", field, c)
 	}
 	return nil
 }
 
-func validRange(field string, s raftsim.Range) error {
+func validRange(field string, s unit.Range) error {
 	if err := s.Validate(); err != nil {
 		return fmt.Errorf("%s: %w", field, err)
 	}
@@ -46,7 +46,7 @@ func validRange(field string, s raftsim.Range) error {
 }
 
 // maxTTL limits the TTL of workloads' leases to one hour.
-const maxTTL = kv.TTL(raftsim.MaxSpan / raftsim.Second)
+const maxTTL = kv.TTL(unit.MaxDuration / unit.Second)
 
 func validTTL(ttl kv.TTL) error {
 	if ttl < 1 || ttl > maxTTL {

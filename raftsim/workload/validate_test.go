@@ -6,19 +6,20 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // An invalid workload is reported before the run starts, with the name of the field.
 func TestWorkloadsValidate(t *testing.T) {
-	bad := raftsim.Range{Min: 2, Max: 1}
+	bad := unit.Range{Min: 2, Max: 1}
 	for _, test := range []struct {
 		w    raftsim.Workload
 		want string
 	}{
 		{&Register{Prefix: "r"}, ""},
 		{&Register{Keys: -1}, "keys: -1 is less than 0"},
-		{&Register{Writes: raftsim.Always + 1}, "writes: 1000001 millionths are more than 100%"},
-		{&Register{Serializable: raftsim.Always + 1}, "serializable: "},
+		{&Register{Writes: unit.Always + 1}, "writes: 1000001 millionths are more than 100%"},
+		{&Register{Serializable: unit.Always + 1}, "serializable: "},
 		{&Register{Requests: -1}, "requests: "},
 		{&CASCounter{Key: "k"}, ""},
 		{&CASCounter{}, "key: it is empty"},
@@ -45,19 +46,19 @@ func TestWorkloadsValidate(t *testing.T) {
 		{&Lease{TTL: 1}, "prefix: "},
 		{&Lease{Prefix: "s"}, "ttl: "},
 		{&Lease{Prefix: "s", TTL: 1, Life: bad}, "life: "},
-		{&Lease{Prefix: "s", TTL: 1, Expire: raftsim.Always + 1}, "expire: "},
+		{&Lease{Prefix: "s", TTL: 1, Expire: unit.Always + 1}, "expire: "},
 		{&Lease{Prefix: "s", TTL: 1, Rounds: -1}, "rounds: "},
 		{&Mixed{Prefix: "m", Keys: 1}, ""},
 		{&Mixed{Prefix: "m"}, "keys: 0 is not between 1 and 100"},
 		{&Mixed{Keys: 1}, "prefix: "},
 		{&Mixed{Prefix: "m", Keys: 1, Leases: 1}, "ttl: "},
-		{&Mixed{Prefix: "m", Keys: 1, Leases: raftsim.Always + 1, TTL: 1}, "leases: "},
-		{&Mixed{Prefix: "m", Keys: 1, Compact: raftsim.Always + 1}, "compact: "},
-		{&Mixed{Prefix: "m", Keys: 1, Serializable: raftsim.Always + 1}, "serializable: "},
+		{&Mixed{Prefix: "m", Keys: 1, Leases: unit.Always + 1, TTL: 1}, "leases: "},
+		{&Mixed{Prefix: "m", Keys: 1, Compact: unit.Always + 1}, "compact: "},
+		{&Mixed{Prefix: "m", Keys: 1, Serializable: unit.Always + 1}, "serializable: "},
 		{&Mixed{Prefix: "m", Keys: 1, Requests: -1}, "requests: "},
 	} {
 		c := raftsim.Default(1)
-		c.Clients = []raftsim.Client{{Name: "a", Timeout: raftsim.Second, Workload: test.w}}
+		c.Clients = []raftsim.Client{{Name: "a", Timeout: unit.Second, Workload: test.w}}
 		_, err := raftsim.New(c)
 		if test.want == "" && err != nil || test.want != "" && (err == nil || !strings.HasPrefix(err.Error(), "raftsim: client a: workload: "+test.want)) {
 			t.Errorf("%+v: %v, want %q", test.w, err, test.want)

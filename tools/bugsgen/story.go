@@ -12,6 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/shrink"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // story explains a bug in three steps: the text, and the run to which it belongs.
@@ -22,7 +23,7 @@ type story struct {
 	// about describes the event of each step, and moments are their times in the run. The last one
 	// is the break.
 	about   [3]string
-	moments [3]raftsim.Time
+	moments [3]unit.Time
 	cause   shrink.Cause
 	// replacesRule is false for bugs that replace options or a client.
 	replacesRule bool
@@ -31,7 +32,7 @@ type story struct {
 }
 
 type event struct {
-	at    raftsim.Time
+	at    unit.Time
 	words string
 }
 
@@ -113,14 +114,14 @@ func (s *story) run(scenario string) error {
 		w.Step()
 		events := w.Events()
 		for i := range events {
-			s.events = append(s.events, event{w.Now(), events[i].Words()})
+			s.events = append(s.events, event{w.Now(), events[i].Describe()})
 		}
 	}
 	return nil
 }
 
 // last returns the time of the last event before a moment whose description contains some words.
-func (s *story) last(words string, before raftsim.Time) (raftsim.Time, error) {
+func (s *story) last(words string, before unit.Time) (unit.Time, error) {
 	for _, e := range slices.Backward(s.events) {
 		if e.at < before && strings.Contains(e.words, words) {
 			return e.at, nil

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 var (
@@ -82,7 +82,7 @@ func (s *story) check(t *testing.T) {
 }
 
 // near returns the descriptions of the events at a moment, and of some before and after it.
-func (s *story) near(moment raftsim.Time) string {
+func (s *story) near(moment unit.Time) string {
 	const around = 20
 	first, last := len(s.events), 0
 	for i, e := range s.events {

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Differs returns why a run is none of a lesson, or "" if it is one. It must have the same cluster,
@@ -51,7 +51,7 @@ func instead(found []string, line string) string {
 // bug and the seed, and those of the schedule.
 func linesOf(sc *scenario.Scenario) (cluster, schedule []string) {
 	c := sc.Config()
-	for _, line := range strings.Split(scenario.Describe(&c, raftsim.Second, sc.Bug()), "\n") {
+	for _, line := range strings.Split(scenario.Describe(&c, unit.Second, sc.Bug()), "\n") {
 		if strings.HasPrefix(line, "at ") {
 			schedule = append(schedule, line)
 		} else {

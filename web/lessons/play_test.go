@@ -6,8 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // missing returns the goals that are not reached.
@@ -25,9 +26,9 @@ func missing(goals []scenario.GoalResult) (list []string) {
 func TestOffersReachTheGoals(t *testing.T) {
 	for _, l := range all(t, English) {
 		t.Run(l.Name, func(t *testing.T) {
-			for _, pause := range []raftsim.Time{500 * raftsim.Millisecond, 3 * raftsim.Second} {
+			for _, pause := range []unit.Time{500 * unit.Millisecond, 3 * unit.Second} {
 				var story strings.Builder
-				goals, err := Play(l.Scenario, pause, func(e *raftsim.Event) {
+				goals, err := Play(l.Scenario, pause, func(e *trace.Event) {
 					if line, ok := scenario.FormatEvent(e); ok {
 						fmt.Fprintln(&story, line)
 					}
@@ -84,7 +85,7 @@ func TestForStudent(t *testing.T) {
 	seeds := map[uint64]string{}
 	for _, id := range []string{"anna", "ben", "c.diaz@example.org"} {
 		own := ForStudent(l.Scenario, id)
-		goals, err := Play(own, 2*raftsim.Second, nil)
+		goals, err := Play(own, 2*unit.Second, nil)
 		if err != nil || len(missing(goals)) > 0 {
 			t.Errorf("the run of %s: %v, not reached: %q", id, err, missing(goals))
 		}

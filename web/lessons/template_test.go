@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // The template in docs/teach/lessons.md is a lesson whose offers lead to its goal.
@@ -23,7 +23,7 @@ func TestTemplate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	goals, err := Play(l.Scenario, raftsim.Second, nil)
+	goals, err := Play(l.Scenario, unit.Second, nil)
 	if err != nil || len(goals) == 0 || len(missing(goals)) > 0 {
 		t.Errorf("the goals are %v, %v", goals, err)
 	}

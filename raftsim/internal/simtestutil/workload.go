@@ -7,6 +7,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // putter puts one number after the other, regardless of the results.
@@ -133,9 +135,9 @@ func AccumulatorConfig(m *Accumulator) raftsim.Config {
 	c := raftsim.Default(3)
 	c.Machine = m
 	c.Snapshots = raftsim.Snapshots{Every: 10, Keep: 2, Chunk: 100}
-	c.Clients = []raftsim.Client{{Name: "a", Workload: &adder{most: 50}, Timeout: raftsim.Second}}
-	c.Schedule = []raftsim.Scheduled{
-		{At: 100 * raftsim.Millisecond, Action: raftsim.Crash{Member: 2}}, {At: raftsim.Second, Action: raftsim.Restart{}}, {At: 2 * raftsim.Second, Action: raftsim.Settle{Within: 10 * raftsim.Second}},
+	c.Clients = []raftsim.Client{{Name: "a", Workload: &adder{most: 50}, Timeout: unit.Second}}
+	c.Schedule = []action.Scheduled{
+		{At: 100 * unit.Millisecond, Action: action.Crash{Member: 2}}, {At: unit.Second, Action: action.Restart{}}, {At: 2 * unit.Second, Action: action.Settle{Within: 10 * unit.Second}},
 	}
 	return c
 }

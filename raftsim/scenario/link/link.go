@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Limits of a link.
@@ -31,7 +32,7 @@ type Link struct {
 
 // Mark is the hash of a run after all events up to a time.
 type Mark struct {
-	At raftsim.Time
+	At unit.Time
 	// Hash is the lower half of World.Hash, which is enough to detect a difference.
 	Hash uint32
 }
@@ -59,7 +60,7 @@ type Marker struct {
 	// Marks so far.
 	Marks []Mark
 	// times contains the times of the marks that are not recorded yet.
-	times []raftsim.Time
+	times []unit.Time
 }
 
 // NewMarker returns a Marker that records a run of the scenario at its MarkTimes.
@@ -67,10 +68,10 @@ func NewMarker(s *scenario.Scenario) *Marker { return &Marker{times: Moments(s)}
 
 // Moments returns the sorted times at which a link records hashes: the end of each eighth of the run, and the
 // scenario's `mark` statements, up to MaxMarks in total.
-func Moments(s *scenario.Scenario) []raftsim.Time {
-	var times []raftsim.Time
+func Moments(s *scenario.Scenario) []unit.Time {
+	var times []unit.Time
 	for i := range marks {
-		times = append(times, s.Length()/marks*raftsim.Time(i+1))
+		times = append(times, s.Length()/marks*unit.Time(i+1))
 	}
 	times[marks-1] = s.Length()
 	for _, named := range s.Marks() {

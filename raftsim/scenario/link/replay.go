@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Replay compares a run in progress with the marks of a link.
@@ -52,8 +53,8 @@ func (r *Replay) Words(engine string) string {
 }
 
 // seconds formats a time in seconds with nine decimals.
-func seconds(t raftsim.Time) string {
-	return fmt.Sprintf("%d.%09d s", t/raftsim.Second, t%raftsim.Second)
+func seconds(t unit.Time) string {
+	return fmt.Sprintf("%d.%09d s", t/unit.Second, t%unit.Second)
 }
 
 // printable returns a version without control characters, which a terminal would interpret.

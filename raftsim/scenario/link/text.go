@@ -11,8 +11,8 @@ import (
 	"io"
 	"strings"
 
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // A link begins with prefix and the version of its format.
@@ -59,7 +59,7 @@ func (l *Link) payload() []byte {
 	b := binary.AppendUvarint(nil, uint64(len(l.Engine)))
 	b = append(b, l.Engine...)
 	b = binary.AppendUvarint(b, uint64(len(l.Marks)))
-	at := raftsim.Time(0)
+	at := unit.Time(0)
 	for _, m := range l.Marks {
 		b = binary.AppendUvarint(b, uint64(m.At-at))
 		b = binary.LittleEndian.AppendUint32(b, m.Hash)
@@ -123,9 +123,9 @@ func read(payload []byte) (*Link, error) {
 		return nil, ErrDamaged
 	}
 	l := &Link{Engine: string(engine)}
-	at := raftsim.Time(0)
+	at := unit.Time(0)
 	for range number(r, MaxMarks) {
-		at += raftsim.Time(number(r, uint64(scenario.MaxRun)))
+		at += unit.Time(number(r, uint64(scenario.MaxRun)))
 		var hash [4]byte
 		if _, err := io.ReadFull(r, hash[:]); err != nil || at > scenario.MaxRun {
 			return nil, ErrDamaged

@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 var (
@@ -34,7 +35,7 @@ func newCampaign(t *testing.T, p *generate.Profile, core *fuzz.Core) {
 			t.Errorf("run %d: %+v in\n%s", found.Run, found.Outcome, found.Case.Annotated())
 		}
 	}
-	t.Logf("%d runs, %d s simulated, %d undecided, %d features", c.Runs, c.Simulated/raftsim.Second, c.Undecided, c.Coverage.Size())
+	t.Logf("%d runs, %d s simulated, %d undecided, %d features", c.Runs, c.Simulated/unit.Second, c.Undecided, c.Coverage.Size())
 }
 
 func step(t *testing.T, c *campaign.Campaign) *campaign.Finding {
@@ -99,7 +100,7 @@ func TestNoClones(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.RunUntil(raftsim.Second)
+	w.RunUntil(unit.Second)
 	if w.Leader() == 0 || w.Clone() != nil || timeline.New(w) != nil {
 		t.Error("a clone of what can't be cloned")
 	}

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	castaway "github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // tick is how long one of etcd's ticks is, by the member's clock.
@@ -55,8 +55,8 @@ func (r reader) Read(b []byte) (int, error) {
 // dice draw by how many ticks a member's next election time-out is longer than the
 // shortest.
 type dice struct {
-	config  *castaway.Config
-	term    castaway.Term
+	config  *raft.Config
+	term    raft.Term
 	attempt int
 }
 

@@ -5,16 +5,17 @@ import (
 	"slices"
 	"time"
 
-	castaway "github.com/castaway-kv/castaway/raft"
 	etcd "go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // Core is a member's consensus core: etcd's RawNode, with asynchronous storage writes.
 type Core struct {
-	config  castaway.Config
+	config  raft.Config
 	options Options
-	life    castaway.Incarnation
+	life    raft.Incarnation
 	storage *etcd.MemoryStorage
 	node    *etcd.RawNode
 	clock   clock
@@ -34,29 +35,29 @@ type Core struct {
 	// configurations are those applied, by index, from that of the snapshot on; decided
 	// is the one by which commit was decided.
 	configurations []placed
-	decided        castaway.Configuration
-	commit         castaway.Index
-	applied        castaway.Index
-	snapshot       castaway.Snapshot
+	decided        raft.Configuration
+	commit         raft.Index
+	applied        raft.Index
+	snapshot       raft.Snapshot
 	coming         *coming
 
 	// others are how far others have applied, as told in this term.
 	others []other
 	// reads are those under way, asked of a leader in a term.
-	reads []castaway.RequestID
+	reads []raft.RequestID
 	asked office
 	// early are those that a leader has to keep waiting.
-	early []castaway.RequestID
+	early []raft.RequestID
 
-	out castaway.Output
+	out raft.Output
 	// died is what etcd's core said when it gave up.
-	died *castaway.Violation
+	died *raft.Violation
 }
 
 // office is who leads in a term.
 type office struct {
-	term   castaway.Term
-	leader castaway.ID
+	term   raft.Term
+	leader raft.ID
 }
 
 // answer is a message to this member that waits for a write.
@@ -66,9 +67,9 @@ type answer struct {
 }
 
 // Step implements replica.Core.
-func (c *Core) Step(now time.Duration, in castaway.Input) *castaway.Output {
+func (c *Core) Step(now time.Duration, in raft.Input) *raft.Output {
 	defer c.draws()()
-	c.out = castaway.Output{Wake: castaway.Never, Violation: c.died}
+	c.out = raft.Output{Wake: raft.Never, Violation: c.died}
 	if c.died != nil {
 		return &c.out
 	}
@@ -89,31 +90,31 @@ func (c *Core) Step(now time.Duration, in castaway.Input) *castaway.Output {
 // survive makes a panic of etcd's core a broken invariant.
 func (c *Core) survive() {
 	if p := recover(); p != nil {
-		c.died = &castaway.Violation{Name: "Survival", Detail: fmt.Sprintf("S%d: etcd's core gives up: %v", c.config.ID, p)}
+		c.died = &raft.Violation{Name: "Survival", Detail: fmt.Sprintf("S%d: etcd's core gives up: %v", c.config.ID, p)}
 		c.out.Violation = c.died
 	}
 }
 
-func (c *Core) heed(in castaway.Input) {
+func (c *Core) heed(in raft.Input) {
 	switch in := in.(type) {
-	case castaway.Wake:
-	case castaway.Campaign:
+	case raft.Wake:
+	case raft.Campaign:
 		_ = c.node.Campaign() // a leader, and who has no vote, does nothing
-	case castaway.Receive:
+	case raft.Receive:
 		c.receive(in.From, in.Message)
-	case castaway.Propose:
+	case raft.Propose:
 		c.propose(in)
-	case castaway.Read:
+	case raft.Read:
 		c.read(in.Request)
-	case castaway.Change:
+	case raft.Change:
 		c.change(in)
-	case castaway.Transfer:
+	case raft.Transfer:
 		c.transfer(in.To)
-	case castaway.Written:
+	case raft.Written:
 		c.durable(in.Number)
-	case castaway.SnapshotTaken:
+	case raft.SnapshotTaken:
 		c.snapshotTaken(in)
-	case castaway.SnapshotReceived:
+	case raft.SnapshotReceived:
 		c.snapshotReceived(in)
 	default:
 		panic(fmt.Sprintf("unknown input %T", in))
@@ -122,48 +123,48 @@ func (c *Core) heed(in castaway.Input) {
 
 // propose appends a command as leader. Nothing is handed on: a proposal in etcd's words
 // has no term and no name, so that it may be taken late, and twice.
-func (c *Core) propose(in castaway.Propose) {
+func (c *Core) propose(in raft.Propose) {
 	if c.leads(in.Request) {
 		c.append(in.Request, &pb.Entry{Data: encodeCommand(in.Request, in.Data)})
 	}
 }
 
 // leads reports whether this member leads, and refuses the request if not.
-func (c *Core) leads(request castaway.RequestID) bool {
+func (c *Core) leads(request raft.RequestID) bool {
 	switch {
 	case c.Leader() == 0:
-		c.refuse(request, castaway.NoLeader)
-	case c.Role() != castaway.Leader:
-		c.refuse(request, castaway.NotLeader)
+		c.refuse(request, raft.NoLeader)
+	case c.Role() != raft.Leader:
+		c.refuse(request, raft.NotLeader)
 	default:
 		return true
 	}
 	return false
 }
 
-func (c *Core) append(request castaway.RequestID, e *pb.Entry) {
+func (c *Core) append(request raft.RequestID, e *pb.Entry) {
 	m := &pb.Message{Type: pb.MsgProp.Enum(), From: new(uint64(c.config.ID)), Entries: []*pb.Entry{e}}
 	if err := c.node.Step(m); err == nil {
 		return
 	}
 	if c.node.BasicStatus().LeadTransferee != 0 || !c.Members().IsMember(c.config.ID) {
-		c.refuse(request, castaway.Transferring)
+		c.refuse(request, raft.Transferring)
 	} else {
-		c.refuse(request, castaway.TooMuchUncommitted)
+		c.refuse(request, raft.TooMuchUncommitted)
 	}
 }
 
-func (c *Core) refuse(request castaway.RequestID, why castaway.RefusalReason) {
-	c.out.Refused = append(c.out.Refused, castaway.Refusal{Request: request, Reason: why, Leader: c.Leader()})
+func (c *Core) refuse(request raft.RequestID, why raft.RefusalReason) {
+	c.out.Refused = append(c.out.Refused, raft.Refusal{Request: request, Reason: why, Leader: c.Leader()})
 }
 
 // read asks for an index. Followers ask their leader, unless the options say no.
-func (c *Core) read(request castaway.RequestID) {
+func (c *Core) read(request raft.RequestID) {
 	switch {
 	case c.Leader() == 0:
-		c.refuse(request, castaway.NoLeader)
-	case c.Role() != castaway.Leader && !c.config.Options.Forward:
-		c.refuse(request, castaway.NotLeader)
+		c.refuse(request, raft.NoLeader)
+	case c.Role() != raft.Leader && !c.config.Options.Forward:
+		c.refuse(request, raft.NotLeader)
 	case c.isEarly():
 		c.early = append(c.early, request)
 	default:
@@ -171,7 +172,7 @@ func (c *Core) read(request castaway.RequestID) {
 	}
 }
 
-func (c *Core) ask(request castaway.RequestID) {
+func (c *Core) ask(request raft.RequestID) {
 	c.reads = append(c.reads, request)
 	c.node.ReadIndex(encodeRequest(request))
 }
@@ -180,7 +181,7 @@ func (c *Core) ask(request castaway.RequestID) {
 // does not know what is committed (§8). Etcd's core asks that itself, but not of a leader
 // that is the only voter.
 func (c *Core) isEarly() bool {
-	return c.Role() == castaway.Leader && c.position(c.commit).Term != c.Term() && !c.options.Alone
+	return c.Role() == raft.Leader && c.position(c.commit).Term != c.Term() && !c.options.Alone
 }
 
 // askEarly asks what had to wait for that.
@@ -195,8 +196,8 @@ func (c *Core) askEarly() {
 }
 
 // transfer hands over; to whom the log agrees furthest with, if nobody is named.
-func (c *Core) transfer(to castaway.ID) {
-	if c.Role() != castaway.Leader {
+func (c *Core) transfer(to raft.ID) {
+	if c.Role() != raft.Leader {
 		return
 	}
 	if to == 0 {
@@ -209,8 +210,8 @@ func (c *Core) transfer(to castaway.ID) {
 
 // furthest returns the follower among voters with whose log the leader's agrees furthest, 0 if
 // there is none.
-func (c *Core) furthest(voters []castaway.ID) (id castaway.ID) {
-	var match castaway.Index
+func (c *Core) furthest(voters []raft.ID) (id raft.ID) {
+	var match raft.Index
 	for _, f := range c.followers() {
 		if slices.Contains(voters, f.ID) && (id == 0 || f.Match > match) {
 			id, match = f.ID, f.Match
@@ -220,16 +221,16 @@ func (c *Core) furthest(voters []castaway.ID) (id castaway.ID) {
 }
 
 // receive takes a message of another member.
-func (c *Core) receive(from castaway.ID, m castaway.Message) {
+func (c *Core) receive(from raft.ID, m raft.Message) {
 	switch m := m.(type) {
-	case *castaway.InstallSnapshot:
+	case *raft.InstallSnapshot:
 		c.installSnapshot(from, m)
 		return
-	case *castaway.AppendEntriesReply:
+	case *raft.AppendEntriesReply:
 		c.hear(from, m)
-	case *castaway.ReadIndex:
+	case *raft.ReadIndex:
 		if c.isEarly() {
-			c.out.Ignored = castaway.Stale
+			c.out.Ignored = raft.Stale
 			return
 		}
 	}
@@ -239,6 +240,6 @@ func (c *Core) receive(from castaway.ID, m castaway.Message) {
 // take steps a message. The errors say that it is of no use.
 func (c *Core) take(m *pb.Message) {
 	if err := c.node.Step(m); err != nil {
-		c.out.Ignored = castaway.UnknownSender
+		c.out.Ignored = raft.UnknownSender
 	}
 }

@@ -1,29 +1,30 @@
 package peer
 
 import (
-	castaway "github.com/castaway-kv/castaway/raft"
 	etcd "go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // track follows something on its way to the disk: how far it is durable.
 type track struct {
-	durable castaway.Index
+	durable raft.Index
 	pending []write
 }
 
 // write number makes it durable up to last.
 type write struct {
 	number uint64
-	last   castaway.Index
+	last   raft.Index
 }
 
-func (t *track) writing(number uint64, last castaway.Index) {
+func (t *track) writing(number uint64, last raft.Index) {
 	t.pending = append(t.pending, write{number, last})
 }
 
 // cut says that what stands behind last will be written anew.
-func (t *track) cut(last castaway.Index) {
+func (t *track) cut(last raft.Index) {
 	t.durable = min(t.durable, last)
 	for i := range t.pending {
 		t.pending[i].last = min(t.pending[i].last, last)
@@ -41,24 +42,24 @@ func (t *track) written(number uint64) {
 // hardState is etcd's HardState. On our disks commit stands beside the vote, above the
 // members' numbers.
 type hardState struct {
-	term   castaway.Term
-	vote   castaway.ID
-	commit castaway.Index
+	term   raft.Term
+	vote   raft.ID
+	commit raft.Index
 }
 
 const voteBits = 8
 
-func (h hardState) record() castaway.TermVote {
-	return castaway.TermVote{Term: h.term, Vote: h.vote | castaway.ID(h.commit)<<voteBits}
+func (h hardState) record() raft.TermVote {
+	return raft.TermVote{Term: h.term, Vote: h.vote | raft.ID(h.commit)<<voteBits}
 }
 
-func toHardState(r castaway.TermVote) hardState {
-	return hardState{r.Term, r.Vote & (1<<voteBits - 1), castaway.Index(r.Vote >> voteBits)}
+func toHardState(r raft.TermVote) hardState {
+	return hardState{r.Term, r.Vote & (1<<voteBits - 1), raft.Index(r.Vote >> voteBits)}
 }
 
-func (c *Core) write(r castaway.Record) {
+func (c *Core) write(r raft.Record) {
 	c.number++
-	c.out.Writes = append(c.out.Writes, castaway.Write{Number: c.number, Record: r})
+	c.out.Writes = append(c.out.Writes, raft.Write{Number: c.number, Record: r})
 }
 
 func (c *Core) writeHard(h hardState) {
@@ -75,7 +76,7 @@ func (c *Core) writeHard(h hardState) {
 func (c *Core) store(m *pb.Message) (first uint64) {
 	hard := c.hard
 	if m.GetTerm() != 0 {
-		hard = hardState{castaway.Term(m.GetTerm()), castaway.ID(m.GetVote()), castaway.Index(m.GetCommit())}
+		hard = hardState{raft.Term(m.GetTerm()), raft.ID(m.GetVote()), raft.Index(m.GetCommit())}
 	}
 	c.writeHard(hardState{hard.term, hard.vote, c.hard.commit})
 	first = c.number
@@ -96,11 +97,11 @@ func (c *Core) storeEntries(list []*pb.Entry) {
 	entries := toEntries(list)
 	before := entries[0].Index - 1
 	if before < c.Last().Index {
-		c.write(castaway.Truncate{Last: c.position(before)})
+		c.write(raft.Truncate{Last: c.position(before)})
 		c.log.cut(before)
 	}
 	must(c.storage.Append(list))
-	c.write(&castaway.Append{Entries: entries})
+	c.write(&raft.Append{Entries: entries})
 	c.log.writing(c.number, entries[len(entries)-1].Index)
 }
 
@@ -122,8 +123,8 @@ func (c *Core) answer() {
 }
 
 // Base implements replica.Core.
-func (c *Core) Base() castaway.Base {
-	return castaway.Base{
+func (c *Core) Base() raft.Base {
+	return raft.Base{
 		TermVote: c.hard.record(), Snapshot: c.snapshot, Entries: c.entries(c.snapshot.Last.Index+1, c.Last().Index),
 	}
 }

@@ -3,6 +3,7 @@ package peer
 import (
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // Core is the core for a campaign; what it takes out of runs is in the package comment.
@@ -18,9 +19,9 @@ func (o Options) restrict(c *raftsim.Config) {
 }
 
 // tolerates reports whether a fault leaves a disk what it has reported durable.
-func tolerates(a raftsim.Action) bool {
+func tolerates(a action.Action) bool {
 	switch a.(type) {
-	case raftsim.LoseSync, raftsim.FlipBit, raftsim.BreakSector, raftsim.Wipe:
+	case action.LoseSync, action.FlipBit, action.BreakSector, action.Wipe:
 		return false
 	}
 	return true

@@ -4,31 +4,32 @@ import (
 	"cmp"
 	"slices"
 
-	castaway "github.com/castaway-kv/castaway/raft"
-	compat "github.com/castaway-kv/castaway/tools/compat/raft"
 	etcd "go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/castaway-kv/castaway/raft"
+	compat "github.com/castaway-kv/castaway/tools/compat/raft"
 )
 
 // placed is a configuration that was applied, and the entry that brought it.
 type placed struct {
-	index   castaway.Index
-	request castaway.RequestID
-	castaway.Configuration
+	index   raft.Index
+	request raft.RequestID
+	raft.Configuration
 }
 
 // other is how far another member has applied.
 type other struct {
-	id      castaway.ID
-	applied castaway.Index
+	id      raft.ID
+	applied raft.Index
 }
 
 // newest is the configuration in force.
 func (c *Core) newest() *placed { return &c.configurations[len(c.configurations)-1] }
 
 // at is the configuration at an index that was applied.
-func (c *Core) at(i castaway.Index) int {
+func (c *Core) at(i raft.Index) int {
 	k := len(c.configurations) - 1
 	for k > 0 && c.configurations[k].index > i {
 		k--
@@ -37,19 +38,19 @@ func (c *Core) at(i castaway.Index) int {
 }
 
 // change starts a change of the members.
-func (c *Core) change(in castaway.Change) {
+func (c *Core) change(in raft.Change) {
 	if !c.leads(in.Request) {
 		return
 	}
 	now := c.newest().Configuration
 	switch {
 	case in.Target.Validate() != nil || in.Target.Joint() || in.Target.Equal(now):
-		c.refuse(in.Request, castaway.BadChange)
+		c.refuse(in.Request, raft.BadChange)
 	case now.Joint() || !c.mayChange():
-		c.refuse(in.Request, castaway.ChangePending)
+		c.refuse(in.Request, raft.ChangePending)
 	case !in.Target.IsVoter(c.config.ID) && !c.options.Resigns:
 		c.transfer(in.Target.Voters[0])
-		c.refuse(in.Request, castaway.ChangePending)
+		c.refuse(in.Request, raft.ChangePending)
 	default:
 		c.enter(in.Request, enter(now, in.Target))
 	}
@@ -61,7 +62,7 @@ func (c *Core) change(in castaway.Change) {
 func (c *Core) reconfigure() bool {
 	newest := c.newest()
 	voter := newest.IsVoter(c.config.ID)
-	if c.Role() != castaway.Leader || voter && !newest.Joint() && len(newest.Promoting) == 0 || !c.mayChange() {
+	if c.Role() != raft.Leader || voter && !newest.Joint() && len(newest.Promoting) == 0 || !c.mayChange() {
 		return false
 	}
 	switch {
@@ -72,7 +73,7 @@ func (c *Core) reconfigure() bool {
 	case !voter:
 		c.transfer(0)
 	case c.haveCaughtUp(newest.Promoting):
-		c.enter(castaway.RequestID{}, enter(newest.Configuration, promote(newest.Configuration)))
+		c.enter(raft.RequestID{}, enter(newest.Configuration, promote(newest.Configuration)))
 	default:
 		return false
 	}
@@ -80,7 +81,7 @@ func (c *Core) reconfigure() bool {
 }
 
 // haveCaughtUp reports whether learners have all that is committed.
-func (c *Core) haveCaughtUp(learners []castaway.ID) bool {
+func (c *Core) haveCaughtUp(learners []raft.ID) bool {
 	for _, f := range c.followers() {
 		if slices.Contains(learners, f.ID) && f.Match < c.commit {
 			return false
@@ -99,7 +100,7 @@ func (c *Core) mayChange() bool {
 		return false
 	}
 	for _, e := range c.entries(c.applied+1, c.Last().Index) {
-		if e.Kind == castaway.ConfigChange {
+		if e.Kind == raft.ConfigChange {
 			return false
 		}
 	}
@@ -117,7 +118,7 @@ func (c *Core) mayChange() bool {
 }
 
 // hear notes how far a member has applied: it says so when it answers a heartbeat.
-func (c *Core) hear(from castaway.ID, m *castaway.AppendEntriesReply) {
+func (c *Core) hear(from raft.ID, m *raft.AppendEntriesReply) {
 	if m.Sent != heartbeatMark || m.Term != c.Term() {
 		return
 	}
@@ -130,10 +131,10 @@ func (c *Core) hear(from castaway.ID, m *castaway.AppendEntriesReply) {
 }
 
 // settled is how far this member has applied, and will have after a crash.
-func (c *Core) settled() castaway.Index { return min(c.applied, c.commits.durable) }
+func (c *Core) settled() raft.Index { return min(c.applied, c.commits.durable) }
 
 // enter proposes a configuration.
-func (c *Core) enter(request castaway.RequestID, to castaway.Configuration) {
+func (c *Core) enter(request raft.RequestID, to raft.Configuration) {
 	change := steps(c.newest().Configuration, to)
 	change.Context = encodeCommand(request, to.Encode())
 	data, err := proto.Marshal(change)
@@ -142,15 +143,15 @@ func (c *Core) enter(request castaway.RequestID, to castaway.Configuration) {
 }
 
 // applyChange puts a configuration in force.
-func (c *Core) applyChange(e *castaway.Entry) {
-	to, err := castaway.DecodeConfiguration(e.Data)
+func (c *Core) applyChange(e *raft.Entry) {
+	to, err := raft.DecodeConfiguration(e.Data)
 	must(err)
 	c.node.ApplyConfChange(steps(c.newest().Configuration, to))
 	c.configurations = append(c.configurations, placed{e.Index, e.Request, to})
 }
 
 // steps are what to do to get from one configuration to the next.
-func steps(from, to castaway.Configuration) *pb.ConfChangeV2 {
+func steps(from, to raft.Configuration) *pb.ConfChangeV2 {
 	if from.Joint() {
 		return &pb.ConfChangeV2{}
 	}
@@ -164,11 +165,11 @@ func steps(from, to castaway.Configuration) *pb.ConfChangeV2 {
 
 // enter is the first step from a configuration to another: a joint one, if there is more
 // than one change.
-func enter(from, to castaway.Configuration) castaway.Configuration {
+func enter(from, to raft.Configuration) raft.Configuration {
 	if len(compat.Difference(from, to).Changes) <= 1 {
 		return to
 	}
-	joint := castaway.Configuration{Voters: to.Voters, Outgoing: from.Voters}
+	joint := raft.Configuration{Voters: to.Voters, Outgoing: from.Voters}
 	for _, id := range to.Learners {
 		if slices.Contains(from.Voters, id) {
 			joint.Demoting = append(joint.Demoting, id)
@@ -181,32 +182,32 @@ func enter(from, to castaway.Configuration) castaway.Configuration {
 }
 
 // leave is what a configuration ends in.
-func leave(c castaway.Configuration) castaway.Configuration {
+func leave(c raft.Configuration) raft.Configuration {
 	learners := slices.Concat(c.Learners, c.Demoting)
 	slices.Sort(learners)
-	return castaway.Configuration{Voters: c.Voters, Learners: learners, Promoting: c.Promoting, Removing: c.Removing}
+	return raft.Configuration{Voters: c.Voters, Learners: learners, Promoting: c.Promoting, Removing: c.Removing}
 }
 
 // promote gives all learners their votes that wait for them, in the place of those that leave.
-func promote(c castaway.Configuration) castaway.Configuration {
+func promote(c raft.Configuration) raft.Configuration {
 	voters := slices.Concat(c.Voters, c.Promoting)
 	slices.Sort(voters)
-	return castaway.Configuration{Voters: without(voters, c.Removing), Learners: without(c.Learners, c.Promoting)}
+	return raft.Configuration{Voters: without(voters, c.Removing), Learners: without(c.Learners, c.Promoting)}
 }
 
-func without(list, remove []castaway.ID) []castaway.ID {
-	return slices.DeleteFunc(slices.Clone(list), func(id castaway.ID) bool { return slices.Contains(remove, id) })
+func without(list, remove []raft.ID) []raft.ID {
+	return slices.DeleteFunc(slices.Clone(list), func(id raft.ID) bool { return slices.Contains(remove, id) })
 }
 
 // followers are the others as a leader sees them, by their numbers.
-func (c *Core) followers() (list []castaway.FollowerState) {
+func (c *Core) followers() (list []raft.FollowerState) {
 	c.node.WithProgress(func(id uint64, _ etcd.ProgressType, p progress) {
-		if castaway.ID(id) != c.config.ID {
-			list = append(list, castaway.FollowerState{
-				ID: castaway.ID(id), Match: castaway.Index(p.Match), Next: castaway.Index(p.Next), State: stateNames[p.State],
+		if raft.ID(id) != c.config.ID {
+			list = append(list, raft.FollowerState{
+				ID: raft.ID(id), Match: raft.Index(p.Match), Next: raft.Index(p.Next), State: stateNames[p.State],
 			})
 		}
 	})
-	slices.SortFunc(list, func(a, b castaway.FollowerState) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(list, func(a, b raft.FollowerState) int { return cmp.Compare(a.ID, b.ID) })
 	return list
 }

@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	castaway "github.com/castaway-kv/castaway/raft"
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // Members talk to one another in our words, so that the world knows them: what was said
@@ -18,79 +19,79 @@ const heartbeatMark = time.Nanosecond
 const transferContext = "CampaignTransfer"
 
 // toCastaway says one of this member's messages in our words.
-func (c *Core) toCastaway(m *pb.Message) castaway.Message {
-	term := castaway.Term(m.GetTerm())
-	at := castaway.Position{Term: castaway.Term(m.GetLogTerm()), Index: castaway.Index(m.GetIndex())}
-	commit := castaway.Index(m.GetCommit())
+func (c *Core) toCastaway(m *pb.Message) raft.Message {
+	term := raft.Term(m.GetTerm())
+	at := raft.Position{Term: raft.Term(m.GetLogTerm()), Index: raft.Index(m.GetIndex())}
+	commit := raft.Index(m.GetCommit())
 	switch m.GetType() {
 	case pb.MsgVote:
-		return &castaway.RequestVote{Term: term, Last: at, Transfer: string(m.Context) == transferContext}
+		return &raft.RequestVote{Term: term, Last: at, Transfer: string(m.Context) == transferContext}
 	case pb.MsgPreVote:
-		return &castaway.RequestPreVote{Term: term, Last: at}
+		return &raft.RequestPreVote{Term: term, Last: at}
 	case pb.MsgVoteResp:
-		return &castaway.RequestVoteReply{Term: term, Granted: !m.GetReject()}
+		return &raft.RequestVoteReply{Term: term, Granted: !m.GetReject()}
 	case pb.MsgPreVoteResp:
-		return &castaway.RequestPreVoteReply{Term: term, Granted: !m.GetReject()}
+		return &raft.RequestPreVoteReply{Term: term, Granted: !m.GetReject()}
 	case pb.MsgApp:
-		return &castaway.AppendEntries{Term: term, Prev: at, Entries: toEntries(m.GetEntries()), Commit: commit}
+		return &raft.AppendEntries{Term: term, Prev: at, Entries: toEntries(m.GetEntries()), Commit: commit}
 	case pb.MsgAppResp:
 		return appendReply(m)
 	case pb.MsgHeartbeat:
-		return &castaway.AppendEntries{Term: term, Commit: commit, Round: number(m.Context), Sent: heartbeatMark}
+		return &raft.AppendEntries{Term: term, Commit: commit, Round: number(m.Context), Sent: heartbeatMark}
 	case pb.MsgHeartbeatResp:
-		reply := &castaway.AppendEntriesReply{Term: term, Success: true, Match: c.settled()}
+		reply := &raft.AppendEntriesReply{Term: term, Success: true, Match: c.settled()}
 		reply.Round, reply.Sent = number(m.Context), heartbeatMark
 		return reply
 	case pb.MsgSnap:
 		s := decodeSnapshot(m.GetSnapshot().GetData())
-		return &castaway.InstallSnapshot{Term: term, Snapshot: s, Length: s.Size}
+		return &raft.InstallSnapshot{Term: term, Snapshot: s, Length: s.Size}
 	case pb.MsgTimeoutNow:
-		return &castaway.TimeoutNow{Term: term}
+		return &raft.TimeoutNow{Term: term}
 	case pb.MsgReadIndex:
-		return &castaway.ReadIndex{Term: c.Term(), Request: decodeRequest(m.GetEntries()[0].GetData())}
+		return &raft.ReadIndex{Term: c.Term(), Request: decodeRequest(m.GetEntries()[0].GetData())}
 	case pb.MsgReadIndexResp:
-		return &castaway.ReadIndexReply{Term: term, Request: decodeRequest(m.GetEntries()[0].GetData()), Index: at.Index}
+		return &raft.ReadIndexReply{Term: term, Request: decodeRequest(m.GetEntries()[0].GetData()), Index: at.Index}
 	default:
 		panic(fmt.Sprintf("we have no words for %v", m.GetType()))
 	}
 }
 
 // appendReply says what a MsgAppResp says: a rejection's hint stands in Conflict.
-func appendReply(m *pb.Message) *castaway.AppendEntriesReply {
-	reply := &castaway.AppendEntriesReply{Term: castaway.Term(m.GetTerm()), Success: !m.GetReject()}
+func appendReply(m *pb.Message) *raft.AppendEntriesReply {
+	reply := &raft.AppendEntriesReply{Term: raft.Term(m.GetTerm()), Success: !m.GetReject()}
 	if reply.Success {
-		reply.Match = castaway.Index(m.GetIndex())
+		reply.Match = raft.Index(m.GetIndex())
 		return reply
 	}
-	reply.Prev = castaway.Index(m.GetIndex())
-	reply.Conflict = castaway.Position{Term: castaway.Term(m.GetLogTerm()), Index: castaway.Index(m.GetRejectHint())}
+	reply.Prev = raft.Index(m.GetIndex())
+	reply.Conflict = raft.Position{Term: raft.Term(m.GetLogTerm()), Index: raft.Index(m.GetRejectHint())}
 	return reply
 }
 
 // toEtcd says a message in etcd's words. A snapshot comes by another way.
-func toEtcd(from, to castaway.ID, m castaway.Message) *pb.Message {
+func toEtcd(from, to raft.ID, m raft.Message) *pb.Message {
 	x := &pb.Message{From: new(uint64(from)), To: new(uint64(to)), Term: new(uint64(m.MessageTerm()))}
 	switch m := m.(type) {
-	case *castaway.RequestVote:
+	case *raft.RequestVote:
 		say(x, pb.MsgVote, m.Last)
 		if m.Transfer {
 			x.Context = []byte(transferContext)
 		}
-	case *castaway.RequestPreVote:
+	case *raft.RequestPreVote:
 		say(x, pb.MsgPreVote, m.Last)
-	case *castaway.RequestVoteReply:
+	case *raft.RequestVoteReply:
 		x.Type, x.Reject = pb.MsgVoteResp.Enum(), new(!m.Granted)
-	case *castaway.RequestPreVoteReply:
+	case *raft.RequestPreVoteReply:
 		x.Type, x.Reject = pb.MsgPreVoteResp.Enum(), new(!m.Granted)
-	case *castaway.AppendEntries:
+	case *raft.AppendEntries:
 		sayAppend(x, m)
-	case *castaway.AppendEntriesReply:
+	case *raft.AppendEntriesReply:
 		sayAppendReply(x, m)
-	case *castaway.TimeoutNow:
+	case *raft.TimeoutNow:
 		x.Type = pb.MsgTimeoutNow.Enum()
-	case *castaway.ReadIndex:
+	case *raft.ReadIndex:
 		x.Type, x.Term, x.Entries = pb.MsgReadIndex.Enum(), nil, []*pb.Entry{{Data: encodeRequest(m.Request)}}
-	case *castaway.ReadIndexReply:
+	case *raft.ReadIndexReply:
 		x.Type, x.Index, x.Entries = pb.MsgReadIndexResp.Enum(), new(uint64(m.Index)), []*pb.Entry{{Data: encodeRequest(m.Request)}}
 	default:
 		panic(fmt.Sprintf("etcd has no words for %T", m))
@@ -98,11 +99,11 @@ func toEtcd(from, to castaway.ID, m castaway.Message) *pb.Message {
 	return x
 }
 
-func say(x *pb.Message, kind pb.MessageType, at castaway.Position) {
+func say(x *pb.Message, kind pb.MessageType, at raft.Position) {
 	x.Type, x.LogTerm, x.Index = kind.Enum(), new(uint64(at.Term)), new(uint64(at.Index))
 }
 
-func sayAppend(x *pb.Message, m *castaway.AppendEntries) {
+func sayAppend(x *pb.Message, m *raft.AppendEntries) {
 	x.Commit = new(uint64(m.Commit))
 	if m.Sent == heartbeatMark {
 		x.Type, x.Context = pb.MsgHeartbeat.Enum(), context(m.Round)
@@ -112,14 +113,14 @@ func sayAppend(x *pb.Message, m *castaway.AppendEntries) {
 	x.Entries = fromEntries(m.Entries)
 }
 
-func sayAppendReply(x *pb.Message, m *castaway.AppendEntriesReply) {
+func sayAppendReply(x *pb.Message, m *raft.AppendEntriesReply) {
 	switch {
 	case m.Sent == heartbeatMark:
 		x.Type, x.Context = pb.MsgHeartbeatResp.Enum(), context(m.Round)
 	case m.Success:
 		x.Type, x.Index = pb.MsgAppResp.Enum(), new(uint64(m.Match))
 	default:
-		say(x, pb.MsgAppResp, castaway.Position{Term: m.Conflict.Term, Index: m.Prev})
+		say(x, pb.MsgAppResp, raft.Position{Term: m.Conflict.Term, Index: m.Prev})
 		x.Reject, x.RejectHint = new(true), new(uint64(m.Conflict.Index))
 	}
 }
@@ -142,11 +143,11 @@ func number(context []byte) uint64 {
 
 // encodeRequest names a read in eight bytes: what a run has of members, lives and reads
 // fits in.
-func encodeRequest(r castaway.RequestID) []byte {
+func encodeRequest(r raft.RequestID) []byte {
 	return context(uint64(r.Member)<<56 | uint64(r.Incarnation)<<32&(1<<56-1) | r.Sequence&(1<<32-1))
 }
 
-func decodeRequest(b []byte) castaway.RequestID {
+func decodeRequest(b []byte) raft.RequestID {
 	x := number(b)
-	return castaway.RequestID{Member: castaway.ID(x >> 56), Incarnation: castaway.Incarnation(x << 8 >> 40), Sequence: x & (1<<32 - 1)}
+	return raft.RequestID{Member: raft.ID(x >> 56), Incarnation: raft.Incarnation(x << 8 >> 40), Sequence: x & (1<<32 - 1)}
 }

@@ -3,16 +3,17 @@ package peer
 import (
 	"slices"
 
-	castaway "github.com/castaway-kv/castaway/raft"
 	etcd "go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // drain does what etcd's core asks for, until it asks for nothing.
 func (c *Core) drain() {
 	for c.node.HasReady() {
 		ready := c.node.Ready()
-		if commit := castaway.Index(ready.GetCommit()); ready.HardState != nil && commit > c.commit {
+		if commit := raft.Index(ready.GetCommit()); ready.HardState != nil && commit > c.commit {
 			c.commit, c.decided = commit, c.Members()
 		}
 		c.release(ready.ReadStates)
@@ -54,7 +55,7 @@ func (c *Core) respond(list []*pb.Message) {
 		after = 0
 	}
 	for _, m := range list {
-		if castaway.ID(m.GetTo()) == c.config.ID {
+		if raft.ID(m.GetTo()) == c.config.ID {
 			c.waiting = append(c.waiting, answer{after, m})
 		} else {
 			c.send(m, after)
@@ -66,7 +67,7 @@ func (c *Core) send(m *pb.Message, after uint64) {
 	if after <= c.written {
 		after = 0
 	}
-	c.out.Sends = append(c.out.Sends, castaway.Send{To: castaway.ID(m.GetTo()), After: after, Message: c.toCastaway(m)})
+	c.out.Sends = append(c.out.Sends, raft.Send{To: raft.ID(m.GetTo()), After: after, Message: c.toCastaway(m)})
 }
 
 // apply hands out committed entries; a configuration is in force from here on.
@@ -74,7 +75,7 @@ func (c *Core) apply(m *pb.Message) {
 	for _, e := range m.GetEntries() {
 		entry := toEntry(e)
 		c.applied = entry.Index
-		if entry.Kind == castaway.ConfigChange {
+		if entry.Kind == raft.ConfigChange {
 			c.applyChange(&entry)
 		}
 		c.out.Committed = append(c.out.Committed, entry)
@@ -90,7 +91,7 @@ func (c *Core) release(list []etcd.ReadState) {
 		request := decodeRequest(r.RequestCtx)
 		if i := slices.Index(c.reads, request); i >= 0 {
 			c.reads = slices.Delete(c.reads, i, i+1)
-			c.out.Reads = append(c.out.Reads, castaway.ReadReady{Request: request, Index: castaway.Index(r.Index)})
+			c.out.Reads = append(c.out.Reads, raft.ReadReady{Request: request, Index: raft.Index(r.Index)})
 		}
 	}
 }
@@ -103,7 +104,7 @@ func (c *Core) abortReads() {
 	}
 	c.asked, c.others = now, nil
 	for _, request := range slices.Concat(c.reads, c.early) {
-		c.refuse(request, castaway.LeaderChanged)
+		c.refuse(request, raft.LeaderChanged)
 	}
 	c.reads, c.early = nil, nil
 }

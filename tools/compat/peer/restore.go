@@ -4,11 +4,12 @@ import (
 	"errors"
 	"fmt"
 
-	castaway "github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/replica"
-	compat "github.com/castaway-kv/castaway/tools/compat/raft"
 	etcd "go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/replica"
+	compat "github.com/castaway-kv/castaway/tools/compat/raft"
 )
 
 // Options take away what keeps the peer's promises, to see that it is noticed. With the
@@ -34,7 +35,7 @@ type Options struct {
 var ErrLost = errors.New("peer: the disk has lost what it had reported durable")
 
 // Restore starts etcd's core from what a disk holds. It is a replica.Restore.
-func (o Options) Restore(config castaway.Config, base castaway.Base, tail []castaway.Record, life castaway.Incarnation) (replica.Core, error) {
+func (o Options) Restore(config raft.Config, base raft.Base, tail []raft.Record, life raft.Incarnation) (replica.Core, error) {
 	if err := o.validate(&config); err != nil {
 		return nil, err
 	}
@@ -52,7 +53,7 @@ func (o Options) Restore(config castaway.Config, base castaway.Base, tail []cast
 	return c, nil
 }
 
-func (o Options) validate(config *castaway.Config) error {
+func (o Options) validate(config *raft.Config) error {
 	switch options := config.Options; {
 	case options.CheckQuorum != options.Stickiness:
 		return errors.New("peer: etcd's CheckQuorum is stickiness too")
@@ -86,8 +87,8 @@ func (c *Core) etcdConfig() *etcd.Config {
 }
 
 // replay fills the storage with what the disk holds.
-func (c *Core) replay(base castaway.Base, tail []castaway.Record) error {
-	if base.Lost != (castaway.Position{}) {
+func (c *Core) replay(base raft.Base, tail []raft.Record) error {
+	if base.Lost != (raft.Position{}) {
 		return ErrLost
 	}
 	c.snapshot, c.hard = base.Snapshot, toHardState(base.TermVote)
@@ -95,11 +96,11 @@ func (c *Core) replay(base castaway.Base, tail []castaway.Record) error {
 	must(c.storage.Append(fromEntries(base.Entries)))
 	for _, r := range tail {
 		switch r := r.(type) {
-		case castaway.TermVote:
+		case raft.TermVote:
 			c.hard = toHardState(r)
-		case *castaway.Append:
+		case *raft.Append:
 			must(c.storage.Append(fromEntries(r.Entries)))
-		case castaway.Truncate:
+		case raft.Truncate:
 			c.truncate(r.Last.Index)
 		default:
 			return ErrLost
@@ -120,7 +121,7 @@ func (c *Core) replay(base castaway.Base, tail []castaway.Record) error {
 }
 
 // truncate removes the entries behind last: etcd's storage knows only how to replace them.
-func (c *Core) truncate(last castaway.Index) {
+func (c *Core) truncate(last raft.Index) {
 	kept := c.entries(c.First(), last)
 	c.storage = etcd.NewMemoryStorage()
 	must(c.storage.ApplySnapshot(toSnapshot(&c.snapshot)))

@@ -3,11 +3,12 @@ package peer
 import (
 	"encoding/binary"
 
-	castaway "github.com/castaway-kv/castaway/raft"
-	compat "github.com/castaway-kv/castaway/tools/compat/raft"
 	etcd "go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
+
+	"github.com/castaway-kv/castaway/raft"
+	compat "github.com/castaway-kv/castaway/tools/compat/raft"
 )
 
 type progress = tracker.Progress
@@ -19,7 +20,7 @@ var stateNames = map[tracker.StateType]string{
 // A snapshot's data, for etcd's core, is what describes its file. Its members stand in the
 // ConfState too, but for who is to be promoted.
 
-func encodeSnapshot(s *castaway.Snapshot) []byte {
+func encodeSnapshot(s *raft.Snapshot) []byte {
 	var b []byte
 	for _, x := range []uint64{uint64(s.Last.Term), uint64(s.Last.Index), s.Size, s.Checksum} {
 		b = binary.BigEndian.AppendUint64(b, x)
@@ -27,50 +28,50 @@ func encodeSnapshot(s *castaway.Snapshot) []byte {
 	return append(b, s.Members.Encode()...)
 }
 
-func decodeSnapshot(b []byte) (s castaway.Snapshot) {
+func decodeSnapshot(b []byte) (s raft.Snapshot) {
 	word := func(i int) uint64 { return binary.BigEndian.Uint64(b[8*i:]) }
-	s.Last = castaway.Position{Term: castaway.Term(word(0)), Index: castaway.Index(word(1))}
+	s.Last = raft.Position{Term: raft.Term(word(0)), Index: raft.Index(word(1))}
 	s.Size, s.Checksum = word(2), word(3)
 	var err error
-	s.Members, err = castaway.DecodeConfiguration(string(b[32:]))
+	s.Members, err = raft.DecodeConfiguration(string(b[32:]))
 	must(err)
 	return s
 }
 
-func toSnapshot(s *castaway.Snapshot) *pb.Snapshot {
+func toSnapshot(s *raft.Snapshot) *pb.Snapshot {
 	return &pb.Snapshot{Data: encodeSnapshot(s), Metadata: &pb.SnapshotMetadata{
 		Index: new(uint64(s.Last.Index)), Term: new(uint64(s.Last.Term)), ConfState: compat.ConfState(s.Members),
 	}}
 }
 
 // snapshotTaken compacts the log.
-func (c *Core) snapshotTaken(in castaway.SnapshotTaken) {
+func (c *Core) snapshotTaken(in raft.SnapshotTaken) {
 	if in.Index > c.applied || in.Index <= c.snapshot.Last.Index {
-		c.out.Ignored = castaway.Stale
+		c.out.Ignored = raft.Stale
 		return
 	}
 	k := c.at(in.Index)
 	c.configurations = c.configurations[k:]
-	c.snapshot = castaway.Snapshot{
+	c.snapshot = raft.Snapshot{
 		Last: c.position(in.Index), Members: c.configurations[0].Configuration, Size: in.Size, Checksum: in.Checksum,
 	}
 	_, err := c.storage.CreateSnapshot(uint64(in.Index), compat.ConfState(c.snapshot.Members), encodeSnapshot(&c.snapshot))
 	must(err)
 	c.write(c.Base())
-	if keep := castaway.Index(c.config.KeepEntries); in.Index > keep && in.Index-keep >= c.First() {
+	if keep := raft.Index(c.config.KeepEntries); in.Index > keep && in.Index-keep >= c.First() {
 		must(c.storage.Compact(uint64(in.Index - keep)))
 	}
 }
 
 // coming is a snapshot whose file is on its way to the disk.
 type coming struct {
-	castaway.Snapshot
+	raft.Snapshot
 	message *pb.Message
 }
 
 // installSnapshot keeps another member's file, if it may be needed; etcd's core hears of
 // it when it is durable.
-func (c *Core) installSnapshot(from castaway.ID, m *castaway.InstallSnapshot) {
+func (c *Core) installSnapshot(from raft.ID, m *raft.InstallSnapshot) {
 	s := toSnapshot(&m.Snapshot)
 	if !m.Snapshot.Members.IsMember(c.config.ID) {
 		// Etcd's core takes no snapshot that is older than its membership; etcd's servers
@@ -85,17 +86,17 @@ func (c *Core) installSnapshot(from castaway.ID, m *castaway.InstallSnapshot) {
 	case m.Snapshot.Last.Index <= c.commit:
 		c.take(x)
 	case c.coming != nil && c.coming.Last == m.Snapshot.Last && c.coming.Checksum == m.Snapshot.Checksum:
-		c.out.Ignored = castaway.Duplicate
+		c.out.Ignored = raft.Duplicate
 	default:
 		c.coming = &coming{m.Snapshot, x}
-		c.out.Chunks = append(c.out.Chunks, castaway.Chunk{Snapshot: m.Snapshot, Data: m.Data})
+		c.out.Chunks = append(c.out.Chunks, raft.Chunk{Snapshot: m.Snapshot, Data: m.Data})
 	}
 }
 
-func (c *Core) snapshotReceived(in castaway.SnapshotReceived) {
+func (c *Core) snapshotReceived(in raft.SnapshotReceived) {
 	x := c.coming
 	if x == nil || x.Last != in.Snapshot.Last || x.Checksum != in.Snapshot.Checksum {
-		c.out.Ignored = castaway.Stale
+		c.out.Ignored = raft.Stale
 		return
 	}
 	c.coming = nil
@@ -126,7 +127,7 @@ const patience = 4
 // doubtSnapshots takes snapshots that are long under way for lost: etcd's core never sends
 // one again unless it is told so, as etcd's servers do when a transfer has failed.
 func (c *Core) doubtSnapshots() {
-	if c.Role() != castaway.Leader {
+	if c.Role() != raft.Leader {
 		c.sending = 0
 		return
 	}

@@ -1,61 +1,62 @@
 package peer
 
 import (
-	castaway "github.com/castaway-kv/castaway/raft"
 	etcd "go.etcd.io/raft/v3"
+
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // Term implements replica.Core.
-func (c *Core) Term() castaway.Term { return castaway.Term(c.node.BasicStatus().GetTerm()) }
+func (c *Core) Term() raft.Term { return raft.Term(c.node.BasicStatus().GetTerm()) }
 
-var roles = map[etcd.StateType]castaway.Role{
-	etcd.StateFollower: castaway.Follower, etcd.StatePreCandidate: castaway.PreCandidate,
-	etcd.StateCandidate: castaway.Candidate, etcd.StateLeader: castaway.Leader,
+var roles = map[etcd.StateType]raft.Role{
+	etcd.StateFollower: raft.Follower, etcd.StatePreCandidate: raft.PreCandidate,
+	etcd.StateCandidate: raft.Candidate, etcd.StateLeader: raft.Leader,
 }
 
 // Role implements replica.Core.
-func (c *Core) Role() castaway.Role { return roles[c.node.BasicStatus().RaftState] }
+func (c *Core) Role() raft.Role { return roles[c.node.BasicStatus().RaftState] }
 
 // Leader implements replica.Core.
-func (c *Core) Leader() castaway.ID { return castaway.ID(c.node.BasicStatus().Lead) }
+func (c *Core) Leader() raft.ID { return raft.ID(c.node.BasicStatus().Lead) }
 
 // Members implements replica.Core: etcd's configurations count when they are applied.
-func (c *Core) Members() castaway.Configuration { return c.newest().Configuration }
+func (c *Core) Members() raft.Configuration { return c.newest().Configuration }
 
 // CommittedBy implements replica.Core.
-func (c *Core) CommittedBy() castaway.Configuration { return c.decided }
+func (c *Core) CommittedBy() raft.Configuration { return c.decided }
 
 // First implements replica.Core.
-func (c *Core) First() castaway.Index {
+func (c *Core) First() raft.Index {
 	first, err := c.storage.FirstIndex()
 	must(err)
-	return castaway.Index(first)
+	return raft.Index(first)
 }
 
 // Last implements replica.Core.
-func (c *Core) Last() castaway.Position {
+func (c *Core) Last() raft.Position {
 	last, err := c.storage.LastIndex()
 	must(err)
-	return c.position(castaway.Index(last))
+	return c.position(raft.Index(last))
 }
 
 // position of an entry of the log.
-func (c *Core) position(i castaway.Index) castaway.Position {
+func (c *Core) position(i raft.Index) raft.Position {
 	term, err := c.storage.Term(uint64(i))
 	must(err)
-	return castaway.Position{Term: castaway.Term(term), Index: i}
+	return raft.Position{Term: raft.Term(term), Index: i}
 }
 
 // Entry implements replica.Core.
-func (c *Core) Entry(i castaway.Index) (castaway.Entry, bool) {
+func (c *Core) Entry(i raft.Index) (raft.Entry, bool) {
 	if list := c.entries(max(i, c.First()), min(i, c.Last().Index)); len(list) == 1 {
 		return list[0], true
 	}
-	return castaway.Entry{}, false
+	return raft.Entry{}, false
 }
 
 // entries of the log from one to another.
-func (c *Core) entries(first, last castaway.Index) []castaway.Entry {
+func (c *Core) entries(first, last raft.Index) []raft.Entry {
 	if last < first {
 		return nil
 	}
@@ -65,26 +66,26 @@ func (c *Core) entries(first, last castaway.Index) []castaway.Entry {
 }
 
 // Durable implements replica.Core.
-func (c *Core) Durable() castaway.Index { return c.log.durable }
+func (c *Core) Durable() raft.Index { return c.log.durable }
 
 // Commit implements replica.Core.
-func (c *Core) Commit() castaway.Index { return c.commit }
+func (c *Core) Commit() raft.Index { return c.commit }
 
 // Snapshot implements replica.Core.
-func (c *Core) Snapshot() castaway.Snapshot { return c.snapshot }
+func (c *Core) Snapshot() raft.Snapshot { return c.snapshot }
 
 // Snapshots implements replica.Core: a file is sent as a whole, the newest one.
-func (c *Core) Snapshots() []castaway.Snapshot { return []castaway.Snapshot{c.snapshot} }
+func (c *Core) Snapshots() []raft.Snapshot { return []raft.Snapshot{c.snapshot} }
 
 // State implements replica.Core. Its timer is the next tick.
-func (c *Core) State() castaway.State {
-	s := castaway.State{
-		ID: c.config.ID, Incarnation: c.life, Term: c.Term(), Vote: castaway.ID(c.node.BasicStatus().GetVote()), Role: c.Role(),
+func (c *Core) State() raft.State {
+	s := raft.State{
+		ID: c.config.ID, Incarnation: c.life, Term: c.Term(), Vote: raft.ID(c.node.BasicStatus().GetVote()), Role: c.Role(),
 		Leader: c.Leader(), Commit: c.commit, Durable: c.log.durable, Last: c.Last(), First: c.First(),
 		TimerFrom: c.clock.next - tick, TimerUntil: c.clock.next, Snapshot: c.snapshot.Last.Index, Members: c.Members(),
-		TransferTo: castaway.ID(c.node.BasicStatus().LeadTransferee),
+		TransferTo: raft.ID(c.node.BasicStatus().LeadTransferee),
 	}
-	if s.Role == castaway.Leader {
+	if s.Role == raft.Leader {
 		s.Followers = c.followers()
 	}
 	return s

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	castaway "github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // Each benchmark measures etcd's core and ours in turn, through the same driver:
@@ -99,7 +99,7 @@ func benchmarkReplicate(b *testing.B, members, batch int) {
 			c.replicate(commands)
 		}
 		cpu.stop()
-		if last := c.cores[members-1].Status(); last.Commit != last.Last.Index || last.Commit < castaway.Index(batch) {
+		if last := c.cores[members-1].Status(); last.Commit != last.Last.Index || last.Commit < raft.Index(batch) {
 			b.Fatalf("not all is committed: %+v", last)
 		}
 		cpu.report(b, batch, "entries/s")

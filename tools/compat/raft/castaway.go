@@ -6,52 +6,52 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/mix"
-	castaway "github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // Castaway is a member that runs our core.
 type Castaway struct {
 	machine
-	config castaway.Config
+	config raft.Config
 	// records are the disk: a Base and what follows it.
-	records []castaway.Record
+	records []raft.Record
 	// files are snapshots, by checksum; coming is one of which pieces have come.
 	files  map[uint64]string
 	coming coming
 	// diskless says that nothing is kept there, and the member can't start again.
 	diskless bool
-	life     castaway.Incarnation
-	node     *castaway.Node
+	life     raft.Incarnation
+	node     *raft.Node
 	// now is the member's clock, wake when it has something to do.
 	now, wake time.Duration
 	sequence  uint64
 	// batch is space for proposals, which the core reads only while it steps.
-	batch []castaway.Propose
+	batch []raft.Propose
 }
 
 // coming is a snapshot that a leader sends.
 type coming struct {
-	castaway.Snapshot
+	raft.Snapshot
 	data string
 }
 
 // Jitter is by how many ticks, less than electionTicks, an election time-out is
 // longer than the shortest. It is a pure function.
-type Jitter func(id castaway.ID, term castaway.Term, attempt int) int
+type Jitter func(id raft.ID, term raft.Term, attempt int) int
 
 // NewCastaway returns member id of a cluster of voters.
-func NewCastaway(id castaway.ID, voters []castaway.ID, hooks Hooks, jitter Jitter) *Castaway {
-	config := castaway.DefaultConfig(id)
+func NewCastaway(id raft.ID, voters []raft.ID, hooks Hooks, jitter Jitter) *Castaway {
+	config := raft.DefaultConfig(id)
 	config.MinElectionTimeout = electionTicks * tick
 	config.HeartbeatInterval = heartbeatTicks * tick
 	config.KeepEntries = 0
-	config.ElectionTimeout = func(id castaway.ID, term castaway.Term, attempt int) time.Duration {
+	config.ElectionTimeout = func(id raft.ID, term raft.Term, attempt int) time.Duration {
 		return (electionTicks + time.Duration(jitter(id, term, attempt))) * tick
 	}
-	base := castaway.Base{Snapshot: castaway.Snapshot{Members: castaway.Configuration{Voters: voters}}}
+	base := raft.Base{Snapshot: raft.Snapshot{Members: raft.Configuration{Voters: voters}}}
 	return &Castaway{
 		machine: machine{id: id, hooks: hooks}, config: config,
-		records: []castaway.Record{base}, files: map[uint64]string{},
+		records: []raft.Record{base}, files: map[uint64]string{},
 	}
 }
 
@@ -61,13 +61,13 @@ const tick = time.Millisecond
 // Start implements Core.
 func (c *Castaway) Start() {
 	c.life++
-	node, err := castaway.Restore(c.config, c.records[0].(castaway.Base), c.records[1:], c.life)
+	node, err := raft.Restore(c.config, c.records[0].(raft.Base), c.records[1:], c.life)
 	if err != nil {
 		panic(fmt.Sprintf("member %d can't start from its disk: %v", c.config.ID, err))
 	}
 	c.node, c.sequence, c.coming = node, 0, coming{}
 	c.start()
-	c.step(castaway.Wake{})
+	c.step(raft.Wake{})
 }
 
 // Crash implements Core.
@@ -77,21 +77,21 @@ func (c *Castaway) Crash() { c.node = nil }
 func (c *Castaway) Tick() {
 	c.now += tick
 	if c.now >= c.wake {
-		c.step(castaway.Wake{})
+		c.step(raft.Wake{})
 	}
 }
 
 // Campaign implements Core: the member's own clock jumps.
 func (c *Castaway) Campaign() {
-	if c.node.Role() != castaway.Leader {
+	if c.node.Role() != raft.Leader {
 		c.now = max(c.now, c.wake)
-		c.step(castaway.Wake{})
+		c.step(raft.Wake{})
 	}
 }
 
 // Receive implements Core.
 func (c *Castaway) Receive(p Packet) {
-	c.step(castaway.Receive{From: p.From, Message: p.Message.(castaway.Message)})
+	c.step(raft.Receive{From: p.From, Message: p.Message.(raft.Message)})
 }
 
 // Propose implements Core.
@@ -104,37 +104,37 @@ func (c *Castaway) Propose(commands ...string) {
 	for _, command := range commands {
 		c.batch = append(c.batch, c.proposal(command))
 	}
-	c.step(castaway.ProposeBatch{Proposals: c.batch})
+	c.step(raft.ProposeBatch{Proposals: c.batch})
 }
 
-func (c *Castaway) proposal(command string) castaway.Propose {
-	return castaway.Propose{Request: c.request(), Data: command}
+func (c *Castaway) proposal(command string) raft.Propose {
+	return raft.Propose{Request: c.request(), Data: command}
 }
 
-func (c *Castaway) request() castaway.RequestID {
+func (c *Castaway) request() raft.RequestID {
 	c.sequence++
-	return castaway.RequestID{Member: c.id, Incarnation: c.life, Sequence: c.sequence}
+	return raft.RequestID{Member: c.id, Incarnation: c.life, Sequence: c.sequence}
 }
 
 // Read implements Core.
 func (c *Castaway) Read(request uint64) {
-	c.step(castaway.Read{Request: castaway.RequestID{Member: c.id, Incarnation: c.life, Sequence: request}})
+	c.step(raft.Read{Request: raft.RequestID{Member: c.id, Incarnation: c.life, Sequence: request}})
 }
 
 // Transfer implements Core.
-func (c *Castaway) Transfer(to castaway.ID) { c.step(castaway.Transfer{To: to}) }
+func (c *Castaway) Transfer(to raft.ID) { c.step(raft.Transfer{To: to}) }
 
 // Change implements Core.
-func (c *Castaway) Change(target castaway.Configuration) {
-	c.step(castaway.Change{Request: c.request(), Target: target})
+func (c *Castaway) Change(target raft.Configuration) {
+	c.step(raft.Change{Request: c.request(), Target: target})
 }
 
 // Compact implements Core.
 func (c *Castaway) Compact() {
-	if index := castaway.Index(len(c.applied)); index > c.node.Snapshot().Last.Index {
+	if index := raft.Index(len(c.applied)); index > c.node.Snapshot().Last.Index {
 		file := string(c.save())
 		c.files[checksum(file)] = file
-		c.step(castaway.SnapshotTaken{Index: index, Size: uint64(len(file)), Checksum: checksum(file)})
+		c.step(raft.SnapshotTaken{Index: index, Size: uint64(len(file)), Checksum: checksum(file)})
 	}
 }
 
@@ -145,12 +145,12 @@ func checksum(file string) uint64 {
 }
 
 // Members implements Core.
-func (c *Castaway) Members() castaway.Configuration { return c.node.Members() }
+func (c *Castaway) Members() raft.Configuration { return c.node.Members() }
 
 // Status implements Core.
 func (c *Castaway) Status() Status {
 	n := c.node
-	return Status{Term: n.Term(), Leads: n.Role() == castaway.Leader, Commit: n.Commit(), Last: n.Last()}
+	return Status{Term: n.Term(), Leads: n.Role() == raft.Leader, Commit: n.Commit(), Last: n.Last()}
 }
 
 // Log implements Core.
@@ -158,18 +158,18 @@ func (c *Castaway) Log() []Entry {
 	log := slices.Clip(c.saved)
 	for _, r := range c.records {
 		switch r := r.(type) {
-		case castaway.Base:
+		case raft.Base:
 			log = appendOurs(log, r.Entries)
-		case *castaway.Append:
+		case *raft.Append:
 			log = appendOurs(log, r.Entries)
-		case castaway.Truncate:
+		case raft.Truncate:
 			log = log[:r.Last.Index]
 		}
 	}
 	return log
 }
 
-func appendOurs(log []Entry, entries []castaway.Entry) []Entry {
+func appendOurs(log []Entry, entries []raft.Entry) []Entry {
 	for i := range entries {
 		log = append(log, fromOurs(&entries[i]))
 	}
@@ -178,11 +178,11 @@ func appendOurs(log []Entry, entries []castaway.Entry) []Entry {
 
 // step gives the member an input, and then tells it that its writes are durable,
 // until there is none, and that a snapshot has come.
-func (c *Castaway) step(in castaway.Input) {
+func (c *Castaway) step(in raft.Input) {
 	out := c.node.Step(c.now, in)
 	c.heed(out)
 	for n := len(out.Writes); n > 0; n = len(out.Writes) {
-		out = c.node.Step(c.now, castaway.Written{Number: out.Writes[n-1].Number})
+		out = c.node.Step(c.now, raft.Written{Number: out.Writes[n-1].Number})
 		c.heed(out)
 	}
 	if c.coming.whole() {
@@ -198,11 +198,11 @@ func (c *Castaway) received() {
 	x := c.coming
 	c.coming = coming{}
 	c.files[x.Checksum] = x.data
-	c.step(castaway.SnapshotReceived{Snapshot: x.Snapshot, OK: true})
+	c.step(raft.SnapshotReceived{Snapshot: x.Snapshot, OK: true})
 }
 
 // heed does what the member asks for.
-func (c *Castaway) heed(out *castaway.Output) {
+func (c *Castaway) heed(out *raft.Output) {
 	if out.Violation != nil {
 		panic(out.Violation)
 	}
@@ -212,7 +212,7 @@ func (c *Castaway) heed(out *castaway.Output) {
 	}
 	for i := range out.Sends {
 		m := out.Sends[i].Message
-		if piece, ok := m.(*castaway.InstallSnapshot); ok {
+		if piece, ok := m.(*raft.InstallSnapshot); ok {
 			m = c.complete(piece)
 		}
 		c.hooks.Send(Packet{From: c.id, To: out.Sends[i].To, Message: m})
@@ -228,9 +228,9 @@ func (c *Castaway) heed(out *castaway.Output) {
 }
 
 // keep does what the member asks of its disk.
-func (c *Castaway) keep(out *castaway.Output) {
+func (c *Castaway) keep(out *raft.Output) {
 	for i := range out.Writes {
-		if _, ok := out.Writes[i].Record.(castaway.Base); ok {
+		if _, ok := out.Writes[i].Record.(raft.Base); ok {
 			c.records = nil // it stands for them
 		}
 		c.records = append(c.records, out.Writes[i].Record)
@@ -247,12 +247,12 @@ func (c *Castaway) keep(out *castaway.Output) {
 }
 
 // complete fills in what a piece of a snapshot holds.
-func (c *Castaway) complete(piece *castaway.InstallSnapshot) *castaway.InstallSnapshot {
+func (c *Castaway) complete(piece *raft.InstallSnapshot) *raft.InstallSnapshot {
 	full := *piece
 	full.Data = c.files[full.Snapshot.Checksum][full.Offset : full.Offset+full.Length]
 	return &full
 }
 
-func fromOurs(e *castaway.Entry) Entry {
-	return Entry{e.Position(), e.Data, e.Kind == castaway.ConfigChange}
+func fromOurs(e *raft.Entry) Entry {
+	return Entry{e.Position(), e.Data, e.Kind == raft.ConfigChange}
 }

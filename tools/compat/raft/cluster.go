@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/mix"
-	castaway "github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // Kind says whose core a member runs.
@@ -27,13 +27,13 @@ type Cluster struct {
 	now     int
 	// flight is what is under way, in the order in which it left.
 	flight []flying
-	cut    map[[2]castaway.ID]bool
+	cut    map[[2]raft.ID]bool
 	judge  *judge
 }
 
 type member struct {
 	Core
-	id castaway.ID
+	id raft.ID
 	up bool
 }
 
@@ -58,11 +58,11 @@ type Network struct {
 // crypto/rand.Reader.
 func NewCluster(kinds string, voters int, seed uint64, jitter Jitter) *Cluster {
 	c := &Cluster{
-		kinds: kinds, dice: dice(mix.Bits(seed)), cut: map[[2]castaway.ID]bool{}, judge: newJudge(),
+		kinds: kinds, dice: dice(mix.Bits(seed)), cut: map[[2]raft.ID]bool{}, judge: newJudge(),
 	}
 	hooks := Hooks{Send: c.send, Applied: c.judge.applied, Restored: c.judge.restored, Answered: c.judge.answered}
 	for i, core := range newCores(kinds, voters, hooks, jitter) {
-		c.members = append(c.members, &member{Core: core, id: castaway.ID(i + 1)})
+		c.members = append(c.members, &member{Core: core, id: raft.ID(i + 1)})
 	}
 	for _, m := range c.members {
 		c.start(m)
@@ -72,11 +72,11 @@ func NewCluster(kinds string, voters int, seed uint64, jitter Jitter) *Cluster {
 
 // newCores returns one member of each kind in kinds; the first few are voters.
 func newCores(kinds string, voters int, hooks Hooks, jitter Jitter) (list []Core) {
-	var ids []castaway.ID
+	var ids []raft.ID
 	for i := range kinds {
-		ids = append(ids, castaway.ID(i+1))
+		ids = append(ids, raft.ID(i+1))
 	}
-	foreign := func(id castaway.ID) bool { return Kind(kinds[id-1]) != KindEtcd }
+	foreign := func(id raft.ID) bool { return Kind(kinds[id-1]) != KindEtcd }
 	for i, kind := range []byte(kinds) {
 		if Kind(kind) == KindEtcd {
 			list = append(list, NewEtcd(ids[i], ids[:voters], hooks, foreign))
@@ -162,12 +162,12 @@ func (c *Cluster) next() int {
 	return slices.IndexFunc(c.flight, due)
 }
 
-func (c *Cluster) member(id castaway.ID) *member { return c.members[id-1] }
+func (c *Cluster) member(id raft.ID) *member { return c.members[id-1] }
 
 // leader is the member that leads in the highest term, nil if none does.
 func (c *Cluster) leader() *member {
 	var leader *member
-	var term castaway.Term
+	var term raft.Term
 	for _, m := range c.members {
 		if !m.up {
 			continue
@@ -192,7 +192,7 @@ func (c *Cluster) current() (list []*member) {
 }
 
 // sever cuts the links between a member and all others.
-func (c *Cluster) sever(id castaway.ID) {
+func (c *Cluster) sever(id raft.ID) {
 	for _, m := range c.members {
 		if m.id != id {
 			c.cut[link(id, m.id)] = true
@@ -203,7 +203,7 @@ func (c *Cluster) sever(id castaway.ID) {
 func (c *Cluster) heal() { clear(c.cut) }
 
 // link names the two ends of a link, in order.
-func link(a, b castaway.ID) [2]castaway.ID { return [2]castaway.ID{min(a, b), max(a, b)} }
+func link(a, b raft.ID) [2]raft.ID { return [2]raft.ID{min(a, b), max(a, b)} }
 
 // dice are the chance of a run: they start from its seed.
 type dice uint64

@@ -6,9 +6,10 @@ import (
 	"fmt"
 	"slices"
 
-	castaway "github.com/castaway-kv/castaway/raft"
 	etcd "go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
+
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // Etcd is a member that runs etcd's core, with the options that etcd's servers
@@ -23,14 +24,14 @@ type Etcd struct {
 	// sending is for how many ticks the member has been sending snapshots.
 	sending int
 	// foreign reports whether a member speaks our words instead of etcd's.
-	foreign func(castaway.ID) bool
+	foreign func(raft.ID) bool
 	// life and sequence number the proposals that go to a foreign leader.
-	life     castaway.Incarnation
+	life     raft.Incarnation
 	sequence uint64
 }
 
 // NewEtcd returns member id of a cluster of voters, of which some are foreign.
-func NewEtcd(id castaway.ID, voters []castaway.ID, hooks Hooks, foreign func(castaway.ID) bool) *Etcd {
+func NewEtcd(id raft.ID, voters []raft.ID, hooks Hooks, foreign func(raft.ID) bool) *Etcd {
 	members := &pb.ConfState{}
 	for _, v := range voters {
 		members.Voters = append(members.Voters, uint64(v))
@@ -83,7 +84,7 @@ func (e *Etcd) Receive(p Packet) {
 	switch m := p.Message.(type) {
 	case *pb.Message:
 		e.take(m)
-	case castaway.Message:
+	case raft.Message:
 		for _, m := range toEtcd(p.From, e.id, m) {
 			e.take(m)
 		}
@@ -108,13 +109,13 @@ func (e *Etcd) Propose(commands ...string) {
 
 // Read implements Core.
 func (e *Etcd) Read(request uint64) {
-	e.node.ReadIndex(encodeRequest(castaway.RequestID{Member: e.id, Incarnation: e.life, Sequence: request}))
+	e.node.ReadIndex(encodeRequest(raft.RequestID{Member: e.id, Incarnation: e.life, Sequence: request}))
 	e.drain()
 }
 
 // Transfer implements Core. A follower would hand the wish to its leader, for
 // which our core has no words.
-func (e *Etcd) Transfer(to castaway.ID) {
+func (e *Etcd) Transfer(to raft.ID) {
 	if e.Status().Leads {
 		e.node.TransferLeader(uint64(to))
 		e.drain()
@@ -127,8 +128,8 @@ func (e *Etcd) Status() Status {
 	last, err := e.storage.LastIndex()
 	must(err)
 	return Status{
-		Term: castaway.Term(s.GetTerm()), Leads: s.RaftState == etcd.StateLeader,
-		Commit: castaway.Index(s.GetCommit()), Last: e.position(last),
+		Term: raft.Term(s.GetTerm()), Leads: s.RaftState == etcd.StateLeader,
+		Commit: raft.Index(s.GetCommit()), Last: e.position(last),
 	}
 }
 
@@ -151,13 +152,13 @@ func (e *Etcd) Log() []Entry {
 }
 
 // position of the entry at an index of the log, zero if that is compacted.
-func (e *Etcd) position(index uint64) castaway.Position {
+func (e *Etcd) position(index uint64) raft.Position {
 	term, err := e.storage.Term(index)
 	if errors.Is(err, etcd.ErrCompacted) {
-		return castaway.Position{}
+		return raft.Position{}
 	}
 	must(err)
-	return castaway.Position{Term: castaway.Term(term), Index: castaway.Index(index)}
+	return raft.Position{Term: raft.Term(term), Index: raft.Index(index)}
 }
 
 // drain does what the member asks for, until it asks for nothing.
@@ -185,7 +186,7 @@ func (e *Etcd) send(m *pb.Message) {
 	if m.GetType() == pb.MsgSnap {
 		e.sending = 1
 	}
-	p := Packet{From: e.id, To: castaway.ID(m.GetTo()), Message: m}
+	p := Packet{From: e.id, To: raft.ID(m.GetTo()), Message: m}
 	if !e.foreign(p.To) {
 		e.hooks.Send(p)
 		return
@@ -204,17 +205,17 @@ func (e *Etcd) tell(ready *etcd.Ready) {
 		}
 	}
 	for _, r := range ready.ReadStates {
-		e.hooks.Answered(e.id, decodeRequest(r.RequestCtx).Sequence, castaway.Index(r.Index))
+		e.hooks.Answered(e.id, decodeRequest(r.RequestCtx).Sequence, raft.Index(r.Index))
 	}
 }
 
 func fromEtcd(e *pb.Entry) Entry {
-	position := castaway.Position{Term: castaway.Term(e.GetTerm()), Index: castaway.Index(e.GetIndex())}
+	position := raft.Position{Term: raft.Term(e.GetTerm()), Index: raft.Index(e.GetIndex())}
 	return Entry{position, string(e.GetData()), e.GetType() == pb.EntryConfChangeV2}
 }
 
 // encodeRequest names a read in the 24 bytes that etcd's core hands around.
-func encodeRequest(r castaway.RequestID) []byte {
+func encodeRequest(r raft.RequestID) []byte {
 	var b []byte
 	for _, x := range []uint64{uint64(r.Member), uint64(r.Incarnation), r.Sequence} {
 		b = binary.LittleEndian.AppendUint64(b, x)
@@ -222,9 +223,9 @@ func encodeRequest(r castaway.RequestID) []byte {
 	return b
 }
 
-func decodeRequest(b []byte) castaway.RequestID {
+func decodeRequest(b []byte) raft.RequestID {
 	word := func(i int) uint64 { return binary.LittleEndian.Uint64(b[8*i:]) }
-	return castaway.RequestID{Member: castaway.ID(word(0)), Incarnation: castaway.Incarnation(word(1)), Sequence: word(2)}
+	return raft.RequestID{Member: raft.ID(word(0)), Incarnation: raft.Incarnation(word(1)), Sequence: word(2)}
 }
 
 // must is for what can't fail in memory.

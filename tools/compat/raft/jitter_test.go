@@ -7,11 +7,11 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/internal/mix"
-	castaway "github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // longest makes all election time-outs of our cores as long as can be.
-func longest(castaway.ID, castaway.Term, int) int { return electionTicks - 1 }
+func longest(raft.ID, raft.Term, int) int { return electionTicks - 1 }
 
 // longestToo does so for etcd's.
 type longestToo struct{}
@@ -32,7 +32,7 @@ func alwaysLongest(t testing.TB) Jitter {
 // seeded draws election time-outs from a seed.
 func seeded(t testing.TB, seed uint64) Jitter {
 	setReader(t, random.NewChaCha8([32]byte{byte(seed), byte(seed >> 8), byte(seed >> 16)}))
-	return func(id castaway.ID, term castaway.Term, attempt int) int {
+	return func(id raft.ID, term raft.Term, attempt int) int {
 		var h mix.Hash
 		for _, x := range []uint64{seed, uint64(id), uint64(term), uint64(attempt)} {
 			h.Word(x)

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/internal/mix"
-	castaway "github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // judge watches a cluster for what Figure 3 of the paper promises. It knows the
@@ -13,15 +13,15 @@ import (
 type judge struct {
 	broken []string
 	// leaders are those of each term.
-	leaders map[castaway.Term]castaway.ID
+	leaders map[raft.Term]raft.ID
 	// committed are all entries that any member applied; entry i is at i-1.
 	committed []Entry
 	// prefixes are digests of all logs ever seen, each by its last position.
-	prefixes map[castaway.Position]uint64
-	seen     map[castaway.ID]*sight
+	prefixes map[raft.Position]uint64
+	seen     map[raft.ID]*sight
 	// reads asked for, by request: how much was committed then. Nobody can be
 	// asked twice in the same name.
-	reads map[uint64]castaway.Index
+	reads map[uint64]raft.Index
 	// served are the reads that were answered.
 	served map[uint64]bool
 	// installs counts snapshots that members got from others, if they had applied
@@ -33,14 +33,14 @@ type judge struct {
 
 // sight is what was last seen of a member.
 type sight struct {
-	term            castaway.Term
-	commit, applied castaway.Index
+	term            raft.Term
+	commit, applied raft.Index
 }
 
 func newJudge() *judge {
 	return &judge{
-		leaders: map[castaway.Term]castaway.ID{}, prefixes: map[castaway.Position]uint64{},
-		seen: map[castaway.ID]*sight{}, reads: map[uint64]castaway.Index{}, served: map[uint64]bool{},
+		leaders: map[raft.Term]raft.ID{}, prefixes: map[raft.Position]uint64{},
+		seen: map[raft.ID]*sight{}, reads: map[uint64]raft.Index{}, served: map[uint64]bool{},
 	}
 }
 
@@ -73,7 +73,7 @@ func (j *judge) look(m *member) {
 
 // elected is Election Safety (§5.2) and, once for each leader, Leader
 // Completeness (§5.4).
-func (j *judge) elected(m *member, term castaway.Term) {
+func (j *judge) elected(m *member, term raft.Term) {
 	switch other, known := j.leaders[term]; {
 	case !known:
 		j.leaders[term] = m.id
@@ -87,10 +87,10 @@ func (j *judge) elected(m *member, term castaway.Term) {
 }
 
 // applied is State Machine Safety (§5.4.3).
-func (j *judge) applied(id castaway.ID, e Entry) {
+func (j *judge) applied(id raft.ID, e Entry) {
 	s := j.seen[id]
 	s.applied++
-	switch n := castaway.Index(len(j.committed)); {
+	switch n := raft.Index(len(j.committed)); {
 	case e.Index != s.applied:
 		j.complain("member %d applied %d after %d", id, e.Index, s.applied-1)
 	case e.Index == n+1:
@@ -105,14 +105,14 @@ func (j *judge) applied(id castaway.ID, e Entry) {
 
 // restored judges a state that a member starts with, or got from another: nothing
 // but what is committed.
-func (j *judge) restored(id castaway.ID, state []Entry) {
+func (j *judge) restored(id raft.ID, state []Entry) {
 	if n := len(state); n > len(j.committed) || !slices.Equal(state, j.committed[:n]) {
 		j.complain("member %d has a snapshot of what is not committed", id)
 	}
 	if j.seen[id].applied > 0 {
 		j.installs++
 	}
-	j.seen[id].applied = castaway.Index(len(state))
+	j.seen[id].applied = raft.Index(len(state))
 }
 
 // compareLogs is Log Matching (§5.3), over all logs there ever were.
@@ -120,7 +120,7 @@ func (j *judge) compareLogs(members []*member) {
 	for _, m := range members {
 		var prefix mix.Hash
 		for i, e := range m.Log() {
-			if e.Index != castaway.Index(i+1) {
+			if e.Index != raft.Index(i+1) {
 				j.complain("member %d has %v in place of entry %d", m.id, e, i+1)
 			}
 			prefix.Word(uint64(e.Term))
@@ -134,11 +134,11 @@ func (j *judge) compareLogs(members []*member) {
 }
 
 // asked notes what was committed when a read was asked for.
-func (j *judge) asked(request uint64) { j.reads[request] = castaway.Index(len(j.committed)) }
+func (j *judge) asked(request uint64) { j.reads[request] = raft.Index(len(j.committed)) }
 
 // answered is linearizability of reads (thesis §6.4): they see all that was
 // committed when they were asked for.
-func (j *judge) answered(id castaway.ID, request uint64, index castaway.Index) {
+func (j *judge) answered(id raft.ID, request uint64, index raft.Index) {
 	j.served[request] = true
 	if least, ok := j.reads[request]; !ok || index < least {
 		j.complain("member %d may read at %d what was asked for at %d", id, index, least)

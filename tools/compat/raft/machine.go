@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"encoding/gob"
 
-	castaway "github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // machine is a member's state machine: the list of all that was applied to it.
 type machine struct {
-	id    castaway.ID
+	id    raft.ID
 	hooks Hooks
 	// applied is the state, which a crash takes; saved is that in the snapshot on
 	// disk. Entry i stands at i-1 in both.

@@ -3,15 +3,16 @@ package raft
 import (
 	"slices"
 
-	castaway "github.com/castaway-kv/castaway/raft"
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // Change implements Core. Etcd's core is told what differs; a joint configuration
 // it is told to leave. It may leave one by itself, but that would be a change
 // before all have applied the one before (etcd#11284).
-func (e *Etcd) Change(target castaway.Configuration) {
+func (e *Etcd) Change(target raft.Configuration) {
 	now := e.Members()
 	change := &pb.ConfChangeV2{}
 	if !now.Joint() {
@@ -22,9 +23,9 @@ func (e *Etcd) Change(target castaway.Configuration) {
 }
 
 // Difference is what to do to get from one configuration to another.
-func Difference(now, target castaway.Configuration) *pb.ConfChangeV2 {
+func Difference(now, target raft.Configuration) *pb.ConfChangeV2 {
 	change := &pb.ConfChangeV2{}
-	add := func(kind pb.ConfChangeType, ids, except []castaway.ID) {
+	add := func(kind pb.ConfChangeType, ids, except []raft.ID) {
 		for _, id := range ids {
 			if !slices.Contains(except, id) {
 				change.Changes = append(change.Changes, &pb.ConfChangeSingle{Type: kind.Enum(), NodeId: new(uint64(id))})
@@ -51,32 +52,32 @@ func (e *Etcd) applyChange(entry *pb.Entry) {
 }
 
 // Members implements Core.
-func (e *Etcd) Members() castaway.Configuration { return fromConfState(e.members) }
+func (e *Etcd) Members() raft.Configuration { return fromConfState(e.members) }
 
-func fromConfState(s *pb.ConfState) castaway.Configuration {
-	return castaway.Configuration{
+func fromConfState(s *pb.ConfState) raft.Configuration {
+	return raft.Configuration{
 		Voters: fromNumbers(s.GetVoters()), Outgoing: fromNumbers(s.GetVotersOutgoing()),
 		Learners: fromNumbers(s.GetLearners()), Demoting: fromNumbers(s.GetLearnersNext()),
 	}
 }
 
 // ConfState is a configuration in etcd's words. Who is to be promoted is a learner.
-func ConfState(c castaway.Configuration) *pb.ConfState {
+func ConfState(c raft.Configuration) *pb.ConfState {
 	return &pb.ConfState{
 		Voters: toNumbers(c.Voters), VotersOutgoing: toNumbers(c.Outgoing),
 		Learners: toNumbers(c.Learners), LearnersNext: toNumbers(c.Demoting),
 	}
 }
 
-func fromNumbers(numbers []uint64) (ids []castaway.ID) {
+func fromNumbers(numbers []uint64) (ids []raft.ID) {
 	for _, x := range numbers {
-		ids = append(ids, castaway.ID(x))
+		ids = append(ids, raft.ID(x))
 	}
 	slices.Sort(ids)
 	return ids
 }
 
-func toNumbers(ids []castaway.ID) (numbers []uint64) {
+func toNumbers(ids []raft.ID) (numbers []uint64) {
 	for _, id := range ids {
 		numbers = append(numbers, uint64(id))
 	}

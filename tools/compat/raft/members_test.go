@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	castaway "github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // TestMembership lets clusters of one core go through the same faults, and through
@@ -69,7 +69,7 @@ func (c *Cluster) allApplied(leader *member) bool {
 }
 
 // draw gives one or two members another role.
-func (w *workload) draw(now castaway.Configuration) (target castaway.Configuration) {
+func (w *workload) draw(now raft.Configuration) (target raft.Configuration) {
 	const stranger, learner, voter = 0, 1, 2
 	roles := make([]int, len(w.members))
 	for i, m := range w.members {

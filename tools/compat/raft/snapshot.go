@@ -1,10 +1,11 @@
 package raft
 
 import (
-	castaway "github.com/castaway-kv/castaway/raft"
 	etcd "go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
+
+	"github.com/castaway-kv/castaway/raft"
 )
 
 // Compact implements Core.
@@ -44,7 +45,7 @@ func (e *Etcd) doubtSnapshots() {
 
 // snapshotToEtcd makes a snapshot in one piece a MsgSnap. Only the answer to a
 // heartbeat hands Round and Sent back.
-func snapshotToEtcd(m *castaway.InstallSnapshot, envelope func(pb.MessageType, castaway.Term) *pb.Message) []*pb.Message {
+func snapshotToEtcd(m *raft.InstallSnapshot, envelope func(pb.MessageType, raft.Term) *pb.Message) []*pb.Message {
 	if m.Length < m.Snapshot.Size {
 		panic("a mixed cluster sends its snapshots in one piece")
 	}
@@ -57,7 +58,7 @@ func snapshotToEtcd(m *castaway.InstallSnapshot, envelope func(pb.MessageType, c
 }
 
 // snapshotReplyToEtcd tells etcd's leader only of a snapshot that is in force.
-func snapshotReplyToEtcd(m *castaway.InstallSnapshotReply, envelope func(pb.MessageType, castaway.Term) *pb.Message) []*pb.Message {
+func snapshotReplyToEtcd(m *raft.InstallSnapshotReply, envelope func(pb.MessageType, raft.Term) *pb.Message) []*pb.Message {
 	if m.Match == 0 {
 		return nil
 	}
@@ -68,12 +69,12 @@ func snapshotReplyToEtcd(m *castaway.InstallSnapshotReply, envelope func(pb.Mess
 
 // snapshotToCastaway makes a MsgSnap a snapshot in one piece. Etcd's answer, MsgAppResp,
 // is understood without more.
-func snapshotToCastaway(m *pb.Message) castaway.Message {
+func snapshotToCastaway(m *pb.Message) raft.Message {
 	data, meta := string(m.GetSnapshot().GetData()), m.GetSnapshot().GetMetadata()
-	return &castaway.InstallSnapshot{
-		Term: castaway.Term(m.GetTerm()), Data: data, Length: uint64(len(data)),
-		Snapshot: castaway.Snapshot{
-			Last:    castaway.Position{Term: castaway.Term(meta.GetTerm()), Index: castaway.Index(meta.GetIndex())},
+	return &raft.InstallSnapshot{
+		Term: raft.Term(m.GetTerm()), Data: data, Length: uint64(len(data)),
+		Snapshot: raft.Snapshot{
+			Last:    raft.Position{Term: raft.Term(meta.GetTerm()), Index: raft.Index(meta.GetIndex())},
 			Members: fromConfState(meta.GetConfState()), Size: uint64(len(data)), Checksum: checksum(data),
 		},
 	}

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -36,7 +36,7 @@ type path struct {
 
 // act is an action of the page, with the scenario before it.
 type act struct {
-	at     raftsim.Time
+	at     unit.Time
 	text   string
 	before *scenario.Scenario
 }

@@ -5,11 +5,13 @@ import (
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // isCalmUntil moves the playhead forward while nothing happens that is worth watching. It returns
 // false if that ends before a time, and stops there.
-func (s *Session) isCalmUntil(to raftsim.Time) bool {
+func (s *Session) isCalmUntil(to unit.Time) bool {
 	for range maxEvents {
 		w := s.timeline.World()
 		if next, ok := w.Next(); !ok || next > to {
@@ -26,7 +28,7 @@ func (s *Session) isCalmUntil(to raftsim.Time) bool {
 // endsCalm reports whether the last event began something that is worth watching.
 func endsCalm(w *raftsim.World) bool {
 	events := w.Events()
-	if slices.ContainsFunc(events, func(e raftsim.Event) bool { return e.Kind == raftsim.RoleChanged }) {
+	if slices.ContainsFunc(events, func(e trace.Event) bool { return e.Kind == trace.RoleChanged }) {
 		return true
 	}
 	if !slices.ContainsFunc(events, sends) {
@@ -36,8 +38,8 @@ func endsCalm(w *raftsim.World) bool {
 }
 
 // sends reports whether a message or a request left with an event.
-func sends(e raftsim.Event) bool {
-	return slices.Contains([]raftsim.EventKind{raftsim.MessageSent, raftsim.OpInvoked, raftsim.OpRetried, raftsim.OpArrived}, e.Kind)
+func sends(e trace.Event) bool {
+	return slices.Contains([]trace.Kind{trace.MessageSent, trace.OpInvoked, trace.OpRetried, trace.OpArrived}, e.Kind)
 }
 
 // matters reports whether a vote, new entries or a client's request depend on a message.

@@ -6,6 +6,9 @@ import (
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -59,12 +62,12 @@ func client(w *raftsim.World, i int) protocol.ClientState {
 
 // outcomeOf returns the outcome of an operation and its description, like answerOf.
 func outcomeOf(op *raftsim.Op) (protocol.OpOutcome, string) {
-	e := raftsim.Event{Kind: raftsim.OpUnknown, Member: op.Member, Cause: op.Cause, Response: op.Response, Err: op.Err}
+	e := trace.Event{Kind: trace.OpUnknown, Member: op.Member, Cause: op.Cause, Response: op.Response, Err: op.Err}
 	switch op.Outcome {
 	case linearize.Answered:
-		e.Kind = raftsim.OpAnswered
+		e.Kind = trace.OpCompleted
 	case linearize.Refused:
-		e.Kind = raftsim.OpRefused
+		e.Kind = trace.OpRefused
 	case linearize.Unknown:
 	}
 	return answerOf(&e)
@@ -82,7 +85,7 @@ func links(w *raftsim.World) []protocol.LinkState {
 }
 
 // linkWords describes how a link differs from the rest of the network.
-func linkWords(usual *raftsim.Link, v *raftsim.LinkView) string {
+func linkWords(usual *action.Link, v *raftsim.LinkView) string {
 	var words []string
 	note := func(is bool, text string) {
 		if is {
@@ -102,7 +105,7 @@ func linkWords(usual *raftsim.Link, v *raftsim.LinkView) string {
 
 func bandwidthWords(bytes int64) string {
 	if bytes == 0 {
-		return raftsim.Unlimited
+		return action.Unlimited
 	}
-	return raftsim.FormatSize(bytes) + "/s"
+	return unit.FormatSize(bytes) + "/s"
 }

@@ -3,8 +3,8 @@ package session
 import (
 	"fmt"
 
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -14,8 +14,8 @@ type comparing struct {
 	// known reports whether the fields below are valid, for the runs up to the time until.
 	// final reports that they can't change any more.
 	known, parts, final bool
-	until               raftsim.Time
-	at                  raftsim.Time
+	until               unit.Time
+	at                  unit.Time
 	left, right         string
 }
 
@@ -87,5 +87,5 @@ func sideWords(x *timeline.Side) string {
 	if x.Ended {
 		return "nothing else happens"
 	}
-	return clip(x.Event.Words())
+	return clip(x.Event.Describe())
 }

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -189,7 +189,7 @@ func (s *Session) leaseWords() []hinted {
 		return nil
 	}
 	for id, ttl := range lessor.All() {
-		list = append(list, hinted{id.String(), "granted for " + (raftsim.Time(ttl) * raftsim.Second).String()})
+		list = append(list, hinted{id.String(), "granted for " + (unit.Time(ttl) * unit.Second).String()})
 	}
 	return list
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -52,7 +53,7 @@ func (j *judge) crossCheck(w *raftsim.World) linearize.CrossCheck {
 
 // withCrossCheck adds the cross-check of the history up to a time to a verdict. If the checkers
 // disagree, linearizability is undecided, and so is the run unless it violates another property.
-func withCrossCheck(v protocol.Verdict, c linearize.CrossCheck, until raftsim.Time) protocol.Verdict {
+func withCrossCheck(v protocol.Verdict, c linearize.CrossCheck, until unit.Time) protocol.Verdict {
 	if c.Agreement() == linearize.Agreed && c.Porcupine.Operations == 0 {
 		return v
 	}

@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // edit replaces the text of the run. If only the part after the playhead differs, edit starts a
@@ -57,14 +58,14 @@ func sameCluster(a, b *scenario.Scenario) bool {
 }
 
 // sameUntil reports whether two schedules are equal up to a time.
-func sameUntil(a, b []raftsim.Scheduled, now raftsim.Time) bool {
+func sameUntil(a, b []action.Scheduled, now unit.Time) bool {
 	return slices.Equal(scheduleWords(a, now), scheduleWords(b, now))
 }
 
-func scheduleWords(list []raftsim.Scheduled, until raftsim.Time) []string {
+func scheduleWords(list []action.Scheduled, until unit.Time) []string {
 	var words []string
 	list = slices.Clone(list)
-	slices.SortStableFunc(list, func(a, b raftsim.Scheduled) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(list, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
 	for _, x := range list {
 		if x.At <= until {
 			words = append(words, x.At.String()+" "+fmt.Sprint(x.Action))

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -78,7 +78,7 @@ func (s *Session) stepToCaption(on bool, budget int64) found {
 		slices.Reverse(marks)
 	}
 	for _, m := range marks {
-		at := raftsim.Time(m.Time)
+		at := unit.Time(m.Time)
 		if on && at <= now || !on && at >= now {
 			continue
 		}
@@ -104,7 +104,7 @@ func marksOf(sc *scenario.Scenario) []protocol.Mark {
 }
 
 // caption returns the last caption of the scenario up to a time.
-func caption(sc *scenario.Scenario, now raftsim.Time) string {
+func caption(sc *scenario.Scenario, now unit.Time) string {
 	text := ""
 	for _, c := range sc.Captions() {
 		if c.At <= now {

@@ -73,7 +73,7 @@ func memberOrNone(id raft.ID) string {
 	if id == 0 {
 		return "none"
 	}
-	return raftsim.Name(id)
+	return raft.Name(id)
 }
 
 // volatile returns the volatile state of Figure 2. The additional state of leaders is in peers.
@@ -103,7 +103,7 @@ func beyond(v *raftsim.MemberView) fields {
 		f.add("reads waiting", v.Reads)
 	}
 	if v.TransferTo != 0 {
-		f.add("transfers leadership to", raftsim.Name(v.TransferTo))
+		f.add("transfers leadership to", raft.Name(v.TransferTo))
 	}
 	if v.Lost != (raft.Position{}) {
 		f.add("lost", lostWords(v.Lost))

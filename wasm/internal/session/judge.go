@@ -8,6 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -18,7 +20,7 @@ import (
 type judge struct {
 	// end is the end of the scenario, where the whole history is judged. endStamp is the last
 	// stamp before it, or 0 if it is not known yet.
-	end      raftsim.Time
+	end      unit.Time
 	endStamp int64
 	follower *check.Incremental
 	counters counters
@@ -59,7 +61,7 @@ type verdictKey struct {
 	stamp   int64
 	applied int
 	broken  *violation
-	cluster *raftsim.Violation
+	cluster *trace.Violation
 	excuse  string
 }
 
@@ -125,7 +127,7 @@ func (j *judge) stampFor(w *raftsim.World) int64 {
 }
 
 // lastStamp returns the last stamp of the first n operations up to a time, or 1.
-func lastStamp(w *raftsim.World, n int, until raftsim.Time) int64 {
+func lastStamp(w *raftsim.World, n int, until unit.Time) int64 {
 	last := int64(1)
 	for i := range n {
 		op := w.Op(i)

@@ -2,6 +2,7 @@ package session
 
 import (
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
@@ -34,36 +35,36 @@ func lesson(sc *scenario.Scenario, w *raftsim.World) *protocol.Lesson {
 }
 
 // memberOf returns the first member that an action names, or 0.
-func memberOf(w *raftsim.World, a raftsim.Action) int {
-	first := raftsim.Target(0)
-	raftsim.Retarget(raftsim.Innermost(a), func(t raftsim.Target) raftsim.Target {
+func memberOf(w *raftsim.World, a action.Action) int {
+	first := action.Target(0)
+	action.Retarget(action.Innermost(a), func(t action.Target) action.Target {
 		if first == 0 {
 			first = t
 		}
 		return t
 	})
-	if first == raftsim.TheLeader {
+	if first == action.Leader {
 		return int(w.Leader())
 	}
 	return int(first)
 }
 
 // clientOf returns the client that an action names, or "".
-func clientOf(a raftsim.Action) string {
-	switch a := raftsim.Innermost(a).(type) {
-	case raftsim.Invoke:
+func clientOf(a action.Action) string {
+	switch a := action.Innermost(a).(type) {
+	case action.Invoke:
 		return a.Client
-	case raftsim.StartWatch:
+	case action.StartWatch:
 		return a.Client
-	case raftsim.StopWatch:
+	case action.StopWatch:
 		return a.Client
-	case raftsim.AskProgress:
+	case action.AskProgress:
 		return a.Client
-	case raftsim.EditRequest:
+	case action.EditRequest:
 		return a.Client
-	case raftsim.Disconnect:
+	case action.Disconnect:
 		return a.Client
-	case raftsim.PauseClient:
+	case action.PauseClient:
 		return a.Client
 	}
 	return ""

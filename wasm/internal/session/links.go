@@ -5,6 +5,7 @@ import (
 
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario/link"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // replaying compares the run of a link with the hashes in the link. It proceeds in small steps,
@@ -12,7 +13,7 @@ import (
 type replaying struct {
 	world *raftsim.World
 	marks *link.Replay
-	until raftsim.Time
+	until unit.Time
 }
 
 // openLink opens the scenario of a link.

@@ -6,7 +6,9 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -14,7 +16,7 @@ import (
 // people and programs did to the cluster. It gets that part by part.
 type live struct {
 	// until is the time up to which the run is known, and hash the cluster's hash of all events up to it.
-	until raftsim.Time
+	until unit.Time
 	hash  string
 	// bug is the one that is planted in the cluster, "" for none.
 	bug string
@@ -74,7 +76,7 @@ func (s *Session) add(part *scenario.Scenario) error {
 	clients := slices.DeleteFunc(config.Clients, func(c raftsim.Client) bool {
 		return slices.ContainsFunc(known.Clients, func(k raftsim.Client) bool { return k.Name == c.Name })
 	})
-	actions := slices.DeleteFunc(config.Schedule, func(a raftsim.Scheduled) bool { return a.At <= s.live.until })
+	actions := slices.DeleteFunc(config.Schedule, func(a action.Scheduled) bool { return a.At <= s.live.until })
 	return s.timeline.Extend(clients, actions)
 }
 
@@ -113,7 +115,7 @@ func (s *Session) keep() error {
 }
 
 // rewrite replaces the text of the run, which stays the same.
-func (s *Session) rewrite(config *raftsim.Config, length raftsim.Time) error {
+func (s *Session) rewrite(config *raftsim.Config, length unit.Time) error {
 	text, err := scenario.Write(config, length, s.live.bug)
 	if err != nil {
 		return err
@@ -130,7 +132,7 @@ func (s *Session) rewrite(config *raftsim.Config, length raftsim.Time) error {
 }
 
 // end returns the time beyond which the run must not be simulated.
-func (s *Session) end() raftsim.Time {
+func (s *Session) end() unit.Time {
 	if s.live != nil {
 		return s.live.until
 	}

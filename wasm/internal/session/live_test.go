@@ -18,6 +18,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -32,7 +33,7 @@ type follower struct {
 	*testing.T
 	*Session
 	cluster *simserver.Cluster
-	until   raftsim.Time
+	until   unit.Time
 	writers sync.WaitGroup
 }
 

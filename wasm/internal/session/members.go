@@ -48,7 +48,7 @@ func (s *Session) valueAt(w *raftsim.World, id raft.ID) string {
 
 func member(w *raftsim.World, v *raftsim.MemberView) protocol.Member {
 	m := protocol.Member{
-		ID: int(v.ID), Name: raftsim.Name(v.ID), Role: protocol.RoleDown,
+		ID: int(v.ID), Name: raft.Name(v.ID), Role: protocol.RoleDown,
 		Term: uint64(v.Term), Vote: int(v.Vote),
 		Last: uint64(v.Last.Index), Durable: uint64(v.Durable), Commit: uint64(v.Commit),
 		Applied: uint64(v.Applied), Revision: int64(v.Revision),

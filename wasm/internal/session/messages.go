@@ -142,20 +142,20 @@ func fieldsOf(x *raftsim.Flight) fields {
 	f.add("term", x.Message.MessageTerm())
 	switch m := x.Message.(type) {
 	case *raft.RequestVote:
-		f.add("candidateId", raftsim.Name(x.From))
+		f.add("candidateId", raft.Name(x.From))
 		f.position("last", m.Last)
 		if m.Transfer {
 			f.add("transfer", "the leader asked for this election")
 		}
 	case *raft.RequestPreVote:
-		f.add("candidateId", raftsim.Name(x.From))
+		f.add("candidateId", raft.Name(x.From))
 		f.position("last", m.Last)
 	case *raft.RequestVoteReply:
 		f.add("voteGranted", m.Granted)
 	case *raft.RequestPreVoteReply:
 		f.add("voteGranted", m.Granted)
 	case *raft.AppendEntries:
-		f.add("leaderId", raftsim.Name(x.From))
+		f.add("leaderId", raft.Name(x.From))
 		f.position("prev", m.Prev)
 		f.add("entries", entryList(m.Entries))
 		f.add("leaderCommit", m.Commit)
@@ -163,7 +163,7 @@ func fieldsOf(x *raftsim.Flight) fields {
 	case *raft.AppendEntriesReply:
 		f.appendReply(m)
 	case *raft.InstallSnapshot:
-		f.add("leaderId", raftsim.Name(x.From))
+		f.add("leaderId", raft.Name(x.From))
 		f.add("lastIncludedIndex", m.Snapshot.Last.Index)
 		f.add("lastIncludedTerm", m.Snapshot.Last.Term)
 		f.add("offset", m.Offset)
@@ -175,7 +175,7 @@ func fieldsOf(x *raftsim.Flight) fields {
 		f.add("matchIndex", m.Match)
 		f.echo(m.ReplyHeader)
 	case *raft.ForwardProposal:
-		f.add("leaderId", raftsim.Name(m.Leader))
+		f.add("leaderId", raft.Name(m.Leader))
 		f.add("request", commandWords(m.Data))
 	case *raft.ReadIndex:
 		f.add("request", requestWords(m.Request))
@@ -207,7 +207,7 @@ func (f *fields) echo(e raft.ReplyHeader) {
 }
 
 func requestWords(id raft.RequestID) string {
-	return fmt.Sprintf("number %d of %s", id.Sequence, raftsim.Name(id.Member))
+	return fmt.Sprintf("number %d of %s", id.Sequence, raft.Name(id.Member))
 }
 
 // entryList describes the first entries of a list.

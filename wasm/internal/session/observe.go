@@ -4,6 +4,8 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // observer records the last events before the playhead for the frame. The result does not
@@ -18,7 +20,7 @@ type observer struct {
 	was, old *raftsim.MemberView
 	at       int64
 	// recent contains the last arrows and points, if window is not 0.
-	window raftsim.Time
+	window unit.Time
 	recent recent
 }
 
@@ -32,7 +34,7 @@ const (
 // not show.
 func (s *Session) observe() {
 	w := s.timeline.World()
-	member, window := looksAt(w, s.look.Inspect), raftsim.Time(s.look.Window)
+	member, window := looksAt(w, s.look.Inspect), unit.Time(s.look.Window)
 	if member == 0 && window == 0 {
 		s.observer = nil
 		s.timeline.SetObserver(nil)
@@ -84,11 +86,11 @@ func (x *observer) note(w *raftsim.World) {
 }
 
 // concerns reports whether events affected a member.
-func concerns(events []raftsim.Event, id raft.ID) bool {
+func concerns(events []trace.Event, id raft.ID) bool {
 	for i := range events {
 		e := &events[i]
-		if e.Member == id && e.Kind != raftsim.MessageDelivered && e.Kind != raftsim.MessageDropped ||
-			e.Peer == id && e.Kind == raftsim.MessageDelivered {
+		if e.Member == id && e.Kind != trace.MessageDelivered && e.Kind != trace.MessageDropped ||
+			e.Peer == id && e.Kind == trace.MessageDelivered {
 			return true
 		}
 	}

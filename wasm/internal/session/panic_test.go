@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -14,7 +15,7 @@ func TestPanic(t *testing.T) {
 	s.Do(protocol.Command{Kind: protocol.CmdOpen, Text: "castaway 1\nrun 5s\n"})
 	s.Do(protocol.Command{Kind: protocol.CmdAct, Text: "crash S2"})
 	s.timeline.World().Derive(func(*raftsim.World, any) any { panic("planted") })
-	f := s.DoAndRecover(protocol.Command{Kind: protocol.CmdAdvance, Time: int64(raftsim.Second)})
+	f := s.DoAndRecover(protocol.Command{Kind: protocol.CmdAdvance, Time: int64(unit.Second)})
 	if !f.Panicked || f.Problem == nil || !strings.Contains(f.Problem.Text, "bug in Castaway (panic: planted)") {
 		t.Fatalf("panicked: %v, problem: %+v", f.Panicked, f.Problem)
 	}

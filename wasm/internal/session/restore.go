@@ -6,9 +6,9 @@ import (
 	"iter"
 	"math"
 
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -32,12 +32,12 @@ type restoring struct {
 // place is a position in a branch: a time, and the number of events up to it. It can be between
 // two events of the same time.
 type place struct {
-	time   raftsim.Time
+	time   unit.Time
 	events int64
 }
 
 func newPlace(time, events int64) place {
-	return place{max(0, min(raftsim.Time(time), scenario.MaxRun)), events}
+	return place{max(0, min(unit.Time(time), scenario.MaxRun)), events}
 }
 
 var errSaved = errors.New("the saved run can't be read")

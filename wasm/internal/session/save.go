@@ -4,9 +4,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // A run is saved as text that contains only what can't be computed again: the scenario and the
@@ -71,7 +71,7 @@ func (p *path) base() string {
 }
 
 // path encodes a branch. before is the base scenario of its parent, which is usually the same.
-func (k *saver) path(p *path, parent int, at raftsim.Time, before string) {
+func (k *saver) path(p *path, parent int, at unit.Time, before string) {
 	k.number(parent)
 	k.number(int(at))
 	k.text(p.label)
@@ -126,7 +126,7 @@ func (r *savedReader) text() string {
 	return s
 }
 
-func (r *savedReader) time() raftsim.Time { return raftsim.Time(r.number(0, int(scenario.MaxRun))) }
+func (r *savedReader) time() unit.Time { return unit.Time(r.number(0, int(scenario.MaxRun))) }
 
 func (r *savedReader) acts() []act {
 	var list []act
@@ -140,7 +140,7 @@ func (r *savedReader) acts() []act {
 type savedBranch struct {
 	path
 	parent int
-	at     raftsim.Time
+	at     unit.Time
 	// base is the scenario before the actions, or "" if it is the same as the parent's.
 	base string
 }

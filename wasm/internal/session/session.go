@@ -6,9 +6,11 @@ import (
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/scenario/link"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -57,7 +59,7 @@ type Session struct {
 
 // answer contains the results of one command.
 type answer struct {
-	start, end                   raftsim.Time
+	start, end                   unit.Time
 	notice, link, history, typed string
 	completions                  []protocol.Completion
 	searches                     bool
@@ -158,12 +160,12 @@ func (s *Session) doOpen(c protocol.Command) error {
 	}
 	switch c.Kind {
 	case protocol.CmdAdvance:
-		to := min(s.end(), s.timeline.World().Now()+raftsim.Time(max(0, c.Time)))
+		to := min(s.end(), s.timeline.World().Now()+unit.Time(max(0, c.Time)))
 		if !c.StopAtActivity || s.isCalmUntil(to) {
 			s.travel(to)
 		}
 	case protocol.CmdSeek:
-		s.travel(raftsim.Time(max(0, c.Time)))
+		s.travel(unit.Time(max(0, c.Time)))
 	case protocol.CmdStep:
 		n := int64(max(-maxEvents, min(c.Events, maxEvents)))
 		if s.live != nil {
@@ -191,7 +193,7 @@ func opensRun(c *protocol.Command) bool {
 }
 
 // movesForward reports whether a command moves the playhead forward.
-func movesForward(c *protocol.Command, now raftsim.Time) bool {
+func movesForward(c *protocol.Command, now unit.Time) bool {
 	switch c.Kind {
 	case protocol.CmdAdvance:
 		return c.Time > 0
@@ -281,7 +283,7 @@ func (s *Session) lookAt(look *protocol.ViewOptions) error {
 		return errors.New("look: at what? The command has no Look")
 	}
 	for _, id := range []int{look.Member, look.Inspect} {
-		if id < 0 || id > raftsim.MaxIDs {
+		if id < 0 || id > action.MaxIDs {
 			return fmt.Errorf("there is no member %d", id)
 		}
 	}
@@ -304,7 +306,7 @@ func looksAt(w *raftsim.World, id int) raft.ID {
 
 // travel is like seek, but stops just before its target until the verdict there is known. Thus
 // no command takes long because of the judge.
-func (s *Session) travel(to raftsim.Time) {
+func (s *Session) travel(to unit.Time) {
 	to = min(to, s.end())
 	if now := s.timeline.World().Now(); to > 0 && to != now {
 		if s.seek(to - 1); s.onTheWay {
@@ -319,7 +321,7 @@ func (s *Session) travel(to raftsim.Time) {
 	s.seek(to)
 }
 
-func (s *Session) seek(to raftsim.Time) {
+func (s *Session) seek(to unit.Time) {
 	to = min(to, s.end())
 	s.timeline.Seek(to, maxEvents)
 	s.onTheWay = s.timeline.World().Now() < to && s.goesOn()

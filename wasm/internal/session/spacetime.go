@@ -6,6 +6,9 @@ import (
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -14,7 +17,7 @@ const (
 	maxArrows = 1500
 	maxPoints = 500
 	// maxWindow is the maximum length of the diagram.
-	maxWindow = 60 * raftsim.Second
+	maxWindow = 60 * unit.Second
 )
 
 // recent contains the arrows and points of the last maxBack events, in order.
@@ -22,7 +25,7 @@ type recent struct {
 	arrows []counted[protocol.Arrow]
 	points []counted[protocol.Point]
 	// moments contains the time of each event.
-	moments []counted[raftsim.Time]
+	moments []counted[unit.Time]
 	commit  raft.Index
 }
 
@@ -32,9 +35,9 @@ type counted[T any] struct {
 	value T
 }
 
-func (r *recent) add(w *raftsim.World, events []raftsim.Event) {
+func (r *recent) add(w *raftsim.World, events []trace.Event) {
 	count := w.Count()
-	r.moments = trimmed(append(r.moments, counted[raftsim.Time]{count, w.Now()}), count)
+	r.moments = trimmed(append(r.moments, counted[unit.Time]{count, w.Now()}), count)
 	for i := range events {
 		e := &events[i]
 		if a, ok := arrowOf(w, e); ok {
@@ -110,15 +113,15 @@ func flying(m *protocol.Message) protocol.Arrow {
 
 // arrowOf returns the arrow of a message that has arrived or was dropped, or false for other
 // events.
-func arrowOf(w *raftsim.World, e *raftsim.Event) (protocol.Arrow, bool) {
+func arrowOf(w *raftsim.World, e *trace.Event) (protocol.Arrow, bool) {
 	var m protocol.Message
 	switch e.Kind {
-	case raftsim.MessageDelivered, raftsim.MessageDropped:
+	case trace.MessageDelivered, trace.MessageDropped:
 		m = protocol.Message{ID: int64(e.N), From: int(e.Member), To: int(e.Peer)}
 		describe(&m, e.Message)
-	case raftsim.OpArrived, raftsim.OpAnswered, raftsim.OpRefused:
+	case trace.OpArrived, trace.OpCompleted, trace.OpRefused:
 		m = clientMessage(w, e)
-	case raftsim.WatchDelivered:
+	case trace.WatchDelivered:
 		m = protocol.Message{ID: -int64(e.N), From: int(e.Member), Client: e.Client, Kind: protocol.MsgWatchResponse, Positive: !e.WatchResponse.Canceled, Label: clip(e.WatchResponse.String()), Count: len(e.WatchResponse.Events)}
 	default:
 		return protocol.Arrow{}, false
@@ -126,21 +129,21 @@ func arrowOf(w *raftsim.World, e *raftsim.Event) (protocol.Arrow, bool) {
 	m.Sent, m.Arrives = int64(e.Sent), int64(e.Time)
 	a := flying(&m)
 	a.InFlight = false
-	if e.Kind == raftsim.MessageDropped {
-		a.Dropped = e.Cause.Because(raftsim.Name(e.Peer))
-		a.LostInTransit = e.Cause != raftsim.CauseDown && e.Cause != raftsim.CauseCluster
-	} else if e.Kind == raftsim.OpArrived && e.Cause == raftsim.CauseDown {
-		a.Dropped = e.Cause.Because(raftsim.Name(e.Member))
+	if e.Kind == trace.MessageDropped {
+		a.Dropped = e.Cause.Describe(raft.Name(e.Peer))
+		a.LostInTransit = e.Cause != trace.CauseDown && e.Cause != trace.CauseOtherCluster
+	} else if e.Kind == trace.OpArrived && e.Cause == trace.CauseDown {
+		a.Dropped = e.Cause.Describe(raft.Name(e.Member))
 	}
 	return a, true
 }
 
 // clientMessage returns the message for an arrived request or response.
-func clientMessage(w *raftsim.World, e *raftsim.Event) protocol.Message {
+func clientMessage(w *raftsim.World, e *trace.Event) protocol.Message {
 	op := w.Op(e.Op)
 	x := raftsim.Flight{Op: e.Op, From: e.Member, Client: e.Client, Err: e.Err}
 	m := protocol.Message{ID: -int64(2*e.Op + 2), From: int(e.Member), Client: e.Client}
-	if e.Kind == raftsim.OpArrived {
+	if e.Kind == trace.OpArrived {
 		m.ID++
 		m.From, m.To = 0, int(e.Member)
 		x.From, x.To = 0, e.Member
@@ -150,13 +153,13 @@ func clientMessage(w *raftsim.World, e *raftsim.Event) protocol.Message {
 }
 
 // pointsOf returns the points for an event, if it has any.
-func pointsOf(e *raftsim.Event) (points []protocol.Point) {
+func pointsOf(e *trace.Event) (points []protocol.Point) {
 	if isOfClient(e.Kind) {
 		return nil
 	}
-	about := []raftsim.Target{raftsim.Target(e.Member)}
+	about := []action.Target{action.Target(e.Member)}
 	if e.Member == 0 {
-		if e.Kind != raftsim.ActionDone {
+		if e.Kind != trace.ActionDone {
 			return nil
 		}
 		about = actedOn(e.Action)
@@ -171,10 +174,10 @@ func pointsOf(e *raftsim.Event) (points []protocol.Point) {
 }
 
 // isOfClient reports whether an event belongs to a client and not to the member.
-func isOfClient(k raftsim.EventKind) bool {
+func isOfClient(k trace.Kind) bool {
 	switch k {
-	case raftsim.OpRetried, raftsim.OpAnswered, raftsim.OpRefused, raftsim.OpUnknown,
-		raftsim.WatchOpened, raftsim.WatchDelivered, raftsim.WatchBroken, raftsim.LockClaimed, raftsim.LockGivenUp, raftsim.ClientResumed:
+	case trace.OpRetried, trace.OpCompleted, trace.OpRefused, trace.OpUnknown,
+		trace.WatchOpened, trace.WatchDelivered, trace.WatchClosed, trace.LockClaimed, trace.LockReleased, trace.ClientResumed:
 		return true
 	default:
 		return false

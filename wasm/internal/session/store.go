@@ -12,6 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -118,7 +120,7 @@ func leases(w *raftsim.World, id raft.ID) []protocol.Lease {
 		if len(list) == maxLeases {
 			break
 		}
-		l := protocol.Lease{ID: x.String(), TTL: int64(ttl) * int64(raftsim.Second), Remaining: w.LeaseRemaining(x), Keys: []string{}}
+		l := protocol.Lease{ID: x.String(), TTL: int64(ttl) * int64(unit.Second), Remaining: w.LeaseRemaining(x), Keys: []string{}}
 		for key := range lessor.Keys(x) {
 			if len(l.Keys) == maxLeaseKeys {
 				break
@@ -156,7 +158,7 @@ func (s *Session) changes(at playhead, marks []int32) []string {
 	for ; n > 0 && len(list) < maxChanges; n-- {
 		for _, e := range slices.Backward(mark(n - 1).WatchResponse.Events) {
 			if len(list) < maxChanges {
-				list = append(list, clip(raftsim.ChangeWords(&e)))
+				list = append(list, clip(trace.FormatChange(&e)))
 			}
 		}
 	}

@@ -8,7 +8,10 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -52,7 +55,7 @@ type history struct {
 	// cachedOps caches operations for the page.
 	cachedOps map[int]protocol.Op
 	// property is the time at which a property of the cluster was violated, or −1.
-	property raftsim.Time
+	property unit.Time
 }
 
 // tracedOp is an operation: the indexes of its first and last landmark, plus one, and its
@@ -72,7 +75,7 @@ type activeCut struct {
 }
 
 // pair is a pair of separated members, the lower one first.
-type pair struct{ a, b raftsim.Target }
+type pair struct{ a, b action.Target }
 
 // playhead is a branch and its world at some time. The two stay together, because operations have
 // the same numbers in all branches, but not the same effects.
@@ -103,7 +106,7 @@ func (s *Session) tracks(at playhead) *history {
 
 func newHistory() *history {
 	h := &history{flaps: map[string]int{}, cachedOps: map[int]protocol.Op{}, sentences: map[int32]protocol.TraceLine{}, changes: map[string][]int32{}, property: -1}
-	h.role, h.down, h.paused = make([]int, raftsim.MaxIDs+1), make([]int, raftsim.MaxIDs+1), make([]int, raftsim.MaxIDs+1)
+	h.role, h.down, h.paused = make([]int, action.MaxIDs+1), make([]int, action.MaxIDs+1), make([]int, action.MaxIDs+1)
 	return h
 }
 
@@ -198,10 +201,10 @@ func newest[T any](list []T, n int) []T { return slices.Clone(list[max(0, len(li
 
 func (h *history) add(m *timeline.Landmark) {
 	switch m.Kind {
-	case raftsim.OpInvoked:
-	case raftsim.OpAnswered, raftsim.OpRefused:
+	case trace.OpInvoked:
+	case trace.OpCompleted, trace.OpRefused:
 		h.lines[0].Append(int32(h.marks))
-	case raftsim.WatchDelivered:
+	case trace.WatchDelivered:
 		switch {
 		case len(m.WatchResponse.Events) > 0:
 			h.lines[0].Append(int32(h.marks))
@@ -213,27 +216,27 @@ func (h *history) add(m *timeline.Landmark) {
 		h.lines[1].Append(int32(h.marks))
 	}
 	switch m.Kind {
-	case raftsim.MemberStarted:
+	case trace.MemberStarted:
 		h.addRole(m, protocol.RoleFollower)
 		h.end(&h.down[m.Member], m)
-	case raftsim.RoleChanged:
+	case trace.RoleChanged:
 		h.addRole(m, role(m.Role))
-	case raftsim.MemberCrashed, raftsim.MemberRemoved, raftsim.DiskFailed:
+	case trace.MemberCrashed, trace.MemberRemoved, trace.DiskFailed:
 		h.addRole(m, protocol.RoleDown)
 		h.end(&h.paused[m.Member], m)
-		h.begin(&h.down[m.Member], m, raftsim.Name(m.Member)+" down", int(m.Member))
-	case raftsim.PropertyBroken:
+		h.begin(&h.down[m.Member], m, raft.Name(m.Member)+" down", int(m.Member))
+	case trace.PropertyViolated:
 		h.property = m.Time
-	case raftsim.LinkFlapped:
+	case trace.LinkFlapped:
 		h.addFlap(m)
-	case raftsim.ActionDone:
+	case trace.ActionDone:
 		h.addAction(m)
-	case raftsim.OpInvoked:
+	case trace.OpInvoked:
 		if m.Client == you {
 			h.console = append(h.console, h.ops.Len())
 		}
 		h.ops.Append(tracedOp{called: int32(h.marks + 1)})
-	case raftsim.OpAnswered, raftsim.OpRefused, raftsim.OpUnknown:
+	case trace.OpCompleted, trace.OpRefused, trace.OpUnknown:
 		x := h.ops.At(m.Op)
 		x.ended = int32(h.marks + 1)
 		h.ops.Set(m.Op, x)
@@ -275,53 +278,53 @@ func (h *history) addAction(m *timeline.Landmark) {
 		m.Member = raft.ID(about[0])
 	}
 	switch a := m.Action.(type) {
-	case raftsim.Cut:
+	case action.Cut:
 		h.addCut(m, about, pairs(a.A, a.B), a.String())
-	case raftsim.Heal:
+	case action.Heal:
 		h.heal(m, a)
-	case raftsim.Settle:
+	case action.Settle:
 		h.healAll(m)
-	case raftsim.Ring:
+	case action.Ring:
 		h.addCut(m, nil, []pair{{}}, "ring")
-	case raftsim.Kill:
+	case action.Kill:
 		h.addRole(m, protocol.RoleDown)
-		h.begin(&h.down[m.Member], m, raftsim.Name(m.Member)+" down", int(m.Member))
-	case raftsim.Pause:
-		h.begin(&h.paused[m.Member], m, raftsim.Name(m.Member)+" paused", int(m.Member))
-	case raftsim.Resume:
+		h.begin(&h.down[m.Member], m, raft.Name(m.Member)+" down", int(m.Member))
+	case action.Pause:
+		h.begin(&h.paused[m.Member], m, raft.Name(m.Member)+" paused", int(m.Member))
+	case action.Resume:
 		h.end(&h.paused[m.Member], m)
 	}
 }
 
 // actedOn returns the members that an action affects. If it has two sides, it returns the
 // smaller one.
-func actedOn(a raftsim.Action) []raftsim.Target {
+func actedOn(a action.Action) []action.Target {
 	switch a := a.(type) {
-	case raftsim.Invoke, raftsim.StartWatch:
+	case action.Invoke, action.StartWatch:
 		return nil // it affects only a client
-	case raftsim.Cut:
+	case action.Cut:
 		return smaller(a.A, a.B)
-	case raftsim.Heal:
+	case action.Heal:
 		return smaller(a.A, a.B)
-	case raftsim.SetLink:
+	case action.SetLink:
 		return smaller(a.A, a.B)
 	}
-	var list []raftsim.Target
-	raftsim.Retarget(a, func(t raftsim.Target) raftsim.Target {
+	var list []action.Target
+	action.Retarget(a, func(t action.Target) action.Target {
 		list = append(list, t)
 		return t
 	})
 	return list
 }
 
-func smaller(a, b []raftsim.Target) []raftsim.Target {
+func smaller(a, b []action.Target) []action.Target {
 	if len(b) < len(a) {
 		return b
 	}
 	return a
 }
 
-func (h *history) addCut(m *timeline.Landmark, side []raftsim.Target, apart []pair, label string) {
+func (h *history) addCut(m *timeline.Landmark, side []action.Target, apart []pair, label string) {
 	span := protocol.FaultSpan{From: int64(m.Time), Members: []int{}, Label: clip(label)}
 	for _, t := range side {
 		span.Members = append(span.Members, int(t))
@@ -343,7 +346,7 @@ func (h *history) addFlap(m *timeline.Landmark) {
 }
 
 // heal ends the cuts whose pairs have all been healed.
-func (h *history) heal(m *timeline.Landmark, a raftsim.Heal) {
+func (h *history) heal(m *timeline.Landmark, a action.Heal) {
 	if slices.Equal(a.A, a.B) {
 		h.healAll(m)
 		return
@@ -371,7 +374,7 @@ func (h *history) healAll(m *timeline.Landmark) {
 	}
 }
 
-func pairs(a, b []raftsim.Target) []pair {
+func pairs(a, b []action.Target) []pair {
 	var list []pair
 	for _, x := range a {
 		for _, y := range b {
@@ -382,9 +385,9 @@ func pairs(a, b []raftsim.Target) []pair {
 }
 
 // answerOf returns the outcome of an operation and its description.
-func answerOf(e *raftsim.Event) (protocol.OpOutcome, string) {
+func answerOf(e *trace.Event) (protocol.OpOutcome, string) {
 	switch e.Kind {
-	case raftsim.OpAnswered:
+	case trace.OpCompleted:
 		outcome := protocol.OpSucceeded
 		if txn, ok := e.Response.(kv.TxnResponse); ok && !txn.Succeeded {
 			outcome = protocol.OpFailed
@@ -393,10 +396,10 @@ func answerOf(e *raftsim.Event) (protocol.OpOutcome, string) {
 			return outcome, clip(kv.JSON(e.Response))
 		}
 		return outcome, fmt.Sprintf("%s (revision %d)", clip(fmt.Sprint(e.Response)), e.Response.At())
-	case raftsim.OpRefused:
+	case trace.OpRefused:
 		return protocol.OpRefused, fmt.Sprintf("refused, it did not happen: %v", e.Err)
-	case raftsim.OpUnknown:
-		text := fmt.Sprintf("unknown: %s.", e.Cause.Because(raftsim.Name(e.Member)))
+	case trace.OpUnknown:
+		text := fmt.Sprintf("unknown: %s.", e.Cause.Describe(raft.Name(e.Member)))
 		if !kv.ReadOnly(e.Request) {
 			text += " It may have happened, or may still happen."
 		}

@@ -9,8 +9,10 @@ import (
 	"unicode/utf8"
 
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -183,11 +185,11 @@ func opSentence(op *raftsim.Op, i int) string {
 		_, answer := outcomeOf(op)
 		result = fmt.Sprintf("the result at %s is: %s", momentWords(op.Returned), answer)
 	}
-	return clip(fmt.Sprintf("operation %d: at %s, %s sends to %s: %v; %s", i, momentWords(op.Called), op.Name, raftsim.Name(op.Member), op.Request, result))
+	return clip(fmt.Sprintf("operation %d: at %s, %s sends to %s: %v; %s", i, momentWords(op.Called), op.Name, raft.Name(op.Member), op.Request, result))
 }
 
-func momentWords(t raftsim.Time) string {
-	return fmt.Sprintf("%d.%03d s", t/raftsim.Second, t%raftsim.Second/raftsim.Millisecond)
+func momentWords(t unit.Time) string {
+	return fmt.Sprintf("%d.%03d s", t/unit.Second, t%unit.Second/unit.Millisecond)
 }
 
 // showViolation moves the playhead to the branch's first violation before its head.
@@ -204,6 +206,6 @@ func (s *Session) showViolation() error {
 			return errors.New("there is no violation in the run so far")
 		}
 	}
-	s.timeline.Seek(raftsim.Time(at), maxEvents)
+	s.timeline.Seek(unit.Time(at), maxEvents)
 	return nil
 }

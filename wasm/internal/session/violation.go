@@ -6,13 +6,14 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // violation is a violated guarantee to clients.
 type violation struct {
 	// stamp and time are those at which it becomes visible.
 	stamp   int64
-	time    raftsim.Time
+	time    unit.Time
 	verdict check.Verdict
 }
 
@@ -47,7 +48,7 @@ func conflict(v *check.Verdict) []int {
 }
 
 // timeOfStamp returns the approximate time of a stamp: the last call before it.
-func timeOfStamp(w *raftsim.World, stamp int64) raftsim.Time {
+func timeOfStamp(w *raftsim.World, stamp int64) unit.Time {
 	n := sort.Search(w.Ops(), func(i int) bool { return w.Op(i).Call > stamp })
 	if n == 0 {
 		return 0
@@ -58,7 +59,7 @@ func timeOfStamp(w *raftsim.World, stamp int64) raftsim.Time {
 // violation returns the time of the branch's first known violation, −1 if there is none.
 func (s *Session) violation(p *path) int64 {
 	first := int64(-1)
-	note := func(at raftsim.Time) {
+	note := func(at unit.Time) {
 		if first < 0 || int64(at) < first {
 			first = int64(at)
 		}

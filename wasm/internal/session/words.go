@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
@@ -27,11 +28,11 @@ func sentence(w *raftsim.World) string {
 		case !m.Up:
 			continue
 		case m.Role == raft.Leader && m.CutOff:
-			deluded = fmt.Sprintf("%s is cut off, but still considers itself the leader of term %d", raftsim.Name(id), m.Term)
+			deluded = fmt.Sprintf("%s is cut off, but still considers itself the leader of term %d", raft.Name(id), m.Term)
 		case m.Role == raft.Candidate:
-			candidate = fmt.Sprintf("%s asks for votes in term %d", raftsim.Name(id), m.Term)
+			candidate = fmt.Sprintf("%s asks for votes in term %d", raft.Name(id), m.Term)
 		case m.Role == raft.PreCandidate && candidate == "":
-			candidate = fmt.Sprintf("%s asks whether it would win an election", raftsim.Name(id))
+			candidate = fmt.Sprintf("%s asks whether it would win an election", raft.Name(id))
 		}
 		up++
 	}
@@ -57,7 +58,7 @@ func leaderSentence(w *raftsim.World, leader raft.ID) string {
 			behind++
 		}
 	}
-	text := fmt.Sprintf("%s leads term %d", raftsim.Name(leader), m.Term)
+	text := fmt.Sprintf("%s leads term %d", raft.Name(leader), m.Term)
 	switch {
 	case behind > 0:
 		return fmt.Sprintf("%s; %d of its %d followers lag behind", text, behind, len(m.Followers))
@@ -208,18 +209,18 @@ func shortKey(key string) string {
 	return string([]rune(shorten(key, 3))[:min(1, len(key))])
 }
 
-func lineKind(k raftsim.EventKind) protocol.LineKind {
+func lineKind(k trace.Kind) protocol.LineKind {
 	switch k {
-	case raftsim.RoleChanged:
+	case trace.RoleChanged:
 		return protocol.LineElection
-	case raftsim.MemberCrashed, raftsim.MemberStarted, raftsim.MemberRefused, raftsim.MemberRemoved, raftsim.ActionDone,
-		raftsim.ActionSkipped, raftsim.ActionWithoutEffect, raftsim.PropertyBroken:
+	case trace.MemberCrashed, trace.MemberStarted, trace.StartFailed, trace.MemberRemoved, trace.ActionDone,
+		trace.ActionSkipped, trace.ActionWithoutEffect, trace.PropertyViolated:
 		return protocol.LineFault
-	case raftsim.OpAnswered, raftsim.WatchDelivered:
+	case trace.OpCompleted, trace.WatchDelivered:
 		return protocol.LineResponse
-	case raftsim.OpRefused:
+	case trace.OpRefused:
 		return protocol.LineRefused
-	case raftsim.OpUnknown:
+	case trace.OpUnknown:
 		return protocol.LineUnknown
 	default:
 		return protocol.LineOther

@@ -16,7 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/fuzz/campaign"
 	"github.com/castaway-kv/castaway/fuzz/generate"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // fuzzFlags holds the flags of castaway fuzz.
@@ -219,7 +219,7 @@ type thisCall struct {
 
 func (s *search) printSummary(total *campaign.Total) error {
 	seconds := time.Since(s.started).Seconds()
-	this := thisCall{s.runs, int64(s.simulated / raftsim.Second), seconds, s.found, s.flags.bug, append([]reportedFinding{}, s.reported...)}
+	this := thisCall{s.runs, int64(s.simulated / unit.Second), seconds, s.found, s.flags.bug, append([]reportedFinding{}, s.reported...)}
 	if s.flags.json {
 		return json.NewEncoder(s.out).Encode(summary{total, this})
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/campaign"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -118,7 +119,7 @@ func TestPanicIsAFinding(t *testing.T) {
 			return raft.Restore(c, base, tail, n)
 		},
 		Restrict:  func(*raftsim.Config) {},
-		Tolerates: func(raftsim.Action) bool { return true },
+		Tolerates: func(action.Action) bool { return true },
 	}
 	s := &search{flags: flags, dir: dir, out: &out, stderr: &out, progress: &cli.Progress{}, interrupted: func() bool { return false }}
 	if err := s.run(t.Context(), func() {}, campaigns); err != nil || s.runs != flags.runs || len(s.reported) == 0 {

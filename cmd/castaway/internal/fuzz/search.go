@@ -12,8 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/fuzz/campaign"
 	"github.com/castaway-kv/castaway/fuzz/shrink"
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // search runs the jobs of one call.
@@ -30,7 +30,7 @@ type search struct {
 	// runs and simulated are totals of all jobs in this call. features is that of the job with
 	// the highest coverage.
 	runs, features int
-	simulated      raftsim.Time
+	simulated      unit.Time
 	// found counts the findings. reported lists those that were shrunk and printed.
 	found    int
 	reported []reportedFinding
@@ -146,7 +146,7 @@ func (s *search) save(c *campaign.Campaign) error {
 }
 
 // count adds a run to the totals.
-func (s *search) count(c *campaign.Campaign, simulated raftsim.Time) {
+func (s *search) count(c *campaign.Campaign, simulated unit.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.runs++

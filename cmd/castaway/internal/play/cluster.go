@@ -11,7 +11,9 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // clusterOptions are the flags of castaway cluster.
@@ -76,11 +78,11 @@ Exit status: 0 if the verdict holds, 1 if not, 2 for invalid input.`,
 
 // config returns the configuration of the cluster.
 func (o *clusterOptions) config(args []string, stdin io.Reader) (raftsim.Config, error) {
-	if o.members < 1 || o.members > raftsim.MaxMembers {
-		return raftsim.Config{}, fmt.Errorf("--members: expected a number from 1 to %d, found %d", raftsim.MaxMembers, o.members)
+	if o.members < 1 || o.members > action.MaxMembers {
+		return raftsim.Config{}, fmt.Errorf("--members: expected a number from 1 to %d, found %d", action.MaxMembers, o.members)
 	}
 	c := raftsim.Default(o.members)
-	c.Clients = []raftsim.Client{{Name: scenario.ConsoleClient, Manual: true, Timeout: raftsim.Second}} // as every scenario has it
+	c.Clients = []raftsim.Client{{Name: scenario.ConsoleClient, Manual: true, Timeout: unit.Second}} // as every scenario has it
 	if len(args) > 0 {
 		s, err := cli.ReadScenario(args[0], stdin)
 		if err != nil {

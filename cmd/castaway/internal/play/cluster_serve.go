@@ -18,8 +18,10 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/web"
 )
 
@@ -103,13 +105,13 @@ func (s *servedCluster) say(format string, args ...any) {
 }
 
 // tell prints what matters of an event. The answers to clients are left out: they can be many.
-func (s *servedCluster) tell(e *raftsim.Event) {
+func (s *servedCluster) tell(e *trace.Event) {
 	switch e.Kind {
-	case raftsim.OpAnswered, raftsim.WatchOpened, raftsim.WatchDelivered, raftsim.WatchBroken:
+	case trace.OpCompleted, trace.WatchOpened, trace.WatchDelivered, trace.WatchClosed:
 		return
-	case raftsim.ActionDone:
+	case trace.ActionDone:
 		switch e.Action.(type) {
-		case raftsim.StartWatch, raftsim.StopWatch, raftsim.AskProgress:
+		case action.StartWatch, action.StopWatch, action.AskProgress:
 			return
 		}
 	default:
@@ -178,7 +180,7 @@ func (s *servedCluster) obey(console io.Reader, quit func()) {
 func hasBegun(w *raftsim.World) bool { return w.Now() > 0 }
 
 // parseAction reads an action as the next line of a cluster's run, so that it can name members that were added.
-func parseAction(c *simserver.Cluster, text string) (a raftsim.Action, err error) {
+func parseAction(c *simserver.Cluster, text string) (a action.Action, err error) {
 	var now string
 	c.Look(func(w *raftsim.World) { now, err = simserver.Part(w, w.Now(), "") })
 	if err != nil {
@@ -224,7 +226,7 @@ func memberLines(w *raftsim.World) string {
 		case m.CutOff:
 			state += ", cut off"
 		}
-		fmt.Fprintf(&text, "  %s  %s\n", raftsim.Name(id), state)
+		fmt.Fprintf(&text, "  %s  %s\n", raft.Name(id), state)
 	}
 	return text.String()
 }

@@ -14,7 +14,9 @@ import (
 
 	"github.com/castaway-kv/castaway/etcdtest/simserver"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // live lets the playground follow a cluster and act on it. Only who knows the token can do so.
@@ -95,7 +97,7 @@ func (l *live) part(w http.ResponseWriter, r *http.Request) error {
 			err = errors.New("the cluster goes on, but the page can follow it only for an hour")
 			return
 		}
-		p.Run, err = simserver.Part(world, raftsim.Time(after), l.bug)
+		p.Run, err = simserver.Part(world, unit.Time(after), l.bug)
 		p.Until, p.Hash = int64(world.Now()), fmt.Sprintf("%016x", world.Hash())
 	})
 	if err != nil {
@@ -115,7 +117,7 @@ func (l *live) act(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if x, ok := raftsim.Innermost(a).(raftsim.Invoke); ok && x.Client != scenario.ConsoleClient {
+	if x, ok := action.Innermost(a).(action.Invoke); ok && x.Client != scenario.ConsoleClient {
 		return fmt.Errorf("%s is a program of its own: send the request as client %q", x.Client, scenario.ConsoleClient)
 	}
 	return l.cluster.Do(a)

@@ -13,18 +13,20 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // diffBudget is the maximum number of events that castaway diff compares.
 const diffBudget = 50_000_000
 
 // only contains a test for each kind of events that --only accepts.
-var only = map[string]func(*raftsim.Event) bool{
-	"elections": func(e *raftsim.Event) bool { return e.Kind == raftsim.RoleChanged && e.Role == raft.Leader },
-	"answers": func(e *raftsim.Event) bool {
-		return e.Kind == raftsim.OpAnswered || e.Kind == raftsim.OpRefused || e.Kind == raftsim.OpUnknown
+var only = map[string]func(*trace.Event) bool{
+	"elections": func(e *trace.Event) bool { return e.Kind == trace.RoleChanged && e.Role == raft.Leader },
+	"answers": func(e *trace.Event) bool {
+		return e.Kind == trace.OpCompleted || e.Kind == trace.OpRefused || e.Kind == trace.OpUnknown
 	},
-	"applied": func(e *raftsim.Event) bool { return e.Kind == raftsim.EntryApplied },
+	"applied": func(e *trace.Event) bool { return e.Kind == trace.EntryApplied },
 	"printed": printed,
 	"told":    printed, // the old name of "printed"
 }
@@ -32,7 +34,7 @@ var only = map[string]func(*raftsim.Event) bool{
 var onlyWords = []string{"elections", "answers", "applied", "printed"}
 
 // printed reports whether castaway run prints an event.
-func printed(e *raftsim.Event) bool {
+func printed(e *trace.Event) bool {
 	_, ok := e.Sentence()
 	return ok
 }
@@ -54,7 +56,7 @@ Exit status: 0 if the runs are the same, 1 if not, 2 for invalid input.`,
 				return fmt.Errorf("--only: unknown kind of events %q: use one of %s", word, strings.Join(onlyWords, ", "))
 			}
 			var worlds []*raftsim.World
-			var ends []raftsim.Time
+			var ends []unit.Time
 			for _, name := range args {
 				s, err := cli.ReadScenario(name, cmd.InOrStdin())
 				if err != nil {
@@ -80,7 +82,7 @@ Exit status: 0 if the runs are the same, 1 if not, 2 for invalid input.`,
 }
 
 // difference describes the first difference between two runs.
-func difference(left, right *raftsim.World, which func(*raftsim.Event) bool, until raftsim.Time) (string, error) {
+func difference(left, right *raftsim.World, which func(*trace.Event) bool, until unit.Time) (string, error) {
 	d, differ, err := timeline.FirstDifference(left, right, which, until, diffBudget)
 	switch {
 	case errors.Is(err, timeline.ErrBudget):

@@ -13,11 +13,12 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/scenario/link"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/web/lessons"
 )
 
 // maxHandedIn is the maximum length of a run that is graded.
-const maxHandedIn = 10 * 60 * raftsim.Second
+const maxHandedIn = 10 * 60 * unit.Second
 
 func newGrade() *cobra.Command {
 	var g grader

@@ -9,9 +9,9 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize/history"
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // jsonLines tells a run as JSON, one object a line: the scenario, its events,
@@ -73,20 +73,20 @@ type eventLine struct {
 	Text     string `json:"text,omitempty"`
 }
 
-func (j *jsonLines) event(e *raftsim.Event) {
+func (j *jsonLines) event(e *trace.Event) {
 	line := eventLine{
 		Type: "event", Time: int64(e.Time), Kind: e.Kind.String(),
 		Member: memberName(e.Member), Peer: memberName(e.Peer), Term: uint64(e.Term), Index: uint64(e.Index),
 		Number: e.N, Client: e.Client, Request: command(e.Request), Response: history.ResponseJSON(e.Response),
 		Error: errorText(e.Err), Cause: e.Cause.Name(),
 	}
-	if e.Kind == raftsim.RoleChanged {
+	if e.Kind == trace.RoleChanged {
 		line.Role = roles[e.Role]
 	}
 	if e.Message != nil {
-		line.Message = messages[raftsim.KindOf(e.Message)]
+		line.Message = messages[raft.KindOf(e.Message)]
 	}
-	if e.Kind >= raftsim.OpInvoked && e.Kind <= raftsim.OpUnknown {
+	if e.Kind >= trace.OpInvoked && e.Kind <= trace.OpUnknown {
 		line.Op = &e.Op
 	}
 	if e.Action != nil {
@@ -146,7 +146,7 @@ func memberName(id raft.ID) string {
 	if id == 0 {
 		return ""
 	}
-	return raftsim.Name(id)
+	return raft.Name(id)
 }
 
 func command(r kv.Request) string {
@@ -166,18 +166,18 @@ func errorText(err error) string {
 // Names in the output; they never change.
 var (
 	messages = [...]string{
-		raftsim.KindRequestVote:          "request-vote",
-		raftsim.KindRequestVoteReply:     "request-vote-reply",
-		raftsim.KindRequestPreVote:       "request-pre-vote",
-		raftsim.KindRequestPreVoteReply:  "request-pre-vote-reply",
-		raftsim.KindAppendEntries:        "append-entries",
-		raftsim.KindAppendEntriesReply:   "append-entries-reply",
-		raftsim.KindForwardProposal:      "forward-proposal",
-		raftsim.KindReadIndex:            "read-index",
-		raftsim.KindReadIndexReply:       "read-index-reply",
-		raftsim.KindInstallSnapshot:      "install-snapshot",
-		raftsim.KindInstallSnapshotReply: "install-snapshot-reply",
-		raftsim.KindTimeoutNow:           "timeout-now",
+		raft.KindRequestVote:          "request-vote",
+		raft.KindRequestVoteReply:     "request-vote-reply",
+		raft.KindRequestPreVote:       "request-pre-vote",
+		raft.KindRequestPreVoteReply:  "request-pre-vote-reply",
+		raft.KindAppendEntries:        "append-entries",
+		raft.KindAppendEntriesReply:   "append-entries-reply",
+		raft.KindForwardProposal:      "forward-proposal",
+		raft.KindReadIndex:            "read-index",
+		raft.KindReadIndexReply:       "read-index-reply",
+		raft.KindInstallSnapshot:      "install-snapshot",
+		raft.KindInstallSnapshotReply: "install-snapshot-reply",
+		raft.KindTimeoutNow:           "timeout-now",
 	}
 	roles = [...]string{
 		raft.Follower:     "follower",

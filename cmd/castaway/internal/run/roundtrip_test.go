@@ -21,10 +21,12 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/scenario/link"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // runScenario parses and runs a scenario.
@@ -149,12 +151,12 @@ func TestRoundTripOfGeneratedRuns(t *testing.T) {
 		profile := rapid.SampledFrom(generate.Profiles).Draw(t, "profile")
 		c := generate.Case(&profile, generate.NewSource(rapid.Uint64().Draw(t, "seed")))
 		c.Bug = rapid.SampledFrom([]string{"", "quorum-miscounted", "local-leader-read"}).Draw(t, "bug")
-		c.Length = raftsim.Time(rapid.IntRange(500, 3000).Draw(t, "milliseconds")) * raftsim.Millisecond
-		c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(s raftsim.Scheduled) bool { return s.At > c.Length })
+		c.Length = unit.Time(rapid.IntRange(500, 3000).Draw(t, "milliseconds")) * unit.Millisecond
+		c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(s action.Scheduled) bool { return s.At > c.Length })
 		// The requests of the mixed workload, which has nested transactions, become lines of the scenario.
 		for _, request := range mixedRequests(t, c.Config.Seed) {
-			invoke := raftsim.Invoke{Client: c.Config.Clients[0].Name, Member: raftsim.TheLeader, Request: request}
-			c.Config.Schedule = append(c.Config.Schedule, raftsim.Scheduled{At: c.Length / 2, Action: invoke})
+			invoke := action.Invoke{Client: c.Config.Clients[0].Name, Member: action.Leader, Request: request}
+			c.Config.Schedule = append(c.Config.Schedule, action.Scheduled{At: c.Length / 2, Action: invoke})
 		}
 		checkRoundTrips(t, &c, checkHistory)
 	})
@@ -173,10 +175,10 @@ func TestRoundTripOfDeepestTransaction(t *testing.T) {
 	for range kv.MaxTxnOps {
 		request = kv.TxnRequest{Success: []kv.Request{request}}
 	}
-	c := fuzz.Case{Config: raftsim.Default(1), Length: 2 * raftsim.Second}
-	c.Config.Clients = []raftsim.Client{{Name: "A", Manual: true, Timeout: raftsim.Second}}
-	c.Config.Schedule = []raftsim.Scheduled{
-		{At: raftsim.Second, Action: raftsim.Invoke{Client: "A", Member: 1, Request: request}},
+	c := fuzz.Case{Config: raftsim.Default(1), Length: 2 * unit.Second}
+	c.Config.Clients = []raftsim.Client{{Name: "A", Manual: true, Timeout: unit.Second}}
+	c.Config.Schedule = []action.Scheduled{
+		{At: unit.Second, Action: action.Invoke{Client: "A", Member: 1, Request: request}},
 	}
 	checkRoundTrips(t, &c, piped(t, "check", "--quiet"))
 }

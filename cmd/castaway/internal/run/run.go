@@ -14,12 +14,13 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/report"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/scenario/link"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // reporter prints a run while it continues.
 type reporter interface {
 	begin(*scenario.Scenario)
-	event(*raftsim.Event)
+	event(*trace.Event)
 	// end prints the result. It returns the first error of all output.
 	end(*scenario.Result) error
 }

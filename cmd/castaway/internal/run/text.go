@@ -5,8 +5,9 @@ import (
 	"io"
 	"slices"
 
-	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // story prints the important events of a run as sentences, and the scenario's captions.
@@ -19,7 +20,7 @@ type story struct {
 
 func (s *story) begin(sc *scenario.Scenario) { s.lines.out, s.captions = s.out, sc.Captions() }
 
-func (s *story) event(e *raftsim.Event) {
+func (s *story) event(e *trace.Event) {
 	if text, ok := e.Sentence(); ok {
 		s.caption(e.Time)
 		s.lines.line(e.Time, text)
@@ -27,7 +28,7 @@ func (s *story) event(e *raftsim.Event) {
 }
 
 // caption prints the captions up to a time.
-func (s *story) caption(until raftsim.Time) {
+func (s *story) caption(until unit.Time) {
 	for len(s.captions) > 0 && s.captions[0].At <= until {
 		c := s.captions[0]
 		s.captions = s.captions[1:]
@@ -57,14 +58,14 @@ type fold struct {
 
 // told is a line of the story.
 type told struct {
-	at   raftsim.Time
+	at   unit.Time
 	text string
 }
 
 // longestGroup limits the lines of a group, because every line is compared with that many.
 const longestGroup = 20
 
-func (f *fold) line(at raftsim.Time, text string) {
+func (f *fold) line(at unit.Time, text string) {
 	if f.period > 0 && !f.repeats(text) {
 		f.flush()
 	}
@@ -93,7 +94,7 @@ func (f *fold) flush() {
 			what = fmt.Sprintf("these %d lines ", f.period)
 		}
 		end := last[len(last)-1].at
-		fmt.Fprintf(f.out, "%15s(%s%d times until %d.%03d s)\n", "", what, f.times+1, end/raftsim.Second, end%raftsim.Second/raftsim.Millisecond) //nolint:errcheck // buffered; Flush returns the error
+		fmt.Fprintf(f.out, "%15s(%s%d times until %d.%03d s)\n", "", what, f.times+1, end/unit.Second, end%unit.Second/unit.Millisecond) //nolint:errcheck // buffered; Flush returns the error
 		f.printed = nil
 	default:
 		begun = slices.Concat(last, begun)

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 func TestFold(t *testing.T) {
@@ -21,7 +21,7 @@ func TestFold(t *testing.T) {
 		var out strings.Builder
 		f := fold{out: &out}
 		for i, text := range strings.Fields(test.lines) {
-			f.line(raftsim.Time(i+1)*raftsim.Millisecond, text)
+			f.line(unit.Time(i+1)*unit.Millisecond, text)
 		}
 		f.flush()
 		var got []string

@@ -1,0 +1,78 @@
+package action
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// Action is an external input to a simulation: a fault, a repair or a command. Actions are passed by value:
+// Crash{Member: 1}, not &Crash{Member: 1}, which Validate rejects. An action that is impossible at its scheduled
+// time, such as crashing a member that is down, is skipped, and the trace records why.
+//
+//sumtype:decl
+type Action interface {
+	// String returns the action in scenario syntax, which scenario.ParseAction reads.
+	String() string
+	// validate implements Validate.
+	validate(Scope) error
+	// retarget implements Retarget.
+	retarget(rename func(Target) Target) Action
+}
+
+// Scope describes the members, clients and events that the actions of a run may refer to.
+// raftsim.Config.Scope returns the scope of a configuration.
+type Scope interface {
+	// InitialMembers returns the initial size of the cluster.
+	InitialMembers() int
+	// Joins reports whether the schedule adds the member at any time.
+	Joins(member Target) bool
+	// HasClient reports whether a client with that name exists.
+	HasClient(name string) bool
+	// IsManual reports whether the client exists and has neither a workload nor a watch.
+	IsManual(name string) bool
+	// HasEvent reports whether name is valid for Pattern.Event.
+	HasEvent(name string) bool
+}
+
+// Limits that apply both to actions and to the initial configuration.
+const (
+	// MaxMembers limits the size of the cluster at any one time.
+	MaxMembers = 9
+	// MaxIDs limits the number of members during a whole run, including removed ones.
+	MaxIDs = 32
+	// MaxDrift limits the drift of a clock, in parts per million.
+	MaxDrift = 900_000
+	// MinLatency is the shortest latency of a link. It guarantees that virtual time advances.
+	MinLatency = unit.Microsecond
+)
+
+// Validate returns an error if a is not possible in a run of c.
+func Validate(s Scope, a Action) error {
+	if name, ok := strings.CutPrefix(fmt.Sprintf("%T", a), "*"); ok {
+		return fmt.Errorf("action &%s{…} is a pointer: pass the value %s{…}", name, name)
+	}
+	return a.validate(s)
+}
+
+// Retarget returns a with every member it names mapped through rename. Wildcards (all,
+// any) and newly added members stay as they are.
+func Retarget(a Action, rename func(Target) Target) Action { return a.retarget(rename) }
+
+// Scheduled is an action with its time. It comes before all other events of the same time.
+type Scheduled struct {
+	At     unit.Time
+	Action Action
+}
+
+// Validate returns an error if the time is negative, or the action is missing or invalid.
+func (s *Scheduled) Validate(scope Scope) error {
+	if s.At < 0 {
+		return fmt.Errorf("the time %d ns is negative", s.At)
+	}
+	if s.Action == nil {
+		return fmt.Errorf("the action at %d ns is missing", s.At)
+	}
+	return Validate(scope, s.Action)
+}

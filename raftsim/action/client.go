@@ -1,0 +1,190 @@
+package action
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// Invoke makes a client send a request to a member.
+type Invoke struct {
+	Client  string
+	Member  Target
+	Request kv.Request
+	// Then, if set, follows Request. After a successful transaction it is a compaction, at the
+	// transaction's revision if it has none of its own. After a list of alarms it disarms them.
+	Then kv.Request
+	// Ranged reports whether the keys were given as a range with two ends, and not as a prefix.
+	// It only affects how the request is described.
+	Ranged bool
+	// JSON shows the whole answer with its revisions, like etcdctl's -w json.
+	JSON bool
+}
+
+// disarm is what follows a list of alarms.
+var disarm = kv.AlarmRequest{Action: kv.DisarmAlarm}
+
+func (a Invoke) String() string {
+	text := fmt.Sprintf("client %s@%v %s", a.Client, a.Member, a.command())
+	if then, ok := a.Then.(kv.CompactRequest); ok && then.Revision == 0 {
+		text += " --action=compaction"
+	} else if ok {
+		text += fmt.Sprintf(" --action=compaction,%d", then.Revision)
+	}
+	if a.JSON {
+		text += " -w json"
+	}
+	return text
+}
+
+func (a Invoke) validate(s Scope) error {
+	if a.Request == nil {
+		return fmt.Errorf("client %s: the request is missing", a.Client)
+	}
+	// Other mistakes are for the member to refuse.
+	if err := kv.Validate(a.Request); errors.Is(err, kv.ErrNotAnOperation) || errors.Is(err, kv.ErrUnknownAlarm) || errors.Is(err, kv.ErrKeyNotFound) {
+		return err
+	}
+	if _, compacts := a.Then.(kv.CompactRequest); a.Then != nil && !compacts && !a.disarms() {
+		return fmt.Errorf("client %s: %v can't follow: only a compaction can, or the end of an alarm", a.Client, a.Then)
+	}
+	if err := validateClient(s, a.Client); err != nil {
+		return err
+	}
+	return a.Member.Validate(s)
+}
+
+// disarms reports whether the client disarms all alarms, as etcdctl does.
+func (a Invoke) disarms() bool {
+	return a.Request == kv.Request(kv.AlarmRequest{}) && a.Then == kv.Request(disarm)
+}
+
+// FollowUps returns the requests that a client sends after an answer.
+func (a Invoke) FollowUps(answer kv.Response) (list []kv.Request) {
+	switch answer := answer.(type) {
+	case kv.TxnResponse:
+		if then, compacts := a.Then.(kv.CompactRequest); compacts && answer.Succeeded {
+			then.Revision = cmp.Or(then.Revision, answer.Revision)
+			list = append(list, then)
+		}
+	case kv.AlarmResponse:
+		for _, raised := range answer.Alarms {
+			if a.disarms() {
+				list = append(list, kv.AlarmRequest{Action: kv.DisarmAlarm, Member: raised.Member, Alarm: raised.Alarm})
+			}
+		}
+	}
+	return list
+}
+
+func (a Invoke) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// command returns the request as a command. A range that was given with two ends is printed
+// with two ends.
+func (a Invoke) command() string {
+	if a.disarms() {
+		return kv.Command(disarm)
+	}
+	text := kv.Command(a.Request)
+	span := kv.Span{}
+	switch r := a.Request.(type) {
+	case kv.RangeRequest:
+		span = r.Span
+	case kv.DeleteRangeRequest:
+		span = r.Span
+	}
+	if !a.Ranged || span.End == "" {
+		return text
+	}
+	ends := kv.Span{Key: span.Key}.String() + " " + kv.Span{Key: span.End}.String()
+	return strings.Replace(text, span.String(), ends, 1)
+}
+
+// validateClient returns an error if there is no client with that name.
+func validateClient(s Scope, name string) error {
+	if !s.HasClient(name) {
+		return fmt.Errorf("client %q does not exist", name)
+	}
+	return nil
+}
+
+// PauseClient pauses a client, like a long garbage collection or a closed laptop. The client
+// sends nothing and does not read what arrives. When it resumes, its time-outs may have
+// expired.
+type PauseClient struct {
+	Client string
+	For    unit.Time
+}
+
+func (a PauseClient) String() string { return "pause client " + a.Client + " " + a.For.String() }
+
+func (a PauseClient) validate(s Scope) error {
+	if err := validateClient(s, a.Client); err != nil {
+		return err
+	}
+	if a.For <= 0 || a.For > unit.MaxDuration {
+		return fmt.Errorf("pause of client %s: %d ns is not more than 0 and at most 1 h", a.Client, a.For)
+	}
+	return nil
+}
+
+func (a PauseClient) retarget(func(Target) Target) Action { return a }
+
+// EditRequest changes what happens to the request that a client has in progress, or to its
+// answer. Neither the client nor the member notices.
+type EditRequest struct {
+	// Edit is DropIt or DelayIt.
+	Edit Edit
+	// Answer selects the answer, wherever it is. A request can only be changed on its way.
+	Answer bool
+	// Client is whose request it is; "" stands for the client that has sent the newest one.
+	Client string
+	// By is the delay of DelayIt.
+	By unit.Time
+}
+
+func (a EditRequest) String() string {
+	text := a.Edit.String() + " request"
+	if a.Answer {
+		text = a.Edit.String() + " answer"
+	}
+	if a.Client != "" {
+		text += " of " + a.Client
+	}
+	if a.Edit == DelayIt {
+		text += " by " + a.By.String()
+	}
+	return text
+}
+
+func (a EditRequest) validate(s Scope) error {
+	if a.Edit != DropIt && a.Edit != DelayIt {
+		return fmt.Errorf("%v: a request can only be dropped or delayed", a)
+	}
+	if a.By < 0 || a.By > unit.MaxDuration {
+		return fmt.Errorf("%v: %d ns is not between 0 and 1 h", a.Edit, a.By)
+	}
+	if a.Client == "" {
+		return nil
+	}
+	return validateClient(s, a.Client)
+}
+
+func (a EditRequest) retarget(func(Target) Target) Action { return a }
+
+// Disconnect breaks the connection of a client. It learns nothing about a request in progress,
+// and its watches end.
+type Disconnect struct{ Client string }
+
+func (a Disconnect) String() string { return "disconnect " + a.Client }
+
+func (a Disconnect) validate(s Scope) error { return validateClient(s, a.Client) }
+
+func (a Disconnect) retarget(func(Target) Target) Action { return a }

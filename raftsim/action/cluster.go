@@ -1,0 +1,151 @@
+package action
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// Reconfigure changes the members of the running cluster: see replica.Change. The simulated
+// operator repeats the request until the leader has accepted it, and starts the next change when
+// this one is complete.
+type Reconfigure struct {
+	// Add lists new members, which start now with empty disks. They are learners, and get a
+	// vote as soon as they have caught up.
+	Add []Target
+	// AddVoter lists new members that get a vote at once, as after etcd's `member add`.
+	AddVoter []Target
+	// AddLearner lists new members that remain learners until they are promoted.
+	AddLearner []Target
+	// Promote lists learners that get a vote as soon as they have caught up.
+	Promote []Target
+	// Remove lists members to remove.
+	Remove []Target
+	// NotStarted leaves the new members down until Restart.
+	NotStarted bool
+}
+
+// NewMembers returns the new members.
+func (a Reconfigure) NewMembers() []Target { return slices.Concat(a.Add, a.AddVoter, a.AddLearner) }
+
+func (a Reconfigure) String() string {
+	var words []string
+	for _, part := range []struct {
+		word string
+		list []Target
+	}{{"add", a.Add}, {"add-voter", a.AddVoter}, {"add-learner", a.AddLearner}, {"promote", a.Promote}, {"remove", a.Remove}} {
+		if len(part.list) > 0 {
+			words = append(words, part.word+" "+FormatTargets(part.list))
+		}
+	}
+	if a.NotStarted {
+		words = append(words, "not-started")
+	}
+	return "members " + strings.Join(words, " ")
+}
+
+func (a Reconfigure) validate(s Scope) error {
+	if len(a.NewMembers())+len(a.Promote)+len(a.Remove) == 0 {
+		return fmt.Errorf("members: the change is empty")
+	}
+	if len(a.AddVoter) > 0 && len(a.Add)+len(a.Promote) > 0 {
+		return fmt.Errorf("members: %v gets a vote at once, and other members later: make two changes", a.AddVoter[0])
+	}
+	for _, t := range a.NewMembers() {
+		if t <= Target(s.InitialMembers()) || t > MaxIDs {
+			return fmt.Errorf("members: a new member needs a number from %d to %d, not %d", s.InitialMembers()+1, MaxIDs, t)
+		}
+	}
+	for _, t := range slices.Concat(a.Promote, a.Remove) {
+		if err := t.Validate(s); err != nil {
+			return fmt.Errorf("members: %w", err)
+		}
+	}
+	return nil
+}
+
+func (a Reconfigure) retarget(rename func(Target) Target) Action {
+	a.Promote, a.Remove = renameAll(a.Promote, rename), renameAll(a.Remove, rename)
+	return a
+}
+
+// MaxBump is the limit of RestoreSnapshot.Bump.
+const MaxBump = 1_000_000_000_000
+
+// SaveSnapshot saves the current state of a member under a name, like `etcdctl snapshot save`.
+type SaveSnapshot struct {
+	Name   string
+	Member Target
+}
+
+func (a SaveSnapshot) String() string {
+	return fmt.Sprintf("snapshot save %s %v", kv.Quote(a.Name), a.Member)
+}
+
+func (a SaveSnapshot) validate(s Scope) error {
+	if a.Name == "" {
+		return errors.New("snapshot: the name is missing")
+	}
+	return a.Member.Validate(s)
+}
+
+func (a SaveSnapshot) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// RestoreSnapshot replaces the data of some members by a saved state and starts them as a new
+// cluster, like `etcdutl snapshot restore`. Everything that happened after the snapshot is gone.
+type RestoreSnapshot struct {
+	Name    string
+	Members []Target
+	// Bump, if not 0, is added to the revision, like etcd's --bump-revision with --mark-compacted.
+	Bump kv.Revision
+}
+
+func (a RestoreSnapshot) String() string {
+	text := fmt.Sprintf("snapshot restore %s %s", kv.Quote(a.Name), FormatTargets(a.Members))
+	if a.Bump > 0 {
+		text += fmt.Sprintf(" bump %d", a.Bump)
+	}
+	return text
+}
+
+func (a RestoreSnapshot) validate(s Scope) error {
+	switch {
+	case a.Name == "":
+		return errors.New("snapshot: the name is missing")
+	case len(a.Members) == 0 || len(a.Members) > MaxMembers:
+		return fmt.Errorf("snapshot: a cluster has 1 to %d members, not %d", MaxMembers, len(a.Members))
+	case a.Bump < 0 || a.Bump > MaxBump:
+		return fmt.Errorf("snapshot: the revision can be raised by at most %d, not %d", int64(MaxBump), a.Bump)
+	}
+	for _, t := range a.Members {
+		if err := t.Validate(s); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (a RestoreSnapshot) retarget(rename func(Target) Target) Action {
+	a.Members = renameAll(a.Members, rename)
+	return a
+}
+
+// ForceNewCluster restarts a member as the only one of a new cluster, with its own data, like
+// etcd's flag --force-new-cluster. It is the last resort of an operator whose cluster has lost its
+// majority for good. What only the other members had is gone, and they must never come back.
+type ForceNewCluster struct{ Member Target }
+
+func (a ForceNewCluster) String() string { return "force-new-cluster " + a.Member.String() }
+
+func (a ForceNewCluster) validate(s Scope) error { return a.Member.Validate(s) }
+
+func (a ForceNewCluster) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}

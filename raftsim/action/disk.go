@@ -1,0 +1,217 @@
+package action
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// SlowDisk multiplies the duration of all disk operations of a member by Factor, including the rest
+// of those in progress. 1 restores the normal speed.
+type SlowDisk struct {
+	Member Target
+	Factor int64
+}
+
+func (a SlowDisk) String() string { return fmt.Sprintf("disk %v slow %d", a.Member, a.Factor) }
+
+func (a SlowDisk) validate(s Scope) error {
+	const most = 1_000_000
+	if a.Factor < 1 || a.Factor > most {
+		return fmt.Errorf("disk: a factor of %d is not between 1 and %d", a.Factor, most)
+	}
+	return a.Member.Validate(s)
+}
+
+func (a SlowDisk) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// FillDisk leaves only this number of free bytes on a member's disk. A write that needs more
+// fails, and the member stops. A negative number removes the limit.
+type FillDisk struct {
+	Member Target
+	Bytes  int64
+}
+
+func (a FillDisk) String() string {
+	if a.Bytes < 0 {
+		return fmt.Sprintf("disk %v full %s", a.Member, Unlimited)
+	}
+	return fmt.Sprintf("disk %v full %s", a.Member, unit.FormatSize(a.Bytes))
+}
+
+func (a FillDisk) validate(s Scope) error { return a.Member.Validate(s) }
+
+func (a FillDisk) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// FailSync makes a member's next fsync fail. The member stops, because it can't know which data
+// is durable.
+type FailSync struct{ Member Target }
+
+func (a FailSync) String() string { return fmt.Sprintf("disk %v fail-sync", a.Member) }
+
+func (a FailSync) validate(s Scope) error { return a.Member.Validate(s) }
+
+func (a FailSync) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// LoseSync makes a member's next fsync report success without making anything durable. A crash
+// then loses the data, unless another fsync has succeeded since.
+type LoseSync struct{ Member Target }
+
+func (a LoseSync) String() string { return fmt.Sprintf("disk %v lose-sync", a.Member) }
+
+func (a LoseSync) validate(s Scope) error { return a.Member.Validate(s) }
+
+func (a LoseSync) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// MendDisk removes unreadable sectors, the limit of free space and the slowdown. Damaged data
+// stays damaged.
+type MendDisk struct{ Member Target }
+
+func (a MendDisk) String() string { return fmt.Sprintf("disk %v mend", a.Member) }
+
+func (a MendDisk) validate(s Scope) error { return a.Member.Validate(s) }
+
+func (a MendDisk) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// Wipe erases a member's disk, and stops the member first if it is running. The member can't
+// start again and must be replaced.
+type Wipe struct{ Member Target }
+
+func (a Wipe) String() string { return fmt.Sprintf("disk %v wipe", a.Member) }
+
+func (a Wipe) validate(s Scope) error { return a.Member.Validate(s) }
+
+func (a Wipe) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// Damaged is a part of a disk that can be damaged.
+type Damaged uint8
+
+// The parts.
+const (
+	// TheLog: the segments of the log.
+	TheLog Damaged = iota
+	// TheSnapshot: the newest snapshot file.
+	TheSnapshot
+)
+
+func (d Damaged) String() string { return [...]string{"log", "snapshot"}[d] }
+
+// FlipBit flips a bit of durable data. The member detects it at its next start.
+type FlipBit struct {
+	Member Target
+	Part   Damaged
+	// FromEnd is the number of bytes between the damage and the end of the part. If it is
+	// negative, the position is random.
+	FromEnd int64
+}
+
+func (a FlipBit) String() string { return damageWords("flip", a.Member, a.Part, a.FromEnd) }
+
+func (a FlipBit) validate(s Scope) error { return a.Part.validate(s, a.Member) }
+
+func (a FlipBit) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// BreakSector makes a sector unreadable. The member detects it at its next start.
+type BreakSector struct {
+	Member Target
+	Part   Damaged
+	// FromEnd is as in FlipBit.
+	FromEnd int64
+}
+
+func (a BreakSector) String() string { return damageWords("unreadable", a.Member, a.Part, a.FromEnd) }
+
+func (a BreakSector) validate(s Scope) error { return a.Part.validate(s, a.Member) }
+
+func (a BreakSector) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+func (d Damaged) validate(s Scope, member Target) error {
+	if d > TheSnapshot {
+		return fmt.Errorf("disk: part %d does not exist", d)
+	}
+	return member.Validate(s)
+}
+
+func damageWords(word string, t Target, part Damaged, fromEnd int64) string {
+	text := fmt.Sprintf("disk %v %s %v", t, word, part)
+	if fromEnd >= 0 {
+		text += fmt.Sprintf(" %d", fromEnd)
+	}
+	return text
+}
+
+// CopyDisk copies the files of a member, as a backup of its data directory does. Only the newest
+// copy is kept.
+type CopyDisk struct{ Member Target }
+
+func (a CopyDisk) String() string { return "disk " + a.Member.String() + " copy" }
+
+func (a CopyDisk) validate(s Scope) error { return a.Member.Validate(s) }
+
+func (a CopyDisk) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// RevertDisk replaces the files of a member by their copy, and ends its process first if it is
+// running. At its next start, the member has forgotten everything since then, and does not know it.
+type RevertDisk struct{ Member Target }
+
+func (a RevertDisk) String() string { return "disk " + a.Member.String() + " revert" }
+
+func (a RevertDisk) validate(s Scope) error { return a.Member.Validate(s) }
+
+func (a RevertDisk) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// CorruptValue flips a bit in the value of a key, only in the store of one member. The member then
+// saves a snapshot, so that the wrong value is still there after a restart. No replication survives
+// that; Config.CorruptCheckTime makes members find it.
+type CorruptValue struct {
+	Member Target
+	Key    string
+}
+
+func (a CorruptValue) String() string {
+	return "disk " + a.Member.String() + " corrupt-value " + kv.Quote(a.Key)
+}
+
+func (a CorruptValue) validate(s Scope) error {
+	if a.Key == "" {
+		return errors.New("disk: corrupt-value needs a key")
+	}
+	return a.Member.Validate(s)
+}
+
+func (a CorruptValue) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}

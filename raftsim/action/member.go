@@ -1,0 +1,170 @@
+package action
+
+import (
+	"fmt"
+
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// Crash simulates a power failure of a member. The disk keeps all synced data and a random
+// subset of the other sectors. With Torn, it can also lose parts of sectors.
+type Crash struct {
+	Member Target
+	Torn   bool
+}
+
+func (a Crash) String() string {
+	if a.Torn {
+		return "crash " + a.Member.String() + " torn"
+	}
+	return "crash " + a.Member.String()
+}
+
+func (a Crash) validate(s Scope) error { return a.Member.Validate(s) }
+
+func (a Crash) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// Kill kills a member's process. Nothing that it has written is lost, because the machine keeps
+// running.
+type Kill struct{ Member Target }
+
+func (a Kill) String() string { return "kill " + a.Member.String() }
+
+func (a Kill) validate(s Scope) error { return a.Member.Validate(s) }
+
+func (a Kill) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// Restart starts a member that is down, or with AllMembers all of them.
+type Restart struct{ Member Target }
+
+func (a Restart) String() string { return orAll("restart", a.Member) }
+
+func (a Restart) validate(s Scope) error { return validateOrAll(s, a.Member) }
+
+func (a Restart) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// Pause suspends a member's process. Its clock continues, and messages to it wait.
+type Pause struct{ Member Target }
+
+func (a Pause) String() string { return "pause " + a.Member.String() }
+
+func (a Pause) validate(s Scope) error { return a.Member.Validate(s) }
+
+func (a Pause) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// Resume resumes a paused member, or with AllMembers all of them.
+type Resume struct{ Member Target }
+
+func (a Resume) String() string { return orAll("resume", a.Member) }
+
+func (a Resume) validate(s Scope) error { return validateOrAll(s, a.Member) }
+
+func (a Resume) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// TimeOut makes a member's election timer expire now. With lease reads, a member that has heard
+// from its leader recently still waits.
+type TimeOut struct{ Member Target }
+
+func (a TimeOut) String() string { return "timeout " + a.Member.String() }
+
+func (a TimeOut) validate(s Scope) error { return a.Member.Validate(s) }
+
+func (a TimeOut) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// Transfer makes the leader transfer its leadership to a member (thesis §3.10).
+type Transfer struct{ To Target }
+
+func (a Transfer) String() string { return "transfer " + a.To.String() }
+
+func (a Transfer) validate(s Scope) error { return a.To.Validate(s) }
+
+func (a Transfer) retarget(rename func(Target) Target) Action {
+	a.To = a.To.rename(rename)
+	return a
+}
+
+// ClockRate changes the rate of a member's clock: from now on it gains Rate millionths.
+type ClockRate struct {
+	Member Target
+	Rate   int64
+}
+
+func (a ClockRate) String() string {
+	return fmt.Sprintf("clock %v rate %s", a.Member, unit.FormatRate(a.Rate))
+}
+
+func (a ClockRate) validate(s Scope) error {
+	if a.Rate < -MaxDrift || a.Rate > MaxDrift {
+		return fmt.Errorf("clock: a rate of %d millionths is not between -%d and %d", a.Rate, MaxDrift, MaxDrift)
+	}
+	return a.Member.Validate(s)
+}
+
+func (a ClockRate) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// ClockJump moves a member's monotonic clock forward or backward, as a hypervisor may do after it
+// has suspended a virtual machine. After a jump backward, the clock stands still until it reaches
+// its old value.
+type ClockJump struct {
+	Member Target
+	By     unit.Time
+}
+
+func (a ClockJump) String() string { return fmt.Sprintf("clock %v jump %s", a.Member, signed(a.By)) }
+
+func (a ClockJump) validate(s Scope) error {
+	if a.By < -unit.MaxDuration || a.By > unit.MaxDuration {
+		return fmt.Errorf("clock: %d ns are more than 1 h", a.By)
+	}
+	return a.Member.Validate(s)
+}
+
+func (a ClockJump) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// SetWallClock sets a member's wall clock forward or backward, as NTP does. No member reads that
+// clock: elections, time-outs and leases use the monotonic one. etcd has done the same since 3.1.
+type SetWallClock struct {
+	Member Target
+	By     unit.Time
+}
+
+func (a SetWallClock) String() string { return fmt.Sprintf("clock %v wall %s", a.Member, signed(a.By)) }
+
+func (a SetWallClock) validate(s Scope) error { return ClockJump(a).validate(s) }
+
+func (a SetWallClock) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// signed formats a time with its sign.
+func signed(t unit.Time) string {
+	if t < 0 {
+		return t.String()
+	}
+	return "+" + t.String()
+}

@@ -1,0 +1,222 @@
+package action
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// Cut drops all messages between members of A and members of B, including those in flight,
+// until it is healed. With OneWay, it drops only those from A to B. An empty B means all
+// members that are not in A.
+type Cut struct {
+	A, B   []Target
+	OneWay bool
+}
+
+func (a Cut) String() string { return withGroups("cut", a.A, a.B, a.OneWay) }
+
+func (a Cut) validate(s Scope) error {
+	if len(a.A) == 0 {
+		return fmt.Errorf("cut: no member is named")
+	}
+	return validateGroups(s, a.A, a.B)
+}
+
+func (a Cut) retarget(rename func(Target) Target) Action {
+	a.A, a.B = renameAll(a.A, rename), renameAll(a.B, rename)
+	return a
+}
+
+// Split cuts all links between the parts of the cluster. Members that are in no part keep their
+// links.
+type Split struct{ Parts [][]Target }
+
+func (a Split) String() string {
+	var parts []string
+	for _, part := range a.Parts {
+		parts = append(parts, FormatTargets(part))
+	}
+	return "cut " + strings.Join(parts, " | ")
+}
+
+func (a Split) validate(s Scope) error {
+	if len(a.Parts) < 2 {
+		return fmt.Errorf("cut: expected at least two parts, found %d", len(a.Parts))
+	}
+	for i, part := range a.Parts {
+		if len(part) == 0 {
+			return fmt.Errorf("cut: a part has no member")
+		}
+		if err := validateGroups(s, part, slices.Concat(a.Parts[i+1:]...)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (a Split) retarget(rename func(Target) Target) Action {
+	parts := slices.Clone(a.Parts)
+	for i := range parts {
+		parts[i] = renameAll(parts[i], rename)
+	}
+	return Split{parts}
+}
+
+// Heal removes the cuts between A and B, including flapping ones. If both are empty, it removes
+// all cuts.
+type Heal struct {
+	A, B   []Target
+	OneWay bool
+}
+
+func (a Heal) String() string { return withGroups("heal", a.A, a.B, a.OneWay) }
+
+func (a Heal) validate(s Scope) error { return validateGroups(s, a.A, a.B) }
+
+func (a Heal) retarget(rename func(Target) Target) Action {
+	a.A, a.B = renameAll(a.A, rename), renameAll(a.B, rename)
+	return a
+}
+
+// Bridge divides the other members into two halves that can communicate only through Member.
+type Bridge struct{ Member Target }
+
+func (a Bridge) String() string { return "bridge " + a.Member.String() }
+
+func (a Bridge) validate(s Scope) error { return a.Member.Validate(s) }
+
+func (a Bridge) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// Ring cuts all links except those between neighbours in a ring.
+type Ring struct{}
+
+func (Ring) String() string { return "ring" }
+
+func (Ring) validate(Scope) error { return nil }
+
+func (a Ring) retarget(func(Target) Target) Action { return a }
+
+// Flap cuts and heals the links between A and B alternately, each for Period, until Heal ends
+// it.
+type Flap struct {
+	A, B   []Target
+	OneWay bool
+	Period unit.Time
+}
+
+func (a Flap) String() string {
+	return withGroups("flap "+a.Period.String(), a.A, a.B, a.OneWay)
+}
+
+func (a Flap) validate(s Scope) error {
+	if len(a.A) == 0 {
+		return fmt.Errorf("flap: no member is named")
+	}
+	if a.Period < unit.Millisecond || a.Period > unit.MaxDuration {
+		return fmt.Errorf("flap: a period of %d ns is not between 1 ms and 1 h", a.Period)
+	}
+	return validateGroups(s, a.A, a.B)
+}
+
+func (a Flap) retarget(rename func(Target) Target) Action {
+	a.A, a.B = renameAll(a.A, rename), renameAll(a.B, rename)
+	return a
+}
+
+// SetLink applies Link to every link between A and B; a nil Link restores the network's
+// defaults. With OneWay it changes only the links from A to B. If A and B are empty, it
+// changes all links.
+type SetLink struct {
+	A, B   []Target
+	OneWay bool
+	Link   *Link
+}
+
+func (a SetLink) String() string {
+	text := withGroups("link", a.A, a.B, a.OneWay)
+	if a.Link == nil {
+		return text + " normal"
+	}
+	return text + " " + a.Link.String()
+}
+
+func (a SetLink) validate(s Scope) error {
+	if a.Link != nil {
+		if err := a.Link.Validate(); err != nil {
+			return fmt.Errorf("link %w", err)
+		}
+	}
+	return validateGroups(s, a.A, a.B)
+}
+
+func (a SetLink) retarget(rename func(Target) Target) Action {
+	a.A, a.B = renameAll(a.A, rename), renameAll(a.B, rename)
+	return a
+}
+
+// Link describes how messages travel from one member to another.
+type Link struct {
+	Latency Latency
+	// Drop is the probability that a message is lost, Duplicate that it arrives twice.
+	Drop, Duplicate unit.PerMillion
+	// Reorder is the probability that a message can overtake earlier ones. All others arrive in
+	// order.
+	Reorder unit.PerMillion
+	// Bandwidth in bytes per second; 0 means unlimited.
+	Bandwidth int64
+}
+
+// Latency is the distribution of the time that a message takes, from Min to Max.
+type Latency struct {
+	Shape random.Shape
+	unit.Range
+}
+
+func (l *Link) String() string {
+	text := fmt.Sprintf("latency %v drop %v duplicate %v reorder %v", l.Latency, l.Drop, l.Duplicate, l.Reorder)
+	if l.Bandwidth > 0 {
+		return text + " bandwidth " + unit.FormatSize(l.Bandwidth)
+	}
+	return text + " bandwidth " + Unlimited
+}
+
+// Unlimited is the word for an unlimited bandwidth or disk size in scenarios.
+const Unlimited = "unlimited"
+
+func (l Latency) String() string {
+	if l.Shape == random.Uniform {
+		return l.Range.String()
+	}
+	return l.Range.String() + " " + l.Shape.String()
+}
+
+func (l *Link) Validate() error {
+	if err := l.Latency.Validate(); err != nil {
+		return fmt.Errorf("latency: %w", err)
+	}
+	if l.Latency.Min < MinLatency {
+		return fmt.Errorf("latency: a message takes at least %d ns", MinLatency)
+	}
+	if l.Latency.Shape > random.HeavyTail {
+		return fmt.Errorf("latency: shape %d does not exist", l.Latency.Shape)
+	}
+	for _, x := range []struct {
+		name   string
+		chance unit.PerMillion
+	}{{"drop", l.Drop}, {"duplicate", l.Duplicate}, {"reorder", l.Reorder}} {
+		if x.chance > unit.Always {
+			return fmt.Errorf("%s: %d millionths are more than 100%%", x.name, x.chance)
+		}
+	}
+	if l.Bandwidth < 0 {
+		return fmt.Errorf("bandwidth: %d bytes per second are negative", l.Bandwidth)
+	}
+	return nil
+}

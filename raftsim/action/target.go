@@ -1,0 +1,105 @@
+package action
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// Target selects a member: by its number, from 1, or by its role when the action happens. The
+// zero Target is valid only where AllMembers or AnyMember is allowed.
+type Target int
+
+// Targets other than numbers.
+const (
+	// Leader selects the leader of the highest term.
+	Leader Target = -1
+	// AllMembers selects all members to which Restart or Resume can be applied.
+	AllMembers Target = 0
+	// AnyMember lets a client choose the member, see Client.Entry.
+	AnyMember Target = 0
+)
+
+func (t Target) String() string {
+	if t == Leader {
+		return "leader"
+	}
+	return "S" + strconv.Itoa(int(t))
+}
+
+func FormatTargets(ts []Target) string {
+	var names []string
+	for _, t := range ts {
+		names = append(names, t.String())
+	}
+	return strings.Join(names, " ")
+}
+
+func withGroups(word string, a, b []Target, oneWay bool) string {
+	if len(a) > 0 {
+		word += " " + FormatTargets(a)
+	}
+	if len(b) > 0 && oneWay {
+		word += " > " + FormatTargets(b)
+	} else if len(b) > 0 {
+		word += " | " + FormatTargets(b)
+	}
+	return word
+}
+
+func orAll(word string, t Target) string {
+	if t == 0 {
+		return word
+	}
+	return word + " " + t.String()
+}
+
+func (t Target) Validate(s Scope) error {
+	if t == Leader || t >= 1 && int(t) <= s.InitialMembers() || s.Joins(t) {
+		return nil
+	}
+	if t == 0 {
+		return fmt.Errorf("no member is named: set it to TheLeader or a number from 1 to %d", s.InitialMembers())
+	}
+	return fmt.Errorf("member %v does not exist: there are S1 to S%d", t, s.InitialMembers())
+}
+
+// validateOrAll checks a target that may be AllMembers.
+func validateOrAll(s Scope, t Target) error {
+	if t == AllMembers {
+		return nil
+	}
+	return t.Validate(s)
+}
+
+// validateGroups checks that all members exist, and that none is in both groups.
+func validateGroups(s Scope, a, b []Target) error {
+	for _, t := range append(append([]Target(nil), a...), b...) {
+		if err := t.Validate(s); err != nil {
+			return err
+		}
+	}
+	for _, t := range a {
+		for _, u := range b {
+			if t == u {
+				return fmt.Errorf("%v is in both groups", t)
+			}
+		}
+	}
+	return nil
+}
+
+// rename returns t mapped through rename, unless it is a wildcard.
+func (t Target) rename(rename func(Target) Target) Target {
+	if t == AllMembers || t == AnyMember {
+		return t
+	}
+	return rename(t)
+}
+
+func renameAll(list []Target, rename func(Target) Target) (renamed []Target) {
+	for _, t := range list {
+		renamed = append(renamed, rename(t))
+	}
+	return renamed
+}

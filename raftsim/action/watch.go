@@ -1,0 +1,124 @@
+package action
+
+import (
+	"fmt"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// StartWatch makes a manual client watch keys from now on. It replaces the client's previous
+// watch.
+type StartWatch struct {
+	Client string
+	Member Target
+	Watch  Watch
+}
+
+func (a StartWatch) String() string {
+	return fmt.Sprintf("client %s@%v watch %v", a.Client, a.Member, &a.Watch)
+}
+
+func (a StartWatch) validate(s Scope) error {
+	if err := validateManualClient(s, a.Client); err != nil {
+		return err
+	}
+	if err := a.Watch.Validate(); err != nil {
+		return err
+	}
+	return a.Member.Validate(s)
+}
+
+func (a StartWatch) retarget(rename func(Target) Target) Action {
+	a.Member = a.Member.rename(rename)
+	return a
+}
+
+// StopWatch ends the watch of a manual client.
+type StopWatch struct{ Client string }
+
+func (a StopWatch) String() string { return "client " + a.Client + " unwatch" }
+
+func (a StopWatch) validate(s Scope) error { return validateManualClient(s, a.Client) }
+
+func (a StopWatch) retarget(func(Target) Target) Action { return a }
+
+// AskProgress makes a watching client ask up to which revision it has seen everything. There is no
+// answer as long as events are still on their way.
+type AskProgress struct{ Client string }
+
+func (a AskProgress) String() string { return "client " + a.Client + " progress" }
+
+func (a AskProgress) validate(s Scope) error { return validateManualClient(s, a.Client) }
+
+func (a AskProgress) retarget(func(Target) Target) Action { return a }
+
+// validateManualClient returns an error unless the client exists and is manual.
+func validateManualClient(s Scope, name string) error {
+	if s.HasClient(name) && !s.IsManual(name) {
+		return fmt.Errorf("client %s has a workload or a watch: only a manual client can start or end a watch", name)
+	}
+	return validateClient(s, name)
+}
+
+// Watch configures what a client watches. If a stream breaks, the client continues at another
+// member, after the last revision that it has received completely. If the next one is compacted,
+// the client reads the keys, and continues after the revision of the answer.
+type Watch struct {
+	kv.Span
+	// Start is the first revision to watch; 0 means the next one when the first stream is
+	// opened.
+	Start kv.Revision
+	// PrevKV adds the previous key-value pair to each event.
+	PrevKV bool
+	// RequireLeader ends a stream at a member that has known no leader for some time, and refuses one
+	// there, as clientv3.WithRequireLeader does.
+	RequireLeader bool
+	// Once makes the watch end with its first stream, whatever ended that. A program whose library
+	// opens the next stream by itself needs this.
+	Once bool
+	// Window is the maximum number of responses in flight to the client; 0 means DefaultWindow.
+	// With a long Client.Think, the client is a slow reader.
+	Window int
+	// Progress makes the client request a progress notification after half of its Timeout
+	// without a response. If the member does not react within the other half, the client moves to
+	// the next one. Without Progress, a silent stream stays open until the member stops.
+	Progress bool
+}
+
+// DefaultWindow replaces a Watch.Window of 0.
+const DefaultWindow = 16
+
+// maxWindow limits Watch.Window.
+const maxWindow = 1 << 20
+
+func (x *Watch) Validate() error {
+	const noEnd = "\x00"
+	if x.Key == "" || x.End != "" && x.End != noEnd && x.End <= x.Key {
+		return fmt.Errorf("watch: the range contains no key")
+	}
+	if x.Start < 0 {
+		return fmt.Errorf("watch: start: revision %d is negative", x.Start)
+	}
+	if x.Window < 0 || x.Window > maxWindow {
+		return fmt.Errorf("watch: window: %d is not between 0 and %d", x.Window, maxWindow)
+	}
+	return nil
+}
+
+// String returns the watch with the flags of etcdctl.
+func (x *Watch) String() string {
+	text := x.Span.String()
+	if x.Start != 0 {
+		text += fmt.Sprintf(" --rev=%d", x.Start)
+	}
+	if x.PrevKV {
+		text += " --prev-kv"
+	}
+	if x.RequireLeader {
+		text += " --require-leader"
+	}
+	if x.Once {
+		text += " --once"
+	}
+	return text
+}

@@ -1,0 +1,206 @@
+package raftsim
+
+import (
+	"fmt"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+)
+
+// act carries out an action, or traces why it is skipped.
+func (w *World) act(a action.Action) {
+	if disturbsCluster(a) {
+		w.responses = responseCheck{disabled: true}
+	}
+	if cause := w.exec(a); cause != trace.NoCause {
+		w.emit(trace.Event{Kind: trace.ActionSkipped, Action: a, Cause: cause})
+	}
+}
+
+// done traces an action that was carried out.
+func (w *World) done(a action.Action) { w.emit(trace.Event{Kind: trace.ActionDone, Action: a}) }
+
+// exec executes and traces an action. It returns the reason why the action is impossible now, or NoCause.
+func (w *World) exec(a action.Action) trace.Cause {
+	switch a := a.(type) {
+	case action.Crash:
+		return w.execCrash(a)
+	case action.Kill:
+		return w.execKill(a)
+	case action.Restart:
+		return w.execRestart(a)
+	case action.Pause:
+		return w.execPause(a)
+	case action.Resume:
+		return w.execResume(a)
+	case action.TimeOut:
+		return w.execTimeOut(a)
+	case action.Transfer:
+		return w.execTransfer(a)
+	case action.ClockRate:
+		return w.execClockRate(a)
+	case action.ClockJump:
+		return w.execClockJump(a)
+	case action.SetWallClock:
+		return w.execSetWallClock(a)
+	case action.Cut:
+		return w.execCut(a)
+	case action.Split:
+		return w.execSplit(a)
+	case action.Heal:
+		return w.execHeal(a)
+	case action.Bridge:
+		return w.execBridge(a)
+	case action.Ring:
+		return w.execRing(a)
+	case action.Flap:
+		return w.execFlap(a)
+	case action.SetLink:
+		return w.execSetLink(a)
+	case action.EditMessage:
+		return w.execEditMessage(a)
+	case action.SlowDisk:
+		return w.execSlowDisk(a)
+	case action.FillDisk:
+		return w.execFillDisk(a)
+	case action.FailSync:
+		return w.execFailSync(a)
+	case action.LoseSync:
+		return w.execLoseSync(a)
+	case action.MendDisk:
+		return w.execMendDisk(a)
+	case action.Wipe:
+		return w.execWipe(a)
+	case action.FlipBit:
+		return w.execFlipBit(a)
+	case action.BreakSector:
+		return w.execBreakSector(a)
+	case action.CopyDisk:
+		return w.execCopyDisk(a)
+	case action.RevertDisk:
+		return w.execRevertDisk(a)
+	case action.CorruptValue:
+		return w.execCorruptValue(a)
+	case action.Invoke:
+		return w.execInvoke(a)
+	case action.StartWatch:
+		return w.execStartWatch(a)
+	case action.StopWatch:
+		return w.execStopWatch(a)
+	case action.AskProgress:
+		return w.execAskProgress(a)
+	case action.PauseClient:
+		return w.execPauseClient(a)
+	case action.EditRequest:
+		return w.execEditRequest(a)
+	case action.Disconnect:
+		return w.execDisconnect(a)
+	case action.Reconfigure:
+		return w.execReconfigure(a)
+	case action.SaveSnapshot:
+		return w.execSaveSnapshot(a)
+	case action.RestoreSnapshot:
+		return w.execRestoreSnapshot(a)
+	case action.ForceNewCluster:
+		return w.execForceNewCluster(a)
+	case action.When:
+		return w.execWhen(a)
+	case action.Each:
+		return w.execEach(a)
+	case action.Settle:
+		return w.execSettle(a)
+	case action.Calm:
+		return w.execCalm(a)
+	}
+	panic(fmt.Sprintf("raftsim: World.exec has no case for %T", a))
+}
+
+// resolve returns the member that a target selects now, or nil if there is none.
+func (w *World) resolve(t action.Target) *host {
+	id := raft.ID(t)
+	if t == action.Leader {
+		id = w.Leader()
+	}
+	if id < 1 || int(id) > len(w.hosts) || w.host(id).absent {
+		return nil
+	}
+	return w.host(id)
+}
+
+// onMember applies do to a member.
+func (w *World) onMember(t action.Target, do func(*host) trace.Cause) trace.Cause {
+	h := w.resolve(t)
+	if h == nil {
+		return absence(t)
+	}
+	return do(h)
+}
+
+// onMembers applies do to a member, or to all possible ones if t is AllMembers. Members that a new
+// cluster has left behind must be named.
+func (w *World) onMembers(t action.Target, do func(*host) trace.Cause) trace.Cause {
+	if t != action.AllMembers {
+		return w.onMember(t, do)
+	}
+	cause := trace.CauseUp
+	for i := range w.hosts {
+		if h := &w.hosts[i]; !h.absent && !w.leftBehind(h) && do(h) == trace.NoCause {
+			cause = trace.NoCause
+		}
+	}
+	return cause
+}
+
+// absence returns the reason why a target selects no member.
+func absence(t action.Target) trace.Cause {
+	if t == action.Leader {
+		return trace.CauseNoLeader
+	}
+	return trace.CauseAbsent
+}
+
+func (w *World) execWhen(a action.When) trace.Cause {
+	w.done(a)
+	w.awaited = append(w.awaited, awaited{When: a})
+	return trace.NoCause
+}
+
+// awaited is a When that has begun to wait.
+type awaited struct {
+	action.When
+	// seen counts the occurrences, and over reports whether it no longer waits.
+	seen int
+	over bool
+}
+
+// notice schedules the actions that wait for an event.
+func (w *World) notice(e *trace.Event) {
+	for i := range w.awaited {
+		x := &w.awaited[i]
+		if x.over || !e.Matches(&x.Pattern) {
+			continue
+		}
+		if x.seen++; x.seen >= x.Times {
+			x.over = true
+			w.queue.add(w.now, scheduledEvent{kind: doAwaited, number: uint64(i)})
+		}
+	}
+}
+
+// Awaited returns the actions whose event has not occurred.
+func (w *World) Awaited() (list []action.When) {
+	for _, x := range w.awaited {
+		if x.seen < max(1, x.Times) {
+			list = append(list, x.When)
+		}
+	}
+	return list
+}
+
+func (w *World) execEach(a action.Each) trace.Cause {
+	for _, one := range a.Expand() {
+		w.act(one)
+	}
+	return trace.NoCause
+}

@@ -1,0 +1,137 @@
+package raftsim
+
+import (
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/disk"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/replica"
+)
+
+func (w *World) execSlowDisk(a action.SlowDisk) trace.Cause {
+	return w.onDisk(a.Member, a, func(h *host) { w.setDiskSpeed(h, a.Factor) })
+}
+
+func (w *World) execFillDisk(a action.FillDisk) trace.Cause {
+	return w.onDisk(a.Member, a, func(h *host) { h.storage.fill(a.Bytes) })
+}
+
+func (w *World) execFailSync(a action.FailSync) trace.Cause {
+	return w.onDisk(a.Member, a, func(h *host) {
+		h.storage.harmed = true
+		h.storage.disk.FailNextSync()
+	})
+}
+
+func (w *World) execLoseSync(a action.LoseSync) trace.Cause {
+	return w.onDisk(a.Member, a, func(h *host) {
+		h.storage.harmed = true
+		h.storage.disk.LoseNextSync()
+	})
+}
+
+func (w *World) execMendDisk(a action.MendDisk) trace.Cause { return w.onDisk(a.Member, a, w.mendDisk) }
+
+func (w *World) mendDisk(h *host) {
+	w.setDiskSpeed(h, 1)
+	h.storage.disk.ClearFaults()
+}
+
+func (w *World) execWipe(a action.Wipe) trace.Cause {
+	return w.onMember(a.Member, func(h *host) trace.Cause {
+		if h.replica != nil {
+			w.crash(h, false)
+		}
+		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: action.Wipe{Member: action.Target(h.id)}})
+		h.storage.harmed = true
+		h.storage.disk.Wipe()
+		h.storage.stop()
+		h.offline = w.readOffline(h)
+		return trace.NoCause
+	})
+}
+
+// onDisk applies do to a member's host. The trace contains the action with the member's number.
+func (w *World) onDisk(t action.Target, a action.Action, do func(*host)) trace.Cause {
+	return w.onMember(t, func(h *host) trace.Cause {
+		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: action.Retarget(a, func(action.Target) action.Target { return action.Target(h.id) })})
+		do(h)
+		return trace.NoCause
+	})
+}
+
+func (w *World) execFlipBit(a action.FlipBit) trace.Cause {
+	return w.damage(a.Member, a, a.Part, a.FromEnd, func(h *host, name string, at int64) { h.storage.disk.FlipBit(name, 8*at) })
+}
+
+func (w *World) execBreakSector(a action.BreakSector) trace.Cause {
+	return w.damage(a.Member, a, a.Part, a.FromEnd, func(h *host, name string, at int64) {
+		h.storage.disk.BreakSector(name, int(at/disk.SectorSize))
+	})
+}
+
+// damage applies do to one byte of a part of the disk.
+func (w *World) damage(t action.Target, a action.Action, part action.Damaged, fromEnd int64, do func(h *host, name string, at int64)) trace.Cause {
+	h := w.resolve(t)
+	if h == nil {
+		return absence(t)
+	}
+	name, size := h.storage.part(part)
+	if size == 0 {
+		return trace.CauseEmpty
+	}
+	at := size - 1 - fromEnd
+	if fromEnd < 0 {
+		h.damages++
+		at = int64(w.rng.Choose(random.Key{Purpose: random.DamageOffset, From: uint16(h.id), Ordinal: h.damages}, uint64(size)))
+	}
+	if at < 0 {
+		return trace.CauseEmpty
+	}
+	h.storage.harmed = true
+	do(h, name, at)
+	w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: a, N: uint64(at)})
+	return trace.NoCause
+}
+
+func (w *World) execCopyDisk(a action.CopyDisk) trace.Cause {
+	return w.onDisk(a.Member, a, func(h *host) { h.storage.copied = h.storage.copy() })
+}
+
+func (w *World) execRevertDisk(a action.RevertDisk) trace.Cause {
+	return w.onMember(a.Member, func(h *host) trace.Cause {
+		switch {
+		case h.storage.copied == nil:
+			return trace.CauseNoCopy
+		case h.dead != nil:
+			return trace.CauseDead
+		}
+		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: action.RevertDisk{Member: action.Target(h.id)}})
+		if h.replica != nil {
+			w.stop(h)
+		}
+		h.storage.revert()
+		h.offline = w.readOffline(h)
+		return trace.NoCause
+	})
+}
+
+func (w *World) execCorruptValue(a action.CorruptValue) trace.Cause {
+	return w.onMember(a.Member, func(h *host) trace.Cause {
+		switch {
+		case h.replica == nil:
+			return trace.CauseDown
+		case !h.up():
+			return trace.CausePaused
+		case !w.config.BeyondModel:
+			return trace.CauseBeyondModel
+		case !h.replica.Store().Corrupt(a.Key):
+			return trace.CauseEmpty
+		}
+		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: action.CorruptValue{Member: action.Target(h.id), Key: a.Key}})
+		w.allowBeyondModel(h, "a value in its store has changed by itself")
+		w.checks.corrupted = true
+		w.drive(h, replica.TakeSnapshot{})
+		return trace.NoCause
+	})
+}

@@ -1,0 +1,199 @@
+package raftsim
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/replica"
+)
+
+// execSettle ends all faults.
+func (w *World) execSettle(a action.Settle) trace.Cause {
+	w.done(a)
+	w.settleDeadline, w.draining = w.now+a.Within, true
+	w.quorumDeadline = min(w.settleDeadline, w.now+quorumTimeout)
+	w.endFaults()
+	w.queue.add(w.now+settleStep, scheduledEvent{kind: doSettle})
+	return trace.NoCause
+}
+
+// endFaults ends all faults, and the waiting for events.
+func (w *World) endFaults() {
+	w.network.setCut(sides{everyone, everyone}, false, false)
+	w.network.flaps = nil
+	calm := w.config.Network
+	calm.Drop, calm.Duplicate = 0, 0
+	w.network.setQuality(sides{everyone, everyone}, false, &calm)
+	for i := range w.hosts {
+		if h := &w.hosts[i]; !h.absent {
+			w.revive(h)
+		}
+	}
+	w.wakeAll()
+	for i := range w.clients {
+		w.clients[i].answer = answerEdit{}
+	}
+	for i := range w.awaited {
+		w.awaited[i].over = true
+	}
+}
+
+func (w *World) execCalm(a action.Calm) trace.Cause {
+	w.done(a)
+	w.endFaults()
+	return trace.NoCause
+}
+
+// settleStep is the time between two checks of a settling cluster.
+const settleStep = 50 * unit.Millisecond
+
+// quorumTimeout is the time that a cluster without an intact quorum gets to settle. Such a
+// cluster may stay without a leader, so that waiting longer would prove nothing.
+const quorumTimeout = 5 * unit.Second
+
+// revive ends all faults of a member.
+func (w *World) revive(h *host) {
+	w.mendDisk(h)
+	h.clock.setRate(w.now, 0)
+	switch {
+	case h.paused:
+		w.resume(h)
+	case h.replica == nil && h.dead == nil && !w.leftBehind(h):
+		w.start(h)
+	default:
+		w.arm(h)
+	}
+	w.replaceIfDead(h)
+}
+
+// replaceIfDead requests a new member in the place of one that can never start again. It is
+// called repeatedly, because an earlier change may still add a dead member to the
+// configuration.
+func (w *World) replaceIfDead(h *host) {
+	if h.dead != nil && !w.operator.removes(h.id) && w.checks.members.IsMember(h.id) && len(w.hosts) < action.MaxIDs {
+		w.execReconfigure(action.Reconfigure{Add: []action.Target{action.Target(len(w.hosts) + 1)}, Remove: []action.Target{action.Target(h.id)}})
+	}
+}
+
+// settle checks whether the cluster has settled. At the deadline, it reports a violation if it
+// has not.
+func (w *World) settle() {
+	for i := range w.hosts {
+		w.replaceIfDead(w.host(raft.ID(i + 1)))
+	}
+	w.writeFirst()
+	missing := w.unsettled()
+	switch {
+	case w.violation != nil: // the run has ended
+	case missing == "":
+		w.emit(trace.Event{Kind: trace.Settled, Member: w.Leader(), N: uint64(w.now)})
+		w.settleDeadline = 0
+	case w.now >= w.quorumDeadline && !w.hasIntactQuorum():
+		w.emit(trace.Event{Kind: trace.QuorumLost})
+		w.settleDeadline = 0
+	case w.now >= w.settleDeadline:
+		w.violate("Liveness", w.present(), "no faults any more, and yet %s", missing)
+	default:
+		w.queue.add(min(w.now+settleStep, w.settleDeadline), scheduledEvent{kind: doSettle})
+	}
+}
+
+// writeFirst writes an entry if the leader has none of its term. Without raft.Options.NoOp, it could
+// otherwise not commit earlier entries, although nothing is broken: in a real cluster, a client sends
+// a request sooner or later. Lease 0 never exists, so this request changes nothing.
+func (w *World) writeFirst() {
+	if h := w.resolve(action.Leader); h != nil && h.up() && h.node().Last().Term < h.term {
+		w.drive(h, replica.Request{Ticket: operatorTicket, Request: kv.LeaseRevokeRequest{}})
+	}
+}
+
+// hasIntactQuorum reports whether enough voters have all the data that they ever acknowledged.
+// Otherwise the cluster may have to stay without a leader: after a detected loss, it gives up
+// availability to preserve safety.
+func (w *World) hasIntactQuorum() bool {
+	var intact []raft.ID
+	for i := range w.hosts {
+		if h := &w.hosts[i]; h.replica != nil && !w.leftBehind(h) && h.replica.Node().State().Lost == (raft.Position{}) {
+			intact = append(intact, h.id)
+		}
+	}
+	for i := range w.hosts {
+		if n := w.hosts[i].node(); n != nil && !w.hosts[i].removed() && !w.leftBehind(&w.hosts[i]) && !isQuorum(intact, n.Members()) {
+			return false
+		}
+	}
+	return w.Leader() != 0 || slices.ContainsFunc(intact, func(id raft.ID) bool { return w.canWin(id, intact) })
+}
+
+// canWin reports whether the intact members can elect a member, judging by their logs. During a
+// membership change, it is possible that nobody can be elected although each configuration has
+// a majority: only a learner has the newest entries, and the leader that sent them is gone. A
+// learner does not campaign, because it can't know that another member counts on its vote
+// (etcd#10998). A removed member that may not know about its removal does campaign (thesis
+// §4.2.2).
+func (w *World) canWin(id raft.ID, intact []raft.ID) bool {
+	n := w.host(id).replica.Node()
+	var votes []raft.ID
+	for _, other := range intact {
+		if raft.UpToDate(n.Last(), w.host(other).replica.Node().Last()) {
+			votes = append(votes, other)
+		}
+	}
+	return !slices.Contains(n.Members().Learners, id) && isQuorum(votes, n.Members())
+}
+
+// unsettled returns what prevents the cluster from being settled, or "". It can find a
+// violation.
+func (w *World) unsettled() string {
+	leader := w.Leader()
+	switch {
+	case leader == 0:
+		return "nobody leads"
+	case !w.checks.members.IsVoter(leader) && w.checks.term >= w.host(leader).term:
+		return raft.Name(leader) + " leads and is no voter any more"
+	case len(w.operator.changes) > 0:
+		return "a change of the members is not done"
+	case w.isChanging():
+		return "the members are still changing"
+	}
+	for i := range w.clients {
+		if c := &w.clients[i]; c.op >= 0 {
+			return fmt.Sprintf("client %s has no answer", w.config.Clients[i].Name)
+		}
+	}
+	if pending := w.responses.pending; len(pending) > 0 {
+		return w.formatPending(pending[0])
+	}
+	last := w.host(leader).replica.Node().Last()
+	for _, id := range w.present() {
+		if text := w.behind(w.host(id), last); text != "" {
+			return text
+		}
+		if w.host(id).replica.Machine().Hash() != w.host(leader).replica.Machine().Hash() {
+			w.checkUserState(id, leader)
+			return fmt.Sprintf("%s has another state than %s", raft.Name(id), raft.Name(leader))
+		}
+	}
+	return ""
+}
+
+// behind returns what a member lacks compared with a log that ends at last, or "".
+func (w *World) behind(h *host, last raft.Position) string {
+	if h.replica == nil {
+		return raft.Name(h.id) + " is down"
+	}
+	n := h.replica.Node()
+	if n.Last() != last || h.replica.Applied() != last.Index || n.Durable() != last.Index {
+		return fmt.Sprintf("%s has the log up to %v, durable up to %d, applied up to %d; the leader's ends at %v",
+			raft.Name(h.id), n.Last(), n.Durable(), h.replica.Applied(), last)
+	}
+	if n.State().Lost != (raft.Position{}) {
+		return raft.Name(h.id) + " has not got back what it had lost"
+	}
+	return ""
+}

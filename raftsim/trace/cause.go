@@ -1,0 +1,180 @@
+package trace
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/castaway-kv/castaway/raftsim/action"
+)
+
+// Cause is the reason why something did not happen.
+type Cause uint8
+
+// The causes.
+const (
+	NoCause Cause = iota
+	// CausePartition: the link between the members is cut.
+	CausePartition
+	// CauseLoss: the network lost the message.
+	CauseLoss
+	// CauseDown: the member is down.
+	CauseDown
+	// CauseUp: the member is already up.
+	CauseUp
+	// CauseNoLeader: there is no leader.
+	CauseNoLeader
+	// CauseTimeout: there was no answer in time.
+	CauseTimeout
+	// CauseConnection: the connection broke when the member crashed.
+	CauseConnection
+	// CauseBusy: the client already has too many waiting requests.
+	CauseBusy
+	// CauseDuplicate: the network duplicated the message.
+	CauseDuplicate
+	// CauseManualDrop: an action dropped the message.
+	CauseManualDrop
+	// CauseNotInFlight: the message is not in flight.
+	CauseNotInFlight
+	// CauseAbsent: the member does not exist yet.
+	CauseAbsent
+	// CauseExists: the member already exists.
+	CauseExists
+	// CauseTooMany: there would be too many members.
+	CauseTooMany
+	// CauseRefused: this membership change is impossible because of the event's Err.
+	CauseRefused
+	// CausePaused: the member is paused.
+	CausePaused
+	// CauseDead: the member has lost its identity and can never start again.
+	CauseDead
+	// CauseEmpty: the disk contains nothing that could be damaged.
+	CauseEmpty
+	// CauseBeyondModel: the fault model excludes the fault, because the cluster could not survive it.
+	CauseBeyondModel
+	// CauseNoClient: the client does not exist.
+	CauseNoClient
+	// CauseCompacted: the next revision to watch is already compacted.
+	CauseCompacted
+	// CauseCanceled: the member canceled the watch.
+	CauseCanceled
+	// CauseReplaced: the client now watches something else.
+	CauseReplaced
+	// CauseRemoved: the member was removed, and its name is not used again.
+	CauseRemoved
+	// CauseSuperseded: another change removes a member for which this one waits.
+	CauseSuperseded
+	// CauseLearner: the member is a learner, and can't lead.
+	CauseLearner
+	// CauseNotMember: the member does not belong to the cluster any more, or not yet.
+	CauseNotMember
+	// CauseAlreadyLeader: the member leads already.
+	CauseAlreadyLeader
+	// CauseDiskStalled: the member, or the leader, does nothing until its disk has synced its log.
+	CauseDiskStalled
+	// CauseNoCopy: no copy of the member's disk was made.
+	CauseNoCopy
+	// CauseOtherCluster: the members belong to different clusters.
+	CauseOtherCluster
+	// CauseNoBackup: there is no snapshot with this name.
+	CauseNoBackup
+	// CauseNewCluster: a new cluster was founded before the change of the old one's members was complete.
+	CauseNewCluster
+	// CauseNoWatch: the client watches nothing.
+	CauseNoWatch
+	// CauseStopped: the client has ended the watch.
+	CauseStopped
+)
+
+// Causes returns all causes.
+func Causes() []Cause {
+	list := make([]Cause, len(causes))
+	for i := range list {
+		list[i] = Cause(i)
+	}
+	return list
+}
+
+// Name returns the name of the cause in JSON, which never changes.
+func (c Cause) Name() string { return causeNames[c] }
+
+var causeNames = [...]string{
+	NoCause:            "",
+	CausePartition:     "cut",
+	CauseLoss:          "loss",
+	CauseDown:          "down",
+	CauseUp:            "up",
+	CauseNoLeader:      "no-leader",
+	CauseTimeout:       "timeout",
+	CauseConnection:    "connection",
+	CauseBusy:          "busy",
+	CauseDuplicate:     "doubled",
+	CauseManualDrop:    "hand",
+	CauseNotInFlight:   "not-in-flight",
+	CauseAbsent:        "absent",
+	CauseExists:        "exists",
+	CauseTooMany:       "too-many",
+	CauseRefused:       "refused",
+	CausePaused:        "paused",
+	CauseDead:          "dead",
+	CauseEmpty:         "empty",
+	CauseNoClient:      "no-client",
+	CauseCompacted:     "compacted",
+	CauseCanceled:      "canceled",
+	CauseReplaced:      "replaced",
+	CauseRemoved:       "removed",
+	CauseSuperseded:    "given-up",
+	CauseLearner:       "learner",
+	CauseNotMember:     "not-member",
+	CauseAlreadyLeader: "leads",
+	CauseDiskStalled:   "disk-hangs",
+	CauseNoCopy:        "no-copy",
+	CauseOtherCluster:  "cluster",
+	CauseNoBackup:      "no-backup",
+	CauseNewCluster:    "founded",
+	CauseNoWatch:       "no-watch",
+	CauseStopped:       "stopped",
+	CauseBeyondModel:   "model",
+}
+
+// causes describes each cause. % stands for the member or thing in question.
+var causes = [...]string{
+	NoCause:            "the reason is unknown",
+	CausePartition:     "the link is cut",
+	CauseLoss:          "the network lost it",
+	CauseDown:          "% is down",
+	CauseUp:            "% is up",
+	CauseNoLeader:      "there is no leader",
+	CauseTimeout:       "% did not answer in time",
+	CauseConnection:    "the connection to % broke",
+	CauseBusy:          "too many requests are waiting",
+	CauseDuplicate:     "the network duplicated it",
+	CauseManualDrop:    "an action dropped it",
+	CauseNotInFlight:   "no such message is in flight",
+	CauseAbsent:        "there is no such member",
+	CauseExists:        "this member exists already",
+	CauseTooMany:       fmt.Sprintf("there would be more than %d members", action.MaxMembers),
+	CauseRefused:       "this change of the members is not possible",
+	CausePaused:        "% is paused",
+	CauseDead:          "% can never start again: replace it by a new member",
+	CauseEmpty:         "there is nothing to damage",
+	CauseNoClient:      "there is no such client",
+	CauseCompacted:     "% has compacted the revisions that come next",
+	CauseCanceled:      "% has canceled it",
+	CauseReplaced:      "another watch replaces it",
+	CauseRemoved:       "a removed member does not come back: add one with a new number",
+	CauseSuperseded:    "another change removes a member for which this one waits",
+	CauseLearner:       "% is a learner and can't lead",
+	CauseNotMember:     "% is not a member of the cluster",
+	CauseAlreadyLeader: "% leads already",
+	CauseDiskStalled:   "% waits for a disk that hangs",
+	CauseNoCopy:        "there is no copy of the disk of %",
+	CauseOtherCluster:  "% belongs to another cluster",
+	CauseNoBackup:      "no snapshot was saved under this name",
+	CauseNewCluster:    "there is a new cluster, and only the old one was asked for it",
+	CauseNoWatch:       "there is no watch",
+	CauseStopped:       "it needs it no more",
+	CauseBeyondModel:   "the cluster could not survive it, and the scenario does not say beyond-model",
+}
+
+// Describe describes a cause. name is the member or thing in question.
+func (c Cause) Describe(name string) string { return strings.ReplaceAll(causes[c], "%", name) }

@@ -1,0 +1,412 @@
+package trace
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// Sentence describes an event in English. It returns false for frequent events that are not
+// important, which Words describes.
+func (e *Event) Sentence() (string, bool) {
+	switch e.Kind {
+	case MemberStarted, StartFailed, DataLossDetected, DataLossUndetected, FaultSkipped, BeyondModel, MemberCrashed, DiskFailed,
+		DiskStalled, SnapshotDamaged, SnapshotInstalled, MembersChanged, AlarmRaised, Settled, QuorumLost, MemberRemoved, ClusterCreated, ClusterSplit:
+		return e.memberSentence()
+	case RoleChanged:
+		return e.roleSentence()
+	case OpRetried, OpCompleted, OpRefused, OpUnknown, OpLost:
+		return e.opSentence(), true
+	case WatchDelivered:
+		return e.deliverySentence()
+	case WatchOpened, WatchClosed, LockClaimed, LockReleased, ClientResumed:
+		return e.clientSentence(), true
+	case ActionDone:
+		switch e.Action.(type) {
+		case action.StartWatch, action.StopWatch, action.AskProgress:
+			return "", false // the watch's own events tell what comes of it
+		}
+		return e.actionSentence(), true
+	case ActionSkipped, ActionWithoutEffect:
+		return e.skippedSentence(), true
+	case ReconfigureBlocked:
+		return fmt.Sprintf("%v waits %v", e.Action, e.Err), true
+	case PropertyViolated:
+		return e.Err.Error(), true
+	case TimerFired, MessageSent, MessageDelivered, MessageDropped, DiskWritten, DiskSynced, SnapshotSaved, LinkFlapped,
+		EntryApplied, OpInvoked, OpArrived:
+		return "", false
+	}
+	panic(fmt.Sprintf("raftsim: unknown event %d", e.Kind))
+}
+
+// memberSentence describes an event at a member.
+func (e *Event) memberSentence() (string, bool) {
+	name := raft.Name(e.Member)
+	switch e.Kind {
+	case MemberStarted:
+		if e.N == 1 {
+			return "", false
+		}
+		return fmt.Sprintf("%s restarts from its disk: term %d, log up to index %d", name, e.Term, e.Index), true
+	case StartFailed:
+		return fmt.Sprintf("%s can't start: %v", name, e.Err), true
+	case DataLossDetected:
+		return e.lossSentence(), true
+	case DataLossUndetected:
+		return fmt.Sprintf("%s has lost synced data up to index %d without noticing; the other members still have it", name, e.Index), true
+	case FaultSkipped:
+		return fmt.Sprintf("the disk of %s gets its lost data back, because the cluster needs it and no member could notice the loss", name), true
+	case BeyondModel:
+		return fmt.Sprintf("%s has a fault that no replicated system survives: later violations are excused", name), true
+	case DiskFailed:
+		return fmt.Sprintf("the disk of %s fails, so it stops: %v", name, e.Err), true
+	case DiskStalled:
+		return fmt.Sprintf("the disk of %s hangs: until its log is synced, it sends no heartbeats", name), true
+	case SnapshotDamaged:
+		return fmt.Sprintf("%s finds that its snapshot is damaged, and makes a new one", name), true
+	case SnapshotInstalled:
+		return fmt.Sprintf("%s installs a snapshot up to index %d", name, e.Index), true
+	case MembersChanged:
+		return fmt.Sprintf("the members are now %s", memberWords(e.Members)), true
+	case AlarmRaised:
+		raised, _ := e.Request.(kv.AlarmRequest)
+		return alarmWords(name, raised.Alarm), true
+	case MemberRemoved:
+		if e.Peer != 0 {
+			return fmt.Sprintf("%s hears from %s that it was removed from the cluster: it stops for good", name, raft.Name(e.Peer)), true
+		}
+		return name + " was removed from the cluster: it stops for good", true
+	case Settled:
+		return fmt.Sprintf("the cluster has settled: %s leads, all requests are answered, and all members agree", name), true
+	case QuorumLost:
+		return "the cluster must stay without a leader: the voters with intact data can't elect one", true
+	case ClusterCreated:
+		return e.foundedSentence(), true
+	case ClusterSplit:
+		return fmt.Sprintf("%s leads members that were left behind: there is more than one cluster now, and each accepts writes of its own", name), true
+	default:
+		return name + " crashes", true
+	}
+}
+
+// alarmWords describes an alarm and what it means for clients.
+func alarmWords(name string, alarm kv.Alarm) string {
+	if alarm == kv.NoSpace {
+		return fmt.Sprintf("%s raises the alarm %v: the quota is used up, and until the alarm is disarmed, keys can only be read and deleted", name, alarm)
+	}
+	return fmt.Sprintf("%s raises the alarm %v: its store differs from the leader's, and until the alarm is disarmed, keys can only be read", name, alarm)
+}
+
+func (e *Event) foundedSentence() string {
+	text := raft.Name(e.Member) + " goes on alone, as a new cluster: "
+	if len(e.Members.Voters) > 1 {
+		text = raft.Names(e.Members.Voters) + " are a new cluster: "
+	}
+	switch e.N {
+	case 0:
+		return text + "no acknowledged write is gone"
+	case 1:
+		return text + "1 acknowledged write is gone"
+	}
+	return text + fmt.Sprintf("%d acknowledged writes are gone", e.N)
+}
+
+func (e *Event) lossSentence() string {
+	text := fmt.Sprintf("%s finds that its disk has lost a part of its log, which had reached index %d: "+
+		"until it has that part again, it votes only for members that have it", raft.Name(e.Member), e.Index)
+	if e.Err != nil {
+		text += fmt.Sprintf(" (%v)", e.Err)
+	}
+	return text
+}
+
+// memberWords describes a configuration.
+func memberWords(c *raft.Configuration) string {
+	text := raft.Names(c.Voters)
+	if c.Joint() {
+		text = fmt.Sprintf("%s; until the change is complete, decisions also need a majority of %s", text, raft.Names(c.Outgoing))
+	}
+	if len(c.Learners) > 0 {
+		text += "; learning: " + raft.Names(c.Learners)
+	}
+	if len(c.Removing) > 0 {
+		text += fmt.Sprintf("; %s will replace %s", raft.Names(c.Promoting), raft.Names(c.Removing))
+	}
+	return text
+}
+
+func (e *Event) roleSentence() (string, bool) {
+	name := raft.Name(e.Member)
+	switch e.Role {
+	case raft.Leader:
+		text := fmt.Sprintf("%s leads term %d", name, e.Term)
+		if e.N > 0 {
+			text += fmt.Sprintf("; until a client sends a request, it can't know whether its last %s committed",
+				plural(int(e.N), "entry is", fmt.Sprint(e.N, " entries are")))
+		}
+		return text, true
+	case raft.Candidate:
+		return fmt.Sprintf("%s is a candidate in term %d", name, e.Term), true
+	case raft.PreCandidate:
+		return fmt.Sprintf("%s hears from no leader and asks for pre-votes in term %d", name, e.Term), true
+	case raft.Follower:
+		return fmt.Sprintf("%s follows in term %d", name, e.Term), e.Before != raft.Follower
+	}
+	panic(fmt.Sprintf("raftsim: unknown role %d", e.Role))
+}
+
+func (e *Event) opSentence() string {
+	name := raft.Name(e.Member)
+	switch e.Kind {
+	case OpRetried:
+		return fmt.Sprintf("%s: %v is sent again, to %s", e.Client, e.Request, name)
+	case OpCompleted:
+		if e.JSON {
+			return fmt.Sprintf("%s: %v → %s%s", e.Client, e.Request, kv.JSON(e.Response), e.explanation())
+		}
+		return fmt.Sprintf("%s: %v → %v%s", e.Client, e.Request, e.Response, e.explanation())
+	case OpLost:
+		return fmt.Sprintf("%s: %v was acknowledged, and is gone", e.Client, e.Request)
+	case OpRefused:
+		return fmt.Sprintf("%s: %v → refused by %s, it did not happen: %v", e.Client, e.Request, name, e.Err)
+	default:
+		text := fmt.Sprintf("%s: %v → unknown, %s", e.Client, e.Request, e.Cause.Describe(name))
+		if kv.ReadOnly(e.Request) {
+			return text
+		}
+		return text + ": it may have happened, or may still happen"
+	}
+}
+
+func (e *Event) clientSentence() string {
+	name := raft.Name(e.Member)
+	switch e.Kind {
+	case WatchOpened:
+		return fmt.Sprintf("%s: watch %s, at %s", e.Client, watchWords(e.Watch), name)
+	case WatchClosed:
+		return fmt.Sprintf("%s: the watch ends: %s", e.Client, e.Cause.Describe(name))
+	case LockClaimed:
+		return fmt.Sprintf("%s believes that it holds %s, with token %d", e.Client, e.Claim.Key, e.Claim.Token)
+	case LockReleased:
+		return fmt.Sprintf("%s no longer believes that it holds %s (token %d)", e.Client, e.Claim.Key, e.Claim.Token)
+	default:
+		return e.Client + " continues"
+	}
+}
+
+// deliverySentence describes a response to a watching client. Only changes and refusals are
+// important: the start and the end of a watch are events of their own.
+func (e *Event) deliverySentence() (string, bool) {
+	r := e.WatchResponse
+	if r.Reason != "" {
+		return fmt.Sprintf("%s: watch → refused by %s: %s", e.Client, raft.Name(e.Member), r.Reason), true
+	}
+	if len(r.Events) == 0 {
+		return "", false
+	}
+	const most = 3
+	words := make([]string, 0, most+1)
+	for i := range r.Events[:min(most, len(r.Events))] {
+		words = append(words, FormatChange(&r.Events[i]))
+	}
+	if n := len(r.Events) - most; n > 0 {
+		words = append(words, plural(n, "1 more change", fmt.Sprint(n, " more changes")))
+	}
+	return fmt.Sprintf("%s: watch → %s", e.Client, strings.Join(words, ", ")), true
+}
+
+// FormatChange describes a change of a key that a watching client receives.
+func FormatChange(e *kv.Event) string {
+	change := fmt.Sprint(e.KV)
+	if e.Kind == kv.EventDelete {
+		change = kv.Span{Key: e.KV.Key}.String() + " deleted"
+	}
+	return fmt.Sprintf("%s (revision %d)", change, e.KV.ModRevision)
+}
+
+func watchWords(r *watch.CreateRequest) string {
+	if r.Start == 0 {
+		return fmt.Sprintf("%v from now on", r.Span)
+	}
+	return fmt.Sprintf("%v from revision %d on", r.Span, r.Start)
+}
+
+func (e *Event) actionSentence() string {
+	switch a := e.Action.(type) {
+	case action.When:
+		return "waiting: " + a.String()
+	case action.CopyDisk:
+		return fmt.Sprintf("the files of %v are copied", a.Member)
+	case action.RevertDisk:
+		return fmt.Sprintf("%v is stopped, and its files are replaced by their copy", a.Member)
+	case action.CorruptValue:
+		return fmt.Sprintf("a bit flips in the value of %s in the store of %v, and nobody notices", kv.Quote(a.Key), a.Member)
+	case action.Cut:
+		if a.OneWay {
+			return action.FormatTargets(a.A) + " can't reach " + action.FormatTargets(a.B)
+		}
+		return isOrAre(a.A) + " cut off from " + action.FormatTargets(a.B)
+	case action.Heal:
+		switch {
+		case slices.Equal(a.A, a.B):
+			return "all cuts are healed"
+		case a.OneWay:
+			return action.FormatTargets(a.A) + " can reach " + action.FormatTargets(a.B) + " again"
+		}
+		return isOrAre(a.A) + " connected to " + action.FormatTargets(a.B) + " again"
+	case action.EditRequest:
+		return e.editSentence(a)
+	case action.Calm:
+		return "all faults end"
+	case action.Disconnect:
+		return "the connection of " + a.Client + " breaks"
+	case action.ClockJump:
+		return fmt.Sprintf("%v: this is the monotonic clock, which NTP does not set", a)
+	case action.SetWallClock:
+		return fmt.Sprintf("%v: nothing changes, because elections, time-outs and leases use the monotonic clock", a)
+	case action.Pause:
+		return fmt.Sprintf("%v is paused", a.Member)
+	case action.Resume:
+		return fmt.Sprintf("%v continues", a.Member)
+	case action.Kill:
+		return fmt.Sprintf("the process of %v is killed", a.Member)
+	case action.TimeOut:
+		return fmt.Sprintf("%v times out early", a.Member)
+	}
+	return diskSentence(e.Action)
+}
+
+// isOrAre returns the names of members with their verb.
+func isOrAre(ts []action.Target) string {
+	return action.FormatTargets(ts) + plural(len(ts), " is", " are")
+}
+
+// diskSentence describes a change of a disk, and any other action as in a scenario.
+func diskSentence(a action.Action) string {
+	switch a := a.(type) {
+	case action.SlowDisk:
+		if a.Factor == 1 {
+			return fmt.Sprintf("the disk of %v has its normal speed", a.Member)
+		}
+		return fmt.Sprintf("the disk of %v is %d times slower", a.Member, a.Factor)
+	case action.FillDisk:
+		if a.Bytes < 0 {
+			return fmt.Sprintf("the disk of %v has space again", a.Member)
+		}
+		return fmt.Sprintf("the disk of %v has only %s left", a.Member, unit.FormatSize(a.Bytes))
+	case action.FailSync:
+		return fmt.Sprintf("the next fsync of %v will fail", a.Member)
+	case action.LoseSync:
+		return fmt.Sprintf("the next fsync of %v will report success, but save nothing", a.Member)
+	case action.FlipBit:
+		return fmt.Sprintf("a bit flips in the %v of %v", a.Part, a.Member)
+	case action.BreakSector:
+		return fmt.Sprintf("a sector becomes unreadable in the %v of %v", a.Part, a.Member)
+	case action.MendDisk:
+		return fmt.Sprintf("the disk of %v is repaired", a.Member)
+	case action.Wipe:
+		return fmt.Sprintf("the disk of %v is wiped", a.Member)
+	}
+	return fmt.Sprint(a)
+}
+
+func (e *Event) editSentence(a action.EditRequest) string {
+	text := "the request of " + e.Client
+	if a.Answer {
+		text = "the answer to " + e.Client
+	}
+	if a.Edit == action.DelayIt {
+		return text + " is delayed by " + a.By.String()
+	}
+	return text + " is lost on its way"
+}
+
+func (e *Event) skippedSentence() string {
+	why := e.Cause.Describe(subject(e.Action))
+	switch {
+	case e.Kind == ActionWithoutEffect:
+		return fmt.Sprintf("no effect: %v: %s", e.Action, why)
+	case e.Err != nil:
+		return fmt.Sprintf("skipped: %v: %s: %v", e.Action, why, e.Err)
+	default:
+		return fmt.Sprintf("skipped: %v: %s", e.Action, why)
+	}
+}
+
+// subject names the member that an action is about, if there is only one.
+func subject(a action.Action) string {
+	var named []action.Target
+	action.Retarget(a, func(t action.Target) action.Target {
+		named = append(named, t)
+		return t
+	})
+	if len(named) == 1 && named[0] != action.Leader {
+		return named[0].String()
+	}
+	return "it"
+}
+
+// Describe describes any event in English, including those without a Sentence.
+func (e *Event) Describe() string {
+	if text, ok := e.Sentence(); ok {
+		return text
+	}
+	name, message := raft.Name(e.Member), ""
+	if e.Message != nil {
+		message = fmt.Sprintf("%v of term %d (number %d)", raft.KindOf(e.Message), e.Term, e.N)
+	}
+	switch e.Kind {
+	case TimerFired:
+		return "a timer of " + name + " expires"
+	case MessageSent:
+		return fmt.Sprintf("%s sends %s %s", name, raft.Name(e.Peer), message)
+	case MessageDelivered:
+		return fmt.Sprintf("%s receives %s from %s", raft.Name(e.Peer), message, name)
+	case MessageDropped:
+		return fmt.Sprintf("%s from %s to %s is lost: %s", message, name, raft.Name(e.Peer), e.Cause.Describe(raft.Name(e.Peer)))
+	case EntryApplied:
+		return fmt.Sprintf("%s applies index %d", name, e.Index)
+	case OpInvoked:
+		return fmt.Sprintf("%s sends to %s: %v", e.Client, name, e.Request)
+	case OpArrived:
+		return fmt.Sprintf("the request of %s reaches %s", e.Client, name)
+	case ActionDone:
+		return fmt.Sprint(e.Action)
+	case WatchDelivered:
+		return fmt.Sprintf("%s receives from %s: %v", e.Client, name, e.WatchResponse)
+	case RoleChanged:
+		return fmt.Sprintf("%s follows in term %d", name, e.Term)
+	default:
+		return e.diskWords()
+	}
+}
+
+// diskWords describes a frequent event at a member, its disk or its links.
+func (e *Event) diskWords() string {
+	name := raft.Name(e.Member)
+	words, ok := map[Kind]string{
+		MemberStarted: name + " starts",
+		DiskWritten:   fmt.Sprintf("%s writes %d bytes", name, e.N),
+		DiskSynced:    name + " has synced its disk",
+		SnapshotSaved: fmt.Sprintf("%s has saved a snapshot up to index %d", name, e.Index),
+		LinkFlapped:   fmt.Sprintf("%v: now %s", e.Action, [...]string{"healed", "cut"}[e.N&1]),
+	}[e.Kind]
+	if !ok {
+		panic(fmt.Sprintf("raftsim: event %d has no words", e.Kind))
+	}
+	return words
+}
+
+func plural(n int, one, many string) string {
+	if n == 1 {
+		return one
+	}
+	return many
+}

@@ -1,0 +1,277 @@
+package trace
+
+import (
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// Event is one entry of the trace: something that happened. The kind determines which fields
+// are set.
+type Event struct {
+	Time unit.Time
+	Kind Kind
+	// Member at which it happened, or which sent the message. Peer is the receiver.
+	Member, Peer raft.ID
+	Term         raft.Term
+	Index        raft.Index
+	// Client is the name of a client. Op is the index of its operation in the history.
+	Client string
+	Op     int
+	// N is a number whose meaning depends on the kind: a message's ID, a number of bytes, an
+	// incarnation.
+	N uint64
+	// Cause is the reason why a message was dropped or an action skipped.
+	Cause Cause
+	// Role is the new role of a member, Before its previous one.
+	Role, Before raft.Role
+	// Message that was sent, delivered or dropped.
+	Message raft.Message
+	// Sent is when a delivered or dropped message was sent. It is not part of the hash.
+	Sent unit.Time
+	// Request and Response of a client's operation or of an applied entry.
+	Request  kv.Request
+	Response kv.Response
+	Err      error
+	// Manual reports whether the operation comes from the schedule or a person, and not from a
+	// workload. Ranged and JSON are those of Invoke. Unmet are the comparisons that failed. These
+	// fields are not part of the hash.
+	Manual, Ranged, JSON bool
+	FailedCompares       []FailedCompare
+	// First reports whether no other member has applied the entry before. It is not part of the
+	// hash.
+	First bool
+	// Claim of a client to a lock.
+	Claim *Claim
+	// Watch is what a client asked to watch, WatchResponse what it received.
+	Watch         *watch.CreateRequest
+	WatchResponse *watch.Response
+	// Action that was carried out or skipped.
+	Action action.Action
+	// Members is the committed configuration.
+	Members *raft.Configuration
+}
+
+// Kind is the kind of an event.
+type Kind uint8
+
+// The kinds of events.
+const (
+	// MemberStarted: incarnation N of Member started in Term, with a log up to Index.
+	MemberStarted Kind = iota
+	// StartFailed: Member can't start from its disk, because of Err.
+	StartFailed
+	// DataLossDetected: Member has detected that it has lost a part of its log, which ended at Index
+	// and Term. Err is set if its snapshot is unreadable.
+	DataLossDetected
+	// DataLossUndetected: Member has lost acknowledged data up to Index and Term without detecting it.
+	// The other members can tolerate that.
+	DataLossUndetected
+	// FaultSkipped: Member would have lost, without detecting it, data on which the cluster
+	// relies. The fault model excludes that, so that its disk was repaired.
+	FaultSkipped
+	// BeyondModel: Member has a fault that no replication can survive. It excuses all later
+	// violations.
+	BeyondModel
+	// MemberCrashed: Member lost power.
+	MemberCrashed
+	// TimerFired: a timer of Member expired.
+	TimerFired
+	// RoleChanged: Member changed to Role in Term. N is the number of entries of which a new leader
+	// can't know whether they are committed until a client sends a request.
+	RoleChanged
+	// MessageSent, MessageDelivered, MessageDropped: message N from Member to Peer.
+	MessageSent
+	MessageDelivered
+	MessageDropped
+	// DiskWritten: Member appended N bytes to its log.
+	DiskWritten
+	// DiskSynced: everything that Member wrote before the sync started is durable. N is 1 for a
+	// snapshot, 0 for the log.
+	DiskSynced
+	// DiskFailed: a write or sync of Member failed with Err, and Member stopped.
+	DiskFailed
+	// SnapshotSaved: Member has saved a snapshot of the state after Index, with N bytes.
+	SnapshotSaved
+	// SnapshotDamaged: Member could not read its snapshot to send it to another member, and
+	// makes a new one.
+	SnapshotDamaged
+	// SnapshotInstalled: Member has installed another member's snapshot of the state after
+	// Index.
+	SnapshotInstalled
+	// LinkFlapped: the flapping cut of Action was made (N is 1) or healed (N is 0).
+	LinkFlapped
+	// MembersChanged: the configuration Members was committed at Index.
+	MembersChanged
+	// EntryApplied: Member applied Index.
+	EntryApplied
+	// OpInvoked: Client sent the request of operation Op to Member.
+	OpInvoked
+	// OpArrived: the request reached Member.
+	OpArrived
+	// OpRetried: Client sent the request again, to Member, because of Cause or Err.
+	OpRetried
+	// OpCompleted: Client received Response.
+	OpCompleted
+	// OpRefused: Client received a definite error: the operation had no effect.
+	OpRefused
+	// OpUnknown: Client stopped waiting or lost its connection: the operation may have taken
+	// effect.
+	OpUnknown
+	// WatchOpened: Client opened stream N at Member, to watch Watch.
+	WatchOpened
+	// WatchDelivered: Client received WatchResponse on stream N of Member.
+	WatchDelivered
+	// WatchClosed: stream N between Client and Member ended because of Cause.
+	WatchClosed
+	// LockClaimed: Client now believes that it holds the lock of Claim.
+	LockClaimed
+	// LockReleased: Client no longer believes that it holds the lock.
+	LockReleased
+	// ClientResumed: Client continues after a pause.
+	ClientResumed
+	// ActionDone: Action of the schedule or of a person was carried out.
+	ActionDone
+	// ActionSkipped: Action was impossible because of Cause.
+	ActionSkipped
+	// Settled: all faults have ended, and the cluster has recovered with Member as its leader.
+	Settled
+	// QuorumLost: the cluster does not recover, and need not: the voters with intact data can't
+	// elect a leader.
+	QuorumLost
+	// PropertyViolated: a check failed; Err is the *Violation.
+	PropertyViolated
+	// ReconfigureBlocked: the membership change Action can't go on yet. Err says for what it waits.
+	ReconfigureBlocked
+	// ActionWithoutEffect: Action was requested, but has no effect, because of Cause. This only
+	// explains the run, and is not part of the hash.
+	ActionWithoutEffect
+	// DiskStalled: the leader Member sends no heartbeats until its disk has synced its log.
+	DiskStalled
+	// AlarmRaised: Member has raised the alarm of Request.
+	AlarmRaised
+	// MemberRemoved: Member stops for good, because it was removed from the cluster. It has heard
+	// that from Peer, or has applied the change itself if Peer is 0.
+	MemberRemoved
+	// ClusterCreated: Members are a new cluster, which has the committed log up to Index. N acknowledged
+	// changes are gone.
+	ClusterCreated
+	// OpLost: a new cluster lacks the acknowledged change of operation Op of Client.
+	OpLost
+	// ClusterSplit: Member leads those that a new cluster has left behind, so that there are two.
+	ClusterSplit
+)
+
+// numKinds is the number of event kinds.
+const numKinds = int(ClusterSplit) + 1
+
+// Kinds returns all kinds of events.
+func Kinds() []Kind {
+	list := make([]Kind, numKinds)
+	for k := range list {
+		list[k] = Kind(k)
+	}
+	return list
+}
+
+// String returns the kind's name in traces and scenarios, which never changes.
+func (k Kind) String() string {
+	return [...]string{
+		MemberStarted:      "member-started",
+		StartFailed:        "member-refused",
+		DataLossDetected:   "loss-found",
+		DataLossUndetected: "forgotten",
+		FaultSkipped:       "fault-skipped",
+		BeyondModel:        "beyond-model",
+		MemberCrashed:      "member-crashed",
+		TimerFired:         "timer-fired",
+		RoleChanged:        "role-changed",
+		MessageSent:        "message-sent",
+		MessageDelivered:   "message-delivered",
+		MessageDropped:     "message-dropped",
+		DiskWritten:        "disk-written",
+		DiskSynced:         "disk-synced",
+		DiskFailed:         "disk-failed",
+		SnapshotSaved:      "snapshot-saved",
+		SnapshotDamaged:    "snapshot-damaged",
+		SnapshotInstalled:  "snapshot-installed",
+		LinkFlapped:        "link-flapped",
+		MembersChanged:     "members-changed",
+		EntryApplied:       "entry-applied",
+		OpInvoked:          "op-invoked",
+		OpArrived:          "op-arrived",
+		OpRetried:          "op-retried",
+		OpCompleted:        "op-answered",
+		OpRefused:          "op-refused",
+		OpUnknown:          "op-unknown",
+		WatchOpened:        "watch-opened",
+		WatchDelivered:     "watch-delivered",
+		WatchClosed:        "watch-broken",
+		LockClaimed:        "lock-claimed",
+		LockReleased:       "lock-given-up",
+		ClientResumed:      "client-resumed",
+		ActionDone:         "action-done",
+		ActionSkipped:      "action-skipped",
+		Settled:            "settled",
+		QuorumLost:         "quorum-lost",
+		PropertyViolated:   "property-broken",
+		ReconfigureBlocked: "change-waits",
+
+		ActionWithoutEffect: "action-without-effect",
+		DiskStalled:         "disk-hangs",
+		AlarmRaised:         "alarm-raised",
+		MemberRemoved:       "member-removed",
+		ClusterCreated:      "cluster-founded",
+		OpLost:              "op-lost",
+		ClusterSplit:        "cluster-split",
+	}[k]
+}
+
+// IsLandmark reports whether an overview of the whole run shows the event.
+func (e *Event) IsLandmark() bool {
+	switch e.Kind {
+	case MemberStarted, StartFailed, DataLossDetected, DataLossUndetected, FaultSkipped, BeyondModel, MemberCrashed, DiskFailed,
+		SnapshotSaved, SnapshotDamaged, SnapshotInstalled, LinkFlapped, MembersChanged, AlarmRaised, RoleChanged, ActionDone, ActionSkipped, ReconfigureBlocked, Settled, QuorumLost, PropertyViolated, ActionWithoutEffect, DiskStalled, MemberRemoved,
+		OpInvoked, OpRetried, OpCompleted, OpRefused, OpUnknown,
+		WatchOpened, WatchDelivered, WatchClosed, LockClaimed, LockReleased, ClientResumed,
+		ClusterCreated, OpLost, ClusterSplit:
+		return true
+	case TimerFired, MessageSent, MessageDelivered, MessageDropped, DiskWritten, DiskSynced, EntryApplied, OpArrived:
+		return false
+	}
+	panic("raftsim: unknown event")
+}
+
+// Violation is a broken property of the whole cluster.
+type Violation struct {
+	// Property is its usual name: ElectionSafety, LogMatching, …
+	Property string
+	Members  []raft.ID
+	// Detail is a sentence that describes the contradiction.
+	Detail string
+	// Time and Count belong to the event that broke the property.
+	Time  unit.Time
+	Count int64
+	// Excuse is an earlier fault that no replication can survive, or "". Such faults need
+	// Config.BeyondModel.
+	Excuse string
+}
+
+func (v *Violation) Error() string {
+	text := v.Property + " is broken: " + v.Detail
+	if v.Excuse != "" {
+		text += " (excused, for this is beyond the fault model: " + v.Excuse + ")"
+	}
+	return text
+}
+
+// Claim is a lock that a client believes it holds.
+type Claim struct {
+	// Key of the lock.
+	Key string
+	// Token is the fencing token: the revision that created the key. It increases with each
+	// holder.
+	Token kv.Revision
+}

@@ -1,0 +1,192 @@
+package trace
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/mvcc"
+)
+
+// FailedCompare is a failed comparison of a transaction.
+type FailedCompare struct {
+	kv.Compare
+	// Found is the key at that time, or nil if it did not exist.
+	Found *kv.KeyValue
+}
+
+// FailedCompares returns the comparisons that made a transaction fail, with the values that store had at the time.
+// It skips comparisons of ranges and of compacted revisions.
+func FailedCompares(store *mvcc.Store, txn kv.TxnRequest, response kv.TxnResponse) []FailedCompare {
+	before := response.Revision
+	if hasChanged(response) {
+		before--
+	}
+	return failedComparesAt(store, txn.Compare, before)
+}
+
+// hasChanged reports whether a transaction has changed the store, judging by its response.
+func hasChanged(r kv.TxnResponse) bool {
+	for _, response := range r.Responses {
+		switch x := response.(type) {
+		case kv.PutResponse:
+			return true
+		case kv.DeleteRangeResponse:
+			if x.Deleted > 0 {
+				return true
+			}
+		case kv.TxnResponse:
+			if hasChanged(x) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func failedComparesAt(store *mvcc.Store, compares []kv.Compare, at kv.Revision) []FailedCompare {
+	if at < 1 {
+		return nil
+	}
+	var list []FailedCompare
+	for _, c := range compares {
+		r, err := store.Range(kv.RangeRequest{Span: kv.Span{Key: c.Key}, Revision: at})
+		if err != nil || c.End != "" {
+			continue
+		}
+		u := FailedCompare{Compare: c}
+		if len(r.KVs) > 0 {
+			u.Found = &r.KVs[0]
+		}
+		if !u.holds() {
+			list = append(list, u)
+		}
+	}
+	return list
+}
+
+// holds reports whether the comparison is true for the key that was found.
+func (u *FailedCompare) holds() bool {
+	order := 0
+	if u.Target == kv.TargetValue {
+		if u.Found == nil {
+			return false
+		}
+		order = strings.Compare(u.Found.Value, u.Value)
+	} else {
+		order = cmp.Compare(u.number(u.Target), u.Number)
+	}
+	switch u.Operator {
+	case kv.Equal:
+		return order == 0
+	case kv.NotEqual:
+		return order != 0
+	case kv.Less:
+		return order < 0
+	case kv.Greater:
+		return order > 0
+	default:
+		return true
+	}
+}
+
+// isTextual reports whether a comparison of values would hold if they were compared as numbers.
+func (u *FailedCompare) isTextual() bool {
+	found, err1 := strconv.ParseInt(u.Found.Value, 10, 64)
+	expected, err2 := strconv.ParseInt(u.Value, 10, 64)
+	return err1 == nil && err2 == nil && (u.Operator == kv.Less && found < expected || u.Operator == kv.Greater && found > expected)
+}
+
+// number returns the key's number with which t compares, or 0 if the key does not exist.
+func (u *FailedCompare) number(t kv.Target) int64 {
+	if u.Found == nil {
+		return 0
+	}
+	switch t {
+	case kv.TargetVersion:
+		return u.Found.Version
+	case kv.TargetCreate:
+		return int64(u.Found.CreateRevision)
+	case kv.TargetMod:
+		return int64(u.Found.ModRevision)
+	case kv.TargetLease:
+		return int64(u.Found.Lease)
+	default:
+		return 0
+	}
+}
+
+// numberWords are the numbers of a key that people confuse.
+var numberWords = []struct {
+	target kv.Target
+	words  string
+}{{kv.TargetMod, "mod revision"}, {kv.TargetVersion, "version"}, {kv.TargetCreate, "create revision"}}
+
+// String says what was found instead, and suggests what was probably meant.
+func (u FailedCompare) String() string {
+	operand := kv.Compare{Key: u.Key, Target: u.Target}.String()
+	operand = operand[:strings.LastIndex(operand, "=")]
+	switch {
+	case u.Found == nil && u.Target == kv.TargetValue:
+		return fmt.Sprintf("%s does not exist, and no comparison with its value holds: create=0 asks for that", kv.Span{Key: u.Key})
+	case u.Found == nil:
+		return fmt.Sprintf("%s does not exist: its %v is 0", kv.Span{Key: u.Key}, u.Target)
+	case u.Target == kv.TargetValue && u.isTextual():
+		return fmt.Sprintf("%s is %q: values are compared byte by byte, not as numbers", operand, u.Found.Value)
+	case u.Target == kv.TargetValue:
+		return fmt.Sprintf("%s is %q", operand, u.Found.Value)
+	case u.Target == kv.TargetLease:
+		return fmt.Sprintf("%s is %v", operand, u.Found.Lease)
+	}
+	text := fmt.Sprintf("%s is %d", operand, u.number(u.Target))
+	if u.Target == kv.TargetCreate && u.Operator == kv.Equal && u.Number == 0 {
+		return text + ": the key exists"
+	}
+	for _, n := range numberWords {
+		if u.Operator == kv.Equal && n.target != u.Target && u.number(n.target) == u.Number && u.cannotBeStale() {
+			return fmt.Sprintf("%s; its %s is %d: did you mean %v=%d?", text, n.words, u.Number, n.target, u.Number)
+		}
+	}
+	return text
+}
+
+// cannotBeStale reports whether the expected number can't be an earlier one of the key. Then it
+// was confused with another number; otherwise another client may simply have been faster.
+func (u *FailedCompare) cannotBeStale() bool {
+	if u.Target == kv.TargetMod {
+		return u.Number < u.number(kv.TargetCreate)
+	}
+	return u.Number > u.number(u.Target)
+}
+
+// explanation returns a hint about a possible mistake in a manual request, in parentheses, or
+// "".
+func (e *Event) explanation() string {
+	if !e.Manual {
+		return ""
+	}
+	if len(e.FailedCompares) > 0 {
+		words := make([]string, len(e.FailedCompares))
+		for i, u := range e.FailedCompares {
+			words[i] = u.String()
+		}
+		return " (" + strings.Join(words, "; ") + ")"
+	}
+	span := kv.Span{}
+	switch r := e.Request.(type) {
+	case kv.RangeRequest:
+		span = r.Span
+	case kv.DeleteRangeRequest:
+		span = r.Span
+	}
+	if span.End == "" || span.End == "\x00" || span == kv.Prefix(span.Key) && !e.Ranged {
+		return ""
+	}
+	from, to := kv.Span{Key: span.Key}, kv.Span{Key: span.End}
+	if span.End <= span.Key {
+		return fmt.Sprintf(" (two words are a range, from %v up to, not including, %v: there is nothing in it)", from, to)
+	}
+	return fmt.Sprintf(" (two words are a range, from %v up to, not including, %v; two keys are two commands)", from, to)
+}
