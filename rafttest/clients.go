@@ -3,20 +3,14 @@ package rafttest
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/castaway-kv/castaway/rafttest/internal/clients"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
+	"github.com/castaway-kv/castaway/rafttest/internal/lab"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
-
-// service is a member of a key-value service on top of a Raft. Instead of the cluster, its clients propose commands.
-type service interface {
-	// newClerk returns a client whose requests come from the node.
-	newClerk(n *Node) clerk
-	// versions reports that the service knows PutVersion, instead of Put and Append.
-	versions() bool
-}
 
 // client is a client of a tested service. It makes one operation after the other.
 type client struct {
@@ -35,19 +29,19 @@ const clientCount = 3
 var keys = []string{"x", "y"}
 
 // serves notes that a member of a service is ready. The first one gives the clients their form.
-func (c *cluster) serves(m *member, s service) {
+func (c *cluster) serves(m *member, s *lab.Server) {
 	if c.snapshotEvery > 0 {
-		c.judge.SnapshotTaken(m.id, 0) // nobody tells when it takes the others
+		c.checker.SnapshotTaken(m.id, 0) // nobody tells when it takes the others
 	}
 	if len(c.clients) > 0 {
 		return
 	}
 	c.tellLimit(m.node.maxRaftState())
 	for i := range clientCount {
-		k := &client{node: &Node{cluster: c, id: len(c.members) + i}, versions: s.versions(), now: &clients.Operation{Client: i}, seen: map[string]uint64{}}
+		k := &client{node: &Node{cluster: c, id: len(c.members) + i}, versions: s.Versioned(), now: &clients.Operation{Client: i}, seen: map[string]uint64{}}
 		c.clients = append(c.clients, k)
 		start := func() {
-			clerk := s.newClerk(k.node)
+			clerk := s.NewClient(labNode{k.node})
 			c.note(k.node.id, func() { c.operate(k, clerk) })
 		}
 		c.after(apart(i), func() { go start() }) // one by one: they draw random identities
@@ -65,13 +59,13 @@ func (c *cluster) tellLimit(bytes int) {
 }
 
 // operate lets a client make an operation, and after that the next one.
-func (c *cluster) operate(k *client, clerk clerk) {
+func (c *cluster) operate(k *client, clerk lab.Client) {
 	chance := c.network.chance(link{from: k.node.id, to: -1})
 	o := c.draw(k, chance)
 	k.now = o
 	c.operations = append(c.operations, o)
 	go func() {
-		answer, outcome := clerk.do(o)
+		answer, outcome := clerk.Do(o)
 		c.note(k.node.id, func() {
 			o.Answer, o.Outcome, o.Return = answer, outcome, c.now()
 			c.answeredClient(k, o)
@@ -127,4 +121,86 @@ func (c *cluster) answeredClient(k *client, o *clients.Operation) {
 	if len(c.calm.needed) == 0 && !c.over {
 		c.end(c.judgeClients())
 	}
+}
+
+// markClient notes what happened to a request of a client.
+func (c *cluster) markClient(call *call, kind trace.Kind) {
+	o := call.operation
+	e := trace.Event{Kind: trace.Asked, Member: call.to, Peer: -1}
+	name := clients.Name(o.Client)
+	switch kind {
+	case trace.RequestSent:
+		o.Requests++
+		return
+	case trace.RequestArrived:
+		call.term = c.checker.Term(call.to)
+		e.Text = sentence("is asked by client %s: %v", name, o)
+		if c.checker.Leads(call.to) {
+			c.reached(moment{faults.Proposes, call.to, -1})
+		}
+	case trace.ReplySent:
+		o.Member = call.to
+		e.Text, e.Fields = sentence("replies to client %s", name), printed(call.values[1])
+		if !o.AtOnce {
+			c.reached(moment{faults.Commits, call.to, -1})
+		}
+	case trace.ReplyLost:
+		e.Text = sentence("can't reach client %s with its reply", name)
+	default:
+		return
+	}
+	c.record(e)
+}
+
+// besides returns the clients that stay on the same side of a cut as its members.
+func (c *cluster) besides(f faults.Fault) (list []int) {
+	for i, k := range c.clients {
+		if f.Do <= faults.KeepOne && (i+f.Number)%2 == 0 {
+			list = append(list, k.node.id)
+		}
+	}
+	return list
+}
+
+// names returns the names of clients by their numbers.
+func (c *cluster) names(ids []int) string {
+	var names []string
+	for _, id := range ids {
+		names = append(names, clients.Name(id-len(c.members)))
+	}
+	return strings.Join(names, " and ")
+}
+
+// judgeClients returns what is wrong with the answers that clients got, or nil. A mistake of the Raft below explains it best.
+func (c *cluster) judgeClients() *trace.Finding {
+	f := clients.Judge(c.operations, c.snapshotEvery > 0)
+	if f != nil {
+		f.Explain(c.checker.Difference())
+	}
+	c.undecided = f == nil && !clients.IsDecided(c.operations)
+	return f
+}
+
+// forgotten explains that a member never answers a client.
+func (c *cluster) forgotten(f *trace.Finding, asked *call, at time.Duration) {
+	name := clients.Name(asked.operation.Client)
+	f.Sentence = sentence("Client %s got no answer in the %.0f seconds after all faults ended.", name, progressWithin.Seconds())
+	f.Steps = []trace.Step{{At: at, Member: asked.to, Text: sentence("is asked by client %s in term %d, and never answers: %v", name, asked.term, asked.operation)}}
+	if now := c.checker.Term(asked.to); now != asked.term {
+		f.Steps = append(f.Steps, trace.Step{At: c.now(), Member: asked.to, Text: sentence("is in term %d", now)})
+		clients.TermChanged.Explain(f)
+	}
+}
+
+// upToAnswer removes what happened after a wrong answer: answers are judged at the end of a run.
+func upToAnswer(run *trace.Run) {
+	if run.Finding == nil || run.Finding.Property != clients.Linearizability {
+		return
+	}
+	broke := run.Events[len(run.Events)-1]
+	broke.At = run.Finding.Steps[len(run.Finding.Steps)-1].At
+	run.Length = broke.At
+	run.Events = slices.DeleteFunc(run.Events, func(e trace.Event) bool { return e.At > broke.At })
+	run.Events = append(run.Events, broke)
+	run.Faults = slices.DeleteFunc(run.Faults, func(f trace.Fault) bool { return f.From > broke.At })
 }

@@ -7,10 +7,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/castaway-kv/castaway/rafttest/internal/check"
 	"github.com/castaway-kv/castaway/rafttest/internal/clients"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
-	"github.com/castaway-kv/castaway/rafttest/internal/judge"
+	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
 )
 
 // cluster is one run of a tested Raft, in a bubble of testing/synctest. One goroutine lets everything happen, one event after the other:
@@ -32,7 +34,7 @@ type cluster struct {
 	began     time.Time
 	members   []*member
 	agenda    agenda
-	judge     *judge.Judge
+	checker   *check.Checker
 	story     story
 	network   network
 	// unit is the election time-out of the tested Raft: faults are as long as they hurt it. It is 0 until the first leader.
@@ -73,7 +75,7 @@ type note struct {
 // newCluster prepares a run. It must be called in the bubble.
 func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 	c := &cluster{
-		start: start, seed: seed, plan: plan, began: time.Now(), judge: judge.New(plan.Members), wake: make(chan struct{}, 1),
+		start: start, seed: seed, plan: plan, began: time.Now(), checker: check.New(plan.Members), wake: make(chan struct{}, 1),
 		prefix: map[int]uint64{},
 	}
 	c.network.choose.Word(seed)
@@ -133,7 +135,7 @@ func (c *cluster) next() {
 	case <-c.wake:
 	case <-timer.C:
 		heap.Pop(&c.agenda)
-		c.judge.At(c.now())
+		c.checker.At(c.now())
 		first.do()
 	}
 }
@@ -141,8 +143,8 @@ func (c *cluster) next() {
 // settle waits until all goroutines wait, and deals with what they did.
 func (c *cluster) settle() {
 	synctest.Wait()
-	beats.Add(1)
-	c.judge.At(c.now())
+	virtual.NoteProgress()
+	c.checker.At(c.now())
 	c.mu.Lock()
 	calls, answers, notes := c.calls, c.answers, c.notes
 	c.calls, c.answers, c.notes = nil, nil, nil
@@ -159,7 +161,7 @@ func (c *cluster) settle() {
 	for _, call := range calls {
 		c.sent(call)
 	}
-	if f := c.judge.Broken(); f != nil && !c.over {
+	if f := c.checker.Broken(); f != nil && !c.over {
 		c.end(f)
 	}
 }
@@ -168,10 +170,10 @@ func (c *cluster) settle() {
 func (c *cluster) end(f *trace.Finding) {
 	c.over = true
 	if f == nil {
-		f = c.judge.Difference()
+		f = c.checker.Difference()
 	}
 	if f != nil && len(c.lost) > 0 {
-		blameFields(f, c.lost)
+		message.BlameUnexportedFields(f, c.lost)
 	}
 	if f != nil && f.Why != "" && !c.noCrashes && !slices.ContainsFunc(c.members, (*member).hasSaved) {
 		f.Why += " Your Raft has saved nothing. As long as it can't, add the option rafttest.NoCrashes() to Run."

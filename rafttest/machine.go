@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 
 	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/rafttest/internal/check"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
-	"github.com/castaway-kv/castaway/rafttest/internal/judge"
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -79,7 +79,7 @@ func (n *Node) ApplySnapshot(index int, snapshot []byte) {
 	c.note(n.id, func() {
 		if !ok || contained != index {
 			f := &trace.Finding{Property: "StateMachineSafety"}
-			judge.SnapshotIndex.Explain(f)
+			check.SnapshotIndex.Explain(f)
 			f.Sentence = sentence("Member %d has got a snapshot of entries up to %d, and believes that it ends at entry %d.", n.id, contained, index)
 			c.end(f)
 			return
@@ -116,7 +116,7 @@ func readSnapshot(data []byte) (index int, hash mix.Hash, ok bool) {
 // applied judges an entry that a state machine has got.
 func (c *cluster) applied(n *Node, index int, command string, hash uint64) {
 	c.record(trace.Event{Kind: trace.Applied, Member: n.id, Peer: -1, Index: index, Command: command, Text: sentence("applies entry %d: “%s”", index, command)})
-	c.judge.Applied(n.id, index, command)
+	c.checker.Applied(n.id, index, command)
 	if _, ok := c.prefix[index]; !ok {
 		c.prefix[index] = hash
 	}
@@ -126,14 +126,14 @@ func (c *cluster) applied(n *Node, index int, command string, hash uint64) {
 
 // snapshotTaken notes that a state machine has told its member that the log can be compacted.
 func (c *cluster) snapshotTaken(n *Node, index int) {
-	c.judge.SnapshotTaken(n.id, index)
+	c.checker.SnapshotTaken(n.id, index)
 	c.record(trace.Event{Kind: trace.SnapshotTaken, Member: n.id, Peer: -1, Index: index, Text: sentence("takes a snapshot of entries up to %d", index)})
 }
 
 // snapshotApplied judges a snapshot that replaces a state machine.
 func (c *cluster) snapshotApplied(n *Node, index int, hash uint64) {
 	c.record(trace.Event{Kind: trace.SnapshotApplied, Member: n.id, Peer: -1, Index: index, Text: sentence("applies a snapshot of entries up to %d", index)})
-	c.judge.SnapshotApplied(n.id, index)
+	c.checker.SnapshotApplied(n.id, index)
 	if want, ok := c.prefix[index]; ok && want != hash {
 		c.end(&trace.Finding{
 			Property: "StateMachineSafety", Sentence: sentence("Member %d has got a snapshot of entry %d with other commands than other members have applied.", n.id, index),

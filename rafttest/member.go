@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/rafttest/internal/lab"
+	"github.com/castaway-kv/castaway/rafttest/internal/message"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -20,14 +22,6 @@ type member struct {
 	lives           int
 }
 
-// receiver is a Raft that is not itself what has the methods for RPCs.
-type receiver interface{ receivers() []any }
-
-// keeper is a Raft that saves its state without the node.
-type keeper interface {
-	saved() (state, snapshot []byte)
-}
-
 // boot starts a member with what is on its disk.
 func (c *cluster) boot(m *member) {
 	if m.node != nil {
@@ -38,7 +32,7 @@ func (c *cluster) boot(m *member) {
 	m.lives++
 	if m.lives > 1 {
 		index, saved := node.restore()
-		c.judge.Restarted(m.id, index, saved)
+		c.checker.Restarted(m.id, index, saved)
 	}
 	c.record(trace.Event{Kind: trace.Started, Member: m.id, Peer: -1, Text: "starts"})
 	go func() {
@@ -53,7 +47,7 @@ func (c *cluster) boot(m *member) {
 // started notes that a member is ready for requests.
 func (c *cluster) started(m *member, node *Node, raft Raft) {
 	if u, ok := raft.(unusable); ok {
-		c.problem, c.over = u.problem(), true
+		c.problem, c.over = u.err, true
 	}
 	if m.node != node {
 		return
@@ -61,10 +55,10 @@ func (c *cluster) started(m *member, node *Node, raft Raft) {
 	m.raft = raft
 	if m.lives == 1 {
 		for _, r := range m.receivers() {
-			c.lost = append(c.lost, lostFields(r)...)
+			c.lost = append(c.lost, message.UnexportedFields(r)...)
 		}
 	}
-	if s, ok := raft.(service); ok {
+	if s, ok := raft.(*lab.Server); ok {
 		c.serves(m, s)
 	}
 }
@@ -88,8 +82,8 @@ func (c *cluster) crash(m *member) {
 
 // disk returns what a running member has saved.
 func (m *member) disk() (state, snapshot []byte) {
-	if k, ok := m.raft.(keeper); ok {
-		return k.saved()
+	if k, ok := m.raft.(lab.Member); ok {
+		return k.PersistedState()
 	}
 	return m.node.Saved()
 }
@@ -116,8 +110,8 @@ func (m *member) receivers() []any {
 	switch r := m.raft.(type) {
 	case nil:
 		return nil
-	case receiver:
-		return r.receivers()
+	case lab.Member:
+		return r.RPCReceivers()
 	default:
 		return []any{r}
 	}

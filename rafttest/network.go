@@ -122,7 +122,7 @@ func (c *cluster) sent(call *call) {
 	}
 	c.mark(call, trace.RequestSent)
 	c.moments(call)
-	c.judge.RequestSent(call.from, &call.request)
+	c.checker.RequestSent(call.from, &call.request)
 	c.keepForEchoes(call)
 	chance := c.network.chance(link{from: call.from, to: call.to})
 	delay, lost := c.fate(call, false, chance)
@@ -161,7 +161,7 @@ func (c *cluster) deliver(call *call) {
 	c.mark(call, trace.RequestArrived)
 	node := m.node
 	node.asked[call] = c.now()
-	c.judge.RequestArrived(call.to, &call.request)
+	c.checker.RequestArrived(call.to, &call.request)
 	call.disk = m.diskSum()
 	go func() {
 		value, reply := m.handle(call.method, call.args)
@@ -181,14 +181,14 @@ func (c *cluster) handled(h handled) {
 	delete(h.node.asked, h.call)
 	call := h.call
 	if h.node.dead || h.reply == nil {
-		c.judge.Unanswered(call.to, &call.request)
+		c.checker.Unanswered(call.to, &call.request)
 		c.fails(call)
 		return
 	}
 	call.values[1] = h.value
 	reply := message.ReadReply(call.request.Class, h.value)
 	saved := c.noCrashes || c.members[call.to].diskSum() != call.disk
-	c.judge.Handled(call.to, call.from, &call.request, &reply, saved)
+	c.checker.Handled(call.to, call.from, &call.request, &reply, saved)
 	if call.operation != nil {
 		call.operation.AtOnce = arrived == c.now()
 	}
@@ -205,7 +205,7 @@ func (c *cluster) handled(h handled) {
 			return
 		}
 		c.mark(call, trace.ReplyArrived)
-		c.judge.ReplyArrived(call.from, call.to, &call.request, &reply)
+		c.checker.ReplyArrived(call.from, call.to, &call.request, &reply)
 		call.answer <- answer{h.reply, true}
 	})
 }

@@ -116,3 +116,8 @@ func messagesBefore(run *trace.Run, end time.Duration) (list []string) {
 
 // clock returns a time in seconds.
 func clock(d time.Duration) string { return fmt.Sprintf("%.4f s", d.Seconds()) }
+
+// say prints a line about a test, without a line number.
+func say(t *testing.T, format string, args ...any) {
+	_, _ = fmt.Fprintf(t.Output(), format+"\n", args...)
+}

@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/seedtest"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
 )
 
 // Option changes how a Raft is tested.
@@ -42,7 +43,7 @@ func Run(t *testing.T, start Start, options ...Option) {
 		option(&s)
 	}
 	s.members = seedtest.Members(s.members)
-	leaveBubble(t, func() {
+	virtual.OutsideBubble(t, func() {
 		t.Helper()
 		if task, ok := taskFor(t.Name()); ok {
 			work(t, start, task)
@@ -63,7 +64,7 @@ func replay(t *testing.T, start Start, seed uint64, s settings) {
 	disabled := func(f faults.Fault) bool { return !seedtest.FaultEnabled(seed, f.Number) }
 	plan.Faults = slices.DeleteFunc(plan.Faults, disabled)
 	before := len(plan.Faults)
-	go watch(false, func(f *trace.Finding) {
+	go virtual.Watchdog(false, func(f *trace.Finding) {
 		fmt.Fprintln(os.Stderr, text(&trace.Run{Seed: seed, Members: plan.Members, Finding: f}, before))
 		os.Exit(1)
 	})
@@ -77,3 +78,11 @@ func replay(t *testing.T, start Start, seed uint64, s settings) {
 	}
 	report(t, run, len(plan.Faults))
 }
+
+// VirtualTime runs the tests of a package in virtual time, so that tests which mostly sleep take seconds instead of minutes. The tests
+// need no change. It is called by TestMain:
+//
+//	func TestMain(m *testing.M) { rafttest.VirtualTime(m) }
+//
+// Everything must happen within the process: time stands still while a test waits for a network, a file or another process.
+func VirtualTime(m *testing.M) { virtual.RunTests(m) }

@@ -3,7 +3,10 @@ package rafttest
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
+	"flag"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,9 +15,9 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/minimize"
 	"github.com/castaway-kv/castaway/internal/seedtest"
+	"github.com/castaway-kv/castaway/rafttest/internal/check"
 	"github.com/castaway-kv/castaway/rafttest/internal/failure"
 	"github.com/castaway-kv/castaway/rafttest/internal/faults"
-	"github.com/castaway-kv/castaway/rafttest/internal/judge"
 	"github.com/castaway-kv/castaway/rafttest/internal/tail"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
@@ -177,7 +180,7 @@ func (s *search) shrink(found *trace.Run) *trace.Run {
 	}
 	snapshots := slices.ContainsFunc(needed, func(f faults.Fault) bool { return f.Do == faults.Snapshots })
 	if f := best.Finding; snapshots && f.Property == "Panic" && f.Mistake != failure.StaleIndices && !strings.Contains(f.Rule, "sends the snapshot") {
-		judge.SnapshotIndex.Explain(f)
+		check.SnapshotIndex.Explain(f)
 	} else if snapshots && f.Mistake == "" {
 		f.Mistake = "something about snapshots: without them, nothing breaks"
 	}
@@ -191,4 +194,31 @@ func (s *search) again(seed uint64, plan *faults.Plan, stream bool) *trace.Run {
 		return nil
 	}
 	return r.found[0]
+}
+
+var jsonFlag = flag.String("castaway.json", "", "add the result to this file, as a line of JSON for other programs")
+
+// save writes the result of the search for other programs, if there is a file for it.
+func (s *search) save(found *trace.Run) {
+	if *jsonFlag == "" {
+		return
+	}
+	r := trace.Result{Test: s.t.Name(), Runs: s.runs, Problem: s.problem}
+	if found != nil {
+		run := *found
+		run.Events = nil
+		r.Found = &run
+	}
+	line, err := json.Marshal(r)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	file, err := os.OpenFile(*jsonFlag, os.O_APPEND|os.O_WRONLY|os.O_CREATE, 0o600)
+	if err == nil {
+		_, err = file.Write(append(line, '\n'))
+		err = errors.Join(err, file.Close())
+	}
+	if err != nil {
+		s.t.Fatal(err)
+	}
 }

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/castaway-kv/castaway/rafttest/internal/judge"
+	"github.com/castaway-kv/castaway/rafttest/internal/check"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -77,7 +77,7 @@ func TestOutput(t *testing.T) {
 func TestMistakes(t *testing.T) {
 	const head = "| The likely mistake | The rule | |\n|---|---|---|\n"
 	table := head
-	for m := judge.Mistake(0); ; m++ {
+	for m := check.Mistake(0); ; m++ {
 		var f trace.Finding
 		if m.Explain(&f); f.Mistake == "" {
 			break
@@ -102,7 +102,7 @@ func TestMistakes(t *testing.T) {
 // TestWords looks for the other names that a report can contain: those of properties, and of mistakes with locks and goroutines.
 func TestWords(t *testing.T) {
 	text := read(t, page)
-	source := readAll(t, "../judge/*.go", "../failure/*.go", "../../*.go")
+	source := readAll(t, "../check/*.go", "../failure/*.go", "../../*.go")
 	for _, found := range regexp.MustCompile(`fail\("(\w+)"`).FindAllStringSubmatch(source, -1) {
 		if !strings.Contains(text, "\n| "+found[1]+" |") {
 			t.Errorf("the page does not explain %s", found[1])

@@ -1,5 +1,4 @@
-// Package virtual tests rafttest.VirtualTime, which needs a TestMain of its own. In real time, these tests would take a month.
-package virtual
+package virtual_test
 
 import (
 	"os"
@@ -12,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest"
 )
 
+// In real time, these tests would take months.
 func TestMain(m *testing.M) { rafttest.VirtualTime(m) }
 
 const month = 30 * 24 * time.Hour

@@ -1,0 +1,132 @@
+package lab
+
+import (
+	"fmt"
+	"reflect"
+
+	"github.com/castaway-kv/castaway/rafttest/internal/clients"
+)
+
+// Client is a client of any form.
+type Client interface {
+	// Do makes an operation and waits for its answer.
+	Do(o *clients.Operation) (clients.Answer, clients.Outcome)
+}
+
+// canMakeClerk reports whether the function MakeClerk can be called, and its result can be used. Until 2024, its parameter is a list of
+// ClientEnds. Since 2025, it is a Clnt, which contains them in a map, and the names of the members.
+func (l *ServiceAdapter) canMakeClerk() bool {
+	t := l.clerk.Type()
+	if t.NumOut() != 1 {
+		return false
+	}
+	l.versions = hasVersions(t.Out(0))
+	if !l.versions && !t.Out(0).Implements(reflect.TypeFor[appendClerk]()) {
+		return false
+	}
+	switch t.NumIn() {
+	case 1:
+		return t.In(0) == reflect.SliceOf(reflect.PointerTo(l.peer))
+	case 2:
+		return l.isClnt(t.In(0)) && t.In(1) == reflect.TypeFor[[]string]()
+	}
+	return false
+}
+
+// isClnt reports whether t is a pointer to a struct with the field ends, a map from names to structs with the field end.
+func (l *ServiceAdapter) isClnt(t reflect.Type) bool {
+	if !isPointerToStruct(t) {
+		return false
+	}
+	ends, ok := t.Elem().FieldByName("ends")
+	if !ok || ends.Type.Kind() != reflect.Map || ends.Type.Key().Kind() != reflect.String || ends.Type.Elem().Kind() != reflect.Struct {
+		return false
+	}
+	end, ok := ends.Type.Elem().FieldByName("end")
+	return ok && end.Type == reflect.PointerTo(l.peer)
+}
+
+// hasVersions reports whether t has the methods of a clerk since 2025: Get(key) (value, version, err), and Put(key, value, version) err.
+func hasVersions(t reflect.Type) bool {
+	get, ok := t.MethodByName("Get")
+	put, ok2 := t.MethodByName("Put")
+	if !ok || !ok2 {
+		return false
+	}
+	self := 1 // the receiver is a parameter, except in an interface
+	if t.Kind() == reflect.Interface {
+		self = 0
+	}
+	g, p := get.Type, put.Type
+	return g.NumIn() == self+1 && g.NumOut() == 3 && p.NumIn() == self+3 && p.NumOut() == 1 &&
+		g.Out(1).Kind() == reflect.Uint64 && p.In(self+2) == g.Out(1) && g.Out(2).Kind() == reflect.String && p.Out(0) == g.Out(2)
+}
+
+// newClerk makes a client that sends its requests from the node of m.
+func (l *ServiceAdapter) newClerk(m *labMember) Client {
+	ends := l.newPeers(m)
+	args := []reflect.Value{ends}
+	if t := l.clerk.Type(); t.NumIn() == 2 {
+		names := make([]string, ends.Len())
+		clnt := reflect.New(t.In(0).Elem())
+		known := labField(clnt.Elem(), "ends")
+		known.Set(reflect.MakeMap(known.Type()))
+		for i := range names {
+			names[i] = fmt.Sprint("server-0-", i)
+			end := reflect.New(known.Type().Elem()).Elem()
+			labField(end, "end").Set(ends.Index(i))
+			known.SetMapIndex(reflect.ValueOf(names[i]), end)
+		}
+		args = []reflect.Value{clnt, reflect.ValueOf(names)}
+	}
+	made := l.clerk.Call(args)[0]
+	if !l.versions {
+		return plainClerk{made.Interface().(appendClerk)}
+	}
+	for made.Kind() == reflect.Interface {
+		made = made.Elem()
+	}
+	return versionClerk{made.MethodByName("Get"), made.MethodByName("Put")}
+}
+
+// appendClerk has the methods of the lab's Clerk until 2024. It is the same as rafttest.Clerk.
+type appendClerk interface {
+	Get(key string) string
+	Put(key, value string)
+	Append(key, value string)
+}
+
+// plainClerk is the Client for an appendClerk.
+type plainClerk struct{ appendClerk }
+
+func (c plainClerk) Do(o *clients.Operation) (answer clients.Answer, outcome clients.Outcome) {
+	switch o.Do {
+	case clients.Get:
+		answer.Value = c.Get(o.Key)
+	case clients.Put:
+		c.Put(o.Key, o.Value)
+	case clients.Append:
+		c.Append(o.Key, o.Value)
+	case clients.PutVersion:
+	}
+	return answer, clients.Answered
+}
+
+// versionClerk has the methods of a clerk since 2025. Their errors are texts.
+type versionClerk struct{ get, put reflect.Value }
+
+func (c versionClerk) Do(o *clients.Operation) (answer clients.Answer, outcome clients.Outcome) {
+	if o.Do == clients.Get {
+		out := c.get.Call([]reflect.Value{reflect.ValueOf(o.Key)})
+		return clients.Answer{Value: out[0].String(), Version: out[1].Uint()}, clients.Answered
+	}
+	version := reflect.ValueOf(o.Version).Convert(c.put.Type().In(2))
+	switch c.put.Call([]reflect.Value{reflect.ValueOf(o.Key), reflect.ValueOf(o.Value), version})[0].String() {
+	case "OK":
+		return answer, clients.Answered
+	case "ErrVersion", "ErrNoKey":
+		return clients.Answer{Refused: true}, clients.Answered
+	default: // ErrMaybe
+		return answer, clients.Maybe
+	}
+}
