@@ -208,7 +208,7 @@ type BlockedLink struct {
 type LinkState struct {
 	From int `json:"from"`
 	To   int `json:"to"`
-	// Text is short: "100ms..200ms", "loses 10%", "flaps every 500ms".
+	// Text is short: "100ms..200ms", "drops 10%", "flaps every 500ms".
 	Text string `json:"text"`
 }
 

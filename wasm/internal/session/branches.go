@@ -12,68 +12,68 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// maxLabel is the maximum length of a branch's label, in characters.
-const maxLabel = 40
+// maxLabelLength is the maximum length of a branch's label, in characters.
+const maxLabelLength = 40
 
-// path is the page's data for a branch of the run.
-type path struct {
-	// scenario is the run as text, including the page's actions.
+// branch is the editable state of one branch of the timeline.
+type branch struct {
+	// scenario is the run as text, including the user's actions.
 	scenario *scenario.Scenario
 	// label describes the first action of the branch.
 	label string
-	// acts are the page's actions, ordered by time, including those before the fork. own is the
-	// index of the first action after the fork.
-	acts []act
-	own  int
-	// byAct reports whether the branch was created by its first own action.
-	byAct bool
+	// actions are the user's actions in time order. The first numInherited of them precede the fork, and can't be
+	// undone in this branch.
+	actions      []userAction
+	numInherited int
+	// forkedByAction is set if the branch was created by an action, so that undoing the action deletes the branch.
+	forkedByAction bool
 	// undone contains the undone actions, the most recent last.
-	undone []act
+	undone []userAction
 
-	history *history
-	judge   *judge
+	index   *runIndex
+	checker *Checker
 }
 
-// act is an action of the page, with the scenario before it.
-type act struct {
+// userAction is an action that the user added to the run, with the scenario to return to if it is undone.
+type userAction struct {
 	at     unit.Time
 	text   string
 	before *scenario.Scenario
 }
 
-// current returns the branch with the playhead.
-func (s *Session) current() *path { return s.paths[s.timeline.Branch()] }
+// currentBranch returns the branch with the playhead.
+func (s *Session) currentBranch() *branch { return s.branches[s.timeline.Branch()] }
 
-// act executes an action right after the playhead. If that starts a branch, the branch does not
-// contain the page's later actions, but it contains the rest of the scenario.
+// act executes an action right after the playhead. If that starts a branch, the branch drops the user's later
+// actions, but keeps the rest of the scenario.
 func (s *Session) act(text string) error {
-	if err := s.doAct(text); err != nil {
+	if err := s.scheduleAction(text); err != nil {
 		return err
 	}
-	s.current().undone = nil
+	s.currentBranch().undone = nil
 	return nil
 }
 
-func (s *Session) doAct(text string) error {
-	p, at := s.current(), s.timeline.World().Now()+1
-	keep := sort.Search(len(p.acts), func(i int) bool { return p.acts[i].at > at })
-	if keep >= maxAdded {
-		return fmt.Errorf("this run already has %d actions: open a scenario to start a new run", maxAdded)
+func (s *Session) scheduleAction(text string) error {
+	p, at := s.currentBranch(), s.timeline.World().Now()+1
+	keep := sort.Search(len(p.actions), func(i int) bool { return p.actions[i].at > at })
+	if keep >= maxActions {
+		return fmt.Errorf("this run already has %d actions: open a scenario to start a new run", maxActions)
 	}
 	before := p.scenario
-	if keep < len(p.acts) {
-		before = p.acts[keep].before
+	if keep < len(p.actions) {
+		before = p.actions[keep].before
 	}
 	next, err := before.WithAction(at, text)
 	if err != nil {
 		return err
 	}
-	acts := append(slices.Clone(p.acts[:keep]), act{at, text, before})
+	acts := append(slices.Clone(p.actions[:keep]), userAction{at, text, before})
 	if s.atHead() {
-		p.acts, p.scenario = acts, next
-		p.judge.endsWith(next)
+		p.actions, p.scenario = acts, next
+		p.checker.SetEnd(next)
 		s.timeline.Reschedule(next.Config().Schedule)
-	} else if err := s.fork(&path{scenario: next, judge: newJudge(next), label: shorten(text, maxLabel), acts: acts, own: keep, byAct: true}); err != nil {
+	} else if err := s.fork(&branch{scenario: next, checker: NewChecker(next), label: Truncate(text, maxLabelLength), actions: acts, numInherited: keep, forkedByAction: true}); err != nil {
 		return err
 	}
 	s.seek(at)
@@ -87,13 +87,13 @@ func (s *Session) atHead() bool {
 }
 
 // fork creates a branch at the playhead.
-func (s *Session) fork(p *path) error {
+func (s *Session) fork(p *branch) error {
 	id, err := s.timeline.Fork(p.scenario.Config().Schedule)
 	if errors.Is(err, timeline.ErrTooManyBranches) {
 		return fmt.Errorf("there are already %d branches: delete one first", timeline.MaxBranches)
 	}
 	if err == nil {
-		s.paths[id] = p
+		s.branches[id] = p
 		s.changed()
 	}
 	return err
@@ -102,56 +102,56 @@ func (s *Session) fork(p *path) error {
 // undo removes the last action of the branch. If this action created the branch, undo removes
 // the branch too.
 func (s *Session) undo() error {
-	p := s.current()
+	p := s.currentBranch()
 	if !p.canUndo() {
 		return errors.New("there is nothing to undo in this branch")
 	}
-	last := p.acts[len(p.acts)-1]
-	if len(p.acts)-1 == p.own && p.byAct {
+	last := p.actions[len(p.actions)-1]
+	if len(p.actions)-1 == p.numInherited && p.forkedByAction {
 		return s.undoFork(p, last)
 	}
 	s.timeline.Seek(last.at-1, maxEvents)
 	s.timeline.Reschedule(last.before.Config().Schedule)
-	p.acts, p.undone, p.scenario = p.acts[:len(p.acts)-1], append(p.undone, last), last.before
+	p.actions, p.undone, p.scenario = p.actions[:len(p.actions)-1], append(p.undone, last), last.before
 	p.forget()
 	s.changed()
 	return nil
 }
 
 // undoFork removes a branch that was created by an action, and returns to its parent.
-func (s *Session) undoFork(p *path, last act) error {
+func (s *Session) undoFork(p *branch, last userAction) error {
 	id := s.timeline.Branch()
-	parent := s.branch(id).Parent
+	parent := s.timelineBranch(id).Parent
 	s.timeline.Seek(last.at-1, maxEvents)
 	if err := s.timeline.Switch(parent, maxEvents); err != nil {
 		return err
 	}
-	s.current().undone = append(slices.Clone(p.undone), last)
-	return s.drop(id)
+	s.currentBranch().undone = append(slices.Clone(p.undone), last)
+	return s.dropBranch(id)
 }
 
 // redo repeats the action that was undone last.
 func (s *Session) redo() error {
-	p := s.current()
+	p := s.currentBranch()
 	if len(p.undone) == 0 {
 		return errors.New("there is nothing to redo in this branch")
 	}
 	last, rest := p.undone[len(p.undone)-1], p.undone[:len(p.undone)-1]
 	s.timeline.Seek(last.at-1, maxEvents)
-	if err := s.doAct(last.text); err != nil {
+	if err := s.scheduleAction(last.text); err != nil {
 		return err
 	}
 	p.undone = nil
-	s.current().undone = rest
+	s.currentBranch().undone = rest
 	return nil
 }
 
-func (p *path) canUndo() bool { return len(p.acts) > p.own }
+func (p *branch) canUndo() bool { return len(p.actions) > p.numInherited }
 
 // forget discards the data of a future that has changed.
-func (p *path) forget() {
-	p.judge.stop()
-	p.history, p.judge = nil, newJudge(p.scenario)
+func (p *branch) forget() {
+	p.checker.Stop()
+	p.index, p.checker = nil, NewChecker(p.scenario)
 }
 
 // changed invalidates the comparison after a change of the current branch.
@@ -161,9 +161,9 @@ func (s *Session) changed() {
 	}
 }
 
-// switchTo moves the playhead to another branch.
-func (s *Session) switchTo(id timeline.BranchID) error {
-	if s.paths[id] == nil {
+// switchBranch moves the playhead to another branch.
+func (s *Session) switchBranch(id timeline.BranchID) error {
+	if s.branches[id] == nil {
 		return fmt.Errorf("there is no branch %d", id)
 	}
 	if s.compared != nil && s.compared.id == id {
@@ -173,10 +173,10 @@ func (s *Session) switchTo(id timeline.BranchID) error {
 	return s.timeline.Switch(id, maxEvents)
 }
 
-// drop removes a branch.
-func (s *Session) drop(id timeline.BranchID) error {
+// dropBranch removes a branch.
+func (s *Session) dropBranch(id timeline.BranchID) error {
 	switch {
-	case s.paths[id] == nil:
+	case s.branches[id] == nil:
 		return fmt.Errorf("there is no branch %d", id)
 	case id == s.timeline.Branch():
 		return errors.New("this is the current branch: switch to another one first")
@@ -186,16 +186,16 @@ func (s *Session) drop(id timeline.BranchID) error {
 	if err := s.timeline.Drop(id); err != nil {
 		return err
 	}
-	s.paths[id].forget()
-	delete(s.paths, id)
+	s.branches[id].forget()
+	delete(s.branches, id)
 	if s.compared != nil && (s.compared.id == id || s.compared.id == s.timeline.Branch()) {
 		s.compared = nil
 	}
 	return nil
 }
 
-// branch returns a branch of the timeline.
-func (s *Session) branch(id timeline.BranchID) timeline.Branch {
+// timelineBranch returns the timeline's description of a branch, which must exist.
+func (s *Session) timelineBranch(id timeline.BranchID) timeline.Branch {
 	for _, b := range s.timeline.Branches() {
 		if b.ID == id {
 			return b
@@ -204,11 +204,11 @@ func (s *Session) branch(id timeline.BranchID) timeline.Branch {
 	panic(fmt.Sprintf("session: no branch %d", id))
 }
 
-func (s *Session) branches() []protocol.Branch {
+func (s *Session) listBranches() []protocol.Branch {
 	list := []protocol.Branch{}
 	for _, b := range s.timeline.Branches() {
 		list = append(list, protocol.Branch{
-			ID: int(b.ID), Parent: int(b.Parent), At: int64(b.At), Head: int64(b.Head), Events: b.Events, Label: s.paths[b.ID].label,
+			ID: int(b.ID), Parent: int(b.Parent), At: int64(b.At), Head: int64(b.Head), Events: b.Events, Label: s.branches[b.ID].label,
 		})
 	}
 	return list

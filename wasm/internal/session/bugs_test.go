@@ -9,34 +9,34 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// unseen contains the bugs that do not violate any property in a single run.
-var unseen = map[string]string{
-	"partial-partition": "that leaders are deposed again and again breaks Stability, which the paper's rules don't promise",
+// undetectedBugs lists the bugs for which the playground reports no violation, with the reason.
+var undetectedBugs = map[string]string{
+	"partial-partition": "repeatedly deposed leaders violate Stability, which the paper's rules don't guarantee",
 }
 
-// The scenario of every bug ends with a violation. The page can go there and explain it.
-func TestBugsAreSeen(t *testing.T) {
+// The scenario of every bug ends with a violation that the playground can seek to and explain.
+func TestBugsAreDetected(t *testing.T) {
 	for name, text := range examples.Bugs() {
 		t.Run(name, func(t *testing.T) {
 			parsed, err := scenario.Parse(text)
 			if err != nil {
 				t.Fatal(err)
 			}
-			s, f := opened(t, text)
+			s, f := mustOpen(t, text)
 			if f.Bug == "" {
 				t.Fatal("no bug is planted")
 			}
-			f = arriveOrEnd(t, s, int64(parsed.Length()))
-			if reason := unseen[name]; reason != "" {
+			f = seekToOrEnd(t, s, int64(parsed.Length()))
+			if reason := undetectedBugs[name]; reason != "" {
 				if f.Verdict.Result == protocol.ResultViolation {
-					t.Errorf("it is seen: %s", f.Verdict.Reason)
+					t.Errorf("unexpected violation: %s", f.Verdict.Reason)
 				}
 				return
 			}
 			if f.Verdict.Result != protocol.ResultViolation || f.Verdict.Cause == nil {
 				t.Fatalf("at %d: %s, %s", f.Time, f.Verdict.Result, f.Verdict.Reason)
 			}
-			f = must(t, s, protocol.Command{Kind: protocol.CmdShowViolation})
+			f = mustDo(t, s, protocol.Command{Kind: protocol.CmdShowViolation})
 			c := f.Verdict.Cause
 			if c == nil || c.Property == "" || len(c.Text) == 0 {
 				t.Fatalf("shown at %d: %+v", f.Time, f.Verdict)
@@ -44,18 +44,18 @@ func TestBugsAreSeen(t *testing.T) {
 			t.Logf("%s at %d: %q", c.Property, c.Time, c.Text)
 			for _, x := range c.Text {
 				if !strings.HasSuffix(x, ".") && !strings.HasSuffix(x, "…") || strings.Contains(x, "client 0") || strings.Contains(x, "client 1") {
-					t.Errorf("no sentence: %q", x)
+					t.Errorf("not a well-formed sentence: %q", x)
 				}
 			}
 		})
 	}
 }
 
-// arriveOrEnd plays to a time, or to the end of the run.
-func arriveOrEnd(t *testing.T, s *Session, to int64) protocol.Frame {
+// seekToOrEnd plays to a time, or to the end of the run.
+func seekToOrEnd(t *testing.T, s *Session, to int64) protocol.Frame {
 	for {
-		f := must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: to})
-		if !s.onTheWay {
+		f := mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: to})
+		if !s.seeking {
 			return f
 		}
 	}

@@ -9,41 +9,42 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// isCalmUntil moves the playhead forward while nothing happens that is worth watching. It returns
-// false if that ends before a time, and stops there.
-func (s *Session) isCalmUntil(to unit.Time) bool {
+// advanceWhileIdle steps through the events up to a time, and reports whether the cluster stayed idle. Otherwise the
+// playhead stops at the first activity, or when the command's budget runs out.
+func (s *Session) advanceWhileIdle(to unit.Time) bool {
 	for range maxEvents {
 		w := s.timeline.World()
 		if next, ok := w.Next(); !ok || next > to {
 			return true
 		}
 		s.timeline.Step(1)
-		if endsCalm(s.timeline.World()) {
+		if startsActivity(s.timeline.World()) {
 			return false
 		}
 	}
 	return false
 }
 
-// endsCalm reports whether the last event began something that is worth watching.
-func endsCalm(w *raftsim.World) bool {
+// startsActivity reports whether the last step changed a role, or sent a message while a significant one is in
+// flight.
+func startsActivity(w *raftsim.World) bool {
 	events := w.Events()
 	if slices.ContainsFunc(events, func(e trace.Event) bool { return e.Kind == trace.RoleChanged }) {
 		return true
 	}
-	if !slices.ContainsFunc(events, sends) {
+	if !slices.ContainsFunc(events, isSendEvent) {
 		return false
 	}
-	return slices.ContainsFunc(w.InFlight(), func(x raftsim.Flight) bool { return matters(w, &x) })
+	return slices.ContainsFunc(w.InFlight(), func(x raftsim.Flight) bool { return IsSignificant(w, &x) })
 }
 
-// sends reports whether a message or a request left with an event.
-func sends(e trace.Event) bool {
+// isSendEvent reports whether an event puts a message, request or response on the network.
+func isSendEvent(e trace.Event) bool {
 	return slices.Contains([]trace.Kind{trace.MessageSent, trace.OpInvoked, trace.OpRetried, trace.OpArrived}, e.Kind)
 }
 
-// matters reports whether a vote, new entries or a client's request depend on a message.
-func matters(w *raftsim.World, x *raftsim.Flight) bool {
+// IsSignificant reports whether a vote, new entries or a client's request depend on a message.
+func IsSignificant(w *raftsim.World, x *raftsim.Flight) bool {
 	if x.Lost {
 		return false
 	}

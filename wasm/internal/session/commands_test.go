@@ -13,51 +13,51 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// everything selects all optional parts of a frame.
-func everything(member int) *protocol.ViewOptions {
+// fullView selects all optional parts of a frame.
+func fullView(member int) *protocol.ViewOptions {
 	return &protocol.ViewOptions{Inspect: member, Window: second}
 }
 
-// arrive repeats a command until the playhead has reached a time.
-func arrive(t testing.TB, s *Session, to int64) protocol.Frame {
+// seekTo repeats the seek command until the playhead has reached a time.
+func seekTo(t testing.TB, s *Session, to int64) protocol.Frame {
 	for {
-		f := must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: to})
+		f := mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: to})
 		if f.Time == to || f.Next == 0 {
 			return f
 		}
 	}
 }
 
-// A moment looks the same after playing, seeking or stepping back to it, with all optional
-// parts.
-func TestPurity(t *testing.T) {
+// A frame, with all its optional parts, is the same whether its time was reached by playing, seeking or stepping
+// back.
+func TestFrameDependsOnlyOnTime(t *testing.T) {
 	for name, text := range examples.All() {
 		if testing.Short() && name != "cas-counter" && name != "all-events" {
 			continue
 		}
 		t.Run(name, func(t *testing.T) {
-			played, f := opened(t, text)
-			must(t, played, protocol.Command{Kind: protocol.CmdSetView, View: everything(2)})
+			played, f := mustOpen(t, text)
+			mustDo(t, played, protocol.Command{Kind: protocol.CmdSetView, View: fullView(2)})
 			seen := map[int64]string{}
 			counts := map[int64]int64{}
 			for f.Time < 6*second && f.Next != 0 {
 				for range 29 {
-					f = must(t, played, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 30})
+					f = mustDo(t, played, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 30})
 				}
-				seen[f.Time], counts[f.Time] = moment(t, f), f.Events
+				seen[f.Time], counts[f.Time] = canonicalJSON(t, f), f.Events
 			}
-			sought, _ := opened(t, text)
-			must(t, sought, protocol.Command{Kind: protocol.CmdSetView, View: everything(2)})
-			arrive(t, sought, f.Time)
+			sought, _ := mustOpen(t, text)
+			mustDo(t, sought, protocol.Command{Kind: protocol.CmdSetView, View: fullView(2)})
+			seekTo(t, sought, f.Time)
 			for at, want := range seen {
-				got := arrive(t, sought, at)
-				if moment(t, got) != want {
-					t.Fatalf("at %d: sought %s", at, different(moment(t, got), want))
+				got := seekTo(t, sought, at)
+				if canonicalJSON(t, got) != want {
+					t.Fatalf("at %d: after seeking %s", at, firstDifference(canonicalJSON(t, got), want))
 				}
-				must(t, sought, protocol.Command{Kind: protocol.CmdStep, Events: 53})
-				must(t, sought, protocol.Command{Kind: protocol.CmdStep, Events: -53})
-				if got = must(t, sought, protocol.Command{Kind: protocol.CmdSeek, Time: at}); moment(t, got) != want {
-					t.Fatalf("at %d: stepped back %s", at, different(moment(t, got), want))
+				mustDo(t, sought, protocol.Command{Kind: protocol.CmdStep, Events: 53})
+				mustDo(t, sought, protocol.Command{Kind: protocol.CmdStep, Events: -53})
+				if got = mustDo(t, sought, protocol.Command{Kind: protocol.CmdSeek, Time: at}); canonicalJSON(t, got) != want {
+					t.Fatalf("at %d: stepped back %s", at, firstDifference(canonicalJSON(t, got), want))
 				}
 			}
 		})
@@ -65,41 +65,41 @@ func TestPurity(t *testing.T) {
 }
 
 func TestUndoRedo(t *testing.T) {
-	s, f := opened(t, busy)
+	s, f := mustOpen(t, busyScenario)
 	if f.CanUndo || f.CanRedo {
-		t.Error("there is something to undo in the beginning")
+		t.Error("a new run can be undone or redone")
 	}
-	before := must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
-	must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "crash S3"})
-	later := must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second})
-	f = must(t, s, protocol.Command{Kind: protocol.CmdUndo})
-	if moment(t, f) != moment(t, before) || f.CanUndo || !f.CanRedo || strings.Contains(f.Scenario, "crash S3") {
-		t.Fatalf("undone %s", different(moment(t, f), moment(t, before)))
+	before := mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
+	mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "crash S3"})
+	later := mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second})
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdUndo})
+	if canonicalJSON(t, f) != canonicalJSON(t, before) || f.CanUndo || !f.CanRedo || strings.Contains(f.Scenario, "crash S3") {
+		t.Fatalf("undone %s", firstDifference(canonicalJSON(t, f), canonicalJSON(t, before)))
 	}
-	f = must(t, s, protocol.Command{Kind: protocol.CmdRedo})
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdRedo})
 	if f.CanRedo || !f.CanUndo {
-		t.Errorf("done again: %v, %v", f.CanUndo, f.CanRedo)
+		t.Errorf("after redo: CanUndo %v, CanRedo %v", f.CanUndo, f.CanRedo)
 	}
-	if f = arrive(t, s, later.Time); moment(t, f) != moment(t, later) {
-		t.Errorf("done again %s", different(moment(t, f), moment(t, later)))
+	if f = seekTo(t, s, later.Time); canonicalJSON(t, f) != canonicalJSON(t, later) {
+		t.Errorf("after redo %s", firstDifference(canonicalJSON(t, f), canonicalJSON(t, later)))
 	}
 	for _, kind := range []protocol.CommandKind{protocol.CmdRedo, protocol.CmdUndo, protocol.CmdUndo} {
 		f = s.Do(protocol.Command{Kind: kind})
 	}
 	if f.Problem == nil {
-		t.Error("what was undone is undone again")
+		t.Error("undo succeeded with an empty undo history")
 	}
 }
 
 // An action can wait for an event. It happens again after going back, and in an edited past.
 func TestActWhen(t *testing.T) {
-	s, _ := opened(t, busy)
-	must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
-	f := must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "when becomes-leader crash leader"})
+	s, _ := mustOpen(t, busyScenario)
+	mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
+	f := mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "when becomes-leader crash leader"})
 	if !strings.Contains(f.Scenario, "when becomes-leader crash leader") {
 		t.Fatalf("the scenario is\n%s", f.Scenario)
 	}
-	must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "crash leader"})
+	mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "crash leader"})
 	down := func(f protocol.Frame) (n int) {
 		for _, m := range f.Members {
 			if m.Role == protocol.RoleDown {
@@ -108,59 +108,59 @@ func TestActWhen(t *testing.T) {
 		}
 		return n
 	}
-	later := arrive(t, s, 1800*second/1000) // before the restart
+	later := seekTo(t, s, 1800*second/1000) // before the restart
 	if down(later) < 2 {
 		t.Errorf("%d members are down", down(later))
 	}
-	must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second / 2})
-	if f = arrive(t, s, later.Time); moment(t, f) != moment(t, later) {
-		t.Errorf("after going back %s", different(moment(t, f), moment(t, later)))
+	mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second / 2})
+	if f = seekTo(t, s, later.Time); canonicalJSON(t, f) != canonicalJSON(t, later) {
+		t.Errorf("after going back %s", firstDifference(canonicalJSON(t, f), canonicalJSON(t, later)))
 	}
 }
 
 // An action in the past creates a branch, and undoing it removes the branch.
 func TestBranches(t *testing.T) {
-	s, f := opened(t, busy)
+	s, f := mustOpen(t, busyScenario)
 	if len(f.Branches) != 1 || f.Branches[0].Label != "main" || f.Branches[0].Parent != -1 {
 		t.Fatalf("%+v", f.Branches)
 	}
-	main := arrive(t, s, 3*second)
-	must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
-	f = must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "cut S1"})
+	main := seekTo(t, s, 3*second)
+	mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "cut S1"})
 	if len(f.Branches) != 2 || f.Branch != 1 || f.Branches[1].Label != "cut S1" || f.Branches[1].Parent != 0 || f.Branches[0].Head != 3*second {
 		t.Fatalf("%+v", f.Branches)
 	}
-	other := arrive(t, s, 3*second)
-	f = must(t, s, protocol.Command{Kind: protocol.CmdCompare, Branch: 0})
+	other := seekTo(t, s, 3*second)
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdCompare, Branch: 0})
 	c := f.Comparison
 	if c == nil || c.Branch != 0 || c.At < second || c.At > second+1 || c.Left == "" || c.Left == c.Right || c.Tracks == nil || len(c.Members) != 3 {
 		t.Fatalf("%+v", c)
 	}
-	f = must(t, s, protocol.Command{Kind: protocol.CmdSwitchBranch, Branch: 0})
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSwitchBranch, Branch: 0})
 	if f.Comparison == nil || f.Comparison.Branch != 1 {
 		t.Errorf("after the switch %+v", f.Comparison)
 	}
-	must(t, s, protocol.Command{Kind: protocol.CmdCompare, Branch: -1})
-	if f = arrive(t, s, 3*second); moment(t, f) != moment(t, main) || f.Branch != 0 {
-		t.Errorf("the first branch %s", different(moment(t, f), moment(t, main)))
+	mustDo(t, s, protocol.Command{Kind: protocol.CmdCompare, Branch: -1})
+	if f = seekTo(t, s, 3*second); canonicalJSON(t, f) != canonicalJSON(t, main) || f.Branch != 0 {
+		t.Errorf("the first branch %s", firstDifference(canonicalJSON(t, f), canonicalJSON(t, main)))
 	}
-	must(t, s, protocol.Command{Kind: protocol.CmdSwitchBranch, Branch: 1})
-	if f = arrive(t, s, 3*second); moment(t, f) != moment(t, other) {
-		t.Errorf("the second branch %s", different(moment(t, f), moment(t, other)))
+	mustDo(t, s, protocol.Command{Kind: protocol.CmdSwitchBranch, Branch: 1})
+	if f = seekTo(t, s, 3*second); canonicalJSON(t, f) != canonicalJSON(t, other) {
+		t.Errorf("the second branch %s", firstDifference(canonicalJSON(t, f), canonicalJSON(t, other)))
 	}
 	if f = s.Do(protocol.Command{Kind: protocol.CmdDropBranch, Branch: 1}); f.Problem == nil {
-		t.Error("the present branch was dropped")
+		t.Error("the current branch was dropped")
 	}
-	f = must(t, s, protocol.Command{Kind: protocol.CmdUndo})
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdUndo})
 	if f.Branch != 0 || len(f.Branches) != 1 || f.Time != second || !f.CanRedo {
 		t.Errorf("undone: %+v", f.Branches)
 	}
-	f = must(t, s, protocol.Command{Kind: protocol.CmdRedo})
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdRedo})
 	if f.Branch != 2 || len(f.Branches) != 2 {
-		t.Errorf("done again: %+v", f.Branches)
+		t.Errorf("after redo: %+v", f.Branches)
 	}
-	must(t, s, protocol.Command{Kind: protocol.CmdSwitchBranch, Branch: 0})
-	if f = must(t, s, protocol.Command{Kind: protocol.CmdDropBranch, Branch: 2}); len(f.Branches) != 1 {
+	mustDo(t, s, protocol.Command{Kind: protocol.CmdSwitchBranch, Branch: 0})
+	if f = mustDo(t, s, protocol.Command{Kind: protocol.CmdDropBranch, Branch: 2}); len(f.Branches) != 1 {
 		t.Errorf("dropped: %+v", f.Branches)
 	}
 	for _, c := range []protocol.Command{{Kind: protocol.CmdSwitchBranch, Branch: 9}, {Kind: protocol.CmdDropBranch, Branch: 0}, {Kind: protocol.CmdDropBranch, Branch: -3}, {Kind: protocol.CmdCompare, Branch: 7}} {
@@ -173,45 +173,45 @@ func TestBranches(t *testing.T) {
 // A comparison shows the other branch as it is, and does not change what the current one shows.
 func TestCompareKeepsBranchesApart(t *testing.T) {
 	play := func(compared int) (*Session, protocol.Frame) {
-		s, _ := opened(t, strings.Replace(busy, "at 600ms", "client W watch --prefix ''\nat 600ms", 1))
-		arrive(t, s, second/2)
-		must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 300e6})
-		must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "client you put x 1"})
-		must(t, s, protocol.Command{Kind: protocol.CmdCompare, Branch: compared})
-		return s, arrive(t, s, second/2)
+		s, _ := mustOpen(t, strings.Replace(busyScenario, "at 600ms", "client W watch --prefix ''\nat 600ms", 1))
+		seekTo(t, s, second/2)
+		mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 300e6})
+		mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "client you put x 1"})
+		mustDo(t, s, protocol.Command{Kind: protocol.CmdCompare, Branch: compared})
+		return s, seekTo(t, s, second/2)
 	}
 	alone, _ := play(-1)
 	s, f := play(0)
-	if got, want := bars(s), bars(alone); got != want {
-		t.Errorf("beside another branch the tracks are %s", different(got, want))
+	if got, want := allTracksJSON(s), allTracksJSON(alone); got != want {
+		t.Errorf("beside another branch the tracks are %s", firstDifference(got, want))
 	}
-	if other := must(t, s, protocol.Command{Kind: protocol.CmdSwitchBranch, Branch: 0}); !reflect.DeepEqual(f.Comparison.Store, other.Store) {
+	if other := mustDo(t, s, protocol.Command{Kind: protocol.CmdSwitchBranch, Branch: 0}); !reflect.DeepEqual(f.Comparison.Store, other.Store) {
 		t.Errorf("the other branch has the store\n%+v, and is shown with\n%+v", other.Store, f.Comparison.Store)
 	}
 }
 
 // The number of branches is limited.
 func TestManyBranches(t *testing.T) {
-	s, _ := opened(t, busy)
-	arrive(t, s, 2*second)
+	s, _ := mustOpen(t, busyScenario)
+	seekTo(t, s, 2*second)
 	for i := range 40 {
-		must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
+		mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
 		f := s.Do(protocol.Command{Kind: protocol.CmdAct, Text: "crash S3"})
 		if (f.Problem != nil) != (i >= 31) {
 			t.Fatalf("branch %d: %+v", i, f.Problem)
 		}
-		must(t, s, protocol.Command{Kind: protocol.CmdSwitchBranch, Branch: 0})
+		mustDo(t, s, protocol.Command{Kind: protocol.CmdSwitchBranch, Branch: 0})
 	}
 }
 
 func TestFind(t *testing.T) {
-	s, f := opened(t, strings.Replace(busy, "at 1.5s crash", "at 1.3s say 'Look.'\nat 1.4s mark here\nat 1.5s crash", 1))
+	s, f := mustOpen(t, strings.Replace(busyScenario, "at 1.5s crash", "at 1.3s say 'Look.'\nat 1.4s mark here\nat 1.5s crash", 1))
 	if len(f.Tracks.Marks) != 2 || f.Tracks.Violation != -1 {
 		t.Errorf("marks %+v", f.Tracks.Marks)
 	}
 	for kind, want := range map[protocol.MarkKind]int64{protocol.MarkCaption: 1300e6, protocol.MarkFault: 600e6} {
-		must(t, s, protocol.Command{Kind: protocol.CmdSeek})
-		if f := must(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: 1}); f.Time != want {
+		mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek})
+		if f := mustDo(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: 1}); f.Time != want {
 			t.Errorf("the first %s is at %d, want %d", kind, f.Time, want)
 		}
 		if f := s.Do(protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: -1}); f.Problem == nil || f.Time != want {
@@ -219,40 +219,40 @@ func TestFind(t *testing.T) {
 		}
 	}
 	for _, kind := range []protocol.MarkKind{protocol.MarkElection, protocol.MarkResponse, protocol.MarkCommit} {
-		must(t, s, protocol.Command{Kind: protocol.CmdSeek})
-		first := must(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: 1})
-		third := must(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: 2})
-		back := must(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: -2})
-		if moment(t, back) != moment(t, first) || third.Time <= first.Time {
-			t.Errorf("%s: %s", kind, different(moment(t, back), moment(t, first)))
+		mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek})
+		first := mustDo(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: 1})
+		third := mustDo(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: 2})
+		back := mustDo(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: kind, Events: -2})
+		if canonicalJSON(t, back) != canonicalJSON(t, first) || third.Time <= first.Time {
+			t.Errorf("%s: %s", kind, firstDifference(canonicalJSON(t, back), canonicalJSON(t, first)))
 		}
 	}
-	must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 1400e6})
-	if f := must(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: protocol.MarkCaption, Events: -1}); f.Caption != "Look." {
+	mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 1400e6})
+	if f := mustDo(t, s, protocol.Command{Kind: protocol.CmdFind, Mark: protocol.MarkCaption, Events: -1}); f.Caption != "Look." {
 		t.Errorf("caption %q", f.Caption)
 	}
 	if f := s.Do(protocol.Command{Kind: protocol.CmdFind, Mark: "egg", Events: 1}); f.Problem == nil {
-		t.Error("an egg was found")
+		t.Error("an unknown kind of mark was accepted")
 	}
 }
 
 func TestEdit(t *testing.T) {
-	s, _ := opened(t, busy)
-	arrive(t, s, 2*second)
-	before := must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
-	f := must(t, s, protocol.Command{Kind: protocol.CmdEdit, Text: strings.Replace(busy, "at 1.5s crash S1", "at 1.5s crash S2", 1)})
-	if f.Branch != 1 || f.Time != second || moment(t, f) != moment(t, before) {
-		t.Errorf("a later edit: branch %d, %s", f.Branch, different(moment(t, f), moment(t, before)))
+	s, _ := mustOpen(t, busyScenario)
+	seekTo(t, s, 2*second)
+	before := mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
+	f := mustDo(t, s, protocol.Command{Kind: protocol.CmdEdit, Text: strings.Replace(busyScenario, "at 1.5s crash S1", "at 1.5s crash S2", 1)})
+	if f.Branch != 1 || f.Time != second || canonicalJSON(t, f) != canonicalJSON(t, before) {
+		t.Errorf("a later edit: branch %d, %s", f.Branch, firstDifference(canonicalJSON(t, f), canonicalJSON(t, before)))
 	}
-	f = must(t, s, protocol.Command{Kind: protocol.CmdEdit, Text: busy + "# nothing new\n"})
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdEdit, Text: busyScenario + "# nothing new\n"})
 	if len(f.Branches) != 2 || !strings.Contains(f.Scenario, "nothing new") {
 		t.Errorf("back again: %+v", f.Branches)
 	}
-	f = must(t, s, protocol.Command{Kind: protocol.CmdEdit, Text: busy + "# nothing at all\n"})
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdEdit, Text: busyScenario + "# nothing at all\n"})
 	if len(f.Branches) != 2 || !strings.Contains(f.Scenario, "at all") {
 		t.Errorf("a comment: %+v", f.Branches)
 	}
-	f = must(t, s, protocol.Command{Kind: protocol.CmdEdit, Text: strings.Replace(busy, "seed 5", "seed 6", 1)})
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdEdit, Text: strings.Replace(busyScenario, "seed 5", "seed 6", 1)})
 	if len(f.Branches) != 1 || f.Time != second || f.Seed != 6 {
 		t.Errorf("another seed: %+v at %d", f.Branches, f.Time)
 	}
@@ -265,47 +265,47 @@ func TestEdit(t *testing.T) {
 }
 
 func TestPlant(t *testing.T) {
-	s, _ := opened(t, busy)
-	f := must(t, s, protocol.Command{Kind: protocol.CmdPlantBug, Text: "commit-old-term"})
+	s, _ := mustOpen(t, busyScenario)
+	f := mustDo(t, s, protocol.Command{Kind: protocol.CmdPlantBug, Text: "commit-old-term"})
 	if f.Bug != "commit-old-term" || !strings.Contains(f.Scenario, "bug commit-old-term\n") || f.Time != 0 {
 		t.Errorf("%q at %d", f.Scenario, f.Time)
 	}
 	if f = s.Do(protocol.Command{Kind: protocol.CmdPlantBug, Text: "commit-olt"}); f.Problem == nil {
-		t.Error("no such bug")
+		t.Error("an unknown bug was accepted")
 	}
-	if f = must(t, s, protocol.Command{Kind: protocol.CmdPlantBug}); f.Bug != "" || f.Scenario != busy {
+	if f = mustDo(t, s, protocol.Command{Kind: protocol.CmdPlantBug}); f.Bug != "" || f.Scenario != busyScenario {
 		t.Errorf("without: %q", f.Scenario)
 	}
 }
 
 func TestLinks(t *testing.T) {
-	s, _ := opened(t, busy)
-	arrive(t, s, 3*second)
-	link := must(t, s, protocol.Command{Kind: protocol.CmdShare}).Link
+	s, _ := mustOpen(t, busyScenario)
+	seekTo(t, s, 3*second)
+	link := mustDo(t, s, protocol.Command{Kind: protocol.CmdShare}).Link
 	if !strings.HasPrefix(link, "#s=2.") {
 		t.Fatalf("link %q", link)
 	}
 	other := New()
-	f := must(t, other, protocol.Command{Kind: protocol.CmdOpenLink, Text: "https://example.org/" + link})
-	if f.Scenario != busy || f.Notice != "This is exactly the run that was shared." {
+	f := mustDo(t, other, protocol.Command{Kind: protocol.CmdOpenLink, Text: "https://example.org/" + link})
+	if f.Scenario != busyScenario || f.Notice != "This is exactly the run that was shared." {
 		t.Errorf("opened: %q, %q", f.Scenario, f.Notice)
 	}
-	if f = must(t, other, protocol.Command{Kind: protocol.CmdAdvance, Time: 1}); f.Notice != "" {
-		t.Errorf("said twice: %q", f.Notice)
+	if f = mustDo(t, other, protocol.Command{Kind: protocol.CmdAdvance, Time: 1}); f.Notice != "" {
+		t.Errorf("the notice is repeated: %q", f.Notice)
 	}
 	if f = New().Do(protocol.Command{Kind: protocol.CmdOpenLink, Text: link[:40]}); f.Problem == nil {
-		t.Error("a damaged link")
+		t.Error("a truncated link was accepted")
 	}
 }
 
 func TestExport(t *testing.T) {
 	for name, text := range examples.All() {
-		s, _ := opened(t, text)
-		arrive(t, s, 3*second)
-		must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
+		s, _ := mustOpen(t, text)
+		seekTo(t, s, 3*second)
+		mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
 		f := s.Do(protocol.Command{Kind: protocol.CmdExport})
 		if f.Problem != nil {
-			continue // not a client
+			continue // the example has no operations
 		}
 		r, err := recorded.NewReader(strings.NewReader(f.History), recorded.Options{})
 		if err != nil {
@@ -318,7 +318,7 @@ func TestExport(t *testing.T) {
 			}
 			got = append(got, e.Operation)
 		}
-		arrive(t, s, 3*second)
+		seekTo(t, s, 3*second)
 		want := s.timeline.World().History()
 		if len(got) != len(want) {
 			t.Fatalf("%s: %d operations, want %d", name, len(got), len(want))
@@ -332,38 +332,37 @@ func TestExport(t *testing.T) {
 }
 
 func TestComplete(t *testing.T) {
-	s, _ := opened(t, busy)
-	arrive(t, s, second)
+	s, _ := mustOpen(t, busyScenario)
+	seekTo(t, s, second)
 	for text, want := range map[string]string{
 		"": "get", "g": "get", "lease ": "lease grant", "lease gr": "lease grant", "get ": "get n", "get n --con": "get n --consistency=s",
 		"put n 5 --le": "put n 5 --lease=", "txn --comp": "txn --compare ", "del --pre": "del --prefix",
 	} {
-		f := must(t, s, protocol.Command{Kind: protocol.CmdComplete, Text: text})
+		f := mustDo(t, s, protocol.Command{Kind: protocol.CmdComplete, Text: text})
 		if len(f.Completions) == 0 || f.Completions[0].Text != want || f.Completions[0].Hint == "" {
-			t.Errorf("%q goes on as %+v, want %q", text, f.Completions, want)
+			t.Errorf("%q is completed to %+v, want %q", text, f.Completions, want)
 		}
 	}
 }
 
-// The page shows a transaction line by line while it is typed and afterwards, and what a watch has
-// brought.
+// A transaction is shown line by line, both while it is typed and afterwards. A watch shows the changes it received.
 func TestConsole(t *testing.T) {
 	const (
 		typed = `txn --compare 'value("x") = "1"' --compare 'version("x") = "1"' --then 'put x 2' --then 'put y 1'`
 		lines = "txn\nif value(x)=\"1\"\nand version(x)=1\nthen put x 2\nand put y 1\nelse do nothing"
 	)
-	s, _ := opened(t, "castaway 1\nrun 20s\n")
-	arrive(t, s, second)
+	s, _ := mustOpen(t, "castaway 1\nrun 20s\n")
+	seekTo(t, s, second)
 	for _, command := range []string{"watch --prefix \"\"", "put x 1", typed, typed} {
-		must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "client you@leader " + command})
-		must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second})
+		mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "client you@leader " + command})
+		mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second})
 	}
 	for text, want := range map[string]string{typed: lines, typed[:len(typed)-1]: "", "put x 1": ""} {
-		if f := must(t, s, protocol.Command{Kind: protocol.CmdComplete, Text: text}); f.TxnPreview != want {
+		if f := mustDo(t, s, protocol.Command{Kind: protocol.CmdComplete, Text: text}); f.TxnPreview != want {
 			t.Errorf("typed %s: %q, want %q", text, f.TxnPreview, want)
 		}
 	}
-	f := must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second})
+	f := mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second})
 	if op := f.Console[2]; op.Request != lines || op.Command != typed || op.Outcome != protocol.OpFailed || f.Console[1].Outcome != protocol.OpSucceeded {
 		t.Errorf("console: %+v", f.Console)
 	}
@@ -371,48 +370,48 @@ func TestConsole(t *testing.T) {
 	if w := f.Store.Watchers; len(w) != 1 || !slices.Equal(w[0].Changes, want) {
 		t.Errorf("watches: %+v", w)
 	}
-	var story strings.Builder
+	var traceText strings.Builder
 	for _, line := range f.Trace {
-		story.WriteString(line.Text + "\n")
+		traceText.WriteString(line.Text + "\n")
 	}
 	for _, want := range []string{"you: watch --prefix \"\" from now on, at S", "you: watch → x=1 (revision 2)\n", `then put x 2 and put y 1 → FAILURE`} {
-		if !strings.Contains(story.String(), want) {
-			t.Errorf("the story lacks %q:\n%s", want, &story)
+		if !strings.Contains(traceText.String(), want) {
+			t.Errorf("the trace lacks %q:\n%s", want, &traceText)
 		}
 	}
-	if strings.Contains(story.String(), "progress") {
-		t.Errorf("the story tells of progress:\n%s", &story)
+	if strings.Contains(traceText.String(), "progress") {
+		t.Errorf("the trace includes progress notifications:\n%s", &traceText)
 	}
 }
 
 func TestStoreInThePast(t *testing.T) {
-	s, _ := opened(t, busy)
-	f := arrive(t, s, 3*second)
+	s, _ := mustOpen(t, busyScenario)
+	f := seekTo(t, s, 3*second)
 	newest := f.Store
 	if newest.At != newest.Revision || len(newest.Keys) != 1 {
 		t.Fatalf("%+v", newest)
 	}
-	f = must(t, s, protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{Revision: 5}})
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{Revision: 5}})
 	if f.Store.At != 5 || f.Store.Revision != newest.Revision || f.Store.Keys[0].ModRevision > 5 {
 		t.Errorf("at revision 5: %+v", f.Store)
 	}
-	if f = must(t, s, protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{Revision: 1 << 40, Member: 9}}); f.Store.At != newest.Revision {
+	if f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{Revision: 1 << 40, Member: 9}}); f.Store.At != newest.Revision {
 		t.Errorf("in the future: %+v", f.Store)
 	}
 }
 
 func TestInspection(t *testing.T) {
-	s, _ := opened(t, busy)
-	arrive(t, s, second/2)
+	s, _ := mustOpen(t, busyScenario)
+	seekTo(t, s, second/2)
 	leader := 0
 	for range 200 {
-		f := must(t, s, protocol.Command{Kind: protocol.CmdStep, Events: 1})
+		f := mustDo(t, s, protocol.Command{Kind: protocol.CmdStep, Events: 1})
 		for _, m := range f.Members {
 			if m.Role == protocol.RoleLeader {
 				leader = m.ID
 			}
 		}
-		f = must(t, s, protocol.Command{Kind: protocol.CmdSetView, View: everything(leader)})
+		f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSetView, View: fullView(leader)})
 		x := f.Inspection
 		if x == nil || x.Member != leader || len(x.Persistent) != 3 || len(x.Volatile) != 2 || len(x.Peers) != 2 || len(x.Files) == 0 || len(x.Files[0].Records) == 0 {
 			t.Fatalf("%+v", x)
@@ -423,7 +422,7 @@ func TestInspection(t *testing.T) {
 	}
 }
 
-// A search finds a bug, and its scenario breaks the same property.
+// A search finds a bug, and its scenario violates the same property.
 func TestSearch(t *testing.T) {
 	s := New()
 	if f := s.Do(protocol.Command{Kind: protocol.CmdSearchBug, Text: "no-such-bug", Events: 1}); f.Problem == nil || f.Search != nil {
@@ -432,7 +431,7 @@ func TestSearch(t *testing.T) {
 	const bug = "heartbeat-truncates"
 	var h *protocol.SearchState
 	for range 400 {
-		h = must(t, s, protocol.Command{Kind: protocol.CmdSearchBug, Text: bug, Events: 50}).Search
+		h = mustDo(t, s, protocol.Command{Kind: protocol.CmdSearchBug, Text: bug, Events: 50}).Search
 		if h.Done {
 			break
 		}
@@ -441,15 +440,15 @@ func TestSearch(t *testing.T) {
 		t.Fatalf("%+v", h)
 	}
 	t.Logf("%d runs, %d tries, %d lines:\n%s", h.Runs, h.ShrinkAttempts, h.Lines, h.Scenario)
-	f := must(t, s, protocol.Command{Kind: protocol.CmdOpen, Text: h.Scenario})
+	f := mustDo(t, s, protocol.Command{Kind: protocol.CmdOpen, Text: h.Scenario})
 	if f.Bug != bug {
 		t.Errorf("%q is planted", f.Bug)
 	}
-	f = arrive(t, s, 600*second)
+	f = seekTo(t, s, 600*second)
 	if f.Verdict.Result != protocol.ResultViolation || f.Verdict.Cause == nil || f.Verdict.Cause.Property != h.Property {
 		t.Errorf("%+v", f.Verdict)
 	}
-	shown := must(t, s, protocol.Command{Kind: protocol.CmdShowViolation})
+	shown := mustDo(t, s, protocol.Command{Kind: protocol.CmdShowViolation})
 	if shown.Time != f.Verdict.Cause.Time || shown.Verdict.Result != protocol.ResultViolation {
 		t.Errorf("shown at %d: %+v", shown.Time, shown.Verdict)
 	}

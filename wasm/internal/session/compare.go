@@ -25,7 +25,7 @@ func (s *Session) compare(id timeline.BranchID) error {
 	case id < 0:
 		s.compared = nil
 		return nil
-	case s.paths[id] == nil:
+	case s.branches[id] == nil:
 		return fmt.Errorf("there is no branch %d", id)
 	case id == s.timeline.Branch():
 		return fmt.Errorf("branch %d is the current one: compare it with another", id)
@@ -50,10 +50,10 @@ func (s *Session) comparison() *protocol.Comparison {
 	other := playhead{c.id, w}
 	s.findParting(c)
 	out := &protocol.Comparison{
-		Branch: int(c.id), At: -1, Summary: sentence(w), Members: s.members(w), Store: s.store(other),
-		Verdict: s.verdict(s.paths[c.id].judge, w),
+		Branch: int(c.id), At: -1, Summary: ClusterSummary(w), Members: s.members(w), Store: s.store(other),
+		Verdict: s.verdict(s.branches[c.id].checker, w),
 	}
-	out.Tracks, out.TracksPatch = s.send(&s.sent.compared, c.id, s.tracks(other))
+	out.Tracks, out.TracksPatch = s.tracksUpdate(&s.sent.compared, c.id, s.updateIndex(other))
 	if c.parts {
 		out.At, out.Left, out.Right = int64(c.at), c.left, c.right
 	}
@@ -64,7 +64,7 @@ func (s *Session) comparison() *protocol.Comparison {
 // is none, it searches again whenever the common part has grown by an eighth, because each
 // search repeats both runs.
 func (s *Session) findParting(c *comparing) {
-	other, current := s.branch(c.id), s.branch(s.timeline.Branch())
+	other, current := s.timelineBranch(c.id), s.timelineBranch(s.timeline.Branch())
 	until := min(current.Head, other.Head)
 	forked := max(current.At, other.At)
 	if c.known && (c.final || until <= c.until+max(0, c.until-forked)/8) {
@@ -80,12 +80,12 @@ func (s *Session) findParting(c *comparing) {
 	if d.Left.Ended || !d.Right.Ended && d.Right.Event.Time < c.at {
 		c.at = d.Right.Event.Time
 	}
-	c.left, c.right = sideWords(&d.Left), sideWords(&d.Right)
+	c.left, c.right = formatSide(&d.Left), formatSide(&d.Right)
 }
 
-func sideWords(x *timeline.Side) string {
+func formatSide(x *timeline.Side) string {
 	if x.Ended {
 		return "nothing else happens"
 	}
-	return clip(x.Event.Describe())
+	return Clip(x.Event.Describe())
 }

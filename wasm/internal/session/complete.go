@@ -13,39 +13,39 @@ import (
 // maxCompletions is the maximum number of completions.
 const maxCompletions = 20
 
-// hinted is a possible next word with its explanation.
-type hinted struct{ word, hint string }
+// suggestion is a possible next word of a console command, with its explanation.
+type suggestion struct{ word, hint string }
 
-// The words of etcdctl that clients understand.
+// The etcdctl commands that the console supports.
 var (
-	commandsOffered = []hinted{
+	commandSuggestions = []suggestion{
 		{"get", "read a key, or keys"},
 		{"put", "write a value to a key"},
 		{"del", "delete a key, or keys"},
-		{"txn", "check conditions, then do one thing or another, in one step"},
-		{"lease", "create, end, renew or show leases"},
+		{"txn", "check conditions, then read or write, all atomically"},
+		{"lease", "grant, revoke, renew or list leases"},
 		{"alarm", "list alarms, or disarm them"},
 		{"watch", "receive changes from now on"},
 		{"compaction", "delete the history before a revision"},
 	}
-	leasesOffered = []hinted{
+	leaseSuggestions = []suggestion{
 		{"grant", "create a lease for a number of seconds"},
 		{"revoke", "end a lease and delete its keys"},
-		{"keep-alive", "renew a lease for its full time"},
+		{"keep-alive", "renew a lease for its full TTL"},
 		{"timetolive", "show how much time a lease has left"},
 		{"list", "show all leases"},
 	}
-	alarmsOffered = []hinted{{"list", "show the alarms that are raised"}, {"disarm", "end all alarms"}}
-	spanFlags     = []hinted{{"--prefix", "all keys with this prefix"}, {"--from-key", "this key and all after it"}}
+	alarmSuggestions = []suggestion{{"list", "show the active alarms"}, {"disarm", "clear all alarms"}}
+	keyRangeFlags    = []suggestion{{"--prefix", "all keys with this prefix"}, {"--from-key", "this key and all after it"}}
 )
 
-// flagsOffered contains the flags of each command. A flag that ends in = takes a value.
-var flagsOffered = map[string][]hinted{
-	"get": slices.Concat(spanFlags, []hinted{
-		{"--consistency=s", "serializable: answer at once, but perhaps with old data"},
+// flagSuggestions contains the flags of each command. A flag that ends in = takes a value.
+var flagSuggestions = map[string][]suggestion{
+	"get": slices.Concat(keyRangeFlags, []suggestion{
+		{"--consistency=s", "serializable: read locally, perhaps stale data"},
 		{"--rev=", "read an older revision"},
 		{"--limit=", "the maximum number of keys"},
-		{"--keys-only", "leave out the values"},
+		{"--keys-only", "omit the values"},
 		{"--count-only", "only count the keys"},
 		{"--order=", "ASCEND or DESCEND"},
 		{"--sort-by=", "KEY, VERSION, CREATE, MODIFY or VALUE"},
@@ -57,8 +57,12 @@ var flagsOffered = map[string][]hinted{
 		{"--ignore-value", "keep the value"},
 		{"--ignore-lease", "keep the lease"},
 	},
-	"del":   slices.Concat(spanFlags, []hinted{{"--prev-kv", "also return the deleted values"}}),
-	"watch": slices.Concat(spanFlags, []hinted{{"--rev=", "start at a revision"}, {"--prev-kv", "also return the previous values"}, {"--require-leader", "end if the member knows no leader"}}),
+	"del": slices.Concat(keyRangeFlags, []suggestion{{"--prev-kv", "also return the deleted values"}}),
+	"watch": slices.Concat(keyRangeFlags, []suggestion{
+		{"--rev=", "start at a revision"},
+		{"--prev-kv", "also return the previous values"},
+		{"--require-leader", "cancel the watch if the member has no leader"},
+	}),
 	"txn": {
 		{"--compare ", `a condition such as 'value("counter") = "5"'`},
 		{"--then ", "what to do if all conditions are true, such as 'put counter 6'"},
@@ -70,34 +74,34 @@ var flagsOffered = map[string][]hinted{
 	"lease grant":      {{"--id=", "choose its ID"}},
 }
 
-// typed describes a complete transaction, "" for other texts.
-func typed(text string) string {
-	if len(text) > 4*maxText {
+// previewTxn formats text if it is a valid transaction, and otherwise returns "".
+func previewTxn(text string) string {
+	if len(text) > 4*MaxText {
 		return ""
 	}
 	c, err := scenario.ReadCommand(text)
 	if _, ok := c.Request.(kv.TxnRequest); err != nil || !ok {
 		return ""
 	}
-	return linesOf(c.Request)
+	return Request(c.Request)
 }
 
 // complete returns the completions of the last word of a client's command.
 func (s *Session) complete(text string) []protocol.Completion {
-	if len(text) > maxText*4 {
+	if len(text) > MaxText*4 {
 		return nil
 	}
 	begin := strings.LastIndexByte(text, ' ') + 1
 	before, last := text[:begin], text[begin:]
 	words := strings.Fields(before)
 	out := []protocol.Completion{}
-	offer := func(h hinted) {
+	offer := func(h suggestion) {
 		if len(out) < maxCompletions && strings.HasPrefix(h.word, last) && h.word != last {
 			out = append(out, protocol.Completion{Text: before + h.word, Word: strings.TrimSpace(h.word), Hint: h.hint})
 		}
 	}
 	if len(words) == 0 {
-		for _, h := range commandsOffered {
+		for _, h := range commandSuggestions {
 			offer(h)
 		}
 		return out
@@ -105,7 +109,7 @@ func (s *Session) complete(text string) []protocol.Completion {
 	name, arguments := words[0], words[1:]
 	if name == "lease" {
 		if len(arguments) == 0 {
-			for _, h := range leasesOffered {
+			for _, h := range leaseSuggestions {
 				offer(h)
 			}
 			return out
@@ -113,34 +117,34 @@ func (s *Session) complete(text string) []protocol.Completion {
 		name, arguments = "lease "+arguments[0], arguments[1:]
 	}
 	if strings.HasPrefix(last, "-") {
-		s.offerFlags(name, last, arguments, offer)
+		s.suggestFlags(name, last, arguments, offer)
 		return out
 	}
-	for _, h := range s.arguments(name, arguments) {
+	for _, h := range s.suggestArguments(name, arguments) {
 		offer(h)
 	}
 	if last == "" {
-		s.offerFlags(name, last, arguments, offer)
+		s.suggestFlags(name, last, arguments, offer)
 	}
 	return out
 }
 
-func (s *Session) offerFlags(name, last string, arguments []string, offer func(hinted)) {
+func (s *Session) suggestFlags(name, last string, arguments []string, offer func(suggestion)) {
 	if strings.HasPrefix(last, "--lease=") {
-		for _, h := range s.leaseWords() {
-			offer(hinted{"--lease=" + h.word, h.hint})
+		for _, h := range s.suggestLeases() {
+			offer(suggestion{"--lease=" + h.word, h.hint})
 		}
 		return
 	}
-	for _, h := range flagsOffered[name] {
+	for _, h := range flagSuggestions[name] {
 		if name == "txn" || !slices.Contains(arguments, h.word) {
 			offer(h)
 		}
 	}
 }
 
-// arguments returns possible arguments from the store.
-func (s *Session) arguments(name string, arguments []string) []hinted {
+// suggestArguments returns candidates for a command's first positional argument, unless it has already been typed.
+func (s *Session) suggestArguments(name string, arguments []string) []suggestion {
 	n := 0
 	for _, a := range arguments {
 		if !strings.HasPrefix(a, "-") {
@@ -150,46 +154,46 @@ func (s *Session) arguments(name string, arguments []string) []hinted {
 	switch name {
 	case "get", "put", "del", "watch":
 		if n == 0 {
-			return s.keyWords()
+			return s.suggestKeys()
 		}
 	case "alarm":
 		if n == 0 {
-			return alarmsOffered
+			return alarmSuggestions
 		}
 	case "lease revoke", "lease keep-alive", "lease timetolive":
 		if n == 0 {
-			return s.leaseWords()
+			return s.suggestLeases()
 		}
 	}
 	return nil
 }
 
-// keyWords returns the keys of the newest store, with their values.
-func (s *Session) keyWords() []hinted {
-	const most = 1000
-	var list []hinted
+// suggestKeys returns the keys of the newest store, with their values.
+func (s *Session) suggestKeys() []suggestion {
+	const limit = 1000
+	var list []suggestion
 	for p := range s.timeline.World().CommittedStore().All() {
-		if len(list) == most {
+		if len(list) == limit {
 			break
 		}
 		word := kv.Span{Key: p.Key}.String()
-		if len(word) > maxText || strings.Contains(word, " ") {
+		if len(word) > MaxText || strings.Contains(word, " ") {
 			continue // it needs quotes, and would not match the typed word
 		}
-		list = append(list, hinted{word, "is " + shorten(p.Value, 40)})
+		list = append(list, suggestion{word, "is " + Truncate(p.Value, 40)})
 	}
 	return list
 }
 
-func (s *Session) leaseWords() []hinted {
-	var list []hinted
+func (s *Session) suggestLeases() []suggestion {
+	var list []suggestion
 	w := s.timeline.World()
-	lessor := leasesOf(w, leaderOrNewest(w))
+	lessor := leasesOf(w, leaderOrAnyRunning(w))
 	if lessor == nil {
 		return nil
 	}
 	for id, ttl := range lessor.All() {
-		list = append(list, hinted{id.String(), "granted for " + (unit.Time(ttl) * unit.Second).String()})
+		list = append(list, suggestion{id.String(), "granted for " + (unit.Time(ttl) * unit.Second).String()})
 	}
 	return list
 }

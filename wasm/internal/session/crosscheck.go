@@ -22,9 +22,9 @@ type finalCheck struct {
 
 // verdict returns the verdict at the playhead. From the end of the scenario on, it includes the
 // cross-check by porcupine. A live cluster has no end.
-func (s *Session) verdict(j *judge, w *raftsim.World) protocol.Verdict {
-	v := j.verdict(w, s.onTheWay)
-	if s.onTheWay || s.live != nil || w.Now() < j.end && w.Violation() == nil {
+func (s *Session) verdict(j *Checker, w *raftsim.World) protocol.Verdict {
+	v := j.Verdict(w, s.seeking)
+	if s.seeking || s.live != nil || w.Now() < j.end && w.Violation() == nil {
 		return v
 	}
 	return withCrossCheck(v, j.crossCheck(w), min(j.end, w.Now()))
@@ -32,7 +32,7 @@ func (s *Session) verdict(j *judge, w *raftsim.World) protocol.Verdict {
 
 // crossCheck compares porcupine with the checker whose verdict the playground shows: the
 // incremental one up to its first doubt, and then the full one.
-func (j *judge) crossCheck(w *raftsim.World) linearize.CrossCheck {
+func (j *Checker) crossCheck(w *raftsim.World) linearize.CrossCheck {
 	f, stamps := &j.final, w.Stamps()
 	if w.Now() > j.end {
 		stamps = -1
@@ -41,12 +41,12 @@ func (j *judge) crossCheck(w *raftsim.World) linearize.CrossCheck {
 		return f.result
 	}
 	f.worldStamps = stamps
-	if stamp := lastStamp(w, min(w.Ops(), check.MaxCrossCheckOps+1), j.end); stamp != f.stamp {
+	if logicalTime := lastLogicalTime(w, min(w.Ops(), check.MaxCrossCheckOps+1), j.end); logicalTime != f.stamp {
 		main := linearize.Linearizable
-		if doubt, _ := j.follower.SuspectedViolation(); doubt != 0 && doubt <= stamp {
-			main = check.RunUntil(w, stamp, linearize.Options{}).Store.Result
+		if suspectedAt, _ := j.incremental.SuspectedViolation(); suspectedAt != 0 && suspectedAt <= logicalTime {
+			main = check.RunUntil(w, logicalTime, linearize.Options{}).Store.Result
 		}
-		f.stamp, f.result = stamp, check.CrossCheck(w, stamp, main)
+		f.stamp, f.result = logicalTime, check.CrossCheck(w, logicalTime, main)
 	}
 	return f.result
 }
@@ -58,7 +58,7 @@ func withCrossCheck(v protocol.Verdict, c linearize.CrossCheck, until unit.Time)
 		return v
 	}
 	v.CrossCheck = &protocol.CrossCheck{
-		Text:      fmt.Sprintf("Cross-check up to %s: %v.", momentWords(until), c),
+		Text:      fmt.Sprintf("Cross-check up to %s: %v.", formatTime(until), c),
 		Disagreed: c.Agreement() == linearize.Disagreed,
 	}
 	if !v.CrossCheck.Disagreed {

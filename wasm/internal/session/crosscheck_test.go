@@ -9,11 +9,11 @@ import (
 )
 
 func TestCrossCheckAtTheEnd(t *testing.T) {
-	s, _ := opened(t, "castaway 1\nat 1s client you put k v\nrun 2s\n")
-	if c := arrive(t, s, 3*second/2).Verdict.CrossCheck; c != nil {
+	s, _ := mustOpen(t, "castaway 1\nat 1s client you put k v\nrun 2s\n")
+	if c := seekTo(t, s, 3*second/2).Verdict.CrossCheck; c != nil {
 		t.Errorf("before the end: %+v", c)
 	}
-	v := arrive(t, s, 2*second).Verdict
+	v := seekTo(t, s, 2*second).Verdict
 	if c := v.CrossCheck; c == nil || c.Disagreed || !strings.Contains(c.Text, "porcupine agree") {
 		t.Errorf("at the end: %+v", c)
 	}

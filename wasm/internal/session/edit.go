@@ -18,29 +18,32 @@ func (s *Session) edit(text string) error {
 	if err != nil {
 		return err
 	}
-	now, p := s.timeline.World().Now(), s.current()
+	now, p := s.timeline.World().Now(), s.currentBranch()
 	before, schedule := p.scenario.Config().Schedule, next.Config().Schedule
-	if !sameCluster(p.scenario, next) || !sameUntil(before, schedule, now) {
-		if err := s.begin(next); err != nil {
+	if !sameCluster(p.scenario, next) || !sameScheduleUntil(before, schedule, now) {
+		if err := s.startRun(next); err != nil {
 			return err
 		}
 		s.seek(now)
 		return nil
 	}
-	if !sameUntil(before, schedule, scenario.MaxRun) { // otherwise only captions, expectations, comments or the length differ
+	// If the schedules are equal, only captions, expectations, comments or the length differ.
+	if !sameScheduleUntil(before, schedule, scenario.MaxRun) {
 		if !s.atHead() {
-			return s.fork(&path{scenario: next, judge: newJudge(next), label: "edited"})
+			return s.fork(&branch{scenario: next, checker: NewChecker(next), label: "edited"})
 		}
 		s.timeline.Reschedule(schedule)
 	}
 	p.scenario = next
-	p.judge.endsWith(next)
-	p.ownAll()
+	p.checker.SetEnd(next)
+	p.clearUndoHistory()
 	return nil
 }
 
-// ownAll discards the history for undo, because the text now contains the actions.
-func (p *path) ownAll() { p.acts, p.undone, p.own, p.byAct = nil, nil, 0, false }
+// clearUndoHistory is called after an edit, when the user's actions have become an ordinary part of the text.
+func (p *branch) clearUndoHistory() {
+	p.actions, p.undone, p.numInherited, p.forkedByAction = nil, nil, 0, false
+}
 
 // sameCluster reports whether two scenarios differ only in their schedules and texts. Their goals
 // must be the same, because the world keeps track of them.
@@ -57,12 +60,12 @@ func sameCluster(a, b *scenario.Scenario) bool {
 	return words(a) == words(b)
 }
 
-// sameUntil reports whether two schedules are equal up to a time.
-func sameUntil(a, b []action.Scheduled, now unit.Time) bool {
-	return slices.Equal(scheduleWords(a, now), scheduleWords(b, now))
+// sameScheduleUntil reports whether two schedules are equal up to a time.
+func sameScheduleUntil(a, b []action.Scheduled, now unit.Time) bool {
+	return slices.Equal(formatSchedule(a, now), formatSchedule(b, now))
 }
 
-func scheduleWords(list []action.Scheduled, until unit.Time) []string {
+func formatSchedule(list []action.Scheduled, until unit.Time) []string {
 	var words []string
 	list = slices.Clone(list)
 	slices.SortStableFunc(list, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
@@ -74,14 +77,14 @@ func scheduleWords(list []action.Scheduled, until unit.Time) []string {
 	return words
 }
 
-// plant replaces a rule by that of a bug, or removes the bug, and restarts the run.
-func (s *Session) plant(name string) error {
-	next := s.current().scenario.WithoutBug()
+// plantBug restarts the run with the named bug, or without a bug if name is empty.
+func (s *Session) plantBug(name string) error {
+	next := s.currentBranch().scenario.WithoutBug()
 	if name != "" {
 		var err error
 		if next, err = next.WithBug(name); err != nil {
 			return err
 		}
 	}
-	return s.begin(next)
+	return s.startRun(next)
 }

@@ -11,108 +11,107 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// found is the result of a search for a mark.
-type found uint8
+// findResult is the result of a search for a mark.
+type findResult uint8
 
 const (
-	// foundNone: there are no more marks of this kind.
-	foundNone found = iota
-	// foundIt: the playhead is at the mark.
-	foundIt
-	// foundNotYet: the budget of new events is used up.
-	foundNotYet
+	// noMoreMarks means that there is no further mark of this kind.
+	noMoreMarks findResult = iota
+	// markReached means that the playhead is at the mark.
+	markReached
+	// budgetExhausted means that the command may not simulate any more events.
+	budgetExhausted
 )
 
-// find moves the playhead by n marks of a kind. If the budget of new events is used up, the
-// playhead stops on the way, and the command can be repeated. If there are not enough marks,
-// find returns an error.
+// find moves the playhead by n marks of a kind. If the event budget runs out, the playhead stops early and the
+// command can be repeated. If there are not enough marks, find returns an error.
 func (s *Session) find(kind protocol.MarkKind, n int) error {
 	n = max(-maxMarks, min(n, maxMarks))
-	step, ok := s.stepTo(kind)
+	step, ok := s.markStepper(kind)
 	if !ok {
-		return fmt.Errorf("find: there is no kind of mark %q", shorten(string(kind), 40))
+		return fmt.Errorf("find: unknown kind of mark %q", Truncate(string(kind), 40))
 	}
 	word := map[bool]string{true: "later", false: "earlier"}[n > 0]
 	start := s.timeline.NumEvents()
 	for range max(n, -n) {
 		switch step(n > 0, max(0, maxEvents-(s.timeline.NumEvents()-start))) {
-		case foundNotYet:
+		case budgetExhausted:
 			return nil
-		case foundNone:
+		case noMoreMarks:
 			return fmt.Errorf("there is no %s %s", word, kind)
-		case foundIt:
+		case markReached:
 		}
 	}
 	return nil
 }
 
-// stepTo returns the function that moves the playhead to the next or previous mark of a kind.
-func (s *Session) stepTo(kind protocol.MarkKind) (func(on bool, budget int64) found, bool) {
+// markStepper returns the function that moves the playhead to the next or previous mark of a kind.
+func (s *Session) markStepper(kind protocol.MarkKind) (func(forward bool, budget int64) findResult, bool) {
 	if kind == protocol.MarkCaption {
 		return s.stepToCaption, true
 	}
 	mark, ok := map[protocol.MarkKind]timeline.Mark{
 		protocol.MarkElection: timeline.MarkElection, protocol.MarkCommit: timeline.MarkCommit, protocol.MarkResponse: timeline.MarkResponse, protocol.MarkFault: timeline.MarkFault,
 	}[kind]
-	return func(on bool, budget int64) found {
+	return func(forward bool, budget int64) findResult {
 		switch {
-		case on && s.timeline.Next(mark, s.end(), budget), !on && s.timeline.Previous(mark):
-			return foundIt
-		case on && s.goesOn():
-			return foundNotYet
+		case forward && s.timeline.Next(mark, s.timeLimit(), budget), !forward && s.timeline.Previous(mark):
+			return markReached
+		case forward && s.hasMoreEvents():
+			return budgetExhausted
 		}
-		return foundNone
+		return noMoreMarks
 	}, ok
 }
 
-// goesOn reports whether the run has more events.
-func (s *Session) goesOn() bool {
+// hasMoreEvents reports whether the run has more events.
+func (s *Session) hasMoreEvents() bool {
 	next, ok := s.timeline.World().Next()
-	return ok && next <= s.end()
+	return ok && next <= s.timeLimit()
 }
 
-func (s *Session) stepToCaption(on bool, budget int64) found {
+func (s *Session) stepToCaption(forward bool, budget int64) findResult {
 	now := s.timeline.World().Now()
-	marks := marksOf(s.current().scenario)
-	if !on {
+	marks := Marks(s.currentBranch().scenario)
+	if !forward {
 		slices.Reverse(marks)
 	}
 	for _, m := range marks {
 		at := unit.Time(m.Time)
-		if on && at <= now || !on && at >= now {
+		if forward && at <= now || !forward && at >= now {
 			continue
 		}
 		if s.timeline.Seek(at, budget); s.timeline.World().Now() == at {
-			return foundIt
+			return markReached
 		}
-		return foundNotYet
+		return budgetExhausted
 	}
-	return foundNone
+	return noMoreMarks
 }
 
-// marksOf returns the captions and marks of a scenario, ordered by time.
-func marksOf(sc *scenario.Scenario) []protocol.Mark {
+// Marks returns the captions and marks of a scenario, ordered by time.
+func Marks(sc *scenario.Scenario) []protocol.Mark {
 	list := []protocol.Mark{}
 	for _, m := range sc.Marks() {
-		list = append(list, protocol.Mark{Time: int64(m.At), Text: clip(m.Name)})
+		list = append(list, protocol.Mark{Time: int64(m.At), Text: Clip(m.Name)})
 	}
 	for _, c := range sc.Captions() {
-		list = append(list, protocol.Mark{Time: int64(c.At), Text: clip(c.Text)})
+		list = append(list, protocol.Mark{Time: int64(c.At), Text: Clip(c.Text)})
 	}
 	slices.SortStableFunc(list, func(a, b protocol.Mark) int { return cmp.Compare(a.Time, b.Time) })
 	return list
 }
 
-// caption returns the last caption of the scenario up to a time.
-func caption(sc *scenario.Scenario, now unit.Time) string {
+// captionAt returns the last caption of the scenario up to a time.
+func captionAt(sc *scenario.Scenario, now unit.Time) string {
 	text := ""
 	for _, c := range sc.Captions() {
 		if c.At <= now {
 			text = c.Text
 		}
 	}
-	return shorten(text, maxCaption)
+	return Truncate(text, maxCaptionLength)
 }
 
-// maxCaption is the maximum length of a caption, in characters.
-const maxCaption = 600
+// maxCaptionLength is the maximum length of a caption, in characters.
+const maxCaptionLength = 600

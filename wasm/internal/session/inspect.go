@@ -10,40 +10,41 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// Limits of the displayed part of a disk.
+// Limits on how much of a disk the inspector shows.
 const (
 	maxSectors = 512
 	maxRecords = 12
 	maxFiles   = 40
-	// maxTail is the length of the log's end from which records are read, in bytes.
-	maxTail = 16 << 10
+	// maxTailBytes is how much of the end of the log file is decoded into records.
+	maxTailBytes = 16 << 10
 )
 
 // inspection returns the internal state of the selected member.
 func (s *Session) inspection(w *raftsim.World) *protocol.Inspection {
-	id := looksAt(w, s.look.Inspect)
+	id := existingMember(w, s.options.Inspect)
 	if id == 0 {
 		return nil
 	}
 	now := w.Member(id)
-	var was *raftsim.MemberView
-	if s.observer != nil {
-		was = s.observer.before(w)
+	var previous *raftsim.MemberView
+	if s.recorder != nil {
+		previous = s.recorder.previousState(w)
 	}
 	return &protocol.Inspection{
-		Member: int(id), Persistent: changed(persistent, &now, was), Volatile: changed(volatile, &now, was),
-		Extra: changed(beyond, &now, was), Peers: peers(&now, was), Files: files(w, id),
+		Member: int(id), Persistent: fieldsWithChanges(persistentFields, &now, previous), Volatile: fieldsWithChanges(volatileFields, &now, previous),
+		Extra: fieldsWithChanges(extraFields, &now, previous), Peers: peersWithChanges(&now, previous), Files: diskFiles(w, id),
 	}
 }
 
-// changed marks the fields that the last event has changed.
-func changed(of func(*raftsim.MemberView) fields, now, was *raftsim.MemberView) []protocol.Field {
-	list := of(now)
-	if was == nil {
+// fieldsWithChanges lists the fields of a member's current state, and marks those that differ from the previous
+// state.
+func fieldsWithChanges(listFields func(*raftsim.MemberView) fieldList, now, previous *raftsim.MemberView) []protocol.Field {
+	list := listFields(now)
+	if previous == nil {
 		return list
 	}
 	old := map[string]string{}
-	for _, f := range of(was) {
+	for _, f := range listFields(previous) {
 		old[f.Name] = f.Value
 	}
 	for i := range list {
@@ -53,16 +54,16 @@ func changed(of func(*raftsim.MemberView) fields, now, was *raftsim.MemberView) 
 	return list
 }
 
-// persistent returns the persistent state of Figure 2.
-func persistent(v *raftsim.MemberView) fields {
-	var f fields
+// persistentFields returns the persistent state of Figure 2.
+func persistentFields(v *raftsim.MemberView) fieldList {
+	var f fieldList
 	f.add("currentTerm", v.Term)
 	f.add("votedFor", memberOrNone(v.Vote))
-	f.add("log[]", logWords(v))
+	f.add("log[]", formatLogRange(v))
 	return f
 }
 
-func logWords(v *raftsim.MemberView) string {
+func formatLogRange(v *raftsim.MemberView) string {
 	if v.Last.Index < v.First || v.Last.Index == 0 {
 		return fmt.Sprintf("no entries after index %d", v.Snapshot)
 	}
@@ -76,17 +77,17 @@ func memberOrNone(id raft.ID) string {
 	return raft.Name(id)
 }
 
-// volatile returns the volatile state of Figure 2. The additional state of leaders is in peers.
-func volatile(v *raftsim.MemberView) fields {
-	var f fields
+// volatileFields returns the volatile state of Figure 2. The additional state of leaders is in peers.
+func volatileFields(v *raftsim.MemberView) fieldList {
+	var f fieldList
 	f.add("commitIndex", v.Commit)
 	f.add("lastApplied", v.Applied)
 	return f
 }
 
-// beyond returns the state that Figure 2 does not have.
-func beyond(v *raftsim.MemberView) fields {
-	var f fields
+// extraFields returns the state that Figure 2 does not have.
+func extraFields(v *raftsim.MemberView) fieldList {
+	var f fieldList
 	if v.Up {
 		f.add("state", v.Role)
 		f.add("leader", memberOrNone(v.Leader))
@@ -94,38 +95,38 @@ func beyond(v *raftsim.MemberView) fields {
 		f.add("state", "down")
 	}
 	f.add("durable log", fmt.Sprintf("up to index %d", v.Durable))
-	f.add("snapshot", snapshotWords(v.Snapshot))
+	f.add("snapshot", formatSnapshot(v.Snapshot))
 	f.add("configuration", v.Members)
 	f.add("configuration from index", v.MembersAt)
-	f.add("starts", v.Incarnation)
+	f.add("incarnation", v.Incarnation)
 	f.add("store revision", v.Revision)
 	if v.Reads > 0 {
-		f.add("reads waiting", v.Reads)
+		f.add("pending reads", v.Reads)
 	}
 	if v.TransferTo != 0 {
 		f.add("transfers leadership to", raft.Name(v.TransferTo))
 	}
 	if v.Lost != (raft.Position{}) {
-		f.add("lost", lostWords(v.Lost))
+		f.add("lost", formatLostLog(v.Lost))
 	}
 	return f
 }
 
-func snapshotWords(i raft.Index) string {
+func formatSnapshot(i raft.Index) string {
 	if i == 0 {
 		return "none"
 	}
 	return fmt.Sprintf("up to index %d", i)
 }
 
-// peers returns what a leader or candidate knows about the other members.
-func peers(now, was *raftsim.MemberView) []protocol.Peer {
+// peersWithChanges returns what a leader or candidate knows about the other members.
+func peersWithChanges(now, previous *raftsim.MemberView) []protocol.Peer {
 	list := peersOf(now)
-	if was == nil {
+	if previous == nil {
 		return list
 	}
 	old := map[int]protocol.Peer{}
-	for _, p := range peersOf(was) {
+	for _, p := range peersOf(previous) {
 		old[p.ID] = p
 	}
 	for i := range list {
@@ -156,8 +157,8 @@ func peersOf(v *raftsim.MemberView) []protocol.Peer {
 	return list
 }
 
-// files returns the newest files on a member's disk.
-func files(w *raftsim.World, id raft.ID) []protocol.File {
+// diskFiles returns the newest files on a member's disk.
+func diskFiles(w *raftsim.World, id raft.ID) []protocol.File {
 	list := []protocol.File{}
 	views := w.Files(id)
 	newest := ""
@@ -168,16 +169,16 @@ func files(w *raftsim.World, id raft.ID) []protocol.File {
 	}
 	for i := max(0, len(views)-maxFiles); i < len(views); i++ {
 		v := &views[i]
-		f := protocol.File{Name: v.Name, Cached: v.Size, Durable: v.Synced, Sectors: sectors(v.Sectors), Records: []string{}}
+		f := protocol.File{Name: v.Name, Cached: v.Size, Durable: v.Synced, Sectors: formatSectors(v.Sectors), Records: []string{}}
 		if v.Name == newest {
-			f.Records = wal.Describe(w.FileTail(id, v.Name, maxTail), maxRecords)
+			f.Records = wal.Describe(w.FileTail(id, v.Name, maxTailBytes), maxRecords)
 		}
 		list = append(list, f)
 	}
 	return list
 }
 
-func sectors(states []raftsim.SectorState) string {
+func formatSectors(states []raftsim.SectorState) string {
 	var text strings.Builder
 	for _, state := range states[max(0, len(states)-maxSectors):] {
 		switch state {

@@ -13,121 +13,115 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// judge computes the verdicts on a branch. A follower judges the run while it continues. As
-// long as it has no doubt, the history is correct at every stamp. After the first doubt, the
-// whole history must be judged again and again, each time in proportion to its length.
-// Therefore that happens only at some stamps.
-type judge struct {
-	// end is the end of the scenario, where the whole history is judged. endStamp is the last
-	// stamp before it, or 0 if it is not known yet.
-	end      unit.Time
-	endStamp int64
-	follower *check.Incremental
-	counters counters
-	// good is the last stamp up to which the whole history was judged to be correct.
-	good int64
-	// broken is the first known violation, or nil. undecided contains the undecided verdicts by
-	// stamp.
-	broken    *violation
+// Checker computes the verdicts for one branch of a run, at any position of the playhead. Every world passed to its
+// methods must belong to that branch.
+type Checker struct {
+	// end is the end of the scenario. endLogicalTime is the last logical time up to it, or 0 if it is not known yet.
+	end            unit.Time
+	endLogicalTime int64
+	incremental    *check.Incremental
+	coverage       coverage
+	// passedUntil is the latest logical time up to which a full check has passed.
+	passedUntil int64
+	// violation is the earliest known violation, or nil. undecided caches inconclusive full checks by logical time.
+	violation *violation
 	undecided map[int64]check.Verdict
-	// next is the verdict that is being computed, or nil. rate is the number of steps per stamp
-	// that the previous one took.
-	next *pendingVerdict
-	rate float64
-	// last is the last verdict in a frame. It is valid as long as its verdictKey does not
-	// change.
-	last       protocol.Verdict
-	verdictKey verdictKey
-	final      finalCheck
+	// pending is the full check in progress, or nil. stepRate is the number of steps per unit of logical time that
+	// the previous one took.
+	pending  *pendingCheck
+	stepRate float64
+	// last is the most recently returned verdict. It is reused while lastKey stays the same.
+	last    protocol.Verdict
+	lastKey verdictKey
+	final   finalCheck
 }
 
-func newJudge(s *scenario.Scenario) *judge {
-	j := &judge{end: s.Length(), follower: check.NewIncremental()}
-	j.follower.OnOpEnd = j.counters.add
+func NewChecker(s *scenario.Scenario) *Checker {
+	j := &Checker{end: s.Length(), incremental: check.NewIncremental()}
+	j.incremental.OnOpEnd = j.coverage.add
 	return j
 }
 
-// endsWith updates the end after a change of the scenario.
-func (j *judge) endsWith(s *scenario.Scenario) {
+// SetEnd must be called when the branch's scenario changes, with its new length.
+func (j *Checker) SetEnd(s *scenario.Scenario) {
 	j.final.worldStamps = 0 // the history may end at another stamp
 	if j.end != s.Length() {
-		j.end, j.endStamp = s.Length(), 0
+		j.end, j.endLogicalTime = s.Length(), 0
 	}
 }
 
 // verdictKey contains everything that a verdict in a frame depends on.
 type verdictKey struct {
-	known   bool
-	stamp   int64
-	applied int
-	broken  *violation
-	cluster *trace.Violation
-	excuse  string
+	valid           bool
+	logicalTime     int64
+	applied         int
+	clientViolation *violation
+	safetyViolation *trace.Violation
+	excuse          string
 }
 
-// verdict returns the verdict on the history at the playhead. While the playhead is still
-// moving, the last verdict is good enough.
-func (j *judge) verdict(w *raftsim.World, onTheWay bool) protocol.Verdict {
+// Verdict returns the verdict on the history of w. With allowStale, it returns the previous verdict instead of doing
+// expensive work.
+func (j *Checker) Verdict(w *raftsim.World, allowStale bool) protocol.Verdict {
 	now := w.Stamps()
-	if onTheWay && j.verdictKey.known && !j.isKnown(w) {
+	if allowStale && j.lastKey.valid && !j.isCheap(w) {
 		return j.last
 	}
-	j.follower.Advance(w, now)
-	j.lookAtInvariants(w)
-	j.lookAtLoss(w)
-	stamp := j.stampFor(w)
-	v := j.known(w, stamp)
-	at := verdictKey{known: true, stamp: now, applied: w.Applied(), cluster: w.Violation(), excuse: w.Excuse()}
-	if j.broken != nil && j.broken.time <= w.Now() {
-		at.broken = j.broken
-	} else if stamp > 0 {
-		at.stamp = stamp // the rest has not been judged yet
+	j.incremental.Advance(w, now)
+	j.checkInvariants(w)
+	j.checkAfterDataLoss(w)
+	logicalTime := j.fullCheckHorizon(w)
+	v := j.fullCheck(w, logicalTime)
+	key := verdictKey{valid: true, logicalTime: now, applied: w.Applied(), safetyViolation: w.Violation(), excuse: w.Excuse()}
+	if j.violation != nil && j.violation.time <= w.Now() {
+		key.clientViolation = j.violation
+	} else if logicalTime > 0 {
+		key.logicalTime = logicalTime // the rest has not been checked yet
 	}
-	if at != j.verdictKey {
-		j.last, j.verdictKey = j.frameVerdict(w, at.stamp, &v, at.broken), at
+	if key != j.lastKey {
+		j.last, j.lastKey = j.buildVerdict(w, key.logicalTime, &v, key.clientViolation), key
 	}
 	return j.last
 }
 
-// gridStep returns the distance between the stamps at which the whole history is judged. Up to
-// 1,024 stamps, every stamp is judged; after that, 32 stamps for each doubling of the length.
-func gridStep(stamp int64) int64 {
-	if stamp < 1024 {
+// gridStep returns the distance between the logical times at which full checks run. It is 1 below 1,024. After that,
+// there are 32 checks each time the history doubles in length.
+func gridStep(logicalTime int64) int64 {
+	if logicalTime < 1024 {
 		return 1
 	}
-	return 1 << (bits.Len64(uint64(stamp)) - 6)
+	return 1 << (bits.Len64(uint64(logicalTime)) - 6)
 }
 
-// grid returns the last stamp on the grid, up to the given one.
-func grid(stamp int64) int64 { return stamp - stamp%gridStep(stamp) }
+// roundToGrid rounds a logical time down to one at which a full check runs.
+func roundToGrid(logicalTime int64) int64 { return logicalTime - logicalTime%gridStep(logicalTime) }
 
-// stampFor returns the stamp up to which the whole history must be judged: 0 before the first
-// doubt, then the stamp of the doubt, and later the last one on the grid or at the end of the
-// scenario. A short run is judged completely, and so is one that has ended with a violation of
-// the cluster's properties.
-func (j *judge) stampFor(w *raftsim.World) int64 {
-	doubt, _ := j.follower.SuspectedViolation()
-	if doubt == 0 || w.Stamps() < doubt {
+// fullCheckHorizon returns the logical time up to which the verdict for w needs a full check. It is 0 before the
+// first suspected violation, then the time of that suspicion, and later a recent grid point or the end of the
+// scenario. A short run is checked completely, and so is one that was stopped by a safety violation.
+func (j *Checker) fullCheckHorizon(w *raftsim.World) int64 {
+	suspectedAt, _ := j.incremental.SuspectedViolation()
+	if suspectedAt == 0 || w.Stamps() < suspectedAt {
 		return 0
 	}
 	now := w.Stamps()
 	if w.Violation() != nil || gridStep(now) == 1 {
 		return now
 	}
-	// Using the second to last stamp on the grid leaves time to judge the last one in small
-	// steps.
-	stamp := max(doubt, grid(now-gridStep(now)))
+	// Lagging by one grid point leaves Prefetch time to check the latest one in small steps.
+	logicalTime := max(suspectedAt, roundToGrid(now-gridStep(now)))
 	if w.Now() < j.end {
-		return stamp
+		return logicalTime
 	}
-	if j.endStamp == 0 {
-		j.endStamp = lastStamp(w, w.Ops(), j.end)
+	if j.endLogicalTime == 0 {
+		j.endLogicalTime = lastLogicalTime(w, w.Ops(), j.end)
 	}
-	return max(stamp, j.endStamp)
+	return max(logicalTime, j.endLogicalTime)
 }
 
-// lastStamp returns the last stamp of the first n operations up to a time, or 1.
-func lastStamp(w *raftsim.World, n int, until unit.Time) int64 {
+// lastLogicalTime returns the logical time of the last call or return among the first n operations, up to a simulated
+// time. It is at least 1.
+func lastLogicalTime(w *raftsim.World, n int, until unit.Time) int64 {
 	last := int64(1)
 	for i := range n {
 		op := w.Op(i)
@@ -141,157 +135,157 @@ func lastStamp(w *raftsim.World, n int, until unit.Time) int64 {
 	return last
 }
 
-// known returns the verdict on a stamp. It computes the verdict if necessary.
-func (j *judge) known(w *raftsim.World, stamp int64) check.Verdict {
-	if stamp <= j.good {
+// fullCheck returns the result of the full check up to a logical time, and runs the check if it is not cached.
+func (j *Checker) fullCheck(w *raftsim.World, logicalTime int64) check.Verdict {
+	if logicalTime <= j.passedUntil {
 		return check.Verdict{Result: linearize.Linearizable, Violation: w.Violation()}
 	}
-	if j.broken != nil && j.broken.stamp <= stamp {
-		return j.broken.verdict
+	if j.violation != nil && j.violation.logicalTime <= logicalTime {
+		return j.violation.verdict
 	}
-	if v, ok := j.undecided[stamp]; ok {
+	if v, ok := j.undecided[logicalTime]; ok {
 		return v
 	}
-	j.begin(w, stamp)
-	v := j.next.finish()
-	j.rate = float64(j.next.polls) / float64(max(1, stamp))
-	j.stop()
+	j.startFullCheck(w, logicalTime)
+	v := j.pending.finish()
+	j.stepRate = float64(j.pending.steps) / float64(max(1, logicalTime))
+	j.Stop()
 	switch {
-	case isWell(&v):
-		j.good = stamp
-	case broken(&v):
-		j.breaks(w, stamp, &v)
+	case clientChecksPassed(&v):
+		j.passedUntil = logicalTime
+	case clientChecksFailed(&v):
+		j.recordViolation(w, logicalTime, &v)
 	default:
 		if j.undecided == nil {
 			j.undecided = map[int64]check.Verdict{}
 		}
-		j.undecided[stamp] = v
+		j.undecided[logicalTime] = v
 	}
 	return v
 }
 
-// breaks records a violation unless an earlier one is known.
-func (j *judge) breaks(w *raftsim.World, stamp int64, v *check.Verdict) {
-	if b := violationOf(w, stamp, v); j.broken == nil || b.time < j.broken.time {
-		j.broken = b
+// recordViolation records a violation unless an earlier one is known.
+func (j *Checker) recordViolation(w *raftsim.World, logicalTime int64, v *check.Verdict) {
+	if b := newViolation(w, logicalTime, v); j.violation == nil || b.time < j.violation.time {
+		j.violation = b
 	}
 }
 
-// lookAtInvariants records the first violated invariant of the workloads.
-func (j *judge) lookAtInvariants(w *raftsim.World) {
-	if j.broken != nil {
+// checkInvariants records the first violated invariant of the workloads.
+func (j *Checker) checkInvariants(w *raftsim.World) {
+	if j.violation != nil {
 		return
 	}
-	for _, x := range j.follower.Invariants() {
+	for _, x := range j.incremental.Invariants() {
 		if x.Result == linearize.Broken {
-			j.breaks(w, x.ViolatedAt, &check.Verdict{
+			j.recordViolation(w, x.ViolatedAt, &check.Verdict{
 				Result: linearize.Violation, Store: linearize.Verdict{Result: linearize.Linearizable}, Guarantees: []linearize.Property{x.Property},
 			})
 		}
 	}
 }
 
-// lookAtLoss judges the history right after a new cluster has lost something. So the first violation is the same no matter
-// how the playhead came here.
-func (j *judge) lookAtLoss(w *raftsim.World) {
-	if lost, _ := w.FirstLoss(); lost > 0 && lost < w.Stamps() && j.broken == nil {
-		j.known(w, lost+1)
+// checkAfterDataLoss runs a full check at the point where a re-created cluster first lost data, so that the first
+// violation does not depend on the path that the playhead took.
+func (j *Checker) checkAfterDataLoss(w *raftsim.World) {
+	if lost, _ := w.FirstLoss(); lost > 0 && lost < w.Stamps() && j.violation == nil {
+		j.fullCheck(w, lost+1)
 	}
 }
 
-// ahead computes a part of the verdict that will be needed next. It is called for each frame,
-// so that no frame has to wait.
-func (j *judge) ahead(w *raftsim.World) {
+// Prefetch does a share of the work for the next full check. Call it once per frame, so that no frame has to wait.
+func (j *Checker) Prefetch(w *raftsim.World) {
 	now := w.Stamps()
-	stamp, step := grid(now), gridStep(now)
-	doubt, _ := j.follower.SuspectedViolation()
-	if doubt == 0 || stamp < doubt || step == 1 || stamp <= j.good || j.broken != nil || w.Violation() != nil {
+	logicalTime, step := roundToGrid(now), gridStep(now)
+	suspectedAt, _ := j.incremental.SuspectedViolation()
+	if suspectedAt == 0 || logicalTime < suspectedAt || step == 1 || logicalTime <= j.passedUntil || j.violation != nil || w.Violation() != nil {
 		return
 	}
-	if _, ok := j.undecided[stamp]; ok {
+	if _, ok := j.undecided[logicalTime]; ok {
 		return
 	}
-	j.begin(w, stamp)
-	// Finish when half of the distance to the next stamp is covered.
-	goal := 1 + 2*(now-stamp)*j.polls(stamp)/step
-	for x := j.next; !x.done && x.polls < goal; {
+	j.startFullCheck(w, logicalTime)
+	// Aim to finish halfway to the next grid point.
+	goal := 1 + 2*(now-logicalTime)*j.estimateSteps(logicalTime)/step
+	for x := j.pending; !x.done && x.steps < goal; {
 		x.advance()
 	}
 }
 
-// polls estimates the number of steps for judging a history up to a stamp.
-func (j *judge) polls(stamp int64) int64 { return 1 + int64(float64(stamp)*max(j.rate, leastRate)) }
+// estimateSteps estimates the number of steps of a full check up to a logical time.
+func (j *Checker) estimateSteps(logicalTime int64) int64 {
+	return 1 + int64(float64(logicalTime)*max(j.stepRate, minStepRate))
+}
 
-// begin starts the computation of a verdict, unless it is already in progress.
-func (j *judge) begin(w *raftsim.World, stamp int64) {
-	if j.next == nil || j.next.stamp != stamp {
-		j.stop()
-		j.next = newPendingVerdict(w, stamp)
+// startFullCheck starts a full check up to a logical time, unless that check is already in progress.
+func (j *Checker) startFullCheck(w *raftsim.World, logicalTime int64) {
+	if j.pending == nil || j.pending.logicalTime != logicalTime {
+		j.Stop()
+		j.pending = newPendingCheck(w, logicalTime)
 	}
 }
 
-// leastRate is the minimum estimate of the steps per stamp.
-const leastRate = 1.0 / 128
+// minStepRate is the lower bound of the estimated steps per unit of logical time.
+const minStepRate = 1.0 / 128
 
 const (
-	// slice is the number of steps that a command judges while it waits for a verdict. stride
-	// is the number of stamps that the follower processes in one command.
-	slice  = 32
-	stride = 1 << 13
+	// One call of Prepare runs at most maxStepsPerCall steps of a full check, or advances the incremental checker by
+	// at most maxCatchUp units of logical time.
+	maxStepsPerCall = 32
+	maxCatchUp      = 1 << 13
 )
 
-// isKnown reports whether the verdict at the playhead is known or almost free.
-func (j *judge) isKnown(w *raftsim.World) bool {
-	if w.Stamps() > j.follower.LogicalTime()+stride {
+// isCheap reports whether the verdict for w is cached or takes little work.
+func (j *Checker) isCheap(w *raftsim.World) bool {
+	if w.Stamps() > j.incremental.LogicalTime()+maxCatchUp {
 		return false
 	}
-	j.follower.Advance(w, w.Stamps())
-	stamp := j.stampFor(w)
-	_, ok := j.undecided[stamp]
-	return ok || stamp <= j.good || j.broken != nil && j.broken.stamp <= stamp
+	j.incremental.Advance(w, w.Stamps())
+	logicalTime := j.fullCheckHorizon(w)
+	_, ok := j.undecided[logicalTime]
+	return ok || logicalTime <= j.passedUntil || j.violation != nil && j.violation.logicalTime <= logicalTime
 }
 
-// isReady continues the computation of the verdict at the playhead. It reports whether the
-// verdict is known.
-func (j *judge) isReady(w *raftsim.World) bool {
-	if j.isKnown(w) {
+// Prepare does a bounded amount of work towards the verdict for w, and reports whether Verdict would now be fast.
+func (j *Checker) Prepare(w *raftsim.World) bool {
+	if j.isCheap(w) {
 		return true
 	}
-	if now := w.Stamps(); j.follower.LogicalTime() < now {
-		j.follower.Advance(w, min(now, j.follower.LogicalTime()+stride))
+	if now := w.Stamps(); j.incremental.LogicalTime() < now {
+		j.incremental.Advance(w, min(now, j.incremental.LogicalTime()+maxCatchUp))
 		return false
 	}
-	j.begin(w, j.stampFor(w))
-	for i := 0; i < slice && !j.next.done; i++ {
-		j.next.advance()
+	j.startFullCheck(w, j.fullCheckHorizon(w))
+	for i := 0; i < maxStepsPerCall && !j.pending.done; i++ {
+		j.pending.advance()
 	}
-	return j.next.done
+	return j.pending.done
 }
 
-// stop abandons the current computation.
-func (j *judge) stop() {
-	if j.next != nil {
-		j.next.stop()
-		j.next = nil
+// Stop abandons the full check in progress and releases its coroutine. The Checker remains usable.
+func (j *Checker) Stop() {
+	if j.pending != nil {
+		j.pending.stop()
+		j.pending = nil
 	}
 }
 
-// pendingVerdict is a verdict that is computed in steps.
-type pendingVerdict struct {
-	stamp int64
-	done  bool
-	// polls counts the steps.
-	polls int64
+// pendingCheck is a full check that runs as a coroutine, one step at a time.
+type pendingCheck struct {
+	logicalTime int64
+	done        bool
+	// steps counts the calls of advance so far.
+	steps int64
 	value check.Verdict
 	step  func() (struct{}, bool)
 	stop  func()
 }
 
-func newPendingVerdict(w *raftsim.World, stamp int64) *pendingVerdict {
-	x := &pendingVerdict{stamp: stamp}
+func newPendingCheck(w *raftsim.World, logicalTime int64) *pendingCheck {
+	x := &pendingCheck{logicalTime: logicalTime}
 	x.step, x.stop = iter.Pull(func(yield func(struct{}) bool) {
 		more := true
-		x.value = check.RunUntil(w, stamp, linearize.Options{Poll: func(int64) bool {
+		x.value = check.RunUntil(w, logicalTime, linearize.Options{Poll: func(int64) bool {
 			more = more && yield(struct{}{})
 			return more
 		}})
@@ -300,15 +294,15 @@ func newPendingVerdict(w *raftsim.World, stamp int64) *pendingVerdict {
 }
 
 // advance runs one step, which takes about a millisecond.
-func (x *pendingVerdict) advance() {
+func (x *pendingCheck) advance() {
 	if !x.done {
 		_, more := x.step()
 		x.done = !more
-		x.polls++
+		x.steps++
 	}
 }
 
-func (x *pendingVerdict) finish() check.Verdict {
+func (x *pendingCheck) finish() check.Verdict {
 	for !x.done {
 		x.advance()
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// lesson returns the first question and the goals of a scenario, or nil if it has no goals.
-func lesson(sc *scenario.Scenario, w *raftsim.World) *protocol.Lesson {
+// lessonState returns the first question and the goals of a scenario, or nil if it has no goals.
+func lessonState(sc *scenario.Scenario, w *raftsim.World) *protocol.Lesson {
 	goals := sc.Goals()
 	if len(goals) == 0 {
 		return nil
@@ -16,26 +16,26 @@ func lesson(sc *scenario.Scenario, w *raftsim.World) *protocol.Lesson {
 	l := &protocol.Lesson{}
 	if questions := sc.Questions(); len(questions) > 0 {
 		q := &questions[0]
-		l.Question = &protocol.Question{At: int64(q.At), Text: clip(q.Text), Choices: []protocol.QuestionChoice{}}
+		l.Question = &protocol.Question{At: int64(q.At), Text: Clip(q.Text), Choices: []protocol.QuestionChoice{}}
 		for _, a := range q.Answers {
-			l.Question.Choices = append(l.Question.Choices, protocol.QuestionChoice{Text: clip(a.Text), Correct: a.Right})
+			l.Question.Choices = append(l.Question.Choices, protocol.QuestionChoice{Text: Clip(a.Text), Correct: a.Right})
 		}
 	}
 	for i, result := range sc.GoalsAt(w) {
-		g := protocol.Goal{Text: clip(result.Text), Reached: result.Reached, At: int64(result.At), Hints: []string{}, Offers: []protocol.Offer{}}
+		g := protocol.Goal{Text: Clip(result.Text), Reached: result.Reached, At: int64(result.At), Hints: []string{}, Offers: []protocol.Offer{}}
 		for _, hint := range goals[i].Hints {
-			g.Hints = append(g.Hints, clip(hint))
+			g.Hints = append(g.Hints, Clip(hint))
 		}
 		for _, o := range goals[i].Offers {
-			g.Offers = append(g.Offers, protocol.Offer{Text: clip(o.Text), Action: o.ActionText, Member: memberOf(w, o.Action), Client: clientOf(o.Action)})
+			g.Offers = append(g.Offers, protocol.Offer{Text: Clip(o.Text), Action: o.ActionText, Member: targetMember(w, o.Action), Client: targetClient(o.Action)})
 		}
 		l.Goals = append(l.Goals, g)
 	}
 	return l
 }
 
-// memberOf returns the first member that an action names, or 0.
-func memberOf(w *raftsim.World, a action.Action) int {
+// targetMember returns the first member that an action names, or 0.
+func targetMember(w *raftsim.World, a action.Action) int {
 	first := action.Target(0)
 	action.Retarget(action.Innermost(a), func(t action.Target) action.Target {
 		if first == 0 {
@@ -49,8 +49,8 @@ func memberOf(w *raftsim.World, a action.Action) int {
 	return int(first)
 }
 
-// clientOf returns the client that an action names, or "".
-func clientOf(a action.Action) string {
+// targetClient returns the client that an action names, or "".
+func targetClient(a action.Action) string {
 	switch a := action.Innermost(a).(type) {
 	case action.Invoke:
 		return a.Client

@@ -21,8 +21,8 @@ offer 'write x = 1' client A@S1 put x 1
 offer 'write x = 2' client B@leader put x 2
 `
 
-// reached lists which goals of the frame are reached, such as "10".
-func reached(f *protocol.Frame) string {
+// reachedGoals lists which goals of the frame are reached, such as "10".
+func reachedGoals(f *protocol.Frame) string {
 	text := ""
 	for _, g := range f.Lesson.Goals {
 		text += map[bool]string{true: "1", false: "0"}[g.Reached]
@@ -30,47 +30,47 @@ func reached(f *protocol.Frame) string {
 	return text
 }
 
-// Goals are reached by what the page does, and are open again before that and in other branches.
+// User actions reach goals. The goals remain unreached at earlier times and in other branches.
 func TestLesson(t *testing.T) {
-	s, f := opened(t, twoLeaders)
+	s, f := mustOpen(t, twoLeaders)
 	if f.Lesson.Question.Text != "Who gets an answer?" || !f.Lesson.Question.Choices[0].Correct || f.Lesson.Goals[1].Hints[0] != "A asks S1." {
 		t.Errorf("the lesson is %+v", f.Lesson)
 	}
-	f = arrive(t, s, second)
+	f = seekTo(t, s, second)
 	if cut := f.Lesson.Goals[0].Offers[0]; cut != (protocol.Offer{Text: "Cut here", Action: "cut leader", Member: 1, Client: ""}) {
 		t.Errorf("the first offer is %+v", cut)
 	}
-	f = must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: f.Lesson.Goals[0].Offers[0].Action})
-	if reached(&f) != "00" {
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: f.Lesson.Goals[0].Offers[0].Action})
+	if reachedGoals(&f) != "00" {
 		t.Error("a goal is reached by the action alone")
 	}
-	f = arrive(t, s, 3*second)
-	if write := f.Lesson.Goals[1].Offers[1]; reached(&f) != "10" || write != (protocol.Offer{Text: "write x = 2", Action: "client B@leader put x 2", Member: 3, Client: "B"}) {
-		t.Errorf("after the cut: %+v", f.Lesson)
+	f = seekTo(t, s, 3*second)
+	if write := f.Lesson.Goals[1].Offers[1]; reachedGoals(&f) != "10" || write != (protocol.Offer{Text: "write x = 2", Action: "client B@leader put x 2", Member: 3, Client: "B"}) {
+		t.Errorf("after the partition: %+v", f.Lesson)
 	}
 	for _, offer := range f.Lesson.Goals[1].Offers {
-		must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: offer.Action})
+		mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: offer.Action})
 	}
-	f = arrive(t, s, 5*second)
+	f = seekTo(t, s, 5*second)
 	at := f.Lesson.Goals[1].At
-	if reached(&f) != "11" || at < 3*second+second/2 {
+	if reachedGoals(&f) != "11" || at < 3*second+second/2 {
 		t.Errorf("after the writes: %+v", f.Lesson)
 	}
 	for _, back := range []struct {
 		to   int64
 		want string
 	}{{at, "11"}, {at - 1, "10"}, {second, "00"}, {at, "11"}} {
-		if f = arrive(t, s, back.to); reached(&f) != back.want {
-			t.Errorf("at %d the goals are %s, want %s", back.to, reached(&f), back.want)
+		if f = seekTo(t, s, back.to); reachedGoals(&f) != back.want {
+			t.Errorf("at %d the goals are %s, want %s", back.to, reachedGoals(&f), back.want)
 		}
 	}
-	arrive(t, s, 2*second)
-	must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "heal"}) // a branch without the writes
-	if f = arrive(t, s, 5*second); reached(&f) != "10" {
-		t.Errorf("in another branch, the goals are %s", reached(&f))
+	seekTo(t, s, 2*second)
+	mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "heal"}) // a branch without the writes
+	if f = seekTo(t, s, 5*second); reachedGoals(&f) != "10" {
+		t.Errorf("in another branch, the goals are %s", reachedGoals(&f))
 	}
-	must(t, s, protocol.Command{Kind: protocol.CmdUndo})
-	if f = arrive(t, s, 5*second); reached(&f) != "11" {
-		t.Errorf("back in the first branch, the goals are %s", reached(&f))
+	mustDo(t, s, protocol.Command{Kind: protocol.CmdUndo})
+	if f = seekTo(t, s, 5*second); reachedGoals(&f) != "11" {
+		t.Errorf("back in the first branch, the goals are %s", reachedGoals(&f))
 	}
 }

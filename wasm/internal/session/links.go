@@ -8,9 +8,9 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// replaying compares the run of a link with the hashes in the link. It proceeds in small steps,
-// one with each command, and in a world of its own, because the page can change the run.
-type replaying struct {
+// linkVerifier compares the run of a shared link with the hashes in the link. It advances a little with each command,
+// and has its own world, because the user can change the session's run meanwhile.
+type linkVerifier struct {
 	world *raftsim.World
 	marks *link.Replay
 	until unit.Time
@@ -22,7 +22,7 @@ func (s *Session) openLink(text string) error {
 	if err != nil {
 		return err
 	}
-	if err := s.begin(l.Scenario); err != nil {
+	if err := s.startRun(l.Scenario); err != nil {
 		return err
 	}
 	if len(l.Marks) == 0 {
@@ -32,27 +32,27 @@ func (s *Session) openLink(text string) error {
 	if err != nil {
 		return err
 	}
-	s.replay = &replaying{world, link.NewReplay(l), l.Marks[len(l.Marks)-1].At}
+	s.linkVerifier = &linkVerifier{world, link.NewReplay(l), l.Marks[len(l.Marks)-1].At}
 	return nil
 }
 
-// replayOn continues the comparison, and reports the result once.
-func (s *Session) replayOn() {
-	r := s.replay
+// continueLinkVerification advances the linkVerifier, if there is one, and sets a notice when it has finished.
+func (s *Session) continueLinkVerification() {
+	r := s.linkVerifier
 	if r == nil {
 		return
 	}
-	most := maxEvents / 4
+	limit := maxEvents / 4
 	if r.world.Count() == 0 {
-		most = 3 * maxEvents // opening a link has nothing else to do
+		limit = 3 * maxEvents // opening a link has nothing else to do
 	}
-	for range most {
+	for range limit {
 		next, more := r.world.Next()
 		if !more || next > r.until || r.marks.Differs {
-			s.replay = nil
+			s.linkVerifier = nil
 			r.world.RunUntil(r.until)
 			r.marks.Look(r.world)
-			s.answer.notice = fullSentence(r.world, r.marks.Words("castaway "+Engine))
+			s.result.notice = Sentence(r.world, r.marks.Words("castaway "+Engine))
 			return
 		}
 		r.world.Step()
@@ -62,7 +62,7 @@ func (s *Session) replayOn() {
 
 // share creates a link to the run. It contains hashes of the part that was simulated.
 func (s *Session) share() error {
-	p := s.current()
+	p := s.currentBranch()
 	l := &link.Link{Scenario: p.scenario, Engine: Engine}
 	if len(Engine) > link.MaxEngine {
 		l.Engine = ""
@@ -75,8 +75,9 @@ func (s *Session) share() error {
 	}
 	text := l.String()
 	if len(text) > link.MaxText {
-		return fmt.Errorf("the link would be too long: it has %d characters, and browsers accept %d. Share the text of the scenario instead", len(text), link.MaxText)
+		return fmt.Errorf("the link would be too long: it has %d characters, and browsers accept %d. "+
+			"Share the text of the scenario instead", len(text), link.MaxText)
 	}
-	s.answer.link = text
+	s.result.link = text
 	return nil
 }

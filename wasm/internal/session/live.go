@@ -12,44 +12,44 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// live is the run of a cluster outside the page. A run is the same wherever it is made, so that the page needs only what
-// people and programs did to the cluster. It gets that part by part.
-type live struct {
-	// until is the time up to which the run is known, and hash the cluster's hash of all events up to it.
+// liveRun is the state of mirroring a cluster that runs outside the browser (castaway cluster). Runs are
+// deterministic, so the session needs only the cluster's inputs. They arrive in parts, each a scenario.
+type liveRun struct {
+	// until is the time up to which the inputs are known, and hash is the cluster's hash of all events up to then.
 	until unit.Time
 	hash  string
-	// bug is the one that is planted in the cluster, "" for none.
+	// bug is the name of the bug planted in the cluster, or "".
 	bug string
 }
 
 var (
-	errNotLive = errors.New("no live run is open")
-	errLive    = errors.New("this run is live: open it as a scenario to change it")
+	errNotLive      = errors.New("no live run is open")
+	errLiveReadOnly = errors.New("this run is live: open it as a scenario to change it")
 )
 
-// follow starts the run of a live cluster with its first part.
+// follow starts mirroring a live cluster, given the first part of its run.
 func (s *Session) follow(c *protocol.Command) error {
 	part, err := scenario.Parse(c.Text)
 	if err != nil {
 		return err
 	}
-	if err := s.begin(part); err != nil {
+	if err := s.startRun(part); err != nil {
 		return err
 	}
-	s.live = &live{until: part.Length(), hash: c.Hash, bug: part.Bug()}
-	// What happens to the cluster grows without end, so that only the cluster itself is shown as text.
+	s.live = &liveRun{until: part.Length(), hash: c.Hash, bug: part.Bug()}
+	// The schedule grows without bound, so the scenario text shows only the cluster's configuration.
 	config := part.Config()
 	config.Schedule = nil
 	config.Clients = slices.DeleteFunc(config.Clients, func(c raftsim.Client) bool { return c.Manual })
-	if err := s.rewrite(&config, scenario.MaxRun); err != nil {
+	if err := s.regenerateScenario(&config, scenario.MaxRun); err != nil {
 		return err
 	}
-	s.answer.end = scenario.MaxRun
+	s.result.end = scenario.MaxRun
 	return s.catchUp(c.SeekToEnd)
 }
 
-// extend adds the next part, if there is one, and simulates what is known. A part that arrives after another run was opened
-// is ignored.
+// extend adds the next part of a live run, if the command has one, and continues simulating. A part that arrives
+// after another run was opened is ignored.
 func (s *Session) extend(c *protocol.Command) error {
 	if s.live == nil {
 		return nil
@@ -59,7 +59,7 @@ func (s *Session) extend(c *protocol.Command) error {
 		if err != nil {
 			return err
 		}
-		if err := s.add(part); err != nil {
+		if err := s.appendPart(part); err != nil {
 			return err
 		}
 		s.live.until, s.live.hash = part.Length(), c.Hash
@@ -67,8 +67,8 @@ func (s *Session) extend(c *protocol.Command) error {
 	return s.catchUp(c.SeekToEnd)
 }
 
-// add adds the clients and the actions of a part that are new.
-func (s *Session) add(part *scenario.Scenario) error {
+// appendPart adds the new clients and actions in a part of a live run to the timeline.
+func (s *Session) appendPart(part *scenario.Scenario) error {
 	config, known := part.Config(), s.timeline.World().Config()
 	if config.Members != known.Members || config.Seed != known.Seed || part.Length() < s.live.until {
 		return errors.New("this part does not belong to the run")
@@ -80,42 +80,42 @@ func (s *Session) add(part *scenario.Scenario) error {
 	return s.timeline.Extend(clients, actions)
 }
 
-// catchUp simulates the known part of the run, with the playhead or without it. Where the run is not the same as in the
-// cluster, it returns an error.
-func (s *Session) catchUp(present bool) error {
+// catchUp simulates the known part of a live run, and moves the playhead along if seekToEnd is set. It returns an
+// error if the simulation has diverged from the cluster.
+func (s *Session) catchUp(seekToEnd bool) error {
 	until := s.live.until
-	if present {
-		s.travel(until)
+	if seekToEnd {
+		s.seekAndCheck(until)
 	}
 	w := s.timeline.World()
-	if !present && w.Now() < until {
+	if !seekToEnd && w.Now() < until {
 		var err error
 		if w, err = s.timeline.WorldOf(s.timeline.Branch(), until, maxEvents); err != nil {
 			return err
 		}
-		s.onTheWay = w.Now() < until && w.Violation() == nil
+		s.seeking = w.Now() < until && w.Violation() == nil
 	}
-	if !s.onTheWay && s.live.hash != "" && s.live.hash != hashOf(w) {
-		return fmt.Errorf("the run on this page is not the same as in the cluster: at %s they have different hashes", until.String())
+	if !s.seeking && s.live.hash != "" && s.live.hash != Hash(w) {
+		return fmt.Errorf("the playground's run has diverged from the cluster's: the hashes differ at %v", until)
 	}
 	return nil
 }
 
-// keep makes an ordinary run of what is known of a live one.
-func (s *Session) keep() error {
+// detach turns the live run so far into an ordinary, editable run.
+func (s *Session) detach() error {
 	if s.live == nil {
 		return errNotLive
 	}
 	config := s.timeline.World().Config()
-	if err := s.rewrite(&config, s.live.until); err != nil {
+	if err := s.regenerateScenario(&config, s.live.until); err != nil {
 		return err
 	}
 	s.live = nil
 	return nil
 }
 
-// rewrite replaces the text of the run, which stays the same.
-func (s *Session) rewrite(config *raftsim.Config, length unit.Time) error {
+// regenerateScenario replaces the scenario text by one generated from config, without changing the timeline.
+func (s *Session) regenerateScenario(config *raftsim.Config, length unit.Time) error {
 	text, err := scenario.Write(config, length, s.live.bug)
 	if err != nil {
 		return err
@@ -124,15 +124,15 @@ func (s *Session) rewrite(config *raftsim.Config, length unit.Time) error {
 	if err != nil {
 		return err
 	}
-	p := s.current()
+	p := s.currentBranch()
 	p.scenario = next
-	p.judge.endsWith(next)
+	p.checker.SetEnd(next)
 	s.sent.saved = ""
 	return nil
 }
 
-// end returns the time beyond which the run must not be simulated.
-func (s *Session) end() unit.Time {
+// timeLimit returns the time beyond which the run must not be simulated.
+func (s *Session) timeLimit() unit.Time {
 	if s.live != nil {
 		return s.live.until
 	}

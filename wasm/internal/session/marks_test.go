@@ -23,10 +23,10 @@ func TestFaultsOfMembers(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.act, func(t *testing.T) {
-			s, _ := opened(t, "castaway 1\nmembers 3\nrun 3s\n")
-			must(t, s, protocol.Command{Kind: protocol.CmdSetView, View: everything(2)})
-			arrive(t, s, second)
-			f := must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: test.act})
+			s, _ := mustOpen(t, "castaway 1\nmembers 3\nrun 3s\n")
+			mustDo(t, s, protocol.Command{Kind: protocol.CmdSetView, View: fullView(2)})
+			seekTo(t, s, second)
+			f := mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: test.act})
 			marked := []int{}
 			for _, p := range f.SpaceTime.Points {
 				if p.Kind == protocol.LineFault && p.Time > second {
@@ -37,7 +37,7 @@ func TestFaultsOfMembers(t *testing.T) {
 				t.Errorf("marks at %v, want %s", marked, test.members)
 			}
 			span := ""
-			for _, x := range s.wholeLanes(0, s.tracks(s.playhead())).Faults {
+			for _, x := range s.Tracks(0, s.updateIndex(s.playhead())).Faults {
 				span += fmt.Sprint(x.Members, " ", x.Label)
 			}
 			if span != test.span {
@@ -49,9 +49,9 @@ func TestFaultsOfMembers(t *testing.T) {
 
 // Two members that are paused and resumed have a period each.
 func TestPauses(t *testing.T) {
-	s, _ := opened(t, "castaway 1\nmembers 3\nat 1s pause S1\nat 2s pause S2\nat 3s resume S1\nat 4s resume S2\nrun 5s\n")
-	arrive(t, s, 5*second)
-	if got := fmt.Sprint(s.wholeLanes(0, s.tracks(s.playhead())).Faults); got != "[{1000000000 3000000000 [1] S1 paused} {2000000000 4000000000 [2] S2 paused}]" {
+	s, _ := mustOpen(t, "castaway 1\nmembers 3\nat 1s pause S1\nat 2s pause S2\nat 3s resume S1\nat 4s resume S2\nrun 5s\n")
+	seekTo(t, s, 5*second)
+	if got := fmt.Sprint(s.Tracks(0, s.updateIndex(s.playhead())).Faults); got != "[{1000000000 3000000000 [1] S1 paused} {2000000000 4000000000 [2] S2 paused}]" {
 		t.Error(got)
 	}
 }

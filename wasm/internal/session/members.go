@@ -18,35 +18,35 @@ func (s *Session) members(w *raftsim.World) []protocol.Member {
 	views := make([]raftsim.MemberView, len(ids))
 	for i, id := range ids {
 		views[i] = w.Member(id)
-		if last := views[i].Last.Index; last >= first+maxEntries {
-			first = last - maxEntries + 1
+		if last := views[i].Last.Index; last >= first+maxLogEntries {
+			first = last - maxLogEntries + 1
 		}
 	}
-	newest := newestMembers(w).Members
+	newest := memberWithNewestConfig(w).Members
 	list := make([]protocol.Member, len(ids))
 	for i := range views {
-		list[i] = member(w, &views[i])
-		list[i].Kind = kindOf(&newest, views[i].ID)
-		list[i].Log = s.entries(w, views[i].ID, first, views[i].Last.Index)
-		list[i].Value = s.valueAt(w, views[i].ID)
+		list[i] = memberState(w, &views[i])
+		list[i].Kind = memberKind(&newest, views[i].ID)
+		list[i].Log = s.logEntries(w, views[i].ID, first, views[i].Last.Index)
+		list[i].Value = s.selectedValue(w, views[i].ID)
 	}
 	return list
 }
 
-// valueAt returns the value of the key that the page looks at in a member's store, or "".
-func (s *Session) valueAt(w *raftsim.World, id raft.ID) string {
+// selectedValue returns the value of ViewOptions.Key in a member's store, or "".
+func (s *Session) selectedValue(w *raftsim.World, id raft.ID) string {
 	store := w.Store(id)
-	if s.look.Key == "" || store == nil {
+	if s.options.Key == "" || store == nil {
 		return ""
 	}
-	r, err := store.Range(kv.RangeRequest{Span: kv.Span{Key: s.look.Key}})
+	r, err := store.Range(kv.RangeRequest{Span: kv.Span{Key: s.options.Key}})
 	if err != nil || len(r.KVs) == 0 {
 		return ""
 	}
-	return clip(r.KVs[0].Value)
+	return Clip(r.KVs[0].Value)
 }
 
-func member(w *raftsim.World, v *raftsim.MemberView) protocol.Member {
+func memberState(w *raftsim.World, v *raftsim.MemberView) protocol.Member {
 	m := protocol.Member{
 		ID: int(v.ID), Name: raft.Name(v.ID), Role: protocol.RoleDown,
 		Term: uint64(v.Term), Vote: int(v.Vote),
@@ -54,19 +54,19 @@ func member(w *raftsim.World, v *raftsim.MemberView) protocol.Member {
 		Applied: uint64(v.Applied), Revision: int64(v.Revision),
 		DiskBytes: v.DiskBytes, UnsyncedBytes: v.UnsyncedBytes, Isolated: v.CutOff,
 		Paused: v.Paused, ClockOffset: int64(v.Clock - w.Now()), ClockRate: v.ClockRate,
-		DiskState: diskState(&v.Disk), SnapshotIndex: uint64(v.Snapshot), LostLog: lostWords(v.Lost),
+		DiskState: formatDiskFaults(&v.Disk), SnapshotIndex: uint64(v.Snapshot), LostLog: formatLostLog(v.Lost),
 	}
 	if v.Dead {
-		m.FatalError = clip(fmt.Sprint(v.Why))
+		m.FatalError = Clip(fmt.Sprint(v.Why))
 	}
 	if v.Up {
-		m.Role, m.Leader = role(v.Role), int(v.Leader)
+		m.Role, m.Leader = roleOf(v.Role), int(v.Leader)
 		m.TimerFrom, m.TimerUntil = int64(v.TimerFrom), int64(v.TimerUntil)
 	}
 	return m
 }
 
-func role(r raft.Role) protocol.Role {
+func roleOf(r raft.Role) protocol.Role {
 	switch r {
 	case raft.Follower:
 		return protocol.RoleFollower
@@ -80,21 +80,21 @@ func role(r raft.Role) protocol.Role {
 	panic(fmt.Sprintf("session: unknown role %d", r))
 }
 
-func (s *Session) entries(w *raftsim.World, id raft.ID, first, last raft.Index) []protocol.Entry {
-	list := make([]protocol.Entry, 0, maxEntries)
+func (s *Session) logEntries(w *raftsim.World, id raft.ID, first, last raft.Index) []protocol.Entry {
+	list := make([]protocol.Entry, 0, maxLogEntries)
 	for i := first; i <= last; i++ {
 		e, ok := w.Entry(id, i)
 		if !ok {
 			continue // the snapshot contains it
 		}
-		label, detail := s.entryCache.entry(&e)
+		label, detail := s.entryCache.describe(&e)
 		list = append(list, protocol.Entry{Index: uint64(i), Term: uint64(e.Term), Label: label, Detail: detail})
 	}
 	return list
 }
 
-// diskState describes the fault of a disk, or returns "".
-func diskState(d *raftsim.DiskView) string {
+// formatDiskFaults describes the fault of a disk, or returns "".
+func formatDiskFaults(d *raftsim.DiskView) string {
 	var words []string
 	note := func(is bool, format string, args ...any) {
 		if is {
@@ -118,16 +118,16 @@ func plural(n int, word string) string {
 	return word + "s"
 }
 
-func lostWords(p raft.Position) string {
+func formatLostLog(p raft.Position) string {
 	if p == (raft.Position{}) {
 		return ""
 	}
 	return fmt.Sprintf("it has lost a part of its log, which had reached index %d of term %d", p.Index, p.Term)
 }
 
-// newestMembers returns the member whose configuration is shown as the newest one: the leader,
+// memberWithNewestConfig returns the member whose configuration is shown as the newest one: the leader,
 // or without a leader the member with the most up-to-date log.
-func newestMembers(w *raftsim.World) raftsim.MemberView {
+func memberWithNewestConfig(w *raftsim.World) raftsim.MemberView {
 	if leader := w.Leader(); leader != 0 {
 		return w.Member(leader)
 	}
@@ -146,15 +146,15 @@ func isLater(a, b raft.Position) bool {
 }
 
 func membership(w *raftsim.World) protocol.Membership {
-	v := newestMembers(w)
+	v := memberWithNewestConfig(w)
 	c := &v.Members
 	return protocol.Membership{
 		Index: uint64(v.MembersAt), Committed: v.MembersAt <= v.Commit, Joint: c.Joint(),
-		Voters: numbers(c.Voters), Outgoing: numbers(c.Outgoing), Learners: numbers(c.Learners),
+		Voters: memberNumbers(c.Voters), Outgoing: memberNumbers(c.Outgoing), Learners: memberNumbers(c.Learners),
 	}
 }
 
-func numbers(ids []raft.ID) []int {
+func memberNumbers(ids []raft.ID) []int {
 	list := make([]int, len(ids))
 	for i, id := range ids {
 		list[i] = int(id)
@@ -162,8 +162,8 @@ func numbers(ids []raft.ID) []int {
 	return list
 }
 
-// kindOf returns a member's place in a configuration.
-func kindOf(c *raft.Configuration, id raft.ID) protocol.MemberKind {
+// memberKind returns a member's voting status in a configuration.
+func memberKind(c *raft.Configuration, id raft.ID) protocol.MemberKind {
 	voter, outgoing := slices.Contains(c.Voters, id), slices.Contains(c.Outgoing, id)
 	switch {
 	case slices.Contains(c.Learners, id):

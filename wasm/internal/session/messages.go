@@ -10,32 +10,32 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// maxMessages is the maximum number of messages in a frame. It shows the newest.
+// maxMessages is the maximum number of messages in a frame. The oldest ones are omitted.
 const maxMessages = 400
 
-func messages(w *raftsim.World) []protocol.Message {
+func messagesInFlight(w *raftsim.World) []protocol.Message {
 	flights := w.InFlight()
 	list := make([]protocol.Message, 0, len(flights))
 	for i := range flights {
-		list = append(list, message(w, &flights[i]))
+		list = append(list, messageOf(w, &flights[i]))
 	}
 	return newestMessages(list)
 }
 
-func message(w *raftsim.World, x *raftsim.Flight) protocol.Message {
+func messageOf(w *raftsim.World, x *raftsim.Flight) protocol.Message {
 	m := protocol.Message{
 		ID: x.ID, From: int(x.From), To: int(x.To), Client: x.Client, Sent: int64(x.Sent), Arrives: int64(x.Arrives), Lost: x.Lost,
-		Significant: matters(w, x),
+		Significant: IsSignificant(w, x),
 	}
 	switch {
 	case x.Message != nil:
 		m.Name = x.Name.String()
-		describe(&m, x.Message)
-		m.Fields = fieldsOf(x)
+		describeRaftMessage(&m, x.Message)
+		m.Fields = raftMessageFields(x)
 	case x.Step != raftsim.NoStream:
-		describeStream(&m, x)
+		describeWatchMessage(&m, x)
 	default:
-		describeClient(&m, w.Op(x.Op), x)
+		describeClientMessage(&m, w.Op(x.Op), x)
 	}
 	return m
 }
@@ -59,109 +59,109 @@ func newestMessages(list []protocol.Message) []protocol.Message {
 	return kept
 }
 
-// describe sets the kind and the description of a message between members.
-func describe(m *protocol.Message, x raft.Message) {
+// describeRaftMessage sets the kind and the description of a message between members.
+func describeRaftMessage(m *protocol.Message, x raft.Message) {
 	m.Term = uint64(x.MessageTerm())
 	switch x := x.(type) {
 	case *raft.RequestVote:
-		m.Kind, m.Label = protocol.MsgVoteRequest, fmt.Sprintf("asks for a vote in term %d; its log ends at %v", x.Term, x.Last)
+		m.Kind, m.Label = protocol.MsgVoteRequest, fmt.Sprintf("requests a vote in term %d; its log ends at %v", x.Term, x.Last)
 	case *raft.RequestPreVote:
-		m.Kind, m.Label = protocol.MsgPreVoteRequest, fmt.Sprintf("asks whether a vote in term %d would be granted", x.Term)
+		m.Kind, m.Label = protocol.MsgPreVoteRequest, fmt.Sprintf("requests a pre-vote for term %d", x.Term)
 	case *raft.RequestVoteReply:
-		m.Kind, m.Positive, m.Label = protocol.MsgVoteReply, x.Granted, granted(x.Granted, "the vote")
+		m.Kind, m.Positive, m.Label = protocol.MsgVoteReply, x.Granted, formatVote(x.Granted, "the vote")
 	case *raft.RequestPreVoteReply:
-		m.Kind, m.Positive, m.Label = protocol.MsgPreVoteReply, x.Granted, granted(x.Granted, "the pre-vote")
+		m.Kind, m.Positive, m.Label = protocol.MsgPreVoteReply, x.Granted, formatVote(x.Granted, "the pre-vote")
 	case *raft.AppendEntries:
 		m.Count = len(x.Entries)
 		m.Kind, m.Label = protocol.MsgHeartbeat, fmt.Sprintf("heartbeat; commit index %d", x.Commit)
 		if m.Count > 0 {
-			m.Kind, m.Label = protocol.MsgEntries, fmt.Sprintf("%d %s after %v; commit index %d", m.Count, entriesWord(m.Count), x.Prev, x.Commit)
+			m.Kind, m.Label = protocol.MsgEntries, fmt.Sprintf("%d %s after %v; commit index %d", m.Count, pluralEntries(m.Count), x.Prev, x.Commit)
 		}
 	case *raft.AppendEntriesReply:
-		m.Kind, m.Positive, m.Label = protocol.MsgAppendReply, x.Success, fmt.Sprintf("agrees up to index %d", x.Match)
+		m.Kind, m.Positive, m.Label = protocol.MsgAppendReply, x.Success, fmt.Sprintf("log matches up to index %d", x.Match)
 		if !x.Success {
 			m.Label = fmt.Sprintf("does not have the entry at index %d", x.Prev)
 		}
 	case *raft.ForwardProposal:
 		m.Kind, m.Label = protocol.MsgForward, "forwards a client's request to the leader"
 	case *raft.ReadIndex:
-		m.Kind, m.Label = protocol.MsgReadIndex, "asks how new a read must be"
+		m.Kind, m.Label = protocol.MsgReadIndex, "requests a read index: how recent a read must be"
 		if x.Query != "" {
-			m.Label = "asks about a lease, whose time only the leader knows"
+			m.Label = "forwards a lease request, because only the leader tracks expiry"
 		}
 	case *raft.ReadIndexReply:
 		m.Kind, m.Positive, m.Label = protocol.MsgReadIndexReply, true, fmt.Sprintf("a read must include index %d", x.Index)
 		if x.Result != "" {
-			m.Label = "answers about a lease"
+			m.Label = "responds to a lease request"
 		}
 	case *raft.InstallSnapshot:
 		m.Kind, m.Label = protocol.MsgSnapshotChunk, fmt.Sprintf("a snapshot up to index %d, %d of %d bytes", x.Snapshot.Last.Index, x.Offset+x.Length, x.Snapshot.Size)
 	case *raft.InstallSnapshotReply:
 		m.Kind, m.Positive, m.Label = protocol.MsgSnapshotReply, true, fmt.Sprintf("has %d bytes of the snapshot", x.Offset)
 		if x.Match > 0 {
-			m.Label = fmt.Sprintf("has the snapshot, and agrees up to index %d", x.Match)
+			m.Label = fmt.Sprintf("has the snapshot, and matches up to index %d", x.Match)
 		}
 	case *raft.TimeoutNow:
-		m.Kind, m.Label = protocol.MsgTimeoutNow, "asks it to start an election now"
+		m.Kind, m.Label = protocol.MsgTimeoutNow, "tells the receiver to start an election now"
 	default:
 		panic(fmt.Sprintf("session: unknown message %T", x))
 	}
 }
 
-func entriesWord(n int) string {
+func pluralEntries(n int) string {
 	if n == 1 {
 		return "entry"
 	}
 	return "entries"
 }
 
-func granted(yes bool, what string) string {
+func formatVote(yes bool, what string) string {
 	if yes {
 		return "grants " + what
 	}
 	return "refuses " + what
 }
 
-// fields is a list of names and values.
-type fields []protocol.Field
+// fieldList is a list of names and values.
+type fieldList []protocol.Field
 
-func (f *fields) add(name string, value any) {
+func (f *fieldList) add(name string, value any) {
 	*f = append(*f, protocol.Field{Name: name, Value: fmt.Sprint(value)})
 }
 
-// position adds the index and term of a log position, with the names from the paper.
-func (f *fields) position(name string, p raft.Position) {
+// addPosition adds the index and term of a log position, with the names from the paper.
+func (f *fieldList) addPosition(name string, p raft.Position) {
 	f.add(name+"LogIndex", p.Index)
 	f.add(name+"LogTerm", p.Term)
 }
 
-// fieldsOf returns the contents of a message between members, with the names from the paper's
+// raftMessageFields returns the contents of a message between members, with the names from the paper's
 // figures where they exist.
-func fieldsOf(x *raftsim.Flight) fields {
-	var f fields
+func raftMessageFields(x *raftsim.Flight) fieldList {
+	var f fieldList
 	f.add("term", x.Message.MessageTerm())
 	switch m := x.Message.(type) {
 	case *raft.RequestVote:
 		f.add("candidateId", raft.Name(x.From))
-		f.position("last", m.Last)
+		f.addPosition("last", m.Last)
 		if m.Transfer {
-			f.add("transfer", "the leader asked for this election")
+			f.add("transfer", "the leader requested this election")
 		}
 	case *raft.RequestPreVote:
 		f.add("candidateId", raft.Name(x.From))
-		f.position("last", m.Last)
+		f.addPosition("last", m.Last)
 	case *raft.RequestVoteReply:
 		f.add("voteGranted", m.Granted)
 	case *raft.RequestPreVoteReply:
 		f.add("voteGranted", m.Granted)
 	case *raft.AppendEntries:
 		f.add("leaderId", raft.Name(x.From))
-		f.position("prev", m.Prev)
-		f.add("entries", entryList(m.Entries))
+		f.addPosition("prev", m.Prev)
+		f.add("entries", formatEntries(m.Entries))
 		f.add("leaderCommit", m.Commit)
 		f.add("round", m.Round)
 	case *raft.AppendEntriesReply:
-		f.appendReply(m)
+		f.addAppendReply(m)
 	case *raft.InstallSnapshot:
 		f.add("leaderId", raft.Name(x.From))
 		f.add("lastIncludedIndex", m.Snapshot.Last.Index)
@@ -173,20 +173,20 @@ func fieldsOf(x *raftsim.Flight) fields {
 	case *raft.InstallSnapshotReply:
 		f.add("offset", m.Offset)
 		f.add("matchIndex", m.Match)
-		f.echo(m.ReplyHeader)
+		f.addEcho(m.ReplyHeader)
 	case *raft.ForwardProposal:
 		f.add("leaderId", raft.Name(m.Leader))
-		f.add("request", commandWords(m.Data))
+		f.add("request", Proposal(m.Data))
 	case *raft.ReadIndex:
-		f.add("request", requestWords(m.Request))
+		f.add("request", formatRequestID(m.Request))
 	case *raft.ReadIndexReply:
-		f.add("request", requestWords(m.Request))
+		f.add("request", formatRequestID(m.Request))
 		f.add("index", m.Index)
 	}
 	return f
 }
 
-func (f *fields) appendReply(m *raft.AppendEntriesReply) {
+func (f *fieldList) addAppendReply(m *raft.AppendEntriesReply) {
 	f.add("success", m.Success)
 	f.add("prevLogIndex", m.Prev)
 	if m.Success {
@@ -195,43 +195,43 @@ func (f *fields) appendReply(m *raft.AppendEntriesReply) {
 		f.add("conflictIndex", m.Conflict.Index)
 		f.add("conflictTerm", m.Conflict.Term)
 	}
-	f.echo(m.ReplyHeader)
+	f.addEcho(m.ReplyHeader)
 }
 
-func (f *fields) echo(e raft.ReplyHeader) {
+func (f *fieldList) addEcho(e raft.ReplyHeader) {
 	f.add("round", e.Round)
-	f.add("starts", e.Incarnation)
+	f.add("incarnation", e.Incarnation)
 	if e.Lost {
 		f.add("lost", "a part of its log")
 	}
 }
 
-func requestWords(id raft.RequestID) string {
+func formatRequestID(id raft.RequestID) string {
 	return fmt.Sprintf("number %d of %s", id.Sequence, raft.Name(id.Member))
 }
 
-// entryList describes the first entries of a list.
-func entryList(entries []raft.Entry) string {
-	const most = 6
+// formatEntries describes the first entries of a list.
+func formatEntries(entries []raft.Entry) string {
+	const limit = 6
 	if len(entries) == 0 {
 		return "none: a heartbeat"
 	}
 	var words []string
-	for i := range entries[:min(most, len(entries))] {
-		label, _ := entryWords(&entries[i])
+	for i := range entries[:min(limit, len(entries))] {
+		label, _ := Entry(&entries[i])
 		words = append(words, fmt.Sprintf("%v %s", entries[i].Position(), label))
 	}
 	text := strings.Join(words, ", ")
-	if more := len(entries) - most; more > 0 {
+	if more := len(entries) - limit; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	return text
 }
 
-// describeClient sets the description of a message between a client and a member.
-func describeClient(m *protocol.Message, op raftsim.Op, x *raftsim.Flight) {
-	request := clip(fmt.Sprint(op.Request))
-	f := fields{}
+// describeClientMessage sets the description of a message between a client and a member.
+func describeClientMessage(m *protocol.Message, op raftsim.Op, x *raftsim.Flight) {
+	request := Clip(fmt.Sprint(op.Request))
+	f := fieldList{}
 	f.add("operation", x.Op)
 	f.add("request", request)
 	if x.Retry > 0 {
@@ -239,20 +239,20 @@ func describeClient(m *protocol.Message, op raftsim.Op, x *raftsim.Flight) {
 	}
 	m.Kind, m.Label, m.Read = protocol.MsgClientRequest, request, readKind(op.Request)
 	if x.To == 0 {
-		m.Kind, m.Positive, m.Label = protocol.MsgClientReply, x.Err == nil, "answer to "+request
+		m.Kind, m.Positive, m.Label = protocol.MsgClientReply, x.Err == nil, "response to "+request
 		if x.Err != nil {
-			f.add("error", clip(x.Err.Error()))
+			f.add("error", Clip(x.Err.Error()))
 		} else if x.Response != nil {
-			f.add("answer", clip(fmt.Sprint(x.Response)))
+			f.add("response", Clip(fmt.Sprint(x.Response)))
 			f.add("revision", x.Response.At())
 		}
 	}
 	m.Fields = f
 }
 
-// describeStream sets the description of a watch message.
-func describeStream(m *protocol.Message, x *raftsim.Flight) {
-	f := fields{}
+// describeWatchMessage sets the description of a watch message.
+func describeWatchMessage(m *protocol.Message, x *raftsim.Flight) {
+	f := fieldList{}
 	f.add("stream", x.Stream)
 	m.Kind = protocol.MsgWatchRequest
 	switch x.Step {
@@ -261,35 +261,35 @@ func describeStream(m *protocol.Message, x *raftsim.Flight) {
 	case raftsim.StreamPulls:
 		m.Label = "is ready for the next response"
 	case raftsim.StreamAsks:
-		m.Label = "asks whether it is up to date"
+		m.Label = "requests a progress notification"
 	case raftsim.StreamCloses:
-		m.Label = "ends the watch"
+		m.Label = "cancels the watch"
 	case raftsim.StreamSays:
-		m.Kind, m.Positive, m.Label = protocol.MsgWatchResponse, !x.WatchResponse.Canceled, clip(x.WatchResponse.String())
+		m.Kind, m.Positive, m.Label = protocol.MsgWatchResponse, !x.WatchResponse.Canceled, Clip(x.WatchResponse.String())
 		m.Count = len(x.WatchResponse.Events)
 		f.add("revision", x.WatchResponse.Revision)
-		f.add("events", eventList(x.WatchResponse.Events))
+		f.add("events", formatWatchEvents(x.WatchResponse.Events))
 	case raftsim.NoStream:
 	}
 	m.Fields = f
 }
 
-func eventList(events []kv.Event) string {
-	const most = 6
+func formatWatchEvents(events []kv.Event) string {
+	const limit = 6
 	if len(events) == 0 {
 		return "none"
 	}
 	var words []string
-	for i := range events[:min(most, len(events))] {
+	for i := range events[:min(limit, len(events))] {
 		e := &events[i]
-		word := fmt.Sprintf("%s=%s", shorten(e.KV.Key, 20), shorten(e.KV.Value, 20))
+		word := fmt.Sprintf("%s=%s", Truncate(e.KV.Key, 20), Truncate(e.KV.Value, 20))
 		if e.Kind == kv.EventDelete {
-			word = "−" + shorten(e.KV.Key, 20)
+			word = "−" + Truncate(e.KV.Key, 20)
 		}
 		words = append(words, word)
 	}
 	text := strings.Join(words, ", ")
-	if more := len(events) - most; more > 0 {
+	if more := len(events) - limit; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	return text

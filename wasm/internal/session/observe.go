@@ -8,85 +8,83 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// observer records the last events before the playhead for the frame. The result does not
-// depend on how the playhead got there: after a jump, the missed events are replayed.
-type observer struct {
-	// count is the number of the last recorded event, or gap.
+// eventRecorder records the events just before the playhead, for the inspector and the space-time diagram. The result
+// does not depend on how the playhead got there: after a jump, the missed events are replayed.
+type eventRecorder struct {
+	// count is the number of the last recorded event, or outOfSync.
 	count int64
 	// member is the observed member, or 0.
 	member raft.ID
-	// was is the member before the current step. old is the member before the last event that
-	// affected it, and at the number of that event. Both can be nil.
-	was, old *raftsim.MemberView
-	at       int64
-	// recent contains the last arrows and points, if window is not 0.
-	window unit.Time
-	recent recent
+	// beforeStep is the member's state before the current step. beforeChange is its state before the last event that
+	// affected it, and changedAt is the number of that event. Both states can be nil.
+	beforeStep, beforeChange *raftsim.MemberView
+	changedAt                int64
+	// diagram is recorded only if window is not 0.
+	window  unit.Time
+	diagram diagramBuffer
 }
 
 const (
-	// maxBack is the number of past events that can be shown.
-	maxBack = 4000
-	gap     = -1
+	// maxRecentEvents is the number of past events that can be shown.
+	maxRecentEvents = 4000
+	// outOfSync is the count of an eventRecorder that has missed events.
+	outOfSync = -1
 )
 
-// observe makes the session record what the page shows. It observes nothing that the page does
-// not show.
-func (s *Session) observe() {
+// syncRecorder attaches an eventRecorder to the timeline and brings it up to the playhead, or detaches it if the view
+// options don't need one.
+func (s *Session) syncRecorder() {
 	w := s.timeline.World()
-	member, window := looksAt(w, s.look.Inspect), unit.Time(s.look.Window)
+	member, window := existingMember(w, s.options.Inspect), unit.Time(s.options.Window)
 	if member == 0 && window == 0 {
-		s.observer = nil
+		s.recorder = nil
 		s.timeline.SetObserver(nil)
 		return
 	}
-	if x := s.observer; x == nil || x.member != member || (x.window == 0) != (window == 0) {
-		s.observer = &observer{count: gap, member: member, window: window}
+	if x := s.recorder; x == nil || x.member != member || (x.window == 0) != (window == 0) {
+		s.recorder = &eventRecorder{count: outOfSync, member: member, window: window}
 	}
-	s.observer.window = window
-	s.timeline.SetObserver(s.observer)
-	s.observer.catchUp(s.timeline, w)
+	s.recorder.window = window
+	s.timeline.SetObserver(s.recorder)
+	s.recorder.catchUp(s.timeline, w)
 }
 
 // Before records the state before a step.
-func (x *observer) Before(w *raftsim.World) {
-	x.was = nil // the member may not exist yet
-	if id := looksAt(w, int(x.member)); id != 0 {
+func (x *eventRecorder) Before(w *raftsim.World) {
+	x.beforeStep = nil // the member may not exist yet
+	if id := existingMember(w, int(x.member)); id != 0 {
 		v := w.Member(id)
-		x.was = &v
+		x.beforeStep = &v
 	}
 }
 
 // After records the events of a step.
-func (x *observer) After(w *raftsim.World) {
+func (x *eventRecorder) After(w *raftsim.World) {
 	count := w.Count()
 	if x.count != count-1 {
-		x.count = gap
-		x.recent = recent{}
-		x.old = nil
+		x.count = outOfSync
+		x.diagram = diagramBuffer{}
+		x.beforeChange = nil
 	}
-	if x.count == gap && !x.fills(count) {
+	if x.count == outOfSync && count != 1 { // only at the first event has nothing been missed
 		return
 	}
 	x.count = count
-	x.note(w)
+	x.recordStep(w)
 }
 
-// fills reports whether recording can start at an event, because nothing came before it.
-func (x *observer) fills(count int64) bool { return count == 1 }
-
-func (x *observer) note(w *raftsim.World) {
+func (x *eventRecorder) recordStep(w *raftsim.World) {
 	events := w.Events()
-	if x.member != 0 && concerns(events, x.member) {
-		x.old, x.at = x.was, w.Count()
+	if x.member != 0 && affectsMember(events, x.member) {
+		x.beforeChange, x.changedAt = x.beforeStep, w.Count()
 	}
 	if x.window != 0 {
-		x.recent.add(w, events)
+		x.diagram.add(w, events)
 	}
 }
 
-// concerns reports whether events affected a member.
-func concerns(events []trace.Event, id raft.ID) bool {
+// affectsMember reports whether events affected a member.
+func affectsMember(events []trace.Event, id raft.ID) bool {
 	for i := range events {
 		e := &events[i]
 		if e.Member == id && e.Kind != trace.MessageDelivered && e.Kind != trace.MessageDropped ||
@@ -98,26 +96,25 @@ func concerns(events []trace.Event, id raft.ID) bool {
 }
 
 // catchUp replays the missed events, if there are any.
-func (x *observer) catchUp(t *timeline.Timeline, w *raftsim.World) {
+func (x *eventRecorder) catchUp(t *timeline.Timeline, w *raftsim.World) {
 	if x.count == w.Count() {
 		return
 	}
-	*x = observer{count: gap, member: x.member, window: x.window}
-	again := t.WorldAt(w.Count() - maxBack)
-	x.count, x.recent.commit = again.Count(), again.Committed()
-	for again.Count() < w.Count() {
-		x.Before(again)
-		again.Step()
-		x.count = again.Count()
-		x.note(again)
+	*x = eventRecorder{count: outOfSync, member: x.member, window: x.window}
+	replay := t.WorldAt(w.Count() - maxRecentEvents)
+	x.count, x.diagram.commit = replay.Count(), replay.Committed()
+	for replay.Count() < w.Count() {
+		x.Before(replay)
+		replay.Step()
+		x.count = replay.Count()
+		x.recordStep(replay)
 	}
 }
 
-// before returns the member before the last event that affected it, or nil if that was too long
-// ago.
-func (x *observer) before(w *raftsim.World) *raftsim.MemberView {
-	if x.old == nil || x.at <= w.Count()-maxBack {
+// previousState returns the member's state before the last event that affected it, or nil if that was too long ago.
+func (x *eventRecorder) previousState(w *raftsim.World) *raftsim.MemberView {
+	if x.beforeChange == nil || x.changedAt <= w.Count()-maxRecentEvents {
 		return nil
 	}
-	return x.old
+	return x.beforeChange
 }

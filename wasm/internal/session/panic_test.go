@@ -22,7 +22,7 @@ func TestPanic(t *testing.T) {
 	if f = s.Do(protocol.Command{Kind: protocol.CmdOpenLink, Text: f.Link}); f.Problem != nil {
 		t.Fatal(f.Problem)
 	}
-	if text := s.current().scenario.String(); !strings.Contains(text, "crash S2") {
+	if text := s.currentBranch().scenario.String(); !strings.Contains(text, "crash S2") {
 		t.Errorf("the link opens another run:\n%s", text)
 	}
 }

@@ -12,113 +12,113 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// restoring repeats a saved run in a session of its own.
-type restoring struct {
+// restoreJob replays a saved run in a separate session, as a coroutine that advances with each restore command.
+type restoreJob struct {
 	branches []savedBranch
 	// current is the branch with the playhead. compared is the branch to compare it with, or
 	// −1.
 	current, compared int
 	// heads are the heads of the branches. playhead is the position of the playhead.
-	heads    []place
-	playhead place
+	heads    []position
+	playhead position
 
-	run *Session
-	// err is why it can't be repeated.
+	session *Session
+	// err is the result of the replay, once it has finished.
 	err  error
 	step func() (struct{}, bool)
 	stop func()
 }
 
-// place is a position in a branch: a time, and the number of events up to it. It can be between
+// position is a position in a branch: a time, and the number of events up to it. It can be between
 // two events of the same time.
-type place struct {
+type position struct {
 	time   unit.Time
 	events int64
 }
 
-func newPlace(time, events int64) place {
-	return place{max(0, min(unit.Time(time), scenario.MaxRun)), events}
+func newPosition(time, events int64) position {
+	return position{max(0, min(unit.Time(time), scenario.MaxRun)), events}
 }
 
-var errSaved = errors.New("the saved run can't be read")
+var errCorruptSave = errors.New("the saved run can't be read")
 
-// restore starts to repeat a saved run, or continues with it.
+// restore starts or continues to replay a saved run. When the replay is complete, it replaces the current run.
 func (s *Session) restore(c *protocol.Command) error {
 	if c.Text != "" {
-		r, err := readSaved(c)
+		r, err := newRestoreJob(c)
 		if err != nil {
 			return err
 		}
 		s.stopRestoring()
-		s.restoring = r
+		s.restoreJob = r
 	}
-	r := s.restoring
+	r := s.restoreJob
 	if r == nil {
 		return errors.New("there is no run to restore")
 	}
 	if _, more := r.step(); more {
 		return nil
 	}
-	s.restoring = nil
+	s.restoreJob = nil
 	if r.err != nil {
-		return fmt.Errorf("the saved run can't be repeated: %w", r.err)
+		return fmt.Errorf("the saved run can't be replayed: %w", r.err)
 	}
-	s.leave()
-	r.run.look, r.run.search = s.look, s.search
-	*s = *r.run
+	s.close()
+	r.session.options, r.session.search = s.options, s.search
+	*s = *r.session
 	return nil
 }
 
 func (s *Session) stopRestoring() {
-	if s.restoring != nil {
-		s.restoring.stop()
-		s.restoring.run.leave()
-		s.restoring = nil
+	if s.restoreJob != nil {
+		s.restoreJob.stop()
+		s.restoreJob.session.close()
+		s.restoreJob = nil
 	}
 }
 
-func readSaved(c *protocol.Command) (*restoring, error) {
-	in := &savedReader{rest: c.Text}
-	if len(c.Text) > maxSaved || in.text() != savedFormat {
-		return nil, errSaved
+func newRestoreJob(c *protocol.Command) (*restoreJob, error) {
+	in := &saveReader{rest: c.Text}
+	if len(c.Text) > maxSavedBytes || in.text() != savedFormat {
+		return nil, errCorruptSave
 	}
-	r := &restoring{run: New(), playhead: newPlace(c.Time, int64(c.Events))}
+	r := &restoreJob{session: New(), playhead: newPosition(c.Time, int64(c.Events))}
 	n := in.number(1, timeline.MaxBranches)
 	r.current, r.compared = in.number(0, n-1), in.number(-1, n-1)
 	for i := range n {
-		r.branches = append(r.branches, in.path(i))
+		r.branches = append(r.branches, in.branch(i))
 		r.heads = append(r.heads, savedHead(c, i, n, r.playhead))
 	}
-	if in.bad || in.rest != "" {
-		return nil, errSaved
+	if in.failed || in.rest != "" {
+		return nil, errCorruptSave
 	}
 	r.step, r.stop = iter.Pull(func(yield func(struct{}) bool) {
-		r.err = r.play(func() bool { return yield(struct{}{}) })
+		r.err = r.replay(func() bool { return yield(struct{}{}) })
 	})
 	return r, nil
 }
 
-// errStopped ends play if its result is no longer needed.
+// errStopped aborts a replay whose result is no longer needed.
 var errStopped = errors.New("stopped")
 
-// play creates the branches one after the other, and moves the playhead to its position. It
+// replay creates the branches one after the other, and moves the playhead to its position. It
 // pauses when it has simulated as much as one command may.
-func (r *restoring) play(pause func() bool) error {
+func (r *restoreJob) replay(pause func() bool) error {
 	for i := range r.branches {
 		b := &r.branches[i]
 		if b.base == "" && i > 0 {
 			b.base = r.branches[b.parent].base
 		}
-		if err := b.write(pause); err != nil {
+		if err := b.buildScenario(pause); err != nil {
 			return err
 		}
-		if err := r.begin(i); err != nil {
+		if err := r.createBranch(i); err != nil {
 			return err
 		}
 		for more := true; more; {
-			more = r.goTo(r.heads[i])
+			more = r.moveTowards(r.heads[i])
 			// Effects of operations must be recorded before the playhead leaves the branch.
-			r.run.tracks(r.run.playhead())
+			r.session.updateIndex(r.session.playhead())
 			if !pause() {
 				return errStopped
 			}
@@ -127,11 +127,11 @@ func (r *restoring) play(pause func() bool) error {
 	if err := r.switchTo(r.current); err != nil {
 		return err
 	}
-	r.goTo(r.playhead)
+	r.moveTowards(r.playhead)
 	if r.compared >= 0 && r.compared != r.current {
-		r.run.compared = &comparing{id: timeline.BranchID(r.compared)}
+		r.session.compared = &comparing{id: timeline.BranchID(r.compared)}
 	}
-	for !r.run.current().judge.isReady(r.run.timeline.World()) {
+	for !r.session.currentBranch().checker.Prepare(r.session.timeline.World()) {
 		if !pause() {
 			return errStopped
 		}
@@ -139,20 +139,20 @@ func (r *restoring) play(pause func() bool) error {
 	return nil
 }
 
-// maxRead is the maximum length of the scenarios that one command parses, in bytes.
-const maxRead = 256 << 10
+// maxParseBytes is the maximum length of the scenarios that one command parses, in bytes.
+const maxParseBytes = 256 << 10
 
-// write builds the scenario of a branch from its base and its actions.
-func (b *savedBranch) write(pause func() bool) error {
+// buildScenario builds the scenario of a branch from its base and its actions.
+func (b *savedBranch) buildScenario(pause func() bool) error {
 	next, err := scenario.Parse(b.base)
 	read := len(b.base)
-	for i := range b.acts {
+	for i := range b.actions {
 		if err != nil {
 			return err
 		}
-		b.acts[i].before = next
-		next, err = next.WithAction(b.acts[i].at, b.acts[i].text)
-		if read += len(b.base); read > maxRead {
+		b.actions[i].before = next
+		next, err = next.WithAction(b.actions[i].at, b.actions[i].text)
+		if read += len(b.base); read > maxParseBytes {
 			read = 0
 			if !pause() {
 				return errStopped
@@ -162,56 +162,56 @@ func (b *savedBranch) write(pause func() bool) error {
 	if err != nil {
 		return err
 	}
-	b.scenario, b.judge = next, newJudge(next)
+	b.scenario, b.checker = next, NewChecker(next)
 	return nil
 }
 
-// head returns the head of branch i of n.
-func savedHead(c *protocol.Command, i, n int, playhead place) place {
+// savedHead returns the position up to which branch i of n is replayed.
+func savedHead(c *protocol.Command, i, n int, playhead position) position {
 	switch {
 	case len(c.Heads) != n: // only the current branch was saved
 		return playhead
 	case len(c.Counts) != n:
-		return newPlace(c.Heads[i], math.MaxInt64)
+		return newPosition(c.Heads[i], math.MaxInt64)
 	}
-	return newPlace(c.Heads[i], c.Counts[i])
+	return newPosition(c.Heads[i], c.Counts[i])
 }
 
-// begin creates branch i at its fork.
-func (r *restoring) begin(i int) error {
+// createBranch starts the run if i is 0, and otherwise forks branch i from its parent.
+func (r *restoreJob) createBranch(i int) error {
 	b := &r.branches[i]
 	if i == 0 {
-		err := r.run.begin(b.scenario)
-		r.run.paths[0] = &b.path
+		err := r.session.startRun(b.scenario)
+		r.session.branches[0] = &b.branch
 		return err
 	}
 	if !sameCluster(r.branches[b.parent].scenario, b.scenario) {
-		return errSaved
+		return errCorruptSave
 	}
 	if err := r.switchTo(b.parent); err != nil {
 		return err
 	}
-	r.goTo(place{b.at, min(r.heads[i].events, r.run.timeline.NumEvents())})
-	return r.run.fork(&b.path)
+	r.moveTowards(position{b.at, min(r.heads[i].events, r.session.timeline.NumEvents())})
+	return r.session.fork(&b.branch)
 }
 
 // switchTo moves the playhead to the start of a branch. At a later time, the switch could
 // simulate more than the saved part.
-func (r *restoring) switchTo(i int) error {
-	t := r.run.timeline
+func (r *restoreJob) switchTo(i int) error {
+	t := r.session.timeline
 	t.SeekEvent(0, 0)
 	err := t.Switch(timeline.BranchID(i), 0)
 	t.SeekEvent(0, 0)
 	return err
 }
 
-// goTo moves the playhead towards a position. It reports whether the playhead must be moved
+// moveTowards moves the playhead towards a position. It reports whether the playhead must be moved
 // further.
-func (r *restoring) goTo(to place) bool {
-	t := r.run.timeline
+func (r *restoreJob) moveTowards(to position) bool {
+	t := r.session.timeline
 	if t.World().Now() < to.time-1 {
-		if r.run.seek(to.time - 1); r.run.onTheWay {
-			return !r.run.isFull()
+		if r.session.seek(to.time - 1); r.session.seeking {
+			return !r.session.isFull()
 		}
 	}
 	for last := t.NumEvents() + maxEvents; t.World().Count() < last; t.Step(1) {
@@ -222,5 +222,5 @@ func (r *restoring) goTo(to place) bool {
 			return false
 		}
 	}
-	return !r.run.isFull()
+	return !r.session.isFull()
 }

@@ -9,18 +9,18 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// A run is saved as text that contains only what can't be computed again: the scenario and the
-// actions of the page. Numbers end with a colon, and texts begin with their length.
+// A saved run contains only what can't be recomputed: the scenario and the user's actions. In the encoding, a number
+// ends with a colon, and a string is prefixed with its length.
 const (
 	savedFormat = "castaway run 1"
-	// maxSaved bounds the text in bytes. A browser stores about 5 MB for a page.
-	maxSaved = 2 << 20
+	// maxSavedBytes limits the size of a saved run. Browsers store about 5 MB per origin.
+	maxSavedBytes = 2 << 20
 )
 
 // save returns the run as text, with all its branches. If that is too long, it returns only the
 // current branch, without the actions that could be undone.
 func (s *Session) save() string {
-	var k saver
+	var k saveWriter
 	branches := s.timeline.Branches()
 	index := map[timeline.BranchID]int{timeline.NoBranch: -1}
 	for i := range branches {
@@ -33,64 +33,64 @@ func (s *Session) save() string {
 	k.header(len(branches), index[s.timeline.Branch()], compared)
 	bases := map[timeline.BranchID]string{}
 	for _, b := range branches {
-		p := s.paths[b.ID]
-		bases[b.ID] = p.base()
-		k.path(p, index[b.Parent], b.At, bases[b.Parent])
+		p := s.branches[b.ID]
+		bases[b.ID] = p.baseScenario()
+		k.branch(p, index[b.Parent], b.At, bases[b.Parent])
 	}
-	if len(k) > maxSaved {
+	if len(k) > maxSavedBytes {
 		k = nil
 		k.header(1, 0, -1)
-		k.path(&path{scenario: s.current().scenario, label: "main"}, -1, 0, "")
+		k.branch(&branch{scenario: s.currentBranch().scenario, label: "main"}, -1, 0, "")
 	}
 	return string(k)
 }
 
-// saver writes a saved run.
-type saver []byte
+// saveWriter writes a saved run.
+type saveWriter []byte
 
-func (k *saver) number(n int) { *k = append(strconv.AppendInt(*k, int64(n), 10), ':') }
+func (k *saveWriter) number(n int) { *k = append(strconv.AppendInt(*k, int64(n), 10), ':') }
 
-func (k *saver) text(s string) {
+func (k *saveWriter) text(s string) {
 	k.number(len(s))
 	*k = append(*k, s...)
 }
 
-func (k *saver) header(branches, current, compared int) {
+func (k *saveWriter) header(branches, current, compared int) {
 	k.text(savedFormat)
 	k.number(branches)
 	k.number(current)
 	k.number(compared)
 }
 
-// base returns the scenario before all actions.
-func (p *path) base() string {
-	if len(p.acts) > 0 {
-		return p.acts[0].before.String()
+// baseScenario returns the scenario text without the user's actions.
+func (p *branch) baseScenario() string {
+	if len(p.actions) > 0 {
+		return p.actions[0].before.String()
 	}
 	return p.scenario.String()
 }
 
-// path encodes a branch. before is the base scenario of its parent, which is usually the same.
-func (k *saver) path(p *path, parent int, at unit.Time, before string) {
+// branch encodes a branch. Its base scenario is omitted if it equals parentBase, as it usually does.
+func (k *saveWriter) branch(p *branch, parent int, at unit.Time, parentBase string) {
 	k.number(parent)
 	k.number(int(at))
 	k.text(p.label)
-	if base := p.base(); base != before {
+	if base := p.baseScenario(); base != parentBase {
 		k.text(base)
 	} else {
 		k.text("")
 	}
-	k.acts(p.acts)
-	k.acts(p.undone)
-	k.number(p.own)
-	if p.byAct {
+	k.actions(p.actions)
+	k.actions(p.undone)
+	k.number(p.numInherited)
+	if p.forkedByAction {
 		k.number(1)
 	} else {
 		k.number(0)
 	}
 }
 
-func (k *saver) acts(list []act) {
+func (k *saveWriter) actions(list []userAction) {
 	k.number(len(list))
 	for i := range list {
 		k.number(int(list[i].at))
@@ -98,27 +98,27 @@ func (k *saver) acts(list []act) {
 	}
 }
 
-// savedReader reads a saved run. Anybody may have written it, so it checks everything.
-type savedReader struct {
-	rest string
-	bad  bool
+// saveReader decodes a saved run, which is untrusted input. After an error, failed is set and reads return defaults.
+type saveReader struct {
+	rest   string
+	failed bool
 }
 
-// number decodes a number between least and most.
-func (r *savedReader) number(least, most int) int {
+// number decodes a number in the range [lo, hi].
+func (r *saveReader) number(lo, hi int) int {
 	digits, rest, ended := strings.Cut(r.rest, ":")
 	n, err := strconv.Atoi(digits)
-	if r.rest = rest; !ended || err != nil || n < least || n > most {
-		r.bad, r.rest = true, ""
-		return least
+	if r.rest = rest; !ended || err != nil || n < lo || n > hi {
+		r.failed, r.rest = true, ""
+		return lo
 	}
 	return n
 }
 
-func (r *savedReader) text() string {
-	n := r.number(0, maxSaved)
+func (r *saveReader) text() string {
+	n := r.number(0, maxSavedBytes)
 	if n > len(r.rest) {
-		r.bad, r.rest = true, ""
+		r.failed, r.rest = true, ""
 		return ""
 	}
 	s := r.rest[:n]
@@ -126,29 +126,29 @@ func (r *savedReader) text() string {
 	return s
 }
 
-func (r *savedReader) time() unit.Time { return unit.Time(r.number(0, int(scenario.MaxRun))) }
+func (r *saveReader) time() unit.Time { return unit.Time(r.number(0, int(scenario.MaxRun))) }
 
-func (r *savedReader) acts() []act {
-	var list []act
-	for range r.number(0, maxAdded) {
-		list = append(list, act{at: r.time(), text: r.text()})
+func (r *saveReader) actions() []userAction {
+	var list []userAction
+	for range r.number(0, maxActions) {
+		list = append(list, userAction{at: r.time(), text: r.text()})
 	}
 	return list
 }
 
-// savedBranch is a branch of a saved run. Its path has no scenario yet.
+// savedBranch is a decoded branch whose scenario has not been parsed yet.
 type savedBranch struct {
-	path
+	branch
 	parent int
 	at     unit.Time
 	// base is the scenario before the actions, or "" if it is the same as the parent's.
 	base string
 }
 
-// path decodes branch i, whose parent comes before it.
-func (r *savedReader) path(i int) savedBranch {
+// branch decodes branch i, whose parent comes before it.
+func (r *saveReader) branch(i int) savedBranch {
 	b := savedBranch{parent: r.number(min(i-1, 0), i-1), at: r.time()}
-	b.label, b.base, b.acts, b.undone = shorten(r.text(), maxLabel), r.text(), r.acts(), r.acts()
-	b.own, b.byAct = r.number(0, len(b.acts)), r.number(0, 1) == 1
+	b.label, b.base, b.actions, b.undone = Truncate(r.text(), maxLabelLength), r.text(), r.actions(), r.actions()
+	b.numInherited, b.forkedByAction = r.number(0, len(b.actions)), r.number(0, 1) == 1
 	return b
 }

@@ -10,27 +10,27 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// reloaded restores a saved run in a new session and returns it with its first frame.
-func reloaded(t interface{ Fatalf(string, ...any) }, saved string, f *protocol.Frame) (*Session, protocol.Frame) {
+// reload restores a saved run in a new session and returns it with its first frame.
+func reload(t interface{ Fatalf(string, ...any) }, saved string, f *protocol.Frame) (*Session, protocol.Frame) {
 	c := protocol.Command{Kind: protocol.CmdRestore, Text: saved, Time: f.Time, Events: int(f.Events)}
 	for _, b := range f.Branches {
 		c.Heads, c.Counts = append(c.Heads, b.Head), append(c.Counts, b.Events)
 	}
-	return restored(t, c)
+	return mustRestore(t, c)
 }
 
-func restored(t interface{ Fatalf(string, ...any) }, c protocol.Command) (*Session, protocol.Frame) {
+func mustRestore(t interface{ Fatalf(string, ...any) }, c protocol.Command) (*Session, protocol.Frame) {
 	for s := New(); ; {
-		if f := must(t, s, c); !f.Restoring {
+		if f := mustDo(t, s, c); !f.Restoring {
 			return s, f
 		}
 		c = protocol.Command{Kind: protocol.CmdRestore}
 	}
 }
 
-// tree returns a frame's description of branches, without their IDs, which change after a
+// formatBranchTree returns a frame's description of branches, without their IDs, which change after a
 // reload.
-func tree(f *protocol.Frame) string {
+func formatBranchTree(f *protocol.Frame) string {
 	index := map[int]int{-1: -1}
 	for i, b := range f.Branches {
 		index[b.ID] = i
@@ -45,19 +45,19 @@ func tree(f *protocol.Frame) string {
 	return text
 }
 
-// bars returns the tracks of all branches.
-func bars(s *Session) (text string) {
+// allTracksJSON returns the tracks of all branches.
+func allTracksJSON(s *Session) (text string) {
 	for _, b := range s.timeline.Branches() {
-		text += tracksJSON(s.wholeLanes(b.ID, s.paths[b.ID].history)) + "\n"
+		text += tracksJSON(s.Tracks(b.ID, s.branches[b.ID].index)) + "\n"
 	}
 	return text
 }
 
-// After a reload, everything is there and continues in the same way.
+// A restored session has the same state as the original, and responds to further commands in the same way.
 func TestReload(t *testing.T) {
 	acts := []string{"crash S1", "restart", "cut S2", "heal", "client you put x 1", "client you@S3 get n"}
 	rapid.Check(t, func(t *rapid.T) {
-		s, f := opened(t, busy)
+		s, f := mustOpen(t, busyScenario)
 		saved := f.Saved
 		do := func(c protocol.Command) {
 			f = s.Do(c)
@@ -86,17 +86,17 @@ func TestReload(t *testing.T) {
 			}
 		}
 		do(protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{}})
-		other, g := reloaded(t, saved, &f)
-		if bars(other) != bars(s) {
-			t.Fatalf("the tracks are %s", different(bars(other), bars(s)))
+		other, g := reload(t, saved, &f)
+		if allTracksJSON(other) != allTracksJSON(s) {
+			t.Fatalf("the tracks are %s", firstDifference(allTracksJSON(other), allTracksJSON(s)))
 		}
 		for _, next := range []protocol.Command{{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{}}, {Kind: protocol.CmdUndo}, {Kind: protocol.CmdUndo}, {Kind: protocol.CmdRedo}, {Kind: protocol.CmdAct, Text: "crash S2"}, {Kind: protocol.CmdAdvance, Time: second}} {
-			if tree(&g) != tree(&f) {
-				t.Fatalf("branches\n%s\nwere\n%s", tree(&g), tree(&f))
+			if formatBranchTree(&g) != formatBranchTree(&f) {
+				t.Fatalf("branches\n%s\nwere\n%s", formatBranchTree(&g), formatBranchTree(&f))
 			}
 			f.Comparison, g.Comparison, f.Saved, g.Saved = nil, nil, "", ""
-			if moment(t, g) != moment(t, f) {
-				t.Fatalf("after the reload %s", different(moment(t, g), moment(t, f)))
+			if canonicalJSON(t, g) != canonicalJSON(t, f) {
+				t.Fatalf("after the reload %s", firstDifference(canonicalJSON(t, g), canonicalJSON(t, f)))
 			}
 			f, g = s.Do(next), other.Do(next)
 		}
@@ -105,28 +105,28 @@ func TestReload(t *testing.T) {
 
 // The playhead, or the head of a branch, can be between two events of the same time. A reload
 // preserves that. If the event counts were not saved, the run is restored all the same.
-func TestReloadWithinAMoment(t *testing.T) {
+func TestReloadBetweenSimultaneousEvents(t *testing.T) {
 	for name, commands := range map[string][]protocol.Command{
 		"playhead":      {{Kind: protocol.CmdAct, Text: "crash S1"}, {Kind: protocol.CmdSeek}, {Kind: protocol.CmdAct, Text: "restart"}, {Kind: protocol.CmdStep, Events: -1}},
 		"end of branch": {{Kind: protocol.CmdSeek, Time: 1e6 - 1}, {Kind: protocol.CmdStep, Events: 1}, {Kind: protocol.CmdSeek}, {Kind: protocol.CmdAct, Text: "crash S3"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, f := opened(t, "castaway 1\nmembers 3\nat 1ms crash S1\nat 1ms crash S2\nrun 1s\n")
+			s, f := mustOpen(t, "castaway 1\nmembers 3\nat 1ms crash S1\nat 1ms crash S2\nrun 1s\n")
 			for _, c := range commands {
-				f = must(t, s, c)
+				f = mustDo(t, s, c)
 			}
-			other, g := reloaded(t, s.save(), &f)
-			if bars(other) != bars(s) {
-				t.Errorf("the tracks are %s", different(bars(other), bars(s)))
+			other, g := reload(t, s.save(), &f)
+			if allTracksJSON(other) != allTracksJSON(s) {
+				t.Errorf("the tracks are %s", firstDifference(allTracksJSON(other), allTracksJSON(s)))
 			}
-			if tree(&g) != tree(&f) {
-				t.Errorf("branches\n%s\nwere\n%s", tree(&g), tree(&f))
+			if formatBranchTree(&g) != formatBranchTree(&f) {
+				t.Errorf("branches\n%s\nwere\n%s", formatBranchTree(&g), formatBranchTree(&f))
 			}
 			older := protocol.Command{Kind: protocol.CmdRestore, Text: s.save(), Time: f.Time, Events: int(f.Events)}
 			for _, b := range f.Branches {
 				older.Heads = append(older.Heads, b.Head)
 			}
-			_, g = restored(t, older)
+			_, g = mustRestore(t, older)
 			if g.Hash != f.Hash || len(g.Branches) != len(f.Branches) {
 				t.Errorf("without counts it is after event %d in %d branches, and was after %d in %d", g.Events, len(g.Branches), f.Events, len(f.Branches))
 			}
@@ -134,25 +134,25 @@ func TestReloadWithinAMoment(t *testing.T) {
 	}
 }
 
-// A manipulated text is refused with an explanation or restored, and never harms the current
-// run.
-func TestSavedByStrangers(t *testing.T) {
+// A corrupted saved run is either rejected with an error or restored, and a rejected one leaves the current run
+// intact.
+func TestRestoreCorruptInput(t *testing.T) {
 	saved := savedBusy()
-	other := strings.Replace(busy, "seed 5", "seed 6", 1)
+	other := strings.Replace(busyScenario, "seed 5", "seed 6", 1)
 	texts := []string{
-		busy, strings.Repeat("x", maxSaved+1), "99999999999999999999:", "-1:", saved + "1:",
+		busyScenario, strings.Repeat("x", maxSavedBytes+1), "99999999999999999999:", "-1:", saved + "1:",
 		strings.Replace(saved, "8:crash S10:", fmt.Sprintf("8:crash S1%d:%s", len(other), other), 1), // a branch of another cluster
 	}
 	for i := range len(saved) - 1 {
 		texts = append(texts, saved[:i+1])
 	}
-	s, before := opened(t, busy)
+	s, before := mustOpen(t, busyScenario)
 	for _, text := range texts {
 		f := s.Do(protocol.Command{Kind: protocol.CmdRestore, Text: text})
 		for f.Restoring {
 			f = s.Do(protocol.Command{Kind: protocol.CmdRestore})
 		}
-		if f.Problem == nil || moment(t, f) != moment(t, before) {
+		if f.Problem == nil || canonicalJSON(t, f) != canonicalJSON(t, before) {
 			t.Fatalf("%.40q is restored: %+v", text, f.Problem)
 		}
 	}
@@ -165,29 +165,29 @@ func TestSavedByStrangers(t *testing.T) {
 		f := s.Do(protocol.Command{Kind: protocol.CmdRestore, Text: string(b), Time: second, Events: 1 << 60, Heads: []int64{-5, 2 * second}})
 		for n := 0; f.Restoring; n++ {
 			if f = s.Do(protocol.Command{Kind: protocol.CmdRestore}); n > 10_000 {
-				t.Fatal("it does not end")
+				t.Fatal("the restore does not finish")
 			}
 		}
 		if f.Problem == nil {
-			must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: 1})
+			mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: 1})
 		}
 	})
 }
 
 // If the branches are too long to be saved, only the current one is.
 func TestSavedIsBounded(t *testing.T) {
-	s, f := opened(t, busy)
-	arrive(t, s, second)
+	s, f := mustOpen(t, busyScenario)
+	seekTo(t, s, second)
 	for i := range 3 {
-		must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second / 2})
-		f = must(t, s, protocol.Command{Kind: protocol.CmdEdit, Text: strings.Replace(busy, "at 1.2s heal\n", fmt.Sprintf("at %dms heal # %s\n", 800+i, strings.Repeat("x", 900<<10)), 1)})
-		must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
+		mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second / 2})
+		f = mustDo(t, s, protocol.Command{Kind: protocol.CmdEdit, Text: strings.Replace(busyScenario, "at 1.2s heal\n", fmt.Sprintf("at %dms heal # %s\n", 800+i, strings.Repeat("x", 900<<10)), 1)})
+		mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
 	}
-	if len(f.Branches) != 4 || len(f.Saved) > maxSaved {
+	if len(f.Branches) != 4 || len(f.Saved) > maxSavedBytes {
 		t.Fatalf("%d branches are saved in %d bytes", len(f.Branches), len(f.Saved))
 	}
-	_, g := reloaded(t, f.Saved, &f)
-	if moment(t, g) != moment(t, f) || len(g.Branches) != 1 {
-		t.Errorf("%d branches, %s", len(g.Branches), different(moment(t, g), moment(t, f)))
+	_, g := reload(t, f.Saved, &f)
+	if canonicalJSON(t, g) != canonicalJSON(t, f) || len(g.Branches) != 1 {
+		t.Errorf("%d branches, %s", len(g.Branches), firstDifference(canonicalJSON(t, g), canonicalJSON(t, f)))
 	}
 }

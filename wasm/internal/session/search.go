@@ -11,12 +11,12 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// maxRuns is the maximum number of runs in one command, including attempts to shrink a run.
-const maxRuns = 50
+// maxSearchRuns is the maximum number of runs in one command, including attempts to shrink a run.
+const maxSearchRuns = 50
 
-// search looks for a run that breaks a property with a planted bug, and then for the smallest
-// such run. It makes the same runs in every browser.
-type search struct {
+// bugSearch fuzzes a cluster with a planted bug until a run violates a property, and then shrinks that run. It is
+// deterministic.
+type bugSearch struct {
 	bug      bugs.Bug
 	campaign campaign.Campaign
 	// shrinker minimises the failing run; nil until one is found.
@@ -27,23 +27,22 @@ type search struct {
 	done     bool
 }
 
-// continueSearch makes at most c.Events more runs, or as many attempts to shrink the one it
-// found.
+// continueSearch executes at most c.Events more runs, for fuzzing or for shrinking.
 func (s *Session) continueSearch(c protocol.Command) error {
 	if s.search == nil || s.search.campaign.Bug != c.Text {
-		fresh, err := newSearch(c.Text)
+		fresh, err := newBugSearch(c.Text)
 		if err != nil {
 			return err
 		}
 		if s.search != nil {
-			s.search.end()
+			s.search.cancel()
 		}
 		s.search = fresh
 	}
-	s.answer.searches = true
-	runs := max(1, min(c.Events, maxRuns))
+	s.result.hasSearch = true
+	runs := max(1, min(c.Events, maxSearchRuns))
 	for ; runs > 0 && s.search.shrinker == nil; runs-- {
-		if err := s.search.run(); err != nil {
+		if err := s.search.fuzzOnce(); err != nil {
 			return err
 		}
 	}
@@ -51,20 +50,20 @@ func (s *Session) continueSearch(c protocol.Command) error {
 	return nil
 }
 
-func newSearch(bug string) (*search, error) {
+func newBugSearch(bug string) (*bugSearch, error) {
 	b, ok := bugs.Find(bug)
 	if !ok {
-		return nil, fmt.Errorf("there is no bug %q", shorten(bug, 40))
+		return nil, fmt.Errorf("there is no bug %q", Truncate(bug, 40))
 	}
 	profile, ok := generate.FindProfile("everything")
 	if !ok {
 		panic("session: fuzz has no profile named everything")
 	}
-	return &search{bug: b, campaign: campaign.Campaign{Profile: &profile, Bug: bug, Shard: campaign.Shard{N: 1}}}, nil
+	return &bugSearch{bug: b, campaign: campaign.Campaign{Profile: &profile, Bug: bug, Shard: campaign.Shard{N: 1}}}, nil
 }
 
-// run makes one run.
-func (s *search) run() error {
+// fuzzOnce executes one run, and starts the shrinker if the run exposes the bug.
+func (s *bugSearch) fuzzOnce() error {
 	found, err := s.campaign.Step()
 	if err != nil || found == nil || !found.Outcome.IsCastawayBug() && !found.Shows(&s.bug) {
 		return err
@@ -83,7 +82,7 @@ func (s *search) run() error {
 }
 
 // shrink makes some attempts to shrink the run, and stores the smallest one when it is done.
-func (s *search) shrink(tries int) {
+func (s *bugSearch) shrink(tries int) {
 	if s.shrinker == nil || s.done {
 		return
 	}
@@ -95,14 +94,14 @@ func (s *search) shrink(tries int) {
 	}
 }
 
-// end abandons the search.
-func (s *search) end() {
+// cancel abandons the search.
+func (s *bugSearch) cancel() {
 	if s.stop != nil {
 		s.stop()
 	}
 }
 
-func (s *search) state() *protocol.SearchState {
+func (s *bugSearch) state() *protocol.SearchState {
 	c := &s.campaign
 	state := &protocol.SearchState{Bug: c.Bug, Runs: c.Runs, Simulated: int64(c.Simulated), Features: c.Coverage.Size(), Scenario: s.scenario, Done: s.done}
 	if x := s.shrinker; x != nil {

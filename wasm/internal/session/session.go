@@ -14,55 +14,53 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// Limits of the cost of a command and the size of a session.
+// Limits on the work of one command and on the size of a session.
 const (
 	// maxEvents is the maximum number of events that one command simulates.
 	maxEvents = 4000
-	// maxAdded is the maximum number of the page's actions in one branch.
-	maxAdded = 1000
-	// maxMarks is the maximum number of marks in one Find.
+	// maxActions is the maximum number of user actions in one branch.
+	maxActions = 1000
+	// maxMarks is the maximum number of marks that one find command skips.
 	maxMarks = 100
 	// maxLandmarks is the maximum number of landmarks in one branch, which limits the session's
 	// memory. Each operation of a client has two or three.
 	maxLandmarks = 600_000
 )
 
-// Engine is the version of this engine, which links contain. It is the same as in the output of
-// castaway version.
+// Engine is the version that is recorded in shared links. The Makefile sets it to that of `castaway version`.
 var Engine = "(devel)"
 
 // Session is one run of the playground, with all its branches.
 type Session struct {
 	timeline *timeline.Timeline
-	// paths contains the page's data for each branch of the timeline.
-	paths map[timeline.BranchID]*path
-	look  protocol.ViewOptions
+	// branches holds the scenario and undo history of each branch of the timeline.
+	branches map[timeline.BranchID]*branch
+	options  protocol.ViewOptions
 	// compared is the comparison with another branch, or nil.
 	compared *comparing
-	// replay is the comparison with the run of a link, or nil if it has finished.
-	replay *replaying
-	search *search
-	// restoring is a saved run that is being repeated, nil if there is none.
-	restoring *restoring
-	// live is the run of a cluster outside the page, nil if this is none.
-	live *live
-	// observer records the events that the page shows, or is nil if the page shows none.
-	observer   *observer
+	// linkVerifier is set while the run is being compared with the hashes in the link that opened it.
+	linkVerifier *linkVerifier
+	search       *bugSearch
+	// restoreJob is set while a saved session is being replayed.
+	restoreJob *restoreJob
+	// live is set if the session mirrors a running cluster.
+	live *liveRun
+	// recorder records the events that the page shows, or is nil if the page shows none.
+	recorder   *eventRecorder
 	sent       sent
 	entryCache entryCache
-	// answer contains the command's results beside the frame.
-	answer answer
-	// onTheWay reports that the playhead has not reached its target. The page will repeat the
-	// command, so that the frame can be less accurate.
-	onTheWay bool
+	// result collects the output of the current command.
+	result commandResult
+	// seeking is set if the current command ran out of budget before the playhead reached its target.
+	seeking bool
 }
 
-// answer contains the results of one command.
-type answer struct {
-	start, end                   unit.Time
-	notice, link, history, typed string
-	completions                  []protocol.Completion
-	searches                     bool
+// commandResult holds the frame fields that are the output of one command, rather than a view of the run.
+type commandResult struct {
+	start, end                        unit.Time
+	notice, link, history, txnPreview string
+	completions                       []protocol.Completion
+	hasSearch                         bool
 }
 
 // sent records what the page already has, so that it is not sent again.
@@ -84,7 +82,7 @@ func (s *Session) DoAndRecover(c protocol.Command) (f protocol.Frame) {
 		if p := recover(); p != nil {
 			f = protocol.Frame{Panicked: true, Problem: problemOf(fmt.Errorf("this is a bug in Castaway (panic: %v)", p))}
 			if s.timeline != nil && (s.timeline != before || !opensRun(&c)) {
-				f.Link = (&link.Link{Scenario: s.current().scenario}).String()
+				f.Link = (&link.Link{Scenario: s.currentBranch().scenario}).String()
 			}
 			*s = Session{}
 		}
@@ -95,40 +93,40 @@ func (s *Session) DoAndRecover(c protocol.Command) (f protocol.Frame) {
 // Do executes a command and returns the new frame. If the command fails, Frame.Problem says
 // why, and nothing has changed.
 func (s *Session) Do(c protocol.Command) (f protocol.Frame) {
-	s.answer, s.onTheWay = answer{}, false
-	err := s.do(c)
+	s.result, s.seeking = commandResult{}, false
+	err := s.dispatch(c)
 	if s.timeline != nil {
-		s.replayOn()
+		s.continueLinkVerification()
 		f = s.frame()
-		f.Seeking = s.onTheWay
+		f.Seeking = s.seeking
 	}
-	f.Start, f.End = int64(s.answer.start), int64(s.answer.end)
-	f.Notice, f.Link, f.History, f.Completions = s.answer.notice, s.answer.link, s.answer.history, s.answer.completions
-	f.TxnPreview = s.answer.typed
-	if s.answer.searches {
+	f.Start, f.End = int64(s.result.start), int64(s.result.end)
+	f.Notice, f.Link, f.History, f.Completions = s.result.notice, s.result.link, s.result.history, s.result.completions
+	f.TxnPreview = s.result.txnPreview
+	if s.result.hasSearch {
 		f.Search = s.search.state()
 	}
-	f.Restoring = s.restoring != nil
+	f.Restoring = s.restoreJob != nil
 	f.Problem = problemOf(err)
 	return f
 }
 
-// problemOf returns the description of an error, or nil.
+// problemOf converts an error for a frame. It returns nil for nil.
 func problemOf(err error) *protocol.Problem {
 	if err == nil {
 		return nil
 	}
 	var problem *scenario.Error
 	if errors.As(err, &problem) {
-		return &protocol.Problem{Line: problem.Line, Column: problem.Column, Text: shorten(problem.Text, maxProblem)}
+		return &protocol.Problem{Line: problem.Line, Column: problem.Column, Text: Truncate(problem.Text, maxProblemLength)}
 	}
-	return &protocol.Problem{Text: shorten(err.Error(), maxProblem)}
+	return &protocol.Problem{Text: Truncate(err.Error(), maxProblemLength)}
 }
 
-// maxProblem is the maximum length of a problem's description, in characters.
-const maxProblem = 400
+// maxProblemLength is the maximum length of a problem's description, in characters.
+const maxProblemLength = 400
 
-func (s *Session) do(c protocol.Command) error {
+func (s *Session) dispatch(c protocol.Command) error {
 	switch c.Kind {
 	case protocol.CmdOpen:
 		return s.open(c.Text)
@@ -149,23 +147,24 @@ func (s *Session) do(c protocol.Command) error {
 		if s.timeline == nil {
 			return errors.New("nothing is open: open a scenario first")
 		}
-		return s.doOpen(c)
+		return s.dispatchPlayback(c)
 	}
 }
 
-// doOpen executes a command that needs an open scenario.
-func (s *Session) doOpen(c protocol.Command) error {
+// dispatchPlayback executes the commands that move the playhead or change the view, and passes on the others.
+func (s *Session) dispatchPlayback(c protocol.Command) error {
 	if s.isFull() && movesForward(&c, s.timeline.World().Now()) {
-		return fmt.Errorf("this run is too large to continue: it has %d important events. Go back to an earlier time, or open a shorter run", maxLandmarks)
+		return fmt.Errorf("this run is too large to continue: it has %d important events. "+
+			"Go back to an earlier time, or open a shorter run", maxLandmarks)
 	}
 	switch c.Kind {
 	case protocol.CmdAdvance:
-		to := min(s.end(), s.timeline.World().Now()+unit.Time(max(0, c.Time)))
-		if !c.StopAtActivity || s.isCalmUntil(to) {
-			s.travel(to)
+		to := min(s.timeLimit(), s.timeline.World().Now()+unit.Time(max(0, c.Time)))
+		if !c.StopAtActivity || s.advanceWhileIdle(to) {
+			s.seekAndCheck(to)
 		}
 	case protocol.CmdSeek:
-		s.travel(unit.Time(max(0, c.Time)))
+		s.seekAndCheck(unit.Time(max(0, c.Time)))
 	case protocol.CmdStep:
 		n := int64(max(-maxEvents, min(c.Events, maxEvents)))
 		if s.live != nil {
@@ -175,11 +174,11 @@ func (s *Session) doOpen(c protocol.Command) error {
 	case protocol.CmdFind:
 		return s.find(c.Mark, c.Events)
 	case protocol.CmdSetView:
-		return s.lookAt(c.View)
+		return s.setView(c.View)
 	case protocol.CmdShowViolation:
 		return s.showViolation()
 	default:
-		return s.doMore(c)
+		return s.dispatchEditing(c)
 	}
 	return nil
 }
@@ -208,15 +207,15 @@ func movesForward(c *protocol.Command, now unit.Time) bool {
 	}
 }
 
-// doMore executes the commands that change the run or return additional results.
-func (s *Session) doMore(c protocol.Command) error {
+// dispatchEditing executes the commands that change the run or produce output of their own.
+func (s *Session) dispatchEditing(c protocol.Command) error {
 	if s.live != nil && c.Kind != protocol.CmdDetach && c.Kind != protocol.CmdExport && c.Kind != protocol.CmdComplete {
-		return errLive
+		return errLiveReadOnly
 	}
 	s.sent.saved = ""
 	switch c.Kind {
 	case protocol.CmdDetach:
-		return s.keep()
+		return s.detach()
 	case protocol.CmdAct:
 		return s.act(c.Text)
 	case protocol.CmdUndo:
@@ -226,11 +225,11 @@ func (s *Session) doMore(c protocol.Command) error {
 	case protocol.CmdEdit:
 		return s.edit(c.Text)
 	case protocol.CmdPlantBug:
-		return s.plant(c.Text)
+		return s.plantBug(c.Text)
 	case protocol.CmdSwitchBranch:
-		return s.switchTo(timeline.BranchID(c.Branch))
+		return s.switchBranch(timeline.BranchID(c.Branch))
 	case protocol.CmdDropBranch:
-		return s.drop(timeline.BranchID(c.Branch))
+		return s.dropBranch(timeline.BranchID(c.Branch))
 	case protocol.CmdCompare:
 		return s.compare(timeline.BranchID(c.Branch))
 	case protocol.CmdShare:
@@ -238,64 +237,64 @@ func (s *Session) doMore(c protocol.Command) error {
 	case protocol.CmdExport:
 		return s.export()
 	case protocol.CmdComplete:
-		s.answer.completions, s.answer.typed = s.complete(c.Text), typed(c.Text)
+		s.result.completions, s.result.txnPreview = s.complete(c.Text), previewTxn(c.Text)
 		return nil
 	default:
-		return fmt.Errorf("unknown command %q", shorten(string(c.Kind), 40))
+		return fmt.Errorf("unknown command %q", Truncate(string(c.Kind), 40))
 	}
 }
 
-// open opens a scenario.
+// open parses a scenario and starts its run.
 func (s *Session) open(text string) error {
 	parsed, err := scenario.Parse(text)
 	if err != nil {
 		return err
 	}
-	return s.begin(parsed)
+	return s.startRun(parsed)
 }
 
-// begin starts a new run. The selection of what the page shows does not change.
-func (s *Session) begin(parsed *scenario.Scenario) error {
+// startRun replaces the current run by a new one. The view options and a bug search in progress are kept.
+func (s *Session) startRun(parsed *scenario.Scenario) error {
 	world, err := raftsim.New(parsed.Config())
 	if err != nil {
 		return err
 	}
 	parsed.TrackGoals(world)
-	s.leave()
+	s.close()
 	*s = Session{
-		timeline: timeline.New(world), paths: map[timeline.BranchID]*path{0: {scenario: parsed, judge: newJudge(parsed), label: "main"}},
-		look: s.look, search: s.search, answer: answer{start: start(parsed), end: parsed.Length()},
+		timeline: timeline.New(world), branches: map[timeline.BranchID]*branch{0: {scenario: parsed, checker: NewChecker(parsed), label: "main"}},
+		options: s.options, search: s.search, result: commandResult{start: playbackStart(parsed), end: parsed.Length()},
 	}
 	s.seek(0)
 	return nil
 }
 
-// leave stops all computations of a session that is about to be replaced.
-func (s *Session) leave() {
-	for _, p := range s.paths {
+// close stops the coroutines of a run that is about to be replaced.
+func (s *Session) close() {
+	for _, p := range s.branches {
 		p.forget()
 	}
 	s.stopRestoring()
 }
 
-func (s *Session) lookAt(look *protocol.ViewOptions) error {
-	if look == nil {
-		return errors.New("look: at what? The command has no Look")
+func (s *Session) setView(options *protocol.ViewOptions) error {
+	if options == nil {
+		return errors.New("setView: the command has no view options")
 	}
-	for _, id := range []int{look.Member, look.Inspect} {
+	for _, id := range []int{options.Member, options.Inspect} {
 		if id < 0 || id > action.MaxIDs {
 			return fmt.Errorf("there is no member %d", id)
 		}
 	}
-	if look.Revision < 0 || look.Window < 0 || look.Until < 0 {
-		return errors.New("look: a revision, a window and a moment are not less than 0")
+	if options.Revision < 0 || options.Window < 0 || options.Until < 0 {
+		return errors.New("setView: revision, window and until must not be negative")
 	}
-	s.look = *look
+	s.options = *options
 	return nil
 }
 
-// looksAt returns the member with the number id, or 0 if it does not exist.
-func looksAt(w *raftsim.World, id int) raft.ID {
+// existingMember returns id as a raft.ID, or 0 if the cluster has no such member.
+func existingMember(w *raftsim.World, id int) raft.ID {
 	for _, member := range w.MemberIDs() {
 		if member == raft.ID(id) {
 			return member
@@ -304,17 +303,17 @@ func looksAt(w *raftsim.World, id int) raft.ID {
 	return 0
 }
 
-// travel is like seek, but stops just before its target until the verdict there is known. Thus
-// no command takes long because of the judge.
-func (s *Session) travel(to unit.Time) {
-	to = min(to, s.end())
+// seekAndCheck is like seek, but waits just before the target until the verdict there is ready. This spreads the work
+// of an expensive check over several commands.
+func (s *Session) seekAndCheck(to unit.Time) {
+	to = min(to, s.timeLimit())
 	if now := s.timeline.World().Now(); to > 0 && to != now {
-		if s.seek(to - 1); s.onTheWay {
+		if s.seek(to - 1); s.seeking {
 			return
 		}
 		w := s.timeline.World()
-		if w.Now() == to-1 && !s.current().judge.isReady(w) {
-			s.onTheWay = true
+		if w.Now() == to-1 && !s.currentBranch().checker.Prepare(w) {
+			s.seeking = true
 			return
 		}
 	}
@@ -322,7 +321,7 @@ func (s *Session) travel(to unit.Time) {
 }
 
 func (s *Session) seek(to unit.Time) {
-	to = min(to, s.end())
+	to = min(to, s.timeLimit())
 	s.timeline.Seek(to, maxEvents)
-	s.onTheWay = s.timeline.World().Now() < to && s.goesOn()
+	s.seeking = s.timeline.World().Now() < to && s.hasMoreEvents()
 }

@@ -15,8 +15,8 @@ import (
 
 const second = int64(1e9)
 
-// busy is a scenario with many events.
-const busy = `castaway 1
+// busyScenario is a scenario with many events.
+const busyScenario = `castaway 1
 members 3
 seed 5
 client A B cas-counter n think 5ms..20ms timeout 300ms
@@ -27,8 +27,8 @@ at 1.9s restart
 run 3s
 `
 
-// opened returns a session with an open scenario.
-func opened(t interface{ Fatalf(string, ...any) }, text string) (*Session, protocol.Frame) {
+// mustOpen returns a session with an open scenario.
+func mustOpen(t interface{ Fatalf(string, ...any) }, text string) (*Session, protocol.Frame) {
 	s := New()
 	f := s.Do(protocol.Command{Kind: protocol.CmdOpen, Text: text})
 	if f.Problem != nil {
@@ -37,8 +37,8 @@ func opened(t interface{ Fatalf(string, ...any) }, text string) (*Session, proto
 	return s, f
 }
 
-// must executes a command that has to succeed.
-func must(t interface{ Fatalf(string, ...any) }, s *Session, c protocol.Command) protocol.Frame {
+// mustDo executes a command that has to succeed.
+func mustDo(t interface{ Fatalf(string, ...any) }, s *Session, c protocol.Command) protocol.Frame {
 	f := s.Do(c)
 	if f.Problem != nil {
 		t.Fatalf("%+v: %+v", c, *f.Problem)
@@ -46,8 +46,8 @@ func must(t interface{ Fatalf(string, ...any) }, s *Session, c protocol.Command)
 	return f
 }
 
-// moment returns a frame as JSON, without the parts that depend on how the playhead got there.
-func moment(t interface{ Fatalf(string, ...any) }, f protocol.Frame) string {
+// canonicalJSON returns a frame as JSON, without the parts that depend on how the playhead got there.
+func canonicalJSON(t interface{ Fatalf(string, ...any) }, f protocol.Frame) string {
 	f.Tracks, f.TracksPatch, f.Scenario, f.Saved, f.Head, f.Problem = nil, nil, "", "", 0, nil
 	f.Branches, f.Branch, f.CanUndo, f.CanRedo, f.Start, f.End = nil, 0, false, false, 0, 0
 	out := protocol.Marshal(&f)
@@ -57,8 +57,8 @@ func moment(t interface{ Fatalf(string, ...any) }, f protocol.Frame) string {
 	return string(out)
 }
 
-// different shows the first difference between two texts.
-func different(a, b string) string {
+// firstDifference shows the first difference between two texts.
+func firstDifference(a, b string) string {
 	i := 0
 	for i < min(len(a), len(b)) && a[i] == b[i] {
 		i++
@@ -68,43 +68,43 @@ func different(a, b string) string {
 }
 
 func TestCommands(t *testing.T) {
-	s, f := opened(t, busy)
-	if f.Time != 0 || f.Scenario != busy || f.Tracks == nil || len(f.Members) != 3 || f.Rules != "etcd" || f.Seed != 5 || len(f.Hash) != 16 {
+	s, f := mustOpen(t, busyScenario)
+	if f.Time != 0 || f.Scenario != busyScenario || f.Tracks == nil || len(f.Members) != 3 || f.Rules != "etcd" || f.Seed != 5 || len(f.Hash) != 16 {
 		t.Errorf("opened: %+v", f)
 	}
-	f = must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 2})
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 2})
 	if f.Time != second/2 || f.Head != second/2 || f.Next <= f.Time || f.Scenario != "" {
 		t.Errorf("advanced: %+v", f)
 	}
 	events := f.Events
-	f = must(t, s, protocol.Command{Kind: protocol.CmdStep, Events: 7})
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdStep, Events: 7})
 	if f.Events != events+7 {
 		t.Errorf("7 events after %d the frame is at %d", events, f.Events)
 	}
-	f = must(t, s, protocol.Command{Kind: protocol.CmdStep, Events: -3})
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdStep, Events: -3})
 	if f.Events != events+4 || f.Head < second/2 {
 		t.Errorf("3 events before %d the frame is at %d", events+7, f.Events)
 	}
-	f = must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second / 4})
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second / 4})
 	if f.Time != second/4 || f.Head < second/2 {
-		t.Errorf("sought: %+v", f)
+		t.Errorf("after seeking: %+v", f)
 	}
-	f = must(t, s, protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{Member: 2}})
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{Member: 2}})
 	if f.Store.Member != 2 || f.Time != second/4 {
-		t.Errorf("looked at 2: %+v", f.Store)
+		t.Errorf("store of member 2: %+v", f.Store)
 	}
-	f = must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second / 2})
-	f = must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "client you@leader put x 1"})
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second / 2})
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "client you@leader put x 1"})
 	if f.Time != second/2+1 || f.Head != f.Time || !strings.Contains(f.Scenario, "put x 1") || len(f.Console) != 1 {
 		t.Errorf("acted: %+v", f)
 	}
-	f = must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 20})
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 20})
 	if op := f.Console[0]; op.Outcome != protocol.OpSucceeded || op.Return == 0 || op.Client != "you" {
-		t.Errorf("answered: %+v", f.Console)
+		t.Errorf("after the response: %+v", f.Console)
 	}
-	f = must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second/2 + 1})
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second/2 + 1})
 	if op := f.Console[0]; op.Outcome != protocol.OpPending || op.Return != 0 {
-		t.Errorf("before the answer: %+v", f.Console)
+		t.Errorf("before the response: %+v", f.Console)
 	}
 }
 
@@ -122,7 +122,7 @@ func TestBadInput(t *testing.T) {
 		{"no scenario", protocol.Command{Kind: protocol.CmdOpen, Text: "hello"}, 1, "castaway 1"},
 		{"nothing at all", protocol.Command{Kind: protocol.CmdOpen}, 1, "empty"},
 		{"wrong in line 3", protocol.Command{Kind: protocol.CmdOpen, Text: "castaway 1\nmembers 3\nmembres 3\nrun 1s\n"}, 3, "membres"},
-		{"too large", protocol.Command{Kind: protocol.CmdOpen, Text: busy + strings.Repeat("# x\n", 3<<20)}, 0, ""},
+		{"too large", protocol.Command{Kind: protocol.CmdOpen, Text: busyScenario + strings.Repeat("# x\n", 3<<20)}, 0, ""},
 		{"no UTF-8", protocol.Command{Kind: protocol.CmdOpen, Text: "castaway 1\nrun 1s\n\xff"}, 3, "UTF-8"},
 		{"unknown action", protocol.Command{Kind: protocol.CmdAct, Text: "explode S1"}, 0, "explode"},
 		{"no action", protocol.Command{Kind: protocol.CmdAct}, 0, "expected"},
@@ -133,25 +133,25 @@ func TestBadInput(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			s, _ := opened(t, busy)
-			before := must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
+			s, _ := mustOpen(t, busyScenario)
+			before := mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
 			f := s.Do(test.command)
 			if f.Problem == nil || f.Problem.Text == "" || !strings.Contains(f.Problem.Text, test.want) || strings.Contains(f.Problem.Text, "\n") {
 				t.Fatalf("problem %+v, want one that says %q", f.Problem, test.want)
 			}
 			if len(f.Problem.Text) > 500 {
-				t.Errorf("the problem is told in %d bytes", len(f.Problem.Text))
+				t.Errorf("the problem has %d bytes", len(f.Problem.Text))
 			}
 			if test.line > 0 && f.Problem.Line != test.line {
-				t.Errorf("line %d is to blame, want %d", f.Problem.Line, test.line)
+				t.Errorf("the problem is in line %d, want %d", f.Problem.Line, test.line)
 			}
-			if moment(t, f) != moment(t, before) || f.Scenario != "" || f.Tracks != nil {
+			if canonicalJSON(t, f) != canonicalJSON(t, before) || f.Scenario != "" || f.Tracks != nil {
 				t.Error("something changed")
 			}
-			after := must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second})
-			other, _ := opened(t, busy)
-			if want := must(t, other, protocol.Command{Kind: protocol.CmdSeek, Time: 2 * second}); moment(t, after) != moment(t, want) {
-				t.Error("the run goes on differently")
+			after := mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second})
+			other, _ := mustOpen(t, busyScenario)
+			if want := mustDo(t, other, protocol.Command{Kind: protocol.CmdSeek, Time: 2 * second}); canonicalJSON(t, after) != canonicalJSON(t, want) {
+				t.Error("the run continues differently")
 			}
 		})
 	}
@@ -168,18 +168,18 @@ func TestNothingOpen(t *testing.T) {
 
 // Extreme numbers move the playhead to the start or the end of the run.
 func TestExtremes(t *testing.T) {
-	const most = 1<<63 - 1
-	s, _ := opened(t, "castaway 1\nmembers 1\nrun 1s\n")
+	const maxInt = 1<<63 - 1
+	s, _ := mustOpen(t, "castaway 1\nmembers 1\nrun 1s\n")
 	for _, c := range []protocol.Command{
-		{Kind: protocol.CmdSeek, Time: -most - 1},
+		{Kind: protocol.CmdSeek, Time: -maxInt - 1},
 		{Kind: protocol.CmdAdvance, Time: -5},
-		{Kind: protocol.CmdStep, Events: -most - 1},
-		{Kind: protocol.CmdStep, Events: most},
-		{Kind: protocol.CmdSeek, Time: most},
-		{Kind: protocol.CmdAdvance, Time: most},
+		{Kind: protocol.CmdStep, Events: -maxInt - 1},
+		{Kind: protocol.CmdStep, Events: maxInt},
+		{Kind: protocol.CmdSeek, Time: maxInt},
+		{Kind: protocol.CmdAdvance, Time: maxInt},
 	} {
 		before := s.timeline.World().Count()
-		f := must(t, s, c)
+		f := mustDo(t, s, c)
 		if f.Time < 0 || f.Time > int64(scenario.MaxRun) || f.Events > max(before, s.timeline.World().Count())+maxEvents {
 			t.Errorf("%+v: at %d after %d events", c, f.Time, f.Events)
 		}
@@ -188,50 +188,50 @@ func TestExtremes(t *testing.T) {
 
 // One command simulates a limited number of events.
 func TestBoundedWork(t *testing.T) {
-	s, f := opened(t, busy)
+	s, f := mustOpen(t, busyScenario)
 	events := f.Events
 	for range 5 {
-		f := must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 3000 * second})
+		f := mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 3000 * second})
 		if f.Events > events+maxEvents || f.Events <= events || f.Time >= 3000*second {
 			t.Fatalf("from event %d it went to %d at %d", events, f.Events, f.Time)
 		}
 		events = f.Events
 	}
-	if f := must(t, s, protocol.Command{Kind: protocol.CmdStep, Events: 1 << 40}); f.Events != events+maxEvents {
+	if f := mustDo(t, s, protocol.Command{Kind: protocol.CmdStep, Events: 1 << 40}); f.Events != events+maxEvents {
 		t.Errorf("it stepped %d events", f.Events-events)
 	}
 }
 
-// A moment looks the same, no matter where the playhead came from.
+// The frame for a time is the same, no matter where the playhead came from.
 func TestScrubbing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s, _ := opened(t, busy)
+		s, _ := mustOpen(t, busyScenario)
 		seen := map[int64]string{}
 		for i := range rapid.IntRange(2, 8).Draw(t, "moves") {
 			to := rapid.Int64Range(0, 12).Draw(t, "quarter") * second / 4
-			f := must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: to})
-			if before, ok := seen[to]; ok && before != moment(t, f) {
-				t.Fatalf("move %d: at %d %s", i, to, different(moment(t, f), before))
+			f := mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: to})
+			if before, ok := seen[to]; ok && before != canonicalJSON(t, f) {
+				t.Fatalf("move %d: at %d %s", i, to, firstDifference(canonicalJSON(t, f), before))
 			}
-			seen[to] = moment(t, f)
-			must(t, s, protocol.Command{Kind: protocol.CmdStep, Events: rapid.IntRange(-400, 400).Draw(t, "events")})
+			seen[to] = canonicalJSON(t, f)
+			mustDo(t, s, protocol.Command{Kind: protocol.CmdStep, Events: rapid.IntRange(-400, 400).Draw(t, "events")})
 		}
-		fresh, _ := opened(t, busy)
+		fresh, _ := mustOpen(t, busyScenario)
 		for to, want := range seen {
-			if got := moment(t, must(t, fresh, protocol.Command{Kind: protocol.CmdSeek, Time: to})); got != want {
-				t.Fatalf("at %d a fresh session shows %s", to, different(got, want))
+			if got := canonicalJSON(t, mustDo(t, fresh, protocol.Command{Kind: protocol.CmdSeek, Time: to})); got != want {
+				t.Fatalf("at %d a fresh session shows %s", to, firstDifference(got, want))
 			}
 		}
 	})
 }
 
-// An action in the past removes the page's later actions, but not those of the scenario. The
+// An action in the past removes the user's later actions, but not those of the scenario. The
 // text always describes the run.
 func TestActInThePast(t *testing.T) {
-	s, _ := opened(t, busy)
+	s, _ := mustOpen(t, busyScenario)
 	act := func(at int64, text string) protocol.Frame {
-		must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: at})
-		return must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: text})
+		mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: at})
+		return mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: text})
 	}
 	act(second/2, "client you put early 1")
 	act(2*second, "client you put late 1")
@@ -245,41 +245,41 @@ func TestActInThePast(t *testing.T) {
 		t.Errorf("head %d, console %+v", f.Head, f.Console)
 	}
 	text := f.Scenario
-	f = must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 3 * second})
-	other, _ := opened(t, text)
-	if want := must(t, other, protocol.Command{Kind: protocol.CmdSeek, Time: 3 * second}); moment(t, f) != moment(t, want) {
-		t.Errorf("played and from its text: %s", different(moment(t, f), moment(t, want)))
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 3 * second})
+	other, _ := mustOpen(t, text)
+	if want := mustDo(t, other, protocol.Command{Kind: protocol.CmdSeek, Time: 3 * second}); canonicalJSON(t, f) != canonicalJSON(t, want) {
+		t.Errorf("played and from its text: %s", firstDifference(canonicalJSON(t, f), canonicalJSON(t, want)))
 	}
 }
 
 // A run with the maximum number of actions.
 func TestManyActions(t *testing.T) {
-	s, _ := opened(t, busy)
-	must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
-	for range maxAdded {
-		must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "client you get n"})
+	s, _ := mustOpen(t, busyScenario)
+	mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
+	for range maxActions {
+		mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "client you get n"})
 	}
 	if f := s.Do(protocol.Command{Kind: protocol.CmdAct, Text: "client you get n"}); f.Problem == nil || !strings.Contains(f.Problem.Text, "1000 actions") {
 		t.Errorf("one more: %+v", f.Problem)
 	}
-	must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second / 2})
-	if f := must(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "crash S1"}); strings.Contains(f.Scenario, "get n") {
-		t.Error("the future is not forgotten")
+	mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second / 2})
+	if f := mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "crash S1"}); strings.Contains(f.Scenario, "get n") {
+		t.Error("the new branch kept the later actions")
 	}
 }
 
 // In every example, all frames are valid JSON of limited size.
 func TestExamples(t *testing.T) {
 	for name, text := range examples.All() {
-		s, _ := opened(t, text)
-		well := !strings.Contains(text, "expect verdict ") || strings.Contains(text, "expect verdict linearizable")
+		s, _ := mustOpen(t, text)
+		wantLinearizable := !strings.Contains(text, "expect verdict ") || strings.Contains(text, "expect verdict linearizable")
 		var f protocol.Frame
 		for range 100 {
-			f = must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 10})
-			if n := len(moment(t, f)); n > 200_000 {
+			f = mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 10})
+			if n := len(canonicalJSON(t, f)); n > 200_000 {
 				t.Fatalf("%s: a frame of %d bytes", name, n)
 			}
-			if f.Summary == "" || well && f.Verdict.Result != protocol.ResultLinearizable {
+			if f.Summary == "" || wantLinearizable && f.Verdict.Result != protocol.ResultLinearizable {
 				t.Fatalf("%s at %d: %q, %+v", name, f.Time, f.Summary, f.Verdict)
 			}
 		}
@@ -287,27 +287,27 @@ func TestExamples(t *testing.T) {
 }
 
 // The tracks show the whole run, independent of the playhead.
-func TestLanes(t *testing.T) {
-	s, _ := opened(t, busy)
-	f := must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 3 * second})
+func TestTracks(t *testing.T) {
+	s, _ := mustOpen(t, busyScenario)
+	f := mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 3 * second})
 	if f.Tracks == nil && f.TracksPatch == nil {
 		t.Fatal("no tracks are sent")
 	}
-	want := tracksJSON(s.wholeLanes(0, s.tracks(s.playhead())))
-	if f = must(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second}); f.Tracks != nil || f.TracksPatch != nil {
+	want := tracksJSON(s.Tracks(0, s.updateIndex(s.playhead())))
+	if f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second}); f.Tracks != nil || f.TracksPatch != nil {
 		t.Error("tracks are sent again though nothing is new")
 	}
-	stepped, f := opened(t, busy)
-	var p page
-	p.hear(&f)
+	stepped, f := mustOpen(t, busyScenario)
+	var p fakeUI
+	p.receive(&f)
 	for range 60 {
-		f = must(t, stepped, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 20})
-		p.hear(&f)
+		f = mustDo(t, stepped, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 20})
+		p.receive(&f)
 	}
 	if got := tracksJSON(p.tracks); got != want {
 		t.Errorf("in small steps the tracks are\n%s\nwant\n%s", got, want)
 	}
-	for _, r := range s.tracks(s.playhead()).roles {
+	for _, r := range s.updateIndex(s.playhead()).roles {
 		if r.Until != 0 && r.Until < r.From {
 			t.Errorf("%+v ends before it begins", r)
 		}
@@ -317,7 +317,7 @@ func TestLanes(t *testing.T) {
 // An operation can take effect long after it was sent, when the client has given up and many others
 // were sent.
 func TestLateEffect(t *testing.T) {
-	s, _ := opened(t, `castaway 1
+	s, _ := mustOpen(t, `castaway 1
 members 3
 client A B C D E F G H cas-counter n think 0ms..1ms timeout 10ms
 at 500ms transfer S3
@@ -326,26 +326,26 @@ at 1s client you@S3 put x 1
 at 4s restart S1
 run 5s
 `)
-	arrive(t, s, 4*second)
+	seekTo(t, s, 4*second)
 	others := s.timeline.World().Ops()
-	f := arrive(t, s, 5*second)
-	if x := f.Console[0]; x.Outcome != protocol.OpUnknown || x.Effect < 4*second || others-x.ID < 2*maxOps {
+	f := seekTo(t, s, 5*second)
+	if x := f.Console[0]; x.Outcome != protocol.OpUnknown || x.Effect < 4*second || others-x.ID < 2*maxTrackOps {
 		t.Errorf("%d operations later: %+v", others-x.ID, x)
 	}
 }
 
 // While time runs, a frame contains only changes. The first one is complete.
 func TestDeltasShrinkFrames(t *testing.T) {
-	s, _ := opened(t, busy)
-	arrive(t, s, second)
+	s, _ := mustOpen(t, busyScenario)
+	seekTo(t, s, second)
 	var delta protocol.DeltaEncoder
-	f := must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 60})
+	f := mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 60})
 	whole := len(protocol.Marshal(&f))
 	delta.Encode(&f)
 	if n := len(protocol.Marshal(&f)); n != whole {
 		t.Errorf("the first frame has %d bytes, not %d", n, whole)
 	}
-	f = must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 60})
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 60})
 	whole = len(protocol.Marshal(&f))
 	delta.Encode(&f)
 	if n := len(protocol.Marshal(&f)); n > whole*2/3 {

@@ -20,80 +20,80 @@ const (
 	maxWindow = 60 * unit.Second
 )
 
-// recent contains the arrows and points of the last maxBack events, in order.
-type recent struct {
-	arrows []counted[protocol.Arrow]
-	points []counted[protocol.Point]
-	// moments contains the time of each event.
-	moments []counted[unit.Time]
-	commit  raft.Index
+// diagramBuffer holds the arrows and points of at least the last maxRecentEvents events, in order.
+type diagramBuffer struct {
+	arrows []numbered[protocol.Arrow]
+	points []numbered[protocol.Point]
+	// eventTimes contains the time of each event.
+	eventTimes []numbered[unit.Time]
+	commit     raft.Index
 }
 
-// counted is a value with the number of its event.
-type counted[T any] struct {
+// numbered is a value with the sequence number of the event that produced it.
+type numbered[T any] struct {
 	count int64
 	value T
 }
 
-func (r *recent) add(w *raftsim.World, events []trace.Event) {
+func (r *diagramBuffer) add(w *raftsim.World, events []trace.Event) {
 	count := w.Count()
-	r.moments = trimmed(append(r.moments, counted[unit.Time]{count, w.Now()}), count)
+	r.eventTimes = trimOld(append(r.eventTimes, numbered[unit.Time]{count, w.Now()}), count)
 	for i := range events {
 		e := &events[i]
 		if a, ok := arrowOf(w, e); ok {
-			r.arrows = append(r.arrows, counted[protocol.Arrow]{count, a})
+			r.arrows = append(r.arrows, numbered[protocol.Arrow]{count, a})
 		}
 		for _, p := range pointsOf(e) {
-			r.points = append(r.points, counted[protocol.Point]{count, p})
+			r.points = append(r.points, numbered[protocol.Point]{count, p})
 		}
 	}
 	if committed := w.Committed(); committed > r.commit {
 		if id := w.Leader(); id != 0 {
 			text := fmt.Sprintf("index %d is committed", committed)
-			r.points = append(r.points, counted[protocol.Point]{count, protocol.Point{Time: int64(w.Now()), Member: int(id), Kind: protocol.LineOther, Text: text}})
+			r.points = append(r.points, numbered[protocol.Point]{count, protocol.Point{Time: int64(w.Now()), Member: int(id), Kind: protocol.LineOther, Text: text}})
 		}
 		r.commit = committed
 	}
-	r.arrows, r.points = trimmed(r.arrows, count), trimmed(r.points, count)
+	r.arrows, r.points = trimOld(r.arrows, count), trimOld(r.points, count)
 }
 
-// trimmed removes the values of events before the last maxBack ones. It does so only
-// occasionally, because that is cheaper.
-func trimmed[T any](list []counted[T], count int64) []counted[T] {
-	if len(list) == 0 || list[0].count > count-3*maxBack {
+// trimOld removes values older than the last maxRecentEvents events. To amortize the copying, it does so only
+// occasionally.
+func trimOld[T any](list []numbered[T], count int64) []numbered[T] {
+	if len(list) == 0 || list[0].count > count-3*maxRecentEvents {
 		return list
 	}
-	k := sort.Search(len(list), func(i int) bool { return list[i].count > count-maxBack })
+	k := sort.Search(len(list), func(i int) bool { return list[i].count > count-maxRecentEvents })
 	return append(list[:0], list[k:]...)
 }
 
-// since returns the values after an event.
-func since[T any](list []counted[T], count int64) []counted[T] {
+// afterEvent returns the values produced after the event with the given number.
+func afterEvent[T any](list []numbered[T], count int64) []numbered[T] {
 	return list[sort.Search(len(list), func(i int) bool { return list[i].count > count }):]
 }
 
 // spaceTime returns the diagram of the window before the playhead.
 func (s *Session) spaceTime() *protocol.SpaceTime {
-	if s.observer == nil || s.observer.window == 0 {
+	if s.recorder == nil || s.recorder.window == 0 {
 		return nil
 	}
-	w, r := s.timeline.World(), &s.observer.recent
+	w, r := s.timeline.World(), &s.recorder.diagram
 	now := w.Now()
-	from := max(0, now-min(s.observer.window, maxWindow))
-	first := w.Count() - maxBack
-	if moments := since(r.moments, first); first > 0 && len(moments) > 0 {
+	from := max(0, now-min(s.recorder.window, maxWindow))
+	first := w.Count() - maxRecentEvents
+	if moments := afterEvent(r.eventTimes, first); first > 0 && len(moments) > 0 {
 		from = max(from, moments[0].value)
 	}
 	out := &protocol.SpaceTime{From: int64(from), Until: int64(now), Arrows: []protocol.Arrow{}, Points: []protocol.Point{}}
-	for _, a := range since(r.arrows, first) {
+	for _, a := range afterEvent(r.arrows, first) {
 		if a.value.Arrived >= int64(from) {
 			out.Arrows = append(out.Arrows, a.value)
 		}
 	}
-	for _, m := range messages(w) {
-		out.Arrows = append(out.Arrows, flying(&m))
+	for _, m := range messagesInFlight(w) {
+		out.Arrows = append(out.Arrows, inFlightArrow(&m))
 	}
-	for _, p := range since(r.points, first) {
+	for _, p := range afterEvent(r.points, first) {
 		if p.value.Time >= int64(from) {
 			out.Points = append(out.Points, p.value)
 		}
@@ -103,8 +103,8 @@ func (s *Session) spaceTime() *protocol.SpaceTime {
 	return out
 }
 
-// flying returns the arrow of a message in flight.
-func flying(m *protocol.Message) protocol.Arrow {
+// inFlightArrow returns the arrow of a message in flight.
+func inFlightArrow(m *protocol.Message) protocol.Arrow {
 	return protocol.Arrow{
 		ID: m.ID, Kind: m.Kind, From: m.From, To: m.To, Client: m.Client, Term: m.Term, Sent: m.Sent, Arrived: m.Arrives,
 		InFlight: true, Label: m.Label, Count: m.Count, Positive: m.Positive, Read: m.Read,
@@ -118,16 +118,16 @@ func arrowOf(w *raftsim.World, e *trace.Event) (protocol.Arrow, bool) {
 	switch e.Kind {
 	case trace.MessageDelivered, trace.MessageDropped:
 		m = protocol.Message{ID: int64(e.N), From: int(e.Member), To: int(e.Peer)}
-		describe(&m, e.Message)
+		describeRaftMessage(&m, e.Message)
 	case trace.OpArrived, trace.OpCompleted, trace.OpRefused:
 		m = clientMessage(w, e)
 	case trace.WatchDelivered:
-		m = protocol.Message{ID: -int64(e.N), From: int(e.Member), Client: e.Client, Kind: protocol.MsgWatchResponse, Positive: !e.WatchResponse.Canceled, Label: clip(e.WatchResponse.String()), Count: len(e.WatchResponse.Events)}
+		m = protocol.Message{ID: -int64(e.N), From: int(e.Member), Client: e.Client, Kind: protocol.MsgWatchResponse, Positive: !e.WatchResponse.Canceled, Label: Clip(e.WatchResponse.String()), Count: len(e.WatchResponse.Events)}
 	default:
 		return protocol.Arrow{}, false
 	}
 	m.Sent, m.Arrives = int64(e.Sent), int64(e.Time)
-	a := flying(&m)
+	a := inFlightArrow(&m)
 	a.InFlight = false
 	if e.Kind == trace.MessageDropped {
 		a.Dropped = e.Cause.Describe(raft.Name(e.Peer))
@@ -148,33 +148,33 @@ func clientMessage(w *raftsim.World, e *trace.Event) protocol.Message {
 		m.From, m.To = 0, int(e.Member)
 		x.From, x.To = 0, e.Member
 	}
-	describeClient(&m, op, &x)
+	describeClientMessage(&m, op, &x)
 	return m
 }
 
 // pointsOf returns the points for an event, if it has any.
 func pointsOf(e *trace.Event) (points []protocol.Point) {
-	if isOfClient(e.Kind) {
+	if isClientEvent(e.Kind) {
 		return nil
 	}
-	about := []action.Target{action.Target(e.Member)}
+	targets := []action.Target{action.Target(e.Member)}
 	if e.Member == 0 {
 		if e.Kind != trace.ActionDone {
 			return nil
 		}
-		about = actedOn(e.Action)
+		targets = affectedMembers(e.Action)
 	}
 	text, ok := e.Sentence()
-	for _, t := range about {
+	for _, t := range targets {
 		if ok {
-			points = append(points, protocol.Point{Time: int64(e.Time), Member: int(t), Kind: lineKind(e.Kind), Text: clip(text)})
+			points = append(points, protocol.Point{Time: int64(e.Time), Member: int(t), Kind: lineKind(e.Kind), Text: Clip(text)})
 		}
 	}
 	return points
 }
 
-// isOfClient reports whether an event belongs to a client and not to the member.
-func isOfClient(k trace.Kind) bool {
+// isClientEvent reports whether an event belongs to a client and not to the member.
+func isClientEvent(k trace.Kind) bool {
 	switch k {
 	case trace.OpRetried, trace.OpCompleted, trace.OpRefused, trace.OpUnknown,
 		trace.WatchOpened, trace.WatchDelivered, trace.WatchClosed, trace.LockClaimed, trace.LockReleased, trace.ClientResumed:

@@ -17,19 +17,19 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// Limits of the displayed part of a store.
+// Limits on how much of a store a frame shows.
 const (
-	maxLeases    = 50
-	maxLeaseKeys = 20
-	maxWatchers  = 50
-	maxChanges   = 3
+	maxLeases       = 50
+	maxLeaseKeys    = 20
+	maxWatchers     = 50
+	maxWatchChanges = 3
 )
 
 // store returns the store of the selected member. Without a selection, it is the leader's, or
 // the newest one.
 func (s *Session) store(at playhead) protocol.Store {
 	w := at.world
-	id := looksAt(w, s.look.Member)
+	id := existingMember(w, s.options.Member)
 	if id == 0 {
 		id = w.Leader()
 	}
@@ -41,9 +41,9 @@ func (s *Session) store(at playhead) protocol.Store {
 	}
 	out := protocol.Store{
 		Member: int(id), Revision: int64(from.Revision()), Compacted: max(0, int64(from.Compacted())),
-		Leases: leases(w, id), Watchers: s.watchers(at),
+		Leases: listLeases(w, id), Watchers: s.watchers(at),
 	}
-	out.At, out.Keys, out.Count = keysAt(from, s.look.Revision)
+	out.At, out.Keys, out.Count = keysAt(from, s.options.Revision)
 	return out
 }
 
@@ -76,7 +76,7 @@ func keysOf(all iter.Seq[kv.KeyValue]) []protocol.Key {
 
 func keyOf(p *kv.KeyValue) protocol.Key {
 	k := protocol.Key{
-		Key: clip(p.Key), Value: clip(p.Value),
+		Key: Clip(p.Key), Value: Clip(p.Value),
 		CreateRevision: int64(p.CreateRevision), ModRevision: int64(p.ModRevision), Version: p.Version,
 	}
 	if p.Lease != 0 {
@@ -85,8 +85,8 @@ func keyOf(p *kv.KeyValue) protocol.Key {
 	return k
 }
 
-// leaderOrNewest returns the leader, or any member that is up if there is none.
-func leaderOrNewest(w *raftsim.World) raft.ID {
+// leaderOrAnyRunning returns the leader, or any member that is up if there is none.
+func leaderOrAnyRunning(w *raftsim.World) raft.ID {
 	if leader := w.Leader(); leader != 0 {
 		return leader
 	}
@@ -105,12 +105,12 @@ func leasesOf(w *raftsim.World, id raft.ID) *lease.Lessor {
 	return w.Leases(id)
 }
 
-// leases returns the leases of a member. Their remaining time is measured by the leader's
+// listLeases returns the leases of a member. Their remaining time is measured by the leader's
 // clock.
-func leases(w *raftsim.World, id raft.ID) []protocol.Lease {
+func listLeases(w *raftsim.World, id raft.ID) []protocol.Lease {
 	list := []protocol.Lease{}
 	if id == 0 {
-		id = leaderOrNewest(w)
+		id = leaderOrAnyRunning(w)
 	}
 	lessor := leasesOf(w, id)
 	if lessor == nil {
@@ -125,7 +125,7 @@ func leases(w *raftsim.World, id raft.ID) []protocol.Lease {
 			if len(l.Keys) == maxLeaseKeys {
 				break
 			}
-			l.Keys = append(l.Keys, clip(key))
+			l.Keys = append(l.Keys, Clip(key))
 		}
 		list = append(list, l)
 	}
@@ -135,30 +135,30 @@ func leases(w *raftsim.World, id raft.ID) []protocol.Lease {
 // watchers returns the watching clients.
 func (s *Session) watchers(at playhead) []protocol.Watcher {
 	list := []protocol.Watcher{}
-	marks := s.tracks(at).changes
+	marks := s.updateIndex(at).watchDeliveries
 	newest := at.world.CommittedStore().Revision()
 	for _, v := range at.world.Watchers() {
 		if len(list) == maxWatchers {
 			break
 		}
 		list = append(list, protocol.Watcher{
-			Client: v.Name, Member: int(v.Member), Span: clip(fmt.Sprint(v.Span)), Next: int64(v.Next), Received: v.Heard,
-			Lagging: v.Next > 0 && v.Next <= newest, Changes: s.changes(at, marks[v.Name]),
+			Client: v.Name, Member: int(v.Member), Span: Clip(fmt.Sprint(v.Span)), Next: int64(v.Next), Received: v.Heard,
+			Lagging: v.Next > 0 && v.Next <= newest, Changes: s.recentChanges(at, marks[v.Name]),
 		})
 	}
 	return list
 }
 
-// changes describes the last changes that a client has received by a watch. marks are the landmarks
-// of all of them.
-func (s *Session) changes(at playhead, marks []int32) []string {
+// recentChanges describes the last changes that a client's watch has received. marks are the landmarks of all
+// deliveries to that client.
+func (s *Session) recentChanges(at playhead, marks []int32) []string {
 	mark := func(i int) timeline.Landmark { return s.timeline.LandmarkOf(at.branch, int(marks[i])) }
 	n := sort.Search(len(marks), func(i int) bool { return mark(i).Count > at.world.Count() })
 	list := []string{}
-	for ; n > 0 && len(list) < maxChanges; n-- {
+	for ; n > 0 && len(list) < maxWatchChanges; n-- {
 		for _, e := range slices.Backward(mark(n - 1).WatchResponse.Events) {
-			if len(list) < maxChanges {
-				list = append(list, clip(trace.FormatChange(&e)))
+			if len(list) < maxWatchChanges {
+				list = append(list, Clip(trace.FormatChange(&e)))
 			}
 		}
 	}

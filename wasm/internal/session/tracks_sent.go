@@ -7,91 +7,89 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// sentTracks describes the tracks that the page has. It has none if history is nil. Tracks change
-// with every event, but mostly at their end, so only the difference is sent.
+// sentTracks remembers which tracks the UI has, so that only differences are sent. The zero value means none.
 type sentTracks struct {
 	branch   timeline.BranchID
-	history  *history
+	index    *runIndex
 	scenario string
-	// marks, effects and violation change when the tracks do. clients is the number of clients.
-	marks, effects int
-	clients        int
-	violation      int64
+	// These counters and the time of the first violation reveal cheaply whether the tracks have changed.
+	numLandmarks, numEffects int
+	numClients               int
+	violation                int64
 	// until is the end of the tracks, 0 for the head.
 	until int64
-	// roles, faults and ops hold the parts of the page's elements that can change.
+	// roles, faults and ops hold the mutable part of each element that was sent.
 	roles, faults sentList[int64]
-	ops           sentList[tracedOp]
+	ops           sentList[indexedOp]
 }
 
-// sentList is the end of a list, starting with element first.
+// sentList is the suffix of a list that the UI has, starting at index first.
 type sentList[T comparable] struct {
 	first int
 	items []T
 }
 
-// diff updates x to the last most of n elements and returns the difference: how many elements to
-// delete at the beginning, and which indices have new values then. now returns the part of an
-// element that can change.
-func (x *sentList[T]) diff(n, most int, now func(i int) T) (gone int, at []int) {
-	first := max(0, n-most)
-	gone = min(first-x.first, len(x.items))
-	x.first, x.items = first, x.items[gone:]
+// diff moves x to the last limit elements of a list of length n. It returns how many elements to remove from the
+// front, and which positions then have new values. current returns the mutable part of element i.
+func (x *sentList[T]) diff(n, limit int, current func(i int) T) (removed int, at []int) {
+	first := max(0, n-limit)
+	removed = min(first-x.first, len(x.items))
+	x.first, x.items = first, x.items[removed:]
 	at = []int{}
 	for i := range n - first {
-		switch value := now(first + i); {
+		switch value := current(first + i); {
 		case i == len(x.items):
 			x.items, at = append(x.items, value), append(at, i)
 		case x.items[i] != value:
 			x.items[i], at = value, append(at, i)
 		}
 	}
-	return gone, at
+	return removed, at
 }
 
-// send returns what the page needs to show a branch: its tracks, or a patch for those that it has,
-// or neither if nothing has changed.
-func (s *Session) send(x *sentTracks, id timeline.BranchID, h *history) (*protocol.Tracks, *protocol.TracksPatch) {
-	p := s.paths[id]
+// tracksUpdate returns the complete tracks of a branch, or a patch for those that the UI has, or neither if nothing
+// has changed.
+func (s *Session) tracksUpdate(x *sentTracks, id timeline.BranchID, h *runIndex) (*protocol.Tracks, *protocol.TracksPatch) {
+	p := s.branches[id]
 	text, violation := p.scenario.String(), s.violation(p)
-	whole := x.history != h || x.branch != id || x.scenario != text || x.until != s.look.Until || x.clients != len(h.clients)
-	if !whole && x.marks == h.marks && x.effects == h.effects && x.violation == violation {
+	resend := x.index != h || x.branch != id || x.scenario != text || x.until != s.options.Until || x.numClients != len(h.clients)
+	if !resend && x.numLandmarks == h.numLandmarks && x.numEffects == h.numEffects && x.violation == violation {
 		return nil, nil
 	}
-	if whole {
+	if resend {
 		*x = sentTracks{}
 	}
-	x.branch, x.history, x.scenario, x.marks, x.effects, x.violation, x.until = id, h, text, h.marks, h.effects, violation, s.look.Until
-	x.clients = len(h.clients)
-	patch := s.diff(x, id, h)
-	if whole {
-		return s.wholeLanes(id, h), nil
+	x.branch, x.index, x.scenario, x.numLandmarks, x.numEffects, x.violation, x.until = id, h, text, h.numLandmarks, h.numEffects, violation, s.options.Until
+	x.numClients = len(h.clients)
+	patch := s.patchTracks(x, id, h)
+	if resend {
+		return s.Tracks(id, h), nil
 	}
 	return nil, patch
 }
 
-// diff returns the patch that updates the page's tracks, and notes that the page has them.
-func (s *Session) diff(x *sentTracks, id timeline.BranchID, h *history) *protocol.TracksPatch {
+// patchTracks returns the patch that updates the UI's tracks, and records them as sent.
+func (s *Session) patchTracks(x *sentTracks, id timeline.BranchID, h *runIndex) *protocol.TracksPatch {
 	p := &protocol.TracksPatch{Roles: []protocol.RoleSpan{}, Faults: []protocol.FaultSpan{}, Ops: []protocol.Op{}, Violation: x.violation}
 	roles, faults, ops := s.countUntil(id, h, x.until)
-	p.RolesRemoved, p.RolesAt = x.roles.diff(roles, maxRoles, func(i int) int64 { return h.roles[i].Until })
+	p.RolesRemoved, p.RolesAt = x.roles.diff(roles, maxRoleSpans, func(i int) int64 { return h.roles[i].Until })
 	for _, i := range p.RolesAt {
 		p.Roles = append(p.Roles, h.roles[x.roles.first+i])
 	}
-	p.FaultsRemoved, p.FaultsAt = x.faults.diff(faults, maxFaults, func(i int) int64 { return h.faults[i].Until })
+	p.FaultsRemoved, p.FaultsAt = x.faults.diff(faults, maxFaultSpans, func(i int) int64 { return h.faults[i].Until })
 	for _, i := range p.FaultsAt {
 		p.Faults = append(p.Faults, h.faults[x.faults.first+i])
 	}
-	p.OpsRemoved, p.OpsAt = x.ops.diff(ops, maxOps, func(i int) tracedOp { return h.ops.At(i) })
+	p.OpsRemoved, p.OpsAt = x.ops.diff(ops, maxTrackOps, func(i int) indexedOp { return h.ops.At(i) })
 	for _, i := range p.OpsAt {
-		p.Ops = append(p.Ops, s.op(id, h, x.ops.first+i, atHead))
+		p.Ops = append(p.Ops, s.opAt(id, h, x.ops.first+i, afterAllEvents))
 	}
 	return p
 }
 
 // countUntil returns the numbers of roles, faults and operations that had started at a time; 0
 // means the head.
-func (s *Session) countUntil(id timeline.BranchID, h *history, at int64) (roles, faults, ops int) {
+func (s *Session) countUntil(id timeline.BranchID, h *runIndex, at int64) (roles, faults, ops int) {
 	if at == 0 {
 		return len(h.roles), len(h.faults), h.ops.Len()
 	}

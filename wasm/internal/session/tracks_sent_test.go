@@ -9,19 +9,19 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// page contains the tracks that a page has assembled.
-type page struct{ tracks, compared *protocol.Tracks }
+// fakeUI assembles tracks from frames, as web/src/engine/merge.ts does.
+type fakeUI struct{ tracks, compared *protocol.Tracks }
 
-func (p *page) hear(f *protocol.Frame) {
-	p.tracks = patched(p.tracks, f.Tracks, f.TracksPatch)
+func (p *fakeUI) receive(f *protocol.Frame) {
+	p.tracks = applyTracksPatch(p.tracks, f.Tracks, f.TracksPatch)
 	if c := f.Comparison; c != nil {
-		p.compared = patched(p.compared, c.Tracks, c.TracksPatch)
+		p.compared = applyTracksPatch(p.compared, c.Tracks, c.TracksPatch)
 	} else {
 		p.compared = nil
 	}
 }
 
-func patched(l, whole *protocol.Tracks, p *protocol.TracksPatch) *protocol.Tracks {
+func applyTracksPatch(l, whole *protocol.Tracks, p *protocol.TracksPatch) *protocol.Tracks {
 	if whole != nil || p == nil {
 		if whole == nil {
 			whole = l
@@ -29,12 +29,12 @@ func patched(l, whole *protocol.Tracks, p *protocol.TracksPatch) *protocol.Track
 		return whole
 	}
 	return &protocol.Tracks{
-		Roles: patchedList(l.Roles, p.RolesRemoved, p.RolesAt, p.Roles), Faults: patchedList(l.Faults, p.FaultsRemoved, p.FaultsAt, p.Faults),
-		Ops: patchedList(l.Ops, p.OpsRemoved, p.OpsAt, p.Ops), Clients: l.Clients, Marks: l.Marks, Violation: p.Violation,
+		Roles: applyListPatch(l.Roles, p.RolesRemoved, p.RolesAt, p.Roles), Faults: applyListPatch(l.Faults, p.FaultsRemoved, p.FaultsAt, p.Faults),
+		Ops: applyListPatch(l.Ops, p.OpsRemoved, p.OpsAt, p.Ops), Clients: l.Clients, Marks: l.Marks, Violation: p.Violation,
 	}
 }
 
-func patchedList[T any](list []T, gone int, at []int, items []T) []T {
+func applyListPatch[T any](list []T, gone int, at []int, items []T) []T {
 	list = slices.Clone(list[gone:])
 	for i, place := range at {
 		if place == len(list) {
@@ -49,8 +49,8 @@ func tracksJSON(tracks *protocol.Tracks) string {
 	return string(protocol.Marshal(&protocol.Frame{Tracks: tracks}))
 }
 
-// The patches always give the complete tracks.
-func TestLanesArePatched(t *testing.T) {
+// Applying the patches always yields the complete tracks.
+func TestTracksArePatched(t *testing.T) {
 	const text = `castaway 1
 members 3
 seed 5
@@ -61,17 +61,17 @@ run 3s
 `
 	rapid.Check(t, func(t *rapid.T) {
 		s := New()
-		var p page
+		var p fakeUI
 		do := func(c protocol.Command) {
 			f := s.Do(c)
-			p.hear(&f)
+			p.receive(&f)
 			id := s.timeline.Branch()
-			if got, want := tracksJSON(p.tracks), tracksJSON(s.wholeLanes(id, s.tracks(s.playhead()))); got != want {
-				t.Fatalf("%+v: the page has %s", c, different(got, want))
+			if got, want := tracksJSON(p.tracks), tracksJSON(s.Tracks(id, s.updateIndex(s.playhead()))); got != want {
+				t.Fatalf("%+v: the UI has %s", c, firstDifference(got, want))
 			}
 			if b := s.compared; b != nil {
-				if got, want := tracksJSON(p.compared), tracksJSON(s.wholeLanes(b.id, s.paths[b.id].history)); got != want {
-					t.Fatalf("%+v: beside it the page has %s", c, different(got, want))
+				if got, want := tracksJSON(p.compared), tracksJSON(s.Tracks(b.id, s.branches[b.id].index)); got != want {
+					t.Fatalf("%+v: for the compared branch, the UI has %s", c, firstDifference(got, want))
 				}
 			}
 		}
@@ -98,33 +98,33 @@ run 3s
 }
 
 // Small changes give small patches.
-func TestLanesPatchIsSmall(t *testing.T) {
-	s, _ := opened(t, "castaway 1\nmembers 7\nseed 7\nclient A B C mixed k keys 5 think 20ms..80ms\nrun 60m\n")
-	arrive(t, s, 30*second)
-	most := 0
+func TestTracksPatchIsSmall(t *testing.T) {
+	s, _ := mustOpen(t, "castaway 1\nmembers 7\nseed 7\nclient A B C mixed k keys 5 think 20ms..80ms\nrun 60m\n")
+	seekTo(t, s, 30*second)
+	largest := 0
 	for range 100 {
-		f := must(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 60})
+		f := mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 60})
 		if f.Tracks != nil {
 			t.Fatal("all tracks are sent again")
 		}
 		if p := f.TracksPatch; p != nil {
-			most = max(most, len(protocol.Marshal(&protocol.Frame{TracksPatch: p})))
+			largest = max(largest, len(protocol.Marshal(&protocol.Frame{TracksPatch: p})))
 		}
 	}
-	if most > 8000 {
-		t.Errorf("the news of a sixtieth of a second are %d bytes", most)
+	if largest > 8000 {
+		t.Errorf("the largest patch for one frame has %d bytes", largest)
 	}
 }
 
 // In a long run, the operations at any time can be shown.
-func TestLanesOfThePast(t *testing.T) {
-	s, _ := opened(t, "castaway 1\nmembers 3\nseed 7\nclient A B C mixed k keys 5 think 5ms..20ms\nrun 60m\n")
-	arrive(t, s, 60*second)
-	f := must(t, s, protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{Until: 10 * second}})
-	if f.Tracks == nil || len(f.Tracks.Ops) != maxOps {
-		t.Fatalf("there are not %d operations", maxOps)
+func TestTracksInThePast(t *testing.T) {
+	s, _ := mustOpen(t, "castaway 1\nmembers 3\nseed 7\nclient A B C mixed k keys 5 think 5ms..20ms\nrun 60m\n")
+	seekTo(t, s, 60*second)
+	f := mustDo(t, s, protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{Until: 10 * second}})
+	if f.Tracks == nil || len(f.Tracks.Ops) != maxTrackOps {
+		t.Fatalf("there are not %d operations", maxTrackOps)
 	}
-	if first, last := f.Tracks.Ops[0].Call, f.Tracks.Ops[maxOps-1].Call; first < second || last > 10*second || last < 9*second {
+	if first, last := f.Tracks.Ops[0].Call, f.Tracks.Ops[maxTrackOps-1].Call; first < second || last > 10*second || last < 9*second {
 		t.Errorf("operations from %d to %d are shown", first, last)
 	}
 }

@@ -16,103 +16,104 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// linearizability is the name of the judge's main check.
+// linearizability is the name of the main check.
 const linearizability = string(linearize.PropertyLinearizability)
 
-// clusterProperties are the properties of the whole cluster, which are checked after every
+// safetyProperties are the properties of the whole cluster, which are checked after every
 // event.
-var clusterProperties = []string{
+var safetyProperties = []string{
 	"ElectionSafety", "LogMatching", "LeaderCompleteness", "StateMachineSafety", "LeaderAppendOnly",
 	"CommittedLogAppendOnly", "CommittedIsDurable", "ToleranceIsKept", "SyncedIsKept", "MonotonicTerm",
 }
 
-// frameVerdict returns a verdict as the page shows it. b is an earlier violation that was found
-// later, or nil.
-func (j *judge) frameVerdict(w *raftsim.World, stamp int64, v *check.Verdict, b *violation) protocol.Verdict {
-	if b != nil && !broken(v) {
+// buildVerdict converts the result of a full check for a frame. b, if not nil, is a violation that is already visible
+// at the playhead, but may have been found by a check with a later horizon.
+func (j *Checker) buildVerdict(w *raftsim.World, logicalTime int64, v *check.Verdict, b *violation) protocol.Verdict {
+	if b != nil && !clientChecksFailed(v) {
 		v = &b.verdict
 	}
-	names, checked := beyondNames, j.counters.checked(w, stamp)
-	for _, x := range j.follower.Invariants() {
+	names, checked := listedGuarantees, j.coverage.exercised(w, logicalTime)
+	for _, x := range j.incremental.Invariants() {
 		names = append(names, x.Name)
-		checked[x.Name] = x.Checked > 0 && x.CheckedSince <= stamp
+		checked[x.Name] = x.Checked > 0 && x.CheckedSince <= logicalTime
 	}
-	out := protocol.Verdict{Operations: j.counters.until(stamp), ExcusedBy: clip(w.Excuse()), Checks: checksOf(w, v, names, checked)}
+	out := protocol.Verdict{Operations: j.coverage.numOps(logicalTime), ExcusedBy: Clip(w.Excuse()), Checks: listChecks(w, v, names, checked)}
 	switch {
-	case w.Violation() != nil || broken(v):
-		out.Result, out.Cause = protocol.ResultViolation, causeOf(w, v)
-		out.Reason = clip(reasonOf(w, v))
-	case isWellOrSkipped(v):
+	case w.Violation() != nil || clientChecksFailed(v):
+		out.Result, out.Cause = protocol.ResultViolation, explainViolation(w, v)
+		out.Reason = Clip(violationReason(w, v))
+	case passedOrSkipped(v):
 		out.Result = protocol.ResultLinearizable
 	default:
-		out.Result, out.Reason = protocol.ResultUndecided, clip(v.Store.Reason)
+		out.Result, out.Reason = protocol.ResultUndecided, Clip(v.Store.Reason)
 	}
 	return out
 }
 
-// isWellOrSkipped reports whether a history is correct, including one that needed no judgement.
-func isWellOrSkipped(v *check.Verdict) bool {
-	return isWell(v) || v.Result == linearize.Linearizable && v.Guarantees == nil
+// passedOrSkipped reports whether a history passed the full check, or did not need one.
+func passedOrSkipped(v *check.Verdict) bool {
+	return clientChecksPassed(v) || v.Result == linearize.Linearizable && v.Guarantees == nil
 }
 
-func reasonOf(w *raftsim.World, v *check.Verdict) string {
+func violationReason(w *raftsim.World, v *check.Verdict) string {
 	if x := w.Violation(); x != nil {
 		return x.Error()
 	}
 	return v.Reason()
 }
 
-// unrecorded are the checks for which a simulated run records no data.
-var unrecorded = []linearize.PropertyName{linearize.PropertyCompaction}
+// unrecordedGuarantees are the guarantees for which a simulated run records no data.
+var unrecordedGuarantees = []linearize.PropertyName{linearize.PropertyCompaction}
 
-// beyondNames are the checks beyond linearizability that the page lists. The workloads'
-// invariants follow them.
-var beyondNames = func() (names []linearize.PropertyName) {
+// listedGuarantees are the guarantees that a verdict lists after linearizability and before the workloads'
+// invariants.
+var listedGuarantees = func() (names []linearize.PropertyName) {
 	for _, name := range linearize.PropertyNames() {
-		if !slices.Contains(unrecorded, name) {
+		if !slices.Contains(unrecordedGuarantees, name) {
 			names = append(names, name)
 		}
 	}
 	return slices.Clip(names)
 }()
 
-// checksOf returns all checks with their results. names are those beyond linearizability.
-func checksOf(w *raftsim.World, v *check.Verdict, names []linearize.PropertyName, checked map[linearize.PropertyName]bool) []protocol.Check {
+// listChecks returns the results for the safety properties, linearizability, the guarantees in names, and any other
+// property that is violated.
+func listChecks(w *raftsim.World, v *check.Verdict, names []linearize.PropertyName, checked map[linearize.PropertyName]bool) []protocol.Check {
 	list := []protocol.Check{}
 	violated := w.Violation()
-	for _, name := range clusterProperties {
+	for _, name := range safetyProperties {
 		c := protocol.Check{Name: name, Result: protocol.ResultLinearizable}
 		if violated != nil && violated.Property == name {
-			c.Result, c.Reason = protocol.ResultViolation, clip(violated.Detail)
+			c.Result, c.Reason = protocol.ResultViolation, Clip(violated.Detail)
 			violated = nil
 		}
 		list = append(list, c)
 	}
 	if violated != nil {
-		list = append(list, protocol.Check{Name: violated.Property, Result: protocol.ResultViolation, Reason: clip(violated.Detail)})
+		list = append(list, protocol.Check{Name: violated.Property, Result: protocol.ResultViolation, Reason: Clip(violated.Detail)})
 	}
 	c := protocol.Check{Name: linearizability, Result: protocol.ResultLinearizable}
 	if v.Store.Result == linearize.Violation {
-		c.Result, c.Reason = protocol.ResultViolation, clip(v.Store.Reason)
-	} else if !isWellOrSkipped(v) && !broken(v) {
-		c.Result, c.Reason = protocol.ResultUndecided, clip(v.Store.Reason)
+		c.Result, c.Reason = protocol.ResultViolation, Clip(v.Store.Reason)
+	} else if !passedOrSkipped(v) && !clientChecksFailed(v) {
+		c.Result, c.Reason = protocol.ResultUndecided, Clip(v.Store.Reason)
 	}
 	list = append(list, c)
 	for _, name := range names {
-		list = append(list, beyondCheck(name, v, checked[name]))
+		list = append(list, guaranteeCheck(name, v, checked[name]))
 	}
 	for i := range v.Guarantees {
 		if p := &v.Guarantees[i]; p.Result == linearize.Broken && !slices.Contains(names, p.Name) {
-			list = append(list, beyondCheck(p.Name, v, true))
+			list = append(list, guaranteeCheck(p.Name, v, true))
 		}
 	}
 	return list
 }
 
-func beyondCheck(name linearize.PropertyName, v *check.Verdict, checked bool) protocol.Check {
+func guaranteeCheck(name linearize.PropertyName, v *check.Verdict, checked bool) protocol.Check {
 	for i := range v.Guarantees {
 		if p := &v.Guarantees[i]; p.Name == name && p.Result == linearize.Broken {
-			return protocol.Check{Name: string(name), Result: protocol.ResultViolation, Reason: clip(p.Reason)}
+			return protocol.Check{Name: string(name), Result: protocol.ResultViolation, Reason: Clip(p.Reason)}
 		}
 	}
 	if checked {
@@ -121,31 +122,31 @@ func beyondCheck(name linearize.PropertyName, v *check.Verdict, checked bool) pr
 	return protocol.Check{Name: string(name), Result: protocol.ResultUndecided, Reason: "there was nothing to check"}
 }
 
-// causeOf explains a violation as far as possible.
-func causeOf(w *raftsim.World, v *check.Verdict) *protocol.Cause {
+// explainViolation explains a violation as far as possible.
+func explainViolation(w *raftsim.World, v *check.Verdict) *protocol.Cause {
 	if x := w.Violation(); x != nil {
-		c := &protocol.Cause{Time: int64(x.Time), Property: x.Property, Text: []string{fullSentence(w, x.Detail)}, Ops: []int{}, Members: numbers(x.Members)}
+		c := &protocol.Cause{Time: int64(x.Time), Property: x.Property, Text: []string{Sentence(w, x.Detail)}, Ops: []int{}, Members: memberNumbers(x.Members)}
 		if x.Excuse != "" {
-			c.Text = append(c.Text, fullSentence(w, "this is excused, because no replicated system survives it: "+x.Excuse))
+			c.Text = append(c.Text, Sentence(w, "this is excused, because no replicated system survives it: "+x.Excuse))
 		}
 		return c
 	}
-	c := &protocol.Cause{Property: linearizability, Text: []string{}, Ops: slices.Sorted(slices.Values(conflict(v))), Members: []int{}}
-	c.Time = int64(violationOf(w, w.Stamps(), v).time)
+	c := &protocol.Cause{Property: linearizability, Text: []string{}, Ops: slices.Sorted(slices.Values(conflictingOps(v))), Members: []int{}}
+	c.Time = int64(newViolation(w, w.Stamps(), v).time)
 	p := linearize.FirstBroken(v.Guarantees)
 	switch {
 	case v.Store.Result == linearize.Violation:
-		c.Text = append(c.Text, fullSentence(w, v.Store.Reason))
+		c.Text = append(c.Text, Sentence(w, v.Store.Reason))
 		if rule := v.Store.Rule.String(); rule != "" {
-			c.Text = append(c.Text, fullSentence(w, "the broken rule: "+rule))
+			c.Text = append(c.Text, Sentence(w, "the violated rule: "+rule))
 		}
 	case p != nil:
 		c.Property = string(p.Name)
-		c.Text = append(c.Text, fullSentence(w, p.Reason))
+		c.Text = append(c.Text, Sentence(w, p.Reason))
 	}
 	for _, i := range c.Ops {
 		op := w.Op(i)
-		c.Text = append(c.Text, fullSentence(w, opSentence(&op, i)))
+		c.Text = append(c.Text, Sentence(w, formatOp(&op, i)))
 		if id := int(op.Member); id > 0 && !slices.Contains(c.Members, id) {
 			c.Members = append(c.Members, id)
 		}
@@ -153,16 +154,15 @@ func causeOf(w *raftsim.World, v *check.Verdict) *protocol.Cause {
 	return c
 }
 
-// fullSentence returns a text as a sentence, with the names of clients instead of their
-// numbers.
-func fullSentence(w *raftsim.World, text string) string {
+// Sentence capitalizes and punctuates a text, and replaces the numbers of clients by their names.
+func Sentence(w *raftsim.World, text string) string {
 	text = strings.TrimSpace(text)
 	clients := w.Config().Clients
 	for i := len(clients) - 1; i >= 0; i-- { // replace "client 12" before "client 1"
 		text = strings.ReplaceAll(text, fmt.Sprintf("client %d", i), clients[i].Name)
 	}
-	text = clip(text)
-	if r, size := utf8.DecodeRuneInString(text); size > 0 && !beginsWithName(text, clients) {
+	text = Clip(text)
+	if r, size := utf8.DecodeRuneInString(text); size > 0 && !startsWithClientName(text, clients) {
 		text = string(unicode.ToUpper(r)) + text[size:]
 	}
 	if !strings.HasSuffix(text, ".") && !strings.HasSuffix(text, "…") {
@@ -171,36 +171,36 @@ func fullSentence(w *raftsim.World, text string) string {
 	return text
 }
 
-// beginsWithName reports whether a text begins with the name of a client, which must not be
+// startsWithClientName reports whether a text begins with the name of a client, which must not be
 // capitalised.
-func beginsWithName(text string, clients []raftsim.Client) bool {
+func startsWithClientName(text string, clients []raftsim.Client) bool {
 	first, _, _ := strings.Cut(text, " ")
 	return slices.ContainsFunc(clients, func(c raftsim.Client) bool { return c.Name == first })
 }
 
-// opSentence describes an operation.
-func opSentence(op *raftsim.Op, i int) string {
-	result := "there is no answer yet"
+// formatOp describes an operation.
+func formatOp(op *raftsim.Op, i int) string {
+	result := "there is no response yet"
 	if op.Ended {
-		_, answer := outcomeOf(op)
-		result = fmt.Sprintf("the result at %s is: %s", momentWords(op.Returned), answer)
+		_, answer := OpResult(op)
+		result = fmt.Sprintf("the result at %s is: %s", formatTime(op.Returned), answer)
 	}
-	return clip(fmt.Sprintf("operation %d: at %s, %s sends to %s: %v; %s", i, momentWords(op.Called), op.Name, raft.Name(op.Member), op.Request, result))
+	return Clip(fmt.Sprintf("operation %d: at %s, %s sends to %s: %v; %s", i, formatTime(op.Called), op.Name, raft.Name(op.Member), op.Request, result))
 }
 
-func momentWords(t unit.Time) string {
+func formatTime(t unit.Time) string {
 	return fmt.Sprintf("%d.%03d s", t/unit.Second, t%unit.Second/unit.Millisecond)
 }
 
 // showViolation moves the playhead to the branch's first violation before its head.
 func (s *Session) showViolation() error {
-	p := s.current()
-	s.tracks(s.playhead())
+	p := s.currentBranch()
+	s.updateIndex(s.playhead())
 	at := s.violation(p)
-	if at < 0 { // the head may not have been judged yet
+	if at < 0 { // the head may not have been checked yet
 		now := s.timeline.World().Now()
 		s.timeline.Seek(s.timeline.Head(), maxEvents)
-		p.judge.verdict(s.timeline.World(), false)
+		p.checker.Verdict(s.timeline.World(), false)
 		if at = s.violation(p); at < 0 {
 			s.timeline.Seek(now, maxEvents)
 			return errors.New("there is no violation in the run so far")

@@ -11,14 +11,13 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// The page knows when each check had something to examine, except for checks without recorded
-// data.
-func TestTallyKnowsEveryCheck(t *testing.T) {
+// Every guarantee is either tracked by coverage or listed as unrecorded.
+func TestCoverageTracksEveryGuarantee(t *testing.T) {
 	w, err := raftsim.New(raftsim.Default(3))
 	if err != nil {
 		t.Fatal(err)
 	}
-	var counted counters
+	var counted coverage
 	for i, op := range []linearize.Operation{
 		{Request: kv.PutRequest{Key: "k"}, Outcome: linearize.Answered, Response: kv.PutResponse{}},
 		{Request: kv.RangeRequest{Span: kv.Span{Key: "k"}, Serializable: true, Revision: 2}, Outcome: linearize.Answered, Response: kv.RangeResponse{}},
@@ -27,24 +26,24 @@ func TestTallyKnowsEveryCheck(t *testing.T) {
 		op.Return = int64(i + 1)
 		counted.add(&raftsim.Op{Operation: op})
 	}
-	checked := counted.checked(w, 3)
+	checked := counted.exercised(w, 3)
 	for _, name := range linearize.PropertyNames() {
-		if _, known := checked[name]; known == slices.Contains(unrecorded, name) {
-			t.Errorf("%q must be either in counters.checked or in unrecorded, see counters.go: in counters.checked is %v", name, known)
+		if _, known := checked[name]; known == slices.Contains(unrecordedGuarantees, name) {
+			t.Errorf("%q must be in exactly one of coverage.exercised (%v) and unrecordedGuarantees", name, known)
 		}
 	}
 }
 
-// Every violated check is shown, even if the page does not list it otherwise.
-func TestEveryBrokenCheckIsShown(t *testing.T) {
+// Every violated property is shown, even if it is not normally listed.
+func TestEveryViolationIsListed(t *testing.T) {
 	w, err := raftsim.New(raftsim.Default(3))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range append(linearize.PropertyNames(), "a new check") {
 		v := check.Verdict{Result: linearize.Violation, Guarantees: []linearize.Property{{Name: name, Result: linearize.Broken}}}
-		if !slices.Contains(checksOf(w, &v, beyondNames, nil), protocol.Check{Name: string(name), Result: protocol.ResultViolation}) {
-			t.Errorf("%s breaks, and is not among the checks", name)
+		if !slices.Contains(listChecks(w, &v, listedGuarantees, nil), protocol.Check{Name: string(name), Result: protocol.ResultViolation}) {
+			t.Errorf("%s is violated, but is not among the checks", name)
 		}
 	}
 }

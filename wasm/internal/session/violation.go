@@ -9,35 +9,34 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// violation is a violated guarantee to clients.
+// violation is a violation of a client-visible guarantee.
 type violation struct {
-	// stamp and time are those at which it becomes visible.
-	stamp   int64
-	time    unit.Time
-	verdict check.Verdict
+	// logicalTime is the horizon of the check that found the violation. time is when clients could first observe it.
+	logicalTime int64
+	time        unit.Time
+	verdict     check.Verdict
 }
 
-// violationOf returns when a violation becomes visible: when the last of the contradicting
-// operations has ended.
-func violationOf(w *raftsim.World, stamp int64, v *check.Verdict) *violation {
-	b := &violation{stamp: stamp, verdict: *v, time: -1}
-	for _, i := range conflict(v) {
+// newViolation dates a violation: it becomes visible when the last of the conflicting operations completes.
+func newViolation(w *raftsim.World, logicalTime int64, v *check.Verdict) *violation {
+	b := &violation{logicalTime: logicalTime, verdict: *v, time: -1}
+	for _, i := range conflictingOps(v) {
 		if i < w.Ops() {
 			op := w.Op(i)
 			b.time = max(b.time, op.Called, op.Returned)
 		}
 	}
 	if b.time < 0 {
-		b.time = timeOfStamp(w, stamp)
+		b.time = approximateTime(w, logicalTime)
 	}
-	if lost, at := w.FirstLoss(); lost > 0 && lost < stamp {
-		b.time = max(b.time, at) // what was lost then was right before
+	if lost, at := w.FirstLoss(); lost > 0 && lost < logicalTime {
+		b.time = max(b.time, at) // the history was correct until the data was lost
 	}
 	return b
 }
 
-// conflict returns the operations that contradict each other.
-func conflict(v *check.Verdict) []int {
+// conflictingOps returns the operations that contradict each other.
+func conflictingOps(v *check.Verdict) []int {
 	switch p := linearize.FirstBroken(v.Guarantees); {
 	case v.Store.Result == linearize.Violation:
 		return v.Store.Conflict
@@ -47,9 +46,9 @@ func conflict(v *check.Verdict) []int {
 	return nil
 }
 
-// timeOfStamp returns the approximate time of a stamp: the last call before it.
-func timeOfStamp(w *raftsim.World, stamp int64) unit.Time {
-	n := sort.Search(w.Ops(), func(i int) bool { return w.Op(i).Call > stamp })
+// approximateTime converts a logical time to simulated time, using the last call before it.
+func approximateTime(w *raftsim.World, logicalTime int64) unit.Time {
+	n := sort.Search(w.Ops(), func(i int) bool { return w.Op(i).Call > logicalTime })
 	if n == 0 {
 		return 0
 	}
@@ -57,29 +56,29 @@ func timeOfStamp(w *raftsim.World, stamp int64) unit.Time {
 }
 
 // violation returns the time of the branch's first known violation, −1 if there is none.
-func (s *Session) violation(p *path) int64 {
+func (s *Session) violation(p *branch) int64 {
 	first := int64(-1)
 	note := func(at unit.Time) {
 		if first < 0 || int64(at) < first {
 			first = int64(at)
 		}
 	}
-	if p.judge.broken != nil {
-		note(p.judge.broken.time)
+	if p.checker.violation != nil {
+		note(p.checker.violation.time)
 	}
-	if p.history != nil && p.history.property >= 0 {
-		note(p.history.property)
+	if p.index != nil && p.index.safetyViolationAt >= 0 {
+		note(p.index.safetyViolationAt)
 	}
 	return first
 }
 
-// isWell reports whether the judge accepts what clients saw, regardless of the cluster's own
+// clientChecksPassed reports whether the history passed all client-visible checks. It ignores Raft's safety
 // properties.
-func isWell(v *check.Verdict) bool {
+func clientChecksPassed(v *check.Verdict) bool {
 	return v.Store.Result == linearize.Linearizable && v.Commands.Result == linearize.Linearizable && linearize.FirstBroken(v.Guarantees) == nil
 }
 
-// broken reports whether clients saw a violation.
-func broken(v *check.Verdict) bool {
+// clientChecksFailed reports whether clients observed a violation.
+func clientChecksFailed(v *check.Verdict) bool {
 	return v.Store.Result == linearize.Violation || v.Commands.Result == linearize.Violation || linearize.FirstBroken(v.Guarantees) != nil
 }

@@ -14,25 +14,25 @@ import (
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
-// sentence describes the current situation, the most important part of it.
-func sentence(w *raftsim.World) string {
+// ClusterSummary states the most important fact about the cluster's current state.
+func ClusterSummary(w *raftsim.World) string {
 	if v := w.Violation(); v != nil {
 		return v.Error()
 	}
 	ids := w.MemberIDs()
 	up := 0
-	var deluded, candidate string
+	var isolatedLeader, candidate string
 	for _, id := range ids {
 		m := w.Member(id)
 		switch {
 		case !m.Up:
 			continue
 		case m.Role == raft.Leader && m.CutOff:
-			deluded = fmt.Sprintf("%s is cut off, but still considers itself the leader of term %d", raft.Name(id), m.Term)
+			isolatedLeader = fmt.Sprintf("%s is isolated, but still considers itself the leader of term %d", raft.Name(id), m.Term)
 		case m.Role == raft.Candidate:
-			candidate = fmt.Sprintf("%s asks for votes in term %d", raft.Name(id), m.Term)
+			candidate = fmt.Sprintf("%s requests votes in term %d", raft.Name(id), m.Term)
 		case m.Role == raft.PreCandidate && candidate == "":
-			candidate = fmt.Sprintf("%s asks whether it would win an election", raft.Name(id))
+			candidate = fmt.Sprintf("%s requests pre-votes, to find out whether it would win an election", raft.Name(id))
 		}
 		up++
 	}
@@ -40,21 +40,21 @@ func sentence(w *raftsim.World) string {
 	switch {
 	case 2*up <= len(ids):
 		return fmt.Sprintf("only %d of %d members are running, so nothing can be written", up, len(ids))
-	case deluded != "":
-		return deluded
+	case isolatedLeader != "":
+		return isolatedLeader
 	case candidate != "":
 		return candidate
 	case leader == 0:
-		return "there is no leader: the first member to time out asks for votes"
+		return "there is no leader: the first member to time out starts an election"
 	}
-	return leaderSentence(w, leader)
+	return leaderSummary(w, leader)
 }
 
-func leaderSentence(w *raftsim.World, leader raft.ID) string {
+func leaderSummary(w *raftsim.World, leader raft.ID) string {
 	m := w.Member(leader)
 	behind := 0
 	for _, f := range m.Followers {
-		if f.Match > 0 && f.Match < m.Commit { // 0: the leader has not heard from it yet
+		if f.Match > 0 && f.Match < m.Commit { // 0: no response from this follower yet
 			behind++
 		}
 	}
@@ -63,13 +63,13 @@ func leaderSentence(w *raftsim.World, leader raft.ID) string {
 	case behind > 0:
 		return fmt.Sprintf("%s; %d of its %d followers lag behind", text, behind, len(m.Followers))
 	case m.Last.Index > m.Commit:
-		return fmt.Sprintf("%s and sends entry %d to the others", text, m.Last.Index)
+		return fmt.Sprintf("%s and replicates entry %d", text, m.Last.Index)
 	}
 	return text
 }
 
-// entryWords describes an entry, in a few characters and completely.
-func entryWords(e *raft.Entry) (label, detail string) {
+// Entry returns a label of a few characters for a log entry, and its full description.
+func Entry(e *raft.Entry) (label, detail string) {
 	if e.Kind == raft.NoOp {
 		return "∅", fmt.Sprintf("the empty entry with which a leader starts term %d", e.Term)
 	}
@@ -78,53 +78,53 @@ func entryWords(e *raft.Entry) (label, detail string) {
 		if err != nil {
 			return "?", err.Error()
 		}
-		return "cfg", "the members: " + members.String()
+		return "cfg", "configuration: " + members.String()
 	}
 	_, request, err := replica.DecodeEntry(e.Data)
 	if err != nil {
 		return "?", err.Error()
 	}
-	return shortRequest(request), clip(fmt.Sprint(request))
+	return requestLabel(request), Clip(fmt.Sprint(request))
 }
 
 // entryCache contains descriptions of entries, because every frame shows the same few entries
 // for each member.
 type entryCache map[string][2]string
 
-// maxCached is the maximum number of entries in an entryCache.
-const maxCached = 500
+// maxCachedEntries is the maximum number of entries in an entryCache.
+const maxCachedEntries = 500
 
-// entry is like entryWords.
-func (c *entryCache) entry(e *raft.Entry) (label, detail string) {
+// describe is a cached describe.Entry.
+func (c *entryCache) describe(e *raft.Entry) (label, detail string) {
 	if e.Kind != raft.Normal {
-		return entryWords(e)
+		return Entry(e)
 	}
 	words, ok := (*c)[e.Data]
 	if !ok {
-		if *c == nil || len(*c) >= maxCached {
+		if *c == nil || len(*c) >= maxCachedEntries {
 			*c = entryCache{}
 		}
-		words[0], words[1] = entryWords(e)
+		words[0], words[1] = Entry(e)
 		(*c)[e.Data] = words
 	}
 	return words[0], words[1]
 }
 
-// commandWords describes the command in an entry.
-func commandWords(data string) string {
+// Proposal describes the request that is encoded in a proposal or log entry.
+func Proposal(data string) string {
 	_, request, err := replica.DecodeEntry(data)
 	if err != nil {
 		return err.Error()
 	}
-	return clip(fmt.Sprint(request))
+	return Clip(fmt.Sprint(request))
 }
 
-// linesOf describes a request. A transaction has a line for each condition and each step, which
+// Request describes a request. A transaction has a line for each condition and each step, which
 // begins with if, and, then or else.
-func linesOf(r kv.Request) string {
+func Request(r kv.Request) string {
 	txn, ok := r.(kv.TxnRequest)
 	if !ok {
-		return clip(fmt.Sprint(r))
+		return Clip(fmt.Sprint(r))
 	}
 	var words strings.Builder
 	words.WriteString("txn")
@@ -136,59 +136,59 @@ func linesOf(r kv.Request) string {
 			words.WriteString("\n" + first + " " + part)
 		}
 	}
-	add("if", wordsOf(txn.Compare))
-	add("then", stepsOf(txn.Success))
+	add("if", formatEach(txn.Compare))
+	add("then", formatTxnBranch(txn.Success))
 	if len(txn.Compare) > 0 {
-		add("else", stepsOf(txn.Failure))
+		add("else", formatTxnBranch(txn.Failure))
 	}
-	return shorten(words.String(), 3*maxText)
+	return Truncate(words.String(), 3*MaxText)
 }
 
-// inWords replaces a transaction in a sentence about it by what linesOf says, on one line.
-func inWords(text string, r kv.Request) string {
+// ExpandTxn replaces the transaction r in a text about it by the description that Request gives, on one line.
+func ExpandTxn(text string, r kv.Request) string {
 	if _, ok := r.(kv.TxnRequest); !ok {
 		return text
 	}
-	words := strings.TrimSuffix(linesOf(r), "\nelse do nothing")
+	words := strings.TrimSuffix(Request(r), "\nelse do nothing")
 	return strings.Replace(text, fmt.Sprint(r), strings.ReplaceAll(words, "\n", " "), 1)
 }
 
-// commandOf returns what a person types for a transaction, "" if that is too long to be typed again.
-func commandOf(r kv.Request) string {
+// TxnCommand returns the console command for a transaction. It returns "" for other requests and very long commands.
+func TxnCommand(r kv.Request) string {
 	if _, ok := r.(kv.TxnRequest); ok {
-		if text := kv.Command(r); len(text) <= 4*maxText {
+		if text := kv.Command(r); len(text) <= 4*MaxText {
 			return text
 		}
 	}
 	return ""
 }
 
-// stepsOf describes one side of a transaction.
-func stepsOf(list []kv.Request) []string {
+// formatTxnBranch describes the requests in the success or failure branch of a transaction.
+func formatTxnBranch(list []kv.Request) []string {
 	if len(list) == 0 {
 		return []string{"do nothing"}
 	}
-	return wordsOf(list)
+	return formatEach(list)
 }
 
-func wordsOf[T any](list []T) (words []string) {
+func formatEach[T any](list []T) (words []string) {
 	for _, x := range list {
-		words = append(words, clip(fmt.Sprint(x)))
+		words = append(words, Clip(fmt.Sprint(x)))
 	}
 	return words
 }
 
-// shortRequest describes the first change of a request in a few characters.
-func shortRequest(r kv.Request) string {
+// requestLabel describes the first change of a request in a few characters.
+func requestLabel(r kv.Request) string {
 	switch r := r.(type) {
 	case kv.PutRequest:
-		return shortKey(r.Key) + "=" + shorten(r.Value, 4)
+		return abbreviateKey(r.Key) + "=" + Truncate(r.Value, 4)
 	case kv.DeleteRangeRequest:
-		return "−" + shortKey(r.Key)
+		return "−" + abbreviateKey(r.Key)
 	case kv.TxnRequest:
 		for _, op := range r.Success {
 			if !kv.ReadOnly(op) {
-				return shortRequest(op)
+				return requestLabel(op)
 			}
 		}
 		return "txn"
@@ -199,14 +199,14 @@ func shortRequest(r kv.Request) string {
 	return name
 }
 
-// shortKey shortens a key to at most three characters. If it is too long, they are the start of
+// abbreviateKey shortens a key to at most three characters. If it is too long, they are the start of
 // the last part of its path.
-func shortKey(key string) string {
+func abbreviateKey(key string) string {
 	if utf8.RuneCountInString(key) <= 3 {
-		return shorten(key, 3)
+		return Truncate(key, 3)
 	}
 	key = key[strings.LastIndexByte(key, '/')+1:]
-	return string([]rune(shorten(key, 3))[:min(1, len(key))])
+	return string([]rune(Truncate(key, 3))[:min(1, len(key))])
 }
 
 func lineKind(k trace.Kind) protocol.LineKind {
@@ -227,11 +227,11 @@ func lineKind(k trace.Kind) protocol.LineKind {
 	}
 }
 
-// clip limits the length of a text from a user.
-func clip(text string) string { return shorten(text, maxText) }
+// Clip truncates user-supplied text to MaxText characters.
+func Clip(text string) string { return Truncate(text, MaxText) }
 
-// shorten truncates a text to n characters, and removes what is not valid UTF-8.
-func shorten(text string, n int) string {
+// Truncate limits a text to n characters including an ellipsis, and replaces invalid UTF-8.
+func Truncate(text string, n int) string {
 	text = strings.ToValidUTF8(text, "�")
 	if utf8.RuneCountInString(text) <= n {
 		return text

@@ -353,7 +353,7 @@ export interface BlockedLink {
 export interface LinkState {
   from: number;
   to: number;
-  /** Text is short: "100ms..200ms", "loses 10%", "flaps every 500ms". */
+  /** Text is short: "100ms..200ms", "drops 10%", "flaps every 500ms". */
   text: string;
 }
 
