@@ -1,5 +1,5 @@
-// Measures the page against its bars: first picture, download, frames, seeks, memory. Medians of ten rounds.
-// An argument names one of them.
+// Measures the playground against its performance targets, as medians of ten rounds. An optional argument
+// selects one benchmark; see the list at the end.
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -23,7 +23,7 @@ const median = (values) => quantile(values, 0.5);
 
 let missed = 0;
 
-/** Prints a number beside its bar. */
+/** Prints a measurement beside its target. */
 function print(what, value, unit, bar, least = false) {
   const kept = least ? value >= bar : value <= bar;
   if (!kept) missed++;
@@ -36,7 +36,10 @@ function print(what, value, unit, bar, least = false) {
 
 const drawn = (page) => page.evaluate(() => performance.getEntriesByName("first-picture")[0].startTime);
 
-/** The front page, each time in a browser of its own: when it is drawn, when it lives, and what it costs to play. */
+/**
+ * Measures the front page in a fresh browser each round: first paint, time to interactive, and playback
+ * cost.
+ */
 async function front() {
   const server = await servePlayground();
   const [first, alive, bytes, rates, works] = [[], [], [], [], []];
@@ -64,7 +67,10 @@ async function front() {
   print("front page: main thread, 95th percentile", median(works), "ms", 6);
 }
 
-/** In the page: when it was first drawn and when the engine's first frame was there, and what it has downloaded until then. */
+/**
+ * Runs in the browser: returns the times of the first paint and the first engine frame, and the bytes
+ * downloaded by then.
+ */
 function entries() {
   const files = [
     ...performance.getEntriesByType("navigation"),
@@ -78,7 +84,7 @@ function entries() {
   };
 }
 
-/** Every cold round has a browser of its own; the warm one comes back to the same page with all kept. */
+/** Measures the lab's time to first frame: cold in a fresh browser, then warm with its caches filled. */
 async function firstPicture() {
   const server = await servePlayground();
   const [cold, warm] = [[], []];
@@ -89,7 +95,7 @@ async function firstPicture() {
     await new Playground(page).open(`${server.url}lab.html`);
     cold.push(await drawn(page));
     await page.evaluate(() => navigator.serviceWorker.ready);
-    await page.waitForTimeout(1000); // the browser keeps compiled code some time after it was used
+    await page.waitForTimeout(1000); // the browser writes its code cache with a delay
     await page.close();
     const again = await context.newPage();
     await new Playground(again).open(`${server.url}lab.html`);
@@ -107,7 +113,7 @@ function download() {
   for (const name of readdirSync(dist, { recursive: true })) {
     const file = join(dist, name);
     if (!statSync(file).isFile() || name.endsWith(".br")) continue;
-    if (name.startsWith("bugs/") || name === "preview.png") continue; // only previews of links load them
+    if (name.startsWith("bugs/") || name === "preview.png") continue; // only used by link previews
     const size = brotli(file);
     total += size;
     console.log(`     ${name.padEnd(44)} ${String(size).padStart(8)} B brotli`);
@@ -123,7 +129,7 @@ function brotli(file) {
   }
 }
 
-/** Serves a scenario of so many minutes and opens it, at a moment if one is named. */
+/** Opens a busy scenario of the given length, optionally at a given time, and calls measure. */
 async function withLoad(minutes, at, measure) {
   const file = join(mkdtempSync(join(tmpdir(), "castaway-")), "load.scenario");
   writeFileSync(file, load(minutes));
@@ -144,7 +150,7 @@ async function withLoad(minutes, at, measure) {
   }
 }
 
-/** Serves the worker with an addition: the size of the engine's memory can be asked for. */
+/** Patches the worker to expose the engine's memory as globalThis.engineMemory. */
 async function showMemory(route) {
   const response = await route.fetch();
   const addition = `
@@ -157,7 +163,7 @@ async function showMemory(route) {
   await route.fulfill({ response, body: addition + (await response.text()) });
 }
 
-/** How many pictures a second, and how long the main thread works for one. */
+/** Measures the frame rate and the main thread's time per frame. */
 async function frames() {
   const [rates, works] = [[], []];
   await withLoad(10, "", async ({ page, p, browser }) => {
@@ -165,8 +171,8 @@ async function frames() {
     await page.keyboard.press("End");
     await p.speed("1");
     for (let i = 0; i < rounds; i++) {
-      // Only what a person's page does is traced, not how this program finds and presses its buttons; and no more
-      // than is needed, for to trace each step takes time that would count as the page's.
+      // Trace only playback, not Playwright's clicks, and only a few categories, because tracing has
+      // overhead.
       await p.play();
       await browser.startTracing(page, { categories: ["toplevel", "blink.user_timing"] });
       rates.push(await page.evaluate(countPictures));
@@ -179,7 +185,7 @@ async function frames() {
   print("main thread for a picture, 95th percentile", median(works), "ms", 8);
 }
 
-/** In the page: the pictures a second during two of them; each is marked in the trace. */
+/** Runs in the browser: returns the frame rate over two seconds, and marks each frame in the trace. */
 function countPictures() {
   return new Promise((done) => {
     const began = performance.now();
@@ -196,10 +202,7 @@ function countPictures() {
   });
 }
 
-/**
- * From a trace: the milliseconds that the page's main thread computed for each picture, from the
- * task that draws it up to the one that draws the next.
- */
+/** Returns the main thread's CPU milliseconds for each animation frame in a trace. */
 function workPerPicture(events) {
   const marks = events.filter((e) => e.name === "picture").sort((a, b) => a.ts - b.ts);
   const { tid, pid } = marks[0] ?? {};
@@ -219,7 +222,7 @@ function workPerPicture(events) {
   return work.slice(0, -1);
 }
 
-/** From a press on the timeline until the page shows that moment. */
+/** Measures the latency from a click on the timeline until the new time is shown. */
 async function seeks() {
   const times = [];
   await withLoad(10, "10m", async ({ page }) => {
@@ -229,7 +232,7 @@ async function seeks() {
       { timeout: 600_000 },
     );
     for (let i = 0; i < rounds * 10; i++) {
-      // Spread over the whole, in an order that knows no direction.
+      // Cover the whole run in a scrambled order.
       times.push(await page.evaluate(seekTo, ((i * 61) % 100) / 100));
     }
   });
@@ -260,7 +263,7 @@ function seekTo(part) {
   });
 }
 
-/** What page and engine hold after five minutes, and the most they hold up to an hour. */
+/** Compares the peak memory of UI and engine over a simulated hour with that after five minutes. */
 async function memory() {
   await withLoad(60, "", async ({ page, p }) => {
     const session = await page.context().newCDPSession(page);

@@ -1,4 +1,4 @@
-// Starts what the tests need: the playground as people start it, and Debian's Chromium.
+// Starts the processes that browser tests need: the castaway binary and the system's Chromium.
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -9,8 +9,8 @@ export const root = fileURLToPath(new URL("../../", import.meta.url));
 export const binary = process.env.CASTAWAY ?? join(root, "bin", "castaway");
 
 /**
- * What the browser is to do without. It has two pages of its own behind the address bar of every window, which take as
- * long to load as ours. The rest is Playwright's list, which this one replaces.
+ * The first two features load hidden omnibox pages in every window, which takes as long as loading ours.
+ * The rest repeats Playwright's default list, which this one replaces.
  */
 const without = [
   "WebUIOmniboxPopup",
@@ -41,7 +41,7 @@ const flags = [
   "--disable-sync",
 ];
 
-/** Serves the playground on a free port, with a scenario file if there is one; resolves to its address and a function that ends it. */
+/** Runs `castaway play [file]` on a free port. Resolves to its URL and a stop function. */
 export async function servePlayground(file) {
   const { found, stop } = await serve(
     ["play", ...(file ? [file] : [])],
@@ -50,13 +50,16 @@ export async function servePlayground(file) {
   return { url: found[1], stop };
 }
 
-/** Serves a simulated cluster with its page; resolves to the page's address, those of the members, and a function that ends it. */
+/**
+ * Runs `castaway cluster --page`. Resolves to the members' endpoints, the playground's URL and a stop
+ * function.
+ */
 export async function serveCluster() {
   const { found, stop } = await serve(["cluster", "--page"], /ENDPOINTS=(\S+).* at ((http:\S+\/)lab\S+)\n/s);
   return { members: found[1].split(","), page: found[2], url: found[3], stop };
 }
 
-/** Runs a command of castaway on free ports; resolves to what it says that matches a pattern, and a function that ends it. */
+/** Runs a castaway command until its output matches a pattern. Resolves to the match and a stop function. */
 function serve([command, ...args], pattern) {
   return new Promise((resolve, reject) => {
     const server = spawn(binary, [command, "--port", "0", "--no-open", ...args], {
@@ -81,7 +84,7 @@ function serve([command, ...args], pattern) {
   });
 }
 
-/** Draws every picture whole and in the same order, so that equal pages give equal pixels. */
+/** Makes rasterization deterministic, so that equal pages give equal pixels. */
 const exactly = [
   "--disable-partial-raster",
   "--disable-lcd-text",
@@ -103,7 +106,7 @@ export async function startBrowser({ exact = false, manualClock = false } = {}) 
   const newContext = browser.newContext.bind(browser);
   browser.newContext = async (options) => {
     const context = await newContext(options);
-    context.setDefaultTimeout(300_000); // only what hangs fails, not what is slow
+    context.setDefaultTimeout(300_000); // catches hangs, but tolerates slow machines
     await context.addInitScript(instrument, { manualClock });
     return context;
   };

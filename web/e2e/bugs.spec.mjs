@@ -1,4 +1,4 @@
-// The gallery of bugs, and the story of each.
+// The gallery of bugs, and the page of each bug.
 import { join } from "node:path";
 import { root } from "./browser.mjs";
 import { expect, main, screenshot, test } from "./fixtures.mjs";
@@ -11,10 +11,10 @@ test("a bug's story: three steps, the break, and the same run in the lab", main,
   await expect(page.locator(".strip .s-bar").first()).toBeVisible();
   await expect(page).toHaveTitle("A vote forgotten in a crash · Castaway");
   await expect(page).toHaveURL(/\/bugs\/vote-not-persisted\.html$/);
-  await expect(page.locator(".strip")).toContainText("down"); // it is shorter than its word
+  await expect(page.locator(".strip")).toContainText("down"); // this bar is shorter than its label
   await expect(page.locator(".steps")).toContainText("S1 and S3 both lead term 1.");
   await screenshot(page, "bug-two-leaders");
-  // At the break, two members lead the same term, and both are marked.
+  // At the violation, two members lead the same term, and both are highlighted.
   await expect(page.locator(".moment .f-member.leader")).toHaveCount(2);
   await expect(page.locator(".moment .f-marked")).toHaveCount(2);
   await page.getByRole("button", { name: "S2 crashes" }).click();

@@ -1,6 +1,6 @@
-// Measures the engine under Node: what it holds as a run grows, how long a frame takes while it plays, and a seek.
+// Measures the engine under Node: memory as a run grows, time per frame, and seek latency.
 //
-//   node engine.mjs [minutes]    60 unless told
+//   node engine.mjs [minutes]    default 60
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { performance } from "node:perf_hooks";
@@ -32,7 +32,7 @@ async function start() {
 
 const timeOf = (json) => Number(/"time":(\d+)/.exec(json)[1]);
 
-/** Seeks until it is there: one command does a bounded amount of work. */
+/** Repeats the seek until it completes, because one command does a bounded amount of work. */
 function seek(engine, time) {
   const began = performance.now();
   for (;;) {
@@ -41,7 +41,7 @@ function seek(engine, time) {
   }
 }
 
-/** Plays a minute at speed 1, sixty frames a second, and prints how long these take. */
+/** Plays 1200 frames at speed 1 and 60 frames per second, and prints their latencies. */
 function play(engine) {
   const took = [];
   let bytes = 0;

@@ -1,4 +1,4 @@
-// The front page, as somebody meets it who knows nothing of it.
+// The front page, as a first-time visitor uses it.
 import { expect, main, screenshot, test } from "./fixtures.mjs";
 
 /** Plays until the sentence below the figure contains a text. */
@@ -7,7 +7,7 @@ const says = (site, text) => site.runUntilShown(".state", text);
 /** Selects the value of the counter at each member. */
 const counters = ".f-member text:nth-of-type(2)";
 
-/** A member of the figure; a click cuts it off or connects it again. */
+/** Locates a member of the figure. A click isolates or reconnects it. */
 const member = (page, name) =>
   page.getByRole("button", { name: new RegExp(`^${name}, .*: (cut off|reconnect)$`) });
 
@@ -25,7 +25,7 @@ test(
     await screenshot(page, "front-cut");
     await expect(page.locator(".figure")).toContainText("no majority:1 of 5");
     await expect(page.locator(".figure")).toContainText("no answer");
-    // The others go on counting, and S1 stays behind.
+    // The others keep counting, and S1 falls behind.
     await site.runUntil((selector) => {
       const all = [...document.querySelectorAll(selector)];
       const [alone, ...others] = all.map((t) => Number(t.textContent));
@@ -75,7 +75,7 @@ test("the front page by keyboard, without motion", async ({ page, site }) => {
   await page.emulateMedia({ reducedMotion: "reduce" });
   await site.openFront();
   await page.locator(".do").focus();
-  await expect(page.locator(".f-ghost")).toHaveCount(1); // the cut is shown before it is made
+  await expect(page.locator(".f-ghost")).toHaveCount(1); // the partition is previewed
   await page.keyboard.press("Enter");
   await says(site, "leads now.");
   await member(page, "S1").focus();

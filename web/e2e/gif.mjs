@@ -1,10 +1,10 @@
-// A GIF from screenshots: one palette, only what changed from picture to picture, and a comment.
+// Encodes screenshots as a GIF with a shared palette, delta frames and a comment.
 import gifenc from "gifenc";
 import { PNG } from "pngjs";
 
 const { GIFEncoder, quantize, applyPalette } = gifenc;
 
-/** The colours of all pictures share one palette; one more index stands for "as before". */
+/** The size of the palette. One more index is transparent and marks unchanged pixels. */
 const colors = 63;
 
 /**
@@ -30,7 +30,7 @@ export function encodeGif(shots, comment) {
   return withComment(Buffer.from(gif.bytes()), comment);
 }
 
-/** Pixels of a few pictures, enough to choose the palette from. */
+/** Returns the pixels of a few frames, from which the palette is chosen. */
 function sample(pictures) {
   const step = Math.max(1, Math.floor(pictures.length / 4));
   return new Uint8Array(Buffer.concat(pictures.filter((_, i) => i % step === 0).map((p) => p.data)));
@@ -40,7 +40,7 @@ function unchangedAway(indexes, before, transparent) {
   return indexes.map((index, i) => (index === before[i] ? transparent : index));
 }
 
-/** A comment extension before the trailer (GIF89a, section 24). */
+/** Inserts a comment extension before the trailer (GIF89a, section 24). */
 function withComment(gif, comment) {
   const text = Buffer.from(comment, "ascii");
   if (text.length > 255) throw new Error("a comment of more than 255 bytes");
@@ -48,7 +48,7 @@ function withComment(gif, comment) {
   return Buffer.concat([gif.subarray(0, -1), block, gif.subarray(-1)]);
 }
 
-/** The comment that stands at the end of a GIF made here; empty when there is none. */
+/** Returns the comment that encodeGif stored, or "". */
 export function gifComment(gif) {
   const at = gif.lastIndexOf(Buffer.from([0x21, 0xfe]));
   if (at < 0) return "";

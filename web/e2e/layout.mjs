@@ -1,11 +1,8 @@
-// What can be wrong with the layout of a page, whatever it shows.
+// Layout assertions that apply to any page.
 import { expect } from "@playwright/test";
 import { Site } from "./site.mjs";
 
-/**
- * Asserts that nothing is beside the window or too small, that nothing covers what can be pressed, and that no two texts
- * lie on each other.
- */
+/** Asserts that nothing overflows the window, no control is too small or covered, and no text overlaps. */
 export async function tidy(page, where) {
   await new Site(page).settled();
   await expect.poll(() => page.evaluate(faults), where).toEqual([]);
@@ -18,7 +15,7 @@ export async function fitsWidth(page) {
   await expect.poll(overflow, `horizontal overflow of ${page.url()}`).toBeLessThanOrEqual(0);
 }
 
-/** Runs in the page: its faults in words. */
+/** Runs in the browser: returns a description of each layout problem. */
 function faults() {
   const found = [];
   const beside = document.documentElement.scrollWidth - innerWidth;
@@ -52,7 +49,7 @@ function faults() {
     if (!e.checkVisibility() || empty(part)) continue;
     const small = Math.min(box.width, box.height) < 23.9;
     if (small && !e.matches("a, [type=checkbox], [type=radio]")) found.push(`small: ${words(e)}`);
-    // Something half scrolled away is covered by the edge.
+    // Skip controls that are partly scrolled out of view.
     if (part.bottom - part.top < box.height - 1 || part.right - part.left < box.width - 1) continue;
     const hit = document.elementFromPoint((part.left + part.right) / 2, (part.top + part.bottom) / 2);
     if (!e.contains(hit)) found.push(`covered: ${words(e)} by ${hit && words(hit)}`);

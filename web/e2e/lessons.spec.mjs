@@ -1,4 +1,4 @@
-// The lessons: each can be played to its end, by whoever does what it offers and by whoever does something else.
+// Every lesson can be completed, whether or not the user sticks to the offered actions.
 import { audit, expect, main, screenshot, test } from "./fixtures.mjs";
 import { fitsWidth } from "./layout.mjs";
 
@@ -11,7 +11,7 @@ async function open(site, address) {
 
 const fourth = "lessons/04-two-leaders.html";
 
-/** Plays until so many goals are reached. */
+/** Plays until count goals are reached. */
 const reached = (site, count) =>
   site.runUntil((n) => document.querySelectorAll(".goals .done").length === n, count);
 
@@ -50,7 +50,7 @@ test("a lesson by keyboard alone, and the same run in the lab", main, async ({ p
   await page.keyboard.press("ArrowDown"); // moves between the answers, and chooses none yet
   await page.keyboard.press("Enter");
   await expect(page.locator(".said")).toContainText("You said: “Neither”.");
-  // The focus is at the new heading, and what can be done comes next.
+  // The new heading has the focus, and the offered actions follow it in tab order.
   await page.keyboard.press("Tab");
   await page.keyboard.press("Enter");
   await reached(site, 1);
@@ -83,8 +83,8 @@ test("a lesson on a phone: whoever does something else sees what it leads to, an
   await expect(page.locator(".goals .done")).toHaveCount(0);
   await page.getByRole("button", { name: "Start again" }).click();
   await page.getByLabel("Both clients").click();
-  await expect(page.locator(".figure .f-ghost")).toHaveCount(1); // nothing is cut, and the line is shown
-  await member("S1").click(); // the same as the button at the line, and it counts
+  await expect(page.locator(".figure .f-ghost")).toHaveCount(1); // the partition is only previewed
+  await member("S1").click(); // equivalent to the offered action
   await reached(site, 1);
   await screenshot(page, "lesson-phone");
   await fitsWidth(page);
@@ -106,7 +106,7 @@ test("lessons in both themes, and as a lecture", async ({ page, site }) => {
   await page.keyboard.press("p");
   await page.keyboard.press("PageUp");
   await expect(page.locator(".guess")).toBeVisible();
-  // The explanation waits until the lecturer asks for it.
+  // The explanation stays hidden until the lecturer advances to it.
   await site.key("PageDown");
   await expect(page.locator(".goals")).toBeVisible();
   for (let steps = 0; (await page.locator(".goals li:not(.done)").count()) > 0; steps++) {

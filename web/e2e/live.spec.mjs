@@ -1,4 +1,4 @@
-// Tests the page of a live cluster, which a real client uses.
+// The lab attached to a live cluster that serves a real client.
 
 import { serveCluster } from "./browser.mjs";
 import { expect, main, screenshot, test } from "./fixtures.mjs";
@@ -31,7 +31,7 @@ test("a live cluster shows its clients, and is broken by a click", main, async (
   await expect(p.story()).toContainText("put color green");
   await screenshot(page, "live");
 
-  // The past is as it was, while the present goes on.
+  // The past can be viewed but not changed, while the cluster keeps running.
   await p.pause();
   await p.press("Home");
   await expect(p.slider()).toHaveAttribute("aria-valuenow", "0");

@@ -1,4 +1,4 @@
-// The page as a whole: what everybody who opens it can do.
+// The basic features of the lab.
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -379,7 +379,7 @@ test("the README's moving picture is current", main, async () => {
   );
 });
 
-/** Presses the timeline at a part of its axis, by way of a drag. */
+/** Drags the playhead to a fraction of the time axis. */
 async function drag(p, part) {
   const { page } = p;
   const box = await page.locator(".timeline").boundingBox();
@@ -391,7 +391,7 @@ async function drag(p, part) {
   await p.settled();
 }
 
-/** Clicks a link a third along its way, where no other crosses it. */
+/** Clicks a link at about a third of its length, where no other link crosses it. */
 async function clickLink(page, link) {
   const at = await page.locator(`[data-link="${link}"] .link-line`).evaluate((path) => {
     const point = path.getPointAtLength(path.getTotalLength() / 2.6);
@@ -401,7 +401,7 @@ async function clickLink(page, link) {
   await page.mouse.click(at.x, at.y);
 }
 
-/** Opens a quiet cluster of three members, with no client except "you". */
+/** Opens a fault-free cluster of three members, with no client except "you". */
 async function calm(p) {
   await p.choose("Calm");
   await expect(p.page.locator(".member")).toHaveCount(3);

@@ -50,7 +50,7 @@ export class Playground extends Site {
     await this.settled();
   }
 
-  /** Shows all tracks of the timeline. In a low window, there is only one at first. */
+  /** Expands the timeline, which starts collapsed in a short window. */
   unfoldTimeline() {
     return this.page.getByRole("button", { name: "Timeline", expanded: false }).click();
   }
@@ -78,7 +78,7 @@ export class Playground extends Site {
     }
   }
 
-  /** Moves on to a moment, in milliseconds, by as many presses of Shift and arrow. */
+  /** Advances to a time in milliseconds, by pressing Shift+ArrowRight once per millisecond. */
   async moveTo(time) {
     const presses = time - (await this.time());
     await this.page.evaluate((n) => {
@@ -89,13 +89,13 @@ export class Playground extends Site {
     await this.settled();
   }
 
-  /** Time and event number, which every step changes. */
+  /** Returns the event count and the time, which together identify the playhead's position. */
   async moment() {
     await this.settled();
     return this.events().getAttribute("data-moment");
   }
 
-  /** The picture as text, without what the pointer and the focus do to it. */
+  /** Returns the markup of the stage. */
   async picture() {
     await this.settled();
     return this.page.locator(".picture").evaluate((svg) => svg.outerHTML);

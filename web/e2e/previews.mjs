@@ -1,5 +1,5 @@
-// Makes the pictures that previews of links show, from the real figures. With a folder that holds the built site, it makes
-// one for each bug there; film.mjs makes that of the front page.
+// Generates link preview images from the real figures. Run with the folder of the built site, it writes one
+// for each bug. screenshots.mjs generates the one for the front page.
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -10,7 +10,7 @@ import { serveStatic } from "./static.mjs";
 /** All previews have 1200 by 630 pixels. */
 const [width, height] = [1200, 630];
 
-/** Opens the figure of a page as large as it is to be in a preview. */
+/** Opens a page's figure at the size of a preview. */
 async function figure(browser, address, scale) {
   const context = await browser.newContext({
     viewport: { width: width / scale, height: height / scale },
@@ -24,7 +24,7 @@ async function figure(browser, address, scale) {
   return page;
 }
 
-/** Makes the picture of the front page: the leader is cut off, and another one leads. */
+/** Captures the front page after the leader was isolated and another was elected. */
 export async function frontPreview(browser, url, path) {
   const page = await figure(browser, url, 1.2);
   await page.getByRole("button", { name: "Cut the leader off" }).click();

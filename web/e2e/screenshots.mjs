@@ -1,7 +1,6 @@
-// Makes the README's pictures from the real page: a moving one and two stills; and the picture that previews of links show.
-// The playhead is moved by keys alone, so every run gives the same pictures; the
-// moving one carries the hash of its scenario's run, by which a test sees
-// whether it is current.
+// Generates the README's animation and screenshots, and the link preview image. The playhead is moved only
+// by keys, so the output is reproducible. The GIF contains the hash of its run, so that a test can detect
+// when it is stale.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -13,12 +12,12 @@ import { frontPreview } from "./previews.mjs";
 const scenario = "examples/cas-counter.scenario";
 const images = join(root, "docs", "img");
 
-/** What is filmed: from a moment on, so many pictures, so many virtual milliseconds apart. */
+/** The scenes of the animation. Times are in simulated milliseconds. */
 const scenes = [
   { from: 156, pictures: 28, apart: 2 }, // an election, the first entry
-  { from: 988, pictures: 18, apart: 3 }, // the leader is cut off
+  { from: 988, pictures: 18, apart: 3 }, // the leader is isolated
   { from: 1192, pictures: 22, apart: 3 }, // another one is elected
-  { from: 2493, pictures: 16, apart: 3 }, // the cut heals
+  { from: 2493, pictures: 16, apart: 3 }, // the partition heals
 ];
 const delay = 100;
 
@@ -34,11 +33,11 @@ async function film(p) {
   return shots;
 }
 
-/** The old leader is cut off, the new one leads. */
+/** The time of the screenshots: the old leader is isolated, and a new one has been elected. */
 const still = 1215;
 
 async function stills(p) {
-  await p.page.keyboard.press("Home"); // the page is where it was left
+  await p.page.keyboard.press("Home"); // the saved visit restores the previous position
   await p.settled();
   await p.moveTo(still);
   for (const colorScheme of ["light", "dark"]) {

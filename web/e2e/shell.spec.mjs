@@ -1,4 +1,5 @@
-// What is around the picture: console, scenario, files, links, reload, themes, presenter theme, offline use, and hostile input.
+// Everything around the stage: console, editor, files, links, reload, themes, offline use and hostile
+// input.
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -18,12 +19,12 @@ const menu = async (page, item) => {
   await page.getByRole("button", { name: item }).click();
 };
 
-/** Gives the page a file, by its picker. */
+/** Opens a file through the file picker. */
 async function openFile(page, name, buffer) {
   await page.locator('input[type="file"]').setInputFiles({ name, mimeType: "text/plain", buffer });
 }
 
-/** Whether the page still answers: a step moves it. */
+/** Asserts that the lab is still responsive, by stepping forward. */
 async function alive(p) {
   await p.settled();
   await p.pause();
@@ -470,7 +471,7 @@ test.describe(() => {
     await page.reload();
     await expect(page.locator(".picture .member").first()).toBeVisible();
     await alive(p);
-    // Pages of single bugs are not kept; the page of all bugs tells their stories.
+    // Pages of single bugs are not cached, so the service worker redirects to bugs.html.
     await page.goto(`${server.url}bugs/vote-not-persisted.html`);
     await expect(page.locator(".strip .s-bar").first()).toBeVisible();
   });

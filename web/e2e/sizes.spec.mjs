@@ -12,7 +12,9 @@ const sizes = [
   [720, 450], // 1440 by 900 at 200%
 ];
 
-/** Shows a page in every size, light, and on a desktop and a phone also in the dark, where axe looks at it, too. */
+/**
+ * Checks the layout at every size. At the desktop and phone sizes, also checks the dark theme and runs axe.
+ */
 async function everywhere(page, name, check = () => {}) {
   for (const [width, height] of sizes) {
     await page.setViewportSize({ width, height });

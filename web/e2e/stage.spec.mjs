@@ -1,4 +1,4 @@
-// The picture with all its menus, and the other views of the same run.
+// The stage with all its menus, the space-time diagram and the inspector.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { root, servePlayground } from "./browser.mjs";
@@ -38,7 +38,7 @@ test("stage: time out now, transfer leadership", async ({ page, p, servers }) =>
   await led(p);
   const id = await p.follower();
   await p.pick(id, "Time out now");
-  // It asks for votes for some milliseconds only, if the others still hear their leader.
+  // The candidacy lasts only a few milliseconds if the others can still reach their leader.
   await p.playUntil(`#member-${id}.candidate, #member-${id}.pre-candidate, #member-${id}.leader`, {
     speed: "1/50",
   });
@@ -159,7 +159,7 @@ test("stage: links without a drag", async ({ page, p }) => {
   await expect(page.locator(".cut-list")).toHaveCount(0);
 });
 
-/** Steps until a message with a name is under way, and returns its id. */
+/** Steps until an AppendEntries message is in flight, and returns its ID. */
 async function flying(p) {
   const { page } = p;
   await led(p);
@@ -335,7 +335,7 @@ test("space-time: the same run with time downwards", async ({ page, p }) => {
   await page.getByRole("tab", { name: "Space-time" }).click();
   await expect(page.locator(".arrow")).not.toHaveCount(0);
   await p.settled();
-  // Others may lie over the newest arrows: this one is seen where it is clicked.
+  // Arrows overlap, so find one whose center is not covered.
   const seen = await page.locator(".arrow .touch").evaluateAll((arrows) =>
     arrows.findLastIndex((arrow) => {
       const { x, y, width, height } = arrow.getBoundingClientRect();
@@ -404,7 +404,7 @@ for (const view of ["Cluster", "Space-time"]) {
   });
 }
 
-/** Saves what an item of the page's menu offers, and reads it. */
+/** Clicks a download item in the main menu and returns the file's contents. */
 async function saved(page, item) {
   await page.getByRole("button", { name: "Page menu" }).click();
   const download = page.waitForEvent("download");
@@ -445,7 +445,7 @@ test("nine members: every word can be read", async ({ page, p }) => {
   await screenshot(page, "space-time-nine");
 });
 
-/** No word in the picture is smaller than 11 pixels, none is cut off by its edge. */
+/** Asserts that no text on the stage is smaller than 11 pixels or clipped. */
 async function readable(page) {
   const unreadable = () =>
     page.locator(".picture").evaluate((svg) => {
@@ -484,7 +484,7 @@ test("stage: axe finds nothing, light and dark", async ({ page, p }) => {
   }
 });
 
-/** Whether any member, or the log strip of one, covers another on the stage. */
+/** Counts the overlaps among members and log strips. */
 async function overlaps(page) {
   return page.evaluate(() => {
     const boxes = [

@@ -1,11 +1,11 @@
-// A plain static server, as the world has many: it knows nothing of the page.
+// A generic static file server, with no special support for the playground.
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { extname, join, normalize } from "node:path";
 
 const types = { ".html": "text/html", ".js": "text/javascript", ".css": "text/css" };
 
-/** Serves a folder under a path; resolves to the address and a function that ends it. */
+/** Serves a folder under a path. Resolves to the URL and a stop function. */
 export function serveStatic(folder, path = "/") {
   const server = createServer(async (request, response) => {
     const { pathname } = new URL(request.url, "http://localhost");

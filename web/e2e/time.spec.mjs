@@ -1,8 +1,8 @@
-// Time: the playhead, the branches, the tracks, the verdict, bugs.
+// The playhead, branches, timeline tracks, the verdict and known bugs.
 import { audit, auditBusy, expect, screenshot, test } from "./fixtures.mjs";
 import { tidy } from "./layout.mjs";
 
-/** What the timeline's tracks hold, by class. */
+/** Locates the operation bars with a given outcome. */
 const bars = (page, outcome) => page.locator(`.tracks-scroll .op.${outcome}`);
 
 async function choose(p, title, speed = "1/2") {
@@ -389,7 +389,7 @@ test("a search shows its progress, is cancelled, finds a run and shortens it, an
   await p.pause();
 });
 
-/** Listens to the frames from now on; says when the election timers run out, in the members' order. */
+/** Intercepts frames from now on. Returns a function that reports when each election timer expires. */
 async function electionTimers(page) {
   await page.evaluate(() => {
     const parse = JSON.parse;

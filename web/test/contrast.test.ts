@@ -4,7 +4,7 @@ import { contrast, type Theme, tokens } from "./color";
 
 const terms = Array.from({ length: hues }, (_, i) => `t${i}`);
 
-/** Text and the grounds it stands on: at least 4.5 to 1. */
+/** Text colours and their backgrounds: at least 4.5 to 1. */
 const text: [string, string[]][] = [
   ["ink", ["bg", "panel", "bad-ground", ...terms]],
   ["soft", ["bg", "panel"]],
@@ -18,7 +18,7 @@ const text: [string, string[]][] = [
   ["panel", ["bad"]],
 ];
 
-/** Shapes that carry meaning, and their grounds: at least 3 to 1. */
+/** Colours of meaningful shapes and their backgrounds: at least 3 to 1. */
 const graphics: [string, string[]][] = [
   ["edge", ["panel", "bg"]],
   ["leader", ["panel"]],

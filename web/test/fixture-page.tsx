@@ -1,6 +1,5 @@
-// The page on the fixture instead of the engine, for `npm run dev`: open
-// /test/fixture.html, with ?members=3 for another number of members, ?show=forked
-// or ?show=broken for other frames.
+// The lab with a fixture in place of the engine. With `npm run dev`, open /test/fixture.html. Add
+// ?members=3 to change the cluster size, and ?show=forked or ?show=violated for other frames.
 import { render } from "preact";
 import type { Engine } from "../src/engine/client";
 import type { Command, Frame } from "../src/engine/types";
@@ -17,10 +16,10 @@ import "../src/lab/timeline/branches.css";
 import { broken, forked, frame as plain } from "./fixture";
 
 const shown = new URLSearchParams(location.search).get("show");
-const frame = shown === "forked" ? forked : shown === "broken" ? broken : plain;
+const frame = shown === "forked" ? forked : shown === "violated" ? broken : plain;
 const count = Number(new URLSearchParams(location.search).get("members") ?? frame.members.length);
 
-/** The fixture's members again and again, as many as asked for. */
+/** The fixture's members, repeated up to the requested count. */
 const members = Array.from({ length: count }, (_, i) => ({
   ...frame.members[i % frame.members.length],
   id: i + 1,
@@ -37,7 +36,7 @@ const still: Frame = {
   messages: frame.messages.filter((m) => m.from <= count && m.to <= count),
 };
 
-/** Knows one frame, and how to move its time. */
+/** A fake engine that always returns the same frame, with only its time changed. */
 class Frozen implements Engine {
   #time = frame.time;
 

@@ -1,7 +1,7 @@
 import type { Entry, Frame, Member, Message, Op, Role, Tracks } from "../src/engine/types";
 
-// A frame as the engine might give it: S1 is cut off and still takes itself
-// for the leader of term 4, S3 leads term 5, S5 has crashed.
+// A typical frame: S1 is isolated and still considers itself the leader of term 4, S3 leads term 5, and S5
+// has crashed.
 
 const ms = 1e6;
 export const now = 4812 * ms;
@@ -249,7 +249,7 @@ export const frame: Frame = {
     "castaway 1\nmembers 5\nseed 42\nrules paper\n\nat 1900ms cut S1 | S2 S3 S4 S5\nat 3600ms crash S5\n",
 };
 
-/** The same run with a fork in which S1 was not cut, the two side by side. */
+/** The same run, compared with a branch in which S1 was not isolated. */
 export const forked: Frame = {
   ...frame,
   branches: [
@@ -285,7 +285,7 @@ export const forked: Frame = {
 
 const contradiction = tracks.ops.slice(3, 5).map((o) => o.id);
 
-/** The same run where a promise was broken. */
+/** The same run with a linearizability violation. */
 export const broken: Frame = {
   ...frame,
   bug: "local-leader-read",

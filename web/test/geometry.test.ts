@@ -81,7 +81,7 @@ describe("progress", () => {
   });
 });
 
-/** Cuts in both directions between each of one side and each of the other. */
+/** Returns the blocked links of a two-way partition between left and right. */
 function split(left: number[], right: number[]) {
   return left.flatMap((a) =>
     right.flatMap((b) => [

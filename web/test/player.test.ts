@@ -9,7 +9,7 @@ import { Pace, turns } from "../src/shared/playback/pacing";
 import { Player } from "../src/shared/playback/player";
 import { frame } from "./fixture";
 
-/** An engine that answers when told to. */
+/** A fake engine that responds only when the test calls respond. */
 class Puppet implements Engine {
   readonly asked: Command[] = [];
   readonly #waiting: { resolve: (f: Frame) => void; reject: (e: Error) => void }[] = [];
@@ -40,7 +40,7 @@ async function opened(): Promise<{ player: Player; engine: Puppet }> {
   return { player, engine };
 }
 
-/** A live cluster that does what it is told. */
+/** Returns a player attached to a fake live cluster that records actions. */
 async function followed() {
   const engine = new Puppet();
   const player = new Player(() => engine);
@@ -57,7 +57,7 @@ describe("player of a live cluster", () => {
     void player.extend("castaway 1", "");
     expect(engine.asked.at(-1)).toMatchObject({ kind: "extend", seekToEnd: true });
     await engine.answer();
-    player.tick(16); // the cluster moves time on, not the page
+    player.tick(16); // only the cluster advances time
     expect(engine.asked.at(-1)?.kind).toBe("extend");
     void player.seek(0);
     await engine.answer({ time: 0 });

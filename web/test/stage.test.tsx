@@ -40,7 +40,7 @@ function with2(change: Partial<Member>): Frame {
   return { ...frame, members: frame.members.map((m) => (m.id === 2 ? { ...m, ...change } : m)) };
 }
 
-/** All actions that choices offer, those within others too. */
+/** Returns all actions of a menu, including those in submenus. */
 function acts(choices: Choice[]): string[] {
   return choices.flatMap((c) => [...(c.act === undefined ? [] : [c.act]), ...acts(c.more ?? [])]);
 }
