@@ -1,5 +1,4 @@
-// Package examples holds scenarios to look at; those of known bugs come with the
-// program.
+// Package examples embeds the example scenarios, including one for each bug in the catalogue.
 package examples
 
 import (
@@ -17,23 +16,22 @@ var others embed.FS
 
 const suffix = ".scenario"
 
-// Bug is the scenario in which a bug of the catalogue breaks what it breaks; false if
-// there is none.
+// Bug returns the scenario that demonstrates the named bug, or false if there is none.
 func Bug(name string) (string, bool) {
 	text, err := bugs.ReadFile(path.Join("bugs", name+suffix))
 	return string(text), err == nil
 }
 
-// Bugs are the scenarios of all bugs, by name.
+// Bugs returns the scenarios of all bugs, by name.
 func Bugs() map[string]string { return texts(bugs, "bugs") }
 
-// All are the scenarios that are not of bugs, by name.
+// All returns the example scenarios by name, except for those of bugs.
 func All() map[string]string { return texts(others, ".") }
 
 func texts(files embed.FS, dir string) map[string]string {
 	list, err := fs.ReadDir(files, dir)
 	if err != nil {
-		panic(err) // it is embedded
+		panic(err) // reading embedded files can't fail
 	}
 	texts := map[string]string{}
 	for _, file := range list {

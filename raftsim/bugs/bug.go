@@ -9,18 +9,17 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// Bug is a known bug.
+// Bug is a bug from a real Raft implementation that can be planted in a simulated cluster.
 type Bug struct {
 	// Name in scenarios and on the command line.
 	Name string
-	// Sentence says what is wrong.
+	// Sentence describes the bug in a sentence or two.
 	Sentence string
 	// Source is where the bug occurred or was reported. Several places are separated by "; ".
 	Source string
 	// Rule is the field of raftsim.Rules or raftsim.Config that the bug replaces.
 	Rule string
-	// Breaks is the name of the property that breaks in the bug's scenario. In other runs
-	// another one may break first.
+	// Breaks names the property that the bug's example scenario violates. Other runs may violate another one first.
 	Breaks string
 	// BeyondModel means that correct rules don't survive this either. The violation is
 	// excused, because it follows a fault that no replicated system can survive.
@@ -43,10 +42,10 @@ func All() []Bug {
 	return slices.Concat(elections(), logs(), memberships(), reads(), services(), disks())
 }
 
-// hidden is the beginning of all codes.
+// hidden is the prefix of the names that Bug.Code returns.
 const hidden = "hidden-"
 
-// Code returns another name for the bug, which does not say what is wrong. It is for exercises.
+// Code returns an opaque alias for the bug, for exercises in which the name would give away the solution.
 func (b *Bug) Code() string {
 	var h mix.Hash
 	h.String(b.Name)

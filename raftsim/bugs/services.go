@@ -48,7 +48,7 @@ func services() []Bug {
 	}
 }
 
-// unfence makes clients forget to compare the tokens of their locks.
+// unfence replaces every fenced lock workload with one that omits the fencing check.
 func unfence(c *raftsim.Config) {
 	for i := range c.Clients {
 		if lock, ok := c.Clients[i].Workload.(*workload.Lock); ok && lock.Fenced {
@@ -57,7 +57,7 @@ func unfence(c *raftsim.Config) {
 	}
 }
 
-// unfenced is a client that promises to write only while it has the lock, and just writes.
+// unfenced is a lock workload that declares the Fencing invariant, but writes without comparing its token.
 type unfenced struct{ workload.Lock }
 
 // Next implements raftsim.Workload.

@@ -5,7 +5,7 @@ import "strings"
 // Source is a place where a bug occurred or was reported.
 type Source struct {
 	Name string
-	// Address on the web, "" if it is not known.
+	// Address is empty if it is not known.
 	Address string
 }
 
@@ -17,7 +17,8 @@ func (b *Bug) Sources() (list []Source) {
 	return list
 }
 
-// addresses contains only what was looked up: a number alone can belong to another repository.
+// addresses maps source names to verified URLs. They are not derived from the names, because a short repository name
+// is ambiguous.
 var addresses = map[string]string{
 	"CCF#5674":           "https://github.com/microsoft/CCF/issues/5674",
 	"CCF#6016":           "https://github.com/microsoft/CCF/pull/6016",

@@ -12,10 +12,9 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// commandJudge decides whether the clients' requests to the user's state machine are
-// linearizable. The log contains the order of all commands. The judge executes them again on a
-// fresh state machine and compares the responses. A query is not in the log. It is assigned to
-// the first position at which the state machine gives the observed answer, but never before an
+// commandJudge checks that the requests to a custom state machine are linearizable. The log gives the order of all
+// commands, so the checker replays them on a fresh state machine and compares the responses. Queries are not in the
+// log. Each is placed at the first position where the state machine gives the observed response, but never before an
 // operation that had returned when the query was called.
 type commandJudge struct {
 	history linearize.History
@@ -28,13 +27,13 @@ type commandJudge struct {
 	queries, waiting []query
 }
 
-// query is an answered query, with the first and last position that real time allows.
+// query is a completed query, with the first and last log position that real-time order allows.
 type query struct {
 	op          int
 	least, most int
 }
 
-// checkCommands judges the requests to the user's state machine up to a stamp.
+// checkCommands checks the requests to the custom state machine up to a logical time.
 func checkCommands(w *raftsim.World, stamp int64) linearize.Verdict {
 	j := commandJudge{machine: w.Config().Machine}
 	j.verdict.Result = linearize.Linearizable
@@ -47,7 +46,7 @@ func checkCommands(w *raftsim.World, stamp int64) linearize.Verdict {
 	return j.verdict
 }
 
-// collect selects the requests to judge.
+// collect sorts the state machine's requests into commands and queries.
 func (j *commandJudge) collect(w *raftsim.World) {
 	for i := range j.history {
 		r, ok := j.history[i].Request.(kv.CommandRequest)
@@ -64,7 +63,7 @@ func (j *commandJudge) collect(w *raftsim.World) {
 		case !r.Query && op.Effect.Applied && !op.Effect.Lost:
 			j.commands = append(j.commands, i)
 		case !r.Query && op.Outcome == linearize.Answered:
-			j.violated([]int{i}, "%q was answered, but a new cluster does not have it", j.command(i))
+			j.violated([]int{i}, "%q was acknowledged, but a new cluster does not have it", j.command(i))
 		}
 		j.verdict.Operations++
 	}
@@ -107,7 +106,7 @@ func (j *commandJudge) bound() {
 	}
 }
 
-// stamped is a position in the log, with the stamp of a call or a return.
+// stamped is a log position with the logical time of its command's call or return.
 type stamped struct {
 	stamp int64
 	place int
@@ -127,7 +126,7 @@ func (j *commandJudge) run() {
 		i := j.commands[k]
 		op := &j.history[i]
 		if latest >= 0 && op.Outcome == linearize.Answered && op.Return < j.history[latest].Call {
-			j.violated([]int{latest, i}, "%q took effect before %q, which had ended when it was asked", j.command(latest), j.command(i))
+			j.violated([]int{latest, i}, "%q took effect before %q, which had returned before it was called", j.command(latest), j.command(i))
 			return
 		}
 		if latest < 0 || op.Call > j.history[latest].Call {
@@ -135,15 +134,15 @@ func (j *commandJudge) run() {
 		}
 		j.verdict.Order = append(j.verdict.Order, i)
 		if answer := m.Apply(j.command(i)); op.Outcome == linearize.Answered && commandResult(op.Response) != answer {
-			j.violated([]int{i}, "%q was answered %q; carried out in the order of the log it is answered %q", j.command(i), commandResult(op.Response), answer)
+			j.violated([]int{i}, "%q returned %q, but replaying the log gives %q", j.command(i), commandResult(op.Response), answer)
 			return
 		}
 		ok = j.answer(m.Query, k+1)
 	}
 }
 
-// answer assigns each waiting query to this position if the state machine gives the observed
-// answer here. It returns false if a query has no possible position left.
+// answer places each waiting query at this log position if the state machine gives the observed response here. It
+// returns false if a query has no possible position left.
 func (j *commandJudge) answer(ask func(string) string, place int) bool {
 	for len(j.queries) > 0 && j.queries[0].least <= place {
 		j.waiting, j.queries = append(j.waiting, j.queries[0]), j.queries[1:]
@@ -157,7 +156,7 @@ func (j *commandJudge) answer(ask func(string) string, place int) bool {
 			continue
 		}
 		if q.most <= place {
-			j.violated([]int{q.op}, "the query %q was answered %q, which fits no state between its call and its answer", j.command(q.op), commandResult(op.Response))
+			j.violated([]int{q.op}, "the query %q returned %q, which fits no state between its call and its return", j.command(q.op), commandResult(op.Response))
 			return false
 		}
 		first = min(first, op.Return)
@@ -171,7 +170,7 @@ func (j *commandJudge) command(i int) string {
 	return j.history[i].Request.(kv.CommandRequest).Command
 }
 
-// commandResult returns the answer of a state machine, or "" for other responses.
+// commandResult returns the result in a state machine's response, or "" for other responses.
 func commandResult(r kv.Response) string {
 	command, _ := r.(kv.CommandResponse)
 	return command.Result

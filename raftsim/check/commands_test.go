@@ -16,7 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// The judge of commands agrees with one that tries every position of each query.
+// commandChecker agrees with a brute-force search over all positions of each query.
 func TestCommandJudge(t *testing.T) {
 	found := map[linearize.Result]int{}
 	rapid.Check(t, func(t *rapid.T) {
@@ -28,7 +28,7 @@ func TestCommandJudge(t *testing.T) {
 		j.bound()
 		j.run()
 		if j.verdict.Result != want {
-			t.Fatalf("%+v; the judge says %v, want %v", j.history, j.verdict, want)
+			t.Fatalf("%+v; got %v, want %v", j.history, j.verdict, want)
 		}
 		if want == linearize.Linearizable && len(j.verdict.Order) != len(j.history) {
 			t.Fatalf("the order is %v", j.verdict.Order)
@@ -40,7 +40,7 @@ func TestCommandJudge(t *testing.T) {
 	}
 }
 
-// drawCommands returns a short history of additions and queries, with answers for some order.
+// drawCommands generates a short history of additions and queries. The additions' responses fit some order.
 func drawCommands(t *rapid.T) *commandJudge {
 	n := rapid.IntRange(1, 7).Draw(t, "operations")
 	stamps := rapid.Permutation(slices.Collect(countTo(2*n))).Draw(t, "stamps")
@@ -115,7 +115,7 @@ func tryPlaces(j *commandJudge, order []int, commands int, queries []int) bool {
 	return false
 }
 
-// A command of the user's state machine that was acknowledged, and that a new cluster lacks, breaks the history.
+// It is a violation if a new cluster lacks an acknowledged command of a custom state machine.
 func TestLostCommand(t *testing.T) {
 	c := raftsim.Default(3)
 	c.Machine = &simtestutil.Accumulator{}

@@ -11,8 +11,8 @@ import (
 // memory grows with the square of the length.
 const MaxCrossCheckOps = 10_000
 
-// CrossCheck passes the requests to the store up to a stamp, and their responses, to porcupine. main
-// is the result of the main checker on them: that of Verdict.Store, not of the whole run.
+// CrossCheck runs porcupine on the store requests up to a logical time, and compares its result with main. main is
+// the main checker's result for the same requests: Verdict.Store.Result, not Verdict.Result.
 func CrossCheck(w *raftsim.World, stamp int64, main linearize.Result) linearize.CrossCheck {
 	if w.Ops() > MaxCrossCheckOps && w.Op(MaxCrossCheckOps).Call <= stamp {
 		reason := fmt.Sprintf("porcupine ran out of budget: the history has more than %d operations", MaxCrossCheckOps)

@@ -7,38 +7,37 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// Incremental judges a run while it continues, without processing the whole history again. Its
-// memory hardly grows with the run. See linearize.Live, which also explains what a doubt means.
+// Incremental checks a run in progress without processing the whole history again, in nearly constant memory. It can
+// only suspect a violation; [RunUntil] confirms or refutes it.
 type Incremental struct {
 	// OnOpEnd, if set, is called for each operation that ends, in that order.
 	OnOpEnd func(op *raftsim.Op)
 
-	// live is nil once there is a doubt.
+	// live checks the history. It is set to nil at the first suspected violation, which suspicion describes and
+	// suspectedAt dates in logical time.
 	live       *linearize.Live
 	doubt      string
 	doubted    int64
 	invariants *invariants
-	// stamp is the last one that was processed.
+	// stamp is the logical time up to which the run has been processed.
 	stamp int64
-	// ops, applied, streams, deliveries and holdings are the numbers of those that were
-	// processed.
+	// These count the processed elements of each list in the world's record.
 	ops, applied, streams, deliveries, holdings int
-	// asked are the operations in progress, listened the open watch streams.
+	// pendingOps are the operations in flight, and openStreams the open watch streams.
 	asked, listened []int
 }
 
-// NewIncremental returns a Follower for a run that has not started.
+// NewIncremental returns a checker that starts at the beginning of a run.
 func NewIncremental() *Incremental { return &Incremental{live: linearize.NewLive()} }
 
-// LogicalTime returns the last stamp that was processed.
+// LogicalTime returns the logical time up to which the run has been processed.
 func (f *Incremental) LogicalTime() int64 { return f.stamp }
 
-// SuspectedViolation returns the first stamp with a doubt and its description, or 0 if everything is
+// SuspectedViolation returns the logical time and a description of the first suspected violation, or 0 if the run is
 // consistent so far.
 func (f *Incremental) SuspectedViolation() (stamp int64, what string) { return f.doubted, f.doubt }
 
-// Invariants returns the results for LockOwnership, LeaseIsKept and the workloads' own
-// invariants, up to the last processed stamp.
+// Invariants returns the results so far for LockOwnership, LeaseIsKept and the workloads' own invariants.
 func (f *Incremental) Invariants() []InvariantResult {
 	if f.invariants == nil {
 		return nil
@@ -46,8 +45,8 @@ func (f *Incremental) Invariants() []InvariantResult {
 	return f.invariants.findings()
 }
 
-// Advance processes a run up to a stamp. The world must continue the one of the previous call.
-// Follow also processes what was applied between this stamp and the next one.
+// Advance processes a run up to a logical time, including the entries applied before the next one. w must continue
+// the run of the previous call.
 func (f *Incremental) Advance(w *raftsim.World, stamp int64) {
 	if f.invariants == nil {
 		f.invariants = newInvariants(w)
@@ -61,7 +60,7 @@ func (f *Incremental) Advance(w *raftsim.World, stamp int64) {
 	}
 }
 
-// apply processes the records that the members applied before the next stamp.
+// apply processes the log entries that were applied before the next logical time.
 func (f *Incremental) apply(w *raftsim.World) {
 	for ; f.applied < w.Applied() && w.AppliedStamp(f.applied) <= f.stamp; f.applied++ {
 		a := w.AppliedAt(f.applied)
@@ -78,7 +77,7 @@ func (f *Incremental) apply(w *raftsim.World) {
 	}
 }
 
-// take processes whatever has the current stamp.
+// take processes the call, return, lock acquisition or watch event at the current logical time.
 func (f *Incremental) take(w *raftsim.World) {
 	if f.ops < w.Ops() && w.Op(f.ops).Call == f.stamp {
 		if f.live != nil && !isAlarm(w.Op(f.ops).Request) {

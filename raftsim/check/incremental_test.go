@@ -28,8 +28,7 @@ func followedConfig(seed uint64) raftsim.Config {
 	return c
 }
 
-// After any change to the clients' observations: if the judge finds a violation, the follower
-// has a doubt.
+// Incremental suspects every violation that the full check finds in a corrupted record.
 func TestFollowerDoubtsWhatIsWrong(t *testing.T) {
 	wrong, missed := 0, 0
 	for seed := range uint64(300) {
@@ -45,19 +44,18 @@ func TestFollowerDoubtsWhatIsWrong(t *testing.T) {
 		}
 		doubted, _ := f.SuspectedViolation()
 		if broken && doubted == 0 {
-			t.Errorf("seed %d: the follower has no doubt, and the judge says %q", seed, v.Reason())
+			t.Errorf("seed %d: nothing is suspected, but the full check says %q", seed, v.Reason())
 		}
 		if !broken && doubted > 0 {
 			missed++
 		}
 	}
-	if t.Logf("%d of 300 are wrong; %d others raise a doubt", wrong, missed); wrong < 100 {
-		t.Errorf("only %d of 300 spoiled runs are wrong: that proves little", wrong)
+	if t.Logf("%d of 300 are wrong; %d others raise a false suspicion", wrong, missed); wrong < 100 {
+		t.Errorf("only %d of 300 corrupted runs are wrong: that proves little", wrong)
 	}
 }
 
-// A run records data for all of the judge's checks except one, because no client asks members
-// for hashes.
+// A run records data for every guarantee except compaction, because no client requests hashes from members.
 func TestEveryCheckIsMade(t *testing.T) {
 	w := simtestutil.NewWorld(t, followedConfig(1))
 	w.RunUntil(10 * unit.Second)
@@ -68,7 +66,7 @@ func TestEveryCheckIsMade(t *testing.T) {
 	}
 }
 
-// Old revisions can be read and watched, also by a member that was cut off since.
+// Reads and watches of very old revisions raise no suspicion, even at a member that has long been isolated.
 func TestFollowerRecallsLongAgo(t *testing.T) {
 	c := raftsim.Default(3)
 	for _, name := range []string{"a", "b", "c"} {
@@ -95,11 +93,11 @@ func TestFollowerRecallsLongAgo(t *testing.T) {
 		}
 	}
 	if w.Applied() < 3000 || w.Deliveries()[1].Response.Events[0].KV.ModRevision != 7 {
-		t.Errorf("%d records are no long past, or nothing of it was heard: %v", w.Applied(), w.Deliveries()[:2])
+		t.Errorf("%d records are too few, or the watch missed the old ones: %v", w.Applied(), w.Deliveries()[:2])
 	}
 	for i := range w.Ops() {
 		if op := w.Op(i); op.Name == "you" && op.Outcome != linearize.Answered {
-			t.Errorf("%v is not answered but %v", op.Request, op.Outcome)
+			t.Errorf("%v has the outcome %v", op.Request, op.Outcome)
 		}
 	}
 }
@@ -148,8 +146,8 @@ func sameKind(a, b kv.Response) kv.Response {
 	return a
 }
 
-// A client that does not read again never learns what happened in the compacted revisions. The
-// judge notices that, also while the run continues.
+// A watcher that does not re-read its keys after a compaction misses revisions. Both the full and the incremental
+// check detect that.
 func TestWatchCompactedWithoutRead(t *testing.T) {
 	c := simtestutil.CompactedWatchConfig()
 	c.Rules.Client.MustRead = func(kv.Revision, kv.Revision) bool { return false }
@@ -165,6 +163,6 @@ func TestWatchCompactedWithoutRead(t *testing.T) {
 		t.Errorf("found %v", p)
 	}
 	if _, doubt := follower.SuspectedViolation(); !strings.Contains(doubt, want) {
-		t.Errorf("the follower's doubt: %q", doubt)
+		t.Errorf("suspected violation: %q", doubt)
 	}
 }

@@ -11,12 +11,20 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
+import (
+	"fmt"
+	"slices"
 
-// InvariantResult is the result for one property, with the stamps at which it became known.
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+// InvariantResult is the result for one invariant, with the logical times at which it changed.
 type InvariantResult struct {
 	linearize.Property
-	// CheckedSince is the first stamp after something could be checked. Broke is the last stamp before
-	// the violation. Both are 0 if there is none.
+	// CheckedSince is the first logical time after the first check. ViolatedAt is the last logical time before the
+	// violation. Each is 0 if that has not happened.
 	CheckedSince, ViolatedAt int64
 }
 
@@ -43,24 +51,22 @@ type invariants struct {
 	stated        []stated
 	// owners contains the first client that held a lock with a given token.
 	owners map[trace.Claim]int
-	// alive contains, for each lease, the answered keep-alive that lasts longest.
+	// alive contains, for each lease, the acknowledged keep-alive that extends it furthest.
 	alive map[kv.LeaseID]keepAlive
 	// granted contains the time of the newest grant of each ID. An ID can be granted again.
 	granted map[kv.LeaseID]unit.Time
-	// ended contains the expirations of each lease. ends is the number of those that were
-	// processed.
+	// ended contains the expirations of each lease. numExpirations counts those processed so far.
 	ended map[kv.LeaseID][]raftsim.LeaseEnd
 	ends  int
 }
 
-// stated is an invariant of workloads. Several workloads can state the same invariant for
-// different keys.
+// stated is an invariant that workloads declare, with one observer for each client that declares it.
 type stated struct {
 	InvariantResult
 	observers []func(kv.Request, kv.Response) string
 }
 
-// keepAlive is an answered keep-alive. The lease must not expire between from and until.
+// keepAlive is an acknowledged keep-alive. The lease must not expire between from and until.
 type keepAlive struct {
 	op          int
 	from, until unit.Time
@@ -184,8 +190,8 @@ func (v *invariants) endLease(w *raftsim.World, stamp int64, end raftsim.LeaseEn
 	v.compare(w, stamp, v.alive[end.Lease], end)
 }
 
-// compare compares the expiration of a lease with a keep-alive, which has renewed the lease for
-// its full TTL. A later expiration can belong to another lease with the same ID.
+// compare reports a violation if a lease expired within the TTL of a keep-alive. A later expiration can belong to
+// another lease with the same ID.
 func (v *invariants) compare(w *raftsim.World, stamp int64, k keepAlive, end raftsim.LeaseEnd) {
 	if v.leases.Result == linearize.Broken || end.At <= k.from || k.until <= end.At || !hasTrueClocks(w) {
 		return
@@ -237,7 +243,6 @@ func Invariants(w *raftsim.World) []linearize.Property {
 const (
 	// LockOwnership: no two clients hold a lock with the same token.
 	LockOwnership linearize.PropertyName = "LockOwnership"
-	// LeaseIsKept: no lease expires before its TTL has passed since the last answered
-	// keep-alive.
+	// LeaseIsKept: no lease expires before its TTL has passed since the last acknowledged keep-alive.
 	LeaseIsKept linearize.PropertyName = "LeaseIsKept"
 )

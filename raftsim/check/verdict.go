@@ -25,25 +25,24 @@ type Verdict struct {
 	// Store is the verdict on the requests to the store. Order and Conflict are indexes of
 	// History.
 	Store linearize.Verdict
-	// Guarantees contains the checks beyond linearizability, for example of serializable reads,
-	// watches and durability, and the workloads' invariants.
+	// Guarantees contains the results for the other client guarantees, such as those of serializable reads, watches
+	// and durability, and for the workloads' invariants.
 	Guarantees []linearize.Property
 	// Commands is the verdict on the requests to the state machine of Config.Machine.
 	// Operations is 0 in Store or Commands if there are no such requests.
 	Commands linearize.Verdict
 }
 
-// Run judges the run so far, with the default budget.
+// Run checks the run of w so far, with the default budget.
 func Run(w *raftsim.World) Verdict { return RunWithOptions(w, linearize.Options{}) }
 
-// RunWithOptions judges the run so far.
+// RunWithOptions is like [Run], with options for the linearizability checker.
 func RunWithOptions(w *raftsim.World, options linearize.Options) Verdict {
 	return checkUntil(w, w.Stamps()+1, Invariants(w), options)
 }
 
-// RunUntil judges what the clients had observed at a stamp. It includes a violation of a
-// cluster property even if it happened later. It leaves out invariants, for which there are
-// World.Invariants and Follower.
+// RunUntil checks what the clients had observed up to a logical time. It includes a violation of a cluster property
+// even if it happened later. It skips invariants; use [Invariants] or [Incremental] for those.
 func RunUntil(w *raftsim.World, stamp int64, options linearize.Options) Verdict {
 	return checkUntil(w, stamp, nil, options)
 }
@@ -74,8 +73,8 @@ func checkUntil(w *raftsim.World, stamp int64, invariants []linearize.Property, 
 	return v
 }
 
-// renumbered changes the operation numbers of the applied log to those of a part of the
-// history.
+// renumbered rewrites the operation numbers in applied as indexes into numbers, or -1 for operations that are not
+// listed.
 func renumbered(applied []linearize.Applied, numbers []int) []linearize.Applied {
 	for i := range applied {
 		if n, found := slices.BinarySearch(numbers, applied[i].Op); found {
@@ -99,7 +98,7 @@ func storeOnly(all linearize.History) (h linearize.History, numbers []int) {
 	return h, numbers
 }
 
-// isAlarm reports whether a request is about alarms, which the judge does not model.
+// isAlarm reports whether a request is about alarms, which the specification does not model.
 func isAlarm(r kv.Request) bool {
 	_, ok := r.(kv.AlarmRequest)
 	return ok
@@ -114,7 +113,7 @@ func (v Verdict) Err() error {
 	return errors.New("raftsim: " + v.String())
 }
 
-// Operations returns the number of judged operations.
+// Operations returns the number of checked operations.
 func (v Verdict) Operations() int { return v.Store.Operations + v.Commands.Operations }
 
 // Reason returns a sentence that says why the result is not Linearizable.

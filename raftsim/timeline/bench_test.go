@@ -24,8 +24,8 @@ func longTimeline(b *testing.B) (*Timeline, float64) {
 	return tl, float64(after.HeapAlloc-before.HeapAlloc) / (1 << 20)
 }
 
-// BenchmarkSeek measures jumps to random moments of a million events. It reports the processor
-// time of the slowest ones and the memory of the whole timeline.
+// BenchmarkSeek measures seeks to random times in a run of a million events. It reports the CPU time of the slowest
+// ones and the memory of the whole timeline.
 func BenchmarkSeek(b *testing.B) {
 	tl, size := longTimeline(b)
 	draw := mix.Hash(1)

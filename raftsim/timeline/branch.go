@@ -11,6 +11,15 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
+import (
+	"math"
+	"slices"
+	"sort"
+
+	"github.com/castaway-kv/castaway/internal/cow"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+)
 
 // branch is one run of a timeline, from the start to the head.
 type branch struct {
@@ -19,8 +28,8 @@ type branch struct {
 	// checkpoints are ordered by event count. The first one is the start of the run. Those
 	// before the fork are shared with the parent.
 	checkpoints []checkpoint
-	// spacing is the cost at which the next checkpoint is made, cost the current cost since the
-	// last one.
+	// spacing is the replay cost between two checkpoints, and cost the replay cost since the last one, both in the
+	// units of World.StepCost.
 	spacing, cost int64
 	// count and head are the event count and the time at the head: the furthest point that was
 	// simulated.
@@ -33,16 +42,15 @@ type branch struct {
 	committed int
 }
 
-// edition identifies a schedule. Checkpoints with another edition than their branch need to be
-// rescheduled.
+// edition identifies a schedule by pointer. A checkpoint whose version differs from that of its branch is rescheduled
+// when it is restored.
 type edition struct{ schedule []action.Scheduled }
 
 // checkpoint is a clone of the world, with the schedule that the clone contains.
 type checkpoint struct {
 	world   *raftsim.World
 	edition *edition
-	// held is the total number of log entries of all members, last the sum of their last
-	// indexes.
+	// held is the total number of entries in all members' logs, and lastIndexSum the sum of their last indexes.
 	held, last int
 	// members is the number of members that exist.
 	members int
@@ -199,7 +207,7 @@ func (b *branch) leastUseful() int {
 	return best
 }
 
-// forget drops everything after the world's last event.
+// forget discards the checkpoints, landmarks and marks after the last event of w, which becomes the head.
 func (b *branch) forget(w *raftsim.World) {
 	count := w.Count()
 	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Count() > count })

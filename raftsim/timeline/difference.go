@@ -8,6 +8,12 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
+import (
+	"errors"
+	"fmt"
+
+	"github.com/castaway-kv/castaway/raftsim"
+)
 
 // Difference is the point at which two runs diverge.
 type Difference struct {
@@ -26,13 +32,12 @@ type Side struct {
 	Count int64
 }
 
-// ErrBudget: the budget was used up before a difference was found.
+// ErrBudget is returned if the event budget is exhausted before a difference is found.
 var ErrBudget = errors.New("timeline: the budget of events was used up before a difference was found")
 
-// Compare finds the first difference between two branches, up to the time until. It compares
-// only the events for which which returns true, or all events if which is nil. It returns false
-// if there is no difference. Compare simulates at most budget new events of each branch, and
-// returns ErrBudget if that is not enough. The playhead does not move.
+// Compare finds the first difference between two branches, up to the time until. It compares only the events that
+// match accepts, or all events if match is nil. It returns false if there is no difference. Compare simulates at most
+// budget events of each branch, and returns ErrBudget if that is not enough. The playhead does not move.
 func (t *Timeline) Compare(left, right BranchID, which func(*trace.Event) bool, until unit.Time, budget int64) (Difference, bool, error) {
 	a, err := t.branchOf(left)
 	if err != nil {
@@ -50,10 +55,9 @@ func (t *Timeline) Compare(left, right BranchID, which func(*trace.Event) bool, 
 	return FirstDifference(x, y, which, until, budget)
 }
 
-// FirstDifference runs two worlds until they diverge, at most until the given time, and returns
-// the difference, or false if there is none. It compares only the events for which which
-// returns true, or all events if which is nil. It runs at most budget events of each world, and
-// returns ErrBudget if that is not enough.
+// FirstDifference runs two worlds until they diverge, at most until the given time, and returns the difference, or
+// false if there is none. It compares only the events that match accepts, or all events if match is nil. It runs at
+// most budget events of each world, and returns ErrBudget if that is not enough.
 func FirstDifference(left, right *raftsim.World, which func(*trace.Event) bool, until unit.Time, budget int64) (Difference, bool, error) {
 	x, y := newStream(left, which, until, budget), newStream(right, which, until, budget)
 	var d Difference
@@ -76,7 +80,7 @@ type stream struct {
 	w     *raftsim.World
 	which func(*trace.Event) bool
 	until unit.Time
-	// left is the remaining budget. i is the index of the next event in the world's last step.
+	// left is the number of steps that may still be run. i is the index of the next event in the world's last step.
 	left int64
 	i    int
 }

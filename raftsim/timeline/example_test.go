@@ -10,9 +10,15 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
+import (
+	"fmt"
 
-// A timeline goes back, does something else, and finds the first difference between the two
-// runs.
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/raftsim/workload"
+)
+
+// This example rewinds a run, forks it with a crash, and finds the first response that differs.
 func Example() {
 	config := raftsim.Default(3)
 	config.Clients = []raftsim.Client{{
@@ -36,16 +42,16 @@ func Example() {
 	tl.Next(timeline.MarkElection, 10*unit.Second, budget)
 	fmt.Printf("in branch %d, S%d leads\n", other, tl.World().Leader())
 
-	answers := func(e *trace.Event) bool { return e.Kind == trace.OpCompleted || e.Kind == trace.OpUnknown }
-	difference, _, err := tl.Compare(0, other, answers, 5*unit.Second, budget)
+	isResponse := func(e *trace.Event) bool { return e.Kind == trace.OpCompleted || e.Kind == trace.OpUnknown }
+	difference, _, err := tl.Compare(0, other, isResponse, 5*unit.Second, budget)
 	if err != nil {
 		panic(err)
 	}
-	fmt.Println(difference.EqualEvents, "answers are alike")
+	fmt.Println(difference.EqualEvents, "responses are equal")
 	fmt.Println(difference)
 	// Output:
 	// in branch 1, S1 leads
-	// 52 answers are alike
+	// 52 responses are equal
 	// left:  2.022361695 s: ann: get n → n=26
 	// right: 2.217848542 s: ann: get n → n=26
 }

@@ -7,10 +7,16 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
+import (
+	"errors"
+	"fmt"
 
-// Extend adds manual clients, and actions after the head, to the only branch. It is for a run that is made elsewhere and
-// becomes known part by part, so that the caller must not move the playhead beyond the known part. The past stays as it is,
-// because an idle manual client does nothing.
+	"github.com/castaway-kv/castaway/raftsim"
+)
+
+// Extend adds manual clients, and actions after the head, to a timeline with a single branch. It serves to mirror a
+// live run whose schedule arrives in parts; the caller must not move the playhead beyond the part it has received.
+// The past is unaffected, because an idle manual client causes no events.
 func (t *Timeline) Extend(clients []raftsim.Client, actions []action.Scheduled) error {
 	if t.alive > 1 {
 		return errors.New("timeline: a timeline with several branches can't be extended")
@@ -54,7 +60,7 @@ func (t *Timeline) addClient(moving []*raftsim.World, c raftsim.Client) error {
 	return nil
 }
 
-// continues returns an error if the last n actions of a schedule can't follow the others, or the head.
+// continues checks that the last n actions of a schedule are valid, in order of time, and after the head.
 func (t *Timeline) continues(schedule []action.Scheduled, n int) error {
 	c := t.world.Config()
 	c.Schedule = schedule

@@ -8,6 +8,12 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
+import (
+	"sort"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+)
 
 // Mark is a kind of event to which the playhead can move.
 type Mark uint8
@@ -18,14 +24,14 @@ const (
 	MarkElection Mark = iota
 	// MarkCommit: a new entry was committed.
 	MarkCommit
-	// MarkResponse: a client's operation ended, with or without an answer.
+	// MarkResponse: a client's operation ended, with or without a response.
 	MarkResponse
 	// MarkFault: a fault happened, was detected or ended.
 	MarkFault
 	markKinds
 )
 
-func (m Mark) String() string { return [...]string{"election", "commit", "answer", "fault"}[m] }
+func (m Mark) String() string { return [...]string{"election", "commit", "response", "fault"}[m] }
 
 // markOf returns the mark of an event, or false if it has none. Commits are not visible in
 // events.
@@ -86,9 +92,8 @@ func (t *Timeline) Previous(m Mark) bool {
 	return true
 }
 
-// Find moves the playhead forward to the next event after which which(world) is true, no
-// further than until. It returns false if there is none. Then the playhead is at until, or
-// where the budget of new events was used up. World.Events returns the events of the step.
+// Find moves the playhead forward to the next step after which match returns true, no further than until. It returns
+// false if there is none; the playhead is then at until, or where the budget of new events ran out.
 func (t *Timeline) Find(which func(*raftsim.World) bool, until unit.Time, budget int64) bool {
 	for last := t.last(budget); t.due(until); {
 		if t.world.Count() >= last {
@@ -99,27 +104,5 @@ func (t *Timeline) Find(which func(*raftsim.World) bool, until unit.Time, budget
 		}
 	}
 	t.Seek(max(until, t.world.Now()), 1)
-	return false
-}
-
-// FindBack moves the playhead back to the last earlier event after which which(world) is true.
-// It searches the last budget events. If there is none, it returns false and the playhead does
-// not move.
-func (t *Timeline) FindBack(which func(*raftsim.World) bool, budget int64) bool {
-	now := t.world.Count()
-	for last := now - 1; last > max(0, now-1-budget); {
-		w := t.branch.restoredAt(last - 1)
-		begin, found := w.Count(), int64(-1)
-		for w.Count() < last {
-			if w.Step(); which(w) {
-				found = w.Count()
-			}
-		}
-		if found >= 0 {
-			t.SeekEvent(found, 0)
-			return true
-		}
-		last = begin
-	}
 	return false
 }

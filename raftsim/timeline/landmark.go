@@ -9,6 +9,13 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
+import (
+	"sort"
+
+	"github.com/castaway-kv/castaway/internal/cow"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim"
+)
 
 // Landmark is an event that is shown in an overview of the whole run.
 type Landmark struct {
@@ -17,18 +24,19 @@ type Landmark struct {
 	Count int64
 }
 
-// landmarks contains the landmarks of a branch, in order. Nearly all belong to operations of
-// workloads. For these it stores only what the history does not contain.
+// landmarks stores the landmarks of a branch in order. Nearly all are events of workload operations, which are
+// rebuilt from the recorded operation instead of being stored.
 type landmarks struct {
 	list cow.Vector[landmark]
-	// whole contains the complete events of all other landmarks.
+	// whole contains the events that can't be rebuilt from an operation.
 	whole cow.Vector[trace.Event]
-	// recent contains the newest events. ops is the history before them.
+	// recent contains the newest events, whose operations may be missing from ops. ops is a clone of the world's
+	// operations, taken when recent was last emptied.
 	recent []trace.Event
 	ops    raftsim.OpList
 }
 
-// landmark is a compact landmark. what is the index of an operation, or −1−i for whole[i].
+// landmark is the stored form of a Landmark. ref is the index of an operation, or −1−i for fullEvents[i].
 type landmark struct {
 	time   unit.Time
 	count  uint32
@@ -79,7 +87,7 @@ func (l *landmarks) add(w *raftsim.World, e *trace.Event) {
 	}
 }
 
-// isPlain reports whether the history contains all the data of a workload's event.
+// isPlain reports whether an event can be rebuilt from its recorded operation.
 func isPlain(e *trace.Event) bool {
 	switch {
 	case e.Manual:
@@ -94,7 +102,7 @@ func isPlain(e *trace.Event) bool {
 	return e.Kind == trace.OpUnknown
 }
 
-// plain returns the fields of an operation's event that a landmark needs.
+// plain returns a copy of an operation's event with only the fields that a landmark needs.
 func plain(e *trace.Event) trace.Event {
 	return trace.Event{
 		Time: e.Time, Kind: e.Kind, Member: e.Member, Client: e.Client, Op: e.Op, Request: e.Request, Response: e.Response, Err: e.Err, Cause: e.Cause,

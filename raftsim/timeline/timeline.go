@@ -8,18 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Timeline is a run whose past is kept. It moves a playhead over the run, and simulates what
-// lies beyond the head.
-//
-//	start ──●──────●──────●───▲──●──────► head
-//	        checkpoints    playhead
-//
-// A checkpoint is a clone of the world. To go back, a Timeline clones the last checkpoint
-// before the target and replays the events after it. They are the same again, because a world
-// depends on nothing outside it.
-//
-// A change of the past gives a different future. Fork keeps both, as branches of a tree. The
-// playhead is on one of them. Head, Landmarks and similar methods refer to that branch.
+// Timeline is a tree of runs with a playhead that can move to any event. Head, Landmark and similar methods refer to
+// the playhead's branch.
 type Timeline struct {
 	// world is the world at the playhead.
 	world *raftsim.World
@@ -29,8 +19,8 @@ type Timeline struct {
 	branches []*branch
 	// alive is the number of existing branches.
 	alive int
-	// near contains at most nearClones clones between the last checkpoint and the playhead.
-	// They make single steps back fast.
+	// near contains at most maxNearClones clones between the last checkpoint and the playhead. They make single steps
+	// back fast.
 	near []*raftsim.World
 	// nearCost is the cost of the events since the last clone in near.
 	nearCost int64
@@ -58,8 +48,8 @@ func (t *Timeline) WorldAt(count int64) *raftsim.World {
 	return t.branch.worldAt(min(max(0, count), t.branch.count))
 }
 
-// New starts the run of w, which must be new. It returns nil for a world that
-// can't be cloned (Config.Core).
+// New returns a timeline that takes ownership of w, which must not have been stepped yet. It returns nil if w can't
+// be cloned, because Config.Core is set.
 func New(w *raftsim.World) *Timeline {
 	if w.Config().Core != nil {
 		return nil

@@ -15,7 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// straight is a run from its start to its end, without any jumps.
+// straight records a run that was simulated from start to end without a timeline.
 type straight struct {
 	// hashes and times, by event count.
 	hashes    []uint64
@@ -46,7 +46,7 @@ func (s *straight) at(t unit.Time) int64 {
 	return int64(n - 1)
 }
 
-// A moment is always the same, no matter how the playhead got there.
+// The world at an event is the same no matter how the playhead got there.
 func TestTimeline(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := simtestutil.FaultyConfig(simtestutil.RapidRand(t))

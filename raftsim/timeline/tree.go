@@ -9,6 +9,14 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/castaway-kv/castaway/raftsim"
+)
 
 // BranchID identifies a branch of a timeline. The first one is 0. IDs are never reused.
 type BranchID int
@@ -35,7 +43,7 @@ type Branch struct {
 	Schedule []action.Scheduled
 }
 
-// ErrTooManyBranches: the limit is reached, and a branch must be dropped first.
+// ErrTooManyBranches is returned by Fork if the timeline already has MaxBranches branches.
 var ErrTooManyBranches = fmt.Errorf("timeline: there are %d branches already: drop one first", MaxBranches)
 
 // Branch returns the ID of the playhead's branch.
@@ -114,7 +122,7 @@ func (t *Timeline) resume(schedule []action.Scheduled) {
 	t.version++
 }
 
-// mayGoOn returns an error if the playhead's world can't continue with a schedule.
+// mayGoOn returns an error if a schedule is invalid or contradicts the run up to the playhead.
 func (t *Timeline) mayGoOn(schedule []action.Scheduled) error {
 	c := t.world.Config()
 	c.Schedule = schedule

@@ -14,8 +14,19 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
 
-// forest is a timeline, together with a separate run for each branch.
+	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
+)
+
+// forest is a timeline together with a reference run for each branch.
 type forest struct {
 	*Timeline
 	config raftsim.Config
@@ -35,7 +46,7 @@ func (f *forest) run(t interface{ Fatal(...any) }) *straight {
 	return f.runs[id]
 }
 
-// move does anything that is possible with a timeline.
+// move performs a random seek, step, fork, switch or drop.
 func (f *forest) move(t *rapid.T, rng simtestutil.Rand, actions []action.Scheduled) {
 	const much = 1 << 40
 	switch rng("move", 7) {
@@ -126,7 +137,7 @@ func TestMarks(t *testing.T) {
 			m, now := Mark(rng("mark", int(markKinds))), tl.World().Count()
 			list := marks[m]
 			i, found := slices.BinarySearch(list, now)
-			switch rng("move", 4) {
+			switch rng("move", 3) {
 			case 0:
 				tl.Seek(unit.Time(rng("to", int(end/unit.Millisecond)))*unit.Millisecond, 1<<40)
 			case 1:
@@ -142,15 +153,6 @@ func TestMarks(t *testing.T) {
 				// Previous finds only marks before the head.
 				if ok := tl.Previous(m); ok != (i > 0) || ok && tl.World().Count() != list[i-1] {
 					t.Fatalf("the %v before %d: %v, %d; they are %v", m, now, ok, tl.World().Count(), list)
-				}
-			case 3:
-				answered := func(w *raftsim.World) bool {
-					return slices.ContainsFunc(w.Events(), func(e trace.Event) bool { m, ok := markOf(&e); return ok && m == MarkResponse })
-				}
-				list := marks[MarkResponse]
-				i, _ := slices.BinarySearch(list, now)
-				if ok := tl.FindBack(answered, 1<<40); ok != (i > 0) || ok && tl.World().Count() != list[i-1] {
-					t.Fatalf("the answer before %d: %v, %d; they are %v", now, ok, tl.World().Count(), list)
 				}
 			}
 		}

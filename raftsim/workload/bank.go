@@ -122,13 +122,13 @@ func (b *Bank) Validate() error {
 	if b.Balance < 1 || b.Balance > maxBalance {
 		return fmt.Errorf("balance: %d is not between 1 and %d", b.Balance, int64(maxBalance))
 	}
-	return firstError(notEmpty("prefix", b.Prefix), notNegative("transfers", b.Transfers))
+	return cmp.Or(notEmpty("prefix", b.Prefix), notNegative("transfers", b.Transfers))
 }
 
 // String describes the client's progress.
 func (b *Bank) String() string { return fmt.Sprintf("bank: %d transfers done", b.ended) }
 
-// BankKeepsMoney: every read of all accounts finds all of them, with the initial total.
+// BankKeepsMoney is the invariant that every read of all accounts finds all of them, with the initial total.
 const BankKeepsMoney linearize.PropertyName = "BankKeepsMoney"
 
 // Invariant implements raftsim.Checked.
@@ -136,8 +136,8 @@ func (b *Bank) Invariant() raftsim.Invariant {
 	return raftsim.Invariant{Name: BankKeepsMoney, Observe: b.audit}
 }
 
-// audit returns what is wrong with a read of all accounts, or "". It accepts a bank without
-// accounts, because they may not have been created yet.
+// audit describes how a read of all accounts violates BankKeepsMoney, or returns "". It accepts an empty result,
+// because the accounts may not have been created yet.
 func (b *Bank) audit(r kv.Request, response kv.Response) string {
 	all, ok := response.(kv.RangeResponse)
 	if read, isRange := r.(kv.RangeRequest); !ok || !isRange || read.Span != b.read().Span || all.Count == 0 {
@@ -150,12 +150,12 @@ func (b *Bank) audit(r kv.Request, response kv.Response) string {
 	for _, account := range all.KVs {
 		balance, err := strconv.ParseInt(account.Value, 10, 64)
 		if err != nil || balance < 0 {
-			return fmt.Sprintf("reads %q in account %s: that is no balance", account.Value, account.Key)
+			return fmt.Sprintf("reads %q in account %s, which is not a valid balance", account.Value, account.Key)
 		}
 		sum += balance
 	}
 	if want := int64(b.Accounts) * b.Balance; sum != want {
-		return fmt.Sprintf("reads accounts with %d in sum, at revision %d; the bank has %d", sum, all.Revision, want)
+		return fmt.Sprintf("reads a total of %d at revision %d, but the bank has %d", sum, all.Revision, want)
 	}
 	return ""
 }

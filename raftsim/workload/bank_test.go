@@ -60,10 +60,10 @@ func TestCheckBank(t *testing.T) {
 		{read, accounts(), ""},
 		{read, nil, ""},
 		{kv.RangeRequest{Span: kv.Span{Key: "b/0"}}, accounts(5), ""},
-		{read, accounts(5, 16), "21 in sum"},
+		{read, accounts(5, 16), "a total of 21"},
 		{read, accounts(20), "reads 1 accounts"},
-		{read, accounts(-5, 25), "no balance"},
-		{read, spoiled, "no balance"},
+		{read, accounts(-5, 25), "not a valid balance"},
+		{read, spoiled, "not a valid balance"},
 	} {
 		h := linearize.History{{Request: test.r, Response: test.all}}
 		if err := bank.Check(h); (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
@@ -99,7 +99,7 @@ func (b *carelessBank) Clone() raftsim.Workload {
 	return &clone
 }
 
-// contest returns a run with three members and three clients that use the same keys.
+// contest returns a world in which three clients run a workload on the same keys, during a partition and a crash.
 func contest(t *testing.T, seed uint64, workload func() raftsim.Workload) *raftsim.World {
 	t.Helper()
 	c := raftsim.Default(3)

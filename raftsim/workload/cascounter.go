@@ -16,7 +16,7 @@ import (
 // count twice.
 //
 // With Else, the transaction itself reads the counter if another client was faster. The client then
-// knows the value after each answer, and needs no other reads.
+// knows the value after each response, and needs no other reads.
 type CASCounter struct {
 	// Key of the counter. A missing key counts as 0. If the value is not a number, the client
 	// is finished.
@@ -64,7 +64,7 @@ func (c *CASCounter) known(request kv.TxnRequest, response kv.TxnResponse) kv.Ra
 
 // Validate returns an error that names the first invalid field.
 func (c *CASCounter) Validate() error {
-	return firstError(notEmpty("key", c.Key), notNegative("increments", c.Increments))
+	return cmp.Or(notEmpty("key", c.Key), notNegative("increments", c.Increments))
 }
 
 // Clone implements Workload.

@@ -42,8 +42,8 @@ func TestCASCounter(t *testing.T) {
 		{"a lost race does not", &raftsim.LastResult{Request: txn(isFive, "6"), Response: kv.TxnResponse{}}, read("n"), 0},
 		{"a refused one does not", &raftsim.LastResult{Request: txn(isFive, "6"), Err: errRefused}, read("n"), 0},
 		{"an unknown one counts and is not sent again", &raftsim.LastResult{Request: txn(isFive, "6")}, read("n"), 1},
-		{"a command of the schedule is none of it", &raftsim.LastResult{Request: read("m"), Response: found("5")}, read("n"), 0},
-		{"nor is a transaction on other keys", &raftsim.LastResult{Request: kv.TxnRequest{}, Response: kv.TxnResponse{Succeeded: true}}, read("n"), 0},
+		{"a scheduled command is ignored", &raftsim.LastResult{Request: read("m"), Response: found("5")}, read("n"), 0},
+		{"a transaction on other keys is ignored", &raftsim.LastResult{Request: kv.TxnRequest{}, Response: kv.TxnResponse{Succeeded: true}}, read("n"), 0},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -59,7 +59,7 @@ func TestCASCounter(t *testing.T) {
 	}
 }
 
-// With Else, every answer tells the client the value to compare next.
+// With Else, every response contains the value to compare next.
 func TestCASCounterElse(t *testing.T) {
 	c := &CASCounter{Key: "n", Else: true}
 	next := func(last *raftsim.LastResult) kv.Request {
@@ -87,7 +87,7 @@ func TestCASCounterStops(t *testing.T) {
 	c.Next(&raftsim.Turn{Last: acknowledged})
 	clone := c.Clone()
 	if _, ok := c.Next(&raftsim.Turn{Last: acknowledged}); ok {
-		t.Error("it goes on after 2 increments")
+		t.Error("it continues after 2 increments")
 	}
 	if _, ok := clone.Next(&raftsim.Turn{}); !ok {
 		t.Error("the clone did not keep a count of its own")
@@ -95,7 +95,7 @@ func TestCASCounterStops(t *testing.T) {
 	endless := &CASCounter{Key: "n"}
 	endless.Next(&raftsim.Turn{Last: acknowledged})
 	if _, ok := endless.Next(&raftsim.Turn{Last: acknowledged}); !ok {
-		t.Error("it stops although it has no end")
+		t.Error("it stops although it has no limit")
 	}
 }
 

@@ -32,8 +32,7 @@ type Election struct {
 	step    electionStep
 	// token is the create revision of the candidate's key, or 0.
 	token kv.Revision
-	// leads reports whether the client believes that it is the leader. It resigns at the time
-	// end.
+	// leads reports whether the client believes that it is the leader. It resigns at resignAt.
 	leads bool
 	end   unit.Time
 	// terms counts the client's terms as leader, values its proclamations.
@@ -107,8 +106,8 @@ func (e *Election) hearTxn(t *raftsim.Turn, response kv.TxnResponse) {
 	}
 }
 
-// hearOldest processes the oldest key. If there is none, or if it is newer than the candidate's
-// own key, then the own key was deleted.
+// hearOldest processes the read of the oldest key. If there is none, or if it is newer than the candidate's key, the
+// candidate's key has been deleted.
 func (e *Election) hearOldest(t *raftsim.Turn, response kv.RangeResponse) {
 	switch {
 	case e.step != electionObserve || e.token == 0:
@@ -172,7 +171,7 @@ func (e *Election) Clone() raftsim.Workload {
 
 // Validate returns an error that names the first invalid field.
 func (e *Election) Validate() error {
-	return firstError(
+	return cmp.Or(
 		notEmpty("prefix", e.Prefix), validTTL(e.TTL),
 		validRange("term", e.Term), validRange("pause", e.Pause), notNegative("terms", e.Terms),
 	)

@@ -9,6 +9,13 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
+import (
+	"testing"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim"
+	"pgregory.net/rapid"
+)
 
 const (
 	campaign1 = `txn create(e/100000001)=0 → put e/100000001 ann --lease=100000001 else get e/100000001`
@@ -28,7 +35,7 @@ func oldest(revision kv.Revision) kv.Response {
 
 func TestElectionConversation(t *testing.T) {
 	k := talkTo(t, anElection()).says(grantFirst).hears(0, granted(firstID, 9), nil).says(campaign1)
-	// There was no answer, but then it finds its own key.
+	// The response is lost, but the retry finds the candidate's own key.
 	k.hears(unit.Second, nil, nil).says(campaign1)
 	k.hears(unit.Second, no(8, kv.KeyValue{Key: "e/100000001", CreateRevision: 7, Lease: firstID}), nil).says(observe).claims(0)
 	k.hears(2*unit.Second, oldest(5), nil).says(observe).claims(0)

@@ -15,8 +15,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// fakeCluster tests workloads quickly, with a state machine but without a cluster. Answers are
-// lost, requests are refused or delayed, and clients are paused.
+// fakeCluster runs workloads against a single state machine, without Raft. It drops responses, rejects or delays
+// requests, and pauses clients.
 type fakeCluster struct {
 	t       *rapid.T
 	machine *machine.Machine
@@ -152,8 +152,8 @@ func (s *fakeCluster) claim(i int, claim trace.Claim) {
 	}
 }
 
-// ask sends a request. The result is an answer, or no answer and the request is executed early,
-// late or never, or an error and the request is not executed.
+// ask sends a request. It either gets a response, or is rejected without effect, or times out and is applied early,
+// late or never.
 func (s *fakeCluster) ask(i int, request kv.Request) {
 	number := len(s.ops)
 	s.ops = append(s.ops, raftsim.Op{Operation: linearize.Operation{Client: i, Request: request}, Called: s.now})

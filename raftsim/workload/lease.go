@@ -111,8 +111,8 @@ func (l *Lease) Clone() raftsim.Workload {
 
 // Validate returns an error that names the first invalid field.
 func (l *Lease) Validate() error {
-	return firstError(
-		notEmpty("prefix", l.Prefix), validTTL(l.TTL), validRange("life", l.Life),
+	return cmp.Or(
+		notEmpty("prefix", l.Prefix), validTTL(l.TTL), validRange("lifetime", l.Life),
 		validChance("expire", l.Expire), notNegative("rounds", l.Rounds),
 	)
 }
@@ -122,7 +122,7 @@ func (l *Lease) String() string {
 	state := "not registered"
 	switch {
 	case l.waits:
-		state = "waits until it runs out"
+		state = "waits for it to expire"
 	case l.registered != 0:
 		state = "registered"
 	}

@@ -9,6 +9,13 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
+import (
+	"testing"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim"
+	"pgregory.net/rapid"
+)
 
 func TestLeaseConversation(t *testing.T) {
 	l := &Lease{Prefix: "s/", TTL: 8, Life: unit.Range{Min: 20 * unit.Second, Max: 20 * unit.Second}, Rounds: 2}
@@ -31,7 +38,7 @@ func TestLeaseConversation(t *testing.T) {
 			asked++
 			k.hears(k.turn.Now, kv.LeaseTimeToLiveResponse{ID: firstID, TTL: 3}, nil)
 		default:
-			t.Fatalf("at %d it says %v", k.turn.Now, r)
+			t.Fatalf("at %d it sends %v", k.turn.Now, r)
 		}
 	}
 	if asked == 0 {
@@ -46,7 +53,7 @@ func TestLeaseConversation(t *testing.T) {
 	l.session.until = 45 * unit.Second
 	k.says("").waits()
 	if k.turn.Now != 53*unit.Second {
-		t.Errorf("it looks at %d", k.turn.Now)
+		t.Errorf("it reads the key at %d", k.turn.Now)
 	}
 	k.says("get s/ann").hears(53*unit.Second, kv.RangeResponse{}, nil).says("done")
 }
@@ -85,6 +92,6 @@ func TestLeasesOnFakeCluster(t *testing.T) {
 		})
 	})
 	if revoked == 0 || expired == 0 {
-		t.Errorf("%d leases are revoked, %d run out", revoked, expired)
+		t.Errorf("%d leases are revoked, %d expire", revoked, expired)
 	}
 }

@@ -42,8 +42,8 @@ type Lock struct {
 
 	session session
 	step    lockStep
-	// token of the lock that the client believes it holds, or 0. written counts the writes
-	// since the lock was acquired. ready is the end of the work for the next write.
+	// token is the fencing token of the lock that the client believes it holds, or 0. written counts the writes since
+	// the lock was acquired. workDoneAt is when the work for the next write ends.
 	token   kv.Revision
 	written int
 	ready   unit.Time
@@ -98,8 +98,8 @@ func (l *Lock) hear(t *raftsim.Turn) {
 	}
 }
 
-// hearAcquire processes the result of an acquisition. If the lock is taken, it can be by an
-// earlier request of this client that was not answered.
+// hearAcquire processes the result of an acquisition. An existing key may stem from an earlier attempt of this client
+// whose response was lost.
 func (l *Lock) hearAcquire(t *raftsim.Turn, response kv.TxnResponse) {
 	if response.Succeeded {
 		l.hold(t, response.Revision)
@@ -205,7 +205,7 @@ func (l *Lock) Clone() raftsim.Workload {
 
 // Validate returns an error that names the first invalid field.
 func (l *Lock) Validate() error {
-	return firstError(
+	return cmp.Or(
 		notEmpty("key", l.Key), notEmpty("resource", l.Resource), validTTL(l.TTL), validRange("work", l.Work),
 		notNegative("writes", l.Writes), notNegative("rounds", l.Rounds),
 	)
@@ -219,8 +219,8 @@ func (l *Lock) String() string {
 	return fmt.Sprintf("lock %s: %v, holds it with token %d", l.Key, &l.session, l.token)
 }
 
-// Fencing: after a client has acquired a lock, no earlier holder writes to the protected
-// resource.
+// Fencing is the invariant that no earlier holder writes to the protected resource once another client has acquired
+// the lock.
 const Fencing linearize.PropertyName = "Fencing"
 
 // Invariant implements raftsim.Checked. Without Fenced, nothing is guaranteed.

@@ -10,8 +10,16 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
+import (
+	"fmt"
+	"testing"
 
-// talk tests a workload step by step.
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim"
+	"pgregory.net/rapid"
+)
+
+// talk steps a workload by hand: it checks each request and supplies the response.
 type talk struct {
 	t        *testing.T
 	workload raftsim.Workload
@@ -48,7 +56,7 @@ func (k *talk) says(want string) *talk {
 		got = r.String()
 	}
 	if got != want {
-		k.t.Fatalf("at %d it says %q, want %q", k.turn.Now, got, want)
+		k.t.Fatalf("at %d it sends %q, want %q", k.turn.Now, got, want)
 	}
 	k.last, k.turn.Last = r, nil
 	return k
@@ -108,14 +116,14 @@ func TestLockConversation(t *testing.T) {
 	k.hears(2*unit.Second, no(7, kv.KeyValue{Key: "lock", CreateRevision: 5, Lease: 1}), nil).claims(0).says(acquire1)
 	k.hears(4*unit.Second, no(7, kv.KeyValue{Key: "lock", CreateRevision: 5, Lease: 1}), nil).says(keepFirst)
 	k.hears(5*unit.Second, alive(9), nil).says(acquire1)
-	// There was no answer, but the next attempt finds that the client has the lock.
+	// The response is lost, but the next attempt finds that the client has the lock.
 	k.hears(6*unit.Second, nil, nil).claims(0).says(acquire1)
 	k.hears(6*unit.Second, no(8, kv.KeyValue{Key: "lock", CreateRevision: 8, Lease: firstID}), nil)
 	k.says(`txn create(lock)=8 → put precious "8 ann.1"`).claims(8)
 	if k.turn.Pause != unit.Second {
 		t.Errorf("it works for %d", k.turn.Pause)
 	}
-	// A write without an answer is not repeated.
+	// A write without a response is not repeated.
 	k.hears(7*unit.Second, nil, nil).says(`txn create(lock)=8 → put precious "8 ann.2"`).claims(8)
 	k.hears(8*unit.Second, yes(10), nil).says(keepFirst)
 	k.hears(9*unit.Second, alive(9), nil)
@@ -137,13 +145,12 @@ func TestLockLosesItsLease(t *testing.T) {
 	held().hears(9*unit.Second, kv.PutResponse{}, nil).says(grantSecond).claims(0)
 	k := held().hears(8*unit.Second, kv.PutResponse{}, nil).says(keepFirst).claims(5)
 	k.hears(8*unit.Second, alive(0), nil).says(grantSecond).claims(0)
-	// The keep-alive is repeated after errors and missing answers, until the lease may have
-	// expired.
+	// The keep-alive is retried after errors and timeouts, until the lease may have expired.
 	k = held().hears(8*unit.Second, kv.PutResponse{}, nil).says(keepFirst)
 	k.hears(8*unit.Second+1, nil, errRefused).says(keepFirst).claims(5)
 	k.hears(8*unit.Second+2, nil, nil).says(keepFirst).claims(5)
 	k.hears(9*unit.Second, nil, nil).says(grantSecond).claims(0)
-	// A grant without an answer is repeated. The lease starts with the first request.
+	// A grant without a response is retried. The lease starts with the first request.
 	k = talkTo(t, aLock(false)).says(grantFirst).hears(8*unit.Second, nil, nil).says(grantFirst)
 	k.hears(8*unit.Second, nil, kv.ErrLeaseExists).says(keepFirst)
 	k = talkTo(t, aLock(false)).says(grantFirst).hears(10*unit.Second, nil, nil).says(grantFirst)

@@ -145,8 +145,8 @@ func (m *Mixed) compare(t *raftsim.Turn) kv.Compare {
 	return c
 }
 
-// branch returns a list of operations that changes no key twice, because the store refuses
-// that. The first change can be of any keys. Later ones are left out.
+// branch returns the operations of a transaction branch. At most one of them writes, because the store rejects a
+// transaction that changes a key twice.
 func (m *Mixed) branch(t *raftsim.Turn, depth int) (ops []kv.Request) {
 	changes := false
 	for range 1 + t.Choose(3) {
@@ -214,7 +214,7 @@ func (m *Mixed) Validate() error {
 			return err
 		}
 	}
-	return firstError(
+	return cmp.Or(
 		notEmpty("prefix", m.Prefix), validChance("serializable", m.Serializable), validChance("compact", m.Compact),
 		validChance("leases", m.Leases), notNegative("requests", m.Requests),
 	)

@@ -46,7 +46,7 @@ func (g *Register) Clone() raftsim.Workload {
 
 // Validate returns an error that names the first invalid field.
 func (g *Register) Validate() error {
-	return firstError(
+	return cmp.Or(
 		notNegative("keys", g.Keys),
 		validChance("writes", g.Writes),
 		validChance("serializable", g.Serializable),

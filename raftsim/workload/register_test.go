@@ -41,7 +41,7 @@ func TestRegister(t *testing.T) {
 	}
 }
 
-// In a cluster with crashes and cuts all reads are correct, and serializable reads are
+// In a cluster with crashes and partitions all reads are correct, and serializable reads are
 // sometimes stale.
 func TestRegisterRun(t *testing.T) {
 	stale := 0

@@ -8,21 +8,28 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
+import (
+	"errors"
+	"fmt"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim"
+)
 
 // session manages a client's lease: it requests one, keeps it alive, and detects its loss.
 //
 //	none ─ grant ─► granted ─┬─ keep-alive ─► granted, for longer
-//	                         ├─ it runs out, by the client's own clock ─┐
-//	                         ├─ somebody says that it is gone ──────────┼─► lost
+//	                         ├─ it expires by the client's own clock ───┐
+//	                         ├─ a response says that it is gone ────────┼─► lost
 //	                         └─ revoke ─────────────────────────────────┘
 //
 // The client computes the expiration from the time when it sent the request. Therefore the
 // store keeps the lease at least as long as the client believes.
 type session struct {
-	// id of the lease, or 0. asked is the time of the first request for it.
+	// id is the lease's ID, or 0. requestedAt is the time of the first grant request.
 	id    kv.LeaseID
 	asked unit.Time
-	// granted reports that the lease exists, at least until the time until.
+	// granted is set if the lease is known to exist, at least until validUntil.
 	granted bool
 	until   unit.Time
 }
@@ -43,7 +50,7 @@ func (s *session) request(t *raftsim.Turn, ttl kv.TTL) kv.Request {
 	}
 }
 
-// hear processes what a result says about the lease.
+// hear updates the session from the result of the client's last request.
 func (s *session) hear(e *raftsim.LastResult) {
 	if e == nil || s.id == 0 {
 		return
@@ -65,8 +72,8 @@ func (s *session) hear(e *raftsim.LastResult) {
 	}
 }
 
-// hearGrant processes the result of a grant. If the lease already exists, an earlier request
-// that was not answered has created it.
+// hearGrant processes the result of a grant. If the lease already exists, it was created by an earlier attempt whose
+// response was lost.
 func (s *session) hearGrant(r kv.LeaseGrantRequest, e *raftsim.LastResult) {
 	switch response, ok := e.Response.(kv.LeaseGrantResponse); {
 	case r.ID != s.id:

@@ -7,15 +7,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// firstError returns the first error that is not nil.
-func firstError(errs ...error) error {
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
 
 func notNegative(field string, n int) error {
 	if n < 0 {

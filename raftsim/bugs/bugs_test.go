@@ -28,8 +28,7 @@ func story(t *testing.T, name string) fuzz.Case {
 	return c
 }
 
-// With the bug the property breaks that it is said to break, and in the same run with
-// the right rules nothing does, also when the faults have ended.
+// Each bug's scenario violates the documented property. Without the bug, the same run violates nothing and settles.
 func TestStories(t *testing.T) {
 	for _, b := range bugs.All() {
 		t.Run(b.Name, func(t *testing.T) {
@@ -39,7 +38,7 @@ func TestStories(t *testing.T) {
 				t.Fatal(err)
 			}
 			if wrong.Property != b.Breaks || (wrong.Excuse != "") != b.BeyondModel {
-				t.Errorf("with the bug: %q breaks (%s; excuse %q), and should %s", wrong.Property, wrong.Detail, wrong.Excuse, b.Breaks)
+				t.Errorf("with the bug: %q is violated (%s; excuse %q), want %s", wrong.Property, wrong.Detail, wrong.Excuse, b.Breaks)
 			}
 			c.Bug = ""
 			right, err := fuzz.Run(&c, nil)
@@ -51,13 +50,13 @@ func TestStories(t *testing.T) {
 				t.Errorf("without the bug, after the faults: %+v, %v", end, err)
 			}
 			if lines := strings.Count(c.String(), "\n"); lines > 27 {
-				t.Errorf("%d lines are too long a story", lines)
+				t.Errorf("the scenario has %d lines, want at most 27", lines)
 			}
 		})
 	}
 }
 
-// settle lets a case end with the end of all faults.
+// settle appends a settle action to a case that has none.
 func settle(c *fuzz.Case) {
 	for _, x := range c.Config.Schedule {
 		if _, ok := x.Action.(action.Settle); ok {
@@ -69,7 +68,7 @@ func settle(c *fuzz.Case) {
 	c.Length += patience
 }
 
-// Names, sentences and the properties of the catalogue are as they should be.
+// Every bug has a unique name and code, all required fields, and URLs that match its issue numbers.
 func TestCatalogue(t *testing.T) {
 	seen, linked := map[string]bool{}, map[string]bool{}
 	for _, b := range bugs.All() {
@@ -83,11 +82,11 @@ func TestCatalogue(t *testing.T) {
 			}
 		}
 		if seen[b.Name] {
-			t.Errorf("%s stands there twice", b.Name)
+			t.Errorf("%s is listed twice", b.Name)
 		}
 		seen[b.Name] = true
 		if b.Sentence == "" || b.Source == "" || b.Rule == "" || b.Breaks == "" || !strings.HasSuffix(b.Sentence, ".") {
-			t.Errorf("%s lacks something: %+v", b.Name, b)
+			t.Errorf("%s lacks a required field: %+v", b.Name, b)
 		}
 		found, ok := bugs.Find(b.Name)
 		if !ok || found.Name != b.Name {
@@ -101,6 +100,6 @@ func TestCatalogue(t *testing.T) {
 		t.Errorf("%d bugs with %d known addresses", len(seen), len(linked))
 	}
 	if _, ok := bugs.Find("no-such-bug"); ok {
-		t.Error("a bug that there is not")
+		t.Error("found a bug that does not exist")
 	}
 }

@@ -1,0 +1,12 @@
+package bugs_test
+
+func Example() {
+	bug, _ := bugs.Find("quorum-miscounted")
+	config := raftsim.Default(4)
+	bug.Apply(&config)
+	fmt.Println(bug.Sentence)
+	fmt.Println("2 of 4 are a quorum:", config.Rules.Raft.IsQuorum(2, 4))
+	// Output:
+	// Half of the voters count as a majority.
+	// 2 of 4 are a quorum: true
+}
