@@ -1,5 +1,12 @@
 package examples_test
 
+import (
+	"fmt"
+
+	"github.com/castaway-kv/castaway/examples"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+)
+
 func Example() {
 	text, _ := examples.Bug("commit-old-term")
 	s, err := scenario.Parse(text)

@@ -9,26 +9,26 @@ import (
 )
 
 //go:embed bugs/*.scenario
-var bugs embed.FS
+var bugFiles embed.FS
 
 //go:embed *.scenario
-var others embed.FS
+var exampleFiles embed.FS
 
 const suffix = ".scenario"
 
 // Bug returns the scenario that demonstrates the named bug, or false if there is none.
 func Bug(name string) (string, bool) {
-	text, err := bugs.ReadFile(path.Join("bugs", name+suffix))
+	text, err := bugFiles.ReadFile(path.Join("bugs", name+suffix))
 	return string(text), err == nil
 }
 
 // Bugs returns the scenarios of all bugs, by name.
-func Bugs() map[string]string { return texts(bugs, "bugs") }
+func Bugs() map[string]string { return readScenarios(bugFiles, "bugs") }
 
 // All returns the example scenarios by name, except for those of bugs.
-func All() map[string]string { return texts(others, ".") }
+func All() map[string]string { return readScenarios(exampleFiles, ".") }
 
-func texts(files embed.FS, dir string) map[string]string {
+func readScenarios(files embed.FS, dir string) map[string]string {
 	list, err := fs.ReadDir(files, dir)
 	if err != nil {
 		panic(err) // reading embedded files can't fail

@@ -140,7 +140,7 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 	} else {
 		o.judge(w)
 	}
-	if b, _ := bugs.Find(c.Bug); o.Property == "" && b.Breaks == Stability && o.Leaders > fewLeaders {
+	if b, _ := bugs.Find(c.Bug); o.Property == "" && b.Violates == Stability && o.Leaders > fewLeaders {
 		o.Property, o.Detail = Stability, fmt.Sprintf("%d elections were won, one after the other", o.Leaders)
 	}
 	if c.CrossCheck {

@@ -31,7 +31,7 @@ func harshWorkload(n int) Workload {
 		harshBank.Clone(),
 		harshLock.Clone(),
 		&workload.Election{Prefix: "e/", TTL: 1, Term: unit.Range{Min: 0, Max: unit.Second}, Pause: unit.Range{Min: 0, Max: 300 * unit.Millisecond}},
-		&workload.Lease{Prefix: "s/", TTL: 1, Life: unit.Range{Min: 0, Max: unit.Second}, Expire: unit.Always / 2},
+		&workload.Lease{Prefix: "s/", TTL: 1, Lifetime: unit.Range{Min: 0, Max: unit.Second}, Expire: unit.Always / 2},
 		&workload.Mixed{Keys: 3, Prefix: "k", Serializable: unit.Always / 4, Compact: unit.Always / 30, Leases: unit.Always / 5, TTL: 1},
 	}[n]
 }

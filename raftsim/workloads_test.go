@@ -139,7 +139,7 @@ func TestLeaseRuns(t *testing.T) {
 	registered, revoked, gone := 0, 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		w := runLeases(t, leaseRun(RapidDice(t), func(int) Workload {
-			return &workload.Lease{Prefix: "s/", TTL: 1, Life: unit.Range{Min: 0, Max: 3 * unit.Second}, Expire: unit.Always / 2}
+			return &workload.Lease{Prefix: "s/", TTL: 1, Lifetime: unit.Range{Min: 0, Max: 3 * unit.Second}, Expire: unit.Always / 2}
 		}))
 		w.RunUntil(w.Now() + 60*unit.Second)
 		if left, _ := w.CommittedStore().Range(kv.RangeRequest{Span: kv.Prefix("s/")}); left.Count != 0 {

@@ -163,7 +163,7 @@ func workloads(s *swarm) (list []raftsim.Workload) {
 	add(banks, &workload.Bank{Prefix: "b/", Accounts: 3, Balance: 50})
 	add(locks, lockWorkload())
 	add(elections, &workload.Election{Prefix: "e/", TTL: 1, Term: unit.Range{Max: unit.Second}, Pause: unit.Range{Max: 300 * ms}})
-	add(leases, &workload.Lease{Prefix: "s/", TTL: 1, Life: unit.Range{Max: unit.Second}, Expire: unit.Always / 2})
+	add(leases, &workload.Lease{Prefix: "s/", TTL: 1, Lifetime: unit.Range{Max: unit.Second}, Expire: unit.Always / 2})
 	add(mixed, &workload.Mixed{
 		Keys: 3, Prefix: "k", Serializable: unit.Always / 4, Compact: unit.Always / 30, Leases: unit.Always / 5, TTL: 1,
 	})

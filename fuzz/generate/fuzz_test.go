@@ -33,7 +33,7 @@ func FuzzWorld(f *testing.F) {
 			t.Fatalf("the bytes make an invalid case: %v", err)
 		}
 		b, planted := bugs.Find(bug)
-		if o.Property == "" || o.Excuse != "" || planted && (o.Property != b.Breaks || !fuzz.PassesWithoutBug(&c)) {
+		if o.Property == "" || o.Excuse != "" || planted && (o.Property != b.Violates || !fuzz.PassesWithoutBug(&c)) {
 			return
 		}
 		t.Fatalf("%s is broken in\n%s", o.Property, shrunk(&c, o))
@@ -66,7 +66,7 @@ func TestFuzzWorldFinds(t *testing.T) {
 			t.Fatalf("%s: there is no such bug", name)
 		}
 		c := FromBytes(fuzzProfile, b.Name, data)
-		if o, err := fuzz.Run(&c, nil); err != nil || o.Property != b.Breaks || !fuzz.PassesWithoutBug(&c) {
+		if o, err := fuzz.Run(&c, nil); err != nil || o.Property != b.Violates || !fuzz.PassesWithoutBug(&c) {
 			t.Errorf("%s: %+v, %v: if Draw makes another case of the bytes, find new ones:\nBUG=%s go test ./fuzz/generate -run '^$' -fuzz FuzzWorld", name, o, err, b.Name)
 		}
 		right := FromBytes(fuzzProfile, "", data)
@@ -98,7 +98,7 @@ func TestRandomBytesFind(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if o.Property == b.Breaks {
+		if o.Property == b.Violates {
 			t.Logf("seed %d: %s", seed, shrunk(&c, o))
 			return
 		}

@@ -84,7 +84,7 @@ func TestShrinkEditedMessages(t *testing.T) {
 		b, _ := bugs.Find(x.bug)
 		for seed := x.seed; ; seed++ {
 			c, o := editedRun(t, x.bug, seed)
-			if o.Property == b.Breaks && fuzz.PassesWithoutBug(&c) && len(c.Config.Schedule) >= 60 {
+			if o.Property == b.Violates && fuzz.PassesWithoutBug(&c) && len(c.Config.Schedule) >= 60 {
 				if text := checkShrunk(t, &c, o, 12); text != checkShrunk(t, &c, o, 12) {
 					t.Error("the second time it is another one")
 				}

@@ -13,14 +13,14 @@ import (
 type Bug struct {
 	// Name in scenarios and on the command line.
 	Name string
-	// Sentence describes the bug in a sentence or two.
-	Sentence string
+	// Summary describes the bug in a sentence or two.
+	Summary string
 	// Source is where the bug occurred or was reported. Several places are separated by "; ".
 	Source string
 	// Rule is the field of raftsim.Rules or raftsim.Config that the bug replaces.
 	Rule string
-	// Breaks names the property that the bug's example scenario violates. Other runs may violate another one first.
-	Breaks string
+	// Violates names the property that the bug's example scenario violates. Other runs may violate another one first.
+	Violates string
 	// BeyondModel means that correct rules don't survive this either. The violation is
 	// excused, because it follows a fault that no replicated system can survive.
 	BeyondModel bool
@@ -39,23 +39,23 @@ func (b *Bug) Apply(c *raftsim.Config) {
 
 // All returns all bugs, ordered by topic.
 func All() []Bug {
-	return slices.Concat(elections(), logs(), memberships(), reads(), services(), disks())
+	return slices.Concat(electionBugs(), replicationBugs(), membershipBugs(), readBugs(), serviceBugs(), diskBugs())
 }
 
-// hidden is the prefix of the names that Bug.Code returns.
-const hidden = "hidden-"
+// codePrefix is the prefix of the names that Bug.Code returns.
+const codePrefix = "hidden-"
 
 // Code returns an opaque alias for the bug, for exercises in which the name would give away the solution.
 func (b *Bug) Code() string {
 	var h mix.Hash
 	h.String(b.Name)
-	return fmt.Sprintf("%s%06x", hidden, h.Sum()>>40)
+	return fmt.Sprintf("%s%06x", codePrefix, h.Sum()>>40)
 }
 
 // Find returns the bug with a name or a code. It returns false if there is none.
 func Find(name string) (Bug, bool) {
 	all := All()
-	i := slices.IndexFunc(all, func(b Bug) bool { return b.Name == name || strings.HasPrefix(name, hidden) && b.Code() == name })
+	i := slices.IndexFunc(all, func(b Bug) bool { return b.Name == name || strings.HasPrefix(name, codePrefix) && b.Code() == name })
 	if i < 0 {
 		return Bug{}, false
 	}

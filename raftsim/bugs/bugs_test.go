@@ -12,7 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-func story(t *testing.T, name string) fuzz.Case {
+func loadScenario(t *testing.T, name string) fuzz.Case {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("../../examples/bugs", name+".scenario"))
 	if err != nil {
@@ -29,16 +29,16 @@ func story(t *testing.T, name string) fuzz.Case {
 }
 
 // Each bug's scenario violates the documented property. Without the bug, the same run violates nothing and settles.
-func TestStories(t *testing.T) {
+func TestScenarios(t *testing.T) {
 	for _, b := range bugs.All() {
 		t.Run(b.Name, func(t *testing.T) {
-			c := story(t, b.Name)
+			c := loadScenario(t, b.Name)
 			wrong, err := fuzz.Run(&c, nil)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if wrong.Property != b.Breaks || (wrong.Excuse != "") != b.BeyondModel {
-				t.Errorf("with the bug: %q is violated (%s; excuse %q), want %s", wrong.Property, wrong.Detail, wrong.Excuse, b.Breaks)
+			if wrong.Property != b.Violates || (wrong.Excuse != "") != b.BeyondModel {
+				t.Errorf("with the bug: %q is violated (%s; excuse %q), want %s", wrong.Property, wrong.Detail, wrong.Excuse, b.Violates)
 			}
 			c.Bug = ""
 			right, err := fuzz.Run(&c, nil)
@@ -63,9 +63,9 @@ func settle(c *fuzz.Case) {
 			return
 		}
 	}
-	const patience = 60 * unit.Second
-	c.Config.Schedule = append(c.Config.Schedule, action.Scheduled{At: c.Length, Action: action.Settle{Within: patience}})
-	c.Length += patience
+	const timeout = 60 * unit.Second
+	c.Config.Schedule = append(c.Config.Schedule, action.Scheduled{At: c.Length, Action: action.Settle{Within: timeout}})
+	c.Length += timeout
 }
 
 // Every bug has a unique name and code, all required fields, and URLs that match its issue numbers.
@@ -74,18 +74,18 @@ func TestCatalogue(t *testing.T) {
 	for _, b := range bugs.All() {
 		for _, s := range b.Sources() {
 			_, number, found := strings.Cut(s.Name, "#")
-			if s.Address != "" && found && !strings.HasSuffix(s.Address, "/"+number) {
-				t.Errorf("%s is not at %s", s.Name, s.Address)
+			if s.URL != "" && found && !strings.HasSuffix(s.URL, "/"+number) {
+				t.Errorf("%s is not at %s", s.Name, s.URL)
 			}
-			if s.Address != "" {
-				linked[s.Address] = true
+			if s.URL != "" {
+				linked[s.URL] = true
 			}
 		}
 		if seen[b.Name] {
 			t.Errorf("%s is listed twice", b.Name)
 		}
 		seen[b.Name] = true
-		if b.Sentence == "" || b.Source == "" || b.Rule == "" || b.Breaks == "" || !strings.HasSuffix(b.Sentence, ".") {
+		if b.Summary == "" || b.Source == "" || b.Rule == "" || b.Violates == "" || !strings.HasSuffix(b.Summary, ".") {
 			t.Errorf("%s lacks a required field: %+v", b.Name, b)
 		}
 		found, ok := bugs.Find(b.Name)

@@ -8,39 +8,39 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
-// services returns bugs in retries, leases, locks and watches.
-func services() []Bug {
+// serviceBugs returns bugs in retries, leases, locks and watches.
+func serviceBugs() []Bug {
 	return []Bug{
 		{
-			Name: "retry-without-session", Source: "Jepsen's report on jetcd 0.8.2", Rule: "Client.MayRetry", Breaks: "Linearizability",
-			Sentence: "A client repeats a write because the answer was lost, and the write takes effect twice.",
+			Name: "retry-without-session", Source: "Jepsen's report on jetcd 0.8.2", Rule: "Client.MayRetry", Violates: "Linearizability",
+			Summary: "A client repeats a write because the answer was lost, and the write takes effect twice.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Client.MayRetry = func(kv.Request, linearize.Outcome) bool { return true }
 			},
 		},
 		{
-			Name: "deposed-revokes-lease", Source: "etcd#15247", Rule: "Replica.MayExpire", Breaks: "LeaseIsKept",
-			Sentence: "A deposed leader lets leases expire by its own clock, although clients have renewed them at the next leader.",
+			Name: "deposed-revokes-lease", Source: "etcd#15247", Rule: "Replica.MayExpire", Violates: "LeaseIsKept",
+			Summary: "A deposed leader lets leases expire by its own clock, although clients have renewed them at the next leader.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Replica.MayExpire = func(bool, raft.Term, raft.Term) bool { return true }
 			},
 		},
 		{
-			Name: "lock-without-fencing", Source: "Jepsen's report on etcd 3.4.3", Rule: "Lock.Fenced", Breaks: "Fencing",
-			Sentence: "The holder of a lock pauses until its lease expires. When it continues, it overwrites what the next holder wrote.",
-			Note:     "No member is at fault: a lock alone can't prevent this. With a fencing token, the late write is refused.",
-			apply:    unfence,
+			Name: "lock-without-fencing", Source: "Jepsen's report on etcd 3.4.3", Rule: "Lock.Fenced", Violates: "Fencing",
+			Summary: "The holder of a lock pauses until its lease expires. When it continues, it overwrites what the next holder wrote.",
+			Note:    "No member is at fault: a lock alone can't prevent this. With a fencing token, the late write is refused.",
+			apply:   unfence,
 		},
 		{
-			Name: "progress-overtakes", Source: "etcd#15220", Rule: "Watch.MayReportProgress", Breaks: "WatchIsComplete",
-			Sentence: "A progress notification arrives before events that it reports as sent.",
+			Name: "progress-overtakes", Source: "etcd#15220", Rule: "Watch.MayReportProgress", Violates: "WatchIsComplete",
+			Summary: "A progress notification arrives before events that it reports as sent.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Watch.MayReportProgress = func(_ bool, start, current kv.Revision) bool { return start <= current }
 			},
 		},
 		{
-			Name: "watch-gap-on-compact", Source: "etcd#18089; etcd#19179", Rule: "Watch.IsCompacted", Breaks: "WatchIsComplete",
-			Sentence: "A watcher that lags behind a compaction continues with the remaining events, and does not learn that it missed some.",
+			Name: "watch-gap-on-compact", Source: "etcd#18089; etcd#19179", Rule: "Watch.IsCompacted", Violates: "WatchIsComplete",
+			Summary: "A watcher that lags behind a compaction continues with the remaining events, and does not learn that it missed some.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Watch.IsCompacted = func(kv.Revision, kv.Revision) bool { return false }
 			},
@@ -52,16 +52,16 @@ func services() []Bug {
 func unfence(c *raftsim.Config) {
 	for i := range c.Clients {
 		if lock, ok := c.Clients[i].Workload.(*workload.Lock); ok && lock.Fenced {
-			c.Clients[i].Workload = &unfenced{*lock}
+			c.Clients[i].Workload = &unfencedLock{*lock}
 		}
 	}
 }
 
-// unfenced is a lock workload that declares the Fencing invariant, but writes without comparing its token.
-type unfenced struct{ workload.Lock }
+// unfencedLock is a lock workload that declares the Fencing invariant, but writes without comparing its token.
+type unfencedLock struct{ workload.Lock }
 
 // Next implements raftsim.Workload.
-func (l *unfenced) Next(t *raftsim.Turn) (kv.Request, bool) {
+func (l *unfencedLock) Next(t *raftsim.Turn) (kv.Request, bool) {
 	r, more := l.Lock.Next(t)
 	if txn, ok := r.(kv.TxnRequest); ok {
 		if put, ok := txn.Success[0].(kv.PutRequest); ok && put.Key == l.Resource {
@@ -72,7 +72,7 @@ func (l *unfenced) Next(t *raftsim.Turn) (kv.Request, bool) {
 }
 
 // Clone implements raftsim.Workload.
-func (l *unfenced) Clone() raftsim.Workload {
+func (l *unfencedLock) Clone() raftsim.Workload {
 	clone := *l
 	return &clone
 }

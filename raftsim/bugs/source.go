@@ -5,21 +5,21 @@ import "strings"
 // Source is a place where a bug occurred or was reported.
 type Source struct {
 	Name string
-	// Address is empty if it is not known.
-	Address string
+	// URL is empty if it is not known.
+	URL string
 }
 
 // Sources returns the places that b.Source names.
 func (b *Bug) Sources() (list []Source) {
 	for name := range strings.SplitSeq(b.Source, "; ") {
-		list = append(list, Source{name, addresses[name]})
+		list = append(list, Source{name, sourceURLs[name]})
 	}
 	return list
 }
 
-// addresses maps source names to verified URLs. They are not derived from the names, because a short repository name
+// sourceURLs maps source names to verified URLs. They are not derived from the names, because a short repository name
 // is ambiguous.
-var addresses = map[string]string{
+var sourceURLs = map[string]string{
 	"CCF#5674":           "https://github.com/microsoft/CCF/issues/5674",
 	"CCF#6016":           "https://github.com/microsoft/CCF/pull/6016",
 	"camunda#5356":       "https://github.com/camunda/camunda/issues/5356",

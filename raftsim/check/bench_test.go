@@ -11,8 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
-// BenchmarkJudge measures the cost of checking runs of several lengths, in microseconds per operation.
-func BenchmarkJudge(b *testing.B) {
+// BenchmarkRun measures the cost of checking runs of several lengths, in microseconds per operation.
+func BenchmarkRun(b *testing.B) {
 	for _, load := range []string{"counter", "mixed"} {
 		c := raftsim.Default(5)
 		for i := range 5 {

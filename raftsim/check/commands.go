@@ -12,11 +12,11 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
-// commandJudge checks that the requests to a custom state machine are linearizable. The log gives the order of all
+// commandChecker checks that the requests to a custom state machine are linearizable. The log gives the order of all
 // commands, so the checker replays them on a fresh state machine and compares the responses. Queries are not in the
 // log. Each is placed at the first position where the state machine gives the observed response, but never before an
 // operation that had returned when the query was called.
-type commandJudge struct {
+type commandChecker struct {
 	history linearize.History
 	verdict linearize.Verdict
 	machine machine.StateMachine
@@ -24,30 +24,30 @@ type commandJudge struct {
 	commands []int
 	// queries in the order of their calls. waiting are those that were called before the
 	// current position and are not assigned yet.
-	queries, waiting []query
+	queries, waiting []boundedQuery
 }
 
-// query is a completed query, with the first and last log position that real-time order allows.
-type query struct {
-	op          int
-	least, most int
+// boundedQuery is a completed query, with the first and last log position that real-time order allows.
+type boundedQuery struct {
+	op                       int
+	minPosition, maxPosition int
 }
 
 // checkCommands checks the requests to the custom state machine up to a logical time.
-func checkCommands(w *raftsim.World, stamp int64) linearize.Verdict {
-	j := commandJudge{machine: w.Config().Machine}
+func checkCommands(w *raftsim.World, logicalTime int64) linearize.Verdict {
+	j := commandChecker{machine: w.Config().Machine}
 	j.verdict.Result = linearize.Linearizable
 	if j.machine != nil {
-		j.history = w.HistoryUntil(stamp)
+		j.history = w.HistoryUntil(logicalTime)
 		j.collect(w)
-		j.bound()
-		j.run()
+		j.boundQueries()
+		j.replay()
 	}
 	return j.verdict
 }
 
 // collect sorts the state machine's requests into commands and queries.
-func (j *commandJudge) collect(w *raftsim.World) {
+func (j *commandChecker) collect(w *raftsim.World) {
 	for i := range j.history {
 		r, ok := j.history[i].Request.(kv.CommandRequest)
 		op := w.Op(i)
@@ -59,61 +59,61 @@ func (j *commandJudge) collect(w *raftsim.World) {
 			j.verdict.Refused++
 			continue
 		case r.Query && op.Outcome == linearize.Answered:
-			j.queries = append(j.queries, query{op: i})
+			j.queries = append(j.queries, boundedQuery{op: i})
 		case !r.Query && op.Effect.Applied && !op.Effect.Lost:
 			j.commands = append(j.commands, i)
 		case !r.Query && op.Outcome == linearize.Answered:
-			j.violated([]int{i}, "%q was acknowledged, but a new cluster does not have it", j.command(i))
+			j.reportViolation([]int{i}, "%q was acknowledged, but a new cluster does not have it", j.command(i))
 		}
 		j.verdict.Operations++
 	}
 	slices.SortFunc(j.commands, func(a, b int) int { return cmp.Compare(w.Op(a).Effect.Index, w.Op(b).Effect.Index) })
 }
 
-// bound computes the allowed positions of each query: after all commands that returned before
+// boundQueries computes the allowed positions of each query: after all commands that returned before
 // its call, and before all commands that were called after its return. The history is ordered
 // by calls.
-func (j *commandJudge) bound() {
-	var ended, called []stamped
+func (j *commandChecker) boundQueries() {
+	var ended, called []timedPosition
 	for k, i := range j.commands {
 		op := &j.history[i]
-		called = append(called, stamped{op.Call, k})
+		called = append(called, timedPosition{op.Call, k})
 		if op.Outcome == linearize.Answered {
-			ended = append(ended, stamped{op.Return, k + 1})
+			ended = append(ended, timedPosition{op.Return, k + 1})
 		}
 	}
-	slices.SortFunc(ended, func(a, b stamped) int { return cmp.Compare(a.stamp, b.stamp) })
-	slices.SortFunc(called, func(a, b stamped) int { return cmp.Compare(b.stamp, a.stamp) })
-	least, k := 0, 0
+	slices.SortFunc(ended, func(a, b timedPosition) int { return cmp.Compare(a.logicalTime, b.logicalTime) })
+	slices.SortFunc(called, func(a, b timedPosition) int { return cmp.Compare(b.logicalTime, a.logicalTime) })
+	minPosition, k := 0, 0
 	for i := range j.queries {
 		q := &j.queries[i]
-		for ; k < len(ended) && ended[k].stamp < j.history[q.op].Call; k++ {
-			least = max(least, ended[k].place)
+		for ; k < len(ended) && ended[k].logicalTime < j.history[q.op].Call; k++ {
+			minPosition = max(minPosition, ended[k].position)
 		}
-		q.least = least
+		q.minPosition = minPosition
 	}
-	byReturn := make([]*query, len(j.queries))
+	byReturn := make([]*boundedQuery, len(j.queries))
 	for i := range j.queries {
 		byReturn[i] = &j.queries[i]
 	}
-	slices.SortFunc(byReturn, func(a, b *query) int { return cmp.Compare(j.history[b.op].Return, j.history[a.op].Return) })
-	most, k := len(j.commands), 0
+	slices.SortFunc(byReturn, func(a, b *boundedQuery) int { return cmp.Compare(j.history[b.op].Return, j.history[a.op].Return) })
+	maxPosition, k := len(j.commands), 0
 	for _, q := range byReturn {
-		for ; k < len(called) && called[k].stamp > j.history[q.op].Return; k++ {
-			most = min(most, called[k].place)
+		for ; k < len(called) && called[k].logicalTime > j.history[q.op].Return; k++ {
+			maxPosition = min(maxPosition, called[k].position)
 		}
-		q.most = most
+		q.maxPosition = maxPosition
 	}
 }
 
-// stamped is a log position with the logical time of its command's call or return.
-type stamped struct {
-	stamp int64
-	place int
+// timedPosition is a log position with the logical time of its command's call or return.
+type timedPosition struct {
+	logicalTime int64
+	position    int
 }
 
-// run executes the commands in the order of the log.
-func (j *commandJudge) run() {
+// replay executes the commands in the order of the log.
+func (j *commandChecker) replay() {
 	defer func() { // a panic of the user's state machine
 		if x := recover(); x != nil {
 			j.verdict.Result, j.verdict.Reason = linearize.Undecided, fmt.Sprintf("the state machine panics: %v", x)
@@ -121,42 +121,42 @@ func (j *commandJudge) run() {
 	}()
 	m := j.machine.Clone()
 	latest := -1 // the executed command with the latest call
-	ok := j.answer(m.Query, 0)
+	ok := j.placeQueries(m.Query, 0)
 	for k := 0; ok && k < len(j.commands); k++ {
 		i := j.commands[k]
 		op := &j.history[i]
 		if latest >= 0 && op.Outcome == linearize.Answered && op.Return < j.history[latest].Call {
-			j.violated([]int{latest, i}, "%q took effect before %q, which had returned before it was called", j.command(latest), j.command(i))
+			j.reportViolation([]int{latest, i}, "%q took effect before %q, which had returned before it was called", j.command(latest), j.command(i))
 			return
 		}
 		if latest < 0 || op.Call > j.history[latest].Call {
 			latest = i
 		}
 		j.verdict.Order = append(j.verdict.Order, i)
-		if answer := m.Apply(j.command(i)); op.Outcome == linearize.Answered && commandResult(op.Response) != answer {
-			j.violated([]int{i}, "%q returned %q, but replaying the log gives %q", j.command(i), commandResult(op.Response), answer)
+		if result := m.Apply(j.command(i)); op.Outcome == linearize.Answered && commandResult(op.Response) != result {
+			j.reportViolation([]int{i}, "%q returned %q, but replaying the log gives %q", j.command(i), commandResult(op.Response), result)
 			return
 		}
-		ok = j.answer(m.Query, k+1)
+		ok = j.placeQueries(m.Query, k+1)
 	}
 }
 
-// answer places each waiting query at this log position if the state machine gives the observed response here. It
+// placeQueries places each waiting query at this log position if the state machine gives the observed response here. It
 // returns false if a query has no possible position left.
-func (j *commandJudge) answer(ask func(string) string, place int) bool {
-	for len(j.queries) > 0 && j.queries[0].least <= place {
+func (j *commandChecker) placeQueries(runQuery func(string) string, position int) bool {
+	for len(j.queries) > 0 && j.queries[0].minPosition <= position {
 		j.waiting, j.queries = append(j.waiting, j.queries[0]), j.queries[1:]
 	}
 	waiting := j.waiting[:0]
 	first := int64(math.MaxInt64) // earliest return of the queries that remain
 	for _, q := range j.waiting {
 		op := &j.history[q.op]
-		if first >= op.Call && ask(j.command(q.op)) == commandResult(op.Response) {
+		if first >= op.Call && runQuery(j.command(q.op)) == commandResult(op.Response) {
 			j.verdict.Order = append(j.verdict.Order, q.op)
 			continue
 		}
-		if q.most <= place {
-			j.violated([]int{q.op}, "the query %q returned %q, which fits no state between its call and its return", j.command(q.op), commandResult(op.Response))
+		if q.maxPosition <= position {
+			j.reportViolation([]int{q.op}, "the query %q returned %q, which fits no state between its call and its return", j.command(q.op), commandResult(op.Response))
 			return false
 		}
 		first = min(first, op.Return)
@@ -166,7 +166,7 @@ func (j *commandJudge) answer(ask func(string) string, place int) bool {
 	return true
 }
 
-func (j *commandJudge) command(i int) string {
+func (j *commandChecker) command(i int) string {
 	return j.history[i].Request.(kv.CommandRequest).Command
 }
 
@@ -176,6 +176,6 @@ func commandResult(r kv.Response) string {
 	return command.Result
 }
 
-func (j *commandJudge) violated(conflict []int, format string, args ...any) {
+func (j *commandChecker) reportViolation(conflict []int, format string, args ...any) {
 	j.verdict.Result, j.verdict.Conflict, j.verdict.Reason = linearize.Violation, conflict, fmt.Sprintf(format, args...)
 }

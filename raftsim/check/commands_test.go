@@ -17,16 +17,16 @@ import (
 )
 
 // commandChecker agrees with a brute-force search over all positions of each query.
-func TestCommandJudge(t *testing.T) {
+func TestCommandChecker(t *testing.T) {
 	found := map[linearize.Result]int{}
 	rapid.Check(t, func(t *rapid.T) {
-		j := drawCommands(t)
+		j := generateCommands(t)
 		want := linearize.Violation
-		if tryPlaces(j, nil, 0, j.queriesOf()) {
+		if bruteForce(j, nil, 0, j.queryOps()) {
 			want = linearize.Linearizable
 		}
-		j.bound()
-		j.run()
+		j.boundQueries()
+		j.replay()
 		if j.verdict.Result != want {
 			t.Fatalf("%+v; got %v, want %v", j.history, j.verdict, want)
 		}
@@ -40,11 +40,11 @@ func TestCommandJudge(t *testing.T) {
 	}
 }
 
-// drawCommands generates a short history of additions and queries. The additions' responses fit some order.
-func drawCommands(t *rapid.T) *commandJudge {
+// generateCommands generates a short history of additions and queries. The additions' responses fit some order.
+func generateCommands(t *rapid.T) *commandChecker {
 	n := rapid.IntRange(1, 7).Draw(t, "operations")
 	stamps := rapid.Permutation(slices.Collect(countTo(2*n))).Draw(t, "stamps")
-	j := &commandJudge{machine: &simtestutil.Accumulator{}, verdict: linearize.Verdict{Result: linearize.Linearizable}}
+	j := &commandChecker{machine: &simtestutil.Accumulator{}, verdict: linearize.Verdict{Result: linearize.Linearizable}}
 	for i := range n {
 		op := linearize.Operation{Client: i, Call: min(stamps[2*i], stamps[2*i+1]), Return: max(stamps[2*i], stamps[2*i+1]), Outcome: linearize.Answered}
 		op.Request = kv.CommandRequest{Command: "1", Query: rapid.Bool().Draw(t, "query")}
@@ -56,7 +56,7 @@ func drawCommands(t *rapid.T) *commandJudge {
 		op := &j.history[i]
 		if op.Request.(kv.CommandRequest).Query {
 			op.Response = kv.CommandResponse{Result: strconv.Itoa(rapid.IntRange(0, n).Draw(t, "answer"))}
-			j.queries = append(j.queries, query{op: i})
+			j.queries = append(j.queries, boundedQuery{op: i})
 			continue
 		}
 		j.commands = append(j.commands, i)
@@ -81,16 +81,16 @@ func countTo(n int) func(func(int64) bool) {
 	}
 }
 
-func (j *commandJudge) queriesOf() (list []int) {
+func (j *commandChecker) queryOps() (list []int) {
 	for _, q := range j.queries {
 		list = append(list, q.op)
 	}
 	return list
 }
 
-// tryPlaces tries all orders of the remaining operations. The state is the number of commands
+// bruteForce tries all orders of the remaining operations. The state is the number of commands
 // in the order.
-func tryPlaces(j *commandJudge, order []int, commands int, queries []int) bool {
+func bruteForce(j *commandChecker, order []int, commands int, queries []int) bool {
 	ok := func(i int) bool { // operations that returned before i was called must come first
 		for k := range j.history {
 			if j.history[k].Return < j.history[i].Call && !slices.Contains(order, k) {
@@ -103,12 +103,12 @@ func tryPlaces(j *commandJudge, order []int, commands int, queries []int) bool {
 		return true
 	}
 	if commands < len(j.commands) && ok(j.commands[commands]) &&
-		tryPlaces(j, append(slices.Clip(order), j.commands[commands]), commands+1, queries) {
+		bruteForce(j, append(slices.Clip(order), j.commands[commands]), commands+1, queries) {
 		return true
 	}
 	for k, i := range queries {
 		if ok(i) && commandResult(j.history[i].Response) == fmt.Sprint(commands) &&
-			tryPlaces(j, append(slices.Clip(order), i), commands, slices.Delete(slices.Clone(queries), k, k+1)) {
+			bruteForce(j, append(slices.Clip(order), i), commands, slices.Delete(slices.Clone(queries), k, k+1)) {
 			return true
 		}
 	}

@@ -13,11 +13,11 @@ const MaxCrossCheckOps = 10_000
 
 // CrossCheck runs porcupine on the store requests up to a logical time, and compares its result with main. main is
 // the main checker's result for the same requests: Verdict.Store.Result, not Verdict.Result.
-func CrossCheck(w *raftsim.World, stamp int64, main linearize.Result) linearize.CrossCheck {
-	if w.Ops() > MaxCrossCheckOps && w.Op(MaxCrossCheckOps).Call <= stamp {
+func CrossCheck(w *raftsim.World, logicalTime int64, main linearize.Result) linearize.CrossCheck {
+	if w.Ops() > MaxCrossCheckOps && w.Op(MaxCrossCheckOps).Call <= logicalTime {
 		reason := fmt.Sprintf("porcupine ran out of budget: the history has more than %d operations", MaxCrossCheckOps)
 		return linearize.CrossCheck{Main: main, Porcupine: linearize.Verdict{Reason: reason}}
 	}
-	store, _ := storeOnly(w.HistoryUntil(stamp))
+	store, _ := storeHistory(w.HistoryUntil(logicalTime))
 	return linearize.NewCrossCheck(store, main)
 }

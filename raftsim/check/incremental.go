@@ -13,137 +13,139 @@ type Incremental struct {
 	// OnOpEnd, if set, is called for each operation that ends, in that order.
 	OnOpEnd func(op *raftsim.Op)
 
-	// live checks the history. It is set to nil at the first suspected violation, which suspicion describes and
+	// history checks the history. It is set to nil at the first suspected violation, which suspicion describes and
 	// suspectedAt dates in logical time.
-	live       *linearize.Live
-	doubt      string
-	doubted    int64
-	invariants *invariants
-	// stamp is the logical time up to which the run has been processed.
-	stamp int64
+	history     *linearize.Live
+	suspicion   string
+	suspectedAt int64
+	invariants  *invariantChecker
+	// logicalTime is the logical time up to which the run has been processed.
+	logicalTime int64
 	// These count the processed elements of each list in the world's record.
 	ops, applied, streams, deliveries, holdings int
 	// pendingOps are the operations in flight, and openStreams the open watch streams.
-	asked, listened []int
+	pendingOps, openStreams []int
 }
 
 // NewIncremental returns a checker that starts at the beginning of a run.
-func NewIncremental() *Incremental { return &Incremental{live: linearize.NewLive()} }
+func NewIncremental() *Incremental { return &Incremental{history: linearize.NewLive()} }
 
 // LogicalTime returns the logical time up to which the run has been processed.
-func (f *Incremental) LogicalTime() int64 { return f.stamp }
+func (f *Incremental) LogicalTime() int64 { return f.logicalTime }
 
 // SuspectedViolation returns the logical time and a description of the first suspected violation, or 0 if the run is
 // consistent so far.
-func (f *Incremental) SuspectedViolation() (stamp int64, what string) { return f.doubted, f.doubt }
+func (f *Incremental) SuspectedViolation() (logicalTime int64, what string) {
+	return f.suspectedAt, f.suspicion
+}
 
 // Invariants returns the results so far for LockOwnership, LeaseIsKept and the workloads' own invariants.
 func (f *Incremental) Invariants() []InvariantResult {
 	if f.invariants == nil {
 		return nil
 	}
-	return f.invariants.findings()
+	return f.invariants.results()
 }
 
 // Advance processes a run up to a logical time, including the entries applied before the next one. w must continue
 // the run of the previous call.
-func (f *Incremental) Advance(w *raftsim.World, stamp int64) {
+func (f *Incremental) Advance(w *raftsim.World, logicalTime int64) {
 	if f.invariants == nil {
-		f.invariants = newInvariants(w)
+		f.invariants = newInvariantChecker(w)
 	}
-	if f.live != nil {
-		f.live.Log = func(record int) linearize.Applied { return w.AppliedAt(record - 1) }
+	if f.history != nil {
+		f.history.Log = func(record int) linearize.Applied { return w.AppliedAt(record - 1) }
 	}
-	for f.apply(w); f.stamp < stamp; f.apply(w) {
-		f.stamp++
-		f.take(w)
+	for f.processApplied(w); f.logicalTime < logicalTime; f.processApplied(w) {
+		f.logicalTime++
+		f.processClientEvent(w)
 	}
 }
 
-// apply processes the log entries that were applied before the next logical time.
-func (f *Incremental) apply(w *raftsim.World) {
-	for ; f.applied < w.Applied() && w.AppliedStamp(f.applied) <= f.stamp; f.applied++ {
+// processApplied processes the log entries that were applied before the next logical time.
+func (f *Incremental) processApplied(w *raftsim.World) {
+	for ; f.applied < w.Applied() && w.AppliedStamp(f.applied) <= f.logicalTime; f.applied++ {
 		a := w.AppliedAt(f.applied)
-		f.invariants.apply(w, f.stamp, &a)
-		if f.live != nil {
-			f.live.Apply(&a)
+		f.invariants.processApplied(w, f.logicalTime, &a)
+		if f.history != nil {
+			f.history.Apply(&a)
 		}
 	}
-	if f.live != nil && f.live.Doubt() != "" {
-		f.doubted, f.doubt, f.live = f.stamp, f.live.Doubt(), nil
+	if f.history != nil && f.history.Doubt() != "" {
+		f.suspectedAt, f.suspicion, f.history = f.logicalTime, f.history.Doubt(), nil
 	}
-	if lost, _ := w.FirstLoss(); f.live != nil && lost > 0 && lost <= f.stamp {
-		f.doubted, f.doubt, f.live = f.stamp, "a new cluster lacks records that were applied", nil
+	if lost, _ := w.FirstLoss(); f.history != nil && lost > 0 && lost <= f.logicalTime {
+		f.suspectedAt, f.suspicion, f.history = f.logicalTime, "a new cluster lacks records that were applied", nil
 	}
 }
 
-// take processes the call, return, lock acquisition or watch event at the current logical time.
-func (f *Incremental) take(w *raftsim.World) {
-	if f.ops < w.Ops() && w.Op(f.ops).Call == f.stamp {
-		if f.live != nil && !isAlarm(w.Op(f.ops).Request) {
-			f.live.Call(f.ops, f.stamp)
+// processClientEvent processes the call, return, lock acquisition or watch event at the current logical time.
+func (f *Incremental) processClientEvent(w *raftsim.World) {
+	if f.ops < w.Ops() && w.Op(f.ops).Call == f.logicalTime {
+		if f.history != nil && !isAlarm(w.Op(f.ops).Request) {
+			f.history.Call(f.ops, f.logicalTime)
 		}
-		f.asked = append(f.asked, f.ops)
+		f.pendingOps = append(f.pendingOps, f.ops)
 		f.ops++
 		return
 	}
-	for i, number := range f.asked {
-		if op := w.Op(number); op.Return == f.stamp {
-			f.asked = slices.Delete(f.asked, i, i+1)
-			f.end(w, number, &op)
+	for i, number := range f.pendingOps {
+		if op := w.Op(number); op.Return == f.logicalTime {
+			f.pendingOps = slices.Delete(f.pendingOps, i, i+1)
+			f.processReturn(w, number, &op)
 			return
 		}
 	}
-	if f.holdings < w.Recording().Holdings.Len() && w.Recording().Holdings.At(f.holdings).From == f.stamp {
+	if f.holdings < w.Recording().Holdings.Len() && w.Recording().Holdings.At(f.holdings).From == f.logicalTime {
 		x := w.Recording().Holdings.At(f.holdings)
-		f.invariants.hold(w, f.stamp, &x)
+		f.invariants.processLockHold(w, f.logicalTime, &x)
 		f.holdings++
 		return
 	}
-	if f.live != nil {
-		f.listen(w)
+	if f.history != nil {
+		f.processWatchEvent(w)
 	}
 }
 
-// end processes the end of an operation.
-func (f *Incremental) end(w *raftsim.World, number int, op *raftsim.Op) {
-	if f.live != nil && !isAlarm(op.Request) {
-		f.live.Return(number, &op.Operation, linearize.Served{Member: uint64(op.Member), Life: op.Incarnation})
+// processReturn processes the end of an operation.
+func (f *Incremental) processReturn(w *raftsim.World, number int, op *raftsim.Op) {
+	if f.history != nil && !isAlarm(op.Request) {
+		f.history.Return(number, &op.Operation, linearize.Served{Member: uint64(op.Member), Life: op.Incarnation})
 	}
-	f.invariants.end(w, f.stamp, number, op)
+	f.invariants.processReturn(w, f.logicalTime, number, op)
 	if f.OnOpEnd != nil {
 		f.OnOpEnd(op)
 	}
 }
 
-// listen processes an event of a watch stream.
-func (f *Incremental) listen(w *raftsim.World) {
-	if f.streams < w.Recording().Streams.Len() && w.Recording().Streams.At(f.streams).Opened == f.stamp {
+// processWatchEvent processes an event of a watch stream.
+func (f *Incremental) processWatchEvent(w *raftsim.World) {
+	if f.streams < w.Recording().Streams.Len() && w.Recording().Streams.At(f.streams).Opened == f.logicalTime {
 		s := w.Recording().Streams.At(f.streams)
 		f.streams++
-		f.listened = append(f.listened, f.streams)
+		f.openStreams = append(f.openStreams, f.streams)
 		if s.Create.Start > 0 {
-			f.live.Watch(f.streams, raftsim.WatchRecord(&s))
+			f.history.Watch(f.streams, raftsim.WatchRecord(&s))
 		}
 		return
 	}
-	if f.deliveries < w.Recording().Deliveries.Len() && w.Recording().Deliveries.At(f.deliveries).Stamp == f.stamp {
+	if f.deliveries < w.Recording().Deliveries.Len() && w.Recording().Deliveries.At(f.deliveries).Stamp == f.logicalTime {
 		d := w.Recording().Deliveries.At(f.deliveries)
 		f.deliveries++
 		if s := w.Recording().Streams.At(int(d.Stream - 1)); d.Response.Created && s.Create.Start == 0 {
 			x := raftsim.WatchRecord(&s)
 			x.From = d.Response.Revision + 1
-			f.live.Watch(int(d.Stream), x)
+			f.history.Watch(int(d.Stream), x)
 		}
 		if b, ok := raftsim.WatchBatch(&d.Response); ok {
-			f.live.Hear(int(d.Stream), &b)
+			f.history.Hear(int(d.Stream), &b)
 		}
 		return
 	}
-	for i, number := range f.listened {
-		if w.Recording().Streams.At(number-1).Closed == f.stamp {
-			f.live.Unwatch(number)
-			f.listened = slices.Delete(f.listened, i, i+1)
+	for i, number := range f.openStreams {
+		if w.Recording().Streams.At(number-1).Closed == f.logicalTime {
+			f.history.Unwatch(number)
+			f.openStreams = slices.Delete(f.openStreams, i, i+1)
 			return
 		}
 	}

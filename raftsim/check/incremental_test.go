@@ -13,8 +13,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
-// followedConfig returns a run with all kinds of observations by clients.
-func followedConfig(seed uint64) raftsim.Config {
+// mixedConfig returns a run with all kinds of observations by clients.
+func mixedConfig(seed uint64) raftsim.Config {
 	c := raftsim.Default(3)
 	c.Seed = seed
 	for _, name := range []string{"a", "b", "c"} {
@@ -29,24 +29,24 @@ func followedConfig(seed uint64) raftsim.Config {
 }
 
 // Incremental suspects every violation that the full check finds in a corrupted record.
-func TestFollowerDoubtsWhatIsWrong(t *testing.T) {
+func TestIncrementalSuspectsEveryViolation(t *testing.T) {
 	wrong, missed := 0, 0
 	for seed := range uint64(300) {
-		w := simtestutil.NewWorld(t, followedConfig(seed/10))
+		w := simtestutil.NewWorld(t, mixedConfig(seed/10))
 		w.RunUntil(3 * unit.Second)
 		corrupt(w, simtestutil.SeededRand(seed))
 		f := NewIncremental()
 		f.Advance(w, w.Stamps())
 		v := RunUntil(w, w.Stamps(), linearize.Options{})
-		broken := v.Store.Result != linearize.Linearizable || linearize.FirstBroken(v.Guarantees) != nil
-		if broken {
+		violated := v.Store.Result != linearize.Linearizable || linearize.FirstBroken(v.Guarantees) != nil
+		if violated {
 			wrong++
 		}
-		doubted, _ := f.SuspectedViolation()
-		if broken && doubted == 0 {
+		suspectedAt, _ := f.SuspectedViolation()
+		if violated && suspectedAt == 0 {
 			t.Errorf("seed %d: nothing is suspected, but the full check says %q", seed, v.Reason())
 		}
-		if !broken && doubted > 0 {
+		if !violated && suspectedAt > 0 {
 			missed++
 		}
 	}
@@ -57,7 +57,7 @@ func TestFollowerDoubtsWhatIsWrong(t *testing.T) {
 
 // A run records data for every guarantee except compaction, because no client requests hashes from members.
 func TestEveryCheckIsMade(t *testing.T) {
-	w := simtestutil.NewWorld(t, followedConfig(1))
+	w := simtestutil.NewWorld(t, mixedConfig(1))
 	w.RunUntil(10 * unit.Second)
 	for _, p := range linearize.CheckRecord(w.Record()) {
 		if made := p.Result == linearize.Holds; made == (p.Name == linearize.PropertyCompaction) {
@@ -67,7 +67,7 @@ func TestEveryCheckIsMade(t *testing.T) {
 }
 
 // Reads and watches of very old revisions raise no suspicion, even at a member that has long been isolated.
-func TestFollowerRecallsLongAgo(t *testing.T) {
+func TestIncrementalAcceptsOldRevisions(t *testing.T) {
 	c := raftsim.Default(3)
 	for _, name := range []string{"a", "b", "c"} {
 		c.Clients = append(c.Clients, raftsim.Client{
@@ -88,7 +88,7 @@ func TestFollowerRecallsLongAgo(t *testing.T) {
 	for at := unit.Second; at <= 54*unit.Second; at += unit.Second {
 		w.RunUntil(at)
 		f.Advance(w, w.Stamps())
-		if stamp, what := f.SuspectedViolation(); stamp > 0 {
+		if logicalTime, what := f.SuspectedViolation(); logicalTime > 0 {
 			t.Fatalf("after %v: %s", at, what)
 		}
 	}
@@ -104,10 +104,10 @@ func TestFollowerRecallsLongAgo(t *testing.T) {
 
 // corrupt changes one observation of a client.
 func corrupt(w *raftsim.World, rng simtestutil.Rand) {
-	if heard := w.Deliveries(); rng("watch", 5) == 0 && len(heard) > 1 {
-		i, j := rng("delivery", len(heard)), rng("delivery", len(heard))
-		heard[i].Response = heard[j].Response
-		w.Recording().Deliveries.Set(i, heard[i])
+	if deliveries := w.Deliveries(); rng("watch", 5) == 0 && len(deliveries) > 1 {
+		i, j := rng("delivery", len(deliveries)), rng("delivery", len(deliveries))
+		deliveries[i].Response = deliveries[j].Response
+		w.Recording().Deliveries.Set(i, deliveries[i])
 		return
 	}
 	i, j := rng("operation", w.Ops()), rng("operation", w.Ops())
@@ -118,14 +118,14 @@ func corrupt(w *raftsim.World, rng simtestutil.Rand) {
 	case how == 1 && op.Outcome == linearize.Refused:
 		op.Outcome, op.Err = linearize.Unknown, nil
 	case op.Response != nil && other.Response != nil:
-		op.Response = sameKind(op.Response, other.Response)
+		op.Response = wrongResponse(op.Response, other.Response)
 	}
 	w.Recording().Ops.Set(i, op)
 }
 
-// sameKind returns another response to the same kind of request, or the first one with another
+// wrongResponse returns another response to the same kind of request, or the first one with another
 // revision.
-func sameKind(a, b kv.Response) kv.Response {
+func wrongResponse(a, b kv.Response) kv.Response {
 	switch a := a.(type) {
 	case kv.RangeResponse:
 		if b, ok := b.(kv.RangeResponse); ok {
@@ -152,17 +152,17 @@ func TestWatchCompactedWithoutRead(t *testing.T) {
 	c := simtestutil.CompactedWatchConfig()
 	c.Rules.Client.MustRead = func(kv.Revision, kv.Revision) bool { return false }
 	w := simtestutil.NewWorld(t, c)
-	follower := NewIncremental()
+	incremental := NewIncremental()
 	for at := unit.Time(0); at <= 10*unit.Second; at += 100 * unit.Millisecond {
 		w.RunUntil(at)
-		follower.Advance(w, w.Stamps())
+		incremental.Advance(w, w.Stamps())
 	}
 	const want = "never learns of revision"
 	p := linearize.FirstBroken(RunWithOptions(w, linearize.Options{}).Guarantees)
 	if p == nil || p.Name != linearize.PropertyWatches || !strings.Contains(p.Reason, want) {
 		t.Errorf("found %v", p)
 	}
-	if _, doubt := follower.SuspectedViolation(); !strings.Contains(doubt, want) {
-		t.Errorf("suspected violation: %q", doubt)
+	if _, suspicion := incremental.SuspectedViolation(); !strings.Contains(suspicion, want) {
+		t.Errorf("suspected violation: %q", suspicion)
 	}
 }

@@ -11,14 +11,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
-import (
-	"fmt"
-	"slices"
-
-	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/linearize"
-	"github.com/castaway-kv/castaway/raftsim"
-)
 
 // InvariantResult is the result for one invariant, with the logical times at which it changed.
 type InvariantResult struct {
@@ -28,40 +20,40 @@ type InvariantResult struct {
 	CheckedSince, ViolatedAt int64
 }
 
-// check counts one more check. It returns false if the property is already violated.
-func (f *InvariantResult) check(stamp int64) bool {
+// countCheck counts one more check. It returns false if the property is already violated.
+func (f *InvariantResult) countCheck(logicalTime int64) bool {
 	if f.Result == linearize.Broken {
 		return false
 	}
 	if f.Checked == 0 {
-		f.Result, f.Reason, f.CheckedSince = linearize.Holds, "", stamp+1
+		f.Result, f.Reason, f.CheckedSince = linearize.Holds, "", logicalTime+1
 	}
 	f.Checked++
 	return true
 }
 
-func (f *InvariantResult) breaks(stamp int64, reason string, operations ...int) {
-	f.Result, f.Reason, f.Operations, f.ViolatedAt = linearize.Broken, reason, operations, stamp
+func (f *InvariantResult) setViolated(logicalTime int64, reason string, operations ...int) {
+	f.Result, f.Reason, f.Operations, f.ViolatedAt = linearize.Broken, reason, operations, logicalTime
 }
 
-// invariants checks the properties of locks and leases, and the workloads' own invariants,
+// invariantChecker checks the properties of locks and leases, and the workloads' own invariants,
 // while a run continues.
-type invariants struct {
+type invariantChecker struct {
 	locks, leases InvariantResult
-	stated        []stated
+	declared      []workloadInvariant
 	// owners contains the first client that held a lock with a given token.
 	owners map[trace.Claim]int
-	// alive contains, for each lease, the acknowledged keep-alive that extends it furthest.
-	alive map[kv.LeaseID]keepAlive
-	// granted contains the time of the newest grant of each ID. An ID can be granted again.
-	granted map[kv.LeaseID]unit.Time
-	// ended contains the expirations of each lease. numExpirations counts those processed so far.
-	ended map[kv.LeaseID][]raftsim.LeaseEnd
-	ends  int
+	// keepAlives contains, for each lease, the acknowledged keep-alive that extends it furthest.
+	keepAlives map[kv.LeaseID]keepAlive
+	// grantedAt contains the time of the newest grant of each ID. An ID can be granted again.
+	grantedAt map[kv.LeaseID]unit.Time
+	// expirations contains the expirations of each lease. numExpirations counts those processed so far.
+	expirations    map[kv.LeaseID][]raftsim.LeaseEnd
+	numExpirations int
 }
 
-// stated is an invariant that workloads declare, with one observer for each client that declares it.
-type stated struct {
+// workloadInvariant is an invariant that workloads declare, with one observer for each client that declares it.
+type workloadInvariant struct {
 	InvariantResult
 	observers []func(kv.Request, kv.Response) string
 }
@@ -72,9 +64,9 @@ type keepAlive struct {
 	from, until unit.Time
 }
 
-func newInvariants(w *raftsim.World) *invariants {
-	v := &invariants{owners: map[trace.Claim]int{}, alive: map[kv.LeaseID]keepAlive{}, ended: map[kv.LeaseID][]raftsim.LeaseEnd{}}
-	v.granted = map[kv.LeaseID]unit.Time{}
+func newInvariantChecker(w *raftsim.World) *invariantChecker {
+	v := &invariantChecker{owners: map[trace.Claim]int{}, keepAlives: map[kv.LeaseID]keepAlive{}, expirations: map[kv.LeaseID][]raftsim.LeaseEnd{}}
+	v.grantedAt = map[kv.LeaseID]unit.Time{}
 	v.locks.Property = unchecked(LockOwnership)
 	v.leases.Property = unchecked(LeaseIsKept)
 	clients := w.Config().Clients
@@ -84,7 +76,7 @@ func newInvariants(w *raftsim.World) *invariants {
 			continue
 		}
 		if invariant := x.Invariant(); invariant.Observe != nil {
-			v.state(invariant)
+			v.declare(invariant)
 		}
 	}
 	return v
@@ -94,117 +86,117 @@ func unchecked(name linearize.PropertyName) linearize.Property {
 	return linearize.Property{Name: name, Reason: "there was nothing to check"}
 }
 
-func (v *invariants) state(x raftsim.Invariant) {
-	i := slices.IndexFunc(v.stated, func(s stated) bool { return s.Name == x.Name })
+func (v *invariantChecker) declare(x raftsim.Invariant) {
+	i := slices.IndexFunc(v.declared, func(s workloadInvariant) bool { return s.Name == x.Name })
 	if i < 0 {
-		i = len(v.stated)
-		v.stated = append(v.stated, stated{InvariantResult: InvariantResult{Property: unchecked(x.Name)}})
+		i = len(v.declared)
+		v.declared = append(v.declared, workloadInvariant{InvariantResult: InvariantResult{Property: unchecked(x.Name)}})
 	}
-	v.stated[i].observers = append(v.stated[i].observers, x.Observe)
+	v.declared[i].observers = append(v.declared[i].observers, x.Observe)
 }
 
-// findings returns the results for all invariants.
-func (v *invariants) findings() []InvariantResult {
+// results returns the results for all invariants.
+func (v *invariantChecker) results() []InvariantResult {
 	list := []InvariantResult{v.locks, v.leases}
-	for i := range v.stated {
-		list = append(list, v.stated[i].InvariantResult)
+	for i := range v.declared {
+		list = append(list, v.declared[i].InvariantResult)
 	}
 	return list
 }
 
 // observe passes a request that took effect to the workloads' invariants.
-func (v *invariants) observe(stamp int64, number int, op *raftsim.Op, response kv.Response) {
-	for i := range v.stated {
-		s := &v.stated[i]
-		if !s.check(stamp) {
+func (v *invariantChecker) observe(logicalTime int64, number int, op *raftsim.Op, response kv.Response) {
+	for i := range v.declared {
+		s := &v.declared[i]
+		if !s.countCheck(logicalTime) {
 			continue
 		}
 		for _, observe := range s.observers {
 			if why := observe(op.Request, response); why != "" {
-				s.breaks(stamp, fmt.Sprintf("operation %d of %s %s", number, op.Name, why), number)
+				s.setViolated(logicalTime, fmt.Sprintf("operation %d of %s %s", number, op.Name, why), number)
 				break
 			}
 		}
 	}
 }
 
-// apply processes a record of the applied log.
-func (v *invariants) apply(w *raftsim.World, stamp int64, a *linearize.Applied) {
-	for ; v.ends < w.Recording().LeaseEnds.Len() && uint64(w.Recording().LeaseEnds.At(v.ends).Index) <= a.Index; v.ends++ {
-		v.endLease(w, stamp, w.Recording().LeaseEnds.At(v.ends))
+// processApplied processes a record of the applied log.
+func (v *invariantChecker) processApplied(w *raftsim.World, logicalTime int64, a *linearize.Applied) {
+	for ; v.numExpirations < w.Recording().LeaseEnds.Len() && uint64(w.Recording().LeaseEnds.At(v.numExpirations).Index) <= a.Index; v.numExpirations++ {
+		v.processExpiration(w, logicalTime, w.Recording().LeaseEnds.At(v.numExpirations))
 	}
 	grant, grants := a.Request.(kv.LeaseGrantRequest)
-	if a.Op < 0 || len(v.stated) == 0 && !grants {
+	if a.Op < 0 || len(v.declared) == 0 && !grants {
 		return
 	}
 	if op := w.Op(a.Op); uint64(op.Effect.Index) == a.Index && op.Effect.Response != nil {
 		if grants {
-			v.granted[grant.ID] = op.Effect.At
-			delete(v.alive, grant.ID)
+			v.grantedAt[grant.ID] = op.Effect.At
+			delete(v.keepAlives, grant.ID)
 		}
-		v.observe(stamp, a.Op, &op, op.Effect.Response)
+		v.observe(logicalTime, a.Op, &op, op.Effect.Response)
 	}
 }
 
-// end processes a finished operation. Operations in the log were already observed there.
-func (v *invariants) end(w *raftsim.World, stamp int64, number int, op *raftsim.Op) {
+// processReturn processes a finished operation. Operations in the log were already observed there.
+func (v *invariantChecker) processReturn(w *raftsim.World, logicalTime int64, number int, op *raftsim.Op) {
 	if op.Outcome != linearize.Answered || op.Effect.Applied {
 		return
 	}
-	v.observe(stamp, number, op, op.Response)
-	r, asked := op.Request.(kv.LeaseKeepAliveRequest)
-	told, ok := op.Response.(kv.LeaseKeepAliveResponse)
-	if !asked || !ok || told.TTL <= 0 {
+	v.observe(logicalTime, number, op, op.Response)
+	r, isKeepAlive := op.Request.(kv.LeaseKeepAliveRequest)
+	response, ok := op.Response.(kv.LeaseKeepAliveResponse)
+	if !isKeepAlive || !ok || response.TTL <= 0 {
 		return
 	}
-	if v.granted[r.ID] > op.Called {
+	if v.grantedAt[r.ID] > op.Called {
 		return // it may have renewed this lease or an earlier one with the same ID
 	}
-	k := keepAlive{number, op.Called, op.Called + shortestTTL(w, told.TTL)}
-	for _, end := range v.ended[r.ID] {
-		v.compare(w, stamp, k, end)
+	k := keepAlive{number, op.Called, op.Called + shortestTTL(w, response.TTL)}
+	for _, end := range v.expirations[r.ID] {
+		v.checkExpiration(w, logicalTime, k, end)
 	}
-	if k.until > v.alive[r.ID].until {
-		v.alive[r.ID] = k
+	if k.until > v.keepAlives[r.ID].until {
+		v.keepAlives[r.ID] = k
 	}
 }
 
-// hold processes a client's claim to a lock.
-func (v *invariants) hold(w *raftsim.World, stamp int64, x *raftsim.Holding) {
-	if !v.locks.check(stamp) {
+// processLockHold processes a client's claim to a lock.
+func (v *invariantChecker) processLockHold(w *raftsim.World, logicalTime int64, x *raftsim.Holding) {
+	if !v.locks.countCheck(logicalTime) {
 		return
 	}
 	if first, ok := v.owners[x.Claim]; !ok {
 		v.owners[x.Claim] = x.Client
 	} else if first != x.Client {
-		v.locks.breaks(stamp, fmt.Sprintf("%s and %s both hold lock %s with token %d", w.Config().Clients[first].Name, x.Name, x.Key, x.Token))
+		v.locks.setViolated(logicalTime, fmt.Sprintf("%s and %s both hold lock %s with token %d", w.Config().Clients[first].Name, x.Name, x.Key, x.Token))
 	}
 }
 
-// endLease processes the expiration of a lease.
-func (v *invariants) endLease(w *raftsim.World, stamp int64, end raftsim.LeaseEnd) {
-	if !hasTrueClocks(w) || !v.leases.check(stamp) {
+// processExpiration processes the expiration of a lease.
+func (v *invariantChecker) processExpiration(w *raftsim.World, logicalTime int64, end raftsim.LeaseEnd) {
+	if !clocksWithinDrift(w) || !v.leases.countCheck(logicalTime) {
 		return
 	}
-	v.ended[end.Lease] = append(v.ended[end.Lease], end)
-	v.compare(w, stamp, v.alive[end.Lease], end)
+	v.expirations[end.Lease] = append(v.expirations[end.Lease], end)
+	v.checkExpiration(w, logicalTime, v.keepAlives[end.Lease], end)
 }
 
-// compare reports a violation if a lease expired within the TTL of a keep-alive. A later expiration can belong to
+// checkExpiration reports a violation if a lease expired within the TTL of a keep-alive. A later expiration can belong to
 // another lease with the same ID.
-func (v *invariants) compare(w *raftsim.World, stamp int64, k keepAlive, end raftsim.LeaseEnd) {
-	if v.leases.Result == linearize.Broken || end.At <= k.from || k.until <= end.At || !hasTrueClocks(w) {
+func (v *invariantChecker) checkExpiration(w *raftsim.World, logicalTime int64, k keepAlive, end raftsim.LeaseEnd) {
+	if v.leases.Result == linearize.Broken || end.At <= k.from || k.until <= end.At || !clocksWithinDrift(w) {
 		return
 	}
 	op := w.Op(k.op)
 	ttl := unit.Time(op.Response.(kv.LeaseKeepAliveResponse).TTL) * unit.Second
-	v.leases.breaks(stamp, fmt.Sprintf("lease %d ends by itself at %v, at index %d of the log, though %s was told after %v that it lives for %v more",
+	v.leases.setViolated(logicalTime, fmt.Sprintf("lease %d ends by itself at %v, at index %d of the log, though %s was told after %v that it lives for %v more",
 		end.Lease, end.At, end.Index, op.Name, op.Called, ttl), k.op)
 }
 
-// hasTrueClocks reports whether all clocks stay within the configured drift. Otherwise leases
+// clocksWithinDrift reports whether all clocks stay within the configured drift. Otherwise leases
 // are not guaranteed.
-func hasTrueClocks(w *raftsim.World) bool {
+func clocksWithinDrift(w *raftsim.World) bool {
 	return !slices.ContainsFunc(w.Config().Schedule, func(s action.Scheduled) bool {
 		a := action.Innermost(s.Action)
 		if each, ok := a.(action.Each); ok {
@@ -227,13 +219,13 @@ func shortestTTL(w *raftsim.World, ttl kv.TTL) unit.Time {
 // Invariants checks LockOwnership, LeaseIsKept and the workloads' own invariants for the run so
 // far.
 func Invariants(w *raftsim.World) []linearize.Property {
-	v := newInvariants(w)
-	if len(v.stated) > 0 || w.Recording().Holdings.Len() > 0 || w.Recording().LeaseEnds.Len() > 0 {
+	v := newInvariantChecker(w)
+	if len(v.declared) > 0 || w.Recording().Holdings.Len() > 0 || w.Recording().LeaseEnds.Len() > 0 {
 		f := Incremental{invariants: v}
 		f.Advance(w, w.Stamps())
 	}
 	var list []linearize.Property
-	for _, x := range v.findings() {
+	for _, x := range v.results() {
 		list = append(list, x.Property)
 	}
 	return list

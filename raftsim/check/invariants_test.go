@@ -14,7 +14,7 @@ import (
 
 // Two clients that hold a lock with the same token violate LockOwnership. (For LeaseIsKept, see
 // the bugs in examples/bugs.)
-func TestLockOwnershipBreaks(t *testing.T) {
+func TestLockOwnershipViolation(t *testing.T) {
 	for _, test := range []struct {
 		second kv.Revision
 		want   linearize.PropertyResult

@@ -43,19 +43,19 @@ func RunWithOptions(w *raftsim.World, options linearize.Options) Verdict {
 
 // RunUntil checks what the clients had observed up to a logical time. It includes a violation of a cluster property
 // even if it happened later. It skips invariants; use [Invariants] or [Incremental] for those.
-func RunUntil(w *raftsim.World, stamp int64, options linearize.Options) Verdict {
-	return checkUntil(w, stamp, nil, options)
+func RunUntil(w *raftsim.World, logicalTime int64, options linearize.Options) Verdict {
+	return checkUntil(w, logicalTime, nil, options)
 }
 
-func checkUntil(w *raftsim.World, stamp int64, invariants []linearize.Property, options linearize.Options) Verdict {
-	record := w.RecordUntil(stamp)
+func checkUntil(w *raftsim.World, logicalTime int64, invariants []linearize.Property, options linearize.Options) Verdict {
+	record := w.RecordUntil(logicalTime)
 	if options.Poll != nil {
 		record.Poll = func() { options.Poll(0) }
 	}
 	v := Verdict{Violation: w.Violation(), History: record.History, Guarantees: append(linearize.CheckRecord(record), invariants...)}
-	store, numbers := storeOnly(v.History)
+	store, numbers := storeHistory(v.History)
 	if options.Applied == nil {
-		options.Applied = renumbered(record.Applied, numbers)
+		options.Applied = renumberApplied(record.Applied, numbers)
 	}
 	v.Store = linearize.Check(store, options)
 	for _, list := range [][]int{v.Store.Order, v.Store.Conflict} {
@@ -63,7 +63,7 @@ func checkUntil(w *raftsim.World, stamp int64, invariants []linearize.Property, 
 			list[i] = numbers[list[i]]
 		}
 	}
-	v.Commands = checkCommands(w, stamp)
+	v.Commands = checkCommands(w, logicalTime)
 	switch {
 	case v.Violation != nil || linearize.FirstBroken(v.Guarantees) != nil || v.Store.Result == linearize.Violation || v.Commands.Result == linearize.Violation:
 		v.Result = linearize.Violation
@@ -73,9 +73,9 @@ func checkUntil(w *raftsim.World, stamp int64, invariants []linearize.Property, 
 	return v
 }
 
-// renumbered rewrites the operation numbers in applied as indexes into numbers, or -1 for operations that are not
+// renumberApplied rewrites the operation numbers in applied as indexes into numbers, or -1 for operations that are not
 // listed.
-func renumbered(applied []linearize.Applied, numbers []int) []linearize.Applied {
+func renumberApplied(applied []linearize.Applied, numbers []int) []linearize.Applied {
 	for i := range applied {
 		if n, found := slices.BinarySearch(numbers, applied[i].Op); found {
 			applied[i].Op = n
@@ -86,9 +86,9 @@ func renumbered(applied []linearize.Applied, numbers []int) []linearize.Applied 
 	return applied
 }
 
-// storeOnly returns the history without alarms and the requests to the user's state machine, and
+// storeHistory returns the history without alarms and the requests to the user's state machine, and
 // the original numbers of its operations.
-func storeOnly(all linearize.History) (h linearize.History, numbers []int) {
+func storeHistory(all linearize.History) (h linearize.History, numbers []int) {
 	h, numbers = make(linearize.History, 0, len(all)), make([]int, 0, len(all))
 	for i := range all {
 		if _, ok := all[i].Request.(kv.CommandRequest); !ok && !isAlarm(all[i].Request) {
@@ -118,12 +118,12 @@ func (v Verdict) Operations() int { return v.Store.Operations + v.Commands.Opera
 
 // Reason returns a sentence that says why the result is not Linearizable.
 func (v Verdict) Reason() string {
-	broken := linearize.FirstBroken(v.Guarantees)
+	violated := linearize.FirstBroken(v.Guarantees)
 	switch {
 	case v.Violation != nil:
 		return v.Violation.Error()
-	case broken != nil && v.Store.Result != linearize.Violation:
-		return broken.String()
+	case violated != nil && v.Store.Result != linearize.Violation:
+		return violated.String()
 	case v.Commands.Result != linearize.Linearizable && v.Store.Result != linearize.Violation:
 		return v.Commands.Reason
 	}

@@ -89,7 +89,7 @@ func TestParseCommand(t *testing.T) {
 }
 
 // Parse also accepts watches and commands with a follow-up request.
-func TestReadCommand(t *testing.T) {
+func TestParseWatchAndFollowUp(t *testing.T) {
 	same := kv.TxnRequest{
 		Compare: []kv.Compare{{Key: "/counter", Target: kv.TargetValue, Value: "5"}, {Key: "/new", Target: kv.TargetCreate}},
 		Success: []kv.Request{
@@ -277,8 +277,8 @@ func genLease() *rapid.Generator[kv.LeaseID] {
 	return rapid.Map(rapid.OneOf(rapid.Just(int64(0)), rapid.Int64()), func(n int64) kv.LeaseID { return kv.LeaseID(n) })
 }
 
-// genLone generates commands that can't be in a transaction.
-func genLone() *rapid.Generator[kv.Request] {
+// genNonTxnRequest generates commands that can't be in a transaction.
+func genNonTxnRequest() *rapid.Generator[kv.Request] {
 	return rapid.Custom(func(t *rapid.T) kv.Request {
 		id := genLease().Draw(t, "id")
 		return rapid.SampledFrom([]kv.Request{
@@ -315,7 +315,7 @@ func genRequest() *rapid.Generator[kv.Request] {
 		case 0:
 			return genOperation().Draw(t, "operation")
 		case 1:
-			return genLone().Draw(t, "lone")
+			return genNonTxnRequest().Draw(t, "lone")
 		}
 		return genTxn(3).Draw(t, "txn")
 	})
@@ -337,7 +337,7 @@ func genTxn(depth int) *rapid.Generator[kv.Request] {
 }
 
 // Formatting a request and parsing the result gives the same request.
-func TestCommandWords(t *testing.T) {
+func TestRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		want := genRequest().Draw(t, "request")
 		words := kv.Command(want)

@@ -11,8 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// examplesOf returns the ```scenario code blocks of a Markdown file.
-func examplesOf(t *testing.T, file string) []string {
+// scenarioBlocks returns the ```scenario code blocks of a Markdown file.
+func scenarioBlocks(t *testing.T, file string) []string {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -29,7 +29,7 @@ func examplesOf(t *testing.T, file string) []string {
 // Every example in the reference parses, and every keyword appears in one.
 func TestDocumentation(t *testing.T) {
 	var words []string
-	for _, example := range examplesOf(t, "../../docs/reference/scenario.md") {
+	for _, example := range scenarioBlocks(t, "../../docs/reference/scenario.md") {
 		text := example
 		if !strings.HasPrefix(text, versionLine) {
 			text = versionLine + "\nmembers 5\n" + example

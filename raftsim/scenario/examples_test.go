@@ -13,7 +13,7 @@ import (
 func TestExamples(t *testing.T) {
 	for name, text := range examples.All() {
 		t.Run(name, func(t *testing.T) {
-			r, story := run(t, text)
+			r, output := run(t, text)
 			if !r.OK() {
 				t.Errorf("expectations are not met:\n%v", r)
 			}
@@ -23,10 +23,10 @@ func TestExamples(t *testing.T) {
 			if s := mustRead(t, text); s.Format() != text {
 				t.Errorf("it is not in canonical form:\n%s", s.Format())
 			}
-			if skipped := strings.Count(story, "skipped:"); skipped > 0 && !strings.Contains(text, "count action-skipped") {
+			if skipped := strings.Count(output, "skipped:"); skipped > 0 && !strings.Contains(text, "count action-skipped") {
 				t.Errorf("%d actions are skipped", skipped)
 			}
-			if _, again := run(t, text); again != story {
+			if _, again := run(t, text); again != output {
 				t.Error("a second run has a different trace")
 			}
 		})
@@ -73,13 +73,13 @@ func TestExamplesAreListed(t *testing.T) {
 	}
 }
 
-// lucky lists the examples whose expectations hold only for some seeds.
-var lucky = []string{"lock-without-fencing", "lost-fsync-survived", "lying-disk", "standing-still"}
+// seedDependent lists the examples whose expectations hold only for some seeds.
+var seedDependent = []string{"lock-without-fencing", "lost-fsync-survived", "lying-disk", "standing-still"}
 
 // The expectations of all other examples hold for any seed.
 func TestExamplesUnderOtherSeeds(t *testing.T) {
 	for name, text := range examples.All() {
-		if slices.Contains(lucky, name) {
+		if slices.Contains(seedDependent, name) {
 			continue
 		}
 		for seed := range uint64(5) {

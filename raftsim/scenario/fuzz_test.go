@@ -12,7 +12,7 @@ import (
 )
 
 func FuzzParse(f *testing.F) {
-	f.Add(full)
+	f.Add(fullScenario)
 	texts := examples.All()
 	for _, name := range slices.Sorted(maps.Keys(texts)) {
 		f.Add(texts[name])

@@ -34,9 +34,9 @@ func TestStates(t *testing.T) {
 		{"nothing broken", "at 1s crash S1\n", "is broken", "not reached"},
 	}
 	for _, test := range tests {
-		r, story := run(t, head+test.acts+"run 8s\ngoal g "+test.steps+"\n")
+		r, output := run(t, head+test.acts+"run 8s\ngoal g "+test.steps+"\n")
 		if got := map[bool]string{true: "reached", false: "not reached"}[r.Goals[0].Reached]; got != test.want {
-			t.Errorf("%s: %q is %s; want %s\n%s", test.name, test.steps, got, test.want, story)
+			t.Errorf("%s: %q is %s; want %s\n%s", test.name, test.steps, got, test.want, output)
 		}
 	}
 }

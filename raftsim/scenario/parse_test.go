@@ -18,7 +18,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
-const full = `castaway 1
+const fullScenario = `castaway 1
 # Every word of the language.
 members 5
 seed 42
@@ -57,7 +57,7 @@ func mustRead(t *testing.T, text string) *Scenario {
 }
 
 func TestParse(t *testing.T) {
-	s := mustRead(t, full)
+	s := mustRead(t, fullScenario)
 	want := raftsim.Default(5)
 	want.Seed = 42
 	want.Options = raft.PaperOptions()
@@ -130,11 +130,11 @@ expect increments counter
 expect leader any
 expect leader S2
 `
-	s := mustRead(t, full)
+	s := mustRead(t, fullScenario)
 	if got := s.Format(); got != want {
 		t.Errorf("Format =\n%s", got)
 	}
-	if got := s.String(); got != full {
+	if got := s.String(); got != fullScenario {
 		t.Errorf("String =\n%s", got)
 	}
 }
@@ -171,12 +171,12 @@ func TestParseErrors(t *testing.T) {
 	for i := range raftsim.MaxClients {
 		thousand += fmt.Sprintf(" c%03d", i)
 	}
-	var hopes strings.Builder
+	var expects strings.Builder
 	for i := range 101 {
-		fmt.Fprintf(&hopes, "expect value k%d 1\n", i)
+		fmt.Fprintf(&expects, "expect value k%d 1\n", i)
 	}
 	tests := []struct{ name, text, want string }{
-		{"too many expectations", head + hopes.String() + "run 3s\n", `line 102, column 19: expect: too many expectations: expected at most 100`},
+		{"too many expectations", head + expects.String() + "run 3s\n", `line 102, column 19: expect: too many expectations: expected at most 100`},
 		{"empty", "", `line 1, column 1: the file is empty: expected "castaway 1"`},
 		{"no version", "members 5\nrun 1s\n", `line 1, column 1: the first line must be "castaway 1", found "members 5"`},
 		{"blank first line", "\n" + head, `line 1, column 1: the first line must be "castaway 1", found an empty line or a comment`},
@@ -333,10 +333,10 @@ func TestParseErrors(t *testing.T) {
 	}
 }
 
-// endless is a file without an end.
-type endless struct{}
+// endlessReader is a file without an end.
+type endlessReader struct{}
 
-func (endless) Read(b []byte) (int, error) {
+func (endlessReader) Read(b []byte) (int, error) {
 	for i := range b {
 		b[i] = '\n'
 	}
@@ -344,7 +344,7 @@ func (endless) Read(b []byte) (int, error) {
 }
 
 func TestReadIsBounded(t *testing.T) {
-	_, err := Read(endless{})
+	_, err := Read(endlessReader{})
 	const want = "line 16777217, column 1: the text is longer than 16777216 bytes"
 	if err == nil || err.Error() != want {
 		t.Errorf("Read: %v; want %s", err, want)
@@ -391,9 +391,9 @@ func TestTimesAreExact(t *testing.T) {
 		if got, err := parseTime(FormatTime(want)); err != nil || got != want {
 			t.Fatalf("%d ns is printed as %s and read as %d, %v", want, FormatTime(want), got, err)
 		}
-		chance := unit.PerMillion(rapid.Uint32Range(0, uint32(unit.Always)).Draw(t, "chance"))
-		if got, err := parseChance(chance.String()); err != nil || got != chance {
-			t.Fatalf("%d is printed as %s and read as %d, %v", chance, chance.String(), got, err)
+		probability := unit.PerMillion(rapid.Uint32Range(0, uint32(unit.Always)).Draw(t, "chance"))
+		if got, err := parseChance(probability.String()); err != nil || got != probability {
+			t.Fatalf("%d is printed as %s and read as %d, %v", probability, probability.String(), got, err)
 		}
 	})
 }

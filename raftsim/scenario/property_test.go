@@ -22,7 +22,7 @@ import (
 // genScenario generates valid scenarios with irregular whitespace and comments.
 func genScenario() *rapid.Generator[string] {
 	return rapid.Custom(func(t *rapid.T) string {
-		w := writer{t: t, end: rapid.SampledFrom([]string{"\n", "\r\n"}).Draw(t, "end")}
+		w := noisyWriter{t: t, end: rapid.SampledFrom([]string{"\n", "\r\n"}).Draw(t, "end")}
 		w.put("castaway 1")
 		for _, s := range rapid.Permutation(genCluster().Draw(t, "cluster")).Draw(t, "settings") {
 			if s != "" {
@@ -32,11 +32,11 @@ func genScenario() *rapid.Generator[string] {
 		at := unit.Time(0)
 		for i := range rapid.IntRange(0, 5).Draw(t, "actions") {
 			at += unit.Time(rapid.Int64Range(0, int64(2*unit.Second)).Draw(t, "later"))
-			w.put("at " + FormatTime(at) + " " + rapid.OneOf(genAction(), genTeaching(i)).Draw(t, "action"))
+			w.put("at " + FormatTime(at) + " " + rapid.OneOf(genActionText(), genLessonStatement(i)).Draw(t, "action"))
 		}
 		w.put("at 10s members add S6 add-learner S7")
 		w.put("run 10s")
-		for _, s := range rapid.SliceOfNDistinct(genHope(), 0, 5, rapid.ID[string]).Draw(t, "hopes") {
+		for _, s := range rapid.SliceOfNDistinct(genExpectation(), 0, 5, rapid.ID[string]).Draw(t, "hopes") {
 			w.put(s)
 		}
 		whole := w.text.String()
@@ -47,14 +47,14 @@ func genScenario() *rapid.Generator[string] {
 	})
 }
 
-// writer writes scenario lines with random whitespace, comments and blank lines.
-type writer struct {
+// noisyWriter writes scenario lines with random whitespace, comments and blank lines.
+type noisyWriter struct {
 	t    *rapid.T
 	text strings.Builder
 	end  string
 }
 
-func (w *writer) put(words string) {
+func (w *noisyWriter) put(words string) {
 	pick := func(label string, from ...string) string { return rapid.SampledFrom(from).Draw(w.t, label) }
 	if !strings.ContainsAny(words, `'"`) {
 		words = strings.Join(strings.Split(words, " "), pick("blank", " ", "  ", "\t"))
@@ -86,13 +86,13 @@ func genCluster() *rapid.Generator[[]string] {
 	})
 }
 
-// genAction generates the source text of an action.
-func genAction() *rapid.Generator[string] {
-	return rapid.Map(genDeed(), action.Action.String)
+// genActionText generates the source text of an action.
+func genActionText() *rapid.Generator[string] {
+	return rapid.Map(genAnyAction(), action.Action.String)
 }
 
-// genDeed generates any action for a cluster that grows from 5 to 7 members.
-func genDeed() *rapid.Generator[action.Action] {
+// genAnyAction generates any action for a cluster that grows from 5 to 7 members.
+func genAnyAction() *rapid.Generator[action.Action] {
 	return rapid.Custom(func(t *rapid.T) action.Action {
 		return rapid.SampledFrom(everyAction(t)).Draw(t, "action")
 	})
@@ -178,16 +178,16 @@ func genGroups(t *rapid.T) (a, b []action.Target, oneWay bool) {
 }
 
 func genLink(t *rapid.T) *action.Link {
-	chance := func(label string) unit.PerMillion {
+	probability := func(label string) unit.PerMillion {
 		return unit.PerMillion(rapid.Uint32Range(0, uint32(unit.Always)).Draw(t, label))
 	}
-	least := unit.Time(rapid.Int64Range(int64(action.MinLatency), int64(unit.Second)).Draw(t, "min"))
+	minLatency := unit.Time(rapid.Int64Range(int64(action.MinLatency), int64(unit.Second)).Draw(t, "min"))
 	return &action.Link{
 		Latency: action.Latency{
 			Shape: rapid.SampledFrom(latencyShapes).Draw(t, "shape"),
-			Range: unit.Range{Min: least, Max: least + unit.Time(rapid.Int64Range(0, 99).Draw(t, "more"))},
+			Range: unit.Range{Min: minLatency, Max: minLatency + unit.Time(rapid.Int64Range(0, 99).Draw(t, "more"))},
 		},
-		Drop: chance("drop"), Duplicate: chance("duplicate"), Reorder: chance("reorder"),
+		Drop: probability("drop"), Duplicate: probability("duplicate"), Reorder: probability("reorder"),
 		Bandwidth: rapid.Int64Range(0, maxSize).Draw(t, "bandwidth"),
 	}
 }
@@ -206,13 +206,13 @@ func genEdit(t *rapid.T, span unit.Time) action.Action {
 	return a
 }
 
-func genTeaching(i int) *rapid.Generator[string] {
+func genLessonStatement(i int) *rapid.Generator[string] {
 	return rapid.SampledFrom([]string{
 		"say 'something to see'", fmt.Sprintf("mark m%d", i), "ask 'Who leads?' right S1 wrong \"nobody's leader\"",
 	})
 }
 
-func genHope() *rapid.Generator[string] {
+func genExpectation() *rapid.Generator[string] {
 	return rapid.OneOf(
 		rapid.SampledFrom([]string{
 			"expect increments k", "expect value k 6", "expect leader none", "expect verdict excused", "expect holds LogMatching",
@@ -227,10 +227,10 @@ func genHope() *rapid.Generator[string] {
 }
 
 // Formatting an action and parsing the result gives the same action.
-func TestActionWords(t *testing.T) {
+func TestActionRoundTrip(t *testing.T) {
 	sc := mustRead(t, "castaway 1\nmembers 5\nclient W manual\nat 1s members add S6 add-learner S7\nrun 2s\n")
 	rapid.Check(t, func(t *rapid.T) {
-		want := genDeed().Draw(t, "action")
+		want := genAnyAction().Draw(t, "action")
 		got, err := sc.parseAction(want.String())
 		if err != nil {
 			t.Fatalf("%v: %v", want, err)
@@ -256,11 +256,11 @@ func sameRun(a, b *Scenario) bool {
 	x, y := a.Config(), b.Config()
 	x.Rules, y.Rules = raftsim.Rules{}, raftsim.Rules{}
 	return reflect.DeepEqual(x, y) && a.length == b.length && a.rules == b.rules && reflect.DeepEqual(a.lesson, b.lesson) &&
-		slices.Equal(hopes(a), hopes(b))
+		slices.Equal(formatExpectations(a), formatExpectations(b))
 }
 
-// hopes returns the expectations and goals of a scenario in canonical form.
-func hopes(s *Scenario) []string {
+// formatExpectations returns the expectations and goals of a scenario in canonical form.
+func formatExpectations(s *Scenario) []string {
 	var words []string
 	for _, e := range s.expects {
 		words = append(words, e.format())
@@ -301,7 +301,7 @@ func TestEdits(t *testing.T) {
 			t.Fatal(err)
 		}
 		at := unit.Time(rapid.Int64Range(0, int64(12*unit.Second)).Draw(t, "at"))
-		act := genAction().Draw(t, "action")
+		act := genActionText().Draw(t, "action")
 		edited, err := s.WithAction(at, act)
 		if err != nil {
 			t.Fatal(err)
@@ -378,12 +378,12 @@ func TestWithActionErrors(t *testing.T) {
 
 // Modifying the result of Config does not affect the scenario.
 func TestConfigIsACopy(t *testing.T) {
-	s := mustRead(t, full)
+	s := mustRead(t, fullScenario)
 	c := s.Config()
 	c.Clients[0].Workload.(*workload.CASCounter).Key = "other"
 	c.Clients[1].Name = "other"
 	c.Schedule[0].At = 7
-	if !sameRun(s, mustRead(t, full)) {
+	if !sameRun(s, mustRead(t, fullScenario)) {
 		t.Error("the scenario changed")
 	}
 }

@@ -17,16 +17,16 @@ import (
 // run runs a scenario text and returns its result, and its trace followed by the summary.
 func run(t *testing.T, text string) (*Result, string) {
 	t.Helper()
-	var story strings.Builder
+	var output strings.Builder
 	r, err := Run(mustRead(t, text), Options{Observe: func(e *trace.Event) {
 		if line, ok := FormatEvent(e); ok {
-			story.WriteString(line + "\n")
+			output.WriteString(line + "\n")
 		}
 	}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return r, story.String() + r.String()
+	return r, output.String() + r.String()
 }
 
 // The cas-counter example has lost races, and unknown outcomes both with and without effect.
@@ -40,9 +40,9 @@ func TestCASCounterExample(t *testing.T) {
 
 // The result names actions whose event never happened.
 func TestNeverHappened(t *testing.T) {
-	_, story := run(t, "castaway 1\nat 1s when becomes-leader at S2 times 9 crash leader\nat 1s when timer-fired heal\nrun 3s\n")
-	if !strings.Contains(story, "when becomes-leader at S2 times 9 crash leader: this never happened") || strings.Count(story, "never happened") != 1 {
-		t.Error(story)
+	_, output := run(t, "castaway 1\nat 1s when becomes-leader at S2 times 9 crash leader\nat 1s when timer-fired heal\nrun 3s\n")
+	if !strings.Contains(output, "when becomes-leader at S2 times 9 crash leader: this never happened") || strings.Count(output, "never happened") != 1 {
+		t.Error(output)
 	}
 }
 
@@ -85,7 +85,7 @@ func TestExpectations(t *testing.T) {
 }
 
 // A wrong quorum rule causes a violation, which ends the run and appears in the summary.
-func TestBrokenRule(t *testing.T) {
+func TestWrongQuorumRule(t *testing.T) {
 	s := mustRead(t, examples.All()["split-minority"])
 	s.config.Rules.Raft.IsQuorum = func(votes, voters int) bool { return votes >= voters/2 }
 	r, err := Run(s, Options{})
@@ -144,7 +144,7 @@ func TestEditedRun(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r, story := run(t, edited.String()); !strings.Contains(story, "crashes") {
+	if r, output := run(t, edited.String()); !strings.Contains(output, "crashes") {
 		t.Errorf("nobody crashed:\n%v", r)
 	}
 }
@@ -167,7 +167,7 @@ func BenchmarkRun(b *testing.B) {
 
 // Parsing and printing 1,000 lines, of all kinds of actions.
 func BenchmarkParse(b *testing.B) {
-	text := full + strings.Repeat(`at 20s client you put some-key 'some value'  # why
+	text := fullScenario + strings.Repeat(`at 20s client you put some-key 'some value'  # why
 at 20s client you txn --compare 'value("counter") = "5"' --then 'put counter 6' --else 'get counter'
 at 20s cut S1 S2 | S3 S4 S5
 at 20s link S1 | S2 latency 100ms..200ms drop 10%

@@ -15,7 +15,7 @@ import (
 type tutorial struct {
 	commands []string
 	at       []unit.Time
-	said     [][]string
+	output   [][]string
 	length   unit.Time
 }
 
@@ -32,9 +32,9 @@ func readTutorial(t *testing.T, text string) *tutorial {
 			}
 			x.length += wait
 		case strings.HasPrefix(line, "→ ") || strings.HasPrefix(line, "⇒ ") || strings.HasPrefix(line, "✗ "):
-			x.said[len(x.said)-1] = append(x.said[len(x.said)-1], line)
+			x.output[len(x.output)-1] = append(x.output[len(x.output)-1], line)
 		default:
-			x.commands, x.at, x.said = append(x.commands, line), append(x.at, x.length), append(x.said, nil)
+			x.commands, x.at, x.output = append(x.commands, line), append(x.at, x.length), append(x.output, nil)
 			x.length += 100 * unit.Millisecond
 		}
 	}
@@ -51,8 +51,8 @@ func (x *tutorial) scenario() string {
 	return text.String()
 }
 
-// hear returns the line that the console prints for an event, or "".
-func hear(e *trace.Event) string {
+// consoleOutput returns the line that the console prints for an event, or "".
+func consoleOutput(e *trace.Event) string {
 	sentence, _ := e.Sentence()
 	switch e.Kind {
 	case trace.OpCompleted:
@@ -90,7 +90,7 @@ func TestTutorials(t *testing.T) {
 			if !found {
 				i--
 			}
-			if words := hear(e); words != "" && i >= 0 {
+			if words := consoleOutput(e); words != "" && i >= 0 {
 				got[i] = append(got[i], words)
 			}
 		}})
@@ -100,8 +100,8 @@ func TestTutorials(t *testing.T) {
 		}
 		for i := range got {
 			slices.SortStableFunc(got[i], func(a, b string) int { return strings.Compare(a[:3], b[:3]) })
-			if !slices.Equal(got[i], x.said[i]) {
-				t.Errorf("%s\nsays\n%s\nwant\n%s", x.commands[i], strings.Join(got[i], "\n"), strings.Join(x.said[i], "\n"))
+			if !slices.Equal(got[i], x.output[i]) {
+				t.Errorf("%s\nsays\n%s\nwant\n%s", x.commands[i], strings.Join(got[i], "\n"), strings.Join(x.output[i], "\n"))
 			}
 		}
 	}

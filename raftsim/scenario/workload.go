@@ -78,11 +78,11 @@ var workloads = []clientKind{
 	{
 		keyword: "lease", args: []string{"a prefix of services"},
 		newWorkload: func(args []string) raftsim.Workload {
-			return &workload.Lease{Prefix: args[0], TTL: 2, Life: unit.Range{Min: 2 * second, Max: 5 * second}, Expire: unit.Always / 2}
+			return &workload.Lease{Prefix: args[0], TTL: 2, Lifetime: unit.Range{Min: 2 * second, Max: 5 * second}, Expire: unit.Always / 2}
 		},
 		settings: []setting[raftsim.Client]{
 			ttlSetting("ttl", inWorkload(func(w *workload.Lease) *kv.TTL { return &w.TTL })),
-			rangeSetting("life", inWorkload(func(w *workload.Lease) *unit.Range { return &w.Life })),
+			rangeSetting("life", inWorkload(func(w *workload.Lease) *unit.Range { return &w.Lifetime })),
 			probabilitySetting("expire", inWorkload(func(w *workload.Lease) *unit.PerMillion { return &w.Expire })),
 			intSetting("rounds", 1, maxNumber, inWorkload(func(w *workload.Lease) *int { return &w.Rounds })),
 		},

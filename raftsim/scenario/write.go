@@ -259,7 +259,7 @@ func workloadWords(x raftsim.Workload) []string {
 		}
 	case *workload.Lease:
 		return []string{
-			"lease", kv.Quote(x.Prefix), unless(2, x.TTL, "ttl", formatTTL), unless(unit.Range{Min: 2 * second, Max: 5 * second}, x.Life, "life", unit.Range.String),
+			"lease", kv.Quote(x.Prefix), unless(2, x.TTL, "ttl", formatTTL), unless(unit.Range{Min: 2 * second, Max: 5 * second}, x.Lifetime, "life", unit.Range.String),
 			unless(unit.Always/2, x.Expire, "expire", unit.PerMillion.String),
 			unless(0, x.Rounds, "rounds", strconv.Itoa),
 		}

@@ -28,12 +28,12 @@ func longTimeline(b *testing.B) (*Timeline, float64) {
 // ones and the memory of the whole timeline.
 func BenchmarkSeek(b *testing.B) {
 	tl, size := longTimeline(b)
-	draw := mix.Hash(1)
+	rng := mix.Hash(1)
 	var took []time.Duration
 	for b.Loop() {
-		draw.Word(1)
+		rng.Word(1)
 		began := cputime.Used()
-		tl.Seek(unit.Time(draw.Sum()%uint64(tl.Head())), 0)
+		tl.Seek(unit.Time(rng.Sum()%uint64(tl.Head())), 0)
 		took = append(took, cputime.Used()-began)
 	}
 	slices.Sort(took)

@@ -11,20 +11,11 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
-import (
-	"math"
-	"slices"
-	"sort"
-
-	"github.com/castaway-kv/castaway/internal/cow"
-	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
-)
 
 // branch is one run of a timeline, from the start to the head.
 type branch struct {
 	Branch
-	edition *edition
+	version *scheduleVersion
 	// checkpoints are ordered by event count. The first one is the start of the run. Those
 	// before the fork are shared with the parent.
 	checkpoints []checkpoint
@@ -36,36 +27,36 @@ type branch struct {
 	count int64
 	head  unit.Time
 	// landmarks of the run, and for each mark the event counts at which it occurred.
-	landmarks landmarks
-	marks     [markKinds]cow.Vector[int64]
+	landmarks landmarkList
+	marks     [numMarks]cow.Vector[int64]
 	// committed is the highest index known to be committed at the head.
 	committed int
 }
 
-// edition identifies a schedule by pointer. A checkpoint whose version differs from that of its branch is rescheduled
+// scheduleVersion identifies a schedule by pointer. A checkpoint whose version differs from that of its branch is rescheduled
 // when it is restored.
-type edition struct{ schedule []action.Scheduled }
+type scheduleVersion struct{ schedule []action.Scheduled }
 
 // checkpoint is a clone of the world, with the schedule that the clone contains.
 type checkpoint struct {
 	world   *raftsim.World
-	edition *edition
-	// held is the total number of entries in all members' logs, and lastIndexSum the sum of their last indexes.
-	held, last int
+	version *scheduleVersion
+	// logEntries is the total number of entries in all members' logs, and lastIndexSum the sum of their last indexes.
+	logEntries, lastIndexSum int
 	// members is the number of members that exist.
 	members int
 	// snapshot is the newest snapshot of any member. Members share equal snapshots.
 	snapshot raft.Snapshot
 }
 
-func newCheckpoint(w *raftsim.World, e *edition) checkpoint {
-	c := checkpoint{world: w.Clone(), edition: e}
+func newCheckpoint(w *raftsim.World, e *scheduleVersion) checkpoint {
+	c := checkpoint{world: w.Clone(), version: e}
 	for _, id := range w.MemberIDs() {
 		c.members++
 		if r := w.Replica(id); r != nil {
 			last := r.Node().Last().Index
-			c.held += int(last - r.Node().First())
-			c.last += int(last)
+			c.logEntries += int(last - r.Node().First())
+			c.lastIndexSum += int(last)
 			if x := r.Node().Snapshot(); x.Last.Index > c.snapshot.Last.Index {
 				c.snapshot = x
 			}
@@ -78,7 +69,7 @@ func newCheckpoint(w *raftsim.World, e *edition) checkpoint {
 // The two share all log entries except new ones, and the snapshot if it is the same.
 func (c *checkpoint) size(before *checkpoint) int {
 	const member, entry = 23 << 10, 250
-	size := member*c.members + entry*min(c.held, max(0, c.last-before.last))
+	size := member*c.members + entry*min(c.logEntries, max(0, c.lastIndexSum-before.lastIndexSum))
 	if c.snapshot.Last != before.snapshot.Last {
 		size += int(c.snapshot.Size)
 	}
@@ -86,59 +77,61 @@ func (c *checkpoint) size(before *checkpoint) int {
 }
 
 const (
-	firstSpacing = 256
+	initialSpacing = 256
 	// maxCheckpoints is the maximum number of checkpoints of a branch. A long run keeps at
 	// least minCheckpoints, even if they exceed the memory budget.
 	maxCheckpoints = 256
 	minCheckpoints = 16
-	// room is the memory budget for the history of all branches, in bytes. landmarkSize is the
+	// memoryBudget is the memory budget for the history of all branches, in bytes. landmarkSize is the
 	// estimated size of a landmark, including its operation.
-	room         = 58 << 20
+	memoryBudget = 58 << 20
 	landmarkSize = 150
 )
 
-// roomFor returns the memory budget for the checkpoints of one of n branches, in bytes.
+// checkpointBudget returns the memory budget for the checkpoints of one of n branches, in bytes.
 // Landmarks use up part of it, so that a longer run keeps fewer checkpoints.
-func (b *branch) roomFor(n int) int { return room/max(1, n) - landmarkSize*b.landmarks.len() }
+func (b *branch) checkpointBudget(n int) int {
+	return memoryBudget/max(1, n) - landmarkSize*b.landmarks.len()
+}
 
 // newBranch returns a branch that starts with a new world.
 func newBranch(w *raftsim.World) *branch {
-	e := &edition{w.Config().Schedule}
+	e := &scheduleVersion{w.Config().Schedule}
 	return &branch{
 		Branch:  Branch{Parent: NoBranch},
-		edition: e, checkpoints: []checkpoint{newCheckpoint(w, e)}, spacing: firstSpacing,
+		version: e, checkpoints: []checkpoint{newCheckpoint(w, e)}, spacing: initialSpacing,
 	}
 }
 
-// restored returns a clone of a checkpoint's world, with the branch's schedule.
-func (b *branch) restored(c *checkpoint) *raftsim.World {
+// restore returns a clone of a checkpoint's world, with the branch's schedule.
+func (b *branch) restore(c *checkpoint) *raftsim.World {
 	w := c.world.Clone()
-	if c.edition != b.edition {
-		w.Reschedule(b.edition.schedule)
+	if c.version != b.version {
+		w.Reschedule(b.version.schedule)
 	}
 	return w
 }
 
-// restoredAt returns the world of the last checkpoint at or before an event.
-func (b *branch) restoredAt(count int64) *raftsim.World {
+// restoreBefore returns the world of the last checkpoint at or before an event.
+func (b *branch) restoreBefore(count int64) *raftsim.World {
 	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Count() > count })
-	return b.restored(&b.checkpoints[max(0, k-1)])
+	return b.restore(&b.checkpoints[max(0, k-1)])
 }
 
 // worldAt returns the world right after an event before the head.
 func (b *branch) worldAt(count int64) *raftsim.World {
-	w := b.restoredAt(count)
+	w := b.restoreBefore(count)
 	for w.Count() < count {
 		w.Step()
 	}
 	return w
 }
 
-// note records the last step of a world that has passed the head. It reports whether the step
+// recordStep records the last step of a world that has passed the head. It reports whether the step
 // contained a landmark.
-func (b *branch) note(w *raftsim.World) (landmark bool) {
+func (b *branch) recordStep(w *raftsim.World) (landmark bool) {
 	b.count, b.head = w.Count(), max(b.head, w.Now())
-	var seen [markKinds]bool
+	var seen [numMarks]bool
 	for i := range w.Events() {
 		e := &w.Events()[i]
 		if e.IsLandmark() {
@@ -162,22 +155,22 @@ func (b *branch) note(w *raftsim.World) (landmark bool) {
 
 // addCheckpoint adds a checkpoint of w if the last one is far enough away, and reports whether
 // it did. room is the memory budget for all checkpoints.
-func (b *branch) addCheckpoint(w *raftsim.World, room int) bool {
+func (b *branch) addCheckpoint(w *raftsim.World, maxBytes int) bool {
 	b.cost += w.StepCost()
 	if b.cost < b.spacing {
 		return false
 	}
 	b.cost = 0
-	b.checkpoints = append(b.checkpoints, newCheckpoint(w, b.edition))
-	b.dropCheckpoints(room)
+	b.checkpoints = append(b.checkpoints, newCheckpoint(w, b.version))
+	b.dropCheckpoints(maxBytes)
 	return true
 }
 
 // dropCheckpoints drops checkpoints until the others fit into the memory budget. Each dropped
 // one increases the spacing of future ones.
-func (b *branch) dropCheckpoints(room int) {
-	for n := len(b.checkpoints); n > maxCheckpoints || n > minCheckpoints && b.size() > room; n-- {
-		k := b.leastUseful()
+func (b *branch) dropCheckpoints(maxBytes int) {
+	for n := len(b.checkpoints); n > maxCheckpoints || n > minCheckpoints && b.size() > maxBytes; n-- {
+		k := b.checkpointToDrop()
 		b.checkpoints = slices.Delete(b.checkpoints, k, k+1)
 		b.spacing += 1 + b.spacing/int64(n)
 	}
@@ -191,9 +184,9 @@ func (b *branch) size() (size int) {
 	return size
 }
 
-// leastUseful returns the checkpoint whose removal adds the least replay work per byte. The
+// checkpointToDrop returns the checkpoint whose removal adds the least replay work per byte. The
 // first and last are never removed.
-func (b *branch) leastUseful() int {
+func (b *branch) checkpointToDrop() int {
 	best, least := 1, int64(math.MaxInt64)
 	for i := 1; i < len(b.checkpoints)-1; i++ {
 		before, c := &b.checkpoints[i-1], &b.checkpoints[i]
@@ -207,13 +200,13 @@ func (b *branch) leastUseful() int {
 	return best
 }
 
-// forget discards the checkpoints, landmarks and marks after the last event of w, which becomes the head.
-func (b *branch) forget(w *raftsim.World) {
+// truncate discards the checkpoints, landmarks and marks after the last event of w, which becomes the head.
+func (b *branch) truncate(w *raftsim.World) {
 	count := w.Count()
 	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Count() > count })
 	clear(b.checkpoints[k:])
 	b.checkpoints = b.checkpoints[:k]
-	b.landmarks.truncate(b.landmarks.until(count), w)
+	b.landmarks.truncate(b.landmarks.countUntil(count), w)
 	for m := range b.marks {
 		list := &b.marks[m]
 		list.Truncate(sort.Search(list.Len(), func(i int) bool { return list.At(i) > count }))

@@ -26,7 +26,7 @@ func (t *Timeline) WorldOf(id BranchID, to unit.Time, budget int64) (*raftsim.Wo
 	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Now() > to })
 	from := &b.checkpoints[max(0, k-1)]
 	if s.branch != b || s.world.Now() > to || from.world.Count() > s.world.Count() {
-		*s = sidePlayhead{b, b.restored(from)}
+		*s = sidePlayhead{b, b.restore(from)}
 	}
 	for last := b.count + budget; s.world.Count() < last; {
 		if next, ok := s.world.Next(); !ok || next > to {
@@ -37,8 +37,8 @@ func (t *Timeline) WorldOf(id BranchID, to unit.Time, budget int64) (*raftsim.Wo
 			break
 		}
 		if s.world.Step(); s.world.Count() > b.count {
-			b.note(s.world)
-			b.addCheckpoint(s.world, b.roomFor(t.alive))
+			b.recordStep(s.world)
+			b.addCheckpoint(s.world, b.checkpointBudget(t.numBranches))
 		}
 	}
 	return s.world, nil
@@ -48,7 +48,7 @@ func (t *Timeline) WorldOf(id BranchID, to unit.Time, budget int64) (*raftsim.Wo
 func (t *Timeline) HashAt(at unit.Time) uint64 {
 	b := t.branch
 	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Now() > at })
-	w := b.restored(&b.checkpoints[max(0, k-1)])
+	w := b.restore(&b.checkpoints[max(0, k-1)])
 	w.RunUntil(at)
 	return w.Hash()
 }

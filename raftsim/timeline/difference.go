@@ -8,12 +8,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
-import (
-	"errors"
-	"fmt"
-
-	"github.com/castaway-kv/castaway/raftsim"
-)
 
 // Difference is the point at which two runs diverge.
 type Difference struct {
@@ -38,7 +32,7 @@ var ErrBudget = errors.New("timeline: the budget of events was used up before a 
 // Compare finds the first difference between two branches, up to the time until. It compares only the events that
 // match accepts, or all events if match is nil. It returns false if there is no difference. Compare simulates at most
 // budget events of each branch, and returns ErrBudget if that is not enough. The playhead does not move.
-func (t *Timeline) Compare(left, right BranchID, which func(*trace.Event) bool, until unit.Time, budget int64) (Difference, bool, error) {
+func (t *Timeline) Compare(left, right BranchID, match func(*trace.Event) bool, until unit.Time, budget int64) (Difference, bool, error) {
 	a, err := t.branchOf(left)
 	if err != nil {
 		return Difference{}, false, err
@@ -47,24 +41,24 @@ func (t *Timeline) Compare(left, right BranchID, which func(*trace.Event) bool, 
 	if err != nil {
 		return Difference{}, false, err
 	}
-	x, y := a.restoredAt(0), b.restoredAt(0)
-	if which == nil { // the shared events need no comparison
-		shared := t.shared(a, b)
+	x, y := a.restoreBefore(0), b.restoreBefore(0)
+	if match == nil { // the shared events need no comparison
+		shared := t.sharedEvents(a, b)
 		x, y = a.worldAt(shared), b.worldAt(shared)
 	}
-	return FirstDifference(x, y, which, until, budget)
+	return FirstDifference(x, y, match, until, budget)
 }
 
 // FirstDifference runs two worlds until they diverge, at most until the given time, and returns the difference, or
 // false if there is none. It compares only the events that match accepts, or all events if match is nil. It runs at
 // most budget events of each world, and returns ErrBudget if that is not enough.
-func FirstDifference(left, right *raftsim.World, which func(*trace.Event) bool, until unit.Time, budget int64) (Difference, bool, error) {
-	x, y := newStream(left, which, until, budget), newStream(right, which, until, budget)
+func FirstDifference(left, right *raftsim.World, match func(*trace.Event) bool, until unit.Time, budget int64) (Difference, bool, error) {
+	x, y := newEventIterator(left, match, until, budget), newEventIterator(right, match, until, budget)
 	var d Difference
 	for {
 		d.Left, d.Right = x.next(), y.next()
 		switch {
-		case x.left < 0 || y.left < 0:
+		case x.budget < 0 || y.budget < 0:
 			return Difference{}, false, ErrBudget
 		case d.Left.Ended && d.Right.Ended:
 			return Difference{}, false, nil
@@ -75,26 +69,26 @@ func FirstDifference(left, right *raftsim.World, which func(*trace.Event) bool, 
 	}
 }
 
-// stream iterates over the events of a world.
-type stream struct {
+// eventIterator iterates over the events of a world.
+type eventIterator struct {
 	w     *raftsim.World
-	which func(*trace.Event) bool
+	match func(*trace.Event) bool
 	until unit.Time
-	// left is the number of steps that may still be run. i is the index of the next event in the world's last step.
-	left int64
-	i    int
+	// budget is the number of steps that may still be run. i is the index of the next event in the world's last step.
+	budget int64
+	i      int
 }
 
-// newStream returns a stream that starts with the world's next step.
-func newStream(w *raftsim.World, which func(*trace.Event) bool, until unit.Time, budget int64) stream {
-	return stream{w, which, until, budget, len(w.Events())}
+// newEventIterator returns a stream that starts with the world's next step.
+func newEventIterator(w *raftsim.World, match func(*trace.Event) bool, until unit.Time, budget int64) eventIterator {
+	return eventIterator{w, match, until, budget, len(w.Events())}
 }
 
 // next runs the world to the next event.
-func (s *stream) next() Side {
+func (s *eventIterator) next() Side {
 	for {
 		for ; s.i < len(s.w.Events()); s.i++ {
-			if e := &s.w.Events()[s.i]; s.which == nil || s.which(e) {
+			if e := &s.w.Events()[s.i]; s.match == nil || s.match(e) {
 				s.i++
 				return Side{Event: *e, Count: s.w.Count()}
 			}
@@ -102,7 +96,7 @@ func (s *stream) next() Side {
 		if next, ok := s.w.Next(); !ok || next > s.until {
 			return Side{Ended: true}
 		}
-		if s.left--; s.left < 0 {
+		if s.budget--; s.budget < 0 {
 			return Side{}
 		}
 		s.w.Step()

@@ -10,13 +10,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
-import (
-	"fmt"
-
-	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/timeline"
-	"github.com/castaway-kv/castaway/raftsim/workload"
-)
 
 // This example rewinds a run, forks it with a crash, and finds the first response that differs.
 func Example() {

@@ -7,18 +7,12 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
-import (
-	"errors"
-	"fmt"
-
-	"github.com/castaway-kv/castaway/raftsim"
-)
 
 // Extend adds manual clients, and actions after the head, to a timeline with a single branch. It serves to mirror a
 // live run whose schedule arrives in parts; the caller must not move the playhead beyond the part it has received.
 // The past is unaffected, because an idle manual client causes no events.
 func (t *Timeline) Extend(clients []raftsim.Client, actions []action.Scheduled) error {
-	if t.alive > 1 {
+	if t.numBranches > 1 {
 		return errors.New("timeline: a timeline with several branches can't be extended")
 	}
 	moving := append([]*raftsim.World{t.world}, t.near...)
@@ -33,12 +27,12 @@ func (t *Timeline) Extend(clients []raftsim.Client, actions []action.Scheduled) 
 	if len(actions) == 0 {
 		return nil
 	}
-	schedule := t.branch.edition.schedule
+	schedule := t.branch.version.schedule
 	schedule = append(schedule, actions...) // worlds that share the old one do not see what follows it
-	if err := t.continues(schedule, len(actions)); err != nil {
+	if err := t.validateExtension(schedule, len(actions)); err != nil {
 		return err
 	}
-	t.branch.edition = &edition{schedule} // checkpoints get it when they are restored
+	t.branch.version = &scheduleVersion{schedule} // checkpoints get it when they are restored
 	for _, w := range moving {
 		w.ShareSchedule(schedule)
 	}
@@ -60,8 +54,8 @@ func (t *Timeline) addClient(moving []*raftsim.World, c raftsim.Client) error {
 	return nil
 }
 
-// continues checks that the last n actions of a schedule are valid, in order of time, and after the head.
-func (t *Timeline) continues(schedule []action.Scheduled, n int) error {
+// validateExtension checks that the last n actions of a schedule are valid, in order of time, and after the head.
+func (t *Timeline) validateExtension(schedule []action.Scheduled, n int) error {
 	c := t.world.Config()
 	c.Schedule = schedule
 	for i := len(schedule) - n; i < len(schedule); i++ {

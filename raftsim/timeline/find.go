@@ -8,12 +8,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
-import (
-	"sort"
-
-	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
-)
 
 // Mark is a kind of event to which the playhead can move.
 type Mark uint8
@@ -28,7 +22,7 @@ const (
 	MarkResponse
 	// MarkFault: a fault happened, was detected or ended.
 	MarkFault
-	markKinds
+	numMarks
 )
 
 func (m Mark) String() string { return [...]string{"election", "commit", "response", "fault"}[m] }
@@ -57,7 +51,7 @@ func markOf(e *trace.Event) (Mark, bool) {
 func (t *Timeline) Next(m Mark, until unit.Time, budget int64) bool {
 	list, now := &t.branch.marks[m], t.world.Count()
 	if i := sort.Search(list.Len(), func(i int) bool { return list.At(i) > now }); i < list.Len() {
-		return t.goTo(list.At(i), until)
+		return t.seekEventUntil(list.At(i), until)
 	}
 	if t.branch.head > until {
 		t.Seek(max(until, t.world.Now()), 1)
@@ -68,9 +62,9 @@ func (t *Timeline) Next(m Mark, until unit.Time, budget int64) bool {
 	return t.Find(func(*raftsim.World) bool { return list.Len() > seen }, until, budget)
 }
 
-// goTo moves the playhead to an event before the head. If the event lies after until, the
+// seekEventUntil moves the playhead to an event before the head. If the event lies after until, the
 // playhead moves only to until, and never backward.
-func (t *Timeline) goTo(count int64, until unit.Time) bool {
+func (t *Timeline) seekEventUntil(count int64, until unit.Time) bool {
 	now := t.world.Now()
 	t.SeekEvent(count, 0)
 	if t.world.Now() <= until {
@@ -94,12 +88,12 @@ func (t *Timeline) Previous(m Mark) bool {
 
 // Find moves the playhead forward to the next step after which match returns true, no further than until. It returns
 // false if there is none; the playhead is then at until, or where the budget of new events ran out.
-func (t *Timeline) Find(which func(*raftsim.World) bool, until unit.Time, budget int64) bool {
-	for last := t.last(budget); t.due(until); {
+func (t *Timeline) Find(match func(*raftsim.World) bool, until unit.Time, budget int64) bool {
+	for last := t.eventLimit(budget); t.hasEventUntil(until); {
 		if t.world.Count() >= last {
 			return false
 		}
-		if t.advance(); which(t.world) {
+		if t.advance(); match(t.world) {
 			return true
 		}
 	}

@@ -9,13 +9,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
-import (
-	"sort"
-
-	"github.com/castaway-kv/castaway/internal/cow"
-	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
-)
 
 // Landmark is an event that is shown in an overview of the whole run.
 type Landmark struct {
@@ -24,48 +17,48 @@ type Landmark struct {
 	Count int64
 }
 
-// landmarks stores the landmarks of a branch in order. Nearly all are events of workload operations, which are
+// landmarkList stores the landmarks of a branch in order. Nearly all are events of workload operations, which are
 // rebuilt from the recorded operation instead of being stored.
-type landmarks struct {
-	list cow.Vector[landmark]
-	// whole contains the events that can't be rebuilt from an operation.
-	whole cow.Vector[trace.Event]
+type landmarkList struct {
+	list cow.Vector[packedLandmark]
+	// fullEvents contains the events that can't be rebuilt from an operation.
+	fullEvents cow.Vector[trace.Event]
 	// recent contains the newest events, whose operations may be missing from ops. ops is a clone of the world's
 	// operations, taken when recent was last emptied.
 	recent []trace.Event
 	ops    raftsim.OpList
 }
 
-// landmark is the stored form of a Landmark. ref is the index of an operation, or −1−i for fullEvents[i].
-type landmark struct {
+// packedLandmark is the stored form of a Landmark. ref is the index of an operation, or −1−i for fullEvents[i].
+type packedLandmark struct {
 	time   unit.Time
 	count  uint32
-	what   int32
+	ref    int32
 	kind   trace.Kind
 	member uint8
 	cause  trace.Cause
 }
 
-// mostRecent is the maximum length of recent.
-const mostRecent = 256
+// maxRecent is the maximum length of recent.
+const maxRecent = 256
 
-func (l *landmarks) clone() landmarks {
-	return landmarks{l.list.Clone(), l.whole.Clone(), append([]trace.Event(nil), l.recent...), l.ops.Clone()}
+func (l *landmarkList) clone() landmarkList {
+	return landmarkList{l.list.Clone(), l.fullEvents.Clone(), append([]trace.Event(nil), l.recent...), l.ops.Clone()}
 }
 
 // len returns the number of landmarks.
-func (l *landmarks) len() int { return l.list.Len() }
+func (l *landmarkList) len() int { return l.list.Len() }
 
-// until returns the number of landmarks up to an event.
-func (l *landmarks) until(count int64) int {
+// countUntil returns the number of landmarks up to an event.
+func (l *landmarkList) countUntil(count int64) int {
 	return sort.Search(l.list.Len(), func(i int) bool { return int64(l.list.At(i).count) > count })
 }
 
 // truncate keeps the first n landmarks, which must be those of w.
-func (l *landmarks) truncate(n int, w *raftsim.World) {
+func (l *landmarkList) truncate(n int, w *raftsim.World) {
 	for i := n; i < l.list.Len(); i++ {
-		if what := l.list.At(i).what; what < 0 {
-			l.whole.Truncate(int(-1 - what))
+		if ref := l.list.At(i).ref; ref < 0 {
+			l.fullEvents.Truncate(int(-1 - ref))
 			break
 		}
 	}
@@ -74,21 +67,21 @@ func (l *landmarks) truncate(n int, w *raftsim.World) {
 }
 
 // add adds an event of a world.
-func (l *landmarks) add(w *raftsim.World, e *trace.Event) {
-	x := landmark{time: e.Time, count: uint32(w.Count()), kind: e.Kind, member: uint8(e.Member), what: int32(e.Op), cause: e.Cause}
-	if !isPlain(e) {
-		x.what = int32(-1 - l.whole.Len())
-		l.whole.Append(*e)
+func (l *landmarkList) add(w *raftsim.World, e *trace.Event) {
+	x := packedLandmark{time: e.Time, count: uint32(w.Count()), kind: e.Kind, member: uint8(e.Member), ref: int32(e.Op), cause: e.Cause}
+	if !canRebuild(e) {
+		x.ref = int32(-1 - l.fullEvents.Len())
+		l.fullEvents.Append(*e)
 	}
 	l.list.Append(x)
-	l.recent = append(l.recent, plain(e))
-	if len(l.recent) == mostRecent {
+	l.recent = append(l.recent, trimEvent(e))
+	if len(l.recent) == maxRecent {
 		l.recent, l.ops = l.recent[:0], w.Recording().Ops.Clone()
 	}
 }
 
-// isPlain reports whether an event can be rebuilt from its recorded operation.
-func isPlain(e *trace.Event) bool {
+// canRebuild reports whether an event can be rebuilt from its recorded operation.
+func canRebuild(e *trace.Event) bool {
 	switch {
 	case e.Manual:
 		return false
@@ -102,25 +95,25 @@ func isPlain(e *trace.Event) bool {
 	return e.Kind == trace.OpUnknown
 }
 
-// plain returns a copy of an operation's event with only the fields that a landmark needs.
-func plain(e *trace.Event) trace.Event {
+// trimEvent returns a copy of an operation's event with only the fields that a landmark needs.
+func trimEvent(e *trace.Event) trace.Event {
 	return trace.Event{
 		Time: e.Time, Kind: e.Kind, Member: e.Member, Client: e.Client, Op: e.Op, Request: e.Request, Response: e.Response, Err: e.Err, Cause: e.Cause,
 	}
 }
 
 // at returns landmark i.
-func (l *landmarks) at(i int) Landmark {
+func (l *landmarkList) at(i int) Landmark {
 	x := l.list.At(i)
-	if x.what < 0 {
-		return Landmark{l.whole.At(int(-1 - x.what)), int64(x.count)}
+	if x.ref < 0 {
+		return Landmark{l.fullEvents.At(int(-1 - x.ref)), int64(x.count)}
 	}
 	if k := i - (l.list.Len() - len(l.recent)); k >= 0 {
 		return Landmark{l.recent[k], int64(x.count)}
 	}
-	op := l.ops.At(int(x.what))
+	op := l.ops.At(int(x.ref))
 	e := trace.Event{
-		Time: x.time, Kind: x.kind, Member: raft.ID(x.member), Client: op.Name, Op: int(x.what), Request: op.Request, Cause: x.cause,
+		Time: x.time, Kind: x.kind, Member: raft.ID(x.member), Client: op.Name, Op: int(x.ref), Request: op.Request, Cause: x.cause,
 	}
 	switch e.Kind {
 	case trace.OpCompleted:

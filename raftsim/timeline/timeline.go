@@ -17,8 +17,8 @@ type Timeline struct {
 	// dropped ones.
 	branch   *branch
 	branches []*branch
-	// alive is the number of existing branches.
-	alive int
+	// numBranches is the number of existing branches.
+	numBranches int
 	// near contains at most maxNearClones clones between the last checkpoint and the playhead. They make single steps
 	// back fast.
 	near []*raftsim.World
@@ -55,7 +55,7 @@ func New(w *raftsim.World) *Timeline {
 		return nil
 	}
 	b := newBranch(w)
-	return &Timeline{world: w, branch: b, branches: []*branch{b}, alive: 1}
+	return &Timeline{world: w, branch: b, branches: []*branch{b}, numBranches: 1}
 }
 
 // World returns the world at the playhead. The caller must not change it.
@@ -68,7 +68,7 @@ func (t *Timeline) Head() unit.Time { return t.branch.head }
 func (t *Timeline) NumLandmarks() int { return t.branch.landmarks.len() }
 
 // NumLandmarksUntil returns the number of landmarks up to an event.
-func (t *Timeline) NumLandmarksUntil(count int64) int { return t.branch.landmarks.until(count) }
+func (t *Timeline) NumLandmarksUntil(count int64) int { return t.branch.landmarks.countUntil(count) }
 
 // Landmark returns landmark i, in order of time.
 func (t *Timeline) Landmark(i int) Landmark { return t.branch.landmarks.at(i) }
@@ -83,8 +83,8 @@ func (t *Timeline) Version() int64 { return t.version }
 // new events, and stops early if they are not enough.
 func (t *Timeline) Seek(to unit.Time, budget int64) {
 	t.restore(func(w *raftsim.World) bool { return w.Now() <= to }, to < t.world.Now())
-	for last := t.last(budget); t.world.Count() < last; {
-		if !t.due(to) {
+	for last := t.eventLimit(budget); t.world.Count() < last; {
+		if !t.hasEventUntil(to) {
 			t.world.RunUntil(to)
 			t.branch.head = max(t.branch.head, t.world.Now())
 			return
@@ -98,7 +98,7 @@ func (t *Timeline) Seek(to unit.Time, budget int64) {
 func (t *Timeline) SeekEvent(count, budget int64) {
 	count = max(0, count)
 	t.restore(func(w *raftsim.World) bool { return w.Count() <= count }, count < t.world.Count())
-	for last := min(count, t.last(budget)); t.world.Count() < last && t.due(math.MaxInt64); {
+	for last := min(count, t.eventLimit(budget)); t.world.Count() < last && t.hasEventUntil(math.MaxInt64); {
 		t.advance()
 	}
 }
@@ -106,11 +106,11 @@ func (t *Timeline) SeekEvent(count, budget int64) {
 // Step moves the playhead forward by n events, or backward if n is negative.
 func (t *Timeline) Step(n int64) { t.SeekEvent(t.world.Count()+n, max(0, n)) }
 
-// last returns the number of the last event that the budget of new events allows.
-func (t *Timeline) last(budget int64) int64 { return t.branch.count + budget }
+// eventLimit returns the number of the last event that the budget of new events allows.
+func (t *Timeline) eventLimit(budget int64) int64 { return t.branch.count + budget }
 
-// due reports whether there is another event up to the given time.
-func (t *Timeline) due(until unit.Time) bool {
+// hasEventUntil reports whether there is another event up to the given time.
+func (t *Timeline) hasEventUntil(until unit.Time) bool {
 	next, ok := t.world.Next()
 	return ok && next <= until
 }
@@ -126,7 +126,7 @@ func (t *Timeline) restore(before func(*raftsim.World) bool, back bool) {
 	case back && len(near) > 0 && near[len(near)-1].Count() > from.world.Count():
 		t.world, t.near, t.nearCost = near[len(near)-1].Clone(), near, 0
 	case back || from.world.Count() > t.world.Count():
-		t.world, t.near, t.nearCost = b.restored(from), nil, 0
+		t.world, t.near, t.nearCost = b.restore(from), nil, 0
 	}
 }
 
@@ -144,25 +144,25 @@ func (t *Timeline) advance() {
 		t.cloneNearby()
 		return
 	}
-	if b.note(t.world) {
+	if b.recordStep(t.world) {
 		t.version++
 	}
-	if b.addCheckpoint(t.world, b.roomFor(t.alive)) {
+	if b.addCheckpoint(t.world, b.checkpointBudget(t.numBranches)) {
 		t.near = nil
 	}
 }
 
-// nearClones is the maximum number of clones between the last checkpoint and the playhead.
-const nearClones = 8
+// maxNearClones is the maximum number of clones between the last checkpoint and the playhead.
+const maxNearClones = 8
 
 // cloneNearby adds a clone to near if the last one is far enough away.
 func (t *Timeline) cloneNearby() {
 	t.nearCost += t.world.StepCost()
-	if t.nearCost < t.branch.spacing/nearClones {
+	if t.nearCost < t.branch.spacing/maxNearClones {
 		return
 	}
 	t.nearCost = 0
-	if len(t.near) == nearClones {
+	if len(t.near) == maxNearClones {
 		t.near = append(t.near[:0], t.near[1:]...)
 	}
 	t.near = append(t.near, t.world.Clone())

@@ -15,33 +15,35 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// straight records a run that was simulated from start to end without a timeline.
-type straight struct {
+// referenceRun records a run that was simulated from start to end without a timeline.
+type referenceRun struct {
 	// hashes and times, by event count.
 	hashes    []uint64
 	times     []unit.Time
 	landmarks []string
 }
 
-func runStraight(t interface{ Fatal(...any) }, c raftsim.Config, until unit.Time) straight {
+func runReference(t interface{ Fatal(...any) }, c raftsim.Config, until unit.Time) referenceRun {
 	w := simtestutil.NewWorld(t, c)
-	s := straight{hashes: []uint64{w.Hash()}, times: []unit.Time{0}}
+	s := referenceRun{hashes: []uint64{w.Hash()}, times: []unit.Time{0}}
 	for next, ok := w.Next(); ok && next <= until; next, ok = w.Next() {
 		w.Step()
 		s.hashes, s.times = append(s.hashes, w.Hash()), append(s.times, w.Now())
 		for _, e := range w.Events() {
 			if e.IsLandmark() {
-				s.landmarks = append(s.landmarks, mark(&Landmark{e, w.Count()}))
+				s.landmarks = append(s.landmarks, formatLandmark(&Landmark{e, w.Count()}))
 			}
 		}
 	}
 	return s
 }
 
-func mark(m *Landmark) string { return fmt.Sprint(m.Count, m.Time, m.Kind, m.Member, m.Term, m.Op) }
+func formatLandmark(m *Landmark) string {
+	return fmt.Sprint(m.Count, m.Time, m.Kind, m.Member, m.Term, m.Op)
+}
 
 // at returns the number of events up to a time.
-func (s *straight) at(t unit.Time) int64 {
+func (s *referenceRun) at(t unit.Time) int64 {
 	n, _ := slices.BinarySearch(s.times, t+1)
 	return int64(n - 1)
 }
@@ -51,7 +53,7 @@ func TestTimeline(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := simtestutil.FaultyConfig(simtestutil.RapidRand(t))
 		end := unit.Second + unit.Time(rapid.Int64Range(0, int64(unit.Second)).Draw(t, "end"))
-		s := runStraight(t, c, end)
+		s := runReference(t, c, end)
 		tl := New(simtestutil.NewWorld(t, c))
 		tl.branch.spacing = 1 + rapid.Int64Range(0, 60).Draw(t, "spacing")
 		for range rapid.IntRange(1, 12).Draw(t, "moves") {
@@ -65,7 +67,7 @@ func TestTimeline(t *testing.T) {
 		var marks []string
 		for i := range tl.NumLandmarks() {
 			m := tl.Landmark(i)
-			marks = append(marks, mark(&m))
+			marks = append(marks, formatLandmark(&m))
 		}
 		if !slices.Equal(marks, s.landmarks) {
 			t.Errorf("landmarks\n%v, want\n%v", marks, s.landmarks)
@@ -77,7 +79,7 @@ func TestTimeline(t *testing.T) {
 }
 
 // move moves the playhead and checks its position.
-func move(t *rapid.T, tl *Timeline, s *straight, end unit.Time) {
+func move(t *rapid.T, tl *Timeline, s *referenceRun, end unit.Time) {
 	before, head := tl.World().Count(), tl.Head()
 	switch rapid.IntRange(0, 2).Draw(t, "move") {
 	case 0:
@@ -131,7 +133,7 @@ func TestTimelineReschedule(t *testing.T) {
 		const end = 2 * unit.Second
 		tl.Seek(end, 1<<40)
 		c.Schedule = schedule
-		s := runStraight(t, c, end)
+		s := runReference(t, c, end)
 		if w := tl.World(); w.Hash() != s.hashes[len(s.hashes)-1] || w.Count() != int64(len(s.hashes)-1) {
 			t.Errorf("%d events, hash %x; from the start %d events, hash %x", w.Count(), w.Hash(), len(s.hashes)-1, s.hashes[len(s.hashes)-1])
 		}
@@ -156,7 +158,7 @@ func TestSeekTakesCheckpoint(t *testing.T) {
 func TestTimelineOfNewClusters(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := simtestutil.RecoveryConfig(simtestutil.RapidRand(t))
-		s := runStraight(t, c, simtestutil.FaultPeriod)
+		s := runReference(t, c, simtestutil.FaultPeriod)
 		tl := New(simtestutil.NewWorld(t, c))
 		tl.branch.spacing = 1 + rapid.Int64Range(0, 60).Draw(t, "spacing")
 		for range rapid.IntRange(1, 12).Draw(t, "moves") {

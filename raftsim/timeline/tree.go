@@ -9,14 +9,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
-import (
-	"cmp"
-	"errors"
-	"fmt"
-	"slices"
-
-	"github.com/castaway-kv/castaway/raftsim"
-)
 
 // BranchID identifies a branch of a timeline. The first one is 0. IDs are never reused.
 type BranchID int
@@ -55,7 +47,7 @@ func (t *Timeline) Branches() []Branch {
 	for _, b := range t.branches {
 		if b != nil {
 			x := b.Branch
-			x.Head, x.Events, x.Schedule = b.head, b.count, slices.Clone(b.edition.schedule)
+			x.Head, x.Events, x.Schedule = b.head, b.count, slices.Clone(b.version.schedule)
 			list = append(list, x)
 		}
 	}
@@ -71,39 +63,39 @@ func (t *Timeline) Reschedule(schedule []action.Scheduled) {
 			b.At, b.Shared = t.world.Now(), t.world.Count()
 		}
 	}
-	t.branch.forget(t.world)
-	t.resume(schedule)
+	t.branch.truncate(t.world)
+	t.setSchedule(schedule)
 }
 
 // Fork creates a branch at the playhead, with another schedule from there on, and moves the
 // playhead to it. The old branch does not change. Fork returns an error if the schedule is not
 // valid, or if it differs from the current one before the playhead.
 func (t *Timeline) Fork(schedule []action.Scheduled) (BranchID, error) {
-	if err := t.mayGoOn(schedule); err != nil {
+	if err := t.validateSchedule(schedule); err != nil {
 		return NoBranch, err
 	}
-	if t.alive == MaxBranches {
+	if t.numBranches == MaxBranches {
 		return NoBranch, ErrTooManyBranches
 	}
 	b := t.branch.clone()
 	b.Branch = Branch{ID: BranchID(len(t.branches)), Parent: t.branch.ID, At: t.world.Now(), Shared: t.world.Count()}
-	b.forget(t.world)
+	b.truncate(t.world)
 	t.branches = append(t.branches, b)
 	t.branch = b
-	t.alive++
+	t.numBranches++
 	for _, b := range t.branches {
 		if b != nil {
-			b.dropCheckpoints(b.roomFor(t.alive))
+			b.dropCheckpoints(b.checkpointBudget(t.numBranches))
 		}
 	}
-	t.resume(schedule)
+	t.setSchedule(schedule)
 	return b.ID, nil
 }
 
 // ForkWithAction forks with one more action, one nanosecond after the playhead, so that it comes before
 // all other events of that time.
 func (t *Timeline) ForkWithAction(a action.Action) (BranchID, error) {
-	return t.Fork(withAction(t.branch.edition.schedule, action.Scheduled{At: t.world.Now() + 1, Action: a}))
+	return t.Fork(withAction(t.branch.version.schedule, action.Scheduled{At: t.world.Now() + 1, Action: a}))
 }
 
 // withAction returns a schedule with one more action, after those of the same time.
@@ -114,16 +106,16 @@ func withAction(schedule []action.Scheduled, s action.Scheduled) []action.Schedu
 	return slices.Insert(list, i, s)
 }
 
-// resume continues with another schedule from the playhead, which is at the head.
-func (t *Timeline) resume(schedule []action.Scheduled) {
-	t.branch.edition = &edition{slices.Clone(schedule)}
+// setSchedule continues with another schedule from the playhead, which is at the head.
+func (t *Timeline) setSchedule(schedule []action.Scheduled) {
+	t.branch.version = &scheduleVersion{slices.Clone(schedule)}
 	t.world.Reschedule(schedule)
 	t.near, t.nearCost, t.sidePlayhead = nil, 0, sidePlayhead{}
 	t.version++
 }
 
-// mayGoOn returns an error if a schedule is invalid or contradicts the run up to the playhead.
-func (t *Timeline) mayGoOn(schedule []action.Scheduled) error {
+// validateSchedule returns an error if a schedule is invalid or contradicts the run up to the playhead.
+func (t *Timeline) validateSchedule(schedule []action.Scheduled) error {
 	c := t.world.Config()
 	c.Schedule = schedule
 	if err := c.Validate(); err != nil {
@@ -162,7 +154,7 @@ func (t *Timeline) Switch(id BranchID, budget int64) error {
 		return nil
 	}
 	now := t.world.Now()
-	t.branch, t.world, t.near, t.nearCost = b, b.restored(&b.checkpoints[0]), nil, 0
+	t.branch, t.world, t.near, t.nearCost = b, b.restore(&b.checkpoints[0]), nil, 0
 	t.version++
 	t.Seek(now, budget)
 	return nil
@@ -187,7 +179,7 @@ func (t *Timeline) Drop(id BranchID) error {
 		}
 	}
 	t.branches[id] = nil
-	t.alive--
+	t.numBranches--
 	if t.sidePlayhead.branch == b {
 		t.sidePlayhead = sidePlayhead{}
 	}
@@ -201,8 +193,8 @@ func (t *Timeline) branchOf(id BranchID) (*branch, error) {
 	return t.branches[id], nil
 }
 
-// shared returns the number of events that two branches have in common.
-func (t *Timeline) shared(a, b *branch) int64 {
+// sharedEvents returns the number of events that two branches have in common.
+func (t *Timeline) sharedEvents(a, b *branch) int64 {
 	shared := min(a.count, b.count)
 	for a != b {
 		if a.ID < b.ID { // a parent is older than its children

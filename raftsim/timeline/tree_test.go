@@ -11,43 +11,31 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
-	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
-import (
-	"errors"
-	"slices"
-	"strings"
-	"testing"
 
-	"pgregory.net/rapid"
-
-	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
-)
-
-// forest is a timeline together with a reference run for each branch.
-type forest struct {
+// branchTester is a timeline together with a reference run for each branch.
+type branchTester struct {
 	*Timeline
 	config raftsim.Config
 	end    unit.Time
-	runs   map[BranchID]*straight
+	runs   map[BranchID]*referenceRun
 }
 
 // run returns the playhead's branch as a run without jumps.
-func (f *forest) run(t interface{ Fatal(...any) }) *straight {
+func (f *branchTester) run(t interface{ Fatal(...any) }) *referenceRun {
 	id := f.Branch()
 	if f.runs[id] == nil {
 		c := f.config
-		c.Schedule = f.branch.edition.schedule
-		s := runStraight(t, c, f.end)
+		c.Schedule = f.branch.version.schedule
+		s := runReference(t, c, f.end)
 		f.runs[id] = &s
 	}
 	return f.runs[id]
 }
 
 // move performs a random seek, step, fork, switch or drop.
-func (f *forest) move(t *rapid.T, rng simtestutil.Rand, actions []action.Scheduled) {
+func (f *branchTester) move(t *rapid.T, rng simtestutil.Rand, actions []action.Scheduled) {
 	const much = 1 << 40
 	switch rng("move", 7) {
 	case 0, 1:
@@ -57,7 +45,7 @@ func (f *forest) move(t *rapid.T, rng simtestutil.Rand, actions []action.Schedul
 			f.Seek(f.end, much)
 		}
 	case 3, 4:
-		n := f.alive
+		n := f.numBranches
 		if _, err := f.ForkWithAction(actions[rng("action", len(actions))].Action); (err != nil) != (n == MaxBranches) {
 			t.Fatalf("a fork beside %d branches: %v", n, err)
 		}
@@ -81,7 +69,7 @@ func TestBranches(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := simtestutil.RapidRand(t)
 		c := simtestutil.FaultyConfig(rng)
-		f := &forest{Timeline: New(simtestutil.NewWorld(t, c)), config: c, end: 600 * unit.Millisecond, runs: map[BranchID]*straight{}}
+		f := &branchTester{Timeline: New(simtestutil.NewWorld(t, c)), config: c, end: 600 * unit.Millisecond, runs: map[BranchID]*referenceRun{}}
 		f.branch.spacing = 1 + rapid.Int64Range(0, 60).Draw(t, "spacing")
 		for range rapid.IntRange(1, 12).Draw(t, "moves") {
 			f.move(t, rng, c.Schedule)
@@ -95,7 +83,7 @@ func TestBranches(t *testing.T) {
 }
 
 // checkCompare compares two branches, and separate runs with their schedules step by step.
-func (f *forest) checkCompare(t *rapid.T, rng simtestutil.Rand) {
+func (f *branchTester) checkCompare(t *rapid.T, rng simtestutil.Rand) {
 	list := f.Branches()
 	left, right := list[rng("left", len(list))], list[rng("right", len(list))]
 	if left.ID != 0 && !slices.ContainsFunc(list, func(b Branch) bool { return b.ID == left.Parent }) {
@@ -108,7 +96,7 @@ func (f *forest) checkCompare(t *rapid.T, rng simtestutil.Rand) {
 	}
 	a, b := f.config, f.config
 	a.Schedule, b.Schedule = left.Schedule, right.Schedule
-	x, y := runStraight(t, a, f.end), runStraight(t, b, f.end)
+	x, y := runReference(t, a, f.end), runReference(t, b, f.end)
 	at := 0
 	for at < min(len(x.hashes), len(y.hashes)) && x.hashes[at] == y.hashes[at] {
 		at++
@@ -130,11 +118,11 @@ func TestMarks(t *testing.T) {
 		rng := simtestutil.RapidRand(t)
 		c := simtestutil.FaultyConfig(rng)
 		end := unit.Second
-		marks := straightMarks(simtestutil.NewWorld(t, c), end)
+		marks := referenceMarks(simtestutil.NewWorld(t, c), end)
 		tl := New(simtestutil.NewWorld(t, c))
 		tl.branch.spacing = 1 + rapid.Int64Range(0, 200).Draw(t, "spacing")
 		for range rapid.IntRange(1, 20).Draw(t, "moves") {
-			m, now := Mark(rng("mark", int(markKinds))), tl.World().Count()
+			m, now := Mark(rng("mark", int(numMarks))), tl.World().Count()
 			list := marks[m]
 			i, found := slices.BinarySearch(list, now)
 			switch rng("move", 3) {
@@ -159,12 +147,12 @@ func TestMarks(t *testing.T) {
 	})
 }
 
-// straightMarks returns the event counts of each mark.
-func straightMarks(w *raftsim.World, end unit.Time) (marks [markKinds][]int64) {
+// referenceMarks returns the event counts of each mark.
+func referenceMarks(w *raftsim.World, end unit.Time) (marks [numMarks][]int64) {
 	for next, ok := w.Next(); ok && next <= end; next, ok = w.Next() {
 		committed := w.Committed()
 		w.Step()
-		var has [markKinds]bool
+		var has [numMarks]bool
 		for i := range w.Events() {
 			if m, ok := markOf(&w.Events()[i]); ok {
 				has[m] = true

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 
@@ -24,8 +25,8 @@ type Bank struct {
 	// with an unknown outcome; 0 means unlimited.
 	Transfers int
 
-	// ended counts the transfers that were acknowledged or are unknown.
-	ended int
+	// completed counts the transfers that were acknowledged or are unknown.
+	completed int
 }
 
 // Limits of a Bank.
@@ -41,12 +42,12 @@ func (b *Bank) Next(t *raftsim.Turn) (kv.Request, bool) {
 		case kv.RangeResponse:
 			return b.afterRead(t, response)
 		default:
-			if b.isTransfer(t.Last.Request) && concluded(t.Last) {
-				b.ended++
+			if b.isTransfer(t.Last.Request) && mayHaveSucceeded(t.Last) {
+				b.completed++
 			}
 		}
 	}
-	if b.Transfers > 0 && b.ended >= b.Transfers {
+	if b.Transfers > 0 && b.completed >= b.Transfers {
 		return nil, false
 	}
 	return b.read(), true
@@ -57,7 +58,7 @@ func (b *Bank) read() kv.RangeRequest { return kv.RangeRequest{Span: kv.Prefix(b
 
 func (b *Bank) afterRead(t *raftsim.Turn, all kv.RangeResponse) (kv.Request, bool) {
 	if len(all.KVs) == 0 {
-		return b.open(), true
+		return b.createAccounts(), true
 	}
 	if request := b.transfer(t, all.KVs); request != nil {
 		return request, true
@@ -65,29 +66,29 @@ func (b *Bank) afterRead(t *raftsim.Turn, all kv.RangeResponse) (kv.Request, boo
 	return nil, false
 }
 
-// open returns the request that creates all accounts, unless they exist.
-func (b *Bank) open() kv.Request {
-	r := kv.TxnRequest{Compare: []kv.Compare{{Key: numbered(b.Prefix, 0), Target: kv.TargetCreate}}}
+// createAccounts returns the request that creates all accounts, unless they exist.
+func (b *Bank) createAccounts() kv.Request {
+	r := kv.TxnRequest{Compare: []kv.Compare{{Key: withNumber(b.Prefix, 0), Target: kv.TargetCreate}}}
 	for i := range b.Accounts {
-		r.Success = append(r.Success, kv.PutRequest{Key: numbered(b.Prefix, i), Value: strconv.FormatInt(b.Balance, 10)})
+		r.Success = append(r.Success, kv.PutRequest{Key: withNumber(b.Prefix, i), Value: strconv.FormatInt(b.Balance, 10)})
 	}
 	return r
 }
 
 // transfer returns the request for a random transfer, or nil if it is impossible.
 func (b *Bank) transfer(t *raftsim.Turn, accounts []kv.KeyValue) kv.Request {
-	var rich []int
+	var funded []int
 	balances := make([]int64, len(accounts))
 	for i := range accounts {
 		balances[i], _ = strconv.ParseInt(accounts[i].Value, 10, 64)
 		if balances[i] > 0 {
-			rich = append(rich, i)
+			funded = append(funded, i)
 		}
 	}
-	if len(rich) == 0 || len(accounts) < 2 {
+	if len(funded) == 0 || len(accounts) < 2 {
 		return nil
 	}
-	from := rich[t.Choose(uint64(len(rich)))]
+	from := funded[t.Choose(uint64(len(funded)))]
 	to := (from + 1 + int(t.Choose(uint64(len(accounts)-1)))) % len(accounts)
 	amount := 1 + int64(t.Choose(uint64(balances[from])))
 	isUnchanged := func(i int) kv.Compare {
@@ -126,19 +127,19 @@ func (b *Bank) Validate() error {
 }
 
 // String describes the client's progress.
-func (b *Bank) String() string { return fmt.Sprintf("bank: %d transfers done", b.ended) }
+func (b *Bank) String() string { return fmt.Sprintf("bank: %d transfers done", b.completed) }
 
 // BankKeepsMoney is the invariant that every read of all accounts finds all of them, with the initial total.
 const BankKeepsMoney linearize.PropertyName = "BankKeepsMoney"
 
 // Invariant implements raftsim.Checked.
 func (b *Bank) Invariant() raftsim.Invariant {
-	return raftsim.Invariant{Name: BankKeepsMoney, Observe: b.audit}
+	return raftsim.Invariant{Name: BankKeepsMoney, Observe: b.checkTotal}
 }
 
-// audit describes how a read of all accounts violates BankKeepsMoney, or returns "". It accepts an empty result,
+// checkTotal describes how a read of all accounts violates BankKeepsMoney, or returns "". It accepts an empty result,
 // because the accounts may not have been created yet.
-func (b *Bank) audit(r kv.Request, response kv.Response) string {
+func (b *Bank) checkTotal(r kv.Request, response kv.Response) string {
 	all, ok := response.(kv.RangeResponse)
 	if read, isRange := r.(kv.RangeRequest); !ok || !isRange || read.Span != b.read().Span || all.Count == 0 {
 		return ""
@@ -163,7 +164,7 @@ func (b *Bank) audit(r kv.Request, response kv.Response) string {
 // Check returns an error that names the first operation that violates BankKeepsMoney.
 func (b *Bank) Check(h linearize.History) error {
 	for i, op := range h {
-		if why := b.audit(op.Request, op.Response); why != "" {
+		if why := b.checkTotal(op.Request, op.Response); why != "" {
 			return fmt.Errorf("operation %d %s", i, why)
 		}
 	}

@@ -21,12 +21,12 @@ func accounts(balances ...int64) kv.Response {
 	return r
 }
 
-func TestBankConversation(t *testing.T) {
+func TestBankRequests(t *testing.T) {
 	b := &Bank{Prefix: "b/", Accounts: 2, Balance: 10, Transfers: 3}
-	k := talkTo(t, b).says("get --prefix b/")
-	k.hears(0, accounts(), nil).says("txn create(b/0)=0 → put b/0 10; put b/1 10")
-	k.hears(0, nil, nil).says("get --prefix b/") // it checks whether the accounts exist
-	k.hears(0, accounts(0, 20), nil)
+	k := newDriver(t, b).expectRequest("get --prefix b/")
+	k.respond(0, accounts(), nil).expectRequest("txn create(b/0)=0 → put b/0 10; put b/1 10")
+	k.respond(0, nil, nil).expectRequest("get --prefix b/") // it checks whether the accounts exist
+	k.respond(0, accounts(0, 20), nil)
 	r, _ := b.Next(k.turn)
 	txn := r.(kv.TxnRequest)
 	from, to := txn.Success[0].(kv.PutRequest), txn.Success[1].(kv.PutRequest)
@@ -34,16 +34,16 @@ func TestBankConversation(t *testing.T) {
 		t.Errorf("the transfer %v", txn)
 	}
 	k.last = txn
-	k.hears(0, yes(5), nil).says("get --prefix b/").hears(0, accounts(4, 16), nil)
+	k.respond(0, txnSucceeded(5), nil).expectRequest("get --prefix b/").respond(0, accounts(4, 16), nil)
 	k.last, _ = b.Next(k.turn)
-	k.hears(0, no(5), nil).says("get --prefix b/").hears(0, accounts(5, 15), nil)
+	k.respond(0, txnFailed(5), nil).expectRequest("get --prefix b/").respond(0, accounts(5, 15), nil)
 	k.last, _ = b.Next(k.turn)
-	k.hears(0, nil, nil).says("get --prefix b/").hears(0, accounts(5, 15), nil)
-	if b.ended != 2 {
-		t.Errorf("%d transfers count: one that is acknowledged, one that is unknown", b.ended)
+	k.respond(0, nil, nil).expectRequest("get --prefix b/").respond(0, accounts(5, 15), nil)
+	if b.completed != 2 {
+		t.Errorf("%d transfers count: one that is acknowledged, one that is unknown", b.completed)
 	}
 	k.last, _ = b.Next(k.turn)
-	k.hears(0, yes(5), nil).says("done")
+	k.respond(0, txnSucceeded(5), nil).expectRequest("done")
 }
 
 func TestCheckBank(t *testing.T) {
@@ -74,8 +74,8 @@ func TestCheckBank(t *testing.T) {
 
 // A bank that does not compare revisions loses or creates money. The run's verdict says so,
 // although the history is linearizable.
-func TestBankKeepsMoneyBreaks(t *testing.T) {
-	w := contest(t, 1, func() raftsim.Workload { return &carelessBank{Bank{Prefix: "b/", Accounts: 3, Balance: 100}} })
+func TestBankKeepsMoneyViolation(t *testing.T) {
+	w := newContendedWorld(t, 1, func() raftsim.Workload { return &carelessBank{Bank{Prefix: "b/", Accounts: 3, Balance: 100}} })
 	w.RunUntil(10 * unit.Second)
 	v := check.Run(w)
 	if p := linearize.FirstBroken(v.Guarantees); p == nil || p.Name != BankKeepsMoney || v.Store.Result != linearize.Linearizable {
@@ -99,8 +99,8 @@ func (b *carelessBank) Clone() raftsim.Workload {
 	return &clone
 }
 
-// contest returns a world in which three clients run a workload on the same keys, during a partition and a crash.
-func contest(t *testing.T, seed uint64, workload func() raftsim.Workload) *raftsim.World {
+// newContendedWorld returns a world in which three clients run a workload on the same keys, during a partition and a crash.
+func newContendedWorld(t *testing.T, seed uint64, workload func() raftsim.Workload) *raftsim.World {
 	t.Helper()
 	c := raftsim.Default(3)
 	c.Seed = seed

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strconv"
@@ -26,8 +27,8 @@ type CASCounter struct {
 	Increments int
 	Else       bool
 
-	// ended counts the increments that were acknowledged or have an unknown outcome.
-	ended int
+	// completed counts the increments that were acknowledged or have an unknown outcome.
+	completed int
 }
 
 // Next implements Workload.
@@ -40,21 +41,21 @@ func (c *CASCounter) Next(t *raftsim.Turn) (kv.Request, bool) {
 				return c.increment(response)
 			}
 		case kv.TxnRequest:
-			if IsIncrement(request, c.Key) && concluded(last) {
-				c.ended++
+			if IsIncrement(request, c.Key) && mayHaveSucceeded(last) {
+				c.completed++
 			}
 			if response, ok := last.Response.(kv.TxnResponse); ok && c.Else && !c.isDone() {
-				return c.increment(c.known(request, response))
+				return c.increment(c.valueAfter(request, response))
 			}
 		}
 	}
 	return read, !c.isDone()
 }
 
-func (c *CASCounter) isDone() bool { return c.Increments > 0 && c.ended >= c.Increments }
+func (c *CASCounter) isDone() bool { return c.Increments > 0 && c.completed >= c.Increments }
 
-// known returns what a read would have returned directly after a transaction with an else branch.
-func (c *CASCounter) known(request kv.TxnRequest, response kv.TxnResponse) kv.RangeResponse {
+// valueAfter returns what a read would have returned directly after a transaction with an else branch.
+func (c *CASCounter) valueAfter(request kv.TxnRequest, response kv.TxnResponse) kv.RangeResponse {
 	if !response.Succeeded {
 		return response.Responses[0].(kv.RangeResponse)
 	}
@@ -92,9 +93,9 @@ func (c *CASCounter) increment(read kv.RangeResponse) (kv.Request, bool) {
 	return txn, true
 }
 
-// concluded reports whether a transaction was acknowledged or has an unknown outcome. All
+// mayHaveSucceeded reports whether a transaction was acknowledged or has an unknown outcome. All
 // others are repeated.
-func concluded(e *raftsim.LastResult) bool { return succeeded(e.Response) || e.Unknown() }
+func mayHaveSucceeded(e *raftsim.LastResult) bool { return succeeded(e.Response) || e.Unknown() }
 
 // IsIncrement reports whether r increments the counter like a CASCounter: only if the value is
 // still the one that was read.
@@ -124,5 +125,5 @@ func IsIncrement(r kv.Request, key string) bool {
 
 // String describes the client's progress.
 func (c *CASCounter) String() string {
-	return fmt.Sprintf("cas-counter %s: %d increments done", c.Key, c.ended)
+	return fmt.Sprintf("cas-counter %s: %d increments done", c.Key, c.completed)
 }

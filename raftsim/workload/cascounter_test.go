@@ -52,8 +52,8 @@ func TestCASCounter(t *testing.T) {
 			if ok != (test.want != nil) || ok && got.String() != test.want.String() {
 				t.Errorf("Next = %v, %v; want %v", got, ok, test.want)
 			}
-			if c.ended != test.done {
-				t.Errorf("%d increments counted, want %d", c.ended, test.done)
+			if c.completed != test.done {
+				t.Errorf("%d increments counted, want %d", c.completed, test.done)
 			}
 		})
 	}

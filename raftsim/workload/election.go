@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -33,8 +34,8 @@ type Election struct {
 	// token is the create revision of the candidate's key, or 0.
 	token kv.Revision
 	// leads reports whether the client believes that it is the leader. It resigns at resignAt.
-	leads bool
-	end   unit.Time
+	leads    bool
+	resignAt unit.Time
 	// terms counts the client's terms as leader, values its proclamations.
 	terms, values int
 }
@@ -52,9 +53,9 @@ const (
 
 // Next implements Workload.
 func (e *Election) Next(t *raftsim.Turn) (kv.Request, bool) {
-	e.hear(t)
+	e.handleResult(t)
 	if !e.leads && e.Terms > 0 && e.terms >= e.Terms {
-		return e.leave()
+		return e.shutDown()
 	}
 	request := e.session.request(t, e.TTL)
 	e.step = electionLease
@@ -63,11 +64,11 @@ func (e *Election) Next(t *raftsim.Turn) (kv.Request, bool) {
 		return request, true
 	case e.token == 0:
 		e.step = electionCampaign
-		return createOrLook(e.key(), t.Name, e.session.id), true
+		return createOrGet(e.key(), t.Name, e.session.id), true
 	case !e.leads:
 		e.step = electionObserve
 		return e.observe(), true
-	case t.Now < e.end:
+	case t.Now < e.resignAt:
 		return e.proclaim(t), true
 	default:
 		return e.resign(t), true
@@ -77,50 +78,50 @@ func (e *Election) Next(t *raftsim.Turn) (kv.Request, bool) {
 // key returns the key of the candidate.
 func (e *Election) key() string { return e.Prefix + e.session.id.String() }
 
-// hear processes the result of the last request.
-func (e *Election) hear(t *raftsim.Turn) {
-	e.session.hear(t.Last)
+// handleResult processes the result of the last request.
+func (e *Election) handleResult(t *raftsim.Turn) {
+	e.session.handleResult(t.Last)
 	if t.Last != nil {
 		switch response := t.Last.Response.(type) {
 		case kv.TxnResponse:
-			e.hearTxn(t, response)
+			e.handleTxn(t, response)
 		case kv.RangeResponse:
-			e.hearOldest(t, response)
+			e.handleOldestKey(t, response)
 		}
 	}
-	if e.session.expire(t.Now); !e.session.granted {
-		e.lose(t)
+	if e.session.resetIfExpired(t.Now); !e.session.granted {
+		e.dropCandidacy(t)
 	}
 }
 
-func (e *Election) hearTxn(t *raftsim.Turn, response kv.TxnResponse) {
+func (e *Election) handleTxn(t *raftsim.Turn, response kv.TxnResponse) {
 	switch {
 	case e.step == electionCampaign && response.Succeeded:
 		e.token = response.Revision
 	case e.step == electionCampaign:
-		if own, ok := onlyPair(response); ok && own.Lease == e.session.id {
+		if own, ok := singleKeyValue(response); ok && own.Lease == e.session.id {
 			e.token = own.CreateRevision
 		}
 	case e.step == electionProclaim && !response.Succeeded:
-		e.lose(t)
+		e.dropCandidacy(t)
 	}
 }
 
-// hearOldest processes the read of the oldest key. If there is none, or if it is newer than the candidate's key, the
+// handleOldestKey processes the read of the oldest key. If there is none, or if it is newer than the candidate's key, the
 // candidate's key has been deleted.
-func (e *Election) hearOldest(t *raftsim.Turn, response kv.RangeResponse) {
+func (e *Election) handleOldestKey(t *raftsim.Turn, response kv.RangeResponse) {
 	switch {
 	case e.step != electionObserve || e.token == 0:
 	case len(response.KVs) == 0 || response.KVs[0].CreateRevision > e.token:
-		e.lose(t)
+		e.dropCandidacy(t)
 	case response.KVs[0].CreateRevision == e.token:
-		e.leads, e.end = true, t.Now+t.Duration(e.Term)
+		e.leads, e.resignAt = true, t.Now+t.Duration(e.Term)
 		e.terms++
 		t.Claim = trace.Claim{Key: e.Prefix, Token: e.token}
 	}
 }
 
-func (e *Election) lose(t *raftsim.Turn) {
+func (e *Election) dropCandidacy(t *raftsim.Turn) {
 	e.token, e.leads = 0, false
 	t.Claim = trace.Claim{}
 }
@@ -133,12 +134,12 @@ func (e *Election) observe() kv.Request {
 // proclaim returns the next proclamation after a pause. It divides a long pause, so that the
 // lease can be kept alive.
 func (e *Election) proclaim(t *raftsim.Turn) kv.Request {
-	t.Pause = min(t.Duration(e.Pause), seconds(e.TTL)/3)
+	t.Pause = min(t.Duration(e.Pause), ttlDuration(e.TTL)/3)
 	e.step = electionProclaim
 	e.values++
 	return kv.TxnRequest{
 		Compare: []kv.Compare{{Key: e.key(), Target: kv.TargetCreate, Number: int64(e.token)}},
-		Success: []kv.Request{kv.PutRequest{Key: e.key(), Value: numbered(t.Name+".", e.values), Lease: e.session.id}},
+		Success: []kv.Request{kv.PutRequest{Key: e.key(), Value: withNumber(t.Name+".", e.values), Lease: e.session.id}},
 	}
 }
 
@@ -146,15 +147,15 @@ func (e *Election) proclaim(t *raftsim.Turn) kv.Request {
 func (e *Election) resign(t *raftsim.Turn) kv.Request {
 	e.step = electionResign
 	key, token := e.key(), e.token
-	e.lose(t)
+	e.dropCandidacy(t)
 	if t.Choose(2) == 0 {
 		return e.session.revoke()
 	}
-	return deleteOwn(key, token)
+	return deleteIfCreatedAt(key, token)
 }
 
-// leave revokes the lease, if there is one, and ends the client's work.
-func (e *Election) leave() (kv.Request, bool) {
+// shutDown revokes the lease, if there is one, and ends the client's work.
+func (e *Election) shutDown() (kv.Request, bool) {
 	e.step = electionResign
 	e.token = 0
 	if e.session.id != 0 {

@@ -9,13 +9,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
-import (
-	"testing"
-
-	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/raftsim"
-	"pgregory.net/rapid"
-)
 
 const (
 	campaign1 = `txn create(e/100000001)=0 → put e/100000001 ann --lease=100000001 else get e/100000001`
@@ -25,41 +18,41 @@ const (
 	proclaim2 = "txn create(e/100000001)=7 → put e/100000001 ann.2 --lease=100000001"
 )
 
-func anElection() *Election {
+func newTestElection() *Election {
 	return &Election{Prefix: "e/", TTL: 9, Term: unit.Range{Min: 5 * unit.Second, Max: 5 * unit.Second}, Pause: unit.Range{Min: unit.Second, Max: unit.Second}, Terms: 1}
 }
 
 func oldest(revision kv.Revision) kv.Response {
-	return kv.RangeResponse{Header: at(revision), KVs: []kv.KeyValue{{Key: "e/x", CreateRevision: revision}}, Count: 1}
+	return kv.RangeResponse{Header: header(revision), KVs: []kv.KeyValue{{Key: "e/x", CreateRevision: revision}}, Count: 1}
 }
 
-func TestElectionConversation(t *testing.T) {
-	k := talkTo(t, anElection()).says(grantFirst).hears(0, granted(firstID, 9), nil).says(campaign1)
+func TestElectionRequests(t *testing.T) {
+	k := newDriver(t, newTestElection()).expectRequest(grantFirst).respond(0, granted(firstID, 9), nil).expectRequest(campaign1)
 	// The response is lost, but the retry finds the candidate's own key.
-	k.hears(unit.Second, nil, nil).says(campaign1)
-	k.hears(unit.Second, no(8, kv.KeyValue{Key: "e/100000001", CreateRevision: 7, Lease: firstID}), nil).says(observe).claims(0)
-	k.hears(2*unit.Second, oldest(5), nil).says(observe).claims(0)
-	k.hears(2*unit.Second, nil, errRefused).says(observe)
-	k.hears(3*unit.Second, oldest(7), nil).says(proclaim1).claims(7)
-	k.hears(3*unit.Second, nil, nil).says(proclaim2)
-	k.hears(4*unit.Second, yes(12), nil).says(keepFirst).hears(5*unit.Second, alive(9), nil).claims(7)
-	k.says(proclaim3).hears(8*unit.Second, yes(13), nil).says(keepFirst).hears(8*unit.Second, alive(9), nil)
+	k.respond(unit.Second, nil, nil).expectRequest(campaign1)
+	k.respond(unit.Second, txnFailed(8, kv.KeyValue{Key: "e/100000001", CreateRevision: 7, Lease: firstID}), nil).expectRequest(observe).expectToken(0)
+	k.respond(2*unit.Second, oldest(5), nil).expectRequest(observe).expectToken(0)
+	k.respond(2*unit.Second, nil, errRefused).expectRequest(observe)
+	k.respond(3*unit.Second, oldest(7), nil).expectRequest(proclaim1).expectToken(7)
+	k.respond(3*unit.Second, nil, nil).expectRequest(proclaim2)
+	k.respond(4*unit.Second, txnSucceeded(12), nil).expectRequest(keepFirst).respond(5*unit.Second, keptAlive(9), nil).expectToken(7)
+	k.expectRequest(proclaim3).respond(8*unit.Second, txnSucceeded(13), nil).expectRequest(keepFirst).respond(8*unit.Second, keptAlive(9), nil)
 	k.rewind()
-	k.says("txn create(e/100000001)=7 → del e/100000001").claims(0)
-	k.hears(9*unit.Second, yes(13), nil).says("lease revoke 100000001").hears(9*unit.Second, kv.LeaseRevokeResponse{}, nil).says("done")
+	k.expectRequest("txn create(e/100000001)=7 → del e/100000001").expectToken(0)
+	k.respond(9*unit.Second, txnSucceeded(13), nil).expectRequest("lease revoke 100000001").respond(9*unit.Second, kv.LeaseRevokeResponse{}, nil).expectRequest("done")
 }
 
 // A leader whose key is gone stops leading. A candidate does not wait for newer ones.
 func TestElectionLost(t *testing.T) {
-	k := talkTo(t, anElection()).says(grantFirst).hears(0, granted(firstID, 9), nil).says(campaign1)
-	k.hears(unit.Second, yes(7), nil).says(observe).hears(unit.Second, oldest(8), nil).says(campaign1)
-	k.hears(unit.Second, yes(7), nil).says(observe).hears(unit.Second, kv.RangeResponse{}, nil).says(campaign1)
-	k.hears(unit.Second, yes(7), nil).says(observe).hears(unit.Second, oldest(7), nil).says(proclaim1).claims(7)
-	k.hears(2*unit.Second, kv.TxnResponse{Header: at(20)}, nil).claims(7).says("lease revoke 100000001").claims(0)
+	k := newDriver(t, newTestElection()).expectRequest(grantFirst).respond(0, granted(firstID, 9), nil).expectRequest(campaign1)
+	k.respond(unit.Second, txnSucceeded(7), nil).expectRequest(observe).respond(unit.Second, oldest(8), nil).expectRequest(campaign1)
+	k.respond(unit.Second, txnSucceeded(7), nil).expectRequest(observe).respond(unit.Second, kv.RangeResponse{}, nil).expectRequest(campaign1)
+	k.respond(unit.Second, txnSucceeded(7), nil).expectRequest(observe).respond(unit.Second, oldest(7), nil).expectRequest(proclaim1).expectToken(7)
+	k.respond(2*unit.Second, kv.TxnResponse{Header: header(20)}, nil).expectToken(7).expectRequest("lease revoke 100000001").expectToken(0)
 
-	k = talkTo(t, anElection()).says(grantFirst).hears(0, granted(firstID, 9), nil).says(campaign1)
-	k.hears(unit.Second, yes(7), nil).says(observe).hears(unit.Second, oldest(7), nil).says(proclaim1).claims(7)
-	k.hears(9*unit.Second, yes(8), nil).says("done").claims(0)
+	k = newDriver(t, newTestElection()).expectRequest(grantFirst).respond(0, granted(firstID, 9), nil).expectRequest(campaign1)
+	k.respond(unit.Second, txnSucceeded(7), nil).expectRequest(observe).respond(unit.Second, oldest(7), nil).expectRequest(proclaim1).expectToken(7)
+	k.respond(9*unit.Second, txnSucceeded(8), nil).expectRequest("done").expectToken(0)
 }
 
 // All candidates become leader at some time, each with its own token. Two clients believe that

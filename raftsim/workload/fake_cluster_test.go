@@ -18,11 +18,11 @@ import (
 // fakeCluster runs workloads against a single state machine, without Raft. It drops responses, rejects or delays
 // requests, and pauses clients.
 type fakeCluster struct {
-	t       *rapid.T
-	machine *machine.Machine
-	now     unit.Time
-	clients []fakeClient
-	due     []scheduledCall
+	t         *rapid.T
+	machine   *machine.Machine
+	now       unit.Time
+	clients   []fakeClient
+	scheduled []scheduledCall
 	// ops are the requests. applied contains the indexes of those that were executed, in order.
 	ops     []raftsim.Op
 	applied []int
@@ -52,39 +52,41 @@ func newFakeCluster(t *rapid.T, workloads ...raftsim.Workload) *fakeCluster {
 	s := &fakeCluster{t: t, machine: machine.New(config), owners: map[trace.Claim]int{}}
 	s.machine.Promote(0, 0)
 	for i, w := range workloads {
-		turn := raftsim.NewTurn(uint64(s.roll("seed", 1<<30)))
+		turn := raftsim.NewTurn(uint64(s.randomInt("seed", 1<<30)))
 		turn.Client, turn.Name = i, string(rune('a'+i))
 		s.clients = append(s.clients, fakeClient{workload: w, turn: turn})
-		s.later(s.span("start", 100), func() { s.takeTurn(i) })
+		s.schedule(s.randomDuration("start", 100), func() { s.takeTurn(i) })
 	}
 	return s
 }
 
-func (s *fakeCluster) roll(label string, n int) int { return rapid.IntRange(0, n-1).Draw(s.t, label) }
-
-func (s *fakeCluster) span(label string, ms int) unit.Time {
-	return unit.Time(s.roll(label, ms)) * unit.Millisecond
+func (s *fakeCluster) randomInt(label string, n int) int {
+	return rapid.IntRange(0, n-1).Draw(s.t, label)
 }
 
-func (s *fakeCluster) later(after unit.Time, do func()) {
-	s.due = append(s.due, scheduledCall{s.now + after, do})
+func (s *fakeCluster) randomDuration(label string, ms int) unit.Time {
+	return unit.Time(s.randomInt(label, ms)) * unit.Millisecond
+}
+
+func (s *fakeCluster) schedule(after unit.Time, do func()) {
+	s.scheduled = append(s.scheduled, scheduledCall{s.now + after, do})
 }
 
 // run runs until all clients have finished, or for ten minutes.
 func (s *fakeCluster) run() {
-	for len(s.due) > 0 {
+	for len(s.scheduled) > 0 {
 		k := 0
-		for i := range s.due {
-			if s.due[i].at < s.due[k].at {
+		for i := range s.scheduled {
+			if s.scheduled[i].at < s.scheduled[k].at {
 				k = i
 			}
 		}
-		next := s.due[k]
+		next := s.scheduled[k]
 		if next.at > 600*unit.Second {
 			break
 		}
-		s.due = slices.Delete(s.due, k, k+1)
-		s.pass(next.at)
+		s.scheduled = slices.Delete(s.scheduled, k, k+1)
+		s.advanceTo(next.at)
 		next.do()
 	}
 	for i := range s.clients {
@@ -94,8 +96,8 @@ func (s *fakeCluster) run() {
 	}
 }
 
-// pass advances the time, and lets leases expire.
-func (s *fakeCluster) pass(to unit.Time) {
+// advanceTo advances the time, and lets leases expire.
+func (s *fakeCluster) advanceTo(to unit.Time) {
 	for wake := s.machine.Wake(); unit.Time(wake) <= to; wake = s.machine.Wake() {
 		for r := range s.machine.DueProposals(wake) {
 			if _, err := s.machine.Apply(wake, r); err != nil {
@@ -109,7 +111,7 @@ func (s *fakeCluster) pass(to unit.Time) {
 func (s *fakeCluster) takeTurn(i int) {
 	c := &s.clients[i]
 	c.turn.Now, c.turn.Pause = s.now, 0
-	if s.roll("clone", 8) == 0 {
+	if s.randomInt("clone", 8) == 0 {
 		c.workload = c.workload.Clone()
 	}
 	before := c.turn.Claim
@@ -124,14 +126,14 @@ func (s *fakeCluster) takeTurn(i int) {
 		c.turn.Claim = trace.Claim{}
 		return
 	case request == nil:
-		s.later(max(c.turn.Pause, retryPause), func() { s.takeTurn(i) })
+		s.schedule(max(c.turn.Pause, retryPause), func() { s.takeTurn(i) })
 		return
 	}
 	pause := c.turn.Pause
-	if s.roll("asleep", 30) == 0 {
-		pause += s.span("sleep", 6000)
+	if s.randomInt("asleep", 30) == 0 {
+		pause += s.randomDuration("sleep", 6000)
 	}
-	s.later(pause, func() { s.ask(i, request) })
+	s.schedule(pause, func() { s.send(i, request) })
 }
 
 // claim records that a client believes it holds a lock. No other client may have had the same
@@ -152,26 +154,26 @@ func (s *fakeCluster) claim(i int, claim trace.Claim) {
 	}
 }
 
-// ask sends a request. It either gets a response, or is rejected without effect, or times out and is applied early,
+// send sends a request. It either gets a response, or is rejected without effect, or times out and is applied early,
 // late or never.
-func (s *fakeCluster) ask(i int, request kv.Request) {
+func (s *fakeCluster) send(i int, request kv.Request) {
 	number := len(s.ops)
 	s.ops = append(s.ops, raftsim.Op{Operation: linearize.Operation{Client: i, Request: request}, Called: s.now})
-	there, back := s.span("there", 20), s.span("back", 20)
+	there, back := s.randomDuration("there", 20), s.randomDuration("back", 20)
 	end := func(response kv.Response, err error) func() { return func() { s.end(i, number, response, err) } }
-	switch s.roll("fate", 20) {
+	switch s.randomInt("fate", 20) {
 	default:
-		s.later(there, func() {
+		s.schedule(there, func() {
 			response, err := s.apply(number)
-			s.later(back, end(response, err))
+			s.schedule(back, end(response, err))
 		})
 	case 1:
-		s.later(there, end(nil, errUnavailable))
+		s.schedule(there, end(nil, errUnavailable))
 	case 2:
-		s.later(unit.Second, end(nil, nil))
+		s.schedule(unit.Second, end(nil, nil))
 	case 3, 4:
-		s.later(s.span("late", 3000), func() { _, _ = s.apply(number) })
-		s.later(unit.Second, end(nil, nil))
+		s.schedule(s.randomDuration("late", 3000), func() { _, _ = s.apply(number) })
+		s.schedule(unit.Second, end(nil, nil))
 	}
 }
 
@@ -188,11 +190,11 @@ func (s *fakeCluster) end(i, number int, response kv.Response, err error) {
 	op := &s.ops[number]
 	op.Response, op.Err = response, err
 	s.clients[i].turn.Last = &raftsim.LastResult{Request: op.Request, Called: op.Called, Response: response, Err: err}
-	s.later(s.span("think", 50), func() { s.takeTurn(i) })
+	s.schedule(s.randomDuration("think", 50), func() { s.takeTurn(i) })
 }
 
-// broken returns the number of requests that violate an invariant.
-func (s *fakeCluster) broken(x raftsim.Invariant) (n int) {
+// countViolations returns the number of requests that violate an invariant.
+func (s *fakeCluster) countViolations(x raftsim.Invariant) (n int) {
 	for _, i := range s.applied {
 		if op := &s.ops[i]; x.Observe(op.Request, op.Effect.Response) != "" {
 			n++
@@ -201,8 +203,8 @@ func (s *fakeCluster) broken(x raftsim.Invariant) (n int) {
 	return n
 }
 
-// asked returns the number of requests for which want returns true.
-func (s *fakeCluster) asked(want func(*raftsim.Op) bool) (n int) {
+// countOps returns the number of requests for which want returns true.
+func (s *fakeCluster) countOps(want func(*raftsim.Op) bool) (n int) {
 	for i := range s.ops {
 		if want(&s.ops[i]) {
 			n++

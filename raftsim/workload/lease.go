@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -17,8 +18,8 @@ type Lease struct {
 	Prefix string
 	// TTL of the lease.
 	TTL kv.TTL
-	// Life is the duration of a registration.
-	Life unit.Range
+	// Lifetime is the duration of a registration.
+	Lifetime unit.Range
 	// Expire is the probability that the client lets the lease expire instead of revoking it.
 	Expire unit.PerMillion
 	// Rounds is the number of registrations after which the client is finished; 0 means
@@ -29,18 +30,18 @@ type Lease struct {
 	// registered is the lease of the client's key, or 0. end is the end of the registration.
 	registered kv.LeaseID
 	end        unit.Time
-	// waits reports whether the client is waiting for the lease to expire.
-	waits bool
+	// awaitingExpiry reports whether the client is waiting for the lease to expire.
+	awaitingExpiry bool
 	// rounds counts the registrations.
 	rounds int
 }
 
 // Next implements Workload.
 func (l *Lease) Next(t *raftsim.Turn) (kv.Request, bool) {
-	l.hear(t)
+	l.handleResult(t)
 	switch {
-	case l.waits:
-		return l.wait(t), true
+	case l.awaitingExpiry:
+		return l.readAfterExpiry(t), true
 	case l.registered == 0 && l.Rounds > 0 && l.rounds >= l.Rounds:
 		return nil, false
 	case l.registered != 0 && t.Now >= l.end:
@@ -55,32 +56,32 @@ func (l *Lease) Next(t *raftsim.Turn) (kv.Request, bool) {
 	if t.Choose(3) == 2 {
 		return kv.LeaseTimeToLiveRequest{ID: l.session.id, Keys: true}, true
 	}
-	t.Pause = min(l.end-t.Now, seconds(l.TTL)/4)
+	t.Pause = min(l.end-t.Now, ttlDuration(l.TTL)/4)
 	return nil, true
 }
 
 func (l *Lease) key(t *raftsim.Turn) string { return l.Prefix + t.Name }
 
-// hear processes the result of the last request.
-func (l *Lease) hear(t *raftsim.Turn) {
-	if l.waits {
+// handleResult processes the result of the last request.
+func (l *Lease) handleResult(t *raftsim.Turn) {
+	if l.awaitingExpiry {
 		return // the lease expires without further requests
 	}
-	l.session.hear(t.Last)
+	l.session.handleResult(t.Last)
 	if t.Last != nil {
 		switch response := t.Last.Response.(type) {
 		case kv.PutResponse:
 			if l.session.granted {
-				l.registered, l.end = l.session.id, t.Now+t.Duration(l.Life)
+				l.registered, l.end = l.session.id, t.Now+t.Duration(l.Lifetime)
 				l.rounds++
 			}
 		case kv.LeaseTimeToLiveResponse:
 			if response.TTL < 0 && response.ID == l.session.id {
-				l.session.lose()
+				l.session.reset()
 			}
 		}
 	}
-	if l.session.expire(t.Now); !l.session.granted {
+	if l.session.resetIfExpired(t.Now); !l.session.granted {
 		l.registered = 0
 	}
 }
@@ -89,17 +90,17 @@ func (l *Lease) hear(t *raftsim.Turn) {
 func (l *Lease) finish(t *raftsim.Turn) kv.Request {
 	l.registered = 0
 	if t.Happens(l.Expire) {
-		l.waits = true
-		t.Pause = max(0, l.session.until-t.Now) + seconds(l.TTL)
+		l.awaitingExpiry = true
+		t.Pause = max(0, l.session.validUntil-t.Now) + ttlDuration(l.TTL)
 		return nil
 	}
 	return l.session.revoke()
 }
 
-// wait checks the key after the lease has expired. Then the next registration can start.
-func (l *Lease) wait(t *raftsim.Turn) kv.Request {
-	l.waits = false
-	l.session.lose()
+// readAfterExpiry checks the key after the lease has expired. Then the next registration can start.
+func (l *Lease) readAfterExpiry(t *raftsim.Turn) kv.Request {
+	l.awaitingExpiry = false
+	l.session.reset()
 	return kv.RangeRequest{Span: kv.Span{Key: l.key(t)}}
 }
 
@@ -112,8 +113,8 @@ func (l *Lease) Clone() raftsim.Workload {
 // Validate returns an error that names the first invalid field.
 func (l *Lease) Validate() error {
 	return cmp.Or(
-		notEmpty("prefix", l.Prefix), validTTL(l.TTL), validRange("lifetime", l.Life),
-		validChance("expire", l.Expire), notNegative("rounds", l.Rounds),
+		notEmpty("prefix", l.Prefix), validTTL(l.TTL), validRange("lifetime", l.Lifetime),
+		validProbability("expire", l.Expire), notNegative("rounds", l.Rounds),
 	)
 }
 
@@ -121,7 +122,7 @@ func (l *Lease) Validate() error {
 func (l *Lease) String() string {
 	state := "not registered"
 	switch {
-	case l.waits:
+	case l.awaitingExpiry:
 		state = "waits for it to expire"
 	case l.registered != 0:
 		state = "registered"

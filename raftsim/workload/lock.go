@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -44,9 +45,9 @@ type Lock struct {
 	step    lockStep
 	// token is the fencing token of the lock that the client believes it holds, or 0. written counts the writes since
 	// the lock was acquired. workDoneAt is when the work for the next write ends.
-	token   kv.Revision
-	written int
-	ready   unit.Time
+	token      kv.Revision
+	written    int
+	workDoneAt unit.Time
 	// rounds counts the acquisitions, values all writes.
 	rounds, values int
 }
@@ -63,9 +64,9 @@ const (
 
 // Next implements Workload.
 func (l *Lock) Next(t *raftsim.Turn) (kv.Request, bool) {
-	l.hear(t)
+	l.handleResult(t)
 	if l.token == 0 && l.Rounds > 0 && l.rounds >= l.Rounds {
-		return l.leave()
+		return l.shutDown()
 	}
 	request := l.session.request(t, l.TTL)
 	l.step = lockLease
@@ -81,37 +82,37 @@ func (l *Lock) Next(t *raftsim.Turn) (kv.Request, bool) {
 	}
 }
 
-// hear processes the result of the last request.
-func (l *Lock) hear(t *raftsim.Turn) {
-	l.session.hear(t.Last)
+// handleResult processes the result of the last request.
+func (l *Lock) handleResult(t *raftsim.Turn) {
+	l.session.handleResult(t.Last)
 	if t.Last != nil {
 		response, ok := t.Last.Response.(kv.TxnResponse)
 		switch {
 		case ok && l.step == lockAcquire:
-			l.hearAcquire(t, response)
+			l.handleAcquire(t, response)
 		case ok && l.step == lockWrite && !response.Succeeded:
-			l.lose(t)
+			l.markNotHeld(t)
 		}
 	}
-	if l.session.expire(t.Now); !l.session.granted {
-		l.lose(t)
+	if l.session.resetIfExpired(t.Now); !l.session.granted {
+		l.markNotHeld(t)
 	}
 }
 
-// hearAcquire processes the result of an acquisition. An existing key may stem from an earlier attempt of this client
+// handleAcquire processes the result of an acquisition. An existing key may stem from an earlier attempt of this client
 // whose response was lost.
-func (l *Lock) hearAcquire(t *raftsim.Turn, response kv.TxnResponse) {
+func (l *Lock) handleAcquire(t *raftsim.Turn, response kv.TxnResponse) {
 	if response.Succeeded {
-		l.hold(t, response.Revision)
+		l.markHeld(t, response.Revision)
 		return
 	}
-	if found, ok := onlyPair(response); ok && found.Lease == l.session.id {
-		l.hold(t, found.CreateRevision)
+	if found, ok := singleKeyValue(response); ok && found.Lease == l.session.id {
+		l.markHeld(t, found.CreateRevision)
 	}
 }
 
-// onlyPair returns the key-value pair that a transaction with a single read has found.
-func onlyPair(response kv.TxnResponse) (kv.KeyValue, bool) {
+// singleKeyValue returns the key-value pair that a transaction with a single read has found.
+func singleKeyValue(response kv.TxnResponse) (kv.KeyValue, bool) {
 	if len(response.Responses) == 1 {
 		if found, ok := response.Responses[0].(kv.RangeResponse); ok && len(found.KVs) == 1 {
 			return found.KVs[0], true
@@ -120,13 +121,13 @@ func onlyPair(response kv.TxnResponse) (kv.KeyValue, bool) {
 	return kv.KeyValue{}, false
 }
 
-func (l *Lock) hold(t *raftsim.Turn, token kv.Revision) {
-	l.token, l.written, l.ready = token, 0, 0
+func (l *Lock) markHeld(t *raftsim.Turn, token kv.Revision) {
+	l.token, l.written, l.workDoneAt = token, 0, 0
 	l.rounds++
 	t.Claim = trace.Claim{Key: l.Key, Token: token}
 }
 
-func (l *Lock) lose(t *raftsim.Turn) {
+func (l *Lock) markNotHeld(t *raftsim.Turn) {
 	l.token = 0
 	t.Claim = trace.Claim{}
 }
@@ -134,10 +135,10 @@ func (l *Lock) lose(t *raftsim.Turn) {
 // acquire returns the request that creates the lock's key, or reads it if it exists.
 func (l *Lock) acquire(t *raftsim.Turn) kv.Request {
 	l.step = lockAcquire
-	return createOrLook(l.Key, t.Name, l.session.id)
+	return createOrGet(l.Key, t.Name, l.session.id)
 }
 
-func createOrLook(key, value string, lease kv.LeaseID) kv.Request {
+func createOrGet(key, value string, lease kv.LeaseID) kv.Request {
 	return kv.TxnRequest{
 		Compare: []kv.Compare{{Key: key, Target: kv.TargetCreate}},
 		Success: []kv.Request{kv.PutRequest{Key: key, Value: value, Lease: lease}},
@@ -148,15 +149,15 @@ func createOrLook(key, value string, lease kv.LeaseID) kv.Request {
 // work returns the next write when the work for it is done. It divides long work, so that the
 // lease can be kept alive.
 func (l *Lock) work(t *raftsim.Turn) kv.Request {
-	if l.ready == 0 {
-		l.ready = t.Now + t.Duration(l.Work)
+	if l.workDoneAt == 0 {
+		l.workDoneAt = t.Now + t.Duration(l.Work)
 	}
-	t.Pause = max(0, l.ready-t.Now)
-	if most := seconds(l.TTL) / 3; t.Pause > most {
-		t.Pause = most
+	t.Pause = max(0, l.workDoneAt-t.Now)
+	if maxPause := ttlDuration(l.TTL) / 3; t.Pause > maxPause {
+		t.Pause = maxPause
 		return nil
 	}
-	l.step, l.ready = lockWrite, 0
+	l.step, l.workDoneAt = lockWrite, 0
 	l.written++
 	l.values++
 	put := kv.PutRequest{Key: l.Resource, Value: fmt.Sprintf("%d %s.%d", l.token, t.Name, l.values)}
@@ -173,23 +174,23 @@ func (l *Lock) work(t *raftsim.Turn) kv.Request {
 func (l *Lock) release(t *raftsim.Turn) kv.Request {
 	l.step = lockRelease
 	token := l.token
-	l.lose(t)
+	l.markNotHeld(t)
 	if t.Choose(2) == 0 {
 		return l.session.revoke()
 	}
-	return deleteOwn(l.Key, token)
+	return deleteIfCreatedAt(l.Key, token)
 }
 
-// deleteOwn returns the request that deletes a key if it still has the given create revision.
-func deleteOwn(key string, created kv.Revision) kv.Request {
+// deleteIfCreatedAt returns the request that deletes a key if it still has the given create revision.
+func deleteIfCreatedAt(key string, created kv.Revision) kv.Request {
 	return kv.TxnRequest{
 		Compare: []kv.Compare{{Key: key, Target: kv.TargetCreate, Number: int64(created)}},
 		Success: []kv.Request{kv.DeleteRangeRequest{Span: kv.Span{Key: key}}},
 	}
 }
 
-// leave revokes the lease, if there is one, and ends the client's work.
-func (l *Lock) leave() (kv.Request, bool) {
+// shutDown revokes the lease, if there is one, and ends the client's work.
+func (l *Lock) shutDown() (kv.Request, bool) {
 	l.step = lockRelease
 	if l.session.id != 0 {
 		return l.session.revoke(), true

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -26,9 +27,9 @@ type Mixed struct {
 	// Requests is the number of requests after which the client is finished; 0 means unlimited.
 	Requests int
 
-	made int
-	// seen is the newest revision in any response so far.
-	seen kv.Revision
+	sent int
+	// maxRevision is the newest revision in any response so far.
+	maxRevision kv.Revision
 	// leases are the last leases that the client requested.
 	leases []kv.LeaseID
 }
@@ -36,24 +37,24 @@ type Mixed struct {
 // Limits of a Mixed.
 const (
 	MaxMixedKeys = 100
-	// mixedLeases is the number of leases that a client remembers.
-	mixedLeases = 3
+	// maxMixedLeases is the number of leases that a client remembers.
+	maxMixedLeases = 3
 )
 
 // Next implements Workload.
 func (m *Mixed) Next(t *raftsim.Turn) (kv.Request, bool) {
 	if t.Last != nil && t.Last.Response != nil {
-		m.seen = max(m.seen, t.Last.Response.At())
+		m.maxRevision = max(m.maxRevision, t.Last.Response.At())
 	}
-	if m.Requests > 0 && m.made == m.Requests {
+	if m.Requests > 0 && m.sent == m.Requests {
 		return nil, false
 	}
-	m.made++
+	m.sent++
 	switch {
 	case t.Happens(m.Compact):
-		return kv.CompactRequest{Revision: m.past(t)}, true
+		return kv.CompactRequest{Revision: m.recentRevision(t)}, true
 	case t.Happens(m.Leases):
-		return m.aboutLeases(t), true
+		return m.leaseRequest(t), true
 	}
 	switch t.Choose(8) {
 	case 0, 1, 2:
@@ -67,7 +68,9 @@ func (m *Mixed) Next(t *raftsim.Turn) (kv.Request, bool) {
 	}
 }
 
-func (m *Mixed) key(t *raftsim.Turn) string { return numbered(m.Prefix, int(t.Choose(uint64(m.Keys)))) }
+func (m *Mixed) key(t *raftsim.Turn) string {
+	return withNumber(m.Prefix, int(t.Choose(uint64(m.Keys))))
+}
 
 // span returns a single key, a range between two keys, or all keys.
 func (m *Mixed) span(t *raftsim.Turn) kv.Span {
@@ -82,19 +85,19 @@ func (m *Mixed) span(t *raftsim.Turn) kv.Span {
 	}
 }
 
-// past returns one of the last revisions, most often the newest.
-func (m *Mixed) past(t *raftsim.Turn) kv.Revision {
+// recentRevision returns one of the last revisions, most often the newest.
+func (m *Mixed) recentRevision(t *raftsim.Turn) kv.Revision {
 	back := kv.Revision(t.Choose(2) * t.Choose(10))
-	return max(1, m.seen-back)
+	return max(1, m.maxRevision-back)
 }
 
-func (m *Mixed) value(t *raftsim.Turn) string { return fmt.Sprintf("%s.%d", t.Name, m.made) }
+func (m *Mixed) value(t *raftsim.Turn) string { return fmt.Sprintf("%s.%d", t.Name, m.sent) }
 
 func (m *Mixed) get(t *raftsim.Turn) kv.Request {
 	r := kv.RangeRequest{Span: m.span(t), Serializable: t.Happens(m.Serializable)}
 	switch t.Choose(6) {
 	case 1:
-		r.Revision = m.past(t)
+		r.Revision = m.recentRevision(t)
 	case 2:
 		r.Limit = 1 + int64(t.Choose(3))
 	case 3:
@@ -102,7 +105,7 @@ func (m *Mixed) get(t *raftsim.Turn) kv.Request {
 	case 4:
 		r.KeysOnly, r.CountOnly = t.Choose(2) == 0, t.Choose(2) == 1
 	case 5:
-		r.MinModRevision = m.past(t)
+		r.MinModRevision = m.recentRevision(t)
 	}
 	return r
 }
@@ -140,7 +143,7 @@ func (m *Mixed) compare(t *raftsim.Turn) kv.Compare {
 	case kv.TargetVersion:
 		c.Number = int64(t.Choose(3))
 	default:
-		c.Number = int64(t.Choose(2)) * int64(m.past(t))
+		c.Number = int64(t.Choose(2)) * int64(m.recentRevision(t))
 	}
 	return c
 }
@@ -175,11 +178,11 @@ func (m *Mixed) branch(t *raftsim.Turn, depth int) (ops []kv.Request) {
 
 func (m *Mixed) lease(t *raftsim.Turn) kv.LeaseID { return m.leases[t.Choose(uint64(len(m.leases)))] }
 
-func (m *Mixed) aboutLeases(t *raftsim.Turn) kv.Request {
+func (m *Mixed) leaseRequest(t *raftsim.Turn) kv.Request {
 	kind := t.Choose(6)
 	if len(m.leases) == 0 || kind == 0 {
 		id := kv.LeaseID(t.ID())
-		m.leases = append(slices.Clone(m.leases[max(0, len(m.leases)-mixedLeases+1):]), id)
+		m.leases = append(slices.Clone(m.leases[max(0, len(m.leases)-maxMixedLeases+1):]), id)
 		return kv.LeaseGrantRequest{ID: id, TTL: m.TTL}
 	}
 	id := m.lease(t)
@@ -215,10 +218,10 @@ func (m *Mixed) Validate() error {
 		}
 	}
 	return cmp.Or(
-		notEmpty("prefix", m.Prefix), validChance("serializable", m.Serializable), validChance("compact", m.Compact),
-		validChance("leases", m.Leases), notNegative("requests", m.Requests),
+		notEmpty("prefix", m.Prefix), validProbability("serializable", m.Serializable), validProbability("compact", m.Compact),
+		validProbability("leases", m.Leases), notNegative("requests", m.Requests),
 	)
 }
 
 // String describes the client's progress.
-func (m *Mixed) String() string { return fmt.Sprintf("mixed: %d requests made", m.made) }
+func (m *Mixed) String() string { return fmt.Sprintf("mixed: %d requests made", m.sent) }

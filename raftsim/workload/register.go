@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 
@@ -21,19 +22,19 @@ type Register struct {
 	// Requests is the number of requests after which the client is finished; 0 means unlimited.
 	Requests int
 
-	// made counts the requests.
-	made int
+	// sent counts the requests.
+	sent int
 }
 
 // Next implements Workload.
 func (g *Register) Next(t *raftsim.Turn) (kv.Request, bool) {
-	if g.Requests > 0 && g.made == g.Requests {
+	if g.Requests > 0 && g.sent == g.Requests {
 		return nil, false
 	}
-	g.made++
-	key := numbered(g.Prefix, int(t.Choose(uint64(max(1, g.Keys)))))
+	g.sent++
+	key := withNumber(g.Prefix, int(t.Choose(uint64(max(1, g.Keys)))))
 	if t.Happens(g.Writes) {
-		return kv.PutRequest{Key: key, Value: numbered(t.Name+".", g.made)}, true
+		return kv.PutRequest{Key: key, Value: withNumber(t.Name+".", g.sent)}, true
 	}
 	return kv.RangeRequest{Span: kv.Span{Key: key}, Serializable: t.Happens(g.Serializable)}, true
 }
@@ -48,14 +49,14 @@ func (g *Register) Clone() raftsim.Workload {
 func (g *Register) Validate() error {
 	return cmp.Or(
 		notNegative("keys", g.Keys),
-		validChance("writes", g.Writes),
-		validChance("serializable", g.Serializable),
+		validProbability("writes", g.Writes),
+		validProbability("serializable", g.Serializable),
 		notNegative("requests", g.Requests),
 	)
 }
 
 // String describes the client's progress.
-func (g *Register) String() string { return fmt.Sprintf("register: %d requests made", g.made) }
+func (g *Register) String() string { return fmt.Sprintf("register: %d requests made", g.sent) }
 
-// numbered returns a prefix followed by a number.
-func numbered(prefix string, n int) string { return prefix + strconv.Itoa(n) }
+// withNumber returns a prefix followed by a number.
+func withNumber(prefix string, n int) string { return prefix + strconv.Itoa(n) }

@@ -46,7 +46,7 @@ func TestRegister(t *testing.T) {
 func TestRegisterRun(t *testing.T) {
 	stale := 0
 	for seed := range uint64(20) {
-		w := contest(t, seed, func() raftsim.Workload {
+		w := newContendedWorld(t, seed, func() raftsim.Workload {
 			return &Register{Keys: 2, Prefix: "r", Writes: unit.Always / 2, Serializable: unit.PerMillion(seed%2) * unit.Always / 2}
 		})
 		w.RunUntil(4 * unit.Second)

@@ -8,13 +8,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
-import (
-	"errors"
-	"fmt"
-
-	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/raftsim"
-)
 
 // session manages a client's lease: it requests one, keeps it alive, and detects its loss.
 //
@@ -27,78 +20,78 @@ import (
 // store keeps the lease at least as long as the client believes.
 type session struct {
 	// id is the lease's ID, or 0. requestedAt is the time of the first grant request.
-	id    kv.LeaseID
-	asked unit.Time
+	id          kv.LeaseID
+	requestedAt unit.Time
 	// granted is set if the lease is known to exist, at least until validUntil.
-	granted bool
-	until   unit.Time
+	granted    bool
+	validUntil unit.Time
 }
 
 // request returns the next request for the lease, or nil if none is needed. It renews a lease
 // with less than two thirds of its TTL left.
 func (s *session) request(t *raftsim.Turn, ttl kv.TTL) kv.Request {
 	if s.id == 0 {
-		s.id, s.asked = kv.LeaseID(t.ID()), t.Now
+		s.id, s.requestedAt = kv.LeaseID(t.ID()), t.Now
 	}
 	switch {
 	case !s.granted:
 		return kv.LeaseGrantRequest{ID: s.id, TTL: ttl}
-	case s.until-t.Now < seconds(ttl)*2/3:
+	case s.validUntil-t.Now < ttlDuration(ttl)*2/3:
 		return kv.LeaseKeepAliveRequest{ID: s.id}
 	default:
 		return nil
 	}
 }
 
-// hear updates the session from the result of the client's last request.
-func (s *session) hear(e *raftsim.LastResult) {
+// handleResult updates the session from the result of the client's last request.
+func (s *session) handleResult(e *raftsim.LastResult) {
 	if e == nil || s.id == 0 {
 		return
 	}
 	switch r := e.Request.(type) {
 	case kv.LeaseGrantRequest:
-		s.hearGrant(r, e)
+		s.handleGrant(r, e)
 	case kv.LeaseKeepAliveRequest:
 		if response, ok := e.Response.(kv.LeaseKeepAliveResponse); ok && r.ID == s.id {
-			s.until = max(s.until, e.Called+seconds(response.TTL))
+			s.validUntil = max(s.validUntil, e.Called+ttlDuration(response.TTL))
 			if response.TTL == 0 {
-				s.lose()
+				s.reset()
 			}
 		}
 	case kv.PutRequest, kv.TxnRequest:
 		if errors.Is(e.Err, kv.ErrLeaseNotFound) {
-			s.lose()
+			s.reset()
 		}
 	}
 }
 
-// hearGrant processes the result of a grant. If the lease already exists, it was created by an earlier attempt whose
+// handleGrant processes the result of a grant. If the lease already exists, it was created by an earlier attempt whose
 // response was lost.
-func (s *session) hearGrant(r kv.LeaseGrantRequest, e *raftsim.LastResult) {
+func (s *session) handleGrant(r kv.LeaseGrantRequest, e *raftsim.LastResult) {
 	switch response, ok := e.Response.(kv.LeaseGrantResponse); {
 	case r.ID != s.id:
 	case ok:
-		s.granted, s.until = true, e.Called+seconds(response.TTL)
+		s.granted, s.validUntil = true, e.Called+ttlDuration(response.TTL)
 	case errors.Is(e.Err, kv.ErrLeaseExists):
-		s.granted, s.until = true, s.asked+seconds(r.TTL)
+		s.granted, s.validUntil = true, s.requestedAt+ttlDuration(r.TTL)
 	}
 }
 
-// expire gives up a lease that may have expired.
-func (s *session) expire(now unit.Time) {
-	if s.granted && now >= s.until {
-		s.lose()
+// resetIfExpired gives up a lease that may have expired.
+func (s *session) resetIfExpired(now unit.Time) {
+	if s.granted && now >= s.validUntil {
+		s.reset()
 	}
 }
 
 // revoke returns the request that revokes the lease, and forgets the lease. If the request
 // fails, the lease expires.
 func (s *session) revoke() kv.Request {
-	defer s.lose()
+	defer s.reset()
 	return kv.LeaseRevokeRequest{ID: s.id}
 }
 
-func (s *session) lose() { *s = session{} }
+func (s *session) reset() { *s = session{} }
 
 func (s *session) String() string {
 	if !s.granted {
@@ -107,4 +100,4 @@ func (s *session) String() string {
 	return fmt.Sprintf("lease %v", s.id)
 }
 
-func seconds(ttl kv.TTL) unit.Time { return unit.Time(ttl) * unit.Second }
+func ttlDuration(ttl kv.TTL) unit.Time { return unit.Time(ttl) * unit.Second }

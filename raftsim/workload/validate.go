@@ -7,7 +7,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-
 func notNegative(field string, n int) error {
 	if n < 0 {
 		return fmt.Errorf("%s: %d is less than 0", field, n)
@@ -22,7 +21,7 @@ func notEmpty(field, text string) error {
 	return nil
 }
 
-func validChance(field string, c unit.PerMillion) error {
+func validProbability(field string, c unit.PerMillion) error {
 	if c > unit.Always {
 		return fmt.Errorf("%s: %d millionths are more than 100%%", field, c)
 	}

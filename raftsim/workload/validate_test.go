@@ -8,13 +8,6 @@ import (
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
-import (
-	"fmt"
-	"strings"
-	"testing"
-
-	"github.com/castaway-kv/castaway/raftsim"
-)
 
 // An invalid workload is reported before the run starts, with the name of the field.
 func TestWorkloadsValidate(t *testing.T) {
@@ -52,7 +45,7 @@ func TestWorkloadsValidate(t *testing.T) {
 		{&Lease{Prefix: "s", TTL: 1}, ""},
 		{&Lease{TTL: 1}, "prefix: "},
 		{&Lease{Prefix: "s"}, "ttl: "},
-		{&Lease{Prefix: "s", TTL: 1, Life: bad}, "lifetime: "},
+		{&Lease{Prefix: "s", TTL: 1, Lifetime: bad}, "lifetime: "},
 		{&Lease{Prefix: "s", TTL: 1, Expire: unit.Always + 1}, "expire: "},
 		{&Lease{Prefix: "s", TTL: 1, Rounds: -1}, "rounds: "},
 		{&Mixed{Prefix: "m", Keys: 1}, ""},

@@ -72,7 +72,7 @@ func catalogue() []byte {
 	for _, bug := range bugs.All() {
 		_, story := examples.Bug(bug.Name)
 		fmt.Fprintf(&out, "  {\n    name: %s,\n    sentence: %s,\n    breaks: %s,\n    sources: [%s],\n    story: %t,\n  },\n",
-			quote(bug.Name), quote(bug.Sentence), quote(bug.Breaks), sources(&bug), story)
+			quote(bug.Name), quote(bug.Summary), quote(bug.Violates), sources(&bug), story)
 	}
 	out.WriteString("];\n")
 	return out.Bytes()
@@ -81,7 +81,7 @@ func catalogue() []byte {
 func sources(bug *bugs.Bug) string {
 	var list []string
 	for _, s := range bug.Sources() {
-		list = append(list, fmt.Sprintf("{ name: %s, address: %s }", quote(s.Name), quote(s.Address)))
+		list = append(list, fmt.Sprintf("{ name: %s, address: %s }", quote(s.Name), quote(s.URL)))
 	}
 	return strings.Join(list, ", ")
 }

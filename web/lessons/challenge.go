@@ -23,8 +23,8 @@ func Challenge(bug string) (*scenario.Scenario, error) {
 		return nil, fmt.Errorf("there is no bug %q: see the list of castaway bugs", bug)
 	}
 	story, ok := examples.Bug(b.Name)
-	if !ok || !slices.Contains(check.Properties(), b.Breaks) || b.Breaks == liveness {
-		return nil, fmt.Errorf("%s makes no challenge: %s is not checked after each event", b.Name, b.Breaks)
+	if !ok || !slices.Contains(check.Properties(), b.Violates) || b.Violates == liveness {
+		return nil, fmt.Errorf("%s makes no challenge: %s is not checked after each event", b.Name, b.Violates)
 	}
 	told, err := scenario.Parse(story)
 	if err != nil {

@@ -1,5 +1,12 @@
 package link_test
 
+import (
+	"fmt"
+
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/scenario/link"
+)
+
 func Example() {
 	s, err := scenario.Parse("castaway 1\nat 1s crash leader\nrun 2s\n")
 	if err != nil {
@@ -15,10 +22,10 @@ func Example() {
 		panic(err)
 	}
 	replay := link.NewReplay(received)
-	_, err = scenario.Run(received.Scenario, scenario.Options{AfterStep: replay.Look})
+	_, err = scenario.Run(received.Scenario, scenario.Options{AfterStep: replay.Observe})
 	if err != nil {
 		panic(err)
 	}
-	fmt.Println(replay.Words("v1.0.0"))
+	fmt.Println(replay.Describe("v1.0.0"))
 	// Output: this is exactly the run that was shared
 }

@@ -17,8 +17,8 @@ const (
 	// version.
 	MaxMarks  = 64
 	MaxEngine = 100
-	// marks is the number of evenly spaced marks that every link has.
-	marks = 8
+	// evenMarks is the number of evenly spaced marks that every link has.
+	evenMarks = 8
 )
 
 // Link is a scenario together with hashes of its run, which let a recipient verify the replay.
@@ -50,7 +50,7 @@ func Make(s *scenario.Scenario, engine string) (*Link, error) {
 	m := NewMarker(s)
 	for next, ok := w.Next(); ok && next <= s.Length(); next, ok = w.Next() {
 		w.Step()
-		m.Look(w)
+		m.Observe(w)
 	}
 	return &Link{Scenario: s, Engine: engine, Marks: m.Marks}, nil
 }
@@ -64,16 +64,16 @@ type Marker struct {
 }
 
 // NewMarker returns a Marker that records a run of the scenario at its MarkTimes.
-func NewMarker(s *scenario.Scenario) *Marker { return &Marker{times: Moments(s)} }
+func NewMarker(s *scenario.Scenario) *Marker { return &Marker{times: MarkTimes(s)} }
 
-// Moments returns the sorted times at which a link records hashes: the end of each eighth of the run, and the
+// MarkTimes returns the sorted times at which a link records hashes: the end of each eighth of the run, and the
 // scenario's `mark` statements, up to MaxMarks in total.
-func Moments(s *scenario.Scenario) []unit.Time {
+func MarkTimes(s *scenario.Scenario) []unit.Time {
 	var times []unit.Time
-	for i := range marks {
-		times = append(times, s.Length()/marks*unit.Time(i+1))
+	for i := range evenMarks {
+		times = append(times, s.Length()/evenMarks*unit.Time(i+1))
 	}
-	times[marks-1] = s.Length()
+	times[evenMarks-1] = s.Length()
 	for _, named := range s.Marks() {
 		if named.At <= s.Length() && len(times) < MaxMarks {
 			times = append(times, named.At)
@@ -83,9 +83,9 @@ func Moments(s *scenario.Scenario) []unit.Time {
 	return slices.Compact(times)
 }
 
-// Look records the marks whose time has been reached. Call it after every step, for example as
+// Observe records the marks whose time has been reached. Call it after every step, for example as
 // scenario.Options.AfterStep.
-func (m *Marker) Look(w *raftsim.World) {
+func (m *Marker) Observe(w *raftsim.World) {
 	next, more := w.Next()
 	for len(m.times) > 0 && (!more || next > m.times[0]) {
 		m.Marks = append(m.Marks, Mark{m.times[0], uint32(w.Hash())})

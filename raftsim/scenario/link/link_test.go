@@ -16,7 +16,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func parsed(t interface{ Fatalf(string, ...any) }, text string) *scenario.Scenario {
+func mustParse(t interface{ Fatalf(string, ...any) }, text string) *scenario.Scenario {
 	s, err := scenario.Parse(text)
 	if err != nil {
 		t.Fatalf("%v in\n%s", err, text)
@@ -24,8 +24,8 @@ func parsed(t interface{ Fatalf(string, ...any) }, text string) *scenario.Scenar
 	return s
 }
 
-func made(t interface{ Fatalf(string, ...any) }, text string) *Link {
-	l, err := Make(parsed(t, text), "v1.2.3")
+func mustMake(t interface{ Fatalf(string, ...any) }, text string) *Link {
+	l, err := Make(mustParse(t, text), "v1.2.3")
 	if err != nil {
 		t.Fatalf("%v", err)
 	}
@@ -35,13 +35,13 @@ func made(t interface{ Fatalf(string, ...any) }, text string) *Link {
 // Parse restores a link from a full URL, a fragment, or a fragment without its prefix.
 func TestRoundTrip(t *testing.T) {
 	for name, text := range examples.All() {
-		l := made(t, text)
+		l := mustMake(t, text)
 		for _, form := range []string{l.String(), "https://example.org/play/" + l.String() + "&at=3s", strings.TrimPrefix(l.String(), "#s="), " " + l.String() + "\n"} {
 			again, err := Parse(form)
 			if err != nil {
 				t.Fatalf("%s: %v", name, err)
 			}
-			if again.Scenario.String() != text || again.Engine != "v1.2.3" || !slices.Equal(again.Marks, l.Marks) || len(l.Marks) < marks {
+			if again.Scenario.String() != text || again.Engine != "v1.2.3" || !slices.Equal(again.Marks, l.Marks) || len(l.Marks) < evenMarks {
 				t.Errorf("%s: %+v came back as %+v", name, l, again)
 			}
 		}
@@ -52,7 +52,7 @@ func TestRoundTrip(t *testing.T) {
 func TestLength(t *testing.T) {
 	for name, text := range examples.All() {
 		lines := strings.Count(text, "\n")
-		link := made(t, text).String()
+		link := mustMake(t, text).String()
 		t.Logf("%s: %d lines, %d bytes: a link of %d characters", name, lines, len(text), len(link))
 		if len(link) > 1200*max(lines, 30)/30 {
 			t.Errorf("%s: a link of %d characters for %d lines", name, len(link), lines)
@@ -64,38 +64,38 @@ func TestLength(t *testing.T) {
 // difference.
 func TestReplay(t *testing.T) {
 	const text = "castaway 1\nmembers 3\nclient A cas-counter n think 10ms..20ms\nrun 4s\n"
-	l := made(t, text)
-	other := parsed(t, strings.Replace(text, "run 4s", "at 1.7s crash leader\nrun 4s", 1))
+	l := mustMake(t, text)
+	other := mustParse(t, strings.Replace(text, "run 4s", "at 1.7s crash leader\nrun 4s", 1))
 	for _, test := range []struct {
 		s      *scenario.Scenario
 		passed int
 		want   string
 	}{
-		{l.Scenario, marks, "exactly the run that was shared"},
+		{l.Scenario, evenMarks, "exactly the run that was shared"},
 		{other, 3, "they differ before 2.000000000 s. The link was made by castaway "},
 		{l.Scenario.WithSeed(9), 0, "they differ before 0.500000000 s"},
 	} {
 		r := NewReplay(l)
-		if _, err := scenario.Run(test.s, scenario.Options{AfterStep: r.Look}); err != nil {
+		if _, err := scenario.Run(test.s, scenario.Options{AfterStep: r.Observe}); err != nil {
 			t.Fatal(err)
 		}
-		if r.Passed != test.passed || r.Differs != (test.passed < marks) || !strings.Contains(r.Words("castaway v9"), test.want) {
-			t.Errorf("%+v: %s", r, r.Words("castaway v9"))
+		if r.Passed != test.passed || r.Differs != (test.passed < evenMarks) || !strings.Contains(r.Describe("castaway v9"), test.want) {
+			t.Errorf("%+v: %s", r, r.Describe("castaway v9"))
 		}
 	}
 }
 
-// packed encodes an arbitrary payload as a link with a valid checksum.
-func packed(payload []byte) string {
+// encodePayload encodes an arbitrary payload as a link with a valid checksum.
+func encodePayload(payload []byte) string {
 	var out bytes.Buffer
 	w, _ := flate.NewWriterDict(&out, flate.BestCompression, []byte(dictionary))
 	_, _ = w.Write(payload)
 	_ = w.Close()
-	return "#s=2." + base64.RawURLEncoding.EncodeToString(binary.LittleEndian.AppendUint32(out.Bytes(), crc32.Checksum(payload, polynomial)))
+	return "#s=2." + base64.RawURLEncoding.EncodeToString(binary.LittleEndian.AppendUint32(out.Bytes(), crc32.Checksum(payload, crcTable)))
 }
 
 func TestBadLinks(t *testing.T) {
-	good := made(t, "castaway 1\nrun 1s\n").String()
+	good := mustMake(t, "castaway 1\nrun 1s\n").String()
 	for name, test := range map[string]struct {
 		text string
 		want error
@@ -108,21 +108,21 @@ func TestBadLinks(t *testing.T) {
 		"another letter":  {good[:20] + "A" + good[21:], ErrDamaged},
 		"no base64":       {"#s=2.!!!!", ErrDamaged},
 		"nothing":         {"#s=2.", ErrDamaged},
-		"empty payload":   {packed(nil), ErrDamaged},
-		"a bomb":          {packed(make([]byte, 30<<20)), ErrTooLarge},
+		"empty payload":   {encodePayload(nil), ErrDamaged},
+		"a bomb":          {encodePayload(make([]byte, 30<<20)), ErrTooLarge},
 		"too long":        {strings.Repeat("A", MaxText+1), ErrTooLarge},
-		"too many marks":  {packed(append([]byte{0, 255, 255, 3}, make([]byte, 100)...)), ErrDamaged},
-		"a mark too late": {packed([]byte{0, 2, 255, 255, 255, 255, 255, 255, 255, 255, 127, 1, 1, 1, 1, 1, 1, 1, 1, 1}), ErrDamaged},
+		"too many marks":  {encodePayload(append([]byte{0, 255, 255, 3}, make([]byte, 100)...)), ErrDamaged},
+		"a mark too late": {encodePayload([]byte{0, 2, 255, 255, 255, 255, 255, 255, 255, 255, 127, 1, 1, 1, 1, 1, 1, 1, 1, 1}), ErrDamaged},
 	} {
 		if _, err := Parse(test.text); !errors.Is(err, test.want) {
 			t.Errorf("%s: %v, want %v", name, err, test.want)
 		}
 	}
 	var problem *scenario.Error
-	if _, err := Parse(packed([]byte("\x00\x00castaway 1\nmembers 77\nrun 1s\n"))); !errors.As(err, &problem) || problem.Line != 2 {
+	if _, err := Parse(encodePayload([]byte("\x00\x00castaway 1\nmembers 77\nrun 1s\n"))); !errors.As(err, &problem) || problem.Line != 2 {
 		t.Errorf("a bad scenario: %v", err)
 	}
-	if _, err := Make(parsed(t, "castaway 1\nrun 1s\n"), strings.Repeat("v", MaxEngine+1)); err == nil {
+	if _, err := Make(mustParse(t, "castaway 1\nrun 1s\n"), strings.Repeat("v", MaxEngine+1)); err == nil {
 		t.Error("Make accepted a version longer than MaxEngine")
 	}
 }
@@ -131,7 +131,7 @@ func TestBadLinks(t *testing.T) {
 func TestAnyComment(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		comment := rapid.StringMatching(`[ -~äöü→]{0,300}`).Draw(t, "comment")
-		l := &Link{Scenario: parsed(t, "castaway 1\n# "+comment+"\nrun 1s\n"), Engine: rapid.StringN(0, 20, MaxEngine).Draw(t, "engine")}
+		l := &Link{Scenario: mustParse(t, "castaway 1\n# "+comment+"\nrun 1s\n"), Engine: rapid.StringN(0, 20, MaxEngine).Draw(t, "engine")}
 		again, err := Parse(l.String())
 		if err != nil || again.Scenario.String() != l.Scenario.String() || again.Engine != l.Engine {
 			t.Fatalf("%v: %+v", err, again)
@@ -142,10 +142,10 @@ func TestAnyComment(t *testing.T) {
 // Parse terminates on any input, and a link that it accepts survives a round trip.
 func FuzzParse(f *testing.F) {
 	for _, text := range examples.All() {
-		f.Add(made(f, text).String())
+		f.Add(mustMake(f, text).String())
 	}
-	f.Add(packed(make([]byte, 1<<20)))
-	f.Add(packed([]byte("\x03v1 \x01\x05abcdcastaway 1\nrun 1s\n")))
+	f.Add(encodePayload(make([]byte, 1<<20)))
+	f.Add(encodePayload([]byte("\x03v1 \x01\x05abcdcastaway 1\nrun 1s\n")))
 	f.Add("#s=2.")
 	f.Fuzz(func(t *testing.T, text string) {
 		l, err := Parse(text)
@@ -160,7 +160,7 @@ func FuzzParse(f *testing.F) {
 }
 
 func BenchmarkParse(b *testing.B) {
-	text := made(b, examples.All()["cas-counter"]).String()
+	text := mustMake(b, examples.All()["cas-counter"]).String()
 	for b.Loop() {
 		if _, err := Parse(text); err != nil {
 			b.Fatal(err)
@@ -170,7 +170,7 @@ func BenchmarkParse(b *testing.B) {
 
 // BenchmarkBomb measures the rejection of a decompression bomb.
 func BenchmarkBomb(b *testing.B) {
-	bomb := packed(make([]byte, 100<<20))
+	bomb := encodePayload(make([]byte, 100<<20))
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, err := Parse(bomb); err == nil {

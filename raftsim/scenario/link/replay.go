@@ -20,9 +20,9 @@ type Replay struct {
 // NewReplay returns a Replay for a run that has not started yet.
 func NewReplay(l *Link) *Replay { return &Replay{link: l} }
 
-// Look compares the marks whose time has been reached. Call it after every step, for example as
+// Observe compares the marks whose time has been reached. Call it after every step, for example as
 // scenario.Options.AfterStep.
-func (r *Replay) Look(w *raftsim.World) {
+func (r *Replay) Observe(w *raftsim.World) {
 	next, more := w.Next()
 	for !r.Differs && r.Passed < len(r.link.Marks) {
 		m := r.link.Marks[r.Passed]
@@ -37,23 +37,23 @@ func (r *Replay) Look(w *raftsim.World) {
 	}
 }
 
-// Words describes the result of the comparison. engine is the version of this engine.
-func (r *Replay) Words(engine string) string {
+// Describe describes the result of the comparison. engine is the version of this engine.
+func (r *Replay) Describe(engine string) string {
 	switch {
 	case len(r.link.Marks) == 0:
 		return "the link has no hashes in the current format, so this run was not compared with the one that was shared"
 	case !r.Differs:
 		return "this is exactly the run that was shared"
 	}
-	text := "this is not the run that was shared: they differ before " + seconds(r.link.Marks[r.Passed].At)
+	text := "this is not the run that was shared: they differ before " + formatSeconds(r.link.Marks[r.Passed].At)
 	if r.link.Engine == "" {
 		return text
 	}
 	return fmt.Sprintf("%s. The link was made by castaway %s, and this is %s", text, printable(r.link.Engine), engine)
 }
 
-// seconds formats a time in seconds with nine decimals.
-func seconds(t unit.Time) string {
+// formatSeconds formats a time in seconds with nine decimals.
+func formatSeconds(t unit.Time) string {
 	return fmt.Sprintf("%d.%09d s", t/unit.Second, t%unit.Second)
 }
 

@@ -34,8 +34,8 @@ var (
 	ErrTooLarge = errors.New("the link is too large")
 )
 
-// polynomial is the CRC-32C table for the payload's checksum.
-var polynomial = crc32.MakeTable(crc32.Castagnoli)
+// crcTable is the CRC-32C table for the payload's checksum.
+var crcTable = crc32.MakeTable(crc32.Castagnoli)
 
 // String returns the link as a URL fragment, including the #.
 func (l *Link) String() string {
@@ -51,7 +51,7 @@ func (l *Link) String() string {
 	if err != nil {
 		panic(err) // neither a buffer nor a valid level returns an error
 	}
-	sum := binary.LittleEndian.AppendUint32(packed.Bytes(), crc32.Checksum(payload, polynomial))
+	sum := binary.LittleEndian.AppendUint32(packed.Bytes(), crc32.Checksum(payload, crcTable))
 	return prefix + version + base64.RawURLEncoding.EncodeToString(sum)
 }
 
@@ -90,7 +90,7 @@ func Parse(text string) (*Link, error) {
 	if err != nil {
 		return nil, err
 	}
-	l, err := read(payload)
+	l, err := decodePayload(payload)
 	if err == nil && number+"." == oldVersion {
 		l.Marks = nil
 	}
@@ -109,23 +109,23 @@ func unpack(data string) ([]byte, error) {
 	switch {
 	case len(payload) > maxPayload:
 		return nil, fmt.Errorf("%w: it contains more than %d bytes", ErrTooLarge, maxPayload)
-	case err != nil || crc32.Checksum(payload, polynomial) != binary.LittleEndian.Uint32(sum):
+	case err != nil || crc32.Checksum(payload, crcTable) != binary.LittleEndian.Uint32(sum):
 		return nil, ErrDamaged
 	}
 	return payload, nil
 }
 
-// read decodes a payload.
-func read(payload []byte) (*Link, error) {
+// decodePayload decodes a payload.
+func decodePayload(payload []byte) (*Link, error) {
 	r := bytes.NewReader(payload)
-	engine := make([]byte, number(r, MaxEngine))
+	engine := make([]byte, readUvarint(r, MaxEngine))
 	if _, err := io.ReadFull(r, engine); err != nil {
 		return nil, ErrDamaged
 	}
 	l := &Link{Engine: string(engine)}
 	at := unit.Time(0)
-	for range number(r, MaxMarks) {
-		at += unit.Time(number(r, uint64(scenario.MaxRun)))
+	for range readUvarint(r, MaxMarks) {
+		at += unit.Time(readUvarint(r, uint64(scenario.MaxRun)))
 		var hash [4]byte
 		if _, err := io.ReadFull(r, hash[:]); err != nil || at > scenario.MaxRun {
 			return nil, ErrDamaged
@@ -140,12 +140,12 @@ func read(payload []byte) (*Link, error) {
 	return l, nil
 }
 
-// number reads an unsigned varint. If it is missing or exceeds limit, the result is limit, which makes decoding the
+// readUvarint reads an unsigned varint. If it is missing or exceeds limit, the result is limit, which makes decoding the
 // rest fail. The checksum has already excluded accidental damage.
-func number(r io.ByteReader, most uint64) uint64 {
+func readUvarint(r io.ByteReader, limit uint64) uint64 {
 	n, err := binary.ReadUvarint(r)
 	if err != nil {
-		return most
+		return limit
 	}
-	return min(n, most)
+	return min(n, limit)
 }

@@ -51,12 +51,12 @@ func (s *Session) continueLinkVerification() {
 		if !more || next > r.until || r.marks.Differs {
 			s.linkVerifier = nil
 			r.world.RunUntil(r.until)
-			r.marks.Look(r.world)
-			s.result.notice = Sentence(r.world, r.marks.Words("castaway "+Engine))
+			r.marks.Observe(r.world)
+			s.result.notice = Sentence(r.world, r.marks.Describe("castaway "+Engine))
 			return
 		}
 		r.world.Step()
-		r.marks.Look(r.world)
+		r.marks.Observe(r.world)
 	}
 }
 
@@ -68,7 +68,7 @@ func (s *Session) share() error {
 		l.Engine = ""
 	}
 	head := s.timeline.Head()
-	for _, at := range link.Moments(p.scenario) {
+	for _, at := range link.MarkTimes(p.scenario) {
 		if at <= head {
 			l.Marks = append(l.Marks, link.Mark{At: at, Hash: uint32(s.timeline.HashAt(at))})
 		}

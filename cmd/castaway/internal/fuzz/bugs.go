@@ -24,7 +24,7 @@ each one breaks. The line "bug NAME" in a scenario plants one.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
 			for _, b := range bugs.All() {
-				fmt.Fprintf(table, "%s\t%s\t%s\n", b.Name, b.Breaks, b.Sentence) //nolint:errcheck // Flush returns the error
+				fmt.Fprintf(table, "%s\t%s\t%s\n", b.Name, b.Violates, b.Summary) //nolint:errcheck // Flush returns the error
 			}
 			if err := table.Flush(); err != nil {
 				return cli.Failure(err)
@@ -97,10 +97,10 @@ func describe(b *bugs.Bug) string {
 		text.WriteString("castaway 1\n")
 	}
 	line("bug", b.Name)
-	line("what", b.Sentence)
+	line("what", b.Summary)
 	line("source", b.Source)
 	line("rule", b.Rule)
-	line("breaks", b.Breaks+": "+check.Meaning(b.Breaks))
+	line("breaks", b.Violates+": "+check.Meaning(b.Violates))
 	if b.BeyondModel {
 		line("model", "beyond the fault model: correct rules don't survive this either")
 	}

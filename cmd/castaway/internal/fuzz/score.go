@@ -138,7 +138,7 @@ func (s *scoring) shrink(f *campaign.Finding, result *score) {
 }
 
 func (r *score) print(out io.Writer, b *bugs.Bug) error {
-	line := fmt.Sprintf("| %s | %s | %d of %d | ", b.Name, cmp.Or(r.mostBroken(), b.Breaks), len(r.runs), r.tried)
+	line := fmt.Sprintf("| %s | %s | %d of %d | ", b.Name, cmp.Or(r.mostBroken(), b.Violates), len(r.runs), r.tried)
 	if len(r.runs) > 0 {
 		line += fmt.Sprintf("%d | %.1f | ", median(r.runs), median(r.seconds))
 	} else {

@@ -164,7 +164,7 @@ func (g *grader) repeat(s *submission) grade {
 	run.TrackGoals(w)
 	for next, ok := w.Next(); ok && next <= run.Length(); next, ok = w.Next() {
 		w.Step()
-		marks.Look(w)
+		marks.Observe(w)
 	}
 	r := grade{hash: fmt.Sprintf("%016x", w.Hash())}
 	for _, goal := range run.GoalsAt(w) {
@@ -175,7 +175,7 @@ func (g *grader) repeat(s *submission) grade {
 		}
 	}
 	if marks.Differs {
-		r.reason = marks.Words("castaway " + cli.Version())
+		r.reason = marks.Describe("castaway " + cli.Version())
 	}
 	return r
 }

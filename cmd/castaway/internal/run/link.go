@@ -101,7 +101,7 @@ func parseLink(text string, stdin io.Reader) (*link.Link, error) {
 // replay runs the scenario of a link.
 func replay(l *link.Link, out *cli.Output, page string) error {
 	marks := link.NewReplay(l)
-	r := &running{reporter: &replayed{story{out: out}, marks}, out: out, name: "link", page: page, looks: []func(*raftsim.World){marks.Look}}
+	r := &running{reporter: &replayed{story{out: out}, marks}, out: out, name: "link", page: page, looks: []func(*raftsim.World){marks.Observe}}
 	if err := execute(l.Scenario, r); err != nil {
 		return err
 	}
@@ -119,6 +119,6 @@ type replayed struct {
 
 func (r *replayed) end(result *scenario.Result) error {
 	err := r.story.end(result)
-	_, again := fmt.Fprintf(r.out, "link: %s\n", r.marks.Words("castaway "+cli.Version()))
+	_, again := fmt.Fprintf(r.out, "link: %s\n", r.marks.Describe("castaway "+cli.Version()))
 	return errors.Join(err, again)
 }

@@ -87,7 +87,7 @@ func execute(s *scenario.Scenario, r *running) error {
 	r.begin(s)
 	recorder, marker := report.New(), link.NewMarker(s)
 	if r.page != "" {
-		r.looks = append(r.looks, recorder.Look, marker.Look)
+		r.looks = append(r.looks, recorder.Look, marker.Observe)
 	}
 	options := scenario.Options{Observe: r.event, AfterStep: func(w *raftsim.World) {
 		for _, look := range r.looks {
