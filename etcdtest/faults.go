@@ -42,7 +42,7 @@ func (c *Cluster) Calm() {
 	c.t.Helper()
 	c.calm()
 	c.injecting.Wait()
-	c.Do(action.Calm{}.String())
+	c.Do(action.EndFaults{}.String())
 }
 
 // Compact removes all revisions before the present one. Watches that have not seen them yet end, and reads of the past fail.

@@ -133,7 +133,7 @@ func (s *annotations) add(act int, sentences ...string) {
 // a message contains.
 func noteBefore(w *raftsim.World, a action.Action) string {
 	switch a := a.(type) {
-	case action.EditMessage:
+	case action.MessageFault:
 		for _, f := range w.InFlight() {
 			if f.Name == a.Message {
 				return contents(f.Message)

@@ -18,7 +18,7 @@ func whenConfig() Config {
 	committed := action.Pattern{Event: "entry-committed", Of: "put", On: "a"}
 	c.Schedule = []action.Scheduled{
 		{At: unit.Second, Action: action.When{Pattern: committed, Times: 3, Action: action.Crash{Member: action.Leader}}},
-		{At: unit.Second, Action: action.When{Pattern: action.Pattern{Event: "member-crashed"}, Action: action.When{Pattern: action.Pattern{Event: "becomes-leader"}, Action: action.Cut{A: []action.Target{action.Leader}}}}},
+		{At: unit.Second, Action: action.When{Pattern: action.Pattern{Event: "member-crashed"}, Action: action.When{Pattern: action.Pattern{Event: "becomes-leader"}, Action: action.Partition{A: []action.Target{action.Leader}}}}},
 		{At: unit.Second, Action: action.When{Pattern: action.Pattern{Event: "settled"}, Action: action.Crash{Member: 1}}},
 	}
 	for i := range 3 {
@@ -113,9 +113,9 @@ func TestWhenValidates(t *testing.T) {
 		{deep, "at most 10 events"},
 		{action.Each{}, "missing"},
 		{action.Each{Action: action.Crash{Member: 1}, Members: []action.Target{1, 9}}, "S9 does not exist"},
-		{action.Split{Parts: [][]action.Target{{1}}}, "at least two parts"},
-		{action.Split{Parts: [][]action.Target{{1}, {2}, {1}}}, "S1 is in both groups"},
-		{action.Split{Parts: [][]action.Target{{1}, {}, {2}}}, "a part has no member"},
+		{action.MultiPartition{Parts: [][]action.Target{{1}}}, "at least two parts"},
+		{action.MultiPartition{Parts: [][]action.Target{{1}, {2}, {1}}}, "S1 is in both groups"},
+		{action.MultiPartition{Parts: [][]action.Target{{1}, {}, {2}}}, "a part has no member"},
 	} {
 		c.Schedule = []action.Scheduled{{At: 1, Action: test.a}}
 		if err := c.Validate(); err == nil || !strings.Contains(err.Error(), test.want) {
@@ -129,7 +129,7 @@ func TestWithoutEffect(t *testing.T) {
 	c := Default(3)
 	c.Clients = []Client{{Name: "you", Manual: true, Timeout: unit.Second}}
 	for i, a := range []action.Action{
-		action.TimeOut{Member: 1},
+		action.Timeout{Member: 1},
 		action.Reconfigure{AddLearner: []action.Target{4}},
 		action.Transfer{To: 4},
 		action.Transfer{To: 1},
@@ -139,7 +139,7 @@ func TestWithoutEffect(t *testing.T) {
 		action.Crash{Member: 2},
 		action.Transfer{To: 2},
 		action.Restart{Member: 2},
-		action.Cut{A: []action.Target{1}, B: []action.Target{2}},
+		action.Partition{A: []action.Target{1}, B: []action.Target{2}},
 		action.Transfer{To: 2},
 		action.Heal{},
 		action.Each{Action: action.Crash{Member: 2}, Members: []action.Target{2, 3}},

@@ -41,9 +41,9 @@ const maxResponseRounds = 4
 // disturbsCluster reports whether an action can make a correct cluster lose or delay a request.
 func disturbsCluster(a action.Action) bool {
 	switch a.(type) {
-	case action.Invoke, action.StartWatch, action.StopWatch, action.AskProgress, action.SaveSnapshot, action.Settle, action.Calm:
+	case action.Invoke, action.StartWatch, action.StopWatch, action.RequestProgress, action.SaveSnapshot, action.Settle, action.EndFaults:
 		return false
-	case action.TimeOut: // see excusePending
+	case action.Timeout: // see excusePending
 		return false
 	case action.When, action.Each: // their actions count when they are carried out
 		return false

@@ -15,7 +15,7 @@ import (
 // runBursts lets many clients send the same request to a follower at once, three times, and settles.
 func runBursts(t *testing.T, c Config, clients int, timeout unit.Time, request kv.Request) *World {
 	t.Helper()
-	c.Schedule = []action.Scheduled{{At: 0, Action: action.TimeOut{Member: 2}}, {At: 3*unit.Second + 1, Action: action.Settle{Within: 600 * unit.Second}}}
+	c.Schedule = []action.Scheduled{{At: 0, Action: action.Timeout{Member: 2}}, {At: 3*unit.Second + 1, Action: action.Settle{Within: 600 * unit.Second}}}
 	for i := range clients {
 		name := fmt.Sprint("c", i)
 		c.Clients = append(c.Clients, Client{Name: name, Manual: true, Timeout: timeout})
@@ -82,7 +82,7 @@ func TestKeepAliveOfExpiredLease(t *testing.T) {
 		c := Default(3)
 		c.Disk.Sync = unit.Range{Min: 45 * unit.Millisecond, Max: 45 * unit.Millisecond}
 		c.Clients = []Client{{Name: "A", Manual: true, Timeout: 140 * unit.Millisecond}}
-		c.Schedule = []action.Scheduled{{At: 0, Action: action.TimeOut{Member: 1}}}
+		c.Schedule = []action.Scheduled{{At: 0, Action: action.Timeout{Member: 1}}}
 		w, err := New(c)
 		if err != nil {
 			t.Fatal(err)

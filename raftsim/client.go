@@ -44,7 +44,7 @@ type client struct {
 	timer   timer
 	// backingOff is set during the pause between two attempts, when no request is in flight.
 	backingOff bool
-	// answer is what an EditRequest has decided about the answer.
+	// answer is what an RequestFault has decided about the answer.
 	answer answerEdit
 	// manual is the current manual request.
 	manual action.Invoke

@@ -69,7 +69,7 @@ func TestFastClockCampaignsFirst(t *testing.T) {
 
 // A manual time-out, and a jump of the clock, start an election immediately.
 func TestTimeOutNow(t *testing.T) {
-	for _, a := range []action.Action{action.TimeOut{Member: 3}, action.ClockJump{Member: 3, By: unit.Second}} {
+	for _, a := range []action.Action{action.Timeout{Member: 3}, action.ClockJump{Member: 3, By: unit.Second}} {
 		c := Default(3)
 		c.Options = raft.PaperOptions()
 		c.Schedule = []action.Scheduled{{At: unit.Second, Action: a}}

@@ -102,7 +102,7 @@ func TestAsk(t *testing.T) {
 	if r, err := w.Ask("ann", 2, kv.RangeRequest{Span: kv.Span{Key: "k"}, Revision: 7}); r != nil || !errors.Is(err, kv.ErrFutureRevision) {
 		t.Errorf("%v, %v", r, err)
 	}
-	if err := w.Do(action.Cut{A: []action.Target{action.Leader}}); err != nil {
+	if err := w.Do(action.Partition{A: []action.Target{action.Leader}}); err != nil {
 		t.Fatal(err)
 	}
 	if r, err := w.Ask("ann", action.Target(w.Leader()), kv.PutRequest{Key: "k", Value: "w"}); r != nil || !errors.Is(err, raftsim.ErrUnknown) {

@@ -24,7 +24,7 @@ func Example() {
 
 	// The leader is cut off from the others. Clients can reach it, but it can't reach a
 	// majority. Therefore the outcome of the request is unknown.
-	must(w.Do(action.Cut{A: []action.Target{leader}}))
+	must(w.Do(action.Partition{A: []action.Target{leader}}))
 	_, err = w.Ask("ann", leader, kv.PutRequest{Key: "color", Value: "red"})
 	fmt.Println("unknown:", errors.Is(err, raftsim.ErrUnknown))
 

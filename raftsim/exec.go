@@ -34,7 +34,7 @@ func (w *World) exec(a action.Action) trace.Cause {
 		return w.execPause(a)
 	case action.Resume:
 		return w.execResume(a)
-	case action.TimeOut:
+	case action.Timeout:
 		return w.execTimeOut(a)
 	case action.Transfer:
 		return w.execTransfer(a)
@@ -44,9 +44,9 @@ func (w *World) exec(a action.Action) trace.Cause {
 		return w.execClockJump(a)
 	case action.SetWallClock:
 		return w.execSetWallClock(a)
-	case action.Cut:
+	case action.Partition:
 		return w.execCut(a)
-	case action.Split:
+	case action.MultiPartition:
 		return w.execSplit(a)
 	case action.Heal:
 		return w.execHeal(a)
@@ -58,7 +58,7 @@ func (w *World) exec(a action.Action) trace.Cause {
 		return w.execFlap(a)
 	case action.SetLink:
 		return w.execSetLink(a)
-	case action.EditMessage:
+	case action.MessageFault:
 		return w.execEditMessage(a)
 	case action.SlowDisk:
 		return w.execSlowDisk(a)
@@ -68,13 +68,13 @@ func (w *World) exec(a action.Action) trace.Cause {
 		return w.execFailSync(a)
 	case action.LoseSync:
 		return w.execLoseSync(a)
-	case action.MendDisk:
+	case action.RepairDisk:
 		return w.execMendDisk(a)
 	case action.Wipe:
 		return w.execWipe(a)
 	case action.FlipBit:
 		return w.execFlipBit(a)
-	case action.BreakSector:
+	case action.UnreadableSector:
 		return w.execBreakSector(a)
 	case action.CopyDisk:
 		return w.execCopyDisk(a)
@@ -88,11 +88,11 @@ func (w *World) exec(a action.Action) trace.Cause {
 		return w.execStartWatch(a)
 	case action.StopWatch:
 		return w.execStopWatch(a)
-	case action.AskProgress:
+	case action.RequestProgress:
 		return w.execAskProgress(a)
 	case action.PauseClient:
 		return w.execPauseClient(a)
-	case action.EditRequest:
+	case action.RequestFault:
 		return w.execEditRequest(a)
 	case action.Disconnect:
 		return w.execDisconnect(a)
@@ -110,7 +110,7 @@ func (w *World) exec(a action.Action) trace.Cause {
 		return w.execEach(a)
 	case action.Settle:
 		return w.execSettle(a)
-	case action.Calm:
+	case action.EndFaults:
 		return w.execCalm(a)
 	}
 	panic(fmt.Sprintf("raftsim: World.exec has no case for %T", a))

@@ -51,7 +51,7 @@ func (w *World) execStopWatch(a action.StopWatch) trace.Cause {
 	return trace.NoCause
 }
 
-func (w *World) execAskProgress(a action.AskProgress) trace.Cause {
+func (w *World) execAskProgress(a action.RequestProgress) trace.Cause {
 	i := w.clientNamed(a.Client)
 	c := &w.clients[i]
 	if c.watcher.stream == 0 {
@@ -128,14 +128,14 @@ func (w *World) wakeAll() {
 	}
 }
 
-func (w *World) execEditRequest(a action.EditRequest) trace.Cause {
+func (w *World) execEditRequest(a action.RequestFault) trace.Cause {
 	i := w.newestCaller(a.Client)
 	if i < 0 {
 		return trace.CauseNotInFlight
 	}
 	c := &w.clients[i]
 	which := newAttempt(c.op, w.ops.At(c.op).Retries)
-	if !a.Answer {
+	if !a.Response {
 		if !w.queue.edit(a, i, doArrive, which) {
 			return trace.CauseNotInFlight
 		}
@@ -158,13 +158,13 @@ func (w *World) newestCaller(name string) int {
 	return found
 }
 
-// answerEdit is an EditRequest that waits for the answer with a ticket.
+// answerEdit is an RequestFault that waits for the answer with a ticket.
 type answerEdit struct {
 	ticket uint64
-	edit   action.EditRequest
+	edit   action.RequestFault
 }
 
-// editAnswer changes an answer that was just sent, if an EditRequest waits for it.
+// editAnswer changes an answer that was just sent, if an RequestFault waits for it.
 func (w *World) editAnswer(c *client, which attempt) {
 	if c.answer.ticket == which.ticket() {
 		w.queue.edit(c.answer.edit, w.ops.At(which.op()).Client, doReply, which)
@@ -173,12 +173,12 @@ func (w *World) editAnswer(c *client, which attempt) {
 }
 
 // edit changes a message of a client in flight. It reports whether there is one.
-func (q *queue) edit(a action.EditRequest, client int, kind scheduledKind, which attempt) bool {
+func (q *queue) edit(a action.RequestFault, client int, kind scheduledKind, which attempt) bool {
 	list := q.remove(func(x *scheduledEvent) bool {
 		return x.kind == kind && x.client == client && attempt(x.number) == which
 	})
 	for _, x := range list {
-		if a.Edit == action.DelayIt {
+		if a.Fault == action.Delay {
 			q.add(x.at+a.By, x.scheduledEvent)
 		}
 	}

@@ -30,7 +30,9 @@ func (w *World) execLoseSync(a action.LoseSync) trace.Cause {
 	})
 }
 
-func (w *World) execMendDisk(a action.MendDisk) trace.Cause { return w.onDisk(a.Member, a, w.mendDisk) }
+func (w *World) execMendDisk(a action.RepairDisk) trace.Cause {
+	return w.onDisk(a.Member, a, w.mendDisk)
+}
 
 func (w *World) mendDisk(h *host) {
 	w.setDiskSpeed(h, 1)
@@ -64,14 +66,14 @@ func (w *World) execFlipBit(a action.FlipBit) trace.Cause {
 	return w.damage(a.Member, a, a.Part, a.FromEnd, func(h *host, name string, at int64) { h.storage.disk.FlipBit(name, 8*at) })
 }
 
-func (w *World) execBreakSector(a action.BreakSector) trace.Cause {
+func (w *World) execBreakSector(a action.UnreadableSector) trace.Cause {
 	return w.damage(a.Member, a, a.Part, a.FromEnd, func(h *host, name string, at int64) {
 		h.storage.disk.BreakSector(name, int(at/disk.SectorSize))
 	})
 }
 
 // damage applies do to one byte of a part of the disk.
-func (w *World) damage(t action.Target, a action.Action, part action.Damaged, fromEnd int64, do func(h *host, name string, at int64)) trace.Cause {
+func (w *World) damage(t action.Target, a action.Action, part action.DiskPart, fromEnd int64, do func(h *host, name string, at int64)) trace.Cause {
 	h := w.resolve(t)
 	if h == nil {
 		return absence(t)

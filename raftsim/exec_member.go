@@ -68,7 +68,7 @@ func (w *World) execResume(a action.Resume) trace.Cause {
 	})
 }
 
-func (w *World) execTimeOut(a action.TimeOut) trace.Cause {
+func (w *World) execTimeOut(a action.Timeout) trace.Cause {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
 		switch {
 		case h.replica == nil:
@@ -78,7 +78,7 @@ func (w *World) execTimeOut(a action.TimeOut) trace.Cause {
 		case h.stalled:
 			return trace.CauseDiskStalled
 		}
-		w.done(action.TimeOut{Member: action.Target(h.id)})
+		w.done(action.Timeout{Member: action.Target(h.id)})
 		w.drive(h, replica.Campaign{})
 		return trace.NoCause
 	})

@@ -8,9 +8,9 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-func (w *World) execCut(a action.Cut) trace.Cause { return w.setCut(a.A, a.B, a.OneWay, true) }
+func (w *World) execCut(a action.Partition) trace.Cause { return w.setCut(a.A, a.B, a.OneWay, true) }
 
-func (w *World) execSplit(a action.Split) trace.Cause {
+func (w *World) execSplit(a action.MultiPartition) trace.Cause {
 	for i, part := range a.Parts[:len(a.Parts)-1] {
 		if cause := w.setCut(part, slices.Concat(a.Parts[i+1:]...), false, true); cause != trace.NoCause {
 			return cause
@@ -29,7 +29,7 @@ func (w *World) setCut(a, b []action.Target, oneWay, cut bool) trace.Cause {
 	}
 	w.network.setCut(s, oneWay, cut)
 	if cut {
-		w.done(action.Cut{A: w.targets(s.a), B: w.targets(s.b), OneWay: oneWay})
+		w.done(action.Partition{A: w.targets(s.a), B: w.targets(s.b), OneWay: oneWay})
 		return trace.NoCause
 	}
 	w.healFlaps(s)
@@ -144,25 +144,25 @@ func (w *World) cutOff(id raft.ID) bool {
 	return reached <= all/2
 }
 
-func (w *World) execEditMessage(a action.EditMessage) trace.Cause {
+func (w *World) execEditMessage(a action.MessageFault) trace.Cause {
 	list := w.queue.remove(func(x *scheduledEvent) bool { return x.kind == doDeliver && x.name == a.Message })
 	if len(list) == 0 {
 		return trace.CauseNotInFlight
 	}
 	w.done(a)
 	for _, x := range list {
-		switch a.Edit {
-		case action.DropIt:
+		switch a.Fault {
+		case action.Drop:
 			w.emit(trace.Event{
 				Kind: trace.MessageDropped, Member: x.from, Peer: x.member, Term: x.message.MessageTerm(),
 				Message: x.message, N: x.number, Cause: trace.CauseManualDrop, Sent: x.sent,
 			})
-		case action.DoubleIt:
+		case action.Duplicate:
 			w.queue.add(x.at, x.scheduledEvent)
 			w.double(x.scheduledEvent, x.at+a.By)
-		case action.DelayIt:
+		case action.Delay:
 			w.queue.add(x.at+a.By, x.scheduledEvent)
-		case action.DeliverIt:
+		case action.Deliver:
 			w.queue.add(w.now, x.scheduledEvent)
 		}
 	}

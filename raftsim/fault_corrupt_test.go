@@ -17,7 +17,7 @@ func corruptConfig(member action.Target) Config {
 	c.BeyondModel, c.CorruptCheckTime = true, 500*unit.Millisecond
 	c.Clients = []Client{{Name: "you", Timeout: unit.Second, Manual: true}}
 	c.Schedule = []action.Scheduled{
-		{At: 0, Action: action.TimeOut{Member: 1}},
+		{At: 0, Action: action.Timeout{Member: 1}},
 		{At: 500 * unit.Millisecond, Action: action.Invoke{Client: "you", Member: 1, Request: kv.PutRequest{Key: "a", Value: "0"}}},
 		{At: unit.Second, Action: action.CorruptValue{Member: member, Key: "a"}},
 	}

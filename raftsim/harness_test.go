@@ -77,7 +77,7 @@ func roughSchedule(roll dice, members int) []action.Scheduled {
 		case 1, 2:
 			a = action.Restart{}
 		case 3:
-			cut := action.Cut{A: []action.Target{someone()}}
+			cut := action.Partition{A: []action.Target{someone()}}
 			if other := someone(); !slices.Contains(cut.A, other) && roll("more", 2) == 1 {
 				cut.A = append(cut.A, other)
 			}

@@ -62,7 +62,7 @@ func harshAction(roll dice, c *Config, next *int) action.Action {
 		return action.Target(1 + roll("member", c.Members))
 	}
 	group := func() []action.Target { return []action.Target{someone()} }
-	part := action.Damaged(roll("part", 2))
+	part := action.DiskPart(roll("part", 2))
 	yes := func(label string) bool { return roll(label, 2) == 1 }
 	switch roll("action", 26) {
 	case 0:
@@ -76,7 +76,7 @@ func harshAction(roll dice, c *Config, next *int) action.Action {
 	case 6, 7:
 		return action.Resume{}
 	case 8:
-		return action.Cut{A: group(), OneWay: yes("one way")}
+		return action.Partition{A: group(), OneWay: yes("one way")}
 	case 9, 10:
 		return action.Heal{}
 	case 11:
@@ -99,15 +99,15 @@ func harshAction(roll dice, c *Config, next *int) action.Action {
 	case 19:
 		return action.FlipBit{Member: someone(), Part: part, FromEnd: int64(roll("bit", 2)*(1+roll("byte", 800))) - 1}
 	case 20:
-		return action.BreakSector{Member: someone(), Part: part, FromEnd: int64(roll("bit", 2)*(1+roll("byte", 800))) - 1}
+		return action.UnreadableSector{Member: someone(), Part: part, FromEnd: int64(roll("bit", 2)*(1+roll("byte", 800))) - 1}
 	case 21:
-		return action.MendDisk{Member: someone()}
+		return action.RepairDisk{Member: someone()}
 	case 22:
 		return action.Wipe{Member: someone()}
 	case 23:
 		return []action.Action{action.ClockJump{Member: someone(), By: unit.Time(roll("jump", 1000)-500) * unit.Millisecond}, action.ClockRate{Member: someone(), Rate: int64(roll("rate", 40_000) - 20_000)}}[roll("clock", 2)]
 	case 24:
-		return []action.Action{action.TimeOut{Member: someone()}, action.Transfer{To: someone()}}[roll("leadership", 2)]
+		return []action.Action{action.Timeout{Member: someone()}, action.Transfer{To: someone()}}[roll("leadership", 2)]
 	}
 	return harshChange(roll, c, next)
 }

@@ -128,7 +128,7 @@ func TestCutShapes(t *testing.T) {
 		want   int
 		pairs  [][2]raft.ID
 	}{
-		{action.Cut{A: []action.Target{1}, B: []action.Target{2, 3}, OneWay: true}, 18, [][2]raft.ID{{2, 1}, {3, 1}, {1, 4}}},
+		{action.Partition{A: []action.Target{1}, B: []action.Target{2, 3}, OneWay: true}, 18, [][2]raft.ID{{2, 1}, {3, 1}, {1, 4}}},
 		{action.Bridge{Member: 3}, 12, [][2]raft.ID{{1, 2}, {4, 5}, {3, 1}, {5, 3}}},
 		{action.Ring{}, 10, [][2]raft.ID{{1, 2}, {2, 3}, {3, 4}, {4, 5}, {5, 1}}},
 	} {
@@ -182,13 +182,13 @@ func TestEditMessage(t *testing.T) {
 		}
 	}
 	for _, test := range []struct {
-		edit action.EditMessage
+		edit action.MessageFault
 		want []unit.Time
 	}{
-		{action.EditMessage{Edit: action.DropIt, Message: f.Name, By: 0}, nil},
-		{action.EditMessage{Edit: action.DoubleIt, Message: f.Name, By: 3 * unit.Millisecond}, []unit.Time{f.Arrives, f.Arrives + 3*unit.Millisecond}},
-		{action.EditMessage{Edit: action.DelayIt, Message: f.Name, By: 7 * unit.Millisecond}, []unit.Time{f.Arrives + 7*unit.Millisecond}},
-		{action.EditMessage{Edit: action.DeliverIt, Message: f.Name, By: 0}, []unit.Time{f.Sent + unit.Millisecond}},
+		{action.MessageFault{Fault: action.Drop, Message: f.Name, By: 0}, nil},
+		{action.MessageFault{Fault: action.Duplicate, Message: f.Name, By: 3 * unit.Millisecond}, []unit.Time{f.Arrives, f.Arrives + 3*unit.Millisecond}},
+		{action.MessageFault{Fault: action.Delay, Message: f.Name, By: 7 * unit.Millisecond}, []unit.Time{f.Arrives + 7*unit.Millisecond}},
+		{action.MessageFault{Fault: action.Deliver, Message: f.Name, By: 0}, []unit.Time{f.Sent + unit.Millisecond}},
 	} {
 		x := w.Clone()
 		x.Reschedule([]action.Scheduled{{At: f.Sent + unit.Millisecond, Action: test.edit}})
@@ -213,7 +213,7 @@ func TestEditMessage(t *testing.T) {
 			}
 		}
 	}
-	w.Reschedule([]action.Scheduled{{At: f.Sent + unit.Second, Action: action.EditMessage{Edit: action.DropIt, Message: f.Name, By: 0}}})
+	w.Reschedule([]action.Scheduled{{At: f.Sent + unit.Second, Action: action.MessageFault{Fault: action.Drop, Message: f.Name, By: 0}}})
 	for w.RunUntil(f.Sent + unit.Second - 1); w.Now() < f.Sent+unit.Second; {
 		w.Step()
 	}

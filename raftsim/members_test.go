@@ -132,9 +132,9 @@ func TestChangeWaitsForAWrite(t *testing.T) {
 	c := changing(3)
 	c.Options, c.Clients = raft.PaperOptions(), nil
 	c.Schedule = []action.Scheduled{
-		{At: 0, Action: action.TimeOut{Member: 1}},
+		{At: 0, Action: action.Timeout{Member: 1}},
 		{At: unit.Second, Action: action.Reconfigure{Add: []action.Target{4}}},
-		{At: unit.Second, Action: action.Cut{A: []action.Target{4}}},
+		{At: unit.Second, Action: action.Partition{A: []action.Target{4}}},
 		{At: 2500 * unit.Millisecond, Action: action.Crash{Member: 1}},
 		{At: 3 * unit.Second, Action: action.Heal{}},
 		{At: 5 * unit.Second, Action: action.Settle{Within: 20 * unit.Second}},

@@ -100,7 +100,7 @@ func TestForgettingIsSkippedByCount(t *testing.T) {
 	c := liar(3)
 	for c.Seed = range uint64(200) {
 		w := lose(t, c, func(w *World) bool { return w.Leader() != 0 })
-		schedule := append([]action.Scheduled{{At: w.Now() + 1, Action: action.Cut{A: []action.Target{3}}}}, w.config.Schedule...)
+		schedule := append([]action.Scheduled{{At: w.Now() + 1, Action: action.Partition{A: []action.Target{3}}}}, w.config.Schedule...)
 		w.Reschedule(schedule)
 		kinds := tellAll(w)
 		if w.Violation() != nil || kinds[trace.DataLossUndetected] > 0 {
@@ -125,7 +125,7 @@ func damaged(c Config, damage action.Action) Config {
 // A cluster survives damage that a later record proves: the member knows that it has lost
 // something, and recovers it.
 func TestProvenLoss(t *testing.T) {
-	w := newWorld(t, damaged(liar(3), action.FlipBit{Member: 2, Part: action.TheLog, FromEnd: 2000}))
+	w := newWorld(t, damaged(liar(3), action.FlipBit{Member: 2, Part: action.LogPart, FromEnd: 2000}))
 	lost, leads := raft.Position{}, false
 	for next, ok := w.Next(); ok && next <= 20*unit.Second; next, ok = w.Next() {
 		w.Step()
@@ -146,7 +146,7 @@ func TestProvenLoss(t *testing.T) {
 func TestDamagedSnapshot(t *testing.T) {
 	c := liar(3)
 	c.Snapshots = Snapshots{Every: 10, Keep: 2, Chunk: 500}
-	w := newWorld(t, damaged(c, action.FlipBit{Member: 2, Part: action.TheSnapshot, FromEnd: 5}))
+	w := newWorld(t, damaged(c, action.FlipBit{Member: 2, Part: action.SnapshotPart, FromEnd: 5}))
 	kinds := tellAll(w)
 	if w.Violation() != nil || kinds[trace.DataLossDetected] != 1 || kinds[trace.SnapshotInstalled] != 1 || kinds[trace.Settled] != 1 {
 		t.Errorf("%v, %v", w.Violation(), kinds)
@@ -161,8 +161,8 @@ func TestDamagedSnapshotIsNotServed(t *testing.T) {
 	c.Snapshots = Snapshots{Every: 10, Keep: 0, Chunk: 500}
 	c.Schedule = []action.Scheduled{
 		{At: 500 * unit.Millisecond, Action: action.Crash{Member: 2}},
-		{At: 2 * unit.Second, Action: action.FlipBit{Member: 1, Part: action.TheSnapshot, FromEnd: 5}},
-		{At: 2 * unit.Second, Action: action.FlipBit{Member: 3, Part: action.TheSnapshot, FromEnd: 5}},
+		{At: 2 * unit.Second, Action: action.FlipBit{Member: 1, Part: action.SnapshotPart, FromEnd: 5}},
+		{At: 2 * unit.Second, Action: action.FlipBit{Member: 3, Part: action.SnapshotPart, FromEnd: 5}},
 		{At: 2*unit.Second + 1, Action: action.Restart{Member: 2}},
 		{At: 3 * unit.Second, Action: action.Settle{Within: 20 * unit.Second}},
 	}
@@ -199,7 +199,7 @@ func TestFailingDisks(t *testing.T) {
 
 // An unreadable sector prevents a member from starting. The error contains its position.
 func TestReadErrorRefuses(t *testing.T) {
-	w := newWorld(t, damaged(liar(3), action.BreakSector{Member: 2, Part: action.TheLog, FromEnd: 600}))
+	w := newWorld(t, damaged(liar(3), action.UnreadableSector{Member: 2, Part: action.LogPart, FromEnd: 600}))
 	var refusal error
 	for next, ok := w.Next(); ok && next <= 20*unit.Second; next, ok = w.Next() {
 		w.Step()

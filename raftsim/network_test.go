@@ -88,10 +88,10 @@ func TestSpreadAndChance(t *testing.T) {
 func TestCut(t *testing.T) {
 	c := Default(5)
 	c.Schedule = []action.Scheduled{
-		{At: unit.Second, Action: action.Cut{A: []action.Target{1, 2}, B: []action.Target{3}}},
+		{At: unit.Second, Action: action.Partition{A: []action.Target{1, 2}, B: []action.Target{3}}},
 		{At: 2 * unit.Second, Action: action.Heal{A: []action.Target{1}, B: []action.Target{3}}},
 		{At: 3 * unit.Second, Action: action.Heal{}},
-		{At: 4 * unit.Second, Action: action.Cut{A: []action.Target{4}}},
+		{At: 4 * unit.Second, Action: action.Partition{A: []action.Target{4}}},
 		{At: 5 * unit.Second, Action: action.Heal{A: []action.Target{4}}},
 	}
 	w := newWorld(t, c)
@@ -128,7 +128,7 @@ func TestCut(t *testing.T) {
 // No message crosses a cut, whether it was sent before or after the cut was made.
 func TestNothingCrossesCut(t *testing.T) {
 	c := Default(3)
-	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Cut{A: []action.Target{1}}}}
+	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Partition{A: []action.Target{1}}}}
 	w := newWorld(t, c)
 	lost := 0
 	for next, ok := w.Next(); ok && next < 3*unit.Second; next, ok = w.Next() {

@@ -11,13 +11,13 @@ import (
 // becomes part of the schedule.
 func TestPlan(t *testing.T) {
 	c := Default(3)
-	c.Schedule = []action.Scheduled{{At: 100 * unit.Millisecond, Action: action.TimeOut{Member: 1}}, {At: 2 * unit.Second, Action: action.Settle{Within: 10 * unit.Second}}}
+	c.Schedule = []action.Scheduled{{At: 100 * unit.Millisecond, Action: action.Timeout{Member: 1}}, {At: 2 * unit.Second, Action: action.Settle{Within: 10 * unit.Second}}}
 	w, err := New(c)
 	if err != nil {
 		t.Fatal(err)
 	}
 	w.RunUntil(300 * unit.Millisecond)
-	cut := action.Scheduled{At: 500 * unit.Millisecond, Action: action.Cut{A: []action.Target{1}}}
+	cut := action.Scheduled{At: 500 * unit.Millisecond, Action: action.Partition{A: []action.Target{1}}}
 	if err := w.Plan(cut); err != nil {
 		t.Fatal(err)
 	}

@@ -41,7 +41,7 @@ func storyOf(w *World, until unit.Time) string {
 func TestRemovedMemberStops(t *testing.T) {
 	stale := kv.RangeRequest{Span: kv.Span{Key: "k"}, Serializable: true}
 	w := newWorld(t, watched(
-		action.Scheduled{At: 2 * unit.Second, Action: action.Cut{A: []action.Target{3}}},
+		action.Scheduled{At: 2 * unit.Second, Action: action.Partition{A: []action.Target{3}}},
 		action.Scheduled{At: 3 * unit.Second, Action: action.Reconfigure{Remove: []action.Target{3}}},
 		action.Scheduled{At: 4 * unit.Second, Action: at(action.Leader, kv.PutRequest{Key: "k", Value: "new"})},
 		action.Scheduled{At: 5 * unit.Second, Action: at(3, stale)},
@@ -104,8 +104,8 @@ func TestRemovedMemberOfThePaper(t *testing.T) {
 func TestUnawareMembersDontTell(t *testing.T) {
 	c := Default(5)
 	c.Schedule = []action.Scheduled{
-		{At: 0, Action: action.TimeOut{Member: 1}},
-		{At: unit.Second, Action: action.Cut{A: []action.Target{4, 5}, B: []action.Target{1, 2, 3}}},
+		{At: 0, Action: action.Timeout{Member: 1}},
+		{At: unit.Second, Action: action.Partition{A: []action.Target{4, 5}, B: []action.Target{1, 2, 3}}},
 		{At: 2 * unit.Second, Action: action.Reconfigure{Remove: []action.Target{5}}},
 		{At: 4 * unit.Second, Action: action.Heal{}},
 	}

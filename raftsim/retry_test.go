@@ -63,7 +63,7 @@ func TestRetryRule(t *testing.T) {
 func TestRetriesEnd(t *testing.T) {
 	c := Default(3)
 	c.Clients = []Client{{Name: "a", Timeout: 100 * unit.Millisecond, Retries: 3, Entry: 1, Workload: forever(read("k"))}}
-	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Cut{A: []action.Target{1}}}}
+	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Partition{A: []action.Target{1}}}}
 	w := newWorld(t, c)
 	retried := 0
 	for w.Now() < 3*unit.Second {

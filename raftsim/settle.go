@@ -43,7 +43,7 @@ func (w *World) endFaults() {
 	}
 }
 
-func (w *World) execCalm(a action.Calm) trace.Cause {
+func (w *World) execCalm(a action.EndFaults) trace.Cause {
 	w.done(a)
 	w.endFaults()
 	return trace.NoCause

@@ -54,7 +54,7 @@ func TestTimeoutInSleep(t *testing.T) {
 	c := Default(3)
 	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Entry: 1, Workload: forever(put("k", "1"))}}
 	c.Schedule = []action.Scheduled{
-		{At: unit.Second, Action: action.Cut{A: []action.Target{1}}},
+		{At: unit.Second, Action: action.Partition{A: []action.Target{1}}},
 		{At: 1500 * unit.Millisecond, Action: action.PauseClient{Client: "a", For: 5 * unit.Second}},
 		{At: 2 * unit.Second, Action: action.Heal{}}, // too late for the request to S1: it is refused before that, or never
 	}

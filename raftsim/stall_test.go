@@ -47,8 +47,8 @@ func TestPauseDuringStall(t *testing.T) {
 			{At: unit.Second + 1, Action: action.SlowDisk{Member: action.Target(leader), Factor: 10_000}},
 			{At: 2 * unit.Second, Action: action.Pause{Member: action.Target(leader)}},
 			{At: 2*unit.Second + 10*unit.Millisecond, Action: action.Resume{}},
-			{At: 3 * unit.Second, Action: action.TimeOut{Member: action.Target(leader)}},
-			{At: 4 * unit.Second, Action: action.MendDisk{Member: action.Target(leader)}},
+			{At: 3 * unit.Second, Action: action.Timeout{Member: action.Target(leader)}},
+			{At: 4 * unit.Second, Action: action.RepairDisk{Member: action.Target(leader)}},
 			{At: 5 * unit.Second, Action: action.Settle{Within: 5 * unit.Second}},
 		})
 		w.RunUntil(2*unit.Second - 1)

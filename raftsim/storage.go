@@ -387,9 +387,9 @@ func (s *storage) repair() {
 }
 
 // part returns the newest file of a part, and the size of its durable data.
-func (s *storage) part(part action.Damaged) (name string, size int64) {
+func (s *storage) part(part action.DiskPart) (name string, size int64) {
 	prefix := logFiles
-	if part == action.TheSnapshot {
+	if part == action.SnapshotPart {
 		prefix = snapshotFiles
 	}
 	names := s.disk.List(prefix)

@@ -37,7 +37,7 @@ func storyConfig() Config {
 			Compare: []kv.Compare{{Key: "k", Target: kv.TargetValue, Value: "2"}},
 			Success: []kv.Request{put("3")}, Failure: []kv.Request{read("k")},
 		})},
-		{At: unit.Second, Action: action.Cut{A: []action.Target{action.Leader}}},
+		{At: unit.Second, Action: action.Partition{A: []action.Target{action.Leader}}},
 		{At: 1100 * unit.Millisecond, Action: you(action.Leader, put("4"))},
 		{At: 2 * unit.Second, Action: action.Heal{}},
 		{At: 2500 * unit.Millisecond, Action: action.Crash{Member: 1}},
@@ -83,7 +83,7 @@ func TestStory(t *testing.T) {
 // Every event and cause has a description, and every message in flight a kind.
 func TestWords(t *testing.T) {
 	for _, kind := range trace.Kinds() {
-		e := trace.Event{Kind: kind, Member: 1, N: 2, Action: action.Cut{}, Err: ErrConnectionRefused, Request: read("k"), Members: &raft.Configuration{}, Watch: &watch.CreateRequest{}, WatchResponse: &watch.Response{}, Claim: &trace.Claim{}}
+		e := trace.Event{Kind: kind, Member: 1, N: 2, Action: action.Partition{}, Err: ErrConnectionRefused, Request: read("k"), Members: &raft.Configuration{}, Watch: &watch.CreateRequest{}, WatchResponse: &watch.Response{}, Claim: &trace.Claim{}}
 		if text, ok := e.Sentence(); ok && text == "" {
 			t.Errorf("event %d is worth telling and has no words", kind)
 		}

@@ -88,7 +88,7 @@ func TestRequireLeader(t *testing.T) {
 		return at
 	}
 	do(action.StartWatch{Client: "you", Member: action.Target(cut), Watch: action.Watch{Span: keys}})
-	do(action.Cut{A: []action.Target{action.Target(cut)}})
+	do(action.Partition{A: []action.Target{action.Target(cut)}})
 	do(action.Invoke{Client: "you", Member: action.Leader, Request: kv.PutRequest{Key: "k"}})
 	if at := heard(); len(at) != 1 || at[0] == fmt.Sprintf("careful from S%d", cut) || !strings.HasPrefix(at[0], "careful") {
 		t.Errorf("while S%d is cut off: %v", cut, at)

@@ -168,9 +168,9 @@ func TestNewRefuses(t *testing.T) {
 		{"raftsim: schedule: the action at 5 ns is missing", func(c *Config) { c.Schedule = []action.Scheduled{{At: 5}} }},
 		{"raftsim: schedule: member S4 does not exist: there are S1 to S3", func(c *Config) { c.Schedule = []action.Scheduled{{At: 0, Action: action.Crash{Member: 4}}} }},
 		{"raftsim: schedule: S2 is in both groups", func(c *Config) {
-			c.Schedule = []action.Scheduled{{At: 0, Action: action.Cut{A: []action.Target{1, 2}, B: []action.Target{2}}}}
+			c.Schedule = []action.Scheduled{{At: 0, Action: action.Partition{A: []action.Target{1, 2}, B: []action.Target{2}}}}
 		}},
-		{"raftsim: schedule: cut: no member is named", func(c *Config) { c.Schedule = []action.Scheduled{{At: 0, Action: action.Cut{}}} }},
+		{"raftsim: schedule: cut: no member is named", func(c *Config) { c.Schedule = []action.Scheduled{{At: 0, Action: action.Partition{}}} }},
 		{`raftsim: schedule: client "x" does not exist`, func(c *Config) {
 			c.Schedule = []action.Scheduled{{At: 0, Action: action.Invoke{Client: "x", Member: 1, Request: read("k"), Then: nil, Ranged: false, JSON: false}}}
 		}},

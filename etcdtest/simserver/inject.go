@@ -112,7 +112,7 @@ func (i *Injector) Run(ctx context.Context, span time.Duration) {
 			sleep(ctx, lasts)
 		}
 	}
-	i.act(ctx, action.Calm{}.String())
+	i.act(ctx, action.EndFaults{}.String())
 }
 
 // act carries out an action of an attack, unless the context has ended.

@@ -199,7 +199,7 @@ func (s *stream) ids() []watch.ID {
 }
 
 func (s *stream) ask(x *watcher, at unit.Time) {
-	_ = s.member.cluster.world.Plan(action.Scheduled{At: at, Action: action.AskProgress{Client: x.name}}) // the run has ended otherwise
+	_ = s.member.cluster.world.Plan(action.Scheduled{At: at, Action: action.RequestProgress{Client: x.name}}) // the run has ended otherwise
 }
 
 // Close implements server.Watcher.

@@ -137,14 +137,14 @@ func drawClients(draw Source, s *swarm, c *raftsim.Config, length unit.Time) {
 
 // drawClientFault draws a fault between a client and the cluster, most often a pause.
 func drawClientFault(draw Source, client string) action.Action {
-	edit := action.EditRequest{Client: client, Answer: draw.yes("answer")}
+	edit := action.RequestFault{Client: client, Response: draw.yes("answer")}
 	switch draw("client fault", 6) {
 	case 0:
 		return action.Disconnect{Client: client}
 	case 1:
 		return edit
 	case 2:
-		edit.Edit, edit.By = action.DelayIt, draw.millis("delay", 1, 1000)
+		edit.Fault, edit.By = action.Delay, draw.millis("delay", 1, 1000)
 		return edit
 	default:
 		return action.PauseClient{Client: client, For: draw.millis("pause", 1, 3000)}

@@ -18,7 +18,7 @@ func TestSwarm(t *testing.T) {
 				t.Fatalf("seed %d: %v", seed, s.Action)
 			case action.Crash:
 				seen["crash"]++
-			case action.Cut:
+			case action.Partition:
 				seen["cut"]++
 			}
 		}

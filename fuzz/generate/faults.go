@@ -72,7 +72,7 @@ func (s *schedule) endpoints() (a, b []action.Target, oneWay bool) {
 	return []action.Target{x}, []action.Target{y}, s.draw.yes("one way")
 }
 
-func (s *schedule) diskPart() action.Damaged { return action.Damaged(s.draw("part", 2)) }
+func (s *schedule) diskPart() action.DiskPart { return action.DiskPart(s.draw("part", 2)) }
 
 // diskOffset draws an offset from the end of a file, or -1 for a random place.
 func (s *schedule) diskOffset() int64 { return int64(s.draw("bit", 2)*(1+s.draw("byte", 800))) - 1 }
@@ -89,7 +89,7 @@ var faults = []fault{
 	{kills, restart},
 	{pauses, func(s *schedule) action.Action { return action.Pause{Member: s.anyMember()} }},
 	{pauses, func(*schedule) action.Action { return action.Resume{} }},
-	{cuts, func(s *schedule) action.Action { return action.Cut{A: []action.Target{s.anyMember()}} }},
+	{cuts, func(s *schedule) action.Action { return action.Partition{A: []action.Target{s.anyMember()}} }},
 	{cuts, heal},
 	{partial, drawPartial},
 	{partial, heal},
@@ -100,7 +100,7 @@ var faults = []fault{
 	{flaps, heal},
 	{slowLinks, drawLink},
 	{heldMessages, drawEdit},
-	{timeouts, func(s *schedule) action.Action { return action.TimeOut{Member: s.anyMember()} }},
+	{timeouts, func(s *schedule) action.Action { return action.Timeout{Member: s.anyMember()} }},
 	{transfers, func(s *schedule) action.Action { return action.Transfer{To: s.anyMember()} }},
 	{slowDisks, func(s *schedule) action.Action {
 		return action.SlowDisk{Member: s.anyMember(), Factor: int64(1 + s.draw("factor", 100))}
@@ -112,11 +112,11 @@ var faults = []fault{
 	{damage, drawDamage},
 	{damage, restart},
 	{damage, func(s *schedule) action.Action { return action.Crash{Member: s.anyMember()} }},
-	{damage, func(s *schedule) action.Action { return action.MendDisk{Member: s.anyMember()} }},
+	{damage, func(s *schedule) action.Action { return action.RepairDisk{Member: s.anyMember()} }},
 	{fullDisks, func(s *schedule) action.Action {
 		return action.FillDisk{Member: s.anyMember(), Bytes: int64(s.draw("bytes", 4000))}
 	}},
-	{fullDisks, func(s *schedule) action.Action { return action.MendDisk{Member: s.anyMember()} }},
+	{fullDisks, func(s *schedule) action.Action { return action.RepairDisk{Member: s.anyMember()} }},
 	{fullDisks, restart},
 	{wipes, func(s *schedule) action.Action { return action.Wipe{Member: s.anyMember()} }},
 	{wipes, restart},
@@ -139,7 +139,7 @@ func drawPartial(s *schedule) action.Action {
 		return action.Ring{}
 	}
 	a, b, oneWay := s.endpoints()
-	return action.Cut{A: a, B: b, OneWay: oneWay}
+	return action.Partition{A: a, B: b, OneWay: oneWay}
 }
 
 func drawLink(s *schedule) action.Action {
@@ -159,10 +159,10 @@ func drawEdit(s *schedule) action.Action {
 	from := 1 + s.draw("from", s.c.Members)
 	to := 1 + s.draw("to", s.c.Members)
 	if from == to {
-		return action.TimeOut{Member: action.Target(from)}
+		return action.Timeout{Member: action.Target(from)}
 	}
-	return action.EditMessage{
-		Edit: action.Edit(s.draw("edit", 3)), By: s.draw.millis("by", 1, 1000),
+	return action.MessageFault{
+		Fault: action.DeliveryFault(s.draw("edit", 3)), By: s.draw.millis("by", 1, 1000),
 		Message: action.MessageName{
 			From: raft.ID(from), To: raft.ID(to), Kind: kinds[s.draw("kind", len(kinds))],
 			Term: raft.Term(1 + s.draw("term", 8)), Ordinal: uint64(1 + s.draw("ordinal", 8)),
@@ -172,7 +172,7 @@ func drawEdit(s *schedule) action.Action {
 
 func drawDamage(s *schedule) action.Action {
 	if s.draw.oneInThree("unreadable") {
-		return action.BreakSector{Member: s.anyMember(), Part: s.diskPart(), FromEnd: s.diskOffset()}
+		return action.UnreadableSector{Member: s.anyMember(), Part: s.diskPart(), FromEnd: s.diskOffset()}
 	}
 	return action.FlipBit{Member: s.anyMember(), Part: s.diskPart(), FromEnd: s.diskOffset()}
 }

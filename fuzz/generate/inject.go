@@ -59,7 +59,7 @@ func pause(x selector, limit unit.Time) injection {
 }
 
 func timeOut(x selector) injection {
-	return on(x, func(a *adversary, id action.Target, at unit.Time) { a.plan(at, action.TimeOut{Member: id}) })
+	return on(x, func(a *adversary, id action.Target, at unit.Time) { a.plan(at, action.Timeout{Member: id}) })
 }
 
 func transferTo(x selector) injection {
@@ -123,7 +123,7 @@ func loseSync(x selector, limit unit.Time) injection {
 // damageDisk flips a bit on disk and restarts the member, so that it reads the damage.
 func damageDisk(x selector, limit unit.Time) injection {
 	return on(x, func(a *adversary, id action.Target, at unit.Time) {
-		part, place := action.Damaged(a.draw("part", 2)), int64(a.draw("bit", 2)*(1+a.draw("byte", 800)))-1
+		part, place := action.DiskPart(a.draw("part", 2)), int64(a.draw("bit", 2)*(1+a.draw("byte", 800)))-1
 		a.plan(at, action.FlipBit{Member: id, Part: part, FromEnd: place})
 		a.plan(at+a.duration(limit), action.Crash{Member: id})
 		a.plan(at+ms+a.duration(limit), action.Restart{Member: id})

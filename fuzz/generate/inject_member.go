@@ -33,7 +33,7 @@ func addUnreachable(a *adversary, _ *bindings, at unit.Time) {
 	a.newest++
 	far := []action.Target{action.Target(a.newest)}
 	a.plan(at, action.Reconfigure{Add: far})
-	a.plan(at+1, action.Cut{A: far})
+	a.plan(at+1, action.Partition{A: far})
 	a.plan(at+a.w.Config().Timing.Heartbeat+a.duration(200*ms), action.Heal{A: far})
 }
 

@@ -10,26 +10,26 @@ import (
 // delay delays the message of the trigger.
 func delay(limit unit.Time) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
-		a.edit(b, at, action.EditMessage{Edit: action.DelayIt, By: a.duration(limit)})
+		a.edit(b, at, action.MessageFault{Fault: action.Delay, By: a.duration(limit)})
 	}
 }
 
 // duplicate delivers a second copy of that message later.
 func duplicate(limit unit.Time) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
-		a.edit(b, at, action.EditMessage{Edit: action.DoubleIt, By: a.duration(limit)})
+		a.edit(b, at, action.MessageFault{Fault: action.Duplicate, By: a.duration(limit)})
 	}
 }
 
 func drop(a *adversary, b *bindings, at unit.Time) {
-	a.edit(b, at, action.EditMessage{Edit: action.DropIt})
+	a.edit(b, at, action.MessageFault{Fault: action.Drop})
 }
 
 // hold keeps that message in flight until it is released, or for longer than most runs last.
 func hold(a *adversary, b *bindings, at unit.Time) {
 	if name, ok := a.w.NameOf(b.message); ok {
 		b.held = append(b.held, name)
-		a.plan(at, action.EditMessage{Edit: action.DelayIt, Message: name, By: 2 * unit.Second})
+		a.plan(at, action.MessageFault{Fault: action.Delay, Message: name, By: 2 * unit.Second})
 	}
 }
 
@@ -48,7 +48,7 @@ func releaseTo(x selector) injection {
 func (a *adversary) release(b *bindings, at unit.Time, list []action.MessageName) {
 	for _, name := range list {
 		a.plan(at, action.Heal{A: []action.Target{action.Target(name.From)}, B: []action.Target{action.Target(name.To)}})
-		a.plan(at, action.EditMessage{Edit: action.DeliverIt, Message: name})
+		a.plan(at, action.MessageFault{Fault: action.Deliver, Message: name})
 	}
 	b.held = nil
 }
@@ -62,7 +62,7 @@ func healForHeld(x selector) injection {
 	}
 }
 
-func (a *adversary) edit(b *bindings, at unit.Time, e action.EditMessage) {
+func (a *adversary) edit(b *bindings, at unit.Time, e action.MessageFault) {
 	if name, ok := a.w.NameOf(b.message); ok {
 		e.Message = name
 		a.plan(at, e)

@@ -9,7 +9,7 @@ import (
 // cutOff isolates a member.
 func cutOff(x selector) injection {
 	return on(x, func(a *adversary, id action.Target, at unit.Time) {
-		a.plan(at, action.Cut{A: []action.Target{id}})
+		a.plan(at, action.Partition{A: []action.Target{id}})
 	})
 }
 
@@ -17,7 +17,7 @@ func cutOff(x selector) injection {
 func cutBetween(x, y selector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		if from, to := x.resolve(a, b), y.resolve(a, b); from != to && from != 0 && to != 0 {
-			a.plan(at, action.Cut{A: []action.Target{action.Target(from)}, B: []action.Target{action.Target(to)}, OneWay: a.draw.yes("one way")})
+			a.plan(at, action.Partition{A: []action.Target{action.Target(from)}, B: []action.Target{action.Target(to)}, OneWay: a.draw.yes("one way")})
 		}
 	}
 }
@@ -26,7 +26,7 @@ func cutBetween(x, y selector) injection {
 func cutLink(x, y selector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		if one, two := x.resolve(a, b), y.resolve(a, b); one != two && one != 0 && two != 0 {
-			a.plan(at, action.Cut{A: []action.Target{action.Target(one)}, B: []action.Target{action.Target(two)}})
+			a.plan(at, action.Partition{A: []action.Target{action.Target(one)}, B: []action.Target{action.Target(two)}})
 		}
 	}
 }
@@ -35,7 +35,7 @@ func cutLink(x, y selector) injection {
 func cutOneWay(from, to selector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		if one, two := from.resolve(a, b), to.resolve(a, b); one != two && one != 0 && two != 0 {
-			a.plan(at, action.Cut{A: []action.Target{action.Target(one)}, B: []action.Target{action.Target(two)}, OneWay: true})
+			a.plan(at, action.Partition{A: []action.Target{action.Target(one)}, B: []action.Target{action.Target(two)}, OneWay: true})
 		}
 	}
 }
@@ -51,7 +51,7 @@ func cutFromSome(x selector) injection {
 			}
 		}
 		if some != nil {
-			a.plan(at, action.Cut{A: []action.Target{id}, B: some, OneWay: a.draw.yes("one way")})
+			a.plan(at, action.Partition{A: []action.Target{id}, B: some, OneWay: a.draw.yes("one way")})
 		}
 	})
 }
@@ -67,7 +67,7 @@ func partition(x selector) injection {
 			}
 		}
 		a.plan(at, action.Heal{})
-		a.plan(at, action.Cut{A: side})
+		a.plan(at, action.Partition{A: side})
 	})
 }
 
@@ -90,7 +90,7 @@ func partitionInHalves(x selector) injection {
 			}
 		}
 		a.plan(at, action.Heal{})
-		a.plan(at, action.Cut{A: side})
+		a.plan(at, action.Partition{A: side})
 	}
 }
 
@@ -109,7 +109,7 @@ func isolateFromFounders(x selector, oneWay bool) injection {
 			}
 		}
 		if old != nil {
-			a.plan(at, action.Cut{A: []action.Target{id}, B: old, OneWay: oneWay})
+			a.plan(at, action.Partition{A: []action.Target{id}, B: old, OneWay: oneWay})
 		}
 	})
 }

@@ -15,7 +15,7 @@ func prepareForAttack(c *fuzz.Case, draw Source) {
 	end := draw.millis("end", 800, 2500)
 	c.Config.Schedule[len(c.Config.Schedule)-1].At = end
 	if c.Config.Timing.Election.Min >= unit.Second {
-		c.Config.Schedule = slices.Insert(c.Config.Schedule, 0, action.Scheduled{At: ms, Action: action.TimeOut{Member: 1}})
+		c.Config.Schedule = slices.Insert(c.Config.Schedule, 0, action.Scheduled{At: ms, Action: action.Timeout{Member: 1}})
 	}
 	c.Length = end + settleLimit
 	working := 0

@@ -60,10 +60,10 @@ func (s *Shrinker) simplifications(a action.Action) (list []action.Action) {
 			return []action.Action{action.Crash{Member: a.Member}}
 		}
 	case action.Bridge:
-		return []action.Action{action.Cut{A: []action.Target{a.Member}}}
+		return []action.Action{action.Partition{A: []action.Target{a.Member}}}
 	case action.Flap:
-		return []action.Action{action.Cut{A: a.A}, action.Cut{A: a.A, B: a.B}, action.Cut{A: a.A, B: a.B, OneWay: a.OneWay}}
-	case action.Cut:
+		return []action.Action{action.Partition{A: a.A}, action.Partition{A: a.A, B: a.B}, action.Partition{A: a.A, B: a.B, OneWay: a.OneWay}}
+	case action.Partition:
 		return simplerCuts(a)
 	case action.Heal:
 		if a.A != nil {
@@ -71,18 +71,18 @@ func (s *Shrinker) simplifications(a action.Action) (list []action.Action) {
 		}
 	case action.SetLink:
 		return simplerLinks(a)
-	case action.EditMessage:
+	case action.MessageFault:
 		return simplerEdits(a)
 	}
 	return rounderNumbers(a)
 }
 
-func simplerCuts(a action.Cut) []action.Action {
+func simplerCuts(a action.Partition) []action.Action {
 	switch {
 	case a.OneWay:
-		return []action.Action{action.Cut{A: a.A}, action.Cut{A: a.A, B: a.B}}
+		return []action.Action{action.Partition{A: a.A}, action.Partition{A: a.A, B: a.B}}
 	case a.B != nil:
-		return []action.Action{action.Cut{A: a.A}, action.Cut{A: a.B}}
+		return []action.Action{action.Partition{A: a.A}, action.Partition{A: a.B}}
 	}
 	return nil
 }
@@ -91,7 +91,7 @@ func simplerLinks(a action.SetLink) []action.Action {
 	if a.Link == nil || len(a.A) == 0 {
 		return nil
 	}
-	list := []action.Action{action.Cut{A: a.A}, action.Cut{A: a.A, B: a.B}, action.Cut{A: a.A, B: a.B, OneWay: a.OneWay}}
+	list := []action.Action{action.Partition{A: a.A}, action.Partition{A: a.A, B: a.B}, action.Partition{A: a.A, B: a.B, OneWay: a.OneWay}}
 	if a.Link.Drop > 0 {
 		sure := *a.Link
 		sure.Drop = 0
@@ -105,15 +105,15 @@ func simplerLinks(a action.SetLink) []action.Action {
 }
 
 // simplerEdits prefers dropping a message to delaying it.
-func simplerEdits(a action.EditMessage) (list []action.Action) {
-	if a.Edit != action.DropIt {
-		list = append(list, action.EditMessage{Edit: action.DropIt, Message: a.Message})
+func simplerEdits(a action.MessageFault) (list []action.Action) {
+	if a.Fault != action.Drop {
+		list = append(list, action.MessageFault{Fault: action.Drop, Message: a.Message})
 	}
-	if a.Edit == action.DoubleIt && a.By != 0 {
-		list = append(list, action.EditMessage{Edit: action.DoubleIt, Message: a.Message})
+	if a.Fault == action.Duplicate && a.By != 0 {
+		list = append(list, action.MessageFault{Fault: action.Duplicate, Message: a.Message})
 	}
 	for _, by := range rounder(a.By) {
-		list = append(list, action.EditMessage{Edit: a.Edit, Message: a.Message, By: by})
+		list = append(list, action.MessageFault{Fault: a.Fault, Message: a.Message, By: by})
 	}
 	return list
 }
@@ -151,9 +151,9 @@ func rounderNumbers(a action.Action) (list []action.Action) {
 		if a.FromEnd > 0 {
 			list = append(list, action.FlipBit{Member: a.Member, Part: a.Part, FromEnd: -1})
 		}
-	case action.BreakSector:
+	case action.UnreadableSector:
 		if a.FromEnd > 0 {
-			list = append(list, action.BreakSector{Member: a.Member, Part: a.Part, FromEnd: -1})
+			list = append(list, action.UnreadableSector{Member: a.Member, Part: a.Part, FromEnd: -1})
 		}
 	case action.ClockJump:
 		for _, by := range rounder(max(a.By, -a.By)) {
@@ -173,8 +173,8 @@ func rounderNumbers(a action.Action) (list []action.Action) {
 // merged returns single actions that may replace two consecutive ones.
 func merged(a, b action.Action) []action.Action {
 	switch a := a.(type) {
-	case action.Cut:
-		if b, ok := b.(action.Cut); ok {
+	case action.Partition:
+		if b, ok := b.(action.Partition); ok {
 			return mergedCuts(a, b)
 		}
 	case action.Kill:
@@ -185,10 +185,10 @@ func merged(a, b action.Action) []action.Action {
 	return nil
 }
 
-func mergedCuts(a, b action.Cut) []action.Action {
-	list := []action.Action{action.Cut{A: union(a.A, b.A)}}
+func mergedCuts(a, b action.Partition) []action.Action {
+	list := []action.Action{action.Partition{A: union(a.A, b.A)}}
 	if a.B != nil && b.B != nil {
-		list = append(list, action.Cut{A: union(a.A, b.A), B: union(a.B, b.B)}, action.Cut{A: union(a.A, b.B), B: union(a.B, b.A)})
+		list = append(list, action.Partition{A: union(a.A, b.A), B: union(a.B, b.B)}, action.Partition{A: union(a.A, b.B), B: union(a.B, b.A)})
 	}
 	return list
 }
@@ -206,7 +206,7 @@ func (s *Shrinker) nameLeaders() {
 	for i := range s.Best.Config.Schedule {
 		a := s.Best.Config.Schedule[i].Action
 		switch a.(type) {
-		case action.EditMessage, action.Restart: // messages name members by ID, and a stopped member does not lead
+		case action.MessageFault, action.Restart: // messages name members by ID, and a stopped member does not lead
 			continue
 		}
 		for t := action.Target(1); int(t) <= s.Best.Config.Members; t++ {

@@ -52,8 +52,8 @@ func editMessages(w *raftsim.World, draw generate.Source) (list []action.Action)
 		list = append(list, []action.Action{
 			action.Crash{Member: action.Leader},
 			action.Restart{},
-			action.TimeOut{Member: action.Target(1 + draw("who", 3))},
-			action.Cut{A: []action.Target{action.Leader}},
+			action.Timeout{Member: action.Target(1 + draw("who", 3))},
+			action.Partition{A: []action.Target{action.Leader}},
 			action.Heal{},
 			action.Restart{},
 			action.Heal{},
@@ -65,7 +65,7 @@ func editMessages(w *raftsim.World, draw generate.Source) (list []action.Action)
 		}
 		for _, f := range w.InFlight() {
 			if f.Message == e.Message {
-				list = append(list, action.EditMessage{Edit: action.Edit(draw("edit", 3)), Message: f.Name, By: unit.Time(1+draw("by", 300))*ms + unit.Time(draw("ns", 1_000_000))})
+				list = append(list, action.MessageFault{Fault: action.DeliveryFault(draw("edit", 3)), Message: f.Name, By: unit.Time(1+draw("by", 300))*ms + unit.Time(draw("ns", 1_000_000))})
 			}
 		}
 	}
@@ -131,8 +131,8 @@ func TestShrinkHidden(t *testing.T) {
 func addRandomEdit(c *fuzz.Case, draw generate.Source) {
 	kinds := raft.MessageKinds()
 	from := 1 + draw("from", c.Config.Members)
-	a := action.EditMessage{
-		Edit: action.Edit(draw("edit", 4)), By: unit.Time(draw("by", 300_000_000)),
+	a := action.MessageFault{
+		Fault: action.DeliveryFault(draw("edit", 4)), By: unit.Time(draw("by", 300_000_000)),
 		Message: action.MessageName{
 			From: raft.ID(from), To: raft.ID(1 + (from+draw("to", c.Config.Members-1))%c.Config.Members),
 			Kind: kinds[draw("kind", len(kinds))], Term: raft.Term(1 + draw("term", 3)), Ordinal: uint64(1 + draw("ordinal", 20)),

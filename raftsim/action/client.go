@@ -137,39 +137,39 @@ func (a PauseClient) validate(s Scope) error {
 
 func (a PauseClient) retarget(func(Target) Target) Action { return a }
 
-// EditRequest changes what happens to the request that a client has in progress, or to its
+// RequestFault changes what happens to the request that a client has in progress, or to its
 // answer. Neither the client nor the member notices.
-type EditRequest struct {
-	// Edit is DropIt or DelayIt.
-	Edit Edit
-	// Answer selects the answer, wherever it is. A request can only be changed on its way.
-	Answer bool
+type RequestFault struct {
+	// Fault is Drop or Delay.
+	Fault DeliveryFault
+	// Response selects the answer, wherever it is. A request can only be changed on its way.
+	Response bool
 	// Client is whose request it is; "" stands for the client that has sent the newest one.
 	Client string
-	// By is the delay of DelayIt.
+	// By is the delay of Delay.
 	By unit.Time
 }
 
-func (a EditRequest) String() string {
-	text := a.Edit.String() + " request"
-	if a.Answer {
-		text = a.Edit.String() + " answer"
+func (a RequestFault) String() string {
+	text := a.Fault.String() + " request"
+	if a.Response {
+		text = a.Fault.String() + " answer"
 	}
 	if a.Client != "" {
 		text += " of " + a.Client
 	}
-	if a.Edit == DelayIt {
+	if a.Fault == Delay {
 		text += " by " + a.By.String()
 	}
 	return text
 }
 
-func (a EditRequest) validate(s Scope) error {
-	if a.Edit != DropIt && a.Edit != DelayIt {
+func (a RequestFault) validate(s Scope) error {
+	if a.Fault != Drop && a.Fault != Delay {
 		return fmt.Errorf("%v: a request can only be dropped or delayed", a)
 	}
 	if a.By < 0 || a.By > unit.MaxDuration {
-		return fmt.Errorf("%v: %d ns is not between 0 and 1 h", a.Edit, a.By)
+		return fmt.Errorf("%v: %d ns is not between 0 and 1 h", a.Fault, a.By)
 	}
 	if a.Client == "" {
 		return nil
@@ -177,7 +177,7 @@ func (a EditRequest) validate(s Scope) error {
 	return validateClient(s, a.Client)
 }
 
-func (a EditRequest) retarget(func(Target) Target) Action { return a }
+func (a RequestFault) retarget(func(Target) Target) Action { return a }
 
 // Disconnect breaks the connection of a client. It learns nothing about a request in progress,
 // and its watches end.

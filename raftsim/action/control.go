@@ -157,11 +157,11 @@ func (a Settle) validate(Scope) error {
 
 func (a Settle) retarget(func(Target) Target) Action { return a }
 
-// Calm ends all faults as Settle does, and requires nothing: workloads continue.
-type Calm struct{}
+// EndFaults ends all faults as Settle does, and requires nothing: workloads continue.
+type EndFaults struct{}
 
-func (Calm) String() string { return "calm" }
+func (EndFaults) String() string { return "calm" }
 
-func (Calm) validate(Scope) error { return nil }
+func (EndFaults) validate(Scope) error { return nil }
 
-func (a Calm) retarget(func(Target) Target) Action { return a }
+func (a EndFaults) retarget(func(Target) Target) Action { return a }

@@ -77,15 +77,15 @@ func (a LoseSync) retarget(rename func(Target) Target) Action {
 	return a
 }
 
-// MendDisk removes unreadable sectors, the limit of free space and the slowdown. Damaged data
+// RepairDisk removes unreadable sectors, the limit of free space and the slowdown. Damaged data
 // stays damaged.
-type MendDisk struct{ Member Target }
+type RepairDisk struct{ Member Target }
 
-func (a MendDisk) String() string { return fmt.Sprintf("disk %v mend", a.Member) }
+func (a RepairDisk) String() string { return fmt.Sprintf("disk %v mend", a.Member) }
 
-func (a MendDisk) validate(s Scope) error { return a.Member.Validate(s) }
+func (a RepairDisk) validate(s Scope) error { return a.Member.Validate(s) }
 
-func (a MendDisk) retarget(rename func(Target) Target) Action {
+func (a RepairDisk) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
 }
@@ -103,23 +103,23 @@ func (a Wipe) retarget(rename func(Target) Target) Action {
 	return a
 }
 
-// Damaged is a part of a disk that can be damaged.
-type Damaged uint8
+// DiskPart is a part of a disk that can be damaged.
+type DiskPart uint8
 
 // The parts.
 const (
-	// TheLog: the segments of the log.
-	TheLog Damaged = iota
-	// TheSnapshot: the newest snapshot file.
-	TheSnapshot
+	// LogPart: the segments of the log.
+	LogPart DiskPart = iota
+	// SnapshotPart: the newest snapshot file.
+	SnapshotPart
 )
 
-func (d Damaged) String() string { return [...]string{"log", "snapshot"}[d] }
+func (d DiskPart) String() string { return [...]string{"log", "snapshot"}[d] }
 
 // FlipBit flips a bit of durable data. The member detects it at its next start.
 type FlipBit struct {
 	Member Target
-	Part   Damaged
+	Part   DiskPart
 	// FromEnd is the number of bytes between the damage and the end of the part. If it is
 	// negative, the position is random.
 	FromEnd int64
@@ -134,31 +134,33 @@ func (a FlipBit) retarget(rename func(Target) Target) Action {
 	return a
 }
 
-// BreakSector makes a sector unreadable. The member detects it at its next start.
-type BreakSector struct {
+// UnreadableSector makes a sector unreadable. The member detects it at its next start.
+type UnreadableSector struct {
 	Member Target
-	Part   Damaged
+	Part   DiskPart
 	// FromEnd is as in FlipBit.
 	FromEnd int64
 }
 
-func (a BreakSector) String() string { return damageWords("unreadable", a.Member, a.Part, a.FromEnd) }
+func (a UnreadableSector) String() string {
+	return damageWords("unreadable", a.Member, a.Part, a.FromEnd)
+}
 
-func (a BreakSector) validate(s Scope) error { return a.Part.validate(s, a.Member) }
+func (a UnreadableSector) validate(s Scope) error { return a.Part.validate(s, a.Member) }
 
-func (a BreakSector) retarget(rename func(Target) Target) Action {
+func (a UnreadableSector) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
 }
 
-func (d Damaged) validate(s Scope, member Target) error {
-	if d > TheSnapshot {
+func (d DiskPart) validate(s Scope, member Target) error {
+	if d > SnapshotPart {
 		return fmt.Errorf("disk: part %d does not exist", d)
 	}
 	return member.Validate(s)
 }
 
-func damageWords(word string, t Target, part Damaged, fromEnd int64) string {
+func damageWords(word string, t Target, part DiskPart, fromEnd int64) string {
 	text := fmt.Sprintf("disk %v %s %v", t, word, part)
 	if fromEnd >= 0 {
 		text += fmt.Sprintf(" %d", fromEnd)

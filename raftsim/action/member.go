@@ -76,15 +76,15 @@ func (a Resume) retarget(rename func(Target) Target) Action {
 	return a
 }
 
-// TimeOut makes a member's election timer expire now. With lease reads, a member that has heard
+// Timeout makes a member's election timer expire now. With lease reads, a member that has heard
 // from its leader recently still waits.
-type TimeOut struct{ Member Target }
+type Timeout struct{ Member Target }
 
-func (a TimeOut) String() string { return "timeout " + a.Member.String() }
+func (a Timeout) String() string { return "timeout " + a.Member.String() }
 
-func (a TimeOut) validate(s Scope) error { return a.Member.Validate(s) }
+func (a Timeout) validate(s Scope) error { return a.Member.Validate(s) }
 
-func (a TimeOut) retarget(rename func(Target) Target) Action {
+func (a Timeout) retarget(rename func(Target) Target) Action {
 	a.Member = a.Member.rename(rename)
 	return a
 }

@@ -23,55 +23,55 @@ func (n MessageName) String() string {
 	return fmt.Sprintf("%s>%s %v %d.%d", raft.Name(n.From), raft.Name(n.To), n.Kind, n.Term, n.Ordinal)
 }
 
-// Edit is a change to a message in flight.
-type Edit uint8
+// DeliveryFault is a change to a message in flight.
+type DeliveryFault uint8
 
 // The edits.
 const (
-	// DropIt: the message never arrives.
-	DropIt Edit = iota
-	// DoubleIt: a duplicate arrives as well, later by By.
-	DoubleIt
-	// DelayIt: the message arrives later by By.
-	DelayIt
-	// DeliverIt: the message arrives now.
-	DeliverIt
+	// Drop: the message never arrives.
+	Drop DeliveryFault = iota
+	// Duplicate: a duplicate arrives as well, later by By.
+	Duplicate
+	// Delay: the message arrives later by By.
+	Delay
+	// Deliver: the message arrives now.
+	Deliver
 )
 
-func (e Edit) String() string { return [...]string{"drop", "double", "delay", "deliver"}[e] }
+func (e DeliveryFault) String() string { return [...]string{"drop", "double", "delay", "deliver"}[e] }
 
-// EditMessage changes a message in flight, together with its duplicates.
-type EditMessage struct {
-	Edit    Edit
+// MessageFault changes a message in flight, together with its duplicates.
+type MessageFault struct {
+	Fault   DeliveryFault
 	Message MessageName
-	// By is the delay of DoubleIt and DelayIt.
+	// By is the delay of Duplicate and Delay.
 	By unit.Time
 }
 
-func (a EditMessage) String() string {
-	text := fmt.Sprintf("%v %v", a.Edit, a.Message)
-	if a.Edit == DoubleIt || a.Edit == DelayIt {
+func (a MessageFault) String() string {
+	text := fmt.Sprintf("%v %v", a.Fault, a.Message)
+	if a.Fault == Duplicate || a.Fault == Delay {
 		text += " by " + a.By.String()
 	}
 	return text
 }
 
-func (a EditMessage) validate(s Scope) error {
-	if a.Edit > DeliverIt {
-		return fmt.Errorf("edit %d does not exist", a.Edit)
+func (a MessageFault) validate(s Scope) error {
+	if a.Fault > Deliver {
+		return fmt.Errorf("edit %d does not exist", a.Fault)
 	}
 	if a.By < 0 || a.By > unit.MaxDuration {
-		return fmt.Errorf("%v: %d ns is not between 0 and 1 h", a.Edit, a.By)
+		return fmt.Errorf("%v: %d ns is not between 0 and 1 h", a.Fault, a.By)
 	}
 	for _, id := range []raft.ID{a.Message.From, a.Message.To} {
 		if err := Target(id).Validate(s); err != nil {
-			return fmt.Errorf("%v: %w", a.Edit, err)
+			return fmt.Errorf("%v: %w", a.Fault, err)
 		}
 	}
 	return nil
 }
 
-func (a EditMessage) retarget(rename func(Target) Target) Action {
+func (a MessageFault) retarget(rename func(Target) Target) Action {
 	a.Message.From = raft.ID(Target(a.Message.From).rename(rename))
 	a.Message.To = raft.ID(Target(a.Message.To).rename(rename))
 	return a

@@ -9,33 +9,33 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Cut drops all messages between members of A and members of B, including those in flight,
+// Partition drops all messages between members of A and members of B, including those in flight,
 // until it is healed. With OneWay, it drops only those from A to B. An empty B means all
 // members that are not in A.
-type Cut struct {
+type Partition struct {
 	A, B   []Target
 	OneWay bool
 }
 
-func (a Cut) String() string { return withGroups("cut", a.A, a.B, a.OneWay) }
+func (a Partition) String() string { return withGroups("cut", a.A, a.B, a.OneWay) }
 
-func (a Cut) validate(s Scope) error {
+func (a Partition) validate(s Scope) error {
 	if len(a.A) == 0 {
 		return fmt.Errorf("cut: no member is named")
 	}
 	return validateGroups(s, a.A, a.B)
 }
 
-func (a Cut) retarget(rename func(Target) Target) Action {
+func (a Partition) retarget(rename func(Target) Target) Action {
 	a.A, a.B = renameAll(a.A, rename), renameAll(a.B, rename)
 	return a
 }
 
-// Split cuts all links between the parts of the cluster. Members that are in no part keep their
+// MultiPartition cuts all links between the parts of the cluster. Members that are in no part keep their
 // links.
-type Split struct{ Parts [][]Target }
+type MultiPartition struct{ Parts [][]Target }
 
-func (a Split) String() string {
+func (a MultiPartition) String() string {
 	var parts []string
 	for _, part := range a.Parts {
 		parts = append(parts, FormatTargets(part))
@@ -43,7 +43,7 @@ func (a Split) String() string {
 	return "cut " + strings.Join(parts, " | ")
 }
 
-func (a Split) validate(s Scope) error {
+func (a MultiPartition) validate(s Scope) error {
 	if len(a.Parts) < 2 {
 		return fmt.Errorf("cut: expected at least two parts, found %d", len(a.Parts))
 	}
@@ -58,12 +58,12 @@ func (a Split) validate(s Scope) error {
 	return nil
 }
 
-func (a Split) retarget(rename func(Target) Target) Action {
+func (a MultiPartition) retarget(rename func(Target) Target) Action {
 	parts := slices.Clone(a.Parts)
 	for i := range parts {
 		parts[i] = renameAll(parts[i], rename)
 	}
-	return Split{parts}
+	return MultiPartition{parts}
 }
 
 // Heal removes the cuts between A and B, including flapping ones. If both are empty, it removes

@@ -42,15 +42,15 @@ func (a StopWatch) validate(s Scope) error { return validateManualClient(s, a.Cl
 
 func (a StopWatch) retarget(func(Target) Target) Action { return a }
 
-// AskProgress makes a watching client ask up to which revision it has seen everything. There is no
+// RequestProgress makes a watching client ask up to which revision it has seen everything. There is no
 // answer as long as events are still on their way.
-type AskProgress struct{ Client string }
+type RequestProgress struct{ Client string }
 
-func (a AskProgress) String() string { return "client " + a.Client + " progress" }
+func (a RequestProgress) String() string { return "client " + a.Client + " progress" }
 
-func (a AskProgress) validate(s Scope) error { return validateManualClient(s, a.Client) }
+func (a RequestProgress) validate(s Scope) error { return validateManualClient(s, a.Client) }
 
-func (a AskProgress) retarget(func(Target) Target) Action { return a }
+func (a RequestProgress) retarget(func(Target) Target) Action { return a }
 
 // validateManualClient returns an error unless the client exists and is manual.
 func validateManualClient(s Scope, name string) error {

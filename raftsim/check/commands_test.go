@@ -123,7 +123,7 @@ func TestLostCommand(t *testing.T) {
 	w := simtestutil.NewWorld(t, c)
 	w.Run(unit.Second)
 	survivor := 1 + action.Target(w.Leader())%3
-	if err := w.Do(action.Cut{A: []action.Target{survivor}}); err != nil {
+	if err := w.Do(action.Partition{A: []action.Target{survivor}}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := w.Ask("ann", action.Leader, kv.CommandRequest{Command: "5"}); err != nil || Run(w).Err() != nil {

@@ -24,7 +24,7 @@ func mixedConfig(seed uint64) raftsim.Config {
 		})
 	}
 	c.Clients = append(c.Clients, raftsim.Client{Name: "ear", Timeout: unit.Second, Watch: &action.Watch{Span: kv.Prefix("k"), PrevKV: true, Start: 1}})
-	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Cut{A: []action.Target{action.Leader}}}, {At: 2 * unit.Second, Action: action.Heal{}}}
+	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Partition{A: []action.Target{action.Leader}}}, {At: 2 * unit.Second, Action: action.Heal{}}}
 	return c
 }
 
@@ -79,7 +79,7 @@ func TestIncrementalAcceptsOldRevisions(t *testing.T) {
 	long := read
 	long.Revision = 9
 	c.Schedule = []action.Scheduled{
-		{At: unit.Second, Action: action.Cut{A: []action.Target{3}}},
+		{At: unit.Second, Action: action.Partition{A: []action.Target{3}}},
 		{At: 50 * unit.Second, Action: action.Invoke{Client: "you", Member: 3, Request: read}},
 		{At: 51 * unit.Second, Action: action.Invoke{Client: "you", Member: 1, Request: long}},
 		{At: 52 * unit.Second, Action: action.StartWatch{Client: "ear", Member: 1, Watch: action.Watch{Span: kv.Prefix("k"), Start: 7}}},

@@ -41,7 +41,7 @@ func parseInvoke(r *reader) (parsedAction, error) {
 	case r.take("unwatch"):
 		return parsedAction{action: action.StopWatch{Client: name}}, r.sc.checkManual(name, r.at)
 	case r.take("progress"):
-		return parsedAction{action: action.AskProgress{Client: name}}, r.sc.checkManual(name, r.at)
+		return parsedAction{action: action.RequestProgress{Client: name}}, r.sc.checkManual(name, r.at)
 	}
 	pos := r.at
 	c, err := parseCommand(r, 0)
@@ -75,15 +75,15 @@ func parseDisconnect(r *reader) (action.Action, error) {
 }
 
 // parseRequestFault reads `[of CLIENT] [by TIME]`, which follows `drop request` and the like.
-func parseRequestFault(r *reader, edit action.Edit, response bool) (action.Action, error) {
-	a := action.EditRequest{Edit: edit, Answer: response}
+func parseRequestFault(r *reader, edit action.DeliveryFault, response bool) (action.Action, error) {
+	a := action.RequestFault{Fault: edit, Response: response}
 	var err error
 	if r.take("of") {
 		if a.Client, err = value(r, "a client's name", r.sc.parseClientName); err != nil {
 			return nil, err
 		}
 	}
-	if edit == action.DelayIt {
+	if edit == action.Delay {
 		if _, err = r.choice("word", "by"); err == nil {
 			a.By, err = value(r, "a time such as 20ms", parseTime)
 		}

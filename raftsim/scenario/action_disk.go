@@ -30,7 +30,7 @@ func parseDisk(r *reader) (action.Action, error) {
 		return action.FlipBit{Member: member, Part: part, FromEnd: at}, err
 	case "unreadable":
 		part, at, err := parseDamage(r)
-		return action.BreakSector{Member: member, Part: part, FromEnd: at}, err
+		return action.UnreadableSector{Member: member, Part: part, FromEnd: at}, err
 	case "fail-sync":
 		return action.FailSync{Member: member}, nil
 	case "lose-sync":
@@ -43,7 +43,7 @@ func parseDisk(r *reader) (action.Action, error) {
 		key, err := r.text("a key")
 		return action.CorruptValue{Member: member, Key: key}, err
 	case "mend":
-		return action.MendDisk{Member: member}, nil
+		return action.RepairDisk{Member: member}, nil
 	default:
 		return action.Wipe{Member: member}, nil
 	}
@@ -60,10 +60,10 @@ func parseDiskFull(r *reader, member action.Target) (action.Action, error) {
 
 // parseDamage reads the damaged part of a disk, and optionally the distance from its end in
 // bytes.
-func parseDamage(r *reader) (part action.Damaged, fromEnd int64, err error) {
-	name, err := r.choice("part", action.TheLog.String(), action.TheSnapshot.String())
-	if name == action.TheSnapshot.String() {
-		part = action.TheSnapshot
+func parseDamage(r *reader) (part action.DiskPart, fromEnd int64, err error) {
+	name, err := r.choice("part", action.LogPart.String(), action.SnapshotPart.String())
+	if name == action.SnapshotPart.String() {
+		part = action.SnapshotPart
 	}
 	if err != nil || r.empty() {
 		return part, -1, err

@@ -19,12 +19,12 @@ func parsePartition(r *reader) (action.Action, error) {
 	if err == nil && a == nil {
 		_, err = r.next("the members to isolate")
 	}
-	return action.Cut{A: a, B: b, OneWay: oneWay}, err
+	return action.Partition{A: a, B: b, OneWay: oneWay}, err
 }
 
 // parseMultiwayPartition reads groups of members with | between them.
 func parseMultiwayPartition(r *reader) (action.Action, error) {
-	var a action.Split
+	var a action.MultiPartition
 	for {
 		part, err := r.members("|")
 		if err != nil {
@@ -97,9 +97,9 @@ func parseLink(r *reader) (parsedAction, error) {
 }
 
 // messageFaultParser returns the parser of a change to a message in flight.
-func messageFaultParser(edit action.Edit) func(*reader) (action.Action, error) {
+func messageFaultParser(edit action.DeliveryFault) func(*reader) (action.Action, error) {
 	return func(r *reader) (action.Action, error) {
-		if edit == action.DropIt || edit == action.DelayIt {
+		if edit == action.Drop || edit == action.Delay {
 			if response := r.take("answer"); response || r.take("request") {
 				return parseRequestFault(r, edit, response)
 			}
@@ -115,8 +115,8 @@ func messageFaultParser(edit action.Edit) func(*reader) (action.Action, error) {
 		}
 		term, ordinal, err := parseOrdinal(r)
 		name.Term, name.Ordinal = raft.Term(term), ordinal
-		a := action.EditMessage{Edit: edit, Message: name}
-		if err != nil || edit != action.DelayIt && edit != action.DoubleIt || edit == action.DoubleIt && r.empty() {
+		a := action.MessageFault{Fault: edit, Message: name}
+		if err != nil || edit != action.Delay && edit != action.Duplicate || edit == action.Duplicate && r.empty() {
 			return a, err
 		}
 		if _, err = r.choice("word", "by"); err == nil {

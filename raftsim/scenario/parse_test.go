@@ -82,7 +82,7 @@ func TestParse(t *testing.T) {
 	}
 	leader := action.Leader
 	schedule := []action.Scheduled{
-		{At: 1e9, Action: action.Cut{A: []action.Target{1, 2}, B: []action.Target{3, leader, 5}}},
+		{At: 1e9, Action: action.Partition{A: []action.Target{1, 2}, B: []action.Target{3, leader, 5}}},
 		{At: 1e9, Action: action.Invoke{Client: "A", Member: 2, Request: kv.PutRequest{Key: "a b", Value: "c"}}},
 		{At: 15e8, Action: action.Invoke{Client: "you", Member: leader, Request: get("counter", "")}},
 		{At: 2e9, Action: action.Heal{A: []action.Target{1, 2}, B: []action.Target{3}}},
@@ -90,7 +90,7 @@ func TestParse(t *testing.T) {
 		{At: 25e8 + 1, Action: action.Crash{Member: 2}},
 		{At: 3e9, Action: action.Restart{Member: 2}},
 		{At: 3e9, Action: action.Restart{}},
-		{At: 4e9, Action: action.Cut{A: []action.Target{leader}}},
+		{At: 4e9, Action: action.Partition{A: []action.Target{leader}}},
 		{At: 5e9, Action: action.Heal{}},
 	}
 	if !reflect.DeepEqual(got.Schedule, schedule) {

@@ -107,7 +107,7 @@ func everyAction(t *rapid.T) []action.Action {
 	orAll := anyOf("member or all", 0, 1, 5, 7)
 	span := unit.Time(rapid.Int64Range(1, int64(unit.MaxDuration)).Draw(t, "span"))
 	a, b, oneWay := genGroups(t)
-	part := rapid.SampledFrom([]action.Damaged{action.TheLog, action.TheSnapshot}).Draw(t, "part")
+	part := rapid.SampledFrom([]action.DiskPart{action.LogPart, action.SnapshotPart}).Draw(t, "part")
 	fromEnd := rapid.Int64Range(-1, 9).Draw(t, "from end")
 	client := rapid.SampledFrom([]string{"W", "you"}).Draw(t, "client")
 	return []action.Action{
@@ -120,14 +120,14 @@ func everyAction(t *rapid.T) []action.Action {
 		action.RestoreSnapshot{Name: "a name", Members: []action.Target{m, 3}, Bump: kv.Revision(fromEnd + 1)},
 		action.Pause{Member: m},
 		action.Resume{Member: orAll},
-		action.TimeOut{Member: m},
+		action.Timeout{Member: m},
 		action.Transfer{To: m},
 		action.ClockRate{Member: m, Rate: rapid.Int64Range(-action.MaxDrift, action.MaxDrift).Draw(t, "rate")},
 		action.ClockJump{Member: m, By: span},
 		action.ClockJump{Member: m, By: -span},
 		action.SetWallClock{Member: m, By: span},
 		action.Settle{Within: span},
-		action.Cut{A: a, B: b, OneWay: oneWay},
+		action.Partition{A: a, B: b, OneWay: oneWay},
 		action.Heal{A: a, B: b, OneWay: oneWay},
 		action.Heal{},
 		action.Bridge{Member: m},
@@ -143,9 +143,9 @@ func everyAction(t *rapid.T) []action.Action {
 		action.FailSync{Member: m},
 		action.LoseSync{Member: m},
 		action.FlipBit{Member: m, Part: part, FromEnd: fromEnd},
-		action.BreakSector{Member: m, Part: part, FromEnd: fromEnd},
+		action.UnreadableSector{Member: m, Part: part, FromEnd: fromEnd},
 		action.CorruptValue{Member: m, Key: "a key"},
-		action.MendDisk{Member: m},
+		action.RepairDisk{Member: m},
 		action.Wipe{Member: m},
 		action.PauseClient{Client: client, For: span},
 		action.Reconfigure{AddVoter: []action.Target{action.MaxIDs}, Remove: []action.Target{1}, NotStarted: true},
@@ -159,7 +159,7 @@ func everyAction(t *rapid.T) []action.Action {
 		action.Invoke{Client: client, Member: m, Request: get("a", ""), JSON: true},
 		action.Each{Action: action.Crash{Member: 2, Torn: oneWay}, Members: []action.Target{2, 1, action.Leader}},
 		action.Each{Action: action.Restart{Member: 5}, Members: []action.Target{5, 7}},
-		action.Split{Parts: [][]action.Target{{1, action.Leader}, {2}, {5, 7}}},
+		action.MultiPartition{Parts: [][]action.Target{{1, action.Leader}, {2}, {5, 7}}},
 		action.When{
 			Pattern: action.Pattern{Event: "op-answered", Member: 5, Client: client, Of: "put", On: "a key"}, Times: 2,
 			Action: action.When{Pattern: action.Pattern{Event: "becomes-leader"}, Times: 1, Action: action.Crash{Member: m}},
@@ -193,14 +193,14 @@ func genLink(t *rapid.T) *action.Link {
 }
 
 func genEdit(t *rapid.T, span unit.Time) action.Action {
-	a := action.EditMessage{
-		Edit: action.Edit(rapid.IntRange(0, 3).Draw(t, "edit")),
+	a := action.MessageFault{
+		Fault: action.DeliveryFault(rapid.IntRange(0, 3).Draw(t, "edit")),
 		Message: action.MessageName{
 			From: 1, To: 7, Kind: rapid.SampledFrom(raft.MessageKinds()).Draw(t, "kind"),
 			Term: raft.Term(rapid.Uint64().Draw(t, "term")), Ordinal: rapid.Uint64().Draw(t, "ordinal"),
 		},
 	}
-	if a.Edit == action.DelayIt || a.Edit == action.DoubleIt {
+	if a.Fault == action.Delay || a.Fault == action.Duplicate {
 		a.By = span
 	}
 	return a

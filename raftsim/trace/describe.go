@@ -29,7 +29,7 @@ func (e *Event) Sentence() (string, bool) {
 		return e.clientSentence(), true
 	case ActionDone:
 		switch e.Action.(type) {
-		case action.StartWatch, action.StopWatch, action.AskProgress:
+		case action.StartWatch, action.StopWatch, action.RequestProgress:
 			return "", false // the watch's own events tell what comes of it
 		}
 		return e.actionSentence(), true
@@ -248,7 +248,7 @@ func (e *Event) actionSentence() string {
 		return fmt.Sprintf("%v is stopped, and its files are replaced by their copy", a.Member)
 	case action.CorruptValue:
 		return fmt.Sprintf("a bit flips in the value of %s in the store of %v, and nobody notices", kv.Quote(a.Key), a.Member)
-	case action.Cut:
+	case action.Partition:
 		if a.OneWay {
 			return action.FormatTargets(a.A) + " can't reach " + action.FormatTargets(a.B)
 		}
@@ -261,9 +261,9 @@ func (e *Event) actionSentence() string {
 			return action.FormatTargets(a.A) + " can reach " + action.FormatTargets(a.B) + " again"
 		}
 		return isOrAre(a.A) + " connected to " + action.FormatTargets(a.B) + " again"
-	case action.EditRequest:
+	case action.RequestFault:
 		return e.editSentence(a)
-	case action.Calm:
+	case action.EndFaults:
 		return "all faults end"
 	case action.Disconnect:
 		return "the connection of " + a.Client + " breaks"
@@ -277,7 +277,7 @@ func (e *Event) actionSentence() string {
 		return fmt.Sprintf("%v continues", a.Member)
 	case action.Kill:
 		return fmt.Sprintf("the process of %v is killed", a.Member)
-	case action.TimeOut:
+	case action.Timeout:
 		return fmt.Sprintf("%v times out early", a.Member)
 	}
 	return diskSentence(e.Action)
@@ -307,9 +307,9 @@ func diskSentence(a action.Action) string {
 		return fmt.Sprintf("the next fsync of %v will report success, but save nothing", a.Member)
 	case action.FlipBit:
 		return fmt.Sprintf("a bit flips in the %v of %v", a.Part, a.Member)
-	case action.BreakSector:
+	case action.UnreadableSector:
 		return fmt.Sprintf("a sector becomes unreadable in the %v of %v", a.Part, a.Member)
-	case action.MendDisk:
+	case action.RepairDisk:
 		return fmt.Sprintf("the disk of %v is repaired", a.Member)
 	case action.Wipe:
 		return fmt.Sprintf("the disk of %v is wiped", a.Member)
@@ -317,12 +317,12 @@ func diskSentence(a action.Action) string {
 	return fmt.Sprint(a)
 }
 
-func (e *Event) editSentence(a action.EditRequest) string {
+func (e *Event) editSentence(a action.RequestFault) string {
 	text := "the request of " + e.Client
-	if a.Answer {
+	if a.Response {
 		text = "the answer to " + e.Client
 	}
-	if a.Edit == action.DelayIt {
+	if a.Fault == action.Delay {
 		return text + " is delayed by " + a.By.String()
 	}
 	return text + " is lost on its way"

@@ -110,7 +110,7 @@ func newContendedWorld(t *testing.T, seed uint64, workload func() raftsim.Worklo
 		})
 	}
 	c.Schedule = []action.Scheduled{
-		{At: unit.Second, Action: action.Cut{A: []action.Target{action.Leader}}},
+		{At: unit.Second, Action: action.Partition{A: []action.Target{action.Leader}}},
 		{At: 2 * unit.Second, Action: action.Heal{}},
 		{At: 2500 * unit.Millisecond, Action: action.Crash{Member: 1}},
 		{At: 3 * unit.Second, Action: action.Restart{Member: 1}},

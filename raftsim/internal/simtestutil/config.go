@@ -77,7 +77,7 @@ func roughSchedule(rng Rand, members int) []action.Scheduled {
 		case 1, 2:
 			a = action.Restart{}
 		case 3:
-			cut := action.Cut{A: []action.Target{someone()}}
+			cut := action.Partition{A: []action.Target{someone()}}
 			if other := someone(); !slices.Contains(cut.A, other) && rng("more", 2) == 1 {
 				cut.A = append(cut.A, other)
 			}
@@ -148,7 +148,7 @@ func harshAction(rng Rand, c *raftsim.Config, next *int) action.Action {
 		return action.Target(1 + rng("member", c.Members))
 	}
 	group := func() []action.Target { return []action.Target{someone()} }
-	part := action.Damaged(rng("part", 2))
+	part := action.DiskPart(rng("part", 2))
 	yes := func(label string) bool { return rng(label, 2) == 1 }
 	switch rng("action", 26) {
 	case 0:
@@ -162,7 +162,7 @@ func harshAction(rng Rand, c *raftsim.Config, next *int) action.Action {
 	case 6, 7:
 		return action.Resume{}
 	case 8:
-		return action.Cut{A: group(), OneWay: yes("one way")}
+		return action.Partition{A: group(), OneWay: yes("one way")}
 	case 9, 10:
 		return action.Heal{}
 	case 11:
@@ -185,15 +185,15 @@ func harshAction(rng Rand, c *raftsim.Config, next *int) action.Action {
 	case 19:
 		return action.FlipBit{Member: someone(), Part: part, FromEnd: int64(rng("bit", 2)*(1+rng("byte", 800))) - 1}
 	case 20:
-		return action.BreakSector{Member: someone(), Part: part, FromEnd: int64(rng("bit", 2)*(1+rng("byte", 800))) - 1}
+		return action.UnreadableSector{Member: someone(), Part: part, FromEnd: int64(rng("bit", 2)*(1+rng("byte", 800))) - 1}
 	case 21:
-		return action.MendDisk{Member: someone()}
+		return action.RepairDisk{Member: someone()}
 	case 22:
 		return action.Wipe{Member: someone()}
 	case 23:
 		return []action.Action{action.ClockJump{Member: someone(), By: unit.Time(rng("jump", 1000)-500) * unit.Millisecond}, action.ClockRate{Member: someone(), Rate: int64(rng("rate", 40_000) - 20_000)}}[rng("clock", 2)]
 	case 24:
-		return []action.Action{action.TimeOut{Member: someone()}, action.Transfer{To: someone()}}[rng("leadership", 2)]
+		return []action.Action{action.Timeout{Member: someone()}, action.Transfer{To: someone()}}[rng("leadership", 2)]
 	}
 	return harshChange(rng, c, next)
 }
@@ -279,7 +279,7 @@ func TriggerConfig() raftsim.Config {
 	committed := action.Pattern{Event: "entry-committed", Of: "put", On: "a"}
 	c.Schedule = []action.Scheduled{
 		{At: unit.Second, Action: action.When{Pattern: committed, Times: 3, Action: action.Crash{Member: action.Leader}}},
-		{At: unit.Second, Action: action.When{Pattern: action.Pattern{Event: "member-crashed"}, Action: action.When{Pattern: action.Pattern{Event: "becomes-leader"}, Action: action.Cut{A: []action.Target{action.Leader}}}}},
+		{At: unit.Second, Action: action.When{Pattern: action.Pattern{Event: "member-crashed"}, Action: action.When{Pattern: action.Pattern{Event: "becomes-leader"}, Action: action.Partition{A: []action.Target{action.Leader}}}}},
 		{At: unit.Second, Action: action.When{Pattern: action.Pattern{Event: "settled"}, Action: action.Crash{Member: 1}}},
 	}
 	for i := range 3 {

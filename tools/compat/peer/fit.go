@@ -21,7 +21,7 @@ func (o Options) restrict(c *raftsim.Config) {
 // tolerates reports whether a fault leaves a disk what it has reported durable.
 func tolerates(a action.Action) bool {
 	switch a.(type) {
-	case action.LoseSync, action.FlipBit, action.BreakSector, action.Wipe:
+	case action.LoseSync, action.FlipBit, action.UnreadableSector, action.Wipe:
 		return false
 	}
 	return true

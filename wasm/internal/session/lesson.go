@@ -58,9 +58,9 @@ func targetClient(a action.Action) string {
 		return a.Client
 	case action.StopWatch:
 		return a.Client
-	case action.AskProgress:
+	case action.RequestProgress:
 		return a.Client
-	case action.EditRequest:
+	case action.RequestFault:
 		return a.Client
 	case action.Disconnect:
 		return a.Client

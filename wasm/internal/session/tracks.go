@@ -277,7 +277,7 @@ func (h *runIndex) addAction(m *timeline.Landmark) {
 		m.Member = raft.ID(targets[0])
 	}
 	switch a := m.Action.(type) {
-	case action.Cut:
+	case action.Partition:
 		h.addPartition(m, targets, pairsBetween(a.A, a.B), a.String())
 	case action.Heal:
 		h.heal(m, a)
@@ -301,7 +301,7 @@ func affectedMembers(a action.Action) []action.Target {
 	switch a := a.(type) {
 	case action.Invoke, action.StartWatch:
 		return nil // it affects only a client
-	case action.Cut:
+	case action.Partition:
 		return smallerSide(a.A, a.B)
 	case action.Heal:
 		return smallerSide(a.A, a.B)

@@ -111,7 +111,7 @@ func (s *servedCluster) tell(e *trace.Event) {
 		return
 	case trace.ActionDone:
 		switch e.Action.(type) {
-		case action.StartWatch, action.StopWatch, action.AskProgress:
+		case action.StartWatch, action.StopWatch, action.RequestProgress:
 			return
 		}
 	default:
