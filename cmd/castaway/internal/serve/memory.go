@@ -2,31 +2,17 @@ package serve
 
 import (
 	"context"
-	"io/fs"
 	"os"
-	"path/filepath"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
 )
 
-// prepareHeap lets the heap grow by huge pages where the system has them, if a large store is about to be loaded: about a
-// third of the processor time would go into one small page after the other.
-func prepareHeap(dir string) {
-	size := 0
-	_ = filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error { // a missing directory is empty
-		if err == nil && e.Type().IsRegular() {
-			if info, err := e.Info(); err == nil {
-				size += int(info.Size())
-			}
-		}
-		return nil
-	})
-	if size > 64<<20 {
-		useHugePages(2 * size) // what is loaded takes up to twice as much memory
-	}
+// relaxGC makes collections rare while the store is loaded, when almost every allocation stays live. paceGC takes over
+// once the server is ready.
+func relaxGC() {
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(400) // what is loaded stays: boundGarbage takes over when the server is ready
+		debug.SetGCPercent(400)
 	}
 }
 

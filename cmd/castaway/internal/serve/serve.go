@@ -88,7 +88,7 @@ func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
 	}
 	syncs := api.NewSyncHistogram()
 	config := o.nodeConfig(syncs.Observe)
-	prepareHeap(config.Dir)
+	relaxGC()
 	node, err := server.Open(config)
 	if err != nil {
 		return err
