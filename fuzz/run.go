@@ -135,16 +135,17 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 	}
 	o.recordEnd(w, c, observer)
 	o.Excuse = w.Excuse()
+	var verdict *check.Verdict
 	if c.Judge != nil {
 		o.Property, o.Detail = c.Judge(w)
 	} else {
-		o.judge(w)
+		verdict = o.judge(w)
 	}
 	if b, _ := bugs.Find(c.Bug); o.Property == "" && b.Violates == Stability && o.Leaders > fewLeaders {
 		o.Property, o.Detail = Stability, fmt.Sprintf("%d elections were won, one after the other", o.Leaders)
 	}
 	if c.CrossCheck {
-		o.crossCheck(w)
+		o.crossCheck(w, verdict)
 	}
 	return o, nil
 }
@@ -172,17 +173,24 @@ func (c *Case) Replay(drive func(*raftsim.World)) (w *raftsim.World) {
 const fewLeaders = 2
 
 // judge records the first property that the run broke.
-func (o *Outcome) judge(w *raftsim.World) {
+func (o *Outcome) judge(w *raftsim.World) *check.Verdict {
 	if v := w.Violation(); v != nil {
 		o.Property, o.Detail, o.At = v.Property, v.Detail, v.Time
-		return
+		return nil
 	}
 	if broken := linearize.FirstBroken(check.Invariants(w)); broken != nil {
 		o.Property, o.Detail = string(broken.Name), broken.Reason
-		return
+		return nil
 	}
+	v := checkHistory(w)
+	o.setVerdict(v)
+	return v
+}
+
+// checkHistory runs the main checker on the whole history.
+func checkHistory(w *raftsim.World) *check.Verdict {
 	v := check.RunUntil(w, w.Stamps()+1, linearize.Options{Steps: judgeSteps})
-	o.setVerdict(&v)
+	return &v
 }
 
 // setVerdict records the judge's verdict on a run that kept all properties of the cluster.
@@ -225,9 +233,12 @@ const CheckersAgree = "CheckersAgree"
 
 // crossCheck passes the history to both checkers, even if the run violated another property. A
 // disagreement replaces that property.
-func (o *Outcome) crossCheck(w *raftsim.World) {
+func (o *Outcome) crossCheck(w *raftsim.World, verdict *check.Verdict) {
+	if verdict == nil {
+		verdict = checkHistory(w)
+	}
 	end := w.Stamps() + 1
-	c := check.CrossCheck(w, end, check.RunUntil(w, end, linearize.Options{Steps: judgeSteps}).Store.Result)
+	c := check.CrossCheck(w, end, verdict.Store.Result)
 	if o.Agreement = c.Agreement(); o.Agreement == linearize.Disagreed {
 		o.Property, o.Detail, o.Excuse = CheckersAgree, c.String(), ""
 	}
