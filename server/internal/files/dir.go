@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"sync"
+
+	"github.com/gofrs/flock"
 )
 
 // ErrLocked: another process has opened the directory.
@@ -24,7 +27,7 @@ const (
 type Dir struct {
 	mu   sync.Mutex
 	path string
-	lock *os.File
+	lock *flock.Flock
 	log  volumes
 	// err is the first error of a write or a sync. It is permanent.
 	err error
@@ -58,10 +61,7 @@ func (d *Dir) prepare() error {
 		}
 	}
 	var err error
-	if d.lock, err = os.OpenFile(filepath.Join(d.path, "lock"), os.O_CREATE|os.O_RDWR, fileMode); err != nil {
-		return err
-	}
-	if err := lockFile(d.lock); err != nil {
+	if d.lock, err = lockDir(d.path, os.O_CREATE|os.O_RDWR); err != nil {
 		return err
 	}
 	if err := d.removeParts(); err != nil {
@@ -130,4 +130,25 @@ func (d *Dir) publish(path, to string) error {
 		return err
 	}
 	return d.step("sync name", func() error { return syncDir(filepath.Dir(to)) })
+}
+
+// lockDir opens the lock file of a data directory with the given flags and locks it, or returns ErrLocked.
+func lockDir(path string, openFlags int) (*flock.Flock, error) {
+	lock := flock.New(filepath.Join(path, "lock"), flock.SetFlag(openFlags), flock.SetPermissions(fileMode))
+	locked, err := lock.TryLock()
+	if err != nil {
+		return nil, err
+	}
+	if !locked {
+		return nil, ErrLocked
+	}
+	return lock, nil
+}
+
+// syncDir makes the entries of a directory durable, except on Windows, which can't sync directories.
+func syncDir(path string) error {
+	if runtime.GOOS == "windows" {
+		return nil
+	}
+	return syncFile(path)
 }

@@ -18,14 +18,11 @@ type Log struct {
 // Read reads the log of a directory without changing anything. It returns ErrLocked if a member uses the directory, and
 // an error that matches fs.ErrNotExist if there is none.
 func Read(path string) (l Log, err error) {
-	lock, err := os.Open(filepath.Join(path, "lock"))
+	lock, err := lockDir(path, os.O_RDONLY)
 	if err != nil {
 		return l, err
 	}
 	defer func() { err = errors.Join(err, lock.Close()) }()
-	if err := lockFile(lock); err != nil {
-		return l, err
-	}
 	return readLog(filepath.Join(path, "log"))
 }
 

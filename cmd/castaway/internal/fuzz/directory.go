@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/gofrs/flock"
+
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/fuzz/campaign"
@@ -24,8 +26,9 @@ import (
 // Files are written under a temporary name and then renamed, so that an interrupt never leaves
 // a partial file. Files that can't be read are renamed to end in .broken.
 type directory struct {
-	path   string
-	stderr io.Writer
+	path     string
+	stderr   io.Writer
+	fileLock *flock.Flock
 	// write writes a file completely or not at all.
 	write func(name string, data []byte) error
 }
@@ -41,22 +44,22 @@ func openDirectory(path string, stderr io.Writer) (*directory, error) {
 			return nil, cli.Failure(fmt.Errorf("%w: name another directory, or make this one writable", err))
 		}
 	}
-	return &directory{path, stderr, cli.WriteFileAtomic}, nil
+	return &directory{path: path, stderr: stderr, write: cli.WriteFileAtomic}, nil
 }
 
 func shardFile(s campaign.Shard) string { return fmt.Sprintf("shard-%d-of-%d.json", s.I, s.N) }
 
-// lock locks the directory until this process ends.
+// lock keeps other processes from using the directory until unlock is called or the process ends. Where directories
+// can't be locked, as on Windows and some network file systems, the campaign runs without a lock.
 func (d *directory) lock() error {
-	ok, err := lock(d.path)
-	if err != nil {
-		return cli.Failure(err)
-	}
-	if !ok {
+	d.fileLock = flock.New(d.path, flock.SetFlag(os.O_RDONLY))
+	if locked, err := d.fileLock.TryLock(); err == nil && !locked {
 		return cli.Failure(fmt.Errorf("%s: another castaway fuzz uses this directory: wait until it ends, or use another --out", d.path))
 	}
 	return nil
 }
+
+func (d *directory) unlock() { _ = d.fileLock.Unlock() } // exiting releases the lock in any case
 
 // resume continues each shard where it stopped. A new shard starts with the corpus of the
 // others.

@@ -88,6 +88,9 @@ func runFuzz(cmd *cobra.Command, flags *fuzzFlags) error {
 	if err != nil {
 		return err
 	}
+	if dir != nil {
+		defer dir.unlock()
+	}
 	cli.SetGracefulShutdown(true)
 	ctx, cancel := context.WithCancel(cmd.Context())
 	defer cancel()
