@@ -6,17 +6,15 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Record is everything a run recorded besides the operations of clients. Each check beyond
-// linearizability reads the fields that it needs, and reports NotChecked if they are
-// missing. A simulated run fills in all of them.
+// Record is the input of Check: everything that was recorded about a run. A guarantee is reported as NotChecked if
+// the fields that it needs are missing. A simulated run fills in all but Compactions and Hashes.
 type Record struct {
-	// History of the clients.
+	// History holds the operations of all clients.
 	History History
 	// Applied is the complete log that the members applied, as it is at the end; nil if
 	// unknown.
 	Applied []Applied
-	// Served names, for each operation of the history, the member that answered; nil if
-	// unknown.
+	// Served names, for each operation of the history, the process that responded; nil if unknown.
 	Served []Served
 	// Watches are the event streams that clients had open.
 	Watches []Watch
@@ -28,19 +26,19 @@ type Record struct {
 	Poll func()
 }
 
-// Served identifies the process that answered an operation.
+// Served identifies a member between one start and the next.
 type Served struct {
-	// Member that answered, and how often it had been started before.
+	// Member is the member's ID. Incarnation changes with every restart.
 	Member, Life uint64
 }
 
-// PropertyName names a property that a history or a run must have.
+// PropertyName is the name of a property of a history or a run, in CamelCase.
 type PropertyName string
 
-// PropertyLinearizability is the property that Check tests.
+// PropertyLinearizability is the property that a Verdict is about.
 const PropertyLinearizability PropertyName = "Linearizability"
 
-// PropertyResult is the result of a check beyond linearizability.
+// PropertyResult says whether a property holds.
 type PropertyResult uint8
 
 const (
@@ -48,11 +46,11 @@ const (
 	NotChecked PropertyResult = iota
 	// Holds: everything that was checked is correct.
 	Holds
-	// Broken: something is wrong.
+	// Broken: the check found a counterexample.
 	Broken
 )
 
-// String returns the result in words.
+// String returns the result in lower case.
 func (r PropertyResult) String() string {
 	switch r {
 	case NotChecked:
@@ -65,22 +63,21 @@ func (r PropertyResult) String() string {
 	return fmt.Sprintf("property result %d", uint8(r))
 }
 
-// Property is the outcome of one check beyond linearizability.
+// Property is the outcome of checking a guarantee or an invariant other than linearizability.
 type Property struct {
-	// Name of the check.
 	Name   PropertyName   `json:"name"`
 	Result PropertyResult `json:"result"`
-	// Checked counts the things that were checked.
+	// Checked counts the operations, watches or log entries that were checked.
 	Checked int `json:"checked"`
-	// Reason is one sentence that says what is broken, or why nothing was checked.
+	// Reason is one sentence that describes the violation, or says why nothing was checked.
 	Reason string `json:"reason,omitempty"`
-	// Operations are the operations of the history that the result is about.
+	// Operations holds the indices in the history of the operations involved in the violation.
 	Operations []int `json:"operations,omitempty"`
-	// Revision that the result is about, or 0.
+	// Revision is the revision at which the violation occurred, or 0.
 	Revision kv.Revision `json:"revision,omitempty"`
 }
 
-// MarshalText returns the result in words.
+// MarshalText encodes the result as its String.
 func (r PropertyResult) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
 // String returns the property on one line.
@@ -92,7 +89,7 @@ func (p Property) String() string {
 	return words
 }
 
-// breaks records a violation, unless there was one before.
+// breaks records a violation. Only the first one is kept.
 func (p *Property) breaks(operations []int, revision kv.Revision, format string, args ...any) {
 	if p.Result == Broken {
 		return
@@ -114,7 +111,7 @@ func (p *Property) done(missing string) Property {
 	return *p
 }
 
-// CheckRecord runs all checks beyond linearizability.
+// CheckRecord checks all guarantees, and returns one result for each.
 func CheckRecord(r *Record) []Property {
 	t := newTimeline(r.Applied, r.Poll)
 	return []Property{
@@ -124,8 +121,7 @@ func CheckRecord(r *Record) []Property {
 	}
 }
 
-// PropertyNames returns the names of all checks that CheckRecord makes, in its order. Tests use it
-// to find a place that forgot one.
+// PropertyNames returns the names of all guarantees, in the order of Check's results.
 func PropertyNames() (names []PropertyName) {
 	for _, p := range CheckRecord(&Record{}) {
 		names = append(names, p.Name)
@@ -133,7 +129,7 @@ func PropertyNames() (names []PropertyName) {
 	return names
 }
 
-// FirstBroken returns the first broken property, or nil.
+// FirstBroken returns the first violated property in the list, or nil.
 func FirstBroken(list []Property) *Property {
 	for i := range list {
 		if list[i].Result == Broken {
@@ -143,19 +139,18 @@ func FirstBroken(list []Property) *Property {
 	return nil
 }
 
-// timeline is the history of the store that follows from the applied log by the
-// specification.
+// timeline holds the revisions and events that the specification derives from the applied log.
 type timeline struct {
 	applied []Applied
-	// at is the index of the record that made each revision, from 2 on.
+	// at holds, for each revision from 2 on, the position in applied of the entry that created it.
 	at []int
-	// events of each revision from first on. A judge that runs alongside drops older ones.
+	// events holds the events of each revision from firstRevision on. Incremental drops old ones.
 	first  kv.Revision
 	events [][]kv.Event
-	// compactions that were applied.
+	// compactions lists the compactions that succeeded.
 	compactions []appliedCompaction
-	wrong       *Property
-	// noted reports whether the log has been replayed.
+	wrong *Property // the first entry that disagrees with the specification, or nil
+	// noted is set once the fields above have been filled in by the first replay.
 	noted bool
 	poll  func()
 }
@@ -171,7 +166,7 @@ func newTimeline(applied []Applied, poll func()) *timeline {
 	return t
 }
 
-// replay applies the log to a new store. It calls visit after each record.
+// replay applies the log to a new store. It calls visit after each entry.
 func (t *timeline) replay(visit func(record int, s *store)) {
 	s := newStore()
 	s.keepPast, s.journaling = true, true
@@ -193,8 +188,8 @@ func (t *timeline) replay(visit func(record int, s *store)) {
 	}
 }
 
-// carryOut applies one record of the log. The log also records when leases expire, so a
-// lease that is still in the store is alive.
+// carryOut applies one entry of the applied log. The log includes expiries, so unlike ApplyLease it never assumes
+// that a lease has expired unobserved.
 func carryOut(s *store, r kv.Request) error {
 	if !isLeaseRequest(r) {
 		return s.apply(r)
@@ -207,7 +202,7 @@ func carryOut(s *store, r kv.Request) error {
 		return kv.ErrLeaseNotFound
 	}
 	if grants {
-		s.leases[grant.ID].ttl = 0 // members may have granted more than was asked for
+		s.leases[grant.ID].ttl = 0 // members may have granted a longer TTL than was requested
 	}
 	return nil
 }
@@ -266,8 +261,7 @@ func (t *timeline) missing() string {
 // head returns the last revision.
 func (t *timeline) head() kv.Revision { return t.first + kv.Revision(len(t.events)) - 1 }
 
-// eventsSince returns the events of the last request, from the journal's entries after
-// mark.
+// eventsSince returns the watch events of the last request, which began at the given journal mark.
 func (s *store) eventsSince(mark int) []kv.Event {
 	var events []kv.Event
 	for k := mark; k < len(s.journal); k++ {
@@ -292,7 +286,7 @@ func (s *store) eventsSince(mark int) []kv.Event {
 	return events
 }
 
-// before returns a cell's pair as it was at a mark.
+// before returns the key-value pair that a key had at a journal mark, or nil if the key did not exist.
 func (s *store) before(c *cell, mark int) *kv.KeyValue {
 	for k := mark; k < len(s.journal); k++ {
 		if s.journal[k].cell == c {

@@ -7,16 +7,16 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Compaction is a moment at which a member had given up what is below a revision.
+// Compaction records that a member has discarded the history below Revision.
 type Compaction struct {
 	Served
 	Revision kv.Revision
 }
 
-// MemberHash is what a member said of its contents.
+// MemberHash is a hash of the store, as reported by one member.
 type MemberHash struct {
 	Served
-	// Revision that the hash is of, and what was compacted by then.
+	// The hash covers the revisions from Compacted to Revision.
 	Revision, Compacted kv.Revision
 	Hash                uint64
 }
@@ -28,8 +28,8 @@ const (
 	PropertyHonesty    PropertyName = "honesty of errors"
 )
 
-// checkCompaction: what a member gave up it never has again within a life, and
-// members that hash the same revisions say the same.
+// checkCompaction checks that a member's compacted revision never decreases within an incarnation, and that members
+// report equal hashes for equal ranges of revisions.
 func checkCompaction(r *Record) Property {
 	p := Property{Name: PropertyCompaction, Checked: len(r.Compactions) + len(r.Hashes)}
 	latest := map[Served]kv.Revision{}
@@ -53,8 +53,7 @@ func checkCompaction(r *Record) Property {
 	return p.done("")
 }
 
-// checkDurability: every change that was acknowledged is in the final log, at its
-// revision and with its contents.
+// checkDurability checks that every acknowledged write is in the final log, at the acknowledged revision.
 func checkDurability(r *Record, t *timeline) Property {
 	p := Property{Name: PropertyDurability}
 	for i := range r.History {
@@ -87,7 +86,7 @@ func sameRequest(a, b kv.Request) bool {
 	return bytes.Equal(kv.AppendRequest(nil, a), kv.AppendRequest(nil, b))
 }
 
-// checkHonesty: what was refused with a definite error changed nothing.
+// checkHonesty checks that no request that was refused with a definite error changed the store.
 func checkHonesty(r *Record) Property {
 	p := Property{Name: PropertyHonesty}
 	refused := 0

@@ -14,8 +14,8 @@ const (
 	PropertyExplicitRevisions PropertyName = "explicit revisions"
 )
 
-// checkSerializable checks that a serializable read answered at revision r shows the state
-// after r, which may be old, and that r never goes back between two restarts of a member.
+// checkSerializable checks that a serializable read with header revision r shows the store at r, which may be stale,
+// and that r never decreases within one incarnation of a member.
 func checkSerializable(r *Record, t *timeline) Property {
 	p := Property{Name: PropertySerializableReads}
 	var reads []int
@@ -33,7 +33,7 @@ func checkSerializable(r *Record, t *timeline) Property {
 	return p.done(t.missing())
 }
 
-// checkStates compares reads with the states that follow from the log.
+// checkStates compares each read with the store at the revision in its header.
 func (r *Record) checkStates(reads []int, t *timeline, p *Property) {
 	if t.applied == nil {
 		return
@@ -60,8 +60,7 @@ func (r *Record) checkStates(reads []int, t *timeline, p *Property) {
 	}
 }
 
-// checkBack checks that a member, while it runs, never answers with an older revision than
-// before.
+// checkBack checks that no process responds with an older revision than it has returned before.
 func (r *Record) checkBack(reads []int, p *Property) {
 	if len(r.Served) != len(r.History) {
 		return

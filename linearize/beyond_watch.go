@@ -6,11 +6,11 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Watch is one stream of events as a client received it. If a watch continues after its
-// connection broke, record it as one Watch if the client sees one stream; otherwise record
-// one Watch for each connection, with From where it continued.
+// Watch is one stream of events as a client received it. If a watch resumes after a lost connection, record it as one
+// Watch if the client sees one stream; otherwise record one Watch for each connection, with From set to where it
+// resumed.
 type Watch struct {
-	// Name identifies the watch in reasons.
+	// Name identifies the watch in messages.
 	Name string
 	Span kv.Span
 	// From is the first revision that was requested. For a watch that starts at the current
@@ -23,36 +23,34 @@ type Watch struct {
 	PrevKV bool
 	// NoPut and NoDelete are the requested filters.
 	NoPut, NoDelete bool
-	// Batches in the order in which they arrived.
+	// Batches holds the responses in order of arrival.
 	Batches []Batch
-	// AtRest reports whether the run ended quietly, with the watch open and enough time to
-	// deliver everything. The watch must then have reached the end of the log.
+	// AtRest reports whether the watch was still open at the end of the run, and had enough time without faults to
+	// deliver everything. It must then have reached the end of the log.
 	AtRest bool
 }
 
 // Batch is one response on a watch stream.
 type Batch struct {
-	// Revision in the header.
+	// Revision is the revision in the response header.
 	Revision kv.Revision
-	// Events, none in a progress notification.
+	// Events is empty in a progress notification.
 	Events []kv.Event
 	// Progress means that everything up to Revision has been delivered.
 	Progress bool
 	// Fragment means that the last revision continues in the next batch. Clients get
 	// fragments only on request.
 	Fragment bool
-	// Compacted, if not 0, ends the watch, because the next revision that it needed has
-	// been compacted. It is the oldest revision that is left.
+	// Compacted, if not 0, is the oldest available revision: the watch was canceled because it needed an older one.
 	Compacted kv.Revision
 }
 
 // PropertyWatches is the property that checkWatches checks.
 const PropertyWatches PropertyName = "watches"
 
-// checkWatches checks that each watch received the filtered events of the log in order,
-// once, and each revision completely. A watch that continues another one misses nothing in
-// between. A progress notification never overtakes an event, a watch that ended because of
-// compaction needed a compacted revision, and a watch at rest has reached the end of the log.
+// checkWatches checks that each watch received the matching events of the log in order, exactly once, and in whole
+// revisions. A resumed watch misses nothing in between. A progress notification never overtakes an event, a watch is
+// canceled by compaction only if it needs a compacted revision, and a drained watch has reached the end of the log.
 func checkWatches(r *Record, t *timeline) Property {
 	p := Property{Name: PropertyWatches, Checked: len(r.Watches)}
 	if len(r.Watches) == 0 {
@@ -66,16 +64,16 @@ func checkWatches(r *Record, t *timeline) Property {
 	return p.done(t.missing())
 }
 
-// watchCheck is the check of one watch.
+// watchCheck compares the batches of one watch with the events of the log.
 type watchCheck struct {
 	*Watch
 	*timeline
 	property *Property
-	// next is the expected revision, and offset the expected event within it.
+	// next is the revision of the next expected event, and offset is that event's position within the revision.
 	next   kv.Revision
 	offset int
-	// progress is the revision of the last progress notification; told is the last revision
-	// that the watch knows to be complete.
+	// progress is the revision of the last progress notification. deliveredThrough is the last revision that the
+	// client knows to be complete.
 	progress, told kv.Revision
 }
 
@@ -222,9 +220,8 @@ func (w *watchCheck) notice(r kv.Revision) bool {
 	return true
 }
 
-// ended checks a watch that ended because of compaction: the next revision that it needed
-// must be compacted. That counts even if the revision has no event for this watch, because
-// the member can't know that any more.
+// ended checks a watch that was canceled by compaction: the next revision that it needed must have been compacted. It
+// is irrelevant whether that revision had a matching event, because the member can no longer know.
 func (w *watchCheck) ended(compacted kv.Revision) {
 	if needed := w.told + 1; needed >= compacted || !w.givenUp(compacted-1) {
 		w.breaks(compacted, "watch %s was canceled because of a compaction at %d, although it only needed revisions from %d on", w.Name, compacted, needed)

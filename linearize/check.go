@@ -6,13 +6,13 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Result is the result of a check.
+// Result says whether a history is linearizable.
 type Result uint8
 
 const (
 	// Undecided: the budget was used up, or the history is malformed. It is not a pass.
 	Undecided Result = iota
-	// Linearizable: there is an order of effect that explains every answer.
+	// Linearizable: some sequential order of the operations respects real time and explains every response.
 	Linearizable
 	// Violation: there is no such order.
 	Violation
@@ -51,25 +51,23 @@ type Options struct {
 // a second.
 func DefaultSteps(n int) int64 { return 1<<21 + 64*int64(n) }
 
-// Judge is an algorithm that finds a verdict.
+// Judge identifies the algorithm that reached a verdict.
 type Judge uint8
 
 const (
-	// NoJudge: the history was refused before it was judged.
+	// NoJudge: the history is malformed, and was not checked.
 	NoJudge Judge = iota
-	// Witness follows the revisions in the answers, which determine the order of writes
-	// (Gibbons and Korach, "Testing Shared Memories", 1997).
+	// Witness sorts operations by the revisions in their responses. See package kvcheck.
 	Witness
-	// Sweep goes through time and keeps every state that is possible.
+	// Sweep processes operations in real-time order and tracks every possible state.
 	Sweep
-	// Values orders the values of a register, if each was written only once (also Gibbons
-	// and Korach).
+	// Values orders the operations on a register whose values were each written only once.
 	Values
-	// Porcupine searches for an order, after a short search of our own.
+	// Porcupine is a depth-first search for a linearization.
 	Porcupine
 )
 
-// String returns the judge's name.
+// String returns the algorithm's name.
 func (j Judge) String() string {
 	switch j {
 	case NoJudge:
@@ -89,28 +87,25 @@ func (j Judge) String() string {
 // Verdict is the outcome of a check.
 type Verdict struct {
 	Result Result
-	// Judge that found the verdict, and why it was chosen.
+	// Judge is the algorithm that reached the verdict, and Rationale says why it was chosen.
 	Judge Judge
 	Why   string
-	// Rule that is broken in a violation.
+	// Rule is the violated rule, if Result is Violation.
 	Rule Rule
-	// Operations is the number of operations that were judged: those with an answer or an
-	// unknown outcome, except serializable reads.
+	// Operations counts the checked operations: those with a response or an unknown outcome, except serializable
+	// reads.
 	Operations int
-	// Answered is how many of them had an answer. If there are none, nothing could be
-	// wrong.
+	// Answered counts the checked operations that have a response. A history without any is trivially linearizable.
 	Answered int
-	// Serializable is the number of operations that were left out because they allow a
-	// stale answer.
+	// Serializable counts the reads that were skipped because they may be stale.
 	Serializable int
-	// Refused is the number of operations that were left out because they did not take
-	// effect.
+	// Refused counts the operations that were skipped because they did not take effect.
 	Refused int
-	// Steps of the budget that were used.
+	// Steps is the part of the budget that was used.
 	Steps int64
-	// Order of effect, as indices of the history. It is complete if the history is
-	// linearizable, and otherwise the longest order that was found. Operations without an
-	// answer are included only if some answer depends on them.
+	// Order is the linearization, as indices into the history. If the history is not linearizable, it is the longest
+	// partial one that was found. Operations with an unknown outcome are included only if some response depends on
+	// them.
 	Order []int
 	// Conflict lists, for a violation, the operations that the reason is about.
 	Conflict []int
@@ -118,7 +113,7 @@ type Verdict struct {
 	Reason string
 	// Err says why the history is malformed.
 	Err error
-	// valuesOnly reports whether CheckValues found the verdict.
+	// valuesOnly is set if revisions and versions in the responses were ignored.
 	valuesOnly bool
 }
 
@@ -130,9 +125,8 @@ func (v Verdict) String() string {
 	return fmt.Sprintf("%v (%d operations): %s", v.Result, v.Operations, v.Reason)
 }
 
-// Check decides whether a history is linearizable. It compares everything that a client
-// saw: values, counts and revisions. It leaves out, but counts, operations that were
-// refused with a definite error and those that allow a stale answer.
+// Check decides whether a history is linearizable. It compares everything that a client saw: values, counts and
+// revisions. It skips, but counts, serializable reads and operations that were refused with a definite error.
 //
 // Check first uses the revisions in the answers. If that leaves too many possibilities for
 // revisions that appear in no answer, porcupine gets the rest of the budget. A history
@@ -175,7 +169,7 @@ func withoutRevisions(h History) bool {
 	return answers
 }
 
-// checker is one run of Check.
+// checker holds the state of one call of Check.
 type checker struct {
 	*plan
 	opts    Options
@@ -206,8 +200,8 @@ func (c *checker) run() {
 	c.search()
 }
 
-// search lets the witness choose operations for the gaps. If that is too much, porcupine
-// takes over.
+// search replays the plan and fills its gaps by backtracking. If that takes too many steps, it falls back on
+// linearize.CheckModel.
 func (c *checker) search() {
 	v := c.verdict
 	if len(c.gaps) > 0 {
@@ -249,8 +243,8 @@ func (c *checker) gapWords() string {
 	return fmt.Sprintf("the %d revisions that appear in no answer", len(c.gaps))
 }
 
-// porcupineMost is the largest number of operations for porcupine. Its memory grows with
-// the square of that.
+// porcupineMost limits the length of the histories that are passed to the fallback search, whose memory grows
+// quadratically.
 const porcupineMost = 4000
 
 func (c *checker) askPorcupine(total int64) {

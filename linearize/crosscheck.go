@@ -26,9 +26,9 @@ const (
 
 // CrossCheck holds the results of two checkers on the linearizability of one history.
 type CrossCheck struct {
-	// Main is the result of Check or Live, without the checks of CheckRecord.
+	// Main is the main checker's result for linearizability alone, without other guarantees.
 	Main Result
-	// Porcupine is the verdict of a PorcupineChecker.
+	// Porcupine is the verdict of a Checker.
 	Porcupine Verdict
 }
 

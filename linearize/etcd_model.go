@@ -9,18 +9,16 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// world adapts the specification to porcupine. Porcupine keeps many states, but the
-// specification has only one. So a state is a node in a tree of requests, and the store
-// moves between nodes by undoing and applying requests.
+// world adapts the specification to linearize.Model. A search keeps many states, but a spec.Store holds only one. So
+// a state is a node in a tree of requests, and the store moves between nodes by undoing and applying requests.
 type world struct {
 	history History
 	store   *store
-	// path leads from the root to the store's current node; marks are the journal's marks
-	// along it.
+	// path leads from the root to the store's current node. marks holds the journal mark before each node on it.
 	path  []*node
 	marks []int
-	// gaps are the revisions that an operation without an answer may have made. Not used
-	// with values only.
+	// gaps are the revisions that an operation with an unknown outcome may have created. It is unused if only values
+	// are compared.
 	gaps map[kv.Revision]bool
 	by   comparison
 }
@@ -36,7 +34,7 @@ type node struct {
 	revision, compacted kv.Revision
 }
 
-// String returns the revision, or the contents where revisions don't count.
+// String returns the revision or, if only values are compared, the keys and values.
 func (n *node) String() string {
 	if !n.world.by.valuesOnly {
 		return fmt.Sprintf("revision %d", n.revision)
@@ -86,13 +84,13 @@ func (w *world) goTo(n *node) {
 		if isLeaseRequest(op.Request) {
 			w.store.leaseStep(op.Request, op.Response)
 		} else {
-			w.store.apply(op.Request) //nolint:errcheck // it had none before
+			w.store.apply(op.Request) //nolint:errcheck // it succeeded when the node was created
 		}
 		w.path, w.marks = append(w.path, down[k]), append(w.marks, mark)
 	}
 }
 
-// step applies operation i at a node. Its answer is compared only if known is true.
+// step applies operation i at a node. It compares the response only if hasResponse is set.
 func (w *world) step(from *node, i int, known bool) (*node, bool) {
 	op := &w.history[i]
 	if known && !w.by.valuesOnly {
@@ -121,7 +119,7 @@ func (w *world) step(from *node, i int, known bool) (*node, bool) {
 	return next, true
 }
 
-// run applies an operation and reports whether it can have had this answer.
+// run applies an operation and reports whether the specification allows it.
 func (w *world) run(op *Operation, known bool) bool {
 	seen := op.Response
 	if !known {
@@ -143,7 +141,7 @@ func (w *world) run(op *Operation, known bool) bool {
 	return known || w.by.valuesOnly || w.store.revision == before || w.gaps[w.store.revision]
 }
 
-// model returns the store as a model for porcupine. Its inputs are indices of the history.
+// model returns the tree as a linearize.Model whose inputs are indices into the history.
 func (w *world) model() Model[*node, int, struct{}] {
 	return Model[*node, int, struct{}]{
 		Init: w.path[0],
@@ -160,7 +158,8 @@ func (w *world) model() Model[*node, int, struct{}] {
 	}
 }
 
-// events returns the operations to judge, with the intervals that their slots allow.
+// events returns the operations to check and their indices in the history. If narrow is set, their intervals are
+// shrunk to what the revision order allows.
 func (w *world) events(p *plan, tight bool) ([]Event[int, struct{}], []int) {
 	events := make([]Event[int, struct{}], 0, len(p.order)+len(p.writers))
 	var indices []int
@@ -202,8 +201,8 @@ func (w *world) events(p *plan, tight bool) ([]Event[int, struct{}], []int) {
 	return events, indices
 }
 
-// byPorcupine searches for an order with the complete answers. Slots first narrow the
-// intervals, which removes most of the search.
+// byPorcupine checks a plan with linearize.CheckModel. It first narrows the intervals by revision order, which
+// removes most of the search.
 func byPorcupine(p *plan, b *budget) Verdict {
 	w := newWorld(p.history, comparison{}, p.past)
 	w.gaps = make(map[kv.Revision]bool, len(p.gaps))
@@ -217,7 +216,7 @@ func byPorcupine(p *plan, b *budget) Verdict {
 	return v
 }
 
-// translate replaces indices of events by those of the history.
+// translate replaces each index i in Order and Conflict by indices[i]. Use it after checking a subset of a history.
 func (v *Verdict) translate(indices []int) {
 	for _, list := range [][]int{v.Order, v.Conflict} {
 		for k, i := range list {
@@ -272,7 +271,7 @@ func valuesModel(p *plan) (Model[*node, int, struct{}], []Event[int, struct{}], 
 	return m, events, indices
 }
 
-// valuesCore does the work of ModelCore for a violation that CheckValues found.
+// valuesCore implements FindCore for a violation that CheckValues found.
 func valuesCore(h History, v Verdict, opts Options) Contradiction {
 	if grantsLeases(h) {
 		return Contradiction{Operations: v.Conflict}
@@ -297,7 +296,7 @@ func valuesCore(h History, v Verdict, opts Options) Contradiction {
 	return sorted(c)
 }
 
-// split gives each key its own world.
+// split partitions the model by key, with a separate tree for each key.
 func (w *world) split(m *Model[*node, int, struct{}]) {
 	m.Partition = func(i int) string { return theKey(w.history[i].Request) }
 	roots := map[string]*node{}

@@ -6,52 +6,47 @@ import (
 	"strings"
 )
 
-// Explanation is a verdict for readers. Its JSON form is for web pages.
+// Explanation is a Verdict prepared for display, as text or as JSON.
 type Explanation struct {
 	Result string `json:"result"`
 	Judge  string `json:"judge"`
 	Why    string `json:"why"`
-	// Operations is the number of operations that were judged; Refused and Serializable
-	// were left out.
+	// Operations counts the checked operations. Refused and Serializable count the skipped ones.
 	Operations   int   `json:"operations"`
 	Refused      int   `json:"refused,omitempty"`
 	Serializable int   `json:"serializable,omitempty"`
 	Steps        int64 `json:"steps"`
-	// Model that was used. Guessed says why it was chosen, if the user did not name one.
+	// Model names the model that was used. GuessReason says why it was chosen, if the user did not name one.
 	Model   string `json:"model,omitempty"`
 	Guessed string `json:"guessed,omitempty"`
-	// Rule that is broken in a violation. Reason says in one sentence how, or why a history
-	// is undecided.
+	// Rule is the violated rule. Reason says in one sentence how it is violated, or why the history is undecided.
 	Rule   string `json:"rule,omitempty"`
 	Reason string `json:"reason,omitempty"`
-	// Core lists the operations that contradict each other. Open and Minimal are as in
-	// Contradiction.
+	// Core lists the operations that contradict each other. See Contradiction for Unconditional and Minimal.
 	Core    []CoreOperation `json:"core,omitempty"`
 	Open    bool            `json:"open,omitempty"`
 	Minimal bool            `json:"minimal,omitempty"`
 	// Hints suggest changes of the input that would make the violation disappear.
 	Hints []string `json:"hints,omitempty"`
-	// Values says what CheckValues finds for a violation: whether it shows in the values
-	// alone, without revisions. It is empty if that was not checked.
+	// Values is the result of checking a violation again while ignoring revisions. It is empty if that was not done.
 	Values string `json:"values,omitempty"`
-	// Beyond are the results of the checks beyond linearizability, if there was a Record.
+	// Beyond holds the results of guarantee.Check, if it was run.
 	Beyond []Property `json:"beyond,omitempty"`
-	// Order of effect, as indices of the history. It is complete if the history is
-	// linearizable.
+	// Order is the linearization, as indices into the history. It is complete if the history is linearizable.
 	Order []int `json:"order"`
 }
 
-// CoreOperation is an operation in an explanation.
+// CoreOperation is one of the operations that an Explanation lists as contradicting each other.
 type CoreOperation struct {
 	Op     int    `json:"op"`
 	Client string `json:"client"`
 	Call   int64  `json:"call"`
 	Return int64  `json:"return,omitempty"`
-	// Words describe the request and its answer.
+	// Words shows the request and its response.
 	Words string `json:"words"`
 }
 
-// NewExplanation explains a verdict and its contradiction. witness describes an operation.
+// NewExplanation explains a verdict and its contradiction. describe returns operation i of the history.
 func NewExplanation(v Verdict, c Contradiction, witness func(i int) CoreOperation) Explanation {
 	e := Explanation{
 		Result: v.Result.String(), Judge: v.Judge.String(), Why: v.Why, Operations: v.Operations, Refused: v.Refused,
@@ -106,7 +101,7 @@ func (e Explanation) String() string {
 	return b.String()
 }
 
-// ModelWords returns the model, and why it was guessed.
+// ModelWords returns the model's name and, if it was guessed, the reason.
 func (e Explanation) ModelWords() string {
 	if e.Guessed == "" {
 		return e.Model
@@ -171,12 +166,11 @@ func ExplainModel[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdic
 	})
 }
 
-// Limits in steps: for CheckValues, for each question of Core, and for all of them
-// together; and the longest time that the history is examined as a whole.
-const (
-	valuesSteps = 500_000
-	askSteps    = 50_000
-	askTotal    = 3_000_000
+// Limits on the work of Explain and FindCore.
+valuesSteps = 500_000 // for CheckValues
+	askSteps = 50_000 // for one check of a relaxed history
+	askTotal = 3_000_000 // for all such checks together
+	wholeMost = 400 // longer histories are not minimized
 	wholeMost   = 400
 )
 
@@ -209,17 +203,16 @@ func sorted(c Contradiction) Contradiction {
 	return c
 }
 
-// kernel is a search for a core.
+// kernel searches for a minimal set of contradicting responses.
 type kernel struct {
 	history History
-	kept    []int
-	left    int64
-	poll    func(int64) bool
-	exact   bool
+	kept []int // the operations whose responses still count
+left int64
+poll func(int64) bool
+exact bool // no check of the latest pass was undecided
 }
 
-// reduce removes answers in halves, quarters, and so on down to single ones. Removing more
-// answers never makes a history wrong, so one pass over single ones gives a minimal core.
+// reduce discards responses in halves, quarters, and so on down to single ones, as long as the violation remains.
 func (k *kernel) reduce(v Verdict) {
 	for i := range k.history {
 		op := &k.history[i]
@@ -247,8 +240,8 @@ func (k *kernel) reduce(v Verdict) {
 	}
 }
 
-// wrong reports whether some operations certainly contradict each other. It returns false
-// if the budget did not suffice.
+// wrong reports whether the responses of the kept operations contradict each other. It returns false if the budget
+// runs out.
 func (k *kernel) wrong(kept []int) bool {
 	if k.left <= 0 {
 		k.exact = false
@@ -265,7 +258,7 @@ func (k *kernel) wrong(kept []int) bool {
 	return v.Result == Violation
 }
 
-// relaxed returns the history with only the answers of the kept operations.
+// relaxed returns the history with the outcomes of all but the kept operations changed to Unknown.
 func (k *kernel) relaxed(kept []int) History {
 	keep := make([]bool, len(k.history))
 	for _, i := range kept {

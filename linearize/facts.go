@@ -7,50 +7,50 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// facts collects what the answers reveal about one key, however gaps are filled.
+// facts collects what the responses reveal about one key, regardless of how gaps are filled.
 type facts struct {
-	// sights are the states in which the key was seen, by revision.
+	// sights lists the versions of the key that were observed, sorted by mod revision.
 	sights []sight
-	// puts are the revisions of answered puts. dels are those of deletions that may have
-	// included this key.
+	// puts holds the revisions of acknowledged puts of the key, and deletes those of requests that may have deleted
+	// it.
 	puts, dels []kv.Revision
 	// absent are revisions at which the key did not exist.
 	absent []kv.Revision
 }
 
-// sight is a state in which a key was seen. The key was put at revision mod and did not
-// change up to revision to. pair is nil if a comparison revealed only the revision.
+// sight says that a key was put at revision mod and was unchanged through revision until. pair is nil if a comparison
+// revealed only the revision.
 type sight struct {
 	mod, until kv.Revision
 	pair       *kv.KeyValue
 }
 
-// must is what the operation in a gap must have done: put a key, with this pair if it is
-// known. With created, the key did not exist before.
+// must is a write that the operation in a particular gap must have made. pair is the result of the put, or nil if
+// unknown. created means that the key did not exist before.
 type must struct {
 	key     string
 	pair    *kv.KeyValue
 	created bool
-	// deleted: a watcher saw that the key was deleted instead.
+	// deleted means that the write is a deletion, which a watcher saw.
 	deleted bool
 }
 
-// demand says that gaps between two revisions put a key, which follows from the versions
-// seen at both ends; or that one deleted it, because it was gone at the end.
+// demand says that some gaps between the revisions from and to must put a key, because its version rose by more than
+// the acknowledged puts explain; or that one must delete it, because it disappeared.
 type demand struct {
 	key      string
 	from, to kv.Revision
-	// sight is the pair seen at to, or for a deletion the one seen at from.
+	// sight is the pair that was read at revision to or, for a deletion, at revision from.
 	sight   *kv.KeyValue
 	deletes bool
 }
 
-// evidence collects what all answers reveal.
+// evidence collects what responses and watch events reveal about the gaps.
 type evidence struct {
 	gaps    []kv.Revision
 	facts   map[string]*facts
 	musts   map[kv.Revision][]must
-	demands []demand // by to
+	demands []demand // sorted by their last revision
 	// wideDels are the revisions of deletions of ranges, ascending.
 	wideDels []kv.Revision
 	// mayDelete reports whether an operation that can fill a gap may delete a key.
@@ -107,7 +107,7 @@ func (s *sight) join(other sight) {
 	}
 }
 
-// collect adds what one answer reveals.
+// collect records what one operation's response reveals.
 func (e *evidence) collect(op *Operation, s slot) {
 	eachPair(op.Request, op.Response, func(p *kv.KeyValue, at kv.Revision) { e.see(p.Key, p.ModRevision, at, p) })
 	switch r := op.Request.(type) {
@@ -137,7 +137,7 @@ func (e *evidence) collect(op *Operation, s slot) {
 	}
 }
 
-// deleted records a deletion, for all keys if it was of a range.
+// deleted records a deletion. A range deletion is assumed to affect every key.
 func (e *evidence) deleted(span kv.Span, at kv.Revision) {
 	if span.End != "" {
 		e.wideDels = append(e.wideDels, at)
@@ -147,7 +147,7 @@ func (e *evidence) deleted(span kv.Span, at kv.Revision) {
 	f.dels = append(f.dels, at)
 }
 
-// compared adds what successful comparisons of a transaction reveal.
+// compared records what the comparisons of a successful transaction reveal.
 func (e *evidence) compared(r kv.TxnRequest, resp kv.TxnResponse, s slot) {
 	if !resp.Succeeded {
 		return
@@ -168,7 +168,7 @@ func (e *evidence) compared(r kv.TxnRequest, resp kv.TxnResponse, s slot) {
 	}
 }
 
-// watched adds what an event reveals. A watcher sees the change itself.
+// watched records the change that a watch event shows.
 func (e *evidence) watched(event *kv.Event) {
 	r := event.KV.ModRevision
 	if event.Kind == kv.EventPut {
@@ -182,7 +182,7 @@ func (e *evidence) watched(event *kv.Event) {
 	}
 }
 
-// conclude sorts a key's facts and derives what gaps must have done.
+// conclude sorts a key's facts and derives required writes and gap constraints from them.
 func (e *evidence) conclude(key string, f *facts) {
 	byMod := func(a, b sight) int { return cmp.Compare(a.mod, b.mod) }
 	if !slices.IsSortedFunc(f.sights, byMod) {
@@ -209,7 +209,7 @@ func (e *evidence) conclude(key string, f *facts) {
 	}
 }
 
-// vanished finds a deletion that appears in no answer, after a key was last seen.
+// vanished adds a constraint if an observed version later disappears without an acknowledged deletion.
 func (e *evidence) vanished(f *facts, s sight) {
 	n, _ := slices.BinarySearch(f.absent, s.until+1)
 	if n == len(f.absent) || within(f.dels, s.until, f.absent[n]+1)+within(e.wideDels, s.until, f.absent[n]+1) > 0 {
@@ -218,7 +218,7 @@ func (e *evidence) vanished(f *facts, s sight) {
 	e.demands = append(e.demands, demand{key: s.pair.Key, from: s.until, to: f.absent[n] + 1, sight: s.pair, deletes: true})
 }
 
-// between derives what must have happened between two sights of a key.
+// between derives the puts that must lie between two consecutive observed versions of a key.
 func (e *evidence) between(f *facts, last, p *kv.KeyValue) {
 	if p.CreateRevision == NotRecorded || p.Version == NotRecorded {
 		return
@@ -236,7 +236,7 @@ func (e *evidence) between(f *facts, last, p *kv.KeyValue) {
 	}
 }
 
-// merge joins the sights of one revision.
+// merge combines observed versions with the same mod revision.
 func (f *facts) merge() {
 	merged := f.sights[:0]
 	for _, s := range f.sights {
@@ -264,9 +264,8 @@ func (e *evidence) isGap(r kv.Revision) bool {
 	return ok
 }
 
-// allows reports whether a gap can have left a cell in this state. The key must not have
-// been seen unchanged across the gap, and the next state that was seen must still be
-// reachable.
+// allows reports whether a gap can have left a key in state c. The key must not have been observed unchanged across
+// the gap, and its next observed version must still be reachable.
 func (e *evidence) allows(c *cell, gap kv.Revision) bool {
 	f := e.facts[c.pair.Key]
 	if f == nil {
@@ -309,8 +308,7 @@ func (e *evidence) mayVanish(key string, f *facts, gap kv.Revision) bool {
 	return within(f.dels, gap, at+1) > 0 || within(e.wideDels, gap, at+1) > 0 || e.mayDelete(key) && within(e.gaps, gap, at+1) > 0
 }
 
-// open returns how many of a demand's changes are still missing at a gap, given the key's
-// state before it.
+// open returns how many writes a constraint still needs at a gap, given the key's state before that gap.
 func (e *evidence) open(d *demand, c *cell, gap kv.Revision) int64 {
 	if c == nil || !c.live || c.pair.CreateRevision != d.sight.CreateRevision {
 		return 0

@@ -18,10 +18,9 @@ func (f *searchFiller) unchoose(fr *frame) {
 	f.placed = f.placed[:fr.placed]
 }
 
-// goBack backtracks, directed by conflicts. The answer that failed depends on some keys. A
-// choice that affects one of them may be replaced by any other. The rest may be replaced
-// only by choices that affect them, and are skipped if none works. The keys that made
-// choices fail are added to the set.
+// goBack implements conflict-directed backjumping. keys is the conflict set: the keys on which the mismatched
+// response depends. A choice that affects one of them may be replaced by any other. The rest may be replaced only by
+// choices that affect them, and are skipped if none works. The keys that made choices fail are added to the set.
 func (f *searchFiller) goBack(keys *keySet) int {
 	for len(f.frames) > 0 && !f.spent {
 		fr := &f.frames[len(f.frames)-1]
@@ -40,8 +39,8 @@ func (f *searchFiller) goBack(keys *keySet) int {
 	return -1
 }
 
-// chooseAmong makes a choice for a frame that affects one of the keys. If none works, the
-// keys of all possible choices are added to the set.
+// chooseAmong fills a frame's gap with a candidate that affects one of the keys. The keys of all candidates that it
+// considers are added to the set.
 func (f *searchFiller) chooseAmong(fr *frame, keys *keySet) bool {
 	if len(f.store.leases) > 0 {
 		keys.all = true // leases may expire at any gap
@@ -80,7 +79,7 @@ func (f *searchFiller) chooseAmong(fr *frame, keys *keySet) bool {
 	return false
 }
 
-// meetsMust reports whether a candidate may do what the frame's gap must have done.
+// meetsMust reports whether candidate n may write all keys that the frame's gap is required to write.
 func (f *searchFiller) meetsMust(fr *frame, n int32) bool {
 	for _, m := range f.musts[fr.gap] {
 		if !f.pool[n].keys.all && !f.pool[n].keys.named[m.key] {
@@ -90,7 +89,7 @@ func (f *searchFiller) meetsMust(fr *frame, n int32) bool {
 	return true
 }
 
-// blame adds the keys of everything that could fill a frame.
+// blame adds to a conflict set the keys of all candidates that could fill the frame's gap.
 func (f *searchFiller) blame(fr *frame, keys *keySet) {
 	if !fr.must || len(f.wide) > 0 || len(f.store.leases) > 0 {
 		keys.all = true

@@ -6,7 +6,7 @@ import "github.com/castaway-kv/castaway/kv"
 type logFiller struct {
 	*witness
 	applied []Applied
-	// record is the index of the log's record for each gap.
+	// record holds, for each gap, the position in applied of the entry that created that revision.
 	record []int32
 	next   int
 	// used are the operations that have filled a gap.
@@ -84,8 +84,8 @@ func (f *logFiller) findWriter(r kv.Request) int {
 	return -1
 }
 
-// mayFill reports whether the history allows the operation of a record to make the next revision.
-// The log is only a hint: a faulty store may have applied a request twice, or one that it refused.
+// mayFill reports whether the history allows the operation of a log entry to create the next revision. The log is
+// only a hint: a faulty store may have applied a request twice, or one that it refused.
 func (f *logFiller) mayFill(a Applied, at int) bool {
 	op := &f.history[a.Op]
 	if f.used[a.Op] || op.Call > f.firstReturn[at] || !sameRequest(a.Request, op.Request) {

@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// likely lists the choices that the answers suggest for a gap.
+// likely adds to a frame the choices that the evidence suggests for its gap.
 func (f *searchFiller) likely(fr *frame) {
 	musts := f.musts[fr.gap]
 	// An expiring lease deletes its keys, so a deletion leaves all choices open.
@@ -35,9 +35,9 @@ func (f *searchFiller) likely(fr *frame) {
 	f.wantedHere(fr)
 }
 
-// wantedHere lists what demands require of a gap. If a demand can't wait for a later gap,
-// only its choices are listed. Otherwise the candidates called last come first, because
-// most operations take effect soon after their call.
+// wantedHere adds the candidates that satisfy the open constraints at a gap. If a constraint can't wait for a later
+// gap, only its candidates are added. Otherwise those called last come first, because most operations take effect
+// soon after their call.
 func (f *searchFiller) wantedHere(fr *frame) {
 	revokes := len(fr.choices)
 	first, _ := slices.BinarySearchFunc(f.demands, fr.gap+1, func(d demand, r kv.Revision) int { return cmp.Compare(d.to, r) })
@@ -74,7 +74,7 @@ func (f *searchFiller) offerFor(fr *frame, d *demand) {
 	f.offer(fr, f.byKey[d.key])
 }
 
-// offer adds candidates that were called in time, the last called first.
+// offer adds the unused candidates of a list that were called early enough for the gap, latest call first.
 func (f *searchFiller) offer(fr *frame, list []int32) {
 	for k := len(list) - 1; k >= 0; k-- {
 		c := &f.pool[list[k]]
@@ -84,8 +84,8 @@ func (f *searchFiller) offer(fr *frame, list []int32) {
 	}
 }
 
-// widen adds everything that may fill the gap. It returns false if that was already done,
-// or if the answers exclude everything else.
+// widen adds every candidate and lease expiry that may fill the gap. It returns false if that was already done, or if
+// the evidence excludes them.
 func (f *searchFiller) widen(fr *frame) bool {
 	if fr.widened || fr.must {
 		return false

@@ -2,14 +2,14 @@ package linearize
 
 import "github.com/castaway-kv/castaway/kv"
 
-// candidate is an operation without an answer that may fill gaps.
+// candidate is a write with an unknown outcome, which may fill a gap.
 type candidate struct {
 	op   int32
 	used bool
-	// class is equal for equal requests.
+	// class is shared by candidates with identical requests, of which only one need be tried.
 	class int32
 	keys  keySet
-	// reserved for gaps with a put that only this candidate can have made.
+	// reserved candidates may only fill gaps that require their put.
 	reserved bool
 }
 
@@ -36,7 +36,7 @@ func (f *searchFiller) reserve() {
 	}
 }
 
-// enter indexes a candidate by the pairs that it may put.
+// enter indexes candidate n by the keys and values that its request may write.
 func (f *searchFiller) enter(n int32, r kv.Request) {
 	wide := false
 	eachOp(r, func(op kv.Request) {

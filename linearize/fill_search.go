@@ -6,32 +6,29 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// searchFiller chooses an operation without an answer for each gap. It prefers what the
-// answers reveal: the pair that was seen to be put at the gap, then the key whose version
-// must rise soonest, then the operation called last, because most take effect soon after
-// their call.
+// searchFiller fills gaps by a backtracking search over the writes with an unknown outcome. See "Filling gaps" in the
+// package documentation.
 type searchFiller struct {
 	*witness
 	*evidence
 	gaps []kv.Revision
-	pool []candidate // by call
-	// byPut, byKey and byDel find candidates by the pair that they may put, the key that
-	// they may change, and the key that they may delete. wide lists those that may change
-	// other keys too.
+	pool []candidate // sorted by call time
+	// byPut, byKey and byDelete index candidates by the pair that they may put, the key that they may change, and the
+	// key that they may delete. unindexed lists those whose effect can't be predicted from the request.
 	byPut map[kv.KeyValue][]int32
 	byKey map[string][]int32
 	byDel map[string][]int32
 	wide  []int32
-	// frames are the choices made.
+	// frames is the search stack, with one frame for each filled gap.
 	frames []frame
-	// unfilled are the keys that made the last fill fail.
+	// unfilled holds the keys that made the last call of fill fail.
 	unfilled *keySet
 }
 
 // choice is one way to fill a gap.
 type choice struct {
 	kind choiceKind
-	// of is the index of a candidate or of an operation in the history.
+	// of is an index into candidates or, for chooseRevoke, into the history.
 	of    int32
 	lease kv.LeaseID
 }
@@ -46,14 +43,16 @@ const (
 	chooseExpiry
 )
 
-// frame is a gap and the choice that was made for it.
+// frame is the state of the search at one gap.
 type frame struct {
-	at, mark, placed int
-	gap              kv.Revision
-	must             bool
-	choices          []choice
-	next             int
-	// widened: choices contains everything that is possible.
+	// at is the gap's position in the plan's order. mark and placed are the lengths of the journal and of the
+// linearization before the gap was filled.
+at, mark, placed int
+gap kv.Revision
+must bool
+choices []choice
+next int // index of the first untried choice
+	// widened is set once choices holds all possible choices, not only the likely ones.
 	widened bool
 	// tried are the classes of the candidates that were tried.
 	tried  []int32
@@ -105,7 +104,7 @@ func (f *searchFiller) failed() *keySet {
 	return keys
 }
 
-// choose makes the next choice of a frame that works.
+// choose tries a frame's remaining choices until one works, and reports whether one did.
 func (f *searchFiller) choose(fr *frame) bool {
 	for {
 		for fr.next < len(fr.choices) {
@@ -162,7 +161,7 @@ func (f *searchFiller) try(fr *frame, c choice) bool {
 	return true
 }
 
-// fits reports whether the changes of a gap agree with the answers.
+// fits reports whether the changes just made for a gap agree with the evidence.
 func (f *searchFiller) fits(gap kv.Revision) bool {
 	for _, c := range f.store.touched {
 		if c.pair.ModRevision == gap && !f.allows(c, gap) {

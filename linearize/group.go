@@ -8,9 +8,9 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// group orders the operations in one slot of reads if some of them change something without
-// a revision, like compactions and lease requests. The order respects real time, and
-// follows the applied log if that is known.
+// group linearizes all operations in the read slot that starts at position from, and returns the position after it,
+// or −1. Their order matters if they include compactions or lease requests. It respects real time, and follows the
+// applied log if that is known.
 func (w *witness) group(from int) int {
 	to := w.end(from)
 	ops := slices.DeleteFunc(slices.Clone(w.order[from:to]), func(i int32) bool { return w.early[i] })
@@ -66,28 +66,26 @@ func (w *witness) index(i int32) uint64 {
 	return math.MaxUint64
 }
 
-// groupSearch is a depth-first search for an order of a few operations. It prefers an order
-// that leaves the most leases, because a lease without keys that nothing depends on may
-// still expire.
+// groupSearch is a depth-first search for an order of the operations in one slot. It prefers the order that leaves
+// the most leases alive, because a lease without keys can still expire later, but can't come back.
 type groupSearch struct {
 	*witness
 	left, order []int32
 	// after is the earliest return among the operations after the group.
 	after int64
-	// best is the best order so far, with the value of the leases that it leaves; bound is
-	// the highest value possible.
+	// best is the best order so far, and bestScore its leaseScore. No order can exceed maxScore.
 	best        []int32
 	most, bound int
-	// need are the leases that later answers require.
+	// need holds the leases that later responses show to be alive.
 	need map[kv.LeaseID]bool
-	// tries limits the number of orders that are compared.
+	// tries counts the complete orders found so far.
 	tries int
 }
 
-// groupTries is the limit of orders that are compared for a group.
+// groupTries limits the number of complete orders that a slotSearch compares.
 const groupTries = 2000
 
-// run continues from the current order. It returns true when no better order is possible.
+// run extends the current order in all possible ways. It returns true when the search should stop.
 func (g *groupSearch) run() bool {
 	if len(g.left) == 0 {
 		g.tries++
@@ -129,9 +127,9 @@ func (g *groupSearch) run() bool {
 	return false
 }
 
-// mostLeft returns an upper bound for the value of the leases that are left after some
-// operations, in any order. It counts the leases that exist and those that the operations
-// grant or show, because a shown lease may come from a grant without an answer.
+// mostLeft returns an upper bound for the leaseScore after the operations, in any order. It counts the live leases
+// and those that the operations grant or observe, because an observed lease may come from a grant with an unknown
+// outcome.
 func (g *groupSearch) mostLeft(ops []int32) int {
 	most, granted := map[kv.LeaseID]bool{}, map[kv.LeaseID]bool{}
 	//castaway:unordered a set
@@ -179,7 +177,7 @@ func (g *groupSearch) grantedTwice(ops []int32) bool {
 	return false
 }
 
-// leasesLeft returns the value of the leases that exist.
+// leasesLeft returns the total weight of the live leases.
 func (g *groupSearch) leasesLeft() int {
 	n := 0
 	//castaway:unordered a sum
@@ -191,7 +189,7 @@ func (g *groupSearch) leasesLeft() int {
 	return n
 }
 
-// worth returns the value of a lease: high if answers soon need it, otherwise low.
+// worth weighs a lease. One that a later response needs outweighs all others together.
 func (g *groupSearch) worth(id kv.LeaseID) int {
 	if g.need[id] {
 		return len(g.history) + 1
@@ -199,11 +197,11 @@ func (g *groupSearch) worth(id kv.LeaseID) int {
 	return 1
 }
 
-// needAhead is how many later answers are searched for the leases that they need.
+// needAhead is the number of later responses that neededLeases examines.
 const needAhead = 256
 
-// needed returns the leases that must exist at a place in the order, because the first
-// later answer that shows them says so.
+// needed returns the leases that must be alive at a position in the order, according to the next response that
+// mentions each.
 func (w *witness) needed(from int) map[kv.LeaseID]bool {
 	first := map[kv.LeaseID]bool{}
 	for _, i := range w.order[from:min(len(w.order), from+needAhead)] {
@@ -216,8 +214,8 @@ func (w *witness) needed(from int) map[kv.LeaseID]bool {
 	return first
 }
 
-// eachShown visits the leases that an answer shows to have existed, or not, when its
-// operation took effect.
+// eachShown visits the leases that a response proves to have been alive, or not, just before its operation took
+// effect.
 func eachShown(op *Operation, show func(id kv.LeaseID, there bool)) {
 	switch resp := op.Response.(type) {
 	case kv.LeaseGrantResponse:
@@ -237,8 +235,8 @@ func eachShown(op *Operation, show func(id kv.LeaseID, there bool)) {
 	}
 }
 
-// blamed returns the operation to name in the reason: the first one that fits nowhere at
-// the start, or else the first.
+// blamed returns the operation to report when a slot has no valid order: the first one that can't start an order, or
+// else the first of all.
 func (g *groupSearch) blamed(all []int32) int32 {
 	journaling := g.store.journaling
 	defer func() { g.store.journaling = journaling }()

@@ -9,9 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Outcome is what a client knows about the effect of its operation. The zero value is
-// invalid, and every judge refuses it: a missing outcome must not pass as Unknown, which
-// allows nearly everything.
+// Outcome is what a client knows about the effect of its operation. The zero value is invalid, and every checker
+// rejects it: a missing outcome must not pass as Unknown, which allows nearly everything.
 type Outcome uint8
 
 const (
@@ -24,7 +23,7 @@ const (
 	Unknown
 )
 
-// errNoOutcome refuses the zero Outcome.
+// errNoOutcome reports an Outcome that is zero or out of range.
 var errNoOutcome = errors.New("it has no outcome: set Outcome to Answered, Refused or Unknown")
 
 // String returns the outcome in lower case.
@@ -40,8 +39,8 @@ func (o Outcome) String() string {
 	return fmt.Sprintf("outcome %d", uint8(o))
 }
 
-// NotRecorded replaces a revision, version, lease or count that was not recorded in an answer.
-// It matches every number.
+// NotRecorded stands for a revision, version, lease ID or count that is missing from a recorded response. It matches
+// every number.
 const NotRecorded = -1
 
 // Operation is one request of one client, as the client saw it.
@@ -49,10 +48,9 @@ type Operation struct {
 	// Client that sent the request. A client has one operation at a time, but may continue
 	// after one whose outcome is Unknown.
 	Client int
-	// Call and Return are times on one clock that all clients share, such as a counter of
-	// events. Operations are concurrent if their closed intervals [Call, Return] overlap.
-	// For an Unknown operation, Return is when the client gave up, or zero; it limits
-	// nothing.
+	// Call and Return are times on one clock that all clients share, such as a counter of events. Operations are
+	// concurrent if their closed intervals [Call, Return] overlap. For an Unknown operation, Return is when the
+	// client gave up, or zero; the operation may still take effect later.
 	Call, Return int64
 	Request      kv.Request
 	Outcome      Outcome
@@ -68,11 +66,10 @@ type Operation struct {
 // by their index.
 type History []Operation
 
-// Validate returns an error that names the first operation that no client can have
-// recorded: it returns before its call, its outcome contradicts its response, its response
-// belongs to another kind of request, or it overlaps another operation of the same client.
-// It also refuses requests that the specification does not cover, so that nothing is judged
-// by only half of its request. A nil error says nothing about linearizability.
+// Validate returns an error that names the first malformed operation: one that returns before its call, whose outcome
+// contradicts its response, whose response belongs to another kind of request, or that overlaps another operation of
+// the same client. It also rejects requests that the specification does not cover. A nil error says nothing about
+// linearizability.
 func (h History) Validate() error { return h.validate(false) }
 
 func (h History) validate(valuesOnly bool) error {
@@ -112,7 +109,7 @@ func (h History) validateClients() error {
 	return nil
 }
 
-// clients maps clients to operations; most clients have small numbers.
+// clients maps a client ID to the index of its latest operation. Most IDs are small, and avoid the map.
 type clients struct {
 	small  [256]int32 // index of the operation, plus one
 	others map[int]int

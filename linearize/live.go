@@ -9,40 +9,33 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Live checks a run while it continues. It receives, in this order, what happens: the
-// requests of clients and their answers, the records that members apply, and the events
-// that watchers receive. The log determines the order of effect, so no search is needed,
-// and completed operations can be forgotten. Memory grows with the operations under way and
-// the number of keys, not with the length of the run.
+// Live checks linearizability and the guarantees while a run is in progress. Report calls, returns, applied log
+// entries and watch batches to it in the order in which they happen. See "Incremental checking" in the package
+// documentation.
 //
-//	log     ─► record 1, 2, 3 … ─► the store after each
-//	answer  ─► its place among them ─► does it fit that store, and the answers before it?
-//
-// As long as it has no doubt, Check and CheckRecord find no violation in the whole history
-// either. A doubt is not yet a violation: clients may not have noticed, or the decision needs
-// data that was forgotten. Then Check and CheckRecord must decide, and Live is done.
+// As long as SuspectedViolation is empty, kvcheck.Check and Check find no violation in the whole history either. Once
+// it is not, those two must decide, and the Incremental is of no further use.
 type Live struct {
-	// Log returns the n-th record that was applied, counted from 1. It is called only for
-	// reads of the distant past.
+	// Log returns the n-th applied entry, counting from 1. It is called only for reads and watches of revisions that
+	// are no longer in memory.
 	Log func(record int) Applied
 
 	store   *store
 	records int
-	// recent are the latest records, which are also in the store's journal; base is the
-	// revision before them.
+	// recent holds the latest entries, which the store's journal can undo. baseRevision is the revision before them.
 	recent []record
 	base   kv.Revision
-	// old is the store at an earlier revision, after oldRecords records.
+	// old is a second store for reads of old revisions. It has applied the first oldStoreEntries entries.
 	old        *store
 	oldRecords int
 
 	asked []asked
-	// lost contains requests without an answer that may still take effect, by operation.
+	// lost holds the requests with an unknown outcome that may still take effect, by operation index.
 	lost map[int]kv.Request
-	// latest is the latest place of an answer so far, newest the highest revision in one.
+	// latest and maxRevision are the highest position and revision of any linearizable response so far.
 	latest place
 	newest kv.Revision
-	// lives contains, for each run of a member's process, the revisions of its stale reads.
+	// lives holds, for each process, its recent serializable reads in ascending order of revision.
 	lives map[Served][]staleAnswer
 
 	watched timeline
@@ -51,25 +44,25 @@ type Live struct {
 	doubt   string
 }
 
-// record is a record of the log: where it begins in the journal, and the revision after it.
+// record is a log entry with the journal mark before it and the revision after it.
 type record struct {
 	request  kv.Request
 	mark     int
 	revision kv.Revision
 }
 
-// place is a place in the order of effect: 2k is record k, and 2k+1 a read after it.
+// place is a position in the linearization: 2k is log entry k, and 2k+1 is a read that follows it.
 type place int
 
-// asked is an operation under way.
+// asked is an operation that has been called but has not returned.
 type asked struct {
 	op   int
 	call int64
-	// floor and newest are the values of Live's latest and newest when the operation was
-	// called.
+	// floor and minRevision are the highest position and revision of the responses that preceded the call.
 	floor  place
 	newest kv.Revision
-	// records that the operation caused. There are several only if it was sent again.
+	// records holds the numbers of the log entries that the operation caused. There are several only if it was
+	// retried.
 	records []int
 	changed bool
 }
@@ -79,10 +72,10 @@ type staleAnswer struct {
 	revision kv.Revision
 }
 
-// recentRecords is the minimum number of records that can be undone.
+// recentRecords is the minimum number of log entries that can be undone.
 const recentRecords = 1024
 
-// NewLive returns a Live for a run that begins.
+// NewLive returns a checker for a run that starts with an empty store. Set Log before using it.
 func NewLive() *Live {
 	l := &Live{store: newStore(), base: 1, lost: map[int]kv.Request{}, lives: map[Served][]staleAnswer{}, watches: map[int]*watchCheck{}}
 	l.store.journaling, l.store.keepPast, l.store.until = true, true, math.MaxInt64
@@ -90,7 +83,7 @@ func NewLive() *Live {
 	return l
 }
 
-// Doubt returns a sentence about the first thing that seems wrong, or "".
+// Doubt describes the first inconsistency that was found, or returns "".
 func (l *Live) Doubt() string { return l.doubt }
 
 func (l *Live) doubts(format string, args ...any) {
@@ -104,7 +97,7 @@ func (l *Live) Call(op int, call int64) {
 	l.asked = append(l.asked, asked{op: op, call: call, floor: l.latest, newest: l.newest})
 }
 
-// Apply records that the first member applies the next record of the log.
+// Apply records the next log entry, when the first member applies it.
 func (l *Live) Apply(a *Applied) {
 	mark, before := l.store.mark(), l.store.revision
 	err := carryOut(l.store, a.Request)
@@ -126,7 +119,7 @@ func (l *Live) Apply(a *Applied) {
 	}
 }
 
-// attribute finds the operation that caused a record. Expiring leases have none.
+// attribute links a log entry to the operation that caused it. Only lease expiries have none.
 func (l *Live) attribute(a *Applied, changed bool) {
 	if a.Op < 0 {
 		if _, ends := a.Request.(kv.LeaseRevokeRequest); changed && !ends {
@@ -151,12 +144,12 @@ func (l *Live) attribute(a *Applied, changed bool) {
 	delete(l.lost, a.Op)
 }
 
-// find returns the index of an operation under way, or −1.
+// find returns the position of an operation in inFlight, or −1.
 func (l *Live) find(op int) int {
 	return slices.IndexFunc(l.asked, func(u asked) bool { return u.op == op })
 }
 
-// forget drops everything before the last recentRecords records.
+// forget drops everything before the last minRecentEntries log entries.
 func (l *Live) forget() {
 	n := len(l.recent) - recentRecords
 	l.base = l.recent[n-1].revision
@@ -170,7 +163,7 @@ func (l *Live) forget() {
 	l.store.forgetLeases()
 }
 
-// Return records how an operation ended, and which member answered.
+// Return records how an operation ended and which process responded, and checks the response.
 func (l *Live) Return(op int, o *Operation, by Served) {
 	i := l.find(op)
 	u := l.asked[i]
@@ -205,17 +198,17 @@ func (l *Live) Return(op int, o *Operation, by Served) {
 	}
 }
 
-// gone returns the number of records before the recent ones.
+// gone returns the number of log entries that have been dropped from recent.
 func (l *Live) gone() int { return l.records - len(l.recent) }
 
-// isOf reports whether record k, if it is still known, carries out request r.
+// isOf reports whether log entry k is still in memory and contains request r.
 func (l *Live) isOf(k int, r kv.Request) bool {
 	i := k - 1 - l.gone()
 	return i >= 0 && sameRequest(l.recent[i].request, r)
 }
 
-// mayRefuse reports whether a read at revision may be refused: the revision was compacted,
-// or no earlier answer had reached it.
+// mayRefuse reports whether a refusal is justified. Only reads at explicit revisions are examined: the revision must
+// be compacted, or newer than all responses before the call.
 func (l *Live) mayRefuse(u *asked, o *Operation) bool {
 	get, ok := o.Request.(kv.RangeRequest)
 	switch {
@@ -229,8 +222,8 @@ func (l *Live) mayRefuse(u *asked, o *Operation) bool {
 	return true
 }
 
-// placeOf returns the first place in the order where an answer fits, after everything that
-// had been answered before the call; 0 if there is none.
+// placeOf returns the first position at which an operation's response matches the store and follows all operations
+// that returned before its call. It returns 0 if there is none.
 func (l *Live) placeOf(u *asked, o *Operation) place {
 	for _, k := range u.records {
 		if at := place(2 * k); at > u.floor && l.fitsAfter(k-1, o) {
@@ -253,7 +246,7 @@ func (l *Live) placeOf(u *asked, o *Operation) place {
 	return 0
 }
 
-// reached returns the number of recent records before the store reached a revision.
+// reached returns how many of the recent entries it took to reach revision r.
 func (l *Live) reached(r kv.Revision) int {
 	if r <= l.base {
 		return 0
@@ -262,8 +255,7 @@ func (l *Live) reached(r kv.Revision) int {
 	return n + 1
 }
 
-// revisionAfter returns the revision after a record, which must be a recent one or the one
-// before them.
+// revisionAfter returns the revision after log entry k, which must be a recent entry or the last dropped one.
 func (l *Live) revisionAfter(k int) kv.Revision {
 	if i := k - 1 - l.gone(); i >= 0 {
 		return l.recent[i].revision
@@ -271,8 +263,8 @@ func (l *Live) revisionAfter(k int) kv.Revision {
 	return l.base
 }
 
-// fitsAfter reports whether the store can have given this answer after record k. It undoes
-// the later records for the comparison and applies them again.
+// fitsAfter reports whether an operation's response matches the store after log entry k. It undoes the later entries
+// for the comparison and then applies them again.
 func (l *Live) fitsAfter(k int, o *Operation) bool {
 	n := k - l.gone()
 	if n < 0 {
@@ -283,13 +275,12 @@ func (l *Live) fitsAfter(k int, o *Operation) bool {
 	}
 	fits := l.fits(l.store, l.base, o)
 	for i := n; i < len(l.recent); i++ {
-		carryOut(l.store, l.recent[i].request) //nolint:errcheck // as it did before
+		carryOut(l.store, l.recent[i].request) //nolint:errcheck // a replay has the same result as the first time
 	}
 	return fits
 }
 
-// fits reports whether a store, which knows its past back to a revision, can give this
-// answer.
+// fits reports whether an operation's response matches store s, which has the past revisions from oldest on.
 func (l *Live) fits(s *store, back kv.Revision, o *Operation) bool {
 	mark := s.mark()
 	defer s.undo(mark)
@@ -305,7 +296,7 @@ func (l *Live) fits(s *store, back kv.Revision, o *Operation) bool {
 	return err == nil && s.out.matches(o.Request, o.Response, comparison{})
 }
 
-// fitsPast reports whether a stale read shows a state that the store had.
+// fitsPast reports whether a serializable read matches the store at the revision in its header.
 func (l *Live) fitsPast(o *Operation) bool {
 	r := o.Response.At()
 	switch {
@@ -317,7 +308,7 @@ func (l *Live) fitsPast(o *Operation) bool {
 	return l.fits(l.at(r), math.MaxInt64, o)
 }
 
-// fitsLongAgo does the same for a read at a revision that is no longer in memory.
+// fitsLongAgo checks a read at an explicit revision that is no longer in memory.
 func (l *Live) fitsLongAgo(o *Operation) bool {
 	get, ok := o.Request.(kv.RangeRequest)
 	if !ok {
@@ -330,20 +321,20 @@ func (l *Live) fitsLongAgo(o *Operation) bool {
 	return err == nil && s.out.matches(get, o.Response, comparison{})
 }
 
-// at returns the store at an old revision. It can only be read.
+// at rebuilds the store at an old revision from the log. The caller must not change it.
 func (l *Live) at(r kv.Revision) *store {
 	if l.old == nil || l.old.revision > r {
 		l.old, l.oldRecords = newStore(), 0
 	}
 	for l.old.revision < r {
 		l.oldRecords++
-		carryOut(l.old, l.Log(l.oldRecords).Request) //nolint:errcheck // as it did before
+		carryOut(l.old, l.Log(l.oldRecords).Request) //nolint:errcheck // a replay has the same result as the first time
 	}
 	return l.old
 }
 
-// goesOn checks that a member, while it runs, never answers with an older revision than it
-// had answered before the call.
+// goesOn records a serializable read, and reports whether its revision is at least that of every such read that the
+// same process had returned before the call.
 func (l *Live) goesOn(u *asked, o *Operation, by Served) bool {
 	reads := l.lives[by]
 	n, _ := slices.BinarySearchFunc(reads, u.call, func(x staleAnswer, call int64) int { return int(x.returned - call) })

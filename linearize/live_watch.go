@@ -21,7 +21,7 @@ func (l *Live) Watch(number int, x Watch) {
 	}
 }
 
-// Hear records a batch that arrives on a stream.
+// Hear checks a batch that a client received on a watch stream.
 func (l *Live) Hear(number int, b *Batch) {
 	w := l.watches[number]
 	if w == nil {
@@ -59,7 +59,7 @@ func (l *Live) publish(mark int) {
 	t.first = needed
 }
 
-// recall reconstructs the events from a revision on.
+// recall rebuilds dropped events from the log, starting at a revision.
 func (l *Live) recall(from kv.Revision) {
 	s := newStore()
 	s.journaling = true
@@ -67,7 +67,7 @@ func (l *Live) recall(from kv.Revision) {
 	for k := 1; s.revision < l.watched.first-1; k++ {
 		s.journal = s.journal[:0]
 		before := s.revision
-		carryOut(s, l.Log(k).Request) //nolint:errcheck // as it did before
+		carryOut(s, l.Log(k).Request) //nolint:errcheck // a replay has the same result as the first time
 		if s.revision != before && s.revision >= from {
 			events = append(events, s.eventsSince(0))
 		}

@@ -5,8 +5,8 @@ import "fmt"
 // Model is a sequential specification: S is the state, I the input of an operation and O
 // its output. Step must return a new state and never change the old one.
 type Model[S, I, O any] struct {
-	// Init is the initial state. With Partition, it is the initial state of each part,
-	// unless Begin returns another one.
+	// Init is the initial state. With Partition, it is the initial state of every partition, unless InitPartition is
+	// set.
 	Init  S
 	Begin func(part string) S
 	// Step returns the state after an operation, and whether the operation can have had the
@@ -19,27 +19,25 @@ type Model[S, I, O any] struct {
 	// Hash returns equal numbers for equal states. It may be nil, but makes searches
 	// faster.
 	Hash func(S) uint64
-	// Partition, if not nil, returns the part of the state that an operation is about, such
-	// as a key. Each part is judged separately. That gives the same verdict much faster.
+	// Partition, if not nil, names the independent part of the state that an operation accesses, such as a key. Each
+	// partition is checked separately, which gives the same verdict much faster.
 	Partition func(I) string
 	// ReadOnly, if not nil, reports whether an operation with the output out never changes
 	// the state; out is nil as for Step. It makes searches shorter.
 	ReadOnly func(in I, out *O) bool
-	// Feasible, if not nil, gets all operations of a part and returns a test of states, or
-	// nil. If a state fails the test, it can't lead to the later answers, and the search
-	// abandons it.
+	// Feasible, if not nil, receives all operations of a partition and returns a predicate on states, or nil. The
+	// predicate may reject a state that can't lead to the later responses, which prunes the search.
 	Feasible func([]Event[I, O]) func(S) bool
 	// Access, if not nil, means that the state is a register. It returns what an operation
 	// does to it; out is nil as for Step. Value returns the value of a state, if it is
 	// known. If all written values differ, no search is needed.
 	Access func(in I, out *O) Access
 	Value  func(S) (value any, known bool)
-	// Describe puts an operation into words. If it is nil, the operation's fields are
-	// printed.
+	// Describe formats an operation. If it is nil, the input and output are printed with %v.
 	Describe func(in I, out *O) string
 }
 
-// Words returns an operation and its answer in words.
+// Words formats an operation's input and output, with Describe if that is set.
 func (m *Model[S, I, O]) Words(op *Event[I, O]) string {
 	var out *O
 	if op.Outcome == Answered {
@@ -54,7 +52,7 @@ func (m *Model[S, I, O]) Words(op *Event[I, O]) string {
 	return fmt.Sprintf("%v: %v", op.Input, *out)
 }
 
-// begin returns the initial state of the part that an operation is about.
+// begin returns the initial state of the partition that an input belongs to.
 func (m *Model[S, I, O]) begin(in I) S {
 	if m.Begin == nil || m.Partition == nil {
 		return m.Init
@@ -62,8 +60,7 @@ func (m *Model[S, I, O]) begin(in I) S {
 	return m.Begin(m.Partition(in))
 }
 
-// Event is one operation as a client saw it. Operation explains the fields that both types
-// have.
+// Event is one operation on a Model, as a client saw it. See Operation for Client, Call, Return and Outcome.
 type Event[I, O any] struct {
 	Client       int
 	Call, Return int64
@@ -77,8 +74,8 @@ type Event[I, O any] struct {
 // small ones.
 func DefaultModelSteps(n int) int64 { return 1<<22 + 64*int64(n) }
 
-// CheckModel judges a history with a model of your own. The answers have no revisions, so
-// it has to search; Options limits the search.
+// CheckModel decides whether a history is linearizable with respect to a model. Of the options it uses Steps and
+// Poll. The result is Undecided if the budget runs out or the history is malformed.
 func CheckModel[S, I, O any](m Model[S, I, O], history []Event[I, O], opts Options) Verdict {
 	var v Verdict
 	for i := range history {

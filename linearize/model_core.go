@@ -4,18 +4,20 @@ import "slices"
 
 // Limits of ModelCore.
 const (
-	// coreSteps limits each check of a reduced history, unless the verdict itself took more
-	// steps. coreTotal limits all of them together.
+	// coreSteps limits each check of a reduced history, unless the verdict itself took more steps. maxCoreSteps
+	// limits all of them together.
 	coreSteps = 20_000
 	coreTotal = 1_500_000
 	// coreMost is the size of the largest core that is still easy to read.
 	coreMost = 6
+// maxCoreCandidates is the largest number of responses that are minimized one by one.
+maxCoreCandidates = 400
 )
 
-// ModelCore returns, for a violation, operations whose answers contradict each other: even
-// if all others had no answer, there would be no order. If that takes too many operations
-// or too long, it returns what led to the violation: the operation that fits nowhere, the
-// last one after which it would have fitted, and the one that made it impossible.
+// ModelCore returns, for a violation, operations whose responses contradict each other even if the outcomes of all
+// others were unknown. If that set is too large or too expensive to find, it returns what led to the violation: the
+// operation that can't be linearized, the last one after which it would have been valid, and the one that made it
+// invalid.
 func ModelCore[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdict, opts Options) Contradiction {
 	if v.Result != Violation || len(v.Conflict) == 0 {
 		return Contradiction{}
@@ -37,9 +39,8 @@ func ModelCore[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdict, 
 	return found
 }
 
-// ledTo returns the violation's conflict, together with operations from the longest order
-// that was found. These are the last read that shows a state in which the stuck operation
-// fits, and the operation that ended this state.
+// ledTo returns the violation's conflict, plus up to two operations of the longest partial linearization: the last
+// one that produced a state in which the stuck operation is valid, and the one that ended that state.
 func ledTo[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdict) []int {
 	stuck := &history[v.Conflict[0]]
 	state := m.begin(stuck.Input)
@@ -75,15 +76,15 @@ func ledTo[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdict) []in
 	return led
 }
 
-// modelCore is a history that is being reduced.
+// modelCore reduces a violating history to a minimal set of contradicting responses.
 type modelCore[S, I, O any] struct {
 	model   Model[S, I, O]
 	ops     []indexed[I, O]
 	relaxed []bool
-	// left is the number of steps that remain, and each is the limit for one check.
+	// left is the remaining budget, and stepsPerTrial the limit for one check.
 	left, each int64
 	poll       func(int64) bool
-	// exact reports whether no check was undecided.
+	// exact is set if no check of the latest pass was undecided.
 	exact bool
 }
 
@@ -92,7 +93,7 @@ type indexed[I, O any] struct {
 	index int
 }
 
-// part returns the operations of the part that operation i is about.
+// part returns the operations in the same partition as operation i.
 func part[S, I, O any](m Model[S, I, O], history []Event[I, O], i int) []indexed[I, O] {
 	var ops []indexed[I, O]
 	for n := range history {
@@ -105,8 +106,8 @@ func part[S, I, O any](m Model[S, I, O], history []Event[I, O], i int) []indexed
 	return ops
 }
 
-// shortest cuts the history after the first answer that is impossible. An operation that
-// returned later has no answer yet, and one that was called later is removed.
+// shortest returns the shortest prefix in time that is not linearizable. Operations that are in flight at its end get
+// an unknown outcome.
 func (c *modelCore[S, I, O]) shortest(ops []indexed[I, O], conflict []int) []indexed[I, O] {
 	last := int64(0)
 	var returns []int64
@@ -119,8 +120,8 @@ func (c *modelCore[S, I, O]) shortest(ops []indexed[I, O], conflict []int) []ind
 		}
 	}
 	slices.Sort(returns)
-	// The whole history is wrong. Search for the first return at which it becomes wrong,
-	// which is usually that of the conflict.
+	// Binary search for the first return at which the history stops being linearizable. That is usually the return of
+	// the conflicting operation, so try it first.
 	low, high := 0, len(returns)-1
 	if at, _ := slices.BinarySearch(returns, last); c.wrong(until(ops, last), nil) {
 		high = at
@@ -153,7 +154,8 @@ func until[I, O any](ops []indexed[I, O], stamp int64) []indexed[I, O] {
 	return cut
 }
 
-// wrong reports whether there is certainly no order. It returns false if the steps ran out.
+// wrong reports whether ops is not linearizable when the relaxed responses are ignored. It returns false if the
+// budget runs out.
 func (c *modelCore[S, I, O]) wrong(ops []indexed[I, O], relaxed []bool) bool {
 	if c.left <= 0 {
 		return false
@@ -173,10 +175,8 @@ func (c *modelCore[S, I, O]) wrong(ops []indexed[I, O], relaxed []bool) bool {
 	return v.Result == Violation
 }
 
-// relax drops as many answers as it can while the history stays wrong: at best all but
-// those of the operations that led to the violation; in a short history also halves,
-// quarters, and so on to single ones. Dropping more answers never makes a history wrong,
-// so one pass over single ones is enough for a minimal core.
+// relax discards as many responses as it can while the violation remains. It first tries all but the suspects at
+// once, then halves, quarters, and so on down to single ones.
 func (c *modelCore[S, I, O]) relax(led []int) {
 	c.relaxed = make([]bool, len(c.ops))
 	var kept, others []int
@@ -191,7 +191,7 @@ func (c *modelCore[S, I, O]) relax(led []int) {
 		}
 	}
 	if rest := c.pass(others, max(1, len(others))); len(rest) > 0 {
-		if len(rest) > wholeMost {
+		if len(rest) > maxCoreCandidates {
 			return
 		}
 		kept = append(kept, rest...)

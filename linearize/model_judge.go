@@ -13,26 +13,28 @@ import (
 // preempted.
 const yieldEvery = 1024
 
-// modelJudge is one run over a history.
+// modelJudge holds the state of one call of CheckModel.
 type modelJudge[S, I, O any] struct {
 	Model[S, I, O]
 	history []Event[I, O]
-	// numbers maps operations to the whole history, if this is a part of it; otherwise nil.
+	// numbers maps indices in history to those in the whole history, if this is a window of a stream; otherwise it is
+	// nil.
 	numbers []int
-	// end is the budget of steps, and steps the number taken so far.
+	// end is the budget, and steps the part of it that is used.
 	end, steps int64
 	poll       func(steps int64) bool
-	// stopped: the budget is used up, or poll ended the search.
+	// stopped is set when the budget is used up or poll cancels the check.
 	stopped bool
-	// relaxed operations are judged as if they had no answer.
+	// relaxed marks the operations whose responses are ignored, as if their outcome were unknown.
 	relaxed []bool
-	// forgetful: only the result matters, not the order of effect or the reason.
+	// forgetful is set if the caller needs neither the linearization nor the reason.
 	forgetful bool
 	// most is the number of configurations at which a sweep gives up.
 	most int
 }
 
-// configsMost is enough for about five clients that write different values at once.
+// configsMost limits the configurations of a sweep. It is enough for about five concurrent writes of different
+// values.
 const configsMost = 512
 
 func newModelJudge[S, I, O any](m Model[S, I, O], history []Event[I, O], opts Options) *modelJudge[S, I, O] {
@@ -43,21 +45,21 @@ func newModelJudge[S, I, O any](m Model[S, I, O], history []Event[I, O], opts Op
 	return j
 }
 
-// section is the part of a history that a sweep leaves to a search: the operations since
-// its last single configuration, and the state at that time.
+// section is the rest of a partition after a sweep has given up: the operations since its last single configuration,
+// the state at that time, and the linearization that led there.
 type section[S any] struct {
 	start  S
 	before *link
 	// ops are in the order of their calls, those without an answer last.
 	ops []int
-	// whole is the number of operations in the whole part.
+	// whole is the number of operations in the whole partition.
 	whole int
-	// feasible is the model's test of states, or nil.
+	// feasible is the predicate from Model.Feasible, or nil.
 	feasible func(S) bool
 }
 
-// run judges each part with a sweep. If too many operations were concurrent for that, it
-// then searches. The same history takes the same steps on every machine.
+// run sweeps each partition, and then searches those with too many concurrent operations for a sweep. The same
+// history takes the same steps on every machine.
 func (j *modelJudge[S, I, O]) run(v *Verdict) {
 	v.by(Sweep)
 	parts := j.parts()
@@ -67,8 +69,8 @@ func (j *modelJudge[S, I, O]) run(v *Verdict) {
 		feasible := j.stateTest(part)
 		s := j.sweepOver(part, feasible)
 		if s.stuck != nil && feasible != nil {
-			// The test excludes states because of later answers. Without it, the sweep
-			// finds the answer that is wrong.
+			// The predicate rejects states because of later responses. Sweep again without it, to blame the right
+			// operation.
 			if again := j.sweepOver(part, nil); again.stuck != nil {
 				s = again
 			}
@@ -76,7 +78,7 @@ func (j *modelJudge[S, I, O]) run(v *Verdict) {
 		switch {
 		case s.stuck != nil:
 			var possible []S
-			if !j.forgetful { // else nobody reads the reason
+			if !j.forgetful { // only the reason needs them
 				possible = j.possible(part, s.stuck.number)
 			}
 			s.violation(v, possible)
@@ -90,7 +92,7 @@ func (j *modelJudge[S, I, O]) run(v *Verdict) {
 	j.search(v, left, orders)
 }
 
-// sweepOver judges a part with a sweep.
+// sweepOver runs a sweep over one partition.
 func (j *modelJudge[S, I, O]) sweepOver(part []int, feasible func(S) bool) *sweep[S, I, O] {
 	s := newSweep(j, j.begin(j.history[part[0]].Input), feasible)
 	for _, i := range j.byCall(part) {
@@ -110,22 +112,21 @@ func (j *modelJudge[S, I, O]) task(i int) task[I, O] {
 	return t
 }
 
-// modelWhy explains why each judge was needed.
+// modelWhy holds the Verdict.Rationale for each algorithm of CheckModel.
 var modelWhy = [...]string{
 	Sweep:     "the answers contain no revisions",
 	Values:    "many operations are concurrent, and each value shows which operation wrote it",
 	Porcupine: "many operations are concurrent",
 }
 
-// by records that a judge was needed for the verdict. If there are several, the last one in
-// the order of the constants is reported.
+// by records that an algorithm contributed to the verdict. Of several, the most expensive one is reported.
 func (v *Verdict) by(j Judge) {
 	if j > v.Judge {
 		v.Judge, v.Why = j, modelWhy[j]
 	}
 }
 
-// byCall returns the operations of a part in the order of their calls.
+// byCall returns the operations sorted by call time. It does not modify its argument.
 func (j *modelJudge[S, I, O]) byCall(part []int) []int {
 	order := func(a, b int) int { return cmp.Compare(j.history[a].Call, j.history[b].Call) }
 	if slices.IsSortedFunc(part, order) {
@@ -136,16 +137,16 @@ func (j *modelJudge[S, I, O]) byCall(part []int) []int {
 	return sorted
 }
 
-// Rounds of a search. Each section gets few steps at first and more later, so that an
-// obvious violation is found before a difficult section uses up the budget.
+// Step limits for the rounds of a search. Each segment gets few steps at first and more later, so that an obvious
+// violation is found before a difficult segment uses up the budget.
 const (
-	quickSteps = 48 // for each operation, in a round before the first
+	quickSteps = 48 // for the quickSearch before the first round
 	firstRound = 4096
 	nextRounds = 16
 )
 
-// search looks for orders of the sections that sweeps left, and appends them to the orders
-// of the sweeps.
+// search linearizes the segments that the sweeps gave up on, and sets the verdict. orders holds the linearizations of
+// the other partitions.
 func (j *modelJudge[S, I, O]) search(v *Verdict, left []section[S], orders [][]int) {
 	full := false
 	for share := int64(0); len(left) > 0; share = max(firstRound, share*nextRounds) {
@@ -193,7 +194,7 @@ func (j *modelJudge[S, I, O]) search(v *Verdict, left []section[S], orders [][]i
 	v.Result, v.Order = Linearizable, j.weave(orders)
 }
 
-// misfit sets the verdict for a register that has no order.
+// misfit sets the verdict to a violation that checkRegister found.
 func (j *modelJudge[S, I, O]) misfit(v *Verdict, part section[S], wrong *misfit) {
 	v.Judge, v.Why = Values, modelWhy[Values]
 	v.Result, v.Steps, v.Rule, v.Order = Violation, j.steps, RuleNoOrder, part.before.order()
@@ -205,9 +206,8 @@ func (j *modelJudge[S, I, O]) misfit(v *Verdict, part section[S], wrong *misfit)
 	}
 }
 
-// searchFor looks for an order of a section. The first round uses a simpler search. It does
-// not check which operations without an answer are needed, because that takes too long for
-// the many histories that are easy.
+// searchFor searches for a linearization of a segment within share steps. If share is 0 it uses quickSearch, whose
+// steps are cheaper because it does not test which operations with an unknown outcome are needed.
 func (j *modelJudge[S, I, O]) searchFor(part section[S], share int64) (*modelSearch[S, I, O], bool) {
 	if share == 0 {
 		s := newModelSearch(j, part, int64(quickSteps*len(part.ops)))
@@ -217,12 +217,11 @@ func (j *modelJudge[S, I, O]) searchFor(part section[S], share int64) (*modelSea
 	return s, s.run()
 }
 
-// parts lists the operations to judge, part by part. It omits operations without an answer
-// that can't change anything.
+// parts groups the operations to check by partition. It omits refused operations, and reads with an unknown outcome.
 func (j *modelJudge[S, I, O]) parts() [][]int {
 	var parts [][]int
 	numbers := map[string]int{}
-	room := len(j.history) // most histories have a single part
+	room := len(j.history) // most histories have a single partition
 	for i := range j.history {
 		op := &j.history[i]
 		if op.Outcome == Refused || !j.known(i) && j.ReadOnly != nil && j.ReadOnly(op.Input, nil) {
@@ -244,8 +243,8 @@ func (j *modelJudge[S, I, O]) parts() [][]int {
 	return parts
 }
 
-// weave merges the orders of the parts into one. Each operation takes effect at its own
-// call, or at the latest call before it in its part's order.
+// weave merges the linearizations of the partitions into one. An operation's linearization point is the latest call
+// among it and its predecessors in its partition.
 func (j *modelJudge[S, I, O]) weave(orders [][]int) []int {
 	if len(orders) == 1 {
 		return orders[0]
@@ -300,7 +299,7 @@ func (j *modelJudge[S, I, O]) hash(state S) uint64 {
 	return j.Hash(state)
 }
 
-// stateTest returns the model's test for the states of a part, or nil.
+// stateTest returns the predicate of Model.Feasible for a partition, or nil.
 func (j *modelJudge[S, I, O]) stateTest(part []int) func(S) bool {
 	if j.Feasible == nil {
 		return nil
@@ -315,7 +314,7 @@ func (j *modelJudge[S, I, O]) stateTest(part []int) func(S) bool {
 	return j.Feasible(ops)
 }
 
-// returns gives the time at which an operation returned: never, if its outcome is unknown.
+// returns returns the time at which operation i returned, or the maximum time if its outcome is unknown.
 func (j *modelJudge[S, I, O]) returns(i int) int64 {
 	if j.known(i) {
 		return j.history[i].Return
@@ -323,7 +322,7 @@ func (j *modelJudge[S, I, O]) returns(i int) int64 {
 	return math.MaxInt64
 }
 
-// known reports whether an operation has an answer that counts.
+// known reports whether operation i has a response that has not been relaxed.
 func (j *modelJudge[S, I, O]) known(i int) bool {
 	return j.history[i].Outcome == Answered && (j.relaxed == nil || !j.relaxed[i])
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// meet returns the index of a state in met, from 1.
+// meet adds a state to probeStates if it is new, and returns its 1-based index.
 func (s *sweep[S, I, O]) meet(state S) int {
 	for k := range s.met {
 		if s.equal(s.met[k], state) {
@@ -17,8 +17,8 @@ func (s *sweep[S, I, O]) meet(state S) int {
 	return len(s.met)
 }
 
-// possible returns the states in which an operation could take effect between its call and
-// its answer, according to earlier answers. It returns nil if there are too many orders.
+// possible returns the states that are possible between the call and the return of operation probe, according to the
+// other responses. It returns nil if the sweep gives up.
 func (j *modelJudge[S, I, O]) possible(part []int, asked int) []S {
 	judge, op := *j, &j.history[asked]
 	judge.end, judge.forgetful = 2*j.steps+firstRound, true

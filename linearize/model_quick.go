@@ -8,14 +8,12 @@ import (
 	"github.com/castaway-kv/castaway/internal/mix"
 )
 
-// quickSearch runs before porcupine. It is the same depth-first search with memory (Wing
-// and Gong, "Testing and Verifying Concurrent Objects", 1993; Lowe, "Testing for
-// Linearizability", 2017), but cheaper, for the many histories that are easy. Calls and
-// returns are in a list, ordered by time. When an operation is placed, its events are
-// removed from the list. If an operation's return comes first, it must be placed now.
+// quickSearch is a cheaper version of porcupine's memoized depth-first search, which runs first because most
+// histories are easy. Calls and returns form a linked list, ordered by time. Placing an operation unlinks its events,
+// and reaching a return means that the search must backtrack.
 //
-// It exists for long histories. Porcupine stores a bit for every operation with every state, which
-// is quadratic, and exceeds searchRoom for repeatedValues in package model's BenchmarkRegister.
+// It exists for long histories. Porcupine stores a bit for every operation with every state, which is quadratic, and
+// exceeds maxSearchBytes for repeatedValues in package model's BenchmarkRegister.
 //
 // An operation without an answer has no return. It can be placed anywhere after its call,
 // or never, and it may change nothing.
@@ -24,20 +22,19 @@ type quickSearch[S, I, O any] struct {
 	// next and prev link the list. 2n is the call of the n-th operation and 2n+1 its
 	// return. The last element is the head.
 	next, prev []int32
-	// placed has a bit for each operation, and hash combines a number for each bit by
-	// exclusive or. All words before low are full, and all from high on are empty.
+	// placed is the bit set of linearized operations, and hash is its Zobrist hash. All words before low are full,
+	// and all from high on are empty.
 	placed    []uint64
 	low, high int
 	hash      uint64
-	// seen are the states reached so far; table finds them by their hashes.
+	// seen holds the visited states, bits their sets of placed operations, and table is a hash index into seen.
 	seen  []reached[S]
 	bits  []uint64
 	table []int32
 }
 
-// reached is a state with the set of placed operations: all before the word low, and those
-// in a range of bits. Its size depends on the number of concurrent operations, not on the
-// length of the history.
+// reached is a state with its set of placed operations: all before word low, plus those in quickSearch.bits[from:to].
+// Its size depends on the number of concurrent operations, not on the length of the history.
 type reached[S any] struct {
 	hash          uint64
 	state         S
@@ -79,7 +76,7 @@ func (s *modelSearch[S, I, O]) quick() bool {
 	return true
 }
 
-// link builds the list.
+// link builds the linked list of calls and returns.
 func (q *quickSearch[S, I, O]) link() {
 	type event struct {
 		at int64
@@ -96,7 +93,7 @@ func (q *quickSearch[S, I, O]) link() {
 		if a.at != b.at {
 			return cmp.Compare(a.at, b.at)
 		}
-		return cmp.Or(cmp.Compare(a.e&1, b.e&1), cmp.Compare(a.e, b.e)) // at one time, calls first
+		return cmp.Or(cmp.Compare(a.e&1, b.e&1), cmp.Compare(a.e, b.e)) // at equal times, calls come first
 	})
 	links := make([]int32, 2*(2*len(q.ops)+1))
 	q.next, q.prev = links[:len(links)/2], links[len(links)/2:]
@@ -108,7 +105,8 @@ func (q *quickSearch[S, I, O]) link() {
 	q.next[last], q.prev[2*len(q.ops)] = int32(2*len(q.ops)), last
 }
 
-// place places the part's n-th operation, if it fits and leads to a new state.
+// place linearizes the segment's n-th operation. It returns nil if the model rejects it or the result was visited
+// before.
 func (q *quickSearch[S, I, O]) place(from *point[S], n int32) *point[S] {
 	if !q.goOn() {
 		return nil
@@ -158,8 +156,7 @@ func (q *quickSearch[S, I, O]) toggle(n int32) {
 	}
 }
 
-// takeOut removes an operation from the list. putBack reverts that, and must be called in
-// reverse order.
+// takeOut removes an operation's events from the list. relink undoes that, and must be called in reverse order.
 func (q *quickSearch[S, I, O]) takeOut(n int32) {
 	for e := 2 * n; e <= q.lastOf(n); e++ {
 		q.next[q.prev[e]], q.prev[q.next[e]] = q.next[e], q.prev[e]

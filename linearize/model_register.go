@@ -9,47 +9,30 @@ import (
 
 // Access describes what an operation does to a register.
 type Access struct {
-	// Reads: it found the value Read, like a read or a successful compare-and-swap.
+	// Reads is set if the operation observed the value Read, like a read or a successful compare-and-swap.
 	Reads bool
 	Read  any
-	// Writes: it left the value Written.
+	// Writes is set if the operation stored the value Written.
 	Writes  bool
 	Written any
-	// Misses: it found any value except Read, like a failed compare-and-swap.
+	// Misses is set if the operation observed any value except Read, like a failed compare-and-swap.
 	Misses bool
 }
 
-// registerJudge decides a section of a register if every value that was found was written
-// exactly once. It takes time n log n (Gibbons and Korach, "Testing Shared Memories",
-// 1997).
-//
-// The operations on one value follow each other, beginning with its write. They are called
-// a cluster. A compare-and-swap ends one cluster and begins the next, and so joins them
-// into a block:
-//
-//	write 1 · read 1 · cas 1 to 2 · read 2      write 3 · read 3
-//
-// Block A must come before block B if an operation of A returned before one of B was
-// called. There is an order of all blocks if and only if no two of them must come before
-// each other. The blocks are sorted by the first return or the last call in each, whichever
-// is earlier.
-//
-// A write without an answer took effect only if its value was found. An operation that
-// missed a value is inserted into the finished order. If it fits nowhere, another order
-// might have a place for it, and this judge can't decide. If values were written more than
-// once, it can only find values that nobody wrote.
+// registerJudge checks a register in O(n log n) time if every observed value was written exactly once. See "Registers
+// with unique values" in the package documentation.
 type registerJudge struct {
 	all     []access
 	writers map[any][]*access // by the value written
-	// clusters lists all clusters; found indexes those whose values were found.
+	// clusters lists all value groups. byValue indexes those whose value was observed.
 	clusters []*cluster
 	found    map[any]*cluster
 	missed   []*access
 	order    []*access
 }
 
-// access is an operation on the register. Without an answer, it never returns. The initial
-// value counts as written by operation −1 before all others.
+// access is an operation on the register. If its outcome is unknown, it never returns. The initial value counts as
+// written by operation −1 before all others.
 type access struct {
 	Access
 	number    int
@@ -57,30 +40,28 @@ type access struct {
 	call, ret int64
 }
 
-// cluster contains the operations that found or left one value.
+// cluster holds the write of one value and the reads that observed it.
 type cluster struct {
 	writer *access
 	reads  []*access
-	// next is the cluster that a compare-and-swap made of this one.
+	// next is the group of the compare-and-swap that replaced this value, or nil.
 	next *cluster
 }
 
-// block is a chain of clusters, with the operation that returned first and the one
-// that was called last.
+// block is a chain of value groups linked by compare-and-swaps. Its operations are adjacent in every linearization.
 type block struct {
 	ops         []*access
 	first, last *access
 }
 
-// misfit explains why there is no order: an operation that is impossible, and others that
-// show it.
+// misfit explains why a register is not linearizable. reason is about the first operation of conflict.
 type misfit struct {
 	reason   string
 	conflict []*access
 }
 
-// judgeRegister returns an order of a section, or the reason why there is none. It returns
-// neither if it can't decide.
+// judgeRegister returns a linearization of a segment, or the reason why there is none. It returns neither if it can't
+// decide.
 func judgeRegister[S, I, O any](j *modelJudge[S, I, O], part section[S]) (order []int, wrong *misfit) {
 	if j.Access == nil {
 		return nil, nil
@@ -114,7 +95,7 @@ func judgeRegister[S, I, O any](j *modelJudge[S, I, O], part section[S]) (order 
 	return order, nil
 }
 
-// judge builds an order. sure is false if it can't decide.
+// judge builds a linearization in r.order, unless it finds a violation or can't decide.
 func (r *registerJudge) judge(start *access) (sure bool, wrong *misfit) {
 	if sure, wrong = r.cluster(start); !sure || wrong != nil {
 		return sure, wrong
@@ -158,7 +139,7 @@ func (r *registerJudge) cluster(start *access) (sure bool, wrong *misfit) {
 		c, writers := r.found[a.Read], r.writers[a.Read]
 		switch {
 		case len(writers) > 1 || len(writers) == 1 && c != nil && c.writer == start:
-			sure = false // it was written by one of them, but another value may have no writer
+			sure = false // the writer is ambiguous; continue, because another value may have none
 			continue
 		case c == nil && len(writers) == 0:
 			return true, &misfit{fmt.Sprintf("found %v, which no operation wrote", a.Read), []*access{a}}
@@ -191,8 +172,7 @@ func (r *registerJudge) begin(writer *access) *cluster {
 	return c
 }
 
-// join links each cluster that begins with a compare-and-swap to the one that this
-// operation ended.
+// join links each group that starts with a compare-and-swap to the group whose value it replaced.
 func (r *registerJudge) join() *misfit {
 	for _, c := range r.clusters {
 		if !c.writer.Reads {
@@ -208,8 +188,7 @@ func (r *registerJudge) join() *misfit {
 	return nil
 }
 
-// blocks returns the chains of clusters in a possible order. A cycle of compare-and-swaps
-// belongs to no chain.
+// blocks returns the blocks in an order that is valid if any is. A cycle of compare-and-swaps is a violation.
 func (r *registerJudge) blocks() ([]block, *misfit) {
 	blocks := make([]block, 0, len(r.clusters))
 	left := make(map[*cluster]bool, len(r.clusters))
@@ -237,7 +216,7 @@ func (r *registerJudge) blocks() ([]block, *misfit) {
 		}
 	}
 	slices.SortStableFunc(blocks, func(a, b block) int {
-		// If two have the same moment, the one that need not last comes first.
+		// On a tie, a block that fits into one instant comes first.
 		return cmp.Or(cmp.Compare(a.moment(), b.moment()), a.lasts()-b.lasts())
 	})
 	return blocks, nil
@@ -253,10 +232,10 @@ func (b *block) add(a *access) {
 	}
 }
 
-// moment returns a time at which a block must exist, or can exist.
+// moment returns the earlier of the block's first return and its last call.
 func (b *block) moment() int64 { return min(b.first.ret, b.last.call) }
 
-// lasts returns 1 if a block must exist for some time, otherwise 0.
+// lasts returns 0 if all operations of the block can take effect at one instant, and 1 otherwise.
 func (b *block) lasts() int {
 	if b.first.ret < b.last.call {
 		return 1
@@ -264,8 +243,7 @@ func (b *block) lasts() int {
 	return 0
 }
 
-// line puts the blocks in order. It returns a misfit if two of them must each come before
-// the other.
+// line concatenates the blocks into r.order. It returns a violation if that order contradicts real time.
 func (r *registerJudge) line(blocks []block) *misfit {
 	var latest *access
 	var of *block
@@ -284,8 +262,8 @@ func (r *registerJudge) line(blocks []block) *misfit {
 	return nil
 }
 
-// against explains why late, of block a, and early, of block b, have no order: early
-// returned before late was called.
+// against describes a violation: late, in block a, must precede early, in block b, but was called after early
+// returned.
 func against(a *block, late *access, b *block, early *access) *misfit {
 	m := &misfit{conflict: []*access{late, early}}
 	if a == b {
@@ -297,8 +275,8 @@ func against(a *block, late *access, b *block, early *access) *misfit {
 	return m
 }
 
-// placeMissed inserts each operation that missed a value at a place where the register had
-// another value. It returns false if there is no such place.
+// placeMissed inserts each failed compare-and-swap at a position where the register differs from the expected value.
+// It returns false if there is no such position.
 func (r *registerJudge) placeMissed() bool {
 	if len(r.missed) == 0 {
 		return true
@@ -308,7 +286,7 @@ func (r *registerJudge) placeMissed() bool {
 	at := make(map[*access]int, len(r.missed))
 	byReturn := slices.Clone(r.missed)
 	slices.SortFunc(byReturn, func(a, b *access) int { return cmp.Compare(a.ret, b.ret) })
-	floor := 0 // the last place of the operations that returned earlier
+	floor := 0 // the highest position among the mismatches that returned earlier
 	for _, a := range r.missed {
 		for len(byReturn) > 0 && byReturn[0].ret < a.call {
 			floor, byReturn = max(floor, at[byReturn[0]]), byReturn[1:]
@@ -334,17 +312,17 @@ func (r *registerJudge) placeMissed() bool {
 	return true
 }
 
-// places are the positions between the operations of an order: place n is before the n-th.
+// places indexes the positions at which an operation can be inserted into an order. Position n is before the n-th
+// operation.
 type places struct {
-	// values are the register's values at each place, with the next place that has another
-	// value.
+	// values holds the register's value at each position, and nextChange the next position with a different value.
 	values  []any
 	changes []int
-	// byReturn and byCall are the order's operations with their places.
+	// byReturn holds lower bounds, sorted by return time. byCall holds upper bounds, sorted by call time.
 	byReturn, byCall []placed
 }
 
-// placed is a time with the place that limits operations from then on.
+// placed is the bound on insertion positions that a call or return at some time imposes.
 type placed struct {
 	moment int64
 	place  int
@@ -377,7 +355,7 @@ func newPlaces(order []*access) *places {
 	return p
 }
 
-// after returns the first place behind all operations that returned before a moment.
+// after returns the first position after all operations that returned before a time.
 func (p *places) after(moment int64) int {
 	k, _ := slices.BinarySearchFunc(p.byReturn, moment, func(e placed, m int64) int { return cmp.Compare(e.moment, m) })
 	if k == 0 {
@@ -386,7 +364,7 @@ func (p *places) after(moment int64) int {
 	return p.byReturn[k-1].place
 }
 
-// before returns the last place before all operations that were called after a moment.
+// before returns the last position before all operations that were called after a time.
 func (p *places) before(moment int64) int {
 	k, _ := slices.BinarySearchFunc(p.byCall, moment+1, func(e placed, m int64) int { return cmp.Compare(e.moment, m) })
 	if k == len(p.byCall) {

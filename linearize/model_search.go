@@ -11,55 +11,48 @@ import (
 // so that a verdict does not depend on the machine.
 const searchRoom = 256 << 20
 
-// pointSize is roughly the size of a point, including its entry in the search's memory.
+// pointSize is the approximate size of a searchNode, including its entry in the cache of visited states.
 const pointSize = 256
 
-// modelSearch searches for an order of a section, with porcupine or quickSearch. Porcupine
-// runs it in one goroutine while the caller waits, so the fields need no lock.
+// modelSearch searches for a linearization of a segment, with porcupine or quickSearch. Porcupine runs it in one
+// goroutine while the caller waits, so the fields need no lock.
 //
-// Many orders are equivalent. Porcupine sees only one of them:
-//
-//   - An operation that fits and changes nothing is placed at once (point.done).
-//   - An operation without an answer takes effect as late as possible: directly before an
-//     operation that needs it (needs), or never.
-//   - Of equal operations without an answer, the first called comes first (twin).
+// The fields searchNode.closed and duplicates, and the method dependsOnLast, prune equivalent orders. See
+// "Depth-first search" in the package documentation.
 type modelSearch[S, I, O any] struct {
 	*modelJudge[S, I, O]
 	section[S]
-	// answered is the number of operations with an answer that counts.
+	// answered counts the operations of the segment that have a response.
 	answered int32
 	deepest  *point[S]
 	arena    []point[S]
-	// until is the step at which this search ends, and room the memory that it may still
-	// use.
+	// until is the step count at which this search stops, and bytesLeft the memory that it may still use.
 	until, room int64
-	// each is the memory that a point takes, including the search's own notes.
+	// each is the memory that is charged for each new node.
 	each int64
-	// stopped: there is no verdict. full: because the memory was used up.
+	// stopped is set if the search ended without a result, and outOfMemory if the memory limit was the cause.
 	stopped, full bool
-	// twins contains, for an operation without an answer, its number and that of an equal
-	// one called before it.
+	// twins links each operation with an unknown outcome to the previous one with the same input.
 	twins map[int]twin
 }
 
-// twin contains bits of point.used. before is 0 if there is no earlier twin.
+// twin holds the bits in searchNode.usedUnknown of an operation and of its previous duplicate, or 0 if there is none.
 type twin struct{ own, before uint64 }
 
-// point is the end of a partial order of operations.
+// point is a partial linearization and the state that it leads to.
 type point[S any] struct {
 	state  S
 	before *point[S]
-	// placed counts the operations in the order, and answered those with an answer.
+	// placed counts the linearized operations, and completed counts those among them that have a response.
 	placed, answered int32
-	// last is the index of the last operation; passed means that it changed nothing.
+	// last is the index of the last operation. noEffect is set if its outcome is unknown and it changed nothing.
 	last   int32
 	passed bool
-	// unknown: last has no answer, and the next operation must need it.
+	// unknown is set if the last operation's outcome is unknown, so that the next operation must depend on it.
 	unknown bool
-	// used are the twins in the order.
+	// used has a bit for each linearized operation with an unknown outcome.
 	used uint64
-	// done: an operation that changes nothing was placed next, so no alternative need be
-	// tried.
+	// done is set once a read-only operation has been accepted as the successor, so that no other need be tried.
 	done bool
 }
 
@@ -74,10 +67,10 @@ func newModelSearch[S, I, O any](j *modelJudge[S, I, O], part section[S], budget
 	return s
 }
 
-// placed returns the length of the longest order, including what came before the section.
+// placed returns the length of the longest partial linearization, including the operations before the segment.
 func (s *modelSearch[S, I, O]) placed() int { return int(s.before.length() + s.deepest.placed) }
 
-// point returns a new point from the arena, because a search makes many.
+// point allocates a child node from the arena.
 func (s *modelSearch[S, I, O]) point(state S, before *point[S], last int) *point[S] {
 	if len(s.arena) == 0 {
 		s.arena = make([]point[S], min(max(32, len(s.ops)), 4096))
@@ -116,7 +109,7 @@ func (s *modelSearch[S, I, O]) run() bool {
 	return porcupine.CheckOperations(model, ops)
 }
 
-// same reports whether two orders of the same operations lead to the same future.
+// same reports whether two nodes with the same set of operations allow the same continuations.
 func (s *modelSearch[S, I, O]) same(a, b *point[S]) bool {
 	if a.unknown != b.unknown || !s.equal(a.state, b.state) {
 		return false
@@ -124,7 +117,7 @@ func (s *modelSearch[S, I, O]) same(a, b *point[S]) bool {
 	return !a.unknown || a.last == b.last && s.equal(a.before.state, b.before.state)
 }
 
-// step appends an operation to an order. It returns nil if the operation does not fit.
+// step appends operation i to a partial linearization. It returns nil if the model or a pruning rule rejects it.
 func (s *modelSearch[S, I, O]) step(from *point[S], i int) *point[S] {
 	if !s.goOn() || from.done {
 		return nil
@@ -145,8 +138,8 @@ func (s *modelSearch[S, I, O]) step(from *point[S], i int) *point[S] {
 	return next
 }
 
-// unknown appends an operation without an answer, whose effect must be needed. When all
-// answers are placed, the remaining operations took no effect.
+// unknown appends an operation with an unknown outcome. It must change the state, unless all responses are already
+// placed: then it counts as never having taken effect.
 func (s *modelSearch[S, I, O]) unknown(from *point[S], i int) *point[S] {
 	if from.answered == s.answered {
 		next := s.point(from.state, from, i)
@@ -167,9 +160,8 @@ func (s *modelSearch[S, I, O]) unknown(from *point[S], i int) *point[S] {
 	return next
 }
 
-// needs reports whether operation i, which leads from a point to a state, needs the
-// operation placed last, whose answer is unknown: without it, or with it placed after i,
-// the state would be another one.
+// needs reports whether operation i, which leads from a node to state, depends on the node's last operation, whose
+// outcome is unknown. It does if omitting that operation, or swapping the two, gives a different result.
 func (s *modelSearch[S, I, O]) needs(from *point[S], state S, i int) bool {
 	op := &s.history[i]
 	var out *O
@@ -192,13 +184,13 @@ func (s *modelSearch[S, I, O]) needs(from *point[S], state S, i int) bool {
 	return !ok || !s.equal(after, state)
 }
 
-// earlier reports whether a was called before b, or has a lower index.
+// earlier reports whether operation a was called before b. Ties are resolved by index.
 func (s *modelSearch[S, I, O]) earlier(a, b int) bool {
 	callA, callB := s.history[a].Call, s.history[b].Call
 	return callA < callB || callA == callB && a < b
 }
 
-// findTwins numbers the first 64 operations without an answer by their calls.
+// findTwins assigns bits to the first 64 operations with an unknown outcome, in call order.
 func (s *modelSearch[S, I, O]) findTwins() map[int]twin {
 	twins := map[int]twin{}
 	latest := map[string]uint64{}
@@ -215,8 +207,8 @@ func (s *modelSearch[S, I, O]) findTwins() map[int]twin {
 	return twins
 }
 
-// goOn takes a step. When there are none left, the model refuses everything, so that
-// porcupine stops as soon as possible.
+// goOn charges one step, and returns false if the search must stop. The model then rejects everything, so that
+// porcupine returns as soon as possible.
 func (s *modelSearch[S, I, O]) goOn() bool {
 	if !s.stopped && (s.steps >= s.until || s.room < 0 || !s.spend()) {
 		s.stopped, s.full = true, s.room < 0
@@ -224,8 +216,8 @@ func (s *modelSearch[S, I, O]) goOn() bool {
 	return !s.stopped
 }
 
-// order returns the longest order found, as indices of the history, without operations that
-// changed nothing.
+// order returns the longest linearization found, as indices into the history. It omits operations that never took
+// effect.
 func (s *modelSearch[S, I, O]) order() []int {
 	order := make([]int, 0, s.deepest.placed)
 	for p := s.deepest; p.placed > 0; p = p.before {

@@ -8,50 +8,48 @@ import (
 	"slices"
 )
 
-// ModelStream judges a history with a model while it is read. Operations must come in the
-// order of their calls. It keeps the operations under way, and the last few thousand of
-// each part to explain a violation. If too many operations are concurrent, a search has to
-// decide at the end, and all operations from then on are kept.
+// ModelStream checks a history against a model while it is being read. Operations must arrive in call order. It keeps
+// the operations in flight, and the last few thousand of each partition to explain a violation. If too many
+// operations are concurrent, it buffers all further ones for a search at the end.
 type ModelStream[S, I, O any] struct {
 	judge *modelJudge[S, I, O]
 	opts  Options
-	// parts are in the order of their first operations; byName finds them.
+	// parts is sorted by first operation, and byName indexes it.
 	parts  []*streamed[S, I, O]
 	byName map[string]*streamed[S, I, O]
-	// called is the latest call, and count the number of operations so far.
+	// called is the latest call time, and count the number of operations so far.
 	called int64
 	count  int
-	// held counts the operations that are kept for a search; window is the size of a
-	// window.
+	// held counts the operations that are kept for a search. windowSize is a field so that tests can lower it.
 	held, window int
-	// wrong is the part with a violation.
+	// wrong is the partition with a violation, or nil.
 	wrong   *streamed[S, I, O]
 	verdict Verdict
-	// around are the operations of the search that found the verdict.
+	// around holds the operations that the last call of checkWindow examined.
 	around []task[I, O]
 }
 
-// streamed is one part, with its latest operations in two windows.
+// streamed is the sweep of one partition, with its latest operations in two windows.
 type streamed[S, I, O any] struct {
 	*sweep[S, I, O]
 	older, newer window[S, I, O]
 }
 
-// window contains consecutive operations of a part, and the state before them.
+// window holds consecutive operations of a partition, and the state before them.
 type window[S, I, O any] struct {
 	start S
 	tasks []task[I, O]
 }
 
 const (
-	// windowMost is the size of a window. A window grows further until there is a moment
-	// with a single configuration.
+	// windowMost is the number of operations after which a window ends, as soon as the sweep has a single
+	// configuration.
 	windowMost = 2000
 	// heldMost limits the operations that are kept for a search.
 	heldMost = 2_000_000
 )
 
-// NewModelStream returns a judge of one history.
+// NewModelStream returns a checker for one history.
 func NewModelStream[S, I, O any](m Model[S, I, O], opts Options) *ModelStream[S, I, O] {
 	judge := newModelJudge(m, nil, opts)
 	judge.forgetful = true
@@ -94,7 +92,7 @@ func (s *ModelStream[S, I, O]) Add(op Event[I, O]) (more bool, err error) {
 	return s.held < heldMost && !s.judge.stopped, nil
 }
 
-// part returns the part of the state that an operation is about.
+// part returns the partition that an input belongs to, and creates it if necessary.
 func (s *ModelStream[S, I, O]) part(in I) *streamed[S, I, O] {
 	name := ""
 	if s.judge.Partition != nil {
@@ -111,8 +109,8 @@ func (s *ModelStream[S, I, O]) part(in I) *streamed[S, I, O] {
 	return p
 }
 
-// Finish judges the remaining operations. The verdict has no order of effect. A violation
-// comes with what ModelCore finds among the operations around it.
+// Finish checks the remaining operations. The verdict has no Order. For a violation, it also returns the result of
+// FindModelCore on the surrounding operations.
 func (s *ModelStream[S, I, O]) Finish() (Verdict, Contradiction) {
 	s.verdict.by(Sweep)
 	for _, p := range s.parts {
@@ -177,7 +175,7 @@ func (s *ModelStream[S, I, O]) search(w window[S, I, O]) (Verdict, Contradiction
 	return v, core
 }
 
-// Around returns the operations around a violation, with their numbers.
+// Around returns the operations around a violation, with their indices in the history. Call it after Finish.
 func (s *ModelStream[S, I, O]) Around() iter.Seq2[int, Event[I, O]] {
 	return func(yield func(int, Event[I, O]) bool) {
 		for _, t := range s.around {

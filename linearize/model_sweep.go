@@ -7,79 +7,67 @@ import (
 	"slices"
 )
 
-// sweep judges one part of a history in the order of real time. It keeps every
-// configuration that is possible at the moment: a state, and the operations under way that
-// have already taken effect in it ("just-in-time linearization", Lowe, "Testing for
-// Linearizability", 2017). Operations that have returned are forgotten, so a long history
-// takes no more memory than a short one.
-//
-// When an operation returns, it must have taken effect. In each configuration it already
-// has, or it does so now, perhaps after others that are under way. An operation without an
-// answer stays under way for ever, and takes effect only if another one needs it.
-//
-// If many operations are concurrent, there are too many configurations. The sweep then
-// gives up, and a search continues from the last moment with a single configuration.
+// sweep checks one partition in real-time order, by tracking every possible configuration. See "The sweep" in the
+// package documentation.
 type sweep[S, I, O any] struct {
 	*modelJudge[S, I, O]
-	// configs are the current configurations; next is memory for those of the next step.
+	// configs holds the current configurations. next is a buffer for their successors.
 	configs, next []config[S]
-	// open are the answered operations under way, in slots. used has a bit for each slot in
-	// use, and readers one for each slot whose operation changes nothing.
+	// open holds the operations in flight that will get a response, one per slot. usedSlots has a bit for each
+	// occupied slot, and readOnlySlots one for each slot whose operation changes nothing.
 	open          [64]task[I, O]
 	used, readers uint64
 	lost          []*lostClass[I, O]
 	lostByKind    map[any]*lostClass[I, O]
 	lostByWritten map[any][]*lostClass[I, O]
 
-	// start is the last single configuration, and held the answered operations since then.
-	// Together with the lost ones, they are what a search has to judge.
+	// start is the last single configuration, and sinceCheckpoint holds the operations with a response that have not
+	// taken effect in it. If the sweep gives up, a search continues from there.
 	start config[S]
 	held  []task[I, O]
 	wide  bool
 
 	feasible func(S) bool
-	// stuck is the operation that fits no configuration, if there is one.
+	// stuck is the operation that is valid in no configuration, or nil.
 	stuck *task[I, O]
 	// count is the number of operations so far.
 	count int
 
-	// asked is an operation that is assumed to fit everywhere and to change nothing, to
-	// find the states in which it could take effect, or −1. met are the states found.
+	// asked is the index of an operation that is treated as a no-op, or −1. The states in which it could take effect
+	// are collected in probeStates, to explain a violation.
 	asked int
 	met   []S
 }
 
-// task is an operation with its number in the history. out is nil if there was no answer,
-// or none that counts.
+// task is an operation with its index in the history. out is nil if its outcome is unknown or its response is
+// ignored.
 type task[I, O any] struct {
 	*Event[I, O]
 	number int
 	out    *O
 }
 
-// config is a configuration: a possible state, and the operations that led to it.
+// config is a possible state, together with the unfinished operations that have already taken effect in it.
 type config[S any] struct {
 	state S
 	hash  uint64
-	// placed has a bit for the slot of each operation under way that has taken effect. lost
-	// has the numbers of those without an answer, ascending, since the last single
-	// configuration.
+	// placed has a bit for the slot of each operation in flight that has taken effect. placedUnknown holds the sorted
+	// indices of the operations with an unknown outcome that have taken effect since the checkpoint.
 	placed uint64
 	lost   []int32
 	last   *link
-	// met is the index of the state in which asked took effect, from 1, in the sweep's met.
+	// met is the 1-based index in sweep.probeStates of the state in which the probe took effect, or 0.
 	met int
 }
 
-// link connects an operation to the previous one in an order.
+// link is a linearization as a linked list, last operation first, so that configurations can share prefixes.
 type link struct {
 	before *link
 	number int32
 	count  int32
 }
 
-// lostClass contains equal operations without an answer. It is enough to try them in the
-// order of their calls.
+// lostClass holds equivalent operations with an unknown outcome. It is enough to try them in call order.
 type lostClass[I, O any] struct {
 	tasks []task[I, O]
 	does  Access
@@ -92,8 +80,7 @@ func newSweep[S, I, O any](j *modelJudge[S, I, O], start S, feasible func(S) boo
 	return s
 }
 
-// add takes the next operation, in the order of calls. It returns false if there is a
-// violation.
+// add processes the next operation in call order. It returns false if there is a violation.
 func (s *sweep[S, I, O]) add(t task[I, O]) bool {
 	s.count++
 	if !s.returnsBefore(t.Call) {
@@ -122,7 +109,7 @@ func (s *sweep[S, I, O]) add(t task[I, O]) bool {
 	return true
 }
 
-// lose takes an operation without an answer.
+// lose adds an operation with an unknown outcome to its class.
 func (s *sweep[S, I, O]) lose(t task[I, O]) {
 	if s.lostByKind == nil {
 		s.lostByKind, s.lostByWritten = map[any]*lostClass[I, O]{}, map[any][]*lostClass[I, O]{}
@@ -151,7 +138,7 @@ func (s *sweep[S, I, O]) lose(t task[I, O]) {
 // violation.
 func (s *sweep[S, I, O]) finish() bool { return s.returnsBefore(math.MaxInt64) }
 
-// returnsBefore handles, in order, the operations that return before a moment.
+// returnsBefore processes, in order, all returns before a time. It returns false if there is a violation.
 func (s *sweep[S, I, O]) returnsBefore(moment int64) bool {
 	for s.stuck == nil && s.used != 0 {
 		first := bits.TrailingZeros64(s.used)
@@ -254,8 +241,7 @@ func (s *sweep[S, I, O]) placeLost(from *config[S], c *lostClass[I, O]) {
 	}
 }
 
-// read places the operations under way that fit a configuration and change nothing, because
-// they may not fit later.
+// read linearizes all read-only operations in flight that are valid in a configuration. Delaying them could not help.
 func (s *sweep[S, I, O]) read(c *config[S]) {
 	for left := s.readers &^ c.placed; left != 0; left &= left - 1 {
 		slot := bits.TrailingZeros64(left)
@@ -268,9 +254,8 @@ func (s *sweep[S, I, O]) read(c *config[S]) {
 	}
 }
 
-// wanted returns the classes of lost operations that may be needed now. For a register,
-// these are the writes of a value that an operation under way found, or all if one missed a
-// value.
+// wanted returns the classes of operations with an unknown outcome that may be needed now. For a register, these
+// write a value that an operation in flight observed; a failed compare-and-swap may need any of them.
 func (s *sweep[S, I, O]) wanted() []*lostClass[I, O] {
 	if s.Access == nil {
 		return s.lost
@@ -305,8 +290,8 @@ func (s *sweep[S, I, O]) wanted() []*lostClass[I, O] {
 	return found
 }
 
-// keep adds a configuration to a list, unless the list already has one that is as good: the
-// same state, reached with no other lost operations.
+// keep appends a configuration to a list, unless the list has an equal one that has used only a subset of its
+// operations with an unknown outcome.
 func (s *sweep[S, I, O]) keep(list []config[S], c *config[S]) []config[S] {
 	for k := range list {
 		old := &list[k]
@@ -329,7 +314,8 @@ func containsAll(all, some []int32) bool {
 	return true
 }
 
-// settle records a moment with a single configuration: its operations are done.
+// settle makes the only remaining configuration the checkpoint, and forgets the operations that have taken effect in
+// it.
 func (s *sweep[S, I, O]) settle() {
 	c := &s.configs[0]
 	if len(c.lost) > 0 {
@@ -346,14 +332,13 @@ func (s *sweep[S, I, O]) settle() {
 	}
 }
 
-// giveUp leaves everything after the last single configuration to a search.
+// giveUp leaves everything after the checkpoint to a search.
 func (s *sweep[S, I, O]) giveUp() {
 	s.wide, s.used = true, 0
 	s.configs, s.next, s.open = nil, nil, [64]task[I, O]{}
 }
 
-// rest returns the operations that have not taken effect in the last single configuration,
-// those without an answer last.
+// rest returns the operations that have not taken effect at the checkpoint, those with an unknown outcome last.
 func (s *sweep[S, I, O]) rest() []task[I, O] {
 	rest := slices.Clone(s.held)
 	for _, c := range s.lost {
@@ -372,8 +357,7 @@ func (s *sweep[S, I, O]) section() section[S] {
 	return section[S]{start: s.start.state, before: s.start.last, ops: ops, whole: s.count, feasible: s.feasible}
 }
 
-// violation sets the verdict when an operation fits nowhere. possible are the states in
-// which it could have taken effect.
+// violation sets the verdict for the stuck operation. possible lists the states in which it could have taken effect.
 func (s *sweep[S, I, O]) violation(v *Verdict, possible []S) {
 	longest := s.start.last
 	for _, c := range s.configs {
@@ -386,7 +370,7 @@ func (s *sweep[S, I, O]) violation(v *Verdict, possible []S) {
 	v.Reason = fmt.Sprintf("%s can't be right: between its call and its answer the state could %s", s.words(s.stuck.number), statesWords(possible))
 }
 
-// link adds an operation to an order, if the verdict needs orders.
+// link appends an operation to a linearization. It returns nil if the caller needs only the result.
 func (s *sweep[S, I, O]) link(before *link, number int) *link {
 	if s.forgetful {
 		return nil
@@ -402,7 +386,7 @@ func (l *link) length() int32 {
 	return l.count
 }
 
-// order returns the operations up to a link.
+// order returns the indices of the operations, first to last.
 func (l *link) order() []int {
 	if l == nil {
 		return nil

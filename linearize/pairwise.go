@@ -8,25 +8,24 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// witnessed is a pair that an answer showed.
+// witnessed is a key-value pair that operation op read at a revision.
 type witnessed struct {
 	op   int
 	pair *kv.KeyValue
 	at   kv.Revision
 }
 
-// putAt is an answered put of a key.
+// putAt is a put of some key that is known to have created a revision.
 type putAt struct {
 	op       int
 	revision kv.Revision
 	value    string
-	keeps    bool // the old value
+	keeps    bool // the put kept the old value
 }
 
-// disagreement looks for two answers that contradict each other, whatever the other
-// operations did. One shows a pair that was not put by the operation which made its
-// revision, or that had been overwritten by then; or both show the same key at the same
-// revision, but differently.
+// disagreement looks for two responses that contradict each other, whatever the other operations did. Either one
+// shows a pair that the writer of its mod revision did not put, or that had been overwritten; or both show the same
+// version of a key differently.
 func (p *plan) disagreement() *finding {
 	puts := map[string][]putAt{}
 	makers := map[kv.Revision]int{}

@@ -8,13 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// The revision witness. Every answer contains the store's revision, so most of the order of
-// effect is known before any search. An operation that made revision r has the slot 2r, and
-// one that answered at r without a change has 2r+1. Slots rise in the order of effect. Two
-// things remain open: which operations made the revisions that appear in no answer (gaps),
-// and the order of compactions and lease requests, which make no revision.
-
-// slot is a place in the order of effect.
+// slot is an operation's rank in revision order: 2r if it created revision r, and 2r+1 if it returned revision r
+// without changing a key.
 type slot uint64
 
 func slotOf(op *Operation) slot {
@@ -28,33 +23,33 @@ func slotOf(op *Operation) slot {
 func (s slot) revision() kv.Revision { return kv.Revision(s >> 1) }
 func (s slot) reads() bool           { return s&1 == 1 }
 
-// plan is a history in the order of its slots.
+// plan is a history sorted by slot, ready to be replayed.
 type plan struct {
 	history History
-	// order contains the answered operations to judge, by slot, then by call.
+	// order holds the indices of the operations with a response, sorted by slot and then by call time.
 	order []int32
-	slots []slot // of each in order
-	// writers are operations without an answer that may have made a revision, by call.
+	slots []slot // parallel to order
+	// writers holds the operations with an unknown outcome that may have created a revision, sorted by call time.
 	writers []int32
-	// gaps are the revisions that no answered write made, ascending, up to the highest
-	// revision in an answer.
+	// gaps holds, in ascending order, the revisions that no acknowledged write created, up to the highest revision in
+	// any response.
 	gaps []kv.Revision
-	// firstReturn is the earliest return from each place in order on. It is set only if
-	// there are gaps, or leases that may matter.
+	// firstReturn[k] is the earliest return time in order[k:]. It is nil unless there are gaps, compactions or lease
+	// requests.
 	firstReturn []int64
-	// numbers are the indices of the operations, if the plan covers only part of a history.
+	// numbers maps indices in history to those in the whole history, if the plan covers a window of a Stream.
 	numbers []int
-	// past: some answer shows the store at an explicit revision. quiet: some request
-	// changes something without making a revision. grants: some grant has no answer.
-	past, quiet, grants bool
+	past bool // some request reads at an explicit revision
+quiet bool // some compaction or lease request has a response
+grants bool // some lease grant has an unknown outcome
 }
 
-// finding explains why no order can exist.
+// finding explains why a history is not linearizable.
 type finding struct {
 	rule Rule
-	// conflict are the indices of the operations that the finding is about.
+	// conflict holds the indices of the operations involved.
 	conflict []int
-	// reason, built from the parts when it is needed.
+	// reason may be empty, in which case formatReason derives it.
 	reason string
 }
 
@@ -94,7 +89,7 @@ func makePlan(h History, v *Verdict) *plan {
 	return p
 }
 
-// class says what a plan needs to know about a request.
+// class holds the properties of a request that a plan depends on.
 type class struct{ serializable, past, quiet bool }
 
 func classify(r kv.Request) class {
@@ -109,8 +104,8 @@ func classify(r kv.Request) class {
 	return class{quiet: silent(r)}
 }
 
-// sort orders the answered operations. It uses counting if slots are dense and the history
-// is ordered by call, as most are, and otherwise comparisons.
+// sort sorts order and fills in slots. It uses a counting sort if slots are dense and the history is in call order,
+// as most are.
 func (p *plan) sort() {
 	n := len(p.order)
 	p.slots = make([]slot, n)
@@ -194,7 +189,7 @@ func (p *plan) findGaps(expiries int) *finding {
 	return p.gapsFrom(2, len(p.writers)+expiries)
 }
 
-// gapsFrom lists the gaps from a revision on. It fails if there are more than most.
+// gapsFrom lists the gaps from revision next on. It fails if there are more than maxGaps.
 func (p *plan) gapsFrom(next kv.Revision, most int) *finding {
 	for k, s := range p.slots {
 		end := s.revision()

@@ -9,14 +9,11 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// PorcupineChecker checks one history with porcupine alone. It shares the sequential
-// specification with Check and CheckModel, but none of their searches. Porcupine gets the call
-// and return times as they were recorded. An operation with an unknown outcome never returns.
-// For the store, storeModel describes how unknown lease requests and revisions are treated.
+// PorcupineChecker checks one history with porcupine alone. Create it with ForStore, ForValues or ForModel.
 type PorcupineChecker struct {
 	// counts holds the numbers of operations, or the error of a malformed history.
 	counts Verdict
-	// model has states of type *prefix. Its inputs are indices of the history.
+	// model has states of type *partialLinearization. Its inputs are indices into the history.
 	model porcupine.Model
 	// partitions are checked separately. decided are those that the last verdict rests on.
 	partitions, decided [][]porcupine.Operation
@@ -30,11 +27,11 @@ type PorcupineChecker struct {
 	maxBytes, bytes int64
 }
 
-// prefix is the state that porcupine sees: the result of a prefix of a linearization.
+// prefix is the state that porcupine sees: a sequence of operations and its result.
 type prefix struct {
 	// state is the state of the specification.
 	state any
-	// pending is the number of operations with a response that are not in the prefix.
+	// pending counts the operations with a response that are not linearized yet.
 	pending int
 	// last is the index of the last operation, which follows parent. Operations that never took
 	// effect are not part of this list, nor of its length.
@@ -42,7 +39,7 @@ type prefix struct {
 	parent       *prefix
 }
 
-// prefixBytes is about the size of a prefix with its state and its entry in porcupine's cache.
+// prefixBytes is the approximate size of a partialLinearization, with its state and its entry in porcupine's cache.
 const prefixBytes = 256
 
 // NewPorcupineModel returns a checker for a history of your own model. It ignores the model's
@@ -126,8 +123,8 @@ func (a *porcupineAdapter[S, I, O]) model() porcupine.Model {
 	return m
 }
 
-// step appends operation i to a prefix, or returns nil. Porcupine linearizes every operation, so
-// those with an unknown outcome that had no effect are accepted after the last response.
+// step appends operation i to a partial linearization, or returns nil. Porcupine linearizes every operation, so those
+// with an unknown outcome that had no effect are accepted after the last response.
 func (a *porcupineAdapter[S, I, O]) step(from *prefix, state S, i int) *prefix {
 	if from.pending == 0 {
 		return from

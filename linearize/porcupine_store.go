@@ -10,21 +10,14 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// NewPorcupine returns a checker that decides the same question as Check.
+// NewPorcupine returns a checker for a history of the store, as an alternative to kvcheck.Check.
 func NewPorcupine(h History) *PorcupineChecker { return newPorcupineStore(h, withoutRevisions(h)) }
 
-// NewPorcupineValues returns a checker that decides the same question as CheckValues.
+// NewPorcupineValues returns a checker that ignores revisions and versions, like kvcheck.CheckValues.
 func NewPorcupineValues(h History) *PorcupineChecker { return newPorcupineStore(h, true) }
 
-// storeModel is the specification as a model for porcupine. Its inputs are indices of the history.
-//
-// A lease can expire at any time, and no operation shows when. So the model is nondeterministic:
-// before each operation any leases may expire, and a state is the set of all resulting stores.
-//
-// Revisions never decrease. The model therefore rejects a new revision at once if it makes a
-// response impossible: see mayAdvance and mayAdvanceUnobserved. Otherwise porcupine would try
-// every permutation of the timed-out writes before each response. These two rules do not look at
-// times, and they only reject, so a mistake in them can't make a history pass.
+// storeModel is the specification as a nondeterministic model for porcupine. Its inputs are indices into the history.
+// See the package documentation.
 type storeModel struct {
 	history History
 	checker *PorcupineChecker
@@ -57,7 +50,7 @@ type storeID struct {
 type storeChange struct {
 	op      *Operation
 	expired kv.LeaseID
-	// grantsUntil is that of the storeState in which op runs.
+	// grantsUntil is the grant deadline with which op is applied: see spec.Store.SetGrantDeadline.
 	grantsUntil int64
 }
 

@@ -38,14 +38,14 @@ func mayWrite(r kv.Request) bool {
 	return false
 }
 
-// silent reports whether a request changes something without making a revision.
+// silent reports whether a request is a compaction or a lease request, which can change the store without creating a
+// revision.
 func silent(r kv.Request) bool {
 	_, compacts := r.(kv.CompactRequest)
 	return compacts || isLeaseRequest(r)
 }
 
-// Wrote reports whether an answer shows a change. The revision in its header was then made
-// by this change.
+// Wrote reports whether a response shows that its request changed a key, and so created the revision in its header.
 func Wrote(resp kv.Response) bool {
 	switch resp := resp.(type) {
 	case kv.PutResponse:
@@ -69,8 +69,8 @@ func readsPast(r kv.Request) bool {
 	return false
 }
 
-// eachPair visits the complete pairs in an answer, with the revision at which each was
-// read.
+// eachPair visits the key-value pairs that a request read, with the revision at which it read each. It skips
+// keys-only ranges.
 func eachPair(r kv.Request, resp kv.Response, visit func(p *kv.KeyValue, at kv.Revision)) {
 	switch resp := resp.(type) {
 	case kv.RangeResponse:
@@ -93,7 +93,7 @@ func eachPair(r kv.Request, resp kv.Response, visit func(p *kv.KeyValue, at kv.R
 	}
 }
 
-// eachPut visits the puts that an answered request made.
+// eachPut visits the puts that a request executed, according to its response.
 func eachPut(r kv.Request, resp kv.Response, visit func(kv.PutRequest)) {
 	switch r := r.(type) {
 	case kv.PutRequest:
@@ -121,7 +121,7 @@ func eachOp(r kv.Request, visit func(kv.Request)) {
 	}
 }
 
-// keySet is a set of keys: either named ones, or all.
+// keySet is either a finite set of keys or the set of all keys.
 type keySet struct {
 	named map[string]bool
 	all   bool

@@ -2,17 +2,17 @@ package linearize
 
 import "fmt"
 
-// Rule is a rule that every linearizable history follows. A violation breaks one.
+// Rule is a condition that every linearizable history satisfies. A Verdict names the one that is violated.
 type Rule uint8
 
 const (
-	// NoRule: no rule is broken.
+	// NoRule: no rule is violated.
 	NoRule Rule = iota
-	// RuleRealTime: revisions rise with real time.
+	// RuleRealTime: revisions never decrease in real time.
 	RuleRealTime
-	// RuleOneWriter: a revision is made by one operation.
+	// RuleOneWriter: no two operations create the same revision.
 	RuleOneWriter
-	// RuleEveryRevision: each revision is made by an operation.
+	// RuleEveryRevision: every revision is created by some operation.
 	RuleEveryRevision
 	// RuleAnswer: an answer shows what the store contained at its revision.
 	RuleAnswer
@@ -41,12 +41,12 @@ func (r Rule) String() string {
 
 // Contradiction is a set of operations whose answers contradict each other.
 type Contradiction struct {
-	// Operations, as indices of the history, ascending.
+	// Operations holds indices into the history, in ascending order.
 	Operations []int
-	// Open means that they contradict each other whatever else happened, even if nobody
-	// recorded it. Otherwise they do so if no other operation of the history had an answer,
-	// so that each of the others might have happened at any time after its call, or never.
+	// Open means that the responses contradict each other whatever else happened, even if it was not recorded.
+	// Otherwise they do so provided that the history lists all requests, each of which may have taken effect at any
+	// time after its call, or never.
 	Open bool
-	// Minimal means that without any one of them there is no contradiction.
+	// Minimal means that removing any one of the operations removes the contradiction.
 	Minimal bool
 }

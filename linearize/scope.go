@@ -6,8 +6,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// covered returns an error for requests that the specification does not cover: alarms, and
-// with values only, requests that depend on revisions.
+// covered returns an error for requests that the specification does not cover: alarms and, if valuesOnly is set,
+// requests that depend on revisions.
 func covered(r kv.Request, valuesOnly bool) error {
 	switch r := r.(type) {
 	case nil:

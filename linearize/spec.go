@@ -7,14 +7,11 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// store is the specification: what a store with etcd's semantics contains at one revision,
-// and how each request reads and changes it. It shares no code with package kv/mvcc.
+// store is a sequential key-value store with etcd's semantics. It is changed in place, and is not safe for concurrent
+// use.
 //
-// It is changed in place. A journal records the changes, so that a search can undo them. If
-// somebody reads the past, earlier states of a key are kept with it.
-//
-//	keys  ─► cell a │ pair at its last change │ live │ past ─► pair, pair …
-//	order ─► [a b c …] [k l m …]   cells by key, in chunks
+//	keys   ─► KeyState a │ current pair │ live │ past ─► pair, pair …
+//	sorted ─► [a b c …] [k l m …]   the same KeyStates in key order, in chunks
 type store struct {
 	revision kv.Revision
 	// compacted is the oldest revision that can be read, or −1 if nothing has been
@@ -27,58 +24,57 @@ type store struct {
 	changed bool
 	// forgotten is the revision below which the past was dropped to save memory.
 	forgotten kv.Revision
-	// taken are the branches that the current transaction took, depth first.
+	// taken holds the outcome of the current transaction's comparisons, and those of nested ones, in depth-first
+	// order.
 	taken []bool
 
-	// until is when the current operation returned. grants are grants without an answer,
-	// which may have taken effect by then.
+	// unknownGrants holds the lease grants with an unknown outcome. Those called by grantDeadline may have taken
+	// effect.
 	until  int64
 	grants []Operation
 
-	// keepPast: some request reads at an explicit revision.
+	// keepPast is set if earlier versions of keys are kept, for reads at explicit revisions.
 	keepPast bool
-	// journaling: changes are recorded in journal, for undo.
+	// journaling is set while changes are recorded in journal, for Undo.
 	journaling bool
 	journal    []change
-	// noted: the current request is in the journal.
+	// noted is set once the journal has an entry for the start of the current request.
 	noted bool
-	// touched are the cells that the last request changed, when journaling.
+	// touched holds the keys that the last request changed. It is maintained only while journaling.
 	touched []*cell
 
-	// digesting: digest is kept up to date. Equal states have equal digests. Different
-	// states have different ones, unless two 64-bit hashes collide at the same time. With
-	// valuesOnly, revisions and versions don't count.
+	// digesting is set if digest is kept up to date. valuesOnly excludes revisions and versions from digests and
+	// comparisons.
 	digesting, valuesOnly bool
 	digest                digest
-	// out is the answer to the last request. Its lists are reused.
+	// out is the response to the last request. Its slices are reused.
 	out answer
 }
 
-// cell is a key. It holds the pair after its last change; after a deletion, only Key and
-// ModRevision are valid.
+// cell is the state of a key that exists or has existed.
 type cell struct {
 	pair kv.KeyValue
 	live bool
 	past []version
 }
 
-// version is an earlier pair of a cell.
+// version is an earlier state of a key. If live is false, it is a tombstone.
 type version struct {
 	pair kv.KeyValue
 	live bool
 }
 
-// change is a change that can be undone.
+// change holds what is needed to undo a change to a key, a change to a lease, or the start of a request.
 type change struct {
-	// cell that was changed, with its earlier content; or nil.
+	// cell is the key that was changed, or nil. The embedded keyVersion is its previous state.
 	cell *cell
 	version
-	grew bool // its past was appended to
-	// lease that was changed, with its earlier state; or nil.
+	grew bool // the change appended to the key's past versions
+	// lease is the lease that was changed, or nil. state and ttl are its previous values.
 	lease *lease
 	state leaseState
 	ttl   kv.TTL
-	// the values at the beginning of a request.
+	// If key and lease are nil, these fields hold the store's values at the start of a request.
 	revision, compacted kv.Revision
 	digest              digest
 }
@@ -89,7 +85,7 @@ func newStore() *store {
 	return &store{revision: 1, compacted: -1, keys: map[string]*cell{}, leases: map[kv.LeaseID]*lease{}}
 }
 
-// cell returns the key's cell, and creates it if necessary.
+// cell returns the state of a key, and creates it if necessary.
 func (s *store) cell(key string) *cell {
 	c := s.keys[key]
 	if c == nil {
@@ -100,7 +96,7 @@ func (s *store) cell(key string) *cell {
 	return c
 }
 
-// now returns the revision that the current request makes.
+// now returns the store's revision, including the changes that the current request has made so far.
 func (s *store) now() kv.Revision {
 	if s.changed {
 		return s.revision + 1
@@ -108,7 +104,7 @@ func (s *store) now() kv.Revision {
 	return s.revision
 }
 
-// set changes a cell as part of the current request.
+// set changes a key as part of the current request.
 func (s *store) set(c *cell, pair kv.KeyValue, live bool) {
 	grew := s.keepPast && c.pair.ModRevision > 0 && c.pair.ModRevision <= s.revision
 	if s.journaling {
@@ -131,7 +127,7 @@ func (s *store) set(c *cell, pair kv.KeyValue, live bool) {
 	s.changed = true
 }
 
-// at returns the cell's pair at a revision, or nil if the key did not exist.
+// at returns the key's pair at a revision, or nil if the key did not exist.
 func (c *cell) at(r kv.Revision) *kv.KeyValue {
 	if c.pair.ModRevision <= r {
 		if !c.live {
@@ -150,7 +146,7 @@ func (c *cell) at(r kv.Revision) *kv.KeyValue {
 	return nil
 }
 
-// forgetBefore drops the states of keys before a revision.
+// forgetBefore drops the versions of keys that are not needed for reads at revision r or later.
 func (s *store) forgetBefore(r kv.Revision) {
 	//castaway:unordered each key by itself
 	for _, c := range s.keys {
@@ -167,7 +163,7 @@ func (s *store) forgetBefore(r kv.Revision) {
 	}
 }
 
-// digestCell adds the cell to the digest, or removes it.
+// digestCell adds a key to the digest, or removes it if it is already included.
 func (s *store) digestCell(c *cell) {
 	if !c.live {
 		return
@@ -188,7 +184,7 @@ func (s *store) digestCell(c *cell) {
 	s.digest.b ^= b.Sum()
 }
 
-// mark returns the current position in the journal, for undo.
+// mark returns the current position in the journal, for Undo.
 func (s *store) mark() int { return len(s.journal) }
 
 // begin starts a request.
@@ -199,8 +195,7 @@ func (s *store) begin() {
 	s.noted = false
 }
 
-// note records the values at the beginning of a request in the journal, before the
-// request's first change.
+// note journals the store's revisions and digest, once per request, before its first change.
 func (s *store) note() {
 	if s.journaling && !s.noted {
 		s.noted = true
@@ -244,8 +239,7 @@ func (s *store) undo(mark int) {
 	s.changed = false
 }
 
-// order contains the cells in the order of their keys, in chunks, so that an insertion
-// moves few of them.
+// order holds all keys in ascending order. It is split into chunks, so that an insertion moves few of them.
 type order struct{ chunks [][]*cell }
 
 const chunkSize = 256
@@ -290,7 +284,7 @@ func compareKeys(a, b string) int {
 	return 0
 }
 
-// each visits the cells of a span by key, until visit returns false.
+// each visits the keys of a span in order, including deleted ones, until visit returns false.
 func (s *store) each(span kv.Span, visit func(*cell) bool) {
 	if span.End == "" {
 		if c := s.keys[span.Key]; c != nil {

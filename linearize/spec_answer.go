@@ -6,8 +6,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// answer holds the answer to any request on keys. Its lists are reused, so that judging
-// allocates nothing.
+// answer holds the response to any request on keys. Its slices are reused, so that checking does not allocate.
 type answer struct {
 	revision kv.Revision
 	// kvs are the pairs of a range, or the previous pairs of a deletion; count is the
@@ -26,7 +25,7 @@ func (a *answer) reset() {
 	a.kvs, a.inner = a.kvs[:0], a.inner[:0]
 }
 
-// more1 appends one inner answer and returns it.
+// more1 appends an empty response for one operation of a transaction, and returns it.
 func (a *answer) more1() *answer {
 	if len(a.inner) < cap(a.inner) {
 		a.inner = a.inner[:len(a.inner)+1]
@@ -40,7 +39,7 @@ func (a *answer) more1() *answer {
 
 // comparison says which parts of an answer are compared.
 type comparison struct {
-	// valuesOnly: revisions and versions are not compared.
+	// valuesOnly excludes revisions and versions.
 	valuesOnly bool
 }
 
@@ -88,7 +87,7 @@ func matchPair(a, b *kv.KeyValue, by comparison) bool {
 	return *a == *b || samePair(a, b) // the first comparison is faster, and mostly enough
 }
 
-// samePair compares what was recorded of two pairs.
+// samePair reports whether two key-value pairs are equal in all fields that were recorded.
 func samePair(a, b *kv.KeyValue) bool {
 	return a.Key == b.Key && a.Value == b.Value && sameNumber(a.Lease, b.Lease) &&
 		sameNumber(a.CreateRevision, b.CreateRevision) && sameNumber(a.ModRevision, b.ModRevision) && sameNumber(a.Version, b.Version)
@@ -124,7 +123,7 @@ func matchPairs(r kv.Request, a, b []kv.KeyValue, by comparison) bool {
 	return true
 }
 
-// response returns the answer as a type of kv.
+// response copies the buffer into a kv.Response of the type that r requires.
 func (a *answer) response(r kv.Request) kv.Response {
 	h := kv.Header{Revision: a.revision}
 	switch r := r.(type) {

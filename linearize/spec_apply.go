@@ -6,9 +6,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// apply executes a request as one step. Its answer is in s.out until the next call. After
-// an error, which is one of kv's, nothing has changed. The limit on a request's encoded
-// size and alarms are not part of the specification.
+// apply executes a range, put, delete, transaction or compaction atomically; it panics on other requests. Use Matches
+// or Response to examine the result. It returns one of kv's errors or ErrForgotten, and then no key has changed.
 func (s *store) apply(r kv.Request) error {
 	s.begin()
 	err := s.run(r)
@@ -96,7 +95,7 @@ func (s *store) del(r *kv.DeleteRangeRequest, out *answer) {
 	out.revision = s.now()
 }
 
-// remove deletes a cell's key.
+// remove deletes a key as part of the current request.
 func (s *store) remove(c *cell) {
 	s.changed = true
 	s.set(c, kv.KeyValue{Key: c.pair.Key, ModRevision: s.now()}, false)
@@ -115,7 +114,7 @@ func (s *store) compact(r kv.CompactRequest) error {
 	return nil
 }
 
-// txn chooses all branches, checks for everything that can fail, and then runs.
+// txn evaluates all comparisons, checks for every possible error, and only then executes the chosen branches.
 func (s *store) txn(r kv.TxnRequest) error {
 	if err := s.checkTxn(r, &clears{}); err != nil {
 		return err
@@ -126,8 +125,8 @@ func (s *store) txn(r kv.TxnRequest) error {
 	return nil
 }
 
-// clears are the deletions without an upper bound so far. A later put does not see what
-// they deleted.
+// clears lists a transaction's deletions without an upper bound so far. A later put does not see the keys that they
+// deleted.
 type clears []kv.Span
 
 func (s *store) checkTxn(r kv.TxnRequest, cleared *clears) error {
@@ -188,7 +187,7 @@ func branchOf(r kv.TxnRequest, succeeded bool) []kv.Request {
 	return r.Failure
 }
 
-// runTxn leaves the header empty, as etcd does for nested transactions.
+// runTxn executes the branches that checkTxn chose. It leaves the header empty, as etcd does for nested transactions.
 func (s *store) runTxn(r kv.TxnRequest, out *answer, next *int) {
 	out.succeeded = s.taken[*next]
 	*next++

@@ -7,15 +7,12 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// lease is a lease, as far as the answers reveal its state. Clients are not told when a
-// lease expires. A lease without keys expires silently, so one that was not seen alive may
-// be gone as soon as an answer says so. A lease with keys deletes them, which makes a
-// revision.
+// lease is the state of a lease, as far as responses reveal it. See "Leases" in the package documentation.
 type lease struct {
 	id    kv.LeaseID
 	state leaseState
 	ttl   kv.TTL
-	// keys attached to the lease, by cell. They are not in the journal, because cells are.
+	// keys holds the attached keys. It is not journaled, because undoing a change to a key reattaches it.
 	keys map[*cell]struct{}
 }
 
@@ -107,9 +104,9 @@ func (s *store) mayGrant(id kv.LeaseID) bool {
 	return false
 }
 
-// lasts reports whether the lease can have this TTL. If its grant had no answer, the first
-// TTL in an answer counts. A lease without keys may also have expired, and been granted
-// again by such a grant.
+// lasts reports whether the lease can have been granted with this TTL, and if so adopts it. If the grant's outcome is
+// unknown, the first observed TTL counts. A lease without keys may also have expired and been recreated by such a
+// grant.
 func (s *store) lasts(id kv.LeaseID, ttl kv.TTL) bool {
 	l := s.leases[id]
 	if l.ttl == 0 || l.ttl != ttl && len(l.keys) == 0 && s.mayGrant(id) {
@@ -177,7 +174,7 @@ func (l *lease) cells() []*cell {
 	return all
 }
 
-// isLeaseRequest reports whether leaseStep judges the request.
+// isLeaseRequest reports whether a request is one for ApplyLease rather than Apply.
 func isLeaseRequest(r kv.Request) bool {
 	switch r.(type) {
 	case kv.LeaseGrantRequest, kv.LeaseRevokeRequest, kv.LeaseKeepAliveRequest, kv.LeaseTimeToLiveRequest, kv.LeaseListRequest:

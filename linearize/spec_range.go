@@ -8,12 +8,12 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// errForgotten: the judge no longer has that revision, so it can't tell.
+// errForgotten is returned for a read at a revision that was dropped to save memory. The correct response is unknown.
 var errForgotten = errors.New("the judge no longer has that revision")
 
-// get answers a range. It first applies the bounds on revisions, then sorts, then applies
-// the limit. There is one exception, as in etcd: with a sort target other than the key, but
-// no order and no bounds, only the first Limit+1 keys are sorted.
+// get executes a range request. It first applies the bounds on revisions, then sorts, then applies the limit. There
+// is one exception, as in etcd: with a sort target other than the key, but no order and no bounds, only the first
+// Limit+1 keys are sorted.
 func (s *store) get(r *kv.RangeRequest, out *answer, inTxn bool) error {
 	if !inTxn && r.Revision > 0 {
 		if r.Revision > s.revision {
@@ -97,7 +97,7 @@ func inBounds(p *kv.KeyValue, r *kv.RangeRequest) bool {
 	return within(p.ModRevision, r.MinModRevision, r.MaxModRevision) && within(p.CreateRevision, r.MinCreateRevision, r.MaxCreateRevision)
 }
 
-// arrange sorts pairs that are in the order of their keys.
+// arrange sorts pairs as the request specifies. They must be in key order to begin with.
 func arrange(r *kv.RangeRequest, pairs []kv.KeyValue) {
 	if r.Order != kv.SortDescend && r.Target == kv.SortByKey {
 		return

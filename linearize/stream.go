@@ -8,19 +8,17 @@ import (
 	"slices"
 )
 
-// Stream judges a history while it is read. Its memory grows with the number of keys, of
-// operations under way, and of operations without an answer, but not with the history's
-// length. Operations come in the order of their calls.
+// Stream checks a history while it is being read. Its memory grows with the number of keys, of operations in flight,
+// and of operations with an unknown outcome, but not with the history's length. Operations must arrive in call order.
 //
-// An operation is judged when no later call can come before it in the order of effect.
-// Which operation made a revision that appears in no answer is decided from a few thousand
-// operations, and never changed afterwards. So Stream may end undecided where Check finds a
-// verdict, but it never calls a correct history wrong.
+// An operation is checked once no later call can precede it in the linearization. Gaps are filled using only the
+// operations buffered at that time, and such a choice is never revised. So Stream may end undecided where Check
+// reaches a verdict, but it never reports a false violation.
 type Stream struct {
 	opts   Options
 	budget budget
 	store  *store
-	// pending are the operations that are not judged yet, with their numbers.
+	// pending holds the operations that are not checked yet, and historyIndices their indices in the whole history.
 	pending History
 	numbers []int
 	// clients maps clients to their latest operations; count is the number of operations
@@ -28,20 +26,21 @@ type Stream struct {
 	clients map[int]latest
 	count   int
 	called  int64
-	// safe: all operations in lower slots have been added.
+	// safe is a slot below which no further operation can arrive.
 	safe slot
 	// last is the judged operation that was called last.
 	last       *Operation
 	lastNumber int
-	// threshold is the number of pending operations at which judging begins.
+	// threshold is the number of pending operations that triggers a check.
 	threshold int
-	// chosen: an operation was chosen for a gap, and another one would have been possible.
+	// chosen is set once an irrevocable choice was made among several possible ones. A later mismatch then proves
+	// nothing.
 	chosen  bool
 	verdict Verdict
 	done    bool
 }
 
-// latest is a client's latest operation.
+// latest holds the return time and slot of a client's latest operation.
 type latest struct {
 	returned int64
 	slot     slot
@@ -55,7 +54,7 @@ const (
 	pastMost = 1 << 20
 )
 
-// NewStream returns a judge for one history. It ignores opts.Applied.
+// NewStream returns a checker for one history. It ignores opts.Applied.
 func NewStream(opts Options) *Stream {
 	s := &Stream{opts: opts, store: newStore(), clients: map[int]latest{}, threshold: streamThreshold, called: math.MinInt64}
 	s.store.keepPast = true
@@ -68,7 +67,7 @@ func NewStream(opts Options) *Stream {
 	return s
 }
 
-// ErrNotByCall: operations did not come in the order of their calls.
+// ErrNotByCall is returned by a streaming checker if operations are not added in the order of their calls.
 var ErrNotByCall = errors.New("operations are not in the order of their calls: sort them, or give the history as a whole to Check")
 
 // Add judges one more operation. It returns false when the verdict is known. An error says
@@ -100,7 +99,7 @@ func (s *Stream) Add(op Operation) (more bool, err error) {
 	return !s.done, nil
 }
 
-// take adds an operation to the pending ones.
+// take counts an operation and, unless it can be skipped, adds it to pending.
 func (s *Stream) take(op Operation) {
 	number := s.count
 	s.count++
@@ -128,8 +127,7 @@ func (s *Stream) take(op Operation) {
 	s.pending, s.numbers = append(s.pending, op), append(s.numbers, number)
 }
 
-// Finish judges the remaining operations and returns the verdict, which has no order of
-// effect.
+// Finish checks the remaining operations and returns the verdict, which has no Order.
 func (s *Stream) Finish() Verdict {
 	if !s.done {
 		s.judge(math.MaxUint64)
@@ -153,7 +151,7 @@ func (s *Stream) judge(below slot) {
 		return
 	}
 	if end == 0 && below != math.MaxUint64 {
-		s.threshold *= 2 // an operation has been under way for long
+		s.threshold *= 2 // an operation has been in flight for a long time
 		return
 	}
 	p.gapsFrom(s.store.revision+1, math.MaxInt)
@@ -177,8 +175,8 @@ func (s *Stream) judge(below slot) {
 	}
 }
 
-// contradiction looks for a violation in the plan, also against operations that were judged
-// before.
+// contradiction checks the revisions in the plan against each other, and against the operations that were checked
+// earlier.
 func (s *Stream) contradiction(p *plan) *finding {
 	if found := p.contradiction(); found != nil {
 		return found
@@ -229,7 +227,8 @@ func (s *Stream) keep(w *witness, end int) {
 	s.store.forget(pastMost)
 }
 
-// forget drops the past of all keys if it has grown too large.
+// forget drops the past versions of all keys if there are more than maxVersions. Reads of them then return
+// ErrForgotten.
 func (s *store) forget(most int) {
 	versions := 0
 	//castaway:unordered a sum

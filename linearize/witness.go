@@ -6,9 +6,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// witness replays a plan on the specification and compares every answer. If a revision
-// appears in no answer, it chooses one of the operations without an answer. If an answer
-// then does not fit, it goes back to the last choice that could matter.
+// witness replays a plan on the specification and compares every response. It asks its filler for the operation in
+// each gap, and backtracks when a response does not match.
 type witness struct {
 	*plan
 	*budget
@@ -17,40 +16,39 @@ type witness struct {
 	placed []int32
 	// filler fills gaps. It is nil if there are none.
 	filler filler
-	// early are revokes that were placed before their slot of reads, because they made its
-	// revision. Their answers don't say whether they did.
+	// early holds the revokes that were placed before their read slot, because they created its revision. A revoke's
+	// response does not say whether it did.
 	early map[int32]bool
-	// indices of operations in the applied log, if they matter.
+	// indices maps operations to their indices in the applied log. It is used only to order compactions and lease
+	// requests.
 	indices map[int32]uint64
-	// doubt: an order of lease requests was chosen, and another one might have left more
-	// leases.
+	// doubt is set if another order of concurrent lease requests might have left other leases alive. A later mismatch
+	// then proves nothing.
 	doubt bool
 	// err is the error with which the specification refused the last operation.
 	err error
-	// deepest is the furthest place that the replay reached, and stuck the answer that did
-	// not fit there.
+	// deepest is the furthest position at which the replay failed, and mismatch describes that failure.
 	deepest int
 	stuck   *stuck
 }
 
-// stuck is an answer that did not fit, and the one that would have.
+// stuck describes an operation whose response the replay could not reproduce.
 type stuck struct {
 	op       int
 	revision kv.Revision
 	// want is the correct answer. It is nil for a lease request or an error.
 	want kv.Response
 	err  error
-	// gap that could not be filled, or 0.
+	// gap is the revision that could not be filled, or 0.
 	gap kv.Revision
 }
 
-// filler chooses operations for gaps.
+// filler chooses the operations that created the revisions that no response accounts for.
 type filler interface {
-	// fill makes the next revision, at a place in the order. It reports whether it could.
+	// fill creates the next revision, just before position at of the plan's order. It reports whether it could.
 	fill(at int) bool
-	// goBack undoes everything since the latest choice that could matter for some keys, and
-	// makes another choice. It returns the place at which to continue, or −1 if there is no
-	// choice left.
+	// goBack revises the latest choice that could affect the keys, and undoes everything after it. It returns the
+	// position at which to continue, or −1 if no choice is left.
 	goBack(keys *keySet) int
 	// failed returns the keys that made the last fill fail, or nil if it succeeded.
 	failed() *keySet
@@ -101,8 +99,7 @@ func newWitness(p *plan, b *budget, applied []Applied) *witness {
 	return w
 }
 
-// byLog fills every gap from the applied log. It reports whether the log covers all of
-// them.
+// byLog arranges for gaps to be filled from the applied log. It returns false if the log does not cover them all.
 func (w *witness) byLog(applied []Applied) bool {
 	f := newLogFiller(w, applied)
 	if f != nil {
@@ -111,7 +108,7 @@ func (w *witness) byLog(applied []Applied) bool {
 	return f != nil
 }
 
-// bySearch fills gaps by a search. watched are events that help it.
+// bySearch arranges for gaps to be filled by a search, with watch events as additional evidence.
 func (w *witness) bySearch(watched []kv.Event) {
 	if len(w.gaps) > 0 {
 		w.store.journaling = true
@@ -119,11 +116,11 @@ func (w *witness) bySearch(watched []kv.Event) {
 	}
 }
 
-// run reports whether there is an order. The result is meaningless if the budget is used
+// run replays the whole plan and reports whether all responses match. The result is meaningless if the budget is used
 // up.
 func (w *witness) run() bool { return w.runTo(len(w.order)) }
 
-// runTo does the same up to a place in the order.
+// runTo is like run, but stops before position end.
 func (w *witness) runTo(end int) bool {
 	for at := 0; at < end; {
 		next := w.advance(at)
@@ -141,8 +138,8 @@ func (w *witness) runTo(end int) bool {
 	return true
 }
 
-// advance places what comes next in the order, beginning with the gap before it. It returns
-// the next place, or −1 if something does not fit.
+// advance fills one gap before position at or, if there is none, replays the operation there. It returns the next
+// position, or −1 on a mismatch.
 func (w *witness) advance(at int) int {
 	s := w.slots[at]
 	before := s.revision()
@@ -165,7 +162,7 @@ func (w *witness) advance(at int) int {
 	return at + 1
 }
 
-// place replays the operation at a place in the order.
+// place replays the operation at a position and, if its response matches, appends it to the linearization.
 func (w *witness) place(at int) bool {
 	i := w.order[at]
 	op := &w.history[i]
@@ -200,14 +197,14 @@ func (w *witness) replay(op *Operation, until int64) bool {
 	return w.err == nil && w.store.out.matches(op.Request, op.Response, comparison{})
 }
 
-// note remembers an answer that did not fit, unless the replay had already come further.
+// note records a mismatch, unless one at the same or a later position is known.
 func (w *witness) note(at int, s *stuck) {
 	if w.stuck == nil || at > w.deepest {
 		w.deepest, w.stuck = at, s
 	}
 }
 
-// explain records the answer that did not fit, and the correct one.
+// explain records a mismatch at a position, together with the response that the specification gave.
 func (w *witness) explain(at int) {
 	if w.stuck != nil && at <= w.deepest {
 		return
@@ -224,7 +221,7 @@ func (w *witness) explain(at int) {
 	w.note(at, s)
 }
 
-// failedKeys returns the keys that the answers at a place depend on.
+// failedKeys returns the keys on which the failure at a position depends.
 func (w *witness) failedKeys(at int) *keySet {
 	if w.filler != nil {
 		if keys := w.filler.failed(); keys != nil {
@@ -240,7 +237,7 @@ func (w *witness) failedKeys(at int) *keySet {
 	return keys
 }
 
-// goBack calls the filler's goBack.
+// goBack revises a choice of the filler. It returns the position at which to continue, or −1.
 func (w *witness) goBack(keys *keySet) int {
 	if w.filler == nil {
 		return -1

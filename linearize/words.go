@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// sentence describes a finding.
+// sentence returns the reason for a violation that does not have one yet.
 func (p *plan) sentence(f *finding) string {
 	h := p.history
 	a := p.describe(f.conflict[0])
@@ -23,7 +23,7 @@ func (p *plan) sentence(f *finding) string {
 	return a + " fits no order"
 }
 
-// againstTime says that an operation was called after its successor had been answered.
+// againstTime says that an operation was called after its successor in revision order had returned.
 func (p *plan) againstTime(before, successor int) string {
 	h := p.history
 	if h[before].Response.At() == h[successor].Response.At() {
@@ -32,7 +32,7 @@ func (p *plan) againstTime(before, successor int) string {
 	return fmt.Sprintf("%s was called after %s had been answered, but has an older revision", p.describe(before), p.describe(successor))
 }
 
-// unmade says that there are too few operations for a revision that appeared in an answer.
+// unmade says that there are too few writes to reach the revision that operation i observed.
 func (p *plan) unmade(i int, gap kv.Revision, most int) string {
 	a := p.describe(i)
 	if most == 0 {
@@ -42,7 +42,7 @@ func (p *plan) unmade(i int, gap kv.Revision, most int) string {
 		a, p.history[i].Response.At(), most)
 }
 
-// finding returns what the witness could not place.
+// finding describes the furthest mismatch of a failed replay.
 func (w *witness) finding() *finding {
 	s := w.stuck
 	f := &finding{rule: RuleAnswer, conflict: []int{s.op}}
@@ -76,7 +76,7 @@ func wouldBe(op *Operation, s *stuck) string {
 	return "answer would be " + words
 }
 
-// differenceWords names the first pair in which two answers that read alike differ.
+// differenceWords names the first key-value pair that differs between two responses that print the same.
 func differenceWords(op *Operation, want kv.Response) string {
 	var saw, right []kv.KeyValue
 	eachPair(op.Request, op.Response, func(p *kv.KeyValue, _ kv.Revision) { saw = append(saw, *p) })
@@ -93,7 +93,7 @@ func pairWords(p kv.KeyValue) string {
 	return fmt.Sprintf("%s (created at %d, modified at %d, version %d)", shorten(p.String()), p.CreateRevision, p.ModRevision, p.Version)
 }
 
-// describe names an operation of a plan, which may cover only part of a history.
+// describe formats operation i of the plan, with its index in the whole history.
 func (p *plan) describe(i int) string {
 	number := i
 	if p.numbers != nil {
@@ -102,12 +102,12 @@ func (p *plan) describe(i int) string {
 	return fmt.Sprintf("operation %d (client %d: %s)", number, p.history[i].Client, p.history[i].words())
 }
 
-// describe names an operation, with its request and its answer.
+// describe formats operation i with its index, client, request and response.
 func (h History) describe(i int) string {
 	return fmt.Sprintf("operation %d (client %d: %s)", i, h[i].Client, h[i].words())
 }
 
-// words returns an operation's request and its answer.
+// words formats the operation's request and response.
 func (op *Operation) words() string {
 	answer := "no answer"
 	switch op.Outcome {
