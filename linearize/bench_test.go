@@ -11,14 +11,14 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-func seeded(seed uint64) chooser { return rand.New(rand.NewPCG(seed, 0)).IntN }
+func Seeded(seed uint64) Chooser { return rand.New(rand.NewPCG(seed, 0)).IntN }
 
-// busy returns a history of clients that are always busy, etcd-like: half of the
+// busyHistory returns a history of clients that are always busy, etcd-like: half of the
 // operations write, values are unique, an operation takes effect at a moment
 // between its call and its return, and some have no answer; the log tells what
 // of those happened.
-func busy(seed uint64, operations, clients, keys, unknown int) (History, []Applied) {
-	choose := seeded(seed)
+func busyHistory(seed uint64, operations, clients, keys, unknown int) (History, []Applied) {
+	choose := Seeded(seed)
 	store := newStore()
 	h := make(History, 0, operations)
 	var applied []Applied
@@ -27,9 +27,9 @@ func busy(seed uint64, operations, clients, keys, unknown int) (History, []Appli
 	for i := range names {
 		names[i] = fmt.Sprintf("/registry/%04d", i)
 	}
-	stamp := int64(0)
+	now := int64(0)
 	call := func(client int) {
-		stamp++
+		now++
 		key := names[choose(keys)]
 		var r kv.Request
 		switch n := choose(100); {
@@ -38,7 +38,7 @@ func busy(seed uint64, operations, clients, keys, unknown int) (History, []Appli
 		case n < 45:
 			r = kv.DeleteRangeRequest{Span: kv.Span{Key: key}}
 		case n < 55:
-			c := store.cell(key)
+			c := store.ensureKey(key)
 			r = kv.TxnRequest{
 				Compare: []kv.Compare{{Key: key, Target: kv.TargetMod, Number: int64(c.pair.ModRevision)}},
 				Success: []kv.Request{kv.PutRequest{Key: key, Value: fmt.Sprint(len(h))}},
@@ -48,19 +48,19 @@ func busy(seed uint64, operations, clients, keys, unknown int) (History, []Appli
 			r = kv.RangeRequest{Span: kv.Span{Key: key}}
 		}
 		inflight[client] = len(h)
-		h = append(h, Operation{Client: client, Call: stamp, Request: r, Outcome: Unknown})
+		h = append(h, Operation{Client: client, Call: now, Request: r, Outcome: Unknown})
 	}
 	for c := range clients {
 		call(c)
 	}
 	index := uint64(0)
-	for len(h) < operations || stamp < int64(2*operations) {
+	for len(h) < operations || now < int64(2*operations) {
 		client := choose(clients)
 		op := &h[inflight[client]]
 		lost := choose(100) < unknown
 		if !lost || choose(2) == 0 {
 			before := store.revision
-			if err := store.apply(op.Request); err != nil {
+			if err := store.Apply(op.Request); err != nil {
 				panic(err)
 			}
 			index++
@@ -68,8 +68,8 @@ func busy(seed uint64, operations, clients, keys, unknown int) (History, []Appli
 				applied = append(applied, Applied{Index: index, Revision: store.revision, Op: inflight[client], Request: op.Request, Changed: true})
 			}
 		}
-		stamp++
-		op.Return = stamp
+		now++
+		op.Return = now
 		if lost {
 			op.Outcome = Unknown
 		} else {
@@ -99,7 +99,7 @@ func benchmark(b *testing.B, h History, opts Options) {
 func BenchmarkWithLog(b *testing.B) {
 	for _, n := range []int{10_000, 1_000_000} {
 		b.Run(fmt.Sprintf("clients=64/operations=%d", n), func(b *testing.B) {
-			h, applied := busy(1, n, 64, 100, 10)
+			h, applied := busyHistory(1, n, 64, 100, 10)
 			benchmark(b, h, Options{Applied: applied})
 		})
 	}
@@ -110,7 +110,7 @@ func BenchmarkWithoutLog(b *testing.B) {
 	for _, clients := range []int{4, 16, 64} {
 		for _, keys := range []int{8, 100} {
 			b.Run(fmt.Sprintf("clients=%d/keys=%d/operations=10000", clients, keys), func(b *testing.B) {
-				h, _ := busy(1, 10_000, clients, keys, 10)
+				h, _ := busyHistory(1, 10_000, clients, keys, 10)
 				benchmark(b, h, Options{})
 			})
 		}
@@ -122,7 +122,7 @@ func BenchmarkWithoutLog(b *testing.B) {
 func BenchmarkPorcupineAlone(b *testing.B) {
 	for _, n := range []int{100, 1000} {
 		b.Run(fmt.Sprintf("clients=64/operations=%d", n), func(b *testing.B) {
-			h, _ := busy(1, n, 64, 100, 10)
+			h, _ := busyHistory(1, n, 64, 100, 10)
 			finished := 0.0
 			for b.Loop() {
 				if porcupineAlone(h, 2*time.Second) != porcupine.Unknown {
@@ -137,7 +137,7 @@ func BenchmarkPorcupineAlone(b *testing.B) {
 // porcupineAlone gives a history to porcupine as it is: an operation without an
 // answer lasts to the end.
 func porcupineAlone(h History, timeout time.Duration) porcupine.CheckResult {
-	w := newWorld(h, comparison{}, false)
+	w := newStateTree(h, matchOptions{}, false)
 	end := int64(2 * len(h))
 	ops := make([]porcupine.Operation, len(h))
 	for i := range h {
@@ -150,28 +150,28 @@ func porcupineAlone(h History, timeout time.Duration) porcupine.CheckResult {
 		Init: func() any { return w.path[0] },
 		Step: func(s, input, _ any) (bool, any) {
 			i := input.(int)
-			w.goTo(s.(*node))
-			mark := w.store.mark()
-			err := w.store.apply(h[i].Request)
-			if h[i].Outcome == Answered && (err != nil || !w.store.out.matches(h[i].Request, h[i].Response, comparison{})) {
-				w.store.undo(mark)
+			w.moveTo(s.(*stateNode))
+			mark := w.store.Mark()
+			err := w.store.Apply(h[i].Request)
+			if h[i].Outcome == Answered && (err != nil || !w.store.out.matches(h[i].Request, h[i].Response, matchOptions{})) {
+				w.store.Undo(mark)
 				return false, s
 			}
-			next := &node{world: w, parent: s.(*node), op: i, depth: s.(*node).depth + 1, revision: w.store.revision, digest: w.store.digest}
+			next := &stateNode{tree: w, parent: s.(*stateNode), op: i, depth: s.(*stateNode).depth + 1, revision: w.store.revision, digest: w.store.digest}
 			w.path, w.marks = append(w.path, next), append(w.marks, mark)
 			return true, next
 		},
 		Equal: func(a, b any) bool {
-			return a.(*node).digest == b.(*node).digest && a.(*node).revision == b.(*node).revision
+			return a.(*stateNode).digest == b.(*stateNode).digest && a.(*stateNode).revision == b.(*stateNode).revision
 		},
-		Hash: func(s any) uint64 { return s.(*node).digest.a },
+		Hash: func(s any) uint64 { return s.(*stateNode).digest.a },
 	}, ops, timeout)
 }
 
 // A history that is judged while it is read.
 func BenchmarkStream(b *testing.B) {
 	const n = 1_000_000
-	h, _ := busy(1, n, 64, 100, 0)
+	h, _ := busyHistory(1, n, 64, 100, 0)
 	b.ReportAllocs()
 	for b.Loop() {
 		s := NewStream(Options{})

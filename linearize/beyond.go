@@ -89,16 +89,16 @@ func (p Property) String() string {
 	return words
 }
 
-// breaks records a violation. Only the first one is kept.
-func (p *Property) breaks(operations []int, revision kv.Revision, format string, args ...any) {
+// violatef records a violation. Only the first one is kept.
+func (p *Property) violatef(operations []int, revision kv.Revision, format string, args ...any) {
 	if p.Result == Broken {
 		return
 	}
 	p.Result, p.Operations, p.Revision, p.Reason = Broken, operations, revision, fmt.Sprintf(format, args...)
 }
 
-// done ends a check and returns its outcome. missing names the input that it lacked, if any.
-func (p *Property) done(missing string) Property {
+// finish ends a check and returns its outcome. missing names the input that it lacked, if any.
+func (p *Property) finish(missing string) Property {
 	switch {
 	case p.Result == Broken:
 	case missing != "":
@@ -113,10 +113,10 @@ func (p *Property) done(missing string) Property {
 
 // CheckRecord checks all guarantees, and returns one result for each.
 func CheckRecord(r *Record) []Property {
-	t := newTimeline(r.Applied, r.Poll)
+	t := newReplayedLog(r.Applied, r.Poll)
 	return []Property{
-		t.property(),
-		checkSerializable(r, t), checkExplicit(r, t), checkWatches(r, t),
+		t.checkAppliedLog(),
+		checkSerializableReads(r, t), checkExplicitRevisions(r, t), checkWatches(r, t),
 		checkCompaction(r), checkDurability(r, t), checkHonesty(r),
 	}
 }
@@ -139,40 +139,40 @@ func FirstBroken(list []Property) *Property {
 	return nil
 }
 
-// timeline holds the revisions and events that the specification derives from the applied log.
-type timeline struct {
+// replayedLog holds the revisions and events that the specification derives from the applied log.
+type replayedLog struct {
 	applied []Applied
-	// at holds, for each revision from 2 on, the position in applied of the entry that created it.
-	at []int
+	// entryOfRevision holds, for each revision from 2 on, the position in applied of the entry that created it.
+	entryOfRevision []int
 	// events holds the events of each revision from firstRevision on. Incremental drops old ones.
-	first  kv.Revision
-	events [][]kv.Event
+	firstRevision kv.Revision
+	events        [][]kv.Event
 	// compactions lists the compactions that succeeded.
 	compactions []appliedCompaction
-	wrong *Property // the first entry that disagrees with the specification, or nil
-	// noted is set once the fields above have been filled in by the first replay.
-	noted bool
-	poll  func()
+	mismatch    *Property // the first entry that disagrees with the specification, or nil
+	// indexed is set once the fields above have been filled in by the first replay.
+	indexed bool
+	poll    func()
 }
 
 type appliedCompaction struct {
-	record   int
+	entry    int
 	revision kv.Revision
 }
 
-func newTimeline(applied []Applied, poll func()) *timeline {
-	t := &timeline{applied: applied, first: 2, poll: poll}
-	t.replay(func(int, *store) {})
+func newReplayedLog(applied []Applied, poll func()) *replayedLog {
+	t := &replayedLog{applied: applied, firstRevision: 2, poll: poll}
+	t.replay(func(int, *Store) {})
 	return t
 }
 
 // replay applies the log to a new store. It calls visit after each entry.
-func (t *timeline) replay(visit func(record int, s *store)) {
+func (t *replayedLog) replay(visit func(record int, s *Store)) {
 	s := newStore()
 	s.keepPast, s.journaling = true, true
-	s.until = int64(^uint64(0) >> 1)
-	first := !t.noted
-	t.noted = true
+	s.grantDeadline = int64(^uint64(0) >> 1)
+	first := !t.indexed
+	t.indexed = true
 	for k := range t.applied {
 		if t.poll != nil && k%yieldSteps == yieldSteps-1 {
 			t.poll()
@@ -182,7 +182,7 @@ func (t *timeline) replay(visit func(record int, s *store)) {
 		s.journal = s.journal[:0]
 		err := carryOut(s, a.Request)
 		if first {
-			t.note(k, s, before, err)
+			t.indexEntry(k, s, before, err)
 		}
 		visit(k, s)
 	}
@@ -190,15 +190,15 @@ func (t *timeline) replay(visit func(record int, s *store)) {
 
 // carryOut applies one entry of the applied log. The log includes expiries, so unlike ApplyLease it never assumes
 // that a lease has expired unobserved.
-func carryOut(s *store, r kv.Request) error {
-	if !isLeaseRequest(r) {
-		return s.apply(r)
+func carryOut(s *Store, r kv.Request) error {
+	if !IsLeaseRequest(r) {
+		return s.Apply(r)
 	}
 	grant, grants := r.(kv.LeaseGrantRequest)
-	if l := s.leases[grant.ID]; grants && l != nil && l.state == alive {
+	if l := s.leases[grant.ID]; grants && l != nil && l.state == leaseAlive {
 		return kv.ErrLeaseExists
 	}
-	if !s.leaseStep(r, nil) {
+	if !s.ApplyLease(r, nil) {
 		return kv.ErrLeaseNotFound
 	}
 	if grants {
@@ -207,24 +207,24 @@ func carryOut(s *store, r kv.Request) error {
 	return nil
 }
 
-func (t *timeline) note(k int, s *store, before kv.Revision, err error) {
+func (t *replayedLog) indexEntry(k int, s *Store, before kv.Revision, err error) {
 	a := &t.applied[k]
 	changed := s.revision != before
 	if changed {
-		t.at = append(t.at, k)
-		t.events = append(t.events, s.eventsSince(0))
+		t.entryOfRevision = append(t.entryOfRevision, k)
+		t.events = append(t.events, s.EventsSince(0))
 	}
 	if c, ok := a.Request.(kv.CompactRequest); ok && err == nil {
 		t.compactions = append(t.compactions, appliedCompaction{k, c.Revision})
 	}
-	if t.wrong == nil && (a.Changed != changed || changed && a.Revision != 0 && a.Revision != s.revision) {
-		t.wrong = &Property{}
-		t.wrong.breaks(a.ops(), s.revision, "the record at index %d (%s) claims to have made revision %d, but by the specification it makes %s",
-			a.Index, shorten(a.Request.String()), a.Revision, madeWords(changed, s.revision))
+	if t.mismatch == nil && (a.Changed != changed || changed && a.Revision != 0 && a.Revision != s.revision) {
+		t.mismatch = &Property{}
+		t.mismatch.violatef(a.ops(), s.revision, "the record at index %d (%s) claims to have made revision %d, but by the specification it makes %s",
+			a.Index, shorten(a.Request.String()), a.Revision, formatNewRevision(changed, s.revision))
 	}
 }
 
-func madeWords(changed bool, r kv.Revision) string {
+func formatNewRevision(changed bool, r kv.Revision) string {
 	if changed {
 		return fmt.Sprintf("revision %d", r)
 	}
@@ -242,37 +242,39 @@ func (a *Applied) ops() []int {
 // specification gives it.
 const PropertyAppliedLog PropertyName = "applied log"
 
-// property reports whether the applied log agrees with the specification.
-func (t *timeline) property() Property {
+// checkAppliedLog reports whether the applied log agrees with the specification.
+func (t *replayedLog) checkAppliedLog() Property {
 	p := Property{Name: PropertyAppliedLog, Checked: len(t.applied)}
-	if t.wrong != nil {
-		p.Result, p.Operations, p.Revision, p.Reason = Broken, t.wrong.Operations, t.wrong.Revision, t.wrong.Reason
+	if t.mismatch != nil {
+		p.Result, p.Operations, p.Revision, p.Reason = Broken, t.mismatch.Operations, t.mismatch.Revision, t.mismatch.Reason
 	}
-	return p.done(t.missing())
+	return p.finish(t.missingInput())
 }
 
-func (t *timeline) missing() string {
+func (t *replayedLog) missingInput() string {
 	if t.applied == nil {
 		return "the applied log"
 	}
 	return ""
 }
 
-// head returns the last revision.
-func (t *timeline) head() kv.Revision { return t.first + kv.Revision(len(t.events)) - 1 }
+// lastRevision returns the last revision.
+func (t *replayedLog) lastRevision() kv.Revision {
+	return t.firstRevision + kv.Revision(len(t.events)) - 1
+}
 
-// eventsSince returns the watch events of the last request, which began at the given journal mark.
-func (s *store) eventsSince(mark int) []kv.Event {
+// EventsSince returns the watch events of the last request, which began at the given journal mark.
+func (s *Store) EventsSince(mark int) []kv.Event {
 	var events []kv.Event
 	for k := mark; k < len(s.journal); k++ {
-		c := s.journal[k].cell
+		c := s.journal[k].key
 		if c == nil {
 			continue
 		}
-		before, after := s.before(c, mark), version{c.pair, c.live}
+		before, after := s.pairAtMark(c, mark), keyVersion{c.pair, c.live}
 		for j := k + 1; j < len(s.journal); j++ {
-			if s.journal[j].cell == c {
-				after = s.journal[j].version
+			if s.journal[j].key == c {
+				after = s.journal[j].keyVersion
 				break
 			}
 		}
@@ -286,10 +288,10 @@ func (s *store) eventsSince(mark int) []kv.Event {
 	return events
 }
 
-// before returns the key-value pair that a key had at a journal mark, or nil if the key did not exist.
-func (s *store) before(c *cell, mark int) *kv.KeyValue {
+// pairAtMark returns the key-value pair that a key had at a journal mark, or nil if the key did not exist.
+func (s *Store) pairAtMark(c *KeyState, mark int) *kv.KeyValue {
 	for k := mark; k < len(s.journal); k++ {
-		if s.journal[k].cell == c {
+		if s.journal[k].key == c {
 			if !s.journal[k].live {
 				return nil
 			}

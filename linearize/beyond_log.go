@@ -35,26 +35,26 @@ func checkCompaction(r *Record) Property {
 	latest := map[Served]kv.Revision{}
 	for _, c := range r.Compactions {
 		if was := latest[c.Served]; c.Revision < was {
-			p.breaks(nil, c.Revision, "member %d is compacted at %d after it was at %d", c.Member, c.Revision, was)
+			p.violatef(nil, c.Revision, "member %d is compacted at %d after it was at %d", c.Member, c.Revision, was)
 		}
 		latest[c.Served] = c.Revision
 	}
 	type revisions struct{ at, compacted kv.Revision }
-	said := map[revisions]MemberHash{}
+	reported := map[revisions]MemberHash{}
 	for _, h := range r.Hashes {
 		key := revisions{h.Revision, h.Compacted}
-		if first, ok := said[key]; ok && first.Hash != h.Hash {
-			p.breaks(nil, h.Revision, "members %d and %d differ at revision %d: their hashes are %016x and %016x",
+		if first, ok := reported[key]; ok && first.Hash != h.Hash {
+			p.violatef(nil, h.Revision, "members %d and %d differ at revision %d: their hashes are %016x and %016x",
 				first.Member, h.Member, h.Revision, first.Hash, h.Hash)
 		} else if !ok {
-			said[key] = h
+			reported[key] = h
 		}
 	}
-	return p.done("")
+	return p.finish("")
 }
 
 // checkDurability checks that every acknowledged write is in the final log, at the acknowledged revision.
-func checkDurability(r *Record, t *timeline) Property {
+func checkDurability(r *Record, t *replayedLog) Property {
 	p := Property{Name: PropertyDurability}
 	for i := range r.History {
 		op := &r.History[i]
@@ -66,23 +66,23 @@ func checkDurability(r *Record, t *timeline) Property {
 			continue
 		}
 		at := op.Response.At()
-		if at < 2 || at > t.head() {
-			p.breaks([]int{i}, at, "%s was acknowledged, but the log ends at revision %d", r.History.describe(i), t.head())
+		if at < 2 || at > t.lastRevision() {
+			p.violatef([]int{i}, at, "%s was acknowledged, but the log ends at revision %d", r.History.Describe(i), t.lastRevision())
 			continue
 		}
-		a := &t.applied[t.at[at-2]]
-		if a.Op != i && a.Op >= 0 || !sameRequest(a.Request, op.Request) {
-			p.breaks(append([]int{i}, a.ops()...), at, "%s was acknowledged, but in the log that revision was made by %s",
-				r.History.describe(i), shorten(a.Request.String()))
+		a := &t.applied[t.entryOfRevision[at-2]]
+		if a.Op != i && a.Op >= 0 || !SameRequest(a.Request, op.Request) {
+			p.violatef(append([]int{i}, a.ops()...), at, "%s was acknowledged, but in the log that revision was made by %s",
+				r.History.Describe(i), shorten(a.Request.String()))
 		}
 	}
 	if p.Checked == 0 {
-		return p.done("")
+		return p.finish("")
 	}
-	return p.done(t.missing())
+	return p.finish(t.missingInput())
 }
 
-func sameRequest(a, b kv.Request) bool {
+func SameRequest(a, b kv.Request) bool {
 	return bytes.Equal(kv.AppendRequest(nil, a), kv.AppendRequest(nil, b))
 }
 
@@ -97,17 +97,17 @@ func checkHonesty(r *Record) Property {
 	}
 	p.Checked = refused
 	if refused == 0 {
-		return p.done("")
+		return p.finish("")
 	}
 	if r.Applied == nil {
-		return p.done("the applied log")
+		return p.finish("the applied log")
 	}
 	at := slices.IndexFunc(r.Applied, func(a Applied) bool {
 		return a.Changed && a.Op >= 0 && a.Op < len(r.History) && r.History[a.Op].Outcome == Refused
 	})
 	if at >= 0 {
 		a := &r.Applied[at]
-		p.breaks([]int{a.Op}, a.Revision, "%s (%v), but the log has it at index %d", r.History.describe(a.Op), r.History[a.Op].Err, a.Index)
+		p.violatef([]int{a.Op}, a.Revision, "%s (%v), but the log has it at index %d", r.History.Describe(a.Op), r.History[a.Op].Err, a.Index)
 	}
-	return p.done("")
+	return p.finish("")
 }

@@ -14,27 +14,27 @@ const (
 	PropertyExplicitRevisions PropertyName = "explicit revisions"
 )
 
-// checkSerializable checks that a serializable read with header revision r shows the store at r, which may be stale,
+// checkSerializableReads checks that a serializable read with header revision r shows the store at r, which may be stale,
 // and that r never decreases within one incarnation of a member.
-func checkSerializable(r *Record, t *timeline) Property {
+func checkSerializableReads(r *Record, t *replayedLog) Property {
 	p := Property{Name: PropertySerializableReads}
 	var reads []int
 	for i := range r.History {
-		if op := &r.History[i]; op.Outcome == Answered && serializable(op.Request) {
+		if op := &r.History[i]; op.Outcome == Answered && IsSerializable(op.Request) {
 			reads = append(reads, i)
 		}
 	}
 	p.Checked = len(reads)
 	if len(reads) == 0 {
-		return p.done("")
+		return p.finish("")
 	}
-	r.checkStates(reads, t, &p)
-	r.checkBack(reads, &p)
-	return p.done(t.missing())
+	r.checkReadContents(reads, t, &p)
+	r.checkMonotonicReads(reads, &p)
+	return p.finish(t.missingInput())
 }
 
-// checkStates compares each read with the store at the revision in its header.
-func (r *Record) checkStates(reads []int, t *timeline, p *Property) {
+// checkReadContents compares each read with the store at the revision in its header.
+func (r *Record) checkReadContents(reads []int, t *replayedLog, p *Property) {
 	if t.applied == nil {
 		return
 	}
@@ -42,41 +42,41 @@ func (r *Record) checkStates(reads []int, t *timeline, p *Property) {
 	byRevision := slices.Clone(reads)
 	slices.SortStableFunc(byRevision, func(a, b int) int { return cmp.Compare(h[a].Response.At(), h[b].Response.At()) })
 	next := 0
-	look := func(s *store) {
+	checkReadsUpTo := func(s *Store) {
 		for ; next < len(byRevision) && h[byRevision[next]].Response.At() <= s.revision; next++ {
 			i := byRevision[next]
-			mark := s.mark()
-			if s.revision != h[i].Response.At() || s.apply(h[i].Request) != nil || !s.out.matches(h[i].Request, h[i].Response, comparison{}) {
-				p.breaks([]int{i}, h[i].Response.At(), "%s is not what the store held at that revision", h.describe(i))
+			mark := s.Mark()
+			if s.revision != h[i].Response.At() || s.Apply(h[i].Request) != nil || !s.out.matches(h[i].Request, h[i].Response, matchOptions{}) {
+				p.violatef([]int{i}, h[i].Response.At(), "%s is not what the store held at that revision", h.Describe(i))
 			}
-			s.undo(mark)
+			s.Undo(mark)
 		}
 	}
-	look(newStore())
-	t.replay(func(_ int, s *store) { look(s) })
+	checkReadsUpTo(newStore())
+	t.replay(func(_ int, s *Store) { checkReadsUpTo(s) })
 	if next < len(byRevision) {
 		i := byRevision[next]
-		p.breaks([]int{i}, h[i].Response.At(), "%s names a revision that the log never reached: it ends at %d", h.describe(i), t.head())
+		p.violatef([]int{i}, h[i].Response.At(), "%s names a revision that the log never reached: it ends at %d", h.Describe(i), t.lastRevision())
 	}
 }
 
-// checkBack checks that no process responds with an older revision than it has returned before.
-func (r *Record) checkBack(reads []int, p *Property) {
+// checkMonotonicReads checks that no process responds with an older revision than it has returned before.
+func (r *Record) checkMonotonicReads(reads []int, p *Property) {
 	if len(r.Served) != len(r.History) {
 		return
 	}
 	h := r.History
-	byLife := map[Served][]int{}
-	var lives []Served
+	byProcess := map[Served][]int{}
+	var processes []Served
 	for _, i := range reads {
-		if byLife[r.Served[i]] == nil {
-			lives = append(lives, r.Served[i])
+		if byProcess[r.Served[i]] == nil {
+			processes = append(processes, r.Served[i])
 		}
-		byLife[r.Served[i]] = append(byLife[r.Served[i]], i)
+		byProcess[r.Served[i]] = append(byProcess[r.Served[i]], i)
 	}
-	for _, life := range lives {
-		calls := slices.Clone(byLife[life])
-		returns := slices.Clone(byLife[life])
+	for _, process := range processes {
+		calls := slices.Clone(byProcess[process])
+		returns := slices.Clone(byProcess[process])
 		slices.SortStableFunc(calls, func(a, b int) int { return cmp.Compare(h[a].Call, h[b].Call) })
 		slices.SortStableFunc(returns, func(a, b int) int { return cmp.Compare(h[a].Return, h[b].Return) })
 		newest, n := -1, 0
@@ -87,17 +87,17 @@ func (r *Record) checkBack(reads []int, p *Property) {
 				}
 			}
 			if newest >= 0 && h[newest].Response.At() > h[i].Response.At() {
-				p.breaks([]int{newest, i}, h[i].Response.At(), "member %d went back to an older revision without a restart: %s came before %s",
-					life.Member, h.describe(newest), h.describe(i))
+				p.violatef([]int{newest, i}, h[i].Response.At(), "member %d went back to an older revision without a restart: %s came before %s",
+					process.Member, h.Describe(newest), h.Describe(i))
 			}
 		}
 	}
 }
 
-// checkExplicit checks reads at explicit revisions. Each must show the state after that
+// checkExplicitRevisions checks reads at explicit revisions. Each must show the state after that
 // revision, or be refused: as compacted if a member had compacted it, or as a future
 // revision if no earlier answer had reached it.
-func checkExplicit(r *Record, t *timeline) Property {
+func checkExplicitRevisions(r *Record, t *replayedLog) Property {
 	p := Property{Name: PropertyExplicitRevisions}
 	var reads []int
 	for i := range r.History {
@@ -111,27 +111,27 @@ func checkExplicit(r *Record, t *timeline) Property {
 			reads = append(reads, i)
 		case op.Outcome == Refused && errors.Is(op.Err, kv.ErrCompacted):
 			p.Checked++
-			r.checkCompacted(i, get.Revision, t, &p)
+			r.checkCompactedError(i, get.Revision, t, &p)
 		case op.Outcome == Refused && errors.Is(op.Err, kv.ErrFutureRevision):
 			p.Checked++
-			r.checkFuture(i, get, &p)
+			r.checkFutureRevisionError(i, get, &p)
 		}
 	}
 	p.Checked += len(reads)
 	if len(reads) > 0 && t.applied != nil {
-		r.checkPast(reads, t, &p)
+		r.checkPastReads(reads, t, &p)
 	}
 	if len(reads) == 0 {
-		return p.done("")
+		return p.finish("")
 	}
-	return p.done(t.missing())
+	return p.finish(t.missingInput())
 }
 
-// checkPast compares reads with past states, including ones that have been compacted since.
-func (r *Record) checkPast(reads []int, t *timeline, p *Property) {
+// checkPastReads compares reads with past states, including ones that have been compacted since.
+func (r *Record) checkPastReads(reads []int, t *replayedLog, p *Property) {
 	h := r.History
-	var last *store
-	t.replay(func(_ int, s *store) { last = s })
+	var last *Store
+	t.replay(func(_ int, s *Store) { last = s })
 	if last == nil {
 		last = newStore()
 	}
@@ -139,41 +139,41 @@ func (r *Record) checkPast(reads []int, t *timeline, p *Property) {
 	for _, i := range reads {
 		get := h[i].Request.(kv.RangeRequest)
 		seen := h[i].Response
-		var out answer
+		var out responseBuffer
 		if err := last.get(&get, &out, false); err != nil {
-			p.breaks([]int{i}, get.Revision, "%s reads a revision that the log never reached: it ends at %d", h.describe(i), last.revision)
+			p.violatef([]int{i}, get.Revision, "%s reads a revision that the log never reached: it ends at %d", h.Describe(i), last.revision)
 			continue
 		}
 		out.revision = seen.At()
-		if !out.matches(get, seen, comparison{}) {
-			p.breaks([]int{i}, get.Revision, "%s is not what the store held at revision %d", h.describe(i), get.Revision)
+		if !out.matches(get, seen, matchOptions{}) {
+			p.violatef([]int{i}, get.Revision, "%s is not what the store held at revision %d", h.Describe(i), get.Revision)
 		}
 	}
 }
 
-// checkCompacted checks that some member had compacted the revision before the refusal.
-func (r *Record) checkCompacted(i int, at kv.Revision, t *timeline, p *Property) {
+// checkCompactedError checks that some member had compacted the revision before the refusal.
+func (r *Record) checkCompactedError(i int, at kv.Revision, t *replayedLog, p *Property) {
 	if t.applied == nil {
 		return
 	}
 	for _, c := range t.compactions {
-		op := t.applied[c.record].Op
+		op := t.applied[c.entry].Op
 		if c.revision > at && (op < 0 || r.History[op].Call <= r.History[i].Return) {
 			return
 		}
 	}
-	p.breaks([]int{i}, at, "%s, but nothing above revision %d had been compacted", r.History.describe(i), at)
+	p.violatef([]int{i}, at, "%s, but nothing above revision %d had been compacted", r.History.Describe(i), at)
 }
 
-// checkFuture checks that no answer before the call had reached the revision.
-func (r *Record) checkFuture(i int, get kv.RangeRequest, p *Property) {
+// checkFutureRevisionError checks that no answer before the call had reached the revision.
+func (r *Record) checkFutureRevisionError(i int, get kv.RangeRequest, p *Property) {
 	if get.Serializable {
 		return // a member may lag
 	}
 	for k := range r.History {
 		op := &r.History[k]
 		if op.Outcome == Answered && op.Return < r.History[i].Call && op.Response.At() >= get.Revision {
-			p.breaks([]int{k, i}, get.Revision, "%s, but %s had been answered before", r.History.describe(i), r.History.describe(k))
+			p.violatef([]int{k, i}, get.Revision, "%s, but %s had been answered before", r.History.Describe(i), r.History.Describe(k))
 			return
 		}
 	}

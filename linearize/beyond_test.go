@@ -9,19 +9,19 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// goodRecord returns the record of a run in which nothing went wrong: writes through
+// validRecord returns the record of a run in which nothing went wrong: writes through
 // three members, of which two lag, serializable reads, reads of the past, watches
 // and a compaction.
-func goodRecord(seed uint64) *Record {
-	choose := seeded(seed)
+func validRecord(seed uint64) *Record {
+	choose := Seeded(seed)
 	r := &Record{}
 	s := newStore()
 	s.keepPast, s.journaling = true, true
 	lag := [3]kv.Revision{1, 1, 1}
-	stamp := int64(0)
+	now := int64(0)
 	add := func(req kv.Request, served Served, outcome Outcome, resp kv.Response, err error) int {
-		stamp += 2
-		r.History = append(r.History, Operation{Client: 1, Call: stamp, Return: stamp + 1, Request: req, Outcome: outcome, Response: resp, Err: err})
+		now += 2
+		r.History = append(r.History, Operation{Client: 1, Call: now, Return: now + 1, Request: req, Outcome: outcome, Response: resp, Err: err})
 		r.Served = append(r.Served, served)
 		return len(r.History) - 1
 	}
@@ -34,7 +34,7 @@ func goodRecord(seed uint64) *Record {
 		case 1:
 			req = kv.TxnRequest{
 				Compare: []kv.Compare{{Key: key, Target: kv.TargetVersion, Operator: kv.Greater, Number: 1}},
-				Success: []kv.Request{put(key, fmt.Sprint(n)), put("z", fmt.Sprint(n))},
+				Success: []kv.Request{Put(key, fmt.Sprint(n)), Put("z", fmt.Sprint(n))},
 			}
 		case 2: // a lagging member answers
 			m := choose(3)
@@ -42,7 +42,7 @@ func goodRecord(seed uint64) *Record {
 			get := kv.RangeRequest{Span: kv.Span{Key: key}, Serializable: true}
 			past := get
 			past.Revision = lag[m]
-			var out answer
+			var out responseBuffer
 			if s.get(&past, &out, false) != nil {
 				continue
 			}
@@ -51,20 +51,20 @@ func goodRecord(seed uint64) *Record {
 			continue
 		case 3: // the past, the future
 			get := kv.RangeRequest{Span: kv.Span{Key: key}, Revision: kv.Revision(1 + choose(int(s.revision)+3))}
-			if err := s.apply(get); err != nil {
+			if err := s.Apply(get); err != nil {
 				add(get, Served{1, 1}, Refused, nil, err)
 			} else {
 				add(get, Served{1, 1}, Answered, s.out.response(get), nil)
 			}
 			continue
 		default:
-			req = put(key, fmt.Sprint(n))
+			req = Put(key, fmt.Sprint(n))
 		}
 		if n == 40 {
 			req = kv.CompactRequest{Revision: 8}
 		}
 		before := s.revision
-		if err := s.apply(req); err != nil {
+		if err := s.Apply(req); err != nil {
 			continue
 		}
 		outcome, resp := Answered, s.out.response(req)
@@ -76,21 +76,21 @@ func goodRecord(seed uint64) *Record {
 			Index: uint64(len(r.Applied) + 1), Revision: s.revision, Op: i, Request: req, Changed: s.revision != before,
 		})
 	}
-	add(put("", ""), Served{1, 1}, Refused, nil, kv.ErrEmptyKey)
-	r.watch(Watch{Name: "all", Span: kv.Prefix(""), From: 2, PrevKV: true, AtRest: true}, choose)
-	r.watch(Watch{Name: "a", Span: kv.Span{Key: "a"}, From: 5, NoDelete: true, AtRest: true}, choose)
+	add(Put("", ""), Served{1, 1}, Refused, nil, kv.ErrEmptyKey)
+	r.addWatch(Watch{Name: "all", Span: kv.Prefix(""), From: 2, PrevKV: true, AtRest: true}, choose)
+	r.addWatch(Watch{Name: "a", Span: kv.Span{Key: "a"}, From: 5, NoDelete: true, AtRest: true}, choose)
 	r.Compactions = []Compaction{{Served{1, 1}, 3}, {Served{2, 1}, 3}, {Served{1, 1}, 8}, {Served{1, 2}, 3}}
 	r.Hashes = []MemberHash{{Served{1, 1}, 9, 3, 7}, {Served{2, 1}, 9, 3, 7}, {Served{1, 1}, 9, 8, 5}, {Served{1, 1}, 10, 8, 6}}
 	return r
 }
 
-// watch delivers what a watch asks for.
-func (r *Record) watch(w Watch, choose chooser) {
-	t := newTimeline(r.Applied, nil)
-	c := watchCheck{Watch: &w, timeline: t}
+// addWatch delivers what a watch asks for.
+func (r *Record) addWatch(w Watch, choose Chooser) {
+	t := newReplayedLog(r.Applied, nil)
+	c := watchChecker{Watch: &w, replayedLog: t}
 	var b Batch
-	for rev := w.From; rev <= t.head(); rev++ {
-		for _, e := range c.wanted(rev) {
+	for rev := w.From; rev <= t.lastRevision(); rev++ {
+		for _, e := range c.matchingEvents(rev) {
 			if !w.PrevKV {
 				e.Prev = nil
 			}
@@ -102,15 +102,15 @@ func (r *Record) watch(w Watch, choose chooser) {
 			b = Batch{}
 		}
 	}
-	b.Revision = t.head()
+	b.Revision = t.lastRevision()
 	w.Batches = append(w.Batches, b)
 	r.Watches = append(r.Watches, w)
 }
 
-func TestGoodRecordHolds(t *testing.T) {
+func TestValidRecordHolds(t *testing.T) {
 	checked := map[PropertyName]int{}
 	for seed := range uint64(200) {
-		r := goodRecord(seed)
+		r := validRecord(seed)
 		for _, p := range CheckRecord(r) {
 			checked[p.Name] += p.Checked
 			if p.Result != Holds && p.Checked > 0 {
@@ -136,29 +136,29 @@ func TestEmptyRecordIsNotChecked(t *testing.T) {
 	}
 }
 
-// opOf returns the first operation of a kind.
-func (r *Record) opOf(which func(*Operation) bool) int {
+// findOp returns the first operation of a kind.
+func (r *Record) findOp(which func(*Operation) bool) int {
 	return slices.IndexFunc(r.History, func(op Operation) bool { return which(&op) })
 }
 
-// enemy is a way to break a good record, with the check that must find it and words of its reason.
-type enemy struct {
+// corruption is a way to break a good record, with the check that must find it and words of its reason.
+type corruption struct {
 	name   string
 	check  PropertyName
 	reason string
 	plant  func(*Record) bool
 }
 
-var enemies = []enemy{
+var corruptions = []corruption{
 	{"a log that says another revision", PropertyAppliedLog, "by the specification", func(r *Record) bool {
 		r.Applied[len(r.Applied)-1].Revision += 5
 		return r.Applied[len(r.Applied)-1].Changed
 	}},
 	{"a serializable read of a value that never was", PropertySerializableReads, "not what the store held", func(r *Record) bool {
-		return r.spoilRead(func(op *Operation) bool { return serializable(op.Request) })
+		return r.corruptRead(func(op *Operation) bool { return IsSerializable(op.Request) })
 	}},
 	{"a serializable read from beyond the log", PropertySerializableReads, "never reached", func(r *Record) bool {
-		i := r.opOf(func(op *Operation) bool { return op.Outcome == Answered && serializable(op.Request) })
+		i := r.findOp(func(op *Operation) bool { return op.Outcome == Answered && IsSerializable(op.Request) })
 		if i < 0 {
 			return false
 		}
@@ -168,7 +168,7 @@ var enemies = []enemy{
 	{"a member that goes back", PropertySerializableReads, "went back to an older revision without a restart", func(r *Record) bool {
 		last := -1
 		for i := range r.History {
-			if !serializable(r.History[i].Request) {
+			if !IsSerializable(r.History[i].Request) {
 				continue
 			}
 			if last >= 0 && r.History[last].Response.At() > r.History[i].Response.At() {
@@ -180,7 +180,7 @@ var enemies = []enemy{
 		return false
 	}},
 	{"another past", PropertyExplicitRevisions, "not what the store held at revision", func(r *Record) bool {
-		return r.spoilRead(func(op *Operation) bool { get, ok := op.Request.(kv.RangeRequest); return ok && get.Revision > 0 })
+		return r.corruptRead(func(op *Operation) bool { get, ok := op.Request.(kv.RangeRequest); return ok && get.Revision > 0 })
 	}},
 	{"compacted that was not", PropertyExplicitRevisions, "nothing above revision", func(r *Record) bool {
 		r.History = append(r.History, Operation{
@@ -195,7 +195,7 @@ var enemies = []enemy{
 		return true
 	}},
 	{"an event lost", PropertyWatches, "", func(r *Record) bool {
-		b := r.batch(2)
+		b := r.findBatch(2)
 		if b == nil {
 			return false
 		}
@@ -203,12 +203,12 @@ var enemies = []enemy{
 		return b.Events[0].KV.ModRevision > 2
 	}},
 	{"an event twice", PropertyWatches, "twice or too late", func(r *Record) bool {
-		b := r.batch(1)
+		b := r.findBatch(1)
 		b.Events = append(b.Events, b.Events[len(b.Events)-1])
 		return true
 	}},
 	{"events out of order", PropertyWatches, "", func(r *Record) bool {
-		b := r.batch(2)
+		b := r.findBatch(2)
 		if b == nil {
 			return false
 		}
@@ -216,7 +216,7 @@ var enemies = []enemy{
 		return b.Events[0].KV.ModRevision != b.Events[len(b.Events)-1].KV.ModRevision
 	}},
 	{"another value", PropertyWatches, "a wrong event", func(r *Record) bool {
-		r.batch(1).Events[0].KV.Value += "?"
+		r.findBatch(1).Events[0].KV.Value += "?"
 		return true
 	}},
 	{"another pair before", PropertyWatches, "wrong previous pair", func(r *Record) bool {
@@ -259,7 +259,7 @@ var enemies = []enemy{
 	{"a gap between two connections", PropertyWatches, "never learns of revision", func(r *Record) bool {
 		w := &r.Watches[1] // it starts with revision 5
 		w.Next = 2
-		return newWatchCheck(w, newTimeline(r.Applied, nil), &Property{}).begin() == false
+		return newWatchChecker(w, newReplayedLog(r.Applied, nil), &Property{}).checkStart() == false
 	}},
 	{"ended without need", PropertyWatches, "although it only needed revisions from", func(r *Record) bool {
 		w := &r.Watches[0]
@@ -295,8 +295,8 @@ var enemies = []enemy{
 	}},
 }
 
-// batch returns the first batch of the first watch with at least n events.
-func (r *Record) batch(n int) *Batch {
+// findBatch returns the first batch of the first watch with at least n events.
+func (r *Record) findBatch(n int) *Batch {
 	for k := range r.Watches[0].Batches {
 		if b := &r.Watches[0].Batches[k]; len(b.Events) >= n {
 			return b
@@ -305,9 +305,9 @@ func (r *Record) batch(n int) *Batch {
 	return nil
 }
 
-// spoilRead changes a value that a read of a kind showed.
-func (r *Record) spoilRead(which func(*Operation) bool) bool {
-	i := r.opOf(func(op *Operation) bool {
+// corruptRead changes a value that a read of a kind showed.
+func (r *Record) corruptRead(which func(*Operation) bool) bool {
+	i := r.findOp(func(op *Operation) bool {
 		get, ok := op.Response.(kv.RangeResponse)
 		return ok && which(op) && len(get.KVs) > 0
 	})
@@ -321,17 +321,17 @@ func (r *Record) spoilRead(which func(*Operation) bool) bool {
 	return true
 }
 
-func TestEnemiesAreFound(t *testing.T) {
+func TestCorruptionsAreDetected(t *testing.T) {
 	for _, name := range PropertyNames() {
-		if !slices.ContainsFunc(enemies, func(e enemy) bool { return e.check == name }) {
+		if !slices.ContainsFunc(corruptions, func(e corruption) bool { return e.check == name }) {
 			t.Errorf("no enemy breaks %q: add one to enemies", name)
 		}
 	}
-	for _, e := range enemies {
+	for _, e := range corruptions {
 		t.Run(e.name, func(t *testing.T) {
 			planted := 0
 			for seed := range uint64(40) {
-				r := goodRecord(seed)
+				r := validRecord(seed)
 				if !e.plant(r) {
 					continue
 				}

@@ -51,179 +51,179 @@ const PropertyWatches PropertyName = "watches"
 // checkWatches checks that each watch received the matching events of the log in order, exactly once, and in whole
 // revisions. A resumed watch misses nothing in between. A progress notification never overtakes an event, a watch is
 // canceled by compaction only if it needs a compacted revision, and a drained watch has reached the end of the log.
-func checkWatches(r *Record, t *timeline) Property {
+func checkWatches(r *Record, t *replayedLog) Property {
 	p := Property{Name: PropertyWatches, Checked: len(r.Watches)}
 	if len(r.Watches) == 0 {
-		return p.done("")
+		return p.finish("")
 	}
 	if t.applied != nil {
 		for i := range r.Watches {
-			newWatchCheck(&r.Watches[i], t, &p).run()
+			newWatchChecker(&r.Watches[i], t, &p).run()
 		}
 	}
-	return p.done(t.missing())
+	return p.finish(t.missingInput())
 }
 
-// watchCheck compares the batches of one watch with the events of the log.
-type watchCheck struct {
+// watchChecker compares the batches of one watch with the events of the log.
+type watchChecker struct {
 	*Watch
-	*timeline
+	*replayedLog
 	property *Property
 	// next is the revision of the next expected event, and offset is that event's position within the revision.
 	next   kv.Revision
 	offset int
 	// progress is the revision of the last progress notification. deliveredThrough is the last revision that the
 	// client knows to be complete.
-	progress, told kv.Revision
+	progress, deliveredThrough kv.Revision
 }
 
-func newWatchCheck(x *Watch, t *timeline, p *Property) *watchCheck {
-	return &watchCheck{Watch: x, timeline: t, property: p, next: max(2, x.From), told: max(0, x.From-1)}
+func newWatchChecker(x *Watch, t *replayedLog, p *Property) *watchChecker {
+	return &watchChecker{Watch: x, replayedLog: t, property: p, next: max(2, x.From), deliveredThrough: max(0, x.From-1)}
 }
 
-func (w *watchCheck) run() {
-	if !w.begin() {
+func (w *watchChecker) run() {
+	if !w.checkStart() {
 		return
 	}
 	for k := range w.Batches {
-		if !w.batch(&w.Batches[k]) {
+		if !w.checkBatch(&w.Batches[k]) {
 			return
 		}
 	}
-	w.skip()
-	if w.AtRest && w.next <= w.head() {
-		w.breaks(w.next, "watch %s never got revision %d, although the run ended quietly", w.Name, w.next)
+	w.skipUnmatched()
+	if w.AtRest && w.next <= w.lastRevision() {
+		w.violatef(w.next, "watch %s never got revision %d, although the run ended quietly", w.Name, w.next)
 	}
 }
 
-// begin checks that the watch misses no event before its first revision.
-func (w *watchCheck) begin() bool {
-	for r := max(w.Next, w.first); w.Next > 0 && r < w.From && r <= w.head(); r++ {
-		if len(w.wanted(r)) > 0 {
-			w.breaks(r, "watch %s continues with revision %d, and its client never learns of revision %d", w.Name, w.From, r)
+// checkStart checks that the watch misses no event before its first revision.
+func (w *watchChecker) checkStart() bool {
+	for r := max(w.Next, w.firstRevision); w.Next > 0 && r < w.From && r <= w.lastRevision(); r++ {
+		if len(w.matchingEvents(r)) > 0 {
+			w.violatef(r, "watch %s continues with revision %d, and its client never learns of revision %d", w.Name, w.From, r)
 			return false
 		}
 	}
 	return true
 }
 
-// batch checks the next batch. It reports whether more may follow.
-func (w *watchCheck) batch(b *Batch) bool {
+// checkBatch checks the next batch. It reports whether more may follow.
+func (w *watchChecker) checkBatch(b *Batch) bool {
 	for n := range b.Events {
-		if !w.event(&b.Events[n]) {
+		if !w.checkEvent(&b.Events[n]) {
 			return false
 		}
 	}
 	if w.offset > 0 && !b.Fragment {
-		w.breaks(w.next, "watch %s gets only a part of revision %d", w.Name, w.next)
+		w.violatef(w.next, "watch %s gets only a part of revision %d", w.Name, w.next)
 		return false
 	}
 	if b.Compacted != 0 {
-		w.ended(b.Compacted)
+		w.checkCanceled(b.Compacted)
 		return false
 	}
-	return !b.Progress || w.notice(b.Revision)
+	return !b.Progress || w.checkProgress(b.Revision)
 }
 
-func (w *watchCheck) breaks(r kv.Revision, format string, args ...any) {
-	w.property.breaks(nil, r, format, args...)
+func (w *watchChecker) violatef(r kv.Revision, format string, args ...any) {
+	w.property.violatef(nil, r, format, args...)
 }
 
-// wanted returns the events of a revision that match the watch's filters.
-func (w *watchCheck) wanted(r kv.Revision) []kv.Event {
-	if r > w.head() || r < w.first {
+// matchingEvents returns the events of a revision that match the watch's filters.
+func (w *watchChecker) matchingEvents(r kv.Revision) []kv.Event {
+	if r > w.lastRevision() || r < w.firstRevision {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(w.events[r-w.first]), func(e kv.Event) bool {
-		return !contains(w.Span, e.KV.Key) || w.NoPut && e.Kind == kv.EventPut || w.NoDelete && e.Kind == kv.EventDelete
+	return slices.DeleteFunc(slices.Clone(w.events[r-w.firstRevision]), func(e kv.Event) bool {
+		return !SpanContains(w.Span, e.KV.Key) || w.NoPut && e.Kind == kv.EventPut || w.NoDelete && e.Kind == kv.EventDelete
 	})
 }
 
-// skip moves past revisions without a matching event.
-func (w *watchCheck) skip() {
-	for w.offset == 0 && w.next <= w.head() && len(w.wanted(w.next)) == 0 {
+// skipUnmatched moves past revisions without a matching event.
+func (w *watchChecker) skipUnmatched() {
+	for w.offset == 0 && w.next <= w.lastRevision() && len(w.matchingEvents(w.next)) == 0 {
 		w.next++
 	}
 }
 
-// event compares an event with the expected one.
-func (w *watchCheck) event(e *kv.Event) bool {
-	w.skip()
+// checkEvent compares an event with the expected one.
+func (w *watchChecker) checkEvent(e *kv.Event) bool {
+	w.skipUnmatched()
 	r := e.KV.ModRevision
-	wanted := w.wanted(w.next)
+	wanted := w.matchingEvents(w.next)
 	switch {
 	case r < w.next:
-		w.breaks(r, "watch %s gets an event of revision %d twice or too late: it expects revision %d", w.Name, r, w.next)
+		w.violatef(r, "watch %s gets an event of revision %d twice or too late: it expects revision %d", w.Name, r, w.next)
 		return false
 	case r > w.next || len(wanted) == 0:
-		w.breaks(r, "watch %s gets an event of revision %d: %s", w.Name, r, w.instead())
+		w.violatef(r, "watch %s gets an event of revision %d: %s", w.Name, r, w.explainUnexpectedEvent())
 		return false
 	case r <= w.progress:
-		w.breaks(r, "watch %s gets an event of revision %d after a progress notice of %d", w.Name, r, w.progress)
+		w.violatef(r, "watch %s gets an event of revision %d after a progress notice of %d", w.Name, r, w.progress)
 		return false
 	}
 	want := wanted[w.offset]
 	if e.Kind != want.Kind || e.KV != want.KV {
-		w.breaks(r, "watch %s gets a wrong event at revision %d: %s, but the log contains %s", w.Name, r, eventWords(e), eventWords(&want))
+		w.violatef(r, "watch %s gets a wrong event at revision %d: %s, but the log contains %s", w.Name, r, formatEvent(e), formatEvent(&want))
 		return false
 	}
-	if !w.prevFits(e, &want) {
-		w.breaks(r, "watch %s gets a wrong previous pair in the event of revision %d for %s", w.Name, r, e.KV.Key)
+	if !w.prevKVMatches(e, &want) {
+		w.violatef(r, "watch %s gets a wrong previous pair in the event of revision %d for %s", w.Name, r, e.KV.Key)
 		return false
 	}
 	w.offset++
 	if w.offset == len(wanted) {
-		w.next, w.offset, w.told = w.next+1, 0, r
+		w.next, w.offset, w.deliveredThrough = w.next+1, 0, r
 	}
 	return true
 }
 
-func (w *watchCheck) instead() string {
-	if w.next > w.head() {
+func (w *watchChecker) explainUnexpectedEvent() string {
+	if w.next > w.lastRevision() {
 		return "the log has no more events for it"
 	}
 	return "it missed the events before"
 }
 
-func eventWords(e *kv.Event) string {
+func formatEvent(e *kv.Event) string {
 	if e.Kind == kv.EventDelete {
 		return "delete " + shorten(e.KV.Key)
 	}
 	return "put " + pairWords(e.KV)
 }
 
-// prevFits checks the previous pair. It may be absent if its revision is compacted.
-func (w *watchCheck) prevFits(e, want *kv.Event) bool {
+// prevKVMatches checks the previous pair. It may be absent if its revision is compacted.
+func (w *watchChecker) prevKVMatches(e, want *kv.Event) bool {
 	if !w.PrevKV {
 		return e.Prev == nil
 	}
 	if e.Prev == nil || want.Prev == nil {
-		return e.Prev == nil && (want.Prev == nil || w.givenUp(e.KV.ModRevision-1))
+		return e.Prev == nil && (want.Prev == nil || w.isCompacted(e.KV.ModRevision-1))
 	}
 	return *e.Prev == *want.Prev
 }
 
-// givenUp reports whether revision r has been compacted.
-func (w *watchCheck) givenUp(r kv.Revision) bool {
+// isCompacted reports whether revision r has been compacted.
+func (w *watchChecker) isCompacted(r kv.Revision) bool {
 	return slices.ContainsFunc(w.compactions, func(c appliedCompaction) bool { return c.revision > r })
 }
 
-// notice checks a progress notification: everything up to its revision must have been
+// checkProgress checks a progress notification: everything up to its revision must have been
 // delivered.
-func (w *watchCheck) notice(r kv.Revision) bool {
-	w.skip()
-	w.progress, w.told = max(w.progress, r), max(w.told, r)
-	if w.next <= min(r, w.head()) {
-		w.breaks(w.next, "watch %s gets a progress notice of revision %d before the events of %d", w.Name, r, w.next)
+func (w *watchChecker) checkProgress(r kv.Revision) bool {
+	w.skipUnmatched()
+	w.progress, w.deliveredThrough = max(w.progress, r), max(w.deliveredThrough, r)
+	if w.next <= min(r, w.lastRevision()) {
+		w.violatef(w.next, "watch %s gets a progress notice of revision %d before the events of %d", w.Name, r, w.next)
 		return false
 	}
 	return true
 }
 
-// ended checks a watch that was canceled by compaction: the next revision that it needed must have been compacted. It
+// checkCanceled checks a watch that was canceled by compaction: the next revision that it needed must have been compacted. It
 // is irrelevant whether that revision had a matching event, because the member can no longer know.
-func (w *watchCheck) ended(compacted kv.Revision) {
-	if needed := w.told + 1; needed >= compacted || !w.givenUp(compacted-1) {
-		w.breaks(compacted, "watch %s was canceled because of a compaction at %d, although it only needed revisions from %d on", w.Name, compacted, needed)
+func (w *watchChecker) checkCanceled(compacted kv.Revision) {
+	if needed := w.deliveredThrough + 1; needed >= compacted || !w.isCompacted(compacted-1) {
+		w.violatef(compacted, "watch %s was canceled because of a compaction at %d, although it only needed revisions from %d on", w.Name, compacted, needed)
 	}
 }

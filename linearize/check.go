@@ -113,8 +113,8 @@ type Verdict struct {
 	Reason string
 	// Err says why the history is malformed.
 	Err error
-	// valuesOnly is set if revisions and versions in the responses were ignored.
-	valuesOnly bool
+	// ValuesOnly is set if revisions and versions in the responses were ignored.
+	ValuesOnly bool
 }
 
 // String returns the verdict on one line.
@@ -145,13 +145,13 @@ func Check(h History, opts Options) Verdict {
 		v.Err, v.Reason = err, err.Error()
 		return v
 	}
-	c := &checker{opts: opts, verdict: &v, plan: makePlan(h, &v)}
-	c.budget.limit, c.budget.poll = opts.Steps, opts.Poll
-	if c.budget.limit <= 0 {
-		c.budget.limit = DefaultSteps(len(h))
+	c := &checker{opts: opts, verdict: &v, replayPlan: newReplayPlan(h, &v)}
+	c.budget.Limit, c.budget.Poll = opts.Steps, opts.Poll
+	if c.budget.Limit <= 0 {
+		c.budget.Limit = DefaultSteps(len(h))
 	}
 	c.run()
-	v.Steps = c.budget.steps
+	v.Steps = c.budget.Steps
 	return v
 }
 
@@ -171,7 +171,7 @@ func withoutRevisions(h History) bool {
 
 // checker holds the state of one call of Check.
 type checker struct {
-	*plan
+	*replayPlan
 	opts    Options
 	verdict *Verdict
 	budget  budget
@@ -181,19 +181,19 @@ func (c *checker) run() {
 	v := c.verdict
 	v.Judge = Witness
 	v.Why = "each answer contains a revision, which shows the order of writes"
-	if found := c.contradiction(); found != nil {
-		c.violated(found)
+	if found := c.checkRevisions(); found != nil {
+		c.reportViolation(found)
 		return
 	}
-	if found := c.findGaps(c.expiries()); found != nil {
-		c.violated(found)
+	if found := c.findGaps(c.maxExpiries()); found != nil {
+		c.reportViolation(found)
 		return
 	}
 	if len(c.gaps) > 0 && len(c.opts.Applied) > 0 {
-		w := newWitness(c.plan, &c.budget, c.opts.Applied)
-		if w.byLog(c.opts.Applied) && w.run() {
-			v.Result, v.Order = Linearizable, w.effects()
-			v.Why += fmt.Sprintf("; the applied log shows which operations made %s", c.gapWords())
+		w := newReplayer(c.replayPlan, &c.budget, c.opts.Applied)
+		if w.useLogFiller(c.opts.Applied) && w.run() {
+			v.Result, v.Order = Linearizable, w.linearization()
+			v.Why += fmt.Sprintf("; the applied log shows which operations made %s", c.formatGaps())
 			return
 		}
 	}
@@ -205,51 +205,51 @@ func (c *checker) run() {
 func (c *checker) search() {
 	v := c.verdict
 	if len(c.gaps) > 0 {
-		if found := c.disagreement(); found != nil {
-			c.violated(found)
+		if found := c.findConflictingPair(); found != nil {
+			c.reportViolation(found)
 			return
 		}
-		v.Why += fmt.Sprintf("; a search chose the operations that made %s", c.gapWords())
+		v.Why += fmt.Sprintf("; a search chose the operations that made %s", c.formatGaps())
 	}
-	total := c.budget.limit
-	porcupineToo := len(c.gaps) > 0 && !c.quiet && !c.grants && len(c.order)+len(c.writers) <= porcupineMost
-	if porcupineToo {
-		c.budget.limit = min(total, DefaultSteps(len(c.history))/2)
+	total := c.budget.Limit
+	canFallBack := len(c.gaps) > 0 && !c.hasRevisionless && !c.hasUnknownGrant && len(c.order)+len(c.unknownWrites) <= maxFallbackOps
+	if canFallBack {
+		c.budget.Limit = min(total, DefaultSteps(len(c.history))/2)
 	}
-	w := newWitness(c.plan, &c.budget, c.opts.Applied)
-	w.bySearch(c.opts.Watched)
+	w := newReplayer(c.replayPlan, &c.budget, c.opts.Applied)
+	w.useSearchFiller(c.opts.Watched)
 	ok := w.run()
-	v.Order = w.effects()
+	v.Order = w.linearization()
 	switch {
-	case c.budget.spent:
+	case c.budget.Exhausted:
 		v.Reason = fmt.Sprintf("the budget of %d steps ended with %d of %d answers in order and %d revisions open: "+
 			"give more steps or time, the applied log, or a shorter history", total, w.deepest, len(c.order), len(c.gaps))
-		if porcupineToo && c.budget.steps < total && (c.opts.Poll == nil || c.opts.Poll(c.budget.steps)) {
-			c.askPorcupine(total)
+		if canFallBack && c.budget.Steps < total && (c.opts.Poll == nil || c.opts.Poll(c.budget.Steps)) {
+			c.runFallback(total)
 		}
 	case ok:
 		v.Result = Linearizable
-	case w.doubt:
-		v.Reason = w.finding().reason + "; but concurrent requests on leases could have another order: add the applied log to decide"
+	case w.ambiguousLeases:
+		v.Reason = w.violation().reason + "; but concurrent requests on leases could have another order: add the applied log to decide"
 	default:
-		c.violated(w.finding())
+		c.reportViolation(w.violation())
 	}
 }
 
-func (c *checker) gapWords() string {
+func (c *checker) formatGaps() string {
 	if len(c.gaps) == 1 {
 		return "the one revision that appears in no answer"
 	}
 	return fmt.Sprintf("the %d revisions that appear in no answer", len(c.gaps))
 }
 
-// porcupineMost limits the length of the histories that are passed to the fallback search, whose memory grows
+// maxFallbackOps limits the length of the histories that are passed to the fallback search, whose memory grows
 // quadratically.
-const porcupineMost = 4000
+const maxFallbackOps = 4000
 
-func (c *checker) askPorcupine(total int64) {
-	c.budget.limit, c.budget.spent = total, false
-	v := byPorcupine(c.plan, &c.budget)
+func (c *checker) runFallback(total int64) {
+	c.budget.Limit, c.budget.Exhausted = total, false
+	v := checkAsModel(c.replayPlan, &c.budget)
 	if v.Result == Undecided {
 		return
 	}
@@ -259,8 +259,8 @@ func (c *checker) askPorcupine(total int64) {
 	was.Why = "the revisions left too many orders open for the revision witness"
 }
 
-// expiries returns an upper bound for the revisions made by expiring leases.
-func (c *checker) expiries() int {
+// maxExpiries returns an upper bound for the revisions made by expiring leases.
+func (c *checker) maxExpiries() int {
 	n := 0
 	for i := range c.history {
 		op := &c.history[i]
@@ -275,12 +275,12 @@ func (c *checker) expiries() int {
 	return n
 }
 
-// violated sets the verdict to a violation.
-func (c *checker) violated(f *finding) {
+// reportViolation sets the verdict to a violation.
+func (c *checker) reportViolation(f *violation) {
 	v := c.verdict
 	v.Result, v.Rule, v.Conflict = Violation, f.rule, f.conflict
 	v.Reason = f.reason
 	if v.Reason == "" {
-		v.Reason = c.sentence(f)
+		v.Reason = c.formatReason(f)
 	}
 }

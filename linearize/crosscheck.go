@@ -6,7 +6,7 @@ import "fmt"
 const (
 	// CrossCheckSteps is the number of steps that porcupine may take.
 	CrossCheckSteps = 100_000
-	crossCheckBytes = 64 << 20
+	maxRunBytes     = 64 << 20
 )
 
 // Agreement says how porcupine's result relates to that of the main checker. It is empty if there
@@ -35,7 +35,7 @@ type CrossCheck struct {
 // NewCrossCheck passes a history to porcupine. main is the main checker's result on it.
 func NewCrossCheck(h History, main Result) CrossCheck {
 	c := NewPorcupine(h)
-	c.maxBytes = crossCheckBytes
+	c.maxBytes = maxRunBytes
 	return CrossCheck{Main: main, Porcupine: c.Check(Options{Steps: CrossCheckSteps})}
 }
 

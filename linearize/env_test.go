@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// judgesCount returns how many histories both judges see: JUDGES, or 20,000.
-func judgesCount(t *testing.T) int {
+// comparisonCount returns how many histories both judges see: JUDGES, or 20,000.
+func comparisonCount(t *testing.T) int {
 	n := 20_000
 	if text := os.Getenv("JUDGES"); text != "" {
 		var err error

@@ -9,40 +9,40 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// world adapts the specification to linearize.Model. A search keeps many states, but a spec.Store holds only one. So
+// stateTree adapts the specification to linearize.Model. A search keeps many states, but a spec.Store holds only one. So
 // a state is a node in a tree of requests, and the store moves between nodes by undoing and applying requests.
-type world struct {
+type stateTree struct {
 	history History
-	store   *store
+	store   *Store
 	// path leads from the root to the store's current node. marks holds the journal mark before each node on it.
-	path  []*node
+	path  []*stateNode
 	marks []int
 	// gaps are the revisions that an operation with an unknown outcome may have created. It is unused if only values
 	// are compared.
 	gaps map[kv.Revision]bool
-	by   comparison
+	by   matchOptions
 }
 
-// node is a state of the store, represented by the requests that led to it.
-type node struct {
-	world  *world
-	parent *node
+// stateNode is a state of the store, represented by the requests that led to it.
+type stateNode struct {
+	tree   *stateTree
+	parent *stateNode
 	op     int
 	depth  int
-	digest digest
+	digest Digest
 	// revision and compacted are not part of the digest.
 	revision, compacted kv.Revision
 }
 
 // String returns the revision or, if only values are compared, the keys and values.
-func (n *node) String() string {
-	if !n.world.by.valuesOnly {
+func (n *stateNode) String() string {
+	if !n.tree.by.valuesOnly {
 		return fmt.Sprintf("revision %d", n.revision)
 	}
-	n.world.goTo(n)
+	n.tree.moveTo(n)
 	var pairs []string
 	//castaway:unordered they are sorted next
-	for _, c := range n.world.store.keys {
+	for _, c := range n.tree.store.keys {
 		if c.live {
 			pairs = append(pairs, c.pair.String())
 		}
@@ -54,46 +54,46 @@ func (n *node) String() string {
 	return strings.Join(pairs, ", ")
 }
 
-func newWorld(h History, by comparison, past bool) *world {
-	w := &world{history: h, store: newStore(), by: by}
+func newStateTree(h History, by matchOptions, past bool) *stateTree {
+	w := &stateTree{history: h, store: newStore(), by: by}
 	w.store.journaling, w.store.digesting = true, true
 	w.store.valuesOnly, w.store.keepPast = by.valuesOnly, past
 	for i := range h {
 		w.store.offerGrant(&h[i])
 	}
-	w.store.until = math.MaxInt64
-	w.path = []*node{{world: w, op: -1, revision: 1, compacted: -1}}
+	w.store.grantDeadline = math.MaxInt64
+	w.path = []*stateNode{{tree: w, op: -1, revision: 1, compacted: -1}}
 	w.marks = []int{0}
 	return w
 }
 
-// goTo moves the store to a node.
-func (w *world) goTo(n *node) {
-	var down []*node
+// moveTo moves the store to a node.
+func (w *stateTree) moveTo(n *stateNode) {
+	var down []*stateNode
 	for n.depth >= len(w.path) || w.path[n.depth] != n {
 		down = append(down, n)
 		n = n.parent
 	}
 	if n.depth+1 < len(w.path) {
-		w.store.undo(w.marks[n.depth+1])
+		w.store.Undo(w.marks[n.depth+1])
 		w.path, w.marks = w.path[:n.depth+1], w.marks[:n.depth+1]
 	}
 	for k := len(down) - 1; k >= 0; k-- {
-		mark := w.store.mark()
+		mark := w.store.Mark()
 		op := &w.history[down[k].op]
-		if isLeaseRequest(op.Request) {
-			w.store.leaseStep(op.Request, op.Response)
+		if IsLeaseRequest(op.Request) {
+			w.store.ApplyLease(op.Request, op.Response)
 		} else {
-			w.store.apply(op.Request) //nolint:errcheck // it succeeded when the node was created
+			w.store.Apply(op.Request) //nolint:errcheck // it succeeded when the node was created
 		}
 		w.path, w.marks = append(w.path, down[k]), append(w.marks, mark)
 	}
 }
 
 // step applies operation i at a node. It compares the response only if hasResponse is set.
-func (w *world) step(from *node, i int, known bool) (*node, bool) {
+func (w *stateTree) step(from *stateNode, i int, hasResponse bool) (*stateNode, bool) {
 	op := &w.history[i]
-	if known && !w.by.valuesOnly {
+	if hasResponse && !w.by.valuesOnly {
 		made := kv.Revision(0)
 		if Wrote(op.Response) {
 			made = 1
@@ -102,75 +102,75 @@ func (w *world) step(from *node, i int, known bool) (*node, bool) {
 			return from, false
 		}
 	}
-	w.goTo(from)
-	mark := w.store.mark()
-	if !w.run(op, known) {
-		w.store.undo(mark)
+	w.moveTo(from)
+	mark := w.store.Mark()
+	if !w.apply(op, hasResponse) {
+		w.store.Undo(mark)
 		return from, false
 	}
-	next := &node{world: w, parent: from, op: i, depth: from.depth + 1, digest: w.store.digest, revision: w.store.revision, compacted: w.store.compacted}
+	next := &stateNode{tree: w, parent: from, op: i, depth: from.depth + 1, digest: w.store.digest, revision: w.store.revision, compacted: w.store.compacted}
 	if w.by.valuesOnly {
 		next.revision = 0
 	}
-	if w.store.mark() == mark {
+	if w.store.Mark() == mark {
 		return from, true // nothing changed
 	}
 	w.path, w.marks = append(w.path, next), append(w.marks, mark)
 	return next, true
 }
 
-// run applies an operation and reports whether the specification allows it.
-func (w *world) run(op *Operation, known bool) bool {
+// apply applies an operation and reports whether the specification allows it.
+func (w *stateTree) apply(op *Operation, hasResponse bool) bool {
 	seen := op.Response
-	if !known {
+	if !hasResponse {
 		seen = nil
 	}
 	before := w.store.revision
-	if isLeaseRequest(op.Request) {
-		if !w.store.leaseStep(op.Request, seen) {
+	if IsLeaseRequest(op.Request) {
+		if !w.store.ApplyLease(op.Request, seen) {
 			return false
 		}
 	} else {
-		if w.store.apply(op.Request) != nil {
+		if w.store.Apply(op.Request) != nil {
 			return false
 		}
-		if known && !w.store.out.matches(op.Request, op.Response, w.by) {
+		if hasResponse && !w.store.out.matches(op.Request, op.Response, w.by) {
 			return false
 		}
 	}
-	return known || w.by.valuesOnly || w.store.revision == before || w.gaps[w.store.revision]
+	return hasResponse || w.by.valuesOnly || w.store.revision == before || w.gaps[w.store.revision]
 }
 
 // model returns the tree as a linearize.Model whose inputs are indices into the history.
-func (w *world) model() Model[*node, int, struct{}] {
-	return Model[*node, int, struct{}]{
+func (w *stateTree) model() Model[*stateNode, int, struct{}] {
+	return Model[*stateNode, int, struct{}]{
 		Init: w.path[0],
-		Step: func(s *node, i int, out *struct{}) (*node, bool) { return s.world.step(s, i, out != nil) },
-		Equal: func(a, b *node) bool {
+		Step: func(s *stateNode, i int, out *struct{}) (*stateNode, bool) { return s.tree.step(s, i, out != nil) },
+		Equal: func(a, b *stateNode) bool {
 			return a == b || a.digest == b.digest && a.revision == b.revision && a.compacted == b.compacted
 		},
-		Hash: func(s *node) uint64 { return s.digest.a },
+		Hash: func(s *stateNode) uint64 { return s.digest.a },
 		ReadOnly: func(i int, out *struct{}) bool {
 			r := w.history[i].Request
-			return kv.ReadOnly(r) && !isLeaseRequest(r) || out == nil && !mayWrite(r)
+			return kv.ReadOnly(r) && !IsLeaseRequest(r) || out == nil && !MayWrite(r)
 		},
-		Describe: func(i int, _ *struct{}) string { return w.history[i].words() },
+		Describe: func(i int, _ *struct{}) string { return w.history[i].Describe() },
 	}
 }
 
 // events returns the operations to check and their indices in the history. If narrow is set, their intervals are
 // shrunk to what the revision order allows.
-func (w *world) events(p *plan, tight bool) ([]Event[int, struct{}], []int) {
-	events := make([]Event[int, struct{}], 0, len(p.order)+len(p.writers))
+func (w *stateTree) events(p *replayPlan, narrow bool) ([]Event[int, struct{}], []int) {
+	events := make([]Event[int, struct{}], 0, len(p.order)+len(p.unknownWrites))
 	var indices []int
 	last := int64(math.MinInt64)
 	for k := 0; k < len(p.order); {
-		to := p.end(k)
+		to := p.slotEnd(k)
 		high := last
 		for ; k < to; k++ {
 			op := &w.history[p.order[k]]
 			e := Event[int, struct{}]{Client: op.Client, Call: op.Call, Return: op.Return, Input: int(p.order[k]), Outcome: Answered}
-			if tight {
+			if narrow {
 				e.Call = max(e.Call, last)
 			}
 			high = max(high, op.Call)
@@ -178,7 +178,7 @@ func (w *world) events(p *plan, tight bool) ([]Event[int, struct{}], []int) {
 		}
 		last = high
 	}
-	if tight {
+	if narrow {
 		first := int64(math.MaxInt64)
 		for to := len(p.order); to > 0; {
 			from := to - 1
@@ -193,7 +193,7 @@ func (w *world) events(p *plan, tight bool) ([]Event[int, struct{}], []int) {
 			first, to = low, from
 		}
 	}
-	for _, i := range p.writers {
+	for _, i := range p.unknownWrites {
 		op := &w.history[i]
 		events = append(events, Event[int, struct{}]{Client: op.Client, Call: op.Call, Input: int(i), Outcome: Unknown})
 		indices = append(indices, int(i))
@@ -201,23 +201,23 @@ func (w *world) events(p *plan, tight bool) ([]Event[int, struct{}], []int) {
 	return events, indices
 }
 
-// byPorcupine checks a plan with linearize.CheckModel. It first narrows the intervals by revision order, which
+// checkAsModel checks a plan with linearize.CheckModel. It first narrows the intervals by revision order, which
 // removes most of the search.
-func byPorcupine(p *plan, b *budget) Verdict {
-	w := newWorld(p.history, comparison{}, p.past)
+func checkAsModel(p *replayPlan, b *budget) Verdict {
+	w := newStateTree(p.history, matchOptions{}, p.readsPast)
 	w.gaps = make(map[kv.Revision]bool, len(p.gaps))
 	for _, r := range p.gaps {
 		w.gaps[r] = true
 	}
 	events, indices := w.events(p, true)
-	v := CheckModel(w.model(), events, Options{Steps: b.limit - b.steps, Poll: b.poll})
-	b.steps += v.Steps
-	v.translate(indices)
+	v := CheckModel(w.model(), events, Options{Steps: b.Limit - b.Steps, Poll: b.Poll})
+	b.Steps += v.Steps
+	v.Renumber(indices)
 	return v
 }
 
-// translate replaces each index i in Order and Conflict by indices[i]. Use it after checking a subset of a history.
-func (v *Verdict) translate(indices []int) {
+// Renumber replaces each index i in Order and Conflict by indices[i]. Use it after checking a subset of a history.
+func (v *Verdict) Renumber(indices []int) {
 	for _, list := range [][]int{v.Order, v.Conflict} {
 		for k, i := range list {
 			list[k] = indices[i]
@@ -234,15 +234,15 @@ func CheckValues(h History, opts Options) Verdict {
 		v.Why = "only values are compared, and leases can expire at any time"
 		return v
 	}
-	v := Verdict{valuesOnly: true}
+	v := Verdict{ValuesOnly: true}
 	if err := h.validate(true); err != nil {
 		v.Err, v.Reason = err, err.Error()
 		return v
 	}
-	p := makePlan(h, &v)
+	p := newReplayPlan(h, &v)
 	m, events, indices := valuesModel(p)
 	found := CheckModel(m, events, opts)
-	found.translate(indices)
+	found.Renumber(indices)
 	v.Result, v.Judge, v.Rule, v.Reason = found.Result, found.Judge, found.Rule, found.Reason
 	v.Steps, v.Order, v.Conflict = found.Steps, found.Order, found.Conflict
 	v.Why = "only values are compared"
@@ -261,22 +261,22 @@ func grantsLeases(h History) bool {
 
 // valuesModel returns the store without revisions as a model, the operations to judge, and
 // their indices in the history.
-func valuesModel(p *plan) (Model[*node, int, struct{}], []Event[int, struct{}], []int) {
-	w := newWorld(p.history, comparison{valuesOnly: true}, false)
+func valuesModel(p *replayPlan) (Model[*stateNode, int, struct{}], []Event[int, struct{}], []int) {
+	w := newStateTree(p.history, matchOptions{valuesOnly: true}, false)
 	events, indices := w.events(p, false)
 	m := w.model()
-	if singleKeys(p) {
-		w.split(&m)
+	if allSingleKey(p) {
+		w.partitionByKey(&m)
 	}
 	return m, events, indices
 }
 
-// valuesCore implements FindCore for a violation that CheckValues found.
-func valuesCore(h History, v Verdict, opts Options) Contradiction {
+// findValuesCore implements FindCore for a violation that CheckValues found.
+func findValuesCore(h History, v Verdict, opts Options) Contradiction {
 	if grantsLeases(h) {
 		return Contradiction{Operations: v.Conflict}
 	}
-	m, events, indices := valuesModel(makePlan(h, new(Verdict)))
+	m, events, indices := valuesModel(newReplayPlan(h, new(Verdict)))
 	event := make(map[int]int, len(indices))
 	for k, i := range indices {
 		event[i] = k
@@ -293,19 +293,19 @@ func valuesCore(h History, v Verdict, opts Options) Contradiction {
 	for k, i := range c.Operations {
 		c.Operations[k] = indices[i]
 	}
-	return sorted(c)
+	return sortedCore(c)
 }
 
-// split partitions the model by key, with a separate tree for each key.
-func (w *world) split(m *Model[*node, int, struct{}]) {
-	m.Partition = func(i int) string { return theKey(w.history[i].Request) }
-	roots := map[string]*node{}
+// partitionByKey partitions the model by key, with a separate tree for each key.
+func (w *stateTree) partitionByKey(m *Model[*stateNode, int, struct{}]) {
+	m.Partition = func(i int) string { return SingleKey(w.history[i].Request) }
+	roots := map[string]*stateNode{}
 	step := m.Step
-	m.Step = func(s *node, i int, out *struct{}) (*node, bool) {
+	m.Step = func(s *stateNode, i int, out *struct{}) (*stateNode, bool) {
 		if s == w.path[0] {
-			key := theKey(w.history[i].Request)
+			key := SingleKey(w.history[i].Request)
 			if roots[key] == nil {
-				roots[key] = newWorld(w.history, w.by, false).path[0]
+				roots[key] = newStateTree(w.history, w.by, false).path[0]
 			}
 			s = roots[key]
 		}
@@ -313,11 +313,11 @@ func (w *world) split(m *Model[*node, int, struct{}]) {
 	}
 }
 
-// singleKeys reports whether every request is about a single key.
-func singleKeys(p *plan) bool {
-	for _, list := range [][]int32{p.order, p.writers} {
+// allSingleKey reports whether every request is about a single key.
+func allSingleKey(p *replayPlan) bool {
+	for _, list := range [][]int32{p.order, p.unknownWrites} {
 		for _, i := range list {
-			if theKey(p.history[i].Request) == "" {
+			if SingleKey(p.history[i].Request) == "" {
 				return false
 			}
 		}
@@ -325,8 +325,8 @@ func singleKeys(p *plan) bool {
 	return true
 }
 
-// theKey returns the only key that a request is about, or "" if there is not exactly one.
-func theKey(r kv.Request) string {
+// SingleKey returns the only key that a request is about, or "" if there is not exactly one.
+func SingleKey(r kv.Request) string {
 	var keys keySet
 	keys.addRequest(r)
 	if keys.all || len(keys.named) != 1 {

@@ -47,13 +47,13 @@ type CoreOperation struct {
 }
 
 // NewExplanation explains a verdict and its contradiction. describe returns operation i of the history.
-func NewExplanation(v Verdict, c Contradiction, witness func(i int) CoreOperation) Explanation {
+func NewExplanation(v Verdict, c Contradiction, describe func(i int) CoreOperation) Explanation {
 	e := Explanation{
 		Result: v.Result.String(), Judge: v.Judge.String(), Why: v.Why, Operations: v.Operations, Refused: v.Refused,
 		Serializable: v.Serializable, Steps: v.Steps, Rule: v.Rule.String(), Reason: v.Reason, Open: c.Open, Minimal: c.Minimal, Order: v.Order,
 	}
 	for _, i := range c.Operations {
-		e.Core = append(e.Core, witness(i))
+		e.Core = append(e.Core, describe(i))
 	}
 	return e
 }
@@ -142,14 +142,14 @@ func Explain(h History, v Verdict, opts Options) Explanation {
 	c := Core(h, v, opts)
 	e := NewExplanation(v, c, func(i int) CoreOperation {
 		op := &h[i]
-		w := CoreOperation{Op: i, Client: fmt.Sprint(op.Client), Call: op.Call, Return: op.Return, Words: op.words()}
+		w := CoreOperation{Op: i, Client: fmt.Sprint(op.Client), Call: op.Call, Return: op.Return, Words: op.Describe()}
 		if op.Outcome == Unknown {
 			w.Return = 0
 		}
 		return w
 	})
 	if v.Result == Violation && v.Judge == Witness {
-		e.Values = CheckValues(h, Options{Steps: valuesSteps, Poll: opts.Poll}).Result.String()
+		e.Values = CheckValues(h, Options{Steps: maxValuesSteps, Poll: opts.Poll}).Result.String()
 	}
 	return e
 }
@@ -167,11 +167,11 @@ func ExplainModel[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdic
 }
 
 // Limits on the work of Explain and FindCore.
-valuesSteps = 500_000 // for CheckValues
-	askSteps = 50_000 // for one check of a relaxed history
-	askTotal = 3_000_000 // for all such checks together
-	wholeMost = 400 // longer histories are not minimized
-	wholeMost   = 400
+const (
+	maxValuesSteps   = 500_000   // for CheckValues
+	maxTrialSteps    = 50_000    // for one check of a relaxed history
+	maxMinimizeSteps = 3_000_000 // for all such checks together
+	maxMinimizeOps   = 400       // longer histories are not minimized
 )
 
 // Core returns, for a violation that Check found, operations whose answers contradict each
@@ -180,55 +180,55 @@ func Core(h History, v Verdict, opts Options) Contradiction {
 	if v.Result != Violation || len(v.Conflict) == 0 {
 		return Contradiction{}
 	}
-	if v.valuesOnly {
-		return valuesCore(h, v, opts)
+	if v.ValuesOnly {
+		return findValuesCore(h, v, opts)
 	}
-	k := &kernel{history: h, left: askTotal, poll: opts.Poll}
+	k := &coreMinimizer{history: h, stepsLeft: maxMinimizeSteps, poll: opts.Poll}
 	if v.Rule == RuleRealTime || v.Rule == RuleOneWriter {
-		return sorted(Contradiction{Operations: slices.Clone(v.Conflict), Open: true, Minimal: true})
+		return sortedCore(Contradiction{Operations: slices.Clone(v.Conflict), Open: true, Minimal: true})
 	}
 	var scratch Verdict
-	if found := makePlan(h, &scratch).disagreement(); found != nil {
-		return sorted(Contradiction{Operations: found.conflict, Open: true, Minimal: true})
+	if found := newReplayPlan(h, &scratch).findConflictingPair(); found != nil {
+		return sortedCore(Contradiction{Operations: found.conflict, Open: true, Minimal: true})
 	}
-	if len(h) > wholeMost {
-		return sorted(Contradiction{Operations: slices.Clone(v.Conflict)})
+	if len(h) > maxMinimizeOps {
+		return sortedCore(Contradiction{Operations: slices.Clone(v.Conflict)})
 	}
-	k.reduce(v)
-	return sorted(Contradiction{Operations: k.kept, Minimal: k.exact})
+	k.minimize(v)
+	return sortedCore(Contradiction{Operations: k.kept, Minimal: k.minimal})
 }
 
-func sorted(c Contradiction) Contradiction {
+func sortedCore(c Contradiction) Contradiction {
 	slices.Sort(c.Operations)
 	return c
 }
 
-// kernel searches for a minimal set of contradicting responses.
-type kernel struct {
-	history History
-	kept []int // the operations whose responses still count
-left int64
-poll func(int64) bool
-exact bool // no check of the latest pass was undecided
+// coreMinimizer searches for a minimal set of contradicting responses.
+type coreMinimizer struct {
+	history   History
+	kept      []int // the operations whose responses still count
+	stepsLeft int64
+	poll      func(int64) bool
+	minimal   bool // no check of the latest pass was undecided
 }
 
-// reduce discards responses in halves, quarters, and so on down to single ones, as long as the violation remains.
-func (k *kernel) reduce(v Verdict) {
+// minimize discards responses in halves, quarters, and so on down to single ones, as long as the violation remains.
+func (k *coreMinimizer) minimize(v Verdict) {
 	for i := range k.history {
 		op := &k.history[i]
-		if op.Outcome == Answered && !serializable(op.Request) {
+		if op.Outcome == Answered && !IsSerializable(op.Request) {
 			k.kept = append(k.kept, i)
 		}
 	}
-	if k.wrong(v.Conflict) {
+	if k.isViolation(v.Conflict) {
 		k.kept = slices.Clone(v.Conflict)
 	}
 	for size := max(1, len(k.kept)/2); ; size /= 2 {
-		k.exact = true
+		k.minimal = true
 		for from := 0; from < len(k.kept); {
 			to := min(from+size, len(k.kept))
 			rest := slices.Concat(k.kept[:from], k.kept[to:])
-			if len(rest) > 0 && k.wrong(rest) {
+			if len(rest) > 0 && k.isViolation(rest) {
 				k.kept = rest
 			} else {
 				from = to
@@ -240,26 +240,26 @@ func (k *kernel) reduce(v Verdict) {
 	}
 }
 
-// wrong reports whether the responses of the kept operations contradict each other. It returns false if the budget
+// isViolation reports whether the responses of the kept operations contradict each other. It returns false if the budget
 // runs out.
-func (k *kernel) wrong(kept []int) bool {
-	if k.left <= 0 {
-		k.exact = false
+func (k *coreMinimizer) isViolation(kept []int) bool {
+	if k.stepsLeft <= 0 {
+		k.minimal = false
 		return false
 	}
 	var v Verdict
-	c := &checker{verdict: &v, plan: makePlan(k.relaxed(kept), &v)}
-	c.budget.limit, c.budget.poll = min(askSteps, k.left), k.poll
+	c := &checker{verdict: &v, replayPlan: newReplayPlan(k.relaxedHistory(kept), &v)}
+	c.budget.Limit, c.budget.Poll = min(maxTrialSteps, k.stepsLeft), k.poll
 	c.run()
-	k.left -= c.budget.steps + 100
+	k.stepsLeft -= c.budget.Steps + 100
 	if v.Result == Undecided {
-		k.exact = false
+		k.minimal = false
 	}
 	return v.Result == Violation
 }
 
-// relaxed returns the history with the outcomes of all but the kept operations changed to Unknown.
-func (k *kernel) relaxed(kept []int) History {
+// relaxedHistory returns the history with the outcomes of all but the kept operations changed to Unknown.
+func (k *coreMinimizer) relaxedHistory(kept []int) History {
 	keep := make([]bool, len(k.history))
 	for _, i := range kept {
 		keep[i] = true
@@ -269,7 +269,7 @@ func (k *kernel) relaxed(kept []int) History {
 		switch {
 		case keep[i]:
 			h = append(h, op)
-		case op.Outcome != Refused && (mayWrite(op.Request) || isLeaseRequest(op.Request)):
+		case op.Outcome != Refused && (MayWrite(op.Request) || IsLeaseRequest(op.Request)):
 			h = append(h, Operation{Client: op.Client, Call: op.Call, Request: op.Request, Outcome: Unknown})
 		}
 	}

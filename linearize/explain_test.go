@@ -7,25 +7,25 @@ import (
 	"testing"
 )
 
-// coreIsRight: by brute force, a core contradicts itself whatever the others
+// verifyCore: by brute force, a core contradicts itself whatever the others
 // did, and if it is minimal, no part of it does.
-func coreIsRight(t tester, h History) bool {
+func verifyCore(t TB, h History) bool {
 	t.Helper()
 	v := Check(h, Options{})
 	if v.Result != Violation {
 		return false
 	}
 	c := Core(h, v, Options{})
-	k := &kernel{history: h}
-	if len(c.Operations) == 0 || explainable(k.relaxed(c.Operations)) {
-		t.Fatalf("core %v is no contradiction: %v\n%s", c.Operations, v, historyWords(h))
+	k := &coreMinimizer{history: h}
+	if len(c.Operations) == 0 || linearizableByBruteForce(k.relaxedHistory(c.Operations)) {
+		t.Fatalf("core %v is no contradiction: %v\n%s", c.Operations, v, Format(h))
 	}
 	if !c.Minimal || c.Open {
 		return true // an open one is not about what else was recorded
 	}
 	for i := range c.Operations {
-		if rest := slices.Delete(slices.Clone(c.Operations), i, i+1); !explainable(k.relaxed(rest)) {
-			t.Fatalf("core %v is wrong without %d: %v\n%s", c.Operations, c.Operations[i], v, historyWords(h))
+		if rest := slices.Delete(slices.Clone(c.Operations), i, i+1); !linearizableByBruteForce(k.relaxedHistory(rest)) {
+			t.Fatalf("core %v is wrong without %d: %v\n%s", c.Operations, c.Operations[i], v, Format(h))
 		}
 	}
 	return true
@@ -33,11 +33,11 @@ func coreIsRight(t tester, h History) bool {
 
 func TestCores(t *testing.T) {
 	cores, minimal := 0, 0
-	for f := noFault + 1; f < faults; f++ {
+	for f := NoFault + 1; f < NumFaults; f++ {
 		for seed := range uint64(300) {
-			choose := seeded(seed<<8 | uint64(f))
-			h := generate(choose, recipe{operations: 2 + choose(6), clients: 1 + choose(3), keys: 1 + choose(2), unknown: 15 * choose(2), fault: f})
-			if coreIsRight(t, h) {
+			choose := Seeded(seed<<8 | uint64(f))
+			h := Generate(choose, Params{Operations: 2 + choose(6), Clients: 1 + choose(3), Keys: 1 + choose(2), UnknownPercent: 15 * choose(2), Fault: f})
+			if verifyCore(t, h) {
 				cores++
 				if Core(h, Check(h, Options{}), Options{}).Minimal {
 					minimal++
@@ -53,11 +53,11 @@ func TestCores(t *testing.T) {
 
 func TestExplanation(t *testing.T) {
 	h := History{
-		answered(1, 1, 2, put("x", "1"), done(2)),
-		answered(1, 3, 4, put("x", "2"), done(3)),
-		answered(2, 5, 6, put("y", "9"), done(4)),
-		answered(2, 7, 8, get("x"), one(4, "x", "1", 2, 1)),
-		answered(3, 9, 10, get("y"), one(4, "y", "9", 4, 1)),
+		AnsweredOp(1, 1, 2, Put("x", "1"), PutOK(2)),
+		AnsweredOp(1, 3, 4, Put("x", "2"), PutOK(3)),
+		AnsweredOp(2, 5, 6, Put("y", "9"), PutOK(4)),
+		AnsweredOp(2, 7, 8, Get("x"), Found(4, "x", "1", 2, 1)),
+		AnsweredOp(3, 9, 10, Get("y"), Found(4, "y", "9", 4, 1)),
 	}
 	v := Check(h, Options{})
 	e := Explain(h, v, Options{})
@@ -84,9 +84,9 @@ the values alone: violation`
 
 // A long history with a wrong answer in it has a core of two.
 func TestCoreOfLongHistory(t *testing.T) {
-	h, _ := busy(3, 20_000, 16, 50, 10)
+	h, _ := busyHistory(3, 20_000, 16, 50, 10)
 	r := &Record{History: h}
-	if !r.spoilRead(func(op *Operation) bool { return op.Call > 30_000 }) {
+	if !r.corruptRead(func(op *Operation) bool { return op.Call > 30_000 }) {
 		t.Fatal("no read")
 	}
 	v := Check(h, Options{})

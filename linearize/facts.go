@@ -7,27 +7,27 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// facts collects what the responses reveal about one key, regardless of how gaps are filled.
-type facts struct {
-	// sights lists the versions of the key that were observed, sorted by mod revision.
-	sights []sight
+// keyFacts collects what the responses reveal about one key, regardless of how gaps are filled.
+type keyFacts struct {
+	// versions lists the versions of the key that were observed, sorted by mod revision.
+	versions []observedVersion
 	// puts holds the revisions of acknowledged puts of the key, and deletes those of requests that may have deleted
 	// it.
-	puts, dels []kv.Revision
-	// absent are revisions at which the key did not exist.
-	absent []kv.Revision
+	puts, deletes []kv.Revision
+	// absentAt are revisions at which the key did not exist.
+	absentAt []kv.Revision
 }
 
-// sight says that a key was put at revision mod and was unchanged through revision until. pair is nil if a comparison
+// observedVersion says that a key was put at revision mod and was unchanged through revision until. pair is nil if a comparison
 // revealed only the revision.
-type sight struct {
+type observedVersion struct {
 	mod, until kv.Revision
 	pair       *kv.KeyValue
 }
 
-// must is a write that the operation in a particular gap must have made. pair is the result of the put, or nil if
+// requiredWrite is a write that the operation in a particular gap must have made. pair is the result of the put, or nil if
 // unknown. created means that the key did not exist before.
-type must struct {
+type requiredWrite struct {
 	key     string
 	pair    *kv.KeyValue
 	created bool
@@ -35,35 +35,35 @@ type must struct {
 	deleted bool
 }
 
-// demand says that some gaps between the revisions from and to must put a key, because its version rose by more than
+// gapConstraint says that some gaps between the revisions from and to must put a key, because its version rose by more than
 // the acknowledged puts explain; or that one must delete it, because it disappeared.
-type demand struct {
+type gapConstraint struct {
 	key      string
 	from, to kv.Revision
-	// sight is the pair that was read at revision to or, for a deletion, at revision from.
-	sight   *kv.KeyValue
-	deletes bool
+	// observed is the pair that was read at revision to or, for a deletion, at revision from.
+	observed *kv.KeyValue
+	deletes  bool
 }
 
-// evidence collects what responses and watch events reveal about the gaps.
-type evidence struct {
-	gaps    []kv.Revision
-	facts   map[string]*facts
-	musts   map[kv.Revision][]must
-	demands []demand // sorted by their last revision
-	// wideDels are the revisions of deletions of ranges, ascending.
-	wideDels []kv.Revision
+// gapEvidence collects what responses and watch events reveal about the gaps.
+type gapEvidence struct {
+	gaps           []kv.Revision
+	facts          map[string]*keyFacts
+	requiredWrites map[kv.Revision][]requiredWrite
+	constraints    []gapConstraint // sorted by their last revision
+	// rangeDeletes are the revisions of deletions of ranges, ascending.
+	rangeDeletes []kv.Revision
 	// mayDelete reports whether an operation that can fill a gap may delete a key.
 	mayDelete func(key string) bool
 }
 
-func newEvidence(p *plan, watched []kv.Event) *evidence {
-	e := &evidence{gaps: p.gaps, facts: map[string]*facts{}, musts: map[kv.Revision][]must{}}
+func newGapEvidence(p *replayPlan, watched []kv.Event) *gapEvidence {
+	e := &gapEvidence{gaps: p.gaps, facts: map[string]*keyFacts{}, requiredWrites: map[kv.Revision][]requiredWrite{}}
 	for i := range watched {
-		e.watched(&watched[i])
+		e.addWatchEvent(&watched[i])
 	}
 	for k, i := range p.order {
-		e.collect(&p.history[i], p.slots[k])
+		e.addResponse(&p.history[i], p.slots[k])
 	}
 	keys := make([]string, 0, len(e.facts))
 	//castaway:unordered they are sorted next
@@ -72,249 +72,249 @@ func newEvidence(p *plan, watched []kv.Event) *evidence {
 	}
 	slices.Sort(keys)
 	for _, key := range keys {
-		e.conclude(key, e.facts[key])
+		e.deriveConstraints(key, e.facts[key])
 	}
-	slices.SortStableFunc(e.demands, func(a, b demand) int { return cmp.Compare(a.to, b.to) })
+	slices.SortStableFunc(e.constraints, func(a, b gapConstraint) int { return cmp.Compare(a.to, b.to) })
 	return e
 }
 
-func (e *evidence) of(key string) *facts {
+func (e *gapEvidence) factsFor(key string) *keyFacts {
 	f := e.facts[key]
 	if f == nil {
-		f = &facts{}
+		f = &keyFacts{}
 		e.facts[key] = f
 	}
 	return f
 }
 
-// see records that a key, seen at revision at, was last changed at revision mod.
-func (e *evidence) see(key string, mod, at kv.Revision, p *kv.KeyValue) {
+// addVersion records that a key, seen at revision at, was last changed at revision mod.
+func (e *gapEvidence) addVersion(key string, mod, at kv.Revision, p *kv.KeyValue) {
 	if mod == NotRecorded {
 		return
 	}
-	f := e.of(key)
-	if n := len(f.sights); n > 0 && f.sights[n-1].mod == mod {
-		f.sights[n-1].join(sight{mod, at, p})
+	f := e.factsFor(key)
+	if n := len(f.versions); n > 0 && f.versions[n-1].mod == mod {
+		f.versions[n-1].merge(observedVersion{mod, at, p})
 		return
 	}
-	f.sights = append(f.sights, sight{mod, at, p})
+	f.versions = append(f.versions, observedVersion{mod, at, p})
 }
 
-func (s *sight) join(other sight) {
+func (s *observedVersion) merge(other observedVersion) {
 	s.until = max(s.until, other.until)
 	if s.pair == nil {
 		s.pair = other.pair
 	}
 }
 
-// collect records what one operation's response reveals.
-func (e *evidence) collect(op *Operation, s slot) {
-	eachPair(op.Request, op.Response, func(p *kv.KeyValue, at kv.Revision) { e.see(p.Key, p.ModRevision, at, p) })
+// addResponse records what one operation's response reveals.
+func (e *gapEvidence) addResponse(op *Operation, s slot) {
+	EachPair(op.Request, op.Response, func(p *kv.KeyValue, at kv.Revision) { e.addVersion(p.Key, p.ModRevision, at, p) })
 	switch r := op.Request.(type) {
 	case kv.RangeRequest:
 		if resp := op.Response.(kv.RangeResponse); r.End == "" && resp.Count == 0 && r.Revision <= 0 {
-			f := e.of(r.Key)
-			f.absent = append(f.absent, s.revision())
+			f := e.factsFor(r.Key)
+			f.absentAt = append(f.absentAt, s.revision())
 		}
 	case kv.DeleteRangeRequest:
 		if resp := op.Response.(kv.DeleteRangeResponse); r.End == "" && resp.Deleted == 0 {
-			f := e.of(r.Key)
-			f.absent = append(f.absent, s.revision())
+			f := e.factsFor(r.Key)
+			f.absentAt = append(f.absentAt, s.revision())
 		}
 	case kv.TxnRequest:
-		e.compared(r, op.Response.(kv.TxnResponse), s)
+		e.addComparisons(r, op.Response.(kv.TxnResponse), s)
 	}
-	if !s.reads() {
-		eachPut(op.Request, op.Response, func(put kv.PutRequest) {
-			f := e.of(put.Key)
+	if !s.isRead() {
+		EachPut(op.Request, op.Response, func(put kv.PutRequest) {
+			f := e.factsFor(put.Key)
 			f.puts = append(f.puts, s.revision())
 		})
-		eachOp(op.Request, func(r kv.Request) {
+		EachOp(op.Request, func(r kv.Request) {
 			if del, ok := r.(kv.DeleteRangeRequest); ok {
-				e.deleted(del.Span, s.revision())
+				e.addDeletion(del.Span, s.revision())
 			}
 		})
 	}
 }
 
-// deleted records a deletion. A range deletion is assumed to affect every key.
-func (e *evidence) deleted(span kv.Span, at kv.Revision) {
+// addDeletion records a deletion. A range deletion is assumed to affect every key.
+func (e *gapEvidence) addDeletion(span kv.Span, at kv.Revision) {
 	if span.End != "" {
-		e.wideDels = append(e.wideDels, at)
+		e.rangeDeletes = append(e.rangeDeletes, at)
 		return
 	}
-	f := e.of(span.Key)
-	f.dels = append(f.dels, at)
+	f := e.factsFor(span.Key)
+	f.deletes = append(f.deletes, at)
 }
 
-// compared records what the comparisons of a successful transaction reveal.
-func (e *evidence) compared(r kv.TxnRequest, resp kv.TxnResponse, s slot) {
+// addComparisons records what the comparisons of a successful transaction reveal.
+func (e *gapEvidence) addComparisons(r kv.TxnRequest, resp kv.TxnResponse, s slot) {
 	if !resp.Succeeded {
 		return
 	}
 	before := s.revision()
-	if !s.reads() {
+	if !s.isRead() {
 		before--
 	}
 	for _, c := range r.Compare {
 		switch {
 		case c.End != "" || c.Operator != kv.Equal || c.Target == kv.TargetValue || c.Target == kv.TargetLease:
 		case c.Number == 0:
-			f := e.of(c.Key)
-			f.absent = append(f.absent, before)
+			f := e.factsFor(c.Key)
+			f.absentAt = append(f.absentAt, before)
 		case c.Target == kv.TargetMod:
-			e.see(c.Key, kv.Revision(c.Number), before, nil)
+			e.addVersion(c.Key, kv.Revision(c.Number), before, nil)
 		}
 	}
 }
 
-// watched records the change that a watch event shows.
-func (e *evidence) watched(event *kv.Event) {
+// addWatchEvent records the change that a watch event shows.
+func (e *gapEvidence) addWatchEvent(event *kv.Event) {
 	r := event.KV.ModRevision
 	if event.Kind == kv.EventPut {
-		e.see(event.KV.Key, r, r, &event.KV)
+		e.addVersion(event.KV.Key, r, r, &event.KV)
 		return
 	}
-	f := e.of(event.KV.Key)
-	f.absent = append(f.absent, r)
+	f := e.factsFor(event.KV.Key)
+	f.absentAt = append(f.absentAt, r)
 	if e.isGap(r) {
-		e.musts[r] = append(e.musts[r], must{key: event.KV.Key, deleted: true})
+		e.requiredWrites[r] = append(e.requiredWrites[r], requiredWrite{key: event.KV.Key, deleted: true})
 	}
 }
 
-// conclude sorts a key's facts and derives required writes and gap constraints from them.
-func (e *evidence) conclude(key string, f *facts) {
-	byMod := func(a, b sight) int { return cmp.Compare(a.mod, b.mod) }
-	if !slices.IsSortedFunc(f.sights, byMod) {
-		slices.SortStableFunc(f.sights, byMod)
-		f.merge()
+// deriveConstraints sorts a key's facts and derives required writes and gap constraints from them.
+func (e *gapEvidence) deriveConstraints(key string, f *keyFacts) {
+	byMod := func(a, b observedVersion) int { return cmp.Compare(a.mod, b.mod) }
+	if !slices.IsSortedFunc(f.versions, byMod) {
+		slices.SortStableFunc(f.versions, byMod)
+		f.mergeVersions()
 	}
-	for _, s := range f.sights {
+	for _, s := range f.versions {
 		if s.pair != nil && s.pair.CreateRevision > 1 {
-			f.absent = append(f.absent, s.pair.CreateRevision-1)
+			f.absentAt = append(f.absentAt, s.pair.CreateRevision-1)
 		}
 	}
-	slices.Sort(f.absent)
-	f.absent = slices.Compact(f.absent)
+	slices.Sort(f.absentAt)
+	f.absentAt = slices.Compact(f.absentAt)
 	var last *kv.KeyValue
-	for _, s := range f.sights {
+	for _, s := range f.versions {
 		if e.isGap(s.mod) {
-			e.musts[s.mod] = append(e.musts[s.mod], must{key: key, pair: s.pair})
+			e.requiredWrites[s.mod] = append(e.requiredWrites[s.mod], requiredWrite{key: key, pair: s.pair})
 		}
 		if s.pair != nil {
-			e.between(f, last, s.pair)
-			e.vanished(f, s)
+			e.inferPuts(f, last, s.pair)
+			e.inferDeletion(f, s)
 			last = s.pair
 		}
 	}
 }
 
-// vanished adds a constraint if an observed version later disappears without an acknowledged deletion.
-func (e *evidence) vanished(f *facts, s sight) {
-	n, _ := slices.BinarySearch(f.absent, s.until+1)
-	if n == len(f.absent) || within(f.dels, s.until, f.absent[n]+1)+within(e.wideDels, s.until, f.absent[n]+1) > 0 {
+// inferDeletion adds a constraint if an observed version later disappears without an acknowledged deletion.
+func (e *gapEvidence) inferDeletion(f *keyFacts, s observedVersion) {
+	n, _ := slices.BinarySearch(f.absentAt, s.until+1)
+	if n == len(f.absentAt) || countBetween(f.deletes, s.until, f.absentAt[n]+1)+countBetween(e.rangeDeletes, s.until, f.absentAt[n]+1) > 0 {
 		return
 	}
-	e.demands = append(e.demands, demand{key: s.pair.Key, from: s.until, to: f.absent[n] + 1, sight: s.pair, deletes: true})
+	e.constraints = append(e.constraints, gapConstraint{key: s.pair.Key, from: s.until, to: f.absentAt[n] + 1, observed: s.pair, deletes: true})
 }
 
-// between derives the puts that must lie between two consecutive observed versions of a key.
-func (e *evidence) between(f *facts, last, p *kv.KeyValue) {
+// inferPuts derives the puts that must lie between two consecutive observed versions of a key.
+func (e *gapEvidence) inferPuts(f *keyFacts, last, p *kv.KeyValue) {
 	if p.CreateRevision == NotRecorded || p.Version == NotRecorded {
 		return
 	}
-	sameLife := last != nil && last.CreateRevision == p.CreateRevision && last.Version != NotRecorded
-	if !sameLife && p.CreateRevision != p.ModRevision && e.isGap(p.CreateRevision) {
-		e.musts[p.CreateRevision] = append(e.musts[p.CreateRevision], must{key: p.Key, created: true})
+	sameGeneration := last != nil && last.CreateRevision == p.CreateRevision && last.Version != NotRecorded
+	if !sameGeneration && p.CreateRevision != p.ModRevision && e.isGap(p.CreateRevision) {
+		e.requiredWrites[p.CreateRevision] = append(e.requiredWrites[p.CreateRevision], requiredWrite{key: p.Key, created: true})
 	}
 	from, version := p.CreateRevision, int64(1)
-	if sameLife {
+	if sameGeneration {
 		from, version = last.ModRevision, last.Version
 	}
-	if p.ModRevision > from && p.Version-version-1-f.known(from, p.ModRevision) > 0 {
-		e.demands = append(e.demands, demand{key: p.Key, from: from, to: p.ModRevision, sight: p})
+	if p.ModRevision > from && p.Version-version-1-f.putsBetween(from, p.ModRevision) > 0 {
+		e.constraints = append(e.constraints, gapConstraint{key: p.Key, from: from, to: p.ModRevision, observed: p})
 	}
 }
 
-// merge combines observed versions with the same mod revision.
-func (f *facts) merge() {
-	merged := f.sights[:0]
-	for _, s := range f.sights {
+// mergeVersions combines observed versions with the same mod revision.
+func (f *keyFacts) mergeVersions() {
+	merged := f.versions[:0]
+	for _, s := range f.versions {
 		if n := len(merged); n > 0 && merged[n-1].mod == s.mod {
-			merged[n-1].join(s)
+			merged[n-1].merge(s)
 			continue
 		}
 		merged = append(merged, s)
 	}
-	f.sights = merged
+	f.versions = merged
 }
 
-// known counts the answered puts strictly between two revisions.
-func (f *facts) known(from, to kv.Revision) int64 { return within(f.puts, from, to) }
+// putsBetween counts the answered puts strictly between two revisions.
+func (f *keyFacts) putsBetween(from, to kv.Revision) int64 { return countBetween(f.puts, from, to) }
 
-// within counts the revisions strictly between two others in an ascending list.
-func within(list []kv.Revision, from, to kv.Revision) int64 {
+// countBetween counts the revisions strictly between two others in an ascending list.
+func countBetween(list []kv.Revision, from, to kv.Revision) int64 {
 	low, _ := slices.BinarySearch(list, from+1)
 	high, _ := slices.BinarySearch(list, to)
 	return int64(max(0, high-low))
 }
 
-func (e *evidence) isGap(r kv.Revision) bool {
+func (e *gapEvidence) isGap(r kv.Revision) bool {
 	_, ok := slices.BinarySearch(e.gaps, r)
 	return ok
 }
 
-// allows reports whether a gap can have left a key in state c. The key must not have been observed unchanged across
+// allowsKeyState reports whether a gap can have left a key in state c. The key must not have been observed unchanged across
 // the gap, and its next observed version must still be reachable.
-func (e *evidence) allows(c *cell, gap kv.Revision) bool {
+func (e *gapEvidence) allowsKeyState(c *KeyState, gap kv.Revision) bool {
 	f := e.facts[c.pair.Key]
 	if f == nil {
 		return true
 	}
-	n, _ := slices.BinarySearchFunc(f.sights, gap, func(s sight, r kv.Revision) int { return cmp.Compare(s.mod, r) })
-	if n > 0 && f.sights[n-1].until >= gap {
+	n, _ := slices.BinarySearchFunc(f.versions, gap, func(s observedVersion, r kv.Revision) int { return cmp.Compare(s.mod, r) })
+	if n > 0 && f.versions[n-1].until >= gap {
 		return false
 	}
-	if c.live && !e.mayVanish(c.pair.Key, f, gap) {
+	if c.live && !e.mayBeDeletedInTime(c.pair.Key, f, gap) {
 		return false
 	}
-	for ; n < len(f.sights); n++ {
-		next := f.sights[n].pair
+	for ; n < len(f.versions); n++ {
+		next := f.versions[n].pair
 		switch {
-		case next == nil && f.sights[n].mod == gap && !c.live:
+		case next == nil && f.versions[n].mod == gap && !c.live:
 			return false
 		case next == nil:
 			continue
 		case next.ModRevision == gap:
-			return c.live && samePair(&c.pair, next)
+			return c.live && SamePair(&c.pair, next)
 		case next.CreateRevision > gap, next.CreateRevision == NotRecorded, next.Version == NotRecorded:
 			return true
 		}
-		need := next.Version - c.pair.Version - 1 - f.known(gap, next.ModRevision)
+		need := next.Version - c.pair.Version - 1 - f.putsBetween(gap, next.ModRevision)
 		return c.live && c.pair.CreateRevision == next.CreateRevision &&
-			need >= 0 && need <= within(e.gaps, gap, next.ModRevision)
+			need >= 0 && need <= countBetween(e.gaps, gap, next.ModRevision)
 	}
 	return true
 }
 
-// mayVanish reports whether a key that exists after a gap can be gone when it is next seen
+// mayBeDeletedInTime reports whether a key that exists after a gap can be gone when it is next seen
 // to be absent.
-func (e *evidence) mayVanish(key string, f *facts, gap kv.Revision) bool {
-	n, _ := slices.BinarySearch(f.absent, gap)
-	if n == len(f.absent) {
+func (e *gapEvidence) mayBeDeletedInTime(key string, f *keyFacts, gap kv.Revision) bool {
+	n, _ := slices.BinarySearch(f.absentAt, gap)
+	if n == len(f.absentAt) {
 		return true
 	}
-	at := f.absent[n]
-	return within(f.dels, gap, at+1) > 0 || within(e.wideDels, gap, at+1) > 0 || e.mayDelete(key) && within(e.gaps, gap, at+1) > 0
+	at := f.absentAt[n]
+	return countBetween(f.deletes, gap, at+1) > 0 || countBetween(e.rangeDeletes, gap, at+1) > 0 || e.mayDelete(key) && countBetween(e.gaps, gap, at+1) > 0
 }
 
-// open returns how many writes a constraint still needs at a gap, given the key's state before that gap.
-func (e *evidence) open(d *demand, c *cell, gap kv.Revision) int64 {
-	if c == nil || !c.live || c.pair.CreateRevision != d.sight.CreateRevision {
+// missingWrites returns how many writes a constraint still needs at a gap, given the key's state before that gap.
+func (e *gapEvidence) missingWrites(d *gapConstraint, c *KeyState, gap kv.Revision) int64 {
+	if c == nil || !c.live || c.pair.CreateRevision != d.observed.CreateRevision {
 		return 0
 	}
 	if d.deletes {
 		return 1
 	}
-	return d.sight.Version - c.pair.Version - 1 - e.facts[d.key].known(gap, d.to)
+	return d.observed.Version - c.pair.Version - 1 - e.facts[d.key].putsBetween(gap, d.to)
 }

@@ -4,18 +4,18 @@ import "github.com/castaway-kv/castaway/kv"
 
 // logFiller fills gaps from the applied log. It never backtracks.
 type logFiller struct {
-	*witness
+	*replayer
 	applied []Applied
-	// record holds, for each gap, the position in applied of the entry that created that revision.
-	record []int32
-	next   int
+	// entryOfGap holds, for each gap, the position in applied of the entry that created that revision.
+	entryOfGap []int32
+	nextGap    int
 	// used are the operations that have filled a gap.
 	used map[int]bool
 }
 
 // newLogFiller returns nil if the log doesn't cover every gap.
-func newLogFiller(w *witness, applied []Applied) *logFiller {
-	f := &logFiller{witness: w, applied: applied, record: make([]int32, 0, len(w.gaps)), used: map[int]bool{}}
+func newLogFiller(w *replayer, applied []Applied) *logFiller {
+	f := &logFiller{replayer: w, applied: applied, entryOfGap: make([]int32, 0, len(w.gaps)), used: map[int]bool{}}
 	revision := kv.Revision(1)
 	for k := range applied {
 		a := &applied[k]
@@ -26,40 +26,40 @@ func newLogFiller(w *witness, applied []Applied) *logFiller {
 		if a.Revision != 0 {
 			revision = a.Revision
 		}
-		if n := len(f.record); n < len(w.gaps) && w.gaps[n] == revision && (a.Op < 0 || a.Op < len(w.history)) {
-			f.record = append(f.record, int32(k))
+		if n := len(f.entryOfGap); n < len(w.gaps) && w.gaps[n] == revision && (a.Op < 0 || a.Op < len(w.history)) {
+			f.entryOfGap = append(f.entryOfGap, int32(k))
 		}
 	}
-	if len(f.record) < len(w.gaps) {
+	if len(f.entryOfGap) < len(w.gaps) {
 		return nil
 	}
 	return f
 }
 
 func (f *logFiller) fill(at int) bool {
-	if f.next >= len(f.gaps) || f.gaps[f.next] != f.store.revision+1 {
+	if f.nextGap >= len(f.gaps) || f.gaps[f.nextGap] != f.store.revision+1 {
 		return false
 	}
-	a := f.applied[f.record[f.next]]
-	if a.Op < 0 && !isLeaseRequest(a.Request) { // only an expiry needs no operation
+	a := f.applied[f.entryOfGap[f.nextGap]]
+	if a.Op < 0 && !IsLeaseRequest(a.Request) { // only an expiry needs no operation
 		if a.Op = f.findWriter(a.Request); a.Op < 0 {
 			return false
 		}
 	}
-	f.next++
+	f.nextGap++
 	before := f.store.revision
-	f.store.until = f.firstReturn[at]
+	f.store.grantDeadline = f.firstReturn[at]
 	ok := false
 	switch {
-	case !f.spend():
+	case !f.Spend():
 		return false
 	case a.Op >= 0 && !f.mayFill(a, at):
 		return false
-	case isLeaseRequest(a.Request):
+	case IsLeaseRequest(a.Request):
 		revoke, _ := a.Request.(kv.LeaseRevokeRequest)
-		ok = f.store.expire(revoke.ID)
+		ok = f.store.Expire(revoke.ID)
 	default:
-		ok = f.store.apply(a.Request) == nil
+		ok = f.store.Apply(a.Request) == nil
 	}
 	if !ok || f.store.revision != before+1 {
 		return false
@@ -68,7 +68,7 @@ func (f *logFiller) fill(at int) bool {
 		f.used[a.Op] = true
 		f.placed = append(f.placed, int32(a.Op))
 		if f.history[a.Op].Outcome == Answered {
-			f.early[int32(a.Op)] = true // a revoke
+			f.earlyRevokes[int32(a.Op)] = true // a revoke
 		}
 	}
 	return true
@@ -76,8 +76,8 @@ func (f *logFiller) fill(at int) bool {
 
 // findWriter returns the first unused operation with that request and no response, or −1.
 func (f *logFiller) findWriter(r kv.Request) int {
-	for _, i := range f.writers {
-		if !f.used[int(i)] && sameRequest(r, f.history[i].Request) {
+	for _, i := range f.unknownWrites {
+		if !f.used[int(i)] && SameRequest(r, f.history[i].Request) {
 			return int(i)
 		}
 	}
@@ -88,13 +88,13 @@ func (f *logFiller) findWriter(r kv.Request) int {
 // only a hint: a faulty store may have applied a request twice, or one that it refused.
 func (f *logFiller) mayFill(a Applied, at int) bool {
 	op := &f.history[a.Op]
-	if f.used[a.Op] || op.Call > f.firstReturn[at] || !sameRequest(a.Request, op.Request) {
+	if f.used[a.Op] || op.Call > f.firstReturn[at] || !SameRequest(a.Request, op.Request) {
 		return false
 	}
 	_, revoked := op.Response.(kv.LeaseRevokeResponse) // which does not say whether it made a revision
 	return op.Outcome == Unknown || revoked && op.Response.At() == f.store.revision+1
 }
 
-func (f *logFiller) goBack(*keySet) int { return -1 }
+func (f *logFiller) backtrack(*keySet) int { return -1 }
 
-func (f *logFiller) failed() *keySet { return nil }
+func (f *logFiller) takeConflictKeys() *keySet { return nil }

@@ -7,104 +7,104 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// likely adds to a frame the choices that the evidence suggests for its gap.
-func (f *searchFiller) likely(fr *frame) {
-	musts := f.musts[fr.gap]
+// addLikelyChoices adds to a frame the choices that the evidence suggests for its gap.
+func (f *searchFiller) addLikelyChoices(fr *searchFrame) {
+	required := f.requiredWrites[fr.gap]
 	// An expiring lease deletes its keys, so a deletion leaves all choices open.
-	fr.must = len(musts) > 0 && !musts[0].deleted
+	fr.hasRequiredPut = len(required) > 0 && !required[0].deleted
 	for k := fr.at; k < len(f.order) && f.slots[k].revision() == fr.gap; k++ {
 		op := &f.history[f.order[k]]
-		if _, ok := op.Request.(kv.LeaseRevokeRequest); ok && !f.early[f.order[k]] && op.Call <= f.firstReturn[fr.at] {
-			fr.choices = append(fr.choices, choice{kind: chooseRevoke, of: f.order[k]})
+		if _, ok := op.Request.(kv.LeaseRevokeRequest); ok && !f.earlyRevokes[f.order[k]] && op.Call <= f.firstReturn[fr.at] {
+			fr.choices = append(fr.choices, gapChoice{kind: chooseRevoke, index: f.order[k]})
 		}
 	}
-	if len(musts) > 0 && musts[0].deleted {
-		f.offer(fr, f.byDel[musts[0].key])
-		f.offer(fr, f.wide)
+	if len(required) > 0 && required[0].deleted {
+		f.addCandidates(fr, f.byDelete[required[0].key])
+		f.addCandidates(fr, f.unindexed)
 		return
 	}
-	if fr.must {
-		list := f.byKey[musts[0].key]
-		if p := musts[0].pair; p != nil {
+	if fr.hasRequiredPut {
+		list := f.byKey[required[0].key]
+		if p := required[0].pair; p != nil {
 			list = f.byPut[kv.KeyValue{Key: p.Key, Value: p.Value}]
 		}
-		f.offer(fr, list)
-		f.offer(fr, f.wide)
+		f.addCandidates(fr, list)
+		f.addCandidates(fr, f.unindexed)
 		return
 	}
-	f.wantedHere(fr)
+	f.addConstrainedChoices(fr)
 }
 
-// wantedHere adds the candidates that satisfy the open constraints at a gap. If a constraint can't wait for a later
+// addConstrainedChoices adds the candidates that satisfy the open constraints at a gap. If a constraint can't wait for a later
 // gap, only its candidates are added. Otherwise those called last come first, because most operations take effect
 // soon after their call.
-func (f *searchFiller) wantedHere(fr *frame) {
+func (f *searchFiller) addConstrainedChoices(fr *searchFrame) {
 	revokes := len(fr.choices)
-	first, _ := slices.BinarySearchFunc(f.demands, fr.gap+1, func(d demand, r kv.Revision) int { return cmp.Compare(d.to, r) })
-	for n := first; n < len(f.demands); n++ {
-		d := &f.demands[n]
+	first, _ := slices.BinarySearchFunc(f.constraints, fr.gap+1, func(d gapConstraint, r kv.Revision) int { return cmp.Compare(d.to, r) })
+	for n := first; n < len(f.constraints); n++ {
+		d := &f.constraints[n]
 		if d.from >= fr.gap {
 			continue
 		}
-		open := f.open(d, f.store.keys[d.key], fr.gap)
-		if open <= 0 {
+		missing := f.missingWrites(d, f.store.keys[d.key], fr.gap)
+		if missing <= 0 {
 			continue
 		}
-		if open > within(f.gaps, fr.gap, d.to) {
+		if missing > countBetween(f.gaps, fr.gap, d.to) {
 			fr.choices = fr.choices[:revokes]
-			f.offerFor(fr, d)
+			f.addChoicesFor(fr, d)
 			return
 		}
-		f.offerFor(fr, d)
+		f.addChoicesFor(fr, d)
 	}
-	slices.SortStableFunc(fr.choices, func(a, b choice) int {
+	slices.SortStableFunc(fr.choices, func(a, b gapChoice) int {
 		if a.kind != b.kind || a.kind != chooseCandidate {
 			return cmp.Compare(b.kind, a.kind)
 		}
-		return cmp.Compare(b.of, a.of)
+		return cmp.Compare(b.index, a.index)
 	})
 }
 
-func (f *searchFiller) offerFor(fr *frame, d *demand) {
+func (f *searchFiller) addChoicesFor(fr *searchFrame, d *gapConstraint) {
 	if d.deletes {
-		f.offer(fr, f.byDel[d.key])
-		f.offer(fr, f.wide)
+		f.addCandidates(fr, f.byDelete[d.key])
+		f.addCandidates(fr, f.unindexed)
 		return
 	}
-	f.offer(fr, f.byKey[d.key])
+	f.addCandidates(fr, f.byKey[d.key])
 }
 
-// offer adds the unused candidates of a list that were called early enough for the gap, latest call first.
-func (f *searchFiller) offer(fr *frame, list []int32) {
+// addCandidates adds the unused candidates of a list that were called early enough for the gap, latest call first.
+func (f *searchFiller) addCandidates(fr *searchFrame, list []int32) {
 	for k := len(list) - 1; k >= 0; k-- {
-		c := &f.pool[list[k]]
-		if !c.used && (fr.must || !c.reserved) && f.history[c.op].Call <= f.firstReturn[fr.at] {
-			fr.choices = append(fr.choices, choice{kind: chooseCandidate, of: list[k]})
+		c := &f.candidates[list[k]]
+		if !c.used && (fr.hasRequiredPut || !c.reserved) && f.history[c.op].Call <= f.firstReturn[fr.at] {
+			fr.choices = append(fr.choices, gapChoice{kind: chooseCandidate, index: list[k]})
 		}
 	}
 }
 
-// widen adds every candidate and lease expiry that may fill the gap. It returns false if that was already done, or if
+// addRemainingChoices adds every candidate and lease expiry that may fill the gap. It returns false if that was already done, or if
 // the evidence excludes them.
-func (f *searchFiller) widen(fr *frame) bool {
-	if fr.widened || fr.must {
+func (f *searchFiller) addRemainingChoices(fr *searchFrame) bool {
+	if fr.exhaustive || fr.hasRequiredPut {
 		return false
 	}
-	fr.widened = true
-	last, _ := slices.BinarySearchFunc(f.pool, f.firstReturn[fr.at], func(c candidate, stamp int64) int {
-		if f.history[c.op].Call <= stamp {
+	fr.exhaustive = true
+	last, _ := slices.BinarySearchFunc(f.candidates, f.firstReturn[fr.at], func(c candidateWrite, deadline int64) int {
+		if f.history[c.op].Call <= deadline {
 			return -1
 		}
 		return 1
 	})
 	for n := last - 1; n >= 0; n-- {
-		if !f.pool[n].used && !f.pool[n].reserved {
-			fr.choices = append(fr.choices, choice{kind: chooseCandidate, of: int32(n)})
+		if !f.candidates[n].used && !f.candidates[n].reserved {
+			fr.choices = append(fr.choices, gapChoice{kind: chooseCandidate, index: int32(n)})
 		}
 	}
 	for _, id := range f.store.leaseIDs() {
-		if l := f.store.leases[id]; l.state == alive && len(l.keys) > 0 {
-			fr.choices = append(fr.choices, choice{kind: chooseExpiry, lease: id})
+		if l := f.store.leases[id]; l.state == leaseAlive && len(l.keys) > 0 {
+			fr.choices = append(fr.choices, gapChoice{kind: chooseExpiry, lease: id})
 		}
 	}
 	return true

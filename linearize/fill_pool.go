@@ -2,8 +2,8 @@ package linearize
 
 import "github.com/castaway-kv/castaway/kv"
 
-// candidate is a write with an unknown outcome, which may fill a gap.
-type candidate struct {
+// candidateWrite is a write with an unknown outcome, which may fill a gap.
+type candidateWrite struct {
 	op   int32
 	used bool
 	// class is shared by candidates with identical requests, of which only one need be tried.
@@ -13,15 +13,15 @@ type candidate struct {
 	reserved bool
 }
 
-// reserve keeps candidates for the gaps in which a known pair was put, if there are no more
+// reserveCandidates keeps candidates for the gaps in which a known pair was put, if there are no more
 // candidates for this pair than such gaps.
-func (f *searchFiller) reserve() {
-	if len(f.wide) > 0 {
+func (f *searchFiller) reserveCandidates() {
+	if len(f.unindexed) > 0 {
 		return // a put that keeps the old value may match any pair
 	}
 	need := map[kv.KeyValue]int{}
 	for _, gap := range f.gaps {
-		for _, m := range f.musts[gap] {
+		for _, m := range f.requiredWrites[gap] {
 			if m.pair == nil {
 				continue
 			}
@@ -29,22 +29,22 @@ func (f *searchFiller) reserve() {
 			need[p]++
 			if need[p] == len(f.byPut[p]) {
 				for _, n := range f.byPut[p] {
-					f.pool[n].reserved = true
+					f.candidates[n].reserved = true
 				}
 			}
 		}
 	}
 }
 
-// enter indexes candidate n by the keys and values that its request may write.
-func (f *searchFiller) enter(n int32, r kv.Request) {
-	wide := false
-	eachOp(r, func(op kv.Request) {
+// indexCandidate indexes candidate n by the keys and values that its request may write.
+func (f *searchFiller) indexCandidate(n int32, r kv.Request) {
+	unindexed := false
+	EachOp(r, func(op kv.Request) {
 		switch op := op.(type) {
 		case kv.PutRequest:
 			f.byKey[op.Key] = append(f.byKey[op.Key], n)
 			if op.IgnoreValue {
-				wide = true
+				unindexed = true
 				return
 			}
 			p := kv.KeyValue{Key: op.Key, Value: op.Value}
@@ -52,14 +52,14 @@ func (f *searchFiller) enter(n int32, r kv.Request) {
 		case kv.DeleteRangeRequest:
 			if op.End == "" {
 				f.byKey[op.Key] = append(f.byKey[op.Key], n)
-				f.byDel[op.Key] = append(f.byDel[op.Key], n)
+				f.byDelete[op.Key] = append(f.byDelete[op.Key], n)
 			}
-			wide = wide || op.End != ""
+			unindexed = unindexed || op.End != ""
 		case kv.LeaseRevokeRequest:
-			wide = true
+			unindexed = true
 		}
 	})
-	if wide {
-		f.wide = append(f.wide, n)
+	if unindexed {
+		f.unindexed = append(f.unindexed, n)
 	}
 }

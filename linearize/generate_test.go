@@ -7,77 +7,77 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// chooser is a source of choices: rapid's, or a seeded one for benchmarks.
-type chooser func(n int) int
+// Chooser is a source of choices: rapid's, or a seeded one for benchmarks.
+type Chooser func(n int) int
 
-// fault is a named way in which a store or a recorder can be wrong.
-type fault int
+// Fault is a named way in which a store or a recorder can be wrong.
+type Fault int
 
 const (
-	noFault fault = iota
+	NoFault Fault = iota
 	staleRead
-	lostWrite
+	LostWrite
 	doubledWrite
-	phantomValue
+	PhantomValue
 	wrongRevision
 	revisionReused
 	reordered
-	faults
+	NumFaults
 )
 
-func (f fault) String() string {
+func (f Fault) String() string {
 	return []string{"none", "stale read", "lost write", "doubled write", "phantom value", "wrong revision", "revision reused", "reordered"}[f]
 }
 
-// recipe says what kind of history to make.
-type recipe struct {
-	operations, clients, keys int
-	// unknown is the share of operations without an answer, in percent.
-	unknown int
-	fault   fault
-	// pasts allows reads at an explicit revision.
-	pasts bool
+// Params says what kind of history to make.
+type Params struct {
+	Operations, Clients, Keys int
+	// UnknownPercent is the share of operations without an answer, in percent.
+	UnknownPercent int
+	Fault          Fault
+	// PastReads allows reads at an explicit revision.
+	PastReads bool
 }
 
-// generate runs requests one after another on a naive store, each at a later
+// Generate runs requests one after another on a naive store, each at a later
 // moment, and gives each an interval around its moment, so that without a fault
 // the history is linearizable by construction.
-func generate(choose chooser, r recipe) History {
-	store := newNaive()
-	older := newNaive()
-	free := make([]int64, r.clients) // when each client may call again
+func Generate(choose Chooser, r Params) History {
+	store := NewNaiveStore()
+	older := NewNaiveStore()
+	free := make([]int64, r.Clients) // when each client may call again
 	var h History
 	at := -1
-	if r.fault != noFault {
-		at = choose(r.operations)
+	if r.Fault != NoFault {
+		at = choose(r.Operations)
 	}
 	moment := int64(0)
 	var late []kv.Request // lost operations that happen at a later moment
-	for i := range r.operations {
+	for i := range r.Operations {
 		if len(late) > 0 && choose(3) == 0 {
-			store.apply(late[0])
+			store.Apply(late[0])
 			late = late[1:]
 		}
-		op := Operation{Client: freeClient(choose, free, moment), Request: request(choose, r, store)}
+		op := Operation{Client: freeClient(choose, free, moment), Request: RandomRequest(choose, r, store)}
 		moment = max(moment+10, free[op.Client])
 		op.Call = max(free[op.Client], moment-int64(choose(40)))
 		op.Return = moment + int64(choose(40))
 		free[op.Client] = op.Return
-		if choose(100) < r.unknown {
-			op.Outcome, op.Err = Unknown, errTimeout
+		if choose(100) < r.UnknownPercent {
+			op.Outcome, op.Err = Unknown, ErrTimeout
 			switch choose(3) {
 			case 0:
-				store.apply(op.Request)
+				store.Apply(op.Request)
 			case 1:
 				late = append(late, op.Request)
 			}
 			h = append(h, op)
 			continue
 		}
-		before := store.clone()
-		op.Outcome, op.Response = Answered, store.apply(op.Request)
+		before := store.Clone()
+		op.Outcome, op.Response = Answered, store.Apply(op.Request)
 		if i == at {
-			store = spoil(r.fault, &op, older, before, store)
+			store = injectFault(r.Fault, &op, older, before, store)
 			free[op.Client] = op.Return
 		}
 		if op.Response == nil {
@@ -91,18 +91,18 @@ func generate(choose chooser, r recipe) History {
 	return h
 }
 
-var errTimeout = errors.New("timed out")
+var ErrTimeout = errors.New("timed out")
 
-// spoil corrupts one operation; it returns the store to go on with.
-func spoil(f fault, op *Operation, older, before, after *naive) *naive {
+// injectFault corrupts one operation; it returns the store to go on with.
+func injectFault(f Fault, op *Operation, older, before, after *NaiveStore) *NaiveStore {
 	switch f {
 	case staleRead:
-		op.Response = older.clone().apply(op.Request)
-	case lostWrite:
+		op.Response = older.Clone().Apply(op.Request)
+	case LostWrite:
 		return before
 	case doubledWrite:
-		after.apply(op.Request)
-	case phantomValue:
+		after.Apply(op.Request)
+	case PhantomValue:
 		if get, ok := op.Response.(kv.RangeResponse); ok && len(get.KVs) > 0 {
 			get.KVs[0].Value += "?"
 		}
@@ -128,7 +128,7 @@ func spoil(f fault, op *Operation, older, before, after *naive) *naive {
 }
 
 // freeClient returns a client that can call by the moment, if there is one.
-func freeClient(choose chooser, free []int64, moment int64) int {
+func freeClient(choose Chooser, free []int64, moment int64) int {
 	c := choose(len(free))
 	for range free {
 		if free[c] <= moment {
@@ -139,8 +139,8 @@ func freeClient(choose chooser, free []int64, moment int64) int {
 	return c
 }
 
-func request(choose chooser, r recipe, store *naive) kv.Request {
-	key := string(rune('a' + choose(r.keys)))
+func RandomRequest(choose Chooser, r Params, store *NaiveStore) kv.Request {
+	key := string(rune('a' + choose(r.Keys)))
 	value := fmt.Sprint(choose(4))
 	switch choose(8) {
 	case 0, 1:
@@ -150,7 +150,7 @@ func request(choose chooser, r recipe, store *naive) kv.Request {
 	case 3:
 		return kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}, Limit: int64(choose(3))}
 	case 4:
-		if r.pasts {
+		if r.PastReads {
 			return kv.RangeRequest{Span: kv.Span{Key: key}, Revision: kv.Revision(choose(len(store.states) + 1))}
 		}
 		return kv.RangeRequest{Span: kv.Span{Key: key}}

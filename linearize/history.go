@@ -93,7 +93,7 @@ func (h History) validateClients() error {
 		}
 		slices.SortStableFunc(order, byCall)
 	}
-	var latest clients
+	var latest latestOpByClient
 	for k := range h {
 		i := k
 		if order != nil {
@@ -109,13 +109,13 @@ func (h History) validateClients() error {
 	return nil
 }
 
-// clients maps a client ID to the index of its latest operation. Most IDs are small, and avoid the map.
-type clients struct {
+// latestOpByClient maps a client ID to the index of its latest operation. Most IDs are small, and avoid the map.
+type latestOpByClient struct {
 	small  [256]int32 // index of the operation, plus one
 	others map[int]int
 }
 
-func (c *clients) get(client int) (int, bool) {
+func (c *latestOpByClient) get(client int) (int, bool) {
 	if client >= 0 && client < len(c.small) {
 		return int(c.small[client]) - 1, c.small[client] > 0
 	}
@@ -123,7 +123,7 @@ func (c *clients) get(client int) (int, bool) {
 	return i, ok
 }
 
-func (c *clients) set(client, i int) {
+func (c *latestOpByClient) set(client, i int) {
 	if client >= 0 && client < len(c.small) {
 		c.small[client] = int32(i + 1)
 		return
@@ -135,7 +135,7 @@ func (c *clients) set(client, i int) {
 }
 
 func (op *Operation) validate(valuesOnly bool) error {
-	if err := covered(op.Request, valuesOnly); err != nil {
+	if err := validateRequest(op.Request, valuesOnly); err != nil {
 		return err
 	}
 	if op.Return < op.Call && (op.Outcome != Unknown || op.Return != 0) {
@@ -174,7 +174,7 @@ func validateResponse(r kv.Request, resp kv.Response) error {
 		_, fits = resp.(kv.DeleteRangeResponse)
 	case kv.TxnRequest:
 		if txn, ok := resp.(kv.TxnResponse); ok {
-			return validateTxn(r, txn)
+			return validateTxnResponse(r, txn)
 		}
 	case kv.CompactRequest:
 		_, fits = resp.(kv.CompactResponse)
@@ -195,7 +195,7 @@ func validateResponse(r kv.Request, resp kv.Response) error {
 	return nil
 }
 
-func validateTxn(r kv.TxnRequest, resp kv.TxnResponse) error {
+func validateTxnResponse(r kv.TxnRequest, resp kv.TxnResponse) error {
 	branch := r.Failure
 	if resp.Succeeded {
 		branch = r.Success

@@ -20,161 +20,161 @@ type Live struct {
 	// are no longer in memory.
 	Log func(record int) Applied
 
-	store   *store
-	records int
+	store   *Store
+	entries int
 	// recent holds the latest entries, which the store's journal can undo. baseRevision is the revision before them.
-	recent []record
-	base   kv.Revision
-	// old is a second store for reads of old revisions. It has applied the first oldStoreEntries entries.
-	old        *store
-	oldRecords int
+	recent       []recentEntry
+	baseRevision kv.Revision
+	// oldStore is a second store for reads of old revisions. It has applied the first oldStoreEntries entries.
+	oldStore        *Store
+	oldStoreEntries int
 
-	asked []asked
-	// lost holds the requests with an unknown outcome that may still take effect, by operation index.
-	lost map[int]kv.Request
-	// latest and maxRevision are the highest position and revision of any linearizable response so far.
-	latest place
-	newest kv.Revision
-	// lives holds, for each process, its recent serializable reads in ascending order of revision.
-	lives map[Served][]staleAnswer
+	inFlight []inFlightOp
+	// unknownWrites holds the requests with an unknown outcome that may still take effect, by operation index.
+	unknownWrites map[int]kv.Request
+	// maxPosition and maxRevision are the highest position and revision of any linearizable response so far.
+	maxPosition position
+	maxRevision kv.Revision
+	// serializableReads holds, for each process, its recent serializable reads in ascending order of revision.
+	serializableReads map[Served][]serializableRead
 
-	watched timeline
-	watches map[int]*watchCheck
-	broken  Property
-	doubt   string
+	watchLog    replayedLog
+	watches     map[int]*watchChecker
+	watchResult Property
+	suspected   string
 }
 
-// record is a log entry with the journal mark before it and the revision after it.
-type record struct {
+// recentEntry is a log entry with the journal mark before it and the revision after it.
+type recentEntry struct {
 	request  kv.Request
 	mark     int
 	revision kv.Revision
 }
 
-// place is a position in the linearization: 2k is log entry k, and 2k+1 is a read that follows it.
-type place int
+// position is a position in the linearization: 2k is log entry k, and 2k+1 is a read that follows it.
+type position int
 
-// asked is an operation that has been called but has not returned.
-type asked struct {
+// inFlightOp is an operation that has been called but has not returned.
+type inFlightOp struct {
 	op   int
 	call int64
-	// floor and minRevision are the highest position and revision of the responses that preceded the call.
-	floor  place
-	newest kv.Revision
-	// records holds the numbers of the log entries that the operation caused. There are several only if it was
+	// minPosition and minRevision are the highest position and revision of the responses that preceded the call.
+	minPosition position
+	minRevision kv.Revision
+	// entries holds the numbers of the log entries that the operation caused. There are several only if it was
 	// retried.
-	records []int
+	entries []int
 	changed bool
 }
 
-type staleAnswer struct {
+type serializableRead struct {
 	returned int64
 	revision kv.Revision
 }
 
-// recentRecords is the minimum number of log entries that can be undone.
-const recentRecords = 1024
+// minRecentEntries is the minimum number of log entries that can be undone.
+const minRecentEntries = 1024
 
 // NewLive returns a checker for a run that starts with an empty store. Set Log before using it.
 func NewLive() *Live {
-	l := &Live{store: newStore(), base: 1, lost: map[int]kv.Request{}, lives: map[Served][]staleAnswer{}, watches: map[int]*watchCheck{}}
-	l.store.journaling, l.store.keepPast, l.store.until = true, true, math.MaxInt64
-	l.watched.first = 2
+	l := &Live{store: newStore(), baseRevision: 1, unknownWrites: map[int]kv.Request{}, serializableReads: map[Served][]serializableRead{}, watches: map[int]*watchChecker{}}
+	l.store.journaling, l.store.keepPast, l.store.grantDeadline = true, true, math.MaxInt64
+	l.watchLog.firstRevision = 2
 	return l
 }
 
 // Doubt describes the first inconsistency that was found, or returns "".
-func (l *Live) Doubt() string { return l.doubt }
+func (l *Live) Doubt() string { return l.suspected }
 
-func (l *Live) doubts(format string, args ...any) {
-	if l.doubt == "" {
-		l.doubt = fmt.Sprintf(format, args...)
+func (l *Live) suspectf(format string, args ...any) {
+	if l.suspected == "" {
+		l.suspected = fmt.Sprintf(format, args...)
 	}
 }
 
 // Call records that an operation begins. op is its index in the history.
 func (l *Live) Call(op int, call int64) {
-	l.asked = append(l.asked, asked{op: op, call: call, floor: l.latest, newest: l.newest})
+	l.inFlight = append(l.inFlight, inFlightOp{op: op, call: call, minPosition: l.maxPosition, minRevision: l.maxRevision})
 }
 
 // Apply records the next log entry, when the first member applies it.
 func (l *Live) Apply(a *Applied) {
-	mark, before := l.store.mark(), l.store.revision
+	mark, before := l.store.Mark(), l.store.revision
 	err := carryOut(l.store, a.Request)
-	l.records++
-	l.recent = append(l.recent, record{a.Request, mark, l.store.revision})
+	l.entries++
+	l.recent = append(l.recent, recentEntry{a.Request, mark, l.store.revision})
 	changed := l.store.revision != before
 	if a.Changed != changed || changed && a.Revision != 0 && a.Revision != l.store.revision {
-		l.doubts("the record at index %d says that it made revision %d: by the specification it makes %s", a.Index, a.Revision, madeWords(changed, l.store.revision))
+		l.suspectf("the record at index %d says that it made revision %d: by the specification it makes %s", a.Index, a.Revision, formatNewRevision(changed, l.store.revision))
 	}
 	if c, ok := a.Request.(kv.CompactRequest); ok && err == nil {
-		l.watched.compactions = []appliedCompaction{{l.records, c.Revision}}
+		l.watchLog.compactions = []appliedCompaction{{l.entries, c.Revision}}
 	}
 	if changed {
-		l.publish(mark)
+		l.retainEvents(mark)
 	}
-	l.attribute(a, changed || err == nil && isLeaseRequest(a.Request))
-	if len(l.recent) >= 2*recentRecords {
-		l.forget()
+	l.attributeEntry(a, changed || err == nil && IsLeaseRequest(a.Request))
+	if len(l.recent) >= 2*minRecentEntries {
+		l.dropOldEntries()
 	}
 }
 
-// attribute links a log entry to the operation that caused it. Only lease expiries have none.
-func (l *Live) attribute(a *Applied, changed bool) {
+// attributeEntry links a log entry to the operation that caused it. Only lease expiries have none.
+func (l *Live) attributeEntry(a *Applied, changed bool) {
 	if a.Op < 0 {
 		if _, ends := a.Request.(kv.LeaseRevokeRequest); changed && !ends {
-			l.doubts("nobody asked for the record at index %d", a.Index)
+			l.suspectf("nobody asked for the record at index %d", a.Index)
 		}
 		return
 	}
-	if i := l.find(a.Op); i >= 0 {
-		u := &l.asked[i]
+	if i := l.findInFlight(a.Op); i >= 0 {
+		u := &l.inFlight[i]
 		if changed && u.changed {
-			l.doubts("operation %d takes effect twice", a.Op)
+			l.suspectf("operation %d takes effect twice", a.Op)
 		}
-		u.records, u.changed = append(u.records, l.records), u.changed || changed
+		u.entries, u.changed = append(u.entries, l.entries), u.changed || changed
 		return
 	}
 	if !changed {
 		return
 	}
-	if r, ok := l.lost[a.Op]; !ok || !sameRequest(r, a.Request) {
-		l.doubts("operation %d takes effect after its end, at index %d", a.Op, a.Index)
+	if r, ok := l.unknownWrites[a.Op]; !ok || !SameRequest(r, a.Request) {
+		l.suspectf("operation %d takes effect after its end, at index %d", a.Op, a.Index)
 	}
-	delete(l.lost, a.Op)
+	delete(l.unknownWrites, a.Op)
 }
 
-// find returns the position of an operation in inFlight, or −1.
-func (l *Live) find(op int) int {
-	return slices.IndexFunc(l.asked, func(u asked) bool { return u.op == op })
+// findInFlight returns the position of an operation in inFlight, or −1.
+func (l *Live) findInFlight(op int) int {
+	return slices.IndexFunc(l.inFlight, func(u inFlightOp) bool { return u.op == op })
 }
 
-// forget drops everything before the last minRecentEntries log entries.
-func (l *Live) forget() {
-	n := len(l.recent) - recentRecords
-	l.base = l.recent[n-1].revision
-	l.store.forgetBefore(l.base)
+// dropOldEntries drops everything before the last minRecentEntries log entries.
+func (l *Live) dropOldEntries() {
+	n := len(l.recent) - minRecentEntries
+	l.baseRevision = l.recent[n-1].revision
+	l.store.ForgetBefore(l.baseRevision)
 	from := l.recent[n].mark
 	l.store.journal = slices.Delete(l.store.journal, 0, from)
 	l.recent = slices.Delete(l.recent, 0, n)
 	for i := range l.recent {
 		l.recent[i].mark -= from
 	}
-	l.store.forgetLeases()
+	l.store.ForgetLeases()
 }
 
 // Return records how an operation ended and which process responded, and checks the response.
 func (l *Live) Return(op int, o *Operation, by Served) {
-	i := l.find(op)
-	u := l.asked[i]
-	l.asked = slices.Delete(l.asked, i, i+1)
+	i := l.findInFlight(op)
+	u := l.inFlight[i]
+	l.inFlight = slices.Delete(l.inFlight, i, i+1)
 	if err := o.validate(false); err != nil {
-		l.doubts("operation %d: %v", op, err)
+		l.suspectf("operation %d: %v", op, err)
 		return
 	}
-	for _, k := range u.records {
-		if !l.isOf(k, o.Request) {
-			l.doubts("operation %d is another one in the log", op)
+	for _, k := range u.entries {
+		if !l.entryHasRequest(k, o.Request) {
+			l.suspectf("operation %d is another one in the log", op)
 			return
 		}
 	}
@@ -184,32 +184,32 @@ func (l *Live) Return(op int, o *Operation, by Served) {
 		fits = !u.changed && l.mayRefuse(&u, o)
 	case o.Outcome == Unknown:
 		if !u.changed && !kv.ReadOnly(o.Request) {
-			l.lost[op] = o.Request
+			l.unknownWrites[op] = o.Request
 		}
-	case serializable(o.Request):
-		fits = l.fitsPast(o) && l.goesOn(&u, o, by)
+	case IsSerializable(o.Request):
+		fits = l.matchesStaleRead(o) && l.checkMonotonicRead(&u, o, by)
 	default:
-		at := l.placeOf(&u, o)
-		l.latest, l.newest = max(l.latest, at), max(l.newest, o.Response.At())
+		at := l.findPosition(&u, o)
+		l.maxPosition, l.maxRevision = max(l.maxPosition, at), max(l.maxRevision, o.Response.At())
 		fits = at > 0
 	}
 	if !fits {
-		l.doubts("operation %d, %s, can't be %v so", op, shorten(o.Request.String()), o.Outcome)
+		l.suspectf("operation %d, %s, can't be %v so", op, shorten(o.Request.String()), o.Outcome)
 	}
 }
 
-// gone returns the number of log entries that have been dropped from recent.
-func (l *Live) gone() int { return l.records - len(l.recent) }
+// droppedEntries returns the number of log entries that have been dropped from recent.
+func (l *Live) droppedEntries() int { return l.entries - len(l.recent) }
 
-// isOf reports whether log entry k is still in memory and contains request r.
-func (l *Live) isOf(k int, r kv.Request) bool {
-	i := k - 1 - l.gone()
-	return i >= 0 && sameRequest(l.recent[i].request, r)
+// entryHasRequest reports whether log entry k is still in memory and contains request r.
+func (l *Live) entryHasRequest(k int, r kv.Request) bool {
+	i := k - 1 - l.droppedEntries()
+	return i >= 0 && SameRequest(l.recent[i].request, r)
 }
 
 // mayRefuse reports whether a refusal is justified. Only reads at explicit revisions are examined: the revision must
 // be compacted, or newer than all responses before the call.
-func (l *Live) mayRefuse(u *asked, o *Operation) bool {
+func (l *Live) mayRefuse(u *inFlightOp, o *Operation) bool {
 	get, ok := o.Request.(kv.RangeRequest)
 	switch {
 	case !ok || get.Revision <= 0:
@@ -217,141 +217,141 @@ func (l *Live) mayRefuse(u *asked, o *Operation) bool {
 	case errors.Is(o.Err, kv.ErrCompacted):
 		return get.Revision < l.store.compacted
 	case errors.Is(o.Err, kv.ErrFutureRevision):
-		return get.Serializable || u.newest < get.Revision
+		return get.Serializable || u.minRevision < get.Revision
 	}
 	return true
 }
 
-// placeOf returns the first position at which an operation's response matches the store and follows all operations
+// findPosition returns the first position at which an operation's response matches the store and follows all operations
 // that returned before its call. It returns 0 if there is none.
-func (l *Live) placeOf(u *asked, o *Operation) place {
-	for _, k := range u.records {
-		if at := place(2 * k); at > u.floor && l.fitsAfter(k-1, o) {
+func (l *Live) findPosition(u *inFlightOp, o *Operation) position {
+	for _, k := range u.entries {
+		if at := position(2 * k); at > u.minPosition && l.matchesAfterEntry(k-1, o) {
 			return at
 		}
 	}
-	if len(u.records) > 0 {
+	if len(u.entries) > 0 {
 		return 0
 	}
 	r := o.Response.At()
-	k := max(l.gone()+l.reached(r), int(u.floor/2))
-	for ; k <= l.records && l.revisionAfter(k) == r; k++ {
-		if l.fitsAfter(k, o) {
-			return place(2*k + 1)
+	k := max(l.droppedEntries()+l.entriesToReach(r), int(u.minPosition/2))
+	for ; k <= l.entries && l.revisionAfter(k) == r; k++ {
+		if l.matchesAfterEntry(k, o) {
+			return position(2*k + 1)
 		}
-		if !isLeaseRequest(o.Request) {
+		if !IsLeaseRequest(o.Request) {
 			break // of all changes without a revision, only those of leases are visible
 		}
 	}
 	return 0
 }
 
-// reached returns how many of the recent entries it took to reach revision r.
-func (l *Live) reached(r kv.Revision) int {
-	if r <= l.base {
+// entriesToReach returns how many of the recent entries it took to reach revision r.
+func (l *Live) entriesToReach(r kv.Revision) int {
+	if r <= l.baseRevision {
 		return 0
 	}
-	n, _ := slices.BinarySearchFunc(l.recent, r, func(x record, r kv.Revision) int { return int(x.revision - r) })
+	n, _ := slices.BinarySearchFunc(l.recent, r, func(x recentEntry, r kv.Revision) int { return int(x.revision - r) })
 	return n + 1
 }
 
 // revisionAfter returns the revision after log entry k, which must be a recent entry or the last dropped one.
 func (l *Live) revisionAfter(k int) kv.Revision {
-	if i := k - 1 - l.gone(); i >= 0 {
+	if i := k - 1 - l.droppedEntries(); i >= 0 {
 		return l.recent[i].revision
 	}
-	return l.base
+	return l.baseRevision
 }
 
-// fitsAfter reports whether an operation's response matches the store after log entry k. It undoes the later entries
+// matchesAfterEntry reports whether an operation's response matches the store after log entry k. It undoes the later entries
 // for the comparison and then applies them again.
-func (l *Live) fitsAfter(k int, o *Operation) bool {
-	n := k - l.gone()
+func (l *Live) matchesAfterEntry(k int, o *Operation) bool {
+	n := k - l.droppedEntries()
 	if n < 0 {
 		return false
 	}
 	if n < len(l.recent) {
-		l.store.undo(l.recent[n].mark)
+		l.store.Undo(l.recent[n].mark)
 	}
-	fits := l.fits(l.store, l.base, o)
+	fits := l.matchesStore(l.store, l.baseRevision, o)
 	for i := n; i < len(l.recent); i++ {
 		carryOut(l.store, l.recent[i].request) //nolint:errcheck // a replay has the same result as the first time
 	}
 	return fits
 }
 
-// fits reports whether an operation's response matches store s, which has the past revisions from oldest on.
-func (l *Live) fits(s *store, back kv.Revision, o *Operation) bool {
-	mark := s.mark()
-	defer s.undo(mark)
-	s.forgotten = back
-	defer func() { s.forgotten = 0 }() // replaying the log needs no limit, because nobody reads its answers
-	if isLeaseRequest(o.Request) {
-		return s.leaseStep(o.Request, o.Response)
+// matchesStore reports whether an operation's response matches store s, which has the past revisions from oldest on.
+func (l *Live) matchesStore(s *Store, oldest kv.Revision, o *Operation) bool {
+	mark := s.Mark()
+	defer s.Undo(mark)
+	s.oldestKept = oldest
+	defer func() { s.oldestKept = 0 }() // replaying the log needs no limit, because nobody reads its answers
+	if IsLeaseRequest(o.Request) {
+		return s.ApplyLease(o.Request, o.Response)
 	}
-	err := s.apply(o.Request)
-	if errors.Is(err, errForgotten) {
-		return l.fitsLongAgo(o)
+	err := s.Apply(o.Request)
+	if errors.Is(err, ErrForgotten) {
+		return l.matchesForgottenRevision(o)
 	}
-	return err == nil && s.out.matches(o.Request, o.Response, comparison{})
+	return err == nil && s.out.matches(o.Request, o.Response, matchOptions{})
 }
 
-// fitsPast reports whether a serializable read matches the store at the revision in its header.
-func (l *Live) fitsPast(o *Operation) bool {
+// matchesStaleRead reports whether a serializable read matches the store at the revision in its header.
+func (l *Live) matchesStaleRead(o *Operation) bool {
 	r := o.Response.At()
 	switch {
 	case r > l.store.revision:
 		return false
-	case r >= l.base:
-		return l.fitsAfter(l.gone()+l.reached(r), o)
+	case r >= l.baseRevision:
+		return l.matchesAfterEntry(l.droppedEntries()+l.entriesToReach(r), o)
 	}
-	return l.fits(l.at(r), math.MaxInt64, o)
+	return l.matchesStore(l.storeAt(r), math.MaxInt64, o)
 }
 
-// fitsLongAgo checks a read at an explicit revision that is no longer in memory.
-func (l *Live) fitsLongAgo(o *Operation) bool {
+// matchesForgottenRevision checks a read at an explicit revision that is no longer in memory.
+func (l *Live) matchesForgottenRevision(o *Operation) bool {
 	get, ok := o.Request.(kv.RangeRequest)
 	if !ok {
 		return false
 	}
-	s := l.at(get.Revision)
+	s := l.storeAt(get.Revision)
 	get.Revision = 0
-	err := s.apply(get)
+	err := s.Apply(get)
 	s.out.revision = o.Response.At()
-	return err == nil && s.out.matches(get, o.Response, comparison{})
+	return err == nil && s.out.matches(get, o.Response, matchOptions{})
 }
 
-// at rebuilds the store at an old revision from the log. The caller must not change it.
-func (l *Live) at(r kv.Revision) *store {
-	if l.old == nil || l.old.revision > r {
-		l.old, l.oldRecords = newStore(), 0
+// storeAt rebuilds the store at an old revision from the log. The caller must not change it.
+func (l *Live) storeAt(r kv.Revision) *Store {
+	if l.oldStore == nil || l.oldStore.revision > r {
+		l.oldStore, l.oldStoreEntries = newStore(), 0
 	}
-	for l.old.revision < r {
-		l.oldRecords++
-		carryOut(l.old, l.Log(l.oldRecords).Request) //nolint:errcheck // a replay has the same result as the first time
+	for l.oldStore.revision < r {
+		l.oldStoreEntries++
+		carryOut(l.oldStore, l.Log(l.oldStoreEntries).Request) //nolint:errcheck // a replay has the same result as the first time
 	}
-	return l.old
+	return l.oldStore
 }
 
-// goesOn records a serializable read, and reports whether its revision is at least that of every such read that the
+// checkMonotonicRead records a serializable read, and reports whether its revision is at least that of every such read that the
 // same process had returned before the call.
-func (l *Live) goesOn(u *asked, o *Operation, by Served) bool {
-	reads := l.lives[by]
-	n, _ := slices.BinarySearchFunc(reads, u.call, func(x staleAnswer, call int64) int { return int(x.returned - call) })
+func (l *Live) checkMonotonicRead(u *inFlightOp, o *Operation, by Served) bool {
+	reads := l.serializableReads[by]
+	n, _ := slices.BinarySearchFunc(reads, u.call, func(x serializableRead, call int64) int { return int(x.returned - call) })
 	r := o.Response.At()
 	if n > 0 && reads[n-1].revision > r {
 		return false
 	}
 	if k := len(reads); k == 0 || reads[k-1].revision < r {
-		reads = append(reads, staleAnswer{o.Return, r})
+		reads = append(reads, serializableRead{o.Return, r})
 	}
 	oldest := o.Return // earliest call of the operations under way
-	for i := range l.asked {
-		oldest = min(oldest, l.asked[i].call)
+	for i := range l.inFlight {
+		oldest = min(oldest, l.inFlight[i].call)
 	}
 	for len(reads) > 1 && reads[1].returned < oldest {
 		reads = reads[1:]
 	}
-	l.lives[by] = reads
+	l.serializableReads[by] = reads
 	return true
 }

@@ -5,19 +5,19 @@ import "github.com/castaway-kv/castaway/kv"
 // Watch records that a client opens a stream, identified by number. From must be known.
 func (l *Live) Watch(number int, x Watch) {
 	if len(l.watches) == 0 {
-		l.watched.first, l.watched.events = l.store.revision+1, nil
+		l.watchLog.firstRevision, l.watchLog.events = l.store.revision+1, nil
 	}
 	needed := x.From
 	if x.Next > 0 {
 		needed = min(needed, x.Next)
 	}
-	if needed < l.watched.first {
-		l.recall(max(2, needed))
+	if needed < l.watchLog.firstRevision {
+		l.rebuildEvents(max(2, needed))
 	}
-	w := newWatchCheck(&x, &l.watched, &l.broken)
+	w := newWatchChecker(&x, &l.watchLog, &l.watchResult)
 	l.watches[number] = w
-	if !w.begin() {
-		l.doubts("%s", l.broken.Reason)
+	if !w.checkStart() {
+		l.suspectf("%s", l.watchResult.Reason)
 	}
 }
 
@@ -27,50 +27,50 @@ func (l *Live) Hear(number int, b *Batch) {
 	if w == nil {
 		return
 	}
-	if !w.batch(b) {
+	if !w.checkBatch(b) {
 		delete(l.watches, number)
 	}
-	if l.broken.Result == Broken {
-		l.doubts("%s", l.broken.Reason)
+	if l.watchResult.Result == Broken {
+		l.suspectf("%s", l.watchResult.Reason)
 	}
 }
 
 // Unwatch records that a client closes a stream.
 func (l *Live) Unwatch(number int) { delete(l.watches, number) }
 
-// publish keeps the events of the last revision as long as a watch may need them.
-func (l *Live) publish(mark int) {
-	t := &l.watched
+// retainEvents keeps the events of the last revision as long as a watch may need them.
+func (l *Live) retainEvents(mark int) {
+	t := &l.watchLog
 	if len(l.watches) == 0 {
-		t.first, t.events = l.store.revision+1, nil
+		t.firstRevision, t.events = l.store.revision+1, nil
 		return
 	}
-	t.events = append(t.events, l.store.eventsSince(mark))
-	if len(t.events)%recentRecords != 0 {
+	t.events = append(t.events, l.store.EventsSince(mark))
+	if len(t.events)%minRecentEntries != 0 {
 		return
 	}
-	needed := t.head() + 1
+	needed := t.lastRevision() + 1
 	//castaway:unordered a minimum
 	for _, w := range l.watches {
-		w.skip()
+		w.skipUnmatched()
 		needed = min(needed, w.next)
 	}
-	t.events = append([][]kv.Event(nil), t.events[needed-t.first:]...)
-	t.first = needed
+	t.events = append([][]kv.Event(nil), t.events[needed-t.firstRevision:]...)
+	t.firstRevision = needed
 }
 
-// recall rebuilds dropped events from the log, starting at a revision.
-func (l *Live) recall(from kv.Revision) {
+// rebuildEvents rebuilds dropped events from the log, starting at a revision.
+func (l *Live) rebuildEvents(from kv.Revision) {
 	s := newStore()
 	s.journaling = true
 	var events [][]kv.Event
-	for k := 1; s.revision < l.watched.first-1; k++ {
+	for k := 1; s.revision < l.watchLog.firstRevision-1; k++ {
 		s.journal = s.journal[:0]
 		before := s.revision
 		carryOut(s, l.Log(k).Request) //nolint:errcheck // a replay has the same result as the first time
 		if s.revision != before && s.revision >= from {
-			events = append(events, s.eventsSince(0))
+			events = append(events, s.EventsSince(0))
 		}
 	}
-	l.watched.first, l.watched.events = from, append(events, l.watched.events...)
+	l.watchLog.firstRevision, l.watchLog.events = from, append(events, l.watchLog.events...)
 }

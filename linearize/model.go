@@ -52,8 +52,8 @@ func (m *Model[S, I, O]) Words(op *Event[I, O]) string {
 	return fmt.Sprintf("%v: %v", op.Input, *out)
 }
 
-// begin returns the initial state of the partition that an input belongs to.
-func (m *Model[S, I, O]) begin(in I) S {
+// InitialState returns the initial state of the partition that an input belongs to.
+func (m *Model[S, I, O]) InitialState(in I) S {
 	if m.Begin == nil || m.Partition == nil {
 		return m.Init
 	}
@@ -83,13 +83,13 @@ func CheckModel[S, I, O any](m Model[S, I, O], history []Event[I, O], opts Optio
 			v.Err, v.Reason = err, err.Error()
 			return v
 		}
-		v.count(history[i].Outcome)
+		v.Count(history[i].Outcome)
 	}
-	newModelJudge(m, history, opts).run(&v)
+	newModelChecker(m, history, opts).run(&v)
 	return v
 }
 
-func (v *Verdict) count(o Outcome) {
+func (v *Verdict) Count(o Outcome) {
 	switch o {
 	case Refused:
 		v.Refused++

@@ -6,62 +6,62 @@ import (
 	"strings"
 )
 
-// meet adds a state to probeStates if it is new, and returns its 1-based index.
-func (s *sweep[S, I, O]) meet(state S) int {
-	for k := range s.met {
-		if s.equal(s.met[k], state) {
+// recordProbeState adds a state to probeStates if it is new, and returns its 1-based index.
+func (s *sweep[S, I, O]) recordProbeState(state S) int {
+	for k := range s.probeStates {
+		if s.equal(s.probeStates[k], state) {
 			return k + 1
 		}
 	}
-	s.met = append(s.met, state)
-	return len(s.met)
+	s.probeStates = append(s.probeStates, state)
+	return len(s.probeStates)
 }
 
-// possible returns the states that are possible between the call and the return of operation probe, according to the
+// possibleStates returns the states that are possible between the call and the return of operation probe, according to the
 // other responses. It returns nil if the sweep gives up.
-func (j *modelJudge[S, I, O]) possible(part []int, asked int) []S {
-	judge, op := *j, &j.history[asked]
-	judge.end, judge.forgetful = 2*j.steps+firstRound, true
-	s := newSweep(&judge, j.begin(op.Input), nil)
-	s.asked = asked
-	for _, i := range j.byCall(part) {
+func (j *modelChecker[S, I, O]) possibleStates(part []int, probe int) []S {
+	checker, op := *j, &j.history[probe]
+	checker.maxSteps, checker.resultOnly = 2*j.steps+firstRoundSteps, true
+	s := newSweep(&checker, j.InitialState(op.Input), nil)
+	s.probe = probe
+	for _, i := range j.sortedByCall(part) {
 		if j.history[i].Call <= op.Return {
-			s.add(j.task(i))
+			s.add(j.sweepOp(i))
 		}
 	}
-	s.returnsBefore(op.Return)
-	slot := slices.IndexFunc(s.open[:], func(t task[I, O]) bool { return t.Event == op })
+	s.advanceTo(op.Return)
+	slot := slices.IndexFunc(s.inFlight[:], func(t sweepOp[I, O]) bool { return t.Event == op })
 	if slot < 0 {
 		return nil
 	}
-	s.returned(slot)
+	s.processReturn(slot)
 	var states []S
-	for k := range s.met {
-		if slices.ContainsFunc(s.configs, func(c config[S]) bool { return c.met == k+1 }) {
-			states = append(states, s.met[k])
+	for k := range s.probeStates {
+		if slices.ContainsFunc(s.configs, func(c configuration[S]) bool { return c.probeState == k+1 }) {
+			states = append(states, s.probeStates[k])
 		}
 	}
 	return states
 }
 
-// statesWords lists states, for example `be 1, 2 or 3`.
-func statesWords[S any](states []S) string {
-	const most = 4
-	words := make([]string, 0, most)
-	for _, s := range states[:min(len(states), most)] {
+// formatStates lists states, for example `be 1, 2 or 3`.
+func formatStates[S any](states []S) string {
+	const maxListed = 4
+	texts := make([]string, 0, maxListed)
+	for _, s := range states[:min(len(states), maxListed)] {
 		if any(s) == nil {
-			words = append(words, "nil")
+			texts = append(texts, "nil")
 			continue
 		}
-		words = append(words, shorten(fmt.Sprint(s)))
+		texts = append(texts, shorten(fmt.Sprint(s)))
 	}
 	switch n := len(states); {
 	case n == 0:
 		return "have many values, none of which fits"
 	case n == 1:
-		return "only be " + words[0]
-	case n > most:
-		return fmt.Sprintf("be %s or one of %d others", strings.Join(words, ", "), n-most)
+		return "only be " + texts[0]
+	case n > maxListed:
+		return fmt.Sprintf("be %s or one of %d others", strings.Join(texts, ", "), n-maxListed)
 	}
-	return "be " + strings.Join(words[:len(words)-1], ", ") + " or " + words[len(words)-1]
+	return "be " + strings.Join(texts[:len(texts)-1], ", ") + " or " + texts[len(texts)-1]
 }

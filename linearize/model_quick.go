@@ -28,30 +28,30 @@ type quickSearch[S, I, O any] struct {
 	low, high int
 	hash      uint64
 	// seen holds the visited states, bits their sets of placed operations, and table is a hash index into seen.
-	seen  []reached[S]
+	seen  []visitedState[S]
 	bits  []uint64
 	table []int32
 }
 
-// reached is a state with its set of placed operations: all before word low, plus those in quickSearch.bits[from:to].
+// visitedState is a state with its set of placed operations: all before word low, plus those in quickSearch.bits[from:to].
 // Its size depends on the number of concurrent operations, not on the length of the history.
-type reached[S any] struct {
+type visitedState[S any] struct {
 	hash          uint64
 	state         S
 	low, from, to int32
 }
 
-// quick reports whether a quickSearch finds an order. The result is meaningless if the
+// runQuick reports whether a quickSearch finds an order. The result is meaningless if the
 // search was stopped.
-func (s *modelSearch[S, I, O]) quick() bool {
+func (s *modelSearch[S, I, O]) runQuick() bool {
 	q := &quickSearch[S, I, O]{modelSearch: s, placed: make([]uint64, (len(s.ops)+63)/64), table: make([]int32, 512)}
-	s.each = pointSize
-	q.link()
+	s.bytesPerNode = searchNodeBytes
+	q.buildEventList()
 	head := int32(2 * len(s.ops))
 	at := s.deepest
 	stack := make([]int32, 0, len(s.ops)) // the operations placed
-	for e := q.next[head]; at.answered < s.answered; {
-		if e != head && e&1 == 0 && !at.done {
+	for e := q.next[head]; at.completed < s.completed; {
+		if e != head && e&1 == 0 && !at.closed {
 			if next := q.place(at, e/2); next != nil {
 				stack = append(stack, e/2)
 				at, e = next, q.next[head]
@@ -68,16 +68,16 @@ func (s *modelSearch[S, I, O]) quick() bool {
 		}
 		n := stack[len(stack)-1]
 		stack = stack[:len(stack)-1]
-		q.toggle(n)
-		q.putBack(n)
-		at, e = at.before, q.next[2*n]
+		q.togglePlaced(n)
+		q.relink(n)
+		at, e = at.parent, q.next[2*n]
 	}
 	s.deepest = at // another order may have more operations without an answer
 	return true
 }
 
-// link builds the linked list of calls and returns.
-func (q *quickSearch[S, I, O]) link() {
+// buildEventList builds the linked list of calls and returns.
+func (q *quickSearch[S, I, O]) buildEventList() {
 	type event struct {
 		at int64
 		e  int32
@@ -85,7 +85,7 @@ func (q *quickSearch[S, I, O]) link() {
 	events := make([]event, 0, 2*len(q.ops))
 	for n, i := range q.ops {
 		events = append(events, event{q.history[i].Call, int32(2 * n)})
-		if q.known(i) {
+		if q.hasResponse(i) {
 			events = append(events, event{q.history[i].Return, int32(2*n + 1)})
 		}
 	}
@@ -107,13 +107,13 @@ func (q *quickSearch[S, I, O]) link() {
 
 // place linearizes the segment's n-th operation. It returns nil if the model rejects it or the result was visited
 // before.
-func (q *quickSearch[S, I, O]) place(from *point[S], n int32) *point[S] {
-	if !q.goOn() {
+func (q *quickSearch[S, I, O]) place(from *searchNode[S], n int32) *searchNode[S] {
+	if !q.takeStep() {
 		return nil
 	}
 	i := q.ops[n]
 	op := &q.history[i]
-	known := q.known(i)
+	known := q.hasResponse(i)
 	var out *O
 	if known {
 		out = &op.Output
@@ -125,25 +125,25 @@ func (q *quickSearch[S, I, O]) place(from *point[S], n int32) *point[S] {
 	if !ok || q.feasible != nil && !q.feasible(state) {
 		return nil
 	}
-	q.toggle(n)
-	if !q.isNew(state) {
-		q.toggle(n)
+	q.togglePlaced(n)
+	if !q.markVisited(state) {
+		q.togglePlaced(n)
 		return nil
 	}
 	if known && q.ReadOnly != nil && q.ReadOnly(op.Input, out) {
-		from.done = true
+		from.closed = true
 	}
-	next := q.point(state, from, i)
+	next := q.newNode(state, from, i)
 	if known {
-		next.answered++
+		next.completed++
 	}
-	next.passed = !known && q.equal(state, from.state)
-	q.takeOut(n)
+	next.noEffect = !known && q.equal(state, from.state)
+	q.unlink(n)
 	return next
 }
 
-// toggle marks an operation as placed, or as not placed.
-func (q *quickSearch[S, I, O]) toggle(n int32) {
+// togglePlaced marks an operation as placed, or as not placed.
+func (q *quickSearch[S, I, O]) togglePlaced(n int32) {
 	word := int(n / 64)
 	q.placed[word] ^= 1 << (n % 64)
 	q.hash ^= mix.Bits(uint64(n) + 1)
@@ -156,35 +156,35 @@ func (q *quickSearch[S, I, O]) toggle(n int32) {
 	}
 }
 
-// takeOut removes an operation's events from the list. relink undoes that, and must be called in reverse order.
-func (q *quickSearch[S, I, O]) takeOut(n int32) {
-	for e := 2 * n; e <= q.lastOf(n); e++ {
+// unlink removes an operation's events from the list. relink undoes that, and must be called in reverse order.
+func (q *quickSearch[S, I, O]) unlink(n int32) {
+	for e := 2 * n; e <= q.lastEvent(n); e++ {
 		q.next[q.prev[e]], q.prev[q.next[e]] = q.next[e], q.prev[e]
 	}
 }
 
-func (q *quickSearch[S, I, O]) putBack(n int32) {
-	for e := q.lastOf(n); e >= 2*n; e-- {
+func (q *quickSearch[S, I, O]) relink(n int32) {
+	for e := q.lastEvent(n); e >= 2*n; e-- {
 		q.next[q.prev[e]], q.prev[q.next[e]] = e, e
 	}
 }
 
-// lastOf returns an operation's last event.
-func (q *quickSearch[S, I, O]) lastOf(n int32) int32 {
-	if q.known(q.ops[n]) {
+// lastEvent returns an operation's last event.
+func (q *quickSearch[S, I, O]) lastEvent(n int32) int32 {
+	if q.hasResponse(q.ops[n]) {
 		return 2*n + 1
 	}
 	return 2 * n
 }
 
-// isNew remembers a state with its placed operations, and reports whether it is new.
-func (q *quickSearch[S, I, O]) isNew(state S) bool {
+// markVisited remembers a state with its placed operations, and reports whether it is new.
+func (q *quickSearch[S, I, O]) markVisited(state S) bool {
 	hash := q.hash
 	if q.Hash != nil {
 		hash ^= q.Hash(state)
 	}
 	if 2*len(q.seen) >= len(q.table) {
-		q.grow()
+		q.growTable()
 	}
 	placed := q.placed[q.low:q.high]
 	slot := hash & uint64(len(q.table)-1)
@@ -196,13 +196,13 @@ func (q *quickSearch[S, I, O]) isNew(state S) bool {
 	}
 	from := len(q.bits)
 	q.bits = append(q.bits, placed...)
-	q.seen = append(q.seen, reached[S]{hash, state, int32(q.low), int32(from), int32(len(q.bits))})
-	q.room -= int64(8 * len(placed))
+	q.seen = append(q.seen, visitedState[S]{hash, state, int32(q.low), int32(from), int32(len(q.bits))})
+	q.bytesLeft -= int64(8 * len(placed))
 	q.table[slot] = int32(len(q.seen))
 	return true
 }
 
-func (q *quickSearch[S, I, O]) grow() {
+func (q *quickSearch[S, I, O]) growTable() {
 	q.table = make([]int32, 4*len(q.table))
 	for k := range q.seen {
 		slot := q.seen[k].hash & uint64(len(q.table)-1)

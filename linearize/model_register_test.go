@@ -31,7 +31,7 @@ func registerModel(initial int) Model[int, cellInput, int] {
 
 // registerHistory returns a random history of a register in which each value is
 // written once, but for a few.
-func registerHistory(choose chooser, initial int) []Event[cellInput, int] {
+func registerHistory(choose Chooser, initial int) []Event[cellInput, int] {
 	var h []Event[cellInput, int]
 	s, m, written := initial, cellModel(false), 0
 	for i := range 1 + choose(7) {
@@ -72,24 +72,24 @@ func registerHistory(choose chooser, initial int) []Event[cellInput, int] {
 	return h
 }
 
-// registerIsRight: where the judge of registers decides, it does as brute force.
-func registerIsRight(t tester, choose chooser) (decided bool, want Result) {
+// verifyRegisterChecker: where the judge of registers decides, it does as brute force.
+func verifyRegisterChecker(t TB, choose Chooser) (decided bool, want Result) {
 	t.Helper()
 	initial := choose(3)
 	h, m := registerHistory(choose, initial), registerModel(initial)
 	want = Violation
-	if bruteModel(m, h, make([]bool, len(h)), make([]bool, len(h)), initial) {
+	if bruteForceModel(m, h, make([]bool, len(h)), make([]bool, len(h)), initial) {
 		want = Linearizable
 	}
-	j := newModelJudge(m, h, Options{})
-	for _, part := range j.parts() {
-		order, wrong := judgeRegister(j, section[int]{start: initial, ops: part})
+	j := newModelChecker(m, h, Options{})
+	for _, part := range j.partitions() {
+		order, wrong := checkRegister(j, segment[int]{start: initial, ops: part})
 		switch {
 		case order != nil:
 			if want != Linearizable {
 				t.Fatalf("order %v, brute force found none\n%+v", order, h)
 			}
-			explains(t, m, h, order)
+			verifyOrder(t, m, h, order)
 		case wrong != nil && want != Violation:
 			t.Fatalf("%s, but brute force found an order\n%+v", wrong.reason, h)
 		}
@@ -104,8 +104,8 @@ func registerIsRight(t tester, choose chooser) (decided bool, want Result) {
 func TestRegistersAgainstBruteForce(t *testing.T) {
 	decided, results := 0, [3]int{}
 	for seed := range uint64(30_000) {
-		sure, want := registerIsRight(t, seeded(seed))
-		if sure {
+		ok, want := verifyRegisterChecker(t, Seeded(seed))
+		if ok {
 			decided++
 			results[want]++
 		}
@@ -116,7 +116,7 @@ func TestRegistersAgainstBruteForce(t *testing.T) {
 }
 
 func FuzzRegisters(f *testing.F) {
-	f.Fuzz(rapid.MakeFuzz(func(t *rapid.T) { registerIsRight(t, rapidChooser(t)) }))
+	f.Fuzz(rapid.MakeFuzz(func(t *rapid.T) { verifyRegisterChecker(t, RapidChooser(t)) }))
 }
 
 // A value that was never written is found among values that were written often.

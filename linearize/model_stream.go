@@ -12,51 +12,51 @@ import (
 // the operations in flight, and the last few thousand of each partition to explain a violation. If too many
 // operations are concurrent, it buffers all further ones for a search at the end.
 type ModelStream[S, I, O any] struct {
-	judge *modelJudge[S, I, O]
-	opts  Options
-	// parts is sorted by first operation, and byName indexes it.
-	parts  []*streamed[S, I, O]
-	byName map[string]*streamed[S, I, O]
-	// called is the latest call time, and count the number of operations so far.
-	called int64
-	count  int
-	// held counts the operations that are kept for a search. windowSize is a field so that tests can lower it.
-	held, window int
-	// wrong is the partition with a violation, or nil.
-	wrong   *streamed[S, I, O]
-	verdict Verdict
-	// around holds the operations that the last call of checkWindow examined.
-	around []task[I, O]
+	checker *modelChecker[S, I, O]
+	opts    Options
+	// partitions is sorted by first operation, and byName indexes it.
+	partitions []*streamPartition[S, I, O]
+	byName     map[string]*streamPartition[S, I, O]
+	// lastCall is the latest call time, and count the number of operations so far.
+	lastCall int64
+	count    int
+	// buffered counts the operations that are kept for a search. windowSize is a field so that tests can lower it.
+	buffered, windowSize int
+	// violated is the partition with a violation, or nil.
+	violated *streamPartition[S, I, O]
+	verdict  Verdict
+	// lastWindow holds the operations that the last call of checkWindow examined.
+	lastWindow []sweepOp[I, O]
 }
 
-// streamed is the sweep of one partition, with its latest operations in two windows.
-type streamed[S, I, O any] struct {
+// streamPartition is the sweep of one partition, with its latest operations in two windows.
+type streamPartition[S, I, O any] struct {
 	*sweep[S, I, O]
-	older, newer window[S, I, O]
+	older, newer opWindow[S, I, O]
 }
 
-// window holds consecutive operations of a partition, and the state before them.
-type window[S, I, O any] struct {
+// opWindow holds consecutive operations of a partition, and the state before them.
+type opWindow[S, I, O any] struct {
 	start S
-	tasks []task[I, O]
+	ops   []sweepOp[I, O]
 }
 
 const (
-	// windowMost is the number of operations after which a window ends, as soon as the sweep has a single
+	// defaultWindowSize is the number of operations after which a window ends, as soon as the sweep has a single
 	// configuration.
-	windowMost = 2000
-	// heldMost limits the operations that are kept for a search.
-	heldMost = 2_000_000
+	defaultWindowSize = 2000
+	// maxBufferedOps limits the operations that are kept for a search.
+	maxBufferedOps = 2_000_000
 )
 
 // NewModelStream returns a checker for one history.
 func NewModelStream[S, I, O any](m Model[S, I, O], opts Options) *ModelStream[S, I, O] {
-	judge := newModelJudge(m, nil, opts)
-	judge.forgetful = true
+	checker := newModelChecker(m, nil, opts)
+	checker.resultOnly = true
 	if opts.Steps <= 0 {
-		judge.end = math.MaxInt64
+		checker.maxSteps = math.MaxInt64
 	}
-	return &ModelStream[S, I, O]{judge: judge, opts: opts, byName: map[string]*streamed[S, I, O]{}, called: math.MinInt64, window: windowMost}
+	return &ModelStream[S, I, O]{checker: checker, opts: opts, byName: map[string]*streamPartition[S, I, O]{}, lastCall: math.MinInt64, windowSize: defaultWindowSize}
 }
 
 // Add judges one more operation. It returns false when further operations can't change the
@@ -65,46 +65,46 @@ func (s *ModelStream[S, I, O]) Add(op Event[I, O]) (more bool, err error) {
 	if err := op.validate(s.count); err != nil {
 		return false, err
 	}
-	if op.Call < s.called {
+	if op.Call < s.lastCall {
 		return false, fmt.Errorf("linearize: operation %d of client %d: %w", s.count, op.Client, ErrNotByCall)
 	}
-	s.called = op.Call
-	s.verdict.count(op.Outcome)
-	t := task[I, O]{Event: &op, number: s.count}
+	s.lastCall = op.Call
+	s.verdict.Count(op.Outcome)
+	t := sweepOp[I, O]{Event: &op, index: s.count}
 	s.count++
 	if op.Outcome == Answered {
 		t.out = &op.Output
 	}
-	if op.Outcome == Refused || t.out == nil && s.judge.ReadOnly != nil && s.judge.ReadOnly(op.Input, nil) {
+	if op.Outcome == Refused || t.out == nil && s.checker.ReadOnly != nil && s.checker.ReadOnly(op.Input, nil) {
 		return true, nil
 	}
-	p := s.part(op.Input)
-	p.newer.tasks = append(p.newer.tasks, t)
+	p := s.partitionFor(op.Input)
+	p.newer.ops = append(p.newer.ops, t)
 	if !p.add(t) {
-		s.wrong = p
+		s.violated = p
 		return false, nil
 	}
-	if p.wide {
-		s.held++
-	} else if len(p.newer.tasks) >= s.window && len(p.configs) == 1 {
-		p.older, p.newer = p.newer, window[S, I, O]{p.start.state, p.rest()}
+	if p.gaveUp {
+		s.buffered++
+	} else if len(p.newer.ops) >= s.windowSize && len(p.configs) == 1 {
+		p.older, p.newer = p.newer, opWindow[S, I, O]{p.checkpoint.state, p.remainingOps()}
 	}
-	return s.held < heldMost && !s.judge.stopped, nil
+	return s.buffered < maxBufferedOps && !s.checker.stopped, nil
 }
 
-// part returns the partition that an input belongs to, and creates it if necessary.
-func (s *ModelStream[S, I, O]) part(in I) *streamed[S, I, O] {
+// partitionFor returns the partition that an input belongs to, and creates it if necessary.
+func (s *ModelStream[S, I, O]) partitionFor(in I) *streamPartition[S, I, O] {
 	name := ""
-	if s.judge.Partition != nil {
-		name = s.judge.Partition(in)
+	if s.checker.Partition != nil {
+		name = s.checker.Partition(in)
 	}
 	p := s.byName[name]
 	if p == nil {
-		start := s.judge.begin(in)
-		p = &streamed[S, I, O]{sweep: newSweep(s.judge, start, nil)}
+		start := s.checker.InitialState(in)
+		p = &streamPartition[S, I, O]{sweep: newSweep(s.checker, start, nil)}
 		p.newer.start = start
 		s.byName[name] = p
-		s.parts = append(s.parts, p)
+		s.partitions = append(s.partitions, p)
 	}
 	return p
 }
@@ -112,62 +112,62 @@ func (s *ModelStream[S, I, O]) part(in I) *streamed[S, I, O] {
 // Finish checks the remaining operations. The verdict has no Order. For a violation, it also returns the result of
 // FindModelCore on the surrounding operations.
 func (s *ModelStream[S, I, O]) Finish() (Verdict, Contradiction) {
-	s.verdict.by(Sweep)
-	for _, p := range s.parts {
-		if s.wrong == nil && !p.finish() {
-			s.wrong = p
+	s.verdict.recordAlgorithm(Sweep)
+	for _, p := range s.partitions {
+		if s.violated == nil && !p.finish() {
+			s.violated = p
 		}
 	}
 	switch {
-	case s.judge.stopped:
+	case s.checker.stopped:
 		s.verdict.Reason = fmt.Sprintf("the steps or the time ended after %d operations: give more", s.count)
 		return s.verdict, Contradiction{}
-	case s.wrong != nil:
-		return s.search(s.wrong.last())
-	case s.held >= heldMost:
-		s.verdict.Reason = fmt.Sprintf("too many operations are concurrent: a search would have to keep %d of them; check a shorter history", heldMost)
+	case s.violated != nil:
+		return s.checkWindow(s.violated.mergedWindows())
+	case s.buffered >= maxBufferedOps:
+		s.verdict.Reason = fmt.Sprintf("too many operations are concurrent: a search would have to keep %d of them; check a shorter history", maxBufferedOps)
 		return s.verdict, Contradiction{}
 	}
-	for _, p := range s.parts {
-		if !p.wide {
+	for _, p := range s.partitions {
+		if !p.gaveUp {
 			continue
 		}
-		v, core := s.search(window[S, I, O]{p.start.state, p.rest()})
+		v, core := s.checkWindow(opWindow[S, I, O]{p.checkpoint.state, p.remainingOps()})
 		if v.Result != Linearizable {
 			return v, core
 		}
-		s.verdict.by(v.Judge)
+		s.verdict.recordAlgorithm(v.Judge)
 	}
-	s.verdict.Result, s.verdict.Steps = Linearizable, s.judge.steps
+	s.verdict.Result, s.verdict.Steps = Linearizable, s.checker.steps
 	return s.verdict, Contradiction{}
 }
 
-// last returns both windows as one.
-func (p *streamed[S, I, O]) last() window[S, I, O] {
-	if len(p.older.tasks) == 0 {
+// mergedWindows returns both windows as one.
+func (p *streamPartition[S, I, O]) mergedWindows() opWindow[S, I, O] {
+	if len(p.older.ops) == 0 {
 		return p.newer
 	}
-	all := slices.Concat(p.older.tasks, p.newer.tasks)
-	byNumber := func(a, b task[I, O]) int { return cmp.Compare(a.number, b.number) }
+	all := slices.Concat(p.older.ops, p.newer.ops)
+	byNumber := func(a, b sweepOp[I, O]) int { return cmp.Compare(a.index, b.index) }
 	slices.SortFunc(all, byNumber)
-	return window[S, I, O]{p.older.start, slices.CompactFunc(all, func(a, b task[I, O]) bool { return a.number == b.number })}
+	return opWindow[S, I, O]{p.older.start, slices.CompactFunc(all, func(a, b sweepOp[I, O]) bool { return a.index == b.index })}
 }
 
-// search judges a window as a separate history.
-func (s *ModelStream[S, I, O]) search(w window[S, I, O]) (Verdict, Contradiction) {
-	m := s.judge.Model
+// checkWindow judges a window as a separate history.
+func (s *ModelStream[S, I, O]) checkWindow(w opWindow[S, I, O]) (Verdict, Contradiction) {
+	m := s.checker.Model
 	m.Init, m.Begin, m.Feasible = w.start, nil, nil // they would need all operations
-	history, numbers := make([]Event[I, O], len(w.tasks)), make([]int, len(w.tasks))
-	s.around = w.tasks
-	for k, t := range w.tasks {
-		history[k], numbers[k] = *t.Event, t.number
+	history, numbers := make([]Event[I, O], len(w.ops)), make([]int, len(w.ops))
+	s.lastWindow = w.ops
+	for k, t := range w.ops {
+		history[k], numbers[k] = *t.Event, t.index
 	}
-	j := newModelJudge(m, history, s.opts)
-	j.numbers = numbers
+	j := newModelChecker(m, history, s.opts)
+	j.historyIndices = numbers
 	v := s.verdict
 	j.run(&v)
 	core := ModelCore(m, history, v, s.opts)
-	v.translate(numbers)
+	v.Renumber(numbers)
 	for k, i := range core.Operations {
 		core.Operations[k] = numbers[i]
 	}
@@ -178,8 +178,8 @@ func (s *ModelStream[S, I, O]) search(w window[S, I, O]) (Verdict, Contradiction
 // Around returns the operations around a violation, with their indices in the history. Call it after Finish.
 func (s *ModelStream[S, I, O]) Around() iter.Seq2[int, Event[I, O]] {
 	return func(yield func(int, Event[I, O]) bool) {
-		for _, t := range s.around {
-			if !yield(t.number, *t.Event) {
+		for _, t := range s.lastWindow {
+			if !yield(t.index, *t.Event) {
 				return
 			}
 		}

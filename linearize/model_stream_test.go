@@ -9,9 +9,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// streamIsTheWhole: judging while reading gives the verdict of the whole, and the
+// verifyModelStream: judging while reading gives the verdict of the whole, and the
 // operations that it names contradict each other.
-func streamIsTheWhole(t tester, choose chooser) Result {
+func verifyModelStream(t TB, choose Chooser) Result {
 	t.Helper()
 	initial := choose(3)
 	var h []Event[cellInput, int]
@@ -28,7 +28,7 @@ func streamIsTheWhole(t tester, choose chooser) Result {
 	}
 	whole := CheckModel(m, h, Options{})
 	s := NewModelStream(m, Options{})
-	s.window, s.judge.most = 1+choose(4), 1+choose(4)
+	s.windowSize, s.checker.maxConfigs = 1+choose(4), 1+choose(4)
 	for _, op := range h {
 		more, err := s.Add(op)
 		if err != nil {
@@ -54,10 +54,10 @@ func streamIsTheWhole(t tester, choose chooser) Result {
 	return v.Result
 }
 
-func TestModelStreamIsTheWhole(t *testing.T) {
+func TestModelStreamMatchesCheckModel(t *testing.T) {
 	results := [3]int{}
 	for seed := range uint64(20_000) {
-		results[streamIsTheWhole(t, seeded(seed))]++
+		results[verifyModelStream(t, Seeded(seed))]++
 	}
 	if results[Linearizable] < 5000 || results[Violation] < 2000 {
 		t.Error(results)
@@ -65,7 +65,7 @@ func TestModelStreamIsTheWhole(t *testing.T) {
 }
 
 func FuzzModelStream(f *testing.F) {
-	f.Fuzz(rapid.MakeFuzz(func(t *rapid.T) { streamIsTheWhole(t, rapidChooser(t)) }))
+	f.Fuzz(rapid.MakeFuzz(func(t *rapid.T) { verifyModelStream(t, RapidChooser(t)) }))
 }
 
 // A long history is explained by what came last.
@@ -82,8 +82,8 @@ func TestModelStreamForgets(t *testing.T) {
 	for i := range writes {
 		add(cellInput{f: cellWrite, arg: i + 1}, 0)
 	}
-	for _, p := range s.parts {
-		if held := len(p.older.tasks) + len(p.newer.tasks); held > 3*windowMost {
+	for _, p := range s.partitions {
+		if held := len(p.older.ops) + len(p.newer.ops); held > 3*defaultWindowSize {
 			t.Errorf("%d operations are remembered", held)
 		}
 	}
@@ -96,7 +96,7 @@ func TestModelStreamForgets(t *testing.T) {
 }
 
 // A search without room for an answer is no pass.
-func TestModelStreamWithoutRoom(t *testing.T) {
+func TestModelStreamOutOfBudget(t *testing.T) {
 	s := NewModelStream(cellModel(true), Options{})
 	for i := range 2000 {
 		op := Event[cellInput, int]{Client: i % 40, Call: int64(10 * i), Return: int64(10*i + 395), Outcome: Answered}

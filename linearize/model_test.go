@@ -48,7 +48,7 @@ func cellModel(narrow bool) Model[int, cellInput, int] {
 
 // cellHistory returns a random history, mostly right: operations take effect at
 // moments within their intervals, and some answers are spoilt.
-func cellHistory(choose chooser) []Event[cellInput, int] {
+func cellHistory(choose Chooser) []Event[cellInput, int] {
 	var h []Event[cellInput, int]
 	s, m := 0, cellModel(false)
 	for i := range 1 + choose(7) {
@@ -79,17 +79,17 @@ func cellHistory(choose chooser) []Event[cellInput, int] {
 	return h
 }
 
-// bruteModel tries every order that real time allows, with every subset of the
+// bruteForceModel tries every order that real time allows, with every subset of the
 // operations without an answer.
-func bruteModel(m Model[int, cellInput, int], h []Event[cellInput, int], relaxed []bool, done []bool, s int) bool {
+func bruteForceModel(m Model[int, cellInput, int], h []Event[cellInput, int], relaxed []bool, done []bool, s int) bool {
 	counts := func(i int) bool { return h[i].Outcome == Answered && !relaxed[i] }
-	left, soonest := false, int64(0)
+	pending, soonest := false, int64(0)
 	for i, e := range h {
-		if !done[i] && counts(i) && (!left || e.Return < soonest) {
-			left, soonest = true, e.Return
+		if !done[i] && counts(i) && (!pending || e.Return < soonest) {
+			pending, soonest = true, e.Return
 		}
 	}
-	if !left {
+	if !pending {
 		return true
 	}
 	for i, e := range h {
@@ -105,7 +105,7 @@ func bruteModel(m Model[int, cellInput, int], h []Event[cellInput, int], relaxed
 			continue
 		}
 		done[i] = true
-		if bruteModel(m, h, relaxed, done, next) {
+		if bruteForceModel(m, h, relaxed, done, next) {
 			return true
 		}
 		done[i] = false
@@ -113,15 +113,15 @@ func bruteModel(m Model[int, cellInput, int], h []Event[cellInput, int], relaxed
 	return false
 }
 
-// modelIsRight: the verdict is that of brute force, in the quick round as in the
+// verifyModelChecker: the verdict is that of brute force, in the quick round as in the
 // others, with and without what narrows the search; the order explains all
 // answers; and a core is a minimal contradiction.
-func modelIsRight(t tester, choose chooser) Result {
+func verifyModelChecker(t TB, choose Chooser) Result {
 	t.Helper()
 	h := cellHistory(choose)
 	none := make([]bool, len(h))
 	want := Violation
-	if bruteModel(cellModel(false), h, none, make([]bool, len(h)), 0) {
+	if bruteForceModel(cellModel(false), h, none, make([]bool, len(h)), 0) {
 		want = Linearizable
 	}
 	for _, narrow := range []bool{false, true} {
@@ -135,36 +135,36 @@ func modelIsRight(t tester, choose chooser) Result {
 			t.Fatalf("brute force says %v, porcupine alone %v\n%+v", want, alone, h)
 		}
 		if want == Linearizable {
-			explains(t, m, h, alone.Order)
+			verifyOrder(t, m, h, alone.Order)
 		}
 		for _, quick := range []bool{false, true} {
-			j := newModelJudge(m, h, Options{})
+			j := newModelChecker(m, h, Options{})
 			ok := true
-			for _, ops := range j.parts() {
-				s := newModelSearch(j, section[int]{ops: j.byCall(ops)}, 1<<30)
+			for _, ops := range j.partitions() {
+				s := newModelSearch(j, segment[int]{ops: j.sortedByCall(ops)}, 1<<30)
 				if quick {
-					ok = s.quick()
+					ok = s.runQuick()
 				} else {
-					ok = s.run()
+					ok = s.runPorcupine()
 				}
 			}
 			if ok != (want == Linearizable) {
 				t.Fatalf("brute force says %v, a search (quick: %v) %v\n%+v", want, quick, ok, h)
 			}
 		}
-		for most := range 4 { // a sweep that gives up early leaves the rest to a search
-			j := newModelJudge(m, h, Options{})
-			j.most = most
+		for maxConfigs := range 4 { // a sweep that gives up early leaves the rest to a search
+			j := newModelChecker(m, h, Options{})
+			j.maxConfigs = maxConfigs
 			var v Verdict
 			if j.run(&v); v.Result != want {
-				t.Fatalf("brute force says %v, the check %v (at most %d configurations)\n%+v", want, v, most, h)
+				t.Fatalf("brute force says %v, the check %v (at most %d configurations)\n%+v", want, v, maxConfigs, h)
 			}
 			if want == Linearizable {
-				explains(t, m, h, v.Order)
+				verifyOrder(t, m, h, v.Order)
 			}
 		}
 		if want == Linearizable {
-			explains(t, m, h, v.Order)
+			verifyOrder(t, m, h, v.Order)
 			continue
 		}
 		c := ModelCore(m, h, v, Options{})
@@ -175,11 +175,11 @@ func modelIsRight(t tester, choose chooser) Result {
 			}
 			return r
 		}
-		if bruteModel(m, h, relaxed(c.Operations), make([]bool, len(h)), 0) {
+		if bruteForceModel(m, h, relaxed(c.Operations), make([]bool, len(h)), 0) {
 			t.Fatalf("core %v is no contradiction\n%+v", c, h)
 		}
 		for k := range c.Operations {
-			if !bruteModel(m, h, relaxed(slices.Delete(slices.Clone(c.Operations), k, k+1)), make([]bool, len(h)), 0) {
+			if !bruteForceModel(m, h, relaxed(slices.Delete(slices.Clone(c.Operations), k, k+1)), make([]bool, len(h)), 0) {
 				t.Fatalf("core %v is not minimal\n%+v", c, h)
 			}
 		}
@@ -187,8 +187,8 @@ func modelIsRight(t tester, choose chooser) Result {
 	return want
 }
 
-// explains replays an order.
-func explains(t tester, m Model[int, cellInput, int], h []Event[cellInput, int], order []int) {
+// verifyOrder replays an order.
+func verifyOrder(t TB, m Model[int, cellInput, int], h []Event[cellInput, int], order []int) {
 	t.Helper()
 	s := m.Init
 	for n, i := range order {
@@ -219,7 +219,7 @@ func explains(t tester, m Model[int, cellInput, int], h []Event[cellInput, int],
 func TestModelsAgainstBruteForce(t *testing.T) {
 	results := [3]int{}
 	for seed := range uint64(6000) {
-		results[modelIsRight(t, seeded(seed))]++
+		results[verifyModelChecker(t, Seeded(seed))]++
 	}
 	if results[Linearizable] < 1000 || results[Violation] < 300 {
 		t.Errorf("%v", results)
@@ -227,7 +227,7 @@ func TestModelsAgainstBruteForce(t *testing.T) {
 }
 
 func FuzzModels(f *testing.F) {
-	f.Fuzz(rapid.MakeFuzz(func(t *rapid.T) { modelIsRight(t, rapidChooser(t)) }))
+	f.Fuzz(rapid.MakeFuzz(func(t *rapid.T) { verifyModelChecker(t, RapidChooser(t)) }))
 }
 
 // A violation names all states that an answer could have been about.

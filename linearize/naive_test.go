@@ -7,21 +7,21 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// naive is a second store, written differently from State: a map per revision,
+// NaiveStore is a second store, written differently from State: a map per revision,
 // flat transactions only. It makes the histories of the tests, and the judge
 // by brute force replays on it.
-type naive struct{ states []map[string]kv.KeyValue }
+type NaiveStore struct{ states []map[string]kv.KeyValue }
 
-func newNaive() *naive { return &naive{states: []map[string]kv.KeyValue{{}}} }
+func NewNaiveStore() *NaiveStore { return &NaiveStore{states: []map[string]kv.KeyValue{{}}} }
 
-func (n *naive) clone() *naive { return &naive{states: slices.Clone(n.states)} }
+func (n *NaiveStore) Clone() *NaiveStore { return &NaiveStore{states: slices.Clone(n.states)} }
 
-func (n *naive) revision() kv.Revision { return kv.Revision(len(n.states)) }
+func (n *NaiveStore) Revision() kv.Revision { return kv.Revision(len(n.states)) }
 
-// apply runs a request; a nil response means that the store refused it.
-func (n *naive) apply(r kv.Request) kv.Response {
+// Apply runs a request; a nil response means that the store refused it.
+func (n *NaiveStore) Apply(r kv.Request) kv.Response {
 	now := maps.Clone(n.states[len(n.states)-1])
-	rev, wrote := n.revision(), false
+	rev, wrote := n.Revision(), false
 	resp := n.run(r, now, &wrote)
 	if txn, ok := resp.(kv.TxnResponse); ok {
 		txn.Revision = rev
@@ -36,12 +36,12 @@ func (n *naive) apply(r kv.Request) kv.Response {
 	return resp
 }
 
-func (n *naive) run(r kv.Request, now map[string]kv.KeyValue, wrote *bool) kv.Response {
+func (n *NaiveStore) run(r kv.Request, now map[string]kv.KeyValue, wrote *bool) kv.Response {
 	at := func() kv.Header {
 		if *wrote {
-			return kv.Header{Revision: n.revision() + 1}
+			return kv.Header{Revision: n.Revision() + 1}
 		}
-		return kv.Header{Revision: n.revision()}
+		return kv.Header{Revision: n.Revision()}
 	}
 	switch r := r.(type) {
 	case kv.PutRequest:
@@ -63,7 +63,7 @@ func (n *naive) run(r kv.Request, now map[string]kv.KeyValue, wrote *bool) kv.Re
 		return kv.DeleteRangeResponse{Header: at(), Deleted: int64(len(keys))}
 	case kv.RangeRequest:
 		from := now
-		if r.Revision > n.revision() {
+		if r.Revision > n.Revision() {
 			return nil
 		}
 		if r.Revision > 0 {
@@ -84,7 +84,7 @@ func (n *naive) run(r kv.Request, now map[string]kv.KeyValue, wrote *bool) kv.Re
 	panic("no such request")
 }
 
-func (n *naive) txn(r kv.TxnRequest, now map[string]kv.KeyValue, wrote *bool) kv.Response {
+func (n *NaiveStore) txn(r kv.TxnRequest, now map[string]kv.KeyValue, wrote *bool) kv.Response {
 	branch := r.Failure
 	resp := kv.TxnResponse{Succeeded: !slices.ContainsFunc(r.Compare, func(c kv.Compare) bool {
 		p, ok := now[c.Key]
@@ -116,28 +116,28 @@ func keysIn(m map[string]kv.KeyValue, s kv.Span) []string {
 	return keys
 }
 
-// explainable returns the judge by brute force: it tries every order that real time
+// linearizableByBruteForce returns the judge by brute force: it tries every order that real time
 // allows, with every subset of the operations without an answer.
-func explainable(h History) bool {
-	return bruteForce(h, make([]bool, len(h)), newNaive())
+func linearizableByBruteForce(h History) bool {
+	return bruteForce(h, make([]bool, len(h)), NewNaiveStore())
 }
 
-func bruteForce(h History, done []bool, store *naive) bool {
-	left, soonest := false, int64(0)
+func bruteForce(h History, done []bool, store *NaiveStore) bool {
+	pending, soonest := false, int64(0)
 	for i, op := range h {
-		if !done[i] && op.Outcome == Answered && (!left || op.Return < soonest) {
-			left, soonest = true, op.Return
+		if !done[i] && op.Outcome == Answered && (!pending || op.Return < soonest) {
+			pending, soonest = true, op.Return
 		}
 	}
-	if !left {
+	if !pending {
 		return true
 	}
 	for i, op := range h {
 		if done[i] || op.Outcome == Refused || op.Call > soonest {
 			continue
 		}
-		next := store.clone()
-		resp := next.apply(op.Request)
+		next := store.Clone()
+		resp := next.Apply(op.Request)
 		if op.Outcome == Answered && (resp == nil || !equal(op.Request, resp, op.Response)) {
 			continue
 		}

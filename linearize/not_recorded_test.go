@@ -6,8 +6,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// forget makes numbers of the pairs in an answer unrecorded.
-func forget(choose chooser, resp kv.Response) {
+// eraseNumbers makes numbers of the pairs in an answer unrecorded.
+func eraseNumbers(choose Chooser, resp kv.Response) {
 	get, ok := resp.(kv.RangeResponse)
 	if !ok {
 		return
@@ -26,18 +26,18 @@ func forget(choose chooser, resp kv.Response) {
 // A right history stays right when some numbers were not recorded.
 func TestNotRecordedMatchesAll(t *testing.T) {
 	for seed := range uint64(3000) {
-		choose := seeded(seed)
-		h := generate(choose, recipe{operations: 1 + choose(25), clients: 1 + choose(4), keys: 1 + choose(2), unknown: 10 * choose(3)})
+		choose := Seeded(seed)
+		h := Generate(choose, Params{Operations: 1 + choose(25), Clients: 1 + choose(4), Keys: 1 + choose(2), UnknownPercent: 10 * choose(3)})
 		if Check(h, Options{}).Result != Linearizable {
 			continue // undecided: many ways to fill the gaps
 		}
 		for i := range h {
 			if h[i].Outcome == Answered {
-				forget(choose, h[i].Response)
+				eraseNumbers(choose, h[i].Response)
 			}
 		}
 		if v := Check(h, Options{}); v.Result == Violation {
-			t.Fatalf("seed %d: %v\n%s", seed, v, historyWords(h))
+			t.Fatalf("seed %d: %v\n%s", seed, v, Format(h))
 		}
 	}
 }
@@ -61,7 +61,7 @@ func TestNotRecordedHidesNothingElse(t *testing.T) {
 		{"old revision", shows("2", 2), Violation},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			h := History{answered(1, 1, 2, put("x", "1"), done(2)), answered(1, 3, 4, put("x", "2"), done(3)), answered(1, 5, 6, get("x"), test.get)}
+			h := History{AnsweredOp(1, 1, 2, Put("x", "1"), PutOK(2)), AnsweredOp(1, 3, 4, Put("x", "2"), PutOK(3)), AnsweredOp(1, 5, 6, Get("x"), test.get)}
 			if v := Check(h, Options{}); v.Result != test.want {
 				t.Error(v)
 			}

@@ -21,31 +21,31 @@ func slotOf(op *Operation) slot {
 }
 
 func (s slot) revision() kv.Revision { return kv.Revision(s >> 1) }
-func (s slot) reads() bool           { return s&1 == 1 }
+func (s slot) isRead() bool          { return s&1 == 1 }
 
-// plan is a history sorted by slot, ready to be replayed.
-type plan struct {
+// replayPlan is a history sorted by slot, ready to be replayed.
+type replayPlan struct {
 	history History
 	// order holds the indices of the operations with a response, sorted by slot and then by call time.
 	order []int32
 	slots []slot // parallel to order
-	// writers holds the operations with an unknown outcome that may have created a revision, sorted by call time.
-	writers []int32
+	// unknownWrites holds the operations with an unknown outcome that may have created a revision, sorted by call time.
+	unknownWrites []int32
 	// gaps holds, in ascending order, the revisions that no acknowledged write created, up to the highest revision in
 	// any response.
 	gaps []kv.Revision
 	// firstReturn[k] is the earliest return time in order[k:]. It is nil unless there are gaps, compactions or lease
 	// requests.
 	firstReturn []int64
-	// numbers maps indices in history to those in the whole history, if the plan covers a window of a Stream.
-	numbers []int
-	past bool // some request reads at an explicit revision
-quiet bool // some compaction or lease request has a response
-grants bool // some lease grant has an unknown outcome
+	// historyIndices maps indices in history to those in the whole history, if the plan covers a window of a Stream.
+	historyIndices  []int
+	readsPast       bool // some request reads at an explicit revision
+	hasRevisionless bool // some compaction or lease request has a response
+	hasUnknownGrant bool // some lease grant has an unknown outcome
 }
 
-// finding explains why a history is not linearizable.
-type finding struct {
+// violation explains why a history is not linearizable.
+type violation struct {
 	rule Rule
 	// conflict holds the indices of the operations involved.
 	conflict []int
@@ -53,9 +53,9 @@ type finding struct {
 	reason string
 }
 
-// makePlan sorts a valid history, and counts its operations in v.
-func makePlan(h History, v *Verdict) *plan {
-	p := &plan{history: h, order: make([]int32, 0, len(h))}
+// newReplayPlan sorts a valid history, and counts its operations in v.
+func newReplayPlan(h History, v *Verdict) *replayPlan {
+	p := &replayPlan{history: h, order: make([]int32, 0, len(h))}
 	for i := range h {
 		op := &h[i]
 		if op.Outcome == Refused {
@@ -70,43 +70,43 @@ func makePlan(h History, v *Verdict) *plan {
 		case op.Outcome == Answered:
 			v.Answered++
 			p.order = append(p.order, int32(i))
-			p.past = p.past || c.past
-			p.quiet = p.quiet || c.quiet
-		case mayWrite(op.Request):
-			p.writers = append(p.writers, int32(i))
-			p.past = p.past || readsPast(op.Request)
+			p.readsPast = p.readsPast || c.readsPast
+			p.hasRevisionless = p.hasRevisionless || c.revisionless
+		case MayWrite(op.Request):
+			p.unknownWrites = append(p.unknownWrites, int32(i))
+			p.readsPast = p.readsPast || ReadsPast(op.Request)
 		default:
 			_, grant := op.Request.(kv.LeaseGrantRequest)
-			p.grants = p.grants || grant
+			p.hasUnknownGrant = p.hasUnknownGrant || grant
 		}
 		v.Operations++
 	}
-	p.sort()
+	p.sortBySlot()
 	byCall := func(a, b int32) int { return cmp.Compare(h[a].Call, h[b].Call) }
-	if !slices.IsSortedFunc(p.writers, byCall) {
-		slices.SortStableFunc(p.writers, byCall)
+	if !slices.IsSortedFunc(p.unknownWrites, byCall) {
+		slices.SortStableFunc(p.unknownWrites, byCall)
 	}
 	return p
 }
 
-// class holds the properties of a request that a plan depends on.
-type class struct{ serializable, past, quiet bool }
+// requestTraits holds the properties of a request that a plan depends on.
+type requestTraits struct{ serializable, readsPast, revisionless bool }
 
-func classify(r kv.Request) class {
+func classify(r kv.Request) requestTraits {
 	switch r := r.(type) {
 	case kv.RangeRequest:
-		return class{r.Serializable, r.Revision > 0, false}
+		return requestTraits{r.Serializable, r.Revision > 0, false}
 	case kv.PutRequest, kv.DeleteRangeRequest:
-		return class{}
+		return requestTraits{}
 	case kv.TxnRequest:
-		return class{serializable(r), readsPast(r), false}
+		return requestTraits{IsSerializable(r), ReadsPast(r), false}
 	}
-	return class{quiet: silent(r)}
+	return requestTraits{revisionless: IsRevisionless(r)}
 }
 
-// sort sorts order and fills in slots. It uses a counting sort if slots are dense and the history is in call order,
+// sortBySlot sorts order and fills in slots. It uses a counting sort if slots are dense and the history is in call order,
 // as most are.
-func (p *plan) sort() {
+func (p *replayPlan) sortBySlot() {
 	n := len(p.order)
 	p.slots = make([]slot, n)
 	highest, byCall := slot(0), true
@@ -136,7 +136,7 @@ func (p *plan) sort() {
 	p.order, p.slots = order, slots
 }
 
-func (p *plan) sortByComparing() {
+func (p *replayPlan) sortByComparing() {
 	slices.SortStableFunc(p.order, func(a, b int32) int {
 		x, y := &p.history[a], &p.history[b]
 		return cmp.Or(cmp.Compare(slotOf(x), slotOf(y)), cmp.Compare(x.Call, y.Call))
@@ -146,8 +146,8 @@ func (p *plan) sortByComparing() {
 	}
 }
 
-// end returns the end of the run of equal slots that begins at k.
-func (p *plan) end(k int) int {
+// slotEnd returns the end of the run of equal slots that begins at k.
+func (p *replayPlan) slotEnd(k int) int {
 	to := k + 1
 	for to < len(p.order) && p.slots[to] == p.slots[k] {
 		to++
@@ -155,24 +155,24 @@ func (p *plan) end(k int) int {
 	return to
 }
 
-// contradiction looks for violations that show in the revisions alone: a revision below the
+// checkRevisions looks for violations that show in the revisions alone: a revision below the
 // first, one made twice, or one that contradicts real time.
-func (p *plan) contradiction() *finding {
+func (p *replayPlan) checkRevisions() *violation {
 	latest := -1 // the operation called last among those in lower slots
 	for from := 0; from < len(p.order); {
-		to := p.end(from)
+		to := p.slotEnd(from)
 		s := p.slots[from]
 		switch {
-		case s.revision() < 1 || !s.reads() && s.revision() < 2:
-			return &finding{rule: RuleEveryRevision, conflict: []int{int(p.order[from])}}
-		case !s.reads() && to-from > 1:
-			return &finding{rule: RuleOneWriter, conflict: []int{int(p.order[from]), int(p.order[from+1])}}
+		case s.revision() < 1 || !s.isRead() && s.revision() < 2:
+			return &violation{rule: RuleEveryRevision, conflict: []int{int(p.order[from])}}
+		case !s.isRead() && to-from > 1:
+			return &violation{rule: RuleOneWriter, conflict: []int{int(p.order[from]), int(p.order[from+1])}}
 		}
 		last := latest
 		for _, i := range p.order[from:to] {
 			op := &p.history[i]
 			if latest >= 0 && p.history[latest].Call > op.Return {
-				return &finding{rule: RuleRealTime, conflict: []int{latest, int(i)}}
+				return &violation{rule: RuleRealTime, conflict: []int{latest, int(i)}}
 			}
 			if last < 0 || op.Call > p.history[last].Call {
 				last = int(i)
@@ -185,28 +185,28 @@ func (p *plan) contradiction() *finding {
 
 // findGaps lists the gaps. It fails if there are more than the number of operations that
 // could fill them, including expiring leases.
-func (p *plan) findGaps(expiries int) *finding {
-	return p.gapsFrom(2, len(p.writers)+expiries)
+func (p *replayPlan) findGaps(expiries int) *violation {
+	return p.findGapsFrom(2, len(p.unknownWrites)+expiries)
 }
 
-// gapsFrom lists the gaps from revision next on. It fails if there are more than maxGaps.
-func (p *plan) gapsFrom(next kv.Revision, most int) *finding {
+// findGapsFrom lists the gaps from revision next on. It fails if there are more than maxGaps.
+func (p *replayPlan) findGapsFrom(next kv.Revision, maxGaps int) *violation {
 	for k, s := range p.slots {
 		end := s.revision()
-		if s.reads() && end < math.MaxInt64 {
+		if s.isRead() && end < math.MaxInt64 {
 			end++
 		}
 		for ; next < end; next++ {
-			if len(p.gaps) == most {
-				return &finding{rule: RuleEveryRevision, conflict: []int{int(p.order[k])}, reason: p.unmade(int(p.order[k]), next, most)}
+			if len(p.gaps) == maxGaps {
+				return &violation{rule: RuleEveryRevision, conflict: []int{int(p.order[k])}, reason: p.formatTooFewWrites(int(p.order[k]), next, maxGaps)}
 			}
 			p.gaps = append(p.gaps, next)
 		}
-		if !s.reads() && s.revision() == next && next < math.MaxInt64 {
+		if !s.isRead() && s.revision() == next && next < math.MaxInt64 {
 			next++
 		}
 	}
-	if len(p.gaps) > 0 || p.quiet || p.grants {
+	if len(p.gaps) > 0 || p.hasRevisionless || p.hasUnknownGrant {
 		p.firstReturn = make([]int64, len(p.order)+1)
 		p.firstReturn[len(p.order)] = math.MaxInt64
 		for k := len(p.order) - 1; k >= 0; k-- {

@@ -27,8 +27,8 @@ type PorcupineChecker struct {
 	maxBytes, bytes int64
 }
 
-// prefix is the state that porcupine sees: a sequence of operations and its result.
-type prefix struct {
+// partialLinearization is the state that porcupine sees: a sequence of operations and its result.
+type partialLinearization struct {
 	// state is the state of the specification.
 	state any
 	// pending counts the operations with a response that are not linearized yet.
@@ -36,21 +36,21 @@ type prefix struct {
 	// last is the index of the last operation, which follows parent. Operations that never took
 	// effect are not part of this list, nor of its length.
 	last, length int
-	parent       *prefix
+	parent       *partialLinearization
 }
 
-// prefixBytes is the approximate size of a partialLinearization, with its state and its entry in porcupine's cache.
-const prefixBytes = 256
+// bytesPerState is the approximate size of a partialLinearization, with its state and its entry in porcupine's cache.
+const bytesPerState = 256
 
 // NewPorcupineModel returns a checker for a history of your own model. It ignores the model's
 // Feasible, Access and Value, which only serve the searches of CheckModel.
 func NewPorcupineModel[S, I, O any](m Model[S, I, O], history []Event[I, O]) *PorcupineChecker {
-	c := &PorcupineChecker{maxBytes: searchRoom}
+	c := &PorcupineChecker{maxBytes: maxSearchBytes}
 	for i := range history {
 		if err := history[i].validate(i); err != nil {
 			return &PorcupineChecker{counts: Verdict{Err: err, Reason: err.Error()}}
 		}
-		c.counts.count(history[i].Outcome)
+		c.counts.Count(history[i].Outcome)
 	}
 	if m.Equal == nil {
 		m.Equal = func(a, b S) bool { return any(a) == any(b) }
@@ -99,7 +99,7 @@ func (a *porcupineAdapter[S, I, O]) partitions() (all [][]porcupine.Operation) {
 
 func (a *porcupineAdapter[S, I, O]) model() porcupine.Model {
 	state := func(p any) S {
-		s, _ := p.(*prefix).state.(S) // fails only if S is an interface and the state is nil
+		s, _ := p.(*partialLinearization).state.(S) // fails only if S is an interface and the state is nil
 		return s
 	}
 	m := porcupine.Model{
@@ -108,9 +108,9 @@ func (a *porcupineAdapter[S, I, O]) model() porcupine.Model {
 		Step: func(from, input, _ any) (bool, any) {
 			i := input.(int)
 			if in := a.history[i].Input; from == nil {
-				from = &prefix{state: a.begin(in), pending: a.responses[a.partitionOf(in)]}
+				from = &partialLinearization{state: a.InitialState(in), pending: a.responses[a.partitionOf(in)]}
 			}
-			next := a.step(from.(*prefix), state(from), i)
+			next := a.step(from.(*partialLinearization), state(from), i)
 			return next != nil, next
 		},
 		Equal:             func(p, q any) bool { return a.Equal(state(p), state(q)) },
@@ -125,7 +125,7 @@ func (a *porcupineAdapter[S, I, O]) model() porcupine.Model {
 
 // step appends operation i to a partial linearization, or returns nil. Porcupine linearizes every operation, so those
 // with an unknown outcome that had no effect are accepted after the last response.
-func (a *porcupineAdapter[S, I, O]) step(from *prefix, state S, i int) *prefix {
+func (a *porcupineAdapter[S, I, O]) step(from *partialLinearization, state S, i int) *partialLinearization {
 	if from.pending == 0 {
 		return from
 	}
@@ -139,7 +139,7 @@ func (a *porcupineAdapter[S, I, O]) step(from *prefix, state S, i int) *prefix {
 	if !ok || out == nil && a.Equal(state, next) {
 		return nil
 	}
-	return &prefix{state: next, pending: pending, last: i, length: from.length + 1, parent: from}
+	return &partialLinearization{state: next, pending: pending, last: i, length: from.length + 1, parent: from}
 }
 
 // Check returns porcupine's verdict. Of the options it uses only Steps and Poll. Every call of
@@ -154,9 +154,9 @@ func (c *PorcupineChecker) Check(opts Options) Verdict {
 	if opts.Steps <= 0 {
 		opts.Steps = DefaultModelSteps(v.Operations)
 	}
-	c.budget, c.decided = budget{limit: opts.Steps, poll: opts.Poll}, nil
+	c.budget, c.decided = budget{Limit: opts.Steps, Poll: opts.Poll}, nil
 	c.checkPartitions(&v)
-	v.Steps = c.budget.steps
+	v.Steps = c.budget.Steps
 	return v
 }
 
@@ -164,13 +164,13 @@ func (c *PorcupineChecker) Check(opts Options) Verdict {
 // the budget in no fixed order. Partitions get growing shares of it, so that a hard one does not
 // hide a violation in another.
 func (c *PorcupineChecker) checkPartitions(v *Verdict) {
-	left := c.partitions
-	for share := int64(1 << 14); len(left) > 0; share *= 8 {
-		if len(left) == 1 {
+	undecided := c.partitions
+	for share := int64(1 << 14); len(undecided) > 0; share *= 8 {
+		if len(undecided) == 1 {
 			share = math.MaxInt64
 		}
 		var unfinished [][]porcupine.Operation
-		for _, ops := range left {
+		for _, ops := range undecided {
 			result, longest := c.search(ops, share)
 			switch {
 			case result == Violation:
@@ -181,8 +181,8 @@ func (c *PorcupineChecker) checkPartitions(v *Verdict) {
 				if len(c.partitions) == 1 {
 					v.Order = longest.order()
 				}
-			case c.budget.spent:
-				v.Reason = fmt.Sprintf("porcupine ran out of budget after %d steps", c.budget.steps)
+			case c.budget.Exhausted:
+				v.Reason = fmt.Sprintf("porcupine ran out of budget after %d steps", c.budget.Steps)
 				return
 			case c.bytes > c.maxBytes:
 				v.Reason = fmt.Sprintf("porcupine ran out of budget: it needs more than %d MB", c.maxBytes>>20)
@@ -190,7 +190,7 @@ func (c *PorcupineChecker) checkPartitions(v *Verdict) {
 				unfinished = append(unfinished, ops)
 			}
 		}
-		left = unfinished
+		undecided = unfinished
 	}
 	if v.Reason == "" {
 		v.Result, c.decided = Linearizable, c.partitions
@@ -200,13 +200,13 @@ func (c *PorcupineChecker) checkPartitions(v *Verdict) {
 // search runs porcupine on one partition, and also returns the longest prefix that it found. Only
 // a timeout can cancel porcupine, so at the end of the budget the model rejects every operation,
 // and the result is discarded. The caller waits for porcupine's goroutine, so there is no lock.
-func (c *PorcupineChecker) search(ops []porcupine.Operation, maxSteps int64) (Result, *prefix) {
-	longest, start, stopped := &prefix{}, c.budget.steps, false
+func (c *PorcupineChecker) search(ops []porcupine.Operation, maxSteps int64) (Result, *partialLinearization) {
+	longest, start, stopped := &partialLinearization{}, c.budget.Steps, false
 	var panicked any
 	c.bytes = 0
 	m := c.model
 	m.Step = func(from, input, output any) (ok bool, next any) {
-		if stopped = stopped || c.budget.steps-start >= maxSteps || !c.spend(); stopped {
+		if stopped = stopped || c.budget.Steps-start >= maxSteps || !c.spend(); stopped {
 			return false, nil
 		}
 		defer func() {
@@ -214,8 +214,8 @@ func (c *PorcupineChecker) search(ops []porcupine.Operation, maxSteps int64) (Re
 			stopped = panicked != nil || c.exhausted()
 		}()
 		if ok, next = c.model.Step(from, input, output); ok {
-			c.bytes += prefixBytes + int64(len(ops)/8) // the cache has one bit per operation
-			if p := next.(*prefix); p.length > longest.length || p.pending == 0 {
+			c.bytes += bytesPerState + int64(len(ops)/8) // the cache has one bit per operation
+			if p := next.(*partialLinearization); p.length > longest.length || p.pending == 0 {
 				longest = p
 			}
 		}
@@ -224,7 +224,7 @@ func (c *PorcupineChecker) search(ops []porcupine.Operation, maxSteps int64) (Re
 	m.Equal = func(p, q any) bool {
 		equal := c.model.Equal(p, q)
 		if equal {
-			c.bytes -= prefixBytes + int64(len(ops)/8) // it is in the cache already
+			c.bytes -= bytesPerState + int64(len(ops)/8) // it is in the cache already
 		}
 		return equal
 	}
@@ -242,12 +242,12 @@ func (c *PorcupineChecker) search(ops []porcupine.Operation, maxSteps int64) (Re
 
 // withoutLookAhead repeats the search for a violation, so that the longest prefix ends before a
 // stale read and not before the write that it missed. If that takes too long, it returns longest.
-func (c *PorcupineChecker) withoutLookAhead(ops []porcupine.Operation, longest *prefix) *prefix {
+func (c *PorcupineChecker) withoutLookAhead(ops []porcupine.Operation, longest *partialLinearization) *partialLinearization {
 	if !c.lookAhead {
 		return longest
 	}
 	defer func(b budget) { c.budget = b }(c.budget)
-	c.lookAhead, c.budget = false, budget{limit: 10 * (c.budget.steps + yieldSteps), poll: c.budget.poll}
+	c.lookAhead, c.budget = false, budget{Limit: 10 * (c.budget.Steps + yieldSteps), Poll: c.budget.Poll}
 	if result, longer := c.search(ops, math.MaxInt64); result == Violation {
 		return longer
 	}
@@ -256,11 +256,11 @@ func (c *PorcupineChecker) withoutLookAhead(ops []porcupine.Operation, longest *
 }
 
 // spend takes one step from the budget. It returns false if steps or memory are used up.
-func (c *PorcupineChecker) spend() bool { return !c.exhausted() && c.budget.spend() }
+func (c *PorcupineChecker) spend() bool { return !c.exhausted() && c.budget.Spend() }
 
-func (c *PorcupineChecker) exhausted() bool { return c.budget.spent || c.bytes > c.maxBytes }
+func (c *PorcupineChecker) exhausted() bool { return c.budget.Exhausted || c.bytes > c.maxBytes }
 
-func (p *prefix) order() []int {
+func (p *partialLinearization) order() []int {
 	order := make([]int, p.length)
 	for ; p.length > 0; p = p.parent {
 		order[p.length-1] = p.last
@@ -269,7 +269,7 @@ func (p *prefix) order() []int {
 }
 
 // describeViolation names the operation that returned first among those outside the longest prefix.
-func (c *PorcupineChecker) describeViolation(v *Verdict, ops []porcupine.Operation, longest *prefix) {
+func (c *PorcupineChecker) describeViolation(v *Verdict, ops []porcupine.Operation, longest *partialLinearization) {
 	v.Result, v.Rule, v.Order = Violation, RuleNoOrder, longest.order()
 	linearized := make(map[int]bool, len(v.Order))
 	for _, i := range v.Order {
@@ -287,6 +287,6 @@ func (c *PorcupineChecker) describeViolation(v *Verdict, ops []porcupine.Operati
 // rests on: all of a linearizable history, the one with the violation, or none. Use them for
 // porcupine.Visualize. The model is not safe for concurrent use.
 func (c *PorcupineChecker) Decided() (porcupine.Model, [][]porcupine.Operation) {
-	c.budget, c.bytes = budget{limit: math.MaxInt64}, math.MinInt64
+	c.budget, c.bytes = budget{Limit: math.MaxInt64}, math.MinInt64
 	return c.model, c.decided
 }

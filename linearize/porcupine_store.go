@@ -11,10 +11,10 @@ import (
 )
 
 // NewPorcupine returns a checker for a history of the store, as an alternative to kvcheck.Check.
-func NewPorcupine(h History) *PorcupineChecker { return newPorcupineStore(h, withoutRevisions(h)) }
+func NewPorcupine(h History) *PorcupineChecker { return newStoreChecker(h, withoutRevisions(h)) }
 
 // NewPorcupineValues returns a checker that ignores revisions and versions, like kvcheck.CheckValues.
-func NewPorcupineValues(h History) *PorcupineChecker { return newPorcupineStore(h, true) }
+func NewPorcupineValues(h History) *PorcupineChecker { return newStoreChecker(h, true) }
 
 // storeModel is the specification as a nondeterministic model for porcupine. Its inputs are indices into the history.
 // See the package documentation.
@@ -27,7 +27,7 @@ type storeModel struct {
 	written   map[kv.Revision]bool
 
 	// store is changed in place. It holds the version current, and moveTo takes it to another.
-	store   *store
+	store   *Store
 	current *storeVersion
 }
 
@@ -42,7 +42,7 @@ type storeVersion struct {
 
 // storeID is equal for equal states of the specification.
 type storeID struct {
-	digest              digest
+	digest              Digest
 	revision, compacted kv.Revision
 }
 
@@ -64,14 +64,14 @@ type storeState struct {
 	grantsUntil int64
 }
 
-func newPorcupineStore(h History, valuesOnly bool) *PorcupineChecker {
+func newStoreChecker(h History, valuesOnly bool) *PorcupineChecker {
 	if err := h.validate(valuesOnly); err != nil {
 		return &PorcupineChecker{counts: Verdict{Err: err, Reason: err.Error()}}
 	}
 	m := &storeModel{history: h, store: newStore(), written: map[kv.Revision]bool{}}
 	m.store.journaling, m.store.digesting, m.store.valuesOnly = true, true, valuesOnly
 	m.current = &storeVersion{id: m.id()}
-	counts := Verdict{valuesOnly: valuesOnly}
+	counts := Verdict{ValuesOnly: valuesOnly}
 	events := make([]Event[int, struct{}], len(h))
 	for i := range h {
 		events[i] = m.add(i, &counts)
@@ -80,10 +80,10 @@ func newPorcupineStore(h History, valuesOnly bool) *PorcupineChecker {
 	model := Model[storeState, int, struct{}]{
 		Init: storeState{model: m, versions: []*storeVersion{m.current}, grantsUntil: math.MinInt64},
 		Step: m.step, Equal: storeState.equal, Hash: storeState.hash,
-		Describe: func(i int, _ *struct{}) string { return h[i].words() },
+		Describe: func(i int, _ *struct{}) string { return h[i].Describe() },
 	}
-	if valuesOnly && !slices.ContainsFunc(h, func(op Operation) bool { return theKey(op.Request) == "" }) {
-		model.Partition = func(i int) string { return theKey(h[i].Request) }
+	if valuesOnly && !slices.ContainsFunc(h, func(op Operation) bool { return SingleKey(op.Request) == "" }) {
+		model.Partition = func(i int) string { return SingleKey(h[i].Request) }
 	}
 	m.checker = NewPorcupineModel(model, events)
 	m.checker.counts, m.checker.lookAhead = counts, !valuesOnly
@@ -94,11 +94,11 @@ func newPorcupineStore(h History, valuesOnly bool) *PorcupineChecker {
 func (m *storeModel) add(i int, counts *Verdict) Event[int, struct{}] {
 	op := &m.history[i]
 	skipped := Event[int, struct{}]{Outcome: Refused}
-	if op.Outcome != Refused && serializable(op.Request) {
+	if op.Outcome != Refused && IsSerializable(op.Request) {
 		counts.Serializable++
 		return skipped
 	}
-	counts.count(op.Outcome)
+	counts.Count(op.Outcome)
 	e := Event[int, struct{}]{Client: op.Client, Call: op.Call, Return: op.Return, Input: i, Outcome: op.Outcome}
 	switch {
 	case op.Outcome == Answered:
@@ -111,11 +111,11 @@ func (m *storeModel) add(i int, counts *Verdict) Event[int, struct{}] {
 		// operation needs it. This event only marks the time from which it may do so.
 		m.store.offerGrant(op)
 		e.Outcome, e.Return = Answered, e.Call
-	case op.Outcome == Refused || !mayWrite(op.Request) || isLeaseRequest(op.Request):
+	case op.Outcome == Refused || !MayWrite(op.Request) || IsLeaseRequest(op.Request):
 		// No response can depend on it. A revoke without a response looks like an expiry.
 		return skipped
 	}
-	m.store.keepPast = m.store.keepPast || readsPast(op.Request)
+	m.store.keepPast = m.store.keepPast || ReadsPast(op.Request)
 	return e
 }
 
@@ -141,7 +141,7 @@ func (m *storeModel) step(s storeState, i int, _ *struct{}) (storeState, bool) {
 	if s.versions = results.list; op.Outcome == Answered {
 		s.responses++
 	}
-	m.checker.bytes += prefixBytes * int64(max(0, len(s.versions)-1))
+	m.checker.bytes += bytesPerState * int64(max(0, len(s.versions)-1))
 	return s, len(s.versions) > 0
 }
 
@@ -160,7 +160,7 @@ func (m *storeModel) withExpiries(s storeState) []*storeVersion {
 				return nil
 			}
 			if all.add(m.derive(v, storeChange{expired: id})) {
-				m.checker.bytes += prefixBytes
+				m.checker.bytes += bytesPerState
 			}
 		}
 	}
@@ -209,11 +209,11 @@ func (m *storeModel) mayAdvanceUnobserved(s storeState, v *storeVersion) bool {
 func (m *storeModel) derive(v *storeVersion, c storeChange) *storeVersion {
 	m.moveTo(v)
 	if !m.apply(c) {
-		m.store.undo(v.mark)
+		m.store.Undo(v.mark)
 		return nil
 	}
-	if m.store.mark() > v.mark {
-		m.current = &storeVersion{id: m.id(), parent: v, change: c, mark: m.store.mark()}
+	if m.store.Mark() > v.mark {
+		m.current = &storeVersion{id: m.id(), parent: v, change: c, mark: m.store.Mark()}
 	}
 	return m.current
 }
@@ -221,16 +221,16 @@ func (m *storeModel) derive(v *storeVersion, c storeChange) *storeVersion {
 // apply makes a change, and reports whether the specification allows it and its response.
 func (m *storeModel) apply(c storeChange) bool {
 	s := m.store
-	s.until = c.grantsUntil
+	s.grantDeadline = c.grantsUntil
 	switch {
 	case c.op == nil:
-		return s.expire(c.expired)
-	case isLeaseRequest(c.op.Request):
-		return s.leaseStep(c.op.Request, c.op.Response)
-	case s.apply(c.op.Request) != nil:
+		return s.Expire(c.expired)
+	case IsLeaseRequest(c.op.Request):
+		return s.ApplyLease(c.op.Request, c.op.Response)
+	case s.Apply(c.op.Request) != nil:
 		return false
 	}
-	return c.op.Outcome == Unknown || s.out.matches(c.op.Request, c.op.Response, comparison{valuesOnly: s.valuesOnly})
+	return c.op.Outcome == Unknown || s.out.matches(c.op.Request, c.op.Response, matchOptions{valuesOnly: s.valuesOnly})
 }
 
 // moveTo undoes changes back to the common ancestor of the current version and v, and repeats those
@@ -244,7 +244,7 @@ func (m *storeModel) moveTo(v *storeVersion) {
 			m.current = m.current.parent
 		}
 	}
-	m.store.undo(m.current.mark)
+	m.store.Undo(m.current.mark)
 	for _, next := range slices.Backward(redo) {
 		m.checker.spend()
 		m.apply(next.change)
@@ -307,7 +307,7 @@ func (s storeState) String() string {
 	store := s.model.store
 	s.model.moveTo(s.versions[0])
 	var pairs []string
-	store.each(kv.Span{End: "\x00"}, func(c *cell) bool {
+	store.eachInSpan(kv.Span{End: "\x00"}, func(c *KeyState) bool {
 		if c.live {
 			pairs = append(pairs, shorten(c.pair.String()))
 		}

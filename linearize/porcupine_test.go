@@ -8,37 +8,37 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-func wantFromPorcupine(t tester, newChecker func(History) *PorcupineChecker, h History, want Result) {
+func wantFromPorcupine(t TB, newChecker func(History) *PorcupineChecker, h History, want Result) {
 	t.Helper()
 	if v := newChecker(h).Check(Options{}); v.Result != want {
-		t.Fatalf("porcupine: %v, want %v\n%s", v, want, historyWords(h))
+		t.Fatalf("porcupine: %v, want %v\n%s", v, want, Format(h))
 	}
 }
 
-func granted(client int, call, ret int64, id kv.LeaseID, ttl kv.TTL) Operation {
-	return answered(client, call, ret,
-		kv.LeaseGrantRequest{ID: id, TTL: ttl}, kv.LeaseGrantResponse{Header: at(1), ID: id, TTL: ttl})
+func GrantOp(client int, call, ret int64, id kv.LeaseID, ttl kv.TTL) Operation {
+	return AnsweredOp(client, call, ret,
+		kv.LeaseGrantRequest{ID: id, TTL: ttl}, kv.LeaseGrantResponse{Header: Header(1), ID: id, TTL: ttl})
 }
 
 func TestLeaseExpiry(t *testing.T) {
-	grant := granted(1, 1, 2, 1, 5)
-	attach := answered(1, 3, 4, kv.PutRequest{Key: "a", Lease: 1}, done(2))
-	gone := answered(1, 5, 6, get("a"), nothing(3))
-	renew := answered(1, 7, 8, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: at(3), ID: 1, TTL: 5})
+	grant := GrantOp(1, 1, 2, 1, 5)
+	attach := AnsweredOp(1, 3, 4, kv.PutRequest{Key: "a", Lease: 1}, PutOK(2))
+	gone := AnsweredOp(1, 5, 6, Get("a"), NotFound(3))
+	renew := AnsweredOp(1, 7, 8, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: Header(3), ID: 1, TTL: 5})
 	for _, test := range []struct {
 		name         string
 		h            History
 		want, values Result
 	}{
 		{"deletes keys", History{grant, attach, gone}, Linearizable, Linearizable},
-		{"makes a revision", History{grant, attach, answered(1, 5, 6, get("a"), nothing(2))}, Violation, Linearizable},
-		{"makes only one", History{grant, attach, answered(1, 5, 6, get("a"), nothing(4))}, Violation, Linearizable},
-		{"spares other keys", History{grant, answered(1, 3, 4, put("a", ""), done(2)), gone}, Violation, Violation},
+		{"makes a revision", History{grant, attach, AnsweredOp(1, 5, 6, Get("a"), NotFound(2))}, Violation, Linearizable},
+		{"makes only one", History{grant, attach, AnsweredOp(1, 5, 6, Get("a"), NotFound(4))}, Violation, Linearizable},
+		{"spares other keys", History{grant, AnsweredOp(1, 3, 4, Put("a", ""), PutOK(2)), gone}, Violation, Violation},
 		{"is final", History{grant, attach, gone, renew}, Violation, Violation},
-		{"unknown grant", History{unknown(2, 4, grant.Request), attach, gone}, Linearizable, Linearizable},
-		{"unknown grant too late", History{unknown(2, 5, grant.Request), attach, gone}, Violation, Violation},
+		{"unknown grant", History{UnknownOp(2, 4, grant.Request), attach, gone}, Linearizable, Linearizable},
+		{"unknown grant too late", History{UnknownOp(2, 5, grant.Request), attach, gone}, Violation, Violation},
 		{"TTL is state", History{
-			granted(2, 0, 2, 1, 5), granted(1, 1, 2, 1, 9), attach, answered(1, 5, 6, put("b", ""), done(3)), renew,
+			GrantOp(2, 0, 2, 1, 5), GrantOp(1, 1, 2, 1, 9), attach, AnsweredOp(1, 5, 6, Put("b", ""), PutOK(3)), renew,
 		}, Linearizable, Linearizable},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -53,7 +53,7 @@ func TestLeaseExpiry(t *testing.T) {
 // However early the budget ends, the result is right or undecided.
 func TestPorcupineBudgetNeverDecides(t *testing.T) {
 	for seed := range uint64(100) {
-		h := quietHistory(seeded(seed), 20, seed%2 == 0)
+		h := LeaseHistory(Seeded(seed), 20, seed%2 == 0)
 		c := NewPorcupine(h)
 		full := c.Check(Options{})
 		for steps := int64(1); steps <= min(full.Steps, 100); steps++ {
@@ -70,10 +70,10 @@ func TestPorcupineLimits(t *testing.T) {
 	var h History
 	for i := range int64(30) {
 		id := kv.LeaseID(i + 1)
-		h = append(h, granted(1, 2*i, 2*i+1, id, 5),
-			answered(1, 100+2*i, 101+2*i, kv.PutRequest{Key: fmt.Sprint(i), Lease: id}, done(kv.Revision(i+2))))
+		h = append(h, GrantOp(1, 2*i, 2*i+1, id, 5),
+			AnsweredOp(1, 100+2*i, 101+2*i, kv.PutRequest{Key: fmt.Sprint(i), Lease: id}, PutOK(kv.Revision(i+2))))
 	}
-	h = append(h, answered(1, 200, 201, get("a"), nothing(46)))
+	h = append(h, AnsweredOp(1, 200, 201, Get("a"), NotFound(46)))
 	if c := NewCrossCheck(h, Linearizable); c.Agreement() != OutOfBudget || c.Porcupine.Steps != CrossCheckSteps {
 		t.Errorf("steps: %v", c)
 	}
@@ -115,12 +115,12 @@ func TestAgreement(t *testing.T) {
 
 // The applied log can't make a history pass that is not linearizable without it.
 func TestLogIsOnlyAHint(t *testing.T) {
-	write, read := put("a", "1"), answered(2, 5, 6, get("b"), nothing(3))
+	write, read := Put("a", "1"), AnsweredOp(2, 5, 6, Get("b"), NotFound(3))
 	refused := Operation{Client: 1, Call: 1, Return: 2, Request: write, Outcome: Refused, Err: kv.ErrNoLeader}
-	noEffect := unknown(3, 1, kv.DeleteRangeRequest{Span: kv.Span{Key: "c"}})
+	noEffect := UnknownOp(3, 1, kv.DeleteRangeRequest{Span: kv.Span{Key: "c"}})
 	log := []Applied{{1, 2, 0, write, true}, {2, 3, 0, write, true}}
-	for _, first := range []Operation{answered(1, 1, 2, write, done(3)), unknown(1, 1, write), refused} {
-		h := History{first, noEffect, unknown(4, 1, noEffect.Request), read}
+	for _, first := range []Operation{AnsweredOp(1, 1, 2, write, PutOK(3)), UnknownOp(1, 1, write), refused} {
+		h := History{first, noEffect, UnknownOp(4, 1, noEffect.Request), read}
 		wantFromPorcupine(t, NewPorcupine, h, Violation)
 		if v := Check(h, Options{Applied: log}); v.Result != Violation {
 			t.Errorf("%v put, applied twice: %v", first.Outcome, v)
@@ -136,9 +136,9 @@ func TestLogIsOnlyAHint(t *testing.T) {
 func TestRevokeRespectsRealTime(t *testing.T) {
 	for call, want := range map[int64]Result{5: Linearizable, 7: Violation} {
 		h := History{
-			granted(1, 1, 2, 1, 5), answered(1, 3, 4, kv.PutRequest{Key: "a", Lease: 1}, done(2)),
-			answered(1, 5, 6, get("a"), nothing(3)),
-			answered(2, call, 8, kv.LeaseRevokeRequest{ID: 1}, kv.LeaseRevokeResponse{Header: at(3)}),
+			GrantOp(1, 1, 2, 1, 5), AnsweredOp(1, 3, 4, kv.PutRequest{Key: "a", Lease: 1}, PutOK(2)),
+			AnsweredOp(1, 5, 6, Get("a"), NotFound(3)),
+			AnsweredOp(2, call, 8, kv.LeaseRevokeRequest{ID: 1}, kv.LeaseRevokeResponse{Header: Header(3)}),
 		}
 		wantFromPorcupine(t, NewPorcupine, h, want)
 		if v := Check(h, Options{}); v.Result != want {
@@ -149,15 +149,15 @@ func TestRevokeRespectsRealTime(t *testing.T) {
 
 // Requests on leases that have only one order leave no doubt.
 func TestSequentialLeaseRequestsAreDecided(t *testing.T) {
-	revoke := answered(1, 3, 4, kv.LeaseRevokeRequest{ID: 1}, kv.LeaseRevokeResponse{Header: at(1)})
-	h := History{granted(1, 1, 2, 1, 5), revoke, answered(1, 5, 6, get("a"), nothing(2))}
+	revoke := AnsweredOp(1, 3, 4, kv.LeaseRevokeRequest{ID: 1}, kv.LeaseRevokeResponse{Header: Header(1)})
+	h := History{GrantOp(1, 1, 2, 1, 5), revoke, AnsweredOp(1, 5, 6, Get("a"), NotFound(2))}
 	if v := Check(h, Options{}); v.Result != Violation {
 		t.Error(v)
 	}
 }
 
 func TestPorcupineNamesTheStaleRead(t *testing.T) {
-	h := History{answered(1, 1, 2, put("a", "1"), done(2)), answered(1, 3, 4, get("a"), nothing(1))}
+	h := History{AnsweredOp(1, 1, 2, Put("a", "1"), PutOK(2)), AnsweredOp(1, 3, 4, Get("a"), NotFound(1))}
 	if v := NewPorcupine(h).Check(Options{}); v.Result != Violation || v.Conflict[0] != 1 {
 		t.Error(v)
 	}

@@ -7,44 +7,44 @@ import (
 	"pgregory.net/rapid"
 )
 
-func rapidChooser(t *rapid.T) chooser {
+func RapidChooser(t *rapid.T) Chooser {
 	return func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "choice") }
 }
 
-// faultless: what a right store answers is linearizable, and the order says how.
-func faultless(t *rapid.T) {
-	h := generate(rapidChooser(t), recipe{
-		operations: rapid.IntRange(0, 40).Draw(t, "operations"),
-		clients:    rapid.IntRange(1, 6).Draw(t, "clients"),
-		keys:       3,
-		unknown:    rapid.SampledFrom([]int{0, 10, 25}).Draw(t, "unknown"),
-		pasts:      true,
+// verifyFaultFreeHistory: what a right store answers is linearizable, and the order says how.
+func verifyFaultFreeHistory(t *rapid.T) {
+	h := Generate(RapidChooser(t), Params{
+		Operations:     rapid.IntRange(0, 40).Draw(t, "operations"),
+		Clients:        rapid.IntRange(1, 6).Draw(t, "clients"),
+		Keys:           3,
+		UnknownPercent: rapid.SampledFrom([]int{0, 10, 25}).Draw(t, "unknown"),
+		PastReads:      true,
 	})
 	v := Check(h, Options{})
-	if v.Result == Undecided && lostWrites(h) > 8 {
+	if v.Result == Undecided && countUnknownWrites(h) > 8 {
 		return // honest: many ways to fill the gaps
 	}
 	if v.Result != Linearizable {
-		t.Fatalf("%v\n%s", v, historyWords(h))
+		t.Fatalf("%v\n%s", v, Format(h))
 	}
-	if why := wrongOrder(h, v.Order); why != "" {
-		t.Fatalf("order %v: %s\n%s", v.Order, why, historyWords(h))
+	if why := findOrderError(h, v.Order); why != "" {
+		t.Fatalf("order %v: %s\n%s", v.Order, why, Format(h))
 	}
 }
 
-func lostWrites(h History) int {
+func countUnknownWrites(h History) int {
 	n := 0
 	for _, op := range h {
-		if op.Outcome == Unknown && mayWrite(op.Request) {
+		if op.Outcome == Unknown && MayWrite(op.Request) {
 			n++
 		}
 	}
 	return n
 }
 
-// wrongOrder replays an order of effect on the naive store.
-func wrongOrder(h History, order []int) string {
-	store := newNaive()
+// findOrderError replays an order of effect on the naive store.
+func findOrderError(h History, order []int) string {
+	store := NewNaiveStore()
 	placed := make(map[int]bool)
 	for i, at := range order {
 		for _, later := range order[i:] {
@@ -52,40 +52,40 @@ func wrongOrder(h History, order []int) string {
 				return "against real time"
 			}
 		}
-		resp := store.apply(h[at].Request)
+		resp := store.Apply(h[at].Request)
 		if h[at].Outcome == Answered && (resp == nil || !equal(h[at].Request, resp, h[at].Response)) {
 			return "another answer"
 		}
 		placed[at] = true
 	}
 	for i, op := range h {
-		if op.Outcome == Answered && !placed[i] && !serializable(op.Request) {
+		if op.Outcome == Answered && !placed[i] && !IsSerializable(op.Request) {
 			return "an answer without a place"
 		}
 	}
 	return ""
 }
 
-// tester is what a test and a rapid property have in common.
-type tester interface {
+// TB is what a test and a rapid property have in common.
+type TB interface {
 	Helper()
 	Fatalf(format string, args ...any)
 }
 
-// twoJudges: on histories small enough to try every order, right or spoilt, the
+// compareWithBruteForce: on histories small enough to try every order, right or spoilt, the
 // verdict is that of brute force. It returns whether brute force found an order.
-func twoJudges(t tester, choose chooser, f fault) bool {
+func compareWithBruteForce(t TB, choose Chooser, f Fault) bool {
 	t.Helper()
-	h := generate(choose, recipe{
-		operations: 1 + choose(6), clients: 1 + choose(4), keys: 1 + choose(2), unknown: 30 * choose(3), fault: f, pasts: true,
+	h := Generate(choose, Params{
+		Operations: 1 + choose(6), Clients: 1 + choose(4), Keys: 1 + choose(2), UnknownPercent: 30 * choose(3), Fault: f, PastReads: true,
 	})
 	want := Violation
-	if explainable(h) {
+	if linearizableByBruteForce(h) {
 		want = Linearizable
 	}
 	v := Check(h, Options{})
 	if v.Result != want {
-		t.Fatalf("brute force says %v, the check %v\n%s", want, v, historyWords(h))
+		t.Fatalf("brute force says %v, the check %v\n%s", want, v, Format(h))
 	}
 	if v.Result == Violation && (v.Reason == "" || len(v.Conflict) == 0) {
 		t.Fatalf("a violation without a reason: %+v", v)
@@ -93,18 +93,18 @@ func twoJudges(t tester, choose chooser, f fault) bool {
 	return want == Linearizable
 }
 
-func historyWords(h History) string {
+func Format(h History) string {
 	text := ""
 	for i, op := range h {
-		text += h.describe(i) + " " + op.Outcome.String() +
+		text += h.Describe(i) + " " + op.Outcome.String() +
 			" " + intervalWords(op) + "\n"
 	}
 	return text
 }
 
-func TestFaultlessHistories(t *testing.T) { rapid.Check(t, faultless) }
+func TestFaultlessHistories(t *testing.T) { rapid.Check(t, verifyFaultFreeHistory) }
 
-func FuzzFaultlessHistories(f *testing.F) { f.Fuzz(rapid.MakeFuzz(faultless)) }
+func FuzzFaultlessHistories(f *testing.F) { f.Fuzz(rapid.MakeFuzz(verifyFaultFreeHistory)) }
 
 func TestAgainstBruteForce(t *testing.T) {
 	rapid.Check(t, againstBruteForce)
@@ -113,23 +113,23 @@ func TestAgainstBruteForce(t *testing.T) {
 func FuzzAgainstBruteForce(f *testing.F) { f.Fuzz(rapid.MakeFuzz(againstBruteForce)) }
 
 func againstBruteForce(t *rapid.T) {
-	twoJudges(t, rapidChooser(t), fault(rapid.IntRange(0, int(faults)-1).Draw(t, "fault")))
+	compareWithBruteForce(t, RapidChooser(t), Fault(rapid.IntRange(0, int(NumFaults)-1).Draw(t, "fault")))
 }
 
 // Each fault shows in some histories and not in others; none shows without one.
 func TestFaultsAreFound(t *testing.T) {
-	for f := noFault; f < faults; f++ {
+	for f := NoFault; f < NumFaults; f++ {
 		t.Run(f.String(), func(t *testing.T) {
 			right, wrong := 0, 0
 			for seed := range uint64(3000) {
-				if twoJudges(t, seeded(seed), f) {
+				if compareWithBruteForce(t, Seeded(seed), f) {
 					right++
 				} else {
 					wrong++
 				}
 			}
 			t.Logf("%d linearizable, %d violations", right, wrong)
-			if (f == noFault) != (wrong == 0) || right == 0 {
+			if (f == NoFault) != (wrong == 0) || right == 0 {
 				t.Errorf("%d linearizable, %d violations", right, wrong)
 			}
 		})
@@ -137,19 +137,19 @@ func TestFaultsAreFound(t *testing.T) {
 }
 
 // The model and the naive store were written apart, and agree.
-func TestModelAgainstNaiveStore(t *testing.T) {
+func TestAgainstNaiveStore(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		choose, store, model := rapidChooser(t), newNaive(), NewState()
+		choose, store, model := RapidChooser(t), NewNaiveStore(), newImmutableStore()
 		for range rapid.IntRange(1, 30).Draw(t, "requests") {
-			r := request(choose, recipe{keys: 3, pasts: true}, store)
-			want := store.apply(r)
+			r := RandomRequest(choose, Params{Keys: 3, PastReads: true}, store)
+			want := store.Apply(r)
 			next, got, err := model.Apply(r)
 			if err != nil && (want != nil || next != model) || err == nil && !reflect.DeepEqual(got, want) {
 				t.Fatalf("%s: model %v, %v; naive %v", r, got, err, want)
 			}
 			model = next
-			if model.Revision() != store.revision() {
-				t.Fatalf("%s: model at revision %d, naive at %d", r, model.Revision(), store.revision())
+			if model.Revision() != store.Revision() {
+				t.Fatalf("%s: model at revision %d, naive at %d", r, model.Revision(), store.Revision())
 			}
 		}
 	})

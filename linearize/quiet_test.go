@@ -7,8 +7,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// quietRequest returns one on leases and compactions, and on what depends on them.
-func quietRequest(choose chooser, s *store) kv.Request {
+// randomLeaseRequest returns one on leases and compactions, and on what depends on them.
+func randomLeaseRequest(choose Chooser, s *Store) kv.Request {
 	id := kv.LeaseID(1 + choose(2))
 	switch choose(9) {
 	case 0:
@@ -29,18 +29,18 @@ func quietRequest(choose chooser, s *store) kv.Request {
 	return kv.PutRequest{Key: string(rune('a' + choose(2))), Value: "v", Lease: kv.LeaseID(choose(3))}
 }
 
-// quietAnswer carries a request out and answers it as a store does; nil if it is
+// respond carries a request out and answers it as a store does; nil if it is
 // refused.
-func quietAnswer(s *store, r kv.Request) kv.Response {
-	here := func(id kv.LeaseID) bool { return s.leases[id] != nil && s.leases[id].state == alive }
+func respond(s *Store, r kv.Request) kv.Response {
+	here := func(id kv.LeaseID) bool { return s.leases[id] != nil && s.leases[id].state == leaseAlive }
 	switch r := r.(type) {
 	case kv.LeaseGrantRequest:
-		if here(r.ID) || !s.leaseStep(r, nil) {
+		if here(r.ID) || !s.ApplyLease(r, nil) {
 			return nil
 		}
 		return kv.LeaseGrantResponse{Header: kv.Header{Revision: s.revision}, ID: r.ID, TTL: r.TTL}
 	case kv.LeaseRevokeRequest:
-		if !s.leaseStep(r, nil) {
+		if !s.ApplyLease(r, nil) {
 			return nil
 		}
 		return kv.LeaseRevokeResponse{Header: kv.Header{Revision: s.revision}}
@@ -54,7 +54,7 @@ func quietAnswer(s *store, r kv.Request) kv.Response {
 		resp := kv.LeaseTimeToLiveResponse{Header: kv.Header{Revision: s.revision}, ID: r.ID, TTL: -1}
 		if here(r.ID) {
 			resp.TTL, resp.Granted = 3, s.leases[r.ID].ttl
-			for _, c := range s.leases[r.ID].cells() {
+			for _, c := range s.leases[r.ID].sortedKeys() {
 				resp.Keys = append(resp.Keys, c.pair.Key)
 			}
 		}
@@ -68,25 +68,25 @@ func quietAnswer(s *store, r kv.Request) kv.Response {
 		}
 		return resp
 	}
-	if s.apply(r) != nil {
+	if s.Apply(r) != nil {
 		return nil
 	}
 	return s.out.response(r)
 }
 
-// quietHistory returns a history of leases and compactions with overlapping calls, in
+// LeaseHistory returns a history of leases and compactions with overlapping calls, in
 // which leases end by themselves; spoilt changes an answer.
-func quietHistory(choose chooser, operations int, spoilt bool) History {
+func LeaseHistory(choose Chooser, operations int, corrupt bool) History {
 	s := newStore()
 	s.keepPast = true
-	s.until = math.MaxInt64
+	s.grantDeadline = math.MaxInt64
 	var h History
 	for i := range operations {
-		if id := kv.LeaseID(1 + choose(2)); choose(6) == 0 && s.leases[id] != nil && s.leases[id].state == alive && !s.expire(id) {
-			s.become(s.leases[id], absent, 0)
+		if id := kv.LeaseID(1 + choose(2)); choose(6) == 0 && s.leases[id] != nil && s.leases[id].state == leaseAlive && !s.Expire(id) {
+			s.setLease(s.leases[id], leaseAbsent, 0)
 		}
-		r := quietRequest(choose, s)
-		resp := quietAnswer(s, r)
+		r := randomLeaseRequest(choose, s)
+		resp := respond(s, r)
 		moment := int64(10*i + 50)
 		op := Operation{Client: i, Call: moment - int64(choose(30)), Return: moment + int64(choose(30)), Request: r, Response: resp, Outcome: Answered}
 		switch {
@@ -97,13 +97,13 @@ func quietHistory(choose chooser, operations int, spoilt bool) History {
 		}
 		h = append(h, op)
 	}
-	if spoilt {
-		spoilQuiet(choose, h)
+	if corrupt {
+		corruptLeaseHistory(choose, h)
 	}
 	return h
 }
 
-func spoilQuiet(choose chooser, h History) {
+func corruptLeaseHistory(choose Chooser, h History) {
 	op := &h[choose(len(h))]
 	switch resp := op.Response.(type) {
 	case kv.LeaseKeepAliveResponse:
@@ -124,71 +124,71 @@ func spoilQuiet(choose chooser, h History) {
 	}
 }
 
-// quietBrute tries every order with every subset of what has no answer, and lets
+// bruteForceLeases tries every order with every subset of what has no answer, and lets
 // leases with keys end at any time.
-func quietBrute(h History, done []bool, s *store) bool {
-	left, soonest := false, int64(math.MaxInt64)
+func bruteForceLeases(h History, done []bool, s *Store) bool {
+	pending, soonest := false, int64(math.MaxInt64)
 	for i, op := range h {
 		if !done[i] && op.Outcome == Answered {
-			left, soonest = true, min(soonest, op.Return)
+			pending, soonest = true, min(soonest, op.Return)
 		}
 	}
-	if !left {
+	if !pending {
 		return true
 	}
 	for i, op := range h {
 		if done[i] || op.Outcome == Refused || op.Call > soonest {
 			continue
 		}
-		mark := s.mark()
-		s.until = soonest
+		mark := s.Mark()
+		s.grantDeadline = soonest
 		fits := false
-		if isLeaseRequest(op.Request) {
-			fits = s.leaseStep(op.Request, op.Response)
-		} else if s.apply(op.Request) == nil {
-			fits = op.Outcome == Unknown || s.out.matches(op.Request, op.Response, comparison{})
+		if IsLeaseRequest(op.Request) {
+			fits = s.ApplyLease(op.Request, op.Response)
+		} else if s.Apply(op.Request) == nil {
+			fits = op.Outcome == Unknown || s.out.matches(op.Request, op.Response, matchOptions{})
 		}
 		if fits {
 			done[i] = true
-			if quietBrute(h, done, s) {
+			if bruteForceLeases(h, done, s) {
 				return true
 			}
 			done[i] = false
 		}
-		s.undo(mark)
+		s.Undo(mark)
 	}
 	for _, id := range s.leaseIDs() {
-		mark := s.mark()
-		if s.expire(id) {
-			if quietBrute(h, done, s) {
+		mark := s.Mark()
+		if s.Expire(id) {
+			if bruteForceLeases(h, done, s) {
 				return true
 			}
-			s.undo(mark)
+			s.Undo(mark)
 		}
 	}
 	return false
 }
 
 // Histories of leases and compactions get the verdict of brute force.
-func TestQuietHistories(t *testing.T) {
+func TestLeasesAgainstBruteForce(t *testing.T) {
 	results := [3]int{}
 	for seed := range uint64(4000) {
-		choose := seeded(seed)
-		spoilt := seed%2 == 0
-		h := quietHistory(choose, 1+choose(6), spoilt)
+		choose := Seeded(seed)
+		corrupt := seed%2 == 0
+		h := LeaseHistory(choose, 1+choose(6), corrupt)
 		s := newStore()
 		s.keepPast, s.journaling = true, true
 		for i := range h {
 			s.offerGrant(&h[i])
 		}
 		want := Violation
-		if quietBrute(h, make([]bool, len(h)), s) {
+		if bruteForceLeases(h, make([]bool, len(h)), s) {
 			want = Linearizable
 		}
 		wantFromPorcupine(t, NewPorcupine, h, want)
 		v := Check(h, Options{})
-		if v.Result != want && v.Result != Undecided || !spoilt && v.Result != Linearizable {
-			t.Fatalf("seed %d: brute force says %v, the check %v\n%s", seed, want, v, historyWords(h))
+		if v.Result != want && v.Result != Undecided || !corrupt && v.Result != Linearizable {
+			t.Fatalf("seed %d: brute force says %v, the check %v\n%s", seed, want, v, Format(h))
 		}
 		results[v.Result]++
 	}
@@ -202,11 +202,11 @@ func TestQuietHistories(t *testing.T) {
 // of another one that overlaps it, or that one's put would find it gone.
 func TestListBeforeGrant(t *testing.T) {
 	h := History{
-		unknown(1, 1, kv.LeaseGrantRequest{ID: 1, TTL: 5}),
-		answered(2, 2, 5, kv.LeaseGrantRequest{ID: 2, TTL: 5}, kv.LeaseGrantResponse{Header: at(1), ID: 2, TTL: 5}),
-		answered(3, 3, 4, kv.LeaseListRequest{}, kv.LeaseListResponse{Header: at(1), Leases: []kv.LeaseID{1}}),
-		answered(2, 6, 7, kv.PutRequest{Key: "a", Lease: 2}, done(2)),
-		answered(3, 8, 9, kv.PutRequest{Key: "b", Lease: 1}, done(3)),
+		UnknownOp(1, 1, kv.LeaseGrantRequest{ID: 1, TTL: 5}),
+		AnsweredOp(2, 2, 5, kv.LeaseGrantRequest{ID: 2, TTL: 5}, kv.LeaseGrantResponse{Header: Header(1), ID: 2, TTL: 5}),
+		AnsweredOp(3, 3, 4, kv.LeaseListRequest{}, kv.LeaseListResponse{Header: Header(1), Leases: []kv.LeaseID{1}}),
+		AnsweredOp(2, 6, 7, kv.PutRequest{Key: "a", Lease: 2}, PutOK(2)),
+		AnsweredOp(3, 8, 9, kv.PutRequest{Key: "b", Lease: 1}, PutOK(3)),
 	}
 	log := []Applied{{Index: 7, Revision: 1, Op: 1, Request: h[1].Request}}
 	for _, opts := range []Options{{}, {Applied: log}} {
@@ -220,9 +220,9 @@ func TestListBeforeGrant(t *testing.T) {
 // whatever shows the lease before.
 func TestGrantTooLate(t *testing.T) {
 	h := History{
-		answered(1, 1, 3, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: at(1), ID: 1, TTL: 5}),
-		unknown(2, 4, kv.LeaseGrantRequest{ID: 1, TTL: 5}),
-		answered(3, 2, 5, kv.LeaseTimeToLiveRequest{ID: 1}, kv.LeaseTimeToLiveResponse{Header: at(1), ID: 1, TTL: 5, Granted: 5}),
+		AnsweredOp(1, 1, 3, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: Header(1), ID: 1, TTL: 5}),
+		UnknownOp(2, 4, kv.LeaseGrantRequest{ID: 1, TTL: 5}),
+		AnsweredOp(3, 2, 5, kv.LeaseTimeToLiveRequest{ID: 1}, kv.LeaseTimeToLiveResponse{Header: Header(1), ID: 1, TTL: 5, Granted: 5}),
 	}
 	if v := Check(h, Options{}); v.Result != Violation {
 		t.Error(v)
@@ -230,16 +230,16 @@ func TestGrantTooLate(t *testing.T) {
 }
 
 // A lease that ended may be granted anew, with another TTL, without an answer.
-func TestGrantAnewWithoutAnswer(t *testing.T) {
+func TestRegrantWithUnknownOutcome(t *testing.T) {
 	h := History{
-		answered(1, 1, 2, kv.LeaseGrantRequest{ID: 1, TTL: 5}, kv.LeaseGrantResponse{Header: at(1), ID: 1, TTL: 5}),
-		unknown(2, 3, kv.LeaseGrantRequest{ID: 1, TTL: 7}),
-		answered(3, 4, 5, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: at(1), ID: 1, TTL: 7}),
+		AnsweredOp(1, 1, 2, kv.LeaseGrantRequest{ID: 1, TTL: 5}, kv.LeaseGrantResponse{Header: Header(1), ID: 1, TTL: 5}),
+		UnknownOp(2, 3, kv.LeaseGrantRequest{ID: 1, TTL: 7}),
+		AnsweredOp(3, 4, 5, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: Header(1), ID: 1, TTL: 7}),
 	}
 	if v := Check(h, Options{}); v.Result != Linearizable {
 		t.Error(v)
 	}
-	h[1] = answered(2, 3, 6, get("a"), nothing(1))
+	h[1] = AnsweredOp(2, 3, 6, Get("a"), NotFound(1))
 	if v := Check(h, Options{}); v.Result != Violation {
 		t.Error(v)
 	}
@@ -247,19 +247,19 @@ func TestGrantAnewWithoutAnswer(t *testing.T) {
 
 // Longer ones without a fault are never violations, whole or streamed, and seldom
 // undecided: which of several leases ended is not always told.
-func TestQuietHistoriesAreRight(t *testing.T) {
+func TestValidLeaseHistories(t *testing.T) {
 	undecided := 0
 	for seed := range uint64(300) {
-		h := byCall(quietHistory(seeded(seed), 60, false))
+		h := sortedByCall(LeaseHistory(Seeded(seed), 60, false))
 		wantFromPorcupine(t, NewPorcupine, h, Linearizable)
 		v := Check(h, Options{})
 		if v.Result == Violation {
-			t.Fatalf("seed %d: %v\n%s", seed, v, historyWords(h))
+			t.Fatalf("seed %d: %v\n%s", seed, v, Format(h))
 		}
 		if v.Result == Undecided {
 			undecided++
 		}
-		if v, err := stream(h, 16); err != nil || v.Result == Violation {
+		if v, err := checkAsStream(h, 16); err != nil || v.Result == Violation {
 			t.Fatalf("seed %d: %v, %v", seed, v, err)
 		}
 	}
@@ -272,26 +272,26 @@ func TestQuietHistoriesAreRight(t *testing.T) {
 // The values alone: brute force on the naive store, revisions left out.
 func TestValuesAgainstBruteForce(t *testing.T) {
 	results := [3]int{}
-	for f := noFault; f < faults; f++ {
+	for f := NoFault; f < NumFaults; f++ {
 		for seed := range uint64(400) {
-			choose := seeded(seed<<8 | uint64(f))
-			h := generate(choose, recipe{operations: 1 + choose(6), clients: 1 + choose(4), keys: 1 + choose(2), unknown: 30 * choose(2), fault: f})
+			choose := Seeded(seed<<8 | uint64(f))
+			h := Generate(choose, Params{Operations: 1 + choose(6), Clients: 1 + choose(4), Keys: 1 + choose(2), UnknownPercent: 30 * choose(2), Fault: f})
 			want := Violation
-			if valuesBrute(h, make([]bool, len(h)), newNaive()) {
+			if bruteForceValues(h, make([]bool, len(h)), NewNaiveStore()) {
 				want = Linearizable
 			}
 			wantFromPorcupine(t, NewPorcupineValues, h, want)
 			v := CheckValues(h, Options{})
 			if v.Result != want {
-				t.Fatalf("%v, seed %d: brute force says %v, the check %v\n%s", f, seed, want, v, historyWords(h))
+				t.Fatalf("%v, seed %d: brute force says %v, the check %v\n%s", f, seed, want, v, Format(h))
 			}
 			results[v.Result]++
 			if v.Result != Violation {
 				continue
 			}
 			core := Core(h, v, Options{})
-			if rest := (&kernel{history: h}).relaxed(core.Operations); len(core.Operations) == 0 || core.Minimal && valuesBrute(rest, make([]bool, len(rest)), newNaive()) {
-				t.Fatalf("%v, seed %d: %v is no contradiction\n%s", f, seed, core, historyWords(h))
+			if rest := (&coreMinimizer{history: h}).relaxedHistory(core.Operations); len(core.Operations) == 0 || core.Minimal && bruteForceValues(rest, make([]bool, len(rest)), NewNaiveStore()) {
+				t.Fatalf("%v, seed %d: %v is no contradiction\n%s", f, seed, core, Format(h))
 			}
 		}
 	}
@@ -300,34 +300,34 @@ func TestValuesAgainstBruteForce(t *testing.T) {
 	}
 }
 
-func valuesBrute(h History, done []bool, s *naive) bool {
-	left, soonest := false, int64(math.MaxInt64)
+func bruteForceValues(h History, done []bool, s *NaiveStore) bool {
+	pending, soonest := false, int64(math.MaxInt64)
 	for i, op := range h {
 		if !done[i] && op.Outcome == Answered {
-			left, soonest = true, min(soonest, op.Return)
+			pending, soonest = true, min(soonest, op.Return)
 		}
 	}
-	if !left {
+	if !pending {
 		return true
 	}
 	for i, op := range h {
 		if done[i] || op.Outcome == Refused || op.Call > soonest {
 			continue
 		}
-		next := s.clone()
-		resp := next.apply(op.Request)
+		next := s.Clone()
+		resp := next.Apply(op.Request)
 		if op.Outcome == Answered {
-			var out answer
+			var out responseBuffer
 			if resp == nil {
 				continue
 			}
 			out.fill(resp)
-			if !out.matches(op.Request, op.Response, comparison{valuesOnly: true}) {
+			if !out.matches(op.Request, op.Response, matchOptions{valuesOnly: true}) {
 				continue
 			}
 		}
 		done[i] = true
-		if valuesBrute(h, done, next) {
+		if bruteForceValues(h, done, next) {
 			return true
 		}
 		done[i] = false

@@ -6,9 +6,9 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// serializable reports whether a request allows a stale answer: it is a serializable range,
+// IsSerializable reports whether a request allows a stale answer: it is a serializable range,
 // or a transaction that contains nothing else.
-func serializable(r kv.Request) bool {
+func IsSerializable(r kv.Request) bool {
 	switch r := r.(type) {
 	case kv.RangeRequest:
 		return r.Serializable
@@ -27,22 +27,22 @@ func serializable(r kv.Request) bool {
 	return false
 }
 
-// mayWrite reports whether a request can make a revision.
-func mayWrite(r kv.Request) bool {
+// MayWrite reports whether a request can make a revision.
+func MayWrite(r kv.Request) bool {
 	switch r := r.(type) {
 	case kv.PutRequest, kv.DeleteRangeRequest, kv.LeaseRevokeRequest:
 		return true
 	case kv.TxnRequest:
-		return slices.ContainsFunc(r.Success, mayWrite) || slices.ContainsFunc(r.Failure, mayWrite)
+		return slices.ContainsFunc(r.Success, MayWrite) || slices.ContainsFunc(r.Failure, MayWrite)
 	}
 	return false
 }
 
-// silent reports whether a request is a compaction or a lease request, which can change the store without creating a
+// IsRevisionless reports whether a request is a compaction or a lease request, which can change the store without creating a
 // revision.
-func silent(r kv.Request) bool {
+func IsRevisionless(r kv.Request) bool {
 	_, compacts := r.(kv.CompactRequest)
-	return compacts || isLeaseRequest(r)
+	return compacts || IsLeaseRequest(r)
 }
 
 // Wrote reports whether a response shows that its request changed a key, and so created the revision in its header.
@@ -58,20 +58,20 @@ func Wrote(resp kv.Response) bool {
 	return false
 }
 
-// readsPast reports whether a request reads at an explicit revision.
-func readsPast(r kv.Request) bool {
+// ReadsPast reports whether a request reads at an explicit revision.
+func ReadsPast(r kv.Request) bool {
 	switch r := r.(type) {
 	case kv.RangeRequest:
 		return r.Revision > 0
 	case kv.TxnRequest:
-		return slices.ContainsFunc(r.Success, readsPast) || slices.ContainsFunc(r.Failure, readsPast)
+		return slices.ContainsFunc(r.Success, ReadsPast) || slices.ContainsFunc(r.Failure, ReadsPast)
 	}
 	return false
 }
 
-// eachPair visits the key-value pairs that a request read, with the revision at which it read each. It skips
+// EachPair visits the key-value pairs that a request read, with the revision at which it read each. It skips
 // keys-only ranges.
-func eachPair(r kv.Request, resp kv.Response, visit func(p *kv.KeyValue, at kv.Revision)) {
+func EachPair(r kv.Request, resp kv.Response, visit func(p *kv.KeyValue, at kv.Revision)) {
 	switch resp := resp.(type) {
 	case kv.RangeResponse:
 		get := r.(kv.RangeRequest)
@@ -88,27 +88,27 @@ func eachPair(r kv.Request, resp kv.Response, visit func(p *kv.KeyValue, at kv.R
 	case kv.TxnResponse:
 		branch := branchOf(r.(kv.TxnRequest), resp.Succeeded)
 		for i, inner := range resp.Responses {
-			eachPair(branch[i], inner, visit)
+			EachPair(branch[i], inner, visit)
 		}
 	}
 }
 
-// eachPut visits the puts that a request executed, according to its response.
-func eachPut(r kv.Request, resp kv.Response, visit func(kv.PutRequest)) {
+// EachPut visits the puts that a request executed, according to its response.
+func EachPut(r kv.Request, resp kv.Response, visit func(kv.PutRequest)) {
 	switch r := r.(type) {
 	case kv.PutRequest:
 		visit(r)
 	case kv.TxnRequest:
 		txn := resp.(kv.TxnResponse)
 		for i, op := range branchOf(r, txn.Succeeded) {
-			eachPut(op, txn.Responses[i], visit)
+			EachPut(op, txn.Responses[i], visit)
 		}
 	}
 }
 
-// eachOp visits the operations that a request may execute: itself, or those in both
+// EachOp visits the operations that a request may execute: itself, or those in both
 // branches of a transaction.
-func eachOp(r kv.Request, visit func(kv.Request)) {
+func EachOp(r kv.Request, visit func(kv.Request)) {
 	txn, ok := r.(kv.TxnRequest)
 	if !ok {
 		visit(r)
@@ -116,7 +116,7 @@ func eachOp(r kv.Request, visit func(kv.Request)) {
 	}
 	for _, ops := range [...][]kv.Request{txn.Success, txn.Failure} {
 		for _, op := range ops {
-			eachOp(op, visit)
+			EachOp(op, visit)
 		}
 	}
 }
@@ -147,7 +147,7 @@ func (k *keySet) addRequest(r kv.Request) {
 			span(c.Span())
 		}
 	}
-	eachOp(r, func(op kv.Request) {
+	EachOp(r, func(op kv.Request) {
 		switch op := op.(type) {
 		case kv.RangeRequest:
 			span(op.Span)
@@ -159,12 +159,12 @@ func (k *keySet) addRequest(r kv.Request) {
 			k.all = true
 		}
 	})
-	if txn, ok := r.(kv.TxnRequest); ok && nestedCompares(txn) {
+	if txn, ok := r.(kv.TxnRequest); ok && hasNestedTxn(txn) {
 		k.all = true
 	}
 }
 
-func nestedCompares(r kv.TxnRequest) bool {
+func hasNestedTxn(r kv.TxnRequest) bool {
 	for _, ops := range [...][]kv.Request{r.Success, r.Failure} {
 		for _, op := range ops {
 			if _, ok := op.(kv.TxnRequest); ok {
@@ -175,8 +175,8 @@ func nestedCompares(r kv.TxnRequest) bool {
 	return false
 }
 
-// meets reports whether two sets may have a key in common.
-func (k *keySet) meets(other *keySet) bool {
+// intersects reports whether two sets may have a key in common.
+func (k *keySet) intersects(other *keySet) bool {
 	if k.all || other.all {
 		return true
 	}

@@ -6,20 +6,20 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// covered returns an error for requests that the specification does not cover: alarms and, if valuesOnly is set,
+// validateRequest returns an error for requests that the specification does not cover: alarms and, if valuesOnly is set,
 // requests that depend on revisions.
-func covered(r kv.Request, valuesOnly bool) error {
+func validateRequest(r kv.Request, valuesOnly bool) error {
 	switch r := r.(type) {
 	case nil:
 		return fmt.Errorf("it has no request")
 	case kv.RangeRequest:
-		if valuesOnly && (r.Revision > 0 || bounded(&r) || r.Target != kv.SortByKey && r.Target != kv.SortByValue) {
+		if valuesOnly && (r.Revision > 0 || HasRevisionBounds(&r) || r.Target != kv.SortByKey && r.Target != kv.SortByValue) {
 			return fmt.Errorf("%q contains a revision, which can't be judged by values alone", r)
 		}
 	case kv.PutRequest, kv.DeleteRangeRequest, kv.CompactRequest,
 		kv.LeaseGrantRequest, kv.LeaseRevokeRequest, kv.LeaseKeepAliveRequest, kv.LeaseTimeToLiveRequest, kv.LeaseListRequest:
 	case kv.TxnRequest:
-		return coveredTxn(r, valuesOnly)
+		return validateTxnRequest(r, valuesOnly)
 	case kv.AlarmRequest:
 		return fmt.Errorf("%q can't be judged: only requests on keys and leases can", r)
 	default:
@@ -28,7 +28,7 @@ func covered(r kv.Request, valuesOnly bool) error {
 	return nil
 }
 
-func coveredTxn(r kv.TxnRequest, valuesOnly bool) error {
+func validateTxnRequest(r kv.TxnRequest, valuesOnly bool) error {
 	if valuesOnly {
 		for _, c := range r.Compare {
 			byNumber := c.Target == kv.TargetCreate || c.Target == kv.TargetMod || c.Target == kv.TargetVersion
@@ -42,7 +42,7 @@ func coveredTxn(r kv.TxnRequest, valuesOnly bool) error {
 			if op == nil {
 				continue // the store refuses it
 			}
-			if err := covered(op, valuesOnly); err != nil {
+			if err := validateRequest(op, valuesOnly); err != nil {
 				return fmt.Errorf("in operation %d of a transaction: %w", i, err)
 			}
 		}

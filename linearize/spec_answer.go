@@ -6,8 +6,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// answer holds the response to any request on keys. Its slices are reused, so that checking does not allocate.
-type answer struct {
+// responseBuffer holds the response to any request on keys. Its slices are reused, so that checking does not allocate.
+type responseBuffer struct {
 	revision kv.Revision
 	// kvs are the pairs of a range, or the previous pairs of a deletion; count is the
 	// number of pairs in the range, or of deleted keys.
@@ -17,35 +17,35 @@ type answer struct {
 	prev      kv.KeyValue
 	hasPrev   bool
 	succeeded bool
-	inner     []answer
+	inner     []responseBuffer
 }
 
-func (a *answer) reset() {
+func (a *responseBuffer) reset() {
 	a.revision, a.count, a.more, a.hasPrev, a.succeeded = 0, 0, false, false, false
 	a.kvs, a.inner = a.kvs[:0], a.inner[:0]
 }
 
-// more1 appends an empty response for one operation of a transaction, and returns it.
-func (a *answer) more1() *answer {
+// appendInner appends an empty response for one operation of a transaction, and returns it.
+func (a *responseBuffer) appendInner() *responseBuffer {
 	if len(a.inner) < cap(a.inner) {
 		a.inner = a.inner[:len(a.inner)+1]
 	} else {
-		a.inner = append(a.inner, answer{})
+		a.inner = append(a.inner, responseBuffer{})
 	}
 	last := &a.inner[len(a.inner)-1]
 	last.reset()
 	return last
 }
 
-// comparison says which parts of an answer are compared.
-type comparison struct {
+// matchOptions says which parts of an answer are compared.
+type matchOptions struct {
 	// valuesOnly excludes revisions and versions.
 	valuesOnly bool
 }
 
 // matches reports whether this is the answer that a client saw. Pairs that are equal for
 // the requested sort order can be in any order.
-func (a *answer) matches(r kv.Request, seen kv.Response, by comparison) bool {
+func (a *responseBuffer) matches(r kv.Request, seen kv.Response, by matchOptions) bool {
 	if !by.valuesOnly && a.revision != seen.At() {
 		return false
 	}
@@ -67,7 +67,7 @@ func (a *answer) matches(r kv.Request, seen kv.Response, by comparison) bool {
 	return false
 }
 
-func (a *answer) matchesTxn(r kv.TxnRequest, seen *kv.TxnResponse, by comparison) bool {
+func (a *responseBuffer) matchesTxn(r kv.TxnRequest, seen *kv.TxnResponse, by matchOptions) bool {
 	if a.succeeded != seen.Succeeded || len(a.inner) != len(seen.Responses) {
 		return false
 	}
@@ -80,15 +80,15 @@ func (a *answer) matchesTxn(r kv.TxnRequest, seen *kv.TxnResponse, by comparison
 	return true
 }
 
-func matchPair(a, b *kv.KeyValue, by comparison) bool {
+func matchPair(a, b *kv.KeyValue, by matchOptions) bool {
 	if by.valuesOnly {
 		return a.Key == b.Key && a.Value == b.Value && sameNumber(a.Lease, b.Lease)
 	}
-	return *a == *b || samePair(a, b) // the first comparison is faster, and mostly enough
+	return *a == *b || SamePair(a, b) // the first comparison is faster, and mostly enough
 }
 
-// samePair reports whether two key-value pairs are equal in all fields that were recorded.
-func samePair(a, b *kv.KeyValue) bool {
+// SamePair reports whether two key-value pairs are equal in all fields that were recorded.
+func SamePair(a, b *kv.KeyValue) bool {
 	return a.Key == b.Key && a.Value == b.Value && sameNumber(a.Lease, b.Lease) &&
 		sameNumber(a.CreateRevision, b.CreateRevision) && sameNumber(a.ModRevision, b.ModRevision) && sameNumber(a.Version, b.Version)
 }
@@ -100,7 +100,7 @@ func sameNumber[N ~int64](a, b N) bool {
 
 // matchPairs compares lists of pairs. Pairs that tie in the requested order can be in any
 // order.
-func matchPairs(r kv.Request, a, b []kv.KeyValue, by comparison) bool {
+func matchPairs(r kv.Request, a, b []kv.KeyValue, by matchOptions) bool {
 	if len(a) != len(b) {
 		return false
 	}
@@ -124,7 +124,7 @@ func matchPairs(r kv.Request, a, b []kv.KeyValue, by comparison) bool {
 }
 
 // response copies the buffer into a kv.Response of the type that r requires.
-func (a *answer) response(r kv.Request) kv.Response {
+func (a *responseBuffer) response(r kv.Request) kv.Response {
 	h := kv.Header{Revision: a.revision}
 	switch r := r.(type) {
 	case kv.RangeRequest:

@@ -6,18 +6,18 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// apply executes a range, put, delete, transaction or compaction atomically; it panics on other requests. Use Matches
+// Apply executes a range, put, delete, transaction or compaction atomically; it panics on other requests. Use Matches
 // or Response to examine the result. It returns one of kv's errors or ErrForgotten, and then no key has changed.
-func (s *store) apply(r kv.Request) error {
-	s.begin()
-	err := s.run(r)
+func (s *Store) Apply(r kv.Request) error {
+	s.beginRequest()
+	err := s.execute(r)
 	if err == nil {
-		s.commit()
+		s.commitRequest()
 	}
 	return err
 }
 
-func (s *store) run(r kv.Request) error {
+func (s *Store) execute(r kv.Request) error {
 	s.out.reset()
 	switch r := r.(type) {
 	case kv.RangeRequest:
@@ -34,7 +34,7 @@ func (s *store) run(r kv.Request) error {
 		if r.Key == "" {
 			return kv.ErrEmptyKey
 		}
-		s.del(&r, &s.out)
+		s.deleteRange(&r, &s.out)
 	case kv.TxnRequest:
 		if err := checkRequest(r, kv.MaxTxnOps); err != nil {
 			return err
@@ -48,7 +48,7 @@ func (s *store) run(r kv.Request) error {
 	return nil
 }
 
-func (s *store) checkPut(r *kv.PutRequest) error {
+func (s *Store) checkPut(r *kv.PutRequest) error {
 	if r.Lease != 0 && !s.observeAlive(r.Lease) {
 		return kv.ErrLeaseNotFound
 	}
@@ -60,10 +60,10 @@ func (s *store) checkPut(r *kv.PutRequest) error {
 	return nil
 }
 
-func (s *store) put(r *kv.PutRequest, out *answer) {
-	c := s.cell(r.Key)
+func (s *Store) put(r *kv.PutRequest, out *responseBuffer) {
+	c := s.ensureKey(r.Key)
 	s.changed = true
-	now := s.now()
+	now := s.pendingRevision()
 	pair := kv.KeyValue{Key: c.pair.Key, Value: r.Value, CreateRevision: now, ModRevision: now, Version: 1, Lease: r.Lease}
 	if c.live {
 		pair.CreateRevision, pair.Version = c.pair.CreateRevision, c.pair.Version+1
@@ -77,64 +77,64 @@ func (s *store) put(r *kv.PutRequest, out *answer) {
 			out.prev, out.hasPrev = c.pair, true
 		}
 	}
-	s.set(c, pair, true)
+	s.setKey(c, pair, true)
 	out.revision = now
 }
 
-func (s *store) del(r *kv.DeleteRangeRequest, out *answer) {
-	s.each(r.Span, func(c *cell) bool {
+func (s *Store) deleteRange(r *kv.DeleteRangeRequest, out *responseBuffer) {
+	s.eachInSpan(r.Span, func(c *KeyState) bool {
 		if c.live {
 			if r.PrevKV {
 				out.kvs = append(out.kvs, c.pair)
 			}
-			s.remove(c)
+			s.deleteKey(c)
 			out.count++
 		}
 		return true
 	})
-	out.revision = s.now()
+	out.revision = s.pendingRevision()
 }
 
-// remove deletes a key as part of the current request.
-func (s *store) remove(c *cell) {
+// deleteKey deletes a key as part of the current request.
+func (s *Store) deleteKey(c *KeyState) {
 	s.changed = true
-	s.set(c, kv.KeyValue{Key: c.pair.Key, ModRevision: s.now()}, false)
+	s.setKey(c, kv.KeyValue{Key: c.pair.Key, ModRevision: s.pendingRevision()}, false)
 }
 
-func (s *store) compact(r kv.CompactRequest) error {
+func (s *Store) compact(r kv.CompactRequest) error {
 	switch {
 	case r.Revision < 0, r.Revision <= s.compacted:
 		return kv.ErrCompacted
 	case r.Revision > s.revision:
 		return kv.ErrFutureRevision
 	}
-	s.note()
+	s.journalStart()
 	s.compacted = r.Revision
 	s.out.revision = s.revision
 	return nil
 }
 
 // txn evaluates all comparisons, checks for every possible error, and only then executes the chosen branches.
-func (s *store) txn(r kv.TxnRequest) error {
-	if err := s.checkTxn(r, &clears{}); err != nil {
+func (s *Store) txn(r kv.TxnRequest) error {
+	if err := s.checkTxn(r, &openEndedDeletes{}); err != nil {
 		return err
 	}
 	next := 0
 	s.runTxn(r, &s.out, &next)
-	s.out.revision = s.now()
+	s.out.revision = s.pendingRevision()
 	return nil
 }
 
-// clears lists a transaction's deletions without an upper bound so far. A later put does not see the keys that they
+// openEndedDeletes lists a transaction's deletions without an upper bound so far. A later put does not see the keys that they
 // deleted.
-type clears []kv.Span
+type openEndedDeletes []kv.Span
 
-func (s *store) checkTxn(r kv.TxnRequest, cleared *clears) error {
+func (s *Store) checkTxn(r kv.TxnRequest, cleared *openEndedDeletes) error {
 	succeeded := true
 	for _, c := range r.Compare {
-		succeeded = succeeded && s.holds(c)
+		succeeded = succeeded && s.evalCompare(c)
 	}
-	s.taken = append(s.taken, succeeded)
+	s.branchesTaken = append(s.branchesTaken, succeeded)
 	for _, op := range branchOf(r, succeeded) {
 		var err error
 		switch op := op.(type) {
@@ -144,7 +144,7 @@ func (s *store) checkTxn(r kv.TxnRequest, cleared *clears) error {
 			err = s.checkPut(&op)
 			if err == nil && (op.IgnoreValue || op.IgnoreLease) {
 				for _, span := range *cleared {
-					if contains(span, op.Key) {
+					if SpanContains(span, op.Key) {
 						err = kv.ErrKeyNotFound
 					}
 				}
@@ -166,7 +166,7 @@ func (s *store) checkTxn(r kv.TxnRequest, cleared *clears) error {
 // checkReadInTxn refuses the reads at explicit revisions that etcd refuses in a
 // transaction. Elsewhere, etcd takes such a revision for the newest one, but a transaction
 // can't name the revision that it is about to make.
-func (s *store) checkReadInTxn(r kv.Revision) error {
+func (s *Store) checkReadInTxn(r kv.Revision) error {
 	switch {
 	case r == 0:
 		return nil
@@ -174,8 +174,8 @@ func (s *store) checkReadInTxn(r kv.Revision) error {
 		return kv.ErrFutureRevision
 	case r < s.compacted:
 		return kv.ErrCompacted
-	case r > 0 && r < s.forgotten:
-		return errForgotten
+	case r > 0 && r < s.oldestKept:
+		return ErrForgotten
 	}
 	return nil
 }
@@ -188,44 +188,44 @@ func branchOf(r kv.TxnRequest, succeeded bool) []kv.Request {
 }
 
 // runTxn executes the branches that checkTxn chose. It leaves the header empty, as etcd does for nested transactions.
-func (s *store) runTxn(r kv.TxnRequest, out *answer, next *int) {
-	out.succeeded = s.taken[*next]
+func (s *Store) runTxn(r kv.TxnRequest, out *responseBuffer, next *int) {
+	out.succeeded = s.branchesTaken[*next]
 	*next++
 	for _, op := range branchOf(r, out.succeeded) {
-		inner := out.more1()
+		inner := out.appendInner()
 		switch op := op.(type) {
 		case kv.RangeRequest:
 			s.get(&op, inner, true) //nolint:errcheck // checkTxn has excluded errors
 		case kv.PutRequest:
 			s.put(&op, inner)
 		case kv.DeleteRangeRequest:
-			s.del(&op, inner)
+			s.deleteRange(&op, inner)
 		case kv.TxnRequest:
 			s.runTxn(op, inner, next)
 		}
 	}
 }
 
-// holds reports whether a comparison is true for every key of its span, or for a missing
+// evalCompare reports whether a comparison is true for every key of its span, or for a missing
 // key if the span is empty.
-func (s *store) holds(c kv.Compare) bool {
+func (s *Store) evalCompare(c kv.Compare) bool {
 	found, all := false, true
-	s.each(c.Span(), func(k *cell) bool {
+	s.eachInSpan(c.Span(), func(k *KeyState) bool {
 		if k.live {
 			found = true
-			all = all && ordered(difference(&k.pair, &c), c.Operator)
+			all = all && operatorAccepts(compareTarget(&k.pair, &c), c.Operator)
 		}
 		return all
 	})
 	if found {
 		return all
 	}
-	return c.Target != kv.TargetValue && ordered(difference(&kv.KeyValue{}, &c), c.Operator)
+	return c.Target != kv.TargetValue && operatorAccepts(compareTarget(&kv.KeyValue{}, &c), c.Operator)
 }
 
-// difference returns the sign of the difference between the actual and the given value. As
+// compareTarget returns the sign of the difference between the actual and the given value. As
 // in etcd, an unknown target compares as equal.
-func difference(p *kv.KeyValue, c *kv.Compare) int {
+func compareTarget(p *kv.KeyValue, c *kv.Compare) int {
 	switch c.Target {
 	case kv.TargetVersion:
 		return cmp.Compare(p.Version, c.Number)
@@ -241,9 +241,9 @@ func difference(p *kv.KeyValue, c *kv.Compare) int {
 	return 0
 }
 
-// ordered reports whether an operator accepts a sign. As in etcd, an unknown operator
+// operatorAccepts reports whether an operator accepts a sign. As in etcd, an unknown operator
 // accepts every sign.
-func ordered(sign int, by kv.Operator) bool {
+func operatorAccepts(sign int, by kv.Operator) bool {
 	switch by {
 	case kv.Equal:
 		return sign == 0
@@ -257,7 +257,7 @@ func ordered(sign int, by kv.Operator) bool {
 	return true
 }
 
-func contains(s kv.Span, key string) bool {
+func SpanContains(s kv.Span, key string) bool {
 	switch s.End {
 	case "":
 		return key == s.Key

@@ -13,18 +13,18 @@ type lease struct {
 	state leaseState
 	ttl   kv.TTL
 	// keys holds the attached keys. It is not journaled, because undoing a change to a key reattaches it.
-	keys map[*cell]struct{}
+	keys map[*KeyState]struct{}
 }
 
 type leaseState uint8
 
 const (
-	// absent: the lease was never granted, or has ended.
-	absent leaseState = iota
-	alive
+	// leaseAbsent: the lease was never granted, or has ended.
+	leaseAbsent leaseState = iota
+	leaseAlive
 )
 
-func (s *store) lease(id kv.LeaseID) *lease {
+func (s *Store) ensureLease(id kv.LeaseID) *lease {
 	l := s.leases[id]
 	if l == nil {
 		l = &lease{id: id}
@@ -33,19 +33,19 @@ func (s *store) lease(id kv.LeaseID) *lease {
 	return l
 }
 
-// become changes a lease's state.
-func (s *store) become(l *lease, state leaseState, ttl kv.TTL) {
+// setLease changes a lease's state.
+func (s *Store) setLease(l *lease, state leaseState, ttl kv.TTL) {
 	if s.journaling {
-		s.note()
-		s.journal = append(s.journal, change{lease: l, state: l.state, ttl: l.ttl})
+		s.journalStart()
+		s.journal = append(s.journal, undoRecord{lease: l, state: l.state, ttl: l.ttl})
 	}
-	s.digestLease(l)
+	s.toggleLeaseDigest(l)
 	l.state, l.ttl = state, ttl
-	s.digestLease(l)
+	s.toggleLeaseDigest(l)
 }
 
-func (s *store) digestLease(l *lease) {
-	if s.digesting && l.state == alive {
+func (s *Store) toggleLeaseDigest(l *lease) {
+	if s.digesting && l.state == leaseAlive {
 		var h mix.Hash
 		h.Word(uint64(l.id))
 		h.Word(uint64(l.ttl))
@@ -55,127 +55,127 @@ func (s *store) digestLease(l *lease) {
 	}
 }
 
-func (s *store) attach(c *cell) {
+func (s *Store) attachToLease(c *KeyState) {
 	if !c.live || c.pair.Lease == 0 {
 		return
 	}
-	l := s.lease(c.pair.Lease)
+	l := s.ensureLease(c.pair.Lease)
 	if l.keys == nil {
-		l.keys = map[*cell]struct{}{}
+		l.keys = map[*KeyState]struct{}{}
 	}
 	l.keys[c] = struct{}{}
 }
 
-func (s *store) detach(c *cell) {
+func (s *Store) detachFromLease(c *KeyState) {
 	if c.live && c.pair.Lease != 0 {
-		delete(s.lease(c.pair.Lease).keys, c)
+		delete(s.ensureLease(c.pair.Lease).keys, c)
 	}
 }
 
 // offerGrant records a grant without an answer.
-func (s *store) offerGrant(op *Operation) {
+func (s *Store) offerGrant(op *Operation) {
 	if _, ok := op.Request.(kv.LeaseGrantRequest); ok && op.Outcome == Unknown {
-		s.grants = append(s.grants, *op)
+		s.unknownGrants = append(s.unknownGrants, *op)
 	}
 }
 
 // observeAlive reports whether the lease can be alive now, perhaps because of a grant
 // without an answer.
-func (s *store) observeAlive(id kv.LeaseID) bool {
+func (s *Store) observeAlive(id kv.LeaseID) bool {
 	l := s.leases[id]
-	if l != nil && l.state == alive {
+	if l != nil && l.state == leaseAlive {
 		return true
 	}
-	if !s.mayGrant(id) {
+	if !s.MayGrant(id) {
 		return false
 	}
-	s.become(s.lease(id), alive, 0)
+	s.setLease(s.ensureLease(id), leaseAlive, 0)
 	return true
 }
 
-// mayGrant reports whether a grant without an answer can have created the lease by now.
-func (s *store) mayGrant(id kv.LeaseID) bool {
-	for i := range s.grants {
-		grant := s.grants[i].Request.(kv.LeaseGrantRequest)
-		if (grant.ID == id || grant.ID == 0) && s.grants[i].Call <= s.until {
+// MayGrant reports whether a grant without an answer can have created the lease by now.
+func (s *Store) MayGrant(id kv.LeaseID) bool {
+	for i := range s.unknownGrants {
+		grant := s.unknownGrants[i].Request.(kv.LeaseGrantRequest)
+		if (grant.ID == id || grant.ID == 0) && s.unknownGrants[i].Call <= s.grantDeadline {
 			return true
 		}
 	}
 	return false
 }
 
-// lasts reports whether the lease can have been granted with this TTL, and if so adopts it. If the grant's outcome is
+// observeTTL reports whether the lease can have been granted with this TTL, and if so adopts it. If the grant's outcome is
 // unknown, the first observed TTL counts. A lease without keys may also have expired and been recreated by such a
 // grant.
-func (s *store) lasts(id kv.LeaseID, ttl kv.TTL) bool {
+func (s *Store) observeTTL(id kv.LeaseID, ttl kv.TTL) bool {
 	l := s.leases[id]
-	if l.ttl == 0 || l.ttl != ttl && len(l.keys) == 0 && s.mayGrant(id) {
-		s.become(l, alive, ttl)
+	if l.ttl == 0 || l.ttl != ttl && len(l.keys) == 0 && s.MayGrant(id) {
+		s.setLease(l, leaseAlive, ttl)
 	}
 	return l.ttl == ttl
 }
 
 // observeGone reports whether the lease can be gone now, and if so removes it.
-func (s *store) observeGone(id kv.LeaseID) bool {
+func (s *Store) observeGone(id kv.LeaseID) bool {
 	l := s.leases[id]
-	if l == nil || l.state == absent {
+	if l == nil || l.state == leaseAbsent {
 		return true
 	}
 	if len(l.keys) > 0 {
 		return false
 	}
-	s.become(l, absent, 0)
+	s.setLease(l, leaseAbsent, 0)
 	return true
 }
 
-// expire lets a lease expire: its keys are deleted in one revision. It reports whether the
+// Expire lets a lease expire: its keys are deleted in one revision. It reports whether the
 // lease existed and had keys.
-func (s *store) expire(id kv.LeaseID) bool {
+func (s *Store) Expire(id kv.LeaseID) bool {
 	l := s.leases[id]
-	if l == nil || l.state != alive || len(l.keys) == 0 {
+	if l == nil || l.state != leaseAlive || len(l.keys) == 0 {
 		return false
 	}
-	s.begin()
-	s.drop(l)
-	s.commit()
+	s.beginRequest()
+	s.revoke(l)
+	s.commitRequest()
 	return true
 }
 
-// drop ends a lease and deletes its keys.
-func (s *store) drop(l *lease) {
-	for _, c := range l.cells() {
-		s.remove(c)
+// revoke ends a lease and deletes its keys.
+func (s *Store) revoke(l *lease) {
+	for _, c := range l.sortedKeys() {
+		s.deleteKey(c)
 	}
-	s.become(l, absent, 0)
+	s.setLease(l, leaseAbsent, 0)
 }
 
-// forgetLeases drops the leases that ended before the journal begins.
-func (s *store) forgetLeases() {
-	noted := map[*lease]bool{}
+// ForgetLeases drops the leases that ended before the journal begins.
+func (s *Store) ForgetLeases() {
+	journaled := map[*lease]bool{}
 	for i := range s.journal {
-		noted[s.journal[i].lease] = true
+		journaled[s.journal[i].lease] = true
 	}
 	//castaway:unordered each lease by itself
 	for id, l := range s.leases {
-		if l.state == absent && len(l.keys) == 0 && !noted[l] {
+		if l.state == leaseAbsent && len(l.keys) == 0 && !journaled[l] {
 			delete(s.leases, id)
 		}
 	}
 }
 
-// cells returns the lease's keys in order.
-func (l *lease) cells() []*cell {
-	all := make([]*cell, 0, len(l.keys))
+// sortedKeys returns the lease's keys in order.
+func (l *lease) sortedKeys() []*KeyState {
+	all := make([]*KeyState, 0, len(l.keys))
 	//castaway:unordered they are sorted next
 	for c := range l.keys {
 		all = append(all, c)
 	}
-	slices.SortFunc(all, func(a, b *cell) int { return compareKeys(a.pair.Key, b.pair.Key) })
+	slices.SortFunc(all, func(a, b *KeyState) int { return compareKeys(a.pair.Key, b.pair.Key) })
 	return all
 }
 
-// isLeaseRequest reports whether a request is one for ApplyLease rather than Apply.
-func isLeaseRequest(r kv.Request) bool {
+// IsLeaseRequest reports whether a request is one for ApplyLease rather than Apply.
+func IsLeaseRequest(r kv.Request) bool {
 	switch r.(type) {
 	case kv.LeaseGrantRequest, kv.LeaseRevokeRequest, kv.LeaseKeepAliveRequest, kv.LeaseTimeToLiveRequest, kv.LeaseListRequest:
 		return true
@@ -183,20 +183,20 @@ func isLeaseRequest(r kv.Request) bool {
 	return false
 }
 
-// leaseStep executes a request on leases and reports whether it can have had this answer. A
+// ApplyLease executes a request on leases and reports whether it can have had this answer. A
 // nil response means that the outcome is unknown. The remaining TTL depends on clocks and
 // elections, which a history does not show, so that any value is accepted.
-func (s *store) leaseStep(r kv.Request, seen kv.Response) bool {
-	s.begin()
-	ok := s.leaseRun(r, seen)
+func (s *Store) ApplyLease(r kv.Request, seen kv.Response) bool {
+	s.beginRequest()
+	ok := s.executeLease(r, seen)
 	if ok {
-		s.commit()
+		s.commitRequest()
 		ok = seen == nil || s.valuesOnly || seen.At() == s.revision
 	}
 	return ok
 }
 
-func (s *store) leaseRun(r kv.Request, seen kv.Response) bool {
+func (s *Store) executeLease(r kv.Request, seen kv.Response) bool {
 	switch r := r.(type) {
 	case kv.LeaseGrantRequest:
 		return s.grant(r, seen)
@@ -204,7 +204,7 @@ func (s *store) leaseRun(r kv.Request, seen kv.Response) bool {
 		if !s.observeAlive(r.ID) {
 			return false
 		}
-		s.drop(s.leases[r.ID])
+		s.revoke(s.leases[r.ID])
 		return true
 	case kv.LeaseKeepAliveRequest:
 		if resp, ok := seen.(kv.LeaseKeepAliveResponse); ok {
@@ -212,7 +212,7 @@ func (s *store) leaseRun(r kv.Request, seen kv.Response) bool {
 				return false
 			}
 			if resp.TTL > 0 {
-				return s.observeAlive(r.ID) && s.lasts(r.ID, resp.TTL)
+				return s.observeAlive(r.ID) && s.observeTTL(r.ID, resp.TTL)
 			}
 			return s.observeGone(r.ID)
 		}
@@ -220,14 +220,14 @@ func (s *store) leaseRun(r kv.Request, seen kv.Response) bool {
 	case kv.LeaseTimeToLiveRequest:
 		return s.timeToLive(r, seen)
 	case kv.LeaseListRequest:
-		return s.list(seen)
+		return s.listLeases(seen)
 	}
 	return false
 }
 
 // grant takes the lease's ID from the answer, because the request may leave the choice to
 // the store.
-func (s *store) grant(r kv.LeaseGrantRequest, seen kv.Response) bool {
+func (s *Store) grant(r kv.LeaseGrantRequest, seen kv.Response) bool {
 	id, ttl := r.ID, r.TTL
 	if resp, ok := seen.(kv.LeaseGrantResponse); ok {
 		if r.ID != 0 && resp.ID != r.ID || resp.TTL < r.TTL || resp.ID == 0 {
@@ -238,11 +238,11 @@ func (s *store) grant(r kv.LeaseGrantRequest, seen kv.Response) bool {
 	if id == 0 || r.TTL > kv.MaxTTL || !s.observeGone(id) {
 		return false
 	}
-	s.become(s.lease(id), alive, ttl)
+	s.setLease(s.ensureLease(id), leaseAlive, ttl)
 	return true
 }
 
-func (s *store) timeToLive(r kv.LeaseTimeToLiveRequest, seen kv.Response) bool {
+func (s *Store) timeToLive(r kv.LeaseTimeToLiveRequest, seen kv.Response) bool {
 	resp, ok := seen.(kv.LeaseTimeToLiveResponse)
 	if !ok {
 		return seen == nil
@@ -253,18 +253,18 @@ func (s *store) timeToLive(r kv.LeaseTimeToLiveRequest, seen kv.Response) bool {
 	if !resp.Exists() {
 		return len(resp.Keys) == 0 && s.observeGone(r.ID)
 	}
-	if !s.observeAlive(r.ID) || !s.lasts(r.ID, resp.Granted) {
+	if !s.observeAlive(r.ID) || !s.observeTTL(r.ID, resp.Granted) {
 		return false
 	}
 	if !r.Keys {
 		return len(resp.Keys) == 0
 	}
-	cells := s.leases[r.ID].cells()
-	return slices.EqualFunc(cells, resp.Keys, func(c *cell, key string) bool { return c.pair.Key == key })
+	cells := s.leases[r.ID].sortedKeys()
+	return slices.EqualFunc(cells, resp.Keys, func(c *KeyState, key string) bool { return c.pair.Key == key })
 }
 
-// list checks a list of leases: those in it are alive, and all others are gone.
-func (s *store) list(seen kv.Response) bool {
+// listLeases checks a list of leases: those in it are alive, and all others are gone.
+func (s *Store) listLeases(seen kv.Response) bool {
 	resp, ok := seen.(kv.LeaseListResponse)
 	if !ok {
 		return seen == nil
@@ -275,14 +275,14 @@ func (s *store) list(seen kv.Response) bool {
 		}
 	}
 	for _, id := range s.leaseIDs() {
-		if s.leases[id].state == alive && !slices.Contains(resp.Leases, id) && !s.observeGone(id) {
+		if s.leases[id].state == leaseAlive && !slices.Contains(resp.Leases, id) && !s.observeGone(id) {
 			return false
 		}
 	}
 	return true
 }
 
-func (s *store) leaseIDs() []kv.LeaseID {
+func (s *Store) leaseIDs() []kv.LeaseID {
 	all := make([]kv.LeaseID, 0, len(s.leases))
 	//castaway:unordered they are sorted next
 	for id := range s.leases {

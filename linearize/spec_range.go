@@ -8,13 +8,13 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// errForgotten is returned for a read at a revision that was dropped to save memory. The correct response is unknown.
-var errForgotten = errors.New("the judge no longer has that revision")
+// ErrForgotten is returned for a read at a revision that was dropped to save memory. The correct response is unknown.
+var ErrForgotten = errors.New("the judge no longer has that revision")
 
 // get executes a range request. It first applies the bounds on revisions, then sorts, then applies the limit. There
 // is one exception, as in etcd: with a sort target other than the key, but no order and no bounds, only the first
 // Limit+1 keys are sorted.
-func (s *store) get(r *kv.RangeRequest, out *answer, inTxn bool) error {
+func (s *Store) get(r *kv.RangeRequest, out *responseBuffer, inTxn bool) error {
 	if !inTxn && r.Revision > 0 {
 		if r.Revision > s.revision {
 			return kv.ErrFutureRevision
@@ -22,12 +22,12 @@ func (s *store) get(r *kv.RangeRequest, out *answer, inTxn bool) error {
 		if r.Revision < s.compacted {
 			return kv.ErrCompacted
 		}
-		if r.Revision < s.forgotten {
-			return errForgotten
+		if r.Revision < s.oldestKept {
+			return ErrForgotten
 		}
 	}
-	out.revision = s.now()
-	at := s.now()
+	out.revision = s.pendingRevision()
+	at := s.pendingRevision()
 	if r.Revision > 0 {
 		at = r.Revision
 	}
@@ -35,34 +35,34 @@ func (s *store) get(r *kv.RangeRequest, out *answer, inTxn bool) error {
 	switch {
 	case r.CountOnly:
 		keep = 0
-	case r.Limit > 0 && plainOrder(r) && !bounded(r):
+	case r.Limit > 0 && scansInKeyOrder(r) && !HasRevisionBounds(r):
 		keep = r.Limit
 		if r.Target != kv.SortByKey {
 			keep++
 		}
 	}
-	s.each(r.Span, func(c *cell) bool {
-		p := c.at(at)
+	s.eachInSpan(r.Span, func(c *KeyState) bool {
+		p := c.pairAt(at)
 		if p == nil {
 			return true
 		}
 		out.count++
-		if (keep < 0 || int64(len(out.kvs)) < keep) && inBounds(p, r) {
+		if (keep < 0 || int64(len(out.kvs)) < keep) && inRevisionBounds(p, r) {
 			out.kvs = append(out.kvs, *p)
 		}
 		return true
 	})
 	if !r.CountOnly {
-		finish(r, out)
+		finishRange(r, out)
 	}
 	return nil
 }
 
-// finish sorts the pairs, applies the limit, and removes what was not requested.
-func finish(r *kv.RangeRequest, out *answer) {
-	arrange(r, out.kvs)
+// finishRange sorts the pairs, applies the limit, and removes what was not requested.
+func finishRange(r *kv.RangeRequest, out *responseBuffer) {
+	sortPairs(r, out.kvs)
 	found := int64(len(out.kvs))
-	if r.Limit > 0 && plainOrder(r) && !bounded(r) {
+	if r.Limit > 0 && scansInKeyOrder(r) && !HasRevisionBounds(r) {
 		found = out.count
 	}
 	if r.Limit > 0 && found > r.Limit {
@@ -80,25 +80,25 @@ func finish(r *kv.RangeRequest, out *answer) {
 	}
 }
 
-// plainOrder reports whether the answer begins with the first keys of the range.
-func plainOrder(r *kv.RangeRequest) bool {
+// scansInKeyOrder reports whether the answer begins with the first keys of the range.
+func scansInKeyOrder(r *kv.RangeRequest) bool {
 	return r.Order == kv.SortNone || r.Order == kv.SortAscend && r.Target == kv.SortByKey
 }
 
-func bounded(r *kv.RangeRequest) bool {
+func HasRevisionBounds(r *kv.RangeRequest) bool {
 	return r.MinModRevision != 0 || r.MaxModRevision != 0 || r.MinCreateRevision != 0 || r.MaxCreateRevision != 0
 }
 
-func inBounds(p *kv.KeyValue, r *kv.RangeRequest) bool {
-	if !bounded(r) {
+func inRevisionBounds(p *kv.KeyValue, r *kv.RangeRequest) bool {
+	if !HasRevisionBounds(r) {
 		return true
 	}
-	within := func(v, least, most kv.Revision) bool { return (least == 0 || v >= least) && (most == 0 || v <= most) }
+	within := func(v, low, high kv.Revision) bool { return (low == 0 || v >= low) && (high == 0 || v <= high) }
 	return within(p.ModRevision, r.MinModRevision, r.MaxModRevision) && within(p.CreateRevision, r.MinCreateRevision, r.MaxCreateRevision)
 }
 
-// arrange sorts pairs as the request specifies. They must be in key order to begin with.
-func arrange(r *kv.RangeRequest, pairs []kv.KeyValue) {
+// sortPairs sorts pairs as the request specifies. They must be in key order to begin with.
+func sortPairs(r *kv.RangeRequest, pairs []kv.KeyValue) {
 	if r.Order != kv.SortDescend && r.Target == kv.SortByKey {
 		return
 	}

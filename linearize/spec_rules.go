@@ -17,7 +17,7 @@ func checkRequest(r kv.Request, budget int) error {
 		return nil
 	}
 	for _, branch := range [][]kv.Request{txn.Success, txn.Failure} {
-		if _, err := changesOf(branch); err != nil {
+		if _, err := writeSetOf(branch); err != nil {
 			return err
 		}
 	}
@@ -87,19 +87,19 @@ func checkKey(key string) error {
 	return nil
 }
 
-// changes are the keys that a list of operations may change.
-type changes struct {
+// writeSet are the keys that a list of operations may change.
+type writeSet struct {
 	puts []string
 	dels []kv.Span
 }
 
-// changesOf refuses a list that changes a key twice, with etcd's exceptions (its
+// writeSetOf refuses a list that changes a key twice, with etcd's exceptions (its
 // checkIntervals). Deletions may overlap each other. The end "\x00" is taken literally, so
 // that such a deletion covers nothing. Nested transactions see only the deletions of their
 // list and of those before them. The two branches of one transaction may change the same
 // key.
-func changesOf(ops []kv.Request) (changes, error) {
-	var all changes
+func writeSetOf(ops []kv.Request) (writeSet, error) {
+	var all writeSet
 	for _, op := range ops {
 		if del, ok := op.(kv.DeleteRangeRequest); ok {
 			all.dels = append(all.dels, del.Span)
@@ -108,14 +108,14 @@ func changesOf(ops []kv.Request) (changes, error) {
 	for _, op := range ops {
 		if txn, ok := op.(kv.TxnRequest); ok {
 			if err := all.addTxn(txn); err != nil {
-				return changes{}, err
+				return writeSet{}, err
 			}
 		}
 	}
 	for _, op := range ops {
 		if put, ok := op.(kv.PutRequest); ok {
-			if all.clash(put.Key) {
-				return changes{}, kv.ErrDuplicateKey
+			if all.contains(put.Key) {
+				return writeSet{}, kv.ErrDuplicateKey
 			}
 			all.puts = append(all.puts, put.Key)
 		}
@@ -123,29 +123,29 @@ func changesOf(ops []kv.Request) (changes, error) {
 	return all, nil
 }
 
-func (c *changes) addTxn(txn kv.TxnRequest) error {
-	success, err := changesOf(txn.Success)
+func (c *writeSet) addTxn(txn kv.TxnRequest) error {
+	success, err := writeSetOf(txn.Success)
 	if err != nil {
 		return err
 	}
-	failure, err := changesOf(txn.Failure)
+	failure, err := writeSetOf(txn.Failure)
 	if err != nil {
 		return err
 	}
 	// Both branches are compared with what came before the transaction.
-	for _, branch := range []changes{success, failure} {
-		if slices.ContainsFunc(branch.puts, c.clash) {
+	for _, branch := range []writeSet{success, failure} {
+		if slices.ContainsFunc(branch.puts, c.contains) {
 			return kv.ErrDuplicateKey
 		}
 	}
-	for _, branch := range []changes{success, failure} {
+	for _, branch := range []writeSet{success, failure} {
 		c.puts = append(c.puts, branch.puts...)
 		c.dels = append(c.dels, branch.dels...)
 	}
 	return nil
 }
 
-func (c *changes) clash(key string) bool {
+func (c *writeSet) contains(key string) bool {
 	return slices.Contains(c.puts, key) || slices.ContainsFunc(c.dels, func(d kv.Span) bool {
 		return key == d.Key && d.End == "" || d.Key <= key && key < d.End
 	})

@@ -6,41 +6,41 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// State is the specification as tests use it: a state that never changes, by the
+// immutableStore is the specification as tests use it: a state that never changes, by the
 // requests that led to it.
-type State struct{ requests []kv.Request }
+type immutableStore struct{ requests []kv.Request }
 
-func NewState() *State { return &State{} }
+func newImmutableStore() *immutableStore { return &immutableStore{} }
 
-// at returns a store in the state.
-func (s *State) at() *store {
+// build returns a store in the state.
+func (s *immutableStore) build() *Store {
 	st := newStore()
 	st.keepPast, st.digesting, st.journaling = true, true, true
 	for _, r := range s.requests {
-		st.apply(r) //nolint:errcheck // as it was
+		st.Apply(r) //nolint:errcheck // as it was
 	}
 	return st
 }
 
-func (s *State) Revision() kv.Revision { return s.at().revision }
+func (s *immutableStore) Revision() kv.Revision { return s.build().revision }
 
-func (s *State) Apply(r kv.Request) (*State, kv.Response, error) {
-	st := s.at()
-	if err := st.apply(r); err != nil {
+func (s *immutableStore) Apply(r kv.Request) (*immutableStore, kv.Response, error) {
+	st := s.build()
+	if err := st.Apply(r); err != nil {
 		return s, nil, err
 	}
-	return &State{append(slices.Clone(s.requests), r)}, st.out.response(r), nil
+	return &immutableStore{append(slices.Clone(s.requests), r)}, st.out.response(r), nil
 }
 
 // equal reports whether two answers to a request look alike to a client, headers included.
 func equal(r kv.Request, a, b kv.Response) bool {
-	var out answer
+	var out responseBuffer
 	out.fill(a)
-	return out.matches(r, b, comparison{})
+	return out.matches(r, b, matchOptions{})
 }
 
 // fill makes an answer of a response.
-func (a *answer) fill(resp kv.Response) {
+func (a *responseBuffer) fill(resp kv.Response) {
 	a.revision = resp.At()
 	switch resp := resp.(type) {
 	case kv.RangeResponse:
@@ -54,7 +54,7 @@ func (a *answer) fill(resp kv.Response) {
 	case kv.TxnResponse:
 		a.succeeded = resp.Succeeded
 		for _, inner := range resp.Responses {
-			a.more1().fill(inner)
+			a.appendInner().fill(inner)
 		}
 	}
 }

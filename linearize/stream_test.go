@@ -9,15 +9,15 @@ import (
 	"pgregory.net/rapid"
 )
 
-// byCall puts a history in the order of calls.
-func byCall(h History) History {
+// sortedByCall puts a history in the order of calls.
+func sortedByCall(h History) History {
 	sorted := slices.Clone(h)
 	slices.SortStableFunc(sorted, func(a, b Operation) int { return int(a.Call - b.Call) })
 	return sorted
 }
 
-// stream judges a history with a small window, so that it is cut often.
-func stream(h History, threshold int) (Verdict, error) {
+// checkAsStream judges a history with a small window, so that it is cut often.
+func checkAsStream(h History, threshold int) (Verdict, error) {
 	s := NewStream(Options{})
 	s.threshold = threshold
 	for _, op := range h {
@@ -34,23 +34,23 @@ func stream(h History, threshold int) (Verdict, error) {
 
 // A stream's verdict is that of the whole; it may be undecided, but not on right
 // histories in which everything was answered.
-func TestStreamIsTheWhole(t *testing.T) {
+func TestStreamMatchesCheck(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		choose := rapidChooser(t)
-		f := fault(choose(int(faults)))
-		h := byCall(generate(choose, recipe{
-			operations: 1 + choose(40), clients: 1 + choose(4), keys: 1 + choose(3), unknown: 10 * choose(3), fault: f, pasts: choose(2) == 0,
+		choose := RapidChooser(t)
+		f := Fault(choose(int(NumFaults)))
+		h := sortedByCall(Generate(choose, Params{
+			Operations: 1 + choose(40), Clients: 1 + choose(4), Keys: 1 + choose(3), UnknownPercent: 10 * choose(3), Fault: f, PastReads: choose(2) == 0,
 		}))
 		whole := Check(h, Options{})
-		v, err := stream(h, 1+choose(8))
+		v, err := checkAsStream(h, 1+choose(8))
 		if err != nil {
 			t.Fatal(err)
 		}
 		if v.Result != whole.Result && v.Result != Undecided || v.Operations == whole.Operations && v.Refused != whole.Refused {
-			t.Fatalf("streamed %v\nwhole %v\n%s", v, whole, historyWords(h))
+			t.Fatalf("streamed %v\nwhole %v\n%s", v, whole, Format(h))
 		}
-		if v.Result == Undecided && lostWrites(h) == 0 {
-			t.Fatalf("undecided without need: %v\n%s", v, historyWords(h))
+		if v.Result == Undecided && countUnknownWrites(h) == 0 {
+			t.Fatalf("undecided without need: %v\n%s", v, Format(h))
 		}
 	})
 }
@@ -61,11 +61,11 @@ func TestStreamRefuses(t *testing.T) {
 		history History
 		want    error
 	}{
-		{"not by call", History{answered(1, 5, 6, get("x"), nothing(1)), answered(2, 4, 6, get("x"), nothing(1))}, ErrNotByCall},
-		{"two at a time", History{answered(1, 5, 8, get("x"), nothing(1)), answered(1, 6, 9, get("x"), nothing(1))}, nil},
+		{"not by call", History{AnsweredOp(1, 5, 6, Get("x"), NotFound(1)), AnsweredOp(2, 4, 6, Get("x"), NotFound(1))}, ErrNotByCall},
+		{"two at a time", History{AnsweredOp(1, 5, 8, Get("x"), NotFound(1)), AnsweredOp(1, 6, 9, Get("x"), NotFound(1))}, nil},
 		{"invalid", History{{}}, nil},
 	} {
-		if _, err := stream(test.history, 10); err == nil || test.want != nil && !errors.Is(err, test.want) {
+		if _, err := checkAsStream(test.history, 10); err == nil || test.want != nil && !errors.Is(err, test.want) {
 			t.Errorf("%s: %v", test.name, err)
 		}
 	}
@@ -73,7 +73,7 @@ func TestStreamRefuses(t *testing.T) {
 
 // The memory of a stream doesn't grow with the history.
 func TestStreamMemory(t *testing.T) {
-	h, _ := busy(1, 150_000, 16, 100, 0)
+	h, _ := busyHistory(1, 150_000, 16, 100, 0)
 	s := NewStream(Options{})
 	s.store.keepPast = false
 	var before, after runtime.MemStats
@@ -100,10 +100,10 @@ func TestStreamMemory(t *testing.T) {
 
 func FuzzStream(f *testing.F) {
 	f.Fuzz(rapid.MakeFuzz(func(t *rapid.T) {
-		choose := rapidChooser(t)
-		h := byCall(generate(choose, recipe{operations: 1 + choose(40), clients: 1 + choose(4), keys: 1 + choose(3), unknown: 10, fault: fault(choose(int(faults)))}))
-		if v, err := stream(h, 1+choose(8)); err != nil || v.Result == Linearizable && Check(h, Options{}).Result == Violation {
-			t.Fatalf("%v, %v\n%s", v, err, historyWords(h))
+		choose := RapidChooser(t)
+		h := sortedByCall(Generate(choose, Params{Operations: 1 + choose(40), Clients: 1 + choose(4), Keys: 1 + choose(3), UnknownPercent: 10, Fault: Fault(choose(int(NumFaults)))}))
+		if v, err := checkAsStream(h, 1+choose(8)); err != nil || v.Result == Linearizable && Check(h, Options{}).Result == Violation {
+			t.Fatalf("%v, %v\n%s", v, err, Format(h))
 		}
 	}))
 }

@@ -14,18 +14,18 @@ func TestWatchedEventsFillGaps(t *testing.T) {
 	var watched []kv.Event
 	for i := range 40 {
 		key := string(rune('a' + i%26))
-		h = append(h, unknown(1, int64(i), put(key, string(rune('A'+i)))))
+		h = append(h, UnknownOp(1, int64(i), Put(key, string(rune('A'+i)))))
 	}
 	s := newStore()
 	s.journaling = true
 	for _, op := range slices.Backward(h) {
 		s.journal = s.journal[:0]
-		if err := s.apply(op.Request); err != nil {
+		if err := s.Apply(op.Request); err != nil {
 			t.Fatal(err)
 		}
-		watched = append(watched, s.eventsSince(0)...)
+		watched = append(watched, s.EventsSince(0)...)
 	}
-	h = append(h, answered(2, 50, 51, del("a", ""), deleted(42, 1)))
+	h = append(h, AnsweredOp(2, 50, 51, Delete("a", ""), Deleted(42, 1)))
 	v := Check(h, Options{Watched: watched, Steps: 200})
 	if v.Result != Linearizable || v.Order[0] != 39 || v.Order[39] != 0 {
 		t.Error(v, v.Order)
@@ -40,10 +40,10 @@ func TestWatchedEventsFillGaps(t *testing.T) {
 // With the events of all revisions the verdict is the same as without, on right
 // histories and on wrong ones.
 func TestWatchedEventsChangeNoVerdict(t *testing.T) {
-	for f := noFault; f < faults; f++ {
+	for f := NoFault; f < NumFaults; f++ {
 		for seed := range uint64(300) {
-			choose := seeded(seed<<8 | uint64(f))
-			h := generate(choose, recipe{operations: 1 + choose(12), clients: 1 + choose(4), keys: 1 + choose(3), unknown: 15 * choose(3), fault: f})
+			choose := Seeded(seed<<8 | uint64(f))
+			h := Generate(choose, Params{Operations: 1 + choose(12), Clients: 1 + choose(4), Keys: 1 + choose(3), UnknownPercent: 15 * choose(3), Fault: f})
 			v := Check(h, Options{})
 			if v.Result != Linearizable {
 				continue
@@ -53,12 +53,12 @@ func TestWatchedEventsChangeNoVerdict(t *testing.T) {
 			var watched []kv.Event
 			for _, i := range v.Order {
 				s.journal = s.journal[:0]
-				if s.apply(h[i].Request) == nil {
-					watched = append(watched, s.eventsSince(0)...)
+				if s.Apply(h[i].Request) == nil {
+					watched = append(watched, s.EventsSince(0)...)
 				}
 			}
 			if w := Check(h, Options{Watched: watched}); w.Result != Linearizable {
-				t.Fatalf("%v, seed %d: %v\n%s", f, seed, w, historyWords(h))
+				t.Fatalf("%v, seed %d: %v\n%s", f, seed, w, Format(h))
 			}
 		}
 	}

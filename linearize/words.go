@@ -7,13 +7,13 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// sentence returns the reason for a violation that does not have one yet.
-func (p *plan) sentence(f *finding) string {
+// formatReason returns the reason for a violation that does not have one yet.
+func (p *replayPlan) formatReason(f *violation) string {
 	h := p.history
 	a := p.describe(f.conflict[0])
 	switch f.rule {
 	case RuleRealTime:
-		return p.againstTime(f.conflict[0], f.conflict[1])
+		return p.formatRealTimeViolation(f.conflict[0], f.conflict[1])
 	case RuleOneWriter:
 		return fmt.Sprintf("%s and %s both made revision %d", a, p.describe(f.conflict[1]), h[f.conflict[0]].Response.At())
 	case RuleEveryRevision:
@@ -23,8 +23,8 @@ func (p *plan) sentence(f *finding) string {
 	return a + " fits no order"
 }
 
-// againstTime says that an operation was called after its successor in revision order had returned.
-func (p *plan) againstTime(before, successor int) string {
+// formatRealTimeViolation says that an operation was called after its successor in revision order had returned.
+func (p *replayPlan) formatRealTimeViolation(before, successor int) string {
 	h := p.history
 	if h[before].Response.At() == h[successor].Response.At() {
 		return fmt.Sprintf("%s was answered before %s was called, although that made the revision", p.describe(successor), p.describe(before))
@@ -32,20 +32,20 @@ func (p *plan) againstTime(before, successor int) string {
 	return fmt.Sprintf("%s was called after %s had been answered, but has an older revision", p.describe(before), p.describe(successor))
 }
 
-// unmade says that there are too few writes to reach the revision that operation i observed.
-func (p *plan) unmade(i int, gap kv.Revision, most int) string {
+// formatTooFewWrites says that there are too few writes to reach the revision that operation i observed.
+func (p *replayPlan) formatTooFewWrites(i int, gap kv.Revision, maxGaps int) string {
 	a := p.describe(i)
-	if most == 0 {
+	if maxGaps == 0 {
 		return fmt.Sprintf("%s saw revision %d, but no operation can have made revision %d", a, p.history[i].Response.At(), gap)
 	}
 	return fmt.Sprintf("%s saw revision %d, but there are too few operations to make all revisions up to it, even with the %d without an answer",
-		a, p.history[i].Response.At(), most)
+		a, p.history[i].Response.At(), maxGaps)
 }
 
-// finding describes the furthest mismatch of a failed replay.
-func (w *witness) finding() *finding {
-	s := w.stuck
-	f := &finding{rule: RuleAnswer, conflict: []int{s.op}}
+// violation describes the furthest mismatch of a failed replay.
+func (w *replayer) violation() *violation {
+	s := w.mismatch
+	f := &violation{rule: RuleAnswer, conflict: []int{s.op}}
 	a := w.describe(s.op)
 	op := &w.history[s.op]
 	switch {
@@ -56,7 +56,7 @@ func (w *witness) finding() *finding {
 	case s.want == nil && s.err == nil:
 		f.reason = fmt.Sprintf("%s can't have this answer at revision %d", a, s.revision)
 	default:
-		f.reason = fmt.Sprintf("%s: at revision %d the %s", a, op.Response.At(), wouldBe(op, s))
+		f.reason = fmt.Sprintf("%s: at revision %d the %s", a, op.Response.At(), formatExpected(op, s))
 	}
 	if len(w.gaps) > 0 && s.gap == 0 {
 		f.reason += ", whichever operations made the revisions that appear in no answer"
@@ -64,23 +64,23 @@ func (w *witness) finding() *finding {
 	return f
 }
 
-// wouldBe says what the answer would have been according to the specification.
-func wouldBe(op *Operation, s *stuck) string {
+// formatExpected says what the answer would have been according to the specification.
+func formatExpected(op *Operation, s *replayMismatch) string {
 	if s.err != nil {
 		return fmt.Sprintf("store would refuse it (%v)", s.err)
 	}
 	words := responseWords(s.want)
 	if words == responseWords(op.Response) {
-		return "answer would differ in " + differenceWords(op, s.want)
+		return "answer would differ in " + formatDifference(op, s.want)
 	}
 	return "answer would be " + words
 }
 
-// differenceWords names the first key-value pair that differs between two responses that print the same.
-func differenceWords(op *Operation, want kv.Response) string {
+// formatDifference names the first key-value pair that differs between two responses that print the same.
+func formatDifference(op *Operation, want kv.Response) string {
 	var saw, right []kv.KeyValue
-	eachPair(op.Request, op.Response, func(p *kv.KeyValue, _ kv.Revision) { saw = append(saw, *p) })
-	eachPair(op.Request, want, func(p *kv.KeyValue, _ kv.Revision) { right = append(right, *p) })
+	EachPair(op.Request, op.Response, func(p *kv.KeyValue, _ kv.Revision) { saw = append(saw, *p) })
+	EachPair(op.Request, want, func(p *kv.KeyValue, _ kv.Revision) { right = append(right, *p) })
 	for i := range min(len(saw), len(right)) {
 		if saw[i] != right[i] {
 			return fmt.Sprintf("%s, not %s", pairWords(right[i]), pairWords(saw[i]))
@@ -94,21 +94,21 @@ func pairWords(p kv.KeyValue) string {
 }
 
 // describe formats operation i of the plan, with its index in the whole history.
-func (p *plan) describe(i int) string {
+func (p *replayPlan) describe(i int) string {
 	number := i
-	if p.numbers != nil {
-		number = p.numbers[i]
+	if p.historyIndices != nil {
+		number = p.historyIndices[i]
 	}
-	return fmt.Sprintf("operation %d (client %d: %s)", number, p.history[i].Client, p.history[i].words())
+	return fmt.Sprintf("operation %d (client %d: %s)", number, p.history[i].Client, p.history[i].Describe())
 }
 
-// describe formats operation i with its index, client, request and response.
-func (h History) describe(i int) string {
-	return fmt.Sprintf("operation %d (client %d: %s)", i, h[i].Client, h[i].words())
+// Describe formats operation i with its index, client, request and response.
+func (h History) Describe(i int) string {
+	return fmt.Sprintf("operation %d (client %d: %s)", i, h[i].Client, h[i].Describe())
 }
 
-// words formats the operation's request and response.
-func (op *Operation) words() string {
+// Describe formats the operation's request and response.
+func (op *Operation) Describe() string {
 	answer := "no answer"
 	switch op.Outcome {
 	case Answered:
