@@ -3,63 +3,53 @@ package linearize_test
 import (
 	"fmt"
 
-	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 )
 
-// A client reads the old value after another client's write was acknowledged.
-func ExampleCheck() {
-	get := kv.RangeRequest{Span: kv.Span{Key: "x"}}
-	history := linearize.History{
-		{
-			Client: 1, Call: 1, Return: 2, Request: kv.PutRequest{Key: "x", Value: "1"},
-			Outcome: linearize.Answered, Response: kv.PutResponse{Header: kv.Header{Revision: 2}},
-		},
-		{
-			Client: 2, Call: 3, Return: 4, Request: get,
-			Outcome: linearize.Answered, Response: kv.RangeResponse{Header: kv.Header{Revision: 1}},
-		},
-	}
-	verdict := linearize.Check(history, linearize.Options{})
-	fmt.Println(verdict.Result)
-	fmt.Println(verdict.Reason)
-	// Output:
-	// violation
-	// operation 1 (client 2: get x: (none) at revision 1) was called after operation 0 (client 1: put x 1: OK at revision 2) had been answered, but has an older revision
+// push is the input of a stack: a number to push, or nil to pop.
+type push *int
+
+// stack is a model of your own, for a stack of numbers.
+var stack = linearize.Model[string, push, int]{
+	// The state is a text, so that it can be compared with ==. States are never changed in
+	// place.
+	Step: func(state string, in push, out *int) (string, bool) {
+		if in != nil {
+			return fmt.Sprint(*in) + " " + state, true
+		}
+		var top int
+		if _, err := fmt.Sscan(state, &top); err != nil {
+			return state, false // nothing to pop
+		}
+		rest := state[len(fmt.Sprint(top))+1:]
+		return rest, out == nil || *out == top
+	},
+	Describe: func(in push, out *int) string {
+		switch {
+		case in != nil:
+			return fmt.Sprint("push ", *in)
+		case out == nil:
+			return "pop: no answer"
+		}
+		return fmt.Sprint("pop: ", *out)
+	},
 }
 
-// Stream judges a history while it is read. Its memory does not grow with the history.
-func ExampleStream() {
-	stream := linearize.NewStream(linearize.Options{})
-	for i := range int64(100_000) {
-		op := linearize.Operation{
-			Client: 1, Call: 2 * i, Return: 2*i + 1, Request: kv.PutRequest{Key: "x", Value: "1"},
-			Outcome: linearize.Answered, Response: kv.PutResponse{Header: kv.Header{Revision: kv.Revision(i + 2)}},
-		}
-		if more, err := stream.Add(op); err != nil || !more {
-			break
-		}
+// With a model of your own, CheckModel finds that two pops got the same element.
+func ExampleCheckModel() {
+	seven := 7
+	history := []linearize.Event[push, int]{
+		{Client: 1, Call: 1, Return: 2, Input: &seven, Outcome: linearize.Answered},
+		{Client: 1, Call: 3, Return: 6, Input: nil, Outcome: linearize.Answered, Output: 7},
+		{Client: 2, Call: 4, Return: 5, Input: nil, Outcome: linearize.Answered, Output: 7},
 	}
-	fmt.Println(stream.Finish())
+	verdict := linearize.CheckModel(stack, history, linearize.Options{})
+	for _, op := range linearize.ExplainModel(stack, history, verdict, linearize.Options{}).Core {
+		fmt.Println(op)
+	}
+	fmt.Println(linearize.CheckModel(stack, history[:2], linearize.Options{}).Result)
 	// Output:
-	// linearizable (100000 operations)
-}
-
-// This example shows a check beyond linearizability: an acknowledged write is missing in
-// the log.
-func ExampleCheckRecord() {
-	put := kv.PutRequest{Key: "x", Value: "1"}
-	record := linearize.Record{
-		History: linearize.History{{
-			Client: 1, Call: 1, Return: 2, Request: put, Outcome: linearize.Answered, Response: kv.PutResponse{Header: kv.Header{Revision: 2}},
-		}},
-		Applied: []linearize.Applied{},
-	}
-	for _, property := range linearize.CheckRecord(&record) {
-		if property.Result == linearize.Broken {
-			fmt.Println(property)
-		}
-	}
-	// Output:
-	// durability: broken (1 checked): operation 0 (client 1: put x 1: OK at revision 2) was acknowledged, but the log ends at revision 1
+	// operation 1 of client 1, from 3 to 6: pop: 7
+	// operation 2 of client 2, from 4 to 5: pop: 7
+	// linearizable
 }

@@ -1,12 +1,12 @@
 package linearize
 
 import (
-	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize/internal/format"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
 // Outcome is what a client knows about the effect of its operation. The zero value is invalid, and every checker
@@ -23,9 +23,6 @@ const (
 	Unknown
 )
 
-// errNoOutcome reports an Outcome that is zero or out of range.
-var errNoOutcome = errors.New("it has no outcome: set Outcome to Answered, Refused or Unknown")
-
 // String returns the outcome in lower case.
 func (o Outcome) String() string {
 	switch o {
@@ -41,7 +38,7 @@ func (o Outcome) String() string {
 
 // NotRecorded stands for a revision, version, lease ID or count that is missing from a recorded response. It matches
 // every number.
-const NotRecorded = -1
+const NotRecorded = spec.NotRecorded
 
 // Operation is one request of one client, as the client saw it.
 type Operation struct {
@@ -66,147 +63,64 @@ type Operation struct {
 // by their index.
 type History []Operation
 
-// Validate returns an error that names the first malformed operation: one that returns before its call, whose outcome
-// contradicts its response, whose response belongs to another kind of request, or that overlaps another operation of
-// the same client. It also rejects requests that the specification does not cover. A nil error says nothing about
-// linearizability.
-func (h History) Validate() error { return h.validate(false) }
-
-func (h History) validate(valuesOnly bool) error {
-	for i := range h {
-		op := &h[i]
-		if err := op.validate(valuesOnly); err != nil {
-			return fmt.Errorf("linearize: operation %d of client %d: %w", i, op.Client, err)
-		}
-	}
-	return h.validateClients()
+// Describe formats operation i with its index, client, request and response.
+func (h History) Describe(i int) string {
+	return fmt.Sprintf("operation %d (client %d: %s)", i, h[i].Client, h[i].Describe())
 }
 
-// validateClients checks that each client waits for an answer before its next request.
-func (h History) validateClients() error {
-	byCall := func(a, b int) int { return cmp.Compare(h[a].Call, h[b].Call) }
-	var order []int
-	if !slices.IsSortedFunc(h, func(a, b Operation) int { return cmp.Compare(a.Call, b.Call) }) {
-		order = make([]int, len(h))
-		for i := range order {
-			order[i] = i
-		}
-		slices.SortStableFunc(order, byCall)
-	}
-	var latest latestOpByClient
-	for k := range h {
-		i := k
-		if order != nil {
-			i = order[k]
-		}
-		op := &h[i]
-		if p, ok := latest.get(op.Client); ok && h[p].Outcome != Unknown && h[p].Return > op.Call {
-			return fmt.Errorf("linearize: operation %d of client %d is called at %d, while operation %d of the same client lasts until %d: "+
-				"give concurrent operations different clients", i, op.Client, op.Call, p, h[p].Return)
-		}
-		latest.set(op.Client, i)
-	}
-	return nil
-}
-
-// latestOpByClient maps a client ID to the index of its latest operation. Most IDs are small, and avoid the map.
-type latestOpByClient struct {
-	small  [256]int32 // index of the operation, plus one
-	others map[int]int
-}
-
-func (c *latestOpByClient) get(client int) (int, bool) {
-	if client >= 0 && client < len(c.small) {
-		return int(c.small[client]) - 1, c.small[client] > 0
-	}
-	i, ok := c.others[client]
-	return i, ok
-}
-
-func (c *latestOpByClient) set(client, i int) {
-	if client >= 0 && client < len(c.small) {
-		c.small[client] = int32(i + 1)
-		return
-	}
-	if c.others == nil {
-		c.others = map[int]int{}
-	}
-	c.others[client] = i
-}
-
-func (op *Operation) validate(valuesOnly bool) error {
-	if err := validateRequest(op.Request, valuesOnly); err != nil {
-		return err
-	}
-	if op.Return < op.Call && (op.Outcome != Unknown || op.Return != 0) {
-		return fmt.Errorf("it returns at %d, before its call at %d: take all timestamps from one counter", op.Return, op.Call)
-	}
+// Describe formats the operation's request and response.
+func (op *Operation) Describe() string {
+	answer := "no answer"
 	switch op.Outcome {
-	case Unknown, Refused:
-		if op.Response != nil {
-			return fmt.Errorf("it is %v but has a response: make the outcome answered, or remove the response", op.Outcome)
-		}
-		if op.Outcome == Refused && op.Err == nil {
-			return fmt.Errorf("it is refused without an error: name the error, or make the outcome unknown")
-		}
-		return nil
 	case Answered:
-		if op.Err != nil {
-			return fmt.Errorf("it is answered but has an error, %w: make the outcome refused if the error is definite, else unknown", op.Err)
-		}
-		return validateResponse(op.Request, op.Response)
+		answer = format.Response(op.Response)
+	case Refused:
+		answer = "refused"
+	case Unknown:
 	}
-	return errNoOutcome
+	return format.Shorten(op.Request.String()) + ": " + answer
 }
 
-// validateResponse checks that a response has the type that its request requires.
-func validateResponse(r kv.Request, resp kv.Response) error {
-	if resp == nil {
-		return fmt.Errorf("it is answered without a response: make the outcome unknown")
-	}
-	fits := false
-	switch r := r.(type) {
-	case kv.RangeRequest:
-		_, fits = resp.(kv.RangeResponse)
-	case kv.PutRequest:
-		_, fits = resp.(kv.PutResponse)
-	case kv.DeleteRangeRequest:
-		_, fits = resp.(kv.DeleteRangeResponse)
-	case kv.TxnRequest:
-		if txn, ok := resp.(kv.TxnResponse); ok {
-			return validateTxnResponse(r, txn)
+// LacksRevisions reports whether there are answers, but none with a revision.
+func (h History) LacksRevisions() bool {
+	answers := false
+	for i := range h {
+		if h[i].Outcome == Answered && h[i].Response != nil {
+			if h[i].Response.At() != 0 {
+				return false
+			}
+			answers = true
 		}
-	case kv.CompactRequest:
-		_, fits = resp.(kv.CompactResponse)
-	case kv.LeaseGrantRequest:
-		_, fits = resp.(kv.LeaseGrantResponse)
-	case kv.LeaseRevokeRequest:
-		_, fits = resp.(kv.LeaseRevokeResponse)
-	case kv.LeaseKeepAliveRequest:
-		_, fits = resp.(kv.LeaseKeepAliveResponse)
-	case kv.LeaseTimeToLiveRequest:
-		_, fits = resp.(kv.LeaseTimeToLiveResponse)
-	case kv.LeaseListRequest:
-		_, fits = resp.(kv.LeaseListResponse)
 	}
-	if !fits {
-		return fmt.Errorf("a %T can't be answered by a %T", r, resp)
-	}
-	return nil
+	return answers
 }
 
-func validateTxnResponse(r kv.TxnRequest, resp kv.TxnResponse) error {
-	branch := r.Failure
-	if resp.Succeeded {
-		branch = r.Success
+// Wrote reports whether a response shows that its request changed a key, and so created the revision in its header.
+func Wrote(resp kv.Response) bool {
+	switch resp := resp.(type) {
+	case kv.PutResponse:
+		return true
+	case kv.DeleteRangeResponse:
+		return resp.Deleted > 0
+	case kv.TxnResponse:
+		return slices.ContainsFunc(resp.Responses, Wrote)
 	}
-	if len(resp.Responses) != len(branch) {
-		return fmt.Errorf("a transaction's branch has %d operations, but %d responses", len(branch), len(resp.Responses))
-	}
-	for i, op := range branch {
-		if err := validateResponse(op, resp.Responses[i]); err != nil {
-			return fmt.Errorf("in operation %d of a transaction: %w", i, err)
-		}
-	}
-	return nil
+	return false
+}
+
+// Applied is one entry of the log that the members applied. The log shows what really happened, even to operations
+// whose outcome is unknown. A simulated run always has it.
+type Applied struct {
+	// Index is the entry's index in the Raft log. It increases from entry to entry.
+	Index uint64
+	// Revision is the store's revision after this entry, or 0 if unknown.
+	Revision kv.Revision
+	// Op is the index in the history of the operation that caused the entry, or −1 if there is none, for example when
+	// a lease expires.
+	Op int
+	// Request is the request as it was applied. The expiry of a lease is a kv.LeaseRevokeRequest.
+	Request kv.Request
+	// Changed reports whether the request created Revision. A failed comparison, a deletion of no keys and a
+	// compaction use up an index, but no revision.
+	Changed bool
 }

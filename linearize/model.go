@@ -77,28 +77,25 @@ func DefaultModelSteps(n int) int64 { return 1<<22 + 64*int64(n) }
 // CheckModel decides whether a history is linearizable with respect to a model. Of the options it uses Steps and
 // Poll. The result is Undecided if the budget runs out or the history is malformed.
 func CheckModel[S, I, O any](m Model[S, I, O], history []Event[I, O], opts Options) Verdict {
+	if err := ValidateEvents(history); err != nil {
+		return Verdict{Err: err, Reason: err.Error()}
+	}
 	var v Verdict
 	for i := range history {
-		if err := history[i].validate(i); err != nil {
-			v.Err, v.Reason = err, err.Error()
-			return v
-		}
 		v.Count(history[i].Outcome)
 	}
 	newModelChecker(m, history, opts).run(&v)
 	return v
 }
 
-func (v *Verdict) Count(o Outcome) {
-	switch o {
-	case Refused:
-		v.Refused++
-	case Answered:
-		v.Answered++
-		fallthrough
-	case Unknown:
-		v.Operations++
+// ValidateEvents returns an error that names the first operation that has no outcome or returns before its call.
+func ValidateEvents[I, O any](history []Event[I, O]) error {
+	for i := range history {
+		if err := history[i].validate(i); err != nil {
+			return err
+		}
 	}
+	return nil
 }
 
 func (op *Event[I, O]) validate(i int) error {

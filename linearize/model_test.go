@@ -1,12 +1,30 @@
 package linearize
 
 import (
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 )
+
+// chooser returns a random number in [0, n).
+type chooser = func(n int) int
+
+// seeded returns a deterministic chooser.
+func seeded(seed uint64) chooser { return rand.New(rand.NewPCG(seed, 0)).IntN }
+
+// rapidChooser returns a chooser whose choices rapid can shrink.
+func rapidChooser(t *rapid.T) chooser {
+	return func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "choice") }
+}
+
+// tester is the part of testing.tester that rapid.T also implements.
+type tester interface {
+	Helper()
+	Fatalf(format string, args ...any)
+}
 
 // cellInput is what a test model is asked: of a cell that is read, written,
 // swapped, locked by a write of 1 over 0, or emptied.
@@ -48,7 +66,7 @@ func cellModel(narrow bool) Model[int, cellInput, int] {
 
 // cellHistory returns a random history, mostly right: operations take effect at
 // moments within their intervals, and some answers are spoilt.
-func cellHistory(choose Chooser) []Event[cellInput, int] {
+func cellHistory(choose chooser) []Event[cellInput, int] {
 	var h []Event[cellInput, int]
 	s, m := 0, cellModel(false)
 	for i := range 1 + choose(7) {
@@ -116,7 +134,9 @@ func bruteForceModel(m Model[int, cellInput, int], h []Event[cellInput, int], re
 // verifyModelChecker: the verdict is that of brute force, in the quick round as in the
 // others, with and without what narrows the search; the order explains all
 // answers; and a core is a minimal contradiction.
-func verifyModelChecker(t TB, choose Chooser) Result {
+func VerifyModelChecker(
+	t tester, choose chooser, crossCheck func(Model[int, cellInput, int], []Event[cellInput, int]) Verdict,
+) Result {
 	t.Helper()
 	h := cellHistory(choose)
 	none := make([]bool, len(h))
@@ -130,7 +150,7 @@ func verifyModelChecker(t TB, choose Chooser) Result {
 		if v.Result != want {
 			t.Fatalf("brute force says %v, the check %v (narrowed: %v)\n%+v", want, v, narrow, h)
 		}
-		alone := NewPorcupineModel(m, h).Check(Options{})
+		alone := crossCheck(m, h)
 		if alone.Result != want {
 			t.Fatalf("brute force says %v, porcupine alone %v\n%+v", want, alone, h)
 		}
@@ -188,7 +208,7 @@ func verifyModelChecker(t TB, choose Chooser) Result {
 }
 
 // verifyOrder replays an order.
-func verifyOrder(t TB, m Model[int, cellInput, int], h []Event[cellInput, int], order []int) {
+func verifyOrder(t tester, m Model[int, cellInput, int], h []Event[cellInput, int], order []int) {
 	t.Helper()
 	s := m.Init
 	for n, i := range order {
@@ -214,20 +234,6 @@ func verifyOrder(t TB, m Model[int, cellInput, int], h []Event[cellInput, int], 
 			t.Fatalf("order %v has no place for %d\n%+v", order, i, h)
 		}
 	}
-}
-
-func TestModelsAgainstBruteForce(t *testing.T) {
-	results := [3]int{}
-	for seed := range uint64(6000) {
-		results[verifyModelChecker(t, Seeded(seed))]++
-	}
-	if results[Linearizable] < 1000 || results[Violation] < 300 {
-		t.Errorf("%v", results)
-	}
-}
-
-func FuzzModels(f *testing.F) {
-	f.Fuzz(rapid.MakeFuzz(func(t *rapid.T) { verifyModelChecker(t, RapidChooser(t)) }))
 }
 
 // A violation names all states that an answer could have been about.

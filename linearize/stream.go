@@ -2,263 +2,186 @@ package linearize
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
+	"iter"
 	"math"
 	"slices"
 )
 
-// Stream checks a history while it is being read. Its memory grows with the number of keys, of operations in flight,
-// and of operations with an unknown outcome, but not with the history's length. Operations must arrive in call order.
-//
-// An operation is checked once no later call can precede it in the linearization. Gaps are filled using only the
-// operations buffered at that time, and such a choice is never revised. So Stream may end undecided where Check
-// reaches a verdict, but it never reports a false violation.
-type Stream struct {
-	opts   Options
-	budget budget
-	store  *Store
-	// pending holds the operations that are not checked yet, and historyIndices their indices in the whole history.
-	pending        History
-	historyIndices []int
-	// clients maps clients to their latest operations; count is the number of operations
-	// added.
-	clients  map[int]clientState
-	count    int
+// ModelStream checks a history against a model while it is being read. Operations must arrive in call order. It keeps
+// the operations in flight, and the last few thousand of each partition to explain a violation. If too many
+// operations are concurrent, it buffers all further ones for a search at the end.
+type ModelStream[S, I, O any] struct {
+	checker *modelChecker[S, I, O]
+	opts    Options
+	// partitions is sorted by first operation, and byName indexes it.
+	partitions []*streamPartition[S, I, O]
+	byName     map[string]*streamPartition[S, I, O]
+	// lastCall is the latest call time, and count the number of operations so far.
 	lastCall int64
-	// completeBelow is a slot below which no further operation can arrive.
-	completeBelow slot
-	// lastChecked is the judged operation that was called last.
-	lastChecked      *Operation
-	lastCheckedIndex int
-	// threshold is the number of pending operations that triggers a check.
-	threshold int
-	// ambiguous is set once an irrevocable choice was made among several possible ones. A later mismatch then proves
-	// nothing.
-	ambiguous bool
-	verdict   Verdict
-	done      bool
+	count    int
+	// buffered counts the operations that are kept for a search. windowSize is a field so that tests can lower it.
+	buffered, windowSize int
+	// violated is the partition with a violation, or nil.
+	violated *streamPartition[S, I, O]
+	verdict  Verdict
+	// lastWindow holds the operations that the last call of checkWindow examined.
+	lastWindow []sweepOp[I, O]
 }
 
-// clientState holds the return time and slot of a client's latest operation.
-type clientState struct {
-	returned    int64
-	slot        slot
-	hasReturned bool
+// streamPartition is the sweep of one partition, with its latest operations in two windows.
+type streamPartition[S, I, O any] struct {
+	*sweep[S, I, O]
+	older, newer opWindow[S, I, O]
+}
+
+// opWindow holds consecutive operations of a partition, and the state before them.
+type opWindow[S, I, O any] struct {
+	start S
+	ops   []sweepOp[I, O]
 }
 
 const (
-	streamThreshold = 1 << 15
-	// maxPastVersions is the number of earlier versions of keys that are kept for reads at
-	// explicit revisions.
-	maxPastVersions = 1 << 20
+	// defaultWindowSize is the number of operations after which a window ends, as soon as the sweep has a single
+	// configuration.
+	defaultWindowSize = 2000
+	// maxBufferedOps limits the operations that are kept for a search.
+	maxBufferedOps = 2_000_000
 )
 
-// NewStream returns a checker for one history. It ignores opts.Applied.
-func NewStream(opts Options) *Stream {
-	s := &Stream{opts: opts, store: newStore(), clients: map[int]clientState{}, threshold: streamThreshold, lastCall: math.MinInt64}
-	s.store.keepPast = true
-	s.verdict.Judge = Witness
-	s.verdict.Why = "each answer contains a revision, which shows the order of writes; the history was judged while it was read"
-	s.budget.Limit, s.budget.Poll = opts.Steps, opts.Poll
+// NewModelStream returns a checker for one history.
+func NewModelStream[S, I, O any](m Model[S, I, O], opts Options) *ModelStream[S, I, O] {
+	checker := newModelChecker(m, nil, opts)
+	checker.resultOnly = true
 	if opts.Steps <= 0 {
-		s.budget.Limit = math.MaxInt64
+		checker.maxSteps = math.MaxInt64
 	}
-	return s
+	return &ModelStream[S, I, O]{checker: checker, opts: opts, byName: map[string]*streamPartition[S, I, O]{}, lastCall: math.MinInt64, windowSize: defaultWindowSize}
 }
 
-// ErrNotByCall is returned by a streaming checker if operations are not added in the order of their calls.
-var ErrNotByCall = errors.New("operations are not in the order of their calls: sort them, or give the history as a whole to Check")
-
-// Add judges one more operation. It returns false when the verdict is known. An error says
-// that the operation can't be part of a history (see History.Validate), or is ErrNotByCall.
-func (s *Stream) Add(op Operation) (more bool, err error) {
-	if s.done {
-		return false, nil
-	}
-	if err := op.validate(false); err != nil {
-		return false, fmt.Errorf("linearize: operation %d of client %d: %w", s.count, op.Client, err)
+// Add judges one more operation. It returns false when further operations can't change the
+// result. An error says that the operation can't be part of a history, or is ErrNotByCall.
+func (s *ModelStream[S, I, O]) Add(op Event[I, O]) (more bool, err error) {
+	if err := op.validate(s.count); err != nil {
+		return false, err
 	}
 	if op.Call < s.lastCall {
 		return false, fmt.Errorf("linearize: operation %d of client %d: %w", s.count, op.Client, ErrNotByCall)
 	}
 	s.lastCall = op.Call
-	if before, ok := s.clients[op.Client]; ok && before.hasReturned {
-		if before.returned > op.Call {
-			return false, fmt.Errorf("linearize: operation %d of client %d is called at %d, while another of the same client lasts until %d: "+
-				"give concurrent operations different clients", s.count, op.Client, op.Call, before.returned)
-		}
-		if before.returned < op.Call {
-			s.completeBelow = max(s.completeBelow, before.slot)
-		}
-	}
-	s.enqueue(op)
-	if len(s.pending) >= s.threshold {
-		s.checkBelow(s.completeBelow)
-	}
-	return !s.done, nil
-}
-
-// enqueue counts an operation and, unless it can be skipped, adds it to pending.
-func (s *Stream) enqueue(op Operation) {
-	number := s.count
+	s.verdict.Count(op.Outcome)
+	t := sweepOp[I, O]{Event: &op, index: s.count}
 	s.count++
+	if op.Outcome == Answered {
+		t.out = &op.Output
+	}
+	if op.Outcome == Refused || t.out == nil && s.checker.ReadOnly != nil && s.checker.ReadOnly(op.Input, nil) {
+		return true, nil
+	}
+	p := s.partitionFor(op.Input)
+	p.newer.ops = append(p.newer.ops, t)
+	if !p.add(t) {
+		s.violated = p
+		return false, nil
+	}
+	if p.gaveUp {
+		s.buffered++
+	} else if len(p.newer.ops) >= s.windowSize && len(p.configs) == 1 {
+		p.older, p.newer = p.newer, opWindow[S, I, O]{p.checkpoint.state, p.remainingOps()}
+	}
+	return s.buffered < maxBufferedOps && !s.checker.stopped, nil
+}
+
+// partitionFor returns the partition that an input belongs to, and creates it if necessary.
+func (s *ModelStream[S, I, O]) partitionFor(in I) *streamPartition[S, I, O] {
+	name := ""
+	if s.checker.Partition != nil {
+		name = s.checker.Partition(in)
+	}
+	p := s.byName[name]
+	if p == nil {
+		start := s.checker.InitialState(in)
+		p = &streamPartition[S, I, O]{sweep: newSweep(s.checker, start, nil)}
+		p.newer.start = start
+		s.byName[name] = p
+		s.partitions = append(s.partitions, p)
+	}
+	return p
+}
+
+// Finish checks the remaining operations. The verdict has no Order. For a violation, it also returns the result of
+// FindModelCore on the surrounding operations.
+func (s *ModelStream[S, I, O]) Finish() (Verdict, Contradiction) {
+	s.verdict.recordAlgorithm(Sweep)
+	for _, p := range s.partitions {
+		if s.violated == nil && !p.finish() {
+			s.violated = p
+		}
+	}
 	switch {
-	case op.Outcome == Refused:
-		s.verdict.Refused++
-		s.clients[op.Client] = clientState{op.Return, 0, true}
-		return
-	case IsSerializable(op.Request):
-		s.verdict.Serializable++
-		s.clients[op.Client] = clientState{op.Return, 0, op.Outcome == Answered}
-		return
-	case op.Outcome == Answered:
-		s.clients[op.Client] = clientState{op.Return, slotOf(&op), true}
-		s.verdict.Answered++
-	default:
-		delete(s.clients, op.Client)
-		s.store.offerGrant(&op)
-		if !MayWrite(op.Request) {
-			s.verdict.Operations++
-			return
-		}
+	case s.checker.stopped:
+		s.verdict.Reason = fmt.Sprintf("the steps or the time ended after %d operations: give more", s.count)
+		return s.verdict, Contradiction{}
+	case s.violated != nil:
+		return s.checkWindow(s.violated.mergedWindows())
+	case s.buffered >= maxBufferedOps:
+		s.verdict.Reason = fmt.Sprintf("too many operations are concurrent: a search would have to keep %d of them; check a shorter history", maxBufferedOps)
+		return s.verdict, Contradiction{}
 	}
-	s.verdict.Operations++
-	s.pending, s.historyIndices = append(s.pending, op), append(s.historyIndices, number)
+	for _, p := range s.partitions {
+		if !p.gaveUp {
+			continue
+		}
+		v, core := s.checkWindow(opWindow[S, I, O]{p.checkpoint.state, p.remainingOps()})
+		if v.Result != Linearizable {
+			return v, core
+		}
+		s.verdict.recordAlgorithm(v.Judge)
+	}
+	s.verdict.Result, s.verdict.Steps = Linearizable, s.checker.steps
+	return s.verdict, Contradiction{}
 }
 
-// Finish checks the remaining operations and returns the verdict, which has no Order.
-func (s *Stream) Finish() Verdict {
-	if !s.done {
-		s.checkBelow(math.MaxUint64)
+// mergedWindows returns both windows as one.
+func (p *streamPartition[S, I, O]) mergedWindows() opWindow[S, I, O] {
+	if len(p.older.ops) == 0 {
+		return p.newer
 	}
-	if !s.done {
-		s.verdict.Result = Linearizable
-		s.done = true
-	}
-	s.verdict.Steps = s.budget.Steps
-	return s.verdict
+	all := slices.Concat(p.older.ops, p.newer.ops)
+	byNumber := func(a, b sweepOp[I, O]) int { return cmp.Compare(a.index, b.index) }
+	slices.SortFunc(all, byNumber)
+	return opWindow[S, I, O]{p.older.start, slices.CompactFunc(all, func(a, b sweepOp[I, O]) bool { return a.index == b.index })}
 }
 
-// checkBelow replays the pending operations in slots below the given one.
-func (s *Stream) checkBelow(below slot) {
-	var counts Verdict
-	p := newReplayPlan(s.pending, &counts)
-	p.historyIndices, p.readsPast = s.historyIndices, true
-	end, _ := slices.BinarySearch(p.slots, below)
-	if found := s.checkRevisions(p); found != nil {
-		s.reportViolation(p, found)
-		return
+// checkWindow judges a window as a separate history.
+func (s *ModelStream[S, I, O]) checkWindow(w opWindow[S, I, O]) (Verdict, Contradiction) {
+	m := s.checker.Model
+	m.Init, m.Begin, m.Feasible = w.start, nil, nil // they would need all operations
+	history, numbers := make([]Event[I, O], len(w.ops)), make([]int, len(w.ops))
+	s.lastWindow = w.ops
+	for k, t := range w.ops {
+		history[k], numbers[k] = *t.Event, t.index
 	}
-	if end == 0 && below != math.MaxUint64 {
-		s.threshold *= 2 // an operation has been in flight for a long time
-		return
+	j := newModelChecker(m, history, s.opts)
+	j.historyIndices = numbers
+	v := s.verdict
+	j.run(&v)
+	core := ModelCore(m, history, v, s.opts)
+	v.Renumber(numbers)
+	for k, i := range core.Operations {
+		core.Operations[k] = numbers[i]
 	}
-	p.findGapsFrom(s.store.revision+1, math.MaxInt)
-	w := &replayer{replayPlan: p, budget: &s.budget, store: s.store, earlyRevokes: map[int32]bool{}}
-	w.useSearchFiller(s.opts.Watched)
-	if f, ok := w.filler.(*searchFiller); ok && below != math.MaxUint64 {
-		f.mayDelete = func(string) bool { return true } // later operations may delete any key
-	}
-	ok := w.runTo(end)
-	switch {
-	case s.budget.Exhausted:
-		s.reportUndecided(fmt.Sprintf("the budget of %d steps ended after %d operations: give more steps or time", s.budget.Steps, s.count))
-	case ok:
-		s.dropChecked(w, end)
-	case errors.Is(w.err, ErrForgotten):
-		s.reportUndecided("a read names a revision so long ago that it was let go to save memory: judge the history as a whole")
-	case s.ambiguous || w.ambiguousLeases:
-		s.reportUndecided("it fits no order with what was chosen for earlier revisions that nobody was told of: judge the history as a whole")
-	default:
-		s.reportViolation(p, w.violation())
-	}
+	v.Order = nil
+	return v, core
 }
 
-// checkRevisions checks the revisions in the plan against each other, and against the operations that were checked
-// earlier.
-func (s *Stream) checkRevisions(p *replayPlan) *violation {
-	if found := p.checkRevisions(); found != nil {
-		return found
-	}
-	for _, i := range p.order {
-		op := &p.history[i]
-		if s.lastChecked != nil && s.lastChecked.Call > op.Return || slotOf(op) < slot(s.store.revision)<<1 {
-			return &violation{rule: RuleRealTime, conflict: []int{int(i)}, reason: fmt.Sprintf(
-				"%s was called after operation %d, or answered before operation %d was called, but its revision contradicts that", p.describe(int(i)), s.lastCheckedIndex, s.lastCheckedIndex)}
-		}
-	}
-	return nil
-}
-
-// dropChecked drops the operations that have been judged.
-func (s *Stream) dropChecked(w *replayer, end int) {
-	s.ambiguous = s.ambiguous || w.ambiguousLeases
-	checked := make([]bool, len(s.pending))
-	for _, i := range w.order[:end] {
-		checked[i] = true
-		if op := &s.pending[i]; s.lastChecked == nil || op.Call > s.lastChecked.Call {
-			last := *op
-			s.lastChecked, s.lastCheckedIndex = &last, s.historyIndices[i]
-		}
-	}
-	if f, ok := w.filler.(*searchFiller); ok {
-		for k := range f.frames {
-			fr := &f.frames[k]
-			s.ambiguous = s.ambiguous || !fr.hasRequiredPut || len(fr.choices) > 1
-		}
-		for k := range f.candidates {
-			if f.candidates[k].used {
-				checked[f.candidates[k].op] = true
+// Around returns the operations around a violation, with their indices in the history. Call it after Finish.
+func (s *ModelStream[S, I, O]) Around() iter.Seq2[int, Event[I, O]] {
+	return func(yield func(int, Event[I, O]) bool) {
+		for _, t := range s.lastWindow {
+			if !yield(t.index, *t.Event) {
+				return
 			}
 		}
 	}
-	kept := 0
-	for i := range s.pending {
-		if !checked[i] {
-			s.pending[kept], s.historyIndices[kept] = s.pending[i], s.historyIndices[i]
-			kept++
-		}
-	}
-	clear(s.pending[kept:])
-	s.pending, s.historyIndices = s.pending[:kept], s.historyIndices[:kept]
-	s.threshold = max(streamThreshold, 2*kept)
-	s.store.journal, s.store.journaling = s.store.journal[:0], false
-	s.store.LimitPast(maxPastVersions)
-}
-
-// LimitPast drops the past versions of all keys if there are more than maxVersions. Reads of them then return
-// ErrForgotten.
-func (s *Store) LimitPast(maxVersions int) {
-	versions := 0
-	//castaway:unordered a sum
-	for _, c := range s.keys {
-		versions += len(c.past)
-	}
-	if versions <= maxVersions {
-		return
-	}
-	//castaway:unordered each key by itself
-	for _, c := range s.keys {
-		c.past = nil
-	}
-	s.oldestKept = s.revision
-}
-
-func (s *Stream) reportUndecided(reason string) {
-	s.done = true
-	s.verdict.Reason = reason
-}
-
-func (s *Stream) reportViolation(p *replayPlan, f *violation) {
-	s.done = true
-	v := &s.verdict
-	v.Result, v.Rule, v.Reason = Violation, f.rule, f.reason
-	if v.Reason == "" {
-		v.Reason = p.formatReason(f)
-	}
-	for _, i := range f.conflict {
-		v.Conflict = append(v.Conflict, p.historyIndices[i])
-	}
-	slices.SortFunc(v.Conflict, cmp.Compare[int])
 }

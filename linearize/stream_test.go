@@ -1,109 +1,116 @@
 package linearize
 
 import (
-	"errors"
-	"runtime"
+	"cmp"
+	"maps"
 	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
 )
 
-// sortedByCall puts a history in the order of calls.
-func sortedByCall(h History) History {
-	sorted := slices.Clone(h)
-	slices.SortStableFunc(sorted, func(a, b Operation) int { return int(a.Call - b.Call) })
-	return sorted
-}
-
-// checkAsStream judges a history with a small window, so that it is cut often.
-func checkAsStream(h History, threshold int) (Verdict, error) {
-	s := NewStream(Options{})
-	s.threshold = threshold
+// verifyModelStream: judging while reading gives the verdict of the whole, and the
+// operations that it names contradict each other.
+func verifyModelStream(t tester, choose chooser) Result {
+	t.Helper()
+	initial := choose(3)
+	var h []Event[cellInput, int]
+	if choose(2) == 0 {
+		h = cellHistory(choose)
+	} else {
+		h = registerHistory(choose, initial)
+	}
+	slices.SortStableFunc(h, func(a, b Event[cellInput, int]) int { return cmp.Compare(a.Call, b.Call) })
+	m := cellModel(choose(2) == 0)
+	m.Init = initial
+	if choose(2) == 0 {
+		m.Partition = func(in cellInput) string { return string(rune('a' + in.f%2)) }
+	}
+	whole := CheckModel(m, h, Options{})
+	s := NewModelStream(m, Options{})
+	s.windowSize, s.checker.maxConfigs = 1+choose(4), 1+choose(4)
 	for _, op := range h {
 		more, err := s.Add(op)
 		if err != nil {
-			return Verdict{}, err
+			t.Fatalf("%v", err)
 		}
 		if !more {
 			break
 		}
 	}
-	return s.Finish(), nil
+	v, core := s.Finish()
+	if v.Result != whole.Result || v.Result == Linearizable && v.Operations != whole.Operations {
+		t.Fatalf("as a whole %v, while reading %v\n%+v", whole, v, h)
+	}
+	if v.Result == Violation && len(core.Operations) == 0 {
+		t.Fatalf("%v is not explained", v)
+	}
+	around := maps.Collect(s.Around())
+	for _, i := range core.Operations {
+		if around[i] != h[i] {
+			t.Fatalf("operation %d is %+v, not %+v", i, h[i], around[i])
+		}
+	}
+	return v.Result
 }
 
-// A stream's verdict is that of the whole; it may be undecided, but not on right
-// histories in which everything was answered.
-func TestStreamMatchesCheck(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		choose := RapidChooser(t)
-		f := Fault(choose(int(NumFaults)))
-		h := sortedByCall(Generate(choose, Params{
-			Operations: 1 + choose(40), Clients: 1 + choose(4), Keys: 1 + choose(3), UnknownPercent: 10 * choose(3), Fault: f, PastReads: choose(2) == 0,
-		}))
-		whole := Check(h, Options{})
-		v, err := checkAsStream(h, 1+choose(8))
-		if err != nil {
+func TestModelStreamMatchesCheckModel(t *testing.T) {
+	results := [3]int{}
+	for seed := range uint64(20_000) {
+		results[verifyModelStream(t, seeded(seed))]++
+	}
+	if results[Linearizable] < 5000 || results[Violation] < 2000 {
+		t.Error(results)
+	}
+}
+
+func FuzzModelStream(f *testing.F) {
+	f.Fuzz(rapid.MakeFuzz(func(t *rapid.T) { verifyModelStream(t, rapidChooser(t)) }))
+}
+
+// A long history is explained by what came last.
+func TestModelStreamForgets(t *testing.T) {
+	s := NewModelStream(registerModel(0), Options{})
+	at := int64(0)
+	add := func(in cellInput, out int) {
+		at += 2
+		if _, err := s.Add(Event[cellInput, int]{Call: at, Return: at + 1, Input: in, Outcome: Answered, Output: out}); err != nil {
 			t.Fatal(err)
 		}
-		if v.Result != whole.Result && v.Result != Undecided || v.Operations == whole.Operations && v.Refused != whole.Refused {
-			t.Fatalf("streamed %v\nwhole %v\n%s", v, whole, Format(h))
+	}
+	const writes = 50_000
+	for i := range writes {
+		add(cellInput{f: cellWrite, arg: i + 1}, 0)
+	}
+	for _, p := range s.partitions {
+		if held := len(p.older.ops) + len(p.newer.ops); held > 3*defaultWindowSize {
+			t.Errorf("%d operations are remembered", held)
 		}
-		if v.Result == Undecided && countUnknownWrites(h) == 0 {
-			t.Fatalf("undecided without need: %v\n%s", v, Format(h))
-		}
-	})
-}
-
-func TestStreamRefuses(t *testing.T) {
-	for _, test := range []struct {
-		name    string
-		history History
-		want    error
-	}{
-		{"not by call", History{AnsweredOp(1, 5, 6, Get("x"), NotFound(1)), AnsweredOp(2, 4, 6, Get("x"), NotFound(1))}, ErrNotByCall},
-		{"two at a time", History{AnsweredOp(1, 5, 8, Get("x"), NotFound(1)), AnsweredOp(1, 6, 9, Get("x"), NotFound(1))}, nil},
-		{"invalid", History{{}}, nil},
-	} {
-		if _, err := checkAsStream(test.history, 10); err == nil || test.want != nil && !errors.Is(err, test.want) {
-			t.Errorf("%s: %v", test.name, err)
-		}
+	}
+	add(cellInput{f: cellRead}, writes-10)
+	v, core := s.Finish()
+	want := []int{writes - 11, writes - 10, writes}
+	if v.Result != Violation || !slices.Equal(core.Operations, want) {
+		t.Errorf("%v, because of %v, want %v", v, core.Operations, want)
 	}
 }
 
-// The memory of a stream doesn't grow with the history.
-func TestStreamMemory(t *testing.T) {
-	h, _ := busyHistory(1, 150_000, 16, 100, 0)
-	s := NewStream(Options{})
-	s.store.keepPast = false
-	var before, after runtime.MemStats
-	runtime.GC()
-	runtime.ReadMemStats(&before)
-	for _, op := range h {
-		if more, err := s.Add(op); !more || err != nil {
-			t.Fatal(err, s.verdict)
+// A search without room for an answer is no pass.
+func TestModelStreamOutOfBudget(t *testing.T) {
+	s := NewModelStream(cellModel(true), Options{})
+	for i := range 2000 {
+		op := Event[cellInput, int]{Client: i % 40, Call: int64(10 * i), Return: int64(10*i + 395), Outcome: Answered}
+		if op.Input = (cellInput{f: cellWrite, arg: i % 5}); i%2 == 0 {
+			op.Input, op.Output = cellInput{f: cellRead}, i/2%5
+		}
+		if i == 1990 {
+			op.Output = 77 // which nobody wrote
+		}
+		if _, err := s.Add(op); err != nil {
+			t.Fatal(err)
 		}
 	}
-	if len(s.pending) > 2*streamThreshold {
-		t.Errorf("%d operations are pending", len(s.pending))
-	}
-	runtime.GC()
-	runtime.ReadMemStats(&after)
-	if grown := int64(after.HeapAlloc) - int64(before.HeapAlloc); grown > 30<<20 {
-		t.Errorf("the stream holds %d bytes after %d operations", grown, len(h))
-	}
-	if v := s.Finish(); v.Result != Linearizable {
+	if v, _ := s.Finish(); v.Result == Linearizable {
 		t.Error(v)
 	}
-	runtime.KeepAlive(h)
-}
-
-func FuzzStream(f *testing.F) {
-	f.Fuzz(rapid.MakeFuzz(func(t *rapid.T) {
-		choose := RapidChooser(t)
-		h := sortedByCall(Generate(choose, Params{Operations: 1 + choose(40), Clients: 1 + choose(4), Keys: 1 + choose(3), UnknownPercent: 10, Fault: Fault(choose(int(NumFaults)))}))
-		if v, err := checkAsStream(h, 1+choose(8)); err != nil || v.Result == Linearizable && Check(h, Options{}).Result == Violation {
-			t.Fatalf("%v, %v\n%s", v, err, Format(h))
-		}
-	}))
 }

@@ -1,0 +1,295 @@
+package crosscheck
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/anishathalye/porcupine"
+
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/budget"
+)
+
+// Checker checks one history with porcupine alone. Create it with ForStore, ForValues or ForModel.
+type Checker struct {
+	// counts holds the numbers of operations, or the error of a malformed history.
+	counts linearize.Verdict
+	// model has states of type *partialLinearization. Its inputs are indices into the history.
+	model porcupine.Model
+	// partitions are checked separately. decided are those that the last verdict rests on.
+	partitions, decided [][]porcupine.Operation
+
+	// lookAhead lets the store's model reject a write because of a response that is still to come.
+	lookAhead bool
+
+	budget budget.Budget
+	// maxBytes limits the memory of one search, and bytes is its use so far. Bytes are counted,
+	// not measured, so that the verdict is the same on every machine.
+	maxBytes, bytes int64
+}
+
+// partialLinearization is the state that porcupine sees: a sequence of operations and its result.
+type partialLinearization struct {
+	// state is the state of the specification.
+	state any
+	// pending counts the operations with a response that are not linearized yet.
+	pending int
+	// last is the index of the last operation, which follows parent. Operations that never took
+	// effect are not part of this list, nor of its length.
+	last, length int
+	parent       *partialLinearization
+}
+
+// bytesPerState is the approximate size of a partialLinearization, with its state and its entry in porcupine's cache.
+const bytesPerState = 256
+
+// ForModel returns a checker for a history of your own model. It ignores the model's
+// Feasible, Access and Value, which only serve the searches of CheckModel.
+func ForModel[S, I, O any](m linearize.Model[S, I, O], history []linearize.Event[I, O]) *Checker {
+	if err := linearize.ValidateEvents(history); err != nil {
+		return &Checker{counts: linearize.Verdict{Err: err, Reason: err.Error()}}
+	}
+	c := &Checker{maxBytes: budget.MaxSearchBytes}
+	for i := range history {
+		c.counts.Count(history[i].Outcome)
+	}
+	if m.Equal == nil {
+		m.Equal = func(a, b S) bool { return any(a) == any(b) }
+	}
+	a := &porcupineAdapter[S, I, O]{Model: m, history: history, responses: map[string]int{}}
+	c.partitions, c.model = a.partitions(), a.model()
+	return c
+}
+
+// porcupineAdapter translates a Model and its history into porcupine's types.
+type porcupineAdapter[S, I, O any] struct {
+	linearize.Model[S, I, O]
+	history []linearize.Event[I, O]
+	// responses counts the operations with a response, by partition.
+	responses map[string]int
+}
+
+func (a *porcupineAdapter[S, I, O]) partitionOf(in I) string {
+	if a.Partition == nil {
+		return ""
+	}
+	return a.Partition(in)
+}
+
+// partitions returns the operations that have a response or may have had an effect.
+func (a *porcupineAdapter[S, I, O]) partitions() (all [][]porcupine.Operation) {
+	index := map[string]int{}
+	for i := range a.history {
+		e := &a.history[i]
+		if e.Outcome == linearize.Refused || e.Outcome == linearize.Unknown && a.ReadOnly != nil && a.ReadOnly(e.Input, nil) {
+			continue
+		}
+		name := a.partitionOf(e.Input)
+		if _, ok := index[name]; !ok {
+			index[name], all = len(all), append(all, nil)
+		}
+		op := porcupine.Operation{ClientId: e.Client, Input: i, Call: e.Call, Return: math.MaxInt64}
+		if e.Outcome == linearize.Answered {
+			op.Return = e.Return
+			a.responses[name]++
+		}
+		all[index[name]] = append(all[index[name]], op)
+	}
+	return all
+}
+
+func (a *porcupineAdapter[S, I, O]) model() porcupine.Model {
+	state := func(p any) S {
+		s, _ := p.(*partialLinearization).state.(S) // fails only if S is an interface and the state is nil
+		return s
+	}
+	m := porcupine.Model{
+		// The initial state depends on the partition, which only the first operation reveals.
+		Init: func() any { return nil },
+		Step: func(from, input, _ any) (bool, any) {
+			i := input.(int)
+			if in := a.history[i].Input; from == nil {
+				from = &partialLinearization{state: a.InitialState(in), pending: a.responses[a.partitionOf(in)]}
+			}
+			next := a.step(from.(*partialLinearization), state(from), i)
+			return next != nil, next
+		},
+		Equal:             func(p, q any) bool { return a.Equal(state(p), state(q)) },
+		DescribeOperation: func(input, _ any) string { return a.Words(&a.history[input.(int)]) },
+		DescribeState:     func(p any) string { return fmt.Sprint(state(p)) },
+	}
+	if a.Hash != nil {
+		m.Hash = func(p any) uint64 { return a.Hash(state(p)) }
+	}
+	return m
+}
+
+// step appends operation i to a partial linearization, or returns nil. Porcupine linearizes every operation, so those
+// with an unknown outcome that had no effect are accepted after the last response.
+func (a *porcupineAdapter[S, I, O]) step(from *partialLinearization, state S, i int) *partialLinearization {
+	if from.pending == 0 {
+		return from
+	}
+	e, pending := &a.history[i], from.pending
+	var out *O
+	if e.Outcome == linearize.Answered {
+		out = &e.Output
+		pending--
+	}
+	next, ok := a.Step(state, e.Input, out)
+	if !ok || out == nil && a.Equal(state, next) {
+		return nil
+	}
+	return &partialLinearization{state: next, pending: pending, last: i, length: from.length + 1, parent: from}
+}
+
+// Check returns porcupine's verdict. Of the options it uses only Steps and Poll. Every call of
+// the model is a step, whether or not the model accepts the operation. The verdict has an Order
+// unless it is undecided or rests on several partitions.
+func (c *Checker) Check(opts linearize.Options) linearize.Verdict {
+	v := c.counts
+	if v.Err != nil {
+		return v
+	}
+	v.Judge, v.Why = linearize.Porcupine, "it was selected as the only checker"
+	if opts.Steps <= 0 {
+		opts.Steps = linearize.DefaultModelSteps(v.Operations)
+	}
+	c.budget, c.decided = budget.Budget{Limit: opts.Steps, Poll: opts.Poll}, nil
+	c.checkPartitions(&v)
+	v.Steps = c.budget.Steps
+	return v
+}
+
+// checkPartitions checks one partition at a time, because porcupine's parallel search would spend
+// the budget in no fixed order. Partitions get growing shares of it, so that a hard one does not
+// hide a violation in another.
+func (c *Checker) checkPartitions(v *linearize.Verdict) {
+	undecided := c.partitions
+	for share := int64(1 << 14); len(undecided) > 0; share *= 8 {
+		if len(undecided) == 1 {
+			share = math.MaxInt64
+		}
+		var unfinished [][]porcupine.Operation
+		for _, ops := range undecided {
+			result, longest := c.search(ops, share)
+			switch {
+			case result == linearize.Violation:
+				c.decided = [][]porcupine.Operation{ops}
+				c.describeViolation(v, ops, c.withoutLookAhead(ops, longest))
+				return
+			case result == linearize.Linearizable:
+				if len(c.partitions) == 1 {
+					v.Order = longest.order()
+				}
+			case c.budget.Exhausted:
+				v.Reason = fmt.Sprintf("porcupine ran out of budget after %d steps", c.budget.Steps)
+				return
+			case c.bytes > c.maxBytes:
+				v.Reason = fmt.Sprintf("porcupine ran out of budget: it needs more than %d MB", c.maxBytes>>20)
+			default:
+				unfinished = append(unfinished, ops)
+			}
+		}
+		undecided = unfinished
+	}
+	if v.Reason == "" {
+		v.Result, c.decided = linearize.Linearizable, c.partitions
+	}
+}
+
+// search runs porcupine on one partition, and also returns the longest prefix that it found. Only
+// a timeout can cancel porcupine, so at the end of the budget the model rejects every operation,
+// and the result is discarded. The caller waits for porcupine's goroutine, so there is no lock.
+func (c *Checker) search(ops []porcupine.Operation, maxSteps int64) (linearize.Result, *partialLinearization) {
+	longest, start, stopped := &partialLinearization{}, c.budget.Steps, false
+	var panicked any
+	c.bytes = 0
+	m := c.model
+	m.Step = func(from, input, output any) (ok bool, next any) {
+		if stopped = stopped || c.budget.Steps-start >= maxSteps || !c.spend(); stopped {
+			return false, nil
+		}
+		defer func() {
+			panicked = recover()
+			stopped = panicked != nil || c.exhausted()
+		}()
+		if ok, next = c.model.Step(from, input, output); ok {
+			c.bytes += bytesPerState + int64(len(ops)/8) // the cache has one bit per operation
+			if p := next.(*partialLinearization); p.length > longest.length || p.pending == 0 {
+				longest = p
+			}
+		}
+		return ok, next
+	}
+	m.Equal = func(p, q any) bool {
+		equal := c.model.Equal(p, q)
+		if equal {
+			c.bytes -= bytesPerState + int64(len(ops)/8) // it is in the cache already
+		}
+		return equal
+	}
+	ok := porcupine.CheckOperations(m, ops)
+	switch {
+	case panicked != nil:
+		panic(panicked) // in the caller's goroutine, where it can be recovered
+	case ok:
+		return linearize.Linearizable, longest
+	case stopped:
+		return linearize.Undecided, longest
+	}
+	return linearize.Violation, longest
+}
+
+// withoutLookAhead repeats the search for a violation, so that the longest prefix ends before a
+// stale read and not before the write that it missed. If that takes too long, it returns longest.
+func (c *Checker) withoutLookAhead(ops []porcupine.Operation, longest *partialLinearization) *partialLinearization {
+	if !c.lookAhead {
+		return longest
+	}
+	defer func(b budget.Budget) { c.budget = b }(c.budget)
+	c.lookAhead, c.budget = false, budget.Budget{Limit: 10 * (c.budget.Steps + budget.YieldInterval), Poll: c.budget.Poll}
+	if result, longer := c.search(ops, math.MaxInt64); result == linearize.Violation {
+		return longer
+	}
+	c.lookAhead = true
+	return longest
+}
+
+// spend takes one step from the budget. It returns false if steps or memory are used up.
+func (c *Checker) spend() bool { return !c.exhausted() && c.budget.Spend() }
+
+func (c *Checker) exhausted() bool { return c.budget.Exhausted || c.bytes > c.maxBytes }
+
+func (p *partialLinearization) order() []int {
+	order := make([]int, p.length)
+	for ; p.length > 0; p = p.parent {
+		order[p.length-1] = p.last
+	}
+	return order
+}
+
+// describeViolation names the operation that returned first among those outside the longest prefix.
+func (c *Checker) describeViolation(v *linearize.Verdict, ops []porcupine.Operation, longest *partialLinearization) {
+	v.Result, v.Rule, v.Order = linearize.Violation, linearize.RuleNoOrder, longest.order()
+	linearized := make(map[int]bool, len(v.Order))
+	for _, i := range v.Order {
+		linearized[i] = true
+	}
+	rest := slices.DeleteFunc(slices.Clone(ops), func(op porcupine.Operation) bool { return linearized[op.Input.(int)] })
+	first := slices.MinFunc(rest, func(a, b porcupine.Operation) int { return cmp.Compare(a.Return, b.Return) })
+	v.Conflict = []int{first.Input.(int)}
+	v.Reason = fmt.Sprintf("the longest partial linearization has %d of %d operations, "+
+		"and operation %d (client %d: %s) can't follow it",
+		len(v.Order), len(ops), first.Input, first.ClientId, c.model.DescribeOperation(first.Input, nil))
+}
+
+// Decided returns the model, without a budget, and the partitions that the last verdict of Check
+// rests on: all of a linearizable history, the one with the violation, or none. Use them for
+// porcupine.Visualize. The model is not safe for concurrent use.
+func (c *Checker) Decided() (porcupine.Model, [][]porcupine.Operation) {
+	c.budget, c.bytes = budget.Budget{Limit: math.MaxInt64}, math.MinInt64
+	return c.model, c.decided
+}

@@ -1,0 +1,73 @@
+package crosscheck
+
+import (
+	"fmt"
+
+	"github.com/castaway-kv/castaway/linearize"
+)
+
+// The budget of a cross-check. It is counted, not measured, so the result is the same everywhere.
+const (
+	// MaxSteps is the number of steps that porcupine may take.
+	MaxSteps    = 100_000
+	maxRunBytes = 64 << 20
+)
+
+// Agreement says how porcupine's result relates to that of the main checker. It is empty if there
+// was no cross-check.
+type Agreement string
+
+const (
+	// Agreed means that both checkers decided, with the same result.
+	Agreed Agreement = "agreed"
+	// Disagreed means that they decided with opposite results, which is a bug in Castaway.
+	Disagreed Agreement = "disagreed"
+	// OutOfBudget means that porcupine did not decide. The main verdict stands.
+	OutOfBudget Agreement = "out-of-budget"
+	// NotCompared means that the main checker did not decide. Its verdict stands.
+	NotCompared Agreement = "not-compared"
+)
+
+// Report holds the results of two checkers on the linearizability of one history.
+type Report struct {
+	// Main is the main checker's result for linearizability alone, without other guarantees.
+	Main linearize.Result
+	// Porcupine is the verdict of a Checker.
+	Porcupine linearize.Verdict
+}
+
+// Run passes a history to porcupine. main is the main checker's result on it.
+func Run(h linearize.History, main linearize.Result) Report {
+	c := ForStore(h)
+	c.maxBytes = maxRunBytes
+	return Report{Main: main, Porcupine: c.Check(linearize.Options{Steps: MaxSteps})}
+}
+
+// Agreement compares the two results.
+func (c Report) Agreement() Agreement {
+	switch {
+	case c.Main == linearize.Undecided:
+		return NotCompared
+	case c.Porcupine.Result == linearize.Undecided:
+		return OutOfBudget
+	case c.Main == c.Porcupine.Result:
+		return Agreed
+	}
+	return Disagreed
+}
+
+// String describes the agreement in one line.
+func (c Report) String() string {
+	is := [...]string{linearize.Undecided: "undecided", linearize.Linearizable: "linearizable", linearize.Violation: "not linearizable"}
+	switch c.Agreement() {
+	case Agreed:
+		return "Castaway's checker and porcupine agree that the history is " + is[c.Main]
+	case OutOfBudget:
+		return c.Porcupine.Reason + "; the verdict of Castaway's checker stands"
+	case Disagreed:
+		return fmt.Sprintf("Castaway's checker finds the history %s, but porcupine finds it %s: "+
+			"this is a bug in Castaway, please report it with the scenario", is[c.Main], is[c.Porcupine.Result])
+	default:
+		return "Castaway's checker did not decide; for porcupine, the history is " + is[c.Porcupine.Result]
+	}
+}

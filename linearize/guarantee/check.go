@@ -1,0 +1,96 @@
+package guarantee
+
+import (
+	"fmt"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+)
+
+// The names of the guarantees. They are the same in verdicts, scenario files, fuzzer reports and the playground.
+const (
+	// AppliedLog: each log entry has the effect that the specification gives it.
+	AppliedLog linearize.PropertyName = "AppliedLog"
+	// SerializableReads: a serializable read shows the store at some revision, which never decreases while the
+	// member runs.
+	SerializableReads linearize.PropertyName = "SerializableReads"
+	// ExplicitRevisions: a read at an explicit revision shows exactly that revision, or is refused for a true reason.
+	ExplicitRevisions linearize.PropertyName = "ExplicitRevisions"
+	// WatchIsComplete: a watch receives every matching event exactly once and in order.
+	WatchIsComplete linearize.PropertyName = "WatchIsComplete"
+	// Compaction: compacted revisions do not reappear, and members report equal hashes.
+	Compaction linearize.PropertyName = "Compaction"
+	// Durability: every acknowledged write is in the final log.
+	Durability linearize.PropertyName = "Durability"
+	// Honesty: a request that failed with a definite error had no effect.
+	Honesty linearize.PropertyName = "Honesty"
+)
+
+// Record is the input of Check: everything that was recorded about a run. A guarantee is reported as NotChecked if
+// the fields that it needs are missing. A simulated run fills in all but Compactions and Hashes.
+type Record struct {
+	// History holds the operations of all clients.
+	History linearize.History
+	// Applied is the complete log that the members applied, as it is at the end; nil if
+	// unknown.
+	Applied []linearize.Applied
+	// ServedBy names, for each operation of the history, the process that responded; nil if unknown.
+	ServedBy []Process
+	// Watches are the event streams that clients had open.
+	Watches []Watch
+	// Compactions lists what members compacted, in order for each member. Hashes are the
+	// hashes that members reported of their contents.
+	Compactions []MemberCompaction
+	Hashes      []MemberHash
+	// Poll, if not nil, is called from time to time, so that the caller can do other work.
+	Poll func()
+}
+
+// Process identifies a member between one start and the next.
+type Process struct {
+	// Member is the member's ID. Incarnation changes with every restart.
+	Member, Life uint64
+}
+
+// result accumulates the outcome of checking one guarantee.
+type result linearize.Property
+
+// violatef records a violation. Only the first one is kept.
+func (p *result) violatef(operations []int, revision kv.Revision, message string, args ...any) {
+	if p.Result == linearize.Broken {
+		return
+	}
+	p.Result, p.Operations, p.Revision, p.Reason = linearize.Broken, operations, revision, fmt.Sprintf(message, args...)
+}
+
+// finish ends a check and returns its outcome. missing names the input that it lacked, if any.
+func (p *result) finish(missing string) linearize.Property {
+	switch {
+	case p.Result == linearize.Broken:
+	case missing != "":
+		p.Reason = "it needs " + missing
+	case p.Checked > 0:
+		p.Result = linearize.Holds
+	default:
+		p.Reason = "there was nothing to check"
+	}
+	return linearize.Property(*p)
+}
+
+// Check checks all guarantees, and returns one result for each.
+func Check(r *Record) []linearize.Property {
+	t := newReplayedLog(r.Applied, r.Poll)
+	return []linearize.Property{
+		t.checkAppliedLog(),
+		checkSerializableReads(r, t), checkExplicitRevisions(r, t), checkWatches(r, t),
+		checkCompaction(r), checkDurability(r, t), checkHonesty(r),
+	}
+}
+
+// Names returns the names of all guarantees, in the order of Check's results.
+func Names() (names []linearize.PropertyName) {
+	for _, p := range Check(&Record{}) {
+		names = append(names, p.Name)
+	}
+	return names
+}

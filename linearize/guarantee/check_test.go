@@ -1,0 +1,365 @@
+package guarantee
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// validRecord returns the record of a run in which nothing went wrong: writes through
+// three members, of which two lag, serializable reads, reads of the past, watches
+// and a compaction.
+func validRecord(seed uint64) *Record {
+	choose := kvtest.Seeded(seed)
+	r := &Record{}
+	s := spec.New(spec.Options{KeepPast: true, Journal: true})
+	lag := [3]kv.Revision{1, 1, 1}
+	now := int64(0)
+	add := func(req kv.Request, served Process, outcome linearize.Outcome, resp kv.Response, err error) int {
+		now += 2
+		r.History = append(r.History, linearize.Operation{Client: 1, Call: now, Return: now + 1, Request: req, Outcome: outcome, Response: resp, Err: err})
+		r.ServedBy = append(r.ServedBy, served)
+		return len(r.History) - 1
+	}
+	for n := range 60 {
+		key := string(rune('a' + choose(3)))
+		var req kv.Request
+		switch choose(8) {
+		case 0:
+			req = kv.DeleteRangeRequest{Span: kv.Span{Key: key}}
+		case 1:
+			req = kv.TxnRequest{
+				Compare: []kv.Compare{{Key: key, Target: kv.TargetVersion, Operator: kv.Greater, Number: 1}},
+				Success: []kv.Request{kvtest.Put(key, fmt.Sprint(n)), kvtest.Put("z", fmt.Sprint(n))},
+			}
+		case 2: // a lagging member answers
+			m := choose(3)
+			lag[m] += kv.Revision(choose(int(s.Revision()-lag[m]) + 1))
+			get := kv.RangeRequest{Span: kv.Span{Key: key}, Serializable: true}
+			past := get
+			past.Revision = lag[m]
+			if s.Apply(past) != nil {
+				continue
+			}
+			resp := s.Response(past).(kv.RangeResponse)
+			resp.Revision = lag[m]
+			add(get, Process{uint64(m + 1), 1}, linearize.Answered, resp, nil)
+			continue
+		case 3: // the past, the future
+			get := kv.RangeRequest{Span: kv.Span{Key: key}, Revision: kv.Revision(1 + choose(int(s.Revision())+3))}
+			if err := s.Apply(get); err != nil {
+				add(get, Process{1, 1}, linearize.Refused, nil, err)
+			} else {
+				add(get, Process{1, 1}, linearize.Answered, s.Response(get), nil)
+			}
+			continue
+		default:
+			req = kvtest.Put(key, fmt.Sprint(n))
+		}
+		if n == 40 {
+			req = kv.CompactRequest{Revision: 8}
+		}
+		before := s.Revision()
+		if err := s.Apply(req); err != nil {
+			continue
+		}
+		outcome, resp := linearize.Answered, s.Response(req)
+		if choose(8) == 0 {
+			outcome, resp = linearize.Unknown, nil
+		}
+		i := add(req, Process{1, 1}, outcome, resp, nil)
+		r.Applied = append(r.Applied, linearize.Applied{
+			Index: uint64(len(r.Applied) + 1), Revision: s.Revision(), Op: i, Request: req, Changed: s.Revision() != before,
+		})
+	}
+	add(kvtest.Put("", ""), Process{1, 1}, linearize.Refused, nil, kv.ErrEmptyKey)
+	r.addWatch(Watch{Name: "all", Span: kv.Prefix(""), From: 2, PrevKV: true, AtRest: true}, choose)
+	r.addWatch(Watch{Name: "a", Span: kv.Span{Key: "a"}, From: 5, NoDelete: true, AtRest: true}, choose)
+	r.Compactions = []MemberCompaction{{Process{1, 1}, 3}, {Process{2, 1}, 3}, {Process{1, 1}, 8}, {Process{1, 2}, 3}}
+	r.Hashes = []MemberHash{{Process{1, 1}, 9, 3, 7}, {Process{2, 1}, 9, 3, 7}, {Process{1, 1}, 9, 8, 5}, {Process{1, 1}, 10, 8, 6}}
+	return r
+}
+
+// addWatch delivers what a watch asks for.
+func (r *Record) addWatch(w Watch, choose kvtest.Chooser) {
+	t := newReplayedLog(r.Applied, nil)
+	c := watchChecker{Watch: &w, replayedLog: t}
+	var b Batch
+	for rev := w.From; rev <= t.lastRevision(); rev++ {
+		for _, e := range c.matchingEvents(rev) {
+			if !w.PrevKV {
+				e.Prev = nil
+			}
+			b.Events = append(b.Events, e)
+		}
+		if len(b.Events) > 0 && choose(2) == 0 {
+			b.Revision = rev
+			w.Batches = append(w.Batches, b, Batch{Revision: rev, Progress: true})
+			b = Batch{}
+		}
+	}
+	b.Revision = t.lastRevision()
+	w.Batches = append(w.Batches, b)
+	r.Watches = append(r.Watches, w)
+}
+
+func TestValidRecordHolds(t *testing.T) {
+	checked := map[linearize.PropertyName]int{}
+	for seed := range uint64(200) {
+		r := validRecord(seed)
+		for _, p := range Check(r) {
+			checked[p.Name] += p.Checked
+			if p.Result != linearize.Holds && p.Checked > 0 {
+				t.Fatalf("seed %d: %v", seed, p)
+			}
+		}
+	}
+	for name, n := range checked {
+		if n == 0 {
+			t.Errorf("nothing was checked: %s", name)
+		}
+	}
+}
+
+func TestEmptyRecordIsNotChecked(t *testing.T) {
+	for _, p := range Check(&Record{}) {
+		if p.Result != linearize.NotChecked || p.Reason == "" {
+			t.Errorf("%v", p)
+		}
+	}
+	if new(linearize.Property).Result != linearize.NotChecked {
+		t.Error("the zero result is a pass")
+	}
+}
+
+// findOp returns the first operation of a kind.
+func (r *Record) findOp(which func(*linearize.Operation) bool) int {
+	return slices.IndexFunc(r.History, func(op linearize.Operation) bool { return which(&op) })
+}
+
+// corruption is a way to break a good record, with the check that must find it and words of its reason.
+type corruption struct {
+	name   string
+	check  linearize.PropertyName
+	reason string
+	plant  func(*Record) bool
+}
+
+var corruptions = []corruption{
+	{"a log that says another revision", AppliedLog, "by the specification", func(r *Record) bool {
+		r.Applied[len(r.Applied)-1].Revision += 5
+		return r.Applied[len(r.Applied)-1].Changed
+	}},
+	{"a serializable read of a value that never was", SerializableReads, "not what the store held", func(r *Record) bool {
+		return kvtest.CorruptRead(r.History, func(op *linearize.Operation) bool { return spec.IsSerializable(op.Request) })
+	}},
+	{"a serializable read from beyond the log", SerializableReads, "never reached", func(r *Record) bool {
+		i := r.findOp(func(op *linearize.Operation) bool {
+			return op.Outcome == linearize.Answered && spec.IsSerializable(op.Request)
+		})
+		if i < 0 {
+			return false
+		}
+		r.History[i].Response = kv.RangeResponse{Header: kv.Header{Revision: 10_000}}
+		return true
+	}},
+	{"a member that goes back", SerializableReads, "went back to an older revision without a restart", func(r *Record) bool {
+		last := -1
+		for i := range r.History {
+			if !spec.IsSerializable(r.History[i].Request) {
+				continue
+			}
+			if last >= 0 && r.History[last].Response.At() > r.History[i].Response.At() {
+				r.ServedBy[i] = r.ServedBy[last]
+				return true
+			}
+			last = i
+		}
+		return false
+	}},
+	{"another past", ExplicitRevisions, "not what the store held at revision", func(r *Record) bool {
+		return kvtest.CorruptRead(r.History, func(op *linearize.Operation) bool {
+			get, ok := op.Request.(kv.RangeRequest)
+			return ok && get.Revision > 0
+		})
+	}},
+	{"compacted that was not", ExplicitRevisions, "nothing above revision", func(r *Record) bool {
+		r.History = append(r.History, linearize.Operation{
+			Call: 1000, Return: 1001, Request: kv.RangeRequest{Span: kv.Span{Key: "a"}, Revision: 9}, Outcome: linearize.Refused, Err: kv.ErrCompacted,
+		})
+		return true
+	}},
+	{"a future that was past", ExplicitRevisions, "had been answered before", func(r *Record) bool {
+		r.History = append(r.History, linearize.Operation{
+			Call: 1000, Return: 1001, Request: kv.RangeRequest{Span: kv.Span{Key: "a"}, Revision: 2}, Outcome: linearize.Refused, Err: kv.ErrFutureRevision,
+		})
+		return true
+	}},
+	{"an event lost", WatchIsComplete, "", func(r *Record) bool {
+		b := r.findBatch(2)
+		if b == nil {
+			return false
+		}
+		b.Events = slices.Delete(b.Events, 0, 1)
+		return b.Events[0].KV.ModRevision > 2
+	}},
+	{"an event twice", WatchIsComplete, "twice or too late", func(r *Record) bool {
+		b := r.findBatch(1)
+		b.Events = append(b.Events, b.Events[len(b.Events)-1])
+		return true
+	}},
+	{"events out of order", WatchIsComplete, "", func(r *Record) bool {
+		b := r.findBatch(2)
+		if b == nil {
+			return false
+		}
+		slices.Reverse(b.Events)
+		return b.Events[0].KV.ModRevision != b.Events[len(b.Events)-1].KV.ModRevision
+	}},
+	{"another value", WatchIsComplete, "a wrong event", func(r *Record) bool {
+		r.findBatch(1).Events[0].KV.Value += "?"
+		return true
+	}},
+	{"another pair before", WatchIsComplete, "wrong previous pair", func(r *Record) bool {
+		for _, b := range r.Watches[0].Batches {
+			for k := range b.Events {
+				if b.Events[k].Prev != nil {
+					p := *b.Events[k].Prev
+					p.Value += "?"
+					b.Events[k].Prev = &p
+					return true
+				}
+			}
+		}
+		return false
+	}},
+	{"half a revision", WatchIsComplete, "only a part of revision", func(r *Record) bool {
+		w := &r.Watches[0]
+		for k := range w.Batches {
+			events := w.Batches[k].Events
+			for n := 1; n < len(events); n++ {
+				if events[n].KV.ModRevision == events[n-1].KV.ModRevision {
+					w.Batches = slices.Insert(w.Batches, k, Batch{Revision: w.Batches[k].Revision, Events: events[:n]})
+					w.Batches[k+1].Events = events[n:]
+					return true
+				}
+			}
+		}
+		return false
+	}},
+	{"progress that overtakes", WatchIsComplete, "before the events of", func(r *Record) bool {
+		w := &r.Watches[0]
+		w.Batches = slices.Insert(w.Batches, 0, Batch{Revision: 4, Progress: true})
+		return true
+	}},
+	{"a watch that falls silent", WatchIsComplete, "never got revision", func(r *Record) bool {
+		w := &r.Watches[0]
+		w.Batches = w.Batches[:1]
+		return len(w.Batches[0].Events) < 5
+	}},
+	{"a gap between two connections", WatchIsComplete, "never learns of revision", func(r *Record) bool {
+		w := &r.Watches[1] // it starts with revision 5
+		w.Next = 2
+		return newWatchChecker(w, newReplayedLog(r.Applied, nil), &result{}).checkStart() == false
+	}},
+	{"ended without need", WatchIsComplete, "although it only needed revisions from", func(r *Record) bool {
+		w := &r.Watches[0]
+		w.Batches = append(w.Batches, Batch{Compacted: 8})
+		return true
+	}},
+	{"compaction undone", Compaction, "after it was at", func(r *Record) bool {
+		r.Compactions = append(r.Compactions, MemberCompaction{Process{1, 1}, 4})
+		return true
+	}},
+	{"members that differ", Compaction, "differ at revision", func(r *Record) bool { r.Hashes[1].Hash++; return true }},
+	{"an acknowledged write is gone", Durability, "the log ends at", func(r *Record) bool {
+		last := r.Applied[len(r.Applied)-1]
+		r.Applied = r.Applied[:len(r.Applied)-1]
+		return last.Changed && r.History[last.Op].Outcome == linearize.Answered
+	}},
+	{"an acknowledged write is another one", Durability, "was made by", func(r *Record) bool {
+		for k := range r.Applied {
+			a := &r.Applied[k]
+			if p, ok := a.Request.(kv.PutRequest); ok && r.History[a.Op].Outcome == linearize.Answered {
+				p.Value += "?"
+				a.Request = p
+				return true
+			}
+		}
+		return false
+	}},
+	{"a lie", Honesty, "but the log has it", func(r *Record) bool {
+		a := &r.Applied[len(r.Applied)-1]
+		op := &r.History[a.Op]
+		op.Outcome, op.Response, op.Err = linearize.Refused, nil, kv.ErrTimeout
+		return a.Changed
+	}},
+}
+
+// findBatch returns the first batch of the first watch with at least n events.
+func (r *Record) findBatch(n int) *Batch {
+	for k := range r.Watches[0].Batches {
+		if b := &r.Watches[0].Batches[k]; len(b.Events) >= n {
+			return b
+		}
+	}
+	return nil
+}
+
+func TestCorruptionsAreDetected(t *testing.T) {
+	for _, name := range Names() {
+		if !slices.ContainsFunc(corruptions, func(e corruption) bool { return e.check == name }) {
+			t.Errorf("no enemy breaks %q: add one to enemies", name)
+		}
+	}
+	for _, e := range corruptions {
+		t.Run(e.name, func(t *testing.T) {
+			planted := 0
+			for seed := range uint64(40) {
+				r := validRecord(seed)
+				if !e.plant(r) {
+					continue
+				}
+				planted++
+				found := slices.ContainsFunc(Check(r), func(p linearize.Property) bool {
+					return p.Name == e.check && p.Result == linearize.Broken && strings.Contains(p.Reason, e.reason)
+				})
+				if !found {
+					t.Fatalf("seed %d: %v; want that %s is broken: %q", seed, Check(r), e.check, e.reason)
+				}
+			}
+			if planted == 0 {
+				t.Error("the enemy was never planted")
+			}
+		})
+	}
+}
+
+// A watch whose next revision was given up may be ended, also if that revision had
+// nothing for it: whoever ended it could not know any more.
+func TestWatchEndedByCompaction(t *testing.T) {
+	put := func(index uint64, key string) linearize.Applied {
+		return linearize.Applied{Index: index, Revision: kv.Revision(index + 1), Op: -1, Request: kv.PutRequest{Key: key, Value: "v"}, Changed: true}
+	}
+	applied := []linearize.Applied{
+		put(1, "other"), put(2, "other"), put(3, "mine"),
+		{Index: 4, Revision: 4, Op: -1, Request: kv.CompactRequest{Revision: 4}},
+	}
+	for _, test := range []struct {
+		told kv.Revision
+		want linearize.PropertyResult
+	}{{1, linearize.Holds}, {2, linearize.Holds}, {3, linearize.Broken}} {
+		watch := Watch{Name: "w", Span: kv.Span{Key: "mine"}, From: 1, Batches: []Batch{{Revision: test.told, Progress: true}, {Compacted: 4}}}
+		for _, p := range Check(&Record{Applied: applied, Watches: []Watch{watch}}) {
+			if p.Name == WatchIsComplete && p.Result != test.want {
+				t.Errorf("told of all up to %d: %v", test.told, p)
+			}
+		}
+	}
+}

@@ -1,0 +1,28 @@
+package guarantee_test
+
+import (
+	"fmt"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/guarantee"
+)
+
+// This example shows a check beyond linearizability: an acknowledged write is missing in
+// the log.
+func ExampleCheck() {
+	put := kv.PutRequest{Key: "x", Value: "1"}
+	record := guarantee.Record{
+		History: linearize.History{{
+			Client: 1, Call: 1, Return: 2, Request: put, Outcome: linearize.Answered, Response: kv.PutResponse{Header: kv.Header{Revision: 2}},
+		}},
+		Applied: []linearize.Applied{},
+	}
+	for _, property := range guarantee.Check(&record) {
+		if property.Result == linearize.Broken {
+			fmt.Println(property)
+		}
+	}
+	// Output:
+	// durability: broken (1 checked): operation 0 (client 1: put x 1: OK at revision 2) was acknowledged, but the log ends at revision 1
+}

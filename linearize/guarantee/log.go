@@ -1,0 +1,111 @@
+package guarantee
+
+import (
+	"fmt"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/budget"
+	"github.com/castaway-kv/castaway/linearize/internal/format"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// replayedLog holds the revisions and events that the specification derives from the applied log.
+type replayedLog struct {
+	applied []linearize.Applied
+	// entryOfRevision holds, for each revision from 2 on, the position in applied of the entry that created it.
+	entryOfRevision []int
+	// events holds the events of each revision from firstRevision on. Incremental drops old ones.
+	firstRevision kv.Revision
+	events        [][]kv.Event
+	// compactions lists the compactions that succeeded.
+	compactions []appliedCompaction
+	mismatch    *result // the first entry that disagrees with the specification, or nil
+	// indexed is set once the fields above have been filled in by the first replay.
+	indexed bool
+	poll    func()
+}
+
+type appliedCompaction struct {
+	entry    int
+	revision kv.Revision
+}
+
+func newReplayedLog(applied []linearize.Applied, poll func()) *replayedLog {
+	t := &replayedLog{applied: applied, firstRevision: 2, poll: poll}
+	t.replay(func(int, *spec.Store) {})
+	return t
+}
+
+// replay applies the log to a new store. It calls visit after each entry.
+func (t *replayedLog) replay(visit func(record int, s *spec.Store)) {
+	s := spec.New(spec.Options{KeepPast: true, Journal: true})
+	first := !t.indexed
+	t.indexed = true
+	for k := range t.applied {
+		if t.poll != nil && k%budget.YieldInterval == budget.YieldInterval-1 {
+			t.poll()
+		}
+		a := &t.applied[k]
+		before := s.Revision()
+		s.ClearJournal()
+		err := s.ApplyLogged(a.Request)
+		if first {
+			t.indexEntry(k, s, before, err)
+		}
+		visit(k, s)
+	}
+}
+
+func (t *replayedLog) indexEntry(k int, s *spec.Store, before kv.Revision, err error) {
+	a := &t.applied[k]
+	changed := s.Revision() != before
+	if changed {
+		t.entryOfRevision = append(t.entryOfRevision, k)
+		t.events = append(t.events, s.EventsSince(0))
+	}
+	if c, ok := a.Request.(kv.CompactRequest); ok && err == nil {
+		t.compactions = append(t.compactions, appliedCompaction{k, c.Revision})
+	}
+	if t.mismatch == nil && (a.Changed != changed || changed && a.Revision != 0 && a.Revision != s.Revision()) {
+		t.mismatch = &result{}
+		t.mismatch.violatef(opsOf(a), s.Revision(), "the record at index %d (%s) claims to have made revision %d, but by the specification it makes %s",
+			a.Index, format.Shorten(a.Request.String()), a.Revision, formatNewRevision(changed, s.Revision()))
+	}
+}
+
+func formatNewRevision(changed bool, r kv.Revision) string {
+	if changed {
+		return fmt.Sprintf("revision %d", r)
+	}
+	return "none"
+}
+
+// opsOf returns the operation that caused a log entry, as a list that is empty if there is none.
+func opsOf(a *linearize.Applied) []int {
+	if a.Op < 0 {
+		return nil
+	}
+	return []int{a.Op}
+}
+
+// checkAppliedLog reports whether the applied log agrees with the specification.
+func (t *replayedLog) checkAppliedLog() linearize.Property {
+	p := result{Name: AppliedLog, Checked: len(t.applied)}
+	if t.mismatch != nil {
+		p.Result, p.Operations, p.Revision, p.Reason = linearize.Broken, t.mismatch.Operations, t.mismatch.Revision, t.mismatch.Reason
+	}
+	return p.finish(t.missingInput())
+}
+
+func (t *replayedLog) missingInput() string {
+	if t.applied == nil {
+		return "the applied log"
+	}
+	return ""
+}
+
+// lastRevision returns the last revision.
+func (t *replayedLog) lastRevision() kv.Revision {
+	return t.firstRevision + kv.Revision(len(t.events)) - 1
+}

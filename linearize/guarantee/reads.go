@@ -1,0 +1,172 @@
+package guarantee
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// checkSerializableReads checks that a serializable read with header revision r shows the store at r, which may be stale,
+// and that r never decreases within one incarnation of a member.
+func checkSerializableReads(r *Record, t *replayedLog) linearize.Property {
+	p := result{Name: SerializableReads}
+	var reads []int
+	for i := range r.History {
+		if op := &r.History[i]; op.Outcome == linearize.Answered && spec.IsSerializable(op.Request) {
+			reads = append(reads, i)
+		}
+	}
+	p.Checked = len(reads)
+	if len(reads) == 0 {
+		return p.finish("")
+	}
+	r.checkReadContents(reads, t, &p)
+	r.checkMonotonicReads(reads, &p)
+	return p.finish(t.missingInput())
+}
+
+// checkReadContents compares each read with the store at the revision in its header.
+func (r *Record) checkReadContents(reads []int, t *replayedLog, p *result) {
+	if t.applied == nil {
+		return
+	}
+	h := r.History
+	byRevision := slices.Clone(reads)
+	slices.SortStableFunc(byRevision, func(a, b int) int { return cmp.Compare(h[a].Response.At(), h[b].Response.At()) })
+	next := 0
+	checkReadsUpTo := func(s *spec.Store) {
+		for ; next < len(byRevision) && h[byRevision[next]].Response.At() <= s.Revision(); next++ {
+			i := byRevision[next]
+			mark := s.Mark()
+			if s.Revision() != h[i].Response.At() || !s.Step(h[i].Request, h[i].Response) {
+				p.violatef([]int{i}, h[i].Response.At(), "%s is not what the store held at that revision", h.Describe(i))
+			}
+			s.Undo(mark)
+		}
+	}
+	checkReadsUpTo(spec.New(spec.Options{}))
+	t.replay(func(_ int, s *spec.Store) { checkReadsUpTo(s) })
+	if next < len(byRevision) {
+		i := byRevision[next]
+		p.violatef([]int{i}, h[i].Response.At(), "%s names a revision that the log never reached: it ends at %d", h.Describe(i), t.lastRevision())
+	}
+}
+
+// checkMonotonicReads checks that no process responds with an older revision than it has returned before.
+func (r *Record) checkMonotonicReads(reads []int, p *result) {
+	if len(r.ServedBy) != len(r.History) {
+		return
+	}
+	h := r.History
+	byProcess := map[Process][]int{}
+	var processes []Process
+	for _, i := range reads {
+		if byProcess[r.ServedBy[i]] == nil {
+			processes = append(processes, r.ServedBy[i])
+		}
+		byProcess[r.ServedBy[i]] = append(byProcess[r.ServedBy[i]], i)
+	}
+	for _, process := range processes {
+		calls := slices.Clone(byProcess[process])
+		returns := slices.Clone(byProcess[process])
+		slices.SortStableFunc(calls, func(a, b int) int { return cmp.Compare(h[a].Call, h[b].Call) })
+		slices.SortStableFunc(returns, func(a, b int) int { return cmp.Compare(h[a].Return, h[b].Return) })
+		newest, n := -1, 0
+		for _, i := range calls {
+			for ; n < len(returns) && h[returns[n]].Return < h[i].Call; n++ {
+				if newest < 0 || h[returns[n]].Response.At() > h[newest].Response.At() {
+					newest = returns[n]
+				}
+			}
+			if newest >= 0 && h[newest].Response.At() > h[i].Response.At() {
+				p.violatef([]int{newest, i}, h[i].Response.At(), "member %d went back to an older revision without a restart: %s came before %s",
+					process.Member, h.Describe(newest), h.Describe(i))
+			}
+		}
+	}
+}
+
+// checkExplicitRevisions checks reads at explicit revisions. Each must show the state after that
+// revision, or be refused: as compacted if a member had compacted it, or as a future
+// revision if no earlier answer had reached it.
+func checkExplicitRevisions(r *Record, t *replayedLog) linearize.Property {
+	p := result{Name: ExplicitRevisions}
+	var reads []int
+	for i := range r.History {
+		op := &r.History[i]
+		get, ok := op.Request.(kv.RangeRequest)
+		if !ok || get.Revision <= 0 {
+			continue
+		}
+		switch {
+		case op.Outcome == linearize.Answered:
+			reads = append(reads, i)
+		case op.Outcome == linearize.Refused && errors.Is(op.Err, kv.ErrCompacted):
+			p.Checked++
+			r.checkCompactedError(i, get.Revision, t, &p)
+		case op.Outcome == linearize.Refused && errors.Is(op.Err, kv.ErrFutureRevision):
+			p.Checked++
+			r.checkFutureRevisionError(i, get, &p)
+		}
+	}
+	p.Checked += len(reads)
+	if len(reads) > 0 && t.applied != nil {
+		r.checkPastReads(reads, t, &p)
+	}
+	if len(reads) == 0 {
+		return p.finish("")
+	}
+	return p.finish(t.missingInput())
+}
+
+// checkPastReads compares reads with past states, including ones that have been compacted since.
+func (r *Record) checkPastReads(reads []int, t *replayedLog, p *result) {
+	h := r.History
+	var last *spec.Store
+	t.replay(func(_ int, s *spec.Store) { last = s })
+	if last == nil {
+		last = spec.New(spec.Options{})
+	}
+	for _, i := range reads {
+		get := h[i].Request.(kv.RangeRequest)
+		if get.Revision > last.Revision() {
+			p.violatef([]int{i}, get.Revision, "%s reads a revision that the log never reached: it ends at %d", h.Describe(i), last.Revision())
+			continue
+		}
+		if !last.MatchesRange(get, h[i].Response) {
+			p.violatef([]int{i}, get.Revision, "%s is not what the store held at revision %d", h.Describe(i), get.Revision)
+		}
+	}
+}
+
+// checkCompactedError checks that some member had compacted the revision before the refusal.
+func (r *Record) checkCompactedError(i int, at kv.Revision, t *replayedLog, p *result) {
+	if t.applied == nil {
+		return
+	}
+	for _, c := range t.compactions {
+		op := t.applied[c.entry].Op
+		if c.revision > at && (op < 0 || r.History[op].Call <= r.History[i].Return) {
+			return
+		}
+	}
+	p.violatef([]int{i}, at, "%s, but nothing above revision %d had been compacted", r.History.Describe(i), at)
+}
+
+// checkFutureRevisionError checks that no answer before the call had reached the revision.
+func (r *Record) checkFutureRevisionError(i int, get kv.RangeRequest, p *result) {
+	if get.Serializable {
+		return // a member may lag
+	}
+	for k := range r.History {
+		op := &r.History[k]
+		if op.Outcome == linearize.Answered && op.Return < r.History[i].Call && op.Response.At() >= get.Revision {
+			p.violatef([]int{k, i}, get.Revision, "%s, but %s had been answered before", r.History.Describe(i), r.History.Describe(k))
+			return
+		}
+	}
+}

@@ -1,0 +1,104 @@
+package guarantee
+
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/format"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// MemberCompaction records that a member has discarded the history below Revision.
+type MemberCompaction struct {
+	Process
+	Revision kv.Revision
+}
+
+// MemberHash is a hash of the store, as reported by one member.
+type MemberHash struct {
+	Process
+	// The hash covers the revisions from Compacted to Revision.
+	Revision, Compacted kv.Revision
+	Hash                uint64
+}
+
+// checkCompaction checks that a member's compacted revision never decreases within an incarnation, and that members
+// report equal hashes for equal ranges of revisions.
+func checkCompaction(r *Record) linearize.Property {
+	p := result{Name: Compaction, Checked: len(r.Compactions) + len(r.Hashes)}
+	latest := map[Process]kv.Revision{}
+	for _, c := range r.Compactions {
+		if was := latest[c.Process]; c.Revision < was {
+			p.violatef(nil, c.Revision, "member %d is compacted at %d after it was at %d", c.Member, c.Revision, was)
+		}
+		latest[c.Process] = c.Revision
+	}
+	type revisions struct{ at, compacted kv.Revision }
+	reported := map[revisions]MemberHash{}
+	for _, h := range r.Hashes {
+		key := revisions{h.Revision, h.Compacted}
+		if first, ok := reported[key]; ok && first.Hash != h.Hash {
+			p.violatef(nil, h.Revision, "members %d and %d differ at revision %d: their hashes are %016x and %016x",
+				first.Member, h.Member, h.Revision, first.Hash, h.Hash)
+		} else if !ok {
+			reported[key] = h
+		}
+	}
+	return p.finish("")
+}
+
+// checkDurability checks that every acknowledged write is in the final log, at the acknowledged revision.
+func checkDurability(r *Record, t *replayedLog) linearize.Property {
+	p := result{Name: Durability}
+	for i := range r.History {
+		op := &r.History[i]
+		if op.Outcome != linearize.Answered || !linearize.Wrote(op.Response) {
+			continue
+		}
+		p.Checked++
+		if t.applied == nil {
+			continue
+		}
+		at := op.Response.At()
+		if at < 2 || at > t.lastRevision() {
+			p.violatef([]int{i}, at, "%s was acknowledged, but the log ends at revision %d", r.History.Describe(i), t.lastRevision())
+			continue
+		}
+		a := &t.applied[t.entryOfRevision[at-2]]
+		if a.Op != i && a.Op >= 0 || !spec.SameRequest(a.Request, op.Request) {
+			p.violatef(append([]int{i}, opsOf(a)...), at, "%s was acknowledged, but in the log that revision was made by %s",
+				r.History.Describe(i), format.Shorten(a.Request.String()))
+		}
+	}
+	if p.Checked == 0 {
+		return p.finish("")
+	}
+	return p.finish(t.missingInput())
+}
+
+// checkHonesty checks that no request that was refused with a definite error changed the store.
+func checkHonesty(r *Record) linearize.Property {
+	p := result{Name: Honesty}
+	refused := 0
+	for i := range r.History {
+		if r.History[i].Outcome == linearize.Refused {
+			refused++
+		}
+	}
+	p.Checked = refused
+	if refused == 0 {
+		return p.finish("")
+	}
+	if r.Applied == nil {
+		return p.finish("the applied log")
+	}
+	at := slices.IndexFunc(r.Applied, func(a linearize.Applied) bool {
+		return a.Changed && a.Op >= 0 && a.Op < len(r.History) && r.History[a.Op].Outcome == linearize.Refused
+	})
+	if at >= 0 {
+		a := &r.Applied[at]
+		p.violatef([]int{a.Op}, a.Revision, "%s (%v), but the log has it at index %d", r.History.Describe(a.Op), r.History[a.Op].Err, a.Index)
+	}
+	return p.finish("")
+}

@@ -1,0 +1,229 @@
+package guarantee
+
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/format"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// Watch is one stream of events as a client received it. If a watch resumes after a lost connection, record it as one
+// Watch if the client sees one stream; otherwise record one Watch for each connection, with From set to where it
+// resumed.
+type Watch struct {
+	// Name identifies the watch in messages.
+	Name string
+	Span kv.Span
+	// From is the first revision that was requested. For a watch that starts at the current
+	// state, it is the revision after the one in the answer that created the watch.
+	From kv.Revision
+	// Next, if not 0, is the first revision that the client does not know yet, from an earlier
+	// connection or a read. If From is later, the watch must not miss any event in between.
+	Next kv.Revision
+	// PrevKV reports whether events contain the previous pair.
+	PrevKV bool
+	// NoPut and NoDelete are the requested filters.
+	NoPut, NoDelete bool
+	// Batches holds the responses in order of arrival.
+	Batches []Batch
+	// AtRest reports whether the watch was still open at the end of the run, and had enough time without faults to
+	// deliver everything. It must then have reached the end of the log.
+	AtRest bool
+}
+
+// Batch is one response on a watch stream.
+type Batch struct {
+	// Revision is the revision in the response header.
+	Revision kv.Revision
+	// Events is empty in a progress notification.
+	Events []kv.Event
+	// Progress means that everything up to Revision has been delivered.
+	Progress bool
+	// Fragment means that the last revision continues in the next batch. Clients get
+	// fragments only on request.
+	Fragment bool
+	// Compacted, if not 0, is the oldest available revision: the watch was canceled because it needed an older one.
+	Compacted kv.Revision
+}
+
+// checkWatches checks that each watch received the matching events of the log in order, exactly once, and in whole
+// revisions. A resumed watch misses nothing in between. A progress notification never overtakes an event, a watch is
+// canceled by compaction only if it needs a compacted revision, and a drained watch has reached the end of the log.
+func checkWatches(r *Record, t *replayedLog) linearize.Property {
+	p := result{Name: WatchIsComplete, Checked: len(r.Watches)}
+	if len(r.Watches) == 0 {
+		return p.finish("")
+	}
+	if t.applied != nil {
+		for i := range r.Watches {
+			newWatchChecker(&r.Watches[i], t, &p).run()
+		}
+	}
+	return p.finish(t.missingInput())
+}
+
+// watchChecker compares the batches of one watch with the events of the log.
+type watchChecker struct {
+	*Watch
+	*replayedLog
+	property *result
+	// next is the revision of the next expected event, and offset is that event's position within the revision.
+	next   kv.Revision
+	offset int
+	// progress is the revision of the last progress notification. deliveredThrough is the last revision that the
+	// client knows to be complete.
+	progress, deliveredThrough kv.Revision
+}
+
+func newWatchChecker(x *Watch, t *replayedLog, p *result) *watchChecker {
+	return &watchChecker{Watch: x, replayedLog: t, property: p, next: max(2, x.From), deliveredThrough: max(0, x.From-1)}
+}
+
+func (w *watchChecker) run() {
+	if !w.checkStart() {
+		return
+	}
+	for k := range w.Batches {
+		if !w.checkBatch(&w.Batches[k]) {
+			return
+		}
+	}
+	w.skipUnmatched()
+	if w.AtRest && w.next <= w.lastRevision() {
+		w.violatef(w.next, "watch %s never got revision %d, although the run ended quietly", w.Name, w.next)
+	}
+}
+
+// checkStart checks that the watch misses no event before its first revision.
+func (w *watchChecker) checkStart() bool {
+	for r := max(w.Next, w.firstRevision); w.Next > 0 && r < w.From && r <= w.lastRevision(); r++ {
+		if len(w.matchingEvents(r)) > 0 {
+			w.violatef(r, "watch %s continues with revision %d, and its client never learns of revision %d", w.Name, w.From, r)
+			return false
+		}
+	}
+	return true
+}
+
+// checkBatch checks the next batch. It reports whether more may follow.
+func (w *watchChecker) checkBatch(b *Batch) bool {
+	for n := range b.Events {
+		if !w.checkEvent(&b.Events[n]) {
+			return false
+		}
+	}
+	if w.offset > 0 && !b.Fragment {
+		w.violatef(w.next, "watch %s gets only a part of revision %d", w.Name, w.next)
+		return false
+	}
+	if b.Compacted != 0 {
+		w.checkCanceled(b.Compacted)
+		return false
+	}
+	return !b.Progress || w.checkProgress(b.Revision)
+}
+
+func (w *watchChecker) violatef(r kv.Revision, message string, args ...any) {
+	w.property.violatef(nil, r, message, args...)
+}
+
+// matchingEvents returns the events of a revision that match the watch's filters.
+func (w *watchChecker) matchingEvents(r kv.Revision) []kv.Event {
+	if r > w.lastRevision() || r < w.firstRevision {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(w.events[r-w.firstRevision]), func(e kv.Event) bool {
+		return !spec.SpanContains(w.Span, e.KV.Key) || w.NoPut && e.Kind == kv.EventPut || w.NoDelete && e.Kind == kv.EventDelete
+	})
+}
+
+// skipUnmatched moves past revisions without a matching event.
+func (w *watchChecker) skipUnmatched() {
+	for w.offset == 0 && w.next <= w.lastRevision() && len(w.matchingEvents(w.next)) == 0 {
+		w.next++
+	}
+}
+
+// checkEvent compares an event with the expected one.
+func (w *watchChecker) checkEvent(e *kv.Event) bool {
+	w.skipUnmatched()
+	r := e.KV.ModRevision
+	wanted := w.matchingEvents(w.next)
+	switch {
+	case r < w.next:
+		w.violatef(r, "watch %s gets an event of revision %d twice or too late: it expects revision %d", w.Name, r, w.next)
+		return false
+	case r > w.next || len(wanted) == 0:
+		w.violatef(r, "watch %s gets an event of revision %d: %s", w.Name, r, w.explainUnexpectedEvent())
+		return false
+	case r <= w.progress:
+		w.violatef(r, "watch %s gets an event of revision %d after a progress notice of %d", w.Name, r, w.progress)
+		return false
+	}
+	want := wanted[w.offset]
+	if e.Kind != want.Kind || e.KV != want.KV {
+		w.violatef(r, "watch %s gets a wrong event at revision %d: %s, but the log contains %s", w.Name, r, formatEvent(e), formatEvent(&want))
+		return false
+	}
+	if !w.prevKVMatches(e, &want) {
+		w.violatef(r, "watch %s gets a wrong previous pair in the event of revision %d for %s", w.Name, r, e.KV.Key)
+		return false
+	}
+	w.offset++
+	if w.offset == len(wanted) {
+		w.next, w.offset, w.deliveredThrough = w.next+1, 0, r
+	}
+	return true
+}
+
+func (w *watchChecker) explainUnexpectedEvent() string {
+	if w.next > w.lastRevision() {
+		return "the log has no more events for it"
+	}
+	return "it missed the events before"
+}
+
+func formatEvent(e *kv.Event) string {
+	if e.Kind == kv.EventDelete {
+		return "delete " + format.Shorten(e.KV.Key)
+	}
+	return "put " + format.KeyValue(e.KV)
+}
+
+// prevKVMatches checks the previous pair. It may be absent if its revision is compacted.
+func (w *watchChecker) prevKVMatches(e, want *kv.Event) bool {
+	if !w.PrevKV {
+		return e.Prev == nil
+	}
+	if e.Prev == nil || want.Prev == nil {
+		return e.Prev == nil && (want.Prev == nil || w.isCompacted(e.KV.ModRevision-1))
+	}
+	return *e.Prev == *want.Prev
+}
+
+// isCompacted reports whether revision r has been compacted.
+func (w *watchChecker) isCompacted(r kv.Revision) bool {
+	return slices.ContainsFunc(w.compactions, func(c appliedCompaction) bool { return c.revision > r })
+}
+
+// checkProgress checks a progress notification: everything up to its revision must have been
+// delivered.
+func (w *watchChecker) checkProgress(r kv.Revision) bool {
+	w.skipUnmatched()
+	w.progress, w.deliveredThrough = max(w.progress, r), max(w.deliveredThrough, r)
+	if w.next <= min(r, w.lastRevision()) {
+		w.violatef(w.next, "watch %s gets a progress notice of revision %d before the events of %d", w.Name, r, w.next)
+		return false
+	}
+	return true
+}
+
+// checkCanceled checks a watch that was canceled by compaction: the next revision that it needed must have been compacted. It
+// is irrelevant whether that revision had a matching event, because the member can no longer know.
+func (w *watchChecker) checkCanceled(compacted kv.Revision) {
+	if needed := w.deliveredThrough + 1; needed >= compacted || !w.isCompacted(compacted-1) {
+		w.violatef(compacted, "watch %s was canceled because of a compaction at %d, although it only needed revisions from %d on", w.Name, compacted, needed)
+	}
+}

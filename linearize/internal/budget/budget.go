@@ -1,0 +1,39 @@
+// Package budget limits the work of a checker. It counts steps and bytes instead of measuring time and memory, so
+// that a history gets the same verdict on every machine.
+package budget
+
+import "runtime"
+
+const (
+	// YieldInterval is the number of steps between two calls of Poll. Other goroutines get to run at the same
+	// interval, because WebAssembly never preempts.
+	YieldInterval = 256
+	// MaxSearchBytes limits the estimated memory of one depth-first search.
+	MaxSearchBytes = 256 << 20
+)
+
+// Budget counts the steps of a check.
+type Budget struct {
+	Steps, Limit int64
+	// Poll, if not nil, can cancel the check by returning false.
+	Poll func(steps int64) bool
+	// Exhausted is set once Spend has returned false.
+	Exhausted bool
+}
+
+// Spend takes one step. It returns false if there is none left.
+func (b *Budget) Spend() bool {
+	if b.Exhausted || b.Steps >= b.Limit {
+		b.Exhausted = true
+		return false
+	}
+	b.Steps++
+	if b.Steps%YieldInterval == 0 {
+		runtime.Gosched()
+		if b.Poll != nil && !b.Poll(b.Steps) {
+			b.Exhausted = true
+			return false
+		}
+	}
+	return true
+}

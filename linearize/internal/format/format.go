@@ -1,0 +1,35 @@
+// Package format prints responses and key-value pairs for the reasons in verdicts, so that all checkers describe
+// them alike.
+package format
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// maxBytes limits the part of a reason that a single request, response or value can take.
+const maxBytes = 100
+
+// Shorten truncates text that came from a client.
+func Shorten(s string) string {
+	if len(s) <= maxBytes {
+		return s
+	}
+	return strings.ToValidUTF8(s[:maxBytes], "") + "…"
+}
+
+// Response formats a response, with its revision if it has one.
+func Response(resp kv.Response) string {
+	if resp.At() == 0 {
+		return Shorten(resp.String())
+	}
+	return fmt.Sprintf("%s at revision %d", Shorten(resp.String()), resp.At())
+}
+
+// KeyValue formats a pair with its revisions and version.
+func KeyValue(p kv.KeyValue) string {
+	return fmt.Sprintf("%s (created at %d, modified at %d, version %d)",
+		Shorten(p.String()), p.CreateRevision, p.ModRevision, p.Version)
+}

@@ -1,0 +1,74 @@
+package kvtest
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+)
+
+// Put returns a put request.
+func Put(key, value string) kv.Request { return kv.PutRequest{Key: key, Value: value} }
+
+// Get returns a request that reads one key.
+func Get(key string) kv.Request { return kv.RangeRequest{Span: kv.Span{Key: key}} }
+
+// Delete returns a request that deletes a range, or one key if end is empty.
+func Delete(key, end string) kv.Request {
+	return kv.DeleteRangeRequest{Span: kv.Span{Key: key, End: end}}
+}
+
+// Txn returns a transaction without comparisons.
+func Txn(ops ...kv.Request) kv.TxnRequest { return kv.TxnRequest{Success: ops} }
+
+// Header returns a response header with revision r.
+func Header(r kv.Revision) kv.Header { return kv.Header{Revision: r} }
+
+// PutOK returns the response to a put that created revision r.
+func PutOK(r kv.Revision) kv.Response { return kv.PutResponse{Header: Header(r)} }
+
+// Deleted returns the response to a deletion of n keys.
+func Deleted(r kv.Revision, n int64) kv.Response {
+	return kv.DeleteRangeResponse{Header: Header(r), Deleted: n}
+}
+
+// NotFound returns an empty range response at revision r.
+func NotFound(r kv.Revision) kv.Response { return kv.RangeResponse{Header: Header(r)} }
+
+// Found returns a range response at revision r with one key, which was put version times in consecutive
+// revisions, starting at created.
+func Found(r kv.Revision, key, value string, created kv.Revision, version int64) kv.Response {
+	return kv.RangeResponse{Header: Header(r), Count: 1, KVs: []kv.KeyValue{{
+		Key: key, Value: value, CreateRevision: created, ModRevision: created + kv.Revision(version) - 1, Version: version,
+	}}}
+}
+
+// AnsweredOp returns an operation with a response.
+func AnsweredOp(client int, call, ret int64, r kv.Request, resp kv.Response) linearize.Operation {
+	return linearize.Operation{Client: client, Call: call, Return: ret, Request: r, Outcome: linearize.Answered, Response: resp}
+}
+
+// ErrTimeout is the error of operations with an unknown outcome.
+var ErrTimeout = errors.New("timed out")
+
+// UnknownOp returns an operation that timed out.
+func UnknownOp(client int, call int64, r kv.Request) linearize.Operation {
+	return linearize.Operation{Client: client, Call: call, Request: r, Outcome: linearize.Unknown, Err: ErrTimeout}
+}
+
+// GrantOp returns a successful lease grant at revision 1.
+func GrantOp(client int, call, ret int64, id kv.LeaseID, ttl kv.TTL) linearize.Operation {
+	return AnsweredOp(client, call, ret,
+		kv.LeaseGrantRequest{ID: id, TTL: ttl}, kv.LeaseGrantResponse{Header: Header(1), ID: id, TTL: ttl})
+}
+
+// Format returns a history with one operation per line, for failure messages.
+func Format(h linearize.History) string {
+	var b strings.Builder
+	for i, op := range h {
+		fmt.Fprintf(&b, "%s %v [%d, %d]\n", h.Describe(i), op.Outcome, op.Call, op.Return)
+	}
+	return b.String()
+}

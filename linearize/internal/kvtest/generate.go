@@ -1,0 +1,197 @@
+package kvtest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+
+	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+)
+
+// Chooser returns a random number in [0, n).
+type Chooser = func(n int) int
+
+// Seeded returns a deterministic Chooser.
+func Seeded(seed uint64) Chooser { return rand.New(rand.NewPCG(seed, 0)).IntN }
+
+// RapidChooser returns a Chooser whose choices rapid can shrink.
+func RapidChooser(t *rapid.T) Chooser {
+	return func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "choice") }
+}
+
+// TB is the part of testing.TB that rapid.T also implements.
+type TB interface {
+	Helper()
+	Fatalf(format string, args ...any)
+}
+
+// Fault is a named way in which a store or a recorder can be wrong.
+type Fault int
+
+const (
+	NoFault Fault = iota
+	staleRead
+	LostWrite
+	doubledWrite
+	PhantomValue
+	wrongRevision
+	revisionReused
+	reordered
+	NumFaults
+)
+
+func (f Fault) String() string {
+	return []string{"none", "stale read", "lost write", "doubled write", "phantom value", "wrong revision", "revision reused", "reordered"}[f]
+}
+
+// Params says what kind of history to make.
+type Params struct {
+	Operations, Clients, Keys int
+	// UnknownPercent is the share of operations without an answer, in percent.
+	UnknownPercent int
+	Fault          Fault
+	// PastReads allows reads at an explicit revision.
+	PastReads bool
+}
+
+// Generate runs requests one after another on a naive store, each at a later
+// moment, and gives each an interval around its moment, so that without a fault
+// the history is linearizable by construction.
+func Generate(choose Chooser, r Params) linearize.History {
+	store := NewNaiveStore()
+	older := NewNaiveStore()
+	free := make([]int64, r.Clients) // when each client may call again
+	var h linearize.History
+	at := -1
+	if r.Fault != NoFault {
+		at = choose(r.Operations)
+	}
+	moment := int64(0)
+	var late []kv.Request // lost operations that happen at a later moment
+	for i := range r.Operations {
+		if len(late) > 0 && choose(3) == 0 {
+			store.Apply(late[0])
+			late = late[1:]
+		}
+		op := linearize.Operation{Client: freeClient(choose, free, moment), Request: RandomRequest(choose, r, store)}
+		moment = max(moment+10, free[op.Client])
+		op.Call = max(free[op.Client], moment-int64(choose(40)))
+		op.Return = moment + int64(choose(40))
+		free[op.Client] = op.Return
+		if choose(100) < r.UnknownPercent {
+			op.Outcome, op.Err = linearize.Unknown, ErrTimeout
+			switch choose(3) {
+			case 0:
+				store.Apply(op.Request)
+			case 1:
+				late = append(late, op.Request)
+			}
+			h = append(h, op)
+			continue
+		}
+		before := store.Clone()
+		op.Outcome, op.Response = linearize.Answered, store.Apply(op.Request)
+		if i == at {
+			store = injectFault(r.Fault, &op, older, before, store)
+			free[op.Client] = op.Return
+		}
+		if op.Response == nil {
+			op.Outcome, op.Err = linearize.Refused, kv.ErrFutureRevision
+		}
+		if choose(3) == 0 {
+			older = before
+		}
+		h = append(h, op)
+	}
+	return h
+}
+
+// injectFault corrupts one operation; it returns the store to go on with.
+func injectFault(f Fault, op *linearize.Operation, older, before, after *NaiveStore) *NaiveStore {
+	switch f {
+	case staleRead:
+		op.Response = older.Clone().Apply(op.Request)
+	case LostWrite:
+		return before
+	case doubledWrite:
+		after.Apply(op.Request)
+	case PhantomValue:
+		if get, ok := op.Response.(kv.RangeResponse); ok && len(get.KVs) > 0 {
+			get.KVs[0].Value += "?"
+		}
+	case wrongRevision:
+		if put, ok := op.Response.(kv.PutResponse); ok {
+			op.Response = kv.PutResponse{Header: kv.Header{Revision: put.Revision + 1}}
+		}
+		if get, ok := op.Response.(kv.RangeResponse); ok {
+			get.Revision++
+			op.Response = get
+		}
+	case revisionReused:
+		if put, ok := op.Response.(kv.PutResponse); ok && put.Revision > 2 {
+			op.Response = kv.PutResponse{Header: kv.Header{Revision: put.Revision - 1}}
+		}
+	case reordered: // it took effect before its call
+		op.Call += 100
+		op.Return = op.Call + 5
+	default:
+		panic("no such fault")
+	}
+	return after
+}
+
+// freeClient returns a client that can call by the moment, if there is one.
+func freeClient(choose Chooser, free []int64, moment int64) int {
+	c := choose(len(free))
+	for range free {
+		if free[c] <= moment {
+			return c
+		}
+		c = (c + 1) % len(free)
+	}
+	return c
+}
+
+func RandomRequest(choose Chooser, r Params, store *NaiveStore) kv.Request {
+	key := string(rune('a' + choose(r.Keys)))
+	value := fmt.Sprint(choose(4))
+	switch choose(8) {
+	case 0, 1:
+		return kv.PutRequest{Key: key, Value: value}
+	case 2:
+		return kv.DeleteRangeRequest{Span: kv.Span{Key: key}}
+	case 3:
+		return kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}, Limit: int64(choose(3))}
+	case 4:
+		if r.PastReads {
+			return kv.RangeRequest{Span: kv.Span{Key: key}, Revision: kv.Revision(choose(len(store.states) + 1))}
+		}
+		return kv.RangeRequest{Span: kv.Span{Key: key}}
+	case 5, 6:
+		return kv.TxnRequest{
+			Compare: []kv.Compare{{Key: key, Target: kv.TargetValue, Value: value}},
+			Success: []kv.Request{kv.PutRequest{Key: key, Value: fmt.Sprint(choose(4))}},
+			Failure: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: key}}},
+		}
+	}
+	return kv.RangeRequest{Span: kv.Span{Key: key}}
+}
+
+// CorruptRead changes a value that a read of a kind showed.
+func CorruptRead(h linearize.History, which func(*linearize.Operation) bool) bool {
+	i := slices.IndexFunc(h, func(op linearize.Operation) bool {
+		get, ok := op.Response.(kv.RangeResponse)
+		return ok && which(&op) && len(get.KVs) > 0
+	})
+	if i < 0 {
+		return false
+	}
+	get := h[i].Response.(kv.RangeResponse)
+	get.KVs = slices.Clone(get.KVs)
+	get.KVs[0].Value += "?"
+	h[i].Response = get
+	return true
+}

@@ -1,0 +1,128 @@
+package kvtest
+
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// leaseTTL is the TTL of all generated leases.
+const leaseTTL = 5
+
+func isAlive(s *spec.Store, id kv.LeaseID) bool {
+	return slices.Contains(slices.Collect(s.LiveLeases()), id)
+}
+
+// randomLeaseRequest returns one on leases and compactions, and on what depends on them.
+func randomLeaseRequest(choose Chooser, s *spec.Store) kv.Request {
+	id := kv.LeaseID(1 + choose(2))
+	switch choose(9) {
+	case 0:
+		return kv.LeaseGrantRequest{ID: id, TTL: leaseTTL}
+	case 1:
+		return kv.LeaseRevokeRequest{ID: id}
+	case 2:
+		return kv.LeaseKeepAliveRequest{ID: id}
+	case 3:
+		return kv.LeaseTimeToLiveRequest{ID: id, Keys: true}
+	case 4:
+		return kv.LeaseListRequest{}
+	case 5:
+		return kv.CompactRequest{Revision: s.Revision() - kv.Revision(choose(2))}
+	case 6:
+		return kv.RangeRequest{Span: kv.Span{Key: "a"}, Revision: kv.Revision(1 + choose(int(s.Revision())))}
+	}
+	return kv.PutRequest{Key: string(rune('a' + choose(2))), Value: "v", Lease: kv.LeaseID(choose(3))}
+}
+
+// respond carries a request out and answers it as a store does; nil if it is
+// refused.
+func respond(s *spec.Store, r kv.Request) kv.Response {
+	switch r := r.(type) {
+	case kv.LeaseGrantRequest:
+		if isAlive(s, r.ID) || !s.ApplyLease(r, nil) {
+			return nil
+		}
+		return kv.LeaseGrantResponse{Header: kv.Header{Revision: s.Revision()}, ID: r.ID, TTL: r.TTL}
+	case kv.LeaseRevokeRequest:
+		if !s.ApplyLease(r, nil) {
+			return nil
+		}
+		return kv.LeaseRevokeResponse{Header: kv.Header{Revision: s.Revision()}}
+	case kv.LeaseKeepAliveRequest:
+		resp := kv.LeaseKeepAliveResponse{Header: kv.Header{Revision: s.Revision()}, ID: r.ID}
+		if isAlive(s, r.ID) {
+			resp.TTL = leaseTTL
+		}
+		return resp
+	case kv.LeaseTimeToLiveRequest:
+		resp := kv.LeaseTimeToLiveResponse{Header: kv.Header{Revision: s.Revision()}, ID: r.ID, TTL: -1}
+		if isAlive(s, r.ID) {
+			resp.TTL, resp.Granted = 3, leaseTTL
+			for pair := range s.Pairs() {
+				if pair.Lease == r.ID {
+					resp.Keys = append(resp.Keys, pair.Key)
+				}
+			}
+		}
+		return resp
+	case kv.LeaseListRequest:
+		resp := kv.LeaseListResponse{Header: kv.Header{Revision: s.Revision()}}
+		resp.Leases = slices.Sorted(s.LiveLeases())
+		return resp
+	}
+	if s.Apply(r) != nil {
+		return nil
+	}
+	return s.Response(r)
+}
+
+// LeaseHistory returns a history of leases and compactions with overlapping calls, in
+// which leases end by themselves; spoilt changes an answer.
+func LeaseHistory(choose Chooser, operations int, corrupt bool) linearize.History {
+	s := spec.New(spec.Options{KeepPast: true})
+	var h linearize.History
+	for i := range operations {
+		if id := kv.LeaseID(1 + choose(2)); choose(6) == 0 {
+			s.ApplyLease(kv.LeaseRevokeRequest{ID: id}, nil) // the lease expires, if it exists
+		}
+		r := randomLeaseRequest(choose, s)
+		resp := respond(s, r)
+		moment := int64(10*i + 50)
+		op := linearize.Operation{Client: i, Call: moment - int64(choose(30)), Return: moment + int64(choose(30)), Request: r, Response: resp, Outcome: linearize.Answered}
+		switch {
+		case resp == nil:
+			op.Outcome, op.Err = linearize.Refused, kv.ErrLeaseNotFound
+		case choose(8) == 0:
+			op.Outcome, op.Response = linearize.Unknown, nil
+		}
+		h = append(h, op)
+	}
+	if corrupt {
+		corruptLeaseHistory(choose, h)
+	}
+	return h
+}
+
+func corruptLeaseHistory(choose Chooser, h linearize.History) {
+	op := &h[choose(len(h))]
+	switch resp := op.Response.(type) {
+	case kv.LeaseKeepAliveResponse:
+		resp.TTL = leaseTTL - resp.TTL
+		op.Response = resp
+	case kv.LeaseTimeToLiveResponse:
+		resp.Keys = append(resp.Keys, "z")
+		op.Response = resp
+	case kv.LeaseListResponse:
+		resp.Leases = nil
+		op.Response = resp
+	case kv.CompactResponse:
+		op.Request = kv.CompactRequest{Revision: resp.Revision + 1}
+	case kv.LeaseGrantResponse:
+		op.Call, op.Return = op.Call+40, op.Return+60
+	case kv.PutResponse:
+		op.Request = kv.PutRequest{Key: "a", Value: "v", Lease: 1}
+	}
+}

@@ -1,0 +1,297 @@
+package spec
+
+import (
+	"cmp"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// Apply executes a range, put, delete, transaction or compaction atomically; it panics on other requests. Use Matches
+// or Response to examine the result. It returns one of kv's errors or ErrForgotten, and then no key has changed.
+func (s *Store) Apply(r kv.Request) error {
+	s.beginRequest()
+	err := s.execute(r)
+	if err == nil {
+		s.commitRequest()
+	}
+	return err
+}
+
+// Step applies any request, and reports whether it can have had the response resp. If resp is nil, it only
+// reports whether the request can succeed. After a false result, the caller must Undo partial changes.
+func (s *Store) Step(r kv.Request, resp kv.Response) bool {
+	if IsLeaseRequest(r) {
+		return s.ApplyLease(r, resp)
+	}
+	return s.Apply(r) == nil && (resp == nil || s.Matches(r, resp))
+}
+
+// ApplyLogged applies one entry of the applied log. The log includes expiries, so unlike ApplyLease it never assumes
+// that a lease has expired unobserved.
+func (s *Store) ApplyLogged(r kv.Request) error {
+	if !IsLeaseRequest(r) {
+		return s.Apply(r)
+	}
+	grant, grants := r.(kv.LeaseGrantRequest)
+	if l := s.leases[grant.ID]; grants && l != nil && l.state == leaseAlive {
+		return kv.ErrLeaseExists
+	}
+	if !s.ApplyLease(r, nil) {
+		return kv.ErrLeaseNotFound
+	}
+	if grants {
+		s.leases[grant.ID].ttl = 0 // members may have granted a longer TTL than was requested
+	}
+	return nil
+}
+
+func (s *Store) execute(r kv.Request) error {
+	s.out.reset()
+	switch r := r.(type) {
+	case kv.RangeRequest:
+		if err := cmp.Or(checkRange(&r), s.checkRead(r.Revision)); err != nil {
+			return err
+		}
+		s.readRange(&r, &s.out)
+	case kv.PutRequest:
+		if err := cmp.Or(checkPutShape(&r), s.checkPut(&r)); err != nil {
+			return err
+		}
+		s.put(&r, &s.out)
+	case kv.DeleteRangeRequest:
+		if r.Key == "" {
+			return kv.ErrEmptyKey
+		}
+		s.deleteRange(&r, &s.out)
+	case kv.TxnRequest:
+		if err := checkRequest(r, kv.MaxTxnOps); err != nil {
+			return err
+		}
+		return s.txn(r)
+	case kv.CompactRequest:
+		return s.compact(r)
+	default:
+		panic("spec: not a request on keys")
+	}
+	return nil
+}
+
+func (s *Store) checkPut(r *kv.PutRequest) error {
+	if r.Lease != 0 && !s.observeAlive(r.Lease) {
+		return kv.ErrLeaseNotFound
+	}
+	if r.IgnoreValue || r.IgnoreLease {
+		if c := s.keys[r.Key]; c == nil || !c.live {
+			return kv.ErrKeyNotFound
+		}
+	}
+	return nil
+}
+
+func (s *Store) put(r *kv.PutRequest, out *responseBuffer) {
+	c := s.ensureKey(r.Key)
+	s.changed = true
+	now := s.pendingRevision()
+	pair := kv.KeyValue{Key: c.pair.Key, Value: r.Value, CreateRevision: now, ModRevision: now, Version: 1, Lease: r.Lease}
+	if c.live {
+		pair.CreateRevision, pair.Version = c.pair.CreateRevision, c.pair.Version+1
+		if r.IgnoreValue {
+			pair.Value = c.pair.Value
+		}
+		if r.IgnoreLease {
+			pair.Lease = c.pair.Lease
+		}
+		if r.PrevKV {
+			out.prev, out.hasPrev = c.pair, true
+		}
+	}
+	s.setKey(c, pair, true)
+	out.revision = now
+}
+
+func (s *Store) deleteRange(r *kv.DeleteRangeRequest, out *responseBuffer) {
+	s.eachInSpan(r.Span, func(c *KeyState) bool {
+		if c.live {
+			if r.PrevKV {
+				out.kvs = append(out.kvs, c.pair)
+			}
+			s.deleteKey(c)
+			out.count++
+		}
+		return true
+	})
+	out.revision = s.pendingRevision()
+}
+
+// deleteKey deletes a key as part of the current request.
+func (s *Store) deleteKey(c *KeyState) {
+	s.changed = true
+	s.setKey(c, kv.KeyValue{Key: c.pair.Key, ModRevision: s.pendingRevision()}, false)
+}
+
+func (s *Store) compact(r kv.CompactRequest) error {
+	switch {
+	case r.Revision < 0, r.Revision <= s.compacted:
+		return kv.ErrCompacted
+	case r.Revision > s.revision:
+		return kv.ErrFutureRevision
+	}
+	s.journalStart()
+	s.compacted = r.Revision
+	s.out.revision = s.revision
+	return nil
+}
+
+// txn evaluates all comparisons, checks for every possible error, and only then executes the chosen branches.
+func (s *Store) txn(r kv.TxnRequest) error {
+	if err := s.checkTxn(r, &openEndedDeletes{}); err != nil {
+		return err
+	}
+	next := 0
+	s.runTxn(r, &s.out, &next)
+	s.out.revision = s.pendingRevision()
+	return nil
+}
+
+// openEndedDeletes lists a transaction's deletions without an upper bound so far. A later put does not see the keys that they
+// deleted.
+type openEndedDeletes []kv.Span
+
+func (s *Store) checkTxn(r kv.TxnRequest, cleared *openEndedDeletes) error {
+	succeeded := true
+	for _, c := range r.Compare {
+		succeeded = succeeded && s.evalCompare(c)
+	}
+	s.branchesTaken = append(s.branchesTaken, succeeded)
+	for _, op := range branchOf(r, succeeded) {
+		var err error
+		switch op := op.(type) {
+		case kv.RangeRequest:
+			err = s.checkReadInTxn(op.Revision)
+		case kv.PutRequest:
+			err = s.checkPut(&op)
+			if err == nil && (op.IgnoreValue || op.IgnoreLease) {
+				for _, span := range *cleared {
+					if SpanContains(span, op.Key) {
+						err = kv.ErrKeyNotFound
+					}
+				}
+			}
+		case kv.DeleteRangeRequest:
+			if op.End == "\x00" {
+				*cleared = append(*cleared, op.Span)
+			}
+		case kv.TxnRequest:
+			err = s.checkTxn(op, cleared)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkReadInTxn refuses the reads at explicit revisions that etcd refuses in a
+// transaction. Elsewhere, etcd takes such a revision for the newest one, but a transaction
+// can't name the revision that it is about to make.
+func (s *Store) checkReadInTxn(r kv.Revision) error {
+	switch {
+	case r == 0:
+		return nil
+	case r > s.revision:
+		return kv.ErrFutureRevision
+	case r < s.compacted:
+		return kv.ErrCompacted
+	case r > 0 && r < s.oldestKept:
+		return ErrForgotten
+	}
+	return nil
+}
+
+func branchOf(r kv.TxnRequest, succeeded bool) []kv.Request {
+	if succeeded {
+		return r.Success
+	}
+	return r.Failure
+}
+
+// runTxn executes the branches that checkTxn chose. It leaves the header empty, as etcd does for nested transactions.
+func (s *Store) runTxn(r kv.TxnRequest, out *responseBuffer, next *int) {
+	out.succeeded = s.branchesTaken[*next]
+	*next++
+	for _, op := range branchOf(r, out.succeeded) {
+		inner := out.appendInner()
+		switch op := op.(type) {
+		case kv.RangeRequest:
+			s.readRange(&op, inner)
+		case kv.PutRequest:
+			s.put(&op, inner)
+		case kv.DeleteRangeRequest:
+			s.deleteRange(&op, inner)
+		case kv.TxnRequest:
+			s.runTxn(op, inner, next)
+		}
+	}
+}
+
+// evalCompare reports whether a comparison is true for every key of its span, or for a missing
+// key if the span is empty.
+func (s *Store) evalCompare(c kv.Compare) bool {
+	found, all := false, true
+	s.eachInSpan(c.Span(), func(k *KeyState) bool {
+		if k.live {
+			found = true
+			all = all && operatorAccepts(compareTarget(&k.pair, &c), c.Operator)
+		}
+		return all
+	})
+	if found {
+		return all
+	}
+	return c.Target != kv.TargetValue && operatorAccepts(compareTarget(&kv.KeyValue{}, &c), c.Operator)
+}
+
+// compareTarget returns the sign of the difference between the actual and the given value. As
+// in etcd, an unknown target compares as equal.
+func compareTarget(p *kv.KeyValue, c *kv.Compare) int {
+	switch c.Target {
+	case kv.TargetVersion:
+		return cmp.Compare(p.Version, c.Number)
+	case kv.TargetCreate:
+		return cmp.Compare(int64(p.CreateRevision), c.Number)
+	case kv.TargetMod:
+		return cmp.Compare(int64(p.ModRevision), c.Number)
+	case kv.TargetValue:
+		return cmp.Compare(p.Value, c.Value)
+	case kv.TargetLease:
+		return cmp.Compare(int64(p.Lease), c.Number)
+	}
+	return 0
+}
+
+// operatorAccepts reports whether an operator accepts a sign. As in etcd, an unknown operator
+// accepts every sign.
+func operatorAccepts(sign int, by kv.Operator) bool {
+	switch by {
+	case kv.Equal:
+		return sign == 0
+	case kv.Greater:
+		return sign > 0
+	case kv.Less:
+		return sign < 0
+	case kv.NotEqual:
+		return sign != 0
+	}
+	return true
+}
+
+// SpanContains reports whether a key lies in a span.
+func SpanContains(s kv.Span, key string) bool {
+	switch s.End {
+	case "":
+		return key == s.Key
+	case "\x00":
+		return key >= s.Key
+	}
+	return s.Key <= key && key < s.End
+}

@@ -1,0 +1,109 @@
+package spec
+
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// undoRecord holds what is needed to undo a change to a key, a change to a lease, or the start of a request.
+type undoRecord struct {
+	// key is the key that was changed, or nil. The embedded keyVersion is its previous state.
+	key *KeyState
+	keyVersion
+	addedPast bool // the change appended to the key's past versions
+	// lease is the lease that was changed, or nil. state and ttl are its previous values.
+	lease *lease
+	state leaseState
+	ttl   kv.TTL
+	// If key and lease are nil, these fields hold the store's values at the start of a request.
+	revision, compacted kv.Revision
+	digest              Digest
+}
+
+// SetJournaling turns the journal on or off, and returns the previous setting.
+func (s *Store) SetJournaling(on bool) (previous bool) {
+	previous, s.journaling = s.journaling, on
+	return previous
+}
+
+// Mark returns the current position in the journal, for Undo.
+func (s *Store) Mark() int { return len(s.journal) }
+
+// journalStart journals the store's revisions and digest, once per request, before its first change.
+func (s *Store) journalStart() {
+	if s.journaling && !s.startJournaled {
+		s.startJournaled = true
+		s.journal = append(s.journal, undoRecord{revision: s.revision, compacted: s.compacted, digest: s.digest})
+	}
+}
+
+// Undo reverts all changes since a mark.
+func (s *Store) Undo(mark int) {
+	for len(s.journal) > mark {
+		last := &s.journal[len(s.journal)-1]
+		switch {
+		case last.key != nil:
+			s.detachFromLease(last.key)
+			last.key.pair, last.key.live = last.pair, last.live
+			s.attachToLease(last.key)
+			if last.addedPast {
+				last.key.past = last.key.past[:len(last.key.past)-1]
+			}
+		case last.lease != nil:
+			last.lease.state, last.lease.ttl = last.state, last.ttl
+		default:
+			s.revision, s.compacted, s.digest = last.revision, last.compacted, last.digest
+		}
+		s.journal = s.journal[:len(s.journal)-1]
+	}
+	s.changed = false
+}
+
+// ClearJournal makes all changes permanent, and invalidates all marks.
+func (s *Store) ClearJournal() { s.journal = s.journal[:0] }
+
+// TrimJournal makes the changes before a mark permanent. The caller must subtract it from all later marks.
+func (s *Store) TrimJournal(mark int) { s.journal = slices.Delete(s.journal, 0, mark) }
+
+// ChangedKeys returns the keys that the last request changed. The slice is valid until the next request.
+func (s *Store) ChangedKeys() []*KeyState { return s.touched }
+
+// EventsSince returns the watch events of the last request, which began at the given journal mark.
+func (s *Store) EventsSince(mark int) []kv.Event {
+	var events []kv.Event
+	for k := mark; k < len(s.journal); k++ {
+		c := s.journal[k].key
+		if c == nil {
+			continue
+		}
+		before, after := s.pairAtMark(c, mark), keyVersion{c.pair, c.live}
+		for j := k + 1; j < len(s.journal); j++ {
+			if s.journal[j].key == c {
+				after = s.journal[j].keyVersion
+				break
+			}
+		}
+		e := kv.Event{Kind: kv.EventPut, KV: after.pair, Prev: before}
+		if !after.live {
+			e.Kind = kv.EventDelete
+			e.KV = kv.KeyValue{Key: c.pair.Key, ModRevision: after.pair.ModRevision}
+		}
+		events = append(events, e)
+	}
+	return events
+}
+
+// pairAtMark returns the key-value pair that a key had at a journal mark, or nil if the key did not exist.
+func (s *Store) pairAtMark(c *KeyState, mark int) *kv.KeyValue {
+	for k := mark; k < len(s.journal); k++ {
+		if s.journal[k].key == c {
+			if !s.journal[k].live {
+				return nil
+			}
+			p := s.journal[k].pair
+			return &p
+		}
+	}
+	return nil
+}

@@ -1,0 +1,119 @@
+package spec
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// ErrForgotten is returned for a read at a revision that was dropped to save memory. The correct response is unknown.
+var ErrForgotten = errors.New("the judge no longer has that revision")
+
+// checkRead returns the error for a read at revision r outside a transaction, if any.
+func (s *Store) checkRead(r kv.Revision) error {
+	if r <= 0 {
+		return nil // the current revision
+	}
+	return s.checkReadInTxn(r)
+}
+
+// readRange executes a range request. It first applies the bounds on revisions, then sorts, then applies the limit. There
+// is one exception, as in etcd: with a sort target other than the key, but no order and no bounds, only the first
+// Limit+1 keys are sorted.
+func (s *Store) readRange(r *kv.RangeRequest, out *responseBuffer) {
+	out.revision = s.pendingRevision()
+	at := s.pendingRevision()
+	if r.Revision > 0 {
+		at = r.Revision
+	}
+	keep := int64(-1) // all
+	switch {
+	case r.CountOnly:
+		keep = 0
+	case r.Limit > 0 && scansInKeyOrder(r) && !HasRevisionBounds(r):
+		keep = r.Limit
+		if r.Target != kv.SortByKey {
+			keep++
+		}
+	}
+	s.eachInSpan(r.Span, func(c *KeyState) bool {
+		p := c.pairAt(at)
+		if p == nil {
+			return true
+		}
+		out.count++
+		if (keep < 0 || int64(len(out.kvs)) < keep) && inRevisionBounds(p, r) {
+			out.kvs = append(out.kvs, *p)
+		}
+		return true
+	})
+	if !r.CountOnly {
+		finishRange(r, out)
+	}
+}
+
+// finishRange sorts the pairs, applies the limit, and removes what was not requested.
+func finishRange(r *kv.RangeRequest, out *responseBuffer) {
+	sortPairs(r, out.kvs)
+	found := int64(len(out.kvs))
+	if r.Limit > 0 && scansInKeyOrder(r) && !HasRevisionBounds(r) {
+		found = out.count
+	}
+	if r.Limit > 0 && found > r.Limit {
+		out.more = true
+		out.kvs = out.kvs[:min(r.Limit, int64(len(out.kvs)))]
+	}
+	if !r.KeysOnly {
+		return
+	}
+	for i := range out.kvs {
+		out.kvs[i].Value = ""
+		if r.Target != kv.SortByValue {
+			out.kvs[i].Lease = 0
+		}
+	}
+}
+
+// scansInKeyOrder reports whether the answer begins with the first keys of the range.
+func scansInKeyOrder(r *kv.RangeRequest) bool {
+	return r.Order == kv.SortNone || r.Order == kv.SortAscend && r.Target == kv.SortByKey
+}
+
+// HasRevisionBounds reports whether a range request filters by mod or create revision.
+func HasRevisionBounds(r *kv.RangeRequest) bool {
+	return r.MinModRevision != 0 || r.MaxModRevision != 0 || r.MinCreateRevision != 0 || r.MaxCreateRevision != 0
+}
+
+func inRevisionBounds(p *kv.KeyValue, r *kv.RangeRequest) bool {
+	if !HasRevisionBounds(r) {
+		return true
+	}
+	within := func(v, low, high kv.Revision) bool { return (low == 0 || v >= low) && (high == 0 || v <= high) }
+	return within(p.ModRevision, r.MinModRevision, r.MaxModRevision) && within(p.CreateRevision, r.MinCreateRevision, r.MaxCreateRevision)
+}
+
+// sortPairs sorts pairs as the request specifies. They must be in key order to begin with.
+func sortPairs(r *kv.RangeRequest, pairs []kv.KeyValue) {
+	if r.Order != kv.SortDescend && r.Target == kv.SortByKey {
+		return
+	}
+	slices.SortStableFunc(pairs, func(a, b kv.KeyValue) int {
+		if r.Order == kv.SortDescend {
+			a, b = b, a
+		}
+		switch r.Target {
+		case kv.SortByVersion:
+			return cmp.Compare(a.Version, b.Version)
+		case kv.SortByCreate:
+			return cmp.Compare(a.CreateRevision, b.CreateRevision)
+		case kv.SortByMod:
+			return cmp.Compare(a.ModRevision, b.ModRevision)
+		case kv.SortByValue:
+			return cmp.Compare(a.Value, b.Value)
+		case kv.SortByKey:
+		}
+		return cmp.Compare(a.Key, b.Key)
+	})
+}

@@ -1,0 +1,178 @@
+package spec
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// IsLeaseRequest reports whether a request is one for ApplyLease rather than Apply.
+func IsLeaseRequest(r kv.Request) bool {
+	switch r.(type) {
+	case kv.LeaseGrantRequest, kv.LeaseRevokeRequest, kv.LeaseKeepAliveRequest, kv.LeaseTimeToLiveRequest, kv.LeaseListRequest:
+		return true
+	}
+	return false
+}
+
+// IsSerializable reports whether a request allows a stale answer: it is a serializable range,
+// or a transaction that contains nothing else.
+func IsSerializable(r kv.Request) bool {
+	switch r := r.(type) {
+	case kv.RangeRequest:
+		return r.Serializable
+	case kv.TxnRequest:
+		n := 0
+		for _, ops := range [...][]kv.Request{r.Success, r.Failure} {
+			for _, op := range ops {
+				if get, ok := op.(kv.RangeRequest); !ok || !get.Serializable {
+					return false
+				}
+				n++
+			}
+		}
+		return n > 0
+	}
+	return false
+}
+
+// MayWrite reports whether a request can make a revision.
+func MayWrite(r kv.Request) bool {
+	switch r := r.(type) {
+	case kv.PutRequest, kv.DeleteRangeRequest, kv.LeaseRevokeRequest:
+		return true
+	case kv.TxnRequest:
+		return slices.ContainsFunc(r.Success, MayWrite) || slices.ContainsFunc(r.Failure, MayWrite)
+	}
+	return false
+}
+
+// IsRevisionless reports whether a request is a compaction or a lease request, which can change the store without creating a
+// revision.
+func IsRevisionless(r kv.Request) bool {
+	_, compacts := r.(kv.CompactRequest)
+	return compacts || IsLeaseRequest(r)
+}
+
+// ReadsPast reports whether a request reads at an explicit revision.
+func ReadsPast(r kv.Request) bool {
+	switch r := r.(type) {
+	case kv.RangeRequest:
+		return r.Revision > 0
+	case kv.TxnRequest:
+		return slices.ContainsFunc(r.Success, ReadsPast) || slices.ContainsFunc(r.Failure, ReadsPast)
+	}
+	return false
+}
+
+// EachPair visits the key-value pairs that a request read, with the revision at which it read each. It skips
+// keys-only ranges.
+func EachPair(r kv.Request, resp kv.Response, visit func(p *kv.KeyValue, at kv.Revision)) {
+	switch resp := resp.(type) {
+	case kv.RangeResponse:
+		get := r.(kv.RangeRequest)
+		if get.KeysOnly {
+			return
+		}
+		at := resp.Revision
+		if get.Revision > 0 {
+			at = get.Revision
+		}
+		for i := range resp.KVs {
+			visit(&resp.KVs[i], at)
+		}
+	case kv.TxnResponse:
+		branch := branchOf(r.(kv.TxnRequest), resp.Succeeded)
+		for i, inner := range resp.Responses {
+			EachPair(branch[i], inner, visit)
+		}
+	}
+}
+
+// EachPut visits the puts that a request executed, according to its response.
+func EachPut(r kv.Request, resp kv.Response, visit func(kv.PutRequest)) {
+	switch r := r.(type) {
+	case kv.PutRequest:
+		visit(r)
+	case kv.TxnRequest:
+		txn := resp.(kv.TxnResponse)
+		for i, op := range branchOf(r, txn.Succeeded) {
+			EachPut(op, txn.Responses[i], visit)
+		}
+	}
+}
+
+// EachOp visits the operations that a request may execute: itself, or those in both
+// branches of a transaction.
+func EachOp(r kv.Request, visit func(kv.Request)) {
+	txn, ok := r.(kv.TxnRequest)
+	if !ok {
+		visit(r)
+		return
+	}
+	for _, ops := range [...][]kv.Request{txn.Success, txn.Failure} {
+		for _, op := range ops {
+			EachOp(op, visit)
+		}
+	}
+}
+
+// EachKey visits the keys that a request names. It returns false if the request may access others too.
+func EachKey(r kv.Request, visit func(key string)) (complete bool) {
+	complete = true
+	visitSpan := func(s kv.Span) {
+		complete = complete && s.End == ""
+		visit(s.Key)
+	}
+	if txn, ok := r.(kv.TxnRequest); ok {
+		complete = !hasNestedTxn(txn)
+		for _, c := range txn.Compare {
+			visitSpan(c.Span())
+		}
+	}
+	EachOp(r, func(op kv.Request) {
+		switch op := op.(type) {
+		case kv.RangeRequest:
+			visitSpan(op.Span)
+		case kv.DeleteRangeRequest:
+			visitSpan(op.Span)
+		case kv.PutRequest:
+			visit(op.Key)
+		default:
+			complete = false
+		}
+	})
+	return complete
+}
+
+func hasNestedTxn(r kv.TxnRequest) bool {
+	for _, ops := range [...][]kv.Request{r.Success, r.Failure} {
+		for _, op := range ops {
+			if _, ok := op.(kv.TxnRequest); ok {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// SingleKey returns the only key that a request accesses, or "" if there is not exactly one.
+func SingleKey(r kv.Request) string {
+	last, distinct := "", 0
+	complete := EachKey(r, func(key string) {
+		if distinct == 0 || key != last {
+			last = key
+			distinct++
+		}
+	})
+	if !complete || distinct != 1 {
+		return ""
+	}
+	return last
+}
+
+// SameRequest reports whether two requests are equal in all fields.
+func SameRequest(a, b kv.Request) bool {
+	return bytes.Equal(kv.AppendRequest(nil, a), kv.AppendRequest(nil, b))
+}

@@ -1,0 +1,176 @@
+package spec
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// NotRecorded matches every revision, version, lease ID or count in a response.
+const NotRecorded = -1
+
+// Matches reports whether resp is a correct response to r, which must be the request last passed to Apply.
+func (s *Store) Matches(r kv.Request, resp kv.Response) bool {
+	return s.out.matches(r, resp, matchOptions{valuesOnly: s.valuesOnly})
+}
+
+// Response returns the response to r, which must be the request last passed to Apply.
+func (s *Store) Response(r kv.Request) kv.Response { return s.out.response(r) }
+
+// MatchesRange reports whether resp contains the correct pairs for a read. It ignores compactions and the revision
+// in the header, so that a read can be checked after the store has moved on.
+func (s *Store) MatchesRange(r kv.RangeRequest, resp kv.Response) bool {
+	s.out.reset()
+	s.readRange(&r, &s.out)
+	s.out.revision = resp.At()
+	return s.Matches(r, resp)
+}
+
+// responseBuffer holds the response to any request on keys. Its slices are reused, so that checking does not allocate.
+type responseBuffer struct {
+	revision kv.Revision
+	// kvs are the pairs of a range, or the previous pairs of a deletion; count is the
+	// number of pairs in the range, or of deleted keys.
+	kvs       []kv.KeyValue
+	count     int64
+	more      bool
+	prev      kv.KeyValue
+	hasPrev   bool
+	succeeded bool
+	inner     []responseBuffer
+}
+
+func (a *responseBuffer) reset() {
+	a.revision, a.count, a.more, a.hasPrev, a.succeeded = 0, 0, false, false, false
+	a.kvs, a.inner = a.kvs[:0], a.inner[:0]
+}
+
+// appendInner appends an empty response for one operation of a transaction, and returns it.
+func (a *responseBuffer) appendInner() *responseBuffer {
+	if len(a.inner) < cap(a.inner) {
+		a.inner = a.inner[:len(a.inner)+1]
+	} else {
+		a.inner = append(a.inner, responseBuffer{})
+	}
+	last := &a.inner[len(a.inner)-1]
+	last.reset()
+	return last
+}
+
+// matchOptions says which parts of an answer are compared.
+type matchOptions struct {
+	// valuesOnly excludes revisions and versions.
+	valuesOnly bool
+}
+
+// matches reports whether this is the answer that a client saw. Pairs that are equal for
+// the requested sort order can be in any order.
+func (a *responseBuffer) matches(r kv.Request, seen kv.Response, by matchOptions) bool {
+	if !by.valuesOnly && a.revision != seen.At() {
+		return false
+	}
+	switch seen := seen.(type) {
+	case kv.RangeResponse:
+		return sameNumber(seen.Count, a.count) && a.more == seen.More && matchPairs(r, a.kvs, seen.KVs, by)
+	case kv.PutResponse:
+		if !a.hasPrev || seen.PrevKV == nil {
+			return !a.hasPrev && seen.PrevKV == nil
+		}
+		return matchPair(&a.prev, seen.PrevKV, by)
+	case kv.DeleteRangeResponse:
+		return a.count == seen.Deleted && matchPairs(r, a.kvs, seen.PrevKVs, by)
+	case kv.TxnResponse:
+		return a.matchesTxn(r.(kv.TxnRequest), &seen, by)
+	case kv.CompactResponse:
+		return true
+	}
+	return false
+}
+
+func (a *responseBuffer) matchesTxn(r kv.TxnRequest, seen *kv.TxnResponse, by matchOptions) bool {
+	if a.succeeded != seen.Succeeded || len(a.inner) != len(seen.Responses) {
+		return false
+	}
+	branch := branchOf(r, seen.Succeeded)
+	for i := range a.inner {
+		if !a.inner[i].matches(branch[i], seen.Responses[i], by) {
+			return false
+		}
+	}
+	return true
+}
+
+func matchPair(a, b *kv.KeyValue, by matchOptions) bool {
+	if by.valuesOnly {
+		return a.Key == b.Key && a.Value == b.Value && sameNumber(a.Lease, b.Lease)
+	}
+	return *a == *b || SamePair(a, b) // the first comparison is faster, and mostly enough
+}
+
+// SamePair reports whether two key-value pairs are equal in all fields that were recorded.
+func SamePair(a, b *kv.KeyValue) bool {
+	return a.Key == b.Key && a.Value == b.Value && sameNumber(a.Lease, b.Lease) &&
+		sameNumber(a.CreateRevision, b.CreateRevision) && sameNumber(a.ModRevision, b.ModRevision) && sameNumber(a.Version, b.Version)
+}
+
+// sameNumber reports whether two numbers are equal, as far as they were recorded.
+func sameNumber[N ~int64](a, b N) bool {
+	return a == b || a == NotRecorded || b == NotRecorded
+}
+
+// matchPairs compares lists of pairs. Pairs that tie in the requested order can be in any
+// order.
+func matchPairs(r kv.Request, a, b []kv.KeyValue, by matchOptions) bool {
+	if len(a) != len(b) {
+		return false
+	}
+	same := true
+	for i := range a {
+		same = same && matchPair(&a[i], &b[i], by)
+	}
+	if get, ok := r.(kv.RangeRequest); same || !ok || get.Target == kv.SortByKey {
+		return same
+	}
+	byKey := func(x, y kv.KeyValue) int { return strings.Compare(x.Key, y.Key) }
+	c, d := slices.Clone(a), slices.Clone(b)
+	slices.SortFunc(c, byKey)
+	slices.SortFunc(d, byKey)
+	for i := range c {
+		if !matchPair(&c[i], &d[i], by) {
+			return false
+		}
+	}
+	return true
+}
+
+// response copies the buffer into a kv.Response of the type that r requires.
+func (a *responseBuffer) response(r kv.Request) kv.Response {
+	h := kv.Header{Revision: a.revision}
+	switch r := r.(type) {
+	case kv.RangeRequest:
+		return kv.RangeResponse{Header: h, KVs: clonePairs(a.kvs), More: a.more, Count: a.count}
+	case kv.PutRequest:
+		if a.hasPrev {
+			p := a.prev
+			return kv.PutResponse{Header: h, PrevKV: &p}
+		}
+		return kv.PutResponse{Header: h}
+	case kv.DeleteRangeRequest:
+		return kv.DeleteRangeResponse{Header: h, Deleted: a.count, PrevKVs: clonePairs(a.kvs)}
+	case kv.TxnRequest:
+		resp := kv.TxnResponse{Header: h, Succeeded: a.succeeded}
+		for i, op := range branchOf(r, a.succeeded) {
+			resp.Responses = append(resp.Responses, a.inner[i].response(op))
+		}
+		return resp
+	}
+	return kv.CompactResponse{Header: h}
+}
+
+func clonePairs(pairs []kv.KeyValue) []kv.KeyValue {
+	if len(pairs) == 0 {
+		return nil
+	}
+	return slices.Clone(pairs)
+}

@@ -1,0 +1,319 @@
+package spec
+
+import (
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// Store is a sequential key-value store with etcd's semantics. It is changed in place, and is not safe for concurrent
+// use.
+//
+//	keys   ─► KeyState a │ current pair │ live │ past ─► pair, pair …
+//	sorted ─► [a b c …] [k l m …]   the same KeyStates in key order, in chunks
+type Store struct {
+	revision kv.Revision
+	// compacted is the oldest revision that can be read, or −1 if nothing has been
+	// compacted.
+	compacted kv.Revision
+	keys      map[string]*KeyState
+	sorted    sortedKeys
+	leases    map[kv.LeaseID]*lease
+	// changed reports whether the current request has made revision+1.
+	changed bool
+	// oldestKept is the revision below which the past was dropped to save memory.
+	oldestKept kv.Revision
+	// branchesTaken holds the outcome of the current transaction's comparisons, and those of nested ones, in depth-first
+	// order.
+	branchesTaken []bool
+
+	// unknownGrants holds the lease grants with an unknown outcome. Those called by grantDeadline may have taken
+	// effect.
+	grantDeadline int64
+	unknownGrants []unknownGrant
+
+	// keepPast is set if earlier versions of keys are kept, for reads at explicit revisions.
+	keepPast bool
+	// journaling is set while changes are recorded in journal, for Undo.
+	journaling bool
+	journal    []undoRecord
+	// startJournaled is set once the journal has an entry for the start of the current request.
+	startJournaled bool
+	// touched holds the keys that the last request changed. It is maintained only while journaling.
+	touched []*KeyState
+
+	// digesting is set if digest is kept up to date. valuesOnly excludes revisions and versions from digests and
+	// comparisons.
+	digesting, valuesOnly bool
+	digest                Digest
+	// out is the response to the last request. Its slices are reused.
+	out responseBuffer
+}
+
+// KeyState is the state of a key that exists or has existed.
+type KeyState struct {
+	pair kv.KeyValue
+	live bool
+	past []keyVersion
+}
+
+// Exists reports whether the key exists now.
+func (c *KeyState) Exists() bool { return c.live }
+
+// Pair returns the key's pair after its last change, which the caller must not modify. After a deletion, only Key
+// and ModRevision are set.
+func (c *KeyState) Pair() *kv.KeyValue { return &c.pair }
+
+// keyVersion is an earlier state of a key. If live is false, it is a tombstone.
+type keyVersion struct {
+	pair kv.KeyValue
+	live bool
+}
+
+// Digest is a 128-bit hash of a store. Searches treat stores with equal digests as equal.
+type Digest struct{ a, b uint64 }
+
+// Hash returns 64 bits of the digest, for hash tables.
+func (d Digest) Hash() uint64 { return d.a }
+
+// Options select the bookkeeping that a Store does. Each option costs time or memory.
+type Options struct {
+	// KeepPast keeps earlier versions of keys. Reads at explicit revisions are wrong without it.
+	KeepPast bool
+	// Journal records changes, for Undo, ChangedKeys and EventsSince.
+	Journal bool
+	// Digest maintains the result of Store.Digest.
+	Digest bool
+	// ValuesOnly excludes revisions and versions from digests and from comparisons of responses.
+	ValuesOnly bool
+}
+
+// New returns an empty store at revision 1.
+func New(opts Options) *Store {
+	return &Store{
+		revision: 1, compacted: -1, keys: map[string]*KeyState{}, leases: map[kv.LeaseID]*lease{},
+		keepPast: opts.KeepPast, journaling: opts.Journal, digesting: opts.Digest, valuesOnly: opts.ValuesOnly,
+	}
+}
+
+// Revision returns the current revision.
+func (s *Store) Revision() kv.Revision { return s.revision }
+
+// Compacted returns the revision of the last compaction, or −1 if there was none.
+func (s *Store) Compacted() kv.Revision { return s.compacted }
+
+// Digest returns a hash of the keys and leases. It does not cover Revision and Compacted.
+func (s *Store) Digest() Digest { return s.digest }
+
+// Lookup returns the state of a key. It may return nil if the key has never existed.
+func (s *Store) Lookup(key string) *KeyState { return s.keys[key] }
+
+// Pairs returns the existing key-value pairs in key order.
+func (s *Store) Pairs() iter.Seq[kv.KeyValue] {
+	return func(yield func(kv.KeyValue) bool) {
+		s.eachInSpan(kv.Span{End: "\x00"}, func(c *KeyState) bool { return !c.live || yield(c.pair) })
+	}
+}
+
+// ensureKey returns the state of a key, and creates it if necessary.
+func (s *Store) ensureKey(key string) *KeyState {
+	c := s.keys[key]
+	if c == nil {
+		c = &KeyState{pair: kv.KeyValue{Key: key}}
+		s.keys[key] = c
+		s.sorted.insert(c)
+	}
+	return c
+}
+
+// pendingRevision returns the store's revision, including the changes that the current request has made so far.
+func (s *Store) pendingRevision() kv.Revision {
+	if s.changed {
+		return s.revision + 1
+	}
+	return s.revision
+}
+
+// setKey changes a key as part of the current request.
+func (s *Store) setKey(c *KeyState, pair kv.KeyValue, live bool) {
+	grew := s.keepPast && c.pair.ModRevision > 0 && c.pair.ModRevision <= s.revision
+	if s.journaling {
+		s.journalStart()
+		s.journal = append(s.journal, undoRecord{key: c, keyVersion: keyVersion{c.pair, c.live}, addedPast: grew})
+		s.touched = append(s.touched, c)
+	}
+	if s.digesting {
+		s.toggleKeyDigest(c)
+	}
+	if grew {
+		c.past = append(c.past, keyVersion{c.pair, c.live})
+	}
+	s.detachFromLease(c)
+	c.pair, c.live = pair, live
+	s.attachToLease(c)
+	if s.digesting {
+		s.toggleKeyDigest(c)
+	}
+	s.changed = true
+}
+
+// pairAt returns the key's pair at a revision, or nil if the key did not exist.
+func (c *KeyState) pairAt(r kv.Revision) *kv.KeyValue {
+	if c.pair.ModRevision <= r {
+		if !c.live {
+			return nil
+		}
+		return &c.pair
+	}
+	for i := len(c.past) - 1; i >= 0; i-- {
+		if v := &c.past[i]; v.pair.ModRevision <= r {
+			if !v.live {
+				return nil
+			}
+			return &v.pair
+		}
+	}
+	return nil
+}
+
+// ForgetBefore drops the versions of keys that are not needed for reads at revision r or later.
+func (s *Store) ForgetBefore(r kv.Revision) {
+	//castaway:unordered each key by itself
+	for _, c := range s.keys {
+		n := len(c.past)
+		for n > 0 && c.past[n-1].pair.ModRevision > r {
+			n--
+		}
+		switch {
+		case c.pair.ModRevision <= r:
+			c.past = nil
+		case n > 1: // the last one before the revision is the key's state at that time
+			c.past = append([]keyVersion(nil), c.past[n-1:]...)
+		}
+	}
+}
+
+// LimitPast drops the past versions of all keys if there are more than maxVersions. Reads of them then return
+// ErrForgotten.
+func (s *Store) LimitPast(maxVersions int) {
+	versions := 0
+	//castaway:unordered a sum
+	for _, c := range s.keys {
+		versions += len(c.past)
+	}
+	if versions <= maxVersions {
+		return
+	}
+	//castaway:unordered each key by itself
+	for _, c := range s.keys {
+		c.past = nil
+	}
+	s.oldestKept = s.revision
+}
+
+// SetOldestKept makes reads below revision r return ErrForgotten, as they must after ForgetBefore(r).
+func (s *Store) SetOldestKept(r kv.Revision) { s.oldestKept = r }
+
+// toggleKeyDigest adds a key to the digest, or removes it if it is already included.
+func (s *Store) toggleKeyDigest(c *KeyState) {
+	if !c.live {
+		return
+	}
+	var a, b mix.Hash
+	b.Word(1)
+	for _, h := range []*mix.Hash{&a, &b} {
+		h.String(c.pair.Key)
+		h.String(c.pair.Value)
+		h.Word(uint64(c.pair.Lease))
+		if !s.valuesOnly {
+			h.Word(uint64(c.pair.CreateRevision))
+			h.Word(uint64(c.pair.ModRevision))
+			h.Word(uint64(c.pair.Version))
+		}
+	}
+	s.digest.a ^= a.Sum()
+	s.digest.b ^= b.Sum()
+}
+
+// beginRequest starts a request.
+func (s *Store) beginRequest() {
+	s.changed = false
+	s.branchesTaken = s.branchesTaken[:0]
+	s.touched = s.touched[:0]
+	s.startJournaled = false
+}
+
+// commitRequest ends a request.
+func (s *Store) commitRequest() {
+	if !s.changed {
+		return
+	}
+	s.revision++
+	s.changed = false
+	if s.digesting && s.keepPast && !s.valuesOnly {
+		// Past states can be read, so they are part of the state.
+		s.digest.a = mix.Bits(s.digest.a + 1)
+		s.digest.b = mix.Bits(s.digest.b + 2)
+	}
+}
+
+// sortedKeys holds all keys in ascending order. It is split into chunks, so that an insertion moves few of them.
+type sortedKeys struct{ chunks [][]*KeyState }
+
+const chunkSize = 256
+
+func (o *sortedKeys) insert(c *KeyState) {
+	if len(o.chunks) == 0 {
+		o.chunks = [][]*KeyState{{c}}
+		return
+	}
+	n := o.chunkIndex(c.pair.Key)
+	chunk := o.chunks[n]
+	i, _ := findKey(chunk, c.pair.Key)
+	chunk = slices.Insert(chunk, i, c)
+	o.chunks[n] = chunk
+	if len(chunk) > chunkSize {
+		half := slices.Clone(chunk[chunkSize/2:])
+		o.chunks[n] = chunk[:chunkSize/2]
+		o.chunks = slices.Insert(o.chunks, n+1, half)
+	}
+}
+
+// chunkIndex returns the index of the chunk to which a key belongs.
+func (o *sortedKeys) chunkIndex(key string) int {
+	n, ok := slices.BinarySearchFunc(o.chunks, key, func(chunk []*KeyState, key string) int { return strings.Compare(chunk[0].pair.Key, key) })
+	if !ok && n > 0 {
+		n--
+	}
+	return n
+}
+
+func findKey(chunk []*KeyState, key string) (int, bool) {
+	return slices.BinarySearchFunc(chunk, key, func(c *KeyState, key string) int { return strings.Compare(c.pair.Key, key) })
+}
+
+// eachInSpan visits the keys of a span in order, including deleted ones, until visit returns false.
+func (s *Store) eachInSpan(span kv.Span, visit func(*KeyState) bool) {
+	if span.End == "" {
+		if c := s.keys[span.Key]; c != nil {
+			visit(c)
+		}
+		return
+	}
+	if len(s.sorted.chunks) == 0 {
+		return
+	}
+	n := s.sorted.chunkIndex(span.Key)
+	i, _ := findKey(s.sorted.chunks[n], span.Key)
+	for ; n < len(s.sorted.chunks); n++ {
+		for _, c := range s.sorted.chunks[n][i:] {
+			if span.End != "\x00" && c.pair.Key >= span.End || !visit(c) {
+				return
+			}
+		}
+		i = 0
+	}
+}

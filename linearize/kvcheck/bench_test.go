@@ -1,0 +1,191 @@
+package kvcheck
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// busyHistory returns a history of clients that are always busy, etcd-like: half of the
+// operations write, values are unique, an operation takes effect at a moment
+// between its call and its return, and some have no answer; the log tells what
+// of those happened.
+func busyHistory(seed uint64, operations, clients, keys, unknown int) (linearize.History, []linearize.Applied) {
+	choose := kvtest.Seeded(seed)
+	store := spec.New(spec.Options{})
+	h := make(linearize.History, 0, operations)
+	var applied []linearize.Applied
+	inflight := make([]int, clients) // the operation of each client
+	names := make([]string, keys)
+	for i := range names {
+		names[i] = fmt.Sprintf("/registry/%04d", i)
+	}
+	now := int64(0)
+	call := func(client int) {
+		now++
+		key := names[choose(keys)]
+		var r kv.Request
+		switch n := choose(100); {
+		case n < 40:
+			r = kv.PutRequest{Key: key, Value: fmt.Sprint(len(h))}
+		case n < 45:
+			r = kv.DeleteRangeRequest{Span: kv.Span{Key: key}}
+		case n < 55:
+			var mod kv.Revision
+			if c := store.Lookup(key); c != nil {
+				mod = c.Pair().ModRevision
+			}
+			r = kv.TxnRequest{
+				Compare: []kv.Compare{{Key: key, Target: kv.TargetMod, Number: int64(mod)}},
+				Success: []kv.Request{kv.PutRequest{Key: key, Value: fmt.Sprint(len(h))}},
+				Failure: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: key}}},
+			}
+		default:
+			r = kv.RangeRequest{Span: kv.Span{Key: key}}
+		}
+		inflight[client] = len(h)
+		h = append(h, linearize.Operation{Client: client, Call: now, Request: r, Outcome: linearize.Unknown})
+	}
+	for c := range clients {
+		call(c)
+	}
+	index := uint64(0)
+	for len(h) < operations || now < int64(2*operations) {
+		client := choose(clients)
+		op := &h[inflight[client]]
+		lost := choose(100) < unknown
+		if !lost || choose(2) == 0 {
+			before := store.Revision()
+			if err := store.Apply(op.Request); err != nil {
+				panic(err)
+			}
+			index++
+			if store.Revision() != before {
+				applied = append(applied, linearize.Applied{Index: index, Revision: store.Revision(), Op: inflight[client], Request: op.Request, Changed: true})
+			}
+		}
+		now++
+		op.Return = now
+		if lost {
+			op.Outcome = linearize.Unknown
+		} else {
+			op.Outcome, op.Response = linearize.Answered, store.Response(op.Request)
+		}
+		if len(h) == operations {
+			break
+		}
+		call(client)
+	}
+	return h, applied
+}
+
+func benchmark(b *testing.B, h linearize.History, opts linearize.Options) {
+	var v linearize.Verdict
+	b.ReportAllocs()
+	for b.Loop() {
+		v = Check(h, opts)
+	}
+	if v.Result != linearize.Linearizable {
+		b.Fatal(v)
+	}
+	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(len(h)), "ns/operation")
+}
+
+// 64 clients always busy, 10% unknown, with the applied log.
+func BenchmarkWithLog(b *testing.B) {
+	for _, n := range []int{10_000, 1_000_000} {
+		b.Run(fmt.Sprintf("clients=64/operations=%d", n), func(b *testing.B) {
+			h, applied := busyHistory(1, n, 64, 100, 10)
+			benchmark(b, h, linearize.Options{Applied: applied})
+		})
+	}
+}
+
+// The same without the log, so that a search must find the missing revisions.
+func BenchmarkWithoutLog(b *testing.B) {
+	for _, clients := range []int{4, 16, 64} {
+		for _, keys := range []int{8, 100} {
+			b.Run(fmt.Sprintf("clients=%d/keys=%d/operations=10000", clients, keys), func(b *testing.B) {
+				h, _ := busyHistory(1, 10_000, clients, keys, 10)
+				benchmark(b, h, linearize.Options{})
+			})
+		}
+	}
+}
+
+// Porcupine alone, on the same kind of history: without the slots that revisions
+// give. It doesn't finish; the metric says so.
+func BenchmarkPorcupineAlone(b *testing.B) {
+	for _, n := range []int{100, 1000} {
+		b.Run(fmt.Sprintf("clients=64/operations=%d", n), func(b *testing.B) {
+			h, _ := busyHistory(1, n, 64, 100, 10)
+			finished := 0.0
+			for b.Loop() {
+				if porcupineAlone(h, 2*time.Second) != porcupine.Unknown {
+					finished++
+				}
+			}
+			b.ReportMetric(finished/float64(b.N), "finished")
+		})
+	}
+}
+
+// porcupineAlone gives a history to porcupine as it is: an operation without an
+// answer lasts to the end.
+func porcupineAlone(h linearize.History, timeout time.Duration) porcupine.CheckResult {
+	w := newStateTree(h, spec.Options{})
+	end := int64(2 * len(h))
+	ops := make([]porcupine.Operation, len(h))
+	for i := range h {
+		ops[i] = porcupine.Operation{ClientId: h[i].Client, Input: i, Call: h[i].Call, Return: end}
+		if h[i].Outcome == linearize.Answered {
+			ops[i].Return = h[i].Return
+		}
+	}
+	return porcupine.CheckOperationsTimeout(porcupine.Model{
+		Init: func() any { return w.path[0] },
+		Step: func(s, input, _ any) (bool, any) {
+			i := input.(int)
+			w.moveTo(s.(*stateNode))
+			mark := w.store.Mark()
+			err := w.store.Apply(h[i].Request)
+			if h[i].Outcome == linearize.Answered && (err != nil || !w.store.Matches(h[i].Request, h[i].Response)) {
+				w.store.Undo(mark)
+				return false, s
+			}
+			next := &stateNode{tree: w, parent: s.(*stateNode), op: i, depth: s.(*stateNode).depth + 1, revision: w.store.Revision(), digest: w.store.Digest()}
+			w.path, w.marks = append(w.path, next), append(w.marks, mark)
+			return true, next
+		},
+		Equal: func(a, b any) bool {
+			return a.(*stateNode).digest == b.(*stateNode).digest && a.(*stateNode).revision == b.(*stateNode).revision
+		},
+		Hash: func(s any) uint64 { return s.(*stateNode).digest.Hash() },
+	}, ops, timeout)
+}
+
+// A history that is judged while it is read.
+func BenchmarkStream(b *testing.B) {
+	const n = 1_000_000
+	h, _ := busyHistory(1, n, 64, 100, 0)
+	b.ReportAllocs()
+	for b.Loop() {
+		s := NewStream(linearize.Options{})
+		for i := range h {
+			if more, err := s.Add(h[i]); !more || err != nil {
+				b.Fatal(s.verdict, err)
+			}
+		}
+		if v := s.Finish(); v.Result != linearize.Linearizable {
+			b.Fatal(v)
+		}
+	}
+	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/n, "ns/operation")
+}

@@ -1,0 +1,155 @@
+package kvcheck
+
+import (
+	"fmt"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/budget"
+)
+
+// Check decides whether a history is linearizable. It compares everything that a client saw: values, counts and
+// revisions. It skips, but counts, serializable reads and operations that were refused with a definite error.
+//
+// Check first uses the revisions in the answers. If that leaves too many possibilities for
+// revisions that appear in no answer, porcupine gets the rest of the budget. A history
+// without any revision is judged by CheckValues.
+//
+// The result is Undecided if the budget does not suffice, or if History.Validate refuses
+// the history.
+func Check(h linearize.History, opts linearize.Options) linearize.Verdict {
+	if h.LacksRevisions() {
+		v := CheckValues(h, opts)
+		v.Why = "no answer contains a revision; " + v.Why
+		return v
+	}
+	var v linearize.Verdict
+	if err := h.Validate(); err != nil {
+		v.Err, v.Reason = err, err.Error()
+		return v
+	}
+	c := &checker{opts: opts, verdict: &v, replayPlan: newReplayPlan(h, &v)}
+	c.budget.Limit, c.budget.Poll = opts.Steps, opts.Poll
+	if c.budget.Limit <= 0 {
+		c.budget.Limit = linearize.DefaultSteps(len(h))
+	}
+	c.run()
+	v.Steps = c.budget.Steps
+	return v
+}
+
+// checker holds the state of one call of Check.
+type checker struct {
+	*replayPlan
+	opts    linearize.Options
+	verdict *linearize.Verdict
+	budget  budget.Budget
+}
+
+func (c *checker) run() {
+	v := c.verdict
+	v.Judge = linearize.Witness
+	v.Why = "each answer contains a revision, which shows the order of writes"
+	if found := c.checkRevisions(); found != nil {
+		c.reportViolation(found)
+		return
+	}
+	if found := c.findGaps(c.maxExpiries()); found != nil {
+		c.reportViolation(found)
+		return
+	}
+	if len(c.gaps) > 0 && len(c.opts.Applied) > 0 {
+		w := newReplayer(c.replayPlan, &c.budget, c.opts.Applied)
+		if w.useLogFiller(c.opts.Applied) && w.run() {
+			v.Result, v.Order = linearize.Linearizable, w.linearization()
+			v.Why += fmt.Sprintf("; the applied log shows which operations made %s", c.formatGaps())
+			return
+		}
+	}
+	c.search()
+}
+
+// search replays the plan and fills its gaps by backtracking. If that takes too many steps, it falls back on
+// linearize.CheckModel.
+func (c *checker) search() {
+	v := c.verdict
+	if len(c.gaps) > 0 {
+		if found := c.findConflictingPair(); found != nil {
+			c.reportViolation(found)
+			return
+		}
+		v.Why += fmt.Sprintf("; a search chose the operations that made %s", c.formatGaps())
+	}
+	total := c.budget.Limit
+	canFallBack := len(c.gaps) > 0 && !c.hasRevisionless && !c.hasUnknownGrant && len(c.order)+len(c.unknownWrites) <= maxFallbackOps
+	if canFallBack {
+		c.budget.Limit = min(total, linearize.DefaultSteps(len(c.history))/2)
+	}
+	w := newReplayer(c.replayPlan, &c.budget, c.opts.Applied)
+	w.useSearchFiller(c.opts.Watched)
+	ok := w.run()
+	v.Order = w.linearization()
+	switch {
+	case c.budget.Exhausted:
+		v.Reason = fmt.Sprintf("the budget of %d steps ended with %d of %d answers in order and %d revisions open: "+
+			"give more steps or time, the applied log, or a shorter history", total, w.deepest, len(c.order), len(c.gaps))
+		if canFallBack && c.budget.Steps < total && (c.opts.Poll == nil || c.opts.Poll(c.budget.Steps)) {
+			c.runFallback(total)
+		}
+	case ok:
+		v.Result = linearize.Linearizable
+	case w.ambiguousLeases:
+		v.Reason = w.violation().reason + "; but concurrent requests on leases could have another order: add the applied log to decide"
+	default:
+		c.reportViolation(w.violation())
+	}
+}
+
+func (c *checker) formatGaps() string {
+	if len(c.gaps) == 1 {
+		return "the one revision that appears in no answer"
+	}
+	return fmt.Sprintf("the %d revisions that appear in no answer", len(c.gaps))
+}
+
+// maxFallbackOps limits the length of the histories that are passed to the fallback search, whose memory grows
+// quadratically.
+const maxFallbackOps = 4000
+
+func (c *checker) runFallback(total int64) {
+	c.budget.Limit, c.budget.Exhausted = total, false
+	v := checkAsModel(c.replayPlan, &c.budget)
+	if v.Result == linearize.Undecided {
+		return
+	}
+	was := c.verdict
+	was.Result, was.Rule, was.Order, was.Conflict, was.Reason = v.Result, v.Rule, v.Order, v.Conflict, v.Reason
+	was.Judge = v.Judge
+	was.Why = "the revisions left too many orders open for the revision witness"
+}
+
+// maxExpiries returns an upper bound for the revisions made by expiring leases.
+func (c *checker) maxExpiries() int {
+	n := 0
+	for i := range c.history {
+		op := &c.history[i]
+		if op.Outcome == linearize.Refused {
+			continue
+		}
+		switch op.Request.(type) {
+		case kv.LeaseGrantRequest, kv.LeaseRevokeRequest:
+			n++
+		}
+	}
+	return n
+}
+
+// reportViolation sets the verdict to a violation.
+func (c *checker) reportViolation(f *violation) {
+	v := c.verdict
+	v.Result, v.Rule, v.Conflict = linearize.Violation, f.rule, f.conflict
+	v.Reason = f.reason
+	if v.Reason == "" {
+		v.Reason = c.formatReason(f)
+	}
+}

@@ -1,0 +1,100 @@
+package kvcheck
+
+import (
+	"os"
+	"strconv"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
+	"github.com/castaway-kv/castaway/linearize/internal/budget"
+	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
+)
+
+// comparisonCount returns how many histories both judges see: JUDGES, or 20,000.
+func comparisonCount(t *testing.T) int {
+	n := 20_000
+	if text := os.Getenv("JUDGES"); text != "" {
+		var err error
+		if n, err = strconv.Atoi(text); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return n
+}
+
+// checkByRevisionOrder and checkByFallback are the two judges, each alone.
+func checkByRevisionOrder(h linearize.History, steps int64) linearize.Result {
+	var v linearize.Verdict
+	c := &checker{verdict: &v, replayPlan: newReplayPlan(h, &v)}
+	c.budget.Limit = steps
+	if c.checkRevisions() != nil || c.findGaps(c.maxExpiries()) != nil {
+		return linearize.Violation
+	}
+	w := newReplayer(c.replayPlan, &c.budget, nil)
+	w.useSearchFiller(nil)
+	ok := w.run()
+	switch {
+	case c.budget.Exhausted:
+		return linearize.Undecided
+	case ok:
+		return linearize.Linearizable
+	}
+	return linearize.Violation
+}
+
+func checkByFallback(h linearize.History, steps int64) linearize.Result {
+	var v linearize.Verdict
+	p := newReplayPlan(h, &v)
+	if p.findGaps(len(p.unknownWrites)+len(h)) != nil {
+		return linearize.Violation
+	}
+	return checkAsModel(p, &budget.Budget{Limit: steps}).Result
+}
+
+// verifyAlgorithmsAgree: both judges say the same of a history that is small enough for both.
+func verifyAlgorithmsAgree(t kvtest.TB, h linearize.History) linearize.Result {
+	t.Helper()
+	a, b := checkByRevisionOrder(h, 1<<20), checkByFallback(h, 1<<20)
+	if a != b && a != linearize.Undecided && b != linearize.Undecided {
+		t.Fatalf("the witness says %v, porcupine %v\n%s", a, b, kvtest.Format(h))
+	}
+	if c := crosscheck.Run(h, a); c.Agreement() == crosscheck.Disagreed {
+		t.Fatalf("%v\n%s", c, kvtest.Format(h))
+	}
+	return a
+}
+
+// comparisonParams returns what histories the judges are compared on.
+func comparisonParams(choose kvtest.Chooser, f kvtest.Fault) kvtest.Params {
+	return kvtest.Params{
+		Operations: 1 + choose(24), Clients: 1 + choose(6), Keys: 1 + choose(4), UnknownPercent: 15 * choose(4), Fault: f, PastReads: choose(2) == 0,
+	}
+}
+
+// Both judges agree on 20,000 small histories, right or corrupted in a named way.
+func TestAlgorithmsAgree(t *testing.T) {
+	n := comparisonCount(t)
+	for f := kvtest.NoFault; f < kvtest.NumFaults; f++ {
+		t.Run(f.String(), func(t *testing.T) {
+			results := [3]int{}
+			for seed := range uint64(n) / uint64(kvtest.NumFaults) {
+				choose := kvtest.Seeded(seed<<8 | uint64(f))
+				results[verifyAlgorithmsAgree(t, kvtest.Generate(choose, comparisonParams(choose, f)))]++
+			}
+			t.Logf("%d linearizable, %d violations, %d undecided", results[linearize.Linearizable], results[linearize.Violation], results[linearize.Undecided])
+			if (f == kvtest.NoFault) != (results[linearize.Violation] == 0) || results[linearize.Linearizable] == 0 {
+				t.Errorf("%v", results)
+			}
+		})
+	}
+}
+
+func FuzzAlgorithmsAgree(f *testing.F) {
+	f.Fuzz(rapid.MakeFuzz(func(t *rapid.T) {
+		choose := kvtest.RapidChooser(t)
+		verifyAlgorithmsAgree(t, kvtest.Generate(choose, comparisonParams(choose, kvtest.Fault(choose(int(kvtest.NumFaults))))))
+	}))
+}

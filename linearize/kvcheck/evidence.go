@@ -1,0 +1,322 @@
+package kvcheck
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// keyFacts collects what the responses reveal about one key, regardless of how gaps are filled.
+type keyFacts struct {
+	// versions lists the versions of the key that were observed, sorted by mod revision.
+	versions []observedVersion
+	// puts holds the revisions of acknowledged puts of the key, and deletes those of requests that may have deleted
+	// it.
+	puts, deletes []kv.Revision
+	// absentAt are revisions at which the key did not exist.
+	absentAt []kv.Revision
+}
+
+// observedVersion says that a key was put at revision mod and was unchanged through revision until. pair is nil if a comparison
+// revealed only the revision.
+type observedVersion struct {
+	mod, until kv.Revision
+	pair       *kv.KeyValue
+}
+
+// requiredWrite is a write that the operation in a particular gap must have made. pair is the result of the put, or nil if
+// unknown. created means that the key did not exist before.
+type requiredWrite struct {
+	key     string
+	pair    *kv.KeyValue
+	created bool
+	// deleted means that the write is a deletion, which a watcher saw.
+	deleted bool
+}
+
+// gapConstraint says that some gaps between the revisions from and to must put a key, because its version rose by more than
+// the acknowledged puts explain; or that one must delete it, because it disappeared.
+type gapConstraint struct {
+	key      string
+	from, to kv.Revision
+	// observed is the pair that was read at revision to or, for a deletion, at revision from.
+	observed *kv.KeyValue
+	deletes  bool
+}
+
+// gapEvidence collects what responses and watch events reveal about the gaps.
+type gapEvidence struct {
+	gaps           []kv.Revision
+	facts          map[string]*keyFacts
+	requiredWrites map[kv.Revision][]requiredWrite
+	constraints    []gapConstraint // sorted by their last revision
+	// rangeDeletes are the revisions of deletions of ranges, ascending.
+	rangeDeletes []kv.Revision
+	// mayDelete reports whether an operation that can fill a gap may delete a key.
+	mayDelete func(key string) bool
+}
+
+func newGapEvidence(p *replayPlan, watched []kv.Event) *gapEvidence {
+	e := &gapEvidence{gaps: p.gaps, facts: map[string]*keyFacts{}, requiredWrites: map[kv.Revision][]requiredWrite{}}
+	for i := range watched {
+		e.addWatchEvent(&watched[i])
+	}
+	for k, i := range p.order {
+		e.addResponse(&p.history[i], p.slots[k])
+	}
+	keys := make([]string, 0, len(e.facts))
+	//castaway:unordered they are sorted next
+	for key := range e.facts {
+		keys = append(keys, key)
+	}
+	slices.Sort(keys)
+	for _, key := range keys {
+		e.deriveConstraints(key, e.facts[key])
+	}
+	slices.SortStableFunc(e.constraints, func(a, b gapConstraint) int { return cmp.Compare(a.to, b.to) })
+	return e
+}
+
+func (e *gapEvidence) factsFor(key string) *keyFacts {
+	f := e.facts[key]
+	if f == nil {
+		f = &keyFacts{}
+		e.facts[key] = f
+	}
+	return f
+}
+
+// addVersion records that a key, seen at revision at, was last changed at revision mod.
+func (e *gapEvidence) addVersion(key string, mod, at kv.Revision, p *kv.KeyValue) {
+	if mod == linearize.NotRecorded {
+		return
+	}
+	f := e.factsFor(key)
+	if n := len(f.versions); n > 0 && f.versions[n-1].mod == mod {
+		f.versions[n-1].merge(observedVersion{mod, at, p})
+		return
+	}
+	f.versions = append(f.versions, observedVersion{mod, at, p})
+}
+
+func (s *observedVersion) merge(other observedVersion) {
+	s.until = max(s.until, other.until)
+	if s.pair == nil {
+		s.pair = other.pair
+	}
+}
+
+// addResponse records what one operation's response reveals.
+func (e *gapEvidence) addResponse(op *linearize.Operation, s slot) {
+	spec.EachPair(op.Request, op.Response, func(p *kv.KeyValue, at kv.Revision) { e.addVersion(p.Key, p.ModRevision, at, p) })
+	switch r := op.Request.(type) {
+	case kv.RangeRequest:
+		if resp := op.Response.(kv.RangeResponse); r.End == "" && resp.Count == 0 && r.Revision <= 0 {
+			f := e.factsFor(r.Key)
+			f.absentAt = append(f.absentAt, s.revision())
+		}
+	case kv.DeleteRangeRequest:
+		if resp := op.Response.(kv.DeleteRangeResponse); r.End == "" && resp.Deleted == 0 {
+			f := e.factsFor(r.Key)
+			f.absentAt = append(f.absentAt, s.revision())
+		}
+	case kv.TxnRequest:
+		e.addComparisons(r, op.Response.(kv.TxnResponse), s)
+	}
+	if !s.isRead() {
+		spec.EachPut(op.Request, op.Response, func(put kv.PutRequest) {
+			f := e.factsFor(put.Key)
+			f.puts = append(f.puts, s.revision())
+		})
+		spec.EachOp(op.Request, func(r kv.Request) {
+			if del, ok := r.(kv.DeleteRangeRequest); ok {
+				e.addDeletion(del.Span, s.revision())
+			}
+		})
+	}
+}
+
+// addDeletion records a deletion. A range deletion is assumed to affect every key.
+func (e *gapEvidence) addDeletion(span kv.Span, at kv.Revision) {
+	if span.End != "" {
+		e.rangeDeletes = append(e.rangeDeletes, at)
+		return
+	}
+	f := e.factsFor(span.Key)
+	f.deletes = append(f.deletes, at)
+}
+
+// addComparisons records what the comparisons of a successful transaction reveal.
+func (e *gapEvidence) addComparisons(r kv.TxnRequest, resp kv.TxnResponse, s slot) {
+	if !resp.Succeeded {
+		return
+	}
+	before := s.revision()
+	if !s.isRead() {
+		before--
+	}
+	for _, c := range r.Compare {
+		switch {
+		case c.End != "" || c.Operator != kv.Equal || c.Target == kv.TargetValue || c.Target == kv.TargetLease:
+		case c.Number == 0:
+			f := e.factsFor(c.Key)
+			f.absentAt = append(f.absentAt, before)
+		case c.Target == kv.TargetMod:
+			e.addVersion(c.Key, kv.Revision(c.Number), before, nil)
+		}
+	}
+}
+
+// addWatchEvent records the change that a watch event shows.
+func (e *gapEvidence) addWatchEvent(event *kv.Event) {
+	r := event.KV.ModRevision
+	if event.Kind == kv.EventPut {
+		e.addVersion(event.KV.Key, r, r, &event.KV)
+		return
+	}
+	f := e.factsFor(event.KV.Key)
+	f.absentAt = append(f.absentAt, r)
+	if e.isGap(r) {
+		e.requiredWrites[r] = append(e.requiredWrites[r], requiredWrite{key: event.KV.Key, deleted: true})
+	}
+}
+
+// deriveConstraints sorts a key's facts and derives required writes and gap constraints from them.
+func (e *gapEvidence) deriveConstraints(key string, f *keyFacts) {
+	byMod := func(a, b observedVersion) int { return cmp.Compare(a.mod, b.mod) }
+	if !slices.IsSortedFunc(f.versions, byMod) {
+		slices.SortStableFunc(f.versions, byMod)
+		f.mergeVersions()
+	}
+	for _, s := range f.versions {
+		if s.pair != nil && s.pair.CreateRevision > 1 {
+			f.absentAt = append(f.absentAt, s.pair.CreateRevision-1)
+		}
+	}
+	slices.Sort(f.absentAt)
+	f.absentAt = slices.Compact(f.absentAt)
+	var last *kv.KeyValue
+	for _, s := range f.versions {
+		if e.isGap(s.mod) {
+			e.requiredWrites[s.mod] = append(e.requiredWrites[s.mod], requiredWrite{key: key, pair: s.pair})
+		}
+		if s.pair != nil {
+			e.inferPuts(f, last, s.pair)
+			e.inferDeletion(f, s)
+			last = s.pair
+		}
+	}
+}
+
+// inferDeletion adds a constraint if an observed version later disappears without an acknowledged deletion.
+func (e *gapEvidence) inferDeletion(f *keyFacts, s observedVersion) {
+	n, _ := slices.BinarySearch(f.absentAt, s.until+1)
+	if n == len(f.absentAt) || countBetween(f.deletes, s.until, f.absentAt[n]+1)+countBetween(e.rangeDeletes, s.until, f.absentAt[n]+1) > 0 {
+		return
+	}
+	e.constraints = append(e.constraints, gapConstraint{key: s.pair.Key, from: s.until, to: f.absentAt[n] + 1, observed: s.pair, deletes: true})
+}
+
+// inferPuts derives the puts that must lie between two consecutive observed versions of a key.
+func (e *gapEvidence) inferPuts(f *keyFacts, last, p *kv.KeyValue) {
+	if p.CreateRevision == linearize.NotRecorded || p.Version == linearize.NotRecorded {
+		return
+	}
+	sameGeneration := last != nil && last.CreateRevision == p.CreateRevision && last.Version != linearize.NotRecorded
+	if !sameGeneration && p.CreateRevision != p.ModRevision && e.isGap(p.CreateRevision) {
+		e.requiredWrites[p.CreateRevision] = append(e.requiredWrites[p.CreateRevision], requiredWrite{key: p.Key, created: true})
+	}
+	from, version := p.CreateRevision, int64(1)
+	if sameGeneration {
+		from, version = last.ModRevision, last.Version
+	}
+	if p.ModRevision > from && p.Version-version-1-f.putsBetween(from, p.ModRevision) > 0 {
+		e.constraints = append(e.constraints, gapConstraint{key: p.Key, from: from, to: p.ModRevision, observed: p})
+	}
+}
+
+// mergeVersions combines observed versions with the same mod revision.
+func (f *keyFacts) mergeVersions() {
+	merged := f.versions[:0]
+	for _, s := range f.versions {
+		if n := len(merged); n > 0 && merged[n-1].mod == s.mod {
+			merged[n-1].merge(s)
+			continue
+		}
+		merged = append(merged, s)
+	}
+	f.versions = merged
+}
+
+// putsBetween counts the answered puts strictly between two revisions.
+func (f *keyFacts) putsBetween(from, to kv.Revision) int64 { return countBetween(f.puts, from, to) }
+
+// countBetween counts the revisions strictly between two others in an ascending list.
+func countBetween(list []kv.Revision, from, to kv.Revision) int64 {
+	low, _ := slices.BinarySearch(list, from+1)
+	high, _ := slices.BinarySearch(list, to)
+	return int64(max(0, high-low))
+}
+
+func (e *gapEvidence) isGap(r kv.Revision) bool {
+	_, ok := slices.BinarySearch(e.gaps, r)
+	return ok
+}
+
+// allowsKeyState reports whether a gap can have left a key in state c. The key must not have been observed unchanged across
+// the gap, and its next observed version must still be reachable.
+func (e *gapEvidence) allowsKeyState(c *spec.KeyState, gap kv.Revision) bool {
+	f := e.facts[c.Pair().Key]
+	if f == nil {
+		return true
+	}
+	n, _ := slices.BinarySearchFunc(f.versions, gap, func(s observedVersion, r kv.Revision) int { return cmp.Compare(s.mod, r) })
+	if n > 0 && f.versions[n-1].until >= gap {
+		return false
+	}
+	if c.Exists() && !e.mayBeDeletedInTime(c.Pair().Key, f, gap) {
+		return false
+	}
+	for ; n < len(f.versions); n++ {
+		next := f.versions[n].pair
+		switch {
+		case next == nil && f.versions[n].mod == gap && !c.Exists():
+			return false
+		case next == nil:
+			continue
+		case next.ModRevision == gap:
+			return c.Exists() && spec.SamePair(c.Pair(), next)
+		case next.CreateRevision > gap, next.CreateRevision == linearize.NotRecorded, next.Version == linearize.NotRecorded:
+			return true
+		}
+		need := next.Version - c.Pair().Version - 1 - f.putsBetween(gap, next.ModRevision)
+		return c.Exists() && c.Pair().CreateRevision == next.CreateRevision &&
+			need >= 0 && need <= countBetween(e.gaps, gap, next.ModRevision)
+	}
+	return true
+}
+
+// mayBeDeletedInTime reports whether a key that exists after a gap can be gone when it is next seen
+// to be absent.
+func (e *gapEvidence) mayBeDeletedInTime(key string, f *keyFacts, gap kv.Revision) bool {
+	n, _ := slices.BinarySearch(f.absentAt, gap)
+	if n == len(f.absentAt) {
+		return true
+	}
+	at := f.absentAt[n]
+	return countBetween(f.deletes, gap, at+1) > 0 || countBetween(e.rangeDeletes, gap, at+1) > 0 || e.mayDelete(key) && countBetween(e.gaps, gap, at+1) > 0
+}
+
+// missingWrites returns how many writes a constraint still needs at a gap, given the key's state before that gap.
+func (e *gapEvidence) missingWrites(d *gapConstraint, c *spec.KeyState, gap kv.Revision) int64 {
+	if c == nil || !c.Exists() || c.Pair().CreateRevision != d.observed.CreateRevision {
+		return 0
+	}
+	if d.deletes {
+		return 1
+	}
+	return d.observed.Version - c.Pair().Version - 1 - e.facts[d.key].putsBetween(gap, d.to)
+}

@@ -1,0 +1,137 @@
+package kvcheck
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// Explain explains a verdict of Check. For a violation it also searches for a minimal core
+// and runs CheckValues, with a limited budget.
+func Explain(h linearize.History, v linearize.Verdict, opts linearize.Options) linearize.Explanation {
+	c := Core(h, v, opts)
+	e := linearize.NewExplanation(v, c, func(i int) linearize.CoreOperation {
+		op := &h[i]
+		w := linearize.CoreOperation{Op: i, Client: fmt.Sprint(op.Client), Call: op.Call, Return: op.Return, Words: op.Describe()}
+		if op.Outcome == linearize.Unknown {
+			w.Return = 0
+		}
+		return w
+	})
+	if v.Result == linearize.Violation && v.Judge == linearize.Witness {
+		e.Values = CheckValues(h, linearize.Options{Steps: maxValuesSteps, Poll: opts.Poll}).Result.String()
+	}
+	return e
+}
+
+// Limits on the work of Explain and FindCore.
+const (
+	maxValuesSteps   = 500_000   // for CheckValues
+	maxTrialSteps    = 50_000    // for one check of a relaxed history
+	maxMinimizeSteps = 3_000_000 // for all such checks together
+	maxMinimizeOps   = 400       // longer histories are not minimized
+)
+
+// Core returns, for a violation that Check found, operations whose answers contradict each
+// other.
+func Core(h linearize.History, v linearize.Verdict, opts linearize.Options) linearize.Contradiction {
+	if v.Result != linearize.Violation || len(v.Conflict) == 0 {
+		return linearize.Contradiction{}
+	}
+	if v.ValuesOnly {
+		return findValuesCore(h, v, opts)
+	}
+	k := &coreMinimizer{history: h, stepsLeft: maxMinimizeSteps, poll: opts.Poll}
+	if v.Rule == linearize.RuleRealTime || v.Rule == linearize.RuleOneWriter {
+		return sortedCore(linearize.Contradiction{Operations: slices.Clone(v.Conflict), Open: true, Minimal: true})
+	}
+	var scratch linearize.Verdict
+	if found := newReplayPlan(h, &scratch).findConflictingPair(); found != nil {
+		return sortedCore(linearize.Contradiction{Operations: found.conflict, Open: true, Minimal: true})
+	}
+	if len(h) > maxMinimizeOps {
+		return sortedCore(linearize.Contradiction{Operations: slices.Clone(v.Conflict)})
+	}
+	k.minimize(v)
+	return sortedCore(linearize.Contradiction{Operations: k.kept, Minimal: k.minimal})
+}
+
+func sortedCore(c linearize.Contradiction) linearize.Contradiction {
+	slices.Sort(c.Operations)
+	return c
+}
+
+// coreMinimizer searches for a minimal set of contradicting responses.
+type coreMinimizer struct {
+	history   linearize.History
+	kept      []int // the operations whose responses still count
+	stepsLeft int64
+	poll      func(int64) bool
+	minimal   bool // no check of the latest pass was undecided
+}
+
+// minimize discards responses in halves, quarters, and so on down to single ones, as long as the violation remains.
+func (k *coreMinimizer) minimize(v linearize.Verdict) {
+	for i := range k.history {
+		op := &k.history[i]
+		if op.Outcome == linearize.Answered && !spec.IsSerializable(op.Request) {
+			k.kept = append(k.kept, i)
+		}
+	}
+	if k.isViolation(v.Conflict) {
+		k.kept = slices.Clone(v.Conflict)
+	}
+	for size := max(1, len(k.kept)/2); ; size /= 2 {
+		k.minimal = true
+		for from := 0; from < len(k.kept); {
+			to := min(from+size, len(k.kept))
+			rest := slices.Concat(k.kept[:from], k.kept[to:])
+			if len(rest) > 0 && k.isViolation(rest) {
+				k.kept = rest
+			} else {
+				from = to
+			}
+		}
+		if size <= 1 {
+			return
+		}
+	}
+}
+
+// isViolation reports whether the responses of the kept operations contradict each other. It returns false if the budget
+// runs out.
+func (k *coreMinimizer) isViolation(kept []int) bool {
+	if k.stepsLeft <= 0 {
+		k.minimal = false
+		return false
+	}
+	var v linearize.Verdict
+	c := &checker{verdict: &v, replayPlan: newReplayPlan(k.relaxedHistory(kept), &v)}
+	c.budget.Limit, c.budget.Poll = min(maxTrialSteps, k.stepsLeft), k.poll
+	c.run()
+	k.stepsLeft -= c.budget.Steps + 100
+	if v.Result == linearize.Undecided {
+		k.minimal = false
+	}
+	return v.Result == linearize.Violation
+}
+
+// relaxedHistory returns the history with the outcomes of all but the kept operations changed to Unknown.
+func (k *coreMinimizer) relaxedHistory(kept []int) linearize.History {
+	keep := make([]bool, len(k.history))
+	for _, i := range kept {
+		keep[i] = true
+	}
+	var h linearize.History
+	for i, op := range k.history {
+		switch {
+		case keep[i]:
+			h = append(h, op)
+		case op.Outcome != linearize.Refused && (spec.MayWrite(op.Request) || spec.IsLeaseRequest(op.Request)):
+			h = append(h, linearize.Operation{Client: op.Client, Call: op.Call, Request: op.Request, Outcome: linearize.Unknown})
+		}
+	}
+	return h
+}

@@ -1,0 +1,99 @@
+package kvcheck
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
+)
+
+// verifyCore: by brute force, a core contradicts itself whatever the others
+// did, and if it is minimal, no part of it does.
+func verifyCore(t kvtest.TB, h linearize.History) bool {
+	t.Helper()
+	v := Check(h, linearize.Options{})
+	if v.Result != linearize.Violation {
+		return false
+	}
+	c := Core(h, v, linearize.Options{})
+	k := &coreMinimizer{history: h}
+	if len(c.Operations) == 0 || linearizableByBruteForce(k.relaxedHistory(c.Operations)) {
+		t.Fatalf("core %v is no contradiction: %v\n%s", c.Operations, v, kvtest.Format(h))
+	}
+	if !c.Minimal || c.Open {
+		return true // an open one is not about what else was recorded
+	}
+	for i := range c.Operations {
+		if rest := slices.Delete(slices.Clone(c.Operations), i, i+1); !linearizableByBruteForce(k.relaxedHistory(rest)) {
+			t.Fatalf("core %v is wrong without %d: %v\n%s", c.Operations, c.Operations[i], v, kvtest.Format(h))
+		}
+	}
+	return true
+}
+
+func TestCores(t *testing.T) {
+	cores, minimal := 0, 0
+	for f := kvtest.NoFault + 1; f < kvtest.NumFaults; f++ {
+		for seed := range uint64(300) {
+			choose := kvtest.Seeded(seed<<8 | uint64(f))
+			h := kvtest.Generate(choose, kvtest.Params{Operations: 2 + choose(6), Clients: 1 + choose(3), Keys: 1 + choose(2), UnknownPercent: 15 * choose(2), Fault: f})
+			if verifyCore(t, h) {
+				cores++
+				if Core(h, Check(h, linearize.Options{}), linearize.Options{}).Minimal {
+					minimal++
+				}
+			}
+		}
+	}
+	t.Logf("%d cores, %d of them minimal", cores, minimal)
+	if cores < 100 || minimal < cores {
+		t.Errorf("%d cores, %d of them minimal", cores, minimal)
+	}
+}
+
+func TestExplanation(t *testing.T) {
+	h := linearize.History{
+		kvtest.AnsweredOp(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
+		kvtest.AnsweredOp(1, 3, 4, kvtest.Put("x", "2"), kvtest.PutOK(3)),
+		kvtest.AnsweredOp(2, 5, 6, kvtest.Put("y", "9"), kvtest.PutOK(4)),
+		kvtest.AnsweredOp(2, 7, 8, kvtest.Get("x"), kvtest.Found(4, "x", "1", 2, 1)),
+		kvtest.AnsweredOp(3, 9, 10, kvtest.Get("y"), kvtest.Found(4, "y", "9", 4, 1)),
+	}
+	v := Check(h, linearize.Options{})
+	e := Explain(h, v, linearize.Options{})
+	want := `violation (5 operations)
+judge: revision witness, because each answer contains a revision, which shows the order of writes
+rule: an answer shows the contents of the store at its revision
+reason: operation 3 (client 2: get x: x=1 at revision 4): at revision 4 the answer would be x=2 at revision 4
+these answers contradict each other, whatever else happened; each could be right without the others:
+  operation 1 of client 1, from 3 to 4: put x 2: OK at revision 3
+  operation 3 of client 2, from 7 to 8: get x: x=1 at revision 4
+the values alone: violation`
+	if e.String() != want {
+		t.Errorf("%s\nwant\n%s", e, want)
+	}
+	text, err := json.Marshal(e)
+	if err != nil || !strings.Contains(string(text), `"core":[{"op":1,"client":"1","call":3,"return":4,"words":"put x 2: OK at revision 3"}`) {
+		t.Errorf("%s, %v", text, err)
+	}
+	right := linearize.History{h[0], h[1], h[2], h[4]}
+	if e := Explain(right, Check(right, linearize.Options{}), linearize.Options{}); !slices.Equal(e.Order, []int{0, 1, 2, 3}) || len(e.Core) > 0 || e.Values != "" {
+		t.Errorf("%+v", e)
+	}
+}
+
+// A long history with a wrong answer in it has a core of two.
+func TestCoreOfLongHistory(t *testing.T) {
+	h, _ := busyHistory(3, 20_000, 16, 50, 10)
+	if !kvtest.CorruptRead(h, func(op *linearize.Operation) bool { return op.Call > 30_000 }) {
+		t.Fatal("no read")
+	}
+	v := Check(h, linearize.Options{})
+	e := Explain(h, v, linearize.Options{})
+	if v.Result != linearize.Violation || len(e.Core) == 0 || len(e.Core) > 2 || !e.Minimal {
+		t.Errorf("%v", e)
+	}
+}

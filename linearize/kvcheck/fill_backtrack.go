@@ -1,0 +1,155 @@
+package kvcheck
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// undoChoice undoes a frame's choice.
+func (f *searchFiller) undoChoice(fr *searchFrame) {
+	switch fr.chosen.kind {
+	case chooseCandidate:
+		f.candidates[fr.chosen.index].used = false
+	case chooseRevoke:
+		delete(f.earlyRevokes, fr.chosen.index)
+	case chooseExpiry:
+	}
+	f.store.Undo(fr.mark)
+	f.placed = f.placed[:fr.placed]
+}
+
+// backtrack implements conflict-directed backjumping. keys is the conflict set: the keys on which the mismatched
+// response depends. A choice that affects one of them may be replaced by any other. The rest may be replaced only by
+// choices that affect them, and are skipped if none works. The keys that made choices fail are added to the set.
+func (f *searchFiller) backtrack(keys *keySet) int {
+	for len(f.frames) > 0 && !f.Exhausted {
+		fr := &f.frames[len(f.frames)-1]
+		touches := keys.all || fr.chosen.kind != chooseCandidate || f.candidates[fr.chosen.index].keys.intersects(keys)
+		f.undoChoice(fr)
+		fr.conflicts.union(keys)
+		if touches && f.chooseNext(fr) || !touches && f.chooseAffecting(fr, keys) {
+			return fr.at
+		}
+		if touches {
+			keys.union(&fr.conflicts)
+			f.addCandidateKeys(fr, keys)
+		}
+		f.frames = f.frames[:len(f.frames)-1]
+	}
+	return -1
+}
+
+// chooseAffecting fills a frame's gap with a candidate that affects one of the keys. The keys of all candidates that it
+// considers are added to the set.
+func (f *searchFiller) chooseAffecting(fr *searchFrame, keys *keySet) bool {
+	if f.store.UsesLeases() {
+		keys.all = true // leases may expire at any gap
+		return f.chooseNext(fr)
+	}
+	var list []int32
+	for _, key := range slices.Sorted(maps.Keys(keys.named)) {
+		list = append(list, f.byKey[key]...)
+	}
+	list = append(list, f.unindexed...)
+	slices.Sort(list)
+	list = slices.Compact(list)
+	hasCandidate := false
+	for _, n := range slices.Backward(list) {
+		if f.history[f.candidates[n].op].Call > f.firstReturn[fr.at] || !f.coversRequiredWrites(fr, n) {
+			continue
+		}
+		hasCandidate = true
+		keys.union(&f.candidates[n].keys)
+		if !fr.hasRequiredPut && f.candidates[n].reserved {
+			continue
+		}
+		c := gapChoice{kind: chooseCandidate, index: n}
+		if f.Exhausted {
+			return false
+		}
+		if f.tryChoice(fr, c) {
+			fr.chosen = c
+			return true
+		}
+		f.store.Undo(fr.mark)
+	}
+	if hasCandidate {
+		keys.union(&fr.conflicts)
+	}
+	return false
+}
+
+// coversRequiredWrites reports whether candidate n may write all keys that the frame's gap is required to write.
+func (f *searchFiller) coversRequiredWrites(fr *searchFrame, n int32) bool {
+	for _, m := range f.requiredWrites[fr.gap] {
+		if !f.candidates[n].keys.all && !f.candidates[n].keys.named[m.key] {
+			return false
+		}
+	}
+	return true
+}
+
+// addCandidateKeys adds to a conflict set the keys of all candidates that could fill the frame's gap.
+func (f *searchFiller) addCandidateKeys(fr *searchFrame, keys *keySet) {
+	if !fr.hasRequiredPut || len(f.unindexed) > 0 || f.store.UsesLeases() {
+		keys.all = true
+		return
+	}
+	for _, m := range f.requiredWrites[fr.gap] {
+		for _, n := range f.byKey[m.key] {
+			keys.union(&f.candidates[n].keys)
+		}
+	}
+}
+
+// keySet is either a finite set of keys or the set of all keys.
+type keySet struct {
+	named map[string]bool
+	all   bool
+}
+
+func (k *keySet) add(key string) {
+	if k.named == nil {
+		k.named = map[string]bool{}
+	}
+	k.named[key] = true
+}
+
+// addRequest adds the keys that a request reads or changes.
+func (k *keySet) addRequest(r kv.Request) {
+	if !spec.EachKey(r, k.add) {
+		k.all = true
+	}
+}
+
+// intersects reports whether two sets may have a key in common.
+func (k *keySet) intersects(other *keySet) bool {
+	if k.all || other.all {
+		return true
+	}
+	small, large := k.named, other.named
+	if len(small) > len(large) {
+		small, large = large, small
+	}
+	//castaway:unordered whether there is one doesn't depend on the order
+	for key := range small {
+		if large[key] {
+			return true
+		}
+	}
+	return false
+}
+
+func (k *keySet) union(other *keySet) {
+	k.all = k.all || other.all
+	if k.all {
+		return
+	}
+	//castaway:unordered a union of sets
+	for key := range other.named {
+		k.add(key)
+	}
+}

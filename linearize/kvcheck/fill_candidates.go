@@ -1,0 +1,172 @@
+package kvcheck
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// candidateWrite is a write with an unknown outcome, which may fill a gap.
+type candidateWrite struct {
+	op   int32
+	used bool
+	// class is shared by candidates with identical requests, of which only one need be tried.
+	class int32
+	keys  keySet
+	// reserved candidates may only fill gaps that require their put.
+	reserved bool
+}
+
+// reserveCandidates keeps candidates for the gaps in which a known pair was put, if there are no more
+// candidates for this pair than such gaps.
+func (f *searchFiller) reserveCandidates() {
+	if len(f.unindexed) > 0 {
+		return // a put that keeps the old value may match any pair
+	}
+	need := map[kv.KeyValue]int{}
+	for _, gap := range f.gaps {
+		for _, m := range f.requiredWrites[gap] {
+			if m.pair == nil {
+				continue
+			}
+			p := kv.KeyValue{Key: m.pair.Key, Value: m.pair.Value}
+			need[p]++
+			if need[p] == len(f.byPut[p]) {
+				for _, n := range f.byPut[p] {
+					f.candidates[n].reserved = true
+				}
+			}
+		}
+	}
+}
+
+// indexCandidate indexes candidate n by the keys and values that its request may write.
+func (f *searchFiller) indexCandidate(n int32, r kv.Request) {
+	unindexed := false
+	spec.EachOp(r, func(op kv.Request) {
+		switch op := op.(type) {
+		case kv.PutRequest:
+			f.byKey[op.Key] = append(f.byKey[op.Key], n)
+			if op.IgnoreValue {
+				unindexed = true
+				return
+			}
+			p := kv.KeyValue{Key: op.Key, Value: op.Value}
+			f.byPut[p] = append(f.byPut[p], n)
+		case kv.DeleteRangeRequest:
+			if op.End == "" {
+				f.byKey[op.Key] = append(f.byKey[op.Key], n)
+				f.byDelete[op.Key] = append(f.byDelete[op.Key], n)
+			}
+			unindexed = unindexed || op.End != ""
+		case kv.LeaseRevokeRequest:
+			unindexed = true
+		}
+	})
+	if unindexed {
+		f.unindexed = append(f.unindexed, n)
+	}
+}
+
+// addLikelyChoices adds to a frame the choices that the evidence suggests for its gap.
+func (f *searchFiller) addLikelyChoices(fr *searchFrame) {
+	required := f.requiredWrites[fr.gap]
+	// An expiring lease deletes its keys, so a deletion leaves all choices open.
+	fr.hasRequiredPut = len(required) > 0 && !required[0].deleted
+	for k := fr.at; k < len(f.order) && f.slots[k].revision() == fr.gap; k++ {
+		op := &f.history[f.order[k]]
+		if _, ok := op.Request.(kv.LeaseRevokeRequest); ok && !f.earlyRevokes[f.order[k]] && op.Call <= f.firstReturn[fr.at] {
+			fr.choices = append(fr.choices, gapChoice{kind: chooseRevoke, index: f.order[k]})
+		}
+	}
+	if len(required) > 0 && required[0].deleted {
+		f.addCandidates(fr, f.byDelete[required[0].key])
+		f.addCandidates(fr, f.unindexed)
+		return
+	}
+	if fr.hasRequiredPut {
+		list := f.byKey[required[0].key]
+		if p := required[0].pair; p != nil {
+			list = f.byPut[kv.KeyValue{Key: p.Key, Value: p.Value}]
+		}
+		f.addCandidates(fr, list)
+		f.addCandidates(fr, f.unindexed)
+		return
+	}
+	f.addConstrainedChoices(fr)
+}
+
+// addConstrainedChoices adds the candidates that satisfy the open constraints at a gap. If a constraint can't wait for a later
+// gap, only its candidates are added. Otherwise those called last come first, because most operations take effect
+// soon after their call.
+func (f *searchFiller) addConstrainedChoices(fr *searchFrame) {
+	revokes := len(fr.choices)
+	first, _ := slices.BinarySearchFunc(f.constraints, fr.gap+1, func(d gapConstraint, r kv.Revision) int { return cmp.Compare(d.to, r) })
+	for n := first; n < len(f.constraints); n++ {
+		d := &f.constraints[n]
+		if d.from >= fr.gap {
+			continue
+		}
+		missing := f.missingWrites(d, f.store.Lookup(d.key), fr.gap)
+		if missing <= 0 {
+			continue
+		}
+		if missing > countBetween(f.gaps, fr.gap, d.to) {
+			fr.choices = fr.choices[:revokes]
+			f.addChoicesFor(fr, d)
+			return
+		}
+		f.addChoicesFor(fr, d)
+	}
+	slices.SortStableFunc(fr.choices, func(a, b gapChoice) int {
+		if a.kind != b.kind || a.kind != chooseCandidate {
+			return cmp.Compare(b.kind, a.kind)
+		}
+		return cmp.Compare(b.index, a.index)
+	})
+}
+
+func (f *searchFiller) addChoicesFor(fr *searchFrame, d *gapConstraint) {
+	if d.deletes {
+		f.addCandidates(fr, f.byDelete[d.key])
+		f.addCandidates(fr, f.unindexed)
+		return
+	}
+	f.addCandidates(fr, f.byKey[d.key])
+}
+
+// addCandidates adds the unused candidates of a list that were called early enough for the gap, latest call first.
+func (f *searchFiller) addCandidates(fr *searchFrame, list []int32) {
+	for k := len(list) - 1; k >= 0; k-- {
+		c := &f.candidates[list[k]]
+		if !c.used && (fr.hasRequiredPut || !c.reserved) && f.history[c.op].Call <= f.firstReturn[fr.at] {
+			fr.choices = append(fr.choices, gapChoice{kind: chooseCandidate, index: list[k]})
+		}
+	}
+}
+
+// addRemainingChoices adds every candidate and lease expiry that may fill the gap. It returns false if that was already done, or if
+// the evidence excludes them.
+func (f *searchFiller) addRemainingChoices(fr *searchFrame) bool {
+	if fr.exhaustive || fr.hasRequiredPut {
+		return false
+	}
+	fr.exhaustive = true
+	last, _ := slices.BinarySearchFunc(f.candidates, f.firstReturn[fr.at], func(c candidateWrite, deadline int64) int {
+		if f.history[c.op].Call <= deadline {
+			return -1
+		}
+		return 1
+	})
+	for n := last - 1; n >= 0; n-- {
+		if !f.candidates[n].used && !f.candidates[n].reserved {
+			fr.choices = append(fr.choices, gapChoice{kind: chooseCandidate, index: int32(n)})
+		}
+	}
+	for _, id := range f.store.LeasesWithKeys() {
+		fr.choices = append(fr.choices, gapChoice{kind: chooseExpiry, lease: id})
+	}
+	return true
+}

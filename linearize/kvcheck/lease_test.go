@@ -1,0 +1,204 @@
+package kvcheck
+
+import (
+	"math"
+	"testing"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
+	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// bruteForceLeases tries every order with every subset of what has no answer, and lets
+// leases with keys end at any time.
+func bruteForceLeases(h linearize.History, done []bool, s *spec.Store) bool {
+	pending, soonest := false, int64(math.MaxInt64)
+	for i, op := range h {
+		if !done[i] && op.Outcome == linearize.Answered {
+			pending, soonest = true, min(soonest, op.Return)
+		}
+	}
+	if !pending {
+		return true
+	}
+	for i, op := range h {
+		if done[i] || op.Outcome == linearize.Refused || op.Call > soonest {
+			continue
+		}
+		mark := s.Mark()
+		s.SetGrantDeadline(soonest)
+		if s.Step(op.Request, op.Response) {
+			done[i] = true
+			if bruteForceLeases(h, done, s) {
+				return true
+			}
+			done[i] = false
+		}
+		s.Undo(mark)
+	}
+	for _, id := range s.LeasesWithKeys() {
+		mark := s.Mark()
+		if s.Expire(id) {
+			if bruteForceLeases(h, done, s) {
+				return true
+			}
+			s.Undo(mark)
+		}
+	}
+	return false
+}
+
+// Histories of leases and compactions get the verdict of brute force.
+func TestLeasesAgainstBruteForce(t *testing.T) {
+	results := [3]int{}
+	for seed := range uint64(4000) {
+		choose := kvtest.Seeded(seed)
+		corrupt := seed%2 == 0
+		h := kvtest.LeaseHistory(choose, 1+choose(6), corrupt)
+		s := spec.New(spec.Options{KeepPast: true, Journal: true})
+		for i := range h {
+			addIfUnknownGrant(s, &h[i])
+		}
+		want := linearize.Violation
+		if bruteForceLeases(h, make([]bool, len(h)), s) {
+			want = linearize.Linearizable
+		}
+		wantFromPorcupine(t, crosscheck.ForStore, h, want)
+		v := Check(h, linearize.Options{})
+		if v.Result != want && v.Result != linearize.Undecided || !corrupt && v.Result != linearize.Linearizable {
+			t.Fatalf("seed %d: brute force says %v, the check %v\n%s", seed, want, v, kvtest.Format(h))
+		}
+		results[v.Result]++
+	}
+	t.Logf("%d linearizable, %d violations, %d undecided", results[linearize.Linearizable], results[linearize.Violation], results[linearize.Undecided])
+	if results[linearize.Violation] < 100 || results[linearize.Undecided] > 40 {
+		t.Error(results)
+	}
+}
+
+// A list shows a lease whose grant had no answer; it must stand before the grant
+// of another one that overlaps it, or that one's put would find it gone.
+func TestListBeforeGrant(t *testing.T) {
+	h := linearize.History{
+		kvtest.UnknownOp(1, 1, kv.LeaseGrantRequest{ID: 1, TTL: 5}),
+		kvtest.AnsweredOp(2, 2, 5, kv.LeaseGrantRequest{ID: 2, TTL: 5}, kv.LeaseGrantResponse{Header: kvtest.Header(1), ID: 2, TTL: 5}),
+		kvtest.AnsweredOp(3, 3, 4, kv.LeaseListRequest{}, kv.LeaseListResponse{Header: kvtest.Header(1), Leases: []kv.LeaseID{1}}),
+		kvtest.AnsweredOp(2, 6, 7, kv.PutRequest{Key: "a", Lease: 2}, kvtest.PutOK(2)),
+		kvtest.AnsweredOp(3, 8, 9, kv.PutRequest{Key: "b", Lease: 1}, kvtest.PutOK(3)),
+	}
+	log := []linearize.Applied{{Index: 7, Revision: 1, Op: 1, Request: h[1].Request}}
+	for _, opts := range []linearize.Options{{}, {Applied: log}} {
+		if v := Check(h, opts); v.Result != linearize.Linearizable {
+			t.Error(v)
+		}
+	}
+}
+
+// A grant without an answer was called too late for an answer that depends on it,
+// whatever shows the lease before.
+func TestGrantTooLate(t *testing.T) {
+	h := linearize.History{
+		kvtest.AnsweredOp(1, 1, 3, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: kvtest.Header(1), ID: 1, TTL: 5}),
+		kvtest.UnknownOp(2, 4, kv.LeaseGrantRequest{ID: 1, TTL: 5}),
+		kvtest.AnsweredOp(3, 2, 5, kv.LeaseTimeToLiveRequest{ID: 1}, kv.LeaseTimeToLiveResponse{Header: kvtest.Header(1), ID: 1, TTL: 5, Granted: 5}),
+	}
+	if v := Check(h, linearize.Options{}); v.Result != linearize.Violation {
+		t.Error(v)
+	}
+}
+
+// A lease that ended may be granted anew, with another TTL, without an answer.
+func TestRegrantWithUnknownOutcome(t *testing.T) {
+	h := linearize.History{
+		kvtest.AnsweredOp(1, 1, 2, kv.LeaseGrantRequest{ID: 1, TTL: 5}, kv.LeaseGrantResponse{Header: kvtest.Header(1), ID: 1, TTL: 5}),
+		kvtest.UnknownOp(2, 3, kv.LeaseGrantRequest{ID: 1, TTL: 7}),
+		kvtest.AnsweredOp(3, 4, 5, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: kvtest.Header(1), ID: 1, TTL: 7}),
+	}
+	if v := Check(h, linearize.Options{}); v.Result != linearize.Linearizable {
+		t.Error(v)
+	}
+	h[1] = kvtest.AnsweredOp(2, 3, 6, kvtest.Get("a"), kvtest.NotFound(1))
+	if v := Check(h, linearize.Options{}); v.Result != linearize.Violation {
+		t.Error(v)
+	}
+}
+
+// Longer ones without a fault are never violations, whole or streamed, and seldom
+// undecided: which of several leases ended is not always told.
+func TestValidLeaseHistories(t *testing.T) {
+	undecided := 0
+	for seed := range uint64(300) {
+		h := sortedByCall(kvtest.LeaseHistory(kvtest.Seeded(seed), 60, false))
+		wantFromPorcupine(t, crosscheck.ForStore, h, linearize.Linearizable)
+		v := Check(h, linearize.Options{})
+		if v.Result == linearize.Violation {
+			t.Fatalf("seed %d: %v\n%s", seed, v, kvtest.Format(h))
+		}
+		if v.Result == linearize.Undecided {
+			undecided++
+		}
+		if v, err := checkAsStream(h, 16); err != nil || v.Result == linearize.Violation {
+			t.Fatalf("seed %d: %v, %v", seed, v, err)
+		}
+	}
+	t.Logf("%d of 300 undecided", undecided)
+	if undecided > 15 {
+		t.Errorf("%d of 300 are undecided", undecided)
+	}
+}
+
+func TestLeaseExpiry(t *testing.T) {
+	grant := kvtest.GrantOp(1, 1, 2, 1, 5)
+	attach := kvtest.AnsweredOp(1, 3, 4, kv.PutRequest{Key: "a", Lease: 1}, kvtest.PutOK(2))
+	gone := kvtest.AnsweredOp(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(3))
+	renew := kvtest.AnsweredOp(1, 7, 8, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: kvtest.Header(3), ID: 1, TTL: 5})
+	for _, test := range []struct {
+		name         string
+		h            linearize.History
+		want, values linearize.Result
+	}{
+		{"deletes keys", linearize.History{grant, attach, gone}, linearize.Linearizable, linearize.Linearizable},
+		{"makes a revision", linearize.History{grant, attach, kvtest.AnsweredOp(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(2))}, linearize.Violation, linearize.Linearizable},
+		{"makes only one", linearize.History{grant, attach, kvtest.AnsweredOp(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(4))}, linearize.Violation, linearize.Linearizable},
+		{"spares other keys", linearize.History{grant, kvtest.AnsweredOp(1, 3, 4, kvtest.Put("a", ""), kvtest.PutOK(2)), gone}, linearize.Violation, linearize.Violation},
+		{"is final", linearize.History{grant, attach, gone, renew}, linearize.Violation, linearize.Violation},
+		{"unknown grant", linearize.History{kvtest.UnknownOp(2, 4, grant.Request), attach, gone}, linearize.Linearizable, linearize.Linearizable},
+		{"unknown grant too late", linearize.History{kvtest.UnknownOp(2, 5, grant.Request), attach, gone}, linearize.Violation, linearize.Violation},
+		{"TTL is state", linearize.History{
+			kvtest.GrantOp(2, 0, 2, 1, 5), kvtest.GrantOp(1, 1, 2, 1, 9), attach, kvtest.AnsweredOp(1, 5, 6, kvtest.Put("b", ""), kvtest.PutOK(3)), renew,
+		}, linearize.Linearizable, linearize.Linearizable},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			wantFromPorcupine(t, crosscheck.ForStore, test.h, test.want)
+			if v := CheckValues(test.h, linearize.Options{}); v.Result != test.values {
+				t.Errorf("values alone: %v, want %v", v, test.values)
+			}
+		})
+	}
+}
+
+// A revoke can't have made a revision that a read saw before the revoke was called.
+func TestRevokeRespectsRealTime(t *testing.T) {
+	for call, want := range map[int64]linearize.Result{5: linearize.Linearizable, 7: linearize.Violation} {
+		h := linearize.History{
+			kvtest.GrantOp(1, 1, 2, 1, 5), kvtest.AnsweredOp(1, 3, 4, kv.PutRequest{Key: "a", Lease: 1}, kvtest.PutOK(2)),
+			kvtest.AnsweredOp(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(3)),
+			kvtest.AnsweredOp(2, call, 8, kv.LeaseRevokeRequest{ID: 1}, kv.LeaseRevokeResponse{Header: kvtest.Header(3)}),
+		}
+		wantFromPorcupine(t, crosscheck.ForStore, h, want)
+		if v := Check(h, linearize.Options{}); v.Result != want {
+			t.Errorf("called at %d: %v, want %v", call, v, want)
+		}
+	}
+}
+
+// Requests on leases that have only one order leave no doubt.
+func TestSequentialLeaseRequestsAreDecided(t *testing.T) {
+	revoke := kvtest.AnsweredOp(1, 3, 4, kv.LeaseRevokeRequest{ID: 1}, kv.LeaseRevokeResponse{Header: kvtest.Header(1)})
+	h := linearize.History{kvtest.GrantOp(1, 1, 2, 1, 5), revoke, kvtest.AnsweredOp(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(2))}
+	if v := Check(h, linearize.Options{}); v.Result != linearize.Violation {
+		t.Error(v)
+	}
+}

@@ -1,0 +1,207 @@
+package kvcheck
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/budget"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// stateTree adapts the specification to linearize.Model. A search keeps many states, but a spec.Store holds only one. So
+// a state is a node in a tree of requests, and the store moves between nodes by undoing and applying requests.
+type stateTree struct {
+	history linearize.History
+	store   *spec.Store
+	// path leads from the root to the store's current node. marks holds the journal mark before each node on it.
+	path  []*stateNode
+	marks []int
+	// gaps are the revisions that an operation with an unknown outcome may have created. It is unused if only values
+	// are compared.
+	gaps       map[kv.Revision]bool
+	valuesOnly bool
+}
+
+// stateNode is a state of the store, represented by the requests that led to it.
+type stateNode struct {
+	tree   *stateTree
+	parent *stateNode
+	op     int
+	depth  int
+	digest spec.Digest
+	// revision and compacted are not part of the digest.
+	revision, compacted kv.Revision
+}
+
+// String returns the revision or, if only values are compared, the keys and values.
+func (n *stateNode) String() string {
+	if !n.tree.valuesOnly {
+		return fmt.Sprintf("revision %d", n.revision)
+	}
+	n.tree.moveTo(n)
+	var pairs []string
+	for pair := range n.tree.store.Pairs() {
+		pairs = append(pairs, pair.String())
+	}
+	if len(pairs) == 0 {
+		return "empty"
+	}
+	slices.Sort(pairs)
+	return strings.Join(pairs, ", ")
+}
+
+func newStateTree(h linearize.History, opts spec.Options) *stateTree {
+	opts.Journal, opts.Digest = true, true
+	w := &stateTree{history: h, store: spec.New(opts), valuesOnly: opts.ValuesOnly}
+	for i := range h {
+		addIfUnknownGrant(w.store, &h[i])
+	}
+	w.store.SetGrantDeadline(math.MaxInt64)
+	w.path = []*stateNode{{tree: w, op: -1, revision: 1, compacted: -1}}
+	w.marks = []int{0}
+	return w
+}
+
+// moveTo moves the store to a node.
+func (w *stateTree) moveTo(n *stateNode) {
+	var down []*stateNode
+	for n.depth >= len(w.path) || w.path[n.depth] != n {
+		down = append(down, n)
+		n = n.parent
+	}
+	if n.depth+1 < len(w.path) {
+		w.store.Undo(w.marks[n.depth+1])
+		w.path, w.marks = w.path[:n.depth+1], w.marks[:n.depth+1]
+	}
+	for k := len(down) - 1; k >= 0; k-- {
+		mark := w.store.Mark()
+		op := &w.history[down[k].op]
+		if spec.IsLeaseRequest(op.Request) {
+			w.store.ApplyLease(op.Request, op.Response)
+		} else {
+			w.store.Apply(op.Request) //nolint:errcheck // it succeeded when the node was created
+		}
+		w.path, w.marks = append(w.path, down[k]), append(w.marks, mark)
+	}
+}
+
+// step applies operation i at a node. It compares the response only if hasResponse is set.
+func (w *stateTree) step(from *stateNode, i int, hasResponse bool) (*stateNode, bool) {
+	op := &w.history[i]
+	if hasResponse && !w.valuesOnly {
+		made := kv.Revision(0)
+		if linearize.Wrote(op.Response) {
+			made = 1
+		}
+		if from.revision != op.Response.At()-made {
+			return from, false
+		}
+	}
+	w.moveTo(from)
+	mark := w.store.Mark()
+	if !w.apply(op, hasResponse) {
+		w.store.Undo(mark)
+		return from, false
+	}
+	next := &stateNode{tree: w, parent: from, op: i, depth: from.depth + 1, digest: w.store.Digest(), revision: w.store.Revision(), compacted: w.store.Compacted()}
+	if w.valuesOnly {
+		next.revision = 0
+	}
+	if w.store.Mark() == mark {
+		return from, true // nothing changed
+	}
+	w.path, w.marks = append(w.path, next), append(w.marks, mark)
+	return next, true
+}
+
+// apply applies an operation and reports whether the specification allows it.
+func (w *stateTree) apply(op *linearize.Operation, hasResponse bool) bool {
+	seen := op.Response
+	if !hasResponse {
+		seen = nil
+	}
+	before := w.store.Revision()
+	if !w.store.Step(op.Request, seen) {
+		return false
+	}
+	return hasResponse || w.valuesOnly || w.store.Revision() == before || w.gaps[w.store.Revision()]
+}
+
+// model returns the tree as a linearize.Model whose inputs are indices into the history.
+func (w *stateTree) model() linearize.Model[*stateNode, int, struct{}] {
+	return linearize.Model[*stateNode, int, struct{}]{
+		Init: w.path[0],
+		Step: func(s *stateNode, i int, out *struct{}) (*stateNode, bool) { return s.tree.step(s, i, out != nil) },
+		Equal: func(a, b *stateNode) bool {
+			return a == b || a.digest == b.digest && a.revision == b.revision && a.compacted == b.compacted
+		},
+		Hash: func(s *stateNode) uint64 { return s.digest.Hash() },
+		ReadOnly: func(i int, out *struct{}) bool {
+			r := w.history[i].Request
+			return kv.ReadOnly(r) && !spec.IsLeaseRequest(r) || out == nil && !spec.MayWrite(r)
+		},
+		Describe: func(i int, _ *struct{}) string { return w.history[i].Describe() },
+	}
+}
+
+// events returns the operations to check and their indices in the history. If narrow is set, their intervals are
+// shrunk to what the revision order allows.
+func (w *stateTree) events(p *replayPlan, narrow bool) ([]linearize.Event[int, struct{}], []int) {
+	events := make([]linearize.Event[int, struct{}], 0, len(p.order)+len(p.unknownWrites))
+	var indices []int
+	last := int64(math.MinInt64)
+	for k := 0; k < len(p.order); {
+		to := p.slotEnd(k)
+		high := last
+		for ; k < to; k++ {
+			op := &w.history[p.order[k]]
+			e := linearize.Event[int, struct{}]{Client: op.Client, Call: op.Call, Return: op.Return, Input: int(p.order[k]), Outcome: linearize.Answered}
+			if narrow {
+				e.Call = max(e.Call, last)
+			}
+			high = max(high, op.Call)
+			events, indices = append(events, e), append(indices, int(p.order[k]))
+		}
+		last = high
+	}
+	if narrow {
+		first := int64(math.MaxInt64)
+		for to := len(p.order); to > 0; {
+			from := to - 1
+			for from > 0 && p.slots[from-1] == p.slots[to-1] {
+				from--
+			}
+			low := first
+			for k := from; k < to; k++ {
+				low = min(low, w.history[p.order[k]].Return)
+				events[k].Return = min(events[k].Return, first)
+			}
+			first, to = low, from
+		}
+	}
+	for _, i := range p.unknownWrites {
+		op := &w.history[i]
+		events = append(events, linearize.Event[int, struct{}]{Client: op.Client, Call: op.Call, Input: int(i), Outcome: linearize.Unknown})
+		indices = append(indices, int(i))
+	}
+	return events, indices
+}
+
+// checkAsModel checks a plan with linearize.CheckModel. It first narrows the intervals by revision order, which
+// removes most of the search.
+func checkAsModel(p *replayPlan, b *budget.Budget) linearize.Verdict {
+	w := newStateTree(p.history, spec.Options{KeepPast: p.readsPast})
+	w.gaps = make(map[kv.Revision]bool, len(p.gaps))
+	for _, r := range p.gaps {
+		w.gaps[r] = true
+	}
+	events, indices := w.events(p, true)
+	v := linearize.CheckModel(w.model(), events, linearize.Options{Steps: b.Limit - b.Steps, Poll: b.Poll})
+	b.Steps += v.Steps
+	v.Renumber(indices)
+	return v
+}

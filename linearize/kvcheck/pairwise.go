@@ -1,0 +1,96 @@
+package kvcheck
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/format"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// observedPair is a key-value pair that operation op read at a revision.
+type observedPair struct {
+	op   int
+	pair *kv.KeyValue
+	at   kv.Revision
+}
+
+// acknowledgedPut is a put of some key that is known to have created a revision.
+type acknowledgedPut struct {
+	op          int
+	revision    kv.Revision
+	value       string
+	ignoreValue bool // the put kept the old value
+}
+
+// findConflictingPair looks for two responses that contradict each other, whatever the other operations did. Either one
+// shows a pair that the writer of its mod revision did not put, or that had been overwritten; or both show the same
+// version of a key differently.
+func (p *replayPlan) findConflictingPair() *violation {
+	puts := map[string][]acknowledgedPut{}
+	writerOf := map[kv.Revision]int{}
+	for k, i := range p.order {
+		if p.slots[k].isRead() {
+			continue
+		}
+		op, r := &p.history[i], p.slots[k].revision()
+		writerOf[r] = int(i)
+		spec.EachPut(op.Request, op.Response, func(put kv.PutRequest) {
+			puts[put.Key] = append(puts[put.Key], acknowledgedPut{int(i), r, put.Value, put.IgnoreValue})
+		})
+	}
+	seen := map[kv.KeyValue]observedPair{} // by key and ModRevision
+	for _, i := range p.order {
+		var found *violation
+		op := &p.history[i]
+		spec.EachPair(op.Request, op.Response, func(pair *kv.KeyValue, at kv.Revision) {
+			if found == nil {
+				found = p.checkObservedPair(observedPair{int(i), pair, at}, puts[pair.Key], writerOf, seen)
+			}
+		})
+		if found != nil {
+			return found
+		}
+	}
+	return nil
+}
+
+func (p *replayPlan) checkObservedPair(w observedPair, puts []acknowledgedPut, writerOf map[kv.Revision]int, seen map[kv.KeyValue]observedPair) *violation {
+	if w.pair.ModRevision == linearize.NotRecorded {
+		return nil
+	}
+	n, ok := slices.BinarySearchFunc(puts, w.pair.ModRevision, func(q acknowledgedPut, r kv.Revision) int { return cmp.Compare(q.revision, r) })
+	maker, made := writerOf[w.pair.ModRevision]
+	switch {
+	case made && maker != w.op && (!ok || !puts[n].ignoreValue && puts[n].value != w.pair.Value):
+		return w.conflictWith(maker, fmt.Sprintf("%s shows %s as of revision %d, but %s made that revision",
+			p.describe(w.op), format.Shorten(w.pair.String()), w.pair.ModRevision, p.describe(maker)))
+	case w.pair.ModRevision > w.at:
+		return w.conflictWith(w.op, fmt.Sprintf("%s shows %s, which is newer than the revision %d that it reads", p.describe(w.op), format.KeyValue(*w.pair), w.at))
+	}
+	if ok {
+		n++
+	}
+	if n < len(puts) && puts[n].revision <= w.at && puts[n].op != w.op {
+		return w.conflictWith(puts[n].op, fmt.Sprintf("%s shows %s as of revision %d, but %s had overwritten it",
+			p.describe(w.op), format.Shorten(w.pair.String()), w.pair.ModRevision, p.describe(puts[n].op)))
+	}
+	id := kv.KeyValue{Key: w.pair.Key, ModRevision: w.pair.ModRevision}
+	if first, ok := seen[id]; !ok {
+		seen[id] = w
+	} else if !spec.SamePair(first.pair, w.pair) {
+		return w.conflictWith(first.op, fmt.Sprintf("%s shows %s, but %s shows %s", p.describe(w.op), format.KeyValue(*w.pair), p.describe(first.op), format.KeyValue(*first.pair)))
+	}
+	return nil
+}
+
+func (w *observedPair) conflictWith(other int, reason string) *violation {
+	f := &violation{rule: linearize.RuleAnswer, conflict: []int{w.op}, reason: reason}
+	if other != w.op {
+		f.conflict = append(f.conflict, other)
+	}
+	return f
+}

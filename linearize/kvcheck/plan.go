@@ -1,0 +1,219 @@
+package kvcheck
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// slot is an operation's rank in revision order: 2r if it created revision r, and 2r+1 if it returned revision r
+// without changing a key.
+type slot uint64
+
+func slotOf(op *linearize.Operation) slot {
+	s := slot(op.Response.At()) << 1
+	if !linearize.Wrote(op.Response) {
+		s |= 1
+	}
+	return s
+}
+
+func (s slot) revision() kv.Revision { return kv.Revision(s >> 1) }
+func (s slot) isRead() bool          { return s&1 == 1 }
+
+// replayPlan is a history sorted by slot, ready to be replayed.
+type replayPlan struct {
+	history linearize.History
+	// order holds the indices of the operations with a response, sorted by slot and then by call time.
+	order []int32
+	slots []slot // parallel to order
+	// unknownWrites holds the operations with an unknown outcome that may have created a revision, sorted by call time.
+	unknownWrites []int32
+	// gaps holds, in ascending order, the revisions that no acknowledged write created, up to the highest revision in
+	// any response.
+	gaps []kv.Revision
+	// firstReturn[k] is the earliest return time in order[k:]. It is nil unless there are gaps, compactions or lease
+	// requests.
+	firstReturn []int64
+	// historyIndices maps indices in history to those in the whole history, if the plan covers a window of a Stream.
+	historyIndices  []int
+	readsPast       bool // some request reads at an explicit revision
+	hasRevisionless bool // some compaction or lease request has a response
+	hasUnknownGrant bool // some lease grant has an unknown outcome
+}
+
+// violation explains why a history is not linearizable.
+type violation struct {
+	rule linearize.Rule
+	// conflict holds the indices of the operations involved.
+	conflict []int
+	// reason may be empty, in which case formatReason derives it.
+	reason string
+}
+
+// newReplayPlan sorts a valid history, and counts its operations in v.
+func newReplayPlan(h linearize.History, v *linearize.Verdict) *replayPlan {
+	p := &replayPlan{history: h, order: make([]int32, 0, len(h))}
+	for i := range h {
+		op := &h[i]
+		if op.Outcome == linearize.Refused {
+			v.Refused++
+			continue
+		}
+		c := classify(op.Request)
+		switch {
+		case c.serializable:
+			v.Serializable++
+			continue
+		case op.Outcome == linearize.Answered:
+			v.Answered++
+			p.order = append(p.order, int32(i))
+			p.readsPast = p.readsPast || c.readsPast
+			p.hasRevisionless = p.hasRevisionless || c.revisionless
+		case spec.MayWrite(op.Request):
+			p.unknownWrites = append(p.unknownWrites, int32(i))
+			p.readsPast = p.readsPast || spec.ReadsPast(op.Request)
+		default:
+			_, grant := op.Request.(kv.LeaseGrantRequest)
+			p.hasUnknownGrant = p.hasUnknownGrant || grant
+		}
+		v.Operations++
+	}
+	p.sortBySlot()
+	byCall := func(a, b int32) int { return cmp.Compare(h[a].Call, h[b].Call) }
+	if !slices.IsSortedFunc(p.unknownWrites, byCall) {
+		slices.SortStableFunc(p.unknownWrites, byCall)
+	}
+	return p
+}
+
+// requestTraits holds the properties of a request that a plan depends on.
+type requestTraits struct{ serializable, readsPast, revisionless bool }
+
+func classify(r kv.Request) requestTraits {
+	switch r := r.(type) {
+	case kv.RangeRequest:
+		return requestTraits{r.Serializable, r.Revision > 0, false}
+	case kv.PutRequest, kv.DeleteRangeRequest:
+		return requestTraits{}
+	case kv.TxnRequest:
+		return requestTraits{spec.IsSerializable(r), spec.ReadsPast(r), false}
+	}
+	return requestTraits{revisionless: spec.IsRevisionless(r)}
+}
+
+// sortBySlot sorts order and fills in slots. It uses a counting sort if slots are dense and the history is in call order,
+// as most are.
+func (p *replayPlan) sortBySlot() {
+	n := len(p.order)
+	p.slots = make([]slot, n)
+	highest, byCall := slot(0), true
+	for k, i := range p.order {
+		s := slotOf(&p.history[i])
+		p.slots[k] = s
+		highest = max(highest, s)
+		byCall = byCall && (k == 0 || p.history[p.order[k-1]].Call <= p.history[i].Call)
+	}
+	if !byCall || highest > slot(8*n+64) {
+		p.sortByComparing()
+		return
+	}
+	places := make([]int32, highest+2)
+	for _, s := range p.slots {
+		places[s+1]++
+	}
+	for s := 1; s < len(places); s++ {
+		places[s] += places[s-1]
+	}
+	order, slots := make([]int32, n), make([]slot, n)
+	for k, i := range p.order {
+		s := p.slots[k]
+		order[places[s]], slots[places[s]] = i, s
+		places[s]++
+	}
+	p.order, p.slots = order, slots
+}
+
+func (p *replayPlan) sortByComparing() {
+	slices.SortStableFunc(p.order, func(a, b int32) int {
+		x, y := &p.history[a], &p.history[b]
+		return cmp.Or(cmp.Compare(slotOf(x), slotOf(y)), cmp.Compare(x.Call, y.Call))
+	})
+	for k, i := range p.order {
+		p.slots[k] = slotOf(&p.history[i])
+	}
+}
+
+// slotEnd returns the end of the run of equal slots that begins at k.
+func (p *replayPlan) slotEnd(k int) int {
+	to := k + 1
+	for to < len(p.order) && p.slots[to] == p.slots[k] {
+		to++
+	}
+	return to
+}
+
+// checkRevisions looks for violations that show in the revisions alone: a revision below the
+// first, one made twice, or one that contradicts real time.
+func (p *replayPlan) checkRevisions() *violation {
+	latest := -1 // the operation called last among those in lower slots
+	for from := 0; from < len(p.order); {
+		to := p.slotEnd(from)
+		s := p.slots[from]
+		switch {
+		case s.revision() < 1 || !s.isRead() && s.revision() < 2:
+			return &violation{rule: linearize.RuleEveryRevision, conflict: []int{int(p.order[from])}}
+		case !s.isRead() && to-from > 1:
+			return &violation{rule: linearize.RuleOneWriter, conflict: []int{int(p.order[from]), int(p.order[from+1])}}
+		}
+		last := latest
+		for _, i := range p.order[from:to] {
+			op := &p.history[i]
+			if latest >= 0 && p.history[latest].Call > op.Return {
+				return &violation{rule: linearize.RuleRealTime, conflict: []int{latest, int(i)}}
+			}
+			if last < 0 || op.Call > p.history[last].Call {
+				last = int(i)
+			}
+		}
+		latest, from = last, to
+	}
+	return nil
+}
+
+// findGaps lists the gaps. It fails if there are more than the number of operations that
+// could fill them, including expiring leases.
+func (p *replayPlan) findGaps(expiries int) *violation {
+	return p.findGapsFrom(2, len(p.unknownWrites)+expiries)
+}
+
+// findGapsFrom lists the gaps from revision next on. It fails if there are more than maxGaps.
+func (p *replayPlan) findGapsFrom(next kv.Revision, maxGaps int) *violation {
+	for k, s := range p.slots {
+		end := s.revision()
+		if s.isRead() && end < math.MaxInt64 {
+			end++
+		}
+		for ; next < end; next++ {
+			if len(p.gaps) == maxGaps {
+				return &violation{rule: linearize.RuleEveryRevision, conflict: []int{int(p.order[k])}, reason: p.formatTooFewWrites(int(p.order[k]), next, maxGaps)}
+			}
+			p.gaps = append(p.gaps, next)
+		}
+		if !s.isRead() && s.revision() == next && next < math.MaxInt64 {
+			next++
+		}
+	}
+	if len(p.gaps) > 0 || p.hasRevisionless || p.hasUnknownGrant {
+		p.firstReturn = make([]int64, len(p.order)+1)
+		p.firstReturn[len(p.order)] = math.MaxInt64
+		for k := len(p.order) - 1; k >= 0; k-- {
+			p.firstReturn[k] = min(p.firstReturn[k+1], p.history[p.order[k]].Return)
+		}
+	}
+	return nil
+}

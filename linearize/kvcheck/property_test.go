@@ -1,0 +1,156 @@
+package kvcheck
+
+import (
+	"reflect"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// linearizableByBruteForce returns the judge by brute force: it tries every order that real time
+// allows, with every subset of the operations without an answer.
+func linearizableByBruteForce(h linearize.History) bool {
+	return bruteForce(h, make([]bool, len(h)), kvtest.NewNaiveStore())
+}
+
+func bruteForce(h linearize.History, done []bool, store *kvtest.NaiveStore) bool {
+	pending, soonest := false, int64(0)
+	for i, op := range h {
+		if !done[i] && op.Outcome == linearize.Answered && (!pending || op.Return < soonest) {
+			pending, soonest = true, op.Return
+		}
+	}
+	if !pending {
+		return true
+	}
+	for i, op := range h {
+		if done[i] || op.Outcome == linearize.Refused || op.Call > soonest {
+			continue
+		}
+		next := store.Clone()
+		resp := next.Apply(op.Request)
+		if op.Outcome == linearize.Answered && (resp == nil || !reflect.DeepEqual(resp, op.Response)) {
+			continue
+		}
+		done[i] = true
+		if bruteForce(h, done, next) {
+			return true
+		}
+		done[i] = false
+	}
+	return false
+}
+
+// verifyFaultFreeHistory: what a right store answers is linearizable, and the order says how.
+func verifyFaultFreeHistory(t *rapid.T) {
+	h := kvtest.Generate(kvtest.RapidChooser(t), kvtest.Params{
+		Operations:     rapid.IntRange(0, 40).Draw(t, "operations"),
+		Clients:        rapid.IntRange(1, 6).Draw(t, "clients"),
+		Keys:           3,
+		UnknownPercent: rapid.SampledFrom([]int{0, 10, 25}).Draw(t, "unknown"),
+		PastReads:      true,
+	})
+	v := Check(h, linearize.Options{})
+	if v.Result == linearize.Undecided && countUnknownWrites(h) > 8 {
+		return // honest: many ways to fill the gaps
+	}
+	if v.Result != linearize.Linearizable {
+		t.Fatalf("%v\n%s", v, kvtest.Format(h))
+	}
+	if why := findOrderError(h, v.Order); why != "" {
+		t.Fatalf("order %v: %s\n%s", v.Order, why, kvtest.Format(h))
+	}
+}
+
+func countUnknownWrites(h linearize.History) int {
+	n := 0
+	for _, op := range h {
+		if op.Outcome == linearize.Unknown && spec.MayWrite(op.Request) {
+			n++
+		}
+	}
+	return n
+}
+
+// findOrderError replays an order of effect on the naive store.
+func findOrderError(h linearize.History, order []int) string {
+	store := kvtest.NewNaiveStore()
+	placed := make(map[int]bool)
+	for i, at := range order {
+		for _, later := range order[i:] {
+			if h[later].Outcome == linearize.Answered && h[later].Return < h[at].Call {
+				return "against real time"
+			}
+		}
+		resp := store.Apply(h[at].Request)
+		if h[at].Outcome == linearize.Answered && (resp == nil || !reflect.DeepEqual(resp, h[at].Response)) {
+			return "another answer"
+		}
+		placed[at] = true
+	}
+	for i, op := range h {
+		if op.Outcome == linearize.Answered && !placed[i] && !spec.IsSerializable(op.Request) {
+			return "an answer without a place"
+		}
+	}
+	return ""
+}
+
+// compareWithBruteForce: on histories small enough to try every order, right or spoilt, the
+// verdict is that of brute force. It returns whether brute force found an order.
+func compareWithBruteForce(t kvtest.TB, choose kvtest.Chooser, f kvtest.Fault) bool {
+	t.Helper()
+	h := kvtest.Generate(choose, kvtest.Params{
+		Operations: 1 + choose(6), Clients: 1 + choose(4), Keys: 1 + choose(2), UnknownPercent: 30 * choose(3), Fault: f, PastReads: true,
+	})
+	want := linearize.Violation
+	if linearizableByBruteForce(h) {
+		want = linearize.Linearizable
+	}
+	v := Check(h, linearize.Options{})
+	if v.Result != want {
+		t.Fatalf("brute force says %v, the check %v\n%s", want, v, kvtest.Format(h))
+	}
+	if v.Result == linearize.Violation && (v.Reason == "" || len(v.Conflict) == 0) {
+		t.Fatalf("a violation without a reason: %+v", v)
+	}
+	return want == linearize.Linearizable
+}
+
+func TestFaultlessHistories(t *testing.T) { rapid.Check(t, verifyFaultFreeHistory) }
+
+func FuzzFaultlessHistories(f *testing.F) { f.Fuzz(rapid.MakeFuzz(verifyFaultFreeHistory)) }
+
+func TestAgainstBruteForce(t *testing.T) {
+	rapid.Check(t, againstBruteForce)
+}
+
+func FuzzAgainstBruteForce(f *testing.F) { f.Fuzz(rapid.MakeFuzz(againstBruteForce)) }
+
+func againstBruteForce(t *rapid.T) {
+	compareWithBruteForce(t, kvtest.RapidChooser(t), kvtest.Fault(rapid.IntRange(0, int(kvtest.NumFaults)-1).Draw(t, "fault")))
+}
+
+// Each fault shows in some histories and not in others; none shows without one.
+func TestFaultsAreFound(t *testing.T) {
+	for f := kvtest.NoFault; f < kvtest.NumFaults; f++ {
+		t.Run(f.String(), func(t *testing.T) {
+			right, wrong := 0, 0
+			for seed := range uint64(3000) {
+				if compareWithBruteForce(t, kvtest.Seeded(seed), f) {
+					right++
+				} else {
+					wrong++
+				}
+			}
+			t.Logf("%d linearizable, %d violations", right, wrong)
+			if (f == kvtest.NoFault) != (wrong == 0) || right == 0 {
+				t.Errorf("%d linearizable, %d violations", right, wrong)
+			}
+		})
+	}
+}

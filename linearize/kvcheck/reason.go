@@ -1,0 +1,101 @@
+package kvcheck
+
+import (
+	"fmt"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/format"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// formatReason returns the reason for a violation that does not have one yet.
+func (p *replayPlan) formatReason(f *violation) string {
+	h := p.history
+	a := p.describe(f.conflict[0])
+	switch f.rule {
+	case linearize.RuleRealTime:
+		return p.formatRealTimeViolation(f.conflict[0], f.conflict[1])
+	case linearize.RuleOneWriter:
+		return fmt.Sprintf("%s and %s both made revision %d", a, p.describe(f.conflict[1]), h[f.conflict[0]].Response.At())
+	case linearize.RuleEveryRevision:
+		return fmt.Sprintf("%s has an impossible revision: an empty store is at 1, and the first change makes 2", a)
+	case linearize.NoRule, linearize.RuleAnswer, linearize.RuleNoOrder:
+	}
+	return a + " fits no order"
+}
+
+// formatRealTimeViolation says that an operation was called after its successor in revision order had returned.
+func (p *replayPlan) formatRealTimeViolation(before, successor int) string {
+	h := p.history
+	if h[before].Response.At() == h[successor].Response.At() {
+		return fmt.Sprintf("%s was answered before %s was called, although that made the revision", p.describe(successor), p.describe(before))
+	}
+	return fmt.Sprintf("%s was called after %s had been answered, but has an older revision", p.describe(before), p.describe(successor))
+}
+
+// formatTooFewWrites says that there are too few writes to reach the revision that operation i observed.
+func (p *replayPlan) formatTooFewWrites(i int, gap kv.Revision, maxGaps int) string {
+	a := p.describe(i)
+	if maxGaps == 0 {
+		return fmt.Sprintf("%s saw revision %d, but no operation can have made revision %d", a, p.history[i].Response.At(), gap)
+	}
+	return fmt.Sprintf("%s saw revision %d, but there are too few operations to make all revisions up to it, even with the %d without an answer",
+		a, p.history[i].Response.At(), maxGaps)
+}
+
+// violation describes the furthest mismatch of a failed replay.
+func (w *replayer) violation() *violation {
+	s := w.mismatch
+	f := &violation{rule: linearize.RuleAnswer, conflict: []int{s.op}}
+	a := w.describe(s.op)
+	op := &w.history[s.op]
+	switch {
+	case s.gap != 0:
+		f.rule = linearize.RuleEveryRevision
+		f.reason = fmt.Sprintf("%s saw revision %d, but no operation without an answer can have made revision %d in a way that fits the reads",
+			a, op.Response.At(), s.gap)
+	case s.want == nil && s.err == nil:
+		f.reason = fmt.Sprintf("%s can't have this answer at revision %d", a, s.revision)
+	default:
+		f.reason = fmt.Sprintf("%s: at revision %d the %s", a, op.Response.At(), formatExpected(op, s))
+	}
+	if len(w.gaps) > 0 && s.gap == 0 {
+		f.reason += ", whichever operations made the revisions that appear in no answer"
+	}
+	return f
+}
+
+// formatExpected says what the answer would have been according to the specification.
+func formatExpected(op *linearize.Operation, s *replayMismatch) string {
+	if s.err != nil {
+		return fmt.Sprintf("store would refuse it (%v)", s.err)
+	}
+	words := format.Response(s.want)
+	if words == format.Response(op.Response) {
+		return "answer would differ in " + formatDifference(op, s.want)
+	}
+	return "answer would be " + words
+}
+
+// formatDifference names the first key-value pair that differs between two responses that print the same.
+func formatDifference(op *linearize.Operation, want kv.Response) string {
+	var saw, right []kv.KeyValue
+	spec.EachPair(op.Request, op.Response, func(p *kv.KeyValue, _ kv.Revision) { saw = append(saw, *p) })
+	spec.EachPair(op.Request, want, func(p *kv.KeyValue, _ kv.Revision) { right = append(right, *p) })
+	for i := range min(len(saw), len(right)) {
+		if saw[i] != right[i] {
+			return fmt.Sprintf("%s, not %s", format.KeyValue(right[i]), format.KeyValue(saw[i]))
+		}
+	}
+	return "its counts, or the revisions or pairs inside"
+}
+
+// describe formats operation i of the plan, with its index in the whole history.
+func (p *replayPlan) describe(i int) string {
+	number := i
+	if p.historyIndices != nil {
+		number = p.historyIndices[i]
+	}
+	return fmt.Sprintf("operation %d (client %d: %s)", number, p.history[i].Client, p.history[i].Describe())
+}

@@ -1,0 +1,247 @@
+package kvcheck
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/budget"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// Stream checks a history while it is being read. Its memory grows with the number of keys, of operations in flight,
+// and of operations with an unknown outcome, but not with the history's length. Operations must arrive in call order.
+//
+// An operation is checked once no later call can precede it in the linearization. Gaps are filled using only the
+// operations buffered at that time, and such a choice is never revised. So Stream may end undecided where Check
+// reaches a verdict, but it never reports a false violation.
+type Stream struct {
+	opts   linearize.Options
+	budget budget.Budget
+	store  *spec.Store
+	// pending holds the operations that are not checked yet, and historyIndices their indices in the whole history.
+	pending        linearize.History
+	historyIndices []int
+	// clients maps clients to their latest operations; count is the number of operations
+	// added.
+	clients  map[int]clientState
+	count    int
+	lastCall int64
+	// completeBelow is a slot below which no further operation can arrive.
+	completeBelow slot
+	// lastChecked is the judged operation that was called last.
+	lastChecked      *linearize.Operation
+	lastCheckedIndex int
+	// threshold is the number of pending operations that triggers a check.
+	threshold int
+	// ambiguous is set once an irrevocable choice was made among several possible ones. A later mismatch then proves
+	// nothing.
+	ambiguous bool
+	verdict   linearize.Verdict
+	done      bool
+}
+
+// clientState holds the return time and slot of a client's latest operation.
+type clientState struct {
+	returned    int64
+	slot        slot
+	hasReturned bool
+}
+
+const (
+	streamThreshold = 1 << 15
+	// maxPastVersions is the number of earlier versions of keys that are kept for reads at
+	// explicit revisions.
+	maxPastVersions = 1 << 20
+)
+
+// NewStream returns a checker for one history. It ignores opts.Applied.
+func NewStream(opts linearize.Options) *Stream {
+	s := &Stream{opts: opts, store: spec.New(spec.Options{KeepPast: true}), clients: map[int]clientState{}, threshold: streamThreshold, lastCall: math.MinInt64}
+	s.verdict.Judge = linearize.Witness
+	s.verdict.Why = "each answer contains a revision, which shows the order of writes; the history was judged while it was read"
+	s.budget.Limit, s.budget.Poll = opts.Steps, opts.Poll
+	if opts.Steps <= 0 {
+		s.budget.Limit = math.MaxInt64
+	}
+	return s
+}
+
+// Add judges one more operation. It returns false when the verdict is known. An error says
+// that the operation can't be part of a history (see History.Validate), or is ErrNotByCall.
+func (s *Stream) Add(op linearize.Operation) (more bool, err error) {
+	if s.done {
+		return false, nil
+	}
+	if err := op.Validate(); err != nil {
+		return false, fmt.Errorf("linearize: operation %d of client %d: %w", s.count, op.Client, err)
+	}
+	if op.Call < s.lastCall {
+		return false, fmt.Errorf("linearize: operation %d of client %d: %w", s.count, op.Client, linearize.ErrNotByCall)
+	}
+	s.lastCall = op.Call
+	if before, ok := s.clients[op.Client]; ok && before.hasReturned {
+		if before.returned > op.Call {
+			return false, fmt.Errorf("linearize: operation %d of client %d is called at %d, while another of the same client lasts until %d: "+
+				"give concurrent operations different clients", s.count, op.Client, op.Call, before.returned)
+		}
+		if before.returned < op.Call {
+			s.completeBelow = max(s.completeBelow, before.slot)
+		}
+	}
+	s.enqueue(op)
+	if len(s.pending) >= s.threshold {
+		s.checkBelow(s.completeBelow)
+	}
+	return !s.done, nil
+}
+
+// enqueue counts an operation and, unless it can be skipped, adds it to pending.
+func (s *Stream) enqueue(op linearize.Operation) {
+	number := s.count
+	s.count++
+	switch {
+	case op.Outcome == linearize.Refused:
+		s.verdict.Refused++
+		s.clients[op.Client] = clientState{op.Return, 0, true}
+		return
+	case spec.IsSerializable(op.Request):
+		s.verdict.Serializable++
+		s.clients[op.Client] = clientState{op.Return, 0, op.Outcome == linearize.Answered}
+		return
+	case op.Outcome == linearize.Answered:
+		s.clients[op.Client] = clientState{op.Return, slotOf(&op), true}
+		s.verdict.Answered++
+	default:
+		delete(s.clients, op.Client)
+		addIfUnknownGrant(s.store, &op)
+		if !spec.MayWrite(op.Request) {
+			s.verdict.Operations++
+			return
+		}
+	}
+	s.verdict.Operations++
+	s.pending, s.historyIndices = append(s.pending, op), append(s.historyIndices, number)
+}
+
+// Finish checks the remaining operations and returns the verdict, which has no Order.
+func (s *Stream) Finish() linearize.Verdict {
+	if !s.done {
+		s.checkBelow(math.MaxUint64)
+	}
+	if !s.done {
+		s.verdict.Result = linearize.Linearizable
+		s.done = true
+	}
+	s.verdict.Steps = s.budget.Steps
+	return s.verdict
+}
+
+// checkBelow replays the pending operations in slots below the given one.
+func (s *Stream) checkBelow(below slot) {
+	var counts linearize.Verdict
+	p := newReplayPlan(s.pending, &counts)
+	p.historyIndices, p.readsPast = s.historyIndices, true
+	end, _ := slices.BinarySearch(p.slots, below)
+	if found := s.checkRevisions(p); found != nil {
+		s.reportViolation(p, found)
+		return
+	}
+	if end == 0 && below != math.MaxUint64 {
+		s.threshold *= 2 // an operation has been in flight for a long time
+		return
+	}
+	p.findGapsFrom(s.store.Revision()+1, math.MaxInt)
+	w := &replayer{replayPlan: p, Budget: &s.budget, store: s.store, earlyRevokes: map[int32]bool{}}
+	w.useSearchFiller(s.opts.Watched)
+	if f, ok := w.filler.(*searchFiller); ok && below != math.MaxUint64 {
+		f.mayDelete = func(string) bool { return true } // later operations may delete any key
+	}
+	ok := w.runTo(end)
+	switch {
+	case s.budget.Exhausted:
+		s.reportUndecided(fmt.Sprintf("the budget of %d steps ended after %d operations: give more steps or time", s.budget.Steps, s.count))
+	case ok:
+		s.dropChecked(w, end)
+	case errors.Is(w.err, spec.ErrForgotten):
+		s.reportUndecided("a read names a revision so long ago that it was let go to save memory: judge the history as a whole")
+	case s.ambiguous || w.ambiguousLeases:
+		s.reportUndecided("it fits no order with what was chosen for earlier revisions that nobody was told of: judge the history as a whole")
+	default:
+		s.reportViolation(p, w.violation())
+	}
+}
+
+// checkRevisions checks the revisions in the plan against each other, and against the operations that were checked
+// earlier.
+func (s *Stream) checkRevisions(p *replayPlan) *violation {
+	if found := p.checkRevisions(); found != nil {
+		return found
+	}
+	for _, i := range p.order {
+		op := &p.history[i]
+		if s.lastChecked != nil && s.lastChecked.Call > op.Return || slotOf(op) < slot(s.store.Revision())<<1 {
+			return &violation{rule: linearize.RuleRealTime, conflict: []int{int(i)}, reason: fmt.Sprintf(
+				"%s was called after operation %d, or answered before operation %d was called, but its revision contradicts that", p.describe(int(i)), s.lastCheckedIndex, s.lastCheckedIndex)}
+		}
+	}
+	return nil
+}
+
+// dropChecked drops the operations that have been judged.
+func (s *Stream) dropChecked(w *replayer, end int) {
+	s.ambiguous = s.ambiguous || w.ambiguousLeases
+	checked := make([]bool, len(s.pending))
+	for _, i := range w.order[:end] {
+		checked[i] = true
+		if op := &s.pending[i]; s.lastChecked == nil || op.Call > s.lastChecked.Call {
+			last := *op
+			s.lastChecked, s.lastCheckedIndex = &last, s.historyIndices[i]
+		}
+	}
+	if f, ok := w.filler.(*searchFiller); ok {
+		for k := range f.frames {
+			fr := &f.frames[k]
+			s.ambiguous = s.ambiguous || !fr.hasRequiredPut || len(fr.choices) > 1
+		}
+		for k := range f.candidates {
+			if f.candidates[k].used {
+				checked[f.candidates[k].op] = true
+			}
+		}
+	}
+	kept := 0
+	for i := range s.pending {
+		if !checked[i] {
+			s.pending[kept], s.historyIndices[kept] = s.pending[i], s.historyIndices[i]
+			kept++
+		}
+	}
+	clear(s.pending[kept:])
+	s.pending, s.historyIndices = s.pending[:kept], s.historyIndices[:kept]
+	s.threshold = max(streamThreshold, 2*kept)
+	s.store.ClearJournal()
+	s.store.SetJournaling(false)
+	s.store.LimitPast(maxPastVersions)
+}
+
+func (s *Stream) reportUndecided(reason string) {
+	s.done = true
+	s.verdict.Reason = reason
+}
+
+func (s *Stream) reportViolation(p *replayPlan, f *violation) {
+	s.done = true
+	v := &s.verdict
+	v.Result, v.Rule, v.Reason = linearize.Violation, f.rule, f.reason
+	if v.Reason == "" {
+		v.Reason = p.formatReason(f)
+	}
+	for _, i := range f.conflict {
+		v.Conflict = append(v.Conflict, p.historyIndices[i])
+	}
+	slices.SortFunc(v.Conflict, cmp.Compare[int])
+}

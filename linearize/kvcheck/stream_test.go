@@ -1,0 +1,113 @@
+package kvcheck
+
+import (
+	"errors"
+	"runtime"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// sortedByCall puts a history in the order of calls.
+func sortedByCall(h linearize.History) linearize.History {
+	sorted := slices.Clone(h)
+	slices.SortStableFunc(sorted, func(a, b linearize.Operation) int { return int(a.Call - b.Call) })
+	return sorted
+}
+
+// checkAsStream judges a history with a small window, so that it is cut often.
+func checkAsStream(h linearize.History, threshold int) (linearize.Verdict, error) {
+	s := NewStream(linearize.Options{})
+	s.threshold = threshold
+	for _, op := range h {
+		more, err := s.Add(op)
+		if err != nil {
+			return linearize.Verdict{}, err
+		}
+		if !more {
+			break
+		}
+	}
+	return s.Finish(), nil
+}
+
+// A stream's verdict is that of the whole; it may be undecided, but not on right
+// histories in which everything was answered.
+func TestStreamMatchesCheck(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		choose := kvtest.RapidChooser(t)
+		f := kvtest.Fault(choose(int(kvtest.NumFaults)))
+		h := sortedByCall(kvtest.Generate(choose, kvtest.Params{
+			Operations: 1 + choose(40), Clients: 1 + choose(4), Keys: 1 + choose(3), UnknownPercent: 10 * choose(3), Fault: f, PastReads: choose(2) == 0,
+		}))
+		whole := Check(h, linearize.Options{})
+		v, err := checkAsStream(h, 1+choose(8))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if v.Result != whole.Result && v.Result != linearize.Undecided || v.Operations == whole.Operations && v.Refused != whole.Refused {
+			t.Fatalf("streamed %v\nwhole %v\n%s", v, whole, kvtest.Format(h))
+		}
+		if v.Result == linearize.Undecided && countUnknownWrites(h) == 0 {
+			t.Fatalf("undecided without need: %v\n%s", v, kvtest.Format(h))
+		}
+	})
+}
+
+func TestStreamRefuses(t *testing.T) {
+	for _, test := range []struct {
+		name    string
+		history linearize.History
+		want    error
+	}{
+		{"not by call", linearize.History{kvtest.AnsweredOp(1, 5, 6, kvtest.Get("x"), kvtest.NotFound(1)), kvtest.AnsweredOp(2, 4, 6, kvtest.Get("x"), kvtest.NotFound(1))}, linearize.ErrNotByCall},
+		{"two at a time", linearize.History{kvtest.AnsweredOp(1, 5, 8, kvtest.Get("x"), kvtest.NotFound(1)), kvtest.AnsweredOp(1, 6, 9, kvtest.Get("x"), kvtest.NotFound(1))}, nil},
+		{"invalid", linearize.History{{}}, nil},
+	} {
+		if _, err := checkAsStream(test.history, 10); err == nil || test.want != nil && !errors.Is(err, test.want) {
+			t.Errorf("%s: %v", test.name, err)
+		}
+	}
+}
+
+// The memory of a stream doesn't grow with the history.
+func TestStreamMemory(t *testing.T) {
+	h, _ := busyHistory(1, 150_000, 16, 100, 0)
+	s := NewStream(linearize.Options{})
+	s.store = spec.New(spec.Options{}) // without past versions, which do grow
+	var before, after runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&before)
+	for _, op := range h {
+		if more, err := s.Add(op); !more || err != nil {
+			t.Fatal(err, s.verdict)
+		}
+	}
+	if len(s.pending) > 2*streamThreshold {
+		t.Errorf("%d operations are pending", len(s.pending))
+	}
+	runtime.GC()
+	runtime.ReadMemStats(&after)
+	if grown := int64(after.HeapAlloc) - int64(before.HeapAlloc); grown > 30<<20 {
+		t.Errorf("the stream holds %d bytes after %d operations", grown, len(h))
+	}
+	if v := s.Finish(); v.Result != linearize.Linearizable {
+		t.Error(v)
+	}
+	runtime.KeepAlive(h)
+}
+
+func FuzzStream(f *testing.F) {
+	f.Fuzz(rapid.MakeFuzz(func(t *rapid.T) {
+		choose := kvtest.RapidChooser(t)
+		h := sortedByCall(kvtest.Generate(choose, kvtest.Params{Operations: 1 + choose(40), Clients: 1 + choose(4), Keys: 1 + choose(3), UnknownPercent: 10, Fault: kvtest.Fault(choose(int(kvtest.NumFaults)))}))
+		if v, err := checkAsStream(h, 1+choose(8)); err != nil || v.Result == linearize.Linearizable && Check(h, linearize.Options{}).Result == linearize.Violation {
+			t.Fatalf("%v, %v\n%s", v, err, kvtest.Format(h))
+		}
+	}))
+}

@@ -1,0 +1,110 @@
+package kvcheck
+
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// CheckValues judges a history and ignores revisions and versions. Use it for stores that
+// don't have etcd's revisions, or to see whether a violation shows in the values alone. If
+// no request spans several keys, each key is judged separately.
+func CheckValues(h linearize.History, opts linearize.Options) linearize.Verdict {
+	if grantsLeases(h) { // only porcupine's model lets them expire
+		v := crosscheck.ForValues(h).Check(opts)
+		v.Why = "only values are compared, and leases can expire at any time"
+		return v
+	}
+	v := linearize.Verdict{ValuesOnly: true}
+	if err := h.ValidateValues(); err != nil {
+		v.Err, v.Reason = err, err.Error()
+		return v
+	}
+	p := newReplayPlan(h, &v)
+	m, events, indices := valuesModel(p)
+	found := linearize.CheckModel(m, events, opts)
+	found.Renumber(indices)
+	v.Result, v.Judge, v.Rule, v.Reason = found.Result, found.Judge, found.Rule, found.Reason
+	v.Steps, v.Order, v.Conflict = found.Steps, found.Order, found.Conflict
+	v.Why = "only values are compared"
+	if m.Partition != nil {
+		v.Why += ", key by key"
+	}
+	return v
+}
+
+func grantsLeases(h linearize.History) bool {
+	return slices.ContainsFunc(h, func(op linearize.Operation) bool {
+		_, grant := op.Request.(kv.LeaseGrantRequest)
+		return grant && op.Outcome != linearize.Refused
+	})
+}
+
+// valuesModel returns the store without revisions as a model, the operations to judge, and
+// their indices in the history.
+func valuesModel(p *replayPlan) (linearize.Model[*stateNode, int, struct{}], []linearize.Event[int, struct{}], []int) {
+	w := newStateTree(p.history, spec.Options{ValuesOnly: true})
+	events, indices := w.events(p, false)
+	m := w.model()
+	if allSingleKey(p) {
+		w.partitionByKey(&m)
+	}
+	return m, events, indices
+}
+
+// findValuesCore implements FindCore for a violation that CheckValues found.
+func findValuesCore(h linearize.History, v linearize.Verdict, opts linearize.Options) linearize.Contradiction {
+	if grantsLeases(h) {
+		return linearize.Contradiction{Operations: v.Conflict}
+	}
+	m, events, indices := valuesModel(newReplayPlan(h, new(linearize.Verdict)))
+	event := make(map[int]int, len(indices))
+	for k, i := range indices {
+		event[i] = k
+	}
+	in := func(list []int) []int {
+		events := make([]int, len(list))
+		for k, i := range list {
+			events[k] = event[i]
+		}
+		return events
+	}
+	v.Order, v.Conflict = in(v.Order), in(v.Conflict)
+	c := linearize.ModelCore(m, events, v, opts)
+	for k, i := range c.Operations {
+		c.Operations[k] = indices[i]
+	}
+	return sortedCore(c)
+}
+
+// partitionByKey partitions the model by key, with a separate tree for each key.
+func (w *stateTree) partitionByKey(m *linearize.Model[*stateNode, int, struct{}]) {
+	m.Partition = func(i int) string { return spec.SingleKey(w.history[i].Request) }
+	roots := map[string]*stateNode{}
+	step := m.Step
+	m.Step = func(s *stateNode, i int, out *struct{}) (*stateNode, bool) {
+		if s == w.path[0] {
+			key := spec.SingleKey(w.history[i].Request)
+			if roots[key] == nil {
+				roots[key] = newStateTree(w.history, spec.Options{ValuesOnly: w.valuesOnly}).path[0]
+			}
+			s = roots[key]
+		}
+		return step(s, i, out)
+	}
+}
+
+// allSingleKey reports whether every request is about a single key.
+func allSingleKey(p *replayPlan) bool {
+	for _, list := range [][]int32{p.order, p.unknownWrites} {
+		for _, i := range list {
+			if spec.SingleKey(p.history[i].Request) == "" {
+				return false
+			}
+		}
+	}
+	return true
+}

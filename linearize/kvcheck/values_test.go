@@ -1,0 +1,94 @@
+package kvcheck
+
+import (
+	"math"
+	"reflect"
+	"testing"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
+	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
+)
+
+// The values alone: brute force on the naive store, revisions left out.
+func TestValuesAgainstBruteForce(t *testing.T) {
+	results := [3]int{}
+	for f := kvtest.NoFault; f < kvtest.NumFaults; f++ {
+		for seed := range uint64(400) {
+			choose := kvtest.Seeded(seed<<8 | uint64(f))
+			h := kvtest.Generate(choose, kvtest.Params{Operations: 1 + choose(6), Clients: 1 + choose(4), Keys: 1 + choose(2), UnknownPercent: 30 * choose(2), Fault: f})
+			want := linearize.Violation
+			if bruteForceValues(h, make([]bool, len(h)), kvtest.NewNaiveStore()) {
+				want = linearize.Linearizable
+			}
+			wantFromPorcupine(t, crosscheck.ForValues, h, want)
+			v := CheckValues(h, linearize.Options{})
+			if v.Result != want {
+				t.Fatalf("%v, seed %d: brute force says %v, the check %v\n%s", f, seed, want, v, kvtest.Format(h))
+			}
+			results[v.Result]++
+			if v.Result != linearize.Violation {
+				continue
+			}
+			core := Core(h, v, linearize.Options{})
+			if rest := (&coreMinimizer{history: h}).relaxedHistory(core.Operations); len(core.Operations) == 0 || core.Minimal && bruteForceValues(rest, make([]bool, len(rest)), kvtest.NewNaiveStore()) {
+				t.Fatalf("%v, seed %d: %v is no contradiction\n%s", f, seed, core, kvtest.Format(h))
+			}
+		}
+	}
+	if results[linearize.Violation] < 50 {
+		t.Error(results)
+	}
+}
+
+func bruteForceValues(h linearize.History, done []bool, s *kvtest.NaiveStore) bool {
+	pending, soonest := false, int64(math.MaxInt64)
+	for i, op := range h {
+		if !done[i] && op.Outcome == linearize.Answered {
+			pending, soonest = true, min(soonest, op.Return)
+		}
+	}
+	if !pending {
+		return true
+	}
+	for i, op := range h {
+		if done[i] || op.Outcome == linearize.Refused || op.Call > soonest {
+			continue
+		}
+		next := s.Clone()
+		resp := next.Apply(op.Request)
+		if op.Outcome == linearize.Answered && !reflect.DeepEqual(stripRevisions(resp), stripRevisions(op.Response)) {
+			continue
+		}
+		done[i] = true
+		if bruteForceValues(h, done, next) {
+			return true
+		}
+		done[i] = false
+	}
+	return false
+}
+
+// stripRevisions returns a copy of a NaiveStore's response without revisions and versions.
+func stripRevisions(resp kv.Response) kv.Response {
+	switch resp := resp.(type) {
+	case kv.PutResponse:
+		return kv.PutResponse{}
+	case kv.DeleteRangeResponse:
+		return kv.DeleteRangeResponse{Deleted: resp.Deleted}
+	case kv.RangeResponse:
+		stripped := kv.RangeResponse{Count: resp.Count, More: resp.More}
+		for _, pair := range resp.KVs {
+			stripped.KVs = append(stripped.KVs, kv.KeyValue{Key: pair.Key, Value: pair.Value})
+		}
+		return stripped
+	case kv.TxnResponse:
+		stripped := kv.TxnResponse{Succeeded: resp.Succeeded}
+		for _, inner := range resp.Responses {
+			stripped.Responses = append(stripped.Responses, stripRevisions(inner))
+		}
+		return stripped
+	}
+	return resp
+}

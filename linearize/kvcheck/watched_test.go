@@ -1,0 +1,66 @@
+package kvcheck
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// What watchers saw fills gaps that nothing else tells of: forty writes without
+// an answer, of which a watch says in which order they happened.
+func TestWatchedEventsFillGaps(t *testing.T) {
+	var h linearize.History
+	var watched []kv.Event
+	for i := range 40 {
+		key := string(rune('a' + i%26))
+		h = append(h, kvtest.UnknownOp(1, int64(i), kvtest.Put(key, string(rune('A'+i)))))
+	}
+	s := spec.New(spec.Options{Journal: true})
+	for _, op := range slices.Backward(h) {
+		s.ClearJournal()
+		if err := s.Apply(op.Request); err != nil {
+			t.Fatal(err)
+		}
+		watched = append(watched, s.EventsSince(0)...)
+	}
+	h = append(h, kvtest.AnsweredOp(2, 50, 51, kvtest.Delete("a", ""), kvtest.Deleted(42, 1)))
+	v := Check(h, linearize.Options{Watched: watched, Steps: 200})
+	if v.Result != linearize.Linearizable || v.Order[0] != 39 || v.Order[39] != 0 {
+		t.Error(v, v.Order)
+	}
+	// An event that no request explains fits no order.
+	watched[3].KV.Value = "?"
+	if v := Check(h, linearize.Options{Watched: watched}); v.Result != linearize.Violation {
+		t.Error(v)
+	}
+}
+
+// With the events of all revisions the verdict is the same as without, on right
+// histories and on wrong ones.
+func TestWatchedEventsChangeNoVerdict(t *testing.T) {
+	for f := kvtest.NoFault; f < kvtest.NumFaults; f++ {
+		for seed := range uint64(300) {
+			choose := kvtest.Seeded(seed<<8 | uint64(f))
+			h := kvtest.Generate(choose, kvtest.Params{Operations: 1 + choose(12), Clients: 1 + choose(4), Keys: 1 + choose(3), UnknownPercent: 15 * choose(3), Fault: f})
+			v := Check(h, linearize.Options{})
+			if v.Result != linearize.Linearizable {
+				continue
+			}
+			s := spec.New(spec.Options{Journal: true})
+			var watched []kv.Event
+			for _, i := range v.Order {
+				s.ClearJournal()
+				if s.Apply(h[i].Request) == nil {
+					watched = append(watched, s.EventsSince(0)...)
+				}
+			}
+			if w := Check(h, linearize.Options{Watched: watched}); w.Result != linearize.Linearizable {
+				t.Fatalf("%v, seed %d: %v\n%s", f, seed, w, kvtest.Format(h))
+			}
+		}
+	}
+}

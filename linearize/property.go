@@ -1,0 +1,74 @@
+package linearize
+
+import (
+	"fmt"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// PropertyName is the name of a property of a history or a run, in CamelCase.
+type PropertyName string
+
+// PropertyLinearizability is the property that a Verdict is about.
+const PropertyLinearizability PropertyName = "Linearizability"
+
+// PropertyResult says whether a property holds.
+type PropertyResult uint8
+
+const (
+	// NotChecked: there was nothing to check, or data was missing. It is not a pass.
+	NotChecked PropertyResult = iota
+	// Holds: everything that was checked is correct.
+	Holds
+	// Broken: the check found a counterexample.
+	Broken
+)
+
+// String returns the result in lower case.
+func (r PropertyResult) String() string {
+	switch r {
+	case NotChecked:
+		return "not checked"
+	case Holds:
+		return "holds"
+	case Broken:
+		return "broken"
+	}
+	return fmt.Sprintf("property result %d", uint8(r))
+}
+
+// Property is the outcome of checking a guarantee or an invariant other than linearizability.
+type Property struct {
+	Name   PropertyName   `json:"name"`
+	Result PropertyResult `json:"result"`
+	// Checked counts the operations, watches or log entries that were checked.
+	Checked int `json:"checked"`
+	// Reason is one sentence that describes the violation, or says why nothing was checked.
+	Reason string `json:"reason,omitempty"`
+	// Operations holds the indices in the history of the operations involved in the violation.
+	Operations []int `json:"operations,omitempty"`
+	// Revision is the revision at which the violation occurred, or 0.
+	Revision kv.Revision `json:"revision,omitempty"`
+}
+
+// MarshalText encodes the result as its String.
+func (r PropertyResult) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
+
+// String returns the property on one line.
+func (p Property) String() string {
+	words := fmt.Sprintf("%s: %v (%d checked)", p.Name, p.Result, p.Checked)
+	if p.Reason != "" {
+		words += ": " + p.Reason
+	}
+	return words
+}
+
+// FirstBroken returns the first violated property in the list, or nil.
+func FirstBroken(list []Property) *Property {
+	for i := range list {
+		if list[i].Result == Broken {
+			return &list[i]
+		}
+	}
+	return nil
+}

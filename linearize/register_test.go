@@ -1,0 +1,137 @@
+package linearize
+
+import (
+	"testing"
+
+	"pgregory.net/rapid"
+)
+
+// registerModel is cellModel without its lock, for the judge of registers.
+func registerModel(initial int) Model[int, cellInput, int] {
+	m := cellModel(true)
+	m.Init = initial
+	m.Value = func(s int) (any, bool) { return s, true }
+	m.Access = func(in cellInput, out *int) Access {
+		switch in.f {
+		case cellWrite:
+			return Access{Writes: true, Written: in.arg}
+		case cellSwap:
+			if out != nil && *out == 0 {
+				return Access{Misses: true, Read: in.old}
+			}
+			return Access{Reads: true, Read: in.old, Writes: true, Written: in.arg}
+		}
+		if out == nil {
+			return Access{}
+		}
+		return Access{Reads: true, Read: *out}
+	}
+	return m
+}
+
+// registerHistory returns a random history of a register in which each value is
+// written once, but for a few.
+func registerHistory(choose chooser, initial int) []Event[cellInput, int] {
+	var h []Event[cellInput, int]
+	s, m, written := initial, cellModel(false), 0
+	for i := range 1 + choose(7) {
+		moment := int64(10 * i)
+		in := cellInput{f: choose(3)}
+		if in.f != cellRead {
+			written++
+			in.arg = written
+			in.old = s
+		}
+		if choose(4) == 0 {
+			in.old = choose(4)
+		}
+		if choose(20) == 0 {
+			in.arg = choose(4)
+		}
+		e := Event[cellInput, int]{Client: i, Call: moment - int64(choose(25)), Return: moment + int64(choose(25)), Input: in, Outcome: Answered}
+		switch {
+		case in.f == cellRead:
+			e.Output = s
+		case in.f == cellSwap && s == in.old:
+			e.Output = 1
+		}
+		if choose(5) == 0 {
+			e.Outcome = Unknown
+		}
+		if e.Outcome == Answered || choose(2) == 0 {
+			s, _ = m.Step(s, in, &e.Output)
+		}
+		if choose(5) == 0 {
+			e.Output = choose(4)
+			if in.f == cellSwap {
+				e.Output %= 2
+			}
+		}
+		h = append(h, e)
+	}
+	return h
+}
+
+// verifyRegisterChecker: where the judge of registers decides, it does as brute force.
+func verifyRegisterChecker(t tester, choose chooser) (decided bool, want Result) {
+	t.Helper()
+	initial := choose(3)
+	h, m := registerHistory(choose, initial), registerModel(initial)
+	want = Violation
+	if bruteForceModel(m, h, make([]bool, len(h)), make([]bool, len(h)), initial) {
+		want = Linearizable
+	}
+	j := newModelChecker(m, h, Options{})
+	for _, part := range j.partitions() {
+		order, wrong := checkRegister(j, segment[int]{start: initial, ops: part})
+		switch {
+		case order != nil:
+			if want != Linearizable {
+				t.Fatalf("order %v, brute force found none\n%+v", order, h)
+			}
+			verifyOrder(t, m, h, order)
+		case wrong != nil && want != Violation:
+			t.Fatalf("%s, but brute force found an order\n%+v", wrong.reason, h)
+		}
+		decided = order != nil || wrong != nil
+	}
+	if v := CheckModel(m, h, Options{}); v.Result != want {
+		t.Fatalf("brute force says %v, the check %v\n%+v", want, v, h)
+	}
+	return decided, want
+}
+
+func TestRegistersAgainstBruteForce(t *testing.T) {
+	decided, results := 0, [3]int{}
+	for seed := range uint64(30_000) {
+		ok, want := verifyRegisterChecker(t, seeded(seed))
+		if ok {
+			decided++
+			results[want]++
+		}
+	}
+	if decided < 20_000 || results[Violation] < 2500 || results[Linearizable] < 2500 {
+		t.Errorf("%d decided: %v", decided, results)
+	}
+}
+
+func FuzzRegisters(f *testing.F) {
+	f.Fuzz(rapid.MakeFuzz(func(t *rapid.T) { verifyRegisterChecker(t, rapidChooser(t)) }))
+}
+
+// A value that was never written is found among values that were written often.
+func TestUnwrittenValueAmongRepeatedOnes(t *testing.T) {
+	m := registerModel(0)
+	var h []Event[cellInput, int]
+	for i := range 2000 {
+		e := Event[cellInput, int]{Client: i % 40, Call: int64(10 * i), Return: int64(10*i + 395), Outcome: Answered}
+		if e.Input = (cellInput{f: cellWrite, arg: i % 5}); i%2 == 0 {
+			e.Input, e.Output = cellInput{f: cellRead}, i/2%5
+		}
+		h = append(h, e)
+	}
+	h[1990].Output = 77
+	if v := CheckModel(m, h, Options{}); v.Result != Violation || len(v.Conflict) != 1 || v.Conflict[0] != 1990 {
+		t.Errorf("%v, conflict %v; want a violation by operation 1990", v, v.Conflict)
+	}
+}

@@ -1,0 +1,247 @@
+package linearize
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/anishathalye/porcupine"
+
+	"github.com/castaway-kv/castaway/linearize/internal/budget"
+)
+
+// searchNodeBytes is the approximate size of a searchNode, including its entry in the cache of visited states.
+const searchNodeBytes = 256
+
+// modelSearch searches for a linearization of a segment, with porcupine or quickSearch. Porcupine runs it in one
+// goroutine while the caller waits, so the fields need no lock.
+//
+// The fields searchNode.closed and duplicates, and the method dependsOnLast, prune equivalent orders. See
+// "Depth-first search" in the package documentation.
+type modelSearch[S, I, O any] struct {
+	*modelChecker[S, I, O]
+	segment[S]
+	// completed counts the operations of the segment that have a response.
+	completed int32
+	deepest   *searchNode[S]
+	arena     []searchNode[S]
+	// stepLimit is the step count at which this search stops, and bytesLeft the memory that it may still use.
+	stepLimit, bytesLeft int64
+	// bytesPerNode is the memory that is charged for each new node.
+	bytesPerNode int64
+	// stopped is set if the search ended without a result, and outOfMemory if the memory limit was the cause.
+	stopped, outOfMemory bool
+	// duplicates links each operation with an unknown outcome to the previous one with the same input.
+	duplicates map[int]duplicateBits
+}
+
+// duplicateBits holds the bits in searchNode.usedUnknown of an operation and of its previous duplicate, or 0 if there is none.
+type duplicateBits struct{ own, previous uint64 }
+
+// searchNode is a partial linearization and the state that it leads to.
+type searchNode[S any] struct {
+	state  S
+	parent *searchNode[S]
+	// placed counts the linearized operations, and completed counts those among them that have a response.
+	placed, completed int32
+	// last is the index of the last operation. noEffect is set if its outcome is unknown and it changed nothing.
+	last     int32
+	noEffect bool
+	// lastUnknown is set if the last operation's outcome is unknown, so that the next operation must depend on it.
+	lastUnknown bool
+	// usedUnknown has a bit for each linearized operation with an unknown outcome.
+	usedUnknown uint64
+	// closed is set once a read-only operation has been accepted as the successor, so that no other need be tried.
+	closed bool
+}
+
+func newModelSearch[S, I, O any](j *modelChecker[S, I, O], part segment[S], maxSteps int64) *modelSearch[S, I, O] {
+	s := &modelSearch[S, I, O]{modelChecker: j, segment: part, stepLimit: j.steps + maxSteps, bytesLeft: budget.MaxSearchBytes}
+	for _, i := range part.ops {
+		if j.hasResponse(i) {
+			s.completed++
+		}
+	}
+	s.deepest = &searchNode[S]{state: part.start, last: -1}
+	return s
+}
+
+// longestLength returns the length of the longest partial linearization, including the operations before the segment.
+func (s *modelSearch[S, I, O]) longestLength() int { return int(s.before.length() + s.deepest.placed) }
+
+// newNode allocates a child node from the arena.
+func (s *modelSearch[S, I, O]) newNode(state S, before *searchNode[S], last int) *searchNode[S] {
+	if len(s.arena) == 0 {
+		s.arena = make([]searchNode[S], min(max(32, len(s.ops)), 4096))
+	}
+	p := &s.arena[0]
+	s.arena = s.arena[1:]
+	*p = searchNode[S]{state: state, parent: before, placed: before.placed + 1, completed: before.completed, last: int32(last), usedUnknown: before.usedUnknown}
+	if p.placed > s.deepest.placed {
+		s.deepest = p
+	}
+	s.bytesLeft -= s.bytesPerNode
+	return p
+}
+
+// runPorcupine reports whether porcupine finds an order. The result is meaningless if the search was
+// stopped.
+func (s *modelSearch[S, I, O]) runPorcupine() bool {
+	start := s.deepest
+	s.duplicates = s.findDuplicates()
+	s.bytesPerNode = int64(len(s.ops)/8) + searchNodeBytes
+	ops := make([]porcupine.Operation, len(s.ops))
+	for n, i := range s.ops {
+		ops[n] = porcupine.Operation{ClientId: s.history[i].Client, Input: i, Call: s.history[i].Call, Return: s.returnTime(i)}
+	}
+	model := porcupine.Model{
+		Init: func() any { return start },
+		Step: func(from, input, _ any) (bool, any) {
+			next := s.step(from.(*searchNode[S]), input.(int))
+			return next != nil, next
+		},
+		Equal: func(a, b any) bool { return s.equivalent(a.(*searchNode[S]), b.(*searchNode[S])) },
+	}
+	if s.Hash != nil {
+		model.Hash = func(p any) uint64 { return s.Hash(p.(*searchNode[S]).state) }
+	}
+	return porcupine.CheckOperations(model, ops)
+}
+
+// equivalent reports whether two nodes with the same set of operations allow the same continuations.
+func (s *modelSearch[S, I, O]) equivalent(a, b *searchNode[S]) bool {
+	if a.lastUnknown != b.lastUnknown || !s.equal(a.state, b.state) {
+		return false
+	}
+	return !a.lastUnknown || a.last == b.last && s.equal(a.parent.state, b.parent.state)
+}
+
+// step appends operation i to a partial linearization. It returns nil if the model or a pruning rule rejects it.
+func (s *modelSearch[S, I, O]) step(from *searchNode[S], i int) *searchNode[S] {
+	if !s.takeStep() || from.closed {
+		return nil
+	}
+	if !s.hasResponse(i) {
+		return s.stepUnknown(from, i)
+	}
+	op := &s.history[i]
+	state, ok := s.Step(from.state, op.Input, &op.Output)
+	if !ok || s.feasible != nil && !s.feasible(state) || from.lastUnknown && !s.dependsOnLast(from, state, i) {
+		return nil
+	}
+	if s.ReadOnly != nil && s.ReadOnly(op.Input, &op.Output) {
+		from.closed = true
+	}
+	next := s.newNode(state, from, i)
+	next.completed++
+	return next
+}
+
+// stepUnknown appends an operation with an unknown outcome. It must change the state, unless all responses are already
+// placed: then it counts as never having taken effect.
+func (s *modelSearch[S, I, O]) stepUnknown(from *searchNode[S], i int) *searchNode[S] {
+	if from.completed == s.completed {
+		next := s.newNode(from.state, from, i)
+		next.noEffect = true
+		return next
+	}
+	t := s.duplicates[i]
+	if t.previous&^from.usedUnknown != 0 {
+		return nil
+	}
+	state, ok := s.Step(from.state, s.history[i].Input, nil)
+	if !ok || s.equal(state, from.state) || s.feasible != nil && !s.feasible(state) || from.lastUnknown && !s.dependsOnLast(from, state, i) {
+		return nil
+	}
+	next := s.newNode(state, from, i)
+	next.lastUnknown = true
+	next.usedUnknown |= t.own
+	return next
+}
+
+// dependsOnLast reports whether operation i, which leads from a node to state, depends on the node's last operation, whose
+// outcome is unknown. It does if omitting that operation, or swapping the two, gives a different result.
+func (s *modelSearch[S, I, O]) dependsOnLast(from *searchNode[S], state S, i int) bool {
+	op := &s.history[i]
+	var out *O
+	if s.hasResponse(i) {
+		out = &op.Output
+	}
+	without, ok := s.Step(from.parent.state, op.Input, out)
+	if !ok {
+		return true
+	}
+	if s.equal(without, state) {
+		return false
+	}
+	if out == nil && !s.calledBefore(i, int(from.last)) {
+		// If two operations without an answer can be swapped, the one called first comes
+		// first.
+		return true
+	}
+	after, ok := s.Step(without, s.history[from.last].Input, nil)
+	return !ok || !s.equal(after, state)
+}
+
+// calledBefore reports whether operation a was called before b. Ties are resolved by index.
+func (s *modelSearch[S, I, O]) calledBefore(a, b int) bool {
+	callA, callB := s.history[a].Call, s.history[b].Call
+	return callA < callB || callA == callB && a < b
+}
+
+// findDuplicates assigns bits to the first 64 operations with an unknown outcome, in call order.
+func (s *modelSearch[S, I, O]) findDuplicates() map[int]duplicateBits {
+	duplicates := map[int]duplicateBits{}
+	latest := map[string]uint64{}
+	own := uint64(1)
+	for _, i := range s.sortedByCall(slices.DeleteFunc(slices.Clone(s.ops), s.hasResponse)) {
+		if own == 0 {
+			break
+		}
+		input := fmt.Sprintf("%#v", s.history[i].Input)
+		duplicates[i] = duplicateBits{own, latest[input]}
+		latest[input] = own
+		own <<= 1
+	}
+	return duplicates
+}
+
+// takeStep charges one step, and returns false if the search must stop. The model then rejects everything, so that
+// porcupine returns as soon as possible.
+func (s *modelSearch[S, I, O]) takeStep() bool {
+	if !s.stopped && (s.steps >= s.stepLimit || s.bytesLeft < 0 || !s.spend()) {
+		s.stopped, s.outOfMemory = true, s.bytesLeft < 0
+	}
+	return !s.stopped
+}
+
+// order returns the longest linearization found, as indices into the history. It omits operations that never took
+// effect.
+func (s *modelSearch[S, I, O]) order() []int {
+	order := make([]int, 0, s.deepest.placed)
+	for p := s.deepest; p.placed > 0; p = p.parent {
+		if !p.noEffect {
+			order = append(order, int(p.last))
+		}
+	}
+	slices.Reverse(order)
+	return append(s.before.order(), order...)
+}
+
+// explain says where the longest order ends, and which operation can't follow.
+func (s *modelSearch[S, I, O]) explain() (string, []int) {
+	placed := make(map[int]bool, s.deepest.placed)
+	for p := s.deepest; p.placed > 0; p = p.parent {
+		placed[int(p.last)] = true
+	}
+	stuck := -1
+	for _, i := range s.ops {
+		if s.hasResponse(i) && !placed[i] && (stuck < 0 || s.history[i].Return < s.history[stuck].Return) {
+			stuck = i
+		}
+	}
+	reason := s.describeOp(stuck) + fmt.Sprintf(" fits nowhere: the longest order has %d of %d operations", s.longestLength(), s.partitionSize)
+	if s.longestLength() > 0 {
+		reason += fmt.Sprintf(" and ends in the state %v", s.deepest.state)
+	}
+	return reason, []int{stuck}
+}

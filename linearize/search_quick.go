@@ -1,0 +1,214 @@
+package linearize
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/castaway-kv/castaway/internal/mix"
+)
+
+// quickSearch is a cheaper version of porcupine's memoized depth-first search, which runs first because most
+// histories are easy. Calls and returns form a linked list, ordered by time. Placing an operation unlinks its events,
+// and reaching a return means that the search must backtrack.
+//
+// It exists for long histories. Porcupine stores a bit for every operation with every state, which is quadratic, and
+// exceeds budget.MaxSearchBytes for repeatedValues in package model's BenchmarkRegister.
+//
+// An operation without an answer has no return. It can be placed anywhere after its call,
+// or never, and it may change nothing.
+type quickSearch[S, I, O any] struct {
+	*modelSearch[S, I, O]
+	// next and prev link the list. 2n is the call of the n-th operation and 2n+1 its
+	// return. The last element is the head.
+	next, prev []int32
+	// placed is the bit set of linearized operations, and hash is its Zobrist hash. All words before low are full,
+	// and all from high on are empty.
+	placed    []uint64
+	low, high int
+	hash      uint64
+	// seen holds the visited states, bits their sets of placed operations, and table is a hash index into seen.
+	seen  []visitedState[S]
+	bits  []uint64
+	table []int32
+}
+
+// visitedState is a state with its set of placed operations: all before word low, plus those in quickSearch.bits[from:to].
+// Its size depends on the number of concurrent operations, not on the length of the history.
+type visitedState[S any] struct {
+	hash          uint64
+	state         S
+	low, from, to int32
+}
+
+// runQuick reports whether a quickSearch finds an order. The result is meaningless if the
+// search was stopped.
+func (s *modelSearch[S, I, O]) runQuick() bool {
+	q := &quickSearch[S, I, O]{modelSearch: s, placed: make([]uint64, (len(s.ops)+63)/64), table: make([]int32, 512)}
+	s.bytesPerNode = searchNodeBytes
+	q.buildEventList()
+	head := int32(2 * len(s.ops))
+	at := s.deepest
+	stack := make([]int32, 0, len(s.ops)) // the operations placed
+	for e := q.next[head]; at.completed < s.completed; {
+		if e != head && e&1 == 0 && !at.closed {
+			if next := q.place(at, e/2); next != nil {
+				stack = append(stack, e/2)
+				at, e = next, q.next[head]
+				continue
+			}
+			if s.stopped {
+				return false
+			}
+			e = q.next[e]
+			continue
+		}
+		if len(stack) == 0 {
+			return false
+		}
+		n := stack[len(stack)-1]
+		stack = stack[:len(stack)-1]
+		q.togglePlaced(n)
+		q.relink(n)
+		at, e = at.parent, q.next[2*n]
+	}
+	s.deepest = at // another order may have more operations without an answer
+	return true
+}
+
+// buildEventList builds the linked list of calls and returns.
+func (q *quickSearch[S, I, O]) buildEventList() {
+	type event struct {
+		at int64
+		e  int32
+	}
+	events := make([]event, 0, 2*len(q.ops))
+	for n, i := range q.ops {
+		events = append(events, event{q.history[i].Call, int32(2 * n)})
+		if q.hasResponse(i) {
+			events = append(events, event{q.history[i].Return, int32(2*n + 1)})
+		}
+	}
+	slices.SortFunc(events, func(a, b event) int {
+		if a.at != b.at {
+			return cmp.Compare(a.at, b.at)
+		}
+		return cmp.Or(cmp.Compare(a.e&1, b.e&1), cmp.Compare(a.e, b.e)) // at equal times, calls come first
+	})
+	links := make([]int32, 2*(2*len(q.ops)+1))
+	q.next, q.prev = links[:len(links)/2], links[len(links)/2:]
+	last := int32(2 * len(q.ops))
+	for _, v := range events {
+		q.next[last], q.prev[v.e] = v.e, last
+		last = v.e
+	}
+	q.next[last], q.prev[2*len(q.ops)] = int32(2*len(q.ops)), last
+}
+
+// place linearizes the segment's n-th operation. It returns nil if the model rejects it or the result was visited
+// before.
+func (q *quickSearch[S, I, O]) place(from *searchNode[S], n int32) *searchNode[S] {
+	if !q.takeStep() {
+		return nil
+	}
+	i := q.ops[n]
+	op := &q.history[i]
+	known := q.hasResponse(i)
+	var out *O
+	if known {
+		out = &op.Output
+	}
+	state, ok := q.Step(from.state, op.Input, out)
+	if !known && !ok {
+		state, ok = from.state, true
+	}
+	if !ok || q.feasible != nil && !q.feasible(state) {
+		return nil
+	}
+	q.togglePlaced(n)
+	if !q.markVisited(state) {
+		q.togglePlaced(n)
+		return nil
+	}
+	if known && q.ReadOnly != nil && q.ReadOnly(op.Input, out) {
+		from.closed = true
+	}
+	next := q.newNode(state, from, i)
+	if known {
+		next.completed++
+	}
+	next.noEffect = !known && q.equal(state, from.state)
+	q.unlink(n)
+	return next
+}
+
+// togglePlaced marks an operation as placed, or as not placed.
+func (q *quickSearch[S, I, O]) togglePlaced(n int32) {
+	word := int(n / 64)
+	q.placed[word] ^= 1 << (n % 64)
+	q.hash ^= mix.Bits(uint64(n) + 1)
+	q.low, q.high = min(q.low, word), max(q.high, word+1)
+	for q.low < q.high && q.placed[q.low] == math.MaxUint64 {
+		q.low++
+	}
+	for q.high > q.low && q.placed[q.high-1] == 0 {
+		q.high--
+	}
+}
+
+// unlink removes an operation's events from the list. relink undoes that, and must be called in reverse order.
+func (q *quickSearch[S, I, O]) unlink(n int32) {
+	for e := 2 * n; e <= q.lastEvent(n); e++ {
+		q.next[q.prev[e]], q.prev[q.next[e]] = q.next[e], q.prev[e]
+	}
+}
+
+func (q *quickSearch[S, I, O]) relink(n int32) {
+	for e := q.lastEvent(n); e >= 2*n; e-- {
+		q.next[q.prev[e]], q.prev[q.next[e]] = e, e
+	}
+}
+
+// lastEvent returns an operation's last event.
+func (q *quickSearch[S, I, O]) lastEvent(n int32) int32 {
+	if q.hasResponse(q.ops[n]) {
+		return 2*n + 1
+	}
+	return 2 * n
+}
+
+// markVisited remembers a state with its placed operations, and reports whether it is new.
+func (q *quickSearch[S, I, O]) markVisited(state S) bool {
+	hash := q.hash
+	if q.Hash != nil {
+		hash ^= q.Hash(state)
+	}
+	if 2*len(q.seen) >= len(q.table) {
+		q.growTable()
+	}
+	placed := q.placed[q.low:q.high]
+	slot := hash & uint64(len(q.table)-1)
+	for ; q.table[slot] != 0; slot = (slot + 1) & uint64(len(q.table)-1) {
+		r := &q.seen[q.table[slot]-1]
+		if r.hash == hash && int(r.low) == q.low && slices.Equal(q.bits[r.from:r.to], placed) && q.equal(r.state, state) {
+			return false
+		}
+	}
+	from := len(q.bits)
+	q.bits = append(q.bits, placed...)
+	q.seen = append(q.seen, visitedState[S]{hash, state, int32(q.low), int32(from), int32(len(q.bits))})
+	q.bytesLeft -= int64(8 * len(placed))
+	q.table[slot] = int32(len(q.seen))
+	return true
+}
+
+func (q *quickSearch[S, I, O]) growTable() {
+	q.table = make([]int32, 4*len(q.table))
+	for k := range q.seen {
+		slot := q.seen[k].hash & uint64(len(q.table)-1)
+		for q.table[slot] != 0 {
+			slot = (slot + 1) & uint64(len(q.table)-1)
+		}
+		q.table[slot] = int32(k + 1)
+	}
+}

@@ -1,0 +1,212 @@
+package linearize
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize/internal/spec"
+)
+
+// ErrNotByCall is returned by a streaming checker if operations are not added in the order of their calls.
+var ErrNotByCall = errors.New("operations are not in the order of their calls: sort them, or give the history as a whole to Check")
+
+// errNoOutcome reports an Outcome that is zero or out of range.
+var errNoOutcome = errors.New("it has no outcome: set Outcome to Answered, Refused or Unknown")
+
+// Validate returns an error that names the first malformed operation: one that returns before its call, whose outcome
+// contradicts its response, whose response belongs to another kind of request, or that overlaps another operation of
+// the same client. It also rejects requests that the specification does not cover. A nil error says nothing about
+// linearizability.
+func (h History) Validate() error { return h.validate(false) }
+
+// ValidateValues is like Validate, but also rejects requests that can't be checked without revisions.
+func (h History) ValidateValues() error { return h.validate(true) }
+
+// Validate is like History.Validate for a single operation.
+func (op *Operation) Validate() error { return op.validate(false) }
+
+func (h History) validate(valuesOnly bool) error {
+	for i := range h {
+		op := &h[i]
+		if err := op.validate(valuesOnly); err != nil {
+			return fmt.Errorf("linearize: operation %d of client %d: %w", i, op.Client, err)
+		}
+	}
+	return h.validateClients()
+}
+
+// validateClients checks that each client waits for an answer before its next request.
+func (h History) validateClients() error {
+	byCall := func(a, b int) int { return cmp.Compare(h[a].Call, h[b].Call) }
+	var order []int
+	if !slices.IsSortedFunc(h, func(a, b Operation) int { return cmp.Compare(a.Call, b.Call) }) {
+		order = make([]int, len(h))
+		for i := range order {
+			order[i] = i
+		}
+		slices.SortStableFunc(order, byCall)
+	}
+	var latest latestOpByClient
+	for k := range h {
+		i := k
+		if order != nil {
+			i = order[k]
+		}
+		op := &h[i]
+		if p, ok := latest.get(op.Client); ok && h[p].Outcome != Unknown && h[p].Return > op.Call {
+			return fmt.Errorf("linearize: operation %d of client %d is called at %d, while operation %d of the same client lasts until %d: "+
+				"give concurrent operations different clients", i, op.Client, op.Call, p, h[p].Return)
+		}
+		latest.set(op.Client, i)
+	}
+	return nil
+}
+
+// latestOpByClient maps a client ID to the index of its latest operation. Most IDs are small, and avoid the map.
+type latestOpByClient struct {
+	small  [256]int32 // index of the operation, plus one
+	others map[int]int
+}
+
+func (c *latestOpByClient) get(client int) (int, bool) {
+	if client >= 0 && client < len(c.small) {
+		return int(c.small[client]) - 1, c.small[client] > 0
+	}
+	i, ok := c.others[client]
+	return i, ok
+}
+
+func (c *latestOpByClient) set(client, i int) {
+	if client >= 0 && client < len(c.small) {
+		c.small[client] = int32(i + 1)
+		return
+	}
+	if c.others == nil {
+		c.others = map[int]int{}
+	}
+	c.others[client] = i
+}
+
+func (op *Operation) validate(valuesOnly bool) error {
+	if err := validateRequest(op.Request, valuesOnly); err != nil {
+		return err
+	}
+	if op.Return < op.Call && (op.Outcome != Unknown || op.Return != 0) {
+		return fmt.Errorf("it returns at %d, before its call at %d: take all timestamps from one counter", op.Return, op.Call)
+	}
+	switch op.Outcome {
+	case Unknown, Refused:
+		if op.Response != nil {
+			return fmt.Errorf("it is %v but has a response: make the outcome answered, or remove the response", op.Outcome)
+		}
+		if op.Outcome == Refused && op.Err == nil {
+			return fmt.Errorf("it is refused without an error: name the error, or make the outcome unknown")
+		}
+		return nil
+	case Answered:
+		if op.Err != nil {
+			return fmt.Errorf("it is answered but has an error, %w: make the outcome refused if the error is definite, else unknown", op.Err)
+		}
+		return validateResponse(op.Request, op.Response)
+	}
+	return errNoOutcome
+}
+
+// validateResponse checks that a response has the type that its request requires.
+func validateResponse(r kv.Request, resp kv.Response) error {
+	if resp == nil {
+		return fmt.Errorf("it is answered without a response: make the outcome unknown")
+	}
+	fits := false
+	switch r := r.(type) {
+	case kv.RangeRequest:
+		_, fits = resp.(kv.RangeResponse)
+	case kv.PutRequest:
+		_, fits = resp.(kv.PutResponse)
+	case kv.DeleteRangeRequest:
+		_, fits = resp.(kv.DeleteRangeResponse)
+	case kv.TxnRequest:
+		if txn, ok := resp.(kv.TxnResponse); ok {
+			return validateTxnResponse(r, txn)
+		}
+	case kv.CompactRequest:
+		_, fits = resp.(kv.CompactResponse)
+	case kv.LeaseGrantRequest:
+		_, fits = resp.(kv.LeaseGrantResponse)
+	case kv.LeaseRevokeRequest:
+		_, fits = resp.(kv.LeaseRevokeResponse)
+	case kv.LeaseKeepAliveRequest:
+		_, fits = resp.(kv.LeaseKeepAliveResponse)
+	case kv.LeaseTimeToLiveRequest:
+		_, fits = resp.(kv.LeaseTimeToLiveResponse)
+	case kv.LeaseListRequest:
+		_, fits = resp.(kv.LeaseListResponse)
+	}
+	if !fits {
+		return fmt.Errorf("a %T can't be answered by a %T", r, resp)
+	}
+	return nil
+}
+
+func validateTxnResponse(r kv.TxnRequest, resp kv.TxnResponse) error {
+	branch := r.Failure
+	if resp.Succeeded {
+		branch = r.Success
+	}
+	if len(resp.Responses) != len(branch) {
+		return fmt.Errorf("a transaction's branch has %d operations, but %d responses", len(branch), len(resp.Responses))
+	}
+	for i, op := range branch {
+		if err := validateResponse(op, resp.Responses[i]); err != nil {
+			return fmt.Errorf("in operation %d of a transaction: %w", i, err)
+		}
+	}
+	return nil
+}
+
+// validateRequest returns an error for requests that the specification does not cover: alarms and, if valuesOnly is set,
+// requests that depend on revisions.
+func validateRequest(r kv.Request, valuesOnly bool) error {
+	switch r := r.(type) {
+	case nil:
+		return fmt.Errorf("it has no request")
+	case kv.RangeRequest:
+		if valuesOnly && (r.Revision > 0 || spec.HasRevisionBounds(&r) || r.Target != kv.SortByKey && r.Target != kv.SortByValue) {
+			return fmt.Errorf("%q contains a revision, which can't be judged by values alone", r)
+		}
+	case kv.PutRequest, kv.DeleteRangeRequest, kv.CompactRequest,
+		kv.LeaseGrantRequest, kv.LeaseRevokeRequest, kv.LeaseKeepAliveRequest, kv.LeaseTimeToLiveRequest, kv.LeaseListRequest:
+	case kv.TxnRequest:
+		return validateTxnRequest(r, valuesOnly)
+	case kv.AlarmRequest:
+		return fmt.Errorf("%q can't be judged: only requests on keys and leases can", r)
+	default:
+		return fmt.Errorf("request of type %T: use one of kv's request types, by value", r)
+	}
+	return nil
+}
+
+func validateTxnRequest(r kv.TxnRequest, valuesOnly bool) error {
+	if valuesOnly {
+		for _, c := range r.Compare {
+			byNumber := c.Target == kv.TargetCreate || c.Target == kv.TargetMod || c.Target == kv.TargetVersion
+			if byNumber && c.Number != 0 {
+				return fmt.Errorf("%q compares a revision or version, which can't be judged by values alone: only 0 is allowed, for a missing key", r)
+			}
+		}
+	}
+	for _, branch := range [][]kv.Request{r.Success, r.Failure} {
+		for i, op := range branch {
+			if op == nil {
+				continue // the store refuses it
+			}
+			if err := validateRequest(op, valuesOnly); err != nil {
+				return fmt.Errorf("in operation %d of a transaction: %w", i, err)
+			}
+		}
+	}
+	return nil
+}

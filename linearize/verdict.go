@@ -1,0 +1,197 @@
+package linearize
+
+import (
+	"fmt"
+
+	"github.com/castaway-kv/castaway/kv"
+)
+
+// Result says whether a history is linearizable.
+type Result uint8
+
+const (
+	// Undecided: the budget was used up, or the history is malformed. It is not a pass.
+	Undecided Result = iota
+	// Linearizable: some sequential order of the operations respects real time and explains every response.
+	Linearizable
+	// Violation: there is no such order.
+	Violation
+)
+
+// String returns the result in lower case.
+func (r Result) String() string {
+	switch r {
+	case Undecided:
+		return "undecided"
+	case Linearizable:
+		return "linearizable"
+	case Violation:
+		return "violation"
+	}
+	return fmt.Sprintf("result %d", uint8(r))
+}
+
+// Options configure a check. The zero value selects the defaults.
+type Options struct {
+	// Steps is the budget in steps of the model, so that the same history and budget give
+	// the same verdict on every machine. Zero or less means DefaultSteps.
+	Steps int64
+	// Applied is the log that the members applied, in order of index, if it is known. It
+	// shows which operation made a revision that appears in no answer.
+	Applied []Applied
+	// Watched are events that watchers received, in any order. They show what changed in
+	// revisions that appear in no answer.
+	Watched []kv.Event
+	// Poll, if not nil, is called from time to time with the number of steps taken. It can
+	// show progress or enforce a time limit: if it returns false, the check ends undecided.
+	Poll func(steps int64) bool
+}
+
+// DefaultSteps returns the default budget for a history of n operations, which takes about
+// a second.
+func DefaultSteps(n int) int64 { return 1<<21 + 64*int64(n) }
+
+// Judge identifies the algorithm that reached a verdict.
+type Judge uint8
+
+const (
+	// NoJudge: the history is malformed, and was not checked.
+	NoJudge Judge = iota
+	// Witness sorts operations by the revisions in their responses. See package kvcheck.
+	Witness
+	// Sweep processes operations in real-time order and tracks every possible state.
+	Sweep
+	// Values orders the operations on a register whose values were each written only once.
+	Values
+	// Porcupine is a depth-first search for a linearization.
+	Porcupine
+)
+
+// String returns the algorithm's name.
+func (j Judge) String() string {
+	switch j {
+	case NoJudge:
+		return "none"
+	case Witness:
+		return "revision witness"
+	case Sweep:
+		return "sweep"
+	case Values:
+		return "order of values"
+	case Porcupine:
+		return "porcupine"
+	}
+	return fmt.Sprintf("judge %d", uint8(j))
+}
+
+// Verdict is the outcome of a check.
+type Verdict struct {
+	Result Result
+	// Judge is the algorithm that reached the verdict, and Rationale says why it was chosen.
+	Judge Judge
+	Why   string
+	// Rule is the violated rule, if Result is Violation.
+	Rule Rule
+	// Operations counts the checked operations: those with a response or an unknown outcome, except serializable
+	// reads.
+	Operations int
+	// Answered counts the checked operations that have a response. A history without any is trivially linearizable.
+	Answered int
+	// Serializable counts the reads that were skipped because they may be stale.
+	Serializable int
+	// Refused counts the operations that were skipped because they did not take effect.
+	Refused int
+	// Steps is the part of the budget that was used.
+	Steps int64
+	// Order is the linearization, as indices into the history. If the history is not linearizable, it is the longest
+	// partial one that was found. Operations with an unknown outcome are included only if some response depends on
+	// them.
+	Order []int
+	// Conflict lists, for a violation, the operations that the reason is about.
+	Conflict []int
+	// Reason is one sentence that says why the result is not Linearizable.
+	Reason string
+	// Err says why the history is malformed.
+	Err error
+	// ValuesOnly is set if revisions and versions in the responses were ignored.
+	ValuesOnly bool
+}
+
+// String returns the verdict on one line.
+func (v Verdict) String() string {
+	if v.Result == Linearizable {
+		return fmt.Sprintf("%v (%d operations)", v.Result, v.Operations)
+	}
+	return fmt.Sprintf("%v (%d operations): %s", v.Result, v.Operations, v.Reason)
+}
+
+// Count adds an operation with the given outcome to Operations, Answered and Refused.
+func (v *Verdict) Count(o Outcome) {
+	switch o {
+	case Refused:
+		v.Refused++
+	case Answered:
+		v.Answered++
+		fallthrough
+	case Unknown:
+		v.Operations++
+	}
+}
+
+// Renumber replaces each index i in Order and Conflict by indices[i]. Use it after checking a subset of a history.
+func (v *Verdict) Renumber(indices []int) {
+	for _, list := range [][]int{v.Order, v.Conflict} {
+		for k, i := range list {
+			list[k] = indices[i]
+		}
+	}
+}
+
+// Rule is a condition that every linearizable history satisfies. A Verdict names the one that is violated.
+type Rule uint8
+
+const (
+	// NoRule: no rule is violated.
+	NoRule Rule = iota
+	// RuleRealTime: revisions never decrease in real time.
+	RuleRealTime
+	// RuleOneWriter: no two operations create the same revision.
+	RuleOneWriter
+	// RuleEveryRevision: every revision is created by some operation.
+	RuleEveryRevision
+	// RuleAnswer: an answer shows what the store contained at its revision.
+	RuleAnswer
+	// RuleNoOrder: some order of effect explains all answers.
+	RuleNoOrder
+)
+
+// String returns the rule as a sentence.
+func (r Rule) String() string {
+	switch r {
+	case NoRule:
+		return ""
+	case RuleRealTime:
+		return "an operation never has a lower revision than an answer before its call"
+	case RuleOneWriter:
+		return "each revision is made by only one operation"
+	case RuleEveryRevision:
+		return "each revision up to the highest one in an answer is made by some operation"
+	case RuleAnswer:
+		return "an answer shows the contents of the store at its revision"
+	case RuleNoOrder:
+		return "all answers fit one order in which each operation takes effect between its call and its answer"
+	}
+	return fmt.Sprintf("rule %d", uint8(r))
+}
+
+// Contradiction is a set of operations whose answers contradict each other.
+type Contradiction struct {
+	// Operations holds indices into the history, in ascending order.
+	Operations []int
+	// Open means that the responses contradict each other whatever else happened, even if it was not recorded.
+	// Otherwise they do so provided that the history lists all requests, each of which may have taken effect at any
+	// time after its call, or never.
+	Open bool
+	// Minimal means that removing any one of the operations removes the contradiction.
+	Minimal bool
+}
