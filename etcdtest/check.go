@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/kvcheck"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
 )
@@ -37,7 +38,7 @@ func (c *Cluster) judge() error {
 		return fmt.Errorf("the cluster broke a promise: %w", err)
 	}
 	c.renumber(options.Applied, len(history))
-	if v := linearize.Check(history, options); v.Result != linearize.Linearizable {
+	if v := kvcheck.Check(history, options); v.Result != linearize.Linearizable {
 		return fmt.Errorf("what the program saw is %v: %s", v.Result, v.Reason)
 	}
 	return nil

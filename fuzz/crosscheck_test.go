@@ -12,6 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
+	"github.com/castaway-kv/castaway/linearize/kvcheck"
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
@@ -36,11 +38,11 @@ func TestCheckersAgreeOnMutatedHistories(t *testing.T) {
 		for range 20 {
 			h := mutateHistory(w.History(), rng)
 			for _, log := range [][]linearize.Applied{nil, w.AppliedLog()} {
-				main := linearize.Check(h, linearize.Options{Applied: log})
-				switch check := linearize.NewCrossCheck(h, main.Result); check.Agreement() {
-				case linearize.Disagreed:
+				main := kvcheck.Check(h, linearize.Options{Applied: log})
+				switch check := crosscheck.Run(h, main.Result); check.Agreement() {
+				case crosscheck.Disagreed:
 					t.Fatalf("with %d log records: %v\nporcupine: %v\n%s", len(log), main, check.Porcupine, formatHistory(h))
-				case linearize.Agreed:
+				case crosscheck.Agreed:
 					agreed[main.Result]++
 				default:
 				}

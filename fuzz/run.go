@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
+	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
@@ -51,7 +53,7 @@ type Outcome struct {
 	// Undecided reports that the judge gave up on the history. Detail says why.
 	Undecided bool
 	// Agreement is the result of Case.CrossCheck.
-	Agreement linearize.Agreement
+	Agreement crosscheck.Agreement
 }
 
 // IsCastawayBug reports whether the outcome is a bug in Castaway even if the run has a planted bug.
@@ -211,9 +213,9 @@ func (o *Outcome) setVerdict(v *check.Verdict) {
 // "SerializableReads" for "serializable reads".
 func propertyName(check linearize.PropertyName) string {
 	switch check {
-	case linearize.PropertyWatches:
+	case guarantee.WatchIsComplete:
 		return WatchIsComplete
-	case linearize.PropertyHonesty:
+	case guarantee.Honesty:
 		return "Honesty"
 	default:
 		var name strings.Builder
@@ -239,7 +241,7 @@ func (o *Outcome) crossCheck(w *raftsim.World, verdict *check.Verdict) {
 	}
 	end := w.Stamps() + 1
 	c := check.CrossCheck(w, end, verdict.Store.Result)
-	if o.Agreement = c.Agreement(); o.Agreement == linearize.Disagreed {
+	if o.Agreement = c.Agreement(); o.Agreement == crosscheck.Disagreed {
 		o.Property, o.Detail, o.Excuse = CheckersAgree, c.String(), ""
 	}
 }

@@ -5,13 +5,14 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
 // Every broken check is a finding, under a name that a scenario can have without quotes.
 func TestEveryBrokenCheckIsAFinding(t *testing.T) {
 	well := linearize.Verdict{Result: linearize.Linearizable}
-	for _, name := range append(linearize.PropertyNames(), "a new check") {
+	for _, name := range append(guarantee.Names(), "a new check") {
 		var o Outcome
 		o.setVerdict(&check.Verdict{
 			Result: linearize.Violation, Store: well, Commands: well,

@@ -4,9 +4,9 @@
 // Wing, "Linearizability: a correctness condition for concurrent objects", 1990). It also
 // explains the verdict.
 //
-//	verdict := linearize.Check(history, linearize.Options{})
+//	verdict := kvcheck.Check(history, linearize.Options{})
 //	if verdict.Result != linearize.Linearizable {
-//		fmt.Println(linearize.Explain(history, verdict, linearize.Options{}))
+//		fmt.Println(kvcheck.Explain(history, verdict, linearize.Options{}))
 //	}
 //
 // A [History] contains every operation of every client, on a store that was empty at the

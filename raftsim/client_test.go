@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/kvcheck"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -49,7 +50,7 @@ func TestConnectionsAreInOrder(t *testing.T) {
 	if invoked != 49 || arrived != 49 {
 		t.Errorf("%d of 50 requests were made, %d arrived", invoked+1, arrived+1)
 	}
-	if v := linearize.Check(w.History(), linearize.Options{}); v.Result != linearize.Linearizable {
+	if v := kvcheck.Check(w.History(), linearize.Options{}); v.Result != linearize.Linearizable {
 		t.Error(v)
 	}
 }

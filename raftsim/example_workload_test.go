@@ -5,6 +5,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/kvcheck"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -69,7 +70,7 @@ func ExampleWorkload() {
 		}
 	}
 	fmt.Println(puts, "puts are acknowledged")
-	fmt.Println(linearize.Check(world.History(), linearize.Options{}).Result)
+	fmt.Println(kvcheck.Check(world.History(), linearize.Options{}).Result)
 	// Output:
 	// put client 0s after a pause: true
 	// 10 puts are acknowledged

@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/kvcheck"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -130,7 +131,7 @@ func checkHistory(t interface {
 	Errorf(string, ...any)
 }, w *World,
 ) {
-	if v := linearize.Check(w.History(), linearize.Options{}); v.Result != linearize.Linearizable {
+	if v := kvcheck.Check(w.History(), linearize.Options{}); v.Result != linearize.Linearizable {
 		t.Errorf("%v", v)
 	}
 	checkEffects(t, w)

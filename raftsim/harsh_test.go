@@ -6,6 +6,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/kvcheck"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -162,7 +163,7 @@ func runHarsh(t checker, c Config) *World {
 	if !settled {
 		t.Fatal("the run ended before the cluster came to rest")
 	}
-	if linearize.Check(w.History(), linearize.Options{}).Result != linearize.Undecided {
+	if kvcheck.Check(w.History(), linearize.Options{}).Result != linearize.Undecided {
 		checkHistory(t, w)
 	}
 	return w

@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
@@ -107,16 +108,16 @@ func (w *World) HasWatched(stamp int64) bool {
 }
 
 // Record returns the data of the run for the checks beyond linearizability, see
-// linearize.CheckRecord.
-func (w *World) Record() *linearize.Record { return w.RecordUntil(w.stamps + 1) }
+// guarantee.Check.
+func (w *World) Record() *guarantee.Record { return w.RecordUntil(w.stamps + 1) }
 
 // RecordUntil returns the record as it was at a stamp.
-func (w *World) RecordUntil(stamp int64) *linearize.Record {
-	r := &linearize.Record{History: w.HistoryUntil(stamp), Applied: w.appliedBefore(stamp)}
-	r.Served = make([]linearize.Served, 0, len(r.History))
+func (w *World) RecordUntil(stamp int64) *guarantee.Record {
+	r := &guarantee.Record{History: w.HistoryUntil(stamp), Applied: w.appliedBefore(stamp)}
+	r.ServedBy = make([]guarantee.Process, 0, len(r.History))
 	for i := range r.History {
 		op := w.ops.At(i)
-		r.Served = append(r.Served, linearize.Served{Member: uint64(op.Member), Life: op.Incarnation})
+		r.ServedBy = append(r.ServedBy, guarantee.Process{Member: uint64(op.Member), Life: op.Incarnation})
 	}
 	for i := range w.streams.Len() {
 		s := w.streams.At(i)
@@ -135,15 +136,15 @@ func (w *World) RecordUntil(stamp int64) *linearize.Record {
 }
 
 // WatchRecord returns the record of a watch stream without any responses.
-func WatchRecord(s *WatchStream) linearize.Watch {
-	return linearize.Watch{
+func WatchRecord(s *WatchStream) guarantee.Watch {
+	return guarantee.Watch{
 		Name: s.Name, Span: s.Create.Span, Next: s.Next, From: s.Create.Start, PrevKV: s.Create.PrevKV,
 		NoPut: s.Create.NoPut, NoDelete: s.Create.NoDelete,
 	}
 }
 
 // hear adds a response to the record of a watch stream.
-func hear(x *linearize.Watch, d *Delivery) {
+func hear(x *guarantee.Watch, d *Delivery) {
 	if d.Response.Created && x.From == 0 {
 		x.From = d.Response.Revision + 1
 	}
@@ -153,9 +154,9 @@ func hear(x *linearize.Watch, d *Delivery) {
 }
 
 // WatchBatch converts a response. It returns false if the response says nothing about the log.
-func WatchBatch(r *watch.Response) (linearize.Batch, bool) {
+func WatchBatch(r *watch.Response) (guarantee.Batch, bool) {
 	progress := !r.Created && !r.Canceled && len(r.Events) == 0
-	return linearize.Batch{
+	return guarantee.Batch{
 		Revision: r.Revision, Events: r.Events, Progress: progress, Fragment: r.Fragment, Compacted: r.CompactRevision,
 	}, progress || len(r.Events) > 0 || r.CompactRevision != 0
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/kvcheck"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -48,7 +49,7 @@ func TestRetryRule(t *testing.T) {
 	if op.Outcome != linearize.Answered || op.Retries == 0 || op.Effect.Again <= op.Effect.Index {
 		t.Fatalf("retried by a naive client: %+v", op)
 	}
-	if v := linearize.Check(w.History(), linearize.Options{}); v.Result != linearize.Violation {
+	if v := kvcheck.Check(w.History(), linearize.Options{}); v.Result != linearize.Violation {
 		t.Errorf("it was done twice, and the judge says %v", v)
 	}
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/kvcheck"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -85,7 +86,7 @@ func breaks(t *testing.T, c Config) string {
 		}
 		return v.Property
 	}
-	if linearize.Check(w.History(), linearize.Options{}).Result == linearize.Violation {
+	if kvcheck.Check(w.History(), linearize.Options{}).Result == linearize.Violation {
 		return "linearizability"
 	}
 	return ""

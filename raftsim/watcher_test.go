@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -228,7 +229,7 @@ func TestWatchCompacted(t *testing.T) {
 	if end := events[len(events)-1]; end.KV.Value != "last" {
 		t.Errorf("the last event is %v", end)
 	}
-	if p := linearize.FirstBroken(linearize.CheckRecord(w.Record())); p != nil {
+	if p := linearize.FirstBroken(guarantee.Check(w.Record())); p != nil {
 		t.Error(p)
 	}
 }

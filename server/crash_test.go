@@ -15,6 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/kvcheck"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/replica"
 )
@@ -144,7 +145,7 @@ func (c *crowd) judge(t *testing.T, d *disk, least int) (linearize.Verdict, erro
 		}
 		log = append(log, linearize.Applied{Index: uint64(e.Index), Revision: now, Op: op, Request: request, Changed: now != before})
 	}
-	v := linearize.Check(c.seen, linearize.Options{Applied: log})
+	v := kvcheck.Check(c.seen, linearize.Options{Applied: log})
 	if v.Operations < least {
 		t.Fatalf("only %d operations", v.Operations)
 	}

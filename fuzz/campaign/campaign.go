@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz"
 	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/internal/mix"
-	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -187,7 +187,7 @@ func (c *Campaign) Load(x fuzz.Case) error {
 // odd, so that the sample includes fault-free runs: see isBurstRun.
 const DefaultCrossCheckEvery = 5
 
-// CrossChecks counts the runs whose history was also passed to porcupine, by linearize.Agreement.
+// CrossChecks counts the runs whose history was also passed to porcupine, by crosscheck.Agreement.
 type CrossChecks struct {
 	Agreed      int `json:"agreed"`
 	Disagreed   int `json:"disagreed"`
@@ -195,15 +195,15 @@ type CrossChecks struct {
 	NotCompared int `json:"not_compared"`
 }
 
-func (c *CrossChecks) count(a linearize.Agreement) {
+func (c *CrossChecks) count(a crosscheck.Agreement) {
 	switch a {
-	case linearize.Agreed:
+	case crosscheck.Agreed:
 		c.Agreed++
-	case linearize.Disagreed:
+	case crosscheck.Disagreed:
 		c.Disagreed++
-	case linearize.OutOfBudget:
+	case crosscheck.OutOfBudget:
 		c.OutOfBudget++
-	case linearize.NotCompared:
+	case crosscheck.NotCompared:
 		c.NotCompared++
 	}
 }

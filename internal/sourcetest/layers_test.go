@@ -23,6 +23,7 @@ var impure = []string{
 	"fuzz/simtest",
 	"internal/cputime",
 	"internal/seedtest",
+	"linearize/internal/kvtest",
 	"raftsim/internal/simtestutil",
 }
 

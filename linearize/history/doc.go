@@ -7,7 +7,7 @@
 //	etcd reports  what etcd's robustness tests record         OpenReport, NewReader
 //
 // There are two kinds of operations. An [Entry] with a Request belongs to an etcd-like
-// store and is judged by linearize.Check. One with the name of a function is judged by a
+// store and is judged by kvcheck.Check. One with the name of a function is judged by a
 // model of package model. If a file has separate lines for calls and returns, its
 // operations are returned in the order of their calls.
 //

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
@@ -35,7 +36,7 @@ type Prepared interface {
 	// Check judges the history.
 	Check(linearize.Options) linearize.Verdict
 	// Porcupine returns a checker that uses porcupine alone.
-	Porcupine() *linearize.PorcupineChecker
+	Porcupine() *crosscheck.Checker
 	// Core returns a small set of operations that contradict each other; see
 	// linearize.ModelCore.
 	Core(linearize.Verdict, linearize.Options) linearize.Contradiction
@@ -213,8 +214,8 @@ func (p *prepared[S, I, O]) Check(opts linearize.Options) linearize.Verdict {
 	return linearize.CheckModel(p.model, p.ops, opts)
 }
 
-func (p *prepared[S, I, O]) Porcupine() *linearize.PorcupineChecker {
-	return linearize.NewPorcupineModel(p.model, p.ops)
+func (p *prepared[S, I, O]) Porcupine() *crosscheck.Checker {
+	return crosscheck.ForModel(p.model, p.ops)
 }
 
 // Core removes answers. Then a later answer may be the first to show the initial state.

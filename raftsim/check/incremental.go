@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
@@ -15,7 +16,7 @@ type Incremental struct {
 
 	// history checks the history. It is set to nil at the first suspected violation, which suspicion describes and
 	// suspectedAt dates in logical time.
-	history     *linearize.Live
+	history     *guarantee.Incremental
 	suspicion   string
 	suspectedAt int64
 	invariants  *invariantChecker
@@ -28,7 +29,7 @@ type Incremental struct {
 }
 
 // NewIncremental returns a checker that starts at the beginning of a run.
-func NewIncremental() *Incremental { return &Incremental{history: linearize.NewLive()} }
+func NewIncremental() *Incremental { return &Incremental{history: guarantee.NewIncremental()} }
 
 // LogicalTime returns the logical time up to which the run has been processed.
 func (f *Incremental) LogicalTime() int64 { return f.logicalTime }
@@ -110,7 +111,7 @@ func (f *Incremental) processClientEvent(w *raftsim.World) {
 // processReturn processes the end of an operation.
 func (f *Incremental) processReturn(w *raftsim.World, number int, op *raftsim.Op) {
 	if f.history != nil && !isAlarm(op.Request) {
-		f.history.Return(number, &op.Operation, linearize.Served{Member: uint64(op.Member), Life: op.Incarnation})
+		f.history.Return(number, &op.Operation, guarantee.Process{Member: uint64(op.Member), Life: op.Incarnation})
 	}
 	f.invariants.processReturn(w, f.logicalTime, number, op)
 	if f.OnOpEnd != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
@@ -59,8 +60,8 @@ func TestIncrementalSuspectsEveryViolation(t *testing.T) {
 func TestEveryCheckIsMade(t *testing.T) {
 	w := simtestutil.NewWorld(t, mixedConfig(1))
 	w.RunUntil(10 * unit.Second)
-	for _, p := range linearize.CheckRecord(w.Record()) {
-		if made := p.Result == linearize.Holds; made == (p.Name == linearize.PropertyCompaction) {
+	for _, p := range guarantee.Check(w.Record()) {
+		if made := p.Result == linearize.Holds; made == (p.Name == guarantee.Compaction) {
 			t.Error(p)
 		}
 	}
@@ -159,7 +160,7 @@ func TestWatchCompactedWithoutRead(t *testing.T) {
 	}
 	const want = "never learns of revision"
 	p := linearize.FirstBroken(RunWithOptions(w, linearize.Options{}).Guarantees)
-	if p == nil || p.Name != linearize.PropertyWatches || !strings.Contains(p.Reason, want) {
+	if p == nil || p.Name != guarantee.WatchIsComplete || !strings.Contains(p.Reason, want) {
 		t.Errorf("found %v", p)
 	}
 	if _, suspicion := incremental.SuspectedViolation(); !strings.Contains(suspicion, want) {

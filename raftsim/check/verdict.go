@@ -7,6 +7,8 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/guarantee"
+	"github.com/castaway-kv/castaway/linearize/kvcheck"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
@@ -52,12 +54,12 @@ func checkUntil(w *raftsim.World, logicalTime int64, invariants []linearize.Prop
 	if options.Poll != nil {
 		record.Poll = func() { options.Poll(0) }
 	}
-	v := Verdict{Violation: w.Violation(), History: record.History, Guarantees: append(linearize.CheckRecord(record), invariants...)}
+	v := Verdict{Violation: w.Violation(), History: record.History, Guarantees: append(guarantee.Check(record), invariants...)}
 	store, numbers := storeHistory(v.History)
 	if options.Applied == nil {
 		options.Applied = renumberApplied(record.Applied, numbers)
 	}
-	v.Store = linearize.Check(store, options)
+	v.Store = kvcheck.Check(store, options)
 	for _, list := range [][]int{v.Store.Order, v.Store.Conflict} {
 		for i := range list {
 			list[i] = numbers[list[i]]

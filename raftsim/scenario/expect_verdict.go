@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
 )
@@ -46,7 +47,7 @@ func propertyNames() []string {
 // guaranteeNames lists the client guarantees other than linearizability, including the invariants of locks, leases and
 // workloads.
 var guaranteeNames = func() (names []string) {
-	for _, name := range append(linearize.PropertyNames(), check.LockOwnership, check.LeaseIsKept) {
+	for _, name := range append(guarantee.Names(), check.LockOwnership, check.LeaseIsKept) {
 		names = append(names, string(name))
 	}
 	for _, kind := range workloads {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -56,7 +57,7 @@ func (r *Result) Reason() string {
 	if p := linearize.FirstBroken(r.Guarantees); p != nil && !r.violatesLinearizability() {
 		return p.String()
 	}
-	if r.CrossCheck.Agreement() == linearize.Disagreed {
+	if r.CrossCheck.Agreement() == crosscheck.Disagreed {
 		return "the checkers disagree, which is a bug in Castaway"
 	}
 	return r.Verdict.Reason
@@ -64,7 +65,7 @@ func (r *Result) Reason() string {
 
 // violatesLinearizability reports whether the history has a violation that porcupine does not dispute.
 func (r *Result) violatesLinearizability() bool {
-	return r.Verdict.Result == linearize.Violation && r.CrossCheck.Agreement() != linearize.Disagreed
+	return r.Verdict.Result == linearize.Violation && r.CrossCheck.Agreement() != crosscheck.Disagreed
 }
 
 // ViolatedProperty returns the name of the property that Reason is about, or "".

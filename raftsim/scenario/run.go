@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -31,7 +32,7 @@ type Result struct {
 	History linearize.History
 	Verdict linearize.Verdict
 	// CrossCheck compares Verdict with porcupine's result on the same history.
-	CrossCheck linearize.CrossCheck
+	CrossCheck crosscheck.Report
 	// Guarantees contains the results for the client guarantees other than linearizability.
 	Guarantees []linearize.Property
 	// Elections is the number of elections that were won.
@@ -161,7 +162,7 @@ func (r *Result) OverallResult() linearize.Result {
 	if r.World.Violation() != nil || linearize.FirstBroken(r.Guarantees) != nil {
 		return linearize.Violation
 	}
-	if r.CrossCheck.Agreement() == linearize.Disagreed {
+	if r.CrossCheck.Agreement() == crosscheck.Disagreed {
 		return linearize.Undecided
 	}
 	return r.Verdict.Result
@@ -180,7 +181,7 @@ func (r *Result) VerdictName() string {
 // linearizable if the scenario expects another verdict or a violated property. A run on which the
 // checkers disagree is never OK.
 func (r *Result) OK() bool {
-	if r.CrossCheck.Agreement() == linearize.Disagreed {
+	if r.CrossCheck.Agreement() == crosscheck.Disagreed {
 		return false
 	}
 	asExpected := r.OverallResult() == linearize.Linearizable

@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -186,7 +187,7 @@ at 20s say 'The leader is cut off: it takes requests, but reaches no majority.'
 
 // `expect holds` and `expect violated` accept the name of every guarantee.
 func TestExpectEveryCheck(t *testing.T) {
-	for _, name := range linearize.PropertyNames() {
+	for _, name := range guarantee.Names() {
 		for _, word := range []string{"holds", "violated"} {
 			if _, err := Parse("castaway 1\nrun 1s\nexpect " + word + " " + kv.Quote(string(name)) + "\n"); err != nil {
 				t.Error(err)

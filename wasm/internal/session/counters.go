@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raftsim"
 )
 
@@ -24,10 +25,10 @@ func (t *coverage) add(op *raftsim.Op) {
 		t.returnTimes = append(t.returnTimes, uint32(op.Return))
 	}
 	get, _ := op.Request.(kv.RangeRequest)
-	t.markExercised(linearize.PropertySerializableReads, op.Return, stale && answered)
-	t.markExercised(linearize.PropertyExplicitRevisions, op.Return, get.Revision > 0 && (answered || errors.Is(op.Err, kv.ErrCompacted) || errors.Is(op.Err, kv.ErrFutureRevision)))
-	t.markExercised(linearize.PropertyHonesty, op.Return, op.Outcome == linearize.Refused)
-	t.markExercised(linearize.PropertyDurability, op.Return, answered && linearize.Wrote(op.Response))
+	t.markExercised(guarantee.SerializableReads, op.Return, stale && answered)
+	t.markExercised(guarantee.ExplicitRevisions, op.Return, get.Revision > 0 && (answered || errors.Is(op.Err, kv.ErrCompacted) || errors.Is(op.Err, kv.ErrFutureRevision)))
+	t.markExercised(guarantee.Honesty, op.Return, op.Outcome == linearize.Refused)
+	t.markExercised(guarantee.Durability, op.Return, answered && linearize.Wrote(op.Response))
 }
 
 func (t *coverage) markExercised(check linearize.PropertyName, logicalTime int64, applies bool) {
@@ -49,7 +50,7 @@ func (t *coverage) numOps(logicalTime int64) int {
 
 // exercised reports for each guarantee whether it had anything to check by a logical time.
 func (t *coverage) exercised(w *raftsim.World, logicalTime int64) map[linearize.PropertyName]bool {
-	list := map[linearize.PropertyName]bool{linearize.PropertyAppliedLog: w.HasApplied(logicalTime + 1), linearize.PropertyWatches: w.HasWatched(logicalTime)}
+	list := map[linearize.PropertyName]bool{guarantee.AppliedLog: w.HasApplied(logicalTime + 1), guarantee.WatchIsComplete: w.HasWatched(logicalTime)}
 	for check, since := range t.firstExercised {
 		list[check] = since <= logicalTime
 	}

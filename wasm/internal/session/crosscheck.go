@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -13,7 +14,7 @@ import (
 
 // finalCheck caches the cross-check of the history at the end of a scenario.
 type finalCheck struct {
-	result linearize.CrossCheck
+	result crosscheck.Report
 	// stamp is the end of the checked history, or 0 if there is no result.
 	stamp int64
 	// worldStamps is World.Stamps when stamp was computed, or -1 if the playhead was past the end.
@@ -32,7 +33,7 @@ func (s *Session) verdict(j *Checker, w *raftsim.World) protocol.Verdict {
 
 // crossCheck compares porcupine with the checker whose verdict the playground shows: the
 // incremental one up to its first doubt, and then the full one.
-func (j *Checker) crossCheck(w *raftsim.World) linearize.CrossCheck {
+func (j *Checker) crossCheck(w *raftsim.World) crosscheck.Report {
 	f, stamps := &j.final, w.Stamps()
 	if w.Now() > j.end {
 		stamps = -1
@@ -53,13 +54,13 @@ func (j *Checker) crossCheck(w *raftsim.World) linearize.CrossCheck {
 
 // withCrossCheck adds the cross-check of the history up to a time to a verdict. If the checkers
 // disagree, linearizability is undecided, and so is the run unless it violates another property.
-func withCrossCheck(v protocol.Verdict, c linearize.CrossCheck, until unit.Time) protocol.Verdict {
-	if c.Agreement() == linearize.Agreed && c.Porcupine.Operations == 0 {
+func withCrossCheck(v protocol.Verdict, c crosscheck.Report, until unit.Time) protocol.Verdict {
+	if c.Agreement() == crosscheck.Agreed && c.Porcupine.Operations == 0 {
 		return v
 	}
 	v.CrossCheck = &protocol.CrossCheck{
 		Text:      fmt.Sprintf("Cross-check up to %s: %v.", formatTime(until), c),
-		Disagreed: c.Agreement() == linearize.Disagreed,
+		Disagreed: c.Agreement() == crosscheck.Disagreed,
 	}
 	if !v.CrossCheck.Disagreed {
 		return v

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -17,7 +18,7 @@ func TestCrossCheckAtTheEnd(t *testing.T) {
 	if c := v.CrossCheck; c == nil || c.Disagreed || !strings.Contains(c.Text, "porcupine agree") {
 		t.Errorf("at the end: %+v", c)
 	}
-	opposite := linearize.CrossCheck{Main: linearize.Linearizable}
+	opposite := crosscheck.Report{Main: linearize.Linearizable}
 	opposite.Porcupine.Result = linearize.Violation
 	if v = withCrossCheck(v, opposite, 0); v.Result != protocol.ResultUndecided || !v.CrossCheck.Disagreed {
 		t.Errorf("after a disagreement: %+v", v)

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
@@ -63,12 +64,12 @@ func violationReason(w *raftsim.World, v *check.Verdict) string {
 }
 
 // unrecordedGuarantees are the guarantees for which a simulated run records no data.
-var unrecordedGuarantees = []linearize.PropertyName{linearize.PropertyCompaction}
+var unrecordedGuarantees = []linearize.PropertyName{guarantee.Compaction}
 
 // listedGuarantees are the guarantees that a verdict lists after linearizability and before the workloads'
 // invariants.
 var listedGuarantees = func() (names []linearize.PropertyName) {
-	for _, name := range linearize.PropertyNames() {
+	for _, name := range guarantee.Names() {
 		if !slices.Contains(unrecordedGuarantees, name) {
 			names = append(names, name)
 		}

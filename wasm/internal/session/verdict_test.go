@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
@@ -27,7 +28,7 @@ func TestCoverageTracksEveryGuarantee(t *testing.T) {
 		counted.add(&raftsim.Op{Operation: op})
 	}
 	checked := counted.exercised(w, 3)
-	for _, name := range linearize.PropertyNames() {
+	for _, name := range guarantee.Names() {
 		if _, known := checked[name]; known == slices.Contains(unrecordedGuarantees, name) {
 			t.Errorf("%q must be in exactly one of coverage.exercised (%v) and unrecordedGuarantees", name, known)
 		}
@@ -40,7 +41,7 @@ func TestEveryViolationIsListed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range append(linearize.PropertyNames(), "a new check") {
+	for _, name := range append(guarantee.Names(), "a new check") {
 		v := check.Verdict{Result: linearize.Violation, Guarantees: []linearize.Property{{Name: name, Result: linearize.Broken}}}
 		if !slices.Contains(listChecks(w, &v, listedGuarantees, nil), protocol.Check{Name: string(name), Result: protocol.ResultViolation}) {
 			t.Errorf("%s is violated, but is not among the checks", name)

@@ -6,7 +6,10 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
+	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/linearize/history"
+	"github.com/castaway-kv/castaway/linearize/kvcheck"
 	"github.com/castaway-kv/castaway/linearize/model"
 	"github.com/castaway-kv/castaway/linearize/report"
 )
@@ -70,9 +73,9 @@ func (c *checking) judgeStore() error {
 		return err
 	}
 	words := func(i int) string { return c.entries[i].Words() + ": " + c.entries[i].Answer() }
-	check, newPorcupine := linearize.Check, linearize.NewPorcupine
+	check, newPorcupine := kvcheck.Check, crosscheck.ForStore
 	if c.model == valuesModel {
-		check, newPorcupine = linearize.CheckValues, linearize.NewPorcupineValues
+		check, newPorcupine = kvcheck.CheckValues, crosscheck.ForValues
 	}
 	if c.flags.checker == porcupineChecker {
 		return c.checkWithPorcupine(newPorcupine(h), words)
@@ -81,12 +84,12 @@ func (c *checking) judgeStore() error {
 	if v.Err != nil {
 		return fmt.Errorf("%s: %w", cli.DisplayName(c.name), v.Err)
 	}
-	e := linearize.Explain(h, v, options)
+	e := kvcheck.Explain(h, v, options)
 	for i := range e.Core {
 		e.Core[i] = c.operation(e.Core[i].Op, e.Core[i].Words)
 	}
 	if record != nil {
-		e.Beyond = linearize.CheckRecord(record)
+		e.Beyond = guarantee.Check(record)
 	}
 	return c.verdict(v, &explained{Explanation: e, client: c.client, bars: c.bars(words)})
 }
@@ -99,7 +102,7 @@ func notOfStore(e *history.Entry) error {
 
 // record returns the applied log and other data of the history for the checks beyond
 // linearizability, or nil if there are none.
-func (c *checking) record(h linearize.History) (linearize.Options, *linearize.Record, error) {
+func (c *checking) record(h linearize.History) (linearize.Options, *guarantee.Record, error) {
 	options := c.options()
 	for _, a := range c.reader.Applied() {
 		if a.Op >= len(h) || a.Request == nil && a.Op < 0 {
@@ -117,7 +120,7 @@ func (c *checking) record(h linearize.History) (linearize.Options, *linearize.Re
 	if len(options.Applied) == 0 {
 		return options, nil, nil
 	}
-	return options, &linearize.Record{History: h, Applied: options.Applied}, nil
+	return options, &guarantee.Record{History: h, Applied: options.Applied}, nil
 }
 
 // client returns the name of an operation's client, as in the file.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
 )
 
 // The values of --checker.
@@ -21,7 +22,7 @@ const (
 )
 
 // checkWithPorcupine prints the verdict of porcupine alone. describe formats an operation.
-func (c *checking) checkWithPorcupine(checker *linearize.PorcupineChecker, describe func(int) string) error {
+func (c *checking) checkWithPorcupine(checker *crosscheck.Checker, describe func(int) string) error {
 	v := checker.Check(c.options())
 	if v.Err != nil {
 		return cli.FileError(c.name, v.Err)

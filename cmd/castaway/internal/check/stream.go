@@ -6,6 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
+	"github.com/castaway-kv/castaway/linearize/kvcheck"
 	"github.com/castaway-kv/castaway/linearize/model"
 	"github.com/castaway-kv/castaway/linearize/report"
 )
@@ -67,7 +68,7 @@ func (c *checking) newStream() (model.Stream, error) {
 	if p != nil {
 		return p.Stream(c.options())
 	}
-	s := storeStream{linearize.NewStream(c.options())}
+	s := storeStream{kvcheck.NewStream(c.options())}
 	for i := range c.entries {
 		if more, err := s.Add(&c.entries[i]); err != nil || !more {
 			return s, err
@@ -76,8 +77,8 @@ func (c *checking) newStream() (model.Stream, error) {
 	return s, nil
 }
 
-// storeStream adapts linearize.Stream to the interface of the models.
-type storeStream struct{ *linearize.Stream }
+// storeStream adapts kvcheck.Stream to the interface of the models.
+type storeStream struct{ *kvcheck.Stream }
 
 // Add judges the next operation.
 func (s storeStream) Add(e *history.Entry) (bool, error) {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/castaway-kv/castaway/examples"
 	"github.com/castaway-kv/castaway/fuzz/campaign"
-	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
 )
 
 func TestPorcupineDecidesExamples(t *testing.T) {
@@ -19,9 +19,9 @@ func TestPorcupineDecidesExamples(t *testing.T) {
 		_, r := runScenario(t, text)
 		all++
 		switch r.CrossCheck.Agreement() {
-		case linearize.Agreed:
+		case crosscheck.Agreed:
 			agreed, maxSteps = agreed+1, max(maxSteps, r.CrossCheck.Porcupine.Steps)
-		case linearize.Disagreed:
+		case crosscheck.Disagreed:
 			t.Errorf("%s: %v", name, r.CrossCheck)
 		default:
 			t.Logf("%s: %v", name, r.CrossCheck)
@@ -36,18 +36,18 @@ func TestPorcupineDecidesExamples(t *testing.T) {
 // checkerBugs are changes to the main checker, each active if $PLANTED is its name. storeBug makes
 // the histories that a false pass needs; without one, the change causes false alarms.
 var checkerBugs = []struct{ name, file, old, planted, storeBug string }{
-	{"no-real-time", "check.go", "c.contradiction(); found != nil", " && !PLANTED", "local-leader-read"},
+	{"no-real-time", "check.go", "c.checkRevisions(); found != nil", " && !PLANTED", "local-leader-read"},
 	{"trusts-the-log", "fill_log.go", "!f.mayFill(a, at)", " && !PLANTED", "retry-without-session"},
-	{"no-past-revisions", "witness.go", "w.store.keepPast = p.past", " && !PLANTED", ""},
-	{"no-lease-expiry", "check.go", "func (c *checker) expiries() int {", "\nif PLANTED { return 0 }", ""},
+	{"no-past-revisions", "replay.go", "KeepPast: p.readsPast", " && !PLANTED", ""},
+	{"no-lease-expiry", "check.go", "func (c *checker) maxExpiries() int {", "\nif PLANTED { return 0 }", ""},
 }
 
 // buildWithCheckerBugs returns the path of a castaway that contains all checkerBugs.
 func buildWithCheckerBugs(t *testing.T) string {
-	sources := map[string]string{"planted.go": `package linearize; import "os"; var planted = os.Getenv("PLANTED")`}
+	sources := map[string]string{"planted.go": `package kvcheck; import "os"; var planted = os.Getenv("PLANTED")`}
 	for _, b := range checkerBugs {
 		if sources[b.file] == "" {
-			source, err := os.ReadFile("../../../../linearize/" + b.file)
+			source, err := os.ReadFile("../../../../linearize/kvcheck/" + b.file)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -61,7 +61,7 @@ func buildWithCheckerBugs(t *testing.T) string {
 	}
 	dir, replace := t.TempDir(), map[string]string{}
 	for name := range sources {
-		replace["../../../../linearize/"+name] = filepath.Join(dir, name)
+		replace["../../../../linearize/kvcheck/"+name] = filepath.Join(dir, name)
 	}
 	overlay, err := json.Marshal(map[string]any{"Replace": replace})
 	if err != nil {
@@ -105,7 +105,7 @@ func TestPlantedCheckerBugs(t *testing.T) {
 			if out, err := run.Output(); err == nil || !strings.Contains(string(out), "this is a bug in Castaway") {
 				t.Errorf("castaway run: %v\n%s", err, out)
 			}
-			if _, r := runScenario(t, found); r.CrossCheck.Agreement() != linearize.Agreed {
+			if _, r := runScenario(t, found); r.CrossCheck.Agreement() != crosscheck.Agreed {
 				t.Errorf("without the planted bug: %v", r.CrossCheck)
 			}
 		})

@@ -19,6 +19,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/linearize/history"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -70,7 +71,7 @@ func checkHistoryRoundTrip(t rapid.TB, r *scenario.Result, checkHistory func(inp
 	if want == cli.StatusOK && r.Verdict.Answered == 0 {
 		want = cli.StatusUndecided // nor does one without a response
 	}
-	inFile := linearize.CheckRecord(&linearize.Record{History: r.History, Applied: r.World.AppliedLog()})
+	inFile := guarantee.Check(&guarantee.Record{History: r.History, Applied: r.World.AppliedLog()})
 	if r.Verdict.Result == linearize.Violation || linearize.FirstBroken(inFile) != nil {
 		want = cli.StatusFailed
 	}
