@@ -1,4 +1,4 @@
-package peer
+package etcdraft
 
 import (
 	etcd "go.etcd.io/raft/v3"
@@ -7,31 +7,31 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// track follows something on its way to the disk: how far it is durable.
-type track struct {
+// durabilityTracker records up to which index a sequence of writes is durable.
+type durabilityTracker struct {
 	durable raft.Index
-	pending []write
+	pending []pendingWrite
 }
 
-// write number makes it durable up to last.
-type write struct {
+// pendingWrite is a numbered write that covers the indexes up to last.
+type pendingWrite struct {
 	number uint64
 	last   raft.Index
 }
 
-func (t *track) writing(number uint64, last raft.Index) {
-	t.pending = append(t.pending, write{number, last})
+func (t *durabilityTracker) addWrite(number uint64, last raft.Index) {
+	t.pending = append(t.pending, pendingWrite{number, last})
 }
 
-// cut says that what stands behind last will be written anew.
-func (t *track) cut(last raft.Index) {
+// truncate records that the entries after last will be overwritten.
+func (t *durabilityTracker) truncate(last raft.Index) {
 	t.durable = min(t.durable, last)
 	for i := range t.pending {
 		t.pending[i].last = min(t.pending[i].last, last)
 	}
 }
 
-func (t *track) written(number uint64) {
+func (t *durabilityTracker) markDurable(number uint64) {
 	k := 0
 	for ; k < len(t.pending) && t.pending[k].number <= number; k++ {
 		t.durable = max(t.durable, t.pending[k].last)
@@ -39,8 +39,8 @@ func (t *track) written(number uint64) {
 	t.pending = t.pending[k:]
 }
 
-// hardState is etcd's HardState. On our disks commit stands beside the vote, above the
-// members' numbers.
+// hardState is etcd's HardState. Our log records have no field for the commit index, so it is stored in the upper
+// bits of the vote.
 type hardState struct {
 	term   raft.Term
 	vote   raft.ID
@@ -58,8 +58,8 @@ func toHardState(r raft.TermVote) hardState {
 }
 
 func (c *Core) write(r raft.Record) {
-	c.number++
-	c.out.Writes = append(c.out.Writes, raft.Write{Number: c.number, Record: r})
+	c.lastWrite++
+	c.out.Writes = append(c.out.Writes, raft.Write{Number: c.lastWrite, Record: r})
 }
 
 func (c *Core) writeHard(h hardState) {
@@ -69,17 +69,16 @@ func (c *Core) writeHard(h hardState) {
 	}
 }
 
-// store writes what a MsgStorageAppend holds: term and vote before the entries, and the
-// commit index behind them, so that any prefix of it is a state that was. It returns the
-// write that messages of the same Ready wait for: that of the hard state, and with it all
-// entries of earlier Readys (go.etcd.io/raft/v3/doc.go, step 2).
+// store writes the contents of a MsgStorageAppend in the order term and vote, entries, commit index, so that every
+// prefix is a valid state. It returns the write that messages of the same Ready wait for. That write covers the hard
+// state and the entries of earlier Readys (go.etcd.io/raft/v3/doc.go, step 2).
 func (c *Core) store(m *pb.Message) (first uint64) {
 	hard := c.hard
 	if m.GetTerm() != 0 {
 		hard = hardState{raft.Term(m.GetTerm()), raft.ID(m.GetVote()), raft.Index(m.GetCommit())}
 	}
 	c.writeHard(hardState{hard.term, hard.vote, c.hard.commit})
-	first = c.number
+	first = c.lastWrite
 	if s := m.GetSnapshot(); !etcd.IsEmptySnap(s) {
 		c.install(s)
 	}
@@ -88,7 +87,7 @@ func (c *Core) store(m *pb.Message) (first uint64) {
 	}
 	if hard.commit > c.hard.commit {
 		c.writeHard(hard)
-		c.commits.writing(c.number, hard.commit)
+		c.commits.addWrite(c.lastWrite, hard.commit)
 	}
 	return first
 }
@@ -98,26 +97,26 @@ func (c *Core) storeEntries(list []*pb.Entry) {
 	before := entries[0].Index - 1
 	if before < c.Last().Index {
 		c.write(raft.Truncate{Last: c.position(before)})
-		c.log.cut(before)
+		c.log.truncate(before)
 	}
 	must(c.storage.Append(list))
 	c.write(&raft.Append{Entries: entries})
-	c.log.writing(c.number, entries[len(entries)-1].Index)
+	c.log.addWrite(c.lastWrite, entries[len(entries)-1].Index)
 }
 
-// durable passes on what was waiting for the disk.
-func (c *Core) durable(number uint64) {
-	c.written = max(c.written, number)
-	c.log.written(number)
-	c.commits.written(number)
-	c.answer()
+// markDurable records that the writes up to number are durable.
+func (c *Core) markDurable(number uint64) {
+	c.durableWrite = max(c.durableWrite, number)
+	c.log.markDurable(number)
+	c.commits.markDurable(number)
+	c.deliverStorageResponses()
 }
 
-// answer gives etcd's core the answers of its disk.
-func (c *Core) answer() {
-	for len(c.waiting) > 0 && c.waiting[0].after <= c.written {
-		m := c.waiting[0].message
-		c.waiting = c.waiting[1:]
+// deliverStorageResponses passes RawNode the storage responses whose writes are durable.
+func (c *Core) deliverStorageResponses() {
+	for len(c.storageResponses) > 0 && c.storageResponses[0].after <= c.durableWrite {
+		m := c.storageResponses[0].message
+		c.storageResponses = c.storageResponses[1:]
 		_ = c.node.Step(m)
 	}
 }

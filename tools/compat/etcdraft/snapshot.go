@@ -1,4 +1,4 @@
-package peer
+package etcdraft
 
 import (
 	"encoding/binary"
@@ -8,7 +8,6 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 
 	"github.com/castaway-kv/castaway/raft"
-	compat "github.com/castaway-kv/castaway/tools/compat/raft"
 )
 
 type progress = tracker.Progress
@@ -17,8 +16,8 @@ var stateNames = map[tracker.StateType]string{
 	tracker.StateProbe: "probe", tracker.StateReplicate: "replicate", tracker.StateSnapshot: "snapshot",
 }
 
-// A snapshot's data, for etcd's core, is what describes its file. Its members stand in the
-// ConfState too, but for who is to be promoted.
+// The data of an etcd snapshot is only our metadata; the replica transfers the file. It repeats the configuration,
+// because ConfState has no field for learners that await promotion.
 
 func encodeSnapshot(s *raft.Snapshot) []byte {
 	var b []byte
@@ -40,7 +39,7 @@ func decodeSnapshot(b []byte) (s raft.Snapshot) {
 
 func toSnapshot(s *raft.Snapshot) *pb.Snapshot {
 	return &pb.Snapshot{Data: encodeSnapshot(s), Metadata: &pb.SnapshotMetadata{
-		Index: new(uint64(s.Last.Index)), Term: new(uint64(s.Last.Term)), ConfState: compat.ConfState(s.Members),
+		Index: new(uint64(s.Last.Index)), Term: new(uint64(s.Last.Term)), ConfState: toConfState(s.Members),
 	}}
 }
 
@@ -50,12 +49,12 @@ func (c *Core) snapshotTaken(in raft.SnapshotTaken) {
 		c.out.Ignored = raft.Stale
 		return
 	}
-	k := c.at(in.Index)
+	k := c.configurationAt(in.Index)
 	c.configurations = c.configurations[k:]
 	c.snapshot = raft.Snapshot{
 		Last: c.position(in.Index), Members: c.configurations[0].Configuration, Size: in.Size, Checksum: in.Checksum,
 	}
-	_, err := c.storage.CreateSnapshot(uint64(in.Index), compat.ConfState(c.snapshot.Members), encodeSnapshot(&c.snapshot))
+	_, err := c.storage.CreateSnapshot(uint64(in.Index), toConfState(c.snapshot.Members), encodeSnapshot(&c.snapshot))
 	must(err)
 	c.write(c.Base())
 	if keep := raft.Index(c.config.KeepEntries); in.Index > keep && in.Index-keep >= c.First() {
@@ -63,19 +62,18 @@ func (c *Core) snapshotTaken(in raft.SnapshotTaken) {
 	}
 }
 
-// coming is a snapshot whose file is on its way to the disk.
-type coming struct {
+// incomingSnapshot is a received snapshot whose file is not yet durable.
+type incomingSnapshot struct {
 	raft.Snapshot
 	message *pb.Message
 }
 
-// installSnapshot keeps another member's file, if it may be needed; etcd's core hears of
-// it when it is durable.
+// installSnapshot saves a received snapshot if it may be needed. RawNode gets the MsgSnap once the file is durable.
 func (c *Core) installSnapshot(from raft.ID, m *raft.InstallSnapshot) {
 	s := toSnapshot(&m.Snapshot)
 	if !m.Snapshot.Members.IsMember(c.config.ID) {
-		// Etcd's core takes no snapshot that is older than its membership; etcd's servers
-		// make one anew for each receiver. It will be added as a learner.
+		// etcd's Raft rejects a snapshot whose configuration lacks the receiver. etcd's server avoids that with a
+		// fresh snapshot for each receiver. New members start as learners, so we add it as one.
 		state := s.GetMetadata().GetConfState()
 		state.Learners = append(state.Learners, uint64(c.config.ID))
 	}
@@ -84,28 +82,28 @@ func (c *Core) installSnapshot(from raft.ID, m *raft.InstallSnapshot) {
 	}
 	switch {
 	case m.Snapshot.Last.Index <= c.commit:
-		c.take(x)
-	case c.coming != nil && c.coming.Last == m.Snapshot.Last && c.coming.Checksum == m.Snapshot.Checksum:
+		c.stepNode(x)
+	case c.incoming != nil && c.incoming.Last == m.Snapshot.Last && c.incoming.Checksum == m.Snapshot.Checksum:
 		c.out.Ignored = raft.Duplicate
 	default:
-		c.coming = &coming{m.Snapshot, x}
+		c.incoming = &incomingSnapshot{m.Snapshot, x}
 		c.out.Chunks = append(c.out.Chunks, raft.Chunk{Snapshot: m.Snapshot, Data: m.Data})
 	}
 }
 
 func (c *Core) snapshotReceived(in raft.SnapshotReceived) {
-	x := c.coming
+	x := c.incoming
 	if x == nil || x.Last != in.Snapshot.Last || x.Checksum != in.Snapshot.Checksum {
 		c.out.Ignored = raft.Stale
 		return
 	}
-	c.coming = nil
+	c.incoming = nil
 	if in.OK {
-		c.take(x.message)
+		c.stepNode(x.message)
 	}
 }
 
-// install begins the log anew behind a snapshot.
+// install replaces the log with a snapshot.
 func (c *Core) install(s *pb.Snapshot) {
 	must(c.storage.ApplySnapshot(s))
 	c.snapshot = decodeSnapshot(s.GetData())
@@ -113,28 +111,28 @@ func (c *Core) install(s *pb.Snapshot) {
 	c.hard.commit = max(c.hard.commit, last)
 	c.commit = max(c.commit, last)
 	c.applied = last
-	c.configurations = []placed{{index: last, Configuration: c.snapshot.Members}}
-	c.decided = c.snapshot.Members
+	c.configurations = []appliedConfiguration{{index: last, Configuration: c.snapshot.Members}}
+	c.committedBy = c.snapshot.Members
 	c.write(c.Base())
-	c.log = track{pending: []write{{c.number, last}}}
-	c.commits.writing(c.number, last)
+	c.log = durabilityTracker{pending: []pendingWrite{{c.lastWrite, last}}}
+	c.commits.addWrite(c.lastWrite, last)
 	c.out.Installed = &c.snapshot
 }
 
-// patience is for how many election time-outs a snapshot may be under way.
-const patience = 4
+// snapshotRetryInterval is the number of election timeouts between two retries of a snapshot.
+const snapshotRetryInterval = 4
 
-// doubtSnapshots takes snapshots that are long under way for lost: etcd's core never sends
-// one again unless it is told so, as etcd's servers do when a transfer has failed.
-func (c *Core) doubtSnapshots() {
+// retrySnapshots periodically reports unacknowledged snapshots as failed. etcd's Raft resends a snapshot only after
+// such a report.
+func (c *Core) retrySnapshots() {
 	if c.Role() != raft.Leader {
-		c.sending = 0
+		c.snapshotTicks = 0
 		return
 	}
-	if c.sending++; c.sending < patience*int(c.config.MinElectionTimeout/tick) {
+	if c.snapshotTicks++; c.snapshotTicks < snapshotRetryInterval*int(c.config.MinElectionTimeout/tick) {
 		return
 	}
-	c.sending = 0
+	c.snapshotTicks = 0
 	for _, f := range c.followers() {
 		if f.State == "snapshot" {
 			c.node.ReportSnapshot(uint64(f.ID), etcd.SnapshotFailure)

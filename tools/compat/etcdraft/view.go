@@ -1,4 +1,4 @@
-package peer
+package etcdraft
 
 import (
 	etcd "go.etcd.io/raft/v3"
@@ -20,11 +20,11 @@ func (c *Core) Role() raft.Role { return roles[c.node.BasicStatus().RaftState] }
 // Leader implements replica.Core.
 func (c *Core) Leader() raft.ID { return raft.ID(c.node.BasicStatus().Lead) }
 
-// Members implements replica.Core: etcd's configurations count when they are applied.
-func (c *Core) Members() raft.Configuration { return c.newest().Configuration }
+// Members implements replica.Core: etcd's configurations take effect when they are applied.
+func (c *Core) Members() raft.Configuration { return c.currentConfiguration().Configuration }
 
 // CommittedBy implements replica.Core.
-func (c *Core) CommittedBy() raft.Configuration { return c.decided }
+func (c *Core) CommittedBy() raft.Configuration { return c.committedBy }
 
 // First implements replica.Core.
 func (c *Core) First() raft.Index {
@@ -40,7 +40,7 @@ func (c *Core) Last() raft.Position {
 	return c.position(raft.Index(last))
 }
 
-// position of an entry of the log.
+// position returns the term and index of a log entry.
 func (c *Core) position(i raft.Index) raft.Position {
 	term, err := c.storage.Term(uint64(i))
 	must(err)
@@ -55,7 +55,7 @@ func (c *Core) Entry(i raft.Index) (raft.Entry, bool) {
 	return raft.Entry{}, false
 }
 
-// entries of the log from one to another.
+// entries returns the log entries from first to last, inclusive.
 func (c *Core) entries(first, last raft.Index) []raft.Entry {
 	if last < first {
 		return nil
@@ -74,15 +74,15 @@ func (c *Core) Commit() raft.Index { return c.commit }
 // Snapshot implements replica.Core.
 func (c *Core) Snapshot() raft.Snapshot { return c.snapshot }
 
-// Snapshots implements replica.Core: a file is sent as a whole, the newest one.
+// Snapshots implements replica.Core. Snapshots are sent in one message, so only the newest is needed.
 func (c *Core) Snapshots() []raft.Snapshot { return []raft.Snapshot{c.snapshot} }
 
 // State implements replica.Core. Its timer is the next tick.
 func (c *Core) State() raft.State {
 	s := raft.State{
-		ID: c.config.ID, Incarnation: c.life, Term: c.Term(), Vote: raft.ID(c.node.BasicStatus().GetVote()), Role: c.Role(),
+		ID: c.config.ID, Incarnation: c.incarnation, Term: c.Term(), Vote: raft.ID(c.node.BasicStatus().GetVote()), Role: c.Role(),
 		Leader: c.Leader(), Commit: c.commit, Durable: c.log.durable, Last: c.Last(), First: c.First(),
-		TimerFrom: c.clock.next - tick, TimerUntil: c.clock.next, Snapshot: c.snapshot.Last.Index, Members: c.Members(),
+		TimerFrom: c.ticker.next - tick, TimerUntil: c.ticker.next, Snapshot: c.snapshot.Last.Index, Members: c.Members(),
 		TransferTo: raft.ID(c.node.BasicStatus().LeadTransferee),
 	}
 	if s.Role == raft.Leader {

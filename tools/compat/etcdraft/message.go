@@ -1,4 +1,4 @@
-package peer
+package etcdraft
 
 import (
 	"encoding/binary"
@@ -10,15 +10,14 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// Members talk to one another in our words, so that the world knows them: what was said
-// in etcd's is understood again as it was said. An AppendEntries with this Sent is a
-// heartbeat, a reply with it the answer to one.
+// heartbeatMark, as the Sent field of an AppendEntries or its reply, means that it stands for MsgHeartbeat or
+// MsgHeartbeatResp.
 const heartbeatMark = time.Nanosecond
 
-// transferContext marks etcd's votes in an election that the leader asked for.
+// transferContext marks a MsgVote that results from a leadership transfer.
 const transferContext = "CampaignTransfer"
 
-// toCastaway says one of this member's messages in our words.
+// toCastaway converts an outgoing message.
 func (c *Core) toCastaway(m *pb.Message) raft.Message {
 	term := raft.Term(m.GetTerm())
 	at := raft.Position{Term: raft.Term(m.GetLogTerm()), Index: raft.Index(m.GetIndex())}
@@ -37,10 +36,10 @@ func (c *Core) toCastaway(m *pb.Message) raft.Message {
 	case pb.MsgAppResp:
 		return appendReply(m)
 	case pb.MsgHeartbeat:
-		return &raft.AppendEntries{Term: term, Commit: commit, Round: number(m.Context), Sent: heartbeatMark}
+		return &raft.AppendEntries{Term: term, Commit: commit, Round: decodeContext(m.Context), Sent: heartbeatMark}
 	case pb.MsgHeartbeatResp:
-		reply := &raft.AppendEntriesReply{Term: term, Success: true, Match: c.settled()}
-		reply.Round, reply.Sent = number(m.Context), heartbeatMark
+		reply := &raft.AppendEntriesReply{Term: term, Success: true, Match: c.durableApplied()}
+		reply.Round, reply.Sent = decodeContext(m.Context), heartbeatMark
 		return reply
 	case pb.MsgSnap:
 		s := decodeSnapshot(m.GetSnapshot().GetData())
@@ -52,11 +51,11 @@ func (c *Core) toCastaway(m *pb.Message) raft.Message {
 	case pb.MsgReadIndexResp:
 		return &raft.ReadIndexReply{Term: term, Request: decodeRequest(m.GetEntries()[0].GetData()), Index: at.Index}
 	default:
-		panic(fmt.Sprintf("we have no words for %v", m.GetType()))
+		panic(fmt.Sprintf("etcdraft: cannot convert %v", m.GetType()))
 	}
 }
 
-// appendReply says what a MsgAppResp says: a rejection's hint stands in Conflict.
+// appendReply converts a MsgAppResp. The hint of a rejection goes into Conflict.
 func appendReply(m *pb.Message) *raft.AppendEntriesReply {
 	reply := &raft.AppendEntriesReply{Term: raft.Term(m.GetTerm()), Success: !m.GetReject()}
 	if reply.Success {
@@ -68,25 +67,25 @@ func appendReply(m *pb.Message) *raft.AppendEntriesReply {
 	return reply
 }
 
-// toEtcd says a message in etcd's words. A snapshot comes by another way.
+// toEtcd converts an incoming message other than a snapshot.
 func toEtcd(from, to raft.ID, m raft.Message) *pb.Message {
 	x := &pb.Message{From: new(uint64(from)), To: new(uint64(to)), Term: new(uint64(m.MessageTerm()))}
 	switch m := m.(type) {
 	case *raft.RequestVote:
-		say(x, pb.MsgVote, m.Last)
+		setTypeAndPosition(x, pb.MsgVote, m.Last)
 		if m.Transfer {
 			x.Context = []byte(transferContext)
 		}
 	case *raft.RequestPreVote:
-		say(x, pb.MsgPreVote, m.Last)
+		setTypeAndPosition(x, pb.MsgPreVote, m.Last)
 	case *raft.RequestVoteReply:
 		x.Type, x.Reject = pb.MsgVoteResp.Enum(), new(!m.Granted)
 	case *raft.RequestPreVoteReply:
 		x.Type, x.Reject = pb.MsgPreVoteResp.Enum(), new(!m.Granted)
 	case *raft.AppendEntries:
-		sayAppend(x, m)
+		fillAppend(x, m)
 	case *raft.AppendEntriesReply:
-		sayAppendReply(x, m)
+		fillAppendReply(x, m)
 	case *raft.TimeoutNow:
 		x.Type = pb.MsgTimeoutNow.Enum()
 	case *raft.ReadIndex:
@@ -94,60 +93,58 @@ func toEtcd(from, to raft.ID, m raft.Message) *pb.Message {
 	case *raft.ReadIndexReply:
 		x.Type, x.Index, x.Entries = pb.MsgReadIndexResp.Enum(), new(uint64(m.Index)), []*pb.Entry{{Data: encodeRequest(m.Request)}}
 	default:
-		panic(fmt.Sprintf("etcd has no words for %T", m))
+		panic(fmt.Sprintf("etcdraft: cannot convert %T", m))
 	}
 	return x
 }
 
-func say(x *pb.Message, kind pb.MessageType, at raft.Position) {
+func setTypeAndPosition(x *pb.Message, kind pb.MessageType, at raft.Position) {
 	x.Type, x.LogTerm, x.Index = kind.Enum(), new(uint64(at.Term)), new(uint64(at.Index))
 }
 
-func sayAppend(x *pb.Message, m *raft.AppendEntries) {
+func fillAppend(x *pb.Message, m *raft.AppendEntries) {
 	x.Commit = new(uint64(m.Commit))
 	if m.Sent == heartbeatMark {
-		x.Type, x.Context = pb.MsgHeartbeat.Enum(), context(m.Round)
+		x.Type, x.Context = pb.MsgHeartbeat.Enum(), encodeContext(m.Round)
 		return
 	}
-	say(x, pb.MsgApp, m.Prev)
+	setTypeAndPosition(x, pb.MsgApp, m.Prev)
 	x.Entries = fromEntries(m.Entries)
 }
 
-func sayAppendReply(x *pb.Message, m *raft.AppendEntriesReply) {
+func fillAppendReply(x *pb.Message, m *raft.AppendEntriesReply) {
 	switch {
 	case m.Sent == heartbeatMark:
-		x.Type, x.Context = pb.MsgHeartbeatResp.Enum(), context(m.Round)
+		x.Type, x.Context = pb.MsgHeartbeatResp.Enum(), encodeContext(m.Round)
 	case m.Success:
 		x.Type, x.Index = pb.MsgAppResp.Enum(), new(uint64(m.Match))
 	default:
-		say(x, pb.MsgAppResp, raft.Position{Term: m.Conflict.Term, Index: m.Prev})
+		setTypeAndPosition(x, pb.MsgAppResp, raft.Position{Term: m.Conflict.Term, Index: m.Prev})
 		x.Reject, x.RejectHint = new(true), new(uint64(m.Conflict.Index))
 	}
 }
 
-// context and number are the name of a read, by which heartbeats and their answers
-// confirm it: nothing for 0.
-func context(name uint64) []byte {
+// encodeContext encodes the 8-byte context with which heartbeats confirm reads. It returns nil for 0.
+func encodeContext(name uint64) []byte {
 	if name == 0 {
 		return nil
 	}
 	return binary.BigEndian.AppendUint64(nil, name)
 }
 
-func number(context []byte) uint64 {
+func decodeContext(context []byte) uint64 {
 	if len(context) == 0 {
 		return 0
 	}
 	return binary.BigEndian.Uint64(context)
 }
 
-// encodeRequest names a read in eight bytes: what a run has of members, lives and reads
-// fits in.
+// encodeRequest packs the ID of a read into 8 bytes, which suffice for a simulated run.
 func encodeRequest(r raft.RequestID) []byte {
-	return context(uint64(r.Member)<<56 | uint64(r.Incarnation)<<32&(1<<56-1) | r.Sequence&(1<<32-1))
+	return encodeContext(uint64(r.Member)<<56 | uint64(r.Incarnation)<<32&(1<<56-1) | r.Sequence&(1<<32-1))
 }
 
 func decodeRequest(b []byte) raft.RequestID {
-	x := number(b)
+	x := decodeContext(b)
 	return raft.RequestID{Member: raft.ID(x >> 56), Incarnation: raft.Incarnation(x << 8 >> 40), Sequence: x & (1<<32 - 1)}
 }

@@ -1,4 +1,4 @@
-package peer
+package etcdraft
 
 import (
 	"encoding/binary"
@@ -9,8 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// An entry's request stands before its command; a change of the members has both in
-// the context of a ConfChangeV2. So all members have the same entries in both words.
+// The data of an etcd entry is the request ID followed by the command. A membership change carries both in the
+// context of its ConfChangeV2. Entries therefore convert in both directions without loss.
 
 func encodeCommand(r raft.RequestID, data string) []byte {
 	b := binary.AppendUvarint(nil, uint64(r.Member))
@@ -60,8 +60,8 @@ func fromEntries(list []raft.Entry) []*pb.Entry {
 	return out
 }
 
-// fromEntry says an entry in etcd's words. What a change consists of is known when it is
-// applied; until then only who proposes it has to say it.
+// fromEntry converts an entry to etcd's format. It omits the individual changes of a ConfChangeV2, which applyChange
+// derives from the context.
 func fromEntry(e *raft.Entry) *pb.Entry {
 	x := &pb.Entry{Term: new(uint64(e.Term)), Index: new(uint64(e.Index))}
 	switch e.Kind {
@@ -76,7 +76,7 @@ func fromEntry(e *raft.Entry) *pb.Entry {
 	return x
 }
 
-// must is for what can't fail in memory.
+// must panics on errors of in-memory operations, which cannot fail.
 func must(err error) {
 	if err != nil {
 		panic(err)

@@ -1,4 +1,4 @@
-package peer
+package etcdraft
 
 import (
 	"github.com/castaway-kv/castaway/fuzz"
@@ -6,23 +6,26 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
-// Core is the core for a campaign; what it takes out of runs is in the package comment.
+// Core returns the core for a fuzz campaign. The package comment lists the faults that it excludes.
 func (o Options) Core() *fuzz.Core {
-	return &fuzz.Core{Restore: o.Restore, Restrict: o.restrict, Tolerates: tolerates}
+	return &fuzz.Core{Restore: o.Restore, Restrict: o.restrict, Tolerates: o.tolerates}
 }
 
 func (o Options) restrict(c *raftsim.Config) {
 	c.Options.NoOp = true
-	c.Options.LeaseRead = c.Options.LeaseRead && o.Lease
+	c.Snapshots.Chunk = 1 << 30
+	c.Options.LeaseRead = c.Options.LeaseRead && o.LeaseReads
 	c.Options.CheckQuorum = c.Options.Stickiness || c.Options.LeaseRead
 	c.Options.Stickiness = c.Options.CheckQuorum
 }
 
-// tolerates reports whether a fault leaves a disk what it has reported durable.
-func tolerates(a action.Action) bool {
+// tolerates reports whether the cluster must survive an action.
+func (o Options) tolerates(a action.Action) bool {
 	switch a.(type) {
 	case action.LoseSync, action.FlipBit, action.UnreadableSector, action.Wipe:
 		return false
+	case action.Reconfigure:
+		return len(o.Castaway) == 0
 	}
 	return true
 }

@@ -1,0 +1,82 @@
+package etcdraft
+
+import (
+	"crypto/rand"
+	"io"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/castaway-kv/castaway/raft"
+)
+
+// tick is the duration of one of etcd's ticks on the member's clock.
+const tick = 10 * time.Millisecond
+
+// ticker converts time to ticks. Like a time.Ticker, it drops the ticks that pass while the member is paused.
+type ticker struct{ next time.Duration }
+
+// ticks returns the number of ticks that are due: 0 or 1.
+func (c *ticker) ticks(now time.Duration) int {
+	switch {
+	case c.next == 0:
+		c.next = now + tick
+		return 0
+	case now < c.next:
+		return 0
+	}
+	c.next = max(c.next+tick, now+1)
+	return 1
+}
+
+// etcd's Raft reads its election jitter from crypto/rand.Reader, which the whole process shares. While a Core steps,
+// that reader returns the simulator's choice instead, so that runs are deterministic.
+var (
+	jitterMu       sync.Mutex
+	activeJitter   atomic.Pointer[jitterSource]
+	wrapReaderOnce sync.Once
+)
+
+// jitterReader wraps crypto/rand.Reader, and returns the active jitter if there is one.
+type jitterReader struct{ io.Reader }
+
+func (r jitterReader) Read(b []byte) (int, error) {
+	d := activeJitter.Load()
+	if d == nil {
+		return r.Reader.Read(b)
+	}
+	x := d.next()
+	for i := range b { // rand.Int reads big-endian numbers
+		b[i] = byte(x >> (8 * (len(b) - 1 - i)))
+	}
+	return len(b), nil
+}
+
+// jitterSource generates the number of ticks by which a member's next election timeout exceeds the minimum.
+type jitterSource struct {
+	config  *raft.Config
+	term    raft.Term
+	attempt int
+}
+
+func (d *jitterSource) next() uint64 {
+	timeout := d.config.ElectionTimeout(d.config.ID, d.term, d.attempt)
+	d.attempt++
+	shortest := d.config.MinElectionTimeout
+	return uint64(min(max(timeout-shortest, 0), shortest-tick) / tick)
+}
+
+// activateJitter makes this member's jitter the active one until the returned function is called. Other members block
+// meanwhile.
+func (c *Core) activateJitter() func() {
+	wrapReaderOnce.Do(func() { rand.Reader = jitterReader{rand.Reader} })
+	jitterMu.Lock()
+	if c.jitter.term != c.hard.term {
+		c.jitter.term, c.jitter.attempt = c.hard.term, 0
+	}
+	activeJitter.Store(&c.jitter)
+	return func() {
+		activeJitter.Store(nil)
+		jitterMu.Unlock()
+	}
+}

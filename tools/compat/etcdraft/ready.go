@@ -1,0 +1,113 @@
+package etcdraft
+
+import (
+	"slices"
+
+	etcd "go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+
+	"github.com/castaway-kv/castaway/raft"
+)
+
+// processReadys processes Readys until there are none left.
+func (c *Core) processReadys() {
+	for c.node.HasReady() {
+		ready := c.node.Ready()
+		if commit := raft.Index(ready.GetCommit()); ready.HardState != nil && commit > c.commit {
+			c.commit, c.committedBy = commit, c.Members()
+		}
+		c.releaseReads(ready.ReadStates)
+		c.dispatch(ready.Messages)
+		c.submitDeferredReads()
+	}
+	c.abortReads()
+}
+
+// dispatch passes the messages of one Ready to the disk, the network and the state machine.
+func (c *Core) dispatch(list []*pb.Message) {
+	after := c.lastWrite
+	for _, m := range list {
+		if m.GetTo() == etcd.LocalAppendThread {
+			after = c.store(m)
+		}
+	}
+	if c.options.SendBeforeSync {
+		after = 0
+	}
+	for _, m := range list {
+		switch m.GetTo() {
+		case etcd.LocalAppendThread:
+			c.deferResponses(m.GetResponses())
+		case etcd.LocalApplyThread:
+			c.apply(m)
+		default:
+			c.send(m, after)
+		}
+	}
+	c.deliverStorageResponses()
+}
+
+// deferResponses holds back the responses to a MsgStorageAppend until all writes so far are durable.
+func (c *Core) deferResponses(list []*pb.Message) {
+	after := c.lastWrite
+	if c.options.AckBeforeSync {
+		after = 0
+	}
+	for _, m := range list {
+		if raft.ID(m.GetTo()) == c.config.ID {
+			c.storageResponses = append(c.storageResponses, storageResponse{after, m})
+		} else {
+			c.send(m, after)
+		}
+	}
+}
+
+func (c *Core) send(m *pb.Message, after uint64) {
+	if after <= c.durableWrite {
+		after = 0
+	}
+	to, convert := raft.ID(m.GetTo()), c.toCastaway
+	if c.options.runsCastaway(to) {
+		convert = c.toCastawayMember
+	}
+	c.out.Sends = append(c.out.Sends, raft.Send{To: to, After: after, Message: convert(m)})
+}
+
+// apply outputs committed entries. Configuration changes take effect here.
+func (c *Core) apply(m *pb.Message) {
+	for _, e := range m.GetEntries() {
+		entry := toEntry(e)
+		c.applied = entry.Index
+		if entry.Kind == raft.ConfigChange {
+			c.applyChange(&entry)
+		}
+		c.out.Committed = append(c.out.Committed, entry)
+	}
+	for _, response := range m.GetResponses() {
+		_ = c.node.Step(response)
+	}
+}
+
+// releaseReads outputs the reads whose index is confirmed.
+func (c *Core) releaseReads(list []etcd.ReadState) {
+	for _, r := range list {
+		request := decodeRequest(r.RequestCtx)
+		if i := slices.Index(c.reads, request); i >= 0 {
+			c.reads = slices.Delete(c.reads, i, i+1)
+			c.out.Reads = append(c.out.Reads, raft.ReadReady{Request: request, Index: raft.Index(r.Index)})
+		}
+	}
+}
+
+// abortReads refuses the pending reads if the leader has changed.
+func (c *Core) abortReads() {
+	now := leadership{c.Term(), c.Leader()}
+	if c.readLeader == now {
+		return
+	}
+	c.readLeader, c.followersApplied = now, nil
+	for _, request := range slices.Concat(c.reads, c.deferredReads) {
+		c.refuse(request, raft.LeaderChanged)
+	}
+	c.reads, c.deferredReads = nil, nil
+}
