@@ -45,7 +45,7 @@ func (c *Cluster) judge() error {
 }
 
 // renumber gives the records of the log the numbers that their operations have in the program's history.
-func (c *Cluster) renumber(log []linearize.Applied, operations int) {
+func (c *Cluster) renumber(log []linearize.AppliedEntry, operations int) {
 	calls := map[int]int{}
 	for i := range operations {
 		if op, ok := c.cluster.Op(strconv.Itoa(i)); ok {

@@ -180,7 +180,7 @@ func (o *Outcome) judge(w *raftsim.World) *check.Verdict {
 		o.Property, o.Detail, o.At = v.Property, v.Detail, v.Time
 		return nil
 	}
-	if broken := linearize.FirstBroken(check.Invariants(w)); broken != nil {
+	if broken := linearize.FirstViolated(check.Invariants(w)); broken != nil {
 		o.Property, o.Detail = string(broken.Name), broken.Reason
 		return nil
 	}
@@ -197,7 +197,7 @@ func checkHistory(w *raftsim.World) *check.Verdict {
 
 // setVerdict records the judge's verdict on a run that kept all properties of the cluster.
 func (o *Outcome) setVerdict(v *check.Verdict) {
-	switch beyond := linearize.FirstBroken(v.Guarantees); {
+	switch beyond := linearize.FirstViolated(v.Guarantees); {
 	case v.Store.Result == linearize.Violation:
 		o.Property, o.Detail = Linearizability, v.Store.Reason
 	case beyond != nil:

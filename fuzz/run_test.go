@@ -16,7 +16,7 @@ func TestEveryBrokenCheckIsAFinding(t *testing.T) {
 		var o Outcome
 		o.setVerdict(&check.Verdict{
 			Result: linearize.Violation, Store: well, Commands: well,
-			Guarantees: []linearize.Property{{Name: name, Result: linearize.Broken, Reason: "it is so"}},
+			Guarantees: []linearize.Property{{Name: name, Result: linearize.Violated, Reason: "it is so"}},
 		})
 		if o.Property == "" || strings.Contains(o.Property, " ") || o.Detail != "it is so" {
 			t.Errorf("%s breaks, and the outcome is %+v", name, o)

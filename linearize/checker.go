@@ -116,15 +116,15 @@ func (j *modelChecker[S, I, O]) sweepOp(i int) sweepOp[I, O] {
 
 // rationales holds the Verdict.Rationale for each algorithm of CheckModel.
 var rationales = [...]string{
-	Sweep:     "the answers contain no revisions",
-	Values:    "many operations are concurrent, and each value shows which operation wrote it",
-	Porcupine: "many operations are concurrent",
+	Sweep:        "the answers contain no revisions",
+	UniqueValues: "many operations are concurrent, and each value shows which operation wrote it",
+	Porcupine:    "many operations are concurrent",
 }
 
 // recordAlgorithm records that an algorithm contributed to the verdict. Of several, the most expensive one is reported.
-func (v *Verdict) recordAlgorithm(j Judge) {
-	if j > v.Judge {
-		v.Judge, v.Why = j, rationales[j]
+func (v *Verdict) recordAlgorithm(j Algorithm) {
+	if j > v.Algorithm {
+		v.Algorithm, v.Rationale = j, rationales[j]
 	}
 }
 
@@ -155,7 +155,7 @@ func (j *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []segment[
 		var hard []segment[S]
 		for _, part := range unfinished {
 			if share == 0 {
-				v.recordAlgorithm(Values)
+				v.recordAlgorithm(UniqueValues)
 				order, violation := checkRegister(j, part)
 				if violation != nil {
 					j.reportRegisterViolation(v, part, violation)
@@ -198,7 +198,7 @@ func (j *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []segment[
 
 // reportRegisterViolation sets the verdict to a violation that checkRegister found.
 func (j *modelChecker[S, I, O]) reportRegisterViolation(v *Verdict, part segment[S], violation *registerViolation) {
-	v.Judge, v.Why = Values, rationales[Values]
+	v.Algorithm, v.Rationale = UniqueValues, rationales[UniqueValues]
 	v.Result, v.Steps, v.Rule, v.Order = Violation, j.steps, RuleNoOrder, part.before.order()
 	v.Reason = j.describeOp(violation.conflict[0].index) + " " + violation.reason
 	for _, a := range violation.conflict {
@@ -335,5 +335,5 @@ func (j *modelChecker[S, I, O]) describeOp(i int) string {
 	if j.historyIndices != nil {
 		number = j.historyIndices[i]
 	}
-	return fmt.Sprintf("operation %d (client %d: %s)", number, op.Client, j.Words(op))
+	return fmt.Sprintf("operation %d (client %d: %s)", number, op.Client, j.DescribeEvent(op))
 }

@@ -7,30 +7,30 @@ import (
 
 // Explanation is a Verdict prepared for display, as text or as JSON.
 type Explanation struct {
-	Result string `json:"result"`
-	Judge  string `json:"judge"`
-	Why    string `json:"why"`
+	Result    string `json:"result"`
+	Algorithm string `json:"judge"`
+	Rationale string `json:"why"`
 	// Operations counts the checked operations. Refused and Serializable count the skipped ones.
 	Operations   int   `json:"operations"`
 	Refused      int   `json:"refused,omitempty"`
 	Serializable int   `json:"serializable,omitempty"`
 	Steps        int64 `json:"steps"`
 	// Model names the model that was used. GuessReason says why it was chosen, if the user did not name one.
-	Model   string `json:"model,omitempty"`
-	Guessed string `json:"guessed,omitempty"`
+	Model       string `json:"model,omitempty"`
+	GuessReason string `json:"guessed,omitempty"`
 	// Rule is the violated rule. Reason says in one sentence how it is violated, or why the history is undecided.
 	Rule   string `json:"rule,omitempty"`
 	Reason string `json:"reason,omitempty"`
 	// Core lists the operations that contradict each other. See Contradiction for Unconditional and Minimal.
-	Core    []CoreOperation `json:"core,omitempty"`
-	Open    bool            `json:"open,omitempty"`
-	Minimal bool            `json:"minimal,omitempty"`
+	Core          []CoreOperation `json:"core,omitempty"`
+	Unconditional bool            `json:"open,omitempty"`
+	Minimal       bool            `json:"minimal,omitempty"`
 	// Hints suggest changes of the input that would make the violation disappear.
 	Hints []string `json:"hints,omitempty"`
-	// Values is the result of checking a violation again while ignoring revisions. It is empty if that was not done.
-	Values string `json:"values,omitempty"`
-	// Beyond holds the results of guarantee.Check, if it was run.
-	Beyond []Property `json:"beyond,omitempty"`
+	// ValuesResult is the result of checking a violation again while ignoring revisions. It is empty if that was not done.
+	ValuesResult string `json:"values,omitempty"`
+	// Guarantees holds the results of guarantee.Check, if it was run.
+	Guarantees []Property `json:"beyond,omitempty"`
 	// Order is the linearization, as indices into the history. It is complete if the history is linearizable.
 	Order []int `json:"order"`
 }
@@ -41,15 +41,15 @@ type CoreOperation struct {
 	Client string `json:"client"`
 	Call   int64  `json:"call"`
 	Return int64  `json:"return,omitempty"`
-	// Words shows the request and its response.
-	Words string `json:"words"`
+	// Description shows the request and its response.
+	Description string `json:"words"`
 }
 
 // NewExplanation explains a verdict and its contradiction. describe returns operation i of the history.
 func NewExplanation(v Verdict, c Contradiction, describe func(i int) CoreOperation) Explanation {
 	e := Explanation{
-		Result: v.Result.String(), Judge: v.Judge.String(), Why: v.Why, Operations: v.Operations, Refused: v.Refused,
-		Serializable: v.Serializable, Steps: v.Steps, Rule: v.Rule.String(), Reason: v.Reason, Open: c.Open, Minimal: c.Minimal, Order: v.Order,
+		Result: v.Result.String(), Algorithm: v.Algorithm.String(), Rationale: v.Rationale, Operations: v.Operations, Refused: v.Refused,
+		Serializable: v.Serializable, Steps: v.Steps, Rule: v.Rule.String(), Reason: v.Reason, Unconditional: c.Unconditional, Minimal: c.Minimal, Order: v.Order,
 	}
 	for _, i := range c.Operations {
 		e.Core = append(e.Core, describe(i))
@@ -68,11 +68,11 @@ func (e Explanation) String() string {
 		fmt.Fprintf(&b, ", %d serializable ones left out", e.Serializable)
 	}
 	b.WriteString(")")
-	if e.Judge != NoJudge.String() {
-		fmt.Fprintf(&b, "\njudge: %s, because %s", e.Judge, e.Why)
+	if e.Algorithm != NoAlgorithm.String() {
+		fmt.Fprintf(&b, "\njudge: %s, because %s", e.Algorithm, e.Rationale)
 	}
-	if e.Guessed != "" {
-		fmt.Fprintf(&b, "\nmodel: %s", e.ModelWords())
+	if e.GuessReason != "" {
+		fmt.Fprintf(&b, "\nmodel: %s", e.FormatModel())
 	}
 	if e.Rule != "" {
 		fmt.Fprintf(&b, "\nrule: %s", e.Rule)
@@ -81,7 +81,7 @@ func (e Explanation) String() string {
 		fmt.Fprintf(&b, "\nreason: %s", e.Reason)
 	}
 	if len(e.Core) > 0 {
-		fmt.Fprintf(&b, "\n%s:", e.CoreWords())
+		fmt.Fprintf(&b, "\n%s:", e.CoreHeading())
 		for _, w := range e.Core {
 			fmt.Fprintf(&b, "\n  %s", w)
 		}
@@ -89,10 +89,10 @@ func (e Explanation) String() string {
 	for _, hint := range e.Hints {
 		fmt.Fprintf(&b, "\nhint: %s", hint)
 	}
-	if e.Values != "" {
-		fmt.Fprintf(&b, "\nthe values alone: %s", e.Values)
+	if e.ValuesResult != "" {
+		fmt.Fprintf(&b, "\nthe values alone: %s", e.ValuesResult)
 	}
-	for _, p := range e.Beyond {
+	for _, p := range e.Guarantees {
 		if p.Result != NotChecked {
 			fmt.Fprintf(&b, "\n%v", p)
 		}
@@ -100,26 +100,26 @@ func (e Explanation) String() string {
 	return b.String()
 }
 
-// ModelWords returns the model's name and, if it was guessed, the reason.
-func (e Explanation) ModelWords() string {
-	if e.Guessed == "" {
+// FormatModel returns the model's name and, if it was guessed, the reason.
+func (e Explanation) FormatModel() string {
+	if e.GuessReason == "" {
 		return e.Model
 	}
-	return fmt.Sprintf("%s, guessed because %s", e.Model, e.Guessed)
+	return fmt.Sprintf("%s, guessed because %s", e.Model, e.GuessReason)
 }
 
-// CoreWords returns the sentence that introduces the core.
-func (e Explanation) CoreWords() string {
+// CoreHeading returns the sentence that introduces the core.
+func (e Explanation) CoreHeading() string {
 	switch {
 	case !e.Minimal && len(e.Core) > 1:
 		return "these operations led to it"
 	case !e.Minimal:
 		return "see"
-	case len(e.Core) == 1 && e.Open:
+	case len(e.Core) == 1 && e.Unconditional:
 		return "this contradicts itself"
 	case len(e.Core) == 1:
 		return "nothing in the history explains this answer, even if no other operation had one"
-	case e.Open:
+	case e.Unconditional:
 		return "these answers contradict each other, whatever else happened; each could be right without the others"
 	}
 	return "these answers contradict each other, even if no other operation had one; without any one of them, the others fit"
@@ -132,14 +132,14 @@ func (w CoreOperation) String() string {
 	if w.Return > 0 {
 		until = fmt.Sprintf("to %d", w.Return)
 	}
-	return fmt.Sprintf("operation %d of client %s, from %d %s: %s", w.Op, w.Client, w.Call, until, w.Words)
+	return fmt.Sprintf("operation %d of client %s, from %d %s: %s", w.Op, w.Client, w.Call, until, w.Description)
 }
 
-// ExplainModel explains a verdict of CheckModel, with the operations that ModelCore finds.
+// ExplainModel explains a verdict of CheckModel, with the operations that FindModelCore finds.
 func ExplainModel[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdict, opts Options) Explanation {
-	return NewExplanation(v, ModelCore(m, history, v, opts), func(i int) CoreOperation {
+	return NewExplanation(v, FindModelCore(m, history, v, opts), func(i int) CoreOperation {
 		op := &history[i]
-		w := CoreOperation{Op: i, Client: fmt.Sprint(op.Client), Call: op.Call, Return: op.Return, Words: m.Words(op)}
+		w := CoreOperation{Op: i, Client: fmt.Sprint(op.Client), Call: op.Call, Return: op.Return, Description: m.DescribeEvent(op)}
 		if op.Outcome == Unknown {
 			w.Return = 0
 		}

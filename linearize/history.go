@@ -108,9 +108,9 @@ func Wrote(resp kv.Response) bool {
 	return false
 }
 
-// Applied is one entry of the log that the members applied. The log shows what really happened, even to operations
+// AppliedEntry is one entry of the log that the members applied. The log shows what really happened, even to operations
 // whose outcome is unknown. A simulated run always has it.
-type Applied struct {
+type AppliedEntry struct {
 	// Index is the entry's index in the Raft log. It increases from entry to entry.
 	Index uint64
 	// Revision is the store's revision after this entry, or 0 if unknown.

@@ -2,7 +2,7 @@ package linearize
 
 import "slices"
 
-// Limits of ModelCore.
+// Limits of FindModelCore.
 const (
 	// coreTrialSteps limits each check of a reduced history, unless the verdict itself took more steps. maxCoreSteps
 	// limits all of them together.
@@ -14,11 +14,11 @@ const (
 	maxCoreCandidates = 400
 )
 
-// ModelCore returns, for a violation, operations whose responses contradict each other even if the outcomes of all
+// FindModelCore returns, for a violation, operations whose responses contradict each other even if the outcomes of all
 // others were unknown. If that set is too large or too expensive to find, it returns what led to the violation: the
 // operation that can't be linearized, the last one after which it would have been valid, and the one that made it
 // invalid.
-func ModelCore[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdict, opts Options) Contradiction {
+func FindModelCore[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdict, opts Options) Contradiction {
 	if v.Result != Violation || len(v.Conflict) == 0 {
 		return Contradiction{}
 	}

@@ -7,8 +7,8 @@ import "fmt"
 type Model[S, I, O any] struct {
 	// Init is the initial state. With Partition, it is the initial state of every partition, unless InitPartition is
 	// set.
-	Init  S
-	Begin func(part string) S
+	Init          S
+	InitPartition func(part string) S
 	// Step returns the state after an operation, and whether the operation can have had the
 	// output out. A nil out means that the outcome is unknown, so that every output is
 	// allowed. Step then returns false if the operation can't have happened at all in this
@@ -37,8 +37,8 @@ type Model[S, I, O any] struct {
 	Describe func(in I, out *O) string
 }
 
-// Words formats an operation's input and output, with Describe if that is set.
-func (m *Model[S, I, O]) Words(op *Event[I, O]) string {
+// DescribeEvent formats an operation's input and output, with Describe if that is set.
+func (m *Model[S, I, O]) DescribeEvent(op *Event[I, O]) string {
 	var out *O
 	if op.Outcome == Answered {
 		out = &op.Output
@@ -54,10 +54,10 @@ func (m *Model[S, I, O]) Words(op *Event[I, O]) string {
 
 // InitialState returns the initial state of the partition that an input belongs to.
 func (m *Model[S, I, O]) InitialState(in I) S {
-	if m.Begin == nil || m.Partition == nil {
+	if m.InitPartition == nil || m.Partition == nil {
 		return m.Init
 	}
-	return m.Begin(m.Partition(in))
+	return m.InitPartition(m.Partition(in))
 }
 
 // Event is one operation on a Model, as a client saw it. See Operation for Client, Call, Return and Outcome.

@@ -187,7 +187,7 @@ func VerifyModelChecker(
 			verifyOrder(t, m, h, v.Order)
 			continue
 		}
-		c := ModelCore(m, h, v, Options{})
+		c := FindModelCore(m, h, v, Options{})
 		relaxed := func(kept []int) []bool {
 			r := slices.Repeat([]bool{true}, len(h))
 			for _, i := range kept {

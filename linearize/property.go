@@ -20,8 +20,8 @@ const (
 	NotChecked PropertyResult = iota
 	// Holds: everything that was checked is correct.
 	Holds
-	// Broken: the check found a counterexample.
-	Broken
+	// Violated: the check found a counterexample.
+	Violated
 )
 
 // String returns the result in lower case.
@@ -31,7 +31,7 @@ func (r PropertyResult) String() string {
 		return "not checked"
 	case Holds:
 		return "holds"
-	case Broken:
+	case Violated:
 		return "broken"
 	}
 	return fmt.Sprintf("property result %d", uint8(r))
@@ -63,10 +63,10 @@ func (p Property) String() string {
 	return words
 }
 
-// FirstBroken returns the first violated property in the list, or nil.
-func FirstBroken(list []Property) *Property {
+// FirstViolated returns the first violated property in the list, or nil.
+func FirstViolated(list []Property) *Property {
 	for i := range list {
-		if list[i].Result == Broken {
+		if list[i].Result == Violated {
 			return &list[i]
 		}
 	}

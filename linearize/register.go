@@ -15,8 +15,8 @@ type Access struct {
 	// Writes is set if the operation stored the value Written.
 	Writes  bool
 	Written any
-	// Misses is set if the operation observed any value except Read, like a failed compare-and-swap.
-	Misses bool
+	// Mismatch is set if the operation observed any value except Read, like a failed compare-and-swap.
+	Mismatch bool
 }
 
 // registerChecker checks a register in O(n log n) time if every observed value was written exactly once. See "Registers
@@ -122,7 +122,7 @@ func (r *registerChecker) groupByValue(start *registerOp) (decided bool, violati
 			a.Writes = false // it did not change the value
 		}
 		switch {
-		case a.Misses:
+		case a.Mismatch:
 			r.mismatches = append(r.mismatches, a)
 			continue
 		case a.Writes:

@@ -17,7 +17,7 @@ func registerModel(initial int) Model[int, cellInput, int] {
 			return Access{Writes: true, Written: in.arg}
 		case cellSwap:
 			if out != nil && *out == 0 {
-				return Access{Misses: true, Read: in.old}
+				return Access{Mismatch: true, Read: in.old}
 			}
 			return Access{Reads: true, Read: in.old, Writes: true, Written: in.arg}
 		}

@@ -60,13 +60,13 @@ func NewModelStream[S, I, O any](m Model[S, I, O], opts Options) *ModelStream[S,
 }
 
 // Add judges one more operation. It returns false when further operations can't change the
-// result. An error says that the operation can't be part of a history, or is ErrNotByCall.
+// result. An error says that the operation can't be part of a history, or is ErrNotInCallOrder.
 func (s *ModelStream[S, I, O]) Add(op Event[I, O]) (more bool, err error) {
 	if err := op.validate(s.count); err != nil {
 		return false, err
 	}
 	if op.Call < s.lastCall {
-		return false, fmt.Errorf("linearize: operation %d of client %d: %w", s.count, op.Client, ErrNotByCall)
+		return false, fmt.Errorf("linearize: operation %d of client %d: %w", s.count, op.Client, ErrNotInCallOrder)
 	}
 	s.lastCall = op.Call
 	s.verdict.Count(op.Outcome)
@@ -136,7 +136,7 @@ func (s *ModelStream[S, I, O]) Finish() (Verdict, Contradiction) {
 		if v.Result != Linearizable {
 			return v, core
 		}
-		s.verdict.recordAlgorithm(v.Judge)
+		s.verdict.recordAlgorithm(v.Algorithm)
 	}
 	s.verdict.Result, s.verdict.Steps = Linearizable, s.checker.steps
 	return s.verdict, Contradiction{}
@@ -156,7 +156,7 @@ func (p *streamPartition[S, I, O]) mergedWindows() opWindow[S, I, O] {
 // checkWindow judges a window as a separate history.
 func (s *ModelStream[S, I, O]) checkWindow(w opWindow[S, I, O]) (Verdict, Contradiction) {
 	m := s.checker.Model
-	m.Init, m.Begin, m.Feasible = w.start, nil, nil // they would need all operations
+	m.Init, m.InitPartition, m.Feasible = w.start, nil, nil // they would need all operations
 	history, numbers := make([]Event[I, O], len(w.ops)), make([]int, len(w.ops))
 	s.lastWindow = w.ops
 	for k, t := range w.ops {
@@ -166,7 +166,7 @@ func (s *ModelStream[S, I, O]) checkWindow(w opWindow[S, I, O]) (Verdict, Contra
 	j.historyIndices = numbers
 	v := s.verdict
 	j.run(&v)
-	core := ModelCore(m, history, v, s.opts)
+	core := FindModelCore(m, history, v, s.opts)
 	v.Renumber(numbers)
 	for k, i := range core.Operations {
 		core.Operations[k] = numbers[i]
@@ -175,8 +175,8 @@ func (s *ModelStream[S, I, O]) checkWindow(w opWindow[S, I, O]) (Verdict, Contra
 	return v, core
 }
 
-// Around returns the operations around a violation, with their indices in the history. Call it after Finish.
-func (s *ModelStream[S, I, O]) Around() iter.Seq2[int, Event[I, O]] {
+// AroundViolation returns the operations around a violation, with their indices in the history. Call it after Finish.
+func (s *ModelStream[S, I, O]) AroundViolation() iter.Seq2[int, Event[I, O]] {
 	return func(yield func(int, Event[I, O]) bool) {
 		for _, t := range s.lastWindow {
 			if !yield(t.index, *t.Event) {

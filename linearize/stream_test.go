@@ -45,7 +45,7 @@ func verifyModelStream(t tester, choose chooser) Result {
 	if v.Result == Violation && len(core.Operations) == 0 {
 		t.Fatalf("%v is not explained", v)
 	}
-	around := maps.Collect(s.Around())
+	around := maps.Collect(s.AroundViolation())
 	for _, i := range core.Operations {
 		if around[i] != h[i] {
 			t.Fatalf("operation %d is %+v, not %+v", i, h[i], around[i])

@@ -279,7 +279,7 @@ func (s *sweep[S, I, O]) relevantUnknown() []*unknownClass[I, O] {
 			return s.unknown
 		}
 		effect := s.Access(t.Input, t.out)
-		if effect.Misses {
+		if effect.Mismatch {
 			return s.unknown
 		}
 		want(effect)

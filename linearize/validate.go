@@ -10,8 +10,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// ErrNotByCall is returned by a streaming checker if operations are not added in the order of their calls.
-var ErrNotByCall = errors.New("operations are not in the order of their calls: sort them, or give the history as a whole to Check")
+// ErrNotInCallOrder is returned by a streaming checker if operations are not added in the order of their calls.
+var ErrNotInCallOrder = errors.New("operations are not in the order of their calls: sort them, or give the history as a whole to Check")
 
 // errNoOutcome reports an Outcome that is zero or out of range.
 var errNoOutcome = errors.New("it has no outcome: set Outcome to Answered, Refused or Unknown")

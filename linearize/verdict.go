@@ -38,10 +38,10 @@ type Options struct {
 	Steps int64
 	// Applied is the log that the members applied, in order of index, if it is known. It
 	// shows which operation made a revision that appears in no answer.
-	Applied []Applied
-	// Watched are events that watchers received, in any order. They show what changed in
+	Applied []AppliedEntry
+	// WatchEvents are events that watchers received, in any order. They show what changed in
 	// revisions that appear in no answer.
-	Watched []kv.Event
+	WatchEvents []kv.Event
 	// Poll, if not nil, is called from time to time with the number of steps taken. It can
 	// show progress or enforce a time limit: if it returns false, the check ends undecided.
 	Poll func(steps int64) bool
@@ -51,32 +51,32 @@ type Options struct {
 // a second.
 func DefaultSteps(n int) int64 { return 1<<21 + 64*int64(n) }
 
-// Judge identifies the algorithm that reached a verdict.
-type Judge uint8
+// Algorithm identifies the algorithm that reached a verdict.
+type Algorithm uint8
 
 const (
-	// NoJudge: the history is malformed, and was not checked.
-	NoJudge Judge = iota
-	// Witness sorts operations by the revisions in their responses. See package kvcheck.
-	Witness
+	// NoAlgorithm: the history is malformed, and was not checked.
+	NoAlgorithm Algorithm = iota
+	// RevisionOrder sorts operations by the revisions in their responses. See package kvcheck.
+	RevisionOrder
 	// Sweep processes operations in real-time order and tracks every possible state.
 	Sweep
-	// Values orders the operations on a register whose values were each written only once.
-	Values
+	// UniqueValues orders the operations on a register whose values were each written only once.
+	UniqueValues
 	// Porcupine is a depth-first search for a linearization.
 	Porcupine
 )
 
 // String returns the algorithm's name.
-func (j Judge) String() string {
+func (j Algorithm) String() string {
 	switch j {
-	case NoJudge:
+	case NoAlgorithm:
 		return "none"
-	case Witness:
+	case RevisionOrder:
 		return "revision witness"
 	case Sweep:
 		return "sweep"
-	case Values:
+	case UniqueValues:
 		return "order of values"
 	case Porcupine:
 		return "porcupine"
@@ -87,9 +87,9 @@ func (j Judge) String() string {
 // Verdict is the outcome of a check.
 type Verdict struct {
 	Result Result
-	// Judge is the algorithm that reached the verdict, and Rationale says why it was chosen.
-	Judge Judge
-	Why   string
+	// Algorithm is the algorithm that reached the verdict, and Rationale says why it was chosen.
+	Algorithm Algorithm
+	Rationale string
 	// Rule is the violated rule, if Result is Violation.
 	Rule Rule
 	// Operations counts the checked operations: those with a response or an unknown outcome, except serializable
@@ -159,8 +159,8 @@ const (
 	RuleOneWriter
 	// RuleEveryRevision: every revision is created by some operation.
 	RuleEveryRevision
-	// RuleAnswer: an answer shows what the store contained at its revision.
-	RuleAnswer
+	// RuleResponse: an answer shows what the store contained at its revision.
+	RuleResponse
 	// RuleNoOrder: some order of effect explains all answers.
 	RuleNoOrder
 )
@@ -176,7 +176,7 @@ func (r Rule) String() string {
 		return "each revision is made by only one operation"
 	case RuleEveryRevision:
 		return "each revision up to the highest one in an answer is made by some operation"
-	case RuleAnswer:
+	case RuleResponse:
 		return "an answer shows the contents of the store at its revision"
 	case RuleNoOrder:
 		return "all answers fit one order in which each operation takes effect between its call and its answer"
@@ -188,10 +188,10 @@ func (r Rule) String() string {
 type Contradiction struct {
 	// Operations holds indices into the history, in ascending order.
 	Operations []int
-	// Open means that the responses contradict each other whatever else happened, even if it was not recorded.
+	// Unconditional means that the responses contradict each other whatever else happened, even if it was not recorded.
 	// Otherwise they do so provided that the history lists all requests, each of which may have taken effect at any
 	// time after its call, or never.
-	Open bool
+	Unconditional bool
 	// Minimal means that removing any one of the operations removes the contradiction.
 	Minimal bool
 }

@@ -9,7 +9,7 @@ import (
 // appliedEntry is an applied record of the log. Its request is nil if it equals that of its
 // operation.
 type appliedEntry struct {
-	linearize.Applied
+	linearize.AppliedEntry
 	// stamp is the number of stamps at that time.
 	stamp int64
 }

@@ -34,8 +34,8 @@ func (w *World) noteApplied(a *replica.AppliedEntry) {
 		op = attempt(a.Ticket - 1).op()
 	}
 	x := appliedEntry{
-		Applied: linearize.Applied{Index: uint64(a.Position.Index), Revision: a.Revision, Op: op, Request: a.Request, Changed: a.Revision != before},
-		stamp:   w.stamps,
+		AppliedEntry: linearize.AppliedEntry{Index: uint64(a.Position.Index), Revision: a.Revision, Op: op, Request: a.Request, Changed: a.Revision != before},
+		stamp:        w.stamps,
 	}
 	if w.isAsked(op, a.Request) {
 		x.Request = nil
@@ -69,8 +69,8 @@ func (w *World) isAsked(op int, r kv.Request) bool {
 }
 
 // AppliedAt returns record i of the applied log.
-func (w *World) AppliedAt(i int) linearize.Applied {
-	a := w.log.At(i).Applied
+func (w *World) AppliedAt(i int) linearize.AppliedEntry {
+	a := w.log.At(i).AppliedEntry
 	if a.Request == nil {
 		a.Request = w.ops.At(a.Op).Request
 	}
@@ -79,12 +79,12 @@ func (w *World) AppliedAt(i int) linearize.Applied {
 
 // AppliedLog returns all records that the members have applied, including those whose clients
 // do not know that. It leaves out those that a new cluster has lost.
-func (w *World) AppliedLog() []linearize.Applied { return w.appliedBefore(w.stamps + 1) }
+func (w *World) AppliedLog() []linearize.AppliedEntry { return w.appliedBefore(w.stamps + 1) }
 
 // appliedBefore returns the records that were applied before a stamp, and not lost before it.
-func (w *World) appliedBefore(stamp int64) []linearize.Applied {
+func (w *World) appliedBefore(stamp int64) []linearize.AppliedEntry {
 	n := sort.Search(w.log.Len(), func(i int) bool { return w.log.At(i).stamp >= stamp })
-	log := make([]linearize.Applied, 0, n)
+	log := make([]linearize.AppliedEntry, 0, n)
 	for i := range n {
 		if !slices.ContainsFunc(w.losses, func(x loss) bool { return x.from <= i && i < x.to && x.stamp < stamp }) {
 			log = append(log, w.AppliedAt(i))
@@ -117,7 +117,7 @@ func (w *World) RecordUntil(stamp int64) *guarantee.Record {
 	r.ServedBy = make([]guarantee.Process, 0, len(r.History))
 	for i := range r.History {
 		op := w.ops.At(i)
-		r.ServedBy = append(r.ServedBy, guarantee.Process{Member: uint64(op.Member), Life: op.Incarnation})
+		r.ServedBy = append(r.ServedBy, guarantee.Process{Member: uint64(op.Member), Incarnation: op.Incarnation})
 	}
 	for i := range w.streams.Len() {
 		s := w.streams.At(i)
@@ -138,7 +138,7 @@ func (w *World) RecordUntil(stamp int64) *guarantee.Record {
 // WatchRecord returns the record of a watch stream without any responses.
 func WatchRecord(s *WatchStream) guarantee.Watch {
 	return guarantee.Watch{
-		Name: s.Name, Span: s.Create.Span, Next: s.Next, From: s.Create.Start, PrevKV: s.Create.PrevKV,
+		Name: s.Name, Span: s.Create.Span, FirstUnseen: s.Next, From: s.Create.Start, PrevKV: s.Create.PrevKV,
 		NoPut: s.Create.NoPut, NoDelete: s.Create.NoDelete,
 	}
 }

@@ -229,7 +229,7 @@ func TestWatchCompacted(t *testing.T) {
 	if end := events[len(events)-1]; end.KV.Value != "last" {
 		t.Errorf("the last event is %v", end)
 	}
-	if p := linearize.FirstBroken(guarantee.Check(w.Record())); p != nil {
+	if p := linearize.FirstViolated(guarantee.Check(w.Record())); p != nil {
 		t.Error(p)
 	}
 }

@@ -126,7 +126,7 @@ func (c *crowd) judge(t *testing.T, d *disk, least int) (linearize.Verdict, erro
 	for i := range c.seen {
 		numbers[c.seen[i].Request.String()] = i
 	}
-	var log []linearize.Applied
+	var log []linearize.AppliedEntry
 	state := machine.New(machine.DefaultConfig(1))
 	for _, e := range d.entries {
 		if e.Kind != raft.Normal {
@@ -143,7 +143,7 @@ func (c *crowd) judge(t *testing.T, d *disk, least int) (linearize.Verdict, erro
 		if !known {
 			op = -1
 		}
-		log = append(log, linearize.Applied{Index: uint64(e.Index), Revision: now, Op: op, Request: request, Changed: now != before})
+		log = append(log, linearize.AppliedEntry{Index: uint64(e.Index), Revision: now, Op: op, Request: request, Changed: now != before})
 	}
 	v := kvcheck.Check(c.seen, linearize.Options{Applied: log})
 	if v.Operations < least {

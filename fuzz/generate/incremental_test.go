@@ -58,7 +58,7 @@ func followed(t *testing.T, c *fuzz.Case) (doubt, broken string) {
 		}
 	}
 	v := check.RunUntil(w, w.Stamps()+1, linearize.Options{})
-	if v.Store.Result != linearize.Linearizable || linearize.FirstBroken(v.Guarantees) != nil {
+	if v.Store.Result != linearize.Linearizable || linearize.FirstViolated(v.Guarantees) != nil {
 		v.Violation = nil
 		broken = v.Reason()
 	}

@@ -21,7 +21,7 @@ func judge(w *raftsim.World, checks []func(*raftsim.World) error) (property, det
 		return "", ""
 	}
 	v := check.Run(w)
-	switch beyond := linearize.FirstBroken(v.Guarantees); {
+	switch beyond := linearize.FirstViolated(v.Guarantees); {
 	case v.Violation != nil:
 		return v.Violation.Property, v.Violation.Detail
 	case v.Result == linearize.Undecided:

@@ -117,7 +117,7 @@ func (a *porcupineAdapter[S, I, O]) model() porcupine.Model {
 			return next != nil, next
 		},
 		Equal:             func(p, q any) bool { return a.Equal(state(p), state(q)) },
-		DescribeOperation: func(input, _ any) string { return a.Words(&a.history[input.(int)]) },
+		DescribeOperation: func(input, _ any) string { return a.DescribeEvent(&a.history[input.(int)]) },
 		DescribeState:     func(p any) string { return fmt.Sprint(state(p)) },
 	}
 	if a.Hash != nil {
@@ -153,7 +153,7 @@ func (c *Checker) Check(opts linearize.Options) linearize.Verdict {
 	if v.Err != nil {
 		return v
 	}
-	v.Judge, v.Why = linearize.Porcupine, "it was selected as the only checker"
+	v.Algorithm, v.Rationale = linearize.Porcupine, "it was selected as the only checker"
 	if opts.Steps <= 0 {
 		opts.Steps = linearize.DefaultModelSteps(v.Operations)
 	}

@@ -33,7 +33,7 @@ type Record struct {
 	History linearize.History
 	// Applied is the complete log that the members applied, as it is at the end; nil if
 	// unknown.
-	Applied []linearize.Applied
+	Applied []linearize.AppliedEntry
 	// ServedBy names, for each operation of the history, the process that responded; nil if unknown.
 	ServedBy []Process
 	// Watches are the event streams that clients had open.
@@ -49,7 +49,7 @@ type Record struct {
 // Process identifies a member between one start and the next.
 type Process struct {
 	// Member is the member's ID. Incarnation changes with every restart.
-	Member, Life uint64
+	Member, Incarnation uint64
 }
 
 // result accumulates the outcome of checking one guarantee.
@@ -57,16 +57,16 @@ type result linearize.Property
 
 // violatef records a violation. Only the first one is kept.
 func (p *result) violatef(operations []int, revision kv.Revision, message string, args ...any) {
-	if p.Result == linearize.Broken {
+	if p.Result == linearize.Violated {
 		return
 	}
-	p.Result, p.Operations, p.Revision, p.Reason = linearize.Broken, operations, revision, fmt.Sprintf(message, args...)
+	p.Result, p.Operations, p.Revision, p.Reason = linearize.Violated, operations, revision, fmt.Sprintf(message, args...)
 }
 
 // finish ends a check and returns its outcome. missing names the input that it lacked, if any.
 func (p *result) finish(missing string) linearize.Property {
 	switch {
-	case p.Result == linearize.Broken:
+	case p.Result == linearize.Violated:
 	case missing != "":
 		p.Reason = "it needs " + missing
 	case p.Checked > 0:

@@ -74,13 +74,13 @@ func validRecord(seed uint64) *Record {
 			outcome, resp = linearize.Unknown, nil
 		}
 		i := add(req, Process{1, 1}, outcome, resp, nil)
-		r.Applied = append(r.Applied, linearize.Applied{
+		r.Applied = append(r.Applied, linearize.AppliedEntry{
 			Index: uint64(len(r.Applied) + 1), Revision: s.Revision(), Op: i, Request: req, Changed: s.Revision() != before,
 		})
 	}
 	add(kvtest.Put("", ""), Process{1, 1}, linearize.Refused, nil, kv.ErrEmptyKey)
-	r.addWatch(Watch{Name: "all", Span: kv.Prefix(""), From: 2, PrevKV: true, AtRest: true}, choose)
-	r.addWatch(Watch{Name: "a", Span: kv.Span{Key: "a"}, From: 5, NoDelete: true, AtRest: true}, choose)
+	r.addWatch(Watch{Name: "all", Span: kv.Prefix(""), From: 2, PrevKV: true, Drained: true}, choose)
+	r.addWatch(Watch{Name: "a", Span: kv.Span{Key: "a"}, From: 5, NoDelete: true, Drained: true}, choose)
 	r.Compactions = []MemberCompaction{{Process{1, 1}, 3}, {Process{2, 1}, 3}, {Process{1, 1}, 8}, {Process{1, 2}, 3}}
 	r.Hashes = []MemberHash{{Process{1, 1}, 9, 3, 7}, {Process{2, 1}, 9, 3, 7}, {Process{1, 1}, 9, 8, 5}, {Process{1, 1}, 10, 8, 6}}
 	return r
@@ -265,7 +265,7 @@ var corruptions = []corruption{
 	}},
 	{"a gap between two connections", WatchIsComplete, "never learns of revision", func(r *Record) bool {
 		w := &r.Watches[1] // it starts with revision 5
-		w.Next = 2
+		w.FirstUnseen = 2
 		return newWatchChecker(w, newReplayedLog(r.Applied, nil), &result{}).checkStart() == false
 	}},
 	{"ended without need", WatchIsComplete, "although it only needed revisions from", func(r *Record) bool {
@@ -328,7 +328,7 @@ func TestCorruptionsAreDetected(t *testing.T) {
 				}
 				planted++
 				found := slices.ContainsFunc(Check(r), func(p linearize.Property) bool {
-					return p.Name == e.check && p.Result == linearize.Broken && strings.Contains(p.Reason, e.reason)
+					return p.Name == e.check && p.Result == linearize.Violated && strings.Contains(p.Reason, e.reason)
 				})
 				if !found {
 					t.Fatalf("seed %d: %v; want that %s is broken: %q", seed, Check(r), e.check, e.reason)
@@ -344,17 +344,17 @@ func TestCorruptionsAreDetected(t *testing.T) {
 // A watch whose next revision was given up may be ended, also if that revision had
 // nothing for it: whoever ended it could not know any more.
 func TestWatchEndedByCompaction(t *testing.T) {
-	put := func(index uint64, key string) linearize.Applied {
-		return linearize.Applied{Index: index, Revision: kv.Revision(index + 1), Op: -1, Request: kv.PutRequest{Key: key, Value: "v"}, Changed: true}
+	put := func(index uint64, key string) linearize.AppliedEntry {
+		return linearize.AppliedEntry{Index: index, Revision: kv.Revision(index + 1), Op: -1, Request: kv.PutRequest{Key: key, Value: "v"}, Changed: true}
 	}
-	applied := []linearize.Applied{
+	applied := []linearize.AppliedEntry{
 		put(1, "other"), put(2, "other"), put(3, "mine"),
 		{Index: 4, Revision: 4, Op: -1, Request: kv.CompactRequest{Revision: 4}},
 	}
 	for _, test := range []struct {
 		told kv.Revision
 		want linearize.PropertyResult
-	}{{1, linearize.Holds}, {2, linearize.Holds}, {3, linearize.Broken}} {
+	}{{1, linearize.Holds}, {2, linearize.Holds}, {3, linearize.Violated}} {
 		watch := Watch{Name: "w", Span: kv.Span{Key: "mine"}, From: 1, Batches: []Batch{{Revision: test.told, Progress: true}, {Compacted: 4}}}
 		for _, p := range Check(&Record{Applied: applied, Watches: []Watch{watch}}) {
 			if p.Name == WatchIsComplete && p.Result != test.want {

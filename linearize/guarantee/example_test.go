@@ -16,10 +16,10 @@ func ExampleCheck() {
 		History: linearize.History{{
 			Client: 1, Call: 1, Return: 2, Request: put, Outcome: linearize.Answered, Response: kv.PutResponse{Header: kv.Header{Revision: 2}},
 		}},
-		Applied: []linearize.Applied{},
+		Applied: []linearize.AppliedEntry{},
 	}
 	for _, property := range guarantee.Check(&record) {
-		if property.Result == linearize.Broken {
+		if property.Result == linearize.Violated {
 			fmt.Println(property)
 		}
 	}

@@ -21,7 +21,7 @@ import (
 type Incremental struct {
 	// Log returns the n-th applied entry, counting from 1. It is called only for reads and watches of revisions that
 	// are no longer in memory.
-	Log func(record int) linearize.Applied
+	Log func(record int) linearize.AppliedEntry
 
 	store   *spec.Store
 	entries int
@@ -90,8 +90,8 @@ func NewIncremental() *Incremental {
 	}
 }
 
-// Doubt describes the first inconsistency that was found, or returns "".
-func (l *Incremental) Doubt() string { return l.suspected }
+// SuspectedViolation describes the first inconsistency that was found, or returns "".
+func (l *Incremental) SuspectedViolation() string { return l.suspected }
 
 func (l *Incremental) suspectf(message string, args ...any) {
 	if l.suspected == "" {
@@ -105,7 +105,7 @@ func (l *Incremental) Call(op int, call int64) {
 }
 
 // Apply records the next log entry, when the first member applies it.
-func (l *Incremental) Apply(a *linearize.Applied) {
+func (l *Incremental) Apply(a *linearize.AppliedEntry) {
 	mark, before := l.store.Mark(), l.store.Revision()
 	err := l.store.ApplyLogged(a.Request)
 	l.entries++
@@ -127,7 +127,7 @@ func (l *Incremental) Apply(a *linearize.Applied) {
 }
 
 // attributeEntry links a log entry to the operation that caused it. Only lease expiries have none.
-func (l *Incremental) attributeEntry(a *linearize.Applied, changed bool) {
+func (l *Incremental) attributeEntry(a *linearize.AppliedEntry, changed bool) {
 	if a.Op < 0 {
 		if _, ends := a.Request.(kv.LeaseRevokeRequest); changed && !ends {
 			l.suspectf("nobody asked for the record at index %d", a.Index)

@@ -12,8 +12,8 @@ func (l *Incremental) Watch(number int, x Watch) {
 		l.watchLog.firstRevision, l.watchLog.events = l.store.Revision()+1, nil
 	}
 	needed := x.From
-	if x.Next > 0 {
-		needed = min(needed, x.Next)
+	if x.FirstUnseen > 0 {
+		needed = min(needed, x.FirstUnseen)
 	}
 	if needed < l.watchLog.firstRevision {
 		l.rebuildEvents(max(2, needed))
@@ -25,8 +25,8 @@ func (l *Incremental) Watch(number int, x Watch) {
 	}
 }
 
-// Hear checks a batch that a client received on a watch stream.
-func (l *Incremental) Hear(number int, b *Batch) {
+// Receive checks a batch that a client received on a watch stream.
+func (l *Incremental) Receive(number int, b *Batch) {
 	w := l.watches[number]
 	if w == nil {
 		return
@@ -34,7 +34,7 @@ func (l *Incremental) Hear(number int, b *Batch) {
 	if !w.checkBatch(b) {
 		delete(l.watches, number)
 	}
-	if l.watchResult.Result == linearize.Broken {
+	if l.watchResult.Result == linearize.Violated {
 		l.suspectf("%s", l.watchResult.Reason)
 	}
 }

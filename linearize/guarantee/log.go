@@ -12,7 +12,7 @@ import (
 
 // replayedLog holds the revisions and events that the specification derives from the applied log.
 type replayedLog struct {
-	applied []linearize.Applied
+	applied []linearize.AppliedEntry
 	// entryOfRevision holds, for each revision from 2 on, the position in applied of the entry that created it.
 	entryOfRevision []int
 	// events holds the events of each revision from firstRevision on. Incremental drops old ones.
@@ -31,7 +31,7 @@ type appliedCompaction struct {
 	revision kv.Revision
 }
 
-func newReplayedLog(applied []linearize.Applied, poll func()) *replayedLog {
+func newReplayedLog(applied []linearize.AppliedEntry, poll func()) *replayedLog {
 	t := &replayedLog{applied: applied, firstRevision: 2, poll: poll}
 	t.replay(func(int, *spec.Store) {})
 	return t
@@ -82,7 +82,7 @@ func formatNewRevision(changed bool, r kv.Revision) string {
 }
 
 // opsOf returns the operation that caused a log entry, as a list that is empty if there is none.
-func opsOf(a *linearize.Applied) []int {
+func opsOf(a *linearize.AppliedEntry) []int {
 	if a.Op < 0 {
 		return nil
 	}
@@ -93,7 +93,7 @@ func opsOf(a *linearize.Applied) []int {
 func (t *replayedLog) checkAppliedLog() linearize.Property {
 	p := result{Name: AppliedLog, Checked: len(t.applied)}
 	if t.mismatch != nil {
-		p.Result, p.Operations, p.Revision, p.Reason = linearize.Broken, t.mismatch.Operations, t.mismatch.Revision, t.mismatch.Reason
+		p.Result, p.Operations, p.Revision, p.Reason = linearize.Violated, t.mismatch.Operations, t.mismatch.Revision, t.mismatch.Reason
 	}
 	return p.finish(t.missingInput())
 }

@@ -93,7 +93,7 @@ func checkHonesty(r *Record) linearize.Property {
 	if r.Applied == nil {
 		return p.finish("the applied log")
 	}
-	at := slices.IndexFunc(r.Applied, func(a linearize.Applied) bool {
+	at := slices.IndexFunc(r.Applied, func(a linearize.AppliedEntry) bool {
 		return a.Changed && a.Op >= 0 && a.Op < len(r.History) && r.History[a.Op].Outcome == linearize.Refused
 	})
 	if at >= 0 {

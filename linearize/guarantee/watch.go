@@ -19,18 +19,18 @@ type Watch struct {
 	// From is the first revision that was requested. For a watch that starts at the current
 	// state, it is the revision after the one in the answer that created the watch.
 	From kv.Revision
-	// Next, if not 0, is the first revision that the client does not know yet, from an earlier
+	// FirstUnseen, if not 0, is the first revision that the client does not know yet, from an earlier
 	// connection or a read. If From is later, the watch must not miss any event in between.
-	Next kv.Revision
+	FirstUnseen kv.Revision
 	// PrevKV reports whether events contain the previous pair.
 	PrevKV bool
 	// NoPut and NoDelete are the requested filters.
 	NoPut, NoDelete bool
 	// Batches holds the responses in order of arrival.
 	Batches []Batch
-	// AtRest reports whether the watch was still open at the end of the run, and had enough time without faults to
+	// Drained reports whether the watch was still open at the end of the run, and had enough time without faults to
 	// deliver everything. It must then have reached the end of the log.
-	AtRest bool
+	Drained bool
 }
 
 // Batch is one response on a watch stream.
@@ -91,14 +91,14 @@ func (w *watchChecker) run() {
 		}
 	}
 	w.skipUnmatched()
-	if w.AtRest && w.next <= w.lastRevision() {
+	if w.Drained && w.next <= w.lastRevision() {
 		w.violatef(w.next, "watch %s never got revision %d, although the run ended quietly", w.Name, w.next)
 	}
 }
 
 // checkStart checks that the watch misses no event before its first revision.
 func (w *watchChecker) checkStart() bool {
-	for r := max(w.Next, w.firstRevision); w.Next > 0 && r < w.From && r <= w.lastRevision(); r++ {
+	for r := max(w.FirstUnseen, w.firstRevision); w.FirstUnseen > 0 && r < w.From && r <= w.lastRevision(); r++ {
 		if len(w.matchingEvents(r)) > 0 {
 			w.violatef(r, "watch %s continues with revision %d, and its client never learns of revision %d", w.Name, w.From, r)
 			return false

@@ -95,7 +95,7 @@ func (w *Writer) Write(e *Entry) (err error) {
 }
 
 // WriteApplied writes a record of the applied log. Write them in order, after the operations.
-func (w *Writer) WriteApplied(a *linearize.Applied) (err error) {
+func (w *Writer) WriteApplied(a *linearize.AppliedEntry) (err error) {
 	j := struct {
 		Type     string       `json:"type"`
 		Index    uint64       `json:"index"`

@@ -17,11 +17,11 @@ import (
 // operations write, values are unique, an operation takes effect at a moment
 // between its call and its return, and some have no answer; the log tells what
 // of those happened.
-func busyHistory(seed uint64, operations, clients, keys, unknown int) (linearize.History, []linearize.Applied) {
+func busyHistory(seed uint64, operations, clients, keys, unknown int) (linearize.History, []linearize.AppliedEntry) {
 	choose := kvtest.Seeded(seed)
 	store := spec.New(spec.Options{})
 	h := make(linearize.History, 0, operations)
-	var applied []linearize.Applied
+	var applied []linearize.AppliedEntry
 	inflight := make([]int, clients) // the operation of each client
 	names := make([]string, keys)
 	for i := range names {
@@ -68,7 +68,7 @@ func busyHistory(seed uint64, operations, clients, keys, unknown int) (linearize
 			}
 			index++
 			if store.Revision() != before {
-				applied = append(applied, linearize.Applied{Index: index, Revision: store.Revision(), Op: inflight[client], Request: op.Request, Changed: true})
+				applied = append(applied, linearize.AppliedEntry{Index: index, Revision: store.Revision(), Op: inflight[client], Request: op.Request, Changed: true})
 			}
 		}
 		now++

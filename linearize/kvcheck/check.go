@@ -20,7 +20,7 @@ import (
 func Check(h linearize.History, opts linearize.Options) linearize.Verdict {
 	if h.LacksRevisions() {
 		v := CheckValues(h, opts)
-		v.Why = "no answer contains a revision; " + v.Why
+		v.Rationale = "no answer contains a revision; " + v.Rationale
 		return v
 	}
 	var v linearize.Verdict
@@ -48,8 +48,8 @@ type checker struct {
 
 func (c *checker) run() {
 	v := c.verdict
-	v.Judge = linearize.Witness
-	v.Why = "each answer contains a revision, which shows the order of writes"
+	v.Algorithm = linearize.RevisionOrder
+	v.Rationale = "each answer contains a revision, which shows the order of writes"
 	if found := c.checkRevisions(); found != nil {
 		c.reportViolation(found)
 		return
@@ -62,7 +62,7 @@ func (c *checker) run() {
 		w := newReplayer(c.replayPlan, &c.budget, c.opts.Applied)
 		if w.useLogFiller(c.opts.Applied) && w.run() {
 			v.Result, v.Order = linearize.Linearizable, w.linearization()
-			v.Why += fmt.Sprintf("; the applied log shows which operations made %s", c.formatGaps())
+			v.Rationale += fmt.Sprintf("; the applied log shows which operations made %s", c.formatGaps())
 			return
 		}
 	}
@@ -78,7 +78,7 @@ func (c *checker) search() {
 			c.reportViolation(found)
 			return
 		}
-		v.Why += fmt.Sprintf("; a search chose the operations that made %s", c.formatGaps())
+		v.Rationale += fmt.Sprintf("; a search chose the operations that made %s", c.formatGaps())
 	}
 	total := c.budget.Limit
 	canFallBack := len(c.gaps) > 0 && !c.hasRevisionless && !c.hasUnknownGrant && len(c.order)+len(c.unknownWrites) <= maxFallbackOps
@@ -86,7 +86,7 @@ func (c *checker) search() {
 		c.budget.Limit = min(total, linearize.DefaultSteps(len(c.history))/2)
 	}
 	w := newReplayer(c.replayPlan, &c.budget, c.opts.Applied)
-	w.useSearchFiller(c.opts.Watched)
+	w.useSearchFiller(c.opts.WatchEvents)
 	ok := w.run()
 	v.Order = w.linearization()
 	switch {
@@ -124,8 +124,8 @@ func (c *checker) runFallback(total int64) {
 	}
 	was := c.verdict
 	was.Result, was.Rule, was.Order, was.Conflict, was.Reason = v.Result, v.Rule, v.Order, v.Conflict, v.Reason
-	was.Judge = v.Judge
-	was.Why = "the revisions left too many orders open for the revision witness"
+	was.Algorithm = v.Algorithm
+	was.Rationale = "the revisions left too many orders open for the revision witness"
 }
 
 // maxExpiries returns an upper bound for the revisions made by expiring leases.

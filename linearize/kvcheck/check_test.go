@@ -318,14 +318,14 @@ func TestLogIsOnlyAHint(t *testing.T) {
 	write, read := kvtest.Put("a", "1"), kvtest.AnsweredOp(2, 5, 6, kvtest.Get("b"), kvtest.NotFound(3))
 	refused := linearize.Operation{Client: 1, Call: 1, Return: 2, Request: write, Outcome: linearize.Refused, Err: kv.ErrNoLeader}
 	noEffect := kvtest.UnknownOp(3, 1, kv.DeleteRangeRequest{Span: kv.Span{Key: "c"}})
-	log := []linearize.Applied{{1, 2, 0, write, true}, {2, 3, 0, write, true}}
+	log := []linearize.AppliedEntry{{1, 2, 0, write, true}, {2, 3, 0, write, true}}
 	for _, first := range []linearize.Operation{kvtest.AnsweredOp(1, 1, 2, write, kvtest.PutOK(3)), kvtest.UnknownOp(1, 1, write), refused} {
 		h := linearize.History{first, noEffect, kvtest.UnknownOp(4, 1, noEffect.Request), read}
 		wantFromPorcupine(t, crosscheck.ForStore, h, linearize.Violation)
 		if v := Check(h, linearize.Options{Applied: log}); v.Result != linearize.Violation {
 			t.Errorf("%v put, applied twice: %v", first.Outcome, v)
 		}
-		anonymous := []linearize.Applied{{1, 2, -1, write, true}, {2, 3, -1, write, true}}
+		anonymous := []linearize.AppliedEntry{{1, 2, -1, write, true}, {2, 3, -1, write, true}}
 		if v := Check(h, linearize.Options{Applied: anonymous}); v.Result != linearize.Violation {
 			t.Errorf("%v put, and one that nobody sent: %v", first.Outcome, v)
 		}

@@ -11,17 +11,17 @@ import (
 // Explain explains a verdict of Check. For a violation it also searches for a minimal core
 // and runs CheckValues, with a limited budget.
 func Explain(h linearize.History, v linearize.Verdict, opts linearize.Options) linearize.Explanation {
-	c := Core(h, v, opts)
+	c := FindCore(h, v, opts)
 	e := linearize.NewExplanation(v, c, func(i int) linearize.CoreOperation {
 		op := &h[i]
-		w := linearize.CoreOperation{Op: i, Client: fmt.Sprint(op.Client), Call: op.Call, Return: op.Return, Words: op.Describe()}
+		w := linearize.CoreOperation{Op: i, Client: fmt.Sprint(op.Client), Call: op.Call, Return: op.Return, Description: op.Describe()}
 		if op.Outcome == linearize.Unknown {
 			w.Return = 0
 		}
 		return w
 	})
-	if v.Result == linearize.Violation && v.Judge == linearize.Witness {
-		e.Values = CheckValues(h, linearize.Options{Steps: maxValuesSteps, Poll: opts.Poll}).Result.String()
+	if v.Result == linearize.Violation && v.Algorithm == linearize.RevisionOrder {
+		e.ValuesResult = CheckValues(h, linearize.Options{Steps: maxValuesSteps, Poll: opts.Poll}).Result.String()
 	}
 	return e
 }
@@ -34,9 +34,9 @@ const (
 	maxMinimizeOps   = 400       // longer histories are not minimized
 )
 
-// Core returns, for a violation that Check found, operations whose answers contradict each
+// FindCore returns, for a violation that Check found, operations whose answers contradict each
 // other.
-func Core(h linearize.History, v linearize.Verdict, opts linearize.Options) linearize.Contradiction {
+func FindCore(h linearize.History, v linearize.Verdict, opts linearize.Options) linearize.Contradiction {
 	if v.Result != linearize.Violation || len(v.Conflict) == 0 {
 		return linearize.Contradiction{}
 	}
@@ -45,11 +45,11 @@ func Core(h linearize.History, v linearize.Verdict, opts linearize.Options) line
 	}
 	k := &coreMinimizer{history: h, stepsLeft: maxMinimizeSteps, poll: opts.Poll}
 	if v.Rule == linearize.RuleRealTime || v.Rule == linearize.RuleOneWriter {
-		return sortedCore(linearize.Contradiction{Operations: slices.Clone(v.Conflict), Open: true, Minimal: true})
+		return sortedCore(linearize.Contradiction{Operations: slices.Clone(v.Conflict), Unconditional: true, Minimal: true})
 	}
 	var scratch linearize.Verdict
 	if found := newReplayPlan(h, &scratch).findConflictingPair(); found != nil {
-		return sortedCore(linearize.Contradiction{Operations: found.conflict, Open: true, Minimal: true})
+		return sortedCore(linearize.Contradiction{Operations: found.conflict, Unconditional: true, Minimal: true})
 	}
 	if len(h) > maxMinimizeOps {
 		return sortedCore(linearize.Contradiction{Operations: slices.Clone(v.Conflict)})

@@ -18,12 +18,12 @@ func verifyCore(t kvtest.TB, h linearize.History) bool {
 	if v.Result != linearize.Violation {
 		return false
 	}
-	c := Core(h, v, linearize.Options{})
+	c := FindCore(h, v, linearize.Options{})
 	k := &coreMinimizer{history: h}
 	if len(c.Operations) == 0 || linearizableByBruteForce(k.relaxedHistory(c.Operations)) {
 		t.Fatalf("core %v is no contradiction: %v\n%s", c.Operations, v, kvtest.Format(h))
 	}
-	if !c.Minimal || c.Open {
+	if !c.Minimal || c.Unconditional {
 		return true // an open one is not about what else was recorded
 	}
 	for i := range c.Operations {
@@ -42,7 +42,7 @@ func TestCores(t *testing.T) {
 			h := kvtest.Generate(choose, kvtest.Params{Operations: 2 + choose(6), Clients: 1 + choose(3), Keys: 1 + choose(2), UnknownPercent: 15 * choose(2), Fault: f})
 			if verifyCore(t, h) {
 				cores++
-				if Core(h, Check(h, linearize.Options{}), linearize.Options{}).Minimal {
+				if FindCore(h, Check(h, linearize.Options{}), linearize.Options{}).Minimal {
 					minimal++
 				}
 			}
@@ -80,7 +80,7 @@ the values alone: violation`
 		t.Errorf("%s, %v", text, err)
 	}
 	right := linearize.History{h[0], h[1], h[2], h[4]}
-	if e := Explain(right, Check(right, linearize.Options{}), linearize.Options{}); !slices.Equal(e.Order, []int{0, 1, 2, 3}) || len(e.Core) > 0 || e.Values != "" {
+	if e := Explain(right, Check(right, linearize.Options{}), linearize.Options{}); !slices.Equal(e.Order, []int{0, 1, 2, 3}) || len(e.Core) > 0 || e.ValuesResult != "" {
 		t.Errorf("%+v", e)
 	}
 }

@@ -9,7 +9,7 @@ import (
 // logFiller fills gaps from the applied log. It never backtracks.
 type logFiller struct {
 	*replayer
-	applied []linearize.Applied
+	applied []linearize.AppliedEntry
 	// entryOfGap holds, for each gap, the position in applied of the entry that created that revision.
 	entryOfGap []int32
 	nextGap    int
@@ -18,7 +18,7 @@ type logFiller struct {
 }
 
 // newLogFiller returns nil if the log doesn't cover every gap.
-func newLogFiller(w *replayer, applied []linearize.Applied) *logFiller {
+func newLogFiller(w *replayer, applied []linearize.AppliedEntry) *logFiller {
 	f := &logFiller{replayer: w, applied: applied, entryOfGap: make([]int32, 0, len(w.gaps)), used: map[int]bool{}}
 	revision := kv.Revision(1)
 	for k := range applied {
@@ -90,7 +90,7 @@ func (f *logFiller) findWriter(r kv.Request) int {
 
 // mayFill reports whether the history allows the operation of a log entry to create the next revision. The log is
 // only a hint: a faulty store may have applied a request twice, or one that it refused.
-func (f *logFiller) mayFill(a linearize.Applied, at int) bool {
+func (f *logFiller) mayFill(a linearize.AppliedEntry, at int) bool {
 	op := &f.history[a.Op]
 	if f.used[a.Op] || op.Call > f.firstReturn[at] || !spec.SameRequest(a.Request, op.Request) {
 		return false

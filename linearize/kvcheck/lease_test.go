@@ -88,7 +88,7 @@ func TestListBeforeGrant(t *testing.T) {
 		kvtest.AnsweredOp(2, 6, 7, kv.PutRequest{Key: "a", Lease: 2}, kvtest.PutOK(2)),
 		kvtest.AnsweredOp(3, 8, 9, kv.PutRequest{Key: "b", Lease: 1}, kvtest.PutOK(3)),
 	}
-	log := []linearize.Applied{{Index: 7, Revision: 1, Op: 1, Request: h[1].Request}}
+	log := []linearize.AppliedEntry{{Index: 7, Revision: 1, Op: 1, Request: h[1].Request}}
 	for _, opts := range []linearize.Options{{}, {Applied: log}} {
 		if v := Check(h, opts); v.Result != linearize.Linearizable {
 			t.Error(v)

@@ -88,7 +88,7 @@ func (p *replayPlan) checkObservedPair(w observedPair, puts []acknowledgedPut, w
 }
 
 func (w *observedPair) conflictWith(other int, reason string) *violation {
-	f := &violation{rule: linearize.RuleAnswer, conflict: []int{w.op}, reason: reason}
+	f := &violation{rule: linearize.RuleResponse, conflict: []int{w.op}, reason: reason}
 	if other != w.op {
 		f.conflict = append(f.conflict, other)
 	}

@@ -20,7 +20,7 @@ func (p *replayPlan) formatReason(f *violation) string {
 		return fmt.Sprintf("%s and %s both made revision %d", a, p.describe(f.conflict[1]), h[f.conflict[0]].Response.At())
 	case linearize.RuleEveryRevision:
 		return fmt.Sprintf("%s has an impossible revision: an empty store is at 1, and the first change makes 2", a)
-	case linearize.NoRule, linearize.RuleAnswer, linearize.RuleNoOrder:
+	case linearize.NoRule, linearize.RuleResponse, linearize.RuleNoOrder:
 	}
 	return a + " fits no order"
 }
@@ -47,7 +47,7 @@ func (p *replayPlan) formatTooFewWrites(i int, gap kv.Revision, maxGaps int) str
 // violation describes the furthest mismatch of a failed replay.
 func (w *replayer) violation() *violation {
 	s := w.mismatch
-	f := &violation{rule: linearize.RuleAnswer, conflict: []int{s.op}}
+	f := &violation{rule: linearize.RuleResponse, conflict: []int{s.op}}
 	a := w.describe(s.op)
 	op := &w.history[s.op]
 	switch {

@@ -55,7 +55,7 @@ type gapFiller interface {
 	takeConflictKeys() *keySet
 }
 
-func newReplayer(p *replayPlan, b *budget.Budget, applied []linearize.Applied) *replayer {
+func newReplayer(p *replayPlan, b *budget.Budget, applied []linearize.AppliedEntry) *replayer {
 	w := &replayer{replayPlan: p, Budget: b, store: spec.New(spec.Options{KeepPast: p.readsPast}), placed: make([]int32, 0, len(p.order)+len(p.gaps)), earlyRevokes: map[int32]bool{}}
 	if p.hasRevisionless {
 		w.logIndices = make(map[int32]uint64, len(applied))
@@ -79,7 +79,7 @@ func addIfUnknownGrant(s *spec.Store, op *linearize.Operation) {
 }
 
 // useLogFiller arranges for gaps to be filled from the applied log. It returns false if the log does not cover them all.
-func (w *replayer) useLogFiller(applied []linearize.Applied) bool {
+func (w *replayer) useLogFiller(applied []linearize.AppliedEntry) bool {
 	f := newLogFiller(w, applied)
 	if f != nil {
 		w.filler = f

@@ -61,8 +61,8 @@ const (
 // NewStream returns a checker for one history. It ignores opts.Applied.
 func NewStream(opts linearize.Options) *Stream {
 	s := &Stream{opts: opts, store: spec.New(spec.Options{KeepPast: true}), clients: map[int]clientState{}, threshold: streamThreshold, lastCall: math.MinInt64}
-	s.verdict.Judge = linearize.Witness
-	s.verdict.Why = "each answer contains a revision, which shows the order of writes; the history was judged while it was read"
+	s.verdict.Algorithm = linearize.RevisionOrder
+	s.verdict.Rationale = "each answer contains a revision, which shows the order of writes; the history was judged while it was read"
 	s.budget.Limit, s.budget.Poll = opts.Steps, opts.Poll
 	if opts.Steps <= 0 {
 		s.budget.Limit = math.MaxInt64
@@ -71,7 +71,7 @@ func NewStream(opts linearize.Options) *Stream {
 }
 
 // Add judges one more operation. It returns false when the verdict is known. An error says
-// that the operation can't be part of a history (see History.Validate), or is ErrNotByCall.
+// that the operation can't be part of a history (see History.Validate), or is ErrNotInCallOrder.
 func (s *Stream) Add(op linearize.Operation) (more bool, err error) {
 	if s.done {
 		return false, nil
@@ -80,7 +80,7 @@ func (s *Stream) Add(op linearize.Operation) (more bool, err error) {
 		return false, fmt.Errorf("linearize: operation %d of client %d: %w", s.count, op.Client, err)
 	}
 	if op.Call < s.lastCall {
-		return false, fmt.Errorf("linearize: operation %d of client %d: %w", s.count, op.Client, linearize.ErrNotByCall)
+		return false, fmt.Errorf("linearize: operation %d of client %d: %w", s.count, op.Client, linearize.ErrNotInCallOrder)
 	}
 	s.lastCall = op.Call
 	if before, ok := s.clients[op.Client]; ok && before.hasReturned {
@@ -156,7 +156,7 @@ func (s *Stream) checkBelow(below slot) {
 	}
 	p.findGapsFrom(s.store.Revision()+1, math.MaxInt)
 	w := &replayer{replayPlan: p, Budget: &s.budget, store: s.store, earlyRevokes: map[int32]bool{}}
-	w.useSearchFiller(s.opts.Watched)
+	w.useSearchFiller(s.opts.WatchEvents)
 	if f, ok := w.filler.(*searchFiller); ok && below != math.MaxUint64 {
 		f.mayDelete = func(string) bool { return true } // later operations may delete any key
 	}

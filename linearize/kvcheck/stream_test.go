@@ -65,7 +65,7 @@ func TestStreamRefuses(t *testing.T) {
 		history linearize.History
 		want    error
 	}{
-		{"not by call", linearize.History{kvtest.AnsweredOp(1, 5, 6, kvtest.Get("x"), kvtest.NotFound(1)), kvtest.AnsweredOp(2, 4, 6, kvtest.Get("x"), kvtest.NotFound(1))}, linearize.ErrNotByCall},
+		{"not by call", linearize.History{kvtest.AnsweredOp(1, 5, 6, kvtest.Get("x"), kvtest.NotFound(1)), kvtest.AnsweredOp(2, 4, 6, kvtest.Get("x"), kvtest.NotFound(1))}, linearize.ErrNotInCallOrder},
 		{"two at a time", linearize.History{kvtest.AnsweredOp(1, 5, 8, kvtest.Get("x"), kvtest.NotFound(1)), kvtest.AnsweredOp(1, 6, 9, kvtest.Get("x"), kvtest.NotFound(1))}, nil},
 		{"invalid", linearize.History{{}}, nil},
 	} {

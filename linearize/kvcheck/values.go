@@ -15,7 +15,7 @@ import (
 func CheckValues(h linearize.History, opts linearize.Options) linearize.Verdict {
 	if grantsLeases(h) { // only porcupine's model lets them expire
 		v := crosscheck.ForValues(h).Check(opts)
-		v.Why = "only values are compared, and leases can expire at any time"
+		v.Rationale = "only values are compared, and leases can expire at any time"
 		return v
 	}
 	v := linearize.Verdict{ValuesOnly: true}
@@ -27,11 +27,11 @@ func CheckValues(h linearize.History, opts linearize.Options) linearize.Verdict 
 	m, events, indices := valuesModel(p)
 	found := linearize.CheckModel(m, events, opts)
 	found.Renumber(indices)
-	v.Result, v.Judge, v.Rule, v.Reason = found.Result, found.Judge, found.Rule, found.Reason
+	v.Result, v.Algorithm, v.Rule, v.Reason = found.Result, found.Algorithm, found.Rule, found.Reason
 	v.Steps, v.Order, v.Conflict = found.Steps, found.Order, found.Conflict
-	v.Why = "only values are compared"
+	v.Rationale = "only values are compared"
 	if m.Partition != nil {
-		v.Why += ", key by key"
+		v.Rationale += ", key by key"
 	}
 	return v
 }
@@ -73,7 +73,7 @@ func findValuesCore(h linearize.History, v linearize.Verdict, opts linearize.Opt
 		return events
 	}
 	v.Order, v.Conflict = in(v.Order), in(v.Conflict)
-	c := linearize.ModelCore(m, events, v, opts)
+	c := linearize.FindModelCore(m, events, v, opts)
 	for k, i := range c.Operations {
 		c.Operations[k] = indices[i]
 	}

@@ -28,13 +28,13 @@ func TestWatchedEventsFillGaps(t *testing.T) {
 		watched = append(watched, s.EventsSince(0)...)
 	}
 	h = append(h, kvtest.AnsweredOp(2, 50, 51, kvtest.Delete("a", ""), kvtest.Deleted(42, 1)))
-	v := Check(h, linearize.Options{Watched: watched, Steps: 200})
+	v := Check(h, linearize.Options{WatchEvents: watched, Steps: 200})
 	if v.Result != linearize.Linearizable || v.Order[0] != 39 || v.Order[39] != 0 {
 		t.Error(v, v.Order)
 	}
 	// An event that no request explains fits no order.
 	watched[3].KV.Value = "?"
-	if v := Check(h, linearize.Options{Watched: watched}); v.Result != linearize.Violation {
+	if v := Check(h, linearize.Options{WatchEvents: watched}); v.Result != linearize.Violation {
 		t.Error(v)
 	}
 }
@@ -58,7 +58,7 @@ func TestWatchedEventsChangeNoVerdict(t *testing.T) {
 					watched = append(watched, s.EventsSince(0)...)
 				}
 			}
-			if w := Check(h, linearize.Options{Watched: watched}); w.Result != linearize.Linearizable {
+			if w := Check(h, linearize.Options{WatchEvents: watched}); w.Result != linearize.Linearizable {
 				t.Fatalf("%v, seed %d: %v\n%s", f, seed, w, kvtest.Format(h))
 			}
 		}

@@ -38,7 +38,7 @@ type Prepared interface {
 	// Porcupine returns a checker that uses porcupine alone.
 	Porcupine() *crosscheck.Checker
 	// Core returns a small set of operations that contradict each other; see
-	// linearize.ModelCore.
+	// linearize.FindModelCore.
 	Core(linearize.Verdict, linearize.Options) linearize.Contradiction
 	// Words describes operation i and its answer.
 	Words(i int) string
@@ -151,7 +151,7 @@ func prepare[S, I, O any](read func([]history.Entry, Initial) *reading[S, I, O])
 				return nil, initialError(n, err)
 			}
 		}
-		m.Begin = func(key string) S {
+		m.InitPartition = func(key string) S {
 			if s, ok := states[key]; ok {
 				return s
 			}
@@ -220,7 +220,7 @@ func (p *prepared[S, I, O]) Porcupine() *crosscheck.Checker {
 
 // Core removes answers. Then a later answer may be the first to show the initial state.
 func (p *prepared[S, I, O]) Core(v linearize.Verdict, opts linearize.Options) linearize.Contradiction {
-	return linearize.ModelCore(p.anyTells(), p.ops, v, opts)
+	return linearize.FindModelCore(p.anyTells(), p.ops, v, opts)
 }
 
 // anyTells returns the model for histories in which any answer may be the first to show an
@@ -233,4 +233,4 @@ func (p *prepared[S, I, O]) anyTells() linearize.Model[S, I, O] {
 	return m
 }
 
-func (p *prepared[S, I, O]) Words(i int) string { return p.model.Words(&p.ops[i]) }
+func (p *prepared[S, I, O]) Words(i int) string { return p.model.DescribeEvent(&p.ops[i]) }

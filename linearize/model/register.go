@@ -59,7 +59,7 @@ var register = linearize.Model[any, *registerInput, registerOutput]{
 		case in.f == write:
 			return linearize.Access{Writes: true, Written: in.value}
 		case in.f == cas && out != nil && !out.ok:
-			return linearize.Access{Misses: true, Read: in.old}
+			return linearize.Access{Mismatch: true, Read: in.old}
 		case in.f == cas:
 			return linearize.Access{Reads: true, Read: in.old, Writes: true, Written: in.value}
 		case out == nil:

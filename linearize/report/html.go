@@ -40,8 +40,8 @@ func HTML(out io.Writer, name string, e linearize.Explanation, p *Picture) error
 		sign = "?"
 	}
 	judged := ""
-	if e.Why != "" {
-		judged = fmt.Sprintf(" judged by %s, because %s", e.Judge, e.Why)
+	if e.Rationale != "" {
+		judged = fmt.Sprintf(" judged by %s, because %s", e.Algorithm, e.Rationale)
 	}
 	w.Put("<p><span class=\"chip %s\">%s %s</span> <span class=\"soft\">%d operations%s</span></p>\n", e.Result, sign, e.Result, e.Operations, judged)
 	paragraph := func(title, text string) {
@@ -49,11 +49,11 @@ func HTML(out io.Writer, name string, e linearize.Explanation, p *Picture) error
 			w.Put("<p><b>%s</b> %s</p>\n", title, text)
 		}
 	}
-	paragraph("Model:", e.ModelWords())
+	paragraph("Model:", e.FormatModel())
 	paragraph("Rule:", e.Rule)
 	paragraph("Reason:", e.Reason)
 	if len(e.Core) > 0 {
-		w.Put("<h2>%s</h2>\n<ul>\n", upper(e.CoreWords()))
+		w.Put("<h2>%s</h2>\n<ul>\n", upper(e.CoreHeading()))
 		for _, o := range e.Core {
 			w.Put("<li><code>%s</code></li>\n", o)
 		}
@@ -64,8 +64,8 @@ func HTML(out io.Writer, name string, e linearize.Explanation, p *Picture) error
 	for _, hint := range e.Hints {
 		paragraph("Hint:", hint)
 	}
-	paragraph("The values alone:", e.Values)
-	for _, property := range e.Beyond {
+	paragraph("The values alone:", e.ValuesResult)
+	for _, property := range e.Guarantees {
 		if property.Result != linearize.NotChecked {
 			paragraph("Beyond linearizability:", property.String())
 		}

@@ -14,7 +14,7 @@ func Model[S, I, O any](out io.Writer, name string, m linearize.Model[S, I, O], 
 	p := &Picture{Order: v.Order}
 	for i := range history {
 		op := &history[i]
-		p.Bars = append(p.Bars, Bar{Op: i, Client: fmt.Sprint(op.Client), Call: op.Call, Return: op.Return, Outcome: op.Outcome, Words: m.Words(op)})
+		p.Bars = append(p.Bars, Bar{Op: i, Client: fmt.Sprint(op.Client), Call: op.Call, Return: op.Return, Outcome: op.Outcome, Words: m.DescribeEvent(op)})
 	}
 	for _, op := range e.Core {
 		p.Core = append(p.Core, op.Op)

@@ -84,7 +84,7 @@ func TestStrangersText(t *testing.T) {
 	p.Core = []int{0}
 	wellFormed(t, svg(t, p))
 	var out bytes.Buffer
-	e := linearize.Explanation{Result: evil, Reason: evil, Why: evil, Model: evil, Guessed: evil, Hints: []string{evil}, Core: []linearize.CoreOperation{{Words: evil}}}
+	e := linearize.Explanation{Result: evil, Reason: evil, Rationale: evil, Model: evil, GuessReason: evil, Hints: []string{evil}, Core: []linearize.CoreOperation{{Description: evil}}}
 	if err := report.HTML(&out, evil, e, p); err != nil {
 		t.Fatal(err)
 	}
@@ -96,8 +96,8 @@ func TestStrangersText(t *testing.T) {
 func TestHTML(t *testing.T) {
 	var out bytes.Buffer
 	e := linearize.Explanation{
-		Result: "violation", Judge: "porcupine", Why: "w", Rule: "the rule", Reason: "the reason", Values: "violation",
-		Model: "register", Guessed: "it has read", Hints: []string{"the hint"}, Core: []linearize.CoreOperation{{Op: 1, Client: "c", Words: "put x 1"}},
+		Result: "violation", Algorithm: "porcupine", Rationale: "w", Rule: "the rule", Reason: "the reason", ValuesResult: "violation",
+		Model: "register", GuessReason: "it has read", Hints: []string{"the hint"}, Core: []linearize.CoreOperation{{Op: 1, Client: "c", Description: "put x 1"}},
 	}
 	p := long(30)
 	p.Core = []int{1}

@@ -55,7 +55,7 @@ func (f *Incremental) Advance(w *raftsim.World, logicalTime int64) {
 		f.invariants = newInvariantChecker(w)
 	}
 	if f.history != nil {
-		f.history.Log = func(record int) linearize.Applied { return w.AppliedAt(record - 1) }
+		f.history.Log = func(record int) linearize.AppliedEntry { return w.AppliedAt(record - 1) }
 	}
 	for f.processApplied(w); f.logicalTime < logicalTime; f.processApplied(w) {
 		f.logicalTime++
@@ -72,8 +72,8 @@ func (f *Incremental) processApplied(w *raftsim.World) {
 			f.history.Apply(&a)
 		}
 	}
-	if f.history != nil && f.history.Doubt() != "" {
-		f.suspectedAt, f.suspicion, f.history = f.logicalTime, f.history.Doubt(), nil
+	if f.history != nil && f.history.SuspectedViolation() != "" {
+		f.suspectedAt, f.suspicion, f.history = f.logicalTime, f.history.SuspectedViolation(), nil
 	}
 	if lost, _ := w.FirstLoss(); f.history != nil && lost > 0 && lost <= f.logicalTime {
 		f.suspectedAt, f.suspicion, f.history = f.logicalTime, "a new cluster lacks records that were applied", nil
@@ -111,7 +111,7 @@ func (f *Incremental) processClientEvent(w *raftsim.World) {
 // processReturn processes the end of an operation.
 func (f *Incremental) processReturn(w *raftsim.World, number int, op *raftsim.Op) {
 	if f.history != nil && !isAlarm(op.Request) {
-		f.history.Return(number, &op.Operation, guarantee.Process{Member: uint64(op.Member), Life: op.Incarnation})
+		f.history.Return(number, &op.Operation, guarantee.Process{Member: uint64(op.Member), Incarnation: op.Incarnation})
 	}
 	f.invariants.processReturn(w, f.logicalTime, number, op)
 	if f.OnOpEnd != nil {
@@ -139,7 +139,7 @@ func (f *Incremental) processWatchEvent(w *raftsim.World) {
 			f.history.Watch(int(d.Stream), x)
 		}
 		if b, ok := raftsim.WatchBatch(&d.Response); ok {
-			f.history.Hear(int(d.Stream), &b)
+			f.history.Receive(int(d.Stream), &b)
 		}
 		return
 	}

@@ -39,7 +39,7 @@ func TestIncrementalSuspectsEveryViolation(t *testing.T) {
 		f := NewIncremental()
 		f.Advance(w, w.Stamps())
 		v := RunUntil(w, w.Stamps(), linearize.Options{})
-		violated := v.Store.Result != linearize.Linearizable || linearize.FirstBroken(v.Guarantees) != nil
+		violated := v.Store.Result != linearize.Linearizable || linearize.FirstViolated(v.Guarantees) != nil
 		if violated {
 			wrong++
 		}
@@ -159,7 +159,7 @@ func TestWatchCompactedWithoutRead(t *testing.T) {
 		incremental.Advance(w, w.Stamps())
 	}
 	const want = "never learns of revision"
-	p := linearize.FirstBroken(RunWithOptions(w, linearize.Options{}).Guarantees)
+	p := linearize.FirstViolated(RunWithOptions(w, linearize.Options{}).Guarantees)
 	if p == nil || p.Name != guarantee.WatchIsComplete || !strings.Contains(p.Reason, want) {
 		t.Errorf("found %v", p)
 	}

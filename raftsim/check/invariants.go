@@ -22,7 +22,7 @@ type InvariantResult struct {
 
 // countCheck counts one more check. It returns false if the property is already violated.
 func (f *InvariantResult) countCheck(logicalTime int64) bool {
-	if f.Result == linearize.Broken {
+	if f.Result == linearize.Violated {
 		return false
 	}
 	if f.Checked == 0 {
@@ -33,7 +33,7 @@ func (f *InvariantResult) countCheck(logicalTime int64) bool {
 }
 
 func (f *InvariantResult) setViolated(logicalTime int64, reason string, operations ...int) {
-	f.Result, f.Reason, f.Operations, f.ViolatedAt = linearize.Broken, reason, operations, logicalTime
+	f.Result, f.Reason, f.Operations, f.ViolatedAt = linearize.Violated, reason, operations, logicalTime
 }
 
 // invariantChecker checks the properties of locks and leases, and the workloads' own invariants,
@@ -121,7 +121,7 @@ func (v *invariantChecker) observe(logicalTime int64, number int, op *raftsim.Op
 }
 
 // processApplied processes a record of the applied log.
-func (v *invariantChecker) processApplied(w *raftsim.World, logicalTime int64, a *linearize.Applied) {
+func (v *invariantChecker) processApplied(w *raftsim.World, logicalTime int64, a *linearize.AppliedEntry) {
 	for ; v.numExpirations < w.Recording().LeaseEnds.Len() && uint64(w.Recording().LeaseEnds.At(v.numExpirations).Index) <= a.Index; v.numExpirations++ {
 		v.processExpiration(w, logicalTime, w.Recording().LeaseEnds.At(v.numExpirations))
 	}
@@ -185,7 +185,7 @@ func (v *invariantChecker) processExpiration(w *raftsim.World, logicalTime int64
 // checkExpiration reports a violation if a lease expired within the TTL of a keep-alive. A later expiration can belong to
 // another lease with the same ID.
 func (v *invariantChecker) checkExpiration(w *raftsim.World, logicalTime int64, k keepAlive, end raftsim.LeaseEnd) {
-	if v.leases.Result == linearize.Broken || end.At <= k.from || k.until <= end.At || !clocksWithinDrift(w) {
+	if v.leases.Result == linearize.Violated || end.At <= k.from || k.until <= end.At || !clocksWithinDrift(w) {
 		return
 	}
 	op := w.Op(k.op)

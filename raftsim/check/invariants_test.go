@@ -18,7 +18,7 @@ func TestLockOwnershipViolation(t *testing.T) {
 	for _, test := range []struct {
 		second kv.Revision
 		want   linearize.PropertyResult
-	}{{8, linearize.Holds}, {7, linearize.Broken}} {
+	}{{8, linearize.Holds}, {7, linearize.Violated}} {
 		c := raftsim.Default(1)
 		for i, token := range []kv.Revision{7, test.second} {
 			c.Clients = append(c.Clients, raftsim.Client{Name: string(rune('a' + i)), Timeout: unit.Second, Workload: &lockHolder{token: token}})
@@ -29,7 +29,7 @@ func TestLockOwnershipViolation(t *testing.T) {
 		if locks.Name != LockOwnership || locks.Result != test.want || locks.Checked != 2 {
 			t.Errorf("tokens 7 and %d: %v", test.second, locks)
 		}
-		if locks.Result == linearize.Broken && !strings.Contains(Run(w).String(), "a and b both hold lock lock with token 7") {
+		if locks.Result == linearize.Violated && !strings.Contains(Run(w).String(), "a and b both hold lock lock with token 7") {
 			t.Error(Run(w))
 		}
 	}

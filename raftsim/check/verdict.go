@@ -67,7 +67,7 @@ func checkUntil(w *raftsim.World, logicalTime int64, invariants []linearize.Prop
 	}
 	v.Commands = checkCommands(w, logicalTime)
 	switch {
-	case v.Violation != nil || linearize.FirstBroken(v.Guarantees) != nil || v.Store.Result == linearize.Violation || v.Commands.Result == linearize.Violation:
+	case v.Violation != nil || linearize.FirstViolated(v.Guarantees) != nil || v.Store.Result == linearize.Violation || v.Commands.Result == linearize.Violation:
 		v.Result = linearize.Violation
 	case v.Store.Result == linearize.Linearizable && v.Commands.Result == linearize.Linearizable:
 		v.Result = linearize.Linearizable
@@ -77,7 +77,7 @@ func checkUntil(w *raftsim.World, logicalTime int64, invariants []linearize.Prop
 
 // renumberApplied rewrites the operation numbers in applied as indexes into numbers, or -1 for operations that are not
 // listed.
-func renumberApplied(applied []linearize.Applied, numbers []int) []linearize.Applied {
+func renumberApplied(applied []linearize.AppliedEntry, numbers []int) []linearize.AppliedEntry {
 	for i := range applied {
 		if n, found := slices.BinarySearch(numbers, applied[i].Op); found {
 			applied[i].Op = n
@@ -120,7 +120,7 @@ func (v Verdict) Operations() int { return v.Store.Operations + v.Commands.Opera
 
 // Reason returns a sentence that says why the result is not Linearizable.
 func (v Verdict) Reason() string {
-	violated := linearize.FirstBroken(v.Guarantees)
+	violated := linearize.FirstViolated(v.Guarantees)
 	switch {
 	case v.Violation != nil:
 		return v.Violation.Error()

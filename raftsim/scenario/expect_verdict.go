@@ -98,7 +98,7 @@ func (e expectViolated) format() string { return "breaks " + kv.Quote(e.property
 
 func (e expectViolated) check(r *Result) (string, bool) {
 	if p := r.findGuarantee(e.property); p != nil {
-		return p.String(), p.Result == linearize.Broken
+		return p.String(), p.Result == linearize.Violated
 	}
 	return r.findViolation(e.property)
 }

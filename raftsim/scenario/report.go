@@ -54,7 +54,7 @@ func (r *Result) Reason() string {
 	if violation := r.World.Violation(); violation != nil {
 		return violation.Error()
 	}
-	if p := linearize.FirstBroken(r.Guarantees); p != nil && !r.violatesLinearizability() {
+	if p := linearize.FirstViolated(r.Guarantees); p != nil && !r.violatesLinearizability() {
 		return p.String()
 	}
 	if r.CrossCheck.Agreement() == crosscheck.Disagreed {
@@ -76,7 +76,7 @@ func (r *Result) ViolatedProperty() string {
 	if r.violatesLinearizability() {
 		return linearizability
 	}
-	if p := linearize.FirstBroken(r.Guarantees); p != nil {
+	if p := linearize.FirstViolated(r.Guarantees); p != nil {
 		return string(p.Name)
 	}
 	return ""

@@ -159,7 +159,7 @@ func (r *Result) finalValue(key string) (string, bool) {
 // OverallResult returns the verdict on the whole run. A violated cluster property or guarantee makes it a violation, even
 // if the history is linearizable. Otherwise it is undecided if the two checkers disagree.
 func (r *Result) OverallResult() linearize.Result {
-	if r.World.Violation() != nil || linearize.FirstBroken(r.Guarantees) != nil {
+	if r.World.Violation() != nil || linearize.FirstViolated(r.Guarantees) != nil {
 		return linearize.Violation
 	}
 	if r.CrossCheck.Agreement() == crosscheck.Disagreed {

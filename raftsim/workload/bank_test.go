@@ -78,7 +78,7 @@ func TestBankKeepsMoneyViolation(t *testing.T) {
 	w := newContendedWorld(t, 1, func() raftsim.Workload { return &carelessBank{Bank{Prefix: "b/", Accounts: 3, Balance: 100}} })
 	w.RunUntil(10 * unit.Second)
 	v := check.Run(w)
-	if p := linearize.FirstBroken(v.Guarantees); p == nil || p.Name != BankKeepsMoney || v.Store.Result != linearize.Linearizable {
+	if p := linearize.FirstViolated(v.Guarantees); p == nil || p.Name != BankKeepsMoney || v.Store.Result != linearize.Linearizable {
 		t.Error(v)
 	}
 }

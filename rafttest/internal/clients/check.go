@@ -94,7 +94,7 @@ func contradiction(list []*Operation, suspects ...*Operation) []*Operation {
 	history := events(list)
 	verdict := linearize.CheckModel(store, history, linearize.Options{})
 	told := slices.Compact(suspects)
-	for _, i := range linearize.ModelCore(store, history, verdict, linearize.Options{}).Operations {
+	for _, i := range linearize.FindModelCore(store, history, verdict, linearize.Options{}).Operations {
 		if !slices.Contains(told, list[i]) {
 			told = append(told, list[i])
 		}

@@ -177,7 +177,7 @@ func (j *Checker) checkInvariants(w *raftsim.World) {
 		return
 	}
 	for _, x := range j.incremental.Invariants() {
-		if x.Result == linearize.Broken {
+		if x.Result == linearize.Violated {
 			j.recordViolation(w, x.ViolatedAt, &check.Verdict{
 				Result: linearize.Violation, Store: linearize.Verdict{Result: linearize.Linearizable}, Guarantees: []linearize.Property{x.Property},
 			})

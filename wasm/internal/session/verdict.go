@@ -104,7 +104,7 @@ func listChecks(w *raftsim.World, v *check.Verdict, names []linearize.PropertyNa
 		list = append(list, guaranteeCheck(name, v, checked[name]))
 	}
 	for i := range v.Guarantees {
-		if p := &v.Guarantees[i]; p.Result == linearize.Broken && !slices.Contains(names, p.Name) {
+		if p := &v.Guarantees[i]; p.Result == linearize.Violated && !slices.Contains(names, p.Name) {
 			list = append(list, guaranteeCheck(p.Name, v, true))
 		}
 	}
@@ -113,7 +113,7 @@ func listChecks(w *raftsim.World, v *check.Verdict, names []linearize.PropertyNa
 
 func guaranteeCheck(name linearize.PropertyName, v *check.Verdict, checked bool) protocol.Check {
 	for i := range v.Guarantees {
-		if p := &v.Guarantees[i]; p.Name == name && p.Result == linearize.Broken {
+		if p := &v.Guarantees[i]; p.Name == name && p.Result == linearize.Violated {
 			return protocol.Check{Name: string(name), Result: protocol.ResultViolation, Reason: Clip(p.Reason)}
 		}
 	}
@@ -134,7 +134,7 @@ func explainViolation(w *raftsim.World, v *check.Verdict) *protocol.Cause {
 	}
 	c := &protocol.Cause{Property: linearizability, Text: []string{}, Ops: slices.Sorted(slices.Values(conflictingOps(v))), Members: []int{}}
 	c.Time = int64(newViolation(w, w.Stamps(), v).time)
-	p := linearize.FirstBroken(v.Guarantees)
+	p := linearize.FirstViolated(v.Guarantees)
 	switch {
 	case v.Store.Result == linearize.Violation:
 		c.Text = append(c.Text, Sentence(w, v.Store.Reason))

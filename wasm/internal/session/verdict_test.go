@@ -42,7 +42,7 @@ func TestEveryViolationIsListed(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range append(guarantee.Names(), "a new check") {
-		v := check.Verdict{Result: linearize.Violation, Guarantees: []linearize.Property{{Name: name, Result: linearize.Broken}}}
+		v := check.Verdict{Result: linearize.Violation, Guarantees: []linearize.Property{{Name: name, Result: linearize.Violated}}}
 		if !slices.Contains(listChecks(w, &v, listedGuarantees, nil), protocol.Check{Name: string(name), Result: protocol.ResultViolation}) {
 			t.Errorf("%s is violated, but is not among the checks", name)
 		}

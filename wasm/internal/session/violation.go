@@ -37,7 +37,7 @@ func newViolation(w *raftsim.World, logicalTime int64, v *check.Verdict) *violat
 
 // conflictingOps returns the operations that contradict each other.
 func conflictingOps(v *check.Verdict) []int {
-	switch p := linearize.FirstBroken(v.Guarantees); {
+	switch p := linearize.FirstViolated(v.Guarantees); {
 	case v.Store.Result == linearize.Violation:
 		return v.Store.Conflict
 	case p != nil:
@@ -75,10 +75,10 @@ func (s *Session) violation(p *branch) int64 {
 // clientChecksPassed reports whether the history passed all client-visible checks. It ignores Raft's safety
 // properties.
 func clientChecksPassed(v *check.Verdict) bool {
-	return v.Store.Result == linearize.Linearizable && v.Commands.Result == linearize.Linearizable && linearize.FirstBroken(v.Guarantees) == nil
+	return v.Store.Result == linearize.Linearizable && v.Commands.Result == linearize.Linearizable && linearize.FirstViolated(v.Guarantees) == nil
 }
 
 // clientChecksFailed reports whether clients observed a violation.
 func clientChecksFailed(v *check.Verdict) bool {
-	return v.Store.Result == linearize.Violation || v.Commands.Result == linearize.Violation || linearize.FirstBroken(v.Guarantees) != nil
+	return v.Store.Result == linearize.Violation || v.Commands.Result == linearize.Violation || linearize.FirstViolated(v.Guarantees) != nil
 }

@@ -86,10 +86,10 @@ func (c *checking) judgeStore() error {
 	}
 	e := kvcheck.Explain(h, v, options)
 	for i := range e.Core {
-		e.Core[i] = c.operation(e.Core[i].Op, e.Core[i].Words)
+		e.Core[i] = c.operation(e.Core[i].Op, e.Core[i].Description)
 	}
 	if record != nil {
-		e.Beyond = guarantee.Check(record)
+		e.Guarantees = guarantee.Check(record)
 	}
 	return c.verdict(v, &explained{Explanation: e, client: c.client, bars: c.bars(words)})
 }
@@ -111,7 +111,7 @@ func (c *checking) record(h linearize.History) (linearize.Options, *guarantee.Re
 		if n := len(options.Applied); n > 0 && options.Applied[n-1].Index >= a.Index {
 			return options, nil, inHistory(c.name, &history.Error{Line: a.Line, Text: fmt.Sprintf("the index %d comes after %d: put the applied records in the order of the log", a.Index, options.Applied[n-1].Index)})
 		}
-		r := linearize.Applied{Index: a.Index, Revision: a.Revision, Op: a.Op, Request: a.Request, Changed: a.Revision > 0}
+		r := linearize.AppliedEntry{Index: a.Index, Revision: a.Revision, Op: a.Op, Request: a.Request, Changed: a.Revision > 0}
 		if r.Request == nil {
 			r.Request = h[a.Op].Request
 		}
@@ -146,7 +146,7 @@ func (c *checking) bars(words func(int) string) func() []report.Bar {
 // operation describes an operation with the names of the file.
 func (c *checking) operation(i int, words string) linearize.CoreOperation {
 	e := &c.entries[i]
-	op := linearize.CoreOperation{Op: i, Client: e.Name, Call: e.Call, Return: e.Return, Words: words}
+	op := linearize.CoreOperation{Op: i, Client: e.Name, Call: e.Call, Return: e.Return, Description: words}
 	if e.Outcome == linearize.Unknown {
 		op.Return = 0
 	}

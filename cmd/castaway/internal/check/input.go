@@ -128,7 +128,7 @@ func (c *checking) goOn() bool {
 }
 
 func (c *checking) options() linearize.Options {
-	return linearize.Options{Steps: c.flags.steps, Watched: c.reader.Watched(), Poll: func(steps int64) bool {
+	return linearize.Options{Steps: c.flags.steps, WatchEvents: c.reader.Watched(), Poll: func(steps int64) bool {
 		c.progress.ShowSteps(steps)
 		return c.goOn()
 	}}

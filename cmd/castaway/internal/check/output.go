@@ -39,11 +39,11 @@ func (c *checking) verdict(v linearize.Verdict, e *explained) error {
 		v.Result = linearize.Undecided
 		e.Result, e.Reason = v.Result.String(), "no operation had an answer that can be judged"
 	}
-	if p := linearize.FirstBroken(e.Beyond); p != nil && v.Result != linearize.Violation {
+	if p := linearize.FirstViolated(e.Guarantees); p != nil && v.Result != linearize.Violation {
 		v.Result = linearize.Violation
 		e.Result, e.Reason = v.Result.String(), p.Reason
 	}
-	e.Model, e.Guessed = c.model, c.guessed
+	e.Model, e.GuessReason = c.model, c.guessed
 	e.Reason = named(e.Reason, e.client)
 	if err := c.print(&e.Explanation); err != nil {
 		return err

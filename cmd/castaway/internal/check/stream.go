@@ -48,7 +48,7 @@ func (c *checking) stream() error {
 		bars: func() []report.Bar {
 			var bars []report.Bar
 			for _, op := range held {
-				b := report.Bar{Op: op.Op, Client: op.Client, Call: op.Call, Return: op.Return, Outcome: linearize.Answered, Words: op.Words}
+				b := report.Bar{Op: op.Op, Client: op.Client, Call: op.Call, Return: op.Return, Outcome: linearize.Answered, Words: op.Description}
 				if op.Return == 0 {
 					b.Outcome = linearize.Unknown
 				}

@@ -72,7 +72,7 @@ func checkHistoryRoundTrip(t rapid.TB, r *scenario.Result, checkHistory func(inp
 		want = cli.StatusUndecided // nor does one without a response
 	}
 	inFile := guarantee.Check(&guarantee.Record{History: r.History, Applied: r.World.AppliedLog()})
-	if r.Verdict.Result == linearize.Violation || linearize.FirstBroken(inFile) != nil {
+	if r.Verdict.Result == linearize.Violation || linearize.FirstViolated(inFile) != nil {
 		want = cli.StatusFailed
 	}
 	if got, output := checkHistory(file.Bytes()); got != want {
