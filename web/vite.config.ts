@@ -1,22 +1,22 @@
 import { defineConfig } from "vite";
 import { compressedCopies } from "./build/compress.ts";
 import { contentSecurityPolicy } from "./build/csp.ts";
-import { styleInside } from "./build/inline-css.ts";
+import { inlineFrontCss } from "./build/inline-css.ts";
 import { precache } from "./build/precache.ts";
-import { startEngineEarly } from "./build/preload-engine.ts";
-import { prerendered } from "./build/prerender.ts";
-import { partPages } from "./build/subpages.ts";
+import { preloadEngine } from "./build/preload-engine.ts";
+import { prerenderFrontPage } from "./build/prerender.ts";
+import { emitSubpages } from "./build/subpages.ts";
 
 export default defineConfig({
   // Relative, so that the built page works from any folder.
   base: "./",
   plugins: [
-    prerendered(),
-    styleInside(),
-    startEngineEarly(),
+    prerenderFrontPage(),
+    inlineFrontCss(),
+    preloadEngine(),
     contentSecurityPolicy(),
     precache(),
-    partPages(),
+    emitSubpages(),
     compressedCopies(),
   ],
   build: {

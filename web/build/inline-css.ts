@@ -1,7 +1,7 @@
 import type { Plugin } from "vite";
 
 /** Inlines the front page's CSS, so that the first paint needs no further request. */
-export function styleInside(): Plugin {
+export function inlineFrontCss(): Plugin {
   return {
     name: "style-inside",
     apply: "build",

@@ -4,7 +4,7 @@ import type { Plugin } from "vite";
  * Starts the engine from the page's HTML, so that it is downloaded, compiled and running as early as possible, on a thread
  * of its own. startWorker in src/engine/load.ts takes it over.
  */
-export function startEngineEarly(): Plugin {
+export function preloadEngine(): Plugin {
   return {
     name: "start-engine-early",
     apply: "build",
@@ -18,13 +18,13 @@ export function startEngineEarly(): Plugin {
         );
         if (!worker || !wasm) throw new Error("the build has no engine");
         // At the end of the body, so that it does not delay the first paint.
-        return html.replace("</body>", () => `  <script>${script(worker, wasm)}</script>\n  </body>`);
+        return html.replace("</body>", () => `  <script>${preloadScript(worker, wasm)}</script>\n  </body>`);
       },
     },
   };
 }
 
-function script(worker: string, wasm: string): string {
+function preloadScript(worker: string, wasm: string): string {
   return `{
 const types = globalThis.trustedTypes?.createPolicy("engine", { createScriptURL: (url) => url });
 const url = "./${worker}";

@@ -1,7 +1,7 @@
 import { createServer, type Plugin } from "vite";
 
 /** The prerendered content and link preview metadata of a bug or lesson. */
-export interface PartHead {
+export interface Subpage {
   /** The parent page: bugs or lessons. */
   page: string;
   name: string;
@@ -12,7 +12,7 @@ export interface PartHead {
 }
 
 /** Loads the functions that render pages without a browser. */
-export async function prerenderer(): Promise<{ prerender: () => string; parts: () => PartHead[] }> {
+export async function loadPrerenderer(): Promise<{ prerender: () => string; subpages: () => Subpage[] }> {
   const server = await createServer({
     configFile: false,
     appType: "custom",
@@ -27,40 +27,40 @@ export async function prerenderer(): Promise<{ prerender: () => string; parts: (
 }
 
 /** Emits a page for each bug and lesson, because the crawlers that generate link previews run no scripts. */
-export function partPages(): Plugin {
+export function emitSubpages(): Plugin {
   return {
     name: "part-pages",
     apply: "build",
     enforce: "post",
     async generateBundle(_, bundle) {
-      const { parts } = await prerenderer();
-      for (const part of parts()) {
-        const whole = bundle[`${part.page}.html`];
-        if (whole?.type !== "asset") throw new Error(`the build has no ${part.page}.html`);
-        const source = partPage(String(whole.source), part);
-        this.emitFile({ type: "asset", fileName: `${part.page}/${part.name}.html`, source });
+      const { subpages } = await loadPrerenderer();
+      for (const subpage of subpages()) {
+        const parent = bundle[`${subpage.page}.html`];
+        if (parent?.type !== "asset") throw new Error(`the build has no ${subpage.page}.html`);
+        const source = subpageHtml(String(parent.source), subpage);
+        this.emitFile({ type: "asset", fileName: `${subpage.page}/${subpage.name}.html`, source });
       }
     },
   };
 }
 
 /** Derives the HTML of a subpage from its parent page. */
-function partPage(whole: string, { name, title, description, html }: PartHead): string {
+function subpageHtml(parent: string, { name, title, description, html }: Subpage): string {
   const replace = (page: string, [from, to]: [RegExp, string]) => {
     if (!from.test(page)) throw new Error(`the parent page does not match ${from}`);
     return page.replace(from, () => to);
   };
   const changes: [RegExp, string][] = [
     [/<html lang="en">/, `<html lang="en" data-part="${name}">`],
-    [/(?<=<title>).*(?=<\/title>)/, `${escaped(title)} · Castaway`],
-    [/(?<=<meta name="description" content=").*?(?=")/, escaped(description)],
-    [/(?<=<meta property="og:title" content=").*?(?=")/, escaped(title)],
-    [/(?<=<meta property="og:description" content=").*?(?=")/, escaped(description)],
+    [/(?<=<title>).*(?=<\/title>)/, `${escapeHtml(title)} · Castaway`],
+    [/(?<=<meta name="description" content=").*?(?=")/, escapeHtml(description)],
+    [/(?<=<meta property="og:title" content=").*?(?=")/, escapeHtml(title)],
+    [/(?<=<meta property="og:description" content=").*?(?=")/, escapeHtml(description)],
     [/(?<=<div id="app">)/, html],
   ];
-  return changes.reduce(replace, whole).replaceAll('="./', '="../');
+  return changes.reduce(replace, parent).replaceAll('="./', '="../');
 }
 
-function escaped(text: string): string {
+function escapeHtml(text: string): string {
   return text.replaceAll("&", "&amp;").replaceAll('"', "&quot;").replaceAll("<", "&lt;");
 }

@@ -10,7 +10,7 @@ import { Playground } from "./playground.mjs";
 
 const rounds = 10;
 
-const load = (minutes) => `castaway 1
+const busyScenario = (minutes) => `castaway 1
 members 7
 seed 7
 client A B C mixed k keys 5 think 20ms..80ms
@@ -24,17 +24,18 @@ const median = (values) => quantile(values, 0.5);
 let missed = 0;
 
 /** Prints a measurement beside its target. */
-function print(what, value, unit, bar, least = false) {
-  const kept = least ? value >= bar : value <= bar;
-  if (!kept) missed++;
+function report(what, value, unit, target, isMinimum = false) {
+  const met = isMinimum ? value >= target : value <= target;
+  if (!met) missed++;
   const digits = value < 10 ? 2 : value < 100 ? 1 : 0;
-  const sign = least ? "at least" : "at most";
+  const sign = isMinimum ? "at least" : "at most";
   console.log(
-    `${kept ? "ok  " : "MISS"} ${what.padEnd(44)} ${value.toFixed(digits).padStart(8)} ${unit} (${sign} ${bar})`,
+    `${met ? "ok  " : "MISS"} ${what.padEnd(44)} ${value.toFixed(digits).padStart(8)} ${unit} (${sign} ${target})`,
   );
 }
 
-const drawn = (page) => page.evaluate(() => performance.getEntriesByName("first-picture")[0].startTime);
+const firstFrameTime = (page) =>
+  page.evaluate(() => performance.getEntriesByName("first-picture")[0].startTime);
 
 /**
  * Measures the front page in a fresh browser each round: first paint, time to interactive, and playback
@@ -42,36 +43,36 @@ const drawn = (page) => page.evaluate(() => performance.getEntriesByName("first-
  */
 async function front() {
   const server = await servePlayground();
-  const [first, alive, bytes, rates, works] = [[], [], [], [], []];
+  const [first, alive, bytes, rates, cpuTimes] = [[], [], [], [], []];
   for (let i = 0; i < rounds; i++) {
     const browser = await startBrowser();
     const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
     const page = await context.newPage();
     await page.goto(server.url);
     await page.waitForFunction(() => performance.getEntriesByName("alive").length > 0);
-    const found = await page.evaluate(entries);
+    const found = await page.evaluate(loadTimings);
     first.push(found.first);
     alive.push(found.alive);
     bytes.push(found.bytes);
     await browser.startTracing(page, { categories: ["toplevel", "blink.user_timing"] });
-    rates.push(await page.evaluate(countPictures));
+    rates.push(await page.evaluate(measureFrameRate));
     const trace = await browser.stopTracing();
-    works.push(quantile(workPerPicture(JSON.parse(trace.toString()).traceEvents), 0.95));
+    cpuTimes.push(quantile(cpuTimePerFrame(JSON.parse(trace.toString()).traceEvents), 0.95));
     await browser.close();
   }
   server.stop();
-  print("front page: first picture, cold", median(first), "ms", 300);
-  print("front page: alive, cold", median(alive), "ms", 800);
-  print("front page: download besides the engine", median(bytes) / 1000, "kB", 60);
-  print("front page: pictures a second", median(rates), "/s", 59, true);
-  print("front page: main thread, 95th percentile", median(works), "ms", 6);
+  report("front page: first picture, cold", median(first), "ms", 300);
+  report("front page: alive, cold", median(alive), "ms", 800);
+  report("front page: download besides the engine", median(bytes) / 1000, "kB", 60);
+  report("front page: pictures a second", median(rates), "/s", 59, true);
+  report("front page: main thread, 95th percentile", median(cpuTimes), "ms", 6);
 }
 
 /**
  * Runs in the browser: returns the times of the first paint and the first engine frame, and the bytes
  * downloaded by then.
  */
-function entries() {
+function loadTimings() {
   const files = [
     ...performance.getEntriesByType("navigation"),
     ...performance.getEntriesByType("resource").filter((r) => !r.name.endsWith(".wasm")),
@@ -85,7 +86,7 @@ function entries() {
 }
 
 /** Measures the lab's time to first frame: cold in a fresh browser, then warm with its caches filled. */
-async function firstPicture() {
+async function firstFrame() {
   const server = await servePlayground();
   const [cold, warm] = [[], []];
   for (let i = 0; i < rounds; i++) {
@@ -93,18 +94,18 @@ async function firstPicture() {
     const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
     const page = await context.newPage();
     await new Playground(page).open(`${server.url}lab.html`);
-    cold.push(await drawn(page));
+    cold.push(await firstFrameTime(page));
     await page.evaluate(() => navigator.serviceWorker.ready);
     await page.waitForTimeout(1000); // the browser writes its code cache with a delay
     await page.close();
     const again = await context.newPage();
     await new Playground(again).open(`${server.url}lab.html`);
-    warm.push(await drawn(again));
+    warm.push(await firstFrameTime(again));
     await browser.close();
   }
   server.stop();
-  print("first picture, cold", median(cold), "ms", 1000);
-  print("first picture, warm", median(warm), "ms", 400);
+  report("first picture, cold", median(cold), "ms", 1000);
+  report("first picture, warm", median(warm), "ms", 400);
 }
 
 function download() {
@@ -114,14 +115,14 @@ function download() {
     const file = join(dist, name);
     if (!statSync(file).isFile() || name.endsWith(".br")) continue;
     if (name.startsWith("bugs/") || name === "preview.png") continue; // only used by link previews
-    const size = brotli(file);
+    const size = brotliSize(file);
     total += size;
     console.log(`     ${name.padEnd(44)} ${String(size).padStart(8)} B brotli`);
   }
-  print("download", total / 1e6, "MB brotli", 1.3);
+  report("download", total / 1e6, "MB brotli", 1.3);
 }
 
-function brotli(file) {
+function brotliSize(file) {
   try {
     return statSync(`${file}.br`).size;
   } catch {
@@ -132,7 +133,7 @@ function brotli(file) {
 /** Opens a busy scenario of the given length, optionally at a given time, and calls measure. */
 async function withLoad(minutes, at, measure) {
   const file = join(mkdtempSync(join(tmpdir(), "castaway-")), "load.scenario");
-  writeFileSync(file, load(minutes));
+  writeFileSync(file, busyScenario(minutes));
   const server = await servePlayground(file);
   const browser = await startBrowser();
   try {
@@ -141,7 +142,7 @@ async function withLoad(minutes, at, measure) {
       serviceWorkers: "block",
     });
     const page = await context.newPage();
-    await page.route("**/worker-*.js", showMemory);
+    await page.route("**/worker-*.js", exposeMemory);
     const p = await new Playground(page).open(`${server.url}lab.html#file${at ? `&at=${at}` : ""}`);
     await measure({ page, p, browser });
   } finally {
@@ -151,7 +152,7 @@ async function withLoad(minutes, at, measure) {
 }
 
 /** Patches the worker to expose the engine's memory as globalThis.engineMemory. */
-async function showMemory(route) {
+async function exposeMemory(route) {
   const response = await route.fetch();
   const addition = `
     const instantiate = WebAssembly.instantiate;
@@ -165,7 +166,7 @@ async function showMemory(route) {
 
 /** Measures the frame rate and the main thread's time per frame. */
 async function frames() {
-  const [rates, works] = [[], []];
+  const [rates, cpuTimes] = [[], []];
   await withLoad(10, "", async ({ page, p, browser }) => {
     await p.pause();
     await page.keyboard.press("End");
@@ -175,18 +176,18 @@ async function frames() {
       // overhead.
       await p.play();
       await browser.startTracing(page, { categories: ["toplevel", "blink.user_timing"] });
-      rates.push(await page.evaluate(countPictures));
+      rates.push(await page.evaluate(measureFrameRate));
       const trace = await browser.stopTracing();
       await p.pause();
-      works.push(quantile(workPerPicture(JSON.parse(trace.toString()).traceEvents), 0.95));
+      cpuTimes.push(quantile(cpuTimePerFrame(JSON.parse(trace.toString()).traceEvents), 0.95));
     }
   });
-  print("pictures a second, 7 members, speed 1", median(rates), "/s", 55, true);
-  print("main thread for a picture, 95th percentile", median(works), "ms", 8);
+  report("pictures a second, 7 members, speed 1", median(rates), "/s", 55, true);
+  report("main thread for a picture, 95th percentile", median(cpuTimes), "ms", 8);
 }
 
 /** Runs in the browser: returns the frame rate over two seconds, and marks each frame in the trace. */
-function countPictures() {
+function measureFrameRate() {
   return new Promise((done) => {
     const began = performance.now();
     let count = 0;
@@ -203,7 +204,7 @@ function countPictures() {
 }
 
 /** Returns the main thread's CPU milliseconds for each animation frame in a trace. */
-function workPerPicture(events) {
+function cpuTimePerFrame(events) {
   const marks = events.filter((e) => e.name === "picture").sort((a, b) => a.ts - b.ts);
   const { tid, pid } = marks[0] ?? {};
   const tasks = events
@@ -236,11 +237,11 @@ async function seeks() {
       times.push(await page.evaluate(seekTo, ((i * 61) % 100) / 100));
     }
   });
-  print("seek within 10 minutes, median", median(times), "ms", 50);
-  print("seek within 10 minutes, 95th percentile", quantile(times, 0.95), "ms", 120);
+  report("seek within 10 minutes, median", median(times), "ms", 50);
+  report("seek within 10 minutes, 95th percentile", quantile(times, 0.95), "ms", 120);
 }
 
-function seekTo(part) {
+function seekTo(fraction) {
   const line = document.querySelector(".timeline");
   const { left, top, width } = line.getBoundingClientRect();
   const events = document.querySelector(".events");
@@ -252,7 +253,7 @@ function seekTo(part) {
     });
     observer.observe(events, { attributes: true });
     const at = {
-      clientX: left + 70 + (width - 90) * part,
+      clientX: left + 70 + (width - 90) * fraction,
       clientY: top + 20,
       bubbles: true,
       button: 0,
@@ -289,11 +290,11 @@ async function memory() {
         `     after ${String(minute).padStart(2)} min: page ${now.page.toFixed(1)} MB, engine ${now.engine.toFixed(1)} MB`,
       );
     }
-    print("memory over an hour, against five minutes", Math.max(...seen) / seen[0], "times", 1.1);
+    report("memory over an hour, against five minutes", Math.max(...seen) / seen[0], "times", 1.1);
   });
 }
 
-const all = { front, firstPicture, download, frames, seeks, memory };
+const benchmarks = { front, firstPicture: firstFrame, download, frames, seeks, memory };
 const only = process.argv[2];
 if (process.env.BUSY !== "ignore") {
   const busy = Number(execFileSync("cat", ["/proc/loadavg"], { encoding: "utf8" }).split(" ")[0]);
@@ -302,5 +303,5 @@ if (process.env.BUSY !== "ignore") {
       `     the machine is busy with other things (load ${busy}): times will be worse than they are`,
     );
 }
-for (const [name, measure] of Object.entries(all)) if (!only || name === only) await measure();
+for (const [name, measure] of Object.entries(benchmarks)) if (!only || name === only) await measure();
 if (missed > 0) console.log(`${missed} missed`);

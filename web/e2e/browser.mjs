@@ -12,7 +12,7 @@ export const binary = process.env.CASTAWAY ?? join(root, "bin", "castaway");
  * The first two features load hidden omnibox pages in every window, which takes as long as loading ours.
  * The rest repeats Playwright's default list, which this one replaces.
  */
-const without = [
+const disabledFeatures = [
   "WebUIOmniboxPopup",
   "WebUIOmniboxAimPopup",
   "AimEnabled",
@@ -31,7 +31,7 @@ const without = [
 ];
 
 const flags = [
-  `--disable-features=${without}`,
+  `--disable-features=${disabledFeatures}`,
   "--no-sandbox",
   "--disable-gpu",
   "--disable-quic",
@@ -65,19 +65,19 @@ function serve([command, ...args], pattern) {
     const server = spawn(binary, [command, "--port", "0", "--no-open", ...args], {
       stdio: ["ignore", "pipe", "pipe"],
     });
-    let said = "";
-    const hear = (data) => {
-      said += data;
-      const found = pattern.exec(said);
+    let output = "";
+    const onOutput = (data) => {
+      output += data;
+      const found = pattern.exec(output);
       if (found) resolve({ found, stop: () => server.kill() });
     };
-    server.stdout.on("data", hear);
-    server.stderr.on("data", hear);
+    server.stdout.on("data", onOutput);
+    server.stderr.on("data", onOutput);
     server.on("error", (error) =>
       reject(new Error(`${binary} can't be started: ${error.message}; run make build first`)),
     );
     server.on("exit", (code, signal) => {
-      const error = new Error(`castaway ${command} ended, ${signal ?? `status ${code}`}: ${said}`);
+      const error = new Error(`castaway ${command} ended, ${signal ?? `status ${code}`}: ${output}`);
       if (!server.killed) console.error(error.message);
       reject(error);
     });
@@ -85,7 +85,7 @@ function serve([command, ...args], pattern) {
 }
 
 /** Makes rasterization deterministic, so that equal pages give equal pixels. */
-const exactly = [
+const deterministicFlags = [
   "--disable-partial-raster",
   "--disable-lcd-text",
   "--num-raster-threads=1",
@@ -96,7 +96,7 @@ const exactly = [
 export function launchOptions(exact = false) {
   return {
     executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
-    args: exact ? [...flags, ...exactly] : flags,
+    args: exact ? [...flags, ...deterministicFlags] : flags,
   };
 }
 

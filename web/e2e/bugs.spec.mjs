@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { root } from "./browser.mjs";
 import { expect, main, screenshot, test } from "./fixtures.mjs";
-import { fitsWidth } from "./layout.mjs";
+import { expectFitsWidth } from "./layout.mjs";
 
 test("a bug's story: three steps, the break, and the same run in the lab", main, async ({ page, site }) => {
   await page.goto("bugs.html");
@@ -39,7 +39,7 @@ test("stories of bugs are drawn on a phone, with nothing beside the window", asy
     await page.goto(address);
     await expect(page.locator(".strip .s-lane")).not.toHaveCount(0);
     await expect(page.locator(".steps button"), address).toHaveCount(3);
-    await fitsWidth(page);
+    await expectFitsWidth(page);
   }
 });
 

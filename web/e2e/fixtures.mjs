@@ -75,19 +75,19 @@ export const test = base.extend({
 const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 
 /** Checks accessibility with axe: of the whole page, or of the part that a selector names. */
-export async function audit(page, where, part = "html") {
+export async function audit(page, where, scope = "html") {
   await new Site(page).settled();
-  await auditBusy(page, where, part);
+  await auditBusy(page, where, scope);
 }
 
 /** Like audit, but does not wait for the engine. */
-export async function auditBusy(page, where, part) {
+export async function auditBusy(page, where, scope) {
   if (!(await page.evaluate(() => "axe" in globalThis))) await page.evaluate(axe);
   const violations = async (selector) => {
     const result = await globalThis.axe.run(selector, { resultTypes: ["violations"] });
     return result.violations.map((v) => `${v.id}: ${v.help}\n  ${v.nodes.map((n) => n.html).join("\n  ")}`);
   };
-  await expect.poll(() => page.evaluate(violations, part), `axe on ${where}`).toEqual([]);
+  await expect.poll(() => page.evaluate(violations, scope), `axe on ${where}`).toEqual([]);
 }
 
 /** Saves a screenshot for people to review, if SCREENSHOTS is set. */

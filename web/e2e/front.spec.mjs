@@ -2,7 +2,7 @@
 import { expect, main, screenshot, test } from "./fixtures.mjs";
 
 /** Plays until the sentence below the figure contains a text. */
-const says = (site, text) => site.runUntilShown(".state", text);
+const runUntilStatus = (site, text) => site.runUntilShown(".state", text);
 
 /** Selects the value of the counter at each member. */
 const counters = ".f-member text:nth-of-type(2)";
@@ -17,11 +17,11 @@ test(
   async ({ page, site }) => {
     await site.openFront();
     await expect(page.locator(counters)).toHaveText(["17", "17", "17", "17", "17"]);
-    await says(site, "S1 leads.");
+    await runUntilStatus(site, "S1 leads.");
     await page.getByRole("button", { name: "Cut the leader off" }).click();
-    await says(site, "S1 is cut off.");
-    await says(site, "asks for votes.");
-    await says(site, "leads now. Four go on counting. S1 has no majority and can't write.");
+    await runUntilStatus(site, "S1 is cut off.");
+    await runUntilStatus(site, "asks for votes.");
+    await runUntilStatus(site, "leads now. Four go on counting. S1 has no majority and can't write.");
     await screenshot(page, "front-cut");
     await expect(page.locator(".figure")).toContainText("no majority:1 of 5");
     await expect(page.locator(".figure")).toContainText("no answer");
@@ -32,7 +32,10 @@ test(
       return Math.max(...others) >= 20 && alone < Math.max(...others);
     }, counters);
     await page.getByRole("button", { name: "Reconnect S1", exact: true }).click();
-    await says(site, "S1 is back. Nobody had confirmed its last +1. It is gone, and the log of the others");
+    await runUntilStatus(
+      site,
+      "S1 is back. Nobody had confirmed its last +1. It is gone, and the log of the others",
+    );
     await screenshot(page, "front-healed");
     await site.runUntilShown(".figure .f-gone");
     await site.runUntil((selector) => {
@@ -48,10 +51,10 @@ test("the front page: whoever cuts off three has stopped them, and nothing is lo
 }) => {
   await site.openFront();
   for (const name of ["S1", "S2", "S3"]) await member(page, name).click();
-  await says(site, "You have stopped them. Only 2 of 5 are connected, and a change needs 3.");
+  await runUntilStatus(site, "You have stopped them. Only 2 of 5 are connected, and a change needs 3.");
   const max = Math.max(...(await page.locator(counters).allTextContents()).map(Number));
   await page.getByRole("button", { name: "Reconnect all" }).click();
-  await says(site, "nothing was lost.");
+  await runUntilStatus(site, "nothing was lost.");
   await site.runUntil(
     ([selector, n]) => [...document.querySelectorAll(selector)].every((t) => Number(t.textContent) > n),
     [counters, max],
@@ -60,7 +63,10 @@ test("the front page: whoever cuts off three has stopped them, and nothing is lo
 
 test("the front page: a compare fails, and the page says what that means", async ({ page, site }) => {
   await site.openFront();
-  await says(site, "Client B is refused. The number has changed since it looked. So nothing is written");
+  await runUntilStatus(
+    site,
+    "Client B is refused. The number has changed since it looked. So nothing is written",
+  );
   await expect(page.locator(".figure")).toContainText(/no: it is \d+ by now/);
   await screenshot(page, "front-refused");
   await page.getByRole("button", { name: "Copy the figure for a slide" }).click();
@@ -77,10 +83,10 @@ test("the front page by keyboard, without motion", async ({ page, site }) => {
   await page.locator(".do").focus();
   await expect(page.locator(".f-ghost")).toHaveCount(1); // the partition is previewed
   await page.keyboard.press("Enter");
-  await says(site, "leads now.");
+  await runUntilStatus(site, "leads now.");
   await member(page, "S1").focus();
   await page.keyboard.press("Enter");
-  await says(site, "S1 is back.");
+  await runUntilStatus(site, "S1 is back.");
 });
 
 test("addresses of runs, and slides, open the lab as they always did", async ({ page }) => {

@@ -13,13 +13,13 @@ const colors = 63;
  * @param {string} comment
  */
 export function encodeGif(shots, comment) {
-  const pictures = shots.map(({ png, delay }) => ({ ...PNG.sync.read(png), delay }));
-  const palette = quantize(sample(pictures), colors, { format: "rgb565" });
+  const images = shots.map(({ png, delay }) => ({ ...PNG.sync.read(png), delay }));
+  const palette = quantize(samplePixels(images), colors, { format: "rgb565" });
   const gif = GIFEncoder();
   let before = null;
-  for (const { data, width, height, delay } of pictures) {
+  for (const { data, width, height, delay } of images) {
     const indexes = applyPalette(data, palette, "rgb565");
-    const frame = before ? unchangedAway(indexes, before, palette.length) : indexes;
+    const frame = before ? maskUnchanged(indexes, before, palette.length) : indexes;
     const options = before
       ? { delay, transparent: true, transparentIndex: palette.length, dispose: 1 }
       : { palette: [...palette, [0, 0, 0]], delay, repeat: 0 };
@@ -31,12 +31,12 @@ export function encodeGif(shots, comment) {
 }
 
 /** Returns the pixels of a few frames, from which the palette is chosen. */
-function sample(pictures) {
-  const step = Math.max(1, Math.floor(pictures.length / 4));
-  return new Uint8Array(Buffer.concat(pictures.filter((_, i) => i % step === 0).map((p) => p.data)));
+function samplePixels(images) {
+  const step = Math.max(1, Math.floor(images.length / 4));
+  return new Uint8Array(Buffer.concat(images.filter((_, i) => i % step === 0).map((p) => p.data)));
 }
 
-function unchangedAway(indexes, before, transparent) {
+function maskUnchanged(indexes, before, transparent) {
   return indexes.map((index, i) => (index === before[i] ? transparent : index));
 }
 

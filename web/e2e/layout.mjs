@@ -3,25 +3,25 @@ import { expect } from "@playwright/test";
 import { Site } from "./site.mjs";
 
 /** Asserts that nothing overflows the window, no control is too small or covered, and no text overlaps. */
-export async function tidy(page, where) {
+export async function expectCleanLayout(page, where) {
   await new Site(page).settled();
-  await expect.poll(() => page.evaluate(faults), where).toEqual([]);
+  await expect.poll(() => page.evaluate(findLayoutProblems), where).toEqual([]);
 }
 
 /** Asserts that the page does not scroll horizontally. */
-export async function fitsWidth(page) {
+export async function expectFitsWidth(page) {
   await new Site(page).settled();
   const overflow = () => page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
   await expect.poll(overflow, `horizontal overflow of ${page.url()}`).toBeLessThanOrEqual(0);
 }
 
 /** Runs in the browser: returns a description of each layout problem. */
-function faults() {
+function findLayoutProblems() {
   const found = [];
-  const beside = document.documentElement.scrollWidth - innerWidth;
-  if (beside > 0) found.push(`${beside} px beside the window`);
+  const overflowX = document.documentElement.scrollWidth - innerWidth;
+  if (overflowX > 0) found.push(`${overflowX} px beside the window`);
 
-  const meet = (a, b) => ({
+  const intersect = (a, b) => ({
     left: Math.max(a.left, b.left),
     top: Math.max(a.top, b.top),
     right: Math.min(a.right, b.right),
@@ -29,30 +29,30 @@ function faults() {
   });
   const empty = (b, slack = 0) => b.right - b.left <= slack || b.bottom - b.top <= slack;
   /** The part of a box that is neither scrolled away nor clipped. */
-  const seen = (box, element) => {
-    let part = meet(box, { left: 0, top: 0, right: innerWidth, bottom: innerHeight });
+  const visiblePart = (box, element) => {
+    let part = intersect(box, { left: 0, top: 0, right: innerWidth, bottom: innerHeight });
     for (let e = element; e; e = e.parentElement) {
       const { overflow, clipPath } = getComputedStyle(e);
       if (clipPath !== "none") return { left: 0, top: 0, right: 0, bottom: 0 };
-      if (e !== element && overflow !== "visible") part = meet(part, e.getBoundingClientRect());
+      if (e !== element && overflow !== "visible") part = intersect(part, e.getBoundingClientRect());
     }
     return part;
   };
-  const words = (e) =>
+  const describe = (e) =>
     e.getAttribute("aria-label") || e.textContent.trim().slice(0, 40) || e.outerHTML.slice(0, 80);
 
   for (const e of document.querySelectorAll(
     "a, button, select, input, label.check, [role=button], [role=tab], [role=slider]",
   )) {
     const box = e.getBoundingClientRect();
-    const part = seen(box, e);
+    const part = visiblePart(box, e);
     if (!e.checkVisibility() || empty(part)) continue;
     const small = Math.min(box.width, box.height) < 23.9;
-    if (small && !e.matches("a, [type=checkbox], [type=radio]")) found.push(`small: ${words(e)}`);
+    if (small && !e.matches("a, [type=checkbox], [type=radio]")) found.push(`small: ${describe(e)}`);
     // Skip controls that are partly scrolled out of view.
     if (part.bottom - part.top < box.height - 1 || part.right - part.left < box.width - 1) continue;
     const hit = document.elementFromPoint((part.left + part.right) / 2, (part.top + part.bottom) / 2);
-    if (!e.contains(hit)) found.push(`covered: ${words(e)} by ${hit && words(hit)}`);
+    if (!e.contains(hit)) found.push(`covered: ${describe(e)} by ${hit && describe(hit)}`);
   }
 
   const texts = [];
@@ -64,14 +64,14 @@ function faults() {
     const range = document.createRange();
     range.selectNodeContents(node);
     for (const box of range.getClientRects()) {
-      const part = seen(box, parent);
+      const part = visiblePart(box, parent);
       if (!empty(part)) texts.push({ part, node });
     }
   }
   texts.forEach((a, i) => {
     for (const b of texts.slice(i + 1)) {
       // The lines of one text may be close.
-      if (a.node === b.node || empty(meet(a.part, b.part), 4)) continue;
+      if (a.node === b.node || empty(intersect(a.part, b.part), 4)) continue;
       found.push(`on each other: ${a.node.data.trim()} / ${b.node.data.trim()}`);
     }
   });

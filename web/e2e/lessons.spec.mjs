@@ -1,6 +1,6 @@
 // Every lesson can be completed, whether or not the user sticks to the offered actions.
 import { audit, expect, main, screenshot, test } from "./fixtures.mjs";
-import { fitsWidth } from "./layout.mjs";
+import { expectFitsWidth } from "./layout.mjs";
 
 /** Opens a lesson; resolves once its question can be answered. */
 async function open(site, address) {
@@ -9,10 +9,10 @@ async function open(site, address) {
   await site.settled();
 }
 
-const fourth = "lessons/04-two-leaders.html";
+const twoLeadersLesson = "lessons/04-two-leaders.html";
 
 /** Plays until count goals are reached. */
-const reached = (site, count) =>
+const runUntilGoals = (site, count) =>
   site.runUntil((n) => document.querySelectorAll(".goals .done").length === n, count);
 
 test("every lesson is played to its end by the key for the next step", async ({ page, site }) => {
@@ -45,7 +45,7 @@ test("every lesson is played to its end by the key for the next step", async ({ 
 });
 
 test("a lesson by keyboard alone, and the same run in the lab", main, async ({ page, site }) => {
-  await open(site, fourth);
+  await open(site, twoLeadersLesson);
   await page.locator(".guess input").first().focus();
   await page.keyboard.press("ArrowDown"); // moves between the answers, and chooses none yet
   await page.keyboard.press("Enter");
@@ -53,7 +53,7 @@ test("a lesson by keyboard alone, and the same run in the lab", main, async ({ p
   // The new heading has the focus, and the offered actions follow it in tab order.
   await page.keyboard.press("Tab");
   await page.keyboard.press("Enter");
-  await reached(site, 1);
+  await runUntilGoals(site, 1);
   await page.keyboard.press("Space");
   await expect(page.locator(".situation")).toContainText("Paused.");
   await page.keyboard.press("Space");
@@ -75,7 +75,7 @@ test("a lesson on a phone: whoever does something else sees what it leads to, an
   site,
 }) => {
   await page.setViewportSize({ width: 390, height: 844 });
-  await open(site, fourth);
+  await open(site, twoLeadersLesson);
   await page.getByLabel("Both clients").click();
   const member = (name) => page.getByRole("button", { name: new RegExp(`^${name}, `) });
   await member("S2").click();
@@ -85,9 +85,9 @@ test("a lesson on a phone: whoever does something else sees what it leads to, an
   await page.getByLabel("Both clients").click();
   await expect(page.locator(".figure .f-ghost")).toHaveCount(1); // the partition is only previewed
   await member("S1").click(); // equivalent to the offered action
-  await reached(site, 1);
+  await runUntilGoals(site, 1);
   await screenshot(page, "lesson-phone");
-  await fitsWidth(page);
+  await expectFitsWidth(page);
 });
 
 test("lessons in both themes, and as a lecture", async ({ page, site }) => {
@@ -97,7 +97,7 @@ test("lessons in both themes, and as a lecture", async ({ page, site }) => {
     await page.goto("lessons.html");
     await expect(page.locator(".parts li").first()).toBeVisible();
     await audit(page, `lessons, ${colorScheme}`);
-    await open(site, fourth);
+    await open(site, twoLeadersLesson);
     await audit(page, `a lesson's question, ${colorScheme}`);
     await page.keyboard.press("ArrowRight");
     await expect(page.locator(".figure .offer").first()).toBeVisible();

@@ -21,14 +21,14 @@ test("a live cluster shows its clients, and is broken by a click", main, async (
   await expect(page.locator(".member.leader")).toBeVisible();
   await put(cluster.members[0], "color", "red");
   await expect(page.getByRole("button", { name: /^c1: client/ })).toBeVisible();
-  await expect(p.story()).toContainText("c1: put color red");
+  await expect(p.eventLog()).toContainText("c1: put color red");
 
   const old = await p.leader();
   await p.pick(old, "Cut off from all");
   await expect(page.locator(`.member.leader:not(.cut-off):not(#member-${old})`)).toBeVisible();
   const next = await p.leader();
   await put(cluster.members[next - 1], "color", "green");
-  await expect(p.story()).toContainText("put color green");
+  await expect(p.eventLog()).toContainText("put color green");
   await screenshot(page, "live");
 
   // The past can be viewed but not changed, while the cluster keeps running.

@@ -59,7 +59,7 @@ test("a leader is elected within three virtual seconds", async ({ p }) => {
   await p.open();
   await p.playUntil(".member.leader");
   await expect.poll(() => p.time()).toBeLessThan(3000);
-  await expect(p.story()).toContainText("leads term");
+  await expect(p.eventLog()).toContainText("leads term");
 });
 
 test("runs with an engine that was not slimmed", main, async ({ page, p }) => {
@@ -94,29 +94,29 @@ test("scrubbing back shows what was seen before", async ({ p }) => {
   await p.press("ArrowRight", 2);
   const seen = [];
   for (let i = 0; i < 40; i++) {
-    seen.push([await p.moment(), await p.picture()]);
+    seen.push([await p.position(), await p.stageMarkup()]);
     await p.press("ArrowRight");
   }
-  for (const [moment, picture] of seen.reverse()) {
+  for (const [moment, markup] of seen.reverse()) {
     await p.press("ArrowLeft");
     await expect(p.events()).toHaveAttribute("data-moment", moment);
-    await expect.poll(() => p.picture()).toBe(picture);
+    await expect.poll(() => p.stageMarkup()).toBe(markup);
   }
-  await drag(p, 0.02);
-  const early = await p.picture();
-  await drag(p, 0.2);
-  await drag(p, 0.02);
-  await expect.poll(() => p.picture()).toBe(early);
+  await dragPlayhead(p, 0.02);
+  const early = await p.stageMarkup();
+  await dragPlayhead(p, 0.2);
+  await dragPlayhead(p, 0.02);
+  await expect.poll(() => p.stageMarkup()).toBe(early);
 });
 
 test("playing shows what scrubbing shows", main, async ({ p }) => {
   await p.open();
   await p.playUntil(".member.leader", { speed: "1/5" });
-  const [moment, picture] = [await p.moment(), await p.picture()];
+  const [moment, markup] = [await p.position(), await p.stageMarkup()];
   await p.press("Home");
   await p.key("End");
   await expect(p.events()).toHaveAttribute("data-moment", moment);
-  await expect.poll(() => p.picture()).toBe(picture);
+  await expect.poll(() => p.stageMarkup()).toBe(markup);
 });
 
 test("a member crashes and comes back by click", main, async ({ page, p }) => {
@@ -125,7 +125,7 @@ test("a member crashes and comes back by click", main, async ({ page, p }) => {
   const id = await p.leader();
   await p.pick(id, "Crash");
   await expect(page.locator(`#member-${id}.down`)).toBeVisible();
-  await expect(p.story()).toContainText(`S${id} crash`);
+  await expect(p.eventLog()).toContainText(`S${id} crash`);
   await p.playUntil(".member.leader");
   await expect.poll(() => p.leader()).not.toBe(id);
   await p.pick(id, "Restart");
@@ -183,7 +183,7 @@ test("all of it by keyboard", main, async ({ page, p }) => {
 
 test("put, get and compare-and-swap from the console", main, async ({ page, p }) => {
   await p.open();
-  await calm(p);
+  await openFaultFree(p);
   await p.playUntil(".member.leader");
   await p.speed("1/2");
   const id = await p.leader();
@@ -206,7 +206,7 @@ test("put, get and compare-and-swap from the console", main, async ({ page, p })
 
 test("another member answers a client too", async ({ p }) => {
   await p.open();
-  await calm(p);
+  await openFaultFree(p);
   await p.playUntil(".member.leader");
   await p.speed("1/2");
   await expect(await p.send(await p.follower(), "put x 1")).toContainClass("succeeded");
@@ -214,7 +214,7 @@ test("another member answers a client too", async ({ p }) => {
 
 test("an unknown outcome is spelled out", async ({ p }) => {
   await p.open();
-  await calm(p);
+  await openFaultFree(p);
   await p.playUntil(".member.leader");
   const id = await p.leader();
   await p.pick(id, "Cut off from all");
@@ -238,8 +238,8 @@ test("the verdict counts and holds", main, async ({ p }) => {
   await p.speed("5");
   await p.play();
   await p.runUntil(() => {
-    const words = document.querySelector(".verdict")?.textContent ?? "";
-    return Number(/(\d+) operations/.exec(words)?.[1] ?? 0) >= 10;
+    const text = document.querySelector(".verdict")?.textContent ?? "";
+    return Number(/(\d+) operations/.exec(text)?.[1] ?? 0) >= 10;
   });
   await p.pause();
   await expect(p.verdict()).toContainText("linearizable");
@@ -380,13 +380,13 @@ test("the README's moving picture is current", main, async () => {
 });
 
 /** Drags the playhead to a fraction of the time axis. */
-async function drag(p, part) {
+async function dragPlayhead(p, fraction) {
   const { page } = p;
   const box = await page.locator(".timeline").boundingBox();
   const y = box.y + 20;
   await page.mouse.move(box.x + 64, y);
   await page.mouse.down();
-  await page.mouse.move(box.x + 64 + (box.width - 80) * part, y, { steps: 4 });
+  await page.mouse.move(box.x + 64 + (box.width - 80) * fraction, y, { steps: 4 });
   await page.mouse.up();
   await p.settled();
 }
@@ -402,7 +402,7 @@ async function clickLink(page, link) {
 }
 
 /** Opens a fault-free cluster of three members, with no client except "you". */
-async function calm(p) {
+async function openFaultFree(p) {
   await p.choose("Calm");
   await expect(p.page.locator(".member")).toHaveCount(3);
 }

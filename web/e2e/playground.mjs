@@ -51,7 +51,7 @@ export class Playground extends Site {
   }
 
   /** Expands the timeline, which starts collapsed in a short window. */
-  unfoldTimeline() {
+  expandTimeline() {
     return this.page.getByRole("button", { name: "Timeline", expanded: false }).click();
   }
 
@@ -72,7 +72,7 @@ export class Playground extends Site {
   /** Presses a key that must move the playhead. */
   async press(key, times = 1) {
     for (let i = 0; i < times; i++) {
-      const before = await this.moment();
+      const before = await this.position();
       await this.key(key);
       await expect(this.events()).not.toHaveAttribute("data-moment", before);
     }
@@ -90,13 +90,13 @@ export class Playground extends Site {
   }
 
   /** Returns the event count and the time, which together identify the playhead's position. */
-  async moment() {
+  async position() {
     await this.settled();
     return this.events().getAttribute("data-moment");
   }
 
   /** Returns the markup of the stage. */
-  async picture() {
+  async stageMarkup() {
     await this.settled();
     return this.page.locator(".picture").evaluate((svg) => svg.outerHTML);
   }
@@ -170,7 +170,7 @@ export class Playground extends Site {
     return this.page.locator(".verdict");
   }
 
-  story() {
+  eventLog() {
     return this.page.locator(".story ol");
   }
 }

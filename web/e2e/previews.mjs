@@ -11,7 +11,7 @@ import { serveStatic } from "./static.mjs";
 const [width, height] = [1200, 630];
 
 /** Opens a page's figure at the size of a preview. */
-async function figure(browser, address, scale) {
+async function openFigure(browser, address, scale) {
   const context = await browser.newContext({
     viewport: { width: width / scale, height: height / scale },
     deviceScaleFactor: scale,
@@ -26,7 +26,7 @@ async function figure(browser, address, scale) {
 
 /** Captures the front page after the leader was isolated and another was elected. */
 export async function frontPreview(browser, url, path) {
-  const page = await figure(browser, url, 1.2);
+  const page = await openFigure(browser, url, 1.2);
   await page.getByRole("button", { name: "Cut the leader off" }).click();
   await new Site(page).runUntilShown(".state", "leads now");
   await page.addStyleTag({ content: ".do { display: none !important }" });
@@ -34,8 +34,8 @@ export async function frontPreview(browser, url, path) {
   await page.context().close();
 }
 
-async function storyPreview(browser, url, path) {
-  const page = await figure(browser, url, 1.4);
+async function bugPreview(browser, url, path) {
+  const page = await openFigure(browser, url, 1.4);
   await page.addStyleTag({ content: ".steps { display: none !important }" });
   await page.waitForSelector(".strip .s-lane", { state: "attached" });
   await page.screenshot({ path });
@@ -49,7 +49,7 @@ if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const pages = readdirSync(join(folder, "bugs")).filter((name) => name.endsWith(".html"));
   for (const name of pages) {
     const path = join(folder, "bugs", name.replace(/html$/, "png"));
-    await storyPreview(browser, `${site.url}bugs/${name}`, path);
+    await bugPreview(browser, `${site.url}bugs/${name}`, path);
   }
   await browser.close();
   site.stop();

@@ -14,18 +14,18 @@ const images = join(root, "docs", "img");
 
 /** The scenes of the animation. Times are in simulated milliseconds. */
 const scenes = [
-  { from: 156, pictures: 28, apart: 2 }, // an election, the first entry
-  { from: 988, pictures: 18, apart: 3 }, // the leader is isolated
-  { from: 1192, pictures: 22, apart: 3 }, // another one is elected
-  { from: 2493, pictures: 16, apart: 3 }, // the partition heals
+  { from: 156, frames: 28, interval: 2 }, // an election, the first entry
+  { from: 988, frames: 18, interval: 3 }, // the leader is isolated
+  { from: 1192, frames: 22, interval: 3 }, // another one is elected
+  { from: 2493, frames: 16, interval: 3 }, // the partition heals
 ];
 const delay = 100;
 
-async function film(p) {
+async function captureAnimation(p) {
   const shots = [];
-  for (const { from, pictures, apart } of scenes) {
-    for (let i = 0; i < pictures; i++) {
-      await p.moveTo(from + i * apart);
+  for (const { from, frames, interval } of scenes) {
+    for (let i = 0; i < frames; i++) {
+      await p.moveTo(from + i * interval);
       shots.push({ png: await p.page.screenshot(), delay });
     }
   }
@@ -34,12 +34,12 @@ async function film(p) {
 }
 
 /** The time of the screenshots: the old leader is isolated, and a new one has been elected. */
-const still = 1215;
+const screenshotTime = 1215;
 
-async function stills(p) {
+async function captureScreenshots(p) {
   await p.page.keyboard.press("Home"); // the saved visit restores the previous position
   await p.settled();
-  await p.moveTo(still);
+  await p.moveTo(screenshotTime);
   for (const colorScheme of ["light", "dark"]) {
     await p.page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
     writeFileSync(join(images, `playground-${colorScheme}.png`), await p.page.screenshot());
@@ -62,14 +62,14 @@ async function main() {
     await page.emulateMedia({ colorScheme: "light", reducedMotion: "reduce" });
     await page.setViewportSize({ width: 1280, height: 820 });
     const gif = encodeGif(
-      await film(await new Playground(page).open(`${server.url}lab.html?at=0s`)),
+      await captureAnimation(await new Playground(page).open(`${server.url}lab.html?at=0s`)),
       `castaway ${scenario} hash ${hash}`,
     );
     mkdirSync(images, { recursive: true });
     writeFileSync(join(images, "playground.gif"), gif);
     console.log(`playground.gif: ${Math.round(gif.length / 1024)} KiB`);
     await page.setViewportSize({ width: 1440, height: 900 });
-    await stills(await new Playground(page).open(`${server.url}lab.html?at=0s`));
+    await captureScreenshots(await new Playground(page).open(`${server.url}lab.html?at=0s`));
     await frontPreview(browser, server.url, join(root, "web", "public", "preview.png"));
   } finally {
     await browser.close();

@@ -5,11 +5,11 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { binary, root } from "./browser.mjs";
 import { audit, expect, interceptEngine, screenshot, test } from "./fixtures.mjs";
-import { tidy } from "./layout.mjs";
+import { expectCleanLayout } from "./layout.mjs";
 import { serveStatic } from "./static.mjs";
 
-const hall = { width: 1280, height: 720 };
-const calm = "castaway 1\nmembers 3\nseed 5\nrun 10s\n";
+const projectorSize = { width: 1280, height: 720 };
+const faultFree = "castaway 1\nmembers 3\nseed 5\nrun 10s\n";
 
 const notice = (page) => page.locator(".notice p");
 const tab = (page, name) => page.getByRole("tab", { name }).click();
@@ -25,7 +25,7 @@ async function openFile(page, name, buffer) {
 }
 
 /** Asserts that the lab is still responsive, by stepping forward. */
-async function alive(p) {
+async function expectResponsive(p) {
   await p.settled();
   await p.pause();
   await p.press("ArrowRight");
@@ -52,7 +52,7 @@ test("console: completion by keyboard", async ({ page, p }) => {
 
 test("console: several clients, and what was sent comes back", async ({ page, p }) => {
   await p.open();
-  await openFile(page, "calm.scenario", Buffer.from(`${calm.trim()}\nclient W manual\n`));
+  await openFile(page, "calm.scenario", Buffer.from(`${faultFree.trim()}\nclient W manual\n`));
   await expect(page.locator(".member")).toHaveCount(3);
   await p.settled();
   await p.playUntil(".member.leader", { speed: "1/5" });
@@ -72,7 +72,7 @@ test("console: several clients, and what was sent comes back", async ({ page, p 
 
 test("console: watch, lease and transaction", async ({ page, p }) => {
   await p.open();
-  await openFile(page, "calm.scenario", Buffer.from(calm));
+  await openFile(page, "calm.scenario", Buffer.from(faultFree));
   await expect(page.locator(".member")).toHaveCount(3);
   await p.settled();
   await p.playUntil(".member.leader", { speed: "1/5" });
@@ -132,13 +132,13 @@ test("scenario: an edit keeps the moment, another seed is another run", async ({
 
 test("files: opened by picker and by drop, saved as text", async ({ page, p }) => {
   await p.open();
-  await openFile(page, "calm.scenario", Buffer.from(calm));
+  await openFile(page, "calm.scenario", Buffer.from(faultFree));
   await expect(page.locator(".member")).toHaveCount(3);
   await p.settled();
   const [download] = await Promise.all([page.waitForEvent("download"), menu(page, "Save the scenario")]);
   expect(download.suggestedFilename()).toBe("run.scenario");
-  expect(readFileSync(await download.path(), "utf8")).toBe(calm);
-  await drop(page, "one.scenario", calm.replace("members 3", "members 1"));
+  expect(readFileSync(await download.path(), "utf8")).toBe(faultFree);
+  await drop(page, "one.scenario", faultFree.replace("members 3", "members 1"));
   await expect(page.locator(".member")).toHaveCount(1);
 });
 
@@ -147,7 +147,7 @@ test("files: pictures and the history", async ({ page, p }) => {
   await p.playUntil(".member.leader", { speed: "1" });
   await p.speed("5");
   await p.play();
-  await p.unfoldTimeline();
+  await p.expandTimeline();
   await p.runUntil(() => document.querySelectorAll(".op.succeeded").length > 3);
   await p.pause();
   const saved = async (item) => {
@@ -161,8 +161,8 @@ test("files: pictures and the history", async ({ page, p }) => {
   expect([...png.body.subarray(0, 4)]).toEqual([0x89, 0x50, 0x4e, 0x47]);
   const history = await saved("Save the history");
   expect(history.name).toBe("cas-counter.jsonl");
-  const said = execFileSync(binary, ["check", "-"], { input: history.body, encoding: "utf8" });
-  expect(said).toContain("linearizable");
+  const output = execFileSync(binary, ["check", "-"], { input: history.body, encoding: "utf8" });
+  expect(output).toContain("linearizable");
 });
 
 /** Drops a file on the page, as from a file manager. */
@@ -183,7 +183,7 @@ test("links: made, copied, and opened in another window", async ({ page, p, othe
   await p.open();
   await p.playUntil(".member.leader");
   await p.pick(2, "Crash");
-  const moment = await p.moment();
+  const moment = await p.position();
   await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
   await page.getByRole("button", { name: "Share" }).click();
   const field = page.getByRole("textbox", { name: "Link" });
@@ -222,7 +222,7 @@ test("links: what strangers send gets a sentence, and the page lives on", async 
     await page.goto(`./?at=0s&n=${i}${text}`, { waitUntil: "commit" });
     await expect(notice(page)).toContainText("can't be opened");
     await expect(page.locator(".picture .member").first()).toBeVisible();
-    await alive(p);
+    await expectResponsive(p);
   }
   await page.getByRole("button", { name: "Dismiss" }).click();
   await expect(notice(page)).toBeHidden();
@@ -230,32 +230,32 @@ test("links: what strangers send gets a sentence, and the page lives on", async 
     location.hash = "#s=2.BBBB";
   });
   await expect(notice(page)).toContainText("can't be opened");
-  await alive(p);
+  await expectResponsive(p);
 });
 
 test("files: what strangers send gets a sentence, and the page lives on", async ({ page, p }) => {
   await p.open();
-  const refused = async (name, body, words) => {
+  const expectRejected = async (name, body, message) => {
     await openFile(page, name, body);
-    await expect(notice(page)).toContainText(words);
+    await expect(notice(page)).toContainText(message);
     await page.getByRole("button", { name: "Dismiss" }).click();
-    await alive(p);
+    await expectResponsive(p);
   };
-  await refused("junk.bin", Buffer.from([0xff, 0xfe, 0, 1, 2, 0x80]), "is not a text file");
-  await refused("nulls.scenario", Buffer.alloc(1000), "is not a text file");
-  await refused("huge.scenario", Buffer.alloc(5 << 20, "#"), "at most 4 MiB");
-  await refused("later.scenario", Buffer.from("castaway 9\nrun 1s\n"), "version");
-  await refused(
+  await expectRejected("junk.bin", Buffer.from([0xff, 0xfe, 0, 1, 2, 0x80]), "is not a text file");
+  await expectRejected("nulls.scenario", Buffer.alloc(1000), "is not a text file");
+  await expectRejected("huge.scenario", Buffer.alloc(5 << 20, "#"), "at most 4 MiB");
+  await expectRejected("later.scenario", Buffer.from("castaway 9\nrun 1s\n"), "version");
+  await expectRejected(
     "long.scenario",
     Buffer.from(`castaway 1\n${"#\n".repeat(250_000)}run 1s\n`),
     "can't be opened",
   );
-  await refused(
+  await expectRejected(
     "deep.scenario",
     Buffer.from(`castaway 1\nat 1s ${"(".repeat(100_000)}\nrun 1s\n`),
     "can't be opened",
   );
-  await refused(
+  await expectRejected(
     "markup.scenario",
     Buffer.from("castaway 1\n</script><script>alert(1)</script><img src=x onerror=alert(1)>\nrun 1s\n"),
     "</script>",
@@ -271,7 +271,7 @@ test("text is never markup", async ({ page, p }) => {
   await openFile(page, "markup.scenario", Buffer.from(text));
   await expect(page.locator(".member")).toHaveCount(3);
   await p.settled();
-  await p.unfoldTimeline();
+  await p.expandTimeline();
   await p.playUntil(".op", { speed: "1" });
   await p.playUntil(".store tbody", { speed: "1", text: "</script>" });
   await expect(page.locator("#app :is(script, img, b:text-is('bold'), b:text-is('x'))")).toHaveCount(0);
@@ -288,7 +288,7 @@ test("reload: run, moment, what was done, tab and draft stay", async ({ page, p 
   const text = await editor(page).inputValue();
   await editor(page).fill(`${text}# a thought\n`);
   await p.settled();
-  const moment = await p.moment();
+  const moment = await p.position();
   await page.reload();
   await expect(p.events()).toHaveAttribute("data-moment", moment);
   await expect(editor(page)).toHaveValue(`${text}# a thought\n`);
@@ -300,7 +300,7 @@ test("reload: run, moment, what was done, tab and draft stay", async ({ page, p 
 test("reload: a damaged visit is reported, and a new run starts", async ({ page, p }) => {
   await p.open();
   for (const bad of ["{", "[]", '{"version":1}', '{"version":7}', "null", `"${"x".repeat(10_000)}"`]) {
-    await spoil(page, bad);
+    await reloadWithVisit(page, bad);
     await expect(notice(page)).toContainText("can't be read");
     await expect(page.locator(".picture .member").first()).toBeVisible();
   }
@@ -316,13 +316,13 @@ test("reload: a damaged visit is reported, and a new run starts", async ({ page,
     view: {},
     edited: "",
   };
-  await spoil(page, JSON.stringify(visit));
+  await reloadWithVisit(page, JSON.stringify(visit));
   await expect(notice(page)).toContainText("no longer works");
   await expect(page.locator(".picture .member").first()).toBeVisible();
 });
 
 /** Loads the page with a text in place of the saved visit. */
-async function spoil(page, text) {
+async function reloadWithVisit(page, text) {
   await page.addInitScript((t) => {
     sessionStorage.setItem("castaway.run", t);
   }, text);
@@ -337,12 +337,12 @@ test("an engine that doesn't answer can be stopped", async ({ page, p }) => {
   await p.open();
   const alert = page.getByRole("alert").filter({ hasText: "has not answered" });
   await expect(alert).toHaveCount(0); // a slow start of the engine shows it too
-  await openFile(page, "hang.scenario", Buffer.from(`${calm}# hang\n`));
+  await openFile(page, "hang.scenario", Buffer.from(`${faultFree}# hang\n`));
   await expect(alert).toBeVisible();
   await page.getByRole("button", { name: "Stop it" }).click();
   await page.getByRole("button", { name: "Start again" }).click();
   await expect(page.locator(".dead")).toHaveCount(0);
-  await alive(p);
+  await expectResponsive(p);
 });
 
 test("embedded: only what is asked for, at its moment, without keys", async ({ page, p }) => {
@@ -373,7 +373,7 @@ test("a link can hide the scenario's text", async ({ page, p }) => {
 });
 
 test("presenter: large, one part at a time, from mark to mark, black by B", async ({ page, p }) => {
-  await page.setViewportSize(hall);
+  await page.setViewportSize(projectorSize);
   await p.open();
   await p.choose("First lesson");
   await p.pause();
@@ -392,13 +392,13 @@ test("presenter: large, one part at a time, from mark to mark, black by B", asyn
   await expect(p.events(), "a second press skips ahead").toHaveAttribute("data-moment", / 1000000000$/);
   await p.key("PageUp");
   await expect(p.events()).toHaveAttribute("data-moment", / 200000000$/);
-  await tidy(page, "presenter");
+  await expectCleanLayout(page, "presenter");
   const small = () =>
     page.evaluate(smallText, [".caption", ".sentence", ".tabs button", ".transport button", ".member .name"]);
   await expect.poll(small).toEqual([]);
   for (const part of ["Timeline", "Logs", "Store", "Console"]) {
     await page.getByRole("button", { name: part, exact: true }).click();
-    await tidy(page, `presenter, ${part}`);
+    await expectCleanLayout(page, `presenter, ${part}`);
     await audit(page, `presenter, ${part}`);
     await screenshot(page, `presenter-${part.toLowerCase()}`);
     const overflow = () => page.evaluate(() => document.documentElement.scrollHeight - innerHeight);
@@ -434,7 +434,7 @@ for (const scheme of ["light", "dark"]) {
     await audit(page, `page menu, ${scheme}`);
     await screenshot(page, `page-menu-${scheme}`);
     await page.keyboard.press("Escape");
-    await tidy(page, `the page menu was open, ${scheme}`);
+    await expectCleanLayout(page, `the page menu was open, ${scheme}`);
   });
 }
 
@@ -470,7 +470,7 @@ test.describe(() => {
     server.stop();
     await page.reload();
     await expect(page.locator(".picture .member").first()).toBeVisible();
-    await alive(p);
+    await expectResponsive(p);
     // Pages of single bugs are not cached, so the service worker redirects to bugs.html.
     await page.goto(`${server.url}bugs/vote-not-persisted.html`);
     await expect(page.locator(".strip .s-bar").first()).toBeVisible();
@@ -482,7 +482,7 @@ test("castaway.html runs from a file, alone", async ({ page, p, context }) => {
   const requests = [];
   context.on("request", (request) => requests.push(request.url()));
   await p.open(`${file}#lab`);
-  await alive(p);
+  await expectResponsive(p);
   await page.getByRole("button", { name: "Share" }).click();
   await expect(page.getByRole("textbox", { name: "Link" })).toHaveValue(/castaway\.html#s=2\./);
   expect(requests.filter((r) => !r.startsWith(file) && !/^(blob|data):/.test(r))).toEqual([]);

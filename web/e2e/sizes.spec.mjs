@@ -1,6 +1,6 @@
 // The pages on every screen. Each test opens a page once and resizes it.
 import { audit, expect, screenshot, test } from "./fixtures.mjs";
-import { tidy } from "./layout.mjs";
+import { expectCleanLayout } from "./layout.mjs";
 
 const sizes = [
   [1440, 900],
@@ -15,14 +15,14 @@ const sizes = [
 /**
  * Checks the layout at every size. At the desktop and phone sizes, also checks the dark theme and runs axe.
  */
-async function everywhere(page, name, check = () => {}) {
+async function checkAllSizes(page, name, check = () => {}) {
   for (const [width, height] of sizes) {
     await page.setViewportSize({ width, height });
     const usual = width === 1440 || width === 390;
     for (const colorScheme of usual ? ["dark", "light"] : ["light"]) {
       await page.emulateMedia({ colorScheme });
       const where = `${name}-${width}x${height}-${colorScheme}`;
-      await tidy(page, where);
+      await expectCleanLayout(page, where);
       await screenshot(page, where);
       if (usual) await audit(page, where);
     }
@@ -34,20 +34,20 @@ test("the front page on every screen", async ({ page, site }) => {
   await site.openFront();
   await page.getByRole("button", { name: "Cut the leader off" }).click();
   await site.runUntilShown(".state", "leads now.");
-  await everywhere(page, "front");
+  await checkAllSizes(page, "front");
 });
 
 test("gallery and bug story on every screen", async ({ page }) => {
   await page.goto("bugs.html");
   await expect(page.locator(".gallery li").first()).toBeVisible();
-  await everywhere(page, "gallery");
+  await checkAllSizes(page, "gallery");
   await page.goto("bugs.html#vote-not-persisted");
   await expect(page.locator(".strip .s-bar").first()).toBeVisible();
-  await everywhere(page, "story");
+  await checkAllSizes(page, "story");
 });
 
 /** Measures the cluster: its part of the screen, the width of a member, or how many members are hidden. */
-const cluster = (page, measure) =>
+const measureStage = (page, measure) =>
   page.evaluate((name) => {
     const { width, height } = document.querySelector(".field").getBoundingClientRect();
     const members = [...document.querySelectorAll(".member .touch")].map((e) => e.getBoundingClientRect());
@@ -63,13 +63,13 @@ test("the lab on every screen", async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader");
   const members = {};
-  await everywhere(page, "lab", async (width, height) => {
+  await checkAllSizes(page, "lab", async (width, height) => {
     const size = `${width} by ${height}`;
-    await expect.poll(() => cluster(page, "hidden"), size).toBe(0);
+    await expect.poll(() => measureStage(page, "hidden"), size).toBe(0);
     if (width >= 1440 || width <= 390) {
-      await expect.poll(() => cluster(page, "part"), size).toBeGreaterThanOrEqual(0.5);
+      await expect.poll(() => measureStage(page, "part"), size).toBeGreaterThanOrEqual(0.5);
     }
-    members[width] = await cluster(page, "member");
+    members[width] = await measureStage(page, "member");
     if (width !== 390) return;
     await p.member(1).click();
     await p.settled();
@@ -80,7 +80,7 @@ test("the lab on every screen", async ({ page, p }) => {
     for (const part of ["Timeline", "Logs", "Store", "Console", "Cluster"]) {
       await page.getByRole("button", { name: part, exact: true }).click();
       await screenshot(page, `lab-phone-${part.toLowerCase()}`);
-      await tidy(page, `phone, ${part}`);
+      await expectCleanLayout(page, `phone, ${part}`);
       await audit(page, `phone, ${part}`);
     }
     await page.locator("#verdict-chip").click();
@@ -100,9 +100,9 @@ test("a slide on every screen", async ({ page, p }) => {
   await page.goto("lab.html?embed=cluster,timeline&at=1.3s");
   await expect(page.locator(".member.leader").first()).toBeVisible();
   await p.settled();
-  await everywhere(page, "slide", async (width, height) => {
+  await checkAllSizes(page, "slide", async (width, height) => {
     await expect
-      .poll(() => cluster(page, "hidden"), `${width} by ${height}: members that can't be seen`)
+      .poll(() => measureStage(page, "hidden"), `${width} by ${height}: members that can't be seen`)
       .toBe(0);
   });
 });
@@ -112,25 +112,25 @@ test("panels fold by a click on their title or by keyboard, make room for the cl
   p,
 }) => {
   await p.open();
-  const part = await cluster(page, "part");
-  await p.unfoldTimeline();
+  const part = await measureStage(page, "part");
+  await p.expandTimeline();
   await expect(page.locator(".tracks-scroll .track-name").first()).toBeVisible();
   await p.settled();
-  await expect.poll(() => cluster(page, "part"), "the whole timeline takes room").toBeLessThan(part);
+  await expect.poll(() => measureStage(page, "part"), "the whole timeline takes room").toBeLessThan(part);
   await page.getByRole("button", { name: "Timeline" }).press("Enter");
   for (const name of ["Story", "Console"])
     await page.getByRole("button", { name, exact: true }).press("Space");
   for (const name of ["Logs", "Store"]) await page.getByRole("tab", { name }).click();
   await p.settled();
-  await expect.poll(() => cluster(page, "part")).toBeGreaterThan(1.2 * part);
-  const alone = await cluster(page, "part");
+  await expect.poll(() => measureStage(page, "part")).toBeGreaterThan(1.2 * part);
+  const alone = await measureStage(page, "part");
   await screenshot(page, "lab-folded");
-  await tidy(page, "all panels folded");
+  await expectCleanLayout(page, "all panels folded");
   await audit(page, "all panels folded");
   await page.reload();
   await expect(page.locator(".picture .member").first()).toBeVisible();
   await p.settled();
-  await expect.poll(() => cluster(page, "part")).toBe(alone);
+  await expect.poll(() => measureStage(page, "part")).toBe(alone);
   await expect(page.getByRole("tab", { name: "Raft state" })).toBeHidden();
   await page.getByRole("tab", { name: "Logs" }).click();
   await expect(page.getByRole("region", { name: "Logs by index" })).toBeVisible();

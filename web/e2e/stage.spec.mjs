@@ -6,26 +6,26 @@ import { audit, expect, screenshot, test } from "./fixtures.mjs";
 
 const stageScenario = join(root, "web", "e2e", "stage.scenario");
 
-async function led(p) {
+async function playUntilLeader(p) {
   await p.playUntil(".picture .member.leader:not(.cut-off)", { speed: "1" });
   return p.leader();
 }
 
 /** Asserts that a member has a badge with a text. */
-function badge(p, id, text) {
+function expectBadge(p, id, text) {
   return expect(p.member(id).and(p.page.getByLabel(text))).toBeVisible();
 }
 
 test("stage: kill, restart, pause, resume", async ({ page, p }) => {
   await p.open();
-  const id = await led(p);
+  const id = await playUntilLeader(p);
   const other = await p.follower();
   await p.pick(other, "Kill the process");
   await expect(page.locator(`#member-${other}.down`)).not.toHaveCount(0);
   await p.pick(other, "Restart");
   await expect(page.locator(`#member-${other}.follower`)).not.toHaveCount(0);
   await p.pick(id, "Pause");
-  await badge(p, id, "paused");
+  await expectBadge(p, id, "paused");
   await expect(page.locator(`#member-${id} .paused-mark`)).not.toHaveCount(0);
   await p.playUntil(`.picture .member.leader:not(#member-${id})`, { speed: "1" });
   await screenshot(page, "stage-paused");
@@ -35,14 +35,14 @@ test("stage: kill, restart, pause, resume", async ({ page, p }) => {
 
 test("stage: time out now, transfer leadership", async ({ page, p, servers }) => {
   await p.openFile(servers.add(await servePlayground(stageScenario)));
-  await led(p);
+  await playUntilLeader(p);
   const id = await p.follower();
   await p.pick(id, "Time out now");
   // The candidacy lasts only a few milliseconds if the others can still reach their leader.
   await p.playUntil(`#member-${id}.candidate, #member-${id}.pre-candidate, #member-${id}.leader`, {
     speed: "1/50",
   });
-  await led(p);
+  await playUntilLeader(p);
   const next = await p.follower();
   await p.pick(next, "Transfer leadership to it");
   await p.playUntil(`#member-${next}.leader`, { speed: "1" });
@@ -51,35 +51,35 @@ test("stage: time out now, transfer leadership", async ({ page, p, servers }) =>
 
 test("stage: clocks", async ({ p }) => {
   await p.open();
-  await led(p);
+  await playUntilLeader(p);
   const id = await p.follower();
   await p.pick(id, "Clock", "Monotonic clock 2 s ahead");
-  await badge(p, id, "clock +2 s");
+  await expectBadge(p, id, "clock +2 s");
   await p.pick(id, "Clock", "Run at × 1.5");
-  await badge(p, id, "clock × 1.5");
+  await expectBadge(p, id, "clock × 1.5");
   await p.pick(id, "Clock", "Run at normal speed");
-  await badge(p, id, "clock +");
+  await expectBadge(p, id, "clock +");
   await expect(p.member(id)).not.toHaveAccessibleName(/×/);
 });
 
 test("stage: disks", async ({ page, p, servers }) => {
   await p.openFile(servers.add(await servePlayground(stageScenario)));
-  await led(p);
+  await playUntilLeader(p);
   const id = await p.follower();
   await p.pick(id, "Disk", "Make it 20 times slower");
-  await badge(p, id, "slow");
+  await expectBadge(p, id, "slow");
   await p.pick(id, "Disk", "Make it as fast as before");
   await p.pick(id, "Disk", "Fill it up");
-  await badge(p, id, "full");
+  await expectBadge(p, id, "full");
   await screenshot(page, "stage-disk");
   await p.pick(id, "Disk", "Repair");
   await p.pick(id, "Disk", "Make the next fsync fail");
-  await badge(p, id, "sync");
+  await expectBadge(p, id, "sync");
   await p.pick(id, "Disk", "Repair");
   await p.pick(id, "Disk", "Make the next fsync lie");
   await p.pick(id, "Disk", "Flip a bit in the log");
   await p.pick(id, "Disk", "Make a sector of the log unreadable");
-  await expect(p.story()).toContainText(`unreadable in the log of S${id}`);
+  await expect(p.eventLog()).toContainText(`unreadable in the log of S${id}`);
   await p.pick(id, "Disk", "Wipe");
   await expect(p.member(id)).toHaveAccessibleName(/dead|down|crashed/);
   await screenshot(page, "stage-wiped");
@@ -87,7 +87,7 @@ test("stage: disks", async ({ page, p, servers }) => {
 
 test("stage: membership", async ({ page, p }) => {
   await p.open();
-  await led(p);
+  await playUntilLeader(p);
   await page.getByRole("button", { name: "Change cluster" }).click();
   await p.menu("Add S6 as a learner");
   await expect(page.locator("#member-6")).not.toHaveCount(0);
@@ -100,22 +100,22 @@ test("stage: membership", async ({ page, p }) => {
   await expect(page.locator("#member-7")).not.toHaveCount(0);
   await screenshot(page, "stage-joint");
   await p.playUntil("#member-7.voter", { speed: "1" });
-  const gone = await p.follower();
-  await p.pick(gone, "Membership", `Remove S${gone}`);
-  await p.playUntil(`#member-${gone}.outsider`, { speed: "1" });
-  await p.pick(gone, "Kill the process");
+  const removed = await p.follower();
+  await p.pick(removed, "Membership", `Remove S${removed}`);
+  await p.playUntil(`#member-${removed}.outsider`, { speed: "1" });
+  await p.pick(removed, "Kill the process");
   await page
     .locator(".gone")
-    .getByRole("button", { name: `S${gone}` })
+    .getByRole("button", { name: `S${removed}` })
     .click();
   await p.menu("Restart");
-  await expect(page.locator(`#member-${gone}.outsider`)).not.toHaveCount(0);
+  await expect(page.locator(`#member-${removed}.outsider`)).not.toHaveCount(0);
   await screenshot(page, "stage-members");
 });
 
 test("stage: a line drawn between members cuts, one way or both", async ({ page, p }) => {
   await p.open();
-  await led(p);
+  await playUntilLeader(p);
   const drag = async (from, to) => {
     const [a, b] = [await p.member(from).boundingBox(), await p.member(to).boundingBox()];
     await page.mouse.move(a.x + a.width / 2, a.y + a.height / 2);
@@ -142,7 +142,7 @@ test("stage: a line drawn between members cuts, one way or both", async ({ page,
 
 test("stage: links without a drag", async ({ page, p }) => {
   await p.open();
-  await led(p);
+  await playUntilLeader(p);
   await p.pick(1, "Links", "Link to S3", "Delay messages by 100 to 200 ms");
   await expect(page.locator(".link-state", { hasText: "100ms..200ms" })).toBeVisible();
   await p.pick(2, "Links", "Link to S4", "Cut and heal it every 500 ms");
@@ -160,9 +160,9 @@ test("stage: links without a drag", async ({ page, p }) => {
 });
 
 /** Steps until an AppendEntries message is in flight, and returns its ID. */
-async function flying(p) {
+async function stepUntilInFlight(p) {
   const { page } = p;
-  await led(p);
+  await playUntilLeader(p);
   for (let i = 0; i < 60; i++) {
     const found = page.locator(".picture .message.heartbeat, .picture .message.entries").first();
     if (await found.count()) return Number(await found.getAttribute("data-id"));
@@ -179,7 +179,7 @@ async function openMessage(page, id) {
 
 test("stage: a look inside a message, and dropping it", async ({ page, p }) => {
   await p.open();
-  const id = await flying(p);
+  const id = await stepUntilInFlight(p);
   await openMessage(page, id);
   await expect(page.locator(".menu .fields")).toContainText("term");
   await screenshot(page, "stage-message");
@@ -189,7 +189,7 @@ test("stage: a look inside a message, and dropping it", async ({ page, p }) => {
 
 test("stage: a message is duplicated, delayed, delivered", async ({ page, p }) => {
   await p.open();
-  const id = await flying(p);
+  const id = await stepUntilInFlight(p);
   const before = await page.locator(".message").count();
   await openMessage(page, id);
   await p.menu("Duplicate");
@@ -206,7 +206,7 @@ test("stage: a message is duplicated, delayed, delivered", async ({ page, p }) =
 
 test("stage: messages in flight as a list, by keyboard", async ({ page, p }) => {
   await p.open();
-  await flying(p);
+  await stepUntilInFlight(p);
   await page.getByRole("button", { name: "in flight" }).focus();
   await page.keyboard.press("Enter");
   const first = page.getByRole("list", { name: "Messages in flight" }).getByRole("button").first();
@@ -223,7 +223,7 @@ test("stage: messages in flight as a list, by keyboard", async ({ page, p }) => 
 
 test("stage: menus by keyboard", async ({ page, p }) => {
   await p.open();
-  await led(p);
+  await playUntilLeader(p);
   const id = await p.follower();
   await p.member(id).focus();
   await page.keyboard.press("Enter");
@@ -241,7 +241,7 @@ test("stage: menus by keyboard", async ({ page, p }) => {
 
 test("stage: clients, watches and reads", async ({ page, p, servers }) => {
   await p.openFile(servers.add(await servePlayground(stageScenario)));
-  await led(p);
+  await playUntilLeader(p);
   await p.playUntil(".client.pending", { speed: "1/20" });
   await page.locator(".client", { hasText: "A" }).click();
   await expect(page.locator(".menu-head")).toContainText("client A");
@@ -255,7 +255,7 @@ test("stage: clients, watches and reads", async ({ page, p, servers }) => {
 
 test("stage: send commands here, inspect", async ({ page, p }) => {
   await p.open();
-  await led(p);
+  await playUntilLeader(p);
   const id = await p.follower();
   await p.pick(id, "Send commands here");
   await expect(page.locator("#command")).toBeFocused();
@@ -266,7 +266,7 @@ test("stage: send commands here, inspect", async ({ page, p }) => {
 
 test("inspector: Figure 2's variables, with what changed", async ({ page, p }) => {
   await p.open();
-  const id = await led(p);
+  const id = await playUntilLeader(p);
   await p.pick(id, "Inspect");
   for (const name of [
     "currentTerm",
@@ -291,7 +291,7 @@ test("inspector: Figure 2's variables, with what changed", async ({ page, p }) =
 
 test("inspector: the disk, and what is only in the page cache", async ({ page, p, servers }) => {
   await p.openFile(servers.add(await servePlayground(stageScenario)));
-  const id = await led(p);
+  const id = await playUntilLeader(p);
   await p.pick(id, "Inspect");
   await page.getByRole("tab", { name: "Disk" }).click();
   await expect(page.locator(".file").first()).toBeVisible();
@@ -303,7 +303,7 @@ test("inspector: the disk, and what is only in the page cache", async ({ page, p
 
 test("inspector: the store at any revision", async ({ page, p, servers }) => {
   await p.openFile(servers.add(await servePlayground(stageScenario)));
-  await led(p);
+  await playUntilLeader(p);
   await p.speed("1");
   await p.play();
   await p.runUntil(() => Number(document.querySelector(".revision input")?.max) > 8);
@@ -318,7 +318,7 @@ test("inspector: the store at any revision", async ({ page, p, servers }) => {
 
 test("inspector: leases", async ({ page, p }) => {
   await p.open();
-  await led(p);
+  await playUntilLeader(p);
   await p.speed("1/2");
   await p.send(await p.leader(), "lease grant 60 --id=1f");
   await p.send(await p.leader(), "put mine 1 --lease=1f");
@@ -331,7 +331,7 @@ test("inspector: leases", async ({ page, p }) => {
 
 test("space-time: the same run with time downwards", async ({ page, p }) => {
   await p.open();
-  await led(p);
+  await playUntilLeader(p);
   await page.getByRole("tab", { name: "Space-time" }).click();
   await expect(page.locator(".arrow")).not.toHaveCount(0);
   await p.settled();
@@ -360,16 +360,16 @@ test("space-time: pauses, cuts and crashes last; all that is drawn is in a list,
   p,
 }) => {
   await p.open();
-  await led(p);
+  await playUntilLeader(p);
   await page.getByRole("tab", { name: "Space-time" }).click();
   await page.getByLabel("How much of the past").selectOption({ label: "1 s" });
-  const [paused, cut] = await page
+  const [paused, isolated] = await page
     .locator(".member.follower")
     .evaluateAll((list) => list.map((e) => Number(e.id.slice(7))));
   await p.pick(paused, "Pause");
-  await p.pick(cut, "Cut off from all");
+  await p.pick(isolated, "Cut off from all");
   await p.playUntil(".fault-span text", { text: `S${paused} paused` });
-  await expect(page.locator(".fault-span title").filter({ hasText: `cut S${cut}` })).toHaveCount(1);
+  await expect(page.locator(".fault-span title").filter({ hasText: `cut S${isolated}` })).toHaveCount(1);
   await screenshot(page, "space-time-faults");
   await page.getByRole("button", { name: "in flight" }).focus();
   await page.keyboard.press("Enter");
@@ -394,18 +394,18 @@ for (const view of ["Cluster", "Space-time"]) {
       await p.play();
       await p.runFrames(24);
       await p.pause();
-      const [moment, drawn] = [await p.moment(), await p.picture()];
+      const [moment, drawn] = [await p.position(), await p.stageMarkup()];
       await page.evaluate(() => document.activeElement.blur());
       await p.press("Home");
       await p.press("End");
       await expect(p.events()).toHaveAttribute("data-moment", moment);
-      await expect.poll(() => p.picture()).toBe(drawn);
+      await expect.poll(() => p.stageMarkup()).toBe(drawn);
     }
   });
 }
 
 /** Clicks a download item in the main menu and returns the file's contents. */
-async function saved(page, item) {
+async function downloadFromMenu(page, item) {
   await page.getByRole("button", { name: "Page menu" }).click();
   const download = page.waitForEvent("download");
   await page.getByRole("button", { name: item }).click();
@@ -416,12 +416,12 @@ for (const colorScheme of ["light", "dark"]) {
   test(`export: the picture as SVG and PNG, ${colorScheme}`, async ({ page, p }) => {
     await page.emulateMedia({ colorScheme });
     await p.open();
-    await flying(p);
-    const svg = (await saved(page, "Save the picture as SVG")).toString();
+    await stepUntilInFlight(p);
+    const svg = (await downloadFromMenu(page, "Save the picture as SVG")).toString();
     expect(svg).not.toMatch(/class=|style=|var\(|<script|href/);
     expect(svg).toContain('xmlns="http://www.w3.org/2000/svg"');
     expect(svg).toContain(">leader ");
-    const shot = await saved(page, "Save the picture as PNG");
+    const shot = await downloadFromMenu(page, "Save the picture as PNG");
     const size = await page.locator(".picture").evaluate((e) => [e.clientWidth, e.clientHeight]);
     expect([shot.readUInt32BE(16), shot.readUInt32BE(20)]).toEqual(size.map((n) => 2 * n));
     writeFileSync(test.info().outputPath(`export-${colorScheme}.png`), shot);
@@ -431,22 +431,22 @@ for (const colorScheme of ["light", "dark"]) {
 
 test("nine members: every word can be read", async ({ page, p }) => {
   await p.open();
-  await led(p);
+  await playUntilLeader(p);
   for (let i = 6; i <= 9; i++) {
     await page.getByRole("button", { name: "Change cluster" }).click();
     await p.menu(`Add S${i} as a voter`);
     await p.playUntil(`#member-${i}.voter`, { speed: "1" });
   }
-  await readable(page);
+  await expectReadable(page);
   await screenshot(page, "stage-nine");
   await page.getByRole("tab", { name: "Space-time" }).click();
   await p.settled();
-  await readable(page);
+  await expectReadable(page);
   await screenshot(page, "space-time-nine");
 });
 
 /** Asserts that no text on the stage is smaller than 11 pixels or clipped. */
-async function readable(page) {
+async function expectReadable(page) {
   const unreadable = () =>
     page.locator(".picture").evaluate((svg) => {
       const frame = svg.getBoundingClientRect();
@@ -465,7 +465,7 @@ async function readable(page) {
 
 test("stage: axe finds nothing, light and dark", async ({ page, p }) => {
   await p.open();
-  await led(p);
+  await playUntilLeader(p);
   for (const colorScheme of ["light", "dark"]) {
     await page.emulateMedia({ colorScheme });
     await p.member(2).click();
@@ -485,7 +485,7 @@ test("stage: axe finds nothing, light and dark", async ({ page, p }) => {
 });
 
 /** Counts the overlaps among members and log strips. */
-async function overlaps(page) {
+async function countOverlaps(page) {
   return page.evaluate(() => {
     const boxes = [
       ...[...document.querySelectorAll(".member .touch")].map((e) => ({ e, round: true })),
@@ -529,7 +529,7 @@ for (const [width, height] of [
       await p.playUntil(".member.leader", { speed: "1/5" });
       await p.playUntil(".strip .entry", { speed: "1/5" });
       await screenshot(page, `stage-${members}-of-${width}`);
-      await expect.poll(() => overlaps(page), `${members} members`).toBe(0);
+      await expect.poll(() => countOverlaps(page), `${members} members`).toBe(0);
     }
   });
 }
@@ -540,7 +540,7 @@ test("a clock jumps by what one writes, and what makes no sense is said", async 
   await p.menu("Clock", "Monotonic clock by …");
   await page.getByRole("textbox", { name: "Monotonic clock by" }).fill("+1234ms");
   await page.keyboard.press("Enter");
-  await badge(p, 2, "clock +1.2 s");
+  await expectBadge(p, 2, "clock +1.2 s");
   await p.member(2).click();
   await p.menu("Disk", "Leave free …");
   await page.getByRole("textbox", { name: "Leave free" }).fill("much");

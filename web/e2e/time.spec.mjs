@@ -1,6 +1,6 @@
 // The playhead, branches, timeline tracks, the verdict and known bugs.
 import { audit, auditBusy, expect, screenshot, test } from "./fixtures.mjs";
-import { tidy } from "./layout.mjs";
+import { expectCleanLayout } from "./layout.mjs";
 
 /** Locates the operation bars with a given outcome. */
 const bars = (page, outcome) => page.locator(`.tracks-scroll .op.${outcome}`);
@@ -20,7 +20,7 @@ async function crashInThePast(p) {
   return leader;
 }
 
-const present = (page) =>
+const currentBranchTab = (page) =>
   page.getByRole("tablist", { name: "Branches of the run" }).getByRole("tab", { selected: true });
 
 test("the next and last election, commit, answer and fault, by button and by key", async ({ page, p }) => {
@@ -36,7 +36,7 @@ test("the next and last election, commit, answer and fault, by button and by key
     await page.getByRole("button", { name: `Next ${word}` }).click();
     await p.settled();
     await expect.poll(() => p.time(), `the first ${word}`).toBeGreaterThan(0);
-    const [first, time] = [await p.moment(), await p.time()];
+    const [first, time] = [await p.position(), await p.time()];
     await p.press(key);
     await expect.poll(() => p.time(), `a later ${word}`).toBeGreaterThanOrEqual(time);
     await p.press(`Shift+${key}`);
@@ -46,7 +46,7 @@ test("the next and last election, commit, answer and fault, by button and by key
     await p.settled();
     await expect(p.events(), `back at the first ${word} by button`).toHaveAttribute("data-moment", first);
   }
-  await expect(p.story().locator("li").first()).toContainText("cut");
+  await expect(p.eventLog().locator("li").first()).toContainText("cut");
   await p.key("Home");
   await page.keyboard.press("Shift+F");
   await expect(page.locator(".sentence.problem")).toBeVisible();
@@ -57,7 +57,7 @@ test("steps both ways, Home and End", async ({ page, p }) => {
   await p.open();
   await choose(p, "CAS counter");
   await p.press("e");
-  const moment = await p.moment();
+  const moment = await p.position();
   await page.getByRole("button", { name: "Step forward" }).click();
   await p.settled();
   await expect(p.events()).not.toHaveAttribute("data-moment", moment);
@@ -65,7 +65,7 @@ test("steps both ways, Home and End", async ({ page, p }) => {
   await p.settled();
   await expect(p.events()).toHaveAttribute("data-moment", moment);
   await p.press("ArrowRight", 3);
-  const furthest = await p.moment();
+  const furthest = await p.position();
   await p.press("Home");
   await expect(p.slider()).toHaveAttribute("aria-valuenow", "0");
   await p.press("End");
@@ -101,8 +101,8 @@ test("undo and redo, by key and by button", async ({ page, p }) => {
   await p.open();
   await choose(p, "CAS counter");
   await p.press("e");
-  const before = await p.moment();
-  const picture = await p.picture();
+  const before = await p.position();
+  const markup = await p.stageMarkup();
   const undo = page.getByRole("button", { name: "Undo", exact: true });
   await expect(undo).toBeDisabled();
   const id = await p.follower();
@@ -113,7 +113,7 @@ test("undo and redo, by key and by button", async ({ page, p }) => {
   await expect(page.locator(`#member-${id}.follower`)).toBeVisible();
   await p.settled();
   await expect(p.events()).toHaveAttribute("data-moment", before);
-  await expect.poll(() => p.picture()).toBe(picture);
+  await expect.poll(() => p.stageMarkup()).toBe(markup);
   await page.keyboard.press("Control+Shift+z");
   await expect(page.locator(`#member-${id}.down`)).toBeVisible();
   await undo.click();
@@ -126,19 +126,19 @@ test("what is done in the past makes a branch; branches are switched and dropped
   await p.open();
   await choose(p, "CAS counter");
   await p.playTo(800);
-  const end = await p.moment();
+  const end = await p.position();
   await p.key("Home");
   await p.press("e");
   await p.pick(await p.leader(), "Crash");
   await expect(page.locator(".branches")).toBeVisible();
-  await expect(present(page)).toContainText("crash S");
+  await expect(currentBranchTab(page)).toContainText("crash S");
   await p.playTo(400, "1/5");
   await screenshot(page, "branches");
   const tabs = page.getByRole("tablist", { name: "Branches of the run" }).getByRole("tab");
   await expect(tabs).toHaveCount(2);
   await tabs.first().click();
   await p.settled();
-  await expect(present(page)).toContainText("main");
+  await expect(currentBranchTab(page)).toContainText("main");
   await expect(page.locator(".member.down")).toHaveCount(0);
   await page.evaluate(() => document.activeElement.blur());
   await p.key("End");
@@ -146,7 +146,7 @@ test("what is done in the past makes a branch; branches are switched and dropped
   await tabs.first().focus();
   await page.keyboard.press("ArrowRight");
   await expect(page.locator(".member.down")).toBeVisible();
-  await expect(present(page)).toContainText("crash S");
+  await expect(currentBranchTab(page)).toContainText("crash S");
   await audit(page, "branches", "footer");
   await page.getByRole("button", { name: "delete this branch" }).click();
   await expect(page.locator(".branches")).toHaveCount(0);
@@ -178,10 +178,10 @@ test("two branches side by side, with the first difference in words", async ({ p
     await page.getByRole("button", { name: part, exact: true }).click();
     await p.settled();
     await screenshot(page, `compare-lecture-${part.toLowerCase()}`);
-    await tidy(page, `comparison in a lecture, ${part}`);
+    await expectCleanLayout(page, `comparison in a lecture, ${part}`);
   }
   await page.getByRole("button", { name: "switch to it" }).click();
-  await expect(present(page)).toContainText("main");
+  await expect(currentBranchTab(page)).toContainText("main");
   await page.getByLabel("compare with").selectOption({ label: "none" });
   await expect(page.locator(".compared")).toHaveCount(0);
 });
@@ -191,20 +191,20 @@ test("a reload keeps the branches, the one beside, what can be taken back, the m
   p,
 }) => {
   await p.open();
-  const look = async () => ({
+  const captureState = async () => ({
     branches: await page
       .getByRole("tablist", { name: "Branches of the run" })
       .getByRole("tab")
       .allTextContents(),
-    present: await present(page).textContent(),
+    present: await currentBranchTab(page).textContent(),
     beside: await page.getByLabel("compare with").locator("option:checked").textContent(),
     table: await page.locator(".side-by-side").textContent(),
     bars: await page
       .locator(".timeline > svg:first-child")
       .evaluateAll((list) => list.map((e) => e.innerHTML)),
-    moment: await p.moment(),
+    moment: await p.position(),
     tabs: await page.locator("[role=tab][aria-selected=true]").allTextContents(),
-    picture: await p.picture(),
+    picture: await p.stageMarkup(),
   });
   await choose(p, "CAS counter");
   const leader = await crashInThePast(p);
@@ -218,12 +218,12 @@ test("a reload keeps the branches, the one beside, what can be taken back, the m
   await page.getByLabel("compare with").selectOption({ label: "main" });
   await p.playTo(600);
   await p.press("ArrowLeft", 3);
-  const before = await look();
+  const before = await captureState();
   expect(before.branches.length).toBe(2);
   await page.reload();
   await expect(page.locator(".picture .member").first()).toBeVisible();
   await p.settled();
-  await expect.poll(() => look()).toEqual(before);
+  await expect.poll(() => captureState()).toEqual(before);
   await page.keyboard.press("Control+z");
   await expect(page.locator(`#member-${leader}.leader`)).toBeVisible();
   await expect(page.locator(".branches")).toHaveCount(0);
@@ -233,13 +233,13 @@ test("a reload keeps the branches, the one beside, what can be taken back, the m
   await p.settled();
   await page.keyboard.press("Control+Shift+z");
   await expect(page.locator(`#member-${leader}.down`)).toBeVisible();
-  await expect(present(page)).toHaveText(before.present);
+  await expect(currentBranchTab(page)).toHaveText(before.present);
 });
 
 test("how operations ended is told by shape: tracks, ticks, legend", async ({ page, p }) => {
   await p.open();
   await choose(p, "CAS counter");
-  await p.unfoldTimeline();
+  await p.expandTimeline();
   await p.playTo(4700);
   for (const outcome of ["succeeded", "failed", "refused", "unknown"]) {
     await expect(bars(page, outcome), outcome).not.toHaveCount(0);
@@ -469,7 +469,7 @@ test("what users of RaftScope know, each by a key", async ({ page, p }) => {
 test("zoom: a part of the run, larger, that goes with the playhead", async ({ page, p }) => {
   await p.open();
   await choose(p, "CAS counter");
-  await p.unfoldTimeline();
+  await p.expandTimeline();
   await p.playTo(4000);
   const width = () =>
     bars(page, "succeeded")
@@ -483,15 +483,15 @@ test("zoom: a part of the run, larger, that goes with the playhead", async ({ pa
   await page.keyboard.press("z");
   await expect(shown).toContainText("500 ms of the run");
   await expect.poll(() => width(), "the bars are wider").toBeGreaterThan(2 * before);
-  const inSight = async () => {
+  const isPlayheadVisible = async () => {
     await p.settled();
     const [line, head] = [await page.locator(".tracks-scroll").boundingBox(), await p.slider().boundingBox()];
     return head.x >= line.x && head.x + head.width <= line.x + line.width;
   };
-  await expect.poll(inSight, "the playhead is in sight at the head").toBe(true);
+  await expect.poll(isPlayheadVisible, "the playhead is in sight at the head").toBe(true);
   await screenshot(page, "timeline-part");
   await p.key("Home");
-  await expect.poll(inSight, "the playhead is in sight at the beginning").toBe(true);
+  await expect.poll(isPlayheadVisible, "the playhead is in sight at the beginning").toBe(true);
   await expect(page.locator(".axis").first()).toContainText("0 s");
   for (let i = 0; i < 3; i++) await page.keyboard.press("Shift+Z");
   await expect(shown).toContainText("the whole run");

@@ -5,15 +5,15 @@
 interface WorkerScope {
   location: Location;
   registration: { scope: string };
-  addEventListener(type: "install" | "activate", hear: (event: Extendable) => void): void;
-  addEventListener(type: "fetch", hear: (event: FetchEvent) => void): void;
+  addEventListener(type: "install" | "activate", listener: (event: ExtendableEvent) => void): void;
+  addEventListener(type: "fetch", listener: (event: FetchEvent) => void): void;
 }
 
-interface Extendable {
+interface ExtendableEvent {
   waitUntil(done: Promise<unknown>): void;
 }
 
-interface FetchEvent extends Extendable {
+interface FetchEvent extends ExtendableEvent {
   request: Request;
   respondWith(response: Promise<Response>): void;
 }
@@ -26,37 +26,37 @@ const scope = globalThis as unknown as WorkerScope;
 const root = scope.registration.scope;
 const { version, files, pages } = __PRECACHE__;
 // All pages of an origin share its caches, so the name includes the folder.
-const family = `castaway ${root} `;
-const cacheName = family + version;
+const cachePrefix = `castaway ${root} `;
+const cacheName = cachePrefix + version;
 
 /** A page is served from the cache if the network does not respond within this time. */
-const patience = 3000;
+const networkTimeoutMs = 3000;
 
-scope.addEventListener("install", (event) => event.waitUntil(fill()));
+scope.addEventListener("install", (event) => event.waitUntil(precache()));
 
-scope.addEventListener("activate", (event) => event.waitUntil(tidy()));
+scope.addEventListener("activate", (event) => event.waitUntil(deleteOldCaches()));
 
 scope.addEventListener("fetch", (event) => {
   const { request } = event;
   if (request.method !== "GET") return;
   const url = new URL(request.url);
   const name = pageAt(url);
-  const part = partAt(url);
-  if (name) event.respondWith(page(request, name));
-  else if (part) event.respondWith(fetch(request).catch(() => Response.redirect(part)));
-  else if (isOurs(url)) event.respondWith(cached(request));
+  const fallback = subpageFallback(url);
+  if (name) event.respondWith(networkFirst(request, name));
+  else if (fallback) event.respondWith(fetch(request).catch(() => Response.redirect(fallback)));
+  else if (isPrecached(url)) event.respondWith(cacheFirst(request));
 });
 
 /** Downloads all files. Their names change with their contents, so only the pages themselves must bypass the HTTP cache. */
-async function fill(): Promise<void> {
+async function precache(): Promise<void> {
   const cache = await caches.open(cacheName);
   const fresh = pages.map((name) => new Request(pageUrl(name), { cache: "no-cache" }));
   await cache.addAll([...fresh, ...files.map((f) => new URL(f, root).href)]);
 }
 
 /** Deletes the files of older versions. It runs when no page of an older version is open any more. */
-async function tidy(): Promise<void> {
-  const old = (await caches.keys()).filter((key) => key.startsWith(family) && key !== cacheName);
+async function deleteOldCaches(): Promise<void> {
+  const old = (await caches.keys()).filter((key) => key.startsWith(cachePrefix) && key !== cacheName);
   await Promise.all(old.map((key) => caches.delete(key)));
 }
 
@@ -67,34 +67,34 @@ function pageUrl(name: string): string {
 
 /** Returns the file name of the page at a URL, or undefined if the URL is not a page. */
 function pageAt(url: URL): string | undefined {
-  const asked = `${url.origin}${url.pathname}`.replace(/index\.html$/, "");
-  return pages.find((name) => pageUrl(name) === asked);
+  const requested = `${url.origin}${url.pathname}`.replace(/index\.html$/, "");
+  return pages.find((name) => pageUrl(name) === requested);
 }
 
 /**
  * Maps the URL of a single bug or lesson, which is not cached, to its equivalent on the cached index page.
  */
-function partAt(url: URL): string | undefined {
+function subpageFallback(url: URL): string | undefined {
   const path = `${url.origin}${url.pathname}`.slice(root.length);
   const [, page, name] = path.match(/^(bugs|lessons)\/([a-z0-9-]+)\.html$/) ?? [];
   return url.href.startsWith(root) && name ? `${root}${page}.html${url.search}#${name}` : undefined;
 }
 
-function isOurs(url: URL): boolean {
+function isPrecached(url: URL): boolean {
   return url.href.startsWith(root) && files.includes(url.href.slice(root.length));
 }
 
 /** Gets the page from the network, so that a new version appears at once, or from the cache if there is no network. */
-async function page(request: Request, name: string): Promise<Response> {
-  const kept = await caches.open(cacheName).then((cache) => cache.match(pageUrl(name)));
-  if (!kept) return fetch(request);
+async function networkFirst(request: Request, name: string): Promise<Response> {
+  const cached = await caches.open(cacheName).then((cache) => cache.match(pageUrl(name)));
+  if (!cached) return fetch(request);
   try {
-    return await fetch(request, { signal: AbortSignal.timeout(patience) });
+    return await fetch(request, { signal: AbortSignal.timeout(networkTimeoutMs) });
   } catch {
-    return kept;
+    return cached;
   }
 }
 
-async function cached(request: Request): Promise<Response> {
+async function cacheFirst(request: Request): Promise<Response> {
   return (await caches.match(request, { cacheName })) ?? fetch(request);
 }

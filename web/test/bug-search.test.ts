@@ -4,7 +4,7 @@ import type { Command, Frame, SearchState } from "../src/engine/types";
 import { BugSearch } from "../src/lab/verdict/bug-search";
 import { frame } from "./fixture";
 
-const none: SearchState = {
+const initialState: SearchState = {
   bug: "b",
   runs: 0,
   simulated: 0,
@@ -14,16 +14,16 @@ const none: SearchState = {
   done: false,
 };
 
-/** An engine that finds something after so many slices. */
-function finder(slices: number, asked: Command[] = []): Engine {
+/** Returns a fake engine whose search succeeds after the given number of commands. */
+function searchEngine(slices: number, commands: Command[] = []): Engine {
   let runs = 0;
   return {
     call(command: Command): Promise<Frame> {
-      asked.push(command);
+      commands.push(command);
       runs += command.events ?? 0;
-      const done = asked.length >= slices;
+      const done = commands.length >= slices;
       const search = {
-        ...none,
+        ...initialState,
         runs,
         done,
         ...(done && { property: "ElectionSafety", scenario: "castaway 1\n" }),
@@ -37,9 +37,9 @@ function finder(slices: number, asked: Command[] = []): Engine {
 describe("search", () => {
   it("asks slice by slice until something is found", async () => {
     const search = new BugSearch();
-    const asked: Command[] = [];
-    await search.start("b", () => finder(3, asked));
-    expect(asked.map((c) => [c.kind, c.text])).toEqual(Array(3).fill(["searchBug", "b"]));
+    const commands: Command[] = [];
+    await search.start("b", () => searchEngine(3, commands));
+    expect(commands.map((c) => [c.kind, c.text])).toEqual(Array(3).fill(["searchBug", "b"]));
     expect(search.state.value?.scenario).toBe("castaway 1\n");
     expect(search.running.value).toBe(false);
     expect(search.problem.value).toBe("");

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { hues } from "../src/shared/term";
+import { termHueCount } from "../src/shared/term";
 import { contrast, type Theme, tokens } from "./color";
 
-const terms = Array.from({ length: hues }, (_, i) => `t${i}`);
+const terms = Array.from({ length: termHueCount }, (_, i) => `t${i}`);
 
 /** Text colours and their backgrounds: at least 4.5 to 1. */
 const text: [string, string[]][] = [
@@ -34,7 +34,7 @@ const graphics: [string, string[]][] = [
 ];
 
 /** The presenter theme is read from far away. */
-const least = (theme: Theme) => (theme.startsWith("presenter") ? 7 : 4.5);
+const minTextContrast = (theme: Theme) => (theme.startsWith("presenter") ? 7 : 4.5);
 
 describe.each<Theme>(["light", "dark", "presenter light", "presenter dark"])("%s", (theme) => {
   const colors = tokens(theme);
@@ -43,7 +43,7 @@ describe.each<Theme>(["light", "dark", "presenter light", "presenter dark"])("%s
   it.each(text.flatMap(([on, grounds]) => grounds.map((ground) => [on, ground])))(
     "text %s on %s",
     (on, ground) => {
-      expect(ratio(on, ground)).toBeGreaterThanOrEqual(least(theme));
+      expect(ratio(on, ground)).toBeGreaterThanOrEqual(minTextContrast(theme));
     },
   );
 

@@ -13,10 +13,10 @@ import "../src/lab/stage/spacetime.css";
 import "../src/lab/inspector/inspector.css";
 import "../src/lab/timeline/timeline.css";
 import "../src/lab/timeline/branches.css";
-import { broken, forked, frame as plain } from "./fixture";
+import { forked, frame as plain, violated } from "./fixture";
 
 const shown = new URLSearchParams(location.search).get("show");
-const frame = shown === "forked" ? forked : shown === "violated" ? broken : plain;
+const frame = shown === "forked" ? forked : shown === "violated" ? violated : plain;
 const count = Number(new URLSearchParams(location.search).get("members") ?? frame.members.length);
 
 /** The fixture's members, repeated up to the requested count. */
@@ -26,7 +26,7 @@ const members = Array.from({ length: count }, (_, i) => ({
   name: `S${i + 1}`,
 })) as Frame["members"];
 
-const still: Frame = {
+const frozenFrame: Frame = {
   ...frame,
   members,
   blockedLinks: members.slice(1).flatMap((m) => [
@@ -37,19 +37,19 @@ const still: Frame = {
 };
 
 /** A fake engine that always returns the same frame, with only its time changed. */
-class Frozen implements Engine {
+class FrozenEngine implements Engine {
   #time = frame.time;
 
   call(command: Command): Promise<Frame> {
     if (command.kind === "advance") this.#time += command.time ?? 0;
     if (command.kind === "seek") this.#time = command.time ?? 0;
-    return Promise.resolve({ ...still, time: this.#time });
+    return Promise.resolve({ ...frozenFrame, time: this.#time });
   }
 
   stop(): void {}
 }
 
-const player = new Player(() => new Frozen());
+const player = new Player(() => new FrozenEngine());
 applyTheme();
 const root = document.getElementById("app");
 if (root) render(<App player={player} />, root);

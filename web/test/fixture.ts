@@ -16,11 +16,11 @@ function log(terms: string, labels: string[]): Entry[] {
   }));
 }
 
-const old = ["c=4", "c=5", "∅", "c=6", "c=7"];
-const fresh = ["c=4", "c=5", "∅", "∅", "c=6", "c=7", "c=8"];
+const staleLabels = ["c=4", "c=5", "∅", "c=6", "c=7"];
+const currentLabels = ["c=4", "c=5", "∅", "∅", "c=6", "c=7", "c=8"];
 
 function member(id: number, role: Role, term: number, terms: string, rest: Partial<Member> = {}): Member {
-  const entries = log(terms, term === 4 ? old : fresh);
+  const entries = log(terms, term === 4 ? staleLabels : currentLabels);
   const last = 20 + entries.length;
   return {
     id,
@@ -50,7 +50,7 @@ function member(id: number, role: Role, term: number, terms: string, rest: Parti
 }
 
 let ids = 0;
-function message(from: number, to: number, part: number, rest: Partial<Message>): Message {
+function message(from: number, to: number, fraction: number, rest: Partial<Message>): Message {
   const travel = 20 * ms;
   return {
     id: ++ids,
@@ -58,8 +58,8 @@ function message(from: number, to: number, part: number, rest: Partial<Message>)
     from,
     to,
     term: 5,
-    sent: now - part * travel,
-    arrives: now + (1 - part) * travel,
+    sent: now - fraction * travel,
+    arrives: now + (1 - fraction) * travel,
     count: 0,
     positive: false,
     lost: false,
@@ -74,16 +74,16 @@ function message(from: number, to: number, part: number, rest: Partial<Message>)
   };
 }
 
-function op(client: string, call: number, back: number, outcome: Op["outcome"]): Op {
+function op(client: string, call: number, returned: number, outcome: Op["outcome"]): Op {
   return {
     id: ++ids,
     serializable: false,
-    effect: outcome === "succeeded" ? ((call + back) / 2) * ms : 0,
+    effect: outcome === "succeeded" ? ((call + returned) / 2) * ms : 0,
     revision: outcome === "succeeded" ? 30 : 0,
     client,
     member: 1,
     call: call * ms,
-    return: back * ms,
+    return: returned * ms,
     outcome,
     request: 'txn\nif value(counter)="5"\nand version(counter)>1\nthen put counter 6\nelse do nothing',
     response: outcome === "succeeded" ? "succeeded, revision 30" : "",
@@ -286,7 +286,7 @@ export const forked: Frame = {
 const contradiction = tracks.ops.slice(3, 5).map((o) => o.id);
 
 /** The same run with a linearizability violation. */
-export const broken: Frame = {
+export const violated: Frame = {
   ...frame,
   bug: "local-leader-read",
   tracks: { ...tracks, violation: 4500 * ms },

@@ -1,8 +1,20 @@
 import { describe, expect, it } from "vitest";
-import { boxAt, covers, meets } from "../src/lab/stage/log-strip-layout";
-import { boundary, cutLabel, cutLinks, groups } from "../src/lab/stage/partition-geometry";
-import { ring } from "../src/lab/stage/ring-layout";
-import { along, linkPath, memberAt, progress, spot, stripOffset } from "../src/shared/geometry";
+import { boxAt, coversMember, overlaps } from "../src/lab/stage/log-strip-layout";
+import {
+  blockedPairs,
+  partitionBoundary,
+  partitionLabel,
+  partitionSides,
+} from "../src/lab/stage/partition-geometry";
+import { layOutRing } from "../src/lab/stage/ring-layout";
+import {
+  linkPath,
+  memberAt,
+  memberPosition,
+  messageProgress,
+  pointAlong,
+  stripOffset,
+} from "../src/shared/geometry";
 
 const sizes: [number, number][] = [
   [640, 470],
@@ -19,11 +31,11 @@ const cases = sizes.flatMap(([w, h]) => counts.map((n): [number, number, number]
 
 describe.each(cases)("%d members on %d × %d", (count, width, height) => {
   const all = counts.slice(0, count);
-  const r = ring(all, width, height);
+  const r = layOutRing(all, width, height);
 
   it("keeps members, strips and clients on the stage", () => {
     for (const m of all) {
-      const { x, y } = spot(r, m);
+      const { x, y } = memberPosition(r, m);
       expect(x - r.radius).toBeGreaterThanOrEqual(0);
       expect(x + r.radius).toBeLessThanOrEqual(width);
       expect(memberAt(r, { x: x + r.radius, y })).toBe(m);
@@ -36,7 +48,7 @@ describe.each(cases)("%d members on %d × %d", (count, width, height) => {
   it("keeps members apart", () => {
     for (const a of all) {
       for (const b of all.filter((other) => other > a)) {
-        const [p, q] = [spot(r, a), spot(r, b)];
+        const [p, q] = [memberPosition(r, a), memberPosition(r, b)];
         expect(Math.hypot(p.x - q.x, p.y - q.y)).toBeGreaterThan(2 * r.radius);
       }
     }
@@ -44,16 +56,16 @@ describe.each(cases)("%d members on %d × %d", (count, width, height) => {
 
   it("keeps the log strips off members and each other", () => {
     if (r.stripWidth === 0) return;
-    const boxes = all.map((m) => boxAt(spot(r, m), stripOffset(r, m), r.stripWidth));
+    const boxes = all.map((m) => boxAt(memberPosition(r, m), stripOffset(r, m), r.stripWidth));
     for (const [i, box] of boxes.entries()) {
-      expect(all.filter((m) => covers(box, spot(r, m), r.radius))).toEqual([]);
-      expect(boxes.slice(i + 1).filter((other) => meets(box, other))).toEqual([]);
+      expect(all.filter((m) => coversMember(box, memberPosition(r, m), r.radius))).toEqual([]);
+      expect(boxes.slice(i + 1).filter((other) => overlaps(box, other))).toEqual([]);
     }
   });
 
   it("gives both directions of a link a way of their own", () => {
     for (const b of all.slice(1)) {
-      const [there, back] = [along(linkPath(r, 1, b), 0.5), along(linkPath(r, b, 1), 0.5)];
+      const [there, back] = [pointAlong(linkPath(r, 1, b), 0.5), pointAlong(linkPath(r, b, 1), 0.5)];
       expect(Math.hypot(there.x - back.x, there.y - back.y)).toBeCloseTo(20, 6);
     }
   });
@@ -69,20 +81,20 @@ describe("progress", () => {
     [175, 0.75],
     [200, 1],
     [900, 1],
-  ])("at %d", (now, part) => expect(progress(message, now)).toBe(part));
+  ])("at %d", (now, part) => expect(messageProgress(message, now)).toBe(part));
 
   it("stops a lost message at the cut", () => {
-    expect(progress({ ...message, lost: true }, 140)).toBeCloseTo(0.4);
-    expect(progress({ ...message, lost: true }, 190)).toBe(0.5);
+    expect(messageProgress({ ...message, lost: true }, 140)).toBeCloseTo(0.4);
+    expect(messageProgress({ ...message, lost: true }, 190)).toBe(0.5);
   });
 
   it("bears a message that arrives when it is sent", () => {
-    expect(progress({ sent: 100, arrives: 100, lost: false }, 100)).toBe(1);
+    expect(messageProgress({ sent: 100, arrives: 100, lost: false }, 100)).toBe(1);
   });
 });
 
 /** Returns the blocked links of a two-way partition between left and right. */
-function split(left: number[], right: number[]) {
+function partition(left: number[], right: number[]) {
   return left.flatMap((a) =>
     right.flatMap((b) => [
       { from: a, to: b },
@@ -96,53 +108,55 @@ describe("cuts", () => {
   const name = (m: number) => `S${m}`;
 
   it("are one per pair", () => {
-    expect(cutLinks([{ from: 2, to: 1 }])).toEqual([{ a: 1, b: 2, way: "ba" }]);
-    expect(cutLinks(split([2], [1]))).toEqual([{ a: 1, b: 2, way: "both" }]);
+    expect(blockedPairs([{ from: 2, to: 1 }])).toEqual([{ a: 1, b: 2, direction: "ba" }]);
+    expect(blockedPairs(partition([2], [1]))).toEqual([{ a: 1, b: 2, direction: "both" }]);
   });
 
   it("are named by the groups they leave", () => {
-    const links = cutLinks(split([1], [2, 3, 4, 5]));
-    expect(cutLabel(groups(members, links), links, name)).toBe("S1 | S2 S3 S4 S5");
+    const links = blockedPairs(partition([1], [2, 3, 4, 5]));
+    expect(partitionLabel(partitionSides(members, links), links, name)).toBe("S1 | S2 S3 S4 S5");
   });
 
   it("leave three groups", () => {
-    const links = cutLinks([...split([1], members.slice(1)), ...split([2, 3], [4, 5])]);
-    expect(groups(members, links)).toEqual([[1], [2, 3], [4, 5]]);
+    const links = blockedPairs([...partition([1], members.slice(1)), ...partition([2, 3], [4, 5])]);
+    expect(partitionSides(members, links)).toEqual([[1], [2, 3], [4, 5]]);
   });
 
   it("are no split when a way around is left", () => {
-    const links = cutLinks(split([1], [2]));
-    expect(groups(members, links)).toBeNull();
-    expect(cutLabel(null, links, name)).toBe("S1 | S2");
+    const links = blockedPairs(partition([1], [2]));
+    expect(partitionSides(members, links)).toBeNull();
+    expect(partitionLabel(null, links, name)).toBe("S1 | S2");
   });
 
   it("are no split when one direction is open", () => {
-    const links = cutLinks([{ from: 1, to: 2 }]);
-    expect(groups([1, 2], links)).toBeNull();
-    expect(cutLabel(null, links, name)).toBe("S1 → S2");
+    const links = blockedPairs([{ from: 1, to: 2 }]);
+    expect(partitionSides([1, 2], links)).toBeNull();
+    expect(partitionLabel(null, links, name)).toBe("S1 → S2");
   });
 
   it("are counted when they are many and no split", () => {
-    const links = cutLinks([...split([1], [2]), ...split([3], [4])]);
-    expect(cutLabel(groups(members, links), links, name)).toBe("2 links");
+    const links = blockedPairs([...partition([1], [2]), ...partition([3], [4])]);
+    expect(partitionLabel(partitionSides(members, links), links, name)).toBe("2 links");
   });
 
   it("are drawn around neighbours, also across the ring's beginning", () => {
-    const r = ring(members, 640, 470);
-    expect(boundary(r, [1])).not.toBeNull();
-    expect(boundary(r, [1, 5])).not.toBeNull();
-    expect(boundary(r, [1, 3])).toBeNull();
+    const r = layOutRing(members, 640, 470);
+    expect(partitionBoundary(r, [1])).not.toBeNull();
+    expect(partitionBoundary(r, [1, 5])).not.toBeNull();
+    expect(partitionBoundary(r, [1, 3])).toBeNull();
   });
 
   it.each(counts.slice(1))("are drawn between every member and the rest of %d", (count) => {
-    const r = ring(counts.slice(0, count), 640, 470);
+    const r = layOutRing(counts.slice(0, count), 640, 470);
     for (let m = 1; m <= count; m++) {
-      const curve = boundary(r, [m]);
+      const curve = partitionBoundary(r, [m]);
       const through = curve && {
-        x: (curve.from.x + 2 * curve.bend.x + curve.to.x) / 4,
-        y: (curve.from.y + 2 * curve.bend.y + curve.to.y) / 4,
+        x: (curve.from.x + 2 * curve.control.x + curve.to.x) / 4,
+        y: (curve.from.y + 2 * curve.control.y + curve.to.y) / 4,
       };
-      const distance = through ? Math.hypot(through.x - spot(r, m).x, through.y - spot(r, m).y) : 0;
+      const distance = through
+        ? Math.hypot(through.x - memberPosition(r, m).x, through.y - memberPosition(r, m).y)
+        : 0;
       expect(distance).toBeGreaterThan(r.radius * 0.9);
     }
   });

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import type { ClientState } from "../src/engine/types";
 import { layOutLesson } from "../src/lessons/layout";
 import { lessons, scenarioOf } from "../src/lessons/lessons";
-import { answerOf } from "../src/lessons/responses";
+import { responseLabel } from "../src/lessons/responses";
 import { parse } from "../src/lessons/texts";
 import { pageOf } from "../src/shared/site";
 
@@ -61,13 +61,13 @@ describe("the text of a lesson", () => {
 
 describe("the figure of a lesson", () => {
   it("keeps members and clients apart and inside, on every screen", () => {
-    const guests = [1, 1, 3, 5].map((member, i) => ({ name: "ABCD"[i] ?? "", member }));
+    const lessonClients = [1, 1, 3, 5].map((member, i) => ({ name: "ABCD"[i] ?? "", member }));
     for (const [width, height] of [
       [374, 340],
       [590, 660],
       [1400, 1200],
     ] as const) {
-      const { members, clients, radius } = layOutLesson(width, height, 5, guests);
+      const { members, clients, radius } = layOutLesson(width, height, 5, lessonClients);
       const all = [...members.map((at) => ({ at, r: radius })), ...clients.map((at) => ({ at, r: 13 }))];
       for (const [i, a] of all.entries()) {
         expect(a.at.x - a.r).toBeGreaterThanOrEqual(0);
@@ -94,7 +94,7 @@ describe("what stands at a client", () => {
   });
 
   it("is its answer, or that it has none after a while", () => {
-    const at = (state: Partial<ClientState>, now = 0) => answerOf(client(state), now)?.text;
+    const at = (state: Partial<ClientState>, now = 0) => responseLabel(client(state), now)?.text;
     expect(at({})).toBeUndefined();
     expect(at({ request: "put x 1" }, 50e6)).toBeUndefined();
     expect(at({ request: "put x 1" }, 200e6)).toBe("no answer");

@@ -3,28 +3,28 @@ import { describe, expect, it } from "vitest";
 import type { Engine } from "../src/engine/client";
 import { merge } from "../src/engine/merge";
 import type { Command, Frame, Role, TraceLine } from "../src/engine/types";
-import type { Live } from "../src/lab/state/live-cluster";
-import { narrate, shownLines } from "../src/shared/event-log";
-import { Pace, turns } from "../src/shared/playback/pacing";
+import type { LiveCluster } from "../src/lab/state/live-cluster";
+import { summarizeEvents, visibleLines } from "../src/shared/event-log";
+import { hasKeyEvent, Pacer } from "../src/shared/playback/pacing";
 import { Player } from "../src/shared/playback/player";
 import { frame } from "./fixture";
 
 /** A fake engine that responds only when the test calls respond. */
-class Puppet implements Engine {
-  readonly asked: Command[] = [];
+class FakeEngine implements Engine {
+  readonly commands: Command[] = [];
   readonly #waiting: { resolve: (f: Frame) => void; reject: (e: Error) => void }[] = [];
 
   call(command: Command): Promise<Frame> {
-    this.asked.push(command);
+    this.commands.push(command);
     return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }));
   }
 
-  async answer(change: Partial<Frame> = {}): Promise<void> {
+  async respond(change: Partial<Frame> = {}): Promise<void> {
     this.#waiting.shift()?.resolve({ ...frame, ...change });
     await new Promise((done) => setTimeout(done));
   }
 
-  async die(reason: string): Promise<void> {
+  async fail(reason: string): Promise<void> {
     this.#waiting.shift()?.reject(new Error(reason));
     await new Promise((done) => setTimeout(done));
   }
@@ -32,112 +32,115 @@ class Puppet implements Engine {
   stop(): void {}
 }
 
-async function opened(): Promise<{ player: Player; engine: Puppet }> {
-  const engine = new Puppet();
+async function openPlayer(): Promise<{ player: Player; engine: FakeEngine }> {
+  const engine = new FakeEngine();
   const player = new Player(() => engine);
   void player.open("castaway 1");
-  await engine.answer();
+  await engine.respond();
   return { player, engine };
 }
 
 /** Returns a player attached to a fake live cluster that records actions. */
-async function followed() {
-  const engine = new Puppet();
+async function openLivePlayer() {
+  const engine = new FakeEngine();
   const player = new Player(() => engine);
-  const acts: string[] = [];
-  const live = { ended: signal(""), act: async (text: string) => void acts.push(text) } as unknown as Live;
-  void player.follow(live, "castaway 1", "");
-  for (let i = 0; i < 2; i++) await engine.answer();
-  return { player, engine, acts };
+  const actions: string[] = [];
+  const live = {
+    endReason: signal(""),
+    act: async (text: string) => void actions.push(text),
+  } as unknown as LiveCluster;
+  void player.openLive(live, "castaway 1", "");
+  for (let i = 0; i < 2; i++) await engine.respond();
+  return { player, engine, acts: actions };
 }
 
 describe("player of a live cluster", () => {
   it("shows the present until the person goes to the past", async () => {
-    const { player, engine } = await followed();
-    void player.extend("castaway 1", "");
-    expect(engine.asked.at(-1)).toMatchObject({ kind: "extend", seekToEnd: true });
-    await engine.answer();
+    const { player, engine } = await openLivePlayer();
+    void player.extendLive("castaway 1", "");
+    expect(engine.commands.at(-1)).toMatchObject({ kind: "extend", seekToEnd: true });
+    await engine.respond();
     player.tick(16); // only the cluster advances time
-    expect(engine.asked.at(-1)?.kind).toBe("extend");
+    expect(engine.commands.at(-1)?.kind).toBe("extend");
     void player.seek(0);
-    await engine.answer({ time: 0 });
-    void player.extend("castaway 1", "");
-    expect(engine.asked.at(-1)).toMatchObject({ kind: "extend", seekToEnd: false });
+    await engine.respond({ time: 0 });
+    void player.extendLive("castaway 1", "");
+    expect(engine.commands.at(-1)).toMatchObject({ kind: "extend", seekToEnd: false });
   });
 
   it("returns to the present when it has played the past", async () => {
-    const { player, engine } = await followed();
+    const { player, engine } = await openLivePlayer();
     void player.seek(0);
-    await engine.answer({ time: 0, head: 100 });
+    await engine.respond({ time: 0, head: 100 });
     player.tick(16);
-    await engine.answer({ time: 50, head: 100 });
-    expect(player.present.value).toBe(false);
+    await engine.respond({ time: 50, head: 100 });
+    expect(player.atLiveEdge.value).toBe(false);
     player.tick(16);
-    await engine.answer({ time: 100, head: 100 });
-    expect(player.present.value).toBe(true);
+    await engine.respond({ time: 100, head: 100 });
+    expect(player.atLiveEdge.value).toBe(true);
   });
 
   it("lets the cluster act, until another run is opened", async () => {
-    const { player, engine, acts } = await followed();
+    const { player, engine, acts } = await openLivePlayer();
     await player.act("crash S1");
     expect(acts).toEqual(["crash S1"]);
     void player.open("castaway 1");
-    await engine.answer();
+    await engine.respond();
     void player.act("crash S2");
-    expect(engine.asked.at(-1)).toMatchObject({ kind: "act", text: "crash S2" });
+    expect(engine.commands.at(-1)).toMatchObject({ kind: "act", text: "crash S2" });
     expect(acts).toHaveLength(1);
   });
 });
 
 describe("player", () => {
   it("asks one thing at a time", async () => {
-    const { player, engine } = await opened();
+    const { player, engine } = await openPlayer();
     void player.act("crash S1");
     void player.act("crash S2");
-    expect(engine.asked.map((c) => c.text)).toEqual(["castaway 1", "crash S1"]);
-    await engine.answer();
-    expect(engine.asked.at(-1)?.text).toBe("crash S2");
+    expect(engine.commands.map((c) => c.text)).toEqual(["castaway 1", "crash S1"]);
+    await engine.respond();
+    expect(engine.commands.at(-1)?.text).toBe("crash S2");
   });
 
   it("moves time on only while playing and idle", async () => {
-    const { player, engine } = await opened();
+    const { player, engine } = await openPlayer();
     player.tick(16);
-    expect(engine.asked).toHaveLength(1);
+    expect(engine.commands).toHaveLength(1);
     player.play();
     player.tick(16);
     player.tick(16);
-    expect(engine.asked).toHaveLength(2);
-    expect(engine.asked[1]?.kind).toBe("advance");
+    expect(engine.commands).toHaveLength(2);
+    expect(engine.commands[1]?.kind).toBe("advance");
   });
 
   it("forgets seeks that were overtaken", async () => {
-    const { player, engine } = await opened();
+    const { player, engine } = await openPlayer();
     for (const time of [1, 2, 3, 4]) void player.seek(time);
-    await engine.answer();
-    await engine.answer();
-    expect(engine.asked.filter((c) => c.kind === "seek").map((c) => c.time)).toEqual([1, 4]);
+    await engine.respond();
+    await engine.respond();
+    expect(engine.commands.filter((c) => c.kind === "seek").map((c) => c.time)).toEqual([1, 4]);
   });
 
   it("goes to a moment until it is there, also where time stands still on the way", async () => {
-    const { player, engine } = await opened();
-    void player.arrive(1000);
-    await engine.answer({ time: 999, seeking: true });
-    await engine.answer({ time: 999, seeking: true });
-    await engine.answer({ time: 1000 });
-    expect(engine.asked.filter((c) => c.kind === "seek").map((c) => c.time)).toEqual([1000, 1000, 1000]);
+    const { player, engine } = await openPlayer();
+    void player.simulateTo(1000);
+    await engine.respond({ time: 999, seeking: true });
+    await engine.respond({ time: 999, seeking: true });
+    await engine.respond({ time: 1000 });
+    expect(engine.commands.filter((c) => c.kind === "seek").map((c) => c.time)).toEqual([1000, 1000, 1000]);
   });
 
   it("goes no further to a moment when another one is wanted on the way", async () => {
-    const { player, engine } = await opened();
-    void player.arrive(1000);
+    const { player, engine } = await openPlayer();
+    void player.simulateTo(1000);
     void player.seek(5);
-    await engine.answer({ time: 400, seeking: true });
-    await engine.answer({ time: 5 });
-    expect(engine.asked.filter((c) => c.kind === "seek").map((c) => c.time)).toEqual([1000, 5]);
+    await engine.respond({ time: 400, seeking: true });
+    await engine.respond({ time: 5 });
+    expect(engine.commands.filter((c) => c.kind === "seek").map((c) => c.time)).toEqual([1000, 5]);
   });
 
   it("renders one group of panels per animation frame while time runs, and all of them when it pauses", async () => {
-    const { player, engine } = await opened();
+    const { player, engine } = await openPlayer();
     const first = player.frame.peek() as Frame;
     const { scheduler } = player;
     const groups = [scheduler.subscribe(first, 2, ["time"]), scheduler.subscribe(first, 2, ["events"])];
@@ -147,7 +150,7 @@ describe("player", () => {
     for (let i = 1; i <= 4; i++) {
       const before = groups.map((s) => s.peek());
       player.tick(16);
-      await engine.answer({ time: frame.time + i, events: frame.events + i });
+      await engine.respond({ time: frame.time + i, events: frame.events + i });
       updates.push(groups.map((s, k) => s.peek() !== before[k]));
     }
     expect(updates.map((u) => u.filter(Boolean).length)).toEqual([0, 1, 1, 1]);
@@ -157,78 +160,78 @@ describe("player", () => {
   });
 
   it("plays up to a moment, to the end of the scenario, and until time stands still", async () => {
-    const engine = new Puppet();
+    const engine = new FakeEngine();
     const player = new Player(() => engine);
     void player.open("castaway 1");
-    await engine.answer({ time: 0, end: 50 });
+    await engine.respond({ time: 0, end: 50 });
     const arriveAt = async (time: number) => {
       player.tick(16);
-      expect(engine.asked.at(-1)).toMatchObject({
+      expect(engine.commands.at(-1)).toMatchObject({
         kind: "advance",
         time: time - (player.frame.value?.time ?? 0),
       });
-      await engine.answer({ time });
-      return [player.playing.value, player.halt.value];
+      await engine.respond({ time });
+      return [player.playing.value, player.haltReason.value];
     };
     player.playTo(20);
-    expect(player.playsTo(20)).toBe(true);
+    expect(player.isPlayingTo(20)).toBe(true);
     expect(await arriveAt(20)).toEqual([false, ""]);
     player.play();
     expect(await arriveAt(50)).toEqual([false, "end"]);
     player.play();
     player.tick(16);
-    await engine.answer({ time: 60 });
+    await engine.respond({ time: 60 });
     expect(player.playing.value).toBe(true);
     player.tick(16);
-    await engine.answer({ time: 60 });
-    expect([player.playing.value, player.halt.value]).toEqual([false, "still"]);
+    await engine.respond({ time: 60 });
+    expect([player.playing.value, player.haltReason.value]).toEqual([false, "still"]);
   });
 
   it("pauses to step", async () => {
-    const { player, engine } = await opened();
+    const { player, engine } = await openPlayer();
     player.play();
     void player.step(-1);
     expect(player.playing.value).toBe(false);
-    expect(engine.asked.at(-1)).toEqual({ kind: "step", events: -1 });
+    expect(engine.commands.at(-1)).toEqual({ kind: "step", events: -1 });
   });
 
   it("moves by a duration, on or back", async () => {
-    const { player, engine } = await opened();
-    void player.nudge(1e6);
-    await engine.answer();
-    void player.nudge(-1e6);
-    expect(engine.asked.slice(1)).toEqual([
+    const { player, engine } = await openPlayer();
+    void player.seekBy(1e6);
+    await engine.respond();
+    void player.seekBy(-1e6);
+    expect(engine.commands.slice(1)).toEqual([
       { kind: "advance", time: 1e6 },
       { kind: "seek", time: frame.time - 1e6 },
     ]);
   });
 
   it("says why something could not be done", async () => {
-    const { player, engine } = await opened();
+    const { player, engine } = await openPlayer();
     const done = player.open("nonsense");
-    await engine.answer({ members: [], problem: { line: 1, column: 0, text: "expected castaway 1" } });
+    await engine.respond({ members: [], problem: { line: 1, column: 0, text: "expected castaway 1" } });
     expect(await done).toEqual({ line: 1, column: 0, text: "expected castaway 1" });
     expect(player.frame.value?.members).toHaveLength(5);
   });
 
   it("says when the engine died, and starts a new one with the same scenario", async () => {
-    const engines: Puppet[] = [];
+    const engines: FakeEngine[] = [];
     const player = new Player(() => {
-      const engine = new Puppet();
+      const engine = new FakeEngine();
       engines.push(engine);
       return engine;
     });
     void player.open("castaway 1");
-    await engines[0]?.answer();
+    await engines[0]?.respond();
     player.play();
     player.tick(16);
-    await engines[0]?.die("out of memory");
-    expect(player.dead.value).toBe("out of memory");
+    await engines[0]?.fail("out of memory");
+    expect(player.fatalError.value).toBe("out of memory");
     expect(player.playing.value).toBe(false);
     void player.restart();
-    await engines[1]?.answer();
-    expect(player.dead.value).toBe("");
-    expect(engines[1]?.asked[0]).toEqual({ kind: "open", text: "castaway 1" });
+    await engines[1]?.respond();
+    expect(player.fatalError.value).toBe("");
+    expect(engines[1]?.commands[0]).toEqual({ kind: "open", text: "castaway 1" });
   });
 });
 
@@ -237,40 +240,40 @@ describe("pace", () => {
   const heartbeat = [{}];
 
   it("goes at the chosen speed while something happens that matters", () => {
-    expect(new Pace().step(vote, 16, 1 / 20, 1)).toEqual({ time: 800_000, calm: false });
+    expect(new Pacer().step(vote, 16, 1 / 20, 1)).toEqual({ time: 800_000, idle: false });
   });
 
   it("speeds up while only heartbeats travel, up to a limit, and until something happens", () => {
-    const pace = new Pace();
-    const first = pace.step(heartbeat, 100, 1 / 20, 1);
-    expect(first.calm).toBe(true);
-    expect(pace.step(heartbeat, 100, 1 / 20, 1).time).toBeGreaterThan(first.time);
-    for (let i = 0; i < 20; i++) pace.step(heartbeat, 100, 1 / 20, 1);
-    expect(pace.step(heartbeat, 100, 1 / 20, 1).time).toBe(100e6);
-    expect(pace.step(vote, 100, 1 / 20, 1).time).toBe(5e6);
-    expect(pace.step(heartbeat, 100, 1 / 20, 1)).toEqual(first);
+    const pacer = new Pacer();
+    const first = pacer.step(heartbeat, 100, 1 / 20, 1);
+    expect(first.idle).toBe(true);
+    expect(pacer.step(heartbeat, 100, 1 / 20, 1).time).toBeGreaterThan(first.time);
+    for (let i = 0; i < 20; i++) pacer.step(heartbeat, 100, 1 / 20, 1);
+    expect(pacer.step(heartbeat, 100, 1 / 20, 1).time).toBe(100e6);
+    expect(pacer.step(vote, 100, 1 / 20, 1).time).toBe(5e6);
+    expect(pacer.step(heartbeat, 100, 1 / 20, 1)).toEqual(first);
   });
 
   it("skips nothing if that is not wanted, or would be no faster", () => {
-    expect(new Pace().step(heartbeat, 16, 1 / 20, 0)).toEqual({ time: 800_000, calm: false });
-    expect(new Pace().step(heartbeat, 16, 2, 1)).toEqual({ time: 32e6, calm: false });
+    expect(new Pacer().step(heartbeat, 16, 1 / 20, 0)).toEqual({ time: 800_000, idle: false });
+    expect(new Pacer().step(heartbeat, 16, 2, 1)).toEqual({ time: 32e6, idle: false });
   });
 
   it("rests after a turn", () => {
-    const pace = new Pace();
-    pace.rest(20);
-    expect([1, 2, 3].map(() => pace.step(vote, 16, 1, 1).time)).toEqual([0, 0, 16e6]);
-    const with1 = (role: Role) => ({
+    const pacer = new Pacer();
+    pacer.hold(20);
+    expect([1, 2, 3].map(() => pacer.step(vote, 16, 1, 1).time)).toEqual([0, 0, 16e6]);
+    const withS1Role = (role: Role) => ({
       ...frame,
       members: frame.members.map((m) => (m.id === 1 ? { ...m, role } : m)),
     });
-    expect(turns(with1("candidate"), with1("leader"))).toBe(true);
-    expect(turns(with1("leader"), with1("follower"))).toBe(false);
-    expect(turns(frame, { ...frame, blockedLinks: [] })).toBe(true);
+    expect(hasKeyEvent(withS1Role("candidate"), withS1Role("leader"))).toBe(true);
+    expect(hasKeyEvent(withS1Role("leader"), withS1Role("follower"))).toBe(false);
+    expect(hasKeyEvent(frame, { ...frame, blockedLinks: [] })).toBe(true);
   });
 
   it("does not make up for a tab that slept", () => {
-    expect(new Pace().step(vote, 60_000, 1, 1).time).toBe(100e6);
+    expect(new Pacer().step(vote, 60_000, 1, 1).time).toBe(100e6);
   });
 });
 
@@ -318,9 +321,9 @@ describe("merge", () => {
 
 describe("narrate", () => {
   it("tells what is new, the last three of many", () => {
-    expect(narrate(frame, 3600e6)).toBe("A: counter is 7 at revision 31");
-    expect(narrate(frame, 4500e6)).toBe("");
-    expect(narrate(frame, 0)).toMatch(/^3 more events\. .*S5 crashes A: counter is 7/);
+    expect(summarizeEvents(frame, 3600e6)).toBe("A: counter is 7 at revision 31");
+    expect(summarizeEvents(frame, 4500e6)).toBe("");
+    expect(summarizeEvents(frame, 0)).toMatch(/^3 more events\. .*S5 crashes A: counter is 7/);
   });
 });
 
@@ -330,7 +333,7 @@ describe("shownLines", () => {
   story.push(line(5, "election"), line(6, "fault"), line(7, "fault"), line(8, "fault"), line(9, "response"));
 
   it("keeps refusals in a row from pushing out an election", () => {
-    const lines = shownLines(story, false).map(({ line: { time }, before }) => [time, before]);
+    const lines = visibleLines(story, false).map(({ line: { time }, hiddenBefore }) => [time, hiddenBefore]);
     expect(lines).toEqual([
       [9, 0],
       [8, 0],
@@ -343,6 +346,6 @@ describe("shownLines", () => {
   });
 
   it("tells all when asked", () => {
-    expect(shownLines(story, true).map((t) => t.line)).toEqual(story.toReversed());
+    expect(visibleLines(story, true).map((t) => t.line)).toEqual(story.toReversed());
   });
 });

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { combination, keys } from "../src/lab/shell/shortcuts";
+import { keyCombination, shortcutGroups } from "../src/lab/shell/shortcuts";
 
 const pressed = (key: string, held: Partial<KeyboardEvent> = {}) =>
-  combination({
+  keyCombination({
     ctrlKey: false,
     metaKey: false,
     altKey: false,
@@ -26,12 +26,12 @@ describe("keys", () => {
   ])("%s", (got, want) => expect(got).toBe(want));
 
   it("each does one thing", () => {
-    const all = keys.flatMap((table) => table.keys.flatMap((key) => key.on));
+    const all = shortcutGroups.flatMap((table) => table.shortcuts.flatMap((key) => key.combinations));
     expect(all.filter((key, i) => all.indexOf(key) !== i)).toEqual([]);
   });
 
   it("leave the browser its own", () => {
-    const all = keys.flatMap((table) => table.keys.flatMap((key) => key.on));
+    const all = shortcutGroups.flatMap((table) => table.shortcuts.flatMap((key) => key.combinations));
     for (const key of ["Ctrl+c", "Ctrl+r", "Ctrl+f", "Tab", "Enter", "Escape"])
       expect(all).not.toContain(key);
   });

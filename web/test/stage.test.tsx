@@ -4,31 +4,31 @@ import type { Frame, Member, MemberKind, MessageKind } from "../src/engine/types
 import { DiskView } from "../src/lab/inspector/disk";
 import { Leases } from "../src/lab/inspector/leases";
 import { RaftState } from "../src/lab/inspector/raft-state";
-import { badges, offsetWords, rateWords } from "../src/lab/stage/badges";
-import { clientSpots, clientsOf } from "../src/lab/stage/client-layout";
-import { roleWord, standing } from "../src/lab/stage/member-status";
-import { membershipWords } from "../src/lab/stage/membership";
+import { formatClockOffset, formatClockRate, memberBadges } from "../src/lab/stage/badges";
+import { clientsOf, layOutClients } from "../src/lab/stage/client-layout";
+import { ringMembers, roleLabel } from "../src/lab/stage/member-status";
+import { describeMembership } from "../src/lab/stage/membership";
 import {
-  type Choice,
-  clusterChoices,
-  linkChoices,
-  memberChoices,
-  messageChoices,
+  clusterItems,
+  linkItems,
+  type MenuItem,
+  memberItems,
+  messageItems,
 } from "../src/lab/stage/menu-items";
-import { ring } from "../src/lab/stage/ring-layout";
-import { SpaceTimePicture } from "../src/lab/stage/spacetime";
-import { arrowWay, sheet, timeMarks, timeToY } from "../src/lab/stage/spacetime-layout";
-import { Picture } from "../src/lab/stage/stage";
-import { Glyph, rareSigns, usualSigns } from "../src/shared/glyph";
-import { duration } from "../src/shared/time";
+import { layOutRing } from "../src/lab/stage/ring-layout";
+import { SpaceTimeDiagram } from "../src/lab/stage/spacetime";
+import { arrowPath, layOutSpaceTime, timeTicks, timeToY } from "../src/lab/stage/spacetime-layout";
+import { ClusterDiagram } from "../src/lab/stage/stage";
+import { commonGlyphs, Glyph, otherGlyphs } from "../src/shared/glyph";
+import { formatDuration } from "../src/shared/time";
 import { frame, now } from "./fixture";
 
 const ms = 1e6;
 const [s1, s2] = frame.members as [Member, Member];
 
-function draw(f: Frame): string {
-  const ids = standing(f.members).map((m) => m.id);
-  return renderToString(<Picture frame={f} ring={ring(ids, 640, 470)} clients={clientsOf(f)} />);
+function renderCluster(f: Frame): string {
+  const ids = ringMembers(f.members).map((m) => m.id);
+  return renderToString(<ClusterDiagram frame={f} ring={layOutRing(ids, 640, 470)} clients={clientsOf(f)} />);
 }
 
 function count(text: string, part: string): number {
@@ -36,13 +36,13 @@ function count(text: string, part: string): number {
 }
 
 /** The frame with its second member changed. */
-function with2(change: Partial<Member>): Frame {
+function withS2(change: Partial<Member>): Frame {
   return { ...frame, members: frame.members.map((m) => (m.id === 2 ? { ...m, ...change } : m)) };
 }
 
 /** Returns all actions of a menu, including those in submenus. */
-function acts(choices: Choice[]): string[] {
-  return choices.flatMap((c) => [...(c.act === undefined ? [] : [c.act]), ...acts(c.more ?? [])]);
+function actionsOf(items: MenuItem[]): string[] {
+  return items.flatMap((c) => [...(c.action === undefined ? [] : [c.action]), ...actionsOf(c.submenu ?? [])]);
 }
 
 describe("what is out of the ordinary with a member", () => {
@@ -55,10 +55,10 @@ describe("what is out of the ordinary with a member", () => {
     [{ clockOffset: ms, clockRate: 100 }, []],
     [{ kind: "leaving" }, ["leaving"]],
     [{ kind: "outsider", paused: true }, ["paused", "not a member"]],
-  ])("%o", (change, words) => expect(badges({ ...s2, ...change }).map((b) => b.text)).toEqual(words));
+  ])("%o", (change, words) => expect(memberBadges({ ...s2, ...change }).map((b) => b.text)).toEqual(words));
 
   it("is drawn and said", () => {
-    const svg = draw(with2({ paused: true, diskState: "slow x20" }));
+    const svg = renderCluster(withS2({ paused: true, diskState: "slow x20" }));
     expect(svg).toContain('class="paused-mark"');
     expect(count(svg, "disk slow x20")).toBe(2);
   });
@@ -68,22 +68,22 @@ describe("what is out of the ordinary with a member", () => {
     [{ role: "down", fatalError: "its disk was wiped" }, "dead", 'class="dead-cross"'],
     [{ role: "pre-candidate" }, "pre-vote", "<polygon"],
   ])("%o has a word and a shape", (change, word, shape) => {
-    expect(roleWord({ ...s2, ...change })).toBe(word);
-    expect(draw(with2(change))).toContain(shape);
+    expect(roleLabel({ ...s2, ...change })).toBe(word);
+    expect(renderCluster(withS2(change))).toContain(shape);
   });
 
   it("moves those that were removed and run no more off the ring", () => {
-    expect(standing(with2({ kind: "outsider", role: "down" }).members).map((m) => m.id)).toEqual([
+    expect(ringMembers(withS2({ kind: "outsider", role: "down" }).members).map((m) => m.id)).toEqual([
       1, 3, 4, 5,
     ]);
-    expect(standing(with2({ kind: "outsider" }).members)).toHaveLength(5);
+    expect(ringMembers(withS2({ kind: "outsider" }).members)).toHaveLength(5);
   });
 
-  it("marks a snapshot", () => expect(draw(with2({ snapshotIndex: 20 }))).toContain("≤20"));
+  it("marks a snapshot", () => expect(renderCluster(withS2({ snapshotIndex: 20 }))).toContain("≤20"));
 
   it("knows how clocks are said", () => {
-    expect(offsetWords(-2.5e9)).toBe("−2.5 s");
-    expect(rateWords(100_000)).toBe("× 1.1");
+    expect(formatClockOffset(-2.5e9)).toBe("−2.5 s");
+    expect(formatClockRate(100_000)).toBe("× 1.1");
   });
 });
 
@@ -98,12 +98,12 @@ describe("membership in words", () => {
       { ...plain, joint: true, voters: [1, 2, 3, 4], outgoing: [1, 2, 3] },
       "joint: 2 of S1 S2 S3 and 3 of S1 S2 S3 S4",
     ],
-  ])("%o", (membership, words) => expect(membershipWords(membership, name)).toBe(words));
+  ])("%o", (membership, words) => expect(describeMembership(membership, name)).toBe(words));
 });
 
 describe("choices", () => {
   it("of a member are actions of the language", () => {
-    const offered = acts(memberChoices({ ...frame, blockedLinks: [] }, s2));
+    const offered = actionsOf(memberItems({ ...frame, blockedLinks: [] }, s2));
     for (const action of [
       "crash S2",
       "kill S2",
@@ -133,7 +133,7 @@ describe("choices", () => {
   });
 
   it("follow what a member is", () => {
-    const of = (change: Partial<Member>) => acts(memberChoices(frame, { ...s2, ...change }));
+    const of = (change: Partial<Member>) => actionsOf(memberItems(frame, { ...s2, ...change }));
     expect(of({ role: "down" })).toContain("restart S2");
     expect(of({ role: "down" })).not.toContain("crash S2");
     expect(of({ paused: true })).toContain("resume S2");
@@ -143,22 +143,22 @@ describe("choices", () => {
   });
 
   it("of a link heal what is cut", () => {
-    expect(acts(linkChoices(frame, s1, s2))).toContain("heal S1 | S2");
-    expect(acts(linkChoices(frame, s1, s2))).not.toContain("cut S1 | S2");
+    expect(actionsOf(linkItems(frame, s1, s2))).toContain("heal S1 | S2");
+    expect(actionsOf(linkItems(frame, s1, s2))).not.toContain("cut S1 | S2");
   });
 
   it("end at nine members, and never name one twice", () => {
     const nine = Array.from({ length: 9 }, (_, i) => ({ ...s2, id: i + 1, name: `S${i + 1}` }));
-    expect(acts(clusterChoices({ ...frame, members: nine })).some((a) => a.startsWith("members"))).toBe(
+    expect(actionsOf(clusterItems({ ...frame, members: nine })).some((a) => a.startsWith("members"))).toBe(
       false,
     );
     const gone = nine.map((m): Member => (m.id === 9 ? { ...m, kind: "outsider" } : m));
-    expect(acts(clusterChoices({ ...frame, members: gone }))).toContain("members add S10");
+    expect(actionsOf(clusterItems({ ...frame, members: gone }))).toContain("members add S10");
   });
 
   it("of a message call it by its name", () => {
     const [message] = frame.messages as [Frame["messages"][number]];
-    expect(acts(messageChoices({ ...message, name: "S3>S2 AppendEntries 5.27" }))).toEqual([
+    expect(actionsOf(messageItems({ ...message, name: "S3>S2 AppendEntries 5.27" }))).toEqual([
       "drop S3>S2 AppendEntries 5.27",
       "double S3>S2 AppendEntries 5.27 by 5ms",
       "deliver S3>S2 AppendEntries 5.27",
@@ -166,33 +166,33 @@ describe("choices", () => {
       "delay S3>S2 AppendEntries 5.27 by 100ms",
       "delay S3>S2 AppendEntries 5.27 by 1s",
     ]);
-    expect(acts(messageChoices({ ...message, name: "" }))).toEqual([]);
+    expect(actionsOf(messageItems({ ...message, name: "" }))).toEqual([]);
   });
 });
 
 describe("glyphs", () => {
-  const signs = [...usualSigns, ...rareSigns];
+  const glyphs = [...commonGlyphs, ...otherGlyphs];
 
   it("are one per kind, no two alike", () => {
-    const drawn = signs.map((s) => renderToString(<Glyph message={{ ...s.drawn, term: 1 }} />));
-    expect(new Set(drawn).size).toBe(signs.length);
+    const drawn = glyphs.map((s) => renderToString(<Glyph message={{ ...s.message, term: 1 }} />));
+    expect(new Set(drawn).size).toBe(glyphs.length);
   });
 
   it("are all in the legend", () => {
-    const kinds = new Set<MessageKind>(signs.map((s) => s.drawn.kind));
+    const kinds = new Set<MessageKind>(glyphs.map((s) => s.message.kind));
     expect(kinds.size).toBe(17);
   });
 });
 
 describe("clients", () => {
   it("stand at the edges, apart from each other", () => {
-    const r = ring([1, 2, 3, 4, 5], 640, 470);
+    const r = layOutRing([1, 2, 3, 4, 5], 640, 470);
     const many = Array.from({ length: 12 }, (_, i) => ({
       ...(clientsOf(frame)[0] as ReturnType<typeof clientsOf>[number]),
       name: `c${i}`,
       member: 3,
     }));
-    const spots = [...clientSpots(r, many).values()];
+    const spots = [...layOutClients(r, many).values()];
     for (const a of spots) {
       expect(a.at.y - 12).toBeGreaterThanOrEqual(0);
       expect(a.at.y + 12).toBeLessThanOrEqual(470);
@@ -202,7 +202,7 @@ describe("clients", () => {
   });
 });
 
-const travelled: Frame = {
+const withPastMessages: Frame = {
   ...frame,
   spaceTime: {
     from: now - 100 * ms,
@@ -269,13 +269,14 @@ const travelled: Frame = {
 };
 
 describe("space-time", () => {
-  const lay = (f: Frame) => sheet(f, ["A"], 100 * ms, 660, 400);
-  const tracks = (f: Frame) => renderToString(<SpaceTimePicture frame={f} sheet={lay(f)} />);
+  const lay = (f: Frame) => layOutSpaceTime(f, ["A"], 100 * ms, 660, 400);
+  const tracks = (f: Frame) => renderToString(<SpaceTimeDiagram frame={f} layout={lay(f)} />);
 
-  it("is a function of the frame", () => expect(tracks(structuredClone(travelled))).toBe(tracks(travelled)));
+  it("is a function of the frame", () =>
+    expect(tracks(structuredClone(withPastMessages))).toBe(tracks(withPastMessages)));
 
   it("shows what arrived, what was lost, what still flies, and what happened", () => {
-    const svg = tracks(travelled);
+    const svg = tracks(withPastMessages);
     expect(count(svg, 'class="tip"')).toBe(1);
     expect(count(svg, 'class="lost-mark"')).toBe(2);
     expect(svg).toContain("append-reply flying");
@@ -284,28 +285,30 @@ describe("space-time", () => {
   });
 
   it("ends a message to a crashed member there, and one lost on its way between the tracks", () => {
-    const s = lay(travelled);
-    const ends = travelled.spaceTime?.arrows.filter((a) => a.dropped).map((a) => arrowWay(s, a)?.to.x ?? 0);
+    const s = lay(withPastMessages);
+    const ends = withPastMessages.spaceTime?.arrows
+      .filter((a) => a.dropped)
+      .map((a) => arrowPath(s, a)?.to.x ?? 0);
     const far = ends?.map((x) => Math.min(...[...s.members.values()].map((track) => Math.abs(track - x))));
     expect(ends?.[0]).toBe(s.members.get(5));
     expect(far?.[1]).toBeCloseTo(s.pitch / 2);
   });
 
   it("does not know what comes later", () => {
-    const roles = [...(travelled.tracks?.roles ?? [])];
+    const roles = [...(withPastMessages.tracks?.roles ?? [])];
     const later = { member: 2, from: now + 5 * ms, until: 0, role: "candidate" as const, term: 6 };
     const known = {
-      ...travelled,
-      tracks: { ...(travelled.tracks as NonNullable<Frame["tracks"]>), roles: [...roles, later] },
+      ...withPastMessages,
+      tracks: { ...(withPastMessages.tracks as NonNullable<Frame["tracks"]>), roles: [...roles, later] },
     };
-    expect(tracks(known)).toBe(tracks(travelled));
+    expect(tracks(known)).toBe(tracks(withPastMessages));
   });
 
   it("begins at the top while the run is young", () => {
     const young = lay({ ...frame, time: 20 * ms });
     expect(timeToY(young, 0)).toBe(young.top);
     expect(timeToY(young, 20 * ms)).toBeLessThan(young.bottom);
-    expect(timeMarks(young).every((t) => t >= 0 && t <= 20 * ms)).toBe(true);
+    expect(timeTicks(young).every((t) => t >= 0 && t <= 20 * ms)).toBe(true);
   });
 });
 
@@ -348,12 +351,17 @@ describe("inspector", () => {
   });
 
   it("writes lengths of time", () => {
-    expect([1.234e9, 35.26e6, 350e3, -5].map(duration)).toEqual(["1.23 s", "35.3 ms", "350 µs", "0 µs"]);
+    expect([1.234e9, 35.26e6, 350e3, -5].map(formatDuration)).toEqual([
+      "1.23 s",
+      "35.3 ms",
+      "350 µs",
+      "0 µs",
+    ]);
   });
 });
 
 it("all kinds of members are drawn", () => {
   for (const kind of ["voter", "learner", "joining", "leaving", "outsider"] satisfies MemberKind[]) {
-    expect(draw(with2({ kind }))).not.toContain("undefined");
+    expect(renderCluster(withS2({ kind }))).not.toContain("undefined");
   }
 });

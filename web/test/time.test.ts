@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { marks, niceSpan, type Scale, toPixel, toTime } from "../src/lab/timeline/scale";
-import { clock, mark, millisecond as ms, second as s, speeds } from "../src/shared/time";
+import { axisTicks, niceSpan, type Scale, toPixel, toTime } from "../src/lab/timeline/scale";
+import { formatTick, formatTime, millisecond as ms, second as s, speeds } from "../src/shared/time";
 
 describe("clock", () => {
   it.each([
@@ -11,7 +11,7 @@ describe("clock", () => {
     [59_999 * ms, "59.999 s"],
     [60 * s, "1 min 00.000 s"],
     [123_500 * ms, "2 min 03.500 s"],
-  ])("%d", (time, text) => expect(clock(time)).toBe(text));
+  ])("%d", (time, text) => expect(formatTime(time)).toBe(text));
 });
 
 describe("mark", () => {
@@ -21,7 +21,7 @@ describe("mark", () => {
     [2500 * ms, "2.5 s"],
     [60 * s, "1 min"],
     [90 * s, "90 s"],
-  ])("%d", (time, text) => expect(mark(time)).toBe(text));
+  ])("%d", (time, text) => expect(formatTick(time)).toBe(text));
 });
 
 it("offers speeds from slow to fast, each once", () => {
@@ -62,7 +62,7 @@ describe("scale", () => {
   it.each([200, 366, 1000, 3000])("has few round marks at %d pixels", (right) => {
     for (const head of [0, 7 * s, 61 * s, 3600 * s]) {
       const span = niceSpan(head);
-      const found = marks({ left: 44, right, from: 0, until: span });
+      const found = axisTicks({ left: 44, right, from: 0, until: span });
       expect(found.length).toBeGreaterThan(1);
       expect(found.length - 1).toBeLessThanOrEqual((right - 44) / 70);
       expect(found[0]).toBe(0);

@@ -3,14 +3,14 @@ import { afterEach, describe, expect, it } from "vitest";
 import type { Engine } from "../src/engine/client";
 import type { Frame, Op, OpOutcome } from "../src/engine/types";
 import { overlay } from "../src/lab/state/overlay";
-import { spotlight } from "../src/lab/state/spotlight";
+import { highlightedViolation } from "../src/lab/state/spotlight";
 import { OpBar } from "../src/lab/timeline/op-bar";
-import { rows } from "../src/lab/timeline/rows";
-import { TimePanel } from "../src/lab/timeline/timeline-panel";
+import { layOutRows } from "../src/lab/timeline/rows";
+import { TimelinePanel } from "../src/lab/timeline/timeline-panel";
 import { VerdictPanel } from "../src/lab/verdict/verdict";
-import { Stride } from "../src/shared/playback/pacing";
+import { AdaptiveStep } from "../src/shared/playback/pacing";
 import { Player } from "../src/shared/playback/player";
-import { broken, forked, frame } from "./fixture";
+import { forked, frame, violated } from "./fixture";
 
 const idle: Engine = { call: () => Promise.resolve(frame), stop: () => {} };
 const player = new Player(() => idle);
@@ -19,10 +19,10 @@ const at = (f: Frame) => {
   player.frame.value = f;
   return player;
 };
-const panel = (f: Frame) => renderToString(<TimePanel player={at(f)} />);
+const panel = (f: Frame) => renderToString(<TimelinePanel player={at(f)} />);
 
 afterEach(() => {
-  spotlight.value = null;
+  highlightedViolation.value = null;
   overlay.value = "none";
 });
 
@@ -44,10 +44,10 @@ describe("time panel", () => {
   });
 
   it("rings what a violation points at, and says why", () => {
-    expect(panel(broken)).not.toContain("halo");
-    expect(panel(broken)).toContain("violation-mark");
-    spotlight.value = broken.verdict.cause ?? null;
-    const html = panel(broken);
+    expect(panel(violated)).not.toContain("halo");
+    expect(panel(violated)).toContain("violation-mark");
+    highlightedViolation.value = violated.verdict.cause ?? null;
+    const html = panel(violated);
     expect(html.split('class="halo"')).toHaveLength(3);
     expect(html).toContain("B was told that counter is 7.");
   });
@@ -64,7 +64,7 @@ describe("verdict panel", () => {
 
   it("names all checks, and the way to what broke", () => {
     overlay.value = "verdict";
-    const html = renderToString(<VerdictPanel player={at(broken)} />);
+    const html = renderToString(<VerdictPanel player={at(violated)} />);
     for (const text of ["linearizability", "watches", "durability", "Show me", "too many steps"]) {
       expect(html).toContain(text);
     }
@@ -72,7 +72,7 @@ describe("verdict panel", () => {
 
   it("says what excuses a violation, and that undecided is not correct", () => {
     overlay.value = "verdict";
-    const excused = { ...broken, verdict: { ...broken.verdict, excusedBy: "S1's disk was wiped." } };
+    const excused = { ...violated, verdict: { ...violated.verdict, excusedBy: "S1's disk was wiped." } };
     expect(renderToString(<VerdictPanel player={at(excused)} />)).toContain("S1's disk was wiped.");
     const undecided: Frame = { ...frame, verdict: { result: "undecided", operations: 3, checks: [] } };
     expect(renderToString(<VerdictPanel player={at(undecided)} />)).toContain("does not count as correct");
@@ -88,7 +88,7 @@ describe("bars", () => {
         scale={scale}
         y={0}
         until={9e9}
-        spotlit={false}
+        highlighted={false}
       />,
     ).replace(/<title>.*<\/title>/, "");
 
@@ -111,19 +111,19 @@ describe("bars", () => {
 
 describe("tracks", () => {
   it("have room for marks only where there are some", () => {
-    expect(rows([1, 2, 3], 2, { marks: true }).height).toBeGreaterThan(rows([1, 2, 3], 2).height);
+    expect(layOutRows([1, 2, 3], 2, { marks: true }).height).toBeGreaterThan(layOutRows([1, 2, 3], 2).height);
   });
 });
 
 describe("as fast as it goes", () => {
   it("learns from how long a call took", () => {
-    const stride = new Stride();
+    const stride = new AdaptiveStep();
     const first = stride.length;
-    stride.learn(1);
+    stride.adapt(1);
     expect(stride.length).toBe(2 * first);
-    stride.learn(400);
+    stride.adapt(400);
     expect(stride.length).toBe(first);
-    for (let i = 0; i < 40; i++) stride.learn(1);
+    for (let i = 0; i < 40; i++) stride.adapt(1);
     expect(stride.length).toBe(60e9);
   });
 });

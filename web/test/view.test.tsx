@@ -3,24 +3,24 @@ import { describe, expect, it } from "vitest";
 import type { Engine } from "../src/engine/client";
 import type { Frame, OpOutcome, VerdictResult } from "../src/engine/types";
 import { App } from "../src/lab/app";
-import { answer } from "../src/lab/console/transcript";
-import { Logs, shownIndexes } from "../src/lab/inspector/logs";
+import { describeOutcome } from "../src/lab/console/transcript";
+import { Logs, visibleIndexes } from "../src/lab/inspector/logs";
 import { clientsOf } from "../src/lab/stage/client-layout";
-import { sentence as inWords } from "../src/lab/stage/member-status";
-import { ring } from "../src/lab/stage/ring-layout";
-import { Picture } from "../src/lab/stage/stage";
-import { title } from "../src/lab/state/examples";
+import { describeMember } from "../src/lab/stage/member-status";
+import { layOutRing } from "../src/lab/stage/ring-layout";
+import { ClusterDiagram } from "../src/lab/stage/stage";
+import { exampleTitle } from "../src/lab/state/examples";
 import { VerdictChip } from "../src/lab/verdict/verdict";
 import { Player } from "../src/shared/playback/player";
 import { frame } from "./fixture";
 
 const idle: Engine = { call: () => Promise.resolve(frame), stop: () => {} };
 
-function draw(f: Frame): string {
+function renderCluster(f: Frame): string {
   return renderToString(
-    <Picture
+    <ClusterDiagram
       frame={f}
-      ring={ring(
+      ring={layOutRing(
         f.members.map((m) => m.id),
         640,
         470,
@@ -36,15 +36,15 @@ function count(text: string, part: string): number {
 
 describe("picture", () => {
   it("is a function of the frame", () => {
-    expect(draw(structuredClone(frame))).toBe(draw(frame));
+    expect(renderCluster(structuredClone(frame))).toBe(renderCluster(frame));
   });
 
   it("moves with the time", () => {
-    expect(draw({ ...frame, time: frame.time + 1e6 })).not.toBe(draw(frame));
+    expect(renderCluster({ ...frame, time: frame.time + 1e6 })).not.toBe(renderCluster(frame));
   });
 
   it("shows each member's role as shape and word", () => {
-    const svg = draw(frame);
+    const svg = renderCluster(frame);
     expect(count(svg, 'class="crown"')).toBe(2);
     expect(count(svg, "<polygon")).toBe(1);
     for (const word of ["leader?", "follower", ">leader ", "candidate", "crashed"])
@@ -52,22 +52,27 @@ describe("picture", () => {
   });
 
   it("draws a clean cut once, others link by link", () => {
-    expect(count(draw(frame), 'class="cut-line"')).toBe(1);
-    const one = draw({ ...frame, blockedLinks: [{ from: 1, to: 2 }] });
+    expect(count(renderCluster(frame), 'class="cut-line"')).toBe(1);
+    const one = renderCluster({ ...frame, blockedLinks: [{ from: 1, to: 2 }] });
     expect(count(one, 'class="cut-line"')).toBe(0);
     expect(count(one, 'class="cut-link"')).toBe(1);
     expect(count(one, 'class="one-way"')).toBe(1);
   });
 
   it("marks what is lost", () => {
-    expect(count(draw(frame), 'class="lost-mark"')).toBe(1);
+    expect(count(renderCluster(frame), 'class="lost-mark"')).toBe(1);
   });
 
   it("draws one to nine members", () => {
     for (let n = 1; n <= 9; n++) {
       const [model] = frame.members;
       const members = Array.from({ length: n }, (_, i) => ({ ...model, id: i + 1, name: `S${i + 1}` }));
-      const svg = draw({ ...frame, members: members as Frame["members"], blockedLinks: [], messages: [] });
+      const svg = renderCluster({
+        ...frame,
+        members: members as Frame["members"],
+        blockedLinks: [],
+        messages: [],
+      });
       expect(count(svg, 'class="name"')).toBe(n);
       expect(svg).not.toContain("NaN");
     }
@@ -75,14 +80,14 @@ describe("picture", () => {
 
   it("never takes text for markup", () => {
     const member = { ...frame.members[0], name: "<script>" } as Frame["members"][number];
-    const svg = draw({ ...frame, members: [member, ...frame.members.slice(1)] });
+    const svg = renderCluster({ ...frame, members: [member, ...frame.members.slice(1)] });
     expect(svg).not.toContain("<script>");
   });
 });
 
 describe("words", () => {
   it("describe a member", () => {
-    expect(frame.members.map(inWords)).toEqual([
+    expect(frame.members.map(describeMember)).toEqual([
       "S1 leader? term 4, cut off from the majority, log up to 25, committed up to 23",
       "S2 follower term 5, log up to 26, committed up to 25",
       "S3 leader term 5, log up to 27, committed up to 26",
@@ -98,10 +103,10 @@ describe("words", () => {
     ["refused", "no leader", "no leader"],
     ["pending", "", "waiting for an answer"],
   ])("answer of an operation that is %s", (outcome, text, want) => {
-    expect(answer({ outcome, response: text })).toBe(want);
+    expect(describeOutcome({ outcome, response: text })).toBe(want);
   });
 
-  it("titles of scenarios", () => expect(title("cas-counter")).toBe("CAS counter"));
+  it("titles of scenarios", () => expect(exampleTitle("cas-counter")).toBe("CAS counter"));
 });
 
 describe("verdict", () => {
@@ -129,8 +134,8 @@ describe("verdict", () => {
 
 describe("logs", () => {
   it("begin where the frame begins, and leave room", () => {
-    expect(shownIndexes(frame.members)).toEqual([21, 22, 23, 24, 25, 26, 27]);
-    expect(shownIndexes([])).toEqual([1, 2, 3, 4, 5, 6, 7]);
+    expect(visibleIndexes(frame.members)).toEqual([21, 22, 23, 24, 25, 26, 27]);
+    expect(visibleIndexes([])).toEqual([1, 2, 3, 4, 5, 6, 7]);
   });
 
   it("show term, commit and disk of each entry", () => {

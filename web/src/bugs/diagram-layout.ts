@@ -24,7 +24,7 @@ export class Axis {
   }
 
   /** Returns the x coordinate of breakpoint i: the start, each step, or the end. */
-  #place(i: number): number {
+  #breakpointX(i: number): number {
     const shares = [0, 0.1, 0.4, 0.85, 1];
     return this.#left + this.#width * (shares[i] ?? 1);
   }
@@ -33,18 +33,18 @@ export class Axis {
   x(time: number): number {
     const t = this.#times;
     const i = t.findIndex((end, k) => k > 0 && time <= end);
-    if (i < 0) return this.#place(t.length - 1);
+    if (i < 0) return this.#breakpointX(t.length - 1);
     const [from = 0, to = 0] = [t[i - 1], t[i]];
-    const part = to > from ? Math.max(0, (time - from) / (to - from)) : 1;
-    return this.#place(i - 1) + part * (this.#place(i) - this.#place(i - 1));
+    const fraction = to > from ? Math.max(0, (time - from) / (to - from)) : 1;
+    return this.#breakpointX(i - 1) + fraction * (this.#breakpointX(i) - this.#breakpointX(i - 1));
   }
 }
 
 /** The maximum number of messages in the diagram. */
-const mostArrows = 14;
+const maxArrows = 14;
 
 /** Selects the election and replication messages that are closest in time to the narrative's steps. */
-export function arrowsOf(frame: Frame, moments: readonly number[], axis: Axis): Arrow[] {
+export function selectArrows(frame: Frame, moments: readonly number[], axis: Axis): Arrow[] {
   const distance = (a: Arrow) =>
     Math.min(...moments.flatMap((m) => [Math.abs(a.sent - m), Math.abs(a.arrived - m)]));
   return (frame.spaceTime?.arrows ?? [])
@@ -53,23 +53,23 @@ export function arrowsOf(frame: Frame, moments: readonly number[], axis: Axis): 
     )
     .filter((a) => a.arrived >= axis.from && a.sent <= axis.until)
     .sort((a, b) => distance(a) - distance(b))
-    .slice(0, mostArrows);
+    .slice(0, maxArrows);
 }
 
 /** Returns the role spans to draw, merging a member's consecutive candidacies. */
-export function barsOf(roles: readonly RoleSpan[], axis: Axis): RoleSpan[] {
+export function roleBars(roles: readonly RoleSpan[], axis: Axis): RoleSpan[] {
   const bars: RoleSpan[] = [];
   for (const r of roles) {
     if (r.role === "follower" || (r.until !== 0 && r.until < axis.from) || r.from > axis.until) continue;
     const before = bars.findLast((b) => b.member === r.member);
-    if (before && before.until === r.from && roleWords(before) === roleWords(r)) before.until = r.until;
+    if (before && before.until === r.from && describeRole(before) === describeRole(r)) before.until = r.until;
     else bars.push({ ...r });
   }
   return bars;
 }
 
 /** Returns the label of a role bar. */
-export function roleWords({ role, term }: Pick<RoleSpan, "role" | "term">): string {
+export function describeRole({ role, term }: Pick<RoleSpan, "role" | "term">): string {
   switch (role) {
     case "leader":
       return `leads term ${term}`;
@@ -84,18 +84,18 @@ export function roleWords({ role, term }: Pick<RoleSpan, "role" | "term">): stri
 }
 
 /** The label of a bar. It is drawn inside the bar if it fits, and above it otherwise. */
-export interface Label {
+export interface BarLabel {
   text: string;
   inside: boolean;
 }
 
 /** Returns the full label if it fits a bar of the given width, or else its first word. */
-export function labelOf(bar: Pick<RoleSpan, "role" | "term">, width: number): Label {
-  const all = roleWords(bar);
+export function fitLabel(bar: Pick<RoleSpan, "role" | "term">, width: number): BarLabel {
+  const all = describeRole(bar);
   const first = all.split(" ")[0] ?? "";
-  const text = [all, first].find((t) => t.length * letter + 10 <= width);
+  const text = [all, first].find((t) => t.length * charWidth + 10 <= width);
   return text === undefined ? { text: first, inside: false } : { text, inside: true };
 }
 
 /** The approximate width of a character, in pixels. */
-const letter = 8;
+const charWidth = 8;

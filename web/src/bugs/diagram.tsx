@@ -3,9 +3,9 @@ import type { Frame } from "../engine/types";
 import { px } from "../shared/geometry";
 import { useSize } from "../shared/size";
 import { millisecond } from "../shared/time";
-import { Axis, arrowsOf, barsOf, labelOf } from "./diagram-layout";
+import { Axis, fitLabel, roleBars, selectArrows } from "./diagram-layout";
 
-interface StripProps {
+interface DiagramProps {
   /** The last frame of the run, including all past messages. */
   frame: Frame;
   /** The times of the narrative's steps, and the index of the selected step. */
@@ -14,16 +14,16 @@ interface StripProps {
 }
 
 /** The run from left to right, with a lane for each member. */
-export function Strip({ frame, moments, current }: StripProps) {
+export function RunDiagram({ frame, moments, current }: DiagramProps) {
   const box = useRef<HTMLDivElement>(null);
   const { width, height } = useSize(box, { width: 1200, height: 240 });
   const axis = new Axis(moments, 44, width - 44);
   const lane = (height - 30) / frame.members.length;
   const y = (id: number) => lane * (frame.members.findIndex((m) => m.id === id) + 0.5);
   const bar = Math.min(22, lane * 0.5);
-  const bars = barsOf(frame.tracks?.roles ?? [], axis).map((r) => {
+  const bars = roleBars(frame.tracks?.roles ?? [], axis).map((r) => {
     const [from, to] = [axis.x(Math.max(r.from, axis.from)), axis.x(r.until || axis.until)];
-    return { role: r.role, from, to, label: labelOf(r, to - from), lane: y(r.member) };
+    return { role: r.role, from, to, label: fitLabel(r, to - from), lane: y(r.member) };
   });
   return (
     <div class="figure strip" ref={box}>
@@ -57,10 +57,10 @@ export function Strip({ frame, moments, current }: StripProps) {
             )}
           </g>
         ))}
-        {arrowsOf(frame, moments, axis).map((a) => {
+        {selectArrows(frame, moments, axis).map((a) => {
           const side = Math.sign(y(a.to) - y(a.from)) * (bar / 2 + 1);
           const [x, from, to] = [axis.x(a.sent), y(a.from) + side, y(a.to) - side];
-          if (a.dropped) return <Lost key={a.id} x={x} from={from} down={side > 0} />;
+          if (a.dropped) return <DroppedMessage key={a.id} x={x} from={from} down={side > 0} />;
           return (
             <path
               key={a.id}
@@ -89,7 +89,7 @@ export function Strip({ frame, moments, current }: StripProps) {
               <path class="s-moment" d={`M${px(axis.x(m))} 0V${px(height - 24)}`} />
             )}
             <text x={px(axis.x(m))} y={px(height - 6)} font-size="14">
-              {inWords(m)}
+              {formatShortTime(m)}
             </text>
           </g>
         ))}
@@ -112,13 +112,13 @@ export function Strip({ frame, moments, current }: StripProps) {
 }
 
 /** A message that gets lost soon after it was sent. */
-function Lost({ x, from, down }: { x: number; from: number; down: boolean }) {
+function DroppedMessage({ x, from, down }: { x: number; from: number; down: boolean }) {
   const by = down ? 12 : -12;
   return <path class="s-arrow lost" d={`M${px(x)} ${px(from)}l9 ${by}m-4-4 8 8m0-8-8 8`} />;
 }
 
 /** Formats a time with few significant digits. */
-function inWords(time: number): string {
+function formatShortTime(time: number): string {
   return time < 1000 * millisecond
     ? `${Number((time / millisecond).toPrecision(3))} ms`
     : `${Number((time / 1e9).toPrecision(4))} s`;

@@ -1,12 +1,12 @@
-import { addressOf } from "../shared/site";
-import { Top } from "../shared/site-header";
+import { pageUrl } from "../shared/site";
+import { SiteHeader } from "../shared/site-header";
 import { stories, topics } from "./texts";
 
 /** All known bugs, grouped by the property that they violate. */
 export function Gallery() {
   return (
     <>
-      <Top current="bugs" />
+      <SiteHeader current="bugs" />
       <main class="gallery">
         <h1>{stories.length} real bugs, to watch</h1>
         <p class="lead">
@@ -21,7 +21,7 @@ export function Gallery() {
                 .filter((s) => topic.properties.includes(s.breaks))
                 .map((s) => (
                   <li key={s.name}>
-                    <a href={addressOf("bugs", s.name)}>
+                    <a href={pageUrl("bugs", s.name)}>
                       <b>{s.title}</b>
                       <span>{s.broke}</span>
                       <small>{s.sources.map(({ name }) => name).join(", ")}</small>

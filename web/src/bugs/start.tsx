@@ -1,12 +1,12 @@
 import { render } from "preact";
 import { WorkerEngine } from "../engine/client";
 import { withStopAlert } from "../shared/engine-stopped";
-import { installOffline } from "../shared/offline";
+import { registerServiceWorker } from "../shared/offline";
 import { Player } from "../shared/playback/player";
-import { applyFigureOnly, partOf } from "../shared/site";
+import { applyFigureOnly, currentSubpage } from "../shared/site";
 import { applyTheme } from "../shared/theme";
 import { Gallery } from "./gallery";
-import { StoryPage } from "./page";
+import { BugPage } from "./page";
 import { stories } from "./texts";
 
 /** Renders the bug that the URL names, or else the gallery. */
@@ -15,7 +15,7 @@ export function startBugs(root: HTMLElement): void {
   applyFigureOnly();
   let player: Player | undefined;
   const show = () => {
-    const name = partOf("bugs");
+    const name = currentSubpage("bugs");
     const story = stories.find((s) => s.name === name);
     document.title = story ? `${story.title} · Castaway` : "Bugs · Castaway";
     if (!story) {
@@ -23,10 +23,10 @@ export function startBugs(root: HTMLElement): void {
       return;
     }
     player ??= withStopAlert(new Player(() => new WorkerEngine()));
-    render(<StoryPage key={story.name} story={story} player={player} />, root);
+    render(<BugPage key={story.name} story={story} player={player} />, root);
     scrollTo(0, 0);
   };
   addEventListener("hashchange", show);
   show();
-  installOffline();
+  registerServiceWorker();
 }

@@ -1,5 +1,5 @@
-import { keep, startWorker } from "./load";
-import type { Report } from "./protocol";
+import { cacheModule, startWorker } from "./load";
+import type { WorkerMessage } from "./protocol";
 import type { Command, Frame } from "./types";
 
 /**
@@ -18,54 +18,54 @@ export function encodeCommand(command: Command): string {
 /** The real engine: WebAssembly in a worker. Its frames contain only changes; see merge. */
 export class WorkerEngine implements Engine {
   readonly #worker: Worker;
-  readonly #waiting: { resolve: (frame: Frame) => void; reject: (error: Error) => void }[] = [];
-  #dead: Error | null = null;
+  readonly #pending: { resolve: (frame: Frame) => void; reject: (error: Error) => void }[] = [];
+  #fatalError: Error | null = null;
 
   constructor() {
     this.#worker = startWorker();
-    this.#worker.onmessage = (event: MessageEvent<Report>) => this.#hear(event.data);
-    this.#worker.onerror = (event) => this.#die(event.message || "its worker could not be started");
+    this.#worker.onmessage = (event: MessageEvent<WorkerMessage>) => this.#onMessage(event.data);
+    this.#worker.onerror = (event) => this.#fail(event.message || "its worker could not be started");
   }
 
   call(command: Command): Promise<Frame> {
-    if (this.#dead) return Promise.reject(this.#dead);
+    if (this.#fatalError) return Promise.reject(this.#fatalError);
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ resolve, reject });
+      this.#pending.push({ resolve, reject });
       this.#worker.postMessage(encodeCommand(command));
     });
   }
 
   stop(): void {
-    this.#die("it was stopped");
+    this.#fail("it was stopped");
   }
 
-  #hear(report: Report): void {
-    switch (report.kind) {
+  #onMessage(message: WorkerMessage): void {
+    switch (message.kind) {
       case "compiled":
-        keep(report.module);
+        cacheModule(message.module);
         return;
       case "frame":
-        this.#answer(report.json);
+        this.#resolveNext(message.json);
         return;
       case "dead":
-        this.#die(report.reason);
+        this.#fail(message.reason);
         return;
     }
   }
 
-  #answer(json: string): void {
-    const asked = this.#waiting.shift();
+  #resolveNext(json: string): void {
+    const call = this.#pending.shift();
     try {
-      asked?.resolve(JSON.parse(json) as Frame);
+      call?.resolve(JSON.parse(json) as Frame);
     } catch {
-      asked?.reject(new Error("its answer can't be read"));
+      call?.reject(new Error("its answer can't be read"));
     }
   }
 
-  #die(reason: string): void {
-    if (this.#dead) return;
-    this.#dead = new Error(reason);
+  #fail(reason: string): void {
+    if (this.#fatalError) return;
+    this.#fatalError = new Error(reason);
     this.#worker.terminate();
-    for (const asked of this.#waiting.splice(0)) asked.reject(this.#dead);
+    for (const call of this.#pending.splice(0)) call.reject(this.#fatalError);
   }
 }

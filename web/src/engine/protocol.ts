@@ -4,7 +4,7 @@
  * The first message to the worker: the compiled module, its URL, or the gzipped binary. All later messages
  * are commands as JSON.
  */
-export interface Start {
+export interface StartMessage {
   engine: WebAssembly.Module | string | Blob;
 }
 
@@ -13,7 +13,7 @@ export interface Start {
  * module precedes the first response. The worker is silent until its first command, because the main thread
  * may not have a listener yet.
  */
-export type Report =
+export type WorkerMessage =
   | { kind: "frame"; json: string }
   | { kind: "compiled"; module: WebAssembly.Module }
   | { kind: "dead"; reason: string };

@@ -8,12 +8,12 @@ export function share(old: unknown, next: unknown): unknown {
   if (old === next || typeof next !== "object" || next === null) return next;
   if (typeof old !== "object" || old === null) return next;
   if (Array.isArray(next)) return Array.isArray(old) ? shareList(old, next) : next;
-  return Array.isArray(old) ? next : shareRecord(old as Parts, next as Parts);
+  return Array.isArray(old) ? next : shareRecord(old as JsonObject, next as JsonObject);
 }
 
-type Parts = Record<string, unknown>;
+type JsonObject = Record<string, unknown>;
 
-function shareRecord(old: Parts, next: Parts): Parts {
+function shareRecord(old: JsonObject, next: JsonObject): JsonObject {
   const keys = Object.keys(next);
   let same = keys.length === Object.keys(old).length;
   for (const key of keys) {
@@ -25,17 +25,17 @@ function shareRecord(old: Parts, next: Parts): Parts {
 
 function shareList(old: unknown[], next: unknown[]): unknown[] {
   // Lists of events lose their oldest items and gain new ones.
-  const by = shift(old, next[0]);
-  let same = by === 0 && old.length === next.length;
+  const dropped = countDropped(old, next[0]);
+  let same = dropped === 0 && old.length === next.length;
   for (let i = 0; i < next.length; i++) {
-    next[i] = share(old[i + by], next[i]);
-    if (next[i] !== old[i + by]) same = false;
+    next[i] = share(old[i + dropped], next[i]);
+    if (next[i] !== old[i + dropped]) same = false;
   }
   return same ? old : next;
 }
 
 /** The number of items that the new list has lost at its beginning. */
-function shift(old: unknown[], first: unknown): number {
+function countDropped(old: unknown[], first: unknown): number {
   const id = identity(first);
   if (id === undefined) return 0;
   return Math.max(

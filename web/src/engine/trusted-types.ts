@@ -1,18 +1,18 @@
 // In browsers that support Trusted Types, the Content Security Policy only allows trusted script URLs.
 
-interface TypesPolicy {
+interface TrustedTypePolicy {
   createScriptURL(url: string): string;
 }
 
-interface TypesFactory {
-  createPolicy(name: string, rules: TypesPolicy): TypesPolicy;
+interface TrustedTypePolicyFactory {
+  createPolicy(name: string, rules: TrustedTypePolicy): TrustedTypePolicy;
 }
 
-const factory = (globalThis as { trustedTypes?: TypesFactory }).trustedTypes;
+const factory = (globalThis as { trustedTypes?: TrustedTypePolicyFactory }).trustedTypes;
 
 const policy = factory?.createPolicy("castaway", { createScriptURL: (url) => url });
 
 /** Marks the URL of one of our own scripts as trusted. */
-export function ownScript(url: string): string {
+export function trustedScriptUrl(url: string): string {
   return policy ? policy.createScriptURL(url) : url;
 }

@@ -1,5 +1,5 @@
 // The gallery of bugs and their narratives: bugs.html.
 import { startBugs } from "../bugs/start";
-import { root } from "../shared/site";
+import { rootElement } from "../shared/site";
 
-startBugs(root());
+startBugs(rootElement());

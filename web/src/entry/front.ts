@@ -1,6 +1,6 @@
 // The front page: index.html.
 import { startFront } from "../front/start";
-import { page, root } from "../shared/site";
+import { currentPage, rootElement } from "../shared/site";
 
-if (page === "lab") location.replace(`lab.html${location.search}${location.hash}`);
-else startFront(root());
+if (currentPage === "lab") location.replace(`lab.html${location.search}${location.hash}`);
+else startFront(rootElement());

@@ -1,5 +1,5 @@
 // The lab: lab.html.
 import { startLab } from "../lab/start";
-import { root } from "../shared/site";
+import { rootElement } from "../shared/site";
 
-startLab(root());
+startLab(rootElement());

@@ -1,5 +1,5 @@
 // The lessons: lessons.html.
 import { startLessons } from "../lessons/start";
-import { root } from "../shared/site";
+import { rootElement } from "../shared/site";
 
-startLessons(root());
+startLessons(rootElement());

@@ -3,15 +3,15 @@ import { startBugs } from "../bugs/start";
 import { startFront } from "../front/start";
 import { startLab } from "../lab/start";
 import { startLessons } from "../lessons/start";
-import { page, pageOf, root } from "../shared/site";
+import { currentPage, pageOf, rootElement } from "../shared/site";
 
 for (const style of document.querySelectorAll<HTMLStyleElement>("style[data-page]")) {
-  style.media = style.dataset.page === page ? "" : "not all";
+  style.media = style.dataset.page === currentPage ? "" : "not all";
 }
 const start = { front: startFront, lab: startLab, bugs: startBugs, lessons: startLessons };
-root().replaceChildren(); // the prerendered front page links to other files
-start[page](root());
+rootElement().replaceChildren(); // the prerendered front page links to other files
+start[currentPage](rootElement());
 
 addEventListener("hashchange", () => {
-  if (pageOf(location.search, location.hash) !== page) location.reload();
+  if (pageOf(location.search, location.hash) !== currentPage) location.reload();
 });

@@ -1,33 +1,41 @@
 import type { ClientState } from "../engine/types";
 import { Note } from "../shared/figure/figure";
-import type { Shown } from "../shared/figure/frame";
-import type { Layout } from "../shared/figure/layout";
+import type { FigureFrame } from "../shared/figure/frame";
+import type { FigureLayout } from "../shared/figure/layout";
 import { px } from "../shared/geometry";
-import { clientNote, type Swap, swapOf } from "./narrator";
+import { clientNote, parseSwap, type Swap } from "./narrator";
 
 /** Each client's latest compare-and-swap, kept so that it stays visible after the response arrives. */
-export type Asked = Map<string, Swap>;
+export type LastSwaps = Map<string, Swap>;
 
 /** Records the pending compare-and-swap of each client. */
-export function remember(asked: Asked, clients: readonly ClientState[]): void {
+export function recordSwaps(lastSwaps: LastSwaps, clients: readonly ClientState[]): void {
   for (const c of clients) {
-    const swap = swapOf(c.request);
-    if (swap) asked.set(c.name, swap);
+    const swap = parseSwap(c.request);
+    if (swap) lastSwaps.set(c.name, swap);
   }
 }
 
 /** The clients. The first one is annotated with its compare-and-swap. */
-export function Clients({ frame, layout, asked }: { frame: Shown; layout: Layout; asked: Asked }) {
+export function Clients({
+  frame,
+  layout,
+  lastSwaps,
+}: {
+  frame: FigureFrame;
+  layout: FigureLayout;
+  lastSwaps: LastSwaps;
+}) {
   return (
     <>
       {layout.clients.map((at, i) => {
         const client = frame.clients[i];
         const member = layout.members[(client?.member ?? 0) - 1];
         if (!client) return null;
-        const note = clientNote(client, frame.time, layout.small);
-        const swap = asked.get(client.name);
-        const { small, scale } = layout;
-        const [width, height] = small ? [66, 30] : [86 * scale, 36 * scale];
+        const note = clientNote(client, frame.time, layout.compact);
+        const swap = lastSwaps.get(client.name);
+        const { compact, scale } = layout;
+        const [width, height] = compact ? [66, 30] : [86 * scale, 36 * scale];
         return (
           <g key={client.name}>
             {member && (
@@ -41,19 +49,24 @@ export function Clients({ frame, layout, asked }: { frame: Shown; layout: Layout
               height={height}
               rx="9"
             />
-            <text x={px(at.x)} y={px(at.y + 5 * scale)} font-size={small ? 13 : 16 * scale} font-weight="600">
+            <text
+              x={px(at.x)}
+              y={px(at.y + 5 * scale)}
+              font-size={compact ? 13 : 16 * scale}
+              font-weight="600"
+            >
               client {client.name}
             </text>
             {note !== "" && (
               <Note
                 at={{ x: i === 0 ? at.x + width / 2 : layout.width, y: at.y + height / 2 + 20 * scale }}
                 lines={[note]}
-                size={small ? 13 : 16 * scale}
+                size={compact ? 13 : 16 * scale}
                 kind="bad f-end"
               />
             )}
-            {!small && i === 0 && swap && (
-              <Compare x={at.x + 60 * scale} y={at.y} scale={scale} swap={swap} />
+            {!compact && i === 0 && swap && (
+              <SwapAnnotation x={at.x + 60 * scale} y={at.y} scale={scale} swap={swap} />
             )}
           </g>
         );
@@ -63,10 +76,10 @@ export function Clients({ frame, layout, asked }: { frame: Shown; layout: Layout
 }
 
 /** A compare-and-swap in three lines. */
-function Compare({ x, y, scale, swap }: { x: number; y: number; scale: number; swap: Swap }) {
+function SwapAnnotation({ x, y, scale, swap }: { x: number; y: number; scale: number; swap: Swap }) {
   const lines = [
-    ["if", `it is ${swap.is}`],
-    ["then", `make it ${swap.becomes}`],
+    ["if", `it is ${swap.expected}`],
+    ["then", `make it ${swap.next}`],
     ["else", "look again"],
   ];
   return (

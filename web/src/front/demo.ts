@@ -1,41 +1,49 @@
 import { signal } from "@preact/signals";
-import type { Shown } from "../shared/figure/frame";
+import type { FigureFrame } from "../shared/figure/frame";
 import type { Player } from "../shared/playback/player";
-import { Walk } from "../shared/playback/slow-motion";
+import { SlowMotion } from "../shared/playback/slow-motion";
 import { second } from "../shared/time";
-import { type Asked, remember } from "./clients";
-import { still } from "./initial-scene";
-import { isolated, key, type Lonely, leaderOf, type Sentence, Story, type Turn } from "./narrator";
+import { type LastSwaps, recordSwaps } from "./clients";
+import { initialScene } from "./initial-scene";
+import {
+  connectedLeader,
+  counterKey,
+  isolatedMembers,
+  type KeyEvent,
+  Narrator,
+  type Sentence,
+  type StrandedEntry,
+} from "./narrator";
 
 /** What the front page shows. */
 export interface Scene {
-  frame: Shown;
-  off: readonly number[];
+  frame: FigureFrame;
+  isolated: readonly number[];
   /** The leader among the connected members, 0 for none. */
   leader: number;
-  lonely: Lonely | undefined;
+  stranded: StrandedEntry | undefined;
   sentence: Sentence;
-  asked: Asked;
+  lastSwaps: LastSwaps;
 }
 
 /** The time of the first frame: a leader is established, and a client has just sent an increment. */
-const begin = 1.998 * second;
+const startTime = 1.998 * second;
 
 /** How long playback holds after each kind of key event. */
-const rests: Record<Turn, number> = { leader: 1500, replaced: 2500, failed: 1500, commit: 400 };
+const holdMs: Record<KeyEvent, number> = { leader: 1500, replaced: 2500, failed: 1500, commit: 400 };
 
 /** Runs the front page's cluster and publishes a scene for each frame. */
-export class Show {
-  readonly scene = signal<Scene>(still);
+export class Demo {
+  readonly scene = signal<Scene>(initialScene);
   readonly #player: Player;
-  readonly #walk: Walk;
-  readonly #story = new Story();
-  readonly #asked: Asked = new Map();
+  readonly #playback: SlowMotion;
+  readonly #narrator = new Narrator();
+  readonly #lastSwaps: LastSwaps = new Map();
   #started = Promise.resolve(false);
 
-  constructor(player: Player, still: boolean) {
+  constructor(player: Player, reducedMotion: boolean) {
     this.#player = player;
-    this.#walk = new Walk(player, still, () => this.#hear());
+    this.#playback = new SlowMotion(player, reducedMotion, () => this.#onFrame());
   }
 
   /** Opens the scenario and reports whether that succeeded. */
@@ -47,41 +55,41 @@ export class Show {
   async #open(scenario: string): Promise<boolean> {
     const player = this.#player;
     if (await player.open(scenario)) return false;
-    await this.#walk.do(async () => {
-      await player.look({ member: 0, revision: 0, inspect: 0, window: 0, until: 0, key });
-      await player.arrive(begin);
+    await this.#playback.update(async () => {
+      await player.setView({ member: 0, revision: 0, inspect: 0, window: 0, until: 0, key: counterKey });
+      await player.simulateTo(startTime);
     });
     return true;
   }
 
   /** Advances playback by a tick of real time. */
   tick(milliseconds: number): void {
-    this.#walk.tick(milliseconds);
+    this.#playback.tick(milliseconds);
   }
 
   /** Isolates or reconnects a member; 0 reconnects all. */
-  async toggle(member: number): Promise<void> {
+  async toggleIsolation(member: number): Promise<void> {
     if (!(await this.#started)) return; // a click may come before the engine has loaded
-    const { off } = this.scene.value;
-    const action = member === 0 ? "heal" : off.includes(member) ? `heal S${member}` : `cut S${member}`;
-    await this.#walk.do(() => this.#player.act(action));
+    const { isolated } = this.scene.value;
+    const action = member === 0 ? "heal" : isolated.includes(member) ? `heal S${member}` : `cut S${member}`;
+    await this.#playback.update(() => this.#player.act(action));
   }
 
   /** Updates the scene from the new frame, and returns how many milliseconds to hold it. */
-  #hear(): number {
+  #onFrame(): number {
     const frame = this.#player.frame.value;
     if (!frame) return 0;
-    const turn = this.#story.hear(frame);
-    remember(this.#asked, frame.clients);
-    const off = isolated(frame);
+    const keyEvent = this.#narrator.observe(frame);
+    recordSwaps(this.#lastSwaps, frame.clients);
+    const isolated = isolatedMembers(frame);
     this.scene.value = {
       frame,
-      off,
-      leader: leaderOf(frame, off)?.id ?? 0,
-      lonely: this.#story.lonely,
-      sentence: this.#story.sentence(frame),
-      asked: this.#asked,
+      isolated,
+      leader: connectedLeader(frame, isolated)?.id ?? 0,
+      stranded: this.#narrator.stranded,
+      sentence: this.#narrator.describe(frame),
+      lastSwaps: this.#lastSwaps,
     };
-    return turn ? rests[turn] : 0;
+    return keyEvent ? holdMs[keyEvent] : 0;
   }
 }

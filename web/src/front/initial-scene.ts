@@ -1,12 +1,12 @@
-import type { ShownMember } from "../shared/figure/frame";
+import type { FigureMember } from "../shared/figure/frame";
 import type { Scene } from "./demo";
 
-const number = "17";
+const initialValue = "17";
 
-function member(id: number): ShownMember {
+function member(id: number): FigureMember {
   const timer = { timerFrom: 0, timerUntil: 100 };
   const role = id === 1 ? "leader" : "follower";
-  return { id, name: `S${id}`, role, term: 1, value: number, ...timer, log: [], commit: 0 };
+  return { id, name: `S${id}`, role, term: 1, value: initialValue, ...timer, log: [], commit: 0 };
 }
 
 function client(name: string) {
@@ -15,7 +15,7 @@ function client(name: string) {
 }
 
 /** The scene to show until the engine has loaded: the first frame, without its messages. */
-export const still: Scene = {
+export const initialScene: Scene = {
   frame: {
     time: 15,
     blockedLinks: [],
@@ -23,9 +23,9 @@ export const still: Scene = {
     clients: [client("A"), client("B")],
     members: [1, 2, 3, 4, 5].map(member),
   },
-  off: [],
+  isolated: [],
   leader: 1,
-  lonely: undefined,
+  stranded: undefined,
   sentence: { strong: "S1 leads.", rest: "It adds one when a client asks, and the others copy it." },
-  asked: new Map([["A", { is: 17, becomes: 18 }]]),
+  lastSwaps: new Map([["A", { expected: 17, next: 18 }]]),
 };

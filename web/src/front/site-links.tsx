@@ -1,21 +1,21 @@
-import { Embed } from "../shared/embed-button";
-import { addressOf } from "../shared/site";
+import { EmbedButton } from "../shared/embed-button";
+import { pageUrl } from "../shared/site";
 
-const yourRaft = "https://github.com/castaway-kv/castaway/blob/main/docs/teach/your-raft.md";
+const yourRaftUrl = "https://github.com/castaway-kv/castaway/blob/main/docs/teach/your-raft.md";
 
 /** Cards that link to the other sections of the site. */
-export function Doors() {
+export function SiteLinks() {
   return (
     <section class="doors">
-      <a class="door" href={addressOf("lessons")}>
+      <a class="door" href={pageUrl("lessons")}>
         <h2>Learn</h2>
         <p>Raft in sixteen short lessons. In the last, you find a bug yourself.</p>
       </a>
-      <a class="door" href={addressOf("lab")}>
+      <a class="door" href={pageUrl("lab")}>
         <h2>Lab</h2>
         <p>Every message, log and disk in your hands, forwards and back in time.</p>
       </a>
-      <a class="door" href={addressOf("bugs")}>
+      <a class="door" href={pageUrl("bugs")}>
         <h2>Bugs</h2>
         <p>Watch real bugs of etcd and other systems happen, and see why.</p>
       </a>
@@ -29,11 +29,11 @@ export function Doors() {
           <i>$ </i>go work init . ~/castaway
         </pre>
         <p>
-          Or have you written Raft yourself? <a href={yourRaft}>Test it in three minutes</a>, and see what
+          Or have you written Raft yourself? <a href={yourRaftUrl}>Test it in three minutes</a>, and see what
           breaks it.
         </p>
       </div>
-      <Embed title="Five computers agree on one number" />
+      <EmbedButton title="Five computers agree on one number" />
     </section>
   );
 }

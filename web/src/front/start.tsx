@@ -2,24 +2,24 @@ import { hydrate } from "preact";
 import run from "../../../examples/front.scenario?raw";
 import { WorkerEngine } from "../engine/client";
 import { withStopAlert } from "../shared/engine-stopped";
-import { installOffline } from "../shared/offline";
-import { everyPicture } from "../shared/playback/animation-loop";
+import { registerServiceWorker } from "../shared/offline";
+import { startAnimationLoop } from "../shared/playback/animation-loop";
 import { Player } from "../shared/playback/player";
 import { applyFigureOnly } from "../shared/site";
 import { applyTheme } from "../shared/theme";
-import { Show } from "./demo";
-import { Front } from "./front";
+import { Demo } from "./demo";
+import { FrontPage } from "./front";
 
 /** Starts the front page. */
 export function startFront(root: HTMLElement): void {
   const player = withStopAlert(new Player(() => new WorkerEngine()));
-  const show = new Show(player, matchMedia("(prefers-reduced-motion: reduce)").matches);
+  const demo = new Demo(player, matchMedia("(prefers-reduced-motion: reduce)").matches);
   applyTheme();
   applyFigureOnly();
-  hydrate(<Front scene={show.scene} onToggle={(member) => void show.toggle(member)} />, root);
-  everyPicture((passed) => show.tick(passed));
-  void show.start(run).then(() => {
+  hydrate(<FrontPage scene={demo.scene} onToggle={(member) => void demo.toggleIsolation(member)} />, root);
+  startAnimationLoop((elapsedMs) => demo.tick(elapsedMs));
+  void demo.start(run).then(() => {
     performance.mark("alive");
-    installOffline();
+    registerServiceWorker();
   });
 }

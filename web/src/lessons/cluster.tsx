@@ -1,20 +1,20 @@
 import { useRef } from "preact/hooks";
 import type { ClientState, Frame, Offer } from "../engine/types";
-import { isolated, majority } from "../front/narrator";
-import { cutAround, Figure, Note } from "../shared/figure/figure";
-import type { Layout } from "../shared/figure/layout";
+import { isolatedMembers, quorumSize } from "../front/narrator";
+import { Figure, isolationCurve, Note } from "../shared/figure/figure";
+import type { FigureLayout } from "../shared/figure/layout";
 import { type Point, px } from "../shared/geometry";
 import { useSize } from "../shared/size";
 import { presenter } from "../shared/theme";
-import { type Guest, layOutLesson } from "./layout";
+import { type LessonClient, layOutLesson } from "./layout";
 import { Logs } from "./logs";
-import { answerOf } from "./responses";
+import { responseLabel } from "./responses";
 
 interface ClusterProps {
   frame: Frame;
   offers: readonly Offer[];
   /** All clients of the lesson. Each is drawn beside the first member that it contacts. */
-  guests: readonly Guest[];
+  lessonClients: readonly LessonClient[];
   onAct: (action: string) => void;
 }
 
@@ -22,39 +22,39 @@ interface ClusterProps {
  * The lesson's figure: members with their logs, clients with their responses, and buttons for the offered
  * actions.
  */
-export function Cluster({ frame, offers, guests, onAct }: ClusterProps) {
+export function Cluster({ frame, offers, lessonClients, onAct }: ClusterProps) {
   const box = useRef<HTMLDivElement>(null);
   const { width, height } = useSize(box, { width: 780, height: 740 });
-  const layout = layOutLesson(width, height, frame.members.length, guests, presenter.value ? 1.25 : 1);
-  const off = isolated(frame).filter((id) => frame.members[id - 1]?.role !== "down");
+  const layout = layOutLesson(width, height, frame.members.length, lessonClients, presenter.value ? 1.25 : 1);
+  const isolated = isolatedMembers(frame).filter((id) => frame.members[id - 1]?.role !== "down");
   const toggle = (id: number) => {
     if (frame.members[id - 1]?.role === "down") onAct(`restart S${id}`);
-    else onAct(off.includes(id) ? `heal S${id}` : `cut S${id}`);
+    else onAct(isolated.includes(id) ? `heal S${id}` : `cut S${id}`);
   };
-  const aimed = offers.find((o) => isCut(o))?.member ?? 0;
+  const previewed = offers.find((o) => isIsolation(o))?.member ?? 0;
   return (
     <div class="figure fig" ref={box}>
       <Figure
         frame={frame}
         layout={layout}
-        off={off}
-        aimed={off.includes(aimed) ? 0 : aimed}
+        isolated={isolated}
+        previewed={isolated.includes(previewed) ? 0 : previewed}
         onMember={toggle}
-        shows="term"
-        clients={guests.map((g) => g.name)}
-        behind={<Clients frame={frame} layout={layout} guests={guests} offers={offers} />}
+        labels="term"
+        clients={lessonClients.map((g) => g.name)}
+        background={<Clients frame={frame} layout={layout} lessonClients={lessonClients} offers={offers} />}
       >
         <Logs members={frame.members} layout={layout} />
-        <Majorities frame={frame} layout={layout} off={off} />
+        <QuorumNotes frame={frame} layout={layout} isolated={isolated} />
       </Figure>
       {offers.map((o) => (
-        <OfferButton key={o.action} offer={o} layout={layout} guests={guests} onAct={onAct} />
+        <OfferButton key={o.action} offer={o} layout={layout} lessonClients={lessonClients} onAct={onAct} />
       ))}
     </div>
   );
 }
 
-function isCut(o: Offer): boolean {
+function isIsolation(o: Offer): boolean {
   return /^cut (S\d+|leader)$/.test(o.action) && o.member > 0;
 }
 
@@ -64,21 +64,29 @@ function isHeal(o: Offer): boolean {
 }
 
 /** Labels each side of a partition with its size and whether it is a majority. */
-function Majorities({ frame, layout, off }: { frame: Frame; layout: Layout; off: readonly number[] }) {
-  const size = layout.small ? 14 : 17 * layout.scale;
+function QuorumNotes({
+  frame,
+  layout,
+  isolated,
+}: {
+  frame: Frame;
+  layout: FigureLayout;
+  isolated: readonly number[];
+}) {
+  const size = layout.compact ? 14 : 17 * layout.scale;
   const count = frame.members.length;
-  const rest = frame.members.filter((m) => !off.includes(m.id) && m.role !== "down").map((m) => m.id);
+  const rest = frame.members.filter((m) => !isolated.includes(m.id) && m.role !== "down").map((m) => m.id);
   return (
     <>
-      {off.map((id) => {
+      {isolated.map((id) => {
         const at = layout.members[id - 1] ?? { x: 0, y: 0 };
-        const gap = layout.radius + (layout.small ? 10 : 18);
-        const [words, part] = ["no majority:", `1 of ${count}`];
+        const gap = layout.radius + (layout.compact ? 10 : 18);
+        const [label, part] = ["no majority:", `1 of ${count}`];
         return at.x - gap > size * 6 ? (
           <Note
             key={id}
             at={{ x: at.x - gap, y: at.y - size * 0.2 }}
-            lines={[words, part]}
+            lines={[label, part]}
             size={size}
             kind="bad f-end"
           />
@@ -86,15 +94,15 @@ function Majorities({ frame, layout, off }: { frame: Frame; layout: Layout; off:
           <Note
             key={id}
             at={{ x: Math.max(at.x, size * 5), y: at.y - gap }}
-            lines={[`${words} ${part}`]}
+            lines={[`${label} ${part}`]}
             size={size}
             kind="bad"
           />
         );
       })}
-      {off.length > 0 && rest.length >= majority(frame) && (
+      {isolated.length > 0 && rest.length >= quorumSize(frame) && (
         <Note
-          at={amid(rest, layout)}
+          at={groupLabelPosition(rest, layout)}
           lines={[`majority: ${rest.length} of ${count}`]}
           size={size}
           kind="good"
@@ -105,7 +113,7 @@ function Majorities({ frame, layout, off }: { frame: Frame; layout: Layout; off:
 }
 
 /** Returns a position for a label in the middle of a group of members. */
-function amid(ids: readonly number[], { members, radius }: Layout): Point {
+function groupLabelPosition(ids: readonly number[], { members, radius }: FigureLayout): Point {
   const all = ids.flatMap((id) => members[id - 1] ?? []);
   const mean = (v: (p: Point) => number) => all.reduce((sum, p) => sum + v(p), 0) / all.length;
   const [x, y] = [mean((p) => p.x), mean((p) => p.y)];
@@ -116,28 +124,28 @@ function amid(ids: readonly number[], { members, radius }: Layout): Point {
 
 interface ClientsProps {
   frame: Frame;
-  layout: Layout;
-  guests: readonly Guest[];
+  layout: FigureLayout;
+  lessonClients: readonly LessonClient[];
   offers: readonly Offer[];
 }
 
-function Clients({ frame, layout, guests, offers }: ClientsProps) {
+function Clients({ frame, layout, lessonClients, offers }: ClientsProps) {
   return (
     <>
-      {guests.map((guest, i) => {
-        const client = frame.clients.find((c) => c.name === guest.name);
+      {lessonClients.map((lessonClient, i) => {
+        const client = frame.clients.find((c) => c.name === lessonClient.name);
         const at = layout.clients[i];
-        const offered = offers.some((o) => o.client === guest.name);
+        const offered = offers.some((o) => o.client === lessonClient.name);
         if (!at || !(client?.member || offered)) return null;
         return (
           <Client
-            key={guest.name}
-            guest={guest}
+            key={lessonClient.name}
+            lessonClient={lessonClient}
             client={client}
             at={at}
             layout={layout}
             now={frame.time}
-            quiet={offered}
+            hideResponse={offered}
           />
         );
       })}
@@ -146,24 +154,24 @@ function Clients({ frame, layout, guests, offers }: ClientsProps) {
 }
 
 interface ClientProps {
-  guest: Guest;
+  lessonClient: LessonClient;
   /** Undefined until the client has sent a request. */
   client: ClientState | undefined;
   at: Point;
-  layout: Layout;
+  layout: FigureLayout;
   now: number;
   /** Set if an action button occupies the position of the response. */
-  quiet: boolean;
+  hideResponse: boolean;
 }
 
-function Client({ guest, client, at, layout, now, quiet }: ClientProps) {
-  const { small, scale, width } = layout;
-  const side = boxOf(layout);
-  const member = layout.members[(client?.member || guest.member) - 1];
-  const size = small ? 14 : 17 * scale;
-  const answer = client && !quiet ? answerOf(client, now) : undefined;
+function Client({ lessonClient, client, at, layout, now, hideResponse }: ClientProps) {
+  const { compact, scale, width } = layout;
+  const side = clientBoxSize(layout);
+  const member = layout.members[(client?.member || lessonClient.member) - 1];
+  const size = compact ? 14 : 17 * scale;
+  const response = client && !hideResponse ? responseLabel(client, now) : undefined;
   const beside =
-    member && at.x > member.x && at.x + side / 2 + 10 + (answer?.text.length ?? 0) * size * 0.58 <= width;
+    member && at.x > member.x && at.x + side / 2 + 10 + (response?.text.length ?? 0) * size * 0.58 <= width;
   return (
     <>
       {member && (
@@ -178,18 +186,18 @@ function Client({ guest, client, at, layout, now, quiet }: ClientProps) {
         rx="8"
       />
       <text x={px(at.x)} y={px(at.y + size * 0.36)} font-size={size} font-weight="650">
-        {guest.name}
+        {lessonClient.name}
       </text>
-      {answer && (
+      {response && (
         <Note
           at={
             beside
               ? { x: at.x + side / 2 + 10, y: at.y + size * 0.36 }
-              : { x: Math.max(at.x, answer.text.length * size * 0.29), y: at.y + side / 2 + size * 1.1 }
+              : { x: Math.max(at.x, response.text.length * size * 0.29), y: at.y + side / 2 + size * 1.1 }
           }
-          lines={[answer.text]}
+          lines={[response.text]}
           size={size}
-          kind={`${answer.kind} ${beside ? "f-start" : ""}`}
+          kind={`${response.kind} ${beside ? "f-start" : ""}`}
         />
       )}
     </>
@@ -197,20 +205,20 @@ function Client({ guest, client, at, layout, now, quiet }: ClientProps) {
 }
 
 /** The width of a client's box. */
-function boxOf({ small, scale }: Layout): number {
-  return small ? 26 : 36 * scale;
+function clientBoxSize({ compact, scale }: FigureLayout): number {
+  return compact ? 26 : 36 * scale;
 }
 
 interface OfferProps {
   offer: Offer;
-  layout: Layout;
-  guests: readonly Guest[];
+  layout: FigureLayout;
+  lessonClients: readonly LessonClient[];
   onAct: (action: string) => void;
 }
 
 /** An action button next to its target. Goals renders a duplicate for keyboards and screen readers. */
-function OfferButton({ offer, layout, guests, onAct }: OfferProps) {
-  const { x, y } = placeOf(offer, layout, guests);
+function OfferButton({ offer, layout, lessonClients, onAct }: OfferProps) {
+  const { x, y } = offerPosition(offer, layout, lessonClients);
   return (
     <button
       type="button"
@@ -229,31 +237,31 @@ function OfferButton({ offer, layout, guests, onAct }: OfferProps) {
  * Returns the center of an action button: beside its client, at the end of its partition boundary, or on
  * the inner side of its member.
  */
-function placeOf(offer: Offer, layout: Layout, guests: readonly Guest[]): Point {
-  const { small, width, height, scale, radius, members } = layout;
-  const half = (offer.text.length * (small ? 7.5 : 9 * scale) + (small ? 24 : 36)) / 2;
-  const within = (x: number) => Math.min(width - half, Math.max(half, x));
-  const box = boxOf(layout) / 2;
-  const i = guests.findIndex((g) => g.name === offer.client);
+function offerPosition(offer: Offer, layout: FigureLayout, lessonClients: readonly LessonClient[]): Point {
+  const { compact, width, height, scale, radius, members } = layout;
+  const half = (offer.text.length * (compact ? 7.5 : 9 * scale) + (compact ? 24 : 36)) / 2;
+  const clampX = (x: number) => Math.min(width - half, Math.max(half, x));
+  const box = clientBoxSize(layout) / 2;
+  const i = lessonClients.findIndex((g) => g.name === offer.client);
   const client = layout.clients[i];
-  const member = members[(guests[i]?.member ?? offer.member) - 1];
+  const member = members[(lessonClients[i]?.member ?? offer.member) - 1];
   const [top, bottom] = [Math.min(...members.map((m) => m.y)), Math.max(...members.map((m) => m.y))];
   const isFirst = member !== undefined && member.y < top + radius;
   if (client && member) {
-    const x = client.x + box + (small ? 6 : 10) + half;
-    const edge = width + (small ? 6 : 0); // the window is a little wider than the figure
+    const x = client.x + box + (compact ? 6 : 10) + half;
+    const edge = width + (compact ? 6 : 0); // the window is a little wider than the figure
     if (client.x > member.x && x + half <= edge) return { x, y: client.y };
     if (isFirst) return { x: member.x - radius - 10 - half, y: client.y };
-    return { x: within(client.x), y: client.y + (client.y > height * 0.7 ? -1 : 1) * (box + 26) };
+    return { x: clampX(client.x), y: client.y + (client.y > height * 0.7 ? -1 : 1) * (box + 26) };
   }
   if (!member) return { x: width / 2, y: height / 2 };
-  if (isCut(offer) || isHeal(offer)) {
-    const [left, , right] = cutAround(layout, member);
+  if (isIsolation(offer) || isHeal(offer)) {
+    const [left, , right] = isolationCurve(layout, member);
     const end = right.x + half <= width && right.y < height - 22 ? right : left;
-    return { x: within(end.x), y: end.y };
+    return { x: clampX(end.x), y: end.y };
   }
-  if (isFirst && small) return { x: member.x - radius - 10 - half, y: member.y };
+  if (isFirst && compact) return { x: member.x - radius - 10 - half, y: member.y };
   if (isFirst) return { x: member.x, y: member.y + radius + 72 * scale };
-  if (member.y > bottom - radius) return { x: within(member.x), y: member.y - radius - (small ? 36 : 44) };
+  if (member.y > bottom - radius) return { x: clampX(member.x), y: member.y - radius - (compact ? 36 : 44) };
   return { x: member.x + (member.x < width / 2 ? 1 : -1) * (radius + 10 + half), y: member.y };
 }

@@ -3,7 +3,7 @@ import type { Goal } from "../engine/types";
 import { Words } from "./prose";
 import type { LessonRun } from "./run";
 
-const signs = {
+const goalIcons = {
   done: "M4 12l5 5L19 6",
   open: "M3 11a8 8 0 1 0 16 0a8 8 0 1 0-16 0",
   turn: "M4 11h14m-6-6 6 6-6 6",
@@ -32,7 +32,7 @@ export function Goals({ run, current }: { run: LessonRun; current: number }) {
           return (
             <li key={g.text} class={state}>
               <svg viewBox="0 0 22 22" role="img" aria-label={g.reached ? "Done:" : "To do:"}>
-                <path d={signs[state]} />
+                <path d={goalIcons[state]} />
               </svg>
               <span>
                 <Words text={g.text} />
@@ -44,13 +44,13 @@ export function Goals({ run, current }: { run: LessonRun; current: number }) {
       <p class="unseen" role="status">
         {goals.filter((g) => g.reached).length} of {goals.length} goals reached
       </p>
-      {goal && <Help key={current} goal={goal} run={run} />}
+      {goal && <Hints key={current} goal={goal} run={run} />}
     </>
   );
 }
 
 /** Buttons that reveal the hints one at a time and restart the lesson. */
-function Help({ goal, run }: { goal: Goal; run: LessonRun }) {
+function Hints({ goal, run }: { goal: Goal; run: LessonRun }) {
   const [shown, setShown] = useState(0);
   return (
     <>

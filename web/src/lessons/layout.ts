@@ -1,15 +1,15 @@
-import { type Layout, ring } from "../shared/figure/layout";
+import { type FigureLayout, ringPoints } from "../shared/figure/layout";
 import type { Point } from "../shared/geometry";
 
 /** A client in a lesson's figure. */
-export interface Guest {
+export interface LessonClient {
   name: string;
   /** The member beside which it is drawn. */
   member: number;
 }
 
 /** The height at which the scale is 1, in pixels. */
-const usual = 740;
+const baseHeight = 740;
 
 /**
  * Lays out a ring with room for a log below each member and for clients beside them. The client positions
@@ -19,37 +19,38 @@ export function layOutLesson(
   width: number,
   height: number,
   count: number,
-  guests: readonly Guest[],
-  larger = 1,
-): Layout {
-  const small = width < 520 || height < 420;
-  const scale = small ? 1 : larger * Math.max(1, Math.min(height / usual, width / 800));
-  const radius = small ? Math.min(33, height / 9) : Math.min(60 * scale, (larger * height) / 12);
-  const around = ring(count, { left: 0, right: 1, top: 0, bottom: 1 });
-  const place = (g: Guest) => around[g.member - 1]?.x ?? 1;
+  lessonClients: readonly LessonClient[],
+  magnification = 1,
+): FigureLayout {
+  const compact = width < 520 || height < 420;
+  const scale = compact ? 1 : magnification * Math.max(1, Math.min(height / baseHeight, width / 800));
+  const radius = compact ? Math.min(33, height / 9) : Math.min(60 * scale, (magnification * height) / 12);
+  const unitRing = ringPoints(count, { left: 0, right: 1, top: 0, bottom: 1 });
+  const relativeX = (g: LessonClient) => unitRing[g.member - 1]?.x ?? 1;
   // A client is on the outer side of its member. Its response goes beside it on the right half, and below
   // it on the left.
-  const isRight = (g: Guest) => place(g) > 0.49;
-  const away = small ? 31 : 60 * scale;
-  const need = (g: Guest) =>
+  const isRight = (g: LessonClient) => relativeX(g) > 0.49;
+  const clientGap = compact ? 31 : 60 * scale;
+  const marginFor = (g: LessonClient) =>
     isRight(g)
-      ? away + (small ? 31 : 118 * scale) - (1 - place(g)) * width * 0.6
-      : away + (small ? 37 : 44 * scale) - place(g) * width * 0.6;
-  const room = (right: boolean) => {
-    const least = right ? (small ? 46 : 120 * scale) : small ? 12 : 28;
-    return Math.max(least, ...guests.filter((g) => isRight(g) === right).map(need));
+      ? clientGap + (compact ? 31 : 118 * scale) - (1 - relativeX(g)) * width * 0.6
+      : clientGap + (compact ? 37 : 44 * scale) - relativeX(g) * width * 0.6;
+  const margin = (right: boolean) => {
+    const minMargin = right ? (compact ? 46 : 120 * scale) : compact ? 12 : 28;
+    return Math.max(minMargin, ...lessonClients.filter((g) => isRight(g) === right).map(marginFor));
   };
-  const members = ring(count, {
-    left: radius + room(false),
-    right: width - radius - room(true),
-    top: radius + (small ? 16 : 26),
-    bottom: height - radius - (small ? 34 : 46 * scale),
+  const members = ringPoints(count, {
+    left: radius + margin(false),
+    right: width - radius - margin(true),
+    top: radius + (compact ? 16 : 26),
+    bottom: height - radius - (compact ? 34 : 46 * scale),
   });
-  const clients = guests.map((guest, i): Point => {
-    const at = members[guest.member - 1] ?? { x: width / 2, y: height / 2 };
-    const before = guests.slice(0, i).filter((g) => g.member === guest.member).length;
-    const step = (small ? 32 : 48 * scale) * (isRight(guest) ? 1 : 1.4) * (at.y > height / 2 ? -1 : 1);
-    return { x: at.x + (radius + away) * (isRight(guest) ? 1 : -1), y: at.y + before * step };
+  const clients = lessonClients.map((lessonClient, i): Point => {
+    const at = members[lessonClient.member - 1] ?? { x: width / 2, y: height / 2 };
+    const before = lessonClients.slice(0, i).filter((g) => g.member === lessonClient.member).length;
+    const step =
+      (compact ? 32 : 48 * scale) * (isRight(lessonClient) ? 1 : 1.4) * (at.y > height / 2 ? -1 : 1);
+    return { x: at.x + (radius + clientGap) * (isRight(lessonClient) ? 1 : -1), y: at.y + before * step };
   });
-  return { width, height, small, scale, radius, members, clients, logs: true };
+  return { width, height, compact, scale, radius, members, clients, logs: true };
 }

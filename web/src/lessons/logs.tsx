@@ -1,22 +1,22 @@
 import type { Entry, Member } from "../engine/types";
-import type { Layout } from "../shared/figure/layout";
+import type { FigureLayout } from "../shared/figure/layout";
 import { px } from "../shared/geometry";
 import { termClass } from "../shared/term";
 
 /** The maximum number of entries drawn below a member. */
-const most = 3;
+const maxEntries = 3;
 
 /**
  * The newest entries of each log, below its member. A solid border marks those the member knows are
  * committed.
  */
-export function Logs({ members, layout }: { members: readonly Member[]; layout: Layout }) {
-  const { small, scale, radius } = layout;
+export function Logs({ members, layout }: { members: readonly Member[]; layout: FigureLayout }) {
+  const { compact, scale, radius } = layout;
   const all = members.flatMap((m) => m.log.filter(isWrite).map((e) => e.index));
-  const shown = [...new Set(all)].sort((a, b) => a - b).slice(-most);
-  const width = small ? (shown.length > 2 ? 29 : 36) : 56 * scale;
-  const height = small ? 20 : 28 * scale;
-  const size = small ? 12 : 14 * scale;
+  const shown = [...new Set(all)].sort((a, b) => a - b).slice(-maxEntries);
+  const width = compact ? (shown.length > 2 ? 29 : 36) : 56 * scale;
+  const height = compact ? 20 : 28 * scale;
+  const size = compact ? 12 : 14 * scale;
   return (
     <>
       {members.map((m, i) => {
@@ -33,7 +33,7 @@ export function Logs({ members, layout }: { members: readonly Member[]; layout: 
               rx="5"
             />
             <text x={px(width / 2)} y={px(height / 2 + size * 0.36)} font-size={px(size)} font-weight="600">
-              {short(e.label, small)}
+              {abbreviate(e.label, compact)}
             </text>
           </g>
         ));
@@ -48,7 +48,7 @@ function isWrite({ label }: Entry): boolean {
 }
 
 /** Abbreviates an entry's label, preferring the value to the key. */
-function short(label: string, small: boolean): string {
+function abbreviate(label: string, small: boolean): string {
   const spaced = small ? label : label.replace("=", " = ");
   const fits = small ? 4 : 7;
   if (spaced.length <= fits) return spaced;

@@ -1,20 +1,20 @@
-import { addressOf } from "../shared/site";
-import { Top } from "../shared/site-header";
+import { pageUrl } from "../shared/site";
+import { SiteHeader } from "../shared/site-header";
 import { termClass } from "../shared/term";
 import { lessons } from "./lessons";
-import { done } from "./progress";
+import { completedLessons } from "./progress";
 
 /** The lessons come in groups of four. */
-const parts = ["Agree", "Keep going", "Write clients", "Build and break"];
-const size = 4;
+const groupTitles = ["Agree", "Keep going", "Write clients", "Build and break"];
+const groupSize = 4;
 
 /** The list of lessons. Completed ones have a solid border, and the next one has a ring. */
 export function Overview() {
-  const next = lessons.find((l) => !done.value.includes(l.name));
-  const count = lessons.filter((l) => done.value.includes(l.name)).length;
+  const next = lessons.find((l) => !completedLessons.value.includes(l.name));
+  const count = lessons.filter((l) => completedLessons.value.includes(l.name)).length;
   return (
     <>
-      <Top current="lessons" />
+      <SiteHeader current="lessons" />
       <main class="overview">
         <div class="head">
           <div>
@@ -28,23 +28,23 @@ export function Overview() {
             </p>
           </div>
           {next && (
-            <a class="do" href={addressOf("lessons", next.name)}>
+            <a class="do" href={pageUrl("lessons", next.name)}>
               {count === 0 ? "Start" : "Continue"} with lesson {next.number}
             </a>
           )}
         </div>
         <div class="parts">
-          {parts.map((part, i) => (
-            <section key={part}>
-              <h2>{part}</h2>
-              <ol class={termClass(i + 1)} start={i * size + 1}>
+          {groupTitles.map((title, i) => (
+            <section key={title}>
+              <h2>{title}</h2>
+              <ol class={termClass(i + 1)} start={i * groupSize + 1}>
                 {lessons
-                  .filter((l) => Math.floor((l.number - 1) / size) === i)
+                  .filter((l) => Math.floor((l.number - 1) / groupSize) === i)
                   .map((l) => {
-                    const isDone = done.value.includes(l.name);
+                    const isDone = completedLessons.value.includes(l.name);
                     return (
                       <li key={l.name} class={isDone ? "done" : l === next ? "now" : ""}>
-                        <a href={addressOf("lessons", l.name)}>
+                        <a href={pageUrl("lessons", l.name)}>
                           <i>{l.number}</i>
                           <b>
                             {l.title} <small>{l.minutes} min</small>

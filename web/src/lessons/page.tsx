@@ -3,15 +3,15 @@ import { meanings } from "../engine/properties";
 import type { Frame } from "../engine/types";
 import { Announcer } from "../shared/announcer";
 import { openInLab } from "../shared/open-in-lab";
-import { addressOf } from "../shared/site";
+import { pageUrl } from "../shared/site";
 import { Cluster } from "./cluster";
 import { Goals } from "./goals";
 import { lessons } from "./lessons";
-import { finish } from "./progress";
+import { markCompleted } from "./progress";
 import { Text, Words } from "./prose";
 import { Question } from "./question";
-import type { LessonRun, Step } from "./run";
-import { useKeys } from "./shortcuts";
+import type { LessonRun, LessonStep } from "./run";
+import { useShortcuts } from "./shortcuts";
 import type { LessonText } from "./texts";
 
 interface PageProps {
@@ -22,23 +22,23 @@ interface PageProps {
 
 /** A lesson: a quiz question, then goals to reach by acting on the cluster, then an explanation. */
 export function LessonPage({ text, run }: PageProps) {
-  const step: Step = run?.step.value ?? { at: "question" };
+  const step: LessonStep = run?.step.value ?? { at: "question" };
   const ended = step.at === "end";
-  useKeys(run);
+  useShortcuts(run);
   // Save progress before painting, in case the user leaves immediately.
   useLayoutEffect(() => {
-    if (ended) finish(text.name);
+    if (ended) markCompleted(text.name);
   }, [ended, text]);
   return (
     <>
-      <Top text={text} run={run} step={step} />
+      <LessonHeader text={text} run={run} step={step} />
       <main class="lesson">
         <article>
           <h1>{text.title}</h1>
-          {run && step.at !== "question" && <Said run={run} ended={ended} />}
-          <Now text={text} run={run} step={step} />
-          {ended && run && <Ways text={text} run={run} />}
-          <Notes text={text} />
+          {run && step.at !== "question" && <GuessResult run={run} ended={ended} />}
+          <StepText text={text} run={run} step={step} />
+          {ended && run && <EndButtons text={text} run={run} />}
+          <LecturerNotes text={text} />
         </article>
         <Stage run={run} />
       </main>
@@ -47,24 +47,24 @@ export function LessonPage({ text, run }: PageProps) {
 }
 
 /** The header: a link to the overview, the lesson's number, and a progress indicator. */
-function Top({ text, run, step }: PageProps & { step: Step }) {
+function LessonHeader({ text, run, step }: PageProps & { step: LessonStep }) {
   const goals = text.goals.length;
-  const place = step.at === "question" ? 0 : step.at === "end" ? goals + 1 : step.goal + 1;
+  const position = step.at === "question" ? 0 : step.at === "end" ? goals + 1 : step.goal + 1;
   return (
     <header class="top">
-      <a class="brand" href={addressOf("front")}>
+      <a class="brand" href={pageUrl("front")}>
         cas<b>taway</b>
       </a>
-      <a class="back" href={addressOf("lessons")}>
+      <a class="back" href={pageUrl("lessons")}>
         All lessons
       </a>
       <span class="where">
         Lesson {text.number} of {lessons.length}
       </span>
       {run && (
-        <span class="dots" role="img" aria-label={`Step ${place + 1} of ${goals + 2}`}>
+        <span class="dots" role="img" aria-label={`Step ${position + 1} of ${goals + 2}`}>
           {Array.from({ length: goals + 2 }, (_, i) => (
-            <i key={i} class={i < place ? "past" : i === place ? "now" : ""} />
+            <i key={i} class={i < position ? "past" : i === position ? "now" : ""} />
           ))}
         </span>
       )}
@@ -73,7 +73,7 @@ function Top({ text, run, step }: PageProps & { step: Step }) {
 }
 
 /** The user's guess and, once the lesson has ended, the correct answer. */
-function Said({ run, ended }: { run: LessonRun; ended: boolean }) {
+function GuessResult({ run, ended }: { run: LessonRun; ended: boolean }) {
   const choices = run.question.value?.choices ?? [];
   const guess = choices.find((c) => c.text === run.guess.value);
   const right = choices.find((c) => c.correct);
@@ -87,16 +87,16 @@ function Said({ run, ended }: { run: LessonRun; ended: boolean }) {
 }
 
 /** The text of the current step: the introduction and question, a goal's instructions, or the explanation. */
-function Now({ text, run, step }: PageProps & { step: Step }) {
+function StepText({ text, run, step }: PageProps & { step: LessonStep }) {
   const head = useRef<HTMLHeadingElement>(null);
-  const place = step.at === "goal" ? step.goal : step.at;
-  useNewHeading(head, place);
+  const position = step.at === "goal" ? step.goal : step.at;
+  useHeadingFocus(head, position);
   const question = run?.question.value;
   if (step.at === "question") {
     return (
       <>
         <Text blocks={text.intro} />
-        {run && question && <Question question={question} onGuess={(text) => run.answer(text)} />}
+        {run && question && <Question question={question} onGuess={(text) => run.submitGuess(text)} />}
       </>
     );
   }
@@ -114,20 +114,20 @@ function Now({ text, run, step }: PageProps & { step: Step }) {
 }
 
 /** Focuses the new heading if the focused element was removed, so that keyboard users keep their position. */
-function useNewHeading(head: { current: HTMLElement | null }, place: unknown): void {
+function useHeadingFocus(head: { current: HTMLElement | null }, position: unknown): void {
   useLayoutEffect(() => {
     const { activeElement: active } = document;
     if (!head.current || (active && active !== document.body)) return;
     head.current.focus({ preventScroll: true });
     head.current.scrollIntoView({ block: "nearest" });
-  }, [head, place]);
+  }, [head, position]);
 }
 
-function Ways({ text, run }: { text: LessonText; run: LessonRun }) {
+function EndButtons({ text, run }: { text: LessonText; run: LessonRun }) {
   const next = lessons[lessons.indexOf(text) + 1];
   return (
     <div class="ways">
-      <a class="do" href={addressOf("lessons", next?.name)}>
+      <a class="do" href={pageUrl("lessons", next?.name)}>
         {next ? `Next: ${next.title}` : "All lessons"}
       </a>
       <button
@@ -144,7 +144,7 @@ function Ways({ text, run }: { text: LessonText; run: LessonRun }) {
   );
 }
 
-function Notes({ text }: { text: LessonText }) {
+function LecturerNotes({ text }: { text: LessonText }) {
   return (
     <details class="notes">
       <summary>For the lecturer</summary>
@@ -171,7 +171,7 @@ function Stage({ run }: { run: LessonRun | null }) {
         <Cluster
           frame={frame}
           offers={run.offers.value}
-          guests={run.guests.value}
+          lessonClients={run.clients.value}
           onAct={(a) => void run.act(a)}
         />
       ) : (
@@ -180,7 +180,7 @@ function Stage({ run }: { run: LessonRun | null }) {
       <div class="below">
         <p class="situation">
           {run?.paused.value && <b>Paused. </b>}
-          {run?.problem.value || (frame && situation(frame))}
+          {run?.problem.value || (frame && describeState(frame))}
         </p>
         <p class="keys">
           <kbd>Space</kbd> pause <kbd>→</kbd> next step
@@ -192,8 +192,8 @@ function Stage({ run }: { run: LessonRun | null }) {
 }
 
 /** Describes the state of the run, or its violation, in a sentence. */
-function situation({ summary: sentence, verdict }: Frame): string {
-  const broken = meanings[verdict.cause?.property ?? ""];
-  if (broken) return `A promise is broken: “${broken}”`;
+function describeState({ summary: sentence, verdict }: Frame): string {
+  const violated = meanings[verdict.cause?.property ?? ""];
+  if (violated) return `A promise is broken: “${violated}”`;
   return sentence.charAt(0).toUpperCase() + sentence.slice(1);
 }

@@ -1,14 +1,14 @@
 import { signal } from "@preact/signals";
-import { store, stored } from "../shared/storage";
+import { readSetting, writeSetting } from "../shared/storage";
 
-const key = "castaway.lessons";
+const storageKey = "castaway.lessons";
 
 /** The names of the lessons completed in this browser. */
-export const done = signal<readonly string[]>(stored(key)?.split(" ") ?? []);
+export const completedLessons = signal<readonly string[]>(readSetting(storageKey)?.split(" ") ?? []);
 
 /** Records a lesson as completed. */
-export function finish(name: string): void {
-  if (done.peek().includes(name)) return;
-  done.value = [...done.peek(), name];
-  store(key, done.peek().join(" "));
+export function markCompleted(name: string): void {
+  if (completedLessons.peek().includes(name)) return;
+  completedLessons.value = [...completedLessons.peek(), name];
+  writeSetting(storageKey, completedLessons.peek().join(" "));
 }

@@ -2,13 +2,13 @@ import type { ClientState } from "../engine/types";
 import { millisecond } from "../shared/time";
 
 /** A request that is pending for longer than this simulated time is labelled "no response". */
-const patience = 100 * millisecond;
+const overdueAfter = 100 * millisecond;
 
 /** Returns the text and CSS class of the label for a client's last request, if it needs one. */
-export function answerOf(client: ClientState, now: number): { text: string; kind: string } | undefined {
+export function responseLabel(client: ClientState, now: number): { text: string; kind: string } | undefined {
   if (client.paused) return { text: "paused", kind: "warn" };
   if (client.request !== "") {
-    return now - client.since > patience ? { text: "no answer", kind: "warn" } : undefined;
+    return now - client.since > overdueAfter ? { text: "no answer", kind: "warn" } : undefined;
   }
   switch (client.outcome) {
     case "pending":
@@ -18,14 +18,14 @@ export function answerOf(client: ClientState, now: number): { text: string; kind
     case "refused":
       return { text: "refused", kind: "bad" };
     case "failed":
-      return { text: `no${spaced(client.response).replace("FAILURE", "")}`, kind: "bad" };
+      return { text: `no${formatResponse(client.response).replace("FAILURE", "")}`, kind: "bad" };
     case "succeeded":
       if (client.response.startsWith("lease")) return undefined; // keep-alives are not worth a label
-      return { text: spaced(client.response).replace(/^SUCCESS.*/, "OK"), kind: "good" };
+      return { text: formatResponse(client.response).replace(/^SUCCESS.*/, "OK"), kind: "good" };
   }
 }
 
 /** Formats a response as the lesson texts do: without the revision, and with spaces around "=". */
-function spaced(answer: string): string {
-  return answer.replace(/ \(revision \d+\)$/, "").replace(/=/g, " = ");
+function formatResponse(response: string): string {
+  return response.replace(/ \(revision \d+\)$/, "").replace(/=/g, " = ");
 }

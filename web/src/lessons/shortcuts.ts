@@ -1,5 +1,5 @@
 import { useEffect } from "preact/hooks";
-import { blank } from "../lab/shell/lecture-shortcuts";
+import { screenBlanked } from "../lab/shell/lecture-shortcuts";
 import { presenter, togglePresenter } from "../shared/theme";
 import type { LessonRun } from "./run";
 
@@ -7,7 +7,7 @@ import type { LessonRun } from "./run";
  * Returns the handler for a key. Page Up and Page Down, which slide remotes send, are only captured in the
  * presenter theme.
  */
-function actionOf(key: string, run: LessonRun): (() => void) | undefined {
+function handlerFor(key: string, run: LessonRun): (() => void) | undefined {
   switch (key) {
     case "ArrowRight":
       return () => void run.next();
@@ -26,26 +26,26 @@ function actionOf(key: string, run: LessonRun): (() => void) | undefined {
     case "b":
     case ".":
       return () => {
-        blank.value = !blank.value;
+        screenBlanked.value = !screenBlanked.value;
       };
   }
   return undefined;
 }
 
 /** Installs the lesson's keyboard shortcuts. Keys that the focused element handles are ignored. */
-export function useKeys(run: LessonRun | null): void {
+export function useShortcuts(run: LessonRun | null): void {
   useEffect(() => {
     if (!run) return;
-    const hear = (event: KeyboardEvent) => {
+    const onKeyDown = (event: KeyboardEvent) => {
       if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
-      const own = event.key === " " ? "button, a, summary, input, [role=button]" : "input";
-      if ((event.target as Element).closest?.(own)) return;
-      const action = actionOf(event.key, run);
+      const consumers = event.key === " " ? "button, a, summary, input, [role=button]" : "input";
+      if ((event.target as Element).closest?.(consumers)) return;
+      const action = handlerFor(event.key, run);
       if (!action) return;
       event.preventDefault();
       action();
     };
-    addEventListener("keydown", hear);
-    return () => removeEventListener("keydown", hear);
+    addEventListener("keydown", onKeyDown);
+    return () => removeEventListener("keydown", onKeyDown);
   }, [run]);
 }

@@ -1,11 +1,11 @@
 import { render } from "preact";
 import { WorkerEngine } from "../engine/client";
 import { withStopAlert } from "../shared/engine-stopped";
-import { still } from "../shared/motion";
-import { installOffline } from "../shared/offline";
-import { everyPicture } from "../shared/playback/animation-loop";
+import { prefersReducedMotion } from "../shared/motion";
+import { registerServiceWorker } from "../shared/offline";
+import { startAnimationLoop } from "../shared/playback/animation-loop";
 import { Player } from "../shared/playback/player";
-import { applyFigureOnly, partOf } from "../shared/site";
+import { applyFigureOnly, currentSubpage } from "../shared/site";
 import { applyTheme, presenter } from "../shared/theme";
 import { lessons, scenarioOf } from "./lessons";
 import { Overview } from "./overview";
@@ -19,7 +19,7 @@ export function startLessons(root: HTMLElement): void {
   let player: Player | undefined;
   let run: LessonRun | undefined;
   const show = () => {
-    const name = partOf("lessons");
+    const name = currentSubpage("lessons");
     const text = lessons.find((l) => l.name === name);
     document.title = `${text?.title ?? "Lessons"} · Castaway`;
     run = undefined;
@@ -28,13 +28,13 @@ export function startLessons(root: HTMLElement): void {
       return;
     }
     player ??= withStopAlert(new Player(() => new WorkerEngine()));
-    run = new LessonRun(player, scenarioOf(name), still, () => presenter.value);
+    run = new LessonRun(player, scenarioOf(name), prefersReducedMotion, () => presenter.value);
     render(<LessonPage key={name} text={text} run={run} />, root);
     scrollTo(0, 0);
     void run.start();
   };
   addEventListener("hashchange", show);
   show();
-  everyPicture((passed) => run?.tick(passed));
-  installOffline();
+  startAnimationLoop((elapsedMs) => run?.tick(elapsedMs));
+  registerServiceWorker();
 }

@@ -1,9 +1,9 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import { narrate } from "./event-log";
+import { summarizeEvents } from "./event-log";
 import type { Player } from "./playback/player";
 
 /** The minimum time between two updates of the live region, in milliseconds. Nobody can listen faster. */
-const rate = 2500;
+const announceIntervalMs = 2500;
 
 /** Announces new events to screen readers through a live region. */
 export function Announcer({ player }: { player: Player }) {
@@ -13,10 +13,10 @@ export function Announcer({ player }: { player: Player }) {
     const timer = setInterval(() => {
       const frame = player.frame.peek();
       if (!frame) return;
-      const words = narrate(frame, Math.min(announced.current, frame.time));
+      const summary = summarizeEvents(frame, Math.min(announced.current, frame.time));
       announced.current = frame.time;
-      if (words !== "") setText(words);
-    }, rate);
+      if (summary !== "") setText(summary);
+    }, announceIntervalMs);
     return () => clearInterval(timer);
   }, [player]);
   return (

@@ -1,23 +1,23 @@
 import { useState } from "preact/hooks";
-import { iframeOf } from "./site";
+import { embedSnippet } from "./site";
 
 /**
  * Copies an iframe snippet that embeds this page's figure. Also displays it, in case the clipboard is
  * unavailable.
  */
-export function Embed({ title }: { title: string }) {
-  const [line, setLine] = useState("");
+export function EmbedButton({ title }: { title: string }) {
+  const [snippet, setSnippet] = useState("");
   const copy = async () => {
-    const made = iframeOf(title);
-    await navigator.clipboard?.writeText(made).catch(() => {}); // the user can still copy it manually
-    setLine(made);
+    const html = embedSnippet(title);
+    await navigator.clipboard?.writeText(html).catch(() => {}); // the user can still copy it manually
+    setSnippet(html);
   };
   return (
     <p class="embed">
       <button type="button" class="also" onClick={() => void copy()}>
-        {line === "" ? "Copy the figure for a slide" : "Copied. Paste this line into a slide or page:"}
+        {snippet === "" ? "Copy the figure for a slide" : "Copied. Paste this line into a slide or page:"}
       </button>
-      {line !== "" && <code>{line}</code>}
+      {snippet !== "" && <code>{snippet}</code>}
     </p>
   );
 }

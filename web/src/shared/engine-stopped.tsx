@@ -1,19 +1,19 @@
 import { render } from "preact";
 import type { Player } from "./playback/player";
-import { addressOf } from "./site";
+import { pageUrl } from "./site";
 
 /** An alert with the engine's fatal error, if any. After a panic, it links to the run. */
 export function EngineStopped({ player, onRestart }: { player: Player; onRestart: () => void }) {
-  if (player.dead.value === "") return null;
+  if (player.fatalError.value === "") return null;
   const link = player.panicLink.value;
   return (
     <div class="dead" role="alert">
       <p>
-        The engine has stopped: {player.dead.value}.
+        The engine has stopped: {player.fatalError.value}.
         {link !== "" && (
           <>
             {" "}
-            Please report it with this <a href={addressOf("lab", link.slice(1))}>link to the run</a>.
+            Please report it with this <a href={pageUrl("lab", link.slice(1))}>link to the run</a>.
           </>
         )}
       </p>

@@ -13,18 +13,18 @@ export interface Ring {
   radius: number;
   /** The members, clockwise from the top. */
   ids: number[];
-  spots: Point[];
+  positions: Point[];
   center: Point;
   /** The top center of each member's log strip, relative to the member's center. */
-  strips: Point[];
+  stripOffsets: Point[];
   /** The maximum width of a strip; 0 if there is no room for strips. */
   stripWidth: number;
 }
 
 /** The distance of messages from the line between two members. They keep to the right, so that both directions stay apart. */
-const offset = 10;
+const laneOffset = 10;
 
-export function mean(points: Point[]): Point {
+export function centroid(points: Point[]): Point {
   const sum = points.reduce((a, p) => ({ x: a.x + p.x, y: a.y + p.y }), { x: 0, y: 0 });
   const n = Math.max(1, points.length);
   return { x: sum.x / n, y: sum.y / n };
@@ -38,12 +38,12 @@ export interface Path {
 
 /** The path from the edge of one member to the edge of another. */
 export function linkPath(r: Ring, from: number, to: number): Path {
-  const a = spot(r, from);
-  const b = spot(r, to);
+  const a = memberPosition(r, from);
+  const b = memberPosition(r, to);
   const length = Math.hypot(b.x - a.x, b.y - a.y) || 1;
   const u = { x: (b.x - a.x) / length, y: (b.y - a.y) / length };
   const rim = Math.min(r.radius + 12, length / 2);
-  const side = { x: -u.y * offset, y: u.x * offset };
+  const side = { x: -u.y * laneOffset, y: u.x * laneOffset };
   return {
     from: { x: a.x + u.x * rim + side.x, y: a.y + u.y * rim + side.y },
     to: { x: b.x - u.x * rim + side.x, y: b.y - u.y * rim + side.y },
@@ -51,28 +51,28 @@ export function linkPath(r: Ring, from: number, to: number): Path {
 }
 
 /** Returns the position of a member, or the center of the ring if the member is not on it. */
-export function spot(r: Ring, member: number): Point {
-  return r.spots[r.ids.indexOf(member)] ?? r.center;
+export function memberPosition(r: Ring, member: number): Point {
+  return r.positions[r.ids.indexOf(member)] ?? r.center;
 }
 
 /** The member at a point, 0 if there is none. */
 export function memberAt(r: Ring, point: Point): number {
-  const far = r.spots.map((s) => Math.hypot(s.x - point.x, s.y - point.y));
-  const near = far.indexOf(Math.min(...far));
-  return (far[near] ?? Infinity) <= r.radius + 6 ? (r.ids[near] ?? 0) : 0;
+  const distances = r.positions.map((s) => Math.hypot(s.x - point.x, s.y - point.y));
+  const nearest = distances.indexOf(Math.min(...distances));
+  return (distances[nearest] ?? Infinity) <= r.radius + 6 ? (r.ids[nearest] ?? 0) : 0;
 }
 
 /** Returns the fraction of its path that a message has travelled. A lost message stops halfway. */
-export function progress(message: Pick<Message, "sent" | "arrives" | "lost">, now: number): number {
-  const whole = message.arrives - message.sent;
-  const part = whole <= 0 ? 1 : Math.min(1, Math.max(0, (now - message.sent) / whole));
-  return message.lost ? Math.min(part, 0.5) : part;
+export function messageProgress(message: Pick<Message, "sent" | "arrives" | "lost">, now: number): number {
+  const latency = message.arrives - message.sent;
+  const fraction = latency <= 0 ? 1 : Math.min(1, Math.max(0, (now - message.sent) / latency));
+  return message.lost ? Math.min(fraction, 0.5) : fraction;
 }
 
-export function along(path: Path, part: number): Point {
+export function pointAlong(path: Path, fraction: number): Point {
   return {
-    x: path.from.x + (path.to.x - path.from.x) * part,
-    y: path.from.y + (path.to.y - path.from.y) * part,
+    x: path.from.x + (path.to.x - path.from.x) * fraction,
+    y: path.from.y + (path.to.y - path.from.y) * fraction,
   };
 }
 
@@ -82,13 +82,13 @@ export function heading(path: Path): number {
 }
 
 /** Whether a member's log strip is above it. The badges are then below it. */
-export function stripAbove(r: Ring, member: number): boolean {
+export function isStripAbove(r: Ring, member: number): boolean {
   return stripOffset(r, member).y < 0;
 }
 
 /** Returns the top center of a member's log strip, relative to the member's center. */
 export function stripOffset(r: Ring, member: number): Point {
-  return r.strips[r.ids.indexOf(member)] ?? { x: 0, y: 0 };
+  return r.stripOffsets[r.ids.indexOf(member)] ?? { x: 0, y: 0 };
 }
 
 /** Formats a number for SVG. Two decimals are enough for every screen and keep the SVG small. */
@@ -102,7 +102,7 @@ export function clientPath(
   member: number,
   client: { at: Point; side: 1 | -1; width: number },
 ): Path {
-  const m = spot(r, member);
+  const m = memberPosition(r, member);
   const from = { x: client.at.x - client.side * (client.width / 2 + 2), y: client.at.y };
   const length = Math.hypot(from.x - m.x, from.y - m.y) || 1;
   const rim = Math.min(r.radius + 4, length);

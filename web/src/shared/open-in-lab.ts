@@ -1,9 +1,9 @@
 import type { Player } from "./playback/player";
-import { addressOf } from "./site";
+import { pageUrl } from "./site";
 
 /** Navigates to the lab with the player's run, optionally at a given simulated time. */
 export async function openInLab(player: Player, at?: number): Promise<void> {
-  const { frame } = await player.ask({ kind: "share" });
+  const { frame } = await player.request({ kind: "share" });
   const moment = at === undefined ? "" : `&at=${at / 1e9}s`;
-  location.href = addressOf("lab", `${frame?.link?.slice(1) ?? ""}${moment}`);
+  location.href = pageUrl("lab", `${frame?.link?.slice(1) ?? ""}${moment}`);
 }

@@ -1,21 +1,21 @@
-import { addressOf, type Page } from "./site";
+import { type Page, pageUrl } from "./site";
 
 /** The site's navigation header. The lab has its own. */
-export function Top({ current }: { current?: Page }) {
+export function SiteHeader({ current }: { current?: Page }) {
   return (
     <header class="top">
-      <a class="brand" href={addressOf("front")}>
+      <a class="brand" href={pageUrl("front")}>
         cas<b>taway</b>
       </a>
       <nav>
-        <a href={addressOf("lessons")} aria-current={current === "lessons" ? "page" : undefined}>
+        <a href={pageUrl("lessons")} aria-current={current === "lessons" ? "page" : undefined}>
           Learn
         </a>
-        <a href={addressOf("lab")}>Lab</a>
-        <a href={addressOf("bugs")} aria-current={current === "bugs" ? "page" : undefined}>
+        <a href={pageUrl("lab")}>Lab</a>
+        <a href={pageUrl("bugs")} aria-current={current === "bugs" ? "page" : undefined}>
           Bugs
         </a>
-        <a class="wide" href={addressOf("front", "test")}>
+        <a class="wide" href={pageUrl("front", "test")}>
           Test your own
         </a>
       </nav>

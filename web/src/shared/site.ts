@@ -4,7 +4,7 @@ import { isSingleFile } from "../engine/load";
 export type Page = "front" | "lab" | "bugs" | "lessons";
 
 /** The query string that hides everything but a page's figure, for embedding. */
-const figureOnly = "?figure";
+const figureOnlyQuery = "?figure";
 
 /**
  * Returns the page that a URL without a file name refers to. URLs with a run or other parameters go to the
@@ -13,35 +13,36 @@ const figureOnly = "?figure";
 export function pageOf(search: string, hash: string): Page {
   if (hash.startsWith("#bugs")) return "bugs";
   if (hash.startsWith("#lessons")) return "lessons";
-  const plain = search === "" || search === figureOnly;
+  const plain = search === "" || search === figureOnlyQuery;
   return plain && (hash === "" || hash === "#" || hash === "#test") ? "front" : "lab";
 }
 
 /** The page that the current URL's query and fragment refer to. */
-export const page: Page = typeof location === "undefined" ? "front" : pageOf(location.search, location.hash);
+export const currentPage: Page =
+  typeof location === "undefined" ? "front" : pageOf(location.search, location.hash);
 
 /** Returns the name of the bug or lesson if this is its prerendered page; see build/subpages.ts. */
-function ownPart(): string | undefined {
+function prerenderedSubpage(): string | undefined {
   return typeof document === "undefined" ? undefined : document.documentElement.dataset.part;
 }
 
 /** Returns the name of the bug or lesson in the current URL, "" for none. */
-export function partOf(of: Page): string {
-  return ownPart() ?? location.hash.replace("#", "").replace(`${of}/`, "");
+export function currentSubpage(page: Page): string {
+  return prerenderedSubpage() ?? location.hash.replace("#", "").replace(`${page}/`, "");
 }
 
 /** Returns the URL of a page, or of an item on it: a run, a bug, a lesson, or a section of the front page. */
-export function addressOf(to: Page, part = ""): string {
-  const hasParts = to === "bugs" || to === "lessons";
-  if (isSingleFile()) return hasParts ? `#${to}/${part}` : `#${part || (to === "lab" ? "lab" : "")}`;
-  const top = ownPart() ? "../" : "./";
+export function pageUrl(to: Page, item = ""): string {
+  const hasSubpages = to === "bugs" || to === "lessons";
+  if (isSingleFile()) return hasSubpages ? `#${to}/${item}` : `#${item || (to === "lab" ? "lab" : "")}`;
+  const base = prerenderedSubpage() ? "../" : "./";
   // The development server does not generate pages for individual bugs and lessons.
-  if (hasParts && part && import.meta.env.PROD) return `${top}${to}/${part}.html`;
-  return `${top}${to === "front" ? "" : `${to}.html`}${part && `#${part}`}`;
+  if (hasSubpages && item && import.meta.env.PROD) return `${base}${to}/${item}.html`;
+  return `${base}${to === "front" ? "" : `${to}.html`}${item && `#${item}`}`;
 }
 
 /** Returns the element into which a page is rendered. */
-export function root(): HTMLElement {
+export function rootElement(): HTMLElement {
   const element = document.getElementById("app");
   if (!element) throw new Error("the page has no element for its contents");
   return element;
@@ -49,13 +50,13 @@ export function root(): HTMLElement {
 
 /** Hides everything but the figure if the URL requests it. */
 export function applyFigureOnly(): void {
-  document.documentElement.toggleAttribute("data-figure", location.search === figureOnly);
+  document.documentElement.toggleAttribute("data-figure", location.search === figureOnlyQuery);
 }
 
 /** Returns the HTML that embeds this page's figure elsewhere. */
-export function iframeOf(title: string): string {
+export function embedSnippet(title: string): string {
   const url = new URL(location.href);
-  url.search = figureOnly;
+  url.search = figureOnlyQuery;
   if (url.hash === "#test") url.hash = "";
   return `<iframe src="${url.href}" title="${title}" width="960" height="600" style="border: 0"></iframe>`;
 }

@@ -7,8 +7,8 @@ export interface Size {
 }
 
 /** Tracks the size of an element. Diagrams are laid out in pixels, so that text is never stretched. */
-export function useSize(ref: RefObject<Element | null>, first: Size): Size {
-  const [size, setSize] = useState(first);
+export function useSize(ref: RefObject<Element | null>, initial: Size): Size {
+  const [size, setSize] = useState(initial);
   useLayoutEffect(() => {
     const element = ref.current;
     if (!element || typeof ResizeObserver === "undefined") return;
@@ -26,13 +26,15 @@ export function useSize(ref: RefObject<Element | null>, first: Size): Size {
 }
 
 /** Returns whether a media query currently matches. */
-export function useMedia(query: string): boolean {
-  const [holds, setHolds] = useState(() => typeof matchMedia !== "undefined" && matchMedia(query).matches);
+export function useMediaQuery(query: string): boolean {
+  const [matches, setMatches] = useState(
+    () => typeof matchMedia !== "undefined" && matchMedia(query).matches,
+  );
   useLayoutEffect(() => {
     const list = matchMedia(query);
-    const change = () => setHolds(list.matches);
+    const change = () => setMatches(list.matches);
     list.addEventListener("change", change);
     return () => list.removeEventListener("change", change);
   }, [query]);
-  return holds;
+  return matches;
 }

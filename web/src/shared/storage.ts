@@ -1,5 +1,5 @@
 /** Reads a value from localStorage; null if it is missing. */
-export function stored(name: string): string | null {
+export function readSetting(name: string): string | null {
   try {
     return localStorage.getItem(name);
   } catch {
@@ -8,7 +8,7 @@ export function stored(name: string): string | null {
 }
 
 /** Writes a value to localStorage; null deletes it. */
-export function store(name: string, value: string | null): void {
+export function writeSetting(name: string, value: string | null): void {
   try {
     if (value === null) localStorage.removeItem(name);
     else localStorage.setItem(name, value);

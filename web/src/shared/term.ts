@@ -1,7 +1,7 @@
 /** The number of hues for terms. They repeat, so every entry also shows the number of its term. */
-export const hues = 6;
+export const termHueCount = 6;
 
 /** The CSS class with the hue of a term. */
 export function termClass(term: number): string {
-  return `t${term % hues}`;
+  return `t${term % termHueCount}`;
 }

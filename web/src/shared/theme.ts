@@ -1,9 +1,9 @@
 import { effect, signal } from "@preact/signals";
-import { store, stored } from "./storage";
+import { readSetting, writeSetting } from "./storage";
 
 export type Theme = "auto" | "light" | "dark";
 
-const key = "castaway.theme";
+const themeKey = "castaway.theme";
 const presenterKey = "castaway.presenter";
 
 /** The chosen theme; auto follows the system. */
@@ -13,24 +13,24 @@ export const theme = signal<Theme>(storedTheme());
  * Whether the presenter theme is on: larger text, more contrast, one pane at a time. It can be light or
  * dark.
  */
-export const presenter = signal(stored(presenterKey) === "on");
+export const presenter = signal(readSetting(presenterKey) === "on");
 
 /** Whether only one pane is visible at a time, as on phones and in the presenter theme. */
-export const single = signal(false);
+export const singlePane = signal(false);
 
 function storedTheme(): Theme {
-  const value = stored(key);
+  const value = readSetting(themeKey);
   return value === "light" || value === "dark" ? value : "auto";
 }
 
 /** The active theme: light or dark. */
-export function resolved(): "light" | "dark" {
+export function resolvedTheme(): "light" | "dark" {
   if (theme.value !== "auto") return theme.value;
   return matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light";
 }
 
 export function toggleTheme(): void {
-  theme.value = resolved() === "dark" ? "light" : "dark";
+  theme.value = resolvedTheme() === "dark" ? "light" : "dark";
 }
 
 export function togglePresenter(): void {
@@ -43,22 +43,22 @@ export function applyTheme(): void {
   const narrow = matchMedia("(max-width: 900px)");
   effect(() => {
     root.dataset.theme = theme.value;
-    store(key, theme.value === "auto" ? null : theme.value);
+    writeSetting(themeKey, theme.value === "auto" ? null : theme.value);
   });
   effect(() => {
     root.toggleAttribute("data-presenter", presenter.value);
-    store(presenterKey, presenter.value ? "on" : null);
+    writeSetting(presenterKey, presenter.value ? "on" : null);
     measure();
   });
   function measure(): void {
-    single.value = narrow.matches || presenter.value;
-    root.toggleAttribute("data-single", single.value);
-    root.style.setProperty("--zoom", String(presenter.value ? magnified(innerWidth, innerHeight) : 1));
+    singlePane.value = narrow.matches || presenter.value;
+    root.toggleAttribute("data-single", singlePane.value);
+    root.style.setProperty("--zoom", String(presenter.value ? presenterZoom(innerWidth, innerHeight) : 1));
   }
   addEventListener("resize", measure);
 }
 
 /** The zoom of the presenter theme: 14 pixels become 24 at 1280 by 720, and more on larger screens. */
-export function magnified(width: number, height: number): number {
+export function presenterZoom(width: number, height: number): number {
   return Math.max(1, (24 / 14) * Math.min(width / 1280, height / 720));
 }

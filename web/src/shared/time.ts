@@ -4,7 +4,7 @@ export const millisecond = 1e6;
 export const second = 1e9;
 
 /** The highest speed: as fast as the engine can simulate. */
-export const fastest = Number.POSITIVE_INFINITY;
+export const maxSpeed = Number.POSITIVE_INFINITY;
 
 /** The speeds to choose from, in simulated seconds per second. */
 export const speeds: readonly { label: string; value: number }[] = [
@@ -21,14 +21,14 @@ export const speeds: readonly { label: string; value: number }[] = [
   { label: "2", value: 2 },
   { label: "5", value: 5 },
   { label: "10", value: 10 },
-  { label: "fastest", value: fastest },
+  { label: "fastest", value: maxSpeed },
 ];
 
 /** Slow enough to follow a message, which travels for some milliseconds. */
 export const defaultSpeed = 1 / 50;
 
 /** Formats a time: "4.812 s", "2 min 03.500 s". */
-export function clock(time: number): string {
+export function formatTime(time: number): string {
   const thousandths = Math.floor(Math.max(0, time) / millisecond);
   const minutes = Math.floor(thousandths / 60_000);
   const rest = ((thousandths % 60_000) / 1000).toFixed(3);
@@ -36,7 +36,7 @@ export function clock(time: number): string {
 }
 
 /** Formats a label of the time axis, without unnecessary digits: "0 s", "2.5 s", "200 ms", "3 min". */
-export function mark(time: number): string {
+export function formatTick(time: number): string {
   if (time === 0) return "0 s";
   if (time < second) return `${round(time / millisecond)} ms`;
   if (time < 60 * second || time % (60 * second) !== 0) return `${round(time / second)} s`;
@@ -48,7 +48,7 @@ function round(value: number): number {
 }
 
 /** Formats a length of time: "1.2 s", "35 ms", "350 µs". */
-export function duration(time: number): string {
+export function formatDuration(time: number): string {
   if (time >= second) return `${round(Math.round(time / (second / 100)) / 100)} s`;
   if (time >= millisecond) return `${Math.round(time / (millisecond / 10)) / 10} ms`;
   return `${Math.max(0, Math.round(time / 1000))} µs`;

@@ -16,11 +16,11 @@ export interface CommandLineProps {
 
 /** An input line for etcdctl's commands, with completion and history. */
 export function CommandLine({ player, input, text, label, onText, onSend, history }: CommandLineProps) {
-  const { choices, active, ask, close, move } = useCompletions(player);
-  const recall = useRecall(history, onText);
+  const { choices, active, complete, close, move } = useCompletions(player);
+  const recall = useCommandHistory(history, onText);
   const accept = (choice: Completion) => {
     onText(choice.text);
-    ask(choice.text);
+    complete(choice.text);
     input.current?.focus();
   };
   const send = () => {
@@ -28,7 +28,7 @@ export function CommandLine({ player, input, text, label, onText, onSend, histor
     recall.reset();
     onSend();
   };
-  const press = (event: KeyboardEvent) => {
+  const onKeyDown = (event: KeyboardEvent) => {
     const chosen = choices[active];
     if (event.key === "Escape") {
       close(); // also discards completions that are still in flight
@@ -53,7 +53,7 @@ export function CommandLine({ player, input, text, label, onText, onSend, histor
       }}
     >
       <div class="combo">
-        <Choices choices={choices} active={active} onPick={accept} />
+        <CompletionList choices={choices} active={active} onPick={accept} />
         <input
           ref={input}
           id="command"
@@ -71,10 +71,10 @@ export function CommandLine({ player, input, text, label, onText, onSend, histor
           spellcheck={false}
           onInput={(event) => {
             onText(event.currentTarget.value);
-            ask(event.currentTarget.value);
+            complete(event.currentTarget.value);
           }}
           onBlur={close}
-          onKeyDown={press}
+          onKeyDown={onKeyDown}
         />
       </div>
       <button type="submit">Send</button>
@@ -82,13 +82,13 @@ export function CommandLine({ player, input, text, label, onText, onSend, histor
   );
 }
 
-interface ChoicesProps {
+interface CompletionListProps {
   choices: readonly Completion[];
   active: number;
   onPick: (choice: Completion) => void;
 }
 
-function Choices({ choices, active, onPick }: ChoicesProps) {
+function CompletionList({ choices, active, onPick }: CompletionListProps) {
   return (
     // The input keeps the focus and refers to the active option.
     <div id="completions" role="listbox" aria-label="Suggestions" tabIndex={-1} hidden={choices.length === 0}>
@@ -118,26 +118,26 @@ function Choices({ choices, active, onPick }: ChoicesProps) {
 function useCompletions(player: Player) {
   const [choices, setChoices] = useState<readonly Completion[]>([]);
   const [active, setActive] = useState(-1);
-  const asked = useRef(0);
+  const latestRequest = useRef(0);
   const show = (list: readonly Completion[]) => {
     setChoices(list);
     setActive(-1);
   };
-  const ask = async (text: string) => {
-    const now = ++asked.current;
+  const complete = async (text: string) => {
+    const request = ++latestRequest.current;
     if (text.trim() === "") {
       show([]);
       return;
     }
-    const { frame } = await player.ask({ kind: "complete", text });
-    if (now === asked.current) show(frame?.completions ?? []);
+    const { frame } = await player.request({ kind: "complete", text });
+    if (request === latestRequest.current) show(frame?.completions ?? []);
   };
   return {
     choices,
     active,
-    ask: (text: string) => void ask(text),
+    complete: (text: string) => void complete(text),
     close: () => {
-      asked.current++;
+      latestRequest.current++;
       show([]);
     },
     /** Cycles through the options and the input line itself. */
@@ -149,7 +149,7 @@ function useCompletions(player: Player) {
 }
 
 /** The arrow keys recall earlier commands, as in a shell. */
-function useRecall(history: readonly string[], show: (text: string) => void) {
+function useCommandHistory(history: readonly string[], show: (text: string) => void) {
   const back = useRef(0);
   return {
     reset: () => {

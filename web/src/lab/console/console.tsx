@@ -1,19 +1,26 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Frame, Op, Problem, Watcher } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
-import { ready } from "../state/console-prefill";
-import { useOf, usePaced } from "../ui/frame-hooks";
-import { Panel, Title } from "../ui/panel";
-import { Request } from "../ui/request";
+import { consolePrefill } from "../state/console-prefill";
+import { useFrameSelector, useTextFrame } from "../ui/frame-hooks";
+import { Panel, PanelTitle } from "../ui/panel";
+import { RequestText } from "../ui/request";
 import { CommandLine } from "./command-line";
-import { answer, exchanges, nextName, speakers, withClient, you } from "./transcript";
+import {
+  clientNames,
+  clientOps,
+  defaultClient,
+  describeOutcome,
+  nextClientName,
+  withClient,
+} from "./transcript";
 
 /** Example commands. They only fill the input line, so that the user can read and change them. */
-const examples: readonly { word: string; text: string }[] = [
-  { word: "put", text: "put counter 5" },
-  { word: "get", text: "get counter" },
+const examples: readonly { label: string; text: string }[] = [
+  { label: "put", text: "put counter 5" },
+  { label: "get", text: "get counter" },
   {
-    word: "txn",
+    label: "txn",
     text: `txn --compare 'value("counter") = "5"' --then 'put counter 6' --else 'get counter'`,
   },
 ];
@@ -29,19 +36,19 @@ export interface ConsoleProps {
 export function Console({ player, member, onMember }: ConsoleProps) {
   const input = useRef<HTMLInputElement>(null);
   const [text, setText] = useState("");
-  const [chosen, setClient] = useState(you);
+  const [chosen, setClient] = useState(defaultClient);
   const [problem, setProblem] = useState<Problem | null>(null);
-  useOf(player, choices);
-  const frame = usePaced(player, chosen === you ? "console" : "time", "store");
-  const client = speakers(frame).includes(chosen) ? chosen : you;
-  const ops = exchanges(frame, client);
+  useFrameSelector(player, selectOptionsKey);
+  const frame = useTextFrame(player, chosen === defaultClient ? "console" : "time", "store");
+  const client = clientNames(frame).includes(chosen) ? chosen : defaultClient;
+  const ops = clientOps(frame, client);
   const name = frame.members.find((m) => m.id === member)?.name ?? "leader";
   const send = async () => {
     const command = text.trim();
     if (command === "") return;
-    const refused = await player.act(`client ${client}@${name} ${command}`);
-    setProblem(refused ?? null);
-    if (refused) return;
+    const rejection = await player.act(`client ${client}@${name} ${command}`);
+    setProblem(rejection ?? null);
+    if (rejection) return;
     // The user may have typed the next command while the engine was busy.
     setText((current) => (current === text ? "" : current));
     player.play();
@@ -51,15 +58,15 @@ export function Console({ player, member, onMember }: ConsoleProps) {
     input.current?.focus();
   };
   useEffect(() => {
-    if (ready.value === null) return;
-    fill(ready.value);
-    ready.value = null;
-  }, [ready.value]);
+    if (consolePrefill.value === null) return;
+    fill(consolePrefill.value);
+    consolePrefill.value = null;
+  }, [consolePrefill.value]);
   return (
     <Panel
       class="console"
       label="Console"
-      folds="console"
+      collapseKey="console"
       bar={<Examples onPick={fill} />}
       aside={
         <>
@@ -68,7 +75,7 @@ export function Console({ player, member, onMember }: ConsoleProps) {
         </>
       }
     >
-      <Answers ops={ops} client={client} frame={frame} typed={useTyped(player, text)} />
+      <Transcript ops={ops} client={client} frame={frame} txnPreview={useTxnPreview(player, text)} />
       {problem && (
         <p class="problem" role="alert">
           {problem.text}
@@ -88,18 +95,18 @@ export function Console({ player, member, onMember }: ConsoleProps) {
 }
 
 /** Returns a key that changes whenever the options of the client or member select do. */
-function choices(frame: Frame): string {
-  return [...speakers(frame), ...frame.members.map((m) => `${m.name} ${m.role}`)].join();
+function selectOptionsKey(frame: Frame): string {
+  return [...clientNames(frame), ...frame.members.map((m) => `${m.name} ${m.role}`)].join();
 }
 
 function Examples({ onPick }: { onPick: (text: string) => void }) {
   return (
     <>
-      <Title label="Console" folds="console" />
+      <PanelTitle label="Console" collapseKey="console" />
       <div class="examples">
         {examples.map((example) => (
-          <button key={example.word} type="button" title={example.text} onClick={() => onPick(example.text)}>
-            {example.word}
+          <button key={example.label} type="button" title={example.text} onClick={() => onPick(example.text)}>
+            {example.label}
           </button>
         ))}
       </div>
@@ -108,7 +115,7 @@ function Examples({ onPick }: { onPick: (text: string) => void }) {
 }
 
 /** The value of the option that adds a client. */
-const another = "\0";
+const addClientOption = "\0";
 
 interface ClientSelectProps {
   frame: Frame;
@@ -120,11 +127,11 @@ interface ClientSelectProps {
 /** Selects the client: "you", one of the scenario, or a new one. */
 function ClientSelect({ frame, player, value, onChange }: ClientSelectProps) {
   const choose = async (name: string) => {
-    if (name !== another) {
+    if (name !== addClientOption) {
       onChange(name);
       return;
     }
-    const fresh = nextName(frame);
+    const fresh = nextClientName(frame);
     if (!(await player.edit(withClient(frame.scenario ?? "", fresh)))) onChange(fresh);
   };
   return (
@@ -134,23 +141,23 @@ function ClientSelect({ frame, player, value, onChange }: ClientSelectProps) {
       value={value}
       onChange={(event) => void choose(event.currentTarget.value)}
     >
-      {speakers(frame).map((name) => (
+      {clientNames(frame).map((name) => (
         <option key={name} value={name}>
           {name}
         </option>
       ))}
-      <option value={another}>add a client</option>
+      <option value={addClientOption}>add a client</option>
     </select>
   );
 }
 
-interface SelectProps {
+interface MemberSelectProps {
   frame: Frame;
   value: number;
   onChange: (member: number) => void;
 }
 
-function MemberSelect({ frame, value, onChange }: SelectProps) {
+function MemberSelect({ frame, value, onChange }: MemberSelectProps) {
   return (
     <label class="pick">
       → <span class="unseen">Send to</span>
@@ -167,16 +174,16 @@ function MemberSelect({ frame, value, onChange }: SelectProps) {
   );
 }
 
-interface AnswersProps {
+interface TranscriptProps {
   ops: Op[];
   client: string;
   frame: Frame;
   /** The transaction that is being typed, or "". */
-  typed: string;
+  txnPreview: string;
 }
 
 /** The requests and responses, and a preview of the transaction being typed. Scrolls to the newest entry. */
-function Answers({ ops, client, frame, typed }: AnswersProps) {
+function Transcript({ ops, client, frame, txnPreview }: TranscriptProps) {
   const box = useRef<HTMLDivElement>(null);
   const newest = ops.at(-1);
   const watches = frame.store.watchers.filter((w) => w.client === client);
@@ -188,14 +195,14 @@ function Answers({ ops, client, frame, typed }: AnswersProps) {
     newest?.outcome,
     newest?.response,
     watches.map((w) => `${w.span} ${w.received}`).join(),
-    typed,
+    txnPreview,
   ]);
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable.
     <div class="answers" ref={box} role="log" aria-label="Answers" tabIndex={0}>
       {ops.length === 0 && watches.length === 0 && (
         <p class="empty">
-          {client === you
+          {client === defaultClient
             ? "put writes a key, get reads it, txn checks a condition first."
             : `${client} has not sent anything yet.`}
         </p>
@@ -206,9 +213,9 @@ function Answers({ ops, client, frame, typed }: AnswersProps) {
       {watches.map((watch) => (
         <Watch key={watch.span} watch={watch} to={name(watch.member)} />
       ))}
-      {typed !== "" && (
+      {txnPreview !== "" && (
         <div class="typed" aria-hidden="true">
-          <Request text={typed} />
+          <RequestText text={txnPreview} />
         </div>
       )}
     </div>
@@ -220,11 +227,11 @@ function Exchange({ op, to }: { op: Op; to: string }) {
     <div class={`exchange ${op.outcome}`}>
       <div class="request">
         <b>
-          {op.client || you} → {to}
+          {op.client || defaultClient} → {to}
         </b>{" "}
-        <Request text={op.request} outcome={op.outcome} />
+        <RequestText text={op.request} outcome={op.outcome} />
       </div>
-      <div class="answer">{answer(op)}</div>
+      <div class="answer">{describeOutcome(op)}</div>
     </div>
   );
 }
@@ -255,19 +262,19 @@ function Watch({ watch, to }: { watch: Watcher; to: string }) {
 /**
  * Returns the transaction being typed, formatted like Op.request; "" if there is none or it is incomplete.
  */
-function useTyped(player: Player, text: string): string {
-  const [words, setWords] = useState("");
+function useTxnPreview(player: Player, text: string): string {
+  const [preview, setPreview] = useState("");
   useEffect(() => {
-    let gone = false;
-    const ask = async () => {
-      const { frame } = await player.ask({ kind: "complete", text });
-      if (!gone) setWords(frame?.txnPreview ?? "");
+    let cancelled = false;
+    const load = async () => {
+      const { frame } = await player.request({ kind: "complete", text });
+      if (!cancelled) setPreview(frame?.txnPreview ?? "");
     };
-    if (/^\s*txn\s/.test(text)) void ask();
-    else setWords("");
+    if (/^\s*txn\s/.test(text)) void load();
+    else setPreview("");
     return () => {
-      gone = true;
+      cancelled = true;
     };
   }, [text, player]);
-  return words;
+  return preview;
 }

@@ -1,37 +1,37 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Problem } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
-import { unopened } from "../state/draft";
-import { chosen } from "../state/examples";
-import { place } from "../state/open-scenario";
-import { usePaced } from "../ui/frame-hooks";
+import { draft } from "../state/draft";
+import { currentExample } from "../state/examples";
+import { formatPosition } from "../state/open-scenario";
+import { useTextFrame } from "../ui/frame-hooks";
 
-export interface ScenarioProps {
+export interface ScenarioEditorProps {
   player: Player;
 }
 
 /** An editor for the run's scenario, which includes the user's actions. Errors are shown inline. */
-export function ScenarioView({ player }: ScenarioProps) {
-  const { scenario: text = "" } = usePaced(player, "scenario");
+export function ScenarioEditor({ player }: ScenarioEditorProps) {
+  const { scenario: text = "" } = useTextFrame(player, "scenario");
   const area = useRef<HTMLTextAreaElement>(null);
-  const edited = unopened.value;
+  const edited = draft.value;
   const problem = edited?.problem ?? null;
-  const submit = async (how: (text: string) => Promise<Problem | undefined>) => {
-    const refused = await how(edited?.text ?? text);
-    if (!refused && edited) chosen.value = "";
+  const submit = async (send: (text: string) => Promise<Problem | undefined>) => {
+    const rejection = await send(edited?.text ?? text);
+    if (!rejection && edited) currentExample.value = "";
     // Keep what the user has typed while the engine was busy.
-    if (unopened.peek()?.text !== edited?.text) return;
-    if (!refused) {
-      unopened.value = null;
+    if (draft.peek()?.text !== edited?.text) return;
+    if (!rejection) {
+      draft.value = null;
       return;
     }
-    unopened.value = { text: edited?.text ?? text, problem: refused };
-    if (area.current) goTo(area.current, refused);
+    draft.value = { text: edited?.text ?? text, problem: rejection };
+    if (area.current) moveCursorTo(area.current, rejection);
   };
   const run = async (text: string) => {
-    const refused = await player.open(text);
-    if (!refused) player.play();
-    return refused;
+    const rejection = await player.open(text);
+    if (!rejection) player.play();
+    return rejection;
   };
   const apply = () => void submit((t) => player.edit(t));
   return (
@@ -41,7 +41,7 @@ export function ScenarioView({ player }: ScenarioProps) {
         text={edited?.text ?? text}
         problem={problem}
         onText={(changed) => {
-          unopened.value = changed === text ? null : { text: changed, problem: null };
+          draft.value = changed === text ? null : { text: changed, problem: null };
         }}
         onApply={apply}
       />
@@ -62,7 +62,7 @@ export function ScenarioView({ player }: ScenarioProps) {
           type="button"
           disabled={!edited}
           onClick={() => {
-            unopened.value = null;
+            draft.value = null;
           }}
         >
           Undo changes
@@ -90,21 +90,21 @@ interface EditorProps {
 function Editor({ area, text, problem, onText, onApply }: EditorProps) {
   const gutter = useRef<HTMLDivElement>(null);
   const [scroll, setScroll] = useState({ top: 0, left: 0 });
-  const wrong = problem && problem.line > 0 ? problem : null;
+  const error = problem && problem.line > 0 ? problem : null;
   useEffect(() => {
     if (gutter.current) gutter.current.scrollTop = scroll.top;
   }, [scroll.top]);
   return (
     <div class="editor">
       <div class="gutter" ref={gutter} aria-hidden="true">
-        <Numbers count={text.split("\n").length} wrong={wrong?.line ?? 0} />
+        <LineNumbers count={text.split("\n").length} errorLine={error?.line ?? 0} />
       </div>
       <div class="text">
         <textarea
           ref={area}
           aria-label="Scenario"
-          aria-invalid={wrong !== null}
-          aria-errormessage={wrong ? "scenario-problem" : undefined}
+          aria-invalid={error !== null}
+          aria-errormessage={error ? "scenario-problem" : undefined}
           wrap="off"
           spellcheck={false}
           autocapitalize="off"
@@ -119,20 +119,20 @@ function Editor({ area, text, problem, onText, onApply }: EditorProps) {
             onApply();
           }}
         />
-        {wrong && <WrongPlace problem={wrong} scroll={scroll} />}
+        {error && <InlineError problem={error} scroll={scroll} />}
       </div>
     </div>
   );
 }
 
 /** Caps the line numbers rendered, so that a huge scenario does not freeze the tab. */
-const mostNumbers = 10_000;
+const maxLineNumbers = 10_000;
 
-function Numbers({ count, wrong }: { count: number; wrong: number }) {
+function LineNumbers({ count, errorLine }: { count: number; errorLine: number }) {
   return (
     <>
-      {Array.from({ length: Math.min(count, mostNumbers) }, (_, i) => i + 1).map((n) => (
-        <div key={n} class={n === wrong ? "wrong" : undefined}>
+      {Array.from({ length: Math.min(count, maxLineNumbers) }, (_, i) => i + 1).map((n) => (
+        <div key={n} class={n === errorLine ? "wrong" : undefined}>
           {n}
         </div>
       ))}
@@ -145,7 +145,7 @@ const lineHeight = 20;
 const padding = 10;
 
 /** Shows an error below its position in the text. */
-function WrongPlace({ problem, scroll }: { problem: Problem; scroll: { top: number; left: number } }) {
+function InlineError({ problem, scroll }: { problem: Problem; scroll: { top: number; left: number } }) {
   const top = padding + problem.line * lineHeight - scroll.top;
   const column = Math.min(60, Math.max(0, problem.column - 1));
   return (
@@ -154,7 +154,7 @@ function WrongPlace({ problem, scroll }: { problem: Problem; scroll: { top: numb
       style={{ top: `${top}px`, left: `calc(${padding - scroll.left}px + ${column}ch)` }}
     >
       <p id="scenario-problem" class="problem" role="alert">
-        <b>{place(problem)}</b>
+        <b>{formatPosition(problem)}</b>
         {problem.text}
       </p>
     </div>
@@ -162,7 +162,7 @@ function WrongPlace({ problem, scroll }: { problem: Problem; scroll: { top: numb
 }
 
 /** Moves the cursor to an error. */
-function goTo(area: HTMLTextAreaElement, { line, column }: Problem): void {
+function moveCursorTo(area: HTMLTextAreaElement, { line, column }: Problem): void {
   if (line < 1) return;
   const before = area.value.split("\n").slice(0, line - 1);
   const start = before.reduce((sum, l) => sum + l.length + 1, 0) + Math.max(0, column - 1);

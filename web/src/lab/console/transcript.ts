@@ -1,7 +1,7 @@
 import type { Frame, Op, OpOutcome } from "../../engine/types";
 
 /** The fallback text for an operation that has no response text. */
-const wordless: Record<OpOutcome, string> = {
+const outcomeTexts: Record<OpOutcome, string> = {
   pending: "waiting for an answer",
   succeeded: "done",
   failed: "not done: a comparison failed",
@@ -10,35 +10,35 @@ const wordless: Record<OpOutcome, string> = {
 };
 
 /** Describes how an operation ended. */
-export function answer(op: Pick<Op, "outcome" | "response">): string {
-  return op.response || wordless[op.outcome];
+export function describeOutcome(op: Pick<Op, "outcome" | "response">): string {
+  return op.response || outcomeTexts[op.outcome];
 }
 
 /** The client that sends the commands of the console unless another one is chosen. */
-export const you = "you";
+export const defaultClient = "you";
 
 /** The maximum number of operations that are listed. */
-const most = 100;
+const maxOps = 100;
 
 /** The operations of a client up to the playhead, oldest first. */
-export function exchanges(frame: Frame, client: string): Op[] {
-  if (client === you) return frame.console;
+export function clientOps(frame: Frame, client: string): Op[] {
+  if (client === defaultClient) return frame.console;
   return (frame.tracks?.ops ?? [])
     .filter((op) => op.client === client && op.call <= frame.time)
-    .slice(-most)
+    .slice(-maxOps)
     .map((op) => (op.return > frame.time ? { ...op, outcome: "pending", response: "", return: 0 } : op));
 }
 
 /** The clients that can send commands, "you" first. */
-export function speakers(frame: Frame): string[] {
-  const others = (frame.tracks?.clients ?? []).filter((name) => name !== you);
-  return [you, ...others];
+export function clientNames(frame: Frame): string[] {
+  const others = (frame.tracks?.clients ?? []).filter((name) => name !== defaultClient);
+  return [defaultClient, ...others];
 }
 
 /** The name for a new client: you2, you3, … */
-export function nextName(frame: Frame): string {
-  const taken = new Set(speakers(frame));
-  for (let n = 2; ; n++) if (!taken.has(`${you}${n}`)) return `${you}${n}`;
+export function nextClientName(frame: Frame): string {
+  const taken = new Set(clientNames(frame));
+  for (let n = 2; ; n++) if (!taken.has(`${defaultClient}${n}`)) return `${defaultClient}${n}`;
 }
 
 /** Adds a manual client, which has no workload, to a scenario. */

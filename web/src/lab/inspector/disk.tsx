@@ -1,7 +1,7 @@
 import type { File } from "../../engine/types";
 
 /** The number of sectors that fit in one row. */
-const shown = 44;
+const maxSectors = 44;
 
 /** The files of a member, as seen through the page cache and as stored on disk. */
 export function DiskView({ files }: { files: File[] }) {
@@ -22,13 +22,13 @@ function FileView({ file }: { file: File }) {
     <div class="file">
       <h3>{file.name}</h3>
       <p class="quiet">
-        {bytes(file.cached)} in the page cache, {bytes(file.durable)} on disk
-        {unsynced > 0 && `: a crash may lose ${bytes(unsynced)}`}
+        {formatBytes(file.cached)} in the page cache, {formatBytes(file.durable)} on disk
+        {unsynced > 0 && `: a crash may lose ${formatBytes(unsynced)}`}
       </p>
       {file.sectors !== "" && <Sectors sectors={file.sectors} />}
       {file.records.length > 0 && (
         <ol aria-label={`Newest records of ${file.name}`}>
-          {keyed(file.records).map(({ key, record }) => (
+          {withKeys(file.records).map(({ key, record }) => (
             <li key={key}>{record}</li>
           ))}
         </ol>
@@ -38,7 +38,7 @@ function FileView({ file }: { file: File }) {
 }
 
 /** Adds unique keys to records. Equal records are numbered. */
-function keyed(records: string[]): { key: string; record: string }[] {
+function withKeys(records: string[]): { key: string; record: string }[] {
   const seen = new Map<string, number>();
   return records.map((record) => {
     const count = (seen.get(record) ?? 0) + 1;
@@ -49,7 +49,7 @@ function keyed(records: string[]): { key: string; record: string }[] {
 
 /** The last sectors in two rows: what the process reads, and what would be left after a crash. */
 function Sectors({ sectors }: { sectors: string }) {
-  const last = [...sectors].slice(-shown);
+  const last = [...sectors].slice(-maxSectors);
   const earlier = sectors.length - last.length;
   const width = 76 + last.length * 8;
   return (
@@ -59,7 +59,7 @@ function Sectors({ sectors }: { sectors: string }) {
       width={width}
       height="32"
       role="img"
-      aria-label={inWords(sectors)}
+      aria-label={describeSectors(sectors)}
     >
       <text x="0" y="11">
         page cache
@@ -87,7 +87,7 @@ function Sectors({ sectors }: { sectors: string }) {
   );
 }
 
-function inWords(sectors: string): string {
+function describeSectors(sectors: string): string {
   const count = (state: string) => [...sectors].filter((s) => s === state).length;
   const parts = [`${count("d")} durable`];
   if (count("c") > 0) parts.push(`${count("c")} only in the page cache`);
@@ -96,6 +96,6 @@ function inWords(sectors: string): string {
 }
 
 /** Formats a size. */
-function bytes(n: number): string {
+function formatBytes(n: number): string {
   return n < 10_000 ? `${n} B` : `${Math.round(n / 1024)} KiB`;
 }

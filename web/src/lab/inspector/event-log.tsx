@@ -1,23 +1,23 @@
 import { useState } from "preact/hooks";
 import type { TraceLine } from "../../engine/types";
-import { shownLines } from "../../shared/event-log";
+import { visibleLines } from "../../shared/event-log";
 import type { Player } from "../../shared/playback/player";
-import { clock } from "../../shared/time";
-import { usePaced } from "../ui/frame-hooks";
+import { formatTime } from "../../shared/time";
+import { useTextFrame } from "../ui/frame-hooks";
 import { Panel } from "../ui/panel";
 
 /** The newest important events, the last one at the top. Each has a button that goes to its time. */
-export function Story({ player }: { player: Player }) {
-  const { trace: story } = usePaced(player, "trace");
+export function EventLog({ player }: { player: Player }) {
+  const { trace: story } = useTextFrame(player, "trace");
   const [all, setAll] = useState(false);
-  const lines = shownLines(story, all);
+  const lines = visibleLines(story, all);
   // Numbers lines with the same time, so that their keys stay the same when older lines disappear.
   const nth = (time: number, i: number) => lines.findLastIndex((l) => l.line.time === time) - i;
   return (
     <Panel
       class="story"
       label="Story"
-      folds="story"
+      collapseKey="story"
       aside={
         <button
           type="button"
@@ -32,13 +32,13 @@ export function Story({ player }: { player: Player }) {
     >
       <div class="story-list">
         <ol aria-label="Newest events first">
-          {lines.map(({ line, before }, i) => (
+          {lines.map(({ line, hiddenBefore }, i) => (
             <li key={`${line.time} ${nth(line.time, i)}`} class={line.kind}>
               <button type="button" title="Go to this moment" onClick={() => void player.seek(line.time)}>
-                {clock(line.time)}
+                {formatTime(line.time)}
               </button>{" "}
               {line.text}
-              {before > 0 && <p class="before">{earlier(line, before)}</p>}
+              {hiddenBefore > 0 && <p class="before">{describeHidden(line, hiddenBefore)}</p>}
             </li>
           ))}
         </ol>
@@ -48,7 +48,7 @@ export function Story({ player }: { player: Player }) {
   );
 }
 
-function earlier({ kind }: TraceLine, count: number): string {
+function describeHidden({ kind }: TraceLine, count: number): string {
   const word = kind === "refused" ? "refusal" : "answer";
   return `and ${count} earlier ${word}${count === 1 ? "" : "s"}`;
 }

@@ -1,6 +1,6 @@
 import type { Lease, Member, Watcher } from "../../engine/types";
 import { px } from "../../shared/geometry";
-import { duration } from "../../shared/time";
+import { formatDuration } from "../../shared/time";
 
 /** The leases, and when each expires if nobody keeps it alive. */
 export function Leases({ leases }: { leases: Lease[] }) {
@@ -21,7 +21,7 @@ export function Leases({ leases }: { leases: Lease[] }) {
             <tr key={lease.id}>
               <td title={lease.id}>{lease.id}</td>
               <td>
-                <Remaining lease={lease} />
+                <RemainingTtl lease={lease} />
               </td>
               <td title={lease.keys.join(" ")}>{lease.keys.join(" ") || "none"}</td>
             </tr>
@@ -32,16 +32,16 @@ export function Leases({ leases }: { leases: Lease[] }) {
   );
 }
 
-function Remaining({ lease }: { lease: Lease }) {
-  if (lease.remaining < 0) return <>waits for a leader (of {duration(lease.ttl)})</>;
-  const part = lease.ttl > 0 ? Math.min(1, lease.remaining / lease.ttl) : 0;
+function RemainingTtl({ lease }: { lease: Lease }) {
+  if (lease.remaining < 0) return <>waits for a leader (of {formatDuration(lease.ttl)})</>;
+  const fraction = lease.ttl > 0 ? Math.min(1, lease.remaining / lease.ttl) : 0;
   return (
     <span class="remaining">
       <svg width="48" height="8" viewBox="0 0 48 8" aria-hidden="true">
         <rect class="rest-ground" x=".5" y=".5" width="47" height="7" />
-        <rect class="rest" width={px(48 * part)} height="8" />
+        <rect class="rest" width={px(48 * fraction)} height="8" />
       </svg>
-      {duration(lease.remaining)} of {duration(lease.ttl)}
+      {formatDuration(lease.remaining)} of {formatDuration(lease.ttl)}
     </span>
   );
 }

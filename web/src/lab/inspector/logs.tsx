@@ -1,29 +1,29 @@
 import { useRef } from "preact/hooks";
 import type { Member } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
-import { useMedia, useSize } from "../../shared/size";
+import { useMediaQuery, useSize } from "../../shared/size";
 import { termClass } from "../../shared/term";
 import { Deferred } from "../ui/deferred";
 import { Memo } from "../ui/memo";
 
 /** The number of columns, and the number on wide screens. */
-const fewColumns = 7;
-const manyColumns = 10;
+const defaultColumns = 7;
+const wideColumns = 10;
 
 /** Widths from the style sheet, in pixels: the name column, a cell's border and padding, and a character. */
 const namesWidth = 64;
-const cellFrame = 15;
-const letterWidth = 6.6;
+const cellInset = 15;
+const charWidth = 6.6;
 
 /** The number of rows, including the header, that are rendered in one animation frame. */
-const rowsAtOnce = 2;
+const rowsPerFrame = 2;
 
 /** All logs, aligned by index, so that differences are visible. */
 export function Logs({ members, player }: { members: Member[]; player: Player }) {
   const box = useRef<HTMLElement>(null);
   const { width } = useSize(box, { width: 464, height: 0 });
-  const indexes = shownIndexes(members, useMedia("(min-width: 1700px)") ? manyColumns : undefined);
-  const letters = Math.round(((width - namesWidth) / indexes.length - cellFrame) / letterWidth);
+  const indexes = visibleIndexes(members, useMediaQuery("(min-width: 1700px)") ? wideColumns : undefined);
+  const maxChars = Math.round(((width - namesWidth) / indexes.length - cellInset) / charWidth);
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable.
     <section class="scroll logs" ref={box} tabIndex={0} aria-label="Logs by index">
@@ -42,14 +42,14 @@ export function Logs({ members, player }: { members: Member[]; player: Player })
           </thead>
           <tbody>
             {members.map((member, i) => (
-              <Deferred key={member.id} player={player} by={Math.floor((i + 1) / rowsAtOnce)}>
+              <Deferred key={member.id} player={player} frames={Math.floor((i + 1) / rowsPerFrame)}>
                 {() => (
                   <tr>
                     <th scope="row">
                       {member.name} <span class={`role-mark ${member.role}`}>{roleMark(member)}</span>
                     </th>
                     {indexes.map((index, k) => (
-                      <Cell key={k} member={member} index={index} letters={letters} />
+                      <Cell key={k} member={member} index={index} maxChars={maxChars} />
                     ))}
                   </tr>
                 )}
@@ -63,7 +63,7 @@ export function Logs({ members, player }: { members: Member[]; player: Player })
 }
 
 /** The indexes to show: the newest ones of all members. Short logs leave empty columns. */
-export function shownIndexes(members: Member[], columns = fewColumns): number[] {
+export function visibleIndexes(members: Member[], columns = defaultColumns): number[] {
   const all = members.flatMap((m) => m.log.map((e) => e.index));
   const start = all.length === 0 ? 1 : Math.max(Math.min(...all), Math.max(...all) - columns + 1);
   return Array.from({ length: columns }, (_, i) => start + i);
@@ -84,16 +84,16 @@ function roleMark(member: Member): string {
   }
 }
 
-function Cell({ member, index, letters }: { member: Member; index: number; letters: number }) {
+function Cell({ member, index, maxChars }: { member: Member; index: number; maxChars: number }) {
   const entry = member.log.find((e) => e.index === index);
   const committed = index <= member.commit;
   const durable = index <= member.durable;
-  const packed = index <= member.snapshotIndex;
+  const compacted = index <= member.snapshotIndex;
   return (
-    <Memo deps={[entry, committed, durable, packed, letters]}>
+    <Memo deps={[entry, committed, durable, compacted, maxChars]}>
       {() => {
         if (!entry) {
-          return packed ? (
+          return compacted ? (
             <td class="cell in-snapshot" title="in the snapshot">
               snap
             </td>
@@ -108,7 +108,7 @@ function Cell({ member, index, letters }: { member: Member; index: number; lette
             title={`index ${entry.index}, term ${entry.term}${state}: ${entry.detail}`}
           >
             <sup>{entry.term}</sup>
-            {clip(entry.label, letters)}
+            {truncateLabel(entry.label, maxChars)}
           </td>
         );
       }}
@@ -120,14 +120,14 @@ function Cell({ member, index, letters }: { member: Member; index: number; lette
  * Shortens a label, but keeps its value, because that distinguishes entries. The style sheet could do it too, but browsers
  * are slower with many clipped elements.
  */
-export function clip(label: string, letters: number): string {
-  if (label.length <= letters) return label;
+export function truncateLabel(label: string, maxChars: number): string {
+  if (label.length <= maxChars) return label;
   const value = label.includes("=") ? label.slice(label.lastIndexOf("=")) : "";
-  return `${label.slice(0, Math.max(0, letters - value.length - 1))}…${value}`;
+  return `${label.slice(0, Math.max(0, maxChars - value.length - 1))}…${value}`;
 }
 
 /** The legend of the log table. */
-export function LogsKey() {
+export function LogsLegend() {
   return (
     <span class="key-words">
       <span class="term-key">

@@ -26,7 +26,7 @@ function Variables({ title, fields }: { title: string; fields: Field[] }) {
             <dd>{f.value}</dd>
             {f.changed && (
               <dd class="mark">
-                <Changed />
+                <ChangedTag />
               </dd>
             )}
           </div>
@@ -36,7 +36,7 @@ function Variables({ title, fields }: { title: string; fields: Field[] }) {
   );
 }
 
-function Changed() {
+function ChangedTag() {
   return <span class="just">changed</span>;
 }
 
@@ -74,7 +74,7 @@ function Peers({ peers, name }: { peers: Peer[]; name: (id: number) => string })
                   <td>{p.match}</td>
                 </>
               )}
-              <td>{p.changed && <Changed />}</td>
+              <td>{p.changed && <ChangedTag />}</td>
             </tr>
           ))}
         </tbody>

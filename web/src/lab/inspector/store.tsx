@@ -9,26 +9,26 @@ export interface StoreProps {
   store: Store;
   members: Member[];
   /** The requested member and revision. */
-  look: Pick<ViewOptions, "member" | "revision">;
-  onLook: (change: Partial<ViewOptions>) => void;
+  options: Pick<ViewOptions, "member" | "revision">;
+  onOptions: (change: Partial<ViewOptions>) => void;
 }
 
 /** The store of one member: its keys with their revisions, its leases and its watchers. */
-export function StoreView({ store, members, look, onLook, player }: StoreProps & { player: Player }) {
+export function StoreView({ store, members, options, onOptions, player }: StoreProps & { player: Player }) {
   return (
     <TabPanel
       class="store"
       label="Store"
       group="store"
-      folds="store"
+      collapseKey="store"
       counts={{ leases: store.leases.length, watchers: store.watchers.length }}
-      aside={<Owner store={store} members={members} look={look} onLook={onLook} />}
+      aside={<MemberSelect store={store} members={members} options={options} onOptions={onOptions} />}
       views={{
         store: () => (
           <>
-            <Revision store={store} look={look} onLook={onLook} />
-            <Deferred player={player} by={1}>
-              {() => <Keys store={store} />}
+            <RevisionSlider store={store} options={options} onOptions={onOptions} />
+            <Deferred player={player} frames={1}>
+              {() => <KeyTable store={store} />}
             </Deferred>
           </>
         ),
@@ -39,17 +39,17 @@ export function StoreView({ store, members, look, onLook, player }: StoreProps &
   );
 }
 
-function Owner({ store, members, look, onLook }: StoreProps) {
+function MemberSelect({ store, members, options, onOptions }: StoreProps) {
   const owner = members.find((m) => m.id === store.member);
   return (
     <label class="pick">
       <span class="of">of </span>
       <select
         aria-label="Store of"
-        value={look.member}
-        onChange={(event) => onLook({ member: Number(event.currentTarget.value) })}
+        value={options.member}
+        onChange={(event) => onOptions({ member: Number(event.currentTarget.value) })}
       >
-        <option value="0">the leader{look.member === 0 && owner ? ` (${owner.name})` : ""}</option>
+        <option value="0">the leader{options.member === 0 && owner ? ` (${owner.name})` : ""}</option>
         {members.map((m) => (
           <option key={m.id} value={`${m.id}`}>
             {m.name}
@@ -61,10 +61,10 @@ function Owner({ store, members, look, onLook }: StoreProps) {
 }
 
 /** Selects the revision to show. All revisions since the last compaction are available. */
-function Revision({ store, look, onLook }: Omit<StoreProps, "members">) {
+function RevisionSlider({ store, options, onOptions }: Omit<StoreProps, "members">) {
   const oldest = Math.min(store.revision, store.compacted + 1);
-  const past = look.revision !== 0 && store.at < store.revision;
-  const choose = (to: number) => onLook({ revision: to >= store.revision ? 0 : Math.max(oldest, to) });
+  const past = options.revision !== 0 && store.at < store.revision;
+  const choose = (to: number) => onOptions({ revision: to >= store.revision ? 0 : Math.max(oldest, to) });
   return (
     <div class={past ? "revision in-past" : "revision"}>
       <span>
@@ -85,14 +85,14 @@ function Revision({ store, look, onLook }: Omit<StoreProps, "members">) {
           onInput={(event) => choose(Number(event.currentTarget.value))}
         />
       </span>
-      <button type="button" class="small" disabled={!past} onClick={() => onLook({ revision: 0 })}>
+      <button type="button" class="small" disabled={!past} onClick={() => onOptions({ revision: 0 })}>
         Newest
       </button>
     </div>
   );
 }
 
-function Keys({ store }: { store: Store }) {
+function KeyTable({ store }: { store: Store }) {
   const leased = store.keys.some((k) => k.lease);
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable.
@@ -111,7 +111,7 @@ function Keys({ store }: { store: Store }) {
           </thead>
           <tbody>
             {store.keys.map((key) => (
-              <Row key={key.key} item={key} newest={key.modRevision === store.at} leased={leased} />
+              <KeyRow key={key.key} item={key} newest={key.modRevision === store.at} leased={leased} />
             ))}
           </tbody>
         </table>
@@ -125,23 +125,23 @@ function Keys({ store }: { store: Store }) {
 }
 
 /** A text of this length fits into every cell. */
-const alwaysFit = 7;
+const maxUnclippedLength = 7;
 
 /** A cell with a text that may be clipped. The whole text appears when the pointer is over it. */
-export function Long({ text }: { text: string }) {
-  return <td title={text.length > alwaysFit ? text : undefined}>{text}</td>;
+export function ClippedCell({ text }: { text: string }) {
+  return <td title={text.length > maxUnclippedLength ? text : undefined}>{text}</td>;
 }
 
 /** A key. It is highlighted if the shown revision changed it. */
-function Row({ item, newest, leased }: { item: Key; newest: boolean; leased: boolean }) {
+function KeyRow({ item, newest, leased }: { item: Key; newest: boolean; leased: boolean }) {
   return (
     <tr class={newest ? "changed" : ""}>
-      <Long text={item.key} />
-      <Long text={item.value} />
+      <ClippedCell text={item.key} />
+      <ClippedCell text={item.value} />
       <td>{item.createRevision}</td>
       <td>{item.modRevision}</td>
       <td>{item.version}</td>
-      {leased && <Long text={item.lease ?? ""} />}
+      {leased && <ClippedCell text={item.lease ?? ""} />}
     </tr>
   );
 }

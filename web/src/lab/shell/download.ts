@@ -1,5 +1,5 @@
 /** Downloads a blob as a file. */
-export function save(name: string, content: Blob): void {
+export function downloadBlob(name: string, content: Blob): void {
   const url = URL.createObjectURL(content);
   const anchor = document.createElement("a");
   anchor.href = url;
@@ -9,6 +9,6 @@ export function save(name: string, content: Blob): void {
   setTimeout(() => URL.revokeObjectURL(url), 10_000);
 }
 
-export function saveText(name: string, text: string, type = "text/plain"): void {
-  save(name, new Blob([text], { type: `${type};charset=utf-8` }));
+export function downloadText(name: string, text: string, type = "text/plain"): void {
+  downloadBlob(name, new Blob([text], { type: `${type};charset=utf-8` }));
 }

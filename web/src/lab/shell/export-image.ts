@@ -2,7 +2,7 @@
 // documents.
 
 /** The style properties that elements inherit. They are written only where they change. */
-const inherited = [
+const inheritedProperties = [
   "fill",
   "stroke",
   "stroke-width",
@@ -17,11 +17,11 @@ const inherited = [
 ] as const;
 
 /** Matches hit areas, focus rings and other elements that an image does not need. */
-const onlyOnPage = ".touch, .link-handle, .focus-ring, .drag";
+const interactiveSelector = ".touch, .link-handle, .focus-ring, .drag";
 
 /** Returns the cluster or the space-time diagram as SVG, in the colours of the current theme. */
 export function exportSvg(): string {
-  return new XMLSerializer().serializeToString(drawn());
+  return new XMLSerializer().serializeToString(buildSvg());
 }
 
 /** Rasterizes the result of exportSvg at the given scale. */
@@ -38,60 +38,61 @@ export async function exportPng(scale: number): Promise<Blob> {
   });
 }
 
-function drawn(): Element {
-  const shown = document.querySelector(".picture");
-  if (!shown) throw new Error("there is no picture: open the Cluster tab first");
-  const [first, ...over] = shown instanceof SVGSVGElement ? [shown] : shown.querySelectorAll(":scope > svg");
-  const copy = styled(first as Element);
-  for (const layer of over) copy.append(...styled(layer).children);
+function buildSvg(): Element {
+  const source = document.querySelector(".picture");
+  if (!source) throw new Error("there is no picture: open the Cluster tab first");
+  const [first, ...layers] =
+    source instanceof SVGSVGElement ? [source] : source.querySelectorAll(":scope > svg");
+  const copy = cloneWithStyles(first as Element);
+  for (const layer of layers) copy.append(...cloneWithStyles(layer).children);
   copy.setAttribute("xmlns", "http://www.w3.org/2000/svg");
   for (const element of copy.querySelectorAll("[data-drop]")) element.remove();
-  copy.prepend(title(), ground(shown));
+  copy.prepend(titleElement(), backgroundRect(source));
   return copy;
 }
 
 /** Copies an element with its style. */
-function styled(shown: Element): Element {
-  const copy = shown.cloneNode(true) as Element;
-  inline(shown, copy, null);
+function cloneWithStyles(source: Element): Element {
+  const copy = source.cloneNode(true) as Element;
+  inlineStyles(source, copy, null);
   return copy;
 }
 
 /** Returns the image's accessible title, which is the current status sentence. */
-function title(): Element {
-  const element = svg("title");
+function titleElement(): Element {
+  const element = createSvgElement("title");
   element.textContent = document.querySelector(".sentence")?.textContent ?? "";
   return element;
 }
 
 /** The background. Without it, dark lines could appear on a dark page. */
-function ground(shown: Element): Element {
-  const rect = svg("rect");
+function backgroundRect(source: Element): Element {
+  const rect = createSvgElement("rect");
   rect.setAttribute("width", "100%");
   rect.setAttribute("height", "100%");
-  const panel = shown.closest(".panel") ?? document.body;
+  const panel = source.closest(".panel") ?? document.body;
   rect.setAttribute("fill", getComputedStyle(panel).backgroundColor);
   return rect;
 }
 
-function svg(name: string): Element {
+function createSvgElement(name: string): Element {
   return document.createElementNS("http://www.w3.org/2000/svg", name);
 }
 
 /** Writes the style of an element to its copy, except for what it inherits. */
-function inline(from: Element, to: Element, parent: CSSStyleDeclaration | null): void {
+function inlineStyles(from: Element, to: Element, parent: CSSStyleDeclaration | null): void {
   const style = getComputedStyle(from);
-  if (from.matches(onlyOnPage)) to.setAttribute("data-drop", "");
+  if (from.matches(interactiveSelector)) to.setAttribute("data-drop", "");
   for (const { name } of [...to.attributes]) {
     if (/^(class|role|id|tabindex|aria-.*|data-(?!drop).*)$/.test(name)) to.removeAttribute(name);
   }
-  for (const property of inherited) {
+  for (const property of inheritedProperties) {
     const value = style.getPropertyValue(property);
     if (value !== parent?.getPropertyValue(property)) to.setAttribute(property, value);
   }
   if (style.opacity !== "1") to.setAttribute("opacity", style.opacity);
   for (let i = 0; i < from.children.length; i++) {
     const [child, copy] = [from.children[i], to.children[i]];
-    if (child && copy) inline(child, copy, style);
+    if (child && copy) inlineStyles(child, copy, style);
   }
 }

@@ -1,9 +1,9 @@
 import { useEffect, useRef } from "preact/hooks";
 import { presenter } from "../../shared/theme";
-import { shows } from "../state/url-params";
+import { isViewEnabled } from "../state/url-params";
 import { memoized } from "../ui/memoized";
-import { openChooser } from "./header";
-import { keys } from "./shortcuts";
+import { openExamplePicker } from "./header";
+import { shortcutGroups } from "./shortcuts";
 
 export interface HelpProps {
   open: boolean;
@@ -21,18 +21,18 @@ export const Help = memoized(({ open, onClose }: HelpProps) => {
     <dialog class="help" ref={dialog} aria-labelledby="help-title" onClose={onClose}>
       <h2 id="help-title">Keys</h2>
       <div class="key-tables">
-        {keys.map(({ title, keys }) => (
+        {shortcutGroups.map(({ title, shortcuts }) => (
           <section key={title} aria-label={title}>
             <h3>{title}</h3>
             <dl>
-              {keys
-                .filter((k) => k.key !== "")
-                .map(({ key, does }) => (
-                  <div key={key}>
+              {shortcuts
+                .filter((k) => k.label !== "")
+                .map(({ label, description }) => (
+                  <div key={label}>
                     <dt>
-                      <kbd>{key}</kbd>
+                      <kbd>{label}</kbd>
                     </dt>
-                    <dd>{does}</dd>
+                    <dd>{description}</dd>
                   </div>
                 ))}
             </dl>
@@ -50,12 +50,12 @@ export const Help = memoized(({ open, onClose }: HelpProps) => {
           <button type="submit" class="primary">
             Close
           </button>
-          {shows("scenario") && !presenter.value && (
+          {isViewEnabled("scenario") && !presenter.value && (
             <button
               type="button"
               onClick={() => {
                 dialog.current?.close();
-                openChooser();
+                openExamplePicker();
               }}
             >
               Open a scenario

@@ -1,48 +1,48 @@
 import { signal } from "@preact/signals";
-import { still } from "../../shared/motion";
+import { prefersReducedMotion } from "../../shared/motion";
 import type { Player } from "../../shared/playback/player";
 import { togglePresenter } from "../../shared/theme";
-import type { Keys } from "./shortcuts";
+import type { ShortcutGroup } from "./shortcuts";
 
 /** Whether the screen is black, so that the audience looks at the speaker. */
-export const blank = signal(false);
+export const screenBlanked = signal(false);
 
 /** Plays to the next caption or mark. Jumps there if it is already doing so, or with reduced motion. */
-function next(player: Player): void {
+function playToNextMark(player: Player): void {
   const frame = player.frame.value;
   const mark = frame?.tracks?.marks.find((m) => m.time > frame.time);
-  if (!mark || still || player.playsTo(mark.time)) void player.find("caption", 1);
+  if (!mark || prefersReducedMotion || player.isPlayingTo(mark.time)) void player.find("caption", 1);
   else player.playTo(mark.time);
 }
 
 /** Shortcuts for slide remotes, which send Page Up, Page Down, and B for a black screen. */
-export const lecture: Keys = {
+export const lectureShortcuts: ShortcutGroup = {
   title: "Lecture",
-  keys: [
+  shortcuts: [
     {
-      key: "Page Down",
-      on: ["PageDown"],
-      does: "play to the next caption or mark; once more: be there at once",
-      run: ({ player }) => next(player),
+      label: "Page Down",
+      combinations: ["PageDown"],
+      description: "play to the next caption or mark; once more: be there at once",
+      run: ({ player }) => playToNextMark(player),
     },
     {
-      key: "Page Up",
-      on: ["PageUp"],
-      does: "to the previous caption or mark",
+      label: "Page Up",
+      combinations: ["PageUp"],
+      description: "to the previous caption or mark",
       run: ({ player }) => void player.find("caption", -1),
     },
     {
-      key: "B",
-      on: ["b", "."],
-      does: "turn the screen black, or on again",
+      label: "B",
+      combinations: ["b", "."],
+      description: "turn the screen black, or on again",
       run: () => {
-        blank.value = !blank.value;
+        screenBlanked.value = !screenBlanked.value;
       },
     },
     {
-      key: "P",
-      on: ["p"],
-      does: "presenter theme: large text, one part of the page at a time",
+      label: "P",
+      combinations: ["p"],
+      description: "presenter theme: large text, one part of the page at a time",
       run: togglePresenter,
     },
   ],

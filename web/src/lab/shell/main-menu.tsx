@@ -1,25 +1,25 @@
 import { useRef } from "preact/hooks";
 import type { Player } from "../../shared/playback/player";
-import { presenter, single, type Theme, theme, togglePresenter } from "../../shared/theme";
-import { openTab } from "../state/active-tabs";
-import { chosen } from "../state/examples";
-import { say } from "../state/notice";
-import { openFile, sentence } from "../state/open-scenario";
-import { address } from "../state/url-params";
+import { presenter, singlePane, type Theme, theme, togglePresenter } from "../../shared/theme";
+import { activeTab } from "../state/active-tabs";
+import { currentExample } from "../state/examples";
+import { showNotice } from "../state/notice";
+import { formatProblem, openFile } from "../state/open-scenario";
+import { urlParams } from "../state/url-params";
 import { Dots } from "../ui/icons";
 import { memoized } from "../ui/memoized";
-import { save, saveText } from "./download";
+import { downloadBlob, downloadText } from "./download";
 import { exportPng, exportSvg } from "./export-image";
 
-export interface PageMenuProps {
+export interface MainMenuProps {
   player: Player;
   onHelp: () => void;
 }
 
 /** The main menu: files, image export and themes. */
-export const PageMenu = memoized(({ player, onHelp }: PageMenuProps) => {
+export const MainMenu = memoized(({ player, onHelp }: MainMenuProps) => {
   const box = useRef<HTMLElement>(null);
-  const done = (action: () => unknown) => () => {
+  const closeAnd = (action: () => unknown) => () => {
     box.current?.hidePopover();
     void action();
   };
@@ -36,22 +36,22 @@ export const PageMenu = memoized(({ player, onHelp }: PageMenuProps) => {
       </button>
       <section id="page-menu" ref={box} popover="auto" aria-label="Page menu">
         <OpenButton player={player} onDone={() => box.current?.hidePopover()} />
-        {!address.hidden && (
-          <button type="button" onClick={done(() => saveScenario(player))}>
+        {!urlParams.hideScenario && (
+          <button type="button" onClick={closeAnd(() => saveScenario(player))}>
             Save the scenario
           </button>
         )}
-        <button type="button" onClick={done(() => saveHistory(player))}>
+        <button type="button" onClick={closeAnd(() => saveHistory(player))}>
           Save the history, for castaway check
         </button>
-        <Pictures done={done} />
+        <ImageExportButtons closeAnd={closeAnd} />
         <hr />
-        <Themes />
-        <button type="button" aria-pressed={presenter.value} onClick={done(togglePresenter)}>
+        <ThemePicker />
+        <button type="button" aria-pressed={presenter.value} onClick={closeAnd(togglePresenter)}>
           {presenter.value ? "Leave the presenter theme" : "Presenter theme"}
         </button>
         <hr />
-        <button type="button" onClick={done(onHelp)}>
+        <button type="button" onClick={closeAnd(onHelp)}>
           Keys and help
         </button>
       </section>
@@ -84,14 +84,17 @@ function OpenButton({ player, onDone }: { player: Player; onDone: () => void }) 
 }
 
 /** Buttons that export the stage as an image. */
-function Pictures({ done }: { done: (action: () => unknown) => () => void }) {
-  if (openTab("main") === "scenario" && single.value) return null;
+function ImageExportButtons({ closeAnd }: { closeAnd: (action: () => unknown) => () => void }) {
+  if (activeTab("main") === "scenario" && singlePane.value) return null;
   return (
     <>
-      <button type="button" onClick={done(() => saveText(fileName(".svg"), exportSvg(), "image/svg+xml"))}>
+      <button
+        type="button"
+        onClick={closeAnd(() => downloadText(fileName(".svg"), exportSvg(), "image/svg+xml"))}
+      >
         Save the picture as SVG
       </button>
-      <button type="button" onClick={done(savePng)}>
+      <button type="button" onClick={closeAnd(savePng)}>
         Save the picture as PNG
       </button>
     </>
@@ -101,9 +104,9 @@ function Pictures({ done }: { done: (action: () => unknown) => () => void }) {
 /** Saves the stage at twice the screen resolution, for print and projectors. */
 async function savePng(): Promise<void> {
   try {
-    save(fileName(".png"), await exportPng(2));
+    downloadBlob(fileName(".png"), await exportPng(2));
   } catch (error) {
-    say(`The picture can't be saved: ${error instanceof Error ? error.message : String(error)}`);
+    showNotice(`The picture can't be saved: ${error instanceof Error ? error.message : String(error)}`);
   }
 }
 
@@ -113,7 +116,7 @@ const themes: readonly { id: Theme; title: string }[] = [
   { id: "dark", title: "dark" },
 ];
 
-function Themes() {
+function ThemePicker() {
   return (
     <fieldset>
       <legend>Theme</legend>
@@ -135,17 +138,17 @@ function Themes() {
 }
 
 /** Returns a download file name for the current run. */
-export function fileName(ending: string): string {
-  const name = chosen.value.replace(/^.*\//, "");
-  return `${name === "" ? "run" : name}${ending}`;
+export function fileName(extension: string): string {
+  const name = currentExample.value.replace(/^.*\//, "");
+  return `${name === "" ? "run" : name}${extension}`;
 }
 
 function saveScenario(player: Player): void {
-  saveText(fileName(".scenario"), player.frame.value?.scenario ?? "");
+  downloadText(fileName(".scenario"), player.frame.value?.scenario ?? "");
 }
 
 async function saveHistory(player: Player): Promise<void> {
-  const { frame, problem } = await player.ask({ kind: "export" });
-  if (problem) say(sentence(problem));
-  else saveText(fileName(".jsonl"), frame?.history ?? "");
+  const { frame, problem } = await player.request({ kind: "export" });
+  if (problem) showNotice(formatProblem(problem));
+  else downloadText(fileName(".jsonl"), frame?.history ?? "");
 }

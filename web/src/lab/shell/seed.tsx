@@ -1,18 +1,18 @@
 import { useEffect, useState } from "preact/hooks";
 import type { Frame } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
-import { say } from "../state/notice";
-import { sentence } from "../state/open-scenario";
+import { showNotice } from "../state/notice";
+import { formatProblem } from "../state/open-scenario";
 
 /** The seed, which determines all random choices. Another seed gives another run of the same scenario. */
-export function Seed({ frame, player }: { frame: Frame; player: Player }) {
+export function SeedInput({ frame, player }: { frame: Frame; player: Player }) {
   const [text, setText] = useState(frame.seed);
   useEffect(() => setText(frame.seed), [frame.seed]);
   const apply = async () => {
     if (text === frame.seed) return;
     const problem = await player.edit(withSeed(frame.scenario ?? "", text));
     if (problem) {
-      say(sentence(problem));
+      showNotice(formatProblem(problem));
       setText(frame.seed);
     }
   };

@@ -1,29 +1,29 @@
 import { useRef, useState } from "preact/hooks";
 import type { Player } from "../../shared/playback/player";
-import { clock } from "../../shared/time";
-import { sentence } from "../state/open-scenario";
-import { inSeconds } from "../state/url-params";
+import { formatTime } from "../../shared/time";
+import { formatProblem } from "../state/open-scenario";
+import { formatSeconds } from "../state/url-params";
 import { Dialog } from "../ui/dialog";
-import { usePaced } from "../ui/frame-hooks";
+import { useTextFrame } from "../ui/frame-hooks";
 
 /** Creates a link to the run. The link contains the whole run; nothing is stored on a server. */
-export function Share({ player }: { player: Player }) {
-  const { time } = usePaced(player); // sharing pauses, and then this is updated
+export function ShareButton({ player }: { player: Player }) {
+  const { time } = useTextFrame(player); // sharing pauses, and then this is updated
   const [open, setOpen] = useState(false);
   const [link, setLink] = useState("");
   const [problem, setProblem] = useState("");
-  const make = async () => {
+  const createLink = async () => {
     player.pause();
     setLink("");
     setProblem("");
     setOpen(true);
-    const answer = await player.ask({ kind: "share" });
-    if (answer.problem) setProblem(sentence(answer.problem));
-    else setLink(answer.frame?.link ?? "");
+    const result = await player.request({ kind: "share" });
+    if (result.problem) setProblem(formatProblem(result.problem));
+    else setLink(result.frame?.link ?? "");
   };
   return (
     <>
-      <button type="button" id="share-button" class="pill" onClick={() => void make()}>
+      <button type="button" id="share-button" class="pill" onClick={() => void createLink()}>
         Share
       </button>
       <Dialog open={open} title="Share this run" onClose={() => setOpen(false)}>
@@ -33,20 +33,20 @@ export function Share({ player }: { player: Player }) {
           </p>
         )}
         {problem === "" && link === "" && <p>Creating the link …</p>}
-        {link !== "" && <Link link={link} time={time} />}
+        {link !== "" && <LinkForm link={link} time={time} />}
       </Dialog>
     </>
   );
 }
 
 /** The link with its options. */
-function Link({ link, time }: { link: string; time: number }) {
+function LinkForm({ link, time }: { link: string; time: number }) {
   const field = useRef<HTMLTextAreaElement>(null);
-  const [here, setHere] = useState(true);
+  const [includeTime, setIncludeTime] = useState(true);
   const [hide, setHide] = useState(false);
   const [result, setResult] = useState("");
-  const whole = address(link, here ? time : null, hide);
-  const copy = async () => setResult(await copied(whole, field.current));
+  const url = shareUrl(link, includeTime ? time : null, hide);
+  const copy = async () => setResult(await copyToClipboard(url, field.current));
   return (
     <>
       <p>
@@ -59,12 +59,16 @@ function Link({ link, time }: { link: string; time: number }) {
         aria-label="Link"
         readOnly
         rows={4}
-        value={whole}
+        value={url}
         onFocus={(event) => event.currentTarget.select()}
       />
       <label class="check">
-        <input type="checkbox" checked={here} onChange={(event) => setHere(event.currentTarget.checked)} />
-        start at {clock(time)}
+        <input
+          type="checkbox"
+          checked={includeTime}
+          onChange={(event) => setIncludeTime(event.currentTarget.checked)}
+        />
+        start at {formatTime(time)}
       </label>
       <label class="check">
         <input type="checkbox" checked={hide} onChange={(event) => setHide(event.currentTarget.checked)} />
@@ -81,19 +85,19 @@ function Link({ link, time }: { link: string; time: number }) {
 }
 
 /** Builds the full URL for a link, with its optional parameters. */
-function address(link: string, at: number | null, hide: boolean): string {
+function shareUrl(link: string, at: number | null, hide: boolean): string {
   const { origin, pathname, protocol, href } = location;
   const page = protocol === "file:" ? href.replace(/[?#].*$/, "") : `${origin}${pathname}`;
   const fragment = link.replace(/^[^#]*/, "");
   return [
     `${page}${fragment}`,
-    ...(at === null ? [] : [`at=${inSeconds(at)}`]),
+    ...(at === null ? [] : [`at=${formatSeconds(at)}`]),
     ...(hide ? ["hide=scenario"] : []),
   ].join("&");
 }
 
 /** Copies a text. If the browser forbids that, it selects the text, so that the user can copy it. */
-async function copied(text: string, field: HTMLTextAreaElement | null): Promise<string> {
+async function copyToClipboard(text: string, field: HTMLTextAreaElement | null): Promise<string> {
   try {
     await navigator.clipboard.writeText(text);
     return "Copied.";

@@ -1,80 +1,108 @@
 import type { Player } from "../../shared/playback/player";
 import { millisecond } from "../../shared/time";
 import { zoomIn, zoomOut } from "../timeline/viewport";
-import { lecture } from "./lecture-shortcuts";
-import { raftscope } from "./raftscope-shortcuts";
+import { lectureShortcuts } from "./lecture-shortcuts";
+import { raftscopeShortcuts } from "./raftscope-shortcuts";
 
 /** What a shortcut's handler has access to. */
-export interface Reach {
+export interface ShortcutContext {
   player: Player;
   help: () => void;
-  faster: (steps: number) => void;
+  changeSpeed: (steps: number) => void;
 }
 
 /** A keyboard shortcut. The help dialog is generated from the same data. */
-export interface Key {
+export interface Shortcut {
   /** The key's name in the help dialog. A shortcut without one is not listed. */
-  key: string;
+  label: string;
   /** The key combinations that trigger it, in the format of keyCombination. */
-  on: readonly string[];
-  does: string;
-  run: (reach: Reach) => void;
+  combinations: readonly string[];
+  description: string;
+  run: (context: ShortcutContext) => void;
 }
 
 /** A section of the help dialog. */
-export interface Keys {
+export interface ShortcutGroup {
   title: string;
-  keys: readonly Key[];
+  shortcuts: readonly Shortcut[];
 }
 
-const time: Keys = {
+const playbackShortcuts: ShortcutGroup = {
   title: "Time",
-  keys: [
-    { key: "Space", on: [" "], does: "play or pause", run: ({ player }) => player.toggle() },
-    step("→", "ArrowRight", "one event forward", (player) => player.step(1)),
-    step("←", "ArrowLeft", "one event back", (player) => player.step(-1)),
-    step("Shift →", "Shift+ArrowRight", "one millisecond forward", (player) => player.nudge(millisecond)),
-    step("Shift ←", "Shift+ArrowLeft", "one millisecond back", (player) => player.nudge(-millisecond)),
-    ...finders("E", "election", "election"),
-    ...finders("O", "commit", "commit"),
-    ...finders("N", "response", "answer to a client"),
-    ...finders("F", "fault", "fault"),
-    ...finders("M", "caption", "caption or mark"),
-    step("Home", "Home", "to the beginning", (player) => player.seek(0)),
-    step("End", "End", "to the latest moment so far", (player) => player.seek(player.frame.value?.head ?? 0)),
-    step("Z", "z", "zoom in on the timeline", ({ frame }) => frame.value && zoomIn(frame.value)),
-    step("Shift Z", "Shift+z", "zoom out", ({ frame }) => frame.value && zoomOut(frame.value)),
-    { key: "+ −", on: ["+"], does: "faster, slower", run: ({ faster }) => faster(1) },
-    { key: "", on: ["-"], does: "", run: ({ faster }) => faster(-1) },
-    step("Ctrl Z", "Ctrl+z", "undo the last action", (player) => player.undo()),
+  shortcuts: [
     {
-      ...step("Ctrl Shift Z", "Ctrl+Shift+z", "redo it", (player) => player.redo()),
-      on: ["Ctrl+Shift+z", "Ctrl+y"],
+      label: "Space",
+      combinations: [" "],
+      description: "play or pause",
+      run: ({ player }) => player.toggle(),
+    },
+    playerShortcut("→", "ArrowRight", "one event forward", (player) => player.step(1)),
+    playerShortcut("←", "ArrowLeft", "one event back", (player) => player.step(-1)),
+    playerShortcut("Shift →", "Shift+ArrowRight", "one millisecond forward", (player) =>
+      player.seekBy(millisecond),
+    ),
+    playerShortcut("Shift ←", "Shift+ArrowLeft", "one millisecond back", (player) =>
+      player.seekBy(-millisecond),
+    ),
+    ...findShortcuts("E", "election", "election"),
+    ...findShortcuts("O", "commit", "commit"),
+    ...findShortcuts("N", "response", "answer to a client"),
+    ...findShortcuts("F", "fault", "fault"),
+    ...findShortcuts("M", "caption", "caption or mark"),
+    playerShortcut("Home", "Home", "to the beginning", (player) => player.seek(0)),
+    playerShortcut("End", "End", "to the latest moment so far", (player) =>
+      player.seek(player.frame.value?.head ?? 0),
+    ),
+    playerShortcut("Z", "z", "zoom in on the timeline", ({ frame }) => frame.value && zoomIn(frame.value)),
+    playerShortcut("Shift Z", "Shift+z", "zoom out", ({ frame }) => frame.value && zoomOut(frame.value)),
+    {
+      label: "+ −",
+      combinations: ["+"],
+      description: "faster, slower",
+      run: ({ changeSpeed }) => changeSpeed(1),
+    },
+    { label: "", combinations: ["-"], description: "", run: ({ changeSpeed }) => changeSpeed(-1) },
+    playerShortcut("Ctrl Z", "Ctrl+z", "undo the last action", (player) => player.undo()),
+    {
+      ...playerShortcut("Ctrl Shift Z", "Ctrl+Shift+z", "redo it", (player) => player.redo()),
+      combinations: ["Ctrl+Shift+z", "Ctrl+y"],
     },
   ],
 };
 
-const page: Keys = {
+const generalShortcuts: ShortcutGroup = {
   title: "Page",
-  keys: [{ key: "?", on: ["?"], does: "show this list", run: ({ help }) => help() }],
+  shortcuts: [{ label: "?", combinations: ["?"], description: "show this list", run: ({ help }) => help() }],
 };
 
 /** All shortcuts by topic. */
-export const keys: readonly Keys[] = [time, raftscope, lecture, page];
+export const shortcutGroups: readonly ShortcutGroup[] = [
+  playbackShortcuts,
+  raftscopeShortcuts,
+  lectureShortcuts,
+  generalShortcuts,
+];
 
-function step(key: string, on: string, does: string, run: (player: Player) => unknown): Key {
-  return { key, on: [on], does, run: ({ player }) => void run(player) };
+function playerShortcut(
+  key: string,
+  combination: string,
+  description: string,
+  run: (player: Player) => unknown,
+): Shortcut {
+  return { label: key, combinations: [combination], description, run: ({ player }) => void run(player) };
 }
 
 /**
  * Returns two shortcuts: a letter that seeks to the next event of a kind, and Shift with it for the
  * previous one.
  */
-function finders(letter: string, mark: Parameters<Player["find"]>[0], name: string): Key[] {
+function findShortcuts(letter: string, mark: Parameters<Player["find"]>[0], name: string): Shortcut[] {
   const low = letter.toLowerCase();
   return [
-    step(letter, low, `to the next ${name}`, (player) => player.find(mark, 1)),
-    step(`Shift ${letter}`, `Shift+${low}`, `to the previous ${name}`, (player) => player.find(mark, -1)),
+    playerShortcut(letter, low, `to the next ${name}`, (player) => player.find(mark, 1)),
+    playerShortcut(`Shift ${letter}`, `Shift+${low}`, `to the previous ${name}`, (player) =>
+      player.find(mark, -1),
+    ),
   ];
 }
 
@@ -82,7 +110,7 @@ function finders(letter: string, mark: Parameters<Player["find"]>[0], name: stri
  * Formats the pressed keys: "Shift+ArrowRight", "Ctrl+z". Characters such as "?" and "+" never get
  * "Shift+", because that depends on the keyboard layout.
  */
-export function combination(event: KeyboardEvent): string {
+export function keyCombination(event: KeyboardEvent): string {
   const letter = /^\p{L}$/u.test(event.key);
   const named = event.key.length > 1 || letter;
   const key = letter ? event.key.toLowerCase() : event.key;
@@ -95,16 +123,20 @@ export function combination(event: KeyboardEvent): string {
 }
 
 /** Runs the shortcut for a key press, and reports whether there was one. */
-export function press(event: KeyboardEvent, player: Player, actions: Omit<Reach, "player">): boolean {
-  if (event.defaultPrevented || isTaken(event.target, event.key)) return false;
-  const pressed = combination(event);
-  const found = keys.flatMap((k) => k.keys).find((k) => k.on.includes(pressed));
+export function handleShortcut(
+  event: KeyboardEvent,
+  player: Player,
+  actions: Omit<ShortcutContext, "player">,
+): boolean {
+  if (event.defaultPrevented || isHandledByTarget(event.target, event.key)) return false;
+  const pressed = keyCombination(event);
+  const found = shortcutGroups.flatMap((k) => k.shortcuts).find((k) => k.combinations.includes(pressed));
   found?.run({ player, ...actions });
   return found !== undefined;
 }
 
 /** Whether the focused element uses the key itself: text fields all keys, buttons the space bar, tabs and lists the arrows. */
-function isTaken(target: EventTarget | null, key: string): boolean {
+function isHandledByTarget(target: EventTarget | null, key: string): boolean {
   if (!(target instanceof Element)) return false;
   if (target.closest("input:not([type=checkbox]), textarea, select, dialog, [role=menu]")) return true;
   if (key === " ") return target.closest("button, a, summary, input, [role=button]") !== null;

@@ -2,19 +2,19 @@ import { useEffect, useState } from "preact/hooks";
 import type { Player } from "../../shared/playback/player";
 
 /** The engine counts as unresponsive once a command has been pending for this long. */
-const patience = 5000;
+const unresponsiveAfterMs = 5000;
 
 /** An alert that offers to stop an unresponsive engine. */
 export function Watchdog({ player }: { player: Player }) {
   const [slow, setSlow] = useState(false);
   useEffect(() => {
     const timer = setInterval(() => {
-      const since = player.waitsSince;
-      setSlow(since !== null && performance.now() - since > patience);
+      const since = player.pendingSince;
+      setSlow(since !== null && performance.now() - since > unresponsiveAfterMs);
     }, 500);
     return () => clearInterval(timer);
   }, [player]);
-  if (!slow || player.dead.value !== "") return null;
+  if (!slow || player.fatalError.value !== "") return null;
   return (
     <div class="dead" role="alert">
       <p>The engine has not answered for some seconds. It may be busy with a large run.</p>

@@ -3,65 +3,76 @@ import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
 import type { Frame } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
-import { presenter, single } from "../../shared/theme";
+import { presenter, singlePane } from "../../shared/theme";
 import { Console } from "../console/console";
-import { ScenarioView } from "../console/scenario-editor";
-import { Story } from "../inspector/event-log";
+import { ScenarioEditor } from "../console/scenario-editor";
+import { EventLog } from "../inspector/event-log";
 import { Inspector } from "../inspector/inspector";
 import { StoreView } from "../inspector/store";
 import { Caption } from "../stage/caption";
 import { Stage, type StageProps } from "../stage/stage";
-import { openTab, shownTabs } from "../state/active-tabs";
-import { fold, foldable, isFolded } from "../state/collapsed-panels";
-import { look, lookAt } from "../state/frame-options";
-import { address, shows } from "../state/url-params";
-import { consoleMember, pane } from "../state/view-state";
-import { TimePanel } from "../timeline/timeline-panel";
-import { part } from "../timeline/viewport";
-import { useOf, usePaced } from "../ui/frame-hooks";
+import { activeTab, visibleTabs } from "../state/active-tabs";
+import { collapsiblePanels, isCollapsed, setCollapsed } from "../state/collapsed-panels";
+import { updateViewOptions, viewOptions } from "../state/frame-options";
+import { isViewEnabled, urlParams } from "../state/url-params";
+import { activePane, consoleMember } from "../state/view-state";
+import { TimelinePanel } from "../timeline/timeline-panel";
+import { viewport } from "../timeline/viewport";
+import { useFrameSelector, useTextFrame } from "../ui/frame-hooks";
 import { TabPanel } from "../ui/panel";
 import { RunVerdict } from "../verdict/verdict";
 
-export interface DeskProps {
+export interface WorkspaceProps {
   player: Player;
 }
 
 /** All panels, or in an embedded page the selected ones. Each subscribes to the parts of the frame that it needs. */
-export function Desk({ player }: DeskProps) {
-  useLook(player);
-  const compared = useOf(player, (f) => f.comparison !== undefined);
+export function Workspace({ player }: WorkspaceProps) {
+  useViewOptionsSync(player);
+  const compared = useFrameSelector(player, (f) => f.comparison !== undefined);
   return (
     // An embedded page shows all its parts at once, even if it is narrow.
-    <main class={compared ? "desk compared" : "desk"} data-pane={address.embed ? "timeline" : pane.value}>
-      {shownTabs("main").length > 0 && <Main player={player} />}
-      {shows("timeline") && <TimePanel player={player} />}
-      <Side player={player} />
+    <main
+      class={compared ? "desk compared" : "desk"}
+      data-pane={urlParams.embed ? "timeline" : activePane.value}
+    >
+      {visibleTabs("main").length > 0 && <MainPanel player={player} />}
+      {isViewEnabled("timeline") && <TimelinePanel player={player} />}
+      <SidePanels player={player} />
     </main>
   );
 }
 
 /** The side panels. In single-pane mode, the event log is below the stage instead. */
-function Side({ player }: DeskProps) {
-  const story = !address.embed && !single.value;
-  const inspector = shownTabs("inspector").length > 0;
-  const store = shownTabs("store").length > 0;
-  if (!inspector && !store && !shows("console")) return null;
-  const folded = foldable.every((panel) => panel === "timeline" || isFolded(panel));
+function SidePanels({ player }: WorkspaceProps) {
+  const eventLog = !urlParams.embed && !singlePane.value;
+  const inspector = visibleTabs("inspector").length > 0;
+  const store = visibleTabs("store").length > 0;
+  if (!inspector && !store && !isViewEnabled("console")) return null;
+  const collapsed = collapsiblePanels.every((panel) => panel === "timeline" || isCollapsed(panel));
   return (
-    <div class={folded ? "side folded" : "side"}>
-      {story && <Story player={player} />}
+    <div class={collapsed ? "side folded" : "side"}>
+      {eventLog && <EventLog player={player} />}
       {inspector && <Inspector player={player} />}
-      {store && <Stored player={player} />}
-      {shows("console") && (
+      {store && <StorePanel player={player} />}
+      {isViewEnabled("console") && (
         <Console player={player} member={consoleMember.value} onMember={setConsoleMember} />
       )}
     </div>
   );
 }
 
-function Stored({ player }: DeskProps) {
-  const { store, members } = usePaced(player, "store", "members");
-  return <StoreView player={player} store={store} members={members} look={look.value} onLook={lookAt} />;
+function StorePanel({ player }: WorkspaceProps) {
+  const { store, members } = useTextFrame(player, "store", "members");
+  return (
+    <StoreView
+      player={player}
+      store={store}
+      members={members}
+      options={viewOptions.value}
+      onOptions={updateViewOptions}
+    />
+  );
 }
 
 function setConsoleMember(id: number): void {
@@ -69,13 +80,13 @@ function setConsoleMember(id: number): void {
 }
 
 /** The panel with the stage and the scenario editor. */
-function Main({ player }: DeskProps) {
+function MainPanel({ player }: WorkspaceProps) {
   // In single-pane mode, the editor replaces the stage, and the event log goes below the stage.
-  const picture = (view: StageProps["view"], text?: ComponentChildren) => (
+  const stage = (view: StageProps["view"], editor?: ComponentChildren) => (
     <>
-      {text}
-      {!(text && single.value) && <Stage player={player} view={view} onConsole={toConsole} />}
-      {!text && !address.embed && single.value && !presenter.value && <Story player={player} />}
+      {editor}
+      {!(editor && singlePane.value) && <Stage player={player} view={view} onConsole={focusConsole} />}
+      {!editor && !urlParams.embed && singlePane.value && !presenter.value && <EventLog player={player} />}
     </>
   );
   return (
@@ -85,32 +96,32 @@ function Main({ player }: DeskProps) {
       group="main"
       aside={
         <>
-          {(presenter.value || address.embed) && shows("verdict") && <RunVerdict player={player} />}
-          <Sentence player={player} />
+          {(presenter.value || urlParams.embed) && isViewEnabled("verdict") && <RunVerdict player={player} />}
+          <StatusLine player={player} />
         </>
       }
       top={<Caption player={player} />}
       views={{
-        cluster: () => picture("ring"),
-        spacetime: () => picture("space-time"),
-        scenario: () => picture("ring", <ScenarioView player={player} />),
+        cluster: () => stage("ring"),
+        spacetime: () => stage("space-time"),
+        scenario: () => stage("ring", <ScenarioEditor player={player} />),
       }}
     />
   );
 }
 
 /** Selects a member in the console and moves the cursor there. */
-function toConsole(id: number): void {
+function focusConsole(id: number): void {
   consoleMember.value = id;
-  pane.value = "console";
-  fold("console", false);
+  activePane.value = "console";
+  setCollapsed("console", false);
   // The console may become visible only now.
   requestAnimationFrame(() => document.getElementById("command")?.focus());
 }
 
 /** Describes the current situation, or why the last command failed. */
-function Sentence({ player }: DeskProps) {
-  const frame = usePaced(player, "summary", "problem");
+function StatusLine({ player }: WorkspaceProps) {
+  const frame = useTextFrame(player, "summary", "problem");
   return (
     <div class="says">
       <p class={frame.problem ? "sentence problem" : "sentence"}>{frame.problem?.text ?? frame.summary}</p>
@@ -119,27 +130,28 @@ function Sentence({ player }: DeskProps) {
 }
 
 /** Sends the frame options to the engine whenever they change. Members that do not exist are ignored. */
-function useLook(player: Player): void {
-  const asked = useRef("");
+function useViewOptionsSync(player: Player): void {
+  const lastSent = useRef("");
   useSignalEffect(() => {
     const frame = player.frame.value;
     if (!frame) return;
-    const there = (id: number) => (frame.members.some((m) => m.id === id) ? id : 0);
-    const { revision, window, ...of } = look.value;
-    const member = there(of.member);
+    const existing = (id: number) => (frame.members.some((m) => m.id === id) ? id : 0);
+    const { revision, window, ...selected } = viewOptions.value;
+    const member = existing(selected.member);
     // If the viewport includes the end of the run, the engine sends the tracks as they grow.
-    const until = part.value && part.value.until < frame.head ? part.value.until : 0;
-    const inspect = (openTab("inspector") ?? "logs") === "logs" ? 0 : there(of.inspect) || leader(frame);
-    const wanted = { member, revision, inspect, window, until };
-    const words = JSON.stringify(wanted);
-    if (words === asked.current) return;
-    asked.current = words;
-    void player.look(wanted);
+    const until = viewport.value && viewport.value.until < frame.head ? viewport.value.until : 0;
+    const inspect =
+      (activeTab("inspector") ?? "logs") === "logs" ? 0 : existing(selected.inspect) || leaderOrFirst(frame);
+    const options = { member, revision, inspect, window, until };
+    const json = JSON.stringify(options);
+    if (json === lastSent.current) return;
+    lastSent.current = json;
+    void player.setView(options);
   });
 }
 
 /** The leader in the highest term, or else the first member. */
-function leader(frame: Frame): number {
+function leaderOrFirst(frame: Frame): number {
   const leaders = frame.members.filter((m) => m.role === "leader").sort((a, b) => b.term - a.term);
   return leaders[0]?.id ?? frame.members[0]?.id ?? 0;
 }

@@ -7,7 +7,7 @@ export interface Badge {
   tone: "bad" | "odd" | "quiet";
 }
 
-const kinds: Record<MemberKind, string> = {
+const kindLabels: Record<MemberKind, string> = {
   voter: "",
   learner: "learner",
   joining: "joining",
@@ -16,35 +16,35 @@ const kinds: Record<MemberKind, string> = {
 };
 
 /** Smaller clock errors get no badge. In nanoseconds and in parts per million. */
-const offsetShown = 10 * millisecond;
-const rateShown = 1000;
+const minClockOffset = 10 * millisecond;
+const minClockDrift = 1000;
 
 /** The badges of a member, the most serious first. */
-export function badges(m: Member): Badge[] {
+export function memberBadges(m: Member): Badge[] {
   const list: Badge[] = [];
   const add = (text: string, tone: Badge["tone"]) => text !== "" && list.push({ text, tone });
   if (m.paused) add("paused", "bad");
   add(m.lostLog ? "lost data" : "", "bad");
   add(m.diskState ? `disk ${m.diskState}` : "", "bad");
-  add(m.role === "follower" && m.kind === "learner" ? "" : kinds[m.kind], "odd");
-  add(clockWords(m), "odd");
+  add(m.role === "follower" && m.kind === "learner" ? "" : kindLabels[m.kind], "odd");
+  add(describeClock(m), "odd");
   return list;
 }
 
-function clockWords(m: Pick<Member, "clockOffset" | "clockRate">): string {
-  if (Math.abs(m.clockRate) >= rateShown) return `clock ${rateWords(m.clockRate)}`;
-  if (Math.abs(m.clockOffset) >= offsetShown) return `clock ${offsetWords(m.clockOffset)}`;
+function describeClock(m: Pick<Member, "clockOffset" | "clockRate">): string {
+  if (Math.abs(m.clockRate) >= minClockDrift) return `clock ${formatClockRate(m.clockRate)}`;
+  if (Math.abs(m.clockOffset) >= minClockOffset) return `clock ${formatClockOffset(m.clockOffset)}`;
   return "";
 }
 
 /** Formats a clock offset: "+500 ms", "−2.5 s". */
-export function offsetWords(offset: number): string {
+export function formatClockOffset(offset: number): string {
   const size = Math.abs(offset);
-  const words = size < second ? `${Math.round(size / millisecond)} ms` : `${Math.round(size / 1e8) / 10} s`;
-  return `${offset < 0 ? "−" : "+"}${words}`;
+  const text = size < second ? `${Math.round(size / millisecond)} ms` : `${Math.round(size / 1e8) / 10} s`;
+  return `${offset < 0 ? "−" : "+"}${text}`;
 }
 
 /** Formats a clock's drift as a factor: "× 1.5" for 500,000 ppm. */
-export function rateWords(rate: number): string {
+export function formatClockRate(rate: number): string {
   return `× ${Math.round((1 + rate / 1e6) * 1000) / 1000}`;
 }

@@ -1,5 +1,5 @@
 import type { ClientState, Frame, Watcher } from "../../engine/types";
-import { type Point, type Ring, spot } from "../../shared/geometry";
+import { memberPosition, type Point, type Ring } from "../../shared/geometry";
 
 /** A client as the stage shows it. */
 export interface Client extends ClientState {
@@ -16,59 +16,59 @@ export function clientsOf(frame: Frame): Client[] {
 }
 
 /** A client's position at the left or right edge of the stage. */
-export interface ClientSpot {
+export interface ClientPosition {
   at: Point;
   side: 1 | -1;
   width: number;
 }
 
 /** The distance between clients at one edge: the usual one, and the one for many clients. */
-const pitch = 40;
-const tightPitch = 26;
-const edge = 6;
+const clientPitch = 40;
+const denseClientPitch = 26;
+const edgeMargin = 6;
 
 /** The number of characters of a client's name that are shown. */
-export const mostLetters = 6;
+export const maxNameLength = 6;
 
 /** The width of a client's box. */
-export function nodeWidth(name: string): number {
-  return 17 + 7 * Math.min(name.length, mostLetters);
+export function clientBoxWidth(name: string): number {
+  return 17 + 7 * Math.min(name.length, maxNameLength);
 }
 
 /** Places each client at the edge next to its member, without overlaps. */
-export function clientSpots(r: Ring, clients: Client[]): Map<string, ClientSpot> {
-  const spots = new Map<string, ClientSpot>();
-  const home = (c: Client) => spot(r, c.member);
+export function layOutClients(r: Ring, clients: Client[]): Map<string, ClientPosition> {
+  const positions = new Map<string, ClientPosition>();
+  const home = (c: Client) => memberPosition(r, c.member);
   const sideOf = (c: Client): 1 | -1 => (home(c).x < r.center.x - 1 ? -1 : 1);
   for (const side of [1, -1] as const) {
     const here = clients
       .map((client) => ({ client, y: home(client).y }))
       .filter(({ client }) => sideOf(client) === side)
       .sort((a, b) => a.y - b.y);
-    const ys = spread(
+    const ys = spreadApart(
       here.map((h) => h.y),
       r.height,
     );
     here.forEach(({ client }, i) => {
-      const width = nodeWidth(client.name);
-      const x = side === 1 ? r.width - edge - width / 2 : edge + width / 2;
-      spots.set(client.name, { at: { x, y: ys[i] ?? 0 }, side, width });
+      const width = clientBoxWidth(client.name);
+      const x = side === 1 ? r.width - edgeMargin - width / 2 : edgeMargin + width / 2;
+      positions.set(client.name, { at: { x, y: ys[i] ?? 0 }, side, width });
     });
   }
-  return spots;
+  return positions;
 }
 
 /** Spreads y coordinates just enough that the boxes do not overlap. */
-function spread(wished: number[], height: number): number[] {
-  const gap = wished.length * pitch > height - 60 ? tightPitch : pitch;
+function spreadApart(preferred: number[], height: number): number[] {
+  const gap = preferred.length * clientPitch > height - 60 ? denseClientPitch : clientPitch;
   const found: number[] = [];
-  for (let i = 0; i < wished.length; ) {
-    const same = wished.filter((y) => y === wished[i]).length;
-    const middle = (wished[i] ?? 0) - ((same - 1) * gap) / 2;
+  for (let i = 0; i < preferred.length; ) {
+    const same = preferred.filter((y) => y === preferred[i]).length;
+    const middle = (preferred[i] ?? 0) - ((same - 1) * gap) / 2;
     for (let k = 0; k < same; k++, i++) {
       found.push(Math.max(middle + k * gap, (found.at(-1) ?? -Infinity) + gap, 56));
     }
   }
-  const over = (found.at(-1) ?? 0) - (height - 24);
-  return over > 0 ? found.map((y) => y - over) : found;
+  const overflow = (found.at(-1) ?? 0) - (height - 24);
+  return overflow > 0 ? found.map((y) => y - overflow) : found;
 }

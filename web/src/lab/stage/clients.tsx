@@ -1,22 +1,22 @@
 import { clientPath, px, type Ring } from "../../shared/geometry";
-import { type Client, type ClientSpot, mostLetters } from "./client-layout";
-import type { Open } from "./menu-triggers";
+import { type Client, type ClientPosition, maxNameLength } from "./client-layout";
+import type { OpenMenu } from "./menu-triggers";
 
 export interface ClientsProps {
   clients: Client[];
-  spots: Map<string, ClientSpot>;
+  positions: Map<string, ClientPosition>;
   ring: Ring;
-  onOpen: Open;
+  onOpen: OpenMenu;
 }
 
 /** The clients at the edges of the stage, each next to its member and labelled with its pending request. */
-export function Clients({ clients, spots, ring, onOpen }: ClientsProps) {
+export function Clients({ clients, positions, ring, onOpen }: ClientsProps) {
   return (
     <g class="clients">
       {clients.map((client) => {
-        const place = spots.get(client.name);
-        return place ? (
-          <ClientNode key={client.name} client={client} place={place} ring={ring} onOpen={onOpen} />
+        const position = positions.get(client.name);
+        return position ? (
+          <ClientNode key={client.name} client={client} position={position} ring={ring} onOpen={onOpen} />
         ) : null;
       })}
     </g>
@@ -25,33 +25,33 @@ export function Clients({ clients, spots, ring, onOpen }: ClientsProps) {
 
 interface NodeProps {
   client: Client;
-  place: ClientSpot;
+  position: ClientPosition;
   ring: Ring;
-  onOpen: Open;
+  onOpen: OpenMenu;
 }
 
-function ClientNode({ client, place, ring, onOpen }: NodeProps) {
+function ClientNode({ client, position, ring, onOpen }: NodeProps) {
   const { name, request, watches, member, paused } = client;
-  const { at, side, width } = place;
+  const { at, side, width } = position;
   const pending = request !== "";
   const open = () => onOpen({ kind: "client", name }, at);
-  const way = (to: number) => {
-    const path = clientPath(ring, to, place);
+  const lineTo = (to: number) => {
+    const path = clientPath(ring, to, position);
     return `M${px(path.from.x)} ${px(path.from.y)}L${px(path.to.x)} ${px(path.to.y)}`;
   };
   return (
     <>
       {watches.map((w) => (
-        <path key={w.span} class="watch-way" d={way(w.member)} />
+        <path key={w.span} class="watch-way" d={lineTo(w.member)} />
       ))}
-      {ring.ids.includes(member) && <path class="client-way" d={way(member)} />}
+      {ring.ids.includes(member) && <path class="client-way" d={lineTo(member)} />}
       {/* biome-ignore lint/a11y/useSemanticElements: SVG has no button element. */}
       <g
         class={`client${pending ? " pending" : ""}${paused ? " paused" : ""}`}
         role="button"
         tabindex={0}
         aria-haspopup="menu"
-        aria-label={sentence(client)}
+        aria-label={describeClient(client)}
         onClick={open}
         onKeyDown={(event) => {
           if (event.key !== "Enter" && event.key !== " ") return;
@@ -68,7 +68,7 @@ function ClientNode({ client, place, ring, onOpen }: NodeProps) {
           rx="4"
         />
         <text x={px(at.x)} y={px(at.y + 4)}>
-          {clip(name, mostLetters)}
+          {truncate(name, maxNameLength)}
         </text>
       </g>
       {(pending || paused) && (
@@ -77,18 +77,18 @@ function ClientNode({ client, place, ring, onOpen }: NodeProps) {
           x={px(at.x + (side * width) / 2)}
           y={px(at.y + 24)}
         >
-          {paused ? "paused" : clip(request.split(/\s/, 1)[0] ?? "", 6)}
+          {paused ? "paused" : truncate(request.split(/\s/, 1)[0] ?? "", 6)}
         </text>
       )}
     </>
   );
 }
 
-function clip(text: string, most: number): string {
-  return text.length <= most ? text : `${text.slice(0, most - 1)}…`;
+function truncate(text: string, maxLength: number): string {
+  return text.length <= maxLength ? text : `${text.slice(0, maxLength - 1)}…`;
 }
 
-function sentence({ name, request, watches, paused }: Client): string {
+function describeClient({ name, request, watches, paused }: Client): string {
   const waits = request === "" ? "" : `, waiting for the answer to ${request}`;
   const watching = watches.map((w) => `, watches ${w.span}`).join("");
   return `${name}: client${paused ? ", paused" : ""}${waits}${watching}`;

@@ -7,22 +7,22 @@ export interface Drag {
   from: number;
   to: Point;
   /** The member under the pointer, 0 for none. */
-  over: number;
+  hovered: number;
 }
 
 /** A shorter movement of the pointer is a click. In pixels. */
-const slack = 8;
+const dragThreshold = 8;
 
 /** Lets the user select a link by dragging from one member to another. */
 export function useDrag(
-  picture: RefObject<HTMLElement | null>,
+  stage: RefObject<HTMLElement | null>,
   ring: Ring,
   onLink: (between: [number, number], at: Point) => void,
 ) {
   const [drag, setDrag] = useState<Drag | null>(null);
   const start = (event: PointerEvent) => {
     const member = (event.target as Element).closest("[data-member]")?.getAttribute("data-member");
-    const box = picture.current?.getBoundingClientRect();
+    const box = stage.current?.getBoundingClientRect();
     if (!member || !box || event.button !== 0) return;
     const from = Number(member);
     const begin = { x: event.clientX, y: event.clientY };
@@ -31,21 +31,23 @@ export function useDrag(
       x: (e.clientX - box.x) / scale,
       y: (e.clientY - box.y) / scale,
     });
-    const far = (e: PointerEvent) => Math.hypot(e.clientX - begin.x, e.clientY - begin.y) > slack;
+    const exceedsThreshold = (e: PointerEvent) =>
+      Math.hypot(e.clientX - begin.x, e.clientY - begin.y) > dragThreshold;
     let moved = false;
     const move = (e: PointerEvent) => {
-      moved ||= far(e);
+      moved ||= exceedsThreshold(e);
       if (!moved) return;
-      const over = memberAt(ring, at(e));
-      setDrag({ from, to: at(e), over: over === from ? 0 : over });
+      const hovered = memberAt(ring, at(e));
+      setDrag({ from, to: at(e), hovered: hovered === from ? 0 : hovered });
     };
     const end = (e: PointerEvent) => {
       document.removeEventListener("pointermove", move);
       document.removeEventListener("pointerup", end);
       document.removeEventListener("pointercancel", end);
       setDrag(null);
-      const over = memberAt(ring, at(e));
-      if (e.type === "pointerup" && moved && over !== 0 && over !== from) onLink([from, over], at(e));
+      const hovered = memberAt(ring, at(e));
+      if (e.type === "pointerup" && moved && hovered !== 0 && hovered !== from)
+        onLink([from, hovered], at(e));
     };
     document.addEventListener("pointermove", move);
     document.addEventListener("pointerup", end);

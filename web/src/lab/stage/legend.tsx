@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import { Glyph, rareSigns, type Sign, usualSigns } from "../../shared/glyph";
+import { commonGlyphs, Glyph, type LegendEntry, otherGlyphs } from "../../shared/glyph";
 import { memoized } from "../ui/memoized";
 import { MemberShape } from "./member";
 
@@ -7,85 +7,85 @@ import { MemberShape } from "./member";
 export const Legend = memoized(({ all }: { all: boolean }) => {
   return (
     <ul class={all ? "legend all-signs" : "legend"} aria-label="Legend">
-      {usualSigns.map((sign) => (
-        <SignItem key={sign.word} sign={sign} />
+      {commonGlyphs.map((entry) => (
+        <GlyphItem key={entry.label} entry={entry} />
       ))}
-      <Mark word="time-out">
+      <LegendItem label="time-out">
         <circle class="timer-track" r="7" />
         <circle class="timer legend-timer" r="7" stroke-dasharray="28 44" transform="rotate(-90)" />
-      </Mark>
+      </LegendItem>
       {all && (
         <>
-          {rareSigns.map((sign) => (
-            <SignItem key={sign.word} sign={sign} />
+          {otherGlyphs.map((entry) => (
+            <GlyphItem key={entry.label} entry={entry} />
           ))}
-          <EntryMarks />
-          <MemberMarks />
+          <LogEntryItems />
+          <RoleItems />
         </>
       )}
     </ul>
   );
 });
 
-function SignItem({ sign: { word, drawn } }: { sign: Sign }) {
+function GlyphItem({ entry: { label, message } }: { entry: LegendEntry }) {
   return (
-    <Mark word={word}>
-      <Glyph message={{ ...drawn, term: 1 }} />
-    </Mark>
+    <LegendItem label={label}>
+      <Glyph message={{ ...message, term: 1 }} />
+    </LegendItem>
   );
 }
 
-function Mark({ word, children }: { word: string; children: ComponentChildren }) {
+function LegendItem({ label, children }: { label: string; children: ComponentChildren }) {
   return (
     <li>
       <svg width="30" height="24" viewBox="-15 -12 30 24" aria-hidden="true">
         {children}
       </svg>
-      {word}
+      {label}
     </li>
   );
 }
 
-function EntryMarks() {
+function LogEntryItems() {
   return (
     <>
-      <Mark word="entry, not committed">
+      <LegendItem label="entry, not committed">
         <rect class="entry t1" x="-8" y="-8" width="16" height="15" rx="3" />
-      </Mark>
-      <Mark word="committed: on a majority">
+      </LegendItem>
+      <LegendItem label="committed: on a majority">
         <rect class="entry committed t1" x="-8" y="-8" width="16" height="15" rx="3" />
-      </Mark>
-      <Mark word="durable: on disk">
+      </LegendItem>
+      <LegendItem label="durable: on disk">
         <rect class="entry t1" x="-8" y="-9" width="16" height="15" rx="3" />
         <path class="durable" d="M-7 9H7" />
-      </Mark>
-      <Mark word="snapshot: replaces older entries">
+      </LegendItem>
+      <LegendItem label="snapshot: replaces older entries">
         <path class="sheet" d="M-7-8H4L8-4V8H-7z" />
-      </Mark>
+      </LegendItem>
     </>
   );
 }
 
-function MemberMarks() {
+function RoleItems() {
   return (
     <>
       {(["leader", "candidate", "pre-candidate", "follower", "down"] as const).map((role) => (
-        <Mark key={role} word={role === "down" ? "crashed" : role}>
+        <LegendItem key={role} label={role === "down" ? "crashed" : role}>
           <g class={role}>
             <MemberShape of={{ role, kind: "voter" }} radius={9} />
           </g>
-        </Mark>
+        </LegendItem>
       ))}
-      <Mark word="learner: has no vote">
+      <LegendItem label="learner: has no vote">
         <g class="follower">
           <MemberShape of={{ role: "follower", kind: "learner" }} radius={9} />
         </g>
-      </Mark>
-      <Mark word="dead: can't start again">
+      </LegendItem>
+      <LegendItem label="dead: can't start again">
         <g class="down">
           <MemberShape of={{ role: "down", kind: "voter", fatalError: "for good" }} radius={9} />
         </g>
-      </Mark>
+      </LegendItem>
     </>
   );
 }

@@ -1,16 +1,16 @@
 import type { LinkState } from "../../engine/types";
-import { along, px, type Ring, spot } from "../../shared/geometry";
+import { memberPosition, pointAlong, px, type Ring } from "../../shared/geometry";
 import { memoized } from "../ui/memoized";
 import type { Drag } from "./drag";
-import type { Open } from "./menu-triggers";
+import type { OpenMenu } from "./menu-triggers";
 
 /** The links. Each has a wide invisible area for the pointer. With the keyboard, links are reached through the members' menus. */
-export const Links = memoized(({ ring: r, onOpen }: { ring: Ring; onOpen: Open }) => {
+export const Links = memoized(({ ring: r, onOpen }: { ring: Ring; onOpen: OpenMenu }) => {
   const pairs = r.ids.flatMap((a, i) => r.ids.slice(i + 1).map((b): [number, number] => [a, b]));
   return (
     <g class="links">
       {pairs.map(([a, b]) => {
-        const [p, q] = [spot(r, a), spot(r, b)];
+        const [p, q] = [memberPosition(r, a), memberPosition(r, b)];
         const d = `M${px(p.x)} ${px(p.y)}L${px(q.x)} ${px(q.y)}`;
         return (
           // biome-ignore lint/a11y/noStaticElementInteractions: the same is offered by keyboard in the members' menus.
@@ -40,16 +40,16 @@ export function LinkStates({ links, ring: r }: { links: LinkState[]; ring: Ring 
   return (
     <g class="link-states">
       {[...pairs].map(([key, { link, both }]) => (
-        <OddLink key={key} link={link} both={both} ring={r} />
+        <DegradedLink key={key} link={link} both={both} ring={r} />
       ))}
     </g>
   );
 }
 
-function OddLink({ link, both, ring: r }: { link: LinkState; both: boolean; ring: Ring }) {
-  const [p, q] = [spot(r, link.from), spot(r, link.to)];
+function DegradedLink({ link, both, ring: r }: { link: LinkState; both: boolean; ring: Ring }) {
+  const [p, q] = [memberPosition(r, link.from), memberPosition(r, link.to)];
   // The label is not in the middle, where many links cross.
-  const at = along({ from: p, to: q }, both ? 0.34 : 0.3);
+  const at = pointAlong({ from: p, to: q }, both ? 0.34 : 0.3);
   const text = both ? link.text : `→ ${link.text}`;
   const width = 12 + text.length * 6.7;
   return (
@@ -65,12 +65,12 @@ function OddLink({ link, both, ring: r }: { link: LinkState; both: boolean; ring
 
 /** The line that follows the pointer during a drag from a member. */
 export function DragLine({ ring: r, drag }: { ring: Ring; drag: Drag }) {
-  const from = spot(r, drag.from);
-  const to = drag.over === 0 ? drag.to : spot(r, drag.over);
+  const from = memberPosition(r, drag.from);
+  const to = drag.hovered === 0 ? drag.to : memberPosition(r, drag.hovered);
   return (
     <g class="drag">
       <path class="drag-line" d={`M${px(from.x)} ${px(from.y)}L${px(to.x)} ${px(to.y)}`} />
-      {drag.over !== 0 && <circle class="drag-end" cx={px(to.x)} cy={px(to.y)} r={px(r.radius + 7)} />}
+      {drag.hovered !== 0 && <circle class="drag-end" cx={px(to.x)} cy={px(to.y)} r={px(r.radius + 7)} />}
     </g>
   );
 }

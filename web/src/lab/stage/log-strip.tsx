@@ -1,31 +1,31 @@
 import type { Entry, Member } from "../../engine/types";
-import { px, type Ring, spot, stripOffset } from "../../shared/geometry";
+import { memberPosition, px, type Ring, stripOffset } from "../../shared/geometry";
 import { termClass } from "../../shared/term";
 import { memoized } from "../ui/memoized";
 
-interface StripProps extends Pick<Member, "id" | "log" | "commit" | "durable" | "snapshotIndex"> {
+interface LogStripProps extends Pick<Member, "id" | "log" | "commit" | "durable" | "snapshotIndex"> {
   ring: Ring;
 }
 
 /** The end of a member's log: a square for each entry, with the hue and number of its term. */
-export const Strip = memoized(({ ring, ...member }: StripProps) => {
+export const LogStrip = memoized(({ ring, ...member }: LogStripProps) => {
   if (ring.stripWidth === 0) return null;
   const digits = String(Math.max(1, ...member.log.map((e) => e.term))).length;
   const width = 10 + 6 * digits;
   const snapshot = member.snapshotIndex > 0 ? 15 + 7 * String(member.snapshotIndex).length : 0;
   const fit = Math.max(1, Math.floor((ring.stripWidth - snapshot) / (width + 2)));
   const entries = member.log.slice(-fit);
-  const all = entries.length * (width + 2) + snapshot;
-  const center = spot(ring, member.id);
-  const by = stripOffset(ring, member.id);
-  const left = Math.max(2, Math.min(center.x + by.x - all / 2, ring.width - all - 2));
-  const y = center.y + by.y;
+  const totalWidth = entries.length * (width + 2) + snapshot;
+  const center = memberPosition(ring, member.id);
+  const offset = stripOffset(ring, member.id);
+  const left = Math.max(2, Math.min(center.x + offset.x - totalWidth / 2, ring.width - totalWidth - 2));
+  const y = center.y + offset.y;
   return (
     <g class="strip">
       {snapshot > 0 && <Snapshot index={member.snapshotIndex} x={left} y={y} width={snapshot - 3} />}
       {entries.map((entry, i) => (
         // The key is the position, so that few squares change when the log grows.
-        <Square
+        <EntrySquare
           key={i}
           entry={entry}
           committed={entry.index <= member.commit}
@@ -52,7 +52,7 @@ function Snapshot({ index, x, y, width }: { index: number; x: number; y: number;
   );
 }
 
-interface SquareProps {
+interface EntrySquareProps {
   entry: Entry;
   committed: boolean;
   durable: boolean;
@@ -61,7 +61,7 @@ interface SquareProps {
   width: number;
 }
 
-function Square({ entry, committed, durable, x, y, width }: SquareProps) {
+function EntrySquare({ entry, committed, durable, x, y, width }: EntrySquareProps) {
   // Coordinates are faster than a transform for each square.
   return (
     <>

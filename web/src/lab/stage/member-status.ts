@@ -1,8 +1,8 @@
 import type { Member } from "../../engine/types";
-import { badges } from "./badges";
+import { memberBadges } from "./badges";
 
 /** The role in one short word. For a dead member or a learner, that is more important than its role in Raft. */
-export function roleWord(
+export function roleLabel(
   m: Pick<Member, "role" | "isolated"> & Partial<Pick<Member, "kind" | "fatalError">>,
 ): string {
   if (m.fatalError !== undefined) return "dead";
@@ -21,27 +21,27 @@ export function roleWord(
 }
 
 /** Describes a member for screen readers. */
-export function sentence(m: Member): string {
-  const rest = badges(m).map((b) => `, ${b.text}`);
-  if (m.role === "down") return [visible(m), `, its disk holds ${m.durable} entries`, ...rest].join("");
-  const off = m.isolated ? ", cut off from the majority" : "";
-  return [visible(m), off, `, log up to ${m.last}, committed up to ${m.commit}`, ...rest].join("");
+export function describeMember(m: Member): string {
+  const rest = memberBadges(m).map((b) => `, ${b.text}`);
+  if (m.role === "down") return [visibleLabel(m), `, its disk holds ${m.durable} entries`, ...rest].join("");
+  const isolated = m.isolated ? ", cut off from the majority" : "";
+  return [visibleLabel(m), isolated, `, log up to ${m.last}, committed up to ${m.commit}`, ...rest].join("");
 }
 
 /** Returns a member's visible label. Its accessible name must begin with this text. */
-function visible(m: Member): string {
-  return `${m.name} ${roleWord(m)} term ${m.term}`;
+function visibleLabel(m: Member): string {
+  return `${m.name} ${roleLabel(m)} term ${m.term}`;
 }
 
 /** The maximum number of members on the ring, which is also the maximum in a cluster. */
-const mostStanding = 9;
+const maxRingMembers = 9;
 
 /**
  * The members on the ring: all members of the cluster, and the newest removed ones
  * that still run, if there is room.
  */
-export function standing(members: Member[]): Member[] {
-  const room = mostStanding - members.filter((m) => m.kind !== "outsider").length;
+export function ringMembers(members: Member[]): Member[] {
+  const room = maxRingMembers - members.filter((m) => m.kind !== "outsider").length;
   const running = members.filter((m) => m.kind === "outsider" && m.role !== "down");
   const shown = new Set(running.slice(Math.max(0, running.length - Math.max(0, room))));
   return members.filter((m) => m.kind !== "outsider" || shown.has(m));

@@ -1,11 +1,11 @@
 import type { Member } from "../../engine/types";
-import { px, type Ring, spot, stripAbove } from "../../shared/geometry";
-import { spotlight } from "../state/spotlight";
+import { isStripAbove, memberPosition, px, type Ring } from "../../shared/geometry";
+import { highlightedViolation } from "../state/spotlight";
 import { CrownShape } from "../ui/icons";
 import { Memo } from "../ui/memo";
-import { badges } from "./badges";
-import { roleWord, sentence } from "./member-status";
-import { besideOf } from "./ring-layout";
+import { memberBadges } from "./badges";
+import { describeMember, roleLabel } from "./member-status";
+import { clientMargin } from "./ring-layout";
 
 export interface MemberProps {
   member: Member;
@@ -16,20 +16,20 @@ export interface MemberProps {
 
 /** A member with its name, role and term. It opens the member's menu. */
 export function MemberNode({ member, ring, open, onOpen }: MemberProps) {
-  const at = spot(ring, member.id);
+  const at = memberPosition(ring, member.id);
   // The log changes all the time, but these properties seldom do.
   const { name, term, role, kind, isolated, paused, fatalError: dead } = member;
   return (
     // biome-ignore lint/a11y/useSemanticElements: SVG has no button element.
     <g
-      class={classes(member)}
+      class={memberClasses(member)}
       id={`member-${member.id}`}
       data-member={member.id}
       role="button"
       tabindex={0}
       aria-haspopup="menu"
       aria-expanded={open}
-      aria-label={sentence(member)}
+      aria-label={describeMember(member)}
       transform={`translate(${px(at.x)} ${px(at.y)})`}
       onClick={onOpen}
       onKeyDown={(event) => {
@@ -40,17 +40,19 @@ export function MemberNode({ member, ring, open, onOpen }: MemberProps) {
     >
       <circle class="touch" r={px(ring.radius)} />
       <circle class="focus-ring" r={px(ring.radius + 7)} />
-      {spotlight.value?.members.includes(member.id) && <circle class="spotlit" r={px(ring.radius + 6)} />}
+      {highlightedViolation.value?.members.includes(member.id) && (
+        <circle class="spotlit" r={px(ring.radius + 6)} />
+      )}
       <Memo deps={[name, term, role, kind, isolated, paused, dead, ring.radius]}>
-        {() => <Face member={member} radius={ring.radius} />}
+        {() => <MemberContent member={member} radius={ring.radius} />}
       </Memo>
-      {ring.radius < roleFits && <title>{sentence(member)}</title>}
+      {ring.radius < minRadiusForRole && <title>{describeMember(member)}</title>}
     </g>
   );
 }
 
 /** The role, name and term of a member, and whether it is paused. */
-function Face({ member, radius }: { member: Member; radius: number }) {
+function MemberContent({ member, radius }: { member: Member; radius: number }) {
   return (
     <>
       <MemberShape of={member} radius={radius - 7} />
@@ -59,13 +61,13 @@ function Face({ member, radius }: { member: Member; radius: number }) {
           <CrownShape />
         </g>
       )}
-      <Words member={member} radius={radius} />
+      <MemberLabel member={member} radius={radius} />
       {member.paused && <PausedMark radius={radius} />}
     </>
   );
 }
 
-function classes(m: Member): string {
+function memberClasses(m: Member): string {
   const flags: [boolean, string][] = [
     [m.isolated, "cut-off"],
     [m.paused, "paused"],
@@ -84,7 +86,7 @@ export function MemberShape({ of, radius }: ShapeProps) {
   const cross = px(radius * 0.7);
   return (
     <>
-      <Body of={of} radius={radius} />
+      <RoleShape of={of} radius={radius} />
       {of.fatalError !== undefined && (
         <path
           class="dead-cross"
@@ -95,7 +97,7 @@ export function MemberShape({ of, radius }: ShapeProps) {
   );
 }
 
-function Body({ of: { role, kind }, radius }: ShapeProps) {
+function RoleShape({ of: { role, kind }, radius }: ShapeProps) {
   if (role === "candidate" || role === "pre-candidate") {
     const corners = Array.from({ length: 6 }, (_, i) => (i * Math.PI) / 3);
     const points = corners.map((a) => `${px(Math.cos(a) * radius)},${px(Math.sin(a) * radius)}`);
@@ -116,27 +118,27 @@ function Body({ of: { role, kind }, radius }: ShapeProps) {
 }
 
 /** The smallest radius at which there is room for the role, and for the term. Shape and colour always show the role. */
-const roleFits = 34;
-const termFits = 24;
+const minRadiusForRole = 34;
+const minRadiusForTerm = 24;
 
 /** Above this radius, the text grows with the member. */
-const wordsGrow = 46;
+const textScaleRadius = 46;
 
 /** Name, role and term. */
-function Words({ member, radius }: { member: Member; radius: number }) {
-  if (radius < roleFits) return <FewWords member={member} radius={radius} />;
+function MemberLabel({ member, radius }: { member: Member; radius: number }) {
+  if (radius < minRadiusForRole) return <CompactLabel member={member} radius={radius} />;
   const roomy = radius >= 40;
   const [name, word, term] = roomy ? [-9, 6, 20] : [-9, 4, 16];
   return (
     <g
       class={roomy ? "words" : "words small"}
-      transform={radius > wordsGrow ? `scale(${px(radius / wordsGrow)})` : undefined}
+      transform={radius > textScaleRadius ? `scale(${px(radius / textScaleRadius)})` : undefined}
     >
       <text class="name" y={name}>
         {member.name}{" "}
       </text>
       <text class="role" y={word}>
-        {roleWord(member)}{" "}
+        {roleLabel(member)}{" "}
       </text>
       <text class="term" y={term}>
         {`term ${member.term}`}
@@ -145,8 +147,8 @@ function Words({ member, radius }: { member: Member; radius: number }) {
   );
 }
 
-function FewWords({ member, radius }: { member: Member; radius: number }) {
-  const term = radius >= termFits;
+function CompactLabel({ member, radius }: { member: Member; radius: number }) {
+  const term = radius >= minRadiusForTerm;
   return (
     <g class="words few">
       <text class="name" y={term ? -1 : 4}>
@@ -174,15 +176,15 @@ function PausedMark({ radius }: { radius: number }) {
 
 /** The badges of a member, which describe what is unusual about it. */
 export function Badges({ member, ring }: { member: Member; ring: Ring }) {
-  const at = spot(ring, member.id);
-  const down = stripAbove(ring, member.id);
+  const at = memberPosition(ring, member.id);
+  const down = isStripAbove(ring, member.id);
   // Badges must not cover the clients at the edges.
-  const side = besideOf(ring.width) - 4;
+  const side = clientMargin(ring.width) - 4;
   // Above a leader, there must be room for its crown.
   const first = ring.radius + (member.role === "leader" && !down ? 22 : 12);
   return (
     <g class="badges">
-      {badges(member).map(({ text, tone }, i) => {
+      {memberBadges(member).map(({ text, tone }, i) => {
         const width = 12 + text.length * 6.7;
         const x = Math.max(side + width / 2, Math.min(at.x, ring.width - side - width / 2));
         const y = at.y + (down ? 1 : -1) * (first + i * 19);

@@ -1,25 +1,25 @@
 import type { Membership } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
-import { usePaced } from "../ui/frame-hooks";
-import { standing } from "./member-status";
-import type { Open } from "./menu-triggers";
+import { useTextFrame } from "../ui/frame-hooks";
+import { ringMembers } from "./member-status";
+import type { OpenMenu } from "./menu-triggers";
 
 /** The members of the newest configuration, and a button for the menu of the cluster. */
-export function MembershipLine({ player, onOpen }: { player: Player; onOpen: Open }) {
-  const frame = usePaced(player, "membership");
-  const shown = standing(frame.members);
-  const gone = frame.members.filter((m) => !shown.includes(m));
+export function MembershipLine({ player, onOpen }: { player: Player; onOpen: OpenMenu }) {
+  const frame = useTextFrame(player, "membership");
+  const shown = ringMembers(frame.members);
+  const removed = frame.members.filter((m) => !shown.includes(m));
   const name = (id: number) => frame.members.find((m) => m.id === id)?.name ?? `S${id}`;
   return (
     <div class="membership">
       <p>
-        {membershipWords(frame.membership, name)}
+        {describeMembership(frame.membership, name)}
         {!frame.membership.committed && <span class="uncommitted">not committed</span>}
       </p>
-      {gone.length > 0 && (
+      {removed.length > 0 && (
         <span class="gone">
           removed:
-          {gone.map((m) => (
+          {removed.map((m) => (
             <button
               key={m.id}
               type="button"
@@ -45,7 +45,7 @@ export function MembershipLine({ player, onOpen }: { player: Player; onOpen: Ope
 }
 
 /** Describes a configuration: "S1 S2 S3 vote, majority 2; learning: S4". */
-export function membershipWords(m: Membership, name: (id: number) => string): string {
+export function describeMembership(m: Membership, name: (id: number) => string): string {
   const list = (ids: number[]) => ids.map(name).join(" ");
   const majority = (ids: number[]) => Math.floor(ids.length / 2) + 1;
   const votes = m.joint

@@ -1,14 +1,14 @@
 import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Point } from "../../shared/geometry";
-import type { Choice } from "./menu-items";
+import type { MenuItem } from "./menu-items";
 
 export interface MenuProps {
   label: string;
-  head?: ComponentChildren;
-  choices: Choice[];
+  header?: ComponentChildren;
+  items: MenuItem[];
   at: Point;
-  onPick: (choice: Choice) => void;
+  onPick: (item: MenuItem) => void;
   onClose: () => void;
 }
 
@@ -16,18 +16,18 @@ export interface MenuProps {
  * A context menu. Arrow keys move through it and enter or leave submenus. A letter jumps to the next item
  * that begins with it. Escape or a click elsewhere closes it.
  */
-export function Menu({ label, head, choices, at, onPick, onClose }: MenuProps) {
+export function Menu({ label, header, items, at, onPick, onClose }: MenuProps) {
   const box = useRef<HTMLDivElement>(null);
   // The open submenus by label, so that they stay open when a new frame arrives.
   const [path, setPath] = useState<string[]>([]);
-  const shown = follow(choices, path);
-  const field = chosenAt(choices, path)?.field;
+  const shown = submenuAt(items, path);
+  const field = itemAt(items, path)?.field;
   const back = () => setPath(path.slice(0, -1));
   useLayoutEffect(() => {
     const element = box.current;
     if (!element) return;
-    place(element, at);
-    const first = items(element)[path.length > 0 ? 1 : 0] ?? items(element)[0] ?? element;
+    positionMenu(element, at);
+    const first = itemElements(element)[path.length > 0 ? 1 : 0] ?? itemElements(element)[0] ?? element;
     (element.querySelector("input") ?? first).focus();
   }, [path.join("/")]);
   useLayoutEffect(() => {
@@ -37,60 +37,60 @@ export function Menu({ label, head, choices, at, onPick, onClose }: MenuProps) {
     document.addEventListener("pointerdown", outside);
     return () => document.removeEventListener("pointerdown", outside);
   }, []);
-  const enter = (choice: Choice) => (choice.more ? setPath([...path, choice.label]) : onPick(choice));
+  const enter = (item: MenuItem) => (item.submenu ? setPath([...path, item.label]) : onPick(item));
   const onKey = (event: KeyboardEvent) => {
     const element = box.current;
     if (!element) return;
     const current =
-      shown[items(element).indexOf(document.activeElement as HTMLElement) - (path.length > 0 ? 1 : 0)];
-    if (event.key === "ArrowRight" && current?.more) enter(current);
+      shown[itemElements(element).indexOf(document.activeElement as HTMLElement) - (path.length > 0 ? 1 : 0)];
+    if (event.key === "ArrowRight" && current?.submenu) enter(current);
     else if ((event.key === "ArrowLeft" || event.key === "Escape") && path.length > 0) back();
     else if (event.key === "Escape" || event.key === "Tab") onClose();
-    else if (!moved(event.key, items(element))) return;
+    else if (!moveFocus(event.key, itemElements(element))) return;
     event.preventDefault();
     event.stopPropagation();
   };
   return (
     <div class="menu" ref={box} tabIndex={-1}>
-      {head}
+      {header}
       <div role="menu" tabIndex={-1} aria-label={[label, ...path].join(", ")} onKeyDown={onKey}>
         {path.length > 0 && (
           <button type="button" role="menuitem" tabIndex={-1} class="back" onClick={back}>
             ‹ {path.at(-1)}
           </button>
         )}
-        {shown.map((choice, i) => (
-          <Line
-            key={choice.label}
-            choice={choice}
-            apart={choice.apart === true && i > 0}
-            onPick={() => enter(choice)}
+        {shown.map((item, i) => (
+          <MenuButton
+            key={item.label}
+            item={item}
+            separator={item.separator === true && i > 0}
+            onPick={() => enter(item)}
           />
         ))}
       </div>
-      {field && <Field field={field} onBack={back} onPick={(act) => onPick({ label, act })} />}
+      {field && <ValuePrompt field={field} onBack={back} onPick={(action) => onPick({ label, action })} />}
     </div>
   );
 }
 
-function Line({ choice, apart, onPick }: { choice: Choice; apart: boolean; onPick: () => void }) {
+function MenuButton({ item, separator, onPick }: { item: MenuItem; separator: boolean; onPick: () => void }) {
   const id = useId();
   return (
     <>
-      {apart && <hr />}
+      {separator && <hr />}
       <button
         type="button"
         role="menuitem"
         tabIndex={-1}
-        aria-haspopup={choice.more ? "menu" : undefined}
-        aria-describedby={choice.hint ? id : undefined}
+        aria-haspopup={item.submenu ? "menu" : undefined}
+        aria-describedby={item.hint ? id : undefined}
         onClick={onPick}
       >
-        {choice.label}
-        {choice.more && <span class="more" aria-hidden="true" />}
-        {choice.hint && (
+        {item.label}
+        {item.submenu && <span class="more" aria-hidden="true" />}
+        {item.hint && (
           <span class="hint" id={id} aria-hidden="true">
-            {choice.hint}
+            {item.hint}
           </span>
         )}
       </button>
@@ -98,21 +98,21 @@ function Line({ choice, apart, onPick }: { choice: Choice; apart: boolean; onPic
   );
 }
 
-interface FieldProps {
-  field: NonNullable<Choice["field"]>;
+interface ValuePromptProps {
+  field: NonNullable<MenuItem["field"]>;
   onBack: () => void;
-  onPick: (act: string) => void;
+  onPick: (action: string) => void;
 }
 
 /** An input field for a value. */
-function Field({ field: { label, example, act }, onBack, onPick }: FieldProps) {
+function ValuePrompt({ field: { label, example, action }, onBack, onPick }: ValuePromptProps) {
   const [value, setValue] = useState(example);
   return (
     <form
       class="menu-field"
       onSubmit={(event) => {
         event.preventDefault();
-        if (value.trim() !== "") onPick(act(value.trim()));
+        if (value.trim() !== "") onPick(action(value.trim()));
       }}
       onKeyDown={(event) => {
         event.stopPropagation();
@@ -140,34 +140,34 @@ function Field({ field: { label, example, act }, onBack, onPick }: FieldProps) {
 }
 
 /** Returns the item at a path of labels. */
-function chosenAt(choices: Choice[], path: string[]): Choice | undefined {
-  const within = follow(choices, path.slice(0, -1));
+function itemAt(items: MenuItem[], path: string[]): MenuItem | undefined {
+  const within = submenuAt(items, path.slice(0, -1));
   return path.length > 0 ? within.find((c) => c.label === path.at(-1)) : undefined;
 }
 
 /** Returns the submenu at a path of labels, skipping labels that no longer exist. */
-function follow(choices: Choice[], path: string[]): Choice[] {
-  let shown = choices;
-  for (const label of path) shown = shown.find((c) => c.label === label)?.more ?? shown;
+function submenuAt(items: MenuItem[], path: string[]): MenuItem[] {
+  let shown = items;
+  for (const label of path) shown = shown.find((c) => c.label === label)?.submenu ?? shown;
   return shown;
 }
 
 /** Places the menu below a point, inside the stage. On small screens, the style sheet places it. */
-function place(element: HTMLElement, at: Point): void {
+function positionMenu(element: HTMLElement, at: Point): void {
   if (matchMedia("(max-width: 900px)").matches) return;
-  const around = element.offsetParent;
-  const x = Math.min(at.x + 12, (around?.clientWidth ?? 0) - element.offsetWidth - 4);
-  const y = Math.min(at.y + 12, (around?.clientHeight ?? 0) - element.offsetHeight - 4);
+  const parent = element.offsetParent;
+  const x = Math.min(at.x + 12, (parent?.clientWidth ?? 0) - element.offsetWidth - 4);
+  const y = Math.min(at.y + 12, (parent?.clientHeight ?? 0) - element.offsetHeight - 4);
   element.style.left = `${Math.max(4, x)}px`;
   element.style.top = `${Math.max(4, y)}px`;
 }
 
-function items(menu: HTMLElement): HTMLElement[] {
+function itemElements(menu: HTMLElement): HTMLElement[] {
   return [...menu.querySelectorAll<HTMLElement>("[role=menuitem]")];
 }
 
 /** Moves the focus according to a key. Returns false if the key has no meaning here. */
-function moved(key: string, all: HTMLElement[]): boolean {
+function moveFocus(key: string, all: HTMLElement[]): boolean {
   const current = all.indexOf(document.activeElement as HTMLElement);
   const to = (i: number) => all[(i + all.length) % all.length]?.focus();
   const steps: Record<string, number> = { ArrowDown: current + 1, ArrowUp: current - 1, Home: 0, End: -1 };

@@ -1,12 +1,12 @@
 import type { Arrow, Frame, Message } from "../../engine/types";
 import { Glyph } from "../../shared/glyph";
-import { clock, duration } from "../../shared/time";
-import type { Open } from "./menu-triggers";
-import { PointMark } from "./spacetime";
+import { formatDuration, formatTime } from "../../shared/time";
+import type { OpenMenu } from "./menu-triggers";
+import { EventMark } from "./spacetime";
 import { messageTitle } from "./target-menu";
 
 /** An accessible list of the messages in flight, in order of arrival. */
-export function Flight({ frame, onOpen }: { frame: Frame; onOpen: Open }) {
+export function InFlightList({ frame, onOpen }: { frame: Frame; onOpen: OpenMenu }) {
   const sorted = [...frame.messages].sort((a, b) => a.arrives - b.arrives || a.id - b.id);
   return (
     <ul class="flight" aria-label="Messages in flight">
@@ -17,7 +17,7 @@ export function Flight({ frame, onOpen }: { frame: Frame; onOpen: Open }) {
             kind="message"
             message={m}
             label={m.label}
-            when={when(m, frame.time)}
+            when={describeArrival(m, frame.time)}
             onOpen={onOpen}
           />
         </li>
@@ -28,16 +28,16 @@ export function Flight({ frame, onOpen }: { frame: Frame; onOpen: Open }) {
 }
 
 /** The maximum number of past messages in the list. */
-const mostPast = 200;
+const maxPastMessages = 200;
 
 /** The contents of the space-time diagram as a list, the newest first. The lines open the same menus as the diagram. */
-export function Past({
+export function PastEventList({
   frame,
   onOpen,
   onSeek,
 }: {
   frame: Frame;
-  onOpen: Open;
+  onOpen: OpenMenu;
   onSeek: (time: number) => void;
 }) {
   const { arrows, points } = frame.spaceTime ?? { arrows: [], points: [] };
@@ -45,7 +45,7 @@ export function Past({
     ...points.map((point) => ({ time: point.time, point, arrow: null })),
     ...arrows
       .filter((a) => !a.inFlight)
-      .slice(-mostPast)
+      .slice(-maxPastMessages)
       .map((arrow) => ({ time: arrow.arrived, point: null, arrow })),
   ].sort((a, b) => b.time - a.time);
   return (
@@ -58,16 +58,16 @@ export function Past({
               kind="arrow"
               message={arrow}
               label={arrow.dropped ? `${arrow.label} (${arrow.dropped})` : arrow.label}
-              when={clock(time)}
+              when={formatTime(time)}
               onOpen={onOpen}
             />
           ) : (
             <button type="button" title="Go to this moment" onClick={() => onSeek(time)}>
               <svg width="28" height="22" viewBox="-14 -11 28 22" aria-hidden="true">
-                <PointMark kind={point.kind} />
+                <EventMark kind={point.kind} />
               </svg>
               <span>{point.text}</span>
-              <span class="quiet">{clock(time)}</span>
+              <span class="quiet">{formatTime(time)}</span>
             </button>
           )}
         </li>
@@ -83,7 +83,7 @@ interface MessageLineProps {
   message: Message | Arrow;
   label: string;
   when: string;
-  onOpen: Open;
+  onOpen: OpenMenu;
 }
 
 /** One message of a list. It opens the menu of the message. */
@@ -104,6 +104,6 @@ function MessageLine({ frame, kind, message, label, when, onOpen }: MessageLineP
   );
 }
 
-function when(m: Message, now: number): string {
-  return m.lost ? "lost: the link is cut" : `arrives in ${duration(m.arrives - now)}`;
+function describeArrival(m: Message, now: number): string {
+  return m.lost ? "lost: the link is cut" : `arrives in ${formatDuration(m.arrives - now)}`;
 }

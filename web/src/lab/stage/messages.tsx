@@ -1,40 +1,46 @@
 import { useRef } from "preact/hooks";
 import type { Message } from "../../engine/types";
 import {
-  along,
   clientPath,
   heading,
   linkPath,
+  messageProgress,
   type Path,
-  progress,
+  pointAlong,
   px,
   type Ring,
 } from "../../shared/geometry";
-import { Glyph, strokes } from "../../shared/glyph";
-import type { Now } from "../ui/frame-hooks";
-import type { ClientSpot } from "./client-layout";
-import type { Open } from "./menu-triggers";
+import { Glyph, glyphStrokes } from "../../shared/glyph";
+import type { LatestFrame } from "../ui/frame-hooks";
+import type { ClientPosition } from "./client-layout";
+import type { OpenMenu } from "./menu-triggers";
 
 export interface MessagesProps {
-  now: Now;
+  latest: LatestFrame;
   ring: Ring;
-  spots: Map<string, ClientSpot>;
+  positions: Map<string, ClientPosition>;
   /** Whether playback is too fast to follow a single message. */
-  swift: boolean;
-  onOpen: Open;
+  batched: boolean;
+  onOpen: OpenMenu;
 }
 
 /** The messages in flight. Their positions depend only on the time. */
-export function Messages({ now, ring, spots, swift, onOpen }: MessagesProps) {
-  const { messages, time } = now.value;
-  const swarms = (m: Message) => swift && !m.lost;
+export function Messages({ latest, ring, positions, batched, onOpen }: MessagesProps) {
+  const { messages, time } = latest.value;
+  const isBatched = (m: Message) => batched && !m.lost;
   return (
     <g class="messages">
-      {swift && <Swarm messages={messages.filter(swarms)} ring={ring} time={time} spots={spots} />}
+      {batched && (
+        <MessageBatch messages={messages.filter(isBatched)} ring={ring} time={time} positions={positions} />
+      )}
       {messages.map((message) => {
-        if (swarms(message)) return null;
-        const path = route(message, ring, spots);
-        return path && <Flying key={message.id} message={message} path={path} now={time} onOpen={onOpen} />;
+        if (isBatched(message)) return null;
+        const path = messagePath(message, ring, positions);
+        return (
+          path && (
+            <InFlightMessage key={message.id} message={message} path={path} latest={time} onOpen={onOpen} />
+          )
+        );
       })}
     </g>
   );
@@ -44,54 +50,54 @@ export function Messages({ now, ring, spots, swift, onOpen }: MessagesProps) {
  * Messages that are visible for only one or two animation frames, too short to click or read them. All lines of a kind are
  * one path, because creating and removing elements for each message would take most of the time.
  */
-function Swarm({
+function MessageBatch({
   messages,
   ring,
   time,
-  spots,
-}: Pick<MessagesProps, "ring" | "spots"> & { messages: Message[]; time: number }) {
+  positions,
+}: Pick<MessagesProps, "ring" | "positions"> & { messages: Message[]; time: number }) {
   const known = useRef(new Set<string>());
-  const ways = new Map([...known.current].map((kind) => [kind, ""]));
+  const paths = new Map([...known.current].map((kind) => [kind, ""]));
   for (const message of messages) {
-    const path = route(message, ring, spots);
+    const path = messagePath(message, ring, positions);
     if (!path) continue;
-    const { x, y } = along(path, progress(message, time));
-    strokes(message, heading(path)).forEach(([kind, way], i) => {
+    const { x, y } = pointAlong(path, messageProgress(message, time));
+    glyphStrokes(message, heading(path)).forEach(([kind, pathData], i) => {
       const key = `${i} ${kind}`; // sorted, so that the marks inside glyphs are above all glyphs
-      ways.set(key, `${ways.get(key) ?? ""}M${px(x)} ${px(y)}${way}`);
+      paths.set(key, `${paths.get(key) ?? ""}M${px(x)} ${px(y)}${pathData}`);
       known.current.add(key);
     });
   }
   return (
     <g class="swarm">
-      {[...ways.keys()].sort().map((key) => (
-        <path key={key} class={key.slice(2)} d={ways.get(key)} />
+      {[...paths.keys()].sort().map((key) => (
+        <path key={key} class={key.slice(2)} d={paths.get(key)} />
       ))}
     </g>
   );
 }
 
 /** The path of a message; null if one of its ends is not on the stage. */
-function route(message: Message, ring: Ring, spots: Map<string, ClientSpot>): Path | null {
+function messagePath(message: Message, ring: Ring, positions: Map<string, ClientPosition>): Path | null {
   const shown = [message.from, message.to].every((id) => id === 0 || ring.ids.includes(id));
   if (!shown) return null;
   if (message.from !== 0 && message.to !== 0) return linkPath(ring, message.from, message.to);
-  const client = spots.get(message.client ?? "");
+  const client = positions.get(message.client ?? "");
   if (!client) return null;
   const path = clientPath(ring, message.from || message.to, client);
   return message.from === 0 ? path : { from: path.to, to: path.from };
 }
 
-interface FlyingProps {
+interface InFlightMessageProps {
   message: Message;
   path: Path;
-  now: number;
-  onOpen: Open;
+  latest: number;
+  onOpen: OpenMenu;
 }
 
 /** A message in flight. With the keyboard, it is reached through the list of messages in flight. */
-function Flying({ message, path, now, onOpen }: FlyingProps) {
-  const at = along(path, progress(message, now));
+function InFlightMessage({ message, path, latest, onOpen }: InFlightMessageProps) {
+  const at = pointAlong(path, messageProgress(message, latest));
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: the list of messages offers the same by keyboard.
     <g

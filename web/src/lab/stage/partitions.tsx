@@ -1,12 +1,19 @@
-import { heading, linkPath, px, type Ring, spot } from "../../shared/geometry";
+import { heading, linkPath, memberPosition, px, type Ring } from "../../shared/geometry";
 import type { Player } from "../../shared/playback/player";
-import { usePaced } from "../ui/frame-hooks";
+import { useTextFrame } from "../ui/frame-hooks";
 import { Scissors, ScissorsShape } from "../ui/icons";
-import { boundary, type Curve, type CutLink, cutLabel, cutLinks, groups } from "./partition-geometry";
+import {
+  type BlockedPair,
+  blockedPairs,
+  type Curve,
+  partitionBoundary,
+  partitionLabel,
+  partitionSides,
+} from "./partition-geometry";
 
 /** The boundaries of a complete partition, one around each side except the largest. */
-export function Boundaries({ ring, split }: { ring: Ring; split: number[][] }) {
-  const curves = split.slice(0, -1).map((group) => boundary(ring, group));
+export function PartitionBoundaries({ ring, sides }: { ring: Ring; sides: number[][] }) {
+  const curves = sides.slice(0, -1).map((group) => partitionBoundary(ring, group));
   return (
     <g class="cut">{curves.map((curve) => curve && <Boundary key={curvePath(curve)} curve={curve} />)}</g>
   );
@@ -16,31 +23,43 @@ function Boundary({ curve }: { curve: Curve }) {
   return (
     <>
       <path class="cut-line" d={curvePath(curve)} />
-      <Snip x={curve.from.x} y={curve.from.y} degrees={heading({ from: curve.from, to: curve.bend })} />
+      <ScissorsMark
+        x={curve.from.x}
+        y={curve.from.y}
+        degrees={heading({ from: curve.from, to: curve.control })}
+      />
     </>
   );
 }
 
-function curvePath({ from, bend, to }: Curve): string {
-  return `M${px(from.x)} ${px(from.y)}Q${px(bend.x)} ${px(bend.y)} ${px(to.x)} ${px(to.y)}`;
+function curvePath({ from, control, to }: Curve): string {
+  return `M${px(from.x)} ${px(from.y)}Q${px(control.x)} ${px(control.y)} ${px(to.x)} ${px(to.y)}`;
 }
 
 /** A blocked link: a dashed line with scissors. If only one direction is blocked, an arrow shows which. */
-export function CutLinkLine({ ring, link, snip }: { ring: Ring; link: CutLink; snip: boolean }) {
-  const [a, b] = [spot(ring, link.a), spot(ring, link.b)];
+export function BlockedLinkLine({
+  ring,
+  link,
+  showScissors,
+}: {
+  ring: Ring;
+  link: BlockedPair;
+  showScissors: boolean;
+}) {
+  const [a, b] = [memberPosition(ring, link.a), memberPosition(ring, link.b)];
   const path = { from: a, to: b };
   const middle = { x: (a.x + b.x) / 2, y: (a.y + b.y) / 2 };
   return (
     <g class="cut">
       <path class="cut-link" d={`M${px(a.x)} ${px(a.y)}L${px(b.x)} ${px(b.y)}`} />
-      {snip && <Snip x={middle.x} y={middle.y} degrees={heading(path) + 90} />}
-      {link.way !== "both" && <OneWay ring={ring} link={link} />}
+      {showScissors && <ScissorsMark x={middle.x} y={middle.y} degrees={heading(path) + 90} />}
+      {link.direction !== "both" && <OneWayArrow ring={ring} link={link} />}
     </g>
   );
 }
 
-function OneWay({ ring, link }: { ring: Ring; link: CutLink }) {
-  const path = link.way === "ab" ? linkPath(ring, link.a, link.b) : linkPath(ring, link.b, link.a);
+function OneWayArrow({ ring, link }: { ring: Ring; link: BlockedPair }) {
+  const path = link.direction === "ab" ? linkPath(ring, link.a, link.b) : linkPath(ring, link.b, link.a);
   const at = { x: (path.from.x * 2 + path.to.x) / 3, y: (path.from.y * 2 + path.to.y) / 3 };
   return (
     <path
@@ -51,7 +70,7 @@ function OneWay({ ring, link }: { ring: Ring; link: CutLink }) {
   );
 }
 
-function Snip({ x, y, degrees }: { x: number; y: number; degrees: number }) {
+function ScissorsMark({ x, y, degrees }: { x: number; y: number; degrees: number }) {
   return (
     <g transform={`translate(${px(x)} ${px(y)})`}>
       <circle class="snip-ground" r="12" />
@@ -63,13 +82,13 @@ function Snip({ x, y, degrees }: { x: number; y: number; degrees: number }) {
 }
 
 /** A description of the current partition, with a button that heals it. */
-export function CutList({ player }: { player: Player }) {
-  const frame = usePaced(player, "blockedLinks");
-  const links = cutLinks(frame.blockedLinks);
+export function PartitionBar({ player }: { player: Player }) {
+  const frame = useTextFrame(player, "blockedLinks");
+  const links = blockedPairs(frame.blockedLinks);
   if (links.length === 0) return null;
   const names = new Map(frame.members.map((m) => [m.id, m.name]));
-  const split = groups([...names.keys()], links);
-  const label = cutLabel(split, links, (id) => names.get(id) ?? String(id));
+  const sides = partitionSides([...names.keys()], links);
+  const label = partitionLabel(sides, links, (id) => names.get(id) ?? String(id));
   return (
     <div class="cut-list" title={`cut: ${label}`}>
       <Scissors />

@@ -4,72 +4,79 @@ import type { Arrow, FaultSpan, Frame, Member, Point, RoleSpan } from "../../eng
 import { heading, px } from "../../shared/geometry";
 import { Glyph } from "../../shared/glyph";
 import { termClass } from "../../shared/term";
-import { mark } from "../../shared/time";
+import { formatTick } from "../../shared/time";
 import { MemberShape } from "./member";
-import { roleWord, sentence } from "./member-status";
-import type { Open } from "./menu-triggers";
-import { arrowWay, depth, risen, type Sheet, timeMarks, timeToY } from "./spacetime-layout";
+import { describeMember, roleLabel } from "./member-status";
+import type { OpenMenu } from "./menu-triggers";
+import {
+  arrowPath,
+  offsetFromOrigin,
+  type SpaceTimeLayout,
+  scrollOffset,
+  timeTicks,
+  timeToY,
+} from "./spacetime-layout";
 
 /** With more arrows than this, glyphs are omitted, because they would hide the lines. */
-const mostGlyphs = 120;
+const maxGlyphs = 120;
 
 export interface SpaceTimeProps {
   frame: Frame;
-  sheet: Sheet;
+  layout: SpaceTimeLayout;
   /** The magnification of the stage. */
   scale?: number;
-  onOpen?: Open;
+  onOpen?: OpenMenu;
   onSeek?: (time: number) => void;
 }
 
 /** The space-time diagram: a track for each member, time running downwards, and messages as slanted lines. It depends only on the frame. */
-export function SpaceTimePicture(props: SpaceTimeProps) {
-  const { frame, sheet: s, scale = 1, onOpen = () => {}, onSeek = () => {} } = props;
+export function SpaceTimeDiagram(props: SpaceTimeProps) {
+  const { frame, layout, scale = 1, onOpen = () => {}, onSeek = () => {} } = props;
   const { arrows, points } = frame.spaceTime ?? { arrows: [], points: [] };
   return (
     // biome-ignore lint/a11y/useSemanticElements: an SVG can't be a fieldset.
     <svg
       class="picture space-time"
-      width={px(s.width * scale)}
-      height={px(s.height * scale)}
-      viewBox={`0 0 ${px(s.width)} ${px(s.height)}`}
+      width={px(layout.width * scale)}
+      height={px(layout.height * scale)}
+      viewBox={`0 0 ${px(layout.width)} ${px(layout.height)}`}
       role="group"
       aria-label="Space-time: a track for each member, with time running downwards"
     >
-      <Axis sheet={s} />
-      {[...s.clients].map(([name, x]) => (
-        <ClientTrack key={name} name={name} x={x} sheet={s} />
+      <Axis layout={layout} />
+      {[...layout.clients].map(([name, x]) => (
+        <ClientTrack key={name} name={name} x={x} layout={layout} />
       ))}
-      <svg y={s.top} width={s.width} height={px(s.bottom - s.top)} aria-hidden="true">
-        <g transform={`translate(0 ${px(-risen(s))})`}>
+      <svg y={layout.top} width={layout.width} height={px(layout.bottom - layout.top)} aria-hidden="true">
+        <g transform={`translate(0 ${px(-scrollOffset(layout))})`}>
           {frame.members.map((m) => (
-            <MemberTrack key={m.id} member={m} spans={frame.tracks?.roles ?? []} sheet={s} />
+            <MemberTrack key={m.id} member={m} spans={frame.tracks?.roles ?? []} layout={layout} />
           ))}
-          <Arrows arrows={arrows} sheet={s} onOpen={onOpen} />
+          <Arrows arrows={arrows} layout={layout} onOpen={onOpen} />
           {frame.members.map((m) => (
-            <Faults key={m.id} member={m.id} faults={frame.tracks?.faults ?? []} sheet={s} />
+            <Faults key={m.id} member={m.id} faults={frame.tracks?.faults ?? []} layout={layout} />
           ))}
-          <Points points={points} sheet={s} onSeek={onSeek} />
+          <EventMarks points={points} layout={layout} onSeek={onSeek} />
         </g>
       </svg>
-      <path class="now" d={`M0 ${px(timeToY(s, s.now))}H${s.width}`} />
+      <path class="now" d={`M0 ${px(timeToY(layout, layout.now))}H${layout.width}`} />
       {frame.members.map((m) => (
-        <Head key={m.id} member={m} sheet={s} onOpen={onOpen} />
+        <TrackHeader key={m.id} member={m} layout={layout} onOpen={onOpen} />
       ))}
     </svg>
   );
 }
 
-function Axis({ sheet: s }: { sheet: Sheet }) {
+function Axis({ layout }: { layout: SpaceTimeLayout }) {
   return (
     <g class="time-axis">
-      {timeMarks(s).map((time) => {
-        const y = px(timeToY(s, time));
+      {timeTicks(layout).map((time) => {
+        const y = px(timeToY(layout, time));
         return (
           <g key={time}>
-            <path d={`M54 ${y}H${s.width}`} />
-            <text x="50" y={px(timeToY(s, time) + 4)}>
-              {mark(time)}
+            <path d={`M54 ${y}H${layout.width}`} />
+            <text x="50" y={px(timeToY(layout, time) + 4)}>
+              {formatTick(time)}
             </text>
           </g>
         );
@@ -79,21 +86,29 @@ function Axis({ sheet: s }: { sheet: Sheet }) {
 }
 
 /** The track of a member. The width of the line shows its role, and each new term is numbered. */
-function MemberTrack({ member, spans, sheet: s }: { member: Member; spans: RoleSpan[]; sheet: Sheet }) {
-  const x = px(s.members.get(member.id) ?? 0);
-  const seen = spans.filter(
-    (r) => r.member === member.id && r.from < s.now && (r.until === 0 || r.until > s.from),
+function MemberTrack({
+  member,
+  spans,
+  layout,
+}: {
+  member: Member;
+  spans: RoleSpan[];
+  layout: SpaceTimeLayout;
+}) {
+  const x = px(layout.members.get(member.id) ?? 0);
+  const visible = spans.filter(
+    (r) => r.member === member.id && r.from < layout.now && (r.until === 0 || r.until > layout.from),
   );
   return (
     <g class="track">
-      {seen.map((span) => {
-        const from = depth(s, Math.max(span.from, s.origin));
-        const to = depth(s, span.until === 0 ? s.now : Math.min(span.until, s.now));
-        const named = span.from > s.origin && span.role !== "down" && to - from > 14;
+      {visible.map((span) => {
+        const from = offsetFromOrigin(layout, Math.max(span.from, layout.origin));
+        const to = offsetFromOrigin(layout, span.until === 0 ? layout.now : Math.min(span.until, layout.now));
+        const named = span.from > layout.origin && span.role !== "down" && to - from > 14;
         return (
           <g key={span.from} class={`span ${span.role}`}>
             <path d={`M${x} ${px(from)}V${px(to)}`}>
-              <title>{`${member.name} ${roleWord({ role: span.role, isolated: false })}, term ${span.term}`}</title>
+              <title>{`${member.name} ${roleLabel({ role: span.role, isolated: false })}, term ${span.term}`}</title>
             </path>
             {named && (
               <g class="term-mark" transform={`translate(${x} ${px(from + 9)})`}>
@@ -109,16 +124,27 @@ function MemberTrack({ member, spans, sheet: s }: { member: Member; spans: RoleS
 }
 
 /** The crashes, pauses and partitions of a member, next to its track. */
-function Faults({ member, faults, sheet: s }: { member: number; faults: FaultSpan[]; sheet: Sheet }) {
-  const x = px((s.members.get(member) ?? 0) - 12);
-  const seen = faults.filter(
-    (f) => f.members.includes(member) && f.from < s.now && (f.until === 0 || f.until > s.from),
+function Faults({
+  member,
+  faults,
+  layout,
+}: {
+  member: number;
+  faults: FaultSpan[];
+  layout: SpaceTimeLayout;
+}) {
+  const x = px((layout.members.get(member) ?? 0) - 12);
+  const visible = faults.filter(
+    (f) => f.members.includes(member) && f.from < layout.now && (f.until === 0 || f.until > layout.from),
   );
   return (
     <>
-      {seen.map((fault) => {
-        const from = depth(s, Math.max(fault.from, s.from));
-        const to = depth(s, fault.until === 0 ? s.now : Math.min(fault.until, s.now));
+      {visible.map((fault) => {
+        const from = offsetFromOrigin(layout, Math.max(fault.from, layout.from));
+        const to = offsetFromOrigin(
+          layout,
+          fault.until === 0 ? layout.now : Math.min(fault.until, layout.now),
+        );
         return (
           <g key={`${fault.from} ${fault.label}`} class="fault-span">
             <path d={`M${x} ${px(from)}V${px(to)}`}>
@@ -136,11 +162,11 @@ function Faults({ member, faults, sheet: s }: { member: number; faults: FaultSpa
   );
 }
 
-function ClientTrack({ name, x, sheet: s }: { name: string; x: number; sheet: Sheet }) {
+function ClientTrack({ name, x, layout }: { name: string; x: number; layout: SpaceTimeLayout }) {
   return (
     <g class="client-track">
-      <path d={`M${px(x)} ${s.top}V${px(s.bottom)}`} />
-      <text x={px(x)} y={s.top - 8}>
+      <path d={`M${px(x)} ${layout.top}V${px(layout.bottom)}`} />
+      <text x={px(x)} y={layout.top - 8}>
         {name.length > 4 ? `${name.slice(0, 3)}…` : name}
       </text>
     </g>
@@ -148,19 +174,27 @@ function ClientTrack({ name, x, sheet: s }: { name: string; x: number; sheet: Sh
 }
 
 /** A member at the top of its track. It opens the same menu as in the ring. */
-function Head({ member, sheet: s, onOpen }: { member: Member; sheet: Sheet; onOpen: Open }) {
-  const x = s.members.get(member.id) ?? 0;
+function TrackHeader({
+  member,
+  layout,
+  onOpen,
+}: {
+  member: Member;
+  layout: SpaceTimeLayout;
+  onOpen: OpenMenu;
+}) {
+  const x = layout.members.get(member.id) ?? 0;
   const open = () => onOpen({ kind: "member", id: member.id }, { x, y: 20 });
-  const off = member.isolated ? " cut-off" : "";
+  const isolated = member.isolated ? " cut-off" : "";
   return (
     // biome-ignore lint/a11y/useSemanticElements: SVG has no button element.
     <g
-      class={`member track-head ${member.role} ${member.kind}${off}`}
+      class={`member track-head ${member.role} ${member.kind}${isolated}`}
       id={`member-${member.id}`}
       role="button"
       tabindex={0}
       aria-haspopup="menu"
-      aria-label={member.paused ? `${member.name} paused: ${sentence(member)}` : sentence(member)}
+      aria-label={member.paused ? `${member.name} paused: ${describeMember(member)}` : describeMember(member)}
       transform={`translate(${px(x)} 20)`}
       onClick={open}
       onKeyDown={(event) => {
@@ -174,9 +208,9 @@ function Head({ member, sheet: s, onOpen }: { member: Member; sheet: Sheet; onOp
       <text class="name" y="4">
         {member.name}{" "}
       </text>
-      {s.pitch >= 58 && (
+      {layout.pitch >= 58 && (
         <text class="role" y="29">
-          {member.paused ? "paused" : roleWord(member)}
+          {member.paused ? "paused" : roleLabel(member)}
         </text>
       )}
     </g>
@@ -185,50 +219,53 @@ function Head({ member, sheet: s, onOpen }: { member: Member; sheet: Sheet; onOp
 
 interface ArrowsProps {
   arrows: Arrow[];
-  sheet: Sheet;
-  onOpen: Open;
+  layout: SpaceTimeLayout;
+  onOpen: OpenMenu;
 }
 
 /** The paths of the messages. There are many, so those that have ended are rendered only once and then moved. */
-function Arrows({ arrows, sheet, onOpen }: ArrowsProps) {
-  const cache = useRef({ laid: "", drawn: new Map<string, JSX.Element>() });
-  const glyphs = arrows.length <= mostGlyphs;
-  const laid = [
-    sheet.origin,
-    sheet.until - sheet.from,
-    sheet.height,
-    sheet.pitch,
-    sheet.members.size,
+function Arrows({ arrows, layout, onOpen }: ArrowsProps) {
+  const cache = useRef({ layoutKey: "", elements: new Map<string, JSX.Element>() });
+  const glyphs = arrows.length <= maxGlyphs;
+  const layoutKey = [
+    layout.origin,
+    layout.until - layout.from,
+    layout.height,
+    layout.pitch,
+    layout.members.size,
     glyphs,
   ].join();
-  const known = cache.current.laid === laid ? cache.current.drawn : new Map<string, JSX.Element>();
-  const drawn = new Map<string, JSX.Element>();
-  const ways = arrows.map((arrow) => {
+  const known =
+    cache.current.layoutKey === layoutKey ? cache.current.elements : new Map<string, JSX.Element>();
+  const elements = new Map<string, JSX.Element>();
+  const paths = arrows.map((arrow) => {
     const key = `${arrow.id} ${arrow.inFlight} ${arrow.arrived} ${arrow.dropped}`;
     const old = arrow.inFlight ? undefined : known.get(key);
-    const way = old ?? <Way key={arrow.id} arrow={arrow} sheet={sheet} glyph={glyphs} onOpen={onOpen} />;
-    drawn.set(key, way);
-    return way;
+    const path = old ?? (
+      <MessageArrow key={arrow.id} arrow={arrow} layout={layout} glyph={glyphs} onOpen={onOpen} />
+    );
+    elements.set(key, path);
+    return path;
   });
-  cache.current = { laid, drawn };
-  return <g class="arrows">{ways}</g>;
+  cache.current = { layoutKey, elements };
+  return <g class="arrows">{paths}</g>;
 }
 
-interface WayProps {
+interface MessageArrowProps {
   arrow: Arrow;
-  sheet: Sheet;
+  layout: SpaceTimeLayout;
   glyph: boolean;
-  onOpen: Open;
+  onOpen: OpenMenu;
 }
 
 /** The path of a message, with its glyph near the start. A dropped message ends with a cross. */
-function Way({ arrow, sheet: s, glyph, onOpen }: WayProps) {
-  const way = arrowWay(s, arrow);
-  if (!way) return null;
-  const { from, to } = way;
+function MessageArrow({ arrow, layout, glyph, onOpen }: MessageArrowProps) {
+  const path = arrowPath(layout, arrow);
+  if (!path) return null;
+  const { from, to } = path;
   const d = `M${px(from.x)} ${px(from.y)}L${px(to.x)} ${px(to.y)}`;
-  const part = arrow.inFlight ? 1 : 0.4;
-  const at = { x: from.x + (to.x - from.x) * part, y: from.y + (to.y - from.y) * part };
+  const fraction = arrow.inFlight ? 1 : 0.4;
+  const at = { x: from.x + (to.x - from.x) * fraction, y: from.y + (to.y - from.y) * fraction };
   const state = arrow.dropped ? " dropped" : arrow.inFlight ? " flying" : "";
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: the list below the stage offers the same by keyboard.
@@ -244,7 +281,7 @@ function Way({ arrow, sheet: s, glyph, onOpen }: WayProps) {
         <path
           class="tip"
           d="M0 0-7-3.5V3.5z"
-          transform={`translate(${px(to.x)} ${px(to.y)}) rotate(${px(heading(way))})`}
+          transform={`translate(${px(to.x)} ${px(to.y)}) rotate(${px(heading(path))})`}
         />
       )}
       {arrow.dropped && (
@@ -252,14 +289,14 @@ function Way({ arrow, sheet: s, glyph, onOpen }: WayProps) {
       )}
       {(glyph || arrow.inFlight) && (
         <g transform={`translate(${px(at.x)} ${px(at.y)}) scale(.8)`}>
-          <Glyph message={arrow} heading={heading(way)} />
+          <Glyph message={arrow} heading={heading(path)} />
         </g>
       )}
     </g>
   );
 }
 
-const pointShapes: Record<Point["kind"], string> = {
+const eventShapes: Record<Point["kind"], string> = {
   election: "M-7 0-3.5-6H3.5L7 0 3.5 6H-3.5z",
   fault: "M1-8-6 2H-1L-2 8 6-3H1z",
   response: "M-5 0-1.5 4 5-4",
@@ -269,29 +306,29 @@ const pointShapes: Record<Point["kind"], string> = {
 };
 
 /** The icon for a kind of event. */
-export function PointMark({ kind }: Pick<Point, "kind">) {
-  return <path class={`point-mark ${kind}`} d={pointShapes[kind]} />;
+export function EventMark({ kind }: Pick<Point, "kind">) {
+  return <path class={`point-mark ${kind}`} d={eventShapes[kind]} />;
 }
 
 /** The events at members, with text where there is room. */
-function Points({
+function EventMarks({
   points,
-  sheet: s,
+  layout,
   onSeek,
 }: {
   points: Point[];
-  sheet: Sheet;
+  layout: SpaceTimeLayout;
   onSeek: (t: number) => void;
 }) {
-  const room = Math.floor((s.pitch - 22) / 6);
+  const maxChars = Math.floor((layout.pitch - 22) / 6);
   const lowest = new Map<number, number>();
   return (
     <g class="points">
       {points.map((point, i) => {
-        const x = s.members.get(point.member);
+        const x = layout.members.get(point.member);
         if (x === undefined) return null;
-        const y = depth(s, point.time);
-        const free = y - (lowest.get(point.member) ?? -Infinity) >= 13 && room >= 6;
+        const y = offsetFromOrigin(layout, point.time);
+        const free = y - (lowest.get(point.member) ?? -Infinity) >= 13 && maxChars >= 6;
         if (free) lowest.set(point.member, y);
         return (
           // biome-ignore lint/a11y/noStaticElementInteractions: the list below the stage leads to the same moments by keyboard.
@@ -303,10 +340,10 @@ function Points({
           >
             <title>{point.text}</title>
             <circle class="point-ground" r="9" />
-            <PointMark kind={point.kind} />
+            <EventMark kind={point.kind} />
             {free && (
               <text x="12" y="4">
-                {point.text.length > room ? `${point.text.slice(0, room - 1)}…` : point.text}
+                {point.text.length > maxChars ? `${point.text.slice(0, maxChars - 1)}…` : point.text}
               </text>
             )}
           </g>

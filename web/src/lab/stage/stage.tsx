@@ -1,31 +1,38 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Frame } from "../../engine/types";
-import { px, type Ring, spot } from "../../shared/geometry";
+import { memberPosition, px, type Ring } from "../../shared/geometry";
 import type { Player } from "../../shared/playback/player";
 import { type Size, useSize } from "../../shared/size";
-import { lookAt, past } from "../state/frame-options";
+import { spaceTimeWindow, updateViewOptions } from "../state/frame-options";
 import { Digits } from "../ui/digits";
-import { type Now, now, useFrame, useLively, useOf, usePaced } from "../ui/frame-hooks";
+import {
+  type LatestFrame,
+  latestFrame,
+  useDiagramFrame,
+  useFrame,
+  useFrameSelector,
+  useTextFrame,
+} from "../ui/frame-hooks";
 import { Spacer } from "../ui/spacer";
-import { type Client, clientSpots, clientsOf } from "./client-layout";
+import { type Client, clientsOf, layOutClients } from "./client-layout";
 import { Clients } from "./clients";
 import { type Drag, useDrag } from "./drag";
 import { Legend } from "./legend";
 import { DragLine, LinkStates, Links } from "./links";
-import { Strip } from "./log-strip";
+import { LogStrip } from "./log-strip";
 import { Badges, MemberNode } from "./member";
-import { standing } from "./member-status";
+import { ringMembers } from "./member-status";
 import { MembershipLine } from "./membership";
-import { type Open, useHandles } from "./menu-triggers";
-import { Flight, Past } from "./message-list";
+import { type OpenMenu, useContextMenu } from "./menu-triggers";
+import { InFlightList, PastEventList } from "./message-list";
 import { Messages } from "./messages";
-import { cutLinks, groups } from "./partition-geometry";
-import { Boundaries, CutLinkLine, CutList } from "./partitions";
-import { enlarged, ring } from "./ring-layout";
-import { SpaceTimePicture } from "./spacetime";
-import { sheet, windows } from "./spacetime-layout";
-import type { Target } from "./target-menu";
+import { blockedPairs, partitionSides } from "./partition-geometry";
+import { BlockedLinkLine, PartitionBar, PartitionBoundaries } from "./partitions";
+import { layOutRing, stageScale } from "./ring-layout";
+import { SpaceTimeDiagram } from "./spacetime";
+import { layOutSpaceTime, timeWindows } from "./spacetime-layout";
+import type { MenuTarget } from "./target-menu";
 import { Timers } from "./timers";
 
 export interface StageProps {
@@ -37,62 +44,67 @@ export interface StageProps {
 
 /** The stage: the lab's main diagram of the cluster, with its menus, lists and legend. */
 export function Stage({ player, view, onConsole }: StageProps) {
-  const field = useRef<HTMLDivElement>(null);
-  const whole = useSize(field, { width: 640, height: 470 });
+  const container = useRef<HTMLDivElement>(null);
+  const available = useSize(container, { width: 640, height: 470 });
   // The stage is laid out for a smaller size, and then enlarged.
-  const scale = enlarged(whole.width, whole.height);
-  const size = { width: whole.width / scale, height: whole.height / scale };
+  const scale = stageScale(available.width, available.height);
+  const size = { width: available.width / scale, height: available.height / scale };
   const [listed, setListed] = useState(false);
-  const [signs, setSigns] = useState(false);
-  const { target, open, menu } = useHandles({ player, field, scale, onConsole });
-  const cuts = <CutList player={player} />;
+  const [fullLegend, setFullLegend] = useState(false);
+  const { target, open, menu } = useContextMenu({ player, container, scale, onConsole });
+  const partitionBar = <PartitionBar player={player} />;
   return (
     <div class="stage">
-      <div class="field" ref={field}>
+      <div class="field" ref={container}>
         {view === "ring" ? (
           <RingView size={size} scale={scale} player={player} target={target} onOpen={open} />
         ) : (
           <SpaceTimeView size={size} scale={scale} player={player} onOpen={open} />
         )}
-        {view === "ring" && cuts}
+        {view === "ring" && partitionBar}
       </div>
       {menu}
       <div class="stage-foot">
         <MembershipLine player={player} onOpen={open} />
-        {view === "space-time" && cuts}
-        {view === "space-time" && <Zoom />}
-        {!signs && <Legend all={false} />}
+        {view === "space-time" && partitionBar}
+        {view === "space-time" && <TimeWindowPicker />}
+        {!fullLegend && <Legend all={false} />}
         <button type="button" class="small" aria-expanded={listed} onClick={() => setListed(!listed)}>
           <span>
-            <InFlight player={player} />
+            <InFlightCount player={player} />
             {view === "space-time" && ", and earlier ones"}
           </span>
         </button>
-        <button type="button" class="small" aria-expanded={signs} onClick={() => setSigns(!signs)}>
+        <button
+          type="button"
+          class="small"
+          aria-expanded={fullLegend}
+          onClick={() => setFullLegend(!fullLegend)}
+        >
           Full legend
         </button>
       </div>
-      {listed && <Lists player={player} past={view === "space-time"} onOpen={open} />}
-      {signs && <Legend all />}
+      {listed && <MessageLists player={player} past={view === "space-time"} onOpen={open} />}
+      {fullLegend && <Legend all />}
     </div>
   );
 }
 
-function InFlight({ player }: { player: Player }) {
+function InFlightCount({ player }: { player: Player }) {
   return (
     <>
-      <Digits of={usePaced(player, "time").messages.length} /> in flight
+      <Digits of={useTextFrame(player, "time").messages.length} /> in flight
     </>
   );
 }
 
 /** The messages and events on the stage, as accessible lists. */
-function Lists({ player, past: all, onOpen }: { player: Player; past: boolean; onOpen: Open }) {
-  const frame = usePaced(player, "time");
+function MessageLists({ player, past: all, onOpen }: { player: Player; past: boolean; onOpen: OpenMenu }) {
+  const frame = useTextFrame(player, "time");
   return (
     <>
-      <Flight frame={frame} onOpen={onOpen} />
-      {all && <Past frame={frame} onOpen={onOpen} onSeek={(time) => void player.seek(time)} />}
+      <InFlightList frame={frame} onOpen={onOpen} />
+      {all && <PastEventList frame={frame} onOpen={onOpen} onSeek={(time) => void player.seek(time)} />}
     </>
   );
 }
@@ -102,21 +114,24 @@ interface ViewProps {
   /** The magnification of the stage. */
   scale: number;
   player: Player;
-  onOpen: Open;
+  onOpen: OpenMenu;
 }
 
-function RingView({ size, scale, player, target, onOpen }: ViewProps & { target: Target | null }) {
-  const picture = useRef<HTMLDivElement>(null);
-  useOf(player, looks);
-  const frame = useLively(player, "members", "clients", "blockedLinks", "links");
-  const ids = standing(frame.members).map((m) => m.id);
-  const layout = useMemo(() => ring(ids, size.width, size.height), [ids.join(), size.width, size.height]);
-  const { drag, start } = useDrag(picture, layout, (between, at) => onOpen({ kind: "link", between }, at));
+function RingView({ size, scale, player, target, onOpen }: ViewProps & { target: MenuTarget | null }) {
+  const diagram = useRef<HTMLDivElement>(null);
+  useFrameSelector(player, urgentStateKey);
+  const frame = useDiagramFrame(player, "members", "clients", "blockedLinks", "links");
+  const ids = ringMembers(frame.members).map((m) => m.id);
+  const layout = useMemo(
+    () => layOutRing(ids, size.width, size.height),
+    [ids.join(), size.width, size.height],
+  );
+  const { drag, start } = useDrag(diagram, layout, (between, at) => onOpen({ kind: "link", between }, at));
   return (
-    <Picture
+    <ClusterDiagram
       frame={frame}
-      now={now(player)}
-      swift={player.playing.value && player.speed.value >= 1}
+      latest={latestFrame(player)}
+      batched={player.playing.value && player.speed.value >= 1}
       ring={layout}
       scale={scale}
       clients={clientsOf(frame)}
@@ -124,36 +139,36 @@ function RingView({ size, scale, player, target, onOpen }: ViewProps & { target:
       onOpen={onOpen}
       drag={drag}
       onPress={start}
-      box={picture}
+      box={diagram}
     />
   );
 }
 
 /** Returns a key for the state that bypasses throttling: roles, partitions, and each client's member. */
-function looks({ members, clients, blockedLinks: cuts }: Frame): string {
-  const faces = members.map(
+function urgentStateKey({ members, clients, blockedLinks: partitionBar }: Frame): string {
+  const states = members.map(
     (m) => `${m.name} ${m.role} ${m.term} ${m.kind} ${m.isolated} ${m.paused} ${m.fatalError}`,
   );
-  return [...faces, cuts.length, ...clients.map((c) => c.member)].join();
+  return [...states, partitionBar.length, ...clients.map((c) => c.member)].join();
 }
 
 /** The maximum number of clients with a track. */
-const mostTracks = 5;
+const maxClientTracks = 5;
 
 function SpaceTimeView({ size, scale, player, onOpen }: ViewProps) {
-  const span = past.value;
+  const span = spaceTimeWindow.value;
   const frame = useFrame(player);
   useEffect(() => {
-    lookAt({ window: span });
-    return () => lookAt({ window: 0 });
+    updateViewOptions({ window: span });
+    return () => updateViewOptions({ window: 0 });
   }, [span]);
   const names = clientsOf(frame)
-    .slice(0, mostTracks)
+    .slice(0, maxClientTracks)
     .map((c) => c.name);
   return (
-    <SpaceTimePicture
+    <SpaceTimeDiagram
       frame={frame}
-      sheet={sheet(frame, names, span, size.width, size.height)}
+      layout={layOutSpaceTime(frame, names, span, size.width, size.height)}
       scale={scale}
       onOpen={onOpen}
       onSeek={(time) => void player.seek(time)}
@@ -162,10 +177,10 @@ function SpaceTimeView({ size, scale, player, onOpen }: ViewProps) {
 }
 
 /** Selects how much time the space-time diagram shows. */
-function Zoom() {
-  const at = windows.findIndex((w) => w.value === past.value);
+function TimeWindowPicker() {
+  const at = timeWindows.findIndex((w) => w.value === spaceTimeWindow.value);
   const go = (to: number) => {
-    past.value = windows[to]?.value ?? past.value;
+    spaceTimeWindow.value = timeWindows[to]?.value ?? spaceTimeWindow.value;
   };
   return (
     <span class="zoom">
@@ -183,7 +198,7 @@ function Zoom() {
         value={at}
         onChange={(event) => go(Number(event.currentTarget.value))}
       >
-        {windows.map((w, i) => (
+        {timeWindows.map((w, i) => (
           <option key={w.value} value={i}>
             {w.label}
           </option>
@@ -193,7 +208,7 @@ function Zoom() {
         type="button"
         class="small"
         aria-label="Show more"
-        disabled={at >= windows.length - 1}
+        disabled={at >= timeWindows.length - 1}
         onClick={() => go(at + 1)}
       >
         +
@@ -202,44 +217,44 @@ function Zoom() {
   );
 }
 
-export interface PictureProps {
+export interface ClusterDiagramProps {
   frame: Frame;
   /** The source of the newest frame for everything that moves. By default, it is the given frame. */
-  now?: Now;
+  latest?: LatestFrame;
   /** Whether playback is too fast to follow a single message. */
-  swift?: boolean;
+  batched?: boolean;
   ring: Ring;
   /** The magnification of the stage. */
   scale?: number;
   clients: Client[];
-  target?: Target | null;
-  onOpen?: Open;
+  target?: MenuTarget | null;
+  onOpen?: OpenMenu;
   drag?: Drag | null;
   onPress?: (event: PointerEvent) => void;
   box?: { current: HTMLDivElement | null };
 }
 
-const nowhere: Open = () => {};
+const ignoreOpen: OpenMenu = () => {};
 
 /** The cluster as a ring. It is a pure function of the frame, so rewinding reproduces it exactly. */
-export function Picture(props: PictureProps) {
+export function ClusterDiagram(props: ClusterDiagramProps) {
   const {
     frame,
-    now = { value: frame },
-    swift = false,
+    latest = { value: frame },
+    batched = false,
     ring: r,
     scale = 1,
     clients,
     target = null,
-    onOpen = nowhere,
+    onOpen = ignoreOpen,
     drag,
     onPress,
     box,
   } = props;
   const members = frame.members.filter((m) => r.ids.includes(m.id));
-  const links = cutLinks(frame.blockedLinks).filter((l) => r.ids.includes(l.a) && r.ids.includes(l.b));
-  const split = groups(r.ids, links);
-  const spots = clientSpots(r, clients);
+  const links = blockedPairs(frame.blockedLinks).filter((l) => r.ids.includes(l.a) && r.ids.includes(l.b));
+  const sides = partitionSides(r.ids, links);
+  const positions = layOutClients(r, clients);
   return (
     // biome-ignore lint/a11y/useSemanticElements: a fieldset would have a frame and a legend.
     <div
@@ -253,16 +268,16 @@ export function Picture(props: PictureProps) {
       <Layer ring={r} scale={scale}>
         <Links ring={r} onOpen={onOpen} />
         {links.map((link) => (
-          <CutLinkLine key={`${link.a}-${link.b}`} ring={r} link={link} snip={split === null} />
+          <BlockedLinkLine key={`${link.a}-${link.b}`} ring={r} link={link} showScissors={sides === null} />
         ))}
-        {split && <Boundaries ring={r} split={split} />}
-        <Clients clients={clients} spots={spots} ring={r} onOpen={onOpen} />
+        {sides && <PartitionBoundaries ring={r} sides={sides} />}
+        <Clients clients={clients} positions={positions} ring={r} onOpen={onOpen} />
         <LinkStates links={frame.links ?? []} ring={r} />
         {members.map((member) => (
           <Badges key={member.id} member={member} ring={r} />
         ))}
         {members.map((member) => (
-          <Strip
+          <LogStrip
             key={member.id}
             id={member.id}
             log={member.log}
@@ -274,8 +289,8 @@ export function Picture(props: PictureProps) {
         ))}
       </Layer>
       <Layer ring={r} scale={scale}>
-        <Messages now={now} swift={swift} ring={r} spots={spots} onOpen={onOpen} />
-        <Timers members={members} now={now} ring={r} />
+        <Messages latest={latest} batched={batched} ring={r} positions={positions} onOpen={onOpen} />
+        <Timers members={members} latest={latest} ring={r} />
       </Layer>
       <Layer ring={r} scale={scale}>
         {members.map((member) => (
@@ -284,7 +299,7 @@ export function Picture(props: PictureProps) {
             member={member}
             ring={r}
             open={target?.kind === "member" && target.id === member.id}
-            onOpen={() => onOpen({ kind: "member", id: member.id }, spot(r, member.id))}
+            onOpen={() => onOpen({ kind: "member", id: member.id }, memberPosition(r, member.id))}
           />
         ))}
         {drag && <DragLine ring={r} drag={drag} />}

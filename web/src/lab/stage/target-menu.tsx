@@ -1,24 +1,17 @@
 import type { Frame, Member, Message } from "../../engine/types";
 import type { Point } from "../../shared/geometry";
-import { kindWord } from "../../shared/glyph";
+import { messageKindLabels } from "../../shared/glyph";
 import type { Player } from "../../shared/playback/player";
-import { clock, duration } from "../../shared/time";
-import { usePaced } from "../ui/frame-hooks";
-import { Request } from "../ui/request";
+import { formatDuration, formatTime } from "../../shared/time";
+import { useTextFrame } from "../ui/frame-hooks";
+import { RequestText } from "../ui/request";
 import { type Client, clientsOf } from "./client-layout";
-import { roleWord } from "./member-status";
+import { roleLabel } from "./member-status";
 import { Menu } from "./menu";
-import {
-  type Choice,
-  clientChoices,
-  clusterChoices,
-  linkChoices,
-  memberChoices,
-  messageChoices,
-} from "./menu-items";
+import { clientItems, clusterItems, linkItems, type MenuItem, memberItems, messageItems } from "./menu-items";
 
 /** The object on the stage that a context menu acts on. */
-export type Target =
+export type MenuTarget =
   | { kind: "member"; id: number }
   | { kind: "link"; between: [number, number] }
   | { kind: "message"; id: number }
@@ -28,15 +21,15 @@ export type Target =
 
 export interface TargetMenuProps {
   player: Player;
-  target: Target;
+  target: MenuTarget;
   at: Point;
-  onPick: (choice: Choice) => void;
+  onPick: (item: MenuItem) => void;
   onClose: () => void;
 }
 
 /** The menu of a target; nothing if the target no longer exists. */
 export function TargetMenu({ player, target, ...rest }: TargetMenuProps) {
-  const frame = usePaced(player, "time");
+  const frame = useTextFrame(player, "time");
   const member = (id: number) => frame.members.find((m) => m.id === id);
   switch (target.kind) {
     case "member": {
@@ -46,7 +39,7 @@ export function TargetMenu({ player, target, ...rest }: TargetMenuProps) {
     case "link": {
       const [a, b] = target.between.map(member);
       return a && b ? (
-        <Menu label={`Link ${a.name} to ${b.name}`} choices={linkChoices(frame, a, b)} {...rest} />
+        <Menu label={`Link ${a.name} to ${b.name}`} items={linkItems(frame, a, b)} {...rest} />
       ) : null;
     }
     case "message":
@@ -58,24 +51,24 @@ export function TargetMenu({ player, target, ...rest }: TargetMenuProps) {
       return client ? <ClientMenu frame={frame} client={client} {...rest} /> : null;
     }
     case "cluster":
-      return <Menu label="Cluster" choices={clusterChoices(frame)} {...rest} />;
+      return <Menu label="Cluster" items={clusterItems(frame)} {...rest} />;
   }
 }
 
-type Rest = Omit<TargetMenuProps, "player" | "target">;
+type CommonMenuProps = Omit<TargetMenuProps, "player" | "target">;
 
-function MemberMenu({ frame, member, ...rest }: { frame: Frame; member: Member } & Rest) {
+function MemberMenu({ frame, member, ...rest }: { frame: Frame; member: Member } & CommonMenuProps) {
   return (
     <Menu
       label={member.name}
-      head={<Summary member={member} />}
-      choices={memberChoices(frame, member)}
+      header={<MemberSummary member={member} />}
+      items={memberItems(frame, member)}
       {...rest}
     />
   );
 }
 
-function Summary({ member: m }: { member: Member }) {
+function MemberSummary({ member: m }: { member: Member }) {
   const facts = [
     m.unsyncedBytes > 0 ? `${m.unsyncedBytes} of ${m.diskBytes} bytes not yet on disk` : "",
     m.snapshotIndex > 0 ? `snapshot up to ${m.snapshotIndex}` : "",
@@ -84,7 +77,7 @@ function Summary({ member: m }: { member: Member }) {
   ];
   return (
     <div class="menu-head">
-      <b>{m.name}</b> {roleWord(m)}, term {m.term}
+      <b>{m.name}</b> {roleLabel(m)}, term {m.term}
       <br />
       log {m.last} · durable {m.durable} · committed {m.commit}
       {facts.filter(Boolean).map((fact) => (
@@ -95,14 +88,14 @@ function Summary({ member: m }: { member: Member }) {
 }
 
 /** The menu of a message in flight, with its contents. */
-function MessageMenu({ frame, id, ...rest }: { frame: Frame; id: number } & Rest) {
+function MessageMenu({ frame, id, ...rest }: { frame: Frame; id: number } & CommonMenuProps) {
   const message = frame.messages.find((m) => m.id === id);
   if (!message) {
     return (
       <Menu
         label="Message"
-        head={<p class="menu-head">It has arrived.</p>}
-        choices={[{ label: "Close" }]}
+        header={<p class="menu-head">It has arrived.</p>}
+        items={[{ label: "Close" }]}
         {...rest}
       />
     );
@@ -110,47 +103,47 @@ function MessageMenu({ frame, id, ...rest }: { frame: Frame; id: number } & Rest
   return (
     <Menu
       label={messageTitle(frame, message)}
-      head={<Inside frame={frame} message={message} />}
-      choices={messageChoices(message)}
+      header={<MessageDetails frame={frame} message={message} />}
+      items={messageItems(message)}
       {...rest}
     />
   );
 }
 
 /** The menu of a message that has arrived or was lost. */
-function ArrowMenu({ frame, id, ...rest }: { frame: Frame; id: number } & Rest) {
+function ArrowMenu({ frame, id, ...rest }: { frame: Frame; id: number } & CommonMenuProps) {
   const arrow = frame.spaceTime?.arrows.find((a) => a.id === id);
   if (!arrow) return null;
   const title = messageTitle(frame, arrow);
-  const head = (
+  const header = (
     <div class="menu-head">
       <b>{title}</b>
       <div>{arrow.label}</div>
       {arrow.dropped && <div>{arrow.dropped}</div>}
       <div>
-        {clock(arrow.sent)} to {clock(arrow.arrived)}
+        {formatTime(arrow.sent)} to {formatTime(arrow.arrived)}
       </div>
     </div>
   );
-  const choices: Choice[] = [
-    { label: "Go to when it was sent", go: { seek: arrow.sent } },
+  const items: MenuItem[] = [
+    { label: "Go to when it was sent", navigate: { seek: arrow.sent } },
     {
       label: arrow.dropped ? "Go to when it was lost" : "Go to when it arrived",
-      go: { seek: arrow.arrived },
+      navigate: { seek: arrow.arrived },
     },
   ];
-  return <Menu label={title} head={head} choices={choices} {...rest} />;
+  return <Menu label={title} header={header} items={items} {...rest} />;
 }
 
-type Titled = Pick<Message, "kind" | "from" | "to" | "client" | "read">;
+type TitleFields = Pick<Message, "kind" | "from" | "to" | "client" | "read">;
 
 /** The title of a message: "S1 → S2 heartbeat". */
-export function messageTitle(frame: Frame, m: Titled): string {
+export function messageTitle(frame: Frame, m: TitleFields): string {
   const name = (id: number) => frame.members.find((x) => x.id === id)?.name ?? m.client ?? "?";
-  return `${name(m.from)} → ${name(m.to)} ${m.read ? `${m.read} read, ` : ""}${kindWord[m.kind]}`;
+  return `${name(m.from)} → ${name(m.to)} ${m.read ? `${m.read} read, ` : ""}${messageKindLabels[m.kind]}`;
 }
 
-function Inside({ frame, message: m }: { frame: Frame; message: Message }) {
+function MessageDetails({ frame, message: m }: { frame: Frame; message: Message }) {
   return (
     <div class="menu-head">
       <b>{messageTitle(frame, m)}</b>
@@ -164,28 +157,28 @@ function Inside({ frame, message: m }: { frame: Frame; message: Message }) {
         ))}
         <div>
           <dt>sent</dt>
-          <dd>{clock(m.sent)}</dd>
+          <dd>{formatTime(m.sent)}</dd>
         </div>
         <div>
           <dt>{m.lost ? "lost" : "arrives"}</dt>
-          <dd>{m.lost ? "the link is cut" : `in ${duration(m.arrives - frame.time)}`}</dd>
+          <dd>{m.lost ? "the link is cut" : `in ${formatDuration(m.arrives - frame.time)}`}</dd>
         </div>
       </dl>
     </div>
   );
 }
 
-function ClientMenu({ frame, client, ...rest }: { frame: Frame; client: Client } & Rest) {
+function ClientMenu({ frame, client, ...rest }: { frame: Frame; client: Client } & CommonMenuProps) {
   const { name, request, since, response: answer, outcome, workload: about, watches, member } = client;
-  const head = (
+  const header = (
     <div class="menu-head">
       <b>client {name}</b> {about}
       {request !== "" && (
         <div class="mono">
-          <Request text={request} />
+          <RequestText text={request} />
         </div>
       )}
-      {request !== "" && <div>{waiting(client, frame.time - since)}</div>}
+      {request !== "" && <div>{describeWait(client, frame.time - since)}</div>}
       {request === "" && outcome !== "pending" && <div>last answer: {answer || outcome}</div>}
       {watches.map((w) => (
         <div key={w.span}>
@@ -195,10 +188,10 @@ function ClientMenu({ frame, client, ...rest }: { frame: Frame; client: Client }
       ))}
     </div>
   );
-  return <Menu label={`Client ${name}`} head={head} choices={clientChoices(name, member)} {...rest} />;
+  return <Menu label={`Client ${name}`} header={header} items={clientItems(name, member)} {...rest} />;
 }
 
-function waiting(client: Client, since: number): string {
-  const may = client.serializable ? ", which may be old" : "";
-  return `has waited ${duration(since)} for the answer${may}`;
+function describeWait(client: Client, since: number): string {
+  const caveat = client.serializable ? ", which may be old" : "";
+  return `has waited ${formatDuration(since)} for the answer${caveat}`;
 }

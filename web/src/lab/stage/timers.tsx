@@ -1,21 +1,21 @@
 import type { Frame, Role } from "../../engine/types";
-import { px, type Ring, spot } from "../../shared/geometry";
-import { type Now, useMoving } from "../ui/frame-hooks";
+import { memberPosition, px, type Ring } from "../../shared/geometry";
+import { type LatestFrame, useAnimatedText } from "../ui/frame-hooks";
 
 interface TimersProps {
   members: Frame["members"];
-  now: Now;
+  latest: LatestFrame;
   ring: Ring;
 }
 
-const running: readonly Role[] = ["follower", "pre-candidate", "candidate", "leader"];
+const rolesWithTimer: readonly Role[] = ["follower", "pre-candidate", "candidate", "leader"];
 
 /** The rings around the members. They show how much is left of the election or heartbeat timer. */
-export function Timers({ members, now, ring }: TimersProps) {
+export function Timers({ members, latest, ring }: TimersProps) {
   return (
     <g class="timers">
       {members.map((m) => {
-        const at = spot(ring, m.id);
+        const at = memberPosition(ring, m.id);
         return (
           <circle
             key={m.id}
@@ -26,21 +26,21 @@ export function Timers({ members, now, ring }: TimersProps) {
           />
         );
       })}
-      {running.map((role) => (
-        <Running key={role} role={role} now={now} ring={ring} />
+      {rolesWithTimer.map((role) => (
+        <RoleTimers key={role} role={role} latest={latest} ring={ring} />
       ))}
     </g>
   );
 }
 
 /** The timers of all members with the same role. They change in every animation frame, and one path is faster than many. */
-function Running({ role, now, ring }: Omit<TimersProps, "members"> & { role: Role }) {
-  const way = useMoving(() => {
-    const { members, time } = now.value;
-    const those = members.filter((m) => m.role === role && ring.ids.includes(m.id));
-    return those.map((m) => arc(ring, m.id, left(m, time))).join("");
-  }, [role, now, ring]);
-  return <path class={`timer ${role}`} d={way} />;
+function RoleTimers({ role, latest, ring }: Omit<TimersProps, "members"> & { role: Role }) {
+  const pathData = useAnimatedText(() => {
+    const { members, time } = latest.value;
+    const withRole = members.filter((m) => m.role === role && ring.ids.includes(m.id));
+    return withRole.map((m) => arc(ring, m.id, timerFraction(m, time))).join("");
+  }, [role, latest, ring]);
+  return <path class={`timer ${role}`} d={pathData} />;
 }
 
 function timerRadius(ring: Ring): number {
@@ -48,18 +48,18 @@ function timerRadius(ring: Ring): number {
 }
 
 /** Returns the remaining fraction of a member's timer, 0 if none is running. */
-function left({ timerFrom, timerUntil }: Frame["members"][number], time: number): number {
-  const whole = timerUntil - timerFrom;
-  return whole <= 0 ? 0 : Math.min(1, Math.max(0, (timerUntil - time) / whole));
+function timerFraction({ timerFrom, timerUntil }: Frame["members"][number], time: number): number {
+  const timeout = timerUntil - timerFrom;
+  return timeout <= 0 ? 0 : Math.min(1, Math.max(0, (timerUntil - time) / timeout));
 }
 
 /** Returns path data for a fraction of the ring around a member, clockwise from the top. */
-function arc(ring: Ring, member: number, part: number): string {
-  if (part === 0) return "";
-  const { x, y } = spot(ring, member);
+function arc(ring: Ring, member: number, fraction: number): string {
+  if (fraction === 0) return "";
+  const { x, y } = memberPosition(ring, member);
   const radius = timerRadius(ring);
   // An arc that ends where it starts would be invisible.
-  const angle = 2 * Math.PI * Math.min(part, 0.9999);
+  const angle = 2 * Math.PI * Math.min(fraction, 0.9999);
   const to = `${px(x + radius * Math.sin(angle))} ${px(y - radius * Math.cos(angle))}`;
-  return `M${px(x)} ${px(y - radius)}A${px(radius)} ${px(radius)} 0 ${part > 0.5 ? 1 : 0} 1 ${to}`;
+  return `M${px(x)} ${px(y - radius)}A${px(radius)} ${px(radius)} 0 ${fraction > 0.5 ? 1 : 0} 1 ${to}`;
 }

@@ -1,62 +1,64 @@
 import { signal } from "@preact/signals";
-import { store, stored } from "../../shared/storage";
-import { single } from "../../shared/theme";
-import { address } from "./url-params";
+import { readSetting, writeSetting } from "../../shared/storage";
+import { singlePane } from "../../shared/theme";
+import { urlParams } from "./url-params";
 
 /** The panels that can be collapsed. These names are stored in localStorage; "story" is the event log. */
-export const foldable = ["story", "inspector", "store", "console", "timeline"] as const;
+export const collapsiblePanels = ["story", "inspector", "store", "console", "timeline"] as const;
 
-export type Foldable = (typeof foldable)[number];
+export type CollapsiblePanel = (typeof collapsiblePanels)[number];
 
-const key = "castaway.folds";
+const storageKey = "castaway.folds";
 
 /** The panels that the user has explicitly collapsed (true) or expanded (false). */
-const chosen = signal(saved());
+const overrides = signal(loadOverrides());
 
 /** The window height, in pixels, below which a panel is collapsed by default. */
-const needs: Partial<Record<Foldable, number>> = { timeline: 1000, store: 780 };
+const minWindowHeights: Partial<Record<CollapsiblePanel, number>> = { timeline: 1000, store: 780 };
 
-const height = signal(Infinity);
+const windowHeight = signal(Infinity);
 
 if (typeof window !== "undefined") {
   const measure = () => {
-    height.value = innerHeight;
+    windowHeight.value = innerHeight;
   };
   addEventListener("resize", measure);
   measure();
 }
 
 /** Parses the stored overrides, such as "story:1 timeline:0". Unknown tokens are ignored. */
-function saved(): ReadonlyMap<Foldable, boolean> {
-  const words = new Set((stored(key) ?? "").split(" "));
+function loadOverrides(): ReadonlyMap<CollapsiblePanel, boolean> {
+  const tokens = new Set((readSetting(storageKey) ?? "").split(" "));
   return new Map(
-    foldable.flatMap((p) => [true, false].filter((f) => words.has(word(p, f))).map((f) => [p, f])),
+    collapsiblePanels.flatMap((p) =>
+      [true, false].filter((f) => tokens.has(formatOverride(p, f))).map((f) => [p, f]),
+    ),
   );
 }
 
-function word(panel: Foldable, folded: boolean): string {
-  return `${panel}:${folded ? 1 : 0}`;
+function formatOverride(panel: CollapsiblePanel, collapsed: boolean): string {
+  return `${panel}:${collapsed ? 1 : 0}`;
 }
 
 /** Whether panels can be collapsed. They can't in single-pane mode or when embedded. */
-export function mayFold(): boolean {
-  return !single.value && !address.embed;
+export function canCollapse(): boolean {
+  return !singlePane.value && !urlParams.embed;
 }
 
 /** The height, in pixels, below which an embedded lab collapses the timeline. */
-const lowSlide = 500;
+const minEmbedHeight = 500;
 
 /**
  * Whether a panel shows only its title, or the timeline only one track. The default depends on the window
  * height.
  */
-export function isFolded(panel: Foldable): boolean {
-  if (address.embed) return panel === "timeline" && height.value < lowSlide;
-  return mayFold() && (chosen.value.get(panel) ?? height.value < (needs[panel] ?? 0));
+export function isCollapsed(panel: CollapsiblePanel): boolean {
+  if (urlParams.embed) return panel === "timeline" && windowHeight.value < minEmbedHeight;
+  return canCollapse() && (overrides.value.get(panel) ?? windowHeight.value < (minWindowHeights[panel] ?? 0));
 }
 
-export function fold(panel: Foldable, folded: boolean): void {
-  if (folded === isFolded(panel)) return;
-  chosen.value = new Map(chosen.value).set(panel, folded);
-  store(key, [...chosen.value].map(([p, f]) => word(p, f)).join(" "));
+export function setCollapsed(panel: CollapsiblePanel, collapsed: boolean): void {
+  if (collapsed === isCollapsed(panel)) return;
+  overrides.value = new Map(overrides.value).set(panel, collapsed);
+  writeSetting(storageKey, [...overrides.value].map(([p, f]) => formatOverride(p, f)).join(" "));
 }

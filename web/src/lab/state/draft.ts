@@ -2,10 +2,10 @@ import { signal } from "@preact/signals";
 import type { Problem } from "../../engine/types";
 
 /** Unapplied text in the scenario editor, with its error if applying it failed. */
-export interface Unopened {
+export interface Draft {
   text: string;
   problem: Problem | null;
 }
 
 /** The current draft, or null. It survives switching to another tab. */
-export const unopened = signal<Unopened | null>(null);
+export const draft = signal<Draft | null>(null);

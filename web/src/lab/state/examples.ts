@@ -1,7 +1,7 @@
 import { signal } from "@preact/signals";
 
 /** An example scenario that is bundled with the playground. */
-export interface Scenario {
+export interface Example {
   name: string;
   title: string;
   text: string;
@@ -10,10 +10,10 @@ export interface Scenario {
 /** The scenarios of one topic. */
 export interface Topic {
   title: string;
-  scenarios: readonly Scenario[];
+  examples: readonly Example[];
 }
 
-const runs = load(
+const generalExamples = toExamples(
   import.meta.glob<string>("../../../../examples/*.scenario", {
     query: "?raw",
     import: "default",
@@ -21,7 +21,7 @@ const runs = load(
   }),
 );
 
-const stories = load(
+const bugExamples = toExamples(
   import.meta.glob<string>("../../../../examples/bugs/*.scenario", {
     query: "?raw",
     import: "default",
@@ -30,7 +30,7 @@ const stories = load(
 );
 
 /** The topics with the names of their scenarios, in the recommended order. */
-const order: readonly [string, string][] = [
+const topicOrder: readonly [string, string][] = [
   ["Start here", "cas-counter front first-lesson calm compare-and-swap split-minority"],
   [
     "Elections and logs",
@@ -60,43 +60,45 @@ const order: readonly [string, string][] = [
 
 /** All bundled scenarios by topic. Those of known bugs come last. */
 export const topics: readonly Topic[] = [
-  ...order.map(([title, names]) => ({
+  ...topicOrder.map(([title, names]) => ({
     title,
-    scenarios: names.split(" ").flatMap((name) => runs.find((s) => s.name === name) ?? []),
+    examples: names.split(" ").flatMap((name) => generalExamples.find((s) => s.name === name) ?? []),
   })),
   {
     title: "More",
-    scenarios: runs.filter((s) => !order.some(([, names]) => names.split(" ").includes(s.name))),
+    examples: generalExamples.filter(
+      (s) => !topicOrder.some(([, names]) => names.split(" ").includes(s.name)),
+    ),
   },
-  { title: "Known bugs", scenarios: stories },
-].filter((topic) => topic.scenarios.length > 0);
+  { title: "Known bugs", examples: bugExamples },
+].filter((topic) => topic.examples.length > 0);
 
 /** All bundled scenarios. The one for a known bug is named "bugs/" and the bug's name. */
-export const scenarios: readonly Scenario[] = topics.flatMap((topic) => topic.scenarios);
+export const examples: readonly Example[] = topics.flatMap((topic) => topic.examples);
 
 /** The example that opens by default. */
-export const first = scenarios.find((s) => s.name === "cas-counter") ?? scenarios[0];
+export const defaultExample = examples.find((s) => s.name === "cas-counter") ?? examples[0];
 
 /** The name of the open bundled scenario; "" if the text is from somewhere else. */
-export const chosen = signal(first?.name ?? "");
+export const currentExample = signal(defaultExample?.name ?? "");
 
 /** Fetches the scenario that `castaway play FILE` serves. The URL then ends in #file. */
-export async function served(): Promise<string | null> {
+export async function fetchServedScenario(): Promise<string | null> {
   const response = await fetch(new URL("run.scenario", document.baseURI));
   return response.ok ? response.text() : null;
 }
 
-function load(files: Record<string, string>): Scenario[] {
+function toExamples(files: Record<string, string>): Example[] {
   return Object.entries(files)
     .map(([path, text]) => {
       const name = path.replace(/^.*\/examples\//, "").replace(/\.scenario$/, "");
-      return { name, title: title(name), text };
+      return { name, title: exampleTitle(name), text };
     })
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 /** The title of a scenario: "CAS counter" for "cas-counter". */
-export function title(name: string): string {
+export function exampleTitle(name: string): string {
   const words = name
     .replace(/^.*\//, "")
     .replaceAll("-", " ")

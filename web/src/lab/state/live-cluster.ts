@@ -1,10 +1,10 @@
 import { signal } from "@preact/signals";
 import type { Problem } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
-import { say } from "./notice";
+import { showNotice } from "./notice";
 
 /** An increment of a live run, as `castaway cluster --page` sends it. */
-interface Part {
+interface LiveUpdate {
   /** A scenario with the cluster's inputs since the previous update. */
   run: string;
   /** The time at which it ends, and the hash of all events up to then. */
@@ -13,16 +13,16 @@ interface Part {
 }
 
 /** The polling intervals while the playhead is at the live edge, and while it is in the past. */
-const often = 30;
-const seldom = 250;
+const livePollMs = 30;
+const backgroundPollMs = 250;
 
 /**
  * A connection to `castaway cluster`, which serves real clients. The server reports the cluster's inputs,
  * and the engine replays them to reproduce the run.
  */
-export class Live {
+export class LiveCluster {
   /** Why the connection ended, "" while it is open. */
-  readonly ended = signal("");
+  readonly endReason = signal("");
   readonly #player: Player;
   readonly #token: string;
 
@@ -36,61 +36,61 @@ export class Live {
    * failure.
    */
   async open(): Promise<boolean> {
-    this.ended.value = "";
-    const part = await this.#next(-1);
-    if (!part) return false;
-    const problem = await this.#player.follow(this, part.run, part.hash);
+    this.endReason.value = "";
+    const update = await this.#fetchUpdate(-1);
+    if (!update) return false;
+    const problem = await this.#player.openLive(this, update.run, update.hash);
     if (problem) {
       this.#end(problem.text);
       return false;
     }
-    void this.#follow(part.until);
+    void this.#poll(update.until);
     return true;
   }
 
-  async #follow(until: number): Promise<void> {
+  async #poll(until: number): Promise<void> {
     const player = this.#player;
     for (let after = until; player.live.peek() === this; ) {
-      await new Promise((done) => setTimeout(done, player.present.peek() ? often : seldom));
-      const part = await this.#next(after);
-      if (!part) return;
-      const problem = await player.extend(part.run, part.hash);
+      await new Promise((done) => setTimeout(done, player.atLiveEdge.peek() ? livePollMs : backgroundPollMs));
+      const update = await this.#fetchUpdate(after);
+      if (!update) return;
+      const problem = await player.extendLive(update.run, update.hash);
       if (problem) {
         this.#end(problem.text);
         return;
       }
-      after = part.until;
+      after = update.until;
     }
   }
 
   /** Sends an action to the cluster. This is only possible at the live edge. */
   async act(text: string): Promise<Problem | undefined> {
-    const refused = this.#player.present.peek()
-      ? await this.#send(text)
+    const rejection = this.#player.atLiveEdge.peek()
+      ? await this.#postAction(text)
       : "The cluster has moved on. Go to the present to act on it, or open the run as a scenario to change its past.";
-    if (refused === "") return undefined;
-    say(refused);
-    return { line: 0, column: 0, text: refused };
+    if (rejection === "") return undefined;
+    showNotice(rejection);
+    return { line: 0, column: 0, text: rejection };
   }
 
   /** Disconnects from the cluster and turns its run so far into an editable scenario. */
-  async keep(): Promise<void> {
-    const { problem } = await this.#player.ask({ kind: "detach" });
+  async detach(): Promise<void> {
+    const { problem } = await this.#player.request({ kind: "detach" });
     if (problem) {
-      say(`The run can't be opened as a scenario: ${problem.text}`);
+      showNotice(`The run can't be opened as a scenario: ${problem.text}`);
       return;
     }
-    say("");
+    showNotice("");
     this.#player.pause();
     this.#player.live.value = null;
     history.pushState(null, "", location.href.replace(/#.*$/, ""));
   }
 
   /** Fetches the update that follows the given time; null if the cluster has stopped. */
-  async #next(after: number): Promise<Part | null> {
+  async #fetchUpdate(after: number): Promise<LiveUpdate | null> {
     try {
       const response = await this.#fetch(`live?after=${after}`, {});
-      if (response.ok) return (await response.json()) as Part;
+      if (response.ok) return (await response.json()) as LiveUpdate;
       this.#end(await response.text());
     } catch {
       this.#end("the cluster has ended");
@@ -99,7 +99,7 @@ export class Live {
   }
 
   /** Sends an action. Returns why it was refused, or "". */
-  async #send(text: string): Promise<string> {
+  async #postAction(text: string): Promise<string> {
     try {
       const response = await this.#fetch("live", { method: "POST", body: text });
       return response.ok ? "" : await response.text();
@@ -113,7 +113,7 @@ export class Live {
   }
 
   #end(reason: string): void {
-    this.ended.value = reason.trim();
-    if (this.#player.present.peek()) this.#player.pause();
+    this.endReason.value = reason.trim();
+    if (this.#player.atLiveEdge.peek()) this.#player.pause();
   }
 }

@@ -3,6 +3,6 @@ import { signal } from "@preact/signals";
 /** A message to the user, until it is dismissed; "" for none. */
 export const notice = signal("");
 
-export function say(text: string): void {
+export function showNotice(text: string): void {
   notice.value = text;
 }

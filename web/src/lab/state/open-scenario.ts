@@ -1,33 +1,33 @@
 import type { Problem } from "../../engine/types";
-import { still } from "../../shared/motion";
+import { prefersReducedMotion } from "../../shared/motion";
 import type { Player } from "../../shared/playback/player";
 import { selectTab } from "./active-tabs";
-import { unopened } from "./draft";
-import { chosen, scenarios } from "./examples";
-import { say } from "./notice";
-import { address, readAddress } from "./url-params";
-import { pane } from "./view-state";
+import { draft } from "./draft";
+import { currentExample, examples } from "./examples";
+import { showNotice } from "./notice";
+import { parseUrlParams, urlParams } from "./url-params";
+import { activePane } from "./view-state";
 
 /** The maximum length of a scenario in bytes. With longer ones, the editor would be slow. */
-export const longest = 4 << 20;
+export const maxScenarioBytes = 4 << 20;
 
 /** Seeks a newly opened run to the time in the URL, or else plays it from the scenario's start time. */
-async function show(player: Player): Promise<void> {
-  const { at } = readAddress(location.search, location.hash);
+async function startPlayback(player: Player): Promise<void> {
+  const { at } = parseUrlParams(location.search, location.hash);
   player.pause();
-  if (at !== null) return player.arrive(at);
-  await player.toStart();
-  if (!still) player.play();
+  if (at !== null) return player.simulateTo(at);
+  await player.seekToStart();
+  if (!prefersReducedMotion) player.play();
 }
 
 /** Opens a bundled example. */
-export async function openBundled(player: Player, name: string): Promise<void> {
-  const scenario = scenarios.find((s) => s.name === name);
+export async function openExample(player: Player, name: string): Promise<void> {
+  const scenario = examples.find((s) => s.name === name);
   if (!scenario) return;
-  chosen.value = name;
-  unopened.value = null;
-  leaveLink();
-  if (!(await player.open(scenario.text))) await show(player);
+  currentExample.value = name;
+  draft.value = null;
+  clearUrlFragment();
+  if (!(await player.open(scenario.text))) await startPlayback(player);
 }
 
 /**
@@ -37,42 +37,42 @@ export async function openBundled(player: Player, name: string): Promise<void> {
 export async function openText(player: Player, text: string, from: string): Promise<boolean> {
   const problem = await player.open(text);
   if (problem) {
-    unopened.value = { text, problem };
+    draft.value = { text, problem };
     selectTab("main", "scenario");
-    pane.value = "main";
-    say(`${from} can't be opened: ${sentence(problem)}`);
+    activePane.value = "main";
+    showNotice(`${from} can't be opened: ${formatProblem(problem)}`);
     return false;
   }
-  chosen.value = "";
-  unopened.value = null;
-  if (!address.file) leaveLink();
-  await show(player);
+  currentExample.value = "";
+  draft.value = null;
+  if (!urlParams.file) clearUrlFragment();
+  await startPlayback(player);
   return true;
 }
 
 /** Removes the link from the URL once a different run is open. */
-function leaveLink(): void {
+function clearUrlFragment(): void {
   if (location.hash !== "") history.replaceState(null, "", location.href.replace(/#.*$/, ""));
 }
 
 /** Opens a file that was chosen or dropped. */
 export async function openFile(player: Player, file: File): Promise<void> {
   const name = file.name === "" ? "The file" : file.name;
-  if (file.size > longest) {
-    say(`${name} has ${mebibytes(file.size)}, but a scenario can have at most 4 MiB.`);
+  if (file.size > maxScenarioBytes) {
+    showNotice(`${name} has ${formatMiB(file.size)}, but a scenario can have at most 4 MiB.`);
     return;
   }
   const bytes = new Uint8Array(await file.arrayBuffer());
-  const text = decode(bytes);
+  const text = decodeText(bytes);
   if (text === null) {
-    say(`${name} is not a text file, so it can't be a scenario.`);
+    showNotice(`${name} is not a text file, so it can't be a scenario.`);
     return;
   }
   await openText(player, text, name);
 }
 
 /** Decodes UTF-8. Returns null if it is not text. */
-function decode(bytes: Uint8Array): string | null {
+function decodeText(bytes: Uint8Array): string | null {
   try {
     const text = new TextDecoder("utf-8", { fatal: true }).decode(bytes);
     return text.includes("\0") ? null : text;
@@ -85,26 +85,26 @@ function decode(bytes: Uint8Array): string | null {
 export async function openLink(player: Player, link: string): Promise<boolean> {
   const problem = await player.openLink(link);
   if (problem) {
-    say(`The link can't be opened: ${sentence(problem)}`);
+    showNotice(`The link can't be opened: ${formatProblem(problem)}`);
     return false;
   }
-  chosen.value = "";
-  unopened.value = null;
-  await show(player);
+  currentExample.value = "";
+  draft.value = null;
+  await startPlayback(player);
   return true;
 }
 
 /** Formats an error, with its position in the scenario if it has one. */
-export function sentence(problem: Problem): string {
-  return `${place(problem)}${problem.text}`;
+export function formatProblem(problem: Problem): string {
+  return `${formatPosition(problem)}${problem.text}`;
 }
 
 /** Formats the position of an error: "line 3, column 7: ", or "" if it has none. */
-export function place({ line, column }: Problem): string {
+export function formatPosition({ line, column }: Problem): string {
   if (line < 1) return "";
   return column < 1 ? `line ${line}: ` : `line ${line}, column ${column}: `;
 }
 
-function mebibytes(size: number): string {
+function formatMiB(size: number): string {
   return `${(size / (1 << 20)).toFixed(1)} MiB`;
 }

@@ -5,6 +5,6 @@ export type Overlay = "none" | "verdict" | "bugs";
 
 export const overlay = signal<Overlay>("none");
 
-export function close(): void {
+export function closeOverlay(): void {
   overlay.value = "none";
 }

@@ -1,11 +1,11 @@
 import type { Player, SavedRun } from "../../shared/playback/player";
-import { unopened } from "./draft";
-import { chosen } from "./examples";
-import { longest } from "./open-scenario";
-import { type Choices, choices } from "./view-state";
+import { draft } from "./draft";
+import { currentExample } from "./examples";
+import { maxScenarioBytes } from "./open-scenario";
+import { captureViewState, type ViewState } from "./view-state";
 
 /** The storage key and the format version. Other versions are rejected. */
-const key = "castaway.run";
+const storageKey = "castaway.run";
 const version = 2;
 
 /** The run and the view state, as stored in the browser. The field names are part of the stored format. */
@@ -18,14 +18,14 @@ export interface SavedVisit extends SavedRun {
   speed: number;
   /** Whether idle time is skipped. Visits saved by older versions don't have it. */
   hurry?: boolean;
-  view: Choices;
+  view: ViewState;
   /** The text in the editor that was not applied yet, "" for none. */
   edited: string;
 }
 
 /** Reads the last visit; "bad" if it can't be read. */
-export function savedVisit(): SavedVisit | "bad" | null {
-  const text = read();
+export function loadVisit(): SavedVisit | "bad" | null {
+  const text = readStorage();
   if (text === null) return null;
   try {
     const value: unknown = JSON.parse(text);
@@ -51,46 +51,46 @@ function isVisit(value: unknown): value is SavedVisit {
     Number.isFinite(v.speed) &&
     (v.hurry === undefined || typeof v.hurry === "boolean") &&
     typeof v.edited === "string" &&
-    v.edited.length <= longest &&
+    v.edited.length <= maxScenarioBytes &&
     typeof v.view === "object" &&
     v.view !== null
   );
 }
 
 /** After a reload, a tab continues its own run. A new tab continues the last one of any tab. */
-function read(): string | null {
+function readStorage(): string | null {
   try {
-    return sessionStorage.getItem(key) ?? localStorage.getItem(key);
+    return sessionStorage.getItem(storageKey) ?? localStorage.getItem(storageKey);
   } catch {
     return null; // storage may be forbidden
   }
 }
 
-function write(text: string): void {
+function writeStorage(text: string): void {
   try {
-    sessionStorage.setItem(key, text);
-    localStorage.setItem(key, text);
+    sessionStorage.setItem(storageKey, text);
+    localStorage.setItem(storageKey, text);
   } catch {
     // Storage is full or forbidden: this visit is not saved.
   }
 }
 
 /** Deletes the saved visit. */
-export function forgetVisit(): void {
+export function deleteVisit(): void {
   try {
-    sessionStorage.removeItem(key);
-    localStorage.removeItem(key);
+    sessionStorage.removeItem(storageKey);
+    localStorage.removeItem(storageKey);
   } catch {
     // Without storage, nothing was saved.
   }
 }
 
 /** Saves the visit from now on: every second if it changed, and when the page is closed. */
-export function saveVisit(player: Player, link: () => string): void {
+export function startAutosave(player: Player, link: () => string): void {
   let last = "";
   const save = () => {
     const frame = player.frame.peek();
-    if (!frame?.saved || player.dead.peek() !== "" || player.live.peek()) return;
+    if (!frame?.saved || player.fatalError.peek() !== "" || player.live.peek()) return;
     const visit: SavedVisit = {
       version,
       run: frame.saved,
@@ -98,15 +98,15 @@ export function saveVisit(player: Player, link: () => string): void {
       events: frame.events,
       heads: frame.branches.map((b) => b.head),
       counts: frame.branches.map((b) => b.events),
-      chosen: chosen.peek(),
+      chosen: currentExample.peek(),
       link: link(),
       speed: player.speed.peek(),
-      hurry: player.hurry.peek(),
-      view: choices(),
-      edited: (unopened.peek()?.text ?? "").slice(0, longest),
+      hurry: player.skipIdle.peek(),
+      view: captureViewState(),
+      edited: (draft.peek()?.text ?? "").slice(0, maxScenarioBytes),
     };
     const text = JSON.stringify(visit);
-    if (text !== last) write(text);
+    if (text !== last) writeStorage(text);
     last = text;
   };
   setInterval(save, 1000);

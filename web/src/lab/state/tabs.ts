@@ -8,23 +8,28 @@ export const tabs = {
   store: { store: "Store", leases: "Leases", watchers: "Watchers" },
 } as const;
 
-export type Group = keyof typeof tabs;
+export type TabGroup = keyof typeof tabs;
 
-type TabsByGroup = { [G in Group]: Extract<keyof (typeof tabs)[G], string> };
+type TabsByGroup = { [G in TabGroup]: Extract<keyof (typeof tabs)[G], string> };
 
 /** A tab of a group, or of any group. */
-export type Tab<G extends Group = Group> = TabsByGroup[G];
+export type Tab<G extends TabGroup = TabGroup> = TabsByGroup[G];
 
-export const groups = Object.keys(tabs) as Group[];
+export const tabGroups = Object.keys(tabs) as TabGroup[];
 
-export function tabsOf<G extends Group>(group: G): Tab<G>[] {
+export function tabsOf<G extends TabGroup>(group: G): Tab<G>[] {
   return Object.keys(tabs[group]) as Tab<G>[];
 }
 
 /** The values of the embed parameter: all tabs, and the views that have no tab. */
-export const parts = [...groups.flatMap((group) => tabsOf(group)), "timeline", "console", "verdict"] as const;
+export const embeddableViews = [
+  ...tabGroups.flatMap((group) => tabsOf(group)),
+  "timeline",
+  "console",
+  "verdict",
+] as const;
 
-export type Part = (typeof parts)[number];
+export type EmbeddableView = (typeof embeddableViews)[number];
 
 /** The panes of single-pane mode, in the order of their buttons. The keys are stored in saved visits. */
 export const panes = {

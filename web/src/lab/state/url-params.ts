@@ -1,8 +1,8 @@
 import { second } from "../../shared/time";
-import { type Part, parts } from "./tabs";
+import { type EmbeddableView, embeddableViews } from "./tabs";
 
 /** The lab's URL parameters. */
-export interface Address {
+export interface UrlParams {
   /** A link to a run, starting with "#"; "" for none. */
   link: string;
   /** Whether to open the scenario of `castaway play FILE`. */
@@ -10,20 +10,20 @@ export interface Address {
   /** The token of the live cluster to follow, "" for none. */
   live: string;
   /** The views to show when embedded in a slide; null for the whole lab. */
-  embed: ReadonlySet<Part> | null;
+  embed: ReadonlySet<EmbeddableView> | null;
   /** The time to start at, in simulated nanoseconds; null for none. */
   at: number | null;
   /** Whether keyboard shortcuts are enabled. */
-  keys: boolean;
+  shortcuts: boolean;
   /** Whether the text of the scenario is hidden. */
-  hidden: boolean;
+  hideScenario: boolean;
 }
 
 /**
  * Parses parameters such as `?embed=cluster,timeline&at=3.1s&keys=off`. They can also follow a link in the
  * fragment, as in `#s=2.…&at=3.1s&hide=scenario`, where they are never sent to a server.
  */
-export function readAddress(search: string, hash: string): Address {
+export function parseUrlParams(search: string, hash: string): UrlParams {
   const [head = "", ...rest] = hash.replace(/^#/, "").split("&");
   const isLink = head.startsWith("s=");
   const live = /^live=(\w+)$/.exec(head)?.[1] ?? "";
@@ -36,38 +36,38 @@ export function readAddress(search: string, hash: string): Address {
     link: isLink ? `#${head}` : "",
     file: head === "file",
     live,
-    embed: embedded(get("embed")),
-    at: duration(get("at") ?? ""),
-    keys: get("keys") !== "off",
-    hidden: get("hide") === "scenario",
+    embed: parseEmbed(get("embed")),
+    at: parseDuration(get("at") ?? ""),
+    shortcuts: get("keys") !== "off",
+    hideScenario: get("hide") === "scenario",
   };
 }
 
-function embedded(value: string | null): ReadonlySet<Part> | null {
+function parseEmbed(value: string | null): ReadonlySet<EmbeddableView> | null {
   if (value === null) return null;
   const names = value.split(",");
-  return new Set(parts.filter((part) => names.includes(part)));
+  return new Set(embeddableViews.filter((view) => names.includes(view)));
 }
 
-const units: Record<string, number> = { ns: 1, us: 1e3, ms: 1e6, s: second, m: 60 * second };
+const durationUnits: Record<string, number> = { ns: 1, us: 1e3, ms: 1e6, s: second, m: 60 * second };
 
 /** Parses a time as in scenarios: "3.1s", "250ms". */
-export function duration(text: string): number | null {
+export function parseDuration(text: string): number | null {
   const found = /^(\d{1,9}(?:\.\d{1,9})?)(ns|us|ms|s|m)$/.exec(text);
-  return found ? Math.round(Number(found[1]) * (units[found[2] ?? ""] ?? 0)) : null;
+  return found ? Math.round(Number(found[1]) * (durationUnits[found[2] ?? ""] ?? 0)) : null;
 }
 
 /** Formats a time for parseDuration. */
-export function inSeconds(time: number): string {
+export function formatSeconds(time: number): string {
   return `${time / second}s`;
 }
 
 /** The parameters of the current URL; the defaults outside a browser. */
-export const address: Address =
-  typeof location === "undefined" ? readAddress("", "") : readAddress(location.search, location.hash);
+export const urlParams: UrlParams =
+  typeof location === "undefined" ? parseUrlParams("", "") : parseUrlParams(location.search, location.hash);
 
 /** Whether the URL parameters allow a view to be shown. */
-export function shows(part: Part): boolean {
-  if (part === "scenario" && address.hidden) return false;
-  return address.embed === null || address.embed.has(part);
+export function isViewEnabled(view: EmbeddableView): boolean {
+  if (view === "scenario" && urlParams.hideScenario) return false;
+  return urlParams.embed === null || urlParams.embed.has(view);
 }

@@ -1,34 +1,35 @@
 import { signal } from "@preact/signals";
 import { restoreTabs, savedTabs } from "./active-tabs";
-import { look, lookAt, past } from "./frame-options";
+import { spaceTimeWindow, updateViewOptions, viewOptions } from "./frame-options";
 import { type Pane, panes } from "./tabs";
 
 /** The visible pane on phones and in the presenter theme. */
-export const pane = signal<Pane>("main");
+export const activePane = signal<Pane>("main");
 
 /** The member that receives the commands of the console, 0 for the leader. */
 export const consoleMember = signal(0);
 
 /** The user's selections in the lab, to be restored after a reload. */
-export type Choices = Record<string, unknown>;
+export type ViewState = Record<string, unknown>;
 
-export function choices(): Choices {
+export function captureViewState(): ViewState {
   return {
-    ...look.value,
+    ...viewOptions.value,
     ...savedTabs(),
     consoleMember: consoleMember.value,
-    past: past.value,
-    pane: pane.value,
+    past: spaceTimeWindow.value,
+    pane: activePane.value,
   };
 }
 
 /** Restores a saved view state, ignoring missing and invalid values. */
-export function choose(saved: Choices): void {
+export function restoreViewState(saved: ViewState): void {
   restoreTabs(saved);
-  if (typeof saved.pane === "string" && Object.hasOwn(panes, saved.pane)) pane.value = saved.pane as Pane;
+  if (typeof saved.pane === "string" && Object.hasOwn(panes, saved.pane))
+    activePane.value = saved.pane as Pane;
   const number = (name: string) =>
     Number.isSafeInteger(saved[name]) ? Math.max(0, saved[name] as number) : 0;
-  lookAt({ member: number("member"), revision: number("revision"), inspect: number("inspect") });
+  updateViewOptions({ member: number("member"), revision: number("revision"), inspect: number("inspect") });
   consoleMember.value = number("consoleMember") || consoleMember.value;
-  past.value = number("past") || past.value;
+  spaceTimeWindow.value = number("past") || spaceTimeWindow.value;
 }

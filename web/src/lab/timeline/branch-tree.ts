@@ -1,5 +1,5 @@
 import type { Branch } from "../../engine/types";
-import { clock } from "../../shared/time";
+import { formatTime } from "../../shared/time";
 
 /** A branch with its position in the tree. */
 export interface TreeItem {
@@ -10,19 +10,21 @@ export interface TreeItem {
 }
 
 /** Returns the branches in preorder, with siblings ordered by ID. */
-export function tree(branches: readonly Branch[]): TreeItem[] {
+export function branchTree(branches: readonly Branch[]): TreeItem[] {
   const ids = new Set(branches.map((b) => b.id));
   const children = (parent: number) => branches.filter((b) => b.parent === parent);
-  const below = (branch: Branch, depth: number): TreeItem[] => [
-    { branch, depth, title: title(branch) },
-    ...children(branch.id).flatMap((b) => below(b, depth + 1)),
+  const subtree = (branch: Branch, depth: number): TreeItem[] => [
+    { branch, depth, title: branchTitle(branch) },
+    ...children(branch.id).flatMap((b) => subtree(b, depth + 1)),
   ];
   // If its parent was deleted, a branch becomes a root.
-  return branches.filter((b) => b.parent < 0 || !ids.has(b.parent)).flatMap((b) => below(b, 0));
+  return branches.filter((b) => b.parent < 0 || !ids.has(b.parent)).flatMap((b) => subtree(b, 0));
 }
 
 /** The title of a branch: "main", "fork at 3.100 s: cut S1". */
-export function title(branch: Branch): string {
+export function branchTitle(branch: Branch): string {
   if (branch.parent < 0) return branch.label || "main";
-  return branch.label ? `fork at ${clock(branch.at)}: ${branch.label}` : `fork at ${clock(branch.at)}`;
+  return branch.label
+    ? `fork at ${formatTime(branch.at)}: ${branch.label}`
+    : `fork at ${formatTime(branch.at)}`;
 }

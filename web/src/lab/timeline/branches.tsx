@@ -1,20 +1,20 @@
 import type { Frame } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
-import { useOf, usePaced } from "../ui/frame-hooks";
+import { useFrameSelector, useTextFrame } from "../ui/frame-hooks";
 import { Cross, Fork } from "../ui/icons";
-import { tree } from "./branch-tree";
+import { branchTree } from "./branch-tree";
 
 /**
  * The branches of the run as tabs, with buttons to compare and delete them.
  * Nothing is shown as long as there is only one.
  */
 export function Branches({ player }: { player: Player }) {
-  return useOf(player, (f) => f.branches.length > 1) ? <BranchTabs player={player} /> : null;
+  return useFrameSelector(player, (f) => f.branches.length > 1) ? <BranchTabs player={player} /> : null;
 }
 
 function BranchTabs({ player }: { player: Player }) {
-  const frame = usePaced(player, "branches");
-  const items = tree(frame.branches);
+  const frame = useTextFrame(player, "branches");
+  const items = branchTree(frame.branches);
   const index = items.findIndex((t) => t.branch.id === frame.branch);
   const choose = (id: number) => void player.switchTo(id);
   const move = (event: KeyboardEvent) => {
@@ -62,7 +62,7 @@ function BranchTabs({ player }: { player: Player }) {
 
 /** Chooses the branch to compare with the current one. */
 function CompareWith({ frame, player }: { frame: Frame; player: Player }) {
-  const others = tree(frame.branches).filter((t) => t.branch.id !== frame.branch);
+  const others = branchTree(frame.branches).filter((t) => t.branch.id !== frame.branch);
   return (
     <label class="pick">
       compare with
@@ -87,5 +87,5 @@ async function deleteCurrent(frame: Frame, player: Player): Promise<void> {
   const to = frame.branches.find((b) => b.id === current?.parent) ?? frame.branches[0];
   if (!current || !to || to === current) return;
   if (await player.switchTo(to.id)) return;
-  await player.drop(current.id);
+  await player.deleteBranch(current.id);
 }

@@ -2,59 +2,81 @@ import { useEffect } from "preact/hooks";
 import type { Comparison, Frame, Member, Store } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 import { presenter } from "../../shared/theme";
-import { clock } from "../../shared/time";
-import { roleWord } from "../stage/member-status";
-import { usePaced } from "../ui/frame-hooks";
+import { formatTime } from "../../shared/time";
+import { roleLabel } from "../stage/member-status";
+import { useTextFrame } from "../ui/frame-hooks";
 import { VerdictMark } from "../verdict/verdict";
-import { title } from "./branch-tree";
+import { branchTitle } from "./branch-tree";
 import { Timeline } from "./timeline";
 
-export interface ComparedProps {
+export interface BranchComparisonProps {
   player: Player;
   onSeek: (time: number) => void;
 }
 
 /** Two branches on one time axis, with their first difference and their current states. */
-export function Compared({ player, onSeek }: ComparedProps) {
-  const frame = usePaced(player, "time");
+export function BranchComparison({ player, onSeek }: BranchComparisonProps) {
+  const frame = useTextFrame(player, "time");
   return frame.comparison ? (
-    <Both frame={frame} comparison={frame.comparison} player={player} onSeek={onSeek} />
+    <ComparisonView frame={frame} comparison={frame.comparison} player={player} onSeek={onSeek} />
   ) : null;
 }
 
-interface BothProps extends ComparedProps {
+interface ComparisonViewProps extends BranchComparisonProps {
   frame: Frame;
   comparison: Comparison;
 }
 
-function Both({ frame, comparison, player, onSeek }: BothProps) {
-  const here = named(frame, frame.branch);
-  const there = named(frame, comparison.branch);
+function ComparisonView({ frame, comparison, player, onSeek }: ComparisonViewProps) {
+  const currentTitle = titleOf(frame, frame.branch);
+  const otherTitle = titleOf(frame, comparison.branch);
   // The other branch is simulated at least up to the playhead.
   const head = Math.max(frame.time, frame.branches.find((b) => b.id === comparison.branch)?.head ?? 0);
-  const reach = Math.max(frame.head, head);
+  const minAxisEnd = Math.max(frame.head, head);
   useFirstDifference(frame, comparison, player);
-  const shared = { members: frame.members.map((m) => m.id), player, reach, folded: presenter.value, onSeek };
+  const shared = {
+    members: frame.members.map((m) => m.id),
+    player,
+    minAxisEnd,
+    collapsed: presenter.value,
+    onSeek,
+  };
   return (
-    <section class="compared" aria-label={`${here} and ${there}`}>
+    <section class="compared" aria-label={`${currentTitle} and ${otherTitle}`}>
       <div class="tracks-scroll">
-        <h3>{here}</h3>
+        <h3>{currentTitle}</h3>
         {frame.tracks && (
-          <Timeline {...shared} bare tracks={frame.tracks} head={frame.head} difference={comparison.at} />
+          <Timeline
+            {...shared}
+            hideLabels
+            tracks={frame.tracks}
+            head={frame.head}
+            difference={comparison.at}
+          />
         )}
         <h3>
-          {there}
+          {otherTitle}
           <button type="button" onClick={() => void player.switchTo(comparison.branch)}>
             switch to it
           </button>
         </h3>
         {comparison.tracks && (
-          <Timeline {...shared} beside tracks={comparison.tracks} head={head} difference={comparison.at} />
+          <Timeline {...shared} secondary tracks={comparison.tracks} head={head} difference={comparison.at} />
         )}
       </div>
       <div class="side-by-side">
-        <Difference comparison={comparison} here={here} there={there} onSeek={onSeek} />
-        <SideBySide frame={frame} comparison={comparison} here={here} there={there} />
+        <FirstDifference
+          comparison={comparison}
+          currentTitle={currentTitle}
+          otherTitle={otherTitle}
+          onSeek={onSeek}
+        />
+        <SideBySide
+          frame={frame}
+          comparison={comparison}
+          currentTitle={currentTitle}
+          otherTitle={otherTitle}
+        />
       </div>
     </section>
   );
@@ -69,27 +91,27 @@ function useFirstDifference(frame: Frame, comparison: Comparison, player: Player
   }, [same, playing, frame.head]);
 }
 
-function named(frame: Frame, id: number): string {
+function titleOf(frame: Frame, id: number): string {
   const branch = frame.branches.find((b) => b.id === id);
-  return branch ? title(branch) : "the other branch";
+  return branch ? branchTitle(branch) : "the other branch";
 }
 
 interface DifferenceProps {
   comparison: Comparison;
-  here: string;
-  there: string;
+  currentTitle: string;
+  otherTitle: string;
   onSeek: (time: number) => void;
 }
 
 /** Describes the first difference. */
-function Difference({ comparison, here, there, onSeek }: DifferenceProps) {
+function FirstDifference({ comparison, currentTitle, otherTitle, onSeek }: DifferenceProps) {
   if (comparison.at < 0) return <p class="difference-words">No difference so far.</p>;
   return (
     <p class="difference-words">
       <button type="button" onClick={() => onSeek(comparison.at)}>
-        they differ from {clock(comparison.at)} on
+        they differ from {formatTime(comparison.at)} on
       </button>{" "}
-      <b>{here}:</b> {comparison.left || "nothing happens"} · <b>{there}:</b>{" "}
+      <b>{currentTitle}:</b> {comparison.left || "nothing happens"} · <b>{otherTitle}:</b>{" "}
       {comparison.right || "nothing happens"}
     </p>
   );
@@ -99,9 +121,9 @@ function Difference({ comparison, here, there, onSeek }: DifferenceProps) {
 function SideBySide({
   frame,
   comparison,
-  here,
-  there,
-}: Omit<BothProps, "player" | "onSeek"> & { here: string; there: string }) {
+  currentTitle,
+  otherTitle,
+}: Omit<ComparisonViewProps, "player" | "onSeek"> & { currentTitle: string; otherTitle: string }) {
   const ids = [...new Set([...frame.members, ...comparison.members].map((m) => m.id))].sort((a, b) => a - b);
   const keys = [...new Set([...frame.store.keys, ...comparison.store.keys].map((k) => k.key))].sort();
   return (
@@ -110,12 +132,12 @@ function SideBySide({
       <table>
         <thead>
           <tr>
-            <th scope="col">{clock(frame.time)}</th>
-            <th scope="col" title={here}>
-              {here}
+            <th scope="col">{formatTime(frame.time)}</th>
+            <th scope="col" title={currentTitle}>
+              {currentTitle}
             </th>
-            <th scope="col" title={there}>
-              {there}
+            <th scope="col" title={otherTitle}>
+              {otherTitle}
             </th>
           </tr>
         </thead>
@@ -124,16 +146,16 @@ function SideBySide({
             <Row
               key={id}
               name={`S${id}`}
-              left={inShort(frame.members.find((m) => m.id === id))}
-              right={inShort(comparison.members.find((m) => m.id === id))}
+              left={summarizeMember(frame.members.find((m) => m.id === id))}
+              right={summarizeMember(comparison.members.find((m) => m.id === id))}
             />
           ))}
           {keys.slice(0, 20).map((key) => (
             <Row
               key={`key ${key}`}
               name={key}
-              left={shown(frame.store, key)}
-              right={shown(comparison.store, key)}
+              left={storedValue(frame.store, key)}
+              right={storedValue(comparison.store, key)}
             />
           ))}
           <Row
@@ -171,11 +193,11 @@ function Row({ name, left, right }: { name: string; left: string; right: string 
   );
 }
 
-function inShort(member: Member | undefined): string {
+function summarizeMember(member: Member | undefined): string {
   if (!member) return "–";
-  return `${roleWord(member)}, term ${member.term}, log ${member.last}`;
+  return `${roleLabel(member)}, term ${member.term}, log ${member.last}`;
 }
 
-function shown(store: Store, key: string): string {
+function storedValue(store: Store, key: string): string {
   return store.keys.find((k) => k.key === key)?.value ?? "–";
 }

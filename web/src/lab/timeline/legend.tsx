@@ -1,32 +1,32 @@
 import type { Op } from "../../engine/types";
-import { Shape } from "./op-bar";
+import { OpShape } from "./op-bar";
 
-type Kind = Pick<Op, "outcome" | "serializable">;
+type OpKind = Pick<Op, "outcome" | "serializable">;
 
 /** The shapes in the order of the legend. */
-const kinds: readonly (Kind & { word: string })[] = [
-  { outcome: "succeeded", serializable: false, word: "succeeded" },
-  { outcome: "succeeded", serializable: true, word: "serializable read: may be old" },
-  { outcome: "failed", serializable: false, word: "comparison failed" },
-  { outcome: "refused", serializable: false, word: "refused: did not happen" },
-  { outcome: "unknown", serializable: false, word: "unknown: no answer" },
+const legendEntries: readonly (OpKind & { label: string })[] = [
+  { outcome: "succeeded", serializable: false, label: "succeeded" },
+  { outcome: "succeeded", serializable: true, label: "serializable read: may be old" },
+  { outcome: "failed", serializable: false, label: "comparison failed" },
+  { outcome: "refused", serializable: false, label: "refused: did not happen" },
+  { outcome: "unknown", serializable: false, label: "unknown: no answer" },
 ];
 
 /** The legend for operation bars. It lists only the shapes that occur. */
 export function TracksLegend({ ops }: { ops: readonly Op[] }) {
-  const there = new Set(ops.map((op) => word(op)));
-  const shown = kinds.filter((k) => there.has(k.word));
+  const present = new Set(ops.map((op) => labelOf(op)));
+  const shown = legendEntries.filter((k) => present.has(k.label));
   if (shown.length === 0) return null;
   return (
     <ul class="tracks-legend" aria-label="Meaning of the bars">
       {shown.map((kind) => (
-        <li key={kind.word}>
+        <li key={kind.label}>
           <svg width="24" height="16" viewBox="0 0 24 16" aria-hidden="true">
             <g class={`op ${kind.outcome}`}>
-              <Shape op={kind} x={2} y={2.5} width={20} />
+              <OpShape op={kind} x={2} y={2.5} width={20} />
             </g>
           </svg>
-          {kind.word}
+          {kind.label}
         </li>
       ))}
       {ops.some((op) => op.effect > 0) && (
@@ -41,6 +41,8 @@ export function TracksLegend({ ops }: { ops: readonly Op[] }) {
   );
 }
 
-function word(op: Kind): string {
-  return kinds.find((k) => k.outcome === op.outcome && k.serializable === op.serializable)?.word ?? "";
+function labelOf(op: OpKind): string {
+  return (
+    legendEntries.find((k) => k.outcome === op.outcome && k.serializable === op.serializable)?.label ?? ""
+  );
 }

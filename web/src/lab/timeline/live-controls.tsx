@@ -1,19 +1,19 @@
 import type { Player } from "../../shared/playback/player";
-import type { Live } from "../state/live-cluster";
-import { say } from "../state/notice";
+import type { LiveCluster } from "../state/live-cluster";
+import { showNotice } from "../state/notice";
 
 export interface LiveProps {
-  live: Live;
+  live: LiveCluster;
   player: Player;
 }
 
 /** The status of the live connection, or a button that returns to the live edge. */
-export function LiveState({ live, player }: LiveProps) {
-  const ended = live.ended.value;
-  if (ended === "" && !player.present.value) {
+export function LiveStatus({ live, player }: LiveProps) {
+  const ended = live.endReason.value;
+  if (ended === "" && !player.atLiveEdge.value) {
     const go = () => {
-      say("");
-      player.toPresent();
+      showNotice("");
+      player.goLive();
     };
     return (
       <button type="button" onClick={go}>
@@ -29,13 +29,13 @@ export function LiveState({ live, player }: LiveProps) {
 }
 
 /** A button that turns the live run into an editable scenario. */
-export function Keep({ live }: { live: Live }) {
+export function DetachButton({ live }: { live: LiveCluster }) {
   return (
     <button
       type="button"
       class="pill"
       title="Leaves the cluster and keeps its run so far, so that you can change its past"
-      onClick={() => void live.keep()}
+      onClick={() => void live.detach()}
     >
       Open as a scenario
     </button>

@@ -1,7 +1,7 @@
 import type { Op } from "../../engine/types";
 import { px } from "../../shared/geometry";
-import { clock } from "../../shared/time";
-import { answer } from "../console/transcript";
+import { formatTime } from "../../shared/time";
+import { describeOutcome } from "../console/transcript";
 import { Memo } from "../ui/memo";
 import { type Scale, toPixel } from "./scale";
 
@@ -11,12 +11,12 @@ export interface OpBarProps {
   y: number;
   /** The end of the bar. For a pending operation, that is how far the run is simulated. */
   until: number;
-  spotlit: boolean;
+  highlighted: boolean;
 }
 
 /** The height of bars and their minimum width. */
-const height = 11;
-const narrowest = 6;
+const barHeight = 11;
+const minBarWidth = 6;
 
 /**
  * An operation from its call to its response. Shape and colour show the outcome: successful bars are round
@@ -24,26 +24,28 @@ const narrowest = 6;
  * Unknown and pending ones are open to the right. Serializable reads are half as high. A tick shows when
  * the operation took effect.
  */
-export function OpBar({ op, scale, y, until, spotlit }: OpBarProps) {
+export function OpBar({ op, scale, y, until, highlighted }: OpBarProps) {
   // In most frames, most operations do not change.
   return (
-    <Memo deps={[op, until, scale, y, spotlit]}>
+    <Memo deps={[op, until, scale, y, highlighted]}>
       {() => {
         const x = toPixel(scale, op.call);
-        const width = Math.max(narrowest, toPixel(scale, until) - x);
+        const width = Math.max(minBarWidth, toPixel(scale, until) - x);
         return (
           <g class={`op ${op.outcome}`} data-op={op.id}>
-            <title>{words(op)}</title>
-            {spotlit && (
+            <title>{describeOp(op)}</title>
+            {highlighted && (
               <g class="halo">
-                <rect x={px(x - 4)} y={y - 3} width={px(width + 8)} height={height + 8} rx="9" />
+                <rect x={px(x - 4)} y={y - 3} width={px(width + 8)} height={barHeight + 8} rx="9" />
                 <text x={px(x + width + 7)} y={y + 11}>
                   {op.id}
                 </text>
               </g>
             )}
-            <Shape op={op} x={x} y={y + 1} width={width} />
-            {op.effect > 0 && <Effect at={toPixel(scale, op.effect)} from={x} until={x + width} y={y + 1} />}
+            <OpShape op={op} x={x} y={y + 1} width={width} />
+            {op.effect > 0 && (
+              <EffectTick at={toPixel(scale, op.effect)} from={x} until={x + width} y={y + 1} />
+            )}
           </g>
         );
       }}
@@ -52,14 +54,14 @@ export function OpBar({ op, scale, y, until, spotlit }: OpBarProps) {
 }
 
 /** Describes the operation in a sentence. */
-function words(op: Op): string {
+function describeOp(op: Op): string {
   const kind = op.serializable ? " (serializable: the answer may be old)" : "";
-  const effect = op.effect > 0 ? `; took effect at ${clock(op.effect)}, revision ${op.revision}` : "";
-  return `${op.client}: ${op.request}${kind} → ${answer(op)}${effect}`;
+  const effect = op.effect > 0 ? `; took effect at ${formatTime(op.effect)}, revision ${op.revision}` : "";
+  return `${op.client}: ${op.request}${kind} → ${describeOutcome(op)}${effect}`;
 }
 
 /** The bar without its tick, also for the legend. */
-export function Shape(props: {
+export function OpShape(props: {
   op: Pick<Op, "outcome" | "serializable">;
   x: number;
   y: number;
@@ -68,23 +70,23 @@ export function Shape(props: {
   const { op, x, width } = props;
   const half = op.serializable;
   const y = half ? props.y + 3 : props.y;
-  const high = half ? 5 : height;
+  const height = half ? 5 : barHeight;
   switch (op.outcome) {
     case "succeeded":
-      return <rect class="body" x={px(x)} y={y} width={px(width)} height={high} rx={high / 2} />;
+      return <rect class="body" x={px(x)} y={y} width={px(width)} height={height} rx={height / 2} />;
     case "failed":
       return (
         <>
-          <rect class="body" x={px(x)} y={y} width={px(width)} height={high} />
-          <path class="across" d={`M${px(x)} ${y + high / 2}h${px(width)}`} />
+          <rect class="body" x={px(x)} y={y} width={px(width)} height={height} />
+          <path class="across" d={`M${px(x)} ${y + height / 2}h${px(width)}`} />
         </>
       );
     case "refused": {
       const middle = x + width / 2;
       return (
         <>
-          <rect class="body" x={px(x)} y={y} width={px(width)} height={high} rx="2" />
-          <path class="through" d={`M${px(middle - 3)} ${y + high + 2}l6 ${-high - 4}`} />
+          <rect class="body" x={px(x)} y={y} width={px(width)} height={height} rx="2" />
+          <path class="through" d={`M${px(middle - 3)} ${y + height + 2}l6 ${-height - 4}`} />
         </>
       );
     }
@@ -92,14 +94,14 @@ export function Shape(props: {
       return (
         <path
           class="body"
-          d={`M${px(x + width)} ${y}H${px(x + 3)}q-3 0-3 3v${high - 6}q0 3 3 3H${px(x + width)}`}
+          d={`M${px(x + width)} ${y}H${px(x + 3)}q-3 0-3 3v${height - 6}q0 3 3 3H${px(x + width)}`}
         />
       );
   }
 }
 
 /** A tick at the time when the operation took effect. If that was after the end of the bar, a line connects them. */
-function Effect({ at, from, until, y }: { at: number; from: number; until: number; y: number }) {
-  const thread = at > until + 1 ? `M${px(until)} ${y + height / 2}H${px(at)}` : "";
-  return <path class="effect" d={`${thread}M${px(Math.max(from, at))} ${y - 2}v${height + 4}`} />;
+function EffectTick({ at, from, until, y }: { at: number; from: number; until: number; y: number }) {
+  const connector = at > until + 1 ? `M${px(until)} ${y + barHeight / 2}H${px(at)}` : "";
+  return <path class="effect" d={`${connector}M${px(Math.max(from, at))} ${y - 2}v${barHeight + 4}`} />;
 }

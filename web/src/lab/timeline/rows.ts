@@ -13,35 +13,35 @@ export interface Rows {
 }
 
 const axisHeight = 22;
-const bareAxisHeight = 10;
+const unlabelledAxisHeight = 10;
 const marksHeight = 18;
 
 /** The distances between the tracks of members and of clients, and between the two groups. */
 const pitches = {
   roomy: { memberPitch: 19, clientPitch: 18, gap: 8 },
   dense: { memberPitch: 16, clientPitch: 14, gap: 4 },
-  folded: { memberPitch: 0, clientPitch: 16, gap: 22 },
+  collapsed: { memberPitch: 0, clientPitch: 16, gap: 22 },
 };
 
 export interface RowsOptions {
   /** Whether to use less space, for a short window. */
   dense?: boolean;
   /** Whether the axis has no tick labels. */
-  bare?: boolean;
+  hideLabels?: boolean;
   /** Whether there are marks above the tracks. */
   marks?: boolean;
   /** Whether the members share one track. */
-  folded?: boolean;
+  collapsed?: boolean;
 }
 
 /** Places the tracks of members above those of clients, and the axis below them. */
-export function rows(members: readonly number[], clients: number, options: RowsOptions = {}): Rows {
+export function layOutRows(members: readonly number[], clients: number, options: RowsOptions = {}): Rows {
   const { memberPitch, clientPitch, gap } =
-    pitches[options.folded ? "folded" : options.dense ? "dense" : "roomy"];
+    pitches[options.collapsed ? "collapsed" : options.dense ? "dense" : "roomy"];
   const top = 6 + (options.marks ? marksHeight : 0);
   const clientsTop = top + members.length * memberPitch + gap;
   const axis = clientsTop + clients * clientPitch;
-  const height = axis + (options.bare ? bareAxisHeight : axisHeight);
+  const height = axis + (options.hideLabels ? unlabelledAxisHeight : axisHeight);
   return { members, top, memberPitch, clientPitch, clientsTop, axis, height };
 }
 

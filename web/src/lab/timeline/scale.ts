@@ -11,23 +11,23 @@ export interface Scale {
 }
 
 /** The shortest span of an axis, so that the first milliseconds do not fill it. */
-const shortest = second / 2;
+const minSpan = second / 2;
 
 /** The axis spans within one power of ten. With these steps, a run fills at least two thirds of the axis. */
-const growth = [1, 1.5, 2, 3, 4, 6, 8];
+const spanFactors = [1, 1.5, 2, 3, 4, 6, 8];
 
 /**
  * The span of the axis for a run up to head. It grows in steps, so that the bars
  * do not move all the time while the run continues.
  */
 export function niceSpan(head: number): number {
-  for (let least = shortest; ; least *= 10) {
-    const factor = growth.find((f) => least * f >= head);
-    if (factor !== undefined) return least * factor;
+  for (let base = minSpan; ; base *= 10) {
+    const factor = spanFactors.find((f) => base * f >= head);
+    if (factor !== undefined) return base * factor;
   }
 }
 
-function* steps(): Generator<number> {
+function* tickSteps(): Generator<number> {
   for (let power = 1; power < 1e9; power *= 10) {
     yield power * 2;
     yield power * 5;
@@ -42,15 +42,15 @@ export function toPixel(scale: Scale, time: number): number {
 /** The time at a pixel, but at most head, because later times are not simulated yet. */
 export function toTime(scale: Scale, x: number, head: number): number {
   const width = Math.max(1, scale.right - scale.left);
-  const part = Math.min(1, Math.max(0, (x - scale.left) / width));
-  return Math.round(Math.min(head, scale.from + part * (scale.until - scale.from)));
+  const fraction = Math.min(1, Math.max(0, (x - scale.left) / width));
+  return Math.round(Math.min(head, scale.from + fraction * (scale.until - scale.from)));
 }
 
 /** The round times to label on the axis, at least 70 pixels apart. */
-export function marks(scale: Scale): number[] {
-  const most = Math.max(1, Math.floor((scale.right - scale.left) / 70));
+export function axisTicks(scale: Scale): number[] {
+  const maxTicks = Math.max(1, Math.floor((scale.right - scale.left) / 70));
   const span = scale.until - scale.from;
-  const step = [1, ...steps()].map((n) => n * millisecond).find((s) => span / s <= most) ?? span;
+  const step = [1, ...tickSteps()].map((n) => n * millisecond).find((s) => span / s <= maxTicks) ?? span;
   const found: number[] = [];
   for (let time = Math.ceil(scale.from / step) * step; time <= scale.until; time += step) found.push(time);
   return found;

@@ -1,22 +1,22 @@
 import { useSignalEffect } from "@preact/signals";
 import { useCallback, useMemo } from "preact/hooks";
 import type { Player } from "../../shared/playback/player";
-import { isFolded, mayFold } from "../state/collapsed-panels";
-import { spotlight } from "../state/spotlight";
+import { canCollapse, isCollapsed } from "../state/collapsed-panels";
+import { highlightedViolation } from "../state/spotlight";
 import { Deferred } from "../ui/deferred";
-import { useLively, useOf } from "../ui/frame-hooks";
-import { Title } from "../ui/panel";
-import { CauseStrip } from "../verdict/cause";
+import { useDiagramFrame, useFrameSelector } from "../ui/frame-hooks";
+import { PanelTitle } from "../ui/panel";
+import { ViolationBanner } from "../verdict/cause";
 import { Branches } from "./branches";
-import { Compared } from "./comparison";
+import { BranchComparison } from "./comparison";
 import { TracksLegend } from "./legend";
 import { Timeline } from "./timeline";
-import { Transport } from "./transport";
+import { PlaybackControls } from "./transport";
 import { followPlayhead } from "./viewport";
-import { Zoom } from "./zoom-buttons";
+import { ZoomButtons } from "./zoom-buttons";
 
 /** The bottom panel: playback controls, branches and the timeline. */
-export function TimePanel({ player }: { player: Player }) {
+export function TimelinePanel({ player }: { player: Player }) {
   const seek = useCallback(
     (time: number) => {
       player.pause();
@@ -24,38 +24,40 @@ export function TimePanel({ player }: { player: Player }) {
     },
     [player],
   );
-  const comparing = useOf(player, (f) => f.comparison !== undefined);
+  const comparing = useFrameSelector(player, (f) => f.comparison !== undefined);
   useSignalEffect(() => {
     if (player.frame.value) followPlayhead(player.frame.value.time);
   });
-  const needed = comparing || spotlight.value !== null;
+  const forceExpanded = comparing || highlightedViolation.value !== null;
   return (
-    <footer class={`panel time${comparing ? " comparing" : ""}${spotlight.value ? " explaining" : ""}`}>
-      <Transport player={player}>
-        {!needed && mayFold() && <Title label="Timeline" folds="timeline" />}
-      </Transport>
+    <footer
+      class={`panel time${comparing ? " comparing" : ""}${highlightedViolation.value ? " explaining" : ""}`}
+    >
+      <PlaybackControls player={player}>
+        {!forceExpanded && canCollapse() && <PanelTitle label="Timeline" collapseKey="timeline" />}
+      </PlaybackControls>
       <Branches player={player} />
-      {spotlight.value && <CauseStrip cause={spotlight.value} player={player} />}
+      {highlightedViolation.value && <ViolationBanner cause={highlightedViolation.value} player={player} />}
       {comparing ? (
-        <Compared player={player} onSeek={seek} />
+        <BranchComparison player={player} onSeek={seek} />
       ) : (
-        <Whole player={player} folded={!needed && isFolded("timeline")} onSeek={seek} />
+        <BranchTimeline player={player} collapsed={!forceExpanded && isCollapsed("timeline")} onSeek={seek} />
       )}
     </footer>
   );
 }
 
-interface WholeProps {
+interface BranchTimelineProps {
   player: Player;
   /** Whether to show only a single track with the leaders. */
-  folded: boolean;
+  collapsed: boolean;
   onSeek: (time: number) => void;
 }
 
 /** The timeline of the current branch. During playback, the bars are updated less often than the playhead. */
-function Whole({ player, folded, onSeek }: WholeProps) {
-  const { tracks: all, members, head } = useLively(player, "tracks", "head");
-  const tracks = useMemo(() => (folded && all ? { ...all, clients: [], ops: [] } : all), [folded, all]);
+function BranchTimeline({ player, collapsed, onSeek }: BranchTimelineProps) {
+  const { tracks: all, members, head } = useDiagramFrame(player, "tracks", "head");
+  const tracks = useMemo(() => (collapsed && all ? { ...all, clients: [], ops: [] } : all), [collapsed, all]);
   if (!tracks) return null;
   return (
     <>
@@ -65,16 +67,16 @@ function Whole({ player, folded, onSeek }: WholeProps) {
           members={members.map((m) => m.id)}
           head={head}
           player={player}
-          folded={folded}
+          collapsed={collapsed}
           onSeek={onSeek}
         />
       </div>
-      {!folded && (
+      {!collapsed && (
         <div class="below-tracks">
-          <Deferred player={player} by={2}>
+          <Deferred player={player} frames={2}>
             {() => <TracksLegend ops={tracks.ops} />}
           </Deferred>
-          <Zoom player={player} />
+          <ZoomButtons player={player} />
         </div>
       )}
     </>

@@ -4,17 +4,17 @@ import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import type { Tracks } from "../../engine/types";
 import { px } from "../../shared/geometry";
 import type { Player } from "../../shared/playback/player";
-import { useMedia, useSize } from "../../shared/size";
-import { clock } from "../../shared/time";
-import { spotlight } from "../state/spotlight";
+import { useMediaQuery, useSize } from "../../shared/size";
+import { formatTime } from "../../shared/time";
+import { highlightedViolation } from "../state/spotlight";
 import { Deferred } from "../ui/deferred";
-import { now, useOf, usePaced } from "../ui/frame-hooks";
+import { latestFrame, useFrameSelector, useTextFrame } from "../ui/frame-hooks";
 import { Memo } from "../ui/memo";
-import { rows } from "./rows";
+import { layOutRows } from "./rows";
 import { niceSpan, type Scale, toPixel, toTime } from "./scale";
-import { Bars, Leaders, Ops } from "./tracks";
-import { part, zoomIn, zoomOut } from "./viewport";
-import type { Part } from "./zoom";
+import { LeaderTrack, MemberTracks, OpTracks } from "./tracks";
+import { viewport, zoomIn, zoomOut } from "./viewport";
+import type { TimeRange } from "./zoom";
 
 export interface TimelineProps {
   tracks: Tracks;
@@ -25,52 +25,56 @@ export interface TimelineProps {
   /** Moves the playhead. */
   player: Player;
   /** The minimum end of the axis, so that two timelines can have the same one. */
-  reach?: number;
+  minAxisEnd?: number;
   /** Whether to omit the tick labels, because the timeline below shows them. */
-  bare?: boolean;
+  hideLabels?: boolean;
   /** The time of the first difference between two branches. */
   difference?: number;
   /** Whether the members share one track, which shows who leads. */
-  folded?: boolean;
+  collapsed?: boolean;
   /** Whether this is the other branch of a comparison. */
-  beside?: boolean;
+  secondary?: boolean;
   onSeek: (time: number) => void;
 }
 
 /** The maximum distance of the playhead from the visible part, in pixels. */
-const farthest = 1e5;
+const maxPlayheadOffset = 1e5;
 
-const none: readonly number[] = [];
+const noOps: readonly number[] = [];
 
 /** The movement of the mouse wheel for one step of the zoom. */
-const notch = 50;
+const wheelStep = 50;
 
 /** The timeline of the run: roles, faults, operations and the playhead. */
 export function Timeline(props: TimelineProps) {
   const { head, player, onSeek } = props;
-  const close = props.difference !== undefined;
-  const tracks = useMemo(() => (close ? withoutIdle(props.tracks) : props.tracks), [close, props.tracks]);
+  const comparing = props.difference !== undefined;
+  const tracks = useMemo(
+    () => (comparing ? withoutIdleClients(props.tracks) : props.tracks),
+    [comparing, props.tracks],
+  );
   const box = useRef<HTMLDivElement>(null);
-  const turned = useRef(0);
+  const wheelDelta = useRef(0);
   const { width } = useSize(box, { width: 1000, height: 190 });
-  const dense = useMedia("(max-height: 780px) and (min-width: 901px)") || close;
+  const dense = useMediaQuery("(max-height: 780px) and (min-width: 901px)") || comparing;
   const ids = trackMembers(tracks, props.members).join(" ");
   // The axis is updated at once, so that the playhead is always inside.
-  const span = useOf(player, (f) => niceSpan(Math.max(f.head, props.reach ?? 0)));
-  const shown = part.value;
-  const scale = useMemo(() => axis(width, shown, span), [width, shown, span]);
-  const bare = props.bare ?? false;
-  const folded = props.folded ?? false;
+  const span = useFrameSelector(player, (f) => niceSpan(Math.max(f.head, props.minAxisEnd ?? 0)));
+  const shown = viewport.value;
+  const scale = useMemo(() => axisScale(width, shown, span), [width, shown, span]);
+  const hideLabels = props.hideLabels ?? false;
+  const collapsed = props.collapsed ?? false;
   const marks = tracks.marks.length > 0 || tracks.violation >= 0;
   const layout = useMemo(
-    () => rows(ids.split(" ").map(Number), tracks.clients.length, { dense, marks, bare, folded }),
-    [ids, tracks.clients.length, dense, marks, bare, folded],
+    () =>
+      layOutRows(ids.split(" ").map(Number), tracks.clients.length, { dense, marks, hideLabels, collapsed }),
+    [ids, tracks.clients.length, dense, marks, hideLabels, collapsed],
   );
   // While the run grows, open spans are drawn to the end of the axis, and a mask attached to the playhead
   // hides the future. So the bars always reach the playhead, although they are rendered less often.
-  const grows = useOf(player, (f) => f.time === f.head) && player.playing.value && !close;
-  const reach = grows ? scale.until : head;
-  const spotlit = (!props.beside && spotlight.value?.ops) || none;
+  const grows = useFrameSelector(player, (f) => f.time === f.head) && player.playing.value && !comparing;
+  const openEnd = grows ? scale.until : head;
+  const highlighted = (!props.secondary && highlightedViolation.value?.ops) || noOps;
   const seekTo = (event: PointerEvent) => {
     const x = event.clientX - (box.current?.getBoundingClientRect().left ?? 0);
     onSeek(toTime(scale, x, head));
@@ -89,10 +93,10 @@ export function Timeline(props: TimelineProps) {
       onWheel={(event) => {
         if (!event.ctrlKey) return; // browsers also set it for a pinch on a touchpad
         event.preventDefault();
-        turned.current += event.deltaY;
-        if (Math.abs(turned.current) < notch) return;
-        if (player.frame.value) (turned.current < 0 ? zoomIn : zoomOut)(player.frame.value);
-        turned.current = 0;
+        wheelDelta.current += event.deltaY;
+        if (Math.abs(wheelDelta.current) < wheelStep) return;
+        if (player.frame.value) (wheelDelta.current < 0 ? zoomIn : zoomOut)(player.frame.value);
+        wheelDelta.current = 0;
       }}
       onPointerMove={(event) => {
         if (event.currentTarget.hasPointerCapture(event.pointerId)) seekTo(event);
@@ -100,11 +104,18 @@ export function Timeline(props: TimelineProps) {
     >
       <svg width={width} height={layout.height} viewBox={`0 0 ${width} ${layout.height}`} aria-hidden="true">
         {/* When the playhead moves through the past, the bars do not change. */}
-        <Memo deps={[tracks, scale, layout, head, reach, bare]}>
+        <Memo deps={[tracks, scale, layout, head, openEnd, hideLabels]}>
           {() => {
-            const Tracks = folded ? Leaders : Bars;
+            const Tracks = collapsed ? LeaderTrack : MemberTracks;
             return (
-              <Tracks tracks={tracks} scale={scale} rows={layout} head={head} reach={reach} bare={bare} />
+              <Tracks
+                tracks={tracks}
+                scale={scale}
+                rows={layout}
+                head={head}
+                openEnd={openEnd}
+                hideLabels={hideLabels}
+              />
             );
           }}
         </Memo>
@@ -112,10 +123,18 @@ export function Timeline(props: TimelineProps) {
           <path class="difference" d={`M${px(toPixel(scale, props.difference))} 0V${layout.axis}`} />
         )}
       </svg>
-      <Deferred player={player} by={1} unless={scale}>
+      <Deferred player={player} frames={1} flushKey={scale}>
         {() => (
-          <Memo deps={[tracks, scale, layout, reach, spotlit]}>
-            {() => <Ops tracks={tracks} scale={scale} rows={layout} reach={reach} spotlit={spotlit} />}
+          <Memo deps={[tracks, scale, layout, openEnd, highlighted]}>
+            {() => (
+              <OpTracks
+                tracks={tracks}
+                scale={scale}
+                rows={layout}
+                openEnd={openEnd}
+                highlighted={highlighted}
+              />
+            )}
           </Memo>
         )}
       </Deferred>
@@ -130,7 +149,7 @@ export function Timeline(props: TimelineProps) {
             }}
           />
         )}
-        {!props.beside && <Slider y={layout.axis} player={player} onSeek={onSeek} />}
+        {!props.secondary && <Slider y={layout.axis} player={player} onSeek={onSeek} />}
       </Playhead>
     </div>
   );
@@ -148,17 +167,17 @@ function Playhead({ player, scale, axis, children }: PlayheadProps) {
   const box = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     if (!box.current) return;
-    const way = box.current.animate(
-      { transform: [`translateX(${-farthest}px)`, `translateX(${farthest}px)`] },
-      { duration: 2 * farthest, fill: "both" },
+    const animation = box.current.animate(
+      { transform: [`translateX(${-maxPlayheadOffset}px)`, `translateX(${maxPlayheadOffset}px)`] },
+      { duration: 2 * maxPlayheadOffset, fill: "both" },
     );
-    way.pause();
+    animation.pause();
     const stop = effect(() => {
-      way.currentTime = farthest + toPixel(scale, now(player).value.time);
+      animation.currentTime = maxPlayheadOffset + toPixel(scale, latestFrame(player).value.time);
     });
     return () => {
       stop();
-      way.cancel();
+      animation.cancel();
     };
   }, [player, scale]);
   return (
@@ -177,7 +196,7 @@ function Playhead({ player, scale, axis, children }: PlayheadProps) {
 }
 
 /** Removes the clients without operations, to save space. */
-function withoutIdle(tracks: Tracks): Tracks {
+function withoutIdleClients(tracks: Tracks): Tracks {
   return { ...tracks, clients: tracks.clients.filter((name) => tracks.ops.some((op) => op.client === name)) };
 }
 
@@ -186,7 +205,7 @@ function trackMembers(tracks: Tracks, now: readonly number[]): number[] {
   return [...new Set([...now, ...tracks.roles.map((r) => r.member)])].sort((a, b) => a - b);
 }
 
-function axis(width: number, shown: Part | null, span: number): Scale {
+function axisScale(width: number, shown: TimeRange | null, span: number): Scale {
   const { from, until } = shown ?? { from: 0, until: span };
   return { left: width < 600 ? 44 : 64, right: width - 16, from, until };
 }
@@ -199,7 +218,7 @@ interface SliderProps {
 
 /** The handle of the playhead: a slider, so that keyboards and screen readers can use it. */
 function Slider({ y, player, onSeek }: SliderProps) {
-  const { time, head } = usePaced(player, "time");
+  const { time, head } = useTextFrame(player, "time");
   return (
     <div
       class="slider"
@@ -210,9 +229,9 @@ function Slider({ y, player, onSeek }: SliderProps) {
       aria-valuemin={0}
       aria-valuemax={Math.round(head / 1e6)}
       aria-valuenow={Math.round(time / 1e6)}
-      aria-valuetext={`${clock(time)} of ${clock(head)}`}
+      aria-valuetext={`${formatTime(time)} of ${formatTime(head)}`}
       onKeyDown={(event) => {
-        const { time, head } = now(player).value;
+        const { time, head } = latestFrame(player).value;
         const page = niceSpan(head) / 20;
         const step = { PageUp: page, PageDown: -page }[event.key];
         if (step === undefined) return;

@@ -1,47 +1,54 @@
 import type { ComponentChildren } from "preact";
 import type { FaultSpan, Op, RoleSpan, Tracks } from "../../engine/types";
 import { px } from "../../shared/geometry";
-import { mark } from "../../shared/time";
-import { roleWord } from "../stage/member-status";
+import { formatTick } from "../../shared/time";
+import { roleLabel } from "../stage/member-status";
 import { Memo } from "../ui/memo";
 import { Spacer } from "../ui/spacer";
 import { OpBar } from "./op-bar";
 import { clientRow, memberRow, type Rows } from "./rows";
-import { marks, type Scale, toPixel } from "./scale";
+import { axisTicks, type Scale, toPixel } from "./scale";
 
-export interface BarsProps {
+export interface TracksProps {
   tracks: Tracks;
   scale: Scale;
   rows: Rows;
   /** How far the run is simulated. */
   head: number;
   /** The time up to which spans that have not ended are drawn. */
-  reach: number;
-  bare: boolean | undefined;
+  openEnd: number;
+  hideLabels: boolean | undefined;
   /** The IDs of the operations that are highlighted because they contradict each other. */
-  spotlit: readonly number[];
+  highlighted: readonly number[];
 }
 
 /** The timeline without the playhead and the operations: names, roles, faults, marks and axis. */
-export function Bars({ tracks, scale, rows, head, reach, bare }: Omit<BarsProps, "spotlit">) {
+export function MemberTracks({
+  tracks,
+  scale,
+  rows,
+  head,
+  openEnd,
+  hideLabels,
+}: Omit<TracksProps, "highlighted">) {
   return (
     <>
-      <Axis scale={scale} y={rows.axis} bare={bare ?? false} />
+      <Axis scale={scale} y={rows.axis} hideLabels={hideLabels ?? false} />
       <Marks tracks={tracks} scale={scale} rows={rows} />
       {rows.members.map((id) => (
         <TrackName key={`member ${id}`} name={`S${id}`} y={memberRow(rows, id) + 11} />
       ))}
       <ClientNames tracks={tracks} rows={rows} />
-      <Within scale={scale} height={rows.axis}>
+      <ClipToAxis scale={scale} height={rows.axis}>
         {tracks.roles
-          .filter((span) => end(span.until, reach) >= scale.from)
+          .filter((span) => spanEnd(span.until, openEnd) >= scale.from)
           .map((span) => (
             <RoleBar
               key={`${span.member} ${span.from}`}
               span={span}
               scale={scale}
               y={memberRow(rows, span.member)}
-              until={end(span.until, reach)}
+              until={spanEnd(span.until, openEnd)}
             />
           ))}
         {tracks.faults.map((span) => (
@@ -51,11 +58,11 @@ export function Bars({ tracks, scale, rows, head, reach, bare }: Omit<BarsProps,
             scale={scale}
             rows={rows}
             head={head}
-            reach={reach}
+            openEnd={openEnd}
             covered={isCovered(span, tracks.faults, head)}
           />
         ))}
-      </Within>
+      </ClipToAxis>
     </>
   );
 }
@@ -64,31 +71,32 @@ export function Bars({ tracks, scale, rows, head, reach, bare }: Omit<BarsProps,
  * The collapsed form of MemberTracks: a single track of leaders and candidates, with faults as lines below
  * it.
  */
-export function Leaders({ tracks, scale, rows, reach, bare }: Omit<BarsProps, "spotlit">) {
-  const wanted = tracks.roles
+export function LeaderTrack({ tracks, scale, rows, openEnd, hideLabels }: Omit<TracksProps, "highlighted">) {
+  const spans = tracks.roles
     .filter(
-      (span) => span.role !== "follower" && span.role !== "down" && end(span.until, reach) >= scale.from,
+      (span) =>
+        span.role !== "follower" && span.role !== "down" && spanEnd(span.until, openEnd) >= scale.from,
     )
     .sort((a, b) => a.from - b.from);
   return (
     <>
-      <Axis scale={scale} y={rows.axis} bare={bare ?? false} />
+      <Axis scale={scale} y={rows.axis} hideLabels={hideLabels ?? false} />
       <Marks tracks={tracks} scale={scale} rows={rows} />
       <ClientNames tracks={tracks} rows={rows} />
-      <Within scale={scale} height={rows.axis}>
-        {wanted.map((span) => (
+      <ClipToAxis scale={scale} height={rows.axis}>
+        {spans.map((span) => (
           <RoleBar
             key={`${span.member} ${span.from}`}
             span={span}
             scale={scale}
             y={rows.top}
-            until={end(span.until, reach)}
-            named
+            until={spanEnd(span.until, openEnd)}
+            showName
           />
         ))}
         {tracks.faults.map((span) => {
           const x = toPixel(scale, span.from);
-          const width = Math.max(3, toPixel(scale, end(span.until, reach)) - x);
+          const width = Math.max(3, toPixel(scale, spanEnd(span.until, openEnd)) - x);
           return (
             <path
               key={`${span.label} ${span.from}`}
@@ -99,27 +107,27 @@ export function Leaders({ tracks, scale, rows, reach, bare }: Omit<BarsProps, "s
             </path>
           );
         })}
-      </Within>
+      </ClipToAxis>
     </>
   );
 }
 
 /** The number of operations in one group. */
-const groupSize = 32;
+const opsPerGroup = 32;
 
 /**
  * The operations in groups by their numbers. There are many operations, and only the newest change. Each group is a separate
  * SVG element, because a browser redraws an SVG as a whole.
  */
-export function Ops({ tracks, reach, ...rest }: Omit<BarsProps, "bare" | "head">) {
+export function OpTracks({ tracks, openEnd, ...rest }: Omit<TracksProps, "hideLabels" | "head">) {
   return (
     <>
-      {groups(tracks.ops).map((ops) => (
+      {groupOps(tracks.ops).map((ops) => (
         <OpGroup
           key={groupOf(ops[0])}
           ops={ops}
           clients={tracks.clients}
-          reach={ops.some((op) => op.return === 0) ? reach : 0}
+          openEnd={ops.some((op) => op.return === 0) ? openEnd : 0}
           {...rest}
         />
       ))}
@@ -128,10 +136,10 @@ export function Ops({ tracks, reach, ...rest }: Omit<BarsProps, "bare" | "head">
 }
 
 function groupOf(op: Op | undefined): number {
-  return Math.floor((op?.id ?? 0) / groupSize);
+  return Math.floor((op?.id ?? 0) / opsPerGroup);
 }
 
-function groups(ops: readonly Op[]): Op[][] {
+function groupOps(ops: readonly Op[]): Op[][] {
   const found: Op[][] = [];
   for (const op of ops) {
     const last = found.at(-1);
@@ -141,33 +149,33 @@ function groups(ops: readonly Op[]): Op[][] {
   return found;
 }
 
-interface OpGroupProps extends Omit<BarsProps, "tracks" | "bare" | "head"> {
+interface OpGroupProps extends Omit<TracksProps, "tracks" | "hideLabels" | "head"> {
   ops: Op[];
   clients: readonly string[];
 }
 
-function OpGroup({ ops, clients, scale, rows, reach, spotlit }: OpGroupProps) {
+function OpGroup({ ops, clients, scale, rows, openEnd, highlighted }: OpGroupProps) {
   return (
-    <Memo deps={[...ops, clients, scale, rows, reach, spotlit]}>
+    <Memo deps={[...ops, clients, scale, rows, openEnd, highlighted]}>
       {() => (
-        <Within class="over" scale={scale} height={rows.axis}>
+        <ClipToAxis class="over" scale={scale} height={rows.axis}>
           {ops.map((op) => (
             <OpBar
               key={op.id}
               op={op}
               scale={scale}
               y={clientRow(rows, clients.indexOf(op.client))}
-              until={end(op.return, reach)}
-              spotlit={spotlit.includes(op.id)}
+              until={spanEnd(op.return, openEnd)}
+              highlighted={highlighted.includes(op.id)}
             />
           ))}
-        </Within>
+        </ClipToAxis>
       )}
     </Memo>
   );
 }
 
-interface WithinProps {
+interface ClipProps {
   /** Set if it is a separate SVG element above the others. */
   class?: string;
   scale: Scale;
@@ -176,7 +184,7 @@ interface WithinProps {
 }
 
 /** Clips its children to the part of the run that the axis shows. */
-function Within({ class: kind, scale, height, children }: WithinProps) {
+function ClipToAxis({ class: kind, scale, height, children }: ClipProps) {
   const [x, width] = [scale.left - 8, Math.max(0, scale.right - scale.left + 16)];
   return (
     <svg
@@ -196,11 +204,11 @@ function Within({ class: kind, scale, height, children }: WithinProps) {
 }
 
 /** Returns the end of a span, or openEnd if it has not ended (until is 0). */
-function end(until: number, reach: number): number {
-  return until === 0 ? reach : until;
+function spanEnd(until: number, openEnd: number): number {
+  return until === 0 ? openEnd : until;
 }
 
-function ClientNames({ tracks, rows }: Pick<BarsProps, "tracks" | "rows">) {
+function ClientNames({ tracks, rows }: Pick<TracksProps, "tracks" | "rows">) {
   return (
     <>
       {tracks.clients.map((name, i) => (
@@ -219,20 +227,20 @@ function TrackName({ name, y }: { name: string; y: number }) {
   );
 }
 
-function Axis({ scale, y, bare }: { scale: Scale; y: number; bare: boolean }) {
+function Axis({ scale, y, hideLabels }: { scale: Scale; y: number; hideLabels: boolean }) {
   return (
-    <Memo deps={[scale, y, bare]}>
+    <Memo deps={[scale, y, hideLabels]}>
       {() => {
-        const all = marks(scale).map((time) => ({ time, x: px(toPixel(scale, time)) }));
+        const all = axisTicks(scale).map((time) => ({ time, x: px(toPixel(scale, time)) }));
         return (
           <g class="axis">
             <path
               d={`M${px(scale.left)} ${y + 0.5}H${px(scale.right)}${all.map(({ x }) => `M${x} ${y}v4`).join("")}`}
             />
-            {!bare &&
+            {!hideLabels &&
               all.map(({ time, x }) => (
                 <text key={time} x={x} y={y + 16} text-anchor={time === scale.until ? "end" : "middle"}>
-                  {mark(time)}
+                  {formatTick(time)}
                 </text>
               ))}
           </g>
@@ -243,22 +251,22 @@ function Axis({ scale, y, bare }: { scale: Scale; y: number; bare: boolean }) {
 }
 
 /** The marks of the scenario and of the first violation, above the tracks. */
-function Marks({ tracks, scale, rows }: Pick<BarsProps, "tracks" | "scale" | "rows">) {
+function Marks({ tracks, scale, rows }: Pick<TracksProps, "tracks" | "scale" | "rows">) {
   const shown = tracks.marks.filter((m) => m.time >= scale.from && m.time <= scale.until);
   return (
     <g class="marks">
       {shown.map((m, i) => {
         const x = toPixel(scale, m.time);
         const room = toPixel(scale, shown[i + 1]?.time ?? scale.until) - x - 14;
-        const letters = Math.floor(room / 6);
+        const maxChars = Math.floor(room / 6);
         return (
           <g key={`${m.time} ${m.text}`} transform={`translate(${px(x)} 0)`}>
             <title>{m.text}</title>
             <path class="mark-line" d={`M0.5 14V${rows.axis}`} />
             <path class="mark-flag" d="M0.5 15V4l8 4-8 4" />
-            {letters > 3 && (
+            {maxChars > 3 && (
               <text x="12" y="12">
-                {m.text.length > letters ? `${m.text.slice(0, letters - 1)}…` : m.text}
+                {m.text.length > maxChars ? `${m.text.slice(0, maxChars - 1)}…` : m.text}
               </text>
             )}
           </g>
@@ -282,14 +290,14 @@ interface RoleProps {
   y: number;
   until: number;
   /** Whether the bar has the name of the member, because the track has none. */
-  named?: boolean;
+  showName?: boolean;
 }
 
 /** The bar for a role: thick for leaders and candidates, a thin line for followers, a dashed one for crashed members. */
-function RoleBar({ span, scale, y, until, named }: RoleProps) {
+function RoleBar({ span, scale, y, until, showName }: RoleProps) {
   const x = toPixel(scale, Math.max(span.from, scale.from)); // keeps its text visible
   const width = Math.max(1, toPixel(scale, until) - x);
-  const title = <title>{`${roleWord({ role: span.role, isolated: false })}, term ${span.term}`}</title>;
+  const title = <title>{`${roleLabel({ role: span.role, isolated: false })}, term ${span.term}`}</title>;
   if (span.role === "follower" || span.role === "down") {
     return (
       <path class={`track ${span.role}`} d={`M${px(x)} ${y + 6.5}h${px(width)}`}>
@@ -302,10 +310,10 @@ function RoleBar({ span, scale, y, until, named }: RoleProps) {
       <rect class={`track ${span.role}`} x={px(x)} y={y} width={px(width)} height="13" rx="3">
         {title}
       </rect>
-      {width > (named ? 24 : 14) && (
+      {width > (showName ? 24 : 14) && (
         <text class={`track-term on-${span.role}`} x={px(x + 4)} y={y + 10.5}>
-          {named ? `S${span.member}` : ""}
-          {width > 60 ? ` term ${span.term}` : named ? "" : span.term}
+          {showName ? `S${span.member}` : ""}
+          {width > 60 ? ` term ${span.term}` : showName ? "" : span.term}
         </text>
       )}
     </g>
@@ -314,7 +322,7 @@ function RoleBar({ span, scale, y, until, named }: RoleProps) {
 
 /** Whether another fault of the same member covers the label of this one. */
 function isCovered(span: FaultSpan, faults: readonly FaultSpan[], head: number): boolean {
-  const last = end(span.until, head);
+  const last = spanEnd(span.until, head);
   return faults.some(
     (f) => f !== span && f.members[0] === span.members[0] && f.from > span.from && f.from < last,
   );
@@ -325,20 +333,20 @@ interface FaultProps {
   scale: Scale;
   rows: Rows;
   head: number;
-  reach: number;
+  openEnd: number;
   /** Whether there is no room for its label. */
   covered: boolean;
 }
 
 /** A fault as a frame around the tracks of the affected members. */
-function FaultBand({ span, scale, rows, head, reach, covered }: FaultProps) {
+function FaultBand({ span, scale, rows, head, openEnd, covered }: FaultProps) {
   const x = toPixel(scale, span.from);
-  const width = Math.max(3, toPixel(scale, end(span.until, head)) - x);
+  const width = Math.max(3, toPixel(scale, spanEnd(span.until, head)) - x);
   const first = span.members[0];
   const room = (text: string) => text.length * 6.4 + 60 < width / 2;
   // If there is little room, only the kind of fault is shown: the track has the member's name.
   const bare = span.label.replace(/^S\d+ /, "");
-  const word = room(span.label) ? span.label : (bare.split(/[ :]/, 1)[0] ?? "");
+  const label = room(span.label) ? span.label : (bare.split(/[ :]/, 1)[0] ?? "");
   return (
     <g class="fault">
       {span.members.map((member) => (
@@ -346,7 +354,7 @@ function FaultBand({ span, scale, rows, head, reach, covered }: FaultProps) {
           key={member}
           x={px(x)}
           y={memberRow(rows, member) - 3}
-          width={px(Math.max(3, toPixel(scale, end(span.until, reach)) - x))}
+          width={px(Math.max(3, toPixel(scale, spanEnd(span.until, openEnd)) - x))}
           height={rows.memberPitch}
           rx="4"
         >
@@ -354,20 +362,20 @@ function FaultBand({ span, scale, rows, head, reach, covered }: FaultProps) {
         </rect>
       ))}
       {width > 60 && !covered && first !== undefined && (
-        <FaultWord x={x + width} y={memberRow(rows, first)} word={word} />
+        <FaultLabel x={x + width} y={memberRow(rows, first)} label={label} />
       )}
     </g>
   );
 }
 
 /** The label of a fault at the end of its band, where the bars have no text. */
-function FaultWord({ x, y, word }: { x: number; y: number; word: string }) {
-  const width = word.length * 6.4 + 8;
+function FaultLabel({ x, y, label }: { x: number; y: number; label: string }) {
+  const width = label.length * 6.4 + 8;
   return (
     <g class="fault-word" transform={`translate(${px(x - width - 4)} ${y})`}>
       <rect width={px(width)} height="13" rx="3" />
       <text x={px(width / 2)} y="10.5">
-        {word}
+        {label}
       </text>
     </g>
   );

@@ -2,45 +2,45 @@ import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
 import type { MarkKind } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
-import { clock, speeds } from "../../shared/time";
+import { formatTime, speeds } from "../../shared/time";
 import { Digits } from "../ui/digits";
-import { now, useMoving, useOf, usePaced } from "../ui/frame-hooks";
+import { latestFrame, useAnimatedText, useFrameSelector, useTextFrame } from "../ui/frame-hooks";
 import { Next, Pause, Play, Previous, Redo, StepBack, StepForward, ToEnd, ToStart, Undo } from "../ui/icons";
 import { memoized } from "../ui/memoized";
-import { LiveState } from "./live-controls";
+import { LiveStatus } from "./live-controls";
 
 /** The buttons that move the playhead. */
-export function Transport({ player, children }: { player: Player; children: ComponentChildren }) {
-  const marked = useOf(player, (f) => (f.tracks?.marks ?? []).length > 0);
-  const canUndo = useOf(player, (f) => f.canUndo);
-  const canRedo = useOf(player, (f) => f.canRedo);
+export function PlaybackControls({ player, children }: { player: Player; children: ComponentChildren }) {
+  const marked = useFrameSelector(player, (f) => (f.tracks?.marks ?? []).length > 0);
+  const canUndo = useFrameSelector(player, (f) => f.canUndo);
+  const canRedo = useFrameSelector(player, (f) => f.canRedo);
   return (
     <div class="bar transport">
-      <Movers player={player} canUndo={canUndo} canRedo={canRedo} />
-      <Finders player={player} marked={marked} />
-      <Speed player={player} />
-      <Moment player={player} />
+      <PlaybackButtons player={player} canUndo={canUndo} canRedo={canRedo} />
+      <FindButtons player={player} marked={marked} />
+      <SpeedControls player={player} />
+      <PlayheadStatus player={player} />
       {children}
     </div>
   );
 }
 
-interface MoversProps {
+interface PlaybackButtonsProps {
   player: Player;
   canUndo: boolean;
   canRedo: boolean;
 }
 
-const Movers = memoized(({ player, canUndo, canRedo }: MoversProps) => {
+const PlaybackButtons = memoized(({ player, canUndo, canRedo }: PlaybackButtonsProps) => {
   const playing = player.playing.value;
   return (
     <>
-      <Round label="To the start" keys="Home" run={() => player.seek(0)}>
+      <IconButton label="To the start" keys="Home" run={() => player.seek(0)}>
         <ToStart />
-      </Round>
-      <Round label="Step back" keys="←" run={() => player.step(-1)}>
+      </IconButton>
+      <IconButton label="Step back" keys="←" run={() => player.step(-1)}>
         <StepBack />
-      </Round>
+      </IconButton>
       <button
         type="button"
         class="primary play"
@@ -50,29 +50,29 @@ const Movers = memoized(({ player, canUndo, canRedo }: MoversProps) => {
         {playing ? <Pause /> : <Play />}
         {playing ? "Pause" : "Play"}
       </button>
-      <Round label="Step forward" keys="→" run={() => player.step(1)}>
+      <IconButton label="Step forward" keys="→" run={() => player.step(1)}>
         <StepForward />
-      </Round>
-      <Round
+      </IconButton>
+      <IconButton
         label="To the latest moment so far"
         keys="End"
         run={() => player.seek(player.frame.peek()?.head ?? 0)}
       >
         <ToEnd />
-      </Round>
+      </IconButton>
       <div class="undo">
-        <Round label="Undo" keys="Ctrl Z" disabled={!canUndo} run={() => player.undo()}>
+        <IconButton label="Undo" keys="Ctrl Z" disabled={!canUndo} run={() => player.undo()}>
           <Undo />
-        </Round>
-        <Round label="Redo" keys="Ctrl Shift Z" disabled={!canRedo} run={() => player.redo()}>
+        </IconButton>
+        <IconButton label="Redo" keys="Ctrl Shift Z" disabled={!canRedo} run={() => player.redo()}>
           <Redo />
-        </Round>
+        </IconButton>
       </div>
     </>
   );
 });
 
-interface RoundProps {
+interface IconButtonProps {
   label: string;
   keys: string;
   disabled?: boolean;
@@ -80,7 +80,7 @@ interface RoundProps {
   children: ComponentChildren;
 }
 
-function Round({ label, keys, disabled, run, children }: RoundProps) {
+function IconButton({ label, keys, disabled, run, children }: IconButtonProps) {
   return (
     <button
       type="button"
@@ -95,38 +95,38 @@ function Round({ label, keys, disabled, run, children }: RoundProps) {
   );
 }
 
-const finders: readonly { mark: MarkKind; word: string; key: string }[] = [
-  { mark: "election", word: "election", key: "E" },
-  { mark: "commit", word: "commit", key: "O" },
-  { mark: "response", word: "answer", key: "N" },
-  { mark: "fault", word: "fault", key: "F" },
-  { mark: "caption", word: "mark", key: "M" },
+const findTargets: readonly { mark: MarkKind; label: string; key: string }[] = [
+  { mark: "election", label: "election", key: "E" },
+  { mark: "commit", label: "commit", key: "O" },
+  { mark: "response", label: "answer", key: "N" },
+  { mark: "fault", label: "fault", key: "F" },
+  { mark: "caption", label: "mark", key: "M" },
 ];
 
 /** Buttons that go to the next or previous event of a kind. */
-const Finders = memoized(({ player, marked }: { player: Player; marked: boolean }) => {
+const FindButtons = memoized(({ player, marked }: { player: Player; marked: boolean }) => {
   return (
     <div class="finders">
-      {finders
+      {findTargets
         .filter((f) => f.mark !== "caption" || marked)
-        .map(({ mark, word, key }) => (
+        .map(({ mark, label, key }) => (
           // biome-ignore lint/a11y/useSemanticElements: a fieldset is too heavy for two buttons.
-          <div key={mark} class="finder" role="group" aria-label={word}>
+          <div key={mark} class="finder" role="group" aria-label={label}>
             <button
               type="button"
-              title={`To the previous ${word} (Shift ${key})`}
-              aria-label={`Previous ${word}`}
+              title={`To the previous ${label} (Shift ${key})`}
+              aria-label={`Previous ${label}`}
               onClick={() => void player.find(mark, -1)}
             >
               <Previous />
             </button>
             <button
               type="button"
-              title={`To the next ${word} (${key})`}
-              aria-label={`Next ${word}`}
+              title={`To the next ${label} (${key})`}
+              aria-label={`Next ${label}`}
               onClick={() => void player.find(mark, 1)}
             >
-              {word} <Next />
+              {label} <Next />
             </button>
           </div>
         ))}
@@ -134,7 +134,7 @@ const Finders = memoized(({ player, marked }: { player: Player; marked: boolean 
   );
 });
 
-const Speed = memoized(({ player }: { player: Player }) => {
+const SpeedControls = memoized(({ player }: { player: Player }) => {
   return (
     <>
       <label class="pick">
@@ -159,9 +159,9 @@ const Speed = memoized(({ player }: { player: Player }) => {
         <input
           type="checkbox"
           aria-label="Skip quiet time"
-          checked={player.hurry.value}
+          checked={player.skipIdle.value}
           onChange={(event) => {
-            player.hurry.value = event.currentTarget.checked;
+            player.skipIdle.value = event.currentTarget.checked;
           }}
         />
         skip quiet
@@ -171,35 +171,35 @@ const Speed = memoized(({ player }: { player: Player }) => {
 });
 
 /** Shows why playback stopped on its own. */
-function Halted({ player }: { player: Player }) {
-  const broken = useOf(player, (f) => f.verdict.cause !== undefined);
-  const words = {
+function HaltMessage({ player }: { player: Player }) {
+  const violated = useFrameSelector(player, (f) => f.verdict.cause !== undefined);
+  const text = {
     "": "",
     end: "the scenario ends here",
-    still: broken ? "broken: time stands still" : "a run ends after an hour",
-  }[player.halt.value];
+    still: violated ? "broken: time stands still" : "a run ends after an hour",
+  }[player.haltReason.value];
   return (
-    <span role="status" class={words && "halted"}>
-      {words}
+    <span role="status" class={text && "halted"}>
+      {text}
     </span>
   );
 }
 
 /** The time at the playhead. */
-function Moment({ player }: { player: Player }) {
-  const past = useOf(player, (f) => f.time < f.head);
+function PlayheadStatus({ player }: { player: Player }) {
+  const past = useFrameSelector(player, (f) => f.time < f.head);
   const live = player.live.value;
   return (
     <div class="aside">
-      <Halted player={player} />
-      {live && <LiveState live={live} player={player} />}
+      <HaltMessage player={player} />
+      {live && <LiveStatus live={live} player={player} />}
       {past && !live && (
         <span class="past" title="If you change something here, a new branch starts">
           in the past<span class="unseen">: if you change something here, a new branch starts</span>
         </span>
       )}
       <Clock player={player} />
-      <Events player={player} />
+      <EventCount player={player} />
     </div>
   );
 }
@@ -210,14 +210,14 @@ const clockInterval = 3;
 /** The clock. Its width depends only on the number of characters, as in Digits. */
 function Clock({ player }: { player: Player }) {
   const shown = useRef({ text: "", frames: 0 });
-  const text = useMoving(() => {
-    const { time } = now(player).value;
+  const text = useAnimatedText(() => {
+    const { time } = latestFrame(player).value;
     const { frames } = shown.current;
     if (player.playing.value && frames > 0 && frames < clockInterval) shown.current.frames++;
-    else shown.current = { text: clock(time), frames: 1 };
+    else shown.current = { text: formatTime(time), frames: 1 };
     return shown.current.text;
   }, [player]);
-  const letters = useOf(player, (f) => clock(f.time).length);
+  const letters = useFrameSelector(player, (f) => formatTime(f.time).length);
   return (
     <output class="clock digits" aria-live="off" style={{ width: `${letters}ch` }}>
       <span>{text}</span>
@@ -225,8 +225,8 @@ function Clock({ player }: { player: Player }) {
   );
 }
 
-function Events({ player }: { player: Player }) {
-  const { events, time, hash } = usePaced(player, "time");
+function EventCount({ player }: { player: Player }) {
+  const { events, time, hash } = useTextFrame(player, "time");
   return (
     <span class="events wide" data-moment={`${events} ${time}`} title={`hash of all events so far: ${hash}`}>
       event <Digits of={events} />

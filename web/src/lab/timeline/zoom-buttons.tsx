@@ -1,25 +1,25 @@
 import type { Player } from "../../shared/playback/player";
-import { mark } from "../../shared/time";
-import { part, zoomIn, zoomOut } from "./viewport";
+import { formatTick } from "../../shared/time";
+import { viewport, zoomIn, zoomOut } from "./viewport";
 
 /** The buttons that zoom the timeline. */
-export function Zoom({ player }: { player: Player }) {
-  const shown = part.value;
-  const turn = (zoom: typeof zoomIn) => () => player.frame.value && zoom(player.frame.value);
+export function ZoomButtons({ player }: { player: Player }) {
+  const shown = viewport.value;
+  const handlerFor = (zoom: typeof zoomIn) => () => player.frame.value && zoom(player.frame.value);
   return (
     // biome-ignore lint/a11y/useSemanticElements: a fieldset is too heavy for two buttons.
     <div class="zoom" role="group" aria-label="Part of the run">
-      <span>{shown ? `${mark(shown.until - shown.from)} of the run` : "the whole run"}</span>
+      <span>{shown ? `${formatTick(shown.until - shown.from)} of the run` : "the whole run"}</span>
       <button
         type="button"
         title="Zoom out (Shift Z)"
         aria-label="Zoom out"
         disabled={!shown}
-        onClick={turn(zoomOut)}
+        onClick={handlerFor(zoomOut)}
       >
         −
       </button>
-      <button type="button" title="Zoom in (Z)" aria-label="Zoom in" onClick={turn(zoomIn)}>
+      <button type="button" title="Zoom in (Z)" aria-label="Zoom in" onClick={handlerFor(zoomIn)}>
         +
       </button>
     </div>

@@ -4,9 +4,9 @@ import type { Player } from "../../shared/playback/player";
 interface DeferredProps {
   player: Player;
   /** The delay in animation frames. */
-  by: number;
+  frames: number;
   /** When this value changes, the content is rendered at once. */
-  unless?: unknown;
+  flushKey?: unknown;
   /** Renders the content. It is a function, because an element would hold references to older ones. */
   children: () => ComponentChildren;
 }
@@ -16,9 +16,9 @@ interface DeferredProps {
  * long for one animation frame.
  */
 export class Deferred extends Component<DeferredProps> {
-  override shouldComponentUpdate({ player, by, unless }: DeferredProps): boolean {
-    if (by === 0 || unless !== this.props.unless || !player.playing.peek()) return true;
-    player.scheduler.defer(by, () => this.forceUpdate());
+  override shouldComponentUpdate({ player, frames, flushKey }: DeferredProps): boolean {
+    if (frames === 0 || flushKey !== this.props.flushKey || !player.playing.peek()) return true;
+    player.scheduler.defer(frames, () => this.forceUpdate());
     return false;
   }
 

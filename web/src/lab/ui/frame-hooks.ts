@@ -4,30 +4,30 @@ import type { Frame } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 
 /** The newest frame. A component that reads its value is rendered in every animation frame. */
-export interface Now {
+export interface LatestFrame {
   readonly value: Frame;
 }
 
 /** Returns the newest frame, for components that are rendered in every animation frame. */
 export function useFrame(player: Player): Frame {
-  return now(player).value;
+  return latestFrame(player).value;
 }
 
-export function now(player: Player): Now {
-  return player.frame as Now;
+export function latestFrame(player: Player): LatestFrame {
+  return player.frame as LatestFrame;
 }
 
 /** A text or attribute that changes in every animation frame. It is updated without rendering the component around it. */
-export function useMoving(of: () => string, on: readonly unknown[]): ReadonlySignal<string> {
-  return useMemo(() => computed(of), on);
+export function useAnimatedText(compute: () => string, deps: readonly unknown[]): ReadonlySignal<string> {
+  return useMemo(() => computed(compute), deps);
 }
 
 /** Returns one value of the newest frame. The component is rendered again only when that value changes. */
-export function useOf<T extends string | number | boolean | null>(
+export function useFrameSelector<T extends string | number | boolean | null>(
   player: Player,
-  of: (frame: Frame) => T,
+  compute: (frame: Frame) => T,
 ): T {
-  return useComputed(() => of(player.frame.value as Frame)).value;
+  return useComputed(() => compute(player.frame.value as Frame)).value;
 }
 
 /**
@@ -35,24 +35,24 @@ export function useOf<T extends string | number | boolean | null>(
  * people read it.
  */
 const textInterval = 24;
-const pictureInterval = 12;
+const diagramInterval = 12;
 
 /**
  * Returns the frame for a text panel. During playback, the panel re-renders when the scheduler allows it,
  * and only if one of the named fields has changed. Panels that name the same fields render together.
  */
-export function usePaced(player: Player, ...parts: (keyof Frame)[]): Frame {
-  return useScheduled(player, textInterval, parts);
+export function useTextFrame(player: Player, ...fields: (keyof Frame)[]): Frame {
+  return useScheduled(player, textInterval, fields);
 }
 
 /** Like useTextFrame, but for diagrams, which are updated more often. */
-export function useLively(player: Player, ...parts: (keyof Frame)[]): Frame {
-  return useScheduled(player, pictureInterval, parts);
+export function useDiagramFrame(player: Player, ...fields: (keyof Frame)[]): Frame {
+  return useScheduled(player, diagramInterval, fields);
 }
 
-function useScheduled(player: Player, interval: number, parts: (keyof Frame)[]): Frame {
+function useScheduled(player: Player, interval: number, fields: (keyof Frame)[]): Frame {
   const newest = player.frame.peek() as Frame;
   // Reading the signal subscribes the component. It always shows the newest frame, also when it is rendered for another reason.
-  void player.scheduler.subscribe(newest, interval, parts).value;
+  void player.scheduler.subscribe(newest, interval, fields).value;
   return newest;
 }

@@ -4,7 +4,7 @@ import { Component, type ComponentChildren, type FunctionComponent, h } from "pr
 export function memoized<P extends object>(view: (props: P) => ComponentChildren): FunctionComponent<P> {
   class Memoized extends Component<P> {
     override shouldComponentUpdate(next: P): boolean {
-      return differs(this.props as P, next);
+      return shallowDiffers(this.props as P, next);
     }
 
     override render() {
@@ -14,7 +14,7 @@ export function memoized<P extends object>(view: (props: P) => ComponentChildren
   return Memoized as unknown as FunctionComponent<P>;
 }
 
-function differs(now: object, next: object): boolean {
+function shallowDiffers(now: object, next: object): boolean {
   const [a, b] = [now as Record<string, unknown>, next as Record<string, unknown>];
   return Object.keys({ ...a, ...b }).some((key) => a[key] !== b[key]);
 }

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
-import { openTab, selectTab, shownTabs } from "../state/active-tabs";
-import { type Foldable, fold, isFolded, mayFold } from "../state/collapsed-panels";
-import { type Group, type Tab, tabs } from "../state/tabs";
+import { activeTab, selectTab, visibleTabs } from "../state/active-tabs";
+import { type CollapsiblePanel, canCollapse, isCollapsed, setCollapsed } from "../state/collapsed-panels";
+import { type Tab, type TabGroup, tabs } from "../state/tabs";
 import { Digits } from "./digits";
 import { Down } from "./icons";
 
@@ -13,31 +13,36 @@ export interface PanelProps {
   /** The content of the bar instead of the label. */
   bar?: ComponentChildren;
   /** The key of the panel's collapsed state. Without one, it can't be collapsed. */
-  folds?: Foldable | undefined;
+  collapseKey?: CollapsiblePanel | undefined;
   children: ComponentChildren;
 }
 
 /** A bordered section with a title bar. */
-export function Panel({ class: name, label, aside, bar, folds, children }: PanelProps) {
-  const folded = folds !== undefined && isFolded(folds);
+export function Panel({ class: name, label, aside, bar, collapseKey, children }: PanelProps) {
+  const collapsed = collapseKey !== undefined && isCollapsed(collapseKey);
   return (
-    <section class={`panel ${name}${folded ? " folded" : ""}`} aria-label={label}>
+    <section class={`panel ${name}${collapsed ? " folded" : ""}`} aria-label={label}>
       <div class="bar">
-        {bar ?? <Title label={label} folds={folds} />}
-        {aside !== undefined && !folded && <div class="aside">{aside}</div>}
+        {bar ?? <PanelTitle label={label} collapseKey={collapseKey} />}
+        {aside !== undefined && !collapsed && <div class="aside">{aside}</div>}
       </div>
-      {!folded && children}
+      {!collapsed && children}
     </section>
   );
 }
 
 /** The title of a panel. Clicking it collapses or expands the panel, where that is possible. */
-export function Title({ label, folds }: Pick<PanelProps, "label" | "folds">) {
-  if (folds === undefined || !mayFold()) return <h2>{label}</h2>;
-  const folded = isFolded(folds);
+export function PanelTitle({ label, collapseKey }: Pick<PanelProps, "label" | "collapseKey">) {
+  if (collapseKey === undefined || !canCollapse()) return <h2>{label}</h2>;
+  const collapsed = isCollapsed(collapseKey);
   return (
     <h2>
-      <button type="button" class="title" aria-expanded={!folded} onClick={() => fold(folds, !folded)}>
+      <button
+        type="button"
+        class="title"
+        aria-expanded={!collapsed}
+        onClick={() => setCollapsed(collapseKey, !collapsed)}
+      >
         {label} <Down />
       </button>
     </h2>
@@ -45,23 +50,23 @@ export function Title({ label, folds }: Pick<PanelProps, "label" | "folds">) {
 }
 
 /** Numbers to show after the titles of tabs, unless they are 0. */
-type Counts<G extends Group> = { [K in Tab<G>]?: number };
+type TabCounts<G extends TabGroup> = { [K in Tab<G>]?: number };
 
-interface TabsProps<G extends Group> {
+interface TabsProps<G extends TabGroup> {
   label: string;
-  folds: Foldable | undefined;
+  collapseKey: CollapsiblePanel | undefined;
   group: G;
   open: Tab<G>;
-  counts: Counts<G>;
+  counts: TabCounts<G>;
 }
 
 /** The tabs of a panel. Arrow keys switch between them. Clicking the active tab collapses the panel. */
-function Tabs<G extends Group>({ label, group, open, counts, folds }: TabsProps<G>) {
-  const shown = shownTabs(group);
-  const panel = folds !== undefined && mayFold() ? folds : null;
-  const folded = panel !== null && isFolded(panel);
+function Tabs<G extends TabGroup>({ label, group, open, counts, collapseKey }: TabsProps<G>) {
+  const shown = visibleTabs(group);
+  const panel = collapseKey !== undefined && canCollapse() ? collapseKey : null;
+  const collapsed = panel !== null && isCollapsed(panel);
   const choose = (tab: Tab<G>) => {
-    if (panel) fold(panel, tab === open && !folded);
+    if (panel) setCollapsed(panel, tab === open && !collapsed);
     selectTab(group, tab);
   };
   const titles = tabs[group] as Record<Tab<G>, string>;
@@ -86,7 +91,7 @@ function Tabs<G extends Group>({ label, group, open, counts, folds }: TabsProps<
             id={`tab-${tab}`}
             aria-selected={tab === open}
             aria-controls={`view-${tab}`}
-            aria-expanded={panel && tab === open ? !folded : undefined}
+            aria-expanded={panel && tab === open ? !collapsed : undefined}
             tabIndex={tab === open ? 0 : -1}
             onClick={() => choose(tab)}
           >
@@ -105,9 +110,9 @@ function Tabs<G extends Group>({ label, group, open, counts, folds }: TabsProps<
   );
 }
 
-export interface TabPanelProps<G extends Group> extends Omit<PanelProps, "bar" | "children"> {
+export interface TabPanelProps<G extends TabGroup> extends Omit<PanelProps, "bar" | "children"> {
   group: G;
-  counts?: Counts<G>;
+  counts?: TabCounts<G>;
   /** The content above the tab, whichever is open. */
   top?: ComponentChildren;
   /** Renders the content of each tab. */
@@ -115,14 +120,16 @@ export interface TabPanelProps<G extends Group> extends Omit<PanelProps, "bar" |
 }
 
 /** A panel with a group of tabs. It renders nothing if all of them are hidden. */
-export function TabPanel<G extends Group>(props: TabPanelProps<G>) {
+export function TabPanel<G extends TabGroup>(props: TabPanelProps<G>) {
   const { group, counts = {}, top, views, ...panel } = props;
-  const tab = openTab(group);
+  const tab = activeTab(group);
   if (tab === undefined) return null;
   return (
     <Panel
       {...panel}
-      bar={<Tabs label={panel.label} folds={panel.folds} group={group} open={tab} counts={counts} />}
+      bar={
+        <Tabs label={panel.label} collapseKey={panel.collapseKey} group={group} open={tab} counts={counts} />
+      }
     >
       {top}
       <div class="view" id={`view-${tab}`} role="tabpanel" aria-labelledby={`tab-${tab}`}>

@@ -5,17 +5,21 @@ import type { Story } from "../../bugs/texts";
 import { type Bug, bugs } from "../../engine/bugs";
 import type { Frame, SearchState } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
-import { chosen, scenarios } from "../state/examples";
-import { openBundled, openText } from "../state/open-scenario";
-import { close, overlay } from "../state/overlay";
-import { usePaced } from "../ui/frame-hooks";
+import { currentExample, examples } from "../state/examples";
+import { openExample, openText } from "../state/open-scenario";
+import { closeOverlay, overlay } from "../state/overlay";
+import { useTextFrame } from "../ui/frame-hooks";
 import { Cross } from "../ui/icons";
-import { search } from "./bug-search";
-import { Meaning, showCause, useStory } from "./cause";
+import { bugSearch } from "./bug-search";
+import { explainViolation, PropertyDefinition, useNarrative } from "./cause";
 
 /** A button with the planted bug or the progress of the search. It opens the list of known bugs. */
 export function BugPill({ frame }: { frame: Frame }) {
-  const progress = search.running.value ? "searching …" : search.unseen.value ? "found one" : "";
+  const progress = bugSearch.running.value
+    ? "searching …"
+    : bugSearch.hasUnseenResult.value
+      ? "found one"
+      : "";
   const state = progress || frame.bug || "none";
   return (
     <button
@@ -33,8 +37,8 @@ export function BugPill({ frame }: { frame: Frame }) {
 }
 
 /** The list of known bugs, and what the user can do with the selected one. */
-export function Bugs({ player }: { player: Player }) {
-  const frame = usePaced(player, "bug");
+export function BugDialog({ player }: { player: Player }) {
+  const frame = useTextFrame(player, "bug");
   const dialog = useRef<HTMLDialogElement>(null);
   const open = overlay.value === "bugs";
   const [name, setName] = useState("");
@@ -42,7 +46,7 @@ export function Bugs({ player }: { player: Player }) {
     if (open && !dialog.current?.open) dialog.current?.showModal();
     if (!open) dialog.current?.close();
   }, [open]);
-  const wanted = name || search.state.value?.bug || frame.bug || bugs[0]?.name;
+  const wanted = name || bugSearch.state.value?.bug || frame.bug || bugs[0]?.name;
   const bug = bugs.find((b) => b.name === wanted);
   return (
     <dialog
@@ -50,7 +54,7 @@ export function Bugs({ player }: { player: Player }) {
       ref={dialog}
       aria-labelledby="bugs-title"
       onClose={() => {
-        if (overlay.value === "bugs") close();
+        if (overlay.value === "bugs") closeOverlay();
       }}
     >
       {open && (
@@ -108,25 +112,25 @@ interface DetailProps {
 }
 
 function BugDetail({ bug, frame, player }: DetailProps) {
-  const found = useStory(bug.name);
-  const example = scenarios.find((s) => s.name === `bugs/${bug.name}`);
+  const found = useNarrative(bug.name);
+  const example = examples.find((s) => s.name === `bugs/${bug.name}`);
   return (
     <section class="bug-detail" aria-label={bug.name}>
       <h3>{bug.name}</h3>
       <p>{bug.sentence}</p>
       <p class="soft">
-        It breaks <b>{bug.breaks}</b>. <Meaning of={bug.breaks} /> <Sources of={bug.sources} />
+        It breaks <b>{bug.breaks}</b>. <PropertyDefinition of={bug.breaks} /> <Sources of={bug.sources} />
       </p>
       <div class="doors">
-        <button type="button" onClick={() => void plant(player, bug.name)}>
+        <button type="button" onClick={() => void plantAndPlay(player, bug.name)}>
           Break it yourself
         </button>
         {example && (
           <button
             type="button"
             onClick={() => {
-              close();
-              void openBundled(player, example.name);
+              closeOverlay();
+              void openExample(player, example.name);
             }}
           >
             Watch an example
@@ -135,13 +139,13 @@ function BugDetail({ bug, frame, player }: DetailProps) {
         <button
           type="button"
           class="primary"
-          disabled={search.running.value}
-          onClick={() => void search.start(bug.name, player.newEngine)}
+          disabled={bugSearch.running.value}
+          onClick={() => void bugSearch.start(bug.name, player.newEngine)}
         >
           Search for a failing run
         </button>
         {frame.bug !== "" && (
-          <button type="button" onClick={() => void plant(player, "")}>
+          <button type="button" onClick={() => void plantAndPlay(player, "")}>
             Remove {frame.bug}
           </button>
         )}
@@ -150,44 +154,47 @@ function BugDetail({ bug, frame, player }: DetailProps) {
         <Steps
           steps={found.story.steps}
           current={-1}
-          onPick={(i) => void explain(player, found.run, found.story, i)}
+          onPick={(i) => void openAtStep(player, found.run, found.story, i)}
         />
       )}
-      <Search player={player} />
+      <SearchProgress player={player} />
     </section>
   );
 }
 
 /** The progress of the search, and what it has found. */
-function Search({ player }: { player: Player }) {
-  const state = search.state.value;
-  const problem = search.problem.value;
-  const unseen = search.unseen.value;
+function SearchProgress({ player }: { player: Player }) {
+  const state = bugSearch.state.value;
+  const problem = bugSearch.problem.value;
+  const unseen = bugSearch.hasUnseenResult.value;
   useEffect(() => {
-    search.unseen.value = false;
+    bugSearch.hasUnseenResult.value = false;
   }, [unseen]);
   if (!state) return null;
   return (
     <section class="search" aria-label="Search">
       <h3>Search for {state.bug}</h3>
       <dl>
-        <Count name="runs" value={state.runs.toLocaleString("en")} />
-        <Count name="runs per second" value={search.rate.value.toFixed(search.rate.value < 10 ? 1 : 0)} />
-        <Count name="behaviours seen" value={state.features.toLocaleString("en")} />
-        <Count name="simulated" value={`${Math.round(state.simulated / 1e9).toLocaleString("en")} s`} />
+        <Statistic name="runs" value={state.runs.toLocaleString("en")} />
+        <Statistic
+          name="runs per second"
+          value={bugSearch.runsPerSecond.value.toFixed(bugSearch.runsPerSecond.value < 10 ? 1 : 0)}
+        />
+        <Statistic name="behaviours seen" value={state.features.toLocaleString("en")} />
+        <Statistic name="simulated" value={`${Math.round(state.simulated / 1e9).toLocaleString("en")} s`} />
       </dl>
       {/* The sentence changes with the phase of the search, not with each number. */}
-      <p role="status">{phase(state, search.running.value, problem)}</p>
+      <p role="status">{describePhase(state, bugSearch.running.value, problem)}</p>
       {state.property && (
         <p class="soft">
           {state.lines} lines left after {state.shrinkAttempts.toLocaleString("en")} attempts to remove some.
         </p>
       )}
       <div class="doors">
-        {search.running.value && (
+        {bugSearch.running.value && (
           <>
             <progress aria-label="Searching" />
-            <button type="button" onClick={() => search.stop()}>
+            <button type="button" onClick={() => bugSearch.stop()}>
               Cancel
             </button>
           </>
@@ -197,7 +204,7 @@ function Search({ player }: { player: Player }) {
             type="button"
             class="primary"
             onClick={() => {
-              close();
+              closeOverlay();
               void openText(player, state.scenario ?? "", "The run");
             }}
           >
@@ -209,7 +216,7 @@ function Search({ player }: { player: Player }) {
   );
 }
 
-function Count({ name, value }: { name: string; value: string }) {
+function Statistic({ name, value }: { name: string; value: string }) {
   return (
     <div>
       <dt>{name}</dt>
@@ -218,7 +225,7 @@ function Count({ name, value }: { name: string; value: string }) {
   );
 }
 
-function phase(state: SearchState, running: boolean, problem: string): string {
+function describePhase(state: SearchState, running: boolean, problem: string): string {
   if (problem) return `The search ended: ${problem}.`;
   if (state.done) return state.scenario ? `Found: ${state.property} breaks.` : "Nothing was found.";
   if (!running) return "Cancelled.";
@@ -228,18 +235,18 @@ function phase(state: SearchState, running: boolean, problem: string): string {
 }
 
 /** Plants a bug, or removes it if the name is "", and starts the run again. */
-async function plant(player: Player, name: string): Promise<void> {
-  if (await player.plant(name)) return;
-  close();
+async function plantAndPlay(player: Player, name: string): Promise<void> {
+  if (await player.plantBug(name)) return;
+  closeOverlay();
   player.play();
 }
 
 /** Opens a bug's scenario at one step of its narrative. */
-async function explain(player: Player, run: string, story: Story, step: number): Promise<void> {
+async function openAtStep(player: Player, run: string, story: Story, step: number): Promise<void> {
   if (await player.open(run)) return;
-  chosen.value = `bugs/${story.name}`;
-  close();
-  await player.arrive(story.steps.at(-1)?.at ?? 0);
-  await showCause(player);
+  currentExample.value = `bugs/${story.name}`;
+  closeOverlay();
+  await player.simulateTo(story.steps.at(-1)?.at ?? 0);
+  await explainViolation(player);
   await player.seek(story.steps[step]?.at ?? 0);
 }

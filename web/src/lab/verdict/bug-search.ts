@@ -3,7 +3,7 @@ import type { Engine } from "../../engine/client";
 import type { SearchState } from "../../engine/types";
 
 /** The target duration of one search command. Progress is updated after each. */
-const sliceTime = 250;
+const targetBatchMs = 250;
 
 /**
  * Fuzzes for a run that triggers a known bug. It has its own engine, so that the open run is not disturbed.
@@ -12,9 +12,9 @@ export class BugSearch {
   readonly state = signal<SearchState | null>(null);
   readonly running = signal(false);
   /** Recent runs per second. */
-  readonly rate = signal(0);
+  readonly runsPerSecond = signal(0);
   /** Whether the search has a result that the user has not seen yet. */
-  readonly unseen = signal(false);
+  readonly hasUnseenResult = signal(false);
   /** The error that ended the search, "" for none. */
   readonly problem = signal("");
 
@@ -27,8 +27,8 @@ export class BugSearch {
     this.#engine = engine;
     this.state.value = { bug, runs: 0, simulated: 0, features: 0, shrinkAttempts: 0, lines: 0, done: false };
     this.problem.value = "";
-    this.unseen.value = false;
-    this.rate.value = 0;
+    this.hasUnseenResult.value = false;
+    this.runsPerSecond.value = 0;
     this.running.value = true;
     try {
       await this.#search(engine, bug);
@@ -50,9 +50,9 @@ export class BugSearch {
     let runs = 4;
     while (engine === this.#engine) {
       const before = this.state.value;
-      const began = performance.now();
+      const startedAt = performance.now();
       const { search, problem } = await engine.call({ kind: "searchBug", text: bug, events: runs });
-      const took = performance.now() - began;
+      const elapsedMs = performance.now() - startedAt;
       if (engine !== this.#engine) return;
       if (problem || !search) {
         this.problem.value = problem?.text ?? "the engine can't search";
@@ -60,22 +60,26 @@ export class BugSearch {
       }
       this.state.value = search;
       if (search.done) {
-        this.unseen.value = true;
+        this.hasUnseenResult.value = true;
         return;
       }
-      this.#measure(
+      this.#updateRate(
         search.runs + search.shrinkAttempts - (before?.runs ?? 0) - (before?.shrinkAttempts ?? 0),
-        took,
+        elapsedMs,
       );
-      runs = Math.max(1, Math.min(1000, Math.round(runs * Math.min(2, Math.max(0.25, sliceTime / took)))));
+      runs = Math.max(
+        1,
+        Math.min(1000, Math.round(runs * Math.min(2, Math.max(0.25, targetBatchMs / elapsedMs)))),
+      );
     }
   }
 
-  #measure(runs: number, took: number): void {
-    const now = (runs * 1000) / Math.max(1, took);
-    this.rate.value = this.rate.value === 0 ? now : this.rate.value * 0.8 + now * 0.2;
+  #updateRate(runs: number, elapsedMs: number): void {
+    const now = (runs * 1000) / Math.max(1, elapsedMs);
+    this.runsPerSecond.value =
+      this.runsPerSecond.value === 0 ? now : this.runsPerSecond.value * 0.8 + now * 0.2;
   }
 }
 
 /** The lab's bug search. Only one runs at a time. */
-export const search = new BugSearch();
+export const bugSearch = new BugSearch();

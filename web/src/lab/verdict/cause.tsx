@@ -5,42 +5,42 @@ import { bugs } from "../../engine/bugs";
 import { meanings } from "../../engine/properties";
 import type { Cause } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
-import { addressOf } from "../../shared/site";
-import { clock } from "../../shared/time";
-import { close } from "../state/overlay";
-import { spotlight } from "../state/spotlight";
-import { pane } from "../state/view-state";
-import { useOf } from "../ui/frame-hooks";
+import { pageUrl } from "../../shared/site";
+import { formatTime } from "../../shared/time";
+import { closeOverlay } from "../state/overlay";
+import { highlightedViolation } from "../state/spotlight";
+import { activePane } from "../state/view-state";
+import { useFrameSelector } from "../ui/frame-hooks";
 import { Cross } from "../ui/icons";
 
 /** Lazily loads a bug's narrative and scenario. Returns null until they are available. */
-export function useStory(bug: string): { story: Story; run: string } | null {
+export function useNarrative(bug: string): { story: Story; run: string } | null {
   const [found, setFound] = useState<{ story: Story; run: string } | null>(null);
   useEffect(() => {
-    let gone = false;
+    let cancelled = false;
     setFound(null);
     if (bug !== "") {
       void import("../../bugs/texts").then(({ stories, scenarioOf }) => {
         const story = stories.find((s) => s.name === bug);
-        if (!gone && story) setFound({ story, run: scenarioOf(bug) });
+        if (!cancelled && story) setFound({ story, run: scenarioOf(bug) });
       });
     }
     return () => {
-      gone = true;
+      cancelled = true;
     };
   }, [bug]);
   return found;
 }
 
 /** The explanation of a violation, between the stage and the timeline. */
-export function CauseStrip({ cause, player }: { cause: Cause; player: Player }) {
-  const violation = useOf(player, (f) => f.tracks?.violation ?? -1);
-  const bug = useOf(player, (f) => f.bug);
-  const scenario = useOf(player, (f) => f.scenario ?? "");
-  const found = useStory(bug);
+export function ViolationBanner({ cause, player }: { cause: Cause; player: Player }) {
+  const violation = useFrameSelector(player, (f) => f.tracks?.violation ?? -1);
+  const bug = useFrameSelector(player, (f) => f.bug);
+  const scenario = useFrameSelector(player, (f) => f.scenario ?? "");
+  const found = useNarrative(bug);
   useEffect(() => {
     // The run or branch has changed, and the new one has no violation.
-    if (violation < 0) spotlight.value = null;
+    if (violation < 0) highlightedViolation.value = null;
   }, [violation]);
   // The steps are true only for the run that they were written for.
   const story = found?.run === scenario ? found.story : undefined;
@@ -49,16 +49,21 @@ export function CauseStrip({ cause, player }: { cause: Cause; player: Player }) 
       <Cross />
       <div class="cause-words" role="status">
         <p>
-          <b>{cause.property}</b> broke at {clock(cause.time)}. <Meaning of={cause.property} />
+          <b>{cause.property}</b> broke at {formatTime(cause.time)}.{" "}
+          <PropertyDefinition of={cause.property} />
         </p>
-        {story ? <StorySteps story={story} player={player} /> : <Known cause={cause} bug={bug} />}
+        {story ? (
+          <NarrativeSteps story={story} player={player} />
+        ) : (
+          <CheckerExplanation cause={cause} bug={bug} />
+        )}
       </div>
       <button
         type="button"
         class="round"
         aria-label="Close the explanation"
         onClick={() => {
-          spotlight.value = null;
+          highlightedViolation.value = null;
         }}
       >
         <Cross />
@@ -68,22 +73,22 @@ export function CauseStrip({ cause, player }: { cause: Cause; player: Player }) 
 }
 
 /** Goes to the violation, highlights the operations and members that are involved, and explains it. */
-export async function showCause(player: Player): Promise<void> {
+export async function explainViolation(player: Player): Promise<void> {
   if (await player.showViolation()) return;
-  spotlight.value = player.frame.value?.verdict.cause ?? null;
-  pane.value = "timeline";
-  close();
+  highlightedViolation.value = player.frame.value?.verdict.cause ?? null;
+  activePane.value = "timeline";
+  closeOverlay();
 }
 
 /** What a property means, for readers who see its name for the first time. */
-export function Meaning({ of }: { of: string }) {
+export function PropertyDefinition({ of }: { of: string }) {
   const meaning = meanings[of];
   return meaning ? <span class="soft">The rule: {meaning}</span> : null;
 }
 
 /** The steps of a bug's narrative, as buttons that seek in the current run. */
-function StorySteps({ story, player }: { story: Story; player: Player }) {
-  const current = useOf(player, (f) => story.steps.findLastIndex((s) => s.at <= f.time));
+function NarrativeSteps({ story, player }: { story: Story; player: Player }) {
+  const current = useFrameSelector(player, (f) => story.steps.findLastIndex((s) => s.at <= f.time));
   const go = (step: number) => {
     player.pause();
     void player.seek(story.steps[step]?.at ?? 0);
@@ -92,7 +97,7 @@ function StorySteps({ story, player }: { story: Story; player: Player }) {
 }
 
 /** The checker's explanation of a violation, for runs that have no narrative. */
-function Known({ cause, bug }: { cause: Cause; bug: string }) {
+function CheckerExplanation({ cause, bug }: { cause: Cause; bug: string }) {
   const planted = bugs.find((b) => b.name === bug);
   return (
     <ul>
@@ -102,7 +107,7 @@ function Known({ cause, bug }: { cause: Cause; bug: string }) {
       {planted && (
         <li>
           This cluster has a planted bug: {planted.sentence}{" "}
-          <a href={addressOf("bugs", bug)}>How it breaks a cluster, in three steps</a>
+          <a href={pageUrl("bugs", bug)}>How it breaks a cluster, in three steps</a>
         </li>
       )}
     </ul>

@@ -2,14 +2,14 @@ import { useEffect, useRef } from "preact/hooks";
 import { meanings } from "../../engine/properties";
 import type { Check as CheckResult, Verdict, VerdictResult } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
-import { clock } from "../../shared/time";
-import { close, overlay } from "../state/overlay";
+import { formatTime } from "../../shared/time";
+import { closeOverlay, overlay } from "../state/overlay";
 import { Digits } from "../ui/digits";
-import { usePaced } from "../ui/frame-hooks";
+import { useTextFrame } from "../ui/frame-hooks";
 import { Check, Cross, Question } from "../ui/icons";
-import { Meaning, showCause } from "./cause";
+import { explainViolation, PropertyDefinition } from "./cause";
 
-const marks: Record<VerdictResult, () => preact.JSX.Element> = {
+const resultIcons: Record<VerdictResult, () => preact.JSX.Element> = {
   linearizable: Check,
   violation: Cross,
   undecided: Question,
@@ -17,7 +17,7 @@ const marks: Record<VerdictResult, () => preact.JSX.Element> = {
 
 /** A verdict as an icon and a label. “Undecided” never looks like a success. */
 export function VerdictMark({ verdict }: { verdict: Pick<Verdict, "result"> }) {
-  const Mark = marks[verdict.result];
+  const Mark = resultIcons[verdict.result];
   return (
     <span class={`verdict-word ${verdict.result}`}>
       <Mark /> {verdict.result}
@@ -27,33 +27,33 @@ export function VerdictMark({ verdict }: { verdict: Pick<Verdict, "result"> }) {
 
 /** The verdict on the current run. */
 export function RunVerdict({ player }: { player: Player }) {
-  return <VerdictChip verdict={usePaced(player, "time").verdict} />;
+  return <VerdictChip verdict={useTextFrame(player, "time").verdict} />;
 }
 
 /** A button with the verdict on the run so far. It opens the list of all checks. */
 export function VerdictChip({ verdict }: { verdict: Verdict }) {
-  const Mark = marks[verdict.result];
+  const Mark = resultIcons[verdict.result];
   const open = overlay.value === "verdict";
-  const judged = !isAboutNothing(verdict);
+  const checked = !isVacuous(verdict);
   return (
     <button
       type="button"
       id="verdict-chip"
-      class={`pill verdict ${judged ? verdict.result : ""}`}
+      class={`pill verdict ${checked ? verdict.result : ""}`}
       title={verdict.reason ?? "Everything that was checked, and what it means"}
       aria-expanded={open}
       onClick={() => {
         overlay.value = open ? "none" : "verdict";
       }}
     >
-      {judged && (
+      {checked && (
         <>
           <Mark /> {verdict.result}
           <span class="count"> · </span>
         </>
       )}
       <span class="count">
-        <Operations of={verdict} />
+        <OperationCount of={verdict} />
       </span>
       {verdict.excusedBy && <span class="count"> · excused</span>}
       {verdict.reason && <span class="unseen">: {verdict.reason}</span>}
@@ -62,11 +62,11 @@ export function VerdictChip({ verdict }: { verdict: Verdict }) {
 }
 
 /** Whether the verdict holds only because there are no operations yet. That must not look like a success. */
-function isAboutNothing(verdict: Verdict): boolean {
+function isVacuous(verdict: Verdict): boolean {
   return verdict.operations === 0 && verdict.result === "linearizable";
 }
 
-function Operations({ of: { operations: n } }: { of: Verdict }) {
+function OperationCount({ of: { operations: n } }: { of: Verdict }) {
   if (n === 0) return <>no operation yet</>;
   return (
     <>
@@ -81,11 +81,11 @@ export function VerdictPanel({ player }: { player: Player }) {
 }
 
 function AllChecks({ player }: { player: Player }) {
-  const { verdict } = usePaced(player, "time");
+  const { verdict } = useTextFrame(player, "time");
   const box = useRef<HTMLElement>(null);
   useEffect(() => box.current?.focus(), []);
   const leave = () => {
-    close();
+    closeOverlay();
     document.getElementById("verdict-chip")?.focus();
   };
   return (
@@ -100,12 +100,12 @@ function AllChecks({ player }: { player: Player }) {
     >
       <div class="bar">
         <h2>
-          {!isAboutNothing(verdict) && (
+          {!isVacuous(verdict) && (
             <>
               <VerdictMark verdict={verdict} /> ·{" "}
             </>
           )}
-          <Operations of={verdict} />
+          <OperationCount of={verdict} />
         </h2>
         <div class="aside">
           <button type="button" class="round" aria-label="Close" onClick={leave}>
@@ -114,7 +114,7 @@ function AllChecks({ player }: { player: Player }) {
         </div>
       </div>
       <div class="popup-body">
-        {!isAboutNothing(verdict) && <p>{meaning(verdict)}</p>}
+        {!isVacuous(verdict) && <p>{explainVerdict(verdict)}</p>}
         {verdict.excusedBy && (
           <p class="excuse">
             Excused: {verdict.excusedBy} No replicated system survives this, so later violations prove
@@ -131,7 +131,7 @@ function AllChecks({ player }: { player: Player }) {
   );
 }
 
-function meaning(verdict: Verdict): string {
+function explainVerdict(verdict: Verdict): string {
   if (verdict.reason) return verdict.reason;
   switch (verdict.result) {
     case "linearizable":
@@ -145,7 +145,7 @@ function meaning(verdict: Verdict): string {
 
 /** The first violation, and a button that goes to it. */
 function Violation({ player }: { player: Player }) {
-  const frame = usePaced(player, "time");
+  const frame = useTextFrame(player, "time");
   const at = frame.tracks?.violation ?? -1;
   if (at < 0 && !frame.verdict.cause) return null;
   const { cause } = frame.verdict;
@@ -154,13 +154,14 @@ function Violation({ player }: { player: Player }) {
       <p>
         {cause ? (
           <>
-            <b>{cause.property}</b> broke at {clock(cause.time)}. <Meaning of={cause.property} />
+            <b>{cause.property}</b> broke at {formatTime(cause.time)}.{" "}
+            <PropertyDefinition of={cause.property} />
           </>
         ) : (
-          <>There is a violation later in this run, at {clock(at)}.</>
+          <>There is a violation later in this run, at {formatTime(at)}.</>
         )}
       </p>
-      <button type="button" class="primary" onClick={() => void showCause(player)}>
+      <button type="button" class="primary" onClick={() => void explainViolation(player)}>
         Show me
       </button>
     </div>
@@ -168,25 +169,27 @@ function Violation({ player }: { player: Player }) {
 }
 
 /** The engine's reason for a check that did not apply to the run so far. */
-const notApplied = "there was nothing to check";
+const notApplicableReason = "there was nothing to check";
 
 function Checks({ checks }: { checks: readonly CheckResult[] }) {
   if (checks.length === 0) return null;
-  const idle = checks.filter((c) => c.reason === notApplied);
+  const skipped = checks.filter((c) => c.reason === notApplicableReason);
   return (
     <ul class="checks" aria-label="Checks">
       {checks
-        .filter((c) => c.reason !== notApplied)
+        .filter((c) => c.reason !== notApplicableReason)
         .map((check) => (
-          <OneCheck key={check.name} check={check} />
+          <CheckItem key={check.name} check={check} />
         ))}
-      {idle.length > 0 && <li class="unchecked">Not checked yet: {idle.map((c) => c.name).join(", ")}.</li>}
+      {skipped.length > 0 && (
+        <li class="unchecked">Not checked yet: {skipped.map((c) => c.name).join(", ")}.</li>
+      )}
     </ul>
   );
 }
 
-function OneCheck({ check }: { check: CheckResult }) {
-  const Mark = marks[check.result];
+function CheckItem({ check }: { check: CheckResult }) {
+  const Mark = resultIcons[check.result];
   return (
     <li class={check.result}>
       <Mark />

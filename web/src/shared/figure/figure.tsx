@@ -1,29 +1,29 @@
 import type { ComponentChildren, JSX } from "preact";
 import type { Message } from "../../engine/types";
-import { type Point, progress, px } from "../geometry";
+import { messageProgress, type Point, px } from "../geometry";
 import { Glyph } from "../glyph";
 import { termClass } from "../term";
-import type { Shown, ShownMember } from "./frame";
-import { between, type Layout } from "./layout";
-import { MemberSign, roleWord } from "./member";
+import type { FigureFrame, FigureMember } from "./frame";
+import { type FigureLayout, pointBetween } from "./layout";
+import { MemberNode, roleLabel } from "./member";
 
 interface FigureProps {
-  frame: Shown;
-  layout: Layout;
+  frame: FigureFrame;
+  layout: FigureLayout;
   /** The members that are isolated from all others. */
-  off: readonly number[];
+  isolated: readonly number[];
   /** The member whose isolation is previewed, 0 for none. */
-  aimed?: number;
+  previewed?: number;
   /** Handles a click on a member. Without it, members are not interactive. */
   onMember?: (id: number) => void;
   /** How members are labelled: with the value that they store, or with their role and term. */
-  shows?: "number" | "term";
+  labels?: "number" | "term";
   /** The members involved in a violation. They get a red ring. */
-  marked?: readonly number[];
+  highlighted?: readonly number[];
   /** The names of the clients, parallel to layout.clients. Defaults to their order in the frame. */
   clients?: readonly string[];
   /** Content drawn behind the members. */
-  behind?: ComponentChildren;
+  background?: ComponentChildren;
   /** Annotations drawn on top. */
   children?: ComponentChildren;
 }
@@ -32,46 +32,50 @@ interface FigureProps {
 export function Figure({
   frame,
   layout,
-  off,
-  aimed = 0,
+  isolated,
+  previewed = 0,
   onMember,
-  shows = "number",
-  marked = [],
+  labels = "number",
+  highlighted = [],
   clients = frame.clients.map((c) => c.name),
-  behind,
+  background,
   children,
 }: FigureProps): JSX.Element {
   const place = (id: number) => layout.members[id - 1] ?? { x: 0, y: 0 };
-  const around = [...off, ...(aimed ? [aimed] : [])];
+  const around = [...isolated, ...(previewed ? [previewed] : [])];
   return (
     // biome-ignore lint/a11y/useSemanticElements: an SVG can't be a fieldset.
     <svg role="group" aria-label="The cluster" viewBox={`0 0 ${layout.width} ${layout.height}`}>
       <Links frame={frame} layout={layout} />
-      {behind}
+      {background}
       {around.map((id) => (
-        <CutOff key={id} layout={layout} at={place(id)} ghost={!off.includes(id)} />
+        <IsolationBoundary key={id} layout={layout} at={place(id)} preview={!isolated.includes(id)} />
       ))}
-      {frame.messages.filter(isShown).map((m) => (
-        <Flying key={m.id} message={m} now={frame.time} layout={layout} clients={clients} />
+      {frame.messages.filter(isVisible).map((m) => (
+        <InFlightMessage key={m.id} message={m} now={frame.time} layout={layout} clients={clients} />
       ))}
       {frame.members.map((m) => {
-        const sign = (
-          <MemberSign
+        const node = (
+          <MemberNode
             member={m}
             at={place(m.id)}
             radius={layout.radius}
             now={frame.time}
-            off={off.includes(m.id)}
-            shows={shows}
-            marked={marked.includes(m.id)}
+            isolated={isolated.includes(m.id)}
+            labels={labels}
+            highlighted={highlighted.includes(m.id)}
           />
         );
         return onMember ? (
-          <Target key={m.id} words={wordsFor(m, off.includes(m.id))} onPress={() => onMember(m.id)}>
-            {sign}
-          </Target>
+          <SvgButton
+            key={m.id}
+            label={memberButtonLabel(m, isolated.includes(m.id))}
+            onPress={() => onMember(m.id)}
+          >
+            {node}
+          </SvgButton>
         ) : (
-          <g key={m.id}>{sign}</g>
+          <g key={m.id}>{node}</g>
         );
       })}
       {children}
@@ -80,18 +84,18 @@ export function Figure({
 }
 
 /** Returns a member's accessible name, which includes what a click does. */
-function wordsFor(m: ShownMember, off: boolean): string {
-  const act = m.role === "down" ? "start" : off ? "reconnect" : "cut off";
-  return `${m.name}, ${roleWord(m, off)}: ${act}`;
+function memberButtonLabel(m: FigureMember, isolated: boolean): string {
+  const act = m.role === "down" ? "start" : isolated ? "reconnect" : "cut off";
+  return `${m.name}, ${roleLabel(m, isolated)}: ${act}`;
 }
 
 /** A keyboard-accessible button inside an SVG. */
-function Target({
-  words,
+function SvgButton({
+  label,
   onPress,
   children,
 }: {
-  words: string;
+  label: string;
   onPress: () => void;
   children: ComponentChildren;
 }) {
@@ -108,19 +112,19 @@ function Target({
         onPress();
       }}
     >
-      <title>{words}</title>
+      <title>{label}</title>
       {children}
     </g>
   );
 }
 
-function isShown(m: Message): boolean {
+function isVisible(m: Message): boolean {
   return m.significant === true || m.lost || m.kind === "heartbeat";
 }
 
 /** The lines between connected members. In a row layout, links between non-neighbours curve below the row. */
-function Links({ frame, layout }: { frame: Shown; layout: Layout }) {
-  const isCut = (a: number, b: number) => frame.blockedLinks.some((c) => c.from === a && c.to === b);
+function Links({ frame, layout }: { frame: FigureFrame; layout: FigureLayout }) {
+  const isBlocked = (a: number, b: number) => frame.blockedLinks.some((c) => c.from === a && c.to === b);
   const line = (a: number, b: number) => {
     const [from, to] = [layout.members[a - 1], layout.members[b - 1]];
     if (!from || !to) return "";
@@ -130,14 +134,14 @@ function Links({ frame, layout }: { frame: Shown; layout: Layout }) {
   };
   const lines = frame.members.flatMap((a) =>
     frame.members
-      .filter((b) => a.id < b.id && !isCut(a.id, b.id) && !isCut(b.id, a.id))
+      .filter((b) => a.id < b.id && !isBlocked(a.id, b.id) && !isBlocked(b.id, a.id))
       .map((b) => line(a.id, b.id)),
   );
   return <path class="f-link" d={lines.join("")} />;
 }
 
 /** A message in flight. If a partition drops it, it stops halfway and turns into a cross. */
-function Flying({
+function InFlightMessage({
   message: m,
   now,
   layout,
@@ -145,7 +149,7 @@ function Flying({
 }: {
   message: Message;
   now: number;
-  layout: Layout;
+  layout: FigureLayout;
   clients: readonly string[];
 }) {
   const client = layout.clients[clients.indexOf(m.client ?? "")];
@@ -155,7 +159,7 @@ function Flying({
   if (!from || !to) return null;
   const rim = layout.radius + 22 * layout.scale;
   if (Math.hypot(to.x - from.x, to.y - from.y) < 2 * rim) return null; // no room between them
-  const at = between(from, to, progress(m, now), m.from === 0 ? 36 : rim, m.to === 0 ? 36 : rim);
+  const at = pointBetween(from, to, messageProgress(m, now), m.from === 0 ? 36 : rim, m.to === 0 ? 36 : rim);
   const heading = (Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI;
   const ended = m.lost && now - m.sent > (m.arrives - m.sent) / 2;
   return (
@@ -166,12 +170,12 @@ function Flying({
 }
 
 /** SVG path data for the scissors icon, 16 pixels wide. */
-export const scissors =
+export const scissorsPath =
   "M5.7 4a2.2 2.2 0 1 1-4.4 0a2.2 2.2 0 1 1 4.4 0zM5.7 12a2.2 2.2 0 1 1-4.4 0a2.2 2.2 0 1 1 4.4 0zM5.3 5.3 14 11.5M5.3 10.7 14 4.5";
 
 /** Returns the quadratic curve that separates an isolated member from the center of the cluster. */
-export function cutAround(
-  { members, radius, logs }: Layout,
+export function isolationCurve(
+  { members, radius, logs }: FigureLayout,
   at: Point,
 ): [from: Point, bend: Point, to: Point] {
   const middle = {
@@ -180,29 +184,31 @@ export function cutAround(
   };
   const length = Math.hypot(middle.x - at.x, middle.y - at.y) || 1;
   const u = { x: (middle.x - at.x) / length, y: (middle.y - at.y) / length };
-  const put = (along: number, aside: number) => ({
+  const offsetBy = (along: number, aside: number) => ({
     x: at.x + u.x * along - u.y * aside,
     y: at.y + u.y * along + u.x * aside,
   });
   const [ends, deep, wide] = logs ? [0.85, 3.75, 3.1] : [0.8, 2.15, 1.95];
-  return [put(radius * ends, radius * wide), put(radius * deep, 0), put(radius * ends, -radius * wide)];
+  return [
+    offsetBy(radius * ends, radius * wide),
+    offsetBy(radius * deep, 0),
+    offsetBy(radius * ends, -radius * wide),
+  ];
 }
 
 /** The partition boundary around an isolated member. */
-function CutOff({ layout, at, ghost }: { layout: Layout; at: Point; ghost: boolean }) {
-  const [from, bend, to] = cutAround(layout, at);
-  const turned = (Math.atan2(bend.y - from.y, bend.x - from.x) * 180) / Math.PI;
+function IsolationBoundary({ layout, at, preview }: { layout: FigureLayout; at: Point; preview: boolean }) {
+  const [from, bend, to] = isolationCurve(layout, at);
+  const angle = (Math.atan2(bend.y - from.y, bend.x - from.x) * 180) / Math.PI;
   return (
-    <g class={ghost ? "f-ghost" : ""}>
+    <g class={preview ? "f-ghost" : ""}>
       <path
         class="f-cut"
         d={`M${px(from.x)} ${px(from.y)}Q${px(bend.x)} ${px(bend.y)} ${px(to.x)} ${px(to.y)}`}
       />
-      <g
-        transform={`translate(${px(from.x)} ${px(from.y)}) rotate(${px(turned)}) scale(${px(layout.scale)})`}
-      >
+      <g transform={`translate(${px(from.x)} ${px(from.y)}) rotate(${px(angle)}) scale(${px(layout.scale)})`}>
         <circle class="f-snip" r="15" />
-        <path class="f-scissors" transform="scale(1.35) translate(-8 -8)" d={scissors} />
+        <path class="f-scissors" transform="scale(1.35) translate(-8 -8)" d={scissorsPath} />
       </g>
     </g>
   );
@@ -235,18 +241,18 @@ interface EntryProps {
   label: string;
   term: number;
   /** Whether another leader has overwritten the entry. */
-  gone: boolean;
+  overwritten: boolean;
 }
 
 /** A single log entry, drawn next to a member. */
-export function EntrySign({ at, scale, label, term, gone }: EntryProps): JSX.Element {
+export function LogEntry({ at, scale, label, term, overwritten }: EntryProps): JSX.Element {
   return (
     <g transform={`translate(${px(at.x)} ${px(at.y)}) scale(${px(scale)})`}>
       <rect class={`f-entry ${termClass(term)}`} x="-21" y="-13" width="42" height="26" rx="5" />
       <text y="5" font-size="14" font-weight="650">
         {label}
       </text>
-      {gone && <path class="f-gone" d="M-24 0H24" />}
+      {overwritten && <path class="f-gone" d="M-24 0H24" />}
     </g>
   );
 }

@@ -1,12 +1,12 @@
 import type { Frame, Member } from "../../engine/types";
 
 /** The fields of a member that a figure needs. */
-export type ShownMember = Pick<
+export type FigureMember = Pick<
   Member,
   "id" | "name" | "role" | "term" | "value" | "timerFrom" | "timerUntil" | "log" | "commit"
 >;
 
 /** The fields of a frame that a figure needs. */
-export interface Shown extends Pick<Frame, "time" | "blockedLinks" | "messages" | "clients"> {
-  members: readonly ShownMember[];
+export interface FigureFrame extends Pick<Frame, "time" | "blockedLinks" | "messages" | "clients"> {
+  members: readonly FigureMember[];
 }

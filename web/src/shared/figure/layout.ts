@@ -1,11 +1,11 @@
 import type { Point } from "../geometry";
 
 /** The positions and sizes in a cluster figure, in pixels. */
-export interface Layout {
+export interface FigureLayout {
   width: number;
   height: number;
   /** Whether to use the compact layout for phones. */
-  small: boolean;
+  compact: boolean;
   /** The magnification on large screens, at least 1. */
   scale: number;
   /** The outer radius of a member. */
@@ -21,22 +21,22 @@ export interface Layout {
 }
 
 /** The height at which the scale is 1, in pixels. */
-const usual = 580;
+const baseHeight = 580;
 
 /** Lays out a ring of members and two clients. Text grows on large screens, but never shrinks. */
-export function layOut(width: number, height: number, count: number): Layout {
-  const small = width < 520;
-  const scale = Math.max(1, Math.min(height / usual, width / 780));
-  const radius = Math.min(small ? 41 : 66 * scale, height / 8.6);
-  const [left, right] = small ? [12, 44] : [30, 84 * scale];
-  const [top, bottom] = small ? [18, 22] : [26 * scale, 30 * scale];
-  const members = ring(count, {
+export function layOutFigure(width: number, height: number, count: number): FigureLayout {
+  const compact = width < 520;
+  const scale = Math.max(1, Math.min(height / baseHeight, width / 780));
+  const radius = Math.min(compact ? 41 : 66 * scale, height / 8.6);
+  const [left, right] = compact ? [12, 44] : [30, 84 * scale];
+  const [top, bottom] = compact ? [18, 22] : [26 * scale, 30 * scale];
+  const members = ringPoints(count, {
     left: left + radius,
     right: width - radius - right,
     top: top + radius,
     bottom: height - radius - bottom,
   });
-  const clients = small
+  const clients = compact
     ? [
         { x: width - 36, y: radius + 12 },
         { x: width - 36, y: height - radius - bottom },
@@ -45,15 +45,15 @@ export function layOut(width: number, height: number, count: number): Layout {
         { x: width - 200 * scale, y: radius + 6 },
         { x: width - 84 * scale, y: height - radius - bottom },
       ];
-  return { width, height, small, scale, radius, members, clients };
+  return { width, height, compact, scale, radius, members, clients };
 }
 
 /** Lays out members side by side, without clients. */
-export function inRow(width: number, height: number, count: number): Layout {
+export function layOutRow(width: number, height: number, count: number): FigureLayout {
   const radius = Math.min(66, height / 2 - 28, (width / count) * 0.42);
   const at = (i: number) => ({ x: (width * (i + 0.5)) / count, y: height / 2 + 6 });
   const members = Array.from({ length: count }, (_, i) => at(i));
-  return { width, height, small: width < 520, scale: 1, radius, members, clients: [], row: true };
+  return { width, height, compact: width < 520, scale: 1, radius, members, clients: [], row: true };
 }
 
 interface Box {
@@ -64,8 +64,8 @@ interface Box {
 }
 
 /** Returns points on a ring that fills a box, clockwise from the top. */
-export function ring(count: number, box: Box): Point[] {
-  const round = Array.from({ length: count }, (_, i) => {
+export function ringPoints(count: number, box: Box): Point[] {
+  const unitCircle = Array.from({ length: count }, (_, i) => {
     const angle = (i * 2 * Math.PI) / count;
     return { x: Math.sin(angle), y: -Math.cos(angle) };
   });
@@ -74,21 +74,21 @@ export function ring(count: number, box: Box): Point[] {
     return (v: number) => from + ((v - low) / (high - low || 1)) * (to - from);
   };
   const x = spread(
-    round.map((p) => p.x),
+    unitCircle.map((p) => p.x),
     box.left,
     box.right,
   );
   const y = spread(
-    round.map((p) => p.y),
+    unitCircle.map((p) => p.y),
     box.top,
     box.bottom,
   );
-  return round.map((p) => ({ x: x(p.x), y: y(p.y) }));
+  return unitCircle.map((p) => ({ x: x(p.x), y: y(p.y) }));
 }
 
 /** Returns the point at a fraction of the line from a to b, after trimming a margin from each end. */
-export function between(a: Point, b: Point, part: number, from: number, to: number): Point {
+export function pointBetween(a: Point, b: Point, fraction: number, from: number, to: number): Point {
   const length = Math.hypot(b.x - a.x, b.y - a.y) || 1;
-  const gone = (from + (length - from - to) * part) / length;
-  return { x: a.x + (b.x - a.x) * gone, y: a.y + (b.y - a.y) * gone };
+  const t = (from + (length - from - to) * fraction) / length;
+  return { x: a.x + (b.x - a.x) * t, y: a.y + (b.y - a.y) * t };
 }

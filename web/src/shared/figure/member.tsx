@@ -1,33 +1,33 @@
 import { type Point, px } from "../geometry";
-import type { ShownMember } from "./frame";
+import type { FigureMember } from "./frame";
 
 interface MemberProps {
-  member: ShownMember;
+  member: FigureMember;
   at: Point;
   radius: number;
   /** The simulated time, for its timer. */
   now: number;
   /** Whether the member is isolated from all others. */
-  off: boolean;
-  shows: "number" | "term";
+  isolated: boolean;
+  labels: "number" | "term";
   /** Whether it has a red ring. */
-  marked: boolean;
+  highlighted: boolean;
 }
 
-const crown = "M-10 0-11-10-5-5.5 0-13 5-5.5 11-10 10 0z";
+const crownPath = "M-10 0-11-10-5-5.5 0-13 5-5.5 11-10 10 0z";
 
 /** A member in a figure. Fill, crown and shape show its role; the outer ring shows its election timer. */
-export function MemberSign({ member, at, radius, now, off, shows, marked }: MemberProps) {
+export function MemberNode({ member, at, radius, now, isolated, labels, highlighted }: MemberProps) {
   const role = member.role === "pre-candidate" ? "candidate" : member.role;
-  const round = 2 * Math.PI * (radius - 2.5);
+  const circumference = 2 * Math.PI * (radius - 2.5);
   return (
-    <g class={`f-member ${role}${off ? " off" : ""}`} transform={`translate(${px(at.x)} ${px(at.y)})`}>
+    <g class={`f-member ${role}${isolated ? " off" : ""}`} transform={`translate(${px(at.x)} ${px(at.y)})`}>
       <circle class="f-track" r={radius - 2.5} />
       <circle
         class="f-timer"
         r={radius - 2.5}
         transform="rotate(-90)"
-        stroke-dasharray={`${px(round * left(member, now))} ${px(round)}`}
+        stroke-dasharray={`${px(circumference * timerFraction(member, now))} ${px(circumference)}`}
       />
       {role === "candidate" ? (
         <polygon class="f-body" points={hexagon(radius - 6)} />
@@ -37,29 +37,29 @@ export function MemberSign({ member, at, radius, now, off, shows, marked }: Memb
       {role === "leader" && (
         <path
           class="f-crown"
-          d={crown}
+          d={crownPath}
           transform={`translate(0 ${px(2 - radius)}) scale(${px(Math.max(1, radius / 42))})`}
         />
       )}
-      {marked && <circle class="f-marked" r={radius + 5} />}
-      {shows === "number" ? (
-        <NumberWords member={member} radius={radius} off={off} />
+      {highlighted && <circle class="f-marked" r={radius + 5} />}
+      {labels === "number" ? (
+        <ValueLabel member={member} radius={radius} isolated={isolated} />
       ) : (
-        <TermWords member={member} radius={radius} off={off} />
+        <TermLabel member={member} radius={radius} isolated={isolated} />
       )}
     </g>
   );
 }
 
-interface WordsProps {
-  member: ShownMember;
+interface LabelProps {
+  member: FigureMember;
   radius: number;
-  off: boolean;
+  isolated: boolean;
 }
 
-function NumberWords({ member, radius, off }: WordsProps) {
+function ValueLabel({ member, radius, isolated }: LabelProps) {
   // "candidate" does not fit into a small hexagon. The shape and the note below it convey the role.
-  const candidate = roleWord(member, off) === "candidate";
+  const candidate = roleLabel(member, isolated) === "candidate";
   return (
     <>
       <text y={px(-radius * 0.33)} font-size={px(Math.max(13, radius * 0.25))} font-weight="600">
@@ -70,14 +70,14 @@ function NumberWords({ member, radius, off }: WordsProps) {
       </text>
       {member.role !== "follower" && !(candidate && radius < 50) && (
         <text y={px(radius * 0.57)} font-size={px(Math.max(12, radius * 0.22))} font-weight="600">
-          {roleWord(member, off)}
+          {roleLabel(member, isolated)}
         </text>
       )}
     </>
   );
 }
 
-function TermWords({ member, radius, off }: WordsProps) {
+function TermLabel({ member, radius, isolated }: LabelProps) {
   // A small member has no room for the role, but its shape shows it.
   const small = radius < 40;
   return (
@@ -91,7 +91,7 @@ function TermWords({ member, radius, off }: WordsProps) {
       </text>
       {!small && (
         <text y={px(radius * 0.14)} font-size={px(Math.max(11.5, radius * 0.24))} font-weight="600">
-          {roleWord(member, off)}
+          {roleLabel(member, isolated)}
         </text>
       )}
       <text y={px(radius * 0.45)} font-size={px(Math.max(11.5, radius * 0.24))}>
@@ -104,13 +104,13 @@ function TermWords({ member, radius, off }: WordsProps) {
 /**
  * Returns the label for a role. An isolated leader gets a question mark, because it may have been deposed.
  */
-export function roleWord({ role }: ShownMember, off: boolean): string {
-  if (role === "leader" && off) return "leader?";
+export function roleLabel({ role }: FigureMember, isolated: boolean): string {
+  if (role === "leader" && isolated) return "leader?";
   return role === "pre-candidate" ? "candidate" : role;
 }
 
 /** Returns the remaining fraction of the election timeout; 1 for leaders. */
-function left(m: ShownMember, now: number): number {
+function timerFraction(m: FigureMember, now: number): number {
   if (m.role === "leader") return 1;
   if (m.timerUntil <= m.timerFrom) return 0;
   return Math.min(1, Math.max(0, (m.timerUntil - now) / (m.timerUntil - m.timerFrom)));

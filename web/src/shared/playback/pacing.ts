@@ -1,28 +1,28 @@
 import type { Frame, Message } from "../../engine/types";
 
 /** How far to advance simulated time, and whether to stop early when the cluster is no longer idle. */
-export interface Step {
+export interface PlaybackStep {
   time: number;
-  calm: boolean;
+  idle: boolean;
 }
 
 /** The exponential growth rate of the playback speed while the cluster is idle, per second. */
-const growth = 5.6;
+const idleGrowthRate = 5.6;
 /** The longest tick in milliseconds. Time in which the tab was in the background does not count. */
-const longestTick = 100;
+const maxTickMs = 100;
 
 /**
  * Controls the playback speed. It uses the selected speed while significant messages are in flight,
  * accelerates while the cluster is idle, and can hold playback to give the user time to read.
  */
-export class Pace {
+export class Pacer {
   /** How long the cluster has been idle, and how much of the hold remains, in real milliseconds. */
-  #calm = 0;
-  #rest = 0;
+  #idleMs = 0;
+  #holdMs = 0;
 
   /** Suspends playback for a while, so that the user can read what just happened. */
-  rest(milliseconds: number): void {
-    this.#rest = Math.max(this.#rest, milliseconds);
+  hold(milliseconds: number): void {
+    this.#holdMs = Math.max(this.#holdMs, milliseconds);
   }
 
   /**
@@ -33,24 +33,26 @@ export class Pace {
     messages: readonly Pick<Message, "significant">[],
     tick: number,
     speed: number,
-    quickest: number,
-  ): Step {
-    const passed = Math.min(tick, longestTick);
-    if (this.#rest > 0) {
-      this.#rest -= passed;
-      return { time: 0, calm: false };
+    maxIdleSpeed: number,
+  ): PlaybackStep {
+    const elapsedMs = Math.min(tick, maxTickMs);
+    if (this.#holdMs > 0) {
+      this.#holdMs -= elapsedMs;
+      return { time: 0, idle: false };
     }
-    const calm = speed < quickest && !messages.some((m) => m.significant);
-    this.#calm = calm ? this.#calm + passed : 0;
-    const now = calm ? Math.min(quickest, speed * Math.exp((growth * this.#calm) / 1000)) : speed;
-    return { time: Math.round(now * passed * 1e6), calm };
+    const idle = speed < maxIdleSpeed && !messages.some((m) => m.significant);
+    this.#idleMs = idle ? this.#idleMs + elapsedMs : 0;
+    const now = idle
+      ? Math.min(maxIdleSpeed, speed * Math.exp((idleGrowthRate * this.#idleMs) / 1000))
+      : speed;
+    return { time: Math.round(now * elapsedMs * 1e6), idle };
   }
 }
 
 /**
  * Whether a partition changed, a member crashed, a leader was elected or a mark passed between two frames.
  */
-export function turns(before: Frame, after: Frame): boolean {
+export function hasKeyEvent(before: Frame, after: Frame): boolean {
   const role = (frame: Frame, id: number) => frame.members.find((m) => m.id === id)?.role;
   return (
     before.blockedLinks.length !== after.blockedLinks.length ||
@@ -60,22 +62,22 @@ export function turns(before: Frame, after: Frame): boolean {
 }
 
 /** The target duration of one engine call at the highest speed, in milliseconds. */
-const callTime = 40;
+const targetCallMs = 40;
 
 /**
  * The simulated time per tick at the highest speed. It adapts so that a call takes targetCallMs, or three
  * times as long as the shortest recent call if that is more.
  */
-export class Stride {
+export class AdaptiveStep {
   /** In virtual nanoseconds. */
   length = 50e6;
   /** The duration of the shortest recent call. */
-  #least = callTime;
+  #minCallMs = targetCallMs;
 
   /** Adapts the length to the duration of the last call, in milliseconds. */
-  learn(took: number): void {
-    this.#least = Math.min(took, this.#least * 1.05);
-    const factor = Math.max(callTime, 3 * this.#least) / Math.max(1, took);
+  adapt(elapsedMs: number): void {
+    this.#minCallMs = Math.min(elapsedMs, this.#minCallMs * 1.05);
+    const factor = Math.max(targetCallMs, 3 * this.#minCallMs) / Math.max(1, elapsedMs);
     this.length = Math.round(
       Math.min(60e9, Math.max(50e6, this.length * Math.min(2, Math.max(0.25, factor)))),
     );

@@ -2,9 +2,9 @@ import { batch, signal } from "@preact/signals";
 import type { Engine } from "../../engine/client";
 import { merge } from "../../engine/merge";
 import type { Command, Frame, MarkKind, Problem, ViewOptions } from "../../engine/types";
-import type { Live } from "../../lab/state/live-cluster";
-import { defaultSpeed, fastest } from "../time";
-import { Pace, type Step, Stride, turns } from "./pacing";
+import type { LiveCluster } from "../../lab/state/live-cluster";
+import { defaultSpeed, maxSpeed } from "../time";
+import { AdaptiveStep, hasKeyEvent, Pacer, type PlaybackStep } from "./pacing";
 import { RenderScheduler } from "./scheduler";
 
 /** What the engine needs to restore a run. */
@@ -22,11 +22,11 @@ export interface SavedRun {
 /** A command that waits for the engine, and the callback for its result. */
 interface QueuedCommand {
   command: Command;
-  done: (answer: Answer) => void;
+  done: (result: CommandResult) => void;
 }
 
 /** The result of a command: the new frame, or why it failed. */
-interface Answer {
+interface CommandResult {
   frame: Frame | null;
   problem: Problem | undefined;
 }
@@ -34,21 +34,21 @@ interface Answer {
 /** The engine simulates at most this many events for one find command. */
 const findBudget = 20_000;
 /** A restore that takes longer than this shows a progress message. */
-const patience = 500;
+const slowRestoreMs = 500;
 /** The maximum number of find commands for one key press. */
-const mostFinds = 40;
+const maxFindCommands = 40;
 /** The speed limit for skipping idle time, in simulated seconds per second. It keeps the skip visible. */
-const quickest = 1;
+const maxIdleSpeed = 1;
 
 /**
  * Up to this speed, playback holds for keyEventHoldMs after each key event, so that the user sees the
  * change.
  */
-const readable = 1 / 20;
-const breath = 1500;
+const maxSpeedWithHolds = 1 / 20;
+const keyEventHoldMs = 1500;
 
 /** Why playback stopped on its own: the scenario ended, or the simulation can't advance. */
-export type Halt = "" | "end" | "still";
+export type HaltReason = "" | "end" | "still";
 
 /**
  * The playhead. It sends commands to the engine, one at a time, and holds the
@@ -60,100 +60,105 @@ export class Player {
   readonly playing = signal(false);
   readonly speed = signal(defaultSpeed);
   /** Whether playback accelerates while the cluster is idle. */
-  readonly hurry = signal(true);
+  readonly skipIdle = signal(true);
   /** Why playback stopped on its own, "" if it has not. */
-  readonly halt = signal<Halt>("");
+  readonly haltReason = signal<HaltReason>("");
   /** Whether restoring a saved run is taking long enough to show a progress message. */
   readonly restoring = signal(false);
   /** The live cluster that the player mirrors, or null. */
-  readonly live = signal<Live | null>(null);
+  readonly live = signal<LiveCluster | null>(null);
   /** Whether the playhead tracks the live cluster's current time. */
-  readonly present = signal(false);
+  readonly atLiveEdge = signal(false);
   /** Decides which panel shows a new frame when. */
   readonly scheduler = new RenderScheduler();
   /** Why the engine has stopped, "" while it runs. */
-  readonly dead = signal("");
+  readonly fatalError = signal("");
   /** The link to the run in which the engine has panicked, starting with "#"; "" if there is none. */
   readonly panicLink = signal("");
 
   /** Starts another engine, for work that must not disturb this one. */
   readonly newEngine: () => Engine;
-  readonly #pace = new Pace();
-  readonly #stride = new Stride();
+  readonly #pacer = new Pacer();
+  readonly #fastestStep = new AdaptiveStep();
   #engine: Engine;
   #queue: QueuedCommand[] = [];
   #busy = false;
   #lastScenario = "";
-  #look: ViewOptions | null = null;
+  #viewOptions: ViewOptions | null = null;
   /** Counts user commands, so that a long seek can detect that it has been superseded. */
-  #requests = 0;
+  #userCommandCount = 0;
   /** When the current command was sent, null if there is none. */
-  #asked: number | null = null;
+  #sentAt: number | null = null;
   /** The simulated times at which playback of the scenario starts and stops. */
-  #start = 0;
-  #end = Number.POSITIVE_INFINITY;
+  #startTime = 0;
+  #endTime = Number.POSITIVE_INFINITY;
   /** The simulated time at which playTo pauses. */
-  #until = Number.POSITIVE_INFINITY;
+  #pauseAt = Number.POSITIVE_INFINITY;
 
   constructor(newEngine: () => Engine) {
     this.newEngine = newEngine;
     this.#engine = newEngine();
     this.playing.subscribe((playing) => {
       const frame = this.frame.peek();
-      if (frame && !playing) this.scheduler.all(frame);
+      if (frame && !playing) this.scheduler.renderAll(frame);
     });
   }
 
   /** Starts a scenario from its beginning. If that fails, it returns the reason and keeps the previous run. */
   open(text: string): Promise<Problem | undefined> {
-    return this.#begin({ kind: "open", text });
+    return this.#openRun({ kind: "open", text });
   }
 
   /** Starts the run of a link, like open. */
   openLink(text: string): Promise<Problem | undefined> {
-    return this.#begin({ kind: "openLink", text });
+    return this.#openRun({ kind: "openLink", text });
   }
 
   /** Restores a saved run with its playhead, like open. */
   restore({ run, time, events, heads, counts = [] }: SavedRun): Promise<Problem | undefined> {
-    return this.#begin({ kind: "restore", text: run, time, events, heads, counts });
+    return this.#openRun({ kind: "restore", text: run, time, events, heads, counts });
   }
 
   /** Like open, but starts from the first update of a live cluster and tracks its current time. */
-  async follow(live: Live, text: string, hash: string): Promise<Problem | undefined> {
-    const problem = await this.#begin({ kind: "follow", text, hash, seekToEnd: true });
+  async openLive(live: LiveCluster, text: string, hash: string): Promise<Problem | undefined> {
+    const problem = await this.#openRun({ kind: "follow", text, hash, seekToEnd: true });
     if (problem) return problem;
     this.live.value = live;
-    this.toPresent();
-    return this.extend("", "");
+    this.goLive();
+    return this.extendLive("", "");
   }
 
   /** Appends an update to the live run. The playhead moves along if it is at the live edge. */
-  async extend(text: string, hash: string): Promise<Problem | undefined> {
-    let { frame, problem } = await this.ask({ kind: "extend", text, hash, seekToEnd: this.present.value });
+  async extendLive(text: string, hash: string): Promise<Problem | undefined> {
+    let { frame, problem } = await this.request({
+      kind: "extend",
+      text,
+      hash,
+      seekToEnd: this.atLiveEdge.value,
+    });
     while (frame?.seeking && !problem && this.live.value) {
-      ({ frame, problem } = await this.ask({ kind: "extend", seekToEnd: this.present.value }));
+      ({ frame, problem } = await this.request({ kind: "extend", seekToEnd: this.atLiveEdge.value }));
     }
     return problem;
   }
 
-  async #begin(command: Command): Promise<Problem | undefined> {
-    if (this.dead.value !== "") this.#revive();
-    let { frame, problem } = await this.ask(command);
-    const began = performance.now();
+  async #openRun(command: Command): Promise<Problem | undefined> {
+    if (this.fatalError.value !== "") this.#replaceEngine();
+    let { frame, problem } = await this.request(command);
+    const startedAt = performance.now();
     while (frame?.restoring) {
-      this.restoring.value = performance.now() - began > patience;
-      ({ frame, problem } = await this.ask({ kind: "restore" }));
+      this.restoring.value = performance.now() - startedAt > slowRestoreMs;
+      ({ frame, problem } = await this.request({ kind: "restore" }));
     }
     this.restoring.value = false;
     if (problem) return problem;
     this.live.value = null;
-    this.present.value = false;
-    this.#start = frame?.start ?? 0;
-    this.#end = frame?.end ?? Number.POSITIVE_INFINITY;
+    this.atLiveEdge.value = false;
+    this.#startTime = frame?.start ?? 0;
+    this.#endTime = frame?.end ?? Number.POSITIVE_INFINITY;
     this.#lastScenario = (command.kind === "open" ? command.text : frame?.scenario) ?? "";
     // Carry the frame options over to the new run.
-    if (this.#look) void this.look(this.#look);
+    if (this.#viewOptions) void this.setView(this.#viewOptions);
     return undefined;
   }
 
@@ -166,10 +171,10 @@ export class Player {
    * Seeks to a time that may not be simulated yet, using as many commands as necessary. Another user
    * command cancels it.
    */
-  async arrive(time: number): Promise<void> {
-    const request = ++this.#requests;
-    for (let more = true; more && request === this.#requests; ) {
-      const { frame, problem } = await this.ask({ kind: "seek", time });
+  async simulateTo(time: number): Promise<void> {
+    const request = ++this.#userCommandCount;
+    for (let more = true; more && request === this.#userCommandCount; ) {
+      const { frame, problem } = await this.request({ kind: "seek", time });
       more = !problem && frame?.seeking === true;
     }
   }
@@ -181,18 +186,18 @@ export class Player {
   }
 
   /** When the current command was sent, as in performance.now; null if there is none. */
-  get waitsSince(): number | null {
-    return this.#asked;
+  get pendingSince(): number | null {
+    return this.#sentAt;
   }
 
   /** Terminates the engine, for example because it is unresponsive. */
   stop(reason: string): void {
     this.#engine.stop();
-    this.#died(reason);
+    this.#onFatalError(reason);
   }
 
   /** Plants a bug, or removes it if the name is "", and starts the run again. */
-  plant(bug: string): Promise<Problem | undefined> {
+  plantBug(bug: string): Promise<Problem | undefined> {
     return this.#send({ kind: "plant", text: bug });
   }
 
@@ -213,8 +218,8 @@ export class Player {
 
   /** Moves the playhead. A new seek replaces those that still wait. */
   seek(time: number): Promise<Problem | undefined> {
-    this.present.value = false;
-    this.#dropWaiting("seek");
+    this.atLiveEdge.value = false;
+    this.#dropQueued("seek");
     return this.#send({ kind: "seek", time: Math.max(0, Math.round(time)) });
   }
 
@@ -225,7 +230,7 @@ export class Player {
   }
 
   /** Moves by a duration, which may be negative, and pauses. */
-  nudge(duration: number): Promise<Problem | undefined> {
+  seekBy(duration: number): Promise<Problem | undefined> {
     this.pause();
     if (duration > 0) return this.#send({ kind: "advance", time: duration });
     return this.seek((this.frame.value?.time ?? 0) + duration);
@@ -234,12 +239,12 @@ export class Player {
   /** Moves to the next or previous mark of a kind and pauses. */
   async find(mark: MarkKind, direction: 1 | -1): Promise<Problem | undefined> {
     this.pause();
-    for (let tries = 0; tries < mostFinds; tries++) {
+    for (let tries = 0; tries < maxFindCommands; tries++) {
       const before = this.frame.value?.events ?? 0;
       const problem = await this.#send({ kind: "find", mark, events: direction });
-      const went = (this.frame.value?.events ?? 0) - before;
+      const simulated = (this.frame.value?.events ?? 0) - before;
       // If the engine did not exhaust its budget, it found the mark.
-      if (problem || went < findBudget || this.playing.value || this.#queue.length > 0) return problem;
+      if (problem || simulated < findBudget || this.playing.value || this.#queue.length > 0) return problem;
     }
     return undefined;
   }
@@ -255,7 +260,7 @@ export class Player {
     return this.#send({ kind: "switch", branch });
   }
 
-  drop(branch: number): Promise<Problem | undefined> {
+  deleteBranch(branch: number): Promise<Problem | undefined> {
     return this.#send({ kind: "drop", branch });
   }
 
@@ -265,17 +270,17 @@ export class Player {
   }
 
   /** Selects the optional data in future frames. Replaces any selection that is still queued. */
-  look(look: ViewOptions): Promise<Problem | undefined> {
-    this.#look = look;
-    this.#dropWaiting("setView");
-    return this.#send({ kind: "setView", view: look });
+  setView(options: ViewOptions): Promise<Problem | undefined> {
+    this.#viewOptions = options;
+    this.#dropQueued("setView");
+    return this.#send({ kind: "setView", view: options });
   }
 
   /** Queues a command for the engine and resolves with its result. */
-  ask(command: Command): Promise<Answer> {
+  request(command: Command): Promise<CommandResult> {
     return new Promise((done) => {
       this.#queue.push({ command, done });
-      void this.#work();
+      void this.#drainQueue();
     });
   }
 
@@ -285,29 +290,29 @@ export class Player {
 
   /** Plays up to a time, skipping idle periods, and pauses exactly there. */
   playTo(time: number): void {
-    this.#until = time;
-    this.halt.value = "";
+    this.#pauseAt = time;
+    this.haltReason.value = "";
     this.playing.value = true;
   }
 
   /** Jumps to the live cluster's current time and keeps tracking it. */
-  toPresent(): void {
+  goLive(): void {
     this.play();
-    this.present.value = true;
+    this.atLiveEdge.value = true;
   }
 
   /** Whether playTo(time) is in progress. */
-  playsTo(time: number): boolean {
-    return this.playing.value && this.#until === time;
+  isPlayingTo(time: number): boolean {
+    return this.playing.value && this.#pauseAt === time;
   }
 
   /** Seeks to the scenario's suggested start time. */
-  toStart(): Promise<void> {
-    return this.arrive(this.#start);
+  seekToStart(): Promise<void> {
+    return this.simulateTo(this.#startTime);
   }
 
   pause(): void {
-    this.present.value = false;
+    this.atLiveEdge.value = false;
     this.playing.value = false;
   }
 
@@ -317,54 +322,55 @@ export class Player {
   }
 
   /** Whether idle time is being skipped. playTo always skips it. */
-  get #hurries(): boolean {
-    return this.hurry.value || this.#until < Number.POSITIVE_INFINITY;
+  get #skipsIdle(): boolean {
+    return this.skipIdle.value || this.#pauseAt < Number.POSITIVE_INFINITY;
   }
 
   /** Moves the time forward while playing. The argument is how much real time has passed. */
   tick(milliseconds: number): void {
     const frame = this.frame.value;
-    if (!frame || !this.playing.value || this.present.value || this.#busy || this.dead.value !== "") return;
+    if (!frame || !this.playing.value || this.atLiveEdge.value || this.#busy || this.fatalError.value !== "")
+      return;
     const speed = this.speed.value;
     const step =
-      speed === fastest
-        ? { time: this.#stride.length, calm: false }
-        : this.#pace.step(frame.messages, milliseconds, speed, this.#hurries ? quickest : 0);
-    if (step.time > 0) void this.#advance(frame, step, speed === fastest);
+      speed === maxSpeed
+        ? { time: this.#fastestStep.length, idle: false }
+        : this.#pacer.step(frame.messages, milliseconds, speed, this.#skipsIdle ? maxIdleSpeed : 0);
+    if (step.time > 0) void this.#advance(frame, step, speed === maxSpeed);
   }
 
   /**
    * Advances by one step. Pauses at the target of playTo, at the end of the scenario, or if the simulation
    * can't advance. If measured is set, the duration of the call tunes the next step.
    */
-  async #advance(from: Frame, { time, calm }: Step, measured: boolean): Promise<void> {
-    const stop = Math.min(...[this.#until, this.#end].filter((t) => t > from.time));
-    const began = performance.now();
-    const { frame, problem } = await this.ask({
+  async #advance(from: Frame, { time, idle }: PlaybackStep, measured: boolean): Promise<void> {
+    const stop = Math.min(...[this.#pauseAt, this.#endTime].filter((t) => t > from.time));
+    const startedAt = performance.now();
+    const { frame, problem } = await this.request({
       kind: "advance",
       time: Math.min(time, stop - from.time),
-      ...(calm && { stopAtActivity: true }),
+      ...(idle && { stopAtActivity: true }),
     });
     if (!frame || problem) return;
-    if (measured) this.#stride.learn(performance.now() - began);
+    if (measured) this.#fastestStep.adapt(performance.now() - startedAt);
     if (!this.playing.value) return;
     const moved = frame.time > from.time || frame.events > from.events || frame.seeking;
-    if (this.#hurries && this.speed.value <= readable && turns(from, frame)) {
-      this.#pace.rest(breath);
-      this.scheduler.all(frame);
+    if (this.#skipsIdle && this.speed.value <= maxSpeedWithHolds && hasKeyEvent(from, frame)) {
+      this.#pacer.hold(keyEventHoldMs);
+      this.scheduler.renderAll(frame);
     }
-    if (this.live.value?.ended.value === "" && frame.time >= frame.head) {
-      this.toPresent();
+    if (this.live.value?.endReason.value === "" && frame.time >= frame.head) {
+      this.goLive();
       return;
     }
     if (moved && frame.time !== stop) return;
     this.pause();
-    if (!moved) this.halt.value = "still";
-    else if (stop !== this.#until) this.halt.value = "end";
+    if (!moved) this.haltReason.value = "still";
+    else if (stop !== this.#pauseAt) this.haltReason.value = "end";
   }
 
   /** Drops the waiting commands of a kind. */
-  #dropWaiting(kind: Command["kind"]): void {
+  #dropQueued(kind: Command["kind"]): void {
     const dropped = this.#queue.filter((o) => o.command.kind === kind);
     this.#queue = this.#queue.filter((o) => o.command.kind !== kind);
     for (const queued of dropped) queued.done({ frame: this.frame.value, problem: undefined });
@@ -372,24 +378,24 @@ export class Player {
 
   async #send(command: Command): Promise<Problem | undefined> {
     if (command.kind !== "setView") {
-      this.#requests++;
-      this.halt.value = "";
+      this.#userCommandCount++;
+      this.haltReason.value = "";
     }
-    return (await this.ask(command)).problem;
+    return (await this.request(command)).problem;
   }
 
-  async #work(): Promise<void> {
+  async #drainQueue(): Promise<void> {
     if (this.#busy) return;
     this.#busy = true;
     for (let queued = this.#queue.shift(); queued; queued = this.#queue.shift()) {
-      queued.done(await this.#run(queued.command));
+      queued.done(await this.#execute(queued.command));
     }
     this.#busy = false;
   }
 
-  async #run(command: Command): Promise<Answer> {
+  async #execute(command: Command): Promise<CommandResult> {
     const engine = this.#engine;
-    this.#asked = performance.now();
+    this.#sentAt = performance.now();
     try {
       const response = await engine.call(command);
       if (response.panicked) {
@@ -398,41 +404,41 @@ export class Player {
         return { frame: null, problem: response.problem };
       }
       const frame = merge(this.frame.value, response);
-      if (frame.problem) this.#refused(command, frame.problem);
+      if (frame.problem) this.#onRejected(command, frame.problem);
       // If the first scenario has an error, there is nothing to show.
-      if (frame.members.length > 0) this.#show(frame, command);
+      if (frame.members.length > 0) this.#publish(frame, command);
       return { frame, problem: frame.problem };
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      if (engine === this.#engine) this.#died(reason);
+      if (engine === this.#engine) this.#onFatalError(reason);
       return { frame: null, problem: { line: 0, column: 0, text: reason } };
     } finally {
-      this.#asked = null;
+      this.#sentAt = null;
     }
   }
 
-  #show(frame: Frame, { kind }: Command): void {
+  #publish(frame: Frame, { kind }: Command): void {
     batch(() => {
       this.frame.value = frame;
-      if (this.playing.peek() && (kind === "advance" || kind === "extend")) this.scheduler.next(frame);
-      else this.scheduler.all(frame);
+      if (this.playing.peek() && (kind === "advance" || kind === "extend")) this.scheduler.renderNext(frame);
+      else this.scheduler.renderAll(frame);
     });
   }
 
-  #refused(command: Command, problem: Problem): void {
+  #onRejected(command: Command, problem: Problem): void {
     if (command.kind === "advance") this.playing.value = false;
-    if (!this.frame.value) this.#died(problem.text);
+    if (!this.frame.value) this.#onFatalError(problem.text);
   }
 
-  #died(reason: string): void {
+  #onFatalError(reason: string): void {
     this.playing.value = false;
-    this.dead.value ||= reason; // keep the first error: queued commands then fail with less specific ones
+    this.fatalError.value ||= reason; // keep the first error: queued commands then fail with less specific ones
   }
 
-  #revive(): void {
+  #replaceEngine(): void {
     this.#engine.stop();
     this.#engine = this.newEngine();
-    this.dead.value = "";
+    this.fatalError.value = "";
     this.panicLink.value = "";
   }
 }

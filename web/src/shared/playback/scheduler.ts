@@ -5,11 +5,11 @@ import type { Frame } from "../../engine/types";
 interface Subscriber {
   readonly frame: Signal<Frame>;
   /** The fields of the frame that the panels read. They re-render only when one of these changes. */
-  readonly parts: readonly (keyof Frame)[];
+  readonly fields: readonly (keyof Frame)[];
   /** The minimum time between two updates, in animation frames. */
   readonly interval: number;
   /** The animation frame of their last update. */
-  updated: number;
+  updatedAt: number;
 }
 
 /**
@@ -19,18 +19,18 @@ interface Subscriber {
  */
 export class RenderScheduler {
   readonly #subscribers = new Map<string, Subscriber>();
-  #now = 0;
+  #frameCount = 0;
   /** Deferred renders, indexed by the number of animation frames left to wait. */
   #deferred: (() => void)[][] = [];
 
   /**
    * Returns a throttled frame signal for panels that read the given fields. Equal arguments share a signal.
    */
-  subscribe(frame: Frame, interval: number, parts: readonly (keyof Frame)[]): ReadonlySignal<Frame> {
-    const key = [interval, ...parts].join();
+  subscribe(frame: Frame, interval: number, fields: readonly (keyof Frame)[]): ReadonlySignal<Frame> {
+    const key = [interval, ...fields].join();
     const known = this.#subscribers.get(key);
     if (known) return known.frame;
-    const subscriber = { frame: signal(frame), parts, interval, updated: this.#now };
+    const subscriber = { frame: signal(frame), fields, interval, updatedAt: this.#frameCount };
     this.#subscribers.set(key, subscriber);
     return subscriber.frame;
   }
@@ -42,31 +42,31 @@ export class RenderScheduler {
   }
 
   /** Runs this animation frame's deferred renders, or else updates the most overdue group. */
-  next(frame: Frame): void {
-    this.#now++;
+  renderNext(frame: Frame): void {
+    this.#frameCount++;
     const deferred = this.#deferred.shift() ?? [];
     for (const render of deferred) render();
     if (deferred.length > 0) return;
-    let first: Subscriber | undefined;
+    let mostOverdue: Subscriber | undefined;
     let longest = 1;
     for (const subscriber of this.#subscribers.values()) {
-      const waited = (this.#now - subscriber.updated) / subscriber.interval;
+      const waited = (this.#frameCount - subscriber.updatedAt) / subscriber.interval;
       const shown = subscriber.frame.peek();
-      if (waited < longest || subscriber.parts.every((part) => frame[part] === shown[part])) continue;
-      first = subscriber;
+      if (waited < longest || subscriber.fields.every((field) => frame[field] === shown[field])) continue;
+      mostOverdue = subscriber;
       longest = waited;
     }
-    if (first) this.#update(first, frame);
+    if (mostOverdue) this.#update(mostOverdue, frame);
   }
 
   /** Renders everything at once, so that all panels are consistent while playback is paused. */
-  all(frame: Frame): void {
+  renderAll(frame: Frame): void {
     for (const subscriber of this.#subscribers.values()) this.#update(subscriber, frame);
     for (const render of this.#deferred.splice(0).flat()) render();
   }
 
   #update(subscriber: Subscriber, frame: Frame): void {
     subscriber.frame.value = frame;
-    subscriber.updated = this.#now;
+    subscriber.updatedAt = this.#frameCount;
   }
 }

@@ -1,58 +1,58 @@
 import { millisecond, second } from "../time";
-import { Pace } from "./pacing";
+import { Pacer } from "./pacing";
 import type { Player } from "./player";
 
 /** In simulated seconds per second. At this speed, a message travels for about one real second. */
-const slow = 1 / 150;
+const slowSpeed = 1 / 150;
 
 /** How long each still frame is shown with reduced motion. */
-const moment = 2500;
+const stillFrameMs = 2500;
 
 /**
  * Plays a run slowly enough to follow each significant message, and fast-forwards through idle time. With
  * reduced motion, it jumps from one group of messages to the next instead.
  */
-export class Walk {
+export class SlowMotion {
   readonly #player: Player;
-  readonly #still: boolean;
-  readonly #hear: () => number;
-  readonly #pace = new Pace();
+  readonly #reducedMotion: boolean;
+  readonly #onFrame: () => number;
+  readonly #pacer = new Pacer();
   #busy = true;
 
   /** onFrame is called for each new frame, and returns how many milliseconds to hold it. */
-  constructor(player: Player, still: boolean, hear: () => number) {
+  constructor(player: Player, reducedMotion: boolean, onFrame: () => number) {
     this.#player = player;
-    this.#still = still;
-    this.#hear = hear;
+    this.#reducedMotion = reducedMotion;
+    this.#onFrame = onFrame;
   }
 
   /** Advances playback by a tick of real time. Does nothing before the first call of update. */
-  tick(milliseconds: number, quickest = Number.POSITIVE_INFINITY): void {
+  tick(milliseconds: number, maxIdleSpeed = Number.POSITIVE_INFINITY): void {
     if (this.#busy) return;
     const messages = this.#player.frame.peek()?.messages ?? [];
-    const { time, calm } = this.#pace.step(messages, milliseconds, slow, quickest);
+    const { time, idle } = this.#pacer.step(messages, milliseconds, slowSpeed, maxIdleSpeed);
     if (time === 0) return;
-    void this.do(async () => {
+    void this.update(async () => {
       // After a long idle period, an uncapped step would overflow the engine's clock.
-      if (!this.#still)
-        await this.#player.ask({ kind: "advance", time: Math.min(time, second), stopAtActivity: calm });
-      else await this.#toNextMoment();
+      if (!this.#reducedMotion)
+        await this.#player.request({ kind: "advance", time: Math.min(time, second), stopAtActivity: idle });
+      else await this.#jumpToNextMessages();
     });
   }
 
   /** Jumps to a time at which the next significant messages are in mid-flight. */
-  async #toNextMoment(): Promise<void> {
-    await this.#player.ask({ kind: "advance", time: 4 * millisecond });
-    await this.#player.ask({ kind: "advance", time: second, stopAtActivity: true });
-    await this.#player.ask({ kind: "advance", time: 3 * millisecond });
-    this.#pace.rest(moment);
+  async #jumpToNextMessages(): Promise<void> {
+    await this.#player.request({ kind: "advance", time: 4 * millisecond });
+    await this.#player.request({ kind: "advance", time: second, stopAtActivity: true });
+    await this.#player.request({ kind: "advance", time: 3 * millisecond });
+    this.#pacer.hold(stillFrameMs);
   }
 
   /** Suspends ticks while work changes the run, then reports the new frame. */
-  async do(work: () => Promise<unknown>): Promise<void> {
+  async update(work: () => Promise<unknown>): Promise<void> {
     this.#busy = true;
     await work();
-    this.#pace.rest(this.#hear());
+    this.#pacer.hold(this.#onFrame());
     this.#busy = false;
   }
 }
