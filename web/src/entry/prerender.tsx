@@ -5,7 +5,7 @@ import type { Subpage } from "../../build/subpages";
 import { BugPage } from "../bugs/page";
 import { stories } from "../bugs/texts";
 import { FrontPage } from "../front/front";
-import { initialScene } from "../front/initial-scene";
+import { initialScene } from "../front/scene";
 import { lessons } from "../lessons/lessons";
 import { LessonPage } from "../lessons/page";
 import type { LessonText } from "../lessons/texts";

@@ -1,30 +1,11 @@
 import { signal } from "@preact/signals";
-import type { FigureFrame } from "../shared/figure/frame";
+import { isolatedMembers } from "../shared/figure/frame";
 import type { Player } from "../shared/playback/player";
 import { SlowMotion } from "../shared/playback/slow-motion";
 import { second } from "../shared/time";
 import { type LastSwaps, recordSwaps } from "./clients";
-import { initialScene } from "./initial-scene";
-import {
-  connectedLeader,
-  counterKey,
-  isolatedMembers,
-  type KeyEvent,
-  Narrator,
-  type Sentence,
-  type StrandedEntry,
-} from "./narrator";
-
-/** What the front page shows. */
-export interface Scene {
-  frame: FigureFrame;
-  isolated: readonly number[];
-  /** The leader among the connected members, 0 for none. */
-  leader: number;
-  stranded: StrandedEntry | undefined;
-  sentence: Sentence;
-  lastSwaps: LastSwaps;
-}
+import { connectedLeader, counterKey, type KeyEvent, Narrator } from "./narrator";
+import { initialScene, type Scene } from "./scene";
 
 /** The time of the first frame: a leader is established, and a client has just sent an increment. */
 const startTime = 1.998 * second;

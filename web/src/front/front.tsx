@@ -1,13 +1,14 @@
 import type { ReadonlySignal } from "@preact/signals";
 import { useRef, useState } from "preact/hooks";
 import { Figure, LogEntry, Note, scissorsPath } from "../shared/figure/figure";
+import { quorumSize } from "../shared/figure/frame";
 import { type FigureLayout, layOutFigure } from "../shared/figure/layout";
 import type { Point } from "../shared/geometry";
 import { SiteHeader } from "../shared/site-header";
 import { useMediaQuery, useSize } from "../shared/size";
 import { Clients } from "./clients";
-import type { Scene } from "./demo";
-import { quorumSize, viableCandidates } from "./narrator";
+import { viableCandidates } from "./narrator";
+import type { Scene } from "./scene";
 import { SiteLinks } from "./site-links";
 
 interface FrontProps {

@@ -1,5 +1,5 @@
 import type { ClientState, Entry } from "../engine/types";
-import type { FigureFrame, FigureMember } from "../shared/figure/frame";
+import { type FigureFrame, type FigureMember, isolatedMembers, quorumSize } from "../shared/figure/frame";
 import { millisecond } from "../shared/time";
 
 /** The key of the number that the members agree on. */
@@ -9,14 +9,6 @@ export const counterKey = "number";
 export interface Sentence {
   strong: string;
   rest: string;
-}
-
-/** Returns the IDs of the members that are isolated from all others. */
-export function isolatedMembers(frame: FigureFrame): number[] {
-  const others = frame.members.length - 1;
-  return frame.members
-    .map((m) => m.id)
-    .filter((id) => frame.blockedLinks.filter((c) => c.from === id).length === others);
 }
 
 /** Returns the connected leader with the highest term. */
@@ -220,10 +212,6 @@ export class Narrator {
       rest: "It adds one when a client asks, and the others copy it.",
     };
   }
-}
-
-export function quorumSize(frame: FigureFrame): number {
-  return Math.floor(frame.members.length / 2) + 1;
 }
 
 function spellNumber(n: number): string {

@@ -3,22 +3,21 @@ import { useCallback, useEffect, useState } from "preact/hooks";
 import { Announcer } from "../shared/announcer";
 import { EngineStopped } from "../shared/engine-stopped";
 import type { Player } from "../shared/playback/player";
-import { presenter } from "../shared/theme";
+import { presenter, screenBlanked } from "../shared/theme";
 import { speeds } from "../shared/time";
 import { DropZone } from "./shell/drop-zone";
 import { Header } from "./shell/header";
 import { Help } from "./shell/help";
-import { screenBlanked } from "./shell/lecture-shortcuts";
 import { Notice } from "./shell/notice";
 import { PaneBar } from "./shell/pane-bar";
 import { handleShortcut } from "./shell/shortcuts";
 import { Watchdog } from "./shell/watchdog";
 import { Workspace } from "./shell/workspace";
+import { highlightedViolation } from "./state/highlighted-violation";
 import { showNotice } from "./state/notice";
 import { deleteVisit } from "./state/saved-visit";
-import { highlightedViolation } from "./state/spotlight";
 import { urlParams } from "./state/url-params";
-import { BugDialog } from "./verdict/bug-panel";
+import { BugDialog } from "./verdict/bug-dialog";
 import { VerdictPanel } from "./verdict/verdict";
 
 export function App({ player }: { player: Player }) {

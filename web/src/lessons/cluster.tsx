@@ -1,7 +1,7 @@
 import { useRef } from "preact/hooks";
 import type { ClientState, Frame, Offer } from "../engine/types";
-import { isolatedMembers, quorumSize } from "../front/narrator";
 import { Figure, isolationCurve, Note } from "../shared/figure/figure";
+import { isolatedMembers, quorumSize } from "../shared/figure/frame";
 import type { FigureLayout } from "../shared/figure/layout";
 import { type Point, px } from "../shared/geometry";
 import { useSize } from "../shared/size";

@@ -1,6 +1,5 @@
 import { useEffect } from "preact/hooks";
-import { screenBlanked } from "../lab/shell/lecture-shortcuts";
-import { presenter, togglePresenter } from "../shared/theme";
+import { presenter, screenBlanked, togglePresenter } from "../shared/theme";
 import type { LessonRun } from "./run";
 
 /**

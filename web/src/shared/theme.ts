@@ -18,6 +18,9 @@ export const presenter = signal(readSetting(presenterKey) === "on");
 /** Whether only one pane is visible at a time, as on phones and in the presenter theme. */
 export const singlePane = signal(false);
 
+/** Whether the screen is black, so that the audience looks at the speaker. */
+export const screenBlanked = signal(false);
+
 function storedTheme(): Theme {
   const value = readSetting(themeKey);
   return value === "light" || value === "dark" ? value : "auto";

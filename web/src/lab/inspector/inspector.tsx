@@ -1,7 +1,7 @@
 import type { Frame } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 import { activeTab } from "../state/active-tabs";
-import { inspectMember, viewOptions } from "../state/frame-options";
+import { inspectMember, viewOptions } from "../state/view-options";
 import { useTextFrame } from "../ui/frame-hooks";
 import { TabPanel } from "../ui/panel";
 import { DiskView } from "./disk";

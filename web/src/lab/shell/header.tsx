@@ -8,7 +8,7 @@ import { DetachButton } from "../timeline/live-controls";
 import { useTextFrame } from "../ui/frame-hooks";
 import { HalfMoon, Question } from "../ui/icons";
 import { memoized } from "../ui/memoized";
-import { BugPill } from "../verdict/bug-panel";
+import { BugPill } from "../verdict/bug-dialog";
 import { RunVerdict } from "../verdict/verdict";
 import { MainMenu } from "./main-menu";
 import { SeedInput } from "./seed";

@@ -1,11 +1,7 @@
-import { signal } from "@preact/signals";
 import { prefersReducedMotion } from "../../shared/motion";
 import type { Player } from "../../shared/playback/player";
-import { togglePresenter } from "../../shared/theme";
-import type { ShortcutGroup } from "./shortcuts";
-
-/** Whether the screen is black, so that the audience looks at the speaker. */
-export const screenBlanked = signal(false);
+import { screenBlanked, togglePresenter } from "../../shared/theme";
+import type { ShortcutGroup } from "./shortcut-types";
 
 /** Plays to the next caption or mark. Jumps there if it is already doing so, or with reduced motion. */
 function playToNextMark(player: Player): void {

@@ -2,7 +2,7 @@ import type { Frame, Member } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 import { millisecond } from "../../shared/time";
 import { currentExample, examples } from "../state/examples";
-import type { ShortcutGroup } from "./shortcuts";
+import type { Shortcut, ShortcutGroup } from "./shortcut-types";
 
 /**
  * The keys of RaftScope: C, R, T, A, L. Its B, which resumes all members, is U here,
@@ -28,7 +28,7 @@ function letterShortcut(
   letter: string,
   description: string,
   run: (player: Player) => Promise<void>,
-): ShortcutGroup["shortcuts"][number] {
+): Shortcut {
   return {
     label: letter,
     combinations: [letter.toLowerCase()],

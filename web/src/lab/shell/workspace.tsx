@@ -13,8 +13,8 @@ import { Caption } from "../stage/caption";
 import { Stage, type StageProps } from "../stage/stage";
 import { activeTab, visibleTabs } from "../state/active-tabs";
 import { collapsiblePanels, isCollapsed, setCollapsed } from "../state/collapsed-panels";
-import { updateViewOptions, viewOptions } from "../state/frame-options";
 import { isViewEnabled, urlParams } from "../state/url-params";
+import { updateViewOptions, viewOptions } from "../state/view-options";
 import { activePane, consoleMember } from "../state/view-state";
 import { TimelinePanel } from "../timeline/timeline-panel";
 import { viewport } from "../timeline/viewport";
@@ -129,7 +129,7 @@ function StatusLine({ player }: WorkspaceProps) {
   );
 }
 
-/** Sends the frame options to the engine whenever they change. Members that do not exist are ignored. */
+/** Sends the view options to the engine whenever they change. Members that do not exist are ignored. */
 function useViewOptionsSync(player: Player): void {
   const lastSent = useRef("");
   useSignalEffect(() => {

@@ -1,6 +1,6 @@
 import { clientPath, px, type Ring } from "../../shared/geometry";
 import { type Client, type ClientPosition, maxNameLength } from "./client-layout";
-import type { OpenMenu } from "./menu-triggers";
+import type { OpenMenu } from "./context-menu";
 
 export interface ClientsProps {
   clients: Client[];

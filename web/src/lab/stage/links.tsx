@@ -1,8 +1,8 @@
 import type { LinkState } from "../../engine/types";
 import { memberPosition, pointAlong, px, type Ring } from "../../shared/geometry";
 import { memoized } from "../ui/memoized";
+import type { OpenMenu } from "./context-menu";
 import type { Drag } from "./drag";
-import type { OpenMenu } from "./menu-triggers";
 
 /** The links. Each has a wide invisible area for the pointer. With the keyboard, links are reached through the members' menus. */
 export const Links = memoized(({ ring: r, onOpen }: { ring: Ring; onOpen: OpenMenu }) => {

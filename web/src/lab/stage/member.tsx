@@ -1,6 +1,6 @@
 import type { Member } from "../../engine/types";
 import { isStripAbove, memberPosition, px, type Ring } from "../../shared/geometry";
-import { highlightedViolation } from "../state/spotlight";
+import { highlightedViolation } from "../state/highlighted-violation";
 import { CrownShape } from "../ui/icons";
 import { Memo } from "../ui/memo";
 import { memberBadges } from "./badges";

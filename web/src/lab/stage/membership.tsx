@@ -1,8 +1,8 @@
 import type { Membership } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 import { useTextFrame } from "../ui/frame-hooks";
+import type { OpenMenu } from "./context-menu";
 import { ringMembers } from "./member-status";
-import type { OpenMenu } from "./menu-triggers";
 
 /** The members of the newest configuration, and a button for the menu of the cluster. */
 export function MembershipLine({ player, onOpen }: { player: Player; onOpen: OpenMenu }) {

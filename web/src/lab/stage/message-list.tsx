@@ -1,7 +1,7 @@
 import type { Arrow, Frame, Message } from "../../engine/types";
 import { Glyph } from "../../shared/glyph";
 import { formatDuration, formatTime } from "../../shared/time";
-import type { OpenMenu } from "./menu-triggers";
+import type { OpenMenu } from "./context-menu";
 import { EventMark } from "./spacetime";
 import { messageTitle } from "./target-menu";
 

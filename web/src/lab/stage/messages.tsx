@@ -13,7 +13,7 @@ import {
 import { Glyph, glyphStrokes } from "../../shared/glyph";
 import type { LatestFrame } from "../ui/frame-hooks";
 import type { ClientPosition } from "./client-layout";
-import type { OpenMenu } from "./menu-triggers";
+import type { OpenMenu } from "./context-menu";
 
 export interface MessagesProps {
   latest: LatestFrame;

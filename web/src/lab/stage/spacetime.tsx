@@ -5,9 +5,9 @@ import { heading, px } from "../../shared/geometry";
 import { Glyph } from "../../shared/glyph";
 import { termClass } from "../../shared/term";
 import { formatTick } from "../../shared/time";
+import type { OpenMenu } from "./context-menu";
 import { MemberShape } from "./member";
 import { describeMember, roleLabel } from "./member-status";
-import type { OpenMenu } from "./menu-triggers";
 import {
   arrowPath,
   offsetFromOrigin,

@@ -4,7 +4,7 @@ import type { Frame } from "../../engine/types";
 import { memberPosition, px, type Ring } from "../../shared/geometry";
 import type { Player } from "../../shared/playback/player";
 import { type Size, useSize } from "../../shared/size";
-import { spaceTimeWindow, updateViewOptions } from "../state/frame-options";
+import { spaceTimeWindow, updateViewOptions } from "../state/view-options";
 import { Digits } from "../ui/digits";
 import {
   type LatestFrame,
@@ -17,6 +17,7 @@ import {
 import { Spacer } from "../ui/spacer";
 import { type Client, clientsOf, layOutClients } from "./client-layout";
 import { Clients } from "./clients";
+import { type OpenMenu, useContextMenu } from "./context-menu";
 import { type Drag, useDrag } from "./drag";
 import { Legend } from "./legend";
 import { DragLine, LinkStates, Links } from "./links";
@@ -24,7 +25,6 @@ import { LogStrip } from "./log-strip";
 import { Badges, MemberNode } from "./member";
 import { ringMembers } from "./member-status";
 import { MembershipLine } from "./membership";
-import { type OpenMenu, useContextMenu } from "./menu-triggers";
 import { InFlightList, PastEventList } from "./message-list";
 import { Messages } from "./messages";
 import { blockedPairs, partitionSides } from "./partition-geometry";

@@ -1,6 +1,6 @@
 import { signal } from "@preact/signals";
 import type { Problem } from "../../engine/types";
-import type { Player } from "../../shared/playback/player";
+import type { LiveSource, Player } from "../../shared/playback/player";
 import { showNotice } from "./notice";
 
 /** An increment of a live run, as `castaway cluster --page` sends it. */
@@ -20,7 +20,7 @@ const backgroundPollMs = 250;
  * A connection to `castaway cluster`, which serves real clients. The server reports the cluster's inputs,
  * and the engine replays them to reproduce the run.
  */
-export class LiveCluster {
+export class LiveCluster implements LiveSource {
   /** Why the connection ended, "" while it is open. */
   readonly endReason = signal("");
   readonly #player: Player;

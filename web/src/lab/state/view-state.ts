@@ -1,7 +1,7 @@
 import { signal } from "@preact/signals";
 import { restoreTabs, savedTabs } from "./active-tabs";
-import { spaceTimeWindow, updateViewOptions, viewOptions } from "./frame-options";
 import { type Pane, panes } from "./tabs";
+import { spaceTimeWindow, updateViewOptions, viewOptions } from "./view-options";
 
 /** The visible pane on phones and in the presenter theme. */
 export const activePane = signal<Pane>("main");

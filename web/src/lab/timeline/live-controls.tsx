@@ -1,9 +1,8 @@
-import type { Player } from "../../shared/playback/player";
-import type { LiveCluster } from "../state/live-cluster";
+import type { LiveSource, Player } from "../../shared/playback/player";
 import { showNotice } from "../state/notice";
 
 export interface LiveProps {
-  live: LiveCluster;
+  live: LiveSource;
   player: Player;
 }
 
@@ -29,7 +28,7 @@ export function LiveStatus({ live, player }: LiveProps) {
 }
 
 /** A button that turns the live run into an editable scenario. */
-export function DetachButton({ live }: { live: LiveCluster }) {
+export function DetachButton({ live }: { live: LiveSource }) {
   return (
     <button
       type="button"

@@ -6,7 +6,7 @@ import { px } from "../../shared/geometry";
 import type { Player } from "../../shared/playback/player";
 import { useMediaQuery, useSize } from "../../shared/size";
 import { formatTime } from "../../shared/time";
-import { highlightedViolation } from "../state/spotlight";
+import { highlightedViolation } from "../state/highlighted-violation";
 import { Deferred } from "../ui/deferred";
 import { latestFrame, useFrameSelector, useTextFrame } from "../ui/frame-hooks";
 import { Memo } from "../ui/memo";

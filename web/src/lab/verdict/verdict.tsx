@@ -7,7 +7,7 @@ import { closeOverlay, overlay } from "../state/overlay";
 import { Digits } from "../ui/digits";
 import { useTextFrame } from "../ui/frame-hooks";
 import { Check, Cross, Question } from "../ui/icons";
-import { explainViolation, PropertyDefinition } from "./cause";
+import { explainViolation, PropertyDefinition } from "./violation-banner";
 
 const resultIcons: Record<VerdictResult, () => preact.JSX.Element> = {
   linearizable: Check,

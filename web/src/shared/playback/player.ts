@@ -1,8 +1,7 @@
-import { batch, signal } from "@preact/signals";
+import { batch, type ReadonlySignal, signal } from "@preact/signals";
 import type { Engine } from "../../engine/client";
 import { merge } from "../../engine/merge";
 import type { Command, Frame, MarkKind, Problem, ViewOptions } from "../../engine/types";
-import type { LiveCluster } from "../../lab/state/live-cluster";
 import { defaultSpeed, maxSpeed } from "../time";
 import { AdaptiveStep, hasKeyEvent, Pacer, type PlaybackStep } from "./pacing";
 import { RenderScheduler } from "./scheduler";
@@ -17,6 +16,18 @@ export interface SavedRun {
   heads: number[];
   /** The number of events of each branch. Runs saved by older versions don't have it. */
   counts?: number[];
+}
+
+/** A running cluster that feeds the player its run. */
+export interface LiveSource {
+  /** Why the connection ended, "" while it is open. */
+  readonly endReason: ReadonlySignal<string>;
+  /** Loads the cluster's run into the player, and reports whether that succeeded. */
+  open(): Promise<boolean>;
+  /** Sends an action, in scenario syntax, to the cluster. */
+  act(text: string): Promise<Problem | undefined>;
+  /** Disconnects, and turns the run so far into an editable scenario. */
+  detach(): Promise<void>;
 }
 
 /** A command that waits for the engine, and the callback for its result. */
@@ -66,7 +77,7 @@ export class Player {
   /** Whether restoring a saved run is taking long enough to show a progress message. */
   readonly restoring = signal(false);
   /** The live cluster that the player mirrors, or null. */
-  readonly live = signal<LiveCluster | null>(null);
+  readonly live = signal<LiveSource | null>(null);
   /** Whether the playhead tracks the live cluster's current time. */
   readonly atLiveEdge = signal(false);
   /** Decides which panel shows a new frame when. */
@@ -120,7 +131,7 @@ export class Player {
   }
 
   /** Like open, but starts from the first update of a live cluster and tracks its current time. */
-  async openLive(live: LiveCluster, text: string, hash: string): Promise<Problem | undefined> {
+  async openLive(live: LiveSource, text: string, hash: string): Promise<Problem | undefined> {
     const problem = await this.#openRun({ kind: "follow", text, hash, seekToEnd: true });
     if (problem) return problem;
     this.live.value = live;
@@ -157,7 +168,7 @@ export class Player {
     this.#startTime = frame?.start ?? 0;
     this.#endTime = frame?.end ?? Number.POSITIVE_INFINITY;
     this.#lastScenario = (command.kind === "open" ? command.text : frame?.scenario) ?? "";
-    // Carry the frame options over to the new run.
+    // Carry the view options over to the new run.
     if (this.#viewOptions) void this.setView(this.#viewOptions);
     return undefined;
   }

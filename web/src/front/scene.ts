@@ -1,5 +1,17 @@
-import type { FigureMember } from "../shared/figure/frame";
-import type { Scene } from "./demo";
+import type { FigureFrame, FigureMember } from "../shared/figure/frame";
+import type { LastSwaps } from "./clients";
+import type { Sentence, StrandedEntry } from "./narrator";
+
+/** What the front page shows. */
+export interface Scene {
+  frame: FigureFrame;
+  isolated: readonly number[];
+  /** The leader among the connected members, 0 for none. */
+  leader: number;
+  stranded: StrandedEntry | undefined;
+  sentence: Sentence;
+  lastSwaps: LastSwaps;
+}
 
 const initialValue = "17";
 

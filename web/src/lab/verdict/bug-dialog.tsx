@@ -11,7 +11,7 @@ import { closeOverlay, overlay } from "../state/overlay";
 import { useTextFrame } from "../ui/frame-hooks";
 import { Cross } from "../ui/icons";
 import { bugSearch } from "./bug-search";
-import { explainViolation, PropertyDefinition, useNarrative } from "./cause";
+import { explainViolation, PropertyDefinition, useNarrative } from "./violation-banner";
 
 /** A button with the planted bug or the progress of the search. It opens the list of known bugs. */
 export function BugPill({ frame }: { frame: Frame }) {

@@ -2,7 +2,7 @@ import type { RefObject } from "preact";
 import { useCallback, useState } from "preact/hooks";
 import type { Point } from "../../shared/geometry";
 import type { Player } from "../../shared/playback/player";
-import { inspectMember } from "../state/frame-options";
+import { inspectMember } from "../state/view-options";
 import type { MenuItem } from "./menu-items";
 import { type MenuTarget, TargetMenu } from "./target-menu";
 

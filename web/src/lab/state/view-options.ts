@@ -12,7 +12,7 @@ export const viewOptions = signal<Omit<ViewOptions, "until">>({
   window: 0,
 });
 
-/** Updates some frame options. Subscribers are only notified if a value changes. */
+/** Updates some view options. Subscribers are only notified if a value changes. */
 export function updateViewOptions(change: Partial<typeof viewOptions.value>): void {
   const next = { ...viewOptions.peek(), ...change };
   const same = (Object.keys(next) as (keyof typeof next)[]).every(
