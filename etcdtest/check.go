@@ -29,7 +29,7 @@ func (c *Cluster) judge() error {
 	history := c.recorder.record()
 	options, err := linearize.Options{}, error(nil)
 	c.cluster.Look(func(w *raftsim.World) {
-		options.Applied = w.AppliedLog()
+		options.Applied = w.Record().AppliedLog()
 		if v := check.Run(w); v.Result != linearize.Linearizable && w.Excuse() == "" {
 			err = errors.New(v.Reason())
 		}

@@ -27,7 +27,7 @@ func (idleRaft) Stop()                                      {}
 // One test binary can import all three runners, and the same flag selects the seed of each.
 func TestSharedFlags(t *testing.T) {
 	if *allRunners {
-		t.Run("simtest", func(t *testing.T) { simtest.Run(t, func(uint64) raftsim.Config { return raftsim.Default(3) }) })
+		t.Run("simtest", func(t *testing.T) { simtest.Run(t, func(uint64) raftsim.Config { return raftsim.DefaultConfig(3) }) })
 		t.Run("etcdtest", func(t *testing.T) { etcdtest.Run(t, func(*testing.T, *etcdtest.Cluster) {}) })
 		t.Run("rafttest", func(t *testing.T) { rafttest.Run(t, func(*rafttest.Node) rafttest.Raft { return idleRaft{} }) })
 		return

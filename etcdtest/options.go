@@ -40,12 +40,12 @@ func (s *settings) config() raftsim.Config {
 	case s.scenario != nil:
 		return s.scenario.Config()
 	case s.members == 0 && !s.faults: // a single member that is as fast as possible
-		c := raftsim.Default(1)
+		c := raftsim.DefaultConfig(1)
 		c.Network.Latency = action.Latency{Range: unit.Range{Min: action.MinLatency, Max: action.MinLatency}}
 		c.Disk = raftsim.Disk{}
 		return c
 	}
-	c := raftsim.Default(cmp.Or(s.members, 3))
+	c := raftsim.DefaultConfig(cmp.Or(s.members, 3))
 	c.Seed = s.seed
 	return c
 }

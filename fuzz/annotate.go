@@ -61,7 +61,7 @@ func (c *Case) annotate() (s annotations) {
 	s.notes = make([][]string, len(schedule))
 	c.Replay(func(w *raftsim.World) {
 		done := 0 // actions so far: each takes one step, before the other events of its time
-		for next, ok := w.Next(); ok && next <= c.Length; next, ok = w.Next() {
+		for next, ok := w.NextStepTime(); ok && next <= c.Length; next, ok = w.NextStepTime() {
 			if done < len(schedule) && schedule[done].At == next {
 				s.add(done, noteBefore(w, schedule[done].Action))
 				done++

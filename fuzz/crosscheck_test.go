@@ -37,7 +37,7 @@ func TestCheckersAgreeOnMutatedHistories(t *testing.T) {
 		rng := generate.NewSource(seed)
 		for range 20 {
 			h := mutateHistory(w.History(), rng)
-			for _, log := range [][]linearize.AppliedEntry{nil, w.AppliedLog()} {
+			for _, log := range [][]linearize.AppliedEntry{nil, w.Record().AppliedLog()} {
 				main := kvcheck.Check(h, linearize.Options{Applied: log})
 				switch check := crosscheck.Run(h, main.Result); check.Agreement() {
 				case crosscheck.Disagreed:

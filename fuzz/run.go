@@ -111,7 +111,7 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 		observer.Attach(w)
 	}
 	resting, steps := false, 0
-	for next, ok := w.Next(); ok && next <= c.Length && !resting; next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next <= c.Length && !resting; next, ok = w.NextStepTime() {
 		if steps++; stop != nil && steps%stopEvery == 0 && stop() {
 			return Outcome{}, ErrStopped
 		}
@@ -154,7 +154,7 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 
 // recordEnd records how far a run got, and adds the faults of its adversary, if any, to its case.
 func (o *Outcome) recordEnd(w *raftsim.World, c *Case, observer Observer) {
-	o.At, o.Events, o.Hash, o.Operations = w.Now(), w.Count(), w.Hash(), w.Ops()
+	o.At, o.Events, o.Hash, o.Operations = w.Now(), w.Steps(), w.Hash(), w.NumOps()
 	if observer != nil {
 		c.Config.Schedule = slices.Clone(w.Config().Schedule)
 	}
@@ -191,7 +191,7 @@ func (o *Outcome) judge(w *raftsim.World) *check.Verdict {
 
 // checkHistory runs the main checker on the whole history.
 func checkHistory(w *raftsim.World) *check.Verdict {
-	v := check.RunUntil(w, w.Stamps()+1, linearize.Options{Steps: judgeSteps})
+	v := check.RunUntil(w, w.Record().LogicalTime()+1, linearize.Options{Steps: judgeSteps})
 	return &v
 }
 
@@ -239,7 +239,7 @@ func (o *Outcome) crossCheck(w *raftsim.World, verdict *check.Verdict) {
 	if verdict == nil {
 		verdict = checkHistory(w)
 	}
-	end := w.Stamps() + 1
+	end := w.Record().LogicalTime() + 1
 	c := check.CrossCheck(w, end, verdict.Store.Result)
 	if o.Agreement = c.Agreement(); o.Agreement == crosscheck.Disagreed {
 		o.Property, o.Detail, o.Excuse = CheckersAgree, c.String(), ""

@@ -13,7 +13,7 @@ import (
 // whenConfig returns a run in which the leader crashes as soon as the third put is committed, and
 // the next leader is cut off as soon as it is elected.
 func whenConfig() Config {
-	c := Default(5)
+	c := DefaultConfig(5)
 	c.Clients = []Client{{Name: "you", Manual: true, Timeout: unit.Second}}
 	committed := action.Pattern{Event: "entry-committed", Of: "put", On: "a"}
 	c.Schedule = []action.Scheduled{
@@ -38,21 +38,21 @@ func TestWhen(t *testing.T) {
 			switch {
 			case e.Kind == trace.EntryApplied && isPut && e.First:
 				if committed++; committed == 3 {
-					crashed = w.Count() + 1
+					crashed = w.Steps() + 1
 				}
-			case e.Kind == trace.MemberCrashed && w.Count() != crashed:
-				t.Errorf("the crash is event %d, not %d", w.Count(), crashed)
+			case e.Kind == trace.MemberCrashed && w.Steps() != crashed:
+				t.Errorf("the crash is event %d, not %d", w.Steps(), crashed)
 			case e.Kind == trace.RoleChanged && crashed > 0 && w.Leader() == e.Member && elected == 0:
-				elected = w.Count()
+				elected = w.Steps()
 			case e.Kind == trace.ActionDone && strings.HasPrefix(e.Action.String(), "cut"):
-				cut = w.Count()
+				cut = w.Steps()
 			}
 		}
 	}
 	if crashed == 0 || elected == 0 || cut != elected+1 {
 		t.Errorf("crash at %d, election at %d, cut at %d", crashed, elected, cut)
 	}
-	if list := w.Awaited(); len(list) != 1 || list[0].Event != "settled" {
+	if list := w.PendingTriggers(); len(list) != 1 || list[0].Event != "settled" {
 		t.Errorf("still waiting: %v", list)
 	}
 	if err := w.Do(action.Settle{Within: 5 * unit.Second}); err != nil {
@@ -91,7 +91,7 @@ func TestWhenReplays(t *testing.T) {
 	byHand.RunUntil(6 * unit.Second)
 	again := newWorld(t, byHand.Config())
 	again.RunUntil(6 * unit.Second)
-	if again.Hash() != byHand.Hash() || len(again.Awaited()) != 1 {
+	if again.Hash() != byHand.Hash() || len(again.PendingTriggers()) != 1 {
 		t.Error("the schedule that Do leaves behind is another run")
 	}
 }
@@ -126,7 +126,7 @@ func TestWhenValidates(t *testing.T) {
 
 // The story says why an action has no effect.
 func TestWithoutEffect(t *testing.T) {
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Clients = []Client{{Name: "you", Manual: true, Timeout: unit.Second}}
 	for i, a := range []action.Action{
 		action.Timeout{Member: 1},

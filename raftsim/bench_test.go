@@ -10,7 +10,7 @@ import (
 
 // idle returns an idle cluster of five members, one second after its start.
 func idle(b *testing.B) *World {
-	w := newWorld(b, Default(5))
+	w := newWorld(b, DefaultConfig(5))
 	w.RunUntil(unit.Second)
 	return w
 }
@@ -28,7 +28,7 @@ func BenchmarkIdle(b *testing.B) {
 
 // busy returns a cluster of five members with ten clients that put as fast as they can.
 func busy(b *testing.B) *World {
-	c := Default(5)
+	c := DefaultConfig(5)
 	for i := range 10 {
 		c.Clients = append(c.Clients, Client{Name: fmt.Sprint(i), Timeout: unit.Second, Workload: &putter{key: fmt.Sprint("k", i)}})
 	}
@@ -43,8 +43,8 @@ func BenchmarkBusy(b *testing.B) {
 	for b.Loop() {
 		w := busy(b)
 		w.RunUntil(2 * unit.Second)
-		events += w.Count()
-		ops += w.Ops()
+		events += w.Steps()
+		ops += w.NumOps()
 	}
 	b.ReportMetric(float64(events)/b.Elapsed().Seconds(), "events/s")
 	b.ReportMetric(float64(ops)/b.Elapsed().Seconds(), "ops/s")
@@ -63,8 +63,8 @@ func BenchmarkFaults(b *testing.B) {
 		if w.Violation() != nil {
 			b.Fatal(w.Violation())
 		}
-		events += w.Count()
-		ops += w.Ops()
+		events += w.Steps()
+		ops += w.NumOps()
 	}
 	runs := float64(length/unit.Second) * float64(b.N)
 	b.ReportMetric(runs/b.Elapsed().Seconds(), "sim-s/s")
@@ -75,7 +75,7 @@ func BenchmarkFaults(b *testing.B) {
 // faulty returns a long run with five faults or repairs per second.
 func faulty(seed uint64, length unit.Time) Config {
 	roll := seededDice(seed)
-	c := Default(5)
+	c := DefaultConfig(5)
 	c.Seed = seed
 	c.Options.LeaseRead = true
 	c.Clocks = Clocks{Offset: unit.Second, Drift: 1000}
@@ -93,7 +93,7 @@ func faulty(seed uint64, length unit.Time) Config {
 
 // large returns a world whose members have 10,000 keys and as many log entries.
 func large(b *testing.B) *World {
-	c := Default(5)
+	c := DefaultConfig(5)
 	c.Snapshots.Every = 0
 	for i := range 8 {
 		c.Clients = append(c.Clients, Client{Name: fmt.Sprint(i), Timeout: unit.Second, Workload: &filler{prefix: fmt.Sprint("k", i, "/")}})

@@ -112,7 +112,7 @@ func (w *World) violate(property string, members []raft.ID, format string, args 
 	if w.violation != nil {
 		return
 	}
-	w.violation = &trace.Violation{Property: property, Members: members, Detail: fmt.Sprintf(format, args...), Time: w.now, Count: w.count, Excuse: w.excuse}
+	w.violation = &trace.Violation{Property: property, Members: members, Detail: fmt.Sprintf(format, args...), Time: w.now, Step: w.steps, Excuse: w.excuse}
 	e := trace.Event{Kind: trace.PropertyViolated, Err: w.violation}
 	if len(members) > 0 {
 		e.Member = members[0]
@@ -329,7 +329,7 @@ func (w *World) checkApplied(h *host, a *replica.AppliedEntry) {
 		return
 	}
 	c.applied.Append(d.Sum())
-	w.noteApplied(a)
+	w.record.Apply(a, opOfTicket(a.Ticket), w.now, w.steps)
 	if a.Members != nil {
 		w.noteRemoved(c.members, a)
 		c.members = *a.Members
@@ -339,7 +339,6 @@ func (w *World) checkApplied(h *host, a *replica.AppliedEntry) {
 	if r, ok := a.Request.(kv.AlarmRequest); ok && r.Action == kv.RaiseAlarm && a.Err == nil {
 		w.emit(trace.Event{Kind: trace.AlarmRaised, Member: raft.ID(r.Member), Term: a.Position.Term, Index: a.Position.Index, Request: r})
 	}
-	w.noteEffect(a)
 }
 
 // checkTolerance: ToleranceIsKept, during a membership change the cluster survives as many

@@ -93,7 +93,7 @@ func (w *World) checkResponses() {
 }
 
 func (w *World) formatPending(p pendingRequest) string {
-	op := w.ops.At(p.attempt.op())
+	op := w.record.Op(p.attempt.op())
 	return fmt.Sprintf("%s has not responded to the request of client %s at %v: %v",
 		raft.Name(p.member), op.Name, op.Called, op.Request)
 }

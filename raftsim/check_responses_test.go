@@ -49,7 +49,7 @@ func TestResponsivenessFindsDroppedRequests(t *testing.T) {
 		raft.KindForwardProposal: kv.PutRequest{Key: "k"},
 		raft.KindReadIndexReply:  kv.LeaseKeepAliveRequest{ID: 1},
 	} {
-		c := Default(3)
+		c := DefaultConfig(3)
 		c.Core = func(c raft.Config, base raft.Base, tail []raft.Record, i raft.Incarnation) (replica.Core, error) {
 			n, err := raft.Restore(c, base, tail, i)
 			return deafCore{n, kind}, err
@@ -62,12 +62,12 @@ func TestResponsivenessFindsDroppedRequests(t *testing.T) {
 
 // Impatient clients and a long backlog are no violation.
 func TestResponsivenessAcceptsSlowClusters(t *testing.T) {
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Batch, c.Snapshots.Every = 1, 0
 	c.Network.Latency.Range = unit.Range{Min: 100 * unit.Millisecond, Max: 100 * unit.Millisecond}
 	c.Timing.Election = unit.Range{Min: 300 * unit.Millisecond, Max: 400 * unit.Millisecond}
 	w := runBursts(t, c, 1000, unit.Millisecond, kv.PutRequest{Key: "k"})
-	last := w.Op(w.OpOfEffect(w.Effects() - 1))
+	last := w.Op(w.Record().OpOfEffect(w.Record().NumEffects() - 1))
 	if waited := last.Effect.At - last.Called; waited < maxResponseRounds*c.responseRound() {
 		t.Errorf("a backlog of %v is too short for this test", waited)
 	}
@@ -79,7 +79,7 @@ func TestResponsivenessAcceptsSlowClusters(t *testing.T) {
 // A keep-alive between the expiry of a lease and its revocation waits, and then finds no lease.
 func TestKeepAliveOfExpiredLease(t *testing.T) {
 	for _, member := range []action.Target{1, 2} {
-		c := Default(3)
+		c := DefaultConfig(3)
 		c.Disk.Sync = unit.Range{Min: 45 * unit.Millisecond, Max: 45 * unit.Millisecond}
 		c.Clients = []Client{{Name: "A", Manual: true, Timeout: 140 * unit.Millisecond}}
 		c.Schedule = []action.Scheduled{{At: 0, Action: action.Timeout{Member: 1}}}
@@ -88,11 +88,11 @@ func TestKeepAliveOfExpiredLease(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.Run(unit.Second)
-		if _, err := w.Ask("A", 1, kv.LeaseGrantRequest{ID: 7, TTL: 1}); err != nil {
+		if _, err := w.Send("A", 1, kv.LeaseGrantRequest{ID: 7, TTL: 1}); err != nil {
 			t.Fatal(err)
 		}
 		w.Run(unit.Second)
-		response, err := w.Ask("A", member, kv.LeaseKeepAliveRequest{ID: 7})
+		response, err := w.Send("A", member, kv.LeaseKeepAliveRequest{ID: 7})
 		if err != nil || response.(kv.LeaseKeepAliveResponse).TTL != 0 {
 			t.Errorf("at %v: %v, %v", member, response, err)
 		}

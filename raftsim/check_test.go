@@ -10,7 +10,7 @@ import (
 // A leader must have all entries that were committed in earlier terms. That is not required of
 // a leader of an old term whose votes arrive late, because it can't commit anything.
 func TestLateLeader(t *testing.T) {
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Workload: &putter{key: "k"}}}
 	w := newWorld(t, c)
 	w.RunUntil(unit.Second)

@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
@@ -92,7 +93,7 @@ func (w *World) newClient(i int) client {
 	}
 	c.endpoint = raft.ID(1 + w.rng.Choose(c.key(random.Endpoint, i), uint64(w.config.Members)))
 	if config.Watch != nil {
-		c.watcher = watcher{watch: config.Watch, entry: config.Entry, next: config.Watch.Start}
+		c.watcher = watcher{watch: config.Watch, entry: config.Endpoint, next: config.Watch.Start}
 		w.watchLater(i, w.rng.Duration(c.key(random.ThinkTime, i), config.Think))
 		return c
 	}
@@ -168,22 +169,19 @@ func (w *World) memberFor(c *client, t action.Target) raft.ID {
 // invoke starts an operation.
 func (w *World) invoke(i int, entry action.Target, request kv.Request, byHand bool) {
 	c := &w.clients[i]
-	c.op, c.entry, c.byHand = w.ops.Len(), entry, byHand
-	w.ops.Append(Op{
-		Operation: linearize.Operation{Client: i, Call: w.stamp(), Request: request, Outcome: linearize.Unknown},
-		Name:      w.config.Clients[i].Name, Called: w.now,
-	})
+	c.op = w.record.BeginOp(i, w.config.Clients[i].Name, request, w.now)
+	c.entry, c.byHand = entry, byHand
 	w.sendRequest(i, trace.OpInvoked)
 }
 
 // sendRequest sends the request of the client's current operation.
 func (w *World) sendRequest(i int, kind trace.Kind) {
 	c := &w.clients[i]
-	op := w.ops.At(c.op)
+	op := w.record.Op(c.op)
 	e := trace.Event{Kind: kind, Client: op.Name, Op: c.op, Request: op.Request, Cause: op.Cause, Err: op.Err}
 	op.Member, op.Cause, op.Err = w.memberFor(c, c.entry), trace.NoCause, nil
 	e.Member = op.Member
-	w.ops.Set(c.op, op)
+	w.record.SetOp(c.op, op)
 	w.emit(e)
 	w.sendToMember(c, op.Member, scheduledEvent{kind: doArrive, client: i, number: uint64(newAttempt(c.op, op.Retries))})
 	w.set(&c.timer, w.now+w.config.Clients[i].Timeout, scheduledEvent{kind: doTimeout, client: i})
@@ -217,17 +215,10 @@ func (w *World) handleClientEvent(h scheduledEvent) {
 	}
 }
 
-// stamp returns the next logical timestamp. Stamps order calls, returns and everything else
-// that clients observe.
-func (w *World) stamp() int64 {
-	w.stamps++
-	return w.stamps
-}
-
 // arrive delivers a request to its member.
 func (w *World) arrive(x scheduledEvent) {
 	a := attempt(x.number)
-	h, op := w.host(x.member), w.ops.At(a.op())
+	h, op := w.host(x.member), w.record.Op(a.op())
 	if h.replica != nil && w.isUnderWay(x.client, a) {
 		w.clients[x.client].arrived = true
 	}
@@ -249,7 +240,7 @@ func (w *World) arrive(x scheduledEvent) {
 
 // isUnderWay reports whether a client still waits for the result of an attempt.
 func (w *World) isUnderWay(client int, a attempt) bool {
-	return w.clients[client].op == a.op() && w.ops.At(a.op()).Retries == a.retries()
+	return w.clients[client].op == a.op() && w.record.Op(a.op()).Retries == a.retries()
 }
 
 // sendReply sends a member's reply to the client.
@@ -261,7 +252,7 @@ func (w *World) sendReply(member raft.ID, r replica.Reply) {
 	a := attempt(r.Ticket - 1)
 	w.responses.remove(a)
 	x := scheduledEvent{
-		kind: doReply, client: w.ops.At(a.op()).Client, incarnation: w.host(member).incarnation, number: uint64(a), reply: &reply{r.Response, r.Err},
+		kind: doReply, client: w.record.Op(a.op()).Client, incarnation: w.host(member).incarnation, number: uint64(a), reply: &reply{r.Response, r.Err},
 	}
 	w.sendToClient(member, x)
 	w.editAnswer(&w.clients[x.client], a)
@@ -274,7 +265,7 @@ func (w *World) breakConnections(id raft.ID) {
 		if c.op < 0 || !c.arrived {
 			continue
 		}
-		if op := w.ops.At(c.op); op.Member == id {
+		if op := w.record.Op(c.op); op.Member == id {
 			w.sendToClient(id, scheduledEvent{kind: doBreak, client: i, number: uint64(newAttempt(c.op, op.Retries))})
 		}
 	}
@@ -286,7 +277,7 @@ func (w *World) receiveReply(h scheduledEvent) {
 		return
 	}
 	number := attempt(h.number).op()
-	op := w.ops.At(number)
+	op := w.record.Op(number)
 	e := trace.Event{Kind: trace.OpCompleted, Member: h.from, Client: op.Name, Op: number, Request: op.Request, Sent: h.sent}
 	op.Outcome, op.Response, op.Err, op.Incarnation = linearize.Answered, h.reply.response, h.reply.err, uint64(h.incarnation)
 	if op.Err != nil {
@@ -302,7 +293,7 @@ func (w *World) receiveReply(h scheduledEvent) {
 }
 
 // follow queues the requests that follow an answer, before all other waiting requests.
-func (w *World) follow(c *client, op Op) {
+func (w *World) follow(c *client, op record.Op) {
 	for i, request := range c.manual.FollowUps(op.Response) {
 		c.waiting = slices.Insert(c.waiting, i, action.Invoke{Client: op.Name, Member: c.entry, Request: request})
 	}
@@ -317,7 +308,7 @@ func (w *World) connectionBroken(h scheduledEvent) {
 
 // endUnanswered ends an attempt without a reply.
 func (w *World) endUnanswered(number int, cause trace.Cause) {
-	op := w.ops.At(number)
+	op := w.record.Op(number)
 	op.Outcome, op.Cause, op.Err = linearize.Unknown, cause, nil
 	w.conclude(number, op, trace.Event{
 		Kind: trace.OpUnknown, Member: op.Member, Client: op.Name, Op: number, Request: op.Request, Cause: cause,
@@ -325,7 +316,7 @@ func (w *World) endUnanswered(number int, cause trace.Cause) {
 }
 
 // conclude ends an attempt. It finishes the operation or schedules a retry.
-func (w *World) conclude(number int, op Op, e trace.Event) {
+func (w *World) conclude(number int, op record.Op, e trace.Event) {
 	c := &w.clients[op.Client]
 	c.timer.due, c.arrived = never, false
 	w.chooseEndpoint(c, op)
@@ -333,8 +324,7 @@ func (w *World) conclude(number int, op Op, e trace.Event) {
 		w.retryLater(number, op)
 		return
 	}
-	op.Return, op.Returned, op.Ended = w.stamp(), w.now, true
-	w.ops.Set(number, op)
+	w.record.EndOp(number, &op, w.now)
 	w.emit(e)
 	c.op, c.done = -1, number+1
 	if !c.byHand {
@@ -364,14 +354,14 @@ func (w *World) invokeWaiting(i int) bool {
 	return true
 }
 
-func (w *World) mayRetry(op Op) bool {
+func (w *World) mayRetry(op record.Op) bool {
 	return op.Retries < w.config.Clients[op.Client].Retries && isTransient(op) &&
 		w.config.Rules.Client.MayRetry(op.Request, op.Outcome)
 }
 
 // isTransient reports whether another attempt can have a different result. An error from the
 // store itself is final.
-func isTransient(op Op) bool {
+func isTransient(op record.Op) bool {
 	var notLeader *replica.NotLeaderError
 	return op.Outcome == linearize.Unknown || errors.Is(op.Err, ErrConnectionRefused) || errors.As(op.Err, &notLeader) ||
 		errors.Is(op.Err, kv.ErrNoLeader) || errors.Is(op.Err, kv.ErrLeaderChanged) ||
@@ -379,17 +369,17 @@ func isTransient(op Op) bool {
 }
 
 // retryLater schedules another attempt of the current operation.
-func (w *World) retryLater(number int, op Op) {
+func (w *World) retryLater(number int, op record.Op) {
 	w.clients[op.Client].backingOff = true
 	op.Retries++
 	op.Outcome = linearize.Unknown
-	w.ops.Set(number, op)
+	w.record.SetOp(number, op)
 	w.queue.add(w.now+pauseAfter(op.Retries-1), scheduledEvent{kind: doRetry, client: op.Client})
 }
 
 // chooseEndpoint selects the leader that a refusal named, or the next member if there was no
 // reply.
-func (w *World) chooseEndpoint(c *client, op Op) {
+func (w *World) chooseEndpoint(c *client, op record.Op) {
 	if c.entry != 0 || op.Outcome == linearize.Answered {
 		return
 	}

@@ -24,11 +24,11 @@ type Client struct {
 	Watch *action.Watch
 	// Manual clients only do what the schedule says.
 	Manual bool
-	// Entry is the member to which the client sends its requests. With AnyMember it starts with
+	// Endpoint is the member to which the client sends its requests. With AnyMember it starts with
 	// a random one, follows refusals to the leader, and tries the next member if there is no
 	// reply. With Leader it chooses the current leader for each request, or any member that
 	// is up if there is no leader.
-	Entry action.Target
+	Endpoint action.Target
 	// Think is the pause between a reply and the client's next turn. For a watcher, it is the
 	// time to process one response.
 	Think unit.Range
@@ -98,8 +98,8 @@ func (x *Client) validate(c *Config) error {
 	if x.Retries < 0 || x.Retries > maxRetries {
 		return fmt.Errorf("retries: %d is not between 0 and %d", x.Retries, maxRetries)
 	}
-	if x.Entry != action.AnyMember {
-		if err := x.Entry.Validate(c.Scope()); err != nil {
+	if x.Endpoint != action.AnyMember {
+		if err := x.Endpoint.Validate(c.Scope()); err != nil {
 			return fmt.Errorf("entry: %w", err)
 		}
 	}

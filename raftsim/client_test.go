@@ -14,7 +14,7 @@ import (
 
 // impatient returns a run whose client stops waiting before most answers can arrive.
 func impatient() Config {
-	c := Default(1)
+	c := DefaultConfig(1)
 	c.Network.Latency.Range = unit.Range{Min: unit.Millisecond, Max: 100 * unit.Millisecond}
 	c.Clients = []Client{{Name: "you", Timeout: 10 * unit.Millisecond, Manual: true}}
 	for i := range 50 {
@@ -29,7 +29,7 @@ func impatient() Config {
 func TestConnectionsAreInOrder(t *testing.T) {
 	w := newWorld(t, impatient())
 	arrived, invoked, ended := -1, -1, -1
-	for next, ok := w.Next(); ok && next < 3*unit.Second; next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next < 3*unit.Second; next, ok = w.NextStepTime() {
 		w.Step()
 		for _, e := range w.Events() {
 			switch e.Kind {
@@ -64,7 +64,7 @@ func TestBusyClient(t *testing.T) {
 	}
 	w := newWorld(t, c)
 	skipped := 0
-	for next, ok := w.Next(); ok && next <= unit.Second; next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next <= unit.Second; next, ok = w.NextStepTime() {
 		w.Step()
 		for _, e := range w.Events() {
 			if e.Kind == trace.ActionSkipped && e.Cause == trace.CauseBusy {
@@ -80,7 +80,7 @@ func TestBusyClient(t *testing.T) {
 // Manual requests do not disturb the client's workload: it has at most one scheduled turn, and
 // time-outs do not accumulate in the queue.
 func TestOneThoughtAtATime(t *testing.T) {
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Clients = []Client{{Name: "a", Timeout: 10 * unit.Second, Think: unit.Range{Min: 0, Max: 200 * unit.Millisecond}, Workload: &putter{key: "k"}}}
 	for i := range 100 {
 		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Second + unit.Time(i)*20*unit.Millisecond, Action: action.Invoke{Client: "a", Member: action.Leader, Request: read("k"), Then: nil, Ranged: false, JSON: false}})
@@ -108,7 +108,7 @@ func TestOneThoughtAtATime(t *testing.T) {
 // A request to a stopped member had no effect. If the member crashes after the request has
 // arrived, the outcome is unknown.
 func TestRequestsToTheFallen(t *testing.T) {
-	c := Default(1)
+	c := DefaultConfig(1)
 	c.Network.Latency.Range = unit.Range{Min: 2 * unit.Millisecond, Max: 2 * unit.Millisecond}
 	c.Clients = []Client{{Name: "a", Timeout: 5 * unit.Second, Manual: true}, {Name: "b", Timeout: 5 * unit.Second, Manual: true}}
 	c.Schedule = []action.Scheduled{
@@ -129,7 +129,7 @@ func TestRequestsToTheFallen(t *testing.T) {
 
 // A request to a paused member waits. If the member crashes, the connection breaks.
 func TestRequestsToThePaused(t *testing.T) {
-	c := Default(1)
+	c := DefaultConfig(1)
 	c.Clients = []Client{
 		{Name: "a", Timeout: 5 * unit.Second, Manual: true},
 		{Name: "w", Timeout: 5 * unit.Second, Watch: &action.Watch{Span: kv.Prefix("")}, Think: unit.Range{Min: 1100 * unit.Millisecond, Max: 1100 * unit.Millisecond}},
@@ -151,10 +151,10 @@ func TestRequestsToThePaused(t *testing.T) {
 	if op := w.Op(1); op.Outcome != linearize.Unknown || op.Cause != trace.CauseConnection || op.Effect.Applied {
 		t.Errorf("asked before the paused member crashes: %+v", op)
 	}
-	if d := w.Deliveries()[0]; d.At < 2*unit.Second {
+	if d := w.Record().Deliveries().Slice()[0]; d.At < 2*unit.Second {
 		t.Errorf("it hears from a paused member: %+v", d)
 	}
-	if s := w.Streams()[0]; s.Cause != trace.CauseConnection {
+	if s := w.Record().Streams().Slice()[0]; s.Cause != trace.CauseConnection {
 		t.Errorf("the stream to the member that crashes: %+v", s)
 	}
 }

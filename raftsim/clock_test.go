@@ -58,7 +58,7 @@ func firstLeader(t *testing.T, w *World) raft.ID {
 // A member whose clock is twice as fast campaigns in half the time.
 func TestFastClockCampaignsFirst(t *testing.T) {
 	for seed := range uint64(20) {
-		c := Default(3)
+		c := DefaultConfig(3)
 		c.Seed = seed
 		c.Schedule = []action.Scheduled{{At: 0, Action: action.ClockRate{Member: 2, Rate: action.MaxDrift}}}
 		if got := firstLeader(t, newWorld(t, c)); got != 2 {
@@ -70,7 +70,7 @@ func TestFastClockCampaignsFirst(t *testing.T) {
 // A manual time-out, and a jump of the clock, start an election immediately.
 func TestTimeOutNow(t *testing.T) {
 	for _, a := range []action.Action{action.Timeout{Member: 3}, action.ClockJump{Member: 3, By: unit.Second}} {
-		c := Default(3)
+		c := DefaultConfig(3)
 		c.Options = raft.PaperOptions()
 		c.Schedule = []action.Scheduled{{At: unit.Second, Action: a}}
 		w := newWorld(t, c)
@@ -85,7 +85,7 @@ func TestTimeOutNow(t *testing.T) {
 
 // Messages to a paused member wait and are not lost. Its clock continues.
 func TestPause(t *testing.T) {
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Clients = []Client{{Name: "a", Timeout: 5 * unit.Second, Workload: &putter{key: "k"}}}
 	w := newWorld(t, c)
 	leader := firstLeader(t, w)
@@ -114,7 +114,7 @@ func TestDriftBeyondTheModel(t *testing.T) {
 		lease, beyond bool
 		want          trace.Kind
 	}{{false, false, trace.ActionDone}, {true, false, trace.ActionSkipped}, {true, true, trace.BeyondModel}} {
-		c := Default(3)
+		c := DefaultConfig(3)
 		c.Options.LeaseRead, c.BeyondModel = test.lease, test.beyond
 		c.Clocks.Drift = 1000
 		c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.ClockRate{Member: 1, Rate: -400_000}}}

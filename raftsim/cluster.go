@@ -7,32 +7,9 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/cow"
 	"github.com/castaway-kv/castaway/internal/mix"
-	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/trace"
-	"github.com/castaway-kv/castaway/raftsim/unit"
 )
-
-// This file is about operators who start a new cluster from the remains of an old one. From then
-// on, the world checks the new cluster. The other members are left behind: they can still run,
-// and even elect a leader among themselves, but no message passes between the two clusters.
-
-// loss is a part of the applied log that a new cluster does not have.
-type loss struct {
-	// from and to are the first lost record and the one after the last.
-	from, to int
-	// stamp is the number of stamps at that time.
-	stamp int64
-	at    unit.Time
-}
-
-// FirstLoss returns the stamp and the time at which a new cluster first lost a part of the applied log, or 0.
-func (w *World) FirstLoss() (stamp int64, at unit.Time) {
-	if len(w.losses) == 0 {
-		return 0, 0
-	}
-	return w.losses[0].stamp, w.losses[0].at
-}
 
 // leftBehind reports whether a member belongs to a former cluster.
 func (w *World) leftBehind(h *host) bool { return h.cluster != w.cluster }
@@ -52,10 +29,10 @@ func (w *World) foundCluster(members raft.Configuration, kept raft.Index) {
 	for n := w.host(first).offline; w.checks.applied.Len() < int(n.Snapshot().Last.Index); {
 		w.checks.applied.Append(0) // the former cluster has applied it
 	}
-	gone := w.loseAfter(kept)
+	gone := w.record.DiscardAfter(kept, w.now)
 	w.emit(trace.Event{Kind: trace.ClusterCreated, Member: first, Index: kept, N: uint64(len(gone)), Members: &members})
 	for _, number := range gone {
-		op := w.ops.At(number)
+		op := w.record.Op(number)
 		w.emit(trace.Event{Kind: trace.OpLost, Member: first, Client: op.Name, Op: number, Request: op.Request})
 	}
 	if kept < before {
@@ -77,18 +54,6 @@ func (w *World) foundCluster(members raft.Configuration, kept raft.Index) {
 func (w *World) goesOn(h *host) {
 	w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s leads members that were left behind, so that there is more than one cluster", raft.Name(h.id)))
 	w.emit(trace.Event{Kind: trace.ClusterSplit, Member: h.id, Term: h.term})
-}
-
-// lastKept returns the last record of the applied log before record n that no new cluster has lost, or
-// −1.
-func (w *World) lastKept(n int) int {
-	i := n - 1
-	for k := len(w.losses) - 1; k >= 0; k-- {
-		if x := &w.losses[k]; x.from <= i && i < x.to {
-			i = x.from - 1
-		}
-	}
-	return i
 }
 
 // commonWith returns the last index up to which the log of a stopped member agrees with the committed
@@ -118,29 +83,4 @@ func (c *checks) continueWith(kept raft.Index, members raft.Configuration) {
 	c.saved = slices.DeleteFunc(c.saved, func(s savedState) bool { return s.index > kept })
 	c.leaders, c.seen, c.term = nil, cow.List[[]termDigest]{}, 0
 	c.members, c.settled = members, members
-}
-
-// loseAfter marks the effects of all entries after kept as lost. It returns the operations whose
-// changes had been acknowledged.
-func (w *World) loseAfter(kept raft.Index) (gone []int) {
-	n := w.log.Len()
-	from := n
-	for i := w.lastKept(n); i >= 0 && raft.Index(w.log.At(i).Index) > kept; i = w.lastKept(i) {
-		from = i
-	}
-	if from < n {
-		w.losses = append(slices.Clip(w.losses), loss{from, n, w.stamps, w.now})
-	}
-	for i := range w.ops.Len() {
-		op := w.ops.At(i)
-		if !op.Effect.Applied || op.Effect.Lost || op.Effect.Index <= kept {
-			continue
-		}
-		if op.Outcome == linearize.Answered && linearize.Wrote(op.Response) {
-			gone = append(gone, i)
-		}
-		op.Effect.Lost = true
-		w.ops.Set(i, op)
-	}
-	return gone
 }

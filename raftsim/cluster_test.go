@@ -18,7 +18,7 @@ func TestNewClusters(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := simtestutil.NewWorld(t, simtestutil.RecoveryConfig(simtestutil.RapidRand(t)))
 		atRest := false
-		for next, ok := w.Next(); ok && next <= simtestutil.FaultPeriod+simtestutil.SettleTimeout && !atRest; next, ok = w.Next() {
+		for next, ok := w.NextStepTime(); ok && next <= simtestutil.FaultPeriod+simtestutil.SettleTimeout && !atRest; next, ok = w.NextStepTime() {
 			w.Step()
 			atRest = slices.ContainsFunc(w.Events(), func(e trace.Event) bool { return e.Kind == trace.Settled || e.Kind == trace.QuorumLost })
 		}
@@ -26,7 +26,7 @@ func TestNewClusters(t *testing.T) {
 			t.Fatalf("at rest: %v; %v", atRest, w.Violation())
 		}
 		f := check.NewIncremental()
-		f.Advance(w, w.Stamps())
+		f.Advance(w, w.Record().LogicalTime())
 		doubt, _ := f.SuspectedViolation()
 		if v := check.Run(w); v.Result == linearize.Violation && (w.Excuse() == "" || doubt == 0) {
 			t.Fatalf("%v; excuse %q, first doubt at %d", v, w.Excuse(), doubt)

@@ -43,9 +43,9 @@ type Config struct {
 	// input. It returns a number below n, or false to leave the choice to Seed and Benign. It
 	// must always return the same value for the same key, also in clones of the world.
 	Choose func(k random.Key, n uint64) (value uint64, ok bool)
-	// Chosen, if set, is called for each choice that is not benign. It can be called more than
+	// OnChoice, if set, is called for each choice that is not benign. It can be called more than
 	// once for the same choice.
-	Chosen func(random.Choice)
+	OnChoice func(random.Choice)
 	// Options of the Raft core: raft.EtcdOptions() or raft.PaperOptions().
 	Options raft.Options
 	Rules   Rules
@@ -133,9 +133,9 @@ type Snapshots struct {
 	Chunk int
 }
 
-// Default returns a cluster of n members with the paper's time-outs (§9.3), and a network and
+// DefaultConfig returns a cluster of n members with the paper's time-outs (§9.3), and a network and
 // disks as in a data center.
-func Default(members int) Config {
+func DefaultConfig(members int) Config {
 	return Config{
 		Members:   members,
 		Options:   raft.EtcdOptions(),

@@ -20,8 +20,8 @@ func TestCore(t *testing.T) {
 		}
 		other := newWorld(t, c)
 		other.RunUntil(10 * unit.Second)
-		if own.Hash() != other.Hash() || own.Count() == 0 {
-			t.Errorf("seed %d: %d events with hash %x, behind the interface %d with %x", seed, own.Count(), own.Hash(), other.Count(), other.Hash())
+		if own.Hash() != other.Hash() || own.Steps() == 0 {
+			t.Errorf("seed %d: %d events with hash %x, behind the interface %d with %x", seed, own.Steps(), own.Hash(), other.Steps(), other.Hash())
 		}
 		if other.Clone() != nil {
 			t.Error("a clone of what can't be cloned")

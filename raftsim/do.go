@@ -11,11 +11,11 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// ErrUnknown: a request was not answered. It may have taken effect, or may still do so.
-var ErrUnknown = errors.New("raftsim: the outcome is unknown")
+// ErrUnknownOutcome: a request was not answered. It may have taken effect, or may still do so.
+var ErrUnknownOutcome = errors.New("raftsim: the outcome is unknown")
 
-// ErrEnded: the run has ended with a violation; see World.Violation.
-var ErrEnded = errors.New("raftsim: the run has ended with a violation")
+// ErrRunEnded: the run has ended with a violation; see World.Violation.
+var ErrRunEnded = errors.New("raftsim: the run has ended with a violation")
 
 // Do executes an action now. It advances the time by one nanosecond and executes the action
 // before all other events of that time. Config then contains the action, so that a run with
@@ -27,7 +27,7 @@ func (w *World) Do(a action.Action) error {
 		return errors.New("raftsim: the action is missing")
 	}
 	at := w.now + 1
-	if err := w.Plan(action.Scheduled{At: at, Action: a}); err != nil {
+	if err := w.Schedule(action.Scheduled{At: at, Action: a}); err != nil {
 		return err
 	}
 	w.RunUntil(at)
@@ -47,7 +47,7 @@ func (w *World) Run(span unit.Time) { w.RunUntil(w.now + max(0, span)) }
 func (w *World) RunWhile(condition func(*World) bool, span unit.Time) bool {
 	until := w.now + max(0, span)
 	for condition(w) {
-		if next, ok := w.Next(); !ok || next > until {
+		if next, ok := w.NextStepTime(); !ok || next > until {
 			w.RunUntil(until)
 			return condition(w)
 		}
@@ -56,15 +56,15 @@ func (w *World) RunWhile(condition func(*World) bool, span unit.Time) bool {
 	return false
 }
 
-// Ask makes a client send a request to a member, waits for the answer and returns it. If the
+// Send makes a client send a request to a member, waits for the answer and returns it. If the
 // client is busy, Ask waits until its current operation has ended.
 //
-// Ask returns the store's error if the request was refused and had no effect, ErrUnknown if
-// there was no answer, and ErrEnded if the run has ended before. Other errors say why the
+// Ask returns the store's error if the request was refused and had no effect, ErrUnknownOutcome if
+// there was no answer, and ErrRunEnded if the run has ended before. Other errors say why the
 // request is not valid.
 //
 // A schedule with Invoke gives the same run.
-func (w *World) Ask(client string, member action.Target, request kv.Request) (kv.Response, error) {
+func (w *World) Send(client string, member action.Target, request kv.Request) (kv.Response, error) {
 	invoke := action.Invoke{Client: client, Member: member, Request: request}
 	if err := action.Validate(w.config.Scope(), invoke); err != nil {
 		return nil, fmt.Errorf("raftsim: %w", err)
@@ -73,13 +73,13 @@ func (w *World) Ask(client string, member action.Target, request kv.Request) (kv
 	if w.RunWhile(func(w *World) bool { return c.op >= 0 || w.sleeps(c) }, unit.MaxDuration) && w.violation == nil {
 		return nil, fmt.Errorf("raftsim: client %s was busy for more than an hour", client)
 	}
-	number := w.Ops()
+	number := w.NumOps()
 	if err := w.Do(invoke); err != nil {
 		return nil, err
 	}
 	w.RunWhile(func(w *World) bool { return c.op == number }, unit.MaxDuration)
-	if number >= w.Ops() || !w.Op(number).Ended {
-		return nil, ErrEnded
+	if number >= w.NumOps() || !w.Op(number).Ended {
+		return nil, ErrRunEnded
 	}
 	op := w.Op(number)
 	switch op.Outcome {
@@ -88,6 +88,6 @@ func (w *World) Ask(client string, member action.Target, request kv.Request) (kv
 	case linearize.Refused:
 		return nil, op.Err
 	default:
-		return nil, fmt.Errorf("%w: %s", ErrUnknown, op.Cause.Describe(raft.Name(op.Member)))
+		return nil, fmt.Errorf("%w: %s", ErrUnknownOutcome, op.Cause.Describe(raft.Name(op.Member)))
 	}
 }

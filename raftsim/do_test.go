@@ -15,6 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -41,7 +42,7 @@ func TestDoIsLikeTheSchedule(t *testing.T) {
 					t.Fatalf("%v: %v", act, err)
 				}
 			case 2:
-				_, err := w.Ask("hand", action.Leader, kv.PutRequest{Key: "k", Value: strconv.Itoa(w.Ops())})
+				_, err := w.Send("hand", action.Leader, kv.PutRequest{Key: "k", Value: strconv.Itoa(w.NumOps())})
 				if op := lastOp(w, "hand"); (err == nil) != (op.Outcome == linearize.Answered) {
 					t.Fatalf("%v, and it was %v", err, op.Outcome)
 				}
@@ -52,8 +53,8 @@ func TestDoIsLikeTheSchedule(t *testing.T) {
 		w.Run(0) // Ask ends between two events of the same time
 		again := simtestutil.NewWorld(t, w.Config())
 		again.RunUntil(w.Now())
-		if again.Hash() != w.Hash() || again.Count() != w.Count() {
-			t.Fatalf("%d events, hash %x; by schedule %d, %x", w.Count(), w.Hash(), again.Count(), again.Hash())
+		if again.Hash() != w.Hash() || again.Steps() != w.Steps() {
+			t.Fatalf("%d events, hash %x; by schedule %d, %x", w.Steps(), w.Hash(), again.Steps(), again.Hash())
 		}
 		if v := check.Run(w); v.Err() != nil {
 			t.Fatal(v)
@@ -62,8 +63,8 @@ func TestDoIsLikeTheSchedule(t *testing.T) {
 }
 
 // lastOp returns the last operation of a client.
-func lastOp(w *raftsim.World, client string) (last raftsim.Op) {
-	for i := range w.Ops() {
+func lastOp(w *raftsim.World, client string) (last record.Op) {
+	for i := range w.NumOps() {
 		if op := w.Op(i); op.Name == client {
 			last = op
 		}
@@ -72,46 +73,46 @@ func lastOp(w *raftsim.World, client string) (last raftsim.Op) {
 }
 
 func TestDoRefuses(t *testing.T) {
-	w := simtestutil.NewWorld(t, raftsim.Default(3))
+	w := simtestutil.NewWorld(t, raftsim.DefaultConfig(3))
 	for _, a := range []action.Action{nil, (*action.Crash)(nil), action.Crash{}, action.Crash{Member: 4}, action.Invoke{Client: "nobody", Member: 1}, action.Invoke{Client: "nobody", Member: 1, Request: kv.PutRequest{Key: "k"}}} {
 		if err := w.Do(a); err == nil || w.Now() != 0 {
 			t.Errorf("%v: %v at %d", a, err, w.Now())
 		}
 	}
-	if _, err := w.Ask("nobody", 1, kv.PutRequest{Key: "k"}); err == nil {
+	if _, err := w.Send("nobody", 1, kv.PutRequest{Key: "k"}); err == nil {
 		t.Error("nobody asked")
 	}
-	c := raftsim.Default(3)
+	c := raftsim.DefaultConfig(3)
 	c.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: unit.Second}}
-	if _, err := simtestutil.NewWorld(t, c).Ask("ann", 1, nil); err == nil || err.Error() != "raftsim: client ann: the request is missing" {
+	if _, err := simtestutil.NewWorld(t, c).Send("ann", 1, nil); err == nil || err.Error() != "raftsim: client ann: the request is missing" {
 		t.Error(err)
 	}
 }
 
 // The possible results of Ask.
 func TestAsk(t *testing.T) {
-	c := raftsim.Default(3)
+	c := raftsim.DefaultConfig(3)
 	c.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: 200 * unit.Millisecond}}
 	w := simtestutil.NewWorld(t, c)
 	if w.RunWhile(func(w *raftsim.World) bool { return w.Leader() == 0 }, 10*unit.Second) {
 		t.Fatal("nobody leads")
 	}
-	if r, err := w.Ask("ann", action.Leader, kv.PutRequest{Key: "k", Value: "v"}); err != nil || r.At() != 2 {
+	if r, err := w.Send("ann", action.Leader, kv.PutRequest{Key: "k", Value: "v"}); err != nil || r.At() != 2 {
 		t.Errorf("%v, %v", r, err)
 	}
-	if r, err := w.Ask("ann", 2, kv.RangeRequest{Span: kv.Span{Key: "k"}, Revision: 7}); r != nil || !errors.Is(err, kv.ErrFutureRevision) {
+	if r, err := w.Send("ann", 2, kv.RangeRequest{Span: kv.Span{Key: "k"}, Revision: 7}); r != nil || !errors.Is(err, kv.ErrFutureRevision) {
 		t.Errorf("%v, %v", r, err)
 	}
 	if err := w.Do(action.Partition{A: []action.Target{action.Leader}}); err != nil {
 		t.Fatal(err)
 	}
-	if r, err := w.Ask("ann", action.Target(w.Leader()), kv.PutRequest{Key: "k", Value: "w"}); r != nil || !errors.Is(err, raftsim.ErrUnknown) {
+	if r, err := w.Send("ann", action.Target(w.Leader()), kv.PutRequest{Key: "k", Value: "w"}); r != nil || !errors.Is(err, raftsim.ErrUnknownOutcome) {
 		t.Errorf("%v, %v", r, err)
 	}
 	if err := w.Do(action.PauseClient{Client: "ann", For: unit.Second}); err != nil {
 		t.Fatal(err)
 	}
-	if r, err := w.Ask("ann", action.Leader, kv.RangeRequest{Span: kv.Span{Key: "k"}}); r == nil || err != nil || w.Now() < unit.Second {
+	if r, err := w.Send("ann", action.Leader, kv.RangeRequest{Span: kv.Span{Key: "k"}}); r == nil || err != nil || w.Now() < unit.Second {
 		t.Errorf("%v, %v at %d", r, err, w.Now())
 	}
 	if v := check.Run(w); v.Err() != nil || v.Operations() != 3 || v.Store.Refused != 1 {
@@ -125,12 +126,12 @@ func TestAfterViolation(t *testing.T) {
 	c.Clients = append(c.Clients, raftsim.Client{Name: "ann", Manual: true, Timeout: unit.Second})
 	w := simtestutil.NewWorld(t, c)
 	if !w.RunWhile(func(*raftsim.World) bool { return true }, 10*unit.Second) || w.Violation() == nil {
-		t.Fatal("it did not end", w.Now(), w.Violation(), w.Ops())
+		t.Fatal("it did not end", w.Now(), w.Violation(), w.NumOps())
 	}
-	if _, err := w.Ask("ann", 1, kv.PutRequest{Key: "k"}); !errors.Is(err, raftsim.ErrEnded) {
+	if _, err := w.Send("ann", 1, kv.PutRequest{Key: "k"}); !errors.Is(err, raftsim.ErrRunEnded) {
 		t.Error(err)
 	}
-	if err := w.Do(action.Heal{}); !errors.Is(err, raftsim.ErrEnded) {
+	if err := w.Do(action.Heal{}); !errors.Is(err, raftsim.ErrRunEnded) {
 		t.Error(err)
 	}
 	v := check.Run(w)
@@ -141,7 +142,7 @@ func TestAfterViolation(t *testing.T) {
 
 func TestBurstAtAFollower(t *testing.T) {
 	for seed := range uint64(12) {
-		c := raftsim.Default(3)
+		c := raftsim.DefaultConfig(3)
 		c.Seed, c.Network.Duplicate = seed, 10*unit.Percent
 		c.Snapshots.Every, c.Snapshots.Keep = 100, 10 // the follower lags by more than that
 		w := raftsim.RunBursts(t, c, 256, 7*unit.Second, kv.PutRequest{Key: "k"})

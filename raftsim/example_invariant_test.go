@@ -70,7 +70,7 @@ func (k *Worker) Invariant() raftsim.Invariant {
 // is taken twice.
 func ExampleInvariant() {
 	for _, careless := range []bool{false, true} {
-		config := raftsim.Default(3)
+		config := raftsim.DefaultConfig(3)
 		for _, name := range []string{"ann", "bob"} {
 			config.Clients = append(config.Clients, raftsim.Client{
 				Name: name, Timeout: unit.Second, Workload: &Worker{Careless: careless, Jobs: 20},

@@ -81,7 +81,7 @@ func (c *Cashier) Clone() raftsim.Workload {
 
 // tillConfig returns a cluster with a till, whose members crash and restart.
 func tillConfig(seed uint64, till *Till) raftsim.Config {
-	config := raftsim.Default(3)
+	config := raftsim.DefaultConfig(3)
 	config.Seed, config.Machine = seed, till
 	config.Snapshots = raftsim.Snapshots{Every: 20, Keep: 5, Chunk: 1000}
 	for _, name := range []string{"ann", "bob"} {
@@ -106,7 +106,7 @@ func firstBroken(seeds uint64, till *Till) error {
 		}
 		w.Run(15 * unit.Second)
 		if err := check.Run(w).Err(); err != nil {
-			return fmt.Errorf("seed %d, event %d: %w", seed, w.Count(), err)
+			return fmt.Errorf("seed %d, event %d: %w", seed, w.Steps(), err)
 		}
 	}
 	return nil

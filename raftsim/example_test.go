@@ -13,7 +13,7 @@ import (
 
 // A cluster with a client, a cut and a crash, step by step.
 func Example() {
-	config := raftsim.Default(3)
+	config := raftsim.DefaultConfig(3)
 	config.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: 500 * unit.Millisecond}}
 	w, err := raftsim.New(config)
 	if err != nil {
@@ -25,19 +25,19 @@ func Example() {
 	// The leader is cut off from the others. Clients can reach it, but it can't reach a
 	// majority. Therefore the outcome of the request is unknown.
 	must(w.Do(action.Partition{A: []action.Target{leader}}))
-	_, err = w.Ask("ann", leader, kv.PutRequest{Key: "color", Value: "red"})
-	fmt.Println("unknown:", errors.Is(err, raftsim.ErrUnknown))
+	_, err = w.Send("ann", leader, kv.PutRequest{Key: "color", Value: "red"})
+	fmt.Println("unknown:", errors.Is(err, raftsim.ErrUnknownOutcome))
 
 	// The majority has elected a new leader. It crashes, and restarts from its disk.
 	w.RunWhile(func(w *raftsim.World) bool { return action.Target(w.Leader()) == leader }, 10*unit.Second)
 	must(w.Do(action.Heal{}))
-	_, err = w.Ask("ann", action.Leader, kv.PutRequest{Key: "color", Value: "blue"})
+	_, err = w.Send("ann", action.Leader, kv.PutRequest{Key: "color", Value: "blue"})
 	must(err)
 	must(w.Do(action.Crash{Member: action.Leader}))
 	must(w.Do(action.Restart{}))
 	w.Run(unit.Second)
 
-	response, err := w.Ask("ann", 1, kv.RangeRequest{Span: kv.Span{Key: "color"}})
+	response, err := w.Send("ann", 1, kv.RangeRequest{Span: kv.Span{Key: "color"}})
 	must(err)
 	fmt.Println("read:", response)
 	fmt.Println(check.Run(w))

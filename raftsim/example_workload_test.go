@@ -48,7 +48,7 @@ func ExampleWorkload() {
 	request, _ := (&Ticker{Puts: 1}).Next(turn)
 	fmt.Println(request, "after a pause:", turn.Pause > 0)
 
-	config := raftsim.Default(3)
+	config := raftsim.DefaultConfig(3)
 	for _, name := range []string{"ann", "bob"} {
 		config.Clients = append(config.Clients, raftsim.Client{
 			Name: name, Timeout: unit.Second, Workload: &Ticker{Puts: 5},

@@ -188,8 +188,8 @@ func (w *World) notice(e *trace.Event) {
 	}
 }
 
-// Awaited returns the actions whose event has not occurred.
-func (w *World) Awaited() (list []action.When) {
+// PendingTriggers returns the actions whose event has not occurred.
+func (w *World) PendingTriggers() (list []action.When) {
 	for _, x := range w.awaited {
 		if x.seen < max(1, x.Times) {
 			list = append(list, x.When)

@@ -134,7 +134,7 @@ func (w *World) execEditRequest(a action.RequestFault) trace.Cause {
 		return trace.CauseNotInFlight
 	}
 	c := &w.clients[i]
-	which := newAttempt(c.op, w.ops.At(c.op).Retries)
+	which := newAttempt(c.op, w.record.Op(c.op).Retries)
 	if !a.Response {
 		if !w.queue.edit(a, i, doArrive, which) {
 			return trace.CauseNotInFlight
@@ -167,7 +167,7 @@ type answerEdit struct {
 // editAnswer changes an answer that was just sent, if an RequestFault waits for it.
 func (w *World) editAnswer(c *client, which attempt) {
 	if c.answer.ticket == which.ticket() {
-		w.queue.edit(c.answer.edit, w.ops.At(which.op()).Client, doReply, which)
+		w.queue.edit(c.answer.edit, w.record.Op(which.op()).Client, doReply, which)
 		c.answer = answerEdit{}
 	}
 }
@@ -193,7 +193,7 @@ func (w *World) execDisconnect(a action.Disconnect) trace.Cause {
 	c := &w.clients[i]
 	w.done(a)
 	if c.op >= 0 && !c.backingOff {
-		w.handleClientEvent(scheduledEvent{kind: doBreak, client: i, number: uint64(newAttempt(c.op, w.ops.At(c.op).Retries))})
+		w.handleClientEvent(scheduledEvent{kind: doBreak, client: i, number: uint64(newAttempt(c.op, w.record.Op(c.op).Retries))})
 	}
 	if number := c.watcher.stream; number != 0 {
 		w.sendToMember(c, c.endpoint, scheduledEvent{kind: doUnwatch, client: i, number: number})

@@ -14,7 +14,7 @@ import (
 // It returns what the story says about each.
 func byHand(t *testing.T, invokes ...action.Invoke) []string {
 	t.Helper()
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Clients = []Client{{Name: "you", Manual: true, Timeout: unit.Second}}
 	for i, a := range invokes {
 		a.Client, a.Member = "you", action.Leader
@@ -22,7 +22,7 @@ func byHand(t *testing.T, invokes ...action.Invoke) []string {
 	}
 	w := newWorld(t, c)
 	var said []string
-	for next, ok := w.Next(); ok && next < 10*unit.Second; next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next < 10*unit.Second; next, ok = w.NextStepTime() {
 		w.Step()
 		for _, e := range w.Events() {
 			if e.Kind == trace.OpCompleted || e.Kind == trace.OpRefused {
@@ -129,7 +129,7 @@ func TestThen(t *testing.T) {
 	if len(said) != 3 || said[1] != "you: compaction 2 → compacted" || !strings.Contains(said[2], "FAILURE") {
 		t.Errorf("%q", said)
 	}
-	c := Default(1)
+	c := DefaultConfig(1)
 	c.Clients = []Client{{Name: "you", Manual: true, Timeout: unit.Second}}
 	c.Schedule = []action.Scheduled{{At: 1, Action: action.Invoke{Client: "you", Member: 1, Request: txn, Then: txn}}}
 	if err := c.Validate(); err == nil || !strings.Contains(err.Error(), "only a compaction") {

@@ -13,7 +13,7 @@ import (
 
 // corruptConfig returns a cluster led by S1 in which a value of one member's store is corrupt after a second.
 func corruptConfig(member action.Target) Config {
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.BeyondModel, c.CorruptCheckTime = true, 500*unit.Millisecond
 	c.Clients = []Client{{Name: "you", Timeout: unit.Second, Manual: true}}
 	c.Schedule = []action.Scheduled{
@@ -28,7 +28,7 @@ func corruptConfig(member action.Target) Config {
 func runCorrupt(t *testing.T, c Config, until unit.Time) (w *World, raised []raft.ID) {
 	t.Helper()
 	w = newWorld(t, c)
-	for next, ok := w.Next(); ok && next <= until; next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next <= until; next, ok = w.NextStepTime() {
 		w.Step()
 		for _, e := range w.Events() {
 			if e.Kind == trace.AlarmRaised {

@@ -38,7 +38,7 @@ const rough = 4 * unit.Second
 // roughConfig returns a run full of faults, on a network with which Raft can make progress.
 // After the time rough, there are no cuts and all members are up.
 func roughConfig(roll dice) Config {
-	c := Default(1 + roll("members", action.MaxMembers))
+	c := DefaultConfig(1 + roll("members", action.MaxMembers))
 	c.Seed = uint64(roll("seed", 1<<30))
 	if roll("paper", 2) == 1 {
 		c.Options = raft.PaperOptions()
@@ -142,7 +142,7 @@ func checkEffects(t interface {
 	Errorf(string, ...any)
 }, w *World,
 ) {
-	for i := range w.Ops() {
+	for i := range w.NumOps() {
 		op := w.Op(i)
 		_, keepAlive := op.Request.(kv.LeaseKeepAliveRequest)
 		logged := !kv.ReadOnly(op.Request) && !keepAlive
@@ -153,8 +153,8 @@ func checkEffects(t interface {
 			t.Errorf("operation %d was answered and never applied", i)
 		case op.Outcome == linearize.Answered && op.Effect.Applied && fmt.Sprint(op.Response) != fmt.Sprint(op.Effect.Response):
 			t.Errorf("operation %d was answered %v, and %v was applied", i, op.Response, op.Effect.Response)
-		case op.Effect.Again != 0:
-			t.Errorf("operation %d was applied at index %d and at %d", i, op.Effect.Index, op.Effect.Again)
+		case op.Effect.ReappliedAt != 0:
+			t.Errorf("operation %d was applied at index %d and at %d", i, op.Effect.Index, op.Effect.ReappliedAt)
 		}
 	}
 }

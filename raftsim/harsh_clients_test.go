@@ -48,7 +48,7 @@ func harshClientsConfig(roll Dice) Config {
 			Workload: harshWorkload(roll("workload", harshWorkloads)), Retries: roll("retries", 3),
 		}
 		if roll("entry", 3) == 0 {
-			x.Entry = []action.Target{action.Leader, 1}[roll("which", 2)]
+			x.Endpoint = []action.Target{action.Leader, 1}[roll("which", 2)]
 		}
 		c.Clients = append(c.Clients, x)
 	}
@@ -72,7 +72,7 @@ func runHarshClients(t Checker, c Config) {
 	w := NewWorld(t, c)
 	m := &mirror{machine: machine.New(machine.DefaultConfig(1))}
 	settled := false
-	for next, ok := w.Next(); ok && next <= Rough+Patience && !settled; next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next <= Rough+Patience && !settled; next, ok = w.NextStepTime() {
 		w.Step()
 		m.see(w)
 		for _, e := range w.Events() {
@@ -99,8 +99,8 @@ func runHarshClients(t Checker, c Config) {
 	if stale := harshLock.StaleWrites(w); len(stale) > 0 {
 		t.Errorf("stale writes: %v", stale)
 	}
-	if _, same := overlaps(w.Holdings()); same {
-		t.Errorf("two have the same token: %+v", w.Holdings())
+	if _, same := overlaps(w.Record().LockHolds().Slice()); same {
+		t.Errorf("two have the same token: %+v", w.Record().LockHolds().Slice())
 	}
 	for i := range w.Config().Clients {
 		if w.Config().Clients[i].Watch != nil {

@@ -151,7 +151,7 @@ type checker interface {
 func runHarsh(t checker, c Config) *World {
 	w := newWorld(t, c)
 	settled := false
-	for next, ok := w.Next(); ok && next <= rough+patience && !settled; next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next <= rough+patience && !settled; next, ok = w.NextStepTime() {
 		w.Step()
 		for _, e := range w.Events() {
 			settled = settled || e.Kind == trace.Settled || e.Kind == trace.QuorumLost

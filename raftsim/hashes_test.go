@@ -25,8 +25,8 @@ func TestHashes(t *testing.T) {
 		again.RunUntil(Rough / 2)
 		again = again.Clone()
 		again.RunUntil(Rough + unit.Second)
-		if w.Hash() != again.Hash() || w.Count() != again.Count() {
-			t.Errorf("seed %d: hash %x after %d events, then %x after %d", seed, w.Hash(), w.Count(), again.Hash(), again.Count())
+		if w.Hash() != again.Hash() || w.Steps() != again.Steps() {
+			t.Errorf("seed %d: hash %x after %d events, then %x after %d", seed, w.Hash(), w.Steps(), again.Hash(), again.Steps())
 		}
 		all.Word(w.Hash())
 	}

@@ -9,7 +9,7 @@ import (
 
 // A log that was trimmed too early is found when its member restarts, though the cluster could do without that member.
 func TestSyncedIsKept(t *testing.T) {
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Snapshots = Snapshots{Every: 10, Keep: 2, Chunk: 1000}
 	c.Clients = []Client{{Name: "you", Manual: true, Timeout: unit.Second}}
 	w, err := New(c)

@@ -18,8 +18,8 @@ type Invariant struct {
 	Observe func(r kv.Request, response kv.Response) string
 }
 
-// Checked is a workload with an invariant. World.Judge and Follower check it.
-type Checked interface {
+// CheckedWorkload is a workload with an invariant. World.Judge and Follower check it.
+type CheckedWorkload interface {
 	Workload
 	// Invariant returns a new check that has not observed anything. Observe is nil if the
 	// workload guarantees nothing in its current configuration.

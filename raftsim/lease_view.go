@@ -36,8 +36,8 @@ type WatcherView struct {
 	Span   kv.Span
 	// Next is the first revision whose events the client has not received completely, or 0 if
 	// that is not known yet. Heard is the number of received events.
-	Next  kv.Revision
-	Heard int64
+	Next     kv.Revision
+	Received int64
 }
 
 // Watchers returns the clients that watch something, in the order of the configuration.

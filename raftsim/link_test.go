@@ -14,11 +14,11 @@ import (
 // delivered.
 func traffic(t *testing.T, change func(*Config), until unit.Time, see func(e *trace.Event)) *World {
 	t.Helper()
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Workload: &putter{key: "k"}}}
 	change(&c)
 	w := newWorld(t, c)
-	for next, ok := w.Next(); ok && next <= until; next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next <= until; next, ok = w.NextStepTime() {
 		w.Step()
 		for i := range w.Events() {
 			see(&w.Events()[i])
@@ -73,7 +73,7 @@ func TestDuplicates(t *testing.T) {
 // On a link with a low bandwidth, larger messages take longer.
 func TestBandwidth(t *testing.T) {
 	count := func(bandwidth int64) (ops int) {
-		return traffic(t, func(c *Config) { c.Network.Bandwidth = bandwidth }, 3*unit.Second, func(*trace.Event) {}).Ops()
+		return traffic(t, func(c *Config) { c.Network.Bandwidth = bandwidth }, 3*unit.Second, func(*trace.Event) {}).NumOps()
 	}
 	if wide, narrow := count(10_000_000), count(10_000); narrow*2 > wide {
 		t.Errorf("%d operations over narrow links, %d over wide ones", narrow, wide)
@@ -116,7 +116,7 @@ func TestCutShapes(t *testing.T) {
 	open := func(w *World) (n int) {
 		for a := raft.ID(1); a <= 5; a++ {
 			for b := raft.ID(1); b <= 5; b++ {
-				if a != b && !w.IsCut(a, b) {
+				if a != b && !w.IsBlocked(a, b) {
 					n++
 				}
 			}
@@ -132,7 +132,7 @@ func TestCutShapes(t *testing.T) {
 		{action.Bridge{Member: 3}, 12, [][2]raft.ID{{1, 2}, {4, 5}, {3, 1}, {5, 3}}},
 		{action.Ring{}, 10, [][2]raft.ID{{1, 2}, {2, 3}, {3, 4}, {4, 5}, {5, 1}}},
 	} {
-		c := Default(5)
+		c := DefaultConfig(5)
 		c.Schedule = []action.Scheduled{{At: unit.Second, Action: test.action}, {At: 2 * unit.Second, Action: action.Heal{}}}
 		w := newWorld(t, c)
 		w.RunUntil(unit.Second)
@@ -140,7 +140,7 @@ func TestCutShapes(t *testing.T) {
 			t.Errorf("%v leaves %d directions open, want %d", test.action, n, test.want)
 		}
 		for _, p := range test.pairs {
-			if w.IsCut(p[0], p[1]) {
+			if w.IsBlocked(p[0], p[1]) {
 				t.Errorf("%v cuts S%d from S%d", test.action, p[0], p[1])
 			}
 		}
@@ -152,16 +152,16 @@ func TestCutShapes(t *testing.T) {
 
 // A flapping cut is made and healed again until Heal ends it.
 func TestFlap(t *testing.T) {
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Flap{A: []action.Target{1}, Period: 100 * unit.Millisecond}}, {At: 2 * unit.Second, Action: action.Heal{}}}
 	w := newWorld(t, c)
 	for at, want := unit.Second, true; at < 2*unit.Second; at, want = at+100*unit.Millisecond, !want {
-		if w.RunUntil(at + 50*unit.Millisecond); w.IsCut(1, 2) != want {
-			t.Fatalf("at %d: cut %v, want %v", w.Now(), w.IsCut(1, 2), want)
+		if w.RunUntil(at + 50*unit.Millisecond); w.IsBlocked(1, 2) != want {
+			t.Fatalf("at %d: cut %v, want %v", w.Now(), w.IsBlocked(1, 2), want)
 		}
 	}
 	for at := 2 * unit.Second; at < 3*unit.Second; at += 50 * unit.Millisecond {
-		if w.RunUntil(at); w.IsCut(1, 2) {
+		if w.RunUntil(at); w.IsBlocked(1, 2) {
 			t.Fatalf("at %d: cut after it was healed", at)
 		}
 	}
@@ -169,10 +169,10 @@ func TestFlap(t *testing.T) {
 
 // Any message in flight can be dropped, duplicated, delayed and delivered immediately.
 func TestEditMessage(t *testing.T) {
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Network.Latency.Range = unit.Range{Min: 10 * unit.Millisecond, Max: 10 * unit.Millisecond}
 	w := newWorld(t, c)
-	var f Flight
+	var f MessageView
 	for f.Message == nil {
 		w.Step()
 		for _, x := range w.InFlight() {
@@ -194,7 +194,7 @@ func TestEditMessage(t *testing.T) {
 		x.Reschedule([]action.Scheduled{{At: f.Sent + unit.Millisecond, Action: test.edit}})
 		var got []unit.Time
 		skipped := false
-		for next, ok := x.Next(); ok && next < f.Sent+30*unit.Millisecond; next, ok = x.Next() {
+		for next, ok := x.NextStepTime(); ok && next < f.Sent+30*unit.Millisecond; next, ok = x.NextStepTime() {
 			x.Step()
 			for _, e := range x.Events() {
 				if e.Kind == trace.MessageDelivered && e.Peer == f.To && e.Message == f.Message {
@@ -224,10 +224,10 @@ func TestEditMessage(t *testing.T) {
 
 // A replaced choice changes nothing else, and with Benign all choices are benign.
 func TestPinnedChoices(t *testing.T) {
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Network.Drop = unit.Always / 10
 	var dropped random.Key
-	record := func(c Config) (names []action.MessageName) {
+	recorded := func(c Config) (names []action.MessageName) {
 		w := newWorld(t, c)
 		for w.Now() < 2*unit.Second {
 			w.Step()
@@ -239,11 +239,11 @@ func TestPinnedChoices(t *testing.T) {
 		}
 		return names
 	}
-	first := record(c)
+	first := recorded(c)
 	n := first[20]
 	dropped = random.Key{Purpose: random.Drop, Kind: n.Kind, From: uint16(n.From), To: uint16(n.To), Term: uint64(n.Term), Ordinal: n.Ordinal}
 	c.Choices = []random.Choice{{Key: dropped, Value: uint64(unit.Always) - 1}}
-	for i, name := range record(c) {
+	for i, name := range recorded(c) {
 		if i < 20 && name != first[i] || name == n {
 			t.Fatalf("message %d is %v, was %v", i, name, first[i])
 		}

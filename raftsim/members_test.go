@@ -15,7 +15,7 @@ import (
 // changing returns a cluster under load whose members change. Snapshots are frequent, so that
 // new members receive one.
 func changing(members int, changes ...action.Action) Config {
-	c := Default(members)
+	c := DefaultConfig(members)
 	c.Snapshots = Snapshots{Every: 20, Keep: 5, Chunk: 500}
 	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Workload: &putter{key: "k"}, Think: unit.Range{Min: 5 * unit.Millisecond, Max: 10 * unit.Millisecond}}}
 	for i, a := range changes {
@@ -31,7 +31,7 @@ func runSettled(t *testing.T, c Config) (*World, string) {
 	w := newWorld(t, c)
 	var story strings.Builder
 	end := false
-	for next, ok := w.Next(); ok && next <= 60*unit.Second && !end; next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next <= 60*unit.Second && !end; next, ok = w.NextStepTime() {
 		w.Step()
 		for i := range w.Events() {
 			e := &w.Events()[i]
@@ -205,9 +205,9 @@ func TestTransferLeadership(t *testing.T) {
 			t.Errorf("at %d: S%d leads, want S%d", w.Now(), w.Leader(), want)
 		}
 	}
-	ops := w.Ops()
-	if w.RunUntil(5 * unit.Second); w.Violation() != nil || w.Ops() < ops+10 {
-		t.Errorf("%v; %d operations, %d a second later", w.Violation(), ops, w.Ops())
+	ops := w.NumOps()
+	if w.RunUntil(5 * unit.Second); w.Violation() != nil || w.NumOps() < ops+10 {
+		t.Errorf("%v; %d operations, %d a second later", w.Violation(), ops, w.NumOps())
 	}
 }
 

@@ -13,10 +13,10 @@ import (
 // liar returns a cluster in which S1 loses the data of one fsync without a trace on its disk. A
 // client writes all the time.
 func liar(members int) Config {
-	c := Default(members)
+	c := DefaultConfig(members)
 	c.Snapshots.Every = 0
 	c.Disk.Sync = unit.Range{Min: unit.Millisecond, Max: unit.Millisecond}
-	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Think: unit.Range{Min: 40 * unit.Millisecond, Max: 40 * unit.Millisecond}, Workload: &putter{key: "k"}, Entry: 1}}
+	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Think: unit.Range{Min: 40 * unit.Millisecond, Max: 40 * unit.Millisecond}, Workload: &putter{key: "k"}, Endpoint: 1}}
 	return c
 }
 
@@ -44,7 +44,7 @@ func lose(t *testing.T, c Config, at func(w *World) bool) *World {
 // tellAll runs a world to its end and counts the events of each kind.
 func tellAll(w *World) map[trace.Kind]int {
 	kinds := map[trace.Kind]int{}
-	for next, ok := w.Next(); ok && next <= 30*unit.Second; next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next <= 30*unit.Second; next, ok = w.NextStepTime() {
 		w.Step()
 		for i := range w.Events() {
 			kinds[w.Events()[i].Kind]++
@@ -127,7 +127,7 @@ func damaged(c Config, damage action.Action) Config {
 func TestProvenLoss(t *testing.T) {
 	w := newWorld(t, damaged(liar(3), action.FlipBit{Member: 2, Part: action.LogPart, FromEnd: 2000}))
 	lost, leads := raft.Position{}, false
-	for next, ok := w.Next(); ok && next <= 20*unit.Second; next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next <= 20*unit.Second; next, ok = w.NextStepTime() {
 		w.Step()
 		for _, e := range w.Events() {
 			if e.Kind == trace.DataLossDetected {
@@ -201,7 +201,7 @@ func TestFailingDisks(t *testing.T) {
 func TestReadErrorRefuses(t *testing.T) {
 	w := newWorld(t, damaged(liar(3), action.UnreadableSector{Member: 2, Part: action.LogPart, FromEnd: 600}))
 	var refusal error
-	for next, ok := w.Next(); ok && next <= 20*unit.Second; next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next <= 20*unit.Second; next, ok = w.NextStepTime() {
 		w.Step()
 		for _, e := range w.Events() {
 			if e.Kind == trace.StartFailed {

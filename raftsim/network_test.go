@@ -86,7 +86,7 @@ func TestSpreadAndChance(t *testing.T) {
 
 // A cut drops messages in both directions, including those in flight, until it heals.
 func TestCut(t *testing.T) {
-	c := Default(5)
+	c := DefaultConfig(5)
 	c.Schedule = []action.Scheduled{
 		{At: unit.Second, Action: action.Partition{A: []action.Target{1, 2}, B: []action.Target{3}}},
 		{At: 2 * unit.Second, Action: action.Heal{A: []action.Target{1}, B: []action.Target{3}}},
@@ -109,13 +109,13 @@ func TestCut(t *testing.T) {
 		count := 0
 		for a := raft.ID(1); a <= 5; a++ {
 			for b := raft.ID(1); b <= 5; b++ {
-				if a != b && w.IsCut(a, b) {
+				if a != b && w.IsBlocked(a, b) {
 					count++
 				}
 			}
 		}
 		for _, p := range step.cuts {
-			if !w.IsCut(p[0], p[1]) || !w.IsCut(p[1], p[0]) {
+			if !w.IsBlocked(p[0], p[1]) || !w.IsBlocked(p[1], p[0]) {
 				t.Errorf("at %d: no cut between %d and %d", step.until, p[0], p[1])
 			}
 		}
@@ -127,11 +127,11 @@ func TestCut(t *testing.T) {
 
 // No message crosses a cut, whether it was sent before or after the cut was made.
 func TestNothingCrossesCut(t *testing.T) {
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Partition{A: []action.Target{1}}}}
 	w := newWorld(t, c)
 	lost := 0
-	for next, ok := w.Next(); ok && next < 3*unit.Second; next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next < 3*unit.Second; next, ok = w.NextStepTime() {
 		w.Step()
 		for _, e := range w.Events() {
 			if w.Now() >= unit.Second && e.Kind == trace.MessageDelivered && (e.Member == 1) != (e.Peer == 1) {

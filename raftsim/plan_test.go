@@ -10,7 +10,7 @@ import (
 // A planned action gives the same run as one that was in the schedule from the start, and
 // becomes part of the schedule.
 func TestPlan(t *testing.T) {
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Schedule = []action.Scheduled{{At: 100 * unit.Millisecond, Action: action.Timeout{Member: 1}}, {At: 2 * unit.Second, Action: action.Settle{Within: 10 * unit.Second}}}
 	w, err := New(c)
 	if err != nil {
@@ -18,13 +18,13 @@ func TestPlan(t *testing.T) {
 	}
 	w.RunUntil(300 * unit.Millisecond)
 	cut := action.Scheduled{At: 500 * unit.Millisecond, Action: action.Partition{A: []action.Target{1}}}
-	if err := w.Plan(cut); err != nil {
+	if err := w.Schedule(cut); err != nil {
 		t.Fatal(err)
 	}
 	for _, wrong := range []action.Scheduled{
 		{At: 300 * unit.Millisecond, Action: action.Crash{Member: 1}}, {At: 400 * unit.Millisecond, Action: nil}, {At: 400 * unit.Millisecond, Action: action.Crash{Member: 9}},
 	} {
-		if w.Plan(wrong) == nil {
+		if w.Schedule(wrong) == nil {
 			t.Errorf("%v was planned", wrong)
 		}
 	}
@@ -42,7 +42,7 @@ func TestPlan(t *testing.T) {
 
 // A message can be found by its number as long as it is in flight.
 func TestNameOf(t *testing.T) {
-	w, err := New(Default(3))
+	w, err := New(DefaultConfig(3))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,11 +50,11 @@ func TestNameOf(t *testing.T) {
 		w.Step()
 	}
 	f := w.InFlight()[0]
-	if name, ok := w.NameOf(uint64(f.ID)); !ok || name != f.Name {
+	if name, ok := w.MessageName(uint64(f.ID)); !ok || name != f.Name {
 		t.Errorf("message %d is %v, %v, and not %v", f.ID, name, ok, f.Name)
 	}
 	w.RunUntil(f.Arrives)
-	if name, ok := w.NameOf(uint64(f.ID)); ok {
+	if name, ok := w.MessageName(uint64(f.ID)); ok {
 		t.Errorf("%v has come and is still under way", name)
 	}
 }

@@ -73,7 +73,7 @@ func (w *World) connect(x scheduledEvent) {
 	}
 	for i := range w.hosts {
 		other := &w.hosts[i]
-		reachable := other != h && h.up() && other.up() && !w.IsCut(h.id, other.id) && !w.IsCut(other.id, h.id)
+		reachable := other != h && h.up() && other.up() && !w.IsBlocked(h.id, other.id) && !w.IsBlocked(other.id, h.id)
 		if reachable && other.replica.Applied() >= h.removedAt && w.wouldMeet(h, other) {
 			w.remove(h, other.id)
 			return

@@ -12,7 +12,7 @@ import (
 
 // watched returns a cluster of three with a client that watches at S3.
 func watched(schedule ...action.Scheduled) Config {
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Clients = []Client{{Name: "you", Manual: true, Timeout: unit.Second}, {Name: "v", Manual: true, Timeout: unit.Second}}
 	c.Schedule = append([]action.Scheduled{{At: unit.Second, Action: action.StartWatch{Client: "v", Member: 3, Watch: action.Watch{Span: kv.Span{Key: "k"}}}}}, schedule...)
 	return c
@@ -25,7 +25,7 @@ func at(member action.Target, request kv.Request) action.Action {
 // storyOf runs a world until a moment and returns its story.
 func storyOf(w *World, until unit.Time) string {
 	var story strings.Builder
-	for next, ok := w.Next(); ok && next <= until; next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next <= until; next, ok = w.NextStepTime() {
 		w.Step()
 		for i := range w.Events() {
 			if text, ok := w.Events()[i].Sentence(); ok {
@@ -58,7 +58,7 @@ func TestRemovedMemberStops(t *testing.T) {
 		"you: get k --consistency=s → refused by S3, it did not happen: connection refused",
 		"skipped: restart S3: a removed member does not come back: add one with a new number",
 	)
-	heard := w.Deliveries()
+	heard := w.Record().Deliveries().Slice()
 	if last := heard[len(heard)-1]; last.Member == 3 || len(last.Response.Events) != 1 || !strings.Contains(story, "the cluster has settled") {
 		t.Errorf("%+v\n%s", last, story)
 	}
@@ -102,7 +102,7 @@ func TestRemovedMemberOfThePaper(t *testing.T) {
 
 // A member that has not applied the removal itself does not tell of it.
 func TestUnawareMembersDontTell(t *testing.T) {
-	c := Default(5)
+	c := DefaultConfig(5)
 	c.Schedule = []action.Scheduled{
 		{At: 0, Action: action.Timeout{Member: 1}},
 		{At: unit.Second, Action: action.Partition{A: []action.Target{4, 5}, B: []action.Target{1, 2, 3}}},

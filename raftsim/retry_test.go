@@ -21,10 +21,10 @@ func retryAlways(kv.Request, linearize.Outcome) bool { return true }
 // lostReply returns a run in which the answer to the only request is lost, because the leader
 // crashes when the followers have the entry. The next leader commits it.
 func lostReply(r kv.Request) Config {
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Network.Latency.Range = unit.Range{Min: 20 * unit.Millisecond, Max: 20 * unit.Millisecond}
 	c.Disk.Sync = unit.Range{Min: unit.Millisecond, Max: unit.Millisecond}
-	c.Clients = []Client{{Name: "a", Timeout: 5 * unit.Second, Retries: 100, Entry: action.Leader, Workload: &script{
+	c.Clients = []Client{{Name: "a", Timeout: 5 * unit.Second, Retries: 100, Endpoint: action.Leader, Workload: &script{
 		lines: []func(*Turn) (kv.Request, bool){say(r, unit.Second, trace.Claim{})},
 	}}}
 	// 20 ms to the leader, 20 ms to the followers, and a little for the disks.
@@ -37,7 +37,7 @@ func TestRetryRule(t *testing.T) {
 	c := lostReply(increment)
 	w := newWorld(t, c)
 	w.RunUntil(10 * unit.Second)
-	if op := w.Op(0); op.Outcome != linearize.Unknown || op.Retries != 0 || !op.Effect.Applied || op.Effect.Again != 0 {
+	if op := w.Op(0); op.Outcome != linearize.Unknown || op.Retries != 0 || !op.Effect.Applied || op.Effect.ReappliedAt != 0 {
 		t.Errorf("a write without an answer: %+v", op)
 	}
 	checkHistory(t, w)
@@ -46,7 +46,7 @@ func TestRetryRule(t *testing.T) {
 	w = newWorld(t, c)
 	w.RunUntil(10 * unit.Second)
 	op := w.Op(0)
-	if op.Outcome != linearize.Answered || op.Retries == 0 || op.Effect.Again <= op.Effect.Index {
+	if op.Outcome != linearize.Answered || op.Retries == 0 || op.Effect.ReappliedAt <= op.Effect.Index {
 		t.Fatalf("retried by a naive client: %+v", op)
 	}
 	if v := kvcheck.Check(w.History(), linearize.Options{}); v.Result != linearize.Violation {
@@ -55,15 +55,15 @@ func TestRetryRule(t *testing.T) {
 
 	w = newWorld(t, lostReply(read("k")))
 	w.RunUntil(10 * unit.Second)
-	if op := w.Op(0); w.Ops() != 1 || op.Outcome != linearize.Answered || op.Retries == 0 {
+	if op := w.Op(0); w.NumOps() != 1 || op.Outcome != linearize.Answered || op.Retries == 0 {
 		t.Errorf("a read without an answer: %+v", op)
 	}
 }
 
 // Each attempt has its own time-out, and after the last one the outcome is final.
 func TestRetriesEnd(t *testing.T) {
-	c := Default(3)
-	c.Clients = []Client{{Name: "a", Timeout: 100 * unit.Millisecond, Retries: 3, Entry: 1, Workload: forever(read("k"))}}
+	c := DefaultConfig(3)
+	c.Clients = []Client{{Name: "a", Timeout: 100 * unit.Millisecond, Retries: 3, Endpoint: 1, Workload: forever(read("k"))}}
 	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Partition{A: []action.Target{1}}}}
 	w := newWorld(t, c)
 	retried := 0
@@ -77,7 +77,7 @@ func TestRetriesEnd(t *testing.T) {
 			}
 		}
 	}
-	op := w.Op(w.Ops() - 2)
+	op := w.Op(w.NumOps() - 2)
 	if took := op.Returned - op.Called; op.Outcome == linearize.Answered || op.Retries != 3 || took > 4*100*unit.Millisecond+pauseAfter(0)+pauseAfter(1)+pauseAfter(2) {
 		t.Errorf("after %d ns: %+v", took, op)
 	}
@@ -100,9 +100,9 @@ func TestRoughRetries(t *testing.T) {
 			t.Fatal(w.violation)
 		}
 		checkHistory(t, w)
-		for i := range w.Ops() {
+		for i := range w.NumOps() {
 			retries += w.Op(i).Retries
-			if w.Op(i).Effect.Again != 0 {
+			if w.Op(i).Effect.ReappliedAt != 0 {
 				lost++
 			}
 		}
@@ -114,7 +114,7 @@ func TestRoughRetries(t *testing.T) {
 
 // A request that the store refuses is not retried.
 func TestStoreRefusalsStand(t *testing.T) {
-	c := Default(1)
+	c := DefaultConfig(1)
 	r := kv.PutRequest{Key: "k", IgnoreValue: true}
 	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Retries: 5, Workload: &script{
 		lines: []func(*Turn) (kv.Request, bool){say(r, unit.Second, trace.Claim{})},

@@ -81,7 +81,7 @@ func breaks(t *testing.T, c Config) string {
 		if !told {
 			t.Errorf("the trace does not tell that %s broke", v.Property)
 		}
-		if _, more := w.Next(); more {
+		if _, more := w.NextStepTime(); more {
 			t.Error("the run goes on after a violation")
 		}
 		return v.Property

@@ -26,14 +26,14 @@ func (w *World) ShareSchedule(schedule []action.Scheduled) {
 	w.skipStale()
 }
 
-// Plan adds a future action to the schedule, after existing ones of the same time. As with Do,
+// Schedule adds a future action to the schedule, after existing ones of the same time. As with Do,
 // Config then contains it.
-func (w *World) Plan(s action.Scheduled) error {
+func (w *World) Schedule(s action.Scheduled) error {
 	if s.Action == nil || s.At <= w.now {
 		return errors.New("raftsim: an action can be planned only for the future")
 	}
 	if w.violation != nil {
-		return ErrEnded
+		return ErrRunEnded
 	}
 	if err := w.allows(s.Action); err != nil {
 		return fmt.Errorf("raftsim: %w", err)

@@ -15,7 +15,7 @@ import (
 // A paused client sends nothing and receives nothing. When it resumes, it processes the
 // postponed messages first, and then its time-out.
 func TestPauseClient(t *testing.T) {
-	c := Default(1)
+	c := DefaultConfig(1)
 	c.Network.Latency.Range = unit.Range{Min: 50 * unit.Millisecond, Max: 50 * unit.Millisecond}
 	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Workload: &script{lines: []func(*Turn) (kv.Request, bool){
 		say(put("k", "1"), unit.Second, trace.Claim{}),                        // answered during the pause
@@ -44,15 +44,15 @@ func TestPauseClient(t *testing.T) {
 			t.Errorf("operation %d: %v, called %d, returned %d, %v; want %+v", i, op.Request, op.Called, op.Returned, op.Outcome, want)
 		}
 	}
-	if held := w.Holdings(); len(held) != 1 || held[0].Since >= 5*unit.Second || held[0].To <= 10*unit.Second {
+	if held := w.Record().LockHolds().Slice(); len(held) != 1 || held[0].Since >= 5*unit.Second || held[0].To <= 10*unit.Second {
 		t.Errorf("it did not sleep over its lock: %+v", held)
 	}
 }
 
 // If no answer arrived during the pause, the time-out has expired when the client resumes.
 func TestTimeoutInSleep(t *testing.T) {
-	c := Default(3)
-	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Entry: 1, Workload: forever(put("k", "1"))}}
+	c := DefaultConfig(3)
+	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Endpoint: 1, Workload: forever(put("k", "1"))}}
 	c.Schedule = []action.Scheduled{
 		{At: unit.Second, Action: action.Partition{A: []action.Target{1}}},
 		{At: 1500 * unit.Millisecond, Action: action.PauseClient{Client: "a", For: 5 * unit.Second}},
@@ -61,7 +61,7 @@ func TestTimeoutInSleep(t *testing.T) {
 	w := newWorld(t, c)
 	w.RunUntil(10 * unit.Second)
 	woken := 0
-	for i := range w.Ops() {
+	for i := range w.NumOps() {
 		op := w.Op(i)
 		if op.Ended && op.Called < 1500*unit.Millisecond && op.Returned > 1500*unit.Millisecond {
 			if woken++; op.Returned != 6500*unit.Millisecond {
@@ -107,7 +107,7 @@ func TestRoughSleep(t *testing.T) {
 
 // Settle resumes paused clients, once. A client that does not exist can't be paused.
 func TestWokenClients(t *testing.T) {
-	c := Default(1)
+	c := DefaultConfig(1)
 	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Manual: true}}
 	c.Schedule = []action.Scheduled{
 		{At: unit.Second, Action: action.PauseClient{Client: "a", For: 5 * unit.Second}},

@@ -11,7 +11,7 @@ import (
 
 // Requests that arrive while a member waits for its disk share the next sync.
 func TestStalledRequestsShareASync(t *testing.T) {
-	c := Default(1)
+	c := DefaultConfig(1)
 	c.Disk.Sync = unit.Range{Min: 100 * unit.Millisecond, Max: 100 * unit.Millisecond}
 	for _, name := range []string{"a", "b", "c", "d", "e", "f", "g", "h"} {
 		c.Clients = append(c.Clients, Client{Name: name, Timeout: 5 * unit.Second, Workload: &putter{key: name}})
@@ -37,7 +37,7 @@ func TestPauseDuringStall(t *testing.T) {
 		options raft.Options
 		leads   bool
 	}{{raft.EtcdOptions(), false}, {raft.PaperOptions(), true}} {
-		c := Default(3)
+		c := DefaultConfig(3)
 		c.Options = test.options
 		c.Clients = []Client{{Name: "a", Timeout: unit.Second, Workload: &putter{key: "k"}}}
 		w := newWorld(t, c)

@@ -25,7 +25,7 @@ func storyConfig() Config {
 		return action.Invoke{Client: "you", Member: member, Request: r, Then: nil, Ranged: false, JSON: false}
 	}
 	put := func(value string) kv.Request { return kv.PutRequest{Key: "k", Value: value} }
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Seed = 3
 	c.Clients = []Client{
 		{Name: "you", Timeout: unit.Second, Manual: true},
@@ -59,7 +59,7 @@ func TestStory(t *testing.T) {
 	const file = "testdata/story.txt"
 	w := newWorld(t, storyConfig())
 	var story strings.Builder
-	for next, ok := w.Next(); ok && next <= 5*unit.Second; next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next <= 5*unit.Second; next, ok = w.NextStepTime() {
 		w.Step()
 		for _, e := range w.Events() {
 			if text, ok := e.Sentence(); ok {
@@ -67,7 +67,7 @@ func TestStory(t *testing.T) {
 			}
 		}
 	}
-	fmt.Fprintf(&story, "%d events, hash %016x\n", w.Count(), w.Hash())
+	fmt.Fprintf(&story, "%d events, hash %016x\n", w.Steps(), w.Hash())
 	checkHistory(t, w)
 	if *update {
 		if err := os.WriteFile(file, []byte(story.String()), 0o644); err != nil {
@@ -130,7 +130,7 @@ func TestInFlight(t *testing.T) {
 func TestEveryEventHasWords(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld(t, roughConfig(rapidDice(t)))
-		for next, ok := w.Next(); ok && next <= unit.Second; next, ok = w.Next() {
+		for next, ok := w.NextStepTime(); ok && next <= unit.Second; next, ok = w.NextStepTime() {
 			w.Step()
 			for i := range w.Events() {
 				if w.Events()[i].Describe() == "" {

@@ -30,7 +30,7 @@ func (w *World) think(i int) {
 	}
 	request := c.next
 	c.next = nil
-	w.invoke(i, w.config.Clients[i].Entry, request, false)
+	w.invoke(i, w.config.Clients[i].Endpoint, request, false)
 }
 
 // takeTurn asks the workload for a request. It reports whether the request can be sent now.

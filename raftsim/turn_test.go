@@ -60,7 +60,7 @@ func forever(r kv.Request) *script {
 // A workload sees each result once. Its pauses come before its requests, and a turn without a
 // request is followed by another one.
 func TestTurns(t *testing.T) {
-	c := Default(1)
+	c := DefaultConfig(1)
 	c.Clients = []Client{{Name: "a", Timeout: 5 * unit.Second, Workload: &script{lines: []func(*Turn) (kv.Request, bool){
 		say(nil, 0, trace.Claim{}),
 		say(nil, unit.Second, trace.Claim{}),
@@ -98,7 +98,7 @@ func TestTurns(t *testing.T) {
 	if turns[4].Claim != (trace.Claim{Key: "lock", Token: 7}) || turns[6].Claim != (trace.Claim{}) {
 		t.Errorf("claims %v, %v", turns[4].Claim, turns[6].Claim)
 	}
-	held := w.Holdings()
+	held := w.Record().LockHolds().Slice()
 	if len(held) != 2 || held[0].Claim != (trace.Claim{Key: "lock", Token: 7}) || held[0].Since != turns[3].Now || held[0].To != turns[5].Now ||
 		held[0].From > second.Call || held[0].Until < second.Return || held[1].Until != 0 || held[1].Name != "a" {
 		t.Errorf("holdings %+v", held)
@@ -107,13 +107,13 @@ func TestTurns(t *testing.T) {
 
 // A finished client holds no lock.
 func TestDoneHoldsNothing(t *testing.T) {
-	c := Default(1)
+	c := DefaultConfig(1)
 	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Workload: &script{lines: []func(*Turn) (kv.Request, bool){
 		say(nil, 0, trace.Claim{Key: "lock", Token: 7}),
 	}}}}
 	w := newWorld(t, c)
 	w.RunUntil(unit.Second)
-	if held := w.Holdings(); len(held) != 1 || held[0].Until == 0 {
+	if held := w.Record().LockHolds().Slice(); len(held) != 1 || held[0].Until == 0 {
 		t.Errorf("holdings %+v", held)
 	}
 }
@@ -122,7 +122,7 @@ func TestDoneHoldsNothing(t *testing.T) {
 // They do not depend on manual requests.
 func TestChoices(t *testing.T) {
 	choose := func(seed uint64, byHand bool) (all []string) {
-		c := Default(1)
+		c := DefaultConfig(1)
 		c.Seed = seed
 		for _, name := range []string{"a", "b"} {
 			s := &script{}
@@ -138,7 +138,7 @@ func TestChoices(t *testing.T) {
 		}
 		w := newWorld(t, c)
 		w.RunUntil(10 * unit.Second)
-		for i := range w.Ops() {
+		for i := range w.NumOps() {
 			if op := w.Op(i); !kv.ReadOnly(op.Request) {
 				all = append(all, op.Request.String())
 			}
@@ -181,13 +181,13 @@ func TestTurnAlone(t *testing.T) {
 // A client sends its requests to the member that Entry selects.
 func TestEntries(t *testing.T) {
 	asked := func(entry action.Target, schedule ...action.Scheduled) (w *World, members map[string]int) {
-		c := Default(3)
-		c.Clients = []Client{{Name: "a", Timeout: 200 * unit.Millisecond, Think: unit.Range{Max: 10 * unit.Millisecond}, Entry: entry, Workload: &putter{key: "k"}}}
+		c := DefaultConfig(3)
+		c.Clients = []Client{{Name: "a", Timeout: 200 * unit.Millisecond, Think: unit.Range{Max: 10 * unit.Millisecond}, Endpoint: entry, Workload: &putter{key: "k"}}}
 		c.Schedule = schedule
 		w = newWorld(t, c)
 		w.RunUntil(3 * unit.Second)
 		members = map[string]int{}
-		for i := range w.Ops() {
+		for i := range w.NumOps() {
 			members[raft.Name(w.Op(i).Member)]++
 		}
 		return w, members
@@ -203,15 +203,15 @@ func TestEntries(t *testing.T) {
 	if len(m) != 2 {
 		t.Errorf("a client of two leaders asks %v", m)
 	}
-	if last := w.Op(w.Ops() - 2); last.Outcome != linearize.Answered || last.Member != w.Leader() {
+	if last := w.Op(w.NumOps() - 2); last.Outcome != linearize.Answered || last.Member != w.Leader() {
 		t.Errorf("at the end it asked %v and %s leads: %v", raft.Name(last.Member), raft.Name(w.Leader()), last.Outcome)
 	}
 }
 
 func TestIdleClientStaysWithItsMember(t *testing.T) {
-	c := Default(3)
+	c := DefaultConfig(3)
 	for entry := action.Target(1); entry <= 3; entry++ {
-		c.Clients = append(c.Clients, Client{Name: fmt.Sprint("c", int(entry)), Timeout: unit.Second, Entry: entry, Manual: true})
+		c.Clients = append(c.Clients, Client{Name: fmt.Sprint("c", int(entry)), Timeout: unit.Second, Endpoint: entry, Manual: true})
 	}
 	w := newWorld(t, c)
 	for i := range c.Clients {
@@ -222,10 +222,10 @@ func TestIdleClientStaysWithItsMember(t *testing.T) {
 }
 
 func TestClientView(t *testing.T) {
-	c := Default(1)
+	c := DefaultConfig(1)
 	c.Clients = []Client{
 		{Name: "you", Timeout: unit.Second, Manual: true},
-		{Name: "ann", Timeout: unit.Second, Entry: 1, Workload: &script{lines: []func(*Turn) (kv.Request, bool){
+		{Name: "ann", Timeout: unit.Second, Endpoint: 1, Workload: &script{lines: []func(*Turn) (kv.Request, bool){
 			say(put("lock", "ann"), unit.Second, trace.Claim{}),
 			say(put("k", "1"), 2*unit.Second, trace.Claim{Key: "lock", Token: 2}),
 		}}},
@@ -243,11 +243,11 @@ func TestClientView(t *testing.T) {
 		t.Errorf("%+v", v)
 	}
 	w.RunUntil(2*unit.Second + 1)
-	if v := w.Client(0); v.Name != "you" || v.Op < 0 || v.Waiting != 1 || v.Member != 1 || v.About != "" {
+	if v := w.Client(0); v.Name != "you" || v.Op < 0 || v.Queued != 1 || v.Member != 1 || v.Workload != "" {
 		t.Errorf("%+v", v)
 	}
 	want := "script: 2 turns"
-	if v := w.Client(1); v.About != want || v.Claim != (trace.Claim{Key: "lock", Token: 2}) || v.PausedUntil != 6500*unit.Millisecond || v.Op != -1 {
+	if v := w.Client(1); v.Workload != want || v.Claim != (trace.Claim{Key: "lock", Token: 2}) || v.PausedUntil != 6500*unit.Millisecond || v.Op != -1 {
 		t.Errorf("%+v", v)
 	}
 }

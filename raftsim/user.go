@@ -90,8 +90,8 @@ func (w *World) recoverUserPanic() {
 // differently on this member than on the first one that applied it. Otherwise it returns "".
 func (w *World) otherAnswer(h *host, a *replica.AppliedEntry) string {
 	command, ok := a.Request.(kv.CommandRequest)
-	for i := 0; ok && i < w.ops.Len(); i++ {
-		op := w.ops.At(i)
+	for i := 0; ok && i < w.record.NumOps(); i++ {
+		op := w.record.Op(i)
 		if mine, other := answerOf(a.Response), answerOf(op.Effect.Response); op.Effect.Index == a.Position.Index && mine != other {
 			return fmt.Sprintf("the state machine of %s answers %q at index %d with %q, and that of another member answered %q",
 				raft.Name(h.id), command.Command, a.Position.Index, mine, other)

@@ -71,7 +71,7 @@ func (a *adder) Clone() Workload {
 }
 
 func tallyConfig(m *accumulator) Config {
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Machine = m
 	c.Snapshots = Snapshots{Every: 10, Keep: 2, Chunk: 100}
 	c.Clients = []Client{{Name: "a", Workload: &adder{most: 50}, Timeout: unit.Second}}
@@ -85,7 +85,7 @@ func tallyConfig(m *accumulator) Config {
 func TestUserMachine(t *testing.T) {
 	w := newWorld(t, tallyConfig(&accumulator{}))
 	installed := false
-	for next, ok := w.Next(); ok && next <= 12*unit.Second; next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next <= 12*unit.Second; next, ok = w.NextStepTime() {
 		w.Step()
 		for _, e := range w.Events() {
 			installed = installed || e.Kind == trace.SnapshotInstalled
@@ -95,7 +95,7 @@ func TestUserMachine(t *testing.T) {
 		t.Fatal(w.Violation())
 	}
 	sum := 0
-	for i := range w.Ops() {
+	for i := range w.NumOps() {
 		if n, _ := strconv.Atoi(w.Op(i).Request.(kv.CommandRequest).Command); w.Op(i).Effect.Applied {
 			sum += n
 		}
@@ -129,10 +129,10 @@ func TestUserMachineAtFault(t *testing.T) {
 		w := newWorld(t, c)
 		w.RunUntil(12 * unit.Second)
 		v := w.Violation()
-		if v == nil || v.Property != "StateMachineSafety" || !regexp.MustCompile(test.want).MatchString(v.Detail) || len(v.Members) == 0 || v.Count == 0 {
+		if v == nil || v.Property != "StateMachineSafety" || !regexp.MustCompile(test.want).MatchString(v.Detail) || len(v.Members) == 0 || v.Step == 0 {
 			t.Errorf("%+v; want %q", v, test.want)
 		}
-		if _, ok := w.Next(); ok {
+		if _, ok := w.NextStepTime(); ok {
 			t.Error("the run goes on")
 		}
 	}

@@ -3,13 +3,11 @@ package raftsim
 import (
 	"cmp"
 	"slices"
-	"sort"
 	"strings"
 	"time"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/watch"
-	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/internal/disk"
@@ -24,14 +22,14 @@ type MemberView struct {
 	// Absent means that the member never existed, Paused that its process is suspended, Dead
 	// that it can never start again, and Removed that it is not in the committed configuration.
 	Absent, Paused, Dead, Removed bool
-	// Why is the reason if it is dead.
-	Why error
+	// DeadReason is the reason if it is dead.
+	DeadReason error
 	// Clock is the value of its clock, and ClockRate how many millionths the clock gains.
 	Clock     unit.Time
 	ClockRate int64
-	// CutOff reports whether cuts separate the member from every majority.
-	CutOff  bool
-	Applied raft.Index
+	// Isolated reports whether cuts separate the member from every majority.
+	Isolated bool
+	Applied  raft.Index
 	// Revision of its store, or 0 while it is down.
 	Revision kv.Revision
 	// DiskBytes is the size of its log, and UnsyncedBytes the part that a crash can lose.
@@ -43,9 +41,9 @@ type MemberView struct {
 func (w *World) Member(id raft.ID) MemberView {
 	h := w.host(id)
 	v := MemberView{
-		DiskBytes: h.storage.disk.Size(), UnsyncedBytes: h.storage.disk.Unsynced(), CutOff: w.cutOff(id),
+		DiskBytes: h.storage.disk.Size(), UnsyncedBytes: h.storage.disk.Unsynced(), Isolated: w.cutOff(id),
 		Absent: h.absent, Paused: h.paused, Dead: h.dead != nil, Removed: !h.absent && !w.checks.members.IsMember(id),
-		Clock: h.clock.ahead(w.now), ClockRate: h.clock.rate, Why: h.dead, Disk: DiskView{max(1, h.storage.slow), h.storage.disk.Faults()},
+		Clock: h.clock.ahead(w.now), ClockRate: h.clock.rate, DeadReason: h.dead, Disk: DiskView{max(1, h.storage.slow), h.storage.disk.Faults()},
 	}
 	if n := h.node(); n != nil {
 		v.State = n.State()
@@ -96,16 +94,16 @@ func (w *World) readOffline(h *host) replica.Core {
 	return r.Node()
 }
 
-// IsCut reports whether the link from one member to another is cut.
-func (w *World) IsCut(from, to raft.ID) bool { return w.network.link(from, to).cut }
+// IsBlocked reports whether the link from one member to another is cut.
+func (w *World) IsBlocked(from, to raft.ID) bool { return w.network.link(from, to).cut }
 
 // LinkView describes a link that differs from the network's defaults.
 type LinkView struct {
 	From, To raft.ID
 	// Link is nil if the link has the default quality.
 	Link *action.Link
-	// Flaps is the period of a flapping cut, or 0.
-	Flaps unit.Time
+	// FlapPeriod is the period of a flapping cut, or 0.
+	FlapPeriod unit.Time
 }
 
 // Links returns all links that have another quality than the default, or flap.
@@ -116,11 +114,11 @@ func (w *World) Links() []LinkView {
 			if from == to {
 				continue
 			}
-			v := LinkView{From: from, To: to, Flaps: w.network.flapping(from, to)}
+			v := LinkView{From: from, To: to, FlapPeriod: w.network.flapping(from, to)}
 			if l := w.network.link(from, to); l.set && l.quality != w.config.Network {
 				v.Link = &l.quality
 			}
-			if v.Link != nil || v.Flaps > 0 {
+			if v.Link != nil || v.FlapPeriod > 0 {
 				list = append(list, v)
 			}
 		}
@@ -139,8 +137,8 @@ func (n *network) flapping(from, to raft.ID) unit.Time {
 	return 0
 }
 
-// Flight is a message in flight, between members or between a client and a member.
-type Flight struct {
+// MessageView is a message in flight, between members or between a client and a member.
+type MessageView struct {
 	// ID is unique in the run.
 	ID int64
 	// From and To are members, or 0 for the client.
@@ -160,46 +158,46 @@ type Flight struct {
 	// Client is the name of the client, if any. Step is the kind of a watch stream's message,
 	// and WatchResponse its contents.
 	Client        string
-	Step          StreamStep
+	StreamKind    StreamMessageKind
 	WatchResponse *watch.Response
 	Sent, Arrives unit.Time
 	// Lost reports that the message will not arrive unless something changes.
 	Lost bool
 }
 
-// StreamStep is the kind of a message of a watch stream.
-type StreamStep uint8
+// StreamMessageKind is the kind of a message of a watch stream.
+type StreamMessageKind uint8
 
 // The steps.
 const (
 	// NoStream: the message belongs to no watch stream.
-	NoStream StreamStep = iota
-	// StreamOpens: the client opens the stream.
-	StreamOpens
-	// StreamPulls: the client is ready for one more response.
-	StreamPulls
-	// StreamAsks: the client requests a progress notification.
-	StreamAsks
-	// StreamCloses: the client closes the stream.
-	StreamCloses
-	// StreamSays: the member sends a response.
-	StreamSays
+	NoStream StreamMessageKind = iota
+	// StreamOpen: the client opens the stream.
+	StreamOpen
+	// StreamCredit: the client is ready for one more response.
+	StreamCredit
+	// StreamProgress: the client requests a progress notification.
+	StreamProgress
+	// StreamClose: the client closes the stream.
+	StreamClose
+	// StreamResponse: the member sends a response.
+	StreamResponse
 )
 
 // streamFlights separates the IDs of watch messages from those of other messages.
 const streamFlights = 1 << 50
 
 // InFlight returns the messages in flight, ordered by ID.
-func (w *World) InFlight() []Flight {
-	var list []Flight
+func (w *World) InFlight() []MessageView {
+	var list []MessageView
 	for _, k := range w.queue.heap {
 		h := &w.queue.arena[k.slot()]
-		f := Flight{From: h.from, To: h.member, Sent: h.sent, Arrives: k.at, Op: -1, Message: h.message}
+		f := MessageView{From: h.from, To: h.member, Sent: h.sent, Arrives: k.at, Op: -1, Message: h.message}
 		switch h.kind {
 		case doDeliver:
 			f.ID = int64(h.number)
 			f.Name = h.name
-			f.Lost = w.IsCut(f.From, f.To) || w.host(f.To).replica == nil
+			f.Lost = w.IsBlocked(f.From, f.To) || w.host(f.To).replica == nil
 		case doArrive, doReply:
 			w.clientFlight(&f, h)
 		case doWatch, doPull, doProgress, doUnwatch, doWatched:
@@ -210,13 +208,13 @@ func (w *World) InFlight() []Flight {
 		}
 		list = append(list, f)
 	}
-	slices.SortFunc(list, func(a, b Flight) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(list, func(a, b MessageView) int { return cmp.Compare(a.ID, b.ID) })
 	return list
 }
 
-// NameOf returns the name of the message with that number (Event.N), or false if it is not in
+// MessageName returns the name of the message with that number (Event.N), or false if it is not in
 // flight.
-func (w *World) NameOf(number uint64) (action.MessageName, bool) {
+func (w *World) MessageName(number uint64) (action.MessageName, bool) {
 	for _, k := range w.queue.heap {
 		if h := &w.queue.arena[k.slot()]; h.kind == doDeliver && h.number == number {
 			return h.name, true
@@ -226,10 +224,10 @@ func (w *World) NameOf(number uint64) (action.MessageName, bool) {
 }
 
 // clientFlight fills in the fields of a message between a client and a member.
-func (w *World) clientFlight(f *Flight, h *scheduledEvent) {
+func (w *World) clientFlight(f *MessageView, h *scheduledEvent) {
 	a := attempt(h.number)
 	f.Op, f.Retry = a.op(), a.retries()
-	f.Client = w.ops.At(f.Op).Name
+	f.Client = w.record.Op(f.Op).Name
 	if h.kind == doArrive {
 		f.ID, f.Lost = -int64(2*h.number+1), w.host(f.To).replica == nil
 		return
@@ -239,37 +237,16 @@ func (w *World) clientFlight(f *Flight, h *scheduledEvent) {
 }
 
 // streamFlight fills in the fields of a watch stream's message.
-func (w *World) streamFlight(f *Flight, h *scheduledEvent) {
+func (w *World) streamFlight(f *MessageView, h *scheduledEvent) {
 	f.Stream, f.Client, f.WatchResponse = h.number, w.config.Clients[h.client].Name, h.response
-	f.Step = map[scheduledKind]StreamStep{
-		doWatch: StreamOpens, doPull: StreamPulls, doProgress: StreamAsks, doUnwatch: StreamCloses, doWatched: StreamSays,
+	f.StreamKind = map[scheduledKind]StreamMessageKind{
+		doWatch: StreamOpen, doPull: StreamCredit, doProgress: StreamProgress, doUnwatch: StreamClose, doWatched: StreamResponse,
 	}[h.kind]
 	if h.kind == doWatched {
 		f.Lost = w.clients[h.client].watcher.stream != h.number
 	} else {
 		f.Lost = w.host(f.To).replica == nil
 	}
-}
-
-// Stamps returns the number of stamps so far. They are the logical clock of the history.
-func (w *World) Stamps() int64 { return w.stamps }
-
-// HistoryUntil returns the history as it was at a stamp. Operations that had not returned are
-// unknown.
-func (w *World) HistoryUntil(stamp int64) linearize.History {
-	n := sort.Search(w.ops.Len(), func(i int) bool { return w.ops.At(i).Call > stamp })
-	if n == 0 {
-		return nil
-	}
-	h := make(linearize.History, 0, n)
-	for i := range n {
-		op := w.ops.At(i).Operation
-		if op.Return > stamp {
-			op = linearize.Operation{Client: op.Client, Call: op.Call, Request: op.Request, Outcome: linearize.Unknown}
-		}
-		h = append(h, op)
-	}
-	return h
 }
 
 // DiskView describes the faults of a member's disk.
@@ -304,8 +281,8 @@ const (
 // snapshots.
 func (w *World) Files(id raft.ID) []FileView { return w.host(id).storage.disk.Files() }
 
-// IsLog reports whether a file with that name is a log segment.
-func IsLog(name string) bool { return strings.HasPrefix(name, logFiles) }
+// IsLogFile reports whether a file with that name is a log segment.
+func IsLogFile(name string) bool { return strings.HasPrefix(name, logFiles) }
 
 // FileTail returns about the last n bytes of a member's file, in whole sectors, as the process
 // sees them.
@@ -313,8 +290,8 @@ func (w *World) FileTail(id raft.ID, name string, n int64) []byte {
 	return w.host(id).storage.disk.Tail(name, n)
 }
 
-// Committed returns the highest index that any member knows to be committed.
-func (w *World) Committed() raft.Index { return w.checks.committed() }
+// CommitIndex returns the highest index that any member knows to be committed.
+func (w *World) CommitIndex() raft.Index { return w.checks.committed() }
 
 // FileBytes returns the contents of a member's file in the page cache and on the medium, or nil
 // where the file does not exist.

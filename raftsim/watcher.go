@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
@@ -46,41 +47,6 @@ type watcher struct {
 	busy unit.Time
 }
 
-// WatchStream is a watch stream that a client has opened at a member.
-type WatchStream struct {
-	Client int
-	Name   string
-	Member raft.ID
-	// Create is the client's request.
-	Create watch.CreateRequest
-	// Next is the first revision whose events the client did not know when it opened the
-	// stream, or 0 if this is its first one.
-	Next kv.Revision
-	// Opened and Closed are the stamps of the stream's start and end. They use the same counter
-	// as the history. Closed is 0 while the stream is open. Cause is the reason for the end.
-	Opened, Closed int64
-	Cause          trace.Cause
-}
-
-// Delivery is a response that a client received on a watch stream.
-type Delivery struct {
-	Client int
-	// Stream is the number of the stream, from 1, in the order of Streams.
-	Stream uint64
-	Member raft.ID
-	// Stamp and At are the stamp and the time at which the response was received. Stamp uses
-	// the same counter as the history.
-	Stamp    int64
-	At       unit.Time
-	Response watch.Response
-}
-
-// Streams returns all watch streams, ordered by their start.
-func (w *World) Streams() []WatchStream { return collect(&w.streams) }
-
-// Deliveries returns all responses that watching clients have received, in order.
-func (w *World) Deliveries() []Delivery { return collect(&w.deliveries) }
-
 // watchLater opens a client's next stream after a pause.
 func (w *World) watchLater(i int, pause unit.Time) {
 	w.queue.add(w.now+pause, scheduledEvent{kind: doOpen, client: i})
@@ -107,13 +73,13 @@ func (w *World) readAgain(i int) {
 		w.watchLater(i, retryPause)
 		return
 	}
-	c.watcher.read = w.ops.Len() + 1
+	c.watcher.read = w.record.NumOps() + 1
 	w.invoke(i, c.watcher.entry, kv.RangeRequest{Span: c.watcher.watch.Span}, false)
 }
 
 // hasRead handles the end of the operation that readAgain started. The watch continues right
 // after the revision of the answer.
-func (w *World) hasRead(op *Op) {
+func (w *World) hasRead(op *record.Op) {
 	x := &w.clients[op.Client].watcher
 	x.read = 0
 	if op.Outcome != linearize.Answered {
@@ -130,11 +96,10 @@ func (w *World) openStream(i int, start kv.Revision) {
 	x := &c.watcher
 	c.endpoint = w.memberFor(c, x.entry)
 	create := watch.CreateRequest{Span: x.watch.Span, Start: start, PrevKV: x.watch.PrevKV}
-	s := WatchStream{
-		Client: i, Name: config.Name, Member: c.endpoint, Create: create, Next: x.next, Opened: w.stamp(),
+	s := record.WatchStream{
+		Client: i, Name: config.Name, Member: c.endpoint, Create: create, Next: x.next,
 	}
-	w.streams.Append(s)
-	number := uint64(w.streams.Len())
+	number := w.record.OpenStream(s)
 	x.stream, x.oldest, x.heard, x.asked, x.busy = number, 0, w.now, false, w.now
 	w.emit(trace.Event{Kind: trace.WatchOpened, Member: s.Member, Client: s.Name, N: number, Watch: &s.Create})
 	w.sendToMember(c, s.Member, scheduledEvent{kind: doWatch, client: i, number: number})
@@ -158,7 +123,7 @@ func (w *World) deliverToStream(x scheduledEvent) {
 		w.sendToClient(x.member, scheduledEvent{kind: doWatchBreak, client: x.client, number: x.number, cause: trace.CauseDown})
 	case x.kind == doWatch:
 		w.drive(h, replica.WatchCreate{
-			Stream: x.number, Create: w.streams.At(int(x.number - 1)).Create, RequireLeader: c.watcher.watch.RequireLeader,
+			Stream: x.number, Create: w.record.Stream(x.number).Create, RequireLeader: c.watcher.watch.RequireLeader,
 		})
 		w.stepIfUp(h, replica.WatchCredit{Stream: x.number, N: cmp.Or(c.watcher.watch.Window, action.DefaultWindow)})
 	case x.kind == doPull:
@@ -184,7 +149,7 @@ func (w *World) stepIfUp(h *host, in replica.Input) {
 func (w *World) sendResponses(h *host, list []replica.WatchResponse) {
 	for i := range list {
 		x := list[i]
-		client := w.streams.At(int(x.Stream - 1)).Client
+		client := w.record.Stream(x.Stream).Client
 		w.sendToClient(h.id, scheduledEvent{kind: doWatched, client: client, number: x.Stream, response: &x.Response})
 	}
 }
@@ -193,7 +158,7 @@ func (w *World) sendResponses(h *host, list []replica.WatchResponse) {
 func (w *World) breakStreams(id raft.ID) {
 	for i := range w.clients {
 		x := &w.clients[i].watcher
-		if x.stream != 0 && x.arrived && w.streams.At(int(x.stream-1)).Member == id {
+		if x.stream != 0 && x.arrived && w.record.Stream(x.stream).Member == id {
 			w.sendToClient(id, scheduledEvent{kind: doWatchBreak, client: i, number: x.stream, cause: trace.CauseConnection})
 		}
 	}
@@ -227,8 +192,8 @@ func (w *World) handleWatcherEvent(h scheduledEvent) {
 // another one.
 func (w *World) receiveResponse(h scheduledEvent) {
 	c, r := &w.clients[h.client], *h.response
-	w.deliveries.Append(Delivery{
-		Client: h.client, Stream: h.number, Member: h.from, Stamp: w.stamp(), At: w.now, Response: r,
+	w.record.Deliver(record.Delivery{
+		Client: h.client, Stream: h.number, Member: h.from, At: w.now, Response: r,
 	})
 	w.emit(trace.Event{Kind: trace.WatchDelivered, Member: h.from, Client: w.config.Clients[h.client].Name, N: h.number, WatchResponse: h.response, Sent: h.sent})
 	x := &c.watcher
@@ -304,9 +269,7 @@ func (w *World) cancelStream(i int, cause trace.Cause) {
 // closeStream records the end of a stream.
 func (w *World) closeStream(i int, cause trace.Cause) {
 	x := &w.clients[i].watcher
-	s := w.streams.At(int(x.stream - 1))
-	s.Closed, s.Cause = w.stamp(), cause
-	w.streams.Set(int(x.stream-1), s)
+	s := w.record.CloseStream(x.stream, cause)
 	w.emit(trace.Event{Kind: trace.WatchClosed, Member: s.Member, Client: s.Name, N: x.stream, Cause: cause})
 	x.stream, x.arrived = 0, false
 }

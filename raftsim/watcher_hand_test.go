@@ -15,7 +15,7 @@ import (
 // A manual client watches the requested keys at the requested member until the next request. It
 // stays with a member that has no events.
 func TestWatchByHand(t *testing.T) {
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Clients = []Client{{Name: "you", Manual: true, Timeout: 500 * unit.Millisecond}}
 	watch := func(member action.Target, key string, start kv.Revision) action.Action {
 		return action.StartWatch{Client: "you", Member: member, Watch: action.Watch{Span: kv.Span{Key: key}, Start: start}}
@@ -29,21 +29,21 @@ func TestWatchByHand(t *testing.T) {
 	w := newWorld(t, c)
 	w.RunUntil(10 * unit.Second)
 	var heard []string
-	for _, d := range w.Deliveries() {
+	for _, d := range w.Record().Deliveries().Slice() {
 		for _, e := range d.Response.Events {
 			heard = append(heard, raft.Name(d.Member)+" "+e.KV.Key)
 		}
 	}
-	if got := strings.Join(heard, ", "); got != "S2 a, S2 a, S3 b" || len(w.Streams()) != 2 {
-		t.Errorf("heard %s on %d streams", got, len(w.Streams()))
+	if got := strings.Join(heard, ", "); got != "S2 a, S2 a, S3 b" || w.Record().Streams().Len() != 2 {
+		t.Errorf("heard %s on %d streams", got, w.Record().Streams().Len())
 	}
-	if s := w.Streams()[0]; s.Cause != trace.CauseReplaced {
+	if s := w.Record().Streams().Slice()[0]; s.Cause != trace.CauseReplaced {
 		t.Errorf("the first one ends because of %v", s.Cause)
 	}
 }
 
 func TestStartWatchValidates(t *testing.T) {
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Clients = []Client{{Name: "you", Manual: true, Timeout: unit.Second}, {Name: "a", Workload: &putter{key: "n"}, Timeout: unit.Second}}
 	for _, test := range []struct {
 		a    action.StartWatch
@@ -64,7 +64,7 @@ func TestStartWatchValidates(t *testing.T) {
 // A client that requires a leader leaves a member that is cut off. Another one hears nothing there
 // until the cut heals.
 func TestRequireLeader(t *testing.T) {
-	c := Default(3)
+	c := DefaultConfig(3)
 	keys := kv.Span{Key: "k"}
 	c.Clients = []Client{
 		{Name: "you", Manual: true, Timeout: unit.Second},
@@ -72,7 +72,7 @@ func TestRequireLeader(t *testing.T) {
 	}
 	w := newWorld(t, c)
 	w.RunUntil(unit.Second)
-	cut := w.Streams()[w.clients[1].watcher.stream-1].Member
+	cut := w.Record().Streams().Slice()[w.clients[1].watcher.stream-1].Member
 	do := func(a action.Action) {
 		if err := w.Do(a); err != nil {
 			t.Fatal(err)
@@ -80,7 +80,7 @@ func TestRequireLeader(t *testing.T) {
 		w.Run(2 * unit.Second)
 	}
 	heard := func() (at []string) {
-		for _, d := range w.Deliveries() {
+		for _, d := range w.Record().Deliveries().Slice() {
 			if len(d.Response.Events) > 0 {
 				at = append(at, fmt.Sprintf("%s from S%d", w.Config().Clients[d.Client].Name, d.Member))
 			}

@@ -13,6 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -33,7 +34,7 @@ func watching(c Config, timeout unit.Time) Config {
 
 // heard returns what a client has received on all its streams.
 func heard(w *World, client int) (events []kv.Event, compactions int) {
-	for _, d := range w.Deliveries() {
+	for _, d := range w.Record().Deliveries().Slice() {
 		if d.Client == client {
 			events = append(events, d.Response.Events...)
 		}
@@ -78,7 +79,7 @@ func words(events []kv.Event) (all []string) {
 // firstHeard returns the first revision whose events a client must receive: the one after the
 // revision at which its first stream was created.
 func firstHeard(w *World, client int, x *action.Watch) kv.Revision {
-	for _, d := range w.Deliveries() {
+	for _, d := range w.Record().Deliveries().Slice() {
 		if d.Client == client && x.Start == 0 {
 			return d.Response.Revision + 1
 		}
@@ -127,10 +128,10 @@ func TestWatchers(t *testing.T) {
 		w.RunUntil(w.Now() + 20*unit.Second) // the slow client
 		checkWatchers(t, w)
 		clone.RunUntil(w.Now())
-		if clone.Hash() != w.Hash() || len(clone.Deliveries()) != len(w.Deliveries()) {
+		if clone.Hash() != w.Hash() || clone.Record().Deliveries().Len() != w.Record().Deliveries().Len() {
 			t.Errorf("the clone of %d ns went another way", half)
 		}
-		for _, s := range w.Streams() {
+		for _, s := range w.Record().Streams().Slice() {
 			streams[s.Cause]++
 		}
 	})
@@ -144,17 +145,17 @@ func TestWatchers(t *testing.T) {
 // A stream without events stays open. Only a client that requests progress notifications notices
 // that its member has hung.
 func TestSilence(t *testing.T) {
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Clients = []Client{
-		{Name: "waits", Entry: 2, Timeout: unit.Second, Watch: &action.Watch{Span: kv.Prefix("")}},
+		{Name: "waits", Endpoint: 2, Timeout: unit.Second, Watch: &action.Watch{Span: kv.Prefix("")}},
 		{Name: "asks", Timeout: unit.Second, Watch: &action.Watch{Span: kv.Prefix(""), Progress: true}},
 	}
 	w := newWorld(t, c)
 	w.RunUntil(10 * unit.Second)
-	if n := len(w.Streams()); n != 2 {
+	if n := w.Record().Streams().Len(); n != 2 {
 		t.Errorf("%d streams", n)
 	}
-	if n := len(w.Deliveries()); n < 15 {
+	if n := w.Record().Deliveries().Len(); n < 15 {
 		t.Errorf("%d responses are heard", n)
 	}
 	asked := w.Client(1).Member
@@ -165,7 +166,7 @@ func TestSilence(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.Run(3 * unit.Second)
-	for _, s := range w.Streams()[:2] {
+	for _, s := range w.Record().Streams().Slice()[:2] {
 		if closed := s.Closed != 0; closed != (s.Name == "asks") || closed && s.Cause != trace.CauseTimeout {
 			t.Errorf("%+v", s)
 		}
@@ -174,12 +175,12 @@ func TestSilence(t *testing.T) {
 
 // A client that was asleep processes what has arrived before it gives up its stream.
 func TestSilenceAfterSleep(t *testing.T) {
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Clients = []Client{{Name: "w", Timeout: unit.Second, Watch: &action.Watch{Span: kv.Prefix(""), Progress: true}}}
 	c.Schedule = []action.Scheduled{{At: 1200 * unit.Millisecond, Action: action.PauseClient{Client: "w", For: 5 * unit.Second}}}
 	w := newWorld(t, c)
 	w.RunUntil(10 * unit.Second)
-	if n := len(w.Streams()); n != 1 {
+	if n := w.Record().Streams().Len(); n != 1 {
 		t.Errorf("%d streams", n)
 	}
 }
@@ -187,10 +188,10 @@ func TestSilenceAfterSleep(t *testing.T) {
 // missesRevisions returns a run in which a client is away while the revisions that it needs are
 // compacted.
 func missesRevisions() Config {
-	c := Default(3)
+	c := DefaultConfig(3)
 	c.Clients = []Client{
 		{Name: "you", Manual: true, Timeout: unit.Second},
-		{Name: "w", Timeout: 5 * unit.Second, Entry: 1, Watch: &action.Watch{Span: kv.Prefix("k"), Start: 1}},
+		{Name: "w", Timeout: 5 * unit.Second, Endpoint: 1, Watch: &action.Watch{Span: kv.Prefix("k"), Start: 1}},
 	}
 	by := func(at unit.Time, r kv.Request) {
 		c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: action.Invoke{Client: "you", Member: action.Leader, Request: r, Then: nil, Ranged: false, JSON: false}})
@@ -216,20 +217,20 @@ func TestWatchCompacted(t *testing.T) {
 	if compactions != 1 {
 		t.Fatalf("%d compactions are heard of", compactions)
 	}
-	var read Op
-	for i := range w.Ops() {
+	var read record.Op
+	for i := range w.NumOps() {
 		if op := w.Op(i); op.Client == 1 {
 			read = op
 		}
 	}
-	last := w.Streams()[len(w.Streams())-1]
+	last := w.Record().Streams().Slice()[w.Record().Streams().Len()-1]
 	if read.Response == nil || last.Create.Start != read.Response.At()+1 || last.Next != last.Create.Start {
 		t.Errorf("it reads %+v, and continues with %+v", read, last)
 	}
 	if end := events[len(events)-1]; end.KV.Value != "last" {
 		t.Errorf("the last event is %v", end)
 	}
-	if p := linearize.FirstViolated(guarantee.Check(w.Record())); p != nil {
+	if p := linearize.FirstViolated(guarantee.Check(w.Record().GuaranteeInput(w.Record().LogicalTime() + 1))); p != nil {
 		t.Error(p)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
@@ -52,7 +53,7 @@ func runLeases(t *rapid.T, c Config) *World {
 	}
 	w.RunUntil(w.Now())
 	clone.RunUntil(w.Now())
-	if clone.Hash() != w.Hash() || len(clone.Holdings()) != len(w.Holdings()) {
+	if clone.Hash() != w.Hash() || clone.Record().LockHolds().Len() != w.Record().LockHolds().Len() {
 		t.Fatalf("the clone of %d ns went another way", half)
 	}
 	return w
@@ -61,7 +62,7 @@ func runLeases(t *rapid.T, c Config) *World {
 // untilSettled continues until the cluster has settled, and reports whether it has.
 func untilSettled(w *World, afterStep func()) (settled bool) {
 	for !settled {
-		if _, ok := w.Next(); !ok {
+		if _, ok := w.NextStepTime(); !ok {
 			return false
 		}
 		w.Step()
@@ -73,7 +74,7 @@ func untilSettled(w *World, afterStep func()) (settled bool) {
 
 // overlaps returns the number of pairs of holdings of one lock that overlap in time, and
 // whether two have the same token.
-func overlaps(holdings []Holding) (n int, same bool) {
+func overlaps(holdings []record.LockHold) (n int, same bool) {
 	for i, a := range holdings {
 		for _, b := range holdings[:i] {
 			if a.Key != b.Key || a.Client == b.Client {
@@ -97,12 +98,12 @@ func TestLockRuns(t *testing.T) {
 			rapid.Check(t, func(t *rapid.T) {
 				lock := workload.Lock{Key: "lock", Resource: "precious", Fenced: fenced, TTL: 1, Work: unit.Range{Min: 0, Max: 500 * unit.Millisecond}, Writes: 3}
 				w := runLeases(t, leaseRun(RapidDice(t), func(int) Workload { return lock.Clone() }))
-				n, same := overlaps(w.Holdings())
+				n, same := overlaps(w.Record().LockHolds().Slice())
 				if same {
-					t.Fatalf("two have the same token: %+v", w.Holdings())
+					t.Fatalf("two have the same token: %+v", w.Record().LockHolds().Slice())
 				}
 				overlapping += n
-				holdings += len(w.Holdings())
+				holdings += w.Record().LockHolds().Len()
 				stale += len(lock.StaleWrites(w))
 			})
 			if !testing.Short() && (fenced != (stale == 0) || overlapping == 0 || holdings < 500) {
@@ -120,12 +121,12 @@ func TestElectionRuns(t *testing.T) {
 		w := runLeases(t, leaseRun(RapidDice(t), func(int) Workload {
 			return &workload.Election{Prefix: "e/", TTL: 1, Term: unit.Range{Min: 0, Max: 2 * unit.Second}, Pause: unit.Range{Min: 0, Max: 300 * unit.Millisecond}}
 		}))
-		n, same := overlaps(w.Holdings())
+		n, same := overlaps(w.Record().LockHolds().Slice())
 		if same {
-			t.Fatalf("two have the same token: %+v", w.Holdings())
+			t.Fatalf("two have the same token: %+v", w.Record().LockHolds().Slice())
 		}
 		overlapping += n
-		terms += len(w.Holdings())
+		terms += w.Record().LockHolds().Len()
 		CheckEffects(t, w)
 	})
 	if !testing.Short() && (overlapping == 0 || terms < 300) {
@@ -146,7 +147,7 @@ func TestLeaseRuns(t *testing.T) {
 			t.Errorf("a minute after the last keep-alive there are %v", left.KVs)
 		}
 		CheckEffects(t, w)
-		for i := range w.Ops() {
+		for i := range w.NumOps() {
 			op := w.Op(i)
 			found, ok := op.Response.(kv.RangeResponse)
 			switch op.Request.(type) {
@@ -229,7 +230,7 @@ func TestMixedRuns(t *testing.T) {
 			m.see(w)
 		}
 		CheckEffects(t, w)
-		for i := range w.Ops() {
+		for i := range w.NumOps() {
 			kinds[fmt.Sprintf("%T", w.Op(i).Request)]++
 		}
 		for i := range w.Config().Clients {
@@ -237,7 +238,7 @@ func TestMixedRuns(t *testing.T) {
 				compactions += checkStreams(t, w, i, m.machine.Store())
 			}
 		}
-		streams += len(w.Streams())
+		streams += w.Record().Streams().Len()
 	})
 	if !testing.Short() && (len(kinds) != 10 || compactions == 0 || streams < 500) {
 		t.Errorf("%d streams, %d compactions, kinds of requests: %v", streams, compactions, kinds)
@@ -250,10 +251,10 @@ func checkStreams(t Checker, w *World, client int, store *mvcc.Store) (compactio
 	x := w.Config().Clients[client].Watch
 	next := x.Start
 	told := map[uint64][]watch.Response{}
-	for _, d := range w.Deliveries() {
+	for _, d := range w.Record().Deliveries().Slice() {
 		told[d.Stream] = append(told[d.Stream], d.Response)
 	}
-	for i, s := range w.Streams() {
+	for i, s := range w.Record().Streams().Slice() {
 		if s.Client != client {
 			continue
 		}
@@ -281,9 +282,9 @@ func checkStreams(t Checker, w *World, client int, store *mvcc.Store) (compactio
 
 // lastRead returns the revision of the last answer that a client got before a stamp, or 0. A
 // watching client only reads after a compaction.
-func lastRead(w *World, client int, stamp int64) (revision kv.Revision) {
-	for i := range w.Ops() {
-		if op := w.Op(i); op.Client == client && op.Ended && op.Return < stamp && op.Response != nil {
+func lastRead(w *World, client int, logicalTime int64) (revision kv.Revision) {
+	for i := range w.NumOps() {
+		if op := w.Op(i); op.Client == client && op.Ended && op.Return < logicalTime && op.Response != nil {
 			revision = op.Response.At()
 		}
 	}
@@ -319,7 +320,7 @@ func checkResponse(t Checker, r *watch.Response, x *action.Watch, next kv.Revisi
 // and writes, and then the first one overwrites that. With fencing, the last write is refused.
 func TestPauseTheHolder(t *testing.T) {
 	for _, fenced := range []bool{false, true} {
-		c := Default(3)
+		c := DefaultConfig(3)
 		lock := workload.Lock{Key: "lock", Resource: "precious", Fenced: fenced, TTL: 2, Work: unit.Range{Min: 500 * unit.Millisecond, Max: 500 * unit.Millisecond}, Rounds: 1}
 		c.Clients = []Client{
 			{Name: "ann", Timeout: unit.Second, Workload: lock.Clone()},
@@ -329,13 +330,13 @@ func TestPauseTheHolder(t *testing.T) {
 		w := NewWorld(t, c)
 		for asleep == 0 {
 			w.Step()
-			if held := w.Holdings(); len(held) > 0 {
+			if held := w.Record().LockHolds().Slice(); len(held) > 0 {
 				asleep = w.Now() + 100*unit.Millisecond
 				w.Reschedule([]action.Scheduled{{At: asleep, Action: action.PauseClient{Client: held[0].Name, For: 10 * unit.Second}}})
 			}
 		}
 		w.RunUntil(20 * unit.Second)
-		held, stale := w.Holdings(), lock.StaleWrites(w)
+		held, stale := w.Record().LockHolds().Slice(), lock.StaleWrites(w)
 		if len(held) != 2 || held[0].Name == held[1].Name {
 			t.Fatalf("fenced %v: %+v", fenced, held)
 		}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/cow"
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv/mvcc"
 	"github.com/castaway-kv/castaway/kv/watch"
@@ -12,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
@@ -23,12 +23,11 @@ type World struct {
 	config Config
 	rng    *random.Source
 	now    unit.Time
-	// count is the number of events, stamps the number of stamps, and acted the number of
+	// steps is the number of events, stamps the number of stamps, and acted the number of
 	// executed actions of the schedule.
-	count  int64
-	stamps int64
-	acted  int
-	queue  queue
+	steps int64
+	acted int
+	queue queue
 	// actionTimer is the timer of the next action of the schedule.
 	actionTimer timer
 
@@ -43,23 +42,11 @@ type World struct {
 	network  network
 	operator operator
 	// awaited are the actions that wait for an event, or did so.
-	awaited []awaited
-	clients []client
-	ops     cow.Packed[Op, opCodec]
-	// effects contains the numbers of the operations that took effect, in that order.
-	effects cow.List[int32]
-	// log contains what the members have applied, by index.
-	log cow.Packed[appliedEntry, appliedCodec]
-	// losses are the parts of log that a new cluster does not have, in the order of time.
-	losses    []loss
-	leaseEnds cow.List[LeaseEnd]
-	// holdings are the locks that clients believed they held.
-	holdings cow.List[Holding]
-	// streams that clients have opened, and the responses that they received.
-	streams    cow.List[WatchStream]
-	deliveries cow.List[Delivery]
-	checks     checks
-	responses  responseCheck
+	awaited   []awaited
+	clients   []client
+	record    record.Log
+	checks    checks
+	responses responseCheck
 	// settleDeadline is the time by which the cluster must have settled, or 0.
 	settleDeadline unit.Time
 	// quorumDeadline is the time by which a settling cluster without an intact quorum must have
@@ -151,7 +138,7 @@ func New(c Config) (*World, error) {
 		return nil, fmt.Errorf("raftsim: %w", err)
 	}
 	rng := random.New(random.Options{
-		Pinned: c.Choices, Override: c.Choose, Benign: c.Benign, Seed: c.Seed, OnChoice: c.Chosen,
+		Pinned: c.Choices, Override: c.Choose, Benign: c.Benign, Seed: c.Seed, OnChoice: c.OnChoice,
 	})
 	w := &World{config: c, rng: rng, checks: newChecks(c.Members), actionTimer: stopped}
 	w.responses.disabled = c.Network.Drop > 0 || c.Network.Bandwidth > 0
@@ -172,8 +159,8 @@ func New(c Config) (*World, error) {
 // Now returns the current time: that of the last event or the last call of RunUntil.
 func (w *World) Now() unit.Time { return w.now }
 
-// Count returns the number of events so far.
-func (w *World) Count() int64 { return w.count }
+// Steps returns the number of events so far.
+func (w *World) Steps() int64 { return w.steps }
 
 // Hash returns a hash of all events so far. Runs with equal hashes are equal.
 func (w *World) Hash() uint64 { return w.hash.Sum() }
@@ -195,9 +182,9 @@ func (w *World) Excuse() string { return w.excuse }
 // Events returns the events of the last Step. They are valid until the next one.
 func (w *World) Events() []trace.Event { return w.events }
 
-// Next returns the time of the next event, or false if there is none or the run has ended with
+// NextStepTime returns the time of the next event, or false if there is none or the run has ended with
 // a violation.
-func (w *World) Next() (unit.Time, bool) {
+func (w *World) NextStepTime() (unit.Time, bool) {
 	if w.violation != nil {
 		return 0, false
 	}
@@ -207,7 +194,7 @@ func (w *World) Next() (unit.Time, bool) {
 // RunUntil runs all events up to and including time t, and advances the clock to t.
 func (w *World) RunUntil(t unit.Time) {
 	for {
-		next, ok := w.Next()
+		next, ok := w.NextStepTime()
 		if !ok || next > t {
 			break
 		}
@@ -221,12 +208,12 @@ func (w *World) RunUntil(t unit.Time) {
 // Step runs the next event, if there is one.
 func (w *World) Step() {
 	w.events, w.copied = w.events[:0], 0
-	if _, ok := w.Next(); !ok {
+	if _, ok := w.NextStepTime(); !ok {
 		return
 	}
 	at, h := w.queue.take()
 	w.now = at
-	w.count++
+	w.steps++
 	if w.config.Machine != nil {
 		defer w.recoverUserPanic()
 	}
@@ -332,8 +319,7 @@ func (w *World) Clone() *World {
 	for i := range c.clients {
 		c.clients[i] = w.clients[i].clone()
 	}
-	c.ops, c.effects, c.log, c.holdings = w.ops.Clone(), w.effects.Clone(), w.log.Clone(), w.holdings.Clone()
-	c.leaseEnds, c.streams, c.deliveries = w.leaseEnds.Clone(), w.streams.Clone(), w.deliveries.Clone()
+	c.record = w.record.Clone()
 	c.checks = w.checks.clone()
 	c.responses.pending = slices.Clone(w.responses.pending)
 	c.events = nil
@@ -359,8 +345,8 @@ func (w *World) Leader() raft.ID {
 // Replica returns a member's replica, or nil if the member is down. The caller must not change it.
 func (w *World) Replica(id raft.ID) *replica.Replica { return w.host(id).replica }
 
-// Responds reports whether a member runs, and is neither paused nor waiting for a disk that hangs.
-func (w *World) Responds(id raft.ID) bool { return w.host(id).up() }
+// IsResponsive reports whether a member runs, and is neither paused nor waiting for a disk that hangs.
+func (w *World) IsResponsive(id raft.ID) bool { return w.host(id).up() }
 
 // Store returns the store of a member, or nil if it is down. The caller must not change it.
 func (w *World) Store(id raft.ID) *mvcc.Store {
@@ -384,7 +370,7 @@ func (w *World) CommittedStore() *mvcc.Store {
 
 // History returns what the clients have observed so far. Operations without an answer are
 // unknown.
-func (w *World) History() linearize.History { return w.HistoryUntil(w.stamps) }
+func (w *World) History() linearize.History { return w.record.HistoryUntil(w.record.LogicalTime()) }
 
 // StepCost estimates the CPU cost of the last step, in units of about 250 ns. It counts events and
 // copied bytes instead of measuring time, so that it is the same on every machine.
@@ -392,3 +378,12 @@ func (w *World) StepCost() int64 {
 	const bytesPerUnit = 64
 	return 1 + int64(len(w.events)) + w.copied/bytesPerUnit
 }
+
+// Record returns the record of what clients have observed and members have applied. The caller must not change it.
+func (w *World) Record() *record.Log { return &w.record }
+
+// Op returns operation i of the history.
+func (w *World) Op(i int) record.Op { return w.record.Op(i) }
+
+// NumOps returns the number of operations in the history.
+func (w *World) NumOps() int { return w.record.NumOps() }

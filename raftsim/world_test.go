@@ -61,8 +61,8 @@ func TestDeterminism(t *testing.T) {
 		}
 		clone.RunUntil(rough + unit.Second)
 		b.RunUntil(rough + unit.Second)
-		if a.Hash() != b.Hash() || a.Count() != b.Count() {
-			t.Errorf("two runs of one configuration: %d events, hash %x; %d events, hash %x", a.Count(), a.Hash(), b.Count(), b.Hash())
+		if a.Hash() != b.Hash() || a.Steps() != b.Steps() {
+			t.Errorf("two runs of one configuration: %d events, hash %x; %d events, hash %x", a.Steps(), a.Hash(), b.Steps(), b.Hash())
 		}
 		if a.Hash() != clone.Hash() {
 			t.Errorf("the clone of %d ns went another way", half)
@@ -99,15 +99,15 @@ func TestReschedule(t *testing.T) {
 		}
 		a.RunUntil(rough + unit.Second)
 		b.RunUntil(rough + unit.Second)
-		if a.Hash() != b.Hash() || a.Count() != b.Count() {
-			t.Errorf("%d events, hash %x; rescheduled %d events, hash %x", a.Count(), a.Hash(), b.Count(), b.Hash())
+		if a.Hash() != b.Hash() || a.Steps() != b.Steps() {
+			t.Errorf("%d events, hash %x; rescheduled %d events, hash %x", a.Steps(), a.Hash(), b.Steps(), b.Hash())
 		}
 	})
 }
 
 // Different seeds give different runs.
 func TestSeedMatters(t *testing.T) {
-	c := Default(3)
+	c := DefaultConfig(3)
 	d := c
 	d.Seed = 1
 	if hashAfter(t, c) == hashAfter(t, d) {
@@ -149,7 +149,7 @@ func TestNewRefuses(t *testing.T) {
 		})},
 		{"raftsim: client a: think: 2 to 1 ns is not a range between 0 and 1 h", aClient(func(c *Client) { c.Think = unit.Range{Min: 2, Max: 1} })},
 		{"raftsim: client a: retries: -1 is not between 0 and 1000", aClient(func(c *Client) { c.Retries = -1 })},
-		{"raftsim: client a: entry: member S4 does not exist: there are S1 to S3", aClient(func(c *Client) { c.Entry = 4 })},
+		{"raftsim: client a: entry: member S4 does not exist: there are S1 to S3", aClient(func(c *Client) { c.Endpoint = 4 })},
 		{"raftsim: rules: Client is not set: use StandardRules", func(c *Config) { c.Rules.Client = ClientRules{} }},
 		{`raftsim: schedule: client "x" does not exist`, func(c *Config) {
 			c.Schedule = []action.Scheduled{{At: 0, Action: action.PauseClient{Client: "x", For: unit.Second}}}
@@ -177,7 +177,7 @@ func TestNewRefuses(t *testing.T) {
 		{"raftsim: replica: raft: Config.Rules must be set; see StandardRules", func(c *Config) { c.Rules.Raft = raft.Rules{} }},
 	}
 	for _, test := range tests {
-		c := Default(3)
+		c := DefaultConfig(3)
 		test.change(&c)
 		if _, err := New(c); err == nil || err.Error() != test.want {
 			t.Errorf("New: %v; want %s", err, test.want)

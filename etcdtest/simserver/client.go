@@ -107,7 +107,7 @@ func (c *Cluster) begin(client string, at unit.Time, who caller, command func(na
 		return "", err
 	}
 	name := nameOf(client, number)
-	if err := c.world.Plan(action.Scheduled{At: at, Action: command(name)}); err != nil {
+	if err := c.world.Schedule(action.Scheduled{At: at, Action: command(name)}); err != nil {
 		c.release(client, number)
 		return "", err
 	}

@@ -95,7 +95,7 @@ func (c *Cluster) Do(a action.Action) error {
 		var err error
 		for _, part := range c.parts(a) {
 			if err == nil {
-				err = c.world.Plan(action.Scheduled{At: at, Action: part})
+				err = c.world.Schedule(action.Scheduled{At: at, Action: part})
 			}
 		}
 		planned <- err
@@ -145,13 +145,13 @@ func (c *Cluster) turn() time.Duration {
 	for _, a := range c.takeArrivals(now) {
 		a.take(unit.Time(now))
 	}
-	next, more := c.world.Next()
+	next, more := c.world.NextStepTime()
 	for more && next <= unit.Time(now) {
 		c.world.Step()
 		for i := range c.world.Events() {
 			c.tell(&c.world.Events()[i])
 		}
-		next, more = c.world.Next()
+		next, more = c.world.NextStepTime()
 	}
 	c.world.RunUntil(unit.Time(now))
 	if c.world.Violation() != nil {

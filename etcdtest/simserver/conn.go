@@ -135,7 +135,7 @@ func (c *Cluster) check(x *conn) {
 		_ = x.cut() // it was to break
 		return
 	}
-	x.freeze(c.paused[x.client] || !c.world.Responds(x.member))
+	x.freeze(c.paused[x.client] || !c.world.IsResponsive(x.member))
 }
 
 var errRefused = errors.New("connection refused")

@@ -157,7 +157,7 @@ func (s *stream) Cancel(id watch.ID) {
 func (s *stream) end(x *watcher, at unit.Time) {
 	delete(s.watchers, x.id)
 	c := s.member.cluster
-	_ = c.world.Plan(action.Scheduled{At: at, Action: action.StopWatch{Client: x.name}}) // the run has ended otherwise
+	_ = c.world.Schedule(action.Scheduled{At: at, Action: action.StopWatch{Client: x.name}}) // the run has ended otherwise
 }
 
 func (s *stream) revision() kv.Revision {
@@ -199,7 +199,7 @@ func (s *stream) ids() []watch.ID {
 }
 
 func (s *stream) ask(x *watcher, at unit.Time) {
-	_ = s.member.cluster.world.Plan(action.Scheduled{At: at, Action: action.RequestProgress{Client: x.name}}) // the run has ended otherwise
+	_ = s.member.cluster.world.Schedule(action.Scheduled{At: at, Action: action.RequestProgress{Client: x.name}}) // the run has ended otherwise
 }
 
 // Close implements server.Watcher.

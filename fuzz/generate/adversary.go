@@ -170,7 +170,7 @@ func (a *adversary) inject(step *step, s *sequence, e *trace.Event) {
 // plan adds an action to the run's schedule, unless all faults have ended by then.
 func (a *adversary) plan(at unit.Time, act action.Action) {
 	if at < a.until && len(a.w.Config().Schedule) < maxFaults && a.core.Allows(act) {
-		_ = a.w.Plan(action.Scheduled{At: max(at, a.w.Now()+1), Action: act}) // invalid actions are left out
+		_ = a.w.Schedule(action.Scheduled{At: max(at, a.w.Now()+1), Action: act}) // invalid actions are left out
 	}
 }
 

@@ -23,7 +23,7 @@ const (
 // some seconds.
 func Case(p *Profile, draw Source) fuzz.Case {
 	s := p.draw(draw)
-	c := raftsim.Default(sizes[draw("members", len(sizes))])
+	c := raftsim.DefaultConfig(sizes[draw("members", len(sizes))])
 	c.Seed = uint64(draw("seed", 1<<30))
 	drawOptions(draw, &s, &c)
 	drawCluster(draw, &s, &c)
@@ -100,7 +100,7 @@ func drawCluster(draw Source, s *swarm, c *raftsim.Config) {
 // timings lists the timers of the members: the defaults, short ones, and long ones that leave
 // elections to explicit time-outs.
 var timings = []raftsim.Timing{
-	raftsim.Default(1).Timing, raftsim.Default(1).Timing,
+	raftsim.DefaultConfig(1).Timing, raftsim.DefaultConfig(1).Timing,
 	{Election: unit.Range{Min: 50 * ms, Max: 100 * ms}, Heartbeat: 15 * ms},
 	{Election: unit.Range{Min: 1000 * ms, Max: 2000 * ms}, Heartbeat: 50 * ms},
 }
@@ -117,7 +117,7 @@ func drawClients(draw Source, s *swarm, c *raftsim.Config, length unit.Time) {
 			x.Retries = draw("retries", 3)
 		}
 		if draw.oneInThree("entry") {
-			x.Entry = []action.Target{action.Leader, 1}[draw("which", 2)]
+			x.Endpoint = []action.Target{action.Leader, 1}[draw("which", 2)]
 		}
 		c.Clients = append(c.Clients, x)
 	}

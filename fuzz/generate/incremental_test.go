@@ -44,20 +44,20 @@ func followed(t *testing.T, c *fuzz.Case) (doubt, broken string) {
 	}
 	f := check.NewIncremental()
 	settled := func(e trace.Event) bool { return e.Kind == trace.Settled }
-	for next, ok := w.Next(); ok && next <= c.Length && !slices.ContainsFunc(w.Events(), settled); next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next <= c.Length && !slices.ContainsFunc(w.Events(), settled); next, ok = w.NextStepTime() {
 		w.Step()
-		if w.Count()%1000 == 0 {
-			f.Advance(w, w.Stamps())
+		if w.Steps()%1000 == 0 {
+			f.Advance(w, w.Record().LogicalTime())
 		}
 	}
-	f.Advance(w, w.Stamps())
+	f.Advance(w, w.Record().LogicalTime())
 	whole := check.Invariants(w)
 	for i, x := range f.Invariants() {
 		if x.Result != whole[i].Result || x.Reason != whole[i].Reason {
 			t.Errorf("the follower finds %v, and at the end it is %v", x.Property, whole[i])
 		}
 	}
-	v := check.RunUntil(w, w.Stamps()+1, linearize.Options{})
+	v := check.RunUntil(w, w.Record().LogicalTime()+1, linearize.Options{})
 	if v.Store.Result != linearize.Linearizable || linearize.FirstViolated(v.Guarantees) != nil {
 		v.Violation = nil
 		broken = v.Reason()

@@ -27,7 +27,7 @@ func drop(a *adversary, b *bindings, at unit.Time) {
 
 // hold keeps that message in flight until it is released, or for longer than most runs last.
 func hold(a *adversary, b *bindings, at unit.Time) {
-	if name, ok := a.w.NameOf(b.message); ok {
+	if name, ok := a.w.MessageName(b.message); ok {
 		b.held = append(b.held, name)
 		a.plan(at, action.MessageFault{Fault: action.Delay, Message: name, By: 2 * unit.Second})
 	}
@@ -63,7 +63,7 @@ func healForHeld(x selector) injection {
 }
 
 func (a *adversary) edit(b *bindings, at unit.Time, e action.MessageFault) {
-	if name, ok := a.w.NameOf(b.message); ok {
+	if name, ok := a.w.MessageName(b.message); ok {
 		e.Message = name
 		a.plan(at, e)
 	}

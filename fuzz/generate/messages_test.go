@@ -26,7 +26,7 @@ func TestMessagesCanBeEncoded(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for next, ok := w.Next(); ok && next <= c.Length; next, ok = w.Next() {
+			for next, ok := w.NextStepTime(); ok && next <= c.Length; next, ok = w.NextStepTime() {
 				w.Step()
 				for _, e := range w.Events() {
 					if e.Kind == trace.MessageDelivered {

@@ -87,7 +87,7 @@ func decodeChoices(c *fuzz.Case, data []byte) []random.Choice {
 	if err != nil {
 		return nil
 	}
-	for next, ok := w.Next(); ok && next <= c.Length && len(data) > 0; next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next <= c.Length && len(data) > 0; next, ok = w.NextStepTime() {
 		w.Step()
 	}
 	return list

@@ -154,10 +154,10 @@ func (t *trial) find(answer int) (int64, unit.Time, error) {
 		return 0, 0, err
 	}
 	for t.differ < answer {
-		if next, ok := w.Next(); !ok || next > t.c.Length {
+		if next, ok := w.NextStepTime(); !ok || next > t.c.Length {
 			return 0, 0, errors.New("fuzz: the decision does not come again")
 		}
 		w.Step()
 	}
-	return w.Count(), w.Now(), nil
+	return w.Steps(), w.Now(), nil
 }

@@ -76,7 +76,7 @@ func recordChoices(c *fuzz.Case) []random.Choice {
 	x := c.Clone()
 	seen := map[random.Key]bool{}
 	var list []random.Choice
-	x.Config.Chosen = func(choice random.Choice) {
+	x.Config.OnChoice = func(choice random.Choice) {
 		if !seen[choice.Key] {
 			seen[choice.Key] = true
 			list = append(list, choice)

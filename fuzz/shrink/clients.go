@@ -42,7 +42,7 @@ func (s *Shrinker) simpleClients() {
 
 var simplerSettings = []func(*raftsim.Client){
 	func(x *raftsim.Client) { x.Retries = 0 },
-	func(x *raftsim.Client) { x.Entry = 0 },
+	func(x *raftsim.Client) { x.Endpoint = 0 },
 	func(x *raftsim.Client) { x.Timeout = unit.Second },
 	func(x *raftsim.Client) {
 		if x.Workload != nil {
@@ -191,7 +191,7 @@ func recordRequests(c *fuzz.Case, client int) (list []action.Scheduled) {
 	if w == nil {
 		return nil
 	}
-	for i := range w.Ops() {
+	for i := range w.NumOps() {
 		op := w.Op(i)
 		if op.Client == client {
 			list = append(list, action.Scheduled{

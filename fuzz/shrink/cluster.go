@@ -42,10 +42,10 @@ func removeMember(c *fuzz.Case, m action.Target) {
 		})
 	}
 	for i := range c.Config.Clients {
-		if x := &c.Config.Clients[i]; x.Entry == m {
-			x.Entry = 0
+		if x := &c.Config.Clients[i]; x.Endpoint == m {
+			x.Endpoint = 0
 		} else {
-			x.Entry, _ = rename(x.Entry)
+			x.Endpoint, _ = rename(x.Endpoint)
 		}
 	}
 	dropInvalidActions(c)
@@ -66,8 +66,8 @@ func dropActionsOf(c *fuzz.Case, m action.Target) {
 // dropInvalidActions removes the actions that refer to missing members and clients.
 func dropInvalidActions(c *fuzz.Case) {
 	for i := range c.Config.Clients {
-		if x := &c.Config.Clients[i]; int(x.Entry) > c.Config.Members {
-			x.Entry = 0
+		if x := &c.Config.Clients[i]; int(x.Endpoint) > c.Config.Members {
+			x.Endpoint = 0
 		}
 	}
 	all := c.Config.Schedule
@@ -90,7 +90,7 @@ func joins(list []action.Scheduled) (adding []action.Scheduled) {
 
 // defaultSettings resets one setting after the other to its default or to a rounder value.
 func (s *Shrinker) defaultSettings() {
-	usual := raftsim.Default(3)
+	usual := raftsim.DefaultConfig(3)
 	for _, plain := range []func(*raftsim.Config){
 		func(c *raftsim.Config) { c.Options = raft.EtcdOptions() },
 		func(c *raftsim.Config) { c.Options = raft.PaperOptions() },
@@ -142,7 +142,7 @@ func (s *Shrinker) defaultSettings() {
 // moreSnapshots makes members save snapshots after fewer entries, so that fewer requests are
 // needed to see what a snapshot lacks.
 func (s *Shrinker) moreSnapshots() {
-	if s.Best.Config.Snapshots == raftsim.Default(1).Snapshots {
+	if s.Best.Config.Snapshots == raftsim.DefaultConfig(1).Snapshots {
 		return // they don't matter
 	}
 	for _, every := range []int{1, 2, 5, 10} {

@@ -61,7 +61,7 @@ func TestNoText(t *testing.T) {
 			c.Config.Schedule = []action.Scheduled{{At: unit.Second, Action: command}}
 		},
 	} {
-		c := fuzz.Case{Config: raftsim.Default(3), Length: unit.Second}
+		c := fuzz.Case{Config: raftsim.DefaultConfig(3), Length: unit.Second}
 		change(&c)
 		if text, err := c.Text(); err == nil || !strings.Contains(err.Error(), want) || text != "" {
 			t.Errorf("%v, want %q, of\n%s", err, want, &c)

@@ -19,7 +19,7 @@ import (
 // nanoseconds. Its schedule is very long and names messages.
 func editedRun(t *testing.T, bug string, seed uint64) (fuzz.Case, fuzz.Outcome) {
 	t.Helper()
-	config := raftsim.Default(3 + 2*int(seed%2))
+	config := raftsim.DefaultConfig(3 + 2*int(seed%2))
 	config.Seed = seed
 	config.Clients = []raftsim.Client{
 		{Name: "c0", Timeout: 300 * ms, Think: unit.Range{Min: ms, Max: 20 * ms}, Workload: &workload.Register{Keys: 1, Prefix: "k", Writes: unit.Always / 2}},
@@ -32,7 +32,7 @@ func editedRun(t *testing.T, bug string, seed uint64) (fuzz.Case, fuzz.Outcome) 
 		t.Fatal(err)
 	}
 	draw := generate.NewSource(seed)
-	for next, ok := w.Next(); ok && next <= c.Length && w.Violation() == nil; next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next <= c.Length && w.Violation() == nil; next, ok = w.NextStepTime() {
 		w.Step()
 		for _, a := range editMessages(w, draw) {
 			_ = w.Do(a) // invalid actions are skipped
@@ -188,7 +188,7 @@ func TestShrinkStops(t *testing.T) {
 // A case with a workload and a state machine of the user's own shrinks to a few requests of its
 // clients, and the bug is still in the state machine.
 func TestShrinkOwnMachine(t *testing.T) {
-	config := raftsim.Default(3)
+	config := raftsim.DefaultConfig(3)
 	config.Machine = &guests{}
 	config.Snapshots.Every, config.Snapshots.Keep = 20, 5
 	for _, name := range []string{"ann", "bob"} {

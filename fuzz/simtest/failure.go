@@ -30,7 +30,7 @@ func explain(c *fuzz.Case, o fuzz.Outcome) *failure {
 		panic(err) // it ran before
 	}
 	recorder := report.New()
-	for _, more := w.Next(); more && w.Count() < s.Outcome.Events; _, more = w.Next() {
+	for _, more := w.NextStepTime(); more && w.Steps() < s.Outcome.Events; _, more = w.NextStepTime() {
 		w.Step()
 		recorder.Look(w)
 		for i := range w.Events() {

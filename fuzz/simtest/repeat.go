@@ -18,7 +18,7 @@ func hashAfter(config raftsim.Config, events int64) uint64 {
 	if err != nil {
 		return 0
 	}
-	for _, more := w.Next(); more && w.Count() < events; _, more = w.Next() {
+	for _, more := w.NextStepTime(); more && w.Steps() < events; _, more = w.NextStepTime() {
 		w.Step()
 	}
 	return w.Hash()

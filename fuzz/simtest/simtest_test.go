@@ -76,7 +76,7 @@ func (v *voter) Clone() raftsim.Workload {
 
 func election(bug string) func(uint64) raftsim.Config {
 	return func(seed uint64) raftsim.Config {
-		c := raftsim.Default(3)
+		c := raftsim.DefaultConfig(3)
 		c.Seed, c.Machine, c.Snapshots.Every = seed, &ballot{votes: map[string]int{}, bug: bug}, 50
 		for _, name := range []string{"ann", "bob"} {
 			c.Clients = append(c.Clients, raftsim.Client{

@@ -9,7 +9,7 @@ import (
 
 func Example() {
 	bug, _ := bugs.Find("quorum-miscounted")
-	config := raftsim.Default(4)
+	config := raftsim.DefaultConfig(4)
 	bug.Apply(&config)
 	fmt.Println(bug.Summary)
 	fmt.Println("2 of 4 are a quorum:", config.Rules.Raft.IsQuorum(2, 4))

@@ -14,7 +14,7 @@ import (
 // BenchmarkRun measures the cost of checking runs of several lengths, in microseconds per operation.
 func BenchmarkRun(b *testing.B) {
 	for _, load := range []string{"counter", "mixed"} {
-		c := raftsim.Default(5)
+		c := raftsim.DefaultConfig(5)
 		for i := range 5 {
 			var w raftsim.Workload = &workload.CASCounter{Key: "n"}
 			if load == "mixed" {
@@ -24,7 +24,7 @@ func BenchmarkRun(b *testing.B) {
 		}
 		w := simtestutil.NewWorld(b, c)
 		for _, n := range []int{500, 2000, 8000, 32000} {
-			for w.Ops() < n {
+			for w.NumOps() < n {
 				w.Step()
 			}
 			b.Run(fmt.Sprintf("%s/ops=%d", load, n), func(b *testing.B) {

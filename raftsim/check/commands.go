@@ -38,7 +38,7 @@ func checkCommands(w *raftsim.World, logicalTime int64) linearize.Verdict {
 	j := commandChecker{machine: w.Config().Machine}
 	j.verdict.Result = linearize.Linearizable
 	if j.machine != nil {
-		j.history = w.HistoryUntil(logicalTime)
+		j.history = w.Record().HistoryUntil(logicalTime)
 		j.collect(w)
 		j.boundQueries()
 		j.replay()

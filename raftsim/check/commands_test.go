@@ -117,7 +117,7 @@ func bruteForce(j *commandChecker, order []int, commands int, queries []int) boo
 
 // It is a violation if a new cluster lacks an acknowledged command of a custom state machine.
 func TestLostCommand(t *testing.T) {
-	c := raftsim.Default(3)
+	c := raftsim.DefaultConfig(3)
 	c.Machine = &simtestutil.Accumulator{}
 	c.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: unit.Second}}
 	w := simtestutil.NewWorld(t, c)
@@ -126,7 +126,7 @@ func TestLostCommand(t *testing.T) {
 	if err := w.Do(action.Partition{A: []action.Target{survivor}}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := w.Ask("ann", action.Leader, kv.CommandRequest{Command: "5"}); err != nil || Run(w).Err() != nil {
+	if _, err := w.Send("ann", action.Leader, kv.CommandRequest{Command: "5"}); err != nil || Run(w).Err() != nil {
 		t.Fatal(err, Run(w))
 	}
 	if err := w.Do(action.ForceNewCluster{Member: survivor}); err != nil {

@@ -10,7 +10,7 @@ import (
 )
 
 func Example() {
-	config := raftsim.Default(3)
+	config := raftsim.DefaultConfig(3)
 	for _, name := range []string{"ann", "bob"} {
 		config.Clients = append(config.Clients, raftsim.Client{
 			Name: name, Timeout: unit.Second, Workload: &workload.CASCounter{Key: "n", Increments: 5},

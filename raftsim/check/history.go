@@ -24,7 +24,7 @@ func WriteHistory(w *raftsim.World, out io.Writer) error {
 			return err
 		}
 	}
-	for _, a := range w.AppliedLog() {
+	for _, a := range w.Record().AppliedLog() {
 		if err := file.WriteApplied(&a); err != nil {
 			return err
 		}

@@ -6,13 +6,14 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/record"
 )
 
 // Incremental checks a run in progress without processing the whole history again, in nearly constant memory. It can
 // only suspect a violation; [RunUntil] confirms or refutes it.
 type Incremental struct {
 	// OnOpEnd, if set, is called for each operation that ends, in that order.
-	OnOpEnd func(op *raftsim.Op)
+	OnOpEnd func(op *record.Op)
 
 	// history checks the history. It is set to nil at the first suspected violation, which suspicion describes and
 	// suspectedAt dates in logical time.
@@ -55,7 +56,7 @@ func (f *Incremental) Advance(w *raftsim.World, logicalTime int64) {
 		f.invariants = newInvariantChecker(w)
 	}
 	if f.history != nil {
-		f.history.Log = func(record int) linearize.AppliedEntry { return w.AppliedAt(record - 1) }
+		f.history.Log = func(recorded int) linearize.AppliedEntry { return w.Record().Applied(recorded - 1) }
 	}
 	for f.processApplied(w); f.logicalTime < logicalTime; f.processApplied(w) {
 		f.logicalTime++
@@ -65,8 +66,8 @@ func (f *Incremental) Advance(w *raftsim.World, logicalTime int64) {
 
 // processApplied processes the log entries that were applied before the next logical time.
 func (f *Incremental) processApplied(w *raftsim.World) {
-	for ; f.applied < w.Applied() && w.AppliedStamp(f.applied) <= f.logicalTime; f.applied++ {
-		a := w.AppliedAt(f.applied)
+	for ; f.applied < w.Record().NumApplied() && w.Record().AppliedTime(f.applied) <= f.logicalTime; f.applied++ {
+		a := w.Record().Applied(f.applied)
 		f.invariants.processApplied(w, f.logicalTime, &a)
 		if f.history != nil {
 			f.history.Apply(&a)
@@ -75,14 +76,14 @@ func (f *Incremental) processApplied(w *raftsim.World) {
 	if f.history != nil && f.history.SuspectedViolation() != "" {
 		f.suspectedAt, f.suspicion, f.history = f.logicalTime, f.history.SuspectedViolation(), nil
 	}
-	if lost, _ := w.FirstLoss(); f.history != nil && lost > 0 && lost <= f.logicalTime {
+	if lost, _ := w.Record().FirstLoss(); f.history != nil && lost > 0 && lost <= f.logicalTime {
 		f.suspectedAt, f.suspicion, f.history = f.logicalTime, "a new cluster lacks records that were applied", nil
 	}
 }
 
 // processClientEvent processes the call, return, lock acquisition or watch event at the current logical time.
 func (f *Incremental) processClientEvent(w *raftsim.World) {
-	if f.ops < w.Ops() && w.Op(f.ops).Call == f.logicalTime {
+	if f.ops < w.NumOps() && w.Op(f.ops).Call == f.logicalTime {
 		if f.history != nil && !isAlarm(w.Op(f.ops).Request) {
 			f.history.Call(f.ops, f.logicalTime)
 		}
@@ -97,8 +98,8 @@ func (f *Incremental) processClientEvent(w *raftsim.World) {
 			return
 		}
 	}
-	if f.holdings < w.Recording().Holdings.Len() && w.Recording().Holdings.At(f.holdings).From == f.logicalTime {
-		x := w.Recording().Holdings.At(f.holdings)
+	if f.holdings < w.Record().LockHolds().Len() && w.Record().LockHolds().At(f.holdings).From == f.logicalTime {
+		x := w.Record().LockHolds().At(f.holdings)
 		f.invariants.processLockHold(w, f.logicalTime, &x)
 		f.holdings++
 		return
@@ -109,7 +110,7 @@ func (f *Incremental) processClientEvent(w *raftsim.World) {
 }
 
 // processReturn processes the end of an operation.
-func (f *Incremental) processReturn(w *raftsim.World, number int, op *raftsim.Op) {
+func (f *Incremental) processReturn(w *raftsim.World, number int, op *record.Op) {
 	if f.history != nil && !isAlarm(op.Request) {
 		f.history.Return(number, &op.Operation, guarantee.Process{Member: uint64(op.Member), Incarnation: op.Incarnation})
 	}
@@ -121,30 +122,30 @@ func (f *Incremental) processReturn(w *raftsim.World, number int, op *raftsim.Op
 
 // processWatchEvent processes an event of a watch stream.
 func (f *Incremental) processWatchEvent(w *raftsim.World) {
-	if f.streams < w.Recording().Streams.Len() && w.Recording().Streams.At(f.streams).Opened == f.logicalTime {
-		s := w.Recording().Streams.At(f.streams)
+	if f.streams < w.Record().Streams().Len() && w.Record().Streams().At(f.streams).Opened == f.logicalTime {
+		s := w.Record().Streams().At(f.streams)
 		f.streams++
 		f.openStreams = append(f.openStreams, f.streams)
 		if s.Create.Start > 0 {
-			f.history.Watch(f.streams, raftsim.WatchRecord(&s))
+			f.history.Watch(f.streams, record.WatchRecord(&s))
 		}
 		return
 	}
-	if f.deliveries < w.Recording().Deliveries.Len() && w.Recording().Deliveries.At(f.deliveries).Stamp == f.logicalTime {
-		d := w.Recording().Deliveries.At(f.deliveries)
+	if f.deliveries < w.Record().Deliveries().Len() && w.Record().Deliveries().At(f.deliveries).LogicalTime == f.logicalTime {
+		d := w.Record().Deliveries().At(f.deliveries)
 		f.deliveries++
-		if s := w.Recording().Streams.At(int(d.Stream - 1)); d.Response.Created && s.Create.Start == 0 {
-			x := raftsim.WatchRecord(&s)
+		if s := w.Record().Streams().At(int(d.Stream - 1)); d.Response.Created && s.Create.Start == 0 {
+			x := record.WatchRecord(&s)
 			x.From = d.Response.Revision + 1
 			f.history.Watch(int(d.Stream), x)
 		}
-		if b, ok := raftsim.WatchBatch(&d.Response); ok {
+		if b, ok := record.WatchBatch(&d.Response); ok {
 			f.history.Receive(int(d.Stream), &b)
 		}
 		return
 	}
 	for i, number := range f.openStreams {
-		if w.Recording().Streams.At(number-1).Closed == f.logicalTime {
+		if w.Record().Streams().At(number-1).Closed == f.logicalTime {
 			f.history.Unwatch(number)
 			f.openStreams = slices.Delete(f.openStreams, i, i+1)
 			return

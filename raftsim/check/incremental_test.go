@@ -16,7 +16,7 @@ import (
 
 // mixedConfig returns a run with all kinds of observations by clients.
 func mixedConfig(seed uint64) raftsim.Config {
-	c := raftsim.Default(3)
+	c := raftsim.DefaultConfig(3)
 	c.Seed = seed
 	for _, name := range []string{"a", "b", "c"} {
 		c.Clients = append(c.Clients, raftsim.Client{
@@ -37,8 +37,8 @@ func TestIncrementalSuspectsEveryViolation(t *testing.T) {
 		w.RunUntil(3 * unit.Second)
 		corrupt(w, simtestutil.SeededRand(seed))
 		f := NewIncremental()
-		f.Advance(w, w.Stamps())
-		v := RunUntil(w, w.Stamps(), linearize.Options{})
+		f.Advance(w, w.Record().LogicalTime())
+		v := RunUntil(w, w.Record().LogicalTime(), linearize.Options{})
 		violated := v.Store.Result != linearize.Linearizable || linearize.FirstViolated(v.Guarantees) != nil
 		if violated {
 			wrong++
@@ -60,7 +60,7 @@ func TestIncrementalSuspectsEveryViolation(t *testing.T) {
 func TestEveryCheckIsMade(t *testing.T) {
 	w := simtestutil.NewWorld(t, mixedConfig(1))
 	w.RunUntil(10 * unit.Second)
-	for _, p := range guarantee.Check(w.Record()) {
+	for _, p := range guarantee.Check(w.Record().GuaranteeInput(w.Record().LogicalTime() + 1)) {
 		if made := p.Result == linearize.Holds; made == (p.Name == guarantee.Compaction) {
 			t.Error(p)
 		}
@@ -69,10 +69,10 @@ func TestEveryCheckIsMade(t *testing.T) {
 
 // Reads and watches of very old revisions raise no suspicion, even at a member that has long been isolated.
 func TestIncrementalAcceptsOldRevisions(t *testing.T) {
-	c := raftsim.Default(3)
+	c := raftsim.DefaultConfig(3)
 	for _, name := range []string{"a", "b", "c"} {
 		c.Clients = append(c.Clients, raftsim.Client{
-			Name: name, Timeout: unit.Second, Entry: 1, Think: unit.Range{Min: unit.Millisecond, Max: 2 * unit.Millisecond}, Workload: &workload.Mixed{Keys: 3, Prefix: "k"},
+			Name: name, Timeout: unit.Second, Endpoint: 1, Think: unit.Range{Min: unit.Millisecond, Max: 2 * unit.Millisecond}, Workload: &workload.Mixed{Keys: 3, Prefix: "k"},
 		})
 	}
 	c.Clients = append(c.Clients, raftsim.Client{Name: "you", Timeout: unit.Second, Manual: true}, raftsim.Client{Name: "ear", Timeout: unit.Second, Manual: true})
@@ -88,15 +88,15 @@ func TestIncrementalAcceptsOldRevisions(t *testing.T) {
 	w, f := simtestutil.NewWorld(t, c), NewIncremental()
 	for at := unit.Second; at <= 54*unit.Second; at += unit.Second {
 		w.RunUntil(at)
-		f.Advance(w, w.Stamps())
+		f.Advance(w, w.Record().LogicalTime())
 		if logicalTime, what := f.SuspectedViolation(); logicalTime > 0 {
 			t.Fatalf("after %v: %s", at, what)
 		}
 	}
-	if w.Applied() < 3000 || w.Deliveries()[1].Response.Events[0].KV.ModRevision != 7 {
-		t.Errorf("%d records are too few, or the watch missed the old ones: %v", w.Applied(), w.Deliveries()[:2])
+	if w.Record().NumApplied() < 3000 || w.Record().Deliveries().Slice()[1].Response.Events[0].KV.ModRevision != 7 {
+		t.Errorf("%d records are too few, or the watch missed the old ones: %v", w.Record().NumApplied(), w.Record().Deliveries().Slice()[:2])
 	}
-	for i := range w.Ops() {
+	for i := range w.NumOps() {
 		if op := w.Op(i); op.Name == "you" && op.Outcome != linearize.Answered {
 			t.Errorf("%v has the outcome %v", op.Request, op.Outcome)
 		}
@@ -105,13 +105,13 @@ func TestIncrementalAcceptsOldRevisions(t *testing.T) {
 
 // corrupt changes one observation of a client.
 func corrupt(w *raftsim.World, rng simtestutil.Rand) {
-	if deliveries := w.Deliveries(); rng("watch", 5) == 0 && len(deliveries) > 1 {
+	if deliveries := w.Record().Deliveries().Slice(); rng("watch", 5) == 0 && len(deliveries) > 1 {
 		i, j := rng("delivery", len(deliveries)), rng("delivery", len(deliveries))
 		deliveries[i].Response = deliveries[j].Response
-		w.Recording().Deliveries.Set(i, deliveries[i])
+		w.Record().SetDelivery(i, deliveries[i])
 		return
 	}
-	i, j := rng("operation", w.Ops()), rng("operation", w.Ops())
+	i, j := rng("operation", w.NumOps()), rng("operation", w.NumOps())
 	op, other := w.Op(i), w.Op(j)
 	switch how := rng("how", 4); {
 	case how == 0 && op.Outcome == linearize.Answered:
@@ -121,7 +121,7 @@ func corrupt(w *raftsim.World, rng simtestutil.Rand) {
 	case op.Response != nil && other.Response != nil:
 		op.Response = wrongResponse(op.Response, other.Response)
 	}
-	w.Recording().Ops.Set(i, op)
+	w.Record().SetOp(i, op)
 }
 
 // wrongResponse returns another response to the same kind of request, or the first one with another
@@ -156,7 +156,7 @@ func TestWatchCompactedWithoutRead(t *testing.T) {
 	incremental := NewIncremental()
 	for at := unit.Time(0); at <= 10*unit.Second; at += 100 * unit.Millisecond {
 		w.RunUntil(at)
-		incremental.Advance(w, w.Stamps())
+		incremental.Advance(w, w.Record().LogicalTime())
 	}
 	const want = "never learns of revision"
 	p := linearize.FirstViolated(RunWithOptions(w, linearize.Options{}).Guarantees)

@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -48,7 +49,7 @@ type invariantChecker struct {
 	// grantedAt contains the time of the newest grant of each ID. An ID can be granted again.
 	grantedAt map[kv.LeaseID]unit.Time
 	// expirations contains the expirations of each lease. numExpirations counts those processed so far.
-	expirations    map[kv.LeaseID][]raftsim.LeaseEnd
+	expirations    map[kv.LeaseID][]record.LeaseExpiry
 	numExpirations int
 }
 
@@ -65,13 +66,13 @@ type keepAlive struct {
 }
 
 func newInvariantChecker(w *raftsim.World) *invariantChecker {
-	v := &invariantChecker{owners: map[trace.Claim]int{}, keepAlives: map[kv.LeaseID]keepAlive{}, expirations: map[kv.LeaseID][]raftsim.LeaseEnd{}}
+	v := &invariantChecker{owners: map[trace.Claim]int{}, keepAlives: map[kv.LeaseID]keepAlive{}, expirations: map[kv.LeaseID][]record.LeaseExpiry{}}
 	v.grantedAt = map[kv.LeaseID]unit.Time{}
 	v.locks.Property = unchecked(LockOwnership)
 	v.leases.Property = unchecked(LeaseIsKept)
 	clients := w.Config().Clients
 	for i := range clients {
-		x, ok := clients[i].Workload.(raftsim.Checked)
+		x, ok := clients[i].Workload.(raftsim.CheckedWorkload)
 		if !ok {
 			continue
 		}
@@ -105,7 +106,7 @@ func (v *invariantChecker) results() []InvariantResult {
 }
 
 // observe passes a request that took effect to the workloads' invariants.
-func (v *invariantChecker) observe(logicalTime int64, number int, op *raftsim.Op, response kv.Response) {
+func (v *invariantChecker) observe(logicalTime int64, number int, op *record.Op, response kv.Response) {
 	for i := range v.declared {
 		s := &v.declared[i]
 		if !s.countCheck(logicalTime) {
@@ -122,8 +123,8 @@ func (v *invariantChecker) observe(logicalTime int64, number int, op *raftsim.Op
 
 // processApplied processes a record of the applied log.
 func (v *invariantChecker) processApplied(w *raftsim.World, logicalTime int64, a *linearize.AppliedEntry) {
-	for ; v.numExpirations < w.Recording().LeaseEnds.Len() && uint64(w.Recording().LeaseEnds.At(v.numExpirations).Index) <= a.Index; v.numExpirations++ {
-		v.processExpiration(w, logicalTime, w.Recording().LeaseEnds.At(v.numExpirations))
+	for ; v.numExpirations < w.Record().LeaseExpiries().Len() && uint64(w.Record().LeaseExpiries().At(v.numExpirations).Index) <= a.Index; v.numExpirations++ {
+		v.processExpiration(w, logicalTime, w.Record().LeaseExpiries().At(v.numExpirations))
 	}
 	grant, grants := a.Request.(kv.LeaseGrantRequest)
 	if a.Op < 0 || len(v.declared) == 0 && !grants {
@@ -139,7 +140,7 @@ func (v *invariantChecker) processApplied(w *raftsim.World, logicalTime int64, a
 }
 
 // processReturn processes a finished operation. Operations in the log were already observed there.
-func (v *invariantChecker) processReturn(w *raftsim.World, logicalTime int64, number int, op *raftsim.Op) {
+func (v *invariantChecker) processReturn(w *raftsim.World, logicalTime int64, number int, op *record.Op) {
 	if op.Outcome != linearize.Answered || op.Effect.Applied {
 		return
 	}
@@ -162,7 +163,7 @@ func (v *invariantChecker) processReturn(w *raftsim.World, logicalTime int64, nu
 }
 
 // processLockHold processes a client's claim to a lock.
-func (v *invariantChecker) processLockHold(w *raftsim.World, logicalTime int64, x *raftsim.Holding) {
+func (v *invariantChecker) processLockHold(w *raftsim.World, logicalTime int64, x *record.LockHold) {
 	if !v.locks.countCheck(logicalTime) {
 		return
 	}
@@ -174,7 +175,7 @@ func (v *invariantChecker) processLockHold(w *raftsim.World, logicalTime int64, 
 }
 
 // processExpiration processes the expiration of a lease.
-func (v *invariantChecker) processExpiration(w *raftsim.World, logicalTime int64, end raftsim.LeaseEnd) {
+func (v *invariantChecker) processExpiration(w *raftsim.World, logicalTime int64, end record.LeaseExpiry) {
 	if !clocksWithinDrift(w) || !v.leases.countCheck(logicalTime) {
 		return
 	}
@@ -184,7 +185,7 @@ func (v *invariantChecker) processExpiration(w *raftsim.World, logicalTime int64
 
 // checkExpiration reports a violation if a lease expired within the TTL of a keep-alive. A later expiration can belong to
 // another lease with the same ID.
-func (v *invariantChecker) checkExpiration(w *raftsim.World, logicalTime int64, k keepAlive, end raftsim.LeaseEnd) {
+func (v *invariantChecker) checkExpiration(w *raftsim.World, logicalTime int64, k keepAlive, end record.LeaseExpiry) {
 	if v.leases.Result == linearize.Violated || end.At <= k.from || k.until <= end.At || !clocksWithinDrift(w) {
 		return
 	}
@@ -220,9 +221,9 @@ func shortestTTL(w *raftsim.World, ttl kv.TTL) unit.Time {
 // far.
 func Invariants(w *raftsim.World) []linearize.Property {
 	v := newInvariantChecker(w)
-	if len(v.declared) > 0 || w.Recording().Holdings.Len() > 0 || w.Recording().LeaseEnds.Len() > 0 {
+	if len(v.declared) > 0 || w.Record().LockHolds().Len() > 0 || w.Record().LeaseExpiries().Len() > 0 {
 		f := Incremental{invariants: v}
-		f.Advance(w, w.Stamps())
+		f.Advance(w, w.Record().LogicalTime())
 	}
 	var list []linearize.Property
 	for _, x := range v.results() {

@@ -19,7 +19,7 @@ func TestLockOwnershipViolation(t *testing.T) {
 		second kv.Revision
 		want   linearize.PropertyResult
 	}{{8, linearize.Holds}, {7, linearize.Violated}} {
-		c := raftsim.Default(1)
+		c := raftsim.DefaultConfig(1)
 		for i, token := range []kv.Revision{7, test.second} {
 			c.Clients = append(c.Clients, raftsim.Client{Name: string(rune('a' + i)), Timeout: unit.Second, Workload: &lockHolder{token: token}})
 		}

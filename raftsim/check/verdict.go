@@ -40,7 +40,7 @@ func Run(w *raftsim.World) Verdict { return RunWithOptions(w, linearize.Options{
 
 // RunWithOptions is like [Run], with options for the linearizability checker.
 func RunWithOptions(w *raftsim.World, options linearize.Options) Verdict {
-	return checkUntil(w, w.Stamps()+1, Invariants(w), options)
+	return checkUntil(w, w.Record().LogicalTime()+1, Invariants(w), options)
 }
 
 // RunUntil checks what the clients had observed up to a logical time. It includes a violation of a cluster property
@@ -50,14 +50,14 @@ func RunUntil(w *raftsim.World, logicalTime int64, options linearize.Options) Ve
 }
 
 func checkUntil(w *raftsim.World, logicalTime int64, invariants []linearize.Property, options linearize.Options) Verdict {
-	record := w.RecordUntil(logicalTime)
+	recorded := w.Record().GuaranteeInput(logicalTime)
 	if options.Poll != nil {
-		record.Poll = func() { options.Poll(0) }
+		recorded.Poll = func() { options.Poll(0) }
 	}
-	v := Verdict{Violation: w.Violation(), History: record.History, Guarantees: append(guarantee.Check(record), invariants...)}
+	v := Verdict{Violation: w.Violation(), History: recorded.History, Guarantees: append(guarantee.Check(recorded), invariants...)}
 	store, numbers := storeHistory(v.History)
 	if options.Applied == nil {
-		options.Applied = renumberApplied(record.Applied, numbers)
+		options.Applied = renumberApplied(recorded.Applied, numbers)
 	}
 	v.Store = kvcheck.Check(store, options)
 	for _, list := range [][]int{v.Store.Order, v.Store.Conflict} {

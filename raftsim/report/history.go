@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -17,8 +17,8 @@ import (
 // operations returns the operations of a run, in the order of their calls.
 func operations(result *scenario.Result) []spacetime.Operation {
 	w := result.World
-	list := make([]spacetime.Operation, 0, w.Ops())
-	for i := range w.Ops() {
+	list := make([]spacetime.Operation, 0, w.NumOps())
+	for i := range w.NumOps() {
 		list = append(list, newOperation(i, w.Op(i), w.Now()))
 	}
 	at := time.Duration(0)
@@ -32,7 +32,7 @@ func operations(result *scenario.Result) []spacetime.Operation {
 	return list
 }
 
-func newOperation(i int, op raftsim.Op, now unit.Time) spacetime.Operation {
+func newOperation(i int, op record.Op, now unit.Time) spacetime.Operation {
 	o := spacetime.Operation{
 		Number: i, Client: op.Name, From: time.Duration(op.Called), To: time.Duration(now), Member: raft.Name(op.Member), Words: fmt.Sprint(op.Request),
 	}

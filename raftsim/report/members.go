@@ -72,7 +72,7 @@ func (r *Recorder) lookAtLinks(w *raftsim.World) {
 	for _, from := range ids {
 		for _, to := range ids {
 			l := link{from, to}
-			is, was := from != to && w.IsCut(from, to), r.cuts[l]
+			is, was := from != to && w.IsBlocked(from, to), r.cuts[l]
 			if is && !was {
 				fresh = append(fresh, l)
 			}

@@ -128,7 +128,7 @@ func summary(w *markup.Writer, about Page, s *scenario.Scenario, result *scenari
 	c := result.World.Config()
 	figures(w, result)
 	w.Put("<dl><dt>members</dt><dd>%d</dd><dt>seed</dt><dd>%s</dd><dt>length</dt><dd>%s, %d events</dd><dt>elections</dt><dd>%d won</dd><dt>hash</dt><dd><code>%s</code></dd>",
-		c.Members, strconv.FormatUint(c.Seed, 10), spacetime.Clock(now(result.World)), result.World.Count(), result.Elections, result.Hash())
+		c.Members, strconv.FormatUint(c.Seed, 10), spacetime.Clock(now(result.World)), result.World.Steps(), result.Elections, result.Hash())
 	if about.Engine != "" {
 		w.Put("<dt>engine</dt><dd>castaway %s</dd>", about.Engine)
 	}

@@ -64,7 +64,7 @@ type line struct {
 // Look records the state of the world. Call it after every event, for example as
 // scenario.Options.Look.
 func (r *Recorder) Look(w *raftsim.World) {
-	changed, links := w.Count() == 1, false
+	changed, links := w.Steps() == 1, false
 	events := w.Events()
 	for i := range events {
 		e := &events[i]

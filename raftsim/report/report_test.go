@@ -152,7 +152,7 @@ func TestViolationPage(t *testing.T) {
 
 // A run needs no scenario for its page: it may have a state machine of the user's own.
 func TestWorldPage(t *testing.T) {
-	c := raftsim.Default(3)
+	c := raftsim.DefaultConfig(3)
 	c.Machine = echo{}
 	c.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: unit.Second}}
 	c.Schedule = []action.Scheduled{

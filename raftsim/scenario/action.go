@@ -77,7 +77,7 @@ func namesOf[T any](list []T, name func(T) string) []string {
 // members. Examples are `crash S2`, `cut leader` and `client you@S1 get counter`. It does
 // not check whether a client exists; Scenario.WithAction does.
 func ParseAction(text string, members int) (action.Action, error) {
-	sc := &Scenario{config: raftsim.Default(members), anyClient: true}
+	sc := &Scenario{config: raftsim.DefaultConfig(members), anyClient: true}
 	d, err := sc.parseAction(text)
 	if err != nil {
 		return nil, err

@@ -232,7 +232,7 @@ func (s *clusterStatement) format() string { return s.keyword + formatSettings(s
 // apply refuses settings that contradict each other. Related settings are in one statement,
 // so the other statements don't matter.
 func (s *clusterStatement) apply(sc *Scenario) error {
-	alone := raftsim.Default(1)
+	alone := raftsim.DefaultConfig(1)
 	for _, c := range s.settings {
 		c.set(&alone)
 		c.set(&sc.config)

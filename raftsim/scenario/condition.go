@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/record"
 )
 
 // condition is a state of the cluster or of a client that a goal can require.
@@ -72,7 +73,7 @@ func countCondition(number func(*raftsim.World) int) func(*reader) (condition, e
 }
 
 // clientCondition returns the parser of a condition on a client's newest operation.
-func clientCondition(holds func(*raftsim.World, *raftsim.Op) bool) func(*reader) (condition, error) {
+func clientCondition(holds func(*raftsim.World, *record.Op) bool) func(*reader) (condition, error) {
 	return func(r *reader) (condition, error) {
 		name, err := value(r, "a client's name", r.sc.parseClientName)
 		i := slices.Index(r.sc.clientNames(), name)

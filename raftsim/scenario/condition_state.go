@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -77,7 +78,7 @@ func membersConverged(w *raftsim.World) bool {
 
 // hasLaggingMember reports whether a member, running or not, lacks a committed entry.
 func hasLaggingMember(w *raftsim.World) bool {
-	committed := w.Committed()
+	committed := w.CommitIndex()
 	for _, id := range w.MemberIDs() {
 		if _, ok := w.Entry(id, committed); ok || committed == 0 {
 			continue
@@ -90,11 +91,11 @@ func hasLaggingMember(w *raftsim.World) bool {
 }
 
 // isUnanswered reports whether an operation is still pending or has ended without a response.
-func isUnanswered(_ *raftsim.World, op *raftsim.Op) bool {
+func isUnanswered(_ *raftsim.World, op *record.Op) bool {
 	return !op.Ended || op.Outcome == linearize.Unknown
 }
 
-func isStale(w *raftsim.World, op *raftsim.Op) bool { return w.IsStale(op) }
+func isStale(w *raftsim.World, op *record.Op) bool { return w.IsStaleRead(op) }
 
 // lookupValue returns the value of a key in a store.
 func lookupValue(s *mvcc.Store, key string) (string, bool) {

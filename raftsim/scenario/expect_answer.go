@@ -6,7 +6,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
-	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/record"
 )
 
 // expectResponse is `expect response CLIENT COMMAND RESPONSE…`, with one response for each time that the client sent
@@ -63,7 +63,7 @@ func (e expectResponse) format() string {
 func (e expectResponse) check(r *Result) (string, bool) {
 	var found []string
 	holds := true
-	for i := range r.World.Ops() {
+	for i := range r.World.NumOps() {
 		op := r.World.Op(i)
 		if op.Name != e.client || kv.Command(op.Request) != e.command {
 			continue
@@ -81,7 +81,7 @@ func (e expectResponse) check(r *Result) (string, bool) {
 }
 
 // formatOutcome formats the outcome of an operation as it appears in the trace.
-func formatOutcome(op *raftsim.Op) string {
+func formatOutcome(op *record.Op) string {
 	switch op.Outcome {
 	case linearize.Answered:
 		return op.Response.String()

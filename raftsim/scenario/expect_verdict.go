@@ -54,7 +54,7 @@ var guaranteeNames = func() (names []string) {
 		if kind.newWorkload == nil {
 			continue
 		}
-		if w, ok := kind.newWorkload(make([]string, len(kind.args))).(raftsim.Checked); ok && w.Invariant().Name != "" {
+		if w, ok := kind.newWorkload(make([]string, len(kind.args))).(raftsim.CheckedWorkload); ok && w.Invariant().Name != "" {
 			names = append(names, string(w.Invariant().Name))
 		}
 	}

@@ -46,10 +46,10 @@ func TestStaleReads(t *testing.T) {
 	stale := 0
 	for seed := range 5 {
 		r, _ := run(t, fmt.Sprintf("castaway 1\nmembers 5\nseed %d\nclient A B C register r serializable 50%% think 5ms..20ms\nat 1s cut S1 S2 | S3 S4 S5\nat 3s heal\nrun 5s\n", seed))
-		for i := range r.World.Ops() {
+		for i := range r.World.NumOps() {
 			op := r.World.Op(i)
 			read, ok := op.Request.(kv.RangeRequest)
-			if !ok || op.Outcome != linearize.Answered || !r.World.IsStale(&op) {
+			if !ok || op.Outcome != linearize.Answered || !r.World.IsStaleRead(&op) {
 				continue
 			}
 			if stale++; !read.Serializable {

@@ -111,7 +111,7 @@ func Parse(text string) (*Scenario, error) {
 	if text == "" {
 		return nil, &Error{Line: 1, Column: 1, Text: fmt.Sprintf("the file is empty: expected %q", versionLine)}
 	}
-	s := &Scenario{rules: rulesEtcd, config: raftsim.Default(defaultMembers)}
+	s := &Scenario{rules: rulesEtcd, config: raftsim.DefaultConfig(defaultMembers)}
 	s.config.Seed = defaultSeed
 	for text := range strings.Lines(text) {
 		if len(s.lines) == MaxLines {

@@ -58,7 +58,7 @@ func mustRead(t *testing.T, text string) *Scenario {
 
 func TestParse(t *testing.T) {
 	s := mustRead(t, fullScenario)
-	want := raftsim.Default(5)
+	want := raftsim.DefaultConfig(5)
 	want.Seed = 42
 	want.Options = raft.PaperOptions()
 	want.Timing = raftsim.Timing{
@@ -146,14 +146,14 @@ func TestOldNames(t *testing.T) {
 	if want := strings.ReplaceAll(old, "entry", "endpoint"); s.Format() != want || s.String() != old {
 		t.Errorf("Format =\n%s\nString =\n%s", s.Format(), s)
 	}
-	if c := s.Config().Clients; c[0].Entry != action.Leader || c[1].Entry != 2 {
+	if c := s.Config().Clients; c[0].Endpoint != action.Leader || c[1].Endpoint != 2 {
 		t.Errorf("clients = %+v", c)
 	}
 }
 
 func TestDefaults(t *testing.T) {
 	s := mustRead(t, "castaway 1\nrun 1s")
-	want := raftsim.Default(3)
+	want := raftsim.DefaultConfig(3)
 	want.Seed = 1
 	want.Clients = []raftsim.Client{{Name: "you", Timeout: unit.Second, Manual: true}}
 	got := s.Config()

@@ -84,7 +84,7 @@ func Run(s *Scenario, options Options) (*Result, error) {
 	r := &Result{World: world, counts: make([]int, len(s.countPatterns))}
 	watch := eventCounter{s, r}
 	s.TrackGoals(world)
-	for next, ok := world.Next(); ok && next <= s.length; next, ok = world.Next() {
+	for next, ok := world.NextStepTime(); ok && next <= s.length; next, ok = world.NextStepTime() {
 		world.Step()
 		for i := range world.Events() {
 			watch.observe(&world.Events()[i], options.Observe)
@@ -100,7 +100,7 @@ func Run(s *Scenario, options Options) (*Result, error) {
 	whole := check.RunWithOptions(world, options.Check)
 	r.Goals = s.GoalsAt(world)
 	r.History, r.Verdict, r.Guarantees = whole.History, whole.Store, whole.Guarantees
-	r.CrossCheck = check.CrossCheck(world, world.Stamps()+1, r.Verdict.Result)
+	r.CrossCheck = check.CrossCheck(world, world.Record().LogicalTime()+1, r.Verdict.Result)
 	r.collectCounters(s)
 	for _, e := range s.expects {
 		r.expects = append(r.expects, e.(expectStatement).expectation)

@@ -149,12 +149,12 @@ var workloadClientSettings = []setting[raftsim.Client]{
 // parseEndpoint reads the member to which a client sends its requests.
 func parseEndpoint(r *reader) (string, func(*raftsim.Client), error) {
 	if r.take(anyLeader) {
-		return anyLeader, func(c *raftsim.Client) { c.Entry = 0 }, nil
+		return anyLeader, func(c *raftsim.Client) { c.Endpoint = 0 }, nil
 	}
 	t, err := value(r, "a member, or any", func(text string) (action.Target, error) {
 		return r.sc.parseMemberOrSuggest(text, []string{anyLeader})
 	})
-	return t.String(), func(c *raftsim.Client) { c.Entry = t }, err
+	return t.String(), func(c *raftsim.Client) { c.Endpoint = t }, err
 }
 
 func (w *clientKind) allSettings() []setting[raftsim.Client] {

@@ -37,7 +37,7 @@ func Describe(c *raftsim.Config, length unit.Time, bug string) string {
 }
 
 func describe(c *raftsim.Config, length unit.Time, bug string) *printer {
-	w := &printer{usual: raftsim.Default(defaultMembers)}
+	w := &printer{usual: raftsim.DefaultConfig(defaultMembers)}
 	w.line(versionLine)
 	w.writeCluster(c)
 	if c.Machine != nil {
@@ -217,7 +217,7 @@ func (w *printer) formatClient(c *raftsim.Client) string {
 		}
 		words = append(words, known...)
 	}
-	words = append(words, unless(0, c.Entry, endpoint, action.Target.String), unless(defaultTimeout, c.Timeout, "timeout", unit.Time.String),
+	words = append(words, unless(0, c.Endpoint, endpoint, action.Target.String), unless(defaultTimeout, c.Timeout, "timeout", unit.Time.String),
 		unless(think, c.Think, "think", unit.Range.String), unless(0, c.Retries, "retries", strconv.Itoa))
 	return strings.Join(slices.DeleteFunc(words, func(s string) bool { return s == "" }), " ")
 }

@@ -47,7 +47,7 @@ func BenchmarkSeek(b *testing.B) {
 func BenchmarkStepBack(b *testing.B) {
 	tl, _ := longTimeline(b)
 	for b.Loop() {
-		if tl.World().Count() < 500_000 {
+		if tl.World().Steps() < 500_000 {
 			tl.Seek(tl.Head(), 0)
 		}
 		tl.Step(-1)

@@ -114,14 +114,14 @@ func (b *branch) restore(c *checkpoint) *raftsim.World {
 
 // restoreBefore returns the world of the last checkpoint at or before an event.
 func (b *branch) restoreBefore(count int64) *raftsim.World {
-	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Count() > count })
+	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Steps() > count })
 	return b.restore(&b.checkpoints[max(0, k-1)])
 }
 
 // worldAt returns the world right after an event before the head.
 func (b *branch) worldAt(count int64) *raftsim.World {
 	w := b.restoreBefore(count)
-	for w.Count() < count {
+	for w.Steps() < count {
 		w.Step()
 	}
 	return w
@@ -130,7 +130,7 @@ func (b *branch) worldAt(count int64) *raftsim.World {
 // recordStep records the last step of a world that has passed the head. It reports whether the step
 // contained a landmark.
 func (b *branch) recordStep(w *raftsim.World) (landmark bool) {
-	b.count, b.head = w.Count(), max(b.head, w.Now())
+	b.count, b.head = w.Steps(), max(b.head, w.Now())
 	var seen [numMarks]bool
 	for i := range w.Events() {
 		e := &w.Events()[i]
@@ -142,7 +142,7 @@ func (b *branch) recordStep(w *raftsim.World) (landmark bool) {
 			seen[m] = true
 		}
 	}
-	if n := int(w.Committed()); n > b.committed {
+	if n := int(w.CommitIndex()); n > b.committed {
 		b.committed, seen[MarkCommit] = n, true
 	}
 	for m := range seen {
@@ -192,7 +192,7 @@ func (b *branch) checkpointToDrop() int {
 		before, c := &b.checkpoints[i-1], &b.checkpoints[i]
 		// Without c, going to a moment between c and the next checkpoint replays all events
 		// since the previous one.
-		longer := (c.world.Count() - before.world.Count()) * (b.checkpoints[i+1].world.Count() - c.world.Count())
+		longer := (c.world.Steps() - before.world.Steps()) * (b.checkpoints[i+1].world.Steps() - c.world.Steps())
 		if use := longer / int64(1+c.size(before)>>10); use < least {
 			best, least = i, use
 		}
@@ -202,8 +202,8 @@ func (b *branch) checkpointToDrop() int {
 
 // truncate discards the checkpoints, landmarks and marks after the last event of w, which becomes the head.
 func (b *branch) truncate(w *raftsim.World) {
-	count := w.Count()
-	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Count() > count })
+	count := w.Steps()
+	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Steps() > count })
 	clear(b.checkpoints[k:])
 	b.checkpoints = b.checkpoints[:k]
 	b.landmarks.truncate(b.landmarks.countUntil(count), w)
@@ -212,7 +212,7 @@ func (b *branch) truncate(w *raftsim.World) {
 		list.Truncate(sort.Search(list.Len(), func(i int) bool { return list.At(i) > count }))
 	}
 	b.count, b.head, b.cost = count, w.Now(), 0
-	b.committed = int(w.Committed())
+	b.committed = int(w.CommitIndex())
 }
 
 // clone returns a copy that shares the recorded data.

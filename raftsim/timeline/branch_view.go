@@ -25,18 +25,18 @@ func (t *Timeline) WorldOf(id BranchID, to unit.Time, budget int64) (*raftsim.Wo
 	s := &t.sidePlayhead
 	k := sort.Search(len(b.checkpoints), func(i int) bool { return b.checkpoints[i].world.Now() > to })
 	from := &b.checkpoints[max(0, k-1)]
-	if s.branch != b || s.world.Now() > to || from.world.Count() > s.world.Count() {
+	if s.branch != b || s.world.Now() > to || from.world.Steps() > s.world.Steps() {
 		*s = sidePlayhead{b, b.restore(from)}
 	}
-	for last := b.count + budget; s.world.Count() < last; {
-		if next, ok := s.world.Next(); !ok || next > to {
+	for last := b.count + budget; s.world.Steps() < last; {
+		if next, ok := s.world.NextStepTime(); !ok || next > to {
 			s.world.RunUntil(to)
-			if s.world.Count() == b.count {
+			if s.world.Steps() == b.count {
 				b.head = max(b.head, s.world.Now())
 			}
 			break
 		}
-		if s.world.Step(); s.world.Count() > b.count {
+		if s.world.Step(); s.world.Steps() > b.count {
 			b.recordStep(s.world)
 			b.addCheckpoint(s.world, b.checkpointBudget(t.numBranches))
 		}

@@ -90,10 +90,10 @@ func (s *eventIterator) next() Side {
 		for ; s.i < len(s.w.Events()); s.i++ {
 			if e := &s.w.Events()[s.i]; s.match == nil || s.match(e) {
 				s.i++
-				return Side{Event: *e, Count: s.w.Count()}
+				return Side{Event: *e, Count: s.w.Steps()}
 			}
 		}
-		if next, ok := s.w.Next(); !ok || next > s.until {
+		if next, ok := s.w.NextStepTime(); !ok || next > s.until {
 			return Side{Ended: true}
 		}
 		if s.budget--; s.budget < 0 {

@@ -13,7 +13,7 @@ import (
 
 // This example rewinds a run, forks it with a crash, and finds the first response that differs.
 func Example() {
-	config := raftsim.Default(3)
+	config := raftsim.DefaultConfig(3)
 	config.Clients = []raftsim.Client{{
 		Name: "ann", Timeout: unit.Second, Workload: &workload.CASCounter{Key: "n", Increments: 50},
 		Think: unit.Range{Min: 10 * unit.Millisecond, Max: 20 * unit.Millisecond},

@@ -49,7 +49,7 @@ func markOf(e *trace.Event) (Mark, bool) {
 // false if there is none. Then the playhead is at until, or where the budget of new events was
 // used up.
 func (t *Timeline) Next(m Mark, until unit.Time, budget int64) bool {
-	list, now := &t.branch.marks[m], t.world.Count()
+	list, now := &t.branch.marks[m], t.world.Steps()
 	if i := sort.Search(list.Len(), func(i int) bool { return list.At(i) > now }); i < list.Len() {
 		return t.seekEventUntil(list.At(i), until)
 	}
@@ -77,7 +77,7 @@ func (t *Timeline) seekEventUntil(count int64, until unit.Time) bool {
 // Previous moves the playhead back to the previous event with the mark m. If there is none, it
 // returns false and the playhead does not move.
 func (t *Timeline) Previous(m Mark) bool {
-	list, now := &t.branch.marks[m], t.world.Count()
+	list, now := &t.branch.marks[m], t.world.Steps()
 	i := sort.Search(list.Len(), func(i int) bool { return list.At(i) >= now })
 	if i == 0 {
 		return false
@@ -90,7 +90,7 @@ func (t *Timeline) Previous(m Mark) bool {
 // false if there is none; the playhead is then at until, or where the budget of new events ran out.
 func (t *Timeline) Find(match func(*raftsim.World) bool, until unit.Time, budget int64) bool {
 	for last := t.eventLimit(budget); t.hasEventUntil(until); {
-		if t.world.Count() >= last {
+		if t.world.Steps() >= last {
 			return false
 		}
 		if t.advance(); match(t.world) {

@@ -6,6 +6,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/cow"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -26,7 +27,7 @@ type landmarkList struct {
 	// recent contains the newest events, whose operations may be missing from ops. ops is a clone of the world's
 	// operations, taken when recent was last emptied.
 	recent []trace.Event
-	ops    raftsim.OpList
+	ops    record.OpList
 }
 
 // packedLandmark is the stored form of a Landmark. ref is the index of an operation, or −1−i for fullEvents[i].
@@ -63,12 +64,12 @@ func (l *landmarkList) truncate(n int, w *raftsim.World) {
 		}
 	}
 	l.list.Truncate(n)
-	l.recent, l.ops = nil, w.Recording().Ops.Clone()
+	l.recent, l.ops = nil, w.Record().CloneOps()
 }
 
 // add adds an event of a world.
 func (l *landmarkList) add(w *raftsim.World, e *trace.Event) {
-	x := packedLandmark{time: e.Time, count: uint32(w.Count()), kind: e.Kind, member: uint8(e.Member), ref: int32(e.Op), cause: e.Cause}
+	x := packedLandmark{time: e.Time, count: uint32(w.Steps()), kind: e.Kind, member: uint8(e.Member), ref: int32(e.Op), cause: e.Cause}
 	if !canRebuild(e) {
 		x.ref = int32(-1 - l.fullEvents.Len())
 		l.fullEvents.Append(*e)
@@ -76,7 +77,7 @@ func (l *landmarkList) add(w *raftsim.World, e *trace.Event) {
 	l.list.Append(x)
 	l.recent = append(l.recent, trimEvent(e))
 	if len(l.recent) == maxRecent {
-		l.recent, l.ops = l.recent[:0], w.Recording().Ops.Clone()
+		l.recent, l.ops = l.recent[:0], w.Record().CloneOps()
 	}
 }
 

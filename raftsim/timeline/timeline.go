@@ -83,7 +83,7 @@ func (t *Timeline) Version() int64 { return t.version }
 // new events, and stops early if they are not enough.
 func (t *Timeline) Seek(to unit.Time, budget int64) {
 	t.restore(func(w *raftsim.World) bool { return w.Now() <= to }, to < t.world.Now())
-	for last := t.eventLimit(budget); t.world.Count() < last; {
+	for last := t.eventLimit(budget); t.world.Steps() < last; {
 		if !t.hasEventUntil(to) {
 			t.world.RunUntil(to)
 			t.branch.head = max(t.branch.head, t.world.Now())
@@ -97,21 +97,21 @@ func (t *Timeline) Seek(to unit.Time, budget int64) {
 // in Seek. The playhead also stops if the run ends earlier.
 func (t *Timeline) SeekEvent(count, budget int64) {
 	count = max(0, count)
-	t.restore(func(w *raftsim.World) bool { return w.Count() <= count }, count < t.world.Count())
-	for last := min(count, t.eventLimit(budget)); t.world.Count() < last && t.hasEventUntil(math.MaxInt64); {
+	t.restore(func(w *raftsim.World) bool { return w.Steps() <= count }, count < t.world.Steps())
+	for last := min(count, t.eventLimit(budget)); t.world.Steps() < last && t.hasEventUntil(math.MaxInt64); {
 		t.advance()
 	}
 }
 
 // Step moves the playhead forward by n events, or backward if n is negative.
-func (t *Timeline) Step(n int64) { t.SeekEvent(t.world.Count()+n, max(0, n)) }
+func (t *Timeline) Step(n int64) { t.SeekEvent(t.world.Steps()+n, max(0, n)) }
 
 // eventLimit returns the number of the last event that the budget of new events allows.
 func (t *Timeline) eventLimit(budget int64) int64 { return t.branch.count + budget }
 
 // hasEventUntil reports whether there is another event up to the given time.
 func (t *Timeline) hasEventUntil(until unit.Time) bool {
-	next, ok := t.world.Next()
+	next, ok := t.world.NextStepTime()
 	return ok && next <= until
 }
 
@@ -123,9 +123,9 @@ func (t *Timeline) restore(before func(*raftsim.World) bool, back bool) {
 	from := &b.checkpoints[max(0, k-1)]
 	near := t.near[:sort.Search(len(t.near), func(i int) bool { return !before(t.near[i]) })]
 	switch {
-	case back && len(near) > 0 && near[len(near)-1].Count() > from.world.Count():
+	case back && len(near) > 0 && near[len(near)-1].Steps() > from.world.Steps():
 		t.world, t.near, t.nearCost = near[len(near)-1].Clone(), near, 0
-	case back || from.world.Count() > t.world.Count():
+	case back || from.world.Steps() > t.world.Steps():
 		t.world, t.near, t.nearCost = b.restore(from), nil, 0
 	}
 }
@@ -140,7 +140,7 @@ func (t *Timeline) advance() {
 	if t.observer != nil {
 		t.observer.After(t.world)
 	}
-	if t.world.Count() <= b.count {
+	if t.world.Steps() <= b.count {
 		t.cloneNearby()
 		return
 	}

@@ -26,12 +26,12 @@ type referenceRun struct {
 func runReference(t interface{ Fatal(...any) }, c raftsim.Config, until unit.Time) referenceRun {
 	w := simtestutil.NewWorld(t, c)
 	s := referenceRun{hashes: []uint64{w.Hash()}, times: []unit.Time{0}}
-	for next, ok := w.Next(); ok && next <= until; next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next <= until; next, ok = w.NextStepTime() {
 		w.Step()
 		s.hashes, s.times = append(s.hashes, w.Hash()), append(s.times, w.Now())
 		for _, e := range w.Events() {
 			if e.IsLandmark() {
-				s.landmarks = append(s.landmarks, formatLandmark(&Landmark{e, w.Count()}))
+				s.landmarks = append(s.landmarks, formatLandmark(&Landmark{e, w.Steps()}))
 			}
 		}
 	}
@@ -59,8 +59,8 @@ func TestTimeline(t *testing.T) {
 		for range rapid.IntRange(1, 12).Draw(t, "moves") {
 			move(t, tl, &s, end)
 			w := tl.World()
-			if want := s.hashes[w.Count()]; w.Hash() != want {
-				t.Fatalf("event %d has hash %x, want %x", w.Count(), w.Hash(), want)
+			if want := s.hashes[w.Steps()]; w.Hash() != want {
+				t.Fatalf("event %d has hash %x, want %x", w.Steps(), w.Hash(), want)
 			}
 		}
 		tl.Seek(end, 1<<40)
@@ -80,27 +80,27 @@ func TestTimeline(t *testing.T) {
 
 // move moves the playhead and checks its position.
 func move(t *rapid.T, tl *Timeline, s *referenceRun, end unit.Time) {
-	before, head := tl.World().Count(), tl.Head()
+	before, head := tl.World().Steps(), tl.Head()
 	switch rapid.IntRange(0, 2).Draw(t, "move") {
 	case 0:
 		to := unit.Time(rapid.Int64Range(0, int64(end)).Draw(t, "to"))
 		tl.Seek(to, 1<<40)
-		if w := tl.World(); w.Count() != s.at(to) || w.Now() != to {
-			t.Fatalf("Seek(%d) is at %d after %d events, want %d", to, w.Now(), w.Count(), s.at(to))
+		if w := tl.World(); w.Steps() != s.at(to) || w.Now() != to {
+			t.Fatalf("Seek(%d) is at %d after %d events, want %d", to, w.Now(), w.Steps(), s.at(to))
 		}
 	case 1:
 		to := unit.Time(rapid.Int64Range(0, int64(end)).Draw(t, "to"))
 		budget := rapid.Int64Range(0, 50).Draw(t, "budget")
 		last := tl.branch.count + budget
 		tl.Seek(to, budget)
-		if got := tl.World().Count(); got != min(s.at(to), last) {
+		if got := tl.World().Steps(); got != min(s.at(to), last) {
 			t.Fatalf("Seek(%d, %d) is at event %d, want %d or at most %d", to, budget, got, s.at(to), last)
 		}
 	default:
 		n := rapid.Int64Range(-300, 300).Draw(t, "n")
 		n = min(n, int64(len(s.hashes))-1-before)
 		tl.Step(n)
-		if got := tl.World().Count(); got != max(0, before+n) {
+		if got := tl.World().Steps(); got != max(0, before+n) {
 			t.Fatalf("Step(%d) from event %d is at %d", n, before, got)
 		}
 	}
@@ -134,8 +134,8 @@ func TestTimelineReschedule(t *testing.T) {
 		tl.Seek(end, 1<<40)
 		c.Schedule = schedule
 		s := runReference(t, c, end)
-		if w := tl.World(); w.Hash() != s.hashes[len(s.hashes)-1] || w.Count() != int64(len(s.hashes)-1) {
-			t.Errorf("%d events, hash %x; from the start %d events, hash %x", w.Count(), w.Hash(), len(s.hashes)-1, s.hashes[len(s.hashes)-1])
+		if w := tl.World(); w.Hash() != s.hashes[len(s.hashes)-1] || w.Steps() != int64(len(s.hashes)-1) {
+			t.Errorf("%d events, hash %x; from the start %d events, hash %x", w.Steps(), w.Hash(), len(s.hashes)-1, s.hashes[len(s.hashes)-1])
 		}
 	})
 }
@@ -143,7 +143,7 @@ func TestTimelineReschedule(t *testing.T) {
 // A jump to a distant moment starts at a checkpoint, and does not run all events from the
 // playhead.
 func TestSeekTakesCheckpoint(t *testing.T) {
-	tl := New(simtestutil.NewWorld(t, raftsim.Default(3)))
+	tl := New(simtestutil.NewWorld(t, raftsim.DefaultConfig(3)))
 	tl.Seek(20*unit.Second, 1<<40)
 	for _, to := range []unit.Time{0, 19 * unit.Second, unit.Second, 20 * unit.Second} {
 		from := tl.World()
@@ -163,8 +163,8 @@ func TestTimelineOfNewClusters(t *testing.T) {
 		tl.branch.spacing = 1 + rapid.Int64Range(0, 60).Draw(t, "spacing")
 		for range rapid.IntRange(1, 12).Draw(t, "moves") {
 			move(t, tl, &s, simtestutil.FaultPeriod)
-			if w := tl.World(); w.Hash() != s.hashes[w.Count()] {
-				t.Fatalf("event %d has hash %x, want %x", w.Count(), w.Hash(), s.hashes[w.Count()])
+			if w := tl.World(); w.Hash() != s.hashes[w.Steps()] {
+				t.Fatalf("event %d has hash %x, want %x", w.Steps(), w.Hash(), s.hashes[w.Steps()])
 			}
 		}
 	})
@@ -184,7 +184,7 @@ func TestSeekReplaysTriggeredActions(t *testing.T) {
 }
 
 func TestNewRejectsReplacedCore(t *testing.T) {
-	c := raftsim.Default(3)
+	c := raftsim.DefaultConfig(3)
 	c.Core = func(config raft.Config, base raft.Base, tail []raft.Record, n raft.Incarnation) (replica.Core, error) {
 		return raft.Restore(config, base, tail, n)
 	}

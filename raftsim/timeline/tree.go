@@ -59,8 +59,8 @@ func (t *Timeline) Branches() []Branch {
 // Fork.
 func (t *Timeline) Reschedule(schedule []action.Scheduled) {
 	for _, b := range t.branches {
-		if b != nil && b.Parent == t.branch.ID && b.Shared > t.world.Count() {
-			b.At, b.Shared = t.world.Now(), t.world.Count()
+		if b != nil && b.Parent == t.branch.ID && b.Shared > t.world.Steps() {
+			b.At, b.Shared = t.world.Now(), t.world.Steps()
 		}
 	}
 	t.branch.truncate(t.world)
@@ -78,7 +78,7 @@ func (t *Timeline) Fork(schedule []action.Scheduled) (BranchID, error) {
 		return NoBranch, ErrTooManyBranches
 	}
 	b := t.branch.clone()
-	b.Branch = Branch{ID: BranchID(len(t.branches)), Parent: t.branch.ID, At: t.world.Now(), Shared: t.world.Count()}
+	b.Branch = Branch{ID: BranchID(len(t.branches)), Parent: t.branch.ID, At: t.world.Now(), Shared: t.world.Steps()}
 	b.truncate(t.world)
 	t.branches = append(t.branches, b)
 	t.branch = b

@@ -74,8 +74,8 @@ func TestBranches(t *testing.T) {
 		for range rapid.IntRange(1, 12).Draw(t, "moves") {
 			f.move(t, rng, c.Schedule)
 			s, w := f.run(t), f.World()
-			if w.Count() >= int64(len(s.hashes)) || w.Hash() != s.hashes[w.Count()] {
-				t.Fatalf("branch %d differs from its own run at event %d", f.Branch(), w.Count())
+			if w.Steps() >= int64(len(s.hashes)) || w.Hash() != s.hashes[w.Steps()] {
+				t.Fatalf("branch %d differs from its own run at event %d", f.Branch(), w.Steps())
 			}
 		}
 		f.checkCompare(t, rng)
@@ -122,7 +122,7 @@ func TestMarks(t *testing.T) {
 		tl := New(simtestutil.NewWorld(t, c))
 		tl.branch.spacing = 1 + rapid.Int64Range(0, 200).Draw(t, "spacing")
 		for range rapid.IntRange(1, 20).Draw(t, "moves") {
-			m, now := Mark(rng("mark", int(numMarks))), tl.World().Count()
+			m, now := Mark(rng("mark", int(numMarks))), tl.World().Steps()
 			list := marks[m]
 			i, found := slices.BinarySearch(list, now)
 			switch rng("move", 3) {
@@ -132,15 +132,15 @@ func TestMarks(t *testing.T) {
 				if found {
 					i++
 				}
-				if ok := tl.Next(m, end, 1<<40); ok != (i < len(list)) || ok && tl.World().Count() != list[i] {
-					t.Fatalf("next %v after %d: %v, %d; they are %v", m, now, ok, tl.World().Count(), list)
+				if ok := tl.Next(m, end, 1<<40); ok != (i < len(list)) || ok && tl.World().Steps() != list[i] {
+					t.Fatalf("next %v after %d: %v, %d; they are %v", m, now, ok, tl.World().Steps(), list)
 				} else if !ok && tl.World().Now() != end {
 					t.Fatalf("no %v after %d, and it stands at %d", m, now, tl.World().Now())
 				}
 			case 2:
 				// Previous finds only marks before the head.
-				if ok := tl.Previous(m); ok != (i > 0) || ok && tl.World().Count() != list[i-1] {
-					t.Fatalf("the %v before %d: %v, %d; they are %v", m, now, ok, tl.World().Count(), list)
+				if ok := tl.Previous(m); ok != (i > 0) || ok && tl.World().Steps() != list[i-1] {
+					t.Fatalf("the %v before %d: %v, %d; they are %v", m, now, ok, tl.World().Steps(), list)
 				}
 			}
 		}
@@ -149,8 +149,8 @@ func TestMarks(t *testing.T) {
 
 // referenceMarks returns the event counts of each mark.
 func referenceMarks(w *raftsim.World, end unit.Time) (marks [numMarks][]int64) {
-	for next, ok := w.Next(); ok && next <= end; next, ok = w.Next() {
-		committed := w.Committed()
+	for next, ok := w.NextStepTime(); ok && next <= end; next, ok = w.NextStepTime() {
+		committed := w.CommitIndex()
 		w.Step()
 		var has [numMarks]bool
 		for i := range w.Events() {
@@ -158,10 +158,10 @@ func referenceMarks(w *raftsim.World, end unit.Time) (marks [numMarks][]int64) {
 				has[m] = true
 			}
 		}
-		has[MarkCommit] = w.Committed() > committed
+		has[MarkCommit] = w.CommitIndex() > committed
 		for m := range has {
 			if has[m] {
-				marks[m] = append(marks[m], w.Count())
+				marks[m] = append(marks[m], w.Steps())
 			}
 		}
 	}
@@ -170,9 +170,9 @@ func referenceMarks(w *raftsim.World, end unit.Time) (marks [numMarks][]int64) {
 
 // A search ends when its budget is used up.
 func TestFindBudget(t *testing.T) {
-	tl := New(simtestutil.NewWorld(t, raftsim.Default(3)))
-	if tl.Next(MarkElection, unit.Second, 3) || tl.World().Count() != 3 {
-		t.Errorf("it is at event %d", tl.World().Count())
+	tl := New(simtestutil.NewWorld(t, raftsim.DefaultConfig(3)))
+	if tl.Next(MarkElection, unit.Second, 3) || tl.World().Steps() != 3 {
+		t.Errorf("it is at event %d", tl.World().Steps())
 	}
 	if !tl.Next(MarkElection, unit.Second, 1000) || tl.World().Leader() == 0 {
 		t.Error("no election")
@@ -181,7 +181,7 @@ func TestFindBudget(t *testing.T) {
 
 // A schedule is refused if it is invalid or contradicts the past.
 func TestForkRefuses(t *testing.T) {
-	c := raftsim.Default(3)
+	c := raftsim.DefaultConfig(3)
 	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Crash{Member: 1}}, {At: 3 * unit.Second, Action: action.Restart{}}}
 	tl := New(simtestutil.NewWorld(t, c))
 	tl.Seek(2*unit.Second, 1<<40)
@@ -210,7 +210,7 @@ func TestForkRefuses(t *testing.T) {
 
 // A branch can begin between two actions of one moment. Played from the beginning, it is the same run.
 func TestForkBetweenActionsOfOneMoment(t *testing.T) {
-	c := raftsim.Default(3)
+	c := raftsim.DefaultConfig(3)
 	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Crash{Member: 1}}, {At: unit.Second, Action: action.Crash{Member: 2}}}
 	tl := New(simtestutil.NewWorld(t, c))
 	tl.Seek(unit.Second-1, 1<<40)

@@ -252,8 +252,8 @@ type Violation struct {
 	// Detail is a sentence that describes the contradiction.
 	Detail string
 	// Time and Count belong to the event that broke the property.
-	Time  unit.Time
-	Count int64
+	Time unit.Time
+	Step int64
 	// Excuse is an earlier fault that no replication can survive, or "". Such faults need
 	// Config.BeyondModel.
 	Excuse string

@@ -102,7 +102,7 @@ func (b *carelessBank) Clone() raftsim.Workload {
 // newContendedWorld returns a world in which three clients run a workload on the same keys, during a partition and a crash.
 func newContendedWorld(t *testing.T, seed uint64, workload func() raftsim.Workload) *raftsim.World {
 	t.Helper()
-	c := raftsim.Default(3)
+	c := raftsim.DefaultConfig(3)
 	c.Seed = seed
 	for _, name := range []string{"a", "b", "c"} {
 		c.Clients = append(c.Clients, raftsim.Client{

@@ -11,7 +11,7 @@ import (
 
 // Two clients increment the same counter five times each.
 func Example() {
-	config := raftsim.Default(3)
+	config := raftsim.DefaultConfig(3)
 	for _, name := range []string{"ann", "bob"} {
 		config.Clients = append(config.Clients, raftsim.Client{
 			Name: name, Timeout: unit.Second, Workload: &workload.CASCounter{Key: "n", Increments: 5},

@@ -11,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -24,7 +25,7 @@ type fakeCluster struct {
 	clients   []fakeClient
 	scheduled []scheduledCall
 	// ops are the requests. applied contains the indexes of those that were executed, in order.
-	ops     []raftsim.Op
+	ops     []record.Op
 	applied []int
 	// owners contains the first holder of each lock and token. holdings counts all holdings,
 	// overlaps those that start while another client believes that it holds the lock.
@@ -158,7 +159,7 @@ func (s *fakeCluster) claim(i int, claim trace.Claim) {
 // late or never.
 func (s *fakeCluster) send(i int, request kv.Request) {
 	number := len(s.ops)
-	s.ops = append(s.ops, raftsim.Op{Operation: linearize.Operation{Client: i, Request: request}, Called: s.now})
+	s.ops = append(s.ops, record.Op{Operation: linearize.Operation{Client: i, Request: request}, Called: s.now})
 	there, back := s.randomDuration("there", 20), s.randomDuration("back", 20)
 	end := func(response kv.Response, err error) func() { return func() { s.end(i, number, response, err) } }
 	switch s.randomInt("fate", 20) {
@@ -204,7 +205,7 @@ func (s *fakeCluster) countViolations(x raftsim.Invariant) (n int) {
 }
 
 // countOps returns the number of requests for which want returns true.
-func (s *fakeCluster) countOps(want func(*raftsim.Op) bool) (n int) {
+func (s *fakeCluster) countOps(want func(*record.Op) bool) (n int) {
 	for i := range s.ops {
 		if want(&s.ops[i]) {
 			n++

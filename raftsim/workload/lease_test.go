@@ -7,6 +7,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -78,8 +79,8 @@ func TestLeasesOnFakeCluster(t *testing.T) {
 		}
 		s := newFakeCluster(t, all...)
 		s.run()
-		revoked += s.countOps(func(op *raftsim.Op) bool { _, ok := op.Request.(kv.LeaseRevokeRequest); return ok })
-		expired += s.countOps(func(op *raftsim.Op) bool {
+		revoked += s.countOps(func(op *record.Op) bool { _, ok := op.Request.(kv.LeaseRevokeRequest); return ok })
+		expired += s.countOps(func(op *record.Op) bool {
 			found, ok := op.Response.(kv.RangeResponse)
 			return ok && len(found.KVs) == 0
 		})

@@ -249,7 +249,7 @@ func (l *Lock) Fencing() raftsim.Invariant {
 // StaleWrites returns the operations that violate Fencing, in the order of the log.
 func (l *Lock) StaleWrites(w *raftsim.World) (stale []int) {
 	fencing := l.Fencing()
-	for _, a := range w.AppliedLog() {
+	for _, a := range w.Record().AppliedLog() {
 		if a.Op < 0 {
 			continue
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -185,7 +186,7 @@ func TestLocksOnFakeCluster(t *testing.T) {
 				s.run()
 				overlapping += s.overlaps
 				stale += s.countViolations(lockers(fenced)[0].(*Lock).Fencing())
-				rejected += s.countOps(func(op *raftsim.Op) bool {
+				rejected += s.countOps(func(op *record.Op) bool {
 					r, ok := op.Request.(kv.TxnRequest)
 					return ok && len(r.Failure) == 0 && r.Compare[0].Number != 0 && op.Response != nil && !succeeded(op.Response)
 				})

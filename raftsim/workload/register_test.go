@@ -54,7 +54,7 @@ func TestRegisterRun(t *testing.T) {
 			t.Error(v)
 		}
 		newest := kv.Revision(0)
-		for i := range w.Ops() {
+		for i := range w.NumOps() {
 			op := w.Op(i)
 			if r, ok := op.Request.(kv.RangeRequest); ok && r.Serializable && op.Response != nil && op.Response.At() < newest {
 				stale++

@@ -57,7 +57,7 @@ func TestWorkloadsValidate(t *testing.T) {
 		{&Mixed{Prefix: "m", Keys: 1, Serializable: unit.Always + 1}, "serializable: "},
 		{&Mixed{Prefix: "m", Keys: 1, Requests: -1}, "requests: "},
 	} {
-		c := raftsim.Default(1)
+		c := raftsim.DefaultConfig(1)
 		c.Clients = []raftsim.Client{{Name: "a", Timeout: unit.Second, Workload: test.w}}
 		_, err := raftsim.New(c)
 		if test.want == "" && err != nil || test.want != "" && (err == nil || !strings.HasPrefix(err.Error(), "raftsim: client a: workload: "+test.want)) {

@@ -110,7 +110,7 @@ func (s *story) run(scenario string) error {
 	if err != nil {
 		return err
 	}
-	for next, ok := w.Next(); ok && next <= s.cause.At; next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next <= s.cause.At; next, ok = w.NextStepTime() {
 		w.Step()
 		events := w.Events()
 		for i := range events {

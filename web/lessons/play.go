@@ -26,7 +26,7 @@ func Play(sc *scenario.Scenario, pause unit.Time, observe func(*trace.Event)) ([
 	sc.TrackGoals(w)
 	// until runs the world up to a time, or until a goal is reached, if there is one.
 	until := func(to unit.Time, goal int) {
-		for next, ok := w.Next(); ok && next <= to; next, ok = w.Next() {
+		for next, ok := w.NextStepTime(); ok && next <= to; next, ok = w.NextStepTime() {
 			if goal >= 0 && sc.GoalsAt(w)[goal].Reached {
 				return
 			}
@@ -44,7 +44,7 @@ func Play(sc *scenario.Scenario, pause unit.Time, observe func(*trace.Event)) ([
 	}
 	for i, g := range sc.Goals() {
 		for _, offer := range g.Offers {
-			if sc.GoalsAt(w)[i].Reached || w.Plan(action.Scheduled{At: w.Now() + 1, Action: offer.Action}) != nil {
+			if sc.GoalsAt(w)[i].Reached || w.Schedule(action.Scheduled{At: w.Now() + 1, Action: offer.Action}) != nil {
 				break
 			}
 			until(w.Now()+pause, -1)

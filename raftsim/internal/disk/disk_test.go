@@ -580,25 +580,25 @@ func BenchmarkClone(b *testing.B) {
 // Writing to a clone shows the cost of a checkpoint.
 func BenchmarkCloneAndWrite(b *testing.B) {
 	d := bigDisk()
-	record := letters("r", 250)
+	recorded := letters("r", 250)
 	b.ReportAllocs()
 	for b.Loop() {
 		c := d.Clone()
-		_ = c.Append("log/1", record)
+		_ = c.Append("log/1", recorded)
 		c.BeginSync("log/")
 		c.EndSync("log/")
 	}
 }
 
 func BenchmarkWrite(b *testing.B) {
-	record := letters("r", 250)
+	recorded := letters("r", 250)
 	b.ReportAllocs()
 	var d Disk
 	for b.Loop() {
 		if d.Size() > 1<<20 {
 			d = Disk{}
 		}
-		_ = d.Append("log/1", record)
+		_ = d.Append("log/1", recorded)
 		d.BeginSync("log/")
 		d.EndSync("log/")
 	}

@@ -37,7 +37,7 @@ const FaultPeriod = 4 * unit.Second
 // FaultyConfig returns a run full of faults, on a network with which Raft can make progress.
 // After the time rough, there are no cuts and all members are up.
 func FaultyConfig(rng Rand) raftsim.Config {
-	c := raftsim.Default(1 + rng("members", action.MaxMembers))
+	c := raftsim.DefaultConfig(1 + rng("members", action.MaxMembers))
 	c.Seed = uint64(rng("seed", 1<<30))
 	if rng("paper", 2) == 1 {
 		c.Options = raft.PaperOptions()
@@ -250,10 +250,10 @@ func RecoveryConfig(rng Rand) raftsim.Config {
 // CompactedWatchConfig returns a run in which a client is away while the revisions that it needs are
 // compacted.
 func CompactedWatchConfig() raftsim.Config {
-	c := raftsim.Default(3)
+	c := raftsim.DefaultConfig(3)
 	c.Clients = []raftsim.Client{
 		{Name: "you", Manual: true, Timeout: unit.Second},
-		{Name: "w", Timeout: 5 * unit.Second, Entry: 1, Watch: &action.Watch{Span: kv.Prefix("k"), Start: 1}},
+		{Name: "w", Timeout: 5 * unit.Second, Endpoint: 1, Watch: &action.Watch{Span: kv.Prefix("k"), Start: 1}},
 	}
 	by := func(at unit.Time, r kv.Request) {
 		c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: action.Invoke{Client: "you", Member: action.Leader, Request: r, Then: nil, Ranged: false, JSON: false}})
@@ -274,7 +274,7 @@ func CompactedWatchConfig() raftsim.Config {
 // TriggerConfig returns a run in which the leader crashes as soon as the third put is committed, and
 // the next leader is cut off as soon as it is elected.
 func TriggerConfig() raftsim.Config {
-	c := raftsim.Default(5)
+	c := raftsim.DefaultConfig(5)
 	c.Clients = []raftsim.Client{{Name: "you", Manual: true, Timeout: unit.Second}}
 	committed := action.Pattern{Event: "entry-committed", Of: "put", On: "a"}
 	c.Schedule = []action.Scheduled{
@@ -290,7 +290,7 @@ func TriggerConfig() raftsim.Config {
 
 // BusyWorld returns a cluster of five members with ten clients that put as fast as they can.
 func BusyWorld(b *testing.B) *raftsim.World {
-	c := raftsim.Default(5)
+	c := raftsim.DefaultConfig(5)
 	for i := range 10 {
 		c.Clients = append(c.Clients, raftsim.Client{Name: fmt.Sprint(i), Timeout: unit.Second, Workload: &putter{key: fmt.Sprint("k", i)}})
 	}

@@ -132,7 +132,7 @@ func (a *adder) Clone() raftsim.Workload {
 }
 
 func AccumulatorConfig(m *Accumulator) raftsim.Config {
-	c := raftsim.Default(3)
+	c := raftsim.DefaultConfig(3)
 	c.Machine = m
 	c.Snapshots = raftsim.Snapshots{Every: 10, Keep: 2, Chunk: 100}
 	c.Clients = []raftsim.Client{{Name: "a", Workload: &adder{most: 50}, Timeout: unit.Second}}

@@ -48,7 +48,7 @@ func Make(s *scenario.Scenario, engine string) (*Link, error) {
 		return nil, err
 	}
 	m := NewMarker(s)
-	for next, ok := w.Next(); ok && next <= s.Length(); next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next <= s.Length(); next, ok = w.NextStepTime() {
 		w.Step()
 		m.Observe(w)
 	}
@@ -86,7 +86,7 @@ func MarkTimes(s *scenario.Scenario) []unit.Time {
 // Observe records the marks whose time has been reached. Call it after every step, for example as
 // scenario.Options.AfterStep.
 func (m *Marker) Observe(w *raftsim.World) {
-	next, more := w.Next()
+	next, more := w.NextStepTime()
 	for len(m.times) > 0 && (!more || next > m.times[0]) {
 		m.Marks = append(m.Marks, Mark{m.times[0], uint32(w.Hash())})
 		m.times = m.times[1:]

@@ -23,7 +23,7 @@ func NewReplay(l *Link) *Replay { return &Replay{link: l} }
 // Observe compares the marks whose time has been reached. Call it after every step, for example as
 // scenario.Options.AfterStep.
 func (r *Replay) Observe(w *raftsim.World) {
-	next, more := w.Next()
+	next, more := w.NextStepTime()
 	for !r.Differs && r.Passed < len(r.link.Marks) {
 		m := r.link.Marks[r.Passed]
 		if more && next <= m.At {

@@ -97,7 +97,7 @@ func TestCampaignsFindMissingSafeguards(t *testing.T) {
 
 // etcd's RawNode cannot be cloned, so such a world has no timeline.
 func TestNoClones(t *testing.T) {
-	c := raftsim.Default(3)
+	c := raftsim.DefaultConfig(3)
 	c.Core = Options{}.Restore
 	w, err := raftsim.New(c)
 	if err != nil {

@@ -83,7 +83,7 @@ func (s *Session) scheduleAction(text string) error {
 // atHead reports whether nothing beyond the playhead was simulated.
 func (s *Session) atHead() bool {
 	w := s.timeline.World()
-	return w.Now() == s.timeline.Head() && w.Count() == s.timeline.NumEvents()
+	return w.Now() == s.timeline.Head() && w.Steps() == s.timeline.NumEvents()
 }
 
 // fork creates a branch at the playhead.

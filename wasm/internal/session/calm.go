@@ -14,7 +14,7 @@ import (
 func (s *Session) advanceWhileIdle(to unit.Time) bool {
 	for range maxEvents {
 		w := s.timeline.World()
-		if next, ok := w.Next(); !ok || next > to {
+		if next, ok := w.NextStepTime(); !ok || next > to {
 			return true
 		}
 		s.timeline.Step(1)
@@ -35,7 +35,7 @@ func startsActivity(w *raftsim.World) bool {
 	if !slices.ContainsFunc(events, isSendEvent) {
 		return false
 	}
-	return slices.ContainsFunc(w.InFlight(), func(x raftsim.Flight) bool { return IsSignificant(w, &x) })
+	return slices.ContainsFunc(w.InFlight(), func(x raftsim.MessageView) bool { return IsSignificant(w, &x) })
 }
 
 // isSendEvent reports whether an event puts a message, request or response on the network.
@@ -44,7 +44,7 @@ func isSendEvent(e trace.Event) bool {
 }
 
 // IsSignificant reports whether a vote, new entries or a client's request depend on a message.
-func IsSignificant(w *raftsim.World, x *raftsim.Flight) bool {
+func IsSignificant(w *raftsim.World, x *raftsim.MessageView) bool {
 	if x.Lost {
 		return false
 	}
@@ -52,7 +52,7 @@ func IsSignificant(w *raftsim.World, x *raftsim.Flight) bool {
 	case *raft.AppendEntries:
 		return len(m.Entries) > 0
 	case *raft.AppendEntriesReply:
-		return !m.Success || m.Match > w.Committed()
+		return !m.Success || m.Match > w.CommitIndex()
 	case *raft.InstallSnapshotReply:
 		return false
 	}

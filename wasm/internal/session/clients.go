@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
@@ -38,8 +39,8 @@ func recentlyActive(w *raftsim.World, n int) func(i int) bool {
 	lastOp := make([]int, n)
 	for i := range lastOp {
 		v := w.Client(i)
-		if lastOp[i] = max(v.Op, v.Last); v.Stream > 0 {
-			lastOp[i] = w.Ops()
+		if lastOp[i] = max(v.Op, v.LastOp); v.Stream > 0 {
+			lastOp[i] = w.NumOps()
 		}
 	}
 	threshold := max(0, slices.Sorted(slices.Values(lastOp))[max(0, n-maxClients+1)])
@@ -48,20 +49,20 @@ func recentlyActive(w *raftsim.World, n int) func(i int) bool {
 
 func clientState(w *raftsim.World, i int) protocol.ClientState {
 	v := w.Client(i)
-	c := protocol.ClientState{Name: v.Name, Member: int(v.Member), Outcome: protocol.OpPending, Paused: v.PausedUntil > w.Now(), Workload: Clip(v.About)}
+	c := protocol.ClientState{Name: v.Name, Member: int(v.Member), Outcome: protocol.OpPending, Paused: v.PausedUntil > w.Now(), Workload: Clip(v.Workload)}
 	if v.Op >= 0 {
 		op := w.Op(v.Op)
 		c.Request, c.Since, c.Serializable = Request(op.Request), int64(op.Called), IsSerializable(op.Request)
 	}
-	if v.Last >= 0 {
-		op := w.Op(v.Last)
+	if v.LastOp >= 0 {
+		op := w.Op(v.LastOp)
 		c.Outcome, c.Response = OpResult(&op)
 	}
 	return c
 }
 
 // OpResult returns the outcome of a completed operation and a description of its response.
-func OpResult(op *raftsim.Op) (protocol.OpOutcome, string) {
+func OpResult(op *record.Op) (protocol.OpOutcome, string) {
 	e := trace.Event{Kind: trace.OpUnknown, Member: op.Member, Cause: op.Cause, Response: op.Response, Err: op.Err}
 	switch op.Outcome {
 	case linearize.Answered:
@@ -99,7 +100,7 @@ func formatLink(defaults *action.Link, v *raftsim.LinkView) string {
 		note(l.Reorder != defaults.Reorder, "reorders "+l.Reorder.String())
 		note(l.Bandwidth != defaults.Bandwidth, formatBandwidth(l.Bandwidth))
 	}
-	note(v.Flaps > 0, "flaps every "+v.Flaps.String())
+	note(v.FlapPeriod > 0, "flaps every "+v.FlapPeriod.String())
 	return strings.Join(words, ", ")
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/record"
 )
 
 // coverage tracks how much of the run has been checked, for any logical time up to the head.
@@ -19,7 +20,7 @@ type coverage struct {
 }
 
 // add counts an operation. It must be called in the order in which operations end.
-func (t *coverage) add(op *raftsim.Op) {
+func (t *coverage) add(op *record.Op) {
 	stale, answered := IsSerializable(op.Request), op.Outcome == linearize.Answered
 	if op.Outcome != linearize.Refused && !stale {
 		t.returnTimes = append(t.returnTimes, uint32(op.Return))
@@ -50,7 +51,7 @@ func (t *coverage) numOps(logicalTime int64) int {
 
 // exercised reports for each guarantee whether it had anything to check by a logical time.
 func (t *coverage) exercised(w *raftsim.World, logicalTime int64) map[linearize.PropertyName]bool {
-	list := map[linearize.PropertyName]bool{guarantee.AppliedLog: w.HasApplied(logicalTime + 1), guarantee.WatchIsComplete: w.HasWatched(logicalTime)}
+	list := map[linearize.PropertyName]bool{guarantee.AppliedLog: w.Record().HasApplied(logicalTime + 1), guarantee.WatchIsComplete: w.Record().HasWatched(logicalTime)}
 	for check, since := range t.firstExercised {
 		list[check] = since <= logicalTime
 	}

@@ -34,7 +34,7 @@ func (s *Session) verdict(j *Checker, w *raftsim.World) protocol.Verdict {
 // crossCheck compares porcupine with the checker whose verdict the playground shows: the
 // incremental one up to its first doubt, and then the full one.
 func (j *Checker) crossCheck(w *raftsim.World) crosscheck.Report {
-	f, stamps := &j.final, w.Stamps()
+	f, stamps := &j.final, w.Record().LogicalTime()
 	if w.Now() > j.end {
 		stamps = -1
 	}
@@ -42,7 +42,7 @@ func (j *Checker) crossCheck(w *raftsim.World) crosscheck.Report {
 		return f.result
 	}
 	f.worldStamps = stamps
-	if logicalTime := lastLogicalTime(w, min(w.Ops(), check.MaxCrossCheckOps+1), j.end); logicalTime != f.stamp {
+	if logicalTime := lastLogicalTime(w, min(w.NumOps(), check.MaxCrossCheckOps+1), j.end); logicalTime != f.stamp {
 		main := linearize.Linearizable
 		if suspectedAt, _ := j.incremental.SuspectedViolation(); suspectedAt != 0 && suspectedAt <= logicalTime {
 			main = check.RunUntil(w, logicalTime, linearize.Options{}).Store.Result

@@ -17,7 +17,7 @@ func (s *Session) export() error {
 	if err != nil {
 		return err
 	}
-	if w.Ops() == 0 {
+	if w.NumOps() == 0 {
 		return errors.New("the history is empty: no client has sent a request yet")
 	}
 	var out exportBuffer

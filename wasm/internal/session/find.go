@@ -66,7 +66,7 @@ func (s *Session) markStepper(kind protocol.MarkKind) (func(forward bool, budget
 
 // hasMoreEvents reports whether the run has more events.
 func (s *Session) hasMoreEvents() bool {
-	next, ok := s.timeline.World().Next()
+	next, ok := s.timeline.World().NextStepTime()
 	return ok && next <= s.timeLimit()
 }
 

@@ -163,7 +163,7 @@ func diskFiles(w *raftsim.World, id raft.ID) []protocol.File {
 	views := w.Files(id)
 	newest := ""
 	for i := range views {
-		if raftsim.IsLog(views[i].Name) {
+		if raftsim.IsLogFile(views[i].Name) {
 			newest = views[i].Name
 		}
 	}

@@ -63,7 +63,7 @@ type verdictKey struct {
 // Verdict returns the verdict on the history of w. With allowStale, it returns the previous verdict instead of doing
 // expensive work.
 func (j *Checker) Verdict(w *raftsim.World, allowStale bool) protocol.Verdict {
-	now := w.Stamps()
+	now := w.Record().LogicalTime()
 	if allowStale && j.lastKey.valid && !j.isCheap(w) {
 		return j.last
 	}
@@ -72,7 +72,7 @@ func (j *Checker) Verdict(w *raftsim.World, allowStale bool) protocol.Verdict {
 	j.checkAfterDataLoss(w)
 	logicalTime := j.fullCheckHorizon(w)
 	v := j.fullCheck(w, logicalTime)
-	key := verdictKey{valid: true, logicalTime: now, applied: w.Applied(), safetyViolation: w.Violation(), excuse: w.Excuse()}
+	key := verdictKey{valid: true, logicalTime: now, applied: w.Record().NumApplied(), safetyViolation: w.Violation(), excuse: w.Excuse()}
 	if j.violation != nil && j.violation.time <= w.Now() {
 		key.clientViolation = j.violation
 	} else if logicalTime > 0 {
@@ -101,10 +101,10 @@ func roundToGrid(logicalTime int64) int64 { return logicalTime - logicalTime%gri
 // scenario. A short run is checked completely, and so is one that was stopped by a safety violation.
 func (j *Checker) fullCheckHorizon(w *raftsim.World) int64 {
 	suspectedAt, _ := j.incremental.SuspectedViolation()
-	if suspectedAt == 0 || w.Stamps() < suspectedAt {
+	if suspectedAt == 0 || w.Record().LogicalTime() < suspectedAt {
 		return 0
 	}
-	now := w.Stamps()
+	now := w.Record().LogicalTime()
 	if w.Violation() != nil || gridStep(now) == 1 {
 		return now
 	}
@@ -114,7 +114,7 @@ func (j *Checker) fullCheckHorizon(w *raftsim.World) int64 {
 		return logicalTime
 	}
 	if j.endLogicalTime == 0 {
-		j.endLogicalTime = lastLogicalTime(w, w.Ops(), j.end)
+		j.endLogicalTime = lastLogicalTime(w, w.NumOps(), j.end)
 	}
 	return max(logicalTime, j.endLogicalTime)
 }
@@ -188,14 +188,14 @@ func (j *Checker) checkInvariants(w *raftsim.World) {
 // checkAfterDataLoss runs a full check at the point where a re-created cluster first lost data, so that the first
 // violation does not depend on the path that the playhead took.
 func (j *Checker) checkAfterDataLoss(w *raftsim.World) {
-	if lost, _ := w.FirstLoss(); lost > 0 && lost < w.Stamps() && j.violation == nil {
+	if lost, _ := w.Record().FirstLoss(); lost > 0 && lost < w.Record().LogicalTime() && j.violation == nil {
 		j.fullCheck(w, lost+1)
 	}
 }
 
 // Prefetch does a share of the work for the next full check. Call it once per frame, so that no frame has to wait.
 func (j *Checker) Prefetch(w *raftsim.World) {
-	now := w.Stamps()
+	now := w.Record().LogicalTime()
 	logicalTime, step := roundToGrid(now), gridStep(now)
 	suspectedAt, _ := j.incremental.SuspectedViolation()
 	if suspectedAt == 0 || logicalTime < suspectedAt || step == 1 || logicalTime <= j.passedUntil || j.violation != nil || w.Violation() != nil {
@@ -237,10 +237,10 @@ const (
 
 // isCheap reports whether the verdict for w is cached or takes little work.
 func (j *Checker) isCheap(w *raftsim.World) bool {
-	if w.Stamps() > j.incremental.LogicalTime()+maxCatchUp {
+	if w.Record().LogicalTime() > j.incremental.LogicalTime()+maxCatchUp {
 		return false
 	}
-	j.incremental.Advance(w, w.Stamps())
+	j.incremental.Advance(w, w.Record().LogicalTime())
 	logicalTime := j.fullCheckHorizon(w)
 	_, ok := j.undecided[logicalTime]
 	return ok || logicalTime <= j.passedUntil || j.violation != nil && j.violation.logicalTime <= logicalTime
@@ -251,7 +251,7 @@ func (j *Checker) Prepare(w *raftsim.World) bool {
 	if j.isCheap(w) {
 		return true
 	}
-	if now := w.Stamps(); j.incremental.LogicalTime() < now {
+	if now := w.Record().LogicalTime(); j.incremental.LogicalTime() < now {
 		j.incremental.Advance(w, min(now, j.incremental.LogicalTime()+maxCatchUp))
 		return false
 	}

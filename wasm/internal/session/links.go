@@ -43,11 +43,11 @@ func (s *Session) continueLinkVerification() {
 		return
 	}
 	limit := maxEvents / 4
-	if r.world.Count() == 0 {
+	if r.world.Steps() == 0 {
 		limit = 3 * maxEvents // opening a link has nothing else to do
 	}
 	for range limit {
-		next, more := r.world.Next()
+		next, more := r.world.NextStepTime()
 		if !more || next > r.until || r.marks.Differs {
 			s.linkVerifier = nil
 			r.world.RunUntil(r.until)

@@ -50,7 +50,7 @@ func (f *mirror) sync(seekToEnd bool) protocol.Frame {
 		if c.Text, err = simserver.Part(w, f.until, ""); err != nil {
 			f.Fatal(err)
 		}
-		f.until, c.Hash, count = w.Now(), Hash(w), w.Count()
+		f.until, c.Hash, count = w.Now(), Hash(w), w.Steps()
 	})
 	frame := mustDo(f, f.Session, c)
 	for frame.Seeking {

@@ -52,12 +52,12 @@ func memberState(w *raftsim.World, v *raftsim.MemberView) protocol.Member {
 		Term: uint64(v.Term), Vote: int(v.Vote),
 		Last: uint64(v.Last.Index), Durable: uint64(v.Durable), Commit: uint64(v.Commit),
 		Applied: uint64(v.Applied), Revision: int64(v.Revision),
-		DiskBytes: v.DiskBytes, UnsyncedBytes: v.UnsyncedBytes, Isolated: v.CutOff,
+		DiskBytes: v.DiskBytes, UnsyncedBytes: v.UnsyncedBytes, Isolated: v.Isolated,
 		Paused: v.Paused, ClockOffset: int64(v.Clock - w.Now()), ClockRate: v.ClockRate,
 		DiskState: formatDiskFaults(&v.Disk), SnapshotIndex: uint64(v.Snapshot), LostLog: formatLostLog(v.Lost),
 	}
 	if v.Dead {
-		m.FatalError = Clip(fmt.Sprint(v.Why))
+		m.FatalError = Clip(fmt.Sprint(v.DeadReason))
 	}
 	if v.Up {
 		m.Role, m.Leader = roleOf(v.Role), int(v.Leader)

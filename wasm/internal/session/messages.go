@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -22,7 +23,7 @@ func messagesInFlight(w *raftsim.World) []protocol.Message {
 	return newestMessages(list)
 }
 
-func messageOf(w *raftsim.World, x *raftsim.Flight) protocol.Message {
+func messageOf(w *raftsim.World, x *raftsim.MessageView) protocol.Message {
 	m := protocol.Message{
 		ID: x.ID, From: int(x.From), To: int(x.To), Client: x.Client, Sent: int64(x.Sent), Arrives: int64(x.Arrives), Lost: x.Lost,
 		Significant: IsSignificant(w, x),
@@ -32,7 +33,7 @@ func messageOf(w *raftsim.World, x *raftsim.Flight) protocol.Message {
 		m.Name = x.Name.String()
 		describeRaftMessage(&m, x.Message)
 		m.Fields = raftMessageFields(x)
-	case x.Step != raftsim.NoStream:
+	case x.StreamKind != raftsim.NoStream:
 		describeWatchMessage(&m, x)
 	default:
 		describeClientMessage(&m, w.Op(x.Op), x)
@@ -137,7 +138,7 @@ func (f *fieldList) addPosition(name string, p raft.Position) {
 
 // raftMessageFields returns the contents of a message between members, with the names from the paper's
 // figures where they exist.
-func raftMessageFields(x *raftsim.Flight) fieldList {
+func raftMessageFields(x *raftsim.MessageView) fieldList {
 	var f fieldList
 	f.add("term", x.Message.MessageTerm())
 	switch m := x.Message.(type) {
@@ -229,7 +230,7 @@ func formatEntries(entries []raft.Entry) string {
 }
 
 // describeClientMessage sets the description of a message between a client and a member.
-func describeClientMessage(m *protocol.Message, op raftsim.Op, x *raftsim.Flight) {
+func describeClientMessage(m *protocol.Message, op record.Op, x *raftsim.MessageView) {
 	request := Clip(fmt.Sprint(op.Request))
 	f := fieldList{}
 	f.add("operation", x.Op)
@@ -251,20 +252,20 @@ func describeClientMessage(m *protocol.Message, op raftsim.Op, x *raftsim.Flight
 }
 
 // describeWatchMessage sets the description of a watch message.
-func describeWatchMessage(m *protocol.Message, x *raftsim.Flight) {
+func describeWatchMessage(m *protocol.Message, x *raftsim.MessageView) {
 	f := fieldList{}
 	f.add("stream", x.Stream)
 	m.Kind = protocol.MsgWatchRequest
-	switch x.Step {
-	case raftsim.StreamOpens:
+	switch x.StreamKind {
+	case raftsim.StreamOpen:
 		m.Label = "starts a watch"
-	case raftsim.StreamPulls:
+	case raftsim.StreamCredit:
 		m.Label = "is ready for the next response"
-	case raftsim.StreamAsks:
+	case raftsim.StreamProgress:
 		m.Label = "requests a progress notification"
-	case raftsim.StreamCloses:
+	case raftsim.StreamClose:
 		m.Label = "cancels the watch"
-	case raftsim.StreamSays:
+	case raftsim.StreamResponse:
 		m.Kind, m.Positive, m.Label = protocol.MsgWatchResponse, !x.WatchResponse.Canceled, Clip(x.WatchResponse.String())
 		m.Count = len(x.WatchResponse.Events)
 		f.add("revision", x.WatchResponse.Revision)

@@ -60,7 +60,7 @@ func (x *eventRecorder) Before(w *raftsim.World) {
 
 // After records the events of a step.
 func (x *eventRecorder) After(w *raftsim.World) {
-	count := w.Count()
+	count := w.Steps()
 	if x.count != count-1 {
 		x.count = outOfSync
 		x.diagram = diagramBuffer{}
@@ -76,7 +76,7 @@ func (x *eventRecorder) After(w *raftsim.World) {
 func (x *eventRecorder) recordStep(w *raftsim.World) {
 	events := w.Events()
 	if x.member != 0 && affectsMember(events, x.member) {
-		x.beforeChange, x.changedAt = x.beforeStep, w.Count()
+		x.beforeChange, x.changedAt = x.beforeStep, w.Steps()
 	}
 	if x.window != 0 {
 		x.diagram.add(w, events)
@@ -97,23 +97,23 @@ func affectsMember(events []trace.Event, id raft.ID) bool {
 
 // catchUp replays the missed events, if there are any.
 func (x *eventRecorder) catchUp(t *timeline.Timeline, w *raftsim.World) {
-	if x.count == w.Count() {
+	if x.count == w.Steps() {
 		return
 	}
 	*x = eventRecorder{count: outOfSync, member: x.member, window: x.window}
-	replay := t.WorldAt(w.Count() - maxRecentEvents)
-	x.count, x.diagram.commit = replay.Count(), replay.Committed()
-	for replay.Count() < w.Count() {
+	replay := t.WorldAt(w.Steps() - maxRecentEvents)
+	x.count, x.diagram.commit = replay.Steps(), replay.CommitIndex()
+	for replay.Steps() < w.Steps() {
 		x.Before(replay)
 		replay.Step()
-		x.count = replay.Count()
+		x.count = replay.Steps()
 		x.recordStep(replay)
 	}
 }
 
 // previousState returns the member's state before the last event that affected it, or nil if that was too long ago.
 func (x *eventRecorder) previousState(w *raftsim.World) *raftsim.MemberView {
-	if x.beforeChange == nil || x.changedAt <= w.Count()-maxRecentEvents {
+	if x.beforeChange == nil || x.changedAt <= w.Steps()-maxRecentEvents {
 		return nil
 	}
 	return x.beforeChange

@@ -214,8 +214,8 @@ func (r *restoreJob) moveTowards(to position) bool {
 			return !r.session.isFull()
 		}
 	}
-	for last := t.NumEvents() + maxEvents; t.World().Count() < last; t.Step(1) {
-		if next, ok := t.World().Next(); !ok || next > to.time || t.World().Count() >= to.events {
+	for last := t.NumEvents() + maxEvents; t.World().Steps() < last; t.Step(1) {
+		if next, ok := t.World().NextStepTime(); !ok || next > to.time || t.World().Steps() >= to.events {
 			if t.World().Now() < to.time {
 				t.Seek(to.time, maxEvents)
 			}

@@ -168,7 +168,7 @@ func (s *Session) dispatchPlayback(c protocol.Command) error {
 	case protocol.CmdStep:
 		n := int64(max(-maxEvents, min(c.Events, maxEvents)))
 		if s.live != nil {
-			n = min(n, s.timeline.NumEvents()-s.timeline.World().Count())
+			n = min(n, s.timeline.NumEvents()-s.timeline.World().Steps())
 		}
 		s.timeline.Step(n)
 	case protocol.CmdFind:

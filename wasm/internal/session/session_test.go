@@ -178,9 +178,9 @@ func TestExtremes(t *testing.T) {
 		{Kind: protocol.CmdSeek, Time: maxInt},
 		{Kind: protocol.CmdAdvance, Time: maxInt},
 	} {
-		before := s.timeline.World().Count()
+		before := s.timeline.World().Steps()
 		f := mustDo(t, s, c)
-		if f.Time < 0 || f.Time > int64(scenario.MaxRun) || f.Events > max(before, s.timeline.World().Count())+maxEvents {
+		if f.Time < 0 || f.Time > int64(scenario.MaxRun) || f.Events > max(before, s.timeline.World().Steps())+maxEvents {
 			t.Errorf("%+v: at %d after %d events", c, f.Time, f.Events)
 		}
 	}
@@ -327,7 +327,7 @@ at 4s restart S1
 run 5s
 `)
 	seekTo(t, s, 4*second)
-	others := s.timeline.World().Ops()
+	others := s.timeline.World().NumOps()
 	f := seekTo(t, s, 5*second)
 	if x := f.Console[0]; x.Outcome != protocol.OpUnknown || x.Effect < 4*second || others-x.ID < 2*maxTrackOps {
 		t.Errorf("%d operations later: %+v", others-x.ID, x)

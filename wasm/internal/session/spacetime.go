@@ -36,7 +36,7 @@ type numbered[T any] struct {
 }
 
 func (r *diagramBuffer) add(w *raftsim.World, events []trace.Event) {
-	count := w.Count()
+	count := w.Steps()
 	r.eventTimes = trimOld(append(r.eventTimes, numbered[unit.Time]{count, w.Now()}), count)
 	for i := range events {
 		e := &events[i]
@@ -47,7 +47,7 @@ func (r *diagramBuffer) add(w *raftsim.World, events []trace.Event) {
 			r.points = append(r.points, numbered[protocol.Point]{count, p})
 		}
 	}
-	if committed := w.Committed(); committed > r.commit {
+	if committed := w.CommitIndex(); committed > r.commit {
 		if id := w.Leader(); id != 0 {
 			text := fmt.Sprintf("index %d is committed", committed)
 			r.points = append(r.points, numbered[protocol.Point]{count, protocol.Point{Time: int64(w.Now()), Member: int(id), Kind: protocol.LineOther, Text: text}})
@@ -80,7 +80,7 @@ func (s *Session) spaceTime() *protocol.SpaceTime {
 	w, r := s.timeline.World(), &s.recorder.diagram
 	now := w.Now()
 	from := max(0, now-min(s.recorder.window, maxWindow))
-	first := w.Count() - maxRecentEvents
+	first := w.Steps() - maxRecentEvents
 	if moments := afterEvent(r.eventTimes, first); first > 0 && len(moments) > 0 {
 		from = max(from, moments[0].value)
 	}
@@ -141,7 +141,7 @@ func arrowOf(w *raftsim.World, e *trace.Event) (protocol.Arrow, bool) {
 // clientMessage returns the message for an arrived request or response.
 func clientMessage(w *raftsim.World, e *trace.Event) protocol.Message {
 	op := w.Op(e.Op)
-	x := raftsim.Flight{Op: e.Op, From: e.Member, Client: e.Client, Err: e.Err}
+	x := raftsim.MessageView{Op: e.Op, From: e.Member, Client: e.Client, Err: e.Err}
 	m := protocol.Message{ID: -int64(2*e.Op + 2), From: int(e.Member), Client: e.Client}
 	if e.Kind == trace.OpArrived {
 		m.ID++

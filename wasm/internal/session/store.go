@@ -142,7 +142,7 @@ func (s *Session) watchers(at playhead) []protocol.Watcher {
 			break
 		}
 		list = append(list, protocol.Watcher{
-			Client: v.Name, Member: int(v.Member), Span: Clip(fmt.Sprint(v.Span)), Next: int64(v.Next), Received: v.Heard,
+			Client: v.Name, Member: int(v.Member), Span: Clip(fmt.Sprint(v.Span)), Next: int64(v.Next), Received: v.Received,
 			Lagging: v.Next > 0 && v.Next <= newest, Changes: s.recentChanges(at, marks[v.Name]),
 		})
 	}
@@ -153,7 +153,7 @@ func (s *Session) watchers(at playhead) []protocol.Watcher {
 // deliveries to that client.
 func (s *Session) recentChanges(at playhead, marks []int32) []string {
 	mark := func(i int) timeline.Landmark { return s.timeline.LandmarkOf(at.branch, int(marks[i])) }
-	n := sort.Search(len(marks), func(i int) bool { return mark(i).Count > at.world.Count() })
+	n := sort.Search(len(marks), func(i int) bool { return mark(i).Count > at.world.Steps() })
 	list := []string{}
 	for ; n > 0 && len(list) < maxWatchChanges; n-- {
 		for _, e := range slices.Backward(mark(n - 1).WatchResponse.Events) {

@@ -122,10 +122,10 @@ func (h *runIndex) addClients(w *raftsim.World) {
 
 // addEffects records the operations that have been applied since the last call.
 func (h *runIndex) addEffects(w *raftsim.World) {
-	for ; h.numEffects < w.Effects(); h.numEffects++ {
-		i := w.OpOfEffect(h.numEffects)
+	for ; h.numEffects < w.Record().NumEffects(); h.numEffects++ {
+		i := w.Record().OpOfEffect(h.numEffects)
 		e, x := w.Op(i).Effect, h.ops.At(i)
-		x.effect, x.revision, x.effectEvent = int64(e.At), int64(e.Revision), e.Count
+		x.effect, x.revision, x.effectEvent = int64(e.At), int64(e.Revision), e.Step
 		h.ops.Set(i, x)
 		delete(h.cachedOps, i)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
@@ -133,7 +134,7 @@ func explainViolation(w *raftsim.World, v *check.Verdict) *protocol.Cause {
 		return c
 	}
 	c := &protocol.Cause{Property: linearizability, Text: []string{}, Ops: slices.Sorted(slices.Values(conflictingOps(v))), Members: []int{}}
-	c.Time = int64(newViolation(w, w.Stamps(), v).time)
+	c.Time = int64(newViolation(w, w.Record().LogicalTime(), v).time)
 	p := linearize.FirstViolated(v.Guarantees)
 	switch {
 	case v.Store.Result == linearize.Violation:
@@ -180,7 +181,7 @@ func startsWithClientName(text string, clients []raftsim.Client) bool {
 }
 
 // formatOp describes an operation.
-func formatOp(op *raftsim.Op, i int) string {
+func formatOp(op *record.Op, i int) string {
 	result := "there is no response yet"
 	if op.Ended {
 		_, answer := OpResult(op)

@@ -9,12 +9,13 @@ import (
 	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // Every guarantee is either tracked by coverage or listed as unrecorded.
 func TestCoverageTracksEveryGuarantee(t *testing.T) {
-	w, err := raftsim.New(raftsim.Default(3))
+	w, err := raftsim.New(raftsim.DefaultConfig(3))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +26,7 @@ func TestCoverageTracksEveryGuarantee(t *testing.T) {
 		{Request: kv.PutRequest{Key: "k"}, Outcome: linearize.Refused, Err: kv.ErrTimeout},
 	} {
 		op.Return = int64(i + 1)
-		counted.add(&raftsim.Op{Operation: op})
+		counted.add(&record.Op{Operation: op})
 	}
 	checked := counted.exercised(w, 3)
 	for _, name := range guarantee.Names() {
@@ -37,7 +38,7 @@ func TestCoverageTracksEveryGuarantee(t *testing.T) {
 
 // Every violated property is shown, even if it is not normally listed.
 func TestEveryViolationIsListed(t *testing.T) {
-	w, err := raftsim.New(raftsim.Default(3))
+	w, err := raftsim.New(raftsim.DefaultConfig(3))
 	if err != nil {
 		t.Fatal(err)
 	}

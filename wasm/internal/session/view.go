@@ -25,7 +25,7 @@ func (s *Session) frame() protocol.Frame {
 	w, p := s.timeline.World(), s.currentBranch()
 	compared := s.comparison() // may simulate more of the other branch
 	f := protocol.Frame{
-		Time: int64(w.Now()), Head: int64(s.timeline.Head()), Events: w.Count(), Hash: Hash(w),
+		Time: int64(w.Now()), Head: int64(s.timeline.Head()), Events: w.Steps(), Hash: Hash(w),
 		Rules: p.scenario.Rules(), Seed: w.Config().Seed, Bug: p.scenario.Bug(), Summary: ClusterSummary(w), Caption: captionAt(p.scenario, w.Now()), Lesson: lessonState(p.scenario, w),
 		Members: s.members(w), Membership: membership(w), BlockedLinks: blockedLinks(w), Links: linkStates(w), Messages: messagesInFlight(w), Store: s.store(s.playhead()),
 		Trace: s.traceLines(), Console: s.consoleOps(), Verdict: s.verdict(p.checker, w),
@@ -33,7 +33,7 @@ func (s *Session) frame() protocol.Frame {
 		Inspection: s.inspection(w), SpaceTime: s.spaceTime(), Comparison: compared,
 	}
 	f.Clients, f.ClientCount = listClients(w, s.live != nil)
-	if next, ok := w.Next(); ok {
+	if next, ok := w.NextStepTime(); ok {
 		f.Next = int64(next)
 	}
 	s.sendOnce(&f)
@@ -67,7 +67,7 @@ func blockedLinks(w *raftsim.World) []protocol.BlockedLink {
 	ids := w.MemberIDs()
 	for _, from := range ids {
 		for _, to := range ids {
-			if from != to && w.IsCut(from, to) {
+			if from != to && w.IsBlocked(from, to) {
 				list = append(list, protocol.BlockedLink{From: int(from), To: int(to)})
 			}
 		}
@@ -78,7 +78,7 @@ func blockedLinks(w *raftsim.World) []protocol.BlockedLink {
 func (s *Session) traceLines() []protocol.TraceLine {
 	var all []int32
 	h := s.updateIndex(s.playhead())
-	until := s.timeline.NumLandmarksUntil(s.timeline.World().Count())
+	until := s.timeline.NumLandmarksUntil(s.timeline.World().Steps())
 	for k := range h.lines {
 		numbers := &h.lines[k]
 		n := sort.Search(numbers.Len(), func(i int) bool { return int(numbers.At(i)) >= until })
@@ -116,7 +116,7 @@ func (s *Session) traceLine(h *runIndex, number int32) protocol.TraceLine {
 // consoleOps returns the user's own operations, in their state at the playhead.
 func (s *Session) consoleOps() []protocol.Op {
 	list := []protocol.Op{}
-	count := s.timeline.World().Count()
+	count := s.timeline.World().Steps()
 	id := s.timeline.Branch()
 	h := s.updateIndex(s.playhead())
 	n := len(h.console)

@@ -21,7 +21,7 @@ type violation struct {
 func newViolation(w *raftsim.World, logicalTime int64, v *check.Verdict) *violation {
 	b := &violation{logicalTime: logicalTime, verdict: *v, time: -1}
 	for _, i := range conflictingOps(v) {
-		if i < w.Ops() {
+		if i < w.NumOps() {
 			op := w.Op(i)
 			b.time = max(b.time, op.Called, op.Returned)
 		}
@@ -29,7 +29,7 @@ func newViolation(w *raftsim.World, logicalTime int64, v *check.Verdict) *violat
 	if b.time < 0 {
 		b.time = approximateTime(w, logicalTime)
 	}
-	if lost, at := w.FirstLoss(); lost > 0 && lost < logicalTime {
+	if lost, at := w.Record().FirstLoss(); lost > 0 && lost < logicalTime {
 		b.time = max(b.time, at) // the history was correct until the data was lost
 	}
 	return b
@@ -48,7 +48,7 @@ func conflictingOps(v *check.Verdict) []int {
 
 // approximateTime converts a logical time to simulated time, using the last call before it.
 func approximateTime(w *raftsim.World, logicalTime int64) unit.Time {
-	n := sort.Search(w.Ops(), func(i int) bool { return w.Op(i).Call > logicalTime })
+	n := sort.Search(w.NumOps(), func(i int) bool { return w.Op(i).Call > logicalTime })
 	if n == 0 {
 		return 0
 	}

@@ -27,7 +27,7 @@ func ClusterSummary(w *raftsim.World) string {
 		switch {
 		case !m.Up:
 			continue
-		case m.Role == raft.Leader && m.CutOff:
+		case m.Role == raft.Leader && m.Isolated:
 			isolatedLeader = fmt.Sprintf("%s is isolated, but still considers itself the leader of term %d", raft.Name(id), m.Term)
 		case m.Role == raft.Candidate:
 			candidate = fmt.Sprintf("%s requests votes in term %d", raft.Name(id), m.Term)

@@ -81,7 +81,7 @@ func (o *clusterOptions) config(args []string, stdin io.Reader) (raftsim.Config,
 	if o.members < 1 || o.members > action.MaxMembers {
 		return raftsim.Config{}, fmt.Errorf("--members: expected a number from 1 to %d, found %d", action.MaxMembers, o.members)
 	}
-	c := raftsim.Default(o.members)
+	c := raftsim.DefaultConfig(o.members)
 	c.Clients = []raftsim.Client{{Name: scenario.ConsoleClient, Manual: true, Timeout: unit.Second}} // as every scenario has it
 	if len(args) > 0 {
 		s, err := cli.ReadScenario(args[0], stdin)

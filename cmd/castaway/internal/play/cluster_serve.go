@@ -223,7 +223,7 @@ func memberLines(w *raftsim.World) string {
 			state = "down"
 		case m.Paused:
 			state = "paused"
-		case m.CutOff:
+		case m.Isolated:
 			state += ", cut off"
 		}
 		fmt.Fprintf(&text, "  %s  %s\n", raft.Name(id), state)

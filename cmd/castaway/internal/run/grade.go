@@ -162,7 +162,7 @@ func (g *grader) repeat(s *submission) grade {
 		return grade{reason: err.Error()}
 	}
 	run.TrackGoals(w)
-	for next, ok := w.Next(); ok && next <= run.Length(); next, ok = w.Next() {
+	for next, ok := w.NextStepTime(); ok && next <= run.Length(); next, ok = w.NextStepTime() {
 		w.Step()
 		marks.Observe(w)
 	}

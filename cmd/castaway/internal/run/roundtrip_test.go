@@ -71,7 +71,7 @@ func checkHistoryRoundTrip(t rapid.TB, r *scenario.Result, checkHistory func(inp
 	if want == cli.StatusOK && r.Verdict.Answered == 0 {
 		want = cli.StatusUndecided // nor does one without a response
 	}
-	inFile := guarantee.Check(&guarantee.Record{History: r.History, Applied: r.World.AppliedLog()})
+	inFile := guarantee.Check(&guarantee.Record{History: r.History, Applied: r.World.Record().AppliedLog()})
 	if r.Verdict.Result == linearize.Violation || linearize.FirstViolated(inFile) != nil {
 		want = cli.StatusFailed
 	}
@@ -176,7 +176,7 @@ func TestRoundTripOfDeepestTransaction(t *testing.T) {
 	for range kv.MaxTxnOps {
 		request = kv.TxnRequest{Success: []kv.Request{request}}
 	}
-	c := fuzz.Case{Config: raftsim.Default(1), Length: 2 * unit.Second}
+	c := fuzz.Case{Config: raftsim.DefaultConfig(1), Length: 2 * unit.Second}
 	c.Config.Clients = []raftsim.Client{{Name: "A", Manual: true, Timeout: unit.Second}}
 	c.Config.Schedule = []action.Scheduled{
 		{At: unit.Second, Action: action.Invoke{Client: "A", Member: 1, Request: request}},

@@ -1,25 +1,27 @@
-package raftsim
+package record_test
 
 import (
 	"reflect"
 	"testing"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // Decoding returns all fields of the encoded operations. In requests, nil and empty lists are
 // equal.
-func TestOpsArePacked(t *testing.T) {
+func TestOpCodecRoundTrip(t *testing.T) {
 	for seed := range uint64(20) {
-		c := harshConfig(seededDice(seed))
-		w := newWorld(t, c)
+		c := simtestutil.StressConfig(simtestutil.SeededRand(seed))
+		w := simtestutil.NewWorld(t, c)
 		w.RunUntil(5 * unit.Second)
-		ops := make([]Op, w.Ops())
+		ops := make([]record.Op, w.NumOps())
 		for i := range ops {
 			ops[i] = w.Op(i)
 		}
-		got := opCodec{}.Unpack(opCodec{}.Pack(ops))
+		got := record.RoundTrip(ops)
 		if len(got) != len(ops) {
 			t.Fatalf("%d operations, not %d", len(got), len(ops))
 		}

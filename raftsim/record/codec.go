@@ -1,4 +1,4 @@
-package raftsim
+package record
 
 import (
 	"bytes"
@@ -89,12 +89,19 @@ func (u *unpacker) op(before *Op) (o Op) {
 // received.
 func (p *packer) effect(o, before *Op) {
 	e := &o.Effect
-	p.int(int64(bit(e.Applied) | bit(e.Lost)<<1))
+	var flags int64
+	if e.Applied {
+		flags |= 1
+	}
+	if e.Lost {
+		flags |= 2
+	}
+	p.int(flags)
 	p.int(int64(e.Index) - int64(before.Effect.Index))
 	p.int(int64(e.At - o.Called))
-	p.int(e.Count - before.Effect.Count)
+	p.int(e.Step - before.Effect.Step)
 	p.int(int64(e.Revision - before.Effect.Revision))
-	p.int(int64(e.Again))
+	p.int(int64(e.ReappliedAt))
 	same := p.alike(e.Response, o.Response)
 	p.flag(same)
 	if !same {
@@ -103,13 +110,13 @@ func (p *packer) effect(o, before *Op) {
 }
 
 func (u *unpacker) effect(o, before *Op) (e Effect) {
-	is := u.int()
-	e.Applied, e.Lost = is&1 != 0, is&2 != 0
+	flags := u.int()
+	e.Applied, e.Lost = flags&1 != 0, flags&2 != 0
 	e.Index = raft.Index(int64(before.Effect.Index) + u.int())
 	e.At = o.Called + unit.Time(u.int())
-	e.Count = before.Effect.Count + u.int()
+	e.Step = before.Effect.Step + u.int()
 	e.Revision = before.Effect.Revision + kv.Revision(u.int())
-	e.Again = raft.Index(u.int())
+	e.ReappliedAt = raft.Index(u.int())
 	if e.Response = o.Response; !u.flag() {
 		e.Response = u.response()
 	}
@@ -125,4 +132,43 @@ func (p *packer) alike(a, b kv.Response) bool {
 	alike := len(p.rest) == rest && bytes.Equal(p.bytes[start:middle], p.bytes[middle:])
 	p.bytes, p.rest = p.bytes[:start], p.rest[:rest]
 	return alike
+}
+
+// appliedCodec encodes applied records in a few bytes each.
+type appliedCodec struct{}
+
+func (appliedCodec) Pack(list []appliedEntry) cow.Block {
+	p := packer{bytes: make([]byte, 0, 256)}
+	var before appliedEntry
+	for _, a := range list {
+		p.int(int64(a.Index - before.Index))
+		p.int(int64(a.Revision - before.Revision))
+		p.int(int64(a.Op - before.Op))
+		p.flag(a.Changed)
+		p.int(a.logicalTime - before.logicalTime)
+		p.flag(a.Request != nil)
+		if a.Request != nil {
+			p.request(a.Request)
+		}
+		before = a
+	}
+	return p.block()
+}
+
+func (appliedCodec) Unpack(b cow.Block) (list []appliedEntry) {
+	u := unpacker{b.Bytes, b.Rest}
+	var a appliedEntry
+	for len(u.bytes) > 0 {
+		a.Index += uint64(u.int())
+		a.Revision += kv.Revision(u.int())
+		a.Op += int(u.int())
+		a.Changed = u.flag()
+		a.logicalTime += u.int()
+		a.Request = nil
+		if u.flag() {
+			a.Request = u.request()
+		}
+		list = append(list, a)
+	}
+	return list
 }

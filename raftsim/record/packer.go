@@ -1,4 +1,4 @@
-package raftsim
+package record
 
 import (
 	"encoding/binary"

@@ -1,0 +1,97 @@
+package record
+
+import (
+	"github.com/castaway-kv/castaway/internal/cow"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// Log is the record of one run. The zero value is an empty log. Only the simulation that owns a log may change it.
+type Log struct {
+	// logicalTime is the last logical time that was assigned.
+	logicalTime int64
+	ops         OpList
+	// effects lists the indexes in ops of the operations that took effect, in log order.
+	effects cow.List[int32]
+	// applied lists the requests that the cluster has applied, in log order.
+	applied cow.Packed[appliedEntry, appliedCodec]
+	// losses lists the parts of applied that disaster recovery has discarded, oldest first.
+	losses     []lostRange
+	expiries   cow.List[LeaseExpiry]
+	lockHolds  cow.List[LockHold]
+	streams    cow.List[WatchStream]
+	deliveries cow.List[Delivery]
+}
+
+// Clone returns an independent copy, in constant time.
+func (l *Log) Clone() Log {
+	return Log{
+		logicalTime: l.logicalTime,
+		ops:         l.ops.Clone(),
+		effects:     l.effects.Clone(),
+		applied:     l.applied.Clone(),
+		losses:      l.losses,
+		expiries:    l.expiries.Clone(),
+		lockHolds:   l.lockHolds.Clone(),
+		streams:     l.streams.Clone(),
+		deliveries:  l.deliveries.Clone(),
+	}
+}
+
+// LogicalTime returns the logical time of the most recent client observation.
+func (l *Log) LogicalTime() int64 { return l.logicalTime }
+
+// tick advances the logical time and returns it.
+func (l *Log) tick() int64 {
+	l.logicalTime++
+	return l.logicalTime
+}
+
+// List is a read-only view of one of the lists in a Log.
+type List[T any] struct{ list *cow.List[T] }
+
+// Len returns the number of elements.
+func (l List[T]) Len() int { return l.list.Len() }
+
+// At returns element i.
+func (l List[T]) At(i int) T { return l.list.At(i) }
+
+// Slice returns a copy of all elements.
+func (l List[T]) Slice() []T {
+	all := make([]T, l.Len())
+	for i := range all {
+		all[i] = l.At(i)
+	}
+	return all
+}
+
+// LockHold is a period during which a client believed that it held a lock.
+type LockHold struct {
+	// Client is the client's number, and Name its name.
+	Client int
+	Name   string
+	trace.Claim
+	// From and Until are the stamps of the start and the end of the period. They use the same
+	// counter as the history. Until is 0 if the period has not ended.
+	From, Until int64
+	// Since and To are the times of From and Until.
+	Since, To unit.Time
+}
+
+// LockHolds returns the periods during which clients believed that they held a lock, ordered by their start.
+func (l *Log) LockHolds() List[LockHold] { return List[LockHold]{&l.lockHolds} }
+
+// BeginLockHold records the start of a lock hold, sets its From, and returns its index.
+func (l *Log) BeginLockHold(hold LockHold) int {
+	hold.From = l.tick()
+	l.lockHolds.Append(hold)
+	return l.lockHolds.Len() - 1
+}
+
+// EndLockHold records the end of lock hold i, and returns it.
+func (l *Log) EndLockHold(i int, now unit.Time) LockHold {
+	hold := l.lockHolds.At(i)
+	hold.Until, hold.To = l.tick(), now
+	l.lockHolds.Set(i, hold)
+	return hold
+}

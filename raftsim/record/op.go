@@ -1,0 +1,123 @@
+package record
+
+import (
+	"sort"
+
+	"github.com/castaway-kv/castaway/internal/cow"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/replica"
+)
+
+// Op is a client's operation: what the client observed, and what really happened.
+type Op struct {
+	linearize.Operation
+	// Name of the client. Member is the last member that received the request, and Incarnation
+	// that member's incarnation when it answered, or 0.
+	Name        string
+	Member      raft.ID
+	Incarnation uint64
+	// Called and Returned are the times of the start and the end. Ended reports whether there
+	// is an end.
+	Called, Returned unit.Time
+	Ended            bool
+	// Retries is the number of repeated requests.
+	Retries int
+	// Cause of an unknown outcome.
+	Cause trace.Cause
+	// Effect of the operation in the log.
+	Effect Effect
+}
+
+// Effect is the real effect of an operation, which its client may not know.
+type Effect struct {
+	// Applied reports whether the operation was applied, at Index of the log.
+	Applied bool
+	Index   raft.Index
+	// Response from the store, or nil after an error.
+	Response kv.Response
+	// At and Count are the time and the number of the event in which the first member applied
+	// the operation. Revision is the store's revision after it.
+	At       unit.Time
+	Step     int64
+	Revision kv.Revision
+	// Lost reports that a new cluster does not have the entry.
+	Lost bool
+	// ReappliedAt is the index at which a retry took effect a second time, or 0.
+	ReappliedAt raft.Index
+}
+
+// OpList is a compressed list of operations that is cheap to clone.
+type OpList = cow.Packed[Op, opCodec]
+
+// NumOps returns the number of operations.
+func (l *Log) NumOps() int { return l.ops.Len() }
+
+// Op returns operation i. Operations are numbered from 0, in the order of their calls.
+func (l *Log) Op(i int) Op { return l.ops.At(i) }
+
+// CloneOps returns a copy of the operations that does not keep the rest of the log in memory.
+func (l *Log) CloneOps() OpList { return l.ops.Clone() }
+
+// BeginOp records the call of an operation, and returns its index. Its outcome is unknown until EndOp.
+func (l *Log) BeginOp(client int, name string, request kv.Request, now unit.Time) int {
+	l.ops.Append(Op{
+		Operation: linearize.Operation{Client: client, Call: l.tick(), Request: request, Outcome: linearize.Unknown},
+		Name:      name, Called: now,
+	})
+	return l.ops.Len() - 1
+}
+
+// SetOp replaces operation i, for example to record a retry.
+func (l *Log) SetOp(i int, op Op) { l.ops.Set(i, op) }
+
+// EndOp marks op as returned, and stores it as operation i.
+func (l *Log) EndOp(i int, op *Op, now unit.Time) {
+	op.Return, op.Returned, op.Ended = l.tick(), now, true
+	l.ops.Set(i, *op)
+}
+
+// HistoryUntil returns the history as it was at a stamp. Operations that had not returned are
+// unknown.
+func (l *Log) HistoryUntil(logicalTime int64) linearize.History {
+	n := sort.Search(l.ops.Len(), func(i int) bool { return l.ops.At(i).Call > logicalTime })
+	if n == 0 {
+		return nil
+	}
+	h := make(linearize.History, 0, n)
+	for i := range n {
+		op := l.ops.At(i).Operation
+		if op.Return > logicalTime {
+			op = linearize.Operation{Client: op.Client, Call: op.Call, Request: op.Request, Outcome: linearize.Unknown}
+		}
+		h = append(h, op)
+	}
+	return h
+}
+
+// NumEffects returns the number of effects of operations so far. An operation that failed can have
+// more than one, if it was retried.
+func (l *Log) NumEffects() int { return l.effects.Len() }
+
+// OpOfEffect returns the index of the operation that had effect i, in the order of the log.
+func (l *Log) OpOfEffect(i int) int { return int(l.effects.At(i)) }
+
+// setEffect records the effect of an applied entry on the client's operation.
+func (l *Log) setEffect(a *replica.AppliedEntry, number int, now unit.Time, step int64) {
+	op := l.ops.At(number)
+	switch {
+	case op.Effect.Lost: // members that were left behind had it, and became a new cluster
+		op.Effect.Lost = false
+	case op.Effect.Response == nil:
+		op.Effect = Effect{
+			Applied: true, Index: a.Position.Index, Response: a.Response, At: now, Step: step, Revision: a.Revision,
+		}
+		l.effects.Append(int32(number))
+	case a.Err == nil:
+		op.Effect.ReappliedAt = a.Position.Index
+	}
+	l.ops.Set(number, op)
+}

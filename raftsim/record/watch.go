@@ -1,0 +1,127 @@
+package record
+
+import (
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/linearize/guarantee"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// WatchStream is a watch stream that a client has opened at a member.
+type WatchStream struct {
+	Client int
+	Name   string
+	Member raft.ID
+	// Create is the client's request.
+	Create watch.CreateRequest
+	// Next is the first revision whose events the client did not know when it opened the
+	// stream, or 0 if this is its first one.
+	Next kv.Revision
+	// Opened and Closed are the stamps of the stream's start and end. They use the same counter
+	// as the history. Closed is 0 while the stream is open. Cause is the reason for the end.
+	Opened, Closed int64
+	Cause          trace.Cause
+}
+
+// Delivery is a response that a client received on a watch stream.
+type Delivery struct {
+	Client int
+	// Stream is the number of the stream, from 1, in the order of Streams.
+	Stream uint64
+	Member raft.ID
+	// LogicalTime and At are the stamp and the time at which the response was received. Stamp uses
+	// the same counter as the history.
+	LogicalTime int64
+	At          unit.Time
+	Response    watch.Response
+}
+
+// Streams returns all watch streams, in the order in which they were opened.
+func (l *Log) Streams() List[WatchStream] { return List[WatchStream]{&l.streams} }
+
+// Stream returns the watch stream with that number. Numbers start at 1.
+func (l *Log) Stream(number uint64) WatchStream { return l.streams.At(int(number - 1)) }
+
+// OpenStream records a new watch stream, sets its Opened, and returns its number.
+func (l *Log) OpenStream(s WatchStream) uint64 {
+	s.Opened = l.tick()
+	l.streams.Append(s)
+	return uint64(l.streams.Len())
+}
+
+// CloseStream records the end of a watch stream, and returns the stream.
+func (l *Log) CloseStream(number uint64, cause trace.Cause) WatchStream {
+	s := l.Stream(number)
+	s.Closed, s.Cause = l.tick(), cause
+	l.streams.Set(int(number-1), s)
+	return s
+}
+
+// Deliveries returns all watch responses that clients have received, in order.
+func (l *Log) Deliveries() List[Delivery] { return List[Delivery]{&l.deliveries} }
+
+// Deliver records that a client has received a watch response, and sets its LogicalTime.
+func (l *Log) Deliver(d Delivery) {
+	d.LogicalTime = l.tick()
+	l.deliveries.Append(d)
+}
+
+// SetDelivery replaces delivery i. Tests of checkers use it to corrupt a correct run.
+func (l *Log) SetDelivery(i int, d Delivery) { l.deliveries.Set(i, d) }
+
+// HasWatched reports whether a client had opened a watch stream at a stamp.
+func (l *Log) HasWatched(logicalTime int64) bool {
+	return l.streams.Len() > 0 && l.streams.At(0).Opened <= logicalTime
+}
+
+// GuaranteeInput returns the record as it was at a stamp.
+func (l *Log) GuaranteeInput(logicalTime int64) *guarantee.Record {
+	r := &guarantee.Record{History: l.HistoryUntil(logicalTime), Applied: l.appliedBefore(logicalTime)}
+	r.ServedBy = make([]guarantee.Process, 0, len(r.History))
+	for i := range r.History {
+		op := l.ops.At(i)
+		r.ServedBy = append(r.ServedBy, guarantee.Process{Member: uint64(op.Member), Incarnation: op.Incarnation})
+	}
+	for i := range l.streams.Len() {
+		s := l.streams.At(i)
+		if s.Opened <= logicalTime {
+			r.Watches = append(r.Watches, WatchRecord(&s))
+		}
+	}
+	for i := range l.deliveries.Len() {
+		d := l.deliveries.At(i)
+		if d.LogicalTime > logicalTime {
+			break
+		}
+		addDelivery(&r.Watches[d.Stream-1], &d)
+	}
+	return r
+}
+
+// WatchRecord returns the record of a watch stream without any responses.
+func WatchRecord(s *WatchStream) guarantee.Watch {
+	return guarantee.Watch{
+		Name: s.Name, Span: s.Create.Span, FirstUnseen: s.Next, From: s.Create.Start, PrevKV: s.Create.PrevKV,
+		NoPut: s.Create.NoPut, NoDelete: s.Create.NoDelete,
+	}
+}
+
+// addDelivery adds a response to the record of a watch stream.
+func addDelivery(x *guarantee.Watch, d *Delivery) {
+	if d.Response.Created && x.From == 0 {
+		x.From = d.Response.Revision + 1
+	}
+	if b, ok := WatchBatch(&d.Response); ok {
+		x.Batches = append(x.Batches, b)
+	}
+}
+
+// WatchBatch converts a response. It returns false if the response says nothing about the log.
+func WatchBatch(r *watch.Response) (guarantee.Batch, bool) {
+	progress := !r.Created && !r.Canceled && len(r.Events) == 0
+	return guarantee.Batch{
+		Revision: r.Revision, Events: r.Events, Progress: progress, Fragment: r.Fragment, Compacted: r.CompactRevision,
+	}, progress || len(r.Events) > 0 || r.CompactRevision != 0
+}
