@@ -14,14 +14,13 @@ var defaultLimit = size{lines: 3200, files: 30, exported: 150}
 
 // limits lists the exceptions to defaultLimit. Never raise a limit: split or simplify the package.
 var limits = map[string]size{
-	"cmd/castaway":          {5400, 46, 150},
-	"fuzz":                  {4600, 39, 150},
-	"linearize":             {9200, 45, 200},
-	"raft":                  {4500, 30, 200},
-	"raftsim":               {12100, 83, 500},
-	"raftsim/scenario":      {6100, 47, 150},
-	"rafttest":              {3600, 32, 150},
-	"wasm/internal/session": {6600, 36, 250},
+	"cmd/castaway":     {5400, 46, 150},
+	"fuzz":             {4600, 39, 150},
+	"linearize":        {9200, 45, 200},
+	"raft":             {4500, 30, 200},
+	"raftsim":          {12100, 83, 500},
+	"raftsim/scenario": {6100, 47, 150},
+	"rafttest":         {3600, 32, 150},
 }
 
 func measure(fset *token.FileSet, files []*ast.File) size {

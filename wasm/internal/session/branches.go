@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -29,9 +30,6 @@ type branch struct {
 	forkedByAction bool
 	// undone contains the undone actions, the most recent last.
 	undone []userAction
-
-	index   *runIndex
-	checker *Checker
 }
 
 // userAction is an action that the user added to the run, with the scenario to return to if it is undone.
@@ -55,26 +53,29 @@ func (s *Session) act(text string) error {
 }
 
 func (s *Session) scheduleAction(text string) error {
-	p, at := s.currentBranch(), s.timeline.World().Now()+1
-	keep := sort.Search(len(p.actions), func(i int) bool { return p.actions[i].at > at })
+	br, at := s.currentBranch(), s.timeline.World().Now()+1
+	keep := sort.Search(len(br.actions), func(i int) bool { return br.actions[i].at > at })
 	if keep >= maxActions {
 		return fmt.Errorf("this run already has %d actions: open a scenario to start a new run", maxActions)
 	}
-	before := p.scenario
-	if keep < len(p.actions) {
-		before = p.actions[keep].before
+	before := br.scenario
+	if keep < len(br.actions) {
+		before = br.actions[keep].before
 	}
 	next, err := before.WithAction(at, text)
 	if err != nil {
 		return err
 	}
-	acts := append(slices.Clone(p.actions[:keep]), userAction{at, text, before})
+	actions := append(slices.Clone(br.actions[:keep]), userAction{at, text, before})
 	if s.atHead() {
-		p.actions, p.scenario = acts, next
-		p.checker.SetEnd(next)
+		br.actions, br.scenario = actions, next
 		s.timeline.Reschedule(next.Config().Schedule)
-	} else if err := s.fork(&branch{scenario: next, checker: NewChecker(next), label: Truncate(text, maxLabelLength), actions: acts, numInherited: keep, forkedByAction: true}); err != nil {
-		return err
+	} else {
+		label := describe.Truncate(text, maxLabelLength)
+		forked := &branch{scenario: next, label: label, actions: actions, numInherited: keep, forkedByAction: true}
+		if err := s.fork(forked); err != nil {
+			return err
+		}
 	}
 	s.seek(at)
 	return nil
@@ -87,14 +88,13 @@ func (s *Session) atHead() bool {
 }
 
 // fork creates a branch at the playhead.
-func (s *Session) fork(p *branch) error {
-	id, err := s.timeline.Fork(p.scenario.Config().Schedule)
+func (s *Session) fork(br *branch) error {
+	id, err := s.timeline.Fork(br.scenario.Config().Schedule)
 	if errors.Is(err, timeline.ErrTooManyBranches) {
 		return fmt.Errorf("there are already %d branches: delete one first", timeline.MaxBranches)
 	}
 	if err == nil {
-		s.branches[id] = p
-		s.changed()
+		s.branches[id] = br
 	}
 	return err
 }
@@ -102,74 +102,59 @@ func (s *Session) fork(p *branch) error {
 // undo removes the last action of the branch. If this action created the branch, undo removes
 // the branch too.
 func (s *Session) undo() error {
-	p := s.currentBranch()
-	if !p.canUndo() {
+	br := s.currentBranch()
+	if !br.canUndo() {
 		return errors.New("there is nothing to undo in this branch")
 	}
-	last := p.actions[len(p.actions)-1]
-	if len(p.actions)-1 == p.numInherited && p.forkedByAction {
-		return s.undoFork(p, last)
+	last := br.actions[len(br.actions)-1]
+	if len(br.actions)-1 == br.numInherited && br.forkedByAction {
+		return s.undoFork(br, last)
 	}
 	s.timeline.Seek(last.at-1, maxEvents)
 	s.timeline.Reschedule(last.before.Config().Schedule)
-	p.actions, p.undone, p.scenario = p.actions[:len(p.actions)-1], append(p.undone, last), last.before
-	p.forget()
-	s.changed()
+	br.actions, br.undone, br.scenario = br.actions[:len(br.actions)-1], append(br.undone, last), last.before
+	s.builder.Invalidate(s.timeline.Branch())
 	return nil
 }
 
 // undoFork removes a branch that was created by an action, and returns to its parent.
-func (s *Session) undoFork(p *branch, last userAction) error {
+func (s *Session) undoFork(br *branch, last userAction) error {
 	id := s.timeline.Branch()
 	parent := s.timelineBranch(id).Parent
 	s.timeline.Seek(last.at-1, maxEvents)
 	if err := s.timeline.Switch(parent, maxEvents); err != nil {
 		return err
 	}
-	s.currentBranch().undone = append(slices.Clone(p.undone), last)
+	s.currentBranch().undone = append(slices.Clone(br.undone), last)
 	return s.dropBranch(id)
 }
 
 // redo repeats the action that was undone last.
 func (s *Session) redo() error {
-	p := s.currentBranch()
-	if len(p.undone) == 0 {
+	br := s.currentBranch()
+	if len(br.undone) == 0 {
 		return errors.New("there is nothing to redo in this branch")
 	}
-	last, rest := p.undone[len(p.undone)-1], p.undone[:len(p.undone)-1]
+	last, rest := br.undone[len(br.undone)-1], br.undone[:len(br.undone)-1]
 	s.timeline.Seek(last.at-1, maxEvents)
 	if err := s.scheduleAction(last.text); err != nil {
 		return err
 	}
-	p.undone = nil
+	br.undone = nil
 	s.currentBranch().undone = rest
 	return nil
 }
 
-func (p *branch) canUndo() bool { return len(p.actions) > p.numInherited }
-
-// forget discards the data of a future that has changed.
-func (p *branch) forget() {
-	p.checker.Stop()
-	p.index, p.checker = nil, NewChecker(p.scenario)
-}
-
-// changed invalidates the comparison after a change of the current branch.
-func (s *Session) changed() {
-	if s.compared != nil {
-		s.compared.known = false
-	}
-}
+func (br *branch) canUndo() bool { return len(br.actions) > br.numInherited }
 
 // switchBranch moves the playhead to another branch.
 func (s *Session) switchBranch(id timeline.BranchID) error {
 	if s.branches[id] == nil {
 		return fmt.Errorf("there is no branch %d", id)
 	}
-	if s.compared != nil && s.compared.id == id {
-		s.compared = &comparing{id: s.timeline.Branch()} // the two are swapped
+	if s.compared == id {
+		s.compared = s.timeline.Branch() // the two are swapped
 	}
-	s.changed()
 	return s.timeline.Switch(id, maxEvents)
 }
 
@@ -186,10 +171,10 @@ func (s *Session) dropBranch(id timeline.BranchID) error {
 	if err := s.timeline.Drop(id); err != nil {
 		return err
 	}
-	s.branches[id].forget()
+	s.builder.Invalidate(id)
 	delete(s.branches, id)
-	if s.compared != nil && (s.compared.id == id || s.compared.id == s.timeline.Branch()) {
-		s.compared = nil
+	if s.compared == id || s.compared == s.timeline.Branch() {
+		s.compared = timeline.NoBranch
 	}
 	return nil
 }
@@ -205,11 +190,26 @@ func (s *Session) timelineBranch(id timeline.BranchID) timeline.Branch {
 }
 
 func (s *Session) listBranches() []protocol.Branch {
-	list := []protocol.Branch{}
+	var list []protocol.Branch
 	for _, b := range s.timeline.Branches() {
 		list = append(list, protocol.Branch{
 			ID: int(b.ID), Parent: int(b.Parent), At: int64(b.At), Head: int64(b.Head), Events: b.Events, Label: s.branches[b.ID].label,
 		})
 	}
 	return list
+}
+
+// compare starts the comparison with another branch; −1 ends it.
+func (s *Session) compare(id timeline.BranchID) error {
+	switch {
+	case id < 0:
+		s.compared = timeline.NoBranch
+		return nil
+	case s.branches[id] == nil:
+		return fmt.Errorf("there is no branch %d", id)
+	case id == s.timeline.Branch():
+		return fmt.Errorf("branch %d is the current one: compare it with another", id)
+	}
+	s.compared = id
+	return nil
 }

@@ -384,44 +384,6 @@ func TestConsole(t *testing.T) {
 	}
 }
 
-func TestStoreInThePast(t *testing.T) {
-	s, _ := mustOpen(t, busyScenario)
-	f := seekTo(t, s, 3*second)
-	newest := f.Store
-	if newest.At != newest.Revision || len(newest.Keys) != 1 {
-		t.Fatalf("%+v", newest)
-	}
-	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{Revision: 5}})
-	if f.Store.At != 5 || f.Store.Revision != newest.Revision || f.Store.Keys[0].ModRevision > 5 {
-		t.Errorf("at revision 5: %+v", f.Store)
-	}
-	if f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{Revision: 1 << 40, Member: 9}}); f.Store.At != newest.Revision {
-		t.Errorf("in the future: %+v", f.Store)
-	}
-}
-
-func TestInspection(t *testing.T) {
-	s, _ := mustOpen(t, busyScenario)
-	seekTo(t, s, second/2)
-	leader := 0
-	for range 200 {
-		f := mustDo(t, s, protocol.Command{Kind: protocol.CmdStep, Events: 1})
-		for _, m := range f.Members {
-			if m.Role == protocol.RoleLeader {
-				leader = m.ID
-			}
-		}
-		f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSetView, View: fullView(leader)})
-		x := f.Inspection
-		if x == nil || x.Member != leader || len(x.Persistent) != 3 || len(x.Volatile) != 2 || len(x.Peers) != 2 || len(x.Files) == 0 || len(x.Files[0].Records) == 0 {
-			t.Fatalf("%+v", x)
-		}
-		if f.SpaceTime == nil || len(f.SpaceTime.Arrows) == 0 || f.SpaceTime.Until != f.Time {
-			t.Fatalf("%+v", f.SpaceTime)
-		}
-	}
-}
-
 // A search finds a bug, and its scenario violates the same property.
 func TestSearch(t *testing.T) {
 	s := New()
@@ -451,5 +413,16 @@ func TestSearch(t *testing.T) {
 	shown := mustDo(t, s, protocol.Command{Kind: protocol.CmdShowViolation})
 	if shown.Time != f.Verdict.Cause.Time || shown.Verdict.Result != protocol.ResultViolation {
 		t.Errorf("shown at %d: %+v", shown.Time, shown.Verdict)
+	}
+}
+
+func TestCrossCheckAtTheEnd(t *testing.T) {
+	s, _ := mustOpen(t, "castaway 1\nat 1s client you put k v\nrun 2s\n")
+	if c := seekTo(t, s, 3*second/2).Verdict.CrossCheck; c != nil {
+		t.Errorf("before the end: %+v", c)
+	}
+	v := seekTo(t, s, 2*second).Verdict
+	if c := v.CrossCheck; c == nil || c.Disagreed || !strings.Contains(c.Text, "porcupine agree") {
+		t.Errorf("at the end: %+v", c)
 	}
 }

@@ -7,7 +7,9 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
+	"github.com/castaway-kv/castaway/wasm/internal/view"
 )
 
 // maxCompletions is the maximum number of completions.
@@ -76,25 +78,25 @@ var flagSuggestions = map[string][]suggestion{
 
 // previewTxn formats text if it is a valid transaction, and otherwise returns "".
 func previewTxn(text string) string {
-	if len(text) > 4*MaxText {
+	if len(text) > 4*describe.MaxText {
 		return ""
 	}
 	c, err := scenario.ReadCommand(text)
 	if _, ok := c.Request.(kv.TxnRequest); err != nil || !ok {
 		return ""
 	}
-	return Request(c.Request)
+	return describe.Request(c.Request)
 }
 
 // complete returns the completions of the last word of a client's command.
 func (s *Session) complete(text string) []protocol.Completion {
-	if len(text) > MaxText*4 {
+	if len(text) > describe.MaxText*4 {
 		return nil
 	}
 	begin := strings.LastIndexByte(text, ' ') + 1
 	before, last := text[:begin], text[begin:]
 	words := strings.Fields(before)
-	out := []protocol.Completion{}
+	var out []protocol.Completion
 	offer := func(h suggestion) {
 		if len(out) < maxCompletions && strings.HasPrefix(h.word, last) && h.word != last {
 			out = append(out, protocol.Completion{Text: before + h.word, Word: strings.TrimSpace(h.word), Hint: h.hint})
@@ -177,18 +179,17 @@ func (s *Session) suggestKeys() []suggestion {
 			break
 		}
 		word := kv.Span{Key: p.Key}.String()
-		if len(word) > MaxText || strings.Contains(word, " ") {
+		if len(word) > describe.MaxText || strings.Contains(word, " ") {
 			continue // it needs quotes, and would not match the typed word
 		}
-		list = append(list, suggestion{word, "is " + Truncate(p.Value, 40)})
+		list = append(list, suggestion{word, "is " + describe.Truncate(p.Value, 40)})
 	}
 	return list
 }
 
 func (s *Session) suggestLeases() []suggestion {
 	var list []suggestion
-	w := s.timeline.World()
-	lessor := leasesOf(w, leaderOrAnyRunning(w))
+	lessor := view.Lessor(s.timeline.World())
 	if lessor == nil {
 		return nil
 	}

@@ -18,9 +18,9 @@ func (s *Session) edit(text string) error {
 	if err != nil {
 		return err
 	}
-	now, p := s.timeline.World().Now(), s.currentBranch()
-	before, schedule := p.scenario.Config().Schedule, next.Config().Schedule
-	if !sameCluster(p.scenario, next) || !sameScheduleUntil(before, schedule, now) {
+	now, br := s.timeline.World().Now(), s.currentBranch()
+	before, schedule := br.scenario.Config().Schedule, next.Config().Schedule
+	if !sameCluster(br.scenario, next) || !sameScheduleUntil(before, schedule, now) {
 		if err := s.startRun(next); err != nil {
 			return err
 		}
@@ -30,19 +30,18 @@ func (s *Session) edit(text string) error {
 	// If the schedules are equal, only captions, expectations, comments or the length differ.
 	if !sameScheduleUntil(before, schedule, scenario.MaxRun) {
 		if !s.atHead() {
-			return s.fork(&branch{scenario: next, checker: NewChecker(next), label: "edited"})
+			return s.fork(&branch{scenario: next, label: "edited"})
 		}
 		s.timeline.Reschedule(schedule)
 	}
-	p.scenario = next
-	p.checker.SetEnd(next)
-	p.clearUndoHistory()
+	br.scenario = next
+	br.clearUndoHistory()
 	return nil
 }
 
 // clearUndoHistory is called after an edit, when the user's actions have become an ordinary part of the text.
-func (p *branch) clearUndoHistory() {
-	p.actions, p.undone, p.numInherited, p.forkedByAction = nil, nil, 0, false
+func (br *branch) clearUndoHistory() {
+	br.actions, br.undone, br.numInherited, br.forkedByAction = nil, nil, 0, false
 }
 
 // sameCluster reports whether two scenarios differ only in their schedules and texts. Their goals

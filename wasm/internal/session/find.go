@@ -1,14 +1,15 @@
 package session
 
 import (
-	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 
-	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
+	"github.com/castaway-kv/castaway/wasm/internal/view"
 )
 
 // findResult is the result of a search for a mark.
@@ -29,7 +30,7 @@ func (s *Session) find(kind protocol.MarkKind, n int) error {
 	n = max(-maxMarks, min(n, maxMarks))
 	step, ok := s.markStepper(kind)
 	if !ok {
-		return fmt.Errorf("find: unknown kind of mark %q", Truncate(string(kind), 40))
+		return fmt.Errorf("find: unknown kind of mark %q", describe.Truncate(string(kind), 40))
 	}
 	word := map[bool]string{true: "later", false: "earlier"}[n > 0]
 	start := s.timeline.NumEvents()
@@ -72,7 +73,7 @@ func (s *Session) hasMoreEvents() bool {
 
 func (s *Session) stepToCaption(forward bool, budget int64) findResult {
 	now := s.timeline.World().Now()
-	marks := Marks(s.currentBranch().scenario)
+	marks := view.Marks(s.currentBranch().scenario)
 	if !forward {
 		slices.Reverse(marks)
 	}
@@ -89,29 +90,17 @@ func (s *Session) stepToCaption(forward bool, budget int64) findResult {
 	return noMoreMarks
 }
 
-// Marks returns the captions and marks of a scenario, ordered by time.
-func Marks(sc *scenario.Scenario) []protocol.Mark {
-	list := []protocol.Mark{}
-	for _, m := range sc.Marks() {
-		list = append(list, protocol.Mark{Time: int64(m.At), Text: Clip(m.Name)})
-	}
-	for _, c := range sc.Captions() {
-		list = append(list, protocol.Mark{Time: int64(c.At), Text: Clip(c.Text)})
-	}
-	slices.SortStableFunc(list, func(a, b protocol.Mark) int { return cmp.Compare(a.Time, b.Time) })
-	return list
-}
-
-// captionAt returns the last caption of the scenario up to a time.
-func captionAt(sc *scenario.Scenario, now unit.Time) string {
-	text := ""
-	for _, c := range sc.Captions() {
-		if c.At <= now {
-			text = c.Text
+// showViolation moves the playhead to the branch's first violation before its head.
+func (s *Session) showViolation() error {
+	at, ok := s.builder.FirstViolation()
+	if !ok { // the head may not have been checked yet
+		now := s.timeline.World().Now()
+		s.timeline.Seek(s.timeline.Head(), maxEvents)
+		if at, ok = s.builder.FirstViolation(); !ok {
+			s.timeline.Seek(now, maxEvents)
+			return errors.New("there is no violation in the run so far")
 		}
 	}
-	return Truncate(text, maxCaptionLength)
+	s.timeline.Seek(at, maxEvents)
+	return nil
 }
-
-// maxCaptionLength is the maximum length of a caption, in characters.
-const maxCaptionLength = 600

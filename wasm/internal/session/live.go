@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
+	"github.com/castaway-kv/castaway/wasm/internal/view"
 )
 
 // liveRun is the state of mirroring a cluster that runs outside the browser (castaway cluster). Runs are
@@ -95,7 +96,7 @@ func (s *Session) catchUp(seekToEnd bool) error {
 		}
 		s.seeking = w.Now() < until && w.Violation() == nil
 	}
-	if !s.seeking && s.live.hash != "" && s.live.hash != Hash(w) {
+	if !s.seeking && s.live.hash != "" && s.live.hash != view.Hash(w) {
 		return fmt.Errorf("the playground's run has diverged from the cluster's: the hashes differ at %v", until)
 	}
 	return nil
@@ -124,10 +125,9 @@ func (s *Session) regenerateScenario(config *raftsim.Config, length unit.Time) e
 	if err != nil {
 		return err
 	}
-	p := s.currentBranch()
-	p.scenario = next
-	p.checker.SetEnd(next)
-	s.sent.saved = ""
+	br := s.currentBranch()
+	br.scenario = next
+	s.sentSave = false
 	return nil
 }
 

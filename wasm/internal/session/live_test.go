@@ -20,6 +20,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
+	"github.com/castaway-kv/castaway/wasm/internal/view"
 )
 
 // testAddr is the net.Addr of a client's connection.
@@ -50,7 +51,7 @@ func (f *mirror) sync(seekToEnd bool) protocol.Frame {
 		if c.Text, err = simserver.Part(w, f.until, ""); err != nil {
 			f.Fatal(err)
 		}
-		f.until, c.Hash, count = w.Now(), Hash(w), w.Steps()
+		f.until, c.Hash, count = w.Now(), view.Hash(w), w.Steps()
 	})
 	frame := mustDo(f, f.Session, c)
 	for frame.Seeking {

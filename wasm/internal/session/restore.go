@@ -118,7 +118,7 @@ func (r *restoreJob) replay(pause func() bool) error {
 		for more := true; more; {
 			more = r.moveTowards(r.heads[i])
 			// Effects of operations must be recorded before the playhead leaves the branch.
-			r.session.updateIndex(r.session.playhead())
+			r.session.builder.IndexRun()
 			if !pause() {
 				return errStopped
 			}
@@ -129,9 +129,9 @@ func (r *restoreJob) replay(pause func() bool) error {
 	}
 	r.moveTowards(r.playhead)
 	if r.compared >= 0 && r.compared != r.current {
-		r.session.compared = &comparing{id: timeline.BranchID(r.compared)}
+		r.session.compared = timeline.BranchID(r.compared)
 	}
-	for !r.session.currentBranch().checker.Prepare(r.session.timeline.World()) {
+	for !r.session.builder.PrepareVerdict() {
 		if !pause() {
 			return errStopped
 		}
@@ -162,7 +162,7 @@ func (b *savedBranch) buildScenario(pause func() bool) error {
 	if err != nil {
 		return err
 	}
-	b.scenario, b.checker = next, NewChecker(next)
+	b.scenario = next
 	return nil
 }
 

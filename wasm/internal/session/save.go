@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/wasm/internal/describe"
 )
 
 // A saved run contains only what can't be recomputed: the scenario and the user's actions. In the encoding, a number
@@ -20,81 +21,77 @@ const (
 // save returns the run as text, with all its branches. If that is too long, it returns only the
 // current branch, without the actions that could be undone.
 func (s *Session) save() string {
-	var k saveWriter
+	var w saveWriter
 	branches := s.timeline.Branches()
 	index := map[timeline.BranchID]int{timeline.NoBranch: -1}
 	for i := range branches {
 		index[branches[i].ID] = i
 	}
-	compared := -1
-	if s.compared != nil {
-		compared = index[s.compared.id]
-	}
-	k.header(len(branches), index[s.timeline.Branch()], compared)
+	w.header(len(branches), index[s.timeline.Branch()], index[s.compared])
 	bases := map[timeline.BranchID]string{}
 	for _, b := range branches {
-		p := s.branches[b.ID]
-		bases[b.ID] = p.baseScenario()
-		k.branch(p, index[b.Parent], b.At, bases[b.Parent])
+		br := s.branches[b.ID]
+		bases[b.ID] = br.baseScenario()
+		w.branch(br, index[b.Parent], b.At, bases[b.Parent])
 	}
-	if len(k) > maxSavedBytes {
-		k = nil
-		k.header(1, 0, -1)
-		k.branch(&branch{scenario: s.currentBranch().scenario, label: "main"}, -1, 0, "")
+	if len(w) > maxSavedBytes {
+		w = nil
+		w.header(1, 0, -1)
+		w.branch(&branch{scenario: s.currentBranch().scenario, label: "main"}, -1, 0, "")
 	}
-	return string(k)
+	return string(w)
 }
 
 // saveWriter writes a saved run.
 type saveWriter []byte
 
-func (k *saveWriter) number(n int) { *k = append(strconv.AppendInt(*k, int64(n), 10), ':') }
+func (w *saveWriter) number(n int) { *w = append(strconv.AppendInt(*w, int64(n), 10), ':') }
 
-func (k *saveWriter) text(s string) {
-	k.number(len(s))
-	*k = append(*k, s...)
+func (w *saveWriter) text(s string) {
+	w.number(len(s))
+	*w = append(*w, s...)
 }
 
-func (k *saveWriter) header(branches, current, compared int) {
-	k.text(savedFormat)
-	k.number(branches)
-	k.number(current)
-	k.number(compared)
+func (w *saveWriter) header(branches, current, compared int) {
+	w.text(savedFormat)
+	w.number(branches)
+	w.number(current)
+	w.number(compared)
 }
 
 // baseScenario returns the scenario text without the user's actions.
-func (p *branch) baseScenario() string {
-	if len(p.actions) > 0 {
-		return p.actions[0].before.String()
+func (br *branch) baseScenario() string {
+	if len(br.actions) > 0 {
+		return br.actions[0].before.String()
 	}
-	return p.scenario.String()
+	return br.scenario.String()
 }
 
 // branch encodes a branch. Its base scenario is omitted if it equals parentBase, as it usually does.
-func (k *saveWriter) branch(p *branch, parent int, at unit.Time, parentBase string) {
-	k.number(parent)
-	k.number(int(at))
-	k.text(p.label)
-	if base := p.baseScenario(); base != parentBase {
-		k.text(base)
+func (w *saveWriter) branch(br *branch, parent int, at unit.Time, parentBase string) {
+	w.number(parent)
+	w.number(int(at))
+	w.text(br.label)
+	if base := br.baseScenario(); base != parentBase {
+		w.text(base)
 	} else {
-		k.text("")
+		w.text("")
 	}
-	k.actions(p.actions)
-	k.actions(p.undone)
-	k.number(p.numInherited)
-	if p.forkedByAction {
-		k.number(1)
+	w.actions(br.actions)
+	w.actions(br.undone)
+	w.number(br.numInherited)
+	if br.forkedByAction {
+		w.number(1)
 	} else {
-		k.number(0)
+		w.number(0)
 	}
 }
 
-func (k *saveWriter) actions(list []userAction) {
-	k.number(len(list))
+func (w *saveWriter) actions(list []userAction) {
+	w.number(len(list))
 	for i := range list {
-		k.number(int(list[i].at))
-		k.text(list[i].text)
+		w.number(int(list[i].at))
+		w.text(list[i].text)
 	}
 }
 
@@ -148,7 +145,7 @@ type savedBranch struct {
 // branch decodes branch i, whose parent comes before it.
 func (r *saveReader) branch(i int) savedBranch {
 	b := savedBranch{parent: r.number(min(i-1, 0), i-1), at: r.time()}
-	b.label, b.base, b.actions, b.undone = Truncate(r.text(), maxLabelLength), r.text(), r.actions(), r.actions()
+	b.label, b.base, b.actions, b.undone = describe.Truncate(r.text(), maxLabelLength), r.text(), r.actions(), r.actions()
 	b.numInherited, b.forkedByAction = r.number(0, len(b.actions)), r.number(0, 1) == 1
 	return b
 }

@@ -48,7 +48,7 @@ func formatBranchTree(f *protocol.Frame) string {
 // allTracksJSON returns the tracks of all branches.
 func allTracksJSON(s *Session) (text string) {
 	for _, b := range s.timeline.Branches() {
-		text += tracksJSON(s.Tracks(b.ID, s.branches[b.ID].index)) + "\n"
+		text += tracksJSON(s.builder.Tracks(b.ID)) + "\n"
 	}
 	return text
 }

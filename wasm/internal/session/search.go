@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/generate"
 	"github.com/castaway-kv/castaway/fuzz/shrink"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
+	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -53,7 +54,7 @@ func (s *Session) continueSearch(c protocol.Command) error {
 func newBugSearch(bug string) (*bugSearch, error) {
 	b, ok := bugs.Find(bug)
 	if !ok {
-		return nil, fmt.Errorf("there is no bug %q", Truncate(bug, 40))
+		return nil, fmt.Errorf("there is no bug %q", describe.Truncate(bug, 40))
 	}
 	profile, ok := generate.FindProfile("everything")
 	if !ok {

@@ -4,14 +4,15 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/scenario/link"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
+	"github.com/castaway-kv/castaway/wasm/internal/view"
 )
 
 // Limits on the work of one command and on the size of a session.
@@ -36,19 +37,19 @@ type Session struct {
 	// branches holds the scenario and undo history of each branch of the timeline.
 	branches map[timeline.BranchID]*branch
 	options  protocol.ViewOptions
-	// compared is the comparison with another branch, or nil.
-	compared *comparing
+	// compared is the branch that is shown next to the current one, or NoBranch.
+	compared timeline.BranchID
 	// linkVerifier is set while the run is being compared with the hashes in the link that opened it.
 	linkVerifier *linkVerifier
 	search       *bugSearch
 	// restoreJob is set while a saved session is being replayed.
 	restoreJob *restoreJob
 	// live is set if the session mirrors a running cluster.
-	live *liveRun
-	// recorder records the events that the page shows, or is nil if the page shows none.
-	recorder   *eventRecorder
-	sent       sent
-	entryCache entryCache
+	live    *liveRun
+	builder *view.Builder
+	// sentScenario is the scenario text that the UI has. sentSave is set while its copy of Frame.Saved is current.
+	sentScenario string
+	sentSave     bool
 	// result collects the output of the current command.
 	result commandResult
 	// seeking is set if the current command ran out of budget before the playhead reached its target.
@@ -61,15 +62,6 @@ type commandResult struct {
 	notice, link, history, txnPreview string
 	completions                       []protocol.Completion
 	hasSearch                         bool
-}
-
-// sent records what the page already has, so that it is not sent again.
-type sent struct {
-	// tracks are those of the current branch, compared those of the branch next to it.
-	tracks, compared sentTracks
-	scenario         string
-	// saved is empty if a command may have changed it.
-	saved string
 }
 
 // New returns a session without an open scenario.
@@ -98,7 +90,6 @@ func (s *Session) Do(c protocol.Command) (f protocol.Frame) {
 	if s.timeline != nil {
 		s.continueLinkVerification()
 		f = s.frame()
-		f.Seeking = s.seeking
 	}
 	f.Start, f.End = int64(s.result.start), int64(s.result.end)
 	f.Notice, f.Link, f.History, f.Completions = s.result.notice, s.result.link, s.result.history, s.result.completions
@@ -111,6 +102,20 @@ func (s *Session) Do(c protocol.Command) (f protocol.Frame) {
 	return f
 }
 
+// frame returns the view at the playhead, together with the session's editing state.
+func (s *Session) frame() protocol.Frame {
+	f := s.builder.Frame(view.Options{ViewOptions: s.options, Compared: s.compared, Live: s.live != nil, Seeking: s.seeking})
+	br := s.currentBranch()
+	f.Branches, f.CanUndo, f.CanRedo = s.listBranches(), br.canUndo(), len(br.undone) > 0
+	if text := br.scenario.String(); text != s.sentScenario {
+		f.Scenario, s.sentScenario = text, text
+	}
+	if !s.sentSave {
+		f.Saved, s.sentSave = s.save(), true
+	}
+	return f
+}
+
 // problemOf converts an error for a frame. It returns nil for nil.
 func problemOf(err error) *protocol.Problem {
 	if err == nil {
@@ -118,9 +123,9 @@ func problemOf(err error) *protocol.Problem {
 	}
 	var problem *scenario.Error
 	if errors.As(err, &problem) {
-		return &protocol.Problem{Line: problem.Line, Column: problem.Column, Text: Truncate(problem.Text, maxProblemLength)}
+		return &protocol.Problem{Line: problem.Line, Column: problem.Column, Text: describe.Truncate(problem.Text, maxProblemLength)}
 	}
-	return &protocol.Problem{Text: Truncate(err.Error(), maxProblemLength)}
+	return &protocol.Problem{Text: describe.Truncate(err.Error(), maxProblemLength)}
 }
 
 // maxProblemLength is the maximum length of a problem's description, in characters.
@@ -212,7 +217,7 @@ func (s *Session) dispatchEditing(c protocol.Command) error {
 	if s.live != nil && c.Kind != protocol.CmdDetach && c.Kind != protocol.CmdExport && c.Kind != protocol.CmdComplete {
 		return errLiveReadOnly
 	}
-	s.sent.saved = ""
+	s.sentSave = false
 	switch c.Kind {
 	case protocol.CmdDetach:
 		return s.detach()
@@ -240,7 +245,7 @@ func (s *Session) dispatchEditing(c protocol.Command) error {
 		s.result.completions, s.result.txnPreview = s.complete(c.Text), previewTxn(c.Text)
 		return nil
 	default:
-		return fmt.Errorf("unknown command %q", Truncate(string(c.Kind), 40))
+		return fmt.Errorf("unknown command %q", describe.Truncate(string(c.Kind), 40))
 	}
 }
 
@@ -261,9 +266,16 @@ func (s *Session) startRun(parsed *scenario.Scenario) error {
 	}
 	parsed.TrackGoals(world)
 	s.close()
+	t := timeline.New(world)
+	branches := map[timeline.BranchID]*branch{0: {scenario: parsed, label: "main"}}
 	*s = Session{
-		timeline: timeline.New(world), branches: map[timeline.BranchID]*branch{0: {scenario: parsed, checker: NewChecker(parsed), label: "main"}},
-		options: s.options, search: s.search, result: commandResult{start: playbackStart(parsed), end: parsed.Length()},
+		timeline: t,
+		branches: branches,
+		builder:  view.NewBuilder(t, func(id timeline.BranchID) *scenario.Scenario { return branches[id].scenario }, maxEvents),
+		compared: timeline.NoBranch,
+		options:  s.options,
+		search:   s.search,
+		result:   commandResult{start: playbackStart(parsed), end: parsed.Length()},
 	}
 	s.seek(0)
 	return nil
@@ -271,8 +283,8 @@ func (s *Session) startRun(parsed *scenario.Scenario) error {
 
 // close stops the coroutines of a run that is about to be replaced.
 func (s *Session) close() {
-	for _, p := range s.branches {
-		p.forget()
+	for id := range s.branches {
+		s.builder.Invalidate(id)
 	}
 	s.stopRestoring()
 }
@@ -291,37 +303,4 @@ func (s *Session) setView(options *protocol.ViewOptions) error {
 	}
 	s.options = *options
 	return nil
-}
-
-// existingMember returns id as a raft.ID, or 0 if the cluster has no such member.
-func existingMember(w *raftsim.World, id int) raft.ID {
-	for _, member := range w.MemberIDs() {
-		if member == raft.ID(id) {
-			return member
-		}
-	}
-	return 0
-}
-
-// seekAndCheck is like seek, but waits just before the target until the verdict there is ready. This spreads the work
-// of an expensive check over several commands.
-func (s *Session) seekAndCheck(to unit.Time) {
-	to = min(to, s.timeLimit())
-	if now := s.timeline.World().Now(); to > 0 && to != now {
-		if s.seek(to - 1); s.seeking {
-			return
-		}
-		w := s.timeline.World()
-		if w.Now() == to-1 && !s.currentBranch().checker.Prepare(w) {
-			s.seeking = true
-			return
-		}
-	}
-	s.seek(to)
-}
-
-func (s *Session) seek(to unit.Time) {
-	to = min(to, s.timeLimit())
-	s.timeline.Seek(to, maxEvents)
-	s.seeking = s.timeline.World().Now() < to && s.hasMoreEvents()
 }

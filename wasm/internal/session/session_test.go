@@ -9,7 +9,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/examples"
+	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -286,54 +288,6 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-// The tracks show the whole run, independent of the playhead.
-func TestTracks(t *testing.T) {
-	s, _ := mustOpen(t, busyScenario)
-	f := mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 3 * second})
-	if f.Tracks == nil && f.TracksPatch == nil {
-		t.Fatal("no tracks are sent")
-	}
-	want := tracksJSON(s.Tracks(0, s.updateIndex(s.playhead())))
-	if f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second}); f.Tracks != nil || f.TracksPatch != nil {
-		t.Error("tracks are sent again though nothing is new")
-	}
-	stepped, f := mustOpen(t, busyScenario)
-	var p fakeUI
-	p.receive(&f)
-	for range 60 {
-		f = mustDo(t, stepped, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 20})
-		p.receive(&f)
-	}
-	if got := tracksJSON(p.tracks); got != want {
-		t.Errorf("in small steps the tracks are\n%s\nwant\n%s", got, want)
-	}
-	for _, r := range s.updateIndex(s.playhead()).roles {
-		if r.Until != 0 && r.Until < r.From {
-			t.Errorf("%+v ends before it begins", r)
-		}
-	}
-}
-
-// An operation can take effect long after it was sent, when the client has given up and many others
-// were sent.
-func TestLateEffect(t *testing.T) {
-	s, _ := mustOpen(t, `castaway 1
-members 3
-client A B C D E F G H cas-counter n think 0ms..1ms timeout 10ms
-at 500ms transfer S3
-at 1s crash S1 S2
-at 1s client you@S3 put x 1
-at 4s restart S1
-run 5s
-`)
-	seekTo(t, s, 4*second)
-	others := s.timeline.World().NumOps()
-	f := seekTo(t, s, 5*second)
-	if x := f.Console[0]; x.Outcome != protocol.OpUnknown || x.Effect < 4*second || others-x.ID < 2*maxTrackOps {
-		t.Errorf("%d operations later: %+v", others-x.ID, x)
-	}
-}
-
 // While time runs, a frame contains only changes. The first one is complete.
 func TestDeltasShrinkFrames(t *testing.T) {
 	s, _ := mustOpen(t, busyScenario)
@@ -350,5 +304,23 @@ func TestDeltasShrinkFrames(t *testing.T) {
 	delta.Encode(&f)
 	if n := len(protocol.Marshal(&f)); n > whole*2/3 {
 		t.Errorf("the second frame has %d bytes of %d", n, whole)
+	}
+}
+
+// A panic gives a message and a link to the run, with the user's actions.
+func TestPanic(t *testing.T) {
+	s := New()
+	s.Do(protocol.Command{Kind: protocol.CmdOpen, Text: "castaway 1\nrun 5s\n"})
+	s.Do(protocol.Command{Kind: protocol.CmdAct, Text: "crash S2"})
+	s.timeline.World().Derive(func(*raftsim.World, any) any { panic("planted") })
+	f := s.DoAndRecover(protocol.Command{Kind: protocol.CmdAdvance, Time: int64(unit.Second)})
+	if !f.Panicked || f.Problem == nil || !strings.Contains(f.Problem.Text, "bug in Castaway (panic: planted)") {
+		t.Fatalf("panicked: %v, problem: %+v", f.Panicked, f.Problem)
+	}
+	if f = s.Do(protocol.Command{Kind: protocol.CmdOpenLink, Text: f.Link}); f.Problem != nil {
+		t.Fatal(f.Problem)
+	}
+	if text := s.currentBranch().scenario.String(); !strings.Contains(text, "crash S2") {
+		t.Errorf("the link opens another run:\n%s", text)
 	}
 }

@@ -1,4 +1,4 @@
-package session
+package verdict
 
 import (
 	"sort"
@@ -55,21 +55,12 @@ func approximateTime(w *raftsim.World, logicalTime int64) unit.Time {
 	return w.Op(n - 1).Called
 }
 
-// violation returns the time of the branch's first known violation, −1 if there is none.
-func (s *Session) violation(p *branch) int64 {
-	first := int64(-1)
-	note := func(at unit.Time) {
-		if first < 0 || int64(at) < first {
-			first = int64(at)
-		}
+// FirstViolation returns the time of the earliest client-visible violation that has been found so far.
+func (c *Checker) FirstViolation() (at unit.Time, ok bool) {
+	if c.violation == nil {
+		return 0, false
 	}
-	if p.checker.violation != nil {
-		note(p.checker.violation.time)
-	}
-	if p.index != nil && p.index.safetyViolationAt >= 0 {
-		note(p.index.safetyViolationAt)
-	}
-	return first
+	return c.violation.time, true
 }
 
 // clientChecksPassed reports whether the history passed all client-visible checks. It ignores Raft's safety

@@ -1,9 +1,14 @@
-package session
+package view
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -16,18 +21,18 @@ func lessonState(sc *scenario.Scenario, w *raftsim.World) *protocol.Lesson {
 	l := &protocol.Lesson{}
 	if questions := sc.Questions(); len(questions) > 0 {
 		q := &questions[0]
-		l.Question = &protocol.Question{At: int64(q.At), Text: Clip(q.Text), Choices: []protocol.QuestionChoice{}}
+		l.Question = &protocol.Question{At: int64(q.At), Text: describe.Clip(q.Text)}
 		for _, a := range q.Answers {
-			l.Question.Choices = append(l.Question.Choices, protocol.QuestionChoice{Text: Clip(a.Text), Correct: a.Right})
+			l.Question.Choices = append(l.Question.Choices, protocol.QuestionChoice{Text: describe.Clip(a.Text), Correct: a.Right})
 		}
 	}
 	for i, result := range sc.GoalsAt(w) {
-		g := protocol.Goal{Text: Clip(result.Text), Reached: result.Reached, At: int64(result.At), Hints: []string{}, Offers: []protocol.Offer{}}
+		g := protocol.Goal{Text: describe.Clip(result.Text), Reached: result.Reached, At: int64(result.At)}
 		for _, hint := range goals[i].Hints {
-			g.Hints = append(g.Hints, Clip(hint))
+			g.Hints = append(g.Hints, describe.Clip(hint))
 		}
 		for _, o := range goals[i].Offers {
-			g.Offers = append(g.Offers, protocol.Offer{Text: Clip(o.Text), Action: o.ActionText, Member: targetMember(w, o.Action), Client: targetClient(o.Action)})
+			g.Offers = append(g.Offers, protocol.Offer{Text: describe.Clip(o.Text), Action: o.ActionText, Member: targetMember(w, o.Action), Client: targetClient(o.Action)})
 		}
 		l.Goals = append(l.Goals, g)
 	}
@@ -68,4 +73,31 @@ func targetClient(a action.Action) string {
 		return a.Client
 	}
 	return ""
+}
+
+// Marks returns the captions and marks of a scenario, ordered by time.
+func Marks(sc *scenario.Scenario) []protocol.Mark {
+	var list []protocol.Mark
+	for _, m := range sc.Marks() {
+		list = append(list, protocol.Mark{Time: int64(m.At), Text: describe.Clip(m.Name)})
+	}
+	for _, c := range sc.Captions() {
+		list = append(list, protocol.Mark{Time: int64(c.At), Text: describe.Clip(c.Text)})
+	}
+	slices.SortStableFunc(list, func(a, b protocol.Mark) int { return cmp.Compare(a.Time, b.Time) })
+	return list
+}
+
+// maxCaptionLength is the maximum length of a caption, in characters.
+const maxCaptionLength = 600
+
+// captionAt returns the last caption of the scenario up to a time.
+func captionAt(sc *scenario.Scenario, now unit.Time) string {
+	text := ""
+	for _, c := range sc.Captions() {
+		if c.At <= now {
+			text = c.Text
+		}
+	}
+	return describe.Truncate(text, maxCaptionLength)
 }

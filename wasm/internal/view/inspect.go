@@ -1,4 +1,4 @@
-package session
+package view
 
 import (
 	"fmt"
@@ -20,15 +20,15 @@ const (
 )
 
 // inspection returns the internal state of the selected member.
-func (s *Session) inspection(w *raftsim.World) *protocol.Inspection {
-	id := existingMember(w, s.options.Inspect)
+func (b *Builder) inspection(w *raftsim.World) *protocol.Inspection {
+	id := existingMember(w, b.options.Inspect)
 	if id == 0 {
 		return nil
 	}
 	now := w.Member(id)
 	var previous *raftsim.MemberView
-	if s.recorder != nil {
-		previous = s.recorder.previousState(w)
+	if b.recorder != nil {
+		previous = b.recorder.previousState(w)
 	}
 	return &protocol.Inspection{
 		Member: int(id), Persistent: fieldsWithChanges(persistentFields, &now, previous), Volatile: fieldsWithChanges(volatileFields, &now, previous),
@@ -136,7 +136,7 @@ func peersWithChanges(now, previous *raftsim.MemberView) []protocol.Peer {
 }
 
 func peersOf(v *raftsim.MemberView) []protocol.Peer {
-	list := []protocol.Peer{}
+	var list []protocol.Peer
 	if !v.Up {
 		return list
 	}
@@ -159,7 +159,7 @@ func peersOf(v *raftsim.MemberView) []protocol.Peer {
 
 // diskFiles returns the newest files on a member's disk.
 func diskFiles(w *raftsim.World, id raft.ID) []protocol.File {
-	list := []protocol.File{}
+	var list []protocol.File
 	views := w.Files(id)
 	newest := ""
 	for i := range views {
@@ -169,7 +169,7 @@ func diskFiles(w *raftsim.World, id raft.ID) []protocol.File {
 	}
 	for i := max(0, len(views)-maxFiles); i < len(views); i++ {
 		v := &views[i]
-		f := protocol.File{Name: v.Name, Cached: v.Size, Durable: v.Synced, Sectors: formatSectors(v.Sectors), Records: []string{}}
+		f := protocol.File{Name: v.Name, Cached: v.Size, Durable: v.Synced, Sectors: formatSectors(v.Sectors)}
 		if v.Name == newest {
 			f.Records = wal.Describe(w.FileTail(id, v.Name, maxTailBytes), maxRecords)
 		}

@@ -1,13 +1,15 @@
-package session
+package view
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/record"
+	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -105,7 +107,7 @@ func describeRaftMessage(m *protocol.Message, x raft.Message) {
 	case *raft.TimeoutNow:
 		m.Kind, m.Label = protocol.MsgTimeoutNow, "tells the receiver to start an election now"
 	default:
-		panic(fmt.Sprintf("session: unknown message %T", x))
+		panic(fmt.Sprintf("view: unknown message %T", x))
 	}
 }
 
@@ -177,7 +179,7 @@ func raftMessageFields(x *raftsim.MessageView) fieldList {
 		f.addEcho(m.ReplyHeader)
 	case *raft.ForwardProposal:
 		f.add("leaderId", raft.Name(m.Leader))
-		f.add("request", Proposal(m.Data))
+		f.add("request", describe.Proposal(m.Data))
 	case *raft.ReadIndex:
 		f.add("request", formatRequestID(m.Request))
 	case *raft.ReadIndexReply:
@@ -217,12 +219,12 @@ func formatEntries(entries []raft.Entry) string {
 	if len(entries) == 0 {
 		return "none: a heartbeat"
 	}
-	var words []string
+	var parts []string
 	for i := range entries[:min(limit, len(entries))] {
-		label, _ := Entry(&entries[i])
-		words = append(words, fmt.Sprintf("%v %s", entries[i].Position(), label))
+		label, _ := describe.Entry(&entries[i])
+		parts = append(parts, fmt.Sprintf("%v %s", entries[i].Position(), label))
 	}
-	text := strings.Join(words, ", ")
+	text := strings.Join(parts, ", ")
 	if more := len(entries) - limit; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
@@ -231,7 +233,7 @@ func formatEntries(entries []raft.Entry) string {
 
 // describeClientMessage sets the description of a message between a client and a member.
 func describeClientMessage(m *protocol.Message, op record.Op, x *raftsim.MessageView) {
-	request := Clip(fmt.Sprint(op.Request))
+	request := describe.Clip(fmt.Sprint(op.Request))
 	f := fieldList{}
 	f.add("operation", x.Op)
 	f.add("request", request)
@@ -242,9 +244,9 @@ func describeClientMessage(m *protocol.Message, op record.Op, x *raftsim.Message
 	if x.To == 0 {
 		m.Kind, m.Positive, m.Label = protocol.MsgClientReply, x.Err == nil, "response to "+request
 		if x.Err != nil {
-			f.add("error", Clip(x.Err.Error()))
+			f.add("error", describe.Clip(x.Err.Error()))
 		} else if x.Response != nil {
-			f.add("response", Clip(fmt.Sprint(x.Response)))
+			f.add("response", describe.Clip(fmt.Sprint(x.Response)))
 			f.add("revision", x.Response.At())
 		}
 	}
@@ -266,7 +268,7 @@ func describeWatchMessage(m *protocol.Message, x *raftsim.MessageView) {
 	case raftsim.StreamClose:
 		m.Label = "cancels the watch"
 	case raftsim.StreamResponse:
-		m.Kind, m.Positive, m.Label = protocol.MsgWatchResponse, !x.WatchResponse.Canceled, Clip(x.WatchResponse.String())
+		m.Kind, m.Positive, m.Label = protocol.MsgWatchResponse, !x.WatchResponse.Canceled, describe.Clip(x.WatchResponse.String())
 		m.Count = len(x.WatchResponse.Events)
 		f.add("revision", x.WatchResponse.Revision)
 		f.add("events", formatWatchEvents(x.WatchResponse.Events))
@@ -280,18 +282,52 @@ func formatWatchEvents(events []kv.Event) string {
 	if len(events) == 0 {
 		return "none"
 	}
-	var words []string
+	var parts []string
 	for i := range events[:min(limit, len(events))] {
 		e := &events[i]
-		word := fmt.Sprintf("%s=%s", Truncate(e.KV.Key, 20), Truncate(e.KV.Value, 20))
+		word := fmt.Sprintf("%s=%s", describe.Truncate(e.KV.Key, 20), describe.Truncate(e.KV.Value, 20))
 		if e.Kind == kv.EventDelete {
-			word = "−" + Truncate(e.KV.Key, 20)
+			word = "−" + describe.Truncate(e.KV.Key, 20)
 		}
-		words = append(words, word)
+		parts = append(parts, word)
 	}
-	text := strings.Join(words, ", ")
+	text := strings.Join(parts, ", ")
 	if more := len(events) - limit; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	return text
+}
+
+// IsSignificant reports whether a vote, new entries or a client's request depend on a message.
+func IsSignificant(w *raftsim.World, x *raftsim.MessageView) bool {
+	if x.Lost {
+		return false
+	}
+	switch m := x.Message.(type) {
+	case *raft.AppendEntries:
+		return len(m.Entries) > 0
+	case *raft.AppendEntriesReply:
+		return !m.Success || m.Match > w.CommitIndex()
+	case *raft.InstallSnapshotReply:
+		return false
+	}
+	return true
+}
+
+// nthLargest returns the n-th largest value of a list.
+func nthLargest(list []int64, n int) int64 {
+	list = slices.Clone(list)
+	slices.Sort(list)
+	return list[len(list)-n]
+}
+
+// readKind returns the kind of a read-only request, or "".
+func readKind(r kv.Request) protocol.ReadKind {
+	switch {
+	case r == nil || !kv.ReadOnly(r):
+		return ""
+	case describe.IsSerializable(r):
+		return protocol.ReadSerializable
+	}
+	return protocol.ReadLinearizable
 }

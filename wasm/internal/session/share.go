@@ -1,11 +1,15 @@
 package session
 
 import (
+	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/scenario/link"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/wasm/internal/describe"
 )
 
 // linkVerifier compares the run of a shared link with the hashes in the link. It advances a little with each command,
@@ -52,7 +56,7 @@ func (s *Session) continueLinkVerification() {
 			s.linkVerifier = nil
 			r.world.RunUntil(r.until)
 			r.marks.Observe(r.world)
-			s.result.notice = Sentence(r.world, r.marks.Describe("castaway "+Engine))
+			s.result.notice = describe.Sentence(r.world, r.marks.Describe("castaway "+Engine))
 			return
 		}
 		r.world.Step()
@@ -80,4 +84,34 @@ func (s *Session) share() error {
 	}
 	s.result.link = text
 	return nil
+}
+
+// maxExportBytes is the maximum length of an exported history, in bytes.
+const maxExportBytes = 32 << 20
+
+// export writes the history up to the head as JSON lines.
+func (s *Session) export() error {
+	w, err := s.timeline.WorldOf(s.timeline.Branch(), s.timeline.Head(), maxEvents)
+	if err != nil {
+		return err
+	}
+	if w.NumOps() == 0 {
+		return errors.New("the history is empty: no client has sent a request yet")
+	}
+	var out exportBuffer
+	if err := check.WriteHistory(w, &out); err != nil {
+		return err
+	}
+	s.result.history = out.text.String()
+	return nil
+}
+
+// exportBuffer is a writer that fails beyond maxExportBytes bytes.
+type exportBuffer struct{ text strings.Builder }
+
+func (b *exportBuffer) Write(p []byte) (int, error) {
+	if b.text.Len()+len(p) > maxExportBytes {
+		return 0, fmt.Errorf("the history is longer than %d MiB: export it with `castaway run --json`", maxExportBytes>>20)
+	}
+	return b.text.Write(p)
 }

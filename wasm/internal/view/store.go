@@ -1,4 +1,4 @@
-package session
+package view
 
 import (
 	"fmt"
@@ -14,6 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -27,9 +28,9 @@ const (
 
 // store returns the store of the selected member. Without a selection, it is the leader's, or
 // the newest one.
-func (s *Session) store(at playhead) protocol.Store {
+func (b *Builder) store(at playhead) protocol.Store {
 	w := at.world
-	id := existingMember(w, s.options.Member)
+	id := existingMember(w, b.options.Member)
 	if id == 0 {
 		id = w.Leader()
 	}
@@ -41,9 +42,9 @@ func (s *Session) store(at playhead) protocol.Store {
 	}
 	out := protocol.Store{
 		Member: int(id), Revision: int64(from.Revision()), Compacted: max(0, int64(from.Compacted())),
-		Leases: listLeases(w, id), Watchers: s.watchers(at),
+		Leases: listLeases(w, id), Watchers: b.watchers(at),
 	}
-	out.At, out.Keys, out.Count = keysAt(from, s.options.Revision)
+	out.At, out.Keys, out.Count = keysAt(from, b.options.Revision)
 	return out
 }
 
@@ -57,7 +58,6 @@ func keysAt(from *mvcc.Store, at int64) (revision int64, keys []protocol.Key, co
 			return at, keysOf(slices.Values(r.KVs)), r.Count
 		}
 	}
-	keys = []protocol.Key{}
 	for p := range all {
 		if count++; count <= maxKeys {
 			keys = append(keys, keyOf(&p))
@@ -67,7 +67,7 @@ func keysAt(from *mvcc.Store, at int64) (revision int64, keys []protocol.Key, co
 }
 
 func keysOf(all iter.Seq[kv.KeyValue]) []protocol.Key {
-	keys := []protocol.Key{}
+	var keys []protocol.Key
 	for p := range all {
 		keys = append(keys, keyOf(&p))
 	}
@@ -76,7 +76,7 @@ func keysOf(all iter.Seq[kv.KeyValue]) []protocol.Key {
 
 func keyOf(p *kv.KeyValue) protocol.Key {
 	k := protocol.Key{
-		Key: Clip(p.Key), Value: Clip(p.Value),
+		Key: describe.Clip(p.Key), Value: describe.Clip(p.Value),
 		CreateRevision: int64(p.CreateRevision), ModRevision: int64(p.ModRevision), Version: p.Version,
 	}
 	if p.Lease != 0 {
@@ -85,34 +85,27 @@ func keyOf(p *kv.KeyValue) protocol.Key {
 	return k
 }
 
-// leaderOrAnyRunning returns the leader, or any member that is up if there is none.
-func leaderOrAnyRunning(w *raftsim.World) raft.ID {
+// Lessor returns the leases of the leader, or else of the first running member. It returns nil if all are down.
+func Lessor(w *raftsim.World) *lease.Lessor {
 	if leader := w.Leader(); leader != 0 {
-		return leader
+		return w.Leases(leader)
 	}
 	for _, id := range w.MemberIDs() {
 		if w.Store(id) != nil {
-			return id
+			return w.Leases(id)
 		}
 	}
-	return 0
-}
-
-func leasesOf(w *raftsim.World, id raft.ID) *lease.Lessor {
-	if id == 0 {
-		return nil
-	}
-	return w.Leases(id)
+	return nil
 }
 
 // listLeases returns the leases of a member. Their remaining time is measured by the leader's
 // clock.
 func listLeases(w *raftsim.World, id raft.ID) []protocol.Lease {
-	list := []protocol.Lease{}
-	if id == 0 {
-		id = leaderOrAnyRunning(w)
+	var list []protocol.Lease
+	lessor := Lessor(w)
+	if id != 0 {
+		lessor = w.Leases(id)
 	}
-	lessor := leasesOf(w, id)
 	if lessor == nil {
 		return list
 	}
@@ -120,12 +113,12 @@ func listLeases(w *raftsim.World, id raft.ID) []protocol.Lease {
 		if len(list) == maxLeases {
 			break
 		}
-		l := protocol.Lease{ID: x.String(), TTL: int64(ttl) * int64(unit.Second), Remaining: w.LeaseRemaining(x), Keys: []string{}}
+		l := protocol.Lease{ID: x.String(), TTL: int64(ttl) * int64(unit.Second), Remaining: w.LeaseRemaining(x)}
 		for key := range lessor.Keys(x) {
 			if len(l.Keys) == maxLeaseKeys {
 				break
 			}
-			l.Keys = append(l.Keys, Clip(key))
+			l.Keys = append(l.Keys, describe.Clip(key))
 		}
 		list = append(list, l)
 	}
@@ -133,17 +126,17 @@ func listLeases(w *raftsim.World, id raft.ID) []protocol.Lease {
 }
 
 // watchers returns the watching clients.
-func (s *Session) watchers(at playhead) []protocol.Watcher {
-	list := []protocol.Watcher{}
-	marks := s.updateIndex(at).watchDeliveries
+func (b *Builder) watchers(at playhead) []protocol.Watcher {
+	var list []protocol.Watcher
+	marks := b.updateIndex(at).watchDeliveries
 	newest := at.world.CommittedStore().Revision()
 	for _, v := range at.world.Watchers() {
 		if len(list) == maxWatchers {
 			break
 		}
 		list = append(list, protocol.Watcher{
-			Client: v.Name, Member: int(v.Member), Span: Clip(fmt.Sprint(v.Span)), Next: int64(v.Next), Received: v.Received,
-			Lagging: v.Next > 0 && v.Next <= newest, Changes: s.recentChanges(at, marks[v.Name]),
+			Client: v.Name, Member: int(v.Member), Span: describe.Clip(fmt.Sprint(v.Span)), Next: int64(v.Next), Received: v.Received,
+			Lagging: v.Next > 0 && v.Next <= newest, Changes: b.recentChanges(at, marks[v.Name]),
 		})
 	}
 	return list
@@ -151,14 +144,14 @@ func (s *Session) watchers(at playhead) []protocol.Watcher {
 
 // recentChanges describes the last changes that a client's watch has received. marks are the landmarks of all
 // deliveries to that client.
-func (s *Session) recentChanges(at playhead, marks []int32) []string {
-	mark := func(i int) timeline.Landmark { return s.timeline.LandmarkOf(at.branch, int(marks[i])) }
+func (b *Builder) recentChanges(at playhead, marks []int32) []string {
+	mark := func(i int) timeline.Landmark { return b.timeline.LandmarkOf(at.branch, int(marks[i])) }
 	n := sort.Search(len(marks), func(i int) bool { return mark(i).Count > at.world.Steps() })
-	list := []string{}
+	var list []string
 	for ; n > 0 && len(list) < maxWatchChanges; n-- {
 		for _, e := range slices.Backward(mark(n - 1).WatchResponse.Events) {
 			if len(list) < maxWatchChanges {
-				list = append(list, Clip(trace.FormatChange(&e)))
+				list = append(list, describe.Clip(trace.FormatChange(&e)))
 			}
 		}
 	}

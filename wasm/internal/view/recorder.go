@@ -1,4 +1,4 @@
-package session
+package view
 
 import (
 	"github.com/castaway-kv/castaway/raft"
@@ -33,20 +33,20 @@ const (
 
 // syncRecorder attaches an eventRecorder to the timeline and brings it up to the playhead, or detaches it if the view
 // options don't need one.
-func (s *Session) syncRecorder() {
-	w := s.timeline.World()
-	member, window := existingMember(w, s.options.Inspect), unit.Time(s.options.Window)
+func (b *Builder) syncRecorder() {
+	w := b.timeline.World()
+	member, window := existingMember(w, b.options.Inspect), unit.Time(b.options.Window)
 	if member == 0 && window == 0 {
-		s.recorder = nil
-		s.timeline.SetObserver(nil)
+		b.recorder = nil
+		b.timeline.SetObserver(nil)
 		return
 	}
-	if x := s.recorder; x == nil || x.member != member || (x.window == 0) != (window == 0) {
-		s.recorder = &eventRecorder{count: outOfSync, member: member, window: window}
+	if x := b.recorder; x == nil || x.member != member || (x.window == 0) != (window == 0) {
+		b.recorder = &eventRecorder{count: outOfSync, member: member, window: window}
 	}
-	s.recorder.window = window
-	s.timeline.SetObserver(s.recorder)
-	s.recorder.catchUp(s.timeline, w)
+	b.recorder.window = window
+	b.timeline.SetObserver(b.recorder)
+	b.recorder.catchUp(b.timeline, w)
 }
 
 // Before records the state before a step.

@@ -1,4 +1,4 @@
-package session
+package view
 
 import (
 	"fmt"
@@ -8,11 +8,12 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
 // members returns all current and former members.
-func (s *Session) members(w *raftsim.World) []protocol.Member {
+func (b *Builder) members(w *raftsim.World) []protocol.Member {
 	ids := w.MemberIDs()
 	first := raft.Index(1)
 	views := make([]raftsim.MemberView, len(ids))
@@ -27,23 +28,23 @@ func (s *Session) members(w *raftsim.World) []protocol.Member {
 	for i := range views {
 		list[i] = memberState(w, &views[i])
 		list[i].Kind = memberKind(&newest, views[i].ID)
-		list[i].Log = s.logEntries(w, views[i].ID, first, views[i].Last.Index)
-		list[i].Value = s.selectedValue(w, views[i].ID)
+		list[i].Log = b.logEntries(w, views[i].ID, first, views[i].Last.Index)
+		list[i].Value = b.selectedValue(w, views[i].ID)
 	}
 	return list
 }
 
 // selectedValue returns the value of ViewOptions.Key in a member's store, or "".
-func (s *Session) selectedValue(w *raftsim.World, id raft.ID) string {
+func (b *Builder) selectedValue(w *raftsim.World, id raft.ID) string {
 	store := w.Store(id)
-	if s.options.Key == "" || store == nil {
+	if b.options.Key == "" || store == nil {
 		return ""
 	}
-	r, err := store.Range(kv.RangeRequest{Span: kv.Span{Key: s.options.Key}})
+	r, err := store.Range(kv.RangeRequest{Span: kv.Span{Key: b.options.Key}})
 	if err != nil || len(r.KVs) == 0 {
 		return ""
 	}
-	return Clip(r.KVs[0].Value)
+	return describe.Clip(r.KVs[0].Value)
 }
 
 func memberState(w *raftsim.World, v *raftsim.MemberView) protocol.Member {
@@ -57,7 +58,7 @@ func memberState(w *raftsim.World, v *raftsim.MemberView) protocol.Member {
 		DiskState: formatDiskFaults(&v.Disk), SnapshotIndex: uint64(v.Snapshot), LostLog: formatLostLog(v.Lost),
 	}
 	if v.Dead {
-		m.FatalError = Clip(fmt.Sprint(v.DeadReason))
+		m.FatalError = describe.Clip(fmt.Sprint(v.DeadReason))
 	}
 	if v.Up {
 		m.Role, m.Leader = roleOf(v.Role), int(v.Leader)
@@ -77,17 +78,17 @@ func roleOf(r raft.Role) protocol.Role {
 	case raft.Leader:
 		return protocol.RoleLeader
 	}
-	panic(fmt.Sprintf("session: unknown role %d", r))
+	panic(fmt.Sprintf("view: unknown role %d", r))
 }
 
-func (s *Session) logEntries(w *raftsim.World, id raft.ID, first, last raft.Index) []protocol.Entry {
+func (b *Builder) logEntries(w *raftsim.World, id raft.ID, first, last raft.Index) []protocol.Entry {
 	list := make([]protocol.Entry, 0, maxLogEntries)
 	for i := first; i <= last; i++ {
 		e, ok := w.Entry(id, i)
 		if !ok {
 			continue // the snapshot contains it
 		}
-		label, detail := s.entryCache.describe(&e)
+		label, detail := b.entryCache.describe(&e)
 		list = append(list, protocol.Entry{Index: uint64(i), Term: uint64(e.Term), Label: label, Detail: detail})
 	}
 	return list
@@ -95,10 +96,10 @@ func (s *Session) logEntries(w *raftsim.World, id raft.ID, first, last raft.Inde
 
 // formatDiskFaults describes the fault of a disk, or returns "".
 func formatDiskFaults(d *raftsim.DiskView) string {
-	var words []string
+	var parts []string
 	note := func(is bool, format string, args ...any) {
 		if is {
-			words = append(words, fmt.Sprintf(format, args...))
+			parts = append(parts, fmt.Sprintf(format, args...))
 		}
 	}
 	note(d.Limited && d.Free == 0, "full")
@@ -108,7 +109,7 @@ func formatDiskFaults(d *raftsim.DiskView) string {
 	note(d.Lies, "lies about a sync")
 	note(d.Unreadable > 0, "%d %s unreadable", d.Unreadable, plural(d.Unreadable, "sector"))
 	note(d.Differing > 0, "%d %s damaged", d.Differing, plural(d.Differing, "sector"))
-	return strings.Join(words, ", ")
+	return strings.Join(parts, ", ")
 }
 
 func plural(n int, word string) string {
@@ -176,4 +177,37 @@ func memberKind(c *raft.Configuration, id raft.ID) protocol.MemberKind {
 		return protocol.MemberVoter
 	}
 	return protocol.MemberOutsider
+}
+
+// existingMember returns id as a raft.ID, or 0 if the cluster has no such member.
+func existingMember(w *raftsim.World, id int) raft.ID {
+	for _, member := range w.MemberIDs() {
+		if member == raft.ID(id) {
+			return member
+		}
+	}
+	return 0
+}
+
+// entryCache contains descriptions of entries, because every frame shows the same few entries
+// for each member.
+type entryCache map[string][2]string
+
+// maxCachedEntries is the maximum number of entries in an entryCache.
+const maxCachedEntries = 500
+
+// describe is a cached describe.Entry.
+func (c *entryCache) describe(e *raft.Entry) (label, detail string) {
+	if e.Kind != raft.Normal {
+		return describe.Entry(e)
+	}
+	parts, ok := (*c)[e.Data]
+	if !ok {
+		if *c == nil || len(*c) >= maxCachedEntries {
+			*c = entryCache{}
+		}
+		parts[0], parts[1] = describe.Entry(e)
+		(*c)[e.Data] = parts
+	}
+	return parts[0], parts[1]
 }

@@ -1,4 +1,4 @@
-package session
+package verdict
 
 import (
 	"slices"
@@ -6,10 +6,13 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
 	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/record"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -47,5 +50,44 @@ func TestEveryViolationIsListed(t *testing.T) {
 		if !slices.Contains(listChecks(w, &v, listedGuarantees, nil), protocol.Check{Name: string(name), Result: protocol.ResultViolation}) {
 			t.Errorf("%s is violated, but is not among the checks", name)
 		}
+	}
+}
+
+// If the checkers disagree, the verdict is undecided.
+func TestCrossCheckDisagreement(t *testing.T) {
+	v := protocol.Verdict{Result: protocol.ResultLinearizable}
+	opposite := crosscheck.Report{Main: linearize.Linearizable}
+	opposite.Porcupine.Result = linearize.Violation
+	if v = withCrossCheck(v, opposite, 0); v.Result != protocol.ResultUndecided || !v.CrossCheck.Disagreed {
+		t.Errorf("after a disagreement: %+v", v)
+	}
+}
+
+// The cross-check covers the history up to the end of the scenario, and is repeated only if that history changes.
+func TestCrossCheckCache(t *testing.T) {
+	sc, err := scenario.Parse("castaway 1\nat 1s client you put k 1\nat 3s client you put k 2\nrun 5s\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	w, err := raftsim.New(sc.Config())
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := NewChecker(2 * unit.Second)
+	checkAt := func(at unit.Time) *cachedCrossCheck {
+		w.RunUntil(at)
+		c.AddCrossCheck(w, c.Verdict(w, false))
+		return c.crossCheck
+	}
+	first := checkAt(2 * unit.Second)
+	if first == nil || first.result.Porcupine.Operations != 1 {
+		t.Fatalf("at the end: %+v, want 1 operation", first)
+	}
+	if checkAt(4*unit.Second) != first {
+		t.Error("an operation after the end caused another cross-check")
+	}
+	c.SetEnd(4 * unit.Second)
+	if got := checkAt(5 * unit.Second); got.result.Porcupine.Operations != 2 {
+		t.Errorf("after moving the end: %+v, want 2 operations", got)
 	}
 }

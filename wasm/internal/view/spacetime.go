@@ -1,4 +1,4 @@
-package session
+package view
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -73,18 +74,18 @@ func afterEvent[T any](list []numbered[T], count int64) []numbered[T] {
 }
 
 // spaceTime returns the diagram of the window before the playhead.
-func (s *Session) spaceTime() *protocol.SpaceTime {
-	if s.recorder == nil || s.recorder.window == 0 {
+func (b *Builder) spaceTime() *protocol.SpaceTime {
+	if b.recorder == nil || b.recorder.window == 0 {
 		return nil
 	}
-	w, r := s.timeline.World(), &s.recorder.diagram
+	w, r := b.timeline.World(), &b.recorder.diagram
 	now := w.Now()
-	from := max(0, now-min(s.recorder.window, maxWindow))
+	from := max(0, now-min(b.recorder.window, maxWindow))
 	first := w.Steps() - maxRecentEvents
 	if moments := afterEvent(r.eventTimes, first); first > 0 && len(moments) > 0 {
 		from = max(from, moments[0].value)
 	}
-	out := &protocol.SpaceTime{From: int64(from), Until: int64(now), Arrows: []protocol.Arrow{}, Points: []protocol.Point{}}
+	out := &protocol.SpaceTime{From: int64(from), Until: int64(now)}
 	for _, a := range afterEvent(r.arrows, first) {
 		if a.value.Arrived >= int64(from) {
 			out.Arrows = append(out.Arrows, a.value)
@@ -122,7 +123,7 @@ func arrowOf(w *raftsim.World, e *trace.Event) (protocol.Arrow, bool) {
 	case trace.OpArrived, trace.OpCompleted, trace.OpRefused:
 		m = clientMessage(w, e)
 	case trace.WatchDelivered:
-		m = protocol.Message{ID: -int64(e.N), From: int(e.Member), Client: e.Client, Kind: protocol.MsgWatchResponse, Positive: !e.WatchResponse.Canceled, Label: Clip(e.WatchResponse.String()), Count: len(e.WatchResponse.Events)}
+		m = protocol.Message{ID: -int64(e.N), From: int(e.Member), Client: e.Client, Kind: protocol.MsgWatchResponse, Positive: !e.WatchResponse.Canceled, Label: describe.Clip(e.WatchResponse.String()), Count: len(e.WatchResponse.Events)}
 	default:
 		return protocol.Arrow{}, false
 	}
@@ -167,7 +168,7 @@ func pointsOf(e *trace.Event) (points []protocol.Point) {
 	text, ok := e.Sentence()
 	for _, t := range targets {
 		if ok {
-			points = append(points, protocol.Point{Time: int64(e.Time), Member: int(t), Kind: lineKind(e.Kind), Text: Clip(text)})
+			points = append(points, protocol.Point{Time: int64(e.Time), Member: int(t), Kind: lineKind(e.Kind), Text: describe.Clip(text)})
 		}
 	}
 	return points

@@ -1,4 +1,4 @@
-package session
+package verdict
 
 import (
 	"iter"
@@ -7,7 +7,6 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
-	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
@@ -33,20 +32,24 @@ type Checker struct {
 	// last is the most recently returned verdict. It is reused while lastKey stays the same.
 	last    protocol.Verdict
 	lastKey verdictKey
-	final   finalCheck
+	// crossCheck is the latest cross-check by porcupine, or nil.
+	crossCheck *cachedCrossCheck
 }
 
-func NewChecker(s *scenario.Scenario) *Checker {
-	j := &Checker{end: s.Length(), incremental: check.NewIncremental()}
-	j.incremental.OnOpEnd = j.coverage.add
-	return j
+// NewChecker returns a Checker for a branch whose scenario ends at the given time.
+func NewChecker(end unit.Time) *Checker {
+	c := &Checker{end: end, incremental: check.NewIncremental()}
+	c.incremental.OnOpEnd = c.coverage.add
+	return c
 }
 
 // SetEnd must be called when the branch's scenario changes, with its new length.
-func (j *Checker) SetEnd(s *scenario.Scenario) {
-	j.final.worldStamps = 0 // the history may end at another stamp
-	if j.end != s.Length() {
-		j.end, j.endLogicalTime = s.Length(), 0
+func (c *Checker) SetEnd(end unit.Time) {
+	if c.crossCheck != nil {
+		c.crossCheck.final = false
+	}
+	if c.end != end {
+		c.end, c.endLogicalTime = end, 0
 	}
 }
 
@@ -62,26 +65,26 @@ type verdictKey struct {
 
 // Verdict returns the verdict on the history of w. With allowStale, it returns the previous verdict instead of doing
 // expensive work.
-func (j *Checker) Verdict(w *raftsim.World, allowStale bool) protocol.Verdict {
+func (c *Checker) Verdict(w *raftsim.World, allowStale bool) protocol.Verdict {
 	now := w.Record().LogicalTime()
-	if allowStale && j.lastKey.valid && !j.isCheap(w) {
-		return j.last
+	if allowStale && c.lastKey.valid && !c.isCheap(w) {
+		return c.last
 	}
-	j.incremental.Advance(w, now)
-	j.checkInvariants(w)
-	j.checkAfterDataLoss(w)
-	logicalTime := j.fullCheckHorizon(w)
-	v := j.fullCheck(w, logicalTime)
+	c.incremental.Advance(w, now)
+	c.checkInvariants(w)
+	c.checkAfterDataLoss(w)
+	logicalTime := c.fullCheckHorizon(w)
+	v := c.fullCheck(w, logicalTime)
 	key := verdictKey{valid: true, logicalTime: now, applied: w.Record().NumApplied(), safetyViolation: w.Violation(), excuse: w.Excuse()}
-	if j.violation != nil && j.violation.time <= w.Now() {
-		key.clientViolation = j.violation
+	if c.violation != nil && c.violation.time <= w.Now() {
+		key.clientViolation = c.violation
 	} else if logicalTime > 0 {
 		key.logicalTime = logicalTime // the rest has not been checked yet
 	}
-	if key != j.lastKey {
-		j.last, j.lastKey = j.buildVerdict(w, key.logicalTime, &v, key.clientViolation), key
+	if key != c.lastKey {
+		c.last, c.lastKey = c.buildVerdict(w, key.logicalTime, &v, key.clientViolation), key
 	}
-	return j.last
+	return c.last
 }
 
 // gridStep returns the distance between the logical times at which full checks run. It is 1 below 1,024. After that,
@@ -99,8 +102,8 @@ func roundToGrid(logicalTime int64) int64 { return logicalTime - logicalTime%gri
 // fullCheckHorizon returns the logical time up to which the verdict for w needs a full check. It is 0 before the
 // first suspected violation, then the time of that suspicion, and later a recent grid point or the end of the
 // scenario. A short run is checked completely, and so is one that was stopped by a safety violation.
-func (j *Checker) fullCheckHorizon(w *raftsim.World) int64 {
-	suspectedAt, _ := j.incremental.SuspectedViolation()
+func (c *Checker) fullCheckHorizon(w *raftsim.World) int64 {
+	suspectedAt, _ := c.incremental.SuspectedViolation()
 	if suspectedAt == 0 || w.Record().LogicalTime() < suspectedAt {
 		return 0
 	}
@@ -110,13 +113,13 @@ func (j *Checker) fullCheckHorizon(w *raftsim.World) int64 {
 	}
 	// Lagging by one grid point leaves Prefetch time to check the latest one in small steps.
 	logicalTime := max(suspectedAt, roundToGrid(now-gridStep(now)))
-	if w.Now() < j.end {
+	if w.Now() < c.end {
 		return logicalTime
 	}
-	if j.endLogicalTime == 0 {
-		j.endLogicalTime = lastLogicalTime(w, w.NumOps(), j.end)
+	if c.endLogicalTime == 0 {
+		c.endLogicalTime = lastLogicalTime(w, w.NumOps(), c.end)
 	}
-	return max(logicalTime, j.endLogicalTime)
+	return max(logicalTime, c.endLogicalTime)
 }
 
 // lastLogicalTime returns the logical time of the last call or return among the first n operations, up to a simulated
@@ -136,49 +139,49 @@ func lastLogicalTime(w *raftsim.World, n int, until unit.Time) int64 {
 }
 
 // fullCheck returns the result of the full check up to a logical time, and runs the check if it is not cached.
-func (j *Checker) fullCheck(w *raftsim.World, logicalTime int64) check.Verdict {
-	if logicalTime <= j.passedUntil {
+func (c *Checker) fullCheck(w *raftsim.World, logicalTime int64) check.Verdict {
+	if logicalTime <= c.passedUntil {
 		return check.Verdict{Result: linearize.Linearizable, Violation: w.Violation()}
 	}
-	if j.violation != nil && j.violation.logicalTime <= logicalTime {
-		return j.violation.verdict
+	if c.violation != nil && c.violation.logicalTime <= logicalTime {
+		return c.violation.verdict
 	}
-	if v, ok := j.undecided[logicalTime]; ok {
+	if v, ok := c.undecided[logicalTime]; ok {
 		return v
 	}
-	j.startFullCheck(w, logicalTime)
-	v := j.pending.finish()
-	j.stepRate = float64(j.pending.steps) / float64(max(1, logicalTime))
-	j.Stop()
+	c.startFullCheck(w, logicalTime)
+	v := c.pending.finish()
+	c.stepRate = float64(c.pending.steps) / float64(max(1, logicalTime))
+	c.Stop()
 	switch {
 	case clientChecksPassed(&v):
-		j.passedUntil = logicalTime
+		c.passedUntil = logicalTime
 	case clientChecksFailed(&v):
-		j.recordViolation(w, logicalTime, &v)
+		c.recordViolation(w, logicalTime, &v)
 	default:
-		if j.undecided == nil {
-			j.undecided = map[int64]check.Verdict{}
+		if c.undecided == nil {
+			c.undecided = map[int64]check.Verdict{}
 		}
-		j.undecided[logicalTime] = v
+		c.undecided[logicalTime] = v
 	}
 	return v
 }
 
 // recordViolation records a violation unless an earlier one is known.
-func (j *Checker) recordViolation(w *raftsim.World, logicalTime int64, v *check.Verdict) {
-	if b := newViolation(w, logicalTime, v); j.violation == nil || b.time < j.violation.time {
-		j.violation = b
+func (c *Checker) recordViolation(w *raftsim.World, logicalTime int64, v *check.Verdict) {
+	if b := newViolation(w, logicalTime, v); c.violation == nil || b.time < c.violation.time {
+		c.violation = b
 	}
 }
 
 // checkInvariants records the first violated invariant of the workloads.
-func (j *Checker) checkInvariants(w *raftsim.World) {
-	if j.violation != nil {
+func (c *Checker) checkInvariants(w *raftsim.World) {
+	if c.violation != nil {
 		return
 	}
-	for _, x := range j.incremental.Invariants() {
+	for _, x := range c.incremental.Invariants() {
 		if x.Result == linearize.Violated {
-			j.recordViolation(w, x.ViolatedAt, &check.Verdict{
+			c.recordViolation(w, x.ViolatedAt, &check.Verdict{
 				Result: linearize.Violation, Store: linearize.Verdict{Result: linearize.Linearizable}, Guarantees: []linearize.Property{x.Property},
 			})
 		}
@@ -187,41 +190,41 @@ func (j *Checker) checkInvariants(w *raftsim.World) {
 
 // checkAfterDataLoss runs a full check at the point where a re-created cluster first lost data, so that the first
 // violation does not depend on the path that the playhead took.
-func (j *Checker) checkAfterDataLoss(w *raftsim.World) {
-	if lost, _ := w.Record().FirstLoss(); lost > 0 && lost < w.Record().LogicalTime() && j.violation == nil {
-		j.fullCheck(w, lost+1)
+func (c *Checker) checkAfterDataLoss(w *raftsim.World) {
+	if lost, _ := w.Record().FirstLoss(); lost > 0 && lost < w.Record().LogicalTime() && c.violation == nil {
+		c.fullCheck(w, lost+1)
 	}
 }
 
 // Prefetch does a share of the work for the next full check. Call it once per frame, so that no frame has to wait.
-func (j *Checker) Prefetch(w *raftsim.World) {
+func (c *Checker) Prefetch(w *raftsim.World) {
 	now := w.Record().LogicalTime()
 	logicalTime, step := roundToGrid(now), gridStep(now)
-	suspectedAt, _ := j.incremental.SuspectedViolation()
-	if suspectedAt == 0 || logicalTime < suspectedAt || step == 1 || logicalTime <= j.passedUntil || j.violation != nil || w.Violation() != nil {
+	suspectedAt, _ := c.incremental.SuspectedViolation()
+	if suspectedAt == 0 || logicalTime < suspectedAt || step == 1 || logicalTime <= c.passedUntil || c.violation != nil || w.Violation() != nil {
 		return
 	}
-	if _, ok := j.undecided[logicalTime]; ok {
+	if _, ok := c.undecided[logicalTime]; ok {
 		return
 	}
-	j.startFullCheck(w, logicalTime)
+	c.startFullCheck(w, logicalTime)
 	// Aim to finish halfway to the next grid point.
-	goal := 1 + 2*(now-logicalTime)*j.estimateSteps(logicalTime)/step
-	for x := j.pending; !x.done && x.steps < goal; {
+	goal := 1 + 2*(now-logicalTime)*c.estimateSteps(logicalTime)/step
+	for x := c.pending; !x.done && x.steps < goal; {
 		x.advance()
 	}
 }
 
 // estimateSteps estimates the number of steps of a full check up to a logical time.
-func (j *Checker) estimateSteps(logicalTime int64) int64 {
-	return 1 + int64(float64(logicalTime)*max(j.stepRate, minStepRate))
+func (c *Checker) estimateSteps(logicalTime int64) int64 {
+	return 1 + int64(float64(logicalTime)*max(c.stepRate, minStepRate))
 }
 
 // startFullCheck starts a full check up to a logical time, unless that check is already in progress.
-func (j *Checker) startFullCheck(w *raftsim.World, logicalTime int64) {
-	if j.pending == nil || j.pending.logicalTime != logicalTime {
-		j.Stop()
-		j.pending = newPendingCheck(w, logicalTime)
+func (c *Checker) startFullCheck(w *raftsim.World, logicalTime int64) {
+	if c.pending == nil || c.pending.logicalTime != logicalTime {
+		c.Stop()
+		c.pending = newPendingCheck(w, logicalTime)
 	}
 }
 
@@ -236,37 +239,37 @@ const (
 )
 
 // isCheap reports whether the verdict for w is cached or takes little work.
-func (j *Checker) isCheap(w *raftsim.World) bool {
-	if w.Record().LogicalTime() > j.incremental.LogicalTime()+maxCatchUp {
+func (c *Checker) isCheap(w *raftsim.World) bool {
+	if w.Record().LogicalTime() > c.incremental.LogicalTime()+maxCatchUp {
 		return false
 	}
-	j.incremental.Advance(w, w.Record().LogicalTime())
-	logicalTime := j.fullCheckHorizon(w)
-	_, ok := j.undecided[logicalTime]
-	return ok || logicalTime <= j.passedUntil || j.violation != nil && j.violation.logicalTime <= logicalTime
+	c.incremental.Advance(w, w.Record().LogicalTime())
+	logicalTime := c.fullCheckHorizon(w)
+	_, ok := c.undecided[logicalTime]
+	return ok || logicalTime <= c.passedUntil || c.violation != nil && c.violation.logicalTime <= logicalTime
 }
 
 // Prepare does a bounded amount of work towards the verdict for w, and reports whether Verdict would now be fast.
-func (j *Checker) Prepare(w *raftsim.World) bool {
-	if j.isCheap(w) {
+func (c *Checker) Prepare(w *raftsim.World) bool {
+	if c.isCheap(w) {
 		return true
 	}
-	if now := w.Record().LogicalTime(); j.incremental.LogicalTime() < now {
-		j.incremental.Advance(w, min(now, j.incremental.LogicalTime()+maxCatchUp))
+	if now := w.Record().LogicalTime(); c.incremental.LogicalTime() < now {
+		c.incremental.Advance(w, min(now, c.incremental.LogicalTime()+maxCatchUp))
 		return false
 	}
-	j.startFullCheck(w, j.fullCheckHorizon(w))
-	for i := 0; i < maxStepsPerCall && !j.pending.done; i++ {
-		j.pending.advance()
+	c.startFullCheck(w, c.fullCheckHorizon(w))
+	for i := 0; i < maxStepsPerCall && !c.pending.done; i++ {
+		c.pending.advance()
 	}
-	return j.pending.done
+	return c.pending.done
 }
 
 // Stop abandons the full check in progress and releases its coroutine. The Checker remains usable.
-func (j *Checker) Stop() {
-	if j.pending != nil {
-		j.pending.stop()
-		j.pending = nil
+func (c *Checker) Stop() {
+	if c.pending != nil {
+		c.pending.stop()
+		c.pending = nil
 	}
 }
 

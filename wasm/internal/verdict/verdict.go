@@ -1,12 +1,8 @@
-package session
+package verdict
 
 import (
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/guarantee"
@@ -15,6 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -30,24 +27,24 @@ var safetyProperties = []string{
 
 // buildVerdict converts the result of a full check for a frame. b, if not nil, is a violation that is already visible
 // at the playhead, but may have been found by a check with a later horizon.
-func (j *Checker) buildVerdict(w *raftsim.World, logicalTime int64, v *check.Verdict, b *violation) protocol.Verdict {
+func (c *Checker) buildVerdict(w *raftsim.World, logicalTime int64, v *check.Verdict, b *violation) protocol.Verdict {
 	if b != nil && !clientChecksFailed(v) {
 		v = &b.verdict
 	}
-	names, checked := listedGuarantees, j.coverage.exercised(w, logicalTime)
-	for _, x := range j.incremental.Invariants() {
+	names, checked := listedGuarantees, c.coverage.exercised(w, logicalTime)
+	for _, x := range c.incremental.Invariants() {
 		names = append(names, x.Name)
 		checked[x.Name] = x.Checked > 0 && x.CheckedSince <= logicalTime
 	}
-	out := protocol.Verdict{Operations: j.coverage.numOps(logicalTime), ExcusedBy: Clip(w.Excuse()), Checks: listChecks(w, v, names, checked)}
+	out := protocol.Verdict{Operations: c.coverage.numOps(logicalTime), ExcusedBy: describe.Clip(w.Excuse()), Checks: listChecks(w, v, names, checked)}
 	switch {
 	case w.Violation() != nil || clientChecksFailed(v):
 		out.Result, out.Cause = protocol.ResultViolation, explainViolation(w, v)
-		out.Reason = Clip(violationReason(w, v))
+		out.Reason = describe.Clip(violationReason(w, v))
 	case passedOrSkipped(v):
 		out.Result = protocol.ResultLinearizable
 	default:
-		out.Result, out.Reason = protocol.ResultUndecided, Clip(v.Store.Reason)
+		out.Result, out.Reason = protocol.ResultUndecided, describe.Clip(v.Store.Reason)
 	}
 	return out
 }
@@ -81,24 +78,24 @@ var listedGuarantees = func() (names []linearize.PropertyName) {
 // listChecks returns the results for the safety properties, linearizability, the guarantees in names, and any other
 // property that is violated.
 func listChecks(w *raftsim.World, v *check.Verdict, names []linearize.PropertyName, checked map[linearize.PropertyName]bool) []protocol.Check {
-	list := []protocol.Check{}
+	var list []protocol.Check
 	violated := w.Violation()
 	for _, name := range safetyProperties {
 		c := protocol.Check{Name: name, Result: protocol.ResultLinearizable}
 		if violated != nil && violated.Property == name {
-			c.Result, c.Reason = protocol.ResultViolation, Clip(violated.Detail)
+			c.Result, c.Reason = protocol.ResultViolation, describe.Clip(violated.Detail)
 			violated = nil
 		}
 		list = append(list, c)
 	}
 	if violated != nil {
-		list = append(list, protocol.Check{Name: violated.Property, Result: protocol.ResultViolation, Reason: Clip(violated.Detail)})
+		list = append(list, protocol.Check{Name: violated.Property, Result: protocol.ResultViolation, Reason: describe.Clip(violated.Detail)})
 	}
 	c := protocol.Check{Name: linearizability, Result: protocol.ResultLinearizable}
 	if v.Store.Result == linearize.Violation {
-		c.Result, c.Reason = protocol.ResultViolation, Clip(v.Store.Reason)
+		c.Result, c.Reason = protocol.ResultViolation, describe.Clip(v.Store.Reason)
 	} else if !passedOrSkipped(v) && !clientChecksFailed(v) {
-		c.Result, c.Reason = protocol.ResultUndecided, Clip(v.Store.Reason)
+		c.Result, c.Reason = protocol.ResultUndecided, describe.Clip(v.Store.Reason)
 	}
 	list = append(list, c)
 	for _, name := range names {
@@ -115,7 +112,7 @@ func listChecks(w *raftsim.World, v *check.Verdict, names []linearize.PropertyNa
 func guaranteeCheck(name linearize.PropertyName, v *check.Verdict, checked bool) protocol.Check {
 	for i := range v.Guarantees {
 		if p := &v.Guarantees[i]; p.Name == name && p.Result == linearize.Violated {
-			return protocol.Check{Name: string(name), Result: protocol.ResultViolation, Reason: Clip(p.Reason)}
+			return protocol.Check{Name: string(name), Result: protocol.ResultViolation, Reason: describe.Clip(p.Reason)}
 		}
 	}
 	if checked {
@@ -127,28 +124,31 @@ func guaranteeCheck(name linearize.PropertyName, v *check.Verdict, checked bool)
 // explainViolation explains a violation as far as possible.
 func explainViolation(w *raftsim.World, v *check.Verdict) *protocol.Cause {
 	if x := w.Violation(); x != nil {
-		c := &protocol.Cause{Time: int64(x.Time), Property: x.Property, Text: []string{Sentence(w, x.Detail)}, Ops: []int{}, Members: memberNumbers(x.Members)}
+		c := &protocol.Cause{Time: int64(x.Time), Property: x.Property, Text: []string{describe.Sentence(w, x.Detail)}}
+		for _, id := range x.Members {
+			c.Members = append(c.Members, int(id))
+		}
 		if x.Excuse != "" {
-			c.Text = append(c.Text, Sentence(w, "this is excused, because no replicated system survives it: "+x.Excuse))
+			c.Text = append(c.Text, describe.Sentence(w, "this is excused, because no replicated system survives it: "+x.Excuse))
 		}
 		return c
 	}
-	c := &protocol.Cause{Property: linearizability, Text: []string{}, Ops: slices.Sorted(slices.Values(conflictingOps(v))), Members: []int{}}
+	c := &protocol.Cause{Property: linearizability, Ops: slices.Sorted(slices.Values(conflictingOps(v)))}
 	c.Time = int64(newViolation(w, w.Record().LogicalTime(), v).time)
 	p := linearize.FirstViolated(v.Guarantees)
 	switch {
 	case v.Store.Result == linearize.Violation:
-		c.Text = append(c.Text, Sentence(w, v.Store.Reason))
+		c.Text = append(c.Text, describe.Sentence(w, v.Store.Reason))
 		if rule := v.Store.Rule.String(); rule != "" {
-			c.Text = append(c.Text, Sentence(w, "the violated rule: "+rule))
+			c.Text = append(c.Text, describe.Sentence(w, "the violated rule: "+rule))
 		}
 	case p != nil:
 		c.Property = string(p.Name)
-		c.Text = append(c.Text, Sentence(w, p.Reason))
+		c.Text = append(c.Text, describe.Sentence(w, p.Reason))
 	}
 	for _, i := range c.Ops {
 		op := w.Op(i)
-		c.Text = append(c.Text, Sentence(w, formatOp(&op, i)))
+		c.Text = append(c.Text, describe.Sentence(w, formatOp(&op, i)))
 		if id := int(op.Member); id > 0 && !slices.Contains(c.Members, id) {
 			c.Members = append(c.Members, id)
 		}
@@ -156,58 +156,16 @@ func explainViolation(w *raftsim.World, v *check.Verdict) *protocol.Cause {
 	return c
 }
 
-// Sentence capitalizes and punctuates a text, and replaces the numbers of clients by their names.
-func Sentence(w *raftsim.World, text string) string {
-	text = strings.TrimSpace(text)
-	clients := w.Config().Clients
-	for i := len(clients) - 1; i >= 0; i-- { // replace "client 12" before "client 1"
-		text = strings.ReplaceAll(text, fmt.Sprintf("client %d", i), clients[i].Name)
-	}
-	text = Clip(text)
-	if r, size := utf8.DecodeRuneInString(text); size > 0 && !startsWithClientName(text, clients) {
-		text = string(unicode.ToUpper(r)) + text[size:]
-	}
-	if !strings.HasSuffix(text, ".") && !strings.HasSuffix(text, "…") {
-		text += "."
-	}
-	return text
-}
-
-// startsWithClientName reports whether a text begins with the name of a client, which must not be
-// capitalised.
-func startsWithClientName(text string, clients []raftsim.Client) bool {
-	first, _, _ := strings.Cut(text, " ")
-	return slices.ContainsFunc(clients, func(c raftsim.Client) bool { return c.Name == first })
-}
-
 // formatOp describes an operation.
 func formatOp(op *record.Op, i int) string {
 	result := "there is no response yet"
 	if op.Ended {
-		_, answer := OpResult(op)
+		_, answer := describe.OpResult(op)
 		result = fmt.Sprintf("the result at %s is: %s", formatTime(op.Returned), answer)
 	}
-	return Clip(fmt.Sprintf("operation %d: at %s, %s sends to %s: %v; %s", i, formatTime(op.Called), op.Name, raft.Name(op.Member), op.Request, result))
+	return describe.Clip(fmt.Sprintf("operation %d: at %s, %s sends to %s: %v; %s", i, formatTime(op.Called), op.Name, raft.Name(op.Member), op.Request, result))
 }
 
 func formatTime(t unit.Time) string {
 	return fmt.Sprintf("%d.%03d s", t/unit.Second, t%unit.Second/unit.Millisecond)
-}
-
-// showViolation moves the playhead to the branch's first violation before its head.
-func (s *Session) showViolation() error {
-	p := s.currentBranch()
-	s.updateIndex(s.playhead())
-	at := s.violation(p)
-	if at < 0 { // the head may not have been checked yet
-		now := s.timeline.World().Now()
-		s.timeline.Seek(s.timeline.Head(), maxEvents)
-		p.checker.Verdict(s.timeline.World(), false)
-		if at = s.violation(p); at < 0 {
-			s.timeline.Seek(now, maxEvents)
-			return errors.New("there is no violation in the run so far")
-		}
-	}
-	s.timeline.Seek(unit.Time(at), maxEvents)
-	return nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
 )
 
@@ -66,11 +67,11 @@ run 3s
 			f := s.Do(c)
 			p.receive(&f)
 			id := s.timeline.Branch()
-			if got, want := tracksJSON(p.tracks), tracksJSON(s.Tracks(id, s.updateIndex(s.playhead()))); got != want {
+			if got, want := tracksJSON(p.tracks), tracksJSON(s.builder.Tracks(id)); got != want {
 				t.Fatalf("%+v: the UI has %s", c, firstDifference(got, want))
 			}
-			if b := s.compared; b != nil {
-				if got, want := tracksJSON(p.compared), tracksJSON(s.Tracks(b.id, s.branches[b.id].index)); got != want {
+			if s.compared != timeline.NoBranch {
+				if got, want := tracksJSON(p.compared), tracksJSON(s.builder.Tracks(s.compared)); got != want {
 					t.Fatalf("%+v: for the compared branch, the UI has %s", c, firstDifference(got, want))
 				}
 			}
@@ -97,34 +98,30 @@ run 3s
 	})
 }
 
-// Small changes give small patches.
-func TestTracksPatchIsSmall(t *testing.T) {
-	s, _ := mustOpen(t, "castaway 1\nmembers 7\nseed 7\nclient A B C mixed k keys 5 think 20ms..80ms\nrun 60m\n")
-	seekTo(t, s, 30*second)
-	largest := 0
-	for range 100 {
-		f := mustDo(t, s, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 60})
-		if f.Tracks != nil {
-			t.Fatal("all tracks are sent again")
+// The tracks show the whole run, independent of the playhead.
+func TestTracks(t *testing.T) {
+	s, _ := mustOpen(t, busyScenario)
+	f := mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: 3 * second})
+	if f.Tracks == nil && f.TracksPatch == nil {
+		t.Fatal("no tracks are sent")
+	}
+	want := tracksJSON(s.builder.Tracks(0))
+	if f = mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second}); f.Tracks != nil || f.TracksPatch != nil {
+		t.Error("tracks are sent again though nothing is new")
+	}
+	stepped, f := mustOpen(t, busyScenario)
+	var p fakeUI
+	p.receive(&f)
+	for range 60 {
+		f = mustDo(t, stepped, protocol.Command{Kind: protocol.CmdAdvance, Time: second / 20})
+		p.receive(&f)
+	}
+	if got := tracksJSON(p.tracks); got != want {
+		t.Errorf("in small steps the tracks are\n%s\nwant\n%s", got, want)
+	}
+	for _, r := range s.builder.Tracks(0).Roles {
+		if r.Until != 0 && r.Until < r.From {
+			t.Errorf("%+v ends before it begins", r)
 		}
-		if p := f.TracksPatch; p != nil {
-			largest = max(largest, len(protocol.Marshal(&protocol.Frame{TracksPatch: p})))
-		}
-	}
-	if largest > 8000 {
-		t.Errorf("the largest patch for one frame has %d bytes", largest)
-	}
-}
-
-// In a long run, the operations at any time can be shown.
-func TestTracksInThePast(t *testing.T) {
-	s, _ := mustOpen(t, "castaway 1\nmembers 3\nseed 7\nclient A B C mixed k keys 5 think 5ms..20ms\nrun 60m\n")
-	seekTo(t, s, 60*second)
-	f := mustDo(t, s, protocol.Command{Kind: protocol.CmdSetView, View: &protocol.ViewOptions{Until: 10 * second}})
-	if f.Tracks == nil || len(f.Tracks.Ops) != maxTrackOps {
-		t.Fatalf("there are not %d operations", maxTrackOps)
-	}
-	if first, last := f.Tracks.Ops[0].Call, f.Tracks.Ops[maxTrackOps-1].Call; first < second || last > 10*second || last < 9*second {
-		t.Errorf("operations from %d to %d are shown", first, last)
 	}
 }

@@ -1,0 +1,184 @@
+package describe
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/record"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/replica"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
+)
+
+// Entry returns a label of a few characters for a log entry, and its full description.
+func Entry(e *raft.Entry) (label, detail string) {
+	if e.Kind == raft.NoOp {
+		return "∅", fmt.Sprintf("the empty entry with which a leader starts term %d", e.Term)
+	}
+	if e.Kind == raft.ConfigChange {
+		members, err := raft.DecodeConfiguration(e.Data)
+		if err != nil {
+			return "?", err.Error()
+		}
+		return "cfg", "configuration: " + members.String()
+	}
+	_, request, err := replica.DecodeEntry(e.Data)
+	if err != nil {
+		return "?", err.Error()
+	}
+	return requestLabel(request), Clip(fmt.Sprint(request))
+}
+
+// Proposal describes the request that is encoded in a proposal or log entry.
+func Proposal(data string) string {
+	_, request, err := replica.DecodeEntry(data)
+	if err != nil {
+		return err.Error()
+	}
+	return Clip(fmt.Sprint(request))
+}
+
+// Request describes a request. A transaction has a line for each condition and each step, which
+// begins with if, and, then or else.
+func Request(r kv.Request) string {
+	txn, ok := r.(kv.TxnRequest)
+	if !ok {
+		return Clip(fmt.Sprint(r))
+	}
+	var out strings.Builder
+	out.WriteString("txn")
+	add := func(first string, parts []string) {
+		for i, part := range parts {
+			if i > 0 {
+				first = "and"
+			}
+			out.WriteString("\n" + first + " " + part)
+		}
+	}
+	add("if", formatEach(txn.Compare))
+	add("then", formatTxnBranch(txn.Success))
+	if len(txn.Compare) > 0 {
+		add("else", formatTxnBranch(txn.Failure))
+	}
+	return Truncate(out.String(), 3*MaxText)
+}
+
+// ExpandTxn replaces the transaction r in a text about it by the description that Request gives, on one line.
+func ExpandTxn(text string, r kv.Request) string {
+	if _, ok := r.(kv.TxnRequest); !ok {
+		return text
+	}
+	out := strings.TrimSuffix(Request(r), "\nelse do nothing")
+	return strings.Replace(text, fmt.Sprint(r), strings.ReplaceAll(out, "\n", " "), 1)
+}
+
+// TxnCommand returns the console command for a transaction. It returns "" for other requests and very long commands.
+func TxnCommand(r kv.Request) string {
+	if _, ok := r.(kv.TxnRequest); ok {
+		if text := kv.Command(r); len(text) <= 4*MaxText {
+			return text
+		}
+	}
+	return ""
+}
+
+// formatTxnBranch describes the requests in the success or failure branch of a transaction.
+func formatTxnBranch(list []kv.Request) []string {
+	if len(list) == 0 {
+		return []string{"do nothing"}
+	}
+	return formatEach(list)
+}
+
+func formatEach[T any](list []T) (out []string) {
+	for _, x := range list {
+		out = append(out, Clip(fmt.Sprint(x)))
+	}
+	return out
+}
+
+// requestLabel describes the first change of a request in a few characters.
+func requestLabel(r kv.Request) string {
+	switch r := r.(type) {
+	case kv.PutRequest:
+		return abbreviateKey(r.Key) + "=" + Truncate(r.Value, 4)
+	case kv.DeleteRangeRequest:
+		return "−" + abbreviateKey(r.Key)
+	case kv.TxnRequest:
+		for _, op := range r.Success {
+			if !kv.ReadOnly(op) {
+				return requestLabel(op)
+			}
+		}
+		return "txn"
+	case kv.RangeRequest:
+		return "get"
+	}
+	name, _, _ := strings.Cut(fmt.Sprint(r), " ")
+	return name
+}
+
+// abbreviateKey shortens a key to at most three characters. If it is too long, they are the start of
+// the last part of its path.
+func abbreviateKey(key string) string {
+	if utf8.RuneCountInString(key) <= 3 {
+		return Truncate(key, 3)
+	}
+	key = key[strings.LastIndexByte(key, '/')+1:]
+	return string([]rune(Truncate(key, 3))[:min(1, len(key))])
+}
+
+// OpResult returns the outcome of a completed operation and a description of its response.
+func OpResult(op *record.Op) (protocol.OpOutcome, string) {
+	e := trace.Event{Kind: trace.OpUnknown, Member: op.Member, Cause: op.Cause, Response: op.Response, Err: op.Err}
+	switch op.Outcome {
+	case linearize.Answered:
+		e.Kind = trace.OpCompleted
+	case linearize.Refused:
+		e.Kind = trace.OpRefused
+	case linearize.Unknown:
+	}
+	return EventResult(&e)
+}
+
+// EventResult is like OpResult, but takes the event that completed the operation.
+func EventResult(e *trace.Event) (protocol.OpOutcome, string) {
+	switch e.Kind {
+	case trace.OpCompleted:
+		outcome := protocol.OpSucceeded
+		if txn, ok := e.Response.(kv.TxnResponse); ok && !txn.Succeeded {
+			outcome = protocol.OpFailed
+		}
+		if e.JSON {
+			return outcome, Clip(kv.JSON(e.Response))
+		}
+		return outcome, fmt.Sprintf("%s (revision %d)", Clip(fmt.Sprint(e.Response)), e.Response.At())
+	case trace.OpRefused:
+		return protocol.OpRefused, fmt.Sprintf("refused, it did not happen: %v", e.Err)
+	case trace.OpUnknown:
+		text := fmt.Sprintf("unknown: %s.", e.Cause.Describe(raft.Name(e.Member)))
+		if !kv.ReadOnly(e.Request) {
+			text += " It may have happened, or may still happen."
+		}
+		return protocol.OpUnknown, text
+	default:
+		panic(fmt.Sprintf("describe: event %d ends no operation", e.Kind))
+	}
+}
+
+// IsSerializable reports whether a request is served locally, so that its response may be stale.
+func IsSerializable(r kv.Request) bool {
+	switch r := r.(type) {
+	case kv.RangeRequest:
+		return r.Serializable
+	case kv.TxnRequest:
+		ops := slices.Concat(r.Success, r.Failure)
+		return len(ops) > 0 && !slices.ContainsFunc(ops, func(op kv.Request) bool { return !IsSerializable(op) })
+	}
+	return false
+}

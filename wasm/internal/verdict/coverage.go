@@ -1,0 +1,60 @@
+package verdict
+
+import (
+	"errors"
+	"sort"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/guarantee"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/record"
+	"github.com/castaway-kv/castaway/wasm/internal/describe"
+)
+
+// coverage tracks how much of the run has been checked, for any logical time up to the head.
+type coverage struct {
+	// returnTimes lists the logical times at which the operations subject to linearizability completed, in order.
+	returnTimes []uint32
+	// firstExercised is, for each guarantee, the logical time of the first operation that it applies to.
+	firstExercised map[linearize.PropertyName]int64
+}
+
+// add counts an operation. It must be called in the order in which operations end.
+func (c *coverage) add(op *record.Op) {
+	stale, answered := describe.IsSerializable(op.Request), op.Outcome == linearize.Answered
+	if op.Outcome != linearize.Refused && !stale {
+		c.returnTimes = append(c.returnTimes, uint32(op.Return))
+	}
+	get, _ := op.Request.(kv.RangeRequest)
+	c.markExercised(guarantee.SerializableReads, op.Return, stale && answered)
+	c.markExercised(guarantee.ExplicitRevisions, op.Return, get.Revision > 0 && (answered || errors.Is(op.Err, kv.ErrCompacted) || errors.Is(op.Err, kv.ErrFutureRevision)))
+	c.markExercised(guarantee.Honesty, op.Return, op.Outcome == linearize.Refused)
+	c.markExercised(guarantee.Durability, op.Return, answered && linearize.Wrote(op.Response))
+}
+
+func (c *coverage) markExercised(name linearize.PropertyName, logicalTime int64, applies bool) {
+	if !applies {
+		return
+	}
+	if c.firstExercised == nil {
+		c.firstExercised = map[linearize.PropertyName]int64{}
+	}
+	if c.firstExercised[name] == 0 {
+		c.firstExercised[name] = logicalTime
+	}
+}
+
+// numOps returns the number of checked operations that had completed by a logical time.
+func (c *coverage) numOps(logicalTime int64) int {
+	return sort.Search(len(c.returnTimes), func(i int) bool { return int64(c.returnTimes[i]) > logicalTime })
+}
+
+// exercised reports for each guarantee whether it had anything to check by a logical time.
+func (c *coverage) exercised(w *raftsim.World, logicalTime int64) map[linearize.PropertyName]bool {
+	list := map[linearize.PropertyName]bool{guarantee.AppliedLog: w.Record().HasApplied(logicalTime + 1), guarantee.WatchIsComplete: w.Record().HasWatched(logicalTime)}
+	for name, since := range c.firstExercised {
+		list[name] = since <= logicalTime
+	}
+	return list
+}

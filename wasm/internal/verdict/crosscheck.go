@@ -1,0 +1,72 @@
+package verdict
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/linearize/crosscheck"
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
+)
+
+// cachedCrossCheck is the result of cross-checking the history up to a logical time.
+type cachedCrossCheck struct {
+	logicalTime int64
+	result      crosscheck.Report
+	// final is set if the run had passed the end of the scenario, so that the checked history can't grow.
+	final bool
+}
+
+// AddCrossCheck adds porcupine's result to the verdict for w, if the run has reached the end of its scenario or was
+// stopped by a safety violation.
+func (c *Checker) AddCrossCheck(w *raftsim.World, v protocol.Verdict) protocol.Verdict {
+	if w.Now() < c.end && w.Violation() == nil {
+		return v
+	}
+	if pastEnd := w.Now() > c.end; c.crossCheck == nil || !c.crossCheck.final || !pastEnd {
+		logicalTime := lastLogicalTime(w, min(w.NumOps(), check.MaxCrossCheckOps+1), c.end)
+		if c.crossCheck == nil || c.crossCheck.logicalTime != logicalTime {
+			c.crossCheck = &cachedCrossCheck{logicalTime: logicalTime, result: c.runCrossCheck(w, logicalTime)}
+		}
+		c.crossCheck.final = pastEnd
+	}
+	return withCrossCheck(v, c.crossCheck.result, min(c.end, w.Now()))
+}
+
+// runCrossCheck compares porcupine with the checker whose verdict the playground shows: the incremental checker up to
+// its first suspected violation, and the full checker from then on.
+func (c *Checker) runCrossCheck(w *raftsim.World, logicalTime int64) crosscheck.Report {
+	main := linearize.Linearizable
+	if suspectedAt, _ := c.incremental.SuspectedViolation(); suspectedAt != 0 && suspectedAt <= logicalTime {
+		main = check.RunUntil(w, logicalTime, linearize.Options{}).Store.Result
+	}
+	return check.CrossCheck(w, logicalTime, main)
+}
+
+// withCrossCheck adds the cross-check of the history up to a time to a verdict. If the checkers
+// disagree, linearizability is undecided, and so is the run unless it violates another property.
+func withCrossCheck(v protocol.Verdict, c crosscheck.Report, until unit.Time) protocol.Verdict {
+	if c.Agreement() == crosscheck.Agreed && c.Porcupine.Operations == 0 {
+		return v
+	}
+	v.CrossCheck = &protocol.CrossCheck{
+		Text:      fmt.Sprintf("Cross-check up to %s: %v.", formatTime(until), c),
+		Disagreed: c.Agreement() == crosscheck.Disagreed,
+	}
+	if !v.CrossCheck.Disagreed {
+		return v
+	}
+	v.Checks = slices.Clone(v.Checks)
+	for i := range v.Checks {
+		if v.Checks[i].Name == linearizability {
+			v.Checks[i] = protocol.Check{Name: linearizability, Result: protocol.ResultUndecided, Reason: "the checkers disagree"}
+		}
+	}
+	if !slices.ContainsFunc(v.Checks, func(c protocol.Check) bool { return c.Result == protocol.ResultViolation }) {
+		v.Result, v.Reason, v.Cause = protocol.ResultUndecided, "The checkers disagree.", nil
+	}
+	return v
+}

@@ -1,0 +1,57 @@
+package view
+
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/wasm/internal/describe"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
+)
+
+// maxClients is the maximum number of clients in a frame.
+const maxClients = 12
+
+// listClients returns the clients to show, and the total number. These are the first clients, or in a live run the
+// most recently active ones. The user's own client is always included.
+func listClients(w *raftsim.World, live bool) ([]protocol.ClientState, int) {
+	config := w.Config()
+	n := len(config.Clients)
+	shown := func(i int) bool { return i < maxClients-1 }
+	if live {
+		shown = recentlyActive(w, n)
+	}
+	var list []protocol.ClientState
+	for i := range config.Clients {
+		if shown(i) || config.Clients[i].Name == consoleClient {
+			list = append(list, clientState(w, i))
+		}
+	}
+	return list, n
+}
+
+// recentlyActive returns a predicate for the clients, out of n, that have an open watch or sent the latest requests.
+func recentlyActive(w *raftsim.World, n int) func(i int) bool {
+	lastOp := make([]int, n)
+	for i := range lastOp {
+		v := w.Client(i)
+		if lastOp[i] = max(v.Op, v.LastOp); v.Stream > 0 {
+			lastOp[i] = w.NumOps()
+		}
+	}
+	threshold := max(0, slices.Sorted(slices.Values(lastOp))[max(0, n-maxClients+1)])
+	return func(i int) bool { return lastOp[i] >= threshold }
+}
+
+func clientState(w *raftsim.World, i int) protocol.ClientState {
+	v := w.Client(i)
+	c := protocol.ClientState{Name: v.Name, Member: int(v.Member), Outcome: protocol.OpPending, Paused: v.PausedUntil > w.Now(), Workload: describe.Clip(v.Workload)}
+	if v.Op >= 0 {
+		op := w.Op(v.Op)
+		c.Request, c.Since, c.Serializable = describe.Request(op.Request), int64(op.Called), describe.IsSerializable(op.Request)
+	}
+	if v.LastOp >= 0 {
+		op := w.Op(v.LastOp)
+		c.Outcome, c.Response = describe.OpResult(&op)
+	}
+	return c
+}

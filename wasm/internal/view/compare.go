@@ -1,0 +1,85 @@
+package view
+
+import (
+	"math"
+
+	"github.com/castaway-kv/castaway/raftsim/timeline"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/wasm/internal/describe"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
+)
+
+// divergence is the result of searching two branches for their first differing event.
+type divergence struct {
+	current, other timeline.BranchID
+	searchedUntil  unit.Time
+	// at is the time of the difference, or −1 if there was none. left and right describe the two events.
+	at          unit.Time
+	left, right string
+	// final is set if simulating more of the branches can't change the result.
+	final bool
+}
+
+// comparison returns the state of the compared branch at the time of the playhead, or nil if there is no such branch.
+func (b *Builder) comparison() *protocol.Comparison {
+	other, ok := b.comparedPlayhead()
+	if !ok {
+		b.sentCompared, b.divergence = sentTracks{}, nil
+		return nil
+	}
+	d := b.findDivergence(b.timeline.Branch(), other.branch)
+	out := &protocol.Comparison{
+		Branch:  int(other.branch),
+		At:      int64(d.at),
+		Left:    d.left,
+		Right:   d.right,
+		Summary: describe.ClusterSummary(other.world),
+		Members: b.members(other.world),
+		Store:   b.store(other),
+		Verdict: b.verdictAt(other),
+	}
+	out.Tracks, out.TracksPatch = b.tracksUpdate(&b.sentCompared, other)
+	return out
+}
+
+func (b *Builder) comparedPlayhead() (playhead, bool) {
+	id := b.options.Compared
+	if id == timeline.NoBranch {
+		return playhead{}, false
+	}
+	w, err := b.timeline.WorldOf(id, b.timeline.World().Now(), b.eventBudget)
+	return playhead{id, w}, err == nil
+}
+
+// findDivergence finds the first difference between two branches, up to the earlier of their heads. A search replays
+// both branches, so an inconclusive one is repeated only after the part since the fork has grown by an eighth.
+func (b *Builder) findDivergence(current, other timeline.BranchID) *divergence {
+	forkedAt, until := unit.Time(0), unit.Time(math.MaxInt64)
+	for _, br := range b.timeline.Branches() {
+		if br.ID == current || br.ID == other {
+			forkedAt, until = max(forkedAt, br.At), min(until, br.Head)
+		}
+	}
+	if d := b.divergence; d != nil && d.current == current && d.other == other &&
+		(d.final || until <= d.searchedUntil+max(0, d.searchedUntil-forkedAt)/8) {
+		return d
+	}
+	d := &divergence{current: current, other: other, searchedUntil: until, at: -1}
+	if diff, found, err := b.timeline.Compare(current, other, nil, until, b.eventBudget); err == nil && found {
+		d.at = diff.Left.Event.Time
+		if diff.Left.Ended || !diff.Right.Ended && diff.Right.Event.Time < d.at {
+			d.at = diff.Right.Event.Time
+		}
+		d.left, d.right = formatSide(&diff.Left), formatSide(&diff.Right)
+		d.final = !diff.Left.Ended && !diff.Right.Ended
+	}
+	b.divergence = d
+	return d
+}
+
+func formatSide(x *timeline.Side) string {
+	if x.Ended {
+		return "nothing else happens"
+	}
+	return describe.Clip(x.Event.Describe())
+}

@@ -1,0 +1,60 @@
+package view
+
+import (
+	"strings"
+
+	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
+)
+
+func blockedLinks(w *raftsim.World) []protocol.BlockedLink {
+	var list []protocol.BlockedLink
+	ids := w.MemberIDs()
+	for _, from := range ids {
+		for _, to := range ids {
+			if from != to && w.IsBlocked(from, to) {
+				list = append(list, protocol.BlockedLink{From: int(from), To: int(to)})
+			}
+		}
+	}
+	return list
+}
+
+func linkStates(w *raftsim.World) []protocol.LinkState {
+	views := w.Links()
+	var list []protocol.LinkState
+	config := w.Config()
+	for i := range views {
+		v := &views[i]
+		list = append(list, protocol.LinkState{From: int(v.From), To: int(v.To), Text: formatLink(&config.Network, v)})
+	}
+	return list
+}
+
+// formatLink describes how a link differs from the rest of the network.
+func formatLink(defaults *action.Link, v *raftsim.LinkView) string {
+	var parts []string
+	note := func(is bool, text string) {
+		if is {
+			parts = append(parts, text)
+		}
+	}
+	if l := v.Link; l != nil {
+		note(l.Latency != defaults.Latency, l.Latency.String())
+		note(l.Drop != defaults.Drop, "drops "+l.Drop.String())
+		note(l.Duplicate != defaults.Duplicate, "duplicates "+l.Duplicate.String())
+		note(l.Reorder != defaults.Reorder, "reorders "+l.Reorder.String())
+		note(l.Bandwidth != defaults.Bandwidth, formatBandwidth(l.Bandwidth))
+	}
+	note(v.FlapPeriod > 0, "flaps every "+v.FlapPeriod.String())
+	return strings.Join(parts, ", ")
+}
+
+func formatBandwidth(bytes int64) string {
+	if bytes == 0 {
+		return action.Unlimited
+	}
+	return unit.FormatSize(bytes) + "/s"
+}

@@ -1,0 +1,82 @@
+package view
+
+import (
+	"slices"
+	"sort"
+
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/wasm/internal/describe"
+	"github.com/castaway-kv/castaway/wasm/internal/protocol"
+)
+
+func (b *Builder) traceLines() []protocol.TraceLine {
+	var all []int32
+	idx := b.updateIndex(b.playhead())
+	until := b.timeline.NumLandmarksUntil(b.timeline.World().Steps())
+	for k := range idx.lines {
+		numbers := &idx.lines[k]
+		n := sort.Search(numbers.Len(), func(i int) bool { return int(numbers.At(i)) >= until })
+		for room := maxTraceLines / 2; n > 0 && room > 0; n-- {
+			if number := numbers.At(n - 1); b.traceLine(idx, number).Text != "" {
+				all = append(all, number)
+				room--
+			}
+		}
+	}
+	slices.Sort(all)
+	var list []protocol.TraceLine
+	for _, number := range all {
+		list = append(list, b.traceLine(idx, number))
+	}
+	return list
+}
+
+// traceLine describes a landmark of the current branch. The text is empty if the trace omits the landmark.
+func (b *Builder) traceLine(idx *runIndex, number int32) protocol.TraceLine {
+	line, ok := idx.lineCache[number]
+	if !ok {
+		if len(idx.lineCache) > 4*maxTraceLines {
+			clear(idx.lineCache)
+		}
+		mark := b.timeline.Landmark(int(number))
+		if text, ok := mark.Sentence(); ok {
+			line = protocol.TraceLine{Time: int64(mark.Time), Kind: lineKind(mark.Kind), Text: describe.Clip(describe.ExpandTxn(text, mark.Request))}
+		}
+		idx.lineCache[number] = line
+	}
+	return line
+}
+
+func lineKind(k trace.Kind) protocol.LineKind {
+	switch k {
+	case trace.RoleChanged:
+		return protocol.LineElection
+	case trace.MemberCrashed, trace.MemberStarted, trace.StartFailed, trace.MemberRemoved, trace.ActionDone,
+		trace.ActionSkipped, trace.ActionWithoutEffect, trace.PropertyViolated:
+		return protocol.LineFault
+	case trace.OpCompleted, trace.WatchDelivered:
+		return protocol.LineResponse
+	case trace.OpRefused:
+		return protocol.LineRefused
+	case trace.OpUnknown:
+		return protocol.LineUnknown
+	default:
+		return protocol.LineOther
+	}
+}
+
+// consoleOps returns the user's own operations, in their state at the playhead.
+func (b *Builder) consoleOps() []protocol.Op {
+	var list []protocol.Op
+	count := b.timeline.World().Steps()
+	id := b.timeline.Branch()
+	idx := b.updateIndex(b.playhead())
+	n := len(idx.console)
+	for n > 0 && b.timeline.Landmark(int(idx.ops.At(idx.console[n-1]).called-1)).Count > count {
+		n--
+	}
+	for _, i := range idx.console[max(0, n-maxConsoleOps):n] {
+		list = append(list, b.opAt(id, idx, i, count))
+	}
+	return list
+}
