@@ -8,7 +8,6 @@ import (
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
-	"github.com/castaway-kv/castaway/linearize/guarantee"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
@@ -22,9 +21,6 @@ const (
 	// Linearizability: clients see the store as if a single copy processed one request at a
 	// time.
 	Linearizability = string(linearize.PropertyLinearizability)
-	// WatchIsComplete: a watcher receives every event of its keys once and in order, and a
-	// progress notification only after the events that it covers.
-	WatchIsComplete = "WatchIsComplete"
 	// Stability: a working leader is not deposed again and again. It is checked only if the
 	// planted bug breaks it, because the paper's rules do not guarantee it.
 	Stability = "Stability"
@@ -201,28 +197,11 @@ func (o *Outcome) setVerdict(v *check.Verdict) {
 	case v.Store.Result == linearize.Violation:
 		o.Property, o.Detail = Linearizability, v.Store.Reason
 	case beyond != nil:
-		o.Property, o.Detail = propertyName(beyond.Name), beyond.Reason
+		o.Property, o.Detail = string(beyond.Name), beyond.Reason
 	case v.Result == linearize.Violation:
 		o.Property, o.Detail = Linearizability, v.Reason()
 	case v.Result == linearize.Undecided:
 		o.Undecided, o.Detail = true, v.Reason()
-	}
-}
-
-// propertyName returns the name of a check in an Outcome, spelled like the cluster's properties:
-// "SerializableReads" for "serializable reads".
-func propertyName(check linearize.PropertyName) string {
-	switch check {
-	case guarantee.WatchIsComplete:
-		return WatchIsComplete
-	case guarantee.Honesty:
-		return "Honesty"
-	default:
-		var name strings.Builder
-		for word := range strings.FieldsSeq(string(check)) {
-			name.WriteString(strings.ToUpper(word[:1]) + word[1:])
-		}
-		return name.String()
 	}
 }
 

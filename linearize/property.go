@@ -32,7 +32,7 @@ func (r PropertyResult) String() string {
 	case Holds:
 		return "holds"
 	case Violated:
-		return "broken"
+		return "violated"
 	}
 	return fmt.Sprintf("property result %d", uint8(r))
 }

@@ -84,5 +84,5 @@ func ExampleInvariant() {
 	}
 	// Output:
 	// true linearizable (80 operations)
-	// true violation (80 operations): JobIsTakenOnce: broken (4 checked): operation 3 of ann takes the job before 1, which is taken
+	// true violation (80 operations): JobIsTakenOnce: violated (4 checked): operation 3 of ann takes the job before 1, which is taken
 }

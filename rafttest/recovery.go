@@ -139,7 +139,7 @@ func (c *cluster) keepForEchoes(sent *call) {
 
 // neverLed says that the tested Raft does not work even without faults.
 func (c *cluster) neverLed() {
-	f := &trace.Finding{Property: "Progress", Sentence: sentence("No member became leader in the first %.0f seconds, without any fault.", firstLeaderWithin.Seconds())}
+	f := &trace.Finding{Property: "Liveness", Sentence: sentence("No member became leader in the first %.0f seconds, without any fault.", firstLeaderWithin.Seconds())}
 	if c.network.calls == 0 {
 		f.Sentence += " No member has sent a request."
 	}
@@ -178,7 +178,7 @@ func (c *cluster) noProgress() *trace.Finding {
 		waits := slices.IndexFunc(c.clients, func(k *client) bool { return c.calm.needed[k.node.id] })
 		text = sentence("Client %s got no answer", clients.Name(waits))
 	}
-	f := &trace.Finding{Property: "Progress", Sentence: text + sentence(" in the %.0f seconds after all faults ended.", progressWithin.Seconds())}
+	f := &trace.Finding{Property: "Liveness", Sentence: text + sentence(" in the %.0f seconds after all faults ended.", progressWithin.Seconds())}
 	switch asked, at := c.silent(); {
 	case asked != nil && asked.operation != nil:
 		c.forgotten(f, asked, at)

@@ -48,7 +48,7 @@ func text(run *trace.Run, before int) string {
 	switch {
 	case f.Differs:
 		b.WriteString(" Nothing broke yet, but it can.\n")
-	case f.Property == "Panic" || f.Property == "Exit" || f.Property == "DataRace":
+	case f.Property == "NoPanic" || f.Property == "Exit" || f.Property == "DataRace":
 		b.WriteString("\n")
 	default:
 		fmt.Fprintf(&b, " That breaks %s.\n", f.Property)

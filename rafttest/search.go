@@ -179,7 +179,7 @@ func (s *search) shrink(found *trace.Run) *trace.Run {
 		list = shorter
 	}
 	snapshots := slices.ContainsFunc(needed, func(f faults.Fault) bool { return f.Do == faults.Snapshots })
-	if f := best.Finding; snapshots && f.Property == "Panic" && f.Mistake != failure.StaleIndices && !strings.Contains(f.Rule, "sends the snapshot") {
+	if f := best.Finding; snapshots && f.Property == "NoPanic" && f.Mistake != failure.StaleIndices && !strings.Contains(f.Rule, "sends the snapshot") {
 		check.SnapshotIndex.Explain(f)
 	} else if snapshots && f.Mistake == "" {
 		f.Mistake = "something about snapshots: without them, nothing breaks"

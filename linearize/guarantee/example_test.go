@@ -24,5 +24,5 @@ func ExampleCheck() {
 		}
 	}
 	// Output:
-	// durability: broken (1 checked): operation 0 (client 1: put x 1: OK at revision 2) was acknowledged, but the log ends at revision 1
+	// Durability: violated (1 checked): operation 0 (client 1: put x 1: OK at revision 2) was acknowledged, but the log ends at revision 1
 }

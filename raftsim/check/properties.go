@@ -1,9 +1,6 @@
 package check
 
-import (
-	"iter"
-	"strings"
-)
+import "iter"
 
 // property is the name of something that must hold, and what it means in words that need no
 // knowledge of Raft.
@@ -38,19 +35,16 @@ var clusterProperties = [...]property{
 	{"LostNeverLeads", "A member that knows that it has lost entries never leads."},
 }
 
-// historyProperties are the judge's checks, and what workloads guarantee. Some have a second name,
-// under which a search reports them.
+// historyProperties are the guarantees to clients, the invariants of workloads, and the checks of the fuzzer.
 var historyProperties = [...]property{
 	{"Linearizability", "All answers fit one order, in which each request takes effect at one moment between its start and its answer."},
-	{"applied log", "Each entry changes the data as the rules of the store say."},
-	{"serializable reads", "A read that may be old still shows the data as it once was, and a member never goes back in time."},
-	{"explicit revisions", "A read of an old revision shows the data of exactly that revision."},
-	{"watches", watchMeaning},
-	{"WatchIsComplete", watchMeaning},
-	{"compaction", "Old revisions that a member has deleted don't come back."},
-	{"durability", "Every confirmed change is still in the log at the end."},
-	{"honesty of errors", honestyMeaning},
-	{"Honesty", honestyMeaning},
+	{"AppliedLog", "Each entry changes the data as the rules of the store say."},
+	{"SerializableReads", "A read that may be old still shows the data as it once was, and a member never goes back in time."},
+	{"ExplicitRevisions", "A read of an old revision shows the data of exactly that revision."},
+	{"WatchIsComplete", "A client that watches keys gets every change once and in order."},
+	{"Compaction", "Old revisions that a member has deleted don't come back."},
+	{"Durability", "Every confirmed change is still in the log at the end."},
+	{"Honesty", "If a client is told that its request failed, the request has changed nothing."},
 	{"LockOwnership", "No two clients get a lock with the same token."},
 	{"LeaseIsKept", "A lease does not end before the time that its client was promised."},
 	{"Fencing", "Whoever has lost a lock can't change what the lock protects."},
@@ -59,11 +53,6 @@ var historyProperties = [...]property{
 	{"NoPanic", "The code of the members, the simulator and the checkers never panics."},
 	{"Stability", "A leader that works is not replaced again and again."},
 }
-
-const (
-	watchMeaning   = "A client that watches keys gets every change once and in order."
-	honestyMeaning = "If a client is told that its request failed, the request has changed nothing."
-)
 
 // Properties returns the names of all properties that are checked during a run: first those of
 // the whole cluster, then the invariants of each member's core.
@@ -89,11 +78,10 @@ func Meanings() iter.Seq2[string, string] {
 	}
 }
 
-// Meaning returns a sentence that explains a property, or "" for an invariant of the user's own. It
-// also knows "serializable reads" as "SerializableReads".
+// Meaning returns a sentence that explains a property, or "" for a user-defined invariant.
 func Meaning(name string) string {
 	for known, meaning := range Meanings() {
-		if strings.EqualFold(strings.ReplaceAll(known, " ", ""), strings.ReplaceAll(name, " ", "")) {
+		if known == name {
 			return meaning
 		}
 	}

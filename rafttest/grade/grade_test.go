@@ -126,11 +126,11 @@ func TestGrade(t *testing.T) {
 	rows := grade(t, out, submissions...)
 	for _, want := range []row{
 		{ID: "Zoë [7], B.Sc.", Result: passed, Runs: 5},
-		{ID: "bob", Result: broken, Property: "Progress", Mistake: "the election timer starts again with every request", Seed: "2"},
-		{ID: "carol", Result: broken, Property: "Progress", Mistake: "the lock is held during an RPC", Seed: "0"},
+		{ID: "bob", Result: broken, Property: "Liveness", Mistake: "the election timer starts again with every request", Seed: "2"},
+		{ID: "carol", Result: broken, Property: "Liveness", Mistake: "the lock is held during an RPC", Seed: "0"},
 		{ID: "dan", Result: doesNotBuild, Sentence: "./raft.go:28:25: undefined: undefined"},
 		{ID: "eve", Result: broken, Property: "Exit", Sentence: "The program has ended the process. It has printed: “the disk is empty”."},
-		{ID: "frank", Result: broken, Property: "Panic", Sentence: "init() panics: not today."},
+		{ID: "frank", Result: broken, Property: "NoPanic", Sentence: "init() panics: not today."},
 		{ID: "grace", Result: doesNotBuild, Sentence: "There is nothing to test: no package has the labs' function Make."},
 	} {
 		got := rows[want.ID]

@@ -296,10 +296,10 @@ export const violated: Frame = {
     reason: "A read 6 at 4.5 s, though B was told at 3.2 s that counter is 7",
     excusedBy: "",
     checks: [
-      { name: "linearizability", result: "violation", reason: "no order of effect explains what A read" },
-      { name: "serializable reads", result: "linearizable" },
-      { name: "watches", result: "linearizable" },
-      { name: "durability", result: "undecided", reason: "too many steps" },
+      { name: "Linearizability", result: "violation", reason: "no order of effect explains what A read" },
+      { name: "SerializableReads", result: "linearizable" },
+      { name: "WatchIsComplete", result: "linearizable" },
+      { name: "Durability", result: "undecided", reason: "too many steps" },
     ],
     cause: {
       time: 4500 * ms,

@@ -65,7 +65,7 @@ describe("verdict panel", () => {
   it("names all checks, and the way to what broke", () => {
     overlay.value = "verdict";
     const html = renderToString(<VerdictPanel player={at(violated)} />);
-    for (const text of ["linearizability", "watches", "durability", "Show me", "too many steps"]) {
+    for (const text of ["Linearizability", "WatchIsComplete", "Durability", "Show me", "too many steps"]) {
       expect(html).toContain(text);
     }
   });

@@ -86,7 +86,7 @@ var explanations = map[cause]explanation{
 // explain describes why a goroutine does not get a lock.
 func (b blocked) explain(s *sources) *trace.Finding {
 	e := explanations[b.cause]
-	f := &trace.Finding{Property: "Progress", Mistake: e.mistake, Rule: e.rule, Where: e.where, Why: e.why, Code: b.code()}
+	f := &trace.Finding{Property: "Liveness", Mistake: e.mistake, Rule: e.rule, Where: e.where, Why: e.why, Code: b.code()}
 	waiter := b.waiter.Frames[b.waiter.code]
 	f.Differs = b.cause == duringApply // many programs never ask their member anything then
 	holder := waiter

@@ -56,7 +56,7 @@ func explainPanic(message, stacks string) *trace.Finding {
 			return f
 		}
 	}
-	f := &trace.Finding{Property: "Panic", Sentence: "The program panics: " + message + "."}
+	f := &trace.Finding{Property: "NoPanic", Sentence: "The program panics: " + message + "."}
 	var lines []Frame
 	answers := false
 	if len(all) > 0 {

@@ -60,33 +60,33 @@ func (rf *student) retry(n int) int {
 var crashes = map[string]crash{
 	"previous entry": {
 		func(rf *student) { rf.AppendEntries(&appendEntriesArgs{7}) },
-		"Panic", "the length of the log is not checked", "rf.log[args.PrevLogIndex]",
+		"NoPanic", "the length of the log is not checked", "rf.log[args.PrevLogIndex]",
 	},
-	"next entry":   {func(rf *student) { rf.sendEntries(0) }, "Panic", StaleIndices, "rf.log[rf.nextIndex[peer]:]"},
-	"commit index": {func(rf *student) { rf.applyAll() }, "Panic", "commitIndex goes beyond the log", "rf.log[index-rf.lastIndex]"},
+	"next entry":   {func(rf *student) { rf.sendEntries(0) }, "NoPanic", StaleIndices, "rf.log[rf.nextIndex[peer]:]"},
+	"commit index": {func(rf *student) { rf.applyAll() }, "NoPanic", "commitIndex goes beyond the log", "rf.log[index-rf.lastIndex]"},
 	"after a snapshot": {
-		func(rf *student) { rf.answer(8) }, "Panic", "the index is not reduced by that of the snapshot", "rf.log[index-rf.lastIndex]",
+		func(rf *student) { rf.answer(8) }, "NoPanic", "the index is not reduced by that of the snapshot", "rf.log[index-rf.lastIndex]",
 	},
 	"before the log": {
-		func(rf *student) { rf.answer(-1) }, "Panic", "an index lies before the first entry of the log", "rf.log[index-rf.lastIndex]",
+		func(rf *student) { rf.answer(-1) }, "NoPanic", "an index lies before the first entry of the log", "rf.log[index-rf.lastIndex]",
 	},
 	"closed twice": {
 		func(rf *student) {
 			close(rf.stop)
 			close(rf.stop)
 		},
-		"Panic", "a channel is closed twice", "close(rf.stop)",
+		"NoPanic", "a channel is closed twice", "close(rf.stop)",
 	},
 	"closed early": {
 		func(rf *student) {
 			close(rf.stop)
 			rf.stop <- true
 		},
-		"Panic", "a channel is closed while others still send", "rf.stop <- true",
+		"NoPanic", "a channel is closed while others still send", "rf.stop <- true",
 	},
-	"nil map":     {func(rf *student) { rf.sessions[1] = 1 }, "Panic", "a map is used before it is made", "rf.sessions[1] = 1"},
-	"nil pointer": {func(rf *student) { rf.next.commitIndex = 1 }, "Panic", "a nil pointer is used", "rf.next.commitIndex"},
-	"own panic":   {func(*student) { panic("two leaders") }, "Panic", "", `panic("two leaders")`},
+	"nil map":     {func(rf *student) { rf.sessions[1] = 1 }, "NoPanic", "a map is used before it is made", "rf.sessions[1] = 1"},
+	"nil pointer": {func(rf *student) { rf.next.commitIndex = 1 }, "NoPanic", "a nil pointer is used", "rf.next.commitIndex"},
+	"own panic":   {func(*student) { panic("two leaders") }, "NoPanic", "", `panic("two leaders")`},
 	"two writers": {
 		func(rf *student) {
 			rf.sessions = map[int]int{}
@@ -106,16 +106,16 @@ var crashes = map[string]crash{
 			a, _ := newRafts()
 			a.mu.Unlock()
 		},
-		"Panic", "a lock is released twice", "a.mu.Unlock()",
+		"NoPanic", "a lock is released twice", "a.mu.Unlock()",
 	},
 	"recursion": {
 		func(rf *student) {
 			debug.SetMaxStack(1 << 16)
 			rf.retry(1)
 		},
-		"Panic", "a function calls itself without end", "retry(n",
+		"NoPanic", "a function calls itself without end", "retry(n",
 	},
-	"memory": {func(rf *student) { rf.log = make([]int, 1<<44+rf.commitIndex) }, "Panic", "memory grows without end", "make([]int"},
+	"memory": {func(rf *student) { rf.log = make([]int, 1<<44+rf.commitIndex) }, "NoPanic", "memory grows without end", "make([]int"},
 	"race":   {func(*student) { raceForTerm() }, "DataRace", "data is shared without a lock", "term++"},
 	"fatal":  {func(*student) { log.Fatal("the log is inconsistent") }, "Exit", "log.Fatal or os.Exit ends all members", ""},
 }

@@ -45,7 +45,7 @@ func TestDeadlock(t *testing.T) {
 				return sure
 			})
 			t.Logf("%+v", found)
-			if found.Property != "Progress" || found.Mistake != d.mistake {
+			if found.Property != "Liveness" || found.Mistake != d.mistake {
 				t.Errorf("got the mistake %q, want %q", found.Mistake, d.mistake)
 			}
 			checkCode(t, found, d.code)
@@ -104,7 +104,7 @@ func TestAllAsleep(t *testing.T) {
 			return false
 		}
 		f := Crash(append([]byte("fatal error: all goroutines are asleep - deadlock!\n\n"), stacks...))
-		if f.Property != "Progress" || f.Mistake != "the lock is taken twice by the same goroutine" {
+		if f.Property != "Liveness" || f.Mistake != "the lock is taken twice by the same goroutine" {
 			t.Errorf("got %+v", f)
 		}
 		return true

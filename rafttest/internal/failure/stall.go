@@ -25,7 +25,7 @@ func Spinning(stacks []byte) *trace.Finding {
 	}
 	f := slices.MinFunc(loops, func(a, b Frame) int { return cmp.Compare(a.String(), b.String()) })
 	return &trace.Finding{
-		Property: "Progress",
+		Property: "Liveness",
 		Sentence: f.call() + " runs without ever waiting, so virtual time stands still.",
 		Mistake:  "a loop never waits",
 		Rule:     "A loop that waits for a change sleeps a little each time, or uses a channel or a sync.Cond.",
@@ -73,7 +73,7 @@ func Outside(stacks []byte) *trace.Finding {
 				f = g.Frames[i]
 			}
 			found = &trace.Finding{
-				Property: "Progress",
+				Property: "Liveness",
 				Sentence: f.call() + " waits for a network, a file or another process.",
 				Mistake:  "not everything happens within the process",
 				Why:      "Virtual time passes only while all goroutines wait for each other.",

@@ -73,7 +73,7 @@ func top(w *markup.Writer, f *trace.Finding, end *figure) {
 	switch {
 	case f.Differs:
 		w.Put(`<p class="what">Nothing broke yet, but this differs from Figure 2</p>`)
-	case f.Property == "Panic":
+	case f.Property == "NoPanic":
 		w.Put(`<p class="what broken">✗ Your program panics</p>`)
 	default:
 		w.Put(`<p class="what broken">✗ %s is broken</p>`, f.Property)

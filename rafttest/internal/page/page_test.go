@@ -222,7 +222,7 @@ func TestTextIsText(t *testing.T) {
 // A panic has lines of code instead of steps, and perhaps no events.
 func TestCode(t *testing.T) {
 	run := &trace.Run{Test: "TestRaft", Seed: 7, Finding: &trace.Finding{
-		Property: "Panic", Sentence: "Member 2 panicked: index out of range [5] with length 5\ngoroutine 7 [running]:", Code: []string{"raft.go:214 in (*Raft).sendEntries", "raft.go:90 in (*Raft).lead"},
+		Property: "NoPanic", Sentence: "Member 2 panicked: index out of range [5] with length 5\ngoroutine 7 [running]:", Code: []string{"raft.go:214 in (*Raft).sendEntries", "raft.go:90 in (*Raft).lead"},
 	}}
 	page := pageOf(t, run)
 	for _, want := range []string{"<h1>Member 2 panicked: index out of range [5] with length 5</h1>", "<b>raft.go:214</b> in (*Raft).sendEntries", "<pre>goroutine 7 [running]:</pre>"} {

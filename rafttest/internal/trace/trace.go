@@ -129,7 +129,7 @@ type Fault struct {
 
 // Finding says what is wrong.
 type Finding struct {
-	// Property is the name of what broke: ElectionSafety, StateMachineSafety, Progress, Panic, …
+	// Property is the name of what broke: ElectionSafety, StateMachineSafety, Liveness, NoPanic, …
 	Property string
 	// Differs reports that nothing broke, but the run differs from Figure 2 of the paper in a way that can break something.
 	Differs bool
