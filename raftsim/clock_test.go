@@ -21,7 +21,7 @@ func TestClock(t *testing.T) {
 			now += unit.Time(rapid.Int64Range(0, 1e12).Draw(t, "pause"))
 			switch rapid.IntRange(0, 3).Draw(t, "deed") {
 			case 0:
-				c.setRate(now, rapid.Int64Range(-action.MaxDrift, action.MaxDrift).Draw(t, "rate"))
+				c.setRate(now, rapid.Int64Range(-unit.MaxDrift, unit.MaxDrift).Draw(t, "rate"))
 			case 1:
 				c.jump(now, unit.Time(rapid.Int64Range(-1e11, 1e11).Draw(t, "by")))
 			case 2:
@@ -60,7 +60,7 @@ func TestFastClockCampaignsFirst(t *testing.T) {
 	for seed := range uint64(20) {
 		c := DefaultConfig(3)
 		c.Seed = seed
-		c.Schedule = []action.Scheduled{{At: 0, Action: action.ClockRate{Member: 2, Rate: action.MaxDrift}}}
+		c.Schedule = []action.Scheduled{{At: 0, Action: action.ClockRate{Member: 2, Rate: unit.MaxDrift}}}
 		if got := firstLeader(t, newWorld(t, c)); got != 2 {
 			t.Errorf("seed %d: S%d leads", seed, got)
 		}

@@ -162,8 +162,8 @@ func (c *Config) Validate() error {
 	if c.Clocks.Offset < 0 || c.Clocks.Offset > unit.MaxDuration {
 		return fmt.Errorf("clocks offset: %d ns is not between 0 and 1 h", c.Clocks.Offset)
 	}
-	if c.Clocks.Drift < 0 || c.Clocks.Drift > action.MaxDrift {
-		return fmt.Errorf("clocks drift: %d millionths are not between 0 and %d", c.Clocks.Drift, action.MaxDrift)
+	if c.Clocks.Drift < 0 || c.Clocks.Drift > unit.MaxDrift {
+		return fmt.Errorf("clocks drift: %d millionths are not between 0 and %d", c.Clocks.Drift, unit.MaxDrift)
 	}
 	if s := c.Snapshots; s.Every < 0 || s.Keep < 0 || s.Chunk < 1 {
 		return fmt.Errorf("snapshots: every %d, keep %d, chunk %d: they must be at least 0, 0 and 1", s.Every, s.Keep, s.Chunk)

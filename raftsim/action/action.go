@@ -42,8 +42,6 @@ const (
 	MaxMembers = 9
 	// MaxIDs limits the number of members during a whole run, including removed ones.
 	MaxIDs = 32
-	// MaxDrift limits the drift of a clock, in parts per million.
-	MaxDrift = 900_000
 	// MinLatency is the shortest latency of a link. It guarantees that virtual time advances.
 	MinLatency = unit.Microsecond
 )

@@ -3,7 +3,9 @@ package scenario
 import (
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
@@ -21,15 +23,9 @@ func (d parsedAction) format() string {
 	return d.action.String()
 }
 
-// actionForm is a kind of action. Its parser reads what follows the word.
-type actionForm struct {
-	word  string
-	parse func(*reader) (action.Action, error)
-}
-
 // actions maps each action keyword to its parser. parseActionArgs handles `link`, `client` and `when` itself, because
 // their canonical text can differ from the action's String.
-var actions = []actionForm{
+var actions = []keywordParser[action.Action]{
 	{"crash", parseCrash},
 	{"kill", multiMemberParser(func(t action.Target) action.Action { return action.Kill{Member: t} })},
 	{"restart", parseRestart},
@@ -41,11 +37,11 @@ var actions = []actionForm{
 	{"timeout", singleMemberParser(func(t action.Target) action.Action { return action.Timeout{Member: t} })},
 	{"transfer", singleMemberParser(func(t action.Target) action.Action { return action.Transfer{To: t} })},
 	{"settle", parseSettle},
-	{"calm", func(*reader) (action.Action, error) { return action.EndFaults{}, nil }},
+	{"calm", func(*parser) (action.Action, error) { return action.EndFaults{}, nil }},
 	{"cut", parsePartition},
 	{"heal", parseHeal},
 	{"bridge", singleMemberParser(func(t action.Target) action.Action { return action.Bridge{Member: t} })},
-	{"ring", func(*reader) (action.Action, error) { return action.Ring{}, nil }},
+	{"ring", func(*parser) (action.Action, error) { return action.Ring{}, nil }},
 	{"flap", parseFlap},
 	{"link", nil},
 	{"drop", messageFaultParser(action.Drop)},
@@ -61,8 +57,8 @@ var actions = []actionForm{
 
 // actionNames are the action keywords. timedKeywords are all keywords that can follow `at TIME`.
 var (
-	actionNames   = namesOf(actions, func(a actionForm) string { return a.word })
-	timedKeywords = append(slices.Clip(actionNames), teachingNames()...)
+	actionNames   = keywordsOf(actions)
+	timedKeywords = append(slices.Clip(actionNames), lessonKeywords()...)
 )
 
 func namesOf[T any](list []T, name func(T) string) []string {
@@ -89,36 +85,36 @@ func ParseAction(text string, members int) (action.Action, error) {
 func (s *Scenario) parseAction(text string) (parsedAction, error) {
 	d, at, err := s.readAction(text)
 	if err != nil {
-		return parsedAction{}, &Error{Column: columnOf(text, at), Text: err.Error()}
+		return parsedAction{}, &Error{Column: syntax.Column(text, at), Text: err.Error()}
 	}
 	return d, nil
 }
 
 // readAction does the work of parseAction. On failure, at is the byte offset of the error in text.
 func (s *Scenario) readAction(text string) (d parsedAction, at int, err error) {
-	if err := checkText(text); err != nil {
-		return parsedAction{}, placeOf(err, 0), err
+	if err := syntax.CheckText(text); err != nil {
+		return parsedAction{}, syntax.OffsetOf(err, 0), err
 	}
-	words, _, err := split(text)
+	words, _, err := syntax.Split(text)
 	if err != nil {
-		return parsedAction{}, placeOf(err, 0), err
+		return parsedAction{}, syntax.OffsetOf(err, 0), err
 	}
-	r := newReader(words, s)
-	name, err := r.choice("action", actionNames...)
+	r := newParser(s, words, 0)
+	name, err := r.Choice("action", actionNames...)
 	if err != nil {
-		return parsedAction{}, r.at, err
+		return parsedAction{}, r.Offset(), err
 	}
 	if d, err = parseActionArgs(r, name); err == nil {
-		err = r.atEnd()
+		err = r.ExpectEnd()
 	}
 	if err != nil {
 		err = fmt.Errorf("%s: %w", name, err)
 	}
-	return d, placeOf(err, r.at), err
+	return d, syntax.OffsetOf(err, r.Offset()), err
 }
 
 // parseActionArgs reads the arguments of the action with the given keyword.
-func parseActionArgs(r *reader, name string) (parsedAction, error) {
+func parseActionArgs(r *parser, name string) (parsedAction, error) {
 	switch name {
 	case "link":
 		return parseLink(r)
@@ -127,7 +123,32 @@ func parseActionArgs(r *reader, name string) (parsedAction, error) {
 	case "when":
 		return parseWhen(r)
 	}
-	i := slices.IndexFunc(actions, func(a actionForm) bool { return a.word == name })
+	i := slices.Index(actionNames, name)
 	a, err := actions[i].parse(r)
 	return parsedAction{action: a}, err
+}
+
+// parseWhen reads `EVENT [times N] ACTION`.
+func parseWhen(r *parser) (parsedAction, error) {
+	if r.depth++; r.depth > action.MaxWhenDepth {
+		return parsedAction{}, fmt.Errorf("an action can wait for at most %d events", action.MaxWhenDepth)
+	}
+	p, err := parsePattern(r)
+	if err != nil {
+		return parsedAction{}, err
+	}
+	when := action.When{Pattern: p}
+	if when.Times, err = parseTimes(r); err != nil {
+		return parsedAction{}, err
+	}
+	name, err := r.Choice("action", actionNames...)
+	if err != nil {
+		return parsedAction{}, err
+	}
+	d, err := parseActionArgs(r, name)
+	if err != nil {
+		return parsedAction{}, fmt.Errorf("%s: %w", name, err)
+	}
+	when.Action = d.action
+	return parsedAction{action: when, text: strings.TrimSuffix(when.String(), d.action.String()) + d.format()}, nil
 }

@@ -5,9 +5,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/scenario/etcdctl"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // parseClientName reads the name of a client that must exist.
@@ -16,14 +19,14 @@ func (s *Scenario) parseClientName(name string) (string, error) {
 		return "", err
 	}
 	if !s.anyClient && !s.hasClient(name) {
-		return "", unknown("client", name, s.clientNames())
+		return "", syntax.UnknownWord("client", name, s.clientNames())
 	}
 	return name, nil
 }
 
 // parseInvoke reads `NAME[@MEMBER] COMMAND`. Without a member, the leader gets the request.
-func parseInvoke(r *reader) (parsedAction, error) {
-	text, err := r.next("a client's name")
+func parseInvoke(r *parser) (parsedAction, error) {
+	text, err := r.Next("a client's name")
 	if err != nil {
 		return parsedAction{}, err
 	}
@@ -38,13 +41,13 @@ func parseInvoke(r *reader) (parsedAction, error) {
 		}
 	}
 	switch {
-	case r.take("unwatch"):
-		return parsedAction{action: action.StopWatch{Client: name}}, r.sc.checkManual(name, r.at)
-	case r.take("progress"):
-		return parsedAction{action: action.RequestProgress{Client: name}}, r.sc.checkManual(name, r.at)
+	case r.Accept("unwatch"):
+		return parsedAction{action: action.StopWatch{Client: name}}, r.sc.checkManual(name, r.Offset())
+	case r.Accept("progress"):
+		return parsedAction{action: action.RequestProgress{Client: name}}, r.sc.checkManual(name, r.Offset())
 	}
-	pos := r.at
-	c, err := parseCommand(r, 0)
+	pos := r.Offset()
+	c, err := etcdctl.Read(&r.Reader)
 	if err != nil {
 		return parsedAction{}, err
 	}
@@ -65,27 +68,27 @@ func (s *Scenario) checkManual(client string, pos int) error {
 	if i < 0 || s.config.Clients[i].Manual {
 		return nil
 	}
-	return &offsetError{pos, fmt.Errorf("client %s has a workload: only a manual client accepts watch commands", client)}
+	return syntax.ErrorAt(pos, fmt.Errorf("client %s has a workload: only a manual client accepts watch commands", client))
 }
 
 // parseDisconnect reads a client's name.
-func parseDisconnect(r *reader) (action.Action, error) {
-	name, err := value(r, "a client's name", r.sc.parseClientName)
+func parseDisconnect(r *parser) (action.Action, error) {
+	name, err := parseWord(r, "a client's name", r.sc.parseClientName)
 	return action.Disconnect{Client: name}, err
 }
 
 // parseRequestFault reads `[of CLIENT] [by TIME]`, which follows `drop request` and the like.
-func parseRequestFault(r *reader, edit action.DeliveryFault, response bool) (action.Action, error) {
+func parseRequestFault(r *parser, edit action.DeliveryFault, response bool) (action.Action, error) {
 	a := action.RequestFault{Fault: edit, Response: response}
 	var err error
-	if r.take("of") {
-		if a.Client, err = value(r, "a client's name", r.sc.parseClientName); err != nil {
+	if r.Accept("of") {
+		if a.Client, err = parseWord(r, "a client's name", r.sc.parseClientName); err != nil {
 			return nil, err
 		}
 	}
 	if edit == action.Delay {
-		if _, err = r.choice("word", "by"); err == nil {
-			a.By, err = value(r, "a time such as 20ms", parseTime)
+		if _, err = r.Choice("word", "by"); err == nil {
+			a.By, err = parseWord(r, "a time such as 20ms", unit.ParseTime)
 		}
 	}
 	return a, err
@@ -97,7 +100,7 @@ func parseDirectedLink(text string) (action.MessageName, error) {
 	from, ok1 := memberByName(left)
 	to, ok2 := memberByName(right)
 	if !ok || !ok1 || !ok2 || from == to {
-		return action.MessageName{}, fmt.Errorf("expected a link such as S1>S2, found %s", quote(text))
+		return action.MessageName{}, fmt.Errorf("expected a link such as S1>S2, found %s", syntax.Quote(text))
 	}
 	return action.MessageName{From: raft.ID(from), To: raft.ID(to)}, nil
 }

@@ -4,24 +4,25 @@ import (
 	"math"
 
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // diskFaults are the keywords that can follow `disk MEMBER`.
 var diskFaults = []string{"slow", "full", "fail-sync", "lose-sync", "flip", "unreadable", "copy", "revert", "corrupt-value", "mend", "wipe"}
 
 // parseDisk reads `MEMBER FAULT …`.
-func parseDisk(r *reader) (action.Action, error) {
+func parseDisk(r *parser) (action.Action, error) {
 	member, err := r.member()
 	if err != nil {
 		return nil, err
 	}
-	fault, err := r.choice("fault", diskFaults...)
+	fault, err := r.Choice("fault", diskFaults...)
 	if err != nil {
 		return nil, err
 	}
 	switch fault {
 	case "slow":
-		factor, err := value(r, "a slowdown factor", func(text string) (int64, error) { return parseNumber(text, 1, 1_000_000) })
+		factor, err := r.Int("a slowdown factor", 1, 1_000_000)
 		return action.SlowDisk{Member: member, Factor: factor}, err
 	case "full":
 		return parseDiskFull(r, member)
@@ -40,7 +41,7 @@ func parseDisk(r *reader) (action.Action, error) {
 	case "revert":
 		return action.RevertDisk{Member: member}, nil
 	case "corrupt-value":
-		key, err := r.text("a key")
+		key, err := r.NonEmpty("a key")
 		return action.CorruptValue{Member: member, Key: key}, err
 	case "mend":
 		return action.RepairDisk{Member: member}, nil
@@ -50,24 +51,24 @@ func parseDisk(r *reader) (action.Action, error) {
 }
 
 // parseDiskFull reads the free space of a disk: a size, or `unlimited`.
-func parseDiskFull(r *reader, member action.Target) (action.Action, error) {
-	if r.take(action.Unlimited) {
+func parseDiskFull(r *parser, member action.Target) (action.Action, error) {
+	if r.Accept(action.Unlimited) {
 		return action.FillDisk{Member: member, Bytes: -1}, nil
 	}
-	bytes, err := value(r, "the free space, such as 4KiB, or "+action.Unlimited, parseSize)
+	bytes, err := parseWord(r, "the free space, such as 4KiB, or "+action.Unlimited, unit.ParseSize)
 	return action.FillDisk{Member: member, Bytes: bytes}, err
 }
 
 // parseDamage reads the damaged part of a disk, and optionally the distance from its end in
 // bytes.
-func parseDamage(r *reader) (part action.DiskPart, fromEnd int64, err error) {
-	name, err := r.choice("part", action.LogPart.String(), action.SnapshotPart.String())
+func parseDamage(r *parser) (part action.DiskPart, fromEnd int64, err error) {
+	name, err := r.Choice("part", action.LogPart.String(), action.SnapshotPart.String())
 	if name == action.SnapshotPart.String() {
 		part = action.SnapshotPart
 	}
-	if err != nil || r.empty() {
+	if err != nil || r.Done() {
 		return part, -1, err
 	}
-	fromEnd, err = value(r, "", func(text string) (int64, error) { return parseNumber(text, 0, math.MaxInt64) })
+	fromEnd, err = r.Int("", 0, math.MaxInt64)
 	return part, fromEnd, err
 }

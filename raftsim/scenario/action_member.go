@@ -3,20 +3,23 @@ package scenario
 import (
 	"fmt"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // singleMemberParser returns the parser of an action on one member.
-func singleMemberParser(act func(action.Target) action.Action) func(*reader) (action.Action, error) {
-	return func(r *reader) (action.Action, error) {
+func singleMemberParser(act func(action.Target) action.Action) func(*parser) (action.Action, error) {
+	return func(r *parser) (action.Action, error) {
 		member, err := r.member()
 		return act(member), err
 	}
 }
 
 // multiMemberParser returns the parser of an action that can name several members.
-func multiMemberParser(act func(action.Target) action.Action) func(*reader) (action.Action, error) {
-	return func(r *reader) (action.Action, error) {
+func multiMemberParser(act func(action.Target) action.Action) func(*parser) (action.Action, error) {
+	return func(r *parser) (action.Action, error) {
 		members, err := r.members()
 		if err != nil {
 			return nil, err
@@ -33,71 +36,71 @@ func forMembers(members []action.Target, a action.Action) action.Action {
 	return action.Each{Action: a, Members: members}
 }
 
-func parseCrash(r *reader) (action.Action, error) {
+func parseCrash(r *parser) (action.Action, error) {
 	members, err := r.members("torn")
 	if err != nil {
 		return nil, err
 	}
-	return forMembers(members, action.Crash{Member: members[0], Torn: r.take("torn")}), nil
+	return forMembers(members, action.Crash{Member: members[0], Torn: r.Accept("torn")}), nil
 }
 
-func parseRestart(r *reader) (action.Action, error) {
-	if r.empty() {
+func parseRestart(r *parser) (action.Action, error) {
+	if r.Done() {
 		return action.Restart{}, nil
 	}
-	if r.take(action.Leader.String()) {
+	if r.Accept(action.Leader.String()) {
 		return nil, fmt.Errorf("the leader is running: expected a member, or nothing to restart all members that are down")
 	}
 	return multiMemberParser(func(t action.Target) action.Action { return action.Restart{Member: t} })(r)
 }
 
 // parsePause reads `MEMBER`, or `client NAME TIME`.
-func parsePause(r *reader) (action.Action, error) {
-	if !r.take("client") {
+func parsePause(r *parser) (action.Action, error) {
+	if !r.Accept("client") {
 		members, err := r.members("client")
 		if err != nil {
 			return nil, err
 		}
 		return forMembers(members, action.Pause{Member: members[0]}), nil
 	}
-	name, err := value(r, "a client's name", r.sc.parseClientName)
+	name, err := parseWord(r, "a client's name", r.sc.parseClientName)
 	if err != nil {
 		return nil, err
 	}
-	t, err := value(r, "a duration", parseSpan)
+	t, err := parseWord(r, "a duration", unit.ParsePositiveTime)
 	return action.PauseClient{Client: name, For: t}, err
 }
 
-func parseResume(r *reader) (action.Action, error) {
-	if r.empty() {
+func parseResume(r *parser) (action.Action, error) {
+	if r.Done() {
 		return action.Resume{}, nil
 	}
 	return multiMemberParser(func(t action.Target) action.Action { return action.Resume{Member: t} })(r)
 }
 
 // parseClock reads `MEMBER rate ±PPM`, `MEMBER jump ±TIME` or `MEMBER wall ±TIME`.
-func parseClock(r *reader) (action.Action, error) {
+func parseClock(r *parser) (action.Action, error) {
 	member, err := r.member()
 	if err != nil {
 		return nil, err
 	}
-	what, err := r.choice("word", "rate", "jump", "wall")
+	what, err := r.Choice("word", "rate", "jump", "wall")
 	if err != nil {
 		return nil, err
 	}
 	if what == "rate" {
-		rate, err := value(r, "a rate such as +100ppm", parseRate)
+		rate, err := parseWord(r, "a rate such as +100ppm", unit.ParseRate)
 		return action.ClockRate{Member: member, Rate: rate}, err
 	}
-	by, err := value(r, "a shift such as +20ms", parseShift)
+	by, err := parseWord(r, "a shift such as +20ms", unit.ParseSignedTime)
 	if what == "wall" {
 		return action.SetWallClock{Member: member, By: by}, err
 	}
 	return action.ClockJump{Member: member, By: by}, err
 }
 
-func parseSettle(r *reader) (action.Action, error) {
-	within, err := value(r, "a time limit such as 5s", parseSpan)
+func parseSettle(r *parser) (action.Action, error) {
+	within, err := parseWord(r, "a time limit such as 5s", unit.ParsePositiveTime)
 	return action.Settle{Within: within}, err
 }
 
@@ -115,13 +118,13 @@ var membershipChanges = []struct {
 }
 
 // parseReconfigure reads changes such as `add S6 remove S1`, which together are one change.
-func parseReconfigure(r *reader) (action.Action, error) {
+func parseReconfigure(r *parser) (action.Action, error) {
 	var a action.Reconfigure
 	var names []string
 	for _, c := range membershipChanges {
 		names = append(names, c.word)
 	}
-	at, err := r.choice("change", names...)
+	at, err := r.Choice("change", names...)
 	if err != nil {
 		return nil, err
 	}
@@ -141,12 +144,12 @@ func parseReconfigure(r *reader) (action.Action, error) {
 			seen[t] = true
 			*c.field(&a) = append(*c.field(&a), t)
 		}
-		a.NotStarted = len(a.NewMembers()) > 0 && r.take("not-started")
-		if r.empty() || a.NotStarted {
+		a.NotStarted = len(a.NewMembers()) > 0 && r.Accept("not-started")
+		if r.Done() || a.NotStarted {
 			return a, nil
 		}
 		for _, name := range names {
-			if r.take(name) {
+			if r.Accept(name) {
 				current = name
 			}
 		}
@@ -154,13 +157,37 @@ func parseReconfigure(r *reader) (action.Action, error) {
 }
 
 // changedMember reads a member that a membership change affects. If isNew is set, it must not be an initial member.
-func (r *reader) changedMember(isNew bool) (action.Target, error) {
+func (r *parser) changedMember(isNew bool) (action.Target, error) {
 	if !isNew {
 		return r.member()
 	}
-	t, err := value(r, "a new member", parseMemberID)
+	t, err := parseWord(r, "a new member", parseMemberID)
 	if err == nil && int(t) <= r.sc.config.Members {
 		err = fmt.Errorf("%v exists from the beginning: expected a new member from S%d to S%d", t, r.sc.config.Members+1, action.MaxIDs)
 	}
 	return t, err
+}
+
+// parseSnapshotAction reads `save NAME MEMBER` or `restore NAME MEMBER… [bump N]`.
+func parseSnapshotAction(r *parser) (action.Action, error) {
+	what, err := r.Choice("snapshot action", "save", "restore")
+	if err != nil {
+		return nil, err
+	}
+	name, err := r.NonEmpty("the name of a snapshot")
+	if err != nil {
+		return nil, err
+	}
+	if what == "save" {
+		member, err := r.member()
+		return action.SaveSnapshot{Name: name, Member: member}, err
+	}
+	a := action.RestoreSnapshot{Name: name}
+	if a.Members, err = r.members("bump"); err == nil && r.Accept("bump") {
+		a.Bump, err = parseWord(r, "a revision increment", func(text string) (kv.Revision, error) {
+			n, err := syntax.ParseInt(text, 1, action.MaxBump)
+			return kv.Revision(n), err
+		})
+	}
+	return a, err
 }

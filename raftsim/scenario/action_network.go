@@ -5,25 +5,26 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // parsePartition reads two groups of members, or more than two with | between them.
-func parsePartition(r *reader) (action.Action, error) {
-	if strings.Count(" "+strings.Join(texts(r.remaining), " ")+" ", " | ") > 1 {
+func parsePartition(r *parser) (action.Action, error) {
+	if strings.Count(" "+strings.Join(syntax.Texts(r.Remaining()), " ")+" ", " | ") > 1 {
 		return parseMultiwayPartition(r)
 	}
 	a, b, oneWay, err := r.groups()
 	if err == nil && a == nil {
-		_, err = r.next("the members to isolate")
+		_, err = r.Next("the members to isolate")
 	}
 	return action.Partition{A: a, B: b, OneWay: oneWay}, err
 }
 
 // parseMultiwayPartition reads groups of members with | between them.
-func parseMultiwayPartition(r *reader) (action.Action, error) {
+func parseMultiwayPartition(r *parser) (action.Action, error) {
 	var a action.MultiPartition
 	for {
 		part, err := r.members("|")
@@ -35,19 +36,19 @@ func parseMultiwayPartition(r *reader) (action.Action, error) {
 				return nil, fmt.Errorf("%v is in two parts", t)
 			}
 		}
-		if a.Parts = append(a.Parts, part); !r.take("|") {
+		if a.Parts = append(a.Parts, part); !r.Accept("|") {
 			return a, nil
 		}
 	}
 }
 
-func parseHeal(r *reader) (action.Action, error) {
+func parseHeal(r *parser) (action.Action, error) {
 	a, b, oneWay, err := r.groups()
 	return action.Heal{A: a, B: b, OneWay: oneWay}, err
 }
 
-func parseFlap(r *reader) (action.Action, error) {
-	period, err := value(r, "a period such as 500ms", parseTime)
+func parseFlap(r *parser) (action.Action, error) {
+	period, err := parseWord(r, "a period such as 500ms", unit.ParseTime)
 	if err == nil && period < unit.Millisecond {
 		err = fmt.Errorf("a period of %v is shorter than %v", period, unit.Millisecond)
 	}
@@ -56,7 +57,7 @@ func parseFlap(r *reader) (action.Action, error) {
 	}
 	a, b, oneWay, err := r.groups()
 	if err == nil && a == nil {
-		_, err = r.next("the members whose links flap")
+		_, err = r.Next("the members whose links flap")
 	}
 	return action.Flap{Period: period, A: a, B: b, OneWay: oneWay}, err
 }
@@ -66,18 +67,18 @@ const resetLinkKeyword = "normal"
 
 // parseLink reads `[GROUPS] normal` or `[GROUPS] SETTINGS`. Settings that are not given are
 // those of the network.
-func parseLink(r *reader) (parsedAction, error) {
+func parseLink(r *parser) (parsedAction, error) {
 	words := append(settingNames(linkSettings), resetLinkKeyword)
 	a, b, oneWay, err := r.groups(words...)
 	if err != nil {
 		return parsedAction{}, err
 	}
 	act := action.SetLink{A: a, B: b, OneWay: oneWay}
-	if r.empty() {
-		_, err := r.next(oneOf(words))
+	if r.Done() {
+		_, err := r.Next(syntax.OneOf(words))
 		return parsedAction{}, err
 	}
-	if r.take(resetLinkKeyword) {
+	if r.Accept(resetLinkKeyword) {
 		return parsedAction{action: act}, nil
 	}
 	list, err := parseSettings(r, "setting", linkSettings)
@@ -97,10 +98,10 @@ func parseLink(r *reader) (parsedAction, error) {
 }
 
 // messageFaultParser returns the parser of a change to a message in flight.
-func messageFaultParser(edit action.DeliveryFault) func(*reader) (action.Action, error) {
-	return func(r *reader) (action.Action, error) {
+func messageFaultParser(edit action.DeliveryFault) func(*parser) (action.Action, error) {
+	return func(r *parser) (action.Action, error) {
 		if edit == action.Drop || edit == action.Delay {
-			if response := r.take("answer"); response || r.take("request") {
+			if response := r.Accept("answer"); response || r.Accept("request") {
 				return parseRequestFault(r, edit, response)
 			}
 		}
@@ -116,19 +117,19 @@ func messageFaultParser(edit action.DeliveryFault) func(*reader) (action.Action,
 		term, ordinal, err := parseOrdinal(r)
 		name.Term, name.Ordinal = raft.Term(term), ordinal
 		a := action.MessageFault{Fault: edit, Message: name}
-		if err != nil || edit != action.Delay && edit != action.Duplicate || edit == action.Duplicate && r.empty() {
+		if err != nil || edit != action.Delay && edit != action.Duplicate || edit == action.Duplicate && r.Done() {
 			return a, err
 		}
-		if _, err = r.choice("word", "by"); err == nil {
-			a.By, err = value(r, "a time such as 20ms", parseTime)
+		if _, err = r.Choice("word", "by"); err == nil {
+			a.By, err = parseWord(r, "a time such as 20ms", unit.ParseTime)
 		}
 		return a, err
 	}
 }
 
 // parseMessage reads a link and a kind of message: `S1>S2 AppendEntries`.
-func parseMessage(r *reader, expected string) (action.MessageName, error) {
-	text, err := r.next(expected)
+func parseMessage(r *parser, expected string) (action.MessageName, error) {
+	text, err := r.Next(expected)
 	if err != nil {
 		return action.MessageName{}, err
 	}
@@ -137,17 +138,9 @@ func parseMessage(r *reader, expected string) (action.MessageName, error) {
 		return name, err
 	}
 	kinds := raft.MessageKinds()
-	kind, err := r.choice("message", kindNames(kinds)...)
+	kind, err := r.Choice("message", syntax.Names(kinds)...)
 	if err == nil {
-		name.Kind = kinds[slices.Index(kindNames(kinds), kind)]
+		name.Kind = kinds[slices.Index(syntax.Names(kinds), kind)]
 	}
 	return name, err
-}
-
-func kindNames[K fmt.Stringer](kinds []K) []string {
-	var names []string
-	for _, k := range kinds {
-		names = append(names, k.String())
-	}
-	return names
 }

@@ -3,27 +3,24 @@ package scenario
 import (
 	"errors"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 )
 
 // bugStatement is `bug NAME`, which replaces one rule by a wrong one.
 type bugStatement string
 
-func parseBug(r *reader) (statement, error) {
-	if _, ok := bugs.Find(r.peek()); ok {
-		name, err := r.next("")
+func parseBug(r *parser) (statement, error) {
+	if _, ok := bugs.Find(r.Peek()); ok {
+		name, err := r.Next("")
 		return bugStatement(name), err // a challenge code is kept, so that it does not reveal the bug
 	}
-	name, err := r.choice("bug", bugNames()...)
+	name, err := r.Choice("bug", bugNames()...)
 	return bugStatement(name), err
 }
 
 func bugNames() []string {
-	var names []string
-	for _, b := range bugs.All() {
-		names = append(names, b.Name)
-	}
-	return names
+	return namesOf(bugs.All(), func(x bugs.Bug) string { return x.Name })
 }
 
 func (s bugStatement) format() string { return "bug " + string(s) }
@@ -47,7 +44,7 @@ func (s *Scenario) Bug() string { return s.bug }
 // without a line, lists similar names.
 func (s *Scenario) WithBug(name string) (*Scenario, error) {
 	if _, ok := bugs.Find(name); !ok {
-		return nil, &Error{Text: unknown("bug", name, bugNames()).Error()}
+		return nil, &Error{Text: syntax.UnknownWord("bug", name, bugNames()).Error()}
 	}
 	s = s.WithoutBug()
 	pos := s.findLine("client")

@@ -5,9 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/scenario/etcdctl"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -30,13 +32,13 @@ type clientStatement struct {
 	settings []parsedSetting[raftsim.Client]
 }
 
-func parseClient(r *reader) (statement, error) {
+func parseClient(r *parser) (statement, error) {
 	s := &clientStatement{}
 	if err := s.parseNames(r); err != nil {
 		return nil, err
 	}
 	for _, expected := range s.workload.args {
-		text, err := r.text(expected)
+		text, err := r.NonEmpty(expected)
 		if err != nil {
 			return nil, err
 		}
@@ -45,7 +47,7 @@ func parseClient(r *reader) (statement, error) {
 	settings := s.workload.allSettings()
 	if s.workload.watches {
 		var err error
-		if s.watch, err = parseWatch(r, s.workload.watchStops()); err != nil {
+		if s.watch, err = etcdctl.ReadWatch(&r.Reader, s.workload.watchStops()); err != nil {
 			return nil, err
 		}
 	}
@@ -55,10 +57,10 @@ func parseClient(r *reader) (statement, error) {
 }
 
 // parseNames reads names up to the workload.
-func (s *clientStatement) parseNames(r *reader) error {
+func (s *clientStatement) parseNames(r *parser) error {
 	seen := map[string]bool{}
 	for {
-		text, err := r.next("a workload: " + oneOf(workloadNames()))
+		text, err := r.Next("a workload: " + syntax.OneOf(workloadNames()))
 		if err != nil {
 			return s.suggestWorkload(err)
 		}
@@ -87,8 +89,8 @@ func (s *clientStatement) parseNames(r *reader) error {
 // misspelled workload.
 func (s *clientStatement) suggestWorkload(err error) error {
 	for _, name := range s.names {
-		if near := nearest(name, workloadNames()); near != "" {
-			return fmt.Errorf("unknown workload %s: did you mean %q?", quote(name), near)
+		if near := syntax.Nearest(name, workloadNames()); near != "" {
+			return fmt.Errorf("unknown workload %s: did you mean %q?", syntax.Quote(name), near)
 		}
 	}
 	return err
@@ -99,21 +101,26 @@ func checkClientName(name string) error {
 	const maxLength = 32
 	plain := strings.Trim(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_/") == ""
 	if name == "" || len(name) > maxLength || !plain || name[0] == '-' {
-		return fmt.Errorf("%s is not a client's name: expected 1 to %d letters, digits, -, _ and /", quote(name), maxLength)
+		return fmt.Errorf("%s is not a client's name: expected 1 to %d letters, digits, -, _ and /", syntax.Quote(name), maxLength)
 	}
 	return nil
 }
 
 func (s *clientStatement) format() string {
+	return "client " + strings.Join(s.names, " ") + " " + s.formatWorkload() + formatSettings(s.settings)
+}
+
+// formatWorkload returns the workload keyword with its arguments.
+func (s *clientStatement) formatWorkload() string {
 	var words strings.Builder
-	words.WriteString("client " + strings.Join(s.names, " ") + " " + s.workload.keyword)
+	words.WriteString(s.workload.keyword)
 	for _, arg := range s.args {
 		words.WriteString(" " + kv.Quote(arg))
 	}
 	if s.workload.watches {
-		words.WriteString(" " + watchWords(s.watch, s.workload.watchStops()))
+		words.WriteString(" " + etcdctl.FormatWatch(s.watch, s.workload.watchStops()))
 	}
-	return words.String() + formatSettings(s.settings)
+	return words.String()
 }
 
 func (s *clientStatement) apply(sc *Scenario) error {

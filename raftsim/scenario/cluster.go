@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -16,10 +17,8 @@ import (
 // membersStatement is `members N`.
 type membersStatement int
 
-func parseMembers(r *reader) (statement, error) {
-	n, err := value(r, "how many members", func(text string) (int64, error) {
-		return parseNumber(text, 1, action.MaxMembers)
-	})
+func parseMembers(r *parser) (statement, error) {
+	n, err := r.Int("how many members", 1, action.MaxMembers)
 	return membersStatement(n), err
 }
 
@@ -33,10 +32,8 @@ func (s membersStatement) apply(sc *Scenario) error {
 // batchStatement is `batch N`.
 type batchStatement int
 
-func parseBatch(r *reader) (statement, error) {
-	n, err := value(r, "how many entries", func(text string) (int64, error) {
-		return parseNumber(text, 1, raftsim.MaxBatch)
-	})
+func parseBatch(r *parser) (statement, error) {
+	n, err := r.Int("how many entries", 1, raftsim.MaxBatch)
 	return batchStatement(n), err
 }
 
@@ -50,8 +47,8 @@ func (s batchStatement) apply(sc *Scenario) error {
 // quotaStatement is `quota-backend-bytes SIZE`.
 type quotaStatement int64
 
-func parseQuota(r *reader) (statement, error) {
-	n, err := value(r, "a size such as 64KiB", parseSize)
+func parseQuota(r *parser) (statement, error) {
+	n, err := parseWord(r, "a size such as 64KiB", unit.ParseSize)
 	if err == nil && n == 0 {
 		err = errors.New("expected a size of at least 1B")
 	}
@@ -68,8 +65,8 @@ func (s quotaStatement) apply(sc *Scenario) error {
 // corruptCheckStatement is `corrupt-check-time TIME`.
 type corruptCheckStatement unit.Time
 
-func parseCorruptCheck(r *reader) (statement, error) {
-	t, err := value(r, "a time such as 1s", parseSpan)
+func parseCorruptCheck(r *parser) (statement, error) {
+	t, err := parseWord(r, "a time such as 1s", unit.ParsePositiveTime)
 	return corruptCheckStatement(t), err
 }
 
@@ -85,14 +82,8 @@ func (s corruptCheckStatement) apply(sc *Scenario) error {
 // seedStatement is `seed N`.
 type seedStatement uint64
 
-func parseSeed(r *reader) (statement, error) {
-	n, err := value(r, "a number", func(text string) (uint64, error) {
-		n, err := strconv.ParseUint(text, 10, 64)
-		if err != nil {
-			return 0, fmt.Errorf("expected a number from 0 to 18446744073709551615, found %s", quote(text))
-		}
-		return n, nil
-	})
+func parseSeed(r *parser) (statement, error) {
+	n, err := parseWord(r, "a number", parseUint64)
 	return seedStatement(n), err
 }
 
@@ -133,16 +124,16 @@ var ruleOptions = []struct {
 
 const disablePrefix = "no-"
 
-func parseRules(r *reader) (statement, error) {
-	set, err := r.choice("rules", rulesEtcd, rulesPaper)
+func parseRules(r *parser) (statement, error) {
+	set, err := r.Choice("rules", rulesEtcd, rulesPaper)
 	s := rulesStatement{preset: set}
 	var valid []string
 	for _, o := range ruleOptions {
 		valid = append(valid, o.name, disablePrefix+o.name)
 	}
-	for err == nil && !r.empty() {
+	for err == nil && !r.Done() {
 		var name string
-		name, err = r.choice("option", valid...)
+		name, err = r.Choice("option", valid...)
 		bare := strings.TrimPrefix(name, disablePrefix)
 		if slices.Contains(s.options, bare) || slices.Contains(s.options, disablePrefix+bare) {
 			err = fmt.Errorf("%s is given twice", bare)
@@ -164,14 +155,11 @@ func (s rulesStatement) apply(sc *Scenario) error {
 	}
 	for _, name := range s.options {
 		bare, off := strings.CutPrefix(name, disablePrefix)
-		i := slices.IndexFunc(ruleOptions, func(o struct {
-			name  string
-			field func(*raft.Options) *bool
-		},
-		) bool {
-			return o.name == bare
-		})
-		*ruleOptions[i].field(&options) = !off
+		for _, o := range ruleOptions {
+			if o.name == bare {
+				*o.field(&options) = !off
+			}
+		}
 	}
 	if options.LeaseRead && (!options.CheckQuorum || !options.Stickiness) {
 		return errors.New("lease-read needs check-quorum and stickiness")
@@ -193,7 +181,7 @@ var timingSettings = []setting[raftsim.Config]{
 
 var clocksSettings = []setting[raftsim.Config]{
 	timeSetting("offset", func(c *raftsim.Config) *unit.Time { return &c.Clocks.Offset }),
-	newSetting("drift", "millionths such as 100ppm", parseParts, formatParts, func(c *raftsim.Config) *int64 { return &c.Clocks.Drift }),
+	newSetting("drift", "millionths such as 100ppm", unit.ParsePPM, unit.FormatPPM, func(c *raftsim.Config) *int64 { return &c.Clocks.Drift }),
 }
 
 var diskSettings = []setting[raftsim.Config]{
@@ -209,18 +197,18 @@ var snapshotsSettings = []setting[raftsim.Config]{
 }
 
 func parseChunk(text string) (int, error) {
-	n, err := parseSize(text)
+	n, err := unit.ParseSize(text)
 	if err == nil && (n < 1 || n > 1<<30) {
-		err = fmt.Errorf("%s is not a size from 1B to 1GiB", quote(text))
+		err = fmt.Errorf("%s is not a size from 1B to 1GiB", syntax.Quote(text))
 	}
 	return int(n), err
 }
 
 // clusterSettingsParser returns the parser of a statement that consists of a keyword and cluster settings.
-func clusterSettingsParser(word string, settings []setting[raftsim.Config]) func(*reader) (statement, error) {
-	return func(r *reader) (statement, error) {
-		if r.empty() {
-			return nil, fmt.Errorf("the line ends too early: expected %s", oneOf(settingNames(settings)))
+func clusterSettingsParser(word string, settings []setting[raftsim.Config]) func(*parser) (statement, error) {
+	return func(r *parser) (statement, error) {
+		if r.Done() {
+			return nil, fmt.Errorf("the line ends too early: expected %s", syntax.OneOf(settingNames(settings)))
 		}
 		list, err := parseSettings(r, "setting", settings)
 		return &clusterStatement{word, list}, err
@@ -246,7 +234,7 @@ func (s *clusterStatement) apply(sc *Scenario) error {
 // beyondModelStatement is `beyond-model`.
 type beyondModelStatement struct{}
 
-func parseBeyondModel(*reader) (statement, error) { return beyondModelStatement{}, nil }
+func parseBeyondModel(*parser) (statement, error) { return beyondModelStatement{}, nil }
 
 func (beyondModelStatement) format() string { return "beyond-model" }
 
@@ -258,11 +246,11 @@ func (beyondModelStatement) apply(sc *Scenario) error {
 // checkerStatement is `checker steps N`, the step budget of the linearizability checker.
 type checkerStatement int
 
-func parseChecker(r *reader) (statement, error) {
-	if _, err := r.choice("setting", "steps"); err != nil {
+func parseChecker(r *parser) (statement, error) {
+	if _, err := r.Choice("setting", "steps"); err != nil {
 		return nil, err
 	}
-	n, err := value(r, "a number of steps", func(text string) (int64, error) { return parseNumber(text, 1, maxNumber) })
+	n, err := r.Int("a number of steps", 1, maxNumber)
 	return checkerStatement(n), err
 }
 

@@ -4,10 +4,14 @@ import (
 	"slices"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/mvcc"
+	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/record"
+	"github.com/castaway-kv/castaway/replica"
 )
 
 // condition is a state of the cluster or of a client that a goal can require.
@@ -18,10 +22,7 @@ type condition struct {
 }
 
 // conditions maps each condition keyword to the parser of its arguments.
-var conditions = []struct {
-	word  string
-	parse func(*reader) (condition, error)
-}{
+var conditions = []keywordParser[condition]{
 	{"leader", parseIsLeader},
 	{"leaders", countCondition(countLeaders)},
 	{"term", countCondition(highestTerm)},
@@ -36,21 +37,13 @@ var conditions = []struct {
 	{"broken", parseIsViolated},
 }
 
-func conditionNames() []string {
-	names := make([]string, len(conditions))
-	for i := range conditions {
-		names[i] = conditions[i].word
-	}
-	return names
-}
-
 // parseCondition reads a condition, as it follows `is` or `and`.
-func parseCondition(r *reader) (condition, error) {
-	name, err := r.choice("condition", conditionNames()...)
+func parseCondition(r *parser) (condition, error) {
+	name, err := r.Choice("condition", keywordsOf(conditions)...)
 	if err != nil {
 		return condition{}, err
 	}
-	i := slices.Index(conditionNames(), name)
+	i := slices.Index(keywordsOf(conditions), name)
 	c, err := conditions[i].parse(r)
 	if c.text != "" {
 		name += " " + c.text
@@ -60,22 +53,22 @@ func parseCondition(r *reader) (condition, error) {
 }
 
 // simpleCondition returns the parser of a condition without arguments.
-func simpleCondition(holds func(*raftsim.World) bool) func(*reader) (condition, error) {
-	return func(*reader) (condition, error) { return condition{holds: holds}, nil }
+func simpleCondition(holds func(*raftsim.World) bool) func(*parser) (condition, error) {
+	return func(*parser) (condition, error) { return condition{holds: holds}, nil }
 }
 
 // countCondition returns the parser of a condition on a number.
-func countCondition(number func(*raftsim.World) int) func(*reader) (condition, error) {
-	return func(r *reader) (condition, error) {
+func countCondition(number func(*raftsim.World) int) func(*parser) (condition, error) {
+	return func(r *parser) (condition, error) {
 		a, err := r.countRange()
 		return condition{a.String(), func(w *raftsim.World) bool { return a.contains(number(w)) }}, err
 	}
 }
 
 // clientCondition returns the parser of a condition on a client's newest operation.
-func clientCondition(holds func(*raftsim.World, *record.Op) bool) func(*reader) (condition, error) {
-	return func(r *reader) (condition, error) {
-		name, err := value(r, "a client's name", r.sc.parseClientName)
+func clientCondition(holds func(*raftsim.World, *record.Op) bool) func(*parser) (condition, error) {
+	return func(r *parser) (condition, error) {
+		name, err := parseWord(r, "a client's name", r.sc.parseClientName)
 		i := slices.Index(r.sc.clientNames(), name)
 		return condition{name, func(w *raftsim.World) bool {
 			op, ok := w.LastOp(i)
@@ -84,7 +77,7 @@ func clientCondition(holds func(*raftsim.World, *record.Op) bool) func(*reader) 
 	}
 }
 
-func parseIsLeader(r *reader) (condition, error) {
+func parseIsLeader(r *parser) (condition, error) {
 	e, err := parseExpectLeader(r)
 	if err != nil {
 		return condition{}, err
@@ -94,7 +87,7 @@ func parseIsLeader(r *reader) (condition, error) {
 }
 
 // parseIsValue reads `KEY VALUE [at MEMBER]`.
-func parseIsValue(r *reader) (condition, error) {
+func parseIsValue(r *parser) (condition, error) {
 	e, err := parseExpectValue(r)
 	if err != nil {
 		return condition{}, err
@@ -104,8 +97,8 @@ func parseIsValue(r *reader) (condition, error) {
 }
 
 // parseIsAbsent reads `KEY [at MEMBER]`.
-func parseIsAbsent(r *reader) (condition, error) {
-	key, err := r.text("a key")
+func parseIsAbsent(r *parser) (condition, error) {
+	key, err := r.NonEmpty("a key")
 	if err != nil {
 		return condition{}, err
 	}
@@ -114,8 +107,8 @@ func parseIsAbsent(r *reader) (condition, error) {
 
 // parseKeyCondition reads `[at MEMBER]`, and returns a condition on a key in the store of that member,
 // or of the one that has applied the most entries.
-func parseKeyCondition(r *reader, key, words string, matches func(value string, ok bool) bool) (condition, error) {
-	if !r.take(atMember) {
+func parseKeyCondition(r *parser, key, words string, matches func(value string, ok bool) bool) (condition, error) {
+	if !r.Accept(atMember) {
 		return condition{words, func(w *raftsim.World) bool { return matches(lookupValue(w.CommittedStore(), key)) }}, nil
 	}
 	t, err := r.numberedMember()
@@ -128,10 +121,103 @@ func parseKeyCondition(r *reader, key, words string, matches func(value string, 
 }
 
 // parseIsViolated reads `[PROPERTY]`.
-func parseIsViolated(r *reader) (condition, error) {
-	if r.empty() || slices.Contains([]string{"and", "for", "then"}, r.peek()) {
+func parseIsViolated(r *parser) (condition, error) {
+	if r.Done() || slices.Contains([]string{"and", "for", "then"}, r.Peek()) {
 		return condition{holds: func(w *raftsim.World) bool { return w.Violation() != nil }}, nil
 	}
-	name, err := r.choice("property", check.Properties()...)
+	name, err := r.Choice("property", check.Properties()...)
 	return condition{name, func(w *raftsim.World) bool { return w.Violation() != nil && w.Violation().Property == name }}, err
+}
+
+// runningReplicas returns all running members.
+func runningReplicas(w *raftsim.World) []*replica.Replica {
+	var list []*replica.Replica
+	for _, id := range w.MemberIDs() {
+		if r := w.Replica(id); r != nil {
+			list = append(list, r)
+		}
+	}
+	return list
+}
+
+// countLeaders returns how many members consider themselves the leader.
+func countLeaders(w *raftsim.World) (n int) {
+	for _, r := range runningReplicas(w) {
+		if r.Node().Role() == raft.Leader {
+			n++
+		}
+	}
+	return n
+}
+
+// highestTerm returns the highest term of a running member.
+func highestTerm(w *raftsim.World) int {
+	term := raft.Term(0)
+	for _, r := range runningReplicas(w) {
+		term = max(term, r.Node().Term())
+	}
+	return int(term)
+}
+
+// isSplitVote reports whether several members ask for votes in the newest term, and none of them
+// can win any more, because too many votes went to others.
+func isSplitVote(w *raftsim.World) bool {
+	term := raft.Term(highestTerm(w))
+	// votes counts the votes for each member. open counts the running members that have not voted yet.
+	var votes [action.MaxIDs + 1]int
+	candidates, open, voters := 0, 0, 0
+	for _, r := range runningReplicas(w) {
+		s := r.Node().State()
+		voters = max(voters, len(s.Members.Voters))
+		if s.Term < term || s.Vote == 0 {
+			open++
+			continue
+		}
+		votes[s.Vote]++
+		if s.Role == raft.Candidate {
+			candidates++
+		}
+	}
+	return candidates > 1 && 2*(slices.Max(votes[:])+open) <= voters
+}
+
+// membersConverged reports whether all running members have the same log and have applied all of it.
+func membersConverged(w *raftsim.World) bool {
+	members := runningReplicas(w)
+	for _, r := range members {
+		if last := r.Node().Last(); last != members[0].Node().Last() || r.Applied() != last.Index {
+			return false
+		}
+	}
+	return len(members) > 0
+}
+
+// hasLaggingMember reports whether a member, running or not, lacks a committed entry.
+func hasLaggingMember(w *raftsim.World) bool {
+	committed := w.CommitIndex()
+	for _, id := range w.MemberIDs() {
+		if _, ok := w.Entry(id, committed); ok || committed == 0 {
+			continue
+		}
+		if v := w.Member(id); !v.Removed && v.Last.Index < committed { // otherwise its snapshot contains the entry
+			return true
+		}
+	}
+	return false
+}
+
+// isUnanswered reports whether an operation is still pending or has ended without a response.
+func isUnanswered(_ *raftsim.World, op *record.Op) bool {
+	return !op.Ended || op.Outcome == linearize.Unknown
+}
+
+func isStale(w *raftsim.World, op *record.Op) bool { return w.IsStaleRead(op) }
+
+// lookupValue returns the value of a key in a store.
+func lookupValue(s *mvcc.Store, key string) (string, bool) {
+	response, err := s.Range(kv.RangeRequest{Span: kv.Span{Key: key}})
+	if err != nil || len(response.KVs) == 0 {
+		return "", false
+	}
+	return response.KVs[0].Value, true
 }

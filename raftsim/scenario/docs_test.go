@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -45,7 +46,7 @@ func TestDocumentation(t *testing.T) {
 		}
 		words = append(words, wordsOf(example)...)
 	}
-	listed := slices.Concat(trace.EventNames(), kindNames(random.Purposes()), kindNames(raft.MessageKinds()), propertyNames()[:10])
+	listed := slices.Concat(trace.EventNames(), syntax.Names(random.Purposes()), syntax.Names(raft.MessageKinds()), propertyNames()[:10])
 	for _, word := range vocabulary() {
 		if !slices.Contains(words, word) && !slices.Contains(listed, word) {
 			t.Errorf("docs/reference/scenario.md has no example of %s", word)

@@ -30,13 +30,13 @@ func (s *Scenario) WithAction(at unit.Time, text string) (*Scenario, error) {
 	if err != nil {
 		return nil, err
 	}
-	if at < 0 || at > MaxRun {
+	if at < 0 || at > unit.MaxDuration {
 		return nil, &Error{Text: at.String() + " lies outside of every run"}
 	}
 	added := &atStatement{statementTime(at), act}
 	lines := s.lines
 	if at > s.length {
-		lines = s.withLength(min(MaxRun, (at/unit.Second+1)*unit.Second))
+		lines = s.withLength(min(unit.MaxDuration, (at/unit.Second+1)*unit.Second))
 	}
 	edited := (&Scenario{lines: lines}).insert(s.insertionIndex(at), added.format())
 	next, err := Parse((&Scenario{lines: edited}).String())

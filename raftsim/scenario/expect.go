@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -18,18 +19,15 @@ type expectation interface {
 }
 
 // expectations maps each keyword after `expect` to the parser of its arguments.
-var expectations = []struct {
-	word  string
-	parse func(*reader) (expectation, error)
-}{
+var expectations = []keywordParser[expectation]{
 	{"verdict", parseExpectVerdict},
 	{"holds", parseExpectHolds},
 	{"breaks", parseExpectViolated},
-	{"settled", func(*reader) (expectation, error) { return expectSettled{}, nil }},
+	{"settled", func(*parser) (expectation, error) { return expectSettled{}, nil }},
 	{"leader", parseExpectLeader},
 	{"elections", parseExpectElections},
 	{"count", parseExpectCount},
-	{"goals", func(*reader) (expectation, error) { return expectGoals{}, nil }},
+	{"goals", func(*parser) (expectation, error) { return expectGoals{}, nil }},
 	{"answer", parseExpectResponse},
 	{"value", parseExpectValue},
 	{"absent", parseExpectAbsent},
@@ -38,29 +36,16 @@ var expectations = []struct {
 	{"stale-writes", parseExpectStaleWrites},
 }
 
-func expectationNames() []string {
-	var names []string
-	for _, e := range expectations {
-		names = append(names, e.word)
-	}
-	return names
-}
-
-func parseExpect(r *reader) (statement, error) {
-	name, err := r.choice("expectation", expectationNames()...)
+func parseExpect(r *parser) (statement, error) {
+	name, err := r.Choice("expectation", keywordsOf(expectations)...)
 	if err != nil {
 		return nil, err
 	}
-	for _, e := range expectations {
-		if e.word == name {
-			parsed, err := e.parse(r)
-			if err != nil {
-				err = fmt.Errorf("%s: %w", name, err)
-			}
-			return expectStatement{parsed}, err
-		}
+	parsed, err := expectations[slices.Index(keywordsOf(expectations), name)].parse(r)
+	if err != nil {
+		err = fmt.Errorf("%s: %w", name, err)
 	}
-	panic("scenario: no parser for the expectation " + name)
+	return expectStatement{parsed}, err
 }
 
 // expectStatement is `expect …`.
@@ -104,11 +89,11 @@ const (
 	noLeader  = "none"
 )
 
-func parseExpectLeader(r *reader) (expectation, error) {
-	if r.empty() {
+func parseExpectLeader(r *parser) (expectation, error) {
+	if r.Done() {
 		return expectLeader{want: anyLeader}, nil
 	}
-	who, err := r.choice("leader", append(r.sc.memberNames(), anyLeader, noLeader)...)
+	who, err := r.Choice("leader", append(r.sc.memberNames(), anyLeader, noLeader)...)
 	return expectLeader{want: who}, err
 }
 
@@ -139,12 +124,7 @@ type expectElections struct {
 	countRange
 }
 
-// countRange reads a count or a range of counts, such as `2`, `1..3` or `2..`.
-func (r *reader) countRange() (countRange, error) {
-	return value(r, "how many, such as 2, 1..3 or 2..", parseCountRange)
-}
-
-func parseExpectElections(r *reader) (expectation, error) {
+func parseExpectElections(r *parser) (expectation, error) {
 	a, err := r.countRange()
 	return expectElections{countRange: a}, err
 }
@@ -163,7 +143,7 @@ type expectCount struct {
 	index *int
 }
 
-func parseExpectCount(r *reader) (expectation, error) {
+func parseExpectCount(r *parser) (expectation, error) {
 	p, err := parsePattern(r)
 	if err != nil {
 		return nil, err
@@ -215,12 +195,12 @@ type expectValue struct {
 	key, value string
 }
 
-func parseExpectValue(r *reader) (expectation, error) {
-	key, err := r.text("a key and a value")
+func parseExpectValue(r *parser) (expectation, error) {
+	key, err := r.NonEmpty("a key and a value")
 	if err != nil {
 		return nil, err
 	}
-	value, err := r.next("a value")
+	value, err := r.Next("a value")
 	return expectValue{key: key, value: value}, err
 }
 
@@ -231,7 +211,7 @@ func (e expectValue) check(r *Result) (string, bool) {
 	if !ok {
 		return "there is no such key", false
 	}
-	return "it is " + quote(value), value == e.value
+	return "it is " + syntax.Quote(value), value == e.value
 }
 
 // expectAbsent is `expect absent KEY`.
@@ -240,8 +220,8 @@ type expectAbsent struct {
 	key string
 }
 
-func parseExpectAbsent(r *reader) (expectation, error) {
-	key, err := r.text("a key")
+func parseExpectAbsent(r *parser) (expectation, error) {
+	key, err := r.NonEmpty("a key")
 	return expectAbsent{key: key}, err
 }
 
@@ -250,7 +230,7 @@ func (e expectAbsent) format() string { return "absent " + kv.Quote(e.key) }
 func (e expectAbsent) check(r *Result) (string, bool) {
 	value, ok := r.finalValue(e.key)
 	if ok {
-		return "it is " + quote(value), false
+		return "it is " + syntax.Quote(value), false
 	}
 	return "there is no such key", true
 }

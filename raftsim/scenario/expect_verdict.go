@@ -24,8 +24,8 @@ type expectVerdict struct {
 	verdict string
 }
 
-func parseExpectVerdict(r *reader) (expectation, error) {
-	verdict, err := r.choice("verdict", verdicts...)
+func parseExpectVerdict(r *parser) (expectation, error) {
+	verdict, err := r.Choice("verdict", verdicts...)
 	return expectVerdict{verdict: verdict}, err
 }
 
@@ -67,8 +67,8 @@ type expectHolds struct {
 	property string
 }
 
-func parseExpectHolds(r *reader) (expectation, error) {
-	property, err := r.choice("property", propertyNames()...)
+func parseExpectHolds(r *parser) (expectation, error) {
+	property, err := r.Choice("property", propertyNames()...)
 	return expectHolds{property: property}, err
 }
 
@@ -89,8 +89,8 @@ type expectViolated struct {
 	property string
 }
 
-func parseExpectViolated(r *reader) (expectation, error) {
-	property, err := r.choice("property", propertyNames()...)
+func parseExpectViolated(r *parser) (expectation, error) {
+	property, err := r.Choice("property", propertyNames()...)
 	return expectViolated{property: property}, err
 }
 

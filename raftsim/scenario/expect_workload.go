@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
@@ -23,10 +24,10 @@ func findWorkload[W any](sc *Scenario, matches func(*W) bool) *W {
 // expectIncrements is `expect increments KEY`.
 type expectIncrements string
 
-func parseExpectIncrements(r *reader) (expectation, error) {
-	key, err := r.text("the counter's key")
+func parseExpectIncrements(r *parser) (expectation, error) {
+	key, err := r.NonEmpty("the counter's key")
 	if err == nil && findWorkload(r.sc, func(w *workload.CASCounter) bool { return w.Key == key }) == nil {
-		err = fmt.Errorf("no client increments %s", quote(key))
+		err = fmt.Errorf("no client increments %s", syntax.Quote(key))
 	}
 	return expectIncrements(key), err
 }
@@ -54,14 +55,14 @@ type expectBank struct {
 	bank *workload.Bank
 }
 
-func parseExpectBank(r *reader) (expectation, error) {
-	prefix, err := r.text("the prefix of the accounts")
+func parseExpectBank(r *parser) (expectation, error) {
+	prefix, err := r.NonEmpty("the prefix of the accounts")
 	if err != nil {
 		return nil, err
 	}
 	bank := findWorkload(r.sc, func(w *workload.Bank) bool { return w.Prefix == prefix })
 	if bank == nil {
-		return nil, fmt.Errorf("no client has a bank %s", quote(prefix))
+		return nil, fmt.Errorf("no client has a bank %s", syntax.Quote(prefix))
 	}
 	return expectBank{bank: bank}, nil
 }
@@ -83,14 +84,14 @@ type expectStaleWrites struct {
 	countRange
 }
 
-func parseExpectStaleWrites(r *reader) (expectation, error) {
-	key, err := r.text("the lock's key")
+func parseExpectStaleWrites(r *parser) (expectation, error) {
+	key, err := r.NonEmpty("the lock's key")
 	if err != nil {
 		return nil, err
 	}
 	lock := findWorkload(r.sc, func(w *workload.Lock) bool { return w.Key == key })
 	if lock == nil {
-		return nil, fmt.Errorf("no client takes the lock %s", quote(key))
+		return nil, fmt.Errorf("no client takes the lock %s", syntax.Quote(key))
 	}
 	a, err := r.countRange()
 	return expectStaleWrites{lock: lock, countRange: a}, err

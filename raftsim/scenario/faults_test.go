@@ -27,10 +27,10 @@ func genFaults() *rapid.Generator[string] {
 			member := action.Target(rapid.IntRange(1, members).Draw(t, "member")).String()
 			act := pick("action", "crash leader", "crash "+member, "restart", "cut leader", "cut "+member, "heal",
 				"client you@"+member+" get n", "client you@"+member+" get n --consistency=s")
-			fmt.Fprintf(&text, "at %s %s\n", FormatTime(at), act)
+			fmt.Fprintf(&text, "at %s %s\n", at.String(), act)
 		}
-		end := FormatTime(at)
-		fmt.Fprintf(&text, "at %s settle 60s\nrun %s\nexpect increments n\nexpect settled\n", end, FormatTime(at+60*unit.Second))
+		end := at.String()
+		fmt.Fprintf(&text, "at %s settle 60s\nrun %s\nexpect increments n\nexpect settled\n", end, at+60*unit.Second)
 		return text.String()
 	})
 }

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/examples"
-	"github.com/castaway-kv/castaway/kv"
 )
 
 func FuzzParse(f *testing.F) {
@@ -45,27 +44,6 @@ func FuzzParseAction(f *testing.F) {
 		words := act.String()
 		again, err := ParseAction(words, int(members))
 		if err != nil || again.String() != words {
-			t.Fatalf("%q is printed as %q, which reads as %v, %v", text, words, again, err)
-		}
-	})
-}
-
-func FuzzCommand(f *testing.F) {
-	for _, text := range []string{
-		`put a 'b c' --lease=1f --prev-kv`, "get a b", `del --prefix a`, "lease grant 5 --id=-1f", "lease timetolive 1f --keys",
-		`txn --compare 'mod(--prefix "a b")>1' --then 'put a 1' --else 'get "" --prefix'`,
-		"txn --key=k --compare=value= --action=k,create,v --action=compaction,7", "watch a --from-key --rev=3", "compact 7",
-	} {
-		f.Add(text)
-	}
-	f.Fuzz(func(t *testing.T, text string) {
-		c, err := ReadCommand(text)
-		if err != nil || c.Request == nil {
-			return
-		}
-		words := kv.Command(c.Request)
-		again, err := ParseCommand(words)
-		if err != nil || kv.Command(again) != words {
 			t.Fatalf("%q is printed as %q, which reads as %v, %v", text, words, again, err)
 		}
 	})

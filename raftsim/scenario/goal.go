@@ -99,10 +99,10 @@ type goalStatement struct {
 	steps []goalStep
 }
 
-func parseGoal(r *reader) (statement, error) {
-	text, err := r.text("a description in quotes")
+func parseGoal(r *parser) (statement, error) {
+	text, err := r.NonEmpty("a description in quotes")
 	s := goalStatement{text: text}
-	for more := err == nil; more; more = r.take("then") {
+	for more := err == nil; more; more = r.Accept("then") {
 		x, err := parseGoalStep(r)
 		if err != nil {
 			return s, err
@@ -115,22 +115,22 @@ func parseGoal(r *reader) (statement, error) {
 }
 
 // parseGoalStep reads `EVENT … [times N]` or `is CONDITION and CONDITION … [for TIME]`.
-func parseGoalStep(r *reader) (s goalStep, err error) {
-	if !r.take("is") {
+func parseGoalStep(r *parser) (s goalStep, err error) {
+	if !r.Accept("is") {
 		if s.event, err = parsePattern(r); err == nil {
 			s.times, err = parseTimes(r)
 		}
 		return s, err
 	}
-	for more := true; more; more = r.take("and") {
+	for more := true; more; more = r.Accept("and") {
 		c, err := parseCondition(r)
 		if err != nil {
 			return s, fmt.Errorf("is: %w", err)
 		}
 		s.state = append(s.state, c)
 	}
-	if r.take("for") {
-		s.minDuration, err = value(r, "a duration such as 500ms", parseSpan)
+	if r.Accept("for") {
+		s.minDuration, err = parseWord(r, "a duration such as 500ms", unit.ParsePositiveTime)
 	}
 	return s, err
 }
@@ -181,8 +181,8 @@ func (s goalStatement) apply(sc *Scenario) error {
 // hintStatement is `hint TEXT`. It belongs to the goal before it.
 type hintStatement string
 
-func parseHint(r *reader) (statement, error) {
-	text, err := r.text("a sentence in quotes")
+func parseHint(r *parser) (statement, error) {
+	text, err := r.NonEmpty("a sentence in quotes")
 	return hintStatement(text), err
 }
 
@@ -203,4 +203,118 @@ func (s *Scenario) lastGoal() *Goal {
 		return nil
 	}
 	return &s.goals[len(s.goals)-1]
+}
+
+// GoalResult is a goal, and when it was reached.
+type GoalResult struct {
+	Text    string
+	Reached bool
+	At      unit.Time
+}
+
+// goalState is the progress towards a goal, with the time of its last change.
+type goalState struct {
+	goalProgress
+	at unit.Time
+}
+
+// TrackGoals makes a world of this scenario keep track of the goals.
+func (s *Scenario) TrackGoals(w *raftsim.World) {
+	if len(s.goals) > 0 {
+		w.Derive(s.updateGoals)
+	}
+}
+
+// updateGoals returns the []goalState after a step of a world. It never modifies the previous slice, which clones of the
+// world share.
+func (s *Scenario) updateGoals(w *raftsim.World, before any) any {
+	old, _ := before.([]goalState)
+	if old == nil {
+		old = make([]goalState, len(s.goals))
+		before = old
+	}
+	var changed []goalState
+	for i := range s.goals {
+		p := s.goals[i].advance(old[i].goalProgress, w)
+		if p == old[i].goalProgress {
+			continue
+		}
+		if changed == nil {
+			changed = slices.Clone(old)
+		}
+		changed[i] = goalState{p, w.Now()}
+	}
+	if changed == nil {
+		return before
+	}
+	return changed
+}
+
+// GoalsAt reports which goals w has reached. w must have been passed to TrackGoals, or be a clone of such a world.
+func (s *Scenario) GoalsAt(w *raftsim.World) []GoalResult {
+	states, _ := w.Derived().([]goalState)
+	var list []GoalResult
+	for i := range s.goals {
+		g := GoalResult{Text: s.goals[i].Text}
+		if states != nil && s.goals[i].isReached(states[i].goalProgress) {
+			g.Reached, g.At = true, states[i].at
+		}
+		list = append(list, g)
+	}
+	return list
+}
+
+// Offer is a suggested action that leads to a goal. A lesson shows it as a button labeled Text.
+type Offer struct {
+	Text string
+	// Action is the suggested action, and ActionText its source text for Scenario.WithAction.
+	Action     action.Action
+	ActionText string
+}
+
+// maxOffers is the maximum number of offers of a goal.
+const maxOffers = 20
+
+// offerStatement is `offer TEXT ACTION`. It belongs to the goal before it.
+type offerStatement struct {
+	text string
+	parsedAction
+}
+
+func parseOffer(r *parser) (statement, error) {
+	text, err := r.NonEmpty("a button label in quotes")
+	if err != nil {
+		return nil, err
+	}
+	name, err := r.Choice("action", actionNames...)
+	if err != nil {
+		return nil, err
+	}
+	d, err := parseActionArgs(r, name)
+	if err != nil {
+		err = fmt.Errorf("%s: %w", name, err)
+	}
+	return offerStatement{text, d}, err
+}
+
+func (s offerStatement) format() string {
+	return "offer " + kv.Quote(s.text) + " " + s.parsedAction.format()
+}
+
+func (s offerStatement) apply(sc *Scenario) error {
+	g := sc.lastGoal()
+	switch {
+	case g == nil:
+		return errors.New("there is no goal before it: expected a goal, and then its offers")
+	case len(g.Offers) == maxOffers:
+		return fmt.Errorf("too many offers: expected at most %d for a goal", maxOffers)
+	}
+	// The action must be valid after those of the schedule, which may add the member that it names.
+	c := sc.config
+	c.Schedule = append(c.Schedule[:len(c.Schedule):len(c.Schedule)], action.Scheduled{At: sc.length, Action: s.action})
+	if invalid := (*raftsim.ScheduleError)(nil); errors.As(c.Validate(), &invalid) && invalid.Index == len(sc.config.Schedule) {
+		return invalid.Err
+	}
+	g.Offers = append(g.Offers, Offer{s.text, s.action, s.parsedAction.format()})
+	return nil
 }

@@ -6,13 +6,14 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
 // memberByName parses a member name such as S3, without checking that the member exists.
 func memberByName(text string) (action.Target, bool) {
 	digits, ok := strings.CutPrefix(text, "S")
-	if !ok || !isDigits(digits) || digits[0] == '0' || len(digits) > 2 {
+	if !ok || !syntax.IsDigits(digits) || digits[0] == '0' || len(digits) > 2 {
 		return 0, false
 	}
 	n, _ := strconv.Atoi(digits)
@@ -23,19 +24,19 @@ func memberByName(text string) (action.Target, bool) {
 func parseMemberID(text string) (action.Target, error) {
 	t, ok := memberByName(text)
 	if !ok {
-		return 0, fmt.Errorf("expected a member from S1 to S%d, found %s", action.MaxIDs, quote(text))
+		return 0, fmt.Errorf("expected a member from S1 to S%d, found %s", action.MaxIDs, syntax.Quote(text))
 	}
 	return t, nil
 }
 
 // member reads S1, S2, … or leader.
-func (r *reader) member() (action.Target, error) { return value(r, "a member", r.sc.parseMember) }
+func (r *parser) member() (action.Target, error) { return parseWord(r, "a member", r.sc.parseMember) }
 
 // members reads one or more members, up to the end or to one of the words in ends.
-func (r *reader) members(ends ...string) ([]action.Target, error) {
+func (r *parser) members(ends ...string) ([]action.Target, error) {
 	var list []action.Target
-	for len(list) == 0 || !r.empty() && !slices.Contains(ends, r.peek()) {
-		t, err := value(r, "a member", func(text string) (action.Target, error) { return r.sc.parseMemberOrSuggest(text, ends) })
+	for len(list) == 0 || !r.Done() && !slices.Contains(ends, r.Peek()) {
+		t, err := parseWord(r, "a member", func(text string) (action.Target, error) { return r.sc.parseMemberOrSuggest(text, ends) })
 		if err == nil && slices.Contains(list, t) {
 			err = fmt.Errorf("%v is named twice", t)
 		}
@@ -48,11 +49,11 @@ func (r *reader) members(ends ...string) ([]action.Target, error) {
 }
 
 // numberedMember reads S1, S2, ….
-func (r *reader) numberedMember() (action.Target, error) {
-	return value(r, "a member", func(text string) (action.Target, error) {
+func (r *parser) numberedMember() (action.Target, error) {
+	return parseWord(r, "a member", func(text string) (action.Target, error) {
 		t, err := r.sc.parseMember(text)
 		if err == nil && t == action.Leader {
-			err = fmt.Errorf("expected a member's name such as S1, found %s", quote(text))
+			err = fmt.Errorf("expected a member's name such as S1, found %s", syntax.Quote(text))
 		}
 		return t, err
 	})
@@ -69,10 +70,10 @@ func (s *Scenario) parseMember(text string) (action.Target, error) {
 	}
 	names := append(s.memberNames(), action.Leader.String())
 	digits, named := strings.CutPrefix(text, "S")
-	if named && isDigits(digits) && digits[0] != '0' {
-		return 0, fmt.Errorf("member %s does not exist: expected %s", quote(text), oneOf(names))
+	if named && syntax.IsDigits(digits) && digits[0] != '0' {
+		return 0, fmt.Errorf("member %s does not exist: expected %s", syntax.Quote(text), syntax.OneOf(names))
 	}
-	return 0, unknown("member", text, names)
+	return 0, syntax.UnknownWord("member", text, names)
 }
 
 // memberNames returns the members that can exist at any time of the run.
@@ -89,15 +90,15 @@ func (s *Scenario) memberNames() []string {
 
 // groups reads members, optionally followed by | or > and more members. It stops before a
 // word in ends.
-func (r *reader) groups(ends ...string) (a, b []action.Target, oneWay bool, err error) {
+func (r *parser) groups(ends ...string) (a, b []action.Target, oneWay bool, err error) {
 	group, sides := &a, 1
-	for !r.empty() && (r.remaining[0].literal || !slices.Contains(ends, r.peek())) {
-		if r.peek() == "|" || r.peek() == ">" {
-			sign, _ := r.next("")
+	for !r.Done() && (r.Remaining()[0].Literal || !slices.Contains(ends, r.Peek())) {
+		if r.Peek() == "|" || r.Peek() == ">" {
+			sign, _ := r.Next("")
 			group, sides, oneWay = &b, sides+1, sign == ">"
 			continue
 		}
-		member, err := value(r, "a member", func(text string) (action.Target, error) { return r.sc.parseMemberOrSuggest(text, ends) })
+		member, err := parseWord(r, "a member", func(text string) (action.Target, error) { return r.sc.parseMemberOrSuggest(text, ends) })
 		if err != nil {
 			return nil, nil, false, err
 		}
@@ -119,8 +120,8 @@ func (s *Scenario) parseMemberOrSuggest(text string, others []string) (action.Ta
 	if err == nil {
 		return member, nil
 	}
-	if near := nearest(text, others); near != "" && nearest(text, s.memberNames()) == "" {
-		return 0, fmt.Errorf("unknown word %s: did you mean %q?", quote(text), near)
+	if near := syntax.Nearest(text, others); near != "" && syntax.Nearest(text, s.memberNames()) == "" {
+		return 0, fmt.Errorf("unknown word %s: did you mean %q?", syntax.Quote(text), near)
 	}
 	return member, err
 }

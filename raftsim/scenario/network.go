@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -11,7 +12,10 @@ import (
 
 // linkSettings are the settings of `network` and of the action `link`.
 var linkSettings = []setting[action.Link]{
-	{"latency", parseLatency},
+	{
+		"latency", parseLatency,
+		fieldDiff(action.Latency.String, func(l *action.Link) *action.Latency { return &l.Latency }),
+	},
 	probabilitySetting("drop", func(l *action.Link) *unit.PerMillion { return &l.Drop }),
 	probabilitySetting("duplicate", func(l *action.Link) *unit.PerMillion { return &l.Duplicate }),
 	probabilitySetting("reorder", func(l *action.Link) *unit.PerMillion { return &l.Reorder }),
@@ -22,27 +26,19 @@ var linkSettings = []setting[action.Link]{
 // latencyShapes lists the latency distributions. The first one is the default.
 var latencyShapes = []random.Shape{random.Uniform, random.Normal, random.HeavyTail}
 
-func shapeNames() []string {
-	var names []string
-	for _, s := range latencyShapes {
-		names = append(names, s.String())
-	}
-	return names
-}
-
 // parseLatency reads a range of times, and optionally a shape.
-func parseLatency(r *reader) (string, func(*action.Link), error) {
-	spread, err := value(r, "a time such as 5ms, or 1ms..5ms", parseRange)
+func parseLatency(r *parser) (string, func(*action.Link), error) {
+	spread, err := parseWord(r, "a time such as 5ms, or 1ms..5ms", unit.ParseRange)
 	if err != nil {
 		return "", nil, err
 	}
 	latency := action.Latency{Range: spread}
-	if names := shapeNames(); slices.Contains(names, r.peek()) {
-		name, _ := r.next("")
+	if names := syntax.Names(latencyShapes); slices.Contains(names, r.Peek()) {
+		name, _ := r.Next("")
 		latency.Shape = latencyShapes[slices.Index(names, name)]
-	} else if near := nearest(r.peek(), names); near != "" {
-		name, _ := r.next("")
-		return "", nil, unknown("shape", name, names)
+	} else if near := syntax.Nearest(r.Peek(), names); near != "" {
+		name, _ := r.Next("")
+		return "", nil, syntax.UnknownWord("shape", name, names)
 	}
 	if spread.Min < action.MinLatency {
 		return "", nil, fmt.Errorf("expected a latency of at least %v", action.MinLatency)
@@ -54,7 +50,7 @@ func parseBandwidth(text string) (int64, error) {
 	if text == action.Unlimited {
 		return 0, nil
 	}
-	n, err := parseSize(text)
+	n, err := unit.ParseSize(text)
 	if err == nil && n == 0 {
 		err = fmt.Errorf("expected more than 0, or %s", action.Unlimited)
 	}
@@ -71,9 +67,9 @@ func formatBandwidth(n int64) string {
 // networkStatement is `network SETTINGS`.
 type networkStatement []parsedSetting[action.Link]
 
-func parseNetwork(r *reader) (statement, error) {
-	if r.empty() {
-		return nil, fmt.Errorf("the line ends too early: expected %s", oneOf(settingNames(linkSettings)))
+func parseNetwork(r *parser) (statement, error) {
+	if r.Done() {
+		return nil, fmt.Errorf("the line ends too early: expected %s", syntax.OneOf(settingNames(linkSettings)))
 	}
 	list, err := parseSettings(r, "setting", linkSettings)
 	return networkStatement(list), err

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
@@ -20,6 +20,44 @@ const (
 
 // versionLine is the first line of every scenario.
 const versionLine = "castaway 1"
+
+// Error is an error in a scenario's text. Its fields Line and Column count from 1, and Text is the message.
+type Error = syntax.Error
+
+// parser reads the words of one statement, and resolves member and client names.
+type parser struct {
+	syntax.Reader
+	// sc is the scenario, as far as it has been parsed.
+	sc *Scenario
+	// depth is the number of enclosing `when` actions.
+	depth int
+}
+
+func newParser(sc *Scenario, words []syntax.Word, end int) *parser {
+	r := &parser{Reader: syntax.NewReader(words, end), sc: sc}
+	r.Aliases = aliases
+	return r
+}
+
+// parseWord reads one word and parses it.
+func parseWord[T any](r *parser, expected string, parse func(string) (T, error)) (T, error) {
+	text, err := r.Next(expected)
+	if err != nil {
+		var none T
+		return none, err
+	}
+	return parse(text)
+}
+
+// keywordParser pairs a keyword with the parser of the words that follow it.
+type keywordParser[T any] struct {
+	keyword string
+	parse   func(*parser) (T, error)
+}
+
+func keywordsOf[T any](table []keywordParser[T]) []string {
+	return namesOf(table, func(k keywordParser[T]) string { return k.keyword })
+}
 
 // statement is a parsed line of a scenario.
 type statement interface {
@@ -34,7 +72,7 @@ type statement interface {
 type statementKind struct {
 	keyword string
 	// parse reads the statement. It can use what statements of earlier phases have set.
-	parse func(*reader) (statement, error)
+	parse func(*parser) (statement, error)
 	// repeatable is set if the statement can appear more than once.
 	repeatable bool
 	// phase orders the statements, because a statement can refer to a later line.
@@ -86,7 +124,7 @@ type line struct {
 	// kind and statement are nil for a blank or comment line. args are the words after the keyword.
 	kind      *statementKind
 	statement statement
-	args      []word
+	args      []syntax.Word
 	comment   string
 }
 
@@ -128,20 +166,18 @@ func Parse(text string) (*Scenario, error) {
 
 // errorInLine returns err as an *Error in the line with index i. at is the byte offset to use if err carries none.
 func (s *Scenario) errorInLine(i, at int, err error) error {
-	if pos := (*offsetError)(nil); errors.As(err, &pos) {
-		at = pos.at
-	}
-	return &Error{Line: i + 1, Column: columnOf(s.lines[i].text, at), Text: err.Error()}
+	at = syntax.OffsetOf(err, at)
+	return &Error{Line: i + 1, Column: syntax.Column(s.lines[i].text, at), Text: err.Error()}
 }
 
 // splitLine splits a line into words and looks up its keyword.
 func splitLine(text string, first bool) (line, error) {
 	l := line{text: text}
 	text = strings.TrimSuffix(strings.TrimSuffix(text, "\n"), "\r")
-	if err := checkText(text); err != nil {
+	if err := syntax.CheckText(text); err != nil {
 		return l, err
 	}
-	words, comment, err := split(text)
+	words, comment, err := syntax.Split(text)
 	if err != nil {
 		return l, err
 	}
@@ -153,24 +189,24 @@ func splitLine(text string, first bool) (line, error) {
 		return l, nil
 	}
 	l.args = words[1:]
-	if l.kind, err = findStatementKind(words[0].text); err != nil {
-		return l, &offsetError{words[0].at, err}
+	if l.kind, err = findStatementKind(words[0].Text); err != nil {
+		return l, syntax.ErrorAt(words[0].Offset, err)
 	}
 	return l, nil
 }
 
-func checkVersion(words []word) error {
-	found := strings.Join(texts(words), " ")
+func checkVersion(words []syntax.Word) error {
+	found := strings.Join(syntax.Texts(words), " ")
 	if found == versionLine {
 		return nil
 	}
-	if len(words) > 1 && words[0].text == "castaway" {
-		return &offsetError{words[1].at, fmt.Errorf("version %s of the language is unknown: expected %q", quote(words[1].text), versionLine)}
+	if len(words) > 1 && words[0].Text == "castaway" {
+		return syntax.ErrorAt(words[1].Offset, fmt.Errorf("version %s of the language is unknown: expected %q", syntax.Quote(words[1].Text), versionLine))
 	}
 	if found == "" {
 		return fmt.Errorf("the first line must be %q, found an empty line or a comment", versionLine)
 	}
-	return fmt.Errorf("the first line must be %q, found %s", versionLine, quote(found))
+	return fmt.Errorf("the first line must be %q, found %s", versionLine, syntax.Quote(found))
 }
 
 // findStatementKind returns the kind of statement that begins with a keyword.
@@ -180,15 +216,14 @@ func findStatementKind(found string) (*statementKind, error) {
 			return &statementKinds[i], nil
 		}
 	}
-	return nil, unknown("word", found, statementKeywords())
+	if i := slices.Index(statementKeywords(), aliases[found]); i >= 0 {
+		return &statementKinds[i], nil
+	}
+	return nil, syntax.UnknownWord("word", found, statementKeywords())
 }
 
 func statementKeywords() []string {
-	var words []string
-	for i := range statementKinds {
-		words = append(words, statementKinds[i].keyword)
-	}
-	return words
+	return namesOf(statementKinds, func(x statementKind) string { return x.keyword })
 }
 
 // build creates the scenario from its lines, phase by phase.
@@ -225,7 +260,7 @@ func (s *Scenario) locateConfigError(err error) error {
 			continue
 		}
 		if actions == invalid.Index {
-			return s.errorInLine(i, l.args[1].at, fmt.Errorf("at: %w", invalid.Err))
+			return s.errorInLine(i, l.args[1].Offset, fmt.Errorf("at: %w", invalid.Err))
 		}
 		actions++
 	}
@@ -235,21 +270,18 @@ func (s *Scenario) locateConfigError(err error) error {
 // parseStatement parses and applies the statement of a line.
 func (s *Scenario) parseStatement(i int) error {
 	l := &s.lines[i]
-	r := newReader(l.args, s)
-	if r.empty() {
-		r.at = len(strings.TrimRight(strings.TrimSuffix(l.text, l.comment), "\r\n\t "))
-		r.end = r.at
-	}
+	end := len(strings.TrimRight(strings.TrimSuffix(l.text, l.comment), "\r\n\t "))
+	r := newParser(s, l.args, end)
 	st, err := l.kind.parse(r)
 	if err == nil {
-		err = r.atEnd()
+		err = r.ExpectEnd()
 	}
 	if err == nil {
 		l.statement = st
 		err = st.apply(s)
 	}
 	if err != nil {
-		return s.errorInLine(i, r.at, fmt.Errorf("%s: %w", l.kind.keyword, err))
+		return s.errorInLine(i, r.Offset(), fmt.Errorf("%s: %w", l.kind.keyword, err))
 	}
 	return nil
 }
@@ -278,7 +310,7 @@ func (s *Scenario) endPhase(phase int) {
 func (s *Scenario) findJoining() {
 	for i := range s.lines {
 		l := &s.lines[i]
-		words := texts(l.args)
+		words := syntax.Texts(l.args)
 		from := slices.Index(words, "members")
 		if l.kind == nil || l.kind.keyword != "at" || from < 0 {
 			continue
@@ -305,7 +337,7 @@ func (s *Scenario) checkStatementCounts() error {
 			continue
 		}
 		if before := seen[l.kind.keyword]; before > 0 {
-			return s.errorInLine(i, 0, fmt.Errorf("%s", l.kind.keyword+" is already in line "+strconv.Itoa(before)))
+			return s.errorInLine(i, 0, fmt.Errorf("%s is already in line %d", l.kind.keyword, before))
 		}
 		seen[l.kind.keyword] = i + 1
 	}

@@ -7,8 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"pgregory.net/rapid"
-
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -225,8 +224,8 @@ func TestParseErrors(t *testing.T) {
 		{"in two parts", head + "at 1s cut S1 | S2 | S1\nrun 3s\n", `line 2, column 21: at: cut: S1 is in two parts`},
 		{"crashed twice", head + "at 1s crash S1 S1\nrun 3s\n", `line 2, column 16: at: crash: S1 is named twice`},
 		{"promoted from nothing", head + "at 1s members promote S7\nrun 3s\n", `line 2, column 23: at: members: promote: member "S7" does not exist: expected S1, S2, S3 or leader`},
-		{"when never", head + "at 1s when it-rains crash S1\nrun 3s\n", `line 2, column 12: at: when: unknown event "it-rains": expected ` + oneOf(trace.EventNames())},
-		{"when and nothing", head + "at 1s when becomes-leader at S1\nrun 3s\n", `line 2, column 32: at: when: the line ends too early: expected ` + oneOf(actionNames)},
+		{"when never", head + "at 1s when it-rains crash S1\nrun 3s\n", `line 2, column 12: at: when: unknown event "it-rains": expected ` + syntax.OneOf(trace.EventNames())},
+		{"when and nothing", head + "at 1s when becomes-leader at S1\nrun 3s\n", `line 2, column 32: at: when: the line ends too early: expected ` + syntax.OneOf(actionNames)},
 		{"when at last", head + "at 1s" + strings.Repeat(" when settled", 11) + " crash S1\nrun 3s\n", `line 2, column 137: at: ` + strings.Repeat("when: ", 11) + `an action can wait for at most 10 events`},
 		{"cut nobody", head + "at 1s cut\nrun 3s\n", `line 2, column 10: at: cut: the line ends too early: expected the members to isolate`},
 		{"no action", head + "at 1s\nrun 3s\n", `line 2, column 6: at: the line ends too early: expected crash, kill, restart, force-new-cluster, snapshot, pause, resume, clock, timeout, transfer, settle, calm, cut, heal, bridge, ring, flap, link, drop, double, delay, deliver, disconnect, disk, members, client, when, say, mark or ask`},
@@ -351,49 +350,4 @@ func TestReadIsBounded(t *testing.T) {
 	}
 }
 
-func TestTimes(t *testing.T) {
-	tests := []struct {
-		text string
-		want unit.Time
-		back string
-	}{
-		{"0s", 0, "0s"},
-		{"0.0ns", 0, "0s"},
-		{"1ns", 1, "1ns"},
-		{"1us", 1000, "1us"},
-		{"1µs", 1000, "1us"},
-		{"1500ns", 1500, "1.5us"},
-		{"1.50ms", 1_500_000, "1.5ms"},
-		{"0.000000001s", 1, "1ns"},
-		{"1.000000001s", 1_000_000_001, "1.000000001s"},
-		{"1m", 60_000_000_000, "60s"},
-		{"0.5m", 30_000_000_000, "30s"},
-		{"0.0000000005m", 30, "30ns"},
-		{"0.00000000005m", 3, "3ns"},
-		{"60m", MaxRun, "3600s"},
-	}
-	for _, test := range tests {
-		got, err := parseTime(test.text)
-		if err != nil || got != test.want || FormatTime(got) != test.back {
-			t.Errorf("%s is %d ns, %v, printed as %s; want %d, %s", test.text, got, err, FormatTime(got), test.want, test.back)
-		}
-	}
-	for _, text := range []string{"", "s", "1", "1h", "1.s", "1,5s", "+1s", "1e3s", "0.00000000051m", "0.0000000000001m", "1msx"} {
-		if got, err := parseTime(text); err == nil {
-			t.Errorf("%q is %d ns; want an error", text, got)
-		}
-	}
-}
-
-func TestTimesAreExact(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		want := unit.Time(rapid.Int64Range(0, int64(MaxRun)).Draw(t, "time"))
-		if got, err := parseTime(FormatTime(want)); err != nil || got != want {
-			t.Fatalf("%d ns is printed as %s and read as %d, %v", want, FormatTime(want), got, err)
-		}
-		probability := unit.PerMillion(rapid.Uint32Range(0, uint32(unit.Always)).Draw(t, "chance"))
-		if got, err := parseChance(probability.String()); err != nil || got != probability {
-			t.Fatalf("%d is printed as %s and read as %d, %v", probability, probability.String(), got, err)
-		}
-	})
-}
+func get(key, end string) kv.RangeRequest { return kv.RangeRequest{Span: kv.Span{Key: key, End: end}} }

@@ -2,9 +2,13 @@ package scenario
 
 import (
 	"slices"
+	"strconv"
+	"strings"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/scenario/etcdctl"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
@@ -17,26 +21,26 @@ const (
 )
 
 // requestKinds are the commands that can follow `of`.
-var requestKinds = slices.DeleteFunc(slices.Clone(commands), func(c string) bool { return c == "compact" || c == "watch" })
+var requestKinds = slices.DeleteFunc(etcdctl.Commands(), func(c string) bool { return c == "compact" || c == "watch" })
 
 // parsePattern reads the name of an event, followed by `at MEMBER`, `by CLIENT`, `of MESSAGE` or
 // `of COMMAND`, and `on KEY` in any order.
-func parsePattern(r *reader) (p action.Pattern, err error) {
-	if p.Event, err = r.choice("event", trace.EventNames()...); err != nil {
+func parsePattern(r *parser) (p action.Pattern, err error) {
+	if p.Event, err = r.Choice("event", trace.EventNames()...); err != nil {
 		return p, err
 	}
 	for {
 		switch {
-		case p.Member == 0 && r.take(atMember):
+		case p.Member == 0 && r.Accept(atMember):
 			var t action.Target
 			t, err = r.numberedMember()
 			p.Member = raft.ID(t)
-		case p.Client == "" && r.take(byClient):
-			p.Client, err = value(r, "a client's name", r.sc.parseClientName)
-		case p.Of == "" && r.take(ofKind):
-			p.Of, err = r.choice("message or command", slices.Concat(kindNames(raft.MessageKinds()), requestKinds)...)
-		case p.On == "" && r.take(onKey):
-			p.On, err = r.text("a key")
+		case p.Client == "" && r.Accept(byClient):
+			p.Client, err = parseWord(r, "a client's name", r.sc.parseClientName)
+		case p.Of == "" && r.Accept(ofKind):
+			p.Of, err = r.Choice("message or command", slices.Concat(syntax.Names(raft.MessageKinds()), requestKinds)...)
+		case p.On == "" && r.Accept(onKey):
+			p.On, err = r.NonEmpty("a key")
 		default:
 			return p, nil
 		}
@@ -47,10 +51,53 @@ func parsePattern(r *reader) (p action.Pattern, err error) {
 }
 
 // parseTimes reads `times N`, or returns 1.
-func parseTimes(r *reader) (int, error) {
-	if !r.take("times") {
+func parseTimes(r *parser) (int, error) {
+	if !r.Accept("times") {
 		return 1, nil
 	}
-	n, err := value(r, "a count", func(text string) (int64, error) { return parseNumber(text, 1, maxNumber) })
+	n, err := r.Int("a count", 1, maxNumber)
 	return int(n), err
+}
+
+// countRange is an inclusive range of counts.
+type countRange struct{ min, max int }
+
+// parseCountRange reads 3, 1..3, or 2.. without an upper limit.
+func parseCountRange(text string) (countRange, error) {
+	low, high, isRange := strings.Cut(text, "..")
+	from, err := syntax.ParseInt(low, 0, maxNumber)
+	if err != nil {
+		return countRange{}, err
+	}
+	a := countRange{int(from), int(from)}
+	if !isRange {
+		return a, nil
+	}
+	a.max = maxNumber
+	if high != "" {
+		to, err := syntax.ParseInt(high, from, maxNumber)
+		if err != nil {
+			return countRange{}, err
+		}
+		a.max = int(to)
+	}
+	return a, nil
+}
+
+func (a countRange) String() string {
+	switch a.max {
+	case a.min:
+		return strconv.Itoa(a.min)
+	case maxNumber:
+		return strconv.Itoa(a.min) + ".."
+	default:
+		return strconv.Itoa(a.min) + ".." + strconv.Itoa(a.max)
+	}
+}
+
+func (a countRange) contains(n int) bool { return a.min <= n && n <= a.max }
+
+// countRange reads a count or a range of counts, such as `2`, `1..3` or `2..`.
+func (r *parser) countRange() (countRange, error) {
+	return parseWord(r, "how many, such as 2, 1..3 or 2..", parseCountRange)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
@@ -32,7 +33,7 @@ func genScenario() *rapid.Generator[string] {
 		at := unit.Time(0)
 		for i := range rapid.IntRange(0, 5).Draw(t, "actions") {
 			at += unit.Time(rapid.Int64Range(0, int64(2*unit.Second)).Draw(t, "later"))
-			w.put("at " + FormatTime(at) + " " + rapid.OneOf(genActionText(), genLessonStatement(i)).Draw(t, "action"))
+			w.put("at " + at.String() + " " + rapid.OneOf(genActionText(), genLessonStatement(i)).Draw(t, "action"))
 		}
 		w.put("at 10s members add S6 add-learner S7")
 		w.put("run 10s")
@@ -122,7 +123,7 @@ func everyAction(t *rapid.T) []action.Action {
 		action.Resume{Member: orAll},
 		action.Timeout{Member: m},
 		action.Transfer{To: m},
-		action.ClockRate{Member: m, Rate: rapid.Int64Range(-action.MaxDrift, action.MaxDrift).Draw(t, "rate")},
+		action.ClockRate{Member: m, Rate: rapid.Int64Range(-unit.MaxDrift, unit.MaxDrift).Draw(t, "rate")},
 		action.ClockJump{Member: m, By: span},
 		action.ClockJump{Member: m, By: -span},
 		action.SetWallClock{Member: m, By: span},
@@ -139,7 +140,7 @@ func everyAction(t *rapid.T) []action.Action {
 		genEdit(t, span),
 		action.SlowDisk{Member: m, Factor: 1 + fromEnd + 1},
 		action.FillDisk{Member: m, Bytes: fromEnd},
-		action.FillDisk{Member: m, Bytes: int64(span) % maxSize},
+		action.FillDisk{Member: m, Bytes: int64(span) % unit.MaxSize},
 		action.FailSync{Member: m},
 		action.LoseSync{Member: m},
 		action.FlipBit{Member: m, Part: part, FromEnd: fromEnd},
@@ -150,7 +151,7 @@ func everyAction(t *rapid.T) []action.Action {
 		action.PauseClient{Client: client, For: span},
 		action.Reconfigure{AddVoter: []action.Target{action.MaxIDs}, Remove: []action.Target{1}, NotStarted: true},
 		action.Reconfigure{Promote: []action.Target{1}, Remove: []action.Target{action.Leader, 2}},
-		action.Invoke{Client: client, Member: m, Request: genRequest().Draw(t, "request")},
+		action.Invoke{Client: client, Member: m, Request: simtestutil.RequestGenerator().Draw(t, "request")},
 		action.Invoke{Client: client, Member: m, Request: kv.TxnRequest{}, Then: kv.CompactRequest{Revision: kv.Revision(fromEnd + 1)}},
 		action.Invoke{Client: client, Member: m, Request: kv.AlarmRequest{}},
 		action.Invoke{Client: client, Member: m, Request: kv.AlarmRequest{}, Then: kv.AlarmRequest{Action: kv.DisarmAlarm}},
@@ -188,7 +189,7 @@ func genLink(t *rapid.T) *action.Link {
 			Range: unit.Range{Min: minLatency, Max: minLatency + unit.Time(rapid.Int64Range(0, 99).Draw(t, "more"))},
 		},
 		Drop: probability("drop"), Duplicate: probability("duplicate"), Reorder: probability("reorder"),
-		Bandwidth: rapid.Int64Range(0, maxSize).Draw(t, "bandwidth"),
+		Bandwidth: rapid.Int64Range(0, unit.MaxSize).Draw(t, "bandwidth"),
 	}
 }
 
@@ -365,7 +366,7 @@ func TestWithActionErrors(t *testing.T) {
 		{0, "client yu get a", `client: unknown client "yu": did you mean "you"?`},
 		{0, "heal\nrun 1s", `control character '\n': write it as an escape in double quotes`},
 		{-1, "heal", "-1ns lies outside of every run"},
-		{MaxRun + 1, "heal", "3600.000000001s lies outside of every run"},
+		{unit.MaxDuration + 1, "heal", "3600.000000001s lies outside of every run"},
 	}
 	for _, test := range tests {
 		_, err := s.WithAction(test.at, test.text)

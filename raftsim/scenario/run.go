@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/crosscheck"
+	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/check"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -201,4 +202,27 @@ func (r *Result) OK() bool {
 func (r *Result) Hash() string {
 	digits := strconv.FormatUint(r.World.Hash(), 16)
 	return "0000000000000000"[len(digits):] + digits
+}
+
+// eventCounter counts elections and expected events during a run.
+type eventCounter struct {
+	sc     *Scenario
+	result *Result
+}
+
+func (w *eventCounter) observe(e *trace.Event, observe func(*trace.Event)) {
+	switch {
+	case e.Kind == trace.RoleChanged && e.Role == raft.Leader:
+		w.result.Elections++
+	case e.Kind == trace.Settled:
+		w.result.SettledAt = e.Time
+	}
+	for i := range w.sc.countPatterns {
+		if e.Matches(&w.sc.countPatterns[i]) {
+			w.result.counts[i]++
+		}
+	}
+	if observe != nil {
+		observe(e)
+	}
 }

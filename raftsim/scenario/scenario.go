@@ -120,9 +120,5 @@ func (s *Scenario) hasClient(name string) bool {
 }
 
 func (s *Scenario) clientNames() []string {
-	var names []string
-	for _, c := range s.config.Clients {
-		names = append(names, c.Name)
-	}
-	return names
+	return namesOf(s.config.Clients, func(x raftsim.Client) string { return x.Name })
 }

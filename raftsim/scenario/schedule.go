@@ -3,6 +3,7 @@ package scenario
 import (
 	"fmt"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -20,8 +21,8 @@ func (m statementTime) when() unit.Time { return unit.Time(m) }
 
 func (m statementTime) prefix() string { return "at " + m.when().String() + " " }
 
-// enter checks that the time is within the run and not before that of an earlier line, and records it.
-func (m statementTime) enter(sc *Scenario) error {
+// advanceSchedule checks that the time is within the run and not before that of an earlier line, and records it.
+func (m statementTime) advanceSchedule(sc *Scenario) error {
 	at := m.when()
 	if at < sc.lastTime {
 		return fmt.Errorf("%v is earlier than %v in a line before: put the lines in order of time", at, sc.lastTime)
@@ -39,18 +40,18 @@ type atStatement struct {
 	parsedAction
 }
 
-func parseAt(r *reader) (statement, error) {
-	at, err := value(r, "a time", parseTime)
+func parseAt(r *parser) (statement, error) {
+	at, err := parseWord(r, "a time", unit.ParseTime)
 	if err != nil {
 		return nil, err
 	}
-	pos := r.at
-	name, err := r.choice("action", timedKeywords...)
+	pos := r.Offset()
+	name, err := r.Choice("action", timedKeywords...)
 	if err != nil {
 		return nil, err
 	}
 	var st timedStatement
-	if parse := teachingOf(name); parse != nil {
+	if parse := findLessonParser(name); parse != nil {
 		st, err = parse(r, statementTime(at))
 	} else {
 		var d parsedAction
@@ -60,8 +61,8 @@ func parseAt(r *reader) (statement, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	if err := st.(interface{ enter(*Scenario) error }).enter(r.sc); err != nil {
-		return nil, &offsetError{pos, err}
+	if err := st.(interface{ advanceSchedule(*Scenario) error }).advanceSchedule(r.sc); err != nil {
+		return nil, syntax.ErrorAt(pos, err)
 	}
 	return st, nil
 }
@@ -76,8 +77,8 @@ func (s *atStatement) apply(sc *Scenario) error {
 // runStatement is `run TIME`.
 type runStatement unit.Time
 
-func parseRun(r *reader) (statement, error) {
-	length, err := value(r, "how long to run, such as 20s", parseSpan)
+func parseRun(r *parser) (statement, error) {
+	length, err := parseWord(r, "how long to run, such as 20s", unit.ParsePositiveTime)
 	return runStatement(length), err
 }
 

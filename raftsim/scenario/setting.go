@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -17,7 +18,9 @@ type setting[C any] struct {
 	name string
 	// parse reads the values. It returns them in canonical form, and a function that sets
 	// them.
-	parse func(*reader) (canonical string, set func(*C), err error)
+	parse func(*parser) (canonical string, set func(*C), err error)
+	// diff returns the value in c in canonical form, and whether it differs from the one in defaults.
+	diff func(defaults, c *C) (value string, differs bool)
 }
 
 // parsedSetting is a setting with its values, in canonical form.
@@ -28,43 +31,55 @@ type parsedSetting[C any] struct {
 
 // newSetting returns a setting with one word as its value. expected describes the value in
 // errors.
-func newSetting[C, T any](name, expected string, parse func(string) (T, error), format func(T) string, field func(*C) *T) setting[C] {
-	return setting[C]{name, func(r *reader) (string, func(*C), error) {
-		v, err := value(r, expected, parse)
+func newSetting[C any, T comparable](
+	name, expected string, parse func(string) (T, error), format func(T) string, field func(*C) *T,
+) setting[C] {
+	return setting[C]{name, func(r *parser) (string, func(*C), error) {
+		v, err := parseWord(r, expected, parse)
 		if err != nil {
 			return "", nil, err
 		}
 		return format(v), func(c *C) { *field(c) = v }, nil
-	}}
+	}, fieldDiff(format, field)}
+}
+
+// fieldDiff returns the diff function of a setting that is stored in one field.
+func fieldDiff[C any, T comparable](format func(T) string, field func(*C) *T) func(defaults, c *C) (string, bool) {
+	return func(defaults, c *C) (string, bool) {
+		if *field(c) == *field(defaults) {
+			return "", false
+		}
+		return format(*field(c)), true
+	}
 }
 
 func rangeSetting[C any](name string, field func(*C) *unit.Range) setting[C] {
-	return newSetting(name, "a time such as 5ms, or 1ms..5ms", parseRange, unit.Range.String, field)
+	return newSetting(name, "a time such as 5ms, or 1ms..5ms", unit.ParseRange, unit.Range.String, field)
 }
 
 func timeSetting[C any](name string, field func(*C) *unit.Time) setting[C] {
-	return newSetting(name, "a time such as 20ms", parseTime, unit.Time.String, field)
+	return newSetting(name, "a time such as 20ms", unit.ParseTime, unit.Time.String, field)
 }
 
 // positiveTimeSetting returns a setting whose value is a time longer than 0.
 func positiveTimeSetting[C any](name string, field func(*C) *unit.Time) setting[C] {
-	return newSetting(name, "a time such as 20ms", parseSpan, unit.Time.String, field)
+	return newSetting(name, "a time such as 20ms", unit.ParsePositiveTime, unit.Time.String, field)
 }
 
 func probabilitySetting[C any](name string, field func(*C) *unit.PerMillion) setting[C] {
-	return newSetting(name, "a percentage such as 0.5%", parseChance, unit.PerMillion.String, field)
+	return newSetting(name, "a percentage such as 0.5%", unit.ParsePercent, unit.PerMillion.String, field)
 }
 
 func intSetting[C any](name string, low, high int64, field func(*C) *int) setting[C] {
-	return newSetting(name, "a number"+bounds(low, high), func(text string) (int, error) {
-		n, err := parseNumber(text, low, high)
+	return newSetting(name, "a number"+syntax.FormatBounds(low, high), func(text string) (int, error) {
+		n, err := syntax.ParseInt(text, low, high)
 		return int(n), err
 	}, strconv.Itoa, field)
 }
 
 func int64Setting[C any](name string, low, high int64, field func(*C) *int64) setting[C] {
-	return newSetting(name, "a number"+bounds(low, high), func(text string) (int64, error) {
-		return parseNumber(text, low, high)
+	return newSetting(name, "a number"+syntax.FormatBounds(low, high), func(text string) (int64, error) {
+		return syntax.ParseInt(text, low, high)
 	}, func(n int64) string { return strconv.FormatInt(n, 10) }, field)
 }
 
@@ -74,25 +89,21 @@ func ttlSetting[C any](name string, field func(*C) *kv.TTL) setting[C] {
 
 // flagSetting returns a setting without a value.
 func flagSetting[C any](name string, field func(*C) *bool) setting[C] {
-	return setting[C]{name, func(*reader) (string, func(*C), error) {
+	return setting[C]{name, func(*parser) (string, func(*C), error) {
 		return "", func(c *C) { *field(c) = true }, nil
-	}}
+	}, fieldDiff(func(bool) string { return "" }, field)}
 }
 
 func settingNames[C any](settings []setting[C]) []string {
-	names := make([]string, len(settings))
-	for i := range settings {
-		names[i] = settings[i].name
-	}
-	return names
+	return namesOf(settings, func(x setting[C]) string { return x.name })
 }
 
 // parseSettings reads the rest of the line as settings. Each can appear once.
-func parseSettings[C any](r *reader, kind string, settings []setting[C]) ([]parsedSetting[C], error) {
+func parseSettings[C any](r *parser, kind string, settings []setting[C]) ([]parsedSetting[C], error) {
 	var list []parsedSetting[C]
 	seen := map[string]bool{}
-	for !r.empty() {
-		name, err := settingName(r, kind, settingNames(settings))
+	for !r.Done() {
+		name, err := r.Choice(kind, settingNames(settings)...)
 		if err != nil {
 			return nil, err
 		}
@@ -110,21 +121,6 @@ func parseSettings[C any](r *reader, kind string, settings []setting[C]) ([]pars
 	return list, nil
 }
 
-// endpoint is the setting for the member that gets a client's requests. Its old name can
-// still be read.
-const (
-	endpoint    = "endpoint"
-	oldEndpoint = "entry"
-)
-
-// settingName reads the name of a setting.
-func settingName(r *reader, kind string, names []string) (string, error) {
-	if slices.Contains(names, endpoint) && r.take(oldEndpoint) {
-		return endpoint, nil
-	}
-	return r.choice(kind, names...)
-}
-
 func formatSettings[C any](list []parsedSetting[C]) string {
 	var words strings.Builder
 	for _, c := range list {
@@ -133,5 +129,26 @@ func formatSettings[C any](list []parsedSetting[C]) string {
 	return words.String()
 }
 
+// formatChanged formats the settings of c that differ from defaults, each with a leading space.
+func formatChanged[C any](settings []setting[C], defaults, c *C) (text string) {
+	for _, s := range settings {
+		if value, differs := s.diff(defaults, c); differs {
+			text += strings.TrimRight(" "+s.name+" "+value, " ")
+		}
+	}
+	return text
+}
+
 // maxNumber limits numbers that have no other limit.
 const maxNumber = math.MaxInt32
+
+// parseTTL reads whole seconds.
+func parseTTL(text string) (kv.TTL, error) {
+	t, err := unit.ParsePositiveTime(text)
+	if err == nil && t%unit.Second != 0 {
+		err = fmt.Errorf("%s is not a time to live: expected whole seconds such as 5s", syntax.Quote(text))
+	}
+	return kv.TTL(t / unit.Second), err
+}
+
+func formatTTL(ttl kv.TTL) string { return strconv.FormatInt(int64(ttl), 10) + "s" }

@@ -26,7 +26,7 @@ func readTutorial(t *testing.T, text string) *tutorial {
 		line = strings.TrimSuffix(line, "\n")
 		switch {
 		case strings.HasPrefix(line, "(") && strings.HasSuffix(line, " later)"):
-			wait, err := parseTime(line[1 : len(line)-len(" later)")])
+			wait, err := unit.ParseTime(line[1 : len(line)-len(" later)")])
 			if err != nil {
 				t.Fatal(err)
 			}

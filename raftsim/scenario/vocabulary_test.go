@@ -5,27 +5,26 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/scenario/etcdctl"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
 // vocabulary returns every keyword of the language, except for aliases and property names.
 func vocabulary() []string {
 	words := slices.Concat(
-		statementKeywords(), timedKeywords, commands, leaseCommands, alarmCommands, workloadNames(), expectationNames(), conditionNames(), trace.EventNames(), diskFaults,
+		statementKeywords(), timedKeywords, etcdctl.Commands(), workloadNames(), keywordsOf(expectations), keywordsOf(conditions), trace.EventNames(), diskFaults,
 		settingNames(timingSettings), settingNames(clocksSettings), settingNames(diskSettings), settingNames(snapshotsSettings),
-		settingNames(linkSettings), shapeNames()[1:], settingNames(clientSettings), settingNames(workloadClientSettings),
-		kindNames(raft.MessageKinds()), kindNames(random.Purposes()), verdicts,
+		settingNames(linkSettings), syntax.Names(latencyShapes)[1:], settingNames(clientSettings), settingNames(workloadClientSettings),
+		syntax.Names(raft.MessageKinds()), syntax.Names(random.Purposes()), verdicts,
 	)
 	for i := range workloads {
 		words = append(words, settingNames(workloads[i].settings)...)
 	}
 	for _, o := range ruleOptions {
 		words = append(words, o.name)
-	}
-	for _, t := range compareTargets {
-		words = append(words, t.name)
 	}
 	for _, c := range membershipChanges {
 		words = append(words, c.word)
@@ -35,6 +34,7 @@ func vocabulary() []string {
 		--prefix --from-key --rev --limit --order --sort-by --min-mod-rev --max-mod-rev --min-create-rev --max-create-rev
 		--keys-only --count-only --consistency --lease --prev-kv --ignore-value --ignore-lease --id --once --keys
 		--compare --then --else --key --action put delete create compaction
+		grant revoke keep-alive timetolive list disarm value version mod lease
 		| > .. = != <`)...)
 	slices.Sort(words)
 	return slices.Compact(words)

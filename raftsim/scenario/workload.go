@@ -136,7 +136,10 @@ func inWorkload[W, T any](field func(*W) *T) func(*raftsim.Client) *T {
 
 // clientSettings are available to every client.
 var clientSettings = []setting[raftsim.Client]{
-	{endpoint, parseEndpoint},
+	{
+		"endpoint", parseEndpoint,
+		fieldDiff(action.Target.String, func(c *raftsim.Client) *action.Target { return &c.Endpoint }),
+	},
 	positiveTimeSetting("timeout", func(c *raftsim.Client) *unit.Time { return &c.Timeout }),
 }
 
@@ -147,11 +150,11 @@ var workloadClientSettings = []setting[raftsim.Client]{
 }
 
 // parseEndpoint reads the member to which a client sends its requests.
-func parseEndpoint(r *reader) (string, func(*raftsim.Client), error) {
-	if r.take(anyLeader) {
+func parseEndpoint(r *parser) (string, func(*raftsim.Client), error) {
+	if r.Accept(anyLeader) {
 		return anyLeader, func(c *raftsim.Client) { c.Endpoint = 0 }, nil
 	}
-	t, err := value(r, "a member, or any", func(text string) (action.Target, error) {
+	t, err := parseWord(r, "a member, or any", func(text string) (action.Target, error) {
 		return r.sc.parseMemberOrSuggest(text, []string{anyLeader})
 	})
 	return t.String(), func(c *raftsim.Client) { c.Endpoint = t }, err
@@ -169,7 +172,9 @@ func (w *clientKind) allSettings() []setting[raftsim.Client] {
 }
 
 // watchStops returns the words that end the arguments of a watch.
-func (w *clientKind) watchStops() []string { return append(settingNames(w.allSettings()), oldEndpoint) }
+func (w *clientKind) watchStops() []string {
+	return append(settingNames(w.allSettings()), endpointAlias)
+}
 
 func findClientKind(word string) *clientKind {
 	for i := range workloads {
@@ -181,9 +186,5 @@ func findClientKind(word string) *clientKind {
 }
 
 func workloadNames() []string {
-	var names []string
-	for i := range workloads {
-		names = append(names, workloads[i].keyword)
-	}
-	return names
+	return namesOf(workloads, func(x clientKind) string { return x.keyword })
 }

@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
-	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
@@ -37,7 +35,7 @@ func Describe(c *raftsim.Config, length unit.Time, bug string) string {
 }
 
 func describe(c *raftsim.Config, length unit.Time, bug string) *printer {
-	w := &printer{usual: raftsim.DefaultConfig(defaultMembers)}
+	w := &printer{defaults: raftsim.DefaultConfig(defaultMembers)}
 	w.line(versionLine)
 	w.writeCluster(c)
 	if c.Machine != nil {
@@ -58,8 +56,8 @@ func describe(c *raftsim.Config, length unit.Time, bug string) *printer {
 
 // printer writes a scenario line by line.
 type printer struct {
-	text  strings.Builder
-	usual raftsim.Config
+	text     strings.Builder
+	defaults raftsim.Config
 	// unsupported describes the first value that the language can't express, or is empty.
 	unsupported string
 }
@@ -73,52 +71,32 @@ func (w *printer) typeName(what string, x any) string {
 
 func (w *printer) line(words string) { w.text.WriteString(words + "\n") }
 
-// settings writes a word and its settings, if there are any.
-func (w *printer) settings(word string, list ...string) {
-	if list = slices.DeleteFunc(list, func(s string) bool { return s == "" }); len(list) > 0 {
-		w.line(word + " " + strings.Join(list, " "))
+// settings writes a keyword and its formatted settings, unless there are none.
+func (w *printer) settings(keyword, settings string) {
+	if settings != "" {
+		w.line(keyword + settings)
 	}
-}
-
-// unless returns a setting, or "" if it has its default value.
-func unless[T comparable](usual, value T, name string, format func(T) string) string {
-	if value == usual {
-		return ""
-	}
-	return name + " " + format(value)
-}
-
-func flag(on bool, name string) string {
-	if on {
-		return name
-	}
-	return ""
 }
 
 func (w *printer) writeCluster(c *raftsim.Config) {
-	usual := &w.usual
+	defaults := &w.defaults
 	if c.Members != defaultMembers {
 		w.line(membersStatement(c.Members).format())
 	}
 	if c.Seed != defaultSeed && !c.Benign {
 		w.line(seedStatement(c.Seed).format())
 	}
-	if c.Options != usual.Options {
+	if c.Options != defaults.Options {
 		w.line(rulesStatementFor(c.Options).format())
 	}
-	if c.Batch != usual.Batch {
+	if c.Batch != defaults.Batch {
 		w.line(batchStatement(c.Batch).format())
 	}
-	w.settings("timing", unless(usual.Timing.Election, c.Timing.Election, "election", unit.Range.String),
-		unless(usual.Timing.Heartbeat, c.Timing.Heartbeat, "heartbeat", unit.Time.String))
-	w.settings("clocks", unless(usual.Clocks.Offset, c.Clocks.Offset, "offset", unit.Time.String),
-		unless(usual.Clocks.Drift, c.Clocks.Drift, "drift", formatParts))
-	w.settings("network", linkWords(&usual.Network, &c.Network)...)
-	w.settings("disk", unless(usual.Disk.Write, c.Disk.Write, "write", unit.Range.String),
-		unless(usual.Disk.Sync, c.Disk.Sync, "sync", unit.Range.String))
-	w.settings("snapshots", unless(usual.Snapshots.Every, c.Snapshots.Every, "every", strconv.Itoa),
-		unless(usual.Snapshots.Keep, c.Snapshots.Keep, "keep", strconv.Itoa),
-		unless(usual.Snapshots.Chunk, c.Snapshots.Chunk, "chunk", func(n int) string { return unit.FormatSize(int64(n)) }))
+	w.settings("timing", formatChanged(timingSettings, defaults, c))
+	w.settings("clocks", formatChanged(clocksSettings, defaults, c))
+	w.settings("network", formatChanged(linkSettings, &defaults.Network, &c.Network))
+	w.settings("disk", formatChanged(diskSettings, defaults, c))
+	w.settings("snapshots", formatChanged(snapshotsSettings, defaults, c))
 	if c.Quota != 0 {
 		w.line(quotaStatement(c.Quota).format())
 	}
@@ -143,22 +121,9 @@ func (w *printer) formatAction(network *action.Link, a action.Action) string {
 	if !ok || link.Link == nil {
 		return a.String()
 	}
-	words := slices.DeleteFunc(linkWords(network, link.Link), func(s string) bool { return s == "" })
-	if len(words) == 0 {
-		words = []string{"latency " + network.Latency.String()}
-	}
-	return strings.TrimSuffix(action.SetLink{A: link.A, B: link.B, OneWay: link.OneWay}.String(), resetLinkKeyword) + strings.Join(words, " ")
-}
-
-// linkWords returns the settings of a link that differ from the usual ones.
-func linkWords(usual, l *action.Link) []string {
-	return []string{
-		unless(usual.Latency, l.Latency, "latency", action.Latency.String),
-		unless(usual.Drop, l.Drop, "drop", unit.PerMillion.String),
-		unless(usual.Duplicate, l.Duplicate, "duplicate", unit.PerMillion.String),
-		unless(usual.Reorder, l.Reorder, "reorder", unit.PerMillion.String),
-		unless(usual.Bandwidth, l.Bandwidth, "bandwidth", formatBandwidth),
-	}
+	settings := cmp.Or(formatChanged(linkSettings, network, link.Link), " latency "+network.Latency.String())
+	link.Link = nil
+	return strings.TrimSuffix(link.String(), " "+resetLinkKeyword) + settings
 }
 
 // rulesStatementFor returns the shortest `rules` statement for the options: a preset, and the differences from it.
@@ -190,9 +155,9 @@ func (w *printer) writeClients(clients []raftsim.Client) {
 		clients = clients[:n-1]
 	}
 	for i := 0; i < len(clients); {
-		words := w.formatClient(&clients[i])
+		words := w.formatClient(clients[i])
 		line := "client"
-		for ; i < len(clients) && w.formatClient(&clients[i]) == words; i++ {
+		for ; i < len(clients) && w.formatClient(clients[i]) == words; i++ {
 			line += " " + clients[i].Name
 		}
 		w.line(line + " " + words)
@@ -200,74 +165,54 @@ func (w *printer) writeClients(clients []raftsim.Client) {
 }
 
 // formatClient returns the part of a `client` statement after the names.
-func (w *printer) formatClient(c *raftsim.Client) string {
-	think := unit.Range{Min: defaultThink, Max: 4 * defaultThink}
-	var words []string
-	switch {
-	case c.Manual:
-		words, think = append(words, "manual"), unit.Range{}
-	case c.Watch != nil:
-		stops := findClientKind("watch").watchStops()
-		words = append(words, "watch", watchWords(*c.Watch, stops), unless(0, c.Watch.Window, "window", strconv.Itoa), flag(c.Watch.Progress, "progress"))
-		think = unit.Range{}
-	default:
-		known := workloadWords(c.Workload)
-		if known == nil {
-			known = []string{w.typeName("the workload", c.Workload)}
-		}
-		words = append(words, known...)
+func (w *printer) formatClient(c raftsim.Client) string {
+	if lock, ok := c.Workload.(*workload.Lock); ok && lock.Writes < 1 {
+		normalized := *lock
+		normalized.Writes = 1 // which is what 0 means
+		c.Workload = &normalized
 	}
-	words = append(words, unless(0, c.Endpoint, endpoint, action.Target.String), unless(defaultTimeout, c.Timeout, "timeout", unit.Time.String),
-		unless(think, c.Think, "think", unit.Range.String), unless(0, c.Retries, "retries", strconv.Itoa))
-	return strings.Join(slices.DeleteFunc(words, func(s string) bool { return s == "" }), " ")
+	keyword, args := clientKeyword(&c)
+	s := clientStatement{workload: findClientKind(keyword), args: args}
+	if s.workload == nil {
+		s.workload = &clientKind{
+			keyword:     w.typeName("the workload", c.Workload),
+			newWorkload: func([]string) raftsim.Workload { return c.Workload },
+		}
+	}
+	defaults := s.client(c.Name)
+	if s.workload.watches {
+		s.watch = *c.Watch
+	}
+	settings := slices.Concat(s.workload.settings, clientSettings, workloadClientSettings)
+	return s.formatWorkload() + formatChanged(settings, &defaults, &c)
 }
 
-// workloadWords are a workload as parseClient reads it, with all its settings; nil for one
-// of the user's own.
-func workloadWords(x raftsim.Workload) []string {
-	switch x := x.(type) {
-	case *workload.Register:
-		return []string{
-			"register", kv.Quote(x.Prefix), unless(1, x.Keys, "keys", strconv.Itoa), unless(unit.Always/2, x.Writes, "writes", unit.PerMillion.String),
-			unless(0, x.Serializable, "serializable", unit.PerMillion.String), unless(0, x.Requests, "requests", strconv.Itoa),
-		}
-	case *workload.CASCounter:
-		words := []string{"cas-counter", kv.Quote(x.Key), unless(0, x.Increments, "increments", strconv.Itoa)}
-		if x.Else {
-			words = append(words, "else")
-		}
-		return words
-	case *workload.Bank:
-		return []string{
-			"bank", kv.Quote(x.Prefix), unless(3, x.Accounts, "accounts", strconv.Itoa),
-			unless(100, x.Balance, "balance", func(n int64) string { return strconv.FormatInt(n, 10) }), unless(0, x.Transfers, "transfers", strconv.Itoa),
-		}
-	case *workload.Lock:
-		word := "lock"
-		if x.Fenced {
-			word = "fenced-lock"
-		}
-		return []string{
-			word, kv.Quote(x.Key), kv.Quote(x.Resource), unless(2, x.TTL, "ttl", formatTTL), unless(unit.Range{Min: second / 10, Max: second / 2}, x.Work, "work", unit.Range.String),
-			unless(1, max(1, x.Writes), "writes", strconv.Itoa), unless(0, x.Rounds, "rounds", strconv.Itoa),
-		}
-	case *workload.Election:
-		return []string{
-			"election", kv.Quote(x.Prefix), unless(2, x.TTL, "ttl", formatTTL), unless(unit.Range{Min: second, Max: 3 * second}, x.Term, "term", unit.Range.String),
-			unless(unit.Range{Min: second / 10, Max: second / 2}, x.Pause, "pause", unit.Range.String),
-			unless(0, x.Terms, "terms", strconv.Itoa),
-		}
-	case *workload.Lease:
-		return []string{
-			"lease", kv.Quote(x.Prefix), unless(2, x.TTL, "ttl", formatTTL), unless(unit.Range{Min: 2 * second, Max: 5 * second}, x.Lifetime, "life", unit.Range.String),
-			unless(unit.Always/2, x.Expire, "expire", unit.PerMillion.String),
-			unless(0, x.Rounds, "rounds", strconv.Itoa),
-		}
-	case *workload.Mixed:
-		return []string{
-			"mixed", kv.Quote(x.Prefix), unless(3, x.Keys, "keys", strconv.Itoa), unless(unit.Always/10, x.Serializable, "serializable", unit.PerMillion.String),
-			unless(unit.Always/100, x.Compact, "compact", unit.PerMillion.String), unless(unit.Always/10, x.Leases, "leases", unit.PerMillion.String), unless(2, x.TTL, "ttl", formatTTL), unless(0, x.Requests, "requests", strconv.Itoa),
-		}
+// clientKeyword returns the workload keyword of a client and its positional arguments, or "" for a custom workload.
+func clientKeyword(c *raftsim.Client) (keyword string, args []string) {
+	if c.Manual {
+		return "manual", nil
 	}
-	return nil
+	if c.Watch != nil {
+		return "watch", nil
+	}
+	switch w := c.Workload.(type) {
+	case *workload.CASCounter:
+		return "cas-counter", []string{w.Key}
+	case *workload.Lock:
+		if w.Fenced {
+			return "fenced-lock", []string{w.Key, w.Resource}
+		}
+		return "lock", []string{w.Key, w.Resource}
+	case *workload.Register:
+		return "register", []string{w.Prefix}
+	case *workload.Bank:
+		return "bank", []string{w.Prefix}
+	case *workload.Election:
+		return "election", []string{w.Prefix}
+	case *workload.Lease:
+		return "lease", []string{w.Prefix}
+	case *workload.Mixed:
+		return "mixed", []string{w.Prefix}
+	}
+	return "", nil
 }

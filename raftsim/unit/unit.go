@@ -86,7 +86,7 @@ func formatDecimal(n, scale int64) string {
 var sizeUnits = []struct {
 	name string
 	size int64
-}{{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}}
+}{{"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}, {"B", 1}}
 
 // FormatSize returns a number of bytes in the largest unit that needs no fraction: 64KiB.
 func FormatSize(bytes int64) string {
@@ -95,8 +95,11 @@ func FormatSize(bytes int64) string {
 			return strconv.FormatInt(bytes/u.size, 10) + u.name
 		}
 	}
-	return strconv.FormatInt(bytes, 10) + "B"
+	return "0B"
 }
+
+// MaxDrift is the largest deviation of a clock's rate from real time, in parts per million.
+const MaxDrift = 900_000
 
 // FormatRate returns the rate of a clock: +100ppm.
 func FormatRate(millionths int64) string {

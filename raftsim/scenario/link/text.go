@@ -125,9 +125,9 @@ func decodePayload(payload []byte) (*Link, error) {
 	l := &Link{Engine: string(engine)}
 	at := unit.Time(0)
 	for range readUvarint(r, MaxMarks) {
-		at += unit.Time(readUvarint(r, uint64(scenario.MaxRun)))
+		at += unit.Time(readUvarint(r, uint64(unit.MaxDuration)))
 		var hash [4]byte
-		if _, err := io.ReadFull(r, hash[:]); err != nil || at > scenario.MaxRun {
+		if _, err := io.ReadFull(r, hash[:]); err != nil || at > unit.MaxDuration {
 			return nil, ErrDamaged
 		}
 		l.Marks = append(l.Marks, Mark{at, binary.LittleEndian.Uint32(hash[:])})

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/scenario/etcdctl"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/describe"
 	"github.com/castaway-kv/castaway/wasm/internal/protocol"
@@ -81,7 +81,7 @@ func previewTxn(text string) string {
 	if len(text) > 4*describe.MaxText {
 		return ""
 	}
-	c, err := scenario.ReadCommand(text)
+	c, err := etcdctl.Parse(text)
 	if _, ok := c.Request.(kv.TxnRequest); err != nil || !ok {
 		return ""
 	}

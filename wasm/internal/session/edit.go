@@ -28,7 +28,7 @@ func (s *Session) edit(text string) error {
 		return nil
 	}
 	// If the schedules are equal, only captions, expectations, comments or the length differ.
-	if !sameScheduleUntil(before, schedule, scenario.MaxRun) {
+	if !sameScheduleUntil(before, schedule, unit.MaxDuration) {
 		if !s.atHead() {
 			return s.fork(&branch{scenario: next, label: "edited"})
 		}

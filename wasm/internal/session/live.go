@@ -42,10 +42,10 @@ func (s *Session) follow(c *protocol.Command) error {
 	config := part.Config()
 	config.Schedule = nil
 	config.Clients = slices.DeleteFunc(config.Clients, func(c raftsim.Client) bool { return c.Manual })
-	if err := s.regenerateScenario(&config, scenario.MaxRun); err != nil {
+	if err := s.regenerateScenario(&config, unit.MaxDuration); err != nil {
 		return err
 	}
-	s.result.end = scenario.MaxRun
+	s.result.end = unit.MaxDuration
 	return s.catchUp(c.SeekToEnd)
 }
 
@@ -136,5 +136,5 @@ func (s *Session) timeLimit() unit.Time {
 	if s.live != nil {
 		return s.live.until
 	}
-	return scenario.MaxRun
+	return unit.MaxDuration
 }

@@ -75,7 +75,7 @@ const leadIn = 50 * unit.Millisecond
 // playbackStart returns the time at which playback begins: shortly before the first action or mark, or 0 if there is
 // none. Actions at time 0 don't count, because they only set up the cluster.
 func playbackStart(sc *scenario.Scenario) unit.Time {
-	first := scenario.MaxRun
+	first := unit.MaxDuration
 	for _, x := range sc.Config().Schedule {
 		if _, repairs := x.Action.(action.Settle); x.At > 0 && !repairs {
 			first = min(first, x.At)
@@ -86,7 +86,7 @@ func playbackStart(sc *scenario.Scenario) unit.Time {
 			first = min(first, unit.Time(m.Time))
 		}
 	}
-	if first == scenario.MaxRun {
+	if first == unit.MaxDuration {
 		return 0
 	}
 	return max(0, first-leadIn)

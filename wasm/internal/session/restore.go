@@ -37,7 +37,7 @@ type position struct {
 }
 
 func newPosition(time, events int64) position {
-	return position{max(0, min(unit.Time(time), scenario.MaxRun)), events}
+	return position{max(0, min(unit.Time(time), unit.MaxDuration)), events}
 }
 
 var errCorruptSave = errors.New("the saved run can't be read")

@@ -4,7 +4,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/wasm/internal/describe"
@@ -123,7 +122,7 @@ func (r *saveReader) text() string {
 	return s
 }
 
-func (r *saveReader) time() unit.Time { return unit.Time(r.number(0, int(scenario.MaxRun))) }
+func (r *saveReader) time() unit.Time { return unit.Time(r.number(0, int(unit.MaxDuration))) }
 
 func (r *saveReader) actions() []userAction {
 	var list []userAction

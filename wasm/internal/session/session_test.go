@@ -182,7 +182,7 @@ func TestExtremes(t *testing.T) {
 	} {
 		before := s.timeline.World().Steps()
 		f := mustDo(t, s, c)
-		if f.Time < 0 || f.Time > int64(scenario.MaxRun) || f.Events > max(before, s.timeline.World().Steps())+maxEvents {
+		if f.Time < 0 || f.Time > int64(unit.MaxDuration) || f.Events > max(before, s.timeline.World().Steps())+maxEvents {
 			t.Errorf("%+v: at %d after %d events", c, f.Time, f.Events)
 		}
 	}

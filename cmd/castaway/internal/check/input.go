@@ -15,6 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 	"github.com/castaway-kv/castaway/linearize/model"
 	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/scenario/etcdctl"
 )
 
 // wholeMost is the maximum number of operations in memory. A longer history is judged while
@@ -62,7 +63,7 @@ func (c *checking) open(stdin io.Reader) error {
 	}
 	c.start()
 	var err error
-	options := history.Options{Format: c.format, Command: scenario.ParseCommand, Independent: c.flags.independent}
+	options := history.Options{Format: c.format, Command: etcdctl.ParseRequest, Independent: c.flags.independent}
 	c.reader, err = history.NewReader(c.progress.Reader(in, size), options)
 	if err != nil {
 		return inHistory(c.name, err)

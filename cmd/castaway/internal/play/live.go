@@ -93,7 +93,7 @@ func (l *live) part(w http.ResponseWriter, r *http.Request) error {
 	}
 	var p livePart
 	l.cluster.Look(func(world *raftsim.World) {
-		if world.Now() > scenario.MaxRun {
+		if world.Now() > unit.MaxDuration {
 			err = errors.New("the cluster goes on, but the page can follow it only for an hour")
 			return
 		}

@@ -11,7 +11,6 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim"
-	"github.com/castaway-kv/castaway/raftsim/scenario"
 	"github.com/castaway-kv/castaway/raftsim/timeline"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -90,7 +89,7 @@ func difference(left, right *raftsim.World, which func(*trace.Event) bool, until
 	case err != nil:
 		return "", err
 	case !differ:
-		return fmt.Sprintf("the runs are the same up to %s", scenario.FormatTime(until)), nil
+		return fmt.Sprintf("the runs are the same up to %s", until.String()), nil
 	}
 	return fmt.Sprintf("the first %d events are the same; then\n%v", d.EqualEvents, d), cli.ErrCheckFailed
 }

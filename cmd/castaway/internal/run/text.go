@@ -37,7 +37,7 @@ func (s *story) caption(until unit.Time) {
 }
 
 func (s *story) end(r *scenario.Result) error {
-	s.caption(scenario.MaxRun)
+	s.caption(unit.MaxDuration)
 	s.lines.flush()
 	_, err := fmt.Fprint(s.out, r)
 	return err

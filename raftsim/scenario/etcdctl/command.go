@@ -1,10 +1,12 @@
-package scenario
+package etcdctl
 
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
@@ -29,7 +31,7 @@ type Command struct {
 	ShortForm string
 }
 
-// ParseCommand reads a request in the syntax of etcdctl, such as `put counter 6`, `get
+// ParseRequest reads a request in the syntax of etcdctl, such as `put counter 6`, `get
 // --prefix config/` or
 //
 //	txn --compare 'value("counter") = "5"' --then 'put counter 6' --else 'get counter'
@@ -37,8 +39,8 @@ type Command struct {
 // etcdctl reads the parts of a transaction from standard input. Here they are options, which can be repeated. Quoting
 // works as in a scenario. The request is not validated; see kv.Validate. Use [Parse] for commands that are not a
 // single request.
-func ParseCommand(text string) (kv.Request, error) {
-	c, err := ReadCommand(text)
+func ParseRequest(text string) (kv.Request, error) {
+	c, err := Parse(text)
 	switch {
 	case err != nil:
 		return nil, err
@@ -52,23 +54,30 @@ func ParseCommand(text string) (kv.Request, error) {
 	return c.Request, nil
 }
 
-// ReadCommand parses any command: those that [ParseRequest] accepts, and also watches and commands with a follow-up
+// Parse parses any command: those that [ParseRequest] accepts, and also watches and commands with a follow-up
 // request.
-func ReadCommand(text string) (Command, error) {
-	if err := checkText(text); err != nil {
-		return Command{}, unplaced(err)
+func Parse(text string) (Command, error) {
+	if err := syntax.CheckText(text); err != nil {
+		return Command{}, syntax.WithoutOffset(err)
 	}
-	words, _, err := split(text)
+	words, _, err := syntax.Split(text)
 	if err != nil {
-		return Command{}, unplaced(err)
+		return Command{}, syntax.WithoutOffset(err)
 	}
-	c, err := parseCommand(newReader(words, nil), 0)
-	return c, unplaced(err)
+	r := syntax.NewReader(words, 0)
+	c, err := parseCommand(&r, 0)
+	return c, syntax.WithoutOffset(err)
 }
 
+// Read is like [Parse], but reads the command from the rest of a line that is already split into words.
+func Read(r *syntax.Reader) (Command, error) { return parseCommand(r, 0) }
+
+// Commands returns the names of the supported commands.
+func Commands() []string { return slices.Clone(commands) }
+
 // parseCommand reads a command. depth is the number of enclosing transactions.
-func parseCommand(r *reader, depth int) (Command, error) {
-	name, err := r.choice("command", commands...)
+func parseCommand(r *syntax.Reader, depth int) (Command, error) {
+	name, err := r.Choice("command", commands...)
 	if err != nil {
 		return Command{}, err
 	}
@@ -88,7 +97,7 @@ func parseCommand(r *reader, depth int) (Command, error) {
 		c, err = parseAlarm(r)
 	case "watch":
 		var watch action.Watch
-		watch, err = parseWatch(r, nil)
+		watch, err = ReadWatch(r, nil)
 		c.Watch = &watch
 	default:
 		c.Request, err = parseCompaction(r)
@@ -100,25 +109,25 @@ func parseCommand(r *reader, depth int) (Command, error) {
 }
 
 // writeOutOption returns the --write-out option, which sets c.JSON.
-func (c *Command) writeOutOption() option {
-	return option{name: "write-out", short: "w", value: func(text string) error {
+func (c *Command) writeOutOption() syntax.Option {
+	return syntax.Option{Name: "write-out", Short: "w", Set: func(text string) error {
 		if text != "json" {
-			return unknown("output", text, []string{"json"})
+			return syntax.UnknownWord("output", text, []string{"json"})
 		}
 		c.JSON = true
 		return nil
 	}}
 }
 
-func parsePut(r *reader, output option) (kv.Request, error) {
+func parsePut(r *syntax.Reader, output syntax.Option) (kv.Request, error) {
 	var put kv.PutRequest
-	args, err := (&syntax{options: []option{
-		{name: "lease", value: leaseIDSetter(&put.Lease)},
-		{name: "prev-kv", flag: &put.PrevKV},
-		{name: "ignore-value", flag: &put.IgnoreValue},
-		{name: "ignore-lease", flag: &put.IgnoreLease},
+	args, err := (&syntax.OptionSet{Options: []syntax.Option{
+		{Name: "lease", Set: leaseIDSetter(&put.Lease)},
+		{Name: "prev-kv", Flag: &put.PrevKV},
+		{Name: "ignore-value", Flag: &put.IgnoreValue},
+		{Name: "ignore-lease", Flag: &put.IgnoreLease},
 		output,
-	}}).parse(r)
+	}}).Parse(r)
 	if err != nil {
 		return nil, err
 	}
@@ -132,20 +141,20 @@ func parsePut(r *reader, output option) (kv.Request, error) {
 	return put, nil
 }
 
-func parseDel(r *reader, output option) (request kv.Request, ranged bool, err error) {
+func parseDel(r *syntax.Reader, output syntax.Option) (request kv.Request, ranged bool, err error) {
 	var del kv.DeleteRangeRequest
 	var span spanOptions
-	args, err := (&syntax{options: span.options(option{name: "prev-kv", flag: &del.PrevKV}, output)}).parse(r)
+	args, err := (&syntax.OptionSet{Options: span.options(syntax.Option{Name: "prev-kv", Flag: &del.PrevKV}, output)}).Parse(r)
 	if err == nil {
 		del.Span, err = span.span(args)
 	}
 	return del, isRanged(del.Span, args), err
 }
 
-func parseCompaction(r *reader) (kv.Request, error) {
-	n, err := value(r, "a revision", func(text string) (int64, error) { return parseNumber(text, math.MinInt64, math.MaxInt64) })
+func parseCompaction(r *syntax.Reader) (kv.Request, error) {
+	n, err := r.Int("a revision", math.MinInt64, math.MaxInt64)
 	if err == nil {
-		err = r.atEnd()
+		err = r.ExpectEnd()
 	}
 	return kv.CompactRequest{Revision: kv.Revision(n)}, err
 }
@@ -161,7 +170,7 @@ func leaseIDSetter(id *kv.LeaseID) func(string) error {
 func parseLeaseID(text string) (kv.LeaseID, error) {
 	n, err := strconv.ParseInt(text, 16, 64)
 	if err != nil {
-		return 0, fmt.Errorf("expected the id of a lease in hexadecimal digits, such as 1f, found %s", quote(text))
+		return 0, fmt.Errorf("expected the id of a lease in hexadecimal digits, such as 1f, found %s", syntax.Quote(text))
 	}
 	return kv.LeaseID(n), nil
 }
@@ -169,7 +178,7 @@ func parseLeaseID(text string) (kv.LeaseID, error) {
 // intSetter returns an option setter that parses an integer into n. Like etcd's API, it allows negative ones.
 func intSetter[N ~int64](n *N) func(string) error {
 	return func(text string) error {
-		v, err := parseNumber(text, math.MinInt64, math.MaxInt64)
+		v, err := syntax.ParseInt(text, math.MinInt64, math.MaxInt64)
 		*n = N(v)
 		return err
 	}
@@ -193,10 +202,10 @@ type spanOptions struct {
 	prefix, fromKey bool
 }
 
-func (o *spanOptions) options(more ...option) []option {
-	return append([]option{
-		{name: "prefix", flag: &o.prefix},
-		{name: "from-key", flag: &o.fromKey},
+func (o *spanOptions) options(more ...syntax.Option) []syntax.Option {
+	return append([]syntax.Option{
+		{Name: "prefix", Flag: &o.prefix},
+		{Name: "from-key", Flag: &o.fromKey},
 	}, more...)
 }
 
@@ -223,4 +232,24 @@ func (o *spanOptions) span(args []string) (kv.Span, error) {
 	default:
 		return kv.Span{Key: args[0]}, nil
 	}
+}
+
+// alarmCommands are the words that can follow `alarm`.
+var alarmCommands = []string{"list", "disarm"}
+
+// parseAlarm reads `list` or `disarm`. Like etcdctl's, `disarm` lists the alarms and then disarms
+// each of them.
+func parseAlarm(r *syntax.Reader) (Command, error) {
+	name, err := r.Choice("alarm command", alarmCommands...)
+	if err != nil {
+		return Command{}, err
+	}
+	c := Command{Request: kv.AlarmRequest{}}
+	if name == "disarm" {
+		c.Then = kv.AlarmRequest{Action: kv.DisarmAlarm}
+	}
+	if err = r.ExpectEnd(); err != nil {
+		err = fmt.Errorf("%s: %w", name, err)
+	}
+	return c, err
 }

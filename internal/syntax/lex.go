@@ -1,4 +1,4 @@
-package scenario
+package syntax
 
 import (
 	"errors"
@@ -10,75 +10,75 @@ import (
 	"unicode/utf8"
 )
 
-// word is a token of a line, with quotes and escapes resolved.
-type word struct {
-	text string
-	// at and end are the byte offsets of the word in its line.
-	at, end int
-	// literal reports whether the word begins with a quote or a backslash. Such a word is
+// Word is a token of a line, with quotes and escapes resolved.
+type Word struct {
+	Text string
+	// Offset and end are the byte offsets of the word in its line.
+	Offset, end int
+	// Literal reports whether the word begins with a quote or a backslash. Such a word is
 	// never an option.
-	literal bool
+	Literal bool
 }
 
-// split splits a line into its words and the comment at its end, which includes the #.
+// Split splits a line into its words and the comment at its end, which includes the #.
 //
 // Words are separated by blanks. In single quotes, every character stands for itself. In
 // double quotes, Go's escapes work (\n, \", \xff, …). Outside quotes, a backslash removes
 // the special meaning of the next character.
-func split(line string) (words []word, comment string, err error) {
+func Split(line string) (words []Word, comment string, err error) {
 	for rest := line; ; {
 		rest = strings.TrimLeft(rest, " \t")
 		if rest == "" || rest[0] == '#' {
 			return slices.Clip(words), rest, nil
 		}
 		if words == nil {
-			words = make([]word, 0, 8)
+			words = make([]Word, 0, 8)
 		}
 		at := len(line) - len(rest)
-		var w word
+		var w Word
 		if w, rest, err = cutWord(rest); err != nil {
-			return nil, "", &offsetError{at, err}
+			return nil, "", ErrorAt(at, err)
 		}
-		w.at, w.end = at, len(line)-len(rest)
+		w.Offset, w.end = at, len(line)-len(rest)
 		words = append(words, w)
 	}
 }
 
 // cutWord reads the word at the beginning of s.
-func cutWord(s string) (w word, rest string, err error) {
+func cutWord(s string) (w Word, rest string, err error) {
 	if end := strings.IndexAny(s, " \t'\"\\"); end < 0 || end > 0 && (s[end] == ' ' || s[end] == '\t') {
 		if end < 0 {
 			end = len(s)
 		}
-		return word{text: s[:end]}, s[end:], nil
+		return Word{Text: s[:end]}, s[end:], nil
 	}
 	var text strings.Builder
-	w.literal = strings.IndexByte(`'"\`, s[0]) >= 0
+	w.Literal = strings.IndexByte(`'"\`, s[0]) >= 0
 	for s != "" && s[0] != ' ' && s[0] != '\t' {
 		var piece string
-		if piece, s, err = cutPiece(s); err != nil {
-			return word{}, "", err
+		if piece, s, err = CutPiece(s); err != nil {
+			return Word{}, "", err
 		}
 		text.WriteString(piece)
 	}
-	w.text = text.String()
+	w.Text = text.String()
 	return w, s, nil
 }
 
-// cutPiece removes a quoted string, an escaped character or a run of plain characters from the start of s, which must
+// CutPiece removes a quoted string, an escaped character or a run of plain characters from the start of s, which must
 // not be empty. It returns the unquoted piece and the remainder.
-func cutPiece(s string) (piece, rest string, err error) {
+func CutPiece(s string) (piece, rest string, err error) {
 	switch s[0] {
 	case '\'':
 		piece, rest, closed := strings.Cut(s[1:], "'")
 		if !closed {
-			return "", "", fmt.Errorf("the quote %s is never closed", quote(s))
+			return "", "", fmt.Errorf("the quote %s is never closed", Quote(s))
 		}
 		return piece, rest, nil
 	case '"':
 		quoted, err := strconv.QuotedPrefix(s)
 		if err != nil {
-			return "", "", fmt.Errorf("the quote %s is never closed, or contains an invalid escape", quote(s))
+			return "", "", fmt.Errorf("the quote %s is never closed, or contains an invalid escape", Quote(s))
 		}
 		piece, err := strconv.Unquote(quoted)
 		return piece, s[len(quoted):], err
@@ -97,19 +97,28 @@ func cutPiece(s string) (piece, rest string, err error) {
 	}
 }
 
-// checkText rejects invalid UTF-8 and control characters other than tab.
-func checkText(line string) error {
+// CheckText rejects invalid UTF-8 and control characters other than tab.
+func CheckText(line string) error {
 	if !utf8.ValidString(line) {
 		at := 0
 		for r, size := utf8.DecodeRuneInString(line); r != utf8.RuneError || size != 1; r, size = utf8.DecodeRuneInString(line[at:]) {
 			at += size
 		}
-		return &offsetError{at, errors.New(`not UTF-8: save the file as UTF-8, and write other bytes as "\xff" in double quotes`)}
+		return ErrorAt(at, errors.New(`not UTF-8: save the file as UTF-8, and write other bytes as "\xff" in double quotes`))
 	}
 	for i, r := range line {
 		if unicode.IsControl(r) && r != '\t' {
-			return &offsetError{i, fmt.Errorf("control character %q: write it as an escape in double quotes", r)}
+			return ErrorAt(i, fmt.Errorf("control character %q: write it as an escape in double quotes", r))
 		}
 	}
 	return nil
+}
+
+// Texts returns the text of each word.
+func Texts(words []Word) []string {
+	var all []string
+	for _, w := range words {
+		all = append(all, w.Text)
+	}
+	return all
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -52,14 +53,14 @@ func (s *Scenario) Questions() []Question { return slices.Clone(s.lesson.questio
 // lessonStatements lists the keywords that can follow `at TIME` but are not actions.
 var lessonStatements = []struct {
 	word  string
-	parse func(*reader, statementTime) (timedStatement, error)
+	parse func(*parser, statementTime) (timedStatement, error)
 }{
 	{"say", parseSay},
 	{"mark", parseMark},
 	{"ask", parseAsk},
 }
 
-func teachingNames() []string {
+func lessonKeywords() []string {
 	var names []string
 	for _, t := range lessonStatements {
 		names = append(names, t.word)
@@ -67,7 +68,7 @@ func teachingNames() []string {
 	return names
 }
 
-func teachingOf(word string) func(*reader, statementTime) (timedStatement, error) {
+func findLessonParser(word string) func(*parser, statementTime) (timedStatement, error) {
 	for _, t := range lessonStatements {
 		if t.word == word {
 			return t.parse
@@ -82,8 +83,8 @@ type sayStatement struct {
 	text string
 }
 
-func parseSay(r *reader, at statementTime) (timedStatement, error) {
-	text, err := r.text("a sentence in quotes")
+func parseSay(r *parser, at statementTime) (timedStatement, error) {
+	text, err := r.NonEmpty("a sentence in quotes")
 	return &sayStatement{at, text}, err
 }
 
@@ -100,8 +101,8 @@ type markStatement struct {
 	name string
 }
 
-func parseMark(r *reader, at statementTime) (timedStatement, error) {
-	name, err := r.text("a name for the moment")
+func parseMark(r *parser, at statementTime) (timedStatement, error) {
+	name, err := r.NonEmpty("a name for the moment")
 	return &markStatement{at, name}, err
 }
 
@@ -110,7 +111,7 @@ func (s *markStatement) format() string { return s.prefix() + "mark " + kv.Quote
 func (s *markStatement) apply(sc *Scenario) error {
 	for _, m := range sc.lesson.marks {
 		if m.Name == s.name {
-			return fmt.Errorf("there is already a mark %s at %v", quote(s.name), m.At)
+			return fmt.Errorf("there is already a mark %s at %v", syntax.Quote(s.name), m.At)
 		}
 	}
 	sc.lesson.marks = append(sc.lesson.marks, Mark{s.when(), s.name})
@@ -130,19 +131,19 @@ const (
 	wrongAnswer = "wrong"
 )
 
-func parseAsk(r *reader, at statementTime) (timedStatement, error) {
+func parseAsk(r *parser, at statementTime) (timedStatement, error) {
 	s := &askStatement{statementTime: at}
 	var err error
-	if s.text, err = r.text("a question in quotes"); err != nil {
+	if s.text, err = r.NonEmpty("a question in quotes"); err != nil {
 		return s, err
 	}
 	right := false
-	for len(s.answers) < 2 || !r.empty() {
-		kind, err := r.choice("word", rightAnswer, wrongAnswer)
+	for len(s.answers) < 2 || !r.Done() {
+		kind, err := r.Choice("word", rightAnswer, wrongAnswer)
 		if err != nil {
 			return s, err
 		}
-		text, err := r.text("an answer in quotes")
+		text, err := r.NonEmpty("an answer in quotes")
 		if err != nil {
 			return s, err
 		}

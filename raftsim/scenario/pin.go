@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/random"
@@ -14,7 +15,7 @@ import (
 // benignStatement is `benign`: every random choice is harmless unless a pin sets it.
 type benignStatement struct{}
 
-func parseBenign(*reader) (statement, error) { return benignStatement{}, nil }
+func parseBenign(*parser) (statement, error) { return benignStatement{}, nil }
 
 func (benignStatement) format() string { return "benign" }
 
@@ -26,13 +27,10 @@ func (benignStatement) apply(sc *Scenario) error {
 // pinStatement is `pin KIND … VALUE`, which fixes one random choice regardless of the seed.
 type pinStatement random.Choice
 
-func parsePin(r *reader) (statement, error) {
+func parsePin(r *parser) (statement, error) {
 	kinds := random.Purposes()
-	var names []string
-	for _, d := range kinds {
-		names = append(names, d.String())
-	}
-	name, err := r.choice("kind of choice", names...)
+	names := syntax.Names(kinds)
+	name, err := r.Choice("kind of choice", names...)
 	if err != nil {
 		return nil, err
 	}
@@ -42,25 +40,23 @@ func parsePin(r *reader) (statement, error) {
 		err = p.parseLink(r)
 	case random.PerMember:
 		var t action.Target
-		t, err = value(r, "a member", parseMemberID)
+		t, err = parseWord(r, "a member", parseMemberID)
 		p.Key.From = uint16(t)
 	default:
 		var n int64
-		n, err = value(r, "a client's number, from 0", func(text string) (int64, error) {
-			return parseNumber(text, 0, raftsim.MaxClients-1)
-		})
+		n, err = r.Int("a client's number, from 0", 0, raftsim.MaxClients-1)
 		p.Key.From = uint16(n)
 	}
 	if err == nil {
 		p.Key.Term, p.Key.Ordinal, err = parseOrdinal(r)
 	}
 	if err == nil {
-		p.Value, err = value(r, "the choice: a number, 0 is the benign one", parseUint64)
+		p.Value, err = parseWord(r, "the choice: a number, 0 is the benign one", parseUint64)
 	}
 	return p, err
 }
 
-func (p *pinStatement) parseLink(r *reader) error {
+func (p *pinStatement) parseLink(r *parser) error {
 	name, err := parseMessage(r, "a link such as S1>S2")
 	p.Key.From, p.Key.To, p.Key.Kind = uint16(name.From), uint16(name.To), name.Kind
 	return err
@@ -69,23 +65,23 @@ func (p *pinStatement) parseLink(r *reader) error {
 func parseUint64(text string) (uint64, error) {
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
-		return 0, fmt.Errorf("expected a number from 0 to 18446744073709551615, found %s", quote(text))
+		return 0, fmt.Errorf("expected a number from 0 to 18446744073709551615, found %s", syntax.Quote(text))
 	}
 	return n, nil
 }
 
 // parseOrdinal reads TERM.ORDINAL.
-func parseOrdinal(r *reader) (term, ordinal uint64, err error) {
+func parseOrdinal(r *parser) (term, ordinal uint64, err error) {
 	const expected = "its term and number in it, such as 3.7"
-	text, err := r.next(expected)
+	text, err := r.Next(expected)
 	if err != nil {
 		return 0, 0, err
 	}
 	left, right, ok := strings.Cut(text, ".")
 	term, err = strconv.ParseUint(left, 10, 64)
 	ordinal, err2 := strconv.ParseUint(right, 10, 64)
-	if !ok || err != nil || err2 != nil || !isDigits(left) || !isDigits(right) {
-		return 0, 0, fmt.Errorf("expected %s, found %s", expected, quote(text))
+	if !ok || err != nil || err2 != nil || !syntax.IsDigits(left) || !syntax.IsDigits(right) {
+		return 0, 0, fmt.Errorf("expected %s, found %s", expected, syntax.Quote(text))
 	}
 	return term, ordinal, nil
 }

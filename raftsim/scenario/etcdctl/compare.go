@@ -1,10 +1,11 @@
-package scenario
+package etcdctl
 
 import (
 	"fmt"
 	"math"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -36,7 +37,7 @@ var compareOperators = []struct {
 func parseCompare(text string) (kv.Compare, error) {
 	compare, err := cutCompare(text)
 	if err != nil {
-		return kv.Compare{}, fmt.Errorf("comparison %s: %w", quote(text), err)
+		return kv.Compare{}, fmt.Errorf("comparison %s: %w", syntax.Quote(text), err)
 	}
 	return compare, nil
 }
@@ -60,7 +61,7 @@ func cutCompare(text string) (c kv.Compare, err error) {
 		return c, err
 	}
 	if rest != "" {
-		return c, fmt.Errorf("unexpected %s at its end", quote(rest))
+		return c, fmt.Errorf("unexpected %s at its end", syntax.Quote(rest))
 	}
 	return c, setOperand(&c, value)
 }
@@ -76,7 +77,7 @@ func setOperand(c *kv.Compare, text string) (err error) {
 		id, err = parseLeaseID(text)
 		c.Number = int64(id)
 	default:
-		c.Number, err = parseNumber(text, math.MinInt64, math.MaxInt64)
+		c.Number, err = syntax.ParseInt(text, math.MinInt64, math.MaxInt64)
 	}
 	return err
 }
@@ -119,7 +120,7 @@ func parseCompareTarget(name string) (kv.Target, error) {
 		}
 		valid = append(valid, t.name)
 	}
-	return 0, unknown("target", name, valid)
+	return 0, syntax.UnknownWord("target", name, valid)
 }
 
 func cutOperator(s string) (kv.Operator, string, error) {
@@ -128,7 +129,7 @@ func cutOperator(s string) (kv.Operator, string, error) {
 			return o.operator, rest, nil
 		}
 	}
-	return 0, "", fmt.Errorf("expected =, !=, < or > after the key, found %s", quote(s))
+	return 0, "", fmt.Errorf("expected =, !=, < or > after the key, found %s", syntax.Quote(s))
 }
 
 // cutOperand reads an operand, with or without quotes, and the blanks around it. Without
@@ -136,7 +137,7 @@ func cutOperator(s string) (kv.Operator, string, error) {
 func cutOperand(s, stops string) (operand, rest string, err error) {
 	s = strings.TrimSpace(s)
 	if s != "" && (s[0] == '"' || s[0] == '\'') {
-		operand, rest, err = cutPiece(s)
+		operand, rest, err = syntax.CutPiece(s)
 		return operand, strings.TrimSpace(rest), err
 	}
 	end := strings.IndexAny(s, stops)
@@ -145,7 +146,7 @@ func cutOperand(s, stops string) (operand, rest string, err error) {
 	}
 	operand = strings.TrimSpace(s[:end])
 	if operand == "" || strings.ContainsAny(operand, " \t\"'") {
-		return "", "", fmt.Errorf("expected a word or a quoted text, found %s", quote(operand))
+		return "", "", fmt.Errorf("expected a word or a quoted text, found %s", syntax.Quote(operand))
 	}
 	return operand, s[end:], nil
 }

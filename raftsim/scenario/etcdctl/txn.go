@@ -1,10 +1,11 @@
-package scenario
+package etcdctl
 
 import (
 	"fmt"
 	"math"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 )
 
@@ -26,22 +27,22 @@ type txnBuilder struct {
 // that some tutorials use:
 //
 //	txn --key=/counter --compare=value=5 --action=/counter,put,6 --action=/status,put,success
-func parseTxn(r *reader, depth int) (Command, error) {
+func parseTxn(r *syntax.Reader, depth int) (Command, error) {
 	if depth > kv.MaxTxnOps {
 		return Command{}, fmt.Errorf("transactions are nested more than %d levels deep", kv.MaxTxnOps)
 	}
 	t := txnBuilder{depth: depth}
 	var c Command
-	args, err := (&syntax{options: []option{
-		{name: "compare", repeated: true, value: t.addCompare},
-		{name: "then", repeated: true, value: t.branchSetter(&t.Success, "--then")},
-		{name: "else", repeated: true, value: t.branchSetter(&t.Failure, "--else")},
-		{name: "key", repeated: true, value: t.setKey},
-		{name: "action", repeated: true, value: t.addAction},
+	args, err := (&syntax.OptionSet{Options: []syntax.Option{
+		{Name: "compare", Repeated: true, Set: t.addCompare},
+		{Name: "then", Repeated: true, Set: t.branchSetter(&t.Success, "--then")},
+		{Name: "else", Repeated: true, Set: t.branchSetter(&t.Failure, "--else")},
+		{Name: "key", Repeated: true, Set: t.setKey},
+		{Name: "action", Repeated: true, Set: t.addAction},
 		c.writeOutOption(),
-	}}).parse(r)
+	}}).Parse(r)
 	if err == nil && len(args) > 0 {
-		err = fmt.Errorf("unexpected %s: expected --compare, --then, --else, --key or --action before it", quote(args[0]))
+		err = fmt.Errorf("unexpected %s: expected --compare, --then, --else, --key or --action before it", syntax.Quote(args[0]))
 	}
 	c.Request, c.Then = t.TxnRequest, t.then
 	if t.short {
@@ -78,24 +79,25 @@ func (t *txnBuilder) recordShortOption(name, text string) {
 
 // parseTxnOp reads a command inside a transaction.
 func parseTxnOp(text string, depth int) (kv.Request, error) {
-	words, _, err := split(text)
+	words, _, err := syntax.Split(text)
 	if err != nil {
-		return nil, unplaced(err)
+		return nil, syntax.WithoutOffset(err)
 	}
 	if len(words) > 0 {
-		switch words[0].text {
+		switch words[0].Text {
 		case "lease", "alarm", "watch", "compact", "compaction":
-			return nil, fmt.Errorf("%s can't be in a transaction: expected put, get, del or txn", words[0].text)
+			return nil, fmt.Errorf("%s can't be in a transaction: expected put, get, del or txn", words[0].Text)
 		}
 	}
-	c, err := parseCommand(newReader(words, nil), depth)
+	r := syntax.NewReader(words, 0)
+	c, err := parseCommand(&r, depth)
 	if err == nil && c.JSON {
 		err = fmt.Errorf("-w json belongs to the whole transaction")
 	}
 	if err == nil && c.Then != nil {
 		err = fmt.Errorf("a compaction belongs to the outermost transaction")
 	}
-	return c.Request, unplaced(err)
+	return c.Request, syntax.WithoutOffset(err)
 }
 
 func (t *txnBuilder) setKey(text string) error {
@@ -123,7 +125,7 @@ func (t *txnBuilder) addCompare(text string) error {
 	}
 	c, err := t.shortCompare(strings.TrimSpace(name), text[len(name):])
 	if err != nil {
-		return fmt.Errorf("comparison %s: %w", quote(text), err)
+		return fmt.Errorf("comparison %s: %w", syntax.Quote(text), err)
 	}
 	t.Compare = append(t.Compare, c)
 	t.recordShortOption("--compare", text)
@@ -166,7 +168,7 @@ func (t *txnBuilder) addAction(text string) error {
 		return t.setCompaction(parts[1:])
 	}
 	if len(parts) < 2 {
-		return fmt.Errorf("%s is not an action: expected one such as /counter,put,6 or /counter,delete or compaction", quote(text))
+		return fmt.Errorf("%s is not an action: expected one such as /counter,put,6 or /counter,delete or compaction", syntax.Quote(text))
 	}
 	key, verb := parts[0], parts[1]
 	switch {
@@ -178,11 +180,11 @@ func (t *txnBuilder) addAction(text string) error {
 		t.Compare = append(t.Compare, kv.Compare{Key: key, Target: kv.TargetCreate})
 		t.Success = append(t.Success, kv.PutRequest{Key: key, Value: parts[2]})
 	case verb == "put" || verb == "create":
-		return fmt.Errorf("%s lacks a value: expected %s,%s,VALUE", quote(text), key, verb)
+		return fmt.Errorf("%s lacks a value: expected %s,%s,VALUE", syntax.Quote(text), key, verb)
 	case verb == "delete":
-		return fmt.Errorf("%s is too long: expected %s,delete", quote(text), key)
+		return fmt.Errorf("%s is too long: expected %s,delete", syntax.Quote(text), key)
 	default:
-		return unknown("action", verb, []string{"put", "delete", "create"})
+		return syntax.UnknownWord("action", verb, []string{"put", "delete", "create"})
 	}
 	return nil
 }
@@ -194,7 +196,7 @@ func (t *txnBuilder) setCompaction(rest []string) error {
 	var n int64
 	if len(rest) > 0 {
 		var err error
-		if n, err = parseNumber(rest[0], 1, math.MaxInt64); err != nil {
+		if n, err = syntax.ParseInt(rest[0], 1, math.MaxInt64); err != nil {
 			return err
 		}
 	}

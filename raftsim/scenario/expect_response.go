@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim/record"
+	"github.com/castaway-kv/castaway/raftsim/scenario/etcdctl"
 )
 
 // expectResponse is `expect response CLIENT COMMAND RESPONSE…`, with one response for each time that the client sent
@@ -23,18 +24,18 @@ const (
 	outcomeUnknown = "unknown"
 )
 
-func parseExpectResponse(r *reader) (expectation, error) {
-	client, err := value(r, "a client's name", r.sc.parseClientName)
+func parseExpectResponse(r *parser) (expectation, error) {
+	client, err := parseWord(r, "a client's name", r.sc.parseClientName)
 	if err != nil {
 		return nil, err
 	}
-	request, err := value(r, "a command in quotes, such as 'get k'", parseQuotedCommand)
+	request, err := parseWord(r, "a command in quotes, such as 'get k'", parseQuotedCommand)
 	if err != nil {
 		return nil, err
 	}
 	e := expectResponse{client: client, command: kv.Command(request)}
-	for len(e.responses) == 0 || !r.empty() {
-		response, err := r.text("a response in quotes, or " + outcomeRefused + ", or " + outcomeUnknown)
+	for len(e.responses) == 0 || !r.Done() {
+		response, err := r.NonEmpty("a response in quotes, or " + outcomeRefused + ", or " + outcomeUnknown)
 		if err != nil {
 			return nil, err
 		}
@@ -45,7 +46,7 @@ func parseExpectResponse(r *reader) (expectation, error) {
 
 // parseQuotedCommand parses a command that is given as a single quoted word. Its error points out missing quotes.
 func parseQuotedCommand(text string) (kv.Request, error) {
-	request, err := ParseCommand(text)
+	request, err := etcdctl.ParseRequest(text)
 	if err != nil && !strings.Contains(text, " ") {
 		err = fmt.Errorf("%w; put the command and its arguments in quotes, such as 'get k'", err)
 	}

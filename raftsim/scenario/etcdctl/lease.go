@@ -1,17 +1,18 @@
-package scenario
+package etcdctl
 
 import (
 	"fmt"
 	"math"
 
+	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/kv"
 )
 
 // leaseCommands are the words that can follow `lease`.
 var leaseCommands = []string{"grant", "revoke", "keep-alive", "timetolive", "list"}
 
-func parseLeaseCommand(r *reader) (kv.Request, error) {
-	name, err := r.choice("lease command", leaseCommands...)
+func parseLeaseCommand(r *syntax.Reader) (kv.Request, error) {
+	name, err := r.Choice("lease command", leaseCommands...)
 	if err != nil {
 		return nil, err
 	}
@@ -22,22 +23,22 @@ func parseLeaseCommand(r *reader) (kv.Request, error) {
 	return request, nil
 }
 
-func parseLeaseArguments(r *reader, name string) (kv.Request, error) {
+func parseLeaseArguments(r *syntax.Reader, name string) (kv.Request, error) {
 	switch name {
 	case "grant":
 		return parseGrant(r)
 	case "list":
-		return kv.LeaseListRequest{}, r.atEnd()
+		return kv.LeaseListRequest{}, r.ExpectEnd()
 	}
 	var keys, once bool
-	x := syntax{dashes: true}
+	x := syntax.OptionSet{Dashes: true}
 	switch name {
 	case "timetolive":
-		x.options = []option{{name: "keys", flag: &keys}}
+		x.Options = []syntax.Option{{Name: "keys", Flag: &keys}}
 	case "keep-alive":
-		x.options = []option{{name: "once", flag: &once}}
+		x.Options = []syntax.Option{{Name: "once", Flag: &once}}
 	}
-	args, err := x.parse(r)
+	args, err := x.Parse(r)
 	if err != nil {
 		return nil, err
 	}
@@ -60,16 +61,16 @@ func parseLeaseArguments(r *reader, name string) (kv.Request, error) {
 
 // parseGrant reads a time to live in seconds, as in etcdctl, and optionally an ID, which
 // etcdctl leaves to the server.
-func parseGrant(r *reader) (kv.Request, error) {
+func parseGrant(r *syntax.Reader) (kv.Request, error) {
 	var grant kv.LeaseGrantRequest
-	args, err := (&syntax{dashes: true, options: []option{{name: "id", value: leaseIDSetter(&grant.ID)}}}).parse(r)
+	args, err := (&syntax.OptionSet{Dashes: true, Options: []syntax.Option{{Name: "id", Set: leaseIDSetter(&grant.ID)}}}).Parse(r)
 	if err != nil {
 		return nil, err
 	}
 	if len(args) != 1 {
 		return nil, fmt.Errorf("expected a time to live in seconds, found %s", formatWordCount(args))
 	}
-	ttl, err := parseNumber(args[0], math.MinInt64, math.MaxInt64)
+	ttl, err := syntax.ParseInt(args[0], math.MinInt64, math.MaxInt64)
 	grant.TTL = kv.TTL(ttl)
 	return grant, err
 }

@@ -1,19 +1,19 @@
-package scenario
+package etcdctl
 
 import (
 	"reflect"
-	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 )
 
 func get(key, end string) kv.RangeRequest { return kv.RangeRequest{Span: kv.Span{Key: key, End: end}} }
 
-func TestParseCommand(t *testing.T) {
+func TestParseRequest(t *testing.T) {
 	tests := []struct {
 		text string
 		want kv.Request
@@ -81,9 +81,9 @@ func TestParseCommand(t *testing.T) {
 		},
 	}
 	for _, test := range tests {
-		got, err := ParseCommand(test.text)
+		got, err := ParseRequest(test.text)
 		if err != nil || !reflect.DeepEqual(got, test.want) {
-			t.Errorf("ParseCommand(%s) = %#v, %v; want %#v", test.text, got, err, test.want)
+			t.Errorf("%s = %#v, %v; want %#v", test.text, got, err, test.want)
 		}
 	}
 }
@@ -120,15 +120,15 @@ func TestParseWatchAndFollowUp(t *testing.T) {
 		{`watch a --require-leader`, Command{Watch: &action.Watch{Span: kv.Span{Key: "a"}, RequireLeader: true}}},
 	}
 	for _, test := range tests {
-		got, err := ReadCommand(test.text)
+		got, err := Parse(test.text)
 		got.ShortForm = ""
 		if err != nil || !reflect.DeepEqual(got, test.want) {
-			t.Errorf("ParseCommand(%s) = %#v, %v; want %#v", test.text, got, err, test.want)
+			t.Errorf("%s = %#v, %v; want %#v", test.text, got, err, test.want)
 		}
 	}
 }
 
-func TestParseCommandErrors(t *testing.T) {
+func TestParseRequestErrors(t *testing.T) {
 	tests := []struct{ text, want string }{
 		{``, `the line ends too early: expected put, get, del, txn, compaction, compact, lease, alarm or watch`},
 		{`putt a b`, `unknown command "putt": did you mean "put"?`},
@@ -194,9 +194,9 @@ func TestParseCommandErrors(t *testing.T) {
 		{`txn --then ''`, `txn: --then: the line ends too early: expected put, get, del, txn, compaction, compact, lease, alarm or watch`},
 	}
 	for _, test := range tests {
-		r, err := ParseCommand(test.text)
+		r, err := ParseRequest(test.text)
 		if err == nil || err.Error() != test.want {
-			t.Errorf("ParseCommand(%s) = %v, error\n%v; want\n%s", test.text, r, err, test.want)
+			t.Errorf("%s = %v, error\n%v; want\n%s", test.text, r, err, test.want)
 		}
 	}
 }
@@ -212,141 +212,49 @@ func TestShortForm(t *testing.T) {
 		{`txn --key=k --then 'put k 1'`, `txn --key=k --then 'put k 1'`},
 		{`txn --then 'put k 1'`, ``},
 	} {
-		got, err := ReadCommand(test.text)
+		got, err := Parse(test.text)
 		if err != nil || got.ShortForm != test.want {
 			t.Errorf("%s: %s, %v; want %s", test.text, got.ShortForm, err, test.want)
 		}
-		again, err := ReadCommand(got.ShortForm)
+		again, err := Parse(got.ShortForm)
 		if test.want != "" && (err != nil || !reflect.DeepEqual(got, again)) {
 			t.Errorf("%s: %+v, %v; want %+v", got.ShortForm, again, err, got)
 		}
 	}
 }
 
-// genText generates text that is hard to quote.
-func genText() *rapid.Generator[string] {
-	return rapid.Custom(func(t *rapid.T) string {
-		pieces := rapid.SliceOfN(rapid.SampledFrom([]string{
-			"a", "B", "7", "-", "--prefix", " ", "\t", "\n", "#", `"`, "'", `\`, "|", "=", "(", ")", "ü", "\u00a0", "\u202e", "\xff", "\x00",
-		}), 1, 5).Draw(t, "pieces")
-		return strings.Join(pieces, "")
-	})
-}
-
-func genSpan() *rapid.Generator[kv.Span] {
-	return rapid.Custom(func(t *rapid.T) kv.Span {
-		key := genText().Draw(t, "key")
-		switch rapid.IntRange(0, 3).Draw(t, "span") {
-		case 0:
-			return kv.Span{Key: key}
-		case 1:
-			return kv.Prefix(key)
-		case 2:
-			return kv.Span{Key: key, End: "\x00"}
-		default:
-			return kv.Span{Key: key, End: genText().Draw(t, "end")}
-		}
-	})
-}
-
-func genOperation() *rapid.Generator[kv.Request] {
-	return rapid.Custom(func(t *rapid.T) kv.Request {
-		number := func(label string) int64 { return rapid.Int64Range(-1, 9).Draw(t, label) }
-		flag := func(label string) bool { return rapid.Bool().Draw(t, label) }
-		switch rapid.IntRange(0, 2).Draw(t, "kind") {
-		case 0:
-			return kv.PutRequest{
-				Key: genText().Draw(t, "key"), Value: rapid.OneOf(genText(), rapid.Just("")).Draw(t, "value"),
-				Lease: genLease().Draw(t, "lease"), PrevKV: flag("prev"), IgnoreValue: flag("ignore value"), IgnoreLease: flag("ignore lease"),
-			}
-		case 1:
-			return kv.DeleteRangeRequest{Span: genSpan().Draw(t, "span"), PrevKV: flag("prev")}
-		default:
-			return kv.RangeRequest{
-				Span: genSpan().Draw(t, "span"), Revision: kv.Revision(number("revision")), Limit: number("limit"),
-				Order: rapid.SampledFrom(sortOrders).Draw(t, "order"), Target: rapid.SampledFrom(sortTargets).Draw(t, "target"),
-				KeysOnly: flag("keys"), CountOnly: flag("count"), Serializable: flag("serializable"),
-				MinModRevision: kv.Revision(number("a")), MaxModRevision: kv.Revision(number("b")),
-				MinCreateRevision: kv.Revision(number("c")), MaxCreateRevision: kv.Revision(number("d")),
-			}
-		}
-	})
-}
-
-func genLease() *rapid.Generator[kv.LeaseID] {
-	return rapid.Map(rapid.OneOf(rapid.Just(int64(0)), rapid.Int64()), func(n int64) kv.LeaseID { return kv.LeaseID(n) })
-}
-
-// genNonTxnRequest generates commands that can't be in a transaction.
-func genNonTxnRequest() *rapid.Generator[kv.Request] {
-	return rapid.Custom(func(t *rapid.T) kv.Request {
-		id := genLease().Draw(t, "id")
-		return rapid.SampledFrom([]kv.Request{
-			kv.CompactRequest{Revision: kv.Revision(rapid.Int64Range(-1, 9).Draw(t, "revision"))},
-			kv.LeaseGrantRequest{ID: id, TTL: kv.TTL(rapid.Int64().Draw(t, "ttl"))},
-			kv.LeaseRevokeRequest{ID: id},
-			kv.LeaseKeepAliveRequest{ID: id},
-			kv.LeaseTimeToLiveRequest{ID: id, Keys: rapid.Bool().Draw(t, "keys")},
-			kv.LeaseListRequest{},
-		}).Draw(t, "lone")
-	})
-}
-
-func genCompare() *rapid.Generator[kv.Compare] {
-	return rapid.Custom(func(t *rapid.T) kv.Compare {
-		c := kv.Compare{
-			Target:   kv.Target(rapid.IntRange(0, 4).Draw(t, "target")),
-			Operator: kv.Operator(rapid.IntRange(0, 3).Draw(t, "operator")),
-		}
-		keys := genSpan().Draw(t, "keys")
-		c.Key, c.End = keys.Key, keys.End
-		if c.Target == kv.TargetValue {
-			c.Value = rapid.OneOf(genText(), rapid.Just("")).Draw(t, "value")
-		} else {
-			c.Number = rapid.Int64().Draw(t, "number")
-		}
-		return c
-	})
-}
-
-func genRequest() *rapid.Generator[kv.Request] {
-	return rapid.Custom(func(t *rapid.T) kv.Request {
-		switch rapid.IntRange(0, 2).Draw(t, "kind") {
-		case 0:
-			return genOperation().Draw(t, "operation")
-		case 1:
-			return genNonTxnRequest().Draw(t, "lone")
-		}
-		return genTxn(3).Draw(t, "txn")
-	})
-}
-
-// genTxn generates a transaction with up to depth levels of transactions in it.
-func genTxn(depth int) *rapid.Generator[kv.Request] {
-	op := genOperation()
-	if depth > 0 {
-		op = rapid.OneOf(op, genTxn(depth-1))
-	}
-	return rapid.Custom(func(t *rapid.T) kv.Request {
-		return kv.TxnRequest{
-			Compare: rapid.SliceOfN(genCompare(), 0, 2).Draw(t, "compare"),
-			Success: rapid.SliceOfN(op, 0, 2).Draw(t, "then"),
-			Failure: rapid.SliceOfN(op, 0, 2).Draw(t, "else"),
-		}
-	})
-}
-
 // Formatting a request and parsing the result gives the same request.
 func TestRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		want := genRequest().Draw(t, "request")
+		want := simtestutil.RequestGenerator().Draw(t, "request")
 		words := kv.Command(want)
-		got, err := ParseCommand(words)
+		got, err := ParseRequest(words)
 		if err != nil {
 			t.Fatalf("%s: %v", words, err)
 		}
 		if string(kv.AppendRequest(nil, got)) != string(kv.AppendRequest(nil, want)) {
 			t.Fatalf("%s means %#v, not %#v", words, got, want)
+		}
+	})
+}
+
+func FuzzCommand(f *testing.F) {
+	for _, text := range []string{
+		`put a 'b c' --lease=1f --prev-kv`, "get a b", `del --prefix a`, "lease grant 5 --id=-1f", "lease timetolive 1f --keys",
+		`txn --compare 'mod(--prefix "a b")>1' --then 'put a 1' --else 'get "" --prefix'`,
+		"txn --key=k --compare=value= --action=k,create,v --action=compaction,7", "watch a --from-key --rev=3", "compact 7",
+	} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		c, err := Parse(text)
+		if err != nil || c.Request == nil {
+			return
+		}
+		words := kv.Command(c.Request)
+		again, err := ParseRequest(words)
+		if err != nil || kv.Command(again) != words {
+			t.Fatalf("%q is printed as %q, which reads as %v, %v", text, words, again, err)
 		}
 	})
 }

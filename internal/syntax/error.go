@@ -1,0 +1,104 @@
+package syntax
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/castaway-kv/castaway/internal/spell"
+)
+
+// Error is a syntax error with its position in the source text.
+type Error struct {
+	// Line and Column locate the error, counting from 1. The column counts characters. 0 means unknown.
+	Line, Column int
+	// Text says on one line what was found, what was expected, and what to do.
+	Text string
+}
+
+func (e *Error) Error() string {
+	return fmt.Sprintf("line %d, column %d: %s", e.Line, e.Column, e.Text)
+}
+
+// offsetError is an error with a byte offset into its line.
+type offsetError struct {
+	at int
+	error
+}
+
+func (e *offsetError) Unwrap() error { return e.error }
+
+// Column converts a byte offset in a line to a column, counting characters from 1.
+func Column(line string, at int) int { return utf8.RuneCountInString(line[:min(at, len(line))]) + 1 }
+
+// Quote returns s in quotes for an error, shortened if it is long.
+func Quote(s string) string {
+	const maxLength = 40
+	if len(s) <= maxLength {
+		return strconv.Quote(s)
+	}
+	end := maxLength
+	for !utf8.RuneStart(s[end]) {
+		end--
+	}
+	return strconv.Quote(s[:end]) + "…"
+}
+
+// UnknownWord returns the error for a word that is not in valid. It suggests the closest valid word, or else lists them
+// all. kind names what was expected, such as "action".
+func UnknownWord(kind, found string, valid []string) error {
+	if near := Nearest(found, valid); near != "" {
+		return fmt.Errorf("unknown %s %s: did you mean %q?", kind, Quote(found), near)
+	}
+	return fmt.Errorf("unknown %s %s: expected %s", kind, Quote(found), OneOf(valid))
+}
+
+// OneOf returns a list of words for a sentence: "a, b or c".
+func OneOf(words []string) string {
+	if len(words) == 1 {
+		return words[0]
+	}
+	last := len(words) - 1
+	return strings.Join(words[:last], ", ") + " or " + words[last]
+}
+
+// Nearest returns the valid word that found was probably meant to be, or "".
+func Nearest(found string, valid []string) string {
+	const maxLength = 32
+	if len(found) > maxLength {
+		return ""
+	}
+	best, bestDistance := "", 0
+	for _, candidate := range valid {
+		if maxDistance := max(1, len(candidate)/3); len(candidate)-len(found) > maxDistance || len(found)-len(candidate) > maxDistance {
+			continue
+		}
+		d := spell.Distance(strings.ToLower(found), strings.ToLower(candidate))
+		if d <= max(1, len(candidate)/3) && (best == "" || d < bestDistance) {
+			best, bestDistance = candidate, d
+		}
+	}
+	return best
+}
+
+// OffsetOf returns the byte offset that [ErrorAt] attached to err, or at if there is none.
+func OffsetOf(err error, at int) int {
+	if pos := (*offsetError)(nil); errors.As(err, &pos) {
+		return pos.at
+	}
+	return at
+}
+
+// WithoutOffset strips the byte offset from err. Use it after parsing a quoted word, whose offsets do not refer to the
+// enclosing line.
+func WithoutOffset(err error) error {
+	if err == nil {
+		return nil
+	}
+	return errors.New(err.Error())
+}
+
+// ErrorAt attaches a byte offset in the current line to err.
+func ErrorAt(offset int, err error) error { return &offsetError{offset, err} }

@@ -1,0 +1,99 @@
+package syntax
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Option describes a command-line option. Exactly one of Flag and Set is non-nil: --NAME sets *Flag, whereas --NAME
+// VALUE and --NAME=VALUE call Set. Only a Repeated option can be given more than once.
+type Option struct {
+	Name string
+	// Short is the name after a single dash, or "".
+	Short    string
+	Flag     *bool
+	Set      func(text string) error
+	Repeated bool
+}
+
+// OptionSet describes the options and arguments of a command.
+type OptionSet struct {
+	Options []Option
+	// Stops are words that end the command after its first argument.
+	Stops []string
+	// Dashes allows arguments that begin with a single dash, such as negative numbers.
+	Dashes bool
+}
+
+// Parse reads the options of a command, which can be anywhere, and returns its arguments.
+// The word `--` ends the options.
+func (x *OptionSet) Parse(r *Reader) (args []string, err error) {
+	seen := map[string]bool{}
+	for !r.Done() {
+		w := r.remaining[0]
+		if len(args) > 0 && !w.Literal && slices.Contains(x.Stops, w.Text) {
+			break
+		}
+		r.remaining, r.at = r.remaining[1:], w.Offset
+		switch {
+		case x.isArgument(w):
+			args = append(args, w.Text)
+		case w.Text == "--":
+			args = append(args, Texts(r.remaining)...)
+			r.remaining = nil
+		default:
+			if err := takeOption(w.Text, x.Options, seen, r); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return args, nil
+}
+
+func (x *OptionSet) isArgument(w Word) bool {
+	return w.Literal || len(w.Text) < 2 || w.Text[0] != '-' || x.Dashes && w.Text[1] != '-'
+}
+
+func takeOption(text string, options []Option, seen map[string]bool, r *Reader) error {
+	name, value, hasValue := strings.Cut(text, "=")
+	o, err := findOption(name, options)
+	if err != nil {
+		return err
+	}
+	if seen[name] && !o.Repeated {
+		return fmt.Errorf("%s is given twice", name)
+	}
+	seen[name] = true
+	if o.Flag != nil {
+		if hasValue {
+			return fmt.Errorf("%s takes no value, found %s", name, Quote(text))
+		}
+		*o.Flag = true
+		return nil
+	}
+	if !hasValue {
+		if value, err = r.Next("a value after " + name); err != nil {
+			return err
+		}
+	}
+	if err := o.Set(value); err != nil {
+		return fmt.Errorf("--%s: %w", o.Name, err)
+	}
+	return nil
+}
+
+func findOption(name string, options []Option) (Option, error) {
+	var valid []string
+	for _, o := range options {
+		if name == "--"+o.Name || o.Short != "" && name == "-"+o.Short {
+			return o, nil
+		}
+		valid = append(valid, "--"+o.Name)
+	}
+	const hint = " (quote an argument that begins with a dash)"
+	if len(valid) == 0 {
+		return Option{}, fmt.Errorf("unknown option %s: there are none%s", Quote(name), hint)
+	}
+	return Option{}, fmt.Errorf("%w%s", UnknownWord("option", name, valid), hint)
+}

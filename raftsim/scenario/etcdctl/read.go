@@ -1,0 +1,100 @@
+package etcdctl
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/castaway-kv/castaway/internal/syntax"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim/action"
+)
+
+// The values of --order and --sort-by.
+var (
+	sortOrders  = []kv.SortOrder{kv.SortNone, kv.SortAscend, kv.SortDescend}
+	sortTargets = []kv.SortTarget{kv.SortByKey, kv.SortByVersion, kv.SortByCreate, kv.SortByMod, kv.SortByValue}
+)
+
+func parseGet(r *syntax.Reader, output syntax.Option) (request kv.Request, ranged bool, err error) {
+	var get kv.RangeRequest
+	var span spanOptions
+	args, err := (&syntax.OptionSet{Options: span.options(
+		syntax.Option{Name: "rev", Set: intSetter(&get.Revision)},
+		syntax.Option{Name: "limit", Set: intSetter(&get.Limit)},
+		syntax.Option{Name: "order", Set: enumSetter("order", sortOrders, &get.Order)},
+		syntax.Option{Name: "sort-by", Set: enumSetter("target", sortTargets, &get.Target)},
+		syntax.Option{Name: "min-mod-rev", Set: intSetter(&get.MinModRevision)},
+		syntax.Option{Name: "max-mod-rev", Set: intSetter(&get.MaxModRevision)},
+		syntax.Option{Name: "min-create-rev", Set: intSetter(&get.MinCreateRevision)},
+		syntax.Option{Name: "max-create-rev", Set: intSetter(&get.MaxCreateRevision)},
+		syntax.Option{Name: "keys-only", Flag: &get.KeysOnly},
+		syntax.Option{Name: "count-only", Flag: &get.CountOnly},
+		syntax.Option{Name: "consistency", Set: func(text string) error {
+			if text != "l" && text != "s" {
+				return syntax.UnknownWord("consistency", text, []string{"l", "s"})
+			}
+			get.Serializable = text == "s"
+			return nil
+		}},
+		output,
+	)}).Parse(r)
+	if err == nil {
+		get.Span, err = span.span(args)
+	}
+	return get, isRanged(get.Span, args), err
+}
+
+// enumSetter returns an option setter that stores the element of all with the given name in field, ignoring case.
+func enumSetter[T interface {
+	comparable
+	String() string
+}](kind string, all []T, field *T) func(string) error {
+	return func(text string) error {
+		names := syntax.Names(all)
+		i := slices.Index(names, strings.ToUpper(text))
+		if i < 0 {
+			return syntax.UnknownWord(kind, text, names)
+		}
+		*field = all[i]
+		return nil
+	}
+}
+
+// ReadWatch reads the arguments of a watch command, up to the end of the line or an unquoted word in stops.
+func ReadWatch(r *syntax.Reader, stops []string) (action.Watch, error) {
+	var watch action.Watch
+	var span spanOptions
+	args, err := (&syntax.OptionSet{Stops: stops, Options: span.options(
+		syntax.Option{Name: "rev", Set: intSetter(&watch.Start)},
+		syntax.Option{Name: "prev-kv", Flag: &watch.PrevKV},
+		syntax.Option{Name: "require-leader", Flag: &watch.RequireLeader},
+		syntax.Option{Name: "once", Flag: &watch.Once},
+	)}).Parse(r)
+	if err != nil {
+		return watch, err
+	}
+	if watch.Start < 0 {
+		return watch, fmt.Errorf(`--rev: expected a number of at least 0, found "%d"`, watch.Start)
+	}
+	if watch.Span, err = span.span(args); err != nil {
+		return watch, err
+	}
+	if watch.Key == "" || watch.End != "" && watch.End != "\x00" && watch.End <= watch.Key {
+		return watch, fmt.Errorf("the range from %v up to %v is empty: the second key must come after the first", kv.Span{Key: watch.Key}, kv.Span{Key: watch.End})
+	}
+	return watch, nil
+}
+
+// FormatWatch returns the arguments of a watch command, such that [ReadWatch] with the same stops reads them back.
+func FormatWatch(watch action.Watch, stops []string) string {
+	if !slices.Contains(stops, watch.End) {
+		return watch.String()
+	}
+	// If the end of the range is one of the words in stops, it needs quotes.
+	rest := watch
+	rest.Span = kv.Span{Key: watch.Key}
+	key := rest.Span.String()
+	return key + " " + strconv.Quote(watch.End) + rest.String()[len(key):]
+}

@@ -1,0 +1,186 @@
+package unit
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/castaway-kv/castaway/internal/syntax"
+)
+
+// timeSuffixes lists the suffixes of a time; µ is U+00B5.
+var timeSuffixes = []struct {
+	name string
+	size Time
+}{
+	{"m", 60 * Second},
+	{"s", Second},
+	{"ms", Millisecond},
+	{"us", Microsecond},
+	{"µs", Microsecond},
+	{"ns", Nanosecond},
+}
+
+// ParseTime reads a time such as 20ms or 1.5s, at most MaxDuration.
+func ParseTime(text string) (Time, error) {
+	digits := strings.TrimRight(text, "mnsuµ")
+	for _, u := range timeSuffixes {
+		if text[len(digits):] != u.name {
+			continue
+		}
+		n, err := parseDecimal(digits, int64(u.size))
+		if err != nil {
+			return 0, fmt.Errorf("time %s: %w", syntax.Quote(text), err)
+		}
+		if n > int64(MaxDuration) {
+			return 0, fmt.Errorf("time %s is longer than an hour", syntax.Quote(text))
+		}
+		return Time(n), nil
+	}
+	return 0, fmt.Errorf("%s is not a time: expected one such as 20ms or 1.5s, in ns, us, ms, s or m", syntax.Quote(text))
+}
+
+// ParsePositiveTime is like ParseTime, but rejects 0.
+func ParsePositiveTime(text string) (Time, error) {
+	t, err := ParseTime(text)
+	if err == nil && t == 0 {
+		err = fmt.Errorf("expected more than 0")
+	}
+	return t, err
+}
+
+// parseDecimal reads a number such as 1.5 in units of 1/scale. The only prime factors of
+// scale are 2, 3 and 5.
+func parseDecimal(text string, scale int64) (int64, error) {
+	whole, fraction, point := strings.Cut(text, ".")
+	if !syntax.IsDigits(whole) || point && !syntax.IsDigits(fraction) {
+		return 0, fmt.Errorf("expected a number such as 2 or 1.5 before the unit")
+	}
+	n, err := strconv.ParseInt(whole, 10, 64)
+	if err != nil || n > math.MaxInt64/scale-1 {
+		return 0, fmt.Errorf("the number is too large")
+	}
+	n *= scale
+	for _, digit := range fraction {
+		d := int64(digit - '0')
+		if d*scale%10 != 0 || d > 0 && scale == 0 {
+			return 0, fmt.Errorf("the number has too many decimals")
+		}
+		n += d * scale / 10
+		if scale%10 == 0 {
+			scale /= 10
+		} else {
+			scale = 0 // only zeros can follow
+		}
+	}
+	return n, nil
+}
+
+// ParseRange reads a range such as 1ms..5ms, or a single time.
+func ParseRange(text string) (Range, error) {
+	low, high, varies := strings.Cut(text, "..")
+	from, err := ParseTime(low)
+	if err != nil {
+		return Range{}, err
+	}
+	if !varies {
+		return Range{Min: from, Max: from}, nil
+	}
+	to, err := ParseTime(high)
+	if err != nil {
+		return Range{}, err
+	}
+	if to < from {
+		return Range{}, fmt.Errorf("%s is in the wrong order: expected the shorter time first", syntax.Quote(text))
+	}
+	return Range{Min: from, Max: to}, nil
+}
+
+// ParseSignedTime reads a time with a sign, such as +1s or -20ms.
+func ParseSignedTime(text string) (Time, error) {
+	digits, negative, err := cutSign(text, "a shift", "+20ms or -1s")
+	if err != nil {
+		return 0, err
+	}
+	t, err := ParseTime(digits)
+	if negative {
+		t = -t
+	}
+	return t, err
+}
+
+// ParseRate reads the deviation of a clock's rate in millionths. A clock with a negative
+// rate is slow.
+func ParseRate(text string) (int64, error) {
+	digits, negative, err := cutSign(text, "a rate", "+100ppm or -100ppm")
+	if err != nil {
+		return 0, err
+	}
+	n, err := ParsePPM(digits)
+	if negative {
+		n = -n
+	}
+	return n, err
+}
+
+func cutSign(text, kind, example string) (rest string, negative bool, err error) {
+	if text == "" || text[0] != '+' && text[0] != '-' {
+		return "", false, fmt.Errorf("%s is not %s: expected a sign first, as in %s", syntax.Quote(text), kind, example)
+	}
+	return text[1:], text[0] == '-', nil
+}
+
+// ParsePPM reads parts per million such as 100ppm, up to MaxDrift.
+func ParsePPM(text string) (int64, error) {
+	digits, ok := strings.CutSuffix(text, "ppm")
+	n, err := strconv.ParseInt(digits, 10, 64)
+	if !ok || !syntax.IsDigits(digits) || err != nil {
+		return 0, fmt.Errorf("%s is not a number of millionths: expected one such as 100ppm", syntax.Quote(text))
+	}
+	if n > MaxDrift {
+		return 0, fmt.Errorf("%s is more than %dppm", syntax.Quote(text), MaxDrift)
+	}
+	return n, nil
+}
+
+// FormatPPM formats parts per million such as 100ppm.
+func FormatPPM(n int64) string { return strconv.FormatInt(n, 10) + "ppm" }
+
+// ParsePercent reads a percentage such as 0.5%.
+func ParsePercent(text string) (PerMillion, error) {
+	digits, ok := strings.CutSuffix(text, "%")
+	if !ok {
+		return 0, fmt.Errorf("%s is not a probability: expected a percentage such as 0.5%%", syntax.Quote(text))
+	}
+	n, err := parseDecimal(digits, int64(Percent))
+	if err != nil {
+		return 0, fmt.Errorf("probability %s: %w", syntax.Quote(text), err)
+	}
+	if n > int64(Always) {
+		return 0, fmt.Errorf("probability %s is more than 100%%", syntax.Quote(text))
+	}
+	return PerMillion(n), nil
+}
+
+// ParseSize reads a number of bytes such as 512B, 64KiB or 1MiB.
+func ParseSize(text string) (int64, error) {
+	for _, u := range sizeUnits {
+		digits, ok := strings.CutSuffix(text, u.name)
+		if !ok {
+			continue
+		}
+		n, err := strconv.ParseInt(digits, 10, 64)
+		if !syntax.IsDigits(digits) {
+			break
+		}
+		if err != nil || n > MaxSize/u.size {
+			return 0, fmt.Errorf("size %s is more than 1024GiB", syntax.Quote(text))
+		}
+		return n * u.size, nil
+	}
+	return 0, fmt.Errorf("%s is not a size: expected one such as 512B or 64KiB, a whole number of B, KiB, MiB or GiB", syntax.Quote(text))
+}
+
+// MaxSize is the largest size that ParseSize accepts, in bytes.
+const MaxSize = 1 << 40
