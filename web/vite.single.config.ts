@@ -7,7 +7,11 @@ export default defineConfig({
     target: "es2023",
     outDir: "dist-single",
     modulePreload: false,
-    rollupOptions: { input: "src/entry/single.ts", output: { entryFileNames: "single.js" } },
+    rollupOptions: {
+      input: "src/entry/single.ts",
+      // There is only one chunk, so the lab's dynamic imports are inlined.
+      output: { entryFileNames: "single.js", codeSplitting: false },
+    },
   },
   worker: { format: "es" },
 });

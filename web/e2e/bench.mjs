@@ -35,7 +35,7 @@ function report(what, value, unit, target, isMinimum = false) {
 }
 
 const firstFrameTime = (page) =>
-  page.evaluate(() => performance.getEntriesByName("first-picture")[0].startTime);
+  page.evaluate(() => performance.getEntriesByName("first-frame")[0].startTime);
 
 /**
  * Measures the front page in a fresh browser each round: first paint, time to interactive, and playback
@@ -49,7 +49,7 @@ async function front() {
     const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
     const page = await context.newPage();
     await page.goto(server.url);
-    await page.waitForFunction(() => performance.getEntriesByName("alive").length > 0);
+    await page.waitForFunction(() => performance.getEntriesByName("interactive").length > 0);
     const found = await page.evaluate(loadTimings);
     first.push(found.first);
     alive.push(found.alive);
@@ -61,10 +61,10 @@ async function front() {
     await browser.close();
   }
   server.stop();
-  report("front page: first picture, cold", median(first), "ms", 300);
-  report("front page: alive, cold", median(alive), "ms", 800);
+  report("front page: first frame, cold", median(first), "ms", 300);
+  report("front page: interactive, cold", median(alive), "ms", 800);
   report("front page: download besides the engine", median(bytes) / 1000, "kB", 60);
-  report("front page: pictures a second", median(rates), "/s", 59, true);
+  report("front page: frames per second", median(rates), "/s", 59, true);
   report("front page: main thread, 95th percentile", median(cpuTimes), "ms", 6);
 }
 
@@ -77,7 +77,7 @@ function loadTimings() {
     ...performance.getEntriesByType("navigation"),
     ...performance.getEntriesByType("resource").filter((r) => !r.name.endsWith(".wasm")),
   ];
-  const alive = performance.getEntriesByName("alive")[0].startTime;
+  const alive = performance.getEntriesByName("interactive")[0].startTime;
   return {
     first: performance.getEntriesByName("first-contentful-paint")[0]?.startTime ?? alive,
     alive,
@@ -104,8 +104,8 @@ async function firstFrame() {
     await browser.close();
   }
   server.stop();
-  report("first picture, cold", median(cold), "ms", 1000);
-  report("first picture, warm", median(warm), "ms", 400);
+  report("first frame, cold", median(cold), "ms", 1000);
+  report("first frame, warm", median(warm), "ms", 400);
 }
 
 function download() {
@@ -182,8 +182,8 @@ async function frames() {
       cpuTimes.push(quantile(cpuTimePerFrame(JSON.parse(trace.toString()).traceEvents), 0.95));
     }
   });
-  report("pictures a second, 7 members, speed 1", median(rates), "/s", 55, true);
-  report("main thread for a picture, 95th percentile", median(cpuTimes), "ms", 8);
+  report("frames per second, 7 members, speed 1", median(rates), "/s", 55, true);
+  report("main thread per frame, 95th percentile", median(cpuTimes), "ms", 8);
 }
 
 /** Runs in the browser: returns the frame rate over two seconds, and marks each frame in the trace. */
@@ -192,7 +192,7 @@ function measureFrameRate() {
     const began = performance.now();
     let count = 0;
     const next = (now) => {
-      performance.mark("picture");
+      performance.mark("frame");
       if (now - began >= 2000) done((count * 1000) / (now - began));
       else {
         count++;
@@ -205,7 +205,7 @@ function measureFrameRate() {
 
 /** Returns the main thread's CPU milliseconds for each animation frame in a trace. */
 function cpuTimePerFrame(events) {
-  const marks = events.filter((e) => e.name === "picture").sort((a, b) => a.ts - b.ts);
+  const marks = events.filter((e) => e.name === "frame").sort((a, b) => a.ts - b.ts);
   const { tid, pid } = marks[0] ?? {};
   const tasks = events
     .filter(

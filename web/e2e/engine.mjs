@@ -52,7 +52,7 @@ function play(engine) {
   }
   const ms = [0.5, 0.95, 0.99, 1].map((q) => quantile(took, Math.min(q, 1 - 1 / took.length)).toFixed(1));
   console.log(
-    `  a frame takes ${ms.join(", ")} ms (median, 95th, 99th, most), ${(bytes / 1200 / 1000).toFixed(0)} kB`,
+    `  a frame takes ${ms.join(", ")} ms (median, 95th, 99th, max), ${(bytes / 1200 / 1000).toFixed(0)} kB`,
   );
 }
 

@@ -9,22 +9,22 @@ const counters = ".f-member text:nth-of-type(2)";
 
 /** Locates a member of the figure. A click isolates or reconnects it. */
 const member = (page, name) =>
-  page.getByRole("button", { name: new RegExp(`^${name}, .*: (cut off|reconnect)$`) });
+  page.getByRole("button", { name: new RegExp(`^${name}, .*: (isolate|reconnect)$`) });
 
 test(
-  "the front page: a leader is cut off, a majority goes on, and the log heals",
+  "front page: the majority continues without an isolated leader, whose log is then repaired",
   main,
   async ({ page, site }) => {
     await site.openFront();
     await expect(page.locator(counters)).toHaveText(["17", "17", "17", "17", "17"]);
     await runUntilStatus(site, "S1 leads.");
-    await page.getByRole("button", { name: "Cut the leader off" }).click();
-    await runUntilStatus(site, "S1 is cut off.");
+    await page.getByRole("button", { name: "Isolate the leader" }).click();
+    await runUntilStatus(site, "S1 is isolated.");
     await runUntilStatus(site, "asks for votes.");
-    await runUntilStatus(site, "leads now. Four go on counting. S1 has no majority and can't write.");
-    await screenshot(page, "front-cut");
+    await runUntilStatus(site, "leads now. Four keep counting. S1 has no majority and can't write.");
+    await screenshot(page, "front-isolated");
     await expect(page.locator(".figure")).toContainText("no majority:1 of 5");
-    await expect(page.locator(".figure")).toContainText("no answer");
+    await expect(page.locator(".figure")).toContainText("no response");
     // The others keep counting, and S1 falls behind.
     await site.runUntil((selector) => {
       const all = [...document.querySelectorAll(selector)];
@@ -34,10 +34,10 @@ test(
     await page.getByRole("button", { name: "Reconnect S1", exact: true }).click();
     await runUntilStatus(
       site,
-      "S1 is back. Nobody had confirmed its last +1. It is gone, and the log of the others",
+      "S1 is back. Its last +1 was never committed, so the new leader's log overwrites it.",
     );
     await screenshot(page, "front-healed");
-    await site.runUntilShown(".figure .f-gone");
+    await site.runUntilShown(".figure .f-strike");
     await site.runUntil((selector) => {
       const all = [...document.querySelectorAll(selector)].map((t) => t.textContent);
       return Number(all[0]) >= 20 && new Set(all).size === 1;
@@ -45,10 +45,7 @@ test(
   },
 );
 
-test("the front page: whoever cuts off three has stopped them, and nothing is lost", async ({
-  page,
-  site,
-}) => {
+test("front page: isolating three members stops progress but loses nothing", async ({ page, site }) => {
   await site.openFront();
   for (const name of ["S1", "S2", "S3"]) await member(page, name).click();
   await runUntilStatus(site, "You have stopped them. Only 2 of 5 are connected, and a change needs 3.");
@@ -61,11 +58,11 @@ test("the front page: whoever cuts off three has stopped them, and nothing is lo
   );
 });
 
-test("the front page: a compare fails, and the page says what that means", async ({ page, site }) => {
+test("front page: a failed comparison is explained", async ({ page, site }) => {
   await site.openFront();
   await runUntilStatus(
     site,
-    "Client B is refused. The number has changed since it looked. So nothing is written",
+    "Client B's swap fails. The number has changed since it was read. Nothing is written",
   );
   await expect(page.locator(".figure")).toContainText(/no: it is \d+ by now/);
   await screenshot(page, "front-refused");
@@ -74,14 +71,14 @@ test("the front page: a compare fails, and the page says what that means", async
   await site.openFront(src);
   await expect(page.locator("[data-figure] .f-member").first()).toBeVisible();
   await expect(page.locator("a:visible")).toHaveCount(0);
-  await expect(page.getByRole("button", { name: "Cut the leader off" })).toBeVisible();
+  await expect(page.getByRole("button", { name: "Isolate the leader" })).toBeVisible();
 });
 
 test("the front page by keyboard, without motion", async ({ page, site }) => {
   await page.emulateMedia({ reducedMotion: "reduce" });
   await site.openFront();
-  await page.locator(".do").focus();
-  await expect(page.locator(".f-ghost")).toHaveCount(1); // the partition is previewed
+  await page.locator(".primary-button").focus();
+  await expect(page.locator(".f-preview")).toHaveCount(1); // the partition is previewed
   await page.keyboard.press("Enter");
   await runUntilStatus(site, "leads now.");
   await member(page, "S1").focus();
@@ -89,7 +86,7 @@ test("the front page by keyboard, without motion", async ({ page, site }) => {
   await runUntilStatus(site, "S1 is back.");
 });
 
-test("addresses of runs, and slides, open the lab as they always did", async ({ page }) => {
+test("URLs with lab parameters redirect from the front page to the lab", async ({ page }) => {
   for (const rest of ["?embed=cluster", "#at=1s", "#embed=timeline"]) {
     await page.goto("about:blank");
     await page.goto(`./${rest}`, { waitUntil: "commit" });

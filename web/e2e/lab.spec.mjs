@@ -10,27 +10,25 @@ const minority = join(root, "examples", "split-minority.scenario");
 const counter = readFileSync(join(root, "examples", "cas-counter.scenario"), "utf8");
 
 test(
-  "shows a picture at once, and plays from just before something happens; bars reach the playhead",
+  "renders at once and plays from the scenario's start; bars reach the playhead",
   main,
   async ({ page, p }) => {
     await p.open("lab.html");
-    await expect
-      .poll(() => page.evaluate(() => performance.getEntriesByName("first-picture").length))
-      .toBe(1);
+    await expect.poll(() => page.evaluate(() => performance.getEntriesByName("first-frame").length)).toBe(1);
     await expect(page.locator(".member")).toHaveCount(5);
     // Both scenarios begin their first partition at 1000 ms.
-    await p.runUntilShown(".cut-line");
+    await p.runUntilShown(".partition-boundary");
     await expect(p.slider()).toHaveAttribute("aria-valuenow", /^10\d\d$/);
     await p.runUntil(barsReachPlayhead, (await p.time()) + 50);
     await p.choose("Split minority");
-    await p.runUntilShown(".cut-list", "S1 S2 | S3");
+    await p.runUntilShown(".partition-bar", "S1 S2 | S3");
     await expect.poll(() => p.time()).toBeLessThan(1100);
     await p.settled();
     await expect(p.playButton()).toHaveText("Pause");
     await p.pause();
     await page.getByRole("button", { name: "Keys" }).click();
     await page.getByRole("button", { name: "Open a scenario" }).press("Enter");
-    await expect(page.locator(".chooser select:open")).toBeVisible();
+    await expect(page.locator(".example-picker select:open")).toBeVisible();
   },
 );
 
@@ -82,7 +80,7 @@ test("messages travel", async ({ page, p }) => {
   const glyph = page.locator(`.message[data-id="${id}"] > g`);
   const before = await glyph.getAttribute("transform");
   await p.speed("1/1000");
-  await page.getByLabel("Skip quiet time").uncheck();
+  await page.getByLabel("Skip idle time").uncheck();
   await p.play();
   await p.runFrames(3);
   await expect(glyph).not.toHaveAttribute("transform", before);
@@ -119,7 +117,7 @@ test("playing shows what scrubbing shows", main, async ({ p }) => {
   await expect.poll(() => p.stageMarkup()).toBe(markup);
 });
 
-test("a member crashes and comes back by click", main, async ({ page, p }) => {
+test("a member is crashed and restarted from its menu", main, async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader");
   const id = await p.leader();
@@ -132,40 +130,40 @@ test("a member crashes and comes back by click", main, async ({ page, p }) => {
   await expect(page.locator(`#member-${id}.follower`)).toBeVisible();
 });
 
-test("a member is cut off and healed by click", main, async ({ page, p }) => {
+test("a member is isolated from its menu, and healed", main, async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader");
   const id = await p.leader();
-  await p.pick(id, "Cut off from all");
-  await expect(page.locator(".cut-line").first()).toBeVisible();
-  await expect(page.locator(".cut-list")).toContainText(`S${id} |`);
+  await p.pick(id, "Isolate");
+  await expect(page.locator(".partition-boundary").first()).toBeVisible();
+  await expect(page.locator(".partition-bar")).toContainText(`S${id} |`);
   await p.playUntil(`.member.leader:not(#member-${id})`);
   await page.getByRole("button", { name: "Heal" }).click();
-  await expect(page.locator(".cut-list")).toHaveCount(0);
+  await expect(page.locator(".partition-bar")).toHaveCount(0);
 });
 
-test("a link is cut and healed by click", async ({ page, p }) => {
+test("a link is partitioned and healed from its menu", async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader");
   await clickLink(page, "2-5");
-  await page.getByRole("menuitem", { name: "Cut link S2 – S5" }).click();
-  await expect(page.locator(".cut-link")).not.toHaveCount(0);
-  await expect(page.locator(".cut-list")).toContainText("S2 | S5");
+  await page.getByRole("menuitem", { name: "Partition S2 – S5" }).click();
+  await expect(page.locator(".blocked-link")).not.toHaveCount(0);
+  await expect(page.locator(".partition-bar")).toContainText("S2 | S5");
   await clickLink(page, "2-5");
   await page.getByRole("menuitem", { name: "Heal link S2 – S5" }).click();
-  await expect(page.locator(".cut-link")).toHaveCount(0);
+  await expect(page.locator(".blocked-link")).toHaveCount(0);
 });
 
-test("all of it by keyboard", main, async ({ page, p }) => {
+test("menus, help and playback work by keyboard", main, async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader");
   const id = await p.follower();
   await p.member(id).focus();
   await page.keyboard.press("Enter");
   await page.keyboard.press("ArrowDown");
-  await expect(page.locator(".menu :focus")).toContainText("Cut off from all");
+  await expect(page.locator(".menu :focus")).toContainText("Isolate");
   await page.keyboard.press("Enter");
-  await expect(page.locator(".cut-line").first()).toBeVisible();
+  await expect(page.locator(".partition-boundary").first()).toBeVisible();
   await expect(page.locator(`#member-${id}`)).toBeFocused();
   await page.keyboard.press("Enter");
   await expect(page.locator(".menu")).toBeVisible();
@@ -190,21 +188,21 @@ test("put, get and compare-and-swap from the console", main, async ({ page, p })
   await expect(await p.send(id, "put mine 5")).toContainClass("succeeded");
   const got = await p.send(id, "get mine");
   await expect(got).toContainClass("succeeded");
-  await expect(got.locator(".answer")).toContainText("5");
+  await expect(got.locator(".response-text")).toContainText("5");
   const swap = `txn --compare 'value("mine") = "5"' --then 'put mine 6' --else 'get mine'`;
   await expect(await p.send(id, swap)).toContainClass("succeeded");
   await page.locator("#command").fill(swap);
   const lines = ['if value(mine)="5"', "then put mine 6", "else get mine"];
-  await expect(page.locator(".typed")).toBeVisible();
-  await expect(page.locator(".typed .txn > span")).toHaveText(lines);
+  await expect(page.locator(".txn-preview")).toBeVisible();
+  await expect(page.locator(".txn-preview .txn > span")).toHaveText(lines);
   await expect(await p.send(id, swap)).toContainClass("failed");
   await expect(page.locator(".exchange").last().locator(".txn > span")).toHaveText(lines);
-  await expect((await p.send(id, "get mine")).locator(".answer")).toContainText("6");
+  await expect((await p.send(id, "get mine")).locator(".response-text")).toContainText("6");
   await p.pause();
   await expect(page.locator(".store tbody")).toContainText("mine6");
 });
 
-test("another member answers a client too", async ({ p }) => {
+test("a follower also serves clients", async ({ p }) => {
   await p.open();
   await openFaultFree(p);
   await p.playUntil(".member.leader");
@@ -217,14 +215,14 @@ test("an unknown outcome is spelled out", async ({ p }) => {
   await openFaultFree(p);
   await p.playUntil(".member.leader");
   const id = await p.leader();
-  await p.pick(id, "Cut off from all");
+  await p.pick(id, "Isolate");
   await p.speed("2");
   const put = await p.send(id, "put x 1");
   await expect(put).toContainClass("unknown");
-  await expect(put.locator(".answer")).toContainText("may have happened");
+  await expect(put.locator(".response-text")).toContainText("may have happened");
 });
 
-test("a command that can't be read says why", async ({ page, p }) => {
+test("an invalid command shows an error", async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader");
   await page.locator("#command").fill("putt x");
@@ -233,7 +231,7 @@ test("a command that can't be read says why", async ({ page, p }) => {
   await expect(alert).toContainText("putt");
 });
 
-test("the verdict counts and holds", main, async ({ p }) => {
+test("the verdict counts operations and stays linearizable", main, async ({ p }) => {
   await p.open();
   await p.speed("5");
   await p.play();
@@ -245,7 +243,7 @@ test("the verdict counts and holds", main, async ({ p }) => {
   await expect(p.verdict()).toContainText("linearizable");
 });
 
-test("acting in the past starts a new future", main, async ({ page, p }) => {
+test("acting in the past starts a new branch", main, async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader", { speed: "1" });
   await p.press("ArrowLeft", 5);
@@ -271,10 +269,10 @@ test("a bad scenario names its line and reason, a good one runs", main, async ({
   await page.getByRole("button", { name: "Run" }).click();
   await expect(p.playButton()).toHaveText("Pause");
   await expect(alert).toHaveCount(0);
-  await expect(page.locator(".picture")).toBeVisible();
+  await expect(page.locator(".diagram")).toBeVisible();
 });
 
-test("actions of the page stand in the scenario", async ({ page, p }) => {
+test("the user's actions appear in the scenario", async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader");
   await p.pick(2, "Crash");
@@ -282,16 +280,16 @@ test("actions of the page stand in the scenario", async ({ page, p }) => {
   await expect(page.getByRole("textbox", { name: "Scenario" })).toHaveValue(/crash S2/);
 });
 
-test("every scenario that comes with the page opens", async ({ page, p }) => {
+test("every bundled example opens", async ({ page, p }) => {
   await p.open();
   const options = page.getByRole("combobox", { name: "Scenario" }).locator("option");
   await expect.poll(() => options.count()).toBeGreaterThanOrEqual(2);
   const titles = await options.allTextContents();
   for (const title of titles) {
     await p.choose(title);
-    await expect(page.locator(".sentence.problem"), title).toHaveCount(0);
+    await expect(page.locator(".status-line.problem"), title).toHaveCount(0);
     await p.playUntil(".member.leader", { speed: "1" });
-    await expect(page.locator(".sentence.problem"), title).toHaveCount(0);
+    await expect(page.locator(".status-line.problem"), title).toHaveCount(0);
   }
 });
 
@@ -302,14 +300,14 @@ test("light and dark", async ({ page, p }) => {
   await page.getByRole("button", { name: "Light or dark" }).click();
   await expect(body).not.toHaveCSS("background-color", before);
   await page.reload();
-  await expect(page.locator(".picture")).toBeVisible();
+  await expect(page.locator(".diagram")).toBeVisible();
   await expect(body).not.toHaveCSS("background-color", before);
 });
 
 test("axe finds nothing, in all views, light and dark", async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader");
-  await p.pick(1, "Cut off from all");
+  await p.pick(1, "Isolate");
   for (const scheme of ["light", "dark"]) {
     await page.emulateMedia({ colorScheme: scheme });
     await audit(page, `cluster, ${scheme}`);
@@ -325,10 +323,7 @@ test("axe finds nothing, in all views, light and dark", async ({ page, p }) => {
   }
 });
 
-test("waits for a press where less motion is wished, at the moment from which it would play", async ({
-  page,
-  p,
-}) => {
+test("with reduced motion, it pauses at the scenario's start", async ({ page, p }) => {
   await page.emulateMedia({ reducedMotion: "reduce" });
   await p.open("lab.html");
   await expect(p.slider()).toHaveAttribute("aria-valuenow", "950");
@@ -339,22 +334,22 @@ test("waits for a press where less motion is wished, at the moment from which it
 test.describe(() => {
   test.use({ expectedErrors: /404/ });
 
-  test("says so when the engine can't be had", async ({ page }) => {
+  test("reports an engine that fails to load", async ({ page }) => {
     await page.route("**/castaway-*.wasm", (route) => route.fulfill({ status: 404 }));
     await page.goto("lab.html");
-    const alert = page.locator(".waiting [role=alert]");
+    const alert = page.locator(".loading [role=alert]");
     await expect(alert).toContainText("can't start");
   });
 });
 
-test("says so when the engine dies, and starts it again", main, async ({ page, p }) => {
+test("reports an engine crash and restarts the engine", main, async ({ page, p }) => {
   await interceptEngine(page, (engine, command, call) => {
     if (call === 20) throw new Error("out of memory");
     return engine(command);
   });
   await p.open("lab.html");
-  await p.runUntilShown(".dead", "has stopped");
-  const alert = page.locator(".dead");
+  await p.runUntilShown(".engine-alert", "has stopped");
+  const alert = page.locator(".engine-alert");
   await expect(alert).toContainText("The engine has stopped: out of memory");
   await page.getByRole("button", { name: "Start again" }).click();
   await expect(alert).toHaveCount(0);
@@ -368,13 +363,13 @@ test("opens the file of castaway play FILE", main, async ({ page, p, servers }) 
   await expect(page.getByRole("textbox", { name: "Scenario" })).toHaveValue(readFileSync(minority, "utf8"));
 });
 
-test("the README's moving picture is current", main, async () => {
+test("the README's animation is up to date", main, async () => {
   const out = execFileSync(binary, ["run", join(root, "examples", "cas-counter.scenario")], {
     encoding: "utf8",
   });
   const hash = /^hash: ([0-9a-f]{16})$/m.exec(out)?.[1];
   const comment = gifComment(readFileSync(join(root, "docs", "img", "playground.gif")));
-  expect(comment, "run make film and commit the pictures").toBe(
+  expect(comment, "run npm run screenshots in web, and commit the images").toBe(
     `castaway examples/cas-counter.scenario hash ${hash}`,
   );
 });

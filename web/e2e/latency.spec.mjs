@@ -52,5 +52,5 @@ test("a step of a bug that is selected before the run has loaded is shown", asyn
     await page.getByRole("button", { name: "S2 crashes" }).click();
   });
   await site.settled();
-  await expect(page.locator(".moment .f-member.down")).toBeVisible();
+  await expect(page.locator(".step-figure .f-member.down")).toBeVisible();
 });

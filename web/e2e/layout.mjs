@@ -19,7 +19,7 @@ export async function expectFitsWidth(page) {
 function findLayoutProblems() {
   const found = [];
   const overflowX = document.documentElement.scrollWidth - innerWidth;
-  if (overflowX > 0) found.push(`${overflowX} px beside the window`);
+  if (overflowX > 0) found.push(`${overflowX} px of horizontal overflow`);
 
   const intersect = (a, b) => ({
     left: Math.max(a.left, b.left),
@@ -72,7 +72,7 @@ function findLayoutProblems() {
     for (const b of texts.slice(i + 1)) {
       // The lines of one text may be close.
       if (a.node === b.node || empty(intersect(a.part, b.part), 4)) continue;
-      found.push(`on each other: ${a.node.data.trim()} / ${b.node.data.trim()}`);
+      found.push(`overlapping text: ${a.node.data.trim()} / ${b.node.data.trim()}`);
     }
   });
   return found;

@@ -15,12 +15,12 @@ const twoLeadersLesson = "lessons/04-two-leaders.html";
 const runUntilGoals = (site, count) =>
   site.runUntil((n) => document.querySelectorAll(".goals .done").length === n, count);
 
-test("every lesson is played to its end by the key for the next step", async ({ page, site }) => {
+test("every lesson can be completed with the right arrow key", async ({ page, site }) => {
   await page.emulateMedia({ reducedMotion: "reduce" });
   await page.goto("lessons.html");
-  await expect(page.locator(".parts li a")).toHaveCount(16);
+  await expect(page.locator(".lesson-groups li a")).toHaveCount(16);
   const all = await page
-    .locator(".parts li a")
+    .locator(".lesson-groups li a")
     .evaluateAll((links) => links.map((a) => a.href.replace(/^.*\/|\.html$/g, "")));
   const pdf = (await page.pdf({ format: "A4" })).toString("latin1");
   expect(pdf.match(/\/Type \/Page\b/g).length).toBe(1);
@@ -28,7 +28,7 @@ test("every lesson is played to its end by the key for the next step", async ({ 
     await page.evaluate((hash) => location.assign(hash), `#${name}`); // one engine for all
     await expect(page.locator(".guess")).toBeVisible();
     await site.settled();
-    for (let steps = 0; !(await page.locator(".ways").isVisible()); steps++) {
+    for (let steps = 0; !(await page.locator(".button-row").isVisible()); steps++) {
       expect(steps, `steps in ${name}`).toBeLessThan(100);
       // The second press arrives while the step is in progress, or else takes the next one.
       await page.evaluate(() => {
@@ -40,8 +40,8 @@ test("every lesson is played to its end by the key for the next step", async ({ 
     await expect(page.locator(".goals li:not(.done)"), name).toHaveCount(0);
   }
   await page.evaluate(() => location.assign("#"));
-  await expect(page.locator(".parts")).toBeVisible();
-  await expect(page.locator(".parts .done")).toHaveCount(all.length);
+  await expect(page.locator(".lesson-groups")).toBeVisible();
+  await expect(page.locator(".lesson-groups .done")).toHaveCount(all.length);
 });
 
 test("a lesson by keyboard alone, and the same run in the lab", main, async ({ page, site }) => {
@@ -49,31 +49,28 @@ test("a lesson by keyboard alone, and the same run in the lab", main, async ({ p
   await page.locator(".guess input").first().focus();
   await page.keyboard.press("ArrowDown"); // moves between the answers, and chooses none yet
   await page.keyboard.press("Enter");
-  await expect(page.locator(".said")).toContainText("You said: “Neither”.");
+  await expect(page.locator(".guess-result")).toContainText("You said: “Neither”.");
   // The new heading has the focus, and the offered actions follow it in tab order.
   await page.keyboard.press("Tab");
   await page.keyboard.press("Enter");
   await runUntilGoals(site, 1);
   await page.keyboard.press("Space");
-  await expect(page.locator(".situation")).toContainText("Paused.");
+  await expect(page.locator(".lesson-status")).toContainText("Paused.");
   await page.keyboard.press("Space");
   for (const name of ["write x = 1", "write x = 2"]) {
     await site.runUntilShown(".offer", name);
     await page.getByRole("button", { name }).focus();
     await site.key("Enter");
   }
-  await site.runUntilShown(".ways");
-  await expect(page.locator(".said")).toContainText("It was: “Only the one on the larger side”.");
-  await expect(page.locator(".figure")).toContainText("no answer");
+  await site.runUntilShown(".button-row");
+  await expect(page.locator(".guess-result")).toContainText("It was: “Only the one on the larger side”.");
+  await expect(page.locator(".figure")).toContainText("no response");
   await screenshot(page, "lesson-end");
   await page.getByRole("button", { name: "Open in the lab" }).press("Enter");
-  await expect(page.locator(".picture .member.leader")).toHaveCount(2);
+  await expect(page.locator(".diagram .member.leader")).toHaveCount(2);
 });
 
-test("a lesson on a phone: whoever does something else sees what it leads to, and still gets there", async ({
-  page,
-  site,
-}) => {
+test("a lesson on a phone accepts actions that it did not offer", async ({ page, site }) => {
   await page.setViewportSize({ width: 390, height: 844 });
   await open(site, twoLeadersLesson);
   await page.getByLabel("Both clients").click();
@@ -83,7 +80,7 @@ test("a lesson on a phone: whoever does something else sees what it leads to, an
   await expect(page.locator(".goals .done")).toHaveCount(0);
   await page.getByRole("button", { name: "Start again" }).click();
   await page.getByLabel("Both clients").click();
-  await expect(page.locator(".figure .f-ghost")).toHaveCount(1); // the partition is only previewed
+  await expect(page.locator(".figure .f-preview")).toHaveCount(1); // the partition is only previewed
   await member("S1").click(); // equivalent to the offered action
   await runUntilGoals(site, 1);
   await screenshot(page, "lesson-phone");
@@ -95,13 +92,13 @@ test("lessons in both themes, and as a lecture", async ({ page, site }) => {
   for (const colorScheme of ["dark", "light"]) {
     await page.emulateMedia({ colorScheme });
     await page.goto("lessons.html");
-    await expect(page.locator(".parts li").first()).toBeVisible();
+    await expect(page.locator(".lesson-groups li").first()).toBeVisible();
     await audit(page, `lessons, ${colorScheme}`);
     await open(site, twoLeadersLesson);
     await audit(page, `a lesson's question, ${colorScheme}`);
     await page.keyboard.press("ArrowRight");
     await expect(page.locator(".figure .offer").first()).toBeVisible();
-    await audit(page, `a lesson's act, ${colorScheme}`);
+    await audit(page, `a lesson's goal, ${colorScheme}`);
   }
   await page.keyboard.press("p");
   await page.keyboard.press("PageUp");
@@ -113,7 +110,7 @@ test("lessons in both themes, and as a lecture", async ({ page, site }) => {
     expect(steps).toBeLessThan(100);
     await site.key("PageDown");
   }
-  await expect(page.locator(".ways")).toHaveCount(0);
+  await expect(page.locator(".button-row")).toHaveCount(0);
   await site.key("PageDown");
-  await expect(page.locator(".ways")).toBeVisible();
+  await expect(page.locator(".button-row")).toBeVisible();
 });

@@ -15,7 +15,7 @@ async function put(member, key, value) {
 
 test.use({ expectedErrors: /net::ERR_/ }); // the test stops the cluster, possibly during a request
 
-test("a live cluster shows its clients, and is broken by a click", main, async ({ page, p, servers }) => {
+test("a live cluster shows its clients and accepts faults", main, async ({ page, p, servers }) => {
   const cluster = servers.add(await serveCluster());
   await p.open(cluster.page);
   await expect(page.locator(".member.leader")).toBeVisible();
@@ -24,8 +24,8 @@ test("a live cluster shows its clients, and is broken by a click", main, async (
   await expect(p.eventLog()).toContainText("c1: put color red");
 
   const old = await p.leader();
-  await p.pick(old, "Cut off from all");
-  await expect(page.locator(`.member.leader:not(.cut-off):not(#member-${old})`)).toBeVisible();
+  await p.pick(old, "Isolate");
+  await expect(page.locator(`.member.leader:not(.isolated):not(#member-${old})`)).toBeVisible();
   const next = await p.leader();
   await put(cluster.members[next - 1], "color", "green");
   await expect(p.eventLog()).toContainText("put color green");
@@ -40,12 +40,12 @@ test("a live cluster shows its clients, and is broken by a click", main, async (
   await expect(p.slider()).toHaveAttribute("aria-valuenow", "0");
   await page.getByRole("button", { name: "To the present" }).click();
   await expect(page.locator(".live")).toBeVisible();
-  await expect(page.locator(`#member-${old}.cut-off`)).toBeVisible();
+  await expect(page.locator(`#member-${old}.isolated`)).toBeVisible();
 
   cluster.stop();
-  await expect(page.getByText("the cluster has ended")).toBeVisible();
+  await expect(page.getByText("the cluster has stopped")).toBeVisible();
   await page.getByRole("button", { name: "Open as a scenario" }).click();
   await expect(page.getByRole("button", { name: "Share" })).toBeVisible();
   await p.pick(old, "Heal its links");
-  await expect(page.locator(`#member-${old}:not(.cut-off)`)).toBeVisible();
+  await expect(page.locator(`#member-${old}:not(.isolated)`)).toBeVisible();
 });

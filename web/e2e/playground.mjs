@@ -8,7 +8,7 @@ export class Playground extends Site {
   /** Opens the lab, by default paused at the start of the first scenario. */
   async open(url = "lab.html?at=0s") {
     await this.page.goto(url);
-    await this.page.locator(".picture .member").first().waitFor();
+    await this.page.locator(".diagram .member").first().waitFor();
     await this.settled();
     return this;
   }
@@ -98,7 +98,7 @@ export class Playground extends Site {
   /** Returns the markup of the stage. */
   async stageMarkup() {
     await this.settled();
-    return this.page.locator(".picture").evaluate((svg) => svg.outerHTML);
+    return this.page.locator(".diagram").evaluate((svg) => svg.outerHTML);
   }
 
   /** Plays up to the first frame in which an element matches a CSS selector and contains a text, and pauses. */
@@ -126,7 +126,7 @@ export class Playground extends Site {
 
   async leader() {
     await this.settled();
-    const id = await this.page.locator(".member.leader:not(.cut-off)").first().getAttribute("id");
+    const id = await this.page.locator(".member.leader:not(.isolated)").first().getAttribute("id");
     return Number(id.replace("member-", ""));
   }
 
@@ -171,6 +171,6 @@ export class Playground extends Site {
   }
 
   eventLog() {
-    return this.page.locator(".story ol");
+    return this.page.locator(".event-log ol");
   }
 }

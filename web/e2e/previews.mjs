@@ -27,9 +27,9 @@ async function openFigure(browser, address, scale) {
 /** Captures the front page after the leader was isolated and another was elected. */
 export async function frontPreview(browser, url, path) {
   const page = await openFigure(browser, url, 1.2);
-  await page.getByRole("button", { name: "Cut the leader off" }).click();
+  await page.getByRole("button", { name: "Isolate the leader" }).click();
   await new Site(page).runUntilShown(".state", "leads now");
-  await page.addStyleTag({ content: ".do { display: none !important }" });
+  await page.addStyleTag({ content: ".primary-button { display: none !important }" });
   await page.screenshot({ path });
   await page.context().close();
 }
@@ -37,7 +37,7 @@ export async function frontPreview(browser, url, path) {
 async function bugPreview(browser, url, path) {
   const page = await openFigure(browser, url, 1.4);
   await page.addStyleTag({ content: ".steps { display: none !important }" });
-  await page.waitForSelector(".strip .s-lane", { state: "attached" });
+  await page.waitForSelector(".run-diagram .s-lane", { state: "attached" });
   await page.screenshot({ path });
   await page.context().close();
 }

@@ -15,7 +15,7 @@ const notice = (page) => page.locator(".notice p");
 const tab = (page, name) => page.getByRole("tab", { name }).click();
 const editor = (page) => page.getByRole("textbox", { name: "Scenario" });
 const menu = async (page, item) => {
-  await page.getByRole("button", { name: "Page menu" }).click();
+  await page.getByRole("button", { name: "Main menu" }).click();
   await page.getByRole("button", { name: item }).click();
 };
 
@@ -50,14 +50,14 @@ test("console: completion by keyboard", async ({ page, p }) => {
   await expect(options).toHaveCount(0);
 });
 
-test("console: several clients, and what was sent comes back", async ({ page, p }) => {
+test("console: multiple clients and command history", async ({ page, p }) => {
   await p.open();
   await openFile(page, "calm.scenario", Buffer.from(`${faultFree.trim()}\nclient W manual\n`));
   await expect(page.locator(".member")).toHaveCount(3);
   await p.settled();
   await p.playUntil(".member.leader", { speed: "1/5" });
   await p.speed("1");
-  await expect((await p.send(0, "put a 1")).locator(".answer")).toContainText("OK");
+  await expect((await p.send(0, "put a 1")).locator(".response-text")).toContainText("OK");
   await page.getByRole("combobox", { name: "Client" }).selectOption("W");
   await expect(await p.send(0, "put a 2")).toContainClass("succeeded");
   await expect(page.locator(".exchange").last()).toContainText("W →");
@@ -67,7 +67,7 @@ test("console: several clients, and what was sent comes back", async ({ page, p 
   await expect(page.locator("#command")).toHaveValue("put a 2");
   await page.getByRole("combobox", { name: "Client" }).selectOption({ label: "add a client" });
   await expect(page.getByRole("combobox", { name: "Client" })).toHaveValue("you2");
-  await expect((await p.send(0, "get a")).locator(".answer")).toContainText("2");
+  await expect((await p.send(0, "get a")).locator(".response-text")).toContainText("2");
 });
 
 test("console: watch, lease and transaction", async ({ page, p }) => {
@@ -93,7 +93,7 @@ test("console: watch, lease and transaction", async ({ page, p }) => {
   await expect(page.locator(".store")).toContainText("1f");
 });
 
-test("scenario: an error stands in its place, the text follows what is done", async ({ page, p }) => {
+test("editor: shows the user's actions, and errors inline", async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader");
   await p.pick(2, "Crash");
@@ -102,7 +102,7 @@ test("scenario: an error stands in its place, the text follows what is done", as
   const text = await editor(page).inputValue();
   await editor(page).fill(text.replace("crash S2", "crush S2"));
   await page.getByRole("button", { name: "Apply" }).click();
-  const wrong = page.locator(".wrong-place");
+  const wrong = page.locator(".inline-error");
   await expect(wrong).toBeVisible();
   const line = text.split("\n").findIndex((l) => l.includes("crash S2")) + 1;
   await expect(wrong).toContainText(`line ${line}, column `);
@@ -114,7 +114,7 @@ test("scenario: an error stands in its place, the text follows what is done", as
   await expect(editor(page)).toHaveValue(text);
 });
 
-test("scenario: an edit keeps the moment, another seed is another run", async ({ page, p }) => {
+test("editor: an edit keeps the playhead, and the seed field updates the text", async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader");
   const before = await p.time();
@@ -142,7 +142,7 @@ test("files: opened by picker and by drop, saved as text", async ({ page, p }) =
   await expect(page.locator(".member")).toHaveCount(1);
 });
 
-test("files: pictures and the history", async ({ page, p }) => {
+test("files: exports images and the history", async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader", { speed: "1" });
   await p.speed("5");
@@ -209,7 +209,7 @@ test("links: made, copied, and opened in another window", async ({ page, p, othe
   await expect(other.page.getByRole("button", { name: "Pause", exact: true })).toBeVisible();
 });
 
-test("links: what strangers send gets a sentence, and the page lives on", async ({ page, p }) => {
+test("links: malformed ones show an error, and the lab stays responsive", async ({ page, p }) => {
   const texts = [
     "#s=2.",
     "#s=2.AAAA",
@@ -221,7 +221,7 @@ test("links: what strangers send gets a sentence, and the page lives on", async 
   for (const [i, text] of texts.entries()) {
     await page.goto(`./?at=0s&n=${i}${text}`, { waitUntil: "commit" });
     await expect(notice(page)).toContainText("can't be opened");
-    await expect(page.locator(".picture .member").first()).toBeVisible();
+    await expect(page.locator(".diagram .member").first()).toBeVisible();
     await expectResponsive(p);
   }
   await page.getByRole("button", { name: "Dismiss" }).click();
@@ -233,7 +233,7 @@ test("links: what strangers send gets a sentence, and the page lives on", async 
   await expectResponsive(p);
 });
 
-test("files: what strangers send gets a sentence, and the page lives on", async ({ page, p }) => {
+test("files: malformed ones show an error, and the lab stays responsive", async ({ page, p }) => {
   await p.open();
   const expectRejected = async (name, body, message) => {
     await openFile(page, name, body);
@@ -260,7 +260,7 @@ test("files: what strangers send gets a sentence, and the page lives on", async 
     Buffer.from("castaway 1\n</script><script>alert(1)</script><img src=x onerror=alert(1)>\nrun 1s\n"),
     "</script>",
   );
-  await expect(page.locator(".wrong-place")).toContainText("line 2");
+  await expect(page.locator(".inline-error")).toContainText("line 2");
   await screenshot(page, "refused-file");
 });
 
@@ -277,12 +277,12 @@ test("text is never markup", async ({ page, p }) => {
   await expect(page.locator("#app :is(script, img, b:text-is('bold'), b:text-is('x'))")).toHaveCount(0);
 });
 
-test("reload: run, moment, what was done, tab and draft stay", async ({ page, p }) => {
+test("reload: restores the run, playhead, actions, tab and draft", async ({ page, p }) => {
   await p.open();
   await p.playUntil(".member.leader");
   await p.pick(2, "Crash");
   await p.speed("1/10");
-  await page.getByLabel("Skip quiet time").uncheck();
+  await page.getByLabel("Skip idle time").uncheck();
   await tab(page, "Scenario");
   await expect(editor(page)).toHaveValue(/crash S2/);
   const text = await editor(page).inputValue();
@@ -294,7 +294,7 @@ test("reload: run, moment, what was done, tab and draft stay", async ({ page, p 
   await expect(editor(page)).toHaveValue(`${text}# a thought\n`);
   await p.settled();
   await expect(p.playButton()).toHaveText("Play");
-  await expect(page.getByLabel("Skip quiet time")).not.toBeChecked();
+  await expect(page.getByLabel("Skip idle time")).not.toBeChecked();
 });
 
 test("reload: a damaged visit is reported, and a new run starts", async ({ page, p }) => {
@@ -302,7 +302,7 @@ test("reload: a damaged visit is reported, and a new run starts", async ({ page,
   for (const bad of ["{", "[]", '{"version":1}', '{"version":7}', "null", `"${"x".repeat(10_000)}"`]) {
     await reloadWithVisit(page, bad);
     await expect(notice(page)).toContainText("can't be read");
-    await expect(page.locator(".picture .member").first()).toBeVisible();
+    await expect(page.locator(".diagram .member").first()).toBeVisible();
   }
   const visit = {
     version: 2,
@@ -318,7 +318,7 @@ test("reload: a damaged visit is reported, and a new run starts", async ({ page,
   };
   await reloadWithVisit(page, JSON.stringify(visit));
   await expect(notice(page)).toContainText("no longer works");
-  await expect(page.locator(".picture .member").first()).toBeVisible();
+  await expect(page.locator(".diagram .member").first()).toBeVisible();
 });
 
 /** Loads the page with a text in place of the saved visit. */
@@ -329,27 +329,27 @@ async function reloadWithVisit(page, text) {
   await page.reload();
 }
 
-test("an engine that doesn't answer can be stopped", async ({ page, p }) => {
+test("an unresponsive engine can be stopped", async ({ page, p }) => {
   await interceptEngine(page, (engine, command) => {
     while (command.includes("# hang"));
     return engine(command);
   });
   await p.open();
-  const alert = page.getByRole("alert").filter({ hasText: "has not answered" });
+  const alert = page.getByRole("alert").filter({ hasText: "has not responded" });
   await expect(alert).toHaveCount(0); // a slow start of the engine shows it too
   await openFile(page, "hang.scenario", Buffer.from(`${faultFree}# hang\n`));
   await expect(alert).toBeVisible();
   await page.getByRole("button", { name: "Stop it" }).click();
   await page.getByRole("button", { name: "Start again" }).click();
-  await expect(page.locator(".dead")).toHaveCount(0);
+  await expect(page.locator(".engine-alert")).toHaveCount(0);
   await expectResponsive(p);
 });
 
-test("embedded: only what is asked for, at its moment, without keys", async ({ page, p }) => {
+test("embedded: honours the embed, at and keys parameters", async ({ page, p }) => {
   await page.setViewportSize({ width: 900, height: 600 });
   await page.goto("?embed=cluster,timeline&at=1.3s&keys=off");
   await expect(p.slider()).toHaveAttribute("aria-valuenow", "1300");
-  await expect(page.locator("header:not(.unseen), .side, .story")).toHaveCount(0);
+  await expect(page.locator("header:not(.visually-hidden), .side, .event-log")).toHaveCount(0);
   await expect(page.locator(".tracks-scroll")).toBeVisible();
   await p.settled();
   await expect(p.playButton()).toHaveText("Play");
@@ -372,7 +372,7 @@ test("a link can hide the scenario's text", async ({ page, p }) => {
   await expect(page.getByRole("button", { name: "Share" })).toHaveCount(0);
 });
 
-test("presenter: large, one part at a time, from mark to mark, black by B", async ({ page, p }) => {
+test("presenter: large text, single pane, stepping between marks, blank screen", async ({ page, p }) => {
   await page.setViewportSize(projectorSize);
   await p.open();
   await p.choose("First lesson");
@@ -394,7 +394,13 @@ test("presenter: large, one part at a time, from mark to mark, black by B", asyn
   await expect(p.events()).toHaveAttribute("data-moment", / 200000000$/);
   await expectCleanLayout(page, "presenter");
   const small = () =>
-    page.evaluate(smallText, [".caption", ".sentence", ".tabs button", ".transport button", ".member .name"]);
+    page.evaluate(smallText, [
+      ".caption",
+      ".status-line",
+      ".tabs button",
+      ".playback-controls button",
+      ".member .name",
+    ]);
   await expect.poll(small).toEqual([]);
   for (const part of ["Timeline", "Logs", "Store", "Console"]) {
     await page.getByRole("button", { name: part, exact: true }).click();
@@ -430,23 +436,23 @@ for (const scheme of ["light", "dark"]) {
       await p.settled();
       await audit(page, `${one}, ${scheme}`);
     }
-    await page.getByRole("button", { name: "Page menu" }).click();
-    await audit(page, `page menu, ${scheme}`);
-    await screenshot(page, `page-menu-${scheme}`);
+    await page.getByRole("button", { name: "Main menu" }).click();
+    await audit(page, `main menu, ${scheme}`);
+    await screenshot(page, `main-menu-${scheme}`);
     await page.keyboard.press("Escape");
-    await expectCleanLayout(page, `the page menu was open, ${scheme}`);
+    await expectCleanLayout(page, `the main menu was open, ${scheme}`);
   });
 }
 
 test.describe(() => {
   test.use({ manualClock: false });
 
-  test("a live region tells what happens, not faster than one can listen", async ({ page, p }) => {
+  test("the live region announces events at a limited rate", async ({ page, p }) => {
     await page.clock.install({ time: 0 });
     await page.clock.pauseAt("2000-01-01");
     await p.open();
     await page.clock.runFor(100); // the page's effects run, and start the timer of 2500 ms
-    const region = page.locator(".unseen[aria-live]");
+    const region = page.locator(".visually-hidden[aria-live]");
     await p.press("e");
     await page.clock.runFor(2500);
     await expect(region).toHaveText(/^.{1,599}$/);
@@ -463,17 +469,17 @@ test.describe(() => {
 test.describe(() => {
   test.use({ serviceWorkers: "allow" });
 
-  test("works from a plain server's folder, and then without it", async ({ page, p, servers }) => {
+  test("works from a subfolder of a static server, and then offline", async ({ page, p, servers }) => {
     const server = servers.add(await serveStatic(join(root, "bin", "site"), "/some/where/"));
     await p.open(`${server.url}lab.html`);
     await page.evaluate(() => navigator.serviceWorker.ready);
     server.stop();
     await page.reload();
-    await expect(page.locator(".picture .member").first()).toBeVisible();
+    await expect(page.locator(".diagram .member").first()).toBeVisible();
     await expectResponsive(p);
     // Pages of single bugs are not cached, so the service worker redirects to bugs.html.
     await page.goto(`${server.url}bugs/vote-not-persisted.html`);
-    await expect(page.locator(".strip .s-bar").first()).toBeVisible();
+    await expect(page.locator(".run-diagram .s-bar").first()).toBeVisible();
   });
 });
 

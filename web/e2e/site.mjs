@@ -13,7 +13,9 @@ export class Site {
   async openFront(url = "./") {
     await this.page.goto(url);
     // waitForFunction would poll in an animation loop, which the manual clock holds back.
-    await expect.poll(() => this.page.evaluate(() => performance.getEntriesByName("alive").length)).toBe(1);
+    await expect
+      .poll(() => this.page.evaluate(() => performance.getEntriesByName("interactive").length))
+      .toBe(1);
     await this.settled();
   }
 

@@ -32,25 +32,25 @@ async function checkAllSizes(page, name, check = () => {}) {
 
 test("the front page on every screen", async ({ page, site }) => {
   await site.openFront();
-  await page.getByRole("button", { name: "Cut the leader off" }).click();
+  await page.getByRole("button", { name: "Isolate the leader" }).click();
   await site.runUntilShown(".state", "leads now.");
   await checkAllSizes(page, "front");
 });
 
-test("gallery and bug story on every screen", async ({ page }) => {
+test("the gallery and a bug page on every screen", async ({ page }) => {
   await page.goto("bugs.html");
   await expect(page.locator(".gallery li").first()).toBeVisible();
   await checkAllSizes(page, "gallery");
   await page.goto("bugs.html#vote-not-persisted");
-  await expect(page.locator(".strip .s-bar").first()).toBeVisible();
-  await checkAllSizes(page, "story");
+  await expect(page.locator(".run-diagram .s-bar").first()).toBeVisible();
+  await checkAllSizes(page, "bug");
 });
 
 /** Measures the cluster: its part of the screen, the width of a member, or how many members are hidden. */
 const measureStage = (page, measure) =>
   page.evaluate((name) => {
-    const { width, height } = document.querySelector(".field").getBoundingClientRect();
-    const members = [...document.querySelectorAll(".member .touch")].map((e) => e.getBoundingClientRect());
+    const { width, height } = document.querySelector(".stage-area").getBoundingClientRect();
+    const members = [...document.querySelectorAll(".member .hit-area")].map((e) => e.getBoundingClientRect());
     return {
       part: (width * height) / (innerWidth * innerHeight),
       member: members[0].width,
@@ -107,7 +107,7 @@ test("a slide on every screen", async ({ page, p }) => {
   });
 });
 
-test("panels fold by a click on their title or by keyboard, make room for the cluster, and stay folded", async ({
+test("panels collapse by click or keyboard, make room for the stage, and stay collapsed", async ({
   page,
   p,
 }) => {
@@ -118,17 +118,17 @@ test("panels fold by a click on their title or by keyboard, make room for the cl
   await p.settled();
   await expect.poll(() => measureStage(page, "part"), "the whole timeline takes room").toBeLessThan(part);
   await page.getByRole("button", { name: "Timeline" }).press("Enter");
-  for (const name of ["Story", "Console"])
+  for (const name of ["Events", "Console"])
     await page.getByRole("button", { name, exact: true }).press("Space");
   for (const name of ["Logs", "Store"]) await page.getByRole("tab", { name }).click();
   await p.settled();
   await expect.poll(() => measureStage(page, "part")).toBeGreaterThan(1.2 * part);
   const alone = await measureStage(page, "part");
-  await screenshot(page, "lab-folded");
-  await expectCleanLayout(page, "all panels folded");
-  await audit(page, "all panels folded");
+  await screenshot(page, "lab-collapsed");
+  await expectCleanLayout(page, "all panels collapsed");
+  await audit(page, "all panels collapsed");
   await page.reload();
-  await expect(page.locator(".picture .member").first()).toBeVisible();
+  await expect(page.locator(".diagram .member").first()).toBeVisible();
   await p.settled();
   await expect.poll(() => measureStage(page, "part")).toBe(alone);
   await expect(page.getByRole("tab", { name: "Raft state" })).toBeHidden();

@@ -7,7 +7,7 @@ import { audit, expect, screenshot, test } from "./fixtures.mjs";
 const stageScenario = join(root, "web", "e2e", "stage.scenario");
 
 async function playUntilLeader(p) {
-  await p.playUntil(".picture .member.leader:not(.cut-off)", { speed: "1" });
+  await p.playUntil(".diagram .member.leader:not(.isolated)", { speed: "1" });
   return p.leader();
 }
 
@@ -27,7 +27,7 @@ test("stage: kill, restart, pause, resume", async ({ page, p }) => {
   await p.pick(id, "Pause");
   await expectBadge(p, id, "paused");
   await expect(page.locator(`#member-${id} .paused-mark`)).not.toHaveCount(0);
-  await p.playUntil(`.picture .member.leader:not(#member-${id})`, { speed: "1" });
+  await p.playUntil(`.diagram .member.leader:not(#member-${id})`, { speed: "1" });
   await screenshot(page, "stage-paused");
   await p.pick(id, "Resume");
   await expect(page.locator(`#member-${id} .paused-mark`)).toHaveCount(0);
@@ -68,7 +68,7 @@ test("stage: disks", async ({ page, p, servers }) => {
   const id = await p.follower();
   await p.pick(id, "Disk", "Make it 20 times slower");
   await expectBadge(p, id, "slow");
-  await p.pick(id, "Disk", "Make it as fast as before");
+  await p.pick(id, "Disk", "Restore normal speed");
   await p.pick(id, "Disk", "Fill it up");
   await expectBadge(p, id, "full");
   await screenshot(page, "stage-disk");
@@ -76,7 +76,7 @@ test("stage: disks", async ({ page, p, servers }) => {
   await p.pick(id, "Disk", "Make the next fsync fail");
   await expectBadge(p, id, "sync");
   await p.pick(id, "Disk", "Repair");
-  await p.pick(id, "Disk", "Make the next fsync lie");
+  await p.pick(id, "Disk", "Lose the next fsync");
   await p.pick(id, "Disk", "Flip a bit in the log");
   await p.pick(id, "Disk", "Make a sector of the log unreadable");
   await expect(p.eventLog()).toContainText(`unreadable in the log of S${id}`);
@@ -92,7 +92,7 @@ test("stage: membership", async ({ page, p }) => {
   await p.menu("Add S6 as a learner");
   await expect(page.locator("#member-6")).not.toHaveCount(0);
   await p.playUntil("#member-6.learner", { speed: "1" });
-  await expect(page.locator(".membership")).toContainText("learning: S6");
+  await expect(page.locator(".membership")).toContainText("learners: S6");
   await p.pick(6, "Membership", "Promote S6 to a voter");
   await p.playUntil("#member-6.voter", { speed: "1" });
   await page.getByRole("button", { name: "Change cluster" }).click();
@@ -105,7 +105,7 @@ test("stage: membership", async ({ page, p }) => {
   await p.playUntil(`#member-${removed}.outsider`, { speed: "1" });
   await p.pick(removed, "Kill the process");
   await page
-    .locator(".gone")
+    .locator(".removed-members")
     .getByRole("button", { name: `S${removed}` })
     .click();
   await p.menu("Restart");
@@ -113,7 +113,7 @@ test("stage: membership", async ({ page, p }) => {
   await screenshot(page, "stage-members");
 });
 
-test("stage: a line drawn between members cuts, one way or both", async ({ page, p }) => {
+test("stage: dragging between members creates one-way and two-way partitions", async ({ page, p }) => {
   await p.open();
   await playUntilLeader(p);
   const drag = async (from, to) => {
@@ -128,13 +128,13 @@ test("stage: a line drawn between members cuts, one way or both", async ({ page,
     await expect(page.locator(".drag-line")).toHaveCount(0);
   };
   await drag(2, 4);
-  await p.menu("Cut only S2 → S4");
+  await p.menu("One-way partition S2 → S4");
   await expect(page.locator(".one-way")).not.toHaveCount(0);
-  await expect(page.locator(".cut-list")).toContainText("S2 → S4");
+  await expect(page.locator(".partition-bar")).toContainText("S2 → S4");
   await drag(1, 3);
-  await p.menu("Cut link S1 – S3");
-  await expect(page.locator(".cut-link")).toHaveCount(2);
-  await screenshot(page, "stage-cuts");
+  await p.menu("Partition S1 – S3");
+  await expect(page.locator(".blocked-link")).toHaveCount(2);
+  await screenshot(page, "stage-partitions");
   await drag(4, 2);
   await p.menu("Heal link S4 – S2");
   await expect(page.locator(".one-way")).toHaveCount(0);
@@ -145,18 +145,18 @@ test("stage: links without a drag", async ({ page, p }) => {
   await playUntilLeader(p);
   await p.pick(1, "Links", "Link to S3", "Delay messages by 100 to 200 ms");
   await expect(page.locator(".link-state", { hasText: "100ms..200ms" })).toBeVisible();
-  await p.pick(2, "Links", "Link to S4", "Cut and heal it every 500 ms");
+  await p.pick(2, "Links", "Link to S4", "Flap every 500 ms");
   await expect(page.locator(".link-state", { hasText: "500ms" })).toBeVisible();
-  await p.pick(2, "Links", "Link to S5", "Lose half of the messages");
+  await p.pick(2, "Links", "Link to S5", "Drop half of the messages");
   await expect(page.locator(".link-state", { hasText: "50%" })).toBeVisible();
   await screenshot(page, "stage-links");
   await p.pick(1, "Links", "Link to S3", "Reset this link");
   await expect(page.locator(".link-state", { hasText: "100ms..200ms" })).toHaveCount(0);
-  await p.pick(3, "Links", "Cut all links except its own");
-  await expect(page.locator(".cut-link, .cut-line")).not.toHaveCount(0);
+  await p.pick(3, "Links", "Make it a bridge");
+  await expect(page.locator(".blocked-link, .partition-boundary")).not.toHaveCount(0);
   await page.getByRole("button", { name: "Change cluster" }).click();
-  await p.menu("Heal all cuts");
-  await expect(page.locator(".cut-list")).toHaveCount(0);
+  await p.menu("Heal all partitions");
+  await expect(page.locator(".partition-bar")).toHaveCount(0);
 });
 
 /** Steps until an AppendEntries message is in flight, and returns its ID. */
@@ -164,20 +164,20 @@ async function stepUntilInFlight(p) {
   const { page } = p;
   await playUntilLeader(p);
   for (let i = 0; i < 60; i++) {
-    const found = page.locator(".picture .message.heartbeat, .picture .message.entries").first();
+    const found = page.locator(".diagram .message.heartbeat, .diagram .message.entries").first();
     if (await found.count()) return Number(await found.getAttribute("data-id"));
     await p.press("ArrowRight");
   }
-  throw new Error("no message is under way");
+  throw new Error("no message is in flight");
 }
 
 /** Opens a message by a press on its glyph. */
 async function openMessage(page, id) {
-  await page.locator(`.message[data-id="${id}"] .touch`).click({ force: true });
+  await page.locator(`.message[data-id="${id}"] .hit-area`).click({ force: true });
   await expect(page.locator(".menu .fields")).toBeVisible();
 }
 
-test("stage: a look inside a message, and dropping it", async ({ page, p }) => {
+test("stage: a message is inspected and dropped", async ({ page, p }) => {
   await p.open();
   const id = await stepUntilInFlight(p);
   await openMessage(page, id);
@@ -247,7 +247,7 @@ test("stage: clients, watches and reads", async ({ page, p, servers }) => {
   await expect(page.locator(".menu-head")).toContainText("client A");
   await p.menu("Pause for 5 s");
   await expect(page.locator(".client.paused")).not.toHaveCount(0);
-  await expect(page.locator(".watch-way")).not.toHaveCount(0);
+  await expect(page.locator(".watch-line")).not.toHaveCount(0);
   await page.getByRole("tab", { name: "Watchers" }).click();
   await expect(page.locator(".store")).toContainText("W");
   await screenshot(page, "stage-clients");
@@ -280,7 +280,7 @@ test("inspector: Figure 2's variables, with what changed", async ({ page, p }) =
     await expect(page.locator(".raft-state")).toContainText(name);
   }
   await page.evaluate(() => document.activeElement.blur());
-  const changed = page.locator(".raft-state .just");
+  const changed = page.locator(".raft-state .tag");
   for (let i = 0; i < 40; i++) {
     await p.press("ArrowRight");
     if ((await changed.count()) > 0) break;
@@ -336,17 +336,17 @@ test("space-time: the same run with time downwards", async ({ page, p }) => {
   await expect(page.locator(".arrow")).not.toHaveCount(0);
   await p.settled();
   // Arrows overlap, so find one whose center is not covered.
-  const seen = await page.locator(".arrow .touch").evaluateAll((arrows) =>
+  const seen = await page.locator(".arrow .hit-area").evaluateAll((arrows) =>
     arrows.findLastIndex((arrow) => {
       const { x, y, width, height } = arrow.getBoundingClientRect();
       return arrow.parentElement.contains(document.elementFromPoint(x + width / 2, y + height / 2));
     }),
   );
-  await page.locator(".arrow .touch").nth(seen).click({ force: true });
+  await page.locator(".arrow .hit-area").nth(seen).click({ force: true });
   await expect(page.getByRole("menu")).toBeVisible();
   await page.keyboard.press("Escape");
   await page.getByRole("button", { name: "Show more" }).click();
-  await page.getByLabel("How much of the past").selectOption({ label: "500 ms" });
+  await page.getByLabel("Time window").selectOption({ label: "500 ms" });
   await p.settled();
   await expect(page.locator(".point-mark.election")).not.toHaveCount(0);
   await screenshot(page, "space-time");
@@ -355,25 +355,22 @@ test("space-time: the same run with time downwards", async ({ page, p }) => {
   await expect(page.locator(".point-mark.fault")).not.toHaveCount(0);
 });
 
-test("space-time: pauses, cuts and crashes last; all that is drawn is in a list, with the same menus", async ({
-  page,
-  p,
-}) => {
+test("space-time: faults are drawn as spans, and the list offers the same menus", async ({ page, p }) => {
   await p.open();
   await playUntilLeader(p);
   await page.getByRole("tab", { name: "Space-time" }).click();
-  await page.getByLabel("How much of the past").selectOption({ label: "1 s" });
+  await page.getByLabel("Time window").selectOption({ label: "1 s" });
   const [paused, isolated] = await page
     .locator(".member.follower")
     .evaluateAll((list) => list.map((e) => Number(e.id.slice(7))));
   await p.pick(paused, "Pause");
-  await p.pick(isolated, "Cut off from all");
+  await p.pick(isolated, "Isolate");
   await p.playUntil(".fault-span text", { text: `S${paused} paused` });
   await expect(page.locator(".fault-span title").filter({ hasText: `cut S${isolated}` })).toHaveCount(1);
   await screenshot(page, "space-time-faults");
   await page.getByRole("button", { name: "in flight" }).focus();
   await page.keyboard.press("Enter");
-  const past = page.getByRole("list", { name: "What happened, newest first" });
+  const past = page.getByRole("list", { name: "Past events, newest first" });
   await past.getByRole("button", { name: "heartbeat" }).first().focus();
   await page.keyboard.press("Enter");
   await expect(page.getByRole("menuitem", { name: "Go to when it was sent" })).toBeVisible();
@@ -406,7 +403,7 @@ for (const view of ["Cluster", "Space-time"]) {
 
 /** Clicks a download item in the main menu and returns the file's contents. */
 async function downloadFromMenu(page, item) {
-  await page.getByRole("button", { name: "Page menu" }).click();
+  await page.getByRole("button", { name: "Main menu" }).click();
   const download = page.waitForEvent("download");
   await page.getByRole("button", { name: item }).click();
   return readFileSync(await (await download).path());
@@ -417,19 +414,19 @@ for (const colorScheme of ["light", "dark"]) {
     await page.emulateMedia({ colorScheme });
     await p.open();
     await stepUntilInFlight(p);
-    const svg = (await downloadFromMenu(page, "Save the picture as SVG")).toString();
+    const svg = (await downloadFromMenu(page, "Save the diagram as SVG")).toString();
     expect(svg).not.toMatch(/class=|style=|var\(|<script|href/);
     expect(svg).toContain('xmlns="http://www.w3.org/2000/svg"');
     expect(svg).toContain(">leader ");
-    const shot = await downloadFromMenu(page, "Save the picture as PNG");
-    const size = await page.locator(".picture").evaluate((e) => [e.clientWidth, e.clientHeight]);
+    const shot = await downloadFromMenu(page, "Save the diagram as PNG");
+    const size = await page.locator(".diagram").evaluate((e) => [e.clientWidth, e.clientHeight]);
     expect([shot.readUInt32BE(16), shot.readUInt32BE(20)]).toEqual(size.map((n) => 2 * n));
     writeFileSync(test.info().outputPath(`export-${colorScheme}.png`), shot);
     writeFileSync(test.info().outputPath(`export-${colorScheme}.svg`), svg);
   });
 }
 
-test("nine members: every word can be read", async ({ page, p }) => {
+test("all text is readable with nine members", async ({ page, p }) => {
   await p.open();
   await playUntilLeader(p);
   for (let i = 6; i <= 9; i++) {
@@ -448,7 +445,7 @@ test("nine members: every word can be read", async ({ page, p }) => {
 /** Asserts that no text on the stage is smaller than 11 pixels or clipped. */
 async function expectReadable(page) {
   const unreadable = () =>
-    page.locator(".picture").evaluate((svg) => {
+    page.locator(".diagram").evaluate((svg) => {
       const frame = svg.getBoundingClientRect();
       return [...svg.querySelectorAll("text")]
         .filter((t) => t.textContent.trim() !== "")
@@ -479,7 +476,7 @@ test("stage: axe finds nothing, light and dark", async ({ page, p }) => {
     await page.getByRole("tab", { name: "Cluster" }).click();
     await page.getByRole("button", { name: "Full legend" }).click();
     await audit(page, `full legend, ${colorScheme}`);
-    await screenshot(page, `stage-signs-${colorScheme}`);
+    await screenshot(page, `stage-legend-${colorScheme}`);
     await page.getByRole("button", { name: "Full legend" }).click();
   }
 });
@@ -488,8 +485,8 @@ test("stage: axe finds nothing, light and dark", async ({ page, p }) => {
 async function countOverlaps(page) {
   return page.evaluate(() => {
     const boxes = [
-      ...[...document.querySelectorAll(".member .touch")].map((e) => ({ e, round: true })),
-      ...[...document.querySelectorAll(".strip")].map((e) => ({ e, round: false })),
+      ...[...document.querySelectorAll(".member .hit-area")].map((e) => ({ e, round: true })),
+      ...[...document.querySelectorAll(".log-strip")].map((e) => ({ e, round: false })),
     ].map(({ e, round }) => ({ round, ...e.getBoundingClientRect().toJSON() }));
     const middle = (b) => ({ x: (b.left + b.right) / 2, y: (b.top + b.bottom) / 2 });
     const clamp = (v, low, high) => Math.max(low, Math.min(v, high));
@@ -525,16 +522,16 @@ for (const [width, height] of [
         );
       await page.getByRole("button", { name: "Apply" }).click();
       await page.getByRole("tab", { name: "Cluster" }).click();
-      await expect(page.locator(".picture .member")).toHaveCount(members);
+      await expect(page.locator(".diagram .member")).toHaveCount(members);
       await p.playUntil(".member.leader", { speed: "1/5" });
-      await p.playUntil(".strip .entry", { speed: "1/5" });
+      await p.playUntil(".log-strip .entry", { speed: "1/5" });
       await screenshot(page, `stage-${members}-of-${width}`);
       await expect.poll(() => countOverlaps(page), `${members} members`).toBe(0);
     }
   });
 }
 
-test("a clock jumps by what one writes, and what makes no sense is said", async ({ page, p }) => {
+test("menu prompts accept custom values and report invalid ones", async ({ page, p }) => {
   await p.open();
   await p.member(2).click();
   await p.menu("Clock", "Monotonic clock by …");
@@ -544,6 +541,6 @@ test("a clock jumps by what one writes, and what makes no sense is said", async 
   await p.member(2).click();
   await p.menu("Disk", "Leave free …");
   await page.getByRole("textbox", { name: "Leave free" }).fill("much");
-  await page.getByRole("button", { name: "Do it" }).click();
-  await expect(page.locator(".sentence.problem")).toBeVisible();
+  await page.getByRole("button", { name: "Apply" }).click();
+  await expect(page.locator(".status-line.problem")).toBeVisible();
 });

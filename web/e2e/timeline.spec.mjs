@@ -23,13 +23,13 @@ async function crashInThePast(p) {
 const currentBranchTab = (page) =>
   page.getByRole("tablist", { name: "Branches of the run" }).getByRole("tab", { selected: true });
 
-test("the next and last election, commit, answer and fault, by button and by key", async ({ page, p }) => {
+test("finds the next and previous election, commit, response and fault", async ({ page, p }) => {
   await p.open();
   await choose(p, "CAS counter");
   for (const [word, key] of [
     ["election", "e"],
     ["commit", "o"],
-    ["answer", "n"],
+    ["response", "n"],
     ["fault", "f"],
   ]) {
     await p.key("Home");
@@ -49,8 +49,8 @@ test("the next and last election, commit, answer and fault, by button and by key
   await expect(p.eventLog().locator("li").first()).toContainText("cut");
   await p.key("Home");
   await page.keyboard.press("Shift+F");
-  await expect(page.locator(".sentence.problem")).toBeVisible();
-  await expect(page.locator(".sentence.problem")).toContainText("no earlier fault");
+  await expect(page.locator(".status-line.problem")).toBeVisible();
+  await expect(page.locator(".status-line.problem")).toContainText("no earlier fault");
 });
 
 test("steps both ways, Home and End", async ({ page, p }) => {
@@ -72,7 +72,7 @@ test("steps both ways, Home and End", async ({ page, p }) => {
   await expect(p.events()).toHaveAttribute("data-moment", furthest);
 });
 
-test("from a thousandth to as fast as it goes", async ({ page, p }) => {
+test("speeds range from 1/1000 to fastest", async ({ page, p }) => {
   await p.open();
   await choose(p, "Calm");
   const labels = page.getByLabel("speed").locator("option");
@@ -122,7 +122,7 @@ test("undo and redo, by key and by button", async ({ page, p }) => {
   await expect(page.locator(`#member-${id}.down`)).toBeVisible();
 });
 
-test("what is done in the past makes a branch; branches are switched and dropped", async ({ page, p }) => {
+test("an action in the past creates a branch, which can be switched and deleted", async ({ page, p }) => {
   await p.open();
   await choose(p, "CAS counter");
   await p.playTo(800);
@@ -162,7 +162,7 @@ test("two branches side by side, with the first difference in words", async ({ p
   await expect(page.locator("section.compared")).toBeVisible();
   await p.settled();
   await expect(page.locator(".compared .timeline")).toHaveCount(2);
-  await expect(page.locator(".difference-words")).toContainText(`crash`);
+  await expect(page.locator(".difference-text")).toContainText(`crash`);
   await expect(page.locator(".difference"), "the difference is marked on both").toHaveCount(2);
   await expect(
     page.locator(".side-by-side tr.differs", { hasText: `S${leader}` }).filter({ hasText: "crashed" }),
@@ -172,7 +172,7 @@ test("two branches side by side, with the first difference in words", async ({ p
   await page.setViewportSize({ width: 1280, height: 720 });
   await page.evaluate(() => document.activeElement.blur());
   await p.key("p");
-  const field = page.locator("[data-presenter] .field");
+  const field = page.locator("[data-presenter] .stage-area");
   await expect.poll(async () => (await field.boundingBox()).height).toBeGreaterThan(360);
   for (const part of ["Cluster", "Timeline"]) {
     await page.getByRole("button", { name: part, exact: true }).click();
@@ -186,10 +186,7 @@ test("two branches side by side, with the first difference in words", async ({ p
   await expect(page.locator(".compared")).toHaveCount(0);
 });
 
-test("a reload keeps the branches, the one beside, what can be taken back, the moment and the tabs", async ({
-  page,
-  p,
-}) => {
+test("a reload keeps the branches, comparison, undo history, playhead and tabs", async ({ page, p }) => {
   await p.open();
   const captureState = async () => ({
     branches: await page
@@ -221,7 +218,7 @@ test("a reload keeps the branches, the one beside, what can be taken back, the m
   const before = await captureState();
   expect(before.branches.length).toBe(2);
   await page.reload();
-  await expect(page.locator(".picture .member").first()).toBeVisible();
+  await expect(page.locator(".diagram .member").first()).toBeVisible();
   await p.settled();
   await expect.poll(() => captureState()).toEqual(before);
   await page.keyboard.press("Control+z");
@@ -236,7 +233,7 @@ test("a reload keeps the branches, the one beside, what can be taken back, the m
   await expect(currentBranchTab(page)).toHaveText(before.present);
 });
 
-test("how operations ended is told by shape: tracks, ticks, legend", async ({ page, p }) => {
+test("each outcome of an operation has its own shape and legend entry", async ({ page, p }) => {
   await p.open();
   await choose(p, "CAS counter");
   await p.expandTimeline();
@@ -281,7 +278,7 @@ test("captions and marks of the scenario", async ({ page, p }) => {
   await screenshot(page, "captions");
 });
 
-test("the verdict with all its checks; show me goes to what broke", async ({ page, p }) => {
+test("the verdict lists all checks, and Show me seeks to the violation", async ({ page, p }) => {
   await p.open();
   await choose(p, "CAS counter");
   await p.playTo(2000);
@@ -341,25 +338,22 @@ test("a bug is planted, its example is watched, and it is removed again", async 
   await expect(dialog).toBeHidden();
   await p.runUntilShown(".verdict.violation");
   await p.runUntilShown("button.play", "Play");
-  await expect(page.locator(".halted")).toContainText("time stands still");
+  await expect(page.locator(".halted")).toContainText("stopped at a violation");
   await page.locator("#verdict-chip").click();
   await page.getByRole("button", { name: "Show me" }).click();
   const cause = page.getByRole("region", { name: "Cause" });
   await cause.getByRole("button", { name: "S1 commits an old entry" }).click();
   await p.settled();
   await expect(cause.locator("[aria-pressed=true]")).toHaveCount(1);
-  await expect(page.locator(".verdict.violation"), "a step before the break has no violation").toHaveCount(0);
-  await audit(page, "the steps of a bug's story", "footer");
-  await screenshot(page, "bug-story");
+  await expect(page.locator(".verdict.violation"), "a step before the last has no violation").toHaveCount(0);
+  await audit(page, "the steps of a bug's narrative", "footer");
+  await screenshot(page, "bug-narrative");
   await page.locator("#bug-pill").click();
   await dialog.getByRole("button", { name: "Remove commit-old-term" }).click();
   await expect(page.locator("#bug-pill")).toContainText("none");
 });
 
-test("a search shows its progress, is cancelled, finds a run and shortens it, and the run is watched", async ({
-  page,
-  p,
-}) => {
+test("a bug search shows progress, can be cancelled, and opens the shrunk run", async ({ page, p }) => {
   await p.open("lab.html");
   await page.locator("#bug-pill").click();
   const dialog = page.getByRole("dialog", { name: "Known bugs" });
@@ -407,7 +401,7 @@ async function electionTimers(page) {
     );
 }
 
-test("what users of RaftScope know, each by a key", async ({ page, p }) => {
+test("RaftScope's keyboard shortcuts", async ({ page, p }) => {
   await p.open();
   await choose(p, "Calm");
   await p.press("e");
@@ -466,7 +460,7 @@ test("what users of RaftScope know, each by a key", async ({ page, p }) => {
   }
 });
 
-test("zoom: a part of the run, larger, that goes with the playhead", async ({ page, p }) => {
+test("a zoomed timeline follows the playhead", async ({ page, p }) => {
   await p.open();
   await choose(p, "CAS counter");
   await p.expandTimeline();
@@ -475,7 +469,7 @@ test("zoom: a part of the run, larger, that goes with the playhead", async ({ pa
     bars(page, "succeeded")
       .last()
       .evaluate((bar) => bar.getBoundingClientRect().width);
-  const shown = page.getByRole("group", { name: "Part of the run" });
+  const shown = page.getByRole("group", { name: "Visible range" });
   const before = await width();
   await expect(shown).toContainText("the whole run");
   await shown.getByRole("button", { name: "Zoom in" }).click();
@@ -488,10 +482,10 @@ test("zoom: a part of the run, larger, that goes with the playhead", async ({ pa
     const [line, head] = [await page.locator(".tracks-scroll").boundingBox(), await p.slider().boundingBox()];
     return head.x >= line.x && head.x + head.width <= line.x + line.width;
   };
-  await expect.poll(isPlayheadVisible, "the playhead is in sight at the head").toBe(true);
+  await expect.poll(isPlayheadVisible, "the playhead is visible at the head").toBe(true);
   await screenshot(page, "timeline-part");
   await p.key("Home");
-  await expect.poll(isPlayheadVisible, "the playhead is in sight at the beginning").toBe(true);
+  await expect.poll(isPlayheadVisible, "the playhead is visible at the beginning").toBe(true);
   await expect(page.locator(".axis").first()).toContainText("0 s");
   for (let i = 0; i < 3; i++) await page.keyboard.press("Shift+Z");
   await expect(shown).toContainText("the whole run");

@@ -12,7 +12,7 @@ const branch = (id: number, parent: number, at = 0, label = ""): Branch => ({
 });
 
 describe("branches", () => {
-  it("stand behind the one they came from", () => {
+  it("are listed after their parent", () => {
     const all = [branch(0, -1), branch(1, 0), branch(2, 0), branch(3, 1)];
     expect(branchTree(all).map((t) => [t.branch.id, t.depth])).toEqual([
       [0, 0],
@@ -22,14 +22,14 @@ describe("branches", () => {
     ]);
   });
 
-  it("stay when the one they came from is dropped", () => {
+  it("become roots when their parent is deleted", () => {
     expect(branchTree([branch(0, -1), branch(3, 1)]).map((t) => [t.branch.id, t.depth])).toEqual([
       [0, 0],
       [3, 0],
     ]);
   });
 
-  it("are named by where they began and what is done there", () => {
+  it("are titled with their fork time and first action", () => {
     expect(branchTitle(branch(0, -1))).toBe("main");
     expect(branchTitle(branch(1, 0, 3.1e9, "cut S1"))).toBe("fork at 3.100 s: cut S1");
     expect(branchTitle(branch(1, 0, 3.1e9))).toBe("fork at 3.100 s");

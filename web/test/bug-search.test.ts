@@ -35,7 +35,7 @@ function searchEngine(slices: number, commands: Command[] = []): Engine {
 }
 
 describe("search", () => {
-  it("asks slice by slice until something is found", async () => {
+  it("sends batches until a failing run is found", async () => {
     const search = new BugSearch();
     const commands: Command[] = [];
     await search.start("b", () => searchEngine(3, commands));
@@ -45,7 +45,7 @@ describe("search", () => {
     expect(search.problem.value).toBe("");
   });
 
-  it("is stopped at once, and what comes later is not heard", async () => {
+  it("stops without waiting for the pending response", async () => {
     const search = new BugSearch();
     let stopped = false;
     const stop = () => {
@@ -59,7 +59,7 @@ describe("search", () => {
     expect(search.state.value?.runs).toBe(0);
   });
 
-  it("says why it can't go on", async () => {
+  it("reports engine errors", async () => {
     const search = new BugSearch();
     const problem = { line: 0, column: 0, text: "there is no bug b" };
     await search.start("b", () => ({ call: () => Promise.resolve({ ...frame, problem }), stop() {} }));

@@ -6,11 +6,11 @@ const terms = Array.from({ length: termHueCount }, (_, i) => `t${i}`);
 
 /** Text colours and their backgrounds: at least 4.5 to 1. */
 const text: [string, string[]][] = [
-  ["ink", ["bg", "panel", "bad-ground", ...terms]],
+  ["ink", ["bg", "panel", "bad-background", ...terms]],
   ["soft", ["bg", "panel"]],
   ["accent", ["panel"]],
   ["good", ["panel"]],
-  ["bad", ["panel", "bad-ground"]],
+  ["bad", ["panel", "bad-background"]],
   ["warn", ["bg", "panel"]],
   ["on-accent", ["accent"]],
   ["on-leader", ["leader"]],
@@ -26,7 +26,7 @@ const graphics: [string, string[]][] = [
   ["follower", ["panel"]],
   ["down", ["panel"]],
   ["good", ["panel"]],
-  ["bad", ["panel", "bad-ground"]],
+  ["bad", ["panel", "bad-background"]],
   ["warn", ["panel"]],
   ["accent", ["panel"]],
   ["ink", terms],

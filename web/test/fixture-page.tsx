@@ -6,13 +6,7 @@ import type { Command, Frame } from "../src/engine/types";
 import { App } from "../src/lab/app";
 import { Player } from "../src/shared/playback/player";
 import { applyTheme } from "../src/shared/theme";
-import "../src/shared/tokens.css";
-import "../src/lab/shell/shell.css";
-import "../src/lab/stage/stage.css";
-import "../src/lab/stage/spacetime.css";
-import "../src/lab/inspector/inspector.css";
-import "../src/lab/timeline/timeline.css";
-import "../src/lab/timeline/branches.css";
+import "../src/entry/lab.css";
 import { forked, frame as plain, violated } from "./fixture";
 
 const shown = new URLSearchParams(location.search).get("show");

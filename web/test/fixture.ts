@@ -135,7 +135,7 @@ export const frame: Frame = {
   hash: "8c0d2f5a91b37e64",
   rules: "paper",
   seed: "42",
-  summary: "S1 is cut off, but still considers itself the leader of term 4",
+  summary: "S1 is isolated, but still considers itself the leader of term 4",
   members: [
     member(1, "leader", 4, "33444", { isolated: true, durable: 24, commit: 23, leader: 1 }),
     member(2, "follower", 5, "334555"),
@@ -210,16 +210,16 @@ export const frame: Frame = {
   },
   trace: [
     { time: 450 * ms, kind: "election", text: "S1 leads term 4" },
-    { time: 1900 * ms, kind: "fault", text: "S1 is cut off from S2 S3 S4 S5" },
+    { time: 1900 * ms, kind: "fault", text: "S1 is isolated from S2 S3 S4 S5" },
     { time: 2750 * ms, kind: "election", text: "S3 leads term 5" },
-    { time: 3100 * ms, kind: "unknown", text: "A got no answer to its transaction: it may have happened" },
+    { time: 3100 * ms, kind: "unknown", text: "A got no response to its transaction: it may have happened" },
     { time: 3600 * ms, kind: "fault", text: "S5 crashes" },
     { time: 4500 * ms, kind: "response", text: "A: counter is 7 at revision 31" },
   ],
   console: [
     {
       ...op("you", 2100, 3100, "unknown"),
-      response: "unknown: no answer within 1 s. It may have happened, or may still happen.",
+      response: "unknown: no response within 1 s. It may have happened, or may still happen.",
     },
     {
       ...op("you", 3200, 3300, "succeeded"),
@@ -262,7 +262,7 @@ export const forked: Frame = {
   comparison: {
     branch: 1,
     at: 1900 * ms,
-    left: "S1 is cut off from S2 S3 S4 S5",
+    left: "S1 is isolated from S2 S3 S4 S5",
     right: "S1 sends AppendEntries to S2",
     summary: "S1 leads term 4",
     members: frame.members.map((m) => ({

@@ -63,7 +63,7 @@ describe.each(cases)("%d members on %d × %d", (count, width, height) => {
     }
   });
 
-  it("gives both directions of a link a way of their own", () => {
+  it("gives each direction of a link its own lane", () => {
     for (const b of all.slice(1)) {
       const [there, back] = [pointAlong(linkPath(r, 1, b), 0.5), pointAlong(linkPath(r, b, 1), 0.5)];
       expect(Math.hypot(there.x - back.x, there.y - back.y)).toBeCloseTo(20, 6);
@@ -83,12 +83,12 @@ describe("progress", () => {
     [900, 1],
   ])("at %d", (now, part) => expect(messageProgress(message, now)).toBe(part));
 
-  it("stops a lost message at the cut", () => {
+  it("stops a lost message halfway", () => {
     expect(messageProgress({ ...message, lost: true }, 140)).toBeCloseTo(0.4);
     expect(messageProgress({ ...message, lost: true }, 190)).toBe(0.5);
   });
 
-  it("bears a message that arrives when it is sent", () => {
+  it("handles zero latency", () => {
     expect(messageProgress({ sent: 100, arrives: 100, lost: false }, 100)).toBe(1);
   });
 });
@@ -103,38 +103,38 @@ function partition(left: number[], right: number[]) {
   );
 }
 
-describe("cuts", () => {
+describe("partitions", () => {
   const members = [1, 2, 3, 4, 5];
   const name = (m: number) => `S${m}`;
 
-  it("are one per pair", () => {
+  it("merge both directions of a link", () => {
     expect(blockedPairs([{ from: 2, to: 1 }])).toEqual([{ a: 1, b: 2, direction: "ba" }]);
     expect(blockedPairs(partition([2], [1]))).toEqual([{ a: 1, b: 2, direction: "both" }]);
   });
 
-  it("are named by the groups they leave", () => {
+  it("are labelled with their sides", () => {
     const links = blockedPairs(partition([1], [2, 3, 4, 5]));
     expect(partitionLabel(partitionSides(members, links), links, name)).toBe("S1 | S2 S3 S4 S5");
   });
 
-  it("leave three groups", () => {
+  it("can have three sides", () => {
     const links = blockedPairs([...partition([1], members.slice(1)), ...partition([2, 3], [4, 5])]);
     expect(partitionSides(members, links)).toEqual([[1], [2, 3], [4, 5]]);
   });
 
-  it("are no split when a way around is left", () => {
+  it("have no sides if they are partial", () => {
     const links = blockedPairs(partition([1], [2]));
     expect(partitionSides(members, links)).toBeNull();
     expect(partitionLabel(null, links, name)).toBe("S1 | S2");
   });
 
-  it("are no split when one direction is open", () => {
+  it("have no sides if they are one-way", () => {
     const links = blockedPairs([{ from: 1, to: 2 }]);
     expect(partitionSides([1, 2], links)).toBeNull();
     expect(partitionLabel(null, links, name)).toBe("S1 → S2");
   });
 
-  it("are counted when they are many and no split", () => {
+  it("are labelled with the number of links if they are partial", () => {
     const links = blockedPairs([...partition([1], [2]), ...partition([3], [4])]);
     expect(partitionLabel(partitionSides(members, links), links, name)).toBe("2 links");
   });

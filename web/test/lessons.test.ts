@@ -80,7 +80,7 @@ describe("the figure of a lesson", () => {
   });
 });
 
-describe("what stands at a client", () => {
+describe("a client's label", () => {
   const client = (state: Partial<ClientState>): ClientState => ({
     name: "A",
     member: 1,
@@ -93,19 +93,19 @@ describe("what stands at a client", () => {
     ...state,
   });
 
-  it("is its answer, or that it has none after a while", () => {
+  it("shows the response, or that it is overdue", () => {
     const at = (state: Partial<ClientState>, now = 0) => responseLabel(client(state), now)?.text;
     expect(at({})).toBeUndefined();
     expect(at({ request: "put x 1" }, 50e6)).toBeUndefined();
-    expect(at({ request: "put x 1" }, 200e6)).toBe("no answer");
-    expect(at({ outcome: "unknown", response: "unknown: timeout" })).toBe("no answer");
+    expect(at({ request: "put x 1" }, 200e6)).toBe("no response");
+    expect(at({ outcome: "unknown", response: "unknown: timeout" })).toBe("no response");
     expect(at({ outcome: "succeeded", response: "x=1 (revision 2)" })).toBe("x = 1");
     expect(at({ outcome: "succeeded", response: "SUCCESS: OK (revision 3)" })).toBe("OK");
     expect(at({ outcome: "failed", response: "FAILURE: n=6 (revision 3)" })).toBe("no: n = 6");
   });
 });
 
-it("addresses of lessons in the single file lead to them", () => {
+it("lesson URLs resolve in the single-file build", () => {
   expect(pageOf("", "#lessons/04-two-leaders")).toBe("lessons");
   expect(pageOf("", "#lessons/")).toBe("lessons");
 });

@@ -55,7 +55,7 @@ async function openLivePlayer() {
 }
 
 describe("player of a live cluster", () => {
-  it("shows the present until the person goes to the past", async () => {
+  it("stays at the live edge until the user seeks back", async () => {
     const { player, engine } = await openLivePlayer();
     void player.extendLive("castaway 1", "");
     expect(engine.commands.at(-1)).toMatchObject({ kind: "extend", seekToEnd: true });
@@ -68,7 +68,7 @@ describe("player of a live cluster", () => {
     expect(engine.commands.at(-1)).toMatchObject({ kind: "extend", seekToEnd: false });
   });
 
-  it("returns to the present when it has played the past", async () => {
+  it("returns to the live edge when playback catches up", async () => {
     const { player, engine } = await openLivePlayer();
     void player.seek(0);
     await engine.respond({ time: 0, head: 100 });
@@ -80,7 +80,7 @@ describe("player of a live cluster", () => {
     expect(player.atLiveEdge.value).toBe(true);
   });
 
-  it("lets the cluster act, until another run is opened", async () => {
+  it("sends actions to the cluster until another run is opened", async () => {
     const { player, engine, acts } = await openLivePlayer();
     await player.act("crash S1");
     expect(acts).toEqual(["crash S1"]);
@@ -93,7 +93,7 @@ describe("player of a live cluster", () => {
 });
 
 describe("player", () => {
-  it("asks one thing at a time", async () => {
+  it("sends one command at a time", async () => {
     const { player, engine } = await openPlayer();
     void player.act("crash S1");
     void player.act("crash S2");
@@ -102,7 +102,7 @@ describe("player", () => {
     expect(engine.commands.at(-1)?.text).toBe("crash S2");
   });
 
-  it("moves time on only while playing and idle", async () => {
+  it("advances only while playing and not busy", async () => {
     const { player, engine } = await openPlayer();
     player.tick(16);
     expect(engine.commands).toHaveLength(1);
@@ -113,7 +113,7 @@ describe("player", () => {
     expect(engine.commands[1]?.kind).toBe("advance");
   });
 
-  it("forgets seeks that were overtaken", async () => {
+  it("drops superseded seeks", async () => {
     const { player, engine } = await openPlayer();
     for (const time of [1, 2, 3, 4]) void player.seek(time);
     await engine.respond();
@@ -121,7 +121,7 @@ describe("player", () => {
     expect(engine.commands.filter((c) => c.kind === "seek").map((c) => c.time)).toEqual([1, 4]);
   });
 
-  it("goes to a moment until it is there, also where time stands still on the way", async () => {
+  it("repeats a seek until it completes, even if time does not advance", async () => {
     const { player, engine } = await openPlayer();
     void player.simulateTo(1000);
     await engine.respond({ time: 999, seeking: true });
@@ -130,7 +130,7 @@ describe("player", () => {
     expect(engine.commands.filter((c) => c.kind === "seek").map((c) => c.time)).toEqual([1000, 1000, 1000]);
   });
 
-  it("goes no further to a moment when another one is wanted on the way", async () => {
+  it("abandons a long seek when another one starts", async () => {
     const { player, engine } = await openPlayer();
     void player.simulateTo(1000);
     void player.seek(5);
@@ -159,7 +159,7 @@ describe("player", () => {
     for (const group of [...groups, unchanged]) expect(group.peek()).toBe(player.frame.peek());
   });
 
-  it("plays up to a moment, to the end of the scenario, and until time stands still", async () => {
+  it("pauses at a target time, at the end of the scenario, and when time can't advance", async () => {
     const engine = new FakeEngine();
     const player = new Player(() => engine);
     void player.open("castaway 1");
@@ -195,7 +195,7 @@ describe("player", () => {
     expect(engine.commands.at(-1)).toEqual({ kind: "step", events: -1 });
   });
 
-  it("moves by a duration, on or back", async () => {
+  it("seeks forward and back by a duration", async () => {
     const { player, engine } = await openPlayer();
     void player.seekBy(1e6);
     await engine.respond();
@@ -206,7 +206,7 @@ describe("player", () => {
     ]);
   });
 
-  it("says why something could not be done", async () => {
+  it("returns the error of a rejected command", async () => {
     const { player, engine } = await openPlayer();
     const done = player.open("nonsense");
     await engine.respond({ members: [], problem: { line: 1, column: 0, text: "expected castaway 1" } });
@@ -214,7 +214,7 @@ describe("player", () => {
     expect(player.frame.value?.members).toHaveLength(5);
   });
 
-  it("says when the engine died, and starts a new one with the same scenario", async () => {
+  it("reports a fatal error, and restarts with the same scenario", async () => {
     const engines: FakeEngine[] = [];
     const player = new Player(() => {
       const engine = new FakeEngine();
@@ -235,11 +235,11 @@ describe("player", () => {
   });
 });
 
-describe("pace", () => {
+describe("Pacer", () => {
   const vote = [{ significant: true }];
   const heartbeat = [{}];
 
-  it("goes at the chosen speed while something happens that matters", () => {
+  it("uses the selected speed while significant messages are in flight", () => {
     expect(new Pacer().step(vote, 16, 1 / 20, 1)).toEqual({ time: 800_000, idle: false });
   });
 
@@ -254,12 +254,12 @@ describe("pace", () => {
     expect(pacer.step(heartbeat, 100, 1 / 20, 1)).toEqual(first);
   });
 
-  it("skips nothing if that is not wanted, or would be no faster", () => {
+  it("does not accelerate if the idle limit is below the selected speed", () => {
     expect(new Pacer().step(heartbeat, 16, 1 / 20, 0)).toEqual({ time: 800_000, idle: false });
     expect(new Pacer().step(heartbeat, 16, 2, 1)).toEqual({ time: 32e6, idle: false });
   });
 
-  it("rests after a turn", () => {
+  it("holds after a key event", () => {
     const pacer = new Pacer();
     pacer.hold(20);
     expect([1, 2, 3].map(() => pacer.step(vote, 16, 1, 1).time)).toEqual([0, 0, 16e6]);
@@ -272,7 +272,7 @@ describe("pace", () => {
     expect(hasKeyEvent(frame, { ...frame, blockedLinks: [] })).toBe(true);
   });
 
-  it("does not make up for a tab that slept", () => {
+  it("does not catch up after the tab was in the background", () => {
     expect(new Pacer().step(vote, 60_000, 1, 1).time).toBe(100e6);
   });
 });
@@ -293,7 +293,7 @@ describe("merge", () => {
     expect(merge(before, { ...frame, trace: [] }).trace).toEqual([]);
   });
 
-  it("puts what is new into the tracks, and keeps the lists in which nothing is", () => {
+  it("patches the tracks and reuses unchanged lists", () => {
     const before = merge(null, frame);
     const tracks = before.tracks;
     if (!tracks?.ops[0]) throw new Error("the fixture has no operations");
@@ -313,21 +313,21 @@ describe("merge", () => {
     expect(after).not.toHaveProperty("tracksPatch");
   });
 
-  it("drops a problem that is over", () => {
+  it("does not carry over an earlier error", () => {
     const before = merge(null, { ...frame, problem: { line: 0, column: 0, text: "no" } });
     expect(merge(before, frame).problem).toBeUndefined();
   });
 });
 
-describe("narrate", () => {
-  it("tells what is new, the last three of many", () => {
+describe("summarizeEvents", () => {
+  it("reads out the last three new events", () => {
     expect(summarizeEvents(frame, 3600e6)).toBe("A: counter is 7 at revision 31");
     expect(summarizeEvents(frame, 4500e6)).toBe("");
     expect(summarizeEvents(frame, 0)).toMatch(/^3 more events\. .*S5 crashes A: counter is 7/);
   });
 });
 
-describe("shownLines", () => {
+describe("visibleLines", () => {
   const line = (time: number, kind: TraceLine["kind"]): TraceLine => ({ time, kind, text: String(time) });
   const story = [1, 2, 3, 4].map((time) => line(time, "refused"));
   story.push(line(5, "election"), line(6, "fault"), line(7, "fault"), line(8, "fault"), line(9, "response"));
@@ -345,7 +345,7 @@ describe("shownLines", () => {
     ]);
   });
 
-  it("tells all when asked", () => {
+  it("returns every line if all is set", () => {
     expect(visibleLines(story, true).map((t) => t.line)).toEqual(story.toReversed());
   });
 });

@@ -11,7 +11,7 @@ const pressed = (key: string, held: Partial<KeyboardEvent> = {}) =>
     ...held,
   } as KeyboardEvent);
 
-describe("keys", () => {
+describe("shortcuts", () => {
   it.each([
     [pressed("e"), "e"],
     [pressed("E", { shiftKey: true }), "Shift+e"],
@@ -25,12 +25,12 @@ describe("keys", () => {
     [pressed(" "), " "],
   ])("%s", (got, want) => expect(got).toBe(want));
 
-  it("each does one thing", () => {
+  it("are unique", () => {
     const all = shortcutGroups.flatMap((table) => table.shortcuts.flatMap((key) => key.combinations));
     expect(all.filter((key, i) => all.indexOf(key) !== i)).toEqual([]);
   });
 
-  it("leave the browser its own", () => {
+  it("do not override the browser's own", () => {
     const all = shortcutGroups.flatMap((table) => table.shortcuts.flatMap((key) => key.combinations));
     for (const key of ["Ctrl+c", "Ctrl+r", "Ctrl+f", "Tab", "Enter", "Escape"])
       expect(all).not.toContain(key);

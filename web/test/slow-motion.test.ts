@@ -3,7 +3,7 @@ import type { Command } from "../src/engine/types";
 import type { Player } from "../src/shared/playback/player";
 import { SlowMotion } from "../src/shared/playback/slow-motion";
 
-it("never asks for more than a second at once, however long it was calm", async () => {
+it("never advances by more than a second, however long the cluster was idle", async () => {
   const commands: Command[] = [];
   const player = {
     frame: { peek: () => ({ messages: [] }) },

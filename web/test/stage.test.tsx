@@ -45,7 +45,7 @@ function actionsOf(items: MenuItem[]): string[] {
   return items.flatMap((c) => [...(c.action === undefined ? [] : [c.action]), ...actionsOf(c.submenu ?? [])]);
 }
 
-describe("what is out of the ordinary with a member", () => {
+describe("a member's status", () => {
   it.each<[Partial<Member>, string[]]>([
     [{}, []],
     [{ paused: true }, ["paused"]],
@@ -57,7 +57,7 @@ describe("what is out of the ordinary with a member", () => {
     [{ kind: "outsider", paused: true }, ["paused", "not a member"]],
   ])("%o", (change, words) => expect(memberBadges({ ...s2, ...change }).map((b) => b.text)).toEqual(words));
 
-  it("is drawn and said", () => {
+  it("is both drawn and in the accessible name", () => {
     const svg = renderCluster(withS2({ paused: true, diskState: "slow x20" }));
     expect(svg).toContain('class="paused-mark"');
     expect(count(svg, "disk slow x20")).toBe(2);
@@ -67,12 +67,12 @@ describe("what is out of the ordinary with a member", () => {
     [{ kind: "learner" }, "learner", '<rect class="body"'],
     [{ role: "down", fatalError: "its disk was wiped" }, "dead", 'class="dead-cross"'],
     [{ role: "pre-candidate" }, "pre-vote", "<polygon"],
-  ])("%o has a word and a shape", (change, word, shape) => {
+  ])("%o has a label and a shape", (change, word, shape) => {
     expect(roleLabel({ ...s2, ...change })).toBe(word);
     expect(renderCluster(withS2(change))).toContain(shape);
   });
 
-  it("moves those that were removed and run no more off the ring", () => {
+  it("takes removed members off the ring once they are down", () => {
     expect(ringMembers(withS2({ kind: "outsider", role: "down" }).members).map((m) => m.id)).toEqual([
       1, 3, 4, 5,
     ]);
@@ -81,19 +81,19 @@ describe("what is out of the ordinary with a member", () => {
 
   it("marks a snapshot", () => expect(renderCluster(withS2({ snapshotIndex: 20 }))).toContain("≤20"));
 
-  it("knows how clocks are said", () => {
+  it("formats clock offsets and rates", () => {
     expect(formatClockOffset(-2.5e9)).toBe("−2.5 s");
     expect(formatClockRate(100_000)).toBe("× 1.1");
   });
 });
 
-describe("membership in words", () => {
+describe("describeMembership", () => {
   const name = (id: number) => `S${id}`;
   const plain = { index: 3, committed: true, joint: false, voters: [1, 2, 3], outgoing: [], learners: [] };
 
   it.each([
     [plain, "S1 S2 S3 vote, majority 2"],
-    [{ ...plain, learners: [4] }, "S1 S2 S3 vote, majority 2; learning: S4"],
+    [{ ...plain, learners: [4] }, "S1 S2 S3 vote, majority 2; learners: S4"],
     [
       { ...plain, joint: true, voters: [1, 2, 3, 4], outgoing: [1, 2, 3] },
       "joint: 2 of S1 S2 S3 and 3 of S1 S2 S3 S4",
@@ -101,8 +101,8 @@ describe("membership in words", () => {
   ])("%o", (membership, words) => expect(describeMembership(membership, name)).toBe(words));
 });
 
-describe("choices", () => {
-  it("of a member are actions of the language", () => {
+describe("menu items", () => {
+  it("of a member are actions in scenario syntax", () => {
     const offered = actionsOf(memberItems({ ...frame, blockedLinks: [] }, s2));
     for (const action of [
       "crash S2",
@@ -132,7 +132,7 @@ describe("choices", () => {
     }
   });
 
-  it("follow what a member is", () => {
+  it("depend on the member's state", () => {
     const of = (change: Partial<Member>) => actionsOf(memberItems(frame, { ...s2, ...change }));
     expect(of({ role: "down" })).toContain("restart S2");
     expect(of({ role: "down" })).not.toContain("crash S2");
@@ -142,12 +142,12 @@ describe("choices", () => {
     expect(of({ role: "leader" })).not.toContain("transfer S2");
   });
 
-  it("of a link heal what is cut", () => {
+  it("of a partitioned link offer to heal it", () => {
     expect(actionsOf(linkItems(frame, s1, s2))).toContain("heal S1 | S2");
     expect(actionsOf(linkItems(frame, s1, s2))).not.toContain("cut S1 | S2");
   });
 
-  it("end at nine members, and never name one twice", () => {
+  it("allow at most nine members, and never reuse a name", () => {
     const nine = Array.from({ length: 9 }, (_, i) => ({ ...s2, id: i + 1, name: `S${i + 1}` }));
     expect(actionsOf(clusterItems({ ...frame, members: nine })).some((a) => a.startsWith("members"))).toBe(
       false,
@@ -156,7 +156,7 @@ describe("choices", () => {
     expect(actionsOf(clusterItems({ ...frame, members: gone }))).toContain("members add S10");
   });
 
-  it("of a message call it by its name", () => {
+  it("of a message refer to it by name", () => {
     const [message] = frame.messages as [Frame["messages"][number]];
     expect(actionsOf(messageItems({ ...message, name: "S3>S2 AppendEntries 5.27" }))).toEqual([
       "drop S3>S2 AppendEntries 5.27",
@@ -185,7 +185,7 @@ describe("glyphs", () => {
 });
 
 describe("clients", () => {
-  it("stand at the edges, apart from each other", () => {
+  it("stay on the stage and do not overlap", () => {
     const r = layOutRing([1, 2, 3, 4, 5], 640, 470);
     const many = Array.from({ length: 12 }, (_, i) => ({
       ...(clientsOf(frame)[0] as ReturnType<typeof clientsOf>[number]),
@@ -244,7 +244,7 @@ const withPastMessages: Frame = {
         sent: now - 40 * ms,
         arrived: now - 35 * ms,
         inFlight: false,
-        dropped: "the link is cut",
+        dropped: "the link is partitioned",
         lostInTransit: true,
         label: "heartbeat",
         count: 0,
@@ -275,16 +275,16 @@ describe("space-time", () => {
   it("is a function of the frame", () =>
     expect(tracks(structuredClone(withPastMessages))).toBe(tracks(withPastMessages)));
 
-  it("shows what arrived, what was lost, what still flies, and what happened", () => {
+  it("shows delivered, dropped and in-flight messages, and events", () => {
     const svg = tracks(withPastMessages);
     expect(count(svg, 'class="tip"')).toBe(1);
     expect(count(svg, 'class="lost-mark"')).toBe(2);
-    expect(svg).toContain("append-reply flying");
+    expect(svg).toContain("append-reply in-flight");
     expect(svg).toContain("S5 crashes");
     expect(svg).not.toContain("NaN");
   });
 
-  it("ends a message to a crashed member there, and one lost on its way between the tracks", () => {
+  it("ends a message at a crashed recipient, or between tracks if the network dropped it", () => {
     const s = lay(withPastMessages);
     const ends = withPastMessages.spaceTime?.arrows
       .filter((a) => a.dropped)
@@ -294,7 +294,7 @@ describe("space-time", () => {
     expect(far?.[1]).toBeCloseTo(s.pitch / 2);
   });
 
-  it("does not know what comes later", () => {
+  it("ignores events after the playhead", () => {
     const roles = [...(withPastMessages.tracks?.roles ?? [])];
     const later = { member: 2, from: now + 5 * ms, until: 0, role: "candidate" as const, term: 6 };
     const known = {
@@ -304,7 +304,7 @@ describe("space-time", () => {
     expect(tracks(known)).toBe(tracks(withPastMessages));
   });
 
-  it("begins at the top while the run is young", () => {
+  it("starts at the top while the run is shorter than the window", () => {
     const young = lay({ ...frame, time: 20 * ms });
     expect(timeToY(young, 0)).toBe(young.top);
     expect(timeToY(young, 20 * ms)).toBeLessThan(young.bottom);
@@ -313,7 +313,7 @@ describe("space-time", () => {
 });
 
 describe("inspector", () => {
-  it("marks what changed in words", () => {
+  it("labels changed variables", () => {
     const html = renderToString(
       <RaftState
         inspection={{
@@ -350,7 +350,7 @@ describe("inspector", () => {
     expect(renderToString(<Leases leases={[{ ...lease, remaining: -1 }]} />)).toContain("waits for a leader");
   });
 
-  it("writes lengths of time", () => {
+  it("formats durations", () => {
     expect([1.234e9, 35.26e6, 350e3, -5].map(formatDuration)).toEqual([
       "1.23 s",
       "35.3 ms",

@@ -10,7 +10,7 @@ afterEach(() => {
 });
 
 describe("tabs", () => {
-  it("are all described as parts for slides", () => {
+  it("are all documented as embeddable views", () => {
     const text = readFileSync(new URL("../../docs/learn/playground.md", import.meta.url), "utf8");
     expect(embeddableViews.filter((part) => !text.includes(`\`${part}\``))).toEqual([]);
   });

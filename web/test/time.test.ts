@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { axisTicks, niceSpan, type Scale, toPixel, toTime } from "../src/lab/timeline/scale";
 import { formatTick, formatTime, millisecond as ms, second as s, speeds } from "../src/shared/time";
 
-describe("clock", () => {
+describe("formatTime", () => {
   it.each([
     [0, "0.000 s"],
     [-5, "0.000 s"],
@@ -14,7 +14,7 @@ describe("clock", () => {
   ])("%d", (time, text) => expect(formatTime(time)).toBe(text));
 });
 
-describe("mark", () => {
+describe("formatTick", () => {
   it.each([
     [0, "0 s"],
     [200 * ms, "200 ms"],
@@ -44,7 +44,7 @@ describe("niceSpan", () => {
 describe("scale", () => {
   const scale: Scale = { left: 64, right: 1064, from: 0, until: 10 * s };
 
-  it("leads to the pixel and back", () => {
+  it("round-trips between time and pixels", () => {
     for (const time of [0, 1, 4812 * ms, 9 * s, 10 * s]) {
       expect(toTime(scale, toPixel(scale, time), 10 * s)).toBe(time);
     }
@@ -55,11 +55,11 @@ describe("scale", () => {
     expect(toTime(scale, 2000, 6 * s)).toBe(6 * s);
   });
 
-  it("bears a window without width", () => {
+  it("handles an axis without width", () => {
     expect(toTime({ left: 64, right: 10, from: 0, until: s }, 70, s)).toBeLessThanOrEqual(s);
   });
 
-  it.each([200, 366, 1000, 3000])("has few round marks at %d pixels", (right) => {
+  it.each([200, 366, 1000, 3000])("has well-spaced ticks at %d pixels", (right) => {
     for (const head of [0, 7 * s, 61 * s, 3600 * s]) {
       const span = niceSpan(head);
       const found = axisTicks({ left: 44, right, from: 0, until: span });

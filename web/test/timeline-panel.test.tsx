@@ -26,7 +26,7 @@ afterEach(() => {
   overlay.value = "none";
 });
 
-describe("time panel", () => {
+describe("timeline panel", () => {
   it("shows no branches as long as there is one", () => {
     expect(panel(frame)).not.toContain("Branches of the run");
     const html = panel({ ...forked, comparison: undefined } as unknown as Frame);
@@ -39,11 +39,11 @@ describe("time panel", () => {
     expect(html.split('class="timeline"')).toHaveLength(3);
     expect(html.split('class="difference"')).toHaveLength(3);
     expect(html).toContain("they differ from 1.900 s on");
-    expect(html).toContain("S1 is cut off from S2 S3 S4 S5");
+    expect(html).toContain("S1 is isolated from S2 S3 S4 S5");
     expect(html).toMatch(/≠ <\/span>S3.*leader, term 5, log 27.*follower, term 4, log 27/);
   });
 
-  it("rings what a violation points at, and says why", () => {
+  it("highlights the operations of a violation and explains it", () => {
     expect(panel(violated)).not.toContain("halo");
     expect(panel(violated)).toContain("violation-mark");
     highlightedViolation.value = violated.verdict.cause ?? null;
@@ -62,7 +62,7 @@ describe("verdict panel", () => {
     expect(html.includes('class="disagreement"')).toBe(disagreed);
   });
 
-  it("names all checks, and the way to what broke", () => {
+  it("lists all checks and links to the violation", () => {
     overlay.value = "verdict";
     const html = renderToString(<VerdictPanel player={at(violated)} />);
     for (const text of ["Linearizability", "WatchIsComplete", "Durability", "Show me", "too many steps"]) {
@@ -99,7 +99,7 @@ describe("bars", () => {
     expect(new Set(shapes).size).toBe(4);
   });
 
-  it("tell serializable reads from linearizable ones", () => {
+  it("distinguish serializable reads from linearizable ones", () => {
     expect(bar({ serializable: true })).not.toBe(bar({ serializable: false }));
   });
 
@@ -115,8 +115,8 @@ describe("tracks", () => {
   });
 });
 
-describe("as fast as it goes", () => {
-  it("learns from how long a call took", () => {
+describe("AdaptiveStep", () => {
+  it("adapts to the duration of engine calls", () => {
     const stride = new AdaptiveStep();
     const first = stride.length;
     stride.adapt(1);

@@ -34,7 +34,7 @@ function count(text: string, part: string): number {
   return text.split(part).length - 1;
 }
 
-describe("picture", () => {
+describe("cluster diagram", () => {
   it("is a function of the frame", () => {
     expect(renderCluster(structuredClone(frame))).toBe(renderCluster(frame));
   });
@@ -51,15 +51,15 @@ describe("picture", () => {
       expect(svg).toContain(word);
   });
 
-  it("draws a clean cut once, others link by link", () => {
-    expect(count(renderCluster(frame), 'class="cut-line"')).toBe(1);
+  it("draws a boundary for a complete partition, and single links otherwise", () => {
+    expect(count(renderCluster(frame), 'class="partition-boundary"')).toBe(1);
     const one = renderCluster({ ...frame, blockedLinks: [{ from: 1, to: 2 }] });
-    expect(count(one, 'class="cut-line"')).toBe(0);
-    expect(count(one, 'class="cut-link"')).toBe(1);
+    expect(count(one, 'class="partition-boundary"')).toBe(0);
+    expect(count(one, 'class="blocked-link"')).toBe(1);
     expect(count(one, 'class="one-way"')).toBe(1);
   });
 
-  it("marks what is lost", () => {
+  it("marks lost messages", () => {
     expect(count(renderCluster(frame), 'class="lost-mark"')).toBe(1);
   });
 
@@ -78,17 +78,17 @@ describe("picture", () => {
     }
   });
 
-  it("never takes text for markup", () => {
+  it("escapes markup", () => {
     const member = { ...frame.members[0], name: "<script>" } as Frame["members"][number];
     const svg = renderCluster({ ...frame, members: [member, ...frame.members.slice(1)] });
     expect(svg).not.toContain("<script>");
   });
 });
 
-describe("words", () => {
-  it("describe a member", () => {
+describe("text formatting", () => {
+  it("describes a member", () => {
     expect(frame.members.map(describeMember)).toEqual([
-      "S1 leader? term 4, cut off from the majority, log up to 25, committed up to 23",
+      "S1 leader? term 4, isolated from the majority, log up to 25, committed up to 23",
       "S2 follower term 5, log up to 26, committed up to 25",
       "S3 leader term 5, log up to 27, committed up to 26",
       "S4 candidate term 5, log up to 26, committed up to 25",
@@ -97,12 +97,12 @@ describe("words", () => {
   });
 
   it.each<[OpOutcome, string, string]>([
-    ["unknown", "", "unknown: no answer came. It may have happened, or may still happen."],
+    ["unknown", "", "unknown: no response arrived. It may have happened, or may still happen."],
     ["succeeded", "counter = 6", "counter = 6"],
     ["failed", "", "not done: a comparison failed"],
     ["refused", "no leader", "no leader"],
-    ["pending", "", "waiting for an answer"],
-  ])("answer of an operation that is %s", (outcome, text, want) => {
+    ["pending", "", "waiting for a response"],
+  ])("describes the outcome %s", (outcome, text, want) => {
     expect(describeOutcome({ outcome, response: text })).toBe(want);
   });
 
@@ -123,7 +123,7 @@ describe("verdict", () => {
     expect(chip).toContain("because");
   });
 
-  it("about nothing is no success", () => {
+  it("does not look like a success without operations", () => {
     const chip = renderToString(
       <VerdictChip verdict={{ result: "linearizable", operations: 0, checks: [] }} />,
     );
@@ -145,8 +145,8 @@ describe("logs", () => {
   });
 });
 
-describe("page", () => {
-  it("is drawn whole", async () => {
+describe("lab", () => {
+  it("renders all panels", async () => {
     const player = new Player(() => idle);
     await player.open("castaway 1");
     const page = renderToString(<App player={player} />);
@@ -155,7 +155,7 @@ describe("page", () => {
     }
   });
 
-  it("says that the engine starts, or why it can't", async () => {
+  it("shows a loading message, or why the engine failed to start", async () => {
     const player = new Player(() => ({ ...idle, call: () => Promise.reject(new Error("no wasm here")) }));
     expect(renderToString(<App player={player} />)).toContain("The engine is starting");
     await player.open("castaway 1");

@@ -69,7 +69,7 @@ export function roleBars(roles: readonly RoleSpan[], axis: Axis): RoleSpan[] {
 }
 
 /** Returns the label of a role bar. */
-export function describeRole({ role, term }: Pick<RoleSpan, "role" | "term">): string {
+function describeRole({ role, term }: Pick<RoleSpan, "role" | "term">): string {
   switch (role) {
     case "leader":
       return `leads term ${term}`;
@@ -84,7 +84,7 @@ export function describeRole({ role, term }: Pick<RoleSpan, "role" | "term">): s
 }
 
 /** The label of a bar. It is drawn inside the bar if it fits, and above it otherwise. */
-export interface BarLabel {
+interface BarLabel {
   text: string;
   inside: boolean;
 }

@@ -26,7 +26,7 @@ export function RunDiagram({ frame, moments, current }: DiagramProps) {
     return { role: r.role, from, to, label: fitLabel(r, to - from), lane: y(r.member) };
   });
   return (
-    <div class="figure strip" ref={box}>
+    <div class="figure run-diagram" ref={box}>
       <svg
         role="img"
         aria-label="The run from left to right, a line for each member"
@@ -84,7 +84,7 @@ export function RunDiagram({ frame, moments, current }: DiagramProps) {
           </marker>
         </defs>
         {moments.map((m, i) => (
-          <g key={m} class={i === moments.length - 1 ? "s-break" : ""}>
+          <g key={m} class={i === moments.length - 1 ? "s-violation" : ""}>
             {(i === moments.length - 1 || i === current) && (
               <path class="s-moment" d={`M${px(axis.x(m))} 0V${px(height - 24)}`} />
             )}

@@ -56,10 +56,10 @@ export function BugPage({ story, player }: { story: Story; player: Player | null
     <>
       <SiteHeader current="bugs" />
       <main class="bug">
-        <section class="story">
+        <section class="bug-summary">
           <div>
             <h1>{story.title}</h1>
-            <p class="broke">{story.broke}</p>
+            <p class="symptom">{story.broke}</p>
             <p class="source">
               {story.meaning} <Sources of={story.sources} />
             </p>
@@ -93,11 +93,11 @@ async function runToViolation(player: Player, story: Story): Promise<Frame | nul
 function StepFigure({ frame, votes }: { frame: Frame | null; votes: boolean }) {
   const box = useRef<HTMLDivElement>(null);
   const { width, height } = useSize(box, { width: 760, height: 236 });
-  if (!frame) return <div class="figure moment" ref={box} />;
+  if (!frame) return <div class="figure step-figure" ref={box} />;
   const layout = layOutRow(width, height, frame.members.length);
   const involved = frame.verdict.cause?.members ?? [];
   return (
-    <div class="figure moment" ref={box}>
+    <div class="figure step-figure" ref={box}>
       <Figure frame={frame} layout={layout} isolated={[]} labels="term" highlighted={involved}>
         {votes &&
           frame.members.map((m, i) => <Vote key={m.id} member={m} at={layout.members[i]} layout={layout} />)}
@@ -128,7 +128,7 @@ function RuleComparison({ story }: { story: Story }) {
     <div>
       <h2>The wrong rule, as planted here</h2>
       <p class="source">{story.sentence}</p>
-      <dl class="lines">
+      <dl class="rule-diff">
         <dt class="wrong">Wrong</dt>
         <dd>
           <code>{wrong}</code>
@@ -153,16 +153,16 @@ function LabButtons({ story, player }: { story: Story; player: Player | null }) 
     setWaiting(false); // the browser may restore this page from its back/forward cache
   };
   return (
-    <div class="ways">
+    <div class="button-row">
       <button
         type="button"
-        class="do"
+        class="primary-button"
         disabled={waiting}
         onClick={() => void open(faultFreeScenario(story.name))}
       >
         Break it yourself
       </button>
-      <button type="button" class="also" disabled={waiting} onClick={() => void open()}>
+      <button type="button" class="link-button" disabled={waiting} onClick={() => void open()}>
         Open in the lab
       </button>
     </div>

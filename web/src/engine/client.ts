@@ -11,7 +11,7 @@ export interface Engine {
 }
 
 /** Encodes a command as JSON. The engine accepts only integers, but times computed from pixels have fractions. */
-export function encodeCommand(command: Command): string {
+function encodeCommand(command: Command): string {
   return JSON.stringify(command, (_, value) => (typeof value === "number" ? Math.trunc(value) : value));
 }
 
@@ -58,7 +58,7 @@ export class WorkerEngine implements Engine {
     try {
       call?.resolve(JSON.parse(json) as Frame);
     } catch {
-      call?.reject(new Error("its answer can't be read"));
+      call?.reject(new Error("its response is not valid JSON"));
     }
   }
 

@@ -33,7 +33,7 @@ async function start({ engine }: StartMessage): Promise<void> {
   const go = new scope.Go();
   const instance = await WebAssembly.instantiate(module, go.importObject);
   go.run(instance).then(() => reportFatal("it ended unexpectedly"), reportFatal);
-  if (!scope.castaway) throw new Error("the engine does not offer its function");
+  if (!scope.castaway) throw new Error("the engine did not register globalThis.castaway");
 }
 
 /** Compiles the engine while it is downloaded or unpacked. */

@@ -80,7 +80,7 @@ function SwapAnnotation({ x, y, scale, swap }: { x: number; y: number; scale: nu
   const lines = [
     ["if", `it is ${swap.expected}`],
     ["then", `make it ${swap.next}`],
-    ["else", "look again"],
+    ["else", "read again"],
   ];
   return (
     <>

@@ -34,7 +34,7 @@ export function FrontPage({ scene: now, onToggle }: FrontProps) {
       <SiteHeader />
       <main>
         <section class="hero">
-          <div class="say">
+          <div class="hero-text">
             <h1>
               <span>Five computers agree on&nbsp;one&nbsp;number.</span> <span>Try to stop them.</span>
             </h1>
@@ -62,14 +62,14 @@ function IsolateButton({ scene, onToggle, onPreview }: IsolateButtonProps) {
   const { isolated, leader } = scene;
   const label =
     isolated.length === 0
-      ? "Cut the leader off"
+      ? "Isolate the leader"
       : isolated.length === 1
         ? `Reconnect S${isolated[0]}`
         : "Reconnect all";
   return (
     <button
       type="button"
-      class="do"
+      class="primary-button"
       disabled={isolated.length === 0 && leader === 0}
       onClick={() => {
         onPreview(false);

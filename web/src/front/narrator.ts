@@ -34,10 +34,7 @@ export interface StrandedEntry {
 }
 
 /** Returns the last entry of an isolated leader, if it is uncommitted. */
-export function findStrandedEntry(
-  frame: FigureFrame,
-  isolated: readonly number[],
-): StrandedEntry | undefined {
+function findStrandedEntry(frame: FigureFrame, isolated: readonly number[]): StrandedEntry | undefined {
   for (const m of frame.members) {
     const entry = m.log.at(-1);
     if (!isolated.includes(m.id) || m.role !== "leader" || !entry || entry.index <= m.commit) continue;
@@ -67,8 +64,8 @@ const overdueAfter = 60 * millisecond;
 
 /** Returns a note if a client's last request failed or is overdue, and "" otherwise. */
 export function clientNote(client: ClientState, now: number, short = false): string {
-  if (client.request !== "" && now - client.since > overdueAfter) return "no answer";
-  if (client.request === "" && client.outcome === "unknown") return "no answer";
+  if (client.request !== "" && now - client.since > overdueAfter) return "no response";
+  if (client.request === "" && client.outcome === "unknown") return "no response";
   const newer = client.outcome === "failed" ? /=(\d+)/.exec(client.response) : null;
   return newer ? `no: it is ${newer[1]}${short ? "" : " by now"}` : "";
 }
@@ -163,12 +160,12 @@ export class Narrator {
     if (!leader) {
       return isolated.length > 0
         ? {
-            strong: `${names} ${isolated.length > 1 ? "are" : "is"} cut off.`,
-            rest: "The others hear no leader any more.",
+            strong: `${names} ${isolated.length > 1 ? "are" : "is"} isolated.`,
+            rest: "The others no longer receive heartbeats.",
           }
         : {
-            strong: "Nobody leads yet.",
-            rest: "The first to lose patience asks the others for their votes.",
+            strong: "There is no leader yet.",
+            rest: "The first member to time out asks the others for their votes.",
           };
     }
     if (isolated.length > 0) return this.#describePartitioned(leader, isolated, names, connected);
@@ -178,10 +175,10 @@ export class Narrator {
   #describePartitioned(leader: FigureMember, isolated: number[], names: string, connected: number): Sentence {
     const alone = `${names} ${isolated.length > 1 ? "have" : "has"} no majority and can't write`;
     return this.stranded && isolated.includes(this.stranded.member)
-      ? { strong: `${leader.name} leads now.`, rest: `${spellNumber(connected)} go on counting. ${alone}.` }
+      ? { strong: `${leader.name} leads now.`, rest: `${spellNumber(connected)} keep counting. ${alone}.` }
       : {
-          strong: `${names} ${isolated.length > 1 ? "are" : "is"} cut off.`,
-          rest: `The other ${spellNumber(connected).toLowerCase()} are a majority, and go on counting.`,
+          strong: `${names} ${isolated.length > 1 ? "are" : "is"} isolated.`,
+          rest: `The other ${spellNumber(connected).toLowerCase()} are a majority, and keep counting.`,
         };
   }
 
@@ -189,13 +186,13 @@ export class Narrator {
     if (this.stranded?.replaced) {
       return {
         strong: `S${this.stranded.member} is back.`,
-        rest: "Nobody had confirmed its last +1. It is gone, and the log of the others takes its place.",
+        rest: "Its last +1 was never committed, so the new leader's log overwrites it.",
       };
     }
     if (this.#lostQuorum) {
       return {
         strong: `${leader.name} leads.`,
-        rest: `They go on from ${leader.value ?? 0}: nothing was lost.`,
+        rest: `They continue from ${leader.value ?? 0}: nothing was lost.`,
       };
     }
     if (this.#lastIsolated && this.#lastIsolated !== leader.id) {
@@ -203,8 +200,8 @@ export class Narrator {
     }
     if (now - this.#lastFailure.at < failureNoticeTime) {
       return {
-        strong: `Client ${this.#lastFailure.name} is refused.`,
-        rest: "The number has changed since it looked. So nothing is written, and it looks again.",
+        strong: `Client ${this.#lastFailure.name}'s swap fails.`,
+        rest: "The number has changed since it was read. Nothing is written, and the client retries.",
       };
     }
     return {

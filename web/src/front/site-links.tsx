@@ -6,24 +6,24 @@ const yourRaftUrl = "https://github.com/castaway-kv/castaway/blob/main/docs/teac
 /** Cards that link to the other sections of the site. */
 export function SiteLinks() {
   return (
-    <section class="doors">
-      <a class="door" href={pageUrl("lessons")}>
+    <section class="site-links">
+      <a class="site-link" href={pageUrl("lessons")}>
         <h2>Learn</h2>
         <p>Raft in sixteen short lessons. In the last, you find a bug yourself.</p>
       </a>
-      <a class="door" href={pageUrl("lab")}>
+      <a class="site-link" href={pageUrl("lab")}>
         <h2>Lab</h2>
-        <p>Every message, log and disk in your hands, forwards and back in time.</p>
+        <p>Every message, log and disk under your control, forwards and backwards in time.</p>
       </a>
-      <a class="door" href={pageUrl("bugs")}>
+      <a class="site-link" href={pageUrl("bugs")}>
         <h2>Bugs</h2>
         <p>Watch real bugs of etcd and other systems happen, and see why.</p>
       </a>
-      <div class="door" id="test">
+      <div class="site-link" id="test">
         <h2>Test your own</h2>
         <p>
-          Run your program with etcd's own client, against a cluster that breaks. Add your clone of Castaway
-          to your Go module, and import <code>etcdtest</code>:
+          Run your program with etcd's own client, against a cluster with injected faults. Add your clone of
+          Castaway to your Go module, and import <code>etcdtest</code>:
         </p>
         <pre>
           <i>$ </i>go work init . ~/castaway

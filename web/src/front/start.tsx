@@ -19,7 +19,7 @@ export function startFront(root: HTMLElement): void {
   hydrate(<FrontPage scene={demo.scene} onToggle={(member) => void demo.toggleIsolation(member)} />, root);
   startAnimationLoop((elapsedMs) => demo.tick(elapsedMs));
   void demo.start(run).then(() => {
-    performance.mark("alive");
+    performance.mark("interactive");
     registerServiceWorker();
   });
 }

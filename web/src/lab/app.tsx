@@ -33,7 +33,7 @@ export function App({ player }: { player: Player }) {
   return (
     <div class={urlParams.embed ? "app embed" : "app"}>
       {urlParams.embed || presenter.value ? (
-        <header class="unseen">
+        <header class="visually-hidden">
           <h1>castaway</h1>
         </header>
       ) : (
@@ -73,7 +73,7 @@ function useExplainOnHalt(player: Player): void {
 
 function LoadingScreen({ player }: { player: Player }) {
   return (
-    <main class="panel waiting">
+    <main class="panel loading">
       {player.fatalError.value === "" ? (
         <LoadingMessage player={player} />
       ) : (
@@ -104,7 +104,7 @@ function LoadingMessage({ player }: { player: Player }) {
 /** Marks the first rendered frame in the browser's performance timeline. */
 function useFirstFrameMark(drawn: boolean): void {
   useEffect(() => {
-    if (drawn) performance.mark("first-picture");
+    if (drawn) performance.mark("first-frame");
   }, [drawn]);
 }
 

@@ -39,7 +39,7 @@ async function openInitialRun(player: Player): Promise<void> {
   const saved = urlParams.embed ? null : loadVisit();
   if (saved === "bad") {
     deleteVisit();
-    showNotice("The run of your last visit can't be read, so the page starts a new one.");
+    showNotice("The run of your last visit can't be read, so a new one was started.");
   }
   const mayResume = urlParams.at === null || isRevisit();
   if (saved && saved !== "bad" && !urlParams.file && saved.link === urlParams.link && mayResume) {
@@ -75,7 +75,7 @@ async function resumeVisit(player: Player, saved: SavedVisit): Promise<boolean> 
   restoreViewState({ ...saved.view });
   if (await player.restore(saved)) {
     deleteVisit();
-    showNotice("The run of your last visit no longer works, so the page starts a new one.");
+    showNotice("The run of your last visit no longer works, so a new one was started.");
     return false;
   }
   currentExample.value = examples.some((s) => s.name === saved.chosen) ? saved.chosen : "";

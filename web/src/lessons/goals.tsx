@@ -6,7 +6,7 @@ import type { LessonRun } from "./run";
 const goalIcons = {
   done: "M4 12l5 5L19 6",
   open: "M3 11a8 8 0 1 0 16 0a8 8 0 1 0-16 0",
-  turn: "M4 11h14m-6-6 6 6-6 6",
+  current: "M4 11h14m-6-6 6 6-6 6",
 };
 
 /** The checklist of goals, and the current goal's actions for keyboards and screen readers. */
@@ -28,7 +28,7 @@ export function Goals({ run, current }: { run: LessonRun; current: number }) {
       )}
       <ol class="goals">
         {goals.map((g, i) => {
-          const state = g.reached ? "done" : i === current ? "turn" : "open";
+          const state = g.reached ? "done" : i === current ? "current" : "open";
           return (
             <li key={g.text} class={state}>
               <svg viewBox="0 0 22 22" role="img" aria-label={g.reached ? "Done:" : "To do:"}>
@@ -41,7 +41,7 @@ export function Goals({ run, current }: { run: LessonRun; current: number }) {
           );
         })}
       </ol>
-      <p class="unseen" role="status">
+      <p class="visually-hidden" role="status">
         {goals.filter((g) => g.reached).length} of {goals.length} goals reached
       </p>
       {goal && <Hints key={current} goal={goal} run={run} />}
@@ -61,11 +61,11 @@ function Hints({ goal, run }: { goal: Goal; run: LessonRun }) {
       ))}
       <p class="help">
         {shown < goal.hints.length && (
-          <button type="button" class="also" onClick={() => setShown(shown + 1)}>
+          <button type="button" class="link-button" onClick={() => setShown(shown + 1)}>
             {shown === 0 ? "Hint" : "Another hint"}
           </button>
         )}
-        <button type="button" class="also" onClick={() => void run.start()}>
+        <button type="button" class="link-button" onClick={() => void run.start()}>
           Start again
         </button>
       </p>

@@ -22,18 +22,18 @@ export function Overview() {
             <p>
               Each builds on the ones before. All of them take less than two hours.
               {count > 0 && ` You have done ${count}.`}{" "}
-              <button type="button" class="also print" onClick={() => print()}>
+              <button type="button" class="link-button print" onClick={() => print()}>
                 Print
               </button>
             </p>
           </div>
           {next && (
-            <a class="do" href={pageUrl("lessons", next.name)}>
+            <a class="primary-button" href={pageUrl("lessons", next.name)}>
               {count === 0 ? "Start" : "Continue"} with lesson {next.number}
             </a>
           )}
         </div>
-        <div class="parts">
+        <div class="lesson-groups">
           {groupTitles.map((title, i) => (
             <section key={title}>
               <h2>{title}</h2>
@@ -49,7 +49,7 @@ export function Overview() {
                           <b>
                             {l.title} <small>{l.minutes} min</small>
                           </b>
-                          {isDone && <span class="unseen">Done.</span>}
+                          {isDone && <span class="visually-hidden">Done.</span>}
                           <span>{l.after}</span>
                         </a>
                       </li>

@@ -51,14 +51,14 @@ function LessonHeader({ text, run, step }: PageProps & { step: LessonStep }) {
   const goals = text.goals.length;
   const position = step.at === "question" ? 0 : step.at === "end" ? goals + 1 : step.goal + 1;
   return (
-    <header class="top">
+    <header class="site-header">
       <a class="brand" href={pageUrl("front")}>
         cas<b>taway</b>
       </a>
       <a class="back" href={pageUrl("lessons")}>
         All lessons
       </a>
-      <span class="where">
+      <span class="lesson-number">
         Lesson {text.number} of {lessons.length}
       </span>
       {run && (
@@ -79,7 +79,7 @@ function GuessResult({ run, ended }: { run: LessonRun; ended: boolean }) {
   const right = choices.find((c) => c.correct);
   if (!guess && !(ended && right)) return null;
   return (
-    <p class="said">
+    <p class="guess-result">
       {guess && <>You said: “{guess.text}”. </>}
       {ended && (guess?.correct ? <b>Right.</b> : right && <>It was: “{right.text}”.</>)}
     </p>
@@ -126,18 +126,18 @@ function useHeadingFocus(head: { current: HTMLElement | null }, position: unknow
 function EndButtons({ text, run }: { text: LessonText; run: LessonRun }) {
   const next = lessons[lessons.indexOf(text) + 1];
   return (
-    <div class="ways">
-      <a class="do" href={pageUrl("lessons", next?.name)}>
+    <div class="button-row">
+      <a class="primary-button" href={pageUrl("lessons", next?.name)}>
         {next ? `Next: ${next.title}` : "All lessons"}
       </a>
       <button
         type="button"
-        class="also"
+        class="link-button"
         onClick={() => void openInLab(run.player, run.player.frame.value?.time)}
       >
         Open in the lab
       </button>
-      <button type="button" class="also" onClick={() => void run.start()}>
+      <button type="button" class="link-button" onClick={() => void run.start()}>
         Start again
       </button>
     </div>
@@ -178,7 +178,7 @@ function Stage({ run }: { run: LessonRun | null }) {
         <div class="figure fig" />
       )}
       <div class="below">
-        <p class="situation">
+        <p class="lesson-status">
           {run?.paused.value && <b>Paused. </b>}
           {run?.problem.value || (frame && describeState(frame))}
         </p>
@@ -194,6 +194,6 @@ function Stage({ run }: { run: LessonRun | null }) {
 /** Describes the state of the run, or its violation, in a sentence. */
 function describeState({ summary: sentence, verdict }: Frame): string {
   const violated = meanings[verdict.cause?.property ?? ""];
-  if (violated) return `A promise is broken: “${violated}”`;
+  if (violated) return `A guarantee is violated: “${violated}”`;
   return sentence.charAt(0).toUpperCase() + sentence.slice(1);
 }

@@ -49,7 +49,7 @@ export function Question({ question, onGuess }: QuestionProps) {
         ))}
       </fieldset>
       {chosen !== null && (
-        <button type="submit" class="do">
+        <button type="submit" class="primary-button">
           See what happens
         </button>
       )}

@@ -8,13 +8,13 @@ const overdueAfter = 100 * millisecond;
 export function responseLabel(client: ClientState, now: number): { text: string; kind: string } | undefined {
   if (client.paused) return { text: "paused", kind: "warn" };
   if (client.request !== "") {
-    return now - client.since > overdueAfter ? { text: "no answer", kind: "warn" } : undefined;
+    return now - client.since > overdueAfter ? { text: "no response", kind: "warn" } : undefined;
   }
   switch (client.outcome) {
     case "pending":
       return undefined;
     case "unknown":
-      return { text: "no answer", kind: "warn" };
+      return { text: "no response", kind: "warn" };
     case "refused":
       return { text: "refused", kind: "bad" };
     case "failed":

@@ -10,7 +10,7 @@ import type { LessonClient } from "./layout";
 export type LessonStep = { at: "question" } | { at: "goal"; goal: number } | { at: "end" };
 
 /** The guess of a user who skips the question. */
-export const noGuess = "";
+const noGuess = "";
 
 /** The speed limit for idle time while waiting for the user. Heartbeats stay visible at this speed. */
 const waitingSpeed = 1 / 40;

@@ -1,5 +1,5 @@
 /** A heading with what stands below it. */
-export interface Section {
+interface Section {
   head: string;
   text: Block[];
 }

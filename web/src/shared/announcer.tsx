@@ -20,7 +20,7 @@ export function Announcer({ player }: { player: Player }) {
     return () => clearInterval(timer);
   }, [player]);
   return (
-    <div class="unseen" aria-live="polite">
+    <div class="visually-hidden" aria-live="polite">
       {text}
     </div>
   );

@@ -14,7 +14,7 @@ export function EmbedButton({ title }: { title: string }) {
   };
   return (
     <p class="embed">
-      <button type="button" class="also" onClick={() => void copy()}>
+      <button type="button" class="link-button" onClick={() => void copy()}>
         {snippet === "" ? "Copy the figure for a slide" : "Copied. Paste this line into a slide or page:"}
       </button>
       {snippet !== "" && <code>{snippet}</code>}

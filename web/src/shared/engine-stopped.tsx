@@ -7,7 +7,7 @@ export function EngineStopped({ player, onRestart }: { player: Player; onRestart
   if (player.fatalError.value === "") return null;
   const link = player.panicLink.value;
   return (
-    <div class="dead" role="alert">
+    <div class="engine-alert" role="alert">
       <p>
         The engine has stopped: {player.fatalError.value}.
         {link !== "" && (

@@ -1,7 +1,7 @@
 import type { Frame, TraceLine } from "../engine/types";
 
 /** A line of the event log, and the number of similar lines before it that are hidden. */
-export interface EventLogLine {
+interface EventLogLine {
   line: TraceLine;
   hiddenBefore: number;
 }
@@ -27,7 +27,7 @@ export function visibleLines(story: readonly TraceLine[], all: boolean): EventLo
 }
 
 /** Returns the lines later than the given time. */
-export function linesAfter(story: TraceLine[], time: number): TraceLine[] {
+function linesAfter(story: TraceLine[], time: number): TraceLine[] {
   return story.filter((line) => line.time > time);
 }
 

@@ -4,7 +4,7 @@ import { px } from "./geometry";
 import { termClass } from "./term";
 
 /** The properties of a message that its glyph shows. */
-export interface GlyphMessage {
+interface GlyphMessage {
   kind: MessageKind;
   term: number;
   count: number;
@@ -157,27 +157,27 @@ export const commonGlyphs: readonly LegendEntry[] = [
   legendEntry("heartbeat", "heartbeat"),
   legendEntry("entries", "entries"),
   legendEntry("accepted", "append-reply"),
-  legendEntry("asks for vote", "vote-request"),
+  legendEntry("vote request", "vote-request"),
   legendEntry("vote", "vote-reply"),
   legendEntry("write", "client-request"),
-  legendEntry("answer", "client-reply"),
+  legendEntry("response", "client-reply"),
 ];
 
 /** The glyphs of all other messages. */
 export const otherGlyphs: readonly LegendEntry[] = [
   legendEntry("refused", "append-reply", { positive: false }),
   legendEntry("read", "client-request", { read: "linearizable" }),
-  legendEntry("asks for a pre-vote", "pre-vote-request"),
+  legendEntry("pre-vote request", "pre-vote-request"),
   legendEntry("pre-vote", "pre-vote-reply"),
-  legendEntry("serializable read: may be old", "client-request", { read: "serializable" }),
+  legendEntry("serializable read: may be stale", "client-request", { read: "serializable" }),
   legendEntry("forwarded to the leader", "forward"),
-  legendEntry("asks how new a read must be", "read-index"),
-  legendEntry("tells how new a read must be", "read-index-reply"),
-  legendEntry("part of a snapshot", "snapshot"),
+  legendEntry("read index request", "read-index"),
+  legendEntry("read index response", "read-index-reply"),
+  legendEntry("snapshot chunk", "snapshot"),
   legendEntry("snapshot received", "snapshot-reply"),
   legendEntry("start an election now", "timeout-now"),
-  legendEntry("starts a watch", "watch-request"),
-  legendEntry("changes for a watch", "watch-response"),
+  legendEntry("watch request", "watch-request"),
+  legendEntry("watch events", "watch-response"),
 ];
 
 /** The name of each kind of message. */
@@ -185,18 +185,18 @@ export const messageKindLabels: Record<MessageKind, string> = {
   heartbeat: "heartbeat",
   entries: "entries",
   "append-reply": "reply to entries",
-  "vote-request": "asks for a vote",
+  "vote-request": "vote request",
   "vote-reply": "vote",
-  "pre-vote-request": "asks for a pre-vote",
+  "pre-vote-request": "pre-vote request",
   "pre-vote-reply": "pre-vote",
   "timeout-now": "start an election now",
   forward: "forwarded request",
-  "read-index": "asks how new a read must be",
-  "read-index-reply": "tells how new a read must be",
-  snapshot: "part of a snapshot",
+  "read-index": "read index request",
+  "read-index-reply": "read index response",
+  snapshot: "snapshot chunk",
   "snapshot-reply": "snapshot received",
   "client-request": "request",
-  "client-reply": "answer",
-  "watch-request": "starts a watch",
-  "watch-response": "changes for a watch",
+  "client-reply": "response",
+  "watch-request": "watch request",
+  "watch-response": "watch events",
 };

@@ -3,7 +3,7 @@ import { type Page, pageUrl } from "./site";
 /** The site's navigation header. The lab has its own. */
 export function SiteHeader({ current }: { current?: Page }) {
   return (
-    <header class="top">
+    <header class="site-header">
       <a class="brand" href={pageUrl("front")}>
         cas<b>taway</b>
       </a>

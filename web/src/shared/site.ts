@@ -44,7 +44,7 @@ export function pageUrl(to: Page, item = ""): string {
 /** Returns the element into which a page is rendered. */
 export function rootElement(): HTMLElement {
   const element = document.getElementById("app");
-  if (!element) throw new Error("the page has no element for its contents");
+  if (!element) throw new Error("the document has no #app element");
   return element;
 }
 

@@ -27,7 +27,7 @@ function storedTheme(): Theme {
 }
 
 /** The active theme: light or dark. */
-export function resolvedTheme(): "light" | "dark" {
+function resolvedTheme(): "light" | "dark" {
   if (theme.value !== "auto") return theme.value;
   return matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light";
 }
@@ -62,6 +62,6 @@ export function applyTheme(): void {
 }
 
 /** The zoom of the presenter theme: 14 pixels become 24 at 1280 by 720, and more on larger screens. */
-export function presenterZoom(width: number, height: number): number {
+function presenterZoom(width: number, height: number): number {
   return Math.max(1, (24 / 14) * Math.min(width / 1280, height / 720));
 }

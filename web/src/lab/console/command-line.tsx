@@ -3,7 +3,7 @@ import { useRef, useState } from "preact/hooks";
 import type { Completion } from "../../engine/types";
 import type { Player } from "../../shared/playback/player";
 
-export interface CommandLineProps {
+interface CommandLineProps {
   player: Player;
   input: RefObject<HTMLInputElement | null>;
   text: string;

@@ -25,7 +25,7 @@ const examples: readonly { label: string; text: string }[] = [
   },
 ];
 
-export interface ConsoleProps {
+interface ConsoleProps {
   player: Player;
   /** The member that receives the commands, 0 for the leader. */
   member: number;
@@ -159,8 +159,8 @@ interface MemberSelectProps {
 
 function MemberSelect({ frame, value, onChange }: MemberSelectProps) {
   return (
-    <label class="pick">
-      → <span class="unseen">Send to</span>
+    <label class="select-label">
+      → <span class="visually-hidden">Send to</span>
       <select value={value} onChange={(event) => onChange(Number(event.currentTarget.value))}>
         <option value="0">leader</option>
         {frame.members.map((m) => (
@@ -199,7 +199,7 @@ function Transcript({ ops, client, frame, txnPreview }: TranscriptProps) {
   ]);
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable.
-    <div class="answers" ref={box} role="log" aria-label="Answers" tabIndex={0}>
+    <div class="transcript" ref={box} role="log" aria-label="Responses" tabIndex={0}>
       {ops.length === 0 && watches.length === 0 && (
         <p class="empty">
           {client === defaultClient
@@ -214,7 +214,7 @@ function Transcript({ ops, client, frame, txnPreview }: TranscriptProps) {
         <Watch key={watch.span} watch={watch} to={name(watch.member)} />
       ))}
       {txnPreview !== "" && (
-        <div class="typed" aria-hidden="true">
+        <div class="txn-preview" aria-hidden="true">
           <RequestText text={txnPreview} />
         </div>
       )}
@@ -231,7 +231,7 @@ function Exchange({ op, to }: { op: Op; to: string }) {
         </b>{" "}
         <RequestText text={op.request} outcome={op.outcome} />
       </div>
-      <div class="answer">{describeOutcome(op)}</div>
+      <div class="response-text">{describeOutcome(op)}</div>
     </div>
   );
 }
@@ -248,7 +248,7 @@ function Watch({ watch, to }: { watch: Watcher; to: string }) {
         </b>{" "}
         watch {span}
       </div>
-      <div class="answer">
+      <div class="response-text">
         {earlier > 0 && <div class="soft">{earlier} earlier</div>}
         {changes.map((change) => (
           <div key={change}>{change}</div>

@@ -6,7 +6,7 @@ import { currentExample } from "../state/examples";
 import { formatPosition } from "../state/open-scenario";
 import { useTextFrame } from "../ui/frame-hooks";
 
-export interface ScenarioEditorProps {
+interface ScenarioEditorProps {
   player: Player;
 }
 
@@ -150,7 +150,7 @@ function InlineError({ problem, scroll }: { problem: Problem; scroll: { top: num
   const column = Math.min(60, Math.max(0, problem.column - 1));
   return (
     <div
-      class="wrong-place"
+      class="inline-error"
       style={{ top: `${top}px`, left: `calc(${padding - scroll.left}px + ${column}ch)` }}
     >
       <p id="scenario-problem" class="problem" role="alert">

@@ -2,11 +2,11 @@ import type { Frame, Op, OpOutcome } from "../../engine/types";
 
 /** The fallback text for an operation that has no response text. */
 const outcomeTexts: Record<OpOutcome, string> = {
-  pending: "waiting for an answer",
+  pending: "waiting for a response",
   succeeded: "done",
   failed: "not done: a comparison failed",
   refused: "refused: it did not happen",
-  unknown: "unknown: no answer came. It may have happened, or may still happen.",
+  unknown: "unknown: no response arrived. It may have happened, or may still happen.",
 };
 
 /** Describes how an operation ended. */

@@ -15,8 +15,8 @@ export function EventLog({ player }: { player: Player }) {
   const nth = (time: number, i: number) => lines.findLastIndex((l) => l.line.time === time) - i;
   return (
     <Panel
-      class="story"
-      label="Story"
+      class="event-log"
+      label="Events"
       collapseKey="story"
       aside={
         <button
@@ -30,7 +30,7 @@ export function EventLog({ player }: { player: Player }) {
         </button>
       }
     >
-      <div class="story-list">
+      <div class="event-log-list">
         <ol aria-label="Newest events first">
           {lines.map(({ line, hiddenBefore }, i) => (
             <li key={`${line.time} ${nth(line.time, i)}`} class={line.kind}>
@@ -38,7 +38,7 @@ export function EventLog({ player }: { player: Player }) {
                 {formatTime(line.time)}
               </button>{" "}
               {line.text}
-              {hiddenBefore > 0 && <p class="before">{describeHidden(line, hiddenBefore)}</p>}
+              {hiddenBefore > 0 && <p class="hidden-count">{describeHidden(line, hiddenBefore)}</p>}
             </li>
           ))}
         </ol>
@@ -49,6 +49,6 @@ export function EventLog({ player }: { player: Player }) {
 }
 
 function describeHidden({ kind }: TraceLine, count: number): string {
-  const word = kind === "refused" ? "refusal" : "answer";
+  const word = kind === "refused" ? "refusal" : "response";
   return `and ${count} earlier ${word}${count === 1 ? "" : "s"}`;
 }

@@ -33,7 +33,7 @@ function MemberSelect({ frame }: { frame: Frame }) {
   const { inspect: selected } = viewOptions.value;
   const name = frame.members.find((m) => m.id === frame.inspection?.member)?.name;
   return (
-    <label class="pick">
+    <label class="select-label">
       <span class="of">of </span>
       <select
         aria-label="Inspected member"

@@ -38,8 +38,8 @@ function RemainingTtl({ lease }: { lease: Lease }) {
   return (
     <span class="remaining">
       <svg width="48" height="8" viewBox="0 0 48 8" aria-hidden="true">
-        <rect class="rest-ground" x=".5" y=".5" width="47" height="7" />
-        <rect class="rest" width={px(48 * fraction)} height="8" />
+        <rect class="ttl-track" x=".5" y=".5" width="47" height="7" />
+        <rect class="ttl-bar" width={px(48 * fraction)} height="8" />
       </svg>
       {formatDuration(lease.remaining)} of {formatDuration(lease.ttl)}
     </span>
@@ -71,7 +71,7 @@ export function Watchers({ watchers, members }: { watchers: Watcher[]; members: 
               <td title={w.span}>{w.span}</td>
               <td>
                 {w.next}
-                {w.lagging && <span class="just">lags</span>}
+                {w.lagging && <span class="tag">lags</span>}
               </td>
               <td>{w.received}</td>
             </tr>

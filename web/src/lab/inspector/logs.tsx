@@ -27,7 +27,7 @@ export function Logs({ members, player }: { members: Member[]; player: Player })
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable.
     <section class="scroll logs" ref={box} tabIndex={0} aria-label="Logs by index">
-      <div class="laid" style={{ height: `${24 + 27 * members.length}px` }}>
+      <div class="fixed-height" style={{ height: `${24 + 27 * members.length}px` }}>
         <table>
           <thead>
             <tr>
@@ -120,7 +120,7 @@ function Cell({ member, index, maxChars }: { member: Member; index: number; maxC
  * Shortens a label, but keeps its value, because that distinguishes entries. The style sheet could do it too, but browsers
  * are slower with many clipped elements.
  */
-export function truncateLabel(label: string, maxChars: number): string {
+function truncateLabel(label: string, maxChars: number): string {
   if (label.length <= maxChars) return label;
   const value = label.includes("=") ? label.slice(label.lastIndexOf("=")) : "";
   return `${label.slice(0, Math.max(0, maxChars - value.length - 1))}…${value}`;
@@ -129,7 +129,7 @@ export function truncateLabel(label: string, maxChars: number): string {
 /** The legend of the log table. */
 export function LogsLegend() {
   return (
-    <span class="key-words">
+    <span class="log-legend">
       <span class="term-key">
         <span class="key-mark term-mark">
           <sup>t</sup>

@@ -37,7 +37,7 @@ function Variables({ title, fields }: { title: string; fields: Field[] }) {
 }
 
 function ChangedTag() {
-  return <span class="just">changed</span>;
+  return <span class="tag">changed</span>;
 }
 
 /** What a leader or candidate knows about the other members. */
@@ -67,7 +67,7 @@ function Peers({ peers, name }: { peers: Peer[]; name: (id: number) => string })
             <tr key={p.id} class={p.changed ? "changed" : ""}>
               <th scope="row">{name(p.id)}</th>
               {votes ? (
-                <td>{p.vote || "no answer yet"}</td>
+                <td>{p.vote || "no response yet"}</td>
               ) : (
                 <>
                   <td>{p.next}</td>

@@ -5,7 +5,7 @@ import { Digits } from "../ui/digits";
 import { TabPanel } from "../ui/panel";
 import { Leases, Watchers } from "./leases";
 
-export interface StoreProps {
+interface StoreProps {
   store: Store;
   members: Member[];
   /** The requested member and revision. */
@@ -42,7 +42,7 @@ export function StoreView({ store, members, options, onOptions, player }: StoreP
 function MemberSelect({ store, members, options, onOptions }: StoreProps) {
   const owner = members.find((m) => m.id === store.member);
   return (
-    <label class="pick">
+    <label class="select-label">
       <span class="of">of </span>
       <select
         aria-label="Store of"
@@ -74,7 +74,7 @@ function RevisionSlider({ store, options, onOptions }: Omit<StoreProps, "members
         </b>{" "}
         of <Digits of={store.revision} />
       </span>
-      <span class="slide">
+      <span class="revision-slider">
         <input
           type="range"
           aria-label="Revision"
@@ -97,7 +97,7 @@ function KeyTable({ store }: { store: Store }) {
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable.
     <section class="scroll" tabIndex={0} aria-label="Keys">
-      <div class="laid" style={{ height: `${26 * (store.keys.length + 1)}px` }}>
+      <div class="fixed-height" style={{ height: `${26 * (store.keys.length + 1)}px` }}>
         <table>
           <thead>
             <tr>
@@ -128,7 +128,7 @@ function KeyTable({ store }: { store: Store }) {
 const maxUnclippedLength = 7;
 
 /** A cell with a text that may be clipped. The whole text appears when the pointer is over it. */
-export function ClippedCell({ text }: { text: string }) {
+function ClippedCell({ text }: { text: string }) {
   return <td title={text.length > maxUnclippedLength ? text : undefined}>{text}</td>;
 }
 

@@ -17,7 +17,7 @@ const inheritedProperties = [
 ] as const;
 
 /** Matches hit areas, focus rings and other elements that an image does not need. */
-const interactiveSelector = ".touch, .link-handle, .focus-ring, .drag";
+const interactiveSelector = ".hit-area, .link-handle, .focus-ring, .drag";
 
 /** Returns the cluster or the space-time diagram as SVG, in the colours of the current theme. */
 export function exportSvg(): string {
@@ -34,13 +34,13 @@ export async function exportPng(scale: number): Promise<Blob> {
   canvas.height = Math.round(image.naturalHeight * scale);
   canvas.getContext("2d")?.drawImage(image, 0, 0, canvas.width, canvas.height);
   return new Promise((resolve, reject) => {
-    canvas.toBlob((blob) => (blob ? resolve(blob) : reject(new Error("the picture is too large for a PNG"))));
+    canvas.toBlob((blob) => (blob ? resolve(blob) : reject(new Error("the diagram is too large for a PNG"))));
   });
 }
 
 function buildSvg(): Element {
-  const source = document.querySelector(".picture");
-  if (!source) throw new Error("there is no picture: open the Cluster tab first");
+  const source = document.querySelector(".diagram");
+  if (!source) throw new Error("there is no diagram: open the Cluster tab first");
   const [first, ...layers] =
     source instanceof SVGSVGElement ? [source] : source.querySelectorAll(":scope > svg");
   const copy = cloneWithStyles(first as Element);
@@ -61,7 +61,7 @@ function cloneWithStyles(source: Element): Element {
 /** Returns the image's accessible title, which is the current status sentence. */
 function titleElement(): Element {
   const element = createSvgElement("title");
-  element.textContent = document.querySelector(".sentence")?.textContent ?? "";
+  element.textContent = document.querySelector(".status-line")?.textContent ?? "";
   return element;
 }
 

@@ -14,7 +14,7 @@ import { MainMenu } from "./main-menu";
 import { SeedInput } from "./seed";
 import { ShareButton } from "./share";
 
-export interface HeaderProps {
+interface HeaderProps {
   /** Whether there is a run. */
   hasRun: boolean;
   player: Player;
@@ -69,7 +69,7 @@ function RunSettings({ player }: { player: Player }) {
 
 /** Opens the list of examples, or only focuses it in browsers without showPicker. */
 export function openExamplePicker(): void {
-  const list = document.querySelector<HTMLSelectElement>(".chooser select");
+  const list = document.querySelector<HTMLSelectElement>(".example-picker select");
   list?.focus();
   list?.showPicker?.();
 }
@@ -77,7 +77,7 @@ export function openExamplePicker(): void {
 /** Selects one of the bundled scenarios. */
 const ExamplePicker = memoized(({ player }: { player: Player }) => {
   return (
-    <label class="pill chooser">
+    <label class="pill example-picker">
       <span class="wide">Scenario</span>{" "}
       <select
         aria-label="Scenario"

@@ -5,7 +5,7 @@ import { memoized } from "../ui/memoized";
 import { openExamplePicker } from "./header";
 import { shortcutGroups } from "./shortcuts";
 
-export interface HelpProps {
+interface HelpProps {
   open: boolean;
   onClose: () => void;
 }
@@ -40,13 +40,15 @@ export const Help = memoized(({ open, onClose }: HelpProps) => {
         ))}
       </div>
       <p>
-        Click a member to crash, restart or cut it off. Click a link to cut it. With the keyboard, use Tab and
-        Enter. Drag the playhead to go back in time. If you change something there, the run continues
+        Click a member to crash, restart or isolate it. Click a link to partition it. With the keyboard, use
+        Tab and Enter. Drag the playhead to go back in time. If you change something there, the run continues
         differently, and the old version is kept.
       </p>
-      <p>Everything runs in this page. There is no account and no cookie, and no data leaves your machine.</p>
+      <p>
+        Everything runs in your browser. There is no account and no cookie, and no data leaves your machine.
+      </p>
       <form method="dialog">
-        <div class="doors">
+        <div class="button-row">
           <button type="submit" class="primary">
             Close
           </button>

@@ -18,7 +18,7 @@ export const lectureShortcuts: ShortcutGroup = {
     {
       label: "Page Down",
       combinations: ["PageDown"],
-      description: "play to the next caption or mark; once more: be there at once",
+      description: "play to the next caption or mark; press again to jump there",
       run: ({ player }) => playToNextMark(player),
     },
     {
@@ -30,7 +30,7 @@ export const lectureShortcuts: ShortcutGroup = {
     {
       label: "B",
       combinations: ["b", "."],
-      description: "turn the screen black, or on again",
+      description: "blank or unblank the screen",
       run: () => {
         screenBlanked.value = !screenBlanked.value;
       },
@@ -38,7 +38,7 @@ export const lectureShortcuts: ShortcutGroup = {
     {
       label: "P",
       combinations: ["p"],
-      description: "presenter theme: large text, one part of the page at a time",
+      description: "presenter theme: large text, one pane at a time",
       run: togglePresenter,
     },
   ],

@@ -28,13 +28,13 @@ export const MainMenu = memoized(({ player, onHelp }: MainMenuProps) => {
       <button
         type="button"
         class="round"
-        popovertarget="page-menu"
-        title="Files, pictures, themes"
-        aria-label="Page menu"
+        popovertarget="main-menu"
+        title="Files, images, themes"
+        aria-label="Main menu"
       >
         <Dots />
       </button>
-      <section id="page-menu" ref={box} popover="auto" aria-label="Page menu">
+      <section id="main-menu" ref={box} popover="auto" aria-label="Main menu">
         <OpenButton player={player} onDone={() => box.current?.hidePopover()} />
         {!urlParams.hideScenario && (
           <button type="button" onClick={closeAnd(() => saveScenario(player))}>
@@ -92,10 +92,10 @@ function ImageExportButtons({ closeAnd }: { closeAnd: (action: () => unknown) =>
         type="button"
         onClick={closeAnd(() => downloadText(fileName(".svg"), exportSvg(), "image/svg+xml"))}
       >
-        Save the picture as SVG
+        Save the diagram as SVG
       </button>
       <button type="button" onClick={closeAnd(savePng)}>
-        Save the picture as PNG
+        Save the diagram as PNG
       </button>
     </>
   );
@@ -106,7 +106,7 @@ async function savePng(): Promise<void> {
   try {
     downloadBlob(fileName(".png"), await exportPng(2));
   } catch (error) {
-    showNotice(`The picture can't be saved: ${error instanceof Error ? error.message : String(error)}`);
+    showNotice(`The diagram can't be saved: ${error instanceof Error ? error.message : String(error)}`);
   }
 }
 
@@ -138,7 +138,7 @@ function ThemePicker() {
 }
 
 /** Returns a download file name for the current run. */
-export function fileName(extension: string): string {
+function fileName(extension: string): string {
   const name = currentExample.value.replace(/^.*\//, "");
   return `${name === "" ? "run" : name}${extension}`;
 }

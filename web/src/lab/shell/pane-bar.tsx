@@ -10,7 +10,7 @@ import { MainMenu, type MainMenuProps } from "./main-menu";
  */
 export const PaneBar = memoized(({ player, onHelp }: MainMenuProps) => {
   return (
-    <nav class="panes" aria-label="Parts of the page">
+    <nav class="panes" aria-label="Panes">
       {(Object.keys(panes) as Pane[]).map((id) => (
         <button
           key={id}

@@ -33,7 +33,7 @@ export function SeedInput({ frame, player }: { frame: Frame; player: Player }) {
 }
 
 /** Replaces the seed in a scenario, or adds one after the first line. */
-export function withSeed(scenario: string, seed: string): string {
+function withSeed(scenario: string, seed: string): string {
   const line = `seed ${seed}`;
   if (/^seed\s.*$/m.test(scenario)) return scenario.replace(/^seed\s.*$/m, line);
   return scenario.replace(/^castaway\s.*$/m, (first) => `${first}\n${line}`);

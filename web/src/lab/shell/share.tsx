@@ -104,6 +104,6 @@ async function copyToClipboard(text: string, field: HTMLTextAreaElement | null):
   } catch {
     field?.focus();
     field?.select();
-    return "The browser does not allow the page to copy it. Press Ctrl C.";
+    return "The browser denied access to the clipboard. Press Ctrl C.";
   }
 }

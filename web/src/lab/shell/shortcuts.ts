@@ -24,7 +24,7 @@ const playbackShortcuts: ShortcutGroup = {
     ),
     ...findShortcuts("E", "election", "election"),
     ...findShortcuts("O", "commit", "commit"),
-    ...findShortcuts("N", "response", "answer to a client"),
+    ...findShortcuts("N", "response", "response to a client"),
     ...findShortcuts("F", "fault", "fault"),
     ...findShortcuts("M", "caption", "caption or mark"),
     playerShortcut("Home", "Home", "to the beginning", (player) => player.seek(0)),
@@ -49,7 +49,7 @@ const playbackShortcuts: ShortcutGroup = {
 };
 
 const generalShortcuts: ShortcutGroup = {
-  title: "Page",
+  title: "General",
   shortcuts: [{ label: "?", combinations: ["?"], description: "show this list", run: ({ help }) => help() }],
 };
 

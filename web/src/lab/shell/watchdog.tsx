@@ -16,8 +16,8 @@ export function Watchdog({ player }: { player: Player }) {
   }, [player]);
   if (!slow || player.fatalError.value !== "") return null;
   return (
-    <div class="dead" role="alert">
-      <p>The engine has not answered for some seconds. It may be busy with a large run.</p>
+    <div class="engine-alert" role="alert">
+      <p>The engine has not responded for several seconds. It may be busy with a large run.</p>
       <button type="button" class="primary" onClick={() => player.stop("it was stopped")}>
         Stop it
       </button>

@@ -22,7 +22,7 @@ import { useFrameSelector, useTextFrame } from "../ui/frame-hooks";
 import { TabPanel } from "../ui/panel";
 import { RunVerdict } from "../verdict/verdict";
 
-export interface WorkspaceProps {
+interface WorkspaceProps {
   player: Player;
 }
 
@@ -33,7 +33,7 @@ export function Workspace({ player }: WorkspaceProps) {
   return (
     // An embedded page shows all its parts at once, even if it is narrow.
     <main
-      class={compared ? "desk compared" : "desk"}
+      class={compared ? "workspace compared" : "workspace"}
       data-pane={urlParams.embed ? "timeline" : activePane.value}
     >
       {visibleTabs("main").length > 0 && <MainPanel player={player} />}
@@ -51,7 +51,7 @@ function SidePanels({ player }: WorkspaceProps) {
   if (!inspector && !store && !isViewEnabled("console")) return null;
   const collapsed = collapsiblePanels.every((panel) => panel === "timeline" || isCollapsed(panel));
   return (
-    <div class={collapsed ? "side folded" : "side"}>
+    <div class={collapsed ? "side collapsed" : "side"}>
       {eventLog && <EventLog player={player} />}
       {inspector && <Inspector player={player} />}
       {store && <StorePanel player={player} />}
@@ -123,8 +123,10 @@ function focusConsole(id: number): void {
 function StatusLine({ player }: WorkspaceProps) {
   const frame = useTextFrame(player, "summary", "problem");
   return (
-    <div class="says">
-      <p class={frame.problem ? "sentence problem" : "sentence"}>{frame.problem?.text ?? frame.summary}</p>
+    <div class="status-box">
+      <p class={frame.problem ? "status-line problem" : "status-line"}>
+        {frame.problem?.text ?? frame.summary}
+      </p>
     </div>
   );
 }

@@ -2,9 +2,9 @@ import type { Member, MemberKind } from "../../engine/types";
 import { millisecond, second } from "../../shared/time";
 
 /** A short label for an abnormal condition of a member. */
-export interface Badge {
+interface Badge {
   text: string;
-  tone: "bad" | "odd" | "quiet";
+  tone: "bad" | "unusual" | "quiet";
 }
 
 const kindLabels: Record<MemberKind, string> = {
@@ -26,8 +26,8 @@ export function memberBadges(m: Member): Badge[] {
   if (m.paused) add("paused", "bad");
   add(m.lostLog ? "lost data" : "", "bad");
   add(m.diskState ? `disk ${m.diskState}` : "", "bad");
-  add(m.role === "follower" && m.kind === "learner" ? "" : kindLabels[m.kind], "odd");
-  add(describeClock(m), "odd");
+  add(m.role === "follower" && m.kind === "learner" ? "" : kindLabels[m.kind], "unusual");
+  add(describeClock(m), "unusual");
   return list;
 }
 

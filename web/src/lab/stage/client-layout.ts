@@ -31,7 +31,7 @@ const edgeMargin = 6;
 export const maxNameLength = 6;
 
 /** The width of a client's box. */
-export function clientBoxWidth(name: string): number {
+function clientBoxWidth(name: string): number {
   return 17 + 7 * Math.min(name.length, maxNameLength);
 }
 

@@ -2,7 +2,7 @@ import { clientPath, px, type Ring } from "../../shared/geometry";
 import { type Client, type ClientPosition, maxNameLength } from "./client-layout";
 import type { OpenMenu } from "./context-menu";
 
-export interface ClientsProps {
+interface ClientsProps {
   clients: Client[];
   positions: Map<string, ClientPosition>;
   ring: Ring;
@@ -42,9 +42,9 @@ function ClientNode({ client, position, ring, onOpen }: NodeProps) {
   return (
     <>
       {watches.map((w) => (
-        <path key={w.span} class="watch-way" d={lineTo(w.member)} />
+        <path key={w.span} class="watch-line" d={lineTo(w.member)} />
       ))}
-      {ring.ids.includes(member) && <path class="client-way" d={lineTo(member)} />}
+      {ring.ids.includes(member) && <path class="client-line" d={lineTo(member)} />}
       {/* biome-ignore lint/a11y/useSemanticElements: SVG has no button element. */}
       <g
         class={`client${pending ? " pending" : ""}${paused ? " paused" : ""}`}
@@ -89,7 +89,7 @@ function truncate(text: string, maxLength: number): string {
 }
 
 function describeClient({ name, request, watches, paused }: Client): string {
-  const waits = request === "" ? "" : `, waiting for the answer to ${request}`;
+  const waits = request === "" ? "" : `, waiting for the response to ${request}`;
   const watching = watches.map((w) => `, watches ${w.span}`).join("");
   return `${name}: client${paused ? ", paused" : ""}${waits}${watching}`;
 }

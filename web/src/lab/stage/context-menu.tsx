@@ -16,7 +16,7 @@ interface MenuState {
   previousFocus: Element | null;
 }
 
-export interface ContextMenuOptions {
+interface ContextMenuOptions {
   player: Player;
   container: RefObject<HTMLElement | null>;
   /** The magnification of the stage. */

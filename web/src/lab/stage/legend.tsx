@@ -6,11 +6,11 @@ import { MemberShape } from "./member";
 /** The legend of the stage. Unless all is set, it lists only the common glyphs. */
 export const Legend = memoized(({ all }: { all: boolean }) => {
   return (
-    <ul class={all ? "legend all-signs" : "legend"} aria-label="Legend">
+    <ul class={all ? "legend full" : "legend"} aria-label="Legend">
       {commonGlyphs.map((entry) => (
         <GlyphItem key={entry.label} entry={entry} />
       ))}
-      <LegendItem label="time-out">
+      <LegendItem label="timeout">
         <circle class="timer-track" r="7" />
         <circle class="timer legend-timer" r="7" stroke-dasharray="28 44" transform="rotate(-90)" />
       </LegendItem>

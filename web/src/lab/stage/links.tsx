@@ -54,7 +54,7 @@ function DegradedLink({ link, both, ring: r }: { link: LinkState; both: boolean;
   const width = 12 + text.length * 6.7;
   return (
     <g class="link-state">
-      <path class="odd-link" d={`M${px(p.x)} ${px(p.y)}L${px(q.x)} ${px(q.y)}`} />
+      <path class="degraded-link" d={`M${px(p.x)} ${px(p.y)}L${px(q.x)} ${px(q.y)}`} />
       <g class="badge" transform={`translate(${px(at.x)} ${px(at.y)})`}>
         <rect x={px(-width / 2)} y="-8" width={px(width)} height="17" rx="8" />
         <text y="4.5">{text}</text>

@@ -8,7 +8,7 @@ export interface Box {
 }
 
 /** The height of a log strip, and its distance from the member. */
-export const stripHeight = 18;
+const stripHeight = 18;
 const aboveGap = 15;
 const belowGap = 10;
 

@@ -21,7 +21,7 @@ export const LogStrip = memoized(({ ring, ...member }: LogStripProps) => {
   const left = Math.max(2, Math.min(center.x + offset.x - totalWidth / 2, ring.width - totalWidth - 2));
   const y = center.y + offset.y;
   return (
-    <g class="strip">
+    <g class="log-strip">
       {snapshot > 0 && <Snapshot index={member.snapshotIndex} x={left} y={y} width={snapshot - 3} />}
       {entries.map((entry, i) => (
         // The key is the position, so that few squares change when the log grows.

@@ -24,7 +24,7 @@ export function roleLabel(
 export function describeMember(m: Member): string {
   const rest = memberBadges(m).map((b) => `, ${b.text}`);
   if (m.role === "down") return [visibleLabel(m), `, its disk holds ${m.durable} entries`, ...rest].join("");
-  const isolated = m.isolated ? ", cut off from the majority" : "";
+  const isolated = m.isolated ? ", isolated from the majority" : "";
   return [visibleLabel(m), isolated, `, log up to ${m.last}, committed up to ${m.commit}`, ...rest].join("");
 }
 

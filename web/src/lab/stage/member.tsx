@@ -7,7 +7,7 @@ import { memberBadges } from "./badges";
 import { describeMember, roleLabel } from "./member-status";
 import { clientMargin } from "./ring-layout";
 
-export interface MemberProps {
+interface MemberProps {
   member: Member;
   ring: Ring;
   open: boolean;
@@ -38,10 +38,10 @@ export function MemberNode({ member, ring, open, onOpen }: MemberProps) {
         onOpen();
       }}
     >
-      <circle class="touch" r={px(ring.radius)} />
+      <circle class="hit-area" r={px(ring.radius)} />
       <circle class="focus-ring" r={px(ring.radius + 7)} />
       {highlightedViolation.value?.members.includes(member.id) && (
-        <circle class="spotlit" r={px(ring.radius + 6)} />
+        <circle class="highlight-ring" r={px(ring.radius + 6)} />
       )}
       <Memo deps={[name, term, role, kind, isolated, paused, dead, ring.radius]}>
         {() => <MemberContent member={member} radius={ring.radius} />}
@@ -69,7 +69,7 @@ function MemberContent({ member, radius }: { member: Member; radius: number }) {
 
 function memberClasses(m: Member): string {
   const flags: [boolean, string][] = [
-    [m.isolated, "cut-off"],
+    [m.isolated, "isolated"],
     [m.paused, "paused"],
     [m.fatalError !== undefined, "dead-member"],
   ];
@@ -131,7 +131,7 @@ function MemberLabel({ member, radius }: { member: Member; radius: number }) {
   const [name, word, term] = roomy ? [-9, 6, 20] : [-9, 4, 16];
   return (
     <g
-      class={roomy ? "words" : "words small"}
+      class={roomy ? "member-label" : "member-label small"}
       transform={radius > textScaleRadius ? `scale(${px(radius / textScaleRadius)})` : undefined}
     >
       <text class="name" y={name}>
@@ -150,7 +150,7 @@ function MemberLabel({ member, radius }: { member: Member; radius: number }) {
 function CompactLabel({ member, radius }: { member: Member; radius: number }) {
   const term = radius >= minRadiusForTerm;
   return (
-    <g class="words few">
+    <g class="member-label compact">
       <text class="name" y={term ? -1 : 4}>
         {member.name}{" "}
       </text>

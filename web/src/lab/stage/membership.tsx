@@ -17,7 +17,7 @@ export function MembershipLine({ player, onOpen }: { player: Player; onOpen: Ope
         {!frame.membership.committed && <span class="uncommitted">not committed</span>}
       </p>
       {removed.length > 0 && (
-        <span class="gone">
+        <span class="removed-members">
           removed:
           {removed.map((m) => (
             <button
@@ -44,13 +44,13 @@ export function MembershipLine({ player, onOpen }: { player: Player; onOpen: Ope
   );
 }
 
-/** Describes a configuration: "S1 S2 S3 vote, majority 2; learning: S4". */
+/** Describes a configuration: "S1 S2 S3 vote, majority 2; learners: S4". */
 export function describeMembership(m: Membership, name: (id: number) => string): string {
   const list = (ids: number[]) => ids.map(name).join(" ");
   const majority = (ids: number[]) => Math.floor(ids.length / 2) + 1;
   const votes = m.joint
     ? `joint: ${majority(m.outgoing)} of ${list(m.outgoing)} and ${majority(m.voters)} of ${list(m.voters)}`
     : `${list(m.voters)} ${m.voters.length === 1 ? "votes" : "vote"}, majority ${majority(m.voters)}`;
-  const learners = m.learners.length > 0 ? `; learning: ${list(m.learners)}` : "";
+  const learners = m.learners.length > 0 ? `; learners: ${list(m.learners)}` : "";
   return votes + learners;
 }

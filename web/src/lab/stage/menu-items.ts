@@ -2,7 +2,7 @@ import type { BlockedLink, Frame, Member, Message } from "../../engine/types";
 import { formatClockRate } from "./badges";
 
 /** The destination of a menu item that navigates instead of acting on the cluster. */
-export type Destination = { console: number } | { inspect: number } | { seek: number };
+type Destination = { console: number } | { inspect: number } | { seek: number };
 
 /** A menu item: an action in scenario syntax, a navigation, or a submenu. */
 export interface MenuItem {
@@ -47,8 +47,8 @@ export function memberItems(frame: Frame, member: Member): MenuItem[] {
     ...(others.length > 0
       ? [
           {
-            label: "Cut off from all",
-            hint: "runs on, and clients still reach it",
+            label: "Isolate",
+            hint: "keeps running, and clients can still reach it",
             action: `cut ${name} | ${joinNames(others)}`,
           },
         ]
@@ -72,7 +72,7 @@ function processItems({ name, paused, role }: Member): MenuItem[] {
   return [
     paused
       ? { label: "Resume", action: `resume ${name}` }
-      : { label: "Pause", hint: "stands still: keeps memory and connections", action: `pause ${name}` },
+      : { label: "Pause", hint: "frozen: keeps memory and connections", action: `pause ${name}` },
     { label: "Kill the process", hint: "keeps its files, synced or not", action: `kill ${name}` },
     { label: "Time out now", hint: "stops waiting for a leader", action: `timeout ${name}` },
     ...(role === "leader" ? [] : [{ label: "Transfer leadership to it", action: `transfer ${name}` }]),
@@ -82,14 +82,14 @@ function processItems({ name, paused, role }: Member): MenuItem[] {
 function memberLinkItems(frame: Frame, member: Member, others: Member[]): MenuItem[] {
   return [
     ...others.map((other) => ({
-      label: `Link to ${other.name}${isBlockedEitherWay(frame.blockedLinks, member.id, other.id) ? ", cut" : ""}`,
+      label: `Link to ${other.name}${isBlockedEitherWay(frame.blockedLinks, member.id, other.id) ? ", partitioned" : ""}`,
       submenu: linkItems(frame, member, other),
     })),
     ...(others.length > 1
       ? [
           {
-            label: "Cut all links except its own",
-            hint: "only it reaches everybody",
+            label: "Make it a bridge",
+            hint: "the others can reach only this member",
             action: `bridge ${member.name}`,
             separator: true,
           },
@@ -106,7 +106,7 @@ function clockItems({ name, clockRate }: Member): MenuItem[] {
   });
   const jump = (span: string, by: string) => ({
     label: `Monotonic clock ${span}`,
-    hint: "measures time-outs and leases",
+    hint: "measures timeouts and leases",
     action: `clock ${name} jump ${by}`,
   });
   const rate = (ppm: number) => ({
@@ -161,19 +161,19 @@ function diskItems({ name }: Member): MenuItem[] {
       example: "50",
       action: (v) => `disk ${name} slow ${v}`,
     }),
-    disk("Make it as fast as before", "slow 1"),
-    disk("Make the next fsync fail", "fail-sync", true, "fsync puts data on disk for good"),
-    disk("Make the next fsync lie", "lose-sync", false, "it reports success, but saves nothing"),
+    disk("Restore normal speed", "slow 1"),
+    disk("Make the next fsync fail", "fail-sync", true, "fsync makes writes durable"),
+    disk("Lose the next fsync", "lose-sync", false, "it reports success, but saves nothing"),
     disk("Flip a bit in the log", "flip log", false, "the disk reports no error"),
     disk("Make a sector of the log unreadable", "unreadable log"),
     disk("Make a sector of the snapshot unreadable", "unreadable snapshot"),
-    promptItem("Change a value in the store …", {
+    promptItem("Corrupt a value in the store …", {
       label: "Key",
       example: "greeting",
       action: (v) => `disk ${name} corrupt-value ${v}`,
     }),
     disk("Copy its files", "copy", true, "as a backup"),
-    disk("Put the copy back", "revert", false, "it forgets all since then"),
+    disk("Revert to the copy", "revert", false, "it loses all later writes"),
     disk("Repair", "mend", true, "all except flipped bits"),
     disk("Wipe", "wipe", false, "it has to be replaced"),
   ];
@@ -198,8 +198,8 @@ function membershipItems(frame: Frame, member: Member): MenuItem[] {
     { label: "Save a snapshot of it as a backup", action: `snapshot save backup ${name}`, separator: true },
     { label: "Restore the backup to it, as a new cluster", action: `snapshot restore backup ${name}` },
     {
-      label: "Let it go on alone, as a new cluster",
-      hint: "if a majority is lost for good",
+      label: "Force a new cluster from it",
+      hint: "if a majority is permanently lost",
       action: `force-new-cluster ${name}`,
     },
   ];
@@ -228,15 +228,17 @@ export function clusterItems(frame: Frame): MenuItem[] {
   const down = frame.members.some((m) => m.role === "down");
   return [
     ...addMemberItems(frame),
-    ...(frame.blockedLinks.length > 0 ? [{ label: "Heal all cuts", action: "heal", separator: true }] : []),
+    ...(frame.blockedLinks.length > 0
+      ? [{ label: "Heal all partitions", action: "heal", separator: true }]
+      : []),
     ...(down ? [{ label: "Restart all crashed members", action: "restart" }] : []),
     ...(frame.members.some((m) => m.paused)
       ? [{ label: "Resume all paused members", action: "resume" }]
       : []),
-    { label: "Connect each member only to its neighbours", action: "ring", separator: true },
+    { label: "Partition into a ring", action: "ring", separator: true },
     { label: "Reset all links", action: "link normal" },
     { label: "End all faults", action: "calm", separator: true },
-    { label: "End all faults, and let it settle", action: "settle 5s" },
+    { label: "End all faults and settle", action: "settle 5s" },
   ];
 }
 
@@ -246,9 +248,13 @@ export function linkItems(frame: Frame, a: Member, b: Member): MenuItem[] {
   const backward = isBlocked(frame.blockedLinks, b.id, a.id);
   const pair = `${a.name} | ${b.name}`;
   return [
-    ...(forward && backward ? [] : [{ label: `Cut link ${a.name} – ${b.name}`, action: `cut ${pair}` }]),
-    ...(forward ? [] : [{ label: `Cut only ${a.name} → ${b.name}`, action: `cut ${a.name} > ${b.name}` }]),
-    ...(backward ? [] : [{ label: `Cut only ${b.name} → ${a.name}`, action: `cut ${b.name} > ${a.name}` }]),
+    ...(forward && backward ? [] : [{ label: `Partition ${a.name} – ${b.name}`, action: `cut ${pair}` }]),
+    ...(forward
+      ? []
+      : [{ label: `One-way partition ${a.name} → ${b.name}`, action: `cut ${a.name} > ${b.name}` }]),
+    ...(backward
+      ? []
+      : [{ label: `One-way partition ${b.name} → ${a.name}`, action: `cut ${b.name} > ${a.name}` }]),
     ...(forward || backward ? [{ label: `Heal link ${a.name} – ${b.name}`, action: `heal ${pair}` }] : []),
     {
       label: "Delay messages by 100 to 200 ms",
@@ -260,8 +266,8 @@ export function linkItems(frame: Frame, a: Member, b: Member): MenuItem[] {
       example: "20ms..50ms",
       action: (v) => `link ${pair} latency ${v}`,
     }),
-    { label: "Lose half of the messages", action: `link ${pair} drop 50%` },
-    { label: "Cut and heal it every 500 ms", action: `flap 500ms ${pair}` },
+    { label: "Drop half of the messages", action: `link ${pair} drop 50%` },
+    { label: "Flap every 500 ms", action: `flap 500ms ${pair}` },
     { label: "Reset this link", action: `link ${pair} normal` },
   ];
 }
@@ -302,9 +308,9 @@ export function clientItems(name: string, member: number): MenuItem[] {
   return [
     pause(1),
     pause(5),
-    { label: "Lose its request", action: `drop request of ${name}`, separator: true },
-    { label: "Lose the answer", action: `drop answer of ${name}` },
-    { label: "Break its connection", action: `disconnect ${name}` },
+    { label: "Drop its request", action: `drop request of ${name}`, separator: true },
+    { label: "Drop its response", action: `drop answer of ${name}` },
+    { label: "Disconnect", action: `disconnect ${name}` },
   ];
 }
 

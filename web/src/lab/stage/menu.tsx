@@ -3,7 +3,7 @@ import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Point } from "../../shared/geometry";
 import type { MenuItem } from "./menu-items";
 
-export interface MenuProps {
+interface MenuProps {
   label: string;
   header?: ComponentChildren;
   items: MenuItem[];
@@ -133,7 +133,7 @@ function ValuePrompt({ field: { label, example, action }, onBack, onPick }: Valu
         />
       </label>
       <button type="submit" class="primary">
-        Do it
+        Apply
       </button>
     </form>
   );

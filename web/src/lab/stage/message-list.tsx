@@ -9,7 +9,7 @@ import { messageTitle } from "./target-menu";
 export function InFlightList({ frame, onOpen }: { frame: Frame; onOpen: OpenMenu }) {
   const sorted = [...frame.messages].sort((a, b) => a.arrives - b.arrives || a.id - b.id);
   return (
-    <ul class="flight" aria-label="Messages in flight">
+    <ul class="message-list" aria-label="Messages in flight">
       {sorted.map((m) => (
         <li key={m.id}>
           <MessageLine
@@ -49,7 +49,7 @@ export function PastEventList({
       .map((arrow) => ({ time: arrow.arrived, point: null, arrow })),
   ].sort((a, b) => b.time - a.time);
   return (
-    <ul class="flight" aria-label="What happened, newest first">
+    <ul class="message-list" aria-label="Past events, newest first">
       {lines.map(({ time, point, arrow }, i) => (
         <li key={arrow ? arrow.id : `${time} ${i}`}>
           {arrow ? (
@@ -105,5 +105,5 @@ function MessageLine({ frame, kind, message, label, when, onOpen }: MessageLineP
 }
 
 function describeArrival(m: Message, now: number): string {
-  return m.lost ? "lost: the link is cut" : `arrives in ${formatDuration(m.arrives - now)}`;
+  return m.lost ? "lost: the link is partitioned" : `arrives in ${formatDuration(m.arrives - now)}`;
 }

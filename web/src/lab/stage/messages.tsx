@@ -15,7 +15,7 @@ import type { LatestFrame } from "../ui/frame-hooks";
 import type { ClientPosition } from "./client-layout";
 import type { OpenMenu } from "./context-menu";
 
-export interface MessagesProps {
+interface MessagesProps {
   latest: LatestFrame;
   ring: Ring;
   positions: Map<string, ClientPosition>;
@@ -69,7 +69,7 @@ function MessageBatch({
     });
   }
   return (
-    <g class="swarm">
+    <g class="message-batch">
       {[...paths.keys()].sort().map((key) => (
         <path key={key} class={key.slice(2)} d={paths.get(key)} />
       ))}
@@ -105,9 +105,9 @@ function InFlightMessage({ message, path, latest, onOpen }: InFlightMessageProps
       data-id={message.id}
       onClick={() => onOpen({ kind: "message", id: message.id }, at)}
     >
-      <title>{message.lost ? `${message.label} (lost: the link is cut)` : message.label}</title>
+      <title>{message.lost ? `${message.label} (lost: the link is partitioned)` : message.label}</title>
       <g transform={`translate(${px(at.x)} ${px(at.y)})`}>
-        <circle class="touch" r="13" />
+        <circle class="hit-area" r="13" />
         <Glyph message={message} heading={heading(path)} />
         {message.lost && <path class="lost-mark" d="M-9-9 9 9M9-9-9 9" />}
       </g>

@@ -15,14 +15,16 @@ import {
 export function PartitionBoundaries({ ring, sides }: { ring: Ring; sides: number[][] }) {
   const curves = sides.slice(0, -1).map((group) => partitionBoundary(ring, group));
   return (
-    <g class="cut">{curves.map((curve) => curve && <Boundary key={curvePath(curve)} curve={curve} />)}</g>
+    <g class="partition">
+      {curves.map((curve) => curve && <Boundary key={curvePath(curve)} curve={curve} />)}
+    </g>
   );
 }
 
 function Boundary({ curve }: { curve: Curve }) {
   return (
     <>
-      <path class="cut-line" d={curvePath(curve)} />
+      <path class="partition-boundary" d={curvePath(curve)} />
       <ScissorsMark
         x={curve.from.x}
         y={curve.from.y}
@@ -50,8 +52,8 @@ export function BlockedLinkLine({
   const path = { from: a, to: b };
   const middle = { x: (a.x + b.x) / 2, y: (a.y + b.y) / 2 };
   return (
-    <g class="cut">
-      <path class="cut-link" d={`M${px(a.x)} ${px(a.y)}L${px(b.x)} ${px(b.y)}`} />
+    <g class="partition">
+      <path class="blocked-link" d={`M${px(a.x)} ${px(a.y)}L${px(b.x)} ${px(b.y)}`} />
       {showScissors && <ScissorsMark x={middle.x} y={middle.y} degrees={heading(path) + 90} />}
       {link.direction !== "both" && <OneWayArrow ring={ring} link={link} />}
     </g>
@@ -73,7 +75,7 @@ function OneWayArrow({ ring, link }: { ring: Ring; link: BlockedPair }) {
 function ScissorsMark({ x, y, degrees }: { x: number; y: number; degrees: number }) {
   return (
     <g transform={`translate(${px(x)} ${px(y)})`}>
-      <circle class="snip-ground" r="12" />
+      <circle class="scissors-background" r="12" />
       <g transform={`rotate(${Math.round(degrees)}) translate(-8 -8)`}>
         <ScissorsShape />
       </g>
@@ -90,7 +92,7 @@ export function PartitionBar({ player }: { player: Player }) {
   const sides = partitionSides([...names.keys()], links);
   const label = partitionLabel(sides, links, (id) => names.get(id) ?? String(id));
   return (
-    <div class="cut-list" title={`cut: ${label}`}>
+    <div class="partition-bar" title={`partition: ${label}`}>
       <Scissors />
       <span>{label}</span>
       <button type="button" onClick={() => void player.act("heal")}>

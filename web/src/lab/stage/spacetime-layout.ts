@@ -72,7 +72,7 @@ export function layOutSpaceTime(
 }
 
 /** Converts a length of time to pixels. */
-export function timeToHeight(layout: SpaceTimeLayout, time: number): number {
+function timeToHeight(layout: SpaceTimeLayout, time: number): number {
   return (time / (layout.until - layout.from)) * (layout.bottom - layout.top);
 }
 

@@ -20,7 +20,7 @@ import {
 /** With more arrows than this, glyphs are omitted, because they would hide the lines. */
 const maxGlyphs = 120;
 
-export interface SpaceTimeProps {
+interface SpaceTimeProps {
   frame: Frame;
   layout: SpaceTimeLayout;
   /** The magnification of the stage. */
@@ -36,7 +36,7 @@ export function SpaceTimeDiagram(props: SpaceTimeProps) {
   return (
     // biome-ignore lint/a11y/useSemanticElements: an SVG can't be a fieldset.
     <svg
-      class="picture space-time"
+      class="diagram space-time"
       width={px(layout.width * scale)}
       height={px(layout.height * scale)}
       viewBox={`0 0 ${px(layout.width)} ${px(layout.height)}`}
@@ -185,7 +185,7 @@ function TrackHeader({
 }) {
   const x = layout.members.get(member.id) ?? 0;
   const open = () => onOpen({ kind: "member", id: member.id }, { x, y: 20 });
-  const isolated = member.isolated ? " cut-off" : "";
+  const isolated = member.isolated ? " isolated" : "";
   return (
     // biome-ignore lint/a11y/useSemanticElements: SVG has no button element.
     <g
@@ -266,7 +266,7 @@ function MessageArrow({ arrow, layout, glyph, onOpen }: MessageArrowProps) {
   const d = `M${px(from.x)} ${px(from.y)}L${px(to.x)} ${px(to.y)}`;
   const fraction = arrow.inFlight ? 1 : 0.4;
   const at = { x: from.x + (to.x - from.x) * fraction, y: from.y + (to.y - from.y) * fraction };
-  const state = arrow.dropped ? " dropped" : arrow.inFlight ? " flying" : "";
+  const state = arrow.dropped ? " dropped" : arrow.inFlight ? " in-flight" : "";
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: the list below the stage offers the same by keyboard.
     <g
@@ -275,8 +275,8 @@ function MessageArrow({ arrow, layout, glyph, onOpen }: MessageArrowProps) {
       onClick={(event) => onOpen({ kind: arrow.inFlight ? "message" : "arrow", id: arrow.id }, event)}
     >
       <title>{arrow.dropped ? `${arrow.label} (${arrow.dropped})` : arrow.label}</title>
-      <path class="touch" d={d} />
-      <path class="way" d={d} />
+      <path class="hit-area" d={d} />
+      <path class="arrow-line" d={d} />
       {!arrow.dropped && !arrow.inFlight && (
         <path
           class="tip"
@@ -339,7 +339,7 @@ function EventMarks({
             onClick={() => onSeek(point.time)}
           >
             <title>{point.text}</title>
-            <circle class="point-ground" r="9" />
+            <circle class="point-background" r="9" />
             <EventMark kind={point.kind} />
             {free && (
               <text x="12" y="4">

@@ -55,7 +55,7 @@ export function Stage({ player, view, onConsole }: StageProps) {
   const partitionBar = <PartitionBar player={player} />;
   return (
     <div class="stage">
-      <div class="field" ref={container}>
+      <div class="stage-area" ref={container}>
         {view === "ring" ? (
           <RingView size={size} scale={scale} player={player} target={target} onOpen={open} />
         ) : (
@@ -193,11 +193,7 @@ function TimeWindowPicker() {
       >
         −
       </button>
-      <select
-        aria-label="How much of the past"
-        value={at}
-        onChange={(event) => go(Number(event.currentTarget.value))}
-      >
+      <select aria-label="Time window" value={at} onChange={(event) => go(Number(event.currentTarget.value))}>
         {timeWindows.map((w, i) => (
           <option key={w.value} value={i}>
             {w.label}
@@ -217,7 +213,7 @@ function TimeWindowPicker() {
   );
 }
 
-export interface ClusterDiagramProps {
+interface ClusterDiagramProps {
   frame: Frame;
   /** The source of the newest frame for everything that moves. By default, it is the given frame. */
   latest?: LatestFrame;
@@ -259,7 +255,7 @@ export function ClusterDiagram(props: ClusterDiagramProps) {
     // biome-ignore lint/a11y/useSemanticElements: a fieldset would have a frame and a legend.
     <div
       ref={box ?? null}
-      class="picture"
+      class="diagram"
       style={{ width: `${px(r.width * scale)}px`, height: `${px(r.height * scale)}px` }}
       role="group"
       aria-label={`${members.length} members`}

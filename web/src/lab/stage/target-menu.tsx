@@ -19,7 +19,7 @@ export type MenuTarget =
   | { kind: "client"; name: string }
   | { kind: "cluster" };
 
-export interface TargetMenuProps {
+interface TargetMenuProps {
   player: Player;
   target: MenuTarget;
   at: Point;
@@ -161,7 +161,7 @@ function MessageDetails({ frame, message: m }: { frame: Frame; message: Message 
         </div>
         <div>
           <dt>{m.lost ? "lost" : "arrives"}</dt>
-          <dd>{m.lost ? "the link is cut" : `in ${formatDuration(m.arrives - frame.time)}`}</dd>
+          <dd>{m.lost ? "the link is partitioned" : `in ${formatDuration(m.arrives - frame.time)}`}</dd>
         </div>
       </dl>
     </div>
@@ -179,7 +179,7 @@ function ClientMenu({ frame, client, ...rest }: { frame: Frame; client: Client }
         </div>
       )}
       {request !== "" && <div>{describeWait(client, frame.time - since)}</div>}
-      {request === "" && outcome !== "pending" && <div>last answer: {answer || outcome}</div>}
+      {request === "" && outcome !== "pending" && <div>last response: {answer || outcome}</div>}
       {watches.map((w) => (
         <div key={w.span}>
           watches {w.span}, next revision {w.next}
@@ -192,6 +192,6 @@ function ClientMenu({ frame, client, ...rest }: { frame: Frame; client: Client }
 }
 
 function describeWait(client: Client, since: number): string {
-  const caveat = client.serializable ? ", which may be old" : "";
-  return `has waited ${formatDuration(since)} for the answer${caveat}`;
+  const caveat = client.serializable ? ", which may be stale" : "";
+  return `has waited ${formatDuration(since)} for the response${caveat}`;
 }

@@ -2,7 +2,7 @@ import { signal } from "@preact/signals";
 import type { Problem } from "../../engine/types";
 
 /** Unapplied text in the scenario editor, with its error if applying it failed. */
-export interface Draft {
+interface Draft {
   text: string;
   problem: Problem | null;
 }

@@ -1,14 +1,14 @@
 import { signal } from "@preact/signals";
 
 /** An example scenario that is bundled with the playground. */
-export interface Example {
+interface Example {
   name: string;
   title: string;
   text: string;
 }
 
 /** The scenarios of one topic. */
-export interface Topic {
+interface Topic {
   title: string;
   examples: readonly Example[];
 }

@@ -93,7 +93,7 @@ export class LiveCluster implements LiveSource {
       if (response.ok) return (await response.json()) as LiveUpdate;
       this.#end(await response.text());
     } catch {
-      this.#end("the cluster has ended");
+      this.#end("the cluster has stopped");
     }
     return null;
   }
@@ -104,7 +104,7 @@ export class LiveCluster implements LiveSource {
       const response = await this.#fetch("live", { method: "POST", body: text });
       return response.ok ? "" : await response.text();
     } catch {
-      return "The cluster has ended.";
+      return "The cluster has stopped.";
     }
   }
 

@@ -1,7 +1,7 @@
 import { signal } from "@preact/signals";
 
 /** The panels that can open over the page, one at a time. */
-export type Overlay = "none" | "verdict" | "bugs";
+type Overlay = "none" | "verdict" | "bugs";
 
 export const overlay = signal<Overlay>("none");
 

@@ -2,7 +2,7 @@ import { second } from "../../shared/time";
 import { type EmbeddableView, embeddableViews } from "./tabs";
 
 /** The lab's URL parameters. */
-export interface UrlParams {
+interface UrlParams {
   /** A link to a run, starting with "#"; "" for none. */
   link: string;
   /** Whether to open the scenario of `castaway play FILE`. */
@@ -52,7 +52,7 @@ function parseEmbed(value: string | null): ReadonlySet<EmbeddableView> | null {
 const durationUnits: Record<string, number> = { ns: 1, us: 1e3, ms: 1e6, s: second, m: 60 * second };
 
 /** Parses a time as in scenarios: "3.1s", "250ms". */
-export function parseDuration(text: string): number | null {
+function parseDuration(text: string): number | null {
   const found = /^(\d{1,9}(?:\.\d{1,9})?)(ns|us|ms|s|m)$/.exec(text);
   return found ? Math.round(Number(found[1]) * (durationUnits[found[2] ?? ""] ?? 0)) : null;
 }

@@ -2,7 +2,7 @@ import type { Branch } from "../../engine/types";
 import { formatTime } from "../../shared/time";
 
 /** A branch with its position in the tree. */
-export interface TreeItem {
+interface TreeItem {
   branch: Branch;
   /** The number of branches between it and the root. */
   depth: number;

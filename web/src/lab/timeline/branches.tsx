@@ -27,7 +27,7 @@ function BranchTabs({ player }: { player: Player }) {
   };
   return (
     <div class="branches">
-      <span class="unseen" id="branches-label">
+      <span class="visually-hidden" id="branches-label">
         Branches of the run
       </span>
       <div class="tabs" role="tablist" aria-labelledby="branches-label" tabIndex={-1} onKeyDown={move}>
@@ -64,7 +64,7 @@ function BranchTabs({ player }: { player: Player }) {
 function CompareWith({ frame, player }: { frame: Frame; player: Player }) {
   const others = branchTree(frame.branches).filter((t) => t.branch.id !== frame.branch);
   return (
-    <label class="pick">
+    <label class="select-label">
       compare with
       <select
         value={frame.comparison?.branch ?? -1}

@@ -9,7 +9,7 @@ import { VerdictMark } from "../verdict/verdict";
 import { branchTitle } from "./branch-tree";
 import { Timeline } from "./timeline";
 
-export interface BranchComparisonProps {
+interface BranchComparisonProps {
   player: Player;
   onSeek: (time: number) => void;
 }
@@ -105,9 +105,9 @@ interface DifferenceProps {
 
 /** Describes the first difference. */
 function FirstDifference({ comparison, currentTitle, otherTitle, onSeek }: DifferenceProps) {
-  if (comparison.at < 0) return <p class="difference-words">No difference so far.</p>;
+  if (comparison.at < 0) return <p class="difference-text">No difference so far.</p>;
   return (
-    <p class="difference-words">
+    <p class="difference-text">
       <button type="button" onClick={() => onSeek(comparison.at)}>
         they differ from {formatTime(comparison.at)} on
       </button>{" "}

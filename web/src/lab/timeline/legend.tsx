@@ -6,10 +6,10 @@ type OpKind = Pick<Op, "outcome" | "serializable">;
 /** The shapes in the order of the legend. */
 const legendEntries: readonly (OpKind & { label: string })[] = [
   { outcome: "succeeded", serializable: false, label: "succeeded" },
-  { outcome: "succeeded", serializable: true, label: "serializable read: may be old" },
+  { outcome: "succeeded", serializable: true, label: "serializable read: may be stale" },
   { outcome: "failed", serializable: false, label: "comparison failed" },
   { outcome: "refused", serializable: false, label: "refused: did not happen" },
-  { outcome: "unknown", serializable: false, label: "unknown: no answer" },
+  { outcome: "unknown", serializable: false, label: "unknown: no response" },
 ];
 
 /** The legend for operation bars. It lists only the shapes that occur. */

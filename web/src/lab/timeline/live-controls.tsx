@@ -1,7 +1,7 @@
 import type { LiveSource, Player } from "../../shared/playback/player";
 import { showNotice } from "../state/notice";
 
-export interface LiveProps {
+interface LiveProps {
   live: LiveSource;
   player: Player;
 }

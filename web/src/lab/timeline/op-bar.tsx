@@ -5,7 +5,7 @@ import { describeOutcome } from "../console/transcript";
 import { Memo } from "../ui/memo";
 import { type Scale, toPixel } from "./scale";
 
-export interface OpBarProps {
+interface OpBarProps {
   op: Op;
   scale: Scale;
   y: number;
@@ -55,7 +55,7 @@ export function OpBar({ op, scale, y, until, highlighted }: OpBarProps) {
 
 /** Describes the operation in a sentence. */
 function describeOp(op: Op): string {
-  const kind = op.serializable ? " (serializable: the answer may be old)" : "";
+  const kind = op.serializable ? " (serializable: the response may be stale)" : "";
   const effect = op.effect > 0 ? `; took effect at ${formatTime(op.effect)}, revision ${op.revision}` : "";
   return `${op.client}: ${op.request}${kind} → ${describeOutcome(op)}${effect}`;
 }

@@ -15,7 +15,7 @@ export function PlaybackControls({ player, children }: { player: Player; childre
   const canUndo = useFrameSelector(player, (f) => f.canUndo);
   const canRedo = useFrameSelector(player, (f) => f.canRedo);
   return (
-    <div class="bar transport">
+    <div class="bar playback-controls">
       <PlaybackButtons player={player} canUndo={canUndo} canRedo={canRedo} />
       <FindButtons player={player} marked={marked} />
       <SpeedControls player={player} />
@@ -98,7 +98,7 @@ function IconButton({ label, keys, disabled, run, children }: IconButtonProps) {
 const findTargets: readonly { mark: MarkKind; label: string; key: string }[] = [
   { mark: "election", label: "election", key: "E" },
   { mark: "commit", label: "commit", key: "O" },
-  { mark: "response", label: "answer", key: "N" },
+  { mark: "response", label: "response", key: "N" },
   { mark: "fault", label: "fault", key: "F" },
   { mark: "caption", label: "mark", key: "M" },
 ];
@@ -106,12 +106,12 @@ const findTargets: readonly { mark: MarkKind; label: string; key: string }[] = [
 /** Buttons that go to the next or previous event of a kind. */
 const FindButtons = memoized(({ player, marked }: { player: Player; marked: boolean }) => {
   return (
-    <div class="finders">
+    <div class="find-buttons">
       {findTargets
         .filter((f) => f.mark !== "caption" || marked)
         .map(({ mark, label, key }) => (
           // biome-ignore lint/a11y/useSemanticElements: a fieldset is too heavy for two buttons.
-          <div key={mark} class="finder" role="group" aria-label={label}>
+          <div key={mark} class="find-button" role="group" aria-label={label}>
             <button
               type="button"
               title={`To the previous ${label} (Shift ${key})`}
@@ -137,8 +137,8 @@ const FindButtons = memoized(({ player, marked }: { player: Player; marked: bool
 const SpeedControls = memoized(({ player }: { player: Player }) => {
   return (
     <>
-      <label class="pick">
-        <span class="speed-word">speed </span>
+      <label class="select-label">
+        <span class="speed-label">speed </span>
         <select
           value={player.speed.value}
           onChange={(event) => {
@@ -152,19 +152,16 @@ const SpeedControls = memoized(({ player }: { player: Player }) => {
           ))}
         </select>
       </label>
-      <label
-        class="check"
-        title="Time passes faster while nothing happens that matters, such as a vote or a write"
-      >
+      <label class="check" title="Fast-forward while only heartbeats are in flight">
         <input
           type="checkbox"
-          aria-label="Skip quiet time"
+          aria-label="Skip idle time"
           checked={player.skipIdle.value}
           onChange={(event) => {
             player.skipIdle.value = event.currentTarget.checked;
           }}
         />
-        skip quiet
+        skip idle
       </label>
     </>
   );
@@ -176,7 +173,7 @@ function HaltMessage({ player }: { player: Player }) {
   const text = {
     "": "",
     end: "the scenario ends here",
-    still: violated ? "broken: time stands still" : "a run ends after an hour",
+    still: violated ? "stopped at a violation" : "a run ends after an hour",
   }[player.haltReason.value];
   return (
     <span role="status" class={text && "halted"}>
@@ -195,7 +192,7 @@ function PlayheadStatus({ player }: { player: Player }) {
       {live && <LiveStatus live={live} player={player} />}
       {past && !live && (
         <span class="past" title="If you change something here, a new branch starts">
-          in the past<span class="unseen">: if you change something here, a new branch starts</span>
+          in the past<span class="visually-hidden">: if you change something here, a new branch starts</span>
         </span>
       )}
       <Clock player={player} />

@@ -23,7 +23,7 @@ const pitches = {
   collapsed: { memberPitch: 0, clientPitch: 16, gap: 22 },
 };
 
-export interface RowsOptions {
+interface RowsOptions {
   /** Whether to use less space, for a short window. */
   dense?: boolean;
   /** Whether the axis has no tick labels. */

@@ -16,7 +16,7 @@ import { LeaderTrack, MemberTracks, OpTracks } from "./tracks";
 import { viewport, zoomIn, zoomOut } from "./viewport";
 import type { TimeRange } from "./zoom";
 
-export interface TimelineProps {
+interface TimelineProps {
   tracks: Tracks;
   /** The current members. Former members have tracks too. */
   members: readonly number[];

@@ -9,7 +9,7 @@ import { OpBar } from "./op-bar";
 import { clientRow, memberRow, type Rows } from "./rows";
 import { axisTicks, type Scale, toPixel } from "./scale";
 
-export interface TracksProps {
+interface TracksProps {
   tracks: Tracks;
   scale: Scale;
   rows: Rows;
@@ -158,7 +158,7 @@ function OpGroup({ ops, clients, scale, rows, openEnd, highlighted }: OpGroupPro
   return (
     <Memo deps={[...ops, clients, scale, rows, openEnd, highlighted]}>
       {() => (
-        <ClipToAxis class="over" scale={scale} height={rows.axis}>
+        <ClipToAxis class="op-layer" scale={scale} height={rows.axis}>
           {ops.map((op) => (
             <OpBar
               key={op.id}
@@ -372,7 +372,7 @@ function FaultBand({ span, scale, rows, head, openEnd, covered }: FaultProps) {
 function FaultLabel({ x, y, label }: { x: number; y: number; label: string }) {
   const width = label.length * 6.4 + 8;
   return (
-    <g class="fault-word" transform={`translate(${px(x - width - 4)} ${y})`}>
+    <g class="fault-label" transform={`translate(${px(x - width - 4)} ${y})`}>
       <rect width={px(width)} height="13" rx="3" />
       <text x={px(width / 2)} y="10.5">
         {label}

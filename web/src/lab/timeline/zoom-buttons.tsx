@@ -8,7 +8,7 @@ export function ZoomButtons({ player }: { player: Player }) {
   const handlerFor = (zoom: typeof zoomIn) => () => player.frame.value && zoom(player.frame.value);
   return (
     // biome-ignore lint/a11y/useSemanticElements: a fieldset is too heavy for two buttons.
-    <div class="zoom" role="group" aria-label="Part of the run">
+    <div class="zoom" role="group" aria-label="Visible range">
       <span>{shown ? `${formatTick(shown.until - shown.from)} of the run` : "the whole run"}</span>
       <button
         type="button"

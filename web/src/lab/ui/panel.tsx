@@ -5,7 +5,7 @@ import { type Tab, type TabGroup, tabs } from "../state/tabs";
 import { Digits } from "./digits";
 import { Down } from "./icons";
 
-export interface PanelProps {
+interface PanelProps {
   class: string;
   label: string;
   /** The content at the right end of the bar. */
@@ -21,7 +21,7 @@ export interface PanelProps {
 export function Panel({ class: name, label, aside, bar, collapseKey, children }: PanelProps) {
   const collapsed = collapseKey !== undefined && isCollapsed(collapseKey);
   return (
-    <section class={`panel ${name}${collapsed ? " folded" : ""}`} aria-label={label}>
+    <section class={`panel ${name}${collapsed ? " collapsed" : ""}`} aria-label={label}>
       <div class="bar">
         {bar ?? <PanelTitle label={label} collapseKey={collapseKey} />}
         {aside !== undefined && !collapsed && <div class="aside">{aside}</div>}
@@ -81,7 +81,7 @@ function Tabs<G extends TabGroup>({ label, group, open, counts, collapseKey }: T
   };
   return (
     <>
-      <h2 class="unseen">{label}</h2>
+      <h2 class="visually-hidden">{label}</h2>
       <div class="tabs" role="tablist" aria-label={label} tabIndex={-1} onKeyDown={move}>
         {shown.map((tab) => (
           <button
@@ -110,7 +110,7 @@ function Tabs<G extends TabGroup>({ label, group, open, counts, collapseKey }: T
   );
 }
 
-export interface TabPanelProps<G extends TabGroup> extends Omit<PanelProps, "bar" | "children"> {
+interface TabPanelProps<G extends TabGroup> extends Omit<PanelProps, "bar" | "children"> {
   group: G;
   counts?: TabCounts<G>;
   /** The content above the tab, whichever is open. */

@@ -68,8 +68,8 @@ export function BugDialog({ player }: { player: Player }) {
             </form>
           </div>
           <p>
-            Each bug comes from a real system, or leaves out a rule of the Raft paper. Choose one and break
-            the cluster yourself, or let the page search for a run that fails.
+            Each bug comes from a real system, or omits a rule of the Raft paper. Choose one and break the
+            cluster yourself, or let the fuzzer search for a run that fails.
           </p>
           <div class="bugs-body">
             <BugList value={bug?.name ?? ""} onChange={setName} />
@@ -88,7 +88,7 @@ function BugList({ value, onChange }: { value: string; onChange: (name: string) 
   }, []);
   return (
     <fieldset class="bug-list" ref={list}>
-      <legend class="unseen">Bug</legend>
+      <legend class="visually-hidden">Bug</legend>
       {bugs.map((bug) => (
         <label key={bug.name} class={bug.name === value ? "chosen" : undefined}>
           <input
@@ -119,9 +119,9 @@ function BugDetail({ bug, frame, player }: DetailProps) {
       <h3>{bug.name}</h3>
       <p>{bug.sentence}</p>
       <p class="soft">
-        It breaks <b>{bug.breaks}</b>. <PropertyDefinition of={bug.breaks} /> <Sources of={bug.sources} />
+        It violates <b>{bug.breaks}</b>. <PropertyDefinition of={bug.breaks} /> <Sources of={bug.sources} />
       </p>
-      <div class="doors">
+      <div class="button-row">
         <button type="button" onClick={() => void plantAndPlay(player, bug.name)}>
           Break it yourself
         </button>
@@ -190,7 +190,7 @@ function SearchProgress({ player }: { player: Player }) {
           {state.lines} lines left after {state.shrinkAttempts.toLocaleString("en")} attempts to remove some.
         </p>
       )}
-      <div class="doors">
+      <div class="button-row">
         {bugSearch.running.value && (
           <>
             <progress aria-label="Searching" />
@@ -227,11 +227,10 @@ function Statistic({ name, value }: { name: string; value: string }) {
 
 function describePhase(state: SearchState, running: boolean, problem: string): string {
   if (problem) return `The search ended: ${problem}.`;
-  if (state.done) return state.scenario ? `Found: ${state.property} breaks.` : "Nothing was found.";
+  if (state.done) return state.scenario ? `Found: ${state.property} is violated.` : "Nothing was found.";
   if (!running) return "Cancelled.";
-  if (state.property)
-    return `Found a run that breaks ${state.property}. Now the page makes it as short as possible.`;
-  return "The page tries runs with random faults. If one shows something new, it tries similar ones.";
+  if (state.property) return `Found a run that violates ${state.property}. Shrinking it …`;
+  return "The fuzzer generates runs with random faults, and mutates those that reach new behaviour.";
 }
 
 /** Plants a bug, or removes it if the name is "", and starts the run again. */

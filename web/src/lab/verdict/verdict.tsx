@@ -19,7 +19,7 @@ const resultIcons: Record<VerdictResult, () => preact.JSX.Element> = {
 export function VerdictMark({ verdict }: { verdict: Pick<Verdict, "result"> }) {
   const Mark = resultIcons[verdict.result];
   return (
-    <span class={`verdict-word ${verdict.result}`}>
+    <span class={`verdict-label ${verdict.result}`}>
       <Mark /> {verdict.result}
     </span>
   );
@@ -56,7 +56,7 @@ export function VerdictChip({ verdict }: { verdict: Verdict }) {
         <OperationCount of={verdict} />
       </span>
       {verdict.excusedBy && <span class="count"> · excused</span>}
-      {verdict.reason && <span class="unseen">: {verdict.reason}</span>}
+      {verdict.reason && <span class="visually-hidden">: {verdict.reason}</span>}
     </button>
   );
 }
@@ -135,7 +135,7 @@ function explainVerdict(verdict: Verdict): string {
   if (verdict.reason) return verdict.reason;
   switch (verdict.result) {
     case "linearizable":
-      return "One order of all operations explains every answer. Each operation took effect at one moment between its call and its answer.";
+      return "One order of all operations explains every response. Each operation took effect at one moment between its call and its response.";
     case "violation":
       return "No order of the operations explains what the clients saw.";
     default:
@@ -150,11 +150,11 @@ function Violation({ player }: { player: Player }) {
   if (at < 0 && !frame.verdict.cause) return null;
   const { cause } = frame.verdict;
   return (
-    <div class="broken">
+    <div class="violation-summary">
       <p>
         {cause ? (
           <>
-            <b>{cause.property}</b> broke at {formatTime(cause.time)}.{" "}
+            <b>{cause.property}</b> was violated at {formatTime(cause.time)}.{" "}
             <PropertyDefinition of={cause.property} />
           </>
         ) : (
@@ -195,7 +195,7 @@ function CheckItem({ check }: { check: CheckResult }) {
       <Mark />
       <span>
         <b>{check.name}</b>
-        <span class="unseen"> {check.result}</span>
+        <span class="visually-hidden"> {check.result}</span>
         {check.reason && <> {check.reason}.</>}
         {meanings[check.name] && <span class="soft"> {meanings[check.name]}</span>}
       </span>

@@ -47,9 +47,9 @@ export function ViolationBanner({ cause, player }: { cause: Cause; player: Playe
   return (
     <section class="cause" aria-label="Cause">
       <Cross />
-      <div class="cause-words" role="status">
+      <div class="cause-text" role="status">
         <p>
-          <b>{cause.property}</b> broke at {formatTime(cause.time)}.{" "}
+          <b>{cause.property}</b> was violated at {formatTime(cause.time)}.{" "}
           <PropertyDefinition of={cause.property} />
         </p>
         {story ? (

@@ -85,7 +85,7 @@ export function Figure({
 
 /** Returns a member's accessible name, which includes what a click does. */
 function memberButtonLabel(m: FigureMember, isolated: boolean): string {
-  const act = m.role === "down" ? "start" : isolated ? "reconnect" : "cut off";
+  const act = m.role === "down" ? "start" : isolated ? "reconnect" : "isolate";
   return `${m.name}, ${roleLabel(m, isolated)}: ${act}`;
 }
 
@@ -164,7 +164,7 @@ function InFlightMessage({
   const ended = m.lost && now - m.sent > (m.arrives - m.sent) / 2;
   return (
     <g transform={`translate(${px(at.x)} ${px(at.y)}) scale(${px(layout.scale)})`}>
-      {ended ? <path class="f-gone" d="M-6-6 6 6M6-6-6 6" /> : <Glyph message={m} heading={heading} />}
+      {ended ? <path class="f-strike" d="M-6-6 6 6M6-6-6 6" /> : <Glyph message={m} heading={heading} />}
     </g>
   );
 }
@@ -201,13 +201,13 @@ function IsolationBoundary({ layout, at, preview }: { layout: FigureLayout; at: 
   const [from, bend, to] = isolationCurve(layout, at);
   const angle = (Math.atan2(bend.y - from.y, bend.x - from.x) * 180) / Math.PI;
   return (
-    <g class={preview ? "f-ghost" : ""}>
+    <g class={preview ? "f-preview" : ""}>
       <path
-        class="f-cut"
+        class="f-partition"
         d={`M${px(from.x)} ${px(from.y)}Q${px(bend.x)} ${px(bend.y)} ${px(to.x)} ${px(to.y)}`}
       />
       <g transform={`translate(${px(from.x)} ${px(from.y)}) rotate(${px(angle)}) scale(${px(layout.scale)})`}>
-        <circle class="f-snip" r="15" />
+        <circle class="f-scissors-background" r="15" />
         <path class="f-scissors" transform="scale(1.35) translate(-8 -8)" d={scissorsPath} />
       </g>
     </g>
@@ -252,7 +252,7 @@ export function LogEntry({ at, scale, label, term, overwritten }: EntryProps): J
       <text y="5" font-size="14" font-weight="650">
         {label}
       </text>
-      {overwritten && <path class="f-gone" d="M-24 0H24" />}
+      {overwritten && <path class="f-strike" d="M-24 0H24" />}
     </g>
   );
 }

@@ -21,7 +21,10 @@ export function MemberNode({ member, at, radius, now, isolated, labels, highligh
   const role = member.role === "pre-candidate" ? "candidate" : member.role;
   const circumference = 2 * Math.PI * (radius - 2.5);
   return (
-    <g class={`f-member ${role}${isolated ? " off" : ""}`} transform={`translate(${px(at.x)} ${px(at.y)})`}>
+    <g
+      class={`f-member ${role}${isolated ? " isolated" : ""}`}
+      transform={`translate(${px(at.x)} ${px(at.y)})`}
+    >
       <circle class="f-track" r={radius - 2.5} />
       <circle
         class="f-timer"
@@ -41,7 +44,7 @@ export function MemberNode({ member, at, radius, now, isolated, labels, highligh
           transform={`translate(0 ${px(2 - radius)}) scale(${px(Math.max(1, radius / 42))})`}
         />
       )}
-      {highlighted && <circle class="f-marked" r={radius + 5} />}
+      {highlighted && <circle class="f-highlight" r={radius + 5} />}
       {labels === "number" ? (
         <ValueLabel member={member} radius={radius} isolated={isolated} />
       ) : (

@@ -59,7 +59,7 @@ const maxSpeedWithHolds = 1 / 20;
 const keyEventHoldMs = 1500;
 
 /** Why playback stopped on its own: the scenario ended, or the simulation can't advance. */
-export type HaltReason = "" | "end" | "still";
+type HaltReason = "" | "end" | "still";
 
 /**
  * The playhead. It sends commands to the engine, one at a time, and holds the
