@@ -15,7 +15,7 @@
 //
 //	synctest.Test(t, func(t *testing.T) {
 //		cluster := etcdtest.New(t, etcdtest.Members(3))
-//		cluster.Do("cut leader")
+//		cluster.Do("isolate leader")
 //		… // your code
 //		cluster.Check()
 //	})

@@ -14,7 +14,7 @@ import (
 
 // Do does something to the cluster, or waits for a moment to do it, in the language of docs/reference/scenario.md:
 //
-//	cut leader                          the leader is cut off from the others
+//	isolate leader                          the leader is cut off from the others
 //	heal                                all can talk again
 //	crash S2, kill S2, restart          with the loss of what was not synced, or without
 //	pause S1, resume                    the process stops for a while
@@ -23,8 +23,8 @@ import (
 //	disk S1 full 0B, disk S1 slow 100   also fail-sync, lose-sync and others
 //	transfer S2                         another member leads
 //	when op-invoked of txn drop request        the next transaction never arrives
-//	when op-arrived of put on k drop answer    the next put of k takes effect, and its client does not hear of it
-//	when op-arrived by c2 delay answer by 3s   the next answer to c2 comes late
+//	when op-arrived of put on k drop response    the next put of k takes effect, and its client does not hear of it
+//	when op-arrived by c2 delay response by 3s   the next answer to c2 comes late
 //	when entry-committed of put crash leader   the leader crashes before it answers
 func (c *Cluster) Do(command string) {
 	c.t.Helper()

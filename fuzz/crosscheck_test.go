@@ -28,7 +28,7 @@ func TestCheckersAgreeOnMutatedHistories(t *testing.T) {
 			seed %d
 			network latency 1ms..60ms
 			client A B mixed k leases 40%% compact 5%% ttl 1s
-			client C lease s/ ttl 1s life 0s..300ms
+			client C lease s/ ttl 1s lifetime 0s..300ms
 			run 2s`, seed))
 		if err != nil {
 			t.Fatal(err)

@@ -33,7 +33,7 @@ func Example() {
 	// bug local-leader-read
 	// client h1 h3 manual timeout 200ms
 	// at 1s transfer S2
-	// at 1.01s cut leader
+	// at 1.01s isolate leader
 	// at 1.05s client h3@leader put k0 "by hand 1"
 	// at 1.1s client h1@S3 get k0
 	// run 1.12s

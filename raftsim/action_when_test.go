@@ -44,7 +44,7 @@ func TestWhen(t *testing.T) {
 				t.Errorf("the crash is event %d, not %d", w.Steps(), crashed)
 			case e.Kind == trace.RoleChanged && crashed > 0 && w.Leader() == e.Member && elected == 0:
 				elected = w.Steps()
-			case e.Kind == trace.ActionDone && strings.HasPrefix(e.Action.String(), "cut"):
+			case e.Kind == trace.ActionDone && strings.HasPrefix(e.Action.String(), "isolate"):
 				cut = w.Steps()
 			}
 		}

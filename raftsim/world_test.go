@@ -170,7 +170,7 @@ func TestNewRefuses(t *testing.T) {
 		{"raftsim: schedule: S2 is in both groups", func(c *Config) {
 			c.Schedule = []action.Scheduled{{At: 0, Action: action.Partition{A: []action.Target{1, 2}, B: []action.Target{2}}}}
 		}},
-		{"raftsim: schedule: cut: no member is named", func(c *Config) { c.Schedule = []action.Scheduled{{At: 0, Action: action.Partition{}}} }},
+		{"raftsim: schedule: partition: no member is named", func(c *Config) { c.Schedule = []action.Scheduled{{At: 0, Action: action.Partition{}}} }},
 		{`raftsim: schedule: client "x" does not exist`, func(c *Config) {
 			c.Schedule = []action.Scheduled{{At: 0, Action: action.Invoke{Client: "x", Member: 1, Request: read("k"), Then: nil, Ranged: false, JSON: false}}}
 		}},

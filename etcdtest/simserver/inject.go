@@ -21,10 +21,10 @@ type Attack struct {
 
 // attacks draw faults that are likely to meet a program at a bad moment. Those who matter most are there twice.
 var attacks = []func(d *dice) Attack{
-	func(*dice) Attack { return Attack{Begin: "cut leader", End: "heal"} },
-	func(d *dice) Attack { return Attack{Begin: "cut " + d.minority(), End: "heal"} },
+	func(*dice) Attack { return Attack{Begin: "isolate leader", End: "heal"} },
+	func(d *dice) Attack { return Attack{Begin: "isolate " + d.minority(), End: "heal"} },
 	func(d *dice) Attack {
-		return Attack{Begin: "cut " + strings.Join(d.all()[:min(2, d.members)], " > "), End: "heal"}
+		return Attack{Begin: "partition " + strings.Join(d.all()[:min(2, d.members)], " > "), End: "heal"}
 	},
 	func(*dice) Attack { return Attack{Begin: "crash leader", End: "restart"} },
 	func(d *dice) Attack { return Attack{Begin: "crash " + d.member(), End: "restart"} },
@@ -38,11 +38,11 @@ var attacks = []func(d *dice) Attack{
 	func(d *dice) Attack {
 		return Attack{Begin: "when entry-committed of " + d.write() + " crash leader", End: "restart"}
 	},
-	func(d *dice) Attack { return Attack{Begin: "when op-arrived of " + d.write() + " drop answer"} },
-	func(d *dice) Attack { return Attack{Begin: "when op-arrived of " + d.write() + " drop answer"} },
+	func(d *dice) Attack { return Attack{Begin: "when op-arrived of " + d.write() + " drop response"} },
+	func(d *dice) Attack { return Attack{Begin: "when op-arrived of " + d.write() + " drop response"} },
 	func(d *dice) Attack { return Attack{Begin: "when op-invoked of " + d.write() + " drop request"} },
 	func(d *dice) Attack {
-		return Attack{Begin: "when op-arrived of " + d.write() + " delay answer by " + d.span(100<<d.IntN(6))}
+		return Attack{Begin: "when op-arrived of " + d.write() + " delay response by " + d.span(100<<d.IntN(6))}
 	},
 	func(d *dice) Attack { return Attack{Begin: "disconnect " + d.client()} },
 	func(d *dice) Attack {

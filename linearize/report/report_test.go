@@ -16,7 +16,7 @@ import (
 
 // long returns a history of n operations of some clients.
 func long(n int) *report.Picture {
-	p := &report.Picture{Bands: []history.Band{{From: 10, To: 40, Label: "cut S1 | S2"}}}
+	p := &report.Picture{Bands: []history.Band{{From: 10, To: 40, Label: "partition S1 | S2"}}}
 	for i := range n {
 		b := report.Bar{Op: i, Client: fmt.Sprint(i % 7), Call: int64(3 * i), Return: int64(3*i + 8), Outcome: linearize.Answered, Words: fmt.Sprintf("put x %d", i)}
 		if i%10 == 9 {
@@ -64,7 +64,7 @@ func TestSVG(t *testing.T) {
 		if elements := wellFormed(t, text); elements["title"] < n {
 			t.Errorf("%d operations: %d bars", n, elements["title"])
 		}
-		if n == 60 && (!strings.Contains(text, "cut S1 | S2") || !strings.Contains(text, "1·put x 0") || !strings.Contains(text, `class="open"`)) {
+		if n == 60 && (!strings.Contains(text, "partition S1 | S2") || !strings.Contains(text, "1·put x 0") || !strings.Contains(text, `class="open"`)) {
 			t.Error("a band, a place in the order or an open bar is missing")
 		}
 	}

@@ -153,7 +153,7 @@ type RequestFault struct {
 func (a RequestFault) String() string {
 	text := a.Fault.String() + " request"
 	if a.Response {
-		text = a.Fault.String() + " answer"
+		text = a.Fault.String() + " response"
 	}
 	if a.Client != "" {
 		text += " of " + a.Client

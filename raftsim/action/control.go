@@ -160,7 +160,7 @@ func (a Settle) retarget(func(Target) Target) Action { return a }
 // EndFaults ends all faults as Settle does, and requires nothing: workloads continue.
 type EndFaults struct{}
 
-func (EndFaults) String() string { return "calm" }
+func (EndFaults) String() string { return "end-faults" }
 
 func (EndFaults) validate(Scope) error { return nil }
 

@@ -81,7 +81,7 @@ func (a LoseSync) retarget(rename func(Target) Target) Action {
 // stays damaged.
 type RepairDisk struct{ Member Target }
 
-func (a RepairDisk) String() string { return fmt.Sprintf("disk %v mend", a.Member) }
+func (a RepairDisk) String() string { return fmt.Sprintf("disk %v repair", a.Member) }
 
 func (a RepairDisk) validate(s Scope) error { return a.Member.Validate(s) }
 

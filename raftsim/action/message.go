@@ -38,7 +38,9 @@ const (
 	Deliver
 )
 
-func (e DeliveryFault) String() string { return [...]string{"drop", "double", "delay", "deliver"}[e] }
+func (e DeliveryFault) String() string {
+	return [...]string{"drop", "duplicate", "delay", "deliver"}[e]
+}
 
 // MessageFault changes a message in flight, together with its duplicates.
 type MessageFault struct {

@@ -17,11 +17,16 @@ type Partition struct {
 	OneWay bool
 }
 
-func (a Partition) String() string { return withGroups("cut", a.A, a.B, a.OneWay) }
+func (a Partition) String() string {
+	if len(a.B) == 0 {
+		return withGroups("isolate", a.A, nil, false)
+	}
+	return withGroups("partition", a.A, a.B, a.OneWay)
+}
 
 func (a Partition) validate(s Scope) error {
 	if len(a.A) == 0 {
-		return fmt.Errorf("cut: no member is named")
+		return fmt.Errorf("partition: no member is named")
 	}
 	return validateGroups(s, a.A, a.B)
 }
@@ -40,16 +45,16 @@ func (a MultiPartition) String() string {
 	for _, part := range a.Parts {
 		parts = append(parts, FormatTargets(part))
 	}
-	return "cut " + strings.Join(parts, " | ")
+	return "partition " + strings.Join(parts, " | ")
 }
 
 func (a MultiPartition) validate(s Scope) error {
 	if len(a.Parts) < 2 {
-		return fmt.Errorf("cut: expected at least two parts, found %d", len(a.Parts))
+		return fmt.Errorf("partition: expected at least two parts, found %d", len(a.Parts))
 	}
 	for i, part := range a.Parts {
 		if len(part) == 0 {
-			return fmt.Errorf("cut: a part has no member")
+			return fmt.Errorf("partition: a part has no member")
 		}
 		if err := validateGroups(s, part, slices.Concat(a.Parts[i+1:]...)); err != nil {
 			return err

@@ -117,7 +117,7 @@ func TestPage(t *testing.T) {
 members 3
 seed 4
 client A cas-counter n increments 40 think 10ms..20ms timeout 300ms
-at 1s cut leader
+at 1s isolate leader
 at 2s heal
 at 2.5s crash S1
 at 3s restart
@@ -227,11 +227,11 @@ const thousand = `castaway 1
 members 5
 seed 7
 client A B C D cas-counter counter increments 100 think 20ms..60ms timeout 500ms
-at 3s cut leader
+at 3s isolate leader
 at 5s heal
 at 8s crash leader
 at 9s restart
-at 12s cut S1 S2 | S3 S4 S5
+at 12s partition S1 S2 | S3 S4 S5
 at 14s heal
 run 22s
 `

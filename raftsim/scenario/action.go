@@ -37,15 +37,16 @@ var actions = []keywordParser[action.Action]{
 	{"timeout", singleMemberParser(func(t action.Target) action.Action { return action.Timeout{Member: t} })},
 	{"transfer", singleMemberParser(func(t action.Target) action.Action { return action.Transfer{To: t} })},
 	{"settle", parseSettle},
-	{"calm", func(*parser) (action.Action, error) { return action.EndFaults{}, nil }},
-	{"cut", parsePartition},
+	{"end-faults", func(*parser) (action.Action, error) { return action.EndFaults{}, nil }},
+	{"partition", parsePartition},
+	{"isolate", parsePartition},
 	{"heal", parseHeal},
 	{"bridge", singleMemberParser(func(t action.Target) action.Action { return action.Bridge{Member: t} })},
 	{"ring", func(*parser) (action.Action, error) { return action.Ring{}, nil }},
 	{"flap", parseFlap},
 	{"link", nil},
 	{"drop", messageFaultParser(action.Drop)},
-	{"double", messageFaultParser(action.Duplicate)},
+	{"duplicate", messageFaultParser(action.Duplicate)},
 	{"delay", messageFaultParser(action.Delay)},
 	{"deliver", messageFaultParser(action.Deliver)},
 	{"disconnect", parseDisconnect},
@@ -70,7 +71,7 @@ func namesOf[T any](list []T, name func(T) string) []string {
 }
 
 // ParseAction reads an action, as it follows `at TIME` in a scenario with that many
-// members. Examples are `crash S2`, `cut leader` and `client you@S1 get counter`. It does
+// members. Examples are `crash S2`, `isolate leader` and `client you@S1 get counter`. It does
 // not check whether a client exists; Scenario.WithAction does.
 func ParseAction(text string, members int) (action.Action, error) {
 	sc := &Scenario{config: raftsim.DefaultConfig(members), anyClient: true}

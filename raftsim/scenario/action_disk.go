@@ -8,7 +8,7 @@ import (
 )
 
 // diskFaults are the keywords that can follow `disk MEMBER`.
-var diskFaults = []string{"slow", "full", "fail-sync", "lose-sync", "flip", "unreadable", "copy", "revert", "corrupt-value", "mend", "wipe"}
+var diskFaults = []string{"slow", "full", "fail-sync", "lose-sync", "flip", "unreadable", "copy", "revert", "corrupt-value", "repair", "wipe"}
 
 // parseDisk reads `MEMBER FAULT …`.
 func parseDisk(r *parser) (action.Action, error) {
@@ -43,7 +43,7 @@ func parseDisk(r *parser) (action.Action, error) {
 	case "corrupt-value":
 		key, err := r.NonEmpty("a key")
 		return action.CorruptValue{Member: member, Key: key}, err
-	case "mend":
+	case "repair":
 		return action.RepairDisk{Member: member}, nil
 	default:
 		return action.Wipe{Member: member}, nil

@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// parsePartition reads two groups of members, or more than two with | between them.
+// parsePartition reads the groups of a partition. A single group is isolated from all other members.
 func parsePartition(r *parser) (action.Action, error) {
 	if strings.Count(" "+strings.Join(syntax.Texts(r.Remaining()), " ")+" ", " | ") > 1 {
 		return parseMultiwayPartition(r)
@@ -101,7 +101,7 @@ func parseLink(r *parser) (parsedAction, error) {
 func messageFaultParser(edit action.DeliveryFault) func(*parser) (action.Action, error) {
 	return func(r *parser) (action.Action, error) {
 		if edit == action.Drop || edit == action.Delay {
-			if response := r.Accept("answer"); response || r.Accept("request") {
+			if response := r.Accept("response"); response || r.Accept("request") {
 				return parseRequestFault(r, edit, response)
 			}
 		}

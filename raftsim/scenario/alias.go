@@ -7,4 +7,25 @@ const endpointAlias = "entry"
 // is valid, and Scenario.Format writes the keyword. Never remove one: existing files and links contain them.
 var aliases = map[string]string{
 	endpointAlias: "endpoint",
+	"cut":         "partition",
+	"double":      "duplicate",
+	"calm":        "end-faults",
+	"mend":        "repair",
+	"answer":      "response",
+	"judge":       "checker",
+	"breaks":      "violated",
+	"broken":      "violated",
+	"life":        "lifetime",
+
+	// Events.
+	"op-answered":     "op-completed",
+	"property-broken": "property-violated",
+	"lock-given-up":   "lock-released",
+	"watch-broken":    "watch-closed",
+	"loss-found":      "data-loss-detected",
+	"member-refused":  "start-failed",
+	"change-waits":    "reconfigure-blocked",
+	"cluster-founded": "cluster-created",
+	"disk-hangs":      "disk-stalled",
+	"forgotten":       "data-loss-undetected",
 }

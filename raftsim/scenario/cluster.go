@@ -254,7 +254,7 @@ func parseChecker(r *parser) (statement, error) {
 	return checkerStatement(n), err
 }
 
-func (s checkerStatement) format() string { return "judge steps " + strconv.Itoa(int(s)) }
+func (s checkerStatement) format() string { return "checker steps " + strconv.Itoa(int(s)) }
 
 func (s checkerStatement) apply(sc *Scenario) error {
 	sc.checkerSteps = int(s)

@@ -34,7 +34,7 @@ var conditions = []keywordParser[condition]{
 	{"unanswered", clientCondition(isUnanswered)},
 	{"stale", clientCondition(isStale)},
 	{"lost", simpleCondition((*raftsim.World).HasLostWrite)},
-	{"broken", parseIsViolated},
+	{"violated", parseIsViolated},
 }
 
 // parseCondition reads a condition, as it follows `is` or `and`.

@@ -12,7 +12,7 @@ func Example() {
 members 5
 seed 42
 client A B cas-counter counter
-at 2s cut leader
+at 2s isolate leader
 at 4s heal
 run 10s
 expect increments counter

@@ -54,7 +54,7 @@ func parseQuotedCommand(text string) (kv.Request, error) {
 }
 
 func (e expectResponse) format() string {
-	words := "answer " + e.client + " " + kv.Quote(e.command)
+	words := "response " + e.client + " " + kv.Quote(e.command)
 	for _, a := range e.responses {
 		words += " " + kv.Quote(a)
 	}

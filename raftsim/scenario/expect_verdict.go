@@ -83,7 +83,7 @@ func (e expectHolds) check(r *Result) (string, bool) {
 	return found, !violation
 }
 
-// expectViolated is `expect breaks PROPERTY`.
+// expectViolated is `expect violated PROPERTY`.
 type expectViolated struct {
 	alwaysValid
 	property string
@@ -94,7 +94,7 @@ func parseExpectViolated(r *parser) (expectation, error) {
 	return expectViolated{property: property}, err
 }
 
-func (e expectViolated) format() string { return "breaks " + kv.Quote(e.property) }
+func (e expectViolated) format() string { return "violated " + kv.Quote(e.property) }
 
 func (e expectViolated) check(r *Result) (string, bool) {
 	if p := r.findGuarantee(e.property); p != nil {

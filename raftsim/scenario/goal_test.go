@@ -15,23 +15,23 @@ func TestStates(t *testing.T) {
 		{"value", "at 1s client A put x 1\n", "is value x 1", "reached"},
 		{"another value", "at 1s client A put x 1\n", "is value x 2", "not reached"},
 		{"absent again", "at 1s client A put x 1\nat 2s client A del x\n", "is value x 1 then is absent x", "reached"},
-		{"value at a member that is away", "at 1s cut S3\nat 2s client A put x 1\n", "is value x 1 at S3", "not reached"},
-		{"absent at that member", "at 1s cut S3\nat 2s client A put x 1\n", "is value x 1 and absent x at S3 for 500ms", "reached"},
+		{"value at a member that is away", "at 1s isolate S3\nat 2s client A put x 1\n", "is value x 1 at S3", "not reached"},
+		{"absent at that member", "at 1s isolate S3\nat 2s client A put x 1\n", "is value x 1 and absent x at S3 for 500ms", "reached"},
 		{"in another order", "at 1s client A put x 1\nat 2s client A put x 2\n", "is value x 2 then is value x 1", "not reached"},
-		{"not long enough", "at 1s cut S1\nat 1.3s heal\n", "is leaders 2 for 1s", "not reached"},
-		{"twice, but not long enough", "at 1s cut S1\nat 1.6s heal\nat 2s cut leader\nat 2.6s heal\n", "is leaders 2 for 700ms", "not reached"},
-		{"long enough", "at 1s cut S1\n", "is leaders 2 for 1s", "reached"},
-		{"unanswered", "at 1s cut S1\nat 1s client A@S1 put x 1\n", "is unanswered A for 1s", "reached"},
+		{"not long enough", "at 1s isolate S1\nat 1.3s heal\n", "is leaders 2 for 1s", "not reached"},
+		{"twice, but not long enough", "at 1s isolate S1\nat 1.6s heal\nat 2s isolate leader\nat 2.6s heal\n", "is leaders 2 for 700ms", "not reached"},
+		{"long enough", "at 1s isolate S1\n", "is leaders 2 for 1s", "reached"},
+		{"unanswered", "at 1s isolate S1\nat 1s client A@S1 put x 1\n", "is unanswered A for 1s", "reached"},
 		{"answered", "at 1s client A@S1 put x 1\n", "is unanswered A for 1s", "not reached"},
 		{"behind", "at 1s crash S2\nat 2s client A put x 1\n", "is behind for 1s", "reached"},
 		{"behind and back", "at 1s crash S2\nat 2s client A put x 1\nat 4s restart S2\n", "is behind for 1s then is equal", "reached"},
 		{"nobody behind", "at 1s client A put x 1\n", "is behind for 100ms", "not reached"},
 		{"no leader", "at 1s crash S1 S2\n", "is leader any then is leader none for 2s", "reached"},
 		{"the leader", "at 1s timeout S2\n", "is leader S2 and term 2", "reached"},
-		{"stale", "at 1s cut S1\nat 2s client A@leader put x 1\nat 3s client A@S1 get x --consistency=s\n", "is stale A", "reached"},
+		{"stale", "at 1s isolate S1\nat 2s client A@leader put x 1\nat 3s client A@S1 get x --consistency=s\n", "is stale A", "reached"},
 		{"fresh", "at 1s client A put x 1\nat 3s client A@S1 get x --consistency=s\n", "is stale A", "not reached"},
 		{"nothing lost", "at 1s client A put x 1\nat 2s crash S1\n", "is lost", "not reached"},
-		{"nothing broken", "at 1s crash S1\n", "is broken", "not reached"},
+		{"nothing broken", "at 1s crash S1\n", "is violated", "not reached"},
 	}
 	for _, test := range tests {
 		r, output := run(t, head+test.acts+"run 8s\ngoal g "+test.steps+"\n")
@@ -45,7 +45,7 @@ func TestStates(t *testing.T) {
 func TestStaleReads(t *testing.T) {
 	stale := 0
 	for seed := range 5 {
-		r, _ := run(t, fmt.Sprintf("castaway 1\nmembers 5\nseed %d\nclient A B C register r serializable 50%% think 5ms..20ms\nat 1s cut S1 S2 | S3 S4 S5\nat 3s heal\nrun 5s\n", seed))
+		r, _ := run(t, fmt.Sprintf("castaway 1\nmembers 5\nseed %d\nclient A B C register r serializable 50%% think 5ms..20ms\nat 1s partition S1 S2 | S3 S4 S5\nat 3s heal\nrun 5s\n", seed))
 		for i := range r.World.NumOps() {
 			op := r.World.Op(i)
 			read, ok := op.Request.(kv.RangeRequest)

@@ -106,7 +106,7 @@ var statementKinds = []statementKind{
 	{keyword: "beyond-model", parse: parseBeyondModel, phase: phaseCluster},
 	{keyword: "benign", parse: parseBenign, phase: phaseCluster},
 	{keyword: "pin", parse: parsePin, repeatable: true, phase: phaseCluster},
-	{keyword: "judge", parse: parseChecker, phase: phaseCluster},
+	{keyword: "checker", parse: parseChecker, phase: phaseCluster},
 	{keyword: "run", parse: parseRun, phase: phaseCluster},
 	{keyword: "bug", parse: parseBug, phase: phaseClients},
 	{keyword: "client", parse: parseClient, repeatable: true, phase: phaseClients},

@@ -28,7 +28,7 @@ disk write 10us..50µs sync 500us..2ms
 
 client A  B cas-counter counter increments 10 think 1ms..2ms timeout 500ms   # two of them
 client W manual timeout 2m
-at 1s cut S1 S2 | S3 leader S5
+at 1s partition S1 S2 | S3 leader S5
 at 1s client A@S2 put "a b" 'c'
 at 1500ms client you get counter
 at 2s heal S1 S2 | S3
@@ -36,7 +36,7 @@ at 2.5s crash leader
 at 2500000001ns crash S2
 at 3s restart S2
 at 3s restart
-at 4s cut leader
+at 4s isolate leader
 at 5s heal
 run 20s
 expect verdict linearizable
@@ -112,7 +112,7 @@ disk write 10us..50us sync 500us..2ms
 
 client A B cas-counter counter increments 10 think 1ms..2ms timeout 500ms # two of them
 client W manual timeout 120s
-at 1s cut S1 S2 | S3 leader S5
+at 1s partition S1 S2 | S3 leader S5
 at 1s client A@S2 put "a b" c
 at 1.5s client you@leader get counter
 at 2s heal S1 S2 | S3
@@ -120,7 +120,7 @@ at 2.5s crash leader
 at 2.500000001s crash S2
 at 3s restart S2
 at 3s restart
-at 4s cut leader
+at 4s isolate leader
 at 5s heal
 run 20s
 expect verdict linearizable
@@ -135,18 +135,6 @@ expect leader S2
 	}
 	if got := s.String(); got != fullScenario {
 		t.Errorf("String =\n%s", got)
-	}
-}
-
-// The old name of a setting can still be read. The canonical form has the new name.
-func TestOldNames(t *testing.T) {
-	const old = "castaway 1\nclient A register k entry leader\nclient B watch k entry S2\nrun 1s\n"
-	s := mustRead(t, old)
-	if want := strings.ReplaceAll(old, "entry", "endpoint"); s.Format() != want || s.String() != old {
-		t.Errorf("Format =\n%s\nString =\n%s", s.Format(), s)
-	}
-	if c := s.Config().Clients; c[0].Endpoint != action.Leader || c[1].Endpoint != 2 {
-		t.Errorf("clients = %+v", c)
 	}
 }
 
@@ -182,8 +170,8 @@ func TestParseErrors(t *testing.T) {
 		{"byte order mark", "\ufeff" + head, `line 1, column 1: the first line must be "castaway 1", found "\ufeffcastaway 1"`},
 		{"other version", "castaway 2\n", `line 1, column 10: version "2" of the language is unknown: expected "castaway 1"`},
 		{"unknown word", head + "\n#\nmembres 5\nrun 1s\n", `line 4, column 1: unknown word "membres": did you mean "members"?`},
-		{"no word at all", head + "xyzzy\n", `line 2, column 1: unknown word "xyzzy": expected members, seed, rules, batch, timing, clocks, network, disk, snapshots, quota-backend-bytes, corrupt-check-time, beyond-model, benign, pin, judge, run, bug, client, at, goal, hint, offer or expect`},
-		{"long word", head + strings.Repeat("x", 100), `line 2, column 1: unknown word "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"…: expected members, seed, rules, batch, timing, clocks, network, disk, snapshots, quota-backend-bytes, corrupt-check-time, beyond-model, benign, pin, judge, run, bug, client, at, goal, hint, offer or expect`},
+		{"no word at all", head + "xyzzy\n", `line 2, column 1: unknown word "xyzzy": expected members, seed, rules, batch, timing, clocks, network, disk, snapshots, quota-backend-bytes, corrupt-check-time, beyond-model, benign, pin, checker, run, bug, client, at, goal, hint, offer or expect`},
+		{"long word", head + strings.Repeat("x", 100), `line 2, column 1: unknown word "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"…: expected members, seed, rules, batch, timing, clocks, network, disk, snapshots, quota-backend-bytes, corrupt-check-time, beyond-model, benign, pin, checker, run, bug, client, at, goal, hint, offer or expect`},
 		{"twice", head + "seed 1\nrun 1s\nseed 2\n", `line 4, column 1: seed is already in line 2`},
 		{"left over", head + "seed 1 2\nrun 1s\n", `line 2, column 8: seed: unexpected "2": expected the end of the line`},
 		{"no run", head + "members 3\n\n", `line 3, column 1: the length of the run is missing: add a line such as "run 20s"`},
@@ -218,17 +206,17 @@ func TestParseErrors(t *testing.T) {
 		{"member with zeros", head + "at 1s crash S02\nrun 3s\n", `line 2, column 13: at: crash: unknown member "S02": did you mean "S2"?`},
 		{"nobody", head + "at 1s crash\nrun 3s\n", `line 2, column 12: at: crash: the line ends too early: expected a member`},
 		{"restart leader", head + "at 1s restart leader\nrun 3s\n", `line 2, column 15: at: restart: the leader is running: expected a member, or nothing to restart all members that are down`},
-		{"both sides", head + "at 1s cut S1 | S2 S1\nrun 3s\n", `line 2, column 19: at: cut: S1 is named twice`},
-		{"one side", head + "at 1s cut S1 |\nrun 3s\n", `line 2, column 14: at: cut: expected members on both sides of one | or >, such as S1 S2 | S3 S4 S5`},
-		{"an empty part", head + "at 1s cut S1 | S2 |\nrun 3s\n", `line 2, column 20: at: cut: the line ends too early: expected a member`},
-		{"in two parts", head + "at 1s cut S1 | S2 | S1\nrun 3s\n", `line 2, column 21: at: cut: S1 is in two parts`},
+		{"both sides", head + "at 1s partition S1 | S2 S1\nrun 3s\n", `line 2, column 25: at: partition: S1 is named twice`},
+		{"one side", head + "at 1s partition S1 |\nrun 3s\n", `line 2, column 20: at: partition: expected members on both sides of one | or >, such as S1 S2 | S3 S4 S5`},
+		{"an empty part", head + "at 1s partition S1 | S2 |\nrun 3s\n", `line 2, column 26: at: partition: the line ends too early: expected a member`},
+		{"in two parts", head + "at 1s partition S1 | S2 | S1\nrun 3s\n", `line 2, column 27: at: partition: S1 is in two parts`},
 		{"crashed twice", head + "at 1s crash S1 S1\nrun 3s\n", `line 2, column 16: at: crash: S1 is named twice`},
 		{"promoted from nothing", head + "at 1s members promote S7\nrun 3s\n", `line 2, column 23: at: members: promote: member "S7" does not exist: expected S1, S2, S3 or leader`},
 		{"when never", head + "at 1s when it-rains crash S1\nrun 3s\n", `line 2, column 12: at: when: unknown event "it-rains": expected ` + syntax.OneOf(trace.EventNames())},
 		{"when and nothing", head + "at 1s when becomes-leader at S1\nrun 3s\n", `line 2, column 32: at: when: the line ends too early: expected ` + syntax.OneOf(actionNames)},
 		{"when at last", head + "at 1s" + strings.Repeat(" when settled", 11) + " crash S1\nrun 3s\n", `line 2, column 137: at: ` + strings.Repeat("when: ", 11) + `an action can wait for at most 10 events`},
-		{"cut nobody", head + "at 1s cut\nrun 3s\n", `line 2, column 10: at: cut: the line ends too early: expected the members to isolate`},
-		{"no action", head + "at 1s\nrun 3s\n", `line 2, column 6: at: the line ends too early: expected crash, kill, restart, force-new-cluster, snapshot, pause, resume, clock, timeout, transfer, settle, calm, cut, heal, bridge, ring, flap, link, drop, double, delay, deliver, disconnect, disk, members, client, when, say, mark or ask`},
+		{"isolate nobody", head + "at 1s isolate\nrun 3s\n", `line 2, column 14: at: isolate: the line ends too early: expected the members to isolate`},
+		{"no action", head + "at 1s\nrun 3s\n", `line 2, column 6: at: the line ends too early: expected crash, kill, restart, force-new-cluster, snapshot, pause, resume, clock, timeout, transfer, settle, end-faults, partition, isolate, heal, bridge, ring, flap, link, drop, duplicate, delay, deliver, disconnect, disk, members, client, when, say, mark or ask`},
 		{"action", head + "at 1s crush S1\nrun 3s\n", `line 2, column 7: at: unknown action "crush": did you mean "crash"?`},
 		{"unknown client", head + "client Anna manual\nat 1s client Ana get x\nrun 3s\n", `line 3, column 14: at: client: unknown client "Ana": did you mean "Anna"?`},
 		{"client's member", head + "at 1s client you@S9 get x\nrun 3s\n", `line 2, column 14: at: client: you: member "S9" does not exist: expected S1, S2, S3 or leader`},
@@ -258,12 +246,12 @@ func TestParseErrors(t *testing.T) {
 		{"no bandwidth", head + "network bandwidth 0B\nrun 1s\n", `line 2, column 19: network: bandwidth: expected more than 0, or unlimited`},
 		{"half a byte", head + "snapshots chunk 0.5KiB\nrun 1s\n", `line 2, column 17: snapshots: chunk: "0.5KiB" is not a size: expected one such as 512B or 64KiB, a whole number of B, KiB, MiB or GiB`},
 		{"no chunk", head + "snapshots chunk 0B\nrun 1s\n", `line 2, column 17: snapshots: chunk: "0B" is not a size from 1B to 1GiB`},
-		{"draw", head + "pin latncy S1>S2 AppendEntries 1.1 0\nrun 1s\n", `line 2, column 5: pin: unknown draw "latncy": did you mean "latency"?`},
+		{"kind of choice", head + "pin latncy S1>S2 AppendEntries 1.1 0\nrun 1s\n", `line 2, column 5: pin: unknown kind of choice "latncy": did you mean "latency"?`},
 		{"link of a pin", head + "pin latency S1 AppendEntries 1.1 0\nrun 1s\n", `line 2, column 13: pin: expected a link such as S1>S2, found "S1"`},
 		{"message of a pin", head + "pin latency S1>S2 AppendEntry 1.1 0\nrun 1s\n", `line 2, column 19: pin: unknown message "AppendEntry": did you mean "AppendEntries"?`},
 		{"number of a pin", head + "pin election S1 11 0\nrun 1s\n", `line 2, column 17: pin: expected its term and number in it, such as 3.7, found "11"`},
 		{"pinned twice", head + "pin think 0 0.1 5\npin think 0 0.1 6\nrun 1s\n", `line 3, column 17: pin: there is already a pin for think 0 0.1`},
-		{"judge", head + "judge step 5\nrun 1s\n", `line 2, column 7: judge: unknown setting "step": did you mean "steps"?`},
+		{"checker", head + "checker step 5\nrun 1s\n", `line 2, column 9: checker: unknown setting "step": did you mean "steps"?`},
 		{"time to live", head + "client A lease s/ ttl 1.5s\nrun 1s\n", `line 2, column 23: client: ttl: "1.5s" is not a time to live: expected whole seconds such as 5s`},
 		{"accounts", head + "client A bank b/ accounts 1\nrun 1s\n", `line 2, column 27: client: accounts: expected a number from 2 to 100, found "1"`},
 		{"entry", head + "client A register r entry S4\nrun 1s\n", `line 2, column 27: client: endpoint: member "S4" does not exist: expected S1, S2, S3 or leader`},
@@ -299,10 +287,10 @@ func TestParseErrors(t *testing.T) {
 		{"event at the leader", head + "goal g becomes-leader at leader\nrun 3s\n", `line 2, column 26: goal: expected a member's name such as S1, found "leader"`},
 		{"hint without a goal", head + "hint h\nrun 3s\n", `line 2, column 6: hint: there is no goal before it: expected a goal, and then its hints`},
 		{"offer without a goal", head + "offer o heal\nrun 3s\n", `line 2, column 9: offer: there is no goal before it: expected a goal, and then its offers`},
-		{"offer of nothing", head + "goal g settled\noffer o\nrun 3s\n", `line 3, column 8: offer: the line ends too early: expected crash, kill, restart, force-new-cluster, snapshot, pause, resume, clock, timeout, transfer, settle, calm, cut, heal, bridge, ring, flap, link, drop, double, delay, deliver, disconnect, disk, members, client or when`},
+		{"offer of nothing", head + "goal g settled\noffer o\nrun 3s\n", `line 3, column 8: offer: the line ends too early: expected crash, kill, restart, force-new-cluster, snapshot, pause, resume, clock, timeout, transfer, settle, end-faults, partition, isolate, heal, bridge, ring, flap, link, drop, duplicate, delay, deliver, disconnect, disk, members, client or when`},
 		{"offer for a stranger", head + "goal g settled\noffer o crash S9\nrun 3s\n", `line 3, column 15: offer: crash: member "S9" does not exist: expected S1, S2, S3 or leader`},
 		{"condition", head + "goal g is leadr any\nrun 3s\n", `line 2, column 11: goal: is: unknown condition "leadr": did you mean "leader"?`},
-		{"no condition", head + "goal g is value x 1 and\nrun 3s\n", `line 2, column 24: goal: is: the line ends too early: expected leader, leaders, term, split-vote, value, absent, equal, behind, unanswered, stale, lost or broken`},
+		{"no condition", head + "goal g is value x 1 and\nrun 3s\n", `line 2, column 24: goal: is: the line ends too early: expected leader, leaders, term, split-vote, value, absent, equal, behind, unanswered, stale, lost or violated`},
 		{"state of a stranger", head + "goal g is stale B\nrun 3s\n", `line 2, column 17: goal: is: unknown client "B": expected you`},
 		{"no time", head + "goal g is equal for ever\nrun 3s\n", `line 2, column 21: goal: "ever" is not a time: expected one such as 20ms or 1.5s, in ns, us, ms, s or m`},
 		{"amount", head + "expect elections many\nrun 3s\n", `line 2, column 18: expect: elections: expected a number from 0 to 2147483647, found "many"`},

@@ -73,7 +73,7 @@ func genCluster() *rapid.Generator[[]string] {
 			maybe("clocks offset 5ms", "clocks drift 100ppm offset 1us"),
 			maybe("network latency 1us..2ms drop 0.0001%", "network latency 5ms heavy-tail bandwidth 1MiB", "network duplicate 1% reorder 0% bandwidth unlimited"),
 			maybe("disk sync 1.25ms", "disk write 1ns..2ns sync 3ns"), maybe("snapshots every 7 keep 0", "snapshots chunk 100B"),
-			maybe("beyond-model"), maybe("benign"), maybe("judge steps 1000"),
+			maybe("beyond-model"), maybe("benign"), maybe("checker steps 1000"),
 			maybe("pin latency S1>S2 AppendEntries 3.7 0", "pin election S2 3.1 99", "pin think 0 0.5 18446744073709551615"),
 			"client A B cas-counter k increments 3", "client W manual timeout 2s",
 			maybe("client R register r keys 3 writes 12.5% serializable 50% requests 9 endpoint S2 retries 3"),
@@ -81,7 +81,7 @@ func genCluster() *rapid.Generator[[]string] {
 			maybe("client K bank b/ accounts 2 balance 7 transfers 3 endpoint leader"),
 			maybe("client L fenced-lock l r ttl 3s work 1ms..2ms writes 2 rounds 1", "client L lock 'the lock' r entry any"),
 			maybe("client E election e/ ttl 2s term 1s..2s pause 0s terms 4"),
-			maybe("client S lease s/ ttl 2s life 1s expire 100% rounds 1"),
+			maybe("client S lease s/ ttl 2s lifetime 1s expire 100% rounds 1"),
 			maybe("client V watch k --prefix --rev=3 window 3 progress", `client V watch a "think" think 1ms`, "client V watch think --prev-kv timeout 3s"),
 		}
 	})
@@ -162,7 +162,7 @@ func everyAction(t *rapid.T) []action.Action {
 		action.Each{Action: action.Restart{Member: 5}, Members: []action.Target{5, 7}},
 		action.MultiPartition{Parts: [][]action.Target{{1, action.Leader}, {2}, {5, 7}}},
 		action.When{
-			Pattern: action.Pattern{Event: "op-answered", Member: 5, Client: client, Of: "put", On: "a key"}, Times: 2,
+			Pattern: action.Pattern{Event: "op-completed", Member: 5, Client: client, Of: "put", On: "a key"}, Times: 2,
 			Action: action.When{Pattern: action.Pattern{Event: "becomes-leader"}, Times: 1, Action: action.Crash{Member: m}},
 		},
 		action.StartWatch{Client: client, Member: m, Watch: action.Watch{Span: kv.Prefix("k"), Start: kv.Revision(fromEnd + 1), PrevKV: oneWay, RequireLeader: !oneWay}},
@@ -217,9 +217,9 @@ func genExpectation() *rapid.Generator[string] {
 	return rapid.OneOf(
 		rapid.SampledFrom([]string{
 			"expect increments k", "expect value k 6", "expect leader none", "expect verdict excused", "expect holds LogMatching",
-			"expect breaks Linearizability", "expect settled", "expect elections 1..3", "expect absent k",
-			"goal 'a b' becomes-leader at S7 times 2 then op-answered by W", "goal g message-sent of AppendEntries",
-			"goal g is leaders 2.. and value 'a b' \"\" at S2 for 500ms then becomes-leader then is broken and leader none", "goal g is unanswered W\noffer 'cut it' cut S1",
+			"expect violated Linearizability", "expect settled", "expect elections 1..3", "expect absent k",
+			"goal 'a b' becomes-leader at S7 times 2 then op-completed by W", "goal g message-sent of AppendEntries",
+			"goal g is leaders 2.. and value 'a b' \"\" at S2 for 500ms then becomes-leader then is violated and leader none", "goal g is unanswered W\noffer 'cut it' isolate S1",
 		}),
 		rapid.Custom(func(t *rapid.T) string {
 			return fmt.Sprintf("expect count %s %d..", rapid.SampledFrom(trace.EventNames()).Draw(t, "event"), rapid.IntRange(0, 9).Draw(t, "n"))

@@ -170,7 +170,7 @@ func BenchmarkRun(b *testing.B) {
 func BenchmarkParse(b *testing.B) {
 	text := fullScenario + strings.Repeat(`at 20s client you put some-key 'some value'  # why
 at 20s client you txn --compare 'value("counter") = "5"' --then 'put counter 6' --else 'get counter'
-at 20s cut S1 S2 | S3 S4 S5
+at 20s partition S1 S2 | S3 S4 S5
 at 20s link S1 | S2 latency 100ms..200ms drop 10%
 at 20s say 'The leader is cut off: it takes requests, but reaches no majority.'
 `, 200)

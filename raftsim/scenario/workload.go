@@ -82,7 +82,7 @@ var workloads = []clientKind{
 		},
 		settings: []setting[raftsim.Client]{
 			ttlSetting("ttl", inWorkload(func(w *workload.Lease) *kv.TTL { return &w.TTL })),
-			rangeSetting("life", inWorkload(func(w *workload.Lease) *unit.Range { return &w.Lifetime })),
+			rangeSetting("lifetime", inWorkload(func(w *workload.Lease) *unit.Range { return &w.Lifetime })),
 			probabilitySetting("expire", inWorkload(func(w *workload.Lease) *unit.PerMillion { return &w.Expire })),
 			intSetting("rounds", 1, maxNumber, inWorkload(func(w *workload.Lease) *int { return &w.Rounds })),
 		},

@@ -229,7 +229,7 @@ func TestReadErrors(t *testing.T) {
 func TestDiffers(t *testing.T) {
 	const lesson = "castaway 1\nmembers 5\nseed 2\nrules paper\nclient A manual\nat 1s client A put x 0\nrun 10s\ngoal 'Elect one' becomes-leader\n"
 	tests := []struct{ old, text, want string }{
-		{"run 10s", "at 2s cut S1\nrun 30s", ""},
+		{"run 10s", "at 2s isolate S1\nrun 30s", ""},
 		{"'Elect one'", "'Wählt eins'", ""},
 		{"members 5", "members 3", `the lesson has "members 5", but this run does not`},
 		{"seed 2", "seed 3", `the lesson has "seed 2", but this run has "seed 3"`},

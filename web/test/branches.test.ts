@@ -31,7 +31,7 @@ describe("branches", () => {
 
   it("are titled with their fork time and first action", () => {
     expect(branchTitle(branch(0, -1))).toBe("main");
-    expect(branchTitle(branch(1, 0, 3.1e9, "cut S1"))).toBe("fork at 3.100 s: cut S1");
+    expect(branchTitle(branch(1, 0, 3.1e9, "isolate S1"))).toBe("fork at 3.100 s: isolate S1");
     expect(branchTitle(branch(1, 0, 3.1e9))).toBe("fork at 3.100 s");
   });
 });

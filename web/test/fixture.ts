@@ -104,7 +104,7 @@ const tracks: Tracks = {
     { member: 5, from: 3600 * ms, until: 6900 * ms, role: "down", term: 4 },
   ],
   faults: [
-    { from: 1900 * ms, until: 5300 * ms, members: [1], label: "cut S1 | S2 S3 S4 S5" },
+    { from: 1900 * ms, until: 5300 * ms, members: [1], label: "partition S1 | S2 S3 S4 S5" },
     { from: 3600 * ms, until: 0, members: [5], label: "S5 down" },
   ],
   ops: [
@@ -246,7 +246,7 @@ export const frame: Frame = {
   bug: "",
   tracks,
   scenario:
-    "castaway 1\nmembers 5\nseed 42\nrules paper\n\nat 1900ms cut S1 | S2 S3 S4 S5\nat 3600ms crash S5\n",
+    "castaway 1\nmembers 5\nseed 42\nrules paper\n\nat 1900ms partition S1 | S2 S3 S4 S5\nat 3600ms crash S5\n",
 };
 
 /** The same run, compared with a branch in which S1 was not isolated. */

@@ -110,16 +110,16 @@ describe("menu items", () => {
       "pause S2",
       "timeout S2",
       "transfer S2",
-      "cut S2 | S1 S3 S4 S5",
+      "partition S2 | S1 S3 S4 S5",
       "bridge S2",
-      "cut S2 > S4",
-      "cut S4 > S2",
+      "partition S2 > S4",
+      "partition S4 > S2",
       "flap 500ms S2 | S3",
       "clock S2 jump +200ms",
       "clock S2 rate -500000ppm",
       "disk S2 fail-sync",
       "disk S2 flip log",
-      "disk S2 mend",
+      "disk S2 repair",
       "disk S2 wipe",
       "members remove S2",
       "members add S6",
@@ -144,7 +144,7 @@ describe("menu items", () => {
 
   it("of a partitioned link offer to heal it", () => {
     expect(actionsOf(linkItems(frame, s1, s2))).toContain("heal S1 | S2");
-    expect(actionsOf(linkItems(frame, s1, s2))).not.toContain("cut S1 | S2");
+    expect(actionsOf(linkItems(frame, s1, s2))).not.toContain("partition S1 | S2");
   });
 
   it("allow at most nine members, and never reuse a name", () => {
@@ -160,7 +160,7 @@ describe("menu items", () => {
     const [message] = frame.messages as [Frame["messages"][number]];
     expect(actionsOf(messageItems({ ...message, name: "S3>S2 AppendEntries 5.27" }))).toEqual([
       "drop S3>S2 AppendEntries 5.27",
-      "double S3>S2 AppendEntries 5.27 by 5ms",
+      "duplicate S3>S2 AppendEntries 5.27 by 5ms",
       "deliver S3>S2 AppendEntries 5.27",
       "delay S3>S2 AppendEntries 5.27 by 10ms",
       "delay S3>S2 AppendEntries 5.27 by 100ms",

@@ -86,7 +86,7 @@ func TestCluster(t *testing.T) {
 }
 
 // faults take the leader away, and bring it back.
-var faults = [][]string{{"crash leader", "restart"}, {"cut leader", "heal"}, {"pause leader", "resume"}}
+var faults = [][]string{{"crash leader", "restart"}, {"isolate leader", "heal"}, {"pause leader", "resume"}}
 
 // changeLeaders types a fault every ten seconds, and ends it after five.
 func changeLeaders(t *testing.T, cluster *process) (stop func()) {

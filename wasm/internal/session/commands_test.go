@@ -126,8 +126,8 @@ func TestBranches(t *testing.T) {
 	}
 	main := seekTo(t, s, 3*second)
 	mustDo(t, s, protocol.Command{Kind: protocol.CmdSeek, Time: second})
-	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "cut S1"})
-	if len(f.Branches) != 2 || f.Branch != 1 || f.Branches[1].Label != "cut S1" || f.Branches[1].Parent != 0 || f.Branches[0].Head != 3*second {
+	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: "isolate S1"})
+	if len(f.Branches) != 2 || f.Branch != 1 || f.Branches[1].Label != "isolate S1" || f.Branches[1].Parent != 0 || f.Branches[0].Head != 3*second {
 		t.Fatalf("%+v", f.Branches)
 	}
 	other := seekTo(t, s, 3*second)

@@ -20,7 +20,7 @@ var commandKinds = []protocol.CommandKind{
 
 var hostileTexts = []string{
 	"", busyScenario, "castaway 1\nmembers 9\nclient A B C mixed k/ keys 5 think 0ms..1ms\nclient W watch --prefix k/\nrun 60m\n",
-	"castaway 1\nmembers 1\nnetwork latency 1us\nclient A register k think 0ms\nrun 60m\n", "crash S1", "crash leader", "cut S1 | S2", "heal", "ring", "flap 1ms S1",
+	"castaway 1\nmembers 1\nnetwork latency 1us\nclient A register k think 0ms\nrun 60m\n", "crash S1", "crash leader", "partition S1 | S2", "heal", "ring", "flap 1ms S1",
 	"members add S4 remove S1", "client you put " + strings.Repeat("k", 2000) + " " + strings.Repeat("v", 60000), "client you watch --prefix ''",
 	"client you txn --then 'put a 1' --else 'put b 2'", "client you lease grant 60", "disk S2 full 10B", "pause S1", "clock S1 jump 10s",
 	"partial-partition", "quorum-miscounted", "#s=2.AAAA", "#s=2." + strings.Repeat("A", 5000), "txn --", "get ", "\xff\x00", strings.Repeat("(", 10_000),

@@ -14,7 +14,7 @@ client A B manual
 at 1s ask 'Who gets an answer?' right B wrong A
 run 10s
 goal 'Cut it off' is leaders 2
-offer 'Cut here' cut leader
+offer 'Cut here' isolate leader
 goal 'Write on both sides' is value x 2 and unanswered A for 500ms
 hint 'A asks S1.'
 offer 'write x = 1' client A@S1 put x 1
@@ -37,7 +37,7 @@ func TestLesson(t *testing.T) {
 		t.Errorf("the lesson is %+v", f.Lesson)
 	}
 	f = seekTo(t, s, second)
-	if cut := f.Lesson.Goals[0].Offers[0]; cut != (protocol.Offer{Text: "Cut here", Action: "cut leader", Member: 1, Client: ""}) {
+	if cut := f.Lesson.Goals[0].Offers[0]; cut != (protocol.Offer{Text: "Cut here", Action: "isolate leader", Member: 1, Client: ""}) {
 		t.Errorf("the first offer is %+v", cut)
 	}
 	f = mustDo(t, s, protocol.Command{Kind: protocol.CmdAct, Text: f.Lesson.Goals[0].Offers[0].Action})

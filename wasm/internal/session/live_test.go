@@ -103,7 +103,7 @@ func TestFollow(t *testing.T) {
 		f.sync(true)
 		f.writers.Go(func() { f.putLoop(ctx, "c2") }) // a client that was not in the first part
 		time.Sleep(time.Second)
-		f.inject("cut leader")
+		f.inject("isolate leader")
 		f.sync(true)
 		past := mustDo(t, f.Session, protocol.Command{Kind: protocol.CmdSeek, Time: 5e8})
 		for range 20 {

@@ -55,7 +55,7 @@ func allTracksJSON(s *Session) (text string) {
 
 // A restored session has the same state as the original, and responds to further commands in the same way.
 func TestReload(t *testing.T) {
-	acts := []string{"crash S1", "restart", "cut S2", "heal", "client you put x 1", "client you@S3 get n"}
+	acts := []string{"crash S1", "restart", "isolate S2", "heal", "client you put x 1", "client you@S3 get n"}
 	rapid.Check(t, func(t *rapid.T) {
 		s, f := mustOpen(t, busyScenario)
 		saved := f.Saved

@@ -22,7 +22,7 @@ const busyScenario = `castaway 1
 members 3
 seed 5
 client A B cas-counter n think 5ms..20ms timeout 300ms
-at 600ms cut leader
+at 600ms isolate leader
 at 1.2s heal
 at 1.5s crash S1
 at 1.9s restart

@@ -56,7 +56,7 @@ func TestTracksArePatched(t *testing.T) {
 members 3
 seed 5
 client A B C cas-counter n think 1ms..5ms timeout 300ms
-at 600ms cut leader
+at 600ms isolate leader
 at 1.2s heal
 run 3s
 `
@@ -82,7 +82,7 @@ run 3s
 			case 0:
 				do(protocol.Command{Kind: protocol.CmdSeek, Time: rapid.Int64Range(0, 8).Draw(t, "half") * second / 2})
 			case 1:
-				do(protocol.Command{Kind: protocol.CmdAct, Text: rapid.SampledFrom([]string{"crash S1", "restart", "cut S2", "heal", "client you put x 1", "nonsense"}).Draw(t, "text")})
+				do(protocol.Command{Kind: protocol.CmdAct, Text: rapid.SampledFrom([]string{"crash S1", "restart", "isolate S2", "heal", "client you put x 1", "nonsense"}).Draw(t, "text")})
 			case 2:
 				do(protocol.Command{Kind: rapid.SampledFrom([]protocol.CommandKind{protocol.CmdUndo, protocol.CmdRedo}).Draw(t, "kind")})
 			case 3:

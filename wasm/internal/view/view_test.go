@@ -19,7 +19,7 @@ const busyScenario = `castaway 1
 members 3
 seed 5
 client A B cas-counter n think 5ms..20ms timeout 300ms
-at 600ms cut leader
+at 600ms isolate leader
 at 1.2s heal
 at 1.5s crash S1
 at 1.9s restart
@@ -65,7 +65,7 @@ func TestFaultsOfMembers(t *testing.T) {
 		{"clock S2 rate +100ppm", "[2]", ""},
 		{"disk S2 slow 20", "[2]", ""},
 		{"disk S2 full 10B", "[2]", ""},
-		{"cut S2", "[2]", "[2] cut S2 | S1 S3"},
+		{"isolate S2", "[2]", "[2] partition S2 | S1 S3"},
 		{"link S1 latency 9ms", "[1]", ""},
 		{"client you@S2 put x 1", "[]", ""},
 	}

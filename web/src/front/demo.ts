@@ -52,7 +52,7 @@ export class Demo {
   async toggleIsolation(member: number): Promise<void> {
     if (!(await this.#started)) return; // a click may come before the engine has loaded
     const { isolated } = this.scene.value;
-    const action = member === 0 ? "heal" : isolated.includes(member) ? `heal S${member}` : `cut S${member}`;
+    const action = member === 0 ? "heal" : isolated.includes(member) ? `heal S${member}` : `isolate S${member}`;
     await this.#playback.update(() => this.#player.act(action));
   }
 

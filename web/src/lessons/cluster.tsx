@@ -29,7 +29,7 @@ export function Cluster({ frame, offers, lessonClients, onAct }: ClusterProps) {
   const isolated = isolatedMembers(frame).filter((id) => frame.members[id - 1]?.role !== "down");
   const toggle = (id: number) => {
     if (frame.members[id - 1]?.role === "down") onAct(`restart S${id}`);
-    else onAct(isolated.includes(id) ? `heal S${id}` : `cut S${id}`);
+    else onAct(isolated.includes(id) ? `heal S${id}` : `isolate S${id}`);
   };
   const previewed = offers.find((o) => isIsolation(o))?.member ?? 0;
   return (
@@ -55,7 +55,7 @@ export function Cluster({ frame, offers, lessonClients, onAct }: ClusterProps) {
 }
 
 function isIsolation(o: Offer): boolean {
-  return /^cut (S\d+|leader)$/.test(o.action) && o.member > 0;
+  return /^isolate (S\d+|leader)$/.test(o.action) && o.member > 0;
 }
 
 /** Whether an offered action reconnects an isolated member. */

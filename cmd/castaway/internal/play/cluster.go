@@ -39,7 +39,7 @@ func newCluster() *cobra.Command {
 and programs in every language can use it as they use etcd. Its members fail as a
 scenario says (FILE), at random (--seed), or as you type:
 
-  cut leader          crash S2          restart
+  isolate leader          crash S2          restart
   heal                pause S1          disconnect c1
   help                status            quit
 

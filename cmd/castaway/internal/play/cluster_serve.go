@@ -201,13 +201,13 @@ func parseAction(c *simserver.Cluster, text string) (a action.Action, err error)
 	return schedule[len(schedule)-1].Action, nil
 }
 
-const clusterHelp = `  cut leader, cut S1 S2, heal           cut members off, and connect them again
+const clusterHelp = `  isolate leader, isolate S1 S2, heal           cut members off, and connect them again
   crash S1, kill S1, restart            with and without the loss of what was not synced
   pause S1, resume                      stop a process for a while
   transfer S2                           let another member lead
   disk S1 slow 100, disk S1 full 0B     also fail-sync, lose-sync and mend
   pause client c1 5s, disconnect c1     c1 is the first connection
-  when op-arrived of put drop answer    the next put takes effect, and its client does not hear of it
+  when op-arrived of put drop response    the next put takes effect, and its client does not hear of it
   calm                                  end all faults
   status, quit
 `

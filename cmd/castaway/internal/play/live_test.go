@@ -55,7 +55,7 @@ func testLiveActs(t *testing.T) {
 	handler := startLive(t)
 	known := map[string]string{"Authorization": "Bearer secret"}
 	for _, test := range []struct{ action, refusal string }{
-		{"cut S1", ""},
+		{"isolate S1", ""},
 		{"client you@S2 put x 1", ""},
 		{"members add S4", ""},
 		{"crash S4", ""},
@@ -77,7 +77,7 @@ func testLiveActs(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v in %s", err, part.Run)
 	}
-	if int64(run.Length()) != part.Until || !strings.Contains(part.Run, "cut S1") || !strings.Contains(part.Run, "client you@S2 put x 1") {
+	if int64(run.Length()) != part.Until || !strings.Contains(part.Run, "isolate S1") || !strings.Contains(part.Run, "client you@S2 put x 1") {
 		t.Errorf("the part up to %d lacks something:\n%s", part.Until, part.Run)
 	}
 }

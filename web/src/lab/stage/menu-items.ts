@@ -49,7 +49,7 @@ export function memberItems(frame: Frame, member: Member): MenuItem[] {
           {
             label: "Isolate",
             hint: "keeps running, and clients can still reach it",
-            action: `cut ${name} | ${joinNames(others)}`,
+            action: `partition ${name} | ${joinNames(others)}`,
           },
         ]
       : []),
@@ -174,7 +174,7 @@ function diskItems({ name }: Member): MenuItem[] {
     }),
     disk("Copy its files", "copy", true, "as a backup"),
     disk("Revert to the copy", "revert", false, "it loses all later writes"),
-    disk("Repair", "mend", true, "all except flipped bits"),
+    disk("Repair", "repair", true, "all except flipped bits"),
     disk("Wipe", "wipe", false, "it has to be replaced"),
   ];
 }
@@ -237,7 +237,7 @@ export function clusterItems(frame: Frame): MenuItem[] {
       : []),
     { label: "Partition into a ring", action: "ring", separator: true },
     { label: "Reset all links", action: "link normal" },
-    { label: "End all faults", action: "calm", separator: true },
+    { label: "End all faults", action: "end-faults", separator: true },
     { label: "End all faults and settle", action: "settle 5s" },
   ];
 }
@@ -248,13 +248,13 @@ export function linkItems(frame: Frame, a: Member, b: Member): MenuItem[] {
   const backward = isBlocked(frame.blockedLinks, b.id, a.id);
   const pair = `${a.name} | ${b.name}`;
   return [
-    ...(forward && backward ? [] : [{ label: `Partition ${a.name} – ${b.name}`, action: `cut ${pair}` }]),
+    ...(forward && backward ? [] : [{ label: `Partition ${a.name} – ${b.name}`, action: `partition ${pair}` }]),
     ...(forward
       ? []
-      : [{ label: `One-way partition ${a.name} → ${b.name}`, action: `cut ${a.name} > ${b.name}` }]),
+      : [{ label: `One-way partition ${a.name} → ${b.name}`, action: `partition ${a.name} > ${b.name}` }]),
     ...(backward
       ? []
-      : [{ label: `One-way partition ${b.name} → ${a.name}`, action: `cut ${b.name} > ${a.name}` }]),
+      : [{ label: `One-way partition ${b.name} → ${a.name}`, action: `partition ${b.name} > ${a.name}` }]),
     ...(forward || backward ? [{ label: `Heal link ${a.name} – ${b.name}`, action: `heal ${pair}` }] : []),
     {
       label: "Delay messages by 100 to 200 ms",
@@ -288,7 +288,7 @@ export function messageItems(message: Message): MenuItem[] {
   });
   return [
     { label: "Drop", action: `drop ${name}` },
-    { label: "Duplicate", action: `double ${name} by 5ms` },
+    { label: "Duplicate", action: `duplicate ${name} by 5ms` },
     { label: "Deliver now", action: `deliver ${name}` },
     {
       label: "Delay",
@@ -309,7 +309,7 @@ export function clientItems(name: string, member: number): MenuItem[] {
     pause(1),
     pause(5),
     { label: "Drop its request", action: `drop request of ${name}`, separator: true },
-    { label: "Drop its response", action: `drop answer of ${name}` },
+    { label: "Drop its response", action: `drop response of ${name}` },
     { label: "Disconnect", action: `disconnect ${name}` },
   ];
 }

@@ -21,7 +21,7 @@ export function branchTree(branches: readonly Branch[]): TreeItem[] {
   return branches.filter((b) => b.parent < 0 || !ids.has(b.parent)).flatMap((b) => subtree(b, 0));
 }
 
-/** The title of a branch: "main", "fork at 3.100 s: cut S1". */
+/** The title of a branch: "main", "fork at 3.100 s: isolate S1". */
 export function branchTitle(branch: Branch): string {
   if (branch.parent < 0) return branch.label || "main";
   return branch.label
