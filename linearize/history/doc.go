@@ -1,16 +1,15 @@
 // Package history reads and writes recorded histories, one operation at a time. Memory
 // grows with the operations under way, not with the size of the file.
 //
-//	JSON          Castaway's own, or Jepsen's operations      WriteOperation, NewReader
+//	JSON          Castaway's own, or Jepsen's operations      NewWriter, NewReader
 //	EDN           Jepsen's history.edn                        NewReader
 //	log lines     Jepsen's history.txt and jepsen.log         NewReader
 //	etcd reports  what etcd's robustness tests record         OpenReport, NewReader
 //
-// There are two kinds of operations. An [Entry] with a Request belongs to an etcd-like
-// store and is judged by kvcheck.Check. One with the name of a function is judged by a
-// model of package model. If a file has separate lines for calls and returns, its
-// operations are returned in the order of their calls.
+// There are two kinds of operations. An [Entry] with a Request belongs to an etcd-like store and is checked by
+// package kvcheck. One with the name of a function is checked against a model from package model. If a file has
+// separate lines for calls and returns, its operations are returned in call order.
 //
-// If a file is wrong, the error is an [*Error], which names the line and says what to do. A
-// file without any operation is an error too, so that it can't pass by accident.
+// A malformed file yields an [*Error], which names the line and says what to do. A file without any operation is an
+// error too, so that it can't pass by accident.
 package history

@@ -20,7 +20,7 @@ import (
 type ednReader struct {
 	in   *bufio.Reader
 	line int
-	// size of the value being read, in bytes.
+	// size counts the bytes read so far of the current top-level value.
 	size int
 	// inVector reports whether the file is one vector, whose elements are the values.
 	inVector, started bool
@@ -31,7 +31,7 @@ type Keyword string
 
 func newEDN(in *bufio.Reader) *ednReader { return &ednReader{in: in, line: 1} }
 
-// errClosed: a closing bracket ends the value that is being read.
+// errClosed reports a closing bracket where a value was expected.
 var errClosed = errors.New("closing bracket")
 
 // next returns the file's next value and the line where it begins, or io.EOF.
@@ -71,7 +71,7 @@ func (r *ednReader) next() (any, int, error) {
 	}
 }
 
-// errSkipped: the value was discarded by #_.
+// errSkipped reports a value that was discarded by #_.
 var errSkipped = errors.New("skipped")
 
 func (r *ednReader) read() (byte, error) {
@@ -96,7 +96,7 @@ func (r *ednReader) unread(c byte) {
 	}
 }
 
-// skip returns the next byte that is not a blank, a comma or part of a comment.
+// skip returns the next byte that is not white space, a comma or part of a comment.
 func (r *ednReader) skip() (byte, error) {
 	for {
 		c, err := r.read()
@@ -252,7 +252,7 @@ func (r *ednReader) atom(c byte) (any, error) {
 		return number(strings.TrimRight(t, "NM")), nil
 	}
 	if !utf8.ValidString(t) {
-		return nil, errorAt(r.line, "%q is no value", t)
+		return nil, errorAt(r.line, "%q is not valid UTF-8", t)
 	}
 	return t, nil
 }
@@ -308,13 +308,13 @@ func (r *ednReader) escape(b *strings.Builder) error {
 	return nil
 }
 
-// pair reads the second \u of a character that UTF-16 writes as two.
+// pair reads the second \u escape of a UTF-16 surrogate pair, and writes the character to b.
 func (r *ednReader) pair(b *strings.Builder, first rune) error {
 	for _, want := range []byte(`\u`) {
 		if c, err := r.read(); err != nil {
 			return err
 		} else if c != want {
-			return errorAt(r.line, `\u%04x is half a character`, first)
+			return errorAt(r.line, `\u%04x is an unpaired surrogate`, first)
 		}
 	}
 	second, err := r.unit()
@@ -323,7 +323,7 @@ func (r *ednReader) pair(b *strings.Builder, first rune) error {
 	}
 	char := utf16.DecodeRune(first, second)
 	if char == utf8.RuneError {
-		return errorAt(r.line, `\u%04x\u%04x is no character`, first, second)
+		return errorAt(r.line, `\u%04x\u%04x is not a valid surrogate pair`, first, second)
 	}
 	b.WriteRune(char)
 	return nil
@@ -340,13 +340,13 @@ func (r *ednReader) unit() (rune, error) {
 	}
 	n, err := strconv.ParseUint(string(hex[:]), 16, 16)
 	if err != nil {
-		return 0, errorAt(r.line, `\u%q is no character`, hex)
+		return 0, errorAt(r.line, `\u%q is not a valid escape`, hex)
 	}
 	return rune(n), nil
 }
 
-// Text returns a value as text. Strings and keywords stay as they are, and other values are
-// written as JSON, with the keys of maps in order.
+// Text formats a decoded value. Strings and keywords are not quoted, lists look like [1 2], and maps like {a 1, b 2},
+// sorted by key.
 func Text(v any) string {
 	switch v := v.(type) {
 	case nil:

@@ -13,19 +13,19 @@ import (
 // Entry is one operation of a history: either a request to the store, or a function of a
 // model with its value.
 type Entry struct {
-	// Line of the file where the operation was called.
+	// Line is the line of the file on which the operation was called.
 	Line int
 	// Operation contains the client, the times, the outcome and the error. Request and
 	// Response are nil if the operation is a function.
 	linearize.Operation
-	// Name of the client.
+	// Name is the client's name in the file.
 	Name string
 	// F is the name of the function, or "" for a request. Key and Value are its arguments,
 	// and Result is its answer.
 	F             string
 	Key           string
 	Value, Result any
-	// Details are optional, and only written.
+	// Details is optional. Writer writes it, and Reader ignores it.
 	Details *Details
 }
 
@@ -38,9 +38,9 @@ type Details struct {
 	// Called and Returned are simulated nanoseconds. Returned is 0 if the operation has not ended.
 	Called   int64 `json:"called"`
 	Returned int64 `json:"returned,omitempty"`
-	// Cause of an unknown outcome.
+	// Cause says why the outcome is unknown.
 	Cause string `json:"cause,omitempty"`
-	// Index in the log, or 0 if the request was not applied.
+	// Index is the request's index in the Raft log, or 0 if it was not applied.
 	Index uint64 `json:"index,omitempty"`
 }
 
@@ -51,8 +51,8 @@ type Band struct {
 	Label    string
 }
 
-// Applied is one record of the log that the members applied; see linearize.Applied. Op is
-// the number of an operation's line, or −1.
+// Applied is an entry of the applied log as read from a file; see linearize.AppliedEntry. Op is the index of its
+// operation in the file, or −1.
 type Applied struct {
 	Line     int
 	Op       int
@@ -69,7 +69,7 @@ func mapText(m map[string]any) string {
 	return "{" + strings.Join(words, ", ") + "}"
 }
 
-// Words describes the operation without its answer, such as `write 3` or `put x 1`.
+// Words formats the operation without its response, such as `write 3` or `put x 1`.
 func (e *Entry) Words() string {
 	if e.Request != nil {
 		return e.Request.String()
@@ -84,7 +84,7 @@ func (e *Entry) Words() string {
 	return words
 }
 
-// Answer describes the answer in a few words.
+// Answer formats the response, the error, or the fact that there was neither.
 func (e *Entry) Answer() string {
 	switch {
 	case e.Outcome == linearize.Unknown:

@@ -7,7 +7,7 @@ import (
 
 // Error is an error in a history, with its line.
 type Error struct {
-	// File in the directory of a report, or "" if there is only one file.
+	// File is the path within an etcd report, or "" if the history is a single file.
 	File string
 	// Line counts from 1.
 	Line int
@@ -15,7 +15,7 @@ type Error struct {
 	Text string
 }
 
-// Error returns the text after its place, such as `line 7: …`.
+// Error returns the location and the text, such as `line 7: …`.
 func (e *Error) Error() string {
 	if e.File != "" {
 		return fmt.Sprintf("%s, line %d: %s", e.File, e.Line, e.Text)
@@ -27,7 +27,7 @@ func errorAt(line int, format string, args ...any) error {
 	return &Error{Line: line, Text: fmt.Sprintf(format, args...)}
 }
 
-// at adds a line to an error that has none.
+// at adds a line number to an error that has none.
 func at(line int, err error) error {
 	if err == nil || errors.As(err, new(*Error)) {
 		return err

@@ -14,10 +14,9 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 )
 
-// OpenReport returns a reader for a report of etcd's robustness tests: a directory that
-// contains client-1, client-2 and so on. The operations of all clients form one history, in
-// the order of calls. Reader.Watched returns the events of their watches. Close the reader
-// when you are done.
+// OpenReport returns a reader for a report of etcd's robustness tests: a directory that contains client-1, client-2
+// and so on. The operations of all clients form one history, in call order. Reader.WatchEvents returns the events of
+// their watches. The caller must close the reader.
 func OpenReport(report fs.FS) (*Reader, error) {
 	names, err := fs.Glob(report, "client-*/operations.json")
 	if err != nil {
@@ -39,9 +38,9 @@ func OpenReport(report fs.FS) (*Reader, error) {
 	return r, nil
 }
 
-// etcdMerge merges the operations of clients by their calls.
+// etcdMerge merges the operations of all clients in call order.
 type etcdMerge struct {
-	// clients with operations left.
+	// clients holds the clients that have unread operations.
 	clients []*etcdClient
 }
 
@@ -258,8 +257,7 @@ const (
 	etcdShort = 20
 )
 
-// text returns equal texts for equal values. The text of a hash is too long to be mistaken
-// for a value.
+// text returns the value or a description of its hash, which is too long to collide with an unhashed value.
 func (v etcdValue) text() string {
 	if len(v.Value) >= etcdShort { // transactions contain long values too
 		h := fnv.New32a()
@@ -423,8 +421,8 @@ func (r *etcdResult) pairs(h kv.Header, asked *etcdRange) kv.Response {
 	return resp
 }
 
-// txn returns the answer of a transaction. The revisions inside it are not recorded, but
-// can be derived: up to the first change it is the previous one.
+// txn converts the response to a transaction. The report omits the revisions of inner responses: they are the
+// previous revision up to the first change, and the new one from then on.
 func (op *etcdOperation) txn(h kv.Header) (kv.Response, error) {
 	t, out := op.Input.Txn, op.Output.Txn
 	branch := t.OperationsOnSuccess

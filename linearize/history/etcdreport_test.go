@@ -12,8 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// report returns a report of two clients: the first as etcd 3.6 writes it, one object
-// a line, the second as 3.7 does, indented.
+// report returns a report of two clients: the first in the format of etcd 3.6, with one object per line, and the
+// second in that of 3.7, indented.
 func report() fstest.MapFS {
 	return fstest.MapFS{
 		"client-1/operations.json": {Data: []byte(
@@ -57,7 +57,7 @@ func report() fstest.MapFS {
 	}
 }
 
-// readReport reads a report whole.
+// readReport reads all operations of a report and formats them.
 func readReport(files fstest.MapFS) (told []string, r *history.Reader, err error) {
 	if r, err = history.OpenReport(files); err != nil {
 		return nil, nil, err
@@ -93,8 +93,7 @@ func TestOpenReport(t *testing.T) {
 	}
 }
 
-// The revisions within a transaction are not recorded, but the judge compares
-// them: a read before the first change shows the store as it was.
+// The checker compares the revisions within a transaction, so the reader must derive them.
 func TestReportRevisionsInTxn(t *testing.T) {
 	r, err := history.OpenReport(report())
 	if err != nil {
@@ -117,7 +116,7 @@ func TestReportRevisionsInTxn(t *testing.T) {
 	t.Error("no transaction")
 }
 
-// A long value is hashed wherever it stands: some are written out.
+// etcd records some long values in full. They must equal their hashed form.
 func TestReportHashesLongValues(t *testing.T) {
 	put := `{"ClientId":1,"Input":{"Type":"txn","Txn":{"OperationsOnSuccess":[{"Type":"put-operation","Put":{"Key":"a","Value":%s}}]}},"Call":1,"Output":{"Error":"x"},"Return":2}`
 	entries, r, err := read(fmt.Sprintf(put, `{"Value":"a value that is written whole"}`)+fmt.Sprintf(put, `{"Hash":1241463670}`), history.Options{})

@@ -13,8 +13,8 @@ type eventJSON struct {
 	Error    string        `json:"error,omitempty"`
 }
 
-// Call writes the beginning of a request as a line of its own, and Return writes its end. The order of these lines stands for time, so that
-// a file is complete at any moment: a request without an end has an unknown outcome. A file contains either such lines or those of Write.
+// Call writes an "invoke" line for a request, and Return writes the matching end. Line order represents time, so the
+// file is valid at any moment: a request without an end has an unknown outcome. Don't mix these methods with Write.
 func (w *Writer) Call(client string, request kv.Request) error {
 	r, err := encodeRequest(request)
 	if err != nil {
@@ -23,7 +23,7 @@ func (w *Writer) Call(client string, request kv.Request) error {
 	return w.encoder.Encode(eventJSON{Type: string(invoke), Client: client, Request: r})
 }
 
-// Return writes the end of a client's request: its answer, or why it was refused, or why nobody knows whether it took effect.
+// Return writes the end of a client's request: its response, or the error that made it refused or unknown.
 func (w *Writer) Return(client string, response kv.Response, outcome linearize.Outcome, problem error) error {
 	line := eventJSON{Client: client}
 	if problem != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// A reader finds out the format, here that of Jepsen's operations in JSON.
+// The reader detects the format, here Jepsen's operations as JSON.
 func Example() {
 	reader, err := history.NewReader(strings.NewReader(`
 {"process": 0, "type": "invoke", "f": "write", "value": 3}

@@ -42,8 +42,8 @@ func unknownField(name string, known []string) error {
 	return fmt.Errorf("unknown field %s: use %s", short(name), strings.Join(known, ", "))
 }
 
-// nearest returns the known name that was probably meant: one that begins in the same way,
-// or differs by up to two letters.
+// nearest returns the known name that was probably meant: one with the same prefix, or within an edit distance of
+// two.
 func nearest(name string, known []string) (string, bool) {
 	const longest = 32
 	if len(name) > longest {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// addFields adds the names of the fields that JSON has for a type, at any depth.
+// addFields adds the JSON field names of a type and of all types nested in it.
 func addFields(names map[string]bool, t reflect.Type) {
 	for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice {
 		t = t.Elem()
@@ -24,7 +24,7 @@ func addFields(names map[string]bool, t reflect.Type) {
 	}
 }
 
-// The lists of known fields are those of the types that are read.
+// The lists of known fields must match the struct tags.
 func TestFieldsAreKnown(t *testing.T) {
 	for _, test := range []struct {
 		of    any

@@ -16,7 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// read reads a history whole.
+// read reads all entries of a history.
 func read(text string, options history.Options) (entries []history.Entry, r *history.Reader, err error) {
 	r, err = history.NewReader(strings.NewReader(text), options)
 	if err != nil {
@@ -31,7 +31,7 @@ func read(text string, options history.Options) (entries []history.Entry, r *his
 	return entries, r, nil
 }
 
-// told returns an entry in a line.
+// told formats an entry on one line.
 func told(e *history.Entry) string {
 	return fmt.Sprintf("%s@%d [%d,%d] %v %s: %s", e.Name, e.Line, e.Call, e.Return, e.Outcome, e.Words(), e.Answer())
 }
@@ -156,7 +156,7 @@ func TestBandsModelApplied(t *testing.T) {
 	}
 }
 
-// Each bad input says the line, the reason, and what to do.
+// The error for each malformed input names the line, the reason, and what to do.
 func TestBadInput(t *testing.T) {
 	op := func(fields string) string {
 		return `{"type":"operation","client":"a","outcome":"answered","request":{"put":{"key":"x"}},"response":{"revision":2}` + fields + "}"
@@ -213,8 +213,8 @@ func TestBadInput(t *testing.T) {
 		{"edn half a map", "{:process}", 1, "a key but no value"},
 		{"edn deep", "{:process " + strings.Repeat("[", 200), 1, "nested more than 100 deep"},
 		{"edn type", "{:process 0, :type :begin, :f :read}", 1, `unknown type "begin"`},
-		{"edn half a character", `{:process 0, :type :invoke, :f :write, :value "\ud83d"}`, 1, `\ud83d is half a character`},
-		{"edn two wrong halves", `{:process 0, :type :invoke, :f :write, :value "\ud83d\u0041"}`, 1, `\ud83d\u0041 is no character`},
+		{"edn half a character", `{:process 0, :type :invoke, :f :write, :value "\ud83d"}`, 1, `\ud83d is an unpaired surrogate`},
+		{"edn two wrong halves", `{:process 0, :type :invoke, :f :write, :value "\ud83d\u0041"}`, 1, `\ud83d\u0041 is not a valid surrogate pair`},
 		{"log value", "INFO  jepsen.util - 0\t:invoke\t:cas\t[1 2", 1, "cut off"},
 		{"neither", "hello", 1, `no operations found: looked for Jepsen's lines such as "1 :invoke :read nil", with tabs between the words; the file begins with "hello"`},
 		{"long line", `{"type":"` + strings.Repeat("x", history.MaxJSONLine) + `"}`, 1, "more than 134217728"},
@@ -281,7 +281,7 @@ func anyRequest(t *rapid.T, depth int) kv.Request {
 func anyResponse(t *rapid.T, r kv.Request) kv.Response {
 	h := kv.Header{Revision: kv.Revision(rapid.IntRange(1, 99).Draw(t, "revision"))}
 	p := kv.KeyValue{Key: anyText(t), Value: anyText(t), CreateRevision: 2, ModRevision: 3, Version: 4, Lease: 5}
-	if rapid.Bool().Draw(t, "not told") {
+	if rapid.Bool().Draw(t, "not recorded") {
 		p.CreateRevision, p.ModRevision, p.Version = linearize.NotRecorded, linearize.NotRecorded, linearize.NotRecorded
 	}
 	switch r := r.(type) {
@@ -311,7 +311,7 @@ func anyResponse(t *rapid.T, r kv.Request) kv.Response {
 	return kv.PutResponse{Header: h, PrevKV: &p}
 }
 
-// What is written is read back the same, whatever its bytes.
+// Operations survive writing and reading, even if keys or values are not UTF-8.
 func TestRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var ops []linearize.Operation
@@ -328,7 +328,7 @@ func TestRoundTrip(t *testing.T) {
 		var out bytes.Buffer
 		w := history.NewWriter(&out)
 		for _, op := range ops {
-			if err := w.WriteOperation(op); err != nil {
+			if err := w.Write(&history.Entry{Operation: op, Name: fmt.Sprint(op.Client)}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -344,7 +344,7 @@ func TestRoundTrip(t *testing.T) {
 	})
 }
 
-// A reader holds only what is under way.
+// A reader works on a pipe, without seeking.
 func TestReaderStreams(t *testing.T) {
 	pr, pw := io.Pipe()
 	go func() {
@@ -369,8 +369,7 @@ func TestReaderStreams(t *testing.T) {
 	}
 }
 
-// fuzzed: no input makes a reader panic, or give anything but entries that hang
-// together or an *Error.
+// fuzzed checks that no input makes a reader panic, or return anything but valid entries or an *Error.
 func fuzzed(f *testing.F, format history.Format, corpus ...string) {
 	for _, text := range corpus {
 		f.Add(text)

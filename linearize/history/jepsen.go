@@ -175,8 +175,8 @@ func logEvent(text string, line int) (event, bool, error) {
 	e := event{line: line, client: client, outside: !number, f: f[1:], value: value, failed: failed}
 	err = e.setKind(kind[1:])
 	if old && e.kind == fail && e.f == "cas" && e.failed == "" {
-		// In these logs, etcd gives this answer if it finds another value. A request that
-		// failed has an error.
+		// In the old log format, this means that the comparison failed. A request that failed as a whole has an
+		// error.
 		e.kind, e.result = okay, false
 	}
 	return e, true, err
@@ -198,7 +198,7 @@ func logValue(text string, line int) (value any, failed string, err error) {
 	return value, strings.TrimPrefix(strings.TrimSpace(string(rest)), ":"), err
 }
 
-// cutBlank cuts text after its first word.
+// cutBlank splits text after its first word.
 func cutBlank(text string) (word, rest string) {
 	text = strings.TrimLeft(text, " \t")
 	i := strings.IndexAny(text, " \t")
@@ -230,7 +230,7 @@ func readLine(in *bufio.Reader, line, limit int) ([]byte, error) {
 	}
 }
 
-// short limits the length of text from the file in an error.
+// short truncates and quotes text from the file, for an error message.
 func short(s string) string {
 	const most = 80
 	if len(s) > most {

@@ -16,7 +16,7 @@ import (
 // lines, or be elements of one array.
 type jsonObjects struct {
 	in *bufio.Reader
-	// rest is the unread part of line number line.
+	// line is the current line number, and rest the unread part of that line.
 	line int
 	rest []byte
 	// inArray reports whether the file is one array, whose elements are the objects.
@@ -62,7 +62,7 @@ func (o *jsonObjects) read() (err error) {
 	return err
 }
 
-// object reads the object that begins with rest.
+// object reads the object at the start of rest.
 func (o *jsonObjects) object() ([]byte, int, error) {
 	first := o.line
 	if o.rest[0] != '{' {
@@ -96,8 +96,8 @@ func (o *jsonObjects) object() ([]byte, int, error) {
 	}
 }
 
-// scan searches for the end of an object in rest, which begins depth brackets deep inside
-// it.
+// scan returns the offset in rest at which the current object ends, or len(rest). It keeps the nesting level in
+// depth.
 func (o *jsonObjects) scan(depth *int) (end int, err error) {
 	for i := 0; i < len(o.rest); i++ {
 		switch o.rest[i] {
@@ -209,8 +209,7 @@ func number(text string) any {
 	return strconv.FormatFloat(f, 'g', -1, 64)
 }
 
-// keywords converts texts such as ":read" to keywords. Some tools write Jepsen's keywords
-// to JSON in this way.
+// keywords converts strings such as ":read" to keywords. Some tools write Jepsen's keywords to JSON in this way.
 func keywords(v any) any {
 	switch v := v.(type) {
 	case string:

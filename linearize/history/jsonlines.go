@@ -32,7 +32,7 @@ type line struct {
 	Call    *int64 `json:"call"`
 	Return  *int64 `json:"return"`
 	Outcome string `json:"outcome"`
-	// For the model, a band, or an applied record.
+	// For lines of type history, band or applied.
 	Model    string      `json:"model"`
 	From     int64       `json:"from"`
 	To       int64       `json:"to"`
@@ -47,17 +47,18 @@ type line struct {
 // types of lines that `castaway run --json` prints.
 type jsonLines struct {
 	objects jsonObjects
-	// read is the last object, and number the line where it begins.
+	// read is the object that was read last, and lineNumber the line on which it begins.
 	read    line
 	number  int
 	options *Options
-	// calls and events record which of the two forms the file uses.
+	// calls and hasEvents record which form the file uses: whole operations, or separate calls and returns.
 	calls, events bool
 	pairs         *pairing
 	model         string
 	bands         []Band
 	applied       []Applied
-	// alarms are the ascending numbers of the operations on alarms, which are skipped.
+	// alarms holds the sorted indices of alarm operations. They are skipped, which shifts the indices of later
+	// operations.
 	alarms []int
 }
 

@@ -29,22 +29,22 @@ type event struct {
 	value    any
 	request  kv.Request
 	response func(kv.Request) (kv.Response, error)
-	// result and failed are the answer and the error.
+	// result is the output of a function, and errorText the error of a fail or info event.
 	result any
 	failed string
 }
 
-// pairing combines events into operations. The time of an event is its number, and
-// operations are returned in the order of their calls.
+// pairing combines call and return events into operations, which it returns in call order. The logical time of an
+// event is its position in the file.
 type pairing struct {
 	// next reads an event.
 	next  func() (event, error)
 	stamp int64
-	// queue contains the operations that wait until the first of them ends.
+	// queue holds the called operations that nextEntry has not returned yet, because the oldest is still in flight.
 	queue []*waiting
 	// open contains the current operation of each client.
 	open map[string]*waiting
-	// numbers of the clients, in the order of their first calls.
+	// numbers assigns IDs to client names, in order of first appearance.
 	numbers map[string]int
 	bands   []Band
 	// fault is the index of the current band, or −1.
@@ -85,7 +85,7 @@ func (p *pairing) entry() (*Entry, error) {
 	return &first.Entry, nil
 }
 
-// end handles the end of the events: operations that are still open have no answer.
+// end handles the end of the input. Operations in flight keep their unknown outcome.
 func (p *pairing) end() {
 	p.ended = true
 	if p.fault >= 0 {
@@ -132,7 +132,7 @@ func (p *pairing) call(e *event) error {
 	return nil
 }
 
-// number returns a client's number.
+// number returns the ID for a client name, and assigns one if necessary.
 func (p *pairing) number(client string) int {
 	n, ok := p.numbers[client]
 	if !ok {
@@ -175,8 +175,8 @@ func or(s, otherwise string) string {
 	return s
 }
 
-// fromOutside processes an event of the fault injector. Any event begins a band, and the
-// next one whose name contains stop, heal or end ends it.
+// fromOutside processes an event of the fault injector. It ends the current band if endsFault says so, and otherwise
+// starts a new one.
 func (p *pairing) fromOutside(e *event) {
 	ends := faultEnds(e.f)
 	if p.fault >= 0 && (ends || p.bands[p.fault].Label != e.f) {

@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// Format of a history.
+// Format is a file format for histories.
 type Format uint8
 
 const (
@@ -31,7 +31,7 @@ const (
 
 var formats = []Format{Detect, JSONLines, EDN, Log, EtcdReport}
 
-// ParseFormat returns the format with a name.
+// ParseFormat is the inverse of Format.String.
 func ParseFormat(name string) (Format, error) { return named("format", name, formats) }
 
 // String returns the format's name.
@@ -69,7 +69,7 @@ type Reader struct {
 	pairs  *pairing
 	format Format
 	err    error
-	// found reports whether there was an operation. begin is the file's first line.
+	// found is set after the first call of Next. firstLine is kept for the error about a file without operations.
 	found bool
 	begin string
 	// watched are the watch events of a report.
@@ -110,8 +110,8 @@ func NewReader(in io.Reader, options Options) (*Reader, error) {
 	return r, nil
 }
 
-// begin returns the first bytes of a file, from its first word on, and skips a byte order
-// mark. It refuses a file that is not UTF-8 text.
+// begin returns the first bytes of a file after white space, and discards a byte order mark. It rejects gzip and
+// UTF-16.
 func begin(b *bufio.Reader) ([]byte, error) {
 	head, err := b.Peek(4096)
 	if err != nil && !errors.Is(err, io.EOF) {
@@ -119,9 +119,9 @@ func begin(b *bufio.Reader) ([]byte, error) {
 	}
 	switch {
 	case bytes.HasPrefix(head, []byte("\x1f\x8b")):
-		return nil, errorAt(1, "the file is compressed: give what gunzip -c makes of it")
+		return nil, errorAt(1, "the file is compressed: decompress it with gunzip -c")
 	case bytes.HasPrefix(head, []byte("\xff\xfe")), bytes.HasPrefix(head, []byte("\xfe\xff")), len(head) > 1 && (head[0] == 0) != (head[1] == 0):
-		return nil, errorAt(1, "the file is UTF-16: give it as UTF-8, which iconv -f UTF-16 -t UTF-8 makes of it")
+		return nil, errorAt(1, "the file is UTF-16: convert it with iconv -f UTF-16 -t UTF-8")
 	case bytes.HasPrefix(head, []byte(byteOrderMark)):
 		b.Discard(len(byteOrderMark)) //nolint:errcheck // they were just peeked at
 		head = head[len(byteOrderMark):]
@@ -154,7 +154,7 @@ func detect(head []byte) (Format, error) {
 	return Log, nil
 }
 
-// cutByte returns the first byte, or 0, and the text after it from the next word on.
+// cutByte returns the first byte, or 0, and the rest without leading white space.
 func cutByte(b []byte) (byte, []byte) {
 	if len(b) == 0 {
 		return 0, nil
@@ -240,8 +240,7 @@ func (r *Reader) Bands() []Band {
 	return nil
 }
 
-// Applied returns the records of the applied log in the part of the file that has been
-// read.
+// Applied returns the entries of the applied log that have been read so far.
 func (r *Reader) Applied() []Applied {
 	if r.json == nil {
 		return nil

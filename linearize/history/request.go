@@ -15,8 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// text is a string that JSON may not be able to represent. If it is not UTF-8, it becomes
-// {"hex": "…"}.
+// text is a string of arbitrary bytes. If it is not UTF-8, its JSON form is {"hex": "…"}.
 type text string
 
 func (t text) MarshalJSON() ([]byte, error) {
@@ -121,7 +120,7 @@ var (
 	operators = []kv.Operator{kv.Equal, kv.Greater, kv.Less, kv.NotEqual}
 )
 
-// named returns the value with a name, or the first one if the name is empty.
+// named returns the value whose String is name, or the first value if name is empty.
 func named[T fmt.Stringer](kind, name string, all []T) (T, error) {
 	if name == "" {
 		return all[0], nil
@@ -137,8 +136,8 @@ func named[T fmt.Stringer](kind, name string, all []T) (T, error) {
 	return all[i], nil
 }
 
-// namedConstant is named for the enumerations of etcd's API. It also accepts the names that
-// undefined values are written with, because clients can send those.
+// namedConstant is like parseEnum, for the enumerations of etcd's API. It also accepts the names of undefined values,
+// because clients can send those.
 func namedConstant[T interface {
 	~uint8
 	fmt.Stringer
@@ -161,7 +160,7 @@ func decodeRequest(b []byte) (kv.Request, error) {
 	return r.request()
 }
 
-// strict decodes an object, and refuses fields that to does not have, at any depth.
+// strict decodes a JSON object and rejects unknown fields at any depth. known lists the names to suggest instead.
 func strict(b []byte, to any, known []string) error {
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.DisallowUnknownFields()

@@ -56,8 +56,7 @@ type pairJSON struct {
 	Lease          leaseID     `json:"lease,omitempty"`
 }
 
-// recorded returns a revision or version of a key that exists. It is never 0, so 0 means that
-// it was not recorded.
+// recorded decodes a number that can't be 0, such as the version of an existing key: 0 becomes linearize.NotRecorded.
 func recorded[T ~int64](n T) T {
 	if n == 0 {
 		return linearize.NotRecorded
@@ -65,7 +64,7 @@ func recorded[T ~int64](n T) T {
 	return n
 }
 
-// written returns a number for the file. If it was not recorded, it is 0 and left out.
+// written is the inverse of decodeOptional.
 func written[T ~int64](n T) T {
 	if n == linearize.NotRecorded {
 		return 0
@@ -96,7 +95,7 @@ func decodeResponse(b []byte, r kv.Request) (kv.Response, error) {
 	return j.response(r)
 }
 
-// response returns the answer to a request.
+// response converts j to the response type that belongs to request r.
 func (j *responseJSON) response(r kv.Request) (kv.Response, error) {
 	h := kv.Header{Revision: j.Revision}
 	switch r := r.(type) {

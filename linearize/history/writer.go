@@ -2,7 +2,6 @@ package history
 
 import (
 	"encoding/json"
-	"fmt"
 	"io"
 
 	"github.com/castaway-kv/castaway/kv"
@@ -40,29 +39,6 @@ type operationJSON struct {
 	*Details
 }
 
-// WriteModel writes the line that names the history's model. Call it first.
-func (w *Writer) WriteModel(name string) error {
-	return w.encoder.Encode(struct {
-		Type  string `json:"type"`
-		Model string `json:"model"`
-	}{"history", name})
-}
-
-// WriteBand writes a period during which a fault was active.
-func (w *Writer) WriteBand(b Band) error {
-	return w.encoder.Encode(struct {
-		Type  string `json:"type"`
-		From  int64  `json:"from"`
-		To    int64  `json:"to"`
-		Label string `json:"label"`
-	}{"band", b.From, b.To, b.Label})
-}
-
-// WriteOperation writes one operation on a store, with the client's number as its name.
-func (w *Writer) WriteOperation(op linearize.Operation) error {
-	return w.Write(&Entry{Operation: op, Name: fmt.Sprint(op.Client)})
-}
-
 // Write writes one operation. Write operations in the order of their calls, so that the
 // file can be judged while it is read. A request about alarms gets a line that readers skip.
 func (w *Writer) Write(e *Entry) (err error) {
@@ -94,7 +70,7 @@ func (w *Writer) Write(e *Entry) (err error) {
 	return w.encoder.Encode(j)
 }
 
-// WriteApplied writes a record of the applied log. Write them in order, after the operations.
+// WriteApplied writes an entry of the applied log. Write entries in order, after the operations.
 func (w *Writer) WriteApplied(a *linearize.AppliedEntry) (err error) {
 	j := struct {
 		Type     string       `json:"type"`

@@ -14,7 +14,7 @@ type appendInput struct {
 	value string
 }
 
-// grown is a text. If it is open, it follows an initial text that no answer has shown yet.
+// grown is the value of a key. If unknownPrefix is set, text follows an initial value that no response has shown yet.
 type grown struct {
 	text string
 	open bool
@@ -28,8 +28,8 @@ func (g grown) String() string {
 	return g.text
 }
 
-// appendKV maps keys to texts that can be read, set, or extended. All are empty at first.
-// It is the store of MIT 6.824's labs and of porcupine's kv histories.
+// appendKV maps keys to strings that can be read, set, or appended to. All are initially empty. It is the store of
+// MIT 6.824's labs and of porcupine's kv histories.
 var appendKV = linearize.Model[grown, appendInput, string]{
 	Step: func(s grown, in appendInput, out *string) (grown, bool) {
 		switch in.f {
@@ -62,8 +62,8 @@ var appendKV = linearize.Model[grown, appendInput, string]{
 	},
 }
 
-// prefixes returns the Feasible of appendKV. Without a put, a text only grows, so every
-// state is a prefix of the longest text that was read, or begins with it.
+// prefixes implements Model.Feasible. Without puts, a value only grows, so every state is a prefix or an extension of
+// the longest value that was read.
 func prefixes(ops []linearize.Event[appendInput, string]) func(grown) bool {
 	longest := ""
 	for _, op := range ops {

@@ -13,7 +13,7 @@ import (
 // given: the first read shows them. Transfers before it are remembered as differences.
 type accounts struct {
 	known bool
-	// balances, or differences while the initial balances are unknown.
+	// balances holds the balances or, until they are known, the net effect of the transfers so far.
 	balances cells
 }
 
@@ -23,9 +23,8 @@ type bankInput struct {
 	amount   int64
 }
 
-// bank has accounts. A transfer moves an amount between two of them, and a read returns all
-// balances at once. A transfer with an answer moved the complete amount. Balances may be
-// negative only if a read shows that.
+// bank models a set of accounts. A transfer moves an amount between two of them, and a read returns all balances
+// atomically. Overdrafts are allowed.
 var bank = linearize.Model[accounts, bankInput, cells]{
 	Step: func(s accounts, in bankInput, out *cells) (accounts, bool) {
 		if in.transfer {
@@ -72,7 +71,7 @@ func (c cells) add(key string, amount int64) cells {
 	return c.with(key, n+amount)
 }
 
-// sameBalances treats an account that is not listed as empty.
+// sameBalances reports whether all balances are equal. A missing account counts as 0.
 func (c cells) sameBalances(d cells) bool {
 	covers := func(a, b cells) bool {
 		return !slices.ContainsFunc(a, func(e cell) bool {
@@ -119,7 +118,7 @@ func parseBank(e *history.Entry) (in bankInput, out cells, err error) {
 	if !ok {
 		return in, out, fmt.Errorf("the answer of a read must be a map of balances, found %s", history.Text(e.Result))
 	}
-	//castaway:unordered cells sort themselves
+	//castaway:unordered the result is sorted by key
 	for k, v := range m {
 		n, ok := scalar(v).(int64)
 		if !ok {

@@ -15,7 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/model"
 )
 
-// etcdInput and etcdOutput are what porcupine's own test has for these logs.
+// etcdInput and etcdOutput are copied from porcupine's test for these logs.
 type (
 	etcdInput struct {
 		op         uint8 // 0 read, 1 write, 2 compare-and-swap
@@ -47,7 +47,7 @@ var theirs = porcupine.Model{
 	},
 }
 
-// theirEvents returns a log's operations as porcupine's own test has them.
+// theirEvents converts a log to the input of referenceModel.
 func theirEvents(entries []history.Entry) []porcupine.Event {
 	type stamped struct {
 		at int64
@@ -86,9 +86,8 @@ func theirEvents(entries []history.Entry) []porcupine.Event {
 	return events
 }
 
-// BenchmarkRecordedLogs compares, log by log and in turn, the median time of our
-// judge with that of porcupine alone: the worst ratio, how many logs are slower
-// by more than a tenth, and all logs together.
+// BenchmarkRecordedLogs runs our checker and porcupine alternately on each log, and compares their median times. It
+// reports the worst ratio, the number of logs on which ours is over 10% slower, and the totals.
 func BenchmarkRecordedLogs(b *testing.B) {
 	const rounds = 31
 	type log struct {

@@ -13,13 +13,12 @@ import (
 	"github.com/castaway-kv/castaway/linearize/model"
 )
 
-// plain is a model written once more, in the plainest way: a state is a list, and
-// apply says what an operation answers and leaves; false if it can't happen.
+// plain is a second, simple implementation of a model, whose state is a list. apply returns the next state and the
+// result, or false if the operation is impossible.
 type plain struct {
 	name    string
 	initial []string
-	// starts are the states that the history may begin with, one if that is known.
-	// The first few are those that it does begin with.
+	// starts lists the possible initial states. Generated histories begin with one of the first eight.
 	starts [][]any
 	random func(r *rand.Rand) (f string, value any)
 	apply  func(state []any, e *history.Entry) (next []any, answer any, ok bool)
@@ -81,7 +80,7 @@ func randomRegister(r *rand.Rand) (string, any) {
 	return "read", nil
 }
 
-// applyTxn is of two registers, x and y.
+// applyTxn runs a transaction on two registers, x and y.
 func applyTxn(s []any, e *history.Entry) ([]any, any, bool) {
 	s = slices.Clone(s)
 	var answer []any
@@ -173,7 +172,7 @@ func randomSet(functions ...string) func(*rand.Rand) (string, any) {
 	}
 }
 
-// withRead answers reads with the whole state.
+// withRead adds a function "read" that returns the whole state.
 func withRead(apply func([]any, *history.Entry) ([]any, any, bool)) func([]any, *history.Entry) ([]any, any, bool) {
 	return func(s []any, e *history.Entry) ([]any, any, bool) {
 		if e.F == "read" {
@@ -183,7 +182,7 @@ func withRead(apply func([]any, *history.Entry) ([]any, any, bool)) func([]any, 
 	}
 }
 
-// applyStore puts values behind the others, and takes the first or the last.
+// applyStore implements both a queue and a stack.
 func applyStore(s []any, e *history.Entry) ([]any, any, bool) {
 	switch {
 	case e.F == "enqueue" || e.F == "push":
@@ -205,8 +204,8 @@ func randomStore(put, take string) func(*rand.Rand) (string, any) {
 	}
 }
 
-// applyPermits has the name of a holder for each permit that is taken, up to most;
-// owned says that others can't take one meanwhile.
+// applyPermits implements locks and semaphores. The state lists the holder of each acquired permit. If owned is set,
+// all permits must have the same holder.
 func applyPermits(most int, owned bool) func([]any, *history.Entry) ([]any, any, bool) {
 	return func(s []any, e *history.Entry) ([]any, any, bool) {
 		i := slices.Index(s, any(e.Name))
@@ -279,8 +278,8 @@ var plains = []plain{
 	{"bank", nil, product(fromTo(0, 10, -10)...), randomBank, applyBank},
 }
 
-// history returns a random history, mostly right: operations take effect at moments
-// within their intervals; some effects are lost, and some answers are those of others.
+// history returns a random history that is usually linearizable. Occasionally an effect is lost, or a result is
+// replaced by an earlier one.
 func (p *plain) history(r *rand.Rand) []history.Entry {
 	var h []history.Entry
 	state := p.starts[r.IntN(min(8, len(p.starts)))]
@@ -348,8 +347,8 @@ func (p *plain) order(h []history.Entry, done []bool, state []any) bool {
 	return false
 }
 
-// Each model gives the verdict of the plain one in small random histories, and a
-// core that is a contradiction.
+// On small random histories, each model agrees with brute force on its naive version, and its cores are
+// contradictions.
 func TestModelsAgainstPlainOnes(t *testing.T) {
 	for _, p := range plains {
 		t.Run(p.name, func(t *testing.T) {

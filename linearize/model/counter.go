@@ -8,8 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// count is the value of a counter. If it is open, no answer has shown the initial value
-// yet, and n is the sum of the additions so far.
+// count is the value of a counter. If relative is set, no response has shown the initial value yet, and n is the sum
+// of the additions so far.
 type count struct {
 	n    int64
 	open bool
@@ -25,7 +25,7 @@ func (c count) String() string {
 
 type counterInput struct {
 	key string
-	// read: the operation returns the value after adding add, which is 0 for a plain read.
+	// read is set if the operation returns the new value. add is 0 for a plain read.
 	read bool
 	add  int64
 }

@@ -8,9 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// Guess returns the model that fits a history, judging by its functions and the form of its
-// answers. If that is not certain, why gives the reason. Guess returns an error if no model
-// fits or if several do.
+// Guess chooses a model for a history from its function names and result types. If the choice is not certain, why
+// gives the reason. Guess returns an error if no model fits or if several do.
 func Guess(entries []history.Entry) (name, why string, err error) {
 	if len(entries) == 0 {
 		return "register", "it has no operations", nil
@@ -57,15 +56,15 @@ func Guess(entries []history.Entry) (name, why string, err error) {
 type shape struct {
 	functions map[string]bool
 	order     []string
-	// found is the function that has found last.
+	// found is the function that the last successful call of has matched.
 	found string
-	// Answers of reads.
+	// The types of results that reads returned.
 	lists, maps, numbers bool
-	// appends: a transaction appends. clients: an answer names its client.
+	// appends is set if a transaction appends to a list, and namesClients if a result names its client.
 	appends, clients bool
 }
 
-// has reports whether the history contains one of some functions.
+// has reports whether the history calls any of the functions.
 func (s *shape) has(functions ...string) bool {
 	for _, f := range functions {
 		if s.functions[f] {

@@ -10,23 +10,22 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// Limits of hints: the steps of one trial and of all trials, the longest history on which
-// changes are tried, and the most changes of one kind.
+// Limits on the search for hints.
 const (
-	trialSteps  = 100_000
-	trialsTotal = 1_000_000
-	trialMost   = 20_000
-	trialKinds  = 8
+	trialSteps  = 100_000   // for one check of a modified history
+	trialsTotal = 1_000_000 // for all such checks together
+	trialMost   = 20_000    // longer histories get no hints
+	trialKinds  = 8         // values to try, or operations to name, in one hint
 )
 
-// trials repeats the judgement of the part that has the violation, with changes.
+// trials checks modified copies of the violating partition, to find a modification that makes it linearizable.
 type trials struct {
 	named   Named
 	options Options
-	// entries of the part, with their indices in the whole history.
+	// entries holds the partition's operations, and historyIndices their indices in the whole history.
 	entries []history.Entry
 	numbers []int
-	// subject names the part in a sentence.
+	// subject is the subject of a hint's sentence: the key, or "it".
 	subject string
 	key     string
 	left    int64
@@ -56,7 +55,7 @@ func (p *prepared[S, I, O]) Hints(v linearize.Verdict, opts linearize.Options) [
 	return slices.Concat(t.beginnings(), t.failures(), t.texts())
 }
 
-// judge judges changed entries. A change helps only if the result is Linearizable.
+// judge checks a modified history. The verdict is undecided if the budget is used up or the history is invalid.
 func (t *trials) judge(entries []history.Entry, initial Initial) linearize.Verdict {
 	if t.left <= 0 {
 		return linearize.Verdict{}
@@ -101,7 +100,7 @@ func (t *trials) beginnings() []string {
 	return []string{fmt.Sprintf("%s would be linearizable with other initial data: --initial %sobserved", t.subject, flag)}
 }
 
-// writable reports whether --initial reads a value from its text, unquoted.
+// writable reports whether a value can be passed to --initial without quotes.
 func writable(v any) bool {
 	text := history.Text(v)
 	return text != "observed" && parseScalar(text) == v && !strings.ContainsFunc(text, func(r rune) bool {
@@ -124,7 +123,7 @@ func leaves(v any) []any {
 	return []any{scalar(v)}
 }
 
-// failures tries whether operations that are marked as failed may have taken effect.
+// failures looks for a minimal set of failed operations that would explain the history if they had taken effect.
 func (t *trials) failures() []string {
 	var failed []int
 	for i := range t.entries {
@@ -173,8 +172,7 @@ func (t *trials) happened(failed []int) bool {
 	return t.holds(entries, t.options.Initial)
 }
 
-// texts tries whether two values that look alike, such as true and the text "true", were
-// meant to be equal.
+// texts looks for two similar values, such as true and "true", that would explain the history if they were equal.
 func (t *trials) texts() []string {
 	alike := map[string][]any{}
 	var order []string
@@ -219,7 +217,7 @@ func replace(v, old, by any) any {
 	return v
 }
 
-// loose returns a text that is the same for values that look alike.
+// loose normalizes case, white space, number format and spellings of nil, so that similar values become equal.
 func loose(v any) string {
 	text := strings.ToLower(strings.TrimSpace(history.Text(v)))
 	switch text {
@@ -235,7 +233,7 @@ func loose(v any) string {
 	return text
 }
 
-// shown returns a value for a sentence, with quotes around texts.
+// shown formats a value for a hint, so that strings can be distinguished from other types.
 func shown(v any) string {
 	if text, ok := v.(string); ok {
 		return fmt.Sprintf("the text %q", text)

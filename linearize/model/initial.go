@@ -21,7 +21,7 @@ type Initial struct {
 // start is the initial value of one key.
 type start struct {
 	given bool
-	// observed: the first answer that depends on the value shows it.
+	// observed is set if the value is unknown, and is inferred from the first response that depends on it.
 	observed bool
 	// value is a plain value, or a list of them.
 	value any
@@ -146,7 +146,7 @@ func (i Initial) values() []any {
 	return all
 }
 
-// list returns the initial values of a model that contains several.
+// list returns the initial elements of a set, queue or stack.
 func (s start) list() ([]any, error) {
 	list, ok := s.value.([]any)
 	if s.given && !s.observed && !ok {
@@ -155,12 +155,11 @@ func (s start) list() ([]any, error) {
 	return list, nil
 }
 
-// errNotObserved: no single answer shows the initial state.
+// errNotObserved is returned by models whose initial state can't be inferred from a response.
 var errNotObserved = errors.New("the answers can't show the initial state: give the value")
 
-// early returns a test that reports whether an operation may be the first to show a key's
-// initial value. That is so if it was called before any operation on the key had returned.
-// touched lists the keys that an operation reads or writes.
+// early returns a predicate that reports whether an operation may be the first to reveal a key's initial value: it
+// was called before any operation on that key had returned. touched lists the keys that an operation reads or writes.
 func early[I, O any](ops []linearize.Event[I, O], touched func(*linearize.Event[I, O]) []string) func(call int64, key string) bool {
 	settled := map[string]int64{}
 	for i := range ops {
@@ -178,9 +177,8 @@ func early[I, O any](ops []linearize.Event[I, O], touched func(*linearize.Event[
 	}
 }
 
-// unseen is an initial value that no answer has shown yet. not lists values that it can't
-// be, because a compare-and-swap expected them and failed. It is a sorted text, so that
-// states can be compared with ==.
+// unseen is an initial value that no response has revealed yet. excluded lists the values that failed
+// compare-and-swaps have ruled out, as sorted lines, so that states can be compared with ==.
 type unseen struct{ not string }
 
 func (u unseen) name(v any) string { return fmt.Sprintf("%T %q\n", v, fmt.Sprint(v)) }
@@ -190,7 +188,7 @@ func (u unseen) can(v any) bool {
 	return !slices.Contains(strings.SplitAfter(u.not, "\n"), u.name(v))
 }
 
-// without returns u for a value that can't be v either.
+// without returns a copy of u that also rules out v.
 func (u unseen) without(v any) unseen {
 	if !u.can(v) {
 		return u
@@ -200,5 +198,5 @@ func (u unseen) without(v any) unseen {
 	return unseen{strings.Join(names, "")}
 }
 
-// String returns the state in words.
+// String describes the state.
 func (u unseen) String() string { return "not seen yet" }

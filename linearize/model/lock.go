@@ -13,8 +13,8 @@ import (
 type lockState struct {
 	owner string
 	count int
-	// fence is the highest fencing token so far, and held the token of the current owner,
-	// or 0 if it is unknown.
+	// fence is the highest fencing token so far, and ownerToken the token of the current owner, or 0 if it is
+	// unknown.
 	fence, held int64
 }
 
@@ -34,9 +34,9 @@ type lockInput struct {
 	key, owner string
 }
 
-// lock returns the model of a lock that is free at first. Its owner may acquire it up to
-// most times, and must release it as often. Others can't acquire or release it in the
-// meantime. Answers may contain a fencing token, which rises with each owner.
+// lock returns the model of an initially free lock. Its owner may acquire it up to maxDepth times, and must release
+// it as often. Others can't acquire or release it in the meantime. Responses may contain a fencing token, which must
+// increase with each owner.
 func lock(most int) linearize.Model[lockState, lockInput, int64] {
 	return linearize.Model[lockState, lockInput, int64]{
 		Step: func(s lockState, in lockInput, out *int64) (lockState, bool) {
@@ -95,15 +95,15 @@ func locks(most int) func([]history.Entry, Initial) *reading[lockState, lockInpu
 
 // owners identifies who acquires and releases a lock.
 type owners struct {
-	// names of the processes, if answers name their client, as in Jepsen's tests of
-	// Hazelcast: {:client "a" :fence 7 :uid 12}.
+	// names maps processes to owners if responses name their client, as in Jepsen's tests of Hazelcast: {:client "a"
+	// :fence 7 :uid 12}.
 	names map[string]string
 	// values reports whether an operation's value names its owner.
 	values bool
 }
 
-// findOwners finds out how a history names owners. If all values are different, they are
-// numbers of operations, not names of owners.
+// findOwners detects how a history names owners. If all values are distinct, they are operation IDs rather than
+// owners.
 func findOwners(entries []history.Entry) owners {
 	o := owners{names: map[string]string{}}
 	seen := map[any]bool{}
@@ -188,8 +188,8 @@ var semaphore = linearize.Model[permits, semaphoreInput, struct{}]{
 	},
 }
 
-// semaphores reads histories of semaphores. A value is the number of permits. If answers
-// name clients, it is the number of the operation instead.
+// semaphores reads histories of semaphores. An operation's value is a number of permits, unless responses name
+// clients: then it is an operation ID.
 func semaphores(entries []history.Entry, _ Initial) *reading[permits, semaphoreInput, struct{}] {
 	who := findOwners(entries)
 	who.values = false

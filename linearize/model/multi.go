@@ -15,7 +15,7 @@ type cell struct {
 	value any
 }
 
-// cells is a small map in the order of its keys. It is never changed in place.
+// cells is a small immutable map, sorted by key.
 type cells []cell
 
 func (c cells) find(key string) (int, bool) {
@@ -61,7 +61,7 @@ type microOp struct {
 	write bool
 	key   string
 	value any
-	// early: this operation may be the first to show the key's initial value.
+	// early is set if this operation may be the first to reveal the key's initial value.
 	early bool
 }
 

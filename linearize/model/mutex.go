@@ -12,10 +12,10 @@ type mutexInput struct {
 	key     string
 }
 
-// held reports whether a lock is held.
+// held is true while a mutex is held.
 type held bool
 
-// String returns the state in words.
+// String returns "held" or "free".
 func (h held) String() string {
 	if h {
 		return "held"
@@ -62,7 +62,7 @@ func lockWords(acquire bool, key string) string {
 func acquires(e *history.Entry) bool { return e.F == "acquire" || e.F == "lock" }
 
 // free returns the initial state of a lock.
-func free[S any](s start) (S, error) { //nolint:unparam // S is the state that a reading expects
+func free[S any](s start) (S, error) { //nolint:unparam // S is the state that an adapter expects
 	var unlocked S
 	if s.given {
 		return unlocked, errors.New("the lock is always free at first: leave it out")

@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// Named is a model with a name.
+// Named is a built-in model.
 type Named struct {
 	// Name is the argument of `castaway check --model`. Doc describes the model in one
 	// line.
@@ -25,13 +25,13 @@ type preparing func(Named, []history.Entry, Options) (Prepared, error)
 
 // Options say how a model reads a history. The zero value selects the defaults.
 type Options struct {
-	// Initial state of the model.
+	// Initial is the model's initial state.
 	Initial Initial
 	// Guessed reports whether Guess chose the model, so that errors can mention it.
 	Guessed bool
 }
 
-// Prepared is a history that a model has read.
+// Prepared is a history that has been converted for a model, ready to be checked.
 type Prepared interface {
 	// Check judges the history.
 	Check(linearize.Options) linearize.Verdict
@@ -49,8 +49,7 @@ type Prepared interface {
 	Stream(linearize.Options) (Stream, error)
 }
 
-// All lists the models, except that of a store with revisions, which is in package
-// linearize.
+// All lists the built-in models. Stores with revisions are checked by package kvcheck instead.
 var All = []Named{
 	{"register", "a value that is read and written", []string{"read", "get", "write", "put"}, prepare(registers)},
 	{"cas-register", "a register with compare-and-swap: cas [old new]", []string{"read", "get", "write", "put", "cas"}, prepare(registers)},
@@ -69,7 +68,7 @@ var All = []Named{
 
 var lockFunctions = []string{"acquire", "release", "lock", "unlock"}
 
-// Find returns the model with a name.
+// Find looks up a model by name.
 func Find(name string) (Named, bool) {
 	for _, m := range All {
 		if m.Name == name {
@@ -79,8 +78,8 @@ func Find(name string) (Named, bool) {
 	return Named{}, false
 }
 
-// Prepare reads a history with the model. The error is a *history.Error. It names the line
-// of an operation that the model does not have, or is about the options.
+// Prepare converts a history for the model. It returns a *history.Error for an entry that the model does not
+// understand, and another error for invalid options.
 func (n Named) Prepare(entries []history.Entry, options Options) (Prepared, error) {
 	for i := range entries {
 		if err := n.check(&entries[i], options.Guessed); err != nil {
@@ -104,9 +103,9 @@ func (n Named) check(e *history.Entry, guessed bool) error {
 	return nil
 }
 
-// reading says how the entries of a history become operations of a model.
+// reading converts the entries of a history to operations of a model.
 type reading[S, I, O any] struct {
-	// model lacks its Init, which begin returns.
+	// model has no Init yet; it comes from initialState.
 	model linearize.Model[S, I, O]
 	parse func(*history.Entry) (I, O, error)
 	// begin returns the initial state of a key.
@@ -117,7 +116,7 @@ type reading[S, I, O any] struct {
 	observe func([]linearize.Event[I, O])
 }
 
-// prepared is a history that a model has read.
+// prepared implements Prepared.
 type prepared[S, I, O any] struct {
 	named   Named
 	entries []history.Entry
@@ -191,7 +190,7 @@ func unanswered[I, O any](readOnly func(I, *O) bool) func(I, *O) bool {
 	return func(in I, out *O) bool { return out == nil && readOnly != nil && readOnly(in, nil) }
 }
 
-// unknown returns an error that names the function, and the models that have it.
+// unknown returns the message for a function that the model lacks. It lists the models that have it.
 func (n Named) unknown(f string, guessed bool) string {
 	words := fmt.Sprintf("unknown function %q: the model %s", f, n.Name)
 	if guessed {
@@ -218,13 +217,13 @@ func (p *prepared[S, I, O]) Porcupine() *crosscheck.Checker {
 	return crosscheck.ForModel(p.model, p.ops)
 }
 
-// Core removes answers. Then a later answer may be the first to show the initial state.
+// Core discards responses, so any of the remaining ones may be the first to reveal the initial state.
 func (p *prepared[S, I, O]) Core(v linearize.Verdict, opts linearize.Options) linearize.Contradiction {
 	return linearize.FindModelCore(p.anyTells(), p.ops, v, opts)
 }
 
-// anyTells returns the model for histories in which any answer may be the first to show an
-// initial state that is taken from the answers.
+// anyTells returns the model for checking only part of the history. If the initial state is unknown, any response may
+// then reveal it, and so none counts as read-only.
 func (p *prepared[S, I, O]) anyTells() linearize.Model[S, I, O] {
 	m := p.model
 	if p.options.Initial.observes() {

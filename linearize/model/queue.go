@@ -9,12 +9,11 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// pile is a linked list that is never changed. A new value goes on top, and piles share
-// their lower parts. nil is empty.
+// pile is an immutable stack. Stacks share their lower nodes, and nil is the empty stack.
 type pile struct {
 	value any
 	below *pile
-	// hash of the whole pile.
+	// hash covers this value and all below it.
 	hash uint64
 }
 
@@ -59,16 +58,15 @@ func shortList(list []any) string {
 	return fmt.Sprintf("%s … (%d elements)", strings.TrimSuffix(history.Text(list[:most]), "]"), len(list))
 }
 
-// line is a queue made of two piles. Values are added to back and taken from front. When
-// front is empty, back is reversed and becomes front.
+// line is an immutable queue made of two stacks. Values are pushed on back and popped from front. When front is
+// empty, back is reversed and becomes front.
 type line struct {
 	front, back *pile
-	// hash is the sum of each value times a power of step. The exponent is the number of
-	// values behind it. power is the one for the next value at the head.
+	// hash is a polynomial rolling hash: the sum of each value's hash times hashBase^k, where k is the number of
+	// values behind it. power is hashBase^length.
 	hash, power uint64
-	// The last step, for served: entered contains all values so far, the newest on top,
-	// moved says what the step did, and taken is the value that it removed. They are
-	// ignored when states are compared.
+	// These fields describe the last step, for queueFeasible: all values ever enqueued, the kind of step, and the
+	// value that it removed. They are ignored when states are compared.
 	entered *pile
 	moved   movement
 	taken   any
@@ -79,11 +77,11 @@ type movement uint8
 const (
 	stood movement = iota
 	put
-	// took: a dequeue without an answer removed a value.
+	// took is a dequeue with an unknown outcome.
 	took
 )
 
-// step and its inverse modulo 2^64.
+// The base of the rolling hash, and its inverse modulo 2^64.
 const (
 	step    = 0x9e3779b97f4a7c15
 	inverse = 0xf1de83e19937733d
@@ -93,7 +91,7 @@ func (l line) with(v any) line {
 	return line{front: l.front, back: l.back.with(v), hash: l.hash*step + hashValue(v), power: l.power * step, entered: l.entered.with(v), moved: put}
 }
 
-// next returns the head, or nil, and the rest of the queue.
+// next returns the head, or nil if the queue is empty, and the rest of the queue.
 func (l line) next() (any, line) {
 	l.moved, l.taken = stood, nil
 	if l.front == nil {

@@ -7,22 +7,21 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 )
 
-// overtaking is the number of earlier values with which a new one is compared.
+// overtaking is the number of earlier values with which queueFeasible compares a new one.
 const overtaking = 32
 
-// exit is the time between call and ret at which a value left a queue.
+// exit is the time interval in which a value was dequeued.
 type exit struct{ call, ret int64 }
 
-// served returns the Feasible of a queue that begins with the values known. If a value was
-// added only once, the answers show when it left. So the search can abandon a state as soon
-// as its values are in an order in which they can't leave, and not only when they reach the
-// head.
+// served returns the Model.Feasible of a queue with the given initial values. If a value was enqueued only once, the
+// responses show when it was dequeued. So the search can abandon a state as soon as two values are in the wrong
+// order, instead of when they reach the head.
 func served(known []any) func([]linearize.Event[storeInput, any]) func(line) bool {
 	return func(ops []linearize.Event[storeInput, any]) func(line) bool {
 		exits, twice := exitsOf(known, ops)
 		return func(s line) bool {
 			switch s.moved {
-			case took: // a value that appears in no answer
+			case took: // it can only have removed a value that no other dequeue returned
 				return s.taken != nil && (twice[s.taken] || exits[s.taken].ret == math.MaxInt64)
 			case stood:
 				return true
@@ -43,9 +42,9 @@ func served(known []any) func([]linearize.Event[storeInput, any]) func(line) boo
 	}
 }
 
-// exitsOf returns when each value left, and which values were added twice. If an enqueue
-// had no answer and no dequeue returned its value, it need not have happened. Such a value
-// gets an exit before all others, so that served refuses states that contain it.
+// exitsOf returns when each value was dequeued, and which values were enqueued more than once. An enqueue with an
+// unknown outcome need not have happened if no dequeue returned its value. Such a value gets a negative interval, so
+// that queueFeasible rejects states that contain it.
 func exitsOf(known []any, ops []linearize.Event[storeInput, any]) (exits map[any]exit, twice map[any]bool) {
 	exits, twice = map[any]exit{}, map[any]bool{}
 	enter := func(v any, e exit) {
@@ -73,9 +72,8 @@ func exitsOf(known []any, ops []linearize.Event[storeInput, any]) (exits map[any
 	return exits, twice
 }
 
-// lost finds the earliest exits of the values that appear in no answer. Only a dequeue
-// without an answer can have removed such a value, and each one added before it needs its
-// own.
+// lost sets the earliest dequeue time for each value that no dequeue returned. Only a dequeue with an unknown outcome
+// can have removed such a value, and each one enqueued earlier uses up another of those.
 func lost(ops []linearize.Event[storeInput, any], exits map[any]exit, twice map[any]bool) {
 	var takes, entered []int64
 	var left []int

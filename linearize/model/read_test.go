@@ -9,8 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/model"
 )
 
-// entries reads operations one after the other, each on a line: who calls what,
-// and how it ends, as in `1| write 5 => ok`; client 0 need not be named.
+// entries parses a sequential history with one operation per line, such as `1| write 5 => ok`. The client defaults to
+// 0.
 func entries(t *testing.T, text string) []history.Entry {
 	t.Helper()
 	var edn strings.Builder
@@ -75,7 +75,7 @@ func TestGuess(t *testing.T) {
 	}
 }
 
-// The mark of independent keys is a pair where no value is needed.
+// Independent keys are recognized by a pair in an operation that needs no value.
 func TestSplit(t *testing.T) {
 	for _, c := range []struct {
 		history string
@@ -96,7 +96,7 @@ func TestSplit(t *testing.T) {
 	}
 }
 
-// What a model can't judge is an error, never passed over.
+// An entry that a model can't check is an error, and is never skipped.
 func TestNothingIsPassedOver(t *testing.T) {
 	for _, c := range []struct{ model, initial, history, want string }{
 		{"register", "", "cas [1 2] => ok", `unknown function "cas": the model register has read, get, write, put; for cas use --model with cas-register`},
@@ -201,7 +201,7 @@ func TestVerdictsAndHints(t *testing.T) {
 	}
 }
 
-// Keys begin as each was told, the others as all; texts in lists may have quotes.
+// A key's own initial value overrides the one for all keys. Strings in lists may be quoted.
 func TestInitialOfKeys(t *testing.T) {
 	h := entries(t, "read [x nil] => ok [x 1]\n read [y nil] => ok [y 2]\n cas [z [3 4]] => ok [z [3 4]]\n read [z nil] => ok [z 4]")
 	h, _ = model.Split(h)

@@ -16,8 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/model"
 )
 
-// porcupineDir is where porcupine's source and its recorded histories are: in
-// the module cache.
+// porcupineDir returns porcupine's directory in the module cache, which includes its recorded histories.
 func porcupineDir(t testing.TB) string {
 	t.Helper()
 	out, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/anishathalye/porcupine").Output()
@@ -27,14 +26,14 @@ func porcupineDir(t testing.TB) string {
 	return strings.TrimSpace(string(out))
 }
 
-// readAll reads a file under a model.
+// readAll reads a file and prepares it for the named model.
 func readAll(t testing.TB, path, name string) model.Prepared {
 	t.Helper()
 	_, p := readBoth(t, path, name)
 	return p
 }
 
-// readBoth reads a file as it is and under a model.
+// readBoth is like prepareFile, but also returns the entries.
 func readBoth(t testing.TB, path, name string) ([]history.Entry, model.Prepared) {
 	t.Helper()
 	f, err := os.Open(path)
@@ -98,7 +97,7 @@ func TestRecordedEtcdLogs(t *testing.T) {
 	}
 }
 
-// expectNothing: a file without an operation is no history that passes.
+// expectNothing checks that a file without operations is rejected.
 func expectNothing(t *testing.T, path string) {
 	t.Helper()
 	text, err := os.ReadFile(path)

@@ -12,7 +12,7 @@ type registerInput struct {
 	f          registerFunc
 	key        string
 	value, old any
-	// early: this operation may be the first to show the register's initial value.
+	// early is set if this operation may be the first to reveal the register's initial value.
 	early bool
 }
 
@@ -30,8 +30,8 @@ type registerOutput struct {
 	ok    bool
 }
 
-// register is a value with reads, writes and compare-and-swaps. With keys, each key has its
-// own register. The initial value is nil, a given value, or unseen.
+// register is a value with reads, writes and compare-and-swaps. With keys, each key has its own register. The initial
+// value is nil, a given value, or an unknownValue.
 var register = linearize.Model[any, *registerInput, registerOutput]{
 	Step: func(s any, in *registerInput, out *registerOutput) (any, bool) {
 		if u, ok := s.(unseen); ok && in.f != write {
@@ -157,7 +157,7 @@ func parseRegister(e *history.Entry) (in *registerInput, out registerOutput, err
 	in.f, in.old, in.value = cas, scalar(pair[0]), scalar(pair[1])
 	out.ok = e.Result != false
 	if out.ok && acknowledged(e) != nil {
-		err = fmt.Errorf("a cas answered %s: it answers true, or false if it found another value", history.Text(e.Result))
+		err = fmt.Errorf("a cas returned %s: it must return true, or false if it found another value", history.Text(e.Result))
 	}
 	return in, out, err
 }

@@ -9,7 +9,7 @@ import (
 
 type registerEvent = linearize.Event[*registerInput, registerOutput]
 
-// sequential has one client that writes a few values and reads them.
+// sequential returns a history in which one client alternately writes and reads five values.
 func sequential(n int) []registerEvent {
 	h := make([]registerEvent, n)
 	for i := range h {
@@ -23,8 +23,8 @@ func sequential(n int) []registerEvent {
 	return h
 }
 
-// concurrent has clients that are all busy; each value is written once, and some
-// operations have no answer.
+// concurrent returns a history of busy clients in which each value is written once, and 5% of the outcomes are
+// unknown.
 func concurrent(n, clients int) []registerEvent {
 	r := rand.New(rand.NewPCG(1, 2))
 	h := make([]registerEvent, 0, n)
@@ -56,7 +56,7 @@ func concurrent(n, clients int) []registerEvent {
 	return h
 }
 
-// repeatedValues has clients that are all busy with five values, so that no value identifies its write.
+// repeatedValues returns a history of busy clients with only five values, so that no value identifies its write.
 func repeatedValues(n, clients int) (h []registerEvent) {
 	r := rand.New(rand.NewPCG(1, 2))
 	pending := make([]*registerEvent, clients)
@@ -87,8 +87,7 @@ func TestLongConcurrentHistory(t *testing.T) {
 	}
 }
 
-// writers are n writes at once, of different values, and then reads of two of
-// them, the first one twice.
+// writers returns n concurrent writes of different values, followed by reads of 1, 2 and 1, which is a violation.
 func writers(n int) []registerEvent {
 	var h []registerEvent
 	for i := range n {

@@ -10,8 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// elements is a set of small numbers. It is never changed in place: a change
-// copies one page, and the list of pages.
+// elements is a copy-on-write set of small integers. A change copies one page, and the list of pages.
 type elements struct {
 	pages []*page
 	size  int
@@ -27,7 +26,7 @@ func (e elements) has(n int) bool {
 	return n/pageBits < len(e.pages) && e.pages[n/pageBits][n%pageBits/64]&(1<<(n%64)) != 0
 }
 
-// with returns e with n if in is set, else without it.
+// with returns a copy of e that contains n if and only if present is set.
 func (e elements) with(n int, in bool) elements {
 	if e.has(n) == in {
 		return e
@@ -87,7 +86,7 @@ func (e elements) equal(f elements) bool {
 	return e.size == f.size && e.hash == f.hash && e.subsetOf(f)
 }
 
-// words lists the elements by name, or counts them if they are many.
+// words lists the first elements by name.
 func (e elements) words(names []any) string {
 	const most = 20
 	var words []string
@@ -104,13 +103,12 @@ func (e elements) words(names []any) string {
 	return "{" + strings.Join(words, " ") + "}"
 }
 
-// contents is the state of a set that contains the elements in. If it is open, it may also
-// contain elements from the beginning that no answer has shown yet, but none of those in
-// out.
+// contents is the state of a set. If partial is set, the initial elements are unknown, so an element that is in
+// neither present nor absent may or may not be in the set.
 type contents struct {
 	in, out elements
 	open    bool
-	// names of the elements, by number.
+	// names maps element numbers to their values in the history.
 	names *[]any
 }
 
@@ -172,7 +170,7 @@ var set = linearize.Model[contents, setInput, setOutput]{
 	},
 }
 
-// with returns c after an element was added, removed, found or missed.
+// with returns a copy of c in which element n is known to be present or absent.
 func (c contents) with(n int, in bool) contents {
 	c.in = c.in.with(n, in)
 	if c.open {
@@ -181,8 +179,8 @@ func (c contents) with(n int, in bool) contents {
 	return c
 }
 
-// growing returns the set's Feasible. If nothing is removed, every state is a subset of the
-// largest set that was read, or a superset of it.
+// growing implements Model.Feasible. If nothing is removed, every state is a subset or a superset of the largest set
+// that was read.
 func growing(ops []linearize.Event[setInput, setOutput]) func(contents) bool {
 	var largest elements
 	for _, op := range ops {
@@ -230,7 +228,7 @@ func sets([]history.Entry, Initial) *reading[contents, setInput, setOutput] {
 			}
 			list, ok := result.([]any)
 			if !ok {
-				return in, out, fmt.Errorf("a read of a set answers a list of its elements, found %s", history.Text(result))
+				return in, out, fmt.Errorf("a read of a set must return a list of its elements, found %s", history.Text(result))
 			}
 			out.all, err = all(list)
 			return in, out, err
@@ -244,7 +242,7 @@ func sets([]history.Entry, Initial) *reading[contents, setInput, setOutput] {
 		}
 		has, ok := e.Result.(bool)
 		if !ok && e.Outcome == linearize.Answered {
-			err = fmt.Errorf("contains answers true or false, found %s", history.Text(e.Result))
+			err = fmt.Errorf("contains must return true or false, found %s", history.Text(e.Result))
 		}
 		return in, setOutput{has: has}, err
 	}

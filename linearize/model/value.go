@@ -12,12 +12,12 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// composite is a list or a map as one text. Texts inside it have quotes, so that a text
-// with a blank is not mistaken for two.
+// composite is a list or a map encoded as a string, so that it is comparable. Inner strings are quoted, so that one
+// with a space is not mistaken for two.
 type composite string
 
-// scalar makes a value comparable. Lists and maps become composites. A text that is a whole
-// number becomes that number, because clients of Redis return "7" for 7.
+// scalar makes a value comparable. Lists and maps become composites. A string that is an integer becomes that
+// integer, because Redis clients return "7" for 7.
 func scalar(v any) any {
 	switch v := v.(type) {
 	case nil, bool, int64, composite:
@@ -42,7 +42,7 @@ func scalar(v any) any {
 	return text
 }
 
-// quoted returns a value within a composite.
+// quoted formats an element of a composite.
 func quoted(v any) string {
 	v = scalar(v)
 	if text, ok := v.(string); ok {
@@ -58,14 +58,14 @@ func readValue(e *history.Entry) (any, error) {
 		return e.Result, nil
 	}
 	if e.Result == nil {
-		return nil, fmt.Errorf(`a %s with the value %s but without a result: what it read belongs into "result"`, e.F, history.Text(e.Value))
+		return nil, fmt.Errorf(`a %s with the value %s but without a result: put the value that was read in "result"`, e.F, history.Text(e.Value))
 	}
-	return nil, fmt.Errorf(`a %s is called with %s, which says nothing to this model: a key belongs into "key", or use --independent for pairs [key value]`,
+	return nil, fmt.Errorf(`a %s is called with %s, which this model does not expect: put a key in "key", or use --independent for pairs [key value]`,
 		e.F, history.Text(e.Value))
 }
 
-// acknowledged accepts the answers that only say that an operation succeeded: none, true,
-// ok, or a repetition of the request. It refuses all others.
+// acknowledged returns an error unless the result only signals success: it is missing, true, ok, or the operation's
+// own value.
 func acknowledged(e *history.Entry) error {
 	if e.Outcome != linearize.Answered {
 		return nil
@@ -75,9 +75,9 @@ func acknowledged(e *history.Entry) error {
 		return nil
 	}
 	if result == false {
-		return fmt.Errorf(`%s answered false: what did not happen is "fail", or refused`, e.F)
+		return fmt.Errorf(`%s returned false: record an operation that had no effect as "fail" or refused`, e.F)
 	}
-	return fmt.Errorf("%s answered %s, which this model can't judge: it expects nothing, true, ok, or the value again", e.F, history.Text(e.Result))
+	return fmt.Errorf("%s returned %s, which this model can't check: it expects nothing, true, ok, or the value again", e.F, history.Text(e.Result))
 }
 
 func scatter(x uint64) uint64 { return mix.Bits(x + 1) }
@@ -101,7 +101,7 @@ func hashValue(v any) uint64 {
 	return hashText(fmt.Sprint(v))
 }
 
-// answered describes an operation, with the ending that most answers have.
+// answered appends "ok" or "no response" to the description of an operation.
 func answered(words string, known bool) string {
 	if known {
 		return words + ": ok"
