@@ -14,28 +14,28 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// bubble makes one run in virtual time and returns what happened. look is called with the run while it continues.
+// simulate executes one run in a synctest bubble and returns its trace. It calls configure before the run starts.
 //
-// Many Rafts leave goroutines behind that wait for ever. synctest.Test would wait for them too, so the bubble is then left as it is: its
-// main goroutine waits for a channel outside, and time stands still in it.
-func bubble(t *testing.T, start Start, seed uint64, plan faults.Plan, look func(*cluster)) (*trace.Run, error) {
-	// rand.Seed must work, because tested programs use the source of math/rand, and goroutines must take turns in the same order.
+// Many Rafts leak goroutines, for which synctest.Test would wait forever. In that case the bubble is abandoned: its
+// main goroutine blocks on a channel from outside, which freezes its clock.
+func simulate(t *testing.T, start Start, seed uint64, plan faults.Plan, configure func(*cluster)) (*trace.Run, error) {
+	// For a seed to repeat, rand.Seed must take effect, and goroutines must be scheduled on a single CPU.
 	old := os.Getenv("GODEBUG")
 	_ = os.Setenv("GODEBUG", "randseednop=0,"+old) //nolint:usetesting // t.Setenv refuses parallel tests
 	defer func() { _ = os.Setenv("GODEBUG", old) }()
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	defer func(r io.Reader) { crand.Reader = r }(crand.Reader)
-	crand.Reader = seeded{}
+	crand.Reader = seededReader{}
 	done, never := make(chan struct{}), make(chan struct{})
 	var run *trace.Run
-	var problem error
+	var setupErr error
 	before := runtime.NumGoroutine()
 	go synctest.Test(t, func(*testing.T) {
-		rand.Seed(int64(seed)) //nolint:staticcheck,gosec // only this seeds the source that tested programs use
+		rand.Seed(int64(seed)) //nolint:staticcheck,gosec // only Seed controls the global source
 		c := newCluster(start, seed, plan)
-		look(c)
+		configure(c)
 		c.run()
-		run, problem = c.trace(), c.problem
+		run, setupErr = c.buildTrace(), c.setupErr
 		c.stop()
 		done <- struct{}{}
 		if runtime.NumGoroutine() > before+2 { // the bubble's main goroutine, and the one that waits for it
@@ -43,19 +43,19 @@ func bubble(t *testing.T, start Start, seed uint64, plan faults.Plan, look func(
 		}
 	})
 	<-done
-	return run, problem
+	return run, setupErr
 }
 
-// seeded is a source for crypto/rand, from which clients of the labs draw their identities. It repeats with the seed of math/rand.
-type seeded struct{}
+// seededReader replaces crypto/rand.Reader with the seeded math/rand, because the labs' clerks generate IDs from it.
+type seededReader struct{}
 
-func (seeded) Read(b []byte) (int, error) { return rand.Read(b) } //nolint:staticcheck // this is the source that is seeded
+func (seededReader) Read(b []byte) (int, error) { return rand.Read(b) } //nolint:staticcheck // the global source is seeded
 
-// stop ends all members, and gives their goroutines time to notice it.
+// stop stops all members and clients, and gives their goroutines time to exit.
 func (c *cluster) stop() {
 	c.mu.Lock()
 	for _, k := range c.clients {
-		k.node.dead = true
+		k.node.crashed = true
 	}
 	c.mu.Unlock()
 	for _, m := range c.members {

@@ -12,158 +12,159 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// client is a client of a tested service. It makes one operation after the other.
-type client struct {
-	// node is outside the cluster: its number follows those of the members.
-	node     *Node
-	versions bool
-	now      *clients.Operation
-	// seen has the version of each key when the client last saw it.
-	seen map[string]uint64
-	// last counts the operations that it began after the faults. The first of them is a write; the others read every key.
-	last int
+// serviceClient is a client of the key-value service under test. It performs one operation at a time.
+type serviceClient struct {
+	// node connects the client to the network. Client IDs follow the IDs of the members.
+	node      *Node
+	versioned bool
+	currentOp *clients.Operation
+	// observedVersions holds the latest version of each key that the client knows.
+	observedVersions map[string]uint64
+	// recoveryOps counts the operations started in the recovery phase: first a write, then a read of each key.
+	recoveryOps int
 }
 
 const clientCount = 3
 
-var keys = []string{"x", "y"}
+var clientKeys = []string{"x", "y"}
 
-// serves notes that a member of a service is ready. The first one gives the clients their form.
-func (c *cluster) serves(m *member, s *lab.Server) {
+// serviceStarted is called when a member of a key-value service is ready. The first call starts the clients.
+func (c *cluster) serviceStarted(m *member, s *lab.Server) {
 	if c.snapshotEvery > 0 {
-		c.checker.SnapshotTaken(m.id, 0) // nobody tells when it takes the others
+		c.checker.SnapshotTaken(m.id, 0) // a service takes snapshots without notifying us
 	}
 	if len(c.clients) > 0 {
 		return
 	}
-	c.tellLimit(m.node.maxRaftState())
+	c.describeSnapshotLimit(m.node.maxRaftState())
 	for i := range clientCount {
-		k := &client{node: &Node{cluster: c, id: len(c.members) + i}, versions: s.Versioned(), now: &clients.Operation{Client: i}, seen: map[string]uint64{}}
-		c.clients = append(c.clients, k)
+		client := &serviceClient{node: &Node{cluster: c, id: len(c.members) + i}, versioned: s.Versioned(), currentOp: &clients.Operation{Client: i}, observedVersions: map[string]uint64{}}
+		c.clients = append(c.clients, client)
 		start := func() {
-			clerk := s.NewClient(labNode{k.node})
-			c.note(k.node.id, func() { c.operate(k, clerk) })
+			clerk := s.NewClient(labNode{client.node})
+			c.post(client.node.id, func() { c.startOperation(client, clerk) })
 		}
-		c.after(apart(i), func() { go start() }) // one by one: they draw random identities
+		c.after(stagger(i), func() { go start() }) // staggered, so that their random IDs repeat
 	}
 }
 
-// tellLimit says how a service is made to take snapshots: by the size of its log, and not by the number of entries.
-func (c *cluster) tellLimit(bytes int) {
+// describeSnapshotLimit rewords the Snapshots fault for a service, which limits its log by bytes, not entries.
+func (c *cluster) describeSnapshotLimit(bytes int) {
 	for _, f := range c.plan.Faults {
-		if f.Do == faults.Snapshots {
-			i := slices.IndexFunc(c.story.faults, func(told trace.Fault) bool { return told.Number == f.Number })
-			c.story.faults[i].Text = sentence("maxraftstate is %d", bytes)
+		if f.Action == faults.Snapshots {
+			i := slices.IndexFunc(c.recorder.faults, func(recorded trace.Fault) bool { return recorded.Number == f.Number })
+			c.recorder.faults[i].Text = fmt.Sprintf("maxraftstate is %d", bytes)
 		}
 	}
 }
 
-// operate lets a client make an operation, and after that the next one.
-func (c *cluster) operate(k *client, clerk lab.Client) {
-	chance := c.network.chance(link{from: k.node.id, to: -1})
-	o := c.draw(k, chance)
-	k.now = o
-	c.operations = append(c.operations, o)
+// startOperation starts the client's next operation. When that returns, it schedules another.
+func (c *cluster) startOperation(client *serviceClient, clerk lab.Client) {
+	rng := c.network.newRNG(link{from: client.node.id, to: -1})
+	o := c.generateOperation(client, rng)
+	client.currentOp = o
+	c.history = append(c.history, o)
 	go func() {
-		answer, outcome := clerk.Do(o)
-		c.note(k.node.id, func() {
-			o.Answer, o.Outcome, o.Return = answer, outcome, c.now()
-			c.answeredClient(k, o)
-			c.after(time.Duration((0.05+0.3*chance())*float64(c.timeout())), func() { c.operate(k, clerk) })
+		response, outcome := clerk.Do(o)
+		c.post(client.node.id, func() {
+			o.Response, o.Outcome, o.Return = response, outcome, c.now()
+			c.operationReturned(client, o)
+			c.after(time.Duration((0.05+0.3*rng())*float64(c.electionTimeout())), func() { c.startOperation(client, clerk) })
 		})
 	}()
 }
 
-// draw chooses what a client does next.
-func (c *cluster) draw(k *client, chance func() float64) *clients.Operation {
-	o := &clients.Operation{Client: k.node.id - len(c.members), Member: -1, Call: c.now(), Key: keys[int(chance()*float64(len(keys)))]}
-	write := chance() < 0.55
-	if c.calm.since > 0 {
-		write = k.last == 0
-		if k.last > 0 {
-			o.Key = keys[k.last%len(keys)]
+// generateOperation chooses a client's next operation.
+func (c *cluster) generateOperation(client *serviceClient, rng func() float64) *clients.Operation {
+	o := &clients.Operation{Client: client.node.id - len(c.members), Member: -1, Call: c.now(), Key: clientKeys[int(rng()*float64(len(clientKeys)))]}
+	write := rng() < 0.55
+	if c.recovery.start > 0 {
+		write = client.recoveryOps == 0
+		if client.recoveryOps > 0 {
+			o.Key = clientKeys[client.recoveryOps%len(clientKeys)]
 		}
-		k.last++
+		client.recoveryOps++
 	}
 	if !write {
 		return o
 	}
-	o.Value = sentence("%s%d ", clients.Name(o.Client), len(c.operations))
-	switch version, seen := k.seen[o.Key]; {
-	case k.versions && (seen || c.calm.since > 0):
-		o.Do, o.Version = clients.PutVersion, version
-	case k.versions: // it has to read the version first
+	o.Value = fmt.Sprintf("%s%d ", clients.Name(o.Client), len(c.history))
+	switch version, seen := client.observedVersions[o.Key]; {
+	case client.versioned && (seen || c.recovery.start > 0):
+		o.Kind, o.Version = clients.PutVersion, version
+	case client.versioned: // the client must read the version first
 		o.Value = ""
-	case chance() < 0.2:
-		o.Do = clients.Put
+	case rng() < 0.2:
+		o.Kind = clients.Put
 	default:
-		o.Do = clients.Append
+		o.Kind = clients.Append
 	}
 	return o
 }
 
-// answeredClient notes that a client has its answer. The run ends when all clients have got answers again since the faults.
-func (c *cluster) answeredClient(k *client, o *clients.Operation) {
+// operationReturned records a completed operation. It ends the run once every client has completed its operations of
+// the recovery phase.
+func (c *cluster) operationReturned(client *serviceClient, o *clients.Operation) {
 	switch {
-	case o.Outcome != clients.Answered || o.Answer.Refused:
-		delete(k.seen, o.Key)
-	case o.Do == clients.PutVersion:
-		k.seen[o.Key] = o.Version + 1
+	case o.Outcome != clients.Completed || o.Response.VersionMismatch:
+		delete(client.observedVersions, o.Key)
+	case o.Kind == clients.PutVersion:
+		client.observedVersions[o.Key] = o.Version + 1
 	default:
-		k.seen[o.Key] = o.Answer.Version
+		client.observedVersions[o.Key] = o.Response.Version
 	}
-	c.story.hash.String(fmt.Sprint(o.Client, o.Key, o.Value, o.Answer.Value, o.Answer.Version, o.Answer.Refused))
-	c.record(trace.Event{Kind: trace.Answered, Member: o.Member, Peer: -1, Text: sentence("has answered client %s: %v: %s", clients.Name(o.Client), o, o.Result())})
-	if c.calm.since == 0 || k.last <= len(keys) {
+	c.recorder.hash.String(fmt.Sprint(o.Client, o.Key, o.Value, o.Response.Value, o.Response.Version, o.Response.VersionMismatch))
+	c.record(trace.Event{Kind: trace.ClientResponse, Member: o.Member, Peer: -1, Text: fmt.Sprintf("has responded to client %s: %v: %s", clients.Name(o.Client), o, o.FormatResult())})
+	if c.recovery.start == 0 || client.recoveryOps <= len(clientKeys) {
 		return
 	}
-	delete(c.calm.needed, k.node.id)
-	if len(c.calm.needed) == 0 && !c.over {
-		c.end(c.judgeClients())
+	delete(c.recovery.waitingFor, client.node.id)
+	if len(c.recovery.waitingFor) == 0 && !c.finished {
+		c.finish(c.checkHistory())
 	}
 }
 
-// markClient notes what happened to a request of a client.
-func (c *cluster) markClient(call *call, kind trace.Kind) {
+// recordClientMessage records an event of an RPC between a client and a member.
+func (c *cluster) recordClientMessage(call *rpcCall, kind trace.Kind) {
 	o := call.operation
-	e := trace.Event{Kind: trace.Asked, Member: call.to, Peer: -1}
+	e := trace.Event{Kind: trace.ClientRequest, Member: call.to, Peer: -1}
 	name := clients.Name(o.Client)
 	switch kind {
 	case trace.RequestSent:
-		o.Requests++
+		o.Attempts++
 		return
 	case trace.RequestArrived:
-		call.term = c.checker.Term(call.to)
-		e.Text = sentence("is asked by client %s: %v", name, o)
-		if c.checker.Leads(call.to) {
-			c.reached(moment{faults.Proposes, call.to, -1})
+		call.receiverTerm = c.checker.Term(call.to)
+		e.Text = fmt.Sprintf("gets a request from client %s: %v", name, o)
+		if c.checker.IsLeader(call.to) {
+			c.fireTrigger(triggerEvent{faults.OnPropose, call.to, -1})
 		}
 	case trace.ReplySent:
 		o.Member = call.to
-		e.Text, e.Fields = sentence("replies to client %s", name), printed(call.values[1])
-		if !o.AtOnce {
-			c.reached(moment{faults.Commits, call.to, -1})
+		e.Text, e.Fields = fmt.Sprintf("replies to client %s", name), formatFields(call.decoded[1])
+		if !o.RepliedLocally {
+			c.fireTrigger(triggerEvent{faults.OnApply, call.to, -1})
 		}
 	case trace.ReplyLost:
-		e.Text = sentence("can't reach client %s with its reply", name)
+		e.Text = fmt.Sprintf("can't reach client %s with its reply", name)
 	default:
 		return
 	}
 	c.record(e)
 }
 
-// besides returns the clients that stay on the same side of a cut as its members.
-func (c *cluster) besides(f faults.Fault) (list []int) {
-	for i, k := range c.clients {
-		if f.Do <= faults.KeepOne && (i+f.Number)%2 == 0 {
-			list = append(list, k.node.id)
+// isolatedClients returns the clients that a partition puts on the side of the isolated members.
+func (c *cluster) isolatedClients(f faults.Fault) (list []int) {
+	for i, client := range c.clients {
+		if f.Action <= faults.IsolateExceptOne && (i+f.Number)%2 == 0 {
+			list = append(list, client.node.id)
 		}
 	}
 	return list
 }
 
-// names returns the names of clients by their numbers.
-func (c *cluster) names(ids []int) string {
+// formatClients returns the names of the clients with the given node IDs: "a and c".
+func (c *cluster) formatClients(ids []int) string {
 	var names []string
 	for _, id := range ids {
 		names = append(names, clients.Name(id-len(c.members)))
@@ -171,36 +172,38 @@ func (c *cluster) names(ids []int) string {
 	return strings.Join(names, " and ")
 }
 
-// judgeClients returns what is wrong with the answers that clients got, or nil. A mistake of the Raft below explains it best.
-func (c *cluster) judgeClients() *trace.Finding {
-	f := clients.Judge(c.operations, c.snapshotEvery > 0)
+// checkHistory returns a finding if the clients' history is not linearizable. If the underlying Raft has deviated
+// from Figure 2, that is reported as the cause.
+func (c *cluster) checkHistory() *trace.Finding {
+	f := clients.Check(c.history, c.snapshotEvery > 0)
 	if f != nil {
-		f.Explain(c.checker.Difference())
+		f.AddCause(c.checker.Deviation())
 	}
-	c.undecided = f == nil && !clients.IsDecided(c.operations)
+	c.undecided = f == nil && !clients.IsDecided(c.history)
 	return f
 }
 
-// forgotten explains that a member never answers a client.
-func (c *cluster) forgotten(f *trace.Finding, asked *call, at time.Duration) {
-	name := clients.Name(asked.operation.Client)
-	f.Sentence = sentence("Client %s got no answer in the %.0f seconds after all faults ended.", name, progressWithin.Seconds())
-	f.Steps = []trace.Step{{At: at, Member: asked.to, Text: sentence("is asked by client %s in term %d, and never answers: %v", name, asked.term, asked.operation)}}
-	if now := c.checker.Term(asked.to); now != asked.term {
-		f.Steps = append(f.Steps, trace.Step{At: c.now(), Member: asked.to, Text: sentence("is in term %d", now)})
+// explainStuckClient fills in a finding about a client request to which a member never replied.
+func (c *cluster) explainStuckClient(f *trace.Finding, pending *rpcCall, at time.Duration) {
+	name := clients.Name(pending.operation.Client)
+	f.Summary = fmt.Sprintf("Client %s got no response in the %.0f seconds after all faults ended.", name, recoveryTimeout.Seconds())
+	f.Steps = []trace.Step{{At: at, Member: pending.to, Text: fmt.Sprintf("gets a request from client %s in term %d, and never replies: %v", name, pending.receiverTerm, pending.operation)}}
+	if now := c.checker.Term(pending.to); now != pending.receiverTerm {
+		f.Steps = append(f.Steps, trace.Step{At: c.now(), Member: pending.to, Text: fmt.Sprintf("is in term %d", now)})
 		clients.TermChanged.Explain(f)
 	}
 }
 
-// upToAnswer removes what happened after a wrong answer: answers are judged at the end of a run.
-func upToAnswer(run *trace.Run) {
+// trimAfterViolation removes the events after the first non-linearizable response. They exist because the history is
+// checked only at the end of a run.
+func trimAfterViolation(run *trace.Run) {
 	if run.Finding == nil || run.Finding.Property != clients.Linearizability {
 		return
 	}
-	broke := run.Events[len(run.Events)-1]
-	broke.At = run.Finding.Steps[len(run.Finding.Steps)-1].At
-	run.Length = broke.At
-	run.Events = slices.DeleteFunc(run.Events, func(e trace.Event) bool { return e.At > broke.At })
-	run.Events = append(run.Events, broke)
-	run.Faults = slices.DeleteFunc(run.Faults, func(f trace.Fault) bool { return f.From > broke.At })
+	violation := run.Events[len(run.Events)-1]
+	violation.At = run.Finding.Steps[len(run.Finding.Steps)-1].At
+	run.Length = violation.At
+	run.Events = slices.DeleteFunc(run.Events, func(e trace.Event) bool { return e.At > violation.At })
+	run.Events = append(run.Events, violation)
+	run.Faults = slices.DeleteFunc(run.Faults, func(f trace.Fault) bool { return f.From > violation.At })
 }

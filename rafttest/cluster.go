@@ -2,6 +2,7 @@ package rafttest
 
 import (
 	"container/heap"
+	"fmt"
 	"slices"
 	"sync"
 	"testing/synctest"
@@ -15,90 +16,94 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
 )
 
-// cluster is one run of a tested Raft, in a bubble of testing/synctest. One goroutine lets everything happen, one event after the other:
-// it delivers a message, or starts a member, and waits until all goroutines of the bubble wait. Only then it looks at what they did. It
-// sorts that, so that the order in which goroutines ran does not matter.
+// cluster is one run of the Raft under test, inside a synctest bubble.
+//
+// A single goroutine, the event loop, executes one event at a time, such as delivering a message or starting a
+// member. It then waits until all goroutines of the bubble are blocked, and processes their outputs in sorted order,
+// so that the order in which they ran does not matter.
 type cluster struct {
 	start Start
 	seed  uint64
 	plan  faults.Plan
-	// snapshotEvery is after how many entries a state machine takes a snapshot, or 0. asks and echoes are as in package faults.
-	snapshotEvery int
-	asks, echoes  bool
-	// noCrashes turns crashes into cuts. Nobody looks at what members save.
+	// snapshotEvery is the number of entries between snapshots, or 0. queryOnApply and replayStale are set by
+	// faults.QueryOnApply and faults.ReplayStale.
+	snapshotEvery             int
+	queryOnApply, replayStale bool
+	// noCrashes isolates members instead of crashing them, and disables the checks of persistence.
 	noCrashes bool
-	// electionsOnly reports that the tested Raft can't replicate commands yet.
+	// electionsOnly is set if the Raft assigns no index to commands, so replication was not tested.
 	electionsOnly bool
-	// undecided reports that nobody knows whether the answers of clients were right.
+	// undecided is set if the linearizability checker ran out of budget.
 	undecided bool
-	began     time.Time
+	startTime time.Time
 	members   []*member
-	agenda    agenda
+	queue     eventQueue
 	checker   *check.Checker
-	story     story
+	recorder  recorder
 	network   network
-	// unit is the election time-out of the tested Raft: faults are as long as they hurt it. It is 0 until the first leader.
-	unit time.Duration
-	// over ends the run.
-	over bool
-	// problem says why the tested Raft can't be started at all.
-	problem error
-	// lost are fields of RPCs that never arrive.
-	lost []string
-	calm calm
-	// clients are those of a tested key-value service, and operations what they did.
-	clients    []*client
-	operations []*clients.Operation
-	// armed are faults that wait for their moment, and candidate is when a member last began to ask for votes.
-	armed     []faults.Fault
-	candidate time.Duration
-	// commands is the number of the last command, and prefix has a hash of all commands up to each index.
-	commands int
-	prefix   map[int]uint64
-	// appointments counts those that were ever on the agenda.
-	appointments int
+	// measuredTimeout estimates the Raft's election timeout, to which faults are scaled. It is 0 until the first
+	// leader.
+	measuredTimeout time.Duration
+	// finished stops the event loop.
+	finished bool
+	// setupErr is set if the Raft can't be started at all.
+	setupErr error
+	// unexportedFields lists the fields of RPC types that gob does not transmit.
+	unexportedFields []string
+	recovery         recoveryPhase
+	// clients and their history exist only when a key-value service is tested.
+	clients []*serviceClient
+	history []*clients.Operation
+	// armedFaults wait for their trigger. lastCampaign is when a member last became a candidate.
+	armedFaults  []faults.Fault
+	lastCampaign time.Duration
+	// lastCommand is the last number proposed. appliedHashes maps an index to the hash of all commands up to it.
+	lastCommand   int
+	appliedHashes map[int]uint64
+	// scheduledCount numbers scheduled events, to order those with the same time.
+	scheduledCount int
 
 	mu sync.Mutex
-	// calls, answers and notes are what the tested members have done since the last event.
-	calls   []*call
-	answers []handled
-	notes   []note
-	wake    chan struct{}
+	// The members' goroutines leave their outputs for the event loop in these fields, which mu guards.
+	newCalls   []*rpcCall
+	newReplies []handledCall
+	callbacks  []callback
+	wake       chan struct{}
 }
 
-// note is something else that a member did.
-type note struct {
+// callback is a function that a member's goroutine has posted to the event loop.
+type callback struct {
 	member int
-	what   func()
+	fn     func()
 }
 
 // newCluster prepares a run. It must be called in the bubble.
 func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 	c := &cluster{
-		start: start, seed: seed, plan: plan, began: time.Now(), checker: check.New(plan.Members), wake: make(chan struct{}, 1),
-		prefix: map[int]uint64{},
+		start: start, seed: seed, plan: plan, startTime: time.Now(), checker: check.New(plan.Members), wake: make(chan struct{}, 1),
+		appliedHashes: map[int]uint64{},
 	}
-	c.network.choose.Word(seed)
+	c.network.seedHash.Word(seed)
 	for _, f := range plan.Faults {
 		text := ""
-		switch f.Do {
+		switch f.Action {
 		case faults.Snapshots:
 			c.snapshotEvery = int(f.Strength)
-			text = sentence("state machines take a snapshot after every %d entries", c.snapshotEvery)
+			text = fmt.Sprintf("state machines take a snapshot after every %d entries", c.snapshotEvery)
 			if c.snapshotEvery == 1 {
 				text = "state machines take a snapshot after every entry"
 			}
-		case faults.Asks:
-			c.asks = true
-			text = "state machines ask their member for its state with every entry"
-		case faults.Echoes:
-			c.echoes = true
-			text = "old requests arrive again after all other faults"
+		case faults.QueryOnApply:
+			c.queryOnApply = true
+			text = "state machines query their member's state for every entry"
+		case faults.ReplayStale:
+			c.replayStale = true
+			text = "old requests are duplicated after all other faults have ended"
 		default:
-			c.network.plan = append(c.network.plan, f)
+			c.network.plannedFaults = append(c.network.plannedFaults, f)
 			continue
 		}
-		c.story.fault(trace.Fault{Number: f.Number, Text: text})
+		c.recorder.addFault(trace.Fault{Number: f.Number, Text: text})
 	}
 	for id := range plan.Members {
 		c.members = append(c.members, &member{id: id})
@@ -107,125 +112,125 @@ func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 }
 
 // now returns the virtual time since the beginning.
-func (c *cluster) now() time.Duration { return time.Since(c.began) }
+func (c *cluster) now() time.Duration { return time.Since(c.startTime) }
 
-// run lets the run happen.
+// run is the event loop.
 func (c *cluster) run() {
 	for _, m := range c.members {
-		c.after(apart(1+m.id), func() { c.boot(m) })
+		c.after(stagger(1+m.id), func() { c.boot(m) })
 	}
-	c.after(firstLeaderWithin, func() {
-		if c.unit == 0 {
-			c.neverLed()
+	c.after(firstLeaderTimeout, func() {
+		if c.measuredTimeout == 0 {
+			c.reportNoLeader()
 		}
 	})
-	c.after(50*time.Millisecond, c.client)
-	for !c.over && len(c.agenda) > 0 {
-		c.next()
-		c.settle()
+	c.after(50*time.Millisecond, c.proposeCommands)
+	for !c.finished && len(c.queue) > 0 {
+		c.step()
+		c.processOutputs()
 	}
 }
 
-// next waits for the next event on the agenda, or until a member does something.
-func (c *cluster) next() {
-	first := c.agenda[0]
+// step executes the next scheduled event, unless a member produces output first.
+func (c *cluster) step() {
+	first := c.queue[0]
 	timer := time.NewTimer(first.at - c.now())
 	defer timer.Stop()
 	select {
 	case <-c.wake:
 	case <-timer.C:
-		heap.Pop(&c.agenda)
-		c.checker.At(c.now())
+		heap.Pop(&c.queue)
+		c.checker.SetTime(c.now())
 		first.do()
 	}
 }
 
-// settle waits until all goroutines wait, and deals with what they did.
-func (c *cluster) settle() {
+// processOutputs waits until all goroutines are blocked, and then handles their replies, callbacks and requests.
+func (c *cluster) processOutputs() {
 	synctest.Wait()
 	virtual.NoteProgress()
-	c.checker.At(c.now())
+	c.checker.SetTime(c.now())
 	c.mu.Lock()
-	calls, answers, notes := c.calls, c.answers, c.notes
-	c.calls, c.answers, c.notes = nil, nil, nil
+	calls, replies, callbacks := c.newCalls, c.newReplies, c.callbacks
+	c.newCalls, c.newReplies, c.callbacks = nil, nil, nil
 	c.mu.Unlock()
-	slices.SortStableFunc(answers, func(a, b handled) int { return a.call.number - b.call.number })
-	for _, a := range answers {
-		c.handled(a)
+	slices.SortStableFunc(replies, func(a, b handledCall) int { return a.call.number - b.call.number })
+	for _, a := range replies {
+		c.sendReply(a)
 	}
-	slices.SortStableFunc(notes, func(a, b note) int { return a.member - b.member })
-	for _, n := range notes {
-		n.what()
+	slices.SortStableFunc(callbacks, func(a, b callback) int { return a.member - b.member })
+	for _, n := range callbacks {
+		n.fn()
 	}
 	slices.SortStableFunc(calls, compareCalls)
 	for _, call := range calls {
-		c.sent(call)
+		c.sendRequest(call)
 	}
-	if f := c.checker.Broken(); f != nil && !c.over {
-		c.end(f)
+	if f := c.checker.Violation(); f != nil && !c.finished {
+		c.finish(f)
 	}
 }
 
-// end ends the run with what was found.
-func (c *cluster) end(f *trace.Finding) {
-	c.over = true
+// finish ends the run with a finding. If f is nil, a deviation from Figure 2 takes its place, if there was one.
+func (c *cluster) finish(f *trace.Finding) {
+	c.finished = true
 	if f == nil {
-		f = c.checker.Difference()
+		f = c.checker.Deviation()
 	}
-	if f != nil && len(c.lost) > 0 {
-		message.BlameUnexportedFields(f, c.lost)
+	if f != nil && len(c.unexportedFields) > 0 {
+		message.BlameUnexportedFields(f, c.unexportedFields)
 	}
-	if f != nil && f.Why != "" && !c.noCrashes && !slices.ContainsFunc(c.members, (*member).hasSaved) {
-		f.Why += " Your Raft has saved nothing. As long as it can't, add the option rafttest.NoCrashes() to Run."
+	if f != nil && f.Consequence != "" && !c.noCrashes && !slices.ContainsFunc(c.members, (*member).hasSaved) {
+		f.Consequence += " Your Raft has saved nothing. As long as it can't, add the option rafttest.NoCrashes() to Run."
 	}
-	c.story.finding = f
+	c.recorder.finding = f
 	if f != nil {
-		c.record(trace.Event{Kind: trace.Broke, Member: -1, Peer: -1, Text: f.Sentence})
+		c.record(trace.Event{Kind: trace.Violation, Member: -1, Peer: -1, Text: f.Summary})
 	}
 }
 
-// signal wakes the goroutine that lets everything happen.
-func (c *cluster) signal() {
+// wakeLoop notifies the event loop of new output.
+func (c *cluster) wakeLoop() {
 	select {
 	case c.wake <- struct{}{}:
 	default:
 	}
 }
 
-// note notes something that a member did. what is called when all goroutines wait.
-func (c *cluster) note(member int, what func()) {
+// post passes fn from a member's goroutine to the event loop, which calls it once all goroutines are blocked.
+func (c *cluster) post(member int, fn func()) {
 	c.mu.Lock()
-	c.notes = append(c.notes, note{member: member, what: what})
+	c.callbacks = append(c.callbacks, callback{member: member, fn: fn})
 	c.mu.Unlock()
-	c.signal()
+	c.wakeLoop()
 }
 
-// after puts something on the agenda.
+// after schedules do to be called on the event loop after d.
 func (c *cluster) after(d time.Duration, do func()) {
-	c.appointments++
-	heap.Push(&c.agenda, appointment{at: c.now() + max(d, 1), order: c.appointments, do: do})
+	c.scheduledCount++
+	heap.Push(&c.queue, scheduledEvent{at: c.now() + max(d, 1), order: c.scheduledCount, do: do})
 }
 
-// apart returns when the i-th of several members starts. If they started at one moment, their timers would end at one moment, too.
-func apart(i int) time.Duration { return time.Duration(i) * 1_234_567 }
+// stagger returns the delay before the i-th of several members starts, so that their timers don't fire together.
+func stagger(i int) time.Duration { return time.Duration(i) * 1_234_567 }
 
-// appointment is something that will happen.
-type appointment struct {
+// scheduledEvent is a function to call at a virtual time.
+type scheduledEvent struct {
 	at    time.Duration
 	order int
 	do    func()
 }
 
-// agenda is a heap: the next appointment comes first.
-type agenda []appointment
+// eventQueue is a min-heap of events, ordered by time.
+type eventQueue []scheduledEvent
 
-func (a agenda) Len() int { return len(a) }
-func (a agenda) Less(i, k int) bool {
+func (a eventQueue) Len() int { return len(a) }
+func (a eventQueue) Less(i, k int) bool {
 	return a[i].at < a[k].at || a[i].at == a[k].at && a[i].order < a[k].order
 }
-func (a agenda) Swap(i, k int) { a[i], a[k] = a[k], a[i] }
-func (a *agenda) Push(x any)   { *a = append(*a, x.(appointment)) } //nolint:forcetypeassert // only after pushes
-func (a *agenda) Pop() any {
+func (a eventQueue) Swap(i, k int) { a[i], a[k] = a[k], a[i] }
+func (a *eventQueue) Push(x any)   { *a = append(*a, x.(scheduledEvent)) } //nolint:forcetypeassert // only cluster.after pushes
+func (a *eventQueue) Pop() any {
 	last := (*a)[len(*a)-1]
 	*a = (*a)[:len(*a)-1]
 	return last

@@ -14,8 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/peers"
 )
 
-// TestSameSeed makes runs again: in the same process, and alone in processes with one processor and with several. A student who repeats a
-// seed must get the same run.
+// A seed must give the same run when it is repeated: in the same process, and in new ones with one CPU or several.
 func TestSameSeed(t *testing.T) {
 	for _, style := range []struct {
 		name  string
@@ -43,7 +42,7 @@ func TestSameSeed(t *testing.T) {
 				}
 			}
 			for _, processors := range []string{"1", "4"} {
-				if hash := hashAlone(t, processors); hash != hashes[seeds-1] {
+				if hash := hashInChildProcess(t, processors); hash != hashes[seeds-1] {
 					t.Errorf("seed %d: in a process of its own with GOMAXPROCS=%s, the run has the hash %s instead of %s", seeds-1, processors, hash, hashes[seeds-1])
 				}
 			}
@@ -51,8 +50,8 @@ func TestSameSeed(t *testing.T) {
 	}
 }
 
-// hashAlone returns the hash of the last seed in a new process.
-func hashAlone(t *testing.T, processors string) string {
+// hashInChildProcess returns the hash of the last seed in a new process.
+func hashInChildProcess(t *testing.T, processors string) string {
 	t.Helper()
 	run := exec.Command(os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$")
 	run.Env = append(os.Environ(), "CASTAWAY_ALONE=1", "GOMAXPROCS="+processors)

@@ -1,12 +1,20 @@
-// Package rafttest tests somebody's own Raft, unmodified, in virtual time and with random faults.
+// Package rafttest tests your own implementation of Raft, unmodified, in virtual time and with random faults.
 //
 // For the labs of MIT's course 6.824 or 6.5840, this is the whole test:
 //
 //	func TestCastaway(t *testing.T) { rafttest.Run(t, rafttest.Labrpc(Make)) }
 //
-// Any other Raft needs a function that starts a member and returns a [Raft]; its [Node] is the way to the others, to a disk, and to a
-// state machine.
+// Any other Raft needs a function that starts a member and returns a [Raft]. The member's [Node] provides its
+// network, its disk and its state machine.
 //
-// Run makes hundreds of runs, each with other faults. The first one that breaks a property of the paper fails the test: with the likely
-// mistake, the few faults that matter, a page with pictures, and a command that repeats it. docs/teach/your-raft.md explains all of that.
+// [Run] simulates hundreds of runs, each with different faults. The first one that violates a property of the Raft
+// paper fails the test. The output names the likely mistake and the few faults that matter, links to an HTML report,
+// and ends with the command that repeats the run. See docs/teach/your-raft.md.
+//
+// # Design
+//
+// The code under test has its own goroutines, locks and timers. It runs in a bubble of testing/synctest, where an
+// event loop delivers one message at a time and waits until all goroutines are blocked again. A checker reads the
+// messages by reflection and compares them with Figure 2 of the paper. Seeds run in child processes, so that a panic
+// or a deadlock becomes a finding like any other.
 package rafttest

@@ -1,6 +1,7 @@
 package rafttest
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -9,47 +10,51 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// activeFault is a fault that has begun and concerns the network.
+// activeFault is a fault in progress, with its targets resolved.
 type activeFault struct {
 	faults.Fault
-	// members are on one side of a cut; with KeepOne, the second one may still talk to the first. clients are on the same side.
+	// members and clients are on the isolated side of a partition. With faults.IsolateExceptOne, members[1] is the
+	// only one that members[0] can still reach.
 	members, clients []int
 }
 
-// moment is something that a fault can wait for.
-type moment struct {
-	kind         faults.Moment
+// triggerEvent is an occurrence of a faults.Trigger at a member. peer is -1 if no second member is involved.
+type triggerEvent struct {
+	kind         faults.Trigger
 	member, peer int
 }
 
-// attack puts the faults of the plan on the agenda. It begins with the first leader.
-func (c *cluster) attack() {
-	for _, f := range c.network.plan {
-		c.after(c.units(f.After), func() {
-			if f.When == faults.Anytime {
-				c.inject(f, moment{member: c.checker.Leader(), peer: -1})
+// scheduleFaults schedules the plan's faults and the recovery phase. It is called when the first leader appears.
+func (c *cluster) scheduleFaults() {
+	for _, f := range c.network.plannedFaults {
+		c.after(c.timeouts(f.After), func() {
+			if f.When == faults.Immediately {
+				c.inject(f, triggerEvent{member: c.checker.Leader(), peer: -1})
 			} else {
-				c.armed = append(c.armed, f)
+				c.armedFaults = append(c.armedFaults, f)
 			}
 		})
 	}
-	c.after(c.units(faults.Length), c.ceasefire)
+	c.after(c.timeouts(faults.PhaseLength), c.startRecovery)
 }
 
-// units returns a number of election time-outs as a duration. It is odd, so that no timer of a member ends at the same moment.
-func (c *cluster) units(n float64) time.Duration { return time.Duration(n*float64(c.timeout())) | 1 }
+// timeouts converts n election timeouts to a duration. The result is odd, so that it coincides with no member's
+// timer.
+func (c *cluster) timeouts(n float64) time.Duration {
+	return time.Duration(n*float64(c.electionTimeout())) | 1
+}
 
-// timeout returns the election time-out of the tested Raft, as far as it is known.
-func (c *cluster) timeout() time.Duration {
-	if c.unit == 0 {
+// electionTimeout returns the estimated election timeout of the Raft under test.
+func (c *cluster) electionTimeout() time.Duration {
+	if c.measuredTimeout == 0 {
 		return 100 * time.Millisecond
 	}
-	return c.unit
+	return c.measuredTimeout
 }
 
-// reached lets the faults happen that wait for a moment.
-func (c *cluster) reached(m moment) {
-	c.armed = slices.DeleteFunc(c.armed, func(f faults.Fault) bool {
+// fireTrigger injects the armed faults that wait for this kind of event.
+func (c *cluster) fireTrigger(m triggerEvent) {
+	c.armedFaults = slices.DeleteFunc(c.armedFaults, func(f faults.Fault) bool {
 		if f.When != m.kind {
 			return false
 		}
@@ -58,173 +63,173 @@ func (c *cluster) reached(m moment) {
 	})
 }
 
-// moments finds the moments at which a request is sent.
-func (c *cluster) moments(call *call) {
+// observeRequest infers from a request that its sender has become candidate or leader, and fires those triggers.
+func (c *cluster) observeRequest(call *rpcCall) {
 	r := &call.request
-	if !r.Readable || r.Term <= c.checker.Term(call.from) && (r.Class == trace.RequestVote || c.checker.Leads(call.from)) {
+	if !r.Readable || r.Term <= c.checker.Term(call.from) && (r.Class == trace.RequestVote || c.checker.IsLeader(call.from)) {
 		return
 	}
 	switch r.Class {
 	case trace.RequestVote:
-		c.record(trace.Event{Kind: trace.BecameCandidate, Member: call.from, Peer: -1, Term: r.Term, Text: sentence("becomes a candidate in term %d", r.Term)})
-		c.reached(moment{faults.BecomesCandidate, call.from, call.to})
-		c.candidate = c.now()
+		c.record(trace.Event{Kind: trace.BecameCandidate, Member: call.from, Peer: -1, Term: r.Term, Text: fmt.Sprintf("becomes a candidate in term %d", r.Term)})
+		c.fireTrigger(triggerEvent{faults.OnCampaign, call.from, call.to})
+		c.lastCampaign = c.now()
 	case trace.AppendEntries, trace.Heartbeat, trace.InstallSnapshot:
 		if r.Term < c.checker.Term(call.from) {
 			return
 		}
-		c.record(trace.Event{Kind: trace.BecameLeader, Member: call.from, Peer: -1, Term: r.Term, Text: sentence("leads term %d", r.Term)})
-		if c.unit == 0 {
-			c.unit = min(max(c.candidate, 100*time.Millisecond), time.Second)
-			c.attack()
+		c.record(trace.Event{Kind: trace.BecameLeader, Member: call.from, Peer: -1, Term: r.Term, Text: fmt.Sprintf("leads term %d", r.Term)})
+		if c.measuredTimeout == 0 {
+			c.measuredTimeout = min(max(c.lastCampaign, 100*time.Millisecond), time.Second)
+			c.scheduleFaults()
 		}
-		c.reached(moment{faults.BecomesLeader, call.from, call.to})
+		c.fireTrigger(triggerEvent{faults.OnElected, call.from, call.to})
 	case trace.OtherRPC:
 	}
 }
 
-// answered finds the moments at which a request is answered.
-func (c *cluster) answered(call *call, reply *message.Message) {
+// observeReply fires the triggers for a granted vote and for accepted entries.
+func (c *cluster) observeReply(call *rpcCall, reply *message.Message) {
 	if !reply.OK {
 		return
 	}
 	switch call.request.Class {
 	case trace.RequestVote:
-		c.record(trace.Event{Kind: trace.Voted, Member: call.to, Peer: call.from, Term: call.request.Term, Text: sentence("votes for %d in term %d", call.from, call.request.Term)})
-		c.reached(moment{faults.Votes, call.to, call.from})
+		c.record(trace.Event{Kind: trace.Voted, Member: call.to, Peer: call.from, Term: call.request.Term, Text: fmt.Sprintf("votes for %d in term %d", call.from, call.request.Term)})
+		c.fireTrigger(triggerEvent{faults.OnVote, call.to, call.from})
 	case trace.AppendEntries:
-		c.reached(moment{faults.Accepts, call.to, call.from})
+		c.fireTrigger(triggerEvent{faults.OnAppend, call.to, call.from})
 	case trace.Heartbeat, trace.InstallSnapshot, trace.OtherRPC:
 	}
 }
 
-// inject begins a fault at the members of a moment.
-func (c *cluster) inject(f faults.Fault, m moment) {
-	if c.calm.since > 0 {
+// inject starts a fault and schedules its end.
+func (c *cluster) inject(f faults.Fault, m triggerEvent) {
+	if c.recovery.start > 0 {
 		return
 	}
-	if c.noCrashes && (f.Do == faults.Crash || f.Do == faults.CrashAll) {
-		f.Do = faults.CutOff
+	if c.noCrashes && (f.Action == faults.Crash || f.Action == faults.CrashAll) {
+		f.Action = faults.Isolate
 	}
-	who := c.concerned(f, m)
-	a := &activeFault{f, who, c.besides(f)}
-	told := trace.Fault{Number: f.Number, From: c.now(), To: c.now() + c.units(f.For), Text: a.String()}
+	targets := c.resolveTargets(f, m)
+	a := &activeFault{f, targets, c.isolatedClients(f)}
+	recorded := trace.Fault{Number: f.Number, From: c.now(), To: c.now() + c.timeouts(f.For), Text: a.String()}
 	if len(a.clients) > 0 {
-		told.Text += "; clients on its side: " + c.names(a.clients)
+		recorded.Text += "; clients on its side: " + c.formatClients(a.clients)
 	}
-	c.record(trace.Event{Kind: trace.FaultBegan, Member: who[0], Peer: -1, RPC: f.Number, Text: told.Text})
-	c.story.fault(told)
+	c.record(trace.Event{Kind: trace.FaultBegan, Member: targets[0], Peer: -1, RPC: f.Number, Text: recorded.Text})
+	c.recorder.addFault(recorded)
 	end := func() {}
-	switch f.Do {
+	switch f.Action {
 	case faults.Crash, faults.CrashAll:
-		for _, id := range who {
+		for _, id := range targets {
 			c.crash(c.members[id])
 		}
 		end = func() {
-			for i, id := range who {
-				c.after(apart(i), func() { c.boot(c.members[id]) })
+			for i, id := range targets {
+				c.after(stagger(i), func() { c.boot(c.members[id]) })
 			}
 		}
 	default:
-		c.network.active = append(c.network.active, a)
+		c.network.activeFaults = append(c.network.activeFaults, a)
 		for _, m := range c.members {
 			if m.node != nil {
-				c.interrupt(m.node)
+				c.abortUnreachableCalls(m.node)
 			}
 		}
 		end = func() {
-			c.network.active = slices.DeleteFunc(c.network.active, func(b *activeFault) bool { return a == b })
+			c.network.activeFaults = slices.DeleteFunc(c.network.activeFaults, func(b *activeFault) bool { return a == b })
 		}
 	}
-	c.after(c.units(f.For), func() {
-		if c.calm.since == 0 {
-			c.record(trace.Event{Kind: trace.FaultEnded, Member: who[0], Peer: -1, RPC: f.Number, Text: "ends: " + told.Text})
+	c.after(c.timeouts(f.For), func() {
+		if c.recovery.start == 0 {
+			c.record(trace.Event{Kind: trace.FaultEnded, Member: targets[0], Peer: -1, RPC: f.Number, Text: "ends: " + recorded.Text})
 			end()
 		}
 	})
 }
 
-// concerned returns the members that a fault concerns.
-func (c *cluster) concerned(f faults.Fault, m moment) []int {
+// resolveTargets returns the members that a fault affects.
+func (c *cluster) resolveTargets(f faults.Fault, m triggerEvent) []int {
 	n := len(c.members)
 	self := max(m.member, 0)
 	if m.member < 0 {
 		self = f.Number % n // there is no leader
 	}
-	other := (self + 1 + f.Number%max(n-1, 1)) % n // with a single member, it is the same one
+	other := (self + 1 + f.Number%max(n-1, 1)) % n // equal to self in a cluster of one
 	switch {
-	case f.Do == faults.CrashAll:
+	case f.Action == faults.CrashAll:
 		all := make([]int, n)
 		for i := range all {
 			all[i] = i
 		}
 		return all
-	case f.Do == faults.KeepOne:
+	case f.Action == faults.IsolateExceptOne:
 		return []int{self, other}
-	case f.Who == faults.Peer && m.peer >= 0:
+	case f.Target == faults.Peer && m.peer >= 0:
 		return []int{m.peer}
-	case f.Who == faults.Other || f.Who == faults.Peer:
+	case f.Target == faults.Other || f.Target == faults.Peer:
 		return []int{other}
-	case f.Who == faults.Half && n > 3:
+	case f.Target == faults.Minority && n > 3:
 		return []int{self, other}
 	default:
 		return []int{self}
 	}
 }
 
-// String describes a fault that has begun.
+// String describes the fault for the report.
 func (a *activeFault) String() string {
-	who, is := sentence("member %d", a.members[0]), " is"
+	who, is := fmt.Sprintf("member %d", a.members[0]), " is"
 	if len(a.members) == 2 {
-		who, is = sentence("members %d and %d", a.members[0], a.members[1]), " are"
+		who, is = fmt.Sprintf("members %d and %d", a.members[0], a.members[1]), " are"
 	}
-	switch a.Do {
-	case faults.CutOff:
-		return who + is + " cut off from the others"
-	case faults.CutOut:
-		return "nothing arrives from " + who
-	case faults.CutIn:
-		return "nothing reaches " + who
-	case faults.KeepOne:
-		return sentence("member %d reaches only member %d", a.members[0], a.members[1])
+	switch a.Action {
+	case faults.Isolate:
+		return who + is + " isolated"
+	case faults.IsolateOutbound:
+		return "a one-way partition blocks messages from " + who
+	case faults.IsolateInbound:
+		return "a one-way partition blocks messages to " + who
+	case faults.IsolateExceptOne:
+		return fmt.Sprintf("member %d is partitioned from all but member %d", a.members[0], a.members[1])
 	case faults.Crash:
 		return who + is + " down"
 	case faults.CrashAll:
 		return "all members are down"
-	case faults.LateRequests:
-		return "requests arrive late"
-	case faults.LateReplies:
-		return "replies arrive late"
-	case faults.LateVotes:
-		return "requests for votes arrive late"
-	case faults.Lose:
-		return sentence("%d%% of messages are lost", int(a.loss()*100))
-	case faults.Double:
-		return "requests arrive twice"
+	case faults.DelayRequests:
+		return "requests are delayed"
+	case faults.DelayReplies:
+		return "replies are delayed"
+	case faults.DelayVoteRequests:
+		return "vote requests are delayed"
+	case faults.Drop:
+		return fmt.Sprintf("%d%% of messages are dropped", int(a.dropRate()*100))
+	case faults.Duplicate:
+		return "requests are duplicated"
 	default:
-		panic(sentence("rafttest: unknown action %d", a.Do))
+		panic(fmt.Sprintf("rafttest: unknown action %d", a.Action))
 	}
 }
 
-func (a *activeFault) loss() float64 { return 0.1 + 0.5*min(a.Strength, 1) }
+func (a *activeFault) dropRate() float64 { return 0.1 + 0.5*min(a.Strength, 1) }
 
-// beside reports whether a member or a client is on the side of the members that the fault concerns.
-func (a *activeFault) beside(id int) bool {
+// affects reports whether a member or client is on the isolated side of the partition.
+func (a *activeFault) affects(id int) bool {
 	return slices.Contains(a.members, id) || slices.Contains(a.clients, id)
 }
 
-// separated reports whether a cut lies between two members.
-func (c *cluster) separated(from, to int) bool {
-	return slices.ContainsFunc(c.network.active, func(a *activeFault) bool {
-		f, t := a.beside(from), a.beside(to)
-		switch a.Do {
-		case faults.CutOff:
+// partitioned reports whether an active fault blocks messages from one node to another.
+func (c *cluster) partitioned(from, to int) bool {
+	return slices.ContainsFunc(c.network.activeFaults, func(a *activeFault) bool {
+		f, t := a.affects(from), a.affects(to)
+		switch a.Action {
+		case faults.Isolate:
 			return f != t
-		case faults.CutOut:
+		case faults.IsolateOutbound:
 			return f && !t
-		case faults.CutIn:
+		case faults.IsolateInbound:
 			return t && !f
-		case faults.KeepOne:
+		case faults.IsolateExceptOne:
 			return f != t && (from == a.members[0] || to == a.members[0])
 		default:
 			return false
@@ -232,33 +237,33 @@ func (c *cluster) separated(from, to int) bool {
 	})
 }
 
-// fate decides how long a message is under way, and whether it is lost.
-func (c *cluster) fate(call *call, reply bool, chance func() float64) (delay time.Duration, lost bool) {
+// route decides how long a request or reply is in flight, and whether it is dropped.
+func (c *cluster) route(call *rpcCall, reply bool, rng func() float64) (delay time.Duration, dropped bool) {
 	from, to := call.from, call.to
 	if reply {
 		from, to = to, from
 	}
-	delay = 300*time.Microsecond + time.Duration(chance()*float64(time.Millisecond))
-	lost = c.separated(from, to)
+	delay = 300*time.Microsecond + time.Duration(rng()*float64(time.Millisecond))
+	dropped = c.partitioned(from, to)
 	vote := call.request.Class == trace.RequestVote
-	for _, a := range c.network.active {
+	for _, a := range c.network.activeFaults {
 		switch {
-		case a.Do == faults.LateRequests && !reply, a.Do == faults.LateReplies && reply, a.Do == faults.LateVotes && vote && !reply:
-			if chance() < 0.7 {
-				delay += time.Duration(chance() * a.Strength * float64(c.timeout()))
+		case a.Action == faults.DelayRequests && !reply, a.Action == faults.DelayReplies && reply, a.Action == faults.DelayVoteRequests && vote && !reply:
+			if rng() < 0.7 {
+				delay += time.Duration(rng() * a.Strength * float64(c.electionTimeout()))
 			}
-		case a.Do == faults.Lose:
-			lost = lost || chance() < a.loss()
+		case a.Action == faults.Drop:
+			dropped = dropped || rng() < a.dropRate()
 		}
 	}
-	return delay | 1, lost
+	return delay | 1, dropped
 }
 
-// doubled decides whether a request arrives a second time, and how much later.
-func (c *cluster) doubled(chance func() float64) (later time.Duration, ok bool) {
-	for _, a := range c.network.active {
-		if a.Do == faults.Double && chance() < 0.3 {
-			return time.Duration(chance()*(0.5+2*a.Strength)*float64(c.timeout())) | 1, true
+// duplicateDelay decides whether a request is duplicated, and how much later the copy arrives.
+func (c *cluster) duplicateDelay(rng func() float64) (later time.Duration, ok bool) {
+	for _, a := range c.network.activeFaults {
+		if a.Action == faults.Duplicate && rng() < 0.3 {
+			return time.Duration(rng()*(0.5+2*a.Strength)*float64(c.electionTimeout())) | 1, true
 		}
 	}
 	return 0, false

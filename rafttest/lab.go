@@ -12,7 +12,7 @@ import "github.com/castaway-kv/castaway/rafttest/internal/lab"
 func Labrpc(make any) Start {
 	adapter, err := lab.NewRaftAdapter(make)
 	if err != nil {
-		return func(*Node) Raft { return unusable{err} }
+		return func(*Node) Raft { return invalidRaft{err} }
 	}
 	return func(n *Node) Raft { return adapter.Start(labNode{n}) }
 }
@@ -23,44 +23,46 @@ func Labrpc(make any) Start {
 //	func StartKVServer(servers []*labrpc.ClientEnd, me int, persister *raft.Persister, maxraftstate int) *KVServer
 //	func MakeClerk(servers []*labrpc.ClientEnd) *Clerk
 //
-// Several clients use the same keys while the faults happen. Their answers must be linearizable: they must fit a single copy of the data
-// that does one operation at a time, each between its call and its answer. After the faults, each client must get its answer.
+// Several clients use the same keys while faults are injected. Their history must be linearizable: each operation
+// must appear to take effect atomically between its call and its return. Once the faults have ended, every client's
+// operations must complete.
 //
 // If your client has other methods, pass a function that returns it as a [Clerk].
 func LabKV(startKVServer, makeClerk any) Start {
 	adapter, err := lab.NewServiceAdapter(startKVServer, makeClerk)
 	if err != nil {
-		return func(*Node) Raft { return unusable{err} }
+		return func(*Node) Raft { return invalidRaft{err} }
 	}
 	return func(n *Node) Raft { return adapter.Start(labNode{n}, n.maxRaftState()) }
 }
 
-// Clerk is a client of a key-value service. Its methods return when the service has answered. A key that does not exist has the value "".
+// Clerk is a client of a key-value service. Its methods block until the service responds. Get returns "" for a
+// missing key.
 type Clerk interface {
 	Get(key string) string
 	Put(key, value string)
 	Append(key, value string)
 }
 
-// labNode exports Node.callRaw to package lab, without adding it to the public API.
+// labNode exports Node.callEncoded to package lab, without adding it to the public API.
 type labNode struct{ *Node }
 
 func (n labNode) CallEncoded(peer int, method string, args []byte) (reply []byte, ok bool) {
-	return n.callRaw(peer, method, args)
+	return n.callEncoded(peer, method, args)
 }
 
-// maxRaftState returns the size in bytes from which the log must be replaced by a snapshot, or -1.
+// maxRaftState returns the lab's maxraftstate: the size in bytes at which a service must take a snapshot, or -1.
 func (n *Node) maxRaftState() int {
 	if every := n.cluster.snapshotEvery; every > 0 {
-		const empty, entry = 300, 70 // about what a Raft saves
+		const empty, entry = 300, 70 // typical sizes of persisted state, in bytes
 		return empty + entry*every
 	}
 	return -1
 }
 
-// unusable takes the place of a member that can't be started, because the test was called with the wrong function.
-type unusable struct{ err error }
+// invalidRaft is what Labrpc and LabKV start if their arguments have the wrong types. It ends the test with err.
+type invalidRaft struct{ err error }
 
-func (u unusable) Propose(any) (index, term int, leader bool) { return 0, 0, false }
-func (u unusable) State() (term int, leader bool)             { return 0, false }
-func (u unusable) Stop()                                      {}
+func (u invalidRaft) Propose(any) (index, term int, leader bool) { return 0, 0, false }
+func (u invalidRaft) State() (term int, leader bool)             { return 0, false }
+func (u invalidRaft) Stop()                                      {}

@@ -2,6 +2,7 @@ package rafttest
 
 import (
 	"encoding/binary"
+	"fmt"
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/rafttest/internal/check"
@@ -10,101 +11,101 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// machine is the state machine of a member: a hash of all commands, and the index of the last one.
-type machine struct {
+// stateMachine is the state machine of a member: a hash of all commands, and the index of the last one.
+type stateMachine struct {
 	index int
 	hash  mix.Hash
-	// since counts the entries after the last snapshot.
-	since int
+	// sinceSnapshot counts the entries applied after the last snapshot.
+	sinceSnapshot int
 }
 
-// Apply hands a committed entry to the state machine. Entries come in the order of their indices. The index is the one in the member's
-// messages: whether the first one is 0 or 1 does not matter. Entries without a command, such as the first one of a term, may be left out.
-// Like a real service, the state machine may call Snapshot or State before Apply returns.
+// Apply passes a committed entry to the state machine. Call it in index order; the first index may be 0 or 1. Entries
+// without a command, such as a new leader's no-op, may be skipped. Like a real service, the state machine may call
+// Snapshot or State before Apply returns.
 func (n *Node) Apply(index int, command any) {
 	c := n.cluster
-	text := message.Command(command)
+	text := message.FormatCommand(command)
 	c.mu.Lock()
-	if n.dead {
+	if n.crashed {
 		c.mu.Unlock()
 		return
 	}
 	s := &n.machine
 	s.index = index
 	s.hash.String(text)
-	s.since++
+	s.sinceSnapshot++
 	hash := s.hash.Sum()
 	raft := n.raft
-	n.applying++
-	defer n.applied()
-	due := c.snapshotEvery > 0 && s.since >= c.snapshotEvery
-	if due {
-		s.since = 0
+	n.appliesInFlight++
+	defer n.endApply()
+	snapshotDue := c.snapshotEvery > 0 && s.sinceSnapshot >= c.snapshotEvery
+	if snapshotDue {
+		s.sinceSnapshot = 0
 	}
 	c.mu.Unlock()
-	c.note(n.id, func() { c.applied(n, index, text, hash) })
+	c.post(n.id, func() { c.entryApplied(n, index, text, hash) })
 	if raft == nil {
 		return
 	}
-	if c.asks {
+	if c.queryOnApply {
 		raft.State()
 	}
-	if s, ok := raft.(Snapshotter); ok && due {
-		c.note(n.id, func() { c.snapshotTaken(n, index) })
-		s.Snapshot(index, snapshotOf(index, hash))
+	if s, ok := raft.(Snapshotter); ok && snapshotDue {
+		c.post(n.id, func() { c.snapshotTaken(n, index) })
+		s.Snapshot(index, encodeSnapshot(index, hash))
 	}
 }
 
-// applied notes that Apply returns.
-func (n *Node) applied() {
+// endApply marks the end of a call of Apply.
+func (n *Node) endApply() {
 	n.cluster.mu.Lock()
 	defer n.cluster.mu.Unlock()
-	n.applying--
+	n.appliesInFlight--
 }
 
-// isApplying reports whether a call of Apply has not returned.
+// isApplying reports whether a call of Apply is in progress.
 func (n *Node) isApplying() bool {
 	n.cluster.mu.Lock()
 	defer n.cluster.mu.Unlock()
-	return n.applying > 0
+	return n.appliesInFlight > 0
 }
 
 // ApplySnapshot replaces the state machine by a snapshot that contains all entries up to index.
 func (n *Node) ApplySnapshot(index int, snapshot []byte) {
 	c := n.cluster
-	contained, hash, ok := readSnapshot(snapshot)
+	contained, hash, ok := decodeSnapshot(snapshot)
 	c.mu.Lock()
-	n.machine = machine{index: contained, hash: hash}
+	n.machine = stateMachine{index: contained, hash: hash}
 	c.mu.Unlock()
-	c.note(n.id, func() {
+	c.post(n.id, func() {
 		if !ok || contained != index {
 			f := &trace.Finding{Property: "StateMachineSafety"}
-			check.SnapshotIndex.Explain(f)
-			f.Sentence = sentence("Member %d has got a snapshot of entries up to %d, and believes that it ends at entry %d.", n.id, contained, index)
-			c.end(f)
+			check.WrongIndexAfterSnapshot.Explain(f)
+			f.Summary = fmt.Sprintf("Member %d has received a snapshot of entries up to %d, and believes that it ends at entry %d.", n.id, contained, index)
+			c.finish(f)
 			return
 		}
 		c.snapshotApplied(n, index, hash.Sum())
 	})
 }
 
-// restore begins with the snapshot on the disk, as a service does after a restart.
-func (n *Node) restore() (index int, saved bool) {
+// restoreSnapshot loads the saved snapshot into the state machine, as a service does after a restart.
+func (n *Node) restoreSnapshot() (index int, saved bool) {
 	if len(n.cluster.clients) > 0 {
-		return 0, false // the snapshot belongs to a service, in its own form
+		return 0, false // a key-value service has its own snapshot format
 	}
-	index, hash, ok := readSnapshot(n.snapshot)
+	index, hash, ok := decodeSnapshot(n.snapshot)
 	if ok {
-		n.machine = machine{index: index, hash: hash}
+		n.machine = stateMachine{index: index, hash: hash}
 	}
 	return index, ok
 }
 
-func snapshotOf(index int, hash uint64) []byte {
+func encodeSnapshot(index int, hash uint64) []byte {
 	return binary.AppendUvarint(binary.AppendVarint(nil, int64(index)), hash)
 }
 
-func readSnapshot(data []byte) (index int, hash mix.Hash, ok bool) {
+func decodeSnapshot(data []byte) (index int, hash mix.Hash, ok bool) {
 	i, n := binary.Varint(data)
 	if n <= 0 {
 		return 0, 0, false
@@ -113,31 +114,31 @@ func readSnapshot(data []byte) (index int, hash mix.Hash, ok bool) {
 	return int(i), mix.Hash(h), k > 0
 }
 
-// applied judges an entry that a state machine has got.
-func (c *cluster) applied(n *Node, index int, command string, hash uint64) {
-	c.record(trace.Event{Kind: trace.Applied, Member: n.id, Peer: -1, Index: index, Command: command, Text: sentence("applies entry %d: “%s”", index, command)})
+// entryApplied records and checks an entry that a state machine has applied.
+func (c *cluster) entryApplied(n *Node, index int, command string, hash uint64) {
+	c.record(trace.Event{Kind: trace.Applied, Member: n.id, Peer: -1, Index: index, Command: command, Text: fmt.Sprintf("applies entry %d: “%s”", index, command)})
 	c.checker.Applied(n.id, index, command)
-	if _, ok := c.prefix[index]; !ok {
-		c.prefix[index] = hash
+	if _, ok := c.appliedHashes[index]; !ok {
+		c.appliedHashes[index] = hash
 	}
-	c.reached(moment{kind: faults.Commits, member: n.id, peer: -1})
-	c.progress(n.id, index, command)
+	c.fireTrigger(triggerEvent{kind: faults.OnApply, member: n.id, peer: -1})
+	c.trackRecovery(n.id, index, command)
 }
 
-// snapshotTaken notes that a state machine has told its member that the log can be compacted.
+// snapshotTaken records that a state machine has allowed its member to compact the log up to index.
 func (c *cluster) snapshotTaken(n *Node, index int) {
 	c.checker.SnapshotTaken(n.id, index)
-	c.record(trace.Event{Kind: trace.SnapshotTaken, Member: n.id, Peer: -1, Index: index, Text: sentence("takes a snapshot of entries up to %d", index)})
+	c.record(trace.Event{Kind: trace.SnapshotTaken, Member: n.id, Peer: -1, Index: index, Text: fmt.Sprintf("takes a snapshot of entries up to %d", index)})
 }
 
-// snapshotApplied judges a snapshot that replaces a state machine.
+// snapshotApplied records and checks a snapshot that has replaced a state machine.
 func (c *cluster) snapshotApplied(n *Node, index int, hash uint64) {
-	c.record(trace.Event{Kind: trace.SnapshotApplied, Member: n.id, Peer: -1, Index: index, Text: sentence("applies a snapshot of entries up to %d", index)})
+	c.record(trace.Event{Kind: trace.SnapshotApplied, Member: n.id, Peer: -1, Index: index, Text: fmt.Sprintf("applies a snapshot of entries up to %d", index)})
 	c.checker.SnapshotApplied(n.id, index)
-	if want, ok := c.prefix[index]; ok && want != hash {
-		c.end(&trace.Finding{
-			Property: "StateMachineSafety", Sentence: sentence("Member %d has got a snapshot of entry %d with other commands than other members have applied.", n.id, index),
+	if want, ok := c.appliedHashes[index]; ok && want != hash {
+		c.finish(&trace.Finding{
+			Property: "StateMachineSafety", Summary: fmt.Sprintf("Member %d has received a snapshot of entry %d with other commands than other members have applied.", n.id, index),
 		})
 	}
-	c.progress(n.id, index, "")
+	c.trackRecovery(n.id, index, "")
 }

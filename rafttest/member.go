@@ -11,27 +11,27 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// member is a member of the cluster over all its lives.
+// member is a member of the cluster. It persists across crashes and restarts.
 type member struct {
 	id int
-	// node and raft belong to the current life. raft is nil while the member is down or about to start.
+	// node and raft belong to the current incarnation. raft is nil while the member is down or starting.
 	node *Node
 	raft Raft
-	// state and snapshot are on the disk while the member is down.
+	// state and snapshot hold the contents of the disk while the member is down.
 	state, snapshot []byte
-	lives           int
+	incarnation     int
 }
 
-// boot starts a member with what is on its disk.
+// boot starts a new incarnation of a member from its saved state, unless it is running.
 func (c *cluster) boot(m *member) {
 	if m.node != nil {
 		return
 	}
-	node := &Node{cluster: c, id: m.id, asked: map[*call]time.Duration{}, state: m.state, snapshot: m.snapshot}
+	node := &Node{cluster: c, id: m.id, pendingCalls: map[*rpcCall]time.Duration{}, state: m.state, snapshot: m.snapshot}
 	m.node = node
-	m.lives++
-	if m.lives > 1 {
-		index, saved := node.restore()
+	m.incarnation++
+	if m.incarnation > 1 {
+		index, saved := node.restoreSnapshot()
 		c.checker.Restarted(m.id, index, saved)
 	}
 	c.record(trace.Event{Kind: trace.Started, Member: m.id, Peer: -1, Text: "starts"})
@@ -40,26 +40,26 @@ func (c *cluster) boot(m *member) {
 		c.mu.Lock()
 		node.raft = raft
 		c.mu.Unlock()
-		c.note(m.id, func() { c.started(m, node, raft) })
+		c.post(m.id, func() { c.memberStarted(m, node, raft) })
 	}()
 }
 
-// started notes that a member is ready for requests.
-func (c *cluster) started(m *member, node *Node, raft Raft) {
-	if u, ok := raft.(unusable); ok {
-		c.problem, c.over = u.err, true
+// memberStarted is called when a member's Start function has returned, so it can receive requests.
+func (c *cluster) memberStarted(m *member, node *Node, raft Raft) {
+	if u, ok := raft.(invalidRaft); ok {
+		c.setupErr, c.finished = u.err, true
 	}
 	if m.node != node {
 		return
 	}
 	m.raft = raft
-	if m.lives == 1 {
-		for _, r := range m.receivers() {
-			c.lost = append(c.lost, message.UnexportedFields(r)...)
+	if m.incarnation == 1 {
+		for _, r := range m.rpcReceivers() {
+			c.unexportedFields = append(c.unexportedFields, message.UnexportedFields(r)...)
 		}
 	}
 	if s, ok := raft.(*lab.Server); ok {
-		c.serves(m, s)
+		c.serviceStarted(m, s)
 	}
 }
 
@@ -68,11 +68,11 @@ func (c *cluster) crash(m *member) {
 	if m.node == nil {
 		return
 	}
-	m.state, m.snapshot = m.disk()
+	m.state, m.snapshot = m.persistedState()
 	c.mu.Lock()
-	m.node.dead = true
+	m.node.crashed = true
 	c.mu.Unlock()
-	c.interrupt(m.node)
+	c.abortUnreachableCalls(m.node)
 	if raft := m.raft; raft != nil {
 		go raft.Stop()
 	}
@@ -80,8 +80,8 @@ func (c *cluster) crash(m *member) {
 	c.record(trace.Event{Kind: trace.Crashed, Member: m.id, Peer: -1, Text: "crashes"})
 }
 
-// disk returns what a running member has saved.
-func (m *member) disk() (state, snapshot []byte) {
+// persistedState returns the contents of a running member's disk.
+func (m *member) persistedState() (state, snapshot []byte) {
 	if k, ok := m.raft.(lab.Member); ok {
 		return k.PersistedState()
 	}
@@ -92,21 +92,21 @@ func (m *member) disk() (state, snapshot []byte) {
 func (m *member) hasSaved() bool {
 	state := m.state
 	if m.node != nil {
-		state, _ = m.disk()
+		state, _ = m.persistedState()
 	}
 	return len(state) > 0
 }
 
-// diskSum returns a hash of the saved state.
-func (m *member) diskSum() uint64 {
+// diskHash returns a hash of the saved state.
+func (m *member) diskHash() uint64 {
 	var h mix.Hash
-	state, _ := m.disk()
+	state, _ := m.persistedState()
 	h.Bytes(state)
 	return h.Sum()
 }
 
-// receivers returns the values that have the methods for RPCs, or nil if the member is down.
-func (m *member) receivers() []any {
+// rpcReceivers returns the values whose methods handle RPCs, or nil if the member is down.
+func (m *member) rpcReceivers() []any {
 	switch r := m.raft.(type) {
 	case nil:
 		return nil
@@ -117,9 +117,9 @@ func (m *member) receivers() []any {
 	}
 }
 
-// method finds an RPC of a member by its name, which may begin with that of a type.
-func (m *member) method(name string) (reflect.Value, bool) {
-	for _, r := range m.receivers() {
+// findHandler returns the method for an RPC name such as "Raft.RequestVote" or "RequestVote".
+func (m *member) findHandler(name string) (reflect.Value, bool) {
+	for _, r := range m.rpcReceivers() {
 		f := reflect.ValueOf(r).MethodByName(name[strings.LastIndexByte(name, '.')+1:])
 		if f.IsValid() && f.Type().NumIn() == 2 && f.Type().In(1).Kind() == reflect.Pointer {
 			return f, true
@@ -128,10 +128,11 @@ func (m *member) method(name string) (reflect.Value, bool) {
 	return reflect.Value{}, false
 }
 
-// arguments returns a pointer to new arguments of an RPC, or nil if no member that is up has this method.
-func (c *cluster) arguments(method string) any {
+// newArgumentsFor returns a pointer to a zero value of an RPC's argument type, or nil if no running member handles
+// it.
+func (c *cluster) newArgumentsFor(method string) any {
 	for _, m := range c.members {
-		if f, ok := m.method(method); ok {
+		if f, ok := m.findHandler(method); ok {
 			return newArguments(f).Interface()
 		}
 	}
@@ -146,14 +147,15 @@ func newArguments(f reflect.Value) reflect.Value {
 	return reflect.New(t)
 }
 
-// handle lets a member answer a request. The reply is nil if there is none.
+// handle calls the member's RPC handler. It returns the reply as a value and encoded, or nil if there is none.
+// Package failure recognizes this method's name in stack traces.
 func (m *member) handle(method string, data []byte) (value any, reply []byte) {
-	f, ok := m.method(method)
+	f, ok := m.findHandler(method)
 	if !ok {
 		return nil, nil
 	}
 	args := newArguments(f)
-	if err := decode(data, args.Interface()); err != nil {
+	if err := gobDecode(data, args.Interface()); err != nil {
 		return nil, nil
 	}
 	if f.Type().In(0).Kind() != reflect.Pointer {
@@ -164,7 +166,7 @@ func (m *member) handle(method string, data []byte) (value any, reply []byte) {
 	if len(results) == 1 && results[0].Kind() == reflect.Interface && !results[0].IsNil() {
 		return nil, nil // net/rpc sends an error instead
 	}
-	reply, err := encode(out.Interface())
+	reply, err := gobEncode(out.Interface())
 	if err != nil {
 		return nil, nil
 	}

@@ -8,41 +8,41 @@ import (
 	"net/rpc"
 )
 
-// errNoReply is what a client of net/rpc gets instead of a reply.
+// errNoReply is the error of a net/rpc call whose request or reply was dropped.
 var errNoReply = errors.New("no reply came")
 
-// codec carries the calls of a client of net/rpc into the simulated network.
-type codec struct {
+// clientCodec is an rpc.ClientCodec that sends calls through the simulated network.
+type clientCodec struct {
 	node    *Node
 	peer    int
-	replies chan reply
-	reply   reply
+	replies chan codecReply
+	reply   codecReply
 	closed  chan struct{}
 }
 
-type reply struct {
+type codecReply struct {
 	rpc.Response
 	data []byte
 }
 
-func newCodec(n *Node, peer int) *codec {
-	return &codec{node: n, peer: peer, replies: make(chan reply), closed: make(chan struct{})}
+func newClientCodec(n *Node, peer int) *clientCodec {
+	return &clientCodec{node: n, peer: peer, replies: make(chan codecReply), closed: make(chan struct{})}
 }
 
 // WriteRequest sends a request. Requests do not wait for each other.
-func (c *codec) WriteRequest(r *rpc.Request, args any) error {
-	data, err := encode(args)
+func (c *clientCodec) WriteRequest(r *rpc.Request, args any) error {
+	data, err := gobEncode(args)
 	if err != nil {
 		return err
 	}
 	response := rpc.Response{ServiceMethod: r.ServiceMethod, Seq: r.Seq}
 	go func() {
-		answer, ok := c.node.callRaw(c.peer, response.ServiceMethod, data)
+		reply, ok := c.node.callEncoded(c.peer, response.ServiceMethod, data)
 		if !ok {
 			response.Error = errNoReply.Error()
 		}
 		select {
-		case c.replies <- reply{response, answer}:
+		case c.replies <- codecReply{response, reply}:
 		case <-c.closed:
 		}
 	}()
@@ -50,7 +50,7 @@ func (c *codec) WriteRequest(r *rpc.Request, args any) error {
 }
 
 // ReadResponseHeader waits for the next reply.
-func (c *codec) ReadResponseHeader(r *rpc.Response) error {
+func (c *clientCodec) ReadResponseHeader(r *rpc.Response) error {
 	select {
 	case c.reply = <-c.replies:
 		*r = c.reply.Response
@@ -60,26 +60,28 @@ func (c *codec) ReadResponseHeader(r *rpc.Response) error {
 	}
 }
 
-// ReadResponseBody reads the reply itself; value is nil if nobody wants it.
-func (c *codec) ReadResponseBody(value any) error {
+// ReadResponseBody decodes the reply into value, or discards it if value is nil.
+func (c *clientCodec) ReadResponseBody(value any) error {
 	if value == nil {
 		return nil
 	}
-	return decode(c.reply.data, value)
+	return gobDecode(c.reply.data, value)
 }
 
-// Close ends the client.
-func (c *codec) Close() error {
+// Close unblocks ReadResponseHeader and discards outstanding replies.
+func (c *clientCodec) Close() error {
 	close(c.closed)
 	return nil
 }
 
-// encode returns a value as a stream of encoding/gob.
-func encode(value any) ([]byte, error) {
+// gobEncode encodes a single value as a self-contained gob stream.
+func gobEncode(value any) ([]byte, error) {
 	var b bytes.Buffer
 	err := gob.NewEncoder(&b).Encode(value)
 	return b.Bytes(), err
 }
 
-// decode reads a stream of encoding/gob.
-func decode(data []byte, value any) error { return gob.NewDecoder(bytes.NewReader(data)).Decode(value) }
+// gobDecode is the inverse of gobEncode.
+func gobDecode(data []byte, value any) error {
+	return gob.NewDecoder(bytes.NewReader(data)).Decode(value)
+}

@@ -13,50 +13,50 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// call is an RPC.
-type call struct {
+// rpcCall is an RPC in the simulated network, from its request to its reply.
+type rpcCall struct {
 	number   int
 	from, to int
 	method   string
 	args     []byte
-	// node is the life of the member that calls.
-	node    *Node
-	answer  chan answer
+	// caller is the incarnation that sent the request.
+	caller  *Node
+	result  chan rpcResult
 	request message.Message
-	// values are the decoded arguments and reply, for the story.
-	values [2]any
-	echo   bool
-	// disk is a hash of what the receiver had saved when the request arrived.
-	disk uint64
-	// operation is what a client wants, or nil if a member calls. term is that of the member that it asks.
-	operation *clients.Operation
-	term      int
+	// decoded holds the arguments and the reply, for the trace.
+	decoded     [2]any
+	isDuplicate bool
+	// diskHashOnArrival is a hash of the receiver's saved state when the request arrived.
+	diskHashOnArrival uint64
+	// operation is set if the caller is a client. receiverTerm is then the member's term when the request arrived.
+	operation    *clients.Operation
+	receiverTerm int
 }
 
-// answer is what the caller gets.
-type answer struct {
+// rpcResult is returned to the caller of an RPC. ok is false if no reply arrived.
+type rpcResult struct {
 	reply []byte
 	ok    bool
 }
 
-// handled is a request that a member has answered.
-type handled struct {
-	call  *call
+// handledCall is an RPC whose handler has returned.
+type handledCall struct {
+	call  *rpcCall
 	node  *Node
 	value any
 	reply []byte
 }
 
-// network decides what happens to messages.
+// network holds the state that determines the delay and loss of messages.
 type network struct {
-	calls  int
-	choose mix.Hash
-	// links counts the messages of each link, so that a change at one link does not change the others.
-	links  map[link]uint64
-	plan   []faults.Fault
-	active []*activeFault
-	// recent are requests that may arrive again.
-	recent []*call
+	callCount int
+	seedHash  mix.Hash
+	// linkCounts counts the random streams of each link, so that a change on one link does not affect the others.
+	linkCounts    map[link]uint64
+	plannedFaults []faults.Fault
+	activeFaults  []*activeFault
+	// staleRequests are kept for faults.ReplayStale.
+	staleRequests []*rpcCall
 }
 
 type link struct {
@@ -64,163 +64,163 @@ type link struct {
 	reply    bool
 }
 
-func compareCalls(a, b *call) int {
+func compareCalls(a, b *rpcCall) int {
 	return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to), cmp.Compare(a.method, b.method), bytes.Compare(a.args, b.args))
 }
 
-// chance returns numbers between 0 and 1 for the next message of a link.
-func (n *network) chance(l link) func() float64 {
-	if n.links == nil {
-		n.links = map[link]uint64{}
+// newRNG returns a generator of numbers in [0, 1) for the next message on a link.
+func (n *network) newRNG(l link) func() float64 {
+	if n.linkCounts == nil {
+		n.linkCounts = map[link]uint64{}
 	}
-	n.links[l]++
-	h := n.choose
-	h.Word(uint64(l.from)<<32 | uint64(l.to)<<1) //nolint:gosec // members have small numbers
+	n.linkCounts[l]++
+	h := n.seedHash
+	h.Word(uint64(l.from)<<32 | uint64(l.to)<<1) //nolint:gosec // node IDs are small
 	if l.reply {
 		h.Word(1)
 	}
-	h.Word(n.links[l])
+	h.Word(n.linkCounts[l])
 	return func() float64 {
 		h.Word(0)
 		return float64(h.Sum()>>11) / (1 << 53)
 	}
 }
 
-// callRaw sends a request and waits for the reply. Arguments and reply are streams of encoding/gob.
-func (n *Node) callRaw(peer int, method string, args []byte) (reply []byte, ok bool) {
-	c := &call{from: n.id, to: peer, method: method, args: args, node: n, answer: make(chan answer, 1)}
+// callEncoded sends a request and waits for the reply. Arguments and reply are streams of encoding/gob.
+func (n *Node) callEncoded(peer int, method string, args []byte) (reply []byte, ok bool) {
+	c := &rpcCall{from: n.id, to: peer, method: method, args: args, caller: n, result: make(chan rpcResult, 1)}
 	n.cluster.mu.Lock()
-	dead := n.dead
+	dead := n.crashed
 	if !dead {
-		n.cluster.calls = append(n.cluster.calls, c)
+		n.cluster.newCalls = append(n.cluster.newCalls, c)
 	}
 	n.cluster.mu.Unlock()
 	if dead {
-		time.Sleep(time.Second) // whoever tries again and again must not stop time
+		time.Sleep(time.Second) // a retry loop must not stall virtual time
 		return nil, false
 	}
-	n.cluster.signal()
-	a := <-c.answer
+	n.cluster.wakeLoop()
+	a := <-c.result
 	return a.reply, a.ok
 }
 
-// sent decides when a request arrives.
-func (c *cluster) sent(call *call) {
-	c.network.calls++
-	call.number = c.network.calls
-	if call.node.dead {
-		c.fails(call)
+// sendRequest records and checks a new request, and schedules its delivery or loss.
+func (c *cluster) sendRequest(call *rpcCall) {
+	c.network.callCount++
+	call.number = c.network.callCount
+	if call.caller.crashed {
+		c.failCall(call)
 		return
 	}
 	if client := call.from - len(c.members); client >= 0 {
-		call.operation = c.clients[client].now
+		call.operation = c.clients[client].currentOp
 	}
 	call.request.Class = trace.OtherRPC
-	if args := c.arguments(call.method); args != nil && call.operation == nil && decode(call.args, args) == nil {
+	if args := c.newArgumentsFor(call.method); args != nil && call.operation == nil && gobDecode(call.args, args) == nil {
 		call.request = message.ReadRequest(message.Classify(call.method, args), args)
-		call.values[0] = args
+		call.decoded[0] = args
 	}
-	c.mark(call, trace.RequestSent)
-	c.moments(call)
+	c.recordMessage(call, trace.RequestSent)
+	c.observeRequest(call)
 	c.checker.RequestSent(call.from, &call.request)
-	c.keepForEchoes(call)
-	chance := c.network.chance(link{from: call.from, to: call.to})
-	delay, lost := c.fate(call, false, chance)
-	if lost {
+	c.keepForReplay(call)
+	rng := c.network.newRNG(link{from: call.from, to: call.to})
+	delay, dropped := c.route(call, false, rng)
+	if dropped {
 		c.after(delay, func() {
-			c.mark(call, trace.RequestLost)
-			c.fails(call)
+			c.recordMessage(call, trace.RequestLost)
+			c.failCall(call)
 		})
 		return
 	}
-	c.after(delay, func() { c.deliver(call) })
-	if again, ok := c.doubled(chance); ok && call.operation == nil {
+	c.after(delay, func() { c.deliverRequest(call) })
+	if again, ok := c.duplicateDelay(rng); ok && call.operation == nil {
 		copied := *call
-		copied.echo = true
-		c.after(delay+again, func() { c.deliver(&copied) })
+		copied.isDuplicate = true
+		c.after(delay+again, func() { c.deliverRequest(&copied) })
 	}
 }
 
-// fails tells the caller after a while that no reply came.
-func (c *cluster) fails(call *call) {
-	if call.echo {
+// failCall makes a call return without a reply, after a random delay.
+func (c *cluster) failCall(call *rpcCall) {
+	if call.isDuplicate {
 		return
 	}
-	chance := c.network.chance(link{from: call.from, to: call.to, reply: true})
-	c.after(time.Duration(chance()*float64(c.timeout()/4)), func() { call.answer <- answer{} })
+	rng := c.network.newRNG(link{from: call.from, to: call.to, reply: true})
+	c.after(time.Duration(rng()*float64(c.electionTimeout()/4)), func() { call.result <- rpcResult{} })
 }
 
-// deliver hands a request to its receiver.
-func (c *cluster) deliver(call *call) {
+// deliverRequest starts the receiver's handler, unless the receiver is down or unreachable.
+func (c *cluster) deliverRequest(call *rpcCall) {
 	m := c.members[call.to]
-	if m.raft == nil || c.separated(call.from, call.to) {
-		c.mark(call, trace.RequestLost)
-		c.fails(call)
+	if m.raft == nil || c.partitioned(call.from, call.to) {
+		c.recordMessage(call, trace.RequestLost)
+		c.failCall(call)
 		return
 	}
-	c.mark(call, trace.RequestArrived)
+	c.recordMessage(call, trace.RequestArrived)
 	node := m.node
-	node.asked[call] = c.now()
+	node.pendingCalls[call] = c.now()
 	c.checker.RequestArrived(call.to, &call.request)
-	call.disk = m.diskSum()
+	call.diskHashOnArrival = m.diskHash()
 	go func() {
 		value, reply := m.handle(call.method, call.args)
 		c.mu.Lock()
-		c.answers = append(c.answers, handled{call, node, value, reply})
+		c.newReplies = append(c.newReplies, handledCall{call, node, value, reply})
 		c.mu.Unlock()
-		c.signal()
+		c.wakeLoop()
 	}()
 }
 
-// handled sends the reply of a member back.
-func (c *cluster) handled(h handled) {
-	arrived, waits := h.node.asked[h.call]
-	if !waits {
-		return // the caller has given up
+// sendReply records and checks a reply, and schedules its delivery or loss.
+func (c *cluster) sendReply(h handledCall) {
+	arrived, waiting := h.node.pendingCalls[h.call]
+	if !waiting {
+		return // the call has already been aborted
 	}
-	delete(h.node.asked, h.call)
+	delete(h.node.pendingCalls, h.call)
 	call := h.call
-	if h.node.dead || h.reply == nil {
-		c.checker.Unanswered(call.to, &call.request)
-		c.fails(call)
+	if h.node.crashed || h.reply == nil {
+		c.checker.RequestAborted(call.to, &call.request)
+		c.failCall(call)
 		return
 	}
-	call.values[1] = h.value
+	call.decoded[1] = h.value
 	reply := message.ReadReply(call.request.Class, h.value)
-	saved := c.noCrashes || c.members[call.to].diskSum() != call.disk
-	c.checker.Handled(call.to, call.from, &call.request, &reply, saved)
+	saved := c.noCrashes || c.members[call.to].diskHash() != call.diskHashOnArrival
+	c.checker.RequestHandled(call.to, call.from, &call.request, &reply, saved)
 	if call.operation != nil {
-		call.operation.AtOnce = arrived == c.now()
+		call.operation.RepliedLocally = arrived == c.now()
 	}
-	c.mark(call, trace.ReplySent)
-	c.answered(call, &reply)
-	if call.echo {
+	c.recordMessage(call, trace.ReplySent)
+	c.observeReply(call, &reply)
+	if call.isDuplicate {
 		return
 	}
-	delay, lost := c.fate(call, true, c.network.chance(link{from: call.to, to: call.from, reply: true}))
+	delay, dropped := c.route(call, true, c.network.newRNG(link{from: call.to, to: call.from, reply: true}))
 	c.after(delay, func() {
-		if lost || call.node.dead || c.separated(call.to, call.from) {
-			c.mark(call, trace.ReplyLost)
-			c.fails(call)
+		if dropped || call.caller.crashed || c.partitioned(call.to, call.from) {
+			c.recordMessage(call, trace.ReplyLost)
+			c.failCall(call)
 			return
 		}
-		c.mark(call, trace.ReplyArrived)
+		c.recordMessage(call, trace.ReplyArrived)
 		c.checker.ReplyArrived(call.from, call.to, &call.request, &reply)
-		call.answer <- answer{h.reply, true}
+		call.result <- rpcResult{h.reply, true}
 	})
 }
 
-// interrupt tells callers that their requests get no answer, because the member is down or out of reach.
-func (c *cluster) interrupt(n *Node) {
-	var lost []*call
-	for asked := range n.asked {
-		if n.dead || c.separated(asked.from, asked.to) {
-			lost = append(lost, asked)
-			delete(n.asked, asked)
+// abortUnreachableCalls fails the calls that n is handling, if n has crashed or is partitioned from the caller.
+func (c *cluster) abortUnreachableCalls(n *Node) {
+	var dropped []*rpcCall
+	for pending := range n.pendingCalls {
+		if n.crashed || c.partitioned(pending.from, pending.to) {
+			dropped = append(dropped, pending)
+			delete(n.pendingCalls, pending)
 		}
 	}
-	slices.SortFunc(lost, func(a, b *call) int { return a.number - b.number })
-	for _, call := range lost {
-		c.fails(call)
+	slices.SortFunc(dropped, func(a, b *rpcCall) int { return a.number - b.number })
+	for _, call := range dropped {
+		c.failCall(call)
 	}
 }

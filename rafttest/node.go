@@ -7,15 +7,15 @@ import (
 	"time"
 )
 
-// Raft is a member of somebody's implementation, as a test sees it.
+// Raft is one member of the implementation under test.
 type Raft interface {
-	// Propose offers a command to be replicated. If the member believes that it leads, it returns the index and the term that the
-	// entry gets, and true. It does not wait until the entry is committed. Commands are numbers of type int. A Raft with commands of
-	// another type can get their digits, as a string or as bytes.
+	// Propose submits a command for replication, without waiting for it to be committed. A member that believes it is
+	// the leader returns the new entry's index and term, and true. Commands have the type int; a Raft that needs
+	// strings or bytes can use their decimal digits.
 	Propose(command any) (index, term int, leader bool)
-	// State returns the member's term, and whether it believes that it leads.
+	// State returns the member's current term, and whether it believes it is the leader.
 	State() (term int, leader bool)
-	// Stop ends the member: its goroutines return soon.
+	// Stop shuts the member down. Its goroutines should exit soon.
 	Stop()
 }
 
@@ -26,27 +26,27 @@ type Snapshotter interface {
 	Snapshot(index int, snapshot []byte)
 }
 
-// Start starts a member of an implementation, or restarts it with what its node has saved. The exported methods of the result that
-// have the form of an RPC become its RPCs: two arguments, of which the second one is a pointer.
+// Start starts a member, or restarts it from the state that its node has saved. Each exported method of the result
+// that takes two arguments, the second a pointer, becomes an RPC handler.
 type Start func(n *Node) Raft
 
-// Node connects a member with the simulated cluster: its network, its disk, and its state machine. It belongs to one life of the
-// member: after a crash, there is a new one with the same disk.
+// Node connects a member to the simulated network, its disk and its state machine. It belongs to one incarnation:
+// after a crash, the member gets a new Node with the same disk.
 type Node struct {
 	cluster *cluster
 	id      int
-	// asked has the requests that the member has not answered yet, and when they arrived.
-	asked map[*call]time.Duration
+	// pendingCalls maps the requests that the member is still handling to their arrival times.
+	pendingCalls map[*rpcCall]time.Duration
 	// The rest is guarded by the cluster's mutex. raft is nil until the member has started.
-	raft Raft
-	dead bool
-	// applying counts the calls of Apply that have not returned.
-	applying        int
+	raft    Raft
+	crashed bool
+	// appliesInFlight counts the calls of Apply that have not returned.
+	appliesInFlight int
 	state, snapshot []byte
-	machine         machine
+	machine         stateMachine
 }
 
-// ID returns the number of the member: 0 to Members-1.
+// ID returns the member's ID, from 0 to Members()-1.
 func (n *Node) ID() int { return n.id }
 
 // Members returns the number of members.
@@ -56,38 +56,38 @@ func (n *Node) Members() int { return len(n.cluster.members) }
 // no reply came: the request or the reply was lost, or the other member has crashed. Arguments and replies are encoded with
 // encoding/gob, so that only exported fields arrive.
 func (n *Node) Call(peer int, method string, args, reply any) bool {
-	data, err := encode(args)
+	data, err := gobEncode(args)
 	if err != nil {
 		panic(fmt.Sprintf("rafttest: the arguments of %s can't be sent: %v", method, err))
 	}
-	answer, ok := n.callRaw(peer, method, data)
+	encodedReply, ok := n.callEncoded(peer, method, data)
 	if !ok {
 		return false
 	}
-	if err := decode(answer, reply); err != nil {
+	if err := gobDecode(encodedReply, reply); err != nil {
 		panic(fmt.Sprintf("rafttest: the reply of %s can't be read: %v", method, err))
 	}
 	return true
 }
 
 // Client returns a client of net/rpc for another member. A call without a reply returns an error.
-func (n *Node) Client(peer int) *rpc.Client { return rpc.NewClientWithCodec(newCodec(n, peer)) }
+func (n *Node) Client(peer int) *rpc.Client { return rpc.NewClientWithCodec(newClientCodec(n, peer)) }
 
-// Save writes the member's state to its disk, in place of the earlier one. What is saved survives a crash.
+// Save replaces the state on the member's disk. Saved state survives a crash.
 func (n *Node) Save(state []byte) {
 	n.cluster.mu.Lock()
 	defer n.cluster.mu.Unlock()
 	n.state = slices.Clone(state)
 }
 
-// SaveSnapshot writes state and snapshot together.
+// SaveSnapshot saves state and snapshot atomically.
 func (n *Node) SaveSnapshot(state, snapshot []byte) {
 	n.cluster.mu.Lock()
 	defer n.cluster.mu.Unlock()
 	n.state, n.snapshot = slices.Clone(state), slices.Clone(snapshot)
 }
 
-// Saved returns what was saved last, or nil.
+// Saved returns the most recently saved state and snapshot, or nil.
 func (n *Node) Saved() (state, snapshot []byte) {
 	n.cluster.mu.Lock()
 	defer n.cluster.mu.Unlock()

@@ -1,7 +1,6 @@
 package rafttest
 
 import (
-	"encoding/hex"
 	"fmt"
 	"reflect"
 	"strings"
@@ -13,186 +12,183 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// story is what happened so far. Most runs find nothing, so that sentences about messages are made at the end, if at all.
-type story struct {
+// recorder collects the trace of a run. To keep the event loop fast, messages are only described at the end.
+type recorder struct {
 	hash    mix.Hash
-	events  []told
+	events  []recordedEvent
 	faults  []trace.Fault
 	finding *trace.Finding
-	// stream gets each event and fault at once, if it is set.
-	stream func(line)
+	// stream, if set, receives each event and fault immediately.
+	stream func(workerRecord)
 }
 
-// told is an event, or a message as a call and what happened to it.
-type told struct {
+// recordedEvent is an event of the trace. If call is set, describe derives most of the fields from it.
+type recordedEvent struct {
 	trace.Event
-	call *call
+	call *rpcCall
 }
 
-// record adds an event.
+// record adds an event at the current time to the trace and to the hash.
 func (c *cluster) record(e trace.Event) {
 	e.At = c.now()
-	c.story.hash.Word(uint64(e.At)) //nolint:gosec // it is not negative
+	c.recorder.hash.Word(uint64(e.At)) //nolint:gosec // it is not negative
 	// Text is not hashed, so that rewording it changes no hash.
-	c.story.hash.String(string(e.Kind))
-	c.story.hash.String(e.Command)
+	c.recorder.hash.String(string(e.Kind))
+	c.recorder.hash.String(e.Command)
 	for _, n := range [...]int{e.Member, e.Peer, e.RPC, e.Term, e.Index} {
-		c.story.hash.Word(uint64(n)) //nolint:gosec // only the bits matter
+		c.recorder.hash.Word(uint64(n)) //nolint:gosec // only the bits matter
 	}
-	c.story.tell(told{Event: e})
+	c.recorder.addEvent(recordedEvent{Event: e})
 }
 
-// tell adds an event.
-func (s *story) tell(t told) {
+// addEvent appends an event to the trace.
+func (s *recorder) addEvent(t recordedEvent) {
 	s.events = append(s.events, t)
 	if s.stream != nil {
 		t.describe()
-		s.stream(line{Event: &t.Event})
+		s.stream(workerRecord{Event: &t.Event})
 	}
 }
 
-// fault adds a fault.
-func (s *story) fault(f trace.Fault) {
+// addFault appends a fault to the trace.
+func (s *recorder) addFault(f trace.Fault) {
 	s.faults = append(s.faults, f)
 	if s.stream != nil {
-		s.stream(line{Fault: &f})
+		s.stream(workerRecord{Fault: &f})
 	}
 }
 
-// mark adds what happened to a message.
-func (c *cluster) mark(call *call, kind trace.Kind) {
+// recordMessage records that a request or reply was sent, delivered or dropped.
+func (c *cluster) recordMessage(call *rpcCall, kind trace.Kind) {
 	if call.operation != nil {
-		c.markClient(call, kind)
+		c.recordClientMessage(call, kind)
 		return
 	}
 	at := c.now()
-	h := &c.story.hash
-	h.Word(uint64(at))                                                      //nolint:gosec // it is not negative
-	h.Word(uint64(call.number)<<8 | uint64(call.from)<<4 | uint64(call.to)) //nolint:gosec // nor are these
+	h := &c.recorder.hash
+	h.Word(uint64(at))                                                      //nolint:gosec // never negative
+	h.Word(uint64(call.number)<<8 | uint64(call.from)<<4 | uint64(call.to)) //nolint:gosec // never negative
 	h.String(string(kind))
 	if kind == trace.RequestSent {
-		h.String(fmt.Sprint(call.method, call.request)) // not its bytes: gob numbers types in the order in which a process uses them
+		h.String(fmt.Sprint(call.method, call.request)) // not the encoded bytes: gob's type IDs vary between processes
 	}
-	c.story.tell(told{trace.Event{At: at, Kind: kind}, call})
+	c.recorder.addEvent(recordedEvent{trace.Event{At: at, Kind: kind}, call})
 }
 
-// proposed notes a command that a leader has taken.
-func (c *cluster) proposed(node *Node, index, term, command int) {
-	if node.dead {
+// proposalAccepted records and checks a command that a leader has appended to its log.
+func (c *cluster) proposalAccepted(node *Node, index, term, command int) {
+	if node.crashed {
 		return
 	}
 	c.record(trace.Event{
 		Kind: trace.Proposed, Member: node.id, Peer: -1, Term: term, Index: index, Command: fmt.Sprint(command),
-		Text: sentence("takes “%d” as entry %d of term %d", command, index, term),
+		Text: fmt.Sprintf("appends “%d” as entry %d of term %d", command, index, term),
 	})
 	c.checker.Proposed(node.id, index, term, fmt.Sprint(command))
-	if c.unit == 0 { // its messages can't be read
-		c.unit = 300 * time.Millisecond
-		c.attack()
+	if c.measuredTimeout == 0 { // no readable message has revealed the leader
+		c.measuredTimeout = 300 * time.Millisecond
+		c.scheduleFaults()
 	}
-	c.reached(moment{faults.Proposes, node.id, -1})
+	c.fireTrigger(triggerEvent{faults.OnPropose, node.id, -1})
 }
 
-// trace returns the whole run.
-func (c *cluster) trace() *trace.Run {
+// buildTrace returns the trace of the finished run.
+func (c *cluster) buildTrace() *trace.Run {
 	run := &trace.Run{
-		Seed: c.seed, Members: len(c.members), Length: c.now(), Hash: c.sum(), Faults: c.story.faults, Finding: c.story.finding,
+		Seed: c.seed, Members: len(c.members), Length: c.now(), Hash: c.formatHash(), Faults: c.recorder.faults, Finding: c.recorder.finding,
 	}
-	for _, t := range c.story.events {
+	for _, t := range c.recorder.events {
 		t.describe()
 		run.Events = append(run.Events, t.Event)
 	}
 	if len(c.clients) > 0 {
-		upToAnswer(run)
+		trimAfterViolation(run)
 	}
 	return run
 }
 
-// sum returns the hash of the run.
-func (c *cluster) sum() string {
-	sum := c.story.hash.Sum()
-	return hex.EncodeToString([]byte{byte(sum >> 40), byte(sum >> 32), byte(sum >> 24), byte(sum >> 16), byte(sum >> 8), byte(sum)}) //nolint:gosec // bytes
+// formatHash returns the low 48 bits of the run's hash in hexadecimal.
+func (c *cluster) formatHash() string {
+	return fmt.Sprintf("%012x", c.recorder.hash.Sum()&(1<<48-1))
 }
 
-// describe fills in the event of a message.
-func (t *told) describe() {
+// describe fills in the fields of a message's event from its call.
+func (t *recordedEvent) describe() {
 	if t.call == nil {
 		return
 	}
 	r := &t.call.request
 	t.Member, t.Peer, t.RPC, t.Class, t.Term = t.call.from, t.call.to, t.call.number, r.Class, r.Term
-	value := t.call.values[0]
+	value := t.call.decoded[0]
 	if t.Kind == trace.ReplySent || t.Kind == trace.ReplyArrived || t.Kind == trace.ReplyLost {
 		t.Member, t.Peer = t.Peer, t.Member
-		value = t.call.values[1]
+		value = t.call.decoded[1]
 		if value != nil {
 			reply := message.ReadReply(r.Class, value)
 			t.Term, t.OK = reply.Term, reply.OK
-			t.Text = aboutReply(t.call, &reply)
+			t.Text = formatReply(t.call, &reply)
 		}
 	} else {
-		t.Text, t.Index = aboutRequest(t.call, r), r.Index
+		t.Text, t.Index = formatRequest(t.call, r), r.Index
 		if t.Kind == trace.RequestSent {
 			for _, e := range r.Entries {
 				t.Entries = append(t.Entries, trace.Entry(e))
 			}
 		}
 	}
-	t.Fields = printed(value)
+	t.Fields = formatFields(value)
 }
 
-// aboutRequest says what a request asks for.
-func aboutRequest(c *call, r *message.Message) string {
+// formatRequest describes a request, with its sender as the implied subject.
+func formatRequest(c *rpcCall, r *message.Message) string {
 	switch r.Class {
 	case trace.RequestVote:
-		return sentence("asks member %d for its vote in term %d; its %s", c.to, r.Term, r.LastEntry())
+		return fmt.Sprintf("asks member %d for its vote in term %d; its %s", c.to, r.Term, r.FormatLastEntry())
 	case trace.Heartbeat:
-		return sentence("sends member %d a heartbeat of term %d; entries up to %d are committed", c.to, r.Term, r.Commit)
+		return fmt.Sprintf("sends member %d a heartbeat of term %d; entries up to %d are committed", c.to, r.Term, r.Commit)
 	case trace.AppendEntries:
-		entries := sentence("entry %d", r.Index+1)
+		entries := fmt.Sprintf("entry %d", r.Index+1)
 		if len(r.Entries) > 1 {
-			entries = sentence("entries %d to %d", r.Index+1, r.Index+len(r.Entries))
+			entries = fmt.Sprintf("entries %d to %d", r.Index+1, r.Index+len(r.Entries))
 		}
-		return sentence("sends member %d %s in term %d; entries up to %d are committed", c.to, entries, r.Term, r.Commit)
+		return fmt.Sprintf("sends member %d %s in term %d; entries up to %d are committed", c.to, entries, r.Term, r.Commit)
 	case trace.InstallSnapshot:
-		return sentence("sends member %d a snapshot of entries up to %d in term %d", c.to, r.Index, r.Term)
+		return fmt.Sprintf("sends member %d a snapshot of entries up to %d in term %d", c.to, r.Index, r.Term)
 	case trace.OtherRPC:
 	}
-	return sentence("calls %s of member %d", c.method, c.to)
+	return fmt.Sprintf("calls %s of member %d", c.method, c.to)
 }
 
-// aboutReply says what a reply means.
-func aboutReply(c *call, reply *message.Message) string {
+// formatReply describes a reply, with its sender as the implied subject.
+func formatReply(c *rpcCall, reply *message.Message) string {
 	own := ""
 	if reply.Term != 0 {
-		own = sentence("; its own term is %d", reply.Term)
+		own = fmt.Sprintf("; its own term is %d", reply.Term)
 	}
 	switch {
 	case c.request.Class == trace.RequestVote && reply.OK:
-		return sentence("votes for member %d in term %d", c.from, c.request.Term)
+		return fmt.Sprintf("votes for member %d in term %d", c.from, c.request.Term)
 	case c.request.Class == trace.RequestVote:
-		return sentence("does not vote for member %d", c.from) + own
+		return fmt.Sprintf("does not vote for member %d", c.from) + own
 	case c.request.Class == trace.OtherRPC, c.request.Class == trace.InstallSnapshot:
-		return sentence("answers member %d", c.from)
+		return fmt.Sprintf("replies to member %d", c.from)
 	case reply.OK:
-		return sentence("tells member %d that it has entries up to %d", c.from, c.request.Index+len(c.request.Entries))
+		return fmt.Sprintf("tells member %d that it has entries up to %d", c.from, c.request.Index+len(c.request.Entries))
 	default:
-		return sentence("refuses the entries of member %d", c.from) + own
+		return fmt.Sprintf("rejects the entries of member %d", c.from) + own
 	}
 }
 
-// printed returns the fields of a message as Go prints them.
-func printed(value any) string {
+// formatFields formats a message with %+v, and truncates long results.
+func formatFields(value any) string {
 	v := reflect.Indirect(reflect.ValueOf(value))
 	if !v.IsValid() {
 		return ""
 	}
-	const most = 400
+	const maxBytes = 400
 	text := strings.Trim(fmt.Sprintf("%+v", v), "{}")
-	if len(text) > most {
-		text = strings.ToValidUTF8(text[:most], "") + "…"
+	if len(text) > maxBytes {
+		text = strings.ToValidUTF8(text[:maxBytes], "") + "…"
 	}
 	return text
 }
-
-func sentence(format string, args ...any) string { return fmt.Sprintf(format, args...) }

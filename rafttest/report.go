@@ -14,11 +14,11 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// lastMessages is how many messages before the end a report shows.
-const lastMessages = 12
+// maxReportedMessages is the number of messages that the output shows before a finding.
+const maxReportedMessages = 12
 
-// report fails the test with what was found. before is the number of faults before those were removed that don't matter.
-func report(t *testing.T, run *trace.Run, before int) {
+// reportFailure fails the test with the run's finding. plannedFaults is the number of faults before shrinking.
+func reportFailure(t *testing.T, run *trace.Run, plannedFaults int) {
 	t.Helper()
 	run.Test = t.Name()
 	var numbers []int
@@ -26,7 +26,7 @@ func report(t *testing.T, run *trace.Run, before int) {
 		numbers = append(numbers, f.Number)
 	}
 	command := seedtest.Command(t.Name(), seedtest.SeedFlag(run.Seed), seedtest.FaultsFlag(numbers))
-	say(t, "%s\nReport: %s\nTo repeat it: %s", text(run, before), saveHTML(t, run, command), command)
+	logf(t, "%s\nReport: %s\nTo repeat it: %s", formatFailure(run, plannedFaults), saveHTML(t, run, command), command)
 	t.Fail()
 }
 
@@ -40,18 +40,18 @@ func saveHTML(t *testing.T, run *trace.Run, repeatCommand string) string {
 	return seedtest.SaveReport(t, ".html", b.Bytes())
 }
 
-// text describes a run that found something.
-func text(run *trace.Run, before int) string {
+// formatFailure describes a run with a finding, for the test's output.
+func formatFailure(run *trace.Run, plannedFaults int) string {
 	var b strings.Builder
 	f := run.Finding
-	b.WriteString(f.Sentence)
+	b.WriteString(f.Summary)
 	switch {
-	case f.Differs:
-		b.WriteString(" Nothing broke yet, but it can.\n")
+	case f.DeviationOnly:
+		b.WriteString(" No property was violated yet, but this is unsafe.\n")
 	case f.Property == "NoPanic" || f.Property == "Exit" || f.Property == "DataRace":
 		b.WriteString("\n")
 	default:
-		fmt.Fprintf(&b, " That breaks %s.\n", f.Property)
+		fmt.Fprintf(&b, " That violates %s.\n", f.Property)
 	}
 	if f.Mistake != "" {
 		fmt.Fprintf(&b, "\nThe likely mistake: %s.\n", f.Mistake)
@@ -60,53 +60,53 @@ func text(run *trace.Run, before int) string {
 	for _, s := range steps {
 		who := ""
 		if s.Member >= 0 {
-			who = sentence("member %d ", s.Member)
+			who = fmt.Sprintf("member %d ", s.Member)
 		}
-		fmt.Fprintf(&b, "  %9s  %s%s\n", clock(s.At), who, s.Text)
+		fmt.Fprintf(&b, "  %9s  %s%s\n", formatTime(s.At), who, s.Text)
 	}
-	for _, line := range f.Code {
+	for _, line := range f.Locations {
 		fmt.Fprintf(&b, "  %s\n", line)
 	}
 	if f.Rule != "" {
-		fmt.Fprintf(&b, "The rule: %s (%s)\n", f.Rule, f.Where)
+		fmt.Fprintf(&b, "The rule: %s (%s)\n", f.Rule, f.RuleSource)
 	}
-	if f.Why != "" {
-		fmt.Fprintf(&b, "Why it matters: %s\n", f.Why)
+	if f.Consequence != "" {
+		fmt.Fprintf(&b, "Why it matters: %s\n", f.Consequence)
 	}
 	fmt.Fprintf(&b, "\nSeed %d, %d members. ", run.Seed, run.Members)
 	switch n := len(run.Faults); {
 	case n == 0:
-		b.WriteString("It needs no fault.\n")
-	case n < before:
-		fmt.Fprintf(&b, "Of %d faults, these suffice:\n", before)
+		b.WriteString("It fails without any fault.\n")
+	case n < plannedFaults:
+		fmt.Fprintf(&b, "Of %d faults, these suffice:\n", plannedFaults)
 	default:
 		b.WriteString("The faults:\n")
 	}
 	for _, x := range run.Faults {
 		when := "always"
 		if x.To > 0 {
-			when = clock(x.From) + " to " + clock(x.To)
+			when = formatTime(x.From) + " to " + formatTime(x.To)
 		}
 		fmt.Fprintf(&b, "  %-22s  %s\n", when, x.Text)
 	}
 	end := run.Length
-	if f.Differs && len(steps) > 0 { // the run has gone on
+	if f.DeviationOnly && len(steps) > 0 { // the run continued after the deviation
 		end = steps[len(steps)-1].At
 	}
-	if list := messagesBefore(run, end); len(list) > 0 {
+	if list := formatLastMessages(run, end); len(list) > 0 {
 		fmt.Fprintf(&b, "The last messages before that:\n%s", strings.Join(list, ""))
 	}
 	return b.String()
 }
 
-// messagesBefore returns lines about the last messages up to a moment.
-func messagesBefore(run *trace.Run, end time.Duration) (list []string) {
+// formatLastMessages returns one line for each of the last messages and applied entries up to end.
+func formatLastMessages(run *trace.Run, end time.Duration) (list []string) {
 	for _, e := range slices.Backward(run.Events) {
 		if e.At > end || e.Kind != trace.RequestSent && e.Kind != trace.ReplySent && e.Kind != trace.Applied {
 			continue
 		}
-		list = append(list, fmt.Sprintf("  %9s  member %d %s\n", clock(e.At), e.Member, e.Text))
-		if len(list) == lastMessages {
+		list = append(list, fmt.Sprintf("  %9s  member %d %s\n", formatTime(e.At), e.Member, e.Text))
+		if len(list) == maxReportedMessages {
 			break
 		}
 	}
@@ -114,10 +114,10 @@ func messagesBefore(run *trace.Run, end time.Duration) (list []string) {
 	return list
 }
 
-// clock returns a time in seconds.
-func clock(d time.Duration) string { return fmt.Sprintf("%.4f s", d.Seconds()) }
+// formatTime formats a virtual time in seconds.
+func formatTime(d time.Duration) string { return fmt.Sprintf("%.4f s", d.Seconds()) }
 
-// say prints a line about a test, without a line number.
-func say(t *testing.T, format string, args ...any) {
+// logf is like t.Logf, but omits the file name and line number.
+func logf(t *testing.T, format string, args ...any) {
 	_, _ = fmt.Fprintf(t.Output(), format+"\n", args...)
 }

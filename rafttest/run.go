@@ -13,7 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
 )
 
-// Option changes how a Raft is tested.
+// Option configures Run.
 type Option func(*settings)
 
 type settings struct {
@@ -21,21 +21,23 @@ type settings struct {
 	noCrashes      bool
 }
 
-// Members sets the number of members. Without it, most runs have three, and some have five.
+// Members sets the size of the cluster. By default, the seed chooses three or five. The flag -castaway.members takes
+// precedence.
 func Members(n int) Option { return func(s *settings) { s.members = n } }
 
 // Seeds makes Run test the seeds from 0 to n-1. The default is 500, or 50 with -short. The flags -castaway.seeds and
 // -castaway.seed take precedence.
 func Seeds(n int) Option { return func(s *settings) { s.seeds = n } }
 
-// NoCrashes is for a Raft that can't restart yet, because it saves nothing. Members are cut off where they would crash, and nobody looks
-// at what they save.
+// NoCrashes is for a Raft without persistence. Members are isolated instead of crashed, and their saved state is not
+// checked.
 func NoCrashes() Option { return func(s *settings) { s.noCrashes = true } }
 
-// Run tests a Raft in many runs, each with other faults. It fails the test if a property of the paper breaks, and if a run differs from
-// Figure 2 in a way that can break one.
+// Run tests a Raft with many seeds, each with different faults. It fails the test if a run violates a property of the
+// paper, or deviates from Figure 2 in a way that can lead to a violation.
 //
-// The runs are made by other processes of the same test, so that a panic, a deadlock or a leak only ends one of them.
+// Seeds run in child processes, so that Run survives panics, deadlocks and leaks. With -castaway.seed, that one seed
+// runs in the test's own process, where its output is visible and a debugger can stop it.
 func Run(t *testing.T, start Start, options ...Option) {
 	t.Helper()
 	s := settings{seeds: seedtest.DefaultSeeds(500)}
@@ -45,38 +47,38 @@ func Run(t *testing.T, start Start, options ...Option) {
 	s.members = seedtest.Members(s.members)
 	virtual.OutsideBubble(t, func() {
 		t.Helper()
-		if task, ok := taskFor(t.Name()); ok {
-			work(t, start, task)
+		if task, ok := taskFromEnv(t.Name()); ok {
+			runWorker(t, start, task)
 			os.Exit(0)
 		}
 		if seed, ok := seedtest.SingleSeed(); ok {
-			replay(t, start, seed, s)
+			runSingleSeed(t, start, seed, s)
 		} else {
-			newSearch(t, s).run()
+			newSeedSearch(t, s).run()
 		}
 	})
 }
 
-// replay makes one run within this process, so that a debugger can stop it.
-func replay(t *testing.T, start Start, seed uint64, s settings) {
+// runSingleSeed runs one seed in this process.
+func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 	t.Helper()
-	plan := faults.Draw(seed, s.members)
+	plan := faults.Generate(seed, s.members)
 	disabled := func(f faults.Fault) bool { return !seedtest.FaultEnabled(seed, f.Number) }
 	plan.Faults = slices.DeleteFunc(plan.Faults, disabled)
-	before := len(plan.Faults)
+	plannedFaults := len(plan.Faults)
 	go virtual.Watchdog(false, func(f *trace.Finding) {
-		fmt.Fprintln(os.Stderr, text(&trace.Run{Seed: seed, Members: plan.Members, Finding: f}, before))
+		fmt.Fprintln(os.Stderr, formatFailure(&trace.Run{Seed: seed, Members: plan.Members, Finding: f}, plannedFaults))
 		os.Exit(1)
 	})
-	run, err := bubble(t, start, seed, plan, func(c *cluster) { c.noCrashes = s.noCrashes })
+	run, err := simulate(t, start, seed, plan, func(c *cluster) { c.noCrashes = s.noCrashes })
 	if err != nil {
 		t.Fatal(err)
 	}
 	if run.Finding == nil {
-		say(t, "Seed %d: nothing broke in %v of virtual time.", seed, run.Length.Round(time.Millisecond))
+		logf(t, "Seed %d: no violation found in %v of virtual time.", seed, run.Length.Round(time.Millisecond))
 		return
 	}
-	report(t, run, len(plan.Faults))
+	reportFailure(t, run, len(plan.Faults))
 }
 
 // VirtualTime runs the tests of a package in virtual time, so that tests which mostly sleep take seconds instead of minutes. The tests
@@ -84,5 +86,6 @@ func replay(t *testing.T, start Start, seed uint64, s settings) {
 //
 //	func TestMain(m *testing.M) { rafttest.VirtualTime(m) }
 //
-// Everything must happen within the process: time stands still while a test waits for a network, a file or another process.
+// Everything must happen within the process: virtual time stalls while a test waits for a network, a file or another
+// process.
 func VirtualTime(m *testing.M) { virtual.RunTests(m) }

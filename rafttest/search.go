@@ -23,14 +23,14 @@ import (
 )
 
 const (
-	// batch is how many runs a process makes: few, because goroutines that tested Rafts leave behind cost memory.
-	batch = 20
-	// afterDifference is how many runs are still made after one has differed from Figure 2, in the hope that something breaks.
-	afterDifference = 100
+	// seedsPerWorker is small because the goroutines that a Raft leaks accumulate in its process.
+	seedsPerWorker = 20
+	// seedsAfterDeviation is how many more seeds are tried after a deviation from Figure 2, to find a real violation.
+	seedsAfterDeviation = 100
 )
 
-// search looks for the first seed whose run breaks something, with as many processes as there are processors.
-type search struct {
+// seedSearch looks for the lowest failing seed, using one worker process per CPU.
+type seedSearch struct {
 	t        *testing.T
 	settings settings
 	dir      string
@@ -38,176 +38,176 @@ type search struct {
 
 	mu   sync.Mutex
 	runs int
-	// broken and differs are the runs with the lowest seeds that found something.
-	broken, differs *trace.Run
-	// electionsOnly is as in cluster.
+	// firstViolation and firstDeviation are the runs with the lowest seeds that have such a finding.
+	firstViolation, firstDeviation *trace.Run
+	// electionsOnly is set if the Raft assigns no index to commands, so replication was not tested.
 	electionsOnly bool
-	// undecided is as in results.
-	undecided int
-	// quiet is as in task, races and problem as in results.
-	quiet   bool
-	races   *trace.Finding
-	problem string
-	files   int
+	// undecidedRuns counts the runs in which the linearizability checker ran out of budget.
+	undecidedRuns int
+	// noReentrancy is set after a deadlock in Apply, so that later seeds avoid it and can find other mistakes.
+	noReentrancy bool
+	dataRace     *trace.Finding
+	setupError   string
+	fileCount    int
 }
 
-func newSearch(t *testing.T, s settings) *search {
+func newSeedSearch(t *testing.T, s settings) *seedSearch {
 	t.Helper()
-	return &search{t: t, settings: s, dir: t.TempDir(), queue: seedtest.NewQueue(t, s.seeds)}
+	return &seedSearch{t: t, settings: s, dir: t.TempDir(), queue: seedtest.NewQueue(t, s.seeds)}
 }
 
-// run makes the runs and reports what was found.
-func (s *search) run() {
+// run tests the seeds, shrinks the first failure and reports the result.
+func (s *seedSearch) run() {
 	s.t.Helper()
-	s.queue.RunBatches(batch, func(from, to uint64) { s.make(task{From: from, To: to}) })
-	found := cmp.Or(s.broken, s.differs)
+	s.queue.RunBatches(seedsPerWorker, func(from, to uint64) { s.runBatch(workerTask{From: from, To: to}) })
+	found := cmp.Or(s.firstViolation, s.firstDeviation)
 	if found != nil {
 		found = s.shrink(found)
-	} else if s.races != nil {
-		found = &trace.Run{Finding: s.races}
+	} else if s.dataRace != nil {
+		found = &trace.Run{Finding: s.dataRace}
 	}
-	s.save(found)
+	s.writeJSON(found)
 	switch {
-	case s.problem != "":
-		s.t.Fatal(s.problem)
+	case s.setupError != "":
+		s.t.Fatal(s.setupError)
 	case found != nil:
-		report(s.t, found, len(faults.Draw(found.Seed, s.settings.members).Faults))
-	case s.undecided > 0:
-		s.t.Errorf("%d runs: nothing broke, but in %d of them the answers of clients are too many to judge.", s.runs, s.undecided)
+		reportFailure(s.t, found, len(faults.Generate(found.Seed, s.settings.members).Faults))
+	case s.undecidedRuns > 0:
+		s.t.Errorf("%d runs: no violation found, but linearizability is undecided in %d of them: the history is too complex.", s.runs, s.undecidedRuns)
 	case s.electionsOnly:
-		say(s.t, "%d runs: nothing broke. Only elections were tested, because Start gives commands no index yet.", s.runs)
+		logf(s.t, "%d runs: no violation found. Only elections were tested, because Start gives commands no index yet.", s.runs)
 	default:
-		say(s.t, "%d runs: nothing broke.", s.runs)
+		logf(s.t, "%d runs: no violation found.", s.runs)
 	}
 }
 
-// make lets processes make the runs of a task, and notes the results.
-func (s *search) make(t task) {
+// runBatch runs a task's seeds and merges the results. If a worker exits early, a new one takes the remaining seeds.
+func (s *seedSearch) runBatch(t workerTask) {
 	for t.From < t.To {
 		s.mu.Lock()
-		t.To, t.Quiet = min(t.To, s.queue.End()), s.quiet
+		t.To, t.NoReentrancy = min(t.To, s.queue.End()), s.noReentrancy
 		s.mu.Unlock()
-		r := s.process(t)
+		r := s.spawnWorker(t)
 		s.mu.Lock()
 		s.runs += r.runs
 		s.electionsOnly = s.electionsOnly || r.electionsOnly
-		s.undecided += r.undecided
-		for _, run := range r.found {
-			s.found(run)
+		s.undecidedRuns += r.undecidedRuns
+		for _, run := range r.failures {
+			s.addFailure(run)
 		}
-		if r.races != nil && s.races == nil {
-			s.races = r.races
+		if r.dataRace != nil && s.dataRace == nil {
+			s.dataRace = r.dataRace
 		}
-		if r.problem != "" && s.problem == "" {
-			s.problem = r.problem
+		if r.setupError != "" && s.setupError == "" {
+			s.setupError = r.setupError
 			s.queue.StopAt(0)
 		}
 		s.mu.Unlock()
-		t.From = max(r.next, t.From+1)
+		t.From = max(r.nextSeed, t.From+1)
 	}
 }
 
-// found notes a run that found something. Runs with higher seeds no longer matter.
-func (s *search) found(run *trace.Run) {
-	if run.Finding.Differs {
-		s.quiet = s.quiet || run.Hash == "" // it has never ended
-		if s.differs == nil || run.Seed < s.differs.Seed {
-			s.differs = run
-			s.queue.StopAt(run.Seed + afterDifference)
+// addFailure records a run with a finding, and cancels the seeds that no longer matter. The caller holds s.mu.
+func (s *seedSearch) addFailure(run *trace.Run) {
+	if run.Finding.DeviationOnly {
+		s.noReentrancy = s.noReentrancy || run.Hash == "" // a deadlocked run has no hash
+		if s.firstDeviation == nil || run.Seed < s.firstDeviation.Seed {
+			s.firstDeviation = run
+			s.queue.StopAt(run.Seed + seedsAfterDeviation)
 		}
 		return
 	}
-	if s.broken == nil || run.Seed < s.broken.Seed {
-		s.broken = run
+	if s.firstViolation == nil || run.Seed < s.firstViolation.Seed {
+		s.firstViolation = run
 		s.queue.StopAt(run.Seed)
 	}
 }
 
-// process starts this test again as a process with a task.
-func (s *search) process(t task) results {
+// spawnWorker runs a task in a child process and returns its results.
+func (s *seedSearch) spawnWorker(t workerTask) workerResults {
 	t.Test, t.Members, t.NoCrashes = s.t.Name(), s.settings.members, s.settings.noCrashes
-	t.Out = s.file()
+	t.ResultFile = s.newResultFile()
 	text, err := json.Marshal(t)
 	if err != nil {
-		return results{problem: err.Error()}
+		return workerResults{setupError: err.Error()}
 	}
 	var output tail.Buffer
 	run := seedtest.Reexec(t.Test, 0)
-	run.Env = append(run.Env, taskVariable+"="+string(text), "GOTRACEBACK=all")
+	run.Env = append(run.Env, taskEnv+"="+string(text), "GOTRACEBACK=all")
 	run.Stdout, run.Stderr = &output, &output
-	_ = run.Run() // what matters is in the file
-	lines, err := readLines(t.Out)
+	_ = run.Run() // the result file shows how far the worker got
+	lines, err := readRecords(t.ResultFile)
 	if err != nil {
-		return results{problem: sentence("rafttest: the process that makes the runs has ended at once: %v\n%s", err, output.Bytes())}
+		return workerResults{setupError: fmt.Sprintf("rafttest: the worker process exited before its first run: %v\n%s", err, output.Bytes())}
 	}
-	return collect(t, lines, output.Bytes())
+	return collectResults(t, lines, output.Bytes())
 }
 
-// file returns a new name in the test's directory.
-func (s *search) file() string {
+// newResultFile returns an unused file name in the test's temporary directory.
+func (s *seedSearch) newResultFile() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.files++
-	return filepath.Join(s.dir, fmt.Sprint(s.files))
+	s.fileCount++
+	return filepath.Join(s.dir, fmt.Sprint(s.fileCount))
 }
 
-// shrink removes the faults without which the same thing happens.
-func (s *search) shrink(found *trace.Run) *trace.Run {
-	plan := faults.Draw(found.Seed, s.settings.members)
+// shrink removes the faults that are not needed to violate the same property.
+func (s *seedSearch) shrink(found *trace.Run) *trace.Run {
+	plan := faults.Generate(found.Seed, s.settings.members)
 	best := found
 	stream := len(found.Events) == 0
 	if stream {
-		best = cmp.Or(s.again(found.Seed, &plan, true), found)
+		best = cmp.Or(s.rerun(found.Seed, &plan, true), found)
 	}
-	// Those that never happened can't matter. Some were left out of the run on purpose, and would change it.
+	// Start with the faults that were injected. Others may have been disabled on purpose, and would change the run.
 	needed := slices.DeleteFunc(plan.Faults, func(f faults.Fault) bool {
 		return !slices.ContainsFunc(best.Faults, func(happened trace.Fault) bool { return happened.Number == f.Number })
 	})
 	fails := func(list []faults.Fault) bool {
-		run := s.again(found.Seed, &faults.Plan{Members: plan.Members, Faults: list}, stream)
-		same := run != nil && run.Finding.Property == found.Finding.Property && run.Finding.Differs == found.Finding.Differs
+		run := s.rerun(found.Seed, &faults.Plan{Members: plan.Members, Faults: list}, stream)
+		same := run != nil && run.Finding.Property == found.Finding.Property && run.Finding.DeviationOnly == found.Finding.DeviationOnly
 		if same {
 			best, needed = run, list
 		}
 		return same
 	}
-	for list := needed; ; { // what could not be removed at first may be superfluous later
+	for list := needed; ; { // removing one fault can make an earlier one removable
 		shorter := minimize.List(list, fails)
 		if len(shorter) == len(list) {
 			break
 		}
 		list = shorter
 	}
-	snapshots := slices.ContainsFunc(needed, func(f faults.Fault) bool { return f.Do == faults.Snapshots })
+	snapshots := slices.ContainsFunc(needed, func(f faults.Fault) bool { return f.Action == faults.Snapshots })
 	if f := best.Finding; snapshots && f.Property == "NoPanic" && f.Mistake != failure.StaleIndices && !strings.Contains(f.Rule, "sends the snapshot") {
-		check.SnapshotIndex.Explain(f)
+		check.WrongIndexAfterSnapshot.Explain(f)
 	} else if snapshots && f.Mistake == "" {
-		f.Mistake = "something about snapshots: without them, nothing breaks"
+		f.Mistake = "something about snapshots: without them, the run passes"
 	}
 	return best
 }
 
-// again makes the run of one seed with another plan. It returns nil if nothing is found.
-func (s *search) again(seed uint64, plan *faults.Plan, stream bool) *trace.Run {
-	r := s.process(task{From: seed, To: seed + 1, Plan: plan, Stream: stream})
-	if len(r.found) == 0 {
+// rerun runs a seed with a different plan. It returns nil if the run has no finding.
+func (s *seedSearch) rerun(seed uint64, plan *faults.Plan, stream bool) *trace.Run {
+	r := s.spawnWorker(workerTask{From: seed, To: seed + 1, Plan: plan, Stream: stream})
+	if len(r.failures) == 0 {
 		return nil
 	}
-	return r.found[0]
+	return r.failures[0]
 }
 
-var jsonFlag = flag.String("castaway.json", "", "add the result to this file, as a line of JSON for other programs")
+var jsonFlag = flag.String("castaway.json", "", "rafttest: append the result to this `file`, as a line of JSON")
 
-// save writes the result of the search for other programs, if there is a file for it.
-func (s *search) save(found *trace.Run) {
+// writeJSON appends the result to the file that -castaway.json names, if any.
+func (s *seedSearch) writeJSON(found *trace.Run) {
 	if *jsonFlag == "" {
 		return
 	}
-	r := trace.Result{Test: s.t.Name(), Runs: s.runs, Problem: s.problem}
+	r := trace.Result{Test: s.t.Name(), Runs: s.runs, SetupError: s.setupError}
 	if found != nil {
 		run := *found
 		run.Events = nil
-		r.Found = &run
+		r.Failure = &run
 	}
 	line, err := json.Marshal(r)
 	if err != nil {

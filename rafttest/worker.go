@@ -14,115 +14,116 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/virtual"
 )
 
-// taskVariable tells a process which runs to make. It contains a task as JSON.
-const taskVariable = "CASTAWAY_RAFTTEST"
+// taskEnv is the environment variable that passes a workerTask to a child process, as JSON.
+const taskEnv = "CASTAWAY_RAFTTEST"
 
-// task is what one process does.
-type task struct {
+// workerTask describes the runs that one child process executes.
+type workerTask struct {
 	Test string
-	// From and To are the first seed and the one after the last.
+	// The worker runs the seeds in [From, To).
 	From, To uint64
 	Members  int
-	// NoCrashes is as in settings.
+	// NoCrashes isolates members instead of crashing them.
 	NoCrashes bool
 	// Plan replaces the plan of the seed, if it is set.
 	Plan *faults.Plan
-	// Out is the file for the results: a line of JSON for the beginning of each run, and one for its end.
-	Out string
-	// Quiet makes state machines ask their members for nothing and take no snapshots: a Raft that holds its lock while it applies entries
-	// would always stand still.
-	Quiet bool
-	// Stream writes every event at once, so that they are known if the process doesn't survive the run.
+	// ResultFile receives a workerRecord when each run starts, and another when it ends.
+	ResultFile string
+	// NoReentrancy stops state machines from calling State or Snapshot during Apply. A Raft that holds its lock while
+	// it applies entries would deadlock in each such run.
+	NoReentrancy bool
+	// Stream writes every event immediately, so that the trace survives a crash of the process.
 	Stream bool
 }
 
-// line is a line of the results. Without any of the other fields, the run with this seed has ended.
-type line struct {
+// workerRecord is one line of JSON in a worker's result file. Unless one of StartedMembers, Event, Fault, Stall and
+// SetupError is set, it marks the end of a run.
+type workerRecord struct {
 	Seed uint64
-	// Begins is the number of members of a run that begins.
-	Begins int `json:",omitempty"`
-	// Event and Fault are written with Task.Stream.
+	// StartedMembers marks the start of a run, and is the size of its cluster.
+	StartedMembers int `json:",omitempty"`
+	// Event and Fault are written only with workerTask.Stream.
 	Event *trace.Event `json:",omitempty"`
 	Fault *trace.Fault `json:",omitempty"`
-	// Stuck says why the run never ends.
-	Stuck *trace.Finding `json:",omitempty"`
-	// Run is the whole run if something was found.
+	// Stall explains why the run will never end.
+	Stall *trace.Finding `json:",omitempty"`
+	// Run is the full trace, if the run has a finding.
 	Run *trace.Run `json:",omitempty"`
-	// ElectionsOnly and Undecided are as in cluster.
+	// ElectionsOnly is set if replication was not tested, and Undecided if the linearizability checker gave up.
 	ElectionsOnly bool `json:",omitempty"`
 	Undecided     bool `json:",omitempty"`
-	// Problem says why no run can be made.
-	Problem string `json:",omitempty"`
+	// SetupError is set if the Raft can't be started at all.
+	SetupError string `json:",omitempty"`
 }
 
-// taskFor returns the task of this process, if it has one for the test.
-func taskFor(test string) (task, bool) {
-	var t task
-	err := json.Unmarshal([]byte(os.Getenv(taskVariable)), &t)
+// taskFromEnv returns this process's task, if it is a worker for the named test.
+func taskFromEnv(test string) (workerTask, bool) {
+	var t workerTask
+	err := json.Unmarshal([]byte(os.Getenv(taskEnv)), &t)
 	return t, err == nil && t.Test == test
 }
 
-// work makes the runs of a task.
-func work(t *testing.T, start Start, task task) {
+// runWorker executes a task in the child process. It stops at the first violation.
+func runWorker(t *testing.T, start Start, task workerTask) {
 	t.Helper()
-	out, err := os.OpenFile(task.Out, os.O_APPEND|os.O_WRONLY|os.O_CREATE, 0o600)
+	out, err := os.OpenFile(task.ResultFile, os.O_APPEND|os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = out.Close() }()
 	lines := json.NewEncoder(out)
-	write := func(l line) {
+	write := func(l workerRecord) {
 		if err := lines.Encode(l); err != nil {
 			t.Fatal(err)
 		}
 	}
 	go virtual.Watchdog(true, func(f *trace.Finding) {
-		write(line{Stuck: f})
+		write(workerRecord{Stall: f})
 		os.Exit(0)
 	})
 	for seed := task.From; seed < task.To; seed++ {
 		plan := task.plan(seed)
-		write(line{Seed: seed, Begins: plan.Members})
+		write(workerRecord{Seed: seed, StartedMembers: plan.Members})
 		var c *cluster
-		run, err := bubble(t, start, seed, plan, func(made *cluster) {
+		run, err := simulate(t, start, seed, plan, func(made *cluster) {
 			c = made
 			c.noCrashes = task.NoCrashes
 			if task.Stream {
-				c.story.stream = write
-				for _, f := range c.story.faults { // those that last the whole time
-					write(line{Fault: &f})
+				c.recorder.stream = write
+				for _, f := range c.recorder.faults { // settings that apply to the whole run
+					write(workerRecord{Fault: &f})
 				}
 			}
 		})
 		if err != nil {
-			write(line{Problem: err.Error()})
+			write(workerRecord{SetupError: err.Error()})
 			return
 		}
-		l := line{Seed: seed, ElectionsOnly: c.electionsOnly, Undecided: c.undecided}
+		l := workerRecord{Seed: seed, ElectionsOnly: c.electionsOnly, Undecided: c.undecided}
 		if run.Finding != nil {
 			l.Run = run
 		}
 		write(l)
-		if run.Finding != nil && !run.Finding.Differs {
+		if run.Finding != nil && !run.Finding.DeviationOnly {
 			return
 		}
 	}
 }
 
-// plan returns the plan of a seed.
-func (t *task) plan(seed uint64) faults.Plan {
-	plan := faults.Draw(seed, t.Members)
+// plan returns the faults to inject for a seed.
+func (t *workerTask) plan(seed uint64) faults.Plan {
+	plan := faults.Generate(seed, t.Members)
 	if t.Plan != nil {
 		plan = *t.Plan
 	}
-	if t.Quiet {
-		plan.Faults = slices.DeleteFunc(slices.Clone(plan.Faults), func(f faults.Fault) bool { return f.Do == faults.Asks || f.Do == faults.Snapshots })
+	if t.NoReentrancy {
+		plan.Faults = slices.DeleteFunc(slices.Clone(plan.Faults), func(f faults.Fault) bool { return f.Action == faults.QueryOnApply || f.Action == faults.Snapshots })
 	}
 	return plan
 }
 
-// readLines reads the results of a process. The last line may be incomplete if the process was killed.
-func readLines(name string) (list []line, err error) {
+// readRecords reads a result file. It ignores an incomplete last line, which a killed worker may leave.
+func readRecords(name string) (list []workerRecord, err error) {
 	file, err := os.Open(name)
 	if err != nil {
 		return nil, err
@@ -130,9 +131,9 @@ func readLines(name string) (list []line, err error) {
 	defer func() { _ = file.Close() }()
 	lines := json.NewDecoder(file)
 	for {
-		var l line
+		var l workerRecord
 		if err := lines.Decode(&l); err != nil {
-			if err == io.EOF || err == io.ErrUnexpectedEOF { //nolint:errorlint // the decoder returns them as they are
+			if err == io.EOF || err == io.ErrUnexpectedEOF { //nolint:errorlint // the decoder does not wrap them
 				return list, nil
 			}
 			return list, err
@@ -141,49 +142,49 @@ func readLines(name string) (list []line, err error) {
 	}
 }
 
-// results is what a process has done.
-type results struct {
-	// runs counts those that have ended, and found are those that found something.
-	runs  int
-	found []*trace.Run
-	// next is the first seed that was not run.
-	next uint64
-	// problem says why no run can be made.
-	problem string
-	// electionsOnly is as in cluster.
+// workerResults summarizes the runs of one child process.
+type workerResults struct {
+	// runs counts the runs that ended or crashed. failures are those with a finding.
+	runs     int
+	failures []*trace.Run
+	// nextSeed is the first seed that was not run.
+	nextSeed uint64
+	// setupError is set if the Raft or the worker can't be started at all.
+	setupError string
+	// electionsOnly is set if the Raft assigns no index to commands, so replication was not tested.
 	electionsOnly bool
-	// undecided counts the runs of which nobody knows whether the answers of clients were right.
-	undecided int
-	// races is what the race detector has found, or nil.
-	races *trace.Finding
+	// undecidedRuns counts the runs in which the linearizability checker ran out of budget.
+	undecidedRuns int
+	// explainDataRace is the first report of the race detector, or nil.
+	dataRace *trace.Finding
 }
 
-// collect reads the results from the lines of a process and from what it has printed.
-func collect(t task, lines []line, output []byte) results {
-	r := results{next: t.From}
-	var run *trace.Run // the one that has not ended
+// collectResults summarizes a worker's records. If its last run did not end, its output explains the crash.
+func collectResults(t workerTask, lines []workerRecord, output []byte) workerResults {
+	r := workerResults{nextSeed: t.From}
+	var run *trace.Run // the run in progress
 	for _, l := range lines {
 		switch {
-		case l.Problem != "":
-			r.problem = l.Problem
-		case l.Begins != 0:
-			run = &trace.Run{Seed: l.Seed, Members: l.Begins}
-			r.next = l.Seed + 1
+		case l.SetupError != "":
+			r.setupError = l.SetupError
+		case l.StartedMembers != 0:
+			run = &trace.Run{Seed: l.Seed, Members: l.StartedMembers}
+			r.nextSeed = l.Seed + 1
 		case l.Event != nil:
 			run.Events = append(run.Events, *l.Event)
 			run.Length = l.Event.At
 		case l.Fault != nil:
 			run.Faults = append(run.Faults, *l.Fault)
-		case l.Stuck != nil:
-			run.Finding = l.Stuck
+		case l.Stall != nil:
+			run.Finding = l.Stall
 		default:
 			r.runs++
 			r.electionsOnly = r.electionsOnly || l.ElectionsOnly
 			if l.Undecided {
-				r.undecided++
+				r.undecidedRuns++
 			}
 			if l.Run != nil {
-				r.found = append(r.found, l.Run)
+				r.failures = append(r.failures, l.Run)
 			}
 			run = nil
 		}
@@ -193,9 +194,9 @@ func collect(t task, lines []line, output []byte) results {
 			run.Finding = failure.Crash(output)
 		}
 		r.runs++
-		r.found = append(r.found, run)
+		r.failures = append(r.failures, run)
 	} else if bytes.Contains(output, []byte("WARNING: DATA RACE")) {
-		r.races = failure.Crash(output)
+		r.dataRace = failure.Crash(output)
 	}
 	return r
 }

@@ -12,11 +12,11 @@ import (
 	"strings"
 )
 
-// mostUnpacked is how many bytes an archive may contain.
-const mostUnpacked = 1 << 30
+// maxUnpackedBytes limits the total size of the files in an archive.
+const maxUnpackedBytes = 1 << 30
 
-// archive returns the ending of an archive's name, or "" for something else.
-func archive(path string) string {
+// archiveSuffix returns the file extension of a supported archive, or "".
+func archiveSuffix(path string) string {
 	for _, ending := range []string{".zip", ".tar.gz", ".tgz"} {
 		if strings.HasSuffix(path, ending) {
 			return ending
@@ -25,26 +25,26 @@ func archive(path string) string {
 	return ""
 }
 
-// unpack writes the files of an archive to a directory. It leaves out links and whatever else is no file.
+// unpack extracts the regular files of an archive into dir. It skips links and special files.
 func unpack(name, dir string) error {
-	root, err := os.OpenRoot(dir) // nothing gets out, whatever the names are
+	root, err := os.OpenRoot(dir) // prevents path traversal
 	if err != nil {
 		return err
 	}
-	defer root.Close() //nolint:errcheck // a directory has nothing to write
-	u := unpacker{root, mostUnpacked}
-	if archive(name) == ".zip" {
-		return u.zip(name)
+	defer root.Close() //nolint:errcheck // nothing to flush
+	u := unpacker{root, maxUnpackedBytes}
+	if archiveSuffix(name) == ".zip" {
+		return u.extractZip(name)
 	}
-	return u.tar(name)
+	return u.extractTar(name)
 }
 
 type unpacker struct {
-	root *os.Root
-	left int64
+	root           *os.Root
+	remainingBytes int64
 }
 
-func (u *unpacker) zip(name string) error {
+func (u *unpacker) extractZip(name string) error {
 	z, err := zip.OpenReader(name)
 	if err != nil {
 		return err
@@ -58,7 +58,7 @@ func (u *unpacker) zip(name string) error {
 		if err != nil {
 			return err
 		}
-		err = u.file(f.Name, content)
+		err = u.writeFile(f.Name, content)
 		if closed := content.Close(); err == nil {
 			err = closed
 		}
@@ -69,7 +69,7 @@ func (u *unpacker) zip(name string) error {
 	return nil
 }
 
-func (u *unpacker) tar(name string) error {
+func (u *unpacker) extractTar(name string) error {
 	file, err := os.Open(name)
 	if err != nil {
 		return err
@@ -81,11 +81,11 @@ func (u *unpacker) tar(name string) error {
 	}
 	for files := tar.NewReader(content); ; {
 		header, err := files.Next()
-		if err == io.EOF { //nolint:errorlint // Next returns it as it is
+		if err == io.EOF { //nolint:errorlint // Next does not wrap it
 			return nil
 		}
 		if err == nil && header.FileInfo().Mode().IsRegular() {
-			err = u.file(header.Name, files)
+			err = u.writeFile(header.Name, files)
 		}
 		if err != nil {
 			return err
@@ -93,8 +93,8 @@ func (u *unpacker) tar(name string) error {
 	}
 }
 
-// file writes one file.
-func (u *unpacker) file(name string, content io.Reader) error {
+// writeFile extracts one file, and counts it against the size limit.
+func (u *unpacker) writeFile(name string, content io.Reader) error {
 	name = path.Clean(name)
 	if err := u.root.MkdirAll(path.Dir(name), 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
@@ -103,9 +103,9 @@ func (u *unpacker) file(name string, content io.Reader) error {
 	if err != nil {
 		return err
 	}
-	n, err := io.Copy(file, io.LimitReader(content, u.left+1))
-	u.left -= n
-	if u.left < 0 {
+	n, err := io.Copy(file, io.LimitReader(content, u.remainingBytes+1))
+	u.remainingBytes -= n
+	if u.remainingBytes < 0 {
 		err = errors.New("the archive has more than 1 GB")
 	}
 	if closed := file.Close(); err == nil {

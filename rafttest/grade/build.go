@@ -28,15 +28,16 @@ func TestCastaway(t *testing.T) { rafttest.Run(t, rafttest.Labrpc(Make)) }
 `
 
 const (
-	ownModule = "github.com/castaway-kv/castaway"
-	rafttest  = ownModule + "/rafttest"
+	ownModule    = "github.com/castaway-kv/castaway"
+	rafttestPath = ownModule + "/rafttest"
 )
 
-// build compiles the package with the test, and returns the program. Without a program, output says why it does not build.
+// build compiles the test binary and returns its path. If the submission does not compile, program is empty and
+// output has the errors.
 //
 // Nothing is written to the submission. An overlay puts the test beside the student's code, and hides the student's own tests. A workspace
 // adds rafttest to the module, which keeps its own version of the language.
-func (g *grader) build(ctx context.Context, r raft, dir string) (program string, output []byte, err error) {
+func (g *grader) build(ctx context.Context, r raftPackage, dir string) (program string, output []byte, err error) {
 	test := filepath.Join(dir, "castaway_test.go")
 	text := fmt.Appendf(nil, defaultTest, r.name)
 	if g.test != "" {
@@ -44,7 +45,7 @@ func (g *grader) build(ctx context.Context, r raft, dir string) (program string,
 			return "", nil, err
 		}
 	}
-	tests, err := sources(r.dir, true)
+	tests, err := goFiles(r.dir, true)
 	if err != nil {
 		return "", nil, err
 	}
@@ -62,63 +63,64 @@ func (g *grader) build(ctx context.Context, r raft, dir string) (program string,
 			return "", nil, err
 		}
 	}
-	work, err := workspace(dir, r.module)
+	work, err := writeWorkspace(dir, r.module)
 	if err != nil {
 		return "", nil, err
 	}
 	program = filepath.Join(dir, "raft.test")
-	cmd := limited(ctx, "go", "test", "-c", "-mod=readonly", "-ldflags=-w", "-overlay", filepath.Join(dir, "overlay.json"), "-o", program, ".")
+	cmd := limitedCommand(ctx, "go", "test", "-c", "-mod=readonly", "-ldflags=-w", "-overlay", filepath.Join(dir, "overlay.json"), "-o", program, ".")
 	cmd.Dir = r.dir
 	cmd.Env = append(os.Environ(), "GOWORK="+work)
-	output, err = outputOf(cmd)
+	output, err = runAndCapture(cmd)
 	if cmd.Process != nil && err != nil {
 		return "", output, nil
 	}
 	return program, nil, err
 }
 
-// outputOf runs a command, and ends what it leaves behind. It returns the end of its output.
-func outputOf(cmd *exec.Cmd) ([]byte, error) {
+// runAndCapture runs a command, kills any processes that it leaves behind, and returns the end of its output.
+func runAndCapture(cmd *exec.Cmd) ([]byte, error) {
 	var output tail.Buffer
 	cmd.Stdout, cmd.Stderr = &output, &output
 	err := cmd.Run()
 	if cmd.Process != nil {
-		_ = endAll(cmd) // there is nothing left, as a rule
+		_ = killProcessGroup(cmd) // usually none are left
 	}
 	return output.Bytes(), err
 }
 
-// temporary makes a directory for temporary files. remove removes it as far as that is possible.
-func temporary() (dir string, remove func(), err error) {
+// makeTempDir creates a temporary directory. remove deletes it, ignoring errors.
+func makeTempDir() (dir string, remove func(), err error) {
 	dir, err = os.MkdirTemp("", "castaway-grade-")
 	return dir, func() { _ = os.RemoveAll(dir) }, err
 }
 
-// prepare builds rafttest alone, so that nobody else is blamed if that is impossible.
-func prepare(ctx context.Context) error {
-	dir, remove, err := temporary()
+// checkToolchain builds rafttest alone, so that no submission is blamed for a faulty setup.
+func checkToolchain(ctx context.Context) error {
+	dir, remove, err := makeTempDir()
 	if err != nil {
 		return err
 	}
 	defer remove()
-	work, err := workspace(dir)
+	work, err := writeWorkspace(dir)
 	if err != nil {
 		return err
 	}
-	cmd := limited(ctx, "go", "build", "-mod=readonly", rafttest)
+	cmd := limitedCommand(ctx, "go", "build", "-mod=readonly", rafttestPath)
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), "GOWORK="+work)
-	if output, err := outputOf(cmd); err != nil {
+	if output, err := runAndCapture(cmd); err != nil {
 		return fmt.Errorf("rafttest can't be built: %w\n%s", err, output)
 	}
 	return nil
 }
 
-// workspace writes a go.work to dir, with the given modules and the version of rafttest to which this program belongs. It returns its name.
-func workspace(dir string, modules ...string) (string, error) {
+// writeWorkspace writes a go.work with the given modules and this program's version of rafttest, and returns its
+// path.
+func writeWorkspace(dir string, modules ...string) (string, error) {
 	_, source, _, _ := runtime.Caller(0)
 	source = filepath.Join(filepath.Dir(source), "..", "..")
-	if _, err := os.Stat(filepath.Join(source, "go.mod")); err != nil || strings.Contains(source, "@") { // it is no checkout
+	if _, err := os.Stat(filepath.Join(source, "go.mod")); err != nil || strings.Contains(source, "@") { // not a clone
 		version, err := ownVersion()
 		if err != nil {
 			return "", err

@@ -15,8 +15,8 @@ import (
 	"testing"
 )
 
-// handIn writes a submission to dir: the Raft of internal/rafts/mutex as a student's module. Each change is an old text and its replacement.
-func handIn(t *testing.T, dir string, changes ...string) {
+// writeSubmission writes internal/rafts/mutex to dir as a student's module. changes are pairs of old and new text.
+func writeSubmission(t *testing.T, dir string, changes ...string) {
 	t.Helper()
 	const rafts = "../internal/rafts"
 	files := map[string]string{"go.mod": "module student\n\ngo 1.21\n"}
@@ -30,7 +30,7 @@ func handIn(t *testing.T, dir string, changes ...string) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			files["rafts"+strings.TrimPrefix(filepath.ToSlash(name), rafts)] = strings.ReplaceAll(string(text), rafttest+"/internal/", "student/")
+			files["rafts"+strings.TrimPrefix(filepath.ToSlash(name), rafts)] = strings.ReplaceAll(string(text), rafttestPath+"/internal/", "student/")
 		}
 	}
 	const raft = "rafts/mutex/raft.go"
@@ -76,8 +76,8 @@ func rowsOf(t *testing.T, out string) map[string]row {
 	return rows
 }
 
-// contents returns all files below a directory.
-func contents(t *testing.T, dir string) map[string]string {
+// readTree returns all files below a directory.
+func readTree(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	files := map[string]string{}
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
@@ -97,7 +97,7 @@ func contents(t *testing.T, dir string) map[string]string {
 // goOffline downloads what rafttest needs, and then forbids further downloads.
 func goOffline(t *testing.T) {
 	t.Helper()
-	if err := prepare(t.Context()); err != nil {
+	if err := checkToolchain(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	t.Setenv("GOPROXY", "off")
@@ -106,18 +106,18 @@ func goOffline(t *testing.T) {
 func TestGrade(t *testing.T) {
 	goOffline(t)
 	dir, out := t.TempDir(), t.TempDir()
-	handIn(t, dir+"/Zoë [7], B.Sc.")
-	handIn(t, dir+"/bob", "rafts.None", "rafts.TimerResetByEverything")
-	handIn(t, dir+"/carol", "rafts.None", "rafts.LockHeldOverRPC")
-	handIn(t, dir+"/dan", "role = iota", "role = iota + undefined")
-	handIn(t, dir+"/eve", "rf.readPersist()", `println("the disk is empty"); os.Exit(0)`, `"slices"`, "\"os\"\n\t\"slices\"")
-	handIn(t, dir+"/frank", "type role int", `func init() { panic("not today") }; type role int`)
-	handIn(t, dir+"/grace", "func Make(", "func Build(")
+	writeSubmission(t, dir+"/Zoë [7], B.Sc.")
+	writeSubmission(t, dir+"/bob", "rafts.None", "rafts.TimerResetByEverything")
+	writeSubmission(t, dir+"/carol", "rafts.None", "rafts.LockHeldOverRPC")
+	writeSubmission(t, dir+"/dan", "role = iota", "role = iota + undefined")
+	writeSubmission(t, dir+"/eve", "rf.readPersist()", `println("the disk is empty"); os.Exit(0)`, `"slices"`, "\"os\"\n\t\"slices\"")
+	writeSubmission(t, dir+"/frank", "type role int", `func init() { panic("not today") }; type role int`)
+	writeSubmission(t, dir+"/grace", "func Make(", "func Build(")
 	// A student's own tests don't matter.
 	if err := os.WriteFile(dir+"/Zoë [7], B.Sc./rafts/mutex/my_test.go", []byte("package mutex\n\nfunc TestMain() {}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	before := contents(t, dir)
+	before := readTree(t, dir)
 
 	submissions, err := filepath.Glob(dir + "/*")
 	if err != nil {
@@ -125,13 +125,13 @@ func TestGrade(t *testing.T) {
 	}
 	rows := grade(t, out, submissions...)
 	for _, want := range []row{
-		{ID: "Zoë [7], B.Sc.", Result: passed, Runs: 5},
-		{ID: "bob", Result: broken, Property: "Liveness", Mistake: "the election timer starts again with every request", Seed: "2"},
-		{ID: "carol", Result: broken, Property: "Liveness", Mistake: "the lock is held during an RPC", Seed: "0"},
-		{ID: "dan", Result: doesNotBuild, Sentence: "./raft.go:28:25: undefined: undefined"},
-		{ID: "eve", Result: broken, Property: "Exit", Sentence: "The program has ended the process. It has printed: “the disk is empty”."},
-		{ID: "frank", Result: broken, Property: "NoPanic", Sentence: "init() panics: not today."},
-		{ID: "grace", Result: doesNotBuild, Sentence: "There is nothing to test: no package has the labs' function Make."},
+		{ID: "Zoë [7], B.Sc.", Result: resultPassed, Runs: 5},
+		{ID: "bob", Result: resultFailed, Property: "Liveness", Mistake: "the election timer is reset by every request", Seed: "2"},
+		{ID: "carol", Result: resultFailed, Property: "Liveness", Mistake: "the lock is held during an RPC", Seed: "0"},
+		{ID: "dan", Result: resultBuildFailed, Sentence: "./raft.go:28:25: undefined: undefined"},
+		{ID: "eve", Result: resultFailed, Property: "Exit", Sentence: "The program has ended the process. It has printed: “the disk is empty”."},
+		{ID: "frank", Result: resultFailed, Property: "NoPanic", Sentence: "init() panics: not today."},
+		{ID: "grace", Result: resultBuildFailed, Sentence: "There is nothing to test: no package has the labs' function Make."},
 	} {
 		got := rows[want.ID]
 		if got.Result != want.Result || got.Property != want.Property || got.Seed != want.Seed && want.Seed != "" ||
@@ -139,7 +139,7 @@ func TestGrade(t *testing.T) {
 			t.Errorf("%s\n got %+v\nwant %+v", want.ID, got, want)
 		}
 		page, err := os.ReadFile(filepath.Join(out, want.ID+".html"))
-		if want.Result == passed {
+		if want.Result == resultPassed {
 			if err == nil {
 				t.Errorf("%s passed, and yet there is a page", want.ID)
 			}
@@ -147,11 +147,11 @@ func TestGrade(t *testing.T) {
 			t.Errorf("the page of %s does not say “%s” (%v)", want.ID, got.Sentence, err)
 		}
 	}
-	if !maps.Equal(contents(t, dir), before) {
-		t.Error("the submissions are no longer what they were")
+	if !maps.Equal(readTree(t, dir), before) {
+		t.Error("the submissions were modified")
 	}
 
-	// Without carol's row, and with half a row of somebody else, only carol is tested.
+	// After carol's row is deleted and an incomplete row is appended, only carol is tested again.
 	name := filepath.Join(out, "results.csv")
 	text, err := os.ReadFile(name)
 	if err != nil {
@@ -176,7 +176,7 @@ func TestGrade(t *testing.T) {
 	}
 }
 
-const endless = `func init() {
+const endlessInit = `func init() {
 	for i := 0; ; i++ {
 	}
 }
@@ -186,8 +186,8 @@ type role int`
 func TestTimeout(t *testing.T) {
 	goOffline(t)
 	dir := t.TempDir()
-	handIn(t, dir+"/heidi", "type role int", endless)
-	if got := grade(t, t.TempDir(), "-timeout", "2s", dir+"/heidi")["heidi"]; got.Result != timedOut {
+	writeSubmission(t, dir+"/heidi", "type role int", endlessInit)
+	if got := grade(t, t.TempDir(), "-timeout", "2s", dir+"/heidi")["heidi"]; got.Result != resultTimedOut {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -203,14 +203,14 @@ func (c canceler) Write(p []byte) (int, error) {
 func TestInterrupt(t *testing.T) {
 	goOffline(t)
 	dir, out := t.TempDir(), t.TempDir()
-	handIn(t, dir+"/grace", "func Make(", "func Build(")
-	handIn(t, dir+"/heidi", "type role int", endless)
+	writeSubmission(t, dir+"/grace", "func Make(", "func Build(")
+	writeSubmission(t, dir+"/heidi", "type role int", endlessInit)
 	ctx, cancel := context.WithCancel(t.Context())
 	err := run(ctx, []string{"-out", out, "-parallel", "1", dir + "/grace", dir + "/heidi"}, canceler{cancel})
 	if !errors.Is(err, context.Canceled) {
 		t.Errorf("run returned %v", err)
 	}
-	if rows := rowsOf(t, out); len(rows) != 1 || rows["grace"].Result != doesNotBuild {
+	if rows := rowsOf(t, out); len(rows) != 1 || rows["grace"].Result != resultBuildFailed {
 		t.Errorf("the table has %v", rows)
 	}
 }

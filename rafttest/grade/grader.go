@@ -18,9 +18,9 @@ type grader struct {
 	// mu guards the table, the index and the output.
 	mu    sync.Mutex
 	table *table
-	// began is when this call began, and done counts the submissions that it has tested.
-	began time.Time
-	done  int
+	// started and done, the number of submissions graded since then, are used to estimate the remaining time.
+	started time.Time
+	done    int
 }
 
 func newGrader(o options, stdout io.Writer) (*grader, error) {
@@ -33,11 +33,11 @@ func newGrader(o options, stdout io.Writer) (*grader, error) {
 		}
 	}
 	t, err := openTable(filepath.Join(o.out, "results.csv"))
-	return &grader{options: o, stdout: stdout, table: t, began: time.Now()}, err
+	return &grader{options: o, stdout: stdout, table: t, started: time.Now()}, err
 }
 
-// all tests the submissions that are not in the table yet.
-func (g *grader) all(ctx context.Context, submissions []submission) error {
+// gradeAll tests the submissions that are not in the table yet.
+func (g *grader) gradeAll(ctx context.Context, submissions []submission) error {
 	todo := slices.DeleteFunc(submissions, func(s submission) bool {
 		return slices.ContainsFunc(g.table.rows, func(r row) bool { return r.ID == s.id })
 	})
@@ -51,7 +51,7 @@ func (g *grader) all(ctx context.Context, submissions []submission) error {
 	for range g.parallel {
 		workers.Go(func() {
 			for s := range next {
-				if err := g.one(ctx, s, len(todo)); err != nil {
+				if err := g.gradeOne(ctx, s, len(todo)); err != nil {
 					fail(err)
 				}
 			}
@@ -72,22 +72,22 @@ func (g *grader) all(ctx context.Context, submissions []submission) error {
 	return nil
 }
 
-// printf says how far it is. Nobody has to read that: the results are in files.
+// printf prints progress. It ignores errors, because the results are in files.
 func (g *grader) printf(format string, args ...any) { _, _ = fmt.Fprintf(g.stdout, format, args...) }
 
-// one tests a submission and notes the result. It returns an error if the result can't be written.
-func (g *grader) one(ctx context.Context, s submission, todo int) error {
+// gradeOne tests a submission and records the result. todo is the total number of submissions, for the progress line.
+func (g *grader) gradeOne(ctx context.Context, s submission, todo int) error {
 	began := time.Now()
-	dir, remove, err := temporary()
+	dir, remove, err := makeTempDir()
 	if err != nil {
 		return err
 	}
 	defer remove()
 	limited, cancel := context.WithTimeout(ctx, g.timeout)
 	defer cancel()
-	o, err := g.try(limited, s, dir)
+	o, err := g.evaluate(limited, s, dir)
 	if ctx.Err() != nil {
-		return nil // the submission is not to blame
+		return nil // interrupted: record nothing
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", s.id, err)
@@ -99,18 +99,18 @@ func (g *grader) one(ctx context.Context, s submission, todo int) error {
 			return err
 		}
 	}
-	return g.note(o.row, todo)
+	return g.recordRow(o.row, todo)
 }
 
-// note adds a row to the table, the index and the output.
-func (g *grader) note(r row, todo int) error {
+// recordRow adds a row to the table, the index and the output.
+func (g *grader) recordRow(r row, todo int) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if err := g.table.add(r); err != nil {
 		return err
 	}
 	g.done++
-	left := time.Since(g.began) / time.Duration(g.done) * time.Duration(todo-g.done)
-	g.printf("%*d of %d, %v left: %s: %s\n", len(fmt.Sprint(todo)), g.done, todo, left.Round(time.Second), r.ID, r.short())
+	left := time.Since(g.started) / time.Duration(g.done) * time.Duration(todo-g.done)
+	g.printf("%*d of %d, %v left: %s: %s\n", len(fmt.Sprint(todo)), g.done, todo, left.Round(time.Second), r.ID, r.formatResult())
 	return writeIndex(filepath.Join(g.out, "index.html"), g.table.rows)
 }

@@ -8,12 +8,12 @@ import (
 	"time"
 )
 
-// limited returns a command. On this system, only its time is limited.
+// limitedCommand returns a command with resource limits. On this system, only its time is limited.
 func limited(ctx context.Context, name string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.WaitDelay = 5 * time.Second
 	return cmd
 }
 
-// endAll ends a command.
+// killProcessGroup kills a command. On this system, its children survive.
 func endAll(cmd *exec.Cmd) error { return cmd.Process.Kill() }

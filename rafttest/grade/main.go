@@ -1,4 +1,5 @@
-// Command grade tests the Rafts of a whole course. For each submission, it adds a line to a table, and writes a page if something is wrong:
+// Command grade tests the Rafts of a whole course. It writes a table of results, and an HTML report for each
+// submission that fails:
 //
 //	go run github.com/castaway-kv/castaway/rafttest/grade submissions/*
 //
@@ -28,7 +29,7 @@ func main() {
 	case errors.Is(err, flag.ErrHelp):
 		os.Exit(2)
 	case ctx.Err() != nil:
-		fmt.Fprintln(os.Stderr, "\nStopped. The same command goes on from here.")
+		fmt.Fprintln(os.Stderr, "\nStopped. The same command resumes from here.")
 		os.Exit(130)
 	default:
 		fmt.Fprintln(os.Stderr, "grade:", err)
@@ -50,7 +51,7 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 	flags.StringVar(&o.test, "test", "", "the `file` with the test that calls rafttest.Run (default: a test of the function Make of MIT's labs)")
 	flags.StringVar(&o.pkg, "package", "", "the `directory` of the tested package in each submission (default: the one with the labs' function Make)")
 	flags.StringVar(&o.out, "out", "grades", "the `directory` for the results")
-	flags.IntVar(&o.runs, "runs", 500, "make this `number` of runs for each submission, with the same seeds")
+	flags.IntVar(&o.runs, "runs", 500, "test each submission with this `number` of seeds")
 	flags.IntVar(&o.parallel, "parallel", runtime.NumCPU(), "test this `number` of submissions at the same time")
 	flags.DurationVar(&o.timeout, "timeout", 10*time.Minute, "give up on a submission after this `time`")
 	flags.Usage = func() {
@@ -58,17 +59,17 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 		flags.PrintDefaults()
 	}
 	if err := flags.Parse(args); err != nil {
-		return flag.ErrHelp // it has been printed
+		return flag.ErrHelp // Parse has printed the error
 	}
 	if flags.NArg() == 0 || o.runs < 1 || o.parallel < 1 || o.timeout <= 0 {
 		flags.Usage()
 		return flag.ErrHelp
 	}
-	submissions, err := list(flags.Args())
+	submissions, err := listSubmissions(flags.Args())
 	if err != nil {
 		return err
 	}
-	if err := prepare(ctx); err != nil {
+	if err := checkToolchain(ctx); err != nil {
 		return err
 	}
 	g, err := newGrader(o, stdout)
@@ -76,11 +77,11 @@ func run(ctx context.Context, args []string, stdout io.Writer) error {
 		return err
 	}
 	defer g.table.close()
-	return g.all(ctx, submissions)
+	return g.gradeAll(ctx, submissions)
 }
 
-// absolute returns the path without symbolic links, as the go command sees it.
-func absolute(path string) (string, error) {
+// realPath returns the path without symbolic links, as the go command sees it.
+func realPath(path string) (string, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return "", err

@@ -15,7 +15,7 @@ import (
 // summary counts the results: "passed: 131, broken: 48, timed out: 2".
 func summary(rows []row) string {
 	var parts []string
-	for _, result := range []string{passed, broken, differs, doesNotBuild, timedOut} {
+	for _, result := range []string{resultPassed, resultFailed, resultDeviates, resultBuildFailed, resultTimedOut} {
 		n := 0
 		for _, r := range rows {
 			if r.Result == result {
@@ -108,12 +108,12 @@ pre { overflow-x: auto; padding: 1rem; background: #8881 }
 
 {{define "notice"}}{{template "head"}}<title>{{.Row.Result}}</title>
 <p>{{.Row.Result}}</p>
-<h1>{{.Finding.Sentence}}</h1>
+<h1>{{.Finding.Summary}}</h1>
 {{with .Finding}}{{with .Mistake}}<p>The likely mistake: <b>{{.}}</b>.</p>{{end}}
-{{with .Code}}<pre>{{range .}}{{.}}
+{{with .Locations}}<pre>{{range .}}{{.}}
 {{end}}</pre>{{end}}
 {{with .Rule}}<p>{{.}}</p>{{end}}
-{{with .Why}}<p><b>Why it matters.</b> {{.}}</p>{{end}}{{end}}
+{{with .Consequence}}<p><b>Why it matters.</b> {{.}}</p>{{end}}{{end}}
 {{with .Output}}<h2>Output</h2><pre>{{.}}</pre>{{end}}
 {{end}}
 `))

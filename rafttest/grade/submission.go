@@ -15,9 +15,8 @@ import (
 // submission is what one student has handed in: a directory or an archive.
 type submission struct{ id, path string }
 
-// list returns the submissions with the names by which the results know them: that of the directory or archive, or if those are all the
-// same, that of the directory above.
-func list(paths []string) ([]submission, error) {
+// listSubmissions gives each path a unique ID: its base name or, if those collide, the name of its parent directory.
+func listSubmissions(paths []string) ([]submission, error) {
 	var all []submission
 	for _, path := range paths {
 		path, err := filepath.Abs(path)
@@ -28,18 +27,18 @@ func list(paths []string) ([]submission, error) {
 		if err != nil {
 			return nil, err
 		}
-		if !info.IsDir() && archive(path) == "" {
+		if !info.IsDir() && archiveSuffix(path) == "" {
 			return nil, fmt.Errorf("%s: a submission is a directory, a .zip or a .tar.gz", path)
 		}
 		all = append(all, submission{path: path})
 	}
 	for _, name := range []func(string) string{
-		func(path string) string { return strings.TrimSuffix(filepath.Base(path), archive(path)) },
+		func(path string) string { return strings.TrimSuffix(filepath.Base(path), archiveSuffix(path)) },
 		func(path string) string { return filepath.Base(filepath.Dir(path)) },
 	} {
 		seen := map[string]bool{}
 		for i := range all {
-			all[i].id = harmless(name(all[i].path))
+			all[i].id = sanitizeCell(name(all[i].path))
 			seen[all[i].id] = true
 		}
 		if len(seen) == len(all) {
@@ -49,35 +48,35 @@ func list(paths []string) ([]submission, error) {
 	return nil, errors.New("several submissions have the same name: give each student a directory")
 }
 
-// raft is the package of a submission that is tested.
-type raft struct {
+// raftPackage is the package of a submission that contains the Raft.
+type raftPackage struct {
 	// module is the directory of its go.mod.
 	module, dir string
-	// name is that of the package.
+	// name is the name in the package clause.
 	name string
 }
 
-// labMake matches the function that students of MIT's labs write.
-var labMake = regexp.MustCompile(`(?m)^func Make\([^)]*\bClientEnd\b`)
+// makeFuncPattern matches the function that students of MIT's labs write.
+var makeFuncPattern = regexp.MustCompile(`(?m)^func Make\([^)]*\bClientEnd\b`)
 
 // findRaft looks for the tested package below root. pkg is its directory, or empty for the one with the labs' function Make.
-func findRaft(root, pkg string) (raft, error) {
-	files, err := sources(filepath.Join(root, pkg), false)
+func findRaft(root, pkg string) (raftPackage, error) {
+	files, err := goFiles(filepath.Join(root, pkg), false)
 	missing := "there is no Go file in " + pkg
 	if pkg == "" {
-		files, err = withMake(root)
+		files, err = findFilesWithMake(root)
 		missing = "no package has the labs' function Make"
 	}
 	if err != nil {
-		return raft{}, err
+		return raftPackage{}, err
 	}
 	if len(files) == 0 {
-		return raft{}, errors.New(missing)
+		return raftPackage{}, errors.New(missing)
 	}
-	r := raft{dir: filepath.Dir(files[0])}
+	r := raftPackage{dir: filepath.Dir(files[0])}
 	for _, file := range files {
 		if dir := filepath.Dir(file); dir != r.dir {
-			return r, fmt.Errorf("there is a function Make in %s and in %s", short(r.dir, root), short(dir, root))
+			return r, fmt.Errorf("there is a function Make in %s and in %s", displayPath(r.dir, root), displayPath(dir, root))
 		}
 	}
 	source, err := parser.ParseFile(token.NewFileSet(), files[0], nil, parser.PackageClauseOnly)
@@ -90,13 +89,13 @@ func findRaft(root, pkg string) (raft, error) {
 			return r, nil
 		}
 		if r.module == root {
-			return r, fmt.Errorf("there is no go.mod for the package in %s", short(r.dir, root))
+			return r, fmt.Errorf("there is no go.mod for the package in %s", displayPath(r.dir, root))
 		}
 	}
 }
 
-// sources returns the Go files of a directory: those with tests, or the others.
-func sources(dir string, tests bool) (files []string, err error) {
+// goFiles returns either the test files or the other Go files of a directory.
+func goFiles(dir string, tests bool) (files []string, err error) {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
 		if name := e.Name(); strings.HasSuffix(name, ".go") && strings.HasSuffix(name, "_test.go") == tests {
@@ -106,8 +105,8 @@ func sources(dir string, tests bool) (files []string, err error) {
 	return files, err
 }
 
-// withMake returns the files below root that have the labs' function Make.
-func withMake(root string) (files []string, err error) {
+// findFilesWithMake returns the files below root that have the labs' function Make.
+func findFilesWithMake(root string) (files []string, err error) {
 	err = filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		name := entry.Name()
 		switch {
@@ -119,7 +118,7 @@ func withMake(root string) (files []string, err error) {
 			return nil
 		}
 		text, err := os.ReadFile(path)
-		if labMake.Match(text) {
+		if makeFuncPattern.Match(text) {
 			files = append(files, path)
 		}
 		return err
@@ -127,8 +126,8 @@ func withMake(root string) (files []string, err error) {
 	return files, err
 }
 
-// short returns a path as the student knows it.
-func short(path, root string) string {
+// displayPath returns path relative to the submission's root, for messages.
+func displayPath(path, root string) string {
 	path, err := filepath.Rel(root, path)
 	if err != nil || path == "." {
 		return "the top directory"

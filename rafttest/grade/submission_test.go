@@ -106,7 +106,7 @@ func TestList(t *testing.T) {
 		for _, path := range c.paths {
 			paths = append(paths, filepath.Join(dir, path))
 		}
-		got, err := list(paths)
+		got, err := listSubmissions(paths)
 		if (err != nil) != (c.want == nil) || len(got) != len(c.want) {
 			t.Errorf("%v: got %v, %v", c.paths, got, err)
 			continue

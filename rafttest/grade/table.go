@@ -13,25 +13,25 @@ import (
 	"strings"
 )
 
-// The results of submissions.
+// The values of the result column.
 const (
-	passed       = "passed"
-	broken       = "broken"
-	differs      = "differs"
-	doesNotBuild = "does not build"
-	timedOut     = "timed out"
+	resultPassed      = "passed"
+	resultFailed      = "broken"
+	resultDeviates    = "differs"
+	resultBuildFailed = "does not build"
+	resultTimedOut    = "timed out"
 )
 
-// row is what the table says about one submission.
+// row is the line of results.csv for one submission.
 type row struct {
 	ID, Result string
-	// Property, Mistake and Sentence are those of the finding, if there is one.
+	// Property, Mistake and Sentence come from the finding, if there is one.
 	Property, Mistake, Sentence string
 	// Seed and Faults repeat the run with the flags -castaway.seed and -castaway.faults.
 	Seed, Faults string
 	Runs         int
 	Seconds      float64
-	// Page is the name of the page's file, or empty.
+	// Page is the file name of the HTML report, or empty.
 	Page string
 }
 
@@ -39,28 +39,28 @@ var columns = []string{"id", "result", "property", "mistake", "sentence", "seed"
 
 func (r *row) fields() []string {
 	return []string{
-		r.ID, r.Result, r.Property, harmless(r.Mistake), harmless(r.Sentence), r.Seed, r.Faults, strconv.Itoa(r.Runs),
+		r.ID, r.Result, r.Property, sanitizeCell(r.Mistake), sanitizeCell(r.Sentence), r.Seed, r.Faults, strconv.Itoa(r.Runs),
 		fmt.Sprintf("%.1f", r.Seconds), r.Page,
 	}
 }
 
-// topic returns what to explain to students with this result, or "" if they passed.
+// topic returns the heading under which the index groups this row, or "" if the submission passed.
 func (r *row) topic() string {
 	switch {
-	case r.Result == passed:
+	case r.Result == resultPassed:
 		return ""
 	case r.Mistake != "":
 		return r.Mistake
 	case r.Property != "":
-		return r.Property + " is broken"
+		return r.Property + " is violated"
 	default:
 		return "the program " + r.Result
 	}
 }
 
-// short returns the result in a few words.
-func (r *row) short() string {
-	if r.Result == passed || r.Result == timedOut {
+// formatResult describes the result for the progress line.
+func (r *row) formatResult() string {
+	if r.Result == resultPassed || r.Result == resultTimedOut {
 		return r.Result
 	}
 	return r.Result + ": " + cmp.Or(r.Mistake, r.Sentence)
@@ -79,26 +79,26 @@ func readRow(fields []string) (r row, err error) {
 	return r, err
 }
 
-// table is the file results.csv. Each row is written when it is known, so that an interrupted night is not lost.
+// table is the file results.csv. Rows are written immediately, so that an interrupted session can be resumed.
 type table struct {
 	file *os.File
 	rows []row
 }
 
-// openTable reads the rows that an earlier call has written, and goes on after them.
+// openTable reads the existing rows, if any, and opens the file for appending.
 func openTable(name string) (*table, error) {
 	text, err := os.ReadFile(name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	text = text[:bytes.LastIndexByte(text, '\n')+1] // a row that was not written completely is written again
+	text = text[:bytes.LastIndexByte(text, '\n')+1] // drop an incomplete last row
 	lines, err := csv.NewReader(bytes.NewReader(text)).ReadAll()
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	t := &table{}
 	if len(lines) > 0 && !slices.Equal(lines[0], columns) {
-		return nil, fmt.Errorf("%s is another table: name another directory with -out", name)
+		return nil, fmt.Errorf("%s has unexpected columns: choose another directory with -out", name)
 	}
 	for i, line := range lines {
 		if i == 0 {
@@ -126,13 +126,13 @@ func openTable(name string) (*table, error) {
 	return t, nil
 }
 
-// add adds a row.
+// add appends a row to the file.
 func (t *table) add(r row) error {
 	t.rows = append(t.rows, r)
 	return t.write(r.fields())
 }
 
-// write writes one line at once.
+// write appends one CSV record with a single write.
 func (t *table) write(fields []string) error {
 	var line bytes.Buffer
 	w := csv.NewWriter(&line)
@@ -146,8 +146,8 @@ func (t *table) write(fields []string) error {
 
 func (t *table) close() { _ = t.file.Close() } // every row has been written
 
-// harmless returns a text that takes one line and that no spreadsheet takes for a formula: part of it can come from students.
-func harmless(text string) string {
+// sanitizeCell makes text from students safe for a spreadsheet: a single line that is not interpreted as a formula.
+func sanitizeCell(text string) string {
 	text = strings.Join(strings.Fields(text), " ")
 	if text != "" && strings.ContainsRune("=+-@", rune(text[0])) {
 		return "'" + text

@@ -1,7 +1,3 @@
-// Package check watches the messages of somebody's Raft, and what its members apply. It never sees their private state.
-//
-// For each member it keeps the log, the vote and the commit index that Figure 2 of the paper asks for. What breaks a property of
-// Figure 3 ends the run. What only differs from Figure 2 is remembered: it is the likely cause when something breaks later.
 package check
 
 import (
@@ -14,36 +10,40 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// Checker follows one run. The zero Judge is not ready; see New.
+// Checker checks one run. Create it with New.
 type Checker struct {
-	members []*member
+	members []*memberModel
 	// now is the time of the current event.
 	now time.Duration
 	// leaders has the first known leader of each term.
 	leaders map[int]int
-	// entries has the content of each entry that was seen in a message, and chain the term of the entry before it.
-	entries map[position]string
-	chain   map[position]int
-	// committed has the entries that members have applied.
-	committed map[int]applied
-	// skipped has the entries that a member has not applied, although it has applied a later one.
-	skipped map[int]int
-	// commands are those that leaders have taken.
-	commands map[string]*command
-	// origin is the difference between the indices that leaders give commands and those in messages, if aligned is set.
-	origin  int
-	aligned bool
+	// entryCommands holds the command of each entry seen in a message, and prevTerms the term of its predecessor.
+	entryCommands map[position]string
+	prevTerms     map[position]int
+	// committed holds the entries that any member has applied, by index.
+	committed map[int]committedEntry
+	// skippedBy maps an index to a member that applied a later entry without applying this one.
+	skippedBy map[int]int
+	// proposals holds the commands that leaders have accepted.
+	proposals map[string]*proposal
+	// indexOffset converts indices in messages to those of Propose and Apply. It is valid if offsetKnown is set.
+	indexOffset int
+	offsetKnown bool
 
-	// voting reports that a vote was seen: some Rafts vote with messages that can't be read. blind reports that a message about logs
-	// can't be read. late reports that the reply that is judged may tell what was true some time ago.
-	voting, blind, late bool
+	// votesReadable is set once a granted vote was seen. Until then, elections are not checked for a majority.
+	votesReadable bool
+	// logsUnreadable is set once a replication message could not be parsed. The models of the logs are then unreliable.
+	logsUnreadable bool
+	// replyDelayed is set while checking a reply whose handler took time, so the member may have moved on since.
+	replyDelayed bool
 
-	broken      *trace.Finding
-	differences []difference
+	violation  *trace.Finding
+	deviations []deviation
 }
 
-// difference is something that differs from Figure 2. Unless it is certain and can do harm by itself, it only explains what breaks later.
-type difference struct {
+// deviation is a departure from Figure 2. A hint is uncertain or harmless by itself, and is reported only as the
+// likely cause of a later violation.
+type deviation struct {
 	trace.Finding
 	hint bool
 }
@@ -51,43 +51,45 @@ type difference struct {
 // position identifies an entry: two logs that have the same one are equal up to it.
 type position struct{ index, term int }
 
-// applied is an entry that a state machine has.
-type applied struct {
+// committedEntry is an entry that some state machine has applied.
+type committedEntry struct {
 	// Term is 0 if it isn't known.
 	message.Entry
-	// member was the first to apply it. By then it had seen the term under, so that the entry was committed in that term or earlier.
-	member, under int
-	at            time.Duration
+	// member was the first to apply the entry. maxCommitTerm is the highest term that it had seen by then, so the
+	// entry was committed in that term or earlier.
+	member, maxCommitTerm int
+	at                    time.Duration
 }
 
-// command has the index that a leader gave a command, and the one where it was applied, or none.
-type command struct{ given, applied int }
+// proposal holds the index that the leader returned for a command, and the index at which it was applied, or noIndex.
+type proposal struct{ assignedIndex, appliedIndex int }
 
-// member is what Figure 2 asks a member to remember.
-type member struct {
+// memberModel is the state that a member must have according to Figure 2.
+type memberModel struct {
 	id int
-	// term is the member's own one, as far as its messages tell. heard is the highest in a request that has reached it.
-	term, heard int
-	leader      bool
-	// campaign is the last term in which it has asked for votes since its restart.
-	campaign int
-	// asked has the requests that it has not answered yet, and when they arrived.
-	asked map[*message.Message]time.Duration
-	// votes has the candidate of each term that the member has voted for, and when it did.
+	// term is the member's current term according to its messages. maxReceivedTerm is the highest in any request to
+	// it.
+	term, maxReceivedTerm int
+	leader                bool
+	// campaignTerm is the last term in which the member has requested votes since its restart.
+	campaignTerm int
+	// pendingRequests maps the requests that the member is still handling to their arrival times.
+	pendingRequests map[*message.Message]time.Duration
+	// votes holds the member's vote in each term.
 	votes map[int]vote
-	// granted has those whose votes have arrived, by term.
-	granted map[int]map[int]bool
-	log     log
-	// commit is what the member may apply as a follower.
+	// votesReceived holds, for each term, the members whose votes have reached this one.
+	votesReceived map[int]map[int]bool
+	log           logModel
+	// commit is the highest index that the member may apply.
 	commit int
-	// next is the index that must be applied next, if started is set.
-	next    int
-	started bool
-	// restored reports that the state machine has come from a snapshot, and has applied nothing since.
-	restored bool
-	// restart is when the member started last; 0 is the first time. before is the term that it had reached by then.
-	restart time.Duration
-	before  int
+	// nextApply is the index that must be applied next, if applyStarted is set.
+	nextApply    int
+	applyStarted bool
+	// justRestored is set if the state machine was loaded from a snapshot and has applied nothing since.
+	justRestored bool
+	// restartedAt is the time of the last restart, or 0. termBeforeRestart is the member's term at that time.
+	restartedAt       time.Duration
+	termBeforeRestart int
 }
 
 type vote struct {
@@ -95,117 +97,119 @@ type vote struct {
 	at        time.Duration
 }
 
-// New returns the judge of a cluster.
+// New returns a checker for a cluster of the given size.
 func New(members int) *Checker {
-	j := &Checker{
-		leaders: map[int]int{}, entries: map[position]string{}, chain: map[position]int{}, committed: map[int]applied{},
-		skipped: map[int]int{}, commands: map[string]*command{},
+	c := &Checker{
+		leaders: map[int]int{}, entryCommands: map[position]string{}, prevTerms: map[position]int{}, committed: map[int]committedEntry{},
+		skippedBy: map[int]int{}, proposals: map[string]*proposal{},
 	}
 	for id := range members {
-		m := &member{id: id, votes: map[int]vote{}, granted: map[int]map[int]bool{}, asked: map[*message.Message]time.Duration{}, log: newLog()}
-		j.members = append(j.members, m)
+		m := &memberModel{id: id, votes: map[int]vote{}, votesReceived: map[int]map[int]bool{}, pendingRequests: map[*message.Message]time.Duration{}, log: newLog()}
+		c.members = append(c.members, m)
 	}
-	return j
+	return c
 }
 
-// At sets the time of the events that follow.
-func (j *Checker) At(now time.Duration) { j.now = now }
+// SetTime sets the time of the events that follow.
+func (c *Checker) SetTime(now time.Duration) { c.now = now }
 
-// Broken returns the first property that broke, with its likely cause, or nil.
-func (j *Checker) Broken() *trace.Finding { return j.broken }
+// Violation returns the first violation of a property, with its likely cause, or nil.
+func (c *Checker) Violation() *trace.Finding { return c.violation }
 
-// Difference returns the first difference from Figure 2 that is certain and can do harm by itself, or nil.
-func (j *Checker) Difference() *trace.Finding {
-	i := slices.IndexFunc(j.differences, func(d difference) bool { return !d.hint })
+// Deviation returns the first deviation from Figure 2 that is both certain and unsafe, or nil.
+func (c *Checker) Deviation() *trace.Finding {
+	i := slices.IndexFunc(c.deviations, func(d deviation) bool { return !d.hint })
 	if i < 0 {
 		return nil
 	}
-	return &j.differences[i].Finding
+	return &c.deviations[i].Finding
 }
 
-// cause returns the likely cause of what breaks now, or nil.
-func (j *Checker) cause() *trace.Finding {
-	if len(j.differences) == 0 {
+// likelyCause returns the deviation that best explains a violation at this point, or nil.
+func (c *Checker) likelyCause() *trace.Finding {
+	if len(c.deviations) == 0 {
 		return nil
 	}
-	return cmp.Or(j.Difference(), &j.differences[0].Finding)
+	return cmp.Or(c.Deviation(), &c.deviations[0].Finding)
 }
 
-// Leader returns the member that leads the highest term, as far as messages tell, or -1.
-func (j *Checker) Leader() int {
+// Leader returns the apparent leader with the highest term, or -1.
+func (c *Checker) Leader() int {
 	best := -1
-	for _, m := range j.members {
-		if m.leader && (best < 0 || m.term > j.members[best].term) {
+	for _, m := range c.members {
+		if m.leader && (best < 0 || m.term > c.members[best].term) {
 			best = m.id
 		}
 	}
 	return best
 }
 
-// Term returns the term of a member as far as messages tell.
-func (j *Checker) Term(id int) int { return j.members[id].term }
+// Term returns a member's term according to its messages.
+func (c *Checker) Term(id int) int { return c.members[id].term }
 
-// Leads reports whether a member seems to believe that it leads.
-func (j *Checker) Leads(id int) bool { return j.members[id].leader }
+// IsLeader reports whether a member acts as the leader of its current term.
+func (c *Checker) IsLeader(id int) bool { return c.members[id].leader }
 
-// Restarted notes that a member starts again with what it has saved. If that includes a snapshot, its state machine begins there.
-func (j *Checker) Restarted(id int, snapshot int, saved bool) {
-	m := j.members[id]
-	m.restart, m.before = j.now, m.term
-	m.leader, m.campaign, m.granted = false, 0, map[int]map[int]bool{}
-	m.started, m.next, m.restored = saved, snapshot+1, saved
+// Restarted records a member's restart. If it has saved a snapshot, its state machine resumes from that index.
+func (c *Checker) Restarted(id int, snapshot int, saved bool) {
+	m := c.members[id]
+	m.restartedAt, m.termBeforeRestart = c.now, m.term
+	m.leader, m.campaignTerm, m.votesReceived = false, 0, map[int]map[int]bool{}
+	m.applyStarted, m.nextApply, m.justRestored = saved, snapshot+1, saved
 	if !saved {
-		snapshot = none
+		snapshot = noIndex
 	}
-	for r := range m.asked { // it may have saved what it has not answered any more
-		j.Unanswered(id, r)
+	for r := range m.pendingRequests { // the member may have saved their effects before it crashed
+		c.RequestAborted(id, r)
 	}
 	m.log.restart(snapshot, m.commit)
 }
 
-// knows reports whether the log of a member is known: a request that it has not answered yet may have changed it.
-func (j *Checker) knows(m *member) bool { return j.aligned && !j.blind && len(m.asked) == 0 }
+// logIsKnown reports whether the model of a member's log is reliable. A pending request may already have changed it.
+func (c *Checker) logIsKnown(m *memberModel) bool {
+	return c.offsetKnown && !c.logsUnreadable && len(m.pendingRequests) == 0
+}
 
-// fail records a broken property, unless there is one already. The first difference that came before it is the likely cause.
-func (j *Checker) fail(property, sentence string, steps ...trace.Step) {
-	if j.broken != nil {
+// violate records the first violation of a property, with its likely cause.
+func (c *Checker) violate(property, summary string, steps ...trace.Step) {
+	if c.violation != nil {
 		return
 	}
-	j.broken = &trace.Finding{Property: property, Sentence: sentence, Steps: steps}
-	j.broken.Explain(j.cause())
+	c.violation = &trace.Finding{Property: property, Summary: summary, Steps: steps}
+	c.violation.AddCause(c.likelyCause())
 }
 
-// differ records a difference from Figure 2.
-func (j *Checker) differ(m Mistake, sentence string, steps ...trace.Step) {
-	j.remember(m, difference{trace.Finding{Sentence: sentence, Steps: steps}, j.late})
+// deviate records a deviation from Figure 2. If it is based on a delayed reply, it is only a hint.
+func (c *Checker) deviate(m Mistake, summary string, steps ...trace.Step) {
+	c.keepBestDeviation(m, deviation{trace.Finding{Summary: summary, Steps: steps}, c.replyDelayed})
 }
 
-// hint records what a right Raft may do, too, but what is the likely cause if something breaks.
-func (j *Checker) hint(m Mistake, sentence string, steps ...trace.Step) {
-	j.remember(m, difference{trace.Finding{Sentence: sentence, Steps: steps}, true})
+// hint records behavior that a correct Raft may show too, but that is the likely cause if a violation follows.
+func (c *Checker) hint(m Mistake, summary string, steps ...trace.Step) {
+	c.keepBestDeviation(m, deviation{trace.Finding{Summary: summary, Steps: steps}, true})
 }
 
-// remember keeps one difference for each mistake: a certain one, with the most steps, and the last of these, which is the nearest to what breaks.
-func (j *Checker) remember(m Mistake, d difference) {
-	d.Property, d.Differs = "Figure 2", true
+// keepBestDeviation keeps one deviation per mistake. It prefers certain ones, then more steps, then the most recent.
+func (c *Checker) keepBestDeviation(m Mistake, d deviation) {
+	d.Property, d.DeviationOnly = "Figure 2", true
 	m.Explain(&d.Finding)
-	i := slices.IndexFunc(j.differences, func(old difference) bool { return old.Mistake == d.Mistake })
+	i := slices.IndexFunc(c.deviations, func(old deviation) bool { return old.Mistake == d.Mistake })
 	if i < 0 {
-		j.differences = append(j.differences, d)
+		c.deviations = append(c.deviations, d)
 		return
 	}
-	old := &j.differences[i]
+	old := &c.deviations[i]
 	if old.hint && !d.hint || old.hint == d.hint && len(d.Steps) >= len(old.Steps) {
 		*old = d
 	}
 }
 
-// differs reports whether a mistake was seen before.
-func (j *Checker) differs(m Mistake) bool {
-	return slices.ContainsFunc(j.differences, func(d difference) bool { return d.Mistake == mistakes[m].words })
+// hasDeviation reports whether a deviation with this mistake has been recorded.
+func (c *Checker) hasDeviation(m Mistake) bool {
+	return slices.ContainsFunc(c.deviations, func(d deviation) bool { return d.Mistake == mistakeTexts[m].diagnosis })
 }
 
-// step describes something that a member did.
+// step formats one step of an explanation.
 func step(at time.Duration, member int, format string, args ...any) trace.Step {
 	return trace.Step{At: at, Member: member, Text: fmt.Sprintf(format, args...)}
 }

@@ -6,108 +6,110 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/message"
 )
 
-// log is the log that a member must have. Entries that no message has shown yet are missing in the map.
-type log struct {
-	entries map[int]logged
-	// last is the index of the last entry, and base that of the last one that a snapshot has replaced; none if there is none.
-	last, base int
-	// changes counts the entries that were written.
-	changes int
-	// cut is when entries were last sent that end before the log does and don't contradict it, and cutAt is where they end.
-	cut   time.Duration
-	cutAt int
+// logModel is the log that a member must have. It lacks the entries that no message has revealed.
+type logModel struct {
+	entries map[int]logEntry
+	// last is the index of the last entry, and snapshotIndex the last compacted index. Both can be noIndex.
+	last, snapshotIndex int
+	// writeCount counts the entries that were written.
+	writeCount int
+	// shortAppendTime is when the member last accepted an AppendEntries that ended before its log does, at
+	// shortAppendEnd. A faulty Raft truncates its log there.
+	shortAppendTime time.Duration
+	shortAppendEnd  int
 }
 
-// none comes before the first index, which is 0 or 1.
-const none = -1
+// noIndex precedes the first index, which is 0 or 1.
+const noIndex = -1
 
-type logged struct {
+type logEntry struct {
 	message.Entry
 	at time.Duration
-	// own is set if the member wrote the entry as leader. It may replicate such an entry before it has saved it.
-	own bool
+	// writtenAsLeader is set if the member wrote the entry as leader. It may replicate such an entry before it has saved it.
+	writtenAsLeader bool
 }
 
-func newLog() log { return log{entries: map[int]logged{}, last: none, base: none} }
+func newLog() logModel {
+	return logModel{entries: map[int]logEntry{}, last: noIndex, snapshotIndex: noIndex}
+}
 
-// set writes one entry, and removes those behind it if it replaces another one.
-func (l *log) set(index int, e logged) {
-	if index <= l.base {
+// set writes one entry. If it conflicts with an existing one, the log is truncated first.
+func (l *logModel) set(index int, e logEntry) {
+	if index <= l.snapshotIndex {
 		return
 	}
 	if old, ok := l.entries[index]; ok {
 		if old.Term == e.Term {
-			old.own = old.own && e.own
+			old.writtenAsLeader = old.writtenAsLeader && e.writtenAsLeader
 			l.entries[index] = old
 			return
 		}
 		l.truncate(index)
 	}
-	l.changes++
+	l.writeCount++
 	l.entries[index] = e
 	l.last = max(l.last, index)
 }
 
-// forget notes that the entries from index on may be others now.
-func (l *log) forget(index int) {
+// markUnknown discards what is known about the entries from index on, without shortening the log.
+func (l *logModel) markUnknown(index int) {
 	for i := max(index, 0); i <= l.last; i++ {
 		delete(l.entries, i)
 	}
 }
 
 // truncate removes the entries from index on.
-func (l *log) truncate(index int) {
+func (l *logModel) truncate(index int) {
 	for i := index; i <= l.last; i++ {
 		delete(l.entries, i)
 	}
 	l.last = min(l.last, index-1)
 }
 
-// appendEntries does what Figure 2 asks a receiver of AppendEntries to do with its log, and returns the last index that is now known
-// to be equal to the leader's.
-func (l *log) appendEntries(m *message.Message, now time.Duration) int {
-	if len(m.Entries) > 0 { // many followers accept heartbeats without a look at their log
+// appendEntries applies Figure 2's rules for a receiver of AppendEntries. It returns the index of the last new entry.
+func (l *logModel) appendEntries(m *message.Message, now time.Duration) int {
+	if len(m.Entries) > 0 { // many followers accept heartbeats without checking their log
 		l.last = max(l.last, m.Index) // entries before Index may have been seen in no message
 	}
-	if e, ok := l.entries[m.Index]; ok && e.Term != m.EntryTerm { // it was replaced, and others before it may have been
+	if e, ok := l.entries[m.Index]; ok && e.Term != m.EntryTerm { // the model is outdated up to here
 		for i := range m.Index + 1 {
 			delete(l.entries, i)
 		}
 	}
 	end := m.Index + len(m.Entries)
 	for i, e := range m.Entries {
-		l.set(m.Index+1+i, logged{Entry: e, at: now})
+		l.set(m.Index+1+i, logEntry{Entry: e, at: now})
 	}
 	if end < l.last {
-		l.cut, l.cutAt = now, end
+		l.shortAppendTime, l.shortAppendEnd = now, end
 	}
 	return end
 }
 
-// install replaces the log by a snapshot, except for entries behind it that belong to it. term is 0 if it isn't known.
-func (l *log) install(index, term int, now time.Duration) {
-	if index <= l.base {
+// installSnapshot compacts the log up to index, and keeps later entries if they match. term is 0 if unknown.
+func (l *logModel) installSnapshot(index, term int, now time.Duration) {
+	if index <= l.snapshotIndex {
 		return
 	}
 	if e, ok := l.entries[index]; term != 0 && (!ok || e.Term != term) {
 		l.truncate(index)
-		l.entries[index] = logged{Entry: message.Entry{Term: term}, at: now}
+		l.entries[index] = logEntry{Entry: message.Entry{Term: term}, at: now}
 	}
-	l.base, l.last = index, max(l.last, index)
+	l.snapshotIndex, l.last = index, max(l.last, index)
 }
 
-// has reports whether the log contains an entry, as far as messages tell.
-func (l *log) has(p position) bool {
+// mayContain reports whether the log contains an entry. Unknown entries get the benefit of the doubt.
+func (l *logModel) mayContain(p position) bool {
 	e, ok := l.entries[p.index]
-	return p.index < l.base || p.index <= l.last && (!ok || e.Term == p.term)
+	return p.index < l.snapshotIndex || p.index <= l.last && (!ok || e.Term == p.term)
 }
 
-// restart begins with the snapshot that was saved last, or none. It removes entries that the member need not have saved: those that it
-// wrote as leader, and did not commit.
-func (l *log) restart(snapshot, commit int) {
-	l.base = snapshot
-	for i := max(commit, l.base) + 1; i <= l.last; i++ {
-		if l.entries[i].own {
+// restart resets the log to the saved snapshot index, or noIndex. It removes the uncommitted entries that the member
+// wrote as leader, which it need not have saved.
+func (l *logModel) restart(snapshot, commit int) {
+	l.snapshotIndex = snapshot
+	for i := max(commit, l.snapshotIndex) + 1; i <= l.last; i++ {
+		if l.entries[i].writtenAsLeader {
 			l.truncate(i)
 		}
 	}

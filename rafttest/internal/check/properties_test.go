@@ -8,21 +8,21 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// TestProperties has two stories for each property: one that breaks it, and one that is nearly the same and right. There are five members.
+// Each property has a script that violates it, and a nearly identical correct one. There are five members.
 func TestProperties(t *testing.T) {
 	for _, x := range []struct {
 		property, name string
-		wrong, right   func(story)
+		wrong, right   func(script)
 	}{
 		{
 			"ElectionSafety", "two leaders",
-			func(s story) {
+			func(s script) {
 				s.elect(0, 1, "", 1, 2)
 				s.elect(3, 1, "", 4, 2)
 				s.send(0, 1, "", 0, 0)
 				s.send(3, 1, "", 0, 0)
 			},
-			func(s story) {
+			func(s script) {
 				s.elect(0, 1, "", 1, 2)
 				s.elect(3, 2, "", 4, 2)
 				s.send(0, 1, "", 0, 0)
@@ -31,69 +31,69 @@ func TestProperties(t *testing.T) {
 		},
 		{
 			"LogMatching", "another entry",
-			func(s story) { s.replicate("a1"); s.send(0, 1, "b1", 0, 0) },
-			func(s story) { s.replicate("a1"); s.send(0, 1, "a1", 0, 0) },
+			func(s script) { s.replicate("a1"); s.send(0, 1, "b1", 0, 0) },
+			func(s script) { s.replicate("a1"); s.send(0, 1, "a1", 0, 0) },
 		},
 		{
 			"LogMatching", "other entries before it",
-			func(s story) { s.secondLeader("b2 c2"); s.send(2, 2, "a1 c2", 1, 0) },
-			func(s story) { s.secondLeader("b2 c2"); s.send(2, 2, "b2 c2", 1, 0) },
+			func(s script) { s.electSecondLeader("b2 c2"); s.send(2, 2, "a1 c2", 1, 0) },
+			func(s script) { s.electSecondLeader("b2 c2"); s.send(2, 2, "b2 c2", 1, 0) },
 		},
 		{
 			"LeaderCompleteness", "a leader replaces an entry",
-			func(s story) { s.committed(); s.elect(3, 2, "", 1, 4); s.take(3, "b2") },
-			func(s story) { s.committed(); s.elect(1, 2, "a1", 2, 4); s.take(1, "a1 b2") },
+			func(s script) { s.commitFirstEntry(); s.elect(3, 2, "", 1, 4); s.propose(3, "b2") },
+			func(s script) { s.commitFirstEntry(); s.elect(1, 2, "a1", 2, 4); s.propose(1, "a1 b2") },
 		},
 		{
 			"LeaderCompleteness", "a leader sends another entry",
-			func(s story) { s.committed(); s.elect(3, 2, "", 1, 4); s.send(3, 2, "-2", 0, 0) },
-			func(s story) { s.committed(); s.elect(1, 2, "a1", 2, 4); s.send(1, 2, "a1 -2", 0, 0) },
+			func(s script) { s.commitFirstEntry(); s.elect(3, 2, "", 1, 4); s.send(3, 2, "-2", 0, 0) },
+			func(s script) { s.commitFirstEntry(); s.elect(1, 2, "a1", 2, 4); s.send(1, 2, "a1 -2", 0, 0) },
 		},
 		{
 			"LeaderCompleteness", "a leader has another entry",
-			func(s story) { s.committed(); s.elect(3, 3, "-2", 1, 4); s.send(3, 3, "-2", 1, 0) },
-			func(s story) { s.committed(); s.elect(1, 3, "a1", 2, 4); s.send(1, 3, "a1", 1, 0) },
+			func(s script) { s.commitFirstEntry(); s.elect(3, 3, "-2", 1, 4); s.send(3, 3, "-2", 1, 0) },
+			func(s script) { s.commitFirstEntry(); s.elect(1, 3, "a1", 2, 4); s.send(1, 3, "a1", 1, 0) },
 		},
 		{
 			"LeaderAppendOnly", "a leader replaces its entry",
-			func(s story) { s.replicate("a1", 1); s.take(0, "b1") },
-			func(s story) { s.replicate("a1", 1); s.take(0, "a1 b1") },
+			func(s script) { s.replicate("a1", 1); s.propose(0, "b1") },
+			func(s script) { s.replicate("a1", 1); s.propose(0, "a1 b1") },
 		},
 		{
-			"StateMachineSafety", "two commands at one place",
-			func(s story) { s.committed(); s.apply("b1", 1, 1) },
-			func(s story) { s.committed(); s.apply("a1", 1, 1) },
+			"StateMachineSafety", "two commands at one index",
+			func(s script) { s.commitFirstEntry(); s.apply("b1", 1, 1) },
+			func(s script) { s.commitFirstEntry(); s.apply("a1", 1, 1) },
 		},
 		{
 			"ApplyOrder", "an entry again",
-			func(s story) { s.committed(); s.apply("a1", 1, 0) },
-			func(s story) { s.committed(); s.restart(0); s.apply("a1", 1, 0) },
+			func(s script) { s.commitFirstEntry(); s.apply("a1", 1, 0) },
+			func(s script) { s.commitFirstEntry(); s.restart(0); s.apply("a1", 1, 0) },
 		},
 		{
 			"ApplyOrder", "an entry of the snapshot again",
-			func(s story) { s.committed(); s.Restarted(0, 1, true); s.apply("a1", 1, 0) },
-			func(s story) { s.committed(); s.Restarted(0, 0, true); s.apply("a1", 1, 0) },
+			func(s script) { s.commitFirstEntry(); s.Restarted(0, 1, true); s.apply("a1", 1, 0) },
+			func(s script) { s.commitFirstEntry(); s.Restarted(0, 0, true); s.apply("a1", 1, 0) },
 		},
 		{
 			"ApplyOrder", "an old snapshot",
-			func(s story) { s.committed(); s.SnapshotApplied(0, 0) },
-			func(s story) { s.committed(); s.SnapshotApplied(0, 1) },
+			func(s script) { s.commitFirstEntry(); s.SnapshotApplied(0, 0) },
+			func(s script) { s.commitFirstEntry(); s.SnapshotApplied(0, 1) },
 		},
 		{
-			"ApplyOrder", "a command is left out",
-			func(s story) { s.replicate("a1 b1 c1", 1, 2); s.apply("a1 b1 c1", 1, 0); s.apply("a1 b1 c1", 3, 0) },
-			func(s story) { s.replicate("a1 -1 c1", 1, 2); s.apply("a1 -1 c1", 1, 0); s.apply("a1 -1 c1", 3, 0) },
+			"ApplyOrder", "a command is skipped",
+			func(s script) { s.replicate("a1 b1 c1", 1, 2); s.apply("a1 b1 c1", 1, 0); s.apply("a1 b1 c1", 3, 0) },
+			func(s script) { s.replicate("a1 -1 c1", 1, 2); s.apply("a1 -1 c1", 1, 0); s.apply("a1 -1 c1", 3, 0) },
 		},
 		{
 			"Index", "a command moves",
-			func(s story) { s.replicate("a1"); s.Applied(0, 2, "a") },
-			func(s story) { s.replicate("a1", 1, 2); s.Applied(0, 1, "a") },
+			func(s script) { s.replicate("a1"); s.Applied(0, 2, "a") },
+			func(s script) { s.replicate("a1", 1, 2); s.Applied(0, 1, "a") },
 		},
 		{
 			"AppliedOnce", "a command comes twice",
-			func(s story) { s.committed(); s.Proposed(0, 2, 1, "b"); s.Applied(0, 2, "a") },
-			func(s story) {
-				s.committed()
+			func(s script) { s.commitFirstEntry(); s.Proposed(0, 2, 1, "b"); s.Applied(0, 2, "a") },
+			func(s script) {
+				s.commitFirstEntry()
 				s.Proposed(0, 2, 1, "b")
 				s.send(0, 1, "a1 b1", 1, 1, 1, 2)
 				s.Applied(0, 2, "b")
@@ -101,64 +101,64 @@ func TestProperties(t *testing.T) {
 		},
 	} {
 		t.Run(x.property+"/"+x.name, func(t *testing.T) {
-			wrong := story{New(5)}
+			wrong := script{New(5)}
 			x.wrong(wrong)
-			if f := wrong.Broken(); f == nil || f.Property != x.property {
-				t.Errorf("it is not seen: %+v", f)
+			if f := wrong.Violation(); f == nil || f.Property != x.property {
+				t.Errorf("the violation is not detected: %+v", f)
 			}
-			right := story{New(5)}
+			right := script{New(5)}
 			x.right(right)
-			right.silent(t)
+			right.expectNoFinding(t)
 		})
 	}
 }
 
-// committed lets member 0 commit and apply an entry that members 1 and 2 also have.
-func (s story) committed() {
+// commitFirstEntry lets member 0 commit and apply an entry that members 1 and 2 also have.
+func (s script) commitFirstEntry() {
 	s.replicate("a1", 1, 2)
 	s.apply("a1", 1, 0)
 	s.send(0, 1, "a1", 1, 1, 1, 2)
 }
 
-// secondLeader lets member 2 win term 2 without the entry of member 0, and write its own log.
-func (s story) secondLeader(log string) {
+// electSecondLeader lets member 2 win term 2 without the entry of member 0, and write its own log.
+func (s script) electSecondLeader(log string) {
 	s.replicate("a1")
 	s.elect(2, 2, "", 3, 4)
 	s.send(2, 2, log, 0, 0)
 }
 
-// TestRight has what a right Raft may do, and what looks wrong at first sight.
-func TestRight(t *testing.T) {
+// A correct Raft may do these things, although they look suspicious.
+func TestNoFalsePositives(t *testing.T) {
 	for _, x := range []struct {
 		name string
-		tell func(story)
+		run  func(script)
 	}{
-		{"a leader repeats requests of its earlier terms", func(s story) {
+		{"a leader repeats requests of its earlier terms", func(s script) {
 			s.replicate("a1", 1, 2)
 			s.elect(0, 2, "a1", 1, 2)
 			s.send(0, 2, "a1 -2", 1, 0)
-			s.lost(0, entriesAfter(1, "a1", 0, 0))
-			s.call(0, 1, entriesAfter(2, "a1 -2", 1, 0))
-			s.call(0, 2, entriesAfter(2, "a1 -2", 1, 0))
+			s.sendDropped(0, appendRequest(1, "a1", 0, 0))
+			s.call(0, 1, appendRequest(2, "a1 -2", 1, 0))
+			s.call(0, 2, appendRequest(2, "a1 -2", 1, 0))
 			s.apply("a1 -2", 1, 0)
 		}},
-		{"a leader goes on to ask for votes", func(s story) {
+		{"a leader keeps requesting votes", func(s script) {
 			s.replicate("a1", 1, 2)
-			s.lost(0, voteAfter(1, ""))
+			s.sendDropped(0, voteRequest(1, ""))
 			s.apply("a1", 1, 0)
 		}},
-		{"a candidate follows, and repeats its old requests", func(s story) {
+		{"a candidate follows, and repeats its old requests", func(s script) {
 			s.elect(3, 1, "")
 			s.replicate("a1", 3, 1)
-			s.lost(3, voteAfter(1, ""))
+			s.sendDropped(3, voteRequest(1, ""))
 		}},
-		{"an old leader's requests are refused", func(s story) {
+		{"an old leader's requests are refused", func(s script) {
 			s.replicate("a1")
 			s.elect(1, 2, "", 2, 3)
 			s.send(1, 2, "-2", 0, 0, 2, 3)
-			s.call(0, 2, entriesAfter(1, "a1", 0, 0), refused(2))
+			s.call(0, 2, appendRequest(1, "a1", 0, 0), rejected(2))
 		}},
-		{"the next leader commits the entries of a deposed one", func(s story) {
+		{"the next leader commits the entries of a deposed one", func(s script) {
 			s.replicate("a1", 1, 2)
 			s.elect(1, 2, "a1", 2, 3)
 			s.send(1, 2, "a1 -2", 0, 0, 0, 2, 3)
@@ -168,26 +168,26 @@ func TestRight(t *testing.T) {
 			s.apply("a1 -2", 1, 0)
 			s.apply("a1 -2", 2, 0)
 		}},
-		{"a leader loses entries that it has neither saved nor committed", func(s story) {
+		{"a leader loses entries that it has neither saved nor committed", func(s script) {
 			s.replicate("a1")
 			s.restart(0)
 			s.elect(1, 2, "", 0, 2)
 		}},
-		{"a snapshot takes the place of entries that others lack", func(s story) {
+		{"a snapshot takes the place of entries that others lack", func(s script) {
 			s.replicate("a1 b1", 1, 2)
 			s.apply("a1 b1", 1, 0)
 			s.apply("a1 b1", 2, 0)
 			s.SnapshotTaken(0, 2)
-			s.call(0, 3, snapshot(1, 2, 1))
+			s.call(0, 3, snapshotRequest(1, 2, 1))
 			s.SnapshotApplied(3, 2)
 			s.send(0, 1, "a1 b1 -1", 2, 2, 3)
 			s.elect(3, 2, "a1 b1 -1", 1, 2)
 		}},
-		{"a follower applies an entry, and crashes before it has saved that and its snapshot", func(s story) {
+		{"a follower applies an entry, and crashes before it has saved that and its snapshot", func(s script) {
 			s.replicate("a1", 1, 2)
 			s.send(0, 1, "a1", 1, 1, 1)
 			s.apply("a1 b1", 1, 1)
-			r := entriesAfter(1, "a1 b1", 1, 2)
+			r := appendRequest(1, "a1 b1", 1, 2)
 			r.Readable = true
 			s.RequestArrived(1, &r)
 			s.apply("a1 b1", 2, 1)
@@ -195,11 +195,11 @@ func TestRight(t *testing.T) {
 			s.restart(1)
 			s.elect(1, 2, "a1")
 		}},
-		{"a snapshot takes the place of a deposed leader's entries", func(s story) {
+		{"a snapshot takes the place of a deposed leader's entries", func(s script) {
 			s.replicate("a1 b1", 1)
 			s.elect(2, 2, "", 3, 4)
-			s.take(2, "c2")
-			s.take(2, "c2 d2")
+			s.propose(2, "c2")
+			s.propose(2, "c2 d2")
 			s.send(2, 2, "c2 d2", 0, 0, 3, 4)
 			s.send(2, 2, "c2 d2", 2, 2, 3, 4)
 			for _, id := range []int{2, 3, 4} {
@@ -208,137 +208,137 @@ func TestRight(t *testing.T) {
 				s.SnapshotTaken(id, 2)
 			}
 			s.send(0, 1, "a1 b1", 2, 0, 1)
-			s.call(2, 0, snapshot(2, 2, 2))
+			s.call(2, 0, snapshotRequest(2, 2, 2))
 			s.SnapshotApplied(0, 2)
 			s.send(2, 2, "c2 d2 -2", 2, 2, 0)
 		}},
-		{"a snapshot is refused in silence", func(s story) {
+		{"a snapshot is silently ignored", func(s script) {
 			s.replicate("a1 b1", 1, 2)
-			s.call(0, 3, snapshot(1, 2, 1))
+			s.call(0, 3, snapshotRequest(1, 2, 1))
 			s.elect(3, 2, "")
 		}},
-		{"a follower deletes what conflicts when it refuses entries", func(s story) {
+		{"a follower deletes what conflicts when it refuses entries", func(s script) {
 			s.replicate("a1 b1", 1)
 			s.elect(2, 2, "", 3, 4)
-			s.call(2, 1, entriesAfter(2, "-2 -2 -2", 2, 0), refused(2))
+			s.call(2, 1, appendRequest(2, "-2 -2 -2", 2, 0), rejected(2))
 			s.elect(1, 3, "a1")
 		}},
-		{"so it does if no message has shown the entry that conflicts", func(s story) {
+		{"a follower deletes a conflicting entry that no message has revealed", func(s script) {
 			s.elect(0, 1, "", 1, 2)
 			s.send(0, 1, "a1 b1 c1", 2, 0, 1)
 			s.elect(2, 2, "", 3, 4)
-			s.call(2, 1, entriesAfter(2, "-2 -2 -2", 2, 0), refused(2))
+			s.call(2, 1, appendRequest(2, "-2 -2 -2", 2, 0), rejected(2))
 			s.elect(1, 3, "a1")
 		}},
-		{"a follower accepts heartbeats without a look at its log", func(s story) {
+		{"a follower accepts heartbeats without checking its log", func(s script) {
 			s.replicate("a1", 1, 2)
 			s.send(0, 1, "a1", 1, 0, 3)
 			s.elect(3, 2, "")
 		}},
-		{"a follower obeys heartbeats, and calls them no success", func(s story) {
+		{"a follower commits on a heartbeat but replies false", func(s script) {
 			s.replicate("a1", 1, 2)
-			s.call(0, 1, entriesAfter(1, "a1", 1, 1), refused(1))
+			s.call(0, 1, appendRequest(1, "a1", 1, 1), rejected(1))
 			s.apply("a1", 1, 1)
 		}},
-		{"replies have no term", func(s story) {
+		{"replies have no term", func(s script) {
 			s.elect(0, 1, "", 1, 2)
-			s.take(0, "a1")
-			s.call(0, 1, entriesAfter(1, "a1", 0, 0), accepted(0))
-			s.call(0, 2, entriesAfter(1, "a1", 0, 0), accepted(0))
+			s.propose(0, "a1")
+			s.call(0, 1, appendRequest(1, "a1", 0, 0), accepted(0))
+			s.call(0, 2, appendRequest(1, "a1", 0, 0), accepted(0))
 			s.apply("a1", 1, 0)
 		}},
-		{"replies have the term from before the request", func(s story) {
+		{"replies have the term from before the request", func(s script) {
 			s.elect(1, 1, "")
-			s.call(0, 1, voteAfter(5, ""), accepted(1))
-			s.call(0, 1, voteAfter(5, ""), accepted(5))
+			s.call(0, 1, voteRequest(5, ""), accepted(1))
+			s.call(0, 1, voteRequest(5, ""), accepted(5))
 		}},
-		{"votes can't be read", func(s story) {
-			s.take(0, "a1")
+		{"votes can't be read", func(s script) {
+			s.propose(0, "a1")
 			s.send(0, 1, "a1", 0, 0, 1, 2)
 		}},
-		{"replies to AppendEntries can't be read", func(s story) {
+		{"replies to AppendEntries can't be read", func(s script) {
 			s.elect(0, 1, "", 1, 2)
-			s.take(0, "a1")
-			s.call(0, 1, entriesAfter(1, "a1", 0, 0), message.Message{})
+			s.propose(0, "a1")
+			s.call(0, 1, appendRequest(1, "a1", 0, 0), message.Message{})
 			s.apply("a1", 1, 0)
 			s.send(0, 1, "a1", 1, 1)
 		}},
-		{"commands are sent in another form", func(s story) {
+		{"commands are sent in another form", func(s script) {
 			s.elect(0, 1, "", 1, 2)
-			s.take(0, "a1")
+			s.propose(0, "a1")
 			s.send(0, 1, "A1", 0, 0, 1, 2)
 			s.apply("a1", 1, 0)
 			s.elect(1, 2, "A1", 2, 3)
 			s.send(1, 2, "A1", 0, 0)
 		}},
-		{"the log begins at 0, and the state machine at 1", func(s story) {
+		{"the log begins at 0, and the state machine at 1", func(s script) {
 			send := func(to int, r message.Message) {
 				r.Index--
 				r.Commit--
 				s.call(0, to, r)
 			}
 			s.elect(0, 1, "", 1, 2)
-			send(1, entriesAfter(1, "-1", 0, 0))
-			send(2, entriesAfter(1, "-1", 0, 0))
-			s.take(0, "-1 b1")
-			send(1, entriesAfter(1, "-1 b1", 1, 1))
-			send(2, entriesAfter(1, "-1 b1", 1, 1))
+			send(1, appendRequest(1, "-1", 0, 0))
+			send(2, appendRequest(1, "-1", 0, 0))
+			s.propose(0, "-1 b1")
+			send(1, appendRequest(1, "-1 b1", 1, 1))
+			send(2, appendRequest(1, "-1 b1", 1, 1))
 			s.apply("-1 b1", 2, 0)
-			r := voteAfter(2, "-1 b1")
+			r := voteRequest(2, "-1 b1")
 			r.Index--
 			s.call(1, 2, r)
 		}},
 	} {
 		t.Run(x.name, func(t *testing.T) {
-			s := story{New(5)}
-			x.tell(s)
-			s.silent(t)
+			s := script{New(5)}
+			x.run(s)
+			s.expectNoFinding(t)
 		})
 	}
 }
 
-// snapshot is a request with a snapshot that ends with an entry.
-func snapshot(term, index, entryTerm int) message.Message {
+// snapshotRequest returns an InstallSnapshot request.
+func snapshotRequest(term, index, entryTerm int) message.Message {
 	return message.Message{Class: trace.InstallSnapshot, Term: term, Index: index, EntryTerm: entryTerm}
 }
 
-// TestSlow has members that wait for their disk before they answer. Meanwhile they get other requests, and apply entries.
-func TestSlow(t *testing.T) {
-	s := story{New(3)}
+// A member may wait for its disk before it replies, and meanwhile handle other requests and apply entries.
+func TestDelayedReplies(t *testing.T) {
+	s := script{New(3)}
 	s.elect(0, 1, "", 1)
-	s.take(0, "a1")
+	s.propose(0, "a1")
 	begin := func(to int, r message.Message) *message.Message {
 		r.Readable = true
 		s.RequestArrived(to, &r)
 		return &r
 	}
-	first := begin(1, entriesAfter(1, "a1", 0, 0))
-	second := begin(1, entriesAfter(1, "a1", 1, 1))
-	candidate := begin(1, voteAfter(2, "a1"))
+	first := begin(1, appendRequest(1, "a1", 0, 0))
+	second := begin(1, appendRequest(1, "a1", 1, 1))
+	candidate := begin(1, voteRequest(2, "a1"))
 	s.apply("a1", 1, 1)
 	s.elect(1, 3, "a1")
-	s.At(s.now + time.Millisecond)
+	s.SetTime(s.now + time.Millisecond)
 	for _, r := range []*message.Message{candidate, second, first} {
 		reply := accepted(r.Term)
-		s.Handled(1, 0, r, &reply, false)
+		s.RequestHandled(1, 0, r, &reply, false)
 	}
-	if f := s.Difference(); f != nil || s.Broken() != nil {
-		t.Errorf("wrong alarm: %+v, %+v", f, s.Broken())
+	if f := s.Deviation(); f != nil || s.Violation() != nil {
+		t.Errorf("false positive: %+v, %+v", f, s.Violation())
 	}
 }
 
-// TestHint: a candidate that steps down and votes for another one loses nothing, unless something else breaks.
+// A candidate that steps down and votes for another one is reported only if a violation follows.
 func TestHint(t *testing.T) {
-	s := story{New(3)}
+	s := script{New(3)}
 	s.elect(0, 1, "")
 	s.elect(1, 1, "", 0)
-	s.call(0, 2, voteAfter(1, ""))
-	if f := s.Difference(); f != nil {
-		t.Errorf("wrong alarm: %+v", *f)
+	s.call(0, 2, voteRequest(1, ""))
+	if f := s.Deviation(); f != nil {
+		t.Errorf("false positive: %+v", *f)
 	}
 	s.send(0, 1, "", 0, 0)
 	s.send(1, 1, "", 0, 0)
-	if f := s.Broken(); f == nil || f.Mistake != mistakes[CandidateVotes].words {
-		t.Errorf("the hint does not explain what broke: %+v", f)
+	if f := s.Violation(); f == nil || f.Mistake != mistakeTexts[CandidateVotesForRival].diagnosis {
+		t.Errorf("the hint does not explain the violation: %+v", f)
 	}
 }

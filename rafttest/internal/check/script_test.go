@@ -9,11 +9,11 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// story tells a judge what members do. A log is written as "a1 b1 c2": three entries, of which the last one has command c and term 2.
-type story struct{ *Checker }
+// script feeds a Checker with the actions of members. A log is written as "a1 b1 c2": a command and a term per entry.
+type script struct{ *Checker }
 
-// entries reads a log.
-func entries(log string) (list []message.Entry) {
+// parseLog parses a log such as "a1 b1 c2".
+func parseLog(log string) (list []message.Entry) {
 	for _, word := range strings.Fields(log) {
 		term, err := strconv.Atoi(word[1:])
 		if err != nil {
@@ -24,85 +24,85 @@ func entries(log string) (list []message.Entry) {
 	return list
 }
 
-// at is the entry of a log with an index, which begins at 1.
-func at(log string, index int) message.Entry {
+// entryAt returns the entry of a log at a 1-based index.
+func entryAt(log string, index int) message.Entry {
 	if index == 0 {
 		return message.Entry{}
 	}
-	return entries(log)[index-1]
+	return parseLog(log)[index-1]
 }
 
-// call sends a request. The reply is good if nothing else is said.
-func (s story) call(from, to int, r message.Message, replies ...message.Message) {
+// call performs a complete RPC. The reply is successful unless another one is given.
+func (s script) call(from, to int, r message.Message, replies ...message.Message) {
 	reply := message.Message{Term: r.Term, OK: r.Class != trace.InstallSnapshot, Readable: true}
 	if len(replies) > 0 {
 		reply = replies[0]
 	}
 	r.Readable = true
-	s.At(s.now + time.Millisecond)
+	s.SetTime(s.now + time.Millisecond)
 	s.RequestSent(from, &r)
 	s.RequestArrived(to, &r)
-	s.Handled(to, from, &r, &reply, true)
+	s.RequestHandled(to, from, &r, &reply, true)
 	s.ReplyArrived(from, to, &r, &reply)
 }
 
-// lost sends a request that does not arrive.
-func (s story) lost(from int, r message.Message) {
+// sendDropped sends a request that does not arrive.
+func (s script) sendDropped(from int, r message.Message) {
 	r.Readable = true
 	s.RequestSent(from, &r)
 }
 
-// voteAfter is the request of a candidate with a log.
-func voteAfter(term int, log string) message.Message {
-	n := len(entries(log))
-	return message.Message{Class: trace.RequestVote, Term: term, Index: n, EntryTerm: at(log, n).Term}
+// voteRequest returns the RequestVote of a candidate with the given log.
+func voteRequest(term int, log string) message.Message {
+	n := len(parseLog(log))
+	return message.Message{Class: trace.RequestVote, Term: term, Index: n, EntryTerm: entryAt(log, n).Term}
 }
 
-// entriesAfter is a request with the entries of a leader's log that come after an index.
-func entriesAfter(term int, log string, after, commit int) message.Message {
-	r := message.Message{Class: trace.AppendEntries, Term: term, Index: after, EntryTerm: at(log, after).Term, Entries: entries(log)[after:], Commit: commit}
+// appendRequest returns an AppendEntries with the entries of log after an index.
+func appendRequest(term int, log string, after, commit int) message.Message {
+	r := message.Message{Class: trace.AppendEntries, Term: term, Index: after, EntryTerm: entryAt(log, after).Term, Entries: parseLog(log)[after:], Commit: commit}
 	if len(r.Entries) == 0 {
 		r.Class = trace.Heartbeat
 	}
 	return r
 }
 
-// elect lets a member ask for votes and get some.
-func (s story) elect(candidate, term int, log string, voters ...int) {
-	s.lost(candidate, voteAfter(term, log))
+// elect starts an election in which the given voters grant their votes.
+func (s script) elect(candidate, term int, log string, voters ...int) {
+	s.sendDropped(candidate, voteRequest(term, log))
 	for _, voter := range voters {
-		s.call(candidate, voter, voteAfter(term, log))
+		s.call(candidate, voter, voteRequest(term, log))
 	}
 }
 
-// take lets a leader take the last entry of a log as a new command.
-func (s story) take(leader int, log string) {
-	n := len(entries(log))
-	s.Proposed(leader, n, at(log, n).Term, at(log, n).Command)
+// propose makes a leader append the last entry of log as a new command.
+func (s script) propose(leader int, log string) {
+	n := len(parseLog(log))
+	s.Proposed(leader, n, entryAt(log, n).Term, entryAt(log, n).Command)
 }
 
 // send lets a leader replicate the entries after an index.
-func (s story) send(leader, term int, log string, after, commit int, followers ...int) {
-	s.lost(leader, entriesAfter(term, log, after, commit))
+func (s script) send(leader, term int, log string, after, commit int, followers ...int) {
+	s.sendDropped(leader, appendRequest(term, log, after, commit))
 	for _, follower := range followers {
-		s.call(leader, follower, entriesAfter(term, log, after, commit))
+		s.call(leader, follower, appendRequest(term, log, after, commit))
 	}
 }
 
-// apply gives the entry of a log with an index to state machines.
-func (s story) apply(log string, index int, members ...int) {
+// apply makes the members apply the entry of log at index.
+func (s script) apply(log string, index int, members ...int) {
 	for _, id := range members {
-		s.Applied(id, index, at(log, index).Command)
+		s.Applied(id, index, entryAt(log, index).Command)
 	}
 }
 
 // restart lets a member crash and start again, without a snapshot.
-func (s story) restart(id int) {
-	s.At(s.now + time.Millisecond)
+func (s script) restart(id int) {
+	s.SetTime(s.now + time.Millisecond)
 	s.Restarted(id, 0, false)
-	s.At(s.now + time.Millisecond)
+	s.SetTime(s.now + time.Millisecond)
 }
 
-// accepted and refused are replies of a member with a term of its own.
+// accepted and rejected return the replies of a member in the given term.
 func accepted(term int) message.Message { return message.Message{Term: term, OK: true, Readable: true} }
-func refused(term int) message.Message  { return message.Message{Term: term, Readable: true} }
+func rejected(term int) message.Message { return message.Message{Term: term, Readable: true} }

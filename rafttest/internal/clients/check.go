@@ -10,94 +10,96 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// Linearizability is the property that Judge checks: all answers fit one order in which each operation takes effect between its call
-// and its answer.
+// Linearizability is the property that Check checks: each operation appears to take effect atomically between its
+// call and its return.
 const Linearizability = "Linearizability"
 
-// IsDecided reports whether the search for an order of the operations came to an end. Otherwise, that Judge finds nothing means nothing.
-func IsDecided(list []*Operation) bool {
-	return linearize.CheckModel(store, events(list), linearize.Options{}).Result != linearize.Undecided
+// IsDecided reports whether the checker reached a verdict within its budget. If not, a nil result of Check proves
+// nothing.
+func IsDecided(ops []*Operation) bool {
+	return linearize.CheckModel(storeModel, toEvents(ops), linearize.Options{}).Result != linearize.Undecided
 }
 
-// Judge returns what is wrong with the answers that clients got, or nil. snapshots says that the service took snapshots.
-func Judge(list []*Operation, snapshots bool) *trace.Finding {
-	if !violates(list) {
+// Check returns a finding if the history is not linearizable, or nil. snapshots is set if the service took snapshots.
+func Check(ops []*Operation, snapshots bool) *trace.Finding {
+	if !isViolation(ops) {
 		return nil
 	}
-	list, wrong := untilWrong(list)
-	cause, guilty := suspect(list, wrong)
+	ops, wrong := shortestViolatingPrefix(ops)
+	cause, affected := diagnose(ops, wrong)
 	if cause == appliedTwice && snapshots {
-		cause = forgotten
+		cause = sessionsNotInSnapshot
 	}
-	if guilty.Do == Get {
-		wrong = guilty
+	if affected.Kind == Get {
+		wrong = affected
 	}
-	told := contradiction(list, guilty, wrong)
-	f := &trace.Finding{Property: Linearizability, Sentence: sentence(cause, guilty, wrong, told)}
+	conflicting := conflictingOps(ops, affected, wrong)
+	f := &trace.Finding{Property: Linearizability, Summary: formatViolation(cause, affected, wrong, conflicting)}
 	cause.Explain(f)
-	for _, o := range told {
-		f.Steps = append(f.Steps, step(o))
+	for _, o := range conflicting {
+		f.Steps = append(f.Steps, operationStep(o))
 	}
 	slices.SortStableFunc(f.Steps, func(a, b trace.Step) int { return cmp.Compare(a.At, b.At) })
 	return f
 }
 
-// violates reports whether a single copy of the store can't have given the answers.
-func violates(list []*Operation) bool {
-	return linearize.CheckModel(store, events(list), linearize.Options{}).Result == linearize.Violation
+// isViolation reports whether the history is certainly not linearizable.
+func isViolation(ops []*Operation) bool {
+	return linearize.CheckModel(storeModel, toEvents(ops), linearize.Options{}).Result == linearize.Violation
 }
 
-// fits reports whether it is easy to see that a single copy can have given the answers.
-func fits(list []*Operation) bool {
-	return linearize.CheckModel(store, events(list), linearize.Options{Steps: 50_000}).Result == linearize.Linearizable
+// isClearlyLinearizable reports whether a short search finds a linearization.
+func isClearlyLinearizable(ops []*Operation) bool {
+	return linearize.CheckModel(storeModel, toEvents(ops), linearize.Options{Steps: 50_000}).Result == linearize.Linearizable
 }
 
-// untilWrong returns the first answer that contradicts earlier ones, and the history up to it.
-func untilWrong(list []*Operation) (short []*Operation, wrong *Operation) {
-	var answers []*Operation
-	for _, o := range list {
-		if o.Outcome == Answered {
-			answers = append(answers, o)
+// shortestViolatingPrefix returns the history up to the first response that makes it non-linearizable, and that
+// operation.
+func shortestViolatingPrefix(ops []*Operation) (short []*Operation, wrong *Operation) {
+	var completed []*Operation
+	for _, o := range ops {
+		if o.Outcome == Completed {
+			completed = append(completed, o)
 		}
 	}
-	slices.SortStableFunc(answers, byReturn)
-	n := sort.Search(len(answers)-1, func(i int) bool { return violates(until(list, answers[i].Return)) })
-	return until(list, answers[n].Return), answers[n]
+	slices.SortStableFunc(completed, byReturn)
+	n := sort.Search(len(completed)-1, func(i int) bool { return isViolation(historyAt(ops, completed[i].Return)) })
+	return historyAt(ops, completed[n].Return), completed[n]
 }
 
 func byReturn(a, b *Operation) int { return cmp.Compare(a.Return, b.Return) }
 
-// until returns what was known at a time: some operations had not begun yet, and others had no answer.
-func until(list []*Operation, now time.Duration) []*Operation {
+// historyAt returns the history as it was at a time: later operations are omitted, and those in flight are pending.
+func historyAt(ops []*Operation, now time.Duration) []*Operation {
 	var known []*Operation
-	for _, o := range list {
+	for _, o := range ops {
 		if o.Call > now {
 			continue
 		}
 		if o.Return > now {
-			o = changed(o, func(o *Operation) { o.Outcome = Waits })
+			o = modifiedCopy(o, func(o *Operation) { o.Outcome = Pending })
 		}
 		known = append(known, o)
 	}
 	return known
 }
 
-// changed returns a changed copy of an operation.
-func changed(o *Operation, change func(*Operation)) *Operation {
+// modifiedCopy returns a copy of o to which change has been applied.
+func modifiedCopy(o *Operation, change func(*Operation)) *Operation {
 	c := *o
 	change(&c)
 	return &c
 }
 
-// contradiction returns operations that can't all be right, among them the suspected ones.
-func contradiction(list []*Operation, suspects ...*Operation) []*Operation {
-	history := events(list)
-	verdict := linearize.CheckModel(store, history, linearize.Options{})
-	told := slices.Compact(suspects)
-	for _, i := range linearize.FindModelCore(store, history, verdict, linearize.Options{}).Operations {
-		if !slices.Contains(told, list[i]) {
-			told = append(told, list[i])
+// conflictingOps returns the suspects, and a small set of operations that contradict each other.
+func conflictingOps(ops []*Operation, suspects ...*Operation) []*Operation {
+	history := toEvents(ops)
+	verdict := linearize.CheckModel(storeModel, history, linearize.Options{})
+	conflicting := slices.Compact(suspects)
+	for _, i := range linearize.FindModelCore(storeModel, history, verdict, linearize.Options{}).Operations {
+		if !slices.Contains(conflicting, ops[i]) {
+			conflicting = append(conflicting, ops[i])
 		}
 	}
-	return told
+	return conflicting
 }

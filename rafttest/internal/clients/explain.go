@@ -8,38 +8,38 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// sentence says what is wrong with an answer.
-func sentence(cause Cause, guilty, wrong *Operation, told []*Operation) string {
+// formatViolation describes in one sentence why the response to wrong is not linearizable.
+func formatViolation(cause Cause, affected, wrong *Operation, conflicting []*Operation) string {
 	name := Name(wrong.Client)
-	if wrong.Do == Get {
-		if (cause == appliedTwice || cause == forgotten) && guilty.Do == Append {
+	if wrong.Kind == Get {
+		if (cause == appliedTwice || cause == sessionsNotInSnapshot) && affected.Kind == Append {
 			return fmt.Sprintf("Client %s has read %s, and %s is there twice. Client %s has appended it once.",
-				name, wrong.Key, quoted(guilty.Value), Name(guilty.Client))
+				name, wrong.Key, formatValue(affected.Value), Name(affected.Client))
 		}
-		if cause == otherEntry && guilty.Key != wrong.Key {
-			return fmt.Sprintf("Client %s has read %s, and got what was written to %s.", name, wrong.Key, guilty.Key)
+		if cause == resultOfOtherEntry && affected.Key != wrong.Key {
+			return fmt.Sprintf("Client %s has read %s, and got what was written to %s.", name, wrong.Key, affected.Key)
 		}
-		for _, o := range slices.Backward(told) {
-			if o.Do != Get && o.Outcome == Answered && o.Return < wrong.Call && !strings.Contains(wrong.Answer.Value, o.Value) {
-				return fmt.Sprintf("Client %s has read %s without %s, which client %s had already written.", name, wrong.Key, quoted(o.Value), Name(o.Client))
+		for _, o := range slices.Backward(conflicting) {
+			if o.Kind != Get && o.Outcome == Completed && o.Return < wrong.Call && !strings.Contains(wrong.Response.Value, o.Value) {
+				return fmt.Sprintf("Client %s has read %s without %s, which client %s had already written.", name, wrong.Key, formatValue(o.Value), Name(o.Client))
 			}
 		}
-		for _, o := range told {
-			if cause == readsWithoutLog && o.Do == Get && o.Return < wrong.Call && o.Answer != wrong.Answer {
+		for _, o := range conflicting {
+			if cause == readsWithoutLog && o.Kind == Get && o.Return < wrong.Call && o.Response != wrong.Response {
 				return fmt.Sprintf("Client %s has read an older value of %s than client %s before.", name, wrong.Key, Name(o.Client))
 			}
 		}
 	}
-	return fmt.Sprintf("Client %s got an answer that no order of all operations explains: %v: %s.", name, wrong, wrong.Result())
+	return fmt.Sprintf("Client %s got a response that no order of all operations explains: %v: %s.", name, wrong, wrong.FormatResult())
 }
 
-func step(o *Operation) trace.Step {
-	if o.Outcome != Answered {
+func operationStep(o *Operation) trace.Step {
+	if o.Outcome != Completed {
 		return trace.Step{At: o.Call, Member: -1, Text: fmt.Sprintf("client %s begins: %v", Name(o.Client), o)}
 	}
-	text := fmt.Sprintf("answers client %s, which asked at %.4f s: %v: %s", Name(o.Client), o.Call.Seconds(), o, o.Result())
-	if o.Requests > 1 {
-		text += fmt.Sprintf(" (sent %d times)", o.Requests)
+	text := fmt.Sprintf("responds to client %s, which called at %.4f s: %v: %s", Name(o.Client), o.Call.Seconds(), o, o.FormatResult())
+	if o.Attempts > 1 {
+		text += fmt.Sprintf(" (sent %d times)", o.Attempts)
 	}
 	return trace.Step{At: o.Return, Member: o.Member, Text: text}
 }

@@ -1,4 +1,7 @@
-// Package clients judges what the clients of somebody's key-value service saw.
+// Package clients checks the history of a key-value service for linearizability, and diagnoses violations.
+//
+// The diagnosis tests hypotheses by editing the history. For example, if it becomes linearizable once a retried write
+// may take effect a second time, the service probably does not deduplicate requests.
 package clients
 
 import (
@@ -7,62 +10,62 @@ import (
 	"time"
 )
 
-// Operation is one call of a client, from its beginning until the client has an answer.
+// Operation is one call of a client, including all its retries.
 type Operation struct {
 	Client int
-	Do     Action
+	Kind   Kind
 	Key    string
 	// Value is what a write puts or appends. No two operations of a run have the same one.
 	Value string
-	// Version is the one that PutVersion expects. It is 0 for a key that does not exist.
+	// Version is the version that PutVersion expects, 0 for a missing key.
 	Version      uint64
 	Call, Return time.Duration
 	Outcome      Outcome
-	Answer       Answer
-	// Requests is how often the client has sent the operation to members.
-	Requests int
-	// Member has answered last, or -1. AtOnce reports that it did so without waiting for another member.
-	Member int
-	AtOnce bool
+	Response     Response
+	// Attempts counts the requests that the client has sent for this operation.
+	Attempts int
+	// Member is the last member that replied, or -1. RepliedLocally is set if it did not wait for another member.
+	Member         int
+	RepliedLocally bool
 }
 
-// Answer is what the service says about a key.
-type Answer struct {
+// Response is the result of an operation.
+type Response struct {
 	// Value and Version are what Get has found. Version is 0 if the service doesn't have versions.
 	Value   string
 	Version uint64
-	// Refused says that PutVersion has found another version and changed nothing.
-	Refused bool
+	// VersionMismatch is set if PutVersion found a different version and changed nothing.
+	VersionMismatch bool
 }
 
-// Action is what an operation does.
-type Action int
+// Kind is the type of an operation.
+type Kind int
 
-// The actions of clients. PutVersion writes if the key still has a certain version.
+// The kinds of operations. PutVersion is a compare-and-swap on the key's version.
 const (
-	Get Action = iota
+	Get Kind = iota
 	Put
 	Append
 	PutVersion
 )
 
-// Outcome is what a client knows in the end.
+// Outcome says whether an operation has returned.
 type Outcome int
 
-// The outcomes. Maybe is an answer that leaves open whether the operation took effect.
+// Indeterminate is the lab's ErrMaybe: the operation has returned, but may or may not have taken effect.
 const (
-	Waits Outcome = iota
-	Answered
-	Maybe
+	Pending Outcome = iota
+	Completed
+	Indeterminate
 )
 
 // Name returns the name of a client: a, b, c.
 func Name(client int) string { return string(rune('a' + client)) }
 
-// String returns the operation without its answer: append “b7” to x.
+// String describes the operation without its response: append “b7” to x.
 func (o *Operation) String() string {
-	value := quoted(o.Value)
-	switch o.Do {
+	value := formatValue(o.Value)
+	switch o.Kind {
 	case Put:
 		return fmt.Sprintf("put %s into %s", value, o.Key)
 	case Append:
@@ -74,33 +77,33 @@ func (o *Operation) String() string {
 	return "get " + o.Key
 }
 
-// Result describes the answer.
-func (o *Operation) Result() string {
+// FormatResult describes the operation's outcome and response.
+func (o *Operation) FormatResult() string {
 	switch {
-	case o.Outcome == Waits:
-		return "no answer"
-	case o.Outcome == Maybe:
-		return "perhaps"
-	case o.Answer.Refused:
-		return "it has another version"
-	case o.Do != Get:
+	case o.Outcome == Pending:
+		return "no response"
+	case o.Outcome == Indeterminate:
+		return "outcome unknown"
+	case o.Response.VersionMismatch:
+		return "version mismatch"
+	case o.Kind != Get:
 		return "done"
-	case o.Answer.Version > 0:
-		return fmt.Sprintf("%s, version %d", quoted(o.Answer.Value), o.Answer.Version)
+	case o.Response.Version > 0:
+		return fmt.Sprintf("%s, version %d", formatValue(o.Response.Value), o.Response.Version)
 	}
-	return quoted(o.Answer.Value)
+	return formatValue(o.Response.Value)
 }
 
-// quoted shows the end of a value, which is where appended values differ.
-func quoted(value string) string {
-	const most = 8
+// formatValue quotes the end of a value, which is where appended values differ.
+func formatValue(value string) string {
+	const maxWords = 8
 	words := strings.Fields(value)
 	if len(words) == 0 {
 		return "nothing"
 	}
-	cut := ""
-	if len(words) > most {
-		words, cut = words[len(words)-most:], "… "
+	ellipsis := ""
+	if len(words) > maxWords {
+		words, ellipsis = words[len(words)-maxWords:], "… "
 	}
-	return "“" + cut + strings.Join(words, " ") + "”"
+	return "“" + ellipsis + strings.Join(words, " ") + "”"
 }

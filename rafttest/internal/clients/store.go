@@ -7,62 +7,62 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 )
 
-// content is what the store has for one key.
-type content struct {
+// keyState is the state of one key in the model.
+type keyState struct {
 	value   string
 	version uint64
 }
 
-// store is a single copy of the service, which does one operation at a time.
-var store = linearize.Model[content, *Operation, Answer]{
-	Step: func(now content, o *Operation, out *Answer) (content, bool) {
-		switch o.Do {
+// storeModel is the sequential specification of the service.
+var storeModel = linearize.Model[keyState, *Operation, Response]{
+	Step: func(now keyState, o *Operation, out *Response) (keyState, bool) {
+		switch o.Kind {
 		case Put:
-			return content{value: o.Value}, true
+			return keyState{value: o.Value}, true
 		case Append:
-			return content{value: now.value + o.Value}, true
+			return keyState{value: now.value + o.Value}, true
 		case PutVersion:
 			fits := o.Version == now.version
-			if out != nil && out.Refused == fits {
+			if out != nil && out.VersionMismatch == fits {
 				return now, false
 			}
 			if fits {
-				return content{o.Value, o.Version + 1}, true
+				return keyState{o.Value, o.Version + 1}, true
 			}
 			return now, true
 		case Get:
 		}
-		return now, out == nil || *out == Answer{Value: now.value, Version: now.version}
+		return now, out == nil || *out == Response{Value: now.value, Version: now.version}
 	},
-	Hash: func(c content) uint64 {
+	Hash: func(c keyState) uint64 {
 		var h mix.Hash
 		h.String(c.value)
 		h.Word(c.version)
 		return h.Sum()
 	},
 	Partition: func(o *Operation) string { return o.Key },
-	ReadOnly: func(o *Operation, out *Answer) bool {
-		return o.Do == Get || out != nil && out.Refused
+	ReadOnly: func(o *Operation, out *Response) bool {
+		return o.Kind == Get || out != nil && out.VersionMismatch
 	},
-	Feasible: orderSeen,
+	Feasible: matchesObservedOrder,
 }
 
-// orderSeen returns a test of states. Each value is written once, so that a read shows which ones follow each other. Without that, two
-// writes at the same time would double the states that are possible until somebody reads them.
-func orderSeen(list []linearize.Event[*Operation, Answer]) func(content) bool {
+// matchesObservedOrder returns a predicate that prunes the search. Each value is written once, so reads reveal the
+// order of appends. Without pruning, each pair of concurrent appends would double the states until the next read.
+func matchesObservedOrder(ops []linearize.Event[*Operation, Response]) func(keyState) bool {
 	const several = " "
 	next := map[string]string{}
-	for _, e := range list {
+	for _, e := range ops {
 		values := strings.Fields(e.Output.Value)
 		for i := 1; i < len(values); i++ {
-			if known, ok := next[values[i-1]]; ok && known != values[i] { // a value is there twice, or answers are wrong
+			if known, ok := next[values[i-1]]; ok && known != values[i] { // duplicates, or contradictory reads
 				next[values[i-1]] = several
 			} else {
 				next[values[i-1]] = values[i]
 			}
 		}
 	}
-	return func(c content) bool {
+	return func(c keyState) bool {
 		rest, last := cutLast(c.value)
 		_, before := cutLast(rest)
 		follows, ok := next[before]
@@ -77,15 +77,15 @@ func cutLast(values string) (rest, last string) {
 	return values[:i], values[i:]
 }
 
-// events returns the operations as package linearize has them.
-func events(list []*Operation) []linearize.Event[*Operation, Answer] {
-	events := make([]linearize.Event[*Operation, Answer], len(list))
-	for i, o := range list {
-		events[i] = linearize.Event[*Operation, Answer]{
+// toEvents converts operations to a history for package linearize.
+func toEvents(ops []*Operation) []linearize.Event[*Operation, Response] {
+	events := make([]linearize.Event[*Operation, Response], len(ops))
+	for i, o := range ops {
+		events[i] = linearize.Event[*Operation, Response]{
 			Client: o.Client, Call: int64(o.Call), Return: int64(o.Return), Input: o, Outcome: linearize.Unknown,
 		}
-		if o.Outcome == Answered {
-			events[i].Outcome, events[i].Output = linearize.Answered, o.Answer
+		if o.Outcome == Completed {
+			events[i].Outcome, events[i].Output = linearize.Answered, o.Response
 		}
 	}
 	return events

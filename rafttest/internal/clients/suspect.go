@@ -6,77 +6,78 @@ import (
 	"time"
 )
 
-// suspect looks for a mistake without which the answers would be right, and an operation that suffered from it.
-func suspect(list []*Operation, wrong *Operation) (Cause, *Operation) {
-	for _, o := range list {
-		if o.Do != Get && strings.Count(wrong.Answer.Value, o.Value) > 1 {
+// diagnose returns the mistake that best explains the response to wrong, and the operation that the mistake affected.
+func diagnose(ops []*Operation, wrong *Operation) (Cause, *Operation) {
+	for _, o := range ops {
+		if o.Kind != Get && strings.Count(wrong.Response.Value, o.Value) > 1 {
 			return appliedTwice, o
 		}
 	}
-	if o := foreign(list, wrong); o != nil {
-		return otherEntry, o
+	if o := findWriteToOtherKey(ops, wrong); o != nil {
+		return resultOfOtherEntry, o
 	}
-	if o := blame(list, func(o *Operation) bool { return o.Do == Get && o.AtOnce }, func(o *Operation) { o.Call = 0 }); o != nil {
+	if o := findByRelaxing(ops, func(o *Operation) bool { return o.Kind == Get && o.RepliedLocally }, func(o *Operation) { o.Call = 0 }); o != nil {
 		return readsWithoutLog, o
 	}
-	lost := missing(list, wrong)
-	if lost != nil && lost.AtOnce {
-		return answeredTooEarly, lost
+	lost := findLostAppend(ops, wrong)
+	if lost != nil && lost.RepliedLocally {
+		return ackBeforeCommit, lost
 	}
-	for _, o := range list {
-		if o.Do != Get && o.Key == wrong.Key && o.Requests > 1 && fits(append(slices.Clip(list), changed(o, func(o *Operation) { o.Outcome = Maybe }))) {
+	for _, o := range ops {
+		if o.Kind != Get && o.Key == wrong.Key && o.Attempts > 1 && isClearlyLinearizable(append(slices.Clip(ops), modifiedCopy(o, func(o *Operation) { o.Outcome = Indeterminate }))) {
 			return appliedTwice, o
 		}
 	}
 	if lost != nil {
-		return otherEntry, lost
+		return resultOfOtherEntry, lost
 	}
-	return unknown, wrong
+	return unknownCause, wrong
 }
 
-// missing returns an append whose client had its answer before a read that lacks it, although no put can have removed it.
-func missing(list []*Operation, read *Operation) *Operation {
-	var put time.Duration // when the last one may have ended
-	for _, o := range list {
-		if o.Do == Put && o.Key == read.Key {
+// findLostAppend returns an append that completed before read but is missing from it, although no put can have
+// overwritten it.
+func findLostAppend(ops []*Operation, read *Operation) *Operation {
+	var put time.Duration // when the last put returned
+	for _, o := range ops {
+		if o.Kind == Put && o.Key == read.Key {
 			put = max(put, o.Return)
-			if o.Outcome != Answered {
+			if o.Outcome != Completed {
 				return nil
 			}
 		}
 	}
-	for _, o := range list {
-		if o.Do == Append && o.Key == read.Key && o.Outcome == Answered && o.Call > put && o.Return < read.Call && !strings.Contains(read.Answer.Value, o.Value) {
+	for _, o := range ops {
+		if o.Kind == Append && o.Key == read.Key && o.Outcome == Completed && o.Call > put && o.Return < read.Call && !strings.Contains(read.Response.Value, o.Value) {
 			return o
 		}
 	}
 	return nil
 }
 
-// blame changes all operations of a kind. If that makes the answers right, it takes the changes back one by one, and returns the
-// operation without whose change they are wrong again.
-func blame(list []*Operation, kind func(*Operation) bool, change func(*Operation)) *Operation {
-	other := slices.Clone(list)
-	for i, o := range list {
-		if kind(o) {
-			other[i] = changed(o, change)
+// findByRelaxing applies relax to all matching operations. If the history is then linearizable, it restores them one
+// by one, and returns the one that brings the violation back.
+func findByRelaxing(ops []*Operation, matches func(*Operation) bool, relax func(*Operation)) *Operation {
+	other := slices.Clone(ops)
+	for i, o := range ops {
+		if matches(o) {
+			other[i] = modifiedCopy(o, relax)
 		}
 	}
-	if !fits(other) {
+	if !isClearlyLinearizable(other) {
 		return nil
 	}
-	for i, o := range list {
-		if other[i] = o; violates(other) {
+	for i, o := range ops {
+		if other[i] = o; isViolation(other) {
 			return o
 		}
 	}
 	return nil
 }
 
-// foreign returns a write to another key whose value a read has found, or nil.
-func foreign(list []*Operation, read *Operation) *Operation {
-	for _, o := range list {
-		if read.Do == Get && o.Do != Get && o.Key != read.Key && strings.Contains(read.Answer.Value, o.Value) {
+// findWriteToOtherKey returns a write to a different key whose value read has returned, or nil.
+func findWriteToOtherKey(ops []*Operation, read *Operation) *Operation {
+	for _, o := range ops {
+		if read.Kind == Get && o.Kind != Get && o.Key != read.Key && strings.Contains(read.Response.Value, o.Value) {
 			return o
 		}
 	}

@@ -6,108 +6,108 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// cause is why a goroutine does not get a lock. The first ones stop a program in real time too, for ever.
-type cause int
+// deadlockCause is the reason why a goroutine can't acquire a lock. The first ones would deadlock in real time too.
+type deadlockCause int
 
 const (
-	takenTwice cause = iota
-	otherOrder
-	duringApply
-	duringRPC
-	duringGroup
-	duringChannel
-	duringSleep
+	takenTwice deadlockCause = iota
+	lockOrderInversion
+	heldDuringApply
+	heldDuringRPC
+	heldDuringWaitGroup
+	heldDuringChannelOp
+	heldDuringSleep
 	notReleased
 )
 
-// explanation explains a cause.
+// explanation holds the texts of the finding for a deadlockCause.
 type explanation struct {
-	// sentence has the names of two functions: the one that holds the lock, and the one that waits for it.
-	sentence, mistake string
-	rule, where, why  string
+	// summaryFormat takes two function names: the holder of the lock, and the one that waits for it.
+	summaryFormat, mistake        string
+	rule, ruleSource, consequence string
 }
 
 const (
-	releaseFirst = "A member releases its lock before it waits for anything."
-	advice       = "not in Figure 2; raft-locking.txt of MIT's course 6.5840, rule 4"
+	releaseFirstRule    = "A member releases its lock before it waits for anything."
+	lockingAdviceSource = "not in Figure 2; raft-locking.txt of MIT's course 6.5840, rule 4"
 )
 
-var explanations = map[cause]explanation{
+var explanations = map[deadlockCause]explanation{
 	takenTwice: {
-		"%[1]s takes a lock that its own goroutine already holds, so it waits for ever.",
+		"%[1]s takes a lock that its own goroutine already holds, so it waits forever.",
 		"the lock is taken twice by the same goroutine",
 		"A method that takes the lock does not call another one that takes it too.", "",
-		"Go's sync.Mutex does not know who holds it.",
+		"Go's sync.Mutex does not know which goroutine holds it.",
 	},
-	otherOrder: {
+	lockOrderInversion: {
 		"%[1]s and %[2]s each hold a lock that the other one waits for.",
 		"two locks are taken in different order",
 		"All goroutines take locks in the same order.", "",
 		"Otherwise each can hold the lock that the other one needs next.",
 	},
-	duringApply: {
+	heldDuringApply: {
 		"%[1]s holds a lock while it applies entries, and %[2]s waits for this lock.",
 		"the lock is held while entries are applied",
-		releaseFirst, advice,
-		"The state machine may ask the member something before it takes the next entry. Then both wait for each other.",
+		releaseFirstRule, lockingAdviceSource,
+		"The state machine may call the member before it takes the next entry. Then both wait for each other.",
 	},
-	duringRPC: {
+	heldDuringRPC: {
 		"%[1]s holds a lock while it waits for the reply to an RPC, and %[2]s waits for this lock.",
 		"the lock is held during an RPC",
-		releaseFirst, advice,
-		"A member that waits does not answer, so the others hold an election. Two members that call each other wait for ever.",
+		releaseFirstRule, lockingAdviceSource,
+		"A member that waits can't reply, so the others hold an election. Two members that call each other wait forever.",
 	},
-	duringGroup: {
+	heldDuringWaitGroup: {
 		"%[1]s holds a lock while it waits for other goroutines, and %[2]s waits for this lock.",
 		"the lock is held while waiting for other goroutines",
-		releaseFirst, advice,
-		"If one of them needs the lock, all wait for ever.",
+		releaseFirstRule, lockingAdviceSource,
+		"If one of them needs the lock, all wait forever.",
 	},
-	duringChannel: {
+	heldDuringChannelOp: {
 		"%[1]s holds a lock while it waits for a channel, and %[2]s waits for this lock.",
 		"the lock is held while waiting for a channel",
-		releaseFirst, advice,
-		"If the goroutine at the other end needs the lock, both wait for ever.",
+		releaseFirstRule, lockingAdviceSource,
+		"If the goroutine at the other end needs the lock, both wait forever.",
 	},
-	duringSleep: {
+	heldDuringSleep: {
 		"%[1]s holds a lock while it sleeps, and %[2]s waits for this lock.",
 		"the lock is held during a sleep",
-		releaseFirst, advice,
-		"The member does not answer while it sleeps, so the others hold an election. In this test, time can't even go on.",
+		releaseFirstRule, lockingAdviceSource,
+		"The member can't reply while it sleeps, so the others hold an election. In this test, virtual time can't even advance.",
 	},
 	notReleased: {
 		"%[2]s waits for a lock that no goroutine seems to hold any more.",
 		"the lock is never released",
-		"Every way out of a function releases the locks that it has taken.", "",
+		"Every path through a function releases the locks that it has taken.", "",
 		"An early return is easily forgotten. With defer, it can't be.",
 	},
 }
 
-// explain describes why a goroutine does not get a lock.
-func (b blocked) explain(s *sources) *trace.Finding {
+// explain returns the finding for a blocked goroutine.
+func (b lockWait) explain(s *sourceCache) *trace.Finding {
 	e := explanations[b.cause]
-	f := &trace.Finding{Property: "Liveness", Mistake: e.mistake, Rule: e.rule, Where: e.where, Why: e.why, Code: b.code()}
-	waiter := b.waiter.Frames[b.waiter.code]
-	f.Differs = b.cause == duringApply // many programs never ask their member anything then
+	f := &trace.Finding{Property: "Liveness", Mistake: e.mistake, Rule: e.rule, RuleSource: e.ruleSource, Consequence: e.consequence, Locations: b.locations()}
+	waiter := b.waiter.Frames[b.waiter.userFrame]
+	f.DeviationOnly = b.cause == heldDuringApply // harmless if the state machine never calls the member
 	holder := waiter
 	if b.holder != nil {
-		holder = b.holder.Frames[b.holder.code]
+		holder = b.holder.Frames[b.holder.userFrame]
 	}
-	f.Sentence = fmt.Sprintf(e.sentence, holder.call(), waiter.call())
+	f.Summary = fmt.Sprintf(e.summaryFormat, holder.displayName(), waiter.displayName())
 	if b.cause == notReleased {
 		s.explainLeak(f, b.waiter.wanted, waiter)
 	}
 	return f
 }
 
-// explainLeak looks for the function that has not released a lock.
-func (s *sources) explainLeak(f *trace.Finding, wanted lock, waiter Frame) {
+// explainLeak adds to f the function that returned without releasing the lock, if the source reveals it.
+func (s *sourceCache) explainLeak(f *trace.Finding, wanted lockRef, waiter stackFrame) {
 	if s.file(waiter.File) == nil { // another goroutine may hold it after all
-		*f = trace.Finding{Property: f.Property, Sentence: waiter.call() + " waits for a lock for ever.", Code: f.Code}
+		*f = trace.Finding{Property: f.Property, Summary: waiter.displayName() + " waits for a lock forever.", Locations: f.Locations}
 		return
 	}
-	if leak, ok := s.leak(wanted, waiter); ok {
-		f.Sentence = fmt.Sprintf("%s returns without releasing a lock, and %s waits for it.", leak.call(), waiter.call())
-		f.Code = append([]string{leak.String()}, f.Code...)
+	if leak, ok := s.findLeak(wanted, waiter); ok {
+		f.Summary = fmt.Sprintf("%s returns without releasing a lock, and %s waits for it.", leak.displayName(), waiter.displayName())
+		f.Locations = append([]string{leak.String()}, f.Locations...)
 	}
 }

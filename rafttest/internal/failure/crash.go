@@ -9,24 +9,24 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// Crash explains why a process has ended, from all that it has printed: a panic, an error of the Go runtime, or a data race. If it finds
-// none, the program has ended the process itself, with log.Fatal or os.Exit.
+// Crash explains from a process's output why it exited: a panic, a fatal error of the runtime, or a data race. If
+// there is none of these, the program must have called log.Fatal or os.Exit.
 func Crash(output []byte) *trace.Finding {
 	text := string(output)
 	if message, stacks, ok := lastPanic(text); ok {
 		return explainPanic(message, stacks)
 	}
-	if f := dataRace(text); f != nil {
+	if f := explainDataRace(text); f != nil {
 		return f
 	}
 	f := &trace.Finding{
-		Property: "Exit",
-		Sentence: "The program has ended the process without a panic.",
-		Mistake:  "log.Fatal or os.Exit ends all members",
-		Why:      "A member that finds an error can't go on, but the others can.",
+		Property:    "Exit",
+		Summary:     "The program has ended the process without a panic.",
+		Mistake:     "log.Fatal or os.Exit ends all members",
+		Consequence: "A member that finds an error can't continue, but the others can.",
 	}
 	if last := lastLine(text); last != "" {
-		f.Sentence = "The program has ended the process. It has printed: “" + last + "”."
+		f.Summary = "The program has ended the process. It has printed: “" + last + "”."
 	}
 	return f
 }
@@ -50,31 +50,31 @@ func lastPanic(text string) (message, stacks string, ok bool) {
 
 // explainPanic describes a panic by its message and the lines of the tested program that led to it.
 func explainPanic(message, stacks string) *trace.Finding {
-	all := Stacks([]byte(stacks))
+	all := parseStacks([]byte(stacks))
 	if strings.HasPrefix(message, "all goroutines are asleep") {
 		if f, _ := Deadlock([]byte(stacks)); f != nil {
 			return f
 		}
 	}
-	f := &trace.Finding{Property: "NoPanic", Sentence: "The program panics: " + message + "."}
-	var lines []Frame
-	answers := false
+	f := &trace.Finding{Property: "NoPanic", Summary: "The program panics: " + message + "."}
+	var lines []stackFrame
+	inHandler := false
 	if len(all) > 0 {
-		lines = all[0].lines()
-		answers = slices.ContainsFunc(all[0].Frames, func(f Frame) bool {
-			return f.Function == engine+".(*member).handle" || strings.HasSuffix(f.Function, ").AppendEntries")
+		lines = all[0].topUserFrames()
+		inHandler = slices.ContainsFunc(all[0].Frames, func(f stackFrame) bool {
+			return f.Function == rafttestPath+".(*member).handle" || strings.HasSuffix(f.Function, ").AppendEntries")
 		})
 	}
 	if len(lines) > 0 {
-		f.Sentence = fmt.Sprintf("%s panics: %s.", lines[0].call(), message)
+		f.Summary = fmt.Sprintf("%s panics: %s.", lines[0].displayName(), message)
 	}
-	source, src := "", newSources()
+	source, src := "", newSourceCache()
 	for _, l := range lines {
-		f.Code = append(f.Code, l.String())
-		source += l.name() + src.text(l) + "\n"
+		f.Locations = append(f.Locations, l.String())
+		source += l.funcName() + src.lineText(l) + "\n"
 	}
-	for _, h := range hints {
-		if h.message.MatchString(message) && (h.source == nil || h.source.MatchString(source)) && (!h.sending || !answers) {
+	for _, h := range panicHints {
+		if h.message.MatchString(message) && (h.source == nil || h.source.MatchString(source)) && (!h.senderOnly || !inHandler) {
 			h.explain(f)
 			break
 		}
@@ -82,19 +82,19 @@ func explainPanic(message, stacks string) *trace.Finding {
 	return f
 }
 
-// lines returns the last calls of the tested program. Three are enough to see how it got there.
-func (g *Goroutine) lines() []Frame {
-	var lines []Frame
+// topUserFrames returns the three innermost frames of the code under test, without repetitions from recursion.
+func (g *goroutine) topUserFrames() []stackFrame {
+	var lines []stackFrame
 	for _, f := range g.Frames {
 		recursive := len(lines) > 0 && lines[len(lines)-1].String() == f.String()
-		if f.tested() && !recursive && len(lines) < 3 {
+		if f.isUserCode() && !recursive && len(lines) < 3 {
 			lines = append(lines, f)
 		}
 	}
 	return lines
 }
 
-// lastLine returns the last line that says something, without the summary of package testing.
+// lastLine returns the last non-empty line of output that was not printed by package testing.
 func lastLine(text string) string {
 	last := ""
 	for line := range strings.Lines(text) {
@@ -107,18 +107,18 @@ func lastLine(text string) string {
 }
 
 func shorten(text string) string {
-	const most = 200
-	if len(text) > most {
-		text = strings.ToValidUTF8(text[:most], "") + "…"
+	const maxBytes = 200
+	if len(text) > maxBytes {
+		text = strings.ToValidUTF8(text[:maxBytes], "") + "…"
 	}
 	return text
 }
 
-// access matches the beginning of one side of a data race.
-var access = regexp.MustCompile(`(?i)^(?:previous )?(?:atomic )?(read|write) at 0x`)
+// raceAccessLine matches the first line of each of the two accesses in a race report.
+var raceAccessLine = regexp.MustCompile(`(?i)^(?:previous )?(?:atomic )?(read|write) at 0x`)
 
-// dataRace explains the first data race that the race detector has reported, or returns nil.
-func dataRace(text string) *trace.Finding {
+// explainDataRace explains the first data race that the race detector has reported, or returns nil.
+func explainDataRace(text string) *trace.Finding {
 	_, text, ok := strings.Cut(text, "WARNING: DATA RACE\n")
 	if !ok {
 		return nil
@@ -126,33 +126,33 @@ func dataRace(text string) *trace.Finding {
 	text, _, _ = strings.Cut(text, "\n==================")
 	f := &trace.Finding{
 		Property: "DataRace",
-		Sentence: "Two goroutines use the same data at the same time, and one of them changes it.",
+		Summary:  "Two goroutines use the same data at the same time, and one of them changes it.",
 	}
-	sharedData.explain(f)
+	dataRaceHint.explain(f)
 	var sides []string
 	for part := range strings.SplitSeq(text, "\n\n") {
 		first, calls, _ := strings.Cut(part, "\n")
-		side := access.FindStringSubmatch(first)
+		side := raceAccessLine.FindStringSubmatch(first)
 		if side == nil {
 			continue
 		}
-		if line, ok := firstCall(calls); ok {
-			sides = append(sides, fmt.Sprintf("%s %ss", line.call(), strings.ToLower(side[1])))
-			f.Code = append(f.Code, line.String())
+		if line, ok := firstRaceFrame(calls); ok {
+			sides = append(sides, fmt.Sprintf("%s %ss", line.displayName(), strings.ToLower(side[1])))
+			f.Locations = append(f.Locations, line.String())
 		}
 	}
 	if len(sides) == 2 {
-		f.Sentence = fmt.Sprintf("%s data while %s it, without a lock.", sides[0], sides[1])
+		f.Summary = fmt.Sprintf("%s data while %s it, without a lock.", sides[0], sides[1])
 	}
 	return f
 }
 
-// firstCall returns the first line of the tested program in a stack of the race detector.
-func firstCall(calls string) (f Frame, ok bool) {
+// firstRaceFrame returns the innermost frame of the code under test in a stack from the race detector.
+func firstRaceFrame(calls string) (f stackFrame, ok bool) {
 	previous := ""
 	for line := range strings.Lines(calls) {
 		if strings.HasPrefix(line, "      ") {
-			if f, ok := readFrame(previous, line); ok && f.tested() {
+			if f, ok := parseFrame(previous, line); ok && f.isUserCode() {
 				return f, true
 			}
 		}

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// crash is a program that ends its process.
-type crash struct {
+// crashCase is a program that terminates its process, with the expected finding.
+type crashCase struct {
 	run               func(rf *student)
 	property, mistake string
 	// code has a part of the first line that the finding must name.
@@ -42,11 +42,11 @@ func (rf *student) sendEntries(peer int) []int {
 	return rf.log[rf.nextIndex[peer]:]
 }
 
-func (rf *student) answer(index int) { rf.stop <- rf.log[index-rf.lastIndex] == 0 }
+func (rf *student) readAt(index int) { rf.stop <- rf.log[index-rf.lastIndex] == 0 }
 
 func (rf *student) applyAll() {
 	for i := rf.commitIndex; i >= 0; i-- {
-		rf.answer(i)
+		rf.readAt(i)
 	}
 }
 
@@ -57,7 +57,7 @@ func (rf *student) retry(n int) int {
 	return rf.retry(n+1) + 1
 }
 
-var crashes = map[string]crash{
+var crashCases = map[string]crashCase{
 	"previous entry": {
 		func(rf *student) { rf.AppendEntries(&appendEntriesArgs{7}) },
 		"NoPanic", "the length of the log is not checked", "rf.log[args.PrevLogIndex]",
@@ -65,10 +65,10 @@ var crashes = map[string]crash{
 	"next entry":   {func(rf *student) { rf.sendEntries(0) }, "NoPanic", StaleIndices, "rf.log[rf.nextIndex[peer]:]"},
 	"commit index": {func(rf *student) { rf.applyAll() }, "NoPanic", "commitIndex goes beyond the log", "rf.log[index-rf.lastIndex]"},
 	"after a snapshot": {
-		func(rf *student) { rf.answer(8) }, "NoPanic", "the index is not reduced by that of the snapshot", "rf.log[index-rf.lastIndex]",
+		func(rf *student) { rf.readAt(8) }, "NoPanic", "the index is not reduced by that of the snapshot", "rf.log[index-rf.lastIndex]",
 	},
 	"before the log": {
-		func(rf *student) { rf.answer(-1) }, "NoPanic", "an index lies before the first entry of the log", "rf.log[index-rf.lastIndex]",
+		func(rf *student) { rf.readAt(-1) }, "NoPanic", "an index lies before the first entry of the log", "rf.log[index-rf.lastIndex]",
 	},
 	"closed twice": {
 		func(rf *student) {
@@ -113,16 +113,16 @@ var crashes = map[string]crash{
 			debug.SetMaxStack(1 << 16)
 			rf.retry(1)
 		},
-		"NoPanic", "a function calls itself without end", "retry(n",
+		"NoPanic", "a function recurses infinitely", "retry(n",
 	},
-	"memory": {func(rf *student) { rf.log = make([]int, 1<<44+rf.commitIndex) }, "NoPanic", "memory grows without end", "make([]int"},
+	"memory": {func(rf *student) { rf.log = make([]int, 1<<44+rf.commitIndex) }, "NoPanic", "memory grows without bound", "make([]int"},
 	"race":   {func(*student) { raceForTerm() }, "DataRace", "data is shared without a lock", "term++"},
 	"fatal":  {func(*student) { log.Fatal("the log is inconsistent") }, "Exit", "log.Fatal or os.Exit ends all members", ""},
 }
 
 // TestMain runs one of the programs if this process is a child.
 func TestMain(m *testing.M) {
-	if c, ok := crashes[os.Getenv("CASTAWAY_CRASH")]; ok {
+	if c, ok := crashCases[os.Getenv("CASTAWAY_CRASH")]; ok {
 		fmt.Println("a line that the program prints")
 		c.run(newStudent())
 		os.Exit(0)
@@ -131,7 +131,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestCrash(t *testing.T) {
-	for name, c := range crashes {
+	for name, c := range crashCases {
 		t.Run(name, func(t *testing.T) {
 			switch detector := withRaceDetector(); {
 			case name == "race" && !detector:
@@ -151,10 +151,10 @@ func TestCrash(t *testing.T) {
 				t.Errorf("got %s, %q, want %s, %q\n%s", f.Property, f.Mistake, c.property, c.mistake, output)
 			}
 			if c.code != "" {
-				f.Code = f.Code[:min(1, len(f.Code))]
-				checkCode(t, f, []string{c.code})
-			} else if !strings.Contains(f.Sentence, "the log is inconsistent") {
-				t.Errorf("the last line is missing: %s", f.Sentence)
+				f.Locations = f.Locations[:min(1, len(f.Locations))]
+				checkLocations(t, f, []string{c.code})
+			} else if !strings.Contains(f.Summary, "the log is inconsistent") {
+				t.Errorf("the last line is missing: %s", f.Summary)
 			}
 		})
 	}

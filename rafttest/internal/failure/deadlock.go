@@ -10,100 +10,100 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// waiter is a goroutine that waits.
+// waiter is a blocked goroutine, with the locks that it holds and wants.
 type waiter struct {
-	Goroutine
-	// code is the number of the first frame of the tested program, or -1.
-	code int
-	held []lock
-	// wanted is the lock that it waits for, and address where that is in memory, or 0.
-	wanted  lock
-	address uint64
+	goroutine
+	// userFrame is the index of the innermost frame of the code under test, or -1.
+	userFrame int
+	held      []lockRef
+	// wanted is the lock that the goroutine waits for. wantedAddress is that lock's address, or 0 if unknown.
+	wanted        lockRef
+	wantedAddress uint64
 }
 
-// Deadlock explains why virtual time stands still: a goroutine of the tested program waits for a lock, and the goroutine that holds the
-// lock waits for something that only happens later. It returns nil if no goroutine waits for a lock. It is sure if all goroutines of the
-// bubble wait for a lock or for each other, so that nothing can ever happen.
-func Deadlock(stacks []byte) (f *trace.Finding, sure bool) {
-	sure = true
-	src := newSources()
+// Deadlock explains a stall of virtual time by a goroutine that waits for a lock whose holder is itself blocked. It
+// returns nil if no goroutine waits for a lock. certain is set if all goroutines of the bubble are blocked, so that
+// the stall is permanent.
+func Deadlock(stacks []byte) (f *trace.Finding, certain bool) {
+	certain = true
+	src := newSourceCache()
 	var all []*waiter
-	for _, g := range newest(Stacks(stacks)) {
-		w := src.waiter(g)
-		sure = sure && (w.waitsForLock() || strings.HasSuffix(g.State, "(durable)"))
+	for _, g := range inNewestBubble(parseStacks(stacks)) {
+		w := src.newWaiter(g)
+		certain = certain && (w.waitsForLock() || strings.HasSuffix(g.State, "(durable)"))
 		all = append(all, w)
 	}
-	slices.SortStableFunc(all, func(a, b *waiter) int { return cmp.Compare(a.where(), b.where()) })
-	var found []blocked
+	slices.SortStableFunc(all, func(a, b *waiter) int { return cmp.Compare(a.sortKey(), b.sortKey()) })
+	var found []lockWait
 	for _, w := range all {
 		if w.waitsForLock() {
-			found = append(found, src.follow(w, all))
+			found = append(found, src.followWaitChain(w, all))
 		}
 	}
 	if len(found) == 0 {
 		return nil, false
 	}
-	return slices.MinFunc(found, compareBlocked).explain(src), sure
+	return slices.MinFunc(found, compareLockWaits).explain(src), certain
 }
 
-func (s *sources) waiter(g Goroutine) *waiter {
-	w := &waiter{Goroutine: g, code: g.first()}
-	if w.code < 0 {
+func (s *sourceCache) newWaiter(g goroutine) *waiter {
+	w := &waiter{goroutine: g, userFrame: g.firstUserFrame()}
+	if w.userFrame < 0 {
 		return w
 	}
-	if g.State != "sync.Cond.Wait (durable)" { // it has released its lock
-		w.held = s.held(&g)
+	if g.State != "sync.Cond.Wait (durable)" { // Wait releases the lock
+		w.held = s.heldLocks(&g)
 	}
-	if s.file(g.Frames[w.code].File) == nil {
-		w.held = s.guess(w)
+	if s.file(g.Frames[w.userFrame].File) == nil {
+		w.held = s.guessHeldLocks(w)
 	}
 	if w.waitsForLock() {
-		w.wanted = s.wanted(g.Frames[slices.IndexFunc(g.Frames, Frame.tested)])
+		w.wanted = s.wantedLock(g.Frames[slices.IndexFunc(g.Frames, stackFrame.isUserCode)])
 		for _, f := range g.Frames {
 			if f.Function == "internal/sync.(*Mutex).lockSlow" {
-				w.address = f.receiver()
+				w.wantedAddress = f.receiverAddress()
 			}
 		}
 	}
 	return w
 }
 
-// guess returns a lock that a goroutine may hold if there is no source: one that waits for a reply, or for a state machine, often does.
-func (s *sources) guess(w *waiter) []lock {
-	l := lock{frame: w.code, line: w.Frames[w.code].Line}
-	if r := s.reason(w, l); r == duringRPC || r == duringApply {
-		return []lock{l}
+// guessHeldLocks is the fallback without source code: it assumes that a goroutine in an RPC or in Apply holds a lock.
+func (s *sourceCache) guessHeldLocks(w *waiter) []lockRef {
+	l := lockRef{frame: w.userFrame, line: w.Frames[w.userFrame].Line}
+	if r := s.classifyHolder(w, l); r == heldDuringRPC || r == heldDuringApply {
+		return []lockRef{l}
 	}
 	return nil
 }
 
-// waitsForLock reports whether it waits for a lock of the tested program, not for one within Go's library.
+// waitsForLock reports whether w waits for a lock of the code under test, rather than of the standard library.
 func (w *waiter) waitsForLock() bool {
-	if w.code < 0 || !strings.HasPrefix(w.State, "sync.Mutex.") && !strings.HasPrefix(w.State, "sync.RWMutex.") {
+	if w.userFrame < 0 || !strings.HasPrefix(w.State, "sync.Mutex.") && !strings.HasPrefix(w.State, "sync.RWMutex.") {
 		return false
 	}
-	i := slices.IndexFunc(w.Frames, func(f Frame) bool {
+	i := slices.IndexFunc(w.Frames, func(f stackFrame) bool {
 		return !strings.HasPrefix(f.Function, "sync.") && !strings.HasPrefix(f.Function, "internal/sync.")
 	})
-	return i >= 0 && w.Frames[i].tested()
+	return i >= 0 && w.Frames[i].isUserCode()
 }
 
-// owner returns the address of the value that a lock belongs to, or 0.
-func (w *waiter) owner(l lock) uint64 {
+// ownerAddress returns the address of the struct that contains a lock, or 0 if unknown.
+func (w *waiter) ownerAddress(l lockRef) uint64 {
 	for _, f := range w.Frames {
-		if l.typ != "" && f.tested() && strings.Contains(f.Function, "(*"+l.typ+").") && f.receiver() != 0 {
-			return f.receiver()
+		if l.typ != "" && f.isUserCode() && strings.Contains(f.Function, "(*"+l.typ+").") && f.receiverAddress() != 0 {
+			return f.receiverAddress()
 		}
 	}
 	return 0
 }
 
-// holder returns the goroutine that holds the lock that w waits for.
-func (w *waiter) holder(all []*waiter) (holder *waiter, held lock) {
+// findHolder returns the goroutine that most likely holds the lock that w waits for, or nil.
+func (w *waiter) findHolder(all []*waiter) (holder *waiter, held lockRef) {
 	best := uint64(math.MaxUint64)
 	for _, h := range all {
 		for _, l := range h.held {
-			if d := w.distance(h, l); d < best {
+			if d := w.holderDistance(h, l); d < best {
 				best, holder, held = d, h, l
 			}
 		}
@@ -111,61 +111,62 @@ func (w *waiter) holder(all []*waiter) (holder *waiter, held lock) {
 	return holder, held
 }
 
-// distance is small if h probably holds the lock that w waits for. Members have equal locks: the right one belongs to the same value,
-// which is the last one before the lock in memory.
-func (w *waiter) distance(h *waiter, l lock) uint64 {
+// holderDistance is smaller the more likely it is that l, held by h, is the lock that w waits for. All members' locks
+// have the same name, so it compares addresses: the struct that contains a lock starts closest before it.
+func (w *waiter) holderDistance(h *waiter, l lockRef) uint64 {
 	const far = math.MaxUint64 / 4
-	own, owner := w.owner(w.wanted), h.owner(l)
-	if !l.same(w.wanted) || own != 0 && owner != 0 && own != owner {
+	own, owner := w.ownerAddress(w.wanted), h.ownerAddress(l)
+	if !l.mayAlias(w.wanted) || own != 0 && owner != 0 && own != owner {
 		return math.MaxUint64
 	}
-	if h == w && w.fromStateMachine() {
+	if h == w && w.calledFromApply() {
 		return 0 // the state machine was called with the lock that it needs
 	}
 	d := uint64(far)
-	if owner != 0 && w.address != 0 {
-		if owner > w.address {
+	if owner != 0 && w.wantedAddress != 0 {
+		if owner > w.wantedAddress {
 			return math.MaxUint64
 		}
-		d = w.address - owner
+		d = w.wantedAddress - owner
 	}
-	if l.maybe {
+	if l.conditional {
 		d += far
 	}
-	// While a state machine asks its member something, the member can't send it the next entry.
-	if w.fromStateMachine() != strings.HasPrefix(h.State, "chan send") {
-		d++ // values lie further apart, so this only decides between goroutines of one member
+	// While a state machine is calling its member, that member's applier is typically blocked on applyCh.
+	if w.calledFromApply() != strings.HasPrefix(h.State, "chan send") {
+		d++ // too small to do more than break ties within one member
 	}
 	return d
 }
 
-// fromStateMachine reports whether the state machine has called the function that waits.
-func (w *waiter) fromStateMachine() bool {
-	return slices.ContainsFunc(w.Frames, func(f Frame) bool { return strings.HasPrefix(f.Function, engine+".(*Node).Apply") })
+// calledFromApply reports whether w is blocked in a call from the state machine to its member.
+func (w *waiter) calledFromApply() bool {
+	return slices.ContainsFunc(w.Frames, func(f stackFrame) bool { return strings.HasPrefix(f.Function, rafttestPath+".(*Node).Apply") })
 }
 
-// blocked is why a goroutine does not get a lock.
-type blocked struct {
-	cause cause
+// lockWait describes a goroutine that can't acquire a lock.
+type lockWait struct {
+	cause deadlockCause
 	// waiter waits for a lock that holder has taken.
 	waiter, holder *waiter
-	held           lock
+	held           lockRef
 }
 
-// follow looks for what the holder of a lock waits for. If that is a lock too, it goes on with the holder of that one.
-func (s *sources) follow(w *waiter, all []*waiter) blocked {
+// followWaitChain follows the wait-for graph from w, until it finds a cycle or a holder that is not waiting for a
+// lock.
+func (s *sourceCache) followWaitChain(w *waiter, all []*waiter) lockWait {
 	seen := []*waiter{w}
 	for {
-		holder, held := w.holder(all)
+		holder, held := w.findHolder(all)
 		if holder == nil {
-			return blocked{cause: notReleased, waiter: w}
+			return lockWait{cause: notReleased, waiter: w}
 		}
-		b := blocked{waiter: w, holder: holder, held: held, cause: s.reason(holder, held)}
+		b := lockWait{waiter: w, holder: holder, held: held, cause: s.classifyHolder(holder, held)}
 		if holder == w || b.cause != takenTwice {
 			return b
 		}
 		if slices.Contains(seen, holder) {
-			b.cause = otherOrder
+			b.cause = lockOrderInversion
 			return b
 		}
 		seen = append(seen, holder)
@@ -173,14 +174,14 @@ func (s *sources) follow(w *waiter, all []*waiter) blocked {
 	}
 }
 
-// reason returns what a goroutine does while it holds a lock. It is takenTwice if it waits for a lock.
-func (s *sources) reason(w *waiter, held lock) cause {
+// classifyHolder returns what a goroutine is blocked on while it holds a lock. Waiting for any lock gives takenTwice.
+func (s *sourceCache) classifyHolder(w *waiter, held lockRef) deadlockCause {
 	for _, f := range w.Frames[:held.frame] {
 		switch {
-		case strings.HasPrefix(f.Function, engine+".(*Node).Apply"):
-			return duringApply
-		case !f.tested() && strings.HasSuffix(f.Function, ").Call"):
-			return duringRPC
+		case strings.HasPrefix(f.Function, rafttestPath+".(*Node).Apply"):
+			return heldDuringApply
+		case !f.isUserCode() && strings.HasSuffix(f.Function, ").Call"):
+			return heldDuringRPC
 		}
 	}
 	state, _, _ := strings.Cut(w.State, " (")
@@ -188,34 +189,34 @@ func (s *sources) reason(w *waiter, held lock) cause {
 	case w.waitsForLock():
 		return takenTwice
 	case state == "sleep":
-		return duringSleep
+		return heldDuringSleep
 	case state == "sync.WaitGroup.Wait":
-		return duringGroup
-	case state == "chan send" && strings.Contains(strings.ToLower(s.text(w.Frames[w.code])), "apply"):
-		return duringApply
+		return heldDuringWaitGroup
+	case state == "chan send" && strings.Contains(strings.ToLower(s.lineText(w.Frames[w.userFrame])), "apply"):
+		return heldDuringApply
 	default:
-		return duringChannel
+		return heldDuringChannelOp
 	}
 }
 
-// where names all lines on the stack. Equal runs must find the same mistake, whatever numbers their goroutines have.
-func (w *waiter) where() string { return fmt.Sprint(w.Frames) }
+// sortKey orders goroutines by their stacks, so that the diagnosis does not depend on goroutine IDs.
+func (w *waiter) sortKey() string { return fmt.Sprint(w.Frames) }
 
-// compareBlocked puts the most certain mistake first, and then the one with more places to look at.
-func compareBlocked(a, b blocked) int {
-	return cmp.Or(cmp.Compare(a.cause, b.cause), cmp.Compare(len(b.code()), len(a.code())), slices.Compare(a.code(), b.code()))
+// compareLockWaits sorts the most certain cause first, and then the one with the most source locations.
+func compareLockWaits(a, b lockWait) int {
+	return cmp.Or(cmp.Compare(a.cause, b.cause), cmp.Compare(len(b.locations()), len(a.locations())), slices.Compare(a.locations(), b.locations()))
 }
 
-// code lists the lines that matter: where the holder waits, where it took the lock, and who waits for it.
-func (b blocked) code() []string {
+// locations lists where the holder is blocked, where it acquired the lock, and where the waiter wants it.
+func (b lockWait) locations() []string {
 	var code []string
 	if b.holder != nil {
 		taken := b.holder.Frames[b.held.frame]
 		taken.Line = b.held.line
-		code = append(code, b.holder.Frames[b.holder.code].String(), taken.String())
+		code = append(code, b.holder.Frames[b.holder.userFrame].String(), taken.String())
 	}
 	if b.waiter != b.holder {
-		code = append(code, b.waiter.Frames[b.waiter.code].String())
+		code = append(code, b.waiter.Frames[b.waiter.userFrame].String())
 	}
 	return slices.Compact(code)
 }

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// leak finds a function that returns without releasing a lock that it has taken. near is in the same package.
-func (s *sources) leak(wanted lock, near Frame) (f Frame, ok bool) {
+// findLeak searches the package of near for a function that returns without releasing the wanted lock.
+func (s *sourceCache) findLeak(wanted lockRef, near stackFrame) (f stackFrame, ok bool) {
 	files, _ := filepath.Glob(filepath.Join(filepath.Dir(near.File), "*.go"))
 	for _, name := range files {
 		file := s.file(name)
@@ -21,21 +21,21 @@ func (s *sources) leak(wanted lock, near Frame) (f Frame, ok bool) {
 			if !ok || d.Body == nil || strings.Contains(strings.ToLower(d.Name.Name), "lock") {
 				continue
 			}
-			fn := method(d)
-			if line := s.leaks(fn, wanted); line > 0 {
+			fn := newFuncSource(d)
+			if line := s.leakingReturn(fn, wanted); line > 0 {
 				name := "." + d.Name.Name
 				if fn.typ != "" {
 					name = ".(*" + fn.typ + ")" + name
 				}
-				return Frame{Function: name, File: s.set.Position(d.Pos()).Filename, Line: line}, true
+				return stackFrame{Function: name, File: s.set.Position(d.Pos()).Filename, Line: line}, true
 			}
 		}
 	}
 	return f, false
 }
 
-// leaks returns the line of such a return, or 0.
-func (s *sources) leaks(f function, wanted lock) int {
+// leakingReturn returns the line at which f returns with the lock still held, or 0.
+func (s *sourceCache) leakingReturn(f funcSource, wanted lockRef) int {
 	ends := []int{s.line(f.body.Rbrace)}
 	released := false // by defer
 	ast.Inspect(f.body, func(n ast.Node) bool {
@@ -53,18 +53,18 @@ func (s *sources) leaks(f function, wanted lock) int {
 	if released {
 		return 0
 	}
-	if s.leaves(f.body, nil, 0) {
+	if s.exitsEarly(f.body, nil, 0) {
 		ends = ends[1:]
 	}
 	slices.Sort(ends)
 	for _, line := range ends {
-		first := 0 // a function that releases a lock for a while takes it last
-		s.changes(f, line, func(l lock, by int) {
-			if first == 0 && l.same(wanted) {
+		first := 0 // negative if f only releases its caller's lock temporarily
+		s.visitLockCalls(f, line, func(l lockRef, by int) {
+			if first == 0 && l.mayAlias(wanted) {
 				first = by
 			}
 		})
-		if first > 0 && slices.ContainsFunc(s.after(f, line, 0, nil), wanted.same) {
+		if first > 0 && slices.ContainsFunc(s.locksHeldAt(f, line, 0, nil), wanted.mayAlias) {
 			return line
 		}
 	}

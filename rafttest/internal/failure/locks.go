@@ -7,22 +7,23 @@ import (
 	"strings"
 )
 
-// lock is a mutex as the source names it: "rf.mu" in a method of Raft has the type Raft and the field mu. Both are empty if unknown.
-type lock struct {
+// lockRef identifies a mutex by its name in the source: "rf.mu" in a method of Raft has the type Raft and the field
+// mu. Either is empty if unknown.
+type lockRef struct {
 	typ, field string
-	// frame is the number of the frame that has taken it, and line says where.
+	// frame and line say where the lock was acquired: an index into the stack, and a source line.
 	frame, line int
-	// maybe: it is taken or released only under a condition.
-	maybe bool
+	// conditional is set if the lock is acquired or released in a branch that may not have run.
+	conditional bool
 }
 
-// same reports whether two names can mean the same lock. A method such as rf.lock() hides the field.
-func (l lock) same(m lock) bool {
+// mayAlias reports whether l and m can be the same lock. A wrapper such as rf.lock() hides the field.
+func (l lockRef) mayAlias(m lockRef) bool {
 	return (l.typ == m.typ || l.typ == "" || m.typ == "") && (l.field == m.field || l.field == "" || m.field == "")
 }
 
-// change returns 1 if a method with this name takes a lock, -1 if it releases one, and otherwise 0.
-func change(method string) int {
+// lockDelta returns 1 if a method with this name takes a lock, -1 if it releases one, and otherwise 0.
+func lockDelta(method string) int {
 	switch strings.ToLower(method) {
 	case "lock", "rlock":
 		return 1
@@ -33,31 +34,31 @@ func change(method string) int {
 	}
 }
 
-// held returns the locks that a goroutine holds, as far as the source shows. It follows the calls on the stack from the outermost one:
+// heldLocks returns the locks that a goroutine holds, as far as the source shows. It follows the calls on the stack from the outermost one:
 // a function can release what its caller has taken.
-func (s *sources) held(g *Goroutine) []lock {
-	var held []lock
+func (s *sourceCache) heldLocks(g *goroutine) []lockRef {
+	var held []lockRef
 	for i, f := range slices.Backward(g.Frames) {
-		if f.tested() {
-			held = s.after(s.function(f), f.Line, i, held)
+		if f.isUserCode() {
+			held = s.locksHeldAt(s.enclosingFunc(f), f.Line, i, held)
 		}
 	}
 	return held
 }
 
-// after returns the locks that are held when a function reaches a line. It was called with some held, and has the number frame.
-func (s *sources) after(f function, line, frame int, held []lock) []lock {
-	s.changes(f, line, func(l lock, by int) {
+// locksHeldAt returns the locks held when f reaches line, given those held on entry. frame is f's index in the stack.
+func (s *sourceCache) locksHeldAt(f funcSource, line, frame int, held []lockRef) []lockRef {
+	s.visitLockCalls(f, line, func(l lockRef, by int) {
 		if l.line == line {
-			return // it has not happened yet
+			return // this call is still in progress
 		}
-		if by < 0 && l.maybe {
+		if by < 0 && l.conditional {
 			for i := range held {
-				held[i].maybe = held[i].maybe || held[i].same(l)
+				held[i].conditional = held[i].conditional || held[i].mayAlias(l)
 			}
 			return
 		}
-		held = slices.DeleteFunc(held, l.same)
+		held = slices.DeleteFunc(held, l.mayAlias)
 		if by > 0 {
 			l.frame = frame
 			held = append(held, l)
@@ -66,9 +67,9 @@ func (s *sources) after(f function, line, frame int, held []lock) []lock {
 	return held
 }
 
-// wanted returns the lock that a frame is about to take.
-func (s *sources) wanted(f Frame) (wanted lock) {
-	s.changes(s.function(f), f.Line, func(l lock, by int) {
+// wantedLock returns the lock that a frame is about to acquire.
+func (s *sourceCache) wantedLock(f stackFrame) (wanted lockRef) {
+	s.visitLockCalls(s.enclosingFunc(f), f.Line, func(l lockRef, by int) {
 		if l.line == f.Line && by > 0 {
 			wanted = l
 		}
@@ -76,8 +77,9 @@ func (s *sources) wanted(f Frame) (wanted lock) {
 	return wanted
 }
 
-// changes calls do for each lock that is taken or released on the way to a line and on it.
-func (s *sources) changes(f function, line int, do func(l lock, by int)) {
+// visitLockCalls calls do for each Lock (+1) and Unlock (-1) on the path from the start of f up to and including
+// line.
+func (s *sourceCache) visitLockCalls(f funcSource, line int, do func(l lockRef, by int)) {
 	if f.body == nil {
 		return
 	}
@@ -86,24 +88,24 @@ func (s *sources) changes(f function, line int, do func(l lock, by int)) {
 		case *ast.FuncLit, *ast.GoStmt, *ast.DeferStmt:
 			return false
 		case *ast.BlockStmt, *ast.CaseClause, *ast.CommClause:
-			// A branch that ends with return is not on the way, nor is the other branch of the same statement.
-			return len(stack) == 0 || s.spans(n, line) || !s.leaves(n, stack, line) && !s.spans(stack[len(stack)-1], line)
+			// Skip branches that exit early, and the siblings of the branch that contains line.
+			return len(stack) == 0 || s.containsLine(n, line) || !s.exitsEarly(n, stack, line) && !s.containsLine(stack[len(stack)-1], line)
 		case *ast.CallExpr:
-			if sel, ok := n.Fun.(*ast.SelectorExpr); ok && change(sel.Sel.Name) != 0 && s.line(n.Pos()) <= line {
-				l := f.lock(sel.X)
+			if sel, ok := n.Fun.(*ast.SelectorExpr); ok && lockDelta(sel.Sel.Name) != 0 && s.line(n.Pos()) <= line {
+				l := f.resolveLock(sel.X)
 				l.line = s.line(n.Pos())
-				l.maybe = slices.ContainsFunc(stack, func(n ast.Node) bool { return isBranch(n) && !s.spans(n, line) })
-				do(l, change(sel.Sel.Name))
+				l.conditional = slices.ContainsFunc(stack, func(n ast.Node) bool { return isBranch(n) && !s.containsLine(n, line) })
+				do(l, lockDelta(sel.Sel.Name))
 			}
 		}
 		return true
 	})
 }
 
-// lock returns the lock that an expression such as rf.mu means.
-func (f function) lock(x ast.Expr) lock {
+// resolveLock returns the lock to which an expression such as rf.mu refers.
+func (f funcSource) resolveLock(x ast.Expr) lockRef {
 	parts := strings.Split(types.ExprString(x), ".")
-	l := lock{field: parts[len(parts)-1]}
+	l := lockRef{field: parts[len(parts)-1]}
 	if parts[0] == f.receiver && len(parts) <= 2 {
 		l.typ = f.typ
 		l.field = strings.Join(parts[1:], "")
@@ -111,8 +113,8 @@ func (f function) lock(x ast.Expr) lock {
 	return l
 }
 
-// leaves reports whether a block ends by leaving the function, or a loop that the line is in.
-func (s *sources) leaves(block ast.Node, stack []ast.Node, line int) bool {
+// exitsEarly reports whether a block ends by leaving the function, or a loop that the line is in.
+func (s *sourceCache) exitsEarly(block ast.Node, stack []ast.Node, line int) bool {
 	var list []ast.Stmt
 	switch b := block.(type) {
 	case *ast.BlockStmt:
@@ -129,7 +131,7 @@ func (s *sources) leaves(block ast.Node, stack []ast.Node, line int) bool {
 	case *ast.ReturnStmt:
 		return true
 	case *ast.BranchStmt:
-		return slices.ContainsFunc(stack, func(n ast.Node) bool { return isLoop(n) && s.spans(n, line) })
+		return slices.ContainsFunc(stack, func(n ast.Node) bool { return isLoop(n) && s.containsLine(n, line) })
 	case *ast.ExprStmt:
 		call, ok := last.X.(*ast.CallExpr)
 		return ok && types.ExprString(call.Fun) == "panic"

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// raft has the shape of a student's Raft. Its methods make usual mistakes with locks.
+// raft has the shape of a student's Raft. Its methods make common mistakes with locks.
 type raft struct {
 	mu, logMu sync.Mutex
 	state     sync.RWMutex
@@ -18,7 +18,7 @@ type raft struct {
 	dead      atomic.Bool
 }
 
-// ClientEnd stands for that of the course: a call arrives a while later, and the handler takes the lock of the other member.
+// ClientEnd imitates labrpc: a call arrives after a delay, and its handler takes the other member's lock.
 type ClientEnd struct{ to *raft }
 
 func (e *ClientEnd) Call() bool {
@@ -165,15 +165,15 @@ func (rf *raft) busy() {
 	}
 }
 
-// deadlock is a program that stops virtual time.
-type deadlock struct {
+// deadlockCase is a program that stalls virtual time, with the expected finding.
+type deadlockCase struct {
 	name, mistake string
 	run           func(a, b *raft)
 	// code has a part of each line that the finding must name.
 	code []string
 }
 
-var deadlocks = []deadlock{
+var deadlockCases = []deadlockCase{
 	{
 		"RPC", "the lock is held during an RPC",
 		func(a, b *raft) {

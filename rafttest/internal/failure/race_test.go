@@ -32,10 +32,10 @@ func TestDataRace(t *testing.T) {
 	}
 	f := Crash(output)
 	t.Logf("%+v", f)
-	if f.Property != "DataRace" || f.Mistake != sharedData.mistake {
+	if f.Property != "DataRace" || f.Mistake != dataRaceHint.mistake {
 		t.Errorf("got %s, %q", f.Property, f.Mistake)
 	}
-	if want := []string{"raft.go:17 in (*Raft).startElection", "raft.go:11 in (*Raft).GetState"}; !slices.Equal(f.Code, want) {
-		t.Errorf("got the lines %q, want %q", f.Code, want)
+	if want := []string{"raft.go:17 in (*Raft).startElection", "raft.go:11 in (*Raft).GetState"}; !slices.Equal(f.Locations, want) {
+		t.Errorf("got the lines %q, want %q", f.Locations, want)
 	}
 }

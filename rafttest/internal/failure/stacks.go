@@ -1,5 +1,9 @@
-// Package failure explains how a tested program fails without breaking a property of Raft: it panics, waits for ever, never waits, or
-// has a data race. It reads what the Go runtime prints, and the source of the program if it is there.
+// Package failure diagnoses failures of the code under test that are not specific to Raft: panics, deadlocks, busy
+// loops and data races.
+//
+// It works from the stack traces that the Go runtime prints. These show which goroutines wait for a mutex, but not
+// which one holds it. So the package parses the source of each frame, and replays the Lock and Unlock calls on the
+// path to the frame's line. That gives a wait-for graph, which it follows to the goroutine that causes the stall.
 package failure
 
 import (
@@ -8,22 +12,22 @@ import (
 	"strings"
 )
 
-// Goroutine is one goroutine in the output of runtime.Stack, or of a process that has panicked.
-type Goroutine struct {
+// goroutine is one goroutine in the output of runtime.Stack, or of a process that has panicked.
+type goroutine struct {
 	ID int
 	// State is "running", "runnable", or what it waits for: "sync.Mutex.Lock", "chan send (durable)".
 	State string
-	// Bubble is the number of its bubble of testing/synctest, or 0.
+	// Bubble is the ID of the goroutine's synctest bubble, or 0.
 	Bubble int
-	// Frames begin with the function that was called last.
-	Frames []Frame
+	// Frames lists the calls, innermost first.
+	Frames []stackFrame
 	// Creator is the go statement that started it.
-	Creator Frame
+	Creator stackFrame
 }
 
-// Frame is a call on the stack of a goroutine.
-type Frame struct {
-	// Function has its package: "example.com/raft.(*Raft).ticker.func1".
+// stackFrame is a call on the stack of a goroutine.
+type stackFrame struct {
+	// Function is the fully qualified name: "example.com/raft.(*Raft).ticker.func1".
 	Function string
 	File     string
 	Line     int
@@ -31,31 +35,31 @@ type Frame struct {
 	Args string
 }
 
-var header = regexp.MustCompile(`^goroutine (\d+) (?:[^\[]* )?\[(.*)\]:$`)
+var goroutineHeader = regexp.MustCompile(`^goroutine (\d+) (?:[^\[]* )?\[(.*)\]:$`)
 
-// Stacks reads all goroutines in a text. It skips everything else.
-func Stacks(text []byte) []Goroutine {
-	var all []Goroutine
+// parseStacks parses all goroutine stacks in text, and skips everything else.
+func parseStacks(text []byte) []goroutine {
+	var all []goroutine
 	open := false // whether lines belong to the last goroutine
 	previous := ""
 	for line := range strings.Lines(string(text)) {
 		line = strings.TrimRight(line, "\r\n")
-		if g, ok := readHeader(line); ok {
+		if g, ok := parseHeader(line); ok {
 			all = append(all, g)
 			open = true
 		} else if line == "" {
 			open = false
 		} else if open && strings.HasPrefix(line, "\t") {
-			all[len(all)-1].add(previous, line)
+			all[len(all)-1].addFrame(previous, line)
 		}
 		previous = line
 	}
 	return all
 }
 
-// readHeader reads a line such as "goroutine 7 [chan send (durable), 2 minutes, synctest bubble 1]:".
-func readHeader(line string) (g Goroutine, ok bool) {
-	m := header.FindStringSubmatch(line)
+// parseHeader reads a line such as "goroutine 7 [chan send (durable), 2 minutes, synctest bubble 1]:".
+func parseHeader(line string) (g goroutine, ok bool) {
+	m := goroutineHeader.FindStringSubmatch(line)
 	if m == nil {
 		return g, false
 	}
@@ -64,7 +68,7 @@ func readHeader(line string) (g Goroutine, ok bool) {
 	g.State = state
 	switch s := strings.TrimSuffix(state, " (durable)"); s {
 	case "running", "runnable", "syscall", "preempted", "copystack":
-		g.State = s // Go 1.25 still says that they wait, as they did before
+		g.State = s // Go 1.25 keeps the suffix from the goroutine's last wait
 	}
 	if _, number, ok := strings.Cut(rest, "synctest bubble "); ok {
 		number, _, _ = strings.Cut(number, " ")
@@ -73,31 +77,31 @@ func readHeader(line string) (g Goroutine, ok bool) {
 	return g, true
 }
 
-// add adds a call, which takes two lines.
-func (g *Goroutine) add(call, place string) {
+// addFrame parses the two lines of a frame and adds it to g.
+func (g *goroutine) addFrame(call, location string) {
 	if by, ok := strings.CutPrefix(call, "created by "); ok {
 		by, _, _ = strings.Cut(by, " in goroutine ")
-		g.Creator, _ = readFrame(by, place)
-	} else if f, ok := readFrame(call, place); ok {
+		g.Creator, _ = parseFrame(by, location)
+	} else if f, ok := parseFrame(call, location); ok {
 		g.Frames = append(g.Frames, f)
 	}
 }
 
-// readFrame reads a line such as "raft.(*Raft).send(0xc000012008, 0x3)" and the one below it, "/home/me/raft.go:7 +0x91".
-func readFrame(call, place string) (f Frame, ok bool) {
+// parseFrame reads a line such as "raft.(*Raft).send(0xc000012008, 0x3)" and the one below it, "/home/me/raft.go:7 +0x91".
+func parseFrame(call, location string) (f stackFrame, ok bool) {
 	f.Function = strings.TrimSpace(call)
 	if i := strings.LastIndexByte(f.Function, '('); i >= 0 && strings.HasSuffix(f.Function, ")") {
 		f.Function, f.Args = f.Function[:i], f.Function[i+1:len(f.Function)-1]
 	}
-	place = strings.TrimSpace(place)
-	if i := strings.LastIndex(place, " +0x"); i >= 0 {
-		place = place[:i]
+	location = strings.TrimSpace(location)
+	if i := strings.LastIndex(location, " +0x"); i >= 0 {
+		location = location[:i]
 	}
-	i := strings.LastIndexByte(place, ':')
+	i := strings.LastIndexByte(location, ':')
 	if i < 0 {
 		return f, false
 	}
-	line, err := strconv.Atoi(place[i+1:])
-	f.File, f.Line = place[:i], line
+	line, err := strconv.Atoi(location[i+1:])
+	f.File, f.Line = location[:i], line
 	return f, err == nil
 }

@@ -9,38 +9,38 @@ import (
 )
 
 func TestStacks(t *testing.T) {
-	var sender, waiter *Goroutine
+	var sender, waiter *goroutine
 	a, _ := newRafts()
-	inBubble(t, func() {
+	runInBubbleUntil(t, func() {
 		a.applyCh = make(chan int)
 		go a.applier()
 		synctest.Wait()
 		go a.GetState()
 	}, func(stacks []byte) bool {
-		all := Stacks(stacks)
+		all := parseStacks(stacks)
 		if all[0].State != "running" || all[0].Bubble != 0 {
-			t.Fatalf("the first goroutine is %+v, want the one that asks", all[0])
+			t.Fatalf("the first goroutine is %+v, want the caller", all[0])
 		}
-		sender, waiter = with(all, "applier"), with(all, "GetState")
+		sender, waiter = findGoroutine(all, "applier"), findGoroutine(all, "GetState")
 		return sender != nil && waiter != nil && waiter.State == "sync.Mutex.Lock"
 	})
 	if sender.State != "chan send (durable)" || sender.Bubble == 0 || sender.Bubble != waiter.Bubble || sender.ID == waiter.ID {
 		t.Errorf("got %+v and %+v", sender, waiter)
 	}
 	f := sender.Frames[0]
-	if filepath.Base(f.File) != "programs_test.go" || !strings.Contains(newSources().text(f), "rf.applyCh <- i") || f.receiver() == 0 {
+	if filepath.Base(f.File) != "programs_test.go" || !strings.Contains(newSourceCache().lineText(f), "rf.applyCh <- i") || f.receiverAddress() == 0 {
 		t.Errorf("got the frame %+v", f)
 	}
-	if name := sender.Creator.name(); name != "TestStacks" {
+	if name := sender.Creator.funcName(); name != "TestStacks" {
 		t.Errorf("%s has started it, want TestStacks", name)
 	}
 }
 
-// with returns the goroutine that has called a method of the newest bubble.
-func with(all []Goroutine, method string) *Goroutine {
-	all = newest(all)
-	i := slices.IndexFunc(all, func(g Goroutine) bool {
-		return slices.ContainsFunc(g.Frames, func(f Frame) bool { return f.name() == "(*raft)."+method })
+// findGoroutine returns the goroutine of the newest bubble that is inside the given method, or nil.
+func findGoroutine(all []goroutine, method string) *goroutine {
+	all = inNewestBubble(all)
+	i := slices.IndexFunc(all, func(g goroutine) bool {
+		return slices.ContainsFunc(g.Frames, func(f stackFrame) bool { return f.funcName() == "(*raft)."+method })
 	})
 	if i < 0 {
 		return nil
@@ -58,7 +58,7 @@ func TestNames(t *testing.T) {
 		"example.com/raft.(*Log[...]).Append-range1":                "(*Log[...]).Append",
 		"github.com/somebody/some.thing/raft.(*Raft).sendHeartbeat": "(*Raft).sendHeartbeat",
 	} {
-		if got := (Frame{Function: function}).name(); got != want {
+		if got := (stackFrame{Function: function}).funcName(); got != want {
 			t.Errorf("%s is called %s, want %s", function, got, want)
 		}
 	}

@@ -8,14 +8,14 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// Spinning explains why virtual time stands still although no goroutine waits for a lock: one of them runs and never waits. Every program
-// has running goroutines now and then, so call it only when nothing else has happened for long. It returns nil if none is in a loop.
-func Spinning(stacks []byte) *trace.Finding {
-	src := newSources()
-	var loops []Frame
-	for _, g := range newest(Stacks(stacks)) {
+// BusyLoop explains a stall of virtual time by a goroutine that never blocks. It returns nil if no running goroutine
+// is in a loop. Correct programs run loops too, so call it only after a long time without progress.
+func BusyLoop(stacks []byte) *trace.Finding {
+	src := newSourceCache()
+	var loops []stackFrame
+	for _, g := range inNewestBubble(parseStacks(stacks)) {
 		if g.State == "running" || g.State == "runnable" {
-			if f, ok := src.loop(&g); ok {
+			if f, ok := src.enclosingLoop(&g); ok {
 				loops = append(loops, f)
 			}
 		}
@@ -23,30 +23,30 @@ func Spinning(stacks []byte) *trace.Finding {
 	if len(loops) == 0 {
 		return nil
 	}
-	f := slices.MinFunc(loops, func(a, b Frame) int { return cmp.Compare(a.String(), b.String()) })
+	f := slices.MinFunc(loops, func(a, b stackFrame) int { return cmp.Compare(a.String(), b.String()) })
 	return &trace.Finding{
-		Property: "Liveness",
-		Sentence: f.call() + " runs without ever waiting, so virtual time stands still.",
-		Mistake:  "a loop never waits",
-		Rule:     "A loop that waits for a change sleeps a little each time, or uses a channel or a sync.Cond.",
-		Why:      "In real time, it takes a whole processor from the other members. They then miss heartbeats.",
-		Code:     []string{f.String()},
+		Property:    "Liveness",
+		Summary:     f.displayName() + " runs without ever waiting, so virtual time stalls.",
+		Mistake:     "a loop never waits",
+		Rule:        "A loop that waits for a change sleeps a little each time, or uses a channel or a sync.Cond.",
+		Consequence: "In real time, it takes a whole CPU from the other members. They then miss heartbeats.",
+		Locations:   []string{f.String()},
 	}
 }
 
-// loop returns the line of the loop that a goroutine is in. That is the innermost one that does not count: the others end by themselves.
-func (s *sources) loop(g *Goroutine) (f Frame, ok bool) {
+// enclosingLoop returns the innermost loop that a goroutine is in. It ignores counting loops, which terminate.
+func (s *sourceCache) enclosingLoop(g *goroutine) (f stackFrame, ok bool) {
 	for _, f := range g.Frames {
-		if !f.tested() {
+		if !f.isUserCode() {
 			continue
 		}
-		body := s.function(f).body
+		body := s.enclosingFunc(f).body
 		if body == nil {
 			return f, true // there is no source
 		}
 		line := 0
 		ast.Inspect(body, func(n ast.Node) bool {
-			if n, ok := n.(*ast.ForStmt); ok && n.Post == nil && s.spans(n, f.Line) {
+			if n, ok := n.(*ast.ForStmt); ok && n.Post == nil && s.containsLine(n, f.Line) {
 				line = s.line(n.Pos())
 			}
 			return true
@@ -59,25 +59,25 @@ func (s *sources) loop(g *Goroutine) (f Frame, ok bool) {
 	return f, false
 }
 
-// Outside explains why virtual time stands still although no goroutine waits for a lock and none runs: one waits for something outside
-// the process. That may end at any time. It returns nil if there is no such goroutine.
-func Outside(stacks []byte) *trace.Finding {
+// BlockedOnIO explains a stall of virtual time by a goroutine that waits for something outside the process. Such a
+// stall may end at any time. It returns nil if there is no such goroutine, or if any is running.
+func BlockedOnIO(stacks []byte) *trace.Finding {
 	var found *trace.Finding
-	for _, g := range newest(Stacks(stacks)) {
+	for _, g := range inNewestBubble(parseStacks(stacks)) {
 		switch g.State {
 		case "running", "runnable":
 			return nil
 		case "IO wait", "syscall":
 			f := g.Creator
-			if i := g.first(); i >= 0 {
+			if i := g.firstUserFrame(); i >= 0 {
 				f = g.Frames[i]
 			}
 			found = &trace.Finding{
-				Property: "Liveness",
-				Sentence: f.call() + " waits for a network, a file or another process.",
-				Mistake:  "not everything happens within the process",
-				Why:      "Virtual time passes only while all goroutines wait for each other.",
-				Code:     []string{f.String()},
+				Property:    "Liveness",
+				Summary:     f.displayName() + " waits for a network, a file or another process.",
+				Mistake:     "not everything happens within the process",
+				Consequence: "Virtual time passes only while all goroutines wait for each other.",
+				Locations:   []string{f.String()},
 			}
 		}
 	}

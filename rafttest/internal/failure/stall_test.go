@@ -7,19 +7,19 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-func TestOutside(t *testing.T) {
+func TestBlockedOnIO(t *testing.T) {
 	reader, writer, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
 	}
 	var found *trace.Finding
-	inBubble(t, func() {
+	runInBubbleUntil(t, func() {
 		go reader.Read(make([]byte, 1)) //nolint:errcheck // nobody writes before the end
 	}, func(stacks []byte) bool {
-		found = Outside(stacks)
+		found = BlockedOnIO(stacks)
 		return found != nil
 	})
-	checkCode(t, found, []string{"go reader.Read("})
+	checkLocations(t, found, []string{"go reader.Read("})
 	if err := writer.Close(); err != nil {
 		t.Error(err)
 	}

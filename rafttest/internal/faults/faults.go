@@ -1,84 +1,85 @@
-// Package faults draws what happens to a tested cluster: a list of faults from a seed. Each can be removed without changing the others.
+// Package faults generates a list of faults from a seed. Each can be removed without changing the others, so a
+// failing list can be shrunk.
 package faults
 
 import "fmt"
 
-// Fault is something that breaks for a while. Times are in units of the tested Raft's election time-out, counted from the moment when
-// the cluster has its first leader.
+// Fault is a temporary failure. Times are in election timeouts of the Raft under test, counted from the election of
+// the first leader.
 type Fault struct {
 	Number int
-	// After is when the fault is due; it happens at the next Moment of its kind, at Who.
-	After float64
-	When  Moment
-	Do    Action
-	Who   Who
-	// For is how long it lasts.
+	// After is when the fault is armed. It is injected at the next occurrence of the trigger When.
+	After  float64
+	When   Trigger
+	Action Action
+	Target Target
+	// For is the fault's duration.
 	For float64
-	// Strength is a part of the messages that are lost or doubled, or the most by which they are late.
+	// Strength scales the drop rate or the maximum delay of messages.
 	Strength float64
 }
 
-// Moment is a moment of the protocol at which a fault does the most harm.
-type Moment int
+// Trigger is a point in the protocol at which a fault is most likely to expose a mistake.
+type Trigger int
 
-// The moments. Each belongs to a member, and most to a second one.
+// Each trigger occurs at a member, and most involve a peer.
 const (
-	Anytime Moment = iota
-	// BecomesCandidate and BecomesLeader are when a member first asks for votes, or acts as leader, in a term.
-	BecomesCandidate
-	BecomesLeader
-	// Votes is when a member has granted its vote to another one, and Accepts when it has accepted new entries from it.
-	Votes
-	Accepts
-	// Proposes is when a leader takes a new command, and Commits when it applies one.
-	Proposes
-	Commits
+	Immediately Trigger = iota
+	// OnCampaign and OnElected fire when a member first requests votes, or first acts as leader, in a term.
+	OnCampaign
+	OnElected
+	// OnVote fires when a member grants its vote to the peer, and OnAppend when it accepts entries from it.
+	OnVote
+	OnAppend
+	// OnPropose fires when a leader accepts a command, and OnApply when a member applies one.
+	OnPropose
+	OnApply
 )
 
-// Action is what a fault does.
+// Action is the kind of a fault.
 type Action int
 
-// The actions.
+// The partitions come first, up to IsolateExceptOne.
 const (
-	// CutOff separates members from all others. CutOut stops only what they send, and CutIn only what they should receive.
-	CutOff Action = iota
-	CutOut
-	CutIn
-	// KeepOne separates a member from all others but one.
-	KeepOne
-	// Crash stops a member; it restarts at the end with what it has saved.
+	// Isolate partitions the targets from all others. IsolateOutbound and IsolateInbound are one-way partitions.
+	Isolate Action = iota
+	IsolateOutbound
+	IsolateInbound
+	// IsolateExceptOne partitions a member from all others but one.
+	IsolateExceptOne
+	// Crash stops a member. When the fault ends, it restarts from its saved state.
 	Crash
 	// CrashAll stops all members.
 	CrashAll
-	// LateRequests, LateReplies and LateVotes delay messages of all members.
-	LateRequests
-	LateReplies
-	LateVotes
-	// Lose loses messages, and Double delivers requests twice, the second time late.
-	Lose
-	Double
-	// The rest are no faults, but also belong to a run from its beginning. Snapshots makes state machines take a snapshot after as
-	// many entries as Strength says. Asks makes them ask their member for its state whenever they apply an entry. Echoes makes old
-	// requests arrive again and again when all faults have ended.
+	// DelayRequests, DelayReplies and DelayVoteRequests apply to all members.
+	DelayRequests
+	DelayReplies
+	DelayVoteRequests
+	// Drop drops a share of all messages. Duplicate delivers some requests a second time, later.
+	Drop
+	Duplicate
+	// The rest are settings for a whole run, listed as faults so that they can be shrunk. Snapshots makes state
+	// machines take a snapshot every Strength entries. QueryOnApply makes them call State for each entry. ReplayStale
+	// keeps delivering duplicates of old requests in the recovery phase.
 	Snapshots
-	Asks
-	Echoes
+	QueryOnApply
+	ReplayStale
 )
 
-// Who chooses the members that a fault concerns.
-type Who int
+// Target selects the members that a fault affects.
+type Target int
 
-// The choices. Self is the member of the moment, or the leader at any other time, and Peer is the second member of the moment.
+// Self is the member at which the trigger occurred, or the leader for Immediately. Peer is the other member involved.
 const (
-	Self Who = iota
+	Self Target = iota
 	Peer
 	// Other is any member but Self.
 	Other
-	// Half is Self with as many others as don't make a majority.
-	Half
+	// Minority is Self and, in a cluster of more than three, one other member.
+	Minority
 )
 
-// String describes a fault before it happens.
+// String formats the fault for debugging.
 func (f Fault) String() string {
-	return fmt.Sprintf("%d: after %.2f, moment %d: action %d at %d for %.2f, strength %.2f", f.Number, f.After, f.When, f.Do, f.Who, f.For, f.Strength)
+	return fmt.Sprintf("%d: after %.2f, trigger %d: action %d at %d for %.2f, strength %.2f", f.Number, f.After, f.When, f.Action, f.Target, f.For, f.Strength)
 }

@@ -5,18 +5,18 @@ import (
 	"testing"
 )
 
-func TestDrawRepeats(t *testing.T) {
+func TestGenerateIsDeterministic(t *testing.T) {
 	for seed := range uint64(100) {
-		if a, b := Draw(seed, 0), Draw(seed, 0); !reflect.DeepEqual(a, b) {
+		if a, b := Generate(seed, 0), Generate(seed, 0); !reflect.DeepEqual(a, b) {
 			t.Fatalf("seed %d gives two plans:\n%v\n%v", seed, a, b)
 		}
 	}
 }
 
-// TestDrawMembers: if the caller decides how many members there are, the faults stay the same.
-func TestDrawMembers(t *testing.T) {
+// The faults of a seed don't depend on the size of the cluster.
+func TestGenerateWithFixedMembers(t *testing.T) {
 	for seed := range uint64(100) {
-		free, fixed := Draw(seed, 0), Draw(seed, 7)
+		free, fixed := Generate(seed, 0), Generate(seed, 7)
 		if fixed.Members != 7 || free.Members != 3 && free.Members != 5 {
 			t.Errorf("seed %d: %d and %d members", seed, free.Members, fixed.Members)
 		}
@@ -26,33 +26,33 @@ func TestDrawMembers(t *testing.T) {
 	}
 }
 
-// TestDrawEverything: each action, moment and choice of members occurs, and the numbers of faults are those of the flag -castaway.faults.
-func TestDrawEverything(t *testing.T) {
-	actions, moments, who := map[Action]bool{}, map[Moment]bool{}, map[Who]bool{}
+// Every action, trigger and target occurs, and faults are numbered from 1, as -castaway.faults expects.
+func TestGenerateCoversAllKinds(t *testing.T) {
+	actions, triggers, targets := map[Action]bool{}, map[Trigger]bool{}, map[Target]bool{}
 	for seed := range uint64(300) {
-		for i, f := range Draw(seed, 0).Faults {
+		for i, f := range Generate(seed, 0).Faults {
 			if f.Number != i+1 {
 				t.Errorf("seed %d: fault %d has the number %d", seed, i+1, f.Number)
 			}
-			if f.After < 0 || f.After >= Length || f.For < 0 {
+			if f.After < 0 || f.After >= PhaseLength || f.For < 0 {
 				t.Errorf("seed %d: wrong times: %v", seed, f)
 			}
-			actions[f.Do], moments[f.When], who[f.Who] = true, true, true
+			actions[f.Action], triggers[f.When], targets[f.Target] = true, true, true
 		}
 	}
-	for a := CutOff; a <= Echoes; a++ {
+	for a := Isolate; a <= ReplayStale; a++ {
 		if !actions[a] {
 			t.Errorf("action %d never occurs", a)
 		}
 	}
-	for m := Anytime; m <= Commits; m++ {
-		if !moments[m] {
-			t.Errorf("moment %d never occurs", m)
+	for m := Immediately; m <= OnApply; m++ {
+		if !triggers[m] {
+			t.Errorf("trigger %d never occurs", m)
 		}
 	}
-	for w := Self; w <= Half; w++ {
-		if !who[w] {
-			t.Errorf("choice %d of members never occurs", w)
+	for w := Self; w <= Minority; w++ {
+		if !targets[w] {
+			t.Errorf("target %d never occurs", w)
 		}
 	}
 }

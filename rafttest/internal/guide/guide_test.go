@@ -1,4 +1,4 @@
-// Package guide tests what docs/teach/your-raft.md shows.
+// Package guide tests the code and output in docs/teach/your-raft.md.
 package guide
 
 import (
@@ -15,14 +15,14 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-const page = "../../../docs/teach/your-raft.md"
+const guidePath = "../../../docs/teach/your-raft.md"
 
-var update = flag.Bool("update", false, "write the output and the tables into the page")
+var update = flag.Bool("update", false, "write the output and the tables into the guide")
 
-// TestCode compares the code on the page with the files of the examples.
+// TestCode compares the code on the guide with the files of the examples.
 func TestCode(t *testing.T) {
 	code := readAll(t, "testdata/*/*.go", "../virtual/*.go")
-	blocks := strings.Split(read(t, page), "```go\n")[1:]
+	blocks := strings.Split(read(t, guidePath), "```go\n")[1:]
 	for _, block := range blocks {
 		if block, _, _ = strings.Cut(block, "```"); !strings.Contains(code, block) {
 			t.Errorf("no file has this code:\n%s", block)
@@ -33,7 +33,7 @@ func TestCode(t *testing.T) {
 	}
 }
 
-// TestExamples runs the examples whose Raft is right.
+// TestExamples runs the examples with a correct Raft.
 func TestExamples(t *testing.T) {
 	for _, example := range []string{"netrpc", "messages", "service"} {
 		t.Run(example, func(t *testing.T) {
@@ -45,35 +45,35 @@ func TestExamples(t *testing.T) {
 }
 
 var (
-	varies = regexp.MustCompile(`\(\d+\.\d+s\)|castaway-\w+-\d+`)
-	spaces = regexp.MustCompile(`(?m) +$`)
+	variableParts  = regexp.MustCompile(`\(\d+\.\d+s\)|castaway-\w+-\d+`)
+	trailingSpaces = regexp.MustCompile(`(?m) +$`)
 )
 
-// TestOutput runs the example whose Raft makes a mistake, and compares what it prints with the page.
+// TestOutput runs the example whose Raft makes a mistake, and compares what it prints with the guide.
 func TestOutput(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it looks for a mistake that is hard to find")
 	}
 	const prompt = "```console\n$ go test "
-	text := read(t, page)
+	text := read(t, guidePath)
 	_, block, _ := strings.Cut(text, prompt)
 	block, _, _ = strings.Cut(block, "```")
 	flags, shown, ok := strings.Cut(block, "\n")
 	if !ok {
-		t.Fatal("the page shows no output")
+		t.Fatal("the guide shows no output")
 	}
 	printed, err := goTest(t, "labs", flags)
 	if err == nil {
 		t.Error("the test has passed")
 	}
-	printed, _, _ = strings.Cut(printed, "\nFAIL") // then follow the package and the time
-	printed = spaces.ReplaceAllString(printed+"\n", "")
-	if varies.ReplaceAllString(printed, "") != varies.ReplaceAllString(shown, "") {
-		write(t, text, prompt+block, prompt+flags+"\n"+printed)
+	printed, _, _ = strings.Cut(printed, "\nFAIL") // drop the package name and the duration
+	printed = trailingSpaces.ReplaceAllString(printed+"\n", "")
+	if variableParts.ReplaceAllString(printed, "") != variableParts.ReplaceAllString(shown, "") {
+		updateOrFail(t, text, prompt+block, prompt+flags+"\n"+printed)
 	}
 }
 
-// TestMistakes compares the table of mistakes with what the judge knows.
+// TestMistakes compares the guide's table of mistakes with the checker's texts.
 func TestMistakes(t *testing.T) {
 	const head = "| The likely mistake | The rule | |\n|---|---|---|\n"
 	table := head
@@ -82,35 +82,39 @@ func TestMistakes(t *testing.T) {
 		if m.Explain(&f); f.Mistake == "" {
 			break
 		}
-		story := ""
-		if f.Story != "" {
-			story = "[see it happen](../../examples/bugs/" + f.Story + ".md)"
+		link := ""
+		if f.RelatedBug != "" {
+			link = "[see it happen](../../examples/bugs/" + f.RelatedBug + ".md)"
 		}
-		table += fmt.Sprintf("| %s | %s | %s |\n", f.Mistake, f.Rule, story)
+		table += fmt.Sprintf("| %s | %s | %s |\n", f.Mistake, f.Rule, link)
 	}
-	text := read(t, page)
+	text := read(t, guidePath)
 	_, shown, ok := strings.Cut(text, head)
 	if !ok {
-		t.Fatal("the page has no table of mistakes")
+		t.Fatal("the guide has no table of mistakes")
 	}
 	shown, _, _ = strings.Cut(shown, "\n\n")
 	if shown = head + shown + "\n"; shown != table {
-		write(t, text, shown, table)
+		updateOrFail(t, text, shown, table)
 	}
 }
 
-// TestWords looks for the other names that a report can contain: those of properties, and of mistakes with locks and goroutines.
-func TestWords(t *testing.T) {
-	text := read(t, page)
+// The guide must explain each property, and list only concurrency mistakes that a report can contain.
+func TestPropertiesAndLockMistakes(t *testing.T) {
+	text := read(t, guidePath)
 	source := readAll(t, "../check/*.go", "../failure/*.go", "../../*.go")
-	for _, found := range regexp.MustCompile(`fail\("(\w+)"`).FindAllStringSubmatch(source, -1) {
+	properties := regexp.MustCompile(`violate\(\s*"(\w+)"`).FindAllStringSubmatch(source, -1)
+	if len(properties) == 0 {
+		t.Fatal("found no property in the checker's source")
+	}
+	for _, found := range properties {
 		if !strings.Contains(text, "\n| "+found[1]+" |") {
-			t.Errorf("the page does not explain %s", found[1])
+			t.Errorf("the guide does not explain %s", found[1])
 		}
 	}
 	_, table, ok := strings.Cut(text, "| The likely mistake | What to do |\n|---|---|\n")
 	if !ok {
-		t.Fatal("the page has no table of mistakes with locks")
+		t.Fatal("the guide has no table of mistakes with locks")
 	}
 	table, _, _ = strings.Cut(table, "\n\n")
 	for row := range strings.Lines(table) {
@@ -129,12 +133,12 @@ func goTest(t *testing.T, example, flags string) (output string, err error) {
 	return string(out), err
 }
 
-// write replaces a part of the page with -update, and fails without.
-func write(t *testing.T, text, old, now string) {
+// updateOrFail replaces an outdated part of the guide with -update, and otherwise fails the test.
+func updateOrFail(t *testing.T, text, old, now string) {
 	t.Helper()
 	if !*update {
-		t.Errorf("the page says\n%s\nand this is true:\n%s\nTo write it there: go test ./internal/guide -update", old, now)
-	} else if err := os.WriteFile(page, []byte(strings.Replace(text, old, now, 1)), 0o644); err != nil { //nolint:gosec // everybody may read it
+		t.Errorf("the guide says\n%s\nwant:\n%s\nTo update it: go test ./rafttest/internal/guide -update", old, now)
+	} else if err := os.WriteFile(guidePath, []byte(strings.Replace(text, old, now, 1)), 0o644); err != nil { //nolint:gosec // a public document
 		t.Fatal(err)
 	}
 }

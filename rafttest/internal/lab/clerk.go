@@ -7,26 +7,26 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/clients"
 )
 
-// Client is a client of any form.
+// Client hides the differences between the lab's Clerk types of different years.
 type Client interface {
-	// Do makes an operation and waits for its answer.
-	Do(o *clients.Operation) (clients.Answer, clients.Outcome)
+	// Do performs an operation and waits for its response.
+	Do(o *clients.Operation) (clients.Response, clients.Outcome)
 }
 
 // canMakeClerk reports whether the function MakeClerk can be called, and its result can be used. Until 2024, its parameter is a list of
 // ClientEnds. Since 2025, it is a Clnt, which contains them in a map, and the names of the members.
 func (l *ServiceAdapter) canMakeClerk() bool {
-	t := l.clerk.Type()
+	t := l.makeClerk.Type()
 	if t.NumOut() != 1 {
 		return false
 	}
-	l.versions = hasVersions(t.Out(0))
-	if !l.versions && !t.Out(0).Implements(reflect.TypeFor[appendClerk]()) {
+	l.versioned = isVersionedClerk(t.Out(0))
+	if !l.versioned && !t.Out(0).Implements(reflect.TypeFor[appendClerk]()) {
 		return false
 	}
 	switch t.NumIn() {
 	case 1:
-		return t.In(0) == reflect.SliceOf(reflect.PointerTo(l.peer))
+		return t.In(0) == reflect.SliceOf(reflect.PointerTo(l.clientEndType))
 	case 2:
 		return l.isClnt(t.In(0)) && t.In(1) == reflect.TypeFor[[]string]()
 	}
@@ -43,11 +43,11 @@ func (l *ServiceAdapter) isClnt(t reflect.Type) bool {
 		return false
 	}
 	end, ok := ends.Type.Elem().FieldByName("end")
-	return ok && end.Type == reflect.PointerTo(l.peer)
+	return ok && end.Type == reflect.PointerTo(l.clientEndType)
 }
 
-// hasVersions reports whether t has the methods of a clerk since 2025: Get(key) (value, version, err), and Put(key, value, version) err.
-func hasVersions(t reflect.Type) bool {
+// isVersionedClerk reports whether t has the methods of a clerk since 2025: Get(key) (value, version, err), and Put(key, value, version) err.
+func isVersionedClerk(t reflect.Type) bool {
 	get, ok := t.MethodByName("Get")
 	put, ok2 := t.MethodByName("Put")
 	if !ok || !ok2 {
@@ -62,31 +62,31 @@ func hasVersions(t reflect.Type) bool {
 		g.Out(1).Kind() == reflect.Uint64 && p.In(self+2) == g.Out(1) && g.Out(2).Kind() == reflect.String && p.Out(0) == g.Out(2)
 }
 
-// newClerk makes a client that sends its requests from the node of m.
-func (l *ServiceAdapter) newClerk(m *labMember) Client {
+// newClient calls MakeClerk for a client that sends its requests from m's node.
+func (l *ServiceAdapter) newClient(m *raftMember) Client {
 	ends := l.newPeers(m)
 	args := []reflect.Value{ends}
-	if t := l.clerk.Type(); t.NumIn() == 2 {
+	if t := l.makeClerk.Type(); t.NumIn() == 2 {
 		names := make([]string, ends.Len())
 		clnt := reflect.New(t.In(0).Elem())
-		known := labField(clnt.Elem(), "ends")
+		known := unexportedField(clnt.Elem(), "ends")
 		known.Set(reflect.MakeMap(known.Type()))
 		for i := range names {
 			names[i] = fmt.Sprint("server-0-", i)
 			end := reflect.New(known.Type().Elem()).Elem()
-			labField(end, "end").Set(ends.Index(i))
+			unexportedField(end, "end").Set(ends.Index(i))
 			known.SetMapIndex(reflect.ValueOf(names[i]), end)
 		}
 		args = []reflect.Value{clnt, reflect.ValueOf(names)}
 	}
-	made := l.clerk.Call(args)[0]
-	if !l.versions {
-		return plainClerk{made.Interface().(appendClerk)}
+	made := l.makeClerk.Call(args)[0]
+	if !l.versioned {
+		return appendClient{made.Interface().(appendClerk)}
 	}
 	for made.Kind() == reflect.Interface {
 		made = made.Elem()
 	}
-	return versionClerk{made.MethodByName("Get"), made.MethodByName("Put")}
+	return versionedClient{made.MethodByName("Get"), made.MethodByName("Put")}
 }
 
 // appendClerk has the methods of the lab's Clerk until 2024. It is the same as rafttest.Clerk.
@@ -96,37 +96,37 @@ type appendClerk interface {
 	Append(key, value string)
 }
 
-// plainClerk is the Client for an appendClerk.
-type plainClerk struct{ appendClerk }
+// appendClient is the Client for an appendClerk.
+type appendClient struct{ appendClerk }
 
-func (c plainClerk) Do(o *clients.Operation) (answer clients.Answer, outcome clients.Outcome) {
-	switch o.Do {
+func (c appendClient) Do(o *clients.Operation) (response clients.Response, outcome clients.Outcome) {
+	switch o.Kind {
 	case clients.Get:
-		answer.Value = c.Get(o.Key)
+		response.Value = c.Get(o.Key)
 	case clients.Put:
 		c.Put(o.Key, o.Value)
 	case clients.Append:
 		c.Append(o.Key, o.Value)
 	case clients.PutVersion:
 	}
-	return answer, clients.Answered
+	return response, clients.Completed
 }
 
-// versionClerk has the methods of a clerk since 2025. Their errors are texts.
-type versionClerk struct{ get, put reflect.Value }
+// versionedClient is the Client for the lab's Clerk since 2025, whose errors are strings.
+type versionedClient struct{ get, put reflect.Value }
 
-func (c versionClerk) Do(o *clients.Operation) (answer clients.Answer, outcome clients.Outcome) {
-	if o.Do == clients.Get {
+func (c versionedClient) Do(o *clients.Operation) (response clients.Response, outcome clients.Outcome) {
+	if o.Kind == clients.Get {
 		out := c.get.Call([]reflect.Value{reflect.ValueOf(o.Key)})
-		return clients.Answer{Value: out[0].String(), Version: out[1].Uint()}, clients.Answered
+		return clients.Response{Value: out[0].String(), Version: out[1].Uint()}, clients.Completed
 	}
 	version := reflect.ValueOf(o.Version).Convert(c.put.Type().In(2))
 	switch c.put.Call([]reflect.Value{reflect.ValueOf(o.Key), reflect.ValueOf(o.Value), version})[0].String() {
 	case "OK":
-		return answer, clients.Answered
+		return response, clients.Completed
 	case "ErrVersion", "ErrNoKey":
-		return clients.Answer{Refused: true}, clients.Answered
+		return clients.Response{VersionMismatch: true}, clients.Completed
 	default: // ErrMaybe
-		return answer, clients.Maybe
+		return response, clients.Indeterminate
 	}
 }

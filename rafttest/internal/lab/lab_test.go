@@ -34,17 +34,17 @@ type (
 
 // call gives up after an hour, so that the bubbles of these tests end.
 func (e *courseEnd) call(method string, args, reply any) bool {
-	answer := make(chan courseReply)
+	response := make(chan courseReply)
 	timeout := time.After(time.Hour)
 	select {
-	case e.ch <- courseRequest{method, mustEncode(args), answer}:
+	case e.ch <- courseRequest{method, mustEncode(args), response}:
 	case <-e.done: // closed at the end of a test of the course
 		return false
 	case <-timeout:
 		return false
 	}
 	select {
-	case a := <-answer:
+	case a := <-response:
 		return a.ok && decode(a.reply, reply) == nil
 	case <-timeout:
 		return false
@@ -79,7 +79,7 @@ func (d *disk2023) ReadRaftState() []byte       { return d.state }
 func (d *disk2023) ReadSnapshot() []byte        { return d.snapshot }
 func (d *disk2023) Save(state, snapshot []byte) { d.state, d.snapshot = state, snapshot }
 
-// The messages of 2016, 2018 and 2021.
+// The ApplyMsg types of 2016, 2018 and 2021.
 type (
 	apply2016 struct {
 		Index       int
@@ -103,8 +103,8 @@ type (
 	}
 )
 
-// pupil has the methods of the lab's Raft, and none of its work.
-type pupil[D, M any] struct {
+// stubRaft has the methods of the lab's Raft, but no behavior.
+type stubRaft[D, M any] struct {
 	peers   []*courseEnd
 	me      int
 	disk    D
@@ -112,37 +112,37 @@ type pupil[D, M any] struct {
 	killed  bool
 }
 
-func makePupil[D, M any](peers []*courseEnd, me int, disk D, applied chan M) *pupil[D, M] {
-	return &pupil[D, M]{peers: peers, me: me, disk: disk, applied: applied}
+func makeStubRaft[D, M any](peers []*courseEnd, me int, disk D, applied chan M) *stubRaft[D, M] {
+	return &stubRaft[D, M]{peers: peers, me: me, disk: disk, applied: applied}
 }
 
-func (p *pupil[D, M]) Start(command any) (index, term int, leader bool) {
+func (p *stubRaft[D, M]) Start(command any) (index, term int, leader bool) {
 	return command.(int), p.me, true
 }
-func (p *pupil[D, M]) GetState() (term int, leader bool) { return p.me, true }
-func (p *pupil[D, M]) Kill()                             { p.killed = true }
+func (p *stubRaft[D, M]) GetState() (term int, leader bool) { return p.me, true }
+func (p *stubRaft[D, M]) Kill()                             { p.killed = true }
 
-// recorder is a node that writes down what a member asks for.
-type recorder struct {
+// recordingNode is a Node that logs the calls it receives.
+type recordingNode struct {
 	mu              sync.Mutex
 	lines           []string
 	state, snapshot []byte
 }
 
-func (r *recorder) write(format string, args ...any) {
+func (r *recordingNode) write(format string, args ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.lines = append(r.lines, fmt.Sprintf(format, args...))
 }
 
-func (r *recorder) ID() int                       { return 1 }
-func (r *recorder) Members() int                  { return 3 }
-func (r *recorder) Saved() ([]byte, []byte)       { return r.state, r.snapshot }
-func (r *recorder) Apply(index int, cmd any)      { r.write("entry %d: %v", index, cmd) }
-func (r *recorder) ApplySnapshot(i int, s []byte) { r.write("snapshot %d: %s", i, s) }
+func (r *recordingNode) ID() int                       { return 1 }
+func (r *recordingNode) Members() int                  { return 3 }
+func (r *recordingNode) Saved() ([]byte, []byte)       { return r.state, r.snapshot }
+func (r *recordingNode) Apply(index int, cmd any)      { r.write("entry %d: %v", index, cmd) }
+func (r *recordingNode) ApplySnapshot(i int, s []byte) { r.write("snapshot %d: %s", i, s) }
 
-// CallEncoded answers with ten times the argument after a second. Member 0 can't be reached.
-func (r *recorder) CallEncoded(peer int, method string, args []byte) ([]byte, bool) {
+// CallEncoded replies with ten times the argument after a second. Member 0 is unreachable.
+func (r *recordingNode) CallEncoded(peer int, method string, args []byte) ([]byte, bool) {
 	var n int
 	if err := decode(args, &n); err != nil {
 		panic(err)
@@ -152,13 +152,13 @@ func (r *recorder) CallEncoded(peer int, method string, args []byte) ([]byte, bo
 	return mustEncode(10 * n), peer != 0
 }
 
-func startPupil[D, M any](t *testing.T, n Node) (*labMember, *pupil[D, M]) {
-	l, err := NewRaftAdapter(makePupil[D, M])
+func startStubRaft[D, M any](t *testing.T, n Node) (*raftMember, *stubRaft[D, M]) {
+	l, err := NewRaftAdapter(makeStubRaft[D, M])
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := l.Start(n).(*labMember)
-	p := m.RPCReceivers()[0].(*pupil[D, M])
+	m := l.Start(n).(*raftMember)
+	p := m.RPCReceivers()[0].(*stubRaft[D, M])
 	// A bubble ends when all of its goroutines have ended.
 	t.Cleanup(func() {
 		m.Stop()
@@ -172,18 +172,18 @@ func startPupil[D, M any](t *testing.T, n Node) (*labMember, *pupil[D, M]) {
 
 func TestLabrpcCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var r recorder
-		m, p := startPupil[*disk2023, apply2021](t, &r)
+		var r recordingNode
+		m, p := startStubRaft[*disk2023, apply2021](t, &r)
 
 		var reply int
 		if !p.peers[2].call("Raft.Ask", 7, &reply) || reply != 70 {
-			t.Errorf("the reply is %d, and should be 70", reply)
+			t.Errorf("the reply is %d, want 70", reply)
 		}
 		if p.peers[0].call("Raft.Tell", 8, &reply) {
 			t.Error("member 0 replied")
 		}
 		if want := []string{"Raft.Ask(7) to 2", "Raft.Tell(8) to 0"}; !slices.Equal(r.lines, want) {
-			t.Errorf("the calls were %q, and should be %q", r.lines, want)
+			t.Errorf("the calls were %q, want %q", r.lines, want)
 		}
 		if index, term, leader := m.Propose(5); index != 5 || term != 1 || !leader {
 			t.Errorf("Propose(5) returned %d, %d, %t", index, term, leader)
@@ -191,11 +191,11 @@ func TestLabrpcCall(t *testing.T) {
 	})
 }
 
-// A member of the lab may go on after Kill. It must neither reach anybody nor wait with its lock held.
+// A student's Raft may keep running after Kill. It must neither reach other members nor block with its lock held.
 func TestLabrpcStop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var r recorder
-		m, p := startPupil[*disk2023, apply2021](t, &r)
+		var r recordingNode
+		m, p := startStubRaft[*disk2023, apply2021](t, &r)
 		replies := make(chan bool, len(p.peers))
 		for _, peer := range p.peers {
 			go func() { replies <- peer.call("Raft.Ask", 1, new(int)) || peer.call("Raft.Ask", 2, new(int)) }()
@@ -224,7 +224,7 @@ func TestLabrpcApply(t *testing.T) {
 		testApply(t, entry, apply2016{Index: 1, Command: 100})
 	})
 	t.Run("2018", func(t *testing.T) {
-		testApply(t, entry, apply2018{true, 100, 1}, apply2018{Command: "a message of the pupil's own"})
+		testApply(t, entry, apply2018{true, 100, 1}, apply2018{Command: "a message of the student's own"})
 	})
 	t.Run("2021", func(t *testing.T) {
 		testApply(t, append(entry, "snapshot 5: five"), apply2021{CommandValid: true, Command: 100, CommandIndex: 1},
@@ -234,14 +234,14 @@ func TestLabrpcApply(t *testing.T) {
 
 func testApply[M any](t *testing.T, want []string, messages ...M) {
 	synctest.Test(t, func(t *testing.T) {
-		var r recorder
-		_, p := startPupil[*disk2016, M](t, &r)
+		var r recordingNode
+		_, p := startStubRaft[*disk2016, M](t, &r)
 		for _, m := range messages {
 			p.applied <- m
 		}
 		synctest.Wait()
 		if !slices.Equal(r.lines, want) {
-			t.Errorf("applied %q, and should have applied %q", r.lines, want)
+			t.Errorf("applied %q, want %q", r.lines, want)
 		}
 	})
 }
@@ -252,16 +252,16 @@ func TestLabrpcDisk(t *testing.T) {
 	t.Run("2023", testDisk[*disk2023])
 }
 
-// testDisk restarts a member. After that, the first instance writes once more, to a disk that nobody reads.
-func testDisk[D labDisk](t *testing.T) {
+// testDisk checks that a restarted member has the saved state, and does not see later writes of the old incarnation.
+func testDisk[D persister](t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var r recorder
-		first, _ := startPupil[D, apply2018](t, &r)
-		diskWriter(first.disk)([]byte("state"), []byte("snapshot"))
+		var r recordingNode
+		first, _ := startStubRaft[D, apply2018](t, &r)
+		saveMethod(first.disk)([]byte("state"), []byte("snapshot"))
 		r.state, r.snapshot = first.PersistedState()
 
-		second, _ := startPupil[D, apply2018](t, &r)
-		diskWriter(first.disk)([]byte("late"), nil)
+		second, _ := startStubRaft[D, apply2018](t, &r)
+		saveMethod(first.disk)([]byte("late"), nil)
 		state, snapshot := second.PersistedState()
 		if string(state) != "state" || string(snapshot) != "snapshot" {
 			t.Errorf("the disk has %q and %q after the restart", state, snapshot)
@@ -272,7 +272,7 @@ func testDisk[D labDisk](t *testing.T) {
 func TestLabrpcRefusesOtherFunctions(t *testing.T) {
 	type ends = []*courseEnd
 	type applied = chan apply2018
-	type student = *pupil[*disk2023, apply2018]
+	type student = *stubRaft[*disk2023, apply2018]
 	for _, test := range []struct {
 		make any
 		want string
@@ -287,7 +287,7 @@ func TestLabrpcRefusesOtherFunctions(t *testing.T) {
 		{func(ends, int, *disk2023, applied) error { return nil }, "the result of Make: error"},
 	} {
 		if _, err := NewRaftAdapter(test.make); err == nil || !strings.Contains(err.Error(), test.want) {
-			t.Errorf("%T: the message is %v, and should say %q", test.make, err, test.want)
+			t.Errorf("%T: the message is %v, want %q", test.make, err, test.want)
 		}
 	}
 }
@@ -310,12 +310,12 @@ func TestLabKVRefusesOtherFunctions(t *testing.T) {
 			got = err.Error()
 		}
 		if !strings.Contains(got, test.want) || got != "" && test.want == "" {
-			t.Errorf("%T, %T: the message is %q, and should say %q", test.server, test.clerk, got, test.want)
+			t.Errorf("%T, %T: the message is %q, want %q", test.server, test.clerk, got, test.want)
 		}
 	}
 }
 
-// A Raft that was stopped may hold its lock while it hands over an entry, which nobody reads any more.
+// A stopped Raft may hold its lock while it sends to applyCh, so Stop must drain that channel.
 func TestLabKVStop(t *testing.T) {
 	synctest.Test(t, func(*testing.T) {
 		type raft struct{ applied chan apply2018 }
@@ -325,7 +325,7 @@ func TestLabKVStop(t *testing.T) {
 		}
 		s := &server{rf: &raft{make(chan apply2018)}}
 		s.self = s
-		(&Server{labMember: &labMember{}, services: []any{s}}).Stop()
+		(&Server{raftMember: &raftMember{}, services: []any{s}}).Stop()
 		s.rf.applied <- apply2018{}
 		close(s.rf.applied)
 	})

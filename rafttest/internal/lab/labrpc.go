@@ -11,18 +11,18 @@ import (
 //	request    svcMeth, args, replyCh
 //	reply      ok, reply
 
-// isLabrpc reports whether t is a ClientEnd with these fields.
-func isLabrpc(t reflect.Type) bool {
+// isClientEnd reports whether t is a ClientEnd with these fields.
+func isClientEnd(t reflect.Type) bool {
 	ch, ok := t.FieldByName("ch")
 	if !ok || ch.Type.Kind() != reflect.Chan || ch.Type.Elem().Kind() != reflect.Struct {
 		return false
 	}
 	request := ch.Type.Elem()
-	answers, ok := request.FieldByName("replyCh")
-	if !ok || answers.Type.Kind() != reflect.Chan || answers.Type.Elem().Kind() != reflect.Struct {
+	replyCh, ok := request.FieldByName("replyCh")
+	if !ok || replyCh.Type.Kind() != reflect.Chan || replyCh.Type.Elem().Kind() != reflect.Struct {
 		return false
 	}
-	reply := answers.Type.Elem()
+	reply := replyCh.Type.Elem()
 	return hasField[string](request, "svcMeth") && hasField[[]byte](request, "args") &&
 		hasField[bool](reply, "ok") && hasField[[]byte](reply, "reply")
 }
@@ -33,45 +33,45 @@ func hasField[T any](t reflect.Type, name string) bool {
 }
 
 // newPeers makes a ClientEnd for each member.
-func (l *RaftAdapter) newPeers(m *labMember) reflect.Value {
-	peers := reflect.MakeSlice(reflect.SliceOf(reflect.PointerTo(l.peer)), m.node.Members(), m.node.Members())
+func (l *RaftAdapter) newPeers(m *raftMember) reflect.Value {
+	peers := reflect.MakeSlice(reflect.SliceOf(reflect.PointerTo(l.clientEndType)), m.node.Members(), m.node.Members())
 	for i := range peers.Len() {
-		end := reflect.New(l.peer)
-		requests := labField(end.Elem(), "ch")
+		end := reflect.New(l.clientEndType)
+		requests := unexportedField(end.Elem(), "ch")
 		requests.Set(reflect.MakeChan(requests.Type(), 0))
 		peers.Index(i).Set(end)
-		go m.forward(i, requests)
+		go m.forwardRequests(i, requests)
 	}
 	return peers
 }
 
-// forward takes the requests to a peer until the member is stopped.
-func (m *labMember) forward(peer int, requests reflect.Value) {
+// forwardRequests passes the requests for one peer to the simulated network, until the member is stopped.
+func (m *raftMember) forwardRequests(peer int, requests reflect.Value) {
 	for {
 		request, _ := requests.Recv()
 		if m.stopped.Load() {
 			return
 		}
-		go m.call(peer, request)
+		go m.forwardCall(peer, request)
 	}
 }
 
-func (m *labMember) call(peer int, received reflect.Value) {
+func (m *raftMember) forwardCall(peer int, received reflect.Value) {
 	request := reflect.New(received.Type()).Elem()
 	request.Set(received)
-	reply, ok := m.node.CallEncoded(peer, labField(request, "svcMeth").String(), labField(request, "args").Bytes())
+	reply, ok := m.node.CallEncoded(peer, unexportedField(request, "svcMeth").String(), unexportedField(request, "args").Bytes())
 	if m.stopped.Load() {
 		return
 	}
-	answers := labField(request, "replyCh")
-	answer := reflect.New(answers.Type().Elem()).Elem()
-	labField(answer, "ok").SetBool(ok)
-	labField(answer, "reply").SetBytes(reply)
-	answers.Send(answer)
+	replyCh := unexportedField(request, "replyCh")
+	response := reflect.New(replyCh.Type().Elem()).Elem()
+	unexportedField(response, "ok").SetBool(ok)
+	unexportedField(response, "reply").SetBytes(reply)
+	replyCh.Send(response)
 }
 
-// labField returns a field of an addressable struct, with the right to read and write it even though it isn't exported.
-func labField(v reflect.Value, name string) reflect.Value {
+// unexportedField returns a readable and settable field of an addressable struct, even if it is not exported.
+func unexportedField(v reflect.Value, name string) reflect.Value {
 	f := v.FieldByName(name)
 	return reflect.NewAt(f.Type(), f.Addr().UnsafePointer()).Elem()
 }

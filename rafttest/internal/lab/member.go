@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 )
 
-// Node is what a member of the lab needs from its Node.
+// Node is the part of rafttest.Node that the adapters use. CallEncoded makes an RPC with gob-encoded arguments.
 type Node interface {
 	ID() int
 	Members() int
@@ -26,80 +26,81 @@ type Member interface {
 	PersistedState() (state, snapshot []byte)
 }
 
-// labRaft has the methods of the lab's Raft that exist in every year.
-type labRaft interface {
+// studentRaft has the methods of the lab's Raft that exist in every year.
+type studentRaft interface {
 	Start(command any) (index, term int, leader bool)
 	GetState() (term int, leader bool)
 }
 
-// labMember is a running member.
-type labMember struct {
+// raftMember implements Member for a student's Raft.
+type raftMember struct {
 	node Node
-	raft labRaft
-	disk labDisk
-	// stopped members may have goroutines that never end. Nobody answers them, so that they don't do any more work.
+	raft studentRaft
+	disk persister
+	// stopped is set by Stop. Goroutines that keep running then block in their next RPC, so they use no CPU.
 	stopped atomic.Bool
 }
 
 // Start calls Make for a new incarnation of a member.
 func (l *RaftAdapter) Start(n Node) Member {
-	m := &labMember{node: n, disk: l.newDisk(n.Saved())}
-	applied := reflect.MakeChan(l.applied, 0)
-	raft := l.make.Call([]reflect.Value{l.newPeers(m), reflect.ValueOf(n.ID()), reflect.ValueOf(m.disk), applied})
-	m.raft = raft[0].Interface().(labRaft)
-	go m.apply(applied)
-	if s, ok := m.raft.(labSnapshotter); ok {
-		return labCompacted{m, s}
+	m := &raftMember{node: n, disk: l.newPersister(n.Saved())}
+	applied := reflect.MakeChan(l.applyChanType, 0)
+	raft := l.makeRaft.Call([]reflect.Value{l.newPeers(m), reflect.ValueOf(n.ID()), reflect.ValueOf(m.disk), applied})
+	m.raft = raft[0].Interface().(studentRaft)
+	go m.forwardApplied(applied)
+	if s, ok := m.raft.(snapshotter); ok {
+		return snapshottingMember{m, s}
 	}
 	return m
 }
 
-func (m *labMember) Propose(command any) (index, term int, leader bool) { return m.raft.Start(command) }
+func (m *raftMember) Propose(command any) (index, term int, leader bool) {
+	return m.raft.Start(command)
+}
 
-func (m *labMember) State() (term int, leader bool) { return m.raft.GetState() }
+func (m *raftMember) State() (term int, leader bool) { return m.raft.GetState() }
 
-func (m *labMember) Stop() {
+func (m *raftMember) Stop() {
 	m.stopped.Store(true)
 	if r, ok := m.raft.(interface{ Kill() }); ok {
 		r.Kill()
 	}
 }
 
-// PersistedState returns what the member has on its disk now.
-func (m *labMember) PersistedState() (state, snapshot []byte) {
+func (m *raftMember) PersistedState() (state, snapshot []byte) {
 	return m.disk.ReadRaftState(), m.disk.ReadSnapshot()
 }
 
-// RPCReceivers returns the value whose methods are the RPCs.
-func (m *labMember) RPCReceivers() []any { return []any{m.raft} }
+func (m *raftMember) RPCReceivers() []any { return []any{m.raft} }
 
-type labSnapshotter interface {
+type snapshotter interface {
 	Snapshot(index int, snapshot []byte)
 }
 
-// labCompacted is a member whose Raft has the method Snapshot, as in the labs since 2021.
-type labCompacted struct {
-	*labMember
-	labSnapshotter
+// snapshottingMember is a member whose Raft has the method Snapshot, as in the labs since 2021.
+type snapshottingMember struct {
+	*raftMember
+	snapshotter
 }
 
-// apply hands over what the member sends to its state machine.
-func (m *labMember) apply(applied reflect.Value) {
+// forwardApplied passes the messages on applyCh to the state machine.
+func (m *raftMember) forwardApplied(applied reflect.Value) {
 	for {
 		message, open := applied.Recv()
 		if !open {
 			return
 		}
-		// A stopped member may hold its lock while it sends. Somebody has to receive, or it would stop virtual time.
+		// Keep receiving after Stop: a sender that blocks while it holds its lock would stall virtual time.
 		if !m.stopped.Load() {
 			m.applyMessage(message)
 		}
 	}
 }
 
-// applyMessage reads an ApplyMsg. In 2016 and 2017, it had the fields Index and Command; then CommandValid, Command and CommandIndex;
-// since 2021 also SnapshotValid, Snapshot, SnapshotTerm and SnapshotIndex. Snapshots before 2021 are left out: nobody asks for them.
-func (m *labMember) applyMessage(message reflect.Value) {
+// applyMessage interprets an ApplyMsg. In 2016 and 2017, it had the fields Index and Command; then CommandValid,
+// Command and CommandIndex; since 2021 also SnapshotValid, Snapshot, SnapshotTerm and SnapshotIndex. Rafts before
+// 2021 are never asked to take a snapshot.
+func (m *raftMember) applyMessage(message reflect.Value) {
 	is := func(name string) bool {
 		f := message.FieldByName(name)
 		return f.IsValid() && f.Bool()
@@ -108,7 +109,7 @@ func (m *labMember) applyMessage(message reflect.Value) {
 	switch {
 	case is("SnapshotValid"):
 		index, snapshot := number("SnapshotIndex"), message.FieldByName("Snapshot").Bytes()
-		if m.installs(number("SnapshotTerm"), index, snapshot) {
+		if m.shouldInstall(number("SnapshotTerm"), index, snapshot) {
 			m.node.ApplySnapshot(index, snapshot)
 		}
 	case is("CommandValid"):
@@ -118,11 +119,11 @@ func (m *labMember) applyMessage(message reflect.Value) {
 	}
 }
 
-// installs asks whether a snapshot is still wanted. In 2021 and 2022, the state machine had to ask, because the log could have
-// overtaken the snapshot.
-func (m *labMember) installs(term, index int, snapshot []byte) bool {
-	r, asks := m.raft.(interface {
+// shouldInstall calls CondInstallSnapshot, if the Raft has it. In 2021 and 2022, the state machine had to check that
+// the log had not overtaken the snapshot.
+func (m *raftMember) shouldInstall(term, index int, snapshot []byte) bool {
+	r, hasMethod := m.raft.(interface {
 		CondInstallSnapshot(term, index int, snapshot []byte) bool
 	})
-	return !asks || r.CondInstallSnapshot(term, index, snapshot)
+	return !hasMethod || r.CondInstallSnapshot(term, index, snapshot)
 }

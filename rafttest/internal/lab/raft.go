@@ -6,17 +6,17 @@ import (
 	"reflect"
 )
 
-// RaftAdapter is the function Make of somebody's lab, with the types of that year.
+// RaftAdapter starts members through a student's Make function.
 type RaftAdapter struct {
-	make    reflect.Value
-	peer    reflect.Type // labrpc.ClientEnd
-	disk    reflect.Type // Persister
-	applied reflect.Type // chan ApplyMsg
+	makeRaft      reflect.Value
+	clientEndType reflect.Type // labrpc.ClientEnd
+	persisterType reflect.Type // Persister
+	applyChanType reflect.Type // chan ApplyMsg
 }
 
-const labForm = "func Make(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan ApplyMsg) *Raft"
+const makeSignature = "func Make(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan ApplyMsg) *Raft"
 
-// NewRaftAdapter checks that the function has the form of the lab.
+// NewRaftAdapter returns an error unless makeRaft has the signature of the lab's Make, in any year's version.
 func NewRaftAdapter(makeRaft any) (*RaftAdapter, error) {
 	fn := reflect.ValueOf(makeRaft)
 	if fn.Kind() != reflect.Func || fn.IsNil() {
@@ -25,39 +25,39 @@ func NewRaftAdapter(makeRaft any) (*RaftAdapter, error) {
 	t := fn.Type()
 	if t.NumIn() != 4 || t.NumOut() != 1 {
 		return nil, fmt.Errorf("rafttest.Labrpc can't call %v, because the function Make of the lab has four parameters and one result. "+
-			"Write a function that calls yours:\n\t%s", t, labForm)
+			"Write a function that calls yours:\n\t%s", t, makeSignature)
 	}
 	parameters := []struct {
 		fits func(reflect.Type) bool
 		want string
 	}{
-		{isPeers, "peers []*labrpc.ClientEnd, where ClientEnd has the field ch of the original labrpc.go"},
+		{isPeerList, "peers []*labrpc.ClientEnd, where ClientEnd has the field ch of the original labrpc.go"},
 		{func(t reflect.Type) bool { return t == reflect.TypeFor[int]() }, "me int"},
-		{isDisk, "persister *Persister, with the methods of the original: ReadRaftState, ReadSnapshot and Save"},
-		{isApplied, "applyCh chan ApplyMsg, where ApplyMsg has the fields Command and CommandIndex"},
+		{isPersister, "persister *Persister, with the methods of the original: ReadRaftState, ReadSnapshot and Save"},
+		{isApplyChannel, "applyCh chan ApplyMsg, where ApplyMsg has the fields Command and CommandIndex"},
 	}
 	for i, p := range parameters {
 		if !p.fits(t.In(i)) {
-			return nil, fmt.Errorf("rafttest.Labrpc can't use parameter %d of Make: it is %v, and should be %s", i+1, t.In(i), p.want)
+			return nil, fmt.Errorf("rafttest.Labrpc can't use parameter %d of Make: it is %v, want %s", i+1, t.In(i), p.want)
 		}
 	}
-	if !t.Out(0).Implements(reflect.TypeFor[labRaft]()) {
+	if !t.Out(0).Implements(reflect.TypeFor[studentRaft]()) {
 		return nil, fmt.Errorf("rafttest.Labrpc can't use the result of Make: %v should have the methods "+
 			"Start(command interface{}) (int, int, bool) and GetState() (int, bool)", t.Out(0))
 	}
-	return &RaftAdapter{make: fn, peer: t.In(0).Elem().Elem(), disk: t.In(2).Elem(), applied: t.In(3)}, nil
+	return &RaftAdapter{makeRaft: fn, clientEndType: t.In(0).Elem().Elem(), persisterType: t.In(2).Elem(), applyChanType: t.In(3)}, nil
 }
 
-func isPeers(t reflect.Type) bool {
-	return t.Kind() == reflect.Slice && isPointerToStruct(t.Elem()) && isLabrpc(t.Elem().Elem())
+func isPeerList(t reflect.Type) bool {
+	return t.Kind() == reflect.Slice && isPointerToStruct(t.Elem()) && isClientEnd(t.Elem().Elem())
 }
 
-func isDisk(t reflect.Type) bool {
-	return isPointerToStruct(t) && t.Implements(reflect.TypeFor[labDisk]()) &&
-		diskWriter(reflect.New(t.Elem()).Interface().(labDisk)) != nil
+func isPersister(t reflect.Type) bool {
+	return isPointerToStruct(t) && t.Implements(reflect.TypeFor[persister]()) &&
+		saveMethod(reflect.New(t.Elem()).Interface().(persister)) != nil
 }
 
-func isApplied(t reflect.Type) bool {
+func isApplyChannel(t reflect.Type) bool {
 	if t.Kind() != reflect.Chan || t.ChanDir() != reflect.BothDir || t.Elem().Kind() != reflect.Struct {
 		return false
 	}
@@ -77,25 +77,25 @@ func isPointerToStruct(t reflect.Type) bool {
 	return t.Kind() == reflect.Pointer && t.Elem().Kind() == reflect.Struct
 }
 
-// labDisk is the lab's Persister.
-type labDisk interface {
+// persister is the lab's Persister.
+type persister interface {
 	ReadRaftState() []byte
 	ReadSnapshot() []byte
 }
 
-// newDisk returns a new Persister with the content of the last one, so that an instance that was stopped can't write to the disk of
-// the next one.
-func (l *RaftAdapter) newDisk(state, snapshot []byte) labDisk {
-	disk := reflect.New(l.disk).Interface().(labDisk)
+// newPersister returns a new Persister with the given contents. Each incarnation gets its own, so that a stopped one
+// can't write to the disk of its successor.
+func (l *RaftAdapter) newPersister(state, snapshot []byte) persister {
+	disk := reflect.New(l.persisterType).Interface().(persister)
 	if state != nil || snapshot != nil {
-		diskWriter(disk)(state, snapshot)
+		saveMethod(disk)(state, snapshot)
 	}
 	return disk
 }
 
-// diskWriter returns the method that writes state and snapshot: Save since 2023, SaveStateAndSnapshot since 2018, and before that, two
+// saveMethod returns the method that writes state and snapshot: Save since 2023, SaveStateAndSnapshot since 2018, and before that, two
 // methods. If there is none, it returns nil.
-func diskWriter(disk labDisk) func(state, snapshot []byte) {
+func saveMethod(disk persister) func(state, snapshot []byte) {
 	switch d := disk.(type) {
 	case interface{ Save(state, snapshot []byte) }:
 		return d.Save

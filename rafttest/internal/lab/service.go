@@ -6,20 +6,20 @@ import (
 	"reflect"
 )
 
-// ServiceAdapter is somebody's key-value service, with the types of that year.
+// ServiceAdapter starts members and clients through a student's StartKVServer and MakeClerk.
 type ServiceAdapter struct {
 	RaftAdapter
-	server, clerk reflect.Value
-	// groups reports that the server has a parameter for its group, and versions that clients write with a version, as since 2025.
-	groups, versions bool
+	startServer, makeClerk reflect.Value
+	// Since 2025, StartKVServer has a group parameter, and writes are conditional on a version.
+	hasGroupParameter, versioned bool
 }
 
 const (
-	labServerForm = "func StartKVServer(servers []*labrpc.ClientEnd, me int, persister *raft.Persister, maxraftstate int) *KVServer"
-	labClerkForm  = "func MakeClerk(servers []*labrpc.ClientEnd) rafttest.Clerk"
+	serverSignature = "func StartKVServer(servers []*labrpc.ClientEnd, me int, persister *raft.Persister, maxraftstate int) *KVServer"
+	clerkSignature  = "func MakeClerk(servers []*labrpc.ClientEnd) rafttest.Clerk"
 )
 
-// NewServiceAdapter checks that the functions have the forms of the lab.
+// NewServiceAdapter returns an error unless the functions have the signatures of the lab, in any year's version.
 func NewServiceAdapter(startKVServer, makeClerk any) (*ServiceAdapter, error) {
 	server, clerk := reflect.ValueOf(startKVServer), reflect.ValueOf(makeClerk)
 	if server.Kind() != reflect.Func || clerk.Kind() != reflect.Func || server.IsNil() || clerk.IsNil() {
@@ -34,15 +34,15 @@ func NewServiceAdapter(startKVServer, makeClerk any) (*ServiceAdapter, error) {
 		}
 	}
 	number := reflect.TypeFor[int]()
-	if len(parameters) != 4 || !isPeers(parameters[0]) || parameters[1] != number || !isDisk(parameters[2]) || parameters[3] != number ||
+	if len(parameters) != 4 || !isPeerList(parameters[0]) || parameters[1] != number || !isPersister(parameters[2]) || parameters[3] != number ||
 		t.NumOut() != 1 || !isServer(t.Out(0)) {
 		return nil, fmt.Errorf("rafttest.LabKV can't call %v. Write a function that calls yours:\n\t%s\nKVServer must have its Raft in the field rf",
-			t, labServerForm)
+			t, serverSignature)
 	}
-	l := &ServiceAdapter{RaftAdapter: RaftAdapter{peer: parameters[0].Elem().Elem(), disk: parameters[2].Elem()}, server: server, clerk: clerk, groups: groups}
+	l := &ServiceAdapter{RaftAdapter: RaftAdapter{clientEndType: parameters[0].Elem().Elem(), persisterType: parameters[2].Elem()}, startServer: server, makeClerk: clerk, hasGroupParameter: groups}
 	if !l.canMakeClerk() {
 		return nil, fmt.Errorf("rafttest.LabKV can't use the clients that %v makes. Write a function that returns one with the methods "+
-			"Get(key string) string, Put(key, value string) and Append(key, value string):\n\t%s", clerk.Type(), labClerkForm)
+			"Get(key string) string, Put(key, value string) and Append(key, value string):\n\t%s", clerk.Type(), clerkSignature)
 	}
 	return l, nil
 }
@@ -56,28 +56,28 @@ func isServer(t reflect.Type) bool {
 		return false
 	}
 	rf, ok := t.Elem().FieldByName("rf")
-	return ok && rf.Type.Implements(reflect.TypeFor[labRaft]())
+	return ok && rf.Type.Implements(reflect.TypeFor[studentRaft]())
 }
 
 // Server is a running member of the service.
 type Server struct {
-	*labMember
+	*raftMember
 	adapter *ServiceAdapter
-	// services have the methods for RPCs: the server, and its Raft.
+	// services are the values that handle RPCs: the server and its Raft.
 	services []any
 }
 
 // Start calls StartKVServer for a new incarnation of a member.
 func (l *ServiceAdapter) Start(n Node, maxRaftState int) *Server {
-	m := &labMember{node: n, disk: l.newDisk(n.Saved())}
+	m := &raftMember{node: n, disk: l.newPersister(n.Saved())}
 	args := []reflect.Value{l.newPeers(m)}
-	if l.groups {
-		args = append(args, reflect.Zero(l.server.Type().In(1)))
+	if l.hasGroupParameter {
+		args = append(args, reflect.Zero(l.startServer.Type().In(1)))
 	}
 	args = append(args, reflect.ValueOf(n.ID()), reflect.ValueOf(m.disk), reflect.ValueOf(maxRaftState))
-	s := &Server{labMember: m, adapter: l, services: servicesOf(l.server.Call(args)[0])}
+	s := &Server{raftMember: m, adapter: l, services: servicesOf(l.startServer.Call(args)[0])}
 	for _, service := range s.services {
-		if r, ok := service.(labRaft); ok {
+		if r, ok := service.(studentRaft); ok {
 			m.raft = r
 		}
 	}
@@ -88,7 +88,7 @@ func (l *ServiceAdapter) Start(n Node, maxRaftState int) *Server {
 // Raft in the field rf.
 func servicesOf(result reflect.Value) []any {
 	if result.Kind() != reflect.Slice {
-		return []any{result.Interface(), labField(result.Elem(), "rf").Interface()}
+		return []any{result.Interface(), unexportedField(result.Elem(), "rf").Interface()}
 	}
 	list := make([]any, result.Len())
 	for i := range list {
@@ -99,61 +99,61 @@ func servicesOf(result reflect.Value) []any {
 
 func (s *Server) RPCReceivers() []any { return s.services }
 
-// Stop ends the server and its Raft. Nobody may read what the Raft still applies, so that somebody else has to: it could hold its lock.
+// Stop kills the server and its Raft. It also drains applyCh, on which the Raft could block while it holds its lock.
 func (s *Server) Stop() {
 	s.stopped.Store(true)
 	for _, service := range s.services {
-		go drain(reflect.ValueOf(service), 3)
+		go drainApplyChannels(reflect.ValueOf(service), 3)
 		if k, ok := service.(interface{ Kill() }); ok {
 			kill(k)
 		}
 	}
 }
 
-// kill ends a service. The server may have ended its Raft already, and some can't be ended twice.
+// kill calls Kill and ignores panics: the server may already have killed its Raft, and some panic the second time.
 func kill(service interface{ Kill() }) {
 	defer func() { _ = recover() }()
 	service.Kill()
 }
 
-// drain receives from all channels for applied entries in a struct, and in those that it points to. It reads no other fields, because
-// their values can change.
-func drain(pointer reflect.Value, depth int) {
-	if !hasApplied(pointer.Type(), depth) || pointer.IsNil() {
+// drainApplyChannels drains every chan ApplyMsg in a struct, and in those that it points to. It reads no other
+// fields, to avoid data races.
+func drainApplyChannels(pointer reflect.Value, depth int) {
+	if !hasApplyChannel(pointer.Type(), depth) || pointer.IsNil() {
 		return
 	}
 	v := pointer.Elem()
 	for i := range v.NumField() {
 		switch name, t := v.Type().Field(i).Name, v.Field(i).Type(); {
-		case isApplied(t):
-			go receiveAll(labField(v, name))
-		case hasApplied(t, depth-1):
-			drain(labField(v, name), depth-1)
+		case isApplyChannel(t):
+			go drain(unexportedField(v, name))
+		case hasApplyChannel(t, depth-1):
+			drainApplyChannels(unexportedField(v, name), depth-1)
 		}
 	}
 }
 
-// hasApplied reports whether t points to a struct with such a channel, at most so many pointers away.
-func hasApplied(t reflect.Type, depth int) bool {
+// hasApplyChannel reports whether a chan ApplyMsg can be reached from t through at most depth pointers to structs.
+func hasApplyChannel(t reflect.Type, depth int) bool {
 	if !isPointerToStruct(t) || depth == 0 {
 		return false
 	}
 	for i := range t.Elem().NumField() {
-		if f := t.Elem().Field(i).Type; isApplied(f) || hasApplied(f, depth-1) {
+		if f := t.Elem().Field(i).Type; isApplyChannel(f) || hasApplyChannel(f, depth-1) {
 			return true
 		}
 	}
 	return false
 }
 
-// receiveAll never returns if the channel is nil or stays open.
-func receiveAll(channel reflect.Value) {
+// drain discards values until the channel is closed.
+func drain(channel reflect.Value) {
 	for open := true; open; {
 		_, open = channel.Recv()
 	}
 }
 
-func (s *Server) Versioned() bool { return s.adapter.versions }
+func (s *Server) Versioned() bool { return s.adapter.versioned }
 
-// NewClient returns a client for a node that is no member.
-func (s *Server) NewClient(n Node) Client { return s.adapter.newClerk(&labMember{node: n}) }
+// NewClient returns a client that sends its requests from n, which is not a member.
+func (s *Server) NewClient(n Node) Client { return s.adapter.newClient(&raftMember{node: n}) }

@@ -6,36 +6,37 @@ import (
 	"sync"
 )
 
-// fields says where in a struct the values of the paper are, as for reflect.Value.FieldByIndex; nil if they are missing.
-type fields struct {
+// fieldPaths locates the paper's fields in a struct, as arguments for reflect.Value.FieldByIndex. Missing ones are
+// nil.
+type fieldPaths struct {
 	term, index, entryTerm, commit, entries, ok, command []int
-	// trial marks a request of a pre-vote, and done the last piece of a snapshot.
-	trial, done []int
+	// preVote marks a pre-vote request, and done the last chunk of a snapshot.
+	preVote, done []int
 }
 
-var known sync.Map // reflect.Type → *fields
+var fieldPathCache sync.Map // reflect.Type → *fields
 
-func fieldsOf(t reflect.Type) *fields {
+func fieldPathsOf(t reflect.Type) *fieldPaths {
 	for t != nil && t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	if f, ok := known.Load(t); ok {
-		return f.(*fields) //nolint:forcetypeassert // nothing else is stored
+	if f, ok := fieldPathCache.Load(t); ok {
+		return f.(*fieldPaths) //nolint:forcetypeassert // nothing else is stored
 	}
-	f := &fields{}
+	f := &fieldPaths{}
 	if t != nil && t.Kind() == reflect.Struct {
 		for _, field := range reflect.VisibleFields(t) {
 			if field.IsExported() && !throughPointer(t, field.Index) {
-				f.add(plain(field.Name), field)
+				f.classify(normalizeName(field.Name), field)
 			}
 		}
 	}
-	known.Store(t, f)
+	fieldPathCache.Store(t, f)
 	return f
 }
 
-// add decides from name and type what a field is. The first one that fits wins.
-func (f *fields) add(name string, field reflect.StructField) {
+// classify infers a field's role from its name and type. The first field that matches a role gets it.
+func (f *fieldPaths) classify(name string, field reflect.StructField) {
 	set := func(where *[]int) {
 		if *where == nil {
 			*where = field.Index
@@ -49,17 +50,17 @@ func (f *fields) add(name string, field reflect.StructField) {
 		}
 		return false
 	}
-	earlier := has("last", "prev", "prelog", "log", "included", "include", "snap", "conflict", "xterm")
+	aboutEntry := has("last", "prev", "prelog", "log", "included", "include", "snap", "conflict", "xterm")
 	switch field.Type.Kind() {
 	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64, reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
 		switch {
-		case has("term") && earlier:
+		case has("term") && aboutEntry:
 			set(&f.entryTerm)
 		case has("term"):
 			set(&f.term)
 		case has("commit"):
 			set(&f.commit)
-		case has("index", "idx", "pos") && earlier:
+		case has("index", "idx", "pos") && aboutEntry:
 			set(&f.index)
 		case has("command", "cmd", "data", "value", "op"):
 			set(&f.command)
@@ -67,7 +68,7 @@ func (f *fields) add(name string, field reflect.StructField) {
 	case reflect.Bool:
 		switch {
 		case has("pre"):
-			set(&f.trial)
+			set(&f.preVote)
 		case has("done", "last", "final", "finish"):
 			set(&f.done)
 		case has("grant", "succ", "ok", "accept", "vote", "agree"):
@@ -78,7 +79,7 @@ func (f *fields) add(name string, field reflect.StructField) {
 		for elem.Kind() == reflect.Pointer {
 			elem = elem.Elem()
 		}
-		if elem.Kind() == reflect.Struct && hasTerm(elem) {
+		if elem.Kind() == reflect.Struct && hasTermField(elem) {
 			set(&f.entries)
 		} else {
 			set(&f.command)
@@ -90,9 +91,9 @@ func (f *fields) add(name string, field reflect.StructField) {
 	}
 }
 
-// hasTerm reports whether a struct looks like an entry of a log.
-func hasTerm(t reflect.Type) bool {
-	_, ok := t.FieldByNameFunc(func(name string) bool { return strings.Contains(plain(name), "term") })
+// hasTermField reports whether a struct looks like an entry of a log.
+func hasTermField(t reflect.Type) bool {
+	_, ok := t.FieldByNameFunc(func(name string) bool { return strings.Contains(normalizeName(name), "term") })
 	return ok
 }
 
@@ -106,5 +107,5 @@ func throughPointer(t reflect.Type, index []int) bool {
 	return false
 }
 
-// plain returns a name in lower case, without underscores.
-func plain(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", "")) }
+// normalizeName returns a name in lower case, without underscores.
+func normalizeName(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", "")) }

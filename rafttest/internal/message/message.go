@@ -1,4 +1,4 @@
-// Package message reads the RPCs of somebody's Raft by reflection: their types are unknown, and the names of their fields vary.
+// Package message parses the RPCs of the Raft under test by reflection, because their types and field names vary.
 package message
 
 import (
@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// Message is a request or a reply of Raft, in the words of the paper. What a message doesn't have is 0.
+// Message is a request or reply in the paper's terms. Missing fields are zero.
 type Message struct {
 	Class trace.Class
 	Term  int
@@ -19,11 +19,11 @@ type Message struct {
 	Index, EntryTerm int
 	Entries          []Entry
 	Commit           int
-	// OK says of a reply that the vote was granted or the entries were accepted.
+	// OK is a reply's voteGranted or success.
 	OK bool
-	// Aligned reports whether Index and Commit count as the state machine does: some logs begin at 0, and their state machines at 1.
+	// Aligned is set once Index and Commit use the state machine's numbering: some logs start at 0 but apply from 1.
 	Aligned bool
-	// Readable reports whether all fields were found that the paper asks for.
+	// Readable is set if all the fields that the paper requires were found.
 	Readable bool
 }
 
@@ -34,23 +34,23 @@ type Entry struct {
 	Command string
 }
 
-// LastEntry describes the end of a candidate's log: "log is empty" or "last entry is 7 of term 4".
-func (m *Message) LastEntry() string {
+// FormatLastEntry describes the end of a candidate's log: "log is empty" or "last entry is 7 of term 4".
+func (m *Message) FormatLastEntry() string {
 	if m.EntryTerm <= 0 {
 		return "log is empty"
 	}
 	return fmt.Sprintf("last entry is %d of term %d", m.Index, m.EntryTerm)
 }
 
-// Classify tells from the name of the method, and from the fields of its arguments, what an RPC is for.
+// Classify infers the type of an RPC from the method's name, or else from the fields of its arguments.
 func Classify(method string, args any) trace.Class {
-	name := plain(method[strings.LastIndexByte(method, '.')+1:])
+	name := normalizeName(method[strings.LastIndexByte(method, '.')+1:])
 	has := func(words ...string) bool {
 		return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(name, word) })
 	}
 	vote := has("vote", "elect")
 	switch {
-	case vote && has("pre"), has("reply", "response", "result"): // replies that are requests of their own
+	case vote && has("pre"), has("reply", "response", "result"): // some Rafts send replies as separate RPCs
 		return trace.OtherRPC
 	case vote:
 		return trace.RequestVote
@@ -59,7 +59,7 @@ func Classify(method string, args any) trace.Class {
 	case has("append", "entries", "heartbeat", "replicat"):
 		return trace.AppendEntries
 	}
-	f := fieldsOf(reflect.TypeOf(args))
+	f := fieldPathsOf(reflect.TypeOf(args))
 	switch {
 	case f.ok != nil: // one type for all requests and replies
 		return trace.OtherRPC
@@ -73,7 +73,7 @@ func Classify(method string, args any) trace.Class {
 
 // ReadRequest reads the arguments of an RPC.
 func ReadRequest(class trace.Class, args any) Message {
-	m, f := read(class, args)
+	m, f := readMessage(class, args)
 	switch m.Class {
 	case trace.RequestVote, trace.InstallSnapshot:
 		m.Readable = f.term != nil && f.index != nil && f.entryTerm != nil
@@ -89,23 +89,23 @@ func ReadRequest(class trace.Class, args any) Message {
 
 // ReadReply reads the reply of an RPC.
 func ReadReply(class trace.Class, reply any) Message {
-	m, f := read(class, reply)
+	m, f := readMessage(class, reply)
 	m.Readable = f.ok != nil || class == trace.InstallSnapshot
 	return m
 }
 
-func read(class trace.Class, message any) (Message, *fields) {
+func readMessage(class trace.Class, message any) (Message, *fieldPaths) {
 	v := reflect.ValueOf(message)
 	for v.Kind() == reflect.Pointer && !v.IsNil() {
 		v = v.Elem()
 	}
-	f := fieldsOf(v.Type())
+	f := fieldPathsOf(v.Type())
 	m := Message{
-		Class: class, Term: number(v, f.term), Index: number(v, f.index), EntryTerm: number(v, f.entryTerm), Commit: number(v, f.commit),
-		OK: flag(v, f.ok),
+		Class: class, Term: intField(v, f.term), Index: intField(v, f.index), EntryTerm: intField(v, f.entryTerm), Commit: intField(v, f.commit),
+		OK: boolField(v, f.ok),
 	}
-	if class == trace.RequestVote && flag(v, f.trial) || class == trace.InstallSnapshot && f.done != nil && !flag(v, f.done) {
-		m.Class = trace.OtherRPC // it changes no vote and no log
+	if class == trace.RequestVote && boolField(v, f.preVote) || class == trace.InstallSnapshot && f.done != nil && !boolField(v, f.done) {
+		m.Class = trace.OtherRPC // pre-votes and partial snapshots change neither vote nor log
 	}
 	if f.entries != nil {
 		m.Entries = readEntries(v.FieldByIndex(f.entries))
@@ -120,20 +120,20 @@ func readEntries(list reflect.Value) []Entry {
 		for v.Kind() == reflect.Pointer && !v.IsNil() {
 			v = v.Elem()
 		}
-		f := fieldsOf(v.Type())
-		entries[i] = Entry{Term: number(v, f.term)}
-		if f.term == nil { // it is called LogTerm
-			entries[i].Term = number(v, f.entryTerm)
+		f := fieldPathsOf(v.Type())
+		entries[i] = Entry{Term: intField(v, f.term)}
+		if f.term == nil { // the field has a name such as LogTerm
+			entries[i].Term = intField(v, f.entryTerm)
 		}
 		if f.command != nil {
-			entries[i].Command = Command(v.FieldByIndex(f.command).Interface())
+			entries[i].Command = FormatCommand(v.FieldByIndex(f.command).Interface())
 		}
 	}
 	return entries
 }
 
-// Command returns a command as text. Equal commands have the same text, also if they contain pointers. Bytes are text already.
-func Command(command any) string {
+// FormatCommand returns a command as text. Equal commands give the same text, even if they contain pointers.
+func FormatCommand(command any) string {
 	v := reflect.ValueOf(command)
 	if v.Kind() == reflect.Slice && v.Type().Elem().Kind() == reflect.Uint8 {
 		return string(v.Bytes())
@@ -148,11 +148,13 @@ func Command(command any) string {
 	return fmt.Sprint(command)
 }
 
-// flag returns a boolean, or false if the field is missing.
-func flag(v reflect.Value, field []int) bool { return field != nil && v.FieldByIndex(field).Bool() }
+// boolField returns a boolean, or false if the field is missing.
+func boolField(v reflect.Value, field []int) bool {
+	return field != nil && v.FieldByIndex(field).Bool()
+}
 
-// number returns an integer of any type, or 0 if the field is missing.
-func number(v reflect.Value, field []int) int {
+// intField returns an integer of any type, or 0 if the field is missing.
+func intField(v reflect.Value, field []int) int {
 	if field == nil {
 		return 0
 	}

@@ -19,7 +19,7 @@ type op struct {
 
 func number5() *int { n := 5; return &n }
 
-// TestRequests has names and types of fields as students choose them.
+// TestRequests uses field names and types as students choose them.
 //
 //nolint:revive,staticcheck // the names are theirs
 func TestRequests(t *testing.T) {
@@ -76,7 +76,7 @@ func TestRequests(t *testing.T) {
 		},
 		{
 			"Raft.Sync",
-			struct { // a name that says nothing
+			struct { // the method's name is no help
 				Term, PrevLogIdx, PrevLogTerm int
 				Log                           []struct{ LogTerm, Cmd int }
 				CommitIdx                     int
@@ -140,7 +140,7 @@ func TestReplies(t *testing.T) {
 	}
 }
 
-// TestClassify has methods that are not what a word in their name says.
+// These methods must not be classified by a misleading word in their name.
 func TestClassify(t *testing.T) {
 	everything := struct {
 		Type, Term, LogTerm, LogIndex, Commit int

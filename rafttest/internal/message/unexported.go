@@ -9,10 +9,10 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// UnexportedFields returns the fields in arguments and replies of RPCs that never arrive, because their names begin with a lower-case
-// letter: "AppendEntriesArgs.term". The methods of receiver are the RPCs.
+// UnexportedFields lists the unexported fields in the arguments and replies of receiver's RPC handlers, such as
+// "AppendEntriesArgs.term". gob does not transmit them.
 func UnexportedFields(receiver any) []string {
-	var s lostFieldSearch
+	var s unexportedFieldSearch
 	t := reflect.TypeOf(receiver)
 	for i := range t.NumMethod() {
 		if m := t.Method(i).Type; m.NumIn() == 3 && m.In(2).Kind() == reflect.Pointer {
@@ -20,26 +20,27 @@ func UnexportedFields(receiver any) []string {
 			s.visit(m.In(2))
 		}
 	}
-	return s.lost
+	return s.found
 }
 
-// BlameUnexportedFields names lost fields as the likely mistake, also instead of another one, which is their consequence.
+// BlameUnexportedFields makes the fields the likely mistake. It replaces any other, which is probably their
+// consequence.
 func BlameUnexportedFields(f *trace.Finding, fields []string) {
 	if f.Mistake != "" {
-		f.Steps, f.Rule, f.Where = nil, "", ""
+		f.Steps, f.Rule, f.RuleSource = nil, "", ""
 	}
-	f.Mistake = "a field of an RPC that begins with a small letter never arrives"
-	f.Why = "The package gob, which encodes requests and replies, leaves such fields out. The other member sees 0 or nothing there."
+	f.Mistake = "an unexported (lowercase) field of an RPC is never sent"
+	f.Consequence = "Package gob, which encodes RPCs, skips such fields. The receiver sees the zero value."
 	slices.Sort(fields)
-	f.Code = slices.Compact(fields)
+	f.Locations = slices.Compact(fields)
 }
 
-type lostFieldSearch struct {
-	lost []string
-	seen map[reflect.Type]bool
+type unexportedFieldSearch struct {
+	found []string
+	seen  map[reflect.Type]bool
 }
 
-func (s *lostFieldSearch) visit(t reflect.Type) {
+func (s *unexportedFieldSearch) visit(t reflect.Type) {
 	if s.seen[t] || encodesItself(t) {
 		return
 	}
@@ -58,7 +59,7 @@ func (s *lostFieldSearch) visit(t reflect.Type) {
 			if f := t.Field(i); f.IsExported() {
 				s.visit(f.Type)
 			} else {
-				s.lost = append(s.lost, t.Name()+"."+f.Name)
+				s.found = append(s.found, t.Name()+"."+f.Name)
 			}
 		}
 	default: // a type without parts

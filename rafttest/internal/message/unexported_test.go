@@ -27,14 +27,14 @@ func (lossy) Start(any) (index, term int, ok bool)   { return 0, 0, false }
 
 func TestUnexportedFields(t *testing.T) {
 	if got, want := UnexportedFields(lossy{}), []string{"lossyArgs.entries", "lossyEntry.command"}; !slices.Equal(got, want) {
-		t.Errorf("lost fields are %q, and should be %q", got, want)
+		t.Errorf("lost fields are %q, want %q", got, want)
 	}
 }
 
 func TestBlameFields(t *testing.T) {
-	f := trace.Finding{Sentence: "Two logs differ.", Mistake: "the log is not saved", Rule: "Save the log.", Steps: []trace.Step{{Text: "saves nothing"}}}
+	f := trace.Finding{Summary: "Two logs differ.", Mistake: "the log is not saved", Rule: "Save the log.", Steps: []trace.Step{{Text: "saves nothing"}}}
 	BlameUnexportedFields(&f, []string{"b.term", "a.term", "b.term"})
-	if f.Sentence != "Two logs differ." || f.Rule != "" || f.Steps != nil || !slices.Equal(f.Code, []string{"a.term", "b.term"}) {
+	if f.Summary != "Two logs differ." || f.Rule != "" || f.Steps != nil || !slices.Equal(f.Locations, []string{"a.term", "b.term"}) {
 		t.Errorf("got %+v, which still has parts of another mistake", f)
 	}
 }

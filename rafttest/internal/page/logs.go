@@ -25,7 +25,7 @@ func entryIn(sentences ...string) int {
 
 // entryOf returns the index of the entry that a finding is about, or 0 if it is not about entries.
 func entryOf(f *trace.Finding) int {
-	sentences := []string{f.Sentence}
+	sentences := []string{f.Summary}
 	for _, s := range f.Steps {
 		sentences = append(sentences, s.Text)
 	}

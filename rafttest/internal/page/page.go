@@ -26,7 +26,7 @@ func Write(out io.Writer, run *trace.Run, again []string) error {
 	slices.SortStableFunc(steps, func(a, b trace.Step) int { return cmp.Compare(a.At, b.At) })
 	head(w, run)
 	at := run.Length // what only differs from Figure 2 does not end the run
-	if f.Differs && len(steps) > 0 {
+	if f.DeviationOnly && len(steps) > 0 {
 		at = steps[len(steps)-1].At
 	}
 	end := replay(run, at)
@@ -38,7 +38,7 @@ func Write(out io.Writer, run *trace.Run, again []string) error {
 	if len(run.Events) > 0 {
 		glance(w, run, steps)
 		periods := closeUpsOf(steps)
-		if len(steps) == 0 || !f.Differs && at > periods[len(periods)-1].to {
+		if len(steps) == 0 || !f.DeviationOnly && at > periods[len(periods)-1].to {
 			periods = append(periods, ending(run, messages))
 		}
 		if len(messages) > 0 {
@@ -59,7 +59,7 @@ func head(w *markup.Writer, run *trace.Run) {
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
 <title>%s · %s</title>
-`, markup.Clip(run.Finding.Sentence, 100), run.Test)
+`, markup.Clip(run.Finding.Summary, 100), run.Test)
 	w.Style(style)
 	w.Put(`<svg class="hidden" aria-hidden="true"><defs><marker id="head" viewBox="0 0 10 10" refX="9" refY="5" markerWidth="7" markerHeight="7" orient="auto">` +
 		`<path class="tip" d="M0 0 10 5 0 10z"/></marker></defs></svg>` + "\n")
@@ -68,10 +68,10 @@ func head(w *markup.Writer, run *trace.Run) {
 
 // top says what broke, and shows the members at that moment. Of a long text, such as that of a panic, the first line is the title.
 func top(w *markup.Writer, f *trace.Finding, end *figure) {
-	headline, rest, _ := strings.Cut(f.Sentence, "\n")
+	headline, rest, _ := strings.Cut(f.Summary, "\n")
 	w.Put(`<section class="top"><div>`)
 	switch {
-	case f.Differs:
+	case f.DeviationOnly:
 		w.Put(`<p class="what">Nothing broke yet, but this differs from Figure 2</p>`)
 	case f.Property == "NoPanic":
 		w.Put(`<p class="what broken">✗ Your program panics</p>`)
@@ -89,8 +89,8 @@ func top(w *markup.Writer, f *trace.Finding, end *figure) {
 		w.Put("<pre>%s</pre>\n", rest)
 	}
 	w.Put("</div>")
-	if len(f.Code) > 0 {
-		code(w, f.Code)
+	if len(f.Locations) > 0 {
+		code(w, f.Locations)
 	} else if len(end.members) > 0 {
 		end.draw("the members at that moment", arcX-2)
 	}
@@ -142,23 +142,23 @@ func who(s trace.Step) string {
 
 // rule says what is right instead, and why it matters.
 func rule(w *markup.Writer, f *trace.Finding) {
-	if f.Rule == "" && f.Why == "" {
+	if f.Rule == "" && f.Consequence == "" {
 		return
 	}
 	w.Put(`<section class="rule"><h2>The rule that was missed</h2>` + "\n")
 	if f.Rule != "" {
 		w.Put("<blockquote>%s</blockquote>\n", f.Rule)
 	}
-	if other, ok := strings.CutPrefix(f.Where, "not in Figure 2; "); ok {
+	if other, ok := strings.CutPrefix(f.RuleSource, "not in Figure 2; "); ok {
 		w.Put(`<p class="soft">Not in the Raft paper, but in %s.</p>`+"\n", other)
-	} else if f.Where != "" {
-		w.Put(`<p class="soft">In the Raft paper: %s.</p>`+"\n", f.Where)
+	} else if f.RuleSource != "" {
+		w.Put(`<p class="soft">In the Raft paper: %s.</p>`+"\n", f.RuleSource)
 	}
-	if f.Why != "" {
-		w.Put("<p><b>Why it matters.</b> %s</p>\n", f.Why)
+	if f.Consequence != "" {
+		w.Put("<p><b>Why it matters.</b> %s</p>\n", f.Consequence)
 	}
-	if f.Story != "" {
-		w.Put(`<p><a href="%s">The same mistake in a real system</a></p>`+"\n", stories+f.Story+".md")
+	if f.RelatedBug != "" {
+		w.Put(`<p><a href="%s">The same mistake in a real system</a></p>`+"\n", stories+f.RelatedBug+".md")
 	}
 	w.Put("</section>\n")
 }

@@ -59,14 +59,14 @@ func twoLeaders() *trace.Run {
 		Test: "TestRaft", Seed: 32, Members: 3, Length: 652 * ms, Hash: "4052df9ca4c7",
 		Faults: []trace.Fault{{Number: 3, From: 310 * ms, To: 330 * ms, Text: "member 1 down"}},
 		Finding: &trace.Finding{
-			Property: "ElectionSafety", Sentence: "Members 0 and 2 have both led term 5.", Mistake: "the vote is not saved",
+			Property: "ElectionSafety", Summary: "Members 0 and 2 have both led term 5.", Mistake: "the vote is not saved",
 			Steps: []trace.Step{
 				{At: 301 * ms, Member: 1, Text: "votes for 0 in term 5"},
 				{At: 330 * ms, Member: 1, Text: "restarts with what it has saved"},
 				{At: 651 * ms, Member: 1, Text: "votes for 2 in the same term"},
 			},
-			Rule: "A member saves its vote before it answers.", Where: "State, persistent on all servers: votedFor",
-			Why: "After a restart it votes again in the same term. Then two candidates can both win.", Story: "vote-not-persisted",
+			Rule: "A member saves its vote before it answers.", RuleSource: "State, persistent on all servers: votedFor",
+			Consequence: "After a restart it votes again in the same term. Then two candidates can both win.", RelatedBug: "vote-not-persisted",
 		},
 	}}
 	for id := range 3 {
@@ -81,7 +81,7 @@ func twoLeaders() *trace.Run {
 	s.add(310*ms, trace.Event{Kind: trace.Crashed, Member: 1, Peer: -1, Text: "crashes"})
 	s.add(330*ms, trace.Event{Kind: trace.Started, Member: 1, Peer: -1, Text: "starts"})
 	s.election(650*ms, 2)
-	s.add(652*ms, trace.Event{Kind: trace.Broke, Member: -1, Peer: -1, Text: "Members 0 and 2 have both led term 5."})
+	s.add(652*ms, trace.Event{Kind: trace.Violation, Member: -1, Peer: -1, Text: "Members 0 and 2 have both led term 5."})
 	return &s.Run
 }
 
@@ -203,7 +203,7 @@ func TestTextIsText(t *testing.T) {
 	}
 	run.Faults[0].Text = evil
 	f := run.Finding
-	f.Property, f.Sentence, f.Mistake, f.Rule, f.Where, f.Why, f.Story = evil, evil+"\n"+evil, evil, evil, evil, evil, evil
+	f.Property, f.Summary, f.Mistake, f.Rule, f.RuleSource, f.Consequence, f.RelatedBug = evil, evil+"\n"+evil, evil, evil, evil, evil, evil
 	for i := range f.Steps {
 		f.Steps[i].Text = "has entry 8 " + evil
 	}
@@ -215,14 +215,14 @@ func TestTextIsText(t *testing.T) {
 		checkPage(t, strings.ReplaceAll(page.String(), "src=x", ""))
 	}
 	checkEvil()
-	f.Code = []string{evil, evil}
+	f.Locations = []string{evil, evil}
 	checkEvil()
 }
 
 // A panic has lines of code instead of steps, and perhaps no events.
 func TestCode(t *testing.T) {
 	run := &trace.Run{Test: "TestRaft", Seed: 7, Finding: &trace.Finding{
-		Property: "NoPanic", Sentence: "Member 2 panicked: index out of range [5] with length 5\ngoroutine 7 [running]:", Code: []string{"raft.go:214 in (*Raft).sendEntries", "raft.go:90 in (*Raft).lead"},
+		Property: "NoPanic", Summary: "Member 2 panicked: index out of range [5] with length 5\ngoroutine 7 [running]:", Locations: []string{"raft.go:214 in (*Raft).sendEntries", "raft.go:90 in (*Raft).lead"},
 	}}
 	page := pageOf(t, run)
 	for _, want := range []string{"<h1>Member 2 panicked: index out of range [5] with length 5</h1>", "<b>raft.go:214</b> in (*Raft).sendEntries", "<pre>goroutine 7 [running]:</pre>"} {

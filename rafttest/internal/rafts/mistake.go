@@ -1,19 +1,19 @@
-// Package rafts has small implementations of Raft in the styles that students use, each with usual mistakes that can be switched on.
-// They show that rafttest finds these mistakes, and nothing in a right implementation.
+// Package rafts contains small Rafts in the styles that students use, with common mistakes that can be switched on.
+// They show that rafttest finds these mistakes, and reports nothing for a correct implementation.
 package rafts
 
-// Mistake is a usual mistake in an implementation of Raft.
+// Mistake is a common mistake in an implementation of Raft.
 type Mistake string
 
-// None is for a right implementation.
+// None selects the correct implementation.
 const None Mistake = ""
 
 // The comments say how each mistake loses data or stops the cluster.
 const (
 	// VoteNotSaved: a member votes, crashes and restarts, and votes for another candidate in the same term. Both lead.
 	VoteNotSaved Mistake = "VoteNotSaved"
-	// VoteForZeroLost: a member reads its state into a struct that says "no vote" as -1. If it had voted for member 0, -1 remains,
-	// because gob leaves out fields that are 0. It votes again.
+	// VoteForZeroLost: a member decodes its state into a struct whose vote is preset to -1. gob omits zero fields, so
+	// a vote for member 0 is lost, and the member votes again.
 	VoteForZeroLost Mistake = "VoteForZeroLost"
 	// TermNotSaved: a member votes, crashes and restarts in an earlier term, where it votes once more.
 	TermNotSaved Mistake = "TermNotSaved"
@@ -30,12 +30,12 @@ const (
 	// follower elects a leader without them.
 	TruncateAlways Mistake = "TruncateAlways"
 	// StaleIndices: a member leads again, and its matchIndex for a follower is from before another leader shortened that follower's
-	// log. It commits an entry that no majority has. Or its nextIndex lies behind the end of its own log.
+	// log. It commits an entry that no majority has. Or its nextIndex lies beyond the end of its own log.
 	StaleIndices Mistake = "StaleIndices"
 	// TimerResetByEverything: an old leader sends heartbeats but gets no replies. The others refuse them because of their old term,
 	// and yet never elect another leader.
 	TimerResetByEverything Mistake = "TimerResetByEverything"
-	// LockHeldOverRPC: two candidates ask each other for a vote. Neither can answer before it has its own answer.
+	// LockHeldOverRPC: two candidates request each other's vote. Neither can reply before its own RPC returns.
 	LockHeldOverRPC Mistake = "LockHeldOverRPC"
 	// ApplyUnderLock: the state machine takes a snapshot while it applies an entry. It waits for the member, which waits for it.
 	ApplyUnderLock Mistake = "ApplyUnderLock"
@@ -49,23 +49,23 @@ const (
 	CommitBeyondMatch Mistake = "CommitBeyondMatch"
 )
 
-// Known is a mistake with the words in which rafttest names it.
-type Known struct {
+// Expectation pairs a mistake with the diagnosis that rafttest must print.
+type Expectation struct {
 	Mistake
-	Words string
+	Diagnosis string
 }
 
 // Mistakes lists all mistakes.
-var Mistakes = []Known{
+var Mistakes = []Expectation{
 	{VoteNotSaved, "the vote is not saved"},
 	{VoteForZeroLost, "the vote is not saved"},
 	{TermNotSaved, "the term is not saved"},
 	{LogNotSaved, "the log is not saved"},
 	{OldVotes, "votes of an earlier term are counted"},
 	{OldTermCommit, "an entry of an earlier term is committed by counting"},
-	{TruncateAlways, "the log is cut without a conflict"},
+	{TruncateAlways, "the log is truncated without a conflict"},
 	{StaleIndices, "nextIndex and matchIndex are not reset after an election"},
-	{TimerResetByEverything, "the election timer starts again with every request"},
+	{TimerResetByEverything, "the election timer is reset by every request"},
 	{LockHeldOverRPC, "the lock is held during an RPC"},
 	{ApplyUnderLock, "the lock is held while entries are applied"},
 	{SnapshotOffByOne, "indices are wrong after a snapshot"},

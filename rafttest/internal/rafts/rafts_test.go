@@ -31,7 +31,7 @@ var styles = []struct {
 
 func TestRaft(t *testing.T) {
 	m := rafts.Mistake(*mistake)
-	if m != rafts.None && !slices.ContainsFunc(rafts.Mistakes, func(known rafts.Known) bool { return known.Mistake == m }) {
+	if m != rafts.None && !slices.ContainsFunc(rafts.Mistakes, func(known rafts.Expectation) bool { return known.Mistake == m }) {
 		t.Fatalf("-mistake=%s: there is no such mistake; mistake.go lists them", m)
 	}
 	for _, style := range styles {
@@ -39,43 +39,43 @@ func TestRaft(t *testing.T) {
 	}
 }
 
-// A Raft that loses its vote in a crash is right as long as there are no crashes.
+// A Raft that does not save its vote is correct as long as there are no crashes.
 func TestNoCrashes(t *testing.T) {
 	rafttest.Run(t, rafttest.Labrpc(mutex.With(rafts.VoteNotSaved)), rafttest.NoCrashes(), rafttest.Seeds(20))
 }
 
-// TestPractical runs a right Raft that does more than the paper. Nothing may be found.
+// A correct Raft with common extensions of the paper must not cause a finding.
 func TestPractical(t *testing.T) { rafttest.Run(t, practical.Start) }
 
-// unfinished is what students have after the first part of the lab: their Start is still the one that the course gives them.
-type unfinished struct{ *mutex.Raft }
+// electionOnlyRaft is a solution of the lab's first part: Start is still the course's stub.
+type electionOnlyRaft struct{ *mutex.Raft }
 
-func (unfinished) Start(any) (index, term int, leads bool) { return -1, -1, true }
+func (electionOnlyRaft) Start(any) (index, term int, isLeader bool) { return -1, -1, true }
 
 func TestElectionsOnly(t *testing.T) {
-	start := func(peers []*labrpc.ClientEnd, me int, persister *mutex.Persister, applyCh chan mutex.ApplyMsg) unfinished {
-		return unfinished{mutex.Make(peers, me, persister, applyCh)}
+	start := func(peers []*labrpc.ClientEnd, me int, persister *mutex.Persister, applyCh chan mutex.ApplyMsg) electionOnlyRaft {
+		return electionOnlyRaft{mutex.Make(peers, me, persister, applyCh)}
 	}
 	rafttest.Run(t, rafttest.Labrpc(start), rafttest.Seeds(20))
 }
 
-// words returns how a mistake is named. A Raft without locks can't hold one.
-func words(style string, known rafts.Known) string {
+// wantDiagnosis returns the expected diagnosis. It differs for the Raft that has no locks.
+func wantDiagnosis(style string, known rafts.Expectation) string {
 	switch {
 	case style == "channels" && known.Mistake == rafts.LockHeldOverRPC:
-		return "a member can't answer while it waits for a reply"
+		return "a member handles no requests while it waits for a reply"
 	case style == "channels" && known.Mistake == rafts.ApplyUnderLock:
-		return "a member can't answer while an entry is applied"
+		return "a member handles no requests while an entry is applied"
 	default:
-		return known.Words
+		return known.Diagnosis
 	}
 }
 
-// repeats matches the flags in the command that repeats a run.
-var repeats = regexp.MustCompile(`-castaway\.seed=\d+ -castaway\.faults=[\d,]+`)
+// repeatFlags matches the flags in the command that repeats a run.
+var repeatFlags = regexp.MustCompile(`-castaway\.seed=\d+ -castaway\.faults=[\d,]+`)
 
-// TestMistakes runs TestRaft with each mistake, or with -short only with two. It must fail, and name the mistake, and fail again with the
-// command that it prints.
+// With each mistake (with -short, only two), TestRaft must fail, name the mistake, and print flags that repeat the
+// failure.
 func TestMistakes(t *testing.T) {
 	for _, style := range styles {
 		for _, known := range rafts.Mistakes {
@@ -91,10 +91,10 @@ func TestMistakes(t *testing.T) {
 				if err == nil {
 					t.Fatal("the mistake is not found")
 				}
-				if !strings.Contains(string(output), "The likely mistake: "+words(style.name, known)) {
+				if !strings.Contains(string(output), "The likely mistake: "+wantDiagnosis(style.name, known)) {
 					t.Errorf("the mistake is not named:\n%s", output)
 				}
-				flags = append(flags, strings.Fields(repeats.FindString(string(output)))...)
+				flags = append(flags, strings.Fields(repeatFlags.FindString(string(output)))...)
 				if again, err := exec.Command(os.Args[0], flags...).CombinedOutput(); err == nil {
 					t.Errorf("the command in the report does not repeat it:\n%s\n%s", output, again)
 				}

@@ -1,7 +1,7 @@
 // Package tail keeps the end of a program's output, which may be endless.
 package tail
 
-// Size is how much is kept at least. The stacks of some thousand goroutines fit.
+// Size is the number of bytes that a Buffer keeps: enough for the stacks of thousands of goroutines.
 const Size = 16 << 20
 
 // Buffer keeps the last bytes that were written to it.
@@ -10,11 +10,11 @@ type Buffer struct{ bytes []byte }
 // Write never fails.
 func (b *Buffer) Write(p []byte) (int, error) {
 	b.bytes = append(b.bytes, p...)
-	if len(b.bytes) > 2*Size { // not each time, because it copies
+	if len(b.bytes) > 2*Size { // amortize the copy
 		b.bytes = append(b.bytes[:0], b.Bytes()...)
 	}
 	return len(p), nil
 }
 
-// Bytes returns what was kept. It is valid until the next Write.
+// Bytes returns the last Size bytes written. The result is valid until the next Write.
 func (b *Buffer) Bytes() []byte { return b.bytes[max(0, len(b.bytes)-Size):] }

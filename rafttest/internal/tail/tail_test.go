@@ -18,7 +18,7 @@ func TestBuffer(t *testing.T) {
 			t.Fatalf("Write returned %d, %v", n, err)
 		}
 		if want := all[max(0, len(all)-tail.Size):]; !bytes.Equal(b.Bytes(), want) {
-			t.Fatalf("after part %d, the last %d bytes are others", i, len(want))
+			t.Fatalf("after part %d, the last %d bytes are wrong", i, len(want))
 		}
 	}
 	if len(all) < 2*tail.Size {

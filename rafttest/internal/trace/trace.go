@@ -1,4 +1,4 @@
-// Package trace describes what happened in one run of somebody's Raft, without knowing its types.
+// Package trace defines the record of one run of the Raft under test, independently of that Raft's types.
 package trace
 
 import (
@@ -12,16 +12,16 @@ type Run struct {
 	// Test is the name of the Go test.
 	Test string
 	Seed uint64
-	// Members are numbered from 0.
+	// Members is the size of the cluster. Member IDs start at 0.
 	Members int
 	// Length is the virtual time at the end.
 	Length time.Duration
-	// Hash is the same for equal runs.
+	// Hash is a digest of the events. It is empty if the run crashed or stalled.
 	Hash   string
 	Events []Event
-	// Faults are those that happened, in order of time.
+	// Faults lists the injected faults in chronological order.
 	Faults []Fault
-	// Finding is what is wrong, or nil.
+	// Finding is nil if the run passed.
 	Finding *Finding
 }
 
@@ -42,12 +42,12 @@ const (
 const (
 	Started Kind = "started"
 	Crashed Kind = "crashed"
-	// BecameCandidate, BecameLeader and BecameFollower are concluded from the messages that a member sends.
+	// BecameCandidate, BecameLeader and BecameFollower are inferred from the messages that a member sends.
 	BecameCandidate Kind = "became candidate"
 	BecameLeader    Kind = "became leader"
 	BecameFollower  Kind = "became follower"
 	Voted           Kind = "voted"
-	// Proposed: a member took a command as leader.
+	// Proposed means that a leader has appended a command to its log.
 	Proposed Kind = "proposed"
 	Applied  Kind = "applied"
 	// SnapshotTaken and SnapshotApplied have the index of the last entry in the snapshot.
@@ -57,9 +57,9 @@ const (
 
 // Events of a key-value service, at one of its members.
 const (
-	// Asked and Answered: a client asks a member, and has its answer.
-	Asked    Kind = "client request"
-	Answered Kind = "client response"
+	// ClientRequest is any event of a client's RPC. ClientResponse means that the client's operation has returned.
+	ClientRequest  Kind = "client request"
+	ClientResponse Kind = "client response"
 )
 
 // Other events.
@@ -67,37 +67,36 @@ const (
 	// FaultBegan and FaultEnded belong to the fault with the number in Event.RPC.
 	FaultBegan Kind = "fault began"
 	FaultEnded Kind = "fault ended"
-	// Calm: all faults have ended; from now on, the cluster must make progress.
-	Calm Kind = "all faults ended"
-	// Broke is the last event of a run with a finding.
-	Broke Kind = "violation"
+	// AllFaultsEnded starts the recovery phase, in which the cluster must make progress.
+	AllFaultsEnded Kind = "all faults ended"
+	// Violation is the last event of a run with a finding.
+	Violation Kind = "violation"
 )
 
-// Event is something that happened.
+// Event is one step of a run. Its Kind determines which fields are set.
 type Event struct {
 	At   time.Duration
 	Kind Kind
-	// Member is where it happened, or -1. For messages, that is the sender of the request or reply until it has arrived.
+	// Member is the member at which the event happened, or -1. For a request or reply, it is the sender.
 	Member int
 	// Peer is the other member of a message, or the candidate that gets a vote; otherwise -1.
 	Peer int
 	// RPC is the number of the RPC, or of the fault.
 	RPC int
-	// Class says what a message is for.
+	// Class is the type of a message's RPC.
 	Class Class
-	// Term is the member's term as far as it is known, or that in the message.
+	// Term is the term in the message, or else the member's last known term.
 	Term int
-	// Index and Command are those of an entry. In a request, Index is that of the entry before Entries, of the candidate's last
-	// entry, or of the last entry in a snapshot.
+	// Index and Command identify an entry. In a request, Index is prevLogIndex, lastLogIndex or lastIncludedIndex.
 	Index   int
 	Command string
-	// Entries are sent by an AppendEntries. They are only in the event RequestSent.
+	// Entries are the entries of an AppendEntries request. Only RequestSent events have them.
 	Entries []Entry
-	// OK says of a reply that the vote was granted or the entries were accepted.
+	// OK is a reply's voteGranted or success.
 	OK bool
-	// Text is a sentence without time and member: "asks 2 for its vote in term 5; its last entry is 7, of term 4".
+	// Text describes the event, with Member as the implied subject: "votes for member 2 in term 5".
 	Text string
-	// Fields are those of the message, as Go prints them: "Term:5 CandidateId:0 LastLogIndex:7 LastLogTerm:4".
+	// Fields is the message formatted with %+v: "Term:5 CandidateId:0 LastLogIndex:7 LastLogTerm:4".
 	Fields string
 }
 
@@ -107,7 +106,7 @@ type Entry struct {
 	Command string
 }
 
-// Class is what an RPC is for.
+// Class is the type of an RPC, in the paper's terms.
 type Class string
 
 // The RPCs of the paper. Heartbeat is an AppendEntries without entries.
@@ -119,61 +118,64 @@ const (
 	OtherRPC        Class = "other"
 )
 
-// Fault is something that the test did to the cluster.
+// Fault is an injected fault. To is 0 for a setting that applies to the whole run.
 type Fault struct {
 	Number   int
 	From, To time.Duration
-	// Text is a sentence: "leader 1 is cut off from the others".
+	// Text describes the fault: "member 1 is isolated".
 	Text string
 }
 
-// Finding says what is wrong.
+// Finding describes a failure and its likely cause. Its JSON keys are part of the output of -castaway.json.
 type Finding struct {
-	// Property is the name of what broke: ElectionSafety, StateMachineSafety, Liveness, NoPanic, …
+	// Property names the violated property, such as ElectionSafety.
 	Property string
-	// Differs reports that nothing broke, but the run differs from Figure 2 of the paper in a way that can break something.
-	Differs bool
-	// Sentence says what happened: "Members 0 and 2 both led term 5."
-	Sentence string
+	// DeviationOnly is set if no property was violated, but the run deviates from Figure 2 of the paper in an unsafe
+	// way.
+	DeviationOnly bool `json:"Differs"`
+	// Summary says what happened: "Members 0 and 2 both led term 5."
+	Summary string `json:"Sentence"`
 	// Mistake is the likely mistake in a few words: "the vote is not saved". It is empty if it isn't known.
 	Mistake string
-	// Steps lead to it: usually three.
+	// Steps are the few events that led to the failure.
 	Steps []Step
-	// Rule says what Figure 2 asks for, and Where says where it does: "RequestVote, receiver, 2".
-	Rule, Where string
-	// Why says how this loses data or stops the cluster.
-	Why string
-	// Story is the name of the bug on the site with the same cause, or "".
-	Story string
-	// Code lists lines of the tested program, the most important first: "raft.go:214 in (*Raft).sendRequestVote".
-	Code []string
+	// Rule is the rule that was not followed, and RuleSource its place in the paper: "RequestVote, receiver, 2".
+	Rule       string
+	RuleSource string `json:"Where"`
+	// Consequence explains how the mistake loses data or stops the cluster.
+	Consequence string `json:"Why"`
+	// RelatedBug names the bug in the playground's gallery that has the same cause, or is empty.
+	RelatedBug string `json:"Story"`
+	// Locations lists lines of the code under test, the most relevant first: "raft.go:214 in
+	// (*Raft).sendRequestVote".
+	Locations []string `json:"Code"`
 }
 
-// Explain adds the mistake of another finding, which is the likely cause, and the steps that lead to it. A cause that is nil adds nothing.
-func (f *Finding) Explain(cause *Finding) {
+// AddCause copies the mistake of cause to f, and merges their steps. A nil cause changes nothing.
+func (f *Finding) AddCause(cause *Finding) {
 	if cause == nil {
 		return
 	}
 	f.Steps = slices.Concat(cause.Steps, f.Steps)
 	slices.SortStableFunc(f.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
-	f.Mistake, f.Rule, f.Where, f.Why, f.Story = cause.Mistake, cause.Rule, cause.Where, cause.Why, cause.Story
+	f.Mistake, f.Rule, f.RuleSource, f.Consequence, f.RelatedBug = cause.Mistake, cause.Rule, cause.RuleSource, cause.Consequence, cause.RelatedBug
 }
 
 // Step is one step of an explanation.
 type Step struct {
 	At time.Duration
-	// Member is where it happened, or -1.
+	// Member is the subject of Text, or -1.
 	Member int
 	Text   string
 }
 
-// Result is what a whole test has found. With -castaway.json, the test adds it to a file for other programs.
+// Result is the outcome of one call of rafttest.Run, as -castaway.json writes it.
 type Result struct {
 	Test string
-	// Runs is how many were made.
+	// Runs is the number of seeds that were run.
 	Runs int
-	// Found is the run that the test reports, without its events, or nil.
-	Found *Run
-	// Problem says why no run can be made.
-	Problem string
+	// Failure is the reported run, without its events, or nil.
+	Failure *Run `json:"Found"`
+	// SetupError is set if the Raft can't be started at all.
+	SetupError string `json:"Problem"`
 }

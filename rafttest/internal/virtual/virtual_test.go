@@ -25,8 +25,8 @@ func sleep(t *testing.T) {
 	}
 }
 
-// Students leave goroutines behind that wait for ever, and others that never stop.
-func TestLeftovers(t *testing.T) {
+// Students leak goroutines: some block forever, and others loop forever.
+func TestLeakedGoroutines(t *testing.T) {
 	go func() { select {} }()
 	go func() {
 		for {
@@ -46,7 +46,7 @@ func TestParallel(t *testing.T) {
 	sleep(t)
 }
 
-// What a test does at its end belongs to its bubble: nobody outside may close the channels that were made there.
+// Cleanups must run inside the bubble, because a bubble's channels can't be closed from outside.
 func TestCleanup(t *testing.T) {
 	stop := make(chan struct{})
 	t.Cleanup(func() { close(stop) })
@@ -59,46 +59,46 @@ func TestCleanup(t *testing.T) {
 	sleep(t)
 }
 
-// Tests that fail must fail outside as well. They run in another process, so that these ones pass.
+// A failure inside the bubble must fail the test binary.
 func TestFailure(t *testing.T) {
-	inOtherProcess(t, func() {
+	expectChildFailure(t, func() {
 		time.Sleep(time.Hour)
 		t.Fatal("an hour is over")
 	}, "an hour is over", "1h0m0s of virtual time", "--- FAIL: TestFailure")
 }
 
-// While a goroutine waits for a lock, time stands still, and whoever holds the lock sleeps for ever.
+// Time can't advance while a goroutine waits for a lock, so a holder that sleeps never wakes up.
 func TestLock(t *testing.T) {
-	inOtherProcess(t, func() {
-		var r locked
+	expectChildFailure(t, func() {
+		var r lockHolder
 		go r.sleep()
 		time.Sleep(time.Millisecond)
 		r.get()
 	}, "sleep() holds a lock while it sleeps, and get() waits for this lock.", "--- FAIL: TestLock")
 }
 
-type locked struct{ mu sync.Mutex }
+type lockHolder struct{ mu sync.Mutex }
 
-func (l *locked) sleep() {
+func (l *lockHolder) sleep() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	time.Sleep(time.Second)
 }
 
-func (l *locked) get() {
+func (l *lockHolder) get() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 }
 
-// inOtherProcess runs test there, and checks that the process fails and prints some texts.
-func inOtherProcess(t *testing.T, test func(), texts ...string) {
+// expectChildFailure runs test in a child process, which must fail and print all of the texts.
+func expectChildFailure(t *testing.T, test func(), texts ...string) {
 	t.Helper()
 	const variable = "CASTAWAY_TEST_FAILS"
 	if os.Getenv(variable) != "" {
 		test()
 		return
 	}
-	again := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$") //nolint:gosec // it is this test
+	again := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$") //nolint:gosec // this test binary
 	again.Env = append(os.Environ(), variable+"=1")
 	output, err := again.CombinedOutput()
 	if err == nil {

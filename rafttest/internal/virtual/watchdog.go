@@ -10,44 +10,44 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// beats counts the events of the runs in this process.
-var beats atomic.Uint64
+// eventCount counts the calls of NoteProgress.
+var eventCount atomic.Uint64
 
-// spinningAfter is how much CPU time one event may take, far more than any needs. Wall time would blame a correct Raft
-// for a busy or suspended machine, but outside Unix, package cputime has nothing else.
-const spinningAfter = 20 * time.Second
+// maxCPUPerEvent is the CPU time after which an event counts as a busy loop. Wall time would blame a correct Raft for
+// an overloaded or suspended machine, though outside Unix, package cputime has to fall back to it.
+const maxCPUPerEvent = 20 * time.Second
 
 // NoteProgress tells the Watchdog that the run has completed another event.
-func NoteProgress() { beats.Add(1) }
+func NoteProgress() { eventCount.Add(1) }
 
-// Watchdog calls stuck if virtual time stands still for ever: members wait for each other's locks, or with loops, one never waits. It never
-// returns otherwise, and runs outside the bubble.
-func Watchdog(loops bool, stuck func(*trace.Finding)) {
+// Watchdog calls onStall if virtual time has stalled because of a deadlock or, with detectLoops, a busy loop. It must
+// run outside the bubble, and never returns.
+func Watchdog(detectLoops bool, onStall func(*trace.Finding)) {
 	const interval = 100 * time.Millisecond
-	last, since, used := beats.Load(), time.Now(), cputime.Used()
+	last, since, used := eventCount.Load(), time.Now(), cputime.Used()
 	for {
 		time.Sleep(interval)
-		if now := beats.Load(); now != last {
+		if now := eventCount.Load(); now != last {
 			last, since, used = now, time.Now(), cputime.Used()
 			continue
 		}
 		if time.Since(since) < 3*interval {
 			continue
 		}
-		// Goroutines that wait for locks wait for ever, however fast the machine is. Only a loop needs time to be recognised.
-		f, sure := failure.Deadlock(stacks())
-		if !sure && loops && cputime.Used()-used > spinningAfter {
-			f = failure.Spinning(stacks())
-			sure = f != nil
+		// A deadlock is certain from the stacks alone. Only a busy loop needs a time limit.
+		f, certain := failure.Deadlock(allStacks())
+		if !certain && detectLoops && cputime.Used()-used > maxCPUPerEvent {
+			f = failure.BusyLoop(allStacks())
+			certain = f != nil
 		}
-		if sure && beats.Load() == last {
-			stuck(f)
+		if certain && eventCount.Load() == last {
+			onStall(f)
 		}
 	}
 }
 
-// stacks returns the stacks of all goroutines.
-func stacks() []byte {
+// allStacks returns the stacks of all goroutines.
+func allStacks() []byte {
 	for size := 1 << 20; ; size *= 2 {
 		text := make([]byte, size)
 		if n := runtime.Stack(text, true); n < size {

@@ -9,8 +9,8 @@ type delivery struct {
 	snapshot []byte
 }
 
-// deliver hands committed entries to the state machine. It has its own goroutine, because the state machine may call this member, and
-// wait for the owner.
+// deliver passes committed entries to the state machine. It has its own goroutine, because the state machine may call
+// back into the member, which needs the event loop.
 func (r *Raft) deliver() {
 	for {
 		select {
@@ -30,10 +30,10 @@ func (r *Raft) apply(d delivery) {
 	}
 }
 
-// nextDelivery returns what the state machine needs next, if there is something.
+// nextDelivery returns the next entry or snapshot to apply, if any.
 func (r *Raft) nextDelivery() (next delivery, ok bool) {
 	switch {
-	case r.applied < r.SnapshotIndex: // it came from the leader
+	case r.applied < r.SnapshotIndex: // the leader sent a snapshot
 		next = delivery{index: r.SnapshotIndex, snapshot: r.snapshot}
 	case r.applied < r.committed:
 		next = delivery{index: r.applied + 1, command: r.Log[r.applied-r.SnapshotIndex].Command}

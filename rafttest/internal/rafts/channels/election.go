@@ -15,20 +15,20 @@ func (r *Raft) campaign() {
 	request := VoteRequest{Term: r.Term, Candidate: r.Vote, LastIndex: r.lastIndex(), LastTerm: r.termAt(r.lastIndex())}
 	for _, peer := range r.peers() {
 		send(r, peer, "RequestVote", request, func(reply VoteReply) {
-			r.observe(reply.Term)
+			r.observeTerm(reply.Term)
 			old := r.Term != request.Term && r.mistake != rafts.OldVotes
 			if r.role != candidate || old || !reply.Granted {
 				return
 			}
 			r.votes++
 			if r.votes > r.node.Members()/2 {
-				r.lead()
+				r.becomeLeader()
 			}
 		})
 	}
 }
 
-func (r *Raft) lead() {
+func (r *Raft) becomeLeader() {
 	r.role = leader
 	if r.mistake != rafts.StaleIndices || r.next == nil {
 		r.next = slices.Repeat([]int{r.lastIndex() + 1}, r.node.Members())
@@ -38,27 +38,27 @@ func (r *Raft) lead() {
 	r.resetTimer()
 }
 
-// observe makes this member a follower if a message has a later term.
-func (r *Raft) observe(term int) {
+// observeTerm makes this member a follower if a message has a later term.
+func (r *Raft) observeTerm(term int) {
 	if term <= r.Term {
 		return
 	}
-	r.Term, r.Vote = term, nobody
+	r.Term, r.Vote = term, noVote
 	r.save()
-	r.follow()
+	r.becomeFollower()
 }
 
-func (r *Raft) follow() {
+func (r *Raft) becomeFollower() {
 	led := r.role == leader
 	r.role = follower
-	if led { // its timer was that of heartbeats
+	if led { // the timer was set to the heartbeat interval
 		r.resetTimer()
 	}
 }
 
-func (r *Raft) vote(request VoteRequest) VoteReply {
-	r.observe(request.Term)
-	free := r.Vote == nobody || r.Vote == request.Candidate
+func (r *Raft) handleVote(request VoteRequest) VoteReply {
+	r.observeTerm(request.Term)
+	free := r.Vote == noVote || r.Vote == request.Candidate
 	granted := request.Term == r.Term && free && r.upToDate(request)
 	if granted {
 		r.Vote = request.Candidate
@@ -70,7 +70,7 @@ func (r *Raft) vote(request VoteRequest) VoteReply {
 	return VoteReply{Term: r.Term, Granted: granted}
 }
 
-// upToDate reports whether the candidate has at least the entries that a majority could have committed: §5.4.1.
+// upToDate reports whether the candidate's log is at least as up to date as this member's: §5.4.1.
 func (r *Raft) upToDate(request VoteRequest) bool {
 	last := r.termAt(r.lastIndex())
 	if request.LastTerm != last && r.mistake != rafts.LogsNotCompared {

@@ -18,7 +18,7 @@ const (
 	maxElectionTimeout = 500 * time.Millisecond
 )
 
-const nobody = -1
+const noVote = -1
 
 type role int
 
@@ -28,7 +28,7 @@ const (
 	leader
 )
 
-// Entry is an entry of the log. Its place says which index it has.
+// Entry is a log entry. Its index follows from its position.
 type Entry struct {
 	Term    int
 	Command any
@@ -49,12 +49,12 @@ type Raft struct {
 	deliveries chan delivery
 	stopped    chan struct{}
 
-	// Only the owner, the goroutine of run, uses the fields below.
+	// Only the event loop, run, uses the fields below.
 	state
 	snapshot []byte
 	role     role
 	votes    int
-	// timer ends with an election or, for a leader, with a heartbeat.
+	// timer is the election timer or, on a leader, the heartbeat timer.
 	timer              *time.Timer
 	committed, applied int
 	// next and match are the leader's nextIndex and matchIndex.
@@ -67,7 +67,7 @@ func Start(mistake rafts.Mistake) rafttest.Start {
 		r := &Raft{
 			node: node, mistake: mistake,
 			work: make(chan func()), deliveries: make(chan delivery), stopped: make(chan struct{}),
-			state: state{Vote: nobody}, timer: time.NewTimer(maxElectionTimeout),
+			state: state{Vote: noVote}, timer: time.NewTimer(maxElectionTimeout),
 		}
 		r.load()
 		r.committed, r.applied = r.SnapshotIndex, r.SnapshotIndex
@@ -103,8 +103,8 @@ func (r *Raft) run() {
 	}
 }
 
-// do gives the owner some work, and waits until it is done.
-func (r *Raft) do(work func()) {
+// onLoop runs work on the event loop and waits for it.
+func (r *Raft) onLoop(work func()) {
 	done := make(chan struct{})
 	select {
 	case r.work <- func() { work(); close(done) }:
@@ -122,22 +122,22 @@ func (r *Raft) resetTimer() {
 }
 
 // Propose appends a command to the log if this member leads.
-func (r *Raft) Propose(command any) (index, term int, leads bool) {
-	r.do(func() {
+func (r *Raft) Propose(command any) (index, term int, isLeader bool) {
+	r.onLoop(func() {
 		if r.role == leader {
 			r.Log = append(r.Log, Entry{r.Term, command})
 			r.save()
 			r.broadcast(false)
 		}
-		index, term, leads = r.lastIndex(), r.Term, r.role == leader
+		index, term, isLeader = r.lastIndex(), r.Term, r.role == leader
 	})
-	return index, term, leads
+	return index, term, isLeader
 }
 
 // State returns the term, and whether this member leads.
-func (r *Raft) State() (term int, leads bool) {
-	r.do(func() { term, leads = r.Term, r.role == leader })
-	return term, leads
+func (r *Raft) State() (term int, isLeader bool) {
+	r.onLoop(func() { term, isLeader = r.Term, r.role == leader })
+	return term, isLeader
 }
 
 // Stop ends all goroutines.
@@ -145,7 +145,7 @@ func (r *Raft) Stop() { close(r.stopped) }
 
 // Snapshot replaces the entries up to index by a snapshot.
 func (r *Raft) Snapshot(index int, snapshot []byte) {
-	r.do(func() {
+	r.onLoop(func() {
 		if index > r.SnapshotIndex {
 			r.compact(index, r.termAt(index), snapshot)
 		}
@@ -168,7 +168,7 @@ func (r *Raft) compact(index, term int, snapshot []byte) {
 func (r *Raft) save() {
 	saved := r.state
 	if r.mistake == rafts.VoteNotSaved {
-		saved.Vote = nobody
+		saved.Vote = noVote
 	}
 	if r.mistake == rafts.TermNotSaved {
 		saved.Term = 0

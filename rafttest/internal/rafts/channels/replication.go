@@ -26,12 +26,12 @@ func (r *Raft) replicate(peer int, heartbeat bool) {
 		request.Entries = slices.Clone(r.Log[previous-r.SnapshotIndex:])
 	}
 	send(r, peer, "AppendEntries", request, func(reply AppendReply) {
-		r.observe(reply.Term)
+		r.observeTerm(reply.Term)
 		if r.Term != request.Term {
 			return
 		}
 		if reply.Success {
-			r.matched(peer, request.PrevIndex+len(request.Entries))
+			r.recordMatch(peer, request.PrevIndex+len(request.Entries))
 		} else {
 			r.next[peer] = min(request.PrevIndex, reply.LastIndex+1)
 		}
@@ -46,15 +46,15 @@ func (r *Raft) sendSnapshot(peer int) {
 		Term: r.Term, Leader: r.node.ID(), SnapshotIndex: r.SnapshotIndex, SnapshotTerm: r.SnapshotTerm, Snapshot: r.snapshot,
 	}
 	send(r, peer, "InstallSnapshot", request, func(reply SnapshotReply) {
-		r.observe(reply.Term)
+		r.observeTerm(reply.Term)
 		if r.Term == request.Term {
-			r.matched(peer, request.SnapshotIndex)
+			r.recordMatch(peer, request.SnapshotIndex)
 		}
 	})
 }
 
-// matched notes how far a follower's log equals the leader's, and commits what a majority has.
-func (r *Raft) matched(peer, index int) {
+// recordMatch records how far a follower's log equals the leader's, and commits what a majority has.
+func (r *Raft) recordMatch(peer, index int) {
 	r.match[peer] = max(r.match[peer], index) // replies can arrive out of order
 	r.next[peer] = r.match[peer] + 1
 	for n := r.lastIndex(); n > r.committed; n-- {
@@ -75,12 +75,12 @@ func (r *Raft) matched(peer, index int) {
 	}
 }
 
-// recognize reports whether the sender leads the current term.
-func (r *Raft) recognize(term int) bool {
-	r.observe(term)
+// acceptLeader reports whether the sender leads the current term.
+func (r *Raft) acceptLeader(term int) bool {
+	r.observeTerm(term)
 	current := term == r.Term
 	if current {
-		r.follow()
+		r.becomeFollower()
 	}
 	if current || r.mistake == rafts.TimerResetByEverything {
 		r.resetTimer()
@@ -88,8 +88,8 @@ func (r *Raft) recognize(term int) bool {
 	return current
 }
 
-func (r *Raft) accept(request AppendRequest) AppendReply {
-	current := r.recognize(request.Term)
+func (r *Raft) handleAppend(request AppendRequest) AppendReply {
+	current := r.acceptLeader(request.Term)
 	if !current || !r.has(request.PrevIndex, request.PrevTerm) {
 		return AppendReply{Term: r.Term, LastIndex: r.lastIndex()}
 	}
@@ -115,8 +115,8 @@ func (r *Raft) accept(request AppendRequest) AppendReply {
 	return AppendReply{Term: r.Term, Success: true, LastIndex: r.lastIndex()}
 }
 
-func (r *Raft) install(request SnapshotRequest) SnapshotReply {
-	if r.recognize(request.Term) && request.SnapshotIndex > r.committed {
+func (r *Raft) handleSnapshot(request SnapshotRequest) SnapshotReply {
+	if r.acceptLeader(request.Term) && request.SnapshotIndex > r.committed {
 		r.compact(request.SnapshotIndex, request.SnapshotTerm, request.Snapshot)
 		r.committed = request.SnapshotIndex
 	}

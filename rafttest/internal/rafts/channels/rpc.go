@@ -8,7 +8,7 @@ type VoteRequest struct {
 	LastIndex, LastTerm int
 }
 
-// VoteReply grants or refuses it.
+// VoteReply is the reply to a VoteRequest.
 type VoteReply struct {
 	Term    int
 	Granted bool
@@ -36,27 +36,28 @@ type SnapshotRequest struct {
 	Snapshot                    []byte
 }
 
-// SnapshotReply confirms it.
+// SnapshotReply is the reply to a SnapshotRequest.
 type SnapshotReply struct {
 	Term int
 }
 
-// RequestVote is the RPC of a candidate.
+// RequestVote handles a candidate's request.
 func (r *Raft) RequestVote(request VoteRequest, reply *VoteReply) {
-	r.do(func() { *reply = r.vote(request) })
+	r.onLoop(func() { *reply = r.handleVote(request) })
 }
 
-// AppendEntries is the RPC of a leader.
+// AppendEntries handles a leader's entries or heartbeat.
 func (r *Raft) AppendEntries(request AppendRequest, reply *AppendReply) {
-	r.do(func() { *reply = r.accept(request) })
+	r.onLoop(func() { *reply = r.handleAppend(request) })
 }
 
-// InstallSnapshot is the RPC of a leader whose log no longer has what this member needs.
+// InstallSnapshot handles a snapshot from a leader that has compacted the entries that this member needs.
 func (r *Raft) InstallSnapshot(request SnapshotRequest, reply *SnapshotReply) {
-	r.do(func() { *reply = r.install(request) })
+	r.onLoop(func() { *reply = r.handleSnapshot(request) })
 }
 
-// send makes an RPC and lets the owner handle the reply. The owner must not wait for it: it has requests to answer, too.
+// send makes an RPC in the background and handles the reply on the event loop, which must stay free to serve
+// requests.
 func send[Request, Reply any](r *Raft, peer int, method string, request Request, handle func(Reply)) {
 	if r.mistake == rafts.LockHeldOverRPC {
 		var reply Reply
@@ -68,7 +69,7 @@ func send[Request, Reply any](r *Raft, peer int, method string, request Request,
 	go func() {
 		var reply Reply
 		if r.node.Call(peer, method, request, &reply) {
-			r.do(func() { handle(reply) })
+			r.onLoop(func() { handle(reply) })
 		}
 	}()
 }

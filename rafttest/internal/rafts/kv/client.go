@@ -34,7 +34,7 @@ func (ck *Clerk) Put(key, value string) { ck.request(Op{Kind: "Put", Key: key, V
 // Append adds to the value of a key.
 func (ck *Clerk) Append(key, value string) { ck.request(Op{Kind: "Append", Key: key, Value: value}) }
 
-// request asks one member after the other until a leader answers. All members see the same number.
+// request tries the members in round-robin order until a leader responds. Retries keep their sequence number.
 func (ck *Clerk) request(op Op) Item {
 	ck.number++
 	op.Client, op.Number = ck.id, ck.number

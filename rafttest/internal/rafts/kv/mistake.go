@@ -6,17 +6,14 @@ type Mistake string
 // The mistakes.
 const (
 	None Mistake = ""
-	// NoTable: a client gets no answer and sends its request again. Both are applied.
-	NoTable Mistake = "NoTable"
-	// TableNotInSnapshot: a member starts from a snapshot, and applies a request again that the snapshot already contains.
-	TableNotInSnapshot Mistake = "TableNotInSnapshot"
-	// ReadsFromMemory: a leader that was replaced without noticing it answers with old data.
+	// NoDeduplication: a client gets no response and retries. Both requests are applied.
+	NoDeduplication Mistake = "NoDeduplication"
+	// SessionsNotInSnapshot: a member starts from a snapshot, and applies a request again that the snapshot already contains.
+	SessionsNotInSnapshot Mistake = "SessionsNotInSnapshot"
+	// ReadsFromMemory: a deposed leader serves stale reads.
 	ReadsFromMemory Mistake = "ReadsFromMemory"
-	// AnswersAtOnce: a leader confirms a write before others have it. The next leader doesn't know it.
-	AnswersAtOnce Mistake = "AnswersAtOnce"
-	// AnyEntry: a leader is replaced, and another entry takes the place of a client's request. The client gets its answer.
-	AnyEntry Mistake = "AnyEntry"
+	// AckBeforeCommit: a leader acknowledges a write before it is replicated. The next leader lacks it.
+	AckBeforeCommit Mistake = "AckBeforeCommit"
+	// EntryNotCompared: a new leader overwrites a client's entry, and the client gets the result of the other entry.
+	EntryNotCompared Mistake = "EntryNotCompared"
 )
-
-// Mistakes lists all mistakes.
-var Mistakes = []Mistake{NoTable, TableNotInSnapshot, ReadsFromMemory, AnswersAtOnce, AnyEntry}

@@ -21,7 +21,7 @@ type Op struct {
 	Number int
 }
 
-// Reply is the answer. If the request is not done, the client must ask another member.
+// Reply is the response to an Op. Unless Done is set, the client must try another member.
 type Reply struct {
 	Done bool
 	Item
@@ -34,7 +34,7 @@ type Item struct {
 }
 
 // KVServer is a member of the service.
-type KVServer struct { //nolint:revive // RPCs have this name
+type KVServer struct { //nolint:revive // the course's name
 	mu           sync.Mutex
 	rf           *mutex.Raft
 	applyCh      chan mutex.ApplyMsg
@@ -54,7 +54,7 @@ type state struct {
 	Last map[int64]applied
 }
 
-// applied is a request with its answer.
+// applied identifies an applied request and holds its result.
 type applied struct {
 	Number int
 	Client int64
@@ -84,31 +84,31 @@ func With(mistake Mistake) func([]*labrpc.ClientEnd, int, *mutex.Persister, int)
 // Kill ends the member's Raft.
 func (kv *KVServer) Kill() { kv.rf.Kill() }
 
-// Do is the RPC of clients.
+// Do handles a client's request.
 func (kv *KVServer) Do(op *Op, reply *Reply) {
-	if _, leads := kv.rf.GetState(); leads && op.Kind == "Get" && kv.mistake == ReadsFromMemory {
+	if _, isLeader := kv.rf.GetState(); isLeader && op.Kind == "Get" && kv.mistake == ReadsFromMemory {
 		kv.mu.Lock()
 		defer kv.mu.Unlock()
 		reply.Done, reply.Item = true, kv.state.Data[op.Key]
 		return
 	}
-	answer, term, ok := kv.propose(*op)
+	resultCh, term, ok := kv.propose(*op)
 	if !ok {
 		return
 	}
-	if op.Kind != "Get" && kv.mistake == AnswersAtOnce {
+	if op.Kind != "Get" && kv.mistake == AckBeforeCommit {
 		reply.Done = true
 		return
 	}
 	for {
 		select {
-		case a := <-answer:
+		case a := <-resultCh:
 			// Another leader may have put another request at this index.
-			reply.Done = a.Client == op.Client && a.Number == op.Number || kv.mistake == AnyEntry
+			reply.Done = a.Client == op.Client && a.Number == op.Number || kv.mistake == EntryNotCompared
 			reply.Item = a.Item
 			return
 		case <-time.After(100 * time.Millisecond):
-			if now, leads := kv.rf.GetState(); !leads || now != term {
+			if now, isLeader := kv.rf.GetState(); !isLeader || now != term {
 				return
 			}
 		}
@@ -116,15 +116,15 @@ func (kv *KVServer) Do(op *Op, reply *Reply) {
 }
 
 // propose gives a request to Raft, if this member leads. The channel gets what is applied at its index.
-func (kv *KVServer) propose(op Op) (answer chan applied, term int, ok bool) {
+func (kv *KVServer) propose(op Op) (resultCh chan applied, term int, ok bool) {
 	kv.mu.Lock()
 	defer kv.mu.Unlock()
 	index, term, ok := kv.rf.Start(op)
 	if ok {
-		answer = make(chan applied, 1)
-		kv.waiting[index] = answer
+		resultCh = make(chan applied, 1)
+		kv.waiting[index] = resultCh
 	}
-	return answer, term, ok
+	return resultCh, term, ok
 }
 
 // applier applies what Raft has committed.
@@ -142,8 +142,8 @@ func (kv *KVServer) applier() {
 
 func (kv *KVServer) commit(index int, op Op) {
 	result := kv.apply(op)
-	if answer, ok := kv.waiting[index]; ok {
-		answer <- result
+	if resultCh, ok := kv.waiting[index]; ok {
+		resultCh <- result
 		delete(kv.waiting, index)
 	}
 	if kv.maxraftstate >= 0 && kv.persister.RaftStateSize() > kv.maxraftstate {
@@ -151,9 +151,9 @@ func (kv *KVServer) commit(index int, op Op) {
 	}
 }
 
-// apply does what a request asks for, unless that is already done.
+// apply executes a request, unless it is a duplicate.
 func (kv *KVServer) apply(op Op) applied {
-	if last := kv.state.Last[op.Client]; op.Number <= last.Number && kv.mistake != NoTable {
+	if last := kv.state.Last[op.Client]; op.Number <= last.Number && kv.mistake != NoDeduplication {
 		return last
 	}
 	item := kv.state.Data[op.Key]
@@ -173,7 +173,7 @@ func (kv *KVServer) apply(op Op) applied {
 
 func (kv *KVServer) snapshot() []byte {
 	saved := kv.state
-	if kv.mistake == TableNotInSnapshot {
+	if kv.mistake == SessionsNotInSnapshot {
 		saved.Last = nil
 	}
 	var buffer bytes.Buffer

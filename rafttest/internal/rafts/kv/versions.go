@@ -5,11 +5,11 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/mutex"
 )
 
-// The rest of this file has the form of the course since 2025. There, clients write with the version that they have read.
+// This file has the course's API since 2025, in which writes are conditional on a version.
 type (
-	group   int
-	version uint64
-	failure string
+	group     int
+	version   uint64
+	errorCode string
 )
 
 // Clnt has the connections of a client.
@@ -25,7 +25,7 @@ func StartServices(servers []*labrpc.ClientEnd, _ group, me int, persister *mute
 	return []any{kv, kv.rf}
 }
 
-// VersionClerk is a client that knows versions.
+// VersionClerk is a client with conditional writes.
 type VersionClerk struct{ *Clerk }
 
 // MakeVersionClerk returns a client of the members with these names.
@@ -38,7 +38,7 @@ func MakeVersionClerk(clnt *Clnt, servers []string) *VersionClerk {
 }
 
 // Get returns the value of a key with its version.
-func (ck *VersionClerk) Get(key string) (string, version, failure) {
+func (ck *VersionClerk) Get(key string) (string, version, errorCode) {
 	item := ck.request(Op{Kind: "Get", Key: key})
 	if item.Version == 0 {
 		return "", 0, "ErrNoKey"
@@ -47,7 +47,7 @@ func (ck *VersionClerk) Get(key string) (string, version, failure) {
 }
 
 // Put writes a key if it still has the version.
-func (ck *VersionClerk) Put(key, value string, v version) failure {
+func (ck *VersionClerk) Put(key, value string, v version) errorCode {
 	item := ck.request(Op{Kind: "PutVersion", Key: key, Value: value, Version: uint64(v)})
 	if item.Value != value {
 		return "ErrVersion"

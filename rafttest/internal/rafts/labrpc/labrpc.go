@@ -1,4 +1,4 @@
-// Package labrpc has the client end that MIT's course on distributed systems gives to its students, as far as a Raft uses it.
+// Package labrpc is the client side of the RPC package of MIT's distributed systems course.
 //
 // The names and types of the fields are those of the course, because rafttest.Labrpc fills them by reflection.
 package labrpc
@@ -36,13 +36,13 @@ func (e *ClientEnd) Call(svcMeth string, args interface{}, reply interface{}) bo
 	if err := gob.NewEncoder(&body).Encode(args); err != nil {
 		panic(err)
 	}
-	answer := make(chan replyMsg)
+	resultCh := make(chan replyMsg)
 	select {
-	case e.ch <- reqMsg{endname: e.endname, svcMeth: svcMeth, argsType: reflect.TypeOf(args), args: body.Bytes(), replyCh: answer}:
+	case e.ch <- reqMsg{endname: e.endname, svcMeth: svcMeth, argsType: reflect.TypeOf(args), args: body.Bytes(), replyCh: resultCh}:
 	case <-e.done:
 		return false
 	}
-	got := <-answer
+	got := <-resultCh
 	if !got.ok {
 		return false
 	}

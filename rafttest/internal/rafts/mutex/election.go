@@ -31,19 +31,19 @@ func (rf *Raft) campaign() {
 	args := RequestVoteArgs{Term: rf.currentTerm, CandidateID: rf.me, LastLogIndex: last.Index, LastLogTerm: last.Term}
 	for peer := range rf.peers {
 		if peer != rf.me {
-			go rf.askForVote(peer, args)
+			go rf.sendRequestVote(peer, args)
 		}
 	}
 }
 
-func (rf *Raft) askForVote(peer int, args RequestVoteArgs) {
+func (rf *Raft) sendRequestVote(peer int, args RequestVoteArgs) {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()
 	var reply RequestVoteReply
 	if !rf.call(peer, "Raft.RequestVote", &args, &reply) {
 		return
 	}
-	if !rf.stillIn(args.Term, reply.Term) && rf.mistake != rafts.OldVotes {
+	if !rf.replyIsCurrent(args.Term, reply.Term) && rf.mistake != rafts.OldVotes {
 		return
 	}
 	if rf.role != candidate || !reply.VoteGranted {
@@ -51,27 +51,27 @@ func (rf *Raft) askForVote(peer int, args RequestVoteArgs) {
 	}
 	rf.votes++
 	if rf.votes > len(rf.peers)/2 {
-		rf.lead()
+		rf.becomeLeader()
 	}
 }
 
-// stillIn reports whether the term is still that of a request whose reply has arrived. Otherwise, the reply no longer counts.
-func (rf *Raft) stillIn(requested, replied int) bool {
+// replyIsCurrent steps down if a reply has a higher term, and reports whether the request's term is still current.
+func (rf *Raft) replyIsCurrent(requested, replied int) bool {
 	if replied > rf.currentTerm {
-		rf.follow(replied)
+		rf.becomeFollower(replied)
 	}
 	return requested == rf.currentTerm
 }
 
-// follow enters a later term.
-func (rf *Raft) follow(term int) {
+// becomeFollower enters a later term.
+func (rf *Raft) becomeFollower(term int) {
 	rf.role = follower
 	rf.currentTerm = term
-	rf.votedFor = nobody
+	rf.votedFor = noVote
 	rf.persist()
 }
 
-// RequestVote is the RPC of a candidate.
+// RequestVote handles a candidate's request.
 func (rf *Raft) RequestVote(args *RequestVoteArgs, reply *RequestVoteReply) {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()
@@ -79,10 +79,10 @@ func (rf *Raft) RequestVote(args *RequestVoteArgs, reply *RequestVoteReply) {
 		rf.resetTimer()
 	}
 	if args.Term > rf.currentTerm {
-		rf.follow(args.Term)
+		rf.becomeFollower(args.Term)
 	}
 	reply.Term = rf.currentTerm
-	free := rf.votedFor == nobody || rf.votedFor == args.CandidateID
+	free := rf.votedFor == noVote || rf.votedFor == args.CandidateID
 	if args.Term < rf.currentTerm || !free || !rf.upToDate(args.LastLogIndex, args.LastLogTerm) {
 		return
 	}
@@ -92,7 +92,7 @@ func (rf *Raft) RequestVote(args *RequestVoteArgs, reply *RequestVoteReply) {
 	reply.VoteGranted = true
 }
 
-// upToDate reports whether a log that ends with this entry has all that is committed, as far as this member knows: §5.4.1.
+// upToDate reports whether a log that ends with this entry is at least as up to date as this member's: §5.4.1.
 func (rf *Raft) upToDate(index, term int) bool {
 	last := rf.last()
 	if rf.mistake == rafts.LogsNotCompared {

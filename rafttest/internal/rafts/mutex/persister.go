@@ -41,7 +41,7 @@ func (ps *Persister) RaftStateSize() int {
 	return len(ps.raftstate)
 }
 
-// Copy returns a disk with the same content, for the next start of the member: what the earlier one still writes is lost.
+// Copy returns a Persister with the same contents for the next incarnation, which won't see later writes to ps.
 func (ps *Persister) Copy() *Persister {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()

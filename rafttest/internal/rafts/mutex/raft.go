@@ -20,7 +20,7 @@ const (
 	maxElectionMillis = 600
 )
 
-const nobody = -1
+const noVote = -1
 
 type role int
 
@@ -87,7 +87,7 @@ func With(mistake rafts.Mistake) func([]*labrpc.ClientEnd, int, *Persister, chan
 	return func(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan ApplyMsg) *Raft {
 		rf := &Raft{
 			peers: peers, persister: persister, me: me, mistake: mistake,
-			votedFor: nobody, log: make([]Entry, 1), applyCh: applyCh,
+			votedFor: noVote, log: make([]Entry, 1), applyCh: applyCh,
 		}
 		rf.toApply = sync.NewCond(&rf.mu)
 		rf.readPersist()
@@ -145,7 +145,7 @@ func (rf *Raft) persist() {
 		state.CurrentTerm = 0
 	}
 	if rf.mistake == rafts.VoteNotSaved {
-		state.VotedFor = nobody
+		state.VotedFor = noVote
 	}
 	var buffer bytes.Buffer
 	if err := gob.NewEncoder(&buffer).Encode(state); err != nil {
@@ -161,7 +161,7 @@ func (rf *Raft) readPersist() {
 	}
 	var state savedState
 	if rf.mistake == rafts.VoteForZeroLost {
-		state.VotedFor = nobody
+		state.VotedFor = noVote
 	}
 	if err := gob.NewDecoder(bytes.NewReader(data)).Decode(&state); err != nil {
 		panic(err)
@@ -186,7 +186,7 @@ func (rf *Raft) call(peer int, method string, args, reply interface{}) bool {
 	return rf.peers[peer].Call(method, args, reply)
 }
 
-// applier hands committed entries to the service. As only this goroutine does so, they arrive in order.
+// applier passes committed entries to the service. As only this goroutine does so, they arrive in order.
 func (rf *Raft) applier() {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()

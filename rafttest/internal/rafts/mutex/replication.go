@@ -6,16 +6,16 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts"
 )
 
-func (rf *Raft) lead() {
+func (rf *Raft) becomeLeader() {
 	rf.role = leader
 	if rf.mistake != rafts.StaleIndices || rf.nextIndex == nil {
 		rf.nextIndex = slices.Repeat([]int{rf.last().Index + 1}, len(rf.peers))
 		rf.matchIndex = make([]int, len(rf.peers))
 	}
-	go rf.heartbeats(rf.currentTerm)
+	go rf.sendHeartbeats(rf.currentTerm)
 }
 
-func (rf *Raft) heartbeats(term int) {
+func (rf *Raft) sendHeartbeats(term int) {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()
 	for rf.currentTerm == term && !rf.dead {
@@ -32,7 +32,8 @@ func (rf *Raft) broadcast(heartbeat bool) {
 	}
 }
 
-// replicate sends a follower the entries that it lacks. A heartbeat is without them: its reply tells whether some are missing.
+// replicate sends a follower the entries that it lacks, or an empty heartbeat whose reply reveals whether any are
+// missing.
 func (rf *Raft) replicate(peer, term int, heartbeat bool) {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()
@@ -52,11 +53,11 @@ func (rf *Raft) replicate(peer, term int, heartbeat bool) {
 		args.Entries = slices.Clone(rf.log[next-rf.log[0].Index:])
 	}
 	var reply AppendEntriesReply
-	if !rf.call(peer, "Raft.AppendEntries", &args, &reply) || !rf.stillIn(term, reply.Term) {
+	if !rf.call(peer, "Raft.AppendEntries", &args, &reply) || !rf.replyIsCurrent(term, reply.Term) {
 		return
 	}
 	if reply.Success {
-		rf.matched(peer, args.PrevLogIndex+len(args.Entries))
+		rf.recordMatch(peer, args.PrevLogIndex+len(args.Entries))
 	} else {
 		rf.nextIndex[peer] = reply.NextIndex
 	}
@@ -72,14 +73,14 @@ func (rf *Raft) sendSnapshot(peer int) {
 		Data: rf.snapshot,
 	}
 	var reply InstallSnapshotReply
-	if rf.call(peer, "Raft.InstallSnapshot", &args, &reply) && rf.stillIn(args.Term, reply.Term) {
-		rf.matched(peer, first.Index)
+	if rf.call(peer, "Raft.InstallSnapshot", &args, &reply) && rf.replyIsCurrent(args.Term, reply.Term) {
+		rf.recordMatch(peer, first.Index)
 	}
 }
 
-// matched notes that a follower's log equals the leader's up to index, and commits what a majority has. Replies can arrive out of
+// recordMatch records that a follower's log equals the leader's up to index, and commits what a majority has. Replies can arrive out of
 // order, so matchIndex only grows.
-func (rf *Raft) matched(peer, index int) {
+func (rf *Raft) recordMatch(peer, index int) {
 	rf.matchIndex[peer] = max(rf.matchIndex[peer], index)
 	rf.nextIndex[peer] = rf.matchIndex[peer] + 1
 
@@ -103,8 +104,8 @@ func (rf *Raft) commit(index int) {
 	}
 }
 
-// accept recognizes the leader of a term, and reports whether it is the current one.
-func (rf *Raft) accept(term int) bool {
+// acceptLeader handles the term of a leader's request, and reports whether that term is current.
+func (rf *Raft) acceptLeader(term int) bool {
 	if rf.mistake == rafts.TimerResetByEverything {
 		rf.resetTimer()
 	}
@@ -112,18 +113,18 @@ func (rf *Raft) accept(term int) bool {
 		return false
 	}
 	if term > rf.currentTerm {
-		rf.follow(term)
+		rf.becomeFollower(term)
 	}
 	rf.role = follower
 	rf.resetTimer()
 	return true
 }
 
-// AppendEntries is the RPC of a leader with new entries, or its heartbeat.
+// AppendEntries handles a leader's entries or heartbeat.
 func (rf *Raft) AppendEntries(args *AppendEntriesArgs, reply *AppendEntriesReply) {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()
-	current := rf.accept(args.Term)
+	current := rf.acceptLeader(args.Term)
 	reply.Term = rf.currentTerm
 	if !current {
 		return
@@ -178,11 +179,11 @@ func (rf *Raft) appendNew(entries []Entry) {
 	}
 }
 
-// InstallSnapshot is the RPC of a leader that no longer has the entries that this member needs.
+// InstallSnapshot handles a snapshot from a leader that has compacted the entries that this member needs.
 func (rf *Raft) InstallSnapshot(args *InstallSnapshotArgs, reply *InstallSnapshotReply) {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()
-	current := rf.accept(args.Term)
+	current := rf.acceptLeader(args.Term)
 	reply.Term = rf.currentTerm
 	if !current || args.LastIncludedIndex <= rf.commitIndex {
 		return

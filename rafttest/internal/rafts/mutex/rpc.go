@@ -1,6 +1,6 @@
 package mutex
 
-// RequestVoteArgs are those of Figure 2.
+// RequestVoteArgs has the fields of Figure 2.
 type RequestVoteArgs struct {
 	Term         int
 	CandidateID  int
@@ -8,13 +8,13 @@ type RequestVoteArgs struct {
 	LastLogTerm  int
 }
 
-// RequestVoteReply is that of Figure 2.
+// RequestVoteReply has the fields of Figure 2.
 type RequestVoteReply struct {
 	Term        int
 	VoteGranted bool
 }
 
-// AppendEntriesArgs are those of Figure 2. A heartbeat has no entries.
+// AppendEntriesArgs has the fields of Figure 2. A heartbeat has no entries.
 type AppendEntriesArgs struct {
 	Term         int
 	LeaderID     int
@@ -31,7 +31,7 @@ type AppendEntriesReply struct {
 	NextIndex int
 }
 
-// InstallSnapshotArgs are those of Figure 13, for a snapshot in one piece.
+// InstallSnapshotArgs has the fields of Figure 13, for a snapshot in one piece.
 type InstallSnapshotArgs struct {
 	Term              int
 	LeaderID          int
@@ -40,7 +40,7 @@ type InstallSnapshotArgs struct {
 	Data              []byte
 }
 
-// InstallSnapshotReply is that of Figure 13.
+// InstallSnapshotReply has the fields of Figure 13.
 type InstallSnapshotReply struct {
 	Term int
 }

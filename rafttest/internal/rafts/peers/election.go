@@ -6,7 +6,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts"
 )
 
-// RequestVoteArgs are those of Figure 2.
+// RequestVoteArgs has the fields of Figure 2.
 type RequestVoteArgs struct {
 	Term         int
 	CandidateID  int
@@ -14,7 +14,7 @@ type RequestVoteArgs struct {
 	LastLogTerm  int
 }
 
-// RequestVoteReply is that of Figure 2.
+// RequestVoteReply has the fields of Figure 2.
 type RequestVoteReply struct {
 	Term        int
 	VoteGranted bool
@@ -37,19 +37,19 @@ func (r *Raft) campaign() {
 	}
 	for peer, client := range r.Clients {
 		if client != nil {
-			go r.askForVote(peer, args)
+			go r.sendRequestVote(peer, args)
 		}
 	}
 }
 
-func (r *Raft) askForVote(peer int, args RequestVoteArgs) {
+func (r *Raft) sendRequestVote(peer int, args RequestVoteArgs) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var reply RequestVoteReply
 	if !r.call(peer, "Raft.RequestVote", args, &reply) {
 		return
 	}
-	r.observe(reply.Term)
+	r.observeTerm(reply.Term)
 	if r.CurrentTerm != args.Term && r.Mistake != rafts.OldVotes {
 		return
 	}
@@ -58,22 +58,22 @@ func (r *Raft) askForVote(peer int, args RequestVoteArgs) {
 	}
 	r.votes++
 	if r.votes > len(r.Clients)/2 {
-		r.lead()
+		r.becomeLeader()
 	}
 }
 
-func (r *Raft) lead() {
+func (r *Raft) becomeLeader() {
 	r.role = leader
 	r.timer.Stop()
 	if r.Mistake != rafts.StaleIndices || r.nextIndex == nil {
 		r.nextIndex = slices.Repeat([]int{r.lastIndex() + 1}, len(r.Clients))
-		r.matchIndex = slices.Repeat([]int{nothing}, len(r.Clients))
+		r.matchIndex = slices.Repeat([]int{noIndex}, len(r.Clients))
 	}
-	go r.heartbeats(r.CurrentTerm)
+	go r.sendHeartbeats(r.CurrentTerm)
 }
 
-// observe enters the term of a message if it is later.
-func (r *Raft) observe(term int) {
+// observeTerm enters the term of a message if it is later.
+func (r *Raft) observeTerm(term int) {
 	if term <= r.CurrentTerm {
 		return
 	}
@@ -82,17 +82,17 @@ func (r *Raft) observe(term int) {
 	}
 	r.role = follower
 	r.CurrentTerm = term
-	r.VotedFor = nobody
+	r.VotedFor = noVote
 	r.save()
 }
 
-// RequestVote is the RPC of a candidate.
+// RequestVote handles a candidate's request.
 func (r *Raft) RequestVote(args RequestVoteArgs, reply *RequestVoteReply) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.observe(args.Term)
+	r.observeTerm(args.Term)
 	reply.Term = r.CurrentTerm
-	free := r.VotedFor == nobody || r.VotedFor == args.CandidateID
+	free := r.VotedFor == noVote || r.VotedFor == args.CandidateID
 	if args.Term == r.CurrentTerm && free && r.upToDate(args) {
 		r.VotedFor = args.CandidateID
 		r.save()

@@ -19,10 +19,10 @@ const (
 	maxElectionTimeout = 300 * time.Millisecond
 )
 
-// nothing is the index before the first entry, and nobody the vote of a member that has not voted.
+// noIndex precedes the first entry. noVote is the vote of a member that has not voted.
 const (
-	nothing = -1
-	nobody  = -1
+	noIndex = -1
+	noVote  = -1
 )
 
 type role int
@@ -52,17 +52,17 @@ type Client interface {
 	Close() error
 }
 
-// Config is what a member needs.
+// Config connects a member to its peers, its disk and its state machine.
 type Config struct {
 	ID int
 	// Clients has nil in place of this member.
 	Clients []Client
-	// Saved is what Save has got last in an earlier life.
+	// Saved is the last state that the previous incarnation passed to Save.
 	Saved []byte
 	Save  func(state []byte)
 	// Apply gets the committed entries.
 	Apply func(index int, command any)
-	// Mistake is what the member does wrong.
+	// Mistake is the planted mistake, if any.
 	Mistake rafts.Mistake
 }
 
@@ -99,7 +99,7 @@ func Start(mistake rafts.Mistake) rafttest.Start {
 
 // New starts a member.
 func New(config Config) *Raft {
-	r := &Raft{Config: config, persistent: persistent{VotedFor: nobody}, commitIndex: nothing}
+	r := &Raft{Config: config, persistent: persistent{VotedFor: noVote}, commitIndex: noIndex}
 	r.changed = sync.NewCond(&r.mu)
 	r.load()
 	r.timer = time.AfterFunc(electionTimeout(), r.campaign)
@@ -117,11 +117,11 @@ func electionTimeout() time.Duration {
 }
 
 // Propose appends a command to the log if this member leads.
-func (r *Raft) Propose(command any) (index, term int, leads bool) {
+func (r *Raft) Propose(command any) (index, term int, isLeader bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.role != leader {
-		return nothing, r.CurrentTerm, false
+		return noIndex, r.CurrentTerm, false
 	}
 	r.Log = append(r.Log, Entry{r.CurrentTerm, command})
 	r.save()
@@ -130,7 +130,7 @@ func (r *Raft) Propose(command any) (index, term int, leads bool) {
 }
 
 // State returns the term, and whether this member leads.
-func (r *Raft) State() (term int, leads bool) {
+func (r *Raft) State() (term int, isLeader bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.CurrentTerm, r.role == leader
@@ -145,12 +145,12 @@ func (r *Raft) Stop() {
 	r.changed.Broadcast()
 	for _, client := range r.Clients {
 		if client != nil {
-			_ = client.Close() // it can only be closed already
+			_ = client.Close() // fails only if it is already closed
 		}
 	}
 }
 
-// apply hands committed entries to the state machine.
+// apply passes committed entries to the state machine.
 func (r *Raft) apply() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -160,13 +160,13 @@ func (r *Raft) apply() {
 			continue
 		}
 		command := r.Log[next].Command
-		r.unlocked(rafts.ApplyUnderLock, func() { r.Apply(next, command) })
+		r.withoutLock(rafts.ApplyUnderLock, func() { r.Apply(next, command) })
 		next++
 	}
 }
 
-// unlocked releases the mutex while it waits for others, who may need this member first. The mistake is not to do so.
-func (r *Raft) unlocked(mistake rafts.Mistake, wait func()) {
+// withoutLock releases the mutex during wait, unless the member is configured to make the given mistake.
+func (r *Raft) withoutLock(mistake rafts.Mistake, wait func()) {
 	if r.Mistake != mistake {
 		r.mu.Unlock()
 		defer r.mu.Lock()
@@ -176,14 +176,14 @@ func (r *Raft) unlocked(mistake rafts.Mistake, wait func()) {
 
 // call makes an RPC, and reports whether its reply came.
 func (r *Raft) call(peer int, method string, args, reply any) (ok bool) {
-	r.unlocked(rafts.LockHeldOverRPC, func() { ok = r.Clients[peer].Call(method, args, reply) == nil })
+	r.withoutLock(rafts.LockHeldOverRPC, func() { ok = r.Clients[peer].Call(method, args, reply) == nil })
 	return ok
 }
 
 func (r *Raft) save() {
 	saved := r.persistent
 	if r.Mistake == rafts.VoteNotSaved {
-		saved.VotedFor = nobody
+		saved.VotedFor = noVote
 	}
 	if r.Mistake == rafts.TermNotSaved {
 		saved.CurrentTerm = 0
@@ -210,7 +210,7 @@ func (r *Raft) load() {
 func (r *Raft) lastIndex() int { return len(r.Log) - 1 }
 
 func (r *Raft) termAt(index int) int {
-	if index == nothing {
+	if index == noIndex {
 		return 0
 	}
 	return r.Log[index].Term

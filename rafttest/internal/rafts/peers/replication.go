@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts"
 )
 
-// AppendEntriesArgs are those of Figure 2. A heartbeat has no entries.
+// AppendEntriesArgs has the fields of Figure 2. A heartbeat has no entries.
 type AppendEntriesArgs struct {
 	Term         int
 	LeaderID     int
@@ -17,14 +17,14 @@ type AppendEntriesArgs struct {
 	LeaderCommit int
 }
 
-// AppendEntriesReply is that of Figure 2.
+// AppendEntriesReply has the fields of Figure 2.
 type AppendEntriesReply struct {
 	Term    int
 	Success bool
 }
 
-// heartbeats go out even while a follower has not answered the last ones.
-func (r *Raft) heartbeats(term int) {
+// sendHeartbeats sends heartbeats for a term, without waiting for the replies to earlier ones.
+func (r *Raft) sendHeartbeats(term int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for r.CurrentTerm == term && !r.stopped {
@@ -75,7 +75,7 @@ func (r *Raft) send(peer int, entries []Entry) bool {
 	if !r.call(peer, "Raft.AppendEntries", args, &reply) {
 		return false
 	}
-	r.observe(reply.Term)
+	r.observeTerm(reply.Term)
 	if r.CurrentTerm != args.Term {
 		return true
 	}
@@ -110,15 +110,15 @@ func (r *Raft) advanceCommit() {
 	}
 }
 
-// AppendEntries is the RPC of a leader.
+// AppendEntries handles a leader's entries or heartbeat.
 func (r *Raft) AppendEntries(args AppendEntriesArgs, reply *AppendEntriesReply) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.observe(args.Term)
+	r.observeTerm(args.Term)
 	reply.Term = r.CurrentTerm
 	if args.Term == r.CurrentTerm {
 		r.role = follower
-		reply.Success = r.accept(args)
+		reply.Success = r.handleAppend(args)
 	}
 	if args.Term == r.CurrentTerm || r.Mistake == rafts.TimerResetByEverything {
 		r.timer.Reset(electionTimeout())
@@ -126,7 +126,7 @@ func (r *Raft) AppendEntries(args AppendEntriesArgs, reply *AppendEntriesReply) 
 	return nil
 }
 
-func (r *Raft) accept(args AppendEntriesArgs) bool {
+func (r *Raft) handleAppend(args AppendEntriesArgs) bool {
 	if args.PrevLogIndex > r.lastIndex() || r.termAt(args.PrevLogIndex) != args.PrevLogTerm {
 		return false
 	}

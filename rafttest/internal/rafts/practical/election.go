@@ -2,7 +2,7 @@ package practical
 
 import "time"
 
-// VoteArgs are those of a candidate, or of a member that wants to know whether it would win Term.
+// VoteArgs is a request for a vote or a pre-vote in Term.
 type VoteArgs struct {
 	PreVote                   bool
 	Term, Candidate           int
@@ -15,31 +15,31 @@ type VoteReply struct {
 	VoteGranted bool
 }
 
-// ticker begins an election when nothing was heard from a leader for long.
+// ticker starts a pre-vote after an election timeout without contact from a leader.
 func (r *Raft) ticker() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for !r.stopped {
 		timeout := electionTimeout()
-		r.unlocked(func() { time.Sleep(timeout) })
-		if r.role != leader && time.Since(r.heard) >= timeout {
-			r.askAll(true)
+		r.withoutLock(func() { time.Sleep(timeout) })
+		if r.role != leader && time.Since(r.lastLeaderContact) >= timeout {
+			r.requestVotes(true)
 		}
 	}
 }
 
 // campaign asks for votes in a new term, once the disk has the candidate's own vote.
 func (r *Raft) campaign() {
-	r.follow(r.Term + 1)
+	r.becomeFollower(r.Term + 1)
 	r.role, r.Vote = candidate, r.node.ID()
 	term := r.Term
 	r.sync()
 	if r.role == candidate && r.Term == term {
-		r.askAll(false)
+		r.requestVotes(false)
 	}
 }
 
-func (r *Raft) askAll(preVote bool) {
+func (r *Raft) requestVotes(preVote bool) {
 	args := VoteArgs{PreVote: preVote, Term: r.Term, Candidate: r.node.ID(), LastLogIndex: len(r.Log) - 1, LastLogTerm: r.termBefore(len(r.Log))}
 	if preVote {
 		args.Term++
@@ -47,20 +47,20 @@ func (r *Raft) askAll(preVote bool) {
 	votes := 1
 	for peer := range r.node.Members() {
 		if peer != r.node.ID() {
-			go r.ask(peer, args, &votes)
+			go r.sendRequestVote(peer, args, &votes)
 		}
 	}
 }
 
-func (r *Raft) ask(peer int, args VoteArgs, votes *int) {
+func (r *Raft) sendRequestVote(peer int, args VoteArgs, votes *int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var reply VoteReply
 	for ok := false; !ok && !r.stopped && r.Term <= args.Term; {
-		r.unlocked(func() { ok = r.node.Call(peer, "RequestVote", args, &reply) })
+		r.withoutLock(func() { ok = r.node.Call(peer, "RequestVote", args, &reply) })
 	}
 	if reply.Term > r.Term {
-		r.follow(reply.Term)
+		r.becomeFollower(reply.Term)
 	}
 	if !reply.VoteGranted {
 		return
@@ -71,32 +71,32 @@ func (r *Raft) ask(peer int, args VoteArgs, votes *int) {
 	case args.PreVote && r.role != leader && r.Term+1 == args.Term:
 		r.campaign()
 	case !args.PreVote && r.role == candidate && r.Term == args.Term:
-		r.lead()
+		r.becomeLeader()
 	}
 }
 
-// RequestVote is the RPC of candidates.
+// RequestVote handles a candidate's request.
 func (r *Raft) RequestVote(args *VoteArgs, reply *VoteReply) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	*reply = r.vote(args)
+	*reply = r.handleVote(args)
 	r.sync()
 	return nil
 }
 
-func (r *Raft) vote(args *VoteArgs) VoteReply {
+func (r *Raft) handleVote(args *VoteArgs) VoteReply {
 	lastTerm := r.termBefore(len(r.Log))
 	upToDate := args.LastLogTerm > lastTerm || args.LastLogTerm == lastTerm && args.LastLogIndex >= len(r.Log)-1
-	if r.role == leader || time.Since(r.heard) < minElectionTimeout {
+	if r.role == leader || time.Since(r.lastLeaderContact) < minElectionTimeout {
 		return VoteReply{Term: r.Term} // the leader is alive
 	}
 	if args.PreVote {
 		return VoteReply{Term: r.Term, VoteGranted: args.Term > r.Term && upToDate}
 	}
 	if args.Term > r.Term {
-		r.follow(args.Term)
+		r.becomeFollower(args.Term)
 	}
-	if args.Term < r.Term || r.Vote != nobody && r.Vote != args.Candidate || !upToDate {
+	if args.Term < r.Term || r.Vote != noVote && r.Vote != args.Candidate || !upToDate {
 		return VoteReply{Term: r.Term}
 	}
 	r.Vote = args.Candidate

@@ -1,8 +1,8 @@
-// Package practical is a right Raft with what many implementations add to the paper. rafttest must not call any of it a mistake:
+// Package practical is a correct Raft with common extensions of the paper. rafttest must not report any of them:
 //
 //   - A candidate first asks whether it would win (a pre-vote), and members ignore candidates while their leader is alive.
 //   - A leader begins its term with an entry without a command, and sends entries before they are on its own disk.
-//   - The disk is slow. Members go on meanwhile, and answer when it is done.
+//   - The disk is slow. Members keep working during a write, and reply when it completes.
 //   - Requests are repeated unchanged until a reply comes, however late.
 //   - The log begins at 0, and the state machine at 1.
 package practical
@@ -24,7 +24,7 @@ const (
 	diskTime           = 3 * time.Millisecond
 )
 
-const nobody = -1
+const noVote = -1
 
 type role int
 
@@ -52,21 +52,21 @@ type Raft struct {
 
 	mu sync.Mutex // guards the fields below
 	persistent
-	// changes counts the changes of what is persistent, and written is how many of them are on the disk.
+	// changes counts the updates of the persistent state, and written how many of them are on disk.
 	changes, written int
 	role             role
-	// heard is when the leader of this term has last sent something.
-	heard       time.Time
-	commit      int // the number of committed entries
-	next, match []int
-	stopped     bool
-	// wake is for everybody who waits for the disk, for committed entries, or for the end.
+	// lastLeaderContact is when the current leader's last request arrived.
+	lastLeaderContact time.Time
+	commit            int // the number of committed entries
+	next, match       []int
+	stopped           bool
+	// wake signals a finished write, a new commit index, or Stop.
 	wake *sync.Cond
 }
 
 // Start starts a member.
 func Start(node *rafttest.Node) rafttest.Raft {
-	r := &Raft{node: node, persistent: persistent{Vote: nobody}}
+	r := &Raft{node: node, persistent: persistent{Vote: noVote}}
 	r.wake = sync.NewCond(&r.mu)
 	if saved, _ := node.Saved(); saved != nil {
 		r.persistent = persistent{}
@@ -74,14 +74,14 @@ func Start(node *rafttest.Node) rafttest.Raft {
 			panic(err)
 		}
 	}
-	go r.disk()
+	go r.writeLoop()
 	go r.apply()
 	go r.ticker()
 	return r
 }
 
 // Propose appends a command to the log if this member leads. It does not wait for the disk.
-func (r *Raft) Propose(command any) (index, term int, leads bool) {
+func (r *Raft) Propose(command any) (index, term int, isLeader bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.role != leader {
@@ -95,7 +95,7 @@ func (r *Raft) Propose(command any) (index, term int, leads bool) {
 }
 
 // State returns the term, and whether this member leads.
-func (r *Raft) State() (term int, leads bool) {
+func (r *Raft) State() (term int, isLeader bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.Term, r.role == leader
@@ -109,15 +109,15 @@ func (r *Raft) Stop() {
 	r.wake.Broadcast()
 }
 
-// unlocked releases the mutex while it waits.
-func (r *Raft) unlocked(wait func()) {
+// withoutLock releases the mutex while it waits.
+func (r *Raft) withoutLock(wait func()) {
 	r.mu.Unlock()
 	defer r.mu.Lock()
 	wait()
 }
 
-// disk writes what has changed, several changes at once if they come faster than it writes.
-func (r *Raft) disk() {
+// writeLoop saves the persistent state. Changes that arrive during a write share the next one.
+func (r *Raft) writeLoop() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for !r.stopped {
@@ -130,13 +130,13 @@ func (r *Raft) disk() {
 		if err := gob.NewEncoder(&data).Encode(r.persistent); err != nil {
 			panic(err)
 		}
-		r.unlocked(func() {
+		r.withoutLock(func() {
 			time.Sleep(diskTime)
 			r.node.Save(data.Bytes())
 		})
 		r.written = changes
 		if r.role == leader && r.Term == term {
-			r.matched(r.node.ID(), length)
+			r.recordMatch(r.node.ID(), length)
 		}
 		r.wake.Broadcast()
 	}
@@ -150,7 +150,7 @@ func (r *Raft) sync() {
 	}
 }
 
-// apply hands committed commands to the state machine.
+// apply passes committed commands to the state machine.
 func (r *Raft) apply() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -162,14 +162,14 @@ func (r *Raft) apply() {
 		command := r.Log[applied].Command
 		applied++
 		if command != nil {
-			r.unlocked(func() { r.node.Apply(applied, command) })
+			r.withoutLock(func() { r.node.Apply(applied, command) })
 		}
 	}
 }
 
-// follow enters a later term.
-func (r *Raft) follow(term int) {
-	r.Term, r.Vote, r.role = term, nobody, follower
+// becomeFollower enters a later term.
+func (r *Raft) becomeFollower(term int) {
+	r.Term, r.Vote, r.role = term, noVote, follower
 	r.changes++
 }
 

@@ -5,37 +5,37 @@ import (
 	"time"
 )
 
-// AppendArgs are those of a leader. LeaderCommit is the index of the last committed entry, or -1.
+// AppendArgs is the request of AppendEntries. LeaderCommit is the index of the last committed entry, or -1.
 type AppendArgs struct {
 	Term, PrevLogIndex, PrevLogTerm int
 	Entries                         []Entry
 	LeaderCommit                    int
 }
 
-// AppendReply has a term only if the leader's one is over. If the log does not match, the leader continues with NextIndex.
+// AppendReply has a term only if the leader's is stale. If the log does not match, the leader continues at NextIndex.
 type AppendReply struct {
 	Term      int
 	Success   bool
 	NextIndex int
 }
 
-// lead begins a term as leader. Its first entry has no command: it commits those of earlier terms.
-func (r *Raft) lead() {
+// becomeLeader begins a term as leader. Its first entry has no command: it commits those of earlier terms.
+func (r *Raft) becomeLeader() {
 	r.role = leader
 	r.next = slices.Repeat([]int{len(r.Log)}, r.node.Members())
 	r.match = make([]int, r.node.Members())
 	r.Log = append(r.Log, Entry{Term: r.Term})
 	r.changes++
 	r.wake.Broadcast()
-	go r.heartbeats(r.Term)
+	go r.sendHeartbeats(r.Term)
 }
 
-func (r *Raft) heartbeats(term int) {
+func (r *Raft) sendHeartbeats(term int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for r.role == leader && r.Term == term && !r.stopped {
 		r.broadcast()
-		r.unlocked(func() { time.Sleep(heartbeatInterval) })
+		r.withoutLock(func() { time.Sleep(heartbeatInterval) })
 	}
 }
 
@@ -59,17 +59,17 @@ func (r *Raft) replicate(peer, next int, args AppendArgs) {
 	switch {
 	case !ok:
 	case reply.Term > r.Term:
-		r.follow(reply.Term)
+		r.becomeFollower(reply.Term)
 	case r.role != leader || r.Term != args.Term || reply.Term != 0:
 	case reply.Success:
-		r.matched(peer, next+len(args.Entries))
+		r.recordMatch(peer, next+len(args.Entries))
 	default:
 		r.next[peer] = max(r.match[peer], min(r.next[peer], reply.NextIndex))
 	}
 }
 
-// matched notes how many entries a member has, and commits what a majority has, if that is of this term.
-func (r *Raft) matched(member, length int) {
+// recordMatch records how many entries a member has, and commits what a majority has, if that is of this term.
+func (r *Raft) recordMatch(member, length int) {
 	r.match[member] = max(r.match[member], length)
 	r.next[member] = max(r.next[member], r.match[member])
 	lengths := slices.Sorted(slices.Values(r.match))
@@ -79,28 +79,28 @@ func (r *Raft) matched(member, length int) {
 	}
 }
 
-// AppendEntries is the RPC of leaders.
+// AppendEntries handles a leader's entries or heartbeat.
 func (r *Raft) AppendEntries(args *AppendArgs, reply *AppendReply) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	*reply = r.accept(args)
+	*reply = r.handleAppend(args)
 	r.sync()
 	return nil
 }
 
-func (r *Raft) accept(args *AppendArgs) AppendReply {
+func (r *Raft) handleAppend(args *AppendArgs) AppendReply {
 	if args.Term < r.Term {
 		return AppendReply{Term: r.Term}
 	}
 	if args.Term > r.Term {
-		r.follow(args.Term)
+		r.becomeFollower(args.Term)
 	}
-	r.role, r.heard = follower, time.Now()
+	r.role, r.lastLeaderContact = follower, time.Now()
 	start := args.PrevLogIndex + 1
 	if start > len(r.Log) {
 		return AppendReply{NextIndex: len(r.Log)}
 	}
-	if r.termBefore(start) != args.PrevLogTerm { // the entry conflicts with the leader's, so it can go at once
+	if r.termBefore(start) != args.PrevLogTerm { // delete the conflicting entry right away
 		r.Log = r.Log[:start-1]
 		r.changes++
 		return AppendReply{NextIndex: len(r.Log)}

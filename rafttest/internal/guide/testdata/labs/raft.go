@@ -1,4 +1,4 @@
-// Package raft stands for a student's lab. It counts votes of earlier terms.
+// Package raft represents a student's lab. It counts votes of earlier terms.
 package raft
 
 import (

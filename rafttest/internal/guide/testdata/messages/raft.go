@@ -1,4 +1,4 @@
-// Package raft stands for somebody's Raft with messages and commands of its own.
+// Package raft represents a user's Raft with messages and commands of its own.
 package raft
 
 import (
@@ -59,15 +59,15 @@ func (r *Raft) Status() (term int, leads bool) { return r.member.State() }
 // Close ends the member.
 func (r *Raft) Close() { r.member.Stop() }
 
-// HandleVote answers a candidate.
+// HandleVote handles a candidate's request.
 func (r *Raft) HandleVote(request VoteRequest) (reply VoteReply) {
 	_ = r.member.RequestVote(request, &reply) // it never fails
 	return reply
 }
 
-// HandleAppend answers a leader.
+// HandleAppend handles a leader's request.
 func (r *Raft) HandleAppend(request AppendRequest) (reply AppendReply) {
-	_ = r.member.AppendEntries(request, &reply) // nor does this
+	_ = r.member.AppendEntries(request, &reply) // it never fails
 	return reply
 }
 

@@ -1,4 +1,4 @@
-// Package kvraft stands for a student's lab.
+// Package kvraft represents a student's lab.
 package kvraft
 
 import "github.com/castaway-kv/castaway/rafttest/internal/rafts/kv"
