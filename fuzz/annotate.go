@@ -11,32 +11,32 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// Annotated returns the lines of String with comments that tell what happens after each
-// action. Parse reads them if the case has a Text.
+// Annotated is like String, but adds a comment to each action that describes its effects. The result is a
+// valid scenario if Text succeeds.
 func (c *Case) Annotated() string {
-	story := c.annotate()
+	notes := c.annotate()
 	at := 0
 	var text strings.Builder
 	for line := range strings.Lines(c.String()) {
 		line = strings.TrimSuffix(line, "\n")
 		isAction := strings.HasPrefix(line, "at ")
-		if first := comment(story.first); first != "" && at == 0 && (isAction || strings.HasPrefix(line, "run ")) {
+		if first := formatComment(notes.atStart); first != "" && at == 0 && (isAction || strings.HasPrefix(line, "run ")) {
 			text.WriteString(strings.TrimPrefix(first, " ") + "\n")
-			story.first = nil
+			notes.atStart = nil
 		}
 		switch {
 		case isAction:
-			line += comment(story.notes[at])
+			line += formatComment(notes.byAction[at])
 			at++
 		case strings.HasPrefix(line, "run "):
-			line += comment(story.last)
+			line += formatComment(notes.atEnd)
 		}
 		text.WriteString(line + "\n")
 	}
 	return text.String()
 }
 
-func comment(notes []string) string {
+func formatComment(notes []string) string {
 	const limit = 4
 	if len(notes) > limit {
 		notes = slices.Concat(notes[:2], []string{"…"}, notes[len(notes)-limit+2:])
@@ -50,20 +50,20 @@ func comment(notes []string) string {
 // annotations holds the comments about a run: before its first action, after each action, and
 // at its end.
 type annotations struct {
-	first []string
-	notes [][]string
-	last  []string
+	atStart  []string
+	byAction [][]string
+	atEnd    []string
 }
 
 func (c *Case) annotate() (s annotations) {
 	schedule := c.WithBugApplied().Config.Schedule
 	SortByTime(schedule)
-	s.notes = make([][]string, len(schedule))
+	s.byAction = make([][]string, len(schedule))
 	c.Replay(func(w *raftsim.World) {
 		done := 0 // actions so far: each takes one step, before the other events of its time
 		for next, ok := w.NextStepTime(); ok && next <= c.Length; next, ok = w.NextStepTime() {
 			if done < len(schedule) && schedule[done].At == next {
-				s.add(done, noteBefore(w, schedule[done].Action))
+				s.add(done, describeTarget(w, schedule[done].Action))
 				done++
 			}
 			w.Step()
@@ -73,29 +73,29 @@ func (c *Case) annotate() (s annotations) {
 			}
 		}
 	})
-	if o, _ := Run(c, nil); o.Property != "" && len(s.last) == 0 {
-		s.last = append(s.last, o.Property+" is broken: "+o.Detail)
+	if o, _ := Run(c, nil); o.Property != "" && len(s.atEnd) == 0 {
+		s.atEnd = append(s.atEnd, o.Property+" is broken: "+o.Detail)
 	}
 	return s
 }
 
-// observe adds the comment for an event after the last action that was done.
+// observe records the note for an event. last is the index of the most recently executed action.
 func (s *annotations) observe(schedule []action.Scheduled, e *trace.Event, last int) {
 	switch e.Kind {
 	case trace.PropertyViolated:
-		s.last = append(s.last, e.Err.Error())
+		s.atEnd = append(s.atEnd, e.Err.Error())
 	case trace.OpCompleted, trace.OpRefused, trace.OpUnknown:
-		if k := invokedBy(schedule[:last+1], e); k >= 0 {
-			s.add(k, answer(e))
+		if k := invokingAction(schedule[:last+1], e); k >= 0 {
+			s.add(k, describeOutcome(e))
 		}
 	default:
 		s.add(last, eventNote(e))
 	}
 }
 
-// invokedBy returns the index of the last action that made the request which e completes, or -1
-// if it was no action's.
-func invokedBy(schedule []action.Scheduled, e *trace.Event) int {
+// invokingAction returns the index of the action that sent the request which e completes, or -1 if a workload sent
+// it.
+func invokingAction(schedule []action.Scheduled, e *trace.Event) int {
 	for i, x := range slices.Backward(schedule) {
 		if a, ok := x.Action.(action.Invoke); ok && a.Client == e.Client && fmt.Sprint(a.Request) == fmt.Sprint(e.Request) {
 			return i
@@ -104,8 +104,8 @@ func invokedBy(schedule []action.Scheduled, e *trace.Event) int {
 	return -1
 }
 
-// answer describes how a request ended.
-func answer(e *trace.Event) string {
+// describeOutcome describes how a request ended.
+func describeOutcome(e *trace.Event) string {
 	switch e.Kind {
 	case trace.OpCompleted:
 		return fmt.Sprintf("%s answers: %v", raft.Name(e.Member), e.Response)
@@ -116,32 +116,32 @@ func answer(e *trace.Event) string {
 	}
 }
 
-// add adds comments to an action, or before the first action if it is negative.
+// add appends notes to the action with the given index. A negative index means before the first action.
 func (s *annotations) add(act int, sentences ...string) {
 	for _, text := range sentences {
 		switch {
 		case text == "":
 		case act < 0:
-			s.first = append(s.first, text)
+			s.atStart = append(s.atStart, text)
 		default:
-			s.notes[act] = append(s.notes[act], text)
+			s.byAction[act] = append(s.byAction[act], text)
 		}
 	}
 }
 
-// noteBefore describes what an action refers to just before it is done: who the leader is, or what
+// describeTarget describes what an action refers to just before it is done: who the leader is, or what
 // a message contains.
-func noteBefore(w *raftsim.World, a action.Action) string {
+func describeTarget(w *raftsim.World, a action.Action) string {
 	switch a := a.(type) {
 	case action.MessageFault:
 		for _, f := range w.InFlight() {
 			if f.Name == a.Message {
-				return contents(f.Message)
+				return describeMessage(f.Message)
 			}
 		}
 		return ""
 	case action.Invoke:
-		return "" // its answer names the member
+		return "" // the response names the member
 	}
 	leader := w.Leader()
 	if leader != 0 && slices.Contains(strings.Fields(fmt.Sprint(a)), action.Leader.String()) {
@@ -150,8 +150,8 @@ func noteBefore(w *raftsim.World, a action.Action) string {
 	return ""
 }
 
-// contents describes the relevant part of a message.
-func contents(m raft.Message) string {
+// describeMessage describes the relevant part of a message.
+func describeMessage(m raft.Message) string {
 	switch m := m.(type) {
 	case *raft.AppendEntries:
 		switch len(m.Entries) {
@@ -174,9 +174,9 @@ func contents(m raft.Message) string {
 	return ""
 }
 
-// notable lists the events worth a comment, besides changes of leader and answers to the
-// console's client.
-var notable = []trace.Kind{
+// annotatedKinds lists the event kinds that get a note, in addition to leader changes and responses to scheduled
+// requests.
+var annotatedKinds = []trace.Kind{
 	trace.StartFailed, trace.DataLossDetected, trace.DataLossUndetected, trace.DiskFailed, trace.SnapshotInstalled,
 	trace.MembersChanged, trace.MemberRemoved, trace.Settled, trace.BeyondModel, trace.FaultSkipped, trace.QuorumLost,
 }
@@ -196,7 +196,7 @@ func eventNote(e *trace.Event) string {
 		return "nothing: " + e.Cause.Describe("it")
 	default:
 	}
-	if !slices.Contains(notable, e.Kind) {
+	if !slices.Contains(annotatedKinds, e.Kind) {
 		return ""
 	}
 	sentence, _ := e.Sentence()

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// Comments in the scenario tell what happens after each action.
-func TestTold(t *testing.T) {
+// The annotations describe the effects of each action.
+func TestAnnotated(t *testing.T) {
 	c, err := Parse(`castaway 1
 at 1s client you put x 1
 at 1.005s drop S1>S2 AppendEntries 1.18
@@ -20,8 +20,8 @@ run 5s
 	if err != nil {
 		t.Fatal(err)
 	}
-	told := c.Annotated()
-	t.Log(told)
+	annotated := c.Annotated()
+	t.Log(annotated)
 	for _, want := range []string{
 		"castaway 1\n# S1 leads term 1\nat 1s ",
 		"put x 1 # S1 answers: OK\n",
@@ -32,22 +32,22 @@ run 5s
 		"put y 2 # refused by S1",
 		"at 4s restart\nrun 5s\n",
 	} {
-		if !strings.Contains(told, want) {
+		if !strings.Contains(annotated, want) {
 			t.Errorf("%q is missing", want)
 		}
 	}
-	again, err := Parse(told)
+	again, err := Parse(annotated)
 	if err != nil || again.String() != c.String() {
-		t.Errorf("the annotated text is another scenario: %v\n%s", err, told)
+		t.Errorf("the annotated text is another scenario: %v\n%s", err, annotated)
 	}
 }
 
 // A long comment is reduced to its beginning and its end.
 func TestComment(t *testing.T) {
-	if got := comment([]string{"a", "b", "c", "d", "e", "f"}); got != " # a; b; …; e; f" {
+	if got := formatComment([]string{"a", "b", "c", "d", "e", "f"}); got != " # a; b; …; e; f" {
 		t.Error(got)
 	}
-	if got := comment(nil); got != "" {
+	if got := formatComment(nil); got != "" {
 		t.Error(got)
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// Case describes a run.
+// Case is a test case: all inputs that determine a simulated run.
 type Case struct {
 	Config raftsim.Config
 	// Length is the simulated time of the run. After a Settle, the run ends earlier if the
@@ -24,30 +24,29 @@ type Case struct {
 	Length unit.Time
 	// Bug is the name of the bug that is planted in the run, "" for none.
 	Bug string
-	// Judge, if set, decides instead of the usual judge what the run broke: it returns the
-	// property, "" for none, and how it broke. It must be a pure function of the world.
-	Judge func(*raftsim.World) (property, detail string)
+	// Check optionally replaces the default checks. It returns the violated property, "" for none, and a
+	// description. It must be a pure function of the world.
+	Check func(*raftsim.World) (property, detail string)
 	// CrossCheck also passes the history to porcupine: see CheckersAgree.
 	CrossCheck bool
 }
 
-// Text returns the case as a scenario that Parse reads. The error names what the language has
-// no words for, such as a workload of the user's own.
+// Text formats the case as a scenario that Parse accepts. It returns an error if the case contains something
+// that a scenario can't express, such as a custom workload.
 func (c *Case) Text() (string, error) {
-	if c.Judge != nil {
+	if c.Check != nil {
 		return "", errors.New("fuzz: there are no words for the judge of this run")
 	}
 	return scenario.Write(&c.Config, c.Length, c.Bug)
 }
 
-// String lists the case line by line. That is its Text if it has one; else the lines for which
-// a scenario has no words name Go types.
+// String is like Text, but never fails: it prints Go type names for the parts that a scenario can't express.
 func (c *Case) String() string { return scenario.Describe(&c.Config, c.Length, c.Bug) }
 
-// digestLength is the length of a digest.
+// digestLength is the number of hex digits in a digest.
 const digestLength = 16
 
-// Digest returns the hash of the case's lines as hex digits.
+// Digest returns a hexadecimal hash of String.
 func (c *Case) Digest() string {
 	var h mix.Hash
 	h.String(c.String())

@@ -13,18 +13,17 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// coverageBits is the size of the bitmap of features. Few runs show more than 5,000.
+// coverageBits is the size of the feature bitmap. Few runs reach more than 5,000 features.
 const coverageBits = 1 << 16
 
-// Coverage is the set of features that runs have shown. A feature is a kind of event at a
-// member in a given role, with its cause and message type, or a pair of such events that
-// followed each other at one member.
+// Coverage is a set of features that runs have reached. A feature is a tuple of event kind, cause, message
+// type and the member's role, or two consecutive such tuples at one member.
 type Coverage struct {
 	bits [coverageBits / 64]uint64
 	size int
 	// roles and last hold the current role of each member, and the last feature seen there.
-	roles [action.MaxIDs + 1]raft.Role
-	last  [action.MaxIDs + 1]uint64
+	roles       [action.MaxIDs + 1]raft.Role
+	lastFeature [action.MaxIDs + 1]uint64
 }
 
 // Size returns the number of features.
@@ -42,7 +41,7 @@ func (c *Coverage) Add(other *Coverage) int {
 	return c.size - before
 }
 
-// observe adds the features that an event shows.
+// observe adds the features of an event.
 func (c *Coverage) observe(e *trace.Event) {
 	m := int(e.Member)
 	if m > action.MaxIDs {
@@ -57,8 +56,8 @@ func (c *Coverage) observe(e *trace.Event) {
 	}
 	c.set(feature)
 	if e.Kind != trace.MessageSent {
-		c.set(feature<<32 | c.last[m])
-		c.last[m] = feature
+		c.set(feature<<32 | c.lastFeature[m])
+		c.lastFeature[m] = feature
 	}
 }
 
@@ -92,9 +91,9 @@ func (c *Coverage) DecodeBitmap(text string) error {
 	return nil
 }
 
-var errFeatures = errors.New("fuzz: the list of features is damaged")
+var errInvalidFeatureList = errors.New("fuzz: the list of features is damaged")
 
-// EncodeSparse encodes a small set of features.
+// EncodeSparse encodes a small set compactly: the gaps between the feature numbers as varints, in base64.
 func (c *Coverage) EncodeSparse() string {
 	var b []byte
 	last := 0
@@ -110,12 +109,12 @@ func (c *Coverage) EncodeSparse() string {
 func (c *Coverage) DecodeSparse(text string) error {
 	b, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
-		return errFeatures
+		return errInvalidFeatureList
 	}
 	for bit := uint64(0); len(b) > 0; {
 		gap, n := binary.Uvarint(b)
 		if n <= 0 || gap >= coverageBits || bit+gap >= coverageBits {
-			return errFeatures
+			return errInvalidFeatureList
 		}
 		bit, b = bit+gap, b[n:]
 		c.bits[bit/64] |= 1 << (bit % 64)

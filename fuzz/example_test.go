@@ -8,7 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/shrink"
 )
 
-// Random runs find a planted bug, and the shrinker leaves what it takes to see it.
+// A campaign finds a planted bug, and the shrinker reduces the run to a short scenario.
 func Example() {
 	profile, _ := generate.FindProfile("elections")
 	search := campaign.Campaign{Profile: &profile, Bug: "local-leader-read"}

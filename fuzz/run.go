@@ -31,10 +31,10 @@ const (
 
 // Outcome is the result of a run.
 type Outcome struct {
-	// Property is the first property that broke, "" if none did, and Detail explains how.
-	// Excuse names an earlier fault that no replication can survive, if there was one.
+	// Property is the first violated property, "" if there is none, and Detail describes the violation. Excuse
+	// names an earlier fault outside the fault model, if there was one.
 	Property, Detail, Excuse string
-	// At is when the property broke, or when the run ended.
+	// At is the time of the violation, or else of the end of the run.
 	At unit.Time
 	// Events counts the events of the run, and Hash is the hash of all of them.
 	Events int64
@@ -55,8 +55,8 @@ type Outcome struct {
 // IsCastawayBug reports whether the outcome is a bug in Castaway even if the run has a planted bug.
 func (o *Outcome) IsCastawayBug() bool { return o.Property == NoPanic || o.Property == CheckersAgree }
 
-// Run runs a case, judges it, and adds its coverage to cover, unless that is nil. It returns an
-// error if the configuration is invalid.
+// Run simulates a case and checks its properties. If cover is not nil, the run's coverage is added to it. Run
+// returns an error only if the configuration is invalid.
 func Run(c *Case, cover *Coverage) (Outcome, error) { return RunWith(c, Options{Coverage: cover}) }
 
 // Observer follows a run event by event, and may react by scheduling actions in its world.
@@ -78,19 +78,19 @@ type Options struct {
 	Stop func() bool
 }
 
-// ErrStopped is returned by Campaign.Step when Campaign.Stop has ended the run.
+// ErrStopped is returned when Options.Stop aborts a run.
 var ErrStopped = errors.New("fuzz: the run was stopped")
 
-// stopEvery is the number of events between two calls of a stop function, about a millisecond
+// stopPollInterval is the number of events between two calls of a stop function, about a millisecond
 // of work.
-const stopEvery = 1000
+const stopPollInterval = 1000
 
 // RunWith is like Run, with more options.
 func RunWith(c *Case, options Options) (o Outcome, err error) {
 	cover, observer, stop := options.Coverage, options.Observer, options.Stop
 	var w *raftsim.World
 	defer func() {
-		if c.Judge != nil {
+		if c.Check != nil {
 			return // in a Go test, a panic may be the user's own, and needs its stack trace
 		}
 		if p := recover(); p != nil {
@@ -106,9 +106,9 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 	if observer != nil {
 		observer.Attach(w)
 	}
-	resting, steps := false, 0
-	for next, ok := w.NextStepTime(); ok && next <= c.Length && !resting; next, ok = w.NextStepTime() {
-		if steps++; stop != nil && steps%stopEvery == 0 && stop() {
+	finished, steps := false, 0
+	for next, ok := w.NextStepTime(); ok && next <= c.Length && !finished; next, ok = w.NextStepTime() {
+		if steps++; stop != nil && steps%stopPollInterval == 0 && stop() {
 			return Outcome{}, ErrStopped
 		}
 		w.Step()
@@ -125,21 +125,21 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 			case e.Kind == trace.RoleChanged && e.Role == raft.Leader:
 				o.Leaders++
 			case e.Kind == trace.Settled:
-				o.Settled, resting = true, true
+				o.Settled, finished = true, true
 			case e.Kind == trace.QuorumLost:
-				o.QuorumLost, resting = true, true
+				o.QuorumLost, finished = true, true
 			}
 		}
 	}
 	o.recordEnd(w, c, observer)
 	o.Excuse = w.Excuse()
 	var verdict *check.Verdict
-	if c.Judge != nil {
-		o.Property, o.Detail = c.Judge(w)
+	if c.Check != nil {
+		o.Property, o.Detail = c.Check(w)
 	} else {
-		verdict = o.judge(w)
+		verdict = o.checkProperties(w)
 	}
-	if b, _ := bugs.Find(c.Bug); o.Property == "" && b.Violates == Stability && o.Leaders > fewLeaders {
+	if b, _ := bugs.Find(c.Bug); o.Property == "" && b.Violates == Stability && o.Leaders > maxStableElections {
 		o.Property, o.Detail = Stability, fmt.Sprintf("%d elections were won, one after the other", o.Leaders)
 	}
 	if c.CrossCheck {
@@ -148,7 +148,8 @@ func RunWith(c *Case, options Options) (o Outcome, err error) {
 	return o, nil
 }
 
-// recordEnd records how far a run got, and adds the faults of its adversary, if any, to its case.
+// recordEnd records the final time and counters of a run, and copies the actions that the observer scheduled
+// into the case.
 func (o *Outcome) recordEnd(w *raftsim.World, c *Case, observer Observer) {
 	o.At, o.Events, o.Hash, o.Operations = w.Now(), w.Steps(), w.Hash(), w.NumOps()
 	if observer != nil {
@@ -156,8 +157,8 @@ func (o *Outcome) recordEnd(w *raftsim.World, c *Case, observer Observer) {
 	}
 }
 
-// Replay passes a new world of the case to drive, and returns it as far as it got, or nil if it
-// can't be created. A panic only ends the replay, because Run has already reported it.
+// Replay creates the world of the case, passes it to drive, and returns it. It returns nil if the case is
+// invalid. It recovers from panics, because Run reports them.
 func (c *Case) Replay(drive func(*raftsim.World)) (w *raftsim.World) {
 	defer func() { _ = recover() }()
 	w, err := raftsim.New(c.WithBugApplied().Config)
@@ -167,17 +168,18 @@ func (c *Case) Replay(drive func(*raftsim.World)) (w *raftsim.World) {
 	return w
 }
 
-// fewLeaders is how many elections may be won in a run whose bug breaks Stability.
-const fewLeaders = 2
+// maxStableElections is the number of elections above which a run violates Stability.
+const maxStableElections = 2
 
-// judge records the first property that the run broke.
-func (o *Outcome) judge(w *raftsim.World) *check.Verdict {
+// checkProperties records the first violated property. It returns the verdict on the history, or nil if an earlier
+// violation made that check unnecessary.
+func (o *Outcome) checkProperties(w *raftsim.World) *check.Verdict {
 	if v := w.Violation(); v != nil {
 		o.Property, o.Detail, o.At = v.Property, v.Detail, v.Time
 		return nil
 	}
-	if broken := linearize.FirstViolated(check.Invariants(w)); broken != nil {
-		o.Property, o.Detail = string(broken.Name), broken.Reason
+	if violated := linearize.FirstViolated(check.Invariants(w)); violated != nil {
+		o.Property, o.Detail = string(violated.Name), violated.Reason
 		return nil
 	}
 	v := checkHistory(w)
@@ -187,17 +189,17 @@ func (o *Outcome) judge(w *raftsim.World) *check.Verdict {
 
 // checkHistory runs the main checker on the whole history.
 func checkHistory(w *raftsim.World) *check.Verdict {
-	v := check.RunUntil(w, w.Record().LogicalTime()+1, linearize.Options{Steps: judgeSteps})
+	v := check.RunUntil(w, w.Record().LogicalTime()+1, linearize.Options{Steps: maxCheckerSteps})
 	return &v
 }
 
-// setVerdict records the judge's verdict on a run that kept all properties of the cluster.
+// setVerdict records the checker's verdict on a run that violated no cluster invariant.
 func (o *Outcome) setVerdict(v *check.Verdict) {
-	switch beyond := linearize.FirstViolated(v.Guarantees); {
+	switch violated := linearize.FirstViolated(v.Guarantees); {
 	case v.Store.Result == linearize.Violation:
 		o.Property, o.Detail = Linearizability, v.Store.Reason
-	case beyond != nil:
-		o.Property, o.Detail = string(beyond.Name), beyond.Reason
+	case violated != nil:
+		o.Property, o.Detail = string(violated.Name), violated.Reason
 	case v.Result == linearize.Violation:
 		o.Property, o.Detail = Linearizability, v.Reason()
 	case v.Result == linearize.Undecided:
@@ -205,15 +207,15 @@ func (o *Outcome) setVerdict(v *check.Verdict) {
 	}
 }
 
-// judgeSteps bounds the judge's work on one history.
-const judgeSteps = 100_000
+// maxCheckerSteps bounds the judge's work on one history.
+const maxCheckerSteps = 100_000
 
 // CheckersAgree is the property that the main checker and porcupine never have opposite results.
 // A violation is a bug in Castaway, which no fault and no planted bug excuses.
 const CheckersAgree = "CheckersAgree"
 
-// crossCheck passes the history to both checkers, even if the run violated another property. A
-// disagreement replaces that property.
+// crossCheck compares porcupine with the main checker, whose verdict it computes if the argument is nil. A
+// disagreement takes precedence over any other violation.
 func (o *Outcome) crossCheck(w *raftsim.World, verdict *check.Verdict) {
 	if verdict == nil {
 		verdict = checkHistory(w)

@@ -9,13 +9,13 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
-// Every broken check is a finding, under a name that a scenario can have without quotes.
-func TestEveryBrokenCheckIsAFinding(t *testing.T) {
-	well := linearize.Verdict{Result: linearize.Linearizable}
+// Every violated guarantee becomes a finding, with a name that needs no quotes in a scenario.
+func TestEveryViolationIsAFinding(t *testing.T) {
+	passed := linearize.Verdict{Result: linearize.Linearizable}
 	for _, name := range append(guarantee.Names(), "a new check") {
 		var o Outcome
 		o.setVerdict(&check.Verdict{
-			Result: linearize.Violation, Store: well, Commands: well,
+			Result: linearize.Violation, Store: passed, Commands: passed,
 			Guarantees: []linearize.Property{{Name: name, Result: linearize.Violated, Reason: "it is so"}},
 		})
 		if o.Property == "" || strings.Contains(o.Property, " ") || o.Detail != "it is so" {
@@ -23,7 +23,7 @@ func TestEveryBrokenCheckIsAFinding(t *testing.T) {
 		}
 	}
 	var o Outcome
-	if o.setVerdict(&check.Verdict{Result: linearize.Linearizable, Store: well, Commands: well}); o != (Outcome{}) {
+	if o.setVerdict(&check.Verdict{Result: linearize.Linearizable, Store: passed, Commands: passed}); o != (Outcome{}) {
 		t.Errorf("all is well, and the outcome is %+v", o)
 	}
 }

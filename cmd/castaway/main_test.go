@@ -41,9 +41,9 @@ func TestScripts(t *testing.T) {
 			return os.WriteFile(env.WorkDir+"/cas-counter.scenario", examples, 0o644)
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"status": status,
-			"write":  write,
-			"await":  await,
+			"status": scriptStatus,
+			"write":  scriptWrite,
+			"await":  scriptAwait,
 		},
 		Condition: func(condition string) (bool, error) {
 			if condition != "tmpfs" {
@@ -53,13 +53,13 @@ func TestScripts(t *testing.T) {
 			if err == nil {
 				return true, nil
 			}
-			return false, leaveOut("a search that writes to a full disk: unshare can't mount a tmpfs here")
+			return false, reportSkipped("a search that writes to a full disk: unshare can't mount a tmpfs here")
 		},
 	})
 }
 
-// leaveOut tells tools/scripts/test what this machine can't test, and why.
-func leaveOut(what string) error {
+// reportSkipped records for tools/scripts/test what this machine can't test, and why.
+func reportSkipped(what string) error {
 	name := os.Getenv("LEFT_OUT")
 	if name == "" {
 		return nil
@@ -88,8 +88,8 @@ func reportRaces(t *testing.T, dir string) {
 	}
 }
 
-// status N PROGRAM ARG…: the program ends with that exit status.
-func status(ts *testscript.TestScript, neg bool, args []string) {
+// scriptStatus implements "status N PROGRAM ARG…", which runs a program and expects exit status N.
+func scriptStatus(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: status N PROGRAM ARG…")
 	}
@@ -108,8 +108,8 @@ func status(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// await FILE: waits until there is such a file.
-func await(ts *testscript.TestScript, neg bool, args []string) {
+// scriptAwait implements "await FILE", which waits until the file exists.
+func scriptAwait(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: await FILE")
 	}
@@ -120,8 +120,8 @@ func await(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// write FILE TEXT [TIMES]: makes a file of a text with Go's escapes.
-func write(ts *testscript.TestScript, neg bool, args []string) {
+// scriptWrite implements "write FILE TEXT [TIMES]". TEXT may contain Go escape sequences.
+func scriptWrite(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) < 2 {
 		ts.Fatalf("usage: write FILE TEXT [TIMES]")
 	}
@@ -135,8 +135,8 @@ func write(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Check(os.WriteFile(ts.MkAbs(args[0]), []byte(strings.Repeat(text, times)), 0o644))
 }
 
-// A binary without the page says so, and how to get one.
-func TestPlayWithoutPage(t *testing.T) {
+// A binary without the playground explains how to build one with it.
+func TestPlayWithoutPlayground(t *testing.T) {
 	if _, built := web.Page(); built {
 		t.Skip("the page is built in")
 	}
@@ -167,8 +167,8 @@ func TestHelpOffersPlayground(t *testing.T) {
 	}
 }
 
-// A reader that goes away ends a run with a failure, not with bad input.
-func TestRunToNobody(t *testing.T) {
+// A closed output pipe is reported as a failure, not as invalid input.
+func TestRunWithClosedOutput(t *testing.T) {
 	reader, writer := io.Pipe()
 	if err := reader.Close(); err != nil {
 		t.Fatal(err)

@@ -11,19 +11,19 @@ import (
 
 var update = flag.Bool("update", false, "write what the commands print into the documents")
 
-// shown are the documents whose commands are run.
-var shown = []string{"README.md", "docs/test/histories.md"}
+// testedDocuments are the documents whose commands are run.
+var testedDocuments = []string{"README.md", "docs/test/histories.md"}
 
 // TestReadme runs what the documents show: each line of a console block that
 // begins with "$ " is a command, and what follows is all that it prints.
 // TestMain has put castaway on the PATH.
 func TestReadme(t *testing.T) {
-	for _, file := range shown {
-		t.Run(file, func(t *testing.T) { runShown(t, file) })
+	for _, file := range testedDocuments {
+		t.Run(file, func(t *testing.T) { runConsoleBlocks(t, file) })
 	}
 }
 
-func runShown(t *testing.T, file string) {
+func runConsoleBlocks(t *testing.T, file string) {
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)

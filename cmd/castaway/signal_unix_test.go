@@ -16,40 +16,40 @@ import (
 	"time"
 )
 
-// busyHour takes longer than anybody waits.
-const busyHour = "castaway 1\nmembers 9\nclient a b c register r think 1ms\nrun 3600s\n"
+// longScenario runs far longer than any test waits.
+const longScenario = "castaway 1\nmembers 9\nclient a b c register r think 1ms\nrun 3600s\n"
 
-// A signal ends a command at once, whatever it does, and it leaves whole lines.
+// A signal ends any command immediately, and leaves only complete lines in its output.
 func TestSignals(t *testing.T) {
 	tests := []struct {
 		name, args string
-		// input is what the file named input holds; it ends only if isWhole.
+		// input is written to the FIFO named "input", which is closed only if closeInput is set.
 		input   string
 		isWhole bool
-		// prints: the signal comes when there is output.
+		// prints delays the signal until the command has printed something.
 		prints bool
 		signal syscall.Signal
 		want   int
 	}{
-		{"run", "run input", busyHour, true, true, syscall.SIGINT, 130},
-		{"run as JSON", "run --json input", busyHour, true, true, syscall.SIGTERM, 143},
-		{"run with a report", "run --report page.html input", busyHour, true, true, syscall.SIGINT, 130},
+		{"run", "run input", longScenario, true, true, syscall.SIGINT, 130},
+		{"run as JSON", "run --json input", longScenario, true, true, syscall.SIGTERM, 143},
+		{"run with a report", "run --report page.html input", longScenario, true, true, syscall.SIGINT, 130},
 		{"run without its input", "run input", "castaway 1\n", false, false, syscall.SIGTERM, 143},
-		{"link", "link input", busyHour, true, false, syscall.SIGINT, 130},
-		{"diff", "diff input same", busyHour, true, false, syscall.SIGTERM, 143},
+		{"link", "link input", longScenario, true, false, syscall.SIGINT, 130},
+		{"diff", "diff input same", longScenario, true, false, syscall.SIGTERM, 143},
 		{"check", "check input", `{"process": 0, "type": "invoke", "f": "read"}` + "\n", false, false, syscall.SIGINT, 130},
 		{"fuzz score", "fuzz score --bug commit-old-term --starts 1000000", "", false, true, syscall.SIGINT, 130},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
-			c := castaway(t, test.args)
-			if err := os.WriteFile(filepath.Join(c.Dir, "same"), []byte(busyHour), 0o644); err != nil {
+			c := newCastawayCmd(t, test.args)
+			if err := os.WriteFile(filepath.Join(c.Dir, "same"), []byte(longScenario), 0o644); err != nil {
 				t.Fatal(err)
 			}
-			stdout := start(t, c)
+			stdout := startWithOutput(t, c)
 			if test.input != "" {
-				input := feed(t, c, test.input)
+				input := writeInput(t, c, test.input)
 				if test.isWhole {
 					input.Close() //nolint:errcheck // the command would miss its end
 				}
@@ -60,11 +60,11 @@ func TestSignals(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			end(t, c, test.signal)
+			sendSignal(t, c, test.signal)
 			if _, err := io.Copy(&got, stdout); err != nil {
 				t.Fatal(err)
 			}
-			if status := statusOf(t, c); status != test.want {
+			if status := waitForStatus(t, c); status != test.want {
 				t.Errorf("%v ends with status %d, want %d", test.signal, status, test.want)
 			}
 			checkLines(t, got.String(), strings.Contains(test.args, "--json"))
@@ -75,10 +75,9 @@ func TestSignals(t *testing.T) {
 	}
 }
 
-// A command with an end of its own that can't come to it, as nobody reads its output, is ended
-// by a second signal.
+// A second signal ends a command whose graceful shutdown is blocked on a full output pipe.
 func TestSecondSignal(t *testing.T) {
-	c := castaway(t, "fuzz --jobs 1 --save-every 1ms --out campaign")
+	c := newCastawayCmd(t, "fuzz --jobs 1 --save-every 1ms --out campaign")
 	reader, writer, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
@@ -106,13 +105,13 @@ func TestSecondSignal(t *testing.T) {
 			time.Sleep(time.Millisecond)
 		}
 	}()
-	if status := statusOf(t, c); status != 143 {
+	if status := waitForStatus(t, c); status != 143 {
 		t.Errorf("the second signal ends it with status %d, want 143", status)
 	}
 }
 
-// castaway returns the command with these arguments, in a directory of its own.
-func castaway(t *testing.T, args string) *exec.Cmd {
+// newCastawayCmd returns the command with these arguments, in a directory of its own.
+func newCastawayCmd(t *testing.T, args string) *exec.Cmd {
 	t.Helper()
 	c := exec.CommandContext(t.Context(), "castaway", strings.Fields(args)...)
 	c.Dir, c.Stderr = t.TempDir(), os.Stderr
@@ -122,8 +121,8 @@ func castaway(t *testing.T, args string) *exec.Cmd {
 	return c
 }
 
-// start starts a command and returns its output.
-func start(t *testing.T, c *exec.Cmd) io.Reader {
+// startWithOutput starts a command and returns its output.
+func startWithOutput(t *testing.T, c *exec.Cmd) io.Reader {
 	t.Helper()
 	stdout, err := c.StdoutPipe()
 	if err == nil {
@@ -135,8 +134,8 @@ func start(t *testing.T, c *exec.Cmd) io.Reader {
 	return stdout
 }
 
-// feed writes to the command's input as soon as it reads that, and leaves it open.
-func feed(t *testing.T, c *exec.Cmd, text string) io.Closer {
+// writeInput writes to the command's input FIFO once the command has opened it, and leaves it open.
+func writeInput(t *testing.T, c *exec.Cmd, text string) io.Closer {
 	t.Helper()
 	input, err := os.OpenFile(filepath.Join(c.Dir, "input"), os.O_WRONLY, 0)
 	if err != nil {
@@ -149,15 +148,15 @@ func feed(t *testing.T, c *exec.Cmd, text string) io.Closer {
 	return input
 }
 
-func end(t *testing.T, c *exec.Cmd, signal syscall.Signal) {
+func sendSignal(t *testing.T, c *exec.Cmd, signal syscall.Signal) {
 	t.Helper()
 	if err := c.Process.Signal(signal); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// statusOf waits for the command's end.
-func statusOf(t *testing.T, c *exec.Cmd) int {
+// waitForStatus waits for the command's end.
+func waitForStatus(t *testing.T, c *exec.Cmd) int {
 	t.Helper()
 	if err := c.Wait(); err != nil && !errors.As(err, new(*exec.ExitError)) {
 		t.Fatal(err)

@@ -12,27 +12,26 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Shard is part I of N of a campaign, counted from 0. The runs of a shard depend only on the
-// shard and their number, and no two shards make the same runs.
+// Shard identifies part I of N of a campaign, counted from 0. Shards generate different runs and need no
+// coordination.
 type Shard struct{ I, N int }
 
 // Finding is a run that broke a property.
 type Finding struct {
 	Case    fuzz.Case
 	Outcome fuzz.Outcome
-	// Run is its number in the campaign, from 1.
+	// Run is the sequence number of the run in its shard, starting at 1.
 	Run int
 }
 
-// Shows reports whether the finding is due to the planted bug b: without the bug nothing breaks
-// in the same case. The run may only contain a fault beyond the fault model if the bug needs
-// one.
-func (f *Finding) Shows(b *bugs.Bug) bool {
+// IsCausedBy reports whether the finding is due to the planted bug b, which means that the case passes without it.
+// The run must exceed the fault model if and only if the bug requires that.
+func (f *Finding) IsCausedBy(b *bugs.Bug) bool {
 	return !f.Outcome.IsCastawayBug() && (f.Outcome.Excuse != "") == b.BeyondModel && fuzz.PassesWithoutBug(&f.Case)
 }
 
-// Campaign searches for runs that break a property. It makes one run after the other: new ones,
-// and mutations of runs that reached new coverage.
+// Campaign searches for runs that violate a property. It mixes new cases with mutations of those that reached
+// new coverage. A Campaign is not safe for concurrent use; run one per Shard.
 type Campaign struct {
 	Profile *generate.Profile
 	// Bug is the name of the bug that is planted in every run, "" for none.
@@ -40,13 +39,14 @@ type Campaign struct {
 	Shard Shard
 	// Core is the consensus core of all members, nil for our own.
 	Core *fuzz.Core
-	// Seed selects the runs of the campaign: another seed makes other runs.
+	// Seed determines the sequence of runs, together with Shard.
 	Seed uint64
 	// Stop, if set, is polled during a run. The run is abandoned when it returns true.
 	Stop func() bool
 	// OnUndecided, if set, receives each run that the checker could not decide. Step returns its error.
 	OnUndecided func(*Finding) error
-	// CrossCheckEvery is n if porcupine also checks every n-th run, and 0 if it checks none.
+	// CrossCheckEvery is the interval, in runs, at which porcupine also checks the history. Zero disables the
+	// cross-check.
 	CrossCheckEvery int
 
 	// Runs counts the finished runs. Simulated is the sum of their simulated times, and
@@ -58,34 +58,34 @@ type Campaign struct {
 	CrossChecks CrossChecks
 	// Coverage is the union of the coverage of all runs.
 	Coverage fuzz.Coverage
-	Corpus   []CorpusRun
-	// Broken counts the findings by property. Reported counts those that the caller has
-	// reported; only the caller uses it.
-	Broken, Reported map[string]int
+	Corpus   []CorpusEntry
+	// Violations counts the findings by property. Reported counts those shown to the user; the caller maintains it,
+	// and the campaign only saves it.
+	Violations, Reported map[string]int
 
-	current fuzz.Coverage
+	runCoverage fuzz.Coverage
 }
 
-// CorpusRun is a run that reached new coverage.
-type CorpusRun struct {
+// CorpusEntry is a run that reached new coverage.
+type CorpusEntry struct {
 	Case     fuzz.Case
 	Coverage fuzz.Coverage
 	// Saved is the entry for this run in the result of Campaign.Save.
-	Saved SavedRun
+	Saved SavedEntry
 }
 
-// maxCorpus is the size from which the corpus is reduced.
+// maxCorpus is the number of entries above which the corpus is minimized.
 const maxCorpus = 400
 
-// Step makes the next run, and returns a finding if it broke a property. If Stop ended the run,
-// the error is ErrStopped and the next Step repeats the same run from its beginning.
+// Step executes the next run, and returns a finding if it violated a property. If Stop aborted the run, the
+// error is fuzz.ErrStopped, and the next Step repeats the run.
 func (c *Campaign) Step() (*Finding, error) {
-	x, a := c.next()
+	x, a := c.nextCase()
 	x.Bug = c.Bug
 	x.CrossCheck = c.CrossCheckEvery > 0 && c.Runs%c.CrossCheckEvery == 0
 	c.Core.Apply(&x)
-	c.current = fuzz.Coverage{}
-	o, err := fuzz.RunWith(&x, fuzz.Options{Coverage: &c.current, Observer: a, Stop: c.Stop})
+	c.runCoverage = fuzz.Coverage{}
+	o, err := fuzz.RunWith(&x, fuzz.Options{Coverage: &c.runCoverage, Observer: a, Stop: c.Stop})
 	if err != nil {
 		return nil, err
 	}
@@ -98,16 +98,16 @@ func (c *Campaign) Step() (*Finding, error) {
 			err = c.OnUndecided(&Finding{x, o, c.Runs})
 		}
 	}
-	if !isBurstRun(c.Runs) && c.Coverage.Add(&c.current) > 0 && o.Property == "" {
+	if !isBurstRun(c.Runs) && c.Coverage.Add(&c.runCoverage) > 0 && o.Property == "" {
 		c.addToCorpus(x)
 	}
 	if o.Property == "" || o.Excuse != "" && c.Bug == "" {
 		return nil, err
 	}
-	if c.Broken == nil {
-		c.Broken = map[string]int{}
+	if c.Violations == nil {
+		c.Violations = map[string]int{}
 	}
-	c.Broken[o.Property]++
+	c.Violations[o.Property]++
 	return &Finding{x, o, c.Runs}, err
 }
 
@@ -115,26 +115,26 @@ func (c *Campaign) Step() (*Finding, error) {
 // runs stay out of the corpus, where their many clients would slow down every mutation.
 func isBurstRun(run int) bool { return run%64 == 0 }
 
-// next returns the case of the next run and its adversary, nil if it has none.
-func (c *Campaign) next() (fuzz.Case, fuzz.Observer) {
+// nextCase returns the case of the next run and its adversary, nil if it has none.
+func (c *Campaign) nextCase() (fuzz.Case, fuzz.Observer) {
 	h := mix.Hash(c.Seed)
 	h.Word(uint64(c.Shard.I)<<32 | uint64(c.Shard.N))
 	h.Word(uint64(c.Runs))
-	draw := generate.NewSource(h.Sum())
+	rng := generate.NewSource(h.Sum())
 	if isBurstRun(c.Runs + 1) {
-		return generate.FaultFree(c.Profile, draw), nil
+		return generate.FaultFree(c.Profile, rng), nil
 	}
-	if len(c.Corpus) > 0 && draw("changed", 5) == 4 {
-		kept := &c.Corpus[draw("kept", len(c.Corpus))].Case
-		other := &c.Corpus[draw("other", len(c.Corpus))].Case
+	if len(c.Corpus) > 0 && rng("changed", 5) == 4 {
+		parent := &c.Corpus[rng("kept", len(c.Corpus))].Case
+		other := &c.Corpus[rng("other", len(c.Corpus))].Case
 		for range 4 {
-			if x := generate.Mutate(kept, other, draw); x.IsFair() && x.Config.Validate() == nil {
-				return x, generate.Adversary(c.Profile, c.Core, draw, nil)
+			if x := generate.Mutate(parent, other, rng); x.IsFair() && x.Config.Validate() == nil {
+				return x, generate.Adversary(c.Profile, c.Core, rng, nil)
 			}
 		}
 	}
-	x := generate.Case(c.Profile, draw)
-	return x, generate.Adversary(c.Profile, c.Core, draw, &x)
+	x := generate.Case(c.Profile, rng)
+	return x, generate.Adversary(c.Profile, c.Core, rng, &x)
 }
 
 // addToCorpus adds a run to the corpus as it is after a round trip through text, so that a
@@ -148,17 +148,19 @@ func (c *Campaign) addToCorpus(x fuzz.Case) {
 	if err != nil {
 		return
 	}
-	c.Corpus = append(c.Corpus, CorpusRun{read, c.current, SavedRun{read.Digest(), c.current.EncodeSparse()}})
+	c.Corpus = append(c.Corpus, CorpusEntry{read, c.runCoverage, SavedEntry{read.Digest(), c.runCoverage.EncodeSparse()}})
 	if len(c.Corpus) > maxCorpus {
-		c.Corpus = minimal(c.Corpus)
+		c.Corpus = minimizeCorpus(c.Corpus)
 	}
 }
 
-// minimal returns a part of the corpus with the same coverage. It prefers runs with few
-// actions.
-func minimal(corpus []CorpusRun) (list []CorpusRun) {
+// minimizeCorpus greedily selects entries that preserve the coverage of the corpus, preferring short schedules. It
+// returns at most maxCorpus/2 of them.
+func minimizeCorpus(corpus []CorpusEntry) (list []CorpusEntry) {
 	corpus = slices.Clone(corpus)
-	slices.SortStableFunc(corpus, func(a, b CorpusRun) int { return cmp.Compare(len(a.Case.Config.Schedule), len(b.Case.Config.Schedule)) })
+	slices.SortStableFunc(corpus, func(a, b CorpusEntry) int {
+		return cmp.Compare(len(a.Case.Config.Schedule), len(b.Case.Config.Schedule))
+	})
 	var all fuzz.Coverage
 	for i := range corpus {
 		if all.Add(&corpus[i].Coverage) > 0 {
@@ -175,9 +177,9 @@ func minimal(corpus []CorpusRun) (list []CorpusRun) {
 func (c *Campaign) Load(x fuzz.Case) error {
 	x.Bug = c.Bug
 	c.Core.Apply(&x)
-	c.current = fuzz.Coverage{}
-	o, err := fuzz.Run(&x, &c.current)
-	if err == nil && o.Property == "" && c.Coverage.Add(&c.current) > 0 {
+	c.runCoverage = fuzz.Coverage{}
+	o, err := fuzz.Run(&x, &c.runCoverage)
+	if err == nil && o.Property == "" && c.Coverage.Add(&c.runCoverage) > 0 {
 		c.addToCorpus(x)
 	}
 	return err

@@ -44,7 +44,7 @@ func TestShards(t *testing.T) {
 	texts := map[string]bool{}
 	for _, shard := range []Shard{{0, 1}, {0, 2}, {1, 2}} {
 		c := Campaign{Profile: &generate.Profiles[0], Shard: shard}
-		x, _ := c.next()
+		x, _ := c.nextCase()
 		texts[x.String()] = true
 	}
 	if len(texts) != 3 {
@@ -52,8 +52,8 @@ func TestShards(t *testing.T) {
 	}
 }
 
-// A campaign finds a planted bug. The shrunk case is short, breaks the same property, breaks
-// nothing without the bug, and is the same every time.
+// A campaign finds a planted bug. The shrunk case is short and deterministic, violates the same property, and
+// passes without the bug.
 func TestFindAndShrink(t *testing.T) {
 	for _, bug := range []string{"quorum-miscounted", "heartbeat-truncates", "ack-before-fsync"} {
 		var texts [2]string
@@ -85,21 +85,21 @@ func TestFindAndShrink(t *testing.T) {
 
 // A run with an adversary leaves a case that repeats it without the adversary, from the
 // configuration and from the text.
-func TestAdversaryLeavesACase(t *testing.T) {
+func TestAdversaryRunIsReproducible(t *testing.T) {
 	c := Campaign{Profile: &generate.Profiles[len(generate.Profiles)-1], Shard: Shard{0, 1}}
 	injected := 0
 	for range 150 {
-		x, a := c.next()
+		x, a := c.nextCase()
 		c.Runs++
 		if a == nil {
 			continue
 		}
-		drawn := len(x.Config.Schedule)
+		generated := len(x.Config.Schedule)
 		with, err := fuzz.RunWith(&x, fuzz.Options{Observer: a})
 		if err != nil {
 			t.Fatal(err)
 		}
-		injected += len(x.Config.Schedule) - drawn
+		injected += len(x.Config.Schedule) - generated
 		without, err := fuzz.Run(&x, nil)
 		if err != nil || without != with {
 			t.Fatalf("run %d: %+v, %v\nand with the adversary %+v in\n%s", c.Runs, without, err, with, x.String())
@@ -118,10 +118,10 @@ func TestAdversaryLeavesACase(t *testing.T) {
 }
 
 // A stopped run is not counted, and the next Step repeats it.
-func TestStoppedRunIsMadeAgain(t *testing.T) {
+func TestStoppedRunIsRepeated(t *testing.T) {
 	const runs = 20
 	straight := Campaign{Profile: &generate.Profiles[0], Shard: Shard{0, 1}}
-	follow(t, &straight, runs)
+	stepAndSummarize(t, &straight, runs)
 	c := Campaign{Profile: &generate.Profiles[0], Shard: Shard{0, 1}}
 	last, stops := -1, 0
 	c.Stop = func() bool { // once in each run

@@ -9,41 +9,41 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Saved is the state of a campaign. A campaign that is restored from it makes the same runs as
-// one that never stopped.
-type Saved struct {
-	Profile   string         `json:"profile"`
-	Bug       string         `json:"bug,omitempty"`
-	Seed      uint64         `json:"seed"`
-	Shard     int            `json:"shard"`
-	Shards    int            `json:"shards"`
-	Runs      int            `json:"runs"`
-	Simulated unit.Time      `json:"simulated_ns"`
-	Undecided int            `json:"undecided"`
-	Broken    map[string]int `json:"broken"`
-	Reported  map[string]int `json:"told,omitempty"`
-	Features  int            `json:"features"`
+// State is the persistent state of a campaign. A restored campaign generates the same runs as one that never
+// stopped. The JSON keys are part of the format of campaign directories.
+type State struct {
+	Profile    string         `json:"profile"`
+	Bug        string         `json:"bug,omitempty"`
+	Seed       uint64         `json:"seed"`
+	Shard      int            `json:"shard"`
+	Shards     int            `json:"shards"`
+	Runs       int            `json:"runs"`
+	Simulated  unit.Time      `json:"simulated_ns"`
+	Undecided  int            `json:"undecided"`
+	Violations map[string]int `json:"broken"`
+	Reported   map[string]int `json:"told,omitempty"`
+	Features   int            `json:"features"`
 	// CrossChecks counts the runs that porcupine checked.
 	CrossChecks CrossChecks `json:"cross_checks"`
 	// Corpus lists the runs of the corpus in order, because the next runs are derived from
 	// them.
-	Corpus []SavedRun `json:"corpus"`
+	Corpus []SavedEntry `json:"corpus"`
 	// Coverage is the bitmap of features, in base64.
 	Coverage string `json:"coverage"`
 }
 
-// SavedRun identifies a run of the corpus.
-type SavedRun struct {
+// SavedEntry identifies a run of the corpus.
+type SavedEntry struct {
 	Digest string `json:"digest"`
-	// Coverage lists its features: the gaps between their numbers as varints, in base64.
+	// Coverage holds the run's features in the format of fuzz.Coverage.EncodeSparse.
 	Coverage string `json:"shown"`
 }
 
 // Save returns the state of the campaign.
-func (c *Campaign) Save() Saved {
-	s := Saved{
+func (c *Campaign) Save() State {
+	s := State{
 		Profile: c.Profile.Name, Bug: c.Bug, Seed: c.Seed, Shard: c.Shard.I, Shards: c.Shard.N, Runs: c.Runs,
-		Simulated: c.Simulated, Undecided: c.Undecided, Broken: maps.Clone(c.Broken), Reported: maps.Clone(c.Reported),
+		Simulated: c.Simulated, Undecided: c.Undecided, Violations: maps.Clone(c.Violations), Reported: maps.Clone(c.Reported),
 		Features: c.Coverage.Size(), Coverage: c.Coverage.EncodeBitmap(), CrossChecks: c.CrossChecks,
 	}
 	for i := range c.Corpus {
@@ -54,12 +54,12 @@ func (c *Campaign) Save() Saved {
 
 // Matches reports whether s was saved by a campaign with the same profile, bug, seed and shard
 // as c.
-func (s *Saved) Matches(c *Campaign) bool {
+func (s *State) Matches(c *Campaign) bool {
 	return s.Profile == c.Profile.Name && s.Bug == c.Bug && s.Seed == c.Seed && s.Shard == c.Shard.I && s.Shards == c.Shard.N
 }
 
 // Validate returns an error if s is not a valid state of a campaign.
-func (s *Saved) Validate() error {
+func (s *State) Validate() error {
 	if s.Runs < 0 || s.Shard < 0 || s.Shard >= s.Shards {
 		return fmt.Errorf("fuzz: %d runs of shard %d of %d", s.Runs, s.Shard, s.Shards)
 	}
@@ -76,12 +76,12 @@ func (s *Saved) Validate() error {
 
 // Restore continues the campaign from a saved state. It calls read to load each run of the
 // corpus by its digest; read may return nil to leave a run out.
-func (c *Campaign) Restore(s *Saved, read func(digest string) (*fuzz.Case, error)) error {
+func (c *Campaign) Restore(s *State, read func(digest string) (*fuzz.Case, error)) error {
 	var seen fuzz.Coverage
 	if err := seen.DecodeBitmap(s.Coverage); err != nil {
 		return err
 	}
-	kept := make([]CorpusRun, 0, len(s.Corpus))
+	corpus := make([]CorpusEntry, 0, len(s.Corpus))
 	for _, run := range s.Corpus {
 		x, err := read(run.Digest)
 		if err != nil {
@@ -90,35 +90,35 @@ func (c *Campaign) Restore(s *Saved, read func(digest string) (*fuzz.Case, error
 		if x == nil {
 			continue
 		}
-		k := CorpusRun{Case: *x, Saved: run}
+		k := CorpusEntry{Case: *x, Saved: run}
 		if err := k.Coverage.DecodeSparse(run.Coverage); err != nil {
 			return err
 		}
-		kept = append(kept, k)
+		corpus = append(corpus, k)
 	}
-	c.Corpus, c.Coverage = kept, fuzz.Coverage{}
+	c.Corpus, c.Coverage = corpus, fuzz.Coverage{}
 	c.Coverage.Add(&seen)
 	c.CrossChecks = s.CrossChecks
-	c.Runs, c.Simulated, c.Undecided, c.Broken, c.Reported = s.Runs, s.Simulated, s.Undecided, maps.Clone(s.Broken), maps.Clone(s.Reported)
+	c.Runs, c.Simulated, c.Undecided, c.Violations, c.Reported = s.Runs, s.Simulated, s.Undecided, maps.Clone(s.Violations), maps.Clone(s.Reported)
 	return nil
 }
 
 // Total is the sum of several campaigns.
 type Total struct {
-	Campaigns int            `json:"campaigns"`
-	Runs      int            `json:"runs"`
-	Simulated int64          `json:"simulated_seconds"`
-	Undecided int            `json:"undecided"`
-	Features  int            `json:"features"`
-	Broken    map[string]int `json:"broken"`
+	Campaigns  int            `json:"campaigns"`
+	Runs       int            `json:"runs"`
+	Simulated  int64          `json:"simulated_seconds"`
+	Undecided  int            `json:"undecided"`
+	Features   int            `json:"features"`
+	Violations map[string]int `json:"broken"`
 	// CrossChecks counts the runs that porcupine checked.
 	CrossChecks CrossChecks `json:"cross_checks"`
 
-	seen fuzz.Coverage
+	coverage fuzz.Coverage
 }
 
 // Add adds a campaign.
-func (t *Total) Add(s *Saved) error {
+func (t *Total) Add(s *State) error {
 	var seen fuzz.Coverage
 	if err := seen.DecodeBitmap(s.Coverage); err != nil {
 		return err
@@ -128,16 +128,16 @@ func (t *Total) Add(s *Saved) error {
 	t.Simulated += int64(s.Simulated / unit.Second)
 	t.Undecided += s.Undecided
 	t.CrossChecks.add(s.CrossChecks)
-	t.seen.Add(&seen)
-	t.Features = t.seen.Size()
-	if t.Broken == nil {
-		t.Broken = map[string]int{}
+	t.coverage.Add(&seen)
+	t.Features = t.coverage.Size()
+	if t.Violations == nil {
+		t.Violations = map[string]int{}
 	}
-	for _, property := range slices.Sorted(maps.Keys(s.Broken)) {
-		t.Broken[property] += s.Broken[property]
+	for _, property := range slices.Sorted(maps.Keys(s.Violations)) {
+		t.Violations[property] += s.Violations[property]
 	}
 	return nil
 }
 
-// Properties returns the properties that broke, sorted.
-func (t *Total) Properties() []string { return slices.Sorted(maps.Keys(t.Broken)) }
+// Properties returns the sorted names of the violated properties.
+func (t *Total) Properties() []string { return slices.Sorted(maps.Keys(t.Violations)) }

@@ -15,12 +15,12 @@ func TestResumedCampaignIsTheSame(t *testing.T) {
 	for _, name := range []string{"everything", "membership"} {
 		p, _ := generate.FindProfile(name)
 		one := &Campaign{Profile: &p, Shard: Shard{1, 3}, Seed: 5, Bug: "quorum-miscounted"}
-		want := follow(t, one, runs)
+		want := stepAndSummarize(t, one, runs)
 		var got []string
 		var c *Campaign
 		for range parts {
-			c = resumed(t, c, one)
-			got = append(got, follow(t, c, runs/parts)...)
+			c = saveAndRestore(t, c, one)
+			got = append(got, stepAndSummarize(t, c, runs/parts)...)
 		}
 		for i := range want {
 			if got[i] != want[i] {
@@ -30,14 +30,14 @@ func TestResumedCampaignIsTheSame(t *testing.T) {
 		if a, b := fmt.Sprintf("%+v", one.Save()), fmt.Sprintf("%+v", c.Save()); a != b {
 			t.Errorf("%s: in the end\n%s; without an end\n%s", name, b, a)
 		}
-		if len(one.Corpus) == 0 || len(one.Broken) == 0 {
+		if len(one.Corpus) == 0 || len(one.Violations) == 0 {
 			t.Errorf("%s: the corpus is empty or nothing broke, so this test proves nothing", name)
 		}
 	}
 }
 
-// follow makes runs and describes the state of the campaign after each.
-func follow(t *testing.T, c *Campaign, runs int) (list []string) {
+// stepAndSummarize executes runs and returns a summary of the campaign's state after each.
+func stepAndSummarize(t *testing.T, c *Campaign, runs int) (list []string) {
 	t.Helper()
 	for range runs {
 		found, err := c.Step()
@@ -53,8 +53,8 @@ func follow(t *testing.T, c *Campaign, runs int) (list []string) {
 	return list
 }
 
-// resumed returns a campaign that continues from the saved state and the files of another.
-func resumed(t *testing.T, from, like *Campaign) *Campaign {
+// saveAndRestore returns a campaign that continues from the saved state and the files of another.
+func saveAndRestore(t *testing.T, from, like *Campaign) *Campaign {
 	t.Helper()
 	c := &Campaign{Profile: like.Profile, Shard: like.Shard, Seed: like.Seed, Bug: like.Bug}
 	if from == nil {
@@ -64,7 +64,7 @@ func resumed(t *testing.T, from, like *Campaign) *Campaign {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var s Saved
+	var s State
 	if err := json.Unmarshal(data, &s); err != nil {
 		t.Fatal(err)
 	}
@@ -93,14 +93,14 @@ func TestDamagedState(t *testing.T) {
 	if err := good.Validate(); err != nil {
 		t.Fatal(err)
 	}
-	for _, damage := range []func(*Saved){
-		func(s *Saved) { s.Coverage = "x" },
-		func(s *Saved) { s.Coverage = s.Coverage[4:] },
-		func(s *Saved) { s.Shards = 0 },
-		func(s *Saved) { s.Runs = -1 },
-		func(s *Saved) { s.Corpus = []SavedRun{{Digest: "../../etc/passwd"}} },
-		func(s *Saved) { s.Corpus = []SavedRun{{Digest: "0123456789abcdef", Coverage: "////////////"}} },
-		func(s *Saved) { s.Corpus = []SavedRun{{Digest: "0123456789abcdef", Coverage: "?"}} },
+	for _, damage := range []func(*State){
+		func(s *State) { s.Coverage = "x" },
+		func(s *State) { s.Coverage = s.Coverage[4:] },
+		func(s *State) { s.Shards = 0 },
+		func(s *State) { s.Runs = -1 },
+		func(s *State) { s.Corpus = []SavedEntry{{Digest: "../../etc/passwd"}} },
+		func(s *State) { s.Corpus = []SavedEntry{{Digest: "0123456789abcdef", Coverage: "////////////"}} },
+		func(s *State) { s.Corpus = []SavedEntry{{Digest: "0123456789abcdef", Coverage: "?"}} },
 	} {
 		bad := good
 		damage(&bad)

@@ -15,25 +15,25 @@ import (
 // not yet on disk, or when a leader has sent an entry to only half of the others. It adds its
 // faults to the run's schedule, so that the same run can be repeated without it.
 type adversary struct {
-	draw Source
-	w    *raftsim.World
+	rng Source
+	w   *raftsim.World
 	// core is the members' consensus core, nil for our own.
 	core *fuzz.Core
 	// until is when all faults end. The adversary does nothing from then on.
 	until     unit.Time
 	sequences []sequence
-	// awaited counts, for each kind of event, the sequences that wait for one.
-	awaited [256]int
+	// waiters counts, for each event kind, the sequences that are waiting for such an event.
+	waiters [256]int
 	// terms holds the highest term that was observed at each member.
 	terms [action.MaxIDs + 1]raft.Term
-	// checked is when expired sequences were last restarted.
-	checked unit.Time
+	// lastExpiryCheck is when expired sequences were last restarted.
+	lastExpiryCheck unit.Time
 	// newest is the member that was added last.
 	newest raft.ID
-	// founders is the number of initial members, which is also their highest ID.
-	founders raft.ID
-	// written counts the values that the adversary had clients write.
-	written int
+	// initialMembers is the number of initial members, which is also their highest ID.
+	initialMembers raft.ID
+	// writeCount counts the adversary's writes, so that each has a unique value.
+	writeCount int
 	// canRemove reports whether members may be removed.
 	canRemove bool
 }
@@ -41,29 +41,29 @@ type adversary struct {
 // maxFaults bounds the number of actions in one run's schedule.
 const maxFaults = 150
 
-// checkEvery is how often the adversary looks for expired sequences.
-const checkEvery = 20 * ms
+// expiryCheckInterval is how often the adversary looks for expired sequences.
+const expiryCheckInterval = 20 * ms
 
 // Adversary generates the adversary of one run. For one run in six it returns nil.
 //
 // If fresh is not nil, it must be a result of Case. Adversary may then remove its faults and change its cluster to suit
 // the attack. The adversary keeps using the random source during the run.
-func Adversary(p *Profile, core *fuzz.Core, draw Source, fresh *fuzz.Case) fuzz.Observer {
-	if draw("adversary", 6) == 0 {
+func Adversary(p *Profile, core *fuzz.Core, rng Source, fresh *fuzz.Case) fuzz.Observer {
+	if rng("adversary", 6) == 0 {
 		return nil
 	}
 	var setup *fuzz.Case
-	if fresh != nil && draw("alone", 4) > 0 {
+	if fresh != nil && rng("alone", 4) > 0 {
 		setup = fresh
 		setup.Config.Schedule = setup.Config.Schedule[len(setup.Config.Schedule)-1:]
 	}
-	return &adversary{draw: draw, core: core, sequences: drawSequences(p, draw, setup)}
+	return &adversary{rng: rng, core: core, sequences: attackSequences(p, rng, setup)}
 }
 
 // Attach makes the adversary observe a run from its beginning.
 func (a *adversary) Attach(w *raftsim.World) {
 	c := w.Config()
-	a.w, a.newest, a.founders, a.canRemove = w, raft.ID(c.Members), raft.ID(c.Members), c.Options.Stickiness
+	a.w, a.newest, a.initialMembers, a.canRemove = w, raft.ID(c.Members), raft.ID(c.Members), c.Options.Stickiness
 	for _, s := range c.Schedule {
 		switch x := s.Action.(type) {
 		case action.Settle:
@@ -75,29 +75,29 @@ func (a *adversary) Attach(w *raftsim.World) {
 		}
 	}
 	for i := range a.sequences {
-		a.await(&a.sequences[i], 1)
+		a.addWaiters(&a.sequences[i], 1)
 	}
 }
 
-// await adds n to the number of sequences that wait for the event of s's next step.
-func (a *adversary) await(s *sequence, n int) {
+// addWaiters adds n to the waiter count of the event kinds that can trigger the next step of s.
+func (a *adversary) addWaiters(s *sequence, n int) {
 	if s.next == len(s.steps) {
 		return
 	}
 	step := &s.steps[s.next]
-	a.awaited[step.when.kind] += n
-	if step.meanwhile != nil {
-		a.awaited[step.meanwhile.when.kind] += n
+	a.waiters[step.when.kind] += n
+	if step.whileWaiting != nil {
+		a.waiters[step.whileWaiting.when.kind] += n
 	}
 }
 
 // Observe processes one event of the run.
 func (a *adversary) Observe(e *trace.Event) {
-	if e.Time > a.checked+checkEvery {
-		a.checked = e.Time
+	if e.Time > a.lastExpiryCheck+expiryCheckInterval {
+		a.lastExpiryCheck = e.Time
 		a.restartExpired()
 	}
-	if a.awaited[e.Kind] > 0 && e.Time < a.until {
+	if a.waiters[e.Kind] > 0 && e.Time < a.until {
 		for i := range a.sequences {
 			a.advance(&a.sequences[i], e)
 		}
@@ -110,10 +110,10 @@ func (a *adversary) Observe(e *trace.Event) {
 // restartExpired restarts the sequences whose next step has waited too long.
 func (a *adversary) restartExpired() {
 	for i := range a.sequences {
-		if s := &a.sequences[i]; s.timeout > 0 && s.next > 0 && s.next < len(s.steps) && a.checked > s.advanced+s.timeout {
-			a.await(s, -1)
+		if s := &a.sequences[i]; s.timeout > 0 && s.next > 0 && s.next < len(s.steps) && a.lastExpiryCheck > s.lastStepAt+s.timeout {
+			a.addWaiters(s, -1)
 			s.next, s.skipped, s.bindings.held = 0, 0, nil
-			a.await(s, 1)
+			a.addWaiters(s, 1)
 		}
 	}
 }
@@ -124,7 +124,7 @@ func (a *adversary) advance(s *sequence, e *trace.Event) {
 		return
 	}
 	step := &s.steps[s.next]
-	if x := step.meanwhile; x != nil {
+	if x := step.whileWaiting; x != nil {
 		if _, _, ok := a.matches(x, s, e); ok {
 			s.bindings.message = e.N
 			a.inject(x, s, e)
@@ -138,16 +138,16 @@ func (a *adversary) advance(s *sequence, e *trace.Event) {
 		s.skipped++
 		return
 	}
-	a.await(s, -1)
+	a.addWaiters(s, -1)
 	s.bindings.bind(member, peer, s.next == 0)
 	s.bindings.message, s.bindings.client, s.bindings.term = e.N, e.Client, e.Term
 	a.inject(step, s, e)
-	s.skipped, s.advanced = 0, e.Time
+	s.skipped, s.lastStepAt = 0, e.Time
 	if s.next++; s.next == len(s.steps) && s.repeats > 0 {
 		s.repeats--
 		s.next = 0
 	}
-	a.await(s, 1)
+	a.addWaiters(s, 1)
 }
 
 // matches reports whether e triggers a step, and which members e is about.
@@ -161,45 +161,45 @@ func (a *adversary) matches(step *step, s *sequence, e *trace.Event) (member, pe
 
 // inject runs the injections of a step.
 func (a *adversary) inject(step *step, s *sequence, e *trace.Event) {
-	at := e.Time + 1 + a.duration(step.within)
+	at := e.Time + 1 + a.randomDuration(step.maxDelay)
 	for _, do := range step.do {
 		do(a, &s.bindings, at)
 	}
 }
 
-// plan adds an action to the run's schedule, unless all faults have ended by then.
-func (a *adversary) plan(at unit.Time, act action.Action) {
+// schedule adds an action to the run's schedule, unless all faults have ended by then.
+func (a *adversary) schedule(at unit.Time, act action.Action) {
 	if at < a.until && len(a.w.Config().Schedule) < maxFaults && a.core.Allows(act) {
-		_ = a.w.Schedule(action.Scheduled{At: max(at, a.w.Now()+1), Action: act}) // invalid actions are left out
+		_ = a.w.Schedule(action.Scheduled{At: max(at, a.w.Now()+1), Action: act}) // invalid actions are skipped
 	}
 }
 
-// duration draws a duration of up to limit. Short ones are as likely as long ones.
-func (a *adversary) duration(limit unit.Time) unit.Time {
+// randomDuration returns a random duration of up to limit, biased towards short ones.
+func (a *adversary) randomDuration(limit unit.Time) unit.Time {
 	if limit < unit.Microsecond {
 		return 0
 	}
-	limit >>= a.draw("magnitude", 6)
-	return unit.Time(a.draw("span", int(limit/unit.Microsecond)+1)) * unit.Microsecond
+	limit >>= a.rng("magnitude", 6)
+	return unit.Time(a.rng("span", int(limit/unit.Microsecond)+1)) * unit.Microsecond
 }
 
-// others returns all members except those given.
-func (a *adversary) others(but ...raft.ID) []raft.ID {
-	return slices.DeleteFunc(a.w.MemberIDs(), func(id raft.ID) bool { return slices.Contains(but, id) })
+// membersExcept returns all members except those given.
+func (a *adversary) membersExcept(excluded ...raft.ID) []raft.ID {
+	return slices.DeleteFunc(a.w.MemberIDs(), func(id raft.ID) bool { return slices.Contains(excluded, id) })
 }
 
-// pick draws one member of a list, or returns 0 if it is empty.
-func (a *adversary) pick(list []raft.ID) raft.ID {
+// pickMember returns a random element of list, or 0 if it is empty.
+func (a *adversary) pickMember(list []raft.ID) raft.ID {
 	if len(list) == 0 {
 		return 0
 	}
-	return list[a.draw("who", len(list))]
+	return list[a.rng("who", len(list))]
 }
 
 // shuffled shuffles a list in place and returns it.
 func (a *adversary) shuffled(list []raft.ID) []raft.ID {
 	for i := len(list) - 1; i > 0; i-- {
-		k := a.draw("shuffled", i+1)
+		k := a.rng("shuffled", i+1)
 		list[i], list[k] = list[k], list[i]
 	}
 	return list

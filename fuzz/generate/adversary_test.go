@@ -10,9 +10,9 @@ import (
 // An adversary injects nothing after the end of all faults.
 func TestAdversaryEnds(t *testing.T) {
 	for seed := range uint64(100) {
-		draw := NewSource(seed)
-		x := Case(&Profiles[len(Profiles)-1], draw)
-		a := &adversary{draw: draw, sequences: drawSequences(&Profiles[len(Profiles)-1], draw, nil)}
+		rng := NewSource(seed)
+		x := Case(&Profiles[len(Profiles)-1], rng)
+		a := &adversary{rng: rng, sequences: attackSequences(&Profiles[len(Profiles)-1], rng, nil)}
 		if _, err := fuzz.RunWith(&x, fuzz.Options{Observer: a}); err != nil {
 			t.Fatal(err)
 		}

@@ -6,65 +6,64 @@ import (
 	"github.com/castaway-kv/castaway/fuzz"
 )
 
-// attack is a set of fault sequences that has broken many consensus implementations.
+// attack is a pattern of faults that has exposed bugs in many consensus implementations.
 type attack struct {
-	// needs is the feature that a campaign's profile must have.
-	needs feature
+	// requires is the feature that a campaign's profile must have.
+	requires feature
 	// setup changes the cluster so that the attack is likely to work. It is nil if any cluster
 	// will do.
-	setup     func(draw Source, c *fuzz.Case)
-	sequences func(draw Source) []sequence
+	setup     func(rng Source, c *fuzz.Case)
+	sequences func(rng Source) []sequence
 }
 
-const longest = 400 * ms
+const maxFaultDuration = 400 * ms
 
-// attacks lists all attacks. Those that rarely succeed appear more than once, so that they are
-// drawn more often.
+// attacks lists all attacks. Those that rarely succeed are repeated to give them more weight.
 var attacks = []attack{
 	{timeouts, noPreVote, splitVotes},
 	{timeouts, longElections, rivalCandidates},
 	{timeouts, longElections, rivalCandidates},
 	{timeouts, longElections, rivalCandidates},
-	{crashes, nil, forgottenPromises},
-	{cuts, nil, deposedLeaders},
+	{crashes, nil, crashesAfterAck},
+	{partitions, nil, deposedLeaders},
 	{crashes, smallBatches, leaderChurn},
 	{crashes, smallBatches, alternatingLeaders},
 	{heldMessages, nil, delayedMessages},
-	{heldMessages, nil, blockedMessages},
-	{heldMessages, forwarding, repliesAcrossRestart},
-	{changes, evenCluster, partitionedChanges},
-	{changes, evenCluster, conflictingChanges},
-	{changes, oldLeaders, revertedChanges},
-	{changes, nil, lateChanges},
-	{cuts, nil, staleReads},
+	{heldMessages, nil, heldBackMessages},
+	{heldMessages, enableForwarding, repliesAcrossRestart},
+	{membershipChanges, evenCluster, partitionedChanges},
+	{membershipChanges, evenCluster, conflictingChanges},
+	{membershipChanges, lingeringLeaders, revertedChanges},
+	{membershipChanges, nil, lateChanges},
+	{partitions, nil, staleReads},
 	{leaseReads, driftingClocks, staleLeases},
 	{transfers, driftingClocks, interruptedTransfers},
 	{snapshots, smallSnapshots, snapshotFaults},
 	{snapshots, smallSnapshots, laggingMembers},
 	{snapshots, frequentSnapshots, overtakenAppends},
-	{changes, loneCluster, unsharedChanges},
+	{membershipChanges, tinyCluster, unreplicatedChanges},
 	{locks, lockClients, pausedLockHolders},
-	{damage, nil, diskFaults},
+	{diskDamage, nil, diskFaults},
 	{failedSyncs, noPreVote, lostWrites},
 }
 
-// drawSequences draws the fault sequences of an adversary. If setup is not nil, the attack may
-// change that case to suit it.
-func drawSequences(p *Profile, draw Source, setup *fuzz.Case) (list []sequence) {
-	for i := range 1 + draw("attacks", 2) {
-		m := &attacks[draw("attack", len(attacks))]
-		if !slices.Contains(p.features, m.needs) {
+// attackSequences generates the fault sequences of an adversary. If setup is not nil, the first attack may
+// modify that case to improve its odds.
+func attackSequences(p *Profile, rng Source, setup *fuzz.Case) (list []sequence) {
+	for i := range 1 + rng("attacks", 2) {
+		m := &attacks[rng("attack", len(attacks))]
+		if !slices.Contains(p.features, m.requires) {
 			continue
 		}
-		if i == 0 && setup != nil && m.setup != nil && draw("setup", 8) > 0 {
-			m.setup(draw, setup)
+		if i == 0 && setup != nil && m.setup != nil && rng("setup", 8) > 0 {
+			m.setup(rng, setup)
 		}
-		list = append(list, m.sequences(draw)...)
+		list = append(list, m.sequences(rng)...)
 	}
-	if list == nil || draw.oneInThree("random sequences") {
-		list = append(list, randomSequences(p, draw)...)
+	if list == nil || rng.oneInThree("random sequences") {
+		list = append(list, randomSequences(p, rng)...)
 	}
 	return list
 }
 
-func single(s sequence) []sequence { return []sequence{s} }
+func oneSequence(s sequence) []sequence { return []sequence{s} }

@@ -3,59 +3,59 @@ package generate
 import "github.com/castaway-kv/castaway/raftsim/unit"
 
 // staleReads reads from a deposed leader and from members that lag behind.
-func staleReads(draw Source) []sequence {
-	return single(sequence{repeats: 3, steps: []step{
-		{when: []trigger{isElected, isElected, answersRequest}[draw("when", 3)], within: 100 * ms, do: []injection{
-			[]injection{cutOff(leader), pause(leader, longest), partition(leader)}[draw("cut", 3)], later(100*ms, timeOut(other)), later(200*ms, timeOut(other)),
+func staleReads(rng Source) []sequence {
+	return oneSequence(sequence{repeats: 3, steps: []step{
+		{when: []trigger{isElected, isElected, completesRequest}[rng("when", 3)], maxDelay: 100 * ms, do: []injection{
+			[]injection{isolate(leader), pause(leader, maxFaultDuration), partition(leader)}[rng("cut", 3)], afterUpTo(100*ms, forceTimeout(other)), afterUpTo(200*ms, forceTimeout(other)),
 		}},
-		{when: isElected, member: otherMember, within: 3 * ms, do: []injection{
-			maybe(writeAt(self)), readAt(self), later(10*ms, readAt(first)), later(20*ms, readAt(first)), later(40*ms, readAt(first)), maybe(readAt(other)),
-			later(longest, healAll),
+		{when: isElected, member: otherMember, maxDelay: 3 * ms, do: []injection{
+			maybe(writeAt(self)), readAt(self), afterUpTo(10*ms, readAt(first)), afterUpTo(20*ms, readAt(first)), afterUpTo(40*ms, readAt(first)), maybe(readAt(other)),
+			afterUpTo(maxFaultDuration, healAll),
 		}},
 	}})
 }
 
 // staleLeases reads from a leader whose lease relies on a slow clock while the others elect a
 // new one.
-func staleLeases(draw Source) []sequence {
-	return single(sequence{repeats: 3, timeout: 2 * unit.Second, steps: []step{
-		{when: isElected, within: 100 * ms, do: []injection{
+func staleLeases(rng Source) []sequence {
+	return oneSequence(sequence{repeats: 3, timeout: 2 * unit.Second, steps: []step{
+		{when: isElected, maxDelay: 100 * ms, do: []injection{
 			writeAt(self), slowClock(self), maybe(fastClock(other)), maybe(fastClock(other)),
-			later(50*ms, []injection{cutOff(self), cutOff(self), transferTo(anyOther), partition(self)}[draw("cut", 4)]),
-			afterElectionTimeout(timeOut(other)), afterElectionTimeout(timeOut(other)), afterElectionTimeout(timeOut(other)), afterElectionTimeout(timeOut(other)),
+			afterUpTo(50*ms, []injection{isolate(self), isolate(self), transferTo(anyOther), partition(self)}[rng("cut", 4)]),
+			afterElectionTimeout(forceTimeout(other)), afterElectionTimeout(forceTimeout(other)), afterElectionTimeout(forceTimeout(other)), afterElectionTimeout(forceTimeout(other)),
 		}},
 		{when: isElected, member: otherMember, do: []injection{
-			writeAt(self), later(30*ms, readAt(first)), later(60*ms, readAt(first)), later(100*ms, readAt(first)), later(longest, healAll),
+			writeAt(self), afterUpTo(30*ms, readAt(first)), afterUpTo(60*ms, readAt(first)), afterUpTo(100*ms, readAt(first)), afterUpTo(maxFaultDuration, healAll),
 		}},
 	}})
 }
 
-// interruptedTransfers transfers leadership while other work is in progress, or cuts off the
-// old leader as soon as the new one has received the request.
-func interruptedTransfers(draw Source) []sequence {
-	list := single(sequence{repeats: 5, steps: []step{
-		{when: []trigger{isElected, appliesEntry, sendsEntries}[draw("when", 3)], skip: draw("skip", 20), within: 50 * ms, do: []injection{transferTo(anyOther)}},
+// interruptedTransfers transfers leadership while requests are in flight, or isolates the old leader as soon
+// as its successor has received TimeoutNow.
+func interruptedTransfers(rng Source) []sequence {
+	list := oneSequence(sequence{repeats: 5, steps: []step{
+		{when: []trigger{isElected, appliesEntry, sendsEntries}[rng("when", 3)], skip: rng("skip", 20), maxDelay: 50 * ms, do: []injection{transferTo(anyOther)}},
 	}})
-	if draw.yes("heard") {
+	if rng.coinFlip("heard") {
 		return append(list, sequence{repeats: 5, timeout: 700 * ms, steps: []step{
-			{when: receivesTimeoutNow, do: []injection{cutOff(peer), later(longest, healAll)}},
+			{when: receivesTimeoutNow, do: []injection{isolate(peer), afterUpTo(maxFaultDuration, healAll)}},
 			{when: isElected, member: sameMember, do: []injection{
-				writeAt(self), later(30*ms, writeAt(self)), later(40*ms, readAt(firstPeer)), later(80*ms, readAt(firstPeer)), later(160*ms, readAt(firstPeer)),
+				writeAt(self), afterUpTo(30*ms, writeAt(self)), afterUpTo(40*ms, readAt(firstPeer)), afterUpTo(80*ms, readAt(firstPeer)), afterUpTo(160*ms, readAt(firstPeer)),
 			}},
 		}})
 	}
 	return append(list, sequence{repeats: 5, steps: []step{
-		{when: sendsTimeoutNow, within: 6 * ms, do: []injection{
-			[]injection{cutOff(self), partition(self), crash(self, 20*ms), crash(peer, 20*ms), pause(self, 100*ms), hold}[draw("injection", 6)],
-			maybe(writeAt(peer)), maybe(later(30*ms, writeAt(peer))), later(30*ms, readAt(self)), later(60*ms, readAt(self)), later(longest, healAll),
-			later(longest, release),
+		{when: sendsTimeoutNow, maxDelay: 6 * ms, do: []injection{
+			[]injection{isolate(self), partition(self), crash(self, 20*ms), crash(peer, 20*ms), pause(self, 100*ms), holdMessage}[rng("injection", 6)],
+			maybe(writeAt(peer)), maybe(afterUpTo(30*ms, writeAt(peer))), afterUpTo(30*ms, readAt(self)), afterUpTo(60*ms, readAt(self)), afterUpTo(maxFaultDuration, healAll),
+			afterUpTo(maxFaultDuration, releaseHeld),
 		}},
 	}})
 }
 
 // pausedLockHolders pauses clients that hold a lock.
-func pausedLockHolders(draw Source) []sequence {
-	return single(sequence{repeats: 3, steps: []step{
-		{when: claimsLock, skip: draw("skip", 6), within: 200 * ms, do: []injection{pauseClient(3 * unit.Second)}},
+func pausedLockHolders(rng Source) []sequence {
+	return oneSequence(sequence{repeats: 3, steps: []step{
+		{when: claimsLock, skip: rng("skip", 6), maxDelay: 200 * ms, do: []injection{pauseClient(3 * unit.Second)}},
 	}})
 }

@@ -3,22 +3,22 @@ package generate
 import "github.com/castaway-kv/castaway/raftsim/unit"
 
 // randomChange draws a membership change.
-func randomChange(draw Source) injection {
-	return []injection{add, addTwo, addTwo, remove(self), remove(anyOther), remove(previous), replace(anyOther), remove(first)}[draw("change", 8)]
+func randomChange(rng Source) injection {
+	return []injection{addMembers, addTwoMembers, addTwoMembers, removeMember(self), removeMember(anyOther), removeMember(previous), replaceMember(anyOther), removeMember(first)}[rng("change", 8)]
 }
 
-// partitionedChanges changes the members while the cluster is partitioned.
-func partitionedChanges(draw Source) []sequence {
-	when := []trigger{sendsConfig, sendsConfig, receivesConfig, commitsConfig}[draw("when", 4)]
-	cut := []injection{partition(self), cutFromSome(self), cutOff(self), partition(peer)}[draw("cut", 4)]
+// partitionedChanges changes the membership while the cluster is partitioned.
+func partitionedChanges(rng Source) []sequence {
+	when := []trigger{sendsConfig, sendsConfig, receivesConfig, commitsConfig}[rng("when", 4)]
+	split := []injection{partition(self), partitionFromSome(self), isolate(self), partition(peer)}[rng("cut", 4)]
 	return []sequence{
-		{repeats: 2, steps: []step{{when: isElected, within: 50 * ms, do: []injection{randomChange(draw)}}}},
+		{repeats: 2, steps: []step{{when: isElected, maxDelay: 50 * ms, do: []injection{randomChange(rng)}}}},
 		{repeats: 2, steps: []step{
-			{when: when, skip: draw("skip", 4), within: 4 * ms, do: []injection{cut, later(30*ms, timeOut(other)), maybe(later(30*ms, timeOut(other)))}},
-			{when: isElected, member: otherMember, within: 5 * ms, do: []injection{maybe(cutFromSome(self)), maybe(randomChange(draw)), maybe(crash(previous, 20*ms))}},
-			{when: []trigger{commitsConfig, appliesEntry, acceptsEntries, receivesConfig}[draw("then", 4)], within: 100 * ms, do: []injection{
-				[]injection{healAll, partition(first), together(healAll, cutOff(self)), together(healAll, cutBetween(self, first))}[draw("heal", 4)],
-				later(20*ms, timeOut(first)), maybe(later(50*ms, timeOut(first))), maybe(crash(first, 10*ms)),
+			{when: when, skip: rng("skip", 4), maxDelay: 4 * ms, do: []injection{split, afterUpTo(30*ms, forceTimeout(other)), maybe(afterUpTo(30*ms, forceTimeout(other)))}},
+			{when: isElected, member: otherMember, maxDelay: 5 * ms, do: []injection{maybe(partitionFromSome(self)), maybe(randomChange(rng)), maybe(crash(previous, 20*ms))}},
+			{when: []trigger{commitsConfig, appliesEntry, acceptsEntries, receivesConfig}[rng("then", 4)], maxDelay: 100 * ms, do: []injection{
+				[]injection{healAll, partition(first), together(healAll, isolate(self)), together(healAll, blockLinkRandomly(self, first))}[rng("heal", 4)],
+				afterUpTo(20*ms, forceTimeout(first)), maybe(afterUpTo(50*ms, forceTimeout(first))), maybe(crash(first, 10*ms)),
 			}},
 		}},
 	}
@@ -27,13 +27,13 @@ func partitionedChanges(draw Source) []sequence {
 // conflictingChanges makes a leader begin a membership change that few members receive. Another
 // leader makes a different change, and then the first one returns with the members that the
 // second has not reached.
-func conflictingChanges(draw Source) []sequence {
-	change := []injection{addUnreachable, addUnreachable, addUnreachable, addTwo, add, remove(founder)}[draw("change", 6)]
+func conflictingChanges(rng Source) []sequence {
+	change := []injection{addUnreachable, addUnreachable, addUnreachable, addTwoMembers, addMembers, removeMember(initialMember)}[rng("change", 6)]
 	return []sequence{
-		{steps: []step{{when: isElected, within: 50 * ms, do: []injection{change}}}},
-		{repeats: draw("repeats", 2), timeout: 700 * ms, steps: []step{
-			startsChange(draw),
-			{when: isElected, member: otherMember, do: []injection{dismiss(first), later(150*ms, partitionInHalves(self)), campaignAgain}},
+		{steps: []step{{when: isElected, maxDelay: 50 * ms, do: []injection{change}}}},
+		{repeats: rng("repeats", 2), timeout: 700 * ms, steps: []step{
+			partialChangeStep(rng),
+			{when: isElected, member: otherMember, do: []injection{removeWithNewest(first), afterUpTo(150*ms, partitionInHalves(self)), campaignAgain}},
 		}},
 	}
 }
@@ -41,18 +41,18 @@ func conflictingChanges(draw Source) []sequence {
 // revertedChanges makes a leader begin a membership change that few members receive, and save a
 // snapshot during it. That leader then follows the next one, before the two are separated and
 // the members are changed in a different way.
-func revertedChanges(draw Source) []sequence {
-	begins := startsChange(draw)
+func revertedChanges(rng Source) []sequence {
+	begins := partialChangeStep(rng)
 	others := begins.do[1:]
-	begins.do = []injection{muteToFounders(self)}
+	begins.do = []injection{blockSendsToInitial(self)}
 	return []sequence{
-		{steps: []step{{when: isElected, within: 50 * ms, do: []injection{
-			addUnreachable, slowDisk(self, longest), later(longest, writeAt(self)), later(longest, writeAt(self)), later(longest, writeAt(self)), later(longest, writeAt(self)),
+		{steps: []step{{when: isElected, maxDelay: 50 * ms, do: []injection{
+			addUnreachable, slowDisk(self, maxFaultDuration), afterUpTo(maxFaultDuration, writeAt(self)), afterUpTo(maxFaultDuration, writeAt(self)), afterUpTo(maxFaultDuration, writeAt(self)), afterUpTo(maxFaultDuration, writeAt(self)),
 		}}}},
 		{timeout: 700 * ms, steps: []step{
 			begins,
 			{when: savesSnapshot, member: sameMember, do: others},
-			{when: isElected, member: otherMember, do: []injection{dismiss(first), healAll, cutLink(self, firstPeer)}},
+			{when: isElected, member: otherMember, do: []injection{removeWithNewest(first), healAll, blockLink(self, firstPeer)}},
 			{when: sendsConfig, member: sameMember, do: []injection{partitionInHalves(self), crash(first, 5*ms), campaignAgain}},
 		}},
 	}
@@ -60,42 +60,42 @@ func revertedChanges(draw Source) []sequence {
 
 // campaignAgain makes the leader that began the change a candidate several times.
 func campaignAgain(a *adversary, b *bindings, at unit.Time) {
-	do := together(maybe(crash(first, 5*ms)), later(100*ms, timeOut(first)), later(300*ms, timeOut(first)), later(600*ms, timeOut(first)), later(900*ms, timeOut(first)))
+	do := together(maybe(crash(first, 5*ms)), afterUpTo(100*ms, forceTimeout(first)), afterUpTo(300*ms, forceTimeout(first)), afterUpTo(600*ms, forceTimeout(first)), afterUpTo(900*ms, forceTimeout(first)))
 	do(a, b, at)
 }
 
-// startsChange returns the step in which a leader sends a membership change that only new
+// partialChangeStep returns the step in which a leader sends a membership change that only new
 // members receive.
-func startsChange(draw Source) step {
+func partialChangeStep(rng Source) step {
 	m := step{when: sendsNewVoter, do: []injection{
-		cutFromFounders(self), later(20*ms, timeOut(founder)), later(100*ms, timeOut(founder)), later(300*ms, timeOut(founder)),
+		partitionFromInitial(self), afterUpTo(20*ms, forceTimeout(initialMember)), afterUpTo(100*ms, forceTimeout(initialMember)), afterUpTo(300*ms, forceTimeout(initialMember)),
 	}}
-	if draw("otherwise", 4) == 3 {
-		m.when, m.skip, m.within = sendsConfig, draw("skip", 15), 2*ms
-		m.do[0] = []injection{cutOff(self), cutFromFounders(self), partition(self)}[draw("cut", 3)]
+	if rng("otherwise", 4) == 3 {
+		m.when, m.skip, m.maxDelay = sendsConfig, rng("skip", 15), 2*ms
+		m.do[0] = []injection{isolate(self), partitionFromInitial(self), partition(self)}[rng("cut", 3)]
 	}
 	return m
 }
 
-// lateChanges keeps changing the members until all faults end.
-func lateChanges(draw Source) []sequence {
-	list := []injection{remove(leader), remove(leader), remove(anyOther), replace(leader), replace(anyOther), add, addTwo}
-	return single(sequence{repeats: 3, steps: []step{
-		{when: []trigger{isElected, commitsConfig, appliesEntry}[draw("when", 3)], skip: draw("skip", 10), within: longest, do: []injection{
-			list[draw("change", len(list))], maybe(later(20*ms, cutFromSome(leader))), later(longest, healAll),
+// lateChanges keeps changing the membership until all faults end.
+func lateChanges(rng Source) []sequence {
+	list := []injection{removeMember(leader), removeMember(leader), removeMember(anyOther), replaceMember(leader), replaceMember(anyOther), addMembers, addTwoMembers}
+	return oneSequence(sequence{repeats: 3, steps: []step{
+		{when: []trigger{isElected, commitsConfig, appliesEntry}[rng("when", 3)], skip: rng("skip", 10), maxDelay: maxFaultDuration, do: []injection{
+			list[rng("change", len(list))], maybe(afterUpTo(20*ms, partitionFromSome(leader))), afterUpTo(maxFaultDuration, healAll),
 		}},
 	}})
 }
 
-// unsharedChanges makes leaders fail with a membership change that no other member has
+// unreplicatedChanges makes leaders fail with a membership change that no other member has
 // received.
-func unsharedChanges(draw Source) []sequence {
+func unreplicatedChanges(rng Source) []sequence {
 	return []sequence{
-		{repeats: 3, steps: []step{{when: []trigger{isElected, commitsConfig}[draw("when", 2)], within: 100 * ms, do: []injection{
-			[]injection{add, add, addTwo, remove(anyOther), replace(anyOther)}[draw("change", 5)],
+		{repeats: 3, steps: []step{{when: []trigger{isElected, commitsConfig}[rng("when", 2)], maxDelay: 100 * ms, do: []injection{
+			[]injection{addMembers, addMembers, addTwoMembers, removeMember(anyOther), replaceMember(anyOther)}[rng("change", 5)],
 		}}}},
-		{repeats: 2, steps: []step{{when: sendsConfig, skip: draw("skip", 8), within: ms, do: []injection{
-			cutOff(self), later(30*ms, crash(self, 20*ms)), later(100*ms, healAll), maybe(later(100*ms, timeOut(self))),
+		{repeats: 2, steps: []step{{when: sendsConfig, skip: rng("skip", 8), maxDelay: ms, do: []injection{
+			isolate(self), afterUpTo(30*ms, crash(self, 20*ms)), afterUpTo(100*ms, healAll), maybe(afterUpTo(100*ms, forceTimeout(self))),
 		}}}},
 	}
 }

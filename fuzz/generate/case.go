@@ -19,17 +19,17 @@ const (
 	settleLimit = 60 * unit.Second
 )
 
-// Case draws a random case for a profile: a cluster, clients, and faults that all end after
-// some seconds.
-func Case(p *Profile, draw Source) fuzz.Case {
-	s := p.draw(draw)
-	c := raftsim.DefaultConfig(sizes[draw("members", len(sizes))])
-	c.Seed = uint64(draw("seed", 1<<30))
-	drawOptions(draw, &s, &c)
-	drawCluster(draw, &s, &c)
-	length := draw.millis("length", 300, 600<<draw("longer", 4))
-	drawClients(draw, &s, &c, length)
-	c.Schedule = append(drawSchedule(draw, &s, &c, length), action.Scheduled{At: length, Action: action.Settle{Within: settleLimit}})
+// Case generates a cluster, clients and faults from a random subset of the profile's features. The faults end
+// after a few seconds, and the cluster must then recover.
+func Case(p *Profile, rng Source) fuzz.Case {
+	s := p.randomSubset(rng)
+	c := raftsim.DefaultConfig(clusterSizes[rng("members", len(clusterSizes))])
+	c.Seed = uint64(rng("seed", 1<<30))
+	randomizeOptions(rng, &s, &c)
+	randomizeCluster(rng, &s, &c)
+	length := rng.millis("length", 300, 600<<rng("longer", 4))
+	addRandomClients(rng, &s, &c, length)
+	c.Schedule = append(randomSchedule(rng, &s, &c, length), action.Scheduled{At: length, Action: action.Settle{Within: settleLimit}})
 	return fuzz.Case{Config: c, Length: length + settleLimit}
 }
 
@@ -54,45 +54,44 @@ func FaultFree(p *Profile, rng Source) fuzz.Case {
 	return fuzz.Case{Config: c, Length: end + settleLimit}
 }
 
-// sizes lists the cluster sizes. Common ones appear more than once, so that they are drawn more
-// often.
-var sizes = []int{1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 5, 6, 7}
+// clusterSizes lists the possible numbers of members. Common ones are repeated to give them more weight.
+var clusterSizes = []int{1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 5, 6, 7}
 
-func drawOptions(draw Source, s *swarm, c *raftsim.Config) {
+func randomizeOptions(rng Source, s *featureSet, c *raftsim.Config) {
 	if s[paperRules] {
 		c.Options = raft.PaperOptions()
-		c.Options.FastBacktrack = draw.yes("fast backtrack")
-		c.Options.Forward = draw.yes("forward")
-		c.Options.EmptyHeartbeat = draw.yes("empty heartbeat")
-		c.Options.NoOp = draw.yes("no-op")
+		c.Options.FastBacktrack = rng.coinFlip("fast backtrack")
+		c.Options.Forward = rng.coinFlip("forward")
+		c.Options.EmptyHeartbeat = rng.coinFlip("empty heartbeat")
+		c.Options.NoOp = rng.coinFlip("no-op")
 	}
 	if s[leaseReads] {
 		c.Options.CheckQuorum, c.Options.Stickiness, c.Options.LeaseRead = true, true, true
 	}
 }
 
-func drawCluster(draw Source, s *swarm, c *raftsim.Config) {
-	if s[clocks] {
-		c.Clocks = raftsim.Clocks{Offset: draw.millis("offset", 0, 2000), Drift: int64(draw("drift", 100_000<<draw("more drift", 3)))}
+func randomizeCluster(rng Source, s *featureSet, c *raftsim.Config) {
+	if s[clockFaults] {
+		c.Clocks = raftsim.Clocks{Offset: rng.millis("offset", 0, 2000), Drift: int64(rng("drift", 100_000<<rng("more drift", 3)))}
 	}
-	c.Timing = timings[draw("timing", len(timings))]
-	c.Batch = []int{64, 64, 1, 2}[draw("batch", 4)]
-	longest := draw.millis("latency", 1, 20)
+	c.Timing = timings[rng("timing", len(timings))]
+	c.Batch = []int{64, 64, 1, 2}[rng("batch", 4)]
+	longest := rng.millis("latency", 1, 20)
 	c.Network.Latency = action.Latency{
-		Range: unit.Range{Min: longest / unit.Time(1+draw("shortest", 4)), Max: longest}, Shape: random.Shape(draw("shape", 3)),
+		Range: unit.Range{Min: longest / unit.Time(1+rng("shortest", 4)), Max: longest}, Shape: random.Shape(rng("shape", 3)),
 	}
-	c.Network.Reorder = unit.PerMillion(draw("reorder", 3)) * unit.Always / 2
-	c.Network.Bandwidth = int64(draw("bandwidth", 3)) * 1_000_000
+	c.Network.Reorder = unit.PerMillion(rng("reorder", 3)) * unit.Always / 2
+	c.Network.Bandwidth = int64(rng("bandwidth", 3)) * 1_000_000
 	if s[drops] {
-		c.Network.Drop = unit.PerMillion(draw("drop", 200_001))
+		c.Network.Drop = unit.PerMillion(rng("drop", 200_001))
 	}
 	if s[duplicates] {
-		c.Network.Duplicate = unit.PerMillion(draw("duplicate", 200_000))
+		c.Network.Duplicate = unit.PerMillion(rng("duplicate", 200_000))
 	}
-	c.Disk.Sync.Max = c.Disk.Sync.Min + draw.millis("sync", 0, 20)
+	c.Disk.Sync.Max = c.Disk.Sync.Min + rng.millis("sync", 0, 20)
 	if s[snapshots] {
 		c.Snapshots = raftsim.Snapshots{
-			Every: 1 + draw("snapshots", 2<<draw("seldom", 6)), Keep: draw("keep", 1<<draw("more", 5)), Chunk: 64 + draw("chunk", 4000),
+			Every: 1 + rng("snapshots", 2<<rng("seldom", 6)), Keep: rng("keep", 1<<rng("more", 5)), Chunk: 64 + rng("chunk", 4000),
 		}
 	}
 }
@@ -105,25 +104,25 @@ var timings = []raftsim.Timing{
 	{Election: unit.Range{Min: 1000 * ms, Max: 2000 * ms}, Heartbeat: 50 * ms},
 }
 
-// drawClients draws clients with workloads, and clients that watch keys.
-func drawClients(draw Source, s *swarm, c *raftsim.Config, length unit.Time) {
-	kinds := workloads(s)
-	for i := range 1 + draw("clients", 5) {
+// addRandomClients draws clients with workloads, and clients that watch keys.
+func addRandomClients(rng Source, s *featureSet, c *raftsim.Config, length unit.Time) {
+	kinds := enabledWorkloads(s)
+	for i := range 1 + rng("clients", 5) {
 		x := raftsim.Client{
 			Name: fmt.Sprint("c", i), Timeout: 300 * ms, Think: unit.Range{Min: ms, Max: 40 * ms},
-			Workload: kinds[draw("workload", len(kinds))].Clone(),
+			Workload: kinds[rng("workload", len(kinds))].Clone(),
 		}
 		if s[retries] {
-			x.Retries = draw("retries", 3)
+			x.Retries = rng("retries", 3)
 		}
-		if draw.oneInThree("entry") {
-			x.Endpoint = []action.Target{action.Leader, 1}[draw("which", 2)]
+		if rng.oneInThree("entry") {
+			x.Endpoint = []action.Target{action.Leader, 1}[rng("which", 2)]
 		}
 		c.Clients = append(c.Clients, x)
 	}
 	if s[clientPauses] {
-		for at := unit.Time(0); at < length; at += draw.millis("interval", 1, 1500) {
-			a := drawClientFault(draw, c.Clients[draw("client", len(c.Clients))].Name)
+		for at := unit.Time(0); at < length; at += rng.millis("interval", 1, 1500) {
+			a := randomClientFault(rng, c.Clients[rng("client", len(c.Clients))].Name)
 			c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: a})
 		}
 	}
@@ -131,28 +130,28 @@ func drawClients(draw Source, s *swarm, c *raftsim.Config, length unit.Time) {
 		c.Clients = append(c.Clients, raftsim.Client{Name: name, Manual: true, Timeout: 200 * ms})
 	}
 	if s[watches] {
-		c.Clients = append(c.Clients, watchers()...)
+		c.Clients = append(c.Clients, watchClients()...)
 	}
 }
 
-// drawClientFault draws a fault between a client and the cluster, most often a pause.
-func drawClientFault(draw Source, client string) action.Action {
-	edit := action.RequestFault{Client: client, Response: draw.yes("answer")}
-	switch draw("client fault", 6) {
+// randomClientFault draws a fault between a client and the cluster, most often a pause.
+func randomClientFault(rng Source, client string) action.Action {
+	edit := action.RequestFault{Client: client, Response: rng.coinFlip("answer")}
+	switch rng("client fault", 6) {
 	case 0:
 		return action.Disconnect{Client: client}
 	case 1:
 		return edit
 	case 2:
-		edit.Fault, edit.By = action.Delay, draw.millis("delay", 1, 1000)
+		edit.Fault, edit.By = action.Delay, rng.millis("delay", 1, 1000)
 		return edit
 	default:
-		return action.PauseClient{Client: client, For: draw.millis("pause", 1, 3000)}
+		return action.PauseClient{Client: client, For: rng.millis("pause", 1, 3000)}
 	}
 }
 
-// workloads returns the workloads that the run's features allow, at least one.
-func workloads(s *swarm) (list []raftsim.Workload) {
+// enabledWorkloads returns the workloads that the run's features allow, at least one.
+func enabledWorkloads(s *featureSet) (list []raftsim.Workload) {
 	add := func(f feature, w raftsim.Workload) {
 		if s[f] {
 			list = append(list, w)
@@ -164,7 +163,7 @@ func workloads(s *swarm) (list []raftsim.Workload) {
 	add(locks, lockWorkload())
 	add(elections, &workload.Election{Prefix: "e/", TTL: 1, Term: unit.Range{Max: unit.Second}, Pause: unit.Range{Max: 300 * ms}})
 	add(leases, &workload.Lease{Prefix: "s/", TTL: 1, Lifetime: unit.Range{Max: unit.Second}, Expire: unit.Always / 2})
-	add(mixed, &workload.Mixed{
+	add(mixedWorkload, &workload.Mixed{
 		Keys: 3, Prefix: "k", Serializable: unit.Always / 4, Compact: unit.Always / 30, Leases: unit.Always / 5, TTL: 1,
 	})
 	if list == nil {
@@ -178,7 +177,7 @@ func lockWorkload() raftsim.Workload {
 	return &workload.Lock{Key: "lock", Resource: "precious", Fenced: true, TTL: 1, Work: unit.Range{Max: 300 * ms}, Writes: 3}
 }
 
-func watchers() []raftsim.Client {
+func watchClients() []raftsim.Client {
 	return []raftsim.Client{
 		{Name: "all", Watch: &action.Watch{Span: kv.Prefix(""), Start: 1}, Timeout: 500 * ms},
 		{

@@ -29,7 +29,7 @@ func TestSwarm(t *testing.T) {
 }
 
 // A case makes the same run after a round trip through text.
-func TestTextIsTheCase(t *testing.T) {
+func TestTextRoundTrip(t *testing.T) {
 	for seed := range uint64(300) {
 		c := Case(&Profiles[seed%uint64(len(Profiles))], NewSource(seed))
 		c.Bug = []string{"", "commit-old-term"}[seed%2]

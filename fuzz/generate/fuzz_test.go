@@ -36,13 +36,13 @@ func FuzzWorld(f *testing.F) {
 		if o.Property == "" || o.Excuse != "" || planted && (o.Property != b.Violates || !fuzz.PassesWithoutBug(&c)) {
 			return
 		}
-		t.Fatalf("%s is broken in\n%s", o.Property, shrunk(&c, o))
+		t.Fatalf("%s is broken in\n%s", o.Property, shrunkText(&c, o))
 	})
 }
 
-// shrunk returns the shortest scenario of a case. While Go's fuzzer is running it returns the
+// shrunkText returns the shortest scenario of a case. While Go's fuzzer is running it returns the
 // case unchanged, because the fuzzer shortens its input first, in hundreds of runs.
-func shrunk(c *fuzz.Case, o fuzz.Outcome) string {
+func shrunkText(c *fuzz.Case, o fuzz.Outcome) string {
 	if f := flag.Lookup("test.fuzzworker"); f != nil && f.Value.String() == "true" {
 		return c.String()
 	}
@@ -52,8 +52,7 @@ func shrunk(c *fuzz.Case, o fuzz.Outcome) string {
 	return s.Best.Annotated()
 }
 
-// Inputs that Go's fuzzer has found with a planted bug still find it, and break nothing
-// without it.
+// Saved inputs of Go's fuzzer still expose their planted bug, and pass without it.
 func TestFuzzWorldFinds(t *testing.T) {
 	files, err := filepath.Glob("testdata/planted/*")
 	if err != nil || len(files) == 0 {
@@ -88,10 +87,10 @@ func TestFuzzWorldFinds(t *testing.T) {
 func TestRandomBytesFind(t *testing.T) {
 	b, _ := bugs.Find("truncate-without-conflict")
 	for seed := range uint64(300) {
-		draw := NewSource(seed)
+		rng := NewSource(seed)
 		data := make([]byte, caseBytes+400)
 		for i := range data {
-			data[i] = byte(draw("byte", 256))
+			data[i] = byte(rng("byte", 256))
 		}
 		c := FromBytes(fuzzProfile, b.Name, data)
 		o, err := fuzz.Run(&c, nil)
@@ -99,7 +98,7 @@ func TestRandomBytesFind(t *testing.T) {
 			t.Fatal(err)
 		}
 		if o.Property == b.Violates {
-			t.Logf("seed %d: %s", seed, shrunk(&c, o))
+			t.Logf("seed %d: %s", seed, shrunkText(&c, o))
 			return
 		}
 	}
@@ -125,7 +124,7 @@ func readInput(t *testing.T, name string) []byte {
 }
 
 // Changing a byte changes the run.
-func TestBytesDecide(t *testing.T) {
+func TestBytesAffectRun(t *testing.T) {
 	data := make([]byte, caseBytes+400)
 	for i := range data {
 		data[i] = byte(i * 37)

@@ -12,14 +12,13 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// A follower, which checks a run while it is made, doubts every run that the judge finds
-// broken at its end, and no run without a bug.
-func TestFollower(t *testing.T) {
+// The incremental checker suspects every run that the full checker rejects, and no run without a planted bug.
+func TestIncrementalChecker(t *testing.T) {
 	for _, p := range Profiles {
 		for seed := range uint64(100) {
 			c := Case(&p, NewSource(seed))
-			if doubt, broken := followed(t, &c); doubt != "" || broken != "" {
-				t.Errorf("%s, seed %d: the follower doubts %q, the judge says %q", p.Name, seed, doubt, broken)
+			if suspected, violation := runBothCheckers(t, &c); suspected != "" || violation != "" {
+				t.Errorf("%s, seed %d: the follower doubts %q, the judge says %q", p.Name, seed, suspected, violation)
 			}
 		}
 	}
@@ -27,16 +26,16 @@ func TestFollower(t *testing.T) {
 		for seed := range uint64(12) {
 			c := Case(&Profiles[seed%uint64(len(Profiles))], NewSource(seed))
 			c.Bug = b.Name
-			if doubt, broken := followed(t, &c); doubt == "" && broken != "" {
-				t.Errorf("%s, seed %d: the follower has no doubt, and the judge says %q", b.Name, seed, broken)
+			if suspected, violation := runBothCheckers(t, &c); suspected == "" && violation != "" {
+				t.Errorf("%s, seed %d: the follower has no doubt, and the judge says %q", b.Name, seed, violation)
 			}
 		}
 	}
 }
 
-// followed runs a case while a follower checks it now and then. It returns the follower's doubt
-// and the judge's reason, "" if they have none.
-func followed(t *testing.T, c *fuzz.Case) (doubt, broken string) {
+// runBothCheckers runs a case under both the incremental and the full checker, and returns the violation that each
+// reports, or "".
+func runBothCheckers(t *testing.T, c *fuzz.Case) (suspected, violation string) {
 	t.Helper()
 	w, err := raftsim.New(c.WithBugApplied().Config)
 	if err != nil {
@@ -60,8 +59,8 @@ func followed(t *testing.T, c *fuzz.Case) (doubt, broken string) {
 	v := check.RunUntil(w, w.Record().LogicalTime()+1, linearize.Options{})
 	if v.Store.Result != linearize.Linearizable || linearize.FirstViolated(v.Guarantees) != nil {
 		v.Violation = nil
-		broken = v.Reason()
+		violation = v.Reason()
 	}
-	_, doubt = f.SuspectedViolation()
-	return doubt, broken
+	_, suspected = f.SuspectedViolation()
+	return suspected, violation
 }

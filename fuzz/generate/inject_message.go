@@ -7,37 +7,37 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// delay delays the message of the trigger.
-func delay(limit unit.Time) injection {
+// delayMessage delays the message that triggered the step.
+func delayMessage(limit unit.Time) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
-		a.edit(b, at, action.MessageFault{Fault: action.Delay, By: a.duration(limit)})
+		a.editMessage(b, at, action.MessageFault{Fault: action.Delay, By: a.randomDuration(limit)})
 	}
 }
 
-// duplicate delivers a second copy of that message later.
-func duplicate(limit unit.Time) injection {
+// duplicateMessage delivers a delayed copy of the message that triggered the step.
+func duplicateMessage(limit unit.Time) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
-		a.edit(b, at, action.MessageFault{Fault: action.Duplicate, By: a.duration(limit)})
+		a.editMessage(b, at, action.MessageFault{Fault: action.Duplicate, By: a.randomDuration(limit)})
 	}
 }
 
-func drop(a *adversary, b *bindings, at unit.Time) {
-	a.edit(b, at, action.MessageFault{Fault: action.Drop})
+func dropMessage(a *adversary, b *bindings, at unit.Time) {
+	a.editMessage(b, at, action.MessageFault{Fault: action.Drop})
 }
 
-// hold keeps that message in flight until it is released, or for longer than most runs last.
-func hold(a *adversary, b *bindings, at unit.Time) {
+// holdMessage keeps the message that triggered the step in flight until it is released, for at most two seconds.
+func holdMessage(a *adversary, b *bindings, at unit.Time) {
 	if name, ok := a.w.MessageName(b.message); ok {
 		b.held = append(b.held, name)
-		a.plan(at, action.MessageFault{Fault: action.Delay, Message: name, By: 2 * unit.Second})
+		a.schedule(at, action.MessageFault{Fault: action.Delay, Message: name, By: 2 * unit.Second})
 	}
 }
 
-// release delivers all held messages and repairs their links.
-func release(a *adversary, b *bindings, at unit.Time) { a.release(b, at, b.held) }
+// releaseHeld delivers all held messages and repairs their links.
+func releaseHeld(a *adversary, b *bindings, at unit.Time) { a.release(b, at, b.held) }
 
 // releaseTo releases only the messages to one member. The others are no longer tracked.
-func releaseTo(x selector) injection {
+func releaseTo(x memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		id := x.resolve(a, b)
 		a.release(b, at, slices.DeleteFunc(slices.Clone(b.held), func(m action.MessageName) bool { return m.To != id }))
@@ -47,24 +47,24 @@ func releaseTo(x selector) injection {
 // release delivers messages and clears the list of held ones.
 func (a *adversary) release(b *bindings, at unit.Time, list []action.MessageName) {
 	for _, name := range list {
-		a.plan(at, action.Heal{A: []action.Target{action.Target(name.From)}, B: []action.Target{action.Target(name.To)}})
-		a.plan(at, action.MessageFault{Fault: action.Deliver, Message: name})
+		a.schedule(at, action.Heal{A: []action.Target{action.Target(name.From)}, B: []action.Target{action.Target(name.To)}})
+		a.schedule(at, action.MessageFault{Fault: action.Deliver, Message: name})
 	}
 	b.held = nil
 }
 
 // healForHeld repairs the links from a member to the recipients of held messages.
-func healForHeld(x selector) injection {
+func healForHeld(x memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		for _, name := range b.held {
-			a.plan(at, action.Heal{A: []action.Target{action.Target(x.resolve(a, b))}, B: []action.Target{action.Target(name.To)}})
+			a.schedule(at, action.Heal{A: []action.Target{action.Target(x.resolve(a, b))}, B: []action.Target{action.Target(name.To)}})
 		}
 	}
 }
 
-func (a *adversary) edit(b *bindings, at unit.Time, e action.MessageFault) {
+func (a *adversary) editMessage(b *bindings, at unit.Time, e action.MessageFault) {
 	if name, ok := a.w.MessageName(b.message); ok {
 		e.Message = name
-		a.plan(at, e)
+		a.schedule(at, e)
 	}
 }

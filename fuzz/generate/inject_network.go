@@ -6,102 +6,100 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// cutOff isolates a member.
-func cutOff(x selector) injection {
-	return on(x, func(a *adversary, id action.Target, at unit.Time) {
-		a.plan(at, action.Partition{A: []action.Target{id}})
+// isolate partitions a member from all others.
+func isolate(x memberSelector) injection {
+	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
+		a.schedule(at, action.Partition{A: []action.Target{id}})
 	})
 }
 
-// cutBetween cuts the link between two members, in one direction or both.
-func cutBetween(x, y selector) injection {
+// blockLinkRandomly blocks the link between two members, randomly in one direction or both.
+func blockLinkRandomly(x, y memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		if from, to := x.resolve(a, b), y.resolve(a, b); from != to && from != 0 && to != 0 {
-			a.plan(at, action.Partition{A: []action.Target{action.Target(from)}, B: []action.Target{action.Target(to)}, OneWay: a.draw.yes("one way")})
+			a.schedule(at, action.Partition{A: []action.Target{action.Target(from)}, B: []action.Target{action.Target(to)}, OneWay: a.rng.coinFlip("one way")})
 		}
 	}
 }
 
-// cutLink cuts the link between two members in both directions.
-func cutLink(x, y selector) injection {
+// blockLink blocks the link between two members in both directions.
+func blockLink(x, y memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		if one, two := x.resolve(a, b), y.resolve(a, b); one != two && one != 0 && two != 0 {
-			a.plan(at, action.Partition{A: []action.Target{action.Target(one)}, B: []action.Target{action.Target(two)}})
+			a.schedule(at, action.Partition{A: []action.Target{action.Target(one)}, B: []action.Target{action.Target(two)}})
 		}
 	}
 }
 
-// cutOneWay cuts the link from one member to another in that direction only.
-func cutOneWay(from, to selector) injection {
+// blockOneWay blocks messages from one member to another, but not the reverse direction.
+func blockOneWay(from, to memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		if one, two := from.resolve(a, b), to.resolve(a, b); one != two && one != 0 && two != 0 {
-			a.plan(at, action.Partition{A: []action.Target{action.Target(one)}, B: []action.Target{action.Target(two)}, OneWay: true})
+			a.schedule(at, action.Partition{A: []action.Target{action.Target(one)}, B: []action.Target{action.Target(two)}, OneWay: true})
 		}
 	}
 }
 
-// cutFromSome cuts the links between a member and a random set of others, in one direction or
-// both.
-func cutFromSome(x selector) injection {
-	return on(x, func(a *adversary, id action.Target, at unit.Time) {
+// partitionFromSome blocks the links between a member and a random set of others, in one direction or both.
+func partitionFromSome(x memberSelector) injection {
+	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		var some []action.Target
-		for _, other := range a.others(raft.ID(id)) {
-			if a.draw.yes("cut") {
+		for _, other := range a.membersExcept(raft.ID(id)) {
+			if a.rng.coinFlip("cut") {
 				some = append(some, action.Target(other))
 			}
 		}
 		if some != nil {
-			a.plan(at, action.Partition{A: []action.Target{id}, B: some, OneWay: a.draw.yes("one way")})
+			a.schedule(at, action.Partition{A: []action.Target{id}, B: some, OneWay: a.rng.coinFlip("one way")})
 		}
 	})
 }
 
-// partition splits the cluster into two sides, with the member and some others on one side.
-// Earlier cuts are repaired.
-func partition(x selector) injection {
-	return on(x, func(a *adversary, id action.Target, at unit.Time) {
+// partition heals the network, and then separates the member and a random set of others from the rest.
+func partition(x memberSelector) injection {
+	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		side := []action.Target{id}
-		for _, other := range a.others(raft.ID(id)) {
-			if a.draw.oneInThree("side") {
+		for _, other := range a.membersExcept(raft.ID(id)) {
+			if a.rng.oneInThree("side") {
 				side = append(side, action.Target(other))
 			}
 		}
-		a.plan(at, action.Heal{})
-		a.plan(at, action.Partition{A: side})
+		a.schedule(at, action.Heal{})
+		a.schedule(at, action.Partition{A: side})
 	})
 }
 
-// partitionInHalves splits the cluster into two sides with half of the founders each. The first
-// two members of the sequence are on one side, and x is on the other.
-func partitionInHalves(x selector) injection {
+// partitionInHalves splits the cluster so that each side has half of the initial members. The member and peer
+// of the first trigger are on one side, and x is on the other.
+func partitionInHalves(x memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		one, two := b.first, x.resolve(a, b)
 		if one == two || two == 0 {
 			return
 		}
-		side, founders := []action.Target{action.Target(one)}, 1
-		for _, other := range a.shuffled(a.others(one, two)) {
-			joins := other == b.firstPeer || other > a.founders && a.draw.yes("side") || other <= a.founders && founders < int(a.founders)/2
+		side, initialCount := []action.Target{action.Target(one)}, 1
+		for _, other := range a.shuffled(a.membersExcept(one, two)) {
+			joins := other == b.firstPeer || other > a.initialMembers && a.rng.coinFlip("side") || other <= a.initialMembers && initialCount < int(a.initialMembers)/2
 			if joins {
 				side = append(side, action.Target(other))
 			}
-			if joins && other <= a.founders {
-				founders++
+			if joins && other <= a.initialMembers {
+				initialCount++
 			}
 		}
-		a.plan(at, action.Heal{})
-		a.plan(at, action.Partition{A: side})
+		a.schedule(at, action.Heal{})
+		a.schedule(at, action.Partition{A: side})
 	}
 }
 
-// cutFromFounders cuts the links between a member and all founders.
-func cutFromFounders(x selector) injection { return isolateFromFounders(x, false) }
+// partitionFromInitial blocks the links between a member and all initial members.
+func partitionFromInitial(x memberSelector) injection { return blockLinksToInitial(x, false) }
 
-// muteToFounders lets a member receive messages from the founders, but not send any to them.
-func muteToFounders(x selector) injection { return isolateFromFounders(x, true) }
+// blockSendsToInitial drops a member's messages to the initial members, but lets it receive theirs.
+func blockSendsToInitial(x memberSelector) injection { return blockLinksToInitial(x, true) }
 
-func isolateFromFounders(x selector, oneWay bool) injection {
-	return on(x, func(a *adversary, id action.Target, at unit.Time) {
+func blockLinksToInitial(x memberSelector, oneWay bool) injection {
+	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		var old []action.Target
 		for i := range a.w.Config().Members {
 			if other := action.Target(i + 1); other != id {
@@ -109,9 +107,9 @@ func isolateFromFounders(x selector, oneWay bool) injection {
 			}
 		}
 		if old != nil {
-			a.plan(at, action.Partition{A: []action.Target{id}, B: old, OneWay: oneWay})
+			a.schedule(at, action.Partition{A: []action.Target{id}, B: old, OneWay: oneWay})
 		}
 	})
 }
 
-func healAll(a *adversary, _ *bindings, at unit.Time) { a.plan(at, action.Heal{}) }
+func healAll(a *adversary, _ *bindings, at unit.Time) { a.schedule(at, action.Heal{}) }

@@ -12,14 +12,13 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Every message of the simulator's runs can cross a real network: it comes back from its encoding
-// as it was.
+// Every message in simulated runs survives a round trip through the wire encoding.
 func TestMessagesCanBeEncoded(t *testing.T) {
 	kinds := map[string]int{}
 	for i := range Profiles {
 		for seed := range uint64(8) {
 			c := Case(&Profiles[i], NewSource(seed))
-			// Few runs draw a transfer of the leadership, which has a message of its own.
+			// Few generated runs transfer leadership, which is the only source of TimeoutNow.
 			transfer := action.Transfer{To: action.Target(c.Config.Members)}
 			c.Config.Schedule = append(c.Config.Schedule, action.Scheduled{At: unit.Second, Action: transfer})
 			w, err := raftsim.New(c.Config)
@@ -31,7 +30,7 @@ func TestMessagesCanBeEncoded(t *testing.T) {
 				for _, e := range w.Events() {
 					if e.Kind == trace.MessageDelivered {
 						kinds[fmt.Sprintf("%T", e.Message)]++
-						crosses(t, e.Peer, e.Member, e.Message)
+						checkEncodingRoundTrip(t, e.Peer, e.Member, e.Message)
 					}
 				}
 			}
@@ -42,7 +41,7 @@ func TestMessagesCanBeEncoded(t *testing.T) {
 	}
 }
 
-func crosses(t *testing.T, from, to raft.ID, m raft.Message) {
+func checkEncodingRoundTrip(t *testing.T, from, to raft.ID, m raft.Message) {
 	t.Helper()
 	in, err := raft.DecodeMessage(raft.AppendMessage(nil, from, to, m), to)
 	if want := (raft.Receive{From: from, Message: m}); err != nil || !reflect.DeepEqual(in, want) {

@@ -10,17 +10,17 @@ import (
 
 // Mutate returns a copy of c with some random changes, some of them taken from other. The
 // result may be invalid.
-func Mutate(c, other *fuzz.Case, draw Source) fuzz.Case {
+func Mutate(c, other *fuzz.Case, rng Source) fuzz.Case {
 	x := c.Clone()
-	for range 1 + draw("changes", 4) {
-		mutations[draw("mutation", len(mutations))](&x, other, draw)
+	for range 1 + rng("changes", 4) {
+		mutations[rng("mutation", len(mutations))](&x, other, rng)
 	}
 	fuzz.SortByTime(x.Config.Schedule)
 	truncateAfterSettle(&x)
 	return x
 }
 
-// truncateAfterSettle removes the actions after the end of all faults.
+// truncateAfterSettle removes the actions that follow Settle.
 func truncateAfterSettle(c *fuzz.Case) {
 	list := c.Config.Schedule
 	i := slices.IndexFunc(list, func(x action.Scheduled) bool {
@@ -33,50 +33,50 @@ func truncateAfterSettle(c *fuzz.Case) {
 	}
 }
 
-// mutations lists small changes of a case.
-var mutations = []func(c, other *fuzz.Case, draw Source){
-	func(c, _ *fuzz.Case, draw Source) { c.Config.Seed = uint64(draw("seed", 1<<30)) },
-	func(c, _ *fuzz.Case, draw Source) { // one fault less
-		if i, ok := pickAction(c, draw); ok {
+// mutations lists the mutation operators. Each modifies c, and may copy from other.
+var mutations = []func(c, other *fuzz.Case, rng Source){
+	func(c, _ *fuzz.Case, rng Source) { c.Config.Seed = uint64(rng("seed", 1<<30)) },
+	func(c, _ *fuzz.Case, rng Source) { // remove a fault
+		if i, ok := pickAction(c, rng); ok {
 			c.Config.Schedule = slices.Delete(c.Config.Schedule, i, i+1)
 		}
 	},
-	func(c, _ *fuzz.Case, draw Source) { // a fault at another time
-		if i, ok := pickAction(c, draw); ok {
-			c.Config.Schedule[i].At = max(0, c.Config.Schedule[i].At+draw.millis("later", -200, 200))
+	func(c, _ *fuzz.Case, rng Source) { // move a fault in time
+		if i, ok := pickAction(c, rng); ok {
+			c.Config.Schedule[i].At = max(0, c.Config.Schedule[i].At+rng.millis("later", -200, 200))
 		}
 	},
-	func(c, _ *fuzz.Case, draw Source) { // a fault twice
-		if i, ok := pickAction(c, draw); ok {
+	func(c, _ *fuzz.Case, rng Source) { // repeat a fault
+		if i, ok := pickAction(c, rng); ok {
 			again := c.Config.Schedule[i]
-			again.At += draw.millis("later", 1, 500)
+			again.At += rng.millis("later", 1, 500)
 			c.Config.Schedule = append(c.Config.Schedule, again)
 		}
 	},
-	func(c, _ *fuzz.Case, draw Source) { // one more fault
-		s := schedule{draw: draw, c: &c.Config, next: action.MaxIDs}
-		a := faults[draw("fault", len(faults))].draw(&s)
-		c.Config.Schedule = append(c.Config.Schedule, action.Scheduled{At: draw.millis("at", 1, 5000), Action: a})
+	func(c, _ *fuzz.Case, rng Source) { // add a fault
+		s := scheduleBuilder{rng: rng, config: &c.Config, newestID: action.MaxIDs}
+		a := faults[rng("fault", len(faults))].generate(&s)
+		c.Config.Schedule = append(c.Config.Schedule, action.Scheduled{At: rng.millis("at", 1, 5000), Action: a})
 	},
-	func(c, other *fuzz.Case, draw Source) { // the faults of another
+	func(c, other *fuzz.Case, rng Source) { // copy the other case's schedule
 		c.Config.Schedule = slices.Clone(other.Config.Schedule)
 		c.Length = other.Length
 	},
 	func(c, other *fuzz.Case, _ Source) { c.Config.Options = other.Config.Options },
 	func(c, other *fuzz.Case, _ Source) { c.Config.Network = other.Config.Network },
 	func(c, other *fuzz.Case, _ Source) { c.Config.Snapshots = other.Config.Snapshots },
-	func(c, _ *fuzz.Case, draw Source) { c.Config.Options.PreVote = draw.yes("pre-vote") },
-	func(c, _ *fuzz.Case, draw Source) {
-		c.Config.Options = []raft.Options{raft.EtcdOptions(), raft.PaperOptions()}[draw("rules", 2)]
+	func(c, _ *fuzz.Case, rng Source) { c.Config.Options.PreVote = rng.coinFlip("pre-vote") },
+	func(c, _ *fuzz.Case, rng Source) {
+		c.Config.Options = []raft.Options{raft.EtcdOptions(), raft.PaperOptions()}[rng("rules", 2)]
 	},
-	func(c, _ *fuzz.Case, draw Source) { c.Config.Members = 1 + draw("members", 7) },
+	func(c, _ *fuzz.Case, rng Source) { c.Config.Members = 1 + rng("members", 7) },
 }
 
-// pickAction draws an action of the schedule, except the last one, which ends all faults.
-func pickAction(c *fuzz.Case, draw Source) (int, bool) {
+// pickAction returns the index of a random action other than the final Settle.
+func pickAction(c *fuzz.Case, rng Source) (int, bool) {
 	n := len(c.Config.Schedule) - 1
 	if n < 1 {
 		return 0, false
 	}
-	return draw("action", n), true
+	return rng("action", n), true
 }

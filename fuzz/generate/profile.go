@@ -1,21 +1,22 @@
 package generate
 
-// Profile is the set of features that a campaign may use. Every run takes a random part of it.
+// Profile is the set of features that a campaign may use. Each run enables a random subset.
 type Profile struct {
-	Name     string
-	Sentence string
-	features []feature
+	Name        string
+	Description string
+	features    []feature
 }
 
-// feature is something that a run may have or not.
+// feature is a fault type, option or workload that a run can enable. It is unrelated to the features of
+// fuzz.Coverage.
 type feature uint8
 
 const (
 	crashes feature = iota
 	kills
 	pauses
-	cuts
-	partial // bridges, rings, cuts of single links in one direction
+	partitions
+	partialPartitions // bridges, rings and one-way partitions
 	flaps
 	slowLinks
 	drops
@@ -26,11 +27,11 @@ const (
 	slowDisks
 	failedSyncs
 	lostSyncs
-	damage
+	diskDamage
 	fullDisks
 	wipes
-	clocks
-	changes
+	clockFaults
+	membershipChanges
 	clientPauses
 	snapshots
 	paperRules
@@ -41,29 +42,31 @@ const (
 	locks
 	elections
 	leases
-	mixed
+	mixedWorkload
 	watches
 	retries
-	features
+	numFeatures
 )
 
-// common lists the features of all profiles.
-var common = []feature{crashes, kills, pauses, cuts, partial, drops, duplicates, heldMessages, timeouts, paperRules, counters, registers}
+// commonFeatures lists the features of all profiles.
+var commonFeatures = []feature{crashes, kills, pauses, partitions, partialPartitions, drops, duplicates, heldMessages, timeouts, paperRules, counters, registers}
 
 // Profiles lists the profiles of campaigns. The last one has all features.
 var Profiles = []Profile{
-	{"elections", "who leads: cuts of all kinds, crashes, time-outs, transfers", with(flaps, slowLinks, transfers, slowDisks)},
-	{"disks", "what disks lose: syncs that fail or lie, flipped bits, wiped and full disks", with(slowDisks, failedSyncs, lostSyncs, damage, fullDisks, wipes, snapshots)},
-	{"membership", "who belongs to the cluster: members come and go", with(changes, transfers, snapshots, wipes)},
-	{"reads", "what reads show: lease reads, clocks, transfers", with(transfers, clocks, leaseReads, slowDisks, retries)},
-	{"leases", "what clients hold: leases, locks, elections, watches, clients that sleep", with(slowDisks, clientPauses, locks, elections, leases, mixed, watches, retries)},
-	{"everything", "all of it", everything()},
+	{"elections", "who leads: cuts of all kinds, crashes, time-outs, transfers", commonFeaturesAnd(flaps, slowLinks, transfers, slowDisks)},
+	{"disks", "what disks lose: syncs that fail or lie, flipped bits, wiped and full disks", commonFeaturesAnd(slowDisks, failedSyncs, lostSyncs, diskDamage, fullDisks, wipes, snapshots)},
+	{"membership", "who belongs to the cluster: members come and go", commonFeaturesAnd(membershipChanges, transfers, snapshots, wipes)},
+	{"reads", "what reads show: lease reads, clocks, transfers", commonFeaturesAnd(transfers, clockFaults, leaseReads, slowDisks, retries)},
+	{"leases", "what clients hold: leases, locks, elections, watches, clients that sleep", commonFeaturesAnd(slowDisks, clientPauses, locks, elections, leases, mixedWorkload, watches, retries)},
+	{"everything", "all of it", allFeatures()},
 }
 
-func with(list ...feature) []feature { return append(append([]feature(nil), common...), list...) }
+func commonFeaturesAnd(list ...feature) []feature {
+	return append(append([]feature(nil), commonFeatures...), list...)
+}
 
-func everything() (all []feature) {
-	for f := range features {
+func allFeatures() (all []feature) {
+	for f := range numFeatures {
 		all = append(all, f)
 	}
 	return all
@@ -79,13 +82,13 @@ func FindProfile(name string) (Profile, bool) {
 	return Profile{}, false
 }
 
-// swarm holds the features of one run.
-type swarm [features]bool
+// featureSet records which features are enabled in one run.
+type featureSet [numFeatures]bool
 
-// draw takes each feature of the profile with a probability of one half.
-func (p *Profile) draw(draw Source) (s swarm) {
+// randomSubset enables each feature of the profile with probability 1/2.
+func (p *Profile) randomSubset(rng Source) (s featureSet) {
 	for _, f := range p.features {
-		s[f] = draw.yes("feature")
+		s[f] = rng.coinFlip("feature")
 	}
 	return s
 }

@@ -18,9 +18,9 @@ type sequence struct {
 	// means for ever.
 	timeout unit.Time
 
-	// advanced is when the latest step ran.
-	advanced unit.Time
-	// next is the step that waits, and skipped how many of its triggers were skipped.
+	// lastStepAt is when the latest step ran.
+	lastStepAt unit.Time
+	// next is the index of the waiting step, and skipped counts the triggers that it has skipped.
 	next, skipped int
 	bindings      bindings
 }
@@ -29,20 +29,20 @@ type sequence struct {
 type step struct {
 	when   trigger
 	member memberFilter
-	// sameTerm requires the trigger to have the term of the previous step's.
+	// sameTerm requires the trigger to occur in the same term as the previous step's trigger.
 	sameTerm bool
 	// skip is how many matching triggers are skipped first.
 	skip int
-	// within is the longest delay between the trigger and the faults.
-	within unit.Time
-	do     []injection
-	// meanwhile is a step that runs at each of its own triggers while this one waits; nil for
-	// none.
-	meanwhile *step
+	// maxDelay is the longest delay between the trigger and the faults.
+	maxDelay unit.Time
+	do       []injection
+	// whileWaiting is an optional step that runs whenever it is triggered while this step is waiting.
+	whileWaiting *step
 }
 
-// bindings are the members that a sequence refers to: the member and the peer of the latest
-// trigger, the member of the previous one, and both of the first.
+// bindings records what a sequence's triggers have matched, so that later steps can refer to the same members
+// and messages. member and peer come from the latest trigger, previous from the one before, and first and
+// firstPeer from the first.
 type bindings struct {
 	member, peer, previous, first, firstPeer raft.ID
 	// client is the client of the latest trigger, "" if it had none, and term its term.
@@ -54,7 +54,7 @@ type bindings struct {
 	held []action.MessageName
 }
 
-// bindFirst makes the members of this trigger the first two.
+// bindFirst makes later steps treat the current trigger as the first one of the sequence.
 func bindFirst(_ *adversary, b *bindings, _ unit.Time) { b.first, b.firstPeer = b.member, b.peer }
 
 // bind records the members of a new trigger.
@@ -100,24 +100,24 @@ func (x memberFilter) matches(b *bindings, member, peer raft.ID) bool {
 	}
 }
 
-// selector names a member relative to a sequence's bindings, or by its role.
-type selector uint8
+// memberSelector names a member relative to a sequence's bindings, or by its role.
+type memberSelector uint8
 
 const (
-	self selector = iota
+	self memberSelector = iota
 	peer
 	previous
 	first
 	firstPeer
 	leader
 	other
-	founder
+	initialMember
 	newest
 	anyOther
 )
 
 // resolve returns the selected member, 0 if there is none.
-func (x selector) resolve(a *adversary, b *bindings) raft.ID {
+func (x memberSelector) resolve(a *adversary, b *bindings) raft.ID {
 	switch x {
 	case self:
 		return b.member
@@ -132,16 +132,16 @@ func (x selector) resolve(a *adversary, b *bindings) raft.ID {
 	case leader:
 		return a.w.Leader()
 	case other:
-		if list := a.others(b.member, b.peer, b.first, b.previous); len(list) > 0 {
-			return a.pick(list)
+		if list := a.membersExcept(b.member, b.peer, b.first, b.previous); len(list) > 0 {
+			return a.pickMember(list)
 		}
-		return a.pick(a.others(b.member, b.previous))
-	case founder:
-		return a.pick(slices.DeleteFunc(a.others(b.member, b.peer, b.first), func(id raft.ID) bool { return id > a.founders }))
+		return a.pickMember(a.membersExcept(b.member, b.previous))
+	case initialMember:
+		return a.pickMember(slices.DeleteFunc(a.membersExcept(b.member, b.peer, b.first), func(id raft.ID) bool { return id > a.initialMembers }))
 	case newest:
 		return a.newest
 	default:
-		return a.pick(a.others(b.member))
+		return a.pickMember(a.membersExcept(b.member))
 	}
 }
 
@@ -152,10 +152,10 @@ type trigger struct {
 	match func(a *adversary, e *trace.Event) (member, peer raft.ID, ok bool)
 }
 
-// roleChange returns the trigger for role changes for which is returns true.
-func roleChange(is func(e *trace.Event) bool) trigger {
+// roleChange returns a trigger for the role changes that satisfy filter.
+func roleChange(filter func(e *trace.Event) bool) trigger {
 	return trigger{trace.RoleChanged, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
-		return e.Member, 0, is(e)
+		return e.Member, 0, filter(e)
 	}}
 }
 
@@ -166,20 +166,20 @@ func memberEvent(kind trace.Kind) trigger {
 	}}
 }
 
-// sends returns the trigger for sending a message of type M for which is returns true. A nil is
-// accepts all.
-func sends[M raft.Message](is func(M) bool) trigger {
+// sends returns a trigger that fires when a message of type M is sent. If filter is not nil, the message must
+// satisfy it.
+func sends[M raft.Message](filter func(M) bool) trigger {
 	return trigger{trace.MessageSent, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
 		m, ok := e.Message.(M)
-		return e.Member, e.Peer, ok && e.Cause == trace.NoCause && (is == nil || is(m))
+		return e.Member, e.Peer, ok && e.Cause == trace.NoCause && (filter == nil || filter(m))
 	}}
 }
 
-// receives is like sends for receiving a message. At that time the member has already sent the
-// answers that need not wait for its disk.
-func receives[M raft.Message](is func(M) bool) trigger {
+// receives is like sends, but fires on delivery. By then the recipient has already sent the replies that need
+// not wait for its disk.
+func receives[M raft.Message](filter func(M) bool) trigger {
 	return trigger{trace.MessageDelivered, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
 		m, ok := e.Message.(M)
-		return e.Peer, e.Member, ok && (is == nil || is(m))
+		return e.Peer, e.Member, ok && (filter == nil || filter(m))
 	}}
 }

@@ -6,27 +6,27 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// randomSequences builds sequences from a few random triggers and injections. It draws only a
-// few kinds, so that they meet.
-func randomSequences(p *Profile, draw Source) (list []sequence) {
+// randomSequences builds sequences from random triggers and injections. It uses only a few of each, so that
+// the sequences are likely to interact.
+func randomSequences(p *Profile, rng Source) (list []sequence) {
 	var some []trigger
-	for range 1 + draw("triggers", 3) {
-		some = append(some, triggers[draw("trigger", len(triggers))])
+	for range 1 + rng("triggers", 3) {
+		some = append(some, triggers[rng("trigger", len(triggers))])
 	}
 	var injections []injection
-	for range 1 + draw("injections", 4) {
-		injections = append(injections, randomInjection(p, draw))
+	for range 1 + rng("injections", 4) {
+		injections = append(injections, randomInjection(p, rng))
 	}
-	for range 1 + draw("sequences", 3) {
-		s := sequence{repeats: draw("repeats", 8)}
-		for range 1 + draw("steps", 3) {
+	for range 1 + rng("sequences", 3) {
+		s := sequence{repeats: rng("repeats", 8)}
+		for range 1 + rng("steps", 3) {
 			s.steps = append(s.steps, step{
-				when: some[draw("trigger", len(some))], member: memberFilter(draw("member", int(firstPair)+1)), skip: draw("skip", 2) * draw("skipped", 12),
-				within: randomDelay(draw), do: []injection{injections[draw("injection", len(injections))]},
+				when: some[rng("trigger", len(some))], member: memberFilter(rng("member", int(firstPair)+1)), skip: rng("skip", 2) * rng("skipped", 12),
+				maxDelay: randomDelay(rng), do: []injection{injections[rng("injection", len(injections))]},
 			})
-			if draw.oneInThree("two injections") {
+			if rng.oneInThree("two injections") {
 				step := &s.steps[len(s.steps)-1]
-				step.do = append(step.do, injections[draw("injection", len(injections))])
+				step.do = append(step.do, injections[rng("injection", len(injections))])
 			}
 		}
 		list = append(list, s)
@@ -35,15 +35,15 @@ func randomSequences(p *Profile, draw Source) (list []sequence) {
 }
 
 // randomDelay draws a limit for a delay: none, some milliseconds, or long.
-func randomDelay(draw Source) unit.Time {
-	return []unit.Time{0, 2 * ms, 20 * ms, longest}[draw("span", 4)]
+func randomDelay(rng Source) unit.Time {
+	return []unit.Time{0, 2 * ms, 20 * ms, maxFaultDuration}[rng("span", 4)]
 }
 
-func randomMember(draw Source) selector { return selector(draw("who", int(anyOther)+1)) }
+func randomMember(rng Source) memberSelector { return memberSelector(rng("who", int(anyOther)+1)) }
 
 // randomInjection draws one of the injections that the profile allows.
-func randomInjection(p *Profile, draw Source) injection {
-	x, y, limit := randomMember(draw), randomMember(draw), randomDelay(draw)
+func randomInjection(p *Profile, rng Source) injection {
+	x, y, limit := randomMember(rng), randomMember(rng), randomDelay(rng)
 	all := []struct {
 		needs feature
 		do    injection
@@ -54,36 +54,36 @@ func randomInjection(p *Profile, draw Source) injection {
 		{crashes, restartAll},
 		{kills, kill(x, limit)},
 		{pauses, pause(x, limit)},
-		{timeouts, timeOut(x)},
-		{timeouts, timeOut(x)},
+		{timeouts, forceTimeout(x)},
+		{timeouts, forceTimeout(x)},
 		{transfers, transferTo(x)},
-		{cuts, cutOff(x)},
-		{cuts, partition(x)},
-		{partial, cutBetween(x, y)},
-		{partial, cutFromSome(x)},
-		{cuts, healAll},
-		{cuts, healAll},
-		{slowDisks, slowDisk(x, longest)},
+		{partitions, isolate(x)},
+		{partitions, partition(x)},
+		{partialPartitions, blockLinkRandomly(x, y)},
+		{partialPartitions, partitionFromSome(x)},
+		{partitions, healAll},
+		{partitions, healAll},
+		{slowDisks, slowDisk(x, maxFaultDuration)},
 		{failedSyncs, failSync(x, limit)},
 		{lostSyncs, loseSync(x, limit)},
-		{damage, damageDisk(x, limit)},
+		{diskDamage, damageDisk(x, limit)},
 		{wipes, wipe(x)},
-		{clocks, skewClock(x)},
-		{heldMessages, delay(limit)},
-		{heldMessages, duplicate(limit)},
-		{heldMessages, drop},
-		{heldMessages, hold},
-		{heldMessages, release},
-		{changes, add},
-		{changes, addTwo},
-		{changes, remove(x)},
-		{changes, replace(x)},
+		{clockFaults, skewClock(x)},
+		{heldMessages, delayMessage(limit)},
+		{heldMessages, duplicateMessage(limit)},
+		{heldMessages, dropMessage},
+		{heldMessages, holdMessage},
+		{heldMessages, releaseHeld},
+		{membershipChanges, addMembers},
+		{membershipChanges, addTwoMembers},
+		{membershipChanges, removeMember(x)},
+		{membershipChanges, replaceMember(x)},
 		{registers, readAt(x)},
 		{registers, writeAt(x)},
-		{clientPauses, pauseClient(longest)},
+		{clientPauses, pauseClient(maxFaultDuration)},
 	}
 	for {
-		if s := &all[draw("injection", len(all))]; slices.Contains(p.features, s.needs) {
+		if s := &all[rng("injection", len(all))]; slices.Contains(p.features, s.needs) {
 			return s.do
 		}
 	}

@@ -22,28 +22,27 @@ func NewSource(seed uint64) Source {
 	}
 }
 
-func (d Source) yes(label string) bool { return d(label, 2) == 1 }
+func (d Source) coinFlip(label string) bool { return d(label, 2) == 1 }
 
-// oneInThree returns true in one of three draws.
+// oneInThree returns true with probability 1/3.
 func (d Source) oneInThree(label string) bool { return d(label, 3) == 2 }
 
-func (d Source) millis(label string, least, limit int) unit.Time {
-	return unit.Time(least+d(label, limit-least+1)) * unit.Millisecond
+func (d Source) millis(label string, minimum, limit int) unit.Time {
+	return unit.Time(minimum+d(label, limit-minimum+1)) * unit.Millisecond
 }
 
-// caseBytes is how many of a fuzzer's bytes decide the case. The rest decide the random choices
-// of its world. The boundary is fixed, so that a change on one side leaves the other as it is.
+// caseBytes is the length of the input prefix from which FromBytes generates the case. It is fixed, so that
+// mutating the prefix does not shift the simulator's choices, which follow it.
 const caseBytes = 512
 
-// FromBytes returns the case that a fuzzer's bytes encode. The first bytes are the choices of
-// Draw. Each of the others is one random choice of the simulated world. When the bytes are used
-// up, fixed seeds make the remaining choices. The named bug is planted, unless the name is
-// empty.
+// FromBytes decodes an input of Go's fuzzer. The first 512 bytes are the random source for Case, and each
+// later byte pins one random choice of the simulator. Fixed seeds take over when the input is exhausted. If
+// bug is not empty, it is planted.
 func FromBytes(p *Profile, bug string, data []byte) fuzz.Case {
-	border := min(caseBytes, len(data))
-	c := Case(p, bytesSource(data[:border]))
+	boundary := min(caseBytes, len(data))
+	c := Case(p, bytesSource(data[:boundary]))
 	c.Bug = bug
-	c.Config.Choices = decodeChoices(&c, data[border:])
+	c.Config.Choices = decodeChoices(&c, data[boundary:])
 	return c
 }
 
@@ -77,7 +76,7 @@ func decodeChoices(c *fuzz.Case, data []byte) []random.Choice {
 		if len(data) == 0 || n < 2 {
 			return 0, false
 		}
-		value := scale(data[0], n)
+		value := scaleByte(data[0], n)
 		data = data[1:]
 		known[k] = value
 		list = append(list, random.Choice{Key: k, Value: value})
@@ -93,8 +92,8 @@ func decodeChoices(c *fuzz.Case, data []byte) []random.Choice {
 	return list
 }
 
-// scale maps a byte evenly to the numbers below n.
-func scale(b byte, n uint64) uint64 {
+// scaleByte maps a byte evenly to the numbers below n.
+func scaleByte(b byte, n uint64) uint64 {
 	const all = 256
 	return n/all*uint64(b) + n%all*uint64(b)/all
 }

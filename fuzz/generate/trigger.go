@@ -34,17 +34,17 @@ var (
 	receivesTimeoutNow  = receives[*raft.TimeoutNow](nil)
 	sendsTimeoutNow     = sends[*raft.TimeoutNow](nil)
 	requestsReadIndex   = sends[*raft.ReadIndex](nil)
-	answersReadIndex    = sends[*raft.ReadIndexReply](nil)
+	repliesToReadIndex  = sends[*raft.ReadIndexReply](nil)
 	forwardsProposal    = sends[*raft.ForwardProposal](nil)
 
 	writesDisk       = memberEvent(trace.DiskWritten)
 	syncsDisk        = memberEvent(trace.DiskSynced)
 	savesSnapshot    = memberEvent(trace.SnapshotSaved)
 	installsSnapshot = memberEvent(trace.SnapshotInstalled)
-	starts           = memberEvent(trace.MemberStarted)
-	stops            = memberEvent(trace.MemberCrashed)
+	memberStarts     = memberEvent(trace.MemberStarted)
+	memberCrashes    = memberEvent(trace.MemberCrashed)
 	receivesRequest  = memberEvent(trace.OpArrived)
-	answersRequest   = memberEvent(trace.OpCompleted)
+	completesRequest = memberEvent(trace.OpCompleted)
 	appliesEntry     = memberEvent(trace.EntryApplied)
 	claimsLock       = trigger{trace.LockClaimed, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) { return 0, 0, true }}
 	deliversWatch    = memberEvent(trace.WatchDelivered)
@@ -56,7 +56,7 @@ var (
 	// sendsNewVoter: a leader tells a member that was added later that it is now a voter.
 	sendsNewVoter = trigger{trace.MessageSent, func(a *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
 		m, ok := e.Message.(*raft.AppendEntries)
-		return e.Member, e.Peer, ok && e.Cause == trace.NoCause && e.Peer > a.founders && makesVoter(m, e.Peer)
+		return e.Member, e.Peer, ok && e.Cause == trace.NoCause && e.Peer > a.initialMembers && makesVoter(m, e.Peer)
 	}}
 	// changesLease: a lease is granted, renewed or revoked.
 	changesLease = trigger{trace.EntryApplied, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
@@ -68,12 +68,12 @@ var (
 	}}
 )
 
-// triggers lists all of them.
+// triggers lists the triggers from which random sequences are built.
 var triggers = []trigger{
 	startsElection, isElected, isElected, stepsDown, learnsTerm, requestsVote, receivesVoteRequest, grantsVote, sendsEntries,
 	receivesEntries, sendsHeartbeat, acceptsEntries, rejectsEntries, sendsConfig, receivesConfig, sendsNewVoter,
-	sendsSnapshot, receivesSnapshot, acksSnapshot, sendsTimeoutNow, receivesAppend, requestsReadIndex, answersReadIndex,
-	forwardsProposal, writesDisk, syncsDisk, savesSnapshot, installsSnapshot, starts, stops, receivesRequest, answersRequest,
+	sendsSnapshot, receivesSnapshot, acksSnapshot, sendsTimeoutNow, receivesAppend, requestsReadIndex, repliesToReadIndex,
+	forwardsProposal, writesDisk, syncsDisk, savesSnapshot, installsSnapshot, memberStarts, memberCrashes, receivesRequest, completesRequest,
 	appliesEntry, deliversWatch, claimsLock, commitsConfig, changesLease,
 }
 
@@ -81,7 +81,7 @@ var triggers = []trigger{
 // or duplicated.
 var messageTriggers = []trigger{
 	requestsVote, grantsVote, sendsEntries, sendsHeartbeat, acceptsEntries, rejectsEntries, sendsConfig, sendsSnapshot,
-	acksSnapshot, sendsTimeoutNow, requestsReadIndex, answersReadIndex, forwardsProposal,
+	acksSnapshot, sendsTimeoutNow, requestsReadIndex, repliesToReadIndex, forwardsProposal,
 }
 
 func hasEntries(m *raft.AppendEntries) bool { return len(m.Entries) > 0 }

@@ -8,19 +8,19 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// simpleActions replaces actions by simpler ones, and two actions by one.
-func (s *Shrinker) simpleActions() {
+// simplifyActions replaces actions by simpler ones, and two actions by one.
+func (s *Shrinker) simplifyActions() {
 	for i := 0; i < len(s.Best.Config.Schedule); i++ {
 		for _, simpler := range s.simplifications(s.Best.Config.Schedule[i].Action) {
-			if s.attempt(func(c *fuzz.Case) { c.Config.Schedule[i].Action = simpler }) {
+			if s.trySameSeed(func(c *fuzz.Case) { c.Config.Schedule[i].Action = simpler }) {
 				break
 			}
 		}
 		if i+1 == len(s.Best.Config.Schedule) {
 			break
 		}
-		for _, both := range merged(s.Best.Config.Schedule[i].Action, s.Best.Config.Schedule[i+1].Action) {
-			if s.try(func(c *fuzz.Case) {
+		for _, both := range mergedActions(s.Best.Config.Schedule[i].Action, s.Best.Config.Schedule[i+1].Action) {
+			if s.tryWithSeeds(func(c *fuzz.Case) {
 				c.Config.Schedule[i].Action = both
 				c.Config.Schedule = slices.Delete(c.Config.Schedule, i+1, i+2)
 			}) {
@@ -36,13 +36,13 @@ func (s *Shrinker) shortenSettle() {
 	for i := range s.Best.Config.Schedule {
 		if a, ok := s.Best.Config.Schedule[i].Action.(action.Settle); ok {
 			for _, sooner := range s.simplifications(a) {
-				if s.attempt(func(c *fuzz.Case) { c.Config.Schedule[i].Action = sooner }) {
+				if s.trySameSeed(func(c *fuzz.Case) { c.Config.Schedule[i].Action = sooner }) {
 					break
 				}
 			}
 		}
 	}
-	s.shorten()
+	s.shortenRun()
 }
 
 // simplifications returns simpler replacements for an action, the simplest first.
@@ -64,7 +64,7 @@ func (s *Shrinker) simplifications(a action.Action) (list []action.Action) {
 	case action.Flap:
 		return []action.Action{action.Partition{A: a.A}, action.Partition{A: a.A, B: a.B}, action.Partition{A: a.A, B: a.B, OneWay: a.OneWay}}
 	case action.Partition:
-		return simplerCuts(a)
+		return simplerPartitions(a)
 	case action.Heal:
 		if a.A != nil {
 			return []action.Action{action.Heal{}}
@@ -77,7 +77,7 @@ func (s *Shrinker) simplifications(a action.Action) (list []action.Action) {
 	return rounderNumbers(a)
 }
 
-func simplerCuts(a action.Partition) []action.Action {
+func simplerPartitions(a action.Partition) []action.Action {
 	switch {
 	case a.OneWay:
 		return []action.Action{action.Partition{A: a.A}, action.Partition{A: a.A, B: a.B}}
@@ -93,11 +93,11 @@ func simplerLinks(a action.SetLink) []action.Action {
 	}
 	list := []action.Action{action.Partition{A: a.A}, action.Partition{A: a.A, B: a.B}, action.Partition{A: a.A, B: a.B, OneWay: a.OneWay}}
 	if a.Link.Drop > 0 {
-		sure := *a.Link
-		sure.Drop = 0
-		list = append(list, action.SetLink{A: a.A, B: a.B, OneWay: a.OneWay, Link: &sure})
+		lossless := *a.Link
+		lossless.Drop = 0
+		list = append(list, action.SetLink{A: a.A, B: a.B, OneWay: a.OneWay, Link: &lossless})
 		round := *a.Link
-		if round.Drop = roundChance(round.Drop); round.Drop != a.Link.Drop {
+		if round.Drop = roundProbability(round.Drop); round.Drop != a.Link.Drop {
 			list = append(list, action.SetLink{A: a.A, B: a.B, OneWay: a.OneWay, Link: &round})
 		}
 	}
@@ -112,15 +112,15 @@ func simplerEdits(a action.MessageFault) (list []action.Action) {
 	if a.Fault == action.Duplicate && a.By != 0 {
 		list = append(list, action.MessageFault{Fault: action.Duplicate, Message: a.Message})
 	}
-	for _, by := range rounder(a.By) {
+	for _, by := range rounderDurations(a.By) {
 		list = append(list, action.MessageFault{Fault: a.Fault, Message: a.Message, By: by})
 	}
 	return list
 }
 
-// rounder returns rounder durations near t, the roundest first.
-func rounder(t unit.Time) (list []unit.Time) {
-	for _, granularity := range units {
+// rounderDurations returns rounder durations near t, the roundest first.
+func rounderDurations(t unit.Time) (list []unit.Time) {
+	for _, granularity := range roundingUnits {
 		if t%granularity == 0 {
 			return list
 		}
@@ -156,26 +156,26 @@ func rounderNumbers(a action.Action) (list []action.Action) {
 			list = append(list, action.UnreadableSector{Member: a.Member, Part: a.Part, FromEnd: -1})
 		}
 	case action.ClockJump:
-		for _, by := range rounder(max(a.By, -a.By)) {
+		for _, by := range rounderDurations(max(a.By, -a.By)) {
 			if a.By < 0 {
 				by = -by
 			}
 			list = append(list, action.ClockJump{Member: a.Member, By: by})
 		}
 	case action.PauseClient:
-		for _, t := range rounder(a.For) {
+		for _, t := range rounderDurations(a.For) {
 			list = append(list, action.PauseClient{Client: a.Client, For: t})
 		}
 	}
 	return list
 }
 
-// merged returns single actions that may replace two consecutive ones.
-func merged(a, b action.Action) []action.Action {
+// mergedActions returns single actions that may replace two consecutive ones.
+func mergedActions(a, b action.Action) []action.Action {
 	switch a := a.(type) {
 	case action.Partition:
 		if b, ok := b.(action.Partition); ok {
-			return mergedCuts(a, b)
+			return mergedPartitions(a, b)
 		}
 	case action.Kill:
 		if _, wiped := b.(action.Wipe); wiped {
@@ -185,7 +185,7 @@ func merged(a, b action.Action) []action.Action {
 	return nil
 }
 
-func mergedCuts(a, b action.Partition) []action.Action {
+func mergedPartitions(a, b action.Partition) []action.Action {
 	list := []action.Action{action.Partition{A: union(a.A, b.A)}}
 	if a.B != nil && b.B != nil {
 		list = append(list, action.Partition{A: union(a.A, b.A), B: union(a.B, b.B)}, action.Partition{A: union(a.A, b.B), B: union(a.B, b.A)})
@@ -200,9 +200,9 @@ func union(a, b []action.Target) []action.Target {
 	return slices.Compact(list)
 }
 
-// nameLeaders writes `leader` for a member that leads at the time of an action, if that changes
+// useLeaderTargets writes `leader` for a member that leads at the time of an action, if that changes
 // nothing else.
-func (s *Shrinker) nameLeaders() {
+func (s *Shrinker) useLeaderTargets() {
 	for i := range s.Best.Config.Schedule {
 		a := s.Best.Config.Schedule[i].Action
 		switch a.(type) {
@@ -216,15 +216,15 @@ func (s *Shrinker) nameLeaders() {
 				}
 				return x
 			})
-			s.attemptSame(func(c *fuzz.Case) { c.Config.Schedule[i].Action = named })
+			s.tryCosmetic(func(c *fuzz.Case) { c.Config.Schedule[i].Action = named })
 		}
 	}
 }
 
-// attemptSame is attempt for changes that must not change the run.
-func (s *Shrinker) attemptSame(change func(*fuzz.Case)) {
+// tryCosmetic is like trySameSeed, but keeps the change only if the outcome is identical apart from its hash.
+func (s *Shrinker) tryCosmetic(change func(*fuzz.Case)) {
 	kept, before := s.Best, s.Outcome
-	if !s.attempt(change) {
+	if !s.trySameSeed(change) {
 		return
 	}
 	after := s.Outcome

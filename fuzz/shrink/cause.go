@@ -11,27 +11,27 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Cause explains in three steps how a planted bug breaks a property. The steps are in the order
-// of time, and the last one is the break itself.
+// Cause traces a violation back to a planted bug: the decisive wrong result of the buggy rule, the last
+// necessary action, and the violation itself.
 type Cause struct {
-	// Property is the one that broke, and Detail how.
+	// Property names the violated property, and Detail describes the violation.
 	Property, Detail string
-	// Decision is the number of the event in which the wrong rule decided what follows, and Decided
-	// its time: with right answers from there on, nothing breaks.
-	Decision int64
-	Decided  unit.Time
-	// Action is the place in the schedule of the last action without which nothing breaks, −1 if
-	// it breaks without any.
+	// DecisionEvent and DecisionTime identify the event in which the buggy rule returned the decisive wrong result. If
+	// the correct rule is used from that call on, the run passes.
+	DecisionEvent int64
+	DecisionTime  unit.Time
+	// Action is the index in the schedule of the last action that the violation requires, or -1 if it requires
+	// none.
 	Action int
-	// At is when the property broke: the length of the shortest run that breaks it.
+	// At is the time of the violation: the length of the shortest prefix of the run that fails.
 	At unit.Time
 }
 
-// ErrNoRule: the bug replaces no rule, but options or a client, so that no call of a rule decides.
+// ErrNoRule is returned by Explain for a bug that changes options or a client instead of replacing a rule.
 var ErrNoRule = errors.New("fuzz: the bug replaces no rule")
 
-// Explain finds the cause of the violation in a case with a planted bug. It runs the case again and
-// again: with right answers from a certain call of the rule on, and without some actions.
+// Explain finds the cause of the violation in a case with a planted bug. It reruns the case many times,
+// bisecting the calls of the buggy rule and omitting single actions.
 func Explain(c *fuzz.Case) (Cause, error) {
 	whole, err := fuzz.Run(c, nil)
 	if err != nil {
@@ -40,27 +40,26 @@ func Explain(c *fuzz.Case) (Cause, error) {
 	if whole.Property == "" {
 		return Cause{}, errors.New("fuzz: the case breaks no property")
 	}
-	cause := Cause{Property: whole.Property, Detail: whole.Detail, At: brokeAt(c, &whole), Action: lastNeeded(c)}
-	var t trial
-	if !t.wrap(c) {
+	cause := Cause{Property: whole.Property, Detail: whole.Detail, At: violationTime(c, &whole), Action: lastRequiredAction(c)}
+	var t ruleExperiment
+	if !t.interceptRule(c) {
 		return cause, ErrNoRule
 	}
-	breaks := func(wrong int) bool {
-		t.wrong = wrong
+	fails := func(wrong int) bool {
+		t.maxWrongResults = wrong
 		o, err := t.run()
 		return err == nil && o.Property != ""
 	}
-	t.wrong = math.MaxInt
+	t.maxWrongResults = math.MaxInt
 	if _, err := t.run(); err != nil {
 		return Cause{}, err
 	}
-	cause.Decision, cause.Decided, err = t.find(smallest(t.differ, breaks))
+	cause.DecisionEvent, cause.DecisionTime, err = t.findDivergence(bisect(t.divergences, fails))
 	return cause, err
 }
 
-// smallest returns the smallest number up to high for which enough is true. It must be true for all
-// numbers from there to high.
-func smallest[N int | unit.Time](high N, enough func(N) bool) N {
+// bisect returns the smallest number in [0, high] that satisfies a monotonic predicate.
+func bisect[N int | unit.Time](high N, enough func(N) bool) N {
 	low := N(0)
 	for low < high {
 		if middle := low + (high-low)/2; enough(middle) {
@@ -72,23 +71,23 @@ func smallest[N int | unit.Time](high N, enough func(N) bool) N {
 	return low
 }
 
-// brokeAt returns when the property broke. The cluster's properties are checked all the time, but
-// the history only at the end of a run.
-func brokeAt(c *fuzz.Case, whole *fuzz.Outcome) unit.Time {
-	breaks := func(length unit.Time) bool {
+// violationTime returns when the property was first violated. The history is checked only at the end of a run, so
+// this may require bisecting the run's length.
+func violationTime(c *fuzz.Case, whole *fuzz.Outcome) unit.Time {
+	fails := func(length unit.Time) bool {
 		short := *c
 		short.Length = length
 		o, err := fuzz.Run(&short, nil)
 		return err == nil && o.Property == whole.Property
 	}
-	if !breaks(whole.At - 1) {
+	if !fails(whole.At - 1) {
 		return whole.At
 	}
-	return smallest(whole.At, breaks)
+	return bisect(whole.At, fails)
 }
 
-// lastNeeded returns the place of the last action without which nothing breaks, or −1.
-func lastNeeded(c *fuzz.Case) int {
+// lastRequiredAction returns the index of the last action without which the case passes, or -1.
+func lastRequiredAction(c *fuzz.Case) int {
 	for i := range slices.Backward(c.Config.Schedule) {
 		without := *c
 		without.Config.Schedule = slices.Delete(slices.Clone(c.Config.Schedule), i, i+1)
@@ -99,28 +98,28 @@ func lastNeeded(c *fuzz.Case) int {
 	return -1
 }
 
-// trial runs a case in which the planted rule gives only its first answers wrongly.
-type trial struct {
+// ruleExperiment runs a case in which the buggy rule is replaced by the correct one after a number of wrong results.
+type ruleExperiment struct {
 	c fuzz.Case
-	// wrong is how many answers may differ from those of the right rule, and differ how many would
-	// have, so far.
-	wrong, differ int
+	// maxWrongResults is how many wrong results take effect. divergences counts the calls so far in which the two rules
+	// disagreed.
+	maxWrongResults, divergences int
 }
 
-// wrap replaces the planted rule. It returns false if there is none.
-func (t *trial) wrap(c *fuzz.Case) bool {
+// interceptRule intercepts the calls of the buggy rule. It returns false if the bug replaces no rule.
+func (t *ruleExperiment) interceptRule(c *fuzz.Case) bool {
 	t.c = c.WithBugApplied()
 	t.c.Bug = "" // it is planted already
-	return t.wrapIn(reflect.ValueOf(&t.c.Config.Rules).Elem(), reflect.ValueOf(raftsim.StandardRules()))
+	return t.wrapDifferingRule(reflect.ValueOf(&t.c.Config.Rules).Elem(), reflect.ValueOf(raftsim.StandardRules()))
 }
 
-// wrapIn replaces the rule in which two sets of rules differ.
-func (t *trial) wrapIn(planted, right reflect.Value) bool {
+// wrapDifferingRule searches two rule structs for the function in which they differ, and wraps it in planted.
+func (t *ruleExperiment) wrapDifferingRule(planted, correct reflect.Value) bool {
 	for i := range planted.NumField() {
-		p, r := planted.Field(i), right.Field(i)
+		p, r := planted.Field(i), correct.Field(i)
 		switch {
 		case p.Kind() == reflect.Struct:
-			if t.wrapIn(p, r) {
+			if t.wrapDifferingRule(p, r) {
 				return true
 			}
 		case p.Kind() == reflect.Func && p.Pointer() != r.Pointer():
@@ -130,7 +129,7 @@ func (t *trial) wrapIn(planted, right reflect.Value) bool {
 				if reflect.DeepEqual(a[0].Interface(), b[0].Interface()) {
 					return a
 				}
-				if t.differ++; t.differ <= t.wrong {
+				if t.divergences++; t.divergences <= t.maxWrongResults {
 					return a
 				}
 				return b
@@ -141,19 +140,19 @@ func (t *trial) wrapIn(planted, right reflect.Value) bool {
 	return false
 }
 
-func (t *trial) run() (fuzz.Outcome, error) {
-	t.differ = 0
+func (t *ruleExperiment) run() (fuzz.Outcome, error) {
+	t.divergences = 0
 	return fuzz.Run(&t.c, nil)
 }
 
-// find returns number and time of the event in which the rule gave a certain wrong answer.
-func (t *trial) find(answer int) (int64, unit.Time, error) {
-	t.wrong, t.differ = answer, 0
+// findDivergence returns the number and time of the event in which the rule returns its n-th wrong result.
+func (t *ruleExperiment) findDivergence(n int) (int64, unit.Time, error) {
+	t.maxWrongResults, t.divergences = n, 0
 	w, err := raftsim.New(t.c.Config)
 	if err != nil {
 		return 0, 0, err
 	}
-	for t.differ < answer {
+	for t.divergences < n {
 		if next, ok := w.NextStepTime(); !ok || next > t.c.Length {
 			return 0, 0, errors.New("fuzz: the decision does not come again")
 		}

@@ -8,14 +8,14 @@ import (
 	"github.com/castaway-kv/castaway/fuzz"
 )
 
-// Explain finds the moment of the break, even if the property is judged only at the end of a run,
-// as those of the last two bugs.
+// Explain finds the time of the violation even if the property is checked only at the end of a run, as for the
+// last two bugs.
 func TestExplain(t *testing.T) {
 	for _, bug := range []string{"vote-not-persisted", "commit-old-term", "readindex-id-reuse", "watch-gap-on-compact"} {
 		t.Run(bug, func(t *testing.T) {
-			c := bugStory(t, bug)
+			c := readBugScenario(t, bug)
 			cause, err := Explain(&c)
-			if err != nil || cause.Decision == 0 || cause.Decided > cause.At {
+			if err != nil || cause.DecisionEvent == 0 || cause.DecisionTime > cause.At {
 				t.Fatalf("%+v, %v", cause, err)
 			}
 			c.Length = cause.At
@@ -30,8 +30,8 @@ func TestExplain(t *testing.T) {
 	}
 }
 
-func TestExplainNothing(t *testing.T) {
-	c := bugStory(t, "partial-partition")
+func TestExplainErrors(t *testing.T) {
+	c := readBugScenario(t, "partial-partition")
 	if cause, err := Explain(&c); !errors.Is(err, ErrNoRule) || cause.Property != fuzz.Stability {
 		t.Errorf("a bug without a rule: %+v, %v", cause, err)
 	}
@@ -41,7 +41,7 @@ func TestExplainNothing(t *testing.T) {
 	}
 }
 
-func bugStory(t *testing.T, bug string) fuzz.Case {
+func readBugScenario(t *testing.T, bug string) fuzz.Case {
 	t.Helper()
 	text, err := os.ReadFile("../../examples/bugs/" + bug + ".scenario")
 	if err != nil {

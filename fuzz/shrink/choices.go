@@ -11,17 +11,17 @@ import (
 const (
 	// maxPins is how many random choices may be pinned one by one instead of using a seed.
 	maxPins = 4
-	// maxChoices is the number of random choices above which benign does not search for those
-	// that matter.
+	// maxChoices is the number of random choices above which removeRandomness does not search for the relevant
+	// ones.
 	maxChoices = 20_000
 )
 
-// benign makes all random choices harmless, except for a few if necessary.
-func (s *Shrinker) benign() {
+// removeRandomness replaces all random choices by benign defaults, and pins the few that the violation requires.
+func (s *Shrinker) removeRandomness() {
 	if s.Best.Config.Benign || s.property == "Liveness" && !s.RequireBug {
 		return // with equal time-outs there may never be a leader
 	}
-	if s.attempt(func(c *fuzz.Case) { c.Config.Benign = true }) {
+	if s.trySameSeed(func(c *fuzz.Case) { c.Config.Benign = true }) {
 		return
 	}
 	if !s.holdsForAllRequests() {
@@ -29,22 +29,22 @@ func (s *Shrinker) benign() {
 	}
 	kept := *s
 	all := recordChoices(&s.Best)
-	if len(all) > maxChoices || !s.attempt(func(c *fuzz.Case) { c.Config.Benign, c.Config.Choices = true, all }) {
+	if len(all) > maxChoices || !s.trySameSeed(func(c *fuzz.Case) { c.Config.Benign, c.Config.Choices = true, all }) {
 		return
 	}
-	s.fewerPins()
+	s.removePins()
 	if len(s.Best.Config.Choices) <= 3*maxPins {
-		s.repeat()
+		s.runPasses()
 	}
 	if len(s.Best.Config.Choices) > maxPins || s.Lines() > kept.Lines()+2 {
 		s.Best, s.Outcome = kept.Best, kept.Outcome
 	}
 }
 
-// fewerPins removes pinned choices that are not needed.
-func (s *Shrinker) fewerPins() {
+// removePins removes pinned choices that are not needed.
+func (s *Shrinker) removePins() {
 	minimize.List(s.Best.Config.Choices, func(list []random.Choice) bool {
-		return s.attempt(func(c *fuzz.Case) { c.Config.Choices = slices.Clone(list) })
+		return s.trySameSeed(func(c *fuzz.Case) { c.Config.Choices = slices.Clone(list) })
 	})
 }
 
@@ -52,18 +52,18 @@ func (s *Shrinker) fewerPins() {
 func (s *Shrinker) roundPins() {
 	for i := range s.Best.Config.Choices {
 		value := s.Best.Config.Choices[i].Value
-		for granularity := highestUnit(value); granularity > 1; granularity /= 10 {
+		for granularity := floorPowerOfTen(value); granularity > 1; granularity /= 10 {
 			down := value / granularity * granularity
-			if down == value || s.attempt(func(c *fuzz.Case) { c.Config.Choices[i].Value = down }) ||
-				s.attempt(func(c *fuzz.Case) { c.Config.Choices[i].Value = down + granularity }) {
+			if down == value || s.trySameSeed(func(c *fuzz.Case) { c.Config.Choices[i].Value = down }) ||
+				s.trySameSeed(func(c *fuzz.Case) { c.Config.Choices[i].Value = down + granularity }) {
 				break
 			}
 		}
 	}
 }
 
-// highestUnit returns the largest power of ten that is not above n.
-func highestUnit(n uint64) uint64 {
+// floorPowerOfTen returns the largest power of ten that is not above n.
+func floorPowerOfTen(n uint64) uint64 {
 	granularity := uint64(1)
 	for n >= 10*granularity {
 		granularity *= 10

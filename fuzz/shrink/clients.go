@@ -14,27 +14,27 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
-func (s *Shrinker) fewerClients() {
+func (s *Shrinker) removeClients() {
 	minimize.List(s.Best.Config.Clients, func(list []raftsim.Client) bool {
-		return s.try(func(c *fuzz.Case) {
+		return s.tryWithSeeds(func(c *fuzz.Case) {
 			c.Config.Clients = slices.Clone(list)
 			dropInvalidActions(c)
 		})
 	})
 }
 
-// simpleClients resets the settings of clients to their defaults, and replaces their workloads
+// simplifyClients resets the settings of clients to their defaults, and replaces their workloads
 // by simpler ones.
-func (s *Shrinker) simpleClients() {
+func (s *Shrinker) simplifyClients() {
 	changes := simplerSettings
-	if !s.own {
+	if !s.hasCustomCode {
 		changes = slices.Concat(simplerSettings, simplerWorkloads)
 	}
 	for i := range s.Best.Config.Clients {
 		for _, simple := range changes {
 			change := func(c *fuzz.Case) { simple(&c.Config.Clients[i]) }
 			if s.makesShorter(change) {
-				s.try(change)
+				s.tryWithSeeds(change)
 			}
 		}
 	}
@@ -63,8 +63,8 @@ var simplerSettings = []func(*raftsim.Client){
 
 var simplerWorkloads = []func(*raftsim.Client){
 	func(x *raftsim.Client) {
-		if usual := usualWorkload(x.Workload); usual != nil {
-			x.Workload = usual
+		if defaults := defaultWorkload(x.Workload); defaults != nil {
+			x.Workload = defaults
 		}
 	},
 	func(x *raftsim.Client) {
@@ -79,9 +79,9 @@ var simplerWorkloads = []func(*raftsim.Client){
 	},
 }
 
-// usualWorkload returns a workload of the same kind with the default settings of a scenario,
+// defaultWorkload returns a workload of the same kind with the default settings of a scenario,
 // nil if there is none.
-func usualWorkload(w raftsim.Workload) raftsim.Workload {
+func defaultWorkload(w raftsim.Workload) raftsim.Workload {
 	words := ""
 	switch w := w.(type) {
 	case *workload.Bank:
@@ -109,12 +109,12 @@ func usualWorkload(w raftsim.Workload) raftsim.Workload {
 	return c.Config.Clients[0].Workload
 }
 
-// shortNames names the clients A, B, C and so on.
-func (s *Shrinker) shortNames() {
-	if s.own {
+// shortenClientNames names the clients A, B, C and so on.
+func (s *Shrinker) shortenClientNames() {
+	if s.hasCustomCode {
 		return // requests and checks may contain the names
 	}
-	s.attempt(func(c *fuzz.Case) {
+	s.trySameSeed(func(c *fuzz.Case) {
 		next := 'A'
 		for i := range c.Config.Clients {
 			if x := &c.Config.Clients[i]; !x.Manual && next <= 'Z' {
@@ -136,28 +136,27 @@ func renameClient(c *fuzz.Case, old, name string) {
 	}
 }
 
-// maxOperations is how many single requests may replace a client's workload. A workload of the
-// user's own explains less than its requests do, so that more of them may replace it.
+// These limit how many explicit requests may replace a client's workload. The limit is higher for a custom
+// workload, whose name says less than its requests do.
 const (
-	maxOperations    = 2
-	maxOwnOperations = 12
+	maxInlinedRequests       = 2
+	maxInlinedCustomRequests = 12
 )
 
-// holdsForAllRequests reports whether the property must hold whatever clients ask. A judge of the
-// user's own may rely on what their workloads never do, such as to release a lock that they do not
-// hold.
+// holdsForAllRequests reports whether the property must hold for arbitrary requests. A custom check may rely
+// on the workload's discipline, such as never releasing a lock that it does not hold.
 func (s *Shrinker) holdsForAllRequests() bool {
-	return s.Best.Judge == nil || s.property == fuzz.Linearizability || slices.Contains(check.Properties(), s.property)
+	return s.Best.Check == nil || s.property == fuzz.Linearizability || slices.Contains(check.Properties(), s.property)
 }
 
-// operations replaces a client's workload by the few of its requests that matter.
-func (s *Shrinker) operations() {
+// inlineWorkloads replaces each client's workload by the few requests that the violation requires.
+func (s *Shrinker) inlineWorkloads() {
 	if !s.holdsForAllRequests() {
 		return
 	}
-	limit, replace := maxOperations, replaceClient
-	if s.own {
-		limit, replace = maxOwnOperations, replaceWorkload
+	limit, replace := maxInlinedRequests, replaceClient
+	if s.hasCustomCode {
+		limit, replace = maxInlinedCustomRequests, replaceWorkload
 	}
 	for i := 0; i < len(s.Best.Config.Clients); i++ {
 		if s.Best.Config.Clients[i].Workload == nil {
@@ -165,11 +164,11 @@ func (s *Shrinker) operations() {
 		}
 		kept := *s
 		requests := recordRequests(&s.Best, i)
-		if len(requests) > 200 || !s.attempt(func(c *fuzz.Case) { replace(c, i, requests) }) {
+		if len(requests) > 200 || !s.trySameSeed(func(c *fuzz.Case) { replace(c, i, requests) }) {
 			continue
 		}
 		minimize.List(requests, func(list []action.Scheduled) bool {
-			return s.attempt(func(c *fuzz.Case) {
+			return s.trySameSeed(func(c *fuzz.Case) {
 				*c = kept.Best.Clone()
 				replace(c, i, list)
 			})
@@ -178,8 +177,8 @@ func (s *Shrinker) operations() {
 			s.Best, s.Outcome = kept.Best, kept.Outcome
 			continue
 		}
-		if !s.own {
-			s.simpleRequests()
+		if !s.hasCustomCode {
+			s.simplifyRequests()
 			i-- // the client is gone
 		}
 	}
@@ -235,8 +234,8 @@ func addActions(c *fuzz.Case, list []action.Scheduled) {
 	fuzz.SortByTime(c.Config.Schedule)
 }
 
-// simpleRequests replaces requests by shorter ones.
-func (s *Shrinker) simpleRequests() {
+// simplifyRequests replaces requests by shorter ones.
+func (s *Shrinker) simplifyRequests() {
 	for i := range s.Best.Config.Schedule {
 		a, ok := s.Best.Config.Schedule[i].Action.(action.Invoke)
 		if !ok {
@@ -247,7 +246,7 @@ func (s *Shrinker) simpleRequests() {
 				change := func(c *fuzz.Case) {
 					c.Config.Schedule[i].Action = action.Invoke{Client: a.Client, Member: member, Request: simple}
 				}
-				if s.makesShorter(change) && s.attempt(change) {
+				if s.makesShorter(change) && s.trySameSeed(change) {
 					break
 				}
 			}

@@ -12,12 +12,12 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// fewerMembers removes members, the last one first.
-func (s *Shrinker) fewerMembers() {
+// removeMembers removes members, the last one first.
+func (s *Shrinker) removeMembers() {
 	for s.Best.Config.Members > 1 {
 		fewer := false
 		for m := s.Best.Config.Members; m > 0 && !fewer; m-- {
-			fewer = s.try(func(c *fuzz.Case) { removeMember(c, action.Target(m)) })
+			fewer = s.tryWithSeeds(func(c *fuzz.Case) { removeMember(c, action.Target(m)) })
 		}
 		if !fewer {
 			return
@@ -73,13 +73,13 @@ func dropInvalidActions(c *fuzz.Case) {
 	all := c.Config.Schedule
 	c.Config.Schedule = slices.DeleteFunc(slices.Clone(all), func(x action.Scheduled) bool {
 		alone := c.Config
-		alone.Schedule = append(joins(all), x)
+		alone.Schedule = append(memberAdditions(all), x)
 		return alone.Validate() != nil
 	})
 }
 
-// joins returns the actions that add members.
-func joins(list []action.Scheduled) (adding []action.Scheduled) {
+// memberAdditions returns the actions that add members.
+func memberAdditions(list []action.Scheduled) (adding []action.Scheduled) {
 	for _, x := range list {
 		if r, ok := x.Action.(action.Reconfigure); ok && len(r.NewMembers()) > 0 {
 			adding = append(adding, action.Scheduled{Action: action.Reconfigure{Add: r.NewMembers()}})
@@ -88,84 +88,84 @@ func joins(list []action.Scheduled) (adding []action.Scheduled) {
 	return adding
 }
 
-// defaultSettings resets one setting after the other to its default or to a rounder value.
-func (s *Shrinker) defaultSettings() {
-	usual := raftsim.DefaultConfig(3)
-	for _, plain := range []func(*raftsim.Config){
+// resetSettings resets one setting after the other to its default or to a rounder value.
+func (s *Shrinker) resetSettings() {
+	defaults := raftsim.DefaultConfig(3)
+	for _, simplify := range []func(*raftsim.Config){
 		func(c *raftsim.Config) { c.Options = raft.EtcdOptions() },
 		func(c *raftsim.Config) { c.Options = raft.PaperOptions() },
-		func(c *raftsim.Config) { c.Clocks = usual.Clocks },
+		func(c *raftsim.Config) { c.Clocks = defaults.Clocks },
 		func(c *raftsim.Config) { c.Clocks.Offset = 0 },
 		func(c *raftsim.Config) { c.Clocks.Drift = 0 },
-		func(c *raftsim.Config) { c.Network = usual.Network },
+		func(c *raftsim.Config) { c.Network = defaults.Network },
 		func(c *raftsim.Config) { c.Network.Drop = 0 },
 		func(c *raftsim.Config) { c.Network.Duplicate = 0 },
 		func(c *raftsim.Config) { c.Network.Bandwidth = 0 },
 		func(c *raftsim.Config) { c.Network.Reorder = unit.Always },
 		func(c *raftsim.Config) { c.Network.Reorder = 0 },
 		func(c *raftsim.Config) { c.Network.Latency.Shape = random.Uniform },
-		func(c *raftsim.Config) { c.Network.Latency = usual.Network.Latency },
+		func(c *raftsim.Config) { c.Network.Latency = defaults.Network.Latency },
 		func(c *raftsim.Config) { c.Network.Latency.Range = wholeMillis(c.Network.Latency.Range) },
 		func(c *raftsim.Config) { c.Network.Latency.Min = min(ms, c.Network.Latency.Max) },
 		func(c *raftsim.Config) { c.Network.Latency.Min = c.Network.Latency.Max },
 		func(c *raftsim.Config) { c.Network.Drop = unit.Always / 10 },
-		func(c *raftsim.Config) { c.Network.Drop = roundChance(c.Network.Drop) },
-		func(c *raftsim.Config) { c.Network.Duplicate = roundChance(c.Network.Duplicate) },
-		func(c *raftsim.Config) { c.Disk = usual.Disk },
-		func(c *raftsim.Config) { c.Disk.Write = usual.Disk.Write },
+		func(c *raftsim.Config) { c.Network.Drop = roundProbability(c.Network.Drop) },
+		func(c *raftsim.Config) { c.Network.Duplicate = roundProbability(c.Network.Duplicate) },
+		func(c *raftsim.Config) { c.Disk = defaults.Disk },
+		func(c *raftsim.Config) { c.Disk.Write = defaults.Disk.Write },
 		func(c *raftsim.Config) { c.Disk.Sync = wholeMillis(c.Disk.Sync) },
 		func(c *raftsim.Config) { c.Disk.Sync.Max = max(c.Disk.Sync.Min, c.Disk.Sync.Max/(10*ms)*10*ms) },
 		func(c *raftsim.Config) { c.Disk.Sync.Max = (c.Disk.Sync.Max/(10*ms) + 1) * 10 * ms },
-		func(c *raftsim.Config) { c.Snapshots = usual.Snapshots },
-		func(c *raftsim.Config) { c.Snapshots.Keep = usual.Snapshots.Keep },
+		func(c *raftsim.Config) { c.Snapshots = defaults.Snapshots },
+		func(c *raftsim.Config) { c.Snapshots.Keep = defaults.Snapshots.Keep },
 		func(c *raftsim.Config) { c.Snapshots.Keep = 0 },
-		func(c *raftsim.Config) { c.Snapshots.Chunk = usual.Snapshots.Chunk },
+		func(c *raftsim.Config) { c.Snapshots.Chunk = defaults.Snapshots.Chunk },
 		func(c *raftsim.Config) { c.Snapshots.Every = max(1, c.Snapshots.Every/10*10) },
 		func(c *raftsim.Config) { c.Quota = 0 },
 		func(c *raftsim.Config) { c.CorruptCheckTime = 0 },
-		func(c *raftsim.Config) { c.Timing = usual.Timing },
-		func(c *raftsim.Config) { c.Batch = usual.Batch },
+		func(c *raftsim.Config) { c.Timing = defaults.Timing },
+		func(c *raftsim.Config) { c.Batch = defaults.Batch },
 		func(c *raftsim.Config) { c.Options.EmptyHeartbeat = false },
 		func(c *raftsim.Config) { c.BeyondModel = false },
 		func(c *raftsim.Config) { c.Members = 3 },
 		func(c *raftsim.Config) { c.Seed = 1 },
 	} {
-		if s.makesShorter(func(c *fuzz.Case) { plain(&c.Config) }) {
-			s.try(func(c *fuzz.Case) { plain(&c.Config) })
+		if s.makesShorter(func(c *fuzz.Case) { simplify(&c.Config) }) {
+			s.tryWithSeeds(func(c *fuzz.Case) { simplify(&c.Config) })
 		}
 	}
 	for seed := uint64(2); s.Best.Config.Seed > 99 && seed <= 99; seed++ {
-		s.attempt(func(c *fuzz.Case) { c.Config.Seed = seed })
+		s.trySameSeed(func(c *fuzz.Case) { c.Config.Seed = seed })
 	}
 }
 
-// moreSnapshots makes members save snapshots after fewer entries, so that fewer requests are
+// snapshotMoreOften makes members save snapshots after fewer entries, so that fewer requests are
 // needed to see what a snapshot lacks.
-func (s *Shrinker) moreSnapshots() {
+func (s *Shrinker) snapshotMoreOften() {
 	if s.Best.Config.Snapshots == raftsim.DefaultConfig(1).Snapshots {
-		return // they don't matter
+		return // the violation does not depend on snapshots
 	}
 	for _, every := range []int{1, 2, 5, 10} {
-		if every >= s.Best.Config.Snapshots.Every || s.try(func(c *fuzz.Case) { c.Config.Snapshots.Every, c.Config.Snapshots.Keep = every, 0 }) {
+		if every >= s.Best.Config.Snapshots.Every || s.tryWithSeeds(func(c *fuzz.Case) { c.Config.Snapshots.Every, c.Config.Snapshots.Keep = every, 0 }) {
 			return
 		}
 	}
 }
 
-// fewerWords removes lines about the cluster, or words from them, without interpreting them.
-func (s *Shrinker) fewerWords() {
-	if s.own {
-		return // the lines are not the whole case
+// removeConfigWords deletes configuration lines, or words of them, from the scenario text without interpreting them.
+func (s *Shrinker) removeConfigWords() {
+	if s.hasCustomCode {
+		return // the text does not describe the whole case
 	}
 	for i := 1; i < s.Lines(); i++ {
-		for s.fewerWordsOf(i) {
+		for s.removeWordsInLine(i) {
 		}
 	}
 }
 
-// fewerWordsOf removes a line or up to three words of it. It returns false if nothing can be
+// removeWordsInLine removes a line or up to three words of it. It returns false if nothing can be
 // removed.
-func (s *Shrinker) fewerWordsOf(i int) bool {
+func (s *Shrinker) removeWordsInLine(i int) bool {
 	lines := strings.Split(s.Best.String(), "\n")
 	words := strings.Fields(lines[i])
 	if len(words) == 0 || slices.Contains([]string{"bug", "client", "at", "run", "pin", "seed"}, words[0]) {
@@ -188,7 +188,7 @@ func (s *Shrinker) fewerWordsOf(i int) bool {
 // tryText tries the case that the lines describe, if they are valid.
 func (s *Shrinker) tryText(lines []string) bool {
 	x, err := fuzz.Parse(strings.Join(lines, "\n"))
-	return err == nil && len(x.String()) < len(s.Best.String()) && s.try(func(c *fuzz.Case) { *c = x.Clone() })
+	return err == nil && len(x.String()) < len(s.Best.String()) && s.tryWithSeeds(func(c *fuzz.Case) { *c = x.Clone() })
 }
 
 // makesShorter reports whether a change makes the case's text shorter.
@@ -204,8 +204,8 @@ func wholeMillis(s unit.Range) unit.Range {
 	return unit.Range{Min: min(s.Min, s.Max), Max: s.Max}
 }
 
-// roundChance rounds a probability up to whole per cent.
-func roundChance(c unit.PerMillion) unit.PerMillion {
+// roundProbability rounds a probability up to whole per cent.
+func roundProbability(c unit.PerMillion) unit.PerMillion {
 	const percent = unit.Always / 100
 	return (c + percent - 1) / percent * percent
 }

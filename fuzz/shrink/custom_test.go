@@ -13,23 +13,23 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// lodger is a workload of a user, for whom commands are "in" and "out".
-type lodger struct{ out bool }
+// inOutWorkload is a custom workload that alternates between the commands "in" and "out".
+type inOutWorkload struct{ out bool }
 
-func (x *lodger) Next(*raftsim.Turn) (kv.Request, bool) {
+func (x *inOutWorkload) Next(*raftsim.Turn) (kv.Request, bool) {
 	x.out = !x.out
 	return kv.CommandRequest{Command: map[bool]string{true: "in", false: "out"}[x.out]}, true
 }
 
-func (x *lodger) Clone() raftsim.Workload {
+func (x *inOutWorkload) Clone() raftsim.Workload {
 	y := *x
 	return &y
 }
 
-// guests is a state machine of a user: it counts who is in. Its bug is that a snapshot lacks them.
-type guests struct{ n int }
+// inOutCounter is a custom state machine that counts "in" minus "out". Its bug is that snapshots omit the count.
+type inOutCounter struct{ n int }
 
-func (g *guests) Apply(command string) string {
+func (g *inOutCounter) Apply(command string) string {
 	if command == "in" {
 		g.n++
 	} else {
@@ -38,23 +38,23 @@ func (g *guests) Apply(command string) string {
 	return strconv.Itoa(g.n)
 }
 
-func (g *guests) Query(string) string         { return strconv.Itoa(g.n) }
-func (g *guests) Clone() machine.StateMachine { return &guests{g.n} }
-func (g *guests) Save() string                { return "" }
+func (g *inOutCounter) Query(string) string         { return strconv.Itoa(g.n) }
+func (g *inOutCounter) Clone() machine.StateMachine { return &inOutCounter{g.n} }
+func (g *inOutCounter) Save() string                { return "" }
 
-func (g *guests) Restore(string) (machine.StateMachine, error) { return &guests{}, nil }
+func (g *inOutCounter) Restore(string) (machine.StateMachine, error) { return &inOutCounter{}, nil }
 
-// A case that no scenario can say has no text, and the error names the reason.
+// Text fails for a case that a scenario can't express, and the error names the reason.
 func TestNoText(t *testing.T) {
-	ann := raftsim.Client{Name: "ann", Workload: &lodger{}, Timeout: unit.Second}
+	ann := raftsim.Client{Name: "ann", Workload: &inOutWorkload{}, Timeout: unit.Second}
 	by := func(name string) raftsim.Client {
 		return raftsim.Client{Name: name, Manual: true, Timeout: unit.Second}
 	}
 	command := action.Invoke{Client: "ann", Member: 1, Request: kv.CommandRequest{Command: "in"}}
 	for want, change := range map[string]func(*fuzz.Case){
 		"the workload *shrink.lodger":      func(c *fuzz.Case) { c.Config.Clients = []raftsim.Client{ann} },
-		"the state machine *shrink.guests": func(c *fuzz.Case) { c.Config.Machine = &guests{} },
-		"the judge":                        func(c *fuzz.Case) { c.Judge = func(*raftsim.World) (string, string) { return "", "" } },
+		"the state machine *shrink.guests": func(c *fuzz.Case) { c.Config.Machine = &inOutCounter{} },
+		"the judge":                        func(c *fuzz.Case) { c.Check = func(*raftsim.World) (string, string) { return "", "" } },
 		`"ann@1" is not a client's name`:   func(c *fuzz.Case) { c.Config.Clients = []raftsim.Client{by("ann@1")} },
 		"command": func(c *fuzz.Case) {
 			c.Config.Clients = []raftsim.Client{by("ann")}

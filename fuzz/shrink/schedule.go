@@ -9,15 +9,15 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// shorten ends the run where the property breaks, or as early as it still does.
-func (s *Shrinker) shorten() {
+// shortenRun ends the run as early as possible while preserving the violation.
+func (s *Shrinker) shortenRun() {
 	at := (s.Outcome.At/ms + 1) * ms
 	if at < s.Best.Length {
-		s.attempt(func(c *fuzz.Case) { truncateAt(c, at) })
+		s.trySameSeed(func(c *fuzz.Case) { truncateAt(c, at) })
 	}
 	for step := s.Best.Length / 2; step >= 50*ms; step /= 2 {
 		for s.Best.Length > step {
-			if !s.attempt(func(c *fuzz.Case) { truncateAt(c, (c.Length-step)/ms*ms) }) {
+			if !s.trySameSeed(func(c *fuzz.Case) { truncateAt(c, (c.Length-step)/ms*ms) }) {
 				break
 			}
 		}
@@ -29,7 +29,7 @@ func (s *Shrinker) shorten() {
 func (s *Shrinker) roundEnd() {
 	for _, granularity := range []unit.Time{unit.Second, 100 * ms, 10 * ms, ms} {
 		at := (s.Best.Length + granularity - 1) / granularity * granularity
-		if at == s.Best.Length || at-s.Best.Length < granularity/2 && s.attempt(func(c *fuzz.Case) { c.Length = at }) {
+		if at == s.Best.Length || at-s.Best.Length < granularity/2 && s.trySameSeed(func(c *fuzz.Case) { c.Length = at }) {
 			return
 		}
 	}
@@ -41,24 +41,24 @@ func truncateAt(c *fuzz.Case, at unit.Time) {
 	c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(x action.Scheduled) bool { return x.At > at })
 }
 
-// fewerActions removes actions that are not needed, in ever smaller pieces.
-func (s *Shrinker) fewerActions() {
+// removeActions removes unnecessary actions by delta debugging.
+func (s *Shrinker) removeActions() {
 	minimize.List(s.Best.Config.Schedule, func(list []action.Scheduled) bool {
-		return s.try(func(c *fuzz.Case) { c.Config.Schedule = slices.Clone(list) })
+		return s.tryWithSeeds(func(c *fuzz.Case) { c.Config.Schedule = slices.Clone(list) })
 	})
 }
 
-// maxPaired is the longest schedule whose pairs of actions are tried.
-const maxPaired = 30
+// maxActionsForPairs is the longest schedule whose pairs of actions are tried.
+const maxActionsForPairs = 30
 
-// fewerPairs removes pairs of actions that depend on each other, such as a cut and its repair.
-func (s *Shrinker) fewerPairs() {
-	luck := s.extraSeeds
-	defer func() { s.extraSeeds = luck }()
+// removeActionPairs removes pairs of actions that depend on each other, such as a partition and its heal.
+func (s *Shrinker) removeActionPairs() {
+	saved := s.extraSeeds
+	defer func() { s.extraSeeds = saved }()
 	s.extraSeeds = 0
 	for i := 0; i < len(s.Best.Config.Schedule); i++ {
-		for k := i + 1; k < len(s.Best.Config.Schedule) && len(s.Best.Config.Schedule) <= maxPaired; {
-			if !s.try(func(c *fuzz.Case) {
+		for k := i + 1; k < len(s.Best.Config.Schedule) && len(s.Best.Config.Schedule) <= maxActionsForPairs; {
+			if !s.tryWithSeeds(func(c *fuzz.Case) {
 				c.Config.Schedule = slices.Delete(c.Config.Schedule, k, k+1)
 				c.Config.Schedule = slices.Delete(c.Config.Schedule, i, i+1)
 			}) {
@@ -78,7 +78,7 @@ func (s *Shrinker) removeIdleTime() {
 				before = s.Best.Config.Schedule[i-1].At
 			}
 			by := (s.Best.Config.Schedule[i].At - before) / part
-			if by >= 10*ms && s.try(func(c *fuzz.Case) { moveEarlier(c, i, by) }) {
+			if by >= 10*ms && s.tryWithSeeds(func(c *fuzz.Case) { moveEarlier(c, i, by) }) {
 				break
 			}
 		}
@@ -93,8 +93,8 @@ func moveEarlier(c *fuzz.Case, i int, by unit.Time) {
 	c.Length -= by
 }
 
-// units lists units of time, the roundest first.
-var units = []unit.Time{
+// roundingUnits lists units of time, the roundest first.
+var roundingUnits = []unit.Time{
 	unit.Second, 500 * ms, 100 * ms, 50 * ms, 10 * ms, 5 * ms, ms,
 	100 * unit.Microsecond, 10 * unit.Microsecond, unit.Microsecond,
 }
@@ -103,7 +103,7 @@ var units = []unit.Time{
 // with all later ones.
 func (s *Shrinker) roundTimes() {
 	for i := range s.Best.Config.Schedule {
-		for _, granularity := range units {
+		for _, granularity := range roundingUnits {
 			at := s.Best.Config.Schedule[i].At
 			if at%granularity == 0 || s.moveTo(i, at/granularity*granularity) || s.moveTo(i, (at/granularity+1)*granularity) {
 				break
@@ -116,9 +116,9 @@ func (s *Shrinker) roundTimes() {
 func (s *Shrinker) moveTo(i int, at unit.Time) bool {
 	list := s.Best.Config.Schedule
 	ordered := (i == 0 || list[i-1].At <= at) && (i == len(list)-1 || at <= list[i+1].At) && at <= s.Best.Length
-	if ordered && s.attempt(func(c *fuzz.Case) { c.Config.Schedule[i].At = at }) {
+	if ordered && s.trySameSeed(func(c *fuzz.Case) { c.Config.Schedule[i].At = at }) {
 		return true
 	}
 	by := list[i].At - at
-	return (i == 0 || list[i-1].At <= at) && s.attempt(func(c *fuzz.Case) { moveEarlier(c, i, by) })
+	return (i == 0 || list[i-1].At <= at) && s.trySameSeed(func(c *fuzz.Case) { moveEarlier(c, i, by) })
 }

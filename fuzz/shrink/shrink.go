@@ -18,7 +18,7 @@ type Shrinker struct {
 	// Runs counts the runs so far, and Events the events in all of them.
 	Runs   int
 	Events int64
-	// RequireBug accepts only cases in which nothing breaks without the planted bug.
+	// RequireBug accepts only cases that pass without the planted bug.
 	RequireBug bool
 	// Stop, if set, is called before every run. Shrinking ends when it returns true.
 	Stop func() bool
@@ -27,9 +27,9 @@ type Shrinker struct {
 
 	property string
 	excused  bool
-	// own reports that no scenario can say the case. Its clients then keep their names, and
-	// their workloads are not replaced by others.
-	own bool
+	// hasCustomCode is set if the case contains user code, and therefore can't be written as a scenario. Its clients then
+	// keep their names, and their workloads are not replaced by simpler ones.
+	hasCustomCode bool
 	// tried holds the digests of the cases that were tried.
 	tried map[string]bool
 	// extraSeeds is how many other seeds each change may try.
@@ -46,7 +46,7 @@ func New(c *fuzz.Case, o fuzz.Outcome) *Shrinker {
 	best := c.Clone()
 	best.CrossCheck = c.CrossCheck && o.IsCastawayBug() // other properties do not depend on porcupine
 	return &Shrinker{
-		Best: best, Outcome: o, property: o.Property, excused: o.Excuse != "", own: err != nil, tried: map[string]bool{},
+		Best: best, Outcome: o, property: o.Property, excused: o.Excuse != "", hasCustomCode: err != nil, tried: map[string]bool{},
 	}
 }
 
@@ -57,33 +57,33 @@ func (s *Shrinker) Lines() int { return strings.Count(s.Best.String(), "\n") - 1
 // tries other seeds, and finally replaces random choices by harmless ones, except for a few.
 func (s *Shrinker) Run() {
 	s.shortenSettle()
-	s.repeat()
-	if s.own && s.holdsForAllRequests() { // requests shrink further than a workload of which nothing is known
-		s.moreSnapshots()
-		s.operations()
-		s.moreSnapshots()
-		s.repeat()
+	s.runPasses()
+	if s.hasCustomCode && s.holdsForAllRequests() { // explicit requests shrink further than an opaque workload
+		s.snapshotMoreOften()
+		s.inlineWorkloads()
+		s.snapshotMoreOften()
+		s.runPasses()
 	}
-	for s.extraSeeds = 4; s.extraSeeds <= 16 && s.Lines() > shortEnough; s.extraSeeds *= 4 {
-		s.repeat()
+	for s.extraSeeds = 4; s.extraSeeds <= 16 && s.Lines() > targetLines; s.extraSeeds *= 4 {
+		s.runPasses()
 	}
 	s.extraSeeds = 0
-	s.benign()
-	s.operations()
-	s.repeat()
+	s.removeRandomness()
+	s.inlineWorkloads()
+	s.runPasses()
 	s.roundPins()
-	s.nameLeaders()
-	s.shortNames()
+	s.useLeaderTargets()
+	s.shortenClientNames()
 }
 
-// shortEnough is the number of lines from which trying other seeds is not worth the time.
-const shortEnough = 6
+// targetLines is the size at or below which trying other seeds is not worth the time.
+const targetLines = 6
 
-// repeat runs all passes until they no longer make the case smaller.
-func (s *Shrinker) repeat() {
+// runPasses runs all passes until they no longer make the case smaller.
+func (s *Shrinker) runPasses() {
 	passes := []func(){
-		s.shorten, s.fewerActions, s.fewerClients, s.fewerMembers, s.fewerPairs, s.fewerWords, s.defaultSettings, s.fewerPins, s.simpleClients,
-		s.simpleActions, s.removeIdleTime, s.roundTimes, s.shorten,
+		s.shortenRun, s.removeActions, s.removeClients, s.removeMembers, s.removeActionPairs, s.removeConfigWords, s.resetSettings, s.removePins, s.simplifyClients,
+		s.simplifyActions, s.removeIdleTime, s.roundTimes, s.shortenRun,
 	}
 	const limit = 5
 	for range limit {
@@ -97,17 +97,17 @@ func (s *Shrinker) repeat() {
 	}
 }
 
-// try applies a change to the best case, and keeps the result if it still breaks the same
+// tryWithSeeds applies a change to the best case, and keeps the result if it still breaks the same
 // property, with the same seed or another one.
-func (s *Shrinker) try(change func(*fuzz.Case)) bool {
-	if s.attempt(change) {
+func (s *Shrinker) tryWithSeeds(change func(*fuzz.Case)) bool {
+	if s.trySameSeed(change) {
 		return true
 	}
 	if s.Best.Config.Benign {
 		return false
 	}
 	for seed := range uint64(s.extraSeeds) {
-		if s.attempt(func(c *fuzz.Case) {
+		if s.trySameSeed(func(c *fuzz.Case) {
 			change(c)
 			c.Config.Seed = seed + 1
 		}) {
@@ -117,8 +117,9 @@ func (s *Shrinker) try(change func(*fuzz.Case)) bool {
 	return false
 }
 
-// attempt is try with the same seed only.
-func (s *Shrinker) attempt(change func(*fuzz.Case)) bool {
+// trySameSeed applies a change to the best case, and keeps the result if it violates the same property with the
+// same seed.
+func (s *Shrinker) trySameSeed(change func(*fuzz.Case)) bool {
 	if s.isDone() {
 		return false
 	}
@@ -135,8 +136,8 @@ func (s *Shrinker) attempt(change func(*fuzz.Case)) bool {
 	if err != nil || c.Bug == "" && !c.IsFair() || o.Property != s.property || (o.Excuse != "") != s.excused || s.RequireBug && !s.passesWithoutBug(&c) {
 		return false
 	}
-	if _, err := c.Text(); err != nil && !s.own {
-		return false // a scenario must remain one
+	if _, err := c.Text(); err != nil && !s.hasCustomCode {
+		return false // the result must still be expressible as a scenario
 	}
 	s.Best, s.Outcome = c, o
 	if s.Progress != nil {
@@ -150,9 +151,9 @@ func (s *Shrinker) isDone() bool {
 }
 
 func (s *Shrinker) passesWithoutBug(c *fuzz.Case) bool {
-	right := c.Clone()
-	right.Bug = ""
-	o, err := fuzz.Run(&right, nil)
+	correct := c.Clone()
+	correct.Bug = ""
+	o, err := fuzz.Run(&correct, nil)
 	s.Events += o.Events
 	return err == nil && o.Property == ""
 }

@@ -31,10 +31,10 @@ func editedRun(t *testing.T, bug string, seed uint64) (fuzz.Case, fuzz.Outcome) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	draw := generate.NewSource(seed)
+	rng := generate.NewSource(seed)
 	for next, ok := w.NextStepTime(); ok && next <= c.Length && w.Violation() == nil; next, ok = w.NextStepTime() {
 		w.Step()
-		for _, a := range editMessages(w, draw) {
+		for _, a := range editMessages(w, rng) {
 			_ = w.Do(a) // invalid actions are skipped
 		}
 	}
@@ -47,25 +47,25 @@ func editedRun(t *testing.T, bug string, seed uint64) (fuzz.Case, fuzz.Outcome) 
 }
 
 // editMessages returns edits of messages that were just sent and, rarely, a fault of a member.
-func editMessages(w *raftsim.World, draw generate.Source) (list []action.Action) {
-	if draw("member", 600) == 0 {
+func editMessages(w *raftsim.World, rng generate.Source) (list []action.Action) {
+	if rng("member", 600) == 0 {
 		list = append(list, []action.Action{
 			action.Crash{Member: action.Leader},
 			action.Restart{},
-			action.Timeout{Member: action.Target(1 + draw("who", 3))},
+			action.Timeout{Member: action.Target(1 + rng("who", 3))},
 			action.Partition{A: []action.Target{action.Leader}},
 			action.Heal{},
 			action.Restart{},
 			action.Heal{},
-		}[draw("what", 7)])
+		}[rng("what", 7)])
 	}
 	for _, e := range w.Events() {
-		if e.Kind != trace.MessageSent || draw("meddle", 12) > 0 {
+		if e.Kind != trace.MessageSent || rng("meddle", 12) > 0 {
 			continue
 		}
 		for _, f := range w.InFlight() {
 			if f.Message == e.Message {
-				list = append(list, action.MessageFault{Fault: action.DeliveryFault(draw("edit", 3)), Message: f.Name, By: unit.Time(1+draw("by", 300))*ms + unit.Time(draw("ns", 1_000_000))})
+				list = append(list, action.MessageFault{Fault: action.DeliveryFault(rng("edit", 3)), Message: f.Name, By: unit.Time(1+rng("by", 300))*ms + unit.Time(rng("ns", 1_000_000))})
 			}
 		}
 	}
@@ -115,10 +115,10 @@ func TestShrinkHidden(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		hidden, draw := c, generate.NewSource(1)
+		hidden, rng := c, generate.NewSource(1)
 		for len(hidden.Config.Schedule) < len(c.Config.Schedule)+100 {
 			x := hidden.Clone()
-			addRandomEdit(&x, draw)
+			addRandomEdit(&x, rng)
 			if after, err := fuzz.Run(&x, nil); err == nil && after.Property == o.Property && fuzz.PassesWithoutBug(&x) {
 				hidden = x
 			}
@@ -128,17 +128,17 @@ func TestShrinkHidden(t *testing.T) {
 }
 
 // addRandomEdit adds an action that edits a message.
-func addRandomEdit(c *fuzz.Case, draw generate.Source) {
+func addRandomEdit(c *fuzz.Case, rng generate.Source) {
 	kinds := raft.MessageKinds()
-	from := 1 + draw("from", c.Config.Members)
+	from := 1 + rng("from", c.Config.Members)
 	a := action.MessageFault{
-		Fault: action.DeliveryFault(draw("edit", 4)), By: unit.Time(draw("by", 300_000_000)),
+		Fault: action.DeliveryFault(rng("edit", 4)), By: unit.Time(rng("by", 300_000_000)),
 		Message: action.MessageName{
-			From: raft.ID(from), To: raft.ID(1 + (from+draw("to", c.Config.Members-1))%c.Config.Members),
-			Kind: kinds[draw("kind", len(kinds))], Term: raft.Term(1 + draw("term", 3)), Ordinal: uint64(1 + draw("ordinal", 20)),
+			From: raft.ID(from), To: raft.ID(1 + (from+rng("to", c.Config.Members-1))%c.Config.Members),
+			Kind: kinds[rng("kind", len(kinds))], Term: raft.Term(1 + rng("term", 3)), Ordinal: uint64(1 + rng("ordinal", 20)),
 		},
 	}
-	at := unit.Time(draw("at", int(c.Length)))
+	at := unit.Time(rng("at", int(c.Length)))
 	c.Config.Schedule = append(c.Config.Schedule, action.Scheduled{At: at, Action: a})
 	fuzz.SortByTime(c.Config.Schedule)
 }
@@ -185,14 +185,13 @@ func TestShrinkStops(t *testing.T) {
 	}
 }
 
-// A case with a workload and a state machine of the user's own shrinks to a few requests of its
-// clients, and the bug is still in the state machine.
-func TestShrinkOwnMachine(t *testing.T) {
+// A case with a custom workload and state machine shrinks to a few requests, and keeps the state machine.
+func TestShrinkCustomMachine(t *testing.T) {
 	config := raftsim.DefaultConfig(3)
-	config.Machine = &guests{}
+	config.Machine = &inOutCounter{}
 	config.Snapshots.Every, config.Snapshots.Keep = 20, 5
 	for _, name := range []string{"ann", "bob"} {
-		config.Clients = append(config.Clients, raftsim.Client{Name: name, Timeout: 200 * ms, Think: unit.Range{Max: 20 * ms}, Workload: &lodger{}})
+		config.Clients = append(config.Clients, raftsim.Client{Name: name, Timeout: 200 * ms, Think: unit.Range{Max: 20 * ms}, Workload: &inOutWorkload{}})
 	}
 	c := fuzz.Case{Config: config}
 	for seed := uint64(0); ; seed++ {

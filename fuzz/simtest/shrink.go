@@ -14,7 +14,7 @@ import (
 // earlier if the cluster settles. The result is a configuration with its length; its String lists
 // it line by line, and Annotated adds what happens after each action.
 func Shrink(config raftsim.Config, length unit.Time, fails func(*raftsim.World) error) (*fuzz.Case, error) {
-	c := fuzz.Case{Config: config, Length: length, Judge: func(w *raftsim.World) (property, detail string) {
+	c := fuzz.Case{Config: config, Length: length, Check: func(w *raftsim.World) (property, detail string) {
 		if err := fails(w); err != nil {
 			return nameOf(fails), err.Error()
 		}
@@ -34,8 +34,8 @@ func Shrink(config raftsim.Config, length unit.Time, fails func(*raftsim.World) 
 const maxEvents = 4_000_000
 
 func shrinkCase(c *fuzz.Case, o fuzz.Outcome) *shrink.Shrinker {
-	x, judge := *c, c.Judge
-	x.Judge = func(w *raftsim.World) (string, string) {
+	x, judge := *c, c.Check
+	x.Check = func(w *raftsim.World) (string, string) {
 		defer func() { _ = recover() }() // a check may rely on something that is not in a smaller run
 		return judge(w)
 	}

@@ -161,5 +161,5 @@ func (r *runner) newCase(seed uint64) fuzz.Case {
 		config.Schedule = append(slices.Clip(config.Schedule), end)
 		length = end.At + settleWithin
 	}
-	return fuzz.Case{Config: config, Length: length, Judge: func(w *raftsim.World) (string, string) { return judge(w, r.checks) }}
+	return fuzz.Case{Config: config, Length: length, Check: func(w *raftsim.World) (string, string) { return judge(w, r.checks) }}
 }

@@ -33,7 +33,7 @@ func TestStories(t *testing.T) {
 				s.check(t)
 			}
 			if t.Failed() && s != nil {
-				t.Logf("the wrong rule decides at %v:\n%s", s.cause.Decided, s.near(s.cause.Decided))
+				t.Logf("the wrong rule decides at %v:\n%s", s.cause.DecisionTime, s.near(s.cause.DecisionTime))
 				t.Logf("%s breaks at %v: %s:\n%s", s.cause.Property, s.cause.At, s.cause.Detail, s.near(s.cause.At))
 			}
 		})
@@ -60,8 +60,8 @@ func (s *story) check(t *testing.T) {
 	if len(strings.Fields(s.title)) > most {
 		t.Errorf("the title has more than %d words: %s", most, s.title)
 	}
-	if s.replacesRule && (s.cause.Decided < s.moments[0] || s.cause.Decided > s.moments[2]) {
-		t.Errorf("the wrong rule decides at %v, but the steps are at %v", s.cause.Decided, s.moments)
+	if s.replacesRule && (s.cause.DecisionTime < s.moments[0] || s.cause.DecisionTime > s.moments[2]) {
+		t.Errorf("the wrong rule decides at %v, but the steps are at %v", s.cause.DecisionTime, s.moments)
 	}
 	for i, step := range s.steps {
 		if head, _, _ := strings.Cut(step, ".**"); len(strings.Fields(head)) > most {

@@ -66,7 +66,7 @@ func newBugSearch(bug string) (*bugSearch, error) {
 // fuzzOnce executes one run, and starts the shrinker if the run exposes the bug.
 func (s *bugSearch) fuzzOnce() error {
 	found, err := s.campaign.Step()
-	if err != nil || found == nil || !found.Outcome.IsCastawayBug() && !found.Shows(&s.bug) {
+	if err != nil || found == nil || !found.Outcome.IsCastawayBug() && !found.IsCausedBy(&s.bug) {
 		return err
 	}
 	s.shrinker = shrink.New(&found.Case, found.Outcome)

@@ -75,7 +75,7 @@ func modelNames() []string {
 	return names
 }
 
-// The models of package linearize.
+// The names of the two models with etcd's semantics, with and without revisions.
 const (
 	etcdModel   = "etcd"
 	valuesModel = "etcd-no-revisions"
@@ -109,9 +109,9 @@ func runCheck(cmd *cobra.Command, args []string, flags *checkFlags) error {
 	out := cli.Buffered(cmd.OutOrStdout())
 	var worst error
 	for _, name := range args {
-		c := &checking{flags: flags, format: format, initial: initial, name: name, out: out, ctx: cmd.Context(), many: len(args) > 1}
+		c := &fileChecker{flags: flags, format: format, initial: initial, name: name, out: out, ctx: cmd.Context(), multipleFiles: len(args) > 1}
 		c.progress = cli.NewProgress(cmd.ErrOrStderr(), flags.quiet)
-		err := c.open(cmd.InOrStdin())
+		err := c.checkFile(cmd.InOrStdin())
 		c.progress.Clear()
 		if err != nil && !errors.Is(err, cli.ErrCheckFailed) && !errors.Is(err, cli.ErrUndecided) {
 			return errors.Join(err, out.Flush())

@@ -14,36 +14,36 @@ import (
 	"github.com/castaway-kv/castaway/linearize/report"
 )
 
-// judge judges the whole history.
-func (c *checking) judge() error {
-	p, err := c.prepare()
+// checkInMemory checks a history that has been read completely.
+func (c *fileChecker) checkInMemory() error {
+	p, err := c.prepareModel()
 	if err != nil {
-		return inHistory(c.name, err)
+		return historyError(c.name, err)
 	}
 	if p == nil {
-		return c.judgeStore()
+		return c.checkStore()
 	}
 	if c.flags.checker == porcupineChecker {
 		return c.checkWithPorcupine(p.Porcupine(), p.Words)
 	}
 	v := p.Check(c.options())
-	e := linearize.NewExplanation(v, p.Core(v, c.options()), func(i int) linearize.CoreOperation { return c.operation(i, p.Words(i)) })
+	e := linearize.NewExplanation(v, p.Core(v, c.options()), func(i int) linearize.CoreOperation { return c.describeOperation(i, p.Words(i)) })
 	e.Hints = p.Hints(v, c.options())
-	return c.verdict(v, &explained{Explanation: e, client: c.client, bars: c.bars(p.Words)})
+	return c.reportVerdict(v, &reportData{Explanation: e, clientName: c.clientName, bars: c.timelineBars(p.Words)})
 }
 
-// prepare finds the model and converts the operations for it. It returns nil for a store
+// prepareModel finds the model and converts the operations for it. It returns nil for a store
 // with etcd's semantics.
-func (c *checking) prepare() (model.Prepared, error) {
-	c.entries, c.pairs = model.Split(c.entries)
+func (c *fileChecker) prepareModel() (model.Prepared, error) {
+	c.entries, c.keyedValues = model.Split(c.entries)
 	name, guessed, err := c.modelName()
 	if err != nil {
 		return nil, err
 	}
-	if c.pairs && guessed != "" {
+	if c.keyedValues && guessed != "" {
 		guessed += ", and its values are pairs [key value]"
 	}
-	c.model, c.guessed = name, guessed
+	c.model, c.guessReason = name, guessed
 	if name == etcdModel || name == valuesModel {
 		if len(c.flags.initial) > 0 {
 			err = fmt.Errorf("--initial: the model %s always begins with an empty store: leave it out", name)
@@ -58,27 +58,27 @@ func (c *checking) prepare() (model.Prepared, error) {
 	return p, err
 }
 
-// judgeStore judges a history of a store with etcd's semantics.
-func (c *checking) judgeStore() error {
+// checkStore judges a history of a store with etcd's semantics.
+func (c *fileChecker) checkStore() error {
 	h := make(linearize.History, len(c.entries))
 	for i := range c.entries {
 		e := &c.entries[i]
 		if e.Request == nil {
-			return inHistory(c.name, notOfStore(e))
+			return historyError(c.name, notStoreRequestError(e))
 		}
 		h[i] = e.Operation
 	}
-	options, record, err := c.record(h)
+	options, record, err := c.loadAppliedLog(h)
 	if err != nil {
 		return err
 	}
-	words := func(i int) string { return c.entries[i].Words() + ": " + c.entries[i].Answer() }
+	describe := func(i int) string { return c.entries[i].Words() + ": " + c.entries[i].Answer() }
 	check, newPorcupine := kvcheck.Check, crosscheck.ForStore
 	if c.model == valuesModel {
 		check, newPorcupine = kvcheck.CheckValues, crosscheck.ForValues
 	}
 	if c.flags.checker == porcupineChecker {
-		return c.checkWithPorcupine(newPorcupine(h), words)
+		return c.checkWithPorcupine(newPorcupine(h), describe)
 	}
 	v := check(h, options)
 	if v.Err != nil {
@@ -86,30 +86,30 @@ func (c *checking) judgeStore() error {
 	}
 	e := kvcheck.Explain(h, v, options)
 	for i := range e.Core {
-		e.Core[i] = c.operation(e.Core[i].Op, e.Core[i].Description)
+		e.Core[i] = c.describeOperation(e.Core[i].Op, e.Core[i].Description)
 	}
 	if record != nil {
 		e.Guarantees = guarantee.Check(record)
 	}
-	return c.verdict(v, &explained{Explanation: e, client: c.client, bars: c.bars(words)})
+	return c.reportVerdict(v, &reportData{Explanation: e, clientName: c.clientName, bars: c.timelineBars(describe)})
 }
 
-// notOfStore returns the error for a function where requests are expected.
-func notOfStore(e *history.Entry) error {
+// notStoreRequestError returns the error for a Jepsen-style operation in a history of etcd requests.
+func notStoreRequestError(e *history.Entry) error {
 	return &history.Error{Line: e.Line, Text: fmt.Sprintf("%q is not a request to a store: use --model with one of %s",
 		e.F, strings.Join(modelNames()[2:], ", "))}
 }
 
-// record returns the applied log and other data of the history for the checks beyond
-// linearizability, or nil if there are none.
-func (c *checking) record(h linearize.History) (linearize.Options, *guarantee.Record, error) {
+// loadAppliedLog returns the checker's options including the applied log, and the record for checking further
+// guarantees. The record is nil if the history has no applied log.
+func (c *fileChecker) loadAppliedLog(h linearize.History) (linearize.Options, *guarantee.Record, error) {
 	options := c.options()
 	for _, a := range c.reader.Applied() {
 		if a.Op >= len(h) || a.Request == nil && a.Op < 0 {
-			return options, nil, inHistory(c.name, &history.Error{Line: a.Line, Text: fmt.Sprintf("an applied record belongs to operation %d, which is not in the history, and has no request: add one of them", a.Op)})
+			return options, nil, historyError(c.name, &history.Error{Line: a.Line, Text: fmt.Sprintf("an applied record belongs to operation %d, which is not in the history, and has no request: add one of them", a.Op)})
 		}
 		if n := len(options.Applied); n > 0 && options.Applied[n-1].Index >= a.Index {
-			return options, nil, inHistory(c.name, &history.Error{Line: a.Line, Text: fmt.Sprintf("the index %d comes after %d: put the applied records in the order of the log", a.Index, options.Applied[n-1].Index)})
+			return options, nil, historyError(c.name, &history.Error{Line: a.Line, Text: fmt.Sprintf("the index %d comes after %d: put the applied records in the order of the log", a.Index, options.Applied[n-1].Index)})
 		}
 		r := linearize.AppliedEntry{Index: a.Index, Revision: a.Revision, Op: a.Op, Request: a.Request, Changed: a.Revision > 0}
 		if r.Request == nil {
@@ -123,30 +123,30 @@ func (c *checking) record(h linearize.History) (linearize.Options, *guarantee.Re
 	return options, &guarantee.Record{History: h, Applied: options.Applied}, nil
 }
 
-// client returns the name of an operation's client, as in the file.
-func (c *checking) client(op int) string {
+// clientName returns the name of an operation's client, as in the file.
+func (c *fileChecker) clientName(op int) string {
 	if op >= len(c.entries) {
 		return ""
 	}
 	return c.entries[op].Name
 }
 
-// bars returns a function that returns a bar for each operation.
-func (c *checking) bars(words func(int) string) func() []report.Bar {
+// timelineBars returns a function that builds the report's timeline, with one bar per operation.
+func (c *fileChecker) timelineBars(describe func(int) string) func() []report.Bar {
 	return func() []report.Bar {
 		bars := make([]report.Bar, len(c.entries))
 		for i := range c.entries {
 			e := &c.entries[i]
-			bars[i] = report.Bar{Op: i, Client: e.Name, Call: e.Call, Return: e.Return, Outcome: e.Outcome, Words: words(i)}
+			bars[i] = report.Bar{Op: i, Client: e.Name, Call: e.Call, Return: e.Return, Outcome: e.Outcome, Words: describe(i)}
 		}
 		return bars
 	}
 }
 
-// operation describes an operation with the names of the file.
-func (c *checking) operation(i int, words string) linearize.CoreOperation {
+// describeOperation describes operation i for an explanation, using the client name from the file.
+func (c *fileChecker) describeOperation(i int, description string) linearize.CoreOperation {
 	e := &c.entries[i]
-	op := linearize.CoreOperation{Op: i, Client: e.Name, Call: e.Call, Return: e.Return, Description: words}
+	op := linearize.CoreOperation{Op: i, Client: e.Name, Call: e.Call, Return: e.Return, Description: description}
 	if e.Outcome == linearize.Unknown {
 		op.Return = 0
 	}

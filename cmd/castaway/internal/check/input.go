@@ -18,12 +18,12 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario/etcdctl"
 )
 
-// wholeMost is the maximum number of operations in memory. A longer history is judged while
+// maxInMemoryOps is the maximum number of operations in memory. A longer history is judged while
 // it is read.
-var wholeMost = 100_000
+var maxInMemoryOps = 100_000
 
-// checking is the check of one file.
-type checking struct {
+// fileChecker reads and checks one history file.
+type fileChecker struct {
 	flags    *checkFlags
 	format   history.Format
 	initial  model.Initial
@@ -31,20 +31,21 @@ type checking struct {
 	out      *cli.Output
 	ctx      context.Context
 	progress *cli.Progress
-	// many: there are several files, so the output begins with the file's name.
-	many bool
+	// multipleFiles is set if several files are checked. Each verdict then begins with the file's name.
+	multipleFiles bool
 
-	// model, and the reason if it was guessed. pairs: keys were separated from values.
-	model, guessed string
-	pairs          bool
+	// model is the name of the model in use, and guessReason explains the choice if it was inferred. keyedValues
+	// is set if the history's values are [key value] pairs.
+	model, guessReason string
+	keyedValues        bool
 
-	reader  *history.Reader
-	entries []history.Entry
-	end     time.Time
+	reader   *history.Reader
+	entries  []history.Entry
+	deadline time.Time
 }
 
-// open reads and judges the file, or the standard input for "-".
-func (c *checking) open(stdin io.Reader) error {
+// checkFile reads and judges the file, or the standard input for "-".
+func (c *fileChecker) checkFile(stdin io.Reader) error {
 	in, size := stdin, int64(-1)
 	if c.name != "-" {
 		file, err := os.Open(c.name)
@@ -55,30 +56,30 @@ func (c *checking) open(stdin io.Reader) error {
 		info, err := file.Stat()
 		switch {
 		case err == nil && info.IsDir():
-			return c.openReport()
+			return c.checkEtcdReport()
 		case err == nil && info.Mode().IsRegular():
 			size = info.Size()
 		}
 		in = file
 	}
-	c.start()
+	c.setDeadline()
 	var err error
 	options := history.Options{Format: c.format, Command: etcdctl.ParseRequest, Independent: c.flags.independent}
 	c.reader, err = history.NewReader(c.progress.Reader(in, size), options)
 	if err != nil {
-		return inHistory(c.name, err)
+		return historyError(c.name, err)
 	}
 	if c.reader.Format() == history.EtcdReport {
-		if err := oneOfMany(c.name); err != nil {
+		if err := rejectPartialReport(c.name); err != nil {
 			return err
 		}
 	}
-	return c.run()
+	return c.readAndCheck()
 }
 
-// oneOfMany refuses a single file of a report. The writes of the other clients would be
-// missing, so that reads of them would look like violations.
-func oneOfMany(name string) error {
+// rejectPartialReport returns an error if name is one client's file in an etcd report. Without the other clients'
+// writes, its reads would look like violations.
+func rejectPartialReport(name string) error {
 	report := filepath.Dir(filepath.Dir(name))
 	parts, err := filepath.Glob(filepath.Join(report, "client-*", "operations.json"))
 	if err == nil && len(parts) > 1 && slices.Contains(parts, filepath.Clean(name)) {
@@ -87,57 +88,57 @@ func oneOfMany(name string) error {
 	return nil
 }
 
-// openReport reads and judges a report directory of etcd's robustness tests.
-func (c *checking) openReport() (err error) {
-	c.start()
+// checkEtcdReport reads and judges a report directory of etcd's robustness tests.
+func (c *fileChecker) checkEtcdReport() (err error) {
+	c.setDeadline()
 	if c.reader, err = history.OpenReport(os.DirFS(c.name)); err != nil {
-		return inHistory(c.name, err)
+		return historyError(c.name, err)
 	}
 	defer c.reader.Close() //nolint:errcheck // it is only read
-	return c.run()
+	return c.readAndCheck()
 }
 
-func (c *checking) start() {
+func (c *fileChecker) setDeadline() {
 	if c.flags.timeout > 0 {
-		c.end = time.Now().Add(c.flags.timeout)
+		c.deadline = time.Now().Add(c.flags.timeout)
 	}
 }
 
-// run reads and judges the history. A long one is judged while it is read.
-func (c *checking) run() error {
+// readAndCheck reads and judges the history. A long one is judged while it is read.
+func (c *fileChecker) readAndCheck() error {
 	for e, err := range c.reader.All() {
 		switch {
 		case err != nil:
-			return inHistory(c.name, err)
-		case len(c.entries)%4096 == 4095 && !c.goOn():
-			return c.verdict(linearize.Verdict{Reason: "the time limit was reached while reading the history: use a longer --timeout"}, nil)
+			return historyError(c.name, err)
+		case len(c.entries)%4096 == 4095 && !c.hasTimeLeft():
+			return c.reportVerdict(linearize.Verdict{Reason: "the time limit was reached while reading the history: use a longer --timeout"}, nil)
 		}
 		c.entries = append(c.entries, *e)
-		if len(c.entries) == wholeMost && c.flags.checker != porcupineChecker { // porcupine needs the whole history
-			return c.stream()
+		if len(c.entries) == maxInMemoryOps && c.flags.checker != porcupineChecker { // porcupine needs the whole history
+			return c.checkStreaming()
 		}
 	}
-	if !c.goOn() {
-		return c.verdict(linearize.Verdict{Reason: "the time limit was reached before judging began: use a longer --timeout"}, nil)
+	if !c.hasTimeLeft() {
+		return c.reportVerdict(linearize.Verdict{Reason: "the time limit was reached before judging began: use a longer --timeout"}, nil)
 	}
-	return c.judge()
+	return c.checkInMemory()
 }
 
-// goOn reports whether there is time left.
-func (c *checking) goOn() bool {
-	return c.ctx.Err() == nil && (c.end.IsZero() || time.Now().Before(c.end))
+// hasTimeLeft reports whether the check is neither canceled nor past its deadline.
+func (c *fileChecker) hasTimeLeft() bool {
+	return c.ctx.Err() == nil && (c.deadline.IsZero() || time.Now().Before(c.deadline))
 }
 
-func (c *checking) options() linearize.Options {
+func (c *fileChecker) options() linearize.Options {
 	return linearize.Options{Steps: c.flags.steps, WatchEvents: c.reader.Watched(), Poll: func(steps int64) bool {
 		c.progress.ShowSteps(steps)
-		return c.goOn()
+		return c.hasTimeLeft()
 	}}
 }
 
 // modelName returns the model of --model, or the one that the history names, or one that
 // fits it. In the last case, guessed is the reason.
-func (c *checking) modelName() (name, guessed string, err error) {
+func (c *fileChecker) modelName() (name, guessed string, err error) {
 	for _, name := range []string{c.flags.model, c.reader.Model()} {
 		if name != "" {
 			return name, "", nil
@@ -146,8 +147,8 @@ func (c *checking) modelName() (name, guessed string, err error) {
 	return model.Guess(c.entries)
 }
 
-// inHistory adds the file's name to an error in a history.
-func inHistory(name string, err error) error {
+// historyError adds the file's name to an error in a history.
+func historyError(name string, err error) error {
 	var problem *history.Error
 	if errors.As(err, &problem) {
 		if problem.File != "" {

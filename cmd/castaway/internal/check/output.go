@@ -13,25 +13,25 @@ import (
 	"github.com/castaway-kv/castaway/linearize/report"
 )
 
-// explained is a verdict with the data for a report.
-type explained struct {
+// reportData is a verdict with the data for a report.
+type reportData struct {
 	linearize.Explanation
-	// client returns the name of an operation's client, or "" if the operation is no longer in memory.
-	client func(op int) string
+	// clientName returns the name of an operation's client, or "" if the operation is no longer in memory.
+	clientName func(op int) string
 	// bars returns the operations that are still in memory.
 	bars func() []report.Bar
 	// visualize, if not nil, writes the report.
 	visualize func(io.Writer) error
 }
 
-// verdict prints a verdict and returns the error for the exit status. If e is nil, no
+// reportVerdict prints a verdict and returns the error for the exit status. If e is nil, no
 // operations are in memory.
-func (c *checking) verdict(v linearize.Verdict, e *explained) error {
+func (c *fileChecker) reportVerdict(v linearize.Verdict, e *reportData) error {
 	c.progress.Clear()
 	if e == nil {
-		e = &explained{
+		e = &reportData{
 			Explanation: linearize.NewExplanation(v, linearize.Contradiction{}, nil),
-			client:      func(int) string { return "" },
+			clientName:  func(int) string { return "" },
 			bars:        func() []report.Bar { return nil },
 		}
 	}
@@ -43,8 +43,8 @@ func (c *checking) verdict(v linearize.Verdict, e *explained) error {
 		v.Result = linearize.Violation
 		e.Result, e.Reason = v.Result.String(), p.Reason
 	}
-	e.Model, e.GuessReason = c.model, c.guessed
-	e.Reason = named(e.Reason, e.client)
+	e.Model, e.GuessReason = c.model, c.guessReason
+	e.Reason = insertClientNames(e.Reason, e.clientName)
 	if err := c.print(&e.Explanation); err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (c *checking) verdict(v linearize.Verdict, e *explained) error {
 	}
 }
 
-func (c *checking) print(e *linearize.Explanation) error {
+func (c *fileChecker) print(e *linearize.Explanation) error {
 	if c.flags.json {
 		encoder := json.NewEncoder(c.out)
 		encoder.SetEscapeHTML(false)
@@ -72,29 +72,29 @@ func (c *checking) print(e *linearize.Explanation) error {
 			*linearize.Explanation
 		}{cli.DisplayName(c.name), e})
 	}
-	if c.many {
+	if c.multipleFiles {
 		fmt.Fprintf(c.out, "%s: ", c.name) //nolint:errcheck // buffered; Flush returns the error
 	}
 	fmt.Fprintln(c.out, e) //nolint:errcheck // buffered; Flush returns the error
 	return nil
 }
 
-// numbered matches the way in which a judge refers to an operation and its client's number.
-var numbered = regexp.MustCompile(`operation (\d+) \(client -?\d+:`)
+// operationRefPattern matches a reference to an operation and its client number in a checker's message.
+var operationRefPattern = regexp.MustCompile(`operation (\d+) \(client -?\d+:`)
 
-// named replaces the numbers of clients in a reason by their names.
-func named(reason string, client func(op int) string) string {
-	return numbered.ReplaceAllStringFunc(reason, func(words string) string {
-		number, _ := strconv.Atoi(numbered.FindStringSubmatch(words)[1])
+// insertClientNames replaces the numbers of clients in a reason by their names.
+func insertClientNames(reason string, client func(op int) string) string {
+	return operationRefPattern.ReplaceAllStringFunc(reason, func(match string) string {
+		number, _ := strconv.Atoi(operationRefPattern.FindStringSubmatch(match)[1])
 		if name := client(number); name != "" {
 			return fmt.Sprintf("operation %d (client %s:", number, name)
 		}
-		return words
+		return match
 	})
 }
 
 // writeReport writes the HTML page.
-func (c *checking) writeReport(e *explained) error {
+func (c *fileChecker) writeReport(e *reportData) error {
 	var html bytes.Buffer
 	if err := c.renderReport(&html, e); err != nil {
 		return err
@@ -102,7 +102,7 @@ func (c *checking) writeReport(e *explained) error {
 	return cli.WriteFile(c.flags.report, html.Bytes(), 0o666)
 }
 
-func (c *checking) renderReport(out io.Writer, e *explained) error {
+func (c *fileChecker) renderReport(out io.Writer, e *reportData) error {
 	if e.visualize != nil {
 		return e.visualize(out)
 	}

@@ -22,13 +22,13 @@ const (
 )
 
 // checkWithPorcupine prints the verdict of porcupine alone. describe formats an operation.
-func (c *checking) checkWithPorcupine(checker *crosscheck.Checker, describe func(int) string) error {
+func (c *fileChecker) checkWithPorcupine(checker *crosscheck.Checker, describe func(int) string) error {
 	v := checker.Check(c.options())
 	if v.Err != nil {
 		return cli.FileError(c.name, v.Err)
 	}
-	e := &explained{
-		Explanation: linearize.NewExplanation(v, linearize.Contradiction{}, nil), client: c.client, bars: c.bars(describe),
+	e := &reportData{
+		Explanation: linearize.NewExplanation(v, linearize.Contradiction{}, nil), clientName: c.clientName, bars: c.timelineBars(describe),
 	}
 	if model, partitions := checker.Decided(); len(partitions) > 0 {
 		e.visualize = func(w io.Writer) error { return c.visualize(w, model, partitions) }
@@ -38,16 +38,16 @@ func (c *checking) checkWithPorcupine(checker *crosscheck.Checker, describe func
 	if v.Result == linearize.Undecided {
 		e.Hints = append(e.Hints, "use more --steps or time, a shorter history, or --checker "+castawayChecker)
 	}
-	return c.verdict(v, e)
+	return c.reportVerdict(v, e)
 }
 
 // visualize writes porcupine's own page. It repeats the search, which is known to end, this time
 // recording the partial linearizations.
-func (c *checking) visualize(w io.Writer, model porcupine.Model, partitions [][]porcupine.Operation) error {
+func (c *fileChecker) visualize(w io.Writer, model porcupine.Model, partitions [][]porcupine.Operation) error {
 	assignRows(partitions)
 	for _, ops := range partitions {
 		for i := range ops {
-			ops[i].Metadata = html.EscapeString("client " + c.client(ops[i].Input.(int)))
+			ops[i].Metadata = html.EscapeString("client " + c.clientName(ops[i].Input.(int)))
 		}
 	}
 	m := withStepLock(model)

@@ -11,30 +11,30 @@ import (
 	"github.com/castaway-kv/castaway/linearize/report"
 )
 
-// stream judges a long history while it reads the rest.
-func (c *checking) stream() error {
+// checkStreaming judges a long history while it reads the rest.
+func (c *fileChecker) checkStreaming() error {
 	s, err := c.newStream()
 	if err != nil {
-		return inHistory(c.name, err)
+		return historyError(c.name, err)
 	}
 	c.entries = nil
-	for more := true; more && c.goOn(); {
+	for more := true; more && c.hasTimeLeft(); {
 		e, err := c.reader.Next()
 		if errors.Is(err, io.EOF) {
 			break
 		}
 		if err == nil {
-			if c.pairs {
+			if c.keyedValues {
 				model.Unpair(e)
 			}
 			more, err = s.Add(e)
 		}
 		if err != nil {
-			return inHistory(c.name, err)
+			return historyError(c.name, err)
 		}
 	}
-	if !c.goOn() {
-		return c.verdict(linearize.Verdict{Reason: "the time limit was reached while reading the history: use a longer --timeout"}, nil)
+	if !c.hasTimeLeft() {
+		return c.reportVerdict(linearize.Verdict{Reason: "the time limit was reached while reading the history: use a longer --timeout"}, nil)
 	}
 	v, core := s.Finish()
 	held := s.Around()
@@ -42,9 +42,9 @@ func (c *checking) stream() error {
 	for _, op := range held {
 		around[op.Op] = op
 	}
-	return c.verdict(v, &explained{
+	return c.reportVerdict(v, &reportData{
 		Explanation: linearize.NewExplanation(v, core, func(i int) linearize.CoreOperation { return around[i] }),
-		client:      func(i int) string { return around[i].Client },
+		clientName:  func(i int) string { return around[i].Client },
 		bars: func() []report.Bar {
 			var bars []report.Bar
 			for _, op := range held {
@@ -60,8 +60,8 @@ func (c *checking) stream() error {
 }
 
 // newStream returns a judge that has received the operations read so far.
-func (c *checking) newStream() (model.Stream, error) {
-	p, err := c.prepare()
+func (c *fileChecker) newStream() (model.Stream, error) {
+	p, err := c.prepareModel()
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +83,7 @@ type storeStream struct{ *kvcheck.Stream }
 // Add judges the next operation.
 func (s storeStream) Add(e *history.Entry) (bool, error) {
 	if e.Request == nil {
-		return false, notOfStore(e)
+		return false, notStoreRequestError(e)
 	}
 	more, err := s.Stream.Add(e.Operation)
 	if err != nil {

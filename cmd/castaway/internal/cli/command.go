@@ -46,8 +46,8 @@ func IsFailure(err error) bool { return errors.As(err, new(failureError)) }
 // Main installs the signal handler, runs the command line of the process, and exits.
 func Main(root *cobra.Command) {
 	ctx, cancel := context.WithCancel(context.Background())
-	out := &Output{to: os.Stdout}
-	endOnSignal(cancel, out)
+	out := &Output{dst: os.Stdout}
+	exitOnSignal(cancel, out)
 	os.Exit(Execute(ctx, root, os.Args[1:], os.Stdin, out, os.Stderr))
 }
 
@@ -59,7 +59,7 @@ func Execute(ctx context.Context, root *cobra.Command, args []string, stdin io.R
 	root.SetIn(stdin)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	err := executeCommand(ctx, root)
+	err := executeAndRecover(ctx, root)
 	switch {
 	case err == nil:
 		return StatusOK
@@ -75,9 +75,9 @@ func Execute(ctx context.Context, root *cobra.Command, args []string, stdin io.R
 	return StatusBadInput
 }
 
-// executeCommand runs a command. A panic becomes a failure, because Go's exit status for it would mean
+// executeAndRecover runs a command. A panic becomes a failure, because Go's exit status for it would mean
 // invalid input.
-func executeCommand(ctx context.Context, root *cobra.Command) (err error) {
+func executeAndRecover(ctx context.Context, root *cobra.Command) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = Failure(fmt.Errorf("panic: %v\n\n%s\nThis is a bug in Castaway %s: please report it with the command and its input",
@@ -96,12 +96,11 @@ func Version() string {
 	return info.Main.Version
 }
 
-// ArgCount returns a check that a command has from least to most arguments. A negative most
-// means that there is no limit.
-func ArgCount(least, most int) cobra.PositionalArgs {
+// ArgCount requires between minArgs and maxArgs positional arguments. A negative maxArgs means no limit.
+func ArgCount(minArgs, maxArgs int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch n := len(args); {
-		case n >= least && (n <= most || most < 0):
+		case n >= minArgs && (n <= maxArgs || maxArgs < 0):
 			return nil
 		case cmd.HasSubCommands():
 			return unknownCommand(cmd, args[0])
@@ -125,7 +124,7 @@ func unknownCommand(cmd *cobra.Command, name string) error {
 	return fmt.Errorf("unknown command %q: see %s --help", name, cmd.CommandPath())
 }
 
-// flagError adds to an error in a flag where the flags are described.
+// flagError adds a pointer to the command's help to a flag parsing error.
 func flagError(cmd *cobra.Command, err error) error {
 	return fmt.Errorf("%w: see %s --help", err, cmd.CommandPath())
 }

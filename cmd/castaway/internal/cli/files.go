@@ -55,15 +55,15 @@ func DisplayName(name string) string {
 
 // WriteFile does the same as os.WriteFile, but a signal does not interrupt it.
 func WriteFile(name string, data []byte, perm fs.FileMode) error {
-	ending.RLock()
-	defer ending.RUnlock()
+	exitMu.RLock()
+	defer exitMu.RUnlock()
 	return os.WriteFile(name, data, perm)
 }
 
 // WriteFileAtomic writes a file completely or not at all, even if the power fails.
 func WriteFileAtomic(name string, data []byte) error {
-	ending.RLock()
-	defer ending.RUnlock()
+	exitMu.RLock()
+	defer exitMu.RUnlock()
 	file, err := os.CreateTemp(filepath.Dir(name), "."+strings.TrimPrefix(filepath.Base(name), ".")+"-*")
 	if err != nil {
 		return fmt.Errorf("can't write %s: %w", name, err)

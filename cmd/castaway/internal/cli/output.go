@@ -5,14 +5,14 @@ import (
 	"io"
 )
 
-// atomicWrite is the maximum size of an atomic write to a pipe (PIPE_BUF on Linux).
-const atomicWrite = 4096
+// maxAtomicWrite is the maximum size of an atomic write to a pipe (PIPE_BUF on Linux).
+const maxAtomicWrite = 4096
 
-// Output is the standard output. It contains only complete lines, however the process ends:
-// each atomic write consists of complete lines, as long as they fit.
+// Output wraps the standard output so that it never ends with a partial line, even after a signal. Each write
+// to the underlying file consists of complete lines, and is atomic unless a line is too long.
 type Output struct {
-	to io.Writer
-	// buffered: lines are collected until there are enough for a write, or Flush is called.
+	dst io.Writer
+	// buffered is set if lines are collected until the buffer is full or Flush is called.
 	buffered bool
 	buffer   []byte
 	// err is the first error of a write. Nothing is written after it.
@@ -23,7 +23,7 @@ type Output struct {
 func Buffered(w io.Writer) *Output {
 	o, ok := w.(*Output)
 	if !ok {
-		o = &Output{to: w}
+		o = &Output{dst: w}
 	}
 	o.buffered = true
 	return o
@@ -31,10 +31,10 @@ func Buffered(w io.Writer) *Output {
 
 // Write implements io.Writer. It returns the first error of all writes so far.
 func (o *Output) Write(b []byte) (int, error) {
-	ending.RLock()
-	defer ending.RUnlock()
+	exitMu.RLock()
+	defer exitMu.RUnlock()
 	for line := range bytes.Lines(b) {
-		if len(o.buffer)+len(line) > atomicWrite {
+		if len(o.buffer)+len(line) > maxAtomicWrite {
 			o.writeLines()
 		}
 		o.buffer = append(o.buffer, line...)
@@ -50,8 +50,8 @@ func (o *Output) Write(b []byte) (int, error) {
 
 // Flush writes the rest of the buffer and returns the first error of all writes.
 func (o *Output) Flush() error {
-	ending.RLock()
-	defer ending.RUnlock()
+	exitMu.RLock()
+	defer exitMu.RUnlock()
 	o.write(len(o.buffer))
 	return o.err
 }
@@ -62,7 +62,7 @@ func (o *Output) writeLines() { o.write(bytes.LastIndexByte(o.buffer, '\n') + 1)
 // write writes the first n bytes of the buffer.
 func (o *Output) write(n int) {
 	if n > 0 && o.err == nil {
-		_, o.err = o.to.Write(o.buffer[:n])
+		_, o.err = o.dst.Write(o.buffer[:n])
 	}
 	o.buffer = append(o.buffer[:0], o.buffer[n:]...)
 }

@@ -7,17 +7,17 @@ import (
 	"testing"
 )
 
-// writes are the texts of all calls of Write.
-type writes []string
+// writeRecorder records the argument of each call to Write.
+type writeRecorder []string
 
-func (w *writes) Write(b []byte) (int, error) {
+func (w *writeRecorder) Write(b []byte) (int, error) {
 	*w = append(*w, string(b))
 	return len(b), nil
 }
 
-// What reaches a pipe are whole lines, each write small enough not to be torn apart.
+// Each write consists of complete lines, and is small enough to be atomic on a pipe.
 func TestOutput(t *testing.T) {
-	var got writes
+	var got writeRecorder
 	out := Buffered(&got)
 	var want strings.Builder
 	for i := range 2000 {
@@ -32,7 +32,7 @@ func TestOutput(t *testing.T) {
 		t.Errorf("%d bytes are written, want %d: all lines, and not the half one", len(text), want.Len())
 	}
 	for _, text := range got {
-		if len(text) > atomicWrite || !strings.HasSuffix(text, "\n") {
+		if len(text) > maxAtomicWrite || !strings.HasSuffix(text, "\n") {
 			t.Errorf("a write of %d bytes ends with %q", len(text), text[len(text)-1:])
 		}
 	}

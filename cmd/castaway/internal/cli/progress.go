@@ -19,8 +19,8 @@ type Progress struct {
 	out     io.Writer
 	started time.Time
 	bar     *progressbar.ProgressBar
-	// counting is what the bar counts: bytes, or steps of a search.
-	counting string
+	// phase says what the current bar shows: "reading", "searching" or "status".
+	phase string
 }
 
 // NewProgress returns a progress that shows nothing unless out is a terminal.
@@ -56,27 +56,27 @@ func (r *countingReader) Read(b []byte) (int, error) {
 // ShowSteps shows the steps of a search. Their total number is unknown.
 func (p *Progress) ShowSteps(steps int64) { p.set("searching", steps, -1) }
 
-func (p *Progress) set(counting string, n, of int64) {
+func (p *Progress) set(phase string, n, total int64) {
 	if p.out == nil || time.Since(p.started) < ProgressDelay {
 		return
 	}
-	if p.counting != counting {
+	if p.phase != phase {
 		p.Clear()
-		p.counting = counting
-		p.bar = p.newBar(of, progressbar.OptionSetDescription(counting),
-			progressbar.OptionShowBytes(counting == "reading"), progressbar.OptionShowCount(), progressbar.OptionFullWidth())
+		p.phase = phase
+		p.bar = p.newBar(total, progressbar.OptionSetDescription(phase),
+			progressbar.OptionShowBytes(phase == "reading"), progressbar.OptionShowCount(), progressbar.OptionFullWidth())
 	}
 	p.bar.Set64(n) //nolint:errcheck // without a terminal there is nothing to show
 }
 
-// ShowStatus shows a line of text that changes.
+// ShowStatus replaces the status line.
 func (p *Progress) ShowStatus(text string) {
 	if p.out == nil || time.Since(p.started) < ProgressDelay {
 		return
 	}
-	if p.counting != "status" {
+	if p.phase != "status" {
 		p.Clear()
-		p.counting = "status"
+		p.phase = "status"
 		p.bar = p.newBar(-1)
 	}
 	p.bar.Describe(text)
@@ -84,8 +84,8 @@ func (p *Progress) ShowStatus(text string) {
 
 // newBar returns a bar that changes only when its methods are called. By default, a goroutine
 // turns the spinner of a bar without a known end, and races with Clear.
-func (p *Progress) newBar(of int64, options ...progressbar.Option) *progressbar.ProgressBar {
-	return progressbar.NewOptions64(of, append(options,
+func (p *Progress) newBar(total int64, options ...progressbar.Option) *progressbar.ProgressBar {
+	return progressbar.NewOptions64(total, append(options,
 		progressbar.OptionSetSpinnerChangeInterval(0), progressbar.OptionSetWriter(p.out), progressbar.OptionThrottle(100*time.Millisecond),
 		progressbar.OptionClearOnFinish(), progressbar.OptionSetElapsedTime(true))...)
 }
@@ -97,5 +97,5 @@ func (p *Progress) Clear() {
 	}
 	p.bar.Clear()           //nolint:errcheck // without a terminal there is nothing to show
 	fmt.Fprint(p.out, "\r") //nolint:errcheck // as above
-	p.bar, p.counting = nil, ""
+	p.bar, p.phase = nil, ""
 }

@@ -13,13 +13,13 @@ import (
 // for SIGTERM.
 const statusSignal = 128
 
-// patience is how long a signal waits for a write to finish. The write may block forever if no
+// exitGracePeriod is how long a signal waits for a write to finish. The write may block forever if no
 // process reads the pipe.
-const patience = 50 * time.Millisecond
+const exitGracePeriod = 50 * time.Millisecond
 
-// ending is locked forever when a signal ends the process. Writes that must be complete hold
+// exitMu is locked forever when a signal ends the process. Writes that must be complete hold
 // the read lock.
-var ending sync.RWMutex
+var exitMu sync.RWMutex
 
 var gracefulShutdown atomic.Bool
 
@@ -27,9 +27,9 @@ var gracefulShutdown atomic.Bool
 // process, and returns the previous setting. A second signal always ends the process.
 func SetGracefulShutdown(enabled bool) bool { return gracefulShutdown.Swap(enabled) }
 
-// endOnSignal makes SIGINT and SIGTERM end the process at any time, because reads and simulated
+// exitOnSignal makes SIGINT and SIGTERM end the process at any time, because reads and simulated
 // runs can't be canceled. It first writes the lines that out has buffered.
-func endOnSignal(cancel func(), out *Output) {
+func exitOnSignal(cancel func(), out *Output) {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	go func() {
@@ -39,8 +39,8 @@ func endOnSignal(cancel func(), out *Output) {
 			s = <-signals
 		}
 		status := statusSignal + int(s.(syscall.Signal))
-		time.AfterFunc(patience, func() { os.Exit(status) })
-		ending.Lock()
+		time.AfterFunc(exitGracePeriod, func() { os.Exit(status) })
+		exitMu.Lock()
 		out.writeLines()
 		os.Exit(status)
 	}()

@@ -47,7 +47,7 @@ func newShowBug() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprint(cmd.OutOrStdout(), describe(&b))
+			_, err = fmt.Fprint(cmd.OutOrStdout(), formatBug(&b))
 			return cli.Failure(err)
 		},
 	}
@@ -83,16 +83,16 @@ func findBug(name string) (bugs.Bug, error) {
 	return b, nil
 }
 
-// describe returns a scenario that shows the bug. Its comments describe the bug.
-func describe(b *bugs.Bug) string {
+// formatBug returns a scenario that shows the bug. Its comments describe the bug.
+func formatBug(b *bugs.Bug) string {
 	var text strings.Builder
-	line := func(label, words string) {
-		if words != "" {
-			fmt.Fprintf(&text, "# %-8s %s\n", label, words)
+	line := func(label, value string) {
+		if value != "" {
+			fmt.Fprintf(&text, "# %-8s %s\n", label, value)
 		}
 	}
-	story, ok := examples.Bug(b.Name)
-	rest, _ := strings.CutPrefix(story, "castaway 1\n")
+	source, ok := examples.Bug(b.Name)
+	rest, _ := strings.CutPrefix(source, "castaway 1\n")
 	if ok {
 		text.WriteString("castaway 1\n")
 	}

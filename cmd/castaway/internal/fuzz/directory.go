@@ -17,7 +17,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/campaign"
 )
 
-// directory is where a campaign is saved:
+// campaignDir is where a campaign is saved:
 //
 //	shard-I-of-N.json   state of each shard
 //	corpus/             runs that reached new coverage
@@ -25,7 +25,7 @@ import (
 //
 // Files are written under a temporary name and then renamed, so that an interrupt never leaves
 // a partial file. Files that can't be read are renamed to end in .broken.
-type directory struct {
+type campaignDir struct {
 	path     string
 	stderr   io.Writer
 	fileLock *flock.Flock
@@ -38,20 +38,20 @@ const (
 	foundDir  = "found"
 )
 
-func openDirectory(path string, stderr io.Writer) (*directory, error) {
+func openDirectory(path string, stderr io.Writer) (*campaignDir, error) {
 	for _, sub := range []string{corpusDir, foundDir} {
 		if err := os.MkdirAll(filepath.Join(path, sub), 0o755); err != nil {
 			return nil, cli.Failure(fmt.Errorf("%w: name another directory, or make this one writable", err))
 		}
 	}
-	return &directory{path: path, stderr: stderr, write: cli.WriteFileAtomic}, nil
+	return &campaignDir{path: path, stderr: stderr, write: cli.WriteFileAtomic}, nil
 }
 
 func shardFile(s campaign.Shard) string { return fmt.Sprintf("shard-%d-of-%d.json", s.I, s.N) }
 
 // lock keeps other processes from using the directory until unlock is called or the process ends. Where directories
 // can't be locked, as on Windows and some network file systems, the campaign runs without a lock.
-func (d *directory) lock() error {
+func (d *campaignDir) lock() error {
 	d.fileLock = flock.New(d.path, flock.SetFlag(os.O_RDONLY))
 	if locked, err := d.fileLock.TryLock(); err == nil && !locked {
 		return cli.Failure(fmt.Errorf("%s: another castaway fuzz uses this directory: wait until it ends, or use another --out", d.path))
@@ -59,13 +59,13 @@ func (d *directory) lock() error {
 	return nil
 }
 
-func (d *directory) unlock() { _ = d.fileLock.Unlock() } // exiting releases the lock in any case
+func (d *campaignDir) unlock() { _ = d.fileLock.Unlock() } // exiting releases the lock in any case
 
 // resume continues each shard where it stopped. A new shard starts with the corpus of the
 // others.
-func (d *directory) resume(list []*campaign.Campaign) error {
+func (d *campaignDir) resume(list []*campaign.Campaign) error {
 	for _, c := range list {
-		saved, err := d.saved(c)
+		saved, err := d.loadState(c)
 		if err != nil {
 			return err
 		}
@@ -81,15 +81,15 @@ func (d *directory) resume(list []*campaign.Campaign) error {
 	return nil
 }
 
-// saved returns the saved state of a shard, nil if there is none. It sets damaged files aside.
-func (d *directory) saved(c *campaign.Campaign) (*campaign.Saved, error) {
+// loadState returns the saved state of a shard, nil if there is none. It sets damaged files aside.
+func (d *campaignDir) loadState(c *campaign.Campaign) (*campaign.State, error) {
 	name := filepath.Join(d.path, shardFile(c.Shard))
-	saved, err := readSaved(name)
+	saved, err := readState(name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, nil
 	case errors.Is(err, errDamaged):
-		return nil, d.setAside(name, err, "the shard starts again with the corpus; findings are kept")
+		return nil, d.quarantine(name, err, "the shard starts again with the corpus; findings are kept")
 	case err != nil:
 		return nil, cli.Failure(err)
 	case !saved.Matches(c):
@@ -99,7 +99,7 @@ func (d *directory) saved(c *campaign.Campaign) (*campaign.Saved, error) {
 }
 
 // restore continues a shard from its saved state.
-func (d *directory) restore(c *campaign.Campaign, saved *campaign.Saved) error {
+func (d *campaignDir) restore(c *campaign.Campaign, saved *campaign.State) error {
 	err := c.Restore(saved, func(digest string) (*fuzz.Case, error) {
 		return d.readCase(filepath.Join(d.path, corpusDir, digest+".scenario"))
 	})
@@ -110,7 +110,7 @@ func (d *directory) restore(c *campaign.Campaign, saved *campaign.Saved) error {
 }
 
 // loadCorpus adds all runs of the corpus to a new shard.
-func (d *directory) loadCorpus(c *campaign.Campaign) error {
+func (d *campaignDir) loadCorpus(c *campaign.Campaign) error {
 	files, err := filepath.Glob(filepath.Join(d.path, corpusDir, "*.scenario"))
 	if err != nil {
 		return err
@@ -124,7 +124,7 @@ func (d *directory) loadCorpus(c *campaign.Campaign) error {
 			continue
 		}
 		if err := c.Load(*x); err != nil {
-			if err := d.setAside(name, err, "the campaign continues without it"); err != nil {
+			if err := d.quarantine(name, err, "the campaign continues without it"); err != nil {
 				return err
 			}
 		}
@@ -134,7 +134,7 @@ func (d *directory) loadCorpus(c *campaign.Campaign) error {
 
 // readCase reads a run of the corpus. It returns nil if the file is missing or damaged, and
 // sets a damaged one aside.
-func (d *directory) readCase(name string) (*fuzz.Case, error) {
+func (d *campaignDir) readCase(name string) (*fuzz.Case, error) {
 	text, err := os.ReadFile(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		d.warn("%s is missing: the campaign continues without it, so its runs will be different", name)
@@ -145,34 +145,34 @@ func (d *directory) readCase(name string) (*fuzz.Case, error) {
 	}
 	x, err := fuzz.Parse(string(text))
 	if err != nil {
-		return nil, d.setAside(name, cli.FileError(name, err), "the campaign continues without it")
+		return nil, d.quarantine(name, cli.FileError(name, err), "the campaign continues without it")
 	}
 	return &x, nil
 }
 
-// setAside renames a damaged file, and prints the reason and the consequence.
-func (d *directory) setAside(name string, why error, follows string) error {
+// quarantine renames a damaged file, and prints the reason and the consequence.
+func (d *campaignDir) quarantine(name string, cause error, consequence string) error {
 	aside := name + ".broken"
 	if err := os.Rename(name, aside); err != nil {
-		return cli.Failure(fmt.Errorf("%w; it can't be renamed: %w: move it away", why, err))
+		return cli.Failure(fmt.Errorf("%w; it can't be renamed: %w: move it away", cause, err))
 	}
-	d.warn("%v: %s; it is now called %s: delete it if you don't need it", why, follows, aside)
+	d.warn("%v: %s; it is now called %s: delete it if you don't need it", cause, consequence, aside)
 	return nil
 }
 
-func (d *directory) warn(format string, args ...any) {
+func (d *campaignDir) warn(format string, args ...any) {
 	fmt.Fprintf(d.stderr, format+"\n", args...) //nolint:errcheck // there is no place to report it
 }
 
 // errDamaged means that a file does not contain what castaway has written.
 var errDamaged = errors.New("the file is damaged")
 
-func readSaved(name string) (*campaign.Saved, error) {
+func readState(name string) (*campaign.State, error) {
 	data, err := os.ReadFile(name)
 	if err != nil {
 		return nil, err
 	}
-	var saved campaign.Saved
+	var saved campaign.State
 	if err := json.Unmarshal(data, &saved); err != nil {
 		return nil, fmt.Errorf("%s: %w: %w", name, errDamaged, err)
 	}
@@ -183,7 +183,7 @@ func readSaved(name string) (*campaign.Saved, error) {
 }
 
 // save writes the state of a shard, after the corpus that the state refers to.
-func (d *directory) save(c *campaign.Campaign) error {
+func (d *campaignDir) save(c *campaign.Campaign) error {
 	if err := d.saveCorpus(c); err != nil {
 		return err
 	}
@@ -195,7 +195,7 @@ func (d *directory) save(c *campaign.Campaign) error {
 }
 
 // saveCorpus writes the runs of a shard's corpus that have no file yet.
-func (d *directory) saveCorpus(c *campaign.Campaign) error {
+func (d *campaignDir) saveCorpus(c *campaign.Campaign) error {
 	for i := range c.Corpus {
 		kept := &c.Corpus[i]
 		name := filepath.Join(d.path, corpusDir, kept.Saved.Digest+".scenario")
@@ -213,12 +213,12 @@ func (d *directory) saveCorpus(c *campaign.Campaign) error {
 	return nil
 }
 
-// others returns the saved states of all shards that are not in the list, such as those of
+// otherShards returns the saved states of all shards that are not in the list, such as those of
 // earlier calls with another --jobs.
-func (d *directory) others(list []*campaign.Campaign) (others []*campaign.Saved) {
-	files, _ := filepath.Glob(filepath.Join(d.path, "shard-*.json")) // the pattern is a good one
+func (d *campaignDir) otherShards(list []*campaign.Campaign) (others []*campaign.State) {
+	files, _ := filepath.Glob(filepath.Join(d.path, "shard-*.json")) // the pattern is valid
 	for _, name := range files {
-		saved, err := readSaved(name)
+		saved, err := readState(name)
 		switch {
 		case err != nil:
 			d.warn("%v: it is not included in the sum", err)
@@ -231,7 +231,7 @@ func (d *directory) others(list []*campaign.Campaign) (others []*campaign.Saved)
 
 // saveFinding writes a case that broke a property, and returns the file's name without its
 // extension.
-func (d *directory) saveFinding(x *fuzz.Case, label string) (name string, err error) {
+func (d *campaignDir) saveFinding(x *fuzz.Case, label string) (name string, err error) {
 	name = filepath.Join(d.path, foundDir, label+"-"+x.Digest()[:8])
 	return name, d.write(name+".scenario", []byte(x.Annotated()))
 }

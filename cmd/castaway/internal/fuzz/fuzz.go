@@ -21,12 +21,12 @@ import (
 
 // fuzzFlags holds the flags of castaway fuzz.
 type fuzzFlags struct {
-	profile, bug, out, shard string
-	duration, saveEvery      time.Duration
-	runs, jobs, shrinks      int
-	crossCheck               int
-	seed                     uint64
-	json, quiet              bool
+	profile, bug, out, shard  string
+	duration, saveEvery       time.Duration
+	runs, jobs, maxShrinkRuns int
+	crossCheck                int
+	seed                      uint64
+	json, quiet               bool
 }
 
 // maxJobs bounds --jobs, because each job keeps a corpus in memory.
@@ -65,7 +65,7 @@ input.`,
 	f.DurationVar(&flags.saveEvery, "save-every", 10*time.Second, "with --out, save the state at this `interval`")
 	f.StringVar(&flags.shard, "shard", "0/1", "make part `i/n` of the campaign, i from 0")
 	f.Uint64Var(&flags.seed, "seed", 0, "`number` that selects the runs of the campaign")
-	f.IntVar(&flags.shrinks, "shrink", 20_000, "maximum number of `runs` for shrinking one finding")
+	f.IntVar(&flags.maxShrinkRuns, "shrink", 20_000, "maximum number of `runs` for shrinking one finding")
 	f.IntVar(&flags.crossCheck, "cross-check", campaign.DefaultCrossCheckEvery,
 		"also check every `n`-th run with porcupine; 0 for none")
 	f.BoolVar(&flags.json, "json", false, "print only the summary, as JSON with all findings")
@@ -83,7 +83,7 @@ func profileNames() (names []string) {
 
 // runFuzz runs the jobs, shows their progress, and prints a summary.
 func runFuzz(cmd *cobra.Command, flags *fuzzFlags) error {
-	debug.SetGCPercent(fuzzGarbage)
+	debug.SetGCPercent(fuzzGCPercent)
 	campaigns, dir, err := openCampaigns(cmd.ErrOrStderr(), flags)
 	if err != nil {
 		return err
@@ -108,11 +108,11 @@ func runFuzz(cmd *cobra.Command, flags *fuzzFlags) error {
 	if err != nil {
 		return err
 	}
-	return s.summary(campaigns)
+	return s.finish(campaigns)
 }
 
-// check returns an error that names the first invalid flag.
-func (f *fuzzFlags) check() error {
+// validate returns an error that names the first invalid flag.
+func (f *fuzzFlags) validate() error {
 	if _, ok := generate.FindProfile(f.profile); !ok {
 		return fmt.Errorf("--profile: there is no profile %q: use one of %s", f.profile, strings.Join(profileNames(), ", "))
 	}
@@ -126,8 +126,8 @@ func (f *fuzzFlags) check() error {
 		return fmt.Errorf("--jobs: expected a number from 1 to %d, found %d", maxJobs, f.jobs)
 	case f.runs < 0:
 		return fmt.Errorf("--seeds: expected a positive number of runs, or 0 for no end, found %d", f.runs)
-	case f.shrinks < 1:
-		return fmt.Errorf("--shrink: expected a positive number of runs, found %d", f.shrinks)
+	case f.maxShrinkRuns < 1:
+		return fmt.Errorf("--shrink: expected a positive number of runs, found %d", f.maxShrinkRuns)
 	case f.crossCheck < 0:
 		return fmt.Errorf("--cross-check: expected a positive number, or 0 for no run, found %d", f.crossCheck)
 	case f.duration < 0:
@@ -150,8 +150,8 @@ func parseShard(text string) (part, parts int, err error) {
 }
 
 // openCampaigns creates or resumes one campaign for each job.
-func openCampaigns(stderr io.Writer, flags *fuzzFlags) ([]*campaign.Campaign, *directory, error) {
-	if err := flags.check(); err != nil {
+func openCampaigns(stderr io.Writer, flags *fuzzFlags) ([]*campaign.Campaign, *campaignDir, error) {
+	if err := flags.validate(); err != nil {
 		return nil, nil, err
 	}
 	profile, _ := generate.FindProfile(flags.profile)
@@ -179,8 +179,9 @@ func openCampaigns(stderr io.Writer, flags *fuzzFlags) ([]*campaign.Campaign, *d
 	return list, dir, err
 }
 
-// summary prints the results of this call and of all calls that used the same directory.
-func (s *search) summary(campaigns []*campaign.Campaign) error {
+// finish prints the results of this invocation and the totals of the directory. It returns cli.ErrCheckFailed
+// if the search failed.
+func (s *search) finish(campaigns []*campaign.Campaign) error {
 	var total campaign.Total
 	for _, c := range campaigns {
 		saved := c.Save()
@@ -189,7 +190,7 @@ func (s *search) summary(campaigns []*campaign.Campaign) error {
 		}
 	}
 	if s.dir != nil {
-		for _, saved := range s.dir.others(campaigns) {
+		for _, saved := range s.dir.otherShards(campaigns) {
 			if err := total.Add(saved); err != nil {
 				return err
 			}
@@ -204,29 +205,29 @@ func (s *search) summary(campaigns []*campaign.Campaign) error {
 	return nil
 }
 
-// summary is the summary in JSON.
-type summary struct {
+// jsonSummary is the output of castaway fuzz --json.
+type jsonSummary struct {
 	*campaign.Total
-	// This holds the results of this call only.
-	This thisCall `json:"this_call"`
+	// Invocation holds the results of this call only.
+	Invocation invocationSummary `json:"this_call"`
 }
 
-type thisCall struct {
-	Runs      int               `json:"runs"`
-	Simulated int64             `json:"simulated_seconds"`
-	Seconds   float64           `json:"seconds"`
-	Broken    int               `json:"broken"`
-	Bug       string            `json:"bug,omitempty"`
-	Found     []reportedFinding `json:"found"`
+type invocationSummary struct {
+	Runs       int               `json:"runs"`
+	Simulated  int64             `json:"simulated_seconds"`
+	Seconds    float64           `json:"seconds"`
+	Violations int               `json:"broken"`
+	Bug        string            `json:"bug,omitempty"`
+	Found      []reportedFinding `json:"found"`
 }
 
 func (s *search) printSummary(total *campaign.Total) error {
 	seconds := time.Since(s.started).Seconds()
-	this := thisCall{s.runs, int64(s.simulated / unit.Second), seconds, s.found, s.flags.bug, append([]reportedFinding{}, s.reported...)}
+	this := invocationSummary{s.runs, int64(s.simulated / unit.Second), seconds, s.found, s.flags.bug, append([]reportedFinding{}, s.reported...)}
 	if s.flags.json {
-		return json.NewEncoder(s.out).Encode(summary{total, this})
+		return json.NewEncoder(s.out).Encode(jsonSummary{total, this})
 	}
-	text := totalText(total) + fmt.Sprintf("this time: %d runs of %d simulated seconds in %.1f s, %.0f a second; %d broken\n",
+	text := formatTotal(total) + fmt.Sprintf("this time: %d runs of %d simulated seconds in %.1f s, %.0f a second; %d broken\n",
 		this.Runs, this.Simulated, seconds, float64(s.runs)/seconds, s.found)
 	if s.flags.bug != "" && s.found == 0 {
 		text += fmt.Sprintf("%s was not found: try more time, another --seed or another --profile\n", s.flags.bug)
@@ -235,15 +236,15 @@ func (s *search) printSummary(total *campaign.Total) error {
 	return err
 }
 
-func totalText(t *campaign.Total) string {
+func formatTotal(t *campaign.Total) string {
 	text := fmt.Sprintf("runs: %d\nsimulated: %d s\nfeatures: %d\nundecided: %d\n", t.Runs, t.Simulated, t.Features, t.Undecided)
 	text += fmt.Sprintf("porcupine: %d agreed, %d disagreed, %d out of budget, %d not compared\n",
 		t.CrossChecks.Agreed, t.CrossChecks.Disagreed, t.CrossChecks.OutOfBudget, t.CrossChecks.NotCompared)
-	if len(t.Broken) == 0 {
+	if len(t.Violations) == 0 {
 		return text + "broken: nothing\n"
 	}
 	for _, property := range t.Properties() {
-		text += fmt.Sprintf("broken: %s in %d runs\n", property, t.Broken[property])
+		text += fmt.Sprintf("broken: %s in %d runs\n", property, t.Violations[property])
 	}
 	return text
 }

@@ -32,7 +32,7 @@ func TestNothingFoundIsLost(t *testing.T) {
 
 func searchOnFullDisk(t *testing.T, room int, canPrint bool) {
 	var stdout, stderr bytes.Buffer
-	flags := &fuzzFlags{profile: "everything", bug: "quorum-miscounted", shard: "0/1", out: t.TempDir(), jobs: 1, runs: 50, shrinks: 100, saveEvery: time.Hour}
+	flags := &fuzzFlags{profile: "everything", bug: "quorum-miscounted", shard: "0/1", out: t.TempDir(), jobs: 1, runs: 50, maxShrinkRuns: 100, saveEvery: time.Hour}
 	campaigns, dir, err := openCampaigns(&stderr, flags)
 	if err != nil {
 		t.Fatal(err)
@@ -106,7 +106,7 @@ func TestSplitRuns(t *testing.T) {
 // A panic is saved, shrunk and reported, and the campaign continues.
 func TestPanicIsAFinding(t *testing.T) {
 	var out bytes.Buffer
-	flags := &fuzzFlags{profile: "disks", shard: "0/1", out: t.TempDir(), jobs: 1, runs: 20, shrinks: 300, saveEvery: time.Hour}
+	flags := &fuzzFlags{profile: "disks", shard: "0/1", out: t.TempDir(), jobs: 1, runs: 20, maxShrinkRuns: 300, saveEvery: time.Hour}
 	campaigns, dir, err := openCampaigns(&out, flags)
 	if err != nil {
 		t.Fatal(err)
@@ -125,7 +125,7 @@ func TestPanicIsAFinding(t *testing.T) {
 	if err := s.run(t.Context(), func() {}, campaigns); err != nil || s.runs != flags.runs || len(s.reported) == 0 {
 		t.Fatalf("%d runs, %d findings: %v", s.runs, len(s.reported), err)
 	}
-	if err := s.summary(campaigns); err == nil || !strings.Contains(out.String(), "broken: NoPanic in") {
+	if err := s.finish(campaigns); err == nil || !strings.Contains(out.String(), "broken: NoPanic in") {
 		t.Errorf("%v after\n%s", err, &out)
 	}
 	found := s.reported[0]

@@ -30,7 +30,7 @@ func newFuzzMerge() *cobra.Command {
 			if asJSON {
 				err = json.NewEncoder(cmd.OutOrStdout()).Encode(total)
 			} else {
-				_, err = fmt.Fprint(cmd.OutOrStdout(), totalText(total))
+				_, err = fmt.Fprint(cmd.OutOrStdout(), formatTotal(total))
 			}
 			if err != nil {
 				return cli.Failure(err)
@@ -70,7 +70,7 @@ func merge(dirs []string, into string) (*campaign.Total, error) {
 // mergeShard adds one shard to the total. It returns an error if the same shard was added
 // before.
 func mergeShard(total *campaign.Total, name string, seen map[string]string) error {
-	saved, err := readSaved(name)
+	saved, err := readState(name)
 	if errors.Is(err, errDamaged) {
 		return fmt.Errorf("%w: move it away to add up the others", err)
 	}

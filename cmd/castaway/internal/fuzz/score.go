@@ -19,16 +19,16 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/bugs"
 )
 
-// scoring measures how well the search finds the bugs of the catalogue.
-type scoring struct {
-	starts, shrinks int
-	bug             string
-	// limit is the processor time for each start.
+// scoreCommand measures how well the search finds the bugs of the catalogue.
+type scoreCommand struct {
+	starts, maxShrinkRuns int
+	bug                   string
+	// limit bounds the CPU time of each search.
 	limit time.Duration
 }
 
 func newFuzzScore() *cobra.Command {
-	var s scoring
+	var s scoreCommand
 	cmd := &cobra.Command{
 		Use:   "score",
 		Short: "Measure how fast each known bug is found",
@@ -45,35 +45,35 @@ without the bug. After three failed searches in a row, continue with the next bu
 					return fmt.Errorf("--bug: %w", err)
 				}
 			}
-			if s.starts < 1 || s.limit <= 0 || s.shrinks < 0 {
+			if s.starts < 1 || s.limit <= 0 || s.maxShrinkRuns < 0 {
 				return fmt.Errorf("--starts, --limit and --shrink: expected positive numbers")
 			}
-			return s.table(cmd)
+			return s.printTable(cmd)
 		},
 	}
 	cmd.Flags().IntVar(&s.starts, "starts", 10, "`number` of searches for each bug")
 	cmd.Flags().DurationVar(&s.limit, "limit", time.Minute, "stop each search after this processor `time`")
-	cmd.Flags().IntVar(&s.shrinks, "shrink", 3000, "maximum number of `runs` for shrinking; 0 turns it off")
+	cmd.Flags().IntVar(&s.maxShrinkRuns, "shrink", 3000, "maximum number of `runs` for shrinking; 0 turns it off")
 	cmd.Flags().StringVar(&s.bug, "bug", "", "search only for the bug of this `name`")
 	return cmd
 }
 
-// fuzzGarbage is the garbage collector's target percentage. The heap is small and its objects
+// fuzzGCPercent is the garbage collector's target percentage. The heap is small and its objects
 // are short-lived, so that collecting rarely is faster.
-const fuzzGarbage = 400
+const fuzzGCPercent = 400
 
-// score collects the results of all starts for one bug.
-type score struct {
-	tried       int
+// bugScore collects the results of all searches for one bug.
+type bugScore struct {
+	searches    int
 	runs, lines []int
-	// broken counts the findings by property.
-	broken    map[string]int
-	seconds   []float64
-	shrinking []float64
+	// violations counts the findings by property.
+	violations    map[string]int
+	seconds       []float64
+	shrinkSeconds []float64
 }
 
-func (s *scoring) table(cmd *cobra.Command) error {
-	debug.SetGCPercent(fuzzGarbage)
+func (s *scoreCommand) printTable(cmd *cobra.Command) error {
+	debug.SetGCPercent(fuzzGCPercent)
 	out := cmd.OutOrStdout()
 	if _, err := fmt.Fprint(out, "| bug | breaks | found | runs | seconds | lines | seconds to shrink |\n|---|---|---|---|---|---|---|\n"); err != nil {
 		return cli.Failure(err)
@@ -82,12 +82,12 @@ func (s *scoring) table(cmd *cobra.Command) error {
 		if s.bug != "" && s.bug != b.Name {
 			continue
 		}
-		result := score{broken: map[string]int{}}
+		result := bugScore{violations: map[string]int{}}
 		for start := range s.starts {
-			if result.tried == 3 && len(result.runs) == 0 {
+			if result.searches == 3 && len(result.runs) == 0 {
 				break
 			}
-			if err := s.start(&b, uint64(start), &result); err != nil {
+			if err := s.searchOnce(&b, uint64(start), &result); err != nil {
 				return err
 			}
 		}
@@ -98,9 +98,9 @@ func (s *scoring) table(cmd *cobra.Command) error {
 	return nil
 }
 
-// start searches for a bug from a cold start.
-func (s *scoring) start(b *bugs.Bug, seed uint64, result *score) error {
-	result.tried++
+// searchOnce searches for a bug from a cold start.
+func (s *scoreCommand) searchOnce(b *bugs.Bug, seed uint64, result *bugScore) error {
+	result.searches++
 	profile, _ := generate.FindProfile("everything")
 	c := &campaign.Campaign{Profile: &profile, Bug: b.Name, Seed: seed, Shard: campaign.Shard{I: 0, N: 1}}
 	began := cputime.Used()
@@ -112,10 +112,10 @@ func (s *scoring) start(b *bugs.Bug, seed uint64, result *score) error {
 		if found != nil && found.Outcome.IsCastawayBug() {
 			return cli.Failure(fmt.Errorf("this run shows a bug in Castaway:\n%s", found.Case.Annotated()))
 		}
-		if found != nil && found.Shows(b) {
+		if found != nil && found.IsCausedBy(b) {
 			result.runs = append(result.runs, c.Runs)
 			result.seconds = append(result.seconds, (cputime.Used() - began).Seconds())
-			result.broken[found.Outcome.Property]++
+			result.violations[found.Outcome.Property]++
 			s.shrink(found, result)
 			return nil
 		}
@@ -124,28 +124,28 @@ func (s *scoring) start(b *bugs.Bug, seed uint64, result *score) error {
 }
 
 // shrink measures the size of a shrunk finding.
-func (s *scoring) shrink(f *campaign.Finding, result *score) {
-	if s.shrinks == 0 {
+func (s *scoreCommand) shrink(f *campaign.Finding, result *bugScore) {
+	if s.maxShrinkRuns == 0 {
 		return
 	}
 	began := cputime.Used()
 	x := shrink.New(&f.Case, f.Outcome)
 	x.RequireBug = true
-	x.Stop = func() bool { return x.Runs >= s.shrinks }
+	x.Stop = func() bool { return x.Runs >= s.maxShrinkRuns }
 	x.Run()
 	result.lines = append(result.lines, x.Lines())
-	result.shrinking = append(result.shrinking, (cputime.Used() - began).Seconds())
+	result.shrinkSeconds = append(result.shrinkSeconds, (cputime.Used() - began).Seconds())
 }
 
-func (r *score) print(out io.Writer, b *bugs.Bug) error {
-	line := fmt.Sprintf("| %s | %s | %d of %d | ", b.Name, cmp.Or(r.mostBroken(), b.Violates), len(r.runs), r.tried)
+func (r *bugScore) print(out io.Writer, b *bugs.Bug) error {
+	line := fmt.Sprintf("| %s | %s | %d of %d | ", b.Name, cmp.Or(r.mostViolated(), b.Violates), len(r.runs), r.searches)
 	if len(r.runs) > 0 {
 		line += fmt.Sprintf("%d | %.1f | ", median(r.runs), median(r.seconds))
 	} else {
 		line += "| | "
 	}
 	if len(r.lines) > 0 {
-		line += fmt.Sprintf("%d | %.1f |", median(r.lines), median(r.shrinking))
+		line += fmt.Sprintf("%d | %.1f |", median(r.lines), median(r.shrinkSeconds))
 	} else {
 		line += "| |"
 	}
@@ -153,14 +153,14 @@ func (r *score) print(out io.Writer, b *bugs.Bug) error {
 	return err
 }
 
-// mostBroken returns the property that broke most often, "" if none did.
-func (r *score) mostBroken() (most string) {
-	for _, property := range slices.Sorted(maps.Keys(r.broken)) {
-		if r.broken[property] > r.broken[most] {
-			most = property
+// mostViolated returns the most frequently violated property, or "".
+func (r *bugScore) mostViolated() (top string) {
+	for _, property := range slices.Sorted(maps.Keys(r.violations)) {
+		if r.violations[property] > r.violations[top] {
+			top = property
 		}
 	}
-	return most
+	return top
 }
 
 // median returns the median of a list, the lower one of two.

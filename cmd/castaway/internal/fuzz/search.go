@@ -16,10 +16,10 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// search runs the jobs of one call.
+// search coordinates the parallel jobs of one invocation.
 type search struct {
 	flags       *fuzzFlags
-	dir         *directory
+	dir         *campaignDir
 	out, stderr io.Writer
 	progress    *cli.Progress
 	started     time.Time
@@ -27,14 +27,14 @@ type search struct {
 	interrupted func() bool
 
 	mu sync.Mutex
-	// runs and simulated are totals of all jobs in this call. features is that of the job with
-	// the highest coverage.
+	// runs and simulated are totals over all jobs of this invocation. features is the highest coverage of any job.
 	runs, features int
 	simulated      unit.Time
 	// found counts the findings. reported lists those that were shrunk and printed.
 	found    int
 	reported []reportedFinding
-	// castawayBug is set after a finding that fails even the search for a planted bug.
+	// castawayBug is set after a panic or a checker disagreement, which fails the command even if a bug was
+	// planted.
 	castawayBug bool
 }
 
@@ -65,7 +65,7 @@ func (s *search) run(ctx context.Context, cancel func(), campaigns []*campaign.C
 	var wait sync.WaitGroup
 	for i := range campaigns {
 		wait.Go(func() {
-			if errs[i] = s.work(ctx, cancel, campaigns[i], shares[i]); errs[i] != nil {
+			if errs[i] = s.runJob(ctx, cancel, campaigns[i], shares[i]); errs[i] != nil {
 				cancel()
 			}
 		})
@@ -86,19 +86,19 @@ func splitRuns(runs int, campaigns []*campaign.Campaign) []int {
 		return shares
 	}
 	for range runs {
-		least := 0
+		fewestRuns := 0
 		for i := range campaigns {
-			if campaigns[i].Runs+shares[i] < campaigns[least].Runs+shares[least] {
-				least = i
+			if campaigns[i].Runs+shares[i] < campaigns[fewestRuns].Runs+shares[fewestRuns] {
+				fewestRuns = i
 			}
 		}
-		shares[least]++
+		shares[fewestRuns]++
 	}
 	return shares
 }
 
-// work makes the runs of one job and saves its state however it ends.
-func (s *search) work(ctx context.Context, cancel func(), c *campaign.Campaign, share int) (err error) {
+// runJob executes one job's share of the runs, and always saves its state before returning.
+func (s *search) runJob(ctx context.Context, cancel func(), c *campaign.Campaign, share int) (err error) {
 	defer func() { err = errors.Join(err, s.save(c)) }()
 	c.Stop = func() bool { return ctx.Err() != nil }
 	c.OnUndecided = func(f *campaign.Finding) error { return s.reportUndecided(c, f) }
@@ -112,9 +112,9 @@ func (s *search) work(ctx context.Context, cancel func(), c *campaign.Campaign, 
 		if err != nil {
 			return fmt.Errorf("run %d of shard %d/%d: %w", c.Runs+1, c.Shard.I, c.Shard.N, err)
 		}
-		s.count(c, c.Simulated-before)
-		if found != nil && s.isWanted(c, found) {
-			if err := s.report(c, found); err != nil {
+		s.countRun(c, c.Simulated-before)
+		if found != nil && s.acceptFinding(c, found) {
+			if err := s.reportFinding(c, found); err != nil {
 				return err
 			}
 			if c.Bug != "" && !found.Outcome.IsCastawayBug() {
@@ -145,8 +145,8 @@ func (s *search) save(c *campaign.Campaign) error {
 	return nil
 }
 
-// count adds a run to the totals.
-func (s *search) count(c *campaign.Campaign, simulated unit.Time) {
+// countRun adds a run to the totals.
+func (s *search) countRun(c *campaign.Campaign, simulated unit.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.runs++
@@ -164,10 +164,10 @@ func (s *search) status() string {
 		s.runs, float64(s.runs)/seconds, (time.Duration(s.simulated) * time.Nanosecond).Round(time.Second), s.features, s.found)
 }
 
-// isWanted counts a finding and reports whether to report it. With a planted bug it must be a
+// acceptFinding counts a finding and reports whether to report it. With a planted bug it must be a
 // finding of that bug, or a bug in Castaway.
-func (s *search) isWanted(c *campaign.Campaign, f *campaign.Finding) bool {
-	if b, ok := bugs.Find(f.Case.Bug); ok && !f.Outcome.IsCastawayBug() && !f.Shows(&b) {
+func (s *search) acceptFinding(c *campaign.Campaign, f *campaign.Finding) bool {
+	if b, ok := bugs.Find(f.Case.Bug); ok && !f.Outcome.IsCastawayBug() && !f.IsCausedBy(&b) {
 		return false
 	}
 	if c.Reported == nil {
@@ -181,9 +181,9 @@ func (s *search) isWanted(c *campaign.Campaign, f *campaign.Finding) bool {
 	return c.Reported[f.Outcome.Property] <= maxSaved
 }
 
-// report saves a finding, shrinks it and prints the result. It saves first, so that nothing is
+// reportFinding saves a finding, shrinks it and prints the result. It saves first, so that nothing is
 // lost if shrinking is interrupted.
-func (s *search) report(c *campaign.Campaign, f *campaign.Finding) error {
+func (s *search) reportFinding(c *campaign.Campaign, f *campaign.Finding) error {
 	if s.dir != nil {
 		if _, err := s.dir.saveFinding(&f.Case, f.Outcome.Property+"-whole"); err != nil {
 			return s.printUnsaved(f, f.Case.String(), err)
@@ -194,7 +194,7 @@ func (s *search) report(c *campaign.Campaign, f *campaign.Finding) error {
 	}
 	x := shrink.New(&f.Case, f.Outcome)
 	x.RequireBug = c.Bug != "" && !f.Outcome.IsCastawayBug()
-	x.Stop = func() bool { return x.Runs >= s.flags.shrinks || s.interrupted() }
+	x.Stop = func() bool { return x.Runs >= s.flags.maxShrinkRuns || s.interrupted() }
 	x.Run()
 	t := reportedFinding{
 		Property: f.Outcome.Property, Detail: x.Outcome.Detail, Run: f.Run, Shard: c.Shard.I, Shards: c.Shard.N,
@@ -203,14 +203,14 @@ func (s *search) report(c *campaign.Campaign, f *campaign.Finding) error {
 	if s.dir != nil {
 		name, err := s.dir.saveFinding(&x.Best, f.Outcome.Property)
 		if err == nil {
-			err = savePage(s.dir.write, &x.Best, &x.Outcome, name)
+			err = saveReport(s.dir.write, &x.Best, &x.Outcome, name)
 		}
 		if err != nil {
 			return s.printUnsaved(f, t.Scenario, err)
 		}
 		t.File = name + ".scenario"
 	}
-	return s.print(f, &t, x.Runs)
+	return s.printFinding(f, &t, x.Runs)
 }
 
 // reportUndecided says why a run is undecided and saves it, so that it can be checked with a larger
@@ -235,8 +235,8 @@ func (s *search) reportUndecided(c *campaign.Campaign, f *campaign.Finding) erro
 	return cli.Failure(err)
 }
 
-// print prints a shrunk finding, unless the JSON summary will contain it.
-func (s *search) print(f *campaign.Finding, t *reportedFinding, runs int) error {
+// printFinding prints a shrunk finding, unless the JSON summary will contain it.
+func (s *search) printFinding(f *campaign.Finding, t *reportedFinding, runs int) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.reported = append(s.reported, *t)
@@ -263,7 +263,7 @@ func (s *search) print(f *campaign.Finding, t *reportedFinding, runs int) error 
 }
 
 // printUnsaved prints a finding that can't be saved, to stderr if stdout fails too.
-func (s *search) printUnsaved(f *campaign.Finding, scenario string, why error) error {
+func (s *search) printUnsaved(f *campaign.Finding, scenario string, cause error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.progress.Clear()
@@ -271,5 +271,5 @@ func (s *search) printUnsaved(f *campaign.Finding, scenario string, why error) e
 	if _, err := io.WriteString(s.out, text); err != nil {
 		io.WriteString(s.stderr, text) //nolint:errcheck // there is no place to report it
 	}
-	return cli.Failure(fmt.Errorf("%w: keep the printed scenario, which breaks %s; free some space and call the same command again to continue", why, f.Outcome.Property))
+	return cli.Failure(fmt.Errorf("%w: keep the printed scenario, which breaks %s; free some space and call the same command again to continue", cause, f.Outcome.Property))
 }

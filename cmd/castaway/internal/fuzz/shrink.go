@@ -20,9 +20,9 @@ import (
 
 // shrinkFlags holds the flags of castaway fuzz shrink.
 type shrinkFlags struct {
-	most  int
-	out   string
-	quiet bool
+	maxRuns int
+	out     string
+	quiet   bool
 }
 
 func newFuzzShrink() *cobra.Command {
@@ -42,28 +42,28 @@ shrinks to the same result.`,
 		RunE:    func(cmd *cobra.Command, args []string) error { return runShrink(cmd, args[0], &flags) },
 	}
 	f := cmd.Flags()
-	f.IntVar(&flags.most, "shrink", 20_000, "maximum number of `runs`")
+	f.IntVar(&flags.maxRuns, "shrink", 20_000, "maximum number of `runs`")
 	f.StringVar(&flags.out, "out", "", "write to `NAME`.scenario and NAME.html; \"-\" writes no files (default: next to FILE)")
 	f.BoolVar(&flags.quiet, "quiet", false, "do not show progress")
 	return cmd
 }
 
 func runShrink(cmd *cobra.Command, file string, flags *shrinkFlags) error {
-	if flags.most < 1 {
-		return fmt.Errorf("--shrink: expected a positive number of runs, found %d", flags.most)
+	if flags.maxRuns < 1 {
+		return fmt.Errorf("--shrink: expected a positive number of runs, found %d", flags.maxRuns)
 	}
-	c, o, err := readBroken(file, cmd.InOrStdin())
+	c, o, err := readFailingCase(file, cmd.InOrStdin())
 	if err != nil {
 		return err
 	}
 	cli.SetGracefulShutdown(true)
-	name := flags.target(file)
+	name := flags.outputBase(file)
 	bar := cli.NewProgress(cmd.ErrOrStderr(), flags.quiet)
 	s := shrink.New(&c, o)
 	s.RequireBug = c.Bug != "" && fuzz.PassesWithoutBug(&c)
 	s.Stop = func() bool {
 		bar.ShowStatus(fmt.Sprintf("%d lines after %d runs", s.Lines(), s.Runs))
-		return s.Runs >= flags.most || cmd.Context().Err() != nil
+		return s.Runs >= flags.maxRuns || cmd.Context().Err() != nil
 	}
 	saved := time.Now()
 	s.Progress = func(s *shrink.Shrinker) {
@@ -77,8 +77,8 @@ func runShrink(cmd *cobra.Command, file string, flags *shrinkFlags) error {
 	return writeShrunk(cmd, s, name)
 }
 
-// target returns the name of the output files without their extension, "" for no output files.
-func (f *shrinkFlags) target(file string) string {
+// outputBase returns the name of the output files without their extension, "" for no output files.
+func (f *shrinkFlags) outputBase(file string) string {
 	switch {
 	case f.out == "-" || f.out == "" && file == "-":
 		return ""
@@ -88,8 +88,8 @@ func (f *shrinkFlags) target(file string) string {
 	return strings.TrimSuffix(file, ".scenario") + "-shrunk"
 }
 
-// readBroken reads a scenario that breaks a property.
-func readBroken(file string, stdin io.Reader) (fuzz.Case, fuzz.Outcome, error) {
+// readFailingCase reads a scenario that breaks a property.
+func readFailingCase(file string, stdin io.Reader) (fuzz.Case, fuzz.Outcome, error) {
 	s, err := cli.ReadScenario(file, stdin)
 	if err != nil {
 		return fuzz.Case{}, fuzz.Outcome{}, err
@@ -122,11 +122,11 @@ func writeShrunk(cmd *cobra.Command, s *shrink.Shrinker, name string) error {
 	if err := cli.WriteFileAtomic(name+".scenario", []byte(text)); err != nil {
 		return cli.Failure(errors.Join(failed, err))
 	}
-	return cli.Failure(errors.Join(failed, savePage(cli.WriteFileAtomic, &s.Best, &s.Outcome, name)))
+	return cli.Failure(errors.Join(failed, saveReport(cli.WriteFileAtomic, &s.Best, &s.Outcome, name)))
 }
 
-// findingPage returns an HTML page with diagrams of a case that breaks a property.
-func findingPage(c *fuzz.Case, o *fuzz.Outcome, title string) ([]byte, error) {
+// renderReport returns an HTML page with diagrams of a case that breaks a property.
+func renderReport(c *fuzz.Case, o *fuzz.Outcome, title string) ([]byte, error) {
 	s, err := scenario.Parse(c.Annotated())
 	if err != nil {
 		return nil, err
@@ -145,12 +145,12 @@ func findingPage(c *fuzz.Case, o *fuzz.Outcome, title string) ([]byte, error) {
 	return file.Bytes(), err
 }
 
-// savePage writes the page of a case next to its scenario. A run that panics has none.
-func savePage(write func(name string, data []byte) error, c *fuzz.Case, o *fuzz.Outcome, name string) error {
+// saveReport writes the page of a case next to its scenario. A run that panics has none.
+func saveReport(write func(name string, data []byte) error, c *fuzz.Case, o *fuzz.Outcome, name string) error {
 	if o.Property == fuzz.NoPanic {
 		return nil
 	}
-	text, err := findingPage(c, o, filepath.Base(name))
+	text, err := renderReport(c, o, filepath.Base(name))
 	if err != nil {
 		return err
 	}

@@ -18,14 +18,14 @@ import (
 
 // clusterOptions are the flags of castaway cluster.
 type clusterOptions struct {
-	members int
-	port    uint16
-	seed    string
-	span    time.Duration
+	members  int
+	port     uint16
+	seed     string
+	duration time.Duration
 	// save and record name the files for the run and for its history, "" if there are none.
 	save, record string
-	// page reports whether to serve the playground, and noOpen that no browser is to be opened.
-	page, noOpen bool
+	// playground also serves the playground. noOpen suppresses opening it in a browser.
+	playground, noOpen bool
 	// bug is planted in the cluster, "" for none.
 	bug string
 }
@@ -56,7 +56,7 @@ Exit status: 0 if the verdict holds, 1 if not, 2 for invalid input.`,
 			}
 			console := cmd.InOrStdin()
 			if len(args) > 0 && args[0] == "-" {
-				console = strings.NewReader("") // it was the scenario
+				console = strings.NewReader("") // stdin was consumed by the scenario
 			}
 			cli.SetGracefulShutdown(true)
 			return o.run(cmd.Context(), config, console, cmd.OutOrStdout())
@@ -66,10 +66,10 @@ Exit status: 0 if the verdict holds, 1 if not, 2 for invalid input.`,
 	flags.IntVar(&o.members, "members", 3, "`number` of members, unless FILE says it")
 	flags.Uint16Var(&o.port, "port", 2379, "`port` of the first member; the others have the next ones; 0 selects free ones")
 	flags.StringVar(&o.seed, "seed", "", "inject random faults, which this `number` selects")
-	flags.DurationVar(&o.span, "for", 0, "end after this `time`; without it, Ctrl-C or quit ends the cluster")
+	flags.DurationVar(&o.duration, "for", 0, "end after this `time`; without it, Ctrl-C or quit ends the cluster")
 	flags.StringVar(&o.save, "save", "", "save the run to this `file`: a scenario that makes the same run without clients")
 	flags.StringVar(&o.record, "record", "", "write all requests and answers to this `file`, which castaway check reads")
-	flags.BoolVar(&o.page, "page", false, "show the cluster and its clients in the playground, and break it there")
+	flags.BoolVar(&o.playground, "page", false, "show the cluster and its clients in the playground, and break it there")
 	flags.BoolVar(&o.noOpen, "no-open", false, "with --page: do not open a browser")
 	flags.Lookup("page").Hidden = !HasPlayground()
 	flags.Lookup("no-open").Hidden = !HasPlayground()
@@ -82,7 +82,7 @@ func (o *clusterOptions) config(args []string, stdin io.Reader) (raftsim.Config,
 		return raftsim.Config{}, fmt.Errorf("--members: expected a number from 1 to %d, found %d", action.MaxMembers, o.members)
 	}
 	c := raftsim.DefaultConfig(o.members)
-	c.Clients = []raftsim.Client{{Name: scenario.ConsoleClient, Manual: true, Timeout: unit.Second}} // as every scenario has it
+	c.Clients = []raftsim.Client{{Name: scenario.ConsoleClient, Manual: true, Timeout: unit.Second}} // the console client of every scenario
 	if len(args) > 0 {
 		s, err := cli.ReadScenario(args[0], stdin)
 		if err != nil {

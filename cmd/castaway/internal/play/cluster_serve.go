@@ -39,57 +39,58 @@ type servedCluster struct {
 	clients int
 }
 
-// run serves the cluster until the context ends, the console says quit, or the time is over. Then it judges the run.
+// run serves the cluster until the context is canceled, the user quits, or --for expires. Then it checks the
+// run.
 func (o *clusterOptions) run(ctx context.Context, config raftsim.Config, console io.Reader, out io.Writer) error {
 	world, err := raftsim.New(config)
 	if err != nil {
 		return err
 	}
 	s := &servedCluster{members: config.Members, out: out}
-	s.cluster = simserver.Start(world, s.tell)
+	s.cluster = simserver.Start(world, s.printEvent)
 	defer s.stop()
-	if err := s.cluster.Await(ctx, hasBegun); err != nil {
+	if err := s.cluster.Await(ctx, hasStarted); err != nil {
 		return cli.Failure(err)
 	}
 	urls, err := s.listen(ctx, o.port)
 	if err != nil {
 		return cli.Failure(err)
 	}
-	s.say("castaway: %d members serve etcd's API. For etcdctl:\n  export ETCDCTL_ENDPOINTS=%s\n", s.members, strings.Join(urls, ","))
+	s.printf("castaway: %d members serve etcd's API. For etcdctl:\n  export ETCDCTL_ENDPOINTS=%s\n", s.members, strings.Join(urls, ","))
 	ctx, quit := context.WithCancel(ctx)
 	defer quit()
-	if o.page {
-		if err := o.showPage(ctx, s); err != nil {
+	if o.playground {
+		if err := o.openPlayground(ctx, s); err != nil {
 			return cli.Failure(err)
 		}
 	}
-	if o.span > 0 {
-		time.AfterFunc(o.span, quit)
+	if o.duration > 0 {
+		time.AfterFunc(o.duration, quit)
 	}
 	if o.seed != "" {
 		i := simserver.Injector{Cluster: s.cluster, Seed: config.Seed, Members: s.members, Clients: s.countClients, Begins: func(simserver.Attack) bool { return true }}
 		go i.Run(ctx, forever)
 	}
-	go s.obey(console, quit)
+	go s.runConsole(console, quit)
 	<-ctx.Done()
 	return o.finish(s)
 }
 
-// showPage serves the playground for the cluster and opens it.
-func (o *clusterOptions) showPage(ctx context.Context, s *servedCluster) error {
-	page, built := web.Page()
+// openPlayground serves the playground for the cluster and opens it.
+func (o *clusterOptions) openPlayground(ctx context.Context, s *servedCluster) error {
+	assets, built := web.Page()
 	if !built {
-		return errNoPage
+		return errNoPlayground
 	}
 	port := uint16(defaultPort)
 	if o.port == 0 {
 		port = 0
 	}
-	url, err := s.servePage(ctx, page, port, o.bug)
+	url, err := s.servePlayground(ctx, assets, port, o.bug)
 	if err != nil {
 		return err
 	}
-	s.say("castaway: see it and break it at %s\n", url)
+	s.printf("castaway: see it and break it at %s\n", url)
 	if !o.noOpen {
 		openBrowser(url)
 	}
@@ -98,14 +99,14 @@ func (o *clusterOptions) showPage(ctx context.Context, s *servedCluster) error {
 
 const forever = time.Duration(1<<62 - 1)
 
-func (s *servedCluster) say(format string, args ...any) {
+func (s *servedCluster) printf(format string, args ...any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	fmt.Fprintf(s.out, format, args...) //nolint:errcheck // there is no place to report it
 }
 
-// tell prints what matters of an event. The answers to clients are left out: they can be many.
-func (s *servedCluster) tell(e *trace.Event) {
+// printEvent prints a significant event. It omits responses to clients, which can be numerous.
+func (s *servedCluster) printEvent(e *trace.Event) {
 	switch e.Kind {
 	case trace.OpCompleted, trace.WatchOpened, trace.WatchDelivered, trace.WatchClosed:
 		return
@@ -117,7 +118,7 @@ func (s *servedCluster) tell(e *trace.Event) {
 	default:
 	}
 	if line, ok := scenario.FormatEvent(e); ok {
-		s.say("%s\n", line)
+		s.printf("%s\n", line)
 	}
 }
 
@@ -128,7 +129,7 @@ func (s *servedCluster) listen(ctx context.Context, port uint16) (urls []string,
 		if port != 0 {
 			address = net.JoinHostPort("127.0.0.1", strconv.Itoa(int(port)+i))
 		}
-		p, err := s.cluster.Member(raft.ID(i+1)).Open(ctx, address, s.nameClient)
+		p, err := s.cluster.Member(raft.ID(i+1)).Open(ctx, address, s.nextClientName)
 		if err != nil {
 			return nil, fmt.Errorf("%w; choose other ports with --port", err)
 		}
@@ -138,8 +139,8 @@ func (s *servedCluster) listen(ctx context.Context, port uint16) (urls []string,
 	return urls, nil
 }
 
-// nameClient names a new connection.
-func (s *servedCluster) nameClient() string {
+// nextClientName names a new connection.
+func (s *servedCluster) nextClientName() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.clients++
@@ -152,32 +153,32 @@ func (s *servedCluster) countClients() int {
 	return s.clients
 }
 
-// obey carries out what somebody types, until there is no more.
-func (s *servedCluster) obey(console io.Reader, quit func()) {
+// runConsole executes the user's commands until "quit" or the end of the input.
+func (s *servedCluster) runConsole(console io.Reader, quit func()) {
 	for lines := bufio.NewScanner(console); lines.Scan(); {
-		switch words := strings.TrimSpace(lines.Text()); words {
+		switch line := strings.TrimSpace(lines.Text()); line {
 		case "":
 		case "quit", "exit":
 			quit()
 			return
 		case "help":
-			s.say("%s", clusterHelp)
+			s.printf("%s", clusterHelp)
 		case "status":
-			s.cluster.Look(func(w *raftsim.World) { s.say("%s", memberLines(w)) })
+			s.cluster.Look(func(w *raftsim.World) { s.printf("%s", formatMembers(w)) })
 		default:
-			a, err := parseAction(s.cluster, words)
+			a, err := parseAction(s.cluster, line)
 			if err == nil {
 				err = s.cluster.Do(a)
 			}
 			if err != nil {
-				s.say("%v\n", err)
+				s.printf("%v\n", err)
 			}
 		}
 	}
 }
 
-// hasBegun reports whether there is a run that a scenario can describe. None has the length 0.
-func hasBegun(w *raftsim.World) bool { return w.Now() > 0 }
+// hasStarted reports whether simulated time has advanced. A scenario can't describe a run of length 0.
+func hasStarted(w *raftsim.World) bool { return w.Now() > 0 }
 
 // parseAction reads an action as the next line of a cluster's run, so that it can name members that were added.
 func parseAction(c *simserver.Cluster, text string) (a action.Action, err error) {
@@ -212,8 +213,8 @@ const clusterHelp = `  isolate leader, isolate S1 S2, heal           cut members
   status, quit
 `
 
-// memberLines describes the members, a line each.
-func memberLines(w *raftsim.World) string {
+// formatMembers describes the members, a line each.
+func formatMembers(w *raftsim.World) string {
 	var text strings.Builder
 	for _, id := range w.MemberIDs() {
 		m := w.Member(id)
@@ -240,17 +241,17 @@ func (s *servedCluster) stop() {
 	s.serving.Wait()
 }
 
-// finish judges the run, and writes the files about it.
+// finish checks the run, and writes the files for --save and --record.
 func (o *clusterOptions) finish(s *servedCluster) (err error) {
 	s.cluster.Look(func(w *raftsim.World) {
 		v := check.Run(w)
 		switch {
 		case v.Operations() == 0:
-			s.say("no client has sent a request: there is nothing to judge\n")
+			s.printf("no client has sent a request: there is nothing to judge\n")
 		case w.Excuse() != "" && v.Result == linearize.Violation:
-			s.say("verdict: excused (%s)\n", w.Excuse())
+			s.printf("verdict: excused (%s)\n", w.Excuse())
 		default:
-			s.say("verdict: %v\n", v)
+			s.printf("verdict: %v\n", v)
 			if v.Result != linearize.Linearizable {
 				err = cli.ErrCheckFailed
 			}
@@ -262,7 +263,7 @@ func (o *clusterOptions) finish(s *servedCluster) (err error) {
 	return err
 }
 
-// saveRun writes the run as a scenario, if that is wanted.
+// saveRun writes the run as a scenario if --save is set.
 func (o *clusterOptions) saveRun(w *raftsim.World) error {
 	if o.save == "" {
 		return nil
@@ -274,7 +275,7 @@ func (o *clusterOptions) saveRun(w *raftsim.World) error {
 	return cli.WriteFile(o.save, []byte(text), 0o666)
 }
 
-// saveHistory writes what clients asked and got, if that is wanted.
+// saveHistory writes the clients' requests and responses if --record is set.
 func (o *clusterOptions) saveHistory(w *raftsim.World) error {
 	if o.record == "" {
 		return nil

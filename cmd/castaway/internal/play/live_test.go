@@ -14,8 +14,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
-// ask sends a request to a live cluster and returns the status and the body.
-func ask(handler http.Handler, method, body string, header map[string]string) (int, string) {
+// sendLive sends a request to a live cluster and returns the status and the body.
+func sendLive(handler http.Handler, method, body string, header map[string]string) (int, string) {
 	r := httptest.NewRequest(method, "/live?after=-1", strings.NewReader(body))
 	for name, value := range header {
 		r.Header.Set(name, value)
@@ -25,7 +25,7 @@ func ask(handler http.Handler, method, body string, header map[string]string) (i
 	return w.Code, w.Body.String()
 }
 
-// Only a page that has the token, and that this server has sent, sees the cluster or acts on it.
+// Only same-origin requests with the token can read or change the cluster.
 func TestLiveNeedsToken(t *testing.T) {
 	handler := startLive(t)
 	for _, test := range []struct {
@@ -41,19 +41,19 @@ func TestLiveNeedsToken(t *testing.T) {
 		{"the page", map[string]string{"Authorization": "Bearer secret", "Sec-Fetch-Site": "same-origin"}, http.StatusOK},
 	} {
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
-			if status, body := ask(handler, method, "crash S1", test.header); status != test.status {
+			if status, body := sendLive(handler, method, "crash S1", test.header); status != test.status {
 				t.Errorf("%s: %s: status %d, want %d: %s", test.name, method, status, test.status, body)
 			}
 		}
 	}
 }
 
-// The page acts on the cluster, and hears of it in the next part of the run.
+// An action from the playground is executed, and appears in the next update.
 func TestLiveActs(t *testing.T) { synctest.Test(t, testLiveActs) }
 
 func testLiveActs(t *testing.T) {
 	handler := startLive(t)
-	known := map[string]string{"Authorization": "Bearer secret"}
+	authorized := map[string]string{"Authorization": "Bearer secret"}
 	for _, test := range []struct{ action, refusal string }{
 		{"isolate S1", ""},
 		{"client you@S2 put x 1", ""},
@@ -63,13 +63,13 @@ func testLiveActs(t *testing.T) {
 		{"explode S1", "unknown action"},
 		{"client c1@S2 put x 1", "a program of its own"},
 	} {
-		status, body := ask(handler, http.MethodPost, test.action, known)
+		status, body := sendLive(handler, http.MethodPost, test.action, authorized)
 		if refused := status != http.StatusOK; refused != (test.refusal != "") || !strings.Contains(body, test.refusal) {
 			t.Errorf("%s: status %d: %s", test.action, status, body)
 		}
 	}
-	_, body := ask(handler, http.MethodGet, "", known)
-	var part livePart
+	_, body := sendLive(handler, http.MethodGet, "", authorized)
+	var part liveUpdate
 	if err := json.Unmarshal([]byte(body), &part); err != nil {
 		t.Fatalf("%v in %s", err, body)
 	}
@@ -94,8 +94,8 @@ func startLive(t *testing.T) http.Handler {
 	}
 	cluster := simserver.Start(world, nil)
 	t.Cleanup(cluster.Close)
-	if err := errors.Join(cluster.Await(t.Context(), hasBegun), cluster.Join("c1")); err != nil {
+	if err := errors.Join(cluster.Await(t.Context(), hasStarted), cluster.Join("c1")); err != nil {
 		t.Fatal(err)
 	}
-	return (&live{cluster: cluster, token: "secret"}).handler()
+	return (&liveAPI{cluster: cluster, token: "secret"}).handler()
 }

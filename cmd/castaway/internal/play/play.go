@@ -22,21 +22,21 @@ import (
 	"github.com/castaway-kv/castaway/web"
 )
 
-// defaultPort of the playground.
+// defaultPort is the port of the playground unless --port is set.
 const defaultPort = 8473
 
-var errNoPage = errors.New("this binary was built without the playground: " +
+var errNoPlayground = errors.New("this binary was built without the playground: " +
 	"run `make install` in a clone of the repository to get one that has it")
 
-// player serves the playground for castaway play.
-type player struct {
+// playgroundServer serves the playground for castaway play.
+type playgroundServer struct {
 	addr   string
 	port   uint16
 	noOpen bool
-	// page contains the built page. run is the scenario to open, or nil.
-	page fs.FS
-	run  *scenario.Scenario
-	out  io.Writer
+	// assets contains the built playground. run is the scenario to open, or nil.
+	assets fs.FS
+	run    *scenario.Scenario
+	out    io.Writer
 }
 
 // Commands returns the subcommands that this package implements.
@@ -45,7 +45,7 @@ func Commands() []*cobra.Command {
 }
 
 func newPlay() *cobra.Command {
-	var p player
+	var p playgroundServer
 	cmd := &cobra.Command{
 		Use:   "play [FILE]",
 		Short: "Serve the playground and open it in a browser",
@@ -64,8 +64,8 @@ Exit status: 0 if a signal ended it, 1 if it can't be served, 2 for invalid inpu
 				}
 			}
 			var built bool
-			if p.page, built = web.Page(); !built {
-				return cli.Failure(errNoPage)
+			if p.assets, built = web.Page(); !built {
+				return cli.Failure(errNoPlayground)
 			}
 			p.out = cmd.OutOrStdout()
 			cli.SetGracefulShutdown(true)
@@ -79,8 +79,8 @@ Exit status: 0 if a signal ended it, 1 if it can't be served, 2 for invalid inpu
 }
 
 // play serves until the context ends.
-func (p *player) play(ctx context.Context) error {
-	handler, err := newSite(p.page, p.run)
+func (p *playgroundServer) play(ctx context.Context) error {
+	handler, err := newSite(p.assets, p.run)
 	if err != nil {
 		return cli.Failure(fmt.Errorf("the playground in this binary can't be read: %w", err))
 	}
@@ -90,7 +90,7 @@ func (p *player) play(ctx context.Context) error {
 	}
 	address := listener.Addr().(*net.TCPAddr)
 	if address.IP.IsLoopback() {
-		handler = onlyLocalNames(handler)
+		handler = requireLocalHost(handler)
 	}
 	url := "http://" + address.String() + "/"
 	fmt.Fprintf(p.out, "castaway: playground at %s\n", url) //nolint:errcheck // there is no place to report it
@@ -100,10 +100,10 @@ func (p *player) play(ctx context.Context) error {
 	if !p.noOpen {
 		openBrowser(url)
 	}
-	return serve(ctx, listener, handler)
+	return serveHTTP(ctx, listener, handler)
 }
 
-func (p *player) listen(ctx context.Context) (net.Listener, error) {
+func (p *playgroundServer) listen(ctx context.Context) (net.Listener, error) {
 	var config net.ListenConfig
 	listener, err := config.Listen(ctx, "tcp", net.JoinHostPort(p.addr, strconv.Itoa(int(p.port))))
 	switch {
@@ -115,9 +115,9 @@ func (p *player) listen(ctx context.Context) (net.Listener, error) {
 	return listener, nil
 }
 
-// serve answers requests until the context ends. It does not wait for open connections,
-// because browsers keep idle ones.
-func serve(ctx context.Context, listener net.Listener, handler http.Handler) error {
+// serveHTTP handles requests until the context is canceled. It does not wait for open connections, because
+// browsers keep idle ones.
+func serveHTTP(ctx context.Context, listener net.Listener, handler http.Handler) error {
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 5 * time.Second, IdleTimeout: time.Minute}
 	ended := make(chan error, 1)
 	go func() { ended <- server.Serve(listener) }()

@@ -15,7 +15,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
-var page = fstest.MapFS{
+var testAssets = fstest.MapFS{
 	"index.html":            {Data: []byte("<!doctype html>")},
 	"castaway.wasm":         {Data: []byte("\x00asm")},
 	"castaway.wasm.br":      {Data: []byte("small")},
@@ -31,7 +31,7 @@ func newTestSite(t *testing.T) http.Handler {
 	if err != nil {
 		t.Fatal(err)
 	}
-	handler, err := newSite(page, run)
+	handler, err := newSite(testAssets, run)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,8 +109,7 @@ func TestSiteRefuses(t *testing.T) {
 	}
 }
 
-// A browser that has the page asks whether it changed; each encoding is a page of
-// its own.
+// Conditional requests work, and each encoding has its own ETag.
 func TestSiteRevalidates(t *testing.T) {
 	handler := newTestSite(t)
 	plain := request(handler, "GET", "/castaway.wasm").Header.Get("ETag")
@@ -129,8 +128,8 @@ func TestSiteRevalidates(t *testing.T) {
 	}
 }
 
-func TestOnlyLocalNames(t *testing.T) {
-	handler := onlyLocalNames(newTestSite(t))
+func TestRequireLocalHost(t *testing.T) {
+	handler := requireLocalHost(newTestSite(t))
 	for host, want := range map[string]int{
 		"localhost:8473": 200, "LOCALHOST": 200, "127.0.0.1:80": 200, "127.0.0.2": 200, "[::1]:8473": 200, "[::1]": 200,
 		"evil.example:8473": 403, "localhost.evil.example": 403, "10.0.0.1:80": 403, "0.0.0.0": 403,
@@ -145,10 +144,10 @@ func TestOnlyLocalNames(t *testing.T) {
 	}
 }
 
-// lines is a writer that hands on what is written.
-type lines chan string
+// chanWriter sends each write to a channel.
+type chanWriter chan string
 
-func (l lines) Write(b []byte) (int, error) {
+func (l chanWriter) Write(b []byte) (int, error) {
 	l <- string(b)
 	return len(b), nil
 }
@@ -156,8 +155,8 @@ func (l lines) Write(b []byte) (int, error) {
 func TestPlay(t *testing.T) {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	out := make(lines, 1)
-	p := player{addr: "127.0.0.1", noOpen: true, page: page, out: out}
+	out := make(chanWriter, 1)
+	p := playgroundServer{addr: "127.0.0.1", noOpen: true, assets: testAssets, out: out}
 	ended := make(chan error, 1)
 	go func() { ended <- p.play(ctx) }()
 	line := <-out
@@ -198,7 +197,7 @@ func TestPlayPortInUse(t *testing.T) {
 	}
 	defer listener.Close() //nolint:errcheck // the end of the test
 	port := uint16(listener.Addr().(*net.TCPAddr).Port)
-	p := player{addr: "127.0.0.1", port: port, noOpen: true, page: page, out: io.Discard}
+	p := playgroundServer{addr: "127.0.0.1", port: port, noOpen: true, assets: testAssets, out: io.Discard}
 	err = p.play(context.Background())
 	want := regexp.MustCompile(`^port \d+ of 127\.0\.0\.1 is in use: stop the program that uses it, or use a free port with --port 0$`)
 	if err == nil || !want.MatchString(err.Error()) || !cli.IsFailure(err) {
@@ -207,7 +206,7 @@ func TestPlayPortInUse(t *testing.T) {
 }
 
 func TestPlayNoSuchAddress(t *testing.T) {
-	p := player{addr: "203.0.113.1", noOpen: true, page: page, out: io.Discard}
+	p := playgroundServer{addr: "203.0.113.1", noOpen: true, assets: testAssets, out: io.Discard}
 	err := p.play(context.Background())
 	if err == nil || !strings.HasSuffix(err.Error(), ": try another --addr or --port") || !cli.IsFailure(err) {
 		t.Errorf("play: %v", err)

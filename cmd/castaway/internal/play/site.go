@@ -15,7 +15,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
-// contentTypes of the page's files. The system's table differs between machines.
+// contentTypes maps file extensions to MIME types. Package mime is not used, because its table differs between
+// machines.
 var contentTypes = map[string]string{
 	".css":         "text/css; charset=utf-8",
 	".gif":         "image/gif",
@@ -32,15 +33,15 @@ var contentTypes = map[string]string{
 	".woff2":       "font/woff2",
 }
 
-// encodings of the files that the build adds to each file, the best first.
+// encodings lists the precompressed variants that the build creates, the best first.
 var encodings = []struct{ name, suffix string }{
 	{"br", ".br"},
 	{"gzip", ".gz"},
 }
 
-// headers of every answer. They allow the engine's worker to run only its own script and the
+// securityHeaders are sent with every response. They allow the engine's worker to run only its own script and the
 // engine, and to connect only to this server.
-var headers = map[string]string{
+var securityHeaders = map[string]string{
 	"Content-Security-Policy":      "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
 	"Cross-Origin-Opener-Policy":   "same-origin",
 	"Cross-Origin-Resource-Policy": "same-origin",
@@ -48,68 +49,68 @@ var headers = map[string]string{
 	"X-Content-Type-Options":       "nosniff",
 }
 
-// pagePolicy is the policy of pages. The rest of it is in their HTML, which knows the hashes of
-// its own scripts and styles.
+// pagePolicy is the Content-Security-Policy header of HTML pages. The rest of their policy, with the hashes of
+// inline scripts and styles, is in the HTML itself.
 const pagePolicy = "frame-ancestors 'self' http://localhost:* http://127.0.0.1:*"
 
 // runFile is where the scenario of `castaway play FILE` is served.
 const runFile = "run.scenario"
 
-// variant is a file in one encoding.
-type variant struct {
+// encodedFile is a file in one encoding.
+type encodedFile struct {
 	encoding string // "" for the file itself
 	etag     string
 	body     []byte
 }
 
-// site serves files from memory.
-type site struct {
-	// variants of each file by its path, the best encoding first and the plain file last.
-	variants map[string][]variant
+// staticSite serves files from memory.
+type staticSite struct {
+	// variants maps each path to its encodings, the best first and the uncompressed file last.
+	variants map[string][]encodedFile
 }
 
-// newSite returns a handler for the page and, if there is one, a scenario.
-func newSite(page fs.FS, run *scenario.Scenario) (http.Handler, error) {
-	s := &site{map[string][]variant{}}
-	err := fs.WalkDir(page, ".", func(name string, entry fs.DirEntry, err error) error {
+// newSite returns a handler that serves the playground and, if run is not nil, that scenario.
+func newSite(assets fs.FS, run *scenario.Scenario) (http.Handler, error) {
+	s := &staticSite{map[string][]encodedFile{}}
+	err := fs.WalkDir(assets, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}
-		return s.add(page, name)
+		return s.add(assets, name)
 	})
 	if run != nil {
-		s.variants[runFile] = []variant{newVariant("", []byte(run.String()))}
+		s.variants[runFile] = []encodedFile{newEncodedFile("", []byte(run.String()))}
 	}
 	return s, err
 }
 
 // add adds a file with its encodings, which have no paths of their own.
-func (s *site) add(page fs.FS, name string) error {
+func (s *staticSite) add(assets fs.FS, name string) error {
 	for _, e := range encodings {
 		if plain, ok := strings.CutSuffix(name, e.suffix); ok {
-			if _, err := fs.Stat(page, plain); err == nil {
+			if _, err := fs.Stat(assets, plain); err == nil {
 				return nil
 			}
 		}
 	}
 	for _, e := range encodings {
-		if body, err := fs.ReadFile(page, name+e.suffix); err == nil {
-			s.variants[name] = append(s.variants[name], newVariant(e.name, body))
+		if body, err := fs.ReadFile(assets, name+e.suffix); err == nil {
+			s.variants[name] = append(s.variants[name], newEncodedFile(e.name, body))
 		}
 	}
-	body, err := fs.ReadFile(page, name)
-	s.variants[name] = append(s.variants[name], newVariant("", body))
+	body, err := fs.ReadFile(assets, name)
+	s.variants[name] = append(s.variants[name], newEncodedFile("", body))
 	return err
 }
 
-func newVariant(encoding string, body []byte) variant {
+func newEncodedFile(encoding string, body []byte) encodedFile {
 	sum := sha256.Sum256(body)
-	return variant{encoding, `"` + hex.EncodeToString(sum[:16]) + `"`, body}
+	return encodedFile{encoding, `"` + hex.EncodeToString(sum[:16]) + `"`, body}
 }
 
-func (s *site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (s *staticSite) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
-	for name, value := range headers {
+	for name, value := range securityHeaders {
 		h.Set(name, value)
 	}
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
@@ -126,7 +127,7 @@ func (s *site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "this page does not exist: the playground is at /", http.StatusNotFound)
 		return
 	}
-	v := choose(variants, r.Header.Get("Accept-Encoding"))
+	v := negotiateEncoding(variants, r.Header.Get("Accept-Encoding"))
 	if v.encoding != "" {
 		h.Set("Content-Encoding", v.encoding)
 	}
@@ -153,21 +154,21 @@ func cacheControl(name string) string {
 	return "no-cache"
 }
 
-// choose returns the first variant that the client accepts. The last one is always
+// negotiateEncoding returns the first variant that the client accepts. The last one is always
 // accepted.
-func choose(variants []variant, accept string) variant {
+func negotiateEncoding(variants []encodedFile, accept string) encodedFile {
 	last := len(variants) - 1
 	for _, v := range variants[:last] {
-		if accepts(accept, v.encoding) {
+		if acceptsEncoding(accept, v.encoding) {
 			return v
 		}
 	}
 	return variants[last]
 }
 
-// accepts reports whether an Accept-Encoding header allows the encoding. A weight of q=0
+// acceptsEncoding reports whether an Accept-Encoding header allows the encoding. A weight of q=0
 // excludes it (RFC 9110, 12.5.3).
-func accepts(accept, encoding string) bool {
+func acceptsEncoding(accept, encoding string) bool {
 	for item := range strings.SplitSeq(accept, ",") {
 		name, weight, _ := strings.Cut(item, ";")
 		if !strings.EqualFold(strings.TrimSpace(name), encoding) {
@@ -179,9 +180,8 @@ func accepts(accept, encoding string) bool {
 	return false
 }
 
-// onlyLocalNames refuses requests for other host names than localhost. Otherwise a malicious
-// page could read the answers after rebinding its own name to the loopback address.
-func onlyLocalNames(next http.Handler) http.Handler {
+// requireLocalHost rejects requests whose Host header is not local, which prevents DNS rebinding attacks.
+func requireLocalHost(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !isLocal(r.Host) {
 			http.Error(w, "the playground is only available on this machine: use the address with localhost", http.StatusForbidden)

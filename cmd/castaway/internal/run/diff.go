@@ -16,30 +16,30 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// diffBudget is the maximum number of events that castaway diff compares.
-const diffBudget = 50_000_000
+// maxDiffEvents is the maximum number of events that castaway diff compares.
+const maxDiffEvents = 50_000_000
 
-// only contains a test for each kind of events that --only accepts.
-var only = map[string]func(*trace.Event) bool{
+// eventFilters maps each value of --only to the predicate that selects its events.
+var eventFilters = map[string]func(*trace.Event) bool{
 	"elections": func(e *trace.Event) bool { return e.Kind == trace.RoleChanged && e.Role == raft.Leader },
 	"answers": func(e *trace.Event) bool {
 		return e.Kind == trace.OpCompleted || e.Kind == trace.OpRefused || e.Kind == trace.OpUnknown
 	},
 	"applied": func(e *trace.Event) bool { return e.Kind == trace.EntryApplied },
-	"printed": printed,
-	"told":    printed, // the old name of "printed"
+	"printed": isPrinted,
+	"told":    isPrinted, // the old name of "printed"
 }
 
-var onlyWords = []string{"elections", "answers", "applied", "printed"}
+var eventFilterNames = []string{"elections", "answers", "applied", "printed"}
 
-// printed reports whether castaway run prints an event.
-func printed(e *trace.Event) bool {
+// isPrinted reports whether castaway run prints an event.
+func isPrinted(e *trace.Event) bool {
 	_, ok := e.Sentence()
 	return ok
 }
 
 func newDiff() *cobra.Command {
-	var word string
+	var filterName string
 	cmd := &cobra.Command{
 		Use:   "diff LEFT RIGHT",
 		Short: "Print the first difference between the runs of two scenarios",
@@ -50,9 +50,9 @@ Exit status: 0 if the runs are the same, 1 if not, 2 for invalid input.`,
 		Example: "  castaway diff --only answers examples/lease-reads.scenario examples/lease-reads-and-a-bad-clock.scenario",
 		Args:    cli.ArgCount(2, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			which, ok := only[word]
-			if word != "" && !ok {
-				return fmt.Errorf("--only: unknown kind of events %q: use one of %s", word, strings.Join(onlyWords, ", "))
+			filter, ok := eventFilters[filterName]
+			if filterName != "" && !ok {
+				return fmt.Errorf("--only: unknown kind of events %q: use one of %s", filterName, strings.Join(eventFilterNames, ", "))
 			}
 			var worlds []*raftsim.World
 			var ends []unit.Time
@@ -67,7 +67,7 @@ Exit status: 0 if the runs are the same, 1 if not, 2 for invalid input.`,
 				}
 				worlds, ends = append(worlds, w), append(ends, s.Length())
 			}
-			text, err := difference(worlds[0], worlds[1], which, slices.Min(ends))
+			text, err := describeDifference(worlds[0], worlds[1], filter, slices.Min(ends))
 			if text != "" {
 				if _, err := fmt.Fprintln(cmd.OutOrStdout(), text); err != nil {
 					return cli.Failure(err)
@@ -76,16 +76,16 @@ Exit status: 0 if the runs are the same, 1 if not, 2 for invalid input.`,
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&word, "only", "", "compare only this kind of `events`: "+strings.Join(onlyWords, ", "))
+	cmd.Flags().StringVar(&filterName, "only", "", "compare only this kind of `events`: "+strings.Join(eventFilterNames, ", "))
 	return cmd
 }
 
-// difference describes the first difference between two runs.
-func difference(left, right *raftsim.World, which func(*trace.Event) bool, until unit.Time) (string, error) {
-	d, differ, err := timeline.FirstDifference(left, right, which, until, diffBudget)
+// describeDifference describes the first difference between two runs.
+func describeDifference(left, right *raftsim.World, filter func(*trace.Event) bool, until unit.Time) (string, error) {
+	d, differ, err := timeline.FirstDifference(left, right, filter, until, maxDiffEvents)
 	switch {
 	case errors.Is(err, timeline.ErrBudget):
-		return "", cli.Failure(fmt.Errorf("the first %d events are the same; the rest was not compared: make the runs shorter", int64(diffBudget)))
+		return "", cli.Failure(fmt.Errorf("the first %d events are the same; the rest was not compared: make the runs shorter", int64(maxDiffEvents)))
 	case err != nil:
 		return "", err
 	case !differ:

@@ -17,8 +17,8 @@ import (
 	"github.com/castaway-kv/castaway/web/lessons"
 )
 
-// maxHandedIn is the maximum length of a run that is graded.
-const maxHandedIn = 10 * 60 * unit.Second
+// maxSubmissionLength is the maximum length of a run that is graded.
+const maxSubmissionLength = 10 * 60 * unit.Second
 
 func newGrade() *cobra.Command {
 	var g grader
@@ -95,7 +95,7 @@ type grader struct {
 	table             *csv.Writer
 }
 
-// lessonOf returns the lesson as a student has it.
+// lessonOf returns the variant of the lesson that is assigned to a student.
 func (g *grader) lessonOf(id string) *scenario.Scenario {
 	if g.seedFromID {
 		return lessons.ForStudent(g.lesson, id)
@@ -105,68 +105,69 @@ func (g *grader) lessonOf(id string) *scenario.Scenario {
 
 // printLinks prints for each ID the link to the student's run.
 func (g *grader) printLinks(ids []string) error {
-	g.row("id", "link")
+	g.writeRow("id", "link")
 	for _, id := range ids {
 		l, err := link.Make(g.lessonOf(id), cli.Version())
 		if err != nil {
 			return err
 		}
-		g.row(id, strings.TrimSuffix(g.base, "#")+l.String())
+		g.writeRow(id, strings.TrimSuffix(g.base, "#")+l.String())
 	}
 	return nil
 }
 
-// row adds a row to the table, whose Error returns the first error of all.
-func (g *grader) row(cells ...string) { g.table.Write(cells) } //nolint:errcheck // see above
+// writeRow writes a CSV row. The caller checks g.table.Error at the end.
+func (g *grader) writeRow(cells ...string) { g.table.Write(cells) } //nolint:errcheck // see above
 
 func (g *grader) grade(paths []string) error {
-	list, err := submissions(paths)
+	list, err := collectSubmissions(paths)
 	if err != nil {
 		return err
 	}
-	g.row("id", "goals", "all", "hash", "seed", "reason")
+	g.writeRow("id", "goals", "all", "hash", "seed", "reason")
 	for i := range list {
 		s := &list[i]
-		r, seed := grade{}, ""
+		r, seed := gradeResult{}, ""
 		if s.err != nil {
 			r.reason = s.err.Error()
 		} else {
-			r, seed = g.repeat(s), strconv.FormatUint(s.run.Scenario.Config().Seed, 10)
+			r, seed = g.gradeSubmission(s), strconv.FormatUint(s.run.Scenario.Config().Seed, 10)
 		}
 		all := "no"
 		if r.goals == len(g.lesson.Goals()) {
 			all = "yes"
 		}
-		g.row(s.id, strconv.Itoa(r.goals), all, r.hash, seed, r.reason)
+		g.writeRow(s.id, strconv.Itoa(r.goals), all, r.hash, seed, r.reason)
 	}
 	return nil
 }
 
-// grade is the result of a run. reason says why it counts for nothing, or what is missing.
-type grade struct {
+// gradeResult is the result of one submission. reason explains a rejection, or names the first goal that was not
+// reached.
+type gradeResult struct {
 	goals        int
 	hash, reason string
 }
 
-// repeat repeats a run that a student has handed in.
-func (g *grader) repeat(s *submission) grade {
+// gradeSubmission replays a submitted run and counts the goals that it reaches.
+func (g *grader) gradeSubmission(s *submission) gradeResult {
 	run, marks := s.run.Scenario, link.NewReplay(s.run)
 	if reason := lessons.Differs(g.lessonOf(s.id), run); reason != "" {
-		return grade{reason: reason}
+		return gradeResult{reason: reason}
 	}
-	if run.Length() > maxHandedIn {
-		return grade{reason: fmt.Sprintf("the run lasts %v: expected at most %v", run.Length(), maxHandedIn)}
+	if run.Length() > maxSubmissionLength {
+		return gradeResult{reason: fmt.Sprintf("the run lasts %v: expected at most %v", run.Length(), maxSubmissionLength)}
 	}
 	w, err := raftsim.New(run.Config())
 	if err != nil {
-		return grade{reason: err.Error()}
+		return gradeResult{reason: err.Error()}
 	}
 	run.TrackGoals(w)
 	for next, ok := w.NextStepTime(); ok && next <= run.Length(); next, ok = w.NextStepTime() {
 		w.Step()
 		marks.Observe(w)
 	}
-	r := grade{hash: fmt.Sprintf("%016x", w.Hash())}
+	r := gradeResult{hash: fmt.Sprintf("%016x", w.Hash())}
 	for _, goal := range run.GoalsAt(w) {
 		if goal.Reached {
 			r.goals++

@@ -16,16 +16,16 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario/link"
 )
 
-// submission is a run that a student hands in, or why it can't be read.
+// submission is a student's run, or the error from reading it.
 type submission struct {
 	id  string
 	run *link.Link
 	err error
 }
 
-// submissions reads what students have handed in. A single directory contains a file or a directory
-// for each student.
-func submissions(paths []string) ([]submission, error) {
+// collectSubmissions reads all submissions. If paths is a single directory, each of its entries belongs to one
+// student.
+func collectSubmissions(paths []string) ([]submission, error) {
 	if len(paths) == 1 {
 		if entries, err := os.ReadDir(paths[0]); err == nil {
 			dir := paths[0]
@@ -51,8 +51,8 @@ func submissions(paths []string) ([]submission, error) {
 	return list, nil
 }
 
-// linkInText finds a link, with the address before it.
-var linkInText = regexp.MustCompile(`[^\s,;"']*#s=[^\s,;"'&]+`)
+// linkPattern finds a link, with the address before it.
+var linkPattern = regexp.MustCompile(`[^\s,;"']*#s=[^\s,;"'&]+`)
 
 // readSubmissions reads the runs in a file. If there are several, each line begins with an ID.
 func readSubmissions(file, id string) []submission {
@@ -63,7 +63,7 @@ func readSubmissions(file, id string) []submission {
 	var list []submission
 	if !strings.HasPrefix(text, "castaway ") {
 		for line := range strings.Lines(text) {
-			if at := linkInText.FindStringIndex(line); at != nil {
+			if at := linkPattern.FindStringIndex(line); at != nil {
 				run, err := parseLink(line[at[0]:at[1]], nil)
 				list = append(list, submission{cmp.Or(lastCell(line[:at[0]]), id), run, err})
 			}
@@ -77,12 +77,12 @@ func readSubmissions(file, id string) []submission {
 		}
 		return []submission{{id, &link.Link{Scenario: run}, err}}
 	case 1:
-		list[0].id = id // what stands before the link may be a sentence
+		list[0].id = id // the text before a single link may be prose rather than an ID
 	}
 	return list
 }
 
-// readText reads a file, as far as it can be a scenario.
+// readText reads a file up to just past the maximum size of a scenario.
 func readText(file string) (string, error) {
 	in, err := os.Open(file)
 	if err != nil {
@@ -93,7 +93,7 @@ func readText(file string) (string, error) {
 	return string(text), err
 }
 
-// lastCell returns the last cell of a line of a table that is not empty.
+// lastCell returns the last non-empty cell of a CSV or TSV line.
 func lastCell(line string) string {
 	cells := strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(",;\t\"", r) })
 	for _, cell := range slices.Backward(cells) {

@@ -14,22 +14,22 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// jsonLines tells a run as JSON, one object a line: the scenario, its events,
-// the history, the expectations, the result. docs/reference/cli.md names the fields.
-type jsonLines struct {
+// jsonPrinter prints a run as one JSON object per line: the scenario, events, history, expectations and result.
+// docs/reference/cli.md documents the fields.
+type jsonPrinter struct {
 	out     io.Writer
 	encoder *json.Encoder
 	// err is the first error of the encoder.
 	err error
 }
 
-func newJSONLines(out io.Writer) *jsonLines {
+func newJSONPrinter(out io.Writer) *jsonPrinter {
 	encoder := json.NewEncoder(out)
 	encoder.SetEscapeHTML(false)
-	return &jsonLines{out: out, encoder: encoder}
+	return &jsonPrinter{out: out, encoder: encoder}
 }
 
-func (j *jsonLines) put(line any) {
+func (j *jsonPrinter) writeLine(line any) {
 	if j.err == nil {
 		j.err = j.encoder.Encode(line)
 	}
@@ -43,13 +43,13 @@ type scenarioLine struct {
 	Clients []string `json:"clients"`
 }
 
-func (j *jsonLines) begin(s *scenario.Scenario) {
+func (j *jsonPrinter) begin(s *scenario.Scenario) {
 	c := s.Config()
 	line := scenarioLine{Type: "scenario", Text: s.String(), Seed: strconv.FormatUint(c.Seed, 10), Members: c.Members}
 	for _, client := range c.Clients {
 		line.Clients = append(line.Clients, client.Name)
 	}
-	j.put(line)
+	j.writeLine(line)
 }
 
 type eventLine struct {
@@ -73,18 +73,18 @@ type eventLine struct {
 	Text     string `json:"text,omitempty"`
 }
 
-func (j *jsonLines) event(e *trace.Event) {
+func (j *jsonPrinter) event(e *trace.Event) {
 	line := eventLine{
 		Type: "event", Time: int64(e.Time), Kind: e.Kind.String(),
 		Member: memberName(e.Member), Peer: memberName(e.Peer), Term: uint64(e.Term), Index: uint64(e.Index),
-		Number: e.N, Client: e.Client, Request: command(e.Request), Response: history.ResponseJSON(e.Response),
+		Number: e.N, Client: e.Client, Request: formatRequest(e.Request), Response: history.ResponseJSON(e.Response),
 		Error: errorText(e.Err), Cause: e.Cause.Name(),
 	}
 	if e.Kind == trace.RoleChanged {
-		line.Role = roles[e.Role]
+		line.Role = roleNames[e.Role]
 	}
 	if e.Message != nil {
-		line.Message = messages[raft.KindOf(e.Message)]
+		line.Message = messageNames[raft.KindOf(e.Message)]
 	}
 	if e.Kind >= trace.OpInvoked && e.Kind <= trace.OpUnknown {
 		line.Op = &e.Op
@@ -93,7 +93,7 @@ func (j *jsonLines) event(e *trace.Event) {
 		line.Action = fmt.Sprint(e.Action)
 	}
 	line.Text, _ = e.Sentence()
-	j.put(line)
+	j.writeLine(line)
 }
 
 type expectationLine struct {
@@ -124,14 +124,14 @@ type crossCheckResult struct {
 	Steps     int64  `json:"steps"`
 }
 
-func (j *jsonLines) end(r *scenario.Result) error {
+func (j *jsonPrinter) end(r *scenario.Result) error {
 	if j.err == nil {
 		j.err = check.WriteHistory(r.World, j.out)
 	}
 	for _, e := range r.Expectations {
-		j.put(expectationLine{"expectation", e.Text, e.Holds, e.Found})
+		j.writeLine(expectationLine{"expectation", e.Text, e.Holds, e.Found})
 	}
-	j.put(resultLine{
+	j.writeLine(resultLine{
 		Type: "result", OK: r.OK(), Verdict: r.VerdictName(), Operations: r.Verdict.Operations,
 		Reason: r.Reason(), Conflict: r.Verdict.Conflict, Elections: r.Elections, Hash: r.Hash(),
 		CrossCheck: crossCheckResult{
@@ -149,7 +149,7 @@ func memberName(id raft.ID) string {
 	return raft.Name(id)
 }
 
-func command(r kv.Request) string {
+func formatRequest(r kv.Request) string {
 	if r == nil {
 		return ""
 	}
@@ -163,9 +163,9 @@ func errorText(err error) string {
 	return err.Error()
 }
 
-// Names in the output; they never change.
+// These names are part of the JSON format and must not change.
 var (
-	messages = [...]string{
+	messageNames = [...]string{
 		raft.KindRequestVote:          "request-vote",
 		raft.KindRequestVoteReply:     "request-vote-reply",
 		raft.KindRequestPreVote:       "request-pre-vote",
@@ -179,7 +179,7 @@ var (
 		raft.KindInstallSnapshotReply: "install-snapshot-reply",
 		raft.KindTimeoutNow:           "timeout-now",
 	}
-	roles = [...]string{
+	roleNames = [...]string{
 		raft.Follower:     "follower",
 		raft.PreCandidate: "pre-candidate",
 		raft.Candidate:    "candidate",

@@ -48,7 +48,7 @@ input.`,
 
 func newOpen() *cobra.Command {
 	var text bool
-	var page string
+	var reportPath string
 	cmd := &cobra.Command{
 		Use:   "open LINK",
 		Short: "Run the scenario in a link",
@@ -70,11 +70,11 @@ invalid input.`,
 				_, err = io.WriteString(cmd.OutOrStdout(), l.Scenario.String())
 				return cli.Failure(err)
 			}
-			return replay(l, cli.Buffered(cmd.OutOrStdout()), page)
+			return replayLink(l, cli.Buffered(cmd.OutOrStdout()), reportPath)
 		},
 	}
 	cmd.Flags().BoolVar(&text, "text", false, "print the scenario instead of running it")
-	cmd.Flags().StringVar(&page, "report", "", "also write a page with diagrams of the run to this HTML `file`")
+	cmd.Flags().StringVar(&reportPath, "report", "", "also write a page with diagrams of the run to this HTML `file`")
 	return cmd
 }
 
@@ -98,10 +98,10 @@ func parseLink(text string, stdin io.Reader) (*link.Link, error) {
 	return l, nil
 }
 
-// replay runs the scenario of a link.
-func replay(l *link.Link, out *cli.Output, page string) error {
+// replayLink runs the scenario of a link.
+func replayLink(l *link.Link, out *cli.Output, reportPath string) error {
 	marks := link.NewReplay(l)
-	r := &running{reporter: &replayed{story{out: out}, marks}, out: out, name: "link", page: page, looks: []func(*raftsim.World){marks.Observe}}
+	r := &runOutput{printer: &replayPrinter{textPrinter{out: out}, marks}, out: out, name: "link", reportPath: reportPath, observers: []func(*raftsim.World){marks.Observe}}
 	if err := execute(l.Scenario, r); err != nil {
 		return err
 	}
@@ -111,14 +111,14 @@ func replay(l *link.Link, out *cli.Output, page string) error {
 	return nil
 }
 
-// replayed prints a run, and the result of comparing it with the link.
-type replayed struct {
-	story
+// replayPrinter prints a run, and the result of comparing it with the link.
+type replayPrinter struct {
+	textPrinter
 	marks *link.Replay
 }
 
-func (r *replayed) end(result *scenario.Result) error {
-	err := r.story.end(result)
+func (r *replayPrinter) end(result *scenario.Result) error {
+	err := r.textPrinter.end(result)
 	_, again := fmt.Fprintf(r.out, "link: %s\n", r.marks.Describe("castaway "+cli.Version()))
 	return errors.Join(err, again)
 }

@@ -47,7 +47,7 @@ func runScenario(t rapid.TB, text string) (*scenario.Scenario, *scenario.Result)
 // and that castaway check reaches the run's verdict on them.
 func checkHistoryRoundTrip(t rapid.TB, r *scenario.Result, checkHistory func(input []byte) (int, string)) {
 	var file bytes.Buffer
-	if err := newJSONLines(&file).end(r); err != nil {
+	if err := newJSONPrinter(&file).end(r); err != nil {
 		t.Fatal(err)
 	}
 	reader, err := history.NewReader(bytes.NewReader(file.Bytes()), history.Options{})
@@ -89,8 +89,8 @@ func formatOperation(t rapid.TB, op linearize.Operation) string {
 	return strings.ReplaceAll(string(fields), "[]", "null")
 }
 
-// piped returns a function that runs castaway with an input, and returns its status and output.
-func piped(t *testing.T, args ...string) func([]byte) (int, string) {
+// commandRunner returns a function that runs castaway with an input, and returns its status and output.
+func commandRunner(t *testing.T, args ...string) func([]byte) (int, string) {
 	return func(input []byte) (int, string) {
 		var out bytes.Buffer
 		status := cli.Execute(t.Context(), newRoot(), args, bytes.NewReader(input), &out, &out)
@@ -111,7 +111,7 @@ func TestRoundTripOfExamples(t *testing.T) {
 					t.Fatal(err)
 				}
 				_, r := runScenario(t, string(text))
-				checkHistoryRoundTrip(t, r, piped(t, "check", "--quiet"))
+				checkHistoryRoundTrip(t, r, commandRunner(t, "check", "--quiet"))
 			})
 		}
 	}
@@ -147,7 +147,7 @@ func checkRoundTrips(t rapid.TB, c *fuzz.Case, checkHistory func([]byte) (int, s
 }
 
 func TestRoundTripOfGeneratedRuns(t *testing.T) {
-	checkHistory := piped(t, "check", "--quiet")
+	checkHistory := commandRunner(t, "check", "--quiet")
 	rapid.Check(t, func(t *rapid.T) {
 		profile := rapid.SampledFrom(generate.Profiles).Draw(t, "profile")
 		c := generate.Case(&profile, generate.NewSource(rapid.Uint64().Draw(t, "seed")))
@@ -181,7 +181,7 @@ func TestRoundTripOfDeepestTransaction(t *testing.T) {
 	c.Config.Schedule = []action.Scheduled{
 		{At: unit.Second, Action: action.Invoke{Client: "A", Member: 1, Request: request}},
 	}
-	checkRoundTrips(t, &c, piped(t, "check", "--quiet"))
+	checkRoundTrips(t, &c, commandRunner(t, "check", "--quiet"))
 }
 
 func newRoot() *cobra.Command {

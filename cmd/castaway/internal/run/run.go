@@ -17,8 +17,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// reporter prints a run while it continues.
-type reporter interface {
+// printer formats a run as it executes.
+type printer interface {
 	begin(*scenario.Scenario)
 	event(*trace.Event)
 	// end prints the result. It returns the first error of all output.
@@ -31,7 +31,7 @@ func Commands() []*cobra.Command {
 }
 
 func newRun() *cobra.Command {
-	var seed, page string
+	var seed, reportPath string
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "run FILE",
@@ -59,39 +59,38 @@ input. Errors begin with FILE:LINE:COLUMN.`,
 				s = s.WithSeed(n)
 			}
 			out := cli.Buffered(cmd.OutOrStdout())
-			var r reporter = &story{out: out}
+			var r printer = &textPrinter{out: out}
 			if asJSON {
-				r = newJSONLines(out)
+				r = newJSONPrinter(out)
 			}
-			return execute(s, &running{reporter: r, out: out, name: args[0], page: page})
+			return execute(s, &runOutput{printer: r, out: out, name: args[0], reportPath: reportPath})
 		},
 	}
 	cmd.Flags().StringVar(&seed, "seed", "", "replace the scenario's seed by this `number`")
-	cmd.Flags().StringVar(&page, "report", "", "also write a page with diagrams of the run to this HTML `file`")
+	cmd.Flags().StringVar(&reportPath, "report", "", "also write a page with diagrams of the run to this HTML `file`")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print all events and the history as JSON lines")
 	return cmd
 }
 
-// running is a run that is printed while it continues. At the end it also writes a page, if
-// one was requested.
-type running struct {
-	reporter
+// runOutput holds the destinations of a run's output: the printed trace, and optionally an HTML report.
+type runOutput struct {
+	printer
 	out *cli.Output
-	// name of the scenario's file, and page the name of the page's file or "".
-	name, page string
-	// looks are called after every event.
-	looks []func(*raftsim.World)
+	// name is the scenario's file name. reportPath is the value of --report.
+	name, reportPath string
+	// observers are called after every event.
+	observers []func(*raftsim.World)
 }
 
-func execute(s *scenario.Scenario, r *running) error {
+func execute(s *scenario.Scenario, r *runOutput) error {
 	r.begin(s)
 	recorder, marker := report.New(), link.NewMarker(s)
-	if r.page != "" {
-		r.looks = append(r.looks, recorder.Look, marker.Observe)
+	if r.reportPath != "" {
+		r.observers = append(r.observers, recorder.Look, marker.Observe)
 	}
 	options := scenario.Options{Observe: r.event, AfterStep: func(w *raftsim.World) {
-		for _, look := range r.looks {
-			look(w)
+		for _, observe := range r.observers {
+			observe(w)
 		}
 	}}
 	result, err := scenario.Run(s, options)
@@ -101,8 +100,8 @@ func execute(s *scenario.Scenario, r *running) error {
 	if err := errors.Join(r.end(result), r.out.Flush()); err != nil {
 		return cli.Failure(err)
 	}
-	if r.page != "" {
-		if err := r.draw(recorder, marker.Marks, s, result); err != nil {
+	if r.reportPath != "" {
+		if err := r.writeReport(recorder, marker.Marks, s, result); err != nil {
 			return cli.Failure(err)
 		}
 	}
@@ -112,17 +111,17 @@ func execute(s *scenario.Scenario, r *running) error {
 	return nil
 }
 
-// draw writes the page.
-func (r *running) draw(recorder *report.Recorder, marks []link.Mark, s *scenario.Scenario, result *scenario.Result) error {
+// writeReport writes the HTML report.
+func (r *runOutput) writeReport(recorder *report.Recorder, marks []link.Mark, s *scenario.Scenario, result *scenario.Result) error {
 	about := report.Page{Title: filepath.Base(cli.DisplayName(r.name)), Engine: cli.Version()}
-	const most = 4000 // a longer link would clutter the page
+	const maxLinkLength = 4000 // a longer link would clutter the page
 	again := &link.Link{Scenario: s, Engine: cli.Version(), Marks: marks}
-	if text := again.String(); len(text) <= most {
+	if text := again.String(); len(text) <= maxLinkLength {
 		about.Again = append(about.Again, "castaway open '"+text+"'")
 	}
 	var html bytes.Buffer
 	if err := recorder.HTML(&html, about, s, result); err != nil {
 		return err
 	}
-	return cli.WriteFile(r.page, html.Bytes(), 0o666)
+	return cli.WriteFile(r.reportPath, html.Bytes(), 0o666)
 }

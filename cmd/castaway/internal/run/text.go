@@ -10,103 +10,106 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// story prints the important events of a run as sentences, and the scenario's captions.
-type story struct {
+// textPrinter prints the important events of a run as sentences, and the scenario's captions.
+type textPrinter struct {
 	out   io.Writer
-	lines fold
+	lines repeatFolder
 	// captions that have not been printed yet.
 	captions []scenario.Caption
 }
 
-func (s *story) begin(sc *scenario.Scenario) { s.lines.out, s.captions = s.out, sc.Captions() }
+func (s *textPrinter) begin(sc *scenario.Scenario) { s.lines.out, s.captions = s.out, sc.Captions() }
 
-func (s *story) event(e *trace.Event) {
+func (s *textPrinter) event(e *trace.Event) {
 	if text, ok := e.Sentence(); ok {
-		s.caption(e.Time)
-		s.lines.line(e.Time, text)
+		s.printCaptions(e.Time)
+		s.lines.addLine(e.Time, text)
 	}
 }
 
-// caption prints the captions up to a time.
-func (s *story) caption(until unit.Time) {
+// printCaptions prints the captions up to a time.
+func (s *textPrinter) printCaptions(until unit.Time) {
 	for len(s.captions) > 0 && s.captions[0].At <= until {
 		c := s.captions[0]
 		s.captions = s.captions[1:]
-		s.lines.line(c.At, "— "+c.Text)
+		s.lines.addLine(c.At, "— "+c.Text)
 	}
 }
 
-func (s *story) end(r *scenario.Result) error {
-	s.caption(unit.MaxDuration)
+func (s *textPrinter) end(r *scenario.Result) error {
+	s.printCaptions(unit.MaxDuration)
 	s.lines.flush()
 	_, err := fmt.Fprint(s.out, r)
 	return err
 }
 
-// fold prints lines with their times. If a line or a group of lines repeats, it prints the group
+// repeatFolder prints lines with their times. If a line or a group of lines repeats, it prints the group
 // once, and then how often it occurred.
-type fold struct {
+type repeatFolder struct {
 	out io.Writer
-	// printed are the last lines that were printed.
-	printed []told
-	// period is the number of lines in the group that repeats, or 0. times is the number of
-	// its complete repetitions, and last the latest of them. begun is the next one.
-	period      int
-	times       int
-	last, begun []told
+	// printed holds the most recently printed lines, newest first.
+	printed []traceLine
+	// period is the number of lines in the repeating group, or 0. repetitions counts its complete repetitions,
+	// lastComplete holds the latest one, and partial the one in progress.
+	period                int
+	repetitions           int
+	lastComplete, partial []traceLine
 }
 
-// told is a line of the story.
-type told struct {
+// traceLine is one line of the trace with its simulated time.
+type traceLine struct {
 	at   unit.Time
 	text string
 }
 
-// longestGroup limits the lines of a group, because every line is compared with that many.
-const longestGroup = 20
+// maxGroupLines limits the size of a repeating group, because each new line is compared with that many earlier
+// ones.
+const maxGroupLines = 20
 
-func (f *fold) line(at unit.Time, text string) {
+func (f *repeatFolder) addLine(at unit.Time, text string) {
 	if f.period > 0 && !f.repeats(text) {
 		f.flush()
 	}
 	if f.period == 0 {
-		f.period = 1 + slices.IndexFunc(f.printed, func(x told) bool { return x.text == text })
+		f.period = 1 + slices.IndexFunc(f.printed, func(x traceLine) bool { return x.text == text })
 	}
 	if f.period == 0 {
-		f.print(told{at, text})
+		f.print(traceLine{at, text})
 		return
 	}
-	if f.begun = append(f.begun, told{at, text}); len(f.begun) == f.period {
-		f.times, f.last, f.begun = f.times+1, f.begun, nil
+	if f.partial = append(f.partial, traceLine{at, text}); len(f.partial) == f.period {
+		f.repetitions, f.lastComplete, f.partial = f.repetitions+1, f.partial, nil
 	}
 }
 
 // repeats reports whether a line continues the group that repeats.
-func (f *fold) repeats(text string) bool { return f.printed[f.period-1-len(f.begun)].text == text }
+func (f *repeatFolder) repeats(text string) bool {
+	return f.printed[f.period-1-len(f.partial)].text == text
+}
 
 // flush prints what has been held back.
-func (f *fold) flush() {
-	last, begun := f.last, f.begun
+func (f *repeatFolder) flush() {
+	last, partial := f.lastComplete, f.partial
 	switch {
-	case f.times > 1:
+	case f.repetitions > 1:
 		what := ""
 		if f.period > 1 {
 			what = fmt.Sprintf("these %d lines ", f.period)
 		}
 		end := last[len(last)-1].at
-		fmt.Fprintf(f.out, "%15s(%s%d times until %d.%03d s)\n", "", what, f.times+1, end/unit.Second, end%unit.Second/unit.Millisecond) //nolint:errcheck // buffered; Flush returns the error
+		fmt.Fprintf(f.out, "%15s(%s%d times until %d.%03d s)\n", "", what, f.repetitions+1, end/unit.Second, end%unit.Second/unit.Millisecond) //nolint:errcheck // buffered; Flush returns the error
 		f.printed = nil
 	default:
-		begun = slices.Concat(last, begun)
+		partial = slices.Concat(last, partial)
 	}
-	f.period, f.times, f.last, f.begun = 0, 0, nil, nil
-	for _, x := range begun {
+	f.period, f.repetitions, f.lastComplete, f.partial = 0, 0, nil, nil
+	for _, x := range partial {
 		f.print(x)
 	}
 }
 
-// print prints a line. The newest is the first in printed.
-func (f *fold) print(x told) {
+// print writes a line and remembers it for detecting repetitions.
+func (f *repeatFolder) print(x traceLine) {
 	fmt.Fprintln(f.out, scenario.FormatTraceLine(x.at, x.text)) //nolint:errcheck // buffered; Flush returns the error
-	f.printed = slices.Insert(f.printed[:min(len(f.printed), longestGroup-1)], 0, x)
+	f.printed = slices.Insert(f.printed[:min(len(f.printed), maxGroupLines-1)], 0, x)
 }

@@ -19,9 +19,9 @@ func TestFold(t *testing.T) {
 		{"a b b b a b b b", "a b (3 times until 0.004 s) a b (3 times until 0.008 s)"},
 	} {
 		var out strings.Builder
-		f := fold{out: &out}
+		f := repeatFolder{out: &out}
 		for i, text := range strings.Fields(test.lines) {
-			f.line(unit.Time(i+1)*unit.Millisecond, text)
+			f.addLine(unit.Time(i+1)*unit.Millisecond, text)
 		}
 		f.flush()
 		var got []string

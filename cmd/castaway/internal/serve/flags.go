@@ -32,9 +32,9 @@ type serveOptions struct {
 	progressInterval                       time.Duration
 	record                                 string
 	logLevel, logFormat                    string
-	certificates
+	tlsFlags
 
-	// What complete makes of them.
+	// Derived from the flags by resolve.
 	clientURLs, metricsURLs []*url.URL
 	compaction              server.Compaction
 }
@@ -62,13 +62,13 @@ func (o *serveOptions) addTo(f *pflag.FlagSet) {
 	f.BoolVar(&o.noSync, "unsafe-no-fsync", false, "don't wait for the disk: a power failure loses acknowledged writes")
 	f.BoolVar(&o.profile, "enable-pprof", false, "serve profiles at /debug/pprof/")
 	f.BoolVar(&o.v2, "enable-v2", false, "serve etcd's old v2 API too, on the same keys")
-	o.certificates.addTo(f)
-	addIgnored(f)
+	o.tlsFlags.addTo(f)
+	addIgnoredFlags(f)
 }
 
-// complete reads the configuration file and the environment, and checks what they and the flags say. As with etcd, a
-// flag comes before the environment, and a file replaces both.
-func (o *serveOptions) complete(f *pflag.FlagSet) (err error) {
+// resolve applies the environment and the configuration file, and validates the result. As in etcd, a flag
+// overrides the environment, and the file overrides both.
+func (o *serveOptions) resolve(f *pflag.FlagSet) (err error) {
 	if err := setFromEnvironment(f); err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func (o *serveOptions) complete(f *pflag.FlagSet) (err error) {
 	return err
 }
 
-// setFromEnvironment sets the flags that the command line leaves out: ETCD_DATA_DIR is --data-dir.
+// setFromEnvironment sets flags that are absent from the command line, such as --data-dir from ETCD_DATA_DIR.
 func setFromEnvironment(f *pflag.FlagSet) (err error) {
 	f.VisitAll(func(flag *pflag.Flag) {
 		name := "ETCD_" + strings.ToUpper(strings.ReplaceAll(flag.Name, "-", "_"))
@@ -113,8 +113,8 @@ func setFromEnvironment(f *pflag.FlagSet) (err error) {
 		if flag.Changed || value == "" || err != nil {
 			return
 		}
-		if wrong := f.Set(flag.Name, value); wrong != nil {
-			err = fmt.Errorf("%s=%s: %w", name, value, wrong)
+		if setErr := f.Set(flag.Name, value); setErr != nil {
+			err = fmt.Errorf("%s=%s: %w", name, value, setErr)
 		}
 	})
 	return err
@@ -156,13 +156,13 @@ func parseURLs(flag string, texts []string) (urls []*url.URL, err error) {
 	return urls, nil
 }
 
-// newLog returns the log of the server.
-func newLog(w io.Writer, level, format string) *slog.Logger {
-	var least slog.Level
-	if err := least.UnmarshalText([]byte(level)); err != nil {
-		least = slog.LevelInfo
+// newLogger returns the log of the server.
+func newLogger(w io.Writer, level, format string) *slog.Logger {
+	var minLevel slog.Level
+	if err := minLevel.UnmarshalText([]byte(level)); err != nil {
+		minLevel = slog.LevelInfo
 	}
-	options := &slog.HandlerOptions{Level: least}
+	options := &slog.HandlerOptions{Level: minLevel}
 	if format == "console" {
 		return slog.New(slog.NewTextHandler(w, options))
 	}

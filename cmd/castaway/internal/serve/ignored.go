@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// ignored are flags of etcd that are accepted without effect, by the reason for it. Flags that protect clients are not among
-// them: a user who sets one must hear that castaway lacks it.
-var ignored = []struct {
+// ignoredFlags lists the flags of etcd that are accepted but have no effect, grouped by reason. Client security
+// flags are deliberately missing: setting an unsupported one must be an error.
+var ignoredFlags = []struct {
 	why             string
 	values, toggles []string
 }{
@@ -59,8 +59,8 @@ var ignored = []struct {
 	},
 }
 
-func addIgnored(f *pflag.FlagSet) {
-	for _, group := range ignored {
+func addIgnoredFlags(f *pflag.FlagSet) {
+	for _, group := range ignoredFlags {
 		for _, name := range group.values {
 			f.String(name, "", "no effect: "+group.why)
 			_ = f.MarkHidden(name) // it exists
@@ -72,9 +72,9 @@ func addIgnored(f *pflag.FlagSet) {
 	}
 }
 
-// warnOfIgnored logs a warning for each flag that was set and has no effect.
-func warnOfIgnored(f *pflag.FlagSet, log *slog.Logger) {
-	for _, group := range ignored {
+// warnAboutIgnoredFlags logs a warning for each flag that was set and has no effect.
+func warnAboutIgnoredFlags(f *pflag.FlagSet, log *slog.Logger) {
+	for _, group := range ignoredFlags {
 		for _, name := range slices.Concat(group.values, group.toggles) {
 			if f.Changed(name) {
 				log.Warn(fmt.Sprintf("--%s has no effect: %s", name, group.why))

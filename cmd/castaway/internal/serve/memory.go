@@ -16,9 +16,9 @@ func relaxGC() {
 	}
 }
 
-// boundGarbage sets how much garbage gathers between two collections. By default, it would be as much as is alive: with a small
-// store under load, collections would take much of the processor, and with a large one, garbage half of the memory.
-func boundGarbage(ctx context.Context) {
+// paceGC adjusts GOGC to aim for one collection per second. With Go's default, a small store under load
+// spends much of its CPU time collecting, and a large store needs twice its size in memory.
+func paceGC(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}

@@ -61,7 +61,7 @@ func repair(dir, backup string, yes bool, in io.Reader, out io.Writer) (err erro
 		if _, err := fmt.Fprintln(out, `To repair it, type "yes":`); err != nil {
 			return err
 		}
-		if answer, _ := bufio.NewReader(in).ReadString('\n'); strings.TrimSpace(answer) != "yes" {
+		if response, _ := bufio.NewReader(in).ReadString('\n'); strings.TrimSpace(response) != "yes" {
 			return errors.New("there was no consent, and nothing was changed")
 		}
 	}

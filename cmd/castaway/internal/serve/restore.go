@@ -24,8 +24,8 @@ type restoreOptions struct {
 	bump    uint64
 }
 
-// maxBump keeps revisions far from an overflow.
-const maxBump = 1_000_000_000_000_000
+// maxRevisionBump keeps revisions far from an overflow.
+const maxRevisionBump = 1_000_000_000_000_000
 
 func newRestore() *cobra.Command {
 	var o restoreOptions
@@ -55,15 +55,15 @@ Exit status: 0 if the directory is ready, 1 if it can't be written, 2 for bad in
 }
 
 func (o *restoreOptions) restore(file string, out io.Writer) error {
-	if o.bump > maxBump {
-		return fmt.Errorf("--bump-revision: expected at most %d, found %d", uint64(maxBump), o.bump)
+	if o.bump > maxRevisionBump {
+		return fmt.Errorf("--bump-revision: expected at most %d, found %d", uint64(maxRevisionBump), o.bump)
 	}
 	if o.dataDir == "" {
 		return errors.New("--data-dir: expected the name of a directory")
 	}
 	state, err := etcddb.Load(file, o.Options)
 	if err != nil {
-		return adviseOnSnapshot(file, err)
+		return snapshotError(file, err)
 	}
 	if err := server.Restore(o.dataDir, state, kv.Revision(o.bump)); errors.Is(err, server.ErrNotEmpty) {
 		return fmt.Errorf("%w; choose another one with --data-dir", err)
@@ -79,8 +79,8 @@ func (o *restoreOptions) restore(file string, out io.Writer) error {
 	return err
 }
 
-// adviseOnSnapshot adds the file and the next step to an error of etcddb.Load.
-func adviseOnSnapshot(file string, err error) error {
+// snapshotError adds the file and the next step to an error of etcddb.Load.
+func snapshotError(file string, err error) error {
 	advice := "etcdctl make-mirror copies the keys without a file"
 	switch {
 	case errors.As(err, new(*fs.PathError)):

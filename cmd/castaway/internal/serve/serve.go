@@ -53,12 +53,12 @@ Exit status: 0 after SIGINT or SIGTERM, 1 if it can't serve, 2 for bad input.`,
 					api.Version, runtime.Version(), runtime.GOOS, runtime.GOARCH)
 				return err
 			}
-			if err := o.complete(cmd.Flags()); err != nil {
+			if err := o.resolve(cmd.Flags()); err != nil {
 				return fmt.Errorf("castaway serve: %w", err)
 			}
 			cli.SetGracefulShutdown(true)
-			log := newLog(cmd.ErrOrStderr(), o.logLevel, o.logFormat)
-			warnOfIgnored(cmd.Flags(), log)
+			log := newLogger(cmd.ErrOrStderr(), o.logLevel, o.logFormat)
+			warnAboutIgnoredFlags(cmd.Flags(), log)
 			if err := o.serve(cmd.Context(), log); err != nil {
 				return cli.Failure(fmt.Errorf("castaway serve: %w", err))
 			}
@@ -71,10 +71,10 @@ Exit status: 0 after SIGINT or SIGTERM, 1 if it can't serve, 2 for bad input.`,
 
 // serve opens the node and serves it until the context ends.
 func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
-	if err := o.checkDir(); err != nil {
+	if err := o.rejectEtcdDir(); err != nil {
 		return err
 	}
-	secure, err := o.tls()
+	tlsConfig, err := o.tlsConfig()
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	pages, err := listenAll(ctx, o.metricsURLs)
+	metricsListeners, err := listenAll(ctx, o.metricsURLs)
 	if err != nil {
 		return err
 	}
@@ -93,14 +93,14 @@ func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	backend, endRecord, err := o.recorded(node, log)
+	backend, endRecord, err := o.withRecorder(node, log)
 	if err != nil {
 		return errors.Join(err, node.Close())
 	}
 	defer endRecord()
 	urls := o.advertiseClient
 	if urls == nil {
-		urls = addresses(listeners)
+		urls = boundURLs(listeners)
 	}
 	v2, runV2 := o.newV2(backend, urls, log)
 	s, err := api.New(backend, api.Config{
@@ -111,26 +111,26 @@ func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
 		return errors.Join(err, node.Close())
 	}
 	var serving sync.WaitGroup
-	failed := make(chan error, len(listeners)+len(pages))
+	failed := make(chan error, len(listeners)+len(metricsListeners))
 	for _, l := range listeners {
-		serving.Go(func() { failed <- s.Serve(l.Listener, l.secured(secure)) })
+		serving.Go(func() { failed <- s.Serve(l.Listener, l.tlsConfig(tlsConfig)) })
 	}
-	for _, l := range pages {
+	for _, l := range metricsListeners {
 		serving.Go(func() { failed <- s.ServeStatus(l.Listener) })
 	}
 	background, stopBackground := context.WithCancel(ctx)
 	defer stopBackground()
 	serving.Go(func() { o.compaction.Run(background, backend, log) })
-	serving.Go(func() { boundGarbage(background) })
+	serving.Go(func() { paceGC(background) })
 	serving.Go(func() { runV2(background) })
 
-	log.Info("ready to serve client requests", "listen-client-urls", strings.Join(addresses(listeners), ","), "data-dir", config.Dir)
-	_, _ = daemon.SdNotify(false, daemon.SdNotifyReady) // nobody is told without systemd
+	log.Info("ready to serve client requests", "listen-client-urls", strings.Join(boundURLs(listeners), ","), "data-dir", config.Dir)
+	_, _ = daemon.SdNotify(false, daemon.SdNotifyReady) // a no-op without systemd
 	select {
 	case <-ctx.Done():
 		log.Info("stopping")
 		err = nil
-	case <-node.Stopped(): // Close says why
+	case <-node.Stopped(): // Close returns the cause
 	case err = <-failed:
 	}
 	stopBackground()
@@ -154,7 +154,7 @@ func (o *serveOptions) nodeConfig(synced func(seconds float64)) server.Config {
 	return c
 }
 
-// newV2 returns the v2 API and its work in the background. Without --enable-v2, the API is nil.
+// newV2 returns the handler of the v2 API and its background loop. Without --enable-v2, the handler is nil.
 func (o *serveOptions) newV2(b server.Backend, urls []string, log *slog.Logger) (http.Handler, func(context.Context)) {
 	if !o.v2 {
 		return nil, func(context.Context) {}
@@ -166,8 +166,8 @@ func (o *serveOptions) newV2(b server.Backend, urls []string, log *slog.Logger) 
 	return h, h.Run
 }
 
-// recorded returns a node with a recorder in front of it, if --record names a file, and a function that closes that.
-func (o *serveOptions) recorded(node *server.Node, log *slog.Logger) (server.Backend, func(), error) {
+// withRecorder wraps the node in a recorder if --record is set. The returned function closes the recorder.
+func (o *serveOptions) withRecorder(node *server.Node, log *slog.Logger) (server.Backend, func(), error) {
 	if o.record == "" {
 		return node, func() {}, nil
 	}
@@ -180,8 +180,8 @@ func (o *serveOptions) recorded(node *server.Node, log *slog.Logger) (server.Bac
 	return r, func() { _ = r.Close() }, nil
 }
 
-// checkDir refuses a data directory of etcd.
-func (o *serveOptions) checkDir() error {
+// rejectEtcdDir refuses a data directory of etcd.
+func (o *serveOptions) rejectEtcdDir() error {
 	if _, err := os.Stat(filepath.Join(o.dataDir, "member")); errors.Is(err, fs.ErrNotExist) || o.memory {
 		return nil
 	}
@@ -189,21 +189,21 @@ func (o *serveOptions) checkDir() error {
 		"castaway restore takes over etcd's data", o.dataDir)
 }
 
-// listener listens at a URL.
+// listener is a net.Listener with the URL that configured it.
 type listener struct {
 	net.Listener
 	url *url.URL
 }
 
-// secured returns the TLS configuration for the listener, nil if its URL asks for none.
-func (l *listener) secured(c *tls.Config) *tls.Config {
+// tlsConfig returns the TLS configuration for the listener, nil if its URL asks for none.
+func (l *listener) tlsConfig(c *tls.Config) *tls.Config {
 	if l.url.Scheme == "https" || l.url.Scheme == "unixs" {
 		return c
 	}
 	return nil
 }
 
-// listenAll listens at every URL, or at none.
+// listenAll listens at every URL. If one fails, it closes the others.
 func listenAll(ctx context.Context, urls []*url.URL) (all []listener, err error) {
 	var config net.ListenConfig
 	for _, u := range urls {
@@ -237,12 +237,12 @@ func removeStaleSocket(ctx context.Context, path string) {
 	}
 }
 
-// addresses are the URLs of listeners, with the ports that they have got.
-func addresses(all []listener) (list []string) {
+// boundURLs returns the listeners' URLs with the ports that were actually bound.
+func boundURLs(all []listener) (list []string) {
 	for _, l := range all {
 		u := *l.url
 		if l.Addr().Network() == "tcp" {
-			_, port, _ := net.SplitHostPort(l.Addr().String()) // it has one
+			_, port, _ := net.SplitHostPort(l.Addr().String()) // a TCP address always has a port
 			u.Host = net.JoinHostPort(u.Hostname(), port)
 		}
 		list = append(list, u.String())

@@ -20,18 +20,18 @@ import (
 	"github.com/castaway-kv/castaway/cmd/castaway/internal/cli"
 )
 
-// served is a `castaway serve` in this process.
-type served struct {
+// testServer is a `castaway serve` in this process.
+type testServer struct {
 	url string
-	// warnings are what the log says before the server is ready.
+	// warnings holds the warnings logged before the server was ready.
 	warnings []string
-	// end stops the command, unless it has stopped by itself, and returns its exit status and the rest of what it wrote to
+	// stop stops the command, unless it has stopped by itself, and returns its exit status and the rest of what it wrote to
 	// the standard error.
-	end func() (int, string)
+	stop func() (int, string)
 }
 
 // startServe starts the command and waits until it is ready.
-func startServe(t *testing.T, args ...string) served {
+func startServe(t *testing.T, args ...string) testServer {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	log, out := io.Pipe()
@@ -41,7 +41,7 @@ func startServe(t *testing.T, args ...string) served {
 		_ = out.Close() // it never fails
 	}()
 	lines, rest := bufio.NewReader(log), make(chan string, 1)
-	s := served{end: func() (int, string) {
+	s := testServer{stop: func() (int, string) {
 		cancel()
 		return <-status, <-rest
 	}}
@@ -69,22 +69,22 @@ func startServe(t *testing.T, args ...string) served {
 	return s
 }
 
-// post asks the JSON gateway.
-func (s served) post(t *testing.T, path, body string) string {
+// post sends a request to the JSON gateway and returns the response body.
+func (s testServer) post(t *testing.T, path, body string) string {
 	t.Helper()
-	answer, err := http.Post(s.url+path, "application/json", strings.NewReader(body)) //nolint:noctx // the test ends it
+	response, err := http.Post(s.url+path, "application/json", strings.NewReader(body)) //nolint:noctx // the test ends it
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close() //nolint:errcheck // it was only read
+	defer response.Body.Close() //nolint:errcheck // it was only read
 	var text bytes.Buffer
-	if _, err := text.ReadFrom(answer.Body); err != nil {
+	if _, err := text.ReadFrom(response.Body); err != nil {
 		t.Fatal(err)
 	}
 	return text.String()
 }
 
-// What was put is there after a restart, and a signal ends the command with status 0.
+// Data survives a restart, and a signal ends the command with status 0.
 func TestServe(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	s := startServe(t, "--data-dir", dir)
@@ -92,7 +92,7 @@ func TestServe(t *testing.T) {
 	if got := s.post(t, "/v3/cluster/member/list", "{}"); !strings.Contains(got, s.url) {
 		t.Errorf("the members don't name %s: %s", s.url, got)
 	}
-	if status, log := s.end(); status != cli.StatusOK {
+	if status, log := s.stop(); status != cli.StatusOK {
 		t.Errorf("exit status %d: %s", status, log)
 	}
 	s = startServe(t, "--data-dir", dir, "--quota-backend-bytes", "1")
@@ -102,12 +102,12 @@ func TestServe(t *testing.T) {
 	if got := s.post(t, "/v3/kv/put", `{"key":"Zm9v"}`); !strings.Contains(got, "database space exceeded") {
 		t.Errorf("beyond the quota: %s", got)
 	}
-	if status, log := s.end(); status != cli.StatusOK {
+	if status, log := s.stop(); status != cli.StatusOK {
 		t.Errorf("exit status %d: %s", status, log)
 	}
 }
 
-// What clients did is recorded over restarts, and castaway check judges it.
+// The recorded history spans restarts, and castaway check accepts it.
 func TestServeRecord(t *testing.T) {
 	dir, record := filepath.Join(t.TempDir(), "data"), filepath.Join(t.TempDir(), "requests.jsonl")
 	args := []string{"--data-dir", dir, "--record", record}
@@ -116,7 +116,7 @@ func TestServeRecord(t *testing.T) {
 		s.post(t, "/v3/lease/grant", `{"ID":7,"TTL":3600}`)
 		s.post(t, "/v3/kv/put", `{"key":"Zm9v","value":"YmFy","lease":7}`)
 		s.post(t, "/v3/kv/range", `{"key":"Zm9v"}`)
-		if status, log := s.end(); status != cli.StatusOK {
+		if status, log := s.stop(); status != cli.StatusOK {
 			t.Fatalf("exit status %d: %s", status, log)
 		}
 	}
@@ -149,21 +149,21 @@ func TestServeOnFailingDisk(t *testing.T) {
 	}
 	// The log's file can still be written, but not the next one in its directory.
 	for status := http.StatusOK; status == http.StatusOK; {
-		answer, err := http.Post(s.url+"/v3/kv/put", "application/json", strings.NewReader(`{"key":"Zm9v"}`)) //nolint:noctx // it ends
+		response, err := http.Post(s.url+"/v3/kv/put", "application/json", strings.NewReader(`{"key":"Zm9v"}`)) //nolint:noctx // it ends
 		if err != nil {
 			break // the connection can end before the answer
 		}
-		status = answer.StatusCode
-		_ = answer.Body.Close() // it is not read
+		status = response.StatusCode
+		_ = response.Body.Close() // it is not read
 	}
 	_, _ = io.Copy(io.Discard, watch.Body) // it ends too
-	status, log := s.end()
+	status, log := s.stop()
 	if status != cli.StatusFailed || strings.Count(log, "files: ") != 1 || !strings.Contains(log, dir) {
 		t.Errorf("exit status %d: %s", status, log)
 	}
 }
 
-// Each setting without effect is named once, wherever it comes from.
+// Each ignored setting causes one warning, whether it comes from a flag, the environment or a file.
 func TestServeIgnoredFlags(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "etcd.yaml")
 	settings := "election-timeout: 1000\nwatch-progress-notify-interval: 60000000000\nstrict-reconfig-check: true\n"
@@ -172,7 +172,7 @@ func TestServeIgnoredFlags(t *testing.T) {
 	}
 	t.Setenv("ETCD_MAX_WALS", "3")
 	s := startServe(t, "--memory", "--config-file", file, "--snapshot-count", "10000", "--pre-vote")
-	defer s.end()
+	defer s.stop()
 	want := []string{
 		"--strict-reconfig-check has no effect: a single member has no peers",
 		"--election-timeout has no effect: a single member always leads",

@@ -17,13 +17,13 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// certificates are the flags for TLS.
-type certificates struct {
+// tlsFlags are the flags for TLS.
+type tlsFlags struct {
 	cert, key, ca    string
 	clientAuth, auto bool
 }
 
-func (c *certificates) addTo(f *pflag.FlagSet) {
+func (c *tlsFlags) addTo(f *pflag.FlagSet) {
 	f.StringVar(&c.cert, "cert-file", "", "`file` with the server's certificate, for https URLs")
 	f.StringVar(&c.key, "key-file", "", "`file` with the key of the certificate")
 	f.StringVar(&c.ca, "trusted-ca-file", "", "`file` with the authorities that sign clients' certificates")
@@ -31,8 +31,8 @@ func (c *certificates) addTo(f *pflag.FlagSet) {
 	f.BoolVar(&c.auto, "auto-tls", false, "make a certificate for this run")
 }
 
-// tls returns the configuration for https URLs, nil if there is no certificate.
-func (o *serveOptions) tls() (*tls.Config, error) {
+// tlsConfig returns the configuration for https URLs, nil if there is no certificate.
+func (o *serveOptions) tlsConfig() (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	switch {
 	case o.cert != "" && o.key != "":
@@ -44,7 +44,7 @@ func (o *serveOptions) tls() (*tls.Config, error) {
 	case o.cert != "" || o.key != "":
 		return nil, errors.New("--cert-file and --key-file belong together: one is missing")
 	case o.auto:
-		pair, err := selfSigned()
+		pair, err := selfSignedCert()
 		if err != nil {
 			return nil, err
 		}
@@ -73,8 +73,8 @@ func (o *serveOptions) tls() (*tls.Config, error) {
 	return config, nil
 }
 
-// selfSigned returns a certificate for this machine that nobody else has signed. It is valid for a year, as in etcd.
-func selfSigned() (tls.Certificate, error) {
+// selfSignedCert generates a self-signed certificate for localhost. It is valid for a year, as in etcd.
+func selfSignedCert() (tls.Certificate, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return tls.Certificate{}, err
