@@ -99,7 +99,7 @@ func large(b *testing.B) *World {
 		c.Clients = append(c.Clients, Client{Name: fmt.Sprint(i), Timeout: unit.Second, Workload: &filler{prefix: fmt.Sprint("k", i, "/")}})
 	}
 	w := newWorld(b, c)
-	for w.checks.committed() < 10_000 {
+	for w.safety.CommitIndex() < 10_000 {
 		w.RunUntil(w.Now() + 100*unit.Millisecond)
 	}
 	if n := w.CommittedStore().Revision(); n < 10_000 {

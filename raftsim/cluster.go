@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/castaway-kv/castaway/internal/cow"
-	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
@@ -22,13 +20,9 @@ func (w *World) foundCluster(members raft.Configuration, kept raft.Index) {
 	for _, id := range members.Voters {
 		h := w.host(id)
 		h.cluster, h.dead, h.removedAt = w.cluster, nil, 0
-		h.promised, h.lost, h.lostIndex = promise{any: true}, chain{}, 0
 	}
-	first, before := members.Voters[0], w.checks.committed()
-	w.checks.continueWith(kept, members)
-	for n := w.host(first).offline; w.checks.applied.Len() < int(n.Snapshot().Last.Index); {
-		w.checks.applied.Append(0) // the former cluster has applied it
-	}
+	first, before := members.Voters[0], w.safety.CommitIndex()
+	w.safety.NewCluster(members, kept, w.host(first).offline.Snapshot().Last.Index)
 	gone := w.record.DiscardAfter(kept, w.now)
 	w.emit(trace.Event{Kind: trace.ClusterCreated, Member: first, Index: kept, N: uint64(len(gone)), Members: &members})
 	for _, number := range gone {
@@ -59,28 +53,9 @@ func (w *World) goesOn(h *host) {
 // commonWith returns the last index up to which the log of a stopped member agrees with the committed
 // one.
 func (w *World) commonWith(h *host) raft.Index {
-	c, n := &w.checks, h.offline
-	most := c.committed()
+	most := w.safety.CommitIndex()
 	for _, kept := range w.forks[h.cluster:] { // the member may have compacted what shows the difference
 		most = min(most, kept)
 	}
-	i := min(most, n.First()-1)
-	for sum := c.agreedAt(i); i < most; i++ {
-		e, ok := n.Entry(i + 1)
-		digest := mix.Hash(sum)
-		e.Hash(&digest)
-		if sum = digest.Sum(); !ok || sum != c.agreedAt(i+1) {
-			break
-		}
-	}
-	return i
-}
-
-// continueWith prepares the checks for a new cluster with the committed log up to kept.
-func (c *checks) continueWith(kept raft.Index, members raft.Configuration) {
-	c.agreed.Truncate(int(kept))
-	c.applied.Truncate(min(int(kept), c.applied.Len()))
-	c.saved = slices.DeleteFunc(c.saved, func(s savedState) bool { return s.index > kept })
-	c.leaders, c.seen, c.term = nil, cow.List[[]termDigest]{}, 0
-	c.members, c.settled = members, members
+	return w.safety.CommittedPrefix(h.offline, most)
 }

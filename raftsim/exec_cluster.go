@@ -10,6 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/disk"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/replica"
 	"github.com/castaway-kv/castaway/replica/wal"
@@ -48,7 +49,7 @@ func (w *World) execReconfigure(a action.Reconfigure) trace.Cause {
 
 // causeOfExistence returns why a member can't be added that has been started before.
 func (w *World) causeOfExistence(id raft.ID) trace.Cause {
-	if w.checks.members.IsMember(id) || w.operator.adds(id) {
+	if w.safety.Config().IsMember(id) || w.operator.adds(id) {
 		return trace.CauseExists
 	}
 	return trace.CauseRemoved
@@ -78,7 +79,7 @@ func (w *World) execSaveSnapshot(a action.SaveSnapshot) trace.Cause {
 		var state bytes.Buffer
 		_ = h.replica.Machine().Save(&state) // writing to memory can't fail
 		b := backup{name: a.Name, last: raft.Position{Term: h.term, Index: h.replica.Applied()}, state: state.String()}
-		b.digest = w.checks.agreedAt(b.last.Index)
+		b.digest = w.safety.CommittedDigest(b.last.Index)
 		w.backups = append(slices.DeleteFunc(slices.Clone(w.backups), func(old backup) bool { return old.name == a.Name }), b)
 		return trace.NoCause
 	})
@@ -90,7 +91,7 @@ func (w *World) execRestoreSnapshot(a action.RestoreSnapshot) trace.Cause {
 		return trace.CauseNoBackup
 	}
 	b := w.backups[i]
-	if w.checks.agreedAt(b.last.Index) != b.digest {
+	if w.safety.CommittedDigest(b.last.Index) != b.digest {
 		return trace.CauseOtherCluster // a newer cluster has lost a part of it
 	}
 	var members raft.Configuration
@@ -135,12 +136,7 @@ func (w *World) replaceDisk(h *host, name *raft.Snapshot, file string, log wal.E
 	if h.replica != nil {
 		w.stop(h)
 	}
-	h.storage = storage{slow: 1}
-	h.storage.stop()
-	_ = h.storage.disk.AppendString(snapshotName(name), file) // an empty disk has room
-	_ = h.storage.replaceLog(log)
-	h.storage.disk.BeginSync(snapshotFiles)
-	h.storage.disk.EndSync(snapshotFiles)
+	h.storage, h.diskSlowdown = disk.FromBackup(name, file, log), 1
 	h.offline = w.readOffline(h)
 }
 
@@ -175,7 +171,7 @@ func (w *World) separate(h *host) error {
 	if opening.SnapshotErr != nil {
 		return opening.SnapshotErr
 	}
-	found, err := h.storage.found()
+	found, err := h.storage.Contents()
 	if err != nil {
 		return err
 	}
@@ -183,5 +179,5 @@ func (w *World) separate(h *host) error {
 	if err != nil {
 		return err
 	}
-	return h.storage.replaceLog(log)
+	return h.storage.ReplaceLog(log)
 }

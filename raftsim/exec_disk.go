@@ -13,20 +13,20 @@ func (w *World) execSlowDisk(a action.SlowDisk) trace.Cause {
 }
 
 func (w *World) execFillDisk(a action.FillDisk) trace.Cause {
-	return w.onDisk(a.Member, a, func(h *host) { h.storage.fill(a.Bytes) })
+	return w.onDisk(a.Member, a, func(h *host) { h.storage.LimitFreeSpace(a.Bytes) })
 }
 
 func (w *World) execFailSync(a action.FailSync) trace.Cause {
 	return w.onDisk(a.Member, a, func(h *host) {
-		h.storage.harmed = true
-		h.storage.disk.FailNextSync()
+		h.storage.MarkFault()
+		h.storage.FailNextSync()
 	})
 }
 
 func (w *World) execLoseSync(a action.LoseSync) trace.Cause {
 	return w.onDisk(a.Member, a, func(h *host) {
-		h.storage.harmed = true
-		h.storage.disk.LoseNextSync()
+		h.storage.MarkFault()
+		h.storage.LoseNextSync()
 	})
 }
 
@@ -36,7 +36,7 @@ func (w *World) execMendDisk(a action.RepairDisk) trace.Cause {
 
 func (w *World) mendDisk(h *host) {
 	w.setDiskSpeed(h, 1)
-	h.storage.disk.ClearFaults()
+	h.storage.ClearFaults()
 }
 
 func (w *World) execWipe(a action.Wipe) trace.Cause {
@@ -45,9 +45,9 @@ func (w *World) execWipe(a action.Wipe) trace.Cause {
 			w.crash(h, false)
 		}
 		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: action.Wipe{Member: action.Target(h.id)}})
-		h.storage.harmed = true
-		h.storage.disk.Wipe()
-		h.storage.stop()
+		h.storage.MarkFault()
+		h.storage.Wipe()
+		h.storage.Close()
 		h.offline = w.readOffline(h)
 		return trace.NoCause
 	})
@@ -63,12 +63,12 @@ func (w *World) onDisk(t action.Target, a action.Action, do func(*host)) trace.C
 }
 
 func (w *World) execFlipBit(a action.FlipBit) trace.Cause {
-	return w.damage(a.Member, a, a.Part, a.FromEnd, func(h *host, name string, at int64) { h.storage.disk.FlipBit(name, 8*at) })
+	return w.damage(a.Member, a, a.Part, a.FromEnd, func(h *host, name string, at int64) { h.storage.FlipBit(name, 8*at) })
 }
 
 func (w *World) execBreakSector(a action.UnreadableSector) trace.Cause {
 	return w.damage(a.Member, a, a.Part, a.FromEnd, func(h *host, name string, at int64) {
-		h.storage.disk.BreakSector(name, int(at/disk.SectorSize))
+		h.storage.BreakSector(name, int(at/disk.SectorSize))
 	})
 }
 
@@ -78,7 +78,11 @@ func (w *World) damage(t action.Target, a action.Action, part action.DiskPart, f
 	if h == nil {
 		return absence(t)
 	}
-	name, size := h.storage.part(part)
+	prefix := disk.LogDir
+	if part == action.SnapshotPart {
+		prefix = disk.SnapshotDir
+	}
+	name, size := h.storage.NewestFile(prefix)
 	if size == 0 {
 		return trace.CauseEmpty
 	}
@@ -90,20 +94,20 @@ func (w *World) damage(t action.Target, a action.Action, part action.DiskPart, f
 	if at < 0 {
 		return trace.CauseEmpty
 	}
-	h.storage.harmed = true
+	h.storage.MarkFault()
 	do(h, name, at)
 	w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: a, N: uint64(at)})
 	return trace.NoCause
 }
 
 func (w *World) execCopyDisk(a action.CopyDisk) trace.Cause {
-	return w.onDisk(a.Member, a, func(h *host) { h.storage.copied = h.storage.copy() })
+	return w.onDisk(a.Member, a, func(h *host) { h.storage.SaveCopy() })
 }
 
 func (w *World) execRevertDisk(a action.RevertDisk) trace.Cause {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
 		switch {
-		case h.storage.copied == nil:
+		case !h.storage.HasCopy():
 			return trace.CauseNoCopy
 		case h.dead != nil:
 			return trace.CauseDead
@@ -112,7 +116,7 @@ func (w *World) execRevertDisk(a action.RevertDisk) trace.Cause {
 		if h.replica != nil {
 			w.stop(h)
 		}
-		h.storage.revert()
+		h.storage.RevertToCopy()
 		h.offline = w.readOffline(h)
 		return trace.NoCause
 	})
@@ -132,7 +136,7 @@ func (w *World) execCorruptValue(a action.CorruptValue) trace.Cause {
 		}
 		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: action.CorruptValue{Member: action.Target(h.id), Key: a.Key}})
 		w.allowBeyondModel(h, "a value in its store has changed by itself")
-		w.checks.corrupted = true
+		w.safety.SetStoresMayDiffer(true)
 		w.drive(h, replica.TakeSnapshot{})
 		return trace.NoCause
 	})

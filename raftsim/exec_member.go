@@ -116,7 +116,7 @@ func (w *World) cannotLead(leader, h *host) trace.Cause {
 		return trace.CauseDown
 	case h.paused:
 		return trace.CausePaused
-	case w.network.link(leader.id, h.id).cut:
+	case w.network.IsBlocked(leader.id, h.id):
 		return trace.CausePartition
 	default:
 		return trace.NoCause

@@ -5,53 +5,52 @@ import (
 
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/network"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-func (w *World) execCut(a action.Partition) trace.Cause { return w.setCut(a.A, a.B, a.OneWay, true) }
+func (w *World) execCut(a action.Partition) trace.Cause {
+	s, cause := w.resolveLinks(a.A, a.B, a.OneWay)
+	if cause == trace.NoCause {
+		w.network.Partition(s)
+		w.done(action.Partition{A: w.targets(s.A), B: w.targets(s.B), OneWay: a.OneWay})
+	}
+	return cause
+}
 
 func (w *World) execSplit(a action.MultiPartition) trace.Cause {
 	for i, part := range a.Parts[:len(a.Parts)-1] {
-		if cause := w.setCut(part, slices.Concat(a.Parts[i+1:]...), false, true); cause != trace.NoCause {
+		if cause := w.execCut(action.Partition{A: part, B: slices.Concat(a.Parts[i+1:]...)}); cause != trace.NoCause {
 			return cause
 		}
 	}
 	return trace.NoCause
 }
 
-func (w *World) execHeal(a action.Heal) trace.Cause { return w.setCut(a.A, a.B, a.OneWay, false) }
-
-// setCut sets or removes cuts between all of a and all of b.
-func (w *World) setCut(a, b []action.Target, oneWay, cut bool) trace.Cause {
-	s, cause := w.sides(a, b)
-	if cause != trace.NoCause {
-		return cause
+func (w *World) execHeal(a action.Heal) trace.Cause {
+	s, cause := w.resolveLinks(a.A, a.B, a.OneWay)
+	if cause == trace.NoCause {
+		w.network.Heal(s)
+		w.done(action.Heal{A: w.targets(s.A), B: w.targets(s.B), OneWay: a.OneWay})
 	}
-	w.network.setCut(s, oneWay, cut)
-	if cut {
-		w.done(action.Partition{A: w.targets(s.a), B: w.targets(s.b), OneWay: oneWay})
-		return trace.NoCause
-	}
-	w.healFlaps(s)
-	w.done(action.Heal{A: w.targets(s.a), B: w.targets(s.b), OneWay: oneWay})
-	return trace.NoCause
+	return cause
 }
 
 func (w *World) execBridge(a action.Bridge) trace.Cause {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
-		others := slices.DeleteFunc(w.targets(everyone), func(t action.Target) bool { return t == action.Target(h.id) })
+		others := slices.DeleteFunc(w.targets(network.Everyone), func(t action.Target) bool { return t == action.Target(h.id) })
 		w.done(action.Bridge{Member: action.Target(h.id)})
-		return w.setCut(others[:len(others)/2], others[len(others)/2:], false, true)
+		return w.execCut(action.Partition{A: others[:len(others)/2], B: others[len(others)/2:]})
 	})
 }
 
 func (w *World) execRing(a action.Ring) trace.Cause {
-	all := w.targets(everyone)
+	all := w.targets(network.Everyone)
 	w.done(a)
 	for i, t := range all {
 		for j := i + 2; j < len(all); j++ {
 			if i > 0 || j < len(all)-1 {
-				w.network.setCut(sides{1 << t, 1 << all[j]}, false, true)
+				w.network.Partition(network.LinkSet{A: 1 << t, B: 1 << all[j]})
 			}
 		}
 	}
@@ -59,54 +58,61 @@ func (w *World) execRing(a action.Ring) trace.Cause {
 }
 
 func (w *World) execFlap(a action.Flap) trace.Cause {
-	s, cause := w.sides(a.A, a.B)
+	s, cause := w.resolveLinks(a.A, a.B, a.OneWay)
 	if cause == trace.NoCause {
-		w.startFlap(s, a.OneWay, a.Period)
+		w.toggleFlap(w.network.AddFlap(s, a.Period))
 	}
 	return cause
 }
 
+// toggleFlap starts the next phase of a flapping partition, unless it has been healed.
+func (w *World) toggleFlap(id uint64) {
+	if f, ok := w.network.ToggleFlap(id); ok {
+		a := action.Flap{A: w.targets(f.A), B: w.targets(f.B), OneWay: f.OneWay, Period: f.Period}
+		w.emit(trace.Event{Kind: trace.LinkFlapped, N: bit(f.Blocked), Action: a})
+		w.queue.add(w.now+f.Period, scheduledEvent{kind: doFlap, number: id})
+	}
+}
+
 func (w *World) execSetLink(a action.SetLink) trace.Cause {
-	s, cause := w.sides(a.A, a.B)
+	s, cause := w.resolveLinks(a.A, a.B, a.OneWay)
 	if cause != trace.NoCause {
 		return cause
 	}
-	w.network.setQuality(s, a.OneWay, a.Link)
+	w.network.SetLink(s, a.Link)
 	if len(a.A) == 0 && len(a.B) == 0 {
 		w.done(a)
 		return trace.NoCause
 	}
-	w.done(action.SetLink{A: w.targets(s.a), B: w.targets(s.b), OneWay: a.OneWay, Link: a.Link})
+	w.done(action.SetLink{A: w.targets(s.A), B: w.targets(s.B), OneWay: a.OneWay, Link: a.Link})
 	return trace.NoCause
 }
 
-// everyone is the set of all members.
-const everyone = ^uint64(0)
-
-// sides resolves two groups of members. An empty b means all members that are not in a. If both
+// resolveLinks resolves two groups of members. An empty b means all members that are not in a. If both
 // are empty, both mean all members.
-func (w *World) sides(a, b []action.Target) (s sides, cause trace.Cause) {
-	if s.a, cause = w.mask(a); cause != trace.NoCause {
+func (w *World) resolveLinks(a, b []action.Target, oneWay bool) (s network.LinkSet, cause trace.Cause) {
+	s.OneWay = oneWay
+	if s.A, cause = w.mask(a); cause != trace.NoCause {
 		return s, cause
 	}
-	if s.b, cause = w.mask(b); cause != trace.NoCause {
+	if s.B, cause = w.mask(b); cause != trace.NoCause {
 		return s, cause
 	}
 	switch {
 	case len(a) == 0:
-		s.a = everyone
+		s.A = network.Everyone
 		if len(b) == 0 {
-			s.b = everyone
+			s.B = network.Everyone
 		}
 	case len(b) == 0:
-		s.b = ^s.a
+		s.B = ^s.A
 	}
 	return s, trace.NoCause
 }
 
 // mask returns the set of the given members. The cause is set if one does not exist.
-func (w *World) mask(group []action.Target) (uint64, trace.Cause) {
-	side := uint64(0)
+func (w *World) mask(group []action.Target) (network.MemberSet, trace.Cause) {
+	side := network.MemberSet(0)
 	for _, t := range group {
 		h := w.resolve(t)
 		if h == nil {
@@ -118,10 +124,10 @@ func (w *World) mask(group []action.Target) (uint64, trace.Cause) {
 }
 
 // targets returns the members of a set.
-func (w *World) targets(side uint64) []action.Target {
+func (w *World) targets(side network.MemberSet) []action.Target {
 	var list []action.Target
 	for i := range w.hosts {
-		if id := w.hosts[i].id; !w.hosts[i].absent && side&(1<<id) != 0 {
+		if id := w.hosts[i].id; !w.hosts[i].absent && side.Has(id) {
 			list = append(list, action.Target(id))
 		}
 	}
@@ -137,7 +143,7 @@ func (w *World) cutOff(id raft.ID) bool {
 			continue
 		}
 		all++
-		if other.id != id && !w.network.link(id, other.id).cut && !w.network.link(other.id, id).cut {
+		if other.id != id && !w.network.IsBlocked(id, other.id) && !w.network.IsBlocked(other.id, id) {
 			reached++
 		}
 	}

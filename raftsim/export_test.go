@@ -32,4 +32,4 @@ const (
 )
 
 // IsMember reports whether a member belongs to the committed configuration.
-func (w *World) IsMember(id raft.ID) bool { return w.checks.members.IsMember(id) }
+func (w *World) IsMember(id raft.ID) bool { return w.safety.Config().IsMember(id) }

@@ -84,7 +84,7 @@ func TestCorruptValueIsNoViolation(t *testing.T) {
 	}
 	runCorrupt(t, c, 3*unit.Second)
 	w, _ := runCorrupt(t, c, 1500*unit.Millisecond)
-	w.checks.corrupted = false
+	w.safety.SetStoresMayDiffer(false)
 	w.RunUntil(3 * unit.Second)
 	if v := w.Violation(); v == nil || v.Property != "StateMachineSafety" {
 		t.Errorf("the difference without a fault: %v, want StateMachineSafety", v)

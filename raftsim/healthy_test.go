@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/disk"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -18,13 +19,13 @@ func TestSyncedIsKept(t *testing.T) {
 	}
 	w.Run(2 * unit.Second)
 	h := w.host(1)
-	files := h.storage.disk.List(logFiles)
+	files := h.storage.List(disk.LogDir)
 	if len(files) == 0 {
 		t.Fatal("there is no log")
 	}
-	h.storage.disk.Remove(files[len(files)-1]) // as by a slip in the trimming
-	h.storage.disk.BeginSync("")
-	h.storage.disk.EndSync("")
+	h.storage.Remove(files[len(files)-1]) // as by a slip in the trimming
+	h.storage.BeginSync("")
+	h.storage.EndSync("")
 	for _, a := range []action.Action{action.Crash{Member: 1}, action.Restart{Member: 1}} {
 		if err := w.Do(a); err != nil {
 			t.Fatal(err)

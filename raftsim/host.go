@@ -1,12 +1,16 @@
 package raftsim
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
+	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/lease"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/internal/disk"
+	"github.com/castaway-kv/castaway/raftsim/internal/safety"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
@@ -33,7 +37,7 @@ type host struct {
 	absent bool
 	// replica is nil while the member is down.
 	replica *replica.Replica
-	storage storage
+	storage disk.Storage
 	clock   clock
 	// paused reports that the process is suspended. Its events wait in inbox.
 	paused bool
@@ -48,29 +52,25 @@ type host struct {
 	offline replica.Core
 	// incarnation counts the starts.
 	incarnation int
-	// started is the newest incarnation that is durable, and so can have sent messages.
-	started raft.Incarnation
 	// timer expires when the replica wants to be called, by the world's clock.
 	timer timer
 	// role and term are those that were traced last.
 	role raft.Role
 	term raft.Term
-	// promised is the state on which other members may rely.
-	promised promise
-	// lost is the complete log, up to lostIndex, of a member that has lost a part of it. The
-	// member still prevents the election of a leader without these entries. lostIndex is 0 if
-	// nothing is missing.
-	lost      chain
-	lostIndex raft.Index
+	// wakeAt is the time at which the replica wants to be stepped, by its own clock.
+	wakeAt time.Duration
+	// diskSlowdown multiplies the duration of all disk operations.
+	diskSlowdown int64
+	// logSyncs counts the syncs of the log in this incarnation.
+	logSyncs uint64
 	// damages counts the random positions of damage.
 	damages uint64
 }
 
 func (h *host) clone() host {
 	c := *h
-	c.storage = h.storage.clone()
+	c.storage = h.storage.Clone()
 	c.inbox = slices.Clone(h.inbox)
-	c.lost.digests = h.lost.digests.Clone()
 	if h.replica != nil {
 		c.replica = h.replica.Clone()
 	}
@@ -92,16 +92,12 @@ func (h *host) defers(x scheduledEvent) bool {
 // addHost creates the machine of a member.
 func (w *World) addHost(id raft.ID) {
 	for len(w.hosts) < int(id) {
-		if len(w.hosts) > 0 {
-			w.network.grow()
-		} else {
-			w.network = newNetwork(1)
-		}
+		w.network.AddMember()
 		w.hosts = append(w.hosts, host{id: raft.ID(len(w.hosts) + 1), absent: true, timer: stopped})
-		w.checks.chains = append(w.checks.chains, chain{})
 	}
+	w.safety.AddMember(id)
 	h := w.host(id)
-	h.absent, h.cluster, h.storage.slow = false, w.cluster, 1
+	h.absent, h.cluster, h.diskSlowdown = false, w.cluster, 1
 	k := random.Key{Purpose: random.ClockOffset, From: uint16(id)}
 	h.clock.reading = unit.Time(w.rng.Choose(k, uint64(w.config.Clocks.Offset)+1))
 	k.Purpose = random.ClockRate
@@ -131,7 +127,7 @@ func (w *World) replicaConfig(h *host) replica.Config {
 	state.Lease.MinTTL, state.Lease.Rules = lease.MinTTL(time.Duration(c.Timing.Election.Max)), c.Rules.Lease
 	state.Watch.Rules, state.User = c.Rules.Watch, guarded(c.Machine)
 	return replica.Config{
-		Raft: core, Core: c.Core, Members: members, FirstStart: !h.promised.any, Machine: state,
+		Raft: core, Core: c.Core, Members: members, FirstStart: !w.safety.HasSynced(h.id), Machine: state,
 		Wal: c.Rules.Wal, Rules: c.Rules.Replica, SnapshotEvery: c.Snapshots.Every,
 		CorruptCheckTime: time.Duration(c.CorruptCheckTime),
 	}
@@ -143,23 +139,23 @@ func (w *World) start(h *host) {
 		return
 	}
 	r, opening, err := w.open(h)
-	w.checkHealthyDisk(h, &opening, err)
+	if !h.storage.HadFault() {
+		w.report(safety.CheckCleanRecovery(h.id, &opening, err))
+	}
 	if err != nil {
 		w.refuse(h, err)
 		return
 	}
-	h.storage.reopen(opening.Torn, opening.End)
+	h.storage.OpenLog(opening.Torn, opening.End)
 	h.incarnation++
 	h.replica, h.offline, h.paused = r, nil, false
 	h.role, h.term = raft.Follower, r.Node().Term()
 	w.emit(trace.Event{Kind: trace.MemberStarted, Member: h.id, Term: h.term, Index: r.Node().Last().Index, N: uint64(h.incarnation)})
-	if opening.Loss != nil || opening.SnapshotErr != nil {
-		if h.lostIndex == 0 {
-			h.lost, h.lostIndex = w.checks.chains[h.id-1], h.promised.index
-		}
+	lostData := opening.Loss != nil || opening.SnapshotErr != nil
+	if lostData {
 		w.emit(trace.Event{Kind: trace.DataLossDetected, Member: h.id, Term: opening.Lost.Term, Index: opening.Lost.Index, Err: opening.SnapshotErr})
 	}
-	w.checkRestart(h)
+	w.report(w.safety.Started(h.id, r.Node(), lostData))
 	w.drive(h, replica.Wake{})
 	w.connectLater(h)
 }
@@ -182,7 +178,9 @@ func (w *World) crash(h *host, torn bool) {
 // stop ends a member's process without changing its disk.
 func (w *World) stop(h *host) {
 	h.replica, h.inbox, h.paused, h.stalled, h.timer.due = nil, nil, false, false, never
-	h.storage.stop()
+	h.logSyncs, h.wakeAt = 0, raft.Never
+	w.safety.Stopped(h.id)
+	h.storage.Close()
 	h.offline = w.readOffline(h)
 	w.breakConnections(h.id)
 	w.breakStreams(h.id)
@@ -208,7 +206,7 @@ func (w *World) resume(h *host) {
 // arm sets the timer to the time at which the replica wants to be called.
 func (w *World) arm(h *host) {
 	if h.up() {
-		w.set(&h.timer, h.clock.when(h.storage.wake, w.now), scheduledEvent{kind: doWake, member: h.id})
+		w.set(&h.timer, h.clock.when(h.wakeAt, w.now), scheduledEvent{kind: doWake, member: h.id})
 	}
 }
 
@@ -221,10 +219,12 @@ func (w *World) drive(h *host, in replica.Input) {
 		return // the disk has failed
 	}
 	w.noteRole(h)
-	if e.Installed != nil {
-		w.installed(h, e.Installed)
+	if s := e.Installed; s != nil {
+		w.emit(trace.Event{Kind: trace.SnapshotInstalled, Member: h.id, Term: s.Last.Term, Index: s.Last.Index, N: s.Size})
+		w.responses.excusePending()
+		w.report(w.safety.SnapshotInstalled(h.id, s.Last.Index))
 	}
-	w.checkLog(h, e.Appended)
+	w.report(w.safety.LogChanged(h.id, h.replica.Node(), e.Appended))
 	unreadable, removed := false, e.Removed
 	for i := range e.Sends {
 		unreadable = !w.dispatch(h, &e.Sends[i]) || unreadable
@@ -236,9 +236,9 @@ func (w *World) drive(h *host, in replica.Input) {
 		w.sendReply(h.id, e.Replies[i])
 	}
 	w.sendResponses(h, e.WatchResponses)
-	h.storage.wake = e.Wake
+	h.wakeAt = e.Wake
 	w.arm(h)
-	w.checkCommit(h)
+	w.report(w.safety.AdvanceCommit(h.id, h.replica.Node()))
 	if e.Violation != nil {
 		w.violate(e.Violation.Name, []raft.ID{h.id}, "%v", e.Violation)
 	}
@@ -255,13 +255,13 @@ func (w *World) drive(h *host, in replica.Input) {
 // a part of the snapshot that can't be read.
 func (w *World) dispatch(h *host, s *replica.Envelope) bool {
 	if chunk, ok := s.Message.(*raft.InstallSnapshot); ok {
-		data, ok := h.storage.readChunk(chunk)
+		data, ok := h.storage.ReadChunk(chunk)
 		if !ok {
 			return false
 		}
 		s.Message = replica.WithData(chunk, data)
 	}
-	h.promised.note(h.id, s)
+	w.safety.Sent(h.id, s.To, s.Message)
 	w.send(h.id, s.To, s.Message)
 	return true
 }
@@ -273,12 +273,9 @@ func (w *World) noteRole(h *host) {
 		return
 	}
 	before := h.role
-	w.checkTerm(h, n.Term())
+	w.report(w.safety.RoleChanged(h.id, n.Role(), n.Term()))
 	h.role, h.term = n.Role(), n.Term()
 	w.responses.excusePending()
-	if h.role == raft.Leader {
-		h.promised.advance(h.term, h.id) // a single voter is elected without any message
-	}
 	e := trace.Event{Kind: trace.RoleChanged, Member: h.id, Term: h.term, Role: h.role, Before: before, Index: n.Last().Index}
 	if h.role == raft.Leader && !w.config.Options.NoOp {
 		e.N = uint64(n.Last().Index - n.Commit())
@@ -289,18 +286,36 @@ func (w *World) noteRole(h *host) {
 	case w.leftBehind(h):
 		w.goesOn(h)
 	default:
-		w.checkLeader(h)
+		w.report(w.safety.Elected(h.id))
 	}
 }
 
 // traceApplied traces and checks an applied entry.
 func (w *World) traceApplied(h *host, a *replica.AppliedEntry) {
-	first := int(a.Position.Index) > w.checks.applied.Len() && !w.leftBehind(h)
+	first := a.Position.Index > w.safety.AppliedIndex() && !w.leftBehind(h)
 	w.emit(trace.Event{
 		Kind: trace.EntryApplied, Member: h.id, Term: a.Position.Term, Index: a.Position.Index,
 		N: a.Ticket, Request: a.Request, Response: a.Response, Err: a.Err, First: first,
 	})
-	if !w.leftBehind(h) {
-		w.checkApplied(h, a)
+	if v := w.safety.Applied(h.id, a); v != nil {
+		v.Detail = cmp.Or(w.otherAnswer(h, a), v.Detail)
+		w.report(v)
+	}
+	if first {
+		w.recordFirstApply(h, a)
+	}
+}
+
+// recordFirstApply records the cluster-wide effects of an entry that no other member has applied yet.
+func (w *World) recordFirstApply(h *host, a *replica.AppliedEntry) {
+	w.record.Apply(a, opOfTicket(a.Ticket), w.now, w.steps)
+	term, index := a.Position.Term, a.Position.Index
+	if a.Members != nil {
+		w.noteRemoved(w.safety.Config(), a)
+		w.emit(trace.Event{Kind: trace.MembersChanged, Member: h.id, Term: term, Index: index, Members: a.Members})
+		w.report(w.safety.ConfigCommitted(h.id, a.Members))
+	}
+	if r, ok := a.Request.(kv.AlarmRequest); ok && r.Action == kv.RaiseAlarm && a.Err == nil {
+		w.emit(trace.Event{Kind: trace.AlarmRaised, Member: raft.ID(r.Member), Term: term, Index: index, Request: r})
 	}
 }

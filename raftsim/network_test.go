@@ -3,86 +3,11 @@ package raftsim
 import (
 	"testing"
 
-	"pgregory.net/rapid"
-
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
-
-func drawMessage(t *rapid.T) raft.Message {
-	term := raft.Term(rapid.IntRange(1, 4).Draw(t, "term"))
-	return rapid.SampledFrom([]raft.Message{
-		&raft.RequestPreVoteReply{Term: term}, &raft.AppendEntries{Term: term}, &raft.RequestVote{Term: term},
-	}).Draw(t, "message")
-}
-
-// Each choice has a unique key, which depends only on earlier messages of the same link. Events
-// elsewhere do not change it.
-func TestKeys(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		alone, busy := newNetwork(3), newNetwork(3)
-		seen := map[random.Key]bool{}
-		for range rapid.IntRange(1, 30).Draw(t, "messages") {
-			if rapid.Bool().Draw(t, "elsewhere") {
-				busy.link(2, 1).key(2, 1, drawMessage(t))
-				busy.link(1, 3).key(1, 3, drawMessage(t))
-			}
-			m := drawMessage(t)
-			key := alone.link(1, 2).key(1, 2, m)
-			if other := busy.link(1, 2).key(1, 2, m); other != key {
-				t.Fatalf("%+v beside other links, %+v alone", other, key)
-			}
-			if seen[key] {
-				t.Fatalf("%+v is given twice", key)
-			}
-			seen[key] = true
-		}
-	})
-}
-
-// A lost message does not change the choices for messages of other kinds and terms after it.
-func TestLossDisturbsNothingElse(t *testing.T) {
-	alone, edited := newNetwork(2), newNetwork(2)
-	vote := &raft.RequestVote{Term: 1}
-	heartbeat, later := &raft.AppendEntries{Term: 1}, &raft.RequestVote{Term: 2}
-	alone.link(1, 2).key(1, 2, vote)
-	for _, m := range []raft.Message{heartbeat, later} {
-		if a, b := alone.link(1, 2).key(1, 2, m), edited.link(1, 2).key(1, 2, m); a != b {
-			t.Errorf("%+v with a vote before it, %+v without", a, b)
-		}
-	}
-}
-
-func TestSpreadAndChance(t *testing.T) {
-	c := random.New(random.Options{Seed: 7})
-	s := unit.Range{Min: 5, Max: 9}
-	var seen [5]bool
-	happened := 0
-	const n = 10_000
-	for i := range uint64(n) {
-		k := random.Key{Ordinal: i}
-		x := c.Duration(k, s)
-		if x < s.Min || x > s.Max {
-			t.Fatalf("%d is not in %v", x, s)
-		}
-		seen[x-s.Min] = true
-		if c.Happens(k, unit.Always/5) {
-			happened++
-		}
-		if c.Happens(k, 0) || !c.Happens(k, unit.Always) {
-			t.Fatal("what never happens did, or what always does did not")
-		}
-	}
-	if seen != [5]bool{true, true, true, true, true} {
-		t.Errorf("of %v only some are drawn: %v", s, seen)
-	}
-	if happened < n/5-n/50 || happened > n/5+n/50 {
-		t.Errorf("a chance of a fifth came true %d times of %d", happened, n)
-	}
-}
 
 // A cut drops messages in both directions, including those in flight, until it heals.
 func TestCut(t *testing.T) {

@@ -56,7 +56,7 @@ func (o *operator) removes(id raft.ID) bool {
 }
 
 // present returns the members of the newest committed configuration.
-func (w *World) present() []raft.ID { return w.checks.members.Members() }
+func (w *World) present() []raft.ID { return w.safety.Config().Members() }
 
 // membersAfter returns the number of members after all queued changes and a.
 func (w *World) membersAfter(a action.Reconfigure) int {
@@ -109,14 +109,9 @@ func (w *World) operate() {
 	w.drive(leader, replica.Reconfigure{Ticket: o.ticket, Change: toChange(o.changes[0])})
 }
 
-// isChanging reports whether the members have accepted a change that is not complete.
-func (w *World) isChanging() bool {
-	return w.checks.members.Joint() || len(w.checks.members.Promoting) > 0
-}
-
 // mustWait reports whether the first change can't begin yet, or has begun.
 func (w *World) mustWait() bool {
-	_, err := toChange(w.operator.changes[0]).Target(w.checks.members)
+	_, err := toChange(w.operator.changes[0]).Target(w.safety.Config())
 	return errors.Is(err, replica.ErrChangePending)
 }
 
@@ -126,7 +121,7 @@ func (w *World) mustWait() bool {
 func (w *World) giveUp() {
 	o := &w.operator
 	for i, a := range o.changes[1:] {
-		if slices.ContainsFunc(w.checks.members.Promoting, func(id raft.ID) bool { return slices.Contains(a.Remove, action.Target(id)) }) {
+		if slices.ContainsFunc(w.safety.Config().Promoting, func(id raft.ID) bool { return slices.Contains(a.Remove, action.Target(id)) }) {
 			w.emit(trace.Event{Kind: trace.ActionSkipped, Action: o.changes[0], Cause: trace.CauseSuperseded})
 			if len(a.Add) > 0 {
 				a.Remove = slices.Concat(a.Remove, o.changes[0].Remove)
@@ -181,7 +176,7 @@ func (w *World) obstacle() string {
 
 // newestMembers returns the newest configuration in the log of any member, committed or not.
 func (w *World) newestMembers() raft.Configuration {
-	newest := raft.State{Members: w.checks.members}
+	newest := raft.State{Members: w.safety.Config()}
 	for i := range w.hosts {
 		if n := w.hosts[i].node(); n != nil && !w.leftBehind(&w.hosts[i]) {
 			if s := n.State(); s.MembersAt > newest.MembersAt {
@@ -216,7 +211,7 @@ func ids(list []action.Target) []raft.ID {
 
 // isDone reports whether a change is complete, no matter who requested it.
 func (w *World) isDone(a action.Reconfigure) bool {
-	members := w.checks.members
+	members := w.safety.Config()
 	for _, t := range slices.Concat(a.Add, a.AddVoter, a.Promote) {
 		if !members.IsVoter(raft.ID(t)) {
 			return false
@@ -252,7 +247,7 @@ func (w *World) operatorAnswered(ticket uint64, err error) {
 	}
 	// The leader may have refused because of a configuration that is not committed yet. The
 	// change is impossible only if it contradicts the committed one.
-	_, impossible := toChange(o.changes[0]).Target(w.checks.members)
+	_, impossible := toChange(o.changes[0]).Target(w.safety.Config())
 	if impossible != nil && !errors.Is(impossible, replica.ErrChangePending) {
 		w.emit(trace.Event{Kind: trace.ActionSkipped, Action: o.changes[0], Cause: trace.CauseRefused, Err: impossible})
 		w.changed()

@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/safety"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
@@ -24,11 +25,7 @@ func (w *World) execSettle(a action.Settle) trace.Cause {
 
 // endFaults ends all faults, and the waiting for events.
 func (w *World) endFaults() {
-	w.network.setCut(sides{everyone, everyone}, false, false)
-	w.network.flaps = nil
-	calm := w.config.Network
-	calm.Drop, calm.Duplicate = 0, 0
-	w.network.setQuality(sides{everyone, everyone}, false, &calm)
+	w.network.EndFaults()
 	for i := range w.hosts {
 		if h := &w.hosts[i]; !h.absent {
 			w.revive(h)
@@ -75,7 +72,7 @@ func (w *World) revive(h *host) {
 // called repeatedly, because an earlier change may still add a dead member to the
 // configuration.
 func (w *World) replaceIfDead(h *host) {
-	if h.dead != nil && !w.operator.removes(h.id) && w.checks.members.IsMember(h.id) && len(w.hosts) < action.MaxIDs {
+	if h.dead != nil && !w.operator.removes(h.id) && w.safety.Config().IsMember(h.id) && len(w.hosts) < action.MaxIDs {
 		w.execReconfigure(action.Reconfigure{Add: []action.Target{action.Target(len(w.hosts) + 1)}, Remove: []action.Target{action.Target(h.id)}})
 	}
 }
@@ -123,7 +120,7 @@ func (w *World) hasIntactQuorum() bool {
 		}
 	}
 	for i := range w.hosts {
-		if n := w.hosts[i].node(); n != nil && !w.hosts[i].removed() && !w.leftBehind(&w.hosts[i]) && !isQuorum(intact, n.Members()) {
+		if n := w.hosts[i].node(); n != nil && !w.hosts[i].removed() && !w.leftBehind(&w.hosts[i]) && !safety.IsQuorum(intact, n.Members()) {
 			return false
 		}
 	}
@@ -144,7 +141,7 @@ func (w *World) canWin(id raft.ID, intact []raft.ID) bool {
 			votes = append(votes, other)
 		}
 	}
-	return !slices.Contains(n.Members().Learners, id) && isQuorum(votes, n.Members())
+	return !slices.Contains(n.Members().Learners, id) && safety.IsQuorum(votes, n.Members())
 }
 
 // unsettled returns what prevents the cluster from being settled, or "". It can find a
@@ -154,11 +151,11 @@ func (w *World) unsettled() string {
 	switch {
 	case leader == 0:
 		return "nobody leads"
-	case !w.checks.members.IsVoter(leader) && w.checks.term >= w.host(leader).term:
+	case !w.safety.Config().IsVoter(leader) && w.safety.CommitTerm() >= w.host(leader).term:
 		return raft.Name(leader) + " leads and is no voter any more"
 	case len(w.operator.changes) > 0:
 		return "a change of the members is not done"
-	case w.isChanging():
+	case w.safety.IsReconfiguring():
 		return "the members are still changing"
 	}
 	for i := range w.clients {

@@ -28,13 +28,13 @@ func (w *World) IsStaleRead(op *record.Op) bool {
 
 // HasLostWrite reports whether the leader lacks a write that a client takes for done.
 func (w *World) HasLostWrite() bool {
-	leader, last := w.Leader(), w.checks.committed()
-	if leader == 0 || w.digest(leader, last) == w.checks.agreedAt(last) {
+	leader, last := w.Leader(), w.safety.CommitIndex()
+	if leader == 0 || w.safety.HasCommitted(leader, last) {
 		return false
 	}
 	for i := range w.record.NumOps() {
 		op := w.record.Op(i)
-		if op.Outcome == linearize.Answered && op.Effect.Applied && w.digest(leader, op.Effect.Index) != w.checks.agreedAt(op.Effect.Index) {
+		if op.Outcome == linearize.Answered && op.Effect.Applied && !w.safety.HasCommitted(leader, op.Effect.Index) {
 			return true
 		}
 	}

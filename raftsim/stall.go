@@ -42,8 +42,8 @@ func (w *World) endStall(h *host, x scheduledEvent) bool {
 // setDiskSpeed sets the factor by which a member's disk is slower. It also applies to what is left
 // of the operations in progress.
 func (w *World) setDiskSpeed(h *host, slow int64) {
-	before := h.storage.slow
-	h.storage.slow = slow
+	before := h.diskSlowdown
+	h.diskSlowdown = slow
 	if slow == before {
 		return
 	}

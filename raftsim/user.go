@@ -7,6 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/kv/machine"
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/internal/disk"
 	"github.com/castaway-kv/castaway/replica"
 )
 
@@ -117,10 +118,10 @@ func (w *World) checkUserState(id, other raft.ID) {
 // snapshot and in another member's snapshot of the same index. It returns "" if there is none,
 // or if it is unknown.
 func (w *World) otherState(h *host, s *raft.Snapshot) string {
-	mine, ok := w.savedState(h, snapshotName(s))
+	mine, ok := w.savedState(h, disk.SnapshotName(s))
 	for i := 0; ok && i < len(w.hosts); i++ {
 		x := &w.hosts[i]
-		for _, name := range x.storage.disk.List(fmt.Sprintf("%s%016x-", snapshotFiles, uint64(s.Last.Index))) {
+		for _, name := range x.storage.SnapshotsAt(s.Last.Index) {
 			if other, ok := w.savedState(x, name); ok && other != mine {
 				return fmt.Sprintf(": its state machine saves %q, that of %s %q", mine, raft.Name(x.id), other)
 			}
@@ -131,7 +132,7 @@ func (w *World) otherState(h *host, s *raft.Snapshot) string {
 
 // savedState returns the state of the user's state machine in a snapshot file.
 func (w *World) savedState(h *host, file string) (string, bool) {
-	data, err := h.storage.disk.Read(file)
+	data, err := h.storage.Read(file)
 	if err != nil || w.config.Machine == nil {
 		return "", false
 	}

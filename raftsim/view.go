@@ -41,9 +41,9 @@ type MemberView struct {
 func (w *World) Member(id raft.ID) MemberView {
 	h := w.host(id)
 	v := MemberView{
-		DiskBytes: h.storage.disk.Size(), UnsyncedBytes: h.storage.disk.Unsynced(), Isolated: w.cutOff(id),
-		Absent: h.absent, Paused: h.paused, Dead: h.dead != nil, Removed: !h.absent && !w.checks.members.IsMember(id),
-		Clock: h.clock.ahead(w.now), ClockRate: h.clock.rate, DeadReason: h.dead, Disk: DiskView{max(1, h.storage.slow), h.storage.disk.Faults()},
+		DiskBytes: h.storage.Size(), UnsyncedBytes: h.storage.Unsynced(), Isolated: w.cutOff(id),
+		Absent: h.absent, Paused: h.paused, Dead: h.dead != nil, Removed: !h.absent && !w.safety.Config().IsMember(id),
+		Clock: h.clock.ahead(w.now), ClockRate: h.clock.rate, DeadReason: h.dead, Disk: DiskView{max(1, h.diskSlowdown), h.storage.Faults()},
 	}
 	if n := h.node(); n != nil {
 		v.State = n.State()
@@ -95,7 +95,7 @@ func (w *World) readOffline(h *host) replica.Core {
 }
 
 // IsBlocked reports whether the link from one member to another is cut.
-func (w *World) IsBlocked(from, to raft.ID) bool { return w.network.link(from, to).cut }
+func (w *World) IsBlocked(from, to raft.ID) bool { return w.network.IsBlocked(from, to) }
 
 // LinkView describes a link that differs from the network's defaults.
 type LinkView struct {
@@ -111,30 +111,13 @@ func (w *World) Links() []LinkView {
 	var list []LinkView
 	for _, from := range w.MemberIDs() {
 		for _, to := range w.MemberIDs() {
-			if from == to {
-				continue
-			}
-			v := LinkView{From: from, To: to, FlapPeriod: w.network.flapping(from, to)}
-			if l := w.network.link(from, to); l.set && l.quality != w.config.Network {
-				v.Link = &l.quality
-			}
+			v := LinkView{From: from, To: to, Link: w.network.Override(from, to), FlapPeriod: w.network.FlapPeriod(from, to)}
 			if v.Link != nil || v.FlapPeriod > 0 {
 				list = append(list, v)
 			}
 		}
 	}
 	return list
-}
-
-// flapping returns the period of the link's flapping cut, or 0.
-func (n *network) flapping(from, to raft.ID) unit.Time {
-	x, y := uint64(1)<<from, uint64(1)<<to
-	for _, f := range n.flaps {
-		if f.sides.a&x != 0 && f.sides.b&y != 0 || !f.oneWay && f.sides.b&x != 0 && f.sides.a&y != 0 {
-			return f.period
-		}
-	}
-	return 0
 }
 
 // MessageView is a message in flight, between members or between a client and a member.
@@ -279,24 +262,24 @@ const (
 
 // Files returns the files on a member's disk, sector by sector: the segments of its log and its
 // snapshots.
-func (w *World) Files(id raft.ID) []FileView { return w.host(id).storage.disk.Files() }
+func (w *World) Files(id raft.ID) []FileView { return w.host(id).storage.Files() }
 
 // IsLogFile reports whether a file with that name is a log segment.
-func IsLogFile(name string) bool { return strings.HasPrefix(name, logFiles) }
+func IsLogFile(name string) bool { return strings.HasPrefix(name, disk.LogDir) }
 
 // FileTail returns about the last n bytes of a member's file, in whole sectors, as the process
 // sees them.
 func (w *World) FileTail(id raft.ID, name string, n int64) []byte {
-	return w.host(id).storage.disk.Tail(name, n)
+	return w.host(id).storage.Tail(name, n)
 }
 
 // CommitIndex returns the highest index that any member knows to be committed.
-func (w *World) CommitIndex() raft.Index { return w.checks.committed() }
+func (w *World) CommitIndex() raft.Index { return w.safety.CommitIndex() }
 
 // FileBytes returns the contents of a member's file in the page cache and on the medium, or nil
 // where the file does not exist.
 func (w *World) FileBytes(id raft.ID, name string) (cache, medium []byte) {
-	d := &w.host(id).storage.disk
+	d := &w.host(id).storage
 	cache, _ = d.Read(name)
 	medium, _ = d.ReadDurable(name)
 	return cache, medium

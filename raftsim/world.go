@@ -10,6 +10,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/network"
+	"github.com/castaway-kv/castaway/raftsim/internal/safety"
 	"github.com/castaway-kv/castaway/raftsim/random"
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/trace"
@@ -39,13 +41,13 @@ type World struct {
 	forks   []raft.Index
 	backups []backup
 
-	network  network
+	network  network.Network
 	operator operator
 	// awaited are the actions that wait for an event, or did so.
 	awaited   []awaited
 	clients   []client
 	record    record.Log
-	checks    checks
+	safety    safety.Checker
 	responses responseCheck
 	// settleDeadline is the time by which the cluster must have settled, or 0.
 	settleDeadline unit.Time
@@ -140,7 +142,7 @@ func New(c Config) (*World, error) {
 	rng := random.New(random.Options{
 		Pinned: c.Choices, Override: c.Choose, Benign: c.Benign, Seed: c.Seed, OnChoice: c.OnChoice,
 	})
-	w := &World{config: c, rng: rng, checks: newChecks(c.Members), actionTimer: stopped}
+	w := &World{config: c, rng: rng, network: network.New(rng, c.Network), safety: safety.New(c.Members), actionTimer: stopped}
 	w.responses.disabled = c.Network.Drop > 0 || c.Network.Bandwidth > 0
 	for i := range c.Members {
 		w.addHost(raft.ID(i + 1))
@@ -253,7 +255,7 @@ func (w *World) execute(h scheduledEvent) {
 	case doReceived:
 		w.received(h)
 	case doFlap:
-		w.toggle(h.number)
+		w.toggleFlap(h.number)
 	case doOperate:
 		w.operate()
 	case doSettle:
@@ -309,7 +311,7 @@ func (w *World) Clone() *World {
 	w.ownsSchedule = false
 	c := *w
 	c.queue = w.queue.clone()
-	c.network = w.network.clone()
+	c.network = w.network.Clone()
 	c.operator, c.awaited = w.operator.clone(), slices.Clone(w.awaited)
 	c.hosts = slices.Clone(w.hosts)
 	for i := range c.hosts {
@@ -320,7 +322,7 @@ func (w *World) Clone() *World {
 		c.clients[i] = w.clients[i].clone()
 	}
 	c.record = w.record.Clone()
-	c.checks = w.checks.clone()
+	c.safety = w.safety.Clone()
 	c.responses.pending = slices.Clone(w.responses.pending)
 	c.events = nil
 	return &c

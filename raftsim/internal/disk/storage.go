@@ -1,0 +1,244 @@
+package disk
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/replica"
+	"github.com/castaway-kv/castaway/replica/wal"
+)
+
+// Storage is a Disk with the files of a member: log segments, each of which starts with a Base record, and snapshots.
+// The zero value is empty.
+type Storage struct {
+	Disk
+	// segment is the name of the log segment that is being written.
+	segment  string
+	hadFault bool
+	// savedCopy is the result of SaveCopy. beforeRevert is the disk before RevertToCopy, until the member has started
+	// from the copy. Both are immutable.
+	savedCopy, beforeRevert *Disk
+}
+
+// MarkFault records that the disk has had a fault that can lose data.
+func (s *Storage) MarkFault() { s.hadFault = true }
+
+// HadFault reports whether the disk has ever had a fault that can lose data.
+func (s *Storage) HadFault() bool { return s.hadFault }
+
+// The prefixes of file names.
+const (
+	LogDir      = "log/"
+	SnapshotDir = "snapshot/"
+)
+
+func segmentName(number uint64) string { return fmt.Sprintf("%s%016x", LogDir, number) }
+
+// SnapshotName returns the name of a snapshot file. Names sort by index.
+func SnapshotName(s *raft.Snapshot) string {
+	return fmt.Sprintf("%s%016x-%016x-%016x", SnapshotDir, uint64(s.Last.Index), uint64(s.Last.Term), s.Checksum)
+}
+
+// Clone returns an independent copy.
+func (s *Storage) Clone() Storage {
+	c := *s
+	c.Disk = s.Disk.Clone()
+	return c
+}
+
+// Close discards the state of the process. Syncs that are in progress will finish without it.
+func (s *Storage) Close() {
+	s.EndSync("")
+	s.segment = ""
+}
+
+// Contents returns the data with which a member starts.
+func (s *Storage) Contents() (replica.DiskContents, error) {
+	f := replica.DiskContents{Snapshot: func(name raft.Snapshot) (io.Reader, error) {
+		data, err := s.Read(SnapshotName(&name))
+		return bytes.NewReader(data), err
+	}}
+	for _, name := range s.List(LogDir) {
+		data, err := s.Read(name)
+		if err != nil {
+			return f, err
+		}
+		f.Log = append(f.Log, data)
+	}
+	return f, nil
+}
+
+// OpenLog prepares the log for writing. It syncs what the member has read and cuts off a torn
+// tail.
+func (s *Storage) OpenLog(torn bool, c wal.LogEnd) {
+	s.beforeRevert = nil
+	s.BeginSync(LogDir)
+	s.EndSync(LogDir)
+	names := s.List(LogDir)
+	for i, name := range names {
+		switch {
+		case torn && i == c.Segment:
+			_ = s.Truncate(name, c.Size) // it exists
+		case torn && i > c.Segment:
+			s.Remove(name)
+			continue
+		}
+		s.segment = name
+	}
+}
+
+// AppendLog appends records to the log.
+func (s *Storage) AppendLog(records []wal.Encoded) (n int, err error) {
+	for _, r := range records {
+		if r.Base || s.segment == "" {
+			s.segment = segmentName(r.Number)
+		}
+		if err := s.Append(s.segment, r.Data); err != nil {
+			return n, err
+		}
+		n += len(r.Data)
+	}
+	return n, nil
+}
+
+// ReplaceLog durably replaces the whole log by a Base.
+func (s *Storage) ReplaceLog(base wal.Encoded) error {
+	name := segmentName(base.Number)
+	if err := s.Append(name, base.Data); err != nil {
+		s.Remove(name)
+		return err
+	}
+	for _, old := range s.List(LogDir) {
+		if old != name {
+			s.Remove(old)
+		}
+	}
+	s.BeginSync(LogDir)
+	s.EndSync(LogDir)
+	s.Accept()                             // nobody repairs what the new log does not need
+	s.savedCopy, s.beforeRevert = nil, nil // they belong to a former cluster
+	return nil
+}
+
+// WriteChunk appends a chunk of another member's snapshot to its file.
+func (s *Storage) WriteChunk(c *raft.Chunk) error {
+	name := SnapshotName(&c.Snapshot)
+	if c.Offset == 0 {
+		s.Remove(name)
+	}
+	return s.AppendString(name, c.Data)
+}
+
+// Trim removes the segments before a record, and the old snapshots that are no longer sent to
+// other members.
+func (s *Storage) Trim(number uint64, n replica.Core) {
+	for _, name := range s.List(LogDir) {
+		if name < segmentName(number) {
+			s.Remove(name)
+		}
+	}
+	var needed []string
+	for _, x := range n.Snapshots() {
+		needed = append(needed, SnapshotName(&x))
+	}
+	for _, name := range s.List(SnapshotDir) {
+		if name < needed[0] && !slices.Contains(needed, name) {
+			s.Remove(name)
+		}
+	}
+}
+
+// ReadChunk returns a chunk of a snapshot file, or false if the file is damaged or missing.
+func (s *Storage) ReadChunk(m *raft.InstallSnapshot) (string, bool) {
+	name := SnapshotName(&m.Snapshot)
+	if m.Offset == 0 {
+		if data, err := s.Read(name); err != nil || !replica.IsSnapshotIntact(&m.Snapshot, data) {
+			return "", false
+		}
+	}
+	return s.ReadPart(name, int(m.Offset), int(m.Length))
+}
+
+// LimitFreeSpace limits the free space of the disk, or removes the limit if bytes is negative.
+func (s *Storage) LimitFreeSpace(bytes int64) {
+	if bytes < 0 {
+		s.SetLimit(0)
+		return
+	}
+	s.hadFault = true
+	s.SetLimit(max(1, s.Size()+bytes))
+}
+
+// SaveCopy returns a disk with the files as a process reads them. Unreadable sectors become zeros.
+func (s *Storage) SaveCopy() {
+	var c Disk
+	for _, name := range s.List("") {
+		data, _ := s.Read(name)
+		_ = c.Append(name, data) // it has no limit
+	}
+	c.BeginSync("")
+	c.EndSync("")
+	s.savedCopy = &c
+}
+
+// HasCopy reports whether there is a copy to revert to.
+func (s *Storage) HasCopy() bool { return s.savedCopy != nil }
+
+// RevertToCopy puts the copy in the place of the disk.
+func (s *Storage) RevertToCopy() {
+	if s.beforeRevert == nil {
+		before := s.Disk.Clone()
+		before.ClearFaults() // repair must not bring back a fault that has ended since
+		s.beforeRevert = &before
+	}
+	s.hadFault = true
+	s.ReplaceFiles(s.savedCopy)
+}
+
+// UndoLoss gives the member back what its disk has lost.
+func (s *Storage) UndoLoss() {
+	if s.beforeRevert != nil {
+		s.ReplaceFiles(s.beforeRevert)
+	}
+	s.Repair()
+}
+
+// NewestFile returns the newest file of a part, and the size of its durable data.
+func (s *Storage) NewestFile(prefix string) (name string, size int64) {
+	names := s.List(prefix)
+	if len(names) == 0 {
+		return "", 0
+	}
+	name = names[len(names)-1]
+	data, _ := s.ReadDurable(name)
+	return name, int64(len(data))
+}
+
+// SnapshotsAt returns the names of the snapshot files that end at an index.
+func (s *Storage) SnapshotsAt(index raft.Index) []string {
+	return s.List(fmt.Sprintf("%s%016x-", SnapshotDir, uint64(index)))
+}
+
+// WriteSnapshot replaces a snapshot file, without syncing it. After an error, the file does not exist.
+func (s *Storage) WriteSnapshot(snapshot *raft.Snapshot, data string) error {
+	name := SnapshotName(snapshot)
+	s.Remove(name)
+	err := s.AppendString(name, data)
+	if err != nil {
+		s.Remove(name)
+	}
+	return err
+}
+
+// FromBackup returns a storage that durably contains a snapshot and the Base record of a new log.
+func FromBackup(snapshot *raft.Snapshot, data string, base wal.Encoded) Storage {
+	var s Storage
+	_ = s.WriteSnapshot(snapshot, data) // a new disk has no limit
+	_ = s.ReplaceLog(base)
+	s.BeginSync(SnapshotDir)
+	s.EndSync(SnapshotDir)
+	return s
+}

@@ -1,0 +1,114 @@
+package network
+
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// MemberSet is a set of members: bit i stands for ID i.
+type MemberSet uint64
+
+// Everyone is the set of all members.
+const Everyone = ^MemberSet(0)
+
+// Has reports whether the set contains a member.
+func (s MemberSet) Has(id raft.ID) bool { return s&(1<<id) != 0 }
+
+// LinkSet selects the links from A to B and, unless OneWay is set, those from B to A.
+type LinkSet struct {
+	A, B   MemberSet
+	OneWay bool
+}
+
+func (s LinkSet) has(from, to raft.ID) bool {
+	return from != to && (s.A.Has(from) && s.B.Has(to) || !s.OneWay && s.B.Has(from) && s.A.Has(to))
+}
+
+func (n *Network) forEachLink(s LinkSet, update func(*link)) {
+	for i := range n.links {
+		if s.has(raft.ID(i/n.members+1), raft.ID(i%n.members+1)) {
+			update(&n.links[i])
+		}
+	}
+}
+
+// Partition blocks links.
+func (n *Network) Partition(s LinkSet) { n.forEachLink(s, func(l *link) { l.blocked = true }) }
+
+// Heal unblocks links, and ends the flaps that include one of them in either direction.
+func (n *Network) Heal(s LinkSet) {
+	n.forEachLink(s, func(l *link) { l.blocked = false })
+	n.flaps = slices.DeleteFunc(n.flaps, func(f Flap) bool {
+		return f.A&s.A != 0 && f.B&s.B != 0 || f.A&s.B != 0 && f.B&s.A != 0
+	})
+}
+
+// IsBlocked reports whether a partition blocks the link from one member to another.
+func (n *Network) IsBlocked(from, to raft.ID) bool { return n.link(from, to).blocked }
+
+// SetLink overrides the settings of links, or restores the defaults if settings is nil.
+func (n *Network) SetLink(s LinkSet, settings *action.Link) {
+	n.forEachLink(s, func(l *link) {
+		if l.hasOverride = settings != nil; l.hasOverride {
+			l.override = *settings
+		}
+	})
+}
+
+// Override returns the settings of a link, or nil if they equal the defaults.
+func (n *Network) Override(from, to raft.ID) *action.Link {
+	if l := n.link(from, to); l.hasOverride && l.override != n.defaults {
+		return &l.override
+	}
+	return nil
+}
+
+// EndFaults heals all links, and gives them the default settings but without drops or duplicates.
+func (n *Network) EndFaults() {
+	all, reliable := LinkSet{A: Everyone, B: Everyone}, n.defaults
+	reliable.Drop, reliable.Duplicate = 0, 0
+	n.Heal(all)
+	n.SetLink(all, &reliable)
+}
+
+// Flap is a partition that alternately begins and heals.
+type Flap struct {
+	LinkSet
+	// Period is the duration of each phase.
+	Period unit.Time
+	// Blocked is the current phase.
+	Blocked bool
+	id      uint64
+}
+
+// AddFlap registers a flap and returns its ID. The caller must call ToggleFlap now and after each period.
+func (n *Network) AddFlap(s LinkSet, period unit.Time) uint64 {
+	id := n.NextID()
+	n.flaps = append(n.flaps, Flap{LinkSet: s, Period: period, id: id})
+	return id
+}
+
+// ToggleFlap starts the next phase of a flap and returns the flap. It returns false if Heal has ended it.
+func (n *Network) ToggleFlap(id uint64) (Flap, bool) {
+	i := slices.IndexFunc(n.flaps, func(f Flap) bool { return f.id == id })
+	if i < 0 {
+		return Flap{}, false
+	}
+	f := &n.flaps[i]
+	f.Blocked = !f.Blocked
+	n.forEachLink(f.LinkSet, func(l *link) { l.blocked = f.Blocked })
+	return *f, true
+}
+
+// FlapPeriod returns the period with which a link flaps, or 0.
+func (n *Network) FlapPeriod(from, to raft.ID) unit.Time {
+	for _, f := range n.flaps {
+		if f.has(from, to) {
+			return f.Period
+		}
+	}
+	return 0
+}

@@ -1,0 +1,156 @@
+package network
+
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// Network is the state of all links between members.
+type Network struct {
+	rng *random.Source
+	// defaults are the settings of links without an override.
+	defaults action.Link
+	// links is a members × members matrix, with one row per sender.
+	members int
+	links   []link
+	// lastID is the last ID given to a message or a flap.
+	lastID uint64
+	flaps  []Flap
+}
+
+// link carries messages from one member to another.
+type link struct {
+	// blocked is set while a partition drops all messages.
+	blocked bool
+	// override replaces the network's defaults if hasOverride is set.
+	hasOverride bool
+	override    action.Link
+	// lastOrderedArrival is the arrival time of the last message that must not be overtaken. busyUntil is the time at
+	// which a link with limited bandwidth has transmitted all previous messages.
+	lastOrderedArrival, busyUntil unit.Time
+	counters                      [raft.NumMessageKinds]messageCounter
+}
+
+// messageCounter counts the messages of one kind since the first one with the highest term so far.
+type messageCounter struct {
+	term raft.Term
+	n    uint64
+}
+
+// New returns a network without members.
+func New(rng *random.Source, defaults action.Link) Network {
+	return Network{rng: rng, defaults: defaults}
+}
+
+// Clone returns an independent copy.
+func (n *Network) Clone() Network {
+	c := *n
+	c.links, c.flaps = slices.Clone(n.links), slices.Clone(n.flaps)
+	return c
+}
+
+// AddMember connects the member with the next ID to all others.
+func (n *Network) AddMember() {
+	old := n.links
+	n.members++
+	n.links = make([]link, n.members*n.members)
+	for i := range old {
+		n.links[i/(n.members-1)*n.members+i%(n.members-1)] = old[i]
+	}
+}
+
+func (n *Network) link(from, to raft.ID) *link {
+	return &n.links[(int(from)-1)*n.members+int(to)-1]
+}
+
+// NextID returns a new ID for a message.
+func (n *Network) NextID() uint64 {
+	n.lastID++
+	return n.lastID
+}
+
+// Route is the fate of a message.
+type Route struct {
+	// Dropped is the reason why the message is dropped, or NoCause. A dropped message has no other fields.
+	Dropped trace.Cause
+	Name    action.MessageName
+	// Arrival is the arrival time of the message, and DuplicateArrival that of its duplicate, or 0.
+	Arrival, DuplicateArrival unit.Time
+}
+
+// Route decides the fate of a message that is sent now.
+func (n *Network) Route(now unit.Time, from, to raft.ID, m raft.Message) (r Route) {
+	l := n.link(from, to)
+	key := l.nextKey(from, to, m)
+	if l.blocked {
+		return Route{Dropped: trace.CausePartition}
+	}
+	settings := &n.defaults
+	if l.hasOverride {
+		settings = &l.override
+	}
+	key.Purpose = random.Drop
+	if n.rng.Happens(key, settings.Drop) {
+		return Route{Dropped: trace.CauseLoss}
+	}
+	r.Name = action.MessageName{From: from, To: to, Kind: key.Kind, Term: raft.Term(key.Term), Ordinal: key.Ordinal}
+	r.Arrival = n.arrivalTime(now, l, settings, key, m)
+	key.Purpose = random.Duplicate
+	if n.rng.Happens(key, settings.Duplicate) {
+		key.Purpose = random.DuplicateLatency
+		r.DuplicateArrival = now + n.rng.Sample(key, settings.Latency.Range, settings.Latency.Shape)
+	}
+	return r
+}
+
+// nextKey returns the key for the random choices about the next message. A message of an earlier term counts as one
+// of the highest term so far, so that each key is unique.
+func (l *link) nextKey(from, to raft.ID, m raft.Message) random.Key {
+	kind, term := raft.KindOf(m), m.MessageTerm()
+	c := &l.counters[kind]
+	if c.term < term {
+		*c = messageCounter{term: term}
+	}
+	c.n++
+	return random.Key{Kind: kind, From: uint16(from), To: uint16(to), Term: uint64(c.term), Ordinal: c.n}
+}
+
+// arrivalTime applies the bandwidth, the latency and the ordering of a link to a message that is sent now.
+func (n *Network) arrivalTime(now unit.Time, l *link, settings *action.Link, key random.Key, m raft.Message) unit.Time {
+	at := now
+	if settings.Bandwidth > 0 {
+		l.busyUntil = max(l.busyUntil, now) + unit.Time(messageBytes(m)*int64(unit.Second)/settings.Bandwidth)
+		at = l.busyUntil
+	}
+	key.Purpose = random.Latency
+	at += n.rng.Sample(key, settings.Latency.Range, settings.Latency.Shape)
+	key.Purpose = random.Reorder
+	if settings.Reorder < unit.Always && !n.rng.Happens(key, settings.Reorder) {
+		l.lastOrderedArrival = max(l.lastOrderedArrival, at)
+		return l.lastOrderedArrival
+	}
+	return at
+}
+
+// messageBytes estimates the size of a message on the wire.
+func messageBytes(m raft.Message) int64 {
+	const header = 64
+	switch m := m.(type) {
+	case *raft.AppendEntries:
+		n := int64(header)
+		for i := range m.Entries {
+			n += 32 + int64(len(m.Entries[i].Data))
+		}
+		return n
+	case *raft.InstallSnapshot:
+		return header + int64(len(m.Data))
+	case *raft.ForwardProposal:
+		return header + int64(len(m.Data))
+	}
+	return header
+}

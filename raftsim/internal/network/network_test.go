@@ -1,0 +1,102 @@
+package network
+
+import (
+	"testing"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+	"pgregory.net/rapid"
+)
+
+// newNetwork returns a network with a constant latency of 1 ms.
+func newNetwork(members int) Network {
+	latency := action.Latency{Range: unit.Range{Min: unit.Millisecond, Max: unit.Millisecond}}
+	n := New(random.New(random.Options{}), action.Link{Latency: latency})
+	for range members {
+		n.AddMember()
+	}
+	return n
+}
+
+func TestRoute(t *testing.T) {
+	n, m := newNetwork(2), &raft.RequestVote{Term: 3}
+	links := LinkSet{A: 1 << 1, B: 1 << 2, OneWay: true}
+	n.Partition(links)
+	n.AddMember() // must keep the partition
+	if r := n.Route(0, 1, 2, m); r.Dropped != trace.CausePartition {
+		t.Errorf("across the partition: %+v", r)
+	}
+	if r := n.Route(0, 2, 1, m); r.Arrival != unit.Millisecond || r.DuplicateArrival != 0 {
+		t.Errorf("in the open direction: %+v", r)
+	}
+	n.Heal(links)
+	n.SetLink(links, &action.Link{Latency: n.defaults.Latency, Duplicate: unit.Always})
+	if r := n.Route(0, 1, 2, m); r.DuplicateArrival != unit.Millisecond || r.Name.String() != "S1>S2 RequestVote 3.2" {
+		t.Errorf("on a duplicating link: %+v", r)
+	}
+}
+
+func TestEndFaultsEndsFlaps(t *testing.T) {
+	n := newNetwork(2)
+	id := n.AddFlap(LinkSet{A: 1 << 1, B: 1 << 2}, unit.Second)
+	for _, want := range []bool{true, false, true} {
+		if _, ok := n.ToggleFlap(id); !ok || n.IsBlocked(2, 1) != want {
+			t.Fatalf("flapping: %v, blocked: %v, want %v", ok, n.IsBlocked(2, 1), want)
+		}
+	}
+	clone := n.Clone()
+	n.EndFaults()
+	if _, ok := n.ToggleFlap(id); ok || n.IsBlocked(2, 1) {
+		t.Error("the link still flaps")
+	}
+	if !clone.IsBlocked(2, 1) || clone.FlapPeriod(2, 1) != unit.Second {
+		t.Error("the clone has changed too")
+	}
+}
+
+func drawMessage(t *rapid.T) raft.Message {
+	term := raft.Term(rapid.IntRange(1, 4).Draw(t, "term"))
+	return rapid.SampledFrom([]raft.Message{
+		&raft.RequestPreVoteReply{Term: term}, &raft.AppendEntries{Term: term}, &raft.RequestVote{Term: term},
+	}).Draw(t, "message")
+}
+
+// Each choice has a unique key, which depends only on earlier messages of the same link. Events
+// elsewhere do not change it.
+func TestKeys(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		alone, busy := newNetwork(3), newNetwork(3)
+		seen := map[random.Key]bool{}
+		for range rapid.IntRange(1, 30).Draw(t, "messages") {
+			if rapid.Bool().Draw(t, "elsewhere") {
+				busy.link(2, 1).nextKey(2, 1, drawMessage(t))
+				busy.link(1, 3).nextKey(1, 3, drawMessage(t))
+			}
+			m := drawMessage(t)
+			key := alone.link(1, 2).nextKey(1, 2, m)
+			if other := busy.link(1, 2).nextKey(1, 2, m); other != key {
+				t.Fatalf("%+v beside other links, %+v alone", other, key)
+			}
+			if seen[key] {
+				t.Fatalf("%+v is given twice", key)
+			}
+			seen[key] = true
+		}
+	})
+}
+
+// A lost message does not change the choices for messages of other kinds and terms after it.
+func TestLossDisturbsNothingElse(t *testing.T) {
+	alone, edited := newNetwork(2), newNetwork(2)
+	vote := &raft.RequestVote{Term: 1}
+	heartbeat, later := &raft.AppendEntries{Term: 1}, &raft.RequestVote{Term: 2}
+	alone.link(1, 2).nextKey(1, 2, vote)
+	for _, m := range []raft.Message{heartbeat, later} {
+		if a, b := alone.link(1, 2).nextKey(1, 2, m), edited.link(1, 2).nextKey(1, 2, m); a != b {
+			t.Errorf("%+v with a vote before it, %+v without", a, b)
+		}
+	}
+}

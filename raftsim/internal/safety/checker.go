@@ -1,0 +1,170 @@
+package safety
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/castaway-kv/castaway/internal/cow"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/replica"
+)
+
+// Checker holds the global view of a cluster that the safety properties refer to.
+type Checker struct {
+	// members is indexed by ID minus one.
+	members []member
+	// leaders lists the leader of each term that had one, ordered by term.
+	leaders []termLeader
+	// seen holds, for each index, the digest of every entry that any log has had there: one per term.
+	seen cow.List[[]termDigest]
+	// committed holds the digests of the committed log. commitTerm is the term in which its last entry was committed.
+	committed  cow.List[uint64]
+	commitTerm raft.Term
+	// applied holds, for each index, a digest of the applied entry and its result. It is 0 if only members of a former
+	// cluster have applied the entry.
+	applied cow.List[uint64]
+	// snapshots lists the checksums of saved snapshots, ordered by index.
+	snapshots []snapshotChecksum
+	// storesMayDiffer disables the comparison of results and snapshots.
+	storesMayDiffer bool
+	// config is the newest committed configuration, and stableConfig the newest one with no change in progress.
+	config, stableConfig raft.Configuration
+}
+
+// member is the checker's view of one member.
+type member struct {
+	// role and term are the last ones reported. A member that is down counts as a follower.
+	role raft.Role
+	term raft.Term
+	// abandoned is set if a new cluster was created without this member. Its log is no longer checked.
+	abandoned bool
+	log       hashChain
+	acked     ackedState
+	// durableIncarnation is the newest incarnation that has synced its log, and so may have sent messages.
+	durableIncarnation raft.Incarnation
+	// lostLog is the log, up to lostIndex, that the member had before a data loss that it has detected. It still
+	// refuses to vote for candidates without these entries. lostIndex is 0 if nothing is missing.
+	lostLog   hashChain
+	lostIndex raft.Index
+}
+
+type termLeader struct {
+	term   raft.Term
+	leader raft.ID
+}
+
+// New returns a checker for a cluster whose initial voters are 1 to n. Call AddMember for each of them.
+func New(n int) Checker {
+	var c Checker
+	for i := range n {
+		c.config.Voters = append(c.config.Voters, raft.ID(i+1))
+	}
+	c.stableConfig = c.config
+	return c
+}
+
+// Clone returns an independent copy.
+func (c *Checker) Clone() Checker {
+	d := *c
+	d.members, d.leaders, d.snapshots = slices.Clone(c.members), slices.Clone(c.leaders), slices.Clone(c.snapshots)
+	for i := range d.members {
+		d.members[i].log.digests = c.members[i].log.digests.Clone()
+		d.members[i].lostLog.digests = c.members[i].lostLog.digests.Clone()
+	}
+	d.seen, d.applied, d.committed = c.seen.Clone(), c.applied.Clone(), c.committed.Clone()
+	return d
+}
+
+// AddMember registers a member of the current cluster, with an empty log.
+func (c *Checker) AddMember(id raft.ID) {
+	for len(c.members) < int(id) {
+		c.members = append(c.members, member{})
+	}
+	c.member(id).abandoned = false
+}
+
+func (c *Checker) member(id raft.ID) *member { return &c.members[id-1] }
+
+// violate returns a violation of a property by a member.
+func violate(property string, id raft.ID, format string, args ...any) *trace.Violation {
+	return &trace.Violation{Property: property, Members: []raft.ID{id}, Detail: fmt.Sprintf(format, args...)}
+}
+
+// Started records the start of a member, and checks the log that it has read from disk like LogChanged. lostData
+// reports whether the member has detected a data loss.
+func (c *Checker) Started(id raft.ID, n replica.Core, lostData bool) *trace.Violation {
+	m := c.member(id)
+	if lostData && m.lostIndex == 0 {
+		m.lostLog, m.lostIndex = m.log, m.acked.index
+	}
+	m.role, m.term, m.log = raft.Follower, n.Term(), hashChain{base: n.First() - 1}
+	return c.LogChanged(id, n, n.First())
+}
+
+// Stopped records that a member is down.
+func (c *Checker) Stopped(id raft.ID) { c.member(id).role = raft.Follower }
+
+// RoleChanged records a member's new role and term. It checks MonotonicTerm: a member's term never falls below a term
+// in which it has sent a binding message.
+func (c *Checker) RoleChanged(id raft.ID, role raft.Role, term raft.Term) *trace.Violation {
+	m := c.member(id)
+	m.role, m.term = role, term
+	if role == raft.Leader {
+		m.acked.advance(term, id) // a single voter is elected without any message
+	}
+	if term < m.acked.term {
+		return violate("MonotonicTerm", id,
+			"%s is in term %d and has spoken in term %d", raft.Name(id), term, m.acked.term)
+	}
+	return nil
+}
+
+// Elected checks a member that RoleChanged has reported as the leader, for LeaderCompleteness and for ElectionSafety:
+// there is at most one leader in a term.
+func (c *Checker) Elected(id raft.ID) *trace.Violation {
+	term := c.member(id).term
+	i, found := slices.BinarySearchFunc(c.leaders, term, func(l termLeader, t raft.Term) int {
+		return cmp.Compare(l.term, t)
+	})
+	if !found {
+		c.leaders = slices.Insert(c.leaders, i, termLeader{term, id})
+	} else if other := c.leaders[i].leader; other != id {
+		v := violate("ElectionSafety", id, "%s and %s both lead term %d", raft.Name(other), raft.Name(id), term)
+		v.Members = append(v.Members, other)
+		return v
+	}
+	return c.checkLeaderCompleteness(id)
+}
+
+// checkLeaderCompleteness checks that a leader's log contains all entries that were committed in earlier terms.
+func (c *Checker) checkLeaderCompleteness(id raft.ID) *trace.Violation {
+	term, last := c.member(id).term, c.CommitIndex()
+	if term <= c.commitTerm || c.HasCommitted(id, last) {
+		return nil
+	}
+	return violate("LeaderCompleteness", id,
+		"%s leads term %d, but its log lacks an entry that was committed, at or before index %d",
+		raft.Name(id), term, last)
+}
+
+// NewCluster continues with a cluster that disaster recovery has created, and abandons all other members. The new
+// cluster keeps the committed log up to kept, and starts from a snapshot at snapshotIndex.
+func (c *Checker) NewCluster(config raft.Configuration, kept, snapshotIndex raft.Index) {
+	for i := range c.members {
+		c.members[i].abandoned = true
+	}
+	for _, id := range config.Voters {
+		m := c.member(id)
+		m.abandoned, m.acked, m.lostLog, m.lostIndex = false, ackedState{hasSynced: true}, hashChain{}, 0
+	}
+	c.committed.Truncate(int(kept))
+	c.applied.Truncate(min(int(kept), c.applied.Len()))
+	for c.applied.Len() < int(snapshotIndex) {
+		c.applied.Append(0)
+	}
+	c.snapshots = slices.DeleteFunc(c.snapshots, func(s snapshotChecksum) bool { return s.index > kept })
+	c.leaders, c.seen, c.commitTerm = nil, cow.List[[]termDigest]{}, 0
+	c.config, c.stableConfig = config, config
+}

@@ -1,0 +1,165 @@
+package safety
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/replica"
+)
+
+// ackedState is the state that a member must remember, because other members rely on it.
+type ackedState struct {
+	// hasSynced reports whether any part of the log was ever durable.
+	hasSynced bool
+	// term is the highest term in which the member has sent a binding message. vote is its vote in that term, or 0.
+	term raft.Term
+	vote raft.ID
+	// previousVoteTerm is the last term before term in which the member has voted, or 0.
+	previousVoteTerm raft.Term
+	// index is the last durable index of the log, and digest the digest of the log up to it.
+	index  raft.Index
+	digest uint64
+}
+
+// advance records that the member has acted in a term, and its vote unless that is 0.
+func (a *ackedState) advance(term raft.Term, vote raft.ID) {
+	if term > a.term {
+		if a.vote != 0 {
+			a.previousVoteTerm = a.term
+		}
+		a.term, a.vote = term, 0
+	}
+	if vote != 0 {
+		a.vote = vote
+	}
+}
+
+// keepsTermAndVote reports whether s has the acknowledged term and vote, or a later term.
+func (a *ackedState) keepsTermAndVote(s *raft.State) bool {
+	return s.Term > a.term || s.Term == a.term && (a.vote == 0 || s.Vote == a.vote)
+}
+
+// Sent records the term and the vote to which a message commits its sender.
+func (c *Checker) Sent(from, to raft.ID, message raft.Message) {
+	vote := raft.ID(0)
+	switch m := message.(type) {
+	case *raft.RequestPreVote, *raft.RequestPreVoteReply:
+		return // pre-votes are not binding
+	case *raft.RequestVote:
+		vote = from
+	case *raft.RequestVoteReply:
+		if m.Granted {
+			vote = to
+		}
+	}
+	c.member(from).acked.advance(message.MessageTerm(), vote)
+}
+
+// Synced records that an incarnation of a member has synced its log.
+func (c *Checker) Synced(id raft.ID, incarnation raft.Incarnation) {
+	m := c.member(id)
+	m.acked.hasSynced, m.durableIncarnation = true, incarnation
+}
+
+// HasSynced reports whether a member has ever synced its log.
+func (c *Checker) HasSynced(id raft.ID) bool { return c.member(id).acked.hasSynced }
+
+// CheckCleanRecovery checks SyncedIsKept, given the results of replica.Open: a member whose disk never had a fault
+// recovers everything that it has synced.
+func CheckCleanRecovery(id raft.ID, report *replica.OpenReport, err error) *trace.Violation {
+	var problem string
+	switch {
+	case err != nil:
+		problem = fmt.Sprintf("it can't start: %v", err)
+	case report.SnapshotErr != nil:
+		problem = fmt.Sprintf("it can't read its snapshot: %v", report.SnapshotErr)
+	case report.Loss != nil:
+		problem = "it finds that records of its log are missing"
+	default:
+		return nil
+	}
+	return violate("SyncedIsKept", id, "the disk of %s never had a fault, and yet %s", raft.Name(id), problem)
+}
+
+// HasLostState reports whether n, which a member has recovered from disk, lacks acknowledged state. That includes its
+// incarnation: if it reused one, others could mistake its messages and requests for old ones.
+func (c *Checker) HasLostState(id raft.ID, n replica.Core) bool {
+	m, s := c.member(id), n.State()
+	return !m.acked.keepsTermAndVote(&s) || c.hasLostEntries(m, n) || s.Incarnation <= m.durableIncarnation
+}
+
+// hasLostEntries reports whether a recovered log differs from the acknowledged one.
+func (c *Checker) hasLostEntries(m *member, n replica.Core) bool {
+	return m.acked.index > 0 && c.computeDigest(n, m.acked.index) != m.acked.digest
+}
+
+// KnowsExtentOfLoss reports whether a member that has detected a loss up to lostIndex still knows its term, its vote
+// and the former length of its log. Damage in several places can reveal a loss but hide its extent.
+func (c *Checker) KnowsExtentOfLoss(id raft.ID, n replica.Core, lostIndex raft.Index) bool {
+	acked, s := &c.member(id).acked, n.State()
+	return acked.keepsTermAndVote(&s) && max(lostIndex, s.Lost.Index, n.Last().Index) >= acked.index
+}
+
+// ToleratesLoss reports whether the cluster stays safe if a member restarts as n, unaware that it has lost state.
+// The other members that have this state must be a quorum in the committed configuration and in all of configs, the
+// configurations in use. This is conservative, because it includes state that no longer matters.
+func (c *Checker) ToleratesLoss(id raft.ID, n replica.Core, configs []raft.Configuration) bool {
+	m, s := c.member(id), n.State()
+	acked := &m.acked
+	hasEntries := func(x *member) bool {
+		return x.acked.index >= acked.index && c.digestAt(&x.log, acked.index) == acked.digest
+	}
+	hasTerm := func(x *member) bool { return x.acked.term >= acked.term }
+	lostTerm := s.Term < acked.term
+	lostVote := acked.vote != 0 && (lostTerm || s.Vote != acked.vote)
+	lostPreviousVote := s.Term < acked.previousVoteTerm || s.Term > 0 && s.Term == acked.previousVoteTerm && s.Vote == 0
+	switch {
+	case s.Incarnation <= m.durableIncarnation, lostPreviousVote,
+		c.hasLostEntries(m, n) && !c.hasQuorumWithout(id, configs, hasEntries),
+		lostTerm && !c.hasQuorumWithout(id, configs, hasTerm):
+		return false
+	}
+	return !lostVote || c.mayVoteAgain(id, configs)
+}
+
+// mayVoteAgain reports whether a second vote in the member's acknowledged term is harmless, because its candidate has
+// stopped campaigning or did not need the vote.
+func (c *Checker) mayVoteAgain(id raft.ID, configs []raft.Configuration) bool {
+	term, vote := c.member(id).acked.term, c.member(id).acked.vote
+	if vote == id {
+		return false // it could win the term again, with the votes for the log that it had then
+	}
+	if slices.Contains(c.leaders, termLeader{term, vote}) {
+		hasSameVote := func(x *member) bool { return x.acked.term == term && x.acked.vote == vote }
+		return c.hasQuorumWithout(id, configs, hasSameVote)
+	}
+	candidate := c.member(vote)
+	return candidate.term != term || candidate.role != raft.Candidate
+}
+
+// hasQuorumWithout reports whether the members other than id that satisfy a condition are a quorum in the committed
+// configuration and in all of configs.
+func (c *Checker) hasQuorumWithout(id raft.ID, configs []raft.Configuration, condition func(*member) bool) bool {
+	var ids []raft.ID
+	for i := range c.members {
+		if other := raft.ID(i + 1); other != id && condition(&c.members[i]) {
+			ids = append(ids, other)
+		}
+	}
+	lacksQuorum := func(config raft.Configuration) bool { return !IsQuorum(ids, config) }
+	return !lacksQuorum(c.config) && !slices.ContainsFunc(configs, lacksQuorum)
+}
+
+// AcceptLoss lowers a member's acknowledged state to the recovered state n, after a loss that the cluster tolerates.
+// It returns the term and the index that had been acknowledged.
+func (c *Checker) AcceptLoss(id raft.ID, n replica.Core) (raft.Term, raft.Index) {
+	m, s := c.member(id), n.State()
+	old := m.acked
+	m.acked = ackedState{hasSynced: true, term: s.Term, vote: s.Vote, previousVoteTerm: old.previousVoteTerm}
+	return old.term, old.index
+}
+
+// ResetAcked discards a member's acknowledged state, after a loss that is beyond the fault model.
+func (c *Checker) ResetAcked(id raft.ID) { c.member(id).acked = ackedState{hasSynced: true} }

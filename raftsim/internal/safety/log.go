@@ -1,0 +1,192 @@
+package safety
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/castaway-kv/castaway/internal/cow"
+	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/replica"
+)
+
+// hashChain holds the digests of a log. The digest of an entry covers the whole log up to that entry.
+type hashChain struct {
+	// base is the index before the first digest. All entries up to base are committed.
+	base    raft.Index
+	digests cow.Vector[uint64]
+}
+
+func (h *hashChain) lastIndex() raft.Index { return h.base + raft.Index(h.digests.Len()) }
+
+type termDigest struct {
+	term   raft.Term
+	digest uint64
+}
+
+// nextDigest returns the digest of a log after appending e.
+func nextDigest(previous uint64, e *raft.Entry) uint64 {
+	h := mix.Hash(previous)
+	e.Hash(&h)
+	return h.Sum()
+}
+
+// CommitIndex returns the highest index that any member knows to be committed.
+func (c *Checker) CommitIndex() raft.Index { return raft.Index(c.committed.Len()) }
+
+// CommitTerm returns the term in which CommitIndex was committed.
+func (c *Checker) CommitTerm() raft.Term { return c.commitTerm }
+
+// CommittedDigest returns the digest of the committed log up to i, or 0 if i is not committed.
+func (c *Checker) CommittedDigest(i raft.Index) uint64 {
+	if i == 0 || int(i) > c.committed.Len() {
+		return 0
+	}
+	return c.committed.At(int(i - 1))
+}
+
+// HasCommitted reports whether a member's log equals the committed log up to i.
+func (c *Checker) HasCommitted(id raft.ID, i raft.Index) bool {
+	return c.digestAt(&c.member(id).log, i) == c.CommittedDigest(i)
+}
+
+// digestAt returns the digest of a log up to i, or 0 if the log is shorter.
+func (c *Checker) digestAt(log *hashChain, i raft.Index) uint64 {
+	switch {
+	case i <= log.base:
+		return c.CommittedDigest(i)
+	case i > log.lastIndex():
+		return 0
+	}
+	return log.digests.At(int(i - log.base - 1))
+}
+
+// computeDigest is like digestAt for a log that has no hash chain yet.
+func (c *Checker) computeDigest(n replica.Core, i raft.Index) uint64 {
+	digest := c.CommittedDigest(min(i, n.First()-1))
+	for k := n.First(); k <= i; k++ {
+		e, ok := n.Entry(k)
+		if !ok {
+			return 0
+		}
+		digest = nextDigest(digest, &e)
+	}
+	return digest
+}
+
+// CommittedPrefix returns the last index, at most limit, up to which the log of n equals the committed log.
+func (c *Checker) CommittedPrefix(n replica.Core, limit raft.Index) raft.Index {
+	i := min(limit, n.First()-1)
+	for ; i < limit; i++ {
+		if e, ok := n.Entry(i + 1); !ok || nextDigest(c.CommittedDigest(i), &e) != c.CommittedDigest(i+1) {
+			break
+		}
+	}
+	return i
+}
+
+// LogChanged must be called after each step of a member. from is the first index that the step has written, or 0.
+// It checks LeaderAppendOnly, and LogMatching: two logs that have an entry with the same index and term are equal up
+// to that entry.
+func (c *Checker) LogChanged(id raft.ID, n replica.Core, from raft.Index) (v *trace.Violation) {
+	m := c.member(id)
+	if m.abandoned {
+		return nil
+	}
+	log := &m.log
+	if from > 0 {
+		if from <= log.lastIndex() && m.role == raft.Leader && n.Role() == raft.Leader {
+			v = violate("LeaderAppendOnly", id,
+				"%s leads term %d and replaces index %d of its own log", raft.Name(id), m.term, from)
+		}
+		log.digests.Truncate(int(max(from-1, log.base) - log.base))
+		v = cmp.Or(v, c.extendChain(id, log, n))
+	}
+	c.compactChain(log, n.First()-1)
+	if m.lostIndex > 0 && n.State().Lost == (raft.Position{}) {
+		m.lostLog, m.lostIndex = hashChain{}, 0
+	}
+	m.acked.index = min(n.Durable(), log.lastIndex())
+	m.acked.digest = c.digestAt(log, m.acked.index)
+	return v
+}
+
+// compactChain drops the digests up to base, provided that they match the committed log.
+func (c *Checker) compactChain(log *hashChain, base raft.Index) {
+	if base > log.base && base <= log.lastIndex() && c.digestAt(log, base) == c.CommittedDigest(base) {
+		log.digests.Discard(int(base - log.base))
+		log.base = base
+	}
+}
+
+// extendChain appends the digests of a member's new entries, and checks LogMatching for them.
+func (c *Checker) extendChain(id raft.ID, log *hashChain, n replica.Core) (v *trace.Violation) {
+	for i := log.lastIndex() + 1; i <= n.Last().Index; i++ {
+		e, _ := n.Entry(i)
+		digest := nextDigest(c.digestAt(log, i-1), &e)
+		log.digests.Append(digest)
+		if !c.recordDigest(i, e.Term, digest) && v == nil {
+			v = violate("LogMatching", id,
+				"the log of %s has index %d of term %d like another member's, but differs from it at or before there",
+				raft.Name(id), i, e.Term)
+		}
+	}
+	return v
+}
+
+// recordDigest records the digest of an entry. It reports whether all entries with this index and term have the same
+// digest.
+func (c *Checker) recordDigest(i raft.Index, term raft.Term, digest uint64) bool {
+	for int(i) > c.seen.Len() {
+		c.seen.Append(nil)
+	}
+	list := c.seen.At(int(i - 1))
+	for _, d := range list {
+		if d.term == term {
+			return d.digest == digest
+		}
+	}
+	c.seen.Set(int(i-1), append(slices.Clip(list), termDigest{term, digest}))
+	return true
+}
+
+// AdvanceCommit extends the committed log up to a member's commit index. It checks CommittedLogAppendOnly,
+// LeaderCompleteness, and CommittedIsDurable: an entry is on the disks of a quorum when it is committed.
+func (c *Checker) AdvanceCommit(id raft.ID, n replica.Core) (v *trace.Violation) {
+	m, commit, before := c.member(id), n.Commit(), c.CommitIndex()
+	if commit <= before || m.abandoned {
+		return nil
+	}
+	if !c.HasCommitted(id, before) {
+		v = violate("CommittedLogAppendOnly", id,
+			"%s takes index %d for committed, but its log differs from what was committed up to %d",
+			raft.Name(id), commit, before)
+	}
+	for i := before + 1; i <= commit; i++ {
+		c.committed.Append(c.digestAt(&m.log, i))
+	}
+	c.commitTerm = m.term
+	var holders []raft.ID
+	for i := range c.members {
+		other, otherID := &c.members[i], raft.ID(i+1)
+		if c.hasDurable(other, commit) {
+			holders = append(holders, otherID)
+		}
+		if v == nil && other.role == raft.Leader && !other.abandoned {
+			v = c.checkLeaderCompleteness(otherID)
+		}
+	}
+	if config := n.CommittedBy(); v == nil && !IsQuorum(holders, config) {
+		v = violate("CommittedIsDurable", id,
+			"%s takes index %d for committed, but only %d of the %d voters have it on disk",
+			raft.Name(id), commit, len(holders), len(config.Voters))
+	}
+	return v
+}
+
+// hasDurable reports whether a member has the committed log up to i on disk, or knows that it has lost it.
+func (c *Checker) hasDurable(m *member, i raft.Index) bool {
+	return m.acked.index >= i && c.digestAt(&m.log, i) == c.CommittedDigest(i) ||
+		m.lostIndex >= i && c.digestAt(&m.lostLog, i) == c.CommittedDigest(i)
+}

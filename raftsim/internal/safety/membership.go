@@ -1,0 +1,65 @@
+package safety
+
+import (
+	"slices"
+
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+)
+
+// Config returns the newest committed configuration.
+func (c *Checker) Config() raft.Configuration { return c.config }
+
+// IsReconfiguring reports whether a membership change has been committed in part.
+func (c *Checker) IsReconfiguring() bool { return c.config.Joint() || len(c.config.Promoting) > 0 }
+
+// ConfigCommitted records a configuration that member id is the first to apply. It checks ToleranceIsKept: during a
+// membership change, the cluster tolerates as many failures as before it or as after it, whichever is less.
+func (c *Checker) ConfigCommitted(id raft.ID, config *raft.Configuration) *trace.Violation {
+	c.config = *config
+	now, before, after := faultTolerance(config), faultTolerance(&c.stableConfig), maxFailures(finalVoters(config))
+	if !c.IsReconfiguring() {
+		c.stableConfig = c.config
+	}
+	if now < min(before, after) {
+		return violate("ToleranceIsKept", id,
+			"the voters are now %s: the cluster survives %d failures during the change, but %d before and %d after it",
+			raft.Names(config.Voters), now, before, after)
+	}
+	return nil
+}
+
+// faultTolerance returns how many voters may fail, no matter which.
+func faultTolerance(c *raft.Configuration) int {
+	if c.Joint() {
+		return min(maxFailures(c.Voters), maxFailures(c.Outgoing))
+	}
+	return maxFailures(c.Voters)
+}
+
+// maxFailures returns how many of the voters may fail while the rest are still a majority.
+func maxFailures(voters []raft.ID) int { return (len(voters) - 1) / 2 }
+
+// finalVoters returns the voters at the end of the change in progress.
+func finalVoters(c *raft.Configuration) []raft.ID {
+	isLeaving := func(id raft.ID) bool { return slices.Contains(c.Removing, id) }
+	return slices.DeleteFunc(slices.Concat(c.Voters, c.Promoting), isLeaving)
+}
+
+// IsQuorum reports whether list contains a majority of the voters; in a joint configuration, of
+// both sets.
+func IsQuorum(list []raft.ID, c raft.Configuration) bool {
+	return isMajority(list, c.Voters) && (!c.Joint() || isMajority(list, c.Outgoing))
+}
+
+func isMajority(list, voters []raft.ID) bool {
+	n := 0
+	for _, id := range voters {
+		for _, x := range list {
+			if x == id {
+				n++
+			}
+		}
+	}
+	return n > len(voters)/2
+}

@@ -1,0 +1,82 @@
+package safety
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/castaway-kv/castaway/internal/mix"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/replica"
+)
+
+type snapshotChecksum struct {
+	index    raft.Index
+	checksum uint64
+}
+
+// AppliedIndex returns the highest index that any member has applied.
+func (c *Checker) AppliedIndex() raft.Index { return raft.Index(c.applied.Len()) }
+
+// SetStoresMayDiffer sets whether a fault has corrupted a member's store. Different results and snapshots are then no
+// violation of Raft.
+func (c *Checker) SetStoresMayDiffer(mayDiffer bool) { c.storesMayDiffer = mayDiffer }
+
+// Applied checks StateMachineSafety: no two members apply different entries at the same index, or get different
+// results.
+func (c *Checker) Applied(id raft.ID, a *replica.AppliedEntry) *trace.Violation {
+	m := c.member(id)
+	if m.abandoned {
+		return nil
+	}
+	var h mix.Hash
+	h.Word(c.digestAt(&m.log, a.Position.Index))
+	h.Word(uint64(a.Revision))
+	trace.HashResponse(&h, a.Response)
+	if a.Err != nil {
+		h.String(a.Err.Error())
+	}
+	if i := int(a.Position.Index - 1); i >= c.applied.Len() {
+		c.applied.Append(h.Sum())
+	} else if first := c.applied.At(i); first == 0 {
+		c.applied.Set(i, h.Sum())
+	} else if first != h.Sum() && !c.storesMayDiffer {
+		return violate("StateMachineSafety", id,
+			"%s applied something else at index %d than another member before it, or got another answer",
+			raft.Name(id), a.Position.Index)
+	}
+	return nil
+}
+
+// SnapshotSaved checks StateMachineSafety: all snapshots at the same index are equal, byte for byte.
+func (c *Checker) SnapshotSaved(id raft.ID, s *raft.Snapshot) *trace.Violation {
+	if c.member(id).abandoned {
+		return nil
+	}
+	index := s.Last.Index
+	i, found := slices.BinarySearchFunc(c.snapshots, index, func(s snapshotChecksum, i raft.Index) int {
+		return cmp.Compare(s.index, i)
+	})
+	if !found {
+		c.snapshots = slices.Insert(c.snapshots, i, snapshotChecksum{index, s.Checksum})
+	} else if c.snapshots[i].checksum != s.Checksum && !c.storesMayDiffer {
+		return violate("StateMachineSafety", id,
+			"the state of %s after index %d is not that of another member", raft.Name(id), index)
+	}
+	return nil
+}
+
+// SnapshotInstalled records that a snapshot has replaced a member's log up to index. It checks StateMachineSafety:
+// that index is committed.
+func (c *Checker) SnapshotInstalled(id raft.ID, index raft.Index) *trace.Violation {
+	m := c.member(id)
+	if m.abandoned {
+		return nil
+	}
+	m.log = hashChain{base: index}
+	if index > c.CommitIndex() {
+		return violate("StateMachineSafety", id,
+			"%s installs a snapshot up to index %d, which is not committed", raft.Name(id), index)
+	}
+	return nil
+}
