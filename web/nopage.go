@@ -1,10 +1,10 @@
 //go:build !page
 
-// Package web holds the playground's page as it is built from this directory.
+// Package web embeds the playground, which Vite builds from this directory.
 package web
 
 import "io/fs"
 
-// Page returns the built page, index.html at its root. It reports false in a
-// binary that was built without the page (build tag "page").
+// Page returns the files of the built playground, with index.html at the root.
+// It reports false in a binary that was built without the "page" build tag.
 func Page() (fs.FS, bool) { return nil, false }

@@ -1,6 +1,9 @@
 import { defineConfig } from "vite";
 
-/** Builds the script of castaway.html, in which all pages are one file; tools/scripts/site.mjs puts it together. */
+/**
+ * Builds the script of castaway.html, in which all pages are one file; tools/scripts/site.mjs puts it
+ * together.
+ */
 export default defineConfig({
   base: "./",
   build: {

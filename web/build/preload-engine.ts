@@ -1,8 +1,8 @@
 import type { Plugin } from "vite";
 
 /**
- * Starts the engine from the page's HTML, so that it is downloaded, compiled and running as early as possible, on a thread
- * of its own. startWorker in src/engine/load.ts takes it over.
+ * Starts the engine from the page's HTML, so that it is downloaded, compiled and running as early as
+ * possible, on a thread of its own. startWorker in src/engine/load.ts takes it over.
  */
 export function preloadEngine(): Plugin {
   return {

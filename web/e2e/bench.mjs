@@ -294,7 +294,7 @@ async function memory() {
   });
 }
 
-const benchmarks = { front, firstPicture: firstFrame, download, frames, seeks, memory };
+const benchmarks = { front, firstFrame, download, frames, seeks, memory };
 const only = process.argv[2];
 if (process.env.BUSY !== "ignore") {
   const busy = Number(execFileSync("cat", ["/proc/loadavg"], { encoding: "utf8" }).split(" ")[0]);

@@ -43,7 +43,10 @@ export const test = base.extend({
     for (const server of added) server.stop();
   },
 
-  /** Instruments a browser context. An error in one of its pages, or a request to another server, fails the test. */
+  /**
+   * Instruments a browser context. An error in one of its pages, or a request to another server, fails the
+   * test.
+   */
   monitor: async ({ engineLag, manualClock, expectedErrors, servers }, use) => {
     const errors = [];
     await use(async (context) => {
@@ -96,7 +99,10 @@ export async function screenshot(page, name) {
     await page.screenshot({ path: join(test.info().project.outputDir, `${name}.png`) });
 }
 
-/** Makes pages call the engine through a function (engine, command, number of the call), which runs in the worker. */
+/**
+ * Makes pages call the engine through a function (engine, command, number of the call), which runs in the
+ * worker.
+ */
 export function interceptEngine(page, interceptor) {
   const addition = `;{
     let engine, calls = 0;

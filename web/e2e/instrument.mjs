@@ -103,7 +103,9 @@ export function instrument({ manualClock, engineLag = 0 }) {
     await idle();
   }
 
-  /** Runs animation frames, frameTime milliseconds apart, until a condition holds. Returns whether it does. */
+  /**
+   * Runs animation frames, frameTime milliseconds apart, until a condition holds. Returns whether it does.
+   */
   async function runUntil(condition, frameTime, maxFrames) {
     await settled();
     for (let frames = 0; !condition(frames); frames++) {

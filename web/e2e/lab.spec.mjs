@@ -32,7 +32,10 @@ test(
   },
 );
 
-/** Runs in the page: throws if the tracks end before the playhead, and returns whether a time in ms is reached. */
+/**
+ * Runs in the page: throws if the tracks end before the playhead, and returns whether a time in ms is
+ * reached.
+ */
 function barsReachPlayhead(until) {
   const ends = [...document.querySelectorAll(".track")].map((e) => e.getBoundingClientRect().right);
   const gap = document.querySelector(".playhead").getBoundingClientRect().left - Math.max(...ends);

@@ -101,7 +101,9 @@ export class Playground extends Site {
     return this.page.locator(".diagram").evaluate((svg) => svg.outerHTML);
   }
 
-  /** Plays up to the first frame in which an element matches a CSS selector and contains a text, and pauses. */
+  /**
+   * Plays up to the first frame in which an element matches a CSS selector and contains a text, and pauses.
+   */
   async playUntil(selector, { speed = "1/2", text } = {}) {
     await this.speed(speed);
     await this.play();
@@ -154,7 +156,9 @@ export class Playground extends Site {
     await this.menu(...items);
   }
 
-  /** Sends a command from the console, plays until it has any outcome, and returns its entry in the console. */
+  /**
+   * Sends a command from the console, plays until it has any outcome, and returns its entry in the console.
+   */
   async send(member, command) {
     const { page } = this;
     await this.settled();

@@ -52,7 +52,7 @@ test("console: completion by keyboard", async ({ page, p }) => {
 
 test("console: multiple clients and command history", async ({ page, p }) => {
   await p.open();
-  await openFile(page, "calm.scenario", Buffer.from(`${faultFree.trim()}\nclient W manual\n`));
+  await openFile(page, "fault-free.scenario", Buffer.from(`${faultFree.trim()}\nclient W manual\n`));
   await expect(page.locator(".member")).toHaveCount(3);
   await p.settled();
   await p.playUntil(".member.leader", { speed: "1/5" });
@@ -72,7 +72,7 @@ test("console: multiple clients and command history", async ({ page, p }) => {
 
 test("console: watch, lease and transaction", async ({ page, p }) => {
   await p.open();
-  await openFile(page, "calm.scenario", Buffer.from(faultFree));
+  await openFile(page, "fault-free.scenario", Buffer.from(faultFree));
   await expect(page.locator(".member")).toHaveCount(3);
   await p.settled();
   await p.playUntil(".member.leader", { speed: "1/5" });
@@ -132,7 +132,7 @@ test("editor: an edit keeps the playhead, and the seed field updates the text", 
 
 test("files: opened by picker and by drop, saved as text", async ({ page, p }) => {
   await p.open();
-  await openFile(page, "calm.scenario", Buffer.from(faultFree));
+  await openFile(page, "fault-free.scenario", Buffer.from(faultFree));
   await expect(page.locator(".member")).toHaveCount(3);
   await p.settled();
   const [download] = await Promise.all([page.waitForEvent("download"), menu(page, "Save the scenario")]);

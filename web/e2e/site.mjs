@@ -37,7 +37,10 @@ export class Site {
     await this.page.evaluate(() => globalThis.control.release());
   }
 
-  /** Runs the clock until condition(arg, frames) is true. It is evaluated in the page, once per animation frame. */
+  /**
+   * Runs the clock until condition(arg, frames) is true. It is evaluated in the page, once per animation
+   * frame.
+   */
   async runUntil(condition, arg, { maxFrames = 5000 } = {}) {
     const call = `(${condition})(${JSON.stringify(arg)}, frames)`;
     const met = await this.page.evaluate(

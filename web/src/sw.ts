@@ -47,7 +47,10 @@ scope.addEventListener("fetch", (event) => {
   else if (isPrecached(url)) event.respondWith(cacheFirst(request));
 });
 
-/** Downloads all files. Their names change with their contents, so only the pages themselves must bypass the HTTP cache. */
+/**
+ * Downloads all files. Their names change with their contents, so only the pages themselves must bypass the
+ * HTTP cache.
+ */
 async function precache(): Promise<void> {
   const cache = await caches.open(cacheName);
   const fresh = pages.map((name) => new Request(pageUrl(name), { cache: "no-cache" }));
@@ -84,7 +87,10 @@ function isPrecached(url: URL): boolean {
   return url.href.startsWith(root) && files.includes(url.href.slice(root.length));
 }
 
-/** Gets the page from the network, so that a new version appears at once, or from the cache if there is no network. */
+/**
+ * Gets the page from the network, so that a new version appears at once, or from the cache if there is no
+ * network.
+ */
 async function networkFirst(request: Request, name: string): Promise<Response> {
   const cached = await caches.open(cacheName).then((cache) => cache.match(pageUrl(name)));
   if (!cached) return fetch(request);

@@ -123,7 +123,7 @@ const tracks: Tracks = {
     op("C", 3900, 3960, "refused"),
   ],
   clients: ["A", "B", "C", "you"],
-  marks: [{ time: 1900 * ms, text: "The leader is cut off" }],
+  marks: [{ time: 1900 * ms, text: "The leader is isolated" }],
   violation: -1,
 };
 
@@ -293,7 +293,7 @@ export const violated: Frame = {
   verdict: {
     result: "violation",
     operations: 128,
-    reason: "A read 6 at 4.5 s, though B was told at 3.2 s that counter is 7",
+    reason: "A read 6 at 4.5 s, though B read at 3.2 s that counter is 7",
     excusedBy: "",
     checks: [
       { name: "Linearizability", result: "violation", reason: "no order of effect explains what A read" },
@@ -305,8 +305,8 @@ export const violated: Frame = {
       time: 4500 * ms,
       property: "Linearizability",
       text: [
-        "B was told that counter is 7.",
-        "After that A asked S1, which answered with 6 of its own store, cut off from the others.",
+        "B read that counter is 7.",
+        "Later, A read the stale value 6 from S1, which was isolated.",
       ],
       ops: contradiction,
       members: [1],

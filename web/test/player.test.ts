@@ -329,11 +329,11 @@ describe("summarizeEvents", () => {
 
 describe("visibleLines", () => {
   const line = (time: number, kind: TraceLine["kind"]): TraceLine => ({ time, kind, text: String(time) });
-  const story = [1, 2, 3, 4].map((time) => line(time, "refused"));
-  story.push(line(5, "election"), line(6, "fault"), line(7, "fault"), line(8, "fault"), line(9, "response"));
+  const trace = [1, 2, 3, 4].map((time) => line(time, "refused"));
+  trace.push(line(5, "election"), line(6, "fault"), line(7, "fault"), line(8, "fault"), line(9, "response"));
 
   it("keeps refusals in a row from pushing out an election", () => {
-    const lines = visibleLines(story, false).map(({ line: { time }, hiddenBefore }) => [time, hiddenBefore]);
+    const lines = visibleLines(trace, false).map(({ line: { time }, hiddenBefore }) => [time, hiddenBefore]);
     expect(lines).toEqual([
       [9, 0],
       [8, 0],
@@ -346,6 +346,6 @@ describe("visibleLines", () => {
   });
 
   it("returns every line if all is set", () => {
-    expect(visibleLines(story, true).map((t) => t.line)).toEqual(story.toReversed());
+    expect(visibleLines(trace, true).map((t) => t.line)).toEqual(trace.toReversed());
   });
 });

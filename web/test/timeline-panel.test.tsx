@@ -49,7 +49,7 @@ describe("timeline panel", () => {
     highlightedViolation.value = violated.verdict.cause ?? null;
     const html = panel(violated);
     expect(html.split('class="halo"')).toHaveLength(3);
-    expect(html).toContain("B was told that counter is 7.");
+    expect(html).toContain("B read that counter is 7.");
   });
 });
 

@@ -10,7 +10,9 @@ export interface Engine {
   stop(): void;
 }
 
-/** Encodes a command as JSON. The engine accepts only integers, but times computed from pixels have fractions. */
+/**
+ * Encodes a command as JSON. The engine accepts only integers, but times computed from pixels have fractions.
+ */
 function encodeCommand(command: Command): string {
   return JSON.stringify(command, (_, value) => (typeof value === "number" ? Math.trunc(value) : value));
 }

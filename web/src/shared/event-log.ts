@@ -13,10 +13,10 @@ const maxConsecutive = 2;
  * Returns the lines to show, newest first. Unless all is set, runs of responses are collapsed, so that they
  * do not displace cluster events.
  */
-export function visibleLines(story: readonly TraceLine[], all: boolean): EventLogLine[] {
+export function visibleLines(trace: readonly TraceLine[], all: boolean): EventLogLine[] {
   const list: EventLogLine[] = [];
   let consecutive = 0;
-  for (const line of story.toReversed()) {
+  for (const line of trace.toReversed()) {
     const last = list.at(-1);
     consecutive = line.kind === last?.line.kind ? consecutive + 1 : 1;
     const routine = line.kind === "response" || line.kind === "refused";
@@ -27,8 +27,8 @@ export function visibleLines(story: readonly TraceLine[], all: boolean): EventLo
 }
 
 /** Returns the lines later than the given time. */
-function linesAfter(story: TraceLine[], time: number): TraceLine[] {
-  return story.filter((line) => line.time > time);
+function linesAfter(trace: TraceLine[], time: number): TraceLine[] {
+  return trace.filter((line) => line.time > time);
 }
 
 /** Summarizes the events after a time for screen readers. Only the last three are read out. */

@@ -21,7 +21,10 @@ export interface Ring {
   stripWidth: number;
 }
 
-/** The distance of messages from the line between two members. They keep to the right, so that both directions stay apart. */
+/**
+ * The distance of messages from the line between two members. They keep to the right, so that both directions
+ * stay apart.
+ */
 const laneOffset = 10;
 
 export function centroid(points: Point[]): Point {

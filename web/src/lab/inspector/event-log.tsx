@@ -8,9 +8,9 @@ import { Panel } from "../ui/panel";
 
 /** The newest important events, the last one at the top. Each has a button that goes to its time. */
 export function EventLog({ player }: { player: Player }) {
-  const { trace: story } = useTextFrame(player, "trace");
+  const { trace } = useTextFrame(player, "trace");
   const [all, setAll] = useState(false);
-  const lines = visibleLines(story, all);
+  const lines = visibleLines(trace, all);
   // Numbers lines with the same time, so that their keys stay the same when older lines disappear.
   const nth = (time: number, i: number) => lines.findLastIndex((l) => l.line.time === time) - i;
   return (
@@ -43,7 +43,7 @@ export function EventLog({ player }: { player: Player }) {
           ))}
         </ol>
       </div>
-      {story.length === 0 && <p class="empty">Nothing has happened yet.</p>}
+      {trace.length === 0 && <p class="empty">Nothing has happened yet.</p>}
     </Panel>
   );
 }

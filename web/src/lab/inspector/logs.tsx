@@ -117,8 +117,8 @@ function Cell({ member, index, maxChars }: { member: Member; index: number; maxC
 }
 
 /**
- * Shortens a label, but keeps its value, because that distinguishes entries. The style sheet could do it too, but browsers
- * are slower with many clipped elements.
+ * Shortens a label, but keeps its value, because that distinguishes entries. The style sheet could do it too,
+ * but browsers are slower with many clipped elements.
  */
 function truncateLabel(label: string, maxChars: number): string {
   if (label.length <= maxChars) return label;

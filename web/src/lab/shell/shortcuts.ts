@@ -113,7 +113,10 @@ export function handleShortcut(
   return found !== undefined;
 }
 
-/** Whether the focused element uses the key itself: text fields all keys, buttons the space bar, tabs and lists the arrows. */
+/**
+ * Whether the focused element uses the key itself: text fields all keys, buttons the space bar, tabs and
+ * lists the arrows.
+ */
 function isHandledByTarget(target: EventTarget | null, key: string): boolean {
   if (!(target instanceof Element)) return false;
   if (target.closest("input:not([type=checkbox]), textarea, select, dialog, [role=menu]")) return true;

@@ -26,7 +26,10 @@ interface WorkspaceProps {
   player: Player;
 }
 
-/** All panels, or in an embedded page the selected ones. Each subscribes to the parts of the frame that it needs. */
+/**
+ * All panels, or in an embedded page the selected ones. Each subscribes to the parts of the frame that it
+ * needs.
+ */
 export function Workspace({ player }: WorkspaceProps) {
   useViewOptionsSync(player);
   const compared = useFrameSelector(player, (f) => f.comparison !== undefined);

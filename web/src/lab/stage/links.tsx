@@ -4,7 +4,10 @@ import { memoized } from "../ui/memoized";
 import type { OpenMenu } from "./context-menu";
 import type { Drag } from "./drag";
 
-/** The links. Each has a wide invisible area for the pointer. With the keyboard, links are reached through the members' menus. */
+/**
+ * The links. Each has a wide invisible area for the pointer. With the keyboard, links are reached through the
+ * members' menus.
+ */
 export const Links = memoized(({ ring: r, onOpen }: { ring: Ring; onOpen: OpenMenu }) => {
   const pairs = r.ids.flatMap((a, i) => r.ids.slice(i + 1).map((b): [number, number] => [a, b]));
   return (

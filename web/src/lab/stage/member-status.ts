@@ -1,7 +1,9 @@
 import type { Member } from "../../engine/types";
 import { memberBadges } from "./badges";
 
-/** The role in one short word. For a dead member or a learner, that is more important than its role in Raft. */
+/**
+ * The role in one short word. For a dead member or a learner, that is more important than its role in Raft.
+ */
 export function roleLabel(
   m: Pick<Member, "role" | "isolated"> & Partial<Pick<Member, "kind" | "fatalError">>,
 ): string {

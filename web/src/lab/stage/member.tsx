@@ -81,7 +81,10 @@ interface ShapeProps {
   radius: number;
 }
 
-/** The role as a shape: candidates have six sides, learners are square, and dead members are crossed out. Others are round. */
+/**
+ * The role as a shape: candidates have six sides, learners are square, and dead members are crossed out.
+ * Others are round.
+ */
 export function MemberShape({ of, radius }: ShapeProps) {
   const cross = px(radius * 0.7);
   return (
@@ -117,7 +120,10 @@ function RoleShape({ of: { role, kind }, radius }: ShapeProps) {
   );
 }
 
-/** The smallest radius at which there is room for the role, and for the term. Shape and colour always show the role. */
+/**
+ * The smallest radius at which there is room for the role, and for the term. Shape and colour always show the
+ * role.
+ */
 const minRadiusForRole = 34;
 const minRadiusForTerm = 24;
 

@@ -318,10 +318,10 @@ function hasBlockedLink(frame: Frame, id: number): boolean {
   return frame.blockedLinks.some((c) => c.from === id || c.to === id);
 }
 
-function isBlocked(cuts: BlockedLink[], from: number, to: number): boolean {
-  return cuts.some((c) => c.from === from && c.to === to);
+function isBlocked(blockedLinks: BlockedLink[], from: number, to: number): boolean {
+  return blockedLinks.some((c) => c.from === from && c.to === to);
 }
 
-function isBlockedEitherWay(cuts: BlockedLink[], a: number, b: number): boolean {
-  return isBlocked(cuts, a, b) || isBlocked(cuts, b, a);
+function isBlockedEitherWay(blockedLinks: BlockedLink[], a: number, b: number): boolean {
+  return isBlocked(blockedLinks, a, b) || isBlocked(blockedLinks, b, a);
 }

@@ -30,7 +30,10 @@ export function InFlightList({ frame, onOpen }: { frame: Frame; onOpen: OpenMenu
 /** The maximum number of past messages in the list. */
 const maxPastMessages = 200;
 
-/** The contents of the space-time diagram as a list, the newest first. The lines open the same menus as the diagram. */
+/**
+ * The contents of the space-time diagram as a list, the newest first. The lines open the same menus as the
+ * diagram.
+ */
 export function PastEventList({
   frame,
   onOpen,

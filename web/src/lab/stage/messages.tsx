@@ -47,8 +47,9 @@ export function Messages({ latest, ring, positions, batched, onOpen }: MessagesP
 }
 
 /**
- * Messages that are visible for only one or two animation frames, too short to click or read them. All lines of a kind are
- * one path, because creating and removing elements for each message would take most of the time.
+ * Messages that are visible for only one or two animation frames, too short to click or read them. All lines
+ * of a kind are one path, because creating and removing elements for each message would take most of the
+ * time.
  */
 function MessageBatch({
   messages,

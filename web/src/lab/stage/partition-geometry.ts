@@ -10,9 +10,9 @@ export interface BlockedPair {
 }
 
 /** Merges the two directions of each blocked link. */
-export function blockedPairs(cuts: BlockedLink[]): BlockedPair[] {
+export function blockedPairs(blockedLinks: BlockedLink[]): BlockedPair[] {
   const links = new Map<string, BlockedPair>();
-  for (const blocked of cuts) {
+  for (const blocked of blockedLinks) {
     const a = Math.min(blocked.from, blocked.to);
     const b = Math.max(blocked.from, blocked.to);
     const direction = blocked.from === a ? "ab" : "ba";

@@ -14,7 +14,10 @@ export const timeWindows: readonly { label: string; value: number }[] = [
   { label: "5 s", value: 5 * second },
 ];
 
-/** The layout of the space-time diagram. Time runs downwards, and the playhead is at the lower end once the run is long enough. */
+/**
+ * The layout of the space-time diagram. Time runs downwards, and the playhead is at the lower end once the
+ * run is long enough.
+ */
 export interface SpaceTimeLayout {
   width: number;
   height: number;

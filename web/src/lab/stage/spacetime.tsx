@@ -29,7 +29,10 @@ interface SpaceTimeProps {
   onSeek?: (time: number) => void;
 }
 
-/** The space-time diagram: a track for each member, time running downwards, and messages as slanted lines. It depends only on the frame. */
+/**
+ * The space-time diagram: a track for each member, time running downwards, and messages as slanted lines. It
+ * depends only on the frame.
+ */
 export function SpaceTimeDiagram(props: SpaceTimeProps) {
   const { frame, layout, scale = 1, onOpen = () => {}, onSeek = () => {} } = props;
   const { arrows, points } = frame.spaceTime ?? { arrows: [], points: [] };
@@ -223,7 +226,9 @@ interface ArrowsProps {
   onOpen: OpenMenu;
 }
 
-/** The paths of the messages. There are many, so those that have ended are rendered only once and then moved. */
+/**
+ * The paths of the messages. There are many, so those that have ended are rendered only once and then moved.
+ */
 function Arrows({ arrows, layout, onOpen }: ArrowsProps) {
   const cache = useRef({ layoutKey: "", elements: new Map<string, JSX.Element>() });
   const glyphs = arrows.length <= maxGlyphs;

@@ -169,17 +169,17 @@ function MessageDetails({ frame, message: m }: { frame: Frame; message: Message 
 }
 
 function ClientMenu({ frame, client, ...rest }: { frame: Frame; client: Client } & CommonMenuProps) {
-  const { name, request, since, response: answer, outcome, workload: about, watches, member } = client;
+  const { name, request, since, response, outcome, workload, watches, member } = client;
   const header = (
     <div class="menu-head">
-      <b>client {name}</b> {about}
+      <b>client {name}</b> {workload}
       {request !== "" && (
         <div class="mono">
           <RequestText text={request} />
         </div>
       )}
       {request !== "" && <div>{describeWait(client, frame.time - since)}</div>}
-      {request === "" && outcome !== "pending" && <div>last response: {answer || outcome}</div>}
+      {request === "" && outcome !== "pending" && <div>last response: {response || outcome}</div>}
       {watches.map((w) => (
         <div key={w.span}>
           watches {w.span}, next revision {w.next}

@@ -33,7 +33,10 @@ export function Timers({ members, latest, ring }: TimersProps) {
   );
 }
 
-/** The timers of all members with the same role. They change in every animation frame, and one path is faster than many. */
+/**
+ * The timers of all members with the same role. They change in every animation frame, and one path is faster
+ * than many.
+ */
 function RoleTimers({ role, latest, ring }: Omit<TimersProps, "members"> & { role: Role }) {
   const pathData = useAnimatedText(() => {
     const { members, time } = latest.value;

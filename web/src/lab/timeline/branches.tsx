@@ -81,7 +81,10 @@ function CompareWith({ frame, player }: { frame: Frame; player: Player }) {
   );
 }
 
-/** Deletes the current branch. The engine can't delete the branch that it shows, so it first switches to the parent. */
+/**
+ * Deletes the current branch. The engine can't delete the branch that it shows, so it first switches to the
+ * parent.
+ */
 async function deleteCurrent(frame: Frame, player: Player): Promise<void> {
   const current = frame.branches.find((b) => b.id === frame.branch);
   const to = frame.branches.find((b) => b.id === current?.parent) ?? frame.branches[0];

@@ -100,7 +100,10 @@ export function OpShape(props: {
   }
 }
 
-/** A tick at the time when the operation took effect. If that was after the end of the bar, a line connects them. */
+/**
+ * A tick at the time when the operation took effect. If that was after the end of the bar, a line connects
+ * them.
+ */
 function EffectTick({ at, from, until, y }: { at: number; from: number; until: number; y: number }) {
   const connector = at > until + 1 ? `M${px(until)} ${y + barHeight / 2}H${px(at)}` : "";
   return <path class="effect" d={`${connector}M${px(Math.max(from, at))} ${y - 2}v${barHeight + 4}`} />;

@@ -116,8 +116,8 @@ export function LeaderTrack({ tracks, scale, rows, openEnd, hideLabels }: Omit<T
 const opsPerGroup = 32;
 
 /**
- * The operations in groups by their numbers. There are many operations, and only the newest change. Each group is a separate
- * SVG element, because a browser redraws an SVG as a whole.
+ * The operations in groups by their numbers. There are many operations, and only the newest change. Each
+ * group is a separate SVG element, because a browser redraws an SVG as a whole.
  */
 export function OpTracks({ tracks, openEnd, ...rest }: Omit<TracksProps, "hideLabels" | "head">) {
   return (
@@ -293,7 +293,10 @@ interface RoleProps {
   showName?: boolean;
 }
 
-/** The bar for a role: thick for leaders and candidates, a thin line for followers, a dashed one for crashed members. */
+/**
+ * The bar for a role: thick for leaders and candidates, a thin line for followers, a dashed one for crashed
+ * members.
+ */
 function RoleBar({ span, scale, y, until, showName }: RoleProps) {
   const x = toPixel(scale, Math.max(span.from, scale.from)); // keeps its text visible
   const width = Math.max(1, toPixel(scale, until) - x);

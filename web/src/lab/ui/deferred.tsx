@@ -12,8 +12,8 @@ interface DeferredProps {
 }
 
 /**
- * A part of a panel that is rendered some animation frames after the rest during playback. The whole panel would take too
- * long for one animation frame.
+ * A part of a panel that is rendered some animation frames after the rest during playback. The whole panel
+ * would take too long for one animation frame.
  */
 export class Deferred extends Component<DeferredProps> {
   override shouldComponentUpdate({ player, frames, flushKey }: DeferredProps): boolean {

@@ -17,7 +17,10 @@ export function latestFrame(player: Player): LatestFrame {
   return player.frame as LatestFrame;
 }
 
-/** A text or attribute that changes in every animation frame. It is updated without rendering the component around it. */
+/**
+ * A text or attribute that changes in every animation frame. It is updated without rendering the component
+ * around it.
+ */
 export function useAnimatedText(compute: () => string, deps: readonly unknown[]): ReadonlySignal<string> {
   return useMemo(() => computed(compute), deps);
 }
@@ -31,8 +34,8 @@ export function useFrameSelector<T extends string | number | boolean | null>(
 }
 
 /**
- * The minimum time between two updates of a panel during playback, in animation frames. Text needs more time, because
- * people read it.
+ * The minimum time between two updates of a panel during playback, in animation frames. Text needs more time,
+ * because people read it.
  */
 const textInterval = 24;
 const diagramInterval = 12;

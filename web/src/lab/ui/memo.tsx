@@ -7,8 +7,9 @@ interface MemoProps {
 }
 
 /**
- * Content that is rendered again only when one of its dependencies changes. An element in useMemo would do the same, but
- * it holds a reference to the tree in which it was first rendered, and thereby to ever older elements.
+ * Content that is rendered again only when one of its dependencies changes. An element in useMemo would do
+ * the same, but it holds a reference to the tree in which it was first rendered, and thereby to ever older
+ * elements.
  */
 export class Memo extends Component<MemoProps> {
   override shouldComponentUpdate(next: MemoProps): boolean {

@@ -115,7 +115,9 @@ export class Player {
     });
   }
 
-  /** Starts a scenario from its beginning. If that fails, it returns the reason and keeps the previous run. */
+  /**
+   * Starts a scenario from its beginning. If that fails, it returns the reason and keeps the previous run.
+   */
   open(text: string): Promise<Problem | undefined> {
     return this.#openRun({ kind: "open", text });
   }
@@ -190,7 +192,9 @@ export class Player {
     }
   }
 
-  /** Starts a new engine after the old one has stopped, and opens the live cluster or the last scenario again. */
+  /**
+   * Starts a new engine after the old one has stopped, and opens the live cluster or the last scenario again.
+   */
   async restart(): Promise<Problem | undefined> {
     if (await this.live.value?.open()) return undefined;
     return this.open(this.#lastScenario);
