@@ -2,9 +2,12 @@ package raftsim
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // report ends the run with a violation. It does nothing if v is nil or the run has already ended.
@@ -24,4 +27,93 @@ func (w *World) report(v *trace.Violation) {
 // violate reports a violation of a property.
 func (w *World) violate(property string, members []raft.ID, format string, args ...any) {
 	w.report(&trace.Violation{Property: property, Members: members, Detail: fmt.Sprintf(format, args...)})
+}
+
+// responseCheck holds the state of the property Responsiveness: without faults, every request gets
+// a response.
+//
+// A client's timeout proves nothing, because it may be short or the backlog long. So the check
+// looks at what members send, and proceeds in rounds that adapt to the load. A round lasts at least
+// responseRound, and until every member has applied what the leader's log held at its start. A
+// request that arrives in one round is in that log by the end of the next, is applied in the
+// third, and the fourth leaves time for a message from the leader.
+type responseCheck struct {
+	// disabled is set from the first fault on, and if the network drops or queues messages.
+	disabled bool
+	// pending are the requests without a response, oldest first.
+	pending []pendingRequest
+	// The current round began at roundStart, when the leader's log ended at roundIndex.
+	round      int
+	roundStart unit.Time
+	roundIndex raft.Index
+}
+
+// pendingRequest is a request that has arrived at a member, in a round of responseCheck.
+type pendingRequest struct {
+	attempt attempt
+	member  raft.ID
+	round   int
+}
+
+// maxResponseRounds is the number of rounds after which a request is overdue.
+const maxResponseRounds = 4
+
+// disturbsCluster reports whether an action can make a correct cluster lose or delay a request.
+func disturbsCluster(a action.Action) bool {
+	switch a.(type) {
+	case action.Invoke, action.StartWatch, action.StopWatch, action.RequestProgress, action.SaveSnapshot, action.Settle, action.EndFaults:
+		return false
+	case action.Timeout: // see excusePending
+		return false
+	case action.When, action.Each: // their actions count when they are carried out
+		return false
+	}
+	return true
+}
+
+// excusePending excuses all pending requests. As in etcd, a proposal can be lost in an election, and a
+// member that installs a snapshot never learns the results of the proposals in it.
+func (c *responseCheck) excusePending() { c.pending, c.roundIndex = c.pending[:0], 0 }
+
+// remove records that a request has its response.
+func (c *responseCheck) remove(a attempt) {
+	c.pending = slices.DeleteFunc(c.pending, func(p pendingRequest) bool { return p.attempt == a })
+}
+
+// expectResponse records the arrival of a request. A member that knows no leader drops requests
+// when their clients give up, so these are not tracked.
+func (w *World) expectResponse(h *host, a attempt) {
+	c := &w.responses
+	if !c.disabled && w.Leader() != 0 && h.replica.Node().Leader() == w.Leader() {
+		c.pending = append(c.pending, pendingRequest{a, h.id, c.round})
+	}
+}
+
+// responseRound returns a time that suffices for a follower to repeat a read, and for several
+// exchanges between members with a sync before each message.
+func (c *Config) responseRound() unit.Time {
+	return c.Timing.Election.Max + 10*(c.Network.Latency.Max+c.Disk.Write.Max+c.Disk.Sync.Max)
+}
+
+// checkResponses ends the current round if it is complete, and reports an overdue request.
+func (w *World) checkResponses() {
+	c := &w.responses
+	if len(c.pending) == 0 || w.now < c.roundStart+w.config.responseRound() {
+		return
+	}
+	for i := range w.hosts {
+		if r := w.hosts[i].replica; r == nil || r.Applied() < c.roundIndex {
+			return
+		}
+	}
+	c.round, c.roundStart, c.roundIndex = c.round+1, w.now, w.host(w.Leader()).replica.Node().Last().Index
+	if p := c.pending[0]; c.round >= p.round+maxResponseRounds {
+		w.violate("Responsiveness", []raft.ID{p.member}, "there was no fault, and yet %s", w.formatPending(p))
+	}
+}
+
+func (w *World) formatPending(p pendingRequest) string {
+	op := w.record.Op(p.attempt.op())
+	return fmt.Sprintf("%s has not responded to the request of client %s at %v: %v",
+		raft.Name(p.member), op.Name, op.Called, op.Request)
 }

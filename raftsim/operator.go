@@ -260,3 +260,42 @@ func (w *World) changed() {
 	o.changes = o.changes[1:]
 	o.ticket, o.began, o.told = 0, w.now, ""
 }
+
+// execReconfigure creates the new members and queues the change for the operator.
+func (w *World) execReconfigure(a action.Reconfigure) trace.Cause {
+	for _, t := range a.NewMembers() {
+		if int(t) <= len(w.hosts) && !w.host(raft.ID(t)).absent {
+			return w.causeOfExistence(raft.ID(t))
+		}
+	}
+	if n := w.membersAfter(a); n > action.MaxMembers && n > len(w.present()) { // members of a change that was given up may remain
+		return trace.CauseTooMany
+	}
+	a.Remove = slices.Clone(a.Remove)
+	for _, list := range [][]action.Target{a.Promote, a.Remove} {
+		for i, t := range list {
+			h := w.resolve(t)
+			if h == nil {
+				return absence(t)
+			}
+			list[i] = action.Target(h.id)
+		}
+	}
+	w.done(a)
+	for _, t := range a.NewMembers() {
+		w.addHost(raft.ID(t))
+		if !a.NotStarted {
+			w.start(w.host(raft.ID(t)))
+		}
+	}
+	w.enqueue(a)
+	return trace.NoCause
+}
+
+// causeOfExistence returns why a member can't be added that has been started before.
+func (w *World) causeOfExistence(id raft.ID) trace.Cause {
+	if w.safety.Config().IsMember(id) || w.operator.adds(id) {
+		return trace.CauseExists
+	}
+	return trace.CauseRemoved
+}

@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/castaway-kv/castaway/kv/watch"
+	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
@@ -179,4 +182,115 @@ func (q *queue) remove(which func(*scheduledEvent) bool) []due {
 		q.down(i)
 	}
 	return list
+}
+
+// timer is a timer that is cheap to postpone. The queue contains it at its expiration time or
+// earlier. If it comes up too early, it is added again.
+type timer struct {
+	// due is the expiration time, or never. queued is the earliest time at which the timer is
+	// in the queue, or never. Invariant: queued ≤ due.
+	due, queued unit.Time
+}
+
+// stopped is a timer that is not running.
+var stopped = timer{never, never}
+
+// set makes the timer of event h expire at due.
+func (w *World) set(t *timer, due unit.Time, h scheduledEvent) {
+	t.due = due
+	if t.due < t.queued {
+		t.queued = max(t.due, w.now)
+		w.queue.add(t.queued, h)
+	}
+}
+
+// skip removes the timer of event h from the head of the queue if it is not due yet. It reports
+// whether it did.
+func (w *World) skip(t *timer, at unit.Time, h scheduledEvent) bool {
+	if t.due <= at {
+		return false
+	}
+	w.queue.take()
+	if t.queued == at {
+		t.queued = never
+		w.set(t, t.due, h)
+	}
+	return true
+}
+
+// scheduledEvent is an event that will happen at a given time, unless it has become irrelevant.
+type scheduledEvent struct {
+	kind   scheduledKind
+	member raft.ID
+	from   raft.ID
+	// incarnation of the member to which the event belongs.
+	incarnation int
+	// number of an operation, a message, a stream or an action of the schedule.
+	number  uint64
+	client  int
+	sent    unit.Time
+	message raft.Message
+	// name of the message.
+	name  action.MessageName
+	reply *reply
+	// response of a watch stream, or the cause of its end.
+	response *watch.Response
+	cause    trace.Cause
+	// snapshot that was written. heard reports whether the disk operation has ended.
+	snapshot *raft.Snapshot
+	heard    bool
+}
+
+type scheduledKind uint8
+
+const (
+	doAction scheduledKind = iota
+	doAwaited
+	doStart
+	doWake
+	doDeliver
+	doSynced
+	doSaved
+	doReceived
+	doFlap
+	doOperate
+	doSettle
+	doConnect
+	doArrive
+	doWatch
+	doPull
+	doProgress
+	doUnwatch
+	// The following events belong to clients.
+	doThink
+	doReply
+	doBreak
+	doTimeout
+	doRetry
+	doResume
+	doWatched
+	doWatchBreak
+	doOpen
+	doTook
+	doSilence
+	doAlive
+)
+
+// skipStale removes timers that are not due yet from the head of the queue. It runs after every
+// event, so that the head is always a real event.
+func (w *World) skipStale() {
+	for stale := true; stale && len(w.queue.heap) > 0; {
+		k := w.queue.heap[0]
+		h := &w.queue.arena[k.slot()]
+		switch h.kind {
+		case doAction:
+			stale = w.skip(&w.actionTimer, k.at, *h)
+		case doWake:
+			stale = w.skip(&w.host(h.member).timer, k.at, *h)
+		case doTimeout:
+			stale = w.skip(&w.clients[h.client].timer, k.at, *h)
+		default:
+			stale = false
+		}
+	}
 }

@@ -2,7 +2,9 @@ package raftsim
 
 import (
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim/random"
+	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -97,4 +99,106 @@ func (t *Turn) Duration(r unit.Range) unit.Time {
 func (t *Turn) ID() int64 {
 	t.source.ids++
 	return int64(t.Client+1)<<32 + t.source.ids
+}
+
+// Invariant is a property of the whole run that a workload guarantees in addition to
+// linearizability, for example that no job is taken twice.
+type Invariant struct {
+	// Name of the property, such as BankKeepsMoney.
+	Name linearize.PropertyName
+	// Observe is called for every request that takes effect, no matter which client sent it:
+	// for a write when it is in the log, even if its client never learns that, and for other
+	// requests when they are answered. If the invariant is broken, Observe returns the rest of
+	// a sentence that begins with "operation 7 of ann": "gets job 3, which bob has". Otherwise
+	// it returns "".
+	Observe func(r kv.Request, response kv.Response) string
+}
+
+// CheckedWorkload is a workload with an invariant. World.Judge and Follower check it.
+type CheckedWorkload interface {
+	Workload
+	// Invariant returns a new check that has not observed anything. Observe is nil if the
+	// workload guarantees nothing in its current configuration.
+	Invariant() Invariant
+}
+
+// scheduleTurn schedules the client's next turn after its think time, at least after least.
+func (w *World) scheduleTurn(c *client, i int, least unit.Time) {
+	if c.thinking {
+		return
+	}
+	c.thinking = true
+	pause := max(least, w.rng.Duration(c.key(random.ThinkTime, i), w.config.Clients[i].Think))
+	w.queue.add(w.now+pause, scheduledEvent{kind: doThink, client: i})
+}
+
+// think sends the workload's next request. If a manual request is in progress, it does nothing,
+// because the client gets another turn afterwards.
+func (w *World) think(i int) {
+	c := &w.clients[i]
+	c.thinking = false
+	if w.draining {
+		w.finish(c, i)
+		return
+	}
+	if c.op >= 0 || c.next == nil && !w.takeTurn(c, i) {
+		return
+	}
+	request := c.next
+	c.next = nil
+	w.invoke(i, w.config.Clients[i].Endpoint, request, false)
+}
+
+// takeTurn asks the workload for a request. It reports whether the request can be sent now.
+func (w *World) takeTurn(c *client, i int) bool {
+	t := Turn{Client: i, Name: w.config.Clients[i].Name, Now: w.now, Last: c.last, Claim: w.claimOf(c), source: &c.source}
+	c.last = nil
+	request, more := c.workload.Next(&t)
+	if !more {
+		w.finish(c, i)
+		return false
+	}
+	w.claim(c, i, t.Claim)
+	c.next = request
+	pause := t.Pause
+	if request == nil && pause <= 0 {
+		pause = retryPause
+	}
+	if pause <= 0 {
+		return true
+	}
+	c.thinking = true
+	w.queue.add(w.now+min(pause, unit.MaxDuration), scheduledEvent{kind: doThink, client: i})
+	return false
+}
+
+// finish ends the client's workload and gives up its lock.
+func (w *World) finish(c *client, i int) {
+	c.workload, c.next = nil, nil
+	w.claim(c, i, trace.Claim{})
+}
+
+// claimOf returns the lock that a client believes it holds.
+func (w *World) claimOf(c *client) trace.Claim {
+	if c.claim < 0 {
+		return trace.Claim{}
+	}
+	return w.record.LockHolds().At(c.claim).Claim
+}
+
+// claim records the lock that a client now believes it holds.
+func (w *World) claim(c *client, i int, claim trace.Claim) {
+	if w.claimOf(c) == claim {
+		return
+	}
+	if c.claim >= 0 {
+		held := w.record.EndLockHold(c.claim, w.now)
+		w.emit(trace.Event{Kind: trace.LockReleased, Client: held.Name, Claim: &held.Claim})
+		c.claim = -1
+	}
+	if claim != (trace.Claim{}) {
+		held := record.LockHold{Client: i, Name: w.config.Clients[i].Name, Claim: claim, Since: w.now}
+		c.claim = w.record.BeginLockHold(held)
+		w.emit(trace.Event{Kind: trace.LockClaimed, Client: held.Name, Claim: &held.Claim})
+	}
 }

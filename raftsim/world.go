@@ -6,10 +6,8 @@ import (
 
 	"github.com/castaway-kv/castaway/internal/mix"
 	"github.com/castaway-kv/castaway/kv/mvcc"
-	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raft"
-	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/internal/network"
 	"github.com/castaway-kv/castaway/raftsim/internal/safety"
 	"github.com/castaway-kv/castaway/raftsim/random"
@@ -75,64 +73,6 @@ type World struct {
 	derive  func(*World, any) any
 	derived any
 }
-
-// scheduledEvent is an event that will happen at a given time, unless it has become irrelevant.
-type scheduledEvent struct {
-	kind   scheduledKind
-	member raft.ID
-	from   raft.ID
-	// incarnation of the member to which the event belongs.
-	incarnation int
-	// number of an operation, a message, a stream or an action of the schedule.
-	number  uint64
-	client  int
-	sent    unit.Time
-	message raft.Message
-	// name of the message.
-	name  action.MessageName
-	reply *reply
-	// response of a watch stream, or the cause of its end.
-	response *watch.Response
-	cause    trace.Cause
-	// snapshot that was written. heard reports whether the disk operation has ended.
-	snapshot *raft.Snapshot
-	heard    bool
-}
-
-type scheduledKind uint8
-
-const (
-	doAction scheduledKind = iota
-	doAwaited
-	doStart
-	doWake
-	doDeliver
-	doSynced
-	doSaved
-	doReceived
-	doFlap
-	doOperate
-	doSettle
-	doConnect
-	doArrive
-	doWatch
-	doPull
-	doProgress
-	doUnwatch
-	// The following events belong to clients.
-	doThink
-	doReply
-	doBreak
-	doTimeout
-	doRetry
-	doResume
-	doWatched
-	doWatchBreak
-	doOpen
-	doTook
-	doSilence
-	doAlive
-)
 
 // New returns a world at time 0, in which nothing has happened yet.
 func New(c Config) (*World, error) {
@@ -268,25 +208,6 @@ func (w *World) execute(h scheduledEvent) {
 		w.deliverToStream(h)
 	default:
 		w.handleClientEvent(h)
-	}
-}
-
-// skipStale removes timers that are not due yet from the head of the queue. It runs after every
-// event, so that the head is always a real event.
-func (w *World) skipStale() {
-	for stale := true; stale && len(w.queue.heap) > 0; {
-		k := w.queue.heap[0]
-		h := &w.queue.arena[k.slot()]
-		switch h.kind {
-		case doAction:
-			stale = w.skip(&w.actionTimer, k.at, *h)
-		case doWake:
-			stale = w.skip(&w.host(h.member).timer, k.at, *h)
-		case doTimeout:
-			stale = w.skip(&w.clients[h.client].timer, k.at, *h)
-		default:
-			stale = false
-		}
 	}
 }
 

@@ -1,0 +1,147 @@
+package raftsim
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/kv/lease"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/record"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// ClientView describes the current state of a client.
+type ClientView struct {
+	Name string
+	// Member is the member that the client uses, or will use next.
+	Member raft.ID
+	// Op is the current operation, or −1. Waiting is the number of queued manual requests.
+	Op, Queued int
+	// LastOp is the last finished operation, or −1.
+	LastOp int
+	// PausedUntil is the time at which a paused client resumes, or 0.
+	PausedUntil unit.Time
+	// Claim is the lock that the client believes it holds.
+	Claim trace.Claim
+	// Stream is the number of the client's open watch stream, or 0. Next is the first revision
+	// whose events it has not received completely.
+	Stream uint64
+	Next   kv.Revision
+	// Workload describes the workload. It is empty if there is none, or if it has finished.
+	Workload string
+}
+
+// Client returns a view of client i.
+func (w *World) Client(i int) ClientView {
+	c := &w.clients[i]
+	v := ClientView{
+		Name: w.config.Clients[i].Name, Member: c.endpoint, Op: c.op, Queued: len(c.waiting),
+		LastOp: c.done - 1, PausedUntil: c.sleep.until, Claim: w.claimOf(c), Stream: c.watcher.stream, Next: c.watcher.next,
+	}
+	if c.op >= 0 {
+		v.Member = w.record.Op(c.op).Member
+	} else if h := w.resolve(cmp.Or(w.config.Clients[i].Endpoint, c.entry)); h != nil {
+		v.Member = h.id
+	}
+	if c.workload != nil {
+		v.Workload = fmt.Sprint(c.workload)
+	}
+	return v
+}
+
+// LastOp returns the newest operation of client i, or false if there is none.
+func (w *World) LastOp(i int) (record.Op, bool) {
+	c := &w.clients[i]
+	last := c.op
+	if last < 0 {
+		last = c.done - 1
+	}
+	if last < 0 {
+		return record.Op{}, false
+	}
+	return w.record.Op(last), true
+}
+
+// Leases returns the leases of a member, or nil if it is down. The caller must not change them.
+func (w *World) Leases(id raft.ID) *lease.Lessor {
+	if r := w.host(id).replica; r != nil {
+		return r.Machine().Leases()
+	}
+	return nil
+}
+
+// LeaseRemaining returns the remaining time of a lease in nanoseconds, by the leader's clock,
+// which decides. It is 0 for an expired lease, and −1 if there is no leader or no such lease.
+func (w *World) LeaseRemaining(id kv.LeaseID) int64 {
+	leader := w.Leader()
+	if leader == 0 {
+		return -1
+	}
+	h := w.host(leader)
+	deadline, ok := h.replica.Machine().Leases().Deadline(id)
+	if !ok {
+		return -1
+	}
+	return max(0, int64(deadline)-max(int64(h.clock.latest), int64(h.clock.ahead(w.now))))
+}
+
+// WatcherView describes the current state of a watching client.
+type WatcherView struct {
+	Name   string
+	Member raft.ID
+	Span   kv.Span
+	// Next is the first revision whose events the client has not received completely, or 0 if
+	// that is not known yet. Heard is the number of received events.
+	Next     kv.Revision
+	Received int64
+}
+
+// Watchers returns the clients that watch something, in the order of the configuration.
+func (w *World) Watchers() []WatcherView {
+	var list []WatcherView
+	for i := range w.clients {
+		x := &w.clients[i].watcher
+		if x.watch == nil {
+			continue
+		}
+		list = append(list, WatcherView{w.config.Clients[i].Name, w.clients[i].endpoint, x.watch.Span, x.next, x.events})
+	}
+	return list
+}
+
+// IsStaleRead reports whether an answer to a read was out of date before the client sent the
+// request: a change that had been committed by then is missing. It returns false if that can't
+// be known, because the store's history is compacted.
+func (w *World) IsStaleRead(op *record.Op) bool {
+	read, ok := op.Request.(kv.RangeRequest)
+	answer, answered := op.Response.(kv.RangeResponse)
+	if !ok || !answered || op.Outcome != linearize.Answered || read.Revision > 0 {
+		return false
+	}
+	committed, ok := w.record.RevisionBefore(op.Call)
+	if !ok || committed <= answer.At() {
+		return false
+	}
+	read.Revision = committed
+	then, err := w.CommittedStore().Range(read)
+	return err == nil && (then.Count != answer.Count || !slices.Equal(then.KVs, answer.KVs))
+}
+
+// HasLostWrite reports whether the leader lacks a write that a client takes for done.
+func (w *World) HasLostWrite() bool {
+	leader, last := w.Leader(), w.safety.CommitIndex()
+	if leader == 0 || w.safety.HasCommitted(leader, last) {
+		return false
+	}
+	for i := range w.record.NumOps() {
+		op := w.record.Op(i)
+		if op.Outcome == linearize.Answered && op.Effect.Applied && !w.safety.HasCommitted(leader, op.Effect.Index) {
+			return true
+		}
+	}
+	return false
+}
