@@ -108,11 +108,11 @@ func invokingAction(schedule []action.Scheduled, e *trace.Event) int {
 func describeOutcome(e *trace.Event) string {
 	switch e.Kind {
 	case trace.OpCompleted:
-		return fmt.Sprintf("%s answers: %v", raft.Name(e.Member), e.Response)
+		return fmt.Sprintf("%s responds: %v", raft.Name(e.Member), e.Response)
 	case trace.OpRefused:
 		return "refused by " + raft.Name(e.Member)
 	default:
-		return "no answer"
+		return "no response"
 	}
 }
 
@@ -145,7 +145,7 @@ func describeTarget(w *raftsim.World, a action.Action) string {
 	}
 	leader := w.Leader()
 	if leader != 0 && slices.Contains(strings.Fields(fmt.Sprint(a)), action.Leader.String()) {
-		return "that is " + raft.Name(leader)
+		return "the leader is " + raft.Name(leader)
 	}
 	return ""
 }
@@ -163,11 +163,11 @@ func describeMessage(m raft.Message) string {
 		return fmt.Sprintf("entries %d to %d, commit %d", m.Prev.Index+1, m.Prev.Index+raft.Index(len(m.Entries)), m.Commit)
 	case *raft.AppendEntriesReply:
 		if m.Success {
-			return fmt.Sprintf("it has all up to %d", m.Match)
+			return fmt.Sprintf("log matches up to index %d", m.Match)
 		}
-		return fmt.Sprintf("it does not have what stands at %d", m.Prev)
+		return fmt.Sprintf("log mismatch at index %d", m.Prev)
 	case *raft.RequestVote:
-		return fmt.Sprintf("a log up to %v", m.Last)
+		return fmt.Sprintf("last log entry %v", m.Last)
 	case *raft.RequestVoteReply:
 		return map[bool]string{true: "granted", false: "refused"}[m.Granted]
 	}
@@ -189,11 +189,11 @@ func eventNote(e *trace.Event) string {
 		case e.Role == raft.Leader:
 			return fmt.Sprintf("%s leads term %d", raft.Name(e.Member), e.Term)
 		case e.Before == raft.Leader:
-			return raft.Name(e.Member) + " leads no more"
+			return raft.Name(e.Member) + " steps down"
 		}
 		return ""
 	case trace.ActionSkipped:
-		return "nothing: " + e.Cause.Describe("it")
+		return "skipped: " + e.Cause.Describe("it")
 	default:
 	}
 	if !slices.Contains(annotatedKinds, e.Kind) {

@@ -24,11 +24,11 @@ run 5s
 	t.Log(annotated)
 	for _, want := range []string{
 		"castaway 1\n# S1 leads term 1\nat 1s ",
-		"put x 1 # S1 answers: OK\n",
+		"put x 1 # S1 responds: OK\n",
 		"at 1.005s drop S1>S2 AppendEntries 1.18 # entry 2, commit 1\n",
-		"at 1.1s drop S1>S2 AppendEntries 1.18 # nothing: no such message is in flight\n",
-		"at 2s crash leader # that is S1\n",
-		"at 2s crash S1 # nothing: it is down; S",
+		"at 1.1s drop S1>S2 AppendEntries 1.18 # skipped: no such message is in flight\n",
+		"at 2s crash leader # the leader is S1\n",
+		"at 2s crash S1 # skipped: it is down; S",
 		"put y 2 # refused by S1",
 		"at 4s restart\nrun 5s\n",
 	} {

@@ -35,7 +35,7 @@ type Case struct {
 // that a scenario can't express, such as a custom workload.
 func (c *Case) Text() (string, error) {
 	if c.Check != nil {
-		return "", errors.New("fuzz: there are no words for the judge of this run")
+		return "", errors.New("fuzz: a scenario can't express a custom check")
 	}
 	return scenario.Write(&c.Config, c.Length, c.Bug)
 }
@@ -92,7 +92,7 @@ func (c *Case) Clone() Case {
 }
 
 // IsFair reports whether a correct cluster must survive the case. Without leader stickiness no
-// member may be removed: one that does not know of its removal disturbs the others for ever
+// member may be removed: one that does not know of its removal disturbs the others forever
 // (§6).
 func (c *Case) IsFair() bool {
 	return c.Config.Options.Stickiness || !slices.ContainsFunc(c.Config.Schedule, func(x action.Scheduled) bool {

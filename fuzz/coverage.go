@@ -4,7 +4,6 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"math/bits"
 
 	"github.com/castaway-kv/castaway/internal/mix"
@@ -70,6 +69,7 @@ func (c *Coverage) set(feature uint64) {
 	}
 }
 
+// EncodeBitmap returns the whole bitmap in base64.
 func (c *Coverage) EncodeBitmap() string {
 	b := make([]byte, 0, coverageBits/8)
 	for _, word := range c.bits {
@@ -78,10 +78,11 @@ func (c *Coverage) EncodeBitmap() string {
 	return base64.StdEncoding.EncodeToString(b)
 }
 
+// DecodeBitmap replaces the set by a result of EncodeBitmap.
 func (c *Coverage) DecodeBitmap(text string) error {
 	b, err := base64.StdEncoding.DecodeString(text)
 	if err != nil || len(b) != coverageBits/8 {
-		return fmt.Errorf("fuzz: the map of features is damaged")
+		return errors.New("fuzz: invalid coverage bitmap")
 	}
 	c.size = 0
 	for i := range c.bits {
@@ -91,7 +92,7 @@ func (c *Coverage) DecodeBitmap(text string) error {
 	return nil
 }
 
-var errInvalidFeatureList = errors.New("fuzz: the list of features is damaged")
+var errInvalidFeatureList = errors.New("fuzz: invalid feature list")
 
 // EncodeSparse encodes a small set compactly: the gaps between the feature numbers as varints, in base64.
 func (c *Coverage) EncodeSparse() string {
@@ -106,6 +107,7 @@ func (c *Coverage) EncodeSparse() string {
 	return base64.StdEncoding.EncodeToString(b)
 }
 
+// DecodeSparse reads a result of EncodeSparse into an empty set.
 func (c *Coverage) DecodeSparse(text string) error {
 	b, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {

@@ -1,10 +1,17 @@
-// Package fuzz searches for runs in which a replicated store breaks a property.
+// Package fuzz defines the test cases of the fuzzer, and runs and checks them.
 //
-// Draw makes a random case: a cluster, clients, and a random subset of all faults (swarm
-// testing: Groce and others, ISSTA 2012). Run simulates the case and judges the result. A
-// Campaign makes one run after the other, keeps those that reach new coverage, and mutates
-// them. In most runs an adversary injects faults at critical moments, such as between a vote
-// and its sync to disk. A Shrinker reduces a failing case to the smallest one that still fails.
+// A [Case] holds all inputs of a simulated run: the cluster, its clients, a fault schedule and optionally a planted
+// bug. [Run] simulates it and returns an [Outcome], which names the first violated property. Runs are
+// deterministic, and a case converts to and from a scenario, so every finding can be reproduced from a short text
+// file.
 //
-// Everything is deterministic: the same seeds find the same runs in the same order.
+// Three packages build on this one:
+//
+//	generate  creates and mutates random cases, and injects faults at critical moments
+//	campaign  runs many cases, guided by coverage, and can be saved and resumed
+//	shrink    reduces a failing case to a small one that fails in the same way
+//
+// [Coverage] measures protocol behavior, not code. It hashes each event, and each pair of consecutive events at a
+// member, into a bitmap, much as AFL does with branches. It needs no instrumentation, and therefore also works in
+// the playground.
 package fuzz

@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/fuzz/generate"
 )
 
-// The scenario in docs/test/fuzz.md breaks the property that it names.
+// The scenario in docs/test/fuzz.md violates the property that it names.
 func TestDocs(t *testing.T) {
 	page, err := os.ReadFile("../docs/test/fuzz.md")
 	if err != nil {

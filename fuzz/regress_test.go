@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Cases that once broke a property of this project's code pass.
+// Cases that once violated a property of this project's code pass.
 func TestRegressions(t *testing.T) {
 	files, err := filepath.Glob("regress/*.scenario")
 	if err != nil || len(files) == 0 {

@@ -22,7 +22,7 @@ const (
 	// time.
 	Linearizability = string(linearize.PropertyLinearizability)
 	// Stability: a working leader is not deposed again and again. It is checked only if the
-	// planted bug breaks it, because the paper's rules do not guarantee it.
+	// planted bug violates it, because the paper's rules do not guarantee it.
 	Stability = "Stability"
 	// NoPanic: neither the simulated code nor the simulator nor a checker panics. No fault
 	// excuses a panic.
@@ -46,7 +46,7 @@ type Outcome struct {
 	// QuorumLost reports that the cluster could not settle because too many members had lost
 	// data: see raftsim.QuorumLost.
 	QuorumLost bool
-	// Undecided reports that the judge gave up on the history. Detail says why.
+	// Undecided reports that the checker gave up on the history. Detail says why.
 	Undecided bool
 	// Agreement is the result of Case.CrossCheck.
 	Agreement crosscheck.Agreement
@@ -207,7 +207,7 @@ func (o *Outcome) setVerdict(v *check.Verdict) {
 	}
 }
 
-// maxCheckerSteps bounds the judge's work on one history.
+// maxCheckerSteps bounds the checker's work on one history.
 const maxCheckerSteps = 100_000
 
 // CheckersAgree is the property that the main checker and porcupine never have opposite results.

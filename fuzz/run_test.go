@@ -24,6 +24,6 @@ func TestEveryViolationIsAFinding(t *testing.T) {
 	}
 	var o Outcome
 	if o.setVerdict(&check.Verdict{Result: linearize.Linearizable, Store: passed, Commands: passed}); o != (Outcome{}) {
-		t.Errorf("all is well, and the outcome is %+v", o)
+		t.Errorf("all checks pass, but the outcome is %+v", o)
 	}
 }

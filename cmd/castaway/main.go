@@ -28,11 +28,11 @@ func newRoot() *cobra.Command {
 		Use:   "castaway",
 		Short: "A laboratory for replicated key-value stores with etcd's semantics",
 		Long: `Castaway simulates clusters of a replicated key-value store, injects faults, and
-checks whether the answers that clients got are linearizable. To see a cluster at
+checks whether the clients' history is linearizable. To see a cluster at
 work, begin with ` + firstStep + `
 
 Exit status, unless the command says otherwise:
-  0    everything holds
+  0    success
   1    an expectation or verdict does not hold, or the command can't do its work,
        for example because a port is in use
   2    invalid input

@@ -24,8 +24,8 @@ func TestSignals(t *testing.T) {
 	tests := []struct {
 		name, args string
 		// input is written to the FIFO named "input", which is closed only if closeInput is set.
-		input   string
-		isWhole bool
+		input      string
+		closeInput bool
 		// prints delays the signal until the command has printed something.
 		prints bool
 		signal syscall.Signal
@@ -50,7 +50,7 @@ func TestSignals(t *testing.T) {
 			stdout := startWithOutput(t, c)
 			if test.input != "" {
 				input := writeInput(t, c, test.input)
-				if test.isWhole {
+				if test.closeInput {
 					input.Close() //nolint:errcheck // the command would miss its end
 				}
 			}

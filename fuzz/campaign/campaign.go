@@ -16,7 +16,7 @@ import (
 // coordination.
 type Shard struct{ I, N int }
 
-// Finding is a run that broke a property.
+// Finding is a run that violated a property.
 type Finding struct {
 	Case    fuzz.Case
 	Outcome fuzz.Outcome
@@ -50,7 +50,7 @@ type Campaign struct {
 	CrossCheckEvery int
 
 	// Runs counts the finished runs. Simulated is the sum of their simulated times, and
-	// Undecided counts those that the judge could not decide.
+	// Undecided counts those that the checker could not decide.
 	Runs      int
 	Simulated unit.Time
 	Undecided int
@@ -124,8 +124,8 @@ func (c *Campaign) nextCase() (fuzz.Case, fuzz.Observer) {
 	if isBurstRun(c.Runs + 1) {
 		return generate.FaultFree(c.Profile, rng), nil
 	}
-	if len(c.Corpus) > 0 && rng("changed", 5) == 4 {
-		parent := &c.Corpus[rng("kept", len(c.Corpus))].Case
+	if len(c.Corpus) > 0 && rng("mutate", 5) == 4 {
+		parent := &c.Corpus[rng("parent", len(c.Corpus))].Case
 		other := &c.Corpus[rng("other", len(c.Corpus))].Case
 		for range 4 {
 			if x := generate.Mutate(parent, other, rng); x.IsFair() && x.Config.Validate() == nil {

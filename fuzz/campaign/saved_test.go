@@ -24,11 +24,11 @@ func TestResumedCampaignIsTheSame(t *testing.T) {
 		}
 		for i := range want {
 			if got[i] != want[i] {
-				t.Fatalf("%s: run %d is %s; without an end it was %s", name, i+1, got[i], want[i])
+				t.Fatalf("%s: run %d is %s; without interruption it was %s", name, i+1, got[i], want[i])
 			}
 		}
 		if a, b := fmt.Sprintf("%+v", one.Save()), fmt.Sprintf("%+v", c.Save()); a != b {
-			t.Errorf("%s: in the end\n%s; without an end\n%s", name, b, a)
+			t.Errorf("%s: in the end\n%s; without interruption\n%s", name, b, a)
 		}
 		if len(one.Corpus) == 0 || len(one.Violations) == 0 {
 			t.Errorf("%s: the corpus is empty or nothing broke, so this test proves nothing", name)

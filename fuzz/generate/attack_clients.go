@@ -6,7 +6,7 @@ import "github.com/castaway-kv/castaway/raftsim/unit"
 func staleReads(rng Source) []sequence {
 	return oneSequence(sequence{repeats: 3, steps: []step{
 		{when: []trigger{isElected, isElected, completesRequest}[rng("when", 3)], maxDelay: 100 * ms, do: []injection{
-			[]injection{isolate(leader), pause(leader, maxFaultDuration), partition(leader)}[rng("cut", 3)], afterUpTo(100*ms, forceTimeout(other)), afterUpTo(200*ms, forceTimeout(other)),
+			[]injection{isolate(leader), pause(leader, maxFaultDuration), partition(leader)}[rng("partition", 3)], afterUpTo(100*ms, forceTimeout(other)), afterUpTo(200*ms, forceTimeout(other)),
 		}},
 		{when: isElected, member: otherMember, maxDelay: 3 * ms, do: []injection{
 			maybe(writeAt(self)), readAt(self), afterUpTo(10*ms, readAt(first)), afterUpTo(20*ms, readAt(first)), afterUpTo(40*ms, readAt(first)), maybe(readAt(other)),
@@ -21,7 +21,7 @@ func staleLeases(rng Source) []sequence {
 	return oneSequence(sequence{repeats: 3, timeout: 2 * unit.Second, steps: []step{
 		{when: isElected, maxDelay: 100 * ms, do: []injection{
 			writeAt(self), slowClock(self), maybe(fastClock(other)), maybe(fastClock(other)),
-			afterUpTo(50*ms, []injection{isolate(self), isolate(self), transferTo(anyOther), partition(self)}[rng("cut", 4)]),
+			afterUpTo(50*ms, []injection{isolate(self), isolate(self), transferTo(anyOther), partition(self)}[rng("partition", 4)]),
 			afterElectionTimeout(forceTimeout(other)), afterElectionTimeout(forceTimeout(other)), afterElectionTimeout(forceTimeout(other)), afterElectionTimeout(forceTimeout(other)),
 		}},
 		{when: isElected, member: otherMember, do: []injection{
@@ -36,7 +36,7 @@ func interruptedTransfers(rng Source) []sequence {
 	list := oneSequence(sequence{repeats: 5, steps: []step{
 		{when: []trigger{isElected, appliesEntry, sendsEntries}[rng("when", 3)], skip: rng("skip", 20), maxDelay: 50 * ms, do: []injection{transferTo(anyOther)}},
 	}})
-	if rng.coinFlip("heard") {
+	if rng.coinFlip("received") {
 		return append(list, sequence{repeats: 5, timeout: 700 * ms, steps: []step{
 			{when: receivesTimeoutNow, do: []injection{isolate(peer), afterUpTo(maxFaultDuration, healAll)}},
 			{when: isElected, member: sameMember, do: []injection{

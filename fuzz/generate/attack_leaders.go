@@ -42,7 +42,7 @@ func crashesAfterAck(rng Source) []sequence {
 		grantsVote, receivesVoteRequest, learnsTerm, acceptsEntries, receivesEntries, sendsEntries, writesDisk, isElected,
 		startsElection, syncsDisk, completesRequest,
 	}
-	when := acks[rng("promise", len(acks))]
+	when := acks[rng("ack", len(acks))]
 	list := oneSequence(sequence{repeats: 1 + rng("repeats", 4), steps: []step{
 		{when: when, skip: rng("skip", 4), maxDelay: 2 * ms, do: []injection{crash(self, 10*ms)}},
 	}})
@@ -59,7 +59,7 @@ func crashesAfterAck(rng Source) []sequence {
 func deposedLeaders(rng Source) []sequence {
 	return oneSequence(sequence{repeats: 1 + rng("repeats", 3), steps: []step{
 		{when: isElected, maxDelay: 60 * ms, do: []injection{
-			[]injection{isolate(self), partition(self), partitionFromSome(self)}[rng("cut", 3)],
+			[]injection{isolate(self), partition(self), partitionFromSome(self)}[rng("partition", 3)],
 			writeAt(self), maybe(writeAt(self)), maybe(writeAt(self)), afterUpTo(160*ms, forceTimeout(other)), afterUpTo(160*ms, forceTimeout(other)),
 		}},
 		{when: isElected, member: otherMember, maxDelay: 40 * ms, do: []injection{
@@ -74,7 +74,7 @@ func leaderChurn(rng Source) []sequence {
 	depose := []injection{
 		together(healAll, isolate(self)), together(restartAll, crashOnly(self)), partition(self), together(healAll, partitionFromSome(self)), together(healAll, restartAll, isolate(self)),
 		crash(self, 20*ms), together(maybe(healAll), maybe(isolate(self)), maybe(crash(self, 20*ms)), maybe(partitionFromSome(self))),
-	}[rng("fall", 7)]
+	}[rng("depose", 7)]
 	soon := []unit.Time{3 * ms, 12 * ms, 40 * ms}[rng("soon", 3)]
 	next := []memberSelector{previous, previous, anyOther, first}[rng("next", 4)]
 	return oneSequence(sequence{repeats: 10, steps: []step{

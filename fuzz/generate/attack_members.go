@@ -2,7 +2,7 @@ package generate
 
 import "github.com/castaway-kv/castaway/raftsim/unit"
 
-// randomChange draws a membership change.
+// randomChange generates a membership change.
 func randomChange(rng Source) injection {
 	return []injection{addMembers, addTwoMembers, addTwoMembers, removeMember(self), removeMember(anyOther), removeMember(previous), replaceMember(anyOther), removeMember(first)}[rng("change", 8)]
 }
@@ -10,7 +10,7 @@ func randomChange(rng Source) injection {
 // partitionedChanges changes the membership while the cluster is partitioned.
 func partitionedChanges(rng Source) []sequence {
 	when := []trigger{sendsConfig, sendsConfig, receivesConfig, commitsConfig}[rng("when", 4)]
-	split := []injection{partition(self), partitionFromSome(self), isolate(self), partition(peer)}[rng("cut", 4)]
+	split := []injection{partition(self), partitionFromSome(self), isolate(self), partition(peer)}[rng("partition", 4)]
 	return []sequence{
 		{repeats: 2, steps: []step{{when: isElected, maxDelay: 50 * ms, do: []injection{randomChange(rng)}}}},
 		{repeats: 2, steps: []step{
@@ -72,7 +72,7 @@ func partialChangeStep(rng Source) step {
 	}}
 	if rng("otherwise", 4) == 3 {
 		m.when, m.skip, m.maxDelay = sendsConfig, rng("skip", 15), 2*ms
-		m.do[0] = []injection{isolate(self), partitionFromInitial(self), partition(self)}[rng("cut", 3)]
+		m.do[0] = []injection{isolate(self), partitionFromInitial(self), partition(self)}[rng("partition", 3)]
 	}
 	return m
 }

@@ -5,7 +5,7 @@ import "github.com/castaway-kv/castaway/raftsim/unit"
 // delayedMessages delays, duplicates or drops messages of one or two kinds.
 func delayedMessages(rng Source) []sequence {
 	by := []unit.Time{10 * ms, 50 * ms, maxFaultDuration}[rng("by", 3)]
-	edit := []injection{delayMessage(by), duplicateMessage(by), together(duplicateMessage(by), delayMessage(by/2)), dropMessage}[rng("fate", 4)]
+	edit := []injection{delayMessage(by), duplicateMessage(by), together(duplicateMessage(by), delayMessage(by/2)), dropMessage}[rng("edit", 4)]
 	var list []sequence
 	for range 1 + rng("kinds", 2) {
 		list = append(list, sequence{repeats: 40, steps: []step{
@@ -54,7 +54,7 @@ func repliesAcrossRestart(rng Source) []sequence {
 func laggingMembers(rng Source) []sequence {
 	return oneSequence(sequence{repeats: 3, steps: []step{
 		{when: isElected, maxDelay: 50 * ms, do: []injection{
-			[]injection{isolate(self), isolate(anyOther), pause(anyOther, maxFaultDuration), partition(self)}[rng("cut", 4)],
+			[]injection{isolate(self), isolate(anyOther), pause(anyOther, maxFaultDuration), partition(self)}[rng("partition", 4)],
 			writeAt(self), writeAt(self), maybe(writeAt(self)), afterUpTo(maxFaultDuration, forceTimeout(other)),
 		}},
 		{when: []trigger{savesSnapshot, appliesEntry, isElected}[rng("then", 3)], skip: rng("skip", 30), maxDelay: 100 * ms, do: []injection{
@@ -73,7 +73,7 @@ func overtakenAppends(rng Source) []sequence {
 			writeAt(leader), writeAt(leader), afterUpTo(2*ms, writeAt(leader)), afterUpTo(2*ms, writeAt(leader)),
 		}},
 		{when: sendsEntries, do: []injection{holdMessage, bindFirst}},
-		{when: receivesAcceptance, member: firstMember, skip: rng("answers", 6), whileWaiting: &holdStep, do: []injection{blockLink(self, peer)}},
+		{when: receivesAcceptance, member: firstMember, skip: rng("acks", 6), whileWaiting: &holdStep, do: []injection{blockLink(self, peer)}},
 		{when: sendsSnapshot, member: firstPair, whileWaiting: &dropStep, do: []injection{
 			releaseHeld, maybe(afterUpTo(10*ms, slowDisk(self, maxFaultDuration))), after(50*ms, afterUpTo(50*ms, isolate(self))), after(110*ms, forceTimeout(peer)), afterUpTo(maxFaultDuration, healAll),
 		}},

@@ -97,14 +97,14 @@ func randomizeCluster(rng Source, s *featureSet, c *raftsim.Config) {
 }
 
 // timings lists the timers of the members: the defaults, short ones, and long ones that leave
-// elections to explicit time-outs.
+// elections to explicit timeouts.
 var timings = []raftsim.Timing{
 	raftsim.DefaultConfig(1).Timing, raftsim.DefaultConfig(1).Timing,
 	{Election: unit.Range{Min: 50 * ms, Max: 100 * ms}, Heartbeat: 15 * ms},
 	{Election: unit.Range{Min: 1000 * ms, Max: 2000 * ms}, Heartbeat: 50 * ms},
 }
 
-// addRandomClients draws clients with workloads, and clients that watch keys.
+// addRandomClients generates clients with workloads, and clients that watch keys.
 func addRandomClients(rng Source, s *featureSet, c *raftsim.Config, length unit.Time) {
 	kinds := enabledWorkloads(s)
 	for i := range 1 + rng("clients", 5) {
@@ -134,9 +134,9 @@ func addRandomClients(rng Source, s *featureSet, c *raftsim.Config, length unit.
 	}
 }
 
-// randomClientFault draws a fault between a client and the cluster, most often a pause.
+// randomClientFault generates a fault between a client and the cluster, most often a pause.
 func randomClientFault(rng Source, client string) action.Action {
-	edit := action.RequestFault{Client: client, Response: rng.coinFlip("answer")}
+	edit := action.RequestFault{Client: client, Response: rng.coinFlip("response")}
 	switch rng("client fault", 6) {
 	case 0:
 		return action.Disconnect{Client: client}

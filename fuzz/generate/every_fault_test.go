@@ -83,11 +83,11 @@ func TestEveryFault(t *testing.T) {
 		}
 		a, ok := generated[name]
 		if !ok {
-			t.Errorf("action.%s is never drawn: add it to the table faults in faults.go, and run this test again", name)
+			t.Errorf("action.%s is never generated: add it to the table faults in faults.go, and run this test again", name)
 			continue
 		}
 		if parsed, err := scenario.ParseAction(a.String(), a.members); err != nil || parsed.String() != a.String() {
-			t.Errorf("a scenario can't say %q: add it to raftsim/scenario/action_*.go (read as %v, %v)", a, parsed, err)
+			t.Errorf("a scenario can't express %q: add it to raftsim/scenario/action_*.go (read as %v, %v)", a, parsed, err)
 		}
 		if word := menuWord(a.Action); !strings.Contains(string(menus), word) {
 			t.Errorf("action.%s: no menu in web/src/lab/stage/menu-items.ts has %q", name, word)

@@ -10,7 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// faultGenerator draws one action that breaks or repairs something.
+// faultGenerator generates one action that breaks or repairs something.
 type faultGenerator struct {
 	feature  feature
 	generate func(*scheduleBuilder) action.Action
@@ -26,7 +26,7 @@ type scheduleBuilder struct {
 	at       unit.Time
 }
 
-// randomSchedule draws faults up to the given time and merges them with the actions that are
+// randomSchedule generates faults up to the given time and merges them with the actions that are
 // already in the schedule.
 func randomSchedule(rng Source, s *featureSet, c *raftsim.Config, until unit.Time) []action.Scheduled {
 	x := scheduleBuilder{rng: rng, config: c, newestID: c.Members, actions: c.Schedule}
@@ -62,7 +62,7 @@ func (s *scheduleBuilder) anyMember() action.Target {
 	return action.Target(1 + s.rng("member", s.config.Members))
 }
 
-// endpoints draws the two ends of a link and whether only one direction is affected. An empty b
+// endpoints generates the two ends of a link and whether only one direction is affected. An empty b
 // stands for all other members.
 func (s *scheduleBuilder) endpoints() (a, b []action.Target, oneWay bool) {
 	x, y := s.anyMember(), s.anyMember()
@@ -74,7 +74,7 @@ func (s *scheduleBuilder) endpoints() (a, b []action.Target, oneWay bool) {
 
 func (s *scheduleBuilder) diskPart() action.DiskPart { return action.DiskPart(s.rng("part", 2)) }
 
-// diskOffset draws an offset from the end of a file, or -1 for a random place.
+// diskOffset generates an offset from the end of a file, or -1 for a random place.
 func (s *scheduleBuilder) diskOffset() int64 {
 	return int64(s.rng("bit", 2)*(1+s.rng("byte", 800))) - 1
 }
@@ -186,8 +186,8 @@ func randomClockFault(s *scheduleBuilder) action.Action {
 	return action.ClockRate{Member: s.anyMember(), Rate: int64(s.rng("rate", 40_000) - 20_000)}
 }
 
-// randomReconfigure draws a membership change. Without leader stickiness no member is removed, because
-// a removed member would disturb the others with elections for ever (§6).
+// randomReconfigure generates a membership change. Without leader stickiness no member is removed, because
+// a removed member would disturb the others with elections forever (§6).
 func randomReconfigure(s *scheduleBuilder) action.Action {
 	old := []action.Target{action.Target(1 + s.rng("old", s.newestID))}
 	kind := s.rng("change", 6)

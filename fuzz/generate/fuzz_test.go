@@ -66,7 +66,7 @@ func TestFuzzWorldFinds(t *testing.T) {
 		}
 		c := FromBytes(fuzzProfile, b.Name, data)
 		if o, err := fuzz.Run(&c, nil); err != nil || o.Property != b.Violates || !fuzz.PassesWithoutBug(&c) {
-			t.Errorf("%s: %+v, %v: if Draw makes another case of the bytes, find new ones:\nBUG=%s go test ./fuzz/generate -run '^$' -fuzz FuzzWorld", name, o, err, b.Name)
+			t.Errorf("%s: %+v, %v: if the bytes now generate a different case, find new ones:\nBUG=%s go test ./fuzz/generate -run '^$' -fuzz FuzzWorld", name, o, err, b.Name)
 		}
 		right := FromBytes(fuzzProfile, "", data)
 		if o, err := fuzz.Run(&right, nil); err != nil || o.Property != "" {

@@ -18,7 +18,7 @@ func TestIncrementalChecker(t *testing.T) {
 		for seed := range uint64(100) {
 			c := Case(&p, NewSource(seed))
 			if suspected, violation := runBothCheckers(t, &c); suspected != "" || violation != "" {
-				t.Errorf("%s, seed %d: the follower doubts %q, the judge says %q", p.Name, seed, suspected, violation)
+				t.Errorf("%s, seed %d: the incremental checker suspects %q, the full checker reports %q", p.Name, seed, suspected, violation)
 			}
 		}
 	}
@@ -27,7 +27,7 @@ func TestIncrementalChecker(t *testing.T) {
 			c := Case(&Profiles[seed%uint64(len(Profiles))], NewSource(seed))
 			c.Bug = b.Name
 			if suspected, violation := runBothCheckers(t, &c); suspected == "" && violation != "" {
-				t.Errorf("%s, seed %d: the follower has no doubt, and the judge says %q", b.Name, seed, violation)
+				t.Errorf("%s, seed %d: the incremental checker misses the violation %q", b.Name, seed, violation)
 			}
 		}
 	}
@@ -53,7 +53,7 @@ func runBothCheckers(t *testing.T, c *fuzz.Case) (suspected, violation string) {
 	whole := check.Invariants(w)
 	for i, x := range f.Invariants() {
 		if x.Result != whole[i].Result || x.Reason != whole[i].Reason {
-			t.Errorf("the follower finds %v, and at the end it is %v", x.Property, whole[i])
+			t.Errorf("the incremental checker finds %v, the full checker %v", x.Property, whole[i])
 		}
 	}
 	v := check.RunUntil(w, w.Record().LogicalTime()+1, linearize.Options{})

@@ -78,7 +78,7 @@ func afterUpTo(limit unit.Time, do injection) injection {
 	}
 }
 
-// afterElectionTimeout delays an injection by about the shortest election time-out.
+// afterElectionTimeout delays an injection by about the shortest election timeout.
 func afterElectionTimeout(do injection) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		shortest := a.w.Config().Timing.Election.Min
@@ -182,7 +182,7 @@ func writeAt(x memberSelector) injection {
 }
 
 func (a *adversary) invoke(id action.Target, at unit.Time, r kv.Request) {
-	a.schedule(at, action.Invoke{Client: manualClients[a.rng("hand", len(manualClients))], Member: id, Request: r})
+	a.schedule(at, action.Invoke{Client: manualClients[a.rng("client", len(manualClients))], Member: id, Request: r})
 }
 
 // pauseClient pauses the client that the trigger was about, or a random one.

@@ -33,7 +33,7 @@ func holdMessage(a *adversary, b *bindings, at unit.Time) {
 	}
 }
 
-// releaseHeld delivers all held messages and repairs their links.
+// releaseHeld delivers all held messages and heals their links.
 func releaseHeld(a *adversary, b *bindings, at unit.Time) { a.release(b, at, b.held) }
 
 // releaseTo releases only the messages to one member. The others are no longer tracked.
@@ -53,7 +53,7 @@ func (a *adversary) release(b *bindings, at unit.Time, list []action.MessageName
 	b.held = nil
 }
 
-// healForHeld repairs the links from a member to the recipients of held messages.
+// healForHeld heals the links from a member to the recipients of held messages.
 func healForHeld(x memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		for _, name := range b.held {

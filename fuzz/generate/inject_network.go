@@ -45,7 +45,7 @@ func partitionFromSome(x memberSelector) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		var some []action.Target
 		for _, other := range a.membersExcept(raft.ID(id)) {
-			if a.rng.coinFlip("cut") {
+			if a.rng.coinFlip("blocked") {
 				some = append(some, action.Target(other))
 			}
 		}

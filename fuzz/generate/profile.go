@@ -53,12 +53,12 @@ var commonFeatures = []feature{crashes, kills, pauses, partitions, partialPartit
 
 // Profiles lists the profiles of campaigns. The last one has all features.
 var Profiles = []Profile{
-	{"elections", "who leads: cuts of all kinds, crashes, time-outs, transfers", commonFeaturesAnd(flaps, slowLinks, transfers, slowDisks)},
-	{"disks", "what disks lose: syncs that fail or lie, flipped bits, wiped and full disks", commonFeaturesAnd(slowDisks, failedSyncs, lostSyncs, diskDamage, fullDisks, wipes, snapshots)},
-	{"membership", "who belongs to the cluster: members come and go", commonFeaturesAnd(membershipChanges, transfers, snapshots, wipes)},
-	{"reads", "what reads show: lease reads, clocks, transfers", commonFeaturesAnd(transfers, clockFaults, leaseReads, slowDisks, retries)},
-	{"leases", "what clients hold: leases, locks, elections, watches, clients that sleep", commonFeaturesAnd(slowDisks, clientPauses, locks, elections, leases, mixedWorkload, watches, retries)},
-	{"everything", "all of it", allFeatures()},
+	{"elections", "partitions, crashes, timeouts, transfers", commonFeaturesAnd(flaps, slowLinks, transfers, slowDisks)},
+	{"disks", "failed and lost syncs, bit flips, wiped and full disks", commonFeaturesAnd(slowDisks, failedSyncs, lostSyncs, diskDamage, fullDisks, wipes, snapshots)},
+	{"membership", "adding and removing members", commonFeaturesAnd(membershipChanges, transfers, snapshots, wipes)},
+	{"reads", "lease reads, clocks, transfers", commonFeaturesAnd(transfers, clockFaults, leaseReads, slowDisks, retries)},
+	{"leases", "leases, locks, elections, watches, paused clients", commonFeaturesAnd(slowDisks, clientPauses, locks, elections, leases, mixedWorkload, watches, retries)},
+	{"everything", "all faults and workloads", allFeatures()},
 }
 
 func commonFeaturesAnd(list ...feature) []feature {

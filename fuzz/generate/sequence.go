@@ -15,7 +15,7 @@ type sequence struct {
 	// repeats is how often the sequence starts again after its last step.
 	repeats int
 	// timeout is how long a step waits for its trigger before the sequence starts again. 0
-	// means for ever.
+	// means forever.
 	timeout unit.Time
 
 	// lastStepAt is when the latest step ran.
@@ -72,13 +72,13 @@ func (b *bindings) bind(member, peer raft.ID, first bool) {
 type memberFilter uint8
 
 const (
-	anyMember memberFilter = iota
-	firstMember
-	sameMember
-	otherMember
-	peerMember
-	heldRecipient
-	firstPair
+	anyMember     memberFilter = iota
+	firstMember                // the member of the first trigger
+	sameMember                 // the member of the latest trigger
+	otherMember                // any member except that of the latest trigger
+	peerMember                 // the peer of the latest trigger
+	heldRecipient              // the recipient of a held message
+	firstPair                  // both the member and the peer of the first trigger
 )
 
 func (x memberFilter) matches(b *bindings, member, peer raft.ID) bool {
@@ -104,16 +104,16 @@ func (x memberFilter) matches(b *bindings, member, peer raft.ID) bool {
 type memberSelector uint8
 
 const (
-	self memberSelector = iota
-	peer
-	previous
-	first
-	firstPeer
-	leader
-	other
-	initialMember
-	newest
-	anyOther
+	self          memberSelector = iota // the member of the latest trigger
+	peer                                // the other end of that trigger's message
+	previous                            // the member of the trigger before
+	first                               // the member of the first trigger
+	firstPeer                           // the peer of the first trigger
+	leader                              // the current leader
+	other                               // a random member, preferably one that no trigger has bound
+	initialMember                       // a random initial member other than self, peer and first
+	newest                              // the most recently added member
+	anyOther                            // a random member other than self
 )
 
 // resolve returns the selected member, 0 if there is none.

@@ -34,14 +34,14 @@ func randomSequences(p *Profile, rng Source) (list []sequence) {
 	return list
 }
 
-// randomDelay draws a limit for a delay: none, some milliseconds, or long.
+// randomDelay generates a limit for a delay: none, some milliseconds, or long.
 func randomDelay(rng Source) unit.Time {
 	return []unit.Time{0, 2 * ms, 20 * ms, maxFaultDuration}[rng("span", 4)]
 }
 
 func randomMember(rng Source) memberSelector { return memberSelector(rng("who", int(anyOther)+1)) }
 
-// randomInjection draws one of the injections that the profile allows.
+// randomInjection generates one of the injections that the profile allows.
 func randomInjection(p *Profile, rng Source) injection {
 	x, y, limit := randomMember(rng), randomMember(rng), randomDelay(rng)
 	all := []struct {

@@ -31,7 +31,7 @@ func prepareForAttack(c *fuzz.Case, rng Source) {
 func noPreVote(rng Source, c *fuzz.Case) {
 	c.Config.Members = []int{3, 3, 4, 5, 5}[rng("members", 5)]
 	c.Config.Options.PreVote = false
-	if rng("hear", 4) > 0 { // no leader stickiness either
+	if rng("no stickiness", 4) > 0 { // no leader stickiness either
 		c.Config.Options.Stickiness, c.Config.Options.LeaseRead = false, false
 	}
 	c.Config.Timing = timings[1+rng("timing", len(timings)-1)]

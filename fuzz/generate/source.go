@@ -27,6 +27,7 @@ func (d Source) coinFlip(label string) bool { return d(label, 2) == 1 }
 // oneInThree returns true with probability 1/3.
 func (d Source) oneInThree(label string) bool { return d(label, 3) == 2 }
 
+// millis returns a whole number of milliseconds from minimum to limit, inclusive.
 func (d Source) millis(label string, minimum, limit int) unit.Time {
 	return unit.Time(minimum+d(label, limit-minimum+1)) * unit.Millisecond
 }

@@ -38,7 +38,7 @@ func Explain(c *fuzz.Case) (Cause, error) {
 		return Cause{}, err
 	}
 	if whole.Property == "" {
-		return Cause{}, errors.New("fuzz: the case breaks no property")
+		return Cause{}, errors.New("fuzz: the case violates no property")
 	}
 	cause := Cause{Property: whole.Property, Detail: whole.Detail, At: violationTime(c, &whole), Action: lastRequiredAction(c)}
 	var t ruleExperiment
@@ -154,7 +154,7 @@ func (t *ruleExperiment) findDivergence(n int) (int64, unit.Time, error) {
 	}
 	for t.divergences < n {
 		if next, ok := w.NextStepTime(); !ok || next > t.c.Length {
-			return 0, 0, errors.New("fuzz: the decision does not come again")
+			return 0, 0, errors.New("fuzz: the replay did not reach the rule's wrong result")
 		}
 		w.Step()
 	}

@@ -37,7 +37,7 @@ func TestExplainErrors(t *testing.T) {
 	}
 	c.Bug = ""
 	if cause, err := Explain(&c); err == nil {
-		t.Errorf("a run that breaks nothing: %+v", cause)
+		t.Errorf("a run that passes: %+v", cause)
 	}
 }
 

@@ -19,7 +19,7 @@ const (
 // removeRandomness replaces all random choices by benign defaults, and pins the few that the violation requires.
 func (s *Shrinker) removeRandomness() {
 	if s.Best.Config.Benign || s.property == "Liveness" && !s.RequireBug {
-		return // with equal time-outs there may never be a leader
+		return // with equal timeouts there may never be a leader
 	}
 	if s.trySameSeed(func(c *fuzz.Case) { c.Config.Benign = true }) {
 		return
@@ -71,7 +71,7 @@ func floorPowerOfTen(n uint64) uint64 {
 	return granularity
 }
 
-// recordChoices returns all random choices of the run that are not harmless ones.
+// recordChoices returns all random choices of the run that are not benign ones.
 func recordChoices(c *fuzz.Case) []random.Choice {
 	x := c.Clone()
 	seen := map[random.Key]bool{}

@@ -54,7 +54,7 @@ func TestNoText(t *testing.T) {
 	for want, change := range map[string]func(*fuzz.Case){
 		"the workload *shrink.lodger":      func(c *fuzz.Case) { c.Config.Clients = []raftsim.Client{ann} },
 		"the state machine *shrink.guests": func(c *fuzz.Case) { c.Config.Machine = &inOutCounter{} },
-		"the judge":                        func(c *fuzz.Case) { c.Check = func(*raftsim.World) (string, string) { return "", "" } },
+		"a custom check":                   func(c *fuzz.Case) { c.Check = func(*raftsim.World) (string, string) { return "", "" } },
 		`"ann@1" is not a client's name`:   func(c *fuzz.Case) { c.Config.Clients = []raftsim.Client{by("ann@1")} },
 		"command": func(c *fuzz.Case) {
 			c.Config.Clients = []raftsim.Client{by("ann")}

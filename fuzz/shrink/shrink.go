@@ -9,7 +9,7 @@ import (
 
 const ms = unit.Millisecond
 
-// Shrinker searches for the smallest case that breaks the same property as a given one. Its
+// Shrinker searches for the smallest case that violates the same property as a given one. Its
 // result is deterministic unless Stop ends it.
 type Shrinker struct {
 	// Best is the smallest case so far, and Outcome its result.
@@ -40,7 +40,7 @@ type Shrinker struct {
 // of a slow core.
 const MaxEvents = 12_000_000
 
-// New returns a Shrinker for a case that breaks the property named in its outcome.
+// New returns a Shrinker for a case that violates the property named in its outcome.
 func New(c *fuzz.Case, o fuzz.Outcome) *Shrinker {
 	_, err := c.Text()
 	best := c.Clone()
@@ -54,7 +54,7 @@ func New(c *fuzz.Case, o fuzz.Outcome) *Shrinker {
 func (s *Shrinker) Lines() int { return strings.Count(s.Best.String(), "\n") - 1 }
 
 // Run shrinks until nothing gets smaller or Stop returns true. It keeps the seed at first, then
-// tries other seeds, and finally replaces random choices by harmless ones, except for a few.
+// tries other seeds, and finally replaces random choices by benign ones, except for a few.
 func (s *Shrinker) Run() {
 	s.shortenSettle()
 	s.runPasses()
@@ -97,7 +97,7 @@ func (s *Shrinker) runPasses() {
 	}
 }
 
-// tryWithSeeds applies a change to the best case, and keeps the result if it still breaks the same
+// tryWithSeeds applies a change to the best case, and keeps the result if it still violates the same
 // property, with the same seed or another one.
 func (s *Shrinker) tryWithSeeds(change func(*fuzz.Case)) bool {
 	if s.trySameSeed(change) {

@@ -86,7 +86,7 @@ func TestShrinkEditedMessages(t *testing.T) {
 			c, o := editedRun(t, x.bug, seed)
 			if o.Property == b.Violates && fuzz.PassesWithoutBug(&c) && len(c.Config.Schedule) >= 60 {
 				if text := checkShrunk(t, &c, o, 12); text != checkShrunk(t, &c, o, 12) {
-					t.Error("the second time it is another one")
+					t.Error("shrinking is not deterministic")
 				}
 				break
 			}
@@ -156,7 +156,7 @@ func checkShrunk(t *testing.T, c *fuzz.Case, o fuzz.Outcome, lines int) string {
 	}
 	after, err := fuzz.Run(&again, nil)
 	if s.Lines() > lines || err != nil || after != s.Outcome || after.Property != o.Property || !fuzz.PassesWithoutBug(&s.Best) {
-		t.Errorf("%d actions became %d lines, which break %q (%v), of\n%s", len(c.Config.Schedule), s.Lines(), after.Property, err, text)
+		t.Errorf("%d actions became %d lines, which violate %q (%v), of\n%s", len(c.Config.Schedule), s.Lines(), after.Property, err, text)
 	}
 	for _, x := range s.Best.Config.Schedule {
 		if x.At%unit.Microsecond != 0 {
@@ -167,7 +167,7 @@ func checkShrunk(t *testing.T, c *fuzz.Case, o fuzz.Outcome, lines int) string {
 	return text
 }
 
-// Whenever shrinking is stopped, its best case still breaks the same property.
+// Whenever shrinking is stopped, its best case still violates the same property.
 func TestShrinkStops(t *testing.T) {
 	c, o := editedRun(t, "truncate-without-conflict", 0)
 	for seed := uint64(1); o.Property == ""; seed++ {

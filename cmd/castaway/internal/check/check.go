@@ -35,9 +35,9 @@ func newCheck() *cobra.Command {
 	var flags checkFlags
 	cmd := &cobra.Command{
 		Use:   "check [FILE…]",
-		Short: "Judge a recorded history",
+		Short: "Check a recorded history for linearizability",
 		Long: `Decide whether a recorded history is linearizable, and explain the verdict. A
-history contains the requests of all clients and their answers. It can be a file
+history contains the requests of all clients and their responses. It can be a file
 with JSON lines, Jepsen's EDN or a log of Jepsen, or a report directory of etcd's
 robustness tests. docs/test/histories.md describes these formats. Without FILE, or if it is
 "-", read the standard input.
@@ -53,10 +53,10 @@ input, 3 if one is undecided. Errors begin with FILE:LINE.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&flags.model, "model", "", "judge with the model of this `name`: "+strings.Join(modelNames(), ", ")+" (default: the one that the history names or fits)")
+	f.StringVar(&flags.model, "model", "", "`name` of the model: "+strings.Join(modelNames(), ", ")+" (default: inferred from the history)")
 	f.StringVar(&flags.checker, "checker", castawayChecker,
-		"use the checker of this `name`: castaway, or porcupine, whose --report is its own visualization")
-	f.StringArrayVar(&flags.initial, "initial", nil, "initial `value`, such as 0, or KEY=VALUE for a single key; \"observed\" takes it from the answers (can be repeated)")
+		"`name` of the checker: castaway, or porcupine, whose --report is its own visualization")
+	f.StringArrayVar(&flags.initial, "initial", nil, "initial `value`, such as 0, or KEY=VALUE for a single key; \"observed\" takes it from the responses (can be repeated)")
 	f.StringVar(&flags.format, "format", "detect", "read this `format`: detect, jsonl, edn, jepsen-log, etcd-report")
 	f.DurationVar(&flags.timeout, "timeout", 0, "stop after this `time`, such as 30s, with the result undecided (default: no limit)")
 	f.Int64Var(&flags.steps, "steps", 0, "stop after this `number` of steps, with the result undecided; unlike a time, it gives the same result on every machine")
@@ -81,7 +81,7 @@ const (
 	valuesModel = "etcd-no-revisions"
 )
 
-// runCheck judges the files one after the other. The worst result determines the exit status.
+// runCheck checks the files one after the other. The worst result determines the exit status.
 func runCheck(cmd *cobra.Command, args []string, flags *checkFlags) error {
 	if flags.model != "" && !slices.Contains(modelNames(), flags.model) {
 		return fmt.Errorf("--model: unknown model %q: use one of %s", flags.model, strings.Join(modelNames(), ", "))
@@ -94,7 +94,7 @@ func runCheck(cmd *cobra.Command, args []string, flags *checkFlags) error {
 		return fmt.Errorf("--format: %w", err)
 	}
 	if flags.steps < 0 || flags.timeout < 0 {
-		return errors.New("--steps and --timeout: expected positive values; leave them out for the defaults")
+		return errors.New("--steps and --timeout: expected positive values; omit them for the defaults")
 	}
 	initial, err := model.ParseInitial(flags.initial)
 	if err != nil {

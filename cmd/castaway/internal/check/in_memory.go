@@ -46,7 +46,7 @@ func (c *fileChecker) prepareModel() (model.Prepared, error) {
 	c.model, c.guessReason = name, guessed
 	if name == etcdModel || name == valuesModel {
 		if len(c.flags.initial) > 0 {
-			err = fmt.Errorf("--initial: the model %s always begins with an empty store: leave it out", name)
+			err = fmt.Errorf("--initial: the model %s always begins with an empty store: omit the flag", name)
 		}
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func (c *fileChecker) prepareModel() (model.Prepared, error) {
 	return p, err
 }
 
-// checkStore judges a history of a store with etcd's semantics.
+// checkStore checks a history of a store with etcd's semantics.
 func (c *fileChecker) checkStore() error {
 	h := make(linearize.History, len(c.entries))
 	for i := range c.entries {

@@ -18,7 +18,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario/etcdctl"
 )
 
-// maxInMemoryOps is the maximum number of operations in memory. A longer history is judged while
+// maxInMemoryOps is the maximum number of operations in memory. A longer history is checked while
 // it is read.
 var maxInMemoryOps = 100_000
 
@@ -44,7 +44,7 @@ type fileChecker struct {
 	deadline time.Time
 }
 
-// checkFile reads and judges the file, or the standard input for "-".
+// checkFile reads and checks the file, or the standard input for "-".
 func (c *fileChecker) checkFile(stdin io.Reader) error {
 	in, size := stdin, int64(-1)
 	if c.name != "-" {
@@ -52,7 +52,7 @@ func (c *fileChecker) checkFile(stdin io.Reader) error {
 		if err != nil {
 			return cli.FileError(c.name, err)
 		}
-		defer file.Close() //nolint:errcheck // it is only read
+		defer file.Close() //nolint:errcheck // read-only
 		info, err := file.Stat()
 		switch {
 		case err == nil && info.IsDir():
@@ -88,13 +88,13 @@ func rejectPartialReport(name string) error {
 	return nil
 }
 
-// checkEtcdReport reads and judges a report directory of etcd's robustness tests.
+// checkEtcdReport reads and checks a report directory of etcd's robustness tests.
 func (c *fileChecker) checkEtcdReport() (err error) {
 	c.setDeadline()
 	if c.reader, err = history.OpenReport(os.DirFS(c.name)); err != nil {
 		return historyError(c.name, err)
 	}
-	defer c.reader.Close() //nolint:errcheck // it is only read
+	defer c.reader.Close() //nolint:errcheck // read-only
 	return c.readAndCheck()
 }
 
@@ -104,7 +104,7 @@ func (c *fileChecker) setDeadline() {
 	}
 }
 
-// readAndCheck reads and judges the history. A long one is judged while it is read.
+// readAndCheck reads and checks the history. A long one is checked while it is read.
 func (c *fileChecker) readAndCheck() error {
 	for e, err := range c.reader.All() {
 		switch {
@@ -119,7 +119,7 @@ func (c *fileChecker) readAndCheck() error {
 		}
 	}
 	if !c.hasTimeLeft() {
-		return c.reportVerdict(linearize.Verdict{Reason: "the time limit was reached before judging began: use a longer --timeout"}, nil)
+		return c.reportVerdict(linearize.Verdict{Reason: "the time limit was reached before checking began: use a longer --timeout"}, nil)
 	}
 	return c.checkInMemory()
 }

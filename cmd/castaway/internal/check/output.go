@@ -37,7 +37,7 @@ func (c *fileChecker) reportVerdict(v linearize.Verdict, e *reportData) error {
 	}
 	if v.Result == linearize.Linearizable && v.Answered == 0 {
 		v.Result = linearize.Undecided
-		e.Result, e.Reason = v.Result.String(), "no operation had an answer that can be judged"
+		e.Result, e.Reason = v.Result.String(), "no operation had a response that can be checked"
 	}
 	if p := linearize.FirstViolated(e.Guarantees); p != nil && v.Result != linearize.Violation {
 		v.Result = linearize.Violation
@@ -73,9 +73,9 @@ func (c *fileChecker) print(e *linearize.Explanation) error {
 		}{cli.DisplayName(c.name), e})
 	}
 	if c.multipleFiles {
-		fmt.Fprintf(c.out, "%s: ", c.name) //nolint:errcheck // buffered; Flush returns the error
+		fmt.Fprintf(c.out, "%s: ", c.name) //nolint:errcheck // Flush returns the error
 	}
-	fmt.Fprintln(c.out, e) //nolint:errcheck // buffered; Flush returns the error
+	fmt.Fprintln(c.out, e) //nolint:errcheck // Flush returns the error
 	return nil
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/report"
 )
 
-// checkStreaming judges a long history while it reads the rest.
+// checkStreaming checks a long history while it reads the rest.
 func (c *fileChecker) checkStreaming() error {
 	s, err := c.newStream()
 	if err != nil {
@@ -59,7 +59,7 @@ func (c *fileChecker) checkStreaming() error {
 	})
 }
 
-// newStream returns a judge that has received the operations read so far.
+// newStream returns a checker that has received the operations read so far.
 func (c *fileChecker) newStream() (model.Stream, error) {
 	p, err := c.prepareModel()
 	if err != nil {
@@ -80,7 +80,7 @@ func (c *fileChecker) newStream() (model.Stream, error) {
 // storeStream adapts kvcheck.Stream to the interface of the models.
 type storeStream struct{ *kvcheck.Stream }
 
-// Add judges the next operation.
+// Add checks the next operation.
 func (s storeStream) Add(e *history.Entry) (bool, error) {
 	if e.Request == nil {
 		return false, notStoreRequestError(e)

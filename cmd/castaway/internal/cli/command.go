@@ -68,7 +68,7 @@ func Execute(ctx context.Context, root *cobra.Command, args []string, stdin io.R
 	case errors.Is(err, ErrUndecided):
 		return StatusUndecided
 	}
-	fmt.Fprintln(stderr, err) //nolint:errcheck // there is no place to report it
+	fmt.Fprintln(stderr, err) //nolint:errcheck // nowhere to report it
 	if IsFailure(err) {
 		return StatusFailed
 	}

@@ -20,7 +20,7 @@ func ReadScenario(name string, stdin io.Reader) (*scenario.Scenario, error) {
 		if err != nil {
 			return nil, FileError(name, err)
 		}
-		defer file.Close() //nolint:errcheck // it is only read
+		defer file.Close() //nolint:errcheck // read-only
 		in = file
 	}
 	s, err := scenario.Read(in)
@@ -30,6 +30,7 @@ func ReadScenario(name string, stdin io.Reader) (*scenario.Scenario, error) {
 	return s, nil
 }
 
+// FileError prefixes an error with the file's name and, if known, the line and column.
 func FileError(name string, err error) error {
 	name = DisplayName(name)
 	var problem *scenario.Error
@@ -46,6 +47,7 @@ func FileError(name string, err error) error {
 	return fmt.Errorf("%s: %w", name, err)
 }
 
+// DisplayName returns the name of an input file for messages: "<stdin>" for "-".
 func DisplayName(name string) string {
 	if name == "-" {
 		return "<stdin>"
@@ -74,12 +76,12 @@ func WriteFileAtomic(name string, data []byte) error {
 		err = os.Rename(file.Name(), name)
 	}
 	if err != nil {
-		os.Remove(file.Name()) //nolint:errcheck // the error before says more
+		os.Remove(file.Name()) //nolint:errcheck // the first error is returned
 		return fmt.Errorf("can't write %s: %w", name, err)
 	}
 	if dir, err := os.Open(filepath.Dir(name)); err == nil {
-		dir.Sync()  //nolint:errcheck // not every file system can; the file is whole in any case
-		dir.Close() //nolint:errcheck // it is only read
+		dir.Sync()  //nolint:errcheck // not supported by every file system
+		dir.Close() //nolint:errcheck // read-only
 	}
 	return nil
 }

@@ -23,7 +23,7 @@ func TestOutput(t *testing.T) {
 	for i := range 2000 {
 		line := fmt.Sprintf("%d %s\n", i, strings.Repeat("x", i%100))
 		want.WriteString(line)
-		io.WriteString(out, line[:i%len(line)]) //nolint:errcheck // Flush says it
+		io.WriteString(out, line[:i%len(line)]) //nolint:errcheck // Flush returns the error
 		io.WriteString(out, line[i%len(line):]) //nolint:errcheck // as above
 	}
 	io.WriteString(out, "half a line") //nolint:errcheck // as above

@@ -19,7 +19,7 @@ func newBugs() *cobra.Command {
 		Use:   "bugs",
 		Short: "List known bugs of Raft and etcd",
 		Long: `List bugs that real implementations of Raft and etcd have had, with the property that
-each one breaks. The line "bug NAME" in a scenario plants one.`,
+each one violates. The line "bug NAME" in a scenario plants one.`,
 		Args: cli.ArgCount(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
@@ -56,10 +56,10 @@ func newShowBug() *cobra.Command {
 func newChallenge() *cobra.Command {
 	return &cobra.Command{
 		Use:   "challenge NAME",
-		Short: "Print an exercise: a cluster with this bug, which is not named",
-		Long: `Print a scenario with the bug, but without its name and without anything that happens.
-The goal is to break a property of the cluster. Send the link to students, and grade what
-they hand in. To find out which bug a code stands for, use castaway bugs show.`,
+		Short: "Print an exercise: a cluster with a hidden bug",
+		Long: `Print a scenario that contains the bug under a code name, and no faults. The goal is
+to make the cluster violate a property. Send the link to students, and grade their
+submissions. castaway bugs show reveals which bug a code stands for.`,
 		Example: `  castaway bugs challenge commit-old-term > challenge.scenario
   castaway link challenge.scenario
   castaway grade challenge.scenario submissions/`,
@@ -78,7 +78,7 @@ they hand in. To find out which bug a code stands for, use castaway bugs show.`,
 func findBug(name string) (bugs.Bug, error) {
 	b, ok := bugs.Find(name)
 	if !ok {
-		return b, fmt.Errorf("there is no bug %q: see the list of castaway bugs", name)
+		return b, fmt.Errorf("there is no bug %q: castaway bugs lists all of them", name)
 	}
 	return b, nil
 }
@@ -97,16 +97,16 @@ func formatBug(b *bugs.Bug) string {
 		text.WriteString("castaway 1\n")
 	}
 	line("bug", b.Name)
-	line("what", b.Summary)
+	line("summary", b.Summary)
 	line("source", b.Source)
 	line("rule", b.Rule)
-	line("breaks", b.Violates+": "+check.Meaning(b.Violates))
+	line("violates", b.Violates+": "+check.Meaning(b.Violates))
 	if b.BeyondModel {
 		line("model", "beyond the fault model: correct rules don't survive this either")
 	}
 	line("note", b.Note)
 	if !ok {
-		line("story", "none yet: see docs/learn/bugs.md")
+		line("scenario", "none yet: see docs/learn/bugs.md")
 	}
 	return text.String() + rest
 }

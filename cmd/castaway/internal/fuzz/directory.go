@@ -21,7 +21,7 @@ import (
 //
 //	shard-I-of-N.json   state of each shard
 //	corpus/             runs that reached new coverage
-//	found/              runs that broke a property: whole, shrunk, and as a page
+//	found/              runs that violated a property: whole, shrunk, and as a page
 //
 // Files are written under a temporary name and then renamed, so that an interrupt never leaves
 // a partial file. Files that can't be read are renamed to end in .broken.
@@ -156,12 +156,12 @@ func (d *campaignDir) quarantine(name string, cause error, consequence string) e
 	if err := os.Rename(name, aside); err != nil {
 		return cli.Failure(fmt.Errorf("%w; it can't be renamed: %w: move it away", cause, err))
 	}
-	d.warn("%v: %s; it is now called %s: delete it if you don't need it", cause, consequence, aside)
+	d.warn("%v: %s; it was renamed to %s: delete it if you don't need it", cause, consequence, aside)
 	return nil
 }
 
 func (d *campaignDir) warn(format string, args ...any) {
-	fmt.Fprintf(d.stderr, format+"\n", args...) //nolint:errcheck // there is no place to report it
+	fmt.Fprintf(d.stderr, format+"\n", args...) //nolint:errcheck // nowhere to report it
 }
 
 // errDamaged means that a file does not contain what castaway has written.
@@ -214,7 +214,7 @@ func (d *campaignDir) saveCorpus(c *campaign.Campaign) error {
 }
 
 // otherShards returns the saved states of all shards that are not in the list, such as those of
-// earlier calls with another --jobs.
+// earlier invocations with another --jobs.
 func (d *campaignDir) otherShards(list []*campaign.Campaign) (others []*campaign.State) {
 	files, _ := filepath.Glob(filepath.Join(d.path, "shard-*.json")) // the pattern is valid
 	for _, name := range files {
@@ -229,7 +229,7 @@ func (d *campaignDir) otherShards(list []*campaign.Campaign) (others []*campaign
 	return others
 }
 
-// saveFinding writes a case that broke a property, and returns the file's name without its
+// saveFinding writes a case that violated a property, and returns the file's name without its
 // extension.
 func (d *campaignDir) saveFinding(x *fuzz.Case, label string) (name string, err error) {
 	name = filepath.Join(d.path, foundDir, label+"-"+x.Digest()[:8])

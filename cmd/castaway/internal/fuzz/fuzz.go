@@ -41,29 +41,30 @@ func newFuzz() *cobra.Command {
 	var flags fuzzFlags
 	cmd := &cobra.Command{
 		Use:   "fuzz",
-		Short: "Search for runs that break a property, and shrink them",
-		Long: `Make one random run after the other, each with a random subset of all faults and
-clients, and judge it. A run that breaks a property is shrunk to a short scenario.
-With --bug, plant a known bug and stop when it is found. With --out, save the state
-of the search however it ends, and continue from there with the next call. With the
-same number of jobs, it then makes exactly the runs that this call would have made.
+		Short: "Search for runs that violate a property, and shrink them",
+		Long: `Generate and check random runs, each with a random subset of all faults and clients.
+A run that violates a property is shrunk to a short scenario.
 
-Exit status: 0 if nothing broke, or the planted bug was found; 1 if a property
-broke, the bug was not found, or the results can't be written; 2 for invalid
-input.`,
+With --bug, plant a known bug and stop when it is found. With --out, save the state
+of the search, so that repeating the command resumes it. With the same number of
+jobs, a resumed search generates exactly the same runs as an uninterrupted one.
+
+Exit status: 0 if no property was violated, or the planted bug was found; 1 if a
+property was violated, the bug was not found, or the results can't be written; 2 for
+invalid input.`,
 		Example: "  castaway fuzz --for 10m --out campaign\n  castaway fuzz --bug commit-old-term --for 1m",
 		Args:    cli.ArgCount(0, 0),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return runFuzz(cmd, &flags) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&flags.profile, "profile", "everything", "search with the faults and clients of this profile `name`: "+strings.Join(profileNames(), ", "))
-	f.StringVar(&flags.bug, "bug", "", "plant the bug of this `name`")
+	f.StringVar(&flags.profile, "profile", "everything", "`name` of the fault profile: "+strings.Join(profileNames(), ", "))
+	f.StringVar(&flags.bug, "bug", "", "`name` of a bug to plant")
 	f.DurationVar(&flags.duration, "for", 0, "stop after this `time`, such as 10m (default: when interrupted)")
 	f.IntVar(&flags.runs, "seeds", 0, "stop after this `number` of runs")
 	f.IntVar(&flags.jobs, "jobs", runtime.GOMAXPROCS(0), "`number` of parallel runs")
 	f.StringVar(&flags.out, "out", "", "save the corpus, findings and state in this `directory`")
 	f.DurationVar(&flags.saveEvery, "save-every", 10*time.Second, "with --out, save the state at this `interval`")
-	f.StringVar(&flags.shard, "shard", "0/1", "make part `i/n` of the campaign, i from 0")
+	f.StringVar(&flags.shard, "shard", "0/1", "run shard `i/n` of the campaign, counting from 0")
 	f.Uint64Var(&flags.seed, "seed", 0, "`number` that selects the runs of the campaign")
 	f.IntVar(&flags.maxShrinkRuns, "shrink", 20_000, "maximum number of `runs` for shrinking one finding")
 	f.IntVar(&flags.crossCheck, "cross-check", campaign.DefaultCrossCheckEvery,
@@ -125,11 +126,11 @@ func (f *fuzzFlags) validate() error {
 	case f.jobs < 1 || f.jobs > maxJobs:
 		return fmt.Errorf("--jobs: expected a number from 1 to %d, found %d", maxJobs, f.jobs)
 	case f.runs < 0:
-		return fmt.Errorf("--seeds: expected a positive number of runs, or 0 for no end, found %d", f.runs)
+		return fmt.Errorf("--seeds: expected a positive number of runs, or 0 for no limit, found %d", f.runs)
 	case f.maxShrinkRuns < 1:
 		return fmt.Errorf("--shrink: expected a positive number of runs, found %d", f.maxShrinkRuns)
 	case f.crossCheck < 0:
-		return fmt.Errorf("--cross-check: expected a positive number, or 0 for no run, found %d", f.crossCheck)
+		return fmt.Errorf("--cross-check: expected a positive number, or 0 to disable it, found %d", f.crossCheck)
 	case f.duration < 0:
 		return fmt.Errorf("--for: expected a time such as 10m, found %v", f.duration)
 	case f.saveEvery <= 0:
@@ -208,7 +209,7 @@ func (s *search) finish(campaigns []*campaign.Campaign) error {
 // jsonSummary is the output of castaway fuzz --json.
 type jsonSummary struct {
 	*campaign.Total
-	// Invocation holds the results of this call only.
+	// Invocation holds the results of this invocation only.
 	Invocation invocationSummary `json:"this_call"`
 }
 
@@ -227,7 +228,7 @@ func (s *search) printSummary(total *campaign.Total) error {
 	if s.flags.json {
 		return json.NewEncoder(s.out).Encode(jsonSummary{total, this})
 	}
-	text := formatTotal(total) + fmt.Sprintf("this time: %d runs of %d simulated seconds in %.1f s, %.0f a second; %d broken\n",
+	text := formatTotal(total) + fmt.Sprintf("this invocation: %d runs of %d simulated seconds in %.1f s, %.0f per second; %d failed\n",
 		this.Runs, this.Simulated, seconds, float64(s.runs)/seconds, s.found)
 	if s.flags.bug != "" && s.found == 0 {
 		text += fmt.Sprintf("%s was not found: try more time, another --seed or another --profile\n", s.flags.bug)
@@ -241,10 +242,10 @@ func formatTotal(t *campaign.Total) string {
 	text += fmt.Sprintf("porcupine: %d agreed, %d disagreed, %d out of budget, %d not compared\n",
 		t.CrossChecks.Agreed, t.CrossChecks.Disagreed, t.CrossChecks.OutOfBudget, t.CrossChecks.NotCompared)
 	if len(t.Violations) == 0 {
-		return text + "broken: nothing\n"
+		return text + "violations: none\n"
 	}
 	for _, property := range t.Properties() {
-		text += fmt.Sprintf("broken: %s in %d runs\n", property, t.Violations[property])
+		text += fmt.Sprintf("violations: %s in %d runs\n", property, t.Violations[property])
 	}
 	return text
 }

@@ -81,7 +81,7 @@ type fullOutput struct{}
 
 func (fullOutput) Write([]byte) (int, error) { return 0, syscall.ENOSPC }
 
-// Several calls give each job as many runs as one call.
+// Several invocations give each job as many runs as one invocation.
 func TestSplitRuns(t *testing.T) {
 	const jobs = 3
 	var parts, whole []*campaign.Campaign
@@ -99,7 +99,7 @@ func TestSplitRuns(t *testing.T) {
 		}
 	}
 	if shares := splitRuns(0, whole); shares[0] >= 0 {
-		t.Errorf("without an end: %v", shares)
+		t.Errorf("without a limit: %v", shares)
 	}
 }
 
@@ -125,7 +125,7 @@ func TestPanicIsAFinding(t *testing.T) {
 	if err := s.run(t.Context(), func() {}, campaigns); err != nil || s.runs != flags.runs || len(s.reported) == 0 {
 		t.Fatalf("%d runs, %d findings: %v", s.runs, len(s.reported), err)
 	}
-	if err := s.finish(campaigns); err == nil || !strings.Contains(out.String(), "broken: NoPanic in") {
+	if err := s.finish(campaigns); err == nil || !strings.Contains(out.String(), "violations: NoPanic in") {
 		t.Errorf("%v after\n%s", err, &out)
 	}
 	found := s.reported[0]

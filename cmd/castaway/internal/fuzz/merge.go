@@ -19,7 +19,7 @@ func newFuzzMerge() *cobra.Command {
 	var into string
 	cmd := &cobra.Command{
 		Use:     "merge DIR…",
-		Short:   "Add up the results of a campaign that ran in several parts",
+		Short:   "Combine the results of a sharded campaign",
 		Example: "  castaway fuzz merge shard-0 shard-1 --into all",
 		Args:    cli.ArgCount(1, -1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -79,7 +79,7 @@ func mergeShard(total *campaign.Total, name string, seen map[string]string) erro
 	}
 	part := fmt.Sprintf("%s %s %d %d/%d", saved.Profile, saved.Bug, saved.Seed, saved.Shard, saved.Shards)
 	if other, ok := seen[part]; ok {
-		return fmt.Errorf("%s: it is the same part of the same campaign as %s: leave one of them out", name, other)
+		return fmt.Errorf("%s: it is the same shard of the same campaign as %s: omit one of them", name, other)
 	}
 	seen[part] = name
 	return total.Add(saved)

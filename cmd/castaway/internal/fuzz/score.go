@@ -32,12 +32,11 @@ func newFuzzScore() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "score",
 		Short: "Measure how fast each known bug is found",
-		Long: `Plant each bug of the catalogue and search for it with the profile everything, on
-one core and without hints. Print a table with the number of successful searches,
-the property that broke most often, and medians of the runs, the seconds of
-processor time including garbage collection, and the lines of the shrunk scenario.
-A bug is found by a run that breaks any property, if the same run breaks none
-without the bug. After three failed searches in a row, continue with the next bug.`,
+		Long: `Plant each known bug and search for it with the profile "everything", on one core
+and without hints. Print a table with the number of successful searches, the most
+frequently violated property, and the median number of runs, CPU seconds and lines
+of the shrunk scenario. A bug counts as found when a run violates a property but
+passes without the bug. A bug is skipped if its first three searches fail.`,
 		Args: cli.ArgCount(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if s.bug != "" {
@@ -52,9 +51,9 @@ without the bug. After three failed searches in a row, continue with the next bu
 		},
 	}
 	cmd.Flags().IntVar(&s.starts, "starts", 10, "`number` of searches for each bug")
-	cmd.Flags().DurationVar(&s.limit, "limit", time.Minute, "stop each search after this processor `time`")
+	cmd.Flags().DurationVar(&s.limit, "limit", time.Minute, "stop each search after this much CPU `time`")
 	cmd.Flags().IntVar(&s.maxShrinkRuns, "shrink", 3000, "maximum number of `runs` for shrinking; 0 turns it off")
-	cmd.Flags().StringVar(&s.bug, "bug", "", "search only for the bug of this `name`")
+	cmd.Flags().StringVar(&s.bug, "bug", "", "search only for the bug with this `name`")
 	return cmd
 }
 
@@ -75,7 +74,7 @@ type bugScore struct {
 func (s *scoreCommand) printTable(cmd *cobra.Command) error {
 	debug.SetGCPercent(fuzzGCPercent)
 	out := cmd.OutOrStdout()
-	if _, err := fmt.Fprint(out, "| bug | breaks | found | runs | seconds | lines | seconds to shrink |\n|---|---|---|---|---|---|---|\n"); err != nil {
+	if _, err := fmt.Fprint(out, "| bug | violates | found | runs | seconds | lines | seconds to shrink |\n|---|---|---|---|---|---|---|\n"); err != nil {
 		return cli.Failure(err)
 	}
 	for _, b := range bugs.All() {

@@ -76,7 +76,7 @@ func (s *search) run(ctx context.Context, cancel func(), campaigns []*campaign.C
 
 // splitRuns returns how many runs each job makes, or negative numbers if there is no limit.
 // Each run goes to the job that has made the fewest, so that the totals do not depend on the
-// number of calls.
+// number of invocations.
 func splitRuns(runs int, campaigns []*campaign.Campaign) []int {
 	shares := make([]int, len(campaigns))
 	if runs == 0 {
@@ -140,7 +140,7 @@ func (s *search) save(c *campaign.Campaign) error {
 		return nil
 	}
 	if err := s.dir.save(c); err != nil {
-		return cli.Failure(fmt.Errorf("%w: earlier findings are saved; free some space and call the same command again to continue", err))
+		return cli.Failure(fmt.Errorf("%w: earlier findings are saved; free some space and repeat the command to resume", err))
 	}
 	return nil
 }
@@ -157,10 +157,10 @@ func (s *search) countRun(c *campaign.Campaign, simulated unit.Time) {
 	}
 }
 
-// status returns one line about the progress of this call.
+// status returns one line about the progress of this invocation.
 func (s *search) status() string {
 	seconds := time.Since(s.started).Seconds()
-	return fmt.Sprintf("%d runs, %.0f/s, %v simulated, %d features, %d broken",
+	return fmt.Sprintf("%d runs, %.0f/s, %v simulated, %d features, %d failed",
 		s.runs, float64(s.runs)/seconds, (time.Duration(s.simulated) * time.Nanosecond).Round(time.Second), s.features, s.found)
 }
 
@@ -244,7 +244,7 @@ func (s *search) printFinding(f *campaign.Finding, t *reportedFinding, runs int)
 		return nil
 	}
 	s.progress.Clear()
-	text := fmt.Sprintf("%s broke in run %d of shard %d/%d; shrunk to %d lines by %d runs:\n\n%s\n",
+	text := fmt.Sprintf("%s was violated in run %d of shard %d/%d; shrunk to %d lines in %d runs:\n\n%s\n",
 		t.Property, f.Run, t.Shard, t.Shards, t.Lines, runs, t.Scenario)
 	if t.Property == fuzz.NoPanic {
 		text += "This is a bug in Castaway. castaway run with this scenario prints the stack trace.\n"
@@ -267,9 +267,9 @@ func (s *search) printUnsaved(f *campaign.Finding, scenario string, cause error)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.progress.Clear()
-	text := fmt.Sprintf("# %s broke in run %d, but the scenario can't be saved:\n%s\n", f.Outcome.Property, f.Run, scenario)
+	text := fmt.Sprintf("# %s was violated in run %d, but the scenario can't be saved:\n%s\n", f.Outcome.Property, f.Run, scenario)
 	if _, err := io.WriteString(s.out, text); err != nil {
-		io.WriteString(s.stderr, text) //nolint:errcheck // there is no place to report it
+		io.WriteString(s.stderr, text) //nolint:errcheck // nowhere to report it
 	}
-	return cli.Failure(fmt.Errorf("%w: keep the printed scenario, which breaks %s; free some space and call the same command again to continue", cause, f.Outcome.Property))
+	return cli.Failure(fmt.Errorf("%w: keep the printed scenario, which violates %s; free some space and repeat the command to resume", cause, f.Outcome.Property))
 }

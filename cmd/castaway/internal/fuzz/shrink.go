@@ -29,10 +29,10 @@ func newFuzzShrink() *cobra.Command {
 	var flags shrinkFlags
 	cmd := &cobra.Command{
 		Use:   "shrink FILE",
-		Short: "Shrink a scenario that breaks a property",
-		Long: `Search for the smallest scenario that breaks the same property, and print it with
+		Short: "Shrink a scenario that violates a property",
+		Long: `Search for the smallest scenario that violates the same property, and print it with
 comments about what happens. Also write it to NAME-shrunk.scenario next to
-NAME.scenario, and a page with diagrams to NAME-shrunk.html. If FILE is "-", read the
+NAME.scenario, and a report with diagrams to NAME-shrunk.html. If FILE is "-", read the
 standard input, and write files only with --out.
 
 After an interrupt, print the smallest scenario so far. The same scenario always
@@ -88,7 +88,7 @@ func (f *shrinkFlags) outputBase(file string) string {
 	return strings.TrimSuffix(file, ".scenario") + "-shrunk"
 }
 
-// readFailingCase reads a scenario that breaks a property.
+// readFailingCase reads a scenario that violates a property.
 func readFailingCase(file string, stdin io.Reader) (fuzz.Case, fuzz.Outcome, error) {
 	s, err := cli.ReadScenario(file, stdin)
 	if err != nil {
@@ -104,7 +104,7 @@ func readFailingCase(file string, stdin io.Reader) (fuzz.Case, fuzz.Outcome, err
 		return c, o, cli.FileError(file, err)
 	}
 	if o.Property == "" {
-		return c, o, fmt.Errorf("%s: the scenario breaks no property, so there is nothing to shrink: look at it with castaway run", cli.DisplayName(file))
+		return c, o, fmt.Errorf("%s: the scenario violates no property, so there is nothing to shrink: inspect it with castaway run", cli.DisplayName(file))
 	}
 	return c, o, nil
 }
@@ -125,7 +125,7 @@ func writeShrunk(cmd *cobra.Command, s *shrink.Shrinker, name string) error {
 	return cli.Failure(errors.Join(failed, saveReport(cli.WriteFileAtomic, &s.Best, &s.Outcome, name)))
 }
 
-// renderReport returns an HTML page with diagrams of a case that breaks a property.
+// renderReport returns an HTML page with diagrams of a case that violates a property.
 func renderReport(c *fuzz.Case, o *fuzz.Outcome, title string) ([]byte, error) {
 	s, err := scenario.Parse(c.Annotated())
 	if err != nil {

@@ -34,7 +34,7 @@ func newCluster() *cobra.Command {
 	var o clusterOptions
 	cmd := &cobra.Command{
 		Use:   "cluster [FILE]",
-		Short: "Serve a simulated cluster to real clients, and break it",
+		Short: "Serve a simulated cluster to real clients, and inject faults",
 		Long: `Serve a simulated cluster of etcd members on this machine, in real time. etcdctl
 and programs in every language can use it as they use etcd. Its members fail as a
 scenario says (FILE), at random (--seed), or as you type:
@@ -44,7 +44,7 @@ scenario says (FILE), at random (--seed), or as you type:
   help                status            quit
 
 docs/reference/scenario.md describes these actions. c1 is the first connection of a client.
-At the end, the answers that clients got are judged. No data is kept.
+At the end, the clients' history is checked. No data is kept.
 
 Exit status: 0 if the verdict holds, 1 if not, 2 for invalid input.`,
 		Example: "  castaway cluster --members 5 --seed 7",
@@ -63,13 +63,13 @@ Exit status: 0 if the verdict holds, 1 if not, 2 for invalid input.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.IntVar(&o.members, "members", 3, "`number` of members, unless FILE says it")
-	flags.Uint16Var(&o.port, "port", 2379, "`port` of the first member; the others have the next ones; 0 selects free ones")
-	flags.StringVar(&o.seed, "seed", "", "inject random faults, which this `number` selects")
+	flags.IntVar(&o.members, "members", 3, "`number` of members, unless FILE is given")
+	flags.Uint16Var(&o.port, "port", 2379, "`port` of the first member; the others follow; 0 selects free ports")
+	flags.StringVar(&o.seed, "seed", "", "inject random faults, seeded by this `number`")
 	flags.DurationVar(&o.duration, "for", 0, "end after this `time`; without it, Ctrl-C or quit ends the cluster")
-	flags.StringVar(&o.save, "save", "", "save the run to this `file`: a scenario that makes the same run without clients")
-	flags.StringVar(&o.record, "record", "", "write all requests and answers to this `file`, which castaway check reads")
-	flags.BoolVar(&o.playground, "page", false, "show the cluster and its clients in the playground, and break it there")
+	flags.StringVar(&o.save, "save", "", "save the run to this `file`, as a scenario that replays it")
+	flags.StringVar(&o.record, "record", "", "write all requests and responses to this `file`, which castaway check reads")
+	flags.BoolVar(&o.playground, "page", false, "show the cluster and its clients in the playground, to inject faults there")
 	flags.BoolVar(&o.noOpen, "no-open", false, "with --page: do not open a browser")
 	flags.Lookup("page").Hidden = !HasPlayground()
 	flags.Lookup("no-open").Hidden = !HasPlayground()

@@ -90,7 +90,7 @@ func (o *clusterOptions) openPlayground(ctx context.Context, s *servedCluster) e
 	if err != nil {
 		return err
 	}
-	s.printf("castaway: see it and break it at %s\n", url)
+	s.printf("castaway: watch it and inject faults at %s\n", url)
 	if !o.noOpen {
 		openBrowser(url)
 	}
@@ -102,7 +102,7 @@ const forever = time.Duration(1<<62 - 1)
 func (s *servedCluster) printf(format string, args ...any) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	fmt.Fprintf(s.out, format, args...) //nolint:errcheck // there is no place to report it
+	fmt.Fprintf(s.out, format, args...) //nolint:errcheck // nowhere to report it
 }
 
 // printEvent prints a significant event. It omits responses to clients, which can be numerous.
@@ -202,13 +202,13 @@ func parseAction(c *simserver.Cluster, text string) (a action.Action, err error)
 	return schedule[len(schedule)-1].Action, nil
 }
 
-const clusterHelp = `  isolate leader, isolate S1 S2, heal           cut members off, and connect them again
-  crash S1, kill S1, restart            with and without the loss of what was not synced
+const clusterHelp = `  isolate leader, isolate S1 S2, heal           partition the network, and heal it
+  crash S1, kill S1, restart            a crash loses unsynced data, a kill does not
   pause S1, resume                      stop a process for a while
-  transfer S2                           let another member lead
+  transfer S2                           transfer leadership
   disk S1 slow 100, disk S1 full 0B     also fail-sync, lose-sync and mend
   pause client c1 5s, disconnect c1     c1 is the first connection
-  when op-arrived of put drop response    the next put takes effect, and its client does not hear of it
+  when op-arrived of put drop response    the next put takes effect, but its response is lost
   calm                                  end all faults
   status, quit
 `
@@ -225,7 +225,7 @@ func formatMembers(w *raftsim.World) string {
 		case m.Paused:
 			state = "paused"
 		case m.Isolated:
-			state += ", cut off"
+			state += ", isolated"
 		}
 		fmt.Fprintf(&text, "  %s  %s\n", raft.Name(id), state)
 	}
@@ -247,7 +247,7 @@ func (o *clusterOptions) finish(s *servedCluster) (err error) {
 		v := check.Run(w)
 		switch {
 		case v.Operations() == 0:
-			s.printf("no client has sent a request: there is nothing to judge\n")
+			s.printf("no client has sent a request: there is nothing to check\n")
 		case w.Excuse() != "" && v.Result == linearize.Violation:
 			s.printf("verdict: excused (%s)\n", w.Excuse())
 		default:

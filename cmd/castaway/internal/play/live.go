@@ -95,7 +95,7 @@ func (l *liveAPI) handleUpdate(w http.ResponseWriter, r *http.Request) error {
 	var p liveUpdate
 	l.cluster.Look(func(world *raftsim.World) {
 		if world.Now() > unit.MaxDuration {
-			err = errors.New("the cluster goes on, but the page can follow it only for an hour")
+			err = errors.New("the cluster is still running, but the playground can follow it only for an hour")
 			return
 		}
 		p.Run, err = simserver.Part(world, unit.Time(after), l.bug)
@@ -119,7 +119,7 @@ func (l *liveAPI) handleAction(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	if x, ok := action.Innermost(a).(action.Invoke); ok && x.Client != scenario.ConsoleClient {
-		return fmt.Errorf("%s is a program of its own: send the request as client %q", x.Client, scenario.ConsoleClient)
+		return fmt.Errorf("%s is an external client: send the request as client %q", x.Client, scenario.ConsoleClient)
 	}
 	return l.cluster.Do(a)
 }

@@ -61,7 +61,7 @@ func testLiveActs(t *testing.T) {
 		{"crash S4", ""},
 		{"crash S5", "does not exist"},
 		{"explode S1", "unknown action"},
-		{"client c1@S2 put x 1", "a program of its own"},
+		{"client c1@S2 put x 1", "an external client"},
 	} {
 		status, body := sendLive(handler, http.MethodPost, test.action, authorized)
 		if refused := status != http.StatusOK; refused != (test.refusal != "") || !strings.Contains(body, test.refusal) {

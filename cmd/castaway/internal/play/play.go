@@ -93,7 +93,7 @@ func (p *playgroundServer) play(ctx context.Context) error {
 		handler = requireLocalHost(handler)
 	}
 	url := "http://" + address.String() + "/"
-	fmt.Fprintf(p.out, "castaway: playground at %s\n", url) //nolint:errcheck // there is no place to report it
+	fmt.Fprintf(p.out, "castaway: playground at %s\n", url) //nolint:errcheck // nowhere to report it
 	if p.run != nil {
 		url += "lab.html#file"
 	}

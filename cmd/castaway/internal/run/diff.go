@@ -22,15 +22,18 @@ const maxDiffEvents = 50_000_000
 // eventFilters maps each value of --only to the predicate that selects its events.
 var eventFilters = map[string]func(*trace.Event) bool{
 	"elections": func(e *trace.Event) bool { return e.Kind == trace.RoleChanged && e.Role == raft.Leader },
-	"answers": func(e *trace.Event) bool {
-		return e.Kind == trace.OpCompleted || e.Kind == trace.OpRefused || e.Kind == trace.OpUnknown
-	},
-	"applied": func(e *trace.Event) bool { return e.Kind == trace.EntryApplied },
-	"printed": isPrinted,
-	"told":    isPrinted, // the old name of "printed"
+	"responses": endsOperation,
+	"answers":   endsOperation, // the old name of "responses"
+	"applied":   func(e *trace.Event) bool { return e.Kind == trace.EntryApplied },
+	"printed":   isPrinted,
+	"told":      isPrinted, // the old name of "printed"
 }
 
-var eventFilterNames = []string{"elections", "answers", "applied", "printed"}
+var eventFilterNames = []string{"elections", "responses", "applied", "printed"}
+
+func endsOperation(e *trace.Event) bool {
+	return e.Kind == trace.OpCompleted || e.Kind == trace.OpRefused || e.Kind == trace.OpUnknown
+}
 
 // isPrinted reports whether castaway run prints an event.
 func isPrinted(e *trace.Event) bool {
@@ -47,7 +50,7 @@ func newDiff() *cobra.Command {
 side that differs.
 
 Exit status: 0 if the runs are the same, 1 if not, 2 for invalid input.`,
-		Example: "  castaway diff --only answers examples/lease-reads.scenario examples/lease-reads-and-a-bad-clock.scenario",
+		Example: "  castaway diff --only responses examples/lease-reads.scenario examples/lease-reads-and-a-bad-clock.scenario",
 		Args:    cli.ArgCount(2, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			filter, ok := eventFilters[filterName]

@@ -21,7 +21,7 @@ func newFmt() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "fmt FILE…",
 		Short: "Print scenarios in canonical form",
-		Long: `Print scenarios in canonical form, with one blank between words and one spelling for
+		Long: `Print scenarios in canonical form, with one space between words and one spelling for
 times and commands. Comments, blank lines and the order of lines are kept. If FILE
 is "-", read the standard input.
 
@@ -45,7 +45,7 @@ input. Errors begin with FILE:LINE:COLUMN.`,
 
 func (f *formatter) format(name string, in io.Reader, out io.Writer) error {
 	if f.write && name == "-" {
-		return fmt.Errorf("-w: the standard input can't be written: leave out -w, or name a file")
+		return fmt.Errorf("-w: the standard input can't be written: omit -w, or name a file")
 	}
 	s, err := cli.ReadScenario(name, in)
 	if err != nil {

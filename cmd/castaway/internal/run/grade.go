@@ -24,22 +24,22 @@ func newGrade() *cobra.Command {
 	var g grader
 	cmd := &cobra.Command{
 		Use:   "grade LESSON SUBMISSION…",
-		Short: "Grade the runs that students hand in",
-		Long: `Repeat the runs that students hand in, and print which goals of a lesson each of them
-reaches, as CSV. LESSON is a lesson's number or name, or a scenario with goals.
+		Short: "Grade students' submissions for a lesson",
+		Long: `Replay the runs that students submit, and print as CSV which goals of the lesson
+each one reaches. LESSON is a lesson's number or name, or a scenario with goals.
 
-A student hands in a file with the link to a run, or with the scenario. SUBMISSION is
-such a file, whose name is the student's ID, or a directory of such files. A file can
-also have a line for each student: the ID, and then the link.
+SUBMISSION is a file that is named after the student's ID and contains a link or a
+scenario, or a directory of such files. A file can also have one line per student:
+the ID, followed by the link.
 
-A run is refused if its members, rules, bug, seed, clients or goals are not those of
-the lesson. The column "reason" says what differs.
+A run is rejected if its members, rules, bug, seed, clients or goals differ from the
+lesson's. The column "reason" names the difference.
 
-With --seed-from-id, each student needs another run, which belongs to the ID. To send
-the students their links, call the command with --links and their IDs first.
+With --seed-from-id, each student gets a different seed, derived from the ID. To
+create the students' links, first run the command with --links and their IDs.
 
-Exit status: 0 if everything was graded, 1 if the environment prevents it, 2 for invalid
-input.`,
+Exit status: 0 if everything was graded, 1 if the results can't be written, 2 for
+invalid input.`,
 		Example: `  castaway grade 4 submissions/ > results.csv
   castaway grade 4 --seed-from-id --links --base https://example.org/lab.html anna ben`,
 		Args: cli.ArgCount(2, -1),
@@ -65,8 +65,8 @@ input.`,
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&g.seedFromID, "seed-from-id", false, "each student has another run, which depends on the ID")
-	cmd.Flags().BoolVar(&g.links, "links", false, "grade nothing: print the link to the lesson for each ID in the arguments")
+	cmd.Flags().BoolVar(&g.seedFromID, "seed-from-id", false, "derive each student's seed from the ID")
+	cmd.Flags().BoolVar(&g.links, "links", false, "instead of grading, print the lesson's link for each given ID")
 	cmd.Flags().StringVar(&g.base, "base", "", "put this `address` before links, such as https://example.org/lab.html")
 	return cmd
 }

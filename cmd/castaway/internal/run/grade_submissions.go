@@ -88,7 +88,7 @@ func readText(file string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	defer in.Close() //nolint:errcheck // it is only read
+	defer in.Close() //nolint:errcheck // read-only
 	text, err := io.ReadAll(io.LimitReader(in, scenario.MaxBytes+1))
 	return string(text), err
 }

@@ -19,7 +19,7 @@ func newLink() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "link FILE",
 		Short: "Print a link to a scenario",
-		Long: `Run a scenario and print a link to it: the part of a URL from the number sign on. It
+		Long: `Run a scenario and print a link to it, in the form of a URL fragment. The link
 contains the compressed scenario, the version of castaway, and hashes of the run.
 Open it in the playground or with castaway open. If FILE is "-", read the standard
 input.`,
@@ -54,7 +54,7 @@ func newOpen() *cobra.Command {
 		Short: "Run the scenario in a link",
 		Long: `Run the scenario in a link as castaway run does. Then compare the run with the hashes
 in the link, to find out whether it is the same as in the version that made the
-link. LINK is a URL, or its part from the number sign on. If it is "-", read it from
+link. LINK is a URL, or just its fragment. If it is "-", read it from
 the standard input.
 
 Exit status: 0 if all expectations, the verdict and the hashes agree, 1 if not, 2 for
@@ -74,7 +74,7 @@ invalid input.`,
 		},
 	}
 	cmd.Flags().BoolVar(&text, "text", false, "print the scenario instead of running it")
-	cmd.Flags().StringVar(&reportPath, "report", "", "also write a page with diagrams of the run to this HTML `file`")
+	cmd.Flags().StringVar(&reportPath, "report", "", "also write a report with diagrams to this HTML `file`")
 	return cmd
 }
 

@@ -35,11 +35,11 @@ func newRun() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "run FILE",
-		Short: "Run a scenario and judge it",
+		Short: "Run a scenario and check its history",
 		Long: `Run a scenario: a text file that describes a cluster, its clients and its faults
 (docs/reference/scenario.md). Print the important events, such as elections, faults and
-answers. Then print the results of the scenario's expectations, the verdict on the
-clients' answers, and the hash of all events. If FILE is "-", read the standard
+responses. Then print the results of the scenario's expectations, the verdict on the
+clients' history, and the hash of all events. If FILE is "-", read the standard
 input.
 
 Exit status: 0 if all expectations and the verdict hold, 1 if not, 2 for invalid
@@ -67,7 +67,7 @@ input. Errors begin with FILE:LINE:COLUMN.`,
 		},
 	}
 	cmd.Flags().StringVar(&seed, "seed", "", "replace the scenario's seed by this `number`")
-	cmd.Flags().StringVar(&reportPath, "report", "", "also write a page with diagrams of the run to this HTML `file`")
+	cmd.Flags().StringVar(&reportPath, "report", "", "also write a report with diagrams to this HTML `file`")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print all events and the history as JSON lines")
 	return cmd
 }
@@ -82,6 +82,7 @@ type runOutput struct {
 	observers []func(*raftsim.World)
 }
 
+// execute runs a scenario, prints it, and writes its report if one was requested.
 func execute(s *scenario.Scenario, r *runOutput) error {
 	r.begin(s)
 	recorder, marker := report.New(), link.NewMarker(s)

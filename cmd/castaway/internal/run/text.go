@@ -97,7 +97,7 @@ func (f *repeatFolder) flush() {
 			what = fmt.Sprintf("these %d lines ", f.period)
 		}
 		end := last[len(last)-1].at
-		fmt.Fprintf(f.out, "%15s(%s%d times until %d.%03d s)\n", "", what, f.repetitions+1, end/unit.Second, end%unit.Second/unit.Millisecond) //nolint:errcheck // buffered; Flush returns the error
+		fmt.Fprintf(f.out, "%15s(%s%d times until %d.%03d s)\n", "", what, f.repetitions+1, end/unit.Second, end%unit.Second/unit.Millisecond) //nolint:errcheck // Flush returns the error
 		f.printed = nil
 	default:
 		partial = slices.Concat(last, partial)
@@ -110,6 +110,6 @@ func (f *repeatFolder) flush() {
 
 // print writes a line and remembers it for detecting repetitions.
 func (f *repeatFolder) print(x traceLine) {
-	fmt.Fprintln(f.out, scenario.FormatTraceLine(x.at, x.text)) //nolint:errcheck // buffered; Flush returns the error
+	fmt.Fprintln(f.out, scenario.FormatTraceLine(x.at, x.text)) //nolint:errcheck // Flush returns the error
 	f.printed = slices.Insert(f.printed[:min(len(f.printed), maxGroupLines-1)], 0, x)
 }

@@ -33,7 +33,7 @@ func TestFold(t *testing.T) {
 			got = append(got, strings.TrimSpace(text))
 		}
 		if got := strings.Join(got, " "); got != test.want {
-			t.Errorf("%s is told as\n%s\nwant\n%s", test.lines, got, test.want)
+			t.Errorf("%s is printed as\n%s\nwant\n%s", test.lines, got, test.want)
 		}
 	}
 }

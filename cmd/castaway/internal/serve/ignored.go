@@ -63,11 +63,11 @@ func addIgnoredFlags(f *pflag.FlagSet) {
 	for _, group := range ignoredFlags {
 		for _, name := range group.values {
 			f.String(name, "", "no effect: "+group.why)
-			_ = f.MarkHidden(name) // it exists
+			_ = f.MarkHidden(name) // the flag was just defined
 		}
 		for _, name := range group.toggles {
 			f.Bool(name, false, "no effect: "+group.why)
-			_ = f.MarkHidden(name) // it exists
+			_ = f.MarkHidden(name) // the flag was just defined
 		}
 	}
 }

@@ -19,12 +19,12 @@ func newRepair() *cobra.Command {
 	var backup string
 	cmd := &cobra.Command{
 		Use:   "repair DIR",
-		Short: "Repair the damaged data directory of a server that is stopped",
-		Long: `Bring a data directory that castaway serve refuses to a state with which it starts:
-that of the last moment up to which nothing is missing. What would be lost is said
-before, and nothing is changed without consent. A copy of the directory is kept.
+		Short: "Repair the data directory of a stopped server",
+		Long: `Roll a damaged data directory back to its last intact state, so that castaway serve
+can start again. The command shows what would be lost and asks for confirmation
+before it changes anything. It keeps a copy of the damaged directory.
 
-Exit status: 0 if the directory is whole now, 1 if not.`,
+Exit status: 0 if the directory is now intact, 1 if not.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := repair(args[0], backup, yes, cmd.InOrStdin(), cmd.OutOrStdout()); err != nil {
@@ -34,7 +34,7 @@ Exit status: 0 if the directory is whole now, 1 if not.`,
 		},
 	}
 	cmd.Flags().StringVar(&backup, "backup", "", "keep the copy in this new `directory` (default: DIR.damaged-1)")
-	cmd.Flags().BoolVar(&yes, "yes", false, "consent without being asked")
+	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return cmd
 }
 
@@ -44,7 +44,7 @@ func repair(dir, backup string, yes bool, in io.Reader, out io.Writer) (err erro
 		return err
 	}
 	if r == nil {
-		_, err := fmt.Fprintf(out, "%s is whole: there is nothing to repair\n", dir)
+		_, err := fmt.Fprintf(out, "%s is intact: there is nothing to repair\n", dir)
 		return err
 	}
 	defer func() { err = errors.Join(err, r.Close()) }()
@@ -62,7 +62,7 @@ func repair(dir, backup string, yes bool, in io.Reader, out io.Writer) (err erro
 			return err
 		}
 		if response, _ := bufio.NewReader(in).ReadString('\n'); strings.TrimSpace(response) != "yes" {
-			return errors.New("there was no consent, and nothing was changed")
+			return errors.New("the repair was not confirmed, so nothing was changed")
 		}
 	}
 	if err := r.Apply(); err != nil {
@@ -75,18 +75,18 @@ func repair(dir, backup string, yes bool, in io.Reader, out io.Writer) (err erro
 func newVerify() *cobra.Command {
 	return &cobra.Command{
 		Use:   "verify DIR",
-		Short: "Check the data directory of a server that is stopped",
-		Long: `Read a data directory of castaway serve as a start would, and say what it holds,
-or what is damaged and where. Nothing is changed.
+		Short: "Check the data directory of a stopped server",
+		Long: `Read a data directory as castaway serve does at startup, and print a summary of its
+contents or the location of the damage. Nothing is modified.
 
-Exit status: 0 if everything that was acknowledged can be read, 1 if not.`,
+Exit status: 0 if all acknowledged writes can be read, 1 if not.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			r, err := server.Verify(args[0])
 			if err != nil {
 				return cli.Failure(fmt.Errorf("castaway verify: %w", err))
 			}
-			text := fmt.Sprintf("%s: whole: %d keys at revision %d; %d entries of the log up to index %d, %d bytes",
+			text := fmt.Sprintf("%s: intact: %d keys at revision %d; %d entries of the log up to index %d, %d bytes",
 				args[0], r.Keys, r.Revision, r.Entries, r.Last.Index, r.Bytes)
 			if r.Torn > 0 {
 				text += fmt.Sprintf(", the last %d of them left by a crash", r.Torn)

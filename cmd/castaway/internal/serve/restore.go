@@ -31,12 +31,13 @@ func newRestore() *cobra.Command {
 	var o restoreOptions
 	cmd := &cobra.Command{
 		Use:   "restore FILE",
-		Short: "Make a data directory from a snapshot of etcd or of castaway serve",
-		Long: `Make a data directory for castaway serve from a file that etcdctl snapshot save has
-written. Keys, revisions, leases and the history since the last compaction are kept.
-The directory must be empty or not exist.
+		Short: "Create a data directory from an etcd or castaway snapshot",
+		Long: `Create a data directory for castaway serve from the output of etcdctl snapshot save.
+Keys, revisions, leases and the history since the last compaction are kept. The
+directory must be empty or not exist.
 
-Exit status: 0 if the directory is ready, 1 if it can't be written, 2 for bad input.`,
+Exit status: 0 if the directory is ready, 1 if it can't be written, 2 for invalid
+input.`,
 		Example: "  etcdctl snapshot save backup.db\n  castaway restore backup.db\n  castaway serve",
 		Args:    cli.ArgCount(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -47,9 +48,9 @@ Exit status: 0 if the directory is ready, 1 if it can't be written, 2 for bad in
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.dataDir, "data-dir", cmp.Or(os.Getenv("ETCD_DATA_DIR"), "default.castaway"), "`directory` to make; also ETCD_DATA_DIR")
+	f.StringVar(&o.dataDir, "data-dir", cmp.Or(os.Getenv("ETCD_DATA_DIR"), "default.castaway"), "`directory` to create; also ETCD_DATA_DIR")
 	f.BoolVar(&o.DropAuth, "drop-auth", false, "accept a snapshot with authentication: every client can then read and change its data")
-	f.BoolVar(&o.NoChecksum, "skip-hash-check", false, "accept a file without a checksum, such as member/snap/db of an etcd that is stopped")
+	f.BoolVar(&o.NoChecksum, "skip-hash-check", false, "accept a file without a checksum, such as member/snap/db of a stopped etcd")
 	f.Uint64Var(&o.bump, "bump-revision", 0, "raise the revision by this `number` and compact, so that clients that have seen later writes read again")
 	return cmd
 }

@@ -38,14 +38,14 @@ func newServe() *cobra.Command {
 	var o serveOptions
 	cmd := &cobra.Command{
 		Use:   "serve",
-		Short: "Serve etcd's API as a durable cluster of one member",
-		Long: `Serve etcd's API: etcdctl, clientv3 and everything else that is made for etcd can
-be pointed here. It is a cluster of one member, which keeps its data in --data-dir.
+		Short: "Serve etcd's API from a single durable node",
+		Long: `Serve etcd's API to etcdctl, clientv3 and other etcd clients. The server is a
+cluster of one member, which keeps its data in --data-dir.
 
-The flags are those of etcd; each can also be set by the environment variable
-that etcd has for it (--data-dir by ETCD_DATA_DIR), or in a --config-file.
+The flags are the same as etcd's. Each can also be set by etcd's environment
+variable (ETCD_DATA_DIR for --data-dir), or in a --config-file.
 
-Exit status: 0 after SIGINT or SIGTERM, 1 if it can't serve, 2 for bad input.`,
+Exit status: 0 after SIGINT or SIGTERM, 1 if it can't serve, 2 for invalid input.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if o.version {

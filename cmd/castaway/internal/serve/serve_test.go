@@ -76,7 +76,7 @@ func (s testServer) post(t *testing.T, path, body string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer response.Body.Close() //nolint:errcheck // it was only read
+	defer response.Body.Close() //nolint:errcheck // read-only
 	var text bytes.Buffer
 	if _, err := text.ReadFrom(response.Body); err != nil {
 		t.Fatal(err)
@@ -143,7 +143,7 @@ func TestServeOnFailingDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer watch.Body.Close() //nolint:errcheck // it was only read
+	defer watch.Body.Close() //nolint:errcheck // read-only
 	if err := os.Rename(dir, dir+"-elsewhere"); err != nil {
 		t.Fatal(err)
 	}

@@ -28,7 +28,7 @@ func (c *tlsFlags) addTo(f *pflag.FlagSet) {
 	f.StringVar(&c.key, "key-file", "", "`file` with the key of the certificate")
 	f.StringVar(&c.ca, "trusted-ca-file", "", "`file` with the authorities that sign clients' certificates")
 	f.BoolVar(&c.clientAuth, "client-cert-auth", false, "accept only clients with a certificate")
-	f.BoolVar(&c.auto, "auto-tls", false, "make a certificate for this run")
+	f.BoolVar(&c.auto, "auto-tls", false, "generate a self-signed certificate at startup")
 }
 
 // tlsConfig returns the configuration for https URLs, nil if there is no certificate.
@@ -42,7 +42,7 @@ func (o *serveOptions) tlsConfig() (*tls.Config, error) {
 		}
 		config.Certificates = []tls.Certificate{pair}
 	case o.cert != "" || o.key != "":
-		return nil, errors.New("--cert-file and --key-file belong together: one is missing")
+		return nil, errors.New("--cert-file and --key-file must be set together")
 	case o.auto:
 		pair, err := selfSignedCert()
 		if err != nil {

@@ -1,0 +1,35 @@
+package check
+
+import (
+	"math"
+	"slices"
+	"testing"
+
+	"github.com/anishathalye/porcupine"
+)
+
+func TestInsertClientNames(t *testing.T) {
+	names := map[int]string{3: "alice"}
+	got := insertClientNames("operation 3 (client 0: get), operation 4 (client 1: put)", func(op int) string {
+		return names[op]
+	})
+	if want := "operation 3 (client alice: get), operation 4 (client 1: put)"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// Rows are numbered consecutively across partitions, and an operation that never returns gets its own.
+func TestAssignRows(t *testing.T) {
+	partitions := [][]porcupine.Operation{
+		{{ClientId: 9, Return: 1}, {ClientId: 4, Return: math.MaxInt64}},
+		{{ClientId: 4, Return: 2}, {ClientId: 9, Return: 3}},
+	}
+	assignRows(partitions)
+	var got []int
+	for _, op := range slices.Concat(partitions...) {
+		got = append(got, op.ClientId)
+	}
+	if want := []int{1, 2, 0, 1}; !slices.Equal(got, want) {
+		t.Errorf("got rows %v, want %v", got, want)
+	}
+}

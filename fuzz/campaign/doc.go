@@ -1,0 +1,12 @@
+// Package campaign runs a coverage-guided search for property violations.
+//
+// Each [Campaign.Step] executes one run. About four in five are newly generated, and the others are mutations of a
+// case from the corpus. As in AFL, a passing run joins the corpus if it reached new coverage, so that rare behavior
+// is explored further. Every 64th run is a fault-free burst of requests.
+//
+// Long searches must survive interruptions and spread over machines. The random source of a run is therefore
+// derived only from the seed, the [Shard] and the run's number. Shards need no coordination, and a campaign that is
+// restored from its [State] and corpus continues with exactly the runs that it would have generated anyway.
+//
+// The package does no I/O and starts no goroutines. Its callers decide when to step and where to save.
+package campaign
