@@ -80,3 +80,12 @@ func TestPorcupineNamesTheStaleRead(t *testing.T) {
 		t.Error(v)
 	}
 }
+
+func TestMalformedHistoryIsNotCompared(t *testing.T) {
+	for _, main := range []linearize.Result{linearize.Undecided, linearize.Linearizable, linearize.Violation} {
+		r := Run(linearize.History{{}}, main)
+		if r.Agreement() != NotCompared || !strings.Contains(r.String(), "it has no request") {
+			t.Errorf("main result %v: %s (%v), want %s and the error", main, r.Agreement(), r, NotCompared)
+		}
+	}
+}

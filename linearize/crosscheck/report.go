@@ -22,9 +22,10 @@ const (
 	Agreed Agreement = "agreed"
 	// Disagreed means that they decided with opposite results, which is a bug in Castaway.
 	Disagreed Agreement = "disagreed"
-	// OutOfBudget means that porcupine did not decide. The main verdict stands.
+	// OutOfBudget means that porcupine ran out of steps or memory. The main verdict stands.
 	OutOfBudget Agreement = "out-of-budget"
-	// NotCompared means that the main checker did not decide. Its verdict stands.
+	// NotCompared means that the main checker did not decide, or that the history is malformed, so that
+	// porcupine did not run. The main verdict stands.
 	NotCompared Agreement = "not-compared"
 )
 
@@ -46,7 +47,7 @@ func Run(h linearize.History, main linearize.Result) Report {
 // Agreement compares the two results.
 func (c Report) Agreement() Agreement {
 	switch {
-	case c.Main == linearize.Undecided:
+	case c.Main == linearize.Undecided, c.Porcupine.Err != nil:
 		return NotCompared
 	case c.Porcupine.Result == linearize.Undecided:
 		return OutOfBudget
@@ -58,6 +59,9 @@ func (c Report) Agreement() Agreement {
 
 // String describes the agreement in one line.
 func (c Report) String() string {
+	if c.Porcupine.Err != nil {
+		return fmt.Sprintf("porcupine could not check the history: %v", c.Porcupine.Err)
+	}
 	is := [...]string{linearize.Undecided: "undecided", linearize.Linearizable: "linearizable", linearize.Violation: "not linearizable"}
 	switch c.Agreement() {
 	case Agreed:

@@ -29,16 +29,16 @@ type ednReader struct {
 // Keyword is EDN's :name, without the colon.
 type Keyword string
 
-func newEDN(in *bufio.Reader) *ednReader { return &ednReader{in: in, line: 1} }
+func newEDNReader(in *bufio.Reader) *ednReader { return &ednReader{in: in, line: 1} }
 
-// errClosed reports a closing bracket where a value was expected.
-var errClosed = errors.New("closing bracket")
+// errClosingBracket reports a closing bracket where a value was expected.
+var errClosingBracket = errors.New("closing bracket")
 
 // next returns the file's next value and the line where it begins, or io.EOF.
 func (r *ednReader) next() (any, int, error) {
 	for {
 		r.size = 0
-		c, err := r.skip()
+		c, err := r.skipSpace()
 		if err != nil {
 			if errors.Is(err, io.EOF) && r.inVector {
 				err = errorAt(r.line, "the file ends within its vector: it was cut off")
@@ -57,11 +57,11 @@ func (r *ednReader) next() (any, int, error) {
 			r.inVector = false
 			continue
 		}
-		v, err := r.value(c, 0)
-		if errors.Is(err, errSkipped) {
+		v, err := r.readValue(c, 0)
+		if errors.Is(err, errDiscarded) {
 			continue
 		}
-		if errors.Is(err, errClosed) {
+		if errors.Is(err, errClosingBracket) {
 			err = errorAt(line, "a closing bracket without an opening one")
 		}
 		if errors.Is(err, io.EOF) {
@@ -71,10 +71,10 @@ func (r *ednReader) next() (any, int, error) {
 	}
 }
 
-// errSkipped reports a value that was discarded by #_.
-var errSkipped = errors.New("skipped")
+// errDiscarded reports a value that was discarded by #_.
+var errDiscarded = errors.New("skipped")
 
-func (r *ednReader) read() (byte, error) {
+func (r *ednReader) readByte() (byte, error) {
 	c, err := r.in.ReadByte()
 	if err != nil {
 		return 0, err
@@ -88,7 +88,7 @@ func (r *ednReader) read() (byte, error) {
 	return c, nil
 }
 
-func (r *ednReader) unread(c byte) {
+func (r *ednReader) unreadByte(c byte) {
 	r.in.UnreadByte() //nolint:errcheck // a byte was just read
 	r.size--
 	if c == '\n' {
@@ -96,69 +96,69 @@ func (r *ednReader) unread(c byte) {
 	}
 }
 
-// skip returns the next byte that is not white space, a comma or part of a comment.
-func (r *ednReader) skip() (byte, error) {
+// skipSpace returns the next byte that is not white space, a comma or part of a comment.
+func (r *ednReader) skipSpace() (byte, error) {
 	for {
-		c, err := r.read()
+		c, err := r.readByte()
 		if err != nil {
 			return 0, err
 		}
 		switch {
 		case c == ';':
 			for c != '\n' {
-				if c, err = r.read(); err != nil {
+				if c, err = r.readByte(); err != nil {
 					return 0, err
 				}
 			}
-		case c != ',' && !blank(c):
+		case c != ',' && !isSpace(c):
 			return c, nil
 		}
 	}
 }
 
-func blank(c byte) bool { return c == ' ' || c == '\n' || c == '\t' || c == '\r' || c == '\f' }
+func isSpace(c byte) bool { return c == ' ' || c == '\n' || c == '\t' || c == '\r' || c == '\f' }
 
-// value reads a value that begins with c.
-func (r *ednReader) value(c byte, depth int) (any, error) {
+// readValue reads a value that begins with c.
+func (r *ednReader) readValue(c byte, depth int) (any, error) {
 	if depth > maxDepth {
 		return nil, errorAt(r.line, "values nested more than %d deep", maxDepth)
 	}
 	switch c {
 	case '[':
-		return r.list(']', depth)
+		return r.readList(']', depth)
 	case '(':
-		return r.list(')', depth)
+		return r.readList(')', depth)
 	case '{':
-		return r.mapping(depth)
+		return r.readMap(depth)
 	case ']', ')', '}':
-		r.unread(c)
-		return nil, errClosed
+		r.unreadByte(c)
+		return nil, errClosingBracket
 	case '"':
-		return r.text()
+		return r.readString()
 	case '#':
-		return r.dispatch(depth)
+		return r.readDispatch(depth)
 	case '\\':
-		return r.token("")
+		return r.readToken("")
 	}
-	return r.atom(c)
+	return r.readAtom(c)
 }
 
-// list reads up to a closing bracket.
-func (r *ednReader) list(end byte, depth int) ([]any, error) {
+// readList reads up to a closing bracket.
+func (r *ednReader) readList(end byte, depth int) ([]any, error) {
 	list := []any{}
 	for {
-		c, err := r.skip()
+		c, err := r.skipSpace()
 		if err != nil {
 			return nil, err
 		}
 		if c == end {
 			return list, nil
 		}
-		v, err := r.value(c, depth+1)
+		v, err := r.readValue(c, depth+1)
 		switch {
-		case errors.Is(err, errSkipped):
+		case errors.Is(err, errDiscarded):
 			continue
-		case errors.Is(err, errClosed):
+		case errors.Is(err, errClosingBracket):
 			return nil, errorAt(r.line, "%q where %q was expected", c, end)
 		case err != nil:
 			return nil, err
@@ -167,8 +167,8 @@ func (r *ednReader) list(end byte, depth int) ([]any, error) {
 	}
 }
 
-func (r *ednReader) mapping(depth int) (any, error) {
-	list, err := r.list('}', depth)
+func (r *ednReader) readMap(depth int) (any, error) {
+	list, err := r.readList('}', depth)
 	if err != nil {
 		return nil, err
 	}
@@ -182,58 +182,58 @@ func (r *ednReader) mapping(depth int) (any, error) {
 	return m, nil
 }
 
-// dispatch reads a value that begins with #: a set, a discarded value, or a tagged one.
-func (r *ednReader) dispatch(depth int) (any, error) {
-	c, err := r.read()
+// readDispatch reads a value that begins with #: a set, a discarded value, or a tagged one.
+func (r *ednReader) readDispatch(depth int) (any, error) {
+	c, err := r.readByte()
 	if err != nil {
 		return nil, err
 	}
 	if c == '{' {
-		set, err := r.list('}', depth)
+		set, err := r.readList('}', depth)
 		slices.SortFunc(set, func(a, b any) int { return cmp.Compare(Text(a), Text(b)) }) // the order of a set has no meaning
 		return set, err
 	}
 	discard := c == '_'
 	if c == '#' { // ##Inf, ##NaN
-		return r.token("##")
+		return r.readToken("##")
 	}
 	if !discard {
-		if _, err := r.token(string(c)); err != nil {
+		if _, err := r.readToken(string(c)); err != nil {
 			return nil, err
 		}
 	}
-	if c, err = r.skip(); err != nil {
+	if c, err = r.skipSpace(); err != nil {
 		return nil, err
 	}
-	v, err := r.value(c, depth+1)
+	v, err := r.readValue(c, depth+1)
 	if err == nil && discard {
-		return nil, errSkipped
+		return nil, errDiscarded
 	}
 	return v, err
 }
 
-// token reads up to the end of a symbol.
-func (r *ednReader) token(start string) (string, error) {
+// readToken reads up to the end of a symbol.
+func (r *ednReader) readToken(start string) (string, error) {
 	var b strings.Builder
 	b.WriteString(start)
 	for {
-		c, err := r.read()
+		c, err := r.readByte()
 		if errors.Is(err, io.EOF) && b.Len() > 0 {
 			return b.String(), nil
 		}
 		if err != nil {
 			return "", err
 		}
-		if blank(c) || strings.IndexByte(`,;"()[]{}`, c) >= 0 {
-			r.unread(c)
+		if isSpace(c) || strings.IndexByte(`,;"()[]{}`, c) >= 0 {
+			r.unreadByte(c)
 			return b.String(), nil
 		}
 		b.WriteByte(c)
 	}
 }
 
-func (r *ednReader) atom(c byte) (any, error) {
-	t, err := r.token(string([]byte{c}))
+func (r *ednReader) readAtom(c byte) (any, error) {
+	t, err := r.readToken(string([]byte{c}))
 	if err != nil {
 		return nil, err
 	}
@@ -249,7 +249,7 @@ func (r *ednReader) atom(c byte) (any, error) {
 		return Keyword(t[1:]), nil
 	}
 	if digits := strings.TrimLeft(t, "+-"); digits != "" && digits[0] >= '0' && digits[0] <= '9' {
-		return number(strings.TrimRight(t, "NM")), nil
+		return parseNumber(strings.TrimRight(t, "NM")), nil
 	}
 	if !utf8.ValidString(t) {
 		return nil, errorAt(r.line, "%q is not valid UTF-8", t)
@@ -257,11 +257,11 @@ func (r *ednReader) atom(c byte) (any, error) {
 	return t, nil
 }
 
-// text reads a string after its opening quote.
-func (r *ednReader) text() (any, error) {
+// readString reads a string after its opening quote.
+func (r *ednReader) readString() (any, error) {
 	var b strings.Builder
 	for {
-		c, err := r.read()
+		c, err := r.readByte()
 		if err != nil {
 			return nil, err
 		}
@@ -269,7 +269,7 @@ func (r *ednReader) text() (any, error) {
 		case '"':
 			return b.String(), nil
 		case '\\':
-			if err := r.escape(&b); err != nil {
+			if err := r.readEscape(&b); err != nil {
 				return nil, err
 			}
 		default:
@@ -278,8 +278,8 @@ func (r *ednReader) text() (any, error) {
 	}
 }
 
-func (r *ednReader) escape(b *strings.Builder) error {
-	c, err := r.read()
+func (r *ednReader) readEscape(b *strings.Builder) error {
+	c, err := r.readByte()
 	if err != nil {
 		return err
 	}
@@ -293,7 +293,7 @@ func (r *ednReader) escape(b *strings.Builder) error {
 	case '"', '\\':
 		b.WriteByte(c)
 	case 'u':
-		first, err := r.unit()
+		first, err := r.readCodeUnit()
 		if err != nil {
 			return err
 		}
@@ -301,23 +301,23 @@ func (r *ednReader) escape(b *strings.Builder) error {
 			b.WriteRune(first)
 			return nil
 		}
-		return r.pair(b, first)
+		return r.readSurrogatePair(b, first)
 	default:
 		return errorAt(r.line, `unknown escape \%c in a string`, c)
 	}
 	return nil
 }
 
-// pair reads the second \u escape of a UTF-16 surrogate pair, and writes the character to b.
-func (r *ednReader) pair(b *strings.Builder, first rune) error {
+// readSurrogatePair reads the second \u escape of a UTF-16 surrogate pair, and writes the character to b.
+func (r *ednReader) readSurrogatePair(b *strings.Builder, first rune) error {
 	for _, want := range []byte(`\u`) {
-		if c, err := r.read(); err != nil {
+		if c, err := r.readByte(); err != nil {
 			return err
 		} else if c != want {
 			return errorAt(r.line, `\u%04x is an unpaired surrogate`, first)
 		}
 	}
-	second, err := r.unit()
+	second, err := r.readCodeUnit()
 	if err != nil {
 		return err
 	}
@@ -329,12 +329,12 @@ func (r *ednReader) pair(b *strings.Builder, first rune) error {
 	return nil
 }
 
-// unit reads the four hexadecimal digits after \u.
-func (r *ednReader) unit() (rune, error) {
+// readCodeUnit reads the four hexadecimal digits after \u.
+func (r *ednReader) readCodeUnit() (rune, error) {
 	var hex [4]byte
 	for i := range hex {
 		var err error
-		if hex[i], err = r.read(); err != nil {
+		if hex[i], err = r.readByte(); err != nil {
 			return 0, err
 		}
 	}
@@ -356,13 +356,13 @@ func Text(v any) string {
 	case Keyword:
 		return string(v)
 	case []any:
-		words := make([]string, len(v))
+		items := make([]string, len(v))
 		for i, e := range v {
-			words[i] = Text(e)
+			items[i] = Text(e)
 		}
-		return "[" + strings.Join(words, " ") + "]"
+		return "[" + strings.Join(items, " ") + "]"
 	case map[string]any:
-		return mapText(v)
+		return formatMap(v)
 	}
 	return fmt.Sprint(v)
 }

@@ -51,9 +51,9 @@ type Band struct {
 	Label    string
 }
 
-// Applied is an entry of the applied log as read from a file; see linearize.AppliedEntry. Op is the index of its
+// AppliedEntry is an entry of the applied log as read from a file; see linearize.AppliedEntry. Op is the index of its
 // operation in the file, or −1.
-type Applied struct {
+type AppliedEntry struct {
 	Line     int
 	Op       int
 	Index    uint64
@@ -61,31 +61,31 @@ type Applied struct {
 	Request  kv.Request
 }
 
-func mapText(m map[string]any) string {
-	words := make([]string, 0, len(m))
+func formatMap(m map[string]any) string {
+	items := make([]string, 0, len(m))
 	for _, k := range slices.Sorted(maps.Keys(m)) {
-		words = append(words, k+" "+Text(m[k]))
+		items = append(items, k+" "+Text(m[k]))
 	}
-	return "{" + strings.Join(words, ", ") + "}"
+	return "{" + strings.Join(items, ", ") + "}"
 }
 
-// Words formats the operation without its response, such as `write 3` or `put x 1`.
-func (e *Entry) Words() string {
+// DescribeCall formats the operation without its response, such as `write 3` or `put x 1`.
+func (e *Entry) DescribeCall() string {
 	if e.Request != nil {
 		return e.Request.String()
 	}
-	words := e.F
+	call := e.F
 	if e.Key != "" {
-		words += " " + e.Key
+		call += " " + e.Key
 	}
 	if e.Value != nil {
-		words += " " + Text(e.Value)
+		call += " " + Text(e.Value)
 	}
-	return words
+	return call
 }
 
-// Answer formats the response, the error, or the fact that there was neither.
-func (e *Entry) Answer() string {
+// DescribeResult formats the response, the error, or the fact that there was neither.
+func (e *Entry) DescribeResult() string {
 	switch {
 	case e.Outcome == linearize.Unknown:
 		return "no answer"

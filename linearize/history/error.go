@@ -27,8 +27,8 @@ func errorAt(line int, format string, args ...any) error {
 	return &Error{Line: line, Text: fmt.Sprintf(format, args...)}
 }
 
-// at adds a line number to an error that has none.
-func at(line int, err error) error {
+// withLine adds a line number to an error that has none.
+func withLine(line int, err error) error {
 	if err == nil || errors.As(err, new(*Error)) {
 		return err
 	}

@@ -25,43 +25,43 @@ func OpenReport(report fs.FS) (*Reader, error) {
 	if len(names) == 0 {
 		return nil, errors.New("there is no client-*/operations.json in this directory: give the directory of one report of etcd's robustness tests")
 	}
-	m := &etcdMerge{}
-	r := &Reader{format: EtcdReport, entry: m.entry, close: m.close}
+	m := &etcdMerger{}
+	r := &Reader{format: EtcdReport, nextEntry: m.nextEntry, close: m.close}
 	for _, name := range names {
 		if err := m.open(report, name); err != nil {
 			return nil, errors.Join(err, m.close())
 		}
 	}
-	if r.watched, err = etcdWatched(report); err != nil {
+	if r.watchEvents, err = readEtcdWatchEvents(report); err != nil {
 		return nil, errors.Join(err, m.close())
 	}
 	return r, nil
 }
 
-// etcdMerge merges the operations of all clients in call order.
-type etcdMerge struct {
+// etcdMerger merges the operations of all clients in call order.
+type etcdMerger struct {
 	// clients holds the clients that have unread operations.
 	clients []*etcdClient
 }
 
 type etcdClient struct {
-	*etcdOperations
+	*etcdReader
 	name string
 	file fs.File
 	next *Entry
 }
 
-func (m *etcdMerge) open(report fs.FS, name string) error {
+func (m *etcdMerger) open(report fs.FS, name string) error {
 	file, err := report.Open(name)
 	if err != nil {
 		return err
 	}
-	m.clients = append(m.clients, &etcdClient{etcdOperations: newEtcdOperations(bufio.NewReader(file)), name: name, file: file})
+	m.clients = append(m.clients, &etcdClient{etcdReader: newEtcdReader(bufio.NewReader(file)), name: name, file: file})
 	return m.advance(len(m.clients) - 1)
 }
 
-// entry returns the remaining operation that was called first.
-func (m *etcdMerge) entry() (*Entry, error) {
+// nextEntry returns the remaining operation that was called first.
+func (m *etcdMerger) nextEntry() (*Entry, error) {
 	if len(m.clients) == 0 {
 		return nil, io.EOF
 	}
@@ -76,9 +76,9 @@ func (m *etcdMerge) entry() (*Entry, error) {
 }
 
 // advance reads a client's next operation, and removes the client if it has none.
-func (m *etcdMerge) advance(i int) (err error) {
+func (m *etcdMerger) advance(i int) (err error) {
 	c := m.clients[i]
-	c.next, err = c.entry()
+	c.next, err = c.nextEntry()
 	if errors.Is(err, io.EOF) {
 		m.clients = append(m.clients[:i], m.clients[i+1:]...)
 		return c.file.Close()
@@ -90,7 +90,7 @@ func (m *etcdMerge) advance(i int) (err error) {
 	return err
 }
 
-func (m *etcdMerge) close() (err error) {
+func (m *etcdMerger) close() (err error) {
 	for _, c := range m.clients {
 		err = errors.Join(err, c.file.Close())
 	}
@@ -98,8 +98,8 @@ func (m *etcdMerge) close() (err error) {
 	return err
 }
 
-// etcdWatched reads the events of all watches, without duplicates.
-func etcdWatched(report fs.FS) ([]kv.Event, error) {
+// readEtcdWatchEvents reads the events of all watches, without duplicates.
+func readEtcdWatchEvents(report fs.FS) ([]kv.Event, error) {
 	names, err := fs.Glob(report, "client-*/watch.json")
 	if err != nil {
 		return nil, err
@@ -111,7 +111,7 @@ func etcdWatched(report fs.FS) ([]kv.Event, error) {
 	var all []kv.Event
 	seen := map[change]bool{}
 	for _, name := range names {
-		err := etcdEvents(report, name, func(e kv.Event) {
+		err := readEtcdWatchFile(report, name, func(e kv.Event) {
 			if c := (change{e.KV.Key, e.KV.ModRevision}); !seen[c] {
 				seen[c] = true
 				all = append(all, e)
@@ -124,8 +124,8 @@ func etcdWatched(report fs.FS) ([]kv.Event, error) {
 	return all, nil
 }
 
-// etcdEvents reads the watches of one client.
-func etcdEvents(report fs.FS, name string, each func(kv.Event)) error {
+// readEtcdWatchFile reads the watches of one client.
+func readEtcdWatchFile(report fs.FS, name string, each func(kv.Event)) error {
 	file, err := report.Open(name)
 	if err != nil {
 		return err
@@ -146,7 +146,7 @@ func etcdEvents(report fs.FS, name string, each func(kv.Event)) error {
 		if err := d.Decode(&watch); errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
-			return jsonProblem(err)
+			return simplifyJSONError(err)
 		}
 		for _, r := range watch.Responses {
 			for _, e := range r.Events {
@@ -194,7 +194,7 @@ type (
 	}
 	etcdTxn struct {
 		Conditions                               []etcdCondition
-		OperationsOnSuccess, OperationsOnFailure []etcdChange
+		OperationsOnSuccess, OperationsOnFailure []etcdTxnOp
 	}
 	// etcdCondition compares the version if it is set, otherwise the revision.
 	etcdCondition struct {
@@ -202,7 +202,7 @@ type (
 		ExpectedRevision int64
 		ExpectedVersion  int64
 	}
-	etcdChange struct {
+	etcdTxnOp struct {
 		Type  string
 		Range etcdRange
 		Put   struct {
@@ -253,13 +253,13 @@ const (
 	etcdPut    = "put-operation"
 	etcdGet    = "range-operation"
 	etcdDelete = "delete-operation"
-	// etcdShort is the length from which a value is replaced by its hash.
-	etcdShort = 20
+	// etcdHashThreshold is the length from which a value is replaced by its hash.
+	etcdHashThreshold = 20
 )
 
 // text returns the value or a description of its hash, which is too long to collide with an unhashed value.
 func (v etcdValue) text() string {
-	if len(v.Value) >= etcdShort { // transactions contain long values too
+	if len(v.Value) >= etcdHashThreshold { // transactions contain long values too
 		h := fnv.New32a()
 		h.Write([]byte(v.Value))
 		v.Hash = h.Sum32()
@@ -272,27 +272,27 @@ func (v etcdValue) text() string {
 
 func (p etcdPair) pair() kv.KeyValue {
 	return kv.KeyValue{
-		Key: p.Key, Value: p.Value.text(), CreateRevision: linearize.NotRecorded, ModRevision: recorded(p.ModRevision), Version: recorded(p.Version),
+		Key: p.Key, Value: p.Value.text(), CreateRevision: linearize.NotRecorded, ModRevision: decodeOptional(p.ModRevision), Version: decodeOptional(p.Version),
 		Lease: linearize.NotRecorded,
 	}
 }
 
-// etcdOperations reads the operations of one client.
-type etcdOperations struct{ objects jsonObjects }
+// etcdReader reads the operations of one client.
+type etcdReader struct{ objects jsonSplitter }
 
-func newEtcdOperations(in *bufio.Reader) *etcdOperations {
-	return &etcdOperations{jsonObjects{in: in}}
+func newEtcdReader(in *bufio.Reader) *etcdReader {
+	return &etcdReader{jsonSplitter{in: in}}
 }
 
-// entry returns the next operation on keys or leases, or io.EOF.
-func (o *etcdOperations) entry() (*Entry, error) {
+// nextEntry returns the next operation on keys or leases, or io.EOF.
+func (o *etcdReader) nextEntry() (*Entry, error) {
 	for {
 		b, line, err := o.objects.next()
 		if err != nil {
 			return nil, err
 		}
 		var op etcdOperation
-		if err := strict(b, &op, nil); err != nil {
+		if err := decodeStrict(b, &op, nil); err != nil {
 			return nil, errorAt(line, "not an operation as etcd's robustness tests write it: %v", err)
 		}
 		if op.Input.Defragment != nil {
@@ -300,7 +300,7 @@ func (o *etcdOperations) entry() (*Entry, error) {
 		}
 		e := &Entry{Line: line, Name: strconv.Itoa(op.ClientID)}
 		e.Operation, err = op.operation()
-		return e, at(line, err)
+		return e, withLine(line, err)
 	}
 }
 
@@ -320,7 +320,7 @@ func (op *etcdOperation) operation() (linearize.Operation, error) {
 	case out.PartialResponse, out.Persisted, out.Compact != nil:
 		return o, nil // the revision of a compaction is not recorded
 	case op.Return < op.Call:
-		return o, returnsBefore(op.Call, op.Return)
+		return o, returnBeforeCallError(op.Call, op.Return)
 	}
 	o.Return = op.Return
 	if out.ClientError != "" {
@@ -345,7 +345,7 @@ func (in *etcdInput) request() (kv.Request, error) {
 	case in.Compact != nil:
 		return kv.CompactRequest{Revision: in.Compact.Revision}, nil
 	}
-	return nil, fmt.Errorf("an operation of type %s has no request", short(in.Type))
+	return nil, fmt.Errorf("an operation of type %s has no request", quoteExcerpt(in.Type))
 }
 
 func (r *etcdRange) request() kv.Request {
@@ -363,23 +363,23 @@ func (t *etcdTxn) request() (_ kv.Request, err error) {
 		}
 		txn.Compare = append(txn.Compare, compare)
 	}
-	if txn.Success, err = etcdBranch(t.OperationsOnSuccess); err != nil {
+	if txn.Success, err = convertEtcdBranch(t.OperationsOnSuccess); err != nil {
 		return nil, err
 	}
-	if txn.Failure, err = etcdBranch(t.OperationsOnFailure); err != nil {
+	if txn.Failure, err = convertEtcdBranch(t.OperationsOnFailure); err != nil {
 		return nil, err
 	}
-	if t.single() {
+	if t.isSingleOp() {
 		return txn.Success[0], nil
 	}
 	return txn, nil
 }
 
-func (t *etcdTxn) single() bool {
+func (t *etcdTxn) isSingleOp() bool {
 	return len(t.Conditions) == 0 && len(t.OperationsOnSuccess) == 1 && len(t.OperationsOnFailure) == 0
 }
 
-func etcdBranch(changes []etcdChange) ([]kv.Request, error) {
+func convertEtcdBranch(changes []etcdTxnOp) ([]kv.Request, error) {
 	var branch []kv.Request
 	for i := range changes {
 		c := &changes[i]
@@ -391,7 +391,7 @@ func etcdBranch(changes []etcdChange) ([]kv.Request, error) {
 		case etcdDelete:
 			branch = append(branch, kv.DeleteRangeRequest{Span: kv.Span{Key: c.Delete.Key}})
 		default:
-			return nil, fmt.Errorf("unknown operation %s in a transaction: use %s, %s or %s", short(c.Type), etcdGet, etcdPut, etcdDelete)
+			return nil, fmt.Errorf("unknown operation %s in a transaction: use %s, %s or %s", quoteExcerpt(c.Type), etcdGet, etcdPut, etcdDelete)
 		}
 	}
 	return branch, nil
@@ -402,34 +402,34 @@ func (op *etcdOperation) response() (kv.Response, error) {
 	h := kv.Header{Revision: out.Revision}
 	switch {
 	case in.Range != nil && out.Range != nil:
-		return out.Range.pairs(h, in.Range), nil
+		return out.Range.rangeResponse(h, in.Range), nil
 	case in.Txn != nil && out.Txn != nil:
-		return op.txn(h)
+		return op.txnResponse(h)
 	case in.LeaseGrant != nil && out.LeaseGrant != nil:
 		return kv.LeaseGrantResponse{Header: h, ID: in.LeaseGrant.LeaseID}, nil
 	case in.LeaseRevoke != nil && out.LeaseRevoke != nil:
 		return kv.LeaseRevokeResponse{Header: h}, nil
 	}
-	return nil, fmt.Errorf("the output does not fit a request of type %s", short(in.Type))
+	return nil, fmt.Errorf("the output does not fit a request of type %s", quoteExcerpt(in.Type))
 }
 
-func (r *etcdResult) pairs(h kv.Header, asked *etcdRange) kv.Response {
-	resp := kv.RangeResponse{Header: h, Count: r.Count, More: asked.Limit > 0 && r.Count > int64(len(r.KVs))}
+func (r *etcdResult) rangeResponse(h kv.Header, request *etcdRange) kv.Response {
+	resp := kv.RangeResponse{Header: h, Count: r.Count, More: request.Limit > 0 && r.Count > int64(len(r.KVs))}
 	for _, p := range r.KVs {
 		resp.KVs = append(resp.KVs, p.pair())
 	}
 	return resp
 }
 
-// txn converts the response to a transaction. The report omits the revisions of inner responses: they are the
+// txnResponse converts the response to a transaction. The report omits the revisions of inner responses: they are the
 // previous revision up to the first change, and the new one from then on.
-func (op *etcdOperation) txn(h kv.Header) (kv.Response, error) {
+func (op *etcdOperation) txnResponse(h kv.Header) (kv.Response, error) {
 	t, out := op.Input.Txn, op.Output.Txn
 	branch := t.OperationsOnSuccess
 	if out.Failure {
 		branch = t.OperationsOnFailure
 	}
-	if len(branch) != len(out.Results) || t.single() && out.Failure {
+	if len(branch) != len(out.Results) || t.isSingleOp() && out.Failure {
 		return nil, fmt.Errorf("a transaction's branch has %d operations, but %d results", len(branch), len(out.Results))
 	}
 	changes := func(i int) bool { return branch[i].Type == etcdPut || out.Results[i].Deleted > 0 }
@@ -447,7 +447,7 @@ func (op *etcdOperation) txn(h kv.Header) (kv.Response, error) {
 		var inner kv.Response
 		switch branch[i].Type {
 		case etcdGet:
-			inner = out.Results[i].pairs(now, &branch[i].Range)
+			inner = out.Results[i].rangeResponse(now, &branch[i].Range)
 		case etcdPut:
 			inner = kv.PutResponse{Header: now}
 		case etcdDelete:
@@ -455,7 +455,7 @@ func (op *etcdOperation) txn(h kv.Header) (kv.Response, error) {
 		}
 		resp.Responses = append(resp.Responses, inner)
 	}
-	if t.single() {
+	if t.isSingleOp() {
 		return resp.Responses[0], nil
 	}
 	return resp, nil

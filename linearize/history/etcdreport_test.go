@@ -12,9 +12,9 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// report returns a report of two clients: the first in the format of etcd 3.6, with one object per line, and the
+// sampleReport returns a report of two clients: the first in the format of etcd 3.6, with one object per line, and the
 // second in that of 3.7, indented.
-func report() fstest.MapFS {
+func sampleReport() fstest.MapFS {
 	return fstest.MapFS{
 		"client-1/operations.json": {Data: []byte(
 			`{"ClientId":4,"Input":{"Type":"txn","LeaseGrant":null,"LeaseRevoke":null,"Range":null,"Txn":{"Conditions":null,"OperationsOnSuccess":[{"Type":"put-operation","Range":{"Start":"","End":"","Limit":0},"Put":{"Key":"a","Value":{"Value":"","Hash":7},"LeaseID":0},"Delete":{"Key":""}}],"OperationsOnFailure":null},"Defragment":null,"Compact":null},"Call":10,"Output":{"Txn":{"Failure":false,"Results":[{"KVs":null,"Count":0,"Deleted":0}]},"Range":null,"LeaseGrant":null,"LeaseRevoke":null,"Defragment":null,"Compact":null,"ClientError":"","Revision":2,"Persisted":false,"PersistedRevision":0,"Error":""},"Return":30}
@@ -58,22 +58,22 @@ func report() fstest.MapFS {
 }
 
 // readReport reads all operations of a report and formats them.
-func readReport(files fstest.MapFS) (told []string, r *history.Reader, err error) {
+func readReport(files fstest.MapFS) (lines []string, r *history.Reader, err error) {
 	if r, err = history.OpenReport(files); err != nil {
 		return nil, nil, err
 	}
 	defer func() { err = errors.Join(err, r.Close()) }()
 	for e, err := range r.All() {
 		if err != nil {
-			return told, r, err
+			return lines, r, err
 		}
-		told = append(told, fmt.Sprintf("%s@%d [%d,%d] %v %s: %s", e.Name, e.Line, e.Call, e.Return, e.Outcome, e.Words(), e.Answer()))
+		lines = append(lines, fmt.Sprintf("%s@%d [%d,%d] %v %s: %s", e.Name, e.Line, e.Call, e.Return, e.Outcome, e.DescribeCall(), e.DescribeResult()))
 	}
-	return told, r, nil
+	return lines, r, nil
 }
 
 func TestOpenReport(t *testing.T) {
-	got, r, err := readReport(report())
+	got, r, err := readReport(sampleReport())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,14 +88,14 @@ func TestOpenReport(t *testing.T) {
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
-	if len(r.Watched()) != 3 {
-		t.Errorf("watched %v, want three events, each once", r.Watched())
+	if len(r.WatchEvents()) != 3 {
+		t.Errorf("watched %v, want three events, each once", r.WatchEvents())
 	}
 }
 
 // The checker compares the revisions within a transaction, so the reader must derive them.
 func TestReportRevisionsInTxn(t *testing.T) {
-	r, err := history.OpenReport(report())
+	r, err := history.OpenReport(sampleReport())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func TestReportRevisionsInTxn(t *testing.T) {
 // etcd records some long values in full. They must equal their hashed form.
 func TestReportHashesLongValues(t *testing.T) {
 	put := `{"ClientId":1,"Input":{"Type":"txn","Txn":{"OperationsOnSuccess":[{"Type":"put-operation","Put":{"Key":"a","Value":%s}}]}},"Call":1,"Output":{"Error":"x"},"Return":2}`
-	entries, r, err := read(fmt.Sprintf(put, `{"Value":"a value that is written whole"}`)+fmt.Sprintf(put, `{"Hash":1241463670}`), history.Options{})
+	entries, r, err := readAll(fmt.Sprintf(put, `{"Value":"a value that is written whole"}`)+fmt.Sprintf(put, `{"Hash":1241463670}`), history.Options{})
 	if err != nil || r.Format() != history.EtcdReport || !reflect.DeepEqual(entries[0].Request, entries[1].Request) {
 		t.Errorf("%v: %v and %v", err, entries[0].Request, entries[1].Request)
 	}
@@ -137,7 +137,7 @@ func TestBadReports(t *testing.T) {
 		{"watches cut off", watch, `]}]}`, ``, watch + ": it does not contain a client's watches, or is incomplete"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			files := report()
+			files := sampleReport()
 			text := string(files[test.file].Data)
 			if !strings.Contains(text, test.old) {
 				t.Fatal("nothing to replace")
@@ -154,7 +154,7 @@ func TestBadReports(t *testing.T) {
 }
 
 func FuzzEtcdReport(f *testing.F) {
-	fuzzed(f, history.EtcdReport,
+	fuzzReader(f, history.EtcdReport,
 		`{"ClientId":1,"Input":{"Txn":{"OperationsOnSuccess":[{"Type":"put-operation"}]}},"Output":{"Txn":{"Results":[{}]}}}`,
 		`{"Input":{"Range":{"Start":"a"}},"Call":1,"Output":{"Range":{"KVs":[{"Key":"a"}]}},"Return":2}`,
 		`{"Input":{"LeaseGrant":{"LeaseID":3}},"Output":{"LeaseGrant":{}}}`, `{"Input":{"Compact":{}},"Output":{"Error":"x"}}`)

@@ -20,14 +20,14 @@ func (w *Writer) Call(client string, request kv.Request) error {
 	if err != nil {
 		return err
 	}
-	return w.encoder.Encode(eventJSON{Type: string(invoke), Client: client, Request: r})
+	return w.encoder.Encode(eventJSON{Type: string(eventInvoke), Client: client, Request: r})
 }
 
 // Return writes the end of a client's request: its response, or the error that made it refused or unknown.
-func (w *Writer) Return(client string, response kv.Response, outcome linearize.Outcome, problem error) error {
+func (w *Writer) Return(client string, response kv.Response, outcome linearize.Outcome, opErr error) error {
 	line := eventJSON{Client: client}
-	if problem != nil {
-		line.Error = problem.Error()
+	if opErr != nil {
+		line.Error = opErr.Error()
 	}
 	switch outcome {
 	case linearize.Answered:
@@ -35,11 +35,11 @@ func (w *Writer) Return(client string, response kv.Response, outcome linearize.O
 		if err != nil {
 			return err
 		}
-		line.Type, line.Response = string(okay), &r
+		line.Type, line.Response = string(eventOK), &r
 	case linearize.Refused:
-		line.Type = string(fail)
+		line.Type = string(eventFail)
 	case linearize.Unknown:
-		line.Type = string(info)
+		line.Type = string(eventInfo)
 	}
 	return w.encoder.Encode(line)
 }

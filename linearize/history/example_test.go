@@ -22,7 +22,7 @@ func Example() {
 		if err != nil {
 			panic(err)
 		}
-		fmt.Println(entry.Line, entry.Name, entry.Words(), "->", entry.Answer())
+		fmt.Println(entry.Line, entry.Name, entry.DescribeCall(), "->", entry.DescribeResult())
 	}
 	// Output:
 	// 2 0 write 3 -> 3

@@ -30,27 +30,27 @@ var (
 	}
 )
 
-// unknownField returns an error for an unknown field, with the known one that was probably
+// unknownFieldError returns an error for an unknown field, with the known one that was probably
 // meant.
-func unknownField(name string, known []string) error {
-	if meant, ok := nearest(name, known); ok {
-		return fmt.Errorf("unknown field %s: did you mean %q?", short(name), meant)
+func unknownFieldError(name string, known []string) error {
+	if meant, ok := closestName(name, known); ok {
+		return fmt.Errorf("unknown field %s: did you mean %q?", quoteExcerpt(name), meant)
 	}
 	if len(known) == 0 {
-		return fmt.Errorf("unknown field %s", short(name))
+		return fmt.Errorf("unknown field %s", quoteExcerpt(name))
 	}
-	return fmt.Errorf("unknown field %s: use %s", short(name), strings.Join(known, ", "))
+	return fmt.Errorf("unknown field %s: use %s", quoteExcerpt(name), strings.Join(known, ", "))
 }
 
-// nearest returns the known name that was probably meant: one with the same prefix, or within an edit distance of
+// closestName returns the known name that was probably meant: one with the same prefix, or within an edit distance of
 // two.
-func nearest(name string, known []string) (string, bool) {
+func closestName(name string, known []string) (string, bool) {
 	const longest = 32
 	if len(name) > longest {
 		return "", false
 	}
 	lower := strings.ToLower(name)
-	best, least := "", 3
+	best, minDistance := "", 3
 	for _, k := range known {
 		d := spell.Distance(lower, k)
 		switch {
@@ -61,8 +61,8 @@ func nearest(name string, known []string) (string, bool) {
 		case lower[0] != k[0]:
 			d++
 		}
-		if d < least || d == least && best != "" && len(k) < len(best) {
-			best, least = k, d
+		if d < minDistance || d == minDistance && best != "" && len(k) < len(best) {
+			best, minDistance = k, d
 		}
 	}
 	return best, best != ""

@@ -29,7 +29,7 @@ func TestFieldsAreKnown(t *testing.T) {
 	for _, test := range []struct {
 		of    any
 		known []string
-	}{{line{}, lineFields}, {requestJSON{}, requestFields}, {responseJSON{}, responseFields}} {
+	}{{jsonLine{}, lineFields}, {requestJSON{}, requestFields}, {responseJSON{}, responseFields}} {
 		names := map[string]bool{}
 		addFields(names, reflect.TypeOf(test.of))
 		for _, name := range test.known {
@@ -45,11 +45,11 @@ func TestFieldsAreKnown(t *testing.T) {
 	}
 }
 
-func TestNearest(t *testing.T) {
+func TestClosestName(t *testing.T) {
 	for name, want := range map[string]string{
 		"val": "value", "Value": "value", "valeu": "value", "vlaue": "value", "res": "result", "clientt": "client", "kye": "key", "x": "", "zzzz": "", "": "",
 	} {
-		if got, ok := nearest(name, lineFields); got != want || ok != (want != "") {
+		if got, ok := closestName(name, lineFields); got != want || ok != (want != "") {
 			t.Errorf("%q is near to %q, want %q", name, got, want)
 		}
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// read reads all entries of a history.
-func read(text string, options history.Options) (entries []history.Entry, r *history.Reader, err error) {
+// readAll reads all entries of a history.
+func readAll(text string, options history.Options) (entries []history.Entry, r *history.Reader, err error) {
 	r, err = history.NewReader(strings.NewReader(text), options)
 	if err != nil {
 		return nil, nil, err
@@ -31,9 +31,9 @@ func read(text string, options history.Options) (entries []history.Entry, r *his
 	return entries, r, nil
 }
 
-// told formats an entry on one line.
-func told(e *history.Entry) string {
-	return fmt.Sprintf("%s@%d [%d,%d] %v %s: %s", e.Name, e.Line, e.Call, e.Return, e.Outcome, e.Words(), e.Answer())
+// formatEntry formats an entry on one line.
+func formatEntry(e *history.Entry) string {
+	return fmt.Sprintf("%s@%d [%d,%d] %v %s: %s", e.Name, e.Line, e.Call, e.Return, e.Outcome, e.DescribeCall(), e.DescribeResult())
 }
 
 func TestReaders(t *testing.T) {
@@ -123,7 +123,7 @@ func TestReaders(t *testing.T) {
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			entries, r, err := read(test.text, test.options)
+			entries, r, err := readAll(test.text, test.options)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -132,7 +132,7 @@ func TestReaders(t *testing.T) {
 			}
 			var got []string
 			for i := range entries {
-				got = append(got, told(&entries[i]))
+				got = append(got, formatEntry(&entries[i]))
 			}
 			if !reflect.DeepEqual(got, test.want) {
 				t.Errorf("%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(test.want, "\n"))
@@ -142,7 +142,7 @@ func TestReaders(t *testing.T) {
 }
 
 func TestBandsModelApplied(t *testing.T) {
-	_, r, err := read(`{"type":"history","model":"bank"}
+	_, r, err := readAll(`{"type":"history","model":"bank"}
 {"type":"band","from":2,"to":9,"label":"cut"}
 {"type":"applied","index":4,"revision":2,"op":0}
 {"type":"invoke","client":"a","f":"read"}
@@ -150,7 +150,7 @@ func TestBandsModelApplied(t *testing.T) {
 	if err != nil || r.Model() != "bank" || fmt.Sprint(r.Bands()) != "[{2 9 cut}]" || len(r.Applied()) != 2 || r.Applied()[1].Op != -1 {
 		t.Errorf("%v %v %v %v", err, r.Model(), r.Bands(), r.Applied())
 	}
-	_, r, err = read("{:process :nemesis, :type :info, :f :start}\n{:process :nemesis, :type :info, :f :start}\n{:process 0, :type :invoke, :f :read}\n{:process :nemesis, :type :info, :f :stop}", history.Options{})
+	_, r, err = readAll("{:process :nemesis, :type :info, :f :start}\n{:process :nemesis, :type :info, :f :start}\n{:process 0, :type :invoke, :f :read}\n{:process :nemesis, :type :info, :f :stop}", history.Options{})
 	if err != nil || fmt.Sprint(r.Bands()) != "[{1 4 start}]" {
 		t.Errorf("%v %v", err, r.Bands())
 	}
@@ -221,7 +221,7 @@ func TestBadInput(t *testing.T) {
 		{"long line of a log", strings.Repeat("x", history.MaxLine+1), 1, "more than 16777216"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			_, _, err := read(test.text, history.Options{})
+			_, _, err := readAll(test.text, history.Options{})
 			var problem *history.Error
 			if !errors.As(err, &problem) || problem.Line != test.line || !strings.Contains(problem.Text, test.want) {
 				t.Errorf("%v; want line %d and %q", err, test.line, test.want)
@@ -234,7 +234,7 @@ func TestBadInput(t *testing.T) {
 }
 
 func TestIndependentNeedsPairs(t *testing.T) {
-	_, _, err := read("{:process 0, :type :invoke, :f :read, :value 3}", history.Options{Independent: true})
+	_, _, err := readAll("{:process 0, :type :invoke, :f :read, :value 3}", history.Options{Independent: true})
 	if err == nil || !strings.Contains(err.Error(), "pairs [key value]") {
 		t.Error(err)
 	}
@@ -332,7 +332,7 @@ func TestRoundTrip(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		entries, _, err := read(out.String(), history.Options{})
+		entries, _, err := readAll(out.String(), history.Options{})
 		if err != nil || len(entries) != len(ops) {
 			t.Fatalf("%v: %d entries of %d\n%s", err, len(entries), len(ops), &out)
 		}
@@ -369,19 +369,19 @@ func TestReaderStreams(t *testing.T) {
 	}
 }
 
-// fuzzed checks that no input makes a reader panic, or return anything but valid entries or an *Error.
-func fuzzed(f *testing.F, format history.Format, corpus ...string) {
+// fuzzReader checks that no input makes a reader panic, or return anything but valid entries or an *Error.
+func fuzzReader(f *testing.F, format history.Format, corpus ...string) {
 	for _, text := range corpus {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, independent := range []bool{false, true} {
-			entries, _, err := read(text, history.Options{Format: format, Independent: independent})
+			entries, _, err := readAll(text, history.Options{Format: format, Independent: independent})
 			if err != nil && !errors.As(err, new(*history.Error)) {
 				t.Fatalf("%T %v", err, err)
 			}
 			for i := range entries {
-				_ = told(&entries[i])
+				_ = formatEntry(&entries[i])
 				if entries[i].Call < 0 || entries[i].Request == nil && entries[i].F == "" {
 					t.Fatalf("%+v", entries[i])
 				}
@@ -391,7 +391,7 @@ func fuzzed(f *testing.F, format history.Format, corpus ...string) {
 }
 
 func FuzzJSONLines(f *testing.F) {
-	fuzzed(f, history.JSONLines,
+	fuzzReader(f, history.JSONLines,
 		`{"type":"operation","client":"a","call":1,"return":2,"outcome":"answered","request":{"put":{"key":"x","value":{"hex":"ff"}}},"response":{"revision":2}}`,
 		`{"type":"operation","client":"a","call":1,"outcome":"unknown","request":{"txn":{"compare":[{"key":"x","target":"value","operator":"=","value":"5"}],"success":[{"put":{"key":"x"}}]}}}`,
 		`{"type":"invoke","client":"a","f":"write","value":3}`+"\n"+`{"type":"ok","client":"a"}`,
@@ -400,16 +400,16 @@ func FuzzJSONLines(f *testing.F) {
 }
 
 func FuzzEDN(f *testing.F) {
-	fuzzed(f, history.EDN,
+	fuzzReader(f, history.EDN,
 		`{:process 0, :type :invoke, :f :write, :value 3} {:process 0, :type :ok, :f :write, :value 3}`,
 		`[#a.B{:process 0 :type :invoke :f :txn :value [[:r 1 nil] [:append 2 "\u00e9\n"]]} #_ {:x \c} ]`,
 		`{:process :nemesis, :type :info, :f :start, :value #{1 2.5 3N ##Inf}} ; x`)
 }
 
 func FuzzLog(f *testing.F) {
-	fuzzed(f, history.Log, "INFO  jepsen.util - 0\t:invoke\t:cas\t[1 2]\nINFO  jepsen.util - 0\t:fail\t:cas\t[1 2]\n", "INFO  jepsen.util - 1 :invoke :read nil\n")
+	fuzzReader(f, history.Log, "INFO  jepsen.util - 0\t:invoke\t:cas\t[1 2]\nINFO  jepsen.util - 0\t:fail\t:cas\t[1 2]\n", "INFO  jepsen.util - 1 :invoke :read nil\n")
 }
 
 func FuzzDetect(f *testing.F) {
-	fuzzed(f, history.Detect, "", "{", "[", "#", "INFO jepsen.util - ", `{"`, "{:", ";\n")
+	fuzzReader(f, history.Detect, "", "{", "[", "#", "INFO jepsen.util - ", `{"`, "{:", ";\n")
 }

@@ -12,8 +12,8 @@ import (
 	"strings"
 )
 
-// faultEnds reports whether a function of the nemesis ends a fault.
-func faultEnds(f string) bool {
+// endsFault reports whether a function of the nemesis ends a fault.
+func endsFault(f string) bool {
 	return slices.ContainsFunc([]string{"stop", "heal", "end", "resume", "recover"}, func(word string) bool {
 		return strings.Contains(f, word)
 	})
@@ -29,17 +29,17 @@ func ednEvents(r *ednReader, independent bool) func() (event, error) {
 		}
 		m, ok := v.(map[string]any)
 		if !ok {
-			return event{}, errorAt(line, "expected a map such as {:process 0, :type :invoke, :f :read, :value nil}, found %s", short(Text(v)))
+			return event{}, errorAt(line, "expected a map such as {:process 0, :type :invoke, :f :read, :value nil}, found %s", quoteExcerpt(Text(v)))
 		}
-		e, err := ednEvent(m, line)
+		e, err := parseEDNEvent(m, line)
 		if err == nil && independent {
-			err = e.split()
+			err = e.splitIndependentKey()
 		}
 		return e, err
 	}
 }
 
-func ednEvent(m map[string]any, line int) (event, error) {
+func parseEDNEvent(m map[string]any, line int) (event, error) {
 	e := event{line: line, f: Text(m["f"]), value: m["value"]}
 	for _, field := range []string{"process", "type", "f"} {
 		if m[field] == nil {
@@ -52,29 +52,29 @@ func ednEvent(m map[string]any, line int) (event, error) {
 	case string:
 		e.client = p
 	default:
-		e.outside = true
+		e.fromNemesis = true
 		e.client = Text(p)
 	}
-	if err := misspelled(m); err != nil {
-		return e, at(line, err)
+	if err := checkValueSpelling(m); err != nil {
+		return e, withLine(line, err)
 	}
 	if key, ok := m["key"]; ok && key != nil {
 		e.key = Text(key)
 	}
 	if failed, ok := m["error"]; ok && failed != nil {
-		e.failed = Text(failed)
+		e.errorText = Text(failed)
 	}
 	return e, e.setKind(Text(m["type"]))
 }
 
-// misspelled returns an error for a key that looks like :value, if :value is missing. Other
+// checkValueSpelling returns an error for a key that looks like :value, if :value is missing. Other
 // keys are allowed, because Jepsen's tests add their own.
-func misspelled(m map[string]any) error {
+func checkValueSpelling(m map[string]any) error {
 	if _, ok := m["value"]; ok {
 		return nil
 	}
 	for _, key := range slices.Sorted(maps.Keys(m)) {
-		if _, near := nearest(key, []string{"value"}); near {
+		if _, near := closestName(key, []string{"value"}); near {
 			return fmt.Errorf("an operation has :%s but no :value: did you mean :value?", key)
 		}
 	}
@@ -86,33 +86,33 @@ func misspelled(m map[string]any) error {
 func (e *event) setKind(word string) error {
 	e.kind = eventType(word)
 	switch e.kind {
-	case invoke:
-	case okay:
+	case eventInvoke:
+	case eventOK:
 		e.result, e.value = e.value, nil
-	case fail, info:
-		if k, ok := e.value.(Keyword); ok && e.failed == "" {
-			e.failed = string(k) // :fail :read :timed-out
+	case eventFail, eventInfo:
+		if k, ok := e.value.(Keyword); ok && e.errorText == "" {
+			e.errorText = string(k) // :fail :read :timed-out
 		}
 		e.value = nil
 	default:
-		return errorAt(e.line, "unknown type %s: use invoke, ok, fail or info", short(word))
+		return errorAt(e.line, "unknown type %s: use invoke, ok, fail or info", quoteExcerpt(word))
 	}
 	return nil
 }
 
-// split separates the key from a value [key value], as Jepsen's independent generators
+// splitIndependentKey separates the key from a value [key value], as Jepsen's independent generators
 // write it.
-func (e *event) split() error {
+func (e *event) splitIndependentKey() error {
 	of := &e.value
-	if e.kind == okay {
+	if e.kind == eventOK {
 		of = &e.result
 	}
-	if e.kind == fail || e.kind == info || e.outside || e.result == false {
+	if e.kind == eventFail || e.kind == eventInfo || e.fromNemesis || e.result == false {
 		return nil // a failed cas returns false, without a key
 	}
 	pair, ok := (*of).([]any)
 	if !ok || len(pair) != 2 {
-		return errorAt(e.line, "independent values are pairs [key value], found %s", short(Text(*of)))
+		return errorAt(e.line, "independent values are pairs [key value], found %s", quoteExcerpt(Text(*of)))
 	}
 	e.key, *of = Text(pair[0]), pair[1]
 	return nil
@@ -136,9 +136,9 @@ func logEvents(in *bufio.Reader, independent bool) func() (event, error) {
 				return event{line: line}, err
 			}
 			line++
-			e, ok, err := logEvent(string(text), line)
+			e, ok, err := parseLogLine(string(text), line)
 			if err == nil && ok && independent {
-				err = e.split()
+				err = e.splitIndependentKey()
 			}
 			if ok || err != nil {
 				return e, err
@@ -147,37 +147,37 @@ func logEvents(in *bufio.Reader, independent bool) func() (event, error) {
 	}
 }
 
-// logEvent reads a line. It returns false if the line contains no operation.
-func logEvent(text string, line int) (event, bool, error) {
+// parseLogLine reads a line. It returns false if the line contains no operation.
+func parseLogLine(text string, line int) (event, bool, error) {
 	_, rest, logged := strings.Cut(text, "jepsen.util")
 	rest, old := strings.CutPrefix(rest, " - ")
 	rest = strings.TrimPrefix(rest, ":")
 	if !logged {
 		rest = text
 	}
-	client, rest := cutBlank(rest)
+	client, rest := cutWord(rest)
 	number := isNumber(client)
 	if !number && !strings.HasPrefix(client, ":") || !logged && !strings.HasPrefix(rest, "\t:") {
 		return event{}, false, nil
 	}
-	kind, rest := cutBlank(rest)
-	f, rest := cutBlank(rest)
+	kind, rest := cutWord(rest)
+	f, rest := cutWord(rest)
 	if !strings.HasPrefix(kind, ":") || f != "" && f[0] != ':' {
 		return event{}, false, nil
 	}
-	value, failed, err := logValue(rest, line)
+	value, failed, err := parseLogValue(rest, line)
 	if f == "" || errors.Is(err, io.EOF) {
 		return event{}, false, errorAt(line, "the line ends before its value: it was cut off")
 	}
 	if err != nil {
-		return event{}, false, at(line, err)
+		return event{}, false, withLine(line, err)
 	}
-	e := event{line: line, client: client, outside: !number, f: f[1:], value: value, failed: failed}
+	e := event{line: line, client: client, fromNemesis: !number, f: f[1:], value: value, errorText: failed}
 	err = e.setKind(kind[1:])
-	if old && e.kind == fail && e.f == "cas" && e.failed == "" {
+	if old && e.kind == eventFail && e.f == "cas" && e.errorText == "" {
 		// In the old log format, this means that the comparison failed. A request that failed as a whole has an
 		// error.
-		e.kind, e.result = okay, false
+		e.kind, e.result = eventOK, false
 	}
 	return e, true, err
 }
@@ -187,9 +187,9 @@ func isNumber(word string) bool {
 	return err == nil
 }
 
-// logValue reads the value at the end of a line, and the error that may follow it.
-func logValue(text string, line int) (value any, failed string, err error) {
-	r := newEDN(bufio.NewReaderSize(strings.NewReader(text), 16))
+// parseLogValue reads the value at the end of a line, and the error that may follow it.
+func parseLogValue(text string, line int) (value any, failed string, err error) {
+	r := newEDNReader(bufio.NewReaderSize(strings.NewReader(text), 16))
 	r.started, r.line = true, line
 	if value, _, err = r.next(); err != nil {
 		return nil, "", err
@@ -198,8 +198,8 @@ func logValue(text string, line int) (value any, failed string, err error) {
 	return value, strings.TrimPrefix(strings.TrimSpace(string(rest)), ":"), err
 }
 
-// cutBlank splits text after its first word.
-func cutBlank(text string) (word, rest string) {
+// cutWord splits text after its first word.
+func cutWord(text string) (word, rest string) {
 	text = strings.TrimLeft(text, " \t")
 	i := strings.IndexAny(text, " \t")
 	if i < 0 {
@@ -230,11 +230,11 @@ func readLine(in *bufio.Reader, line, limit int) ([]byte, error) {
 	}
 }
 
-// short truncates and quotes text from the file, for an error message.
-func short(s string) string {
-	const most = 80
-	if len(s) > most {
-		s = strings.ToValidUTF8(s[:most], "") + "…"
+// quoteExcerpt truncates and quotes text from the file, for an error message.
+func quoteExcerpt(s string) string {
+	const maxBytes = 80
+	if len(s) > maxBytes {
+		s = strings.ToValidUTF8(s[:maxBytes], "") + "…"
 	}
 	if strings.Contains(s, `"`) && strconv.CanBackquote(s) {
 		return "`" + s + "`"

@@ -12,29 +12,29 @@ import (
 	"unicode/utf8"
 )
 
-// jsonObjects splits a file into JSON objects. They may be on one line each, span several
+// jsonSplitter splits a file into JSON objects. They may be on one line each, span several
 // lines, or be elements of one array.
-type jsonObjects struct {
+type jsonSplitter struct {
 	in *bufio.Reader
 	// line is the current line number, and rest the unread part of that line.
 	line int
 	rest []byte
 	// inArray reports whether the file is one array, whose elements are the objects.
 	inArray, started bool
-	// known, if not nil, reports whether an object may have a field. unknown is the first
+	// isKnownField, if not nil, reports whether an object may have a field. unknown is the first
 	// field of the last object that it did not accept.
-	known   func(name []byte) bool
-	unknown string
+	isKnownField func(name []byte) bool
+	unknownField string
 }
 
 // next returns the next object and the line where it begins, or io.EOF. The bytes are valid
 // until the next call.
-func (o *jsonObjects) next() ([]byte, int, error) {
+func (o *jsonSplitter) next() ([]byte, int, error) {
 	for {
 		o.rest = bytes.TrimLeft(o.rest, " \t\r\n")
 		switch {
 		case len(o.rest) == 0:
-			if err := o.read(); err != nil {
+			if err := o.nextLine(); err != nil {
 				if errors.Is(err, io.EOF) && o.inArray {
 					err = errorAt(max(1, o.line), "the file ends within its array: it was cut off")
 				}
@@ -47,14 +47,14 @@ func (o *jsonObjects) next() ([]byte, int, error) {
 			o.inArray = false
 		case o.rest[0] != ',' || !o.inArray:
 			o.started = true
-			return o.object()
+			return o.readObject()
 		}
 		o.started = true
 		o.rest = o.rest[1:]
 	}
 }
 
-func (o *jsonObjects) read() (err error) {
+func (o *jsonSplitter) nextLine() (err error) {
 	o.rest, err = readLine(o.in, o.line+1, MaxJSONLine)
 	if err == nil {
 		o.line++
@@ -62,13 +62,13 @@ func (o *jsonObjects) read() (err error) {
 	return err
 }
 
-// object reads the object at the start of rest.
-func (o *jsonObjects) object() ([]byte, int, error) {
+// readObject reads the object at the start of rest.
+func (o *jsonSplitter) readObject() ([]byte, int, error) {
 	first := o.line
 	if o.rest[0] != '{' {
-		return nil, first, errorAt(first, "expected a JSON object, found %s", short(string(o.rest)))
+		return nil, first, errorAt(first, "expected a JSON object, found %s", quoteExcerpt(string(o.rest)))
 	}
-	o.unknown = ""
+	o.unknownField = ""
 	var before []byte // the object's lines before rest
 	for depth := 0; ; {
 		end, err := o.scan(&depth)
@@ -87,7 +87,7 @@ func (o *jsonObjects) object() ([]byte, int, error) {
 		if len(before) > MaxLine {
 			return nil, first, errorAt(first, "a JSON object of more than %d bytes, or one that was cut off", MaxLine)
 		}
-		if err := o.read(); err != nil {
+		if err := o.nextLine(); err != nil {
 			if errors.Is(err, io.EOF) {
 				err = errorAt(first, "the JSON object that begins here has no end: it was cut off")
 			}
@@ -98,7 +98,7 @@ func (o *jsonObjects) object() ([]byte, int, error) {
 
 // scan returns the offset in rest at which the current object ends, or len(rest). It keeps the nesting level in
 // depth.
-func (o *jsonObjects) scan(depth *int) (end int, err error) {
+func (o *jsonSplitter) scan(depth *int) (end int, err error) {
 	for i := 0; i < len(o.rest); i++ {
 		switch o.rest[i] {
 		case '{', '[':
@@ -108,12 +108,12 @@ func (o *jsonObjects) scan(depth *int) (end int, err error) {
 				return i + 1, nil
 			}
 		case '"':
-			n := textEnd(o.rest[i+1:])
+			n := stringEnd(o.rest[i+1:])
 			if n < 0 {
 				return 0, errorAt(o.line, "a string without its closing quote: the line was cut off")
 			}
-			if *depth == 1 && o.known != nil {
-				o.field(o.rest[i+1:i+1+n], o.rest[i+n+2:])
+			if *depth == 1 && o.isKnownField != nil {
+				o.checkField(o.rest[i+1:i+1+n], o.rest[i+n+2:])
 			}
 			i += n + 1
 		}
@@ -121,18 +121,18 @@ func (o *jsonObjects) scan(depth *int) (end int, err error) {
 	return len(o.rest), nil
 }
 
-// field remembers the first unknown field. A name is a field if a colon follows it.
-func (o *jsonObjects) field(name, after []byte) {
+// checkField remembers the first unknown field. A name is a field if a colon follows it.
+func (o *jsonSplitter) checkField(name, after []byte) {
 	for len(after) > 0 && (after[0] == ' ' || after[0] == '\t') {
 		after = after[1:]
 	}
-	if o.unknown == "" && len(after) > 0 && after[0] == ':' && !o.known(name) {
-		o.unknown = string(name)
+	if o.unknownField == "" && len(after) > 0 && after[0] == ':' && !o.isKnownField(name) {
+		o.unknownField = string(name)
 	}
 }
 
-// textEnd returns the index of a string's closing quote, or −1.
-func textEnd(b []byte) int {
+// stringEnd returns the index of a string's closing quote, or −1.
+func stringEnd(b []byte) int {
 	for i := 0; i < len(b); i++ {
 		switch b[i] {
 		case '"':
@@ -144,12 +144,12 @@ func textEnd(b []byte) int {
 	return -1
 }
 
-// fromJSON decodes a value. A missing one is nil.
-func fromJSON(b json.RawMessage) (any, error) {
+// decodeValue decodes a value. A missing one is nil.
+func decodeValue(b json.RawMessage) (any, error) {
 	if len(b) == 0 {
 		return nil, nil
 	}
-	if v, ok := scalar(b); ok {
+	if v, ok := decodeScalar(b); ok {
 		return v, nil
 	}
 	d := json.NewDecoder(bytes.NewReader(b))
@@ -158,41 +158,41 @@ func fromJSON(b json.RawMessage) (any, error) {
 	if err := d.Decode(&v); err != nil {
 		return nil, err
 	}
-	return plain(v), nil
+	return normalizeNumbers(v), nil
 }
 
-// scalar decodes a number or a plain string without a decoder, because most values are of
+// decodeScalar decodes a number or a plain string without a decoder, because most values are of
 // this kind. The JSON is known to be valid.
-func scalar(b []byte) (any, bool) {
+func decodeScalar(b []byte) (any, bool) {
 	switch {
 	case b[0] == '-' || b[0] >= '0' && b[0] <= '9':
-		return number(string(b)), true
+		return parseNumber(string(b)), true
 	case b[0] == '"' && bytes.IndexByte(b, '\\') < 0 && utf8.Valid(b):
 		return string(b[1 : len(b)-1]), true
 	}
 	return nil, false
 }
 
-func plain(v any) any {
+func normalizeNumbers(v any) any {
 	switch v := v.(type) {
 	case json.Number:
-		return number(v.String())
+		return parseNumber(v.String())
 	case []any:
 		for i := range v {
-			v[i] = plain(v[i])
+			v[i] = normalizeNumbers(v[i])
 		}
 	case map[string]any:
 		//castaway:unordered each value is replaced by itself in another form
 		for k := range v {
-			v[k] = plain(v[k])
+			v[k] = normalizeNumbers(v[k])
 		}
 	}
 	return v
 }
 
-// number decodes a number. 1.0 and 1e0 are 1. A number that is not an int64 becomes its
+// parseNumber decodes a number. 1.0 and 1e0 are 1. A number that is not an int64 becomes its
 // shortest text, which is the same for 1.5 and 1.50.
-func number(text string) any {
+func parseNumber(text string) any {
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
 		return n
 	}
@@ -209,8 +209,8 @@ func number(text string) any {
 	return strconv.FormatFloat(f, 'g', -1, 64)
 }
 
-// keywords converts strings such as ":read" to keywords. Some tools write Jepsen's keywords to JSON in this way.
-func keywords(v any) any {
+// restoreKeywords converts strings such as ":read" to keywords. Some tools write Jepsen's keywords to JSON in this way.
+func restoreKeywords(v any) any {
 	switch v := v.(type) {
 	case string:
 		if len(v) > 1 && v[0] == ':' {
@@ -218,7 +218,7 @@ func keywords(v any) any {
 		}
 	case []any:
 		for i := range v {
-			v[i] = keywords(v[i])
+			v[i] = restoreKeywords(v[i])
 		}
 	}
 	return v

@@ -14,8 +14,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 )
 
-// line is one line of JSON. Its type determines which fields are used.
-type line struct {
+// jsonLine is one line of JSON. Its type determines which fields are used.
+type jsonLine struct {
 	Type string `json:"type"`
 	// For an operation, and for the events invoke, ok, fail and info.
 	Client   json.RawMessage `json:"client"`
@@ -39,127 +39,127 @@ type line struct {
 	Label    string      `json:"label"`
 	Index    uint64      `json:"index"`
 	Revision kv.Revision `json:"revision"`
-	// keywords reports whether names are written as ":read".
-	keywords bool
+	// usesKeywords reports whether names are written as ":read".
+	usesKeywords bool
 }
 
-// jsonLines reads Castaway's own format, and Jepsen's operations as JSON. It skips other
+// jsonReader reads Castaway's own format, and Jepsen's operations as JSON. It skips other
 // types of lines that `castaway run --json` prints.
-type jsonLines struct {
-	objects jsonObjects
-	// read is the object that was read last, and lineNumber the line on which it begins.
-	read    line
-	number  int
-	options *Options
-	// calls and hasEvents record which form the file uses: whole operations, or separate calls and returns.
-	calls, events bool
-	pairs         *pairing
-	model         string
-	bands         []Band
-	applied       []Applied
+type jsonReader struct {
+	objects jsonSplitter
+	// current is the object that was read last, and lineNumber the line on which it begins.
+	current    jsonLine
+	lineNumber int
+	options    *Options
+	// hasOperations and hasEvents record which form the file uses: whole operations, or separate calls and returns.
+	hasOperations, hasEvents bool
+	pairer                   *eventPairer
+	model                    string
+	bands                    []Band
+	applied                  []AppliedEntry
 	// alarms holds the sorted indices of alarm operations. They are skipped, which shifts the indices of later
 	// operations.
 	alarms []int
 }
 
-func newJSONLines(in *bufio.Reader, options *Options) *jsonLines {
-	j := &jsonLines{objects: jsonObjects{in: in, known: isLineField}, options: options}
-	j.pairs = newPairing(j.event)
+func newJSONReader(in *bufio.Reader, options *Options) *jsonReader {
+	j := &jsonReader{objects: jsonSplitter{in: in, isKnownField: isLineField}, options: options}
+	j.pairer = newEventPairer(j.nextEvent)
 	return j
 }
 
-// entry returns the next operation in either form, or io.EOF.
-func (j *jsonLines) entry() (*Entry, error) {
-	if j.events {
-		return j.pairs.entry()
+// nextEntry returns the next operation in either form, or io.EOF.
+func (j *jsonReader) nextEntry() (*Entry, error) {
+	if j.hasEvents {
+		return j.pairer.nextEntry()
 	}
-	l, err := j.next()
+	l, err := j.nextClientLine()
 	switch {
 	case err != nil:
 		return nil, err
 	case l.Type == "operation":
-		j.calls = true
-		e, err := j.operation(l)
-		return e, at(j.number, err)
-	case j.calls:
-		return nil, j.mixed()
+		j.hasOperations = true
+		e, err := j.toEntry(l)
+		return e, withLine(j.lineNumber, err)
+	case j.hasOperations:
+		return nil, j.mixedFormsError()
 	}
-	j.events = true
+	j.hasEvents = true
 	e, err := j.toEvent(l)
 	if err == nil {
-		err = j.pairs.take(&e)
+		err = j.pairer.addEvent(&e)
 	}
 	if err != nil {
-		return nil, at(j.number, err)
+		return nil, withLine(j.lineNumber, err)
 	}
-	return j.pairs.entry()
+	return j.pairer.nextEntry()
 }
 
-func (j *jsonLines) mixed() error {
-	return errorAt(j.number, `"operation" lines and "invoke", "ok", "fail", "info" lines can't be mixed: they count time differently`)
+func (j *jsonReader) mixedFormsError() error {
+	return errorAt(j.lineNumber, `"operation" lines and "invoke", "ok", "fail", "info" lines can't be mixed: they count time differently`)
 }
 
 func isEvent(kind string) bool {
-	return slices.Contains([]eventType{invoke, okay, fail, info}, eventType(kind))
+	return slices.Contains([]eventType{eventInvoke, eventOK, eventFail, eventInfo}, eventType(kind))
 }
 
-// event returns the next event, or io.EOF.
-func (j *jsonLines) event() (event, error) {
-	l, err := j.next()
+// nextEvent returns the next event, or io.EOF.
+func (j *jsonReader) nextEvent() (event, error) {
+	l, err := j.nextClientLine()
 	switch {
 	case err != nil:
 		return event{}, err
 	case l.Type == "operation":
-		return event{}, j.mixed()
+		return event{}, j.mixedFormsError()
 	}
 	e, err := j.toEvent(l)
-	return e, at(j.number, err)
+	return e, withLine(j.lineNumber, err)
 }
 
-// next returns the next line that is an operation or an event, and processes the other
+// nextClientLine returns the next line that is an operation or an event, and processes the other
 // lines before it.
-func (j *jsonLines) next() (*line, error) {
+func (j *jsonReader) nextClientLine() (*jsonLine, error) {
 	for {
-		l, err := j.line()
+		l, err := j.nextLine()
 		if err != nil || l.Type == "operation" || isEvent(l.Type) {
 			return l, err
 		}
-		if err := j.other(l); err != nil {
-			return nil, at(j.number, err)
+		if err := j.readMetadata(l); err != nil {
+			return nil, withLine(j.lineNumber, err)
 		}
 	}
 }
 
-// line returns the next object, which need not be on its own line. It is valid until the
+// nextLine returns the next object, which need not be on its own line. It is valid until the
 // next call.
-func (j *jsonLines) line() (*line, error) {
+func (j *jsonReader) nextLine() (*jsonLine, error) {
 	b, number, err := j.objects.next()
 	if err != nil {
 		return nil, err
 	}
-	j.number = number
-	l := &j.read
-	*l = line{}
+	j.lineNumber = number
+	l := &j.current
+	*l = jsonLine{}
 	if err := json.Unmarshal(b, l); err != nil {
-		return nil, errorAt(j.number, "not a JSON object with known fields: %v", jsonProblem(err))
+		return nil, errorAt(j.lineNumber, "not a JSON object with known fields: %v", simplifyJSONError(err))
 	}
-	if j.objects.unknown != "" && !passedOver(l.Type) {
-		return nil, at(j.number, unknownField(j.objects.unknown, lineFields))
+	if j.objects.unknownField != "" && !isIgnoredType(l.Type) {
+		return nil, withLine(j.lineNumber, unknownFieldError(j.objects.unknownField, lineFields))
 	}
 	if l.Type != "" && l.Type[0] == ':' {
-		l.Type, l.F, l.keywords = l.Type[1:], strings.TrimPrefix(l.F, ":"), true
+		l.Type, l.F, l.usesKeywords = l.Type[1:], strings.TrimPrefix(l.F, ":"), true
 	}
 	return l, nil
 }
 
-// passedOver reports whether a type of line from castaway run --json can be skipped,
+// isIgnoredType reports whether a type of line from castaway run --json can be skipped,
 // because it is not about what clients saw.
-func passedOver(kind string) bool {
+func isIgnoredType(kind string) bool {
 	return slices.Contains([]string{"scenario", "event", "alarm", "expectation", "result"}, kind)
 }
 
-// other processes a line that is neither an operation nor an event.
-func (j *jsonLines) other(l *line) error {
+// readMetadata processes a line that is neither an operation nor an event.
+func (j *jsonReader) readMetadata(l *jsonLine) error {
 	switch l.Type {
 	case "history":
 		j.model = l.Model
@@ -173,44 +173,44 @@ func (j *jsonLines) other(l *line) error {
 			j.alarms = append(j.alarms, *l.Op)
 		}
 	case "applied":
-		a := Applied{Line: j.number, Op: -1, Index: l.Index, Revision: l.Revision}
+		a := AppliedEntry{Line: j.lineNumber, Op: -1, Index: l.Index, Revision: l.Revision}
 		if l.Op != nil {
 			skipped, _ := slices.BinarySearch(j.alarms, *l.Op)
 			a.Op = *l.Op - skipped
 		}
-		request, err := j.request(l.Request)
+		request, err := j.parseRequest(l.Request)
 		a.Request = request
 		j.applied = append(j.applied, a)
 		return err
 	default:
-		if passedOver(l.Type) {
+		if isIgnoredType(l.Type) {
 			return nil
 		}
-		return fmt.Errorf("unknown type %s: use operation, or invoke, ok, fail and info; or history, band, applied", short(l.Type))
+		return fmt.Errorf("unknown type %s: use operation, or invoke, ok, fail and info; or history, band, applied", quoteExcerpt(l.Type))
 	}
 	return nil
 }
 
-// operation converts a line that contains both call and return.
-func (j *jsonLines) operation(l *line) (*Entry, error) {
-	e := &Entry{Line: j.number, Name: scalarText(l.Client), F: l.F}
+// toEntry converts a line that contains both call and return.
+func (j *jsonReader) toEntry(l *jsonLine) (*Entry, error) {
+	e := &Entry{Line: j.lineNumber, Name: scalarText(l.Client), F: l.F}
 	if e.Name == "" {
 		e.Name = scalarText(l.Process)
 	}
 	if e.Name == "" {
 		return nil, errors.New(`an operation has no "client"`)
 	}
-	e.Client = j.pairs.number(e.Name)
-	if err := l.stamps(e); err != nil {
+	e.Client = j.pairer.clientID(e.Name)
+	if err := l.readTimes(e); err != nil {
 		return nil, err
 	}
-	if err := j.asked(l, e); err != nil {
+	if err := j.readInput(l, e); err != nil {
 		return nil, err
 	}
-	return e, j.outcome(l, e)
+	return e, j.readOutcome(l, e)
 }
 
-func (l *line) stamps(e *Entry) error {
+func (l *jsonLine) readTimes(e *Entry) error {
 	if l.Call == nil {
 		return errors.New(`an operation has no "call": add a timestamp from a counter or clock that all clients share`)
 	}
@@ -222,34 +222,34 @@ func (l *line) stamps(e *Entry) error {
 	case e.Call < 0 || e.Return < 0:
 		return fmt.Errorf("a negative timestamp (call %d, return %d): timestamps begin at 0", e.Call, e.Return)
 	case e.Return < e.Call && e.Return > 0:
-		return returnsBefore(e.Call, e.Return)
+		return returnBeforeCallError(e.Call, e.Return)
 	}
 	return nil
 }
 
-func returnsBefore(call, back int64) error {
-	return fmt.Errorf("it returns at %d, before its call at %d: take all timestamps from one counter or clock", back, call)
+func returnBeforeCallError(call, ret int64) error {
+	return fmt.Errorf("it returns at %d, before its call at %d: take all timestamps from one counter or clock", ret, call)
 }
 
-// asked reads the request, or the function with its key and value.
-func (j *jsonLines) asked(l *line, e *Entry) (err error) {
-	if e.Request, err = j.request(l.Request); err != nil || e.Request != nil {
+// readInput reads the request, or the function with its key and value.
+func (j *jsonReader) readInput(l *jsonLine, e *Entry) (err error) {
+	if e.Request, err = j.parseRequest(l.Request); err != nil || e.Request != nil {
 		return err
 	}
 	if l.F == "" {
 		return errors.New(`an operation needs a "request" (of a store with revisions) or an "f" (of a simple model)`)
 	}
 	e.Key = scalarText(l.Key)
-	e.Value, err = fromJSON(l.Value)
+	e.Value, err = decodeValue(l.Value)
 	return err
 }
 
-func (j *jsonLines) outcome(l *line, e *Entry) (err error) {
+func (j *jsonReader) readOutcome(l *jsonLine, e *Entry) (err error) {
 	outcomes := []linearize.Outcome{linearize.Unknown, linearize.Answered, linearize.Refused}
 	if l.Outcome == "" {
 		return errors.New(`an operation has no "outcome": use answered, refused or unknown`)
 	}
-	if e.Outcome, err = named("outcome", l.Outcome, outcomes); err != nil {
+	if e.Outcome, err = parseEnum("outcome", l.Outcome, outcomes); err != nil {
 		return err
 	}
 	if text := errorText(l.Error); text != "" {
@@ -263,7 +263,7 @@ func (j *jsonLines) outcome(l *line, e *Entry) (err error) {
 		return fmt.Errorf(`an operation with the outcome %v has no "return"`, e.Outcome)
 	case e.Outcome != linearize.Answered:
 	case e.Request == nil:
-		e.Result, err = fromJSON(l.Result)
+		e.Result, err = decodeValue(l.Result)
 	case l.Response == nil:
 		return errors.New(`an answered request has no "response"`)
 	default:
@@ -272,9 +272,9 @@ func (j *jsonLines) outcome(l *line, e *Entry) (err error) {
 	return err
 }
 
-// request reads a request, which is an object, or a command if Options.Command is set. It
+// parseRequest reads a request, which is an object, or a command if Options.Command is set. It
 // returns nil if there is none.
-func (j *jsonLines) request(b json.RawMessage) (kv.Request, error) {
+func (j *jsonReader) parseRequest(b json.RawMessage) (kv.Request, error) {
 	switch {
 	case len(b) == 0 || bytes.Equal(b, []byte("null")):
 		return nil, nil
@@ -289,50 +289,50 @@ func (j *jsonLines) request(b json.RawMessage) (kv.Request, error) {
 	}
 	r, err := j.options.Command(command)
 	if err != nil {
-		return nil, fmt.Errorf("request %s: %w", short(command), err)
+		return nil, fmt.Errorf("request %s: %w", quoteExcerpt(command), err)
 	}
 	return r, nil
 }
 
 // toEvent converts a line to an event.
-func (j *jsonLines) toEvent(l *line) (e event, err error) {
-	e = event{line: j.number, kind: eventType(l.Type), client: scalarText(l.Client), f: l.F, key: scalarText(l.Key), failed: errorText(l.Error)}
+func (j *jsonReader) toEvent(l *jsonLine) (e event, err error) {
+	e = event{line: j.lineNumber, kind: eventType(l.Type), client: scalarText(l.Client), f: l.F, key: scalarText(l.Key), errorText: errorText(l.Error)}
 	if e.client == "" {
 		e.client = scalarText(l.Process)
-		e.outside = strings.TrimPrefix(e.client, ":") == "nemesis"
+		e.fromNemesis = strings.TrimPrefix(e.client, ":") == "nemesis"
 	}
 	switch {
 	case e.client == "":
 		return e, errors.New(`an event has no "client"`)
-	case e.outside:
+	case e.fromNemesis:
 		return e, nil
-	case e.kind == invoke:
-		if e.request, err = j.request(l.Request); err != nil {
+	case e.kind == eventInvoke:
+		if e.request, err = j.parseRequest(l.Request); err != nil {
 			return e, err
 		}
 		if e.request == nil && e.f == "" {
 			return e, errors.New(`an invoke needs a "request" (of a store with revisions) or an "f" (of a simple model)`)
 		}
-		e.value, err = l.read(l.Value)
+		e.value, err = l.decodeValue(l.Value)
 		return e, err
 	}
 	if l.Response != nil {
 		response := l.Response
 		e.response = func(r kv.Request) (kv.Response, error) { return decodeResponse(response, r) }
 	}
-	answer := l.Result
-	if answer == nil {
-		answer = l.Value // as in Jepsen's maps
+	result := l.Result
+	if result == nil {
+		result = l.Value // as in Jepsen's maps
 	}
-	e.result, err = l.read(answer)
+	e.result, err = l.decodeValue(result)
 	return e, err
 }
 
-// read reads a value of the line.
-func (l *line) read(b json.RawMessage) (any, error) {
-	v, err := fromJSON(b)
-	if l.keywords {
-		v = keywords(v)
+// decodeValue reads a value of the line.
+func (l *jsonLine) decodeValue(b json.RawMessage) (any, error) {
+	v, err := decodeValue(b)
+	if l.usesKeywords {
+		v = restoreKeywords(v)
 	}
 	return v, err
 }
@@ -349,7 +349,7 @@ func parseError(text string) error {
 
 // errorText returns an error as text. Tools write it as a text or as another value.
 func errorText(b json.RawMessage) string {
-	v, err := fromJSON(b)
+	v, err := decodeValue(b)
 	if err != nil || v == nil {
 		return ""
 	}
@@ -358,7 +358,7 @@ func errorText(b json.RawMessage) string {
 
 // scalarText returns a string or a number as text, and "" for anything else.
 func scalarText(b json.RawMessage) string {
-	v, err := fromJSON(b)
+	v, err := decodeValue(b)
 	if err != nil {
 		return ""
 	}

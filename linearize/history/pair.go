@@ -12,10 +12,10 @@ import (
 type eventType string
 
 const (
-	invoke eventType = "invoke" // the operation was called
-	okay   eventType = "ok"     // it took effect, and this is the answer
-	fail   eventType = "fail"   // it did not take effect
-	info   eventType = "info"   // the outcome is unknown
+	eventInvoke eventType = "invoke" // the operation was called
+	eventOK     eventType = "ok"     // it took effect, and this is the answer
+	eventFail   eventType = "fail"   // it did not take effect
+	eventInfo   eventType = "info"   // the outcome is unknown
 )
 
 // event is one line of a history with separate lines for calls and returns.
@@ -23,60 +23,60 @@ type event struct {
 	line   int
 	kind   eventType
 	client string
-	// outside reports whether the event comes from the fault injector, not from a client.
-	outside  bool
-	f, key   string
-	value    any
-	request  kv.Request
-	response func(kv.Request) (kv.Response, error)
+	// fromNemesis reports whether the event comes from the fault injector, not from a client.
+	fromNemesis bool
+	f, key      string
+	value       any
+	request     kv.Request
+	response    func(kv.Request) (kv.Response, error)
 	// result is the output of a function, and errorText the error of a fail or info event.
-	result any
-	failed string
+	result    any
+	errorText string
 }
 
-// pairing combines call and return events into operations, which it returns in call order. The logical time of an
+// eventPairer combines call and return events into operations, which it returns in call order. The logical time of an
 // event is its position in the file.
-type pairing struct {
-	// next reads an event.
-	next  func() (event, error)
-	stamp int64
+type eventPairer struct {
+	// nextEvent reads an event.
+	nextEvent   func() (event, error)
+	logicalTime int64
 	// queue holds the called operations that nextEntry has not returned yet, because the oldest is still in flight.
-	queue []*waiting
-	// open contains the current operation of each client.
-	open map[string]*waiting
-	// numbers assigns IDs to client names, in order of first appearance.
-	numbers map[string]int
-	bands   []Band
-	// fault is the index of the current band, or −1.
-	fault int
-	ended bool
+	queue []*pendingEntry
+	// inFlight contains the current operation of each client.
+	inFlight map[string]*pendingEntry
+	// clientIDs assigns IDs to client names, in order of first appearance.
+	clientIDs map[string]int
+	bands     []Band
+	// openBand is the index of the current band, or −1.
+	openBand int
+	atEOF    bool
 }
 
-type waiting struct {
+type pendingEntry struct {
 	Entry
 	done bool
 }
 
-func newPairing(next func() (event, error)) *pairing {
-	return &pairing{next: next, open: map[string]*waiting{}, numbers: map[string]int{}, fault: -1}
+func newEventPairer(next func() (event, error)) *eventPairer {
+	return &eventPairer{nextEvent: next, inFlight: map[string]*pendingEntry{}, clientIDs: map[string]int{}, openBand: -1}
 }
 
-// entry returns the next operation in the order of calls, or io.EOF.
-func (p *pairing) entry() (*Entry, error) {
-	for len(p.queue) == 0 || !p.queue[0].done && !p.ended {
-		if p.ended {
+// nextEntry returns the next operation in the order of calls, or io.EOF.
+func (p *eventPairer) nextEntry() (*Entry, error) {
+	for len(p.queue) == 0 || !p.queue[0].done && !p.atEOF {
+		if p.atEOF {
 			return nil, io.EOF
 		}
-		e, err := p.next()
+		e, err := p.nextEvent()
 		if errors.Is(err, io.EOF) {
-			p.end()
+			p.handleEOF()
 			continue
 		}
 		if err != nil {
 			return nil, err
 		}
-		if err := p.take(&e); err != nil {
-			return nil, at(e.line, err)
+		if err := p.addEvent(&e); err != nil {
+			return nil, withLine(e.line, err)
 		}
 	}
 	first := p.queue[0]
@@ -85,67 +85,67 @@ func (p *pairing) entry() (*Entry, error) {
 	return &first.Entry, nil
 }
 
-// end handles the end of the input. Operations in flight keep their unknown outcome.
-func (p *pairing) end() {
-	p.ended = true
-	if p.fault >= 0 {
-		p.bands[p.fault].To = p.stamp
+// handleEOF handles the end of the input. Operations in flight keep their unknown outcome.
+func (p *eventPairer) handleEOF() {
+	p.atEOF = true
+	if p.openBand >= 0 {
+		p.bands[p.openBand].To = p.logicalTime
 	}
 }
 
-func (p *pairing) take(e *event) error {
-	p.stamp++
-	if e.outside {
-		p.fromOutside(e)
+func (p *eventPairer) addEvent(e *event) error {
+	p.logicalTime++
+	if e.fromNemesis {
+		p.addNemesisEvent(e)
 		return nil
 	}
-	if e.kind == invoke {
-		return p.call(e)
+	if e.kind == eventInvoke {
+		return p.addCall(e)
 	}
-	w := p.open[e.client]
+	w := p.inFlight[e.client]
 	if w == nil {
 		return errorAt(e.line, "client %s has an %q, but no operation under way: each needs an \"invoke\" line before it", e.client, e.kind)
 	}
 	if e.f != "" && w.F != "" && e.f != w.F {
 		return errorAt(e.line, "client %s gets an answer to %s, but line %d called %s", e.client, e.f, w.Line, w.F)
 	}
-	delete(p.open, e.client)
+	delete(p.inFlight, e.client)
 	w.done = true
-	w.Return = p.stamp
+	w.Return = p.logicalTime
 	return w.finish(e)
 }
 
-func (p *pairing) call(e *event) error {
+func (p *eventPairer) addCall(e *event) error {
 	if e.request == nil && e.f == "" {
 		return errorAt(e.line, "client %s calls a function without a name", e.client)
 	}
-	if w := p.open[e.client]; w != nil {
+	if w := p.inFlight[e.client]; w != nil {
 		return errorAt(e.line, "client %s calls while its operation of line %d is under way: "+
 			"a client has one operation at a time; give concurrent ones different clients, or end one with \"info\" if it has no answer", e.client, w.Line)
 	}
-	w := &waiting{Entry: Entry{
+	w := &pendingEntry{Entry: Entry{
 		Line: e.line, Name: e.client, F: e.f, Key: e.key, Value: e.value,
-		Operation: linearize.Operation{Client: p.number(e.client), Call: p.stamp, Request: e.request, Outcome: linearize.Unknown},
+		Operation: linearize.Operation{Client: p.clientID(e.client), Call: p.logicalTime, Request: e.request, Outcome: linearize.Unknown},
 	}}
-	p.open[e.client] = w
+	p.inFlight[e.client] = w
 	p.queue = append(p.queue, w)
 	return nil
 }
 
-// number returns the ID for a client name, and assigns one if necessary.
-func (p *pairing) number(client string) int {
-	n, ok := p.numbers[client]
+// clientID returns the ID for a client name, and assigns one if necessary.
+func (p *eventPairer) clientID(client string) int {
+	n, ok := p.clientIDs[client]
 	if !ok {
-		n = len(p.numbers)
-		p.numbers[client] = n
+		n = len(p.clientIDs)
+		p.clientIDs[client] = n
 	}
 	return n
 }
 
 // finish sets the outcome of an operation from its last event.
-func (w *waiting) finish(e *event) error {
+func (w *pendingEntry) finish(e *event) error {
 	switch e.kind {
-	case okay:
+	case eventOK:
 		w.Outcome, w.Result = linearize.Answered, e.result
 		if w.Request == nil {
 			return nil
@@ -156,14 +156,14 @@ func (w *waiting) finish(e *event) error {
 		resp, err := e.response(w.Request)
 		w.Response = resp
 		return err
-	case fail:
-		w.Outcome, w.Err = linearize.Refused, parseError(or(e.failed, "failed"))
-	case info:
+	case eventFail:
+		w.Outcome, w.Err = linearize.Refused, parseError(or(e.errorText, "failed"))
+	case eventInfo:
 		w.Outcome = linearize.Unknown
-		if e.failed != "" {
-			w.Err = errors.New(e.failed)
+		if e.errorText != "" {
+			w.Err = errors.New(e.errorText)
 		}
-	case invoke:
+	case eventInvoke:
 	}
 	return nil
 }
@@ -175,16 +175,16 @@ func or(s, otherwise string) string {
 	return s
 }
 
-// fromOutside processes an event of the fault injector. It ends the current band if endsFault says so, and otherwise
+// addNemesisEvent processes an event of the fault injector. It ends the current band if endsFault says so, and otherwise
 // starts a new one.
-func (p *pairing) fromOutside(e *event) {
-	ends := faultEnds(e.f)
-	if p.fault >= 0 && (ends || p.bands[p.fault].Label != e.f) {
-		p.bands[p.fault].To = p.stamp
-		p.fault = -1
+func (p *eventPairer) addNemesisEvent(e *event) {
+	ends := endsFault(e.f)
+	if p.openBand >= 0 && (ends || p.bands[p.openBand].Label != e.f) {
+		p.bands[p.openBand].To = p.logicalTime
+		p.openBand = -1
 	}
-	if !ends && p.fault < 0 {
-		p.fault = len(p.bands)
-		p.bands = append(p.bands, Band{From: p.stamp, To: p.stamp, Label: e.f})
+	if !ends && p.openBand < 0 {
+		p.openBand = len(p.bands)
+		p.bands = append(p.bands, Band{From: p.logicalTime, To: p.logicalTime, Label: e.f})
 	}
 }

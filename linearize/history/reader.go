@@ -32,7 +32,7 @@ const (
 var formats = []Format{Detect, JSONLines, EDN, Log, EtcdReport}
 
 // ParseFormat is the inverse of Format.String.
-func ParseFormat(name string) (Format, error) { return named("format", name, formats) }
+func ParseFormat(name string) (Format, error) { return parseEnum("format", name, formats) }
 
 // String returns the format's name.
 func (f Format) String() string {
@@ -64,16 +64,16 @@ type Options struct {
 
 // Reader reads a history operation by operation.
 type Reader struct {
-	entry  func() (*Entry, error)
-	json   *jsonLines
-	pairs  *pairing
-	format Format
-	err    error
-	// found is set after the first call of Next. firstLine is kept for the error about a file without operations.
-	found bool
-	begin string
-	// watched are the watch events of a report.
-	watched []kv.Event
+	nextEntry func() (*Entry, error)
+	json      *jsonReader
+	pairer    *eventPairer
+	format    Format
+	err       error
+	// started is set after the first call of Next. firstLine is kept for the error about a file without operations.
+	started   bool
+	firstLine string
+	// watchEvents are the watch events of a report.
+	watchEvents []kv.Event
 	// close closes the files of a report. It is nil for other readers.
 	close func() error
 }
@@ -82,37 +82,37 @@ type Reader struct {
 // the format.
 func NewReader(in io.Reader, options Options) (*Reader, error) {
 	b := bufio.NewReaderSize(in, 64<<10)
-	head, err := begin(b)
+	head, err := peekStart(b)
 	if err != nil {
 		return nil, err
 	}
 	if options.Format == Detect {
-		if options.Format, err = detect(head); err != nil {
+		if options.Format, err = detectFormat(head); err != nil {
 			return nil, err
 		}
 	}
 	first, _, _ := bytes.Cut(head, []byte("\n"))
-	r := &Reader{format: options.Format, begin: string(bytes.TrimSpace(first))}
+	r := &Reader{format: options.Format, firstLine: string(bytes.TrimSpace(first))}
 	switch options.Format {
 	case EDN:
-		r.pairs = newPairing(ednEvents(newEDN(b), options.Independent))
-		r.entry = r.pairs.entry
+		r.pairer = newEventPairer(ednEvents(newEDNReader(b), options.Independent))
+		r.nextEntry = r.pairer.nextEntry
 	case Log:
-		r.pairs = newPairing(logEvents(b, options.Independent))
-		r.entry = r.pairs.entry
+		r.pairer = newEventPairer(logEvents(b, options.Independent))
+		r.nextEntry = r.pairer.nextEntry
 	case EtcdReport:
-		r.entry = newEtcdOperations(b).entry
+		r.nextEntry = newEtcdReader(b).nextEntry
 	case JSONLines, Detect:
-		r.json = newJSONLines(b, &options)
-		r.pairs = r.json.pairs
-		r.entry = r.json.entry
+		r.json = newJSONReader(b, &options)
+		r.pairer = r.json.pairer
+		r.nextEntry = r.json.nextEntry
 	}
 	return r, nil
 }
 
-// begin returns the first bytes of a file after white space, and discards a byte order mark. It rejects gzip and
+// peekStart returns the first bytes of a file after white space, and discards a byte order mark. It rejects gzip and
 // UTF-16.
-func begin(b *bufio.Reader) ([]byte, error) {
+func peekStart(b *bufio.Reader) ([]byte, error) {
 	head, err := b.Peek(4096)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
@@ -131,9 +131,9 @@ func begin(b *bufio.Reader) ([]byte, error) {
 
 const byteOrderMark = "\ufeff"
 
-// detect recognises the format by how a file begins. If it is neither JSON nor EDN, it is a
+// detectFormat recognises the format by how a file begins. If it is neither JSON nor EDN, it is a
 // log, whose operations may come after many other lines.
-func detect(head []byte) (Format, error) {
+func detectFormat(head []byte) (Format, error) {
 	first, rest := cutByte(head)
 	if first == '[' {
 		first, rest = cutByte(rest)
@@ -162,23 +162,23 @@ func cutByte(b []byte) (byte, []byte) {
 	return b[0], bytes.TrimLeft(b[1:], " \t\r\n")
 }
 
-// nothing returns the error for a file without an operation.
-func (r *Reader) nothing() error {
-	if r.begin == "" {
+// noOperationsError returns the error for a file without an operation.
+func (r *Reader) noOperationsError() error {
+	if r.firstLine == "" {
 		return errorAt(1, "no operations found: the file is empty")
 	}
-	looked := ""
+	expected := ""
 	switch r.format {
 	case JSONLines, Detect:
-		looked = `objects such as {"type":"invoke","client":1,"f":"read"}`
+		expected = `objects such as {"type":"invoke","client":1,"f":"read"}`
 	case EDN:
-		looked = "maps such as {:process 1, :type :invoke, :f :read}"
+		expected = "maps such as {:process 1, :type :invoke, :f :read}"
 	case Log:
-		looked = `Jepsen's lines such as "1 :invoke :read nil", with tabs between the words`
+		expected = `Jepsen's lines such as "1 :invoke :read nil", with tabs between the words`
 	case EtcdReport:
-		looked = `objects such as {"ClientId":1,"Input":{…},"Call":10,"Output":{…},"Return":20}`
+		expected = `objects such as {"ClientId":1,"Input":{…},"Call":10,"Output":{…},"Return":20}`
 	}
-	return errorAt(1, "no operations found: looked for %s; the file begins with %s", looked, short(r.begin))
+	return errorAt(1, "no operations found: looked for %s; the file begins with %s", expected, quoteExcerpt(r.firstLine))
 }
 
 // Next returns the next operation, or io.EOF after the last one. Operations are in the
@@ -189,11 +189,11 @@ func (r *Reader) Next() (*Entry, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
-	e, err := r.entry()
-	if errors.Is(err, io.EOF) && !r.found {
-		err = r.nothing()
+	e, err := r.nextEntry()
+	if errors.Is(err, io.EOF) && !r.started {
+		err = r.noOperationsError()
 	}
-	r.found, r.err = true, err
+	r.started, r.err = true, err
 	return e, err
 }
 
@@ -234,20 +234,20 @@ func (r *Reader) Bands() []Band {
 	switch {
 	case r.json != nil && len(r.json.bands) > 0:
 		return r.json.bands
-	case r.pairs != nil:
-		return r.pairs.bands
+	case r.pairer != nil:
+		return r.pairer.bands
 	}
 	return nil
 }
 
 // Applied returns the entries of the applied log that have been read so far.
-func (r *Reader) Applied() []Applied {
+func (r *Reader) Applied() []AppliedEntry {
 	if r.json == nil {
 		return nil
 	}
 	return r.json.applied
 }
 
-// Watched returns the events that clients of a report received, without duplicates. They
+// WatchEvents returns the events that clients of a report received, without duplicates. They
 // are meant for linearize.Options.
-func (r *Reader) Watched() []kv.Event { return r.watched }
+func (r *Reader) WatchEvents() []kv.Event { return r.watchEvents }

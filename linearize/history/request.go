@@ -15,17 +15,17 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// text is a string of arbitrary bytes. If it is not UTF-8, its JSON form is {"hex": "…"}.
-type text string
+// byteString is a string of arbitrary bytes. If it is not UTF-8, its JSON form is {"hex": "…"}.
+type byteString string
 
-func (t text) MarshalJSON() ([]byte, error) {
+func (t byteString) MarshalJSON() ([]byte, error) {
 	if utf8.ValidString(string(t)) {
 		return json.Marshal(string(t))
 	}
 	return json.Marshal(map[string]string{"hex": hex.EncodeToString([]byte(t))})
 }
 
-func (t *text) UnmarshalJSON(b []byte) error {
+func (t *byteString) UnmarshalJSON(b []byte) error {
 	if len(b) > 0 && b[0] == '{' {
 		var raw struct {
 			Hex string `json:"hex"`
@@ -34,12 +34,12 @@ func (t *text) UnmarshalJSON(b []byte) error {
 			return err
 		}
 		bytes, err := hex.DecodeString(raw.Hex)
-		*t = text(bytes)
+		*t = byteString(bytes)
 		return err
 	}
 	var s string
 	err := json.Unmarshal(b, &s)
-	*t = text(s)
+	*t = byteString(s)
 	return err
 }
 
@@ -58,8 +58,8 @@ type requestJSON struct {
 }
 
 type rangeJSON struct {
-	Key          text        `json:"key"`
-	End          text        `json:"end,omitempty"`
+	Key          byteString  `json:"key"`
+	End          byteString  `json:"end,omitempty"`
 	Revision     kv.Revision `json:"revision,omitempty"`
 	Limit        int64       `json:"limit,omitempty"`
 	Order        string      `json:"order,omitempty"`
@@ -74,8 +74,8 @@ type rangeJSON struct {
 }
 
 type putJSON struct {
-	Key         text       `json:"key"`
-	Value       text       `json:"value,omitempty"`
+	Key         byteString `json:"key"`
+	Value       byteString `json:"value,omitempty"`
 	Lease       kv.LeaseID `json:"lease,omitempty"`
 	PrevKV      bool       `json:"prev_kv,omitempty"`
 	IgnoreValue bool       `json:"ignore_value,omitempty"`
@@ -83,9 +83,9 @@ type putJSON struct {
 }
 
 type deleteJSON struct {
-	Key    text `json:"key"`
-	End    text `json:"end,omitempty"`
-	PrevKV bool `json:"prev_kv,omitempty"`
+	Key    byteString `json:"key"`
+	End    byteString `json:"end,omitempty"`
+	PrevKV bool       `json:"prev_kv,omitempty"`
 }
 
 type txnJSON struct {
@@ -95,12 +95,12 @@ type txnJSON struct {
 }
 
 type compareJSON struct {
-	Key      text   `json:"key"`
-	End      text   `json:"end,omitempty"`
-	Target   string `json:"target"`
-	Operator string `json:"operator"`
-	Value    text   `json:"value,omitempty"`
-	Number   int64  `json:"number,omitempty"`
+	Key      byteString `json:"key"`
+	End      byteString `json:"end,omitempty"`
+	Target   string     `json:"target"`
+	Operator string     `json:"operator"`
+	Value    byteString `json:"value,omitempty"`
+	Number   int64      `json:"number,omitempty"`
 }
 
 type compactJSON struct {
@@ -114,14 +114,14 @@ type leaseJSON struct {
 }
 
 var (
-	orders    = []kv.SortOrder{kv.SortNone, kv.SortAscend, kv.SortDescend}
-	sorts     = []kv.SortTarget{kv.SortByKey, kv.SortByVersion, kv.SortByCreate, kv.SortByMod, kv.SortByValue}
-	targets   = []kv.Target{kv.TargetVersion, kv.TargetCreate, kv.TargetMod, kv.TargetValue, kv.TargetLease}
-	operators = []kv.Operator{kv.Equal, kv.Greater, kv.Less, kv.NotEqual}
+	sortOrders     = []kv.SortOrder{kv.SortNone, kv.SortAscend, kv.SortDescend}
+	sortTargets    = []kv.SortTarget{kv.SortByKey, kv.SortByVersion, kv.SortByCreate, kv.SortByMod, kv.SortByValue}
+	compareTargets = []kv.Target{kv.TargetVersion, kv.TargetCreate, kv.TargetMod, kv.TargetValue, kv.TargetLease}
+	operators      = []kv.Operator{kv.Equal, kv.Greater, kv.Less, kv.NotEqual}
 )
 
-// named returns the value whose String is name, or the first value if name is empty.
-func named[T fmt.Stringer](kind, name string, all []T) (T, error) {
+// parseEnum returns the value whose String is name, or the first value if name is empty.
+func parseEnum[T fmt.Stringer](kind, name string, all []T) (T, error) {
 	if name == "" {
 		return all[0], nil
 	}
@@ -131,18 +131,18 @@ func named[T fmt.Stringer](kind, name string, all []T) (T, error) {
 		for i := range all {
 			names[i] = all[i].String()
 		}
-		return all[0], fmt.Errorf("unknown %s %s: use one of %s", kind, short(name), strings.Join(names, ", "))
+		return all[0], fmt.Errorf("unknown %s %s: use one of %s", kind, quoteExcerpt(name), strings.Join(names, ", "))
 	}
 	return all[i], nil
 }
 
-// namedConstant is like parseEnum, for the enumerations of etcd's API. It also accepts the names of undefined values,
+// parseAPIEnum is like parseEnum, for the enumerations of etcd's API. It also accepts the names of undefined values,
 // because clients can send those.
-func namedConstant[T interface {
+func parseAPIEnum[T interface {
 	~uint8
 	fmt.Stringer
 }](kind, name string, defined []T) (T, error) {
-	v, err := named(kind, name, defined)
+	v, err := parseEnum(kind, name, defined)
 	for n := 0; err != nil && n <= math.MaxUint8; n++ {
 		if T(n).String() == name {
 			return T(n), nil
@@ -154,14 +154,14 @@ func namedConstant[T interface {
 // decodeRequest reads a request as an object. Package json bounds the depth of nesting.
 func decodeRequest(b []byte) (kv.Request, error) {
 	var r requestJSON
-	if err := strict(b, &r, requestFields); err != nil {
+	if err := decodeStrict(b, &r, requestFields); err != nil {
 		return nil, fmt.Errorf("request: %w", err)
 	}
 	return r.request()
 }
 
-// strict decodes a JSON object and rejects unknown fields at any depth. known lists the names to suggest instead.
-func strict(b []byte, to any, known []string) error {
+// decodeStrict decodes a JSON object and rejects unknown fields at any depth. known lists the names to suggest instead.
+func decodeStrict(b []byte, to any, known []string) error {
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.DisallowUnknownFields()
 	err := d.Decode(to)
@@ -170,10 +170,10 @@ func strict(b []byte, to any, known []string) error {
 	}
 	if _, quoted, ok := strings.Cut(err.Error(), "unknown field "); ok {
 		if name, err := strconv.Unquote(quoted); err == nil {
-			return unknownField(name, known)
+			return unknownFieldError(name, known)
 		}
 	}
-	return jsonProblem(err)
+	return simplifyJSONError(err)
 }
 
 func (r *requestJSON) request() (kv.Request, error) {
@@ -211,8 +211,8 @@ func (r *requestJSON) request() (kv.Request, error) {
 }
 
 func (r *rangeJSON) request() (kv.Request, error) {
-	order, err1 := namedConstant("order", r.Order, orders)
-	target, err2 := namedConstant("sort_by", r.Target, sorts)
+	order, err1 := parseAPIEnum("order", r.Order, sortOrders)
+	target, err2 := parseAPIEnum("sort_by", r.Target, sortTargets)
 	return kv.RangeRequest{
 		Span: kv.Span{Key: string(r.Key), End: string(r.End)}, Revision: r.Revision, Limit: r.Limit, Order: order, Target: target,
 		KeysOnly: r.KeysOnly, CountOnly: r.CountOnly, Serializable: r.Serializable,
@@ -223,8 +223,8 @@ func (r *rangeJSON) request() (kv.Request, error) {
 func (t *txnJSON) request() (kv.Request, error) {
 	txn := kv.TxnRequest{}
 	for _, c := range t.Compare {
-		target, err1 := namedConstant("target", c.Target, targets)
-		operator, err2 := namedConstant("operator", c.Operator, operators)
+		target, err1 := parseAPIEnum("target", c.Target, compareTargets)
+		operator, err2 := parseAPIEnum("operator", c.Operator, operators)
 		if err := errors.Join(err1, err2); err != nil {
 			return nil, err
 		}
@@ -256,11 +256,11 @@ func encodeRequest(r kv.Request) (*requestJSON, error) {
 		return &requestJSON{Range: encodeRange(r)}, nil
 	case kv.PutRequest:
 		return &requestJSON{Put: &putJSON{
-			Key: text(r.Key), Value: text(r.Value), Lease: r.Lease,
+			Key: byteString(r.Key), Value: byteString(r.Value), Lease: r.Lease,
 			PrevKV: r.PrevKV, IgnoreValue: r.IgnoreValue, IgnoreLease: r.IgnoreLease,
 		}}, nil
 	case kv.DeleteRangeRequest:
-		return &requestJSON{DeleteRange: &deleteJSON{Key: text(r.Key), End: text(r.End), PrevKV: r.PrevKV}}, nil
+		return &requestJSON{DeleteRange: &deleteJSON{Key: byteString(r.Key), End: byteString(r.End), PrevKV: r.PrevKV}}, nil
 	case kv.TxnRequest:
 		return encodeTxn(r)
 	case kv.CompactRequest:
@@ -281,7 +281,7 @@ func encodeRequest(r kv.Request) (*requestJSON, error) {
 
 func encodeRange(r kv.RangeRequest) *rangeJSON {
 	j := &rangeJSON{
-		Key: text(r.Key), End: text(r.End), Revision: r.Revision, Limit: r.Limit,
+		Key: byteString(r.Key), End: byteString(r.End), Revision: r.Revision, Limit: r.Limit,
 		KeysOnly: r.KeysOnly, CountOnly: r.CountOnly, Serializable: r.Serializable,
 		MinMod: r.MinModRevision, MaxMod: r.MaxModRevision, MinCreate: r.MinCreateRevision, MaxCreate: r.MaxCreateRevision,
 	}
@@ -298,7 +298,7 @@ func encodeTxn(r kv.TxnRequest) (*requestJSON, error) {
 	txn := &txnJSON{}
 	for _, c := range r.Compare {
 		txn.Compare = append(txn.Compare, compareJSON{
-			text(c.Key), text(c.End), c.Target.String(), c.Operator.String(), text(c.Value), c.Number,
+			byteString(c.Key), byteString(c.End), c.Target.String(), c.Operator.String(), byteString(c.Value), c.Number,
 		})
 	}
 	for _, branch := range []struct {
@@ -316,8 +316,8 @@ func encodeTxn(r kv.TxnRequest) (*requestJSON, error) {
 	return &requestJSON{Txn: txn}, nil
 }
 
-// jsonProblem describes an error in JSON on one line.
-func jsonProblem(err error) error {
+// simplifyJSONError describes an error in JSON on one line.
+func simplifyJSONError(err error) error {
 	var typed *json.UnmarshalTypeError
 	if errors.As(err, &typed) {
 		return fmt.Errorf("%q can't be a %s", typed.Field, typed.Value)

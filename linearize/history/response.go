@@ -25,7 +25,7 @@ type responseJSON struct {
 	ID        leaseID        `json:"id,omitempty"`
 	TTL       kv.TTL         `json:"ttl,omitempty"`
 	Granted   kv.TTL         `json:"granted,omitempty"`
-	Keys      []text         `json:"keys,omitempty"`
+	Keys      []byteString   `json:"keys,omitempty"`
 	Leases    []leaseID      `json:"leases,omitempty"`
 	// GrantedTTL is the same as Granted, as older files name it.
 	GrantedTTL kv.TTL `json:"granted_ttl,omitempty"`
@@ -41,31 +41,31 @@ func (id *leaseID) UnmarshalJSON(b []byte) error {
 	}
 	n, err := strconv.ParseInt(digits, base, 64)
 	if err != nil {
-		return fmt.Errorf("%s is not the ID of a lease: use a number, or hexadecimal digits in quotes", short(string(b)))
+		return fmt.Errorf("%s is not the ID of a lease: use a number, or hexadecimal digits in quotes", quoteExcerpt(string(b)))
 	}
 	*id = leaseID(n)
 	return nil
 }
 
 type pairJSON struct {
-	Key            text        `json:"key"`
-	Value          text        `json:"value"`
+	Key            byteString  `json:"key"`
+	Value          byteString  `json:"value"`
 	CreateRevision kv.Revision `json:"create_revision,omitempty"`
 	ModRevision    kv.Revision `json:"mod_revision,omitempty"`
 	Version        int64       `json:"version,omitempty"`
 	Lease          leaseID     `json:"lease,omitempty"`
 }
 
-// recorded decodes a number that can't be 0, such as the version of an existing key: 0 becomes linearize.NotRecorded.
-func recorded[T ~int64](n T) T {
+// decodeOptional decodes a number that can't be 0, such as the version of an existing key: 0 becomes linearize.NotRecorded.
+func decodeOptional[T ~int64](n T) T {
 	if n == 0 {
 		return linearize.NotRecorded
 	}
 	return n
 }
 
-// written is the inverse of decodeOptional.
-func written[T ~int64](n T) T {
+// encodeOptional is the inverse of decodeOptional.
+func encodeOptional[T ~int64](n T) T {
 	if n == linearize.NotRecorded {
 		return 0
 	}
@@ -74,12 +74,12 @@ func written[T ~int64](n T) T {
 
 func (p pairJSON) pair() kv.KeyValue {
 	return kv.KeyValue{
-		Key: string(p.Key), Value: string(p.Value), CreateRevision: recorded(p.CreateRevision), ModRevision: recorded(p.ModRevision),
-		Version: recorded(p.Version), Lease: kv.LeaseID(p.Lease),
+		Key: string(p.Key), Value: string(p.Value), CreateRevision: decodeOptional(p.CreateRevision), ModRevision: decodeOptional(p.ModRevision),
+		Version: decodeOptional(p.Version), Lease: kv.LeaseID(p.Lease),
 	}
 }
 
-func pairs(list []pairJSON) []kv.KeyValue {
+func decodePairs(list []pairJSON) []kv.KeyValue {
 	var all []kv.KeyValue
 	for _, p := range list {
 		all = append(all, p.pair())
@@ -89,7 +89,7 @@ func pairs(list []pairJSON) []kv.KeyValue {
 
 func decodeResponse(b []byte, r kv.Request) (kv.Response, error) {
 	var j responseJSON
-	if err := strict(b, &j, responseFields); err != nil {
+	if err := decodeStrict(b, &j, responseFields); err != nil {
 		return nil, fmt.Errorf("response: %w", err)
 	}
 	return j.response(r)
@@ -102,9 +102,9 @@ func (j *responseJSON) response(r kv.Request) (kv.Response, error) {
 	case kv.RangeRequest:
 		count := j.Count
 		if len(j.KVs) > 0 {
-			count = recorded(count)
+			count = decodeOptional(count)
 		}
-		return kv.RangeResponse{Header: h, KVs: pairs(j.KVs), More: j.More, Count: count}, nil
+		return kv.RangeResponse{Header: h, KVs: decodePairs(j.KVs), More: j.More, Count: count}, nil
 	case kv.PutRequest:
 		resp := kv.PutResponse{Header: h}
 		if j.PrevKV != nil {
@@ -113,9 +113,9 @@ func (j *responseJSON) response(r kv.Request) (kv.Response, error) {
 		}
 		return resp, nil
 	case kv.DeleteRangeRequest:
-		return kv.DeleteRangeResponse{Header: h, Deleted: j.Deleted, PrevKVs: pairs(j.PrevKVs)}, nil
+		return kv.DeleteRangeResponse{Header: h, Deleted: j.Deleted, PrevKVs: decodePairs(j.PrevKVs)}, nil
 	case kv.TxnRequest:
-		return j.txn(h, r)
+		return j.txnResponse(h, r)
 	case kv.CompactRequest:
 		return kv.CompactResponse{Header: h}, nil
 	case kv.LeaseGrantRequest:
@@ -140,7 +140,7 @@ func (j *responseJSON) response(r kv.Request) (kv.Response, error) {
 	return nil, errors.New("this request has no response")
 }
 
-func (j *responseJSON) txn(h kv.Header, r kv.TxnRequest) (kv.Response, error) {
+func (j *responseJSON) txnResponse(h kv.Header, r kv.TxnRequest) (kv.Response, error) {
 	branch := r.Failure
 	if j.Succeeded {
 		branch = r.Success
@@ -160,7 +160,7 @@ func (j *responseJSON) txn(h kv.Header, r kv.TxnRequest) (kv.Response, error) {
 }
 
 func encodePair(p kv.KeyValue) pairJSON {
-	return pairJSON{text(p.Key), text(p.Value), written(p.CreateRevision), written(p.ModRevision), written(p.Version), leaseID(p.Lease)}
+	return pairJSON{byteString(p.Key), byteString(p.Value), encodeOptional(p.CreateRevision), encodeOptional(p.ModRevision), encodeOptional(p.Version), leaseID(p.Lease)}
 }
 
 func encodePairs(list []kv.KeyValue) []pairJSON {
@@ -188,7 +188,7 @@ func encodeResponse(resp kv.Response) (responseJSON, error) {
 	j := responseJSON{Revision: resp.At()}
 	switch resp := resp.(type) {
 	case kv.RangeResponse:
-		j.KVs, j.More, j.Count = encodePairs(resp.KVs), resp.More, written(resp.Count)
+		j.KVs, j.More, j.Count = encodePairs(resp.KVs), resp.More, encodeOptional(resp.Count)
 	case kv.PutResponse:
 		if resp.PrevKV != nil {
 			p := encodePair(*resp.PrevKV)
@@ -213,7 +213,7 @@ func encodeResponse(resp kv.Response) (responseJSON, error) {
 	case kv.LeaseTimeToLiveResponse:
 		j.ID, j.TTL, j.Granted = leaseID(resp.ID), resp.TTL, resp.Granted
 		for _, k := range resp.Keys {
-			j.Keys = append(j.Keys, text(k))
+			j.Keys = append(j.Keys, byteString(k))
 		}
 	case kv.LeaseListResponse:
 		for _, id := range resp.Leases {

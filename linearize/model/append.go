@@ -14,57 +14,57 @@ type appendInput struct {
 	value string
 }
 
-// grown is the value of a key. If unknownPrefix is set, text follows an initial value that no response has shown yet.
-type grown struct {
-	text string
-	open bool
+// appendState is the value of a key. If unknownPrefix is set, text follows an initial value that no response has shown yet.
+type appendState struct {
+	text          string
+	unknownPrefix bool
 }
 
 // String returns the text.
-func (g grown) String() string {
-	if g.open {
+func (g appendState) String() string {
+	if g.unknownPrefix {
 		return "…" + g.text
 	}
 	return g.text
 }
 
-// appendKV maps keys to strings that can be read, set, or appended to. All are initially empty. It is the store of
+// appendKVModel maps keys to strings that can be read, set, or appended to. All are initially empty. It is the store of
 // MIT 6.824's labs and of porcupine's kv histories.
-var appendKV = linearize.Model[grown, appendInput, string]{
-	Step: func(s grown, in appendInput, out *string) (grown, bool) {
+var appendKVModel = linearize.Model[appendState, appendInput, string]{
+	Step: func(s appendState, in appendInput, out *string) (appendState, bool) {
 		switch in.f {
 		case "put":
-			return grown{text: in.value}, true
+			return appendState{text: in.value}, true
 		case "append":
-			return grown{s.text + in.value, s.open}, true
+			return appendState{s.text + in.value, s.unknownPrefix}, true
 		}
-		if s.open && out != nil {
-			return grown{text: *out}, strings.HasSuffix(*out, s.text)
+		if s.unknownPrefix && out != nil {
+			return appendState{text: *out}, strings.HasSuffix(*out, s.text)
 		}
 		return s, out == nil || *out == s.text
 	},
-	Hash:      func(s grown) uint64 { return hashText(s.text) },
+	Hash:      func(s appendState) uint64 { return hashString(s.text) },
 	Partition: func(in appendInput) string { return in.key },
 	ReadOnly:  func(in appendInput, _ *string) bool { return in.f == "get" },
-	Feasible:  prefixes,
+	Feasible:  appendFeasible,
 	Describe: func(in appendInput, out *string) string {
 		words := fmt.Sprintf("%s %s", in.f, in.key)
 		if in.f != "get" {
-			words += " " + shorten(in.value)
+			words += " " + quoteSuffix(in.value)
 		}
 		switch {
 		case out == nil:
 			return words + ": no answer"
 		case in.f == "get":
-			return words + ": " + shorten(*out)
+			return words + ": " + quoteSuffix(*out)
 		}
 		return words + ": ok"
 	},
 }
 
-// prefixes implements Model.Feasible. Without puts, a value only grows, so every state is a prefix or an extension of
+// appendFeasible implements Model.Feasible. Without puts, a value only grows, so every state is a prefix or an extension of
 // the longest value that was read.
-func prefixes(ops []linearize.Event[appendInput, string]) func(grown) bool {
+func appendFeasible(ops []linearize.Event[appendInput, string]) func(appendState) bool {
 	longest := ""
 	for _, op := range ops {
 		switch op.Input.f {
@@ -76,18 +76,18 @@ func prefixes(ops []linearize.Event[appendInput, string]) func(grown) bool {
 			}
 		}
 	}
-	return func(s grown) bool {
-		return s.open || strings.HasPrefix(longest, s.text) || strings.HasPrefix(s.text, longest)
+	return func(s appendState) bool {
+		return s.unknownPrefix || strings.HasPrefix(longest, s.text) || strings.HasPrefix(s.text, longest)
 	}
 }
 
-// appendKVs reads histories for appendKV.
-func appendKVs([]history.Entry, Initial) *reading[grown, appendInput, string] {
-	return &reading[grown, appendInput, string]{model: appendKV, parse: parseAppend, begin: func(s start) (grown, error) {
+// appendKVAdapter reads histories for appendKVModel.
+func appendKVAdapter([]history.Entry, Initial) *adapter[appendState, appendInput, string] {
+	return &adapter[appendState, appendInput, string]{model: appendKVModel, parse: parseAppend, initialState: func(s initialValue) (appendState, error) {
 		if s.observed || s.value == nil {
-			return grown{open: s.observed}, nil
+			return appendState{unknownPrefix: s.observed}, nil
 		}
-		return grown{text: history.Text(s.value)}, nil
+		return appendState{text: history.Text(s.value)}, nil
 	}}
 }
 
@@ -96,7 +96,7 @@ func parseAppend(e *history.Entry) (in appendInput, out string, err error) {
 	switch e.F {
 	case "get", "read":
 		in.f = "get"
-		result, err := readValue(e)
+		result, err := readResult(e)
 		switch result.(type) {
 		case nil:
 			return in, "", err
@@ -111,14 +111,14 @@ func parseAppend(e *history.Entry) (in appendInput, out string, err error) {
 		return in, out, fmt.Errorf("%s needs a value", e.F)
 	}
 	in.value = history.Text(e.Value)
-	return in, out, acknowledged(e)
+	return in, out, expectAck(e)
 }
 
-// shorten shows only the end of a long value, because that is where appended values differ.
-func shorten(s string) string {
-	const most = 40
-	if len(s) > most {
-		return fmt.Sprintf("…%q", s[len(s)-most:])
+// quoteSuffix shows only the end of a long value, because that is where appended values differ.
+func quoteSuffix(s string) string {
+	const maxBytes = 40
+	if len(s) > maxBytes {
+		return fmt.Sprintf("…%q", s[len(s)-maxBytes:])
 	}
 	return fmt.Sprintf("%q", s)
 }

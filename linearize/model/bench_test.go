@@ -28,8 +28,8 @@ type (
 	}
 )
 
-// theirs is porcupine's own model of these logs.
-var theirs = porcupine.Model{
+// referenceModel is porcupine's own model of these logs.
+var referenceModel = porcupine.Model{
 	Init: func() any { return int64(-1000000) },
 	Step: func(state, input, output any) (bool, any) {
 		st, in, out := state.(int64), input.(etcdInput), output.(readOutput)
@@ -47,8 +47,8 @@ var theirs = porcupine.Model{
 	},
 }
 
-// theirEvents converts a log to the input of referenceModel.
-func theirEvents(entries []history.Entry) []porcupine.Event {
+// referenceEvents converts a log to the input of referenceModel.
+func referenceEvents(entries []history.Entry) []porcupine.Event {
 	type stamped struct {
 		at int64
 		e  porcupine.Event
@@ -95,13 +95,13 @@ func BenchmarkRecordedLogs(b *testing.B) {
 		theirs []porcupine.Event
 	}
 	var logs []log
-	published := published(b)
+	published := publishedVerdicts(b)
 	for n := range 103 {
 		if _, ok := published[n]; !ok {
 			continue // it is empty
 		}
-		entries, p := readBoth(b, filepath.Join(porcupineDir(b), "test_data/jepsen", fmt.Sprintf("etcd_%03d.log", n)), "cas-register")
-		logs = append(logs, log{p, theirEvents(entries)})
+		entries, p := readAndPrepare(b, filepath.Join(porcupineDir(b), "test_data/jepsen", fmt.Sprintf("etcd_%03d.log", n)), "cas-register")
+		logs = append(logs, log{p, referenceEvents(entries)})
 	}
 	median := func(times []time.Duration) time.Duration { slices.Sort(times); return times[len(times)/2] }
 	worst, slower, sumOurs, sumTheirs := 0.0, 0, time.Duration(0), time.Duration(0)
@@ -114,7 +114,7 @@ func BenchmarkRecordedLogs(b *testing.B) {
 				v := l.ours.Check(linearize.Options{})
 				ours = append(ours, time.Since(start))
 				start = time.Now()
-				ok := porcupine.CheckEvents(theirs, l.theirs)
+				ok := porcupine.CheckEvents(referenceModel, l.theirs)
 				alone = append(alone, time.Since(start))
 				if ok != (v.Result == linearize.Linearizable) {
 					b.Fatalf("log %d: %v, porcupine %v", n, v, ok)

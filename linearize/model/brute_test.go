@@ -13,9 +13,9 @@ import (
 	"github.com/castaway-kv/castaway/linearize/model"
 )
 
-// plain is a second, simple implementation of a model, whose state is a list. apply returns the next state and the
+// naiveModel is a second, simple implementation of a model, whose state is a list. apply returns the next state and the
 // result, or false if the operation is impossible.
-type plain struct {
+type naiveModel struct {
 	name    string
 	initial []string
 	// starts lists the possible initial states. Generated histories begin with one of the first eight.
@@ -182,8 +182,8 @@ func withRead(apply func([]any, *history.Entry) ([]any, any, bool)) func([]any, 
 	}
 }
 
-// applyStore implements both a queue and a stack.
-func applyStore(s []any, e *history.Entry) ([]any, any, bool) {
+// applyCollection implements both a queue and a stack.
+func applyCollection(s []any, e *history.Entry) ([]any, any, bool) {
 	switch {
 	case e.F == "enqueue" || e.F == "push":
 		return append(slices.Clone(s), e.Value), nil, true
@@ -195,7 +195,7 @@ func applyStore(s []any, e *history.Entry) ([]any, any, bool) {
 	return s[:len(s)-1], s[len(s)-1], true
 }
 
-func randomStore(put, take string) func(*rand.Rand) (string, any) {
+func randomCollectionOp(put, take string) func(*rand.Rand) (string, any) {
 	return func(r *rand.Rand) (string, any) {
 		if r.IntN(2) == 0 {
 			return take, nil
@@ -206,11 +206,11 @@ func randomStore(put, take string) func(*rand.Rand) (string, any) {
 
 // applyPermits implements locks and semaphores. The state lists the holder of each acquired permit. If owned is set,
 // all permits must have the same holder.
-func applyPermits(most int, owned bool) func([]any, *history.Entry) ([]any, any, bool) {
+func applyPermits(maxPermits int, owned bool) func([]any, *history.Entry) ([]any, any, bool) {
 	return func(s []any, e *history.Entry) ([]any, any, bool) {
 		i := slices.Index(s, any(e.Name))
 		if e.F == "acquire" {
-			return append(slices.Clone(s), e.Name), nil, len(s) < most && (!owned || len(s) == 0 || i >= 0)
+			return append(slices.Clone(s), e.Name), nil, len(s) < maxPermits && (!owned || len(s) == 0 || i >= 0)
 		}
 		if i < 0 {
 			return s, nil, false
@@ -250,7 +250,7 @@ var (
 	subsets = [][]any{{}, {int64(0)}, {int64(1)}, {int64(2)}, {int64(0), int64(1)}, {int64(0), int64(2)}, {int64(1), int64(2)}, {int64(0), int64(1), int64(2)}}
 )
 
-var plains = []plain{
+var naiveModels = []naiveModel{
 	{"cas-register", nil, singles(nil), randomRegister, applyRegister},
 	{"cas-register", []string{"1"}, singles(int64(1)), randomRegister, applyRegister},
 	{"cas-register", []string{"observed"}, singles(small...), randomRegister, applyRegister},
@@ -267,10 +267,10 @@ var plains = []plain{
 	{"set", nil, [][]any{nil}, randomSet("read", "add"), withRead(applySet)},
 	{"set", []string{"[0 2]"}, [][]any{{int64(0), int64(2)}}, randomSet("read", "add", "remove"), withRead(applySet)},
 	{"set", []string{"observed"}, subsets, randomSet("read", "add", "remove", "contains", "contains"), withRead(applySet)},
-	{"queue", nil, [][]any{nil}, randomStore("enqueue", "dequeue"), applyStore},
-	{"queue", []string{"[1 2]"}, [][]any{{int64(1), int64(2)}}, randomStore("enqueue", "dequeue"), applyStore},
-	{"stack", nil, [][]any{nil}, randomStore("push", "pop"), applyStore},
-	{"stack", []string{"[1 2]"}, [][]any{{int64(1), int64(2)}}, randomStore("push", "pop"), applyStore},
+	{"queue", nil, [][]any{nil}, randomCollectionOp("enqueue", "dequeue"), applyCollection},
+	{"queue", []string{"[1 2]"}, [][]any{{int64(1), int64(2)}}, randomCollectionOp("enqueue", "dequeue"), applyCollection},
+	{"stack", nil, [][]any{nil}, randomCollectionOp("push", "pop"), applyCollection},
+	{"stack", []string{"[1 2]"}, [][]any{{int64(1), int64(2)}}, randomCollectionOp("push", "pop"), applyCollection},
 	{"mutex", nil, [][]any{nil}, randomLock, applyMutex},
 	{"lock", nil, [][]any{nil}, randomLock, applyPermits(1, true)},
 	{"reentrant-lock", nil, [][]any{nil}, randomLock, applyPermits(100, true)},
@@ -278,9 +278,9 @@ var plains = []plain{
 	{"bank", nil, product(fromTo(0, 10, -10)...), randomBank, applyBank},
 }
 
-// history returns a random history that is usually linearizable. Occasionally an effect is lost, or a result is
+// randomHistory returns a random history that is usually linearizable. Occasionally an effect is lost, or a result is
 // replaced by an earlier one.
-func (p *plain) history(r *rand.Rand) []history.Entry {
+func (p *naiveModel) randomHistory(r *rand.Rand) []history.Entry {
 	var h []history.Entry
 	state := p.starts[r.IntN(min(8, len(p.starts)))]
 	answers := map[string][]any{}
@@ -312,20 +312,20 @@ func (p *plain) history(r *rand.Rand) []history.Entry {
 	return h
 }
 
-// explains tries every order that real time allows, with every subset of the
+// isLinearizable tries every order that real time allows, with every subset of the
 // operations without an answer, from every state that the history may begin with.
-func (p *plain) explains(h []history.Entry) bool {
-	return slices.ContainsFunc(p.starts, func(s []any) bool { return p.order(h, make([]bool, len(h)), s) })
+func (p *naiveModel) isLinearizable(h []history.Entry) bool {
+	return slices.ContainsFunc(p.starts, func(s []any) bool { return p.search(h, make([]bool, len(h)), s) })
 }
 
-func (p *plain) order(h []history.Entry, done []bool, state []any) bool {
-	left, soonest := false, int64(0)
+func (p *naiveModel) search(h []history.Entry, done []bool, state []any) bool {
+	pending, soonest := false, int64(0)
 	for i := range h {
-		if !done[i] && h[i].Outcome == linearize.Answered && (!left || h[i].Return < soonest) {
-			left, soonest = true, h[i].Return
+		if !done[i] && h[i].Outcome == linearize.Answered && (!pending || h[i].Return < soonest) {
+			pending, soonest = true, h[i].Return
 		}
 	}
-	if !left {
+	if !pending {
 		return true
 	}
 	for i := range h {
@@ -338,7 +338,7 @@ func (p *plain) order(h []history.Entry, done []bool, state []any) bool {
 			continue
 		}
 		done[i] = true
-		found := p.order(h, done, next)
+		found := p.search(h, done, next)
 		done[i] = false
 		if found {
 			return true
@@ -349,8 +349,8 @@ func (p *plain) order(h []history.Entry, done []bool, state []any) bool {
 
 // On small random histories, each model agrees with brute force on its naive version, and its cores are
 // contradictions.
-func TestModelsAgainstPlainOnes(t *testing.T) {
-	for _, p := range plains {
+func TestModelsAgainstBruteForce(t *testing.T) {
+	for _, p := range naiveModels {
 		t.Run(p.name, func(t *testing.T) {
 			initial, err := model.ParseInitial(p.initial)
 			if err != nil {
@@ -359,7 +359,7 @@ func TestModelsAgainstPlainOnes(t *testing.T) {
 			m, _ := model.Find(p.name)
 			results := map[linearize.Result]int{}
 			for seed := range uint64(1000) {
-				h := p.history(rand.New(rand.NewPCG(seed, 1)))
+				h := p.randomHistory(rand.New(rand.NewPCG(seed, 1)))
 				prepared, err := m.Prepare(h, model.Options{Initial: initial})
 				if err != nil && strings.Contains(err.Error(), "no operation has the key") {
 					continue
@@ -369,8 +369,8 @@ func TestModelsAgainstPlainOnes(t *testing.T) {
 				}
 				v := prepared.Check(linearize.Options{})
 				results[v.Result]++
-				if want := p.explains(h); want != (v.Result == linearize.Linearizable) || v.Result == linearize.Undecided {
-					t.Fatalf("seed %d, initial %q: %v, the plain model explains it: %v\n%s", seed, p.initial, v, want, listed(prepared, h))
+				if want := p.isLinearizable(h); want != (v.Result == linearize.Linearizable) || v.Result == linearize.Undecided {
+					t.Fatalf("seed %d, initial %q: %v, the plain model explains it: %v\n%s", seed, p.initial, v, want, formatHistory(prepared, h))
 				}
 				if v.Result != linearize.Violation {
 					continue
@@ -382,8 +382,8 @@ func TestModelsAgainstPlainOnes(t *testing.T) {
 						relaxed[i].Outcome = linearize.Unknown
 					}
 				}
-				if p.explains(relaxed) {
-					t.Fatalf("seed %d, initial %q: the core %v is no contradiction\n%s", seed, p.initial, core, listed(prepared, h))
+				if p.isLinearizable(relaxed) {
+					t.Fatalf("seed %d, initial %q: the core %v is no contradiction\n%s", seed, p.initial, core, formatHistory(prepared, h))
 				}
 			}
 			if results[linearize.Linearizable] < 300 || results[linearize.Violation] < 8 {
@@ -393,10 +393,10 @@ func TestModelsAgainstPlainOnes(t *testing.T) {
 	}
 }
 
-func listed(p model.Prepared, h []history.Entry) string {
+func formatHistory(p model.Prepared, h []history.Entry) string {
 	text := ""
 	for i := range h {
-		text += history.Text([]any{h[i].Call, h[i].Return, h[i].Outcome.String(), p.Words(i)}) + "\n"
+		text += history.Text([]any{h[i].Call, h[i].Return, h[i].Outcome.String(), p.Describe(i)}) + "\n"
 	}
 	return text
 }

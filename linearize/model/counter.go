@@ -8,16 +8,16 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// count is the value of a counter. If relative is set, no response has shown the initial value yet, and n is the sum
+// counterState is the value of a counter. If relative is set, no response has shown the initial value yet, and n is the sum
 // of the additions so far.
-type count struct {
-	n    int64
-	open bool
+type counterState struct {
+	n        int64
+	relative bool
 }
 
 // String returns the value.
-func (c count) String() string {
-	if c.open {
+func (c counterState) String() string {
+	if c.relative {
 		return fmt.Sprintf("%+d", c.n)
 	}
 	return fmt.Sprint(c.n)
@@ -30,16 +30,16 @@ type counterInput struct {
 	add  int64
 }
 
-// counter is a number to which amounts are added or from which they are subtracted.
-var counter = linearize.Model[count, counterInput, int64]{
-	Step: func(s count, in counterInput, out *int64) (count, bool) {
+// counterModel is a number to which amounts are added or from which they are subtracted.
+var counterModel = linearize.Model[counterState, counterInput, int64]{
+	Step: func(s counterState, in counterInput, out *int64) (counterState, bool) {
 		s.n += in.add
 		if !in.read || out == nil {
 			return s, true
 		}
-		return count{n: *out}, s.open || s.n == *out
+		return counterState{n: *out}, s.relative || s.n == *out
 	},
-	Hash:      func(s count) uint64 { return scatter(uint64(s.n)) },
+	Hash:      func(s counterState) uint64 { return hashUint(uint64(s.n)) },
 	Partition: func(in counterInput) string { return in.key },
 	ReadOnly:  func(in counterInput, _ *int64) bool { return in.add == 0 },
 	Describe: func(in counterInput, out *int64) string {
@@ -50,25 +50,25 @@ var counter = linearize.Model[count, counterInput, int64]{
 		if in.read && out != nil {
 			return fmt.Sprintf("%s: %d", words, *out)
 		}
-		return answered(words, out != nil)
+		return withOutcome(words, out != nil)
 	},
 }
 
-// counters reads histories of counters.
-func counters([]history.Entry, Initial) *reading[count, counterInput, int64] {
-	return &reading[count, counterInput, int64]{model: counter, parse: parseCounter, begin: func(s start) (count, error) {
-		n, ok := scalar(s.value).(int64)
+// counterAdapter reads histories of counters.
+func counterAdapter([]history.Entry, Initial) *adapter[counterState, counterInput, int64] {
+	return &adapter[counterState, counterInput, int64]{model: counterModel, parse: parseCounter, initialState: func(s initialValue) (counterState, error) {
+		n, ok := toScalar(s.value).(int64)
 		if s.value != nil && !ok {
-			return count{}, errors.New("the value must be a whole number")
+			return counterState{}, errors.New("the value must be a whole number")
 		}
-		return count{n, s.observed}, nil
+		return counterState{n, s.observed}, nil
 	}}
 }
 
 func parseCounter(e *history.Entry) (in counterInput, out int64, err error) {
 	in = counterInput{key: e.Key, read: e.F == "read" || e.F == "add-and-get"}
 	if e.F != "read" {
-		n, ok := scalar(e.Value).(int64)
+		n, ok := toScalar(e.Value).(int64)
 		switch {
 		case !ok && (e.Value != nil || e.F == "add" || e.F == "add-and-get"):
 			return in, 0, fmt.Errorf("the value of %s must be a whole number, found %s", e.F, history.Text(e.Value))
@@ -80,18 +80,18 @@ func parseCounter(e *history.Entry) (in counterInput, out int64, err error) {
 		}
 	}
 	if !in.read {
-		if err = acknowledged(e); err != nil {
+		if err = expectAck(e); err != nil {
 			err = fmt.Errorf("%w; if it returns the new value, call it add-and-get", err)
 		}
 		return in, 0, err
 	}
 	result := e.Result
 	if e.F == "read" {
-		if result, err = readValue(e); err != nil {
+		if result, err = readResult(e); err != nil {
 			return in, 0, err
 		}
 	}
-	out, ok := scalar(result).(int64)
+	out, ok := toScalar(result).(int64)
 	if !ok && e.Outcome == linearize.Answered {
 		err = fmt.Errorf("the answer of %s must be a whole number, found %s", e.F, history.Text(result))
 	}

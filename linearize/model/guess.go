@@ -26,62 +26,62 @@ func Guess(entries []history.Entry) (name, why string, err error) {
 	case s.has("transfer"):
 		return "bank", "it has transfer", nil
 	case s.has("enqueue", "dequeue"):
-		return "queue", "it has " + s.found, nil
+		return "queue", "it has " + s.matched, nil
 	case s.has("push", "pop"):
-		return "stack", "it has " + s.found, nil
+		return "stack", "it has " + s.matched, nil
 	case s.has("acquire", "release", "lock", "unlock"):
-		if s.clients {
+		if s.namesClients {
 			return "", "", errors.New("acquire and release fit several models: use --model with one of lock, reentrant-lock, semaphore")
 		}
-		return "mutex", "it has " + s.found, nil
+		return "mutex", "it has " + s.matched, nil
 	case s.has("increment", "decrement", "add-and-get"):
-		return "counter", "it has " + s.found, nil
+		return "counter", "it has " + s.matched, nil
 	case s.has("add") && s.numbers:
 		return "counter", "it has add, and its reads return numbers", nil
 	case s.has("add") && s.lists:
 		return "set", "it has add, and its reads return lists", nil
 	case s.has("add", "remove", "contains"):
-		return "set", "it has " + s.found, nil
+		return "set", "it has " + s.matched, nil
 	case s.has("cas"):
 		return "cas-register", "it has cas", nil
 	case s.has("append", "get", "put"):
-		return "append-kv", "it has " + s.found, nil
+		return "append-kv", "it has " + s.matched, nil
 	case s.maps && !s.has("write"):
 		return "bank", "its reads return maps of balances", nil
 	}
-	return "register", "it has " + strings.Join(s.order, " and "), nil
+	return "register", "it has " + strings.Join(s.functionOrder, " and "), nil
 }
 
-// shape is what Guess uses to choose a model.
-type shape struct {
-	functions map[string]bool
-	order     []string
-	// found is the function that the last successful call of has matched.
-	found string
+// historyShape is what Guess uses to choose a model.
+type historyShape struct {
+	functions     map[string]bool
+	functionOrder []string
+	// matched is the function that the last successful call of has matched.
+	matched string
 	// The types of results that reads returned.
 	lists, maps, numbers bool
 	// appends is set if a transaction appends to a list, and namesClients if a result names its client.
-	appends, clients bool
+	appends, namesClients bool
 }
 
 // has reports whether the history calls any of the functions.
-func (s *shape) has(functions ...string) bool {
+func (s *historyShape) has(functions ...string) bool {
 	for _, f := range functions {
 		if s.functions[f] {
-			s.found = f
+			s.matched = f
 			return true
 		}
 	}
 	return false
 }
 
-func shapeOf(entries []history.Entry) *shape {
-	s := &shape{functions: map[string]bool{}}
+func shapeOf(entries []history.Entry) *historyShape {
+	s := &historyShape{functions: map[string]bool{}}
 	for i := range entries {
 		e := &entries[i]
 		if !s.functions[e.F] {
 			s.functions[e.F] = true
-			s.order = append(s.order, e.F)
+			s.functionOrder = append(s.functionOrder, e.F)
 		}
 		switch e.F {
 		case "read":
@@ -91,19 +91,19 @@ func shapeOf(entries []history.Entry) *shape {
 			case map[string]any:
 				s.maps = true
 			default:
-				_, isNumber := scalar(r).(int64)
+				_, isNumber := toScalar(r).(int64)
 				s.numbers = s.numbers || isNumber
 			}
 		case "txn":
-			s.appends = s.appends || appends(e.Value)
+			s.appends = s.appends || hasListAppend(e.Value)
 		}
 		_, named := clientOf(e)
-		s.clients = s.clients || named
+		s.namesClients = s.namesClients || named
 	}
 	return s
 }
 
-func appends(txn any) bool {
+func hasListAppend(txn any) bool {
 	list, _ := txn.([]any)
 	for _, item := range list {
 		if op, ok := item.([]any); ok && len(op) > 0 && history.Text(op[0]) == "append" {
@@ -113,19 +113,19 @@ func appends(txn any) bool {
 	return false
 }
 
-// Split separates the keys from values that are pairs [key value], as Jepsen's independent
+// SplitKeys separates the keys from values that are pairs [key value], as Jepsen's independent
 // generators write them, and reports whether it did. It recognises such a history if all
 // values are pairs, including those of functions that need no value, such as a read of [7
 // nil].
-func Split(entries []history.Entry) ([]history.Entry, bool) {
+func SplitKeys(entries []history.Entry) ([]history.Entry, bool) {
 	marked := false
 	for i := range entries {
 		e := &entries[i]
-		key, value, ok := pair(e.Value)
+		key, value, ok := asKeyValue(e.Value)
 		if !ok || e.Key != "" || e.Request != nil {
 			return entries, false
 		}
-		if answer, _, isPair := pair(e.Result); e.Result != nil && e.Result != false && (!isPair || answer != key) {
+		if resultKey, _, isPair := asKeyValue(e.Result); e.Result != nil && e.Result != false && (!isPair || resultKey != key) {
 			return entries, false
 		}
 		marked = marked || value == nil
@@ -135,25 +135,25 @@ func Split(entries []history.Entry) ([]history.Entry, bool) {
 	}
 	split := slices.Clone(entries)
 	for i := range split {
-		Unpair(&split[i])
+		SplitKey(&split[i])
 	}
 	return split, true
 }
 
-// Unpair separates the key from the value of one operation, if it is a pair.
-func Unpair(e *history.Entry) {
-	key, value, ok := pair(e.Value)
+// SplitKey separates the key from the value of one operation, if it is a pair.
+func SplitKey(e *history.Entry) {
+	key, value, ok := asKeyValue(e.Value)
 	if !ok {
 		return
 	}
 	e.Key, e.Value = key, value
-	if _, result, ok := pair(e.Result); ok {
+	if _, result, ok := asKeyValue(e.Result); ok {
 		e.Result = result
 	}
 }
 
-// pair splits a list of a key and a value.
-func pair(v any) (key string, value any, ok bool) {
+// asKeyValue splits a list of a key and a value.
+func asKeyValue(v any) (key string, value any, ok bool) {
 	list, isList := v.([]any)
 	if !isList || len(list) != 2 || list[0] == nil {
 		return "", nil, false

@@ -12,39 +12,39 @@ import (
 
 // Limits on the search for hints.
 const (
-	trialSteps  = 100_000   // for one check of a modified history
-	trialsTotal = 1_000_000 // for all such checks together
-	trialMost   = 20_000    // longer histories get no hints
-	trialKinds  = 8         // values to try, or operations to name, in one hint
+	maxTrialSteps     = 100_000   // for one check of a modified history
+	maxHintSteps      = 1_000_000 // for all such checks together
+	maxHintOps        = 20_000    // longer histories get no hints
+	maxHintCandidates = 8         // values to try, or operations to name, in one hint
 )
 
-// trials checks modified copies of the violating partition, to find a modification that makes it linearizable.
-type trials struct {
+// hintSearch checks modified copies of the violating partition, to find a modification that makes it linearizable.
+type hintSearch struct {
 	named   Named
 	options Options
 	// entries holds the partition's operations, and historyIndices their indices in the whole history.
-	entries []history.Entry
-	numbers []int
+	entries        []history.Entry
+	historyIndices []int
 	// subject is the subject of a hint's sentence: the key, or "it".
-	subject string
-	key     string
-	left    int64
-	poll    func(int64) bool
+	subject   string
+	key       string
+	stepsLeft int64
+	poll      func(int64) bool
 }
 
 func (p *prepared[S, I, O]) Hints(v linearize.Verdict, opts linearize.Options) []string {
 	if v.Result != linearize.Violation || len(v.Conflict) == 0 {
 		return nil
 	}
-	t := &trials{named: p.named, options: p.options, subject: "it", left: trialsTotal, poll: opts.Poll}
+	t := &hintSearch{named: p.named, options: p.options, subject: "it", stepsLeft: maxHintSteps, poll: opts.Poll}
 	in := p.ops[v.Conflict[0]].Input
 	for i := range p.entries {
 		if p.model.Partition == nil || p.model.Partition(p.ops[i].Input) == p.model.Partition(in) {
 			t.entries = append(t.entries, p.entries[i])
-			t.numbers = append(t.numbers, i)
+			t.historyIndices = append(t.historyIndices, i)
 		}
 	}
-	if len(t.entries) > trialMost {
+	if len(t.entries) > maxHintOps {
 		return nil
 	}
 	if p.model.Partition != nil {
@@ -52,30 +52,30 @@ func (p *prepared[S, I, O]) Hints(v linearize.Verdict, opts linearize.Options) [
 			t.subject = t.key
 		}
 	}
-	return slices.Concat(t.beginnings(), t.failures(), t.texts())
+	return slices.Concat(t.initialValueHints(), t.failedOpHints(), t.similarValueHints())
 }
 
-// judge checks a modified history. The verdict is undecided if the budget is used up or the history is invalid.
-func (t *trials) judge(entries []history.Entry, initial Initial) linearize.Verdict {
-	if t.left <= 0 {
+// check checks a modified history. The verdict is undecided if the budget is used up or the history is invalid.
+func (t *hintSearch) check(entries []history.Entry, initial Initial) linearize.Verdict {
+	if t.stepsLeft <= 0 {
 		return linearize.Verdict{}
 	}
 	p, err := t.named.prepare(t.named, entries, Options{Initial: initial})
 	if err != nil {
 		return linearize.Verdict{}
 	}
-	v := p.Check(linearize.Options{Steps: min(trialSteps, t.left), Poll: t.poll})
-	t.left -= v.Steps + int64(len(entries))
+	v := p.Check(linearize.Options{Steps: min(maxTrialSteps, t.stepsLeft), Poll: t.poll})
+	t.stepsLeft -= v.Steps + int64(len(entries))
 	return v
 }
 
-func (t *trials) holds(entries []history.Entry, initial Initial) bool {
-	return t.judge(entries, initial).Result == linearize.Linearizable
+func (t *hintSearch) isLinearizable(entries []history.Entry, initial Initial) bool {
+	return t.check(entries, initial).Result == linearize.Linearizable
 }
 
-// beginnings tries other initial values: first any value, then those in the history.
-func (t *trials) beginnings() []string {
-	if t.options.Initial.of(t.key).observed || !t.holds(t.entries, Observed) {
+// initialValueHints tries other initial values: first any value, then those in the history.
+func (t *hintSearch) initialValueHints() []string {
+	if t.options.Initial.forKey(t.key).observed || !t.isLinearizable(t.entries, observedInitial) {
 		return nil
 	}
 	flag := ""
@@ -84,60 +84,60 @@ func (t *trials) beginnings() []string {
 	}
 	var tried []any
 	for i := range t.entries {
-		for _, v := range append(leaves(t.entries[i].Result), leaves(t.entries[i].Value)...) {
-			if len(tried) == trialKinds {
+		for _, v := range append(scalarsIn(t.entries[i].Result), scalarsIn(t.entries[i].Value)...) {
+			if len(tried) == maxHintCandidates {
 				break
 			}
-			if slices.Contains(tried, v) || !writable(v) {
+			if slices.Contains(tried, v) || !needsNoQuotes(v) {
 				continue
 			}
 			tried = append(tried, v)
-			if t.holds(t.entries, Initial{rest: start{given: true, value: v}}) {
-				return []string{fmt.Sprintf("%s would be linearizable if the initial value were %s: --initial %s%s", t.subject, shown(v), flag, history.Text(v))}
+			if t.isLinearizable(t.entries, Initial{allKeys: initialValue{given: true, value: v}}) {
+				return []string{fmt.Sprintf("%s would be linearizable if the initial value were %s: --initial %s%s", t.subject, formatForHint(v), flag, history.Text(v))}
 			}
 		}
 	}
 	return []string{fmt.Sprintf("%s would be linearizable with other initial data: --initial %sobserved", t.subject, flag)}
 }
 
-// writable reports whether a value can be passed to --initial without quotes.
-func writable(v any) bool {
+// needsNoQuotes reports whether a value can be passed to --initial without quotes.
+func needsNoQuotes(v any) bool {
 	text := history.Text(v)
 	return text != "observed" && parseScalar(text) == v && !strings.ContainsFunc(text, func(r rune) bool {
 		return !strings.ContainsRune("-_.:/", r) && (r < '0' || r > '9') && (r < 'A' || r > 'Z') && (r < 'a' || r > 'z')
 	}) && text != ""
 }
 
-// leaves returns the scalars inside a value.
-func leaves(v any) []any {
+// scalarsIn returns the scalars inside a value.
+func scalarsIn(v any) []any {
 	switch v := v.(type) {
 	case []any:
 		var all []any
 		for _, e := range v {
-			all = append(all, leaves(e)...)
+			all = append(all, scalarsIn(e)...)
 		}
 		return all
 	case map[string]any:
 		return nil
 	}
-	return []any{scalar(v)}
+	return []any{toScalar(v)}
 }
 
-// failures looks for a minimal set of failed operations that would explain the history if they had taken effect.
-func (t *trials) failures() []string {
+// failedOpHints looks for a minimal set of failed operations that would explain the history if they had taken effect.
+func (t *hintSearch) failedOpHints() []string {
 	var failed []int
 	for i := range t.entries {
 		if t.entries[i].Outcome == linearize.Refused {
 			failed = append(failed, i)
 		}
 	}
-	if len(failed) == 0 || !t.happened(failed) {
+	if len(failed) == 0 || !t.passesIfUnknown(failed) {
 		return nil
 	}
 	for size := max(1, len(failed)/2); ; size /= 2 {
 		for from := 0; from < len(failed); {
 			rest := slices.Concat(failed[:from], failed[min(from+size, len(failed)):])
-			if len(rest) > 0 && t.happened(rest) {
+			if len(rest) > 0 && t.passesIfUnknown(rest) {
 				failed = rest
 			} else {
 				from += size
@@ -147,13 +147,13 @@ func (t *trials) failures() []string {
 			break
 		}
 	}
-	if len(failed) > trialKinds {
+	if len(failed) > maxHintCandidates {
 		return nil
 	}
 	names := make([]string, len(failed))
 	for k, i := range failed {
 		e := &t.entries[i]
-		names[k] = fmt.Sprintf("operation %d (client %s: %s)", t.numbers[i], e.Name, e.Words())
+		names[k] = fmt.Sprintf("operation %d (client %s: %s)", t.historyIndices[i], e.Name, e.DescribeCall())
 		if why := e.Err; why != nil && why.Error() != "failed" {
 			names[k] += fmt.Sprintf(", which failed with %v,", why)
 		}
@@ -162,63 +162,63 @@ func (t *trials) failures() []string {
 		t.subject, strings.Join(names, " and "))}
 }
 
-// happened reports whether the history is linearizable if some failed operations may have
+// passesIfUnknown reports whether the history is linearizable if some failed operations may have
 // happened.
-func (t *trials) happened(failed []int) bool {
+func (t *hintSearch) passesIfUnknown(failed []int) bool {
 	entries := slices.Clone(t.entries)
 	for _, i := range failed {
 		entries[i].Outcome = linearize.Unknown
 	}
-	return t.holds(entries, t.options.Initial)
+	return t.isLinearizable(entries, t.options.Initial)
 }
 
-// texts looks for two similar values, such as true and "true", that would explain the history if they were equal.
-func (t *trials) texts() []string {
+// similarValueHints looks for two similar values, such as true and "true", that would explain the history if they were equal.
+func (t *hintSearch) similarValueHints() []string {
 	alike := map[string][]any{}
 	var order []string
 	for i := range t.entries {
-		for _, v := range append(leaves(t.entries[i].Value), leaves(t.entries[i].Result)...) {
-			look := loose(v)
-			if !slices.Contains(alike[look], v) {
-				if alike[look] = append(alike[look], v); len(alike[look]) == 2 {
-					order = append(order, look)
+		for _, v := range append(scalarsIn(t.entries[i].Value), scalarsIn(t.entries[i].Result)...) {
+			normalized := normalizeLoosely(v)
+			if !slices.Contains(alike[normalized], v) {
+				if alike[normalized] = append(alike[normalized], v); len(alike[normalized]) == 2 {
+					order = append(order, normalized)
 				}
 			}
 		}
 	}
-	for _, look := range order[:min(len(order), trialKinds)] {
-		one, other := alike[look][0], alike[look][1]
+	for _, normalized := range order[:min(len(order), maxHintCandidates)] {
+		one, other := alike[normalized][0], alike[normalized][1]
 		if _, isText := one.(string); !isText {
 			one, other = other, one
 		}
 		entries := slices.Clone(t.entries)
 		for i := range entries {
-			entries[i].Value, entries[i].Result = replace(entries[i].Value, one, other), replace(entries[i].Result, one, other)
+			entries[i].Value, entries[i].Result = replaceScalar(entries[i].Value, one, other), replaceScalar(entries[i].Result, one, other)
 		}
-		if t.holds(entries, t.options.Initial) {
-			return []string{fmt.Sprintf("%s would be linearizable if %s and %s were the same", t.subject, shown(one), shown(other))}
+		if t.isLinearizable(entries, t.options.Initial) {
+			return []string{fmt.Sprintf("%s would be linearizable if %s and %s were the same", t.subject, formatForHint(one), formatForHint(other))}
 		}
 	}
 	return nil
 }
 
-// replace replaces a scalar by another one everywhere in a value.
-func replace(v, old, by any) any {
+// replaceScalar replaces a scalar by another one everywhere in a value.
+func replaceScalar(v, old, by any) any {
 	if list, ok := v.([]any); ok {
 		list = slices.Clone(list)
 		for i := range list {
-			list[i] = replace(list[i], old, by)
+			list[i] = replaceScalar(list[i], old, by)
 		}
 		return list
 	}
-	if _, ok := v.(map[string]any); !ok && scalar(v) == old {
+	if _, ok := v.(map[string]any); !ok && toScalar(v) == old {
 		return by
 	}
 	return v
 }
 
-// loose normalizes case, white space, number format and spellings of nil, so that similar values become equal.
-func loose(v any) string {
+// normalizeLoosely normalizes case, white space, number format and spellings of nil, so that similar values become equal.
+func normalizeLoosely(v any) string {
 	text := strings.ToLower(strings.TrimSpace(history.Text(v)))
 	switch text {
 	case "", "null", "none":
@@ -233,8 +233,8 @@ func loose(v any) string {
 	return text
 }
 
-// shown formats a value for a hint, so that strings can be distinguished from other types.
-func shown(v any) string {
+// formatForHint formats a value for a hint, so that strings can be distinguished from other types.
+func formatForHint(v any) string {
 	if text, ok := v.(string); ok {
 		return fmt.Sprintf("the text %q", text)
 	}

@@ -14,12 +14,12 @@ import (
 // Initial is the initial state of a model. With the zero Initial, a register begins with
 // nil, a set is empty, and so on.
 type Initial struct {
-	rest start
-	keys map[string]start
+	allKeys initialValue
+	keys    map[string]initialValue
 }
 
-// start is the initial value of one key.
-type start struct {
+// initialValue is the initial value of one key.
+type initialValue struct {
 	given bool
 	// observed is set if the value is unknown, and is inferred from the first response that depends on it.
 	observed bool
@@ -27,8 +27,8 @@ type start struct {
 	value any
 }
 
-// Observed is an unknown initial state. Any state that explains the answers is accepted.
-var Observed = Initial{rest: start{given: true, observed: true}}
+// observedInitial is an unknown initial state. Any state that explains the answers is accepted.
+var observedInitial = Initial{allKeys: initialValue{given: true, observed: true}}
 
 // ParseInitial reads initial values: VALUE for all keys, KEY=VALUE for one. A VALUE is a
 // number, nil, true, false, a text with or without quotes, a list such as [1 2], or the
@@ -38,10 +38,10 @@ func ParseInitial(args []string) (Initial, error) {
 	for _, arg := range args {
 		key, value, keyed := strings.Cut(arg, "=")
 		if !keyed || strings.ContainsAny(key, `"[`) {
-			if i.rest.given {
+			if i.allKeys.given {
 				return i, fmt.Errorf("there are two values for all keys, the second is %q: for a single key write KEY=VALUE", arg)
 			}
-			i.rest = parseStart(arg)
+			i.allKeys = parseInitialValue(arg)
 			continue
 		}
 		if key == "" {
@@ -51,21 +51,21 @@ func ParseInitial(args []string) (Initial, error) {
 			return i, fmt.Errorf("there are two values for the key %s", key)
 		}
 		if i.keys == nil {
-			i.keys = map[string]start{}
+			i.keys = map[string]initialValue{}
 		}
-		i.keys[key] = parseStart(value)
+		i.keys[key] = parseInitialValue(value)
 	}
 	return i, nil
 }
 
-func parseStart(text string) start {
+func parseInitialValue(text string) initialValue {
 	if text == "observed" {
-		return start{given: true, observed: true}
+		return initialValue{given: true, observed: true}
 	}
 	inner, isList := strings.CutPrefix(text, "[")
 	inner, closed := strings.CutSuffix(inner, "]")
 	if !isList || !closed {
-		return start{given: true, value: parseScalar(text)}
+		return initialValue{given: true, value: parseScalar(text)}
 	}
 	list := []any{}
 	quoted := false
@@ -77,7 +77,7 @@ func parseStart(text string) start {
 	}) {
 		list = append(list, parseScalar(word))
 	}
-	return start{given: true, value: list}
+	return initialValue{given: true, value: list}
 }
 
 func parseScalar(text string) any {
@@ -90,19 +90,19 @@ func parseScalar(text string) any {
 	if inner, ok := strings.CutPrefix(text, `"`); ok {
 		text = strings.TrimSuffix(inner, `"`)
 	}
-	return scalar(text)
+	return toScalar(text)
 }
 
-// of returns the initial value of a key.
-func (i Initial) of(key string) start {
+// forKey returns the initial value of a key.
+func (i Initial) forKey(key string) initialValue {
 	if s, ok := i.keys[key]; ok {
 		return s
 	}
-	return i.rest
+	return i.allKeys
 }
 
-// unknownKey returns the first key with an initial value that no operation uses, or "".
-func (i Initial) unknownKey(entries []history.Entry) string {
+// unusedKey returns the first key with an initial value that no operation uses, or "".
+func (i Initial) unusedKey(entries []history.Entry) string {
 	if len(i.keys) == 0 {
 		return ""
 	}
@@ -124,19 +124,19 @@ func (i Initial) unknownKey(entries []history.Entry) string {
 	return ""
 }
 
-func (i Initial) observes() bool {
+func (i Initial) anyObserved() bool {
 	//castaway:unordered any one of them counts
 	for _, s := range i.keys {
 		if s.observed {
 			return true
 		}
 	}
-	return i.rest.observed
+	return i.allKeys.observed
 }
 
-// values returns the elements of all initial lists.
-func (i Initial) values() []any {
-	list, _ := i.rest.value.([]any)
+// listElements returns the elements of all initial lists.
+func (i Initial) listElements() []any {
+	list, _ := i.allKeys.value.([]any)
 	all := slices.Clone(list)
 	//castaway:unordered they are only looked up
 	for _, s := range i.keys {
@@ -147,7 +147,7 @@ func (i Initial) values() []any {
 }
 
 // list returns the initial elements of a set, queue or stack.
-func (s start) list() ([]any, error) {
+func (s initialValue) list() ([]any, error) {
 	list, ok := s.value.([]any)
 	if s.given && !s.observed && !ok {
 		return nil, errors.New("it contains several values: give a list such as [1 2]")
@@ -155,12 +155,12 @@ func (s start) list() ([]any, error) {
 	return list, nil
 }
 
-// errNotObserved is returned by models whose initial state can't be inferred from a response.
-var errNotObserved = errors.New("the answers can't show the initial state: give the value")
+// errNotObservable is returned by models whose initial state can't be inferred from a response.
+var errNotObservable = errors.New("the answers can't show the initial state: give the value")
 
-// early returns a predicate that reports whether an operation may be the first to reveal a key's initial value: it
+// firstObserverFunc returns a predicate that reports whether an operation may be the first to reveal a key's initial value: it
 // was called before any operation on that key had returned. touched lists the keys that an operation reads or writes.
-func early[I, O any](ops []linearize.Event[I, O], touched func(*linearize.Event[I, O]) []string) func(call int64, key string) bool {
+func firstObserverFunc[I, O any](ops []linearize.Event[I, O], touched func(*linearize.Event[I, O]) []string) func(call int64, key string) bool {
 	settled := map[string]int64{}
 	for i := range ops {
 		if op := &ops[i]; op.Outcome == linearize.Answered {
@@ -177,26 +177,26 @@ func early[I, O any](ops []linearize.Event[I, O], touched func(*linearize.Event[
 	}
 }
 
-// unseen is an initial value that no response has revealed yet. excluded lists the values that failed
+// unknownValue is an initial value that no response has revealed yet. excluded lists the values that failed
 // compare-and-swaps have ruled out, as sorted lines, so that states can be compared with ==.
-type unseen struct{ not string }
+type unknownValue struct{ excluded string }
 
-func (u unseen) name(v any) string { return fmt.Sprintf("%T %q\n", v, fmt.Sprint(v)) }
+func (u unknownValue) encode(v any) string { return fmt.Sprintf("%T %q\n", v, fmt.Sprint(v)) }
 
-// can reports whether the value may be v.
-func (u unseen) can(v any) bool {
-	return !slices.Contains(strings.SplitAfter(u.not, "\n"), u.name(v))
+// mayBe reports whether the value may be v.
+func (u unknownValue) mayBe(v any) bool {
+	return !slices.Contains(strings.SplitAfter(u.excluded, "\n"), u.encode(v))
 }
 
-// without returns a copy of u that also rules out v.
-func (u unseen) without(v any) unseen {
-	if !u.can(v) {
+// exclude returns a copy of u that also rules out v.
+func (u unknownValue) exclude(v any) unknownValue {
+	if !u.mayBe(v) {
 		return u
 	}
-	names := append(strings.SplitAfter(u.not, "\n"), u.name(v))
+	names := append(strings.SplitAfter(u.excluded, "\n"), u.encode(v))
 	slices.Sort(names)
-	return unseen{strings.Join(names, "")}
+	return unknownValue{strings.Join(names, "")}
 }
 
 // String describes the state.
-func (u unseen) String() string { return "not seen yet" }
+func (u unknownValue) String() string { return "not seen yet" }

@@ -13,9 +13,9 @@ import (
 type lockState struct {
 	owner string
 	count int
-	// fence is the highest fencing token so far, and ownerToken the token of the current owner, or 0 if it is
+	// maxToken is the highest fencing token so far, and ownerToken the token of the current owner, or 0 if it is
 	// unknown.
-	fence, held int64
+	maxToken, ownerToken int64
 }
 
 // String returns text such as `held by 3`.
@@ -34,10 +34,10 @@ type lockInput struct {
 	key, owner string
 }
 
-// lock returns the model of an initially free lock. Its owner may acquire it up to maxDepth times, and must release
+// lockModel returns the model of an initially free lock. Its owner may acquire it up to maxDepth times, and must release
 // it as often. Others can't acquire or release it in the meantime. Responses may contain a fencing token, which must
 // increase with each owner.
-func lock(most int) linearize.Model[lockState, lockInput, int64] {
+func lockModel(maxDepth int) linearize.Model[lockState, lockInput, int64] {
 	return linearize.Model[lockState, lockInput, int64]{
 		Step: func(s lockState, in lockInput, out *int64) (lockState, bool) {
 			if !in.acquire {
@@ -45,67 +45,67 @@ func lock(most int) linearize.Model[lockState, lockInput, int64] {
 					return s, false
 				}
 				if s.count--; s.count == 0 {
-					s.owner, s.held = "", 0
+					s.owner, s.ownerToken = "", 0
 				}
 				return s, true
 			}
-			if s.count > 0 && s.owner != in.owner || s.count == most {
+			if s.count > 0 && s.owner != in.owner || s.count == maxDepth {
 				return s, false
 			}
 			s.owner = in.owner
 			s.count++
-			if out == nil || *out == 0 || *out == s.held {
+			if out == nil || *out == 0 || *out == s.ownerToken {
 				return s, true
 			}
-			fits := s.held == 0 && *out > s.fence
-			s.fence, s.held = *out, *out
+			fits := s.ownerToken == 0 && *out > s.maxToken
+			s.maxToken, s.ownerToken = *out, *out
 			return s, fits
 		},
 		Hash: func(s lockState) uint64 {
-			return scatter(hashText(s.owner) ^ uint64(s.count) ^ uint64(s.fence)<<32)
+			return hashUint(hashString(s.owner) ^ uint64(s.count) ^ uint64(s.maxToken)<<32)
 		},
 		Partition: func(in lockInput) string { return in.key },
 		Describe: func(in lockInput, out *int64) string {
-			words := lockWords(in.acquire, in.key) + " by " + in.owner
+			words := formatLockOp(in.acquire, in.key) + " by " + in.owner
 			if out != nil && *out > 0 {
 				return fmt.Sprintf("%s: fence %d", words, *out)
 			}
-			return answered(words, out != nil)
+			return withOutcome(words, out != nil)
 		},
 	}
 }
 
-// locks reads histories of locks with an owner.
-func locks(most int) func([]history.Entry, Initial) *reading[lockState, lockInput, int64] {
-	return func(entries []history.Entry, _ Initial) *reading[lockState, lockInput, int64] {
-		who := findOwners(entries)
-		return &reading[lockState, lockInput, int64]{model: lock(most), begin: free[lockState], parse: func(e *history.Entry) (in lockInput, fence int64, err error) {
-			in = lockInput{acquire: acquires(e), key: e.Key}
-			if in.owner, err = who.owner(e); err != nil {
+// lockAdapter reads histories of locks with an owner.
+func lockAdapter(maxDepth int) func([]history.Entry, Initial) *adapter[lockState, lockInput, int64] {
+	return func(entries []history.Entry, _ Initial) *adapter[lockState, lockInput, int64] {
+		owners := newOwnerResolver(entries)
+		return &adapter[lockState, lockInput, int64]{model: lockModel(maxDepth), initialState: initiallyFree[lockState], parse: func(e *history.Entry) (in lockInput, fence int64, err error) {
+			in = lockInput{acquire: isAcquire(e), key: e.Key}
+			if in.owner, err = owners.owner(e); err != nil {
 				return in, 0, err
 			}
 			if _, named := clientOf(e); !named {
-				return in, 0, acknowledged(e)
+				return in, 0, expectAck(e)
 			}
-			fence, _ = scalar(e.Result.(map[string]any)["fence"]).(int64)
+			fence, _ = toScalar(e.Result.(map[string]any)["fence"]).(int64)
 			return in, fence, nil
 		}}
 	}
 }
 
-// owners identifies who acquires and releases a lock.
-type owners struct {
+// ownerResolver identifies who acquires and releases a lock.
+type ownerResolver struct {
 	// names maps processes to owners if responses name their client, as in Jepsen's tests of Hazelcast: {:client "a"
 	// :fence 7 :uid 12}.
 	names map[string]string
-	// values reports whether an operation's value names its owner.
-	values bool
+	// valueIsOwner reports whether an operation's value names its owner.
+	valueIsOwner bool
 }
 
-// findOwners detects how a history names owners. If all values are distinct, they are operation IDs rather than
+// newOwnerResolver detects how a history names owners. If all values are distinct, they are operation IDs rather than
 // owners.
-func findOwners(entries []history.Entry) owners {
-	o := owners{names: map[string]string{}}
+func newOwnerResolver(entries []history.Entry) ownerResolver {
+	o := ownerResolver{names: map[string]string{}}
 	seen := map[any]bool{}
 	for i := range entries {
 		e := &entries[i]
@@ -113,23 +113,23 @@ func findOwners(entries []history.Entry) owners {
 			o.names[e.Name] = name
 		}
 		if e.Value != nil {
-			v := scalar(e.Value)
-			o.values = o.values || seen[v]
+			v := toScalar(e.Value)
+			o.valueIsOwner = o.valueIsOwner || seen[v]
 			seen[v] = true
 		}
 	}
-	o.values = o.values && len(o.names) == 0
+	o.valueIsOwner = o.valueIsOwner && len(o.names) == 0
 	return o
 }
 
-func (o owners) owner(e *history.Entry) (string, error) {
+func (o ownerResolver) owner(e *history.Entry) (string, error) {
 	if name, ok := clientOf(e); ok {
 		return name, nil
 	}
 	if name, ok := o.names[e.Name]; ok {
 		return name, nil
 	}
-	if !o.values {
+	if !o.valueIsOwner {
 		return e.Name, nil
 	}
 	if e.Value == nil {
@@ -147,14 +147,14 @@ func clientOf(e *history.Entry) (string, bool) {
 	return history.Text(m["client"]), true
 }
 
-// permits is the state of a semaphore: how many are free, and how many each client holds.
-type permits struct {
+// semaphoreState is the state of a semaphore: how many are free, and how many each client holds.
+type semaphoreState struct {
 	free int64
-	held cells
+	held sortedMap
 }
 
 // String returns text such as `1 free`.
-func (p permits) String() string { return fmt.Sprintf("%d free", p.free) }
+func (p semaphoreState) String() string { return fmt.Sprintf("%d free", p.free) }
 
 type semaphoreInput struct {
 	acquire    bool
@@ -162,10 +162,10 @@ type semaphoreInput struct {
 	permits    int64
 }
 
-// semaphore has permits. Clients acquire them while there are free ones, and release those
+// semaphoreModel has permits. Clients acquire them while there are free ones, and release those
 // that they hold.
-var semaphore = linearize.Model[permits, semaphoreInput, struct{}]{
-	Step: func(s permits, in semaphoreInput, _ *struct{}) (permits, bool) {
+var semaphoreModel = linearize.Model[semaphoreState, semaphoreInput, struct{}]{
+	Step: func(s semaphoreState, in semaphoreInput, _ *struct{}) (semaphoreState, bool) {
 		n := in.permits
 		if !in.acquire {
 			n = -n
@@ -174,48 +174,48 @@ var semaphore = linearize.Model[permits, semaphoreInput, struct{}]{
 		if n > s.free || held+n < 0 {
 			return s, false
 		}
-		return permits{s.free - n, s.held.with(in.owner, held+n)}, true
+		return semaphoreState{s.free - n, s.held.with(in.owner, held+n)}, true
 	},
-	Equal:     func(a, b permits) bool { return a.free == b.free && slices.Equal(a.held, b.held) },
-	Hash:      func(s permits) uint64 { return s.held.hash() },
+	Equal:     func(a, b semaphoreState) bool { return a.free == b.free && slices.Equal(a.held, b.held) },
+	Hash:      func(s semaphoreState) uint64 { return s.held.hash() },
 	Partition: func(in semaphoreInput) string { return in.key },
 	Describe: func(in semaphoreInput, out *struct{}) string {
-		words := lockWords(in.acquire, in.key)
+		words := formatLockOp(in.acquire, in.key)
 		if in.permits != 1 {
 			words += fmt.Sprintf(" %d", in.permits)
 		}
-		return answered(words+" by "+in.owner, out != nil)
+		return withOutcome(words+" by "+in.owner, out != nil)
 	},
 }
 
-// semaphores reads histories of semaphores. An operation's value is a number of permits, unless responses name
+// semaphoreAdapter reads histories of semaphores. An operation's value is a number of permits, unless responses name
 // clients: then it is an operation ID.
-func semaphores(entries []history.Entry, _ Initial) *reading[permits, semaphoreInput, struct{}] {
-	who := findOwners(entries)
-	who.values = false
+func semaphoreAdapter(entries []history.Entry, _ Initial) *adapter[semaphoreState, semaphoreInput, struct{}] {
+	owners := newOwnerResolver(entries)
+	owners.valueIsOwner = false
 	parse := func(e *history.Entry) (in semaphoreInput, out struct{}, err error) {
-		in = semaphoreInput{acquire: acquires(e), key: e.Key, permits: 1}
-		in.owner, _ = who.owner(e)
-		if len(who.names) > 0 {
+		in = semaphoreInput{acquire: isAcquire(e), key: e.Key, permits: 1}
+		in.owner, _ = owners.owner(e)
+		if len(owners.names) > 0 {
 			return in, out, nil
 		}
 		if e.Value != nil {
-			n, ok := scalar(e.Value).(int64)
+			n, ok := toScalar(e.Value).(int64)
 			if !ok || n <= 0 {
 				return in, out, fmt.Errorf("the value of %s must be a number of permits, found %s", e.F, history.Text(e.Value))
 			}
 			in.permits = n
 		}
-		return in, out, acknowledged(e)
+		return in, out, expectAck(e)
 	}
-	return &reading[permits, semaphoreInput, struct{}]{model: semaphore, parse: parse, begin: func(s start) (permits, error) {
+	return &adapter[semaphoreState, semaphoreInput, struct{}]{model: semaphoreModel, parse: parse, initialState: func(s initialValue) (semaphoreState, error) {
 		if s.observed {
-			return permits{}, errNotObserved
+			return semaphoreState{}, errNotObservable
 		}
-		n, ok := scalar(s.value).(int64)
+		n, ok := toScalar(s.value).(int64)
 		if !ok || n < 0 {
-			return permits{}, errors.New("give the number of permits, such as --initial 2")
+			return semaphoreState{}, errors.New("give the number of permits, such as --initial 2")
 		}
-		return permits{free: n}, nil
+		return semaphoreState{free: n}, nil
 	}}
 }

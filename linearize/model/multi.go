@@ -9,38 +9,38 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// cell is a key with its value.
-type cell struct {
+// mapEntry is a key with its value.
+type mapEntry struct {
 	key   string
 	value any
 }
 
-// cells is a small immutable map, sorted by key.
-type cells []cell
+// sortedMap is a small immutable map, sorted by key.
+type sortedMap []mapEntry
 
-func (c cells) find(key string) (int, bool) {
-	return slices.BinarySearchFunc(c, key, func(c cell, key string) int { return strings.Compare(c.key, key) })
+func (c sortedMap) find(key string) (int, bool) {
+	return slices.BinarySearchFunc(c, key, func(c mapEntry, key string) int { return strings.Compare(c.key, key) })
 }
 
-func (c cells) get(key string) any {
+func (c sortedMap) get(key string) any {
 	if i, ok := c.find(key); ok {
 		return c[i].value
 	}
 	return nil
 }
 
-func (c cells) with(key string, value any) cells {
+func (c sortedMap) with(key string, value any) sortedMap {
 	i, ok := c.find(key)
 	next := slices.Clone(c)
 	if ok {
 		next[i].value = value
 		return next
 	}
-	return slices.Insert(next, i, cell{key, value})
+	return slices.Insert(next, i, mapEntry{key, value})
 }
 
 // String returns text such as `a 7, b 10`.
-func (c cells) String() string {
+func (c sortedMap) String() string {
 	words := make([]string, len(c))
 	for i, e := range c {
 		words[i] = e.key + " " + history.Text(e.value)
@@ -48,10 +48,10 @@ func (c cells) String() string {
 	return strings.Join(words, ", ")
 }
 
-func (c cells) hash() uint64 {
+func (c sortedMap) hash() uint64 {
 	var h uint64
 	for _, e := range c {
-		h = scatter(h ^ hashText(e.key) + 3*hashValue(e.value))
+		h = hashUint(h ^ hashString(e.key) + 3*hashValue(e.value))
 	}
 	return h
 }
@@ -61,8 +61,8 @@ type microOp struct {
 	write bool
 	key   string
 	value any
-	// early is set if this operation may be the first to reveal the key's initial value.
-	early bool
+	// mayRevealInitial is set if this operation may be the first to reveal the key's initial value.
+	mayRevealInitial bool
 }
 
 type multiInput []microOp
@@ -70,12 +70,12 @@ type multiInput []microOp
 // multiOutput has a value for each read, in order.
 type multiOutput []any
 
-// multiRegister returns a model of registers that transactions read and write. A
+// multiRegisterModel returns a model of registers that transactions read and write. A
 // transaction takes effect at one moment, and sees its own writes. The state contains the
 // keys that were written or whose initial value an answer has shown.
-func multiRegister(initial Initial) linearize.Model[cells, multiInput, multiOutput] {
-	return linearize.Model[cells, multiInput, multiOutput]{
-		Step: func(s cells, in multiInput, out *multiOutput) (cells, bool) {
+func multiRegisterModel(initial Initial) linearize.Model[sortedMap, multiInput, multiOutput] {
+	return linearize.Model[sortedMap, multiInput, multiOutput]{
+		Step: func(s sortedMap, in multiInput, out *multiOutput) (sortedMap, bool) {
 			reads := 0
 			for _, op := range in {
 				if op.write {
@@ -88,9 +88,9 @@ func multiRegister(initial Initial) linearize.Model[cells, multiInput, multiOutp
 						if s[i].value != value {
 							return s, false
 						}
-					} else if began := initial.of(op.key); began.observed {
+					} else if began := initial.forKey(op.key); began.observed {
 						s = s.with(op.key, value)
-					} else if scalar(began.value) != value {
+					} else if toScalar(began.value) != value {
 						return s, false
 					}
 				}
@@ -98,10 +98,10 @@ func multiRegister(initial Initial) linearize.Model[cells, multiInput, multiOutp
 			}
 			return s, true
 		},
-		Equal: slices.Equal[cells],
-		Hash:  cells.hash,
+		Equal: slices.Equal[sortedMap],
+		Hash:  sortedMap.hash,
 		ReadOnly: func(in multiInput, out *multiOutput) bool {
-			return !slices.ContainsFunc(in, func(op microOp) bool { return op.write || out != nil && op.early })
+			return !slices.ContainsFunc(in, func(op microOp) bool { return op.write || out != nil && op.mayRevealInitial })
 		},
 		Describe: describeMulti,
 	}
@@ -125,13 +125,13 @@ func describeMulti(in multiInput, out *multiOutput) string {
 	return strings.Join(words, ", ")
 }
 
-// multiRegisters reads histories of transactions.
-func multiRegisters(_ []history.Entry, initial Initial) *reading[cells, multiInput, multiOutput] {
-	return &reading[cells, multiInput, multiOutput]{
-		model: multiRegister(initial), parse: parseMulti,
-		begin: func(start) (cells, error) { return nil, nil }, // Step knows the initial values
-		observe: func(ops []linearize.Event[multiInput, multiOutput]) {
-			first := early(ops, func(op *linearize.Event[multiInput, multiOutput]) []string {
+// multiRegisterAdapter reads histories of transactions.
+func multiRegisterAdapter(_ []history.Entry, initial Initial) *adapter[sortedMap, multiInput, multiOutput] {
+	return &adapter[sortedMap, multiInput, multiOutput]{
+		model: multiRegisterModel(initial), parse: parseMulti,
+		initialState: func(initialValue) (sortedMap, error) { return nil, nil }, // Step knows the initial values
+		markFirstObservers: func(ops []linearize.Event[multiInput, multiOutput]) {
+			first := firstObserverFunc(ops, func(op *linearize.Event[multiInput, multiOutput]) []string {
 				keys := make([]string, len(op.Input))
 				for i := range op.Input {
 					keys[i] = op.Input[i].key
@@ -141,7 +141,7 @@ func multiRegisters(_ []history.Entry, initial Initial) *reading[cells, multiInp
 			for i := range ops {
 				for k := range ops[i].Input {
 					op := &ops[i].Input[k]
-					op.early = first(ops[i].Call, op.key)
+					op.mayRevealInitial = first(ops[i].Call, op.key)
 				}
 			}
 		},
@@ -152,45 +152,45 @@ func multiRegisters(_ []history.Entry, initial Initial) *reading[cells, multiInp
 // and txn workloads. A single read or write counts as a list of one.
 func parseMulti(e *history.Entry) (in multiInput, out multiOutput, err error) {
 	if e.F != "txn" {
-		return parseLone(e)
+		return parseSingleOp(e)
 	}
-	asked, err := microOps(e.Value)
+	requested, err := parseMicroOps(e.Value)
 	if err != nil || e.Outcome != linearize.Answered {
-		return asked, nil, err
+		return requested, nil, err
 	}
-	answered := asked
-	if e.Result != nil || slices.ContainsFunc(asked, func(op microOp) bool { return !op.write }) {
-		if answered, err = microOps(e.Result); err != nil {
+	returned := requested
+	if e.Result != nil || slices.ContainsFunc(requested, func(op microOp) bool { return !op.write }) {
+		if returned, err = parseMicroOps(e.Result); err != nil {
 			return nil, nil, fmt.Errorf("the answer: %w", err)
 		}
 	}
-	if len(answered) != len(asked) {
-		return nil, nil, fmt.Errorf("the request has %d micro-operations, but the answer has %d", len(asked), len(answered))
+	if len(returned) != len(requested) {
+		return nil, nil, fmt.Errorf("the request has %d micro-operations, but the answer has %d", len(requested), len(returned))
 	}
-	for i, op := range asked {
-		if answered[i].key != op.key || answered[i].write != op.write || op.write && answered[i].value != op.value {
+	for i, op := range requested {
+		if returned[i].key != op.key || returned[i].write != op.write || op.write && returned[i].value != op.value {
 			return nil, nil, fmt.Errorf("micro-operation %d of the answer differs from the one in the request", i)
 		}
 		if !op.write {
-			out = append(out, answered[i].value)
+			out = append(out, returned[i].value)
 		}
 	}
-	return asked, out, nil
+	return requested, out, nil
 }
 
-// parseLone reads a read or write of one register.
-func parseLone(e *history.Entry) (in multiInput, out multiOutput, err error) {
+// parseSingleOp reads a read or write of one register.
+func parseSingleOp(e *history.Entry) (in multiInput, out multiOutput, err error) {
 	if e.Key == "" {
 		return nil, nil, fmt.Errorf("%s needs a key: add one, use txn with a list of [f key value], or use the model register", e.F)
 	}
 	if e.F == "write" {
-		return multiInput{{write: true, key: e.Key, value: scalar(e.Value)}}, nil, acknowledged(e)
+		return multiInput{{write: true, key: e.Key, value: toScalar(e.Value)}}, nil, expectAck(e)
 	}
-	value, err := readValue(e)
-	return multiInput{{key: e.Key}}, multiOutput{scalar(value)}, err
+	value, err := readResult(e)
+	return multiInput{{key: e.Key}}, multiOutput{toScalar(value)}, err
 }
 
-func microOps(v any) ([]microOp, error) {
+func parseMicroOps(v any) ([]microOp, error) {
 	list, ok := v.([]any)
 	if !ok {
 		return nil, fmt.Errorf("expected a list of [f key value] with f read or write, found %s", history.Text(v))
@@ -204,9 +204,9 @@ func microOps(v any) ([]microOp, error) {
 		f := history.Text(op[0])
 		switch f {
 		case "r", "read":
-			ops = append(ops, microOp{key: history.Text(op[1]), value: scalar(op[2])})
+			ops = append(ops, microOp{key: history.Text(op[1]), value: toScalar(op[2])})
 		case "w", "write":
-			ops = append(ops, microOp{write: true, key: history.Text(op[1]), value: scalar(op[2])})
+			ops = append(ops, microOp{write: true, key: history.Text(op[1]), value: toScalar(op[2])})
 		default:
 			return nil, fmt.Errorf("unknown micro-operation %q: use read or write", f)
 		}

@@ -12,57 +12,57 @@ type mutexInput struct {
 	key     string
 }
 
-// held is true while a mutex is held.
-type held bool
+// mutexState is true while a mutex is held.
+type mutexState bool
 
 // String returns "held" or "free".
-func (h held) String() string {
+func (h mutexState) String() string {
 	if h {
 		return "held"
 	}
 	return "free"
 }
 
-// mutex is a lock that is free at first. It can be acquired only when it is free, and
+// mutexModel is a lock that is free at first. It can be acquired only when it is free, and
 // released only when it is held. With keys, each key has its own lock.
-var mutex = linearize.Model[held, mutexInput, struct{}]{
-	Step: func(h held, in mutexInput, _ *struct{}) (held, bool) {
-		return held(in.acquire), bool(h) != in.acquire
+var mutexModel = linearize.Model[mutexState, mutexInput, struct{}]{
+	Step: func(h mutexState, in mutexInput, _ *struct{}) (mutexState, bool) {
+		return mutexState(in.acquire), bool(h) != in.acquire
 	},
 	Partition: func(in mutexInput) string { return in.key },
-	Hash: func(h held) uint64 {
+	Hash: func(h mutexState) uint64 {
 		if h {
-			return scatter(1)
+			return hashUint(1)
 		}
 		return 0
 	},
 	Describe: func(in mutexInput, out *struct{}) string {
-		return answered(lockWords(in.acquire, in.key), out != nil)
+		return withOutcome(formatLockOp(in.acquire, in.key), out != nil)
 	},
 }
 
-// mutexes reads histories of locks that any client may release.
-func mutexes([]history.Entry, Initial) *reading[held, mutexInput, struct{}] {
-	return &reading[held, mutexInput, struct{}]{model: mutex, begin: free[held], parse: func(e *history.Entry) (mutexInput, struct{}, error) {
-		in := mutexInput{acquire: acquires(e), key: e.Key}
+// mutexAdapter reads histories of locks that any client may release.
+func mutexAdapter([]history.Entry, Initial) *adapter[mutexState, mutexInput, struct{}] {
+	return &adapter[mutexState, mutexInput, struct{}]{model: mutexModel, initialState: initiallyFree[mutexState], parse: func(e *history.Entry) (mutexInput, struct{}, error) {
+		in := mutexInput{acquire: isAcquire(e), key: e.Key}
 		if _, named := clientOf(e); named {
 			return in, struct{}{}, nil
 		}
-		return in, struct{}{}, acknowledged(e)
+		return in, struct{}{}, expectAck(e)
 	}}
 }
 
-func lockWords(acquire bool, key string) string {
+func formatLockOp(acquire bool, key string) string {
 	if acquire {
 		return withKey("acquire", key)
 	}
 	return withKey("release", key)
 }
 
-func acquires(e *history.Entry) bool { return e.F == "acquire" || e.F == "lock" }
+func isAcquire(e *history.Entry) bool { return e.F == "acquire" || e.F == "lock" }
 
-// free returns the initial state of a lock.
-func free[S any](s start) (S, error) { //nolint:unparam // S is the state that an adapter expects
+// initiallyFree returns the initial state of a lock.
+func initiallyFree[S any](s initialValue) (S, error) { //nolint:unparam // S is the state that an adapter expects
 	var unlocked S
 	if s.given {
 		return unlocked, errors.New("the lock is always free at first: leave it out")

@@ -18,10 +18,10 @@ type Named struct {
 	Name, Doc string
 	// Functions are the names of its operations.
 	Functions []string
-	prepare   preparing
+	prepare   prepareFunc
 }
 
-type preparing func(Named, []history.Entry, Options) (Prepared, error)
+type prepareFunc func(Named, []history.Entry, Options) (Prepared, error)
 
 // Options say how a model reads a history. The zero value selects the defaults.
 type Options struct {
@@ -40,8 +40,8 @@ type Prepared interface {
 	// Core returns a small set of operations that contradict each other; see
 	// linearize.FindModelCore.
 	Core(linearize.Verdict, linearize.Options) linearize.Contradiction
-	// Words describes operation i and its answer.
-	Words(i int) string
+	// Describe describes operation i and its answer.
+	Describe(i int) string
 	// Hints returns changes of the input that would make a violation disappear, one
 	// sentence each. Each change was tried.
 	Hints(linearize.Verdict, linearize.Options) []string
@@ -51,19 +51,19 @@ type Prepared interface {
 
 // All lists the built-in models. Stores with revisions are checked by package kvcheck instead.
 var All = []Named{
-	{"register", "a value that is read and written", []string{"read", "get", "write", "put"}, prepare(registers)},
-	{"cas-register", "a register with compare-and-swap: cas [old new]", []string{"read", "get", "write", "put", "cas"}, prepare(registers)},
-	{"multi-register", "transactions of reads and writes over many registers: [[read x nil] [write y 1]]", []string{"txn", "read", "write"}, prepare(multiRegisters)},
-	{"append-kv", "keys with strings: get, put, append", []string{"get", "read", "put", "write", "append"}, prepare(appendKVs)},
-	{"counter", "a number: add, increment, decrement, read", []string{"add", "increment", "decrement", "add-and-get", "read"}, prepare(counters)},
-	{"set", "elements: add, remove, contains, read", []string{"add", "remove", "contains", "read"}, prepare(sets)},
-	{"queue", "first in, first out: enqueue, dequeue", []string{"enqueue", "dequeue"}, prepare(queues)},
-	{"stack", "last in, first out: push, pop", []string{"push", "pop"}, prepare(stacks)},
-	{"mutex", "a lock that anybody may release: acquire, release", lockFunctions, prepare(mutexes)},
-	{"lock", "a lock that only its owner may release: acquire, release", lockFunctions, prepare(locks(1))},
-	{"reentrant-lock", "a lock that its owner may acquire again", lockFunctions, prepare(locks(1 << 30))},
-	{"semaphore", "permits, as many as --initial says: acquire, release", lockFunctions[:2], prepare(semaphores)},
-	{"bank", "accounts: transfer {from, to, amount}, read", []string{"transfer", "read"}, prepare(banks)},
+	{"register", "a value that is read and written", []string{"read", "get", "write", "put"}, prepareWith(registerAdapter)},
+	{"cas-register", "a register with compare-and-swap: cas [old new]", []string{"read", "get", "write", "put", "cas"}, prepareWith(registerAdapter)},
+	{"multi-register", "transactions of reads and writes over many registers: [[read x nil] [write y 1]]", []string{"txn", "read", "write"}, prepareWith(multiRegisterAdapter)},
+	{"append-kv", "keys with strings: get, put, append", []string{"get", "read", "put", "write", "append"}, prepareWith(appendKVAdapter)},
+	{"counter", "a number: add, increment, decrement, read", []string{"add", "increment", "decrement", "add-and-get", "read"}, prepareWith(counterAdapter)},
+	{"set", "elements: add, remove, contains, read", []string{"add", "remove", "contains", "read"}, prepareWith(setAdapter)},
+	{"queue", "first in, first out: enqueue, dequeue", []string{"enqueue", "dequeue"}, prepareWith(queueAdapter)},
+	{"stack", "last in, first out: push, pop", []string{"push", "pop"}, prepareWith(stackAdapter)},
+	{"mutex", "a lock that anybody may release: acquire, release", lockFunctions, prepareWith(mutexAdapter)},
+	{"lock", "a lock that only its owner may release: acquire, release", lockFunctions, prepareWith(lockAdapter(1))},
+	{"reentrant-lock", "a lock that its owner may acquire again", lockFunctions, prepareWith(lockAdapter(1 << 30))},
+	{"semaphore", "permits, as many as --initial says: acquire, release", lockFunctions[:2], prepareWith(semaphoreAdapter)},
+	{"bank", "accounts: transfer {from, to, amount}, read", []string{"transfer", "read"}, prepareWith(bankAdapter)},
 }
 
 var lockFunctions = []string{"acquire", "release", "lock", "unlock"}
@@ -82,38 +82,38 @@ func Find(name string) (Named, bool) {
 // understand, and another error for invalid options.
 func (n Named) Prepare(entries []history.Entry, options Options) (Prepared, error) {
 	for i := range entries {
-		if err := n.check(&entries[i], options.Guessed); err != nil {
+		if err := n.validateEntry(&entries[i], options.Guessed); err != nil {
 			return nil, err
 		}
 	}
-	if key := options.Initial.unknownKey(entries); key != "" {
+	if key := options.Initial.unusedKey(entries); key != "" {
 		return nil, initialError(n, fmt.Errorf("no operation has the key %s", key))
 	}
 	return n.prepare(n, entries, options)
 }
 
-// check returns an error if the model does not have the operation's function.
-func (n Named) check(e *history.Entry, guessed bool) error {
+// validateEntry returns an error if the model does not have the operation's function.
+func (n Named) validateEntry(e *history.Entry, guessed bool) error {
 	if e.Request != nil {
 		return &history.Error{Line: e.Line, Text: "this is a request to a store with revisions: use --model etcd or --model etcd-no-revisions"}
 	}
 	if !slices.Contains(n.Functions, e.F) {
-		return &history.Error{Line: e.Line, Text: n.unknown(e.F, guessed)}
+		return &history.Error{Line: e.Line, Text: n.unknownFunctionText(e.F, guessed)}
 	}
 	return nil
 }
 
-// reading converts the entries of a history to operations of a model.
-type reading[S, I, O any] struct {
+// adapter converts the entries of a history to operations of a model.
+type adapter[S, I, O any] struct {
 	// model has no Init yet; it comes from initialState.
 	model linearize.Model[S, I, O]
 	parse func(*history.Entry) (I, O, error)
-	// begin returns the initial state of a key.
-	begin func(start) (S, error)
-	// observe, if not nil, marks the operations that may be the first to show the initial
+	// initialState returns the initial state of a key.
+	initialState func(initialValue) (S, error)
+	// markFirstObservers, if not nil, marks the operations that may be the first to show the initial
 	// state. The model's ReadOnly treats these as writes. If it is nil, all answered
 	// operations are treated so.
-	observe func([]linearize.Event[I, O])
+	markFirstObservers func([]linearize.Event[I, O])
 }
 
 // prepared implements Prepared.
@@ -126,27 +126,27 @@ type prepared[S, I, O any] struct {
 	parse   func(*history.Entry) (I, O, error)
 }
 
-func prepare[S, I, O any](read func([]history.Entry, Initial) *reading[S, I, O]) preparing {
+func prepareWith[S, I, O any](newAdapter func([]history.Entry, Initial) *adapter[S, I, O]) prepareFunc {
 	return func(n Named, entries []history.Entry, options Options) (Prepared, error) {
-		r := read(entries, options.Initial)
-		ops, err := r.operations(entries)
+		r := newAdapter(entries, options.Initial)
+		ops, err := r.toEvents(entries)
 		if err != nil {
 			return nil, err
 		}
 		m := r.model
-		if options.Initial.observes() {
-			if r.observe != nil {
-				r.observe(ops)
+		if options.Initial.anyObserved() {
+			if r.markFirstObservers != nil {
+				r.markFirstObservers(ops)
 			} else {
-				m.ReadOnly = unanswered(m.ReadOnly)
+				m.ReadOnly = readOnlyIfUnknown(m.ReadOnly)
 			}
 		}
-		if m.Init, err = r.begin(options.Initial.rest); err != nil {
+		if m.Init, err = r.initialState(options.Initial.allKeys); err != nil {
 			return nil, initialError(n, err)
 		}
 		states := map[string]S{}
 		for _, key := range slices.Sorted(maps.Keys(options.Initial.keys)) {
-			if states[key], err = r.begin(options.Initial.keys[key]); err != nil {
+			if states[key], err = r.initialState(options.Initial.keys[key]); err != nil {
 				return nil, initialError(n, err)
 			}
 		}
@@ -160,20 +160,20 @@ func prepare[S, I, O any](read func([]history.Entry, Initial) *reading[S, I, O])
 	}
 }
 
-// operations converts all entries.
-func (r *reading[S, I, O]) operations(entries []history.Entry) ([]linearize.Event[I, O], error) {
+// toEvents converts all entries.
+func (r *adapter[S, I, O]) toEvents(entries []history.Entry) ([]linearize.Event[I, O], error) {
 	ops := make([]linearize.Event[I, O], len(entries))
 	for i := range entries {
 		var err error
-		if ops[i], err = operation(&entries[i], r.parse); err != nil {
+		if ops[i], err = toEvent(&entries[i], r.parse); err != nil {
 			return nil, err
 		}
 	}
 	return ops, nil
 }
 
-// operation converts one entry.
-func operation[I, O any](e *history.Entry, parse func(*history.Entry) (I, O, error)) (linearize.Event[I, O], error) {
+// toEvent converts one entry.
+func toEvent[I, O any](e *history.Entry, parse func(*history.Entry) (I, O, error)) (linearize.Event[I, O], error) {
 	in, out, err := parse(e)
 	if err != nil {
 		err = &history.Error{Line: e.Line, Text: err.Error()}
@@ -185,13 +185,13 @@ func initialError(n Named, err error) error {
 	return fmt.Errorf("--initial: the model %s: %w", n.Name, err)
 }
 
-// unanswered restricts a ReadOnly to operations without an answer.
-func unanswered[I, O any](readOnly func(I, *O) bool) func(I, *O) bool {
+// readOnlyIfUnknown restricts a ReadOnly to operations without an answer.
+func readOnlyIfUnknown[I, O any](readOnly func(I, *O) bool) func(I, *O) bool {
 	return func(in I, out *O) bool { return out == nil && readOnly != nil && readOnly(in, nil) }
 }
 
-// unknown returns the message for a function that the model lacks. It lists the models that have it.
-func (n Named) unknown(f string, guessed bool) string {
+// unknownFunctionText returns the message for a function that the model lacks. It lists the models that have it.
+func (n Named) unknownFunctionText(f string, guessed bool) string {
 	words := fmt.Sprintf("unknown function %q: the model %s", f, n.Name)
 	if guessed {
 		words += ", which was guessed,"
@@ -219,17 +219,17 @@ func (p *prepared[S, I, O]) Porcupine() *crosscheck.Checker {
 
 // Core discards responses, so any of the remaining ones may be the first to reveal the initial state.
 func (p *prepared[S, I, O]) Core(v linearize.Verdict, opts linearize.Options) linearize.Contradiction {
-	return linearize.FindModelCore(p.anyTells(), p.ops, v, opts)
+	return linearize.FindModelCore(p.modelForSubset(), p.ops, v, opts)
 }
 
-// anyTells returns the model for checking only part of the history. If the initial state is unknown, any response may
+// modelForSubset returns the model for checking only part of the history. If the initial state is unknown, any response may
 // then reveal it, and so none counts as read-only.
-func (p *prepared[S, I, O]) anyTells() linearize.Model[S, I, O] {
+func (p *prepared[S, I, O]) modelForSubset() linearize.Model[S, I, O] {
 	m := p.model
-	if p.options.Initial.observes() {
-		m.ReadOnly = unanswered(m.ReadOnly)
+	if p.options.Initial.anyObserved() {
+		m.ReadOnly = readOnlyIfUnknown(m.ReadOnly)
 	}
 	return m
 }
 
-func (p *prepared[S, I, O]) Words(i int) string { return p.model.DescribeEvent(&p.ops[i]) }
+func (p *prepared[S, I, O]) Describe(i int) string { return p.model.DescribeEvent(&p.ops[i]) }

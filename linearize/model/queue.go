@@ -9,26 +9,26 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// pile is an immutable stack. Stacks share their lower nodes, and nil is the empty stack.
-type pile struct {
+// stackNode is an immutable stack. Stacks share their lower nodes, and nil is the empty stack.
+type stackNode struct {
 	value any
-	below *pile
+	below *stackNode
 	// hash covers this value and all below it.
 	hash uint64
 }
 
-func (p *pile) with(v any) *pile {
-	return &pile{v, p, scatter(p.sum() ^ hashValue(v))}
+func (p *stackNode) push(v any) *stackNode {
+	return &stackNode{v, p, hashUint(p.hashOrZero() ^ hashValue(v))}
 }
 
-func (p *pile) sum() uint64 {
+func (p *stackNode) hashOrZero() uint64 {
 	if p == nil {
 		return 0
 	}
 	return p.hash
 }
 
-func (p *pile) equal(q *pile) bool {
+func (p *stackNode) equal(q *stackNode) bool {
 	for p != q {
 		if p == nil || q == nil || p.hash != q.hash || p.value != q.value {
 			return false
@@ -39,7 +39,7 @@ func (p *pile) equal(q *pile) bool {
 }
 
 // list returns the values, the top first.
-func (p *pile) list() []any {
+func (p *stackNode) list() []any {
 	var list []any
 	for ; p != nil; p = p.below {
 		list = append(list, p.value)
@@ -48,55 +48,55 @@ func (p *pile) list() []any {
 }
 
 // String returns text such as `[3 2 1]`, with the top first.
-func (p *pile) String() string { return shortList(p.list()) }
+func (p *stackNode) String() string { return formatList(p.list()) }
 
-func shortList(list []any) string {
-	const most = 20
-	if len(list) <= most {
+func formatList(list []any) string {
+	const maxListed = 20
+	if len(list) <= maxListed {
 		return history.Text(list)
 	}
-	return fmt.Sprintf("%s … (%d elements)", strings.TrimSuffix(history.Text(list[:most]), "]"), len(list))
+	return fmt.Sprintf("%s … (%d elements)", strings.TrimSuffix(history.Text(list[:maxListed]), "]"), len(list))
 }
 
-// line is an immutable queue made of two stacks. Values are pushed on back and popped from front. When front is
+// queueState is an immutable queue made of two stacks. Values are pushed on back and popped from front. When front is
 // empty, back is reversed and becomes front.
-type line struct {
-	front, back *pile
+type queueState struct {
+	front, back *stackNode
 	// hash is a polynomial rolling hash: the sum of each value's hash times hashBase^k, where k is the number of
 	// values behind it. power is hashBase^length.
 	hash, power uint64
 	// These fields describe the last step, for queueFeasible: all values ever enqueued, the kind of step, and the
 	// value that it removed. They are ignored when states are compared.
-	entered *pile
-	moved   movement
-	taken   any
+	enqueued *stackNode
+	lastStep queueStep
+	removed  any
 }
 
-type movement uint8
+type queueStep uint8
 
 const (
-	stood movement = iota
-	put
-	// took is a dequeue with an unknown outcome.
-	took
+	stepOther queueStep = iota
+	stepEnqueue
+	// stepUnknownDequeue is a dequeue with an unknown outcome.
+	stepUnknownDequeue
 )
 
 // The base of the rolling hash, and its inverse modulo 2^64.
 const (
-	step    = 0x9e3779b97f4a7c15
-	inverse = 0xf1de83e19937733d
+	hashBase        = 0x9e3779b97f4a7c15
+	hashBaseInverse = 0xf1de83e19937733d
 )
 
-func (l line) with(v any) line {
-	return line{front: l.front, back: l.back.with(v), hash: l.hash*step + hashValue(v), power: l.power * step, entered: l.entered.with(v), moved: put}
+func (l queueState) enqueue(v any) queueState {
+	return queueState{front: l.front, back: l.back.push(v), hash: l.hash*hashBase + hashValue(v), power: l.power * hashBase, enqueued: l.enqueued.push(v), lastStep: stepEnqueue}
 }
 
-// next returns the head, or nil if the queue is empty, and the rest of the queue.
-func (l line) next() (any, line) {
-	l.moved, l.taken = stood, nil
+// dequeue returns the head, or nil if the queue is empty, and the rest of the queue.
+func (l queueState) dequeue() (any, queueState) {
+	l.lastStep, l.removed = stepOther, nil
 	if l.front == nil {
 		for p := l.back; p != nil; p = p.below {
-			l.front = l.front.with(p.value)
+			l.front = l.front.push(p.value)
 		}
 		l.back = nil
 	}
@@ -105,78 +105,78 @@ func (l line) next() (any, line) {
 	}
 	v := l.front.value
 	l.front = l.front.below
-	l.power *= inverse
+	l.power *= hashBaseInverse
 	l.hash -= hashValue(v) * l.power
 	return v, l
 }
 
 // list returns the values, the head first.
-func (l line) list() []any {
+func (l queueState) list() []any {
 	behind := l.back.list()
 	slices.Reverse(behind)
 	return append(l.front.list(), behind...)
 }
 
-func (l line) equal(m line) bool {
+func (l queueState) equal(m queueState) bool {
 	return l.hash == m.hash && l.power == m.power && (l.front == m.front && l.back == m.back || slices.Equal(l.list(), m.list()))
 }
 
 // String returns text such as `[1 2 3]`, with the head first.
-func (l line) String() string { return shortList(l.list()) }
+func (l queueState) String() string { return formatList(l.list()) }
 
-// storeInput adds a value to a queue or a stack, or removes one.
-type storeInput struct {
+// collectionInput adds a value to a queue or a stack, or removes one.
+type collectionInput struct {
 	f, key string
 	put    bool
 	value  any
 }
 
-// queue returns values in the order in which they were added.
-var queue = linearize.Model[line, storeInput, any]{
-	Step: func(s line, in storeInput, out *any) (line, bool) {
+// queueModel returns values in the order in which they were added.
+var queueModel = linearize.Model[queueState, collectionInput, any]{
+	Step: func(s queueState, in collectionInput, out *any) (queueState, bool) {
 		if in.put {
-			return s.with(in.value), true
+			return s.enqueue(in.value), true
 		}
-		v, rest := s.next()
+		v, rest := s.dequeue()
 		if out == nil {
-			rest.moved, rest.taken = took, v
+			rest.lastStep, rest.removed = stepUnknownDequeue, v
 			return rest, true
 		}
 		return rest, *out == v
 	},
-	Equal:     line.equal,
-	Hash:      func(s line) uint64 { return s.hash },
-	Partition: func(in storeInput) string { return in.key },
-	ReadOnly:  takesNothing,
-	Describe:  storeInput.words,
+	Equal:     queueState.equal,
+	Hash:      func(s queueState) uint64 { return s.hash },
+	Partition: func(in collectionInput) string { return in.key },
+	ReadOnly:  foundEmpty,
+	Describe:  collectionInput.describe,
 }
 
-// stack returns the value that was added last.
-var stack = linearize.Model[*pile, storeInput, any]{
-	Step: func(s *pile, in storeInput, out *any) (*pile, bool) {
+// stackModel returns the value that was added last.
+var stackModel = linearize.Model[*stackNode, collectionInput, any]{
+	Step: func(s *stackNode, in collectionInput, out *any) (*stackNode, bool) {
 		switch {
 		case in.put:
-			return s.with(in.value), true
+			return s.push(in.value), true
 		case s == nil:
 			return s, out == nil || *out == nil
 		}
 		return s.below, out == nil || *out == s.value
 	},
-	Equal:     (*pile).equal,
-	Hash:      (*pile).sum,
-	Partition: func(in storeInput) string { return in.key },
-	ReadOnly:  takesNothing,
-	Describe:  storeInput.words,
+	Equal:     (*stackNode).equal,
+	Hash:      (*stackNode).hashOrZero,
+	Partition: func(in collectionInput) string { return in.key },
+	ReadOnly:  foundEmpty,
+	Describe:  collectionInput.describe,
 }
 
-// takesNothing reports whether an operation found the queue or stack empty.
-func takesNothing(in storeInput, out *any) bool { return !in.put && out != nil && *out == nil }
+// foundEmpty reports whether an operation found the queue or stack empty.
+func foundEmpty(in collectionInput, out *any) bool { return !in.put && out != nil && *out == nil }
 
-func (in storeInput) words(out *any) string {
+func (in collectionInput) describe(out *any) string {
 	words := withKey(in.f, in.key)
 	switch {
 	case in.put:
-		return answered(words+" "+history.Text(in.value), out != nil)
+		return withOutcome(words+" "+history.Text(in.value), out != nil)
 	case out == nil:
 		return words + ": no answer"
 	case *out == nil:
@@ -185,49 +185,49 @@ func (in storeInput) words(out *any) string {
 	return words + ": " + history.Text(*out)
 }
 
-// queues reads histories of queues. An initial list begins with the head.
-func queues(_ []history.Entry, initial Initial) *reading[line, storeInput, any] {
-	m := queue
-	m.Feasible = served(initial.values())
-	return &reading[line, storeInput, any]{model: m, parse: parseStore, begin: func(s start) (line, error) {
-		l := line{power: 1}
-		err := s.fill(func(v any) { l = l.with(v) })
+// queueAdapter reads histories of queues. An initial list begins with the head.
+func queueAdapter(_ []history.Entry, initial Initial) *adapter[queueState, collectionInput, any] {
+	m := queueModel
+	m.Feasible = queueFeasible(initial.listElements())
+	return &adapter[queueState, collectionInput, any]{model: m, parse: parseCollectionOp, initialState: func(s initialValue) (queueState, error) {
+		l := queueState{power: 1}
+		err := s.eachElement(func(v any) { l = l.enqueue(v) })
 		return l, err
 	}}
 }
 
-// stacks reads histories of stacks. An initial list ends with the top.
-func stacks([]history.Entry, Initial) *reading[*pile, storeInput, any] {
-	return &reading[*pile, storeInput, any]{model: stack, parse: parseStore, begin: func(s start) (*pile, error) {
-		var p *pile
-		err := s.fill(func(v any) { p = p.with(v) })
+// stackAdapter reads histories of stacks. An initial list ends with the top.
+func stackAdapter([]history.Entry, Initial) *adapter[*stackNode, collectionInput, any] {
+	return &adapter[*stackNode, collectionInput, any]{model: stackModel, parse: parseCollectionOp, initialState: func(s initialValue) (*stackNode, error) {
+		var p *stackNode
+		err := s.eachElement(func(v any) { p = p.push(v) })
 		return p, err
 	}}
 }
 
-// fill calls put with each initial value.
-func (s start) fill(put func(any)) error {
+// eachElement calls put with each initial value.
+func (s initialValue) eachElement(put func(any)) error {
 	if s.observed {
-		return errNotObserved
+		return errNotObservable
 	}
 	list, err := s.list()
 	for _, v := range list {
-		put(scalar(v))
+		put(toScalar(v))
 	}
 	return err
 }
 
-// parseStore reads the functions that add a value and those that remove one. A removal
+// parseCollectionOp reads the functions that add a value and those that remove one. A removal
 // returns nil if there was none.
-func parseStore(e *history.Entry) (in storeInput, out any, err error) {
-	in = storeInput{f: e.F, key: e.Key, put: e.F == "enqueue" || e.F == "push"}
+func parseCollectionOp(e *history.Entry) (in collectionInput, out any, err error) {
+	in = collectionInput{f: e.F, key: e.Key, put: e.F == "enqueue" || e.F == "push"}
 	if !in.put {
-		result, err := readValue(e)
-		return in, scalar(result), err
+		result, err := readResult(e)
+		return in, toScalar(result), err
 	}
 	if e.Value == nil {
 		return in, nil, fmt.Errorf("%s needs a value", e.F)
 	}
-	in.value = scalar(e.Value)
-	return in, nil, acknowledged(e)
+	in.value = toScalar(e.Value)
+	return in, nil, expectAck(e)
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/castaway-kv/castaway/linearize/model"
 )
 
-// entries parses a sequential history with one operation per line, such as `1| write 5 => ok`. The client defaults to
+// parseEntries parses a sequential history with one operation per line, such as `1| write 5 => ok`. The client defaults to
 // 0.
-func entries(t *testing.T, text string) []history.Entry {
+func parseEntries(t *testing.T, text string) []history.Entry {
 	t.Helper()
 	var edn strings.Builder
 	for line := range strings.Lines(text) {
@@ -65,7 +65,7 @@ func TestGuess(t *testing.T) {
 		{"txn [[:append x 1]] => ok [[:append x 1]]", "", "list-append"},
 		{`acquire 7 => ok {:client "a" :uid 7}`, "", "reentrant-lock"},
 	} {
-		name, why, err := model.Guess(entries(t, c.history))
+		name, why, err := model.Guess(parseEntries(t, c.history))
 		if err != nil {
 			why = err.Error()
 		}
@@ -76,7 +76,7 @@ func TestGuess(t *testing.T) {
 }
 
 // Independent keys are recognized by a pair in an operation that needs no value.
-func TestSplit(t *testing.T) {
+func TestSplitKeys(t *testing.T) {
 	for _, c := range []struct {
 		history string
 		split   bool
@@ -89,7 +89,7 @@ func TestSplit(t *testing.T) {
 		{"read [7 nil] => ok 1", false},
 		{"txn [[:r x nil] [:r y nil]] => ok [[:r x nil] [:r y nil]]", false},
 	} {
-		split, ok := model.Split(entries(t, c.history))
+		split, ok := model.SplitKeys(parseEntries(t, c.history))
 		if ok != c.split || ok && (split[0].Key != "7" || split[0].Result != nil && split[0].Result != int64(1)) {
 			t.Errorf("%s: %t, %+v", c.history, ok, split)
 		}
@@ -97,7 +97,7 @@ func TestSplit(t *testing.T) {
 }
 
 // An entry that a model can't check is an error, and is never skipped.
-func TestNothingIsPassedOver(t *testing.T) {
+func TestInvalidEntries(t *testing.T) {
 	for _, c := range []struct{ model, initial, history, want string }{
 		{"register", "", "cas [1 2] => ok", `unknown function "cas": the model register has read, get, write, put; for cas use --model with cas-register`},
 		{"register", "", "fly => ok", "no model has fly"},
@@ -137,7 +137,7 @@ func TestNothingIsPassedOver(t *testing.T) {
 			initial, _ = model.ParseInitial([]string{c.initial})
 		}
 		m, _ := model.Find(c.model)
-		_, err := m.Prepare(entries(t, c.history), model.Options{Initial: initial})
+		_, err := m.Prepare(parseEntries(t, c.history), model.Options{Initial: initial})
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s, %s: %v, want %q", c.model, c.history, err, c.want)
 		}
@@ -189,7 +189,7 @@ func TestVerdictsAndHints(t *testing.T) {
 				t.Fatal(err)
 			}
 			m, _ := model.Find(c.model)
-			p, err := m.Prepare(entries(t, c.history), model.Options{Initial: initial})
+			p, err := m.Prepare(parseEntries(t, c.history), model.Options{Initial: initial})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -203,8 +203,8 @@ func TestVerdictsAndHints(t *testing.T) {
 
 // A key's own initial value overrides the one for all keys. Strings in lists may be quoted.
 func TestInitialOfKeys(t *testing.T) {
-	h := entries(t, "read [x nil] => ok [x 1]\n read [y nil] => ok [y 2]\n cas [z [3 4]] => ok [z [3 4]]\n read [z nil] => ok [z 4]")
-	h, _ = model.Split(h)
+	h := parseEntries(t, "read [x nil] => ok [x 1]\n read [y nil] => ok [y 2]\n cas [z [3 4]] => ok [z [3 4]]\n read [z nil] => ok [z 4]")
+	h, _ = model.SplitKeys(h)
 	m, _ := model.Find("cas-register")
 	for initial, want := range map[string]linearize.Result{
 		"x=1 y=2 3": linearize.Linearizable, "x=1 y=observed z=3": linearize.Linearizable, "observed": linearize.Linearizable,
@@ -227,7 +227,7 @@ func TestInitialOfKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	m, _ = model.Find("queue")
-	p, err := m.Prepare(entries(t, "dequeue => ok \"a b\"\n dequeue => ok 3\n dequeue => ok \"c,d\""), model.Options{Initial: quoted})
+	p, err := m.Prepare(parseEntries(t, "dequeue => ok \"a b\"\n dequeue => ok 3\n dequeue => ok \"c,d\""), model.Options{Initial: quoted})
 	if err != nil {
 		t.Fatal(err)
 	}

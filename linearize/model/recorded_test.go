@@ -26,15 +26,15 @@ func porcupineDir(t testing.TB) string {
 	return strings.TrimSpace(string(out))
 }
 
-// readAll reads a file and prepares it for the named model.
-func readAll(t testing.TB, path, name string) model.Prepared {
+// prepareFile reads a file and prepares it for the named model.
+func prepareFile(t testing.TB, path, name string) model.Prepared {
 	t.Helper()
-	_, p := readBoth(t, path, name)
+	_, p := readAndPrepare(t, path, name)
 	return p
 }
 
-// readBoth is like prepareFile, but also returns the entries.
-func readBoth(t testing.TB, path, name string) ([]history.Entry, model.Prepared) {
+// readAndPrepare is like prepareFile, but also returns the entries.
+func readAndPrepare(t testing.TB, path, name string) ([]history.Entry, model.Prepared) {
 	t.Helper()
 	f, err := os.Open(path)
 	if err != nil {
@@ -60,8 +60,8 @@ func readBoth(t testing.TB, path, name string) ([]history.Entry, model.Prepared)
 	return entries, p
 }
 
-// published returns the verdicts that porcupine's own tests state: checkJepsen(t, 7, true).
-func published(t testing.TB) map[int]bool {
+// publishedVerdicts returns the verdicts that porcupine's own tests state: checkJepsen(t, 7, true).
+func publishedVerdicts(t testing.TB) map[int]bool {
 	t.Helper()
 	source, err := os.ReadFile(filepath.Join(porcupineDir(t), "porcupine_test.go"))
 	if err != nil {
@@ -79,7 +79,7 @@ func published(t testing.TB) map[int]bool {
 // for them. One of the 103, number 95, has no operation, which is an error;
 // porcupine doesn't test it.
 func TestRecordedEtcdLogs(t *testing.T) {
-	dir, verdicts := porcupineDir(t), published(t)
+	dir, verdicts := porcupineDir(t), publishedVerdicts(t)
 	if len(verdicts) != 102 {
 		t.Fatalf("%d published verdicts, want 102", len(verdicts))
 	}
@@ -87,18 +87,18 @@ func TestRecordedEtcdLogs(t *testing.T) {
 		path := filepath.Join(dir, "test_data/jepsen", fmt.Sprintf("etcd_%03d.log", n))
 		want, ok := verdicts[n]
 		if !ok {
-			expectNothing(t, path)
+			expectNoOperations(t, path)
 			continue
 		}
-		v := readAll(t, path, "cas-register").Check(linearize.Options{})
+		v := prepareFile(t, path, "cas-register").Check(linearize.Options{})
 		if (v.Result == linearize.Linearizable) != want || v.Result == linearize.Undecided {
 			t.Errorf("log %d: %v, published %v", n, v, want)
 		}
 	}
 }
 
-// expectNothing checks that a file without operations is rejected.
-func expectNothing(t *testing.T, path string) {
+// expectNoOperations checks that a file without operations is rejected.
+func expectNoOperations(t *testing.T, path string) {
 	t.Helper()
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -119,7 +119,7 @@ func TestRecordedStoreHistories(t *testing.T) {
 		"c01-bad": linearize.Violation, "c10-bad": linearize.Violation, "c50-bad": linearize.Violation,
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := readAll(t, filepath.Join(porcupineDir(t), "test_data/kv", name+".txt"), "append-kv")
+			p := prepareFile(t, filepath.Join(porcupineDir(t), "test_data/kv", name+".txt"), "append-kv")
 			if v := p.Check(linearize.Options{}); v.Result != want {
 				t.Errorf("%v", v)
 			}

@@ -12,8 +12,8 @@ type registerInput struct {
 	f          registerFunc
 	key        string
 	value, old any
-	// early is set if this operation may be the first to reveal the register's initial value.
-	early bool
+	// mayRevealInitial is set if this operation may be the first to reveal the register's initial value.
+	mayRevealInitial bool
 }
 
 type registerFunc uint8
@@ -30,11 +30,11 @@ type registerOutput struct {
 	ok    bool
 }
 
-// register is a value with reads, writes and compare-and-swaps. With keys, each key has its own register. The initial
+// registerModel is a value with reads, writes and compare-and-swaps. With keys, each key has its own register. The initial
 // value is nil, a given value, or an unknownValue.
-var register = linearize.Model[any, *registerInput, registerOutput]{
+var registerModel = linearize.Model[any, *registerInput, registerOutput]{
 	Step: func(s any, in *registerInput, out *registerOutput) (any, bool) {
-		if u, ok := s.(unseen); ok && in.f != write {
+		if u, ok := s.(unknownValue); ok && in.f != write {
 			return u.step(in, out)
 		}
 		switch in.f {
@@ -52,7 +52,7 @@ var register = linearize.Model[any, *registerInput, registerOutput]{
 	Hash:      hashValue,
 	Partition: func(in *registerInput) string { return in.key },
 	ReadOnly: func(in *registerInput, out *registerOutput) bool {
-		return (in.f == read || in.f == cas && out != nil && !out.ok) && (out == nil || !in.early)
+		return (in.f == read || in.f == cas && out != nil && !out.ok) && (out == nil || !in.mayRevealInitial)
 	},
 	Access: func(in *registerInput, out *registerOutput) linearize.Access {
 		switch {
@@ -68,29 +68,29 @@ var register = linearize.Model[any, *registerInput, registerOutput]{
 		return linearize.Access{Reads: true, Read: out.value}
 	},
 	Value: func(s any) (any, bool) {
-		_, hidden := s.(unseen)
+		_, hidden := s.(unknownValue)
 		return s, !hidden
 	},
 	Describe: func(in *registerInput, out *registerOutput) string {
-		return in.words() + ": " + in.answer(out)
+		return in.describeCall() + ": " + in.describeResult(out)
 	},
 }
 
 // step reads or swaps a value that no answer has shown: the new answer shows it. A swap
 // without an answer either found the expected value or did nothing.
-func (u unseen) step(in *registerInput, out *registerOutput) (any, bool) {
+func (u unknownValue) step(in *registerInput, out *registerOutput) (any, bool) {
 	switch {
 	case in.f == read && out == nil:
 		return u, true
 	case in.f == read:
-		return out.value, u.can(out.value)
+		return out.value, u.mayBe(out.value)
 	case out == nil || out.ok:
-		return in.value, u.can(in.old)
+		return in.value, u.mayBe(in.old)
 	}
-	return u.without(in.old), true
+	return u.exclude(in.old), true
 }
 
-func (in *registerInput) words() string {
+func (in *registerInput) describeCall() string {
 	switch in.f {
 	case write:
 		return fmt.Sprintf("%s %s", withKey("write", in.key), history.Text(in.value))
@@ -101,7 +101,7 @@ func (in *registerInput) words() string {
 	return withKey("read", in.key)
 }
 
-func (in *registerInput) answer(out *registerOutput) string {
+func (in *registerInput) describeResult(out *registerOutput) string {
 	switch {
 	case out == nil:
 		return "no answer"
@@ -113,26 +113,26 @@ func (in *registerInput) answer(out *registerOutput) string {
 	return "ok"
 }
 
-// registers reads histories of registers.
-func registers([]history.Entry, Initial) *reading[any, *registerInput, registerOutput] {
-	return &reading[any, *registerInput, registerOutput]{
-		model: register,
+// registerAdapter reads histories of registers.
+func registerAdapter([]history.Entry, Initial) *adapter[any, *registerInput, registerOutput] {
+	return &adapter[any, *registerInput, registerOutput]{
+		model: registerModel,
 		parse: parseRegister,
-		begin: func(s start) (any, error) {
+		initialState: func(s initialValue) (any, error) {
 			if s.observed {
-				return unseen{}, nil
+				return unknownValue{}, nil
 			}
-			return scalar(s.value), nil
+			return toScalar(s.value), nil
 		},
-		observe: func(ops []linearize.Event[*registerInput, registerOutput]) {
-			first := early(ops, func(op *linearize.Event[*registerInput, registerOutput]) []string {
+		markFirstObservers: func(ops []linearize.Event[*registerInput, registerOutput]) {
+			first := firstObserverFunc(ops, func(op *linearize.Event[*registerInput, registerOutput]) []string {
 				if op.Input.f == cas && !op.Output.ok {
 					return nil
 				}
 				return []string{op.Input.key}
 			})
 			for i := range ops {
-				ops[i].Input.early = first(ops[i].Call, ops[i].Input.key)
+				ops[i].Input.mayRevealInitial = first(ops[i].Call, ops[i].Input.key)
 			}
 		},
 	}
@@ -143,20 +143,20 @@ func parseRegister(e *history.Entry) (in *registerInput, out registerOutput, err
 	in = &registerInput{key: e.Key}
 	switch e.F {
 	case "read", "get":
-		result, err := readValue(e)
-		out.value = scalar(result)
+		result, err := readResult(e)
+		out.value = toScalar(result)
 		return in, out, err
 	case "write", "put":
-		in.f, in.value = write, scalar(e.Value)
-		return in, out, acknowledged(e)
+		in.f, in.value = write, toScalar(e.Value)
+		return in, out, expectAck(e)
 	}
 	pair, ok := e.Value.([]any)
 	if !ok || len(pair) != 2 {
 		return in, out, fmt.Errorf("the value of a cas is a pair [old new], found %s", history.Text(e.Value))
 	}
-	in.f, in.old, in.value = cas, scalar(pair[0]), scalar(pair[1])
+	in.f, in.old, in.value = cas, toScalar(pair[0]), toScalar(pair[1])
 	out.ok = e.Result != false
-	if out.ok && acknowledged(e) != nil {
+	if out.ok && expectAck(e) != nil {
 		err = fmt.Errorf("a cas returned %s: it must return true, or false if it found another value", history.Text(e.Result))
 	}
 	return in, out, err

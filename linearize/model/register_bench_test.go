@@ -9,8 +9,8 @@ import (
 
 type registerEvent = linearize.Event[*registerInput, registerOutput]
 
-// sequential returns a history in which one client alternately writes and reads five values.
-func sequential(n int) []registerEvent {
+// sequentialHistory returns a history in which one client alternately writes and reads five values.
+func sequentialHistory(n int) []registerEvent {
 	h := make([]registerEvent, n)
 	for i := range h {
 		h[i] = registerEvent{Call: int64(2 * i), Return: int64(2*i + 1), Outcome: linearize.Answered}
@@ -23,9 +23,9 @@ func sequential(n int) []registerEvent {
 	return h
 }
 
-// concurrent returns a history of busy clients in which each value is written once, and 5% of the outcomes are
+// uniqueValues returns a history of busy clients in which each value is written once, and 5% of the outcomes are
 // unknown.
-func concurrent(n, clients int) []registerEvent {
+func uniqueValues(n, clients int) []registerEvent {
 	r := rand.New(rand.NewPCG(1, 2))
 	h := make([]registerEvent, 0, n)
 	free := make([]int64, clients)
@@ -81,14 +81,14 @@ func repeatedValues(n, clients int) (h []registerEvent) {
 }
 
 func TestLongConcurrentHistory(t *testing.T) {
-	v := linearize.CheckModel(register, repeatedValues(90_000, 12), linearize.Options{})
+	v := linearize.CheckModel(registerModel, repeatedValues(90_000, 12), linearize.Options{})
 	if v.Result != linearize.Linearizable {
 		t.Error(v)
 	}
 }
 
-// writers returns n concurrent writes of different values, followed by reads of 1, 2 and 1, which is a violation.
-func writers(n int) []registerEvent {
+// concurrentWrites returns n concurrent writes of different values, followed by reads of 1, 2 and 1, which is a violation.
+func concurrentWrites(n int) []registerEvent {
 	var h []registerEvent
 	for i := range n {
 		h = append(h, registerEvent{Client: i, Call: int64(i), Return: int64(n + i), Outcome: linearize.Answered, Input: &registerInput{f: write, value: int64(i)}})
@@ -106,15 +106,15 @@ func BenchmarkRegister(b *testing.B) {
 		h    []registerEvent
 		want linearize.Result
 	}{
-		{"sequential/operations=1000000", sequential(1_000_000), linearize.Linearizable},
-		{"clients=64/operations=10000", concurrent(10_000, 64), linearize.Linearizable},
+		{"sequential/operations=1000000", sequentialHistory(1_000_000), linearize.Linearizable},
+		{"clients=64/operations=10000", uniqueValues(10_000, 64), linearize.Linearizable},
 		{"values=5/clients=12/operations=90000", repeatedValues(90_000, 12), linearize.Linearizable},
-		{"writers=16", writers(16), linearize.Violation},
+		{"writers=16", concurrentWrites(16), linearize.Violation},
 	} {
 		b.Run(test.name, func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				if v := linearize.CheckModel(register, test.h, linearize.Options{}); v.Result != test.want {
+				if v := linearize.CheckModel(registerModel, test.h, linearize.Options{}); v.Result != test.want {
 					b.Fatal(v)
 				}
 			}

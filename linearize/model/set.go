@@ -10,25 +10,25 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// elements is a copy-on-write set of small integers. A change copies one page, and the list of pages.
-type elements struct {
-	pages []*page
+// bitSet is a copy-on-write set of small integers. A change copies one page, and the list of pages.
+type bitSet struct {
+	pages []*bitPage
 	size  int
 	hash  uint64
 }
 
-// page has a bit for each of 2,048 numbers.
-type page [32]uint64
+// bitPage has a bit for each of 2,048 numbers.
+type bitPage [32]uint64
 
-const pageBits = 64 * len(page{})
+const pageBits = 64 * len(bitPage{})
 
-func (e elements) has(n int) bool {
+func (e bitSet) has(n int) bool {
 	return n/pageBits < len(e.pages) && e.pages[n/pageBits][n%pageBits/64]&(1<<(n%64)) != 0
 }
 
 // with returns a copy of e that contains n if and only if present is set.
-func (e elements) with(n int, in bool) elements {
-	if e.has(n) == in {
+func (e bitSet) with(n int, present bool) bitSet {
+	if e.has(n) == present {
 		return e
 	}
 	e.pages = slices.Clone(e.pages)
@@ -41,13 +41,13 @@ func (e elements) with(n int, in bool) elements {
 }
 
 // toggle adds n or removes it, in place: no other set may share its page.
-func (e *elements) toggle(n int) {
+func (e *bitSet) toggle(n int) {
 	for len(e.pages) <= n/pageBits {
-		e.pages = append(e.pages, new(page))
+		e.pages = append(e.pages, new(bitPage))
 	}
 	word := &e.pages[n/pageBits][n%pageBits/64]
 	*word ^= 1 << (n % 64)
-	e.hash ^= scatter(uint64(n))
+	e.hash ^= hashUint(uint64(n))
 	if *word&(1<<(n%64)) != 0 {
 		e.size++
 	} else {
@@ -56,8 +56,8 @@ func (e *elements) toggle(n int) {
 }
 
 // allWords reports whether fits holds for each word of e and the same word of f.
-func (e elements) allWords(f elements, fits func(a, b uint64) bool) bool {
-	var none page
+func (e bitSet) allWords(f bitSet, fits func(a, b uint64) bool) bool {
+	var none bitPage
 	for i, p := range e.pages {
 		q := &none
 		if i < len(f.pages) {
@@ -73,51 +73,51 @@ func (e elements) allWords(f elements, fits func(a, b uint64) bool) bool {
 }
 
 // subsetOf reports whether all elements of e are in f.
-func (e elements) subsetOf(f elements) bool {
+func (e bitSet) subsetOf(f bitSet) bool {
 	return e.size <= f.size && e.allWords(f, func(a, b uint64) bool { return a&^b == 0 })
 }
 
 // disjoint reports whether no element of e is in f.
-func (e elements) disjoint(f elements) bool {
+func (e bitSet) disjoint(f bitSet) bool {
 	return e.allWords(f, func(a, b uint64) bool { return a&b == 0 })
 }
 
-func (e elements) equal(f elements) bool {
+func (e bitSet) equal(f bitSet) bool {
 	return e.size == f.size && e.hash == f.hash && e.subsetOf(f)
 }
 
-// words lists the first elements by name.
-func (e elements) words(names []any) string {
-	const most = 20
+// format lists the first elements by name.
+func (e bitSet) format(names []any) string {
+	const maxListed = 20
 	var words []string
 	for i, p := range e.pages {
 		for k, word := range p {
-			for ; word != 0 && len(words) < most; word &= word - 1 {
+			for ; word != 0 && len(words) < maxListed; word &= word - 1 {
 				words = append(words, history.Text(names[i*pageBits+k*64+bits.TrailingZeros64(word)]))
 			}
 		}
 	}
-	if e.size > most {
+	if e.size > maxListed {
 		return fmt.Sprintf("%d elements: %s …", e.size, strings.Join(words, " "))
 	}
 	return "{" + strings.Join(words, " ") + "}"
 }
 
-// contents is the state of a set. If partial is set, the initial elements are unknown, so an element that is in
+// setState is the state of a set. If partial is set, the initial elements are unknown, so an element that is in
 // neither present nor absent may or may not be in the set.
-type contents struct {
-	in, out elements
-	open    bool
+type setState struct {
+	present, absent bitSet
+	partial         bool
 	// names maps element numbers to their values in the history.
 	names *[]any
 }
 
 // String lists the elements.
-func (c contents) String() string {
-	if c.open {
-		return c.in.words(*c.names) + " and perhaps more"
+func (c setState) String() string {
+	if c.partial {
+		return c.present.format(*c.names) + " and perhaps more"
 	}
-	return c.in.words(*c.names)
+	return c.present.format(*c.names)
 }
 
 type setInput struct {
@@ -129,32 +129,34 @@ type setInput struct {
 
 // setOutput contains all elements that were read, or says whether a single one was found.
 type setOutput struct {
-	all elements
+	all bitSet
 	has bool
 }
 
-// set contains each element at most once.
-var set = linearize.Model[contents, setInput, setOutput]{
-	Step: func(s contents, in setInput, out *setOutput) (contents, bool) {
+// setModel contains each element at most once.
+var setModel = linearize.Model[setState, setInput, setOutput]{
+	Step: func(s setState, in setInput, out *setOutput) (setState, bool) {
 		switch {
 		case in.f == "add" || in.f == "remove":
 			return s.with(in.element, in.f == "add"), true
 		case out == nil:
 			return s, true
-		case in.f == "read" && s.open:
-			return contents{in: out.all, names: s.names}, s.in.subsetOf(out.all) && s.out.disjoint(out.all)
+		case in.f == "read" && s.partial:
+			return setState{present: out.all, names: s.names}, s.present.subsetOf(out.all) && s.absent.disjoint(out.all)
 		case in.f == "read":
-			return s, s.in.equal(out.all)
-		case s.open && !s.in.has(in.element) && !s.out.has(in.element):
+			return s, s.present.equal(out.all)
+		case s.partial && !s.present.has(in.element) && !s.absent.has(in.element):
 			return s.with(in.element, out.has), true
 		}
-		return s, s.in.has(in.element) == out.has
+		return s, s.present.has(in.element) == out.has
 	},
-	Equal:     func(a, b contents) bool { return a.open == b.open && a.in.equal(b.in) && a.out.equal(b.out) },
-	Hash:      func(s contents) uint64 { return s.in.hash ^ 3*s.out.hash },
+	Equal: func(a, b setState) bool {
+		return a.partial == b.partial && a.present.equal(b.present) && a.absent.equal(b.absent)
+	},
+	Hash:      func(s setState) uint64 { return s.present.hash ^ 3*s.absent.hash },
 	Partition: func(in setInput) string { return in.key },
 	ReadOnly:  func(in setInput, _ *setOutput) bool { return in.f == "read" || in.f == "contains" },
-	Feasible:  growing,
+	Feasible:  setFeasible,
 	Describe: func(in setInput, out *setOutput) string {
 		words := withKey(in.f, in.key)
 		if in.f != "read" {
@@ -162,27 +164,27 @@ var set = linearize.Model[contents, setInput, setOutput]{
 		}
 		switch {
 		case in.f == "read" && out != nil:
-			return words + ": " + out.all.words(*in.names)
+			return words + ": " + out.all.format(*in.names)
 		case in.f == "contains" && out != nil:
 			return fmt.Sprintf("%s: %t", words, out.has)
 		}
-		return answered(words, out != nil)
+		return withOutcome(words, out != nil)
 	},
 }
 
 // with returns a copy of c in which element n is known to be present or absent.
-func (c contents) with(n int, in bool) contents {
-	c.in = c.in.with(n, in)
-	if c.open {
-		c.out = c.out.with(n, !in)
+func (c setState) with(n int, present bool) setState {
+	c.present = c.present.with(n, present)
+	if c.partial {
+		c.absent = c.absent.with(n, !present)
 	}
 	return c
 }
 
-// growing implements Model.Feasible. If nothing is removed, every state is a subset or a superset of the largest set
+// setFeasible implements Model.Feasible. If nothing is removed, every state is a subset or a superset of the largest set
 // that was read.
-func growing(ops []linearize.Event[setInput, setOutput]) func(contents) bool {
-	var largest elements
+func setFeasible(ops []linearize.Event[setInput, setOutput]) func(setState) bool {
+	var largest bitSet
 	for _, op := range ops {
 		switch {
 		case op.Input.f == "remove":
@@ -191,15 +193,15 @@ func growing(ops []linearize.Event[setInput, setOutput]) func(contents) bool {
 			largest = op.Output.all
 		}
 	}
-	return func(s contents) bool { return s.open || s.in.subsetOf(largest) || largest.subsetOf(s.in) }
+	return func(s setState) bool { return s.partial || s.present.subsetOf(largest) || largest.subsetOf(s.present) }
 }
 
-// sets reads histories of sets, and numbers their elements.
-func sets([]history.Entry, Initial) *reading[contents, setInput, setOutput] {
+// setAdapter reads histories of sets, and numbers their elements.
+func setAdapter([]history.Entry, Initial) *adapter[setState, setInput, setOutput] {
 	names := new([]any)
 	numbers := map[any]int{}
 	number := func(v any) int {
-		v = scalar(v)
+		v = toScalar(v)
 		n, ok := numbers[v]
 		if !ok {
 			n = len(numbers)
@@ -208,8 +210,8 @@ func sets([]history.Entry, Initial) *reading[contents, setInput, setOutput] {
 		}
 		return n
 	}
-	all := func(list []any) (elements, error) {
-		var e elements
+	all := func(list []any) (bitSet, error) {
+		var e bitSet
 		for _, v := range list {
 			n := number(v)
 			if e.has(n) {
@@ -222,7 +224,7 @@ func sets([]history.Entry, Initial) *reading[contents, setInput, setOutput] {
 	parse := func(e *history.Entry) (in setInput, out setOutput, err error) {
 		in = setInput{f: e.F, key: e.Key, names: names}
 		if e.F == "read" {
-			result, err := readValue(e)
+			result, err := readResult(e)
 			if err != nil || e.Outcome != linearize.Answered {
 				return in, out, err
 			}
@@ -238,7 +240,7 @@ func sets([]history.Entry, Initial) *reading[contents, setInput, setOutput] {
 		}
 		in.element = number(e.Value)
 		if in.f != "contains" {
-			return in, out, acknowledged(e)
+			return in, out, expectAck(e)
 		}
 		has, ok := e.Result.(bool)
 		if !ok && e.Outcome == linearize.Answered {
@@ -246,12 +248,12 @@ func sets([]history.Entry, Initial) *reading[contents, setInput, setOutput] {
 		}
 		return in, setOutput{has: has}, err
 	}
-	return &reading[contents, setInput, setOutput]{model: set, parse: parse, begin: func(s start) (contents, error) {
+	return &adapter[setState, setInput, setOutput]{model: setModel, parse: parse, initialState: func(s initialValue) (setState, error) {
 		list, err := s.list()
 		if err != nil {
-			return contents{}, err
+			return setState{}, err
 		}
 		in, err := all(list)
-		return contents{in: in, open: s.observed, names: names}, err
+		return setState{present: in, partial: s.observed, names: names}, err
 	}}
 }

@@ -12,8 +12,8 @@ type Stream interface {
 	Add(*history.Entry) (more bool, err error)
 	// Finish returns the verdict and, for a violation, its explanation.
 	Finish() (linearize.Verdict, linearize.Contradiction)
-	// Around returns the operations around a violation, in the order of calls.
-	Around() []linearize.CoreOperation
+	// AroundViolation returns the operations around a violation, in the order of calls.
+	AroundViolation() []linearize.CoreOperation
 }
 
 type stream[S, I, O any] struct {
@@ -27,7 +27,7 @@ type stream[S, I, O any] struct {
 }
 
 func (p *prepared[S, I, O]) Stream(opts linearize.Options) (Stream, error) {
-	m := p.anyTells()
+	m := p.modelForSubset()
 	s := &stream[S, I, O]{linearize.NewModelStream(m, opts), p.named, p.options.Guessed, m, p.parse, map[int]string{}}
 	for i := range p.ops {
 		if more, err := s.add(&p.entries[i], p.ops[i]); err != nil || !more {
@@ -38,10 +38,10 @@ func (p *prepared[S, I, O]) Stream(opts linearize.Options) (Stream, error) {
 }
 
 func (s *stream[S, I, O]) Add(e *history.Entry) (more bool, err error) {
-	if err := s.named.check(e, s.guessed); err != nil {
+	if err := s.named.validateEntry(e, s.guessed); err != nil {
 		return false, err
 	}
-	op, err := operation(e, s.parse)
+	op, err := toEvent(e, s.parse)
 	if err != nil {
 		return false, err
 	}
@@ -56,7 +56,7 @@ func (s *stream[S, I, O]) add(e *history.Entry, op linearize.Event[I, O]) (more 
 	return more, err
 }
 
-func (s *stream[S, I, O]) Around() []linearize.CoreOperation {
+func (s *stream[S, I, O]) AroundViolation() []linearize.CoreOperation {
 	var all []linearize.CoreOperation
 	for i, op := range s.ModelStream.AroundViolation() {
 		w := linearize.CoreOperation{Op: i, Client: s.clients[op.Client], Call: op.Call, Return: op.Return, Description: s.model.DescribeEvent(&op)}

@@ -16,22 +16,22 @@ import (
 // with a space is not mistaken for two.
 type composite string
 
-// scalar makes a value comparable. Lists and maps become composites. A string that is an integer becomes that
+// toScalar makes a value comparable. Lists and maps become composites. A string that is an integer becomes that
 // integer, because Redis clients return "7" for 7.
-func scalar(v any) any {
+func toScalar(v any) any {
 	switch v := v.(type) {
 	case nil, bool, int64, composite:
 		return v
 	case []any:
 		words := make([]string, len(v))
 		for i, e := range v {
-			words[i] = quoted(e)
+			words[i] = formatElement(e)
 		}
 		return composite("[" + strings.Join(words, " ") + "]")
 	case map[string]any:
 		words := make([]string, 0, len(v))
 		for _, k := range slices.Sorted(maps.Keys(v)) {
-			words = append(words, quoted(k)+" "+quoted(v[k]))
+			words = append(words, formatElement(k)+" "+formatElement(v[k]))
 		}
 		return composite("{" + strings.Join(words, ", ") + "}")
 	}
@@ -42,19 +42,19 @@ func scalar(v any) any {
 	return text
 }
 
-// quoted formats an element of a composite.
-func quoted(v any) string {
-	v = scalar(v)
+// formatElement formats an element of a composite.
+func formatElement(v any) string {
+	v = toScalar(v)
 	if text, ok := v.(string); ok {
 		return strconv.Quote(text)
 	}
 	return history.Text(v)
 }
 
-// readValue returns the answer of a read. A read is called without a value, or with the
+// readResult returns the answer of a read. A read is called without a value, or with the
 // value of its answer, as Knossos writes it.
-func readValue(e *history.Entry) (any, error) {
-	if e.Outcome != linearize.Answered || e.Value == nil || scalar(e.Value) == scalar(e.Result) {
+func readResult(e *history.Entry) (any, error) {
+	if e.Outcome != linearize.Answered || e.Value == nil || toScalar(e.Value) == toScalar(e.Result) {
 		return e.Result, nil
 	}
 	if e.Result == nil {
@@ -64,14 +64,14 @@ func readValue(e *history.Entry) (any, error) {
 		e.F, history.Text(e.Value))
 }
 
-// acknowledged returns an error unless the result only signals success: it is missing, true, ok, or the operation's
+// expectAck returns an error unless the result only signals success: it is missing, true, ok, or the operation's
 // own value.
-func acknowledged(e *history.Entry) error {
+func expectAck(e *history.Entry) error {
 	if e.Outcome != linearize.Answered {
 		return nil
 	}
-	result := scalar(e.Result)
-	if text, ok := result.(string); ok && strings.EqualFold(text, "ok") || result == nil || result == true || result == scalar(e.Value) {
+	result := toScalar(e.Result)
+	if text, ok := result.(string); ok && strings.EqualFold(text, "ok") || result == nil || result == true || result == toScalar(e.Value) {
 		return nil
 	}
 	if result == false {
@@ -80,9 +80,9 @@ func acknowledged(e *history.Entry) error {
 	return fmt.Errorf("%s returned %s, which this model can't check: it expects nothing, true, ok, or the value again", e.F, history.Text(e.Result))
 }
 
-func scatter(x uint64) uint64 { return mix.Bits(x + 1) }
+func hashUint(x uint64) uint64 { return mix.Bits(x + 1) }
 
-func hashText(s string) uint64 {
+func hashString(s string) uint64 {
 	var h mix.Hash
 	h.String(s)
 	return h.Sum()
@@ -94,16 +94,16 @@ func hashValue(v any) uint64 {
 	case nil:
 		return 0
 	case int64:
-		return scatter(uint64(v))
+		return hashUint(uint64(v))
 	case string:
-		return hashText(v)
+		return hashString(v)
 	}
-	return hashText(fmt.Sprint(v))
+	return hashString(fmt.Sprint(v))
 }
 
-// answered appends "ok" or "no response" to the description of an operation.
-func answered(words string, known bool) string {
-	if known {
+// withOutcome appends "ok" or "no response" to the description of an operation.
+func withOutcome(words string, hasResponse bool) string {
+	if hasResponse {
 		return words + ": ok"
 	}
 	return words + ": no answer"

@@ -28,4 +28,13 @@ var aliases = map[string]string{
 	"cluster-founded": "cluster-created",
 	"disk-hangs":      "disk-stalled",
 	"forgotten":       "data-loss-undetected",
+
+	// Properties.
+	"applied log":        "AppliedLog",
+	"serializable reads": "SerializableReads",
+	"explicit revisions": "ExplicitRevisions",
+	"watches":            "WatchIsComplete",
+	"compaction":         "Compaction",
+	"durability":         "Durability",
+	"honesty of errors":  "Honesty",
 }

@@ -24,18 +24,18 @@ func (c *fileChecker) checkInMemory() error {
 		return c.checkStore()
 	}
 	if c.flags.checker == porcupineChecker {
-		return c.checkWithPorcupine(p.Porcupine(), p.Words)
+		return c.checkWithPorcupine(p.Porcupine(), p.Describe)
 	}
 	v := p.Check(c.options())
-	e := linearize.NewExplanation(v, p.Core(v, c.options()), func(i int) linearize.CoreOperation { return c.describeOperation(i, p.Words(i)) })
+	e := linearize.NewExplanation(v, p.Core(v, c.options()), func(i int) linearize.CoreOperation { return c.describeOperation(i, p.Describe(i)) })
 	e.Hints = p.Hints(v, c.options())
-	return c.reportVerdict(v, &reportData{Explanation: e, clientName: c.clientName, bars: c.timelineBars(p.Words)})
+	return c.reportVerdict(v, &reportData{Explanation: e, clientName: c.clientName, bars: c.timelineBars(p.Describe)})
 }
 
 // prepareModel finds the model and converts the operations for it. It returns nil for a store
 // with etcd's semantics.
 func (c *fileChecker) prepareModel() (model.Prepared, error) {
-	c.entries, c.keyedValues = model.Split(c.entries)
+	c.entries, c.keyedValues = model.SplitKeys(c.entries)
 	name, guessed, err := c.modelName()
 	if err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func (c *fileChecker) checkStore() error {
 	if err != nil {
 		return err
 	}
-	describe := func(i int) string { return c.entries[i].Words() + ": " + c.entries[i].Answer() }
+	describe := func(i int) string { return c.entries[i].DescribeCall() + ": " + c.entries[i].DescribeResult() }
 	check, newPorcupine := kvcheck.Check, crosscheck.ForStore
 	if c.model == valuesModel {
 		check, newPorcupine = kvcheck.CheckValues, crosscheck.ForValues

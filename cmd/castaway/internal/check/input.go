@@ -130,7 +130,7 @@ func (c *fileChecker) hasTimeLeft() bool {
 }
 
 func (c *fileChecker) options() linearize.Options {
-	return linearize.Options{Steps: c.flags.steps, WatchEvents: c.reader.Watched(), Poll: func(steps int64) bool {
+	return linearize.Options{Steps: c.flags.steps, WatchEvents: c.reader.WatchEvents(), Poll: func(steps int64) bool {
 		c.progress.ShowSteps(steps)
 		return c.hasTimeLeft()
 	}}

@@ -25,7 +25,7 @@ func (c *fileChecker) checkStreaming() error {
 		}
 		if err == nil {
 			if c.keyedValues {
-				model.Unpair(e)
+				model.SplitKey(e)
 			}
 			more, err = s.Add(e)
 		}
@@ -37,7 +37,7 @@ func (c *fileChecker) checkStreaming() error {
 		return c.reportVerdict(linearize.Verdict{Reason: "the time limit was reached while reading the history: use a longer --timeout"}, nil)
 	}
 	v, core := s.Finish()
-	held := s.Around()
+	held := s.AroundViolation()
 	around := make(map[int]linearize.CoreOperation, len(held))
 	for _, op := range held {
 		around[op.Op] = op
@@ -97,5 +97,5 @@ func (s storeStream) Finish() (linearize.Verdict, linearize.Contradiction) {
 	return s.Stream.Finish(), linearize.Contradiction{}
 }
 
-// Around returns nothing, because the operations are no longer in memory.
-func (s storeStream) Around() []linearize.CoreOperation { return nil }
+// AroundViolation returns nothing, because the operations are no longer in memory.
+func (s storeStream) AroundViolation() []linearize.CoreOperation { return nil }
