@@ -5,7 +5,7 @@ import { merge } from "../src/engine/merge";
 import type { Command, Frame, Role, TraceLine } from "../src/engine/types";
 import type { LiveCluster } from "../src/lab/state/live-cluster";
 import { summarizeEvents, visibleLines } from "../src/shared/event-log";
-import { hasKeyEvent, Pacer } from "../src/shared/playback/pacing";
+import { hasMilestone, Pacer } from "../src/shared/playback/pacing";
 import { Player } from "../src/shared/playback/player";
 import { frame } from "./fixture";
 
@@ -259,7 +259,7 @@ describe("Pacer", () => {
     expect(new Pacer().step(heartbeat, 16, 2, 1)).toEqual({ time: 32e6, idle: false });
   });
 
-  it("holds after a key event", () => {
+  it("holds after a milestone", () => {
     const pacer = new Pacer();
     pacer.hold(20);
     expect([1, 2, 3].map(() => pacer.step(vote, 16, 1, 1).time)).toEqual([0, 0, 16e6]);
@@ -267,9 +267,9 @@ describe("Pacer", () => {
       ...frame,
       members: frame.members.map((m) => (m.id === 1 ? { ...m, role } : m)),
     });
-    expect(hasKeyEvent(withS1Role("candidate"), withS1Role("leader"))).toBe(true);
-    expect(hasKeyEvent(withS1Role("leader"), withS1Role("follower"))).toBe(false);
-    expect(hasKeyEvent(frame, { ...frame, blockedLinks: [] })).toBe(true);
+    expect(hasMilestone(withS1Role("candidate"), withS1Role("leader"))).toBe(true);
+    expect(hasMilestone(withS1Role("leader"), withS1Role("follower"))).toBe(false);
+    expect(hasMilestone(frame, { ...frame, blockedLinks: [] })).toBe(true);
   });
 
   it("does not catch up after the tab was in the background", () => {

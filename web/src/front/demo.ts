@@ -4,14 +4,14 @@ import type { Player } from "../shared/playback/player";
 import { SlowMotion } from "../shared/playback/slow-motion";
 import { second } from "../shared/time";
 import { type LastSwaps, recordSwaps } from "./clients";
-import { connectedLeader, counterKey, type KeyEvent, Narrator } from "./narrator";
+import { connectedLeader, counterKey, type Milestone, Narrator } from "./narrator";
 import { initialScene, type Scene } from "./scene";
 
 /** The time of the first frame: a leader is established, and a client has just sent an increment. */
 const startTime = 1.998 * second;
 
-/** How long playback holds after each kind of key event. */
-const holdMs: Record<KeyEvent, number> = { leader: 1500, replaced: 2500, failed: 1500, commit: 400 };
+/** How long playback holds after each kind of milestone. */
+const holdMs: Record<Milestone, number> = { leader: 1500, replaced: 2500, failed: 1500, commit: 400 };
 
 /** Runs the front page's cluster and publishes a scene for each frame. */
 export class Demo {
@@ -52,7 +52,8 @@ export class Demo {
   async toggleIsolation(member: number): Promise<void> {
     if (!(await this.#started)) return; // a click may come before the engine has loaded
     const { isolated } = this.scene.value;
-    const action = member === 0 ? "heal" : isolated.includes(member) ? `heal S${member}` : `isolate S${member}`;
+    const action =
+      member === 0 ? "heal" : isolated.includes(member) ? `heal S${member}` : `isolate S${member}`;
     await this.#playback.update(() => this.#player.act(action));
   }
 
@@ -60,7 +61,7 @@ export class Demo {
   #onFrame(): number {
     const frame = this.#player.frame.value;
     if (!frame) return 0;
-    const keyEvent = this.#narrator.observe(frame);
+    const milestone = this.#narrator.observe(frame);
     recordSwaps(this.#lastSwaps, frame.clients);
     const isolated = isolatedMembers(frame);
     this.scene.value = {
@@ -71,6 +72,6 @@ export class Demo {
       sentence: this.#narrator.describe(frame),
       lastSwaps: this.#lastSwaps,
     };
-    return keyEvent ? holdMs[keyEvent] : 0;
+    return milestone ? holdMs[milestone] : 0;
   }
 }

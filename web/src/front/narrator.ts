@@ -74,7 +74,7 @@ export function clientNote(client: ClientState, now: number, short = false): str
 const failureNoticeTime = 30 * millisecond;
 
 /** A change between two frames that briefly holds playback, from most to least important. */
-export type KeyEvent = "leader" | "replaced" | "failed" | "commit";
+export type Milestone = "leader" | "replaced" | "failed" | "commit";
 
 /** Observes a run and summarizes its state in a sentence. */
 export class Narrator {
@@ -89,11 +89,11 @@ export class Narrator {
   /** The client whose compare-and-swap failed last, and when. */
   #lastFailure = { name: "", at: Number.NEGATIVE_INFINITY };
 
-  /** Processes the next frame and returns its most important key event, if any. */
-  observe(frame: FigureFrame): KeyEvent | undefined {
+  /** Processes the next frame and returns its most important milestone, if any. */
+  observe(frame: FigureFrame): Milestone | undefined {
     const isolated = isolatedMembers(frame);
     const leader = connectedLeader(frame, isolated);
-    const events: (KeyEvent | undefined)[] = [
+    const events: (Milestone | undefined)[] = [
       this.#detectNewLeader(leader),
       this.#trackStrandedEntry(frame, isolated),
       this.#countFailures(frame),
@@ -104,13 +104,13 @@ export class Narrator {
     return events.find((t) => t !== undefined);
   }
 
-  #detectNewLeader(leader: FigureMember | undefined): KeyEvent | undefined {
+  #detectNewLeader(leader: FigureMember | undefined): Milestone | undefined {
     if (!leader || (leader.id === this.#leader && leader.term === this.#term)) return undefined;
     [this.#leader, this.#term] = [leader.id, leader.term];
     return "leader";
   }
 
-  #trackStrandedEntry(frame: FigureFrame, isolated: readonly number[]): KeyEvent | undefined {
+  #trackStrandedEntry(frame: FigureFrame, isolated: readonly number[]): Milestone | undefined {
     const now = findStrandedEntry(frame, isolated);
     if (now) {
       this.stranded = now;
@@ -123,7 +123,7 @@ export class Narrator {
     return "replaced";
   }
 
-  #countFailures(frame: FigureFrame): KeyEvent | undefined {
+  #countFailures(frame: FigureFrame): Milestone | undefined {
     const failed = frame.clients.filter((c) => c.outcome === "failed" && c.request === "");
     const more = this.#failures >= 0 && failed.length > this.#failures;
     this.#failures = failed.length;
@@ -131,7 +131,7 @@ export class Narrator {
     return more ? "failed" : undefined;
   }
 
-  #countCommits(leader: FigureMember | undefined): KeyEvent | undefined {
+  #countCommits(leader: FigureMember | undefined): Milestone | undefined {
     const more = leader !== undefined && leader.commit > this.#commit;
     this.#commit = Math.max(this.#commit, leader?.commit ?? 0);
     if (more && this.stranded?.replaced) this.stranded = undefined;

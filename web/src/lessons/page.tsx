@@ -192,8 +192,8 @@ function Stage({ run }: { run: LessonRun | null }) {
 }
 
 /** Describes the state of the run, or its violation, in a sentence. */
-function describeState({ summary: sentence, verdict }: Frame): string {
+function describeState({ summary, verdict }: Frame): string {
   const violated = meanings[verdict.cause?.property ?? ""];
   if (violated) return `A guarantee is violated: “${violated}”`;
-  return sentence.charAt(0).toUpperCase() + sentence.slice(1);
+  return summary.charAt(0).toUpperCase() + summary.slice(1);
 }

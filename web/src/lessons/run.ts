@@ -1,6 +1,6 @@
 import { batch, computed, signal } from "@preact/signals";
 import type { Frame, Goal, Offer } from "../engine/types";
-import { hasKeyEvent } from "../shared/playback/pacing";
+import { hasMilestone } from "../shared/playback/pacing";
 import type { Player } from "../shared/playback/player";
 import { SlowMotion } from "../shared/playback/slow-motion";
 import { millisecond, second } from "../shared/time";
@@ -27,8 +27,8 @@ const actionTimeout = 10 * second;
 /** The number of clients that fit into the figure. */
 const maxClients = 4;
 
-/** How long playback holds after a key event. */
-const keyEventHoldMs = 1500;
+/** How long playback holds after a milestone. */
+const milestoneHoldMs = 1500;
 
 function isSameStep(a: LessonStep, b: LessonStep): boolean {
   return a.at === b.at && (a.at !== "goal" || b.at !== "goal" || a.goal === b.goal);
@@ -198,7 +198,7 @@ export class LessonRun {
         else
           await this.#advanceUntil(
             this.#now() + actionTimeout,
-            (old, now) => hasKeyEvent(old, now) || !isSameStep(before, this.step.value),
+            (old, now) => hasMilestone(old, now) || !isSameStep(before, this.step.value),
           );
         if (offer && isSameStep(before, this.step.value)) await this.#perform(offer.action);
       });
@@ -237,6 +237,6 @@ export class LessonRun {
     const { value: now } = this.player.frame;
     const before = this.#previousFrame;
     this.#previousFrame = now;
-    return before && now && hasKeyEvent(before, now) ? keyEventHoldMs : 0;
+    return before && now && hasMilestone(before, now) ? milestoneHoldMs : 0;
   }
 }

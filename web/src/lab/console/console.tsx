@@ -238,8 +238,8 @@ function Exchange({ op, to }: { op: Op; to: string }) {
 
 /** An open watch with its latest events. It stays below all responses, because more events can arrive. */
 function Watch({ watch, to }: { watch: Watcher; to: string }) {
-  const { client, span, changes, received: heard } = watch;
-  const earlier = heard - changes.length;
+  const { client, span, changes, received } = watch;
+  const earlier = received - changes.length;
   return (
     <div class="watching">
       <div class="request">
@@ -253,7 +253,7 @@ function Watch({ watch, to }: { watch: Watcher; to: string }) {
         {changes.map((change) => (
           <div key={change}>{change}</div>
         ))}
-        {heard === 0 && "no change yet"}
+        {received === 0 && "no change yet"}
       </div>
     </div>
   );

@@ -18,7 +18,7 @@ interface MemberProps {
 export function MemberNode({ member, ring, open, onOpen }: MemberProps) {
   const at = memberPosition(ring, member.id);
   // The log changes all the time, but these properties seldom do.
-  const { name, term, role, kind, isolated, paused, fatalError: dead } = member;
+  const { name, term, role, kind, isolated, paused, fatalError } = member;
   return (
     // biome-ignore lint/a11y/useSemanticElements: SVG has no button element.
     <g
@@ -43,7 +43,7 @@ export function MemberNode({ member, ring, open, onOpen }: MemberProps) {
       {highlightedViolation.value?.members.includes(member.id) && (
         <circle class="highlight-ring" r={px(ring.radius + 6)} />
       )}
-      <Memo deps={[name, term, role, kind, isolated, paused, dead, ring.radius]}>
+      <Memo deps={[name, term, role, kind, isolated, paused, fatalError, ring.radius]}>
         {() => <MemberContent member={member} radius={ring.radius} />}
       </Memo>
       {ring.radius < minRadiusForRole && <title>{describeMember(member)}</title>}

@@ -21,7 +21,7 @@ const maxHeightRatio = 2.4;
 /** The width of one entry in a log strip. */
 const entryWidth = 18;
 
-/** One more entry in the strips is as valuable as this many pixels of radius. */
+/** When scoring layouts, one more visible log entry is worth this many pixels of member radius. */
 const entryWeight = 3;
 
 /** The stage is magnified once it exceeds this size, in pixels. */

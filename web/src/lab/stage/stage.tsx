@@ -145,11 +145,11 @@ function RingView({ size, scale, player, target, onOpen }: ViewProps & { target:
 }
 
 /** Returns a key for the state that bypasses throttling: roles, partitions, and each client's member. */
-function urgentStateKey({ members, clients, blockedLinks: partitionBar }: Frame): string {
+function urgentStateKey({ members, clients, blockedLinks }: Frame): string {
   const states = members.map(
     (m) => `${m.name} ${m.role} ${m.term} ${m.kind} ${m.isolated} ${m.paused} ${m.fatalError}`,
   );
-  return [...states, partitionBar.length, ...clients.map((c) => c.member)].join();
+  return [...states, blockedLinks.length, ...clients.map((c) => c.member)].join();
 }
 
 /** The maximum number of clients with a track. */

@@ -143,7 +143,7 @@ function SideBySide({
         </thead>
         <tbody>
           {ids.map((id) => (
-            <Row
+            <ComparisonRow
               key={id}
               name={`S${id}`}
               left={summarizeMember(frame.members.find((m) => m.id === id))}
@@ -151,14 +151,14 @@ function SideBySide({
             />
           ))}
           {keys.slice(0, 20).map((key) => (
-            <Row
+            <ComparisonRow
               key={`key ${key}`}
               name={key}
               left={storedValue(frame.store, key)}
               right={storedValue(comparison.store, key)}
             />
           ))}
-          <Row
+          <ComparisonRow
             name="revision"
             left={String(frame.store.revision)}
             right={String(comparison.store.revision)}
@@ -179,7 +179,7 @@ function SideBySide({
 }
 
 /** One line of the table. A difference is marked by a sign, not only by colour. */
-function Row({ name, left, right }: { name: string; left: string; right: string }) {
+function ComparisonRow({ name, left, right }: { name: string; left: string; right: string }) {
   const differs = left !== right;
   return (
     <tr class={differs ? "differs" : undefined}>

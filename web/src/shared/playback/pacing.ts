@@ -52,7 +52,7 @@ export class Pacer {
 /**
  * Whether a partition changed, a member crashed, a leader was elected or a mark passed between two frames.
  */
-export function hasKeyEvent(before: Frame, after: Frame): boolean {
+export function hasMilestone(before: Frame, after: Frame): boolean {
   const role = (frame: Frame, id: number) => frame.members.find((m) => m.id === id)?.role;
   return (
     before.blockedLinks.length !== after.blockedLinks.length ||

@@ -3,7 +3,7 @@ import type { Engine } from "../../engine/client";
 import { merge } from "../../engine/merge";
 import type { Command, Frame, MarkKind, Problem, ViewOptions } from "../../engine/types";
 import { defaultSpeed, maxSpeed } from "../time";
-import { AdaptiveStep, hasKeyEvent, Pacer, type PlaybackStep } from "./pacing";
+import { AdaptiveStep, hasMilestone, Pacer, type PlaybackStep } from "./pacing";
 import { RenderScheduler } from "./scheduler";
 
 /** What the engine needs to restore a run. */
@@ -52,11 +52,11 @@ const maxFindCommands = 40;
 const maxIdleSpeed = 1;
 
 /**
- * Up to this speed, playback holds for keyEventHoldMs after each key event, so that the user sees the
+ * Up to this speed, playback holds for milestoneHoldMs after each milestone, so that the user sees the
  * change.
  */
 const maxSpeedWithHolds = 1 / 20;
-const keyEventHoldMs = 1500;
+const milestoneHoldMs = 1500;
 
 /** Why playback stopped on its own: the scenario ended, or the simulation can't advance. */
 type HaltReason = "" | "end" | "still";
@@ -370,8 +370,8 @@ export class Player {
     if (measured) this.#fastestStep.adapt(performance.now() - startedAt);
     if (!this.playing.value) return;
     const moved = frame.time > from.time || frame.events > from.events || frame.seeking;
-    if (this.#skipsIdle && this.speed.value <= maxSpeedWithHolds && hasKeyEvent(from, frame)) {
-      this.#pacer.hold(keyEventHoldMs);
+    if (this.#skipsIdle && this.speed.value <= maxSpeedWithHolds && hasMilestone(from, frame)) {
+      this.#pacer.hold(milestoneHoldMs);
       this.scheduler.renderAll(frame);
     }
     if (this.live.value?.endReason.value === "" && frame.time >= frame.head) {
