@@ -40,11 +40,11 @@ type modelChecker[S, I, O any] struct {
 const defaultMaxConfigs = 512
 
 func newModelChecker[S, I, O any](m Model[S, I, O], history []Event[I, O], opts Options) *modelChecker[S, I, O] {
-	j := &modelChecker[S, I, O]{Model: m, history: history, maxSteps: opts.Steps, poll: opts.Poll, maxConfigs: defaultMaxConfigs}
-	if j.maxSteps <= 0 {
-		j.maxSteps = DefaultModelSteps(len(history))
+	mc := &modelChecker[S, I, O]{Model: m, history: history, maxSteps: opts.Steps, poll: opts.Poll, maxConfigs: defaultMaxConfigs}
+	if mc.maxSteps <= 0 {
+		mc.maxSteps = DefaultModelSteps(len(history))
 	}
-	return j
+	return mc
 }
 
 // segment is the rest of a partition after a sweep has given up: the operations since its last single configuration,
@@ -52,7 +52,7 @@ func newModelChecker[S, I, O any](m Model[S, I, O], history []Event[I, O], opts 
 type segment[S any] struct {
 	start  S
 	before *orderList
-	// ops are in the order of their calls, those without an answer last.
+	// ops are in the order of their calls, those without a response last.
 	ops []int
 	// partitionSize is the number of operations in the whole partition.
 	partitionSize int
@@ -62,26 +62,26 @@ type segment[S any] struct {
 
 // run sweeps each partition, and then searches those with too many concurrent operations for a sweep. The same
 // history takes the same steps on every machine.
-func (j *modelChecker[S, I, O]) run(v *Verdict) {
+func (mc *modelChecker[S, I, O]) run(v *Verdict) {
 	v.recordAlgorithm(Sweep)
-	parts := j.partitions()
+	parts := mc.partitions()
 	orders := make([][]int, 0, len(parts))
 	var unfinished []segment[S]
 	for _, part := range parts {
-		feasible := j.feasibleFunc(part)
-		s := j.sweepPartition(part, feasible)
+		feasible := mc.feasibleFunc(part)
+		s := mc.sweepPartition(part, feasible)
 		if s.stuck != nil && feasible != nil {
 			// The predicate rejects states because of later responses. Sweep again without it, to blame the right
 			// operation.
-			if again := j.sweepPartition(part, nil); again.stuck != nil {
+			if again := mc.sweepPartition(part, nil); again.stuck != nil {
 				s = again
 			}
 		}
 		switch {
 		case s.stuck != nil:
 			var possible []S
-			if !j.resultOnly { // only the reason needs them
-				possible = j.possibleStates(part, s.stuck.index)
+			if !mc.resultOnly { // only the reason needs them
+				possible = mc.possibleStates(part, s.stuck.index)
 			}
 			s.reportViolation(v, possible)
 			return
@@ -91,14 +91,14 @@ func (j *modelChecker[S, I, O]) run(v *Verdict) {
 			orders = append(orders, s.configs[0].last.order())
 		}
 	}
-	j.searchSegments(v, unfinished, orders)
+	mc.searchSegments(v, unfinished, orders)
 }
 
 // sweepPartition runs a sweep over one partition.
-func (j *modelChecker[S, I, O]) sweepPartition(part []int, feasible func(S) bool) *sweep[S, I, O] {
-	s := newSweep(j, j.InitialState(j.history[part[0]].Input), feasible)
-	for _, i := range j.sortedByCall(part) {
-		if !s.add(j.sweepOp(i)) {
+func (mc *modelChecker[S, I, O]) sweepPartition(part []int, feasible func(S) bool) *sweep[S, I, O] {
+	s := newSweep(mc, mc.InitialState(mc.history[part[0]].Input), feasible)
+	for _, i := range mc.sortedByCall(part) {
+		if !s.add(mc.sweepOp(i)) {
 			return s
 		}
 	}
@@ -106,9 +106,9 @@ func (j *modelChecker[S, I, O]) sweepPartition(part []int, feasible func(S) bool
 	return s
 }
 
-func (j *modelChecker[S, I, O]) sweepOp(i int) sweepOp[I, O] {
-	t := sweepOp[I, O]{Event: &j.history[i], index: i}
-	if j.hasResponse(i) {
+func (mc *modelChecker[S, I, O]) sweepOp(i int) sweepOp[I, O] {
+	t := sweepOp[I, O]{Event: &mc.history[i], index: i}
+	if mc.hasResponse(i) {
 		t.out = &t.Output
 	}
 	return t
@@ -116,21 +116,21 @@ func (j *modelChecker[S, I, O]) sweepOp(i int) sweepOp[I, O] {
 
 // rationales holds the Verdict.Rationale for each algorithm of CheckModel.
 var rationales = [...]string{
-	Sweep:        "the answers contain no revisions",
+	Sweep:        "the responses contain no revisions",
 	UniqueValues: "many operations are concurrent, and each value shows which operation wrote it",
 	Porcupine:    "many operations are concurrent",
 }
 
 // recordAlgorithm records that an algorithm contributed to the verdict. Of several, the most expensive one is reported.
-func (v *Verdict) recordAlgorithm(j Algorithm) {
-	if j > v.Algorithm {
-		v.Algorithm, v.Rationale = j, rationales[j]
+func (v *Verdict) recordAlgorithm(mc Algorithm) {
+	if mc > v.Algorithm {
+		v.Algorithm, v.Rationale = mc, rationales[mc]
 	}
 }
 
 // sortedByCall returns the operations sorted by call time. It does not modify its argument.
-func (j *modelChecker[S, I, O]) sortedByCall(part []int) []int {
-	order := func(a, b int) int { return cmp.Compare(j.history[a].Call, j.history[b].Call) }
+func (mc *modelChecker[S, I, O]) sortedByCall(part []int) []int {
+	order := func(a, b int) int { return cmp.Compare(mc.history[a].Call, mc.history[b].Call) }
 	if slices.IsSortedFunc(part, order) {
 		return part
 	}
@@ -149,16 +149,16 @@ const (
 
 // searchSegments linearizes the segments that the sweeps gave up on, and sets the verdict. orders holds the linearizations of
 // the other partitions.
-func (j *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []segment[S], orders [][]int) {
+func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []segment[S], orders [][]int) {
 	outOfMemory := false
 	for share := int64(0); len(unfinished) > 0; share = max(firstRoundSteps, share*roundGrowthFactor) {
 		var hard []segment[S]
 		for _, part := range unfinished {
 			if share == 0 {
 				v.recordAlgorithm(UniqueValues)
-				order, violation := checkRegister(j, part)
+				order, violation := checkRegister(mc, part)
 				if violation != nil {
-					j.reportRegisterViolation(v, part, violation)
+					mc.reportRegisterViolation(v, part, violation)
 					return
 				}
 				if order != nil {
@@ -167,19 +167,19 @@ func (j *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []segment[
 				}
 			}
 			v.recordAlgorithm(Porcupine)
-			s, ok := j.searchSegment(part, share)
+			s, ok := mc.searchSegment(part, share)
 			switch {
 			case s.outOfMemory:
 				outOfMemory = true
-			case s.stopped && (j.stopped || j.steps >= j.maxSteps):
-				v.Result, v.Steps, v.Order = Undecided, j.steps, nil
+			case s.stopped && (mc.stopped || mc.steps >= mc.maxSteps):
+				v.Result, v.Steps, v.Order = Undecided, mc.steps, nil
 				v.Reason = fmt.Sprintf("after %d steps, %d of %d operations were in order: give more steps or time, or check a shorter history",
-					j.steps, s.longestLength(), part.partitionSize)
+					mc.steps, s.longestLength(), part.partitionSize)
 				return
 			case s.stopped:
 				hard = append(hard, part)
 			case !ok:
-				v.Result, v.Steps, v.Rule, v.Order = Violation, j.steps, RuleNoOrder, s.order()
+				v.Result, v.Steps, v.Rule, v.Order = Violation, mc.steps, RuleNoOrder, s.order()
 				v.Reason, v.Conflict = s.explain()
 				return
 			default:
@@ -188,19 +188,19 @@ func (j *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []segment[
 		}
 		unfinished = hard
 	}
-	v.Steps = j.steps
+	v.Steps = mc.steps
 	if outOfMemory {
 		v.Reason = fmt.Sprintf("too many operations are concurrent: a search would need more than %d MB; check a shorter history, or one with fewer clients", budget.MaxSearchBytes>>20)
 		return
 	}
-	v.Result, v.Order = Linearizable, j.mergeOrders(orders)
+	v.Result, v.Order = Linearizable, mc.mergeOrders(orders)
 }
 
 // reportRegisterViolation sets the verdict to a violation that checkRegister found.
-func (j *modelChecker[S, I, O]) reportRegisterViolation(v *Verdict, part segment[S], violation *registerViolation) {
+func (mc *modelChecker[S, I, O]) reportRegisterViolation(v *Verdict, part segment[S], violation *registerViolation) {
 	v.Algorithm, v.Rationale = UniqueValues, rationales[UniqueValues]
-	v.Result, v.Steps, v.Rule, v.Order = Violation, j.steps, RuleNoOrder, part.before.order()
-	v.Reason = j.describeOp(violation.conflict[0].index) + " " + violation.reason
+	v.Result, v.Steps, v.Rule, v.Order = Violation, mc.steps, RuleNoOrder, part.before.order()
+	v.Reason = mc.describeOp(violation.conflict[0].index) + " " + violation.reason
 	for _, a := range violation.conflict {
 		if a.index >= 0 && !slices.Contains(v.Conflict, a.index) {
 			v.Conflict = append(v.Conflict, a.index)
@@ -210,28 +210,28 @@ func (j *modelChecker[S, I, O]) reportRegisterViolation(v *Verdict, part segment
 
 // searchSegment searches for a linearization of a segment within share steps. If share is 0 it uses quickSearch, whose
 // steps are cheaper because it does not test which operations with an unknown outcome are needed.
-func (j *modelChecker[S, I, O]) searchSegment(part segment[S], share int64) (*modelSearch[S, I, O], bool) {
+func (mc *modelChecker[S, I, O]) searchSegment(part segment[S], share int64) (*modelSearch[S, I, O], bool) {
 	if share == 0 {
-		s := newModelSearch(j, part, int64(quickStepsPerOp*len(part.ops)))
+		s := newModelSearch(mc, part, int64(quickStepsPerOp*len(part.ops)))
 		return s, s.runQuick()
 	}
-	s := newModelSearch(j, part, share)
+	s := newModelSearch(mc, part, share)
 	return s, s.runPorcupine()
 }
 
 // partitions groups the operations to check by partition. It omits refused operations, and reads with an unknown outcome.
-func (j *modelChecker[S, I, O]) partitions() [][]int {
+func (mc *modelChecker[S, I, O]) partitions() [][]int {
 	var parts [][]int
 	numbers := map[string]int{}
-	capacity := len(j.history) // most histories have a single partition
-	for i := range j.history {
-		op := &j.history[i]
-		if op.Outcome == Refused || !j.hasResponse(i) && j.ReadOnly != nil && j.ReadOnly(op.Input, nil) {
+	capacity := len(mc.history) // most histories have a single partition
+	for i := range mc.history {
+		op := &mc.history[i]
+		if op.Outcome == Refused || !mc.hasResponse(i) && mc.ReadOnly != nil && mc.ReadOnly(op.Input, nil) {
 			continue
 		}
 		name := ""
-		if j.Partition != nil {
-			name = j.Partition(op.Input)
+		if mc.Partition != nil {
+			name = mc.Partition(op.Input)
 		}
 		n, ok := numbers[name]
 		if !ok {
@@ -247,7 +247,7 @@ func (j *modelChecker[S, I, O]) partitions() [][]int {
 
 // mergeOrders merges the linearizations of the partitions into one. An operation's linearization point is the latest call
 // among it and its predecessors in its partition.
-func (j *modelChecker[S, I, O]) mergeOrders(orders [][]int) []int {
+func (mc *modelChecker[S, I, O]) mergeOrders(orders [][]int) []int {
 	if len(orders) == 1 {
 		return orders[0]
 	}
@@ -259,7 +259,7 @@ func (j *modelChecker[S, I, O]) mergeOrders(orders [][]int) []int {
 	for _, order := range orders {
 		at := int64(math.MinInt64)
 		for _, i := range order {
-			at = max(at, j.history[i].Call)
+			at = max(at, mc.history[i].Call)
 			placed = append(placed, placement{i, at})
 		}
 	}
@@ -272,68 +272,68 @@ func (j *modelChecker[S, I, O]) mergeOrders(orders [][]int) []int {
 }
 
 // spend takes a step from the budget. It returns false when the budget is used up.
-func (j *modelChecker[S, I, O]) spend() bool {
-	if j.stopped || j.steps >= j.maxSteps {
-		j.stopped = true
+func (mc *modelChecker[S, I, O]) spend() bool {
+	if mc.stopped || mc.steps >= mc.maxSteps {
+		mc.stopped = true
 		return false
 	}
-	j.steps++
-	if j.steps%yieldInterval == 0 {
+	mc.steps++
+	if mc.steps%yieldInterval == 0 {
 		runtime.Gosched()
-		if j.poll != nil && !j.poll(j.steps) {
-			j.stopped = true
+		if mc.poll != nil && !mc.poll(mc.steps) {
+			mc.stopped = true
 		}
 	}
-	return !j.stopped
+	return !mc.stopped
 }
 
-func (j *modelChecker[S, I, O]) equal(a, b S) bool {
-	if j.Equal != nil {
-		return j.Equal(a, b)
+func (mc *modelChecker[S, I, O]) equal(a, b S) bool {
+	if mc.Equal != nil {
+		return mc.Equal(a, b)
 	}
 	return any(a) == any(b)
 }
 
-func (j *modelChecker[S, I, O]) hash(state S) uint64 {
-	if j.Hash == nil {
+func (mc *modelChecker[S, I, O]) hash(state S) uint64 {
+	if mc.Hash == nil {
 		return 0
 	}
-	return j.Hash(state)
+	return mc.Hash(state)
 }
 
 // feasibleFunc returns the predicate of Model.Feasible for a partition, or nil.
-func (j *modelChecker[S, I, O]) feasibleFunc(part []int) func(S) bool {
-	if j.Feasible == nil {
+func (mc *modelChecker[S, I, O]) feasibleFunc(part []int) func(S) bool {
+	if mc.Feasible == nil {
 		return nil
 	}
 	ops := make([]Event[I, O], len(part))
 	for n, i := range part {
-		ops[n] = j.history[i]
-		if !j.hasResponse(i) {
+		ops[n] = mc.history[i]
+		if !mc.hasResponse(i) {
 			ops[n].Outcome = Unknown
 		}
 	}
-	return j.Feasible(ops)
+	return mc.Feasible(ops)
 }
 
 // returnTime returns the time at which operation i returned, or the maximum time if its outcome is unknown.
-func (j *modelChecker[S, I, O]) returnTime(i int) int64 {
-	if j.hasResponse(i) {
-		return j.history[i].Return
+func (mc *modelChecker[S, I, O]) returnTime(i int) int64 {
+	if mc.hasResponse(i) {
+		return mc.history[i].Return
 	}
 	return math.MaxInt64
 }
 
 // hasResponse reports whether operation i has a response that has not been relaxed.
-func (j *modelChecker[S, I, O]) hasResponse(i int) bool {
-	return j.history[i].Outcome == Answered && (j.relaxed == nil || !j.relaxed[i])
+func (mc *modelChecker[S, I, O]) hasResponse(i int) bool {
+	return mc.history[i].Outcome == Answered && (mc.relaxed == nil || !mc.relaxed[i])
 }
 
 // describeOp describes an operation for a verdict's reason.
-func (j *modelChecker[S, I, O]) describeOp(i int) string {
-	op, number := &j.history[i], i
-	if j.historyIndices != nil {
-		number = j.historyIndices[i]
+func (mc *modelChecker[S, I, O]) describeOp(i int) string {
+	op, number := &mc.history[i], i
+	if mc.historyIndices != nil {
+		number = mc.historyIndices[i]
 	}
-	return fmt.Sprintf("operation %d (client %d: %s)", number, op.Client, j.DescribeEvent(op))
+	return fmt.Sprintf("operation %d (client %d: %s)", number, op.Client, mc.DescribeEvent(op))
 }

@@ -29,7 +29,7 @@ var stack = linearize.Model[string, push, int]{
 		case in != nil:
 			return fmt.Sprint("push ", *in)
 		case out == nil:
-			return "pop: no answer"
+			return "pop: no response"
 		}
 		return fmt.Sprint("pop: ", *out)
 	},

@@ -62,14 +62,14 @@ func (e Explanation) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s (%d operations", e.Result, e.Operations)
 	if e.Refused > 0 {
-		fmt.Fprintf(&b, ", %d refused ones left out", e.Refused)
+		fmt.Fprintf(&b, ", %d refused ones skipped", e.Refused)
 	}
 	if e.Serializable > 0 {
-		fmt.Fprintf(&b, ", %d serializable ones left out", e.Serializable)
+		fmt.Fprintf(&b, ", %d serializable ones skipped", e.Serializable)
 	}
 	b.WriteString(")")
 	if e.Algorithm != NoAlgorithm.String() {
-		fmt.Fprintf(&b, "\njudge: %s, because %s", e.Algorithm, e.Rationale)
+		fmt.Fprintf(&b, "\nalgorithm: %s, because %s", e.Algorithm, e.Rationale)
 	}
 	if e.GuessReason != "" {
 		fmt.Fprintf(&b, "\nmodel: %s", e.FormatModel())
@@ -118,17 +118,17 @@ func (e Explanation) CoreHeading() string {
 	case len(e.Core) == 1 && e.Unconditional:
 		return "this contradicts itself"
 	case len(e.Core) == 1:
-		return "nothing in the history explains this answer, even if no other operation had one"
+		return "nothing in the history explains this response, even if no other operation had one"
 	case e.Unconditional:
-		return "these answers contradict each other, whatever else happened; each could be right without the others"
+		return "these responses contradict each other, whatever else happened; each could be right without the others"
 	}
-	return "these answers contradict each other, even if no other operation had one; without any one of them, the others fit"
+	return "these responses contradict each other, even if no other operation had one; without any one of them, the others fit"
 }
 
 // String returns a line such as `operation 3 of client 2, from 5 to 9: get x: x=1 at
 // revision 2`.
 func (w CoreOperation) String() string {
-	until := "on, without an answer"
+	until := "on, without a response"
 	if w.Return > 0 {
 		until = fmt.Sprintf("to %d", w.Return)
 	}

@@ -18,7 +18,7 @@ const (
 	Answered Outcome = iota + 1
 	// Refused: the store reported that the operation has not taken effect and never will.
 	Refused
-	// Unknown: there was no answer. The operation may have taken effect at any time after
+	// Unknown: there was no response. The operation may have taken effect at any time after
 	// its call, may still do so, or never will.
 	Unknown
 )
@@ -54,7 +54,7 @@ type Operation struct {
 	// Response is set if and only if the outcome is Answered.
 	Response kv.Response
 	// Err is the definite error of a Refused operation. For an Unknown one it may say why
-	// there was no answer.
+	// there was no response.
 	Err error
 }
 
@@ -70,29 +70,29 @@ func (h History) Describe(i int) string {
 
 // Describe formats the operation's request and response.
 func (op *Operation) Describe() string {
-	answer := "no answer"
+	response := "no response"
 	switch op.Outcome {
 	case Answered:
-		answer = format.Response(op.Response)
+		response = format.Response(op.Response)
 	case Refused:
-		answer = "refused"
+		response = "refused"
 	case Unknown:
 	}
-	return format.Shorten(op.Request.String()) + ": " + answer
+	return format.Shorten(op.Request.String()) + ": " + response
 }
 
-// LacksRevisions reports whether there are answers, but none with a revision.
+// LacksRevisions reports whether there are responses, but none with a revision.
 func (h History) LacksRevisions() bool {
-	answers := false
+	responses := false
 	for i := range h {
 		if h[i].Outcome == Answered && h[i].Response != nil {
 			if h[i].Response.At() != 0 {
 				return false
 			}
-			answers = true
+			responses = true
 		}
 	}
-	return answers
+	return responses
 }
 
 // Wrote reports whether a response shows that its request changed a key, and so created the revision in its header.

@@ -164,11 +164,11 @@ func (c *modelMinimizer[S, I, O]) isViolation(ops []indexedEvent[I, O], relaxed 
 	for i := range ops {
 		history[i] = ops[i].Event
 	}
-	j := newModelChecker(c.model, history, Options{Steps: min(c.stepsPerTrial, c.stepsLeft), Poll: c.poll})
-	j.relaxed, j.resultOnly = relaxed, true
+	mc := newModelChecker(c.model, history, Options{Steps: min(c.stepsPerTrial, c.stepsLeft), Poll: c.poll})
+	mc.relaxed, mc.resultOnly = relaxed, true
 	var v Verdict
-	j.run(&v)
-	c.stepsLeft -= max(1, j.steps)
+	mc.run(&v)
+	c.stepsLeft -= max(1, mc.steps)
 	if v.Result == Undecided {
 		c.minimal = false
 	}
@@ -209,7 +209,7 @@ func (c *modelMinimizer[S, I, O]) minimize(suspects []int) {
 	}
 }
 
-// relaxChunks tries to drop the answers of each chunk of operations. It returns the operations
+// relaxChunks tries to drop the responses of each chunk of operations. It returns the operations
 // that keep theirs.
 func (c *modelMinimizer[S, I, O]) relaxChunks(kept []int, size int) []int {
 	var stay []int

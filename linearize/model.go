@@ -47,7 +47,7 @@ func (m *Model[S, I, O]) DescribeEvent(op *Event[I, O]) string {
 	case m.Describe != nil:
 		return m.Describe(op.Input, out)
 	case out == nil:
-		return fmt.Sprintf("%v: no answer", op.Input)
+		return fmt.Sprintf("%v: no response", op.Input)
 	}
 	return fmt.Sprintf("%v: %v", op.Input, *out)
 }

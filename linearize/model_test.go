@@ -65,7 +65,7 @@ func cellModel(narrow bool) Model[int, cellInput, int] {
 }
 
 // cellHistory returns a random history, mostly right: operations take effect at
-// moments within their intervals, and some answers are spoilt.
+// moments within their intervals, and some responses are spoilt.
 func cellHistory(choose chooser) []Event[cellInput, int] {
 	var h []Event[cellInput, int]
 	s, m := 0, cellModel(false)
@@ -98,7 +98,7 @@ func cellHistory(choose chooser) []Event[cellInput, int] {
 }
 
 // bruteForceModel tries every order that real time allows, with every subset of the
-// operations without an answer.
+// operations with an unknown outcome.
 func bruteForceModel(m Model[int, cellInput, int], h []Event[cellInput, int], relaxed []bool, done []bool, s int) bool {
 	counts := func(i int) bool { return h[i].Outcome == Answered && !relaxed[i] }
 	pending, soonest := false, int64(0)
@@ -133,7 +133,7 @@ func bruteForceModel(m Model[int, cellInput, int], h []Event[cellInput, int], re
 
 // verifyModelChecker: the verdict is that of brute force, in the quick round as in the
 // others, with and without what narrows the search; the order explains all
-// answers; and a core is a minimal contradiction.
+// responses; and a core is a minimal contradiction.
 func VerifyModelChecker(
 	t tester, choose chooser, crossCheck func(Model[int, cellInput, int], []Event[cellInput, int]) Verdict,
 ) Result {
@@ -158,10 +158,10 @@ func VerifyModelChecker(
 			verifyOrder(t, m, h, alone.Order)
 		}
 		for _, quick := range []bool{false, true} {
-			j := newModelChecker(m, h, Options{})
+			mc := newModelChecker(m, h, Options{})
 			ok := true
-			for _, ops := range j.partitions() {
-				s := newModelSearch(j, segment[int]{ops: j.sortedByCall(ops)}, 1<<30)
+			for _, ops := range mc.partitions() {
+				s := newModelSearch(mc, segment[int]{ops: mc.sortedByCall(ops)}, 1<<30)
 				if quick {
 					ok = s.runQuick()
 				} else {
@@ -173,10 +173,10 @@ func VerifyModelChecker(
 			}
 		}
 		for maxConfigs := range 4 { // a sweep that gives up early leaves the rest to a search
-			j := newModelChecker(m, h, Options{})
-			j.maxConfigs = maxConfigs
+			mc := newModelChecker(m, h, Options{})
+			mc.maxConfigs = maxConfigs
 			var v Verdict
-			if j.run(&v); v.Result != want {
+			if mc.run(&v); v.Result != want {
 				t.Fatalf("brute force says %v, the check %v (at most %d configurations)\n%+v", want, v, maxConfigs, h)
 			}
 			if want == Linearizable {
@@ -236,7 +236,7 @@ func verifyOrder(t tester, m Model[int, cellInput, int], h []Event[cellInput, in
 	}
 }
 
-// A violation names all states that an answer could have been about.
+// A violation names all states that a response could have been about.
 func TestReasonNamesPossibleStates(t *testing.T) {
 	write := func(client int, call, ret int64, value int, outcome Outcome) Event[cellInput, int] {
 		return Event[cellInput, int]{Client: client, Call: call, Return: ret, Input: cellInput{f: cellWrite, arg: value}, Outcome: outcome}
@@ -248,12 +248,12 @@ func TestReasonNamesPossibleStates(t *testing.T) {
 	}{
 		{"one", "only be 1", []Event[cellInput, int]{write(1, 1, 2, 1, Answered), write(1, 7, 8, 2, Answered)}},
 		{"written meanwhile", "be 1 or 2", []Event[cellInput, int]{write(1, 1, 2, 1, Answered), write(1, 4, 5, 2, Answered)}},
-		{"written without an answer", "be 1 or 2", []Event[cellInput, int]{write(1, 1, 2, 1, Answered), write(3, 1, 0, 2, Unknown)}},
+		{"written without a response", "be 1 or 2", []Event[cellInput, int]{write(1, 1, 2, 1, Answered), write(3, 1, 0, 2, Unknown)}},
 		{"overwritten in time", "only be 2", []Event[cellInput, int]{write(1, 0, 1, 1, Answered), write(1, 2, 2, 2, Answered)}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			v := CheckModel(cellModel(true), append(c.others, wrong), Options{})
-			if want := "between its call and its answer the state could " + c.want; v.Result != Violation || !strings.HasSuffix(v.Reason, want) {
+			if want := "between its call and its return the state could " + c.want; v.Result != Violation || !strings.HasSuffix(v.Reason, want) {
 				t.Errorf("%v; want a violation: %s", v, want)
 			}
 		})

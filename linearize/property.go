@@ -56,11 +56,11 @@ func (r PropertyResult) MarshalText() ([]byte, error) { return []byte(r.String()
 
 // String returns the property on one line.
 func (p Property) String() string {
-	words := fmt.Sprintf("%s: %v (%d checked)", p.Name, p.Result, p.Checked)
+	desc := fmt.Sprintf("%s: %v (%d checked)", p.Name, p.Result, p.Checked)
 	if p.Reason != "" {
-		words += ": " + p.Reason
+		desc += ": " + p.Reason
 	}
-	return words
+	return desc
 }
 
 // FirstViolated returns the first violated property in the list, or nil.

@@ -62,25 +62,25 @@ type registerViolation struct {
 
 // checkRegister returns a linearization of a segment, or the reason why there is none. It returns neither if it can't
 // decide.
-func checkRegister[S, I, O any](j *modelChecker[S, I, O], part segment[S]) (order []int, violation *registerViolation) {
-	if j.Access == nil {
+func checkRegister[S, I, O any](mc *modelChecker[S, I, O], part segment[S]) (order []int, violation *registerViolation) {
+	if mc.Access == nil {
 		return nil, nil
 	}
-	initial, known := j.Value(part.start)
+	initial, known := mc.Value(part.start)
 	if !known {
 		return nil, nil
 	}
 	r := &registerChecker{writers: map[any][]*registerOp{}, byValue: map[any]*valueGroup{}, ops: make([]registerOp, len(part.ops))}
 	for n, i := range part.ops {
 		a := &r.ops[n]
-		a.index, a.hasResponse, a.call, a.ret = i, j.hasResponse(i), j.history[i].Call, j.returnTime(i)
+		a.index, a.hasResponse, a.call, a.ret = i, mc.hasResponse(i), mc.history[i].Call, mc.returnTime(i)
 		var out *O
 		if a.hasResponse {
-			out = &j.history[i].Output
+			out = &mc.history[i].Output
 		}
-		a.Access = j.Access(j.history[i].Input, out)
+		a.Access = mc.Access(mc.history[i].Input, out)
 	}
-	j.steps += int64(len(part.ops))
+	mc.steps += int64(len(part.ops))
 	start := registerOp{Access: Access{Writes: true, Written: initial}, index: -1, hasResponse: true, call: math.MinInt64, ret: math.MinInt64}
 	decided, violation := r.check(&start)
 	if violation != nil || !decided {

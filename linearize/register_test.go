@@ -81,9 +81,9 @@ func verifyRegisterChecker(t tester, choose chooser) (decided bool, want Result)
 	if bruteForceModel(m, h, make([]bool, len(h)), make([]bool, len(h)), initial) {
 		want = Linearizable
 	}
-	j := newModelChecker(m, h, Options{})
-	for _, part := range j.partitions() {
-		order, wrong := checkRegister(j, segment[int]{start: initial, ops: part})
+	mc := newModelChecker(m, h, Options{})
+	for _, part := range mc.partitions() {
+		order, wrong := checkRegister(mc, segment[int]{start: initial, ops: part})
 		switch {
 		case order != nil:
 			if want != Linearizable {

@@ -54,10 +54,10 @@ type searchNode[S any] struct {
 	closed bool
 }
 
-func newModelSearch[S, I, O any](j *modelChecker[S, I, O], part segment[S], maxSteps int64) *modelSearch[S, I, O] {
-	s := &modelSearch[S, I, O]{modelChecker: j, segment: part, stepLimit: j.steps + maxSteps, bytesLeft: budget.MaxSearchBytes}
+func newModelSearch[S, I, O any](mc *modelChecker[S, I, O], part segment[S], maxSteps int64) *modelSearch[S, I, O] {
+	s := &modelSearch[S, I, O]{modelChecker: mc, segment: part, stepLimit: mc.steps + maxSteps, bytesLeft: budget.MaxSearchBytes}
 	for _, i := range part.ops {
-		if j.hasResponse(i) {
+		if mc.hasResponse(i) {
 			s.completed++
 		}
 	}
@@ -174,7 +174,7 @@ func (s *modelSearch[S, I, O]) dependsOnLast(from *searchNode[S], state S, i int
 		return false
 	}
 	if out == nil && !s.calledBefore(i, int(from.last)) {
-		// If two operations without an answer can be swapped, the one called first comes
+		// If two operations with an unknown outcome can be swapped, the one called first comes
 		// first.
 		return true
 	}

@@ -15,7 +15,7 @@ import (
 // It exists for long histories. Porcupine stores a bit for every operation with every state, which is quadratic, and
 // exceeds budget.MaxSearchBytes for repeatedValues in package model's BenchmarkRegister.
 //
-// An operation without an answer has no return. It can be placed anywhere after its call,
+// An operation with an unknown outcome has no return. It can be placed anywhere after its call,
 // or never, and it may change nothing.
 type quickSearch[S, I, O any] struct {
 	*modelSearch[S, I, O]
@@ -72,7 +72,7 @@ func (s *modelSearch[S, I, O]) runQuick() bool {
 		q.relink(n)
 		at, e = at.parent, q.next[2*n]
 	}
-	s.deepest = at // another order may have more operations without an answer
+	s.deepest = at // another order may have more operations with an unknown outcome
 	return true
 }
 

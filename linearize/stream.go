@@ -59,7 +59,7 @@ func NewModelStream[S, I, O any](m Model[S, I, O], opts Options) *ModelStream[S,
 	return &ModelStream[S, I, O]{checker: checker, opts: opts, byName: map[string]*streamPartition[S, I, O]{}, lastCall: math.MinInt64, windowSize: defaultWindowSize}
 }
 
-// Add judges one more operation. It returns false when further operations can't change the
+// Add checks one more operation. It returns false when further operations can't change the
 // result. An error says that the operation can't be part of a history, or is ErrNotInCallOrder.
 func (s *ModelStream[S, I, O]) Add(op Event[I, O]) (more bool, err error) {
 	if err := op.validate(s.count); err != nil {
@@ -120,7 +120,7 @@ func (s *ModelStream[S, I, O]) Finish() (Verdict, Contradiction) {
 	}
 	switch {
 	case s.checker.stopped:
-		s.verdict.Reason = fmt.Sprintf("the steps or the time ended after %d operations: give more", s.count)
+		s.verdict.Reason = fmt.Sprintf("the budget ran out after %d operations: give more steps or time", s.count)
 		return s.verdict, Contradiction{}
 	case s.violated != nil:
 		return s.checkWindow(s.violated.mergedWindows())
@@ -153,7 +153,7 @@ func (p *streamPartition[S, I, O]) mergedWindows() opWindow[S, I, O] {
 	return opWindow[S, I, O]{p.older.start, slices.CompactFunc(all, func(a, b sweepOp[I, O]) bool { return a.index == b.index })}
 }
 
-// checkWindow judges a window as a separate history.
+// checkWindow checks a window as a separate history.
 func (s *ModelStream[S, I, O]) checkWindow(w opWindow[S, I, O]) (Verdict, Contradiction) {
 	m := s.checker.Model
 	m.Init, m.InitPartition, m.Feasible = w.start, nil, nil // they would need all operations
@@ -162,10 +162,10 @@ func (s *ModelStream[S, I, O]) checkWindow(w opWindow[S, I, O]) (Verdict, Contra
 	for k, t := range w.ops {
 		history[k], numbers[k] = *t.Event, t.index
 	}
-	j := newModelChecker(m, history, s.opts)
-	j.historyIndices = numbers
+	mc := newModelChecker(m, history, s.opts)
+	mc.historyIndices = numbers
 	v := s.verdict
-	j.run(&v)
+	mc.run(&v)
 	core := FindModelCore(m, history, v, s.opts)
 	v.Renumber(numbers)
 	for k, i := range core.Operations {

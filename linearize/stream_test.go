@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// verifyModelStream: judging while reading gives the verdict of the whole, and the
+// verifyModelStream: checking while reading gives the verdict of the whole, and the
 // operations that it names contradict each other.
 func verifyModelStream(t tester, choose chooser) Result {
 	t.Helper()
@@ -95,7 +95,7 @@ func TestModelStreamForgets(t *testing.T) {
 	}
 }
 
-// A search without room for an answer is no pass.
+// A search without room for a response is no pass.
 func TestModelStreamOutOfBudget(t *testing.T) {
 	s := NewModelStream(cellModel(true), Options{})
 	for i := range 2000 {

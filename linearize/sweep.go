@@ -76,9 +76,9 @@ type unknownClass[I, O any] struct {
 	access Access
 }
 
-func newSweep[S, I, O any](j *modelChecker[S, I, O], start S, feasible func(S) bool) *sweep[S, I, O] {
-	s := &sweep[S, I, O]{modelChecker: j, feasible: feasible, probe: -1}
-	s.checkpoint = configuration[S]{state: start, hash: j.hash(start)}
+func newSweep[S, I, O any](mc *modelChecker[S, I, O], start S, feasible func(S) bool) *sweep[S, I, O] {
+	s := &sweep[S, I, O]{modelChecker: mc, feasible: feasible, probe: -1}
+	s.checkpoint = configuration[S]{state: start, hash: mc.hash(start)}
 	s.configs = append(s.configs, s.checkpoint)
 	return s
 }
@@ -137,7 +137,7 @@ func (s *sweep[S, I, O]) addUnknown(t sweepOp[I, O]) {
 	c.ops = append(c.ops, t)
 }
 
-// finish judges the operations still under way at the end. It returns false if there is a
+// finish checks the operations still in flight at the end. It returns false if there is a
 // violation.
 func (s *sweep[S, I, O]) finish() bool { return s.advanceTo(math.MaxInt64) }
 
@@ -179,7 +179,7 @@ func (s *sweep[S, I, O]) processReturn(slot int) {
 			after.placed &^= bit
 			s.next = s.appendIfNew(s.next, &after)
 			if s.readOnlySlots&bit != 0 {
-				continue // the other operations under way can take effect later
+				continue // the other operations in flight can take effect later
 			}
 		}
 		for slots := s.usedSlots &^ from.placed &^ bit &^ s.readOnlySlots; slots != 0; slots &= slots - 1 {
@@ -208,7 +208,7 @@ func (s *sweep[S, I, O]) processReturn(slot int) {
 	}
 }
 
-// place returns the configuration after one more operation. It returns false if the answer
+// place returns the configuration after one more operation. It returns false if the response
 // does not fit.
 func (s *sweep[S, I, O]) place(from *configuration[S], t *sweepOp[I, O], bit uint64) (configuration[S], bool) {
 	s.spend()
@@ -350,7 +350,7 @@ func (s *sweep[S, I, O]) remainingOps() []sweepOp[I, O] {
 	return rest
 }
 
-// remainingSegment returns the operations that a search has to judge.
+// remainingSegment returns the operations that a search has to check.
 func (s *sweep[S, I, O]) remainingSegment() segment[S] {
 	rest := s.remainingOps()
 	ops := make([]int, len(rest))
@@ -370,7 +370,7 @@ func (s *sweep[S, I, O]) reportViolation(v *Verdict, possible []S) {
 	}
 	v.Result, v.Steps, v.Rule, v.Order = Violation, s.steps, RuleNoOrder, longest.order()
 	v.Conflict = []int{s.stuck.index}
-	v.Reason = fmt.Sprintf("%s can't be right: between its call and its answer the state could %s", s.describeOp(s.stuck.index), formatStates(possible))
+	v.Reason = fmt.Sprintf("%s can't be right: between its call and its return the state could %s", s.describeOp(s.stuck.index), formatStates(possible))
 }
 
 // extendOrder appends an operation to a linearization. It returns nil if the caller needs only the result.
@@ -414,14 +414,14 @@ func (s *sweep[S, I, O]) recordProbeState(state S) int {
 
 // possibleStates returns the states that are possible between the call and the return of operation probe, according to the
 // other responses. It returns nil if the sweep gives up.
-func (j *modelChecker[S, I, O]) possibleStates(part []int, probe int) []S {
-	checker, op := *j, &j.history[probe]
-	checker.maxSteps, checker.resultOnly = 2*j.steps+firstRoundSteps, true
-	s := newSweep(&checker, j.InitialState(op.Input), nil)
+func (mc *modelChecker[S, I, O]) possibleStates(part []int, probe int) []S {
+	checker, op := *mc, &mc.history[probe]
+	checker.maxSteps, checker.resultOnly = 2*mc.steps+firstRoundSteps, true
+	s := newSweep(&checker, mc.InitialState(op.Input), nil)
 	s.probe = probe
-	for _, i := range j.sortedByCall(part) {
-		if j.history[i].Call <= op.Return {
-			s.add(j.sweepOp(i))
+	for _, i := range mc.sortedByCall(part) {
+		if mc.history[i].Call <= op.Return {
+			s.add(mc.sweepOp(i))
 		}
 	}
 	s.advanceTo(op.Return)

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrNotInCallOrder is returned by a streaming checker if operations are not added in the order of their calls.
-var ErrNotInCallOrder = errors.New("operations are not in the order of their calls: sort them, or give the history as a whole to Check")
+var ErrNotInCallOrder = errors.New("operations are not in the order of their calls: sort them, or check the history as a whole")
 
 // errNoOutcome reports an Outcome that is zero or out of range.
 var errNoOutcome = errors.New("it has no outcome: set Outcome to Answered, Refused or Unknown")
@@ -38,7 +38,7 @@ func (h History) validate(valuesOnly bool) error {
 	return h.validateClients()
 }
 
-// validateClients checks that each client waits for an answer before its next request.
+// validateClients checks that each client waits for a response before its next request.
 func (h History) validateClients() error {
 	byCall := func(a, b int) int { return cmp.Compare(h[a].Call, h[b].Call) }
 	var order []int
@@ -146,7 +146,7 @@ func validateResponse(r kv.Request, resp kv.Response) error {
 		_, fits = resp.(kv.LeaseListResponse)
 	}
 	if !fits {
-		return fmt.Errorf("a %T can't be answered by a %T", r, resp)
+		return fmt.Errorf("a %T is not a response to a %T", resp, r)
 	}
 	return nil
 }
@@ -175,14 +175,14 @@ func validateRequest(r kv.Request, valuesOnly bool) error {
 		return fmt.Errorf("it has no request")
 	case kv.RangeRequest:
 		if valuesOnly && (r.Revision > 0 || spec.HasRevisionBounds(&r) || r.Target != kv.SortByKey && r.Target != kv.SortByValue) {
-			return fmt.Errorf("%q contains a revision, which can't be judged by values alone", r)
+			return fmt.Errorf("%q contains a revision, which can't be checked by values alone", r)
 		}
 	case kv.PutRequest, kv.DeleteRangeRequest, kv.CompactRequest,
 		kv.LeaseGrantRequest, kv.LeaseRevokeRequest, kv.LeaseKeepAliveRequest, kv.LeaseTimeToLiveRequest, kv.LeaseListRequest:
 	case kv.TxnRequest:
 		return validateTxnRequest(r, valuesOnly)
 	case kv.AlarmRequest:
-		return fmt.Errorf("%q can't be judged: only requests on keys and leases can", r)
+		return fmt.Errorf("%q can't be checked: only requests on keys and leases can", r)
 	default:
 		return fmt.Errorf("request of type %T: use one of kv's request types, by value", r)
 	}
@@ -194,7 +194,7 @@ func validateTxnRequest(r kv.TxnRequest, valuesOnly bool) error {
 		for _, c := range r.Compare {
 			byNumber := c.Target == kv.TargetCreate || c.Target == kv.TargetMod || c.Target == kv.TargetVersion
 			if byNumber && c.Number != 0 {
-				return fmt.Errorf("%q compares a revision or version, which can't be judged by values alone: only 0 is allowed, for a missing key", r)
+				return fmt.Errorf("%q compares a revision or version, which can't be checked by values alone: only 0 is allowed, for a missing key", r)
 			}
 		}
 	}

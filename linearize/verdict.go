@@ -37,10 +37,10 @@ type Options struct {
 	// the same verdict on every machine. Zero or less means DefaultSteps.
 	Steps int64
 	// Applied is the log that the members applied, in order of index, if it is known. It
-	// shows which operation made a revision that appears in no answer.
+	// shows which operation created a revision that appears in no response.
 	Applied []AppliedEntry
 	// WatchEvents are events that watchers received, in any order. They show what changed in
-	// revisions that appear in no answer.
+	// revisions that appear in no response.
 	WatchEvents []kv.Event
 	// Poll, if not nil, is called from time to time with the number of steps taken. It can
 	// show progress or enforce a time limit: if it returns false, the check ends undecided.
@@ -73,7 +73,7 @@ func (j Algorithm) String() string {
 	case NoAlgorithm:
 		return "none"
 	case RevisionOrder:
-		return "revision witness"
+		return "revision order"
 	case Sweep:
 		return "sweep"
 	case UniqueValues:
@@ -81,7 +81,7 @@ func (j Algorithm) String() string {
 	case Porcupine:
 		return "porcupine"
 	}
-	return fmt.Sprintf("judge %d", uint8(j))
+	return fmt.Sprintf("algorithm %d", uint8(j))
 }
 
 // Verdict is the outcome of a check.
@@ -159,9 +159,9 @@ const (
 	RuleOneWriter
 	// RuleEveryRevision: every revision is created by some operation.
 	RuleEveryRevision
-	// RuleResponse: an answer shows what the store contained at its revision.
+	// RuleResponse: a response shows what the store contained at its revision.
 	RuleResponse
-	// RuleNoOrder: some order of effect explains all answers.
+	// RuleNoOrder: some linearization explains all responses.
 	RuleNoOrder
 )
 
@@ -171,20 +171,20 @@ func (r Rule) String() string {
 	case NoRule:
 		return ""
 	case RuleRealTime:
-		return "an operation never has a lower revision than an answer before its call"
+		return "an operation never has a lower revision than one that returned before its call"
 	case RuleOneWriter:
-		return "each revision is made by only one operation"
+		return "each revision is created by only one operation"
 	case RuleEveryRevision:
-		return "each revision up to the highest one in an answer is made by some operation"
+		return "each revision up to the highest one in a response is created by some operation"
 	case RuleResponse:
-		return "an answer shows the contents of the store at its revision"
+		return "a response shows the contents of the store at its revision"
 	case RuleNoOrder:
-		return "all answers fit one order in which each operation takes effect between its call and its answer"
+		return "all responses fit one order in which each operation takes effect between its call and its return"
 	}
 	return fmt.Sprintf("rule %d", uint8(r))
 }
 
-// Contradiction is a set of operations whose answers contradict each other.
+// Contradiction is a set of operations whose responses contradict each other.
 type Contradiction struct {
 	// Operations holds indices into the history, in ascending order.
 	Operations []int

@@ -79,11 +79,11 @@ func (p *result) finish(missing string) linearize.Property {
 
 // Check checks all guarantees, and returns one result for each.
 func Check(r *Record) []linearize.Property {
-	t := newReplayedLog(r.Applied, r.Poll)
+	log := newReplayedLog(r.Applied, r.Poll)
 	return []linearize.Property{
-		t.checkAppliedLog(),
-		checkSerializableReads(r, t), checkExplicitRevisions(r, t), checkWatches(r, t),
-		checkCompaction(r), checkDurability(r, t), checkHonesty(r),
+		log.checkAppliedLog(),
+		checkSerializableReads(r, log), checkExplicitRevisions(r, log), checkWatches(r, log),
+		checkCompaction(r), checkDurability(r, log), checkHonesty(r),
 	}
 }
 

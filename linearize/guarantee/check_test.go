@@ -38,7 +38,7 @@ func validRecord(seed uint64) *Record {
 				Compare: []kv.Compare{{Key: key, Target: kv.TargetVersion, Operator: kv.Greater, Number: 1}},
 				Success: []kv.Request{kvtest.Put(key, fmt.Sprint(n)), kvtest.Put("z", fmt.Sprint(n))},
 			}
-		case 2: // a lagging member answers
+		case 2: // a lagging member responses
 			m := choose(3)
 			lag[m] += kv.Revision(choose(int(s.Revision()-lag[m]) + 1))
 			get := kv.RangeRequest{Span: kv.Span{Key: key}, Serializable: true}
@@ -195,7 +195,7 @@ var corruptions = []corruption{
 		})
 		return true
 	}},
-	{"a future that was past", ExplicitRevisions, "had been answered before", func(r *Record) bool {
+	{"a future that was past", ExplicitRevisions, "had returned before", func(r *Record) bool {
 		r.History = append(r.History, linearize.Operation{
 			Call: 1000, Return: 1001, Request: kv.RangeRequest{Span: kv.Span{Key: "a"}, Revision: 2}, Outcome: linearize.Refused, Err: kv.ErrFutureRevision,
 		})

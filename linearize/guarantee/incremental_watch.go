@@ -7,73 +7,73 @@ import (
 )
 
 // Watch records that a client opens a stream, identified by number. From must be known.
-func (l *Incremental) Watch(number int, x Watch) {
-	if len(l.watches) == 0 {
-		l.watchLog.firstRevision, l.watchLog.events = l.store.Revision()+1, nil
+func (inc *Incremental) Watch(number int, x Watch) {
+	if len(inc.watches) == 0 {
+		inc.watchLog.firstRevision, inc.watchLog.events = inc.store.Revision()+1, nil
 	}
 	needed := x.From
 	if x.FirstUnseen > 0 {
 		needed = min(needed, x.FirstUnseen)
 	}
-	if needed < l.watchLog.firstRevision {
-		l.rebuildEvents(max(2, needed))
+	if needed < inc.watchLog.firstRevision {
+		inc.rebuildEvents(max(2, needed))
 	}
-	w := newWatchChecker(&x, &l.watchLog, &l.watchResult)
-	l.watches[number] = w
+	w := newWatchChecker(&x, &inc.watchLog, &inc.watchResult)
+	inc.watches[number] = w
 	if !w.checkStart() {
-		l.suspectf("%s", l.watchResult.Reason)
+		inc.suspectf("%s", inc.watchResult.Reason)
 	}
 }
 
 // Receive checks a batch that a client received on a watch stream.
-func (l *Incremental) Receive(number int, b *Batch) {
-	w := l.watches[number]
+func (inc *Incremental) Receive(number int, b *Batch) {
+	w := inc.watches[number]
 	if w == nil {
 		return
 	}
 	if !w.checkBatch(b) {
-		delete(l.watches, number)
+		delete(inc.watches, number)
 	}
-	if l.watchResult.Result == linearize.Violated {
-		l.suspectf("%s", l.watchResult.Reason)
+	if inc.watchResult.Result == linearize.Violated {
+		inc.suspectf("%s", inc.watchResult.Reason)
 	}
 }
 
 // Unwatch records that a client closes a stream.
-func (l *Incremental) Unwatch(number int) { delete(l.watches, number) }
+func (inc *Incremental) Unwatch(number int) { delete(inc.watches, number) }
 
 // retainEvents keeps the events of the last revision as long as a watch may need them.
-func (l *Incremental) retainEvents(mark int) {
-	t := &l.watchLog
-	if len(l.watches) == 0 {
-		t.firstRevision, t.events = l.store.Revision()+1, nil
+func (inc *Incremental) retainEvents(mark int) {
+	log := &inc.watchLog
+	if len(inc.watches) == 0 {
+		log.firstRevision, log.events = inc.store.Revision()+1, nil
 		return
 	}
-	t.events = append(t.events, l.store.EventsSince(mark))
-	if len(t.events)%minRecentEntries != 0 {
+	log.events = append(log.events, inc.store.EventsSince(mark))
+	if len(log.events)%minRecentEntries != 0 {
 		return
 	}
-	needed := t.lastRevision() + 1
+	needed := log.lastRevision() + 1
 	//castaway:unordered a minimum
-	for _, w := range l.watches {
+	for _, w := range inc.watches {
 		w.skipUnmatched()
 		needed = min(needed, w.next)
 	}
-	t.events = append([][]kv.Event(nil), t.events[needed-t.firstRevision:]...)
-	t.firstRevision = needed
+	log.events = append([][]kv.Event(nil), log.events[needed-log.firstRevision:]...)
+	log.firstRevision = needed
 }
 
 // rebuildEvents rebuilds dropped events from the log, starting at a revision.
-func (l *Incremental) rebuildEvents(from kv.Revision) {
+func (inc *Incremental) rebuildEvents(from kv.Revision) {
 	s := spec.New(spec.Options{Journal: true})
 	var events [][]kv.Event
-	for k := 1; s.Revision() < l.watchLog.firstRevision-1; k++ {
+	for k := 1; s.Revision() < inc.watchLog.firstRevision-1; k++ {
 		s.ClearJournal()
 		before := s.Revision()
-		s.ApplyLogged(l.Log(k).Request) //nolint:errcheck // a replay has the same result as the first time
+		s.ApplyLogged(inc.Log(k).Request) //nolint:errcheck // a replay has the same result as the first time
 		if s.Revision() != before && s.Revision() >= from {
 			events = append(events, s.EventsSince(0))
 		}
 	}
-	l.watchLog.firstRevision, l.watchLog.events = from, append(events, l.watchLog.events...)
+	inc.watchLog.firstRevision, inc.watchLog.events = from, append(events, inc.watchLog.events...)
 }

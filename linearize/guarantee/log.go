@@ -32,44 +32,44 @@ type appliedCompaction struct {
 }
 
 func newReplayedLog(applied []linearize.AppliedEntry, poll func()) *replayedLog {
-	t := &replayedLog{applied: applied, firstRevision: 2, poll: poll}
-	t.replay(func(int, *spec.Store) {})
-	return t
+	log := &replayedLog{applied: applied, firstRevision: 2, poll: poll}
+	log.replay(func(int, *spec.Store) {})
+	return log
 }
 
 // replay applies the log to a new store. It calls visit after each entry.
-func (t *replayedLog) replay(visit func(record int, s *spec.Store)) {
+func (log *replayedLog) replay(visit func(record int, s *spec.Store)) {
 	s := spec.New(spec.Options{KeepPast: true, Journal: true})
-	first := !t.indexed
-	t.indexed = true
-	for k := range t.applied {
-		if t.poll != nil && k%budget.YieldInterval == budget.YieldInterval-1 {
-			t.poll()
+	first := !log.indexed
+	log.indexed = true
+	for k := range log.applied {
+		if log.poll != nil && k%budget.YieldInterval == budget.YieldInterval-1 {
+			log.poll()
 		}
-		a := &t.applied[k]
+		a := &log.applied[k]
 		before := s.Revision()
 		s.ClearJournal()
 		err := s.ApplyLogged(a.Request)
 		if first {
-			t.indexEntry(k, s, before, err)
+			log.indexEntry(k, s, before, err)
 		}
 		visit(k, s)
 	}
 }
 
-func (t *replayedLog) indexEntry(k int, s *spec.Store, before kv.Revision, err error) {
-	a := &t.applied[k]
+func (log *replayedLog) indexEntry(k int, s *spec.Store, before kv.Revision, err error) {
+	a := &log.applied[k]
 	changed := s.Revision() != before
 	if changed {
-		t.entryOfRevision = append(t.entryOfRevision, k)
-		t.events = append(t.events, s.EventsSince(0))
+		log.entryOfRevision = append(log.entryOfRevision, k)
+		log.events = append(log.events, s.EventsSince(0))
 	}
 	if c, ok := a.Request.(kv.CompactRequest); ok && err == nil {
-		t.compactions = append(t.compactions, appliedCompaction{k, c.Revision})
+		log.compactions = append(log.compactions, appliedCompaction{k, c.Revision})
 	}
-	if t.mismatch == nil && (a.Changed != changed || changed && a.Revision != 0 && a.Revision != s.Revision()) {
-		t.mismatch = &result{}
-		t.mismatch.violatef(opsOf(a), s.Revision(), "the record at index %d (%s) claims to have made revision %d, but by the specification it makes %s",
+	if log.mismatch == nil && (a.Changed != changed || changed && a.Revision != 0 && a.Revision != s.Revision()) {
+		log.mismatch = &result{}
+		log.mismatch.violatef(opsOf(a), s.Revision(), "log entry %d (%s) claims to have created revision %d, but by the specification it creates %s",
 			a.Index, format.Shorten(a.Request.String()), a.Revision, formatNewRevision(changed, s.Revision()))
 	}
 }
@@ -90,22 +90,22 @@ func opsOf(a *linearize.AppliedEntry) []int {
 }
 
 // checkAppliedLog reports whether the applied log agrees with the specification.
-func (t *replayedLog) checkAppliedLog() linearize.Property {
-	p := result{Name: AppliedLog, Checked: len(t.applied)}
-	if t.mismatch != nil {
-		p.Result, p.Operations, p.Revision, p.Reason = linearize.Violated, t.mismatch.Operations, t.mismatch.Revision, t.mismatch.Reason
+func (log *replayedLog) checkAppliedLog() linearize.Property {
+	p := result{Name: AppliedLog, Checked: len(log.applied)}
+	if log.mismatch != nil {
+		p.Result, p.Operations, p.Revision, p.Reason = linearize.Violated, log.mismatch.Operations, log.mismatch.Revision, log.mismatch.Reason
 	}
-	return p.finish(t.missingInput())
+	return p.finish(log.missingInput())
 }
 
-func (t *replayedLog) missingInput() string {
-	if t.applied == nil {
+func (log *replayedLog) missingInput() string {
+	if log.applied == nil {
 		return "the applied log"
 	}
 	return ""
 }
 
 // lastRevision returns the last revision.
-func (t *replayedLog) lastRevision() kv.Revision {
-	return t.firstRevision + kv.Revision(len(t.events)) - 1
+func (log *replayedLog) lastRevision() kv.Revision {
+	return log.firstRevision + kv.Revision(len(log.events)) - 1
 }

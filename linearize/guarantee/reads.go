@@ -12,7 +12,7 @@ import (
 
 // checkSerializableReads checks that a serializable read with header revision r shows the store at r, which may be stale,
 // and that r never decreases within one incarnation of a member.
-func checkSerializableReads(r *Record, t *replayedLog) linearize.Property {
+func checkSerializableReads(r *Record, log *replayedLog) linearize.Property {
 	p := result{Name: SerializableReads}
 	var reads []int
 	for i := range r.History {
@@ -24,14 +24,14 @@ func checkSerializableReads(r *Record, t *replayedLog) linearize.Property {
 	if len(reads) == 0 {
 		return p.finish("")
 	}
-	r.checkReadContents(reads, t, &p)
+	r.checkReadContents(reads, log, &p)
 	r.checkMonotonicReads(reads, &p)
-	return p.finish(t.missingInput())
+	return p.finish(log.missingInput())
 }
 
 // checkReadContents compares each read with the store at the revision in its header.
-func (r *Record) checkReadContents(reads []int, t *replayedLog, p *result) {
-	if t.applied == nil {
+func (r *Record) checkReadContents(reads []int, log *replayedLog, p *result) {
+	if log.applied == nil {
 		return
 	}
 	h := r.History
@@ -49,10 +49,10 @@ func (r *Record) checkReadContents(reads []int, t *replayedLog, p *result) {
 		}
 	}
 	checkReadsUpTo(spec.New(spec.Options{}))
-	t.replay(func(_ int, s *spec.Store) { checkReadsUpTo(s) })
+	log.replay(func(_ int, s *spec.Store) { checkReadsUpTo(s) })
 	if next < len(byRevision) {
 		i := byRevision[next]
-		p.violatef([]int{i}, h[i].Response.At(), "%s names a revision that the log never reached: it ends at %d", h.Describe(i), t.lastRevision())
+		p.violatef([]int{i}, h[i].Response.At(), "%s names a revision that the log never reached: it ends at %d", h.Describe(i), log.lastRevision())
 	}
 }
 
@@ -92,8 +92,8 @@ func (r *Record) checkMonotonicReads(reads []int, p *result) {
 
 // checkExplicitRevisions checks reads at explicit revisions. Each must show the state after that
 // revision, or be refused: as compacted if a member had compacted it, or as a future
-// revision if no earlier answer had reached it.
-func checkExplicitRevisions(r *Record, t *replayedLog) linearize.Property {
+// revision if no earlier response had reached it.
+func checkExplicitRevisions(r *Record, log *replayedLog) linearize.Property {
 	p := result{Name: ExplicitRevisions}
 	var reads []int
 	for i := range r.History {
@@ -107,27 +107,27 @@ func checkExplicitRevisions(r *Record, t *replayedLog) linearize.Property {
 			reads = append(reads, i)
 		case op.Outcome == linearize.Refused && errors.Is(op.Err, kv.ErrCompacted):
 			p.Checked++
-			r.checkCompactedError(i, get.Revision, t, &p)
+			r.checkCompactedError(i, get.Revision, log, &p)
 		case op.Outcome == linearize.Refused && errors.Is(op.Err, kv.ErrFutureRevision):
 			p.Checked++
 			r.checkFutureRevisionError(i, get, &p)
 		}
 	}
 	p.Checked += len(reads)
-	if len(reads) > 0 && t.applied != nil {
-		r.checkPastReads(reads, t, &p)
+	if len(reads) > 0 && log.applied != nil {
+		r.checkPastReads(reads, log, &p)
 	}
 	if len(reads) == 0 {
 		return p.finish("")
 	}
-	return p.finish(t.missingInput())
+	return p.finish(log.missingInput())
 }
 
 // checkPastReads compares reads with past states, including ones that have been compacted since.
-func (r *Record) checkPastReads(reads []int, t *replayedLog, p *result) {
+func (r *Record) checkPastReads(reads []int, log *replayedLog, p *result) {
 	h := r.History
 	var last *spec.Store
-	t.replay(func(_ int, s *spec.Store) { last = s })
+	log.replay(func(_ int, s *spec.Store) { last = s })
 	if last == nil {
 		last = spec.New(spec.Options{})
 	}
@@ -144,12 +144,12 @@ func (r *Record) checkPastReads(reads []int, t *replayedLog, p *result) {
 }
 
 // checkCompactedError checks that some member had compacted the revision before the refusal.
-func (r *Record) checkCompactedError(i int, at kv.Revision, t *replayedLog, p *result) {
-	if t.applied == nil {
+func (r *Record) checkCompactedError(i int, at kv.Revision, log *replayedLog, p *result) {
+	if log.applied == nil {
 		return
 	}
-	for _, c := range t.compactions {
-		op := t.applied[c.entry].Op
+	for _, c := range log.compactions {
+		op := log.applied[c.entry].Op
 		if c.revision > at && (op < 0 || r.History[op].Call <= r.History[i].Return) {
 			return
 		}
@@ -157,7 +157,7 @@ func (r *Record) checkCompactedError(i int, at kv.Revision, t *replayedLog, p *r
 	p.violatef([]int{i}, at, "%s, but nothing above revision %d had been compacted", r.History.Describe(i), at)
 }
 
-// checkFutureRevisionError checks that no answer before the call had reached the revision.
+// checkFutureRevisionError checks that no response before the call had reached the revision.
 func (r *Record) checkFutureRevisionError(i int, get kv.RangeRequest, p *result) {
 	if get.Serializable {
 		return // a member may lag
@@ -165,7 +165,7 @@ func (r *Record) checkFutureRevisionError(i int, get kv.RangeRequest, p *result)
 	for k := range r.History {
 		op := &r.History[k]
 		if op.Outcome == linearize.Answered && op.Return < r.History[i].Call && op.Response.At() >= get.Revision {
-			p.violatef([]int{k, i}, get.Revision, "%s, but %s had been answered before", r.History.Describe(i), r.History.Describe(k))
+			p.violatef([]int{k, i}, get.Revision, "%s, but %s had returned before", r.History.Describe(i), r.History.Describe(k))
 			return
 		}
 	}

@@ -49,7 +49,7 @@ func checkCompaction(r *Record) linearize.Property {
 }
 
 // checkDurability checks that every acknowledged write is in the final log, at the acknowledged revision.
-func checkDurability(r *Record, t *replayedLog) linearize.Property {
+func checkDurability(r *Record, log *replayedLog) linearize.Property {
 	p := result{Name: Durability}
 	for i := range r.History {
 		op := &r.History[i]
@@ -57,15 +57,15 @@ func checkDurability(r *Record, t *replayedLog) linearize.Property {
 			continue
 		}
 		p.Checked++
-		if t.applied == nil {
+		if log.applied == nil {
 			continue
 		}
 		at := op.Response.At()
-		if at < 2 || at > t.lastRevision() {
-			p.violatef([]int{i}, at, "%s was acknowledged, but the log ends at revision %d", r.History.Describe(i), t.lastRevision())
+		if at < 2 || at > log.lastRevision() {
+			p.violatef([]int{i}, at, "%s was acknowledged, but the log ends at revision %d", r.History.Describe(i), log.lastRevision())
 			continue
 		}
-		a := &t.applied[t.entryOfRevision[at-2]]
+		a := &log.applied[log.entryOfRevision[at-2]]
 		if a.Op != i && a.Op >= 0 || !spec.SameRequest(a.Request, op.Request) {
 			p.violatef(append([]int{i}, opsOf(a)...), at, "%s was acknowledged, but in the log that revision was made by %s",
 				r.History.Describe(i), format.Shorten(a.Request.String()))
@@ -74,7 +74,7 @@ func checkDurability(r *Record, t *replayedLog) linearize.Property {
 	if p.Checked == 0 {
 		return p.finish("")
 	}
-	return p.finish(t.missingInput())
+	return p.finish(log.missingInput())
 }
 
 // checkHonesty checks that no request that was refused with a definite error changed the store.

@@ -17,7 +17,7 @@ type Watch struct {
 	Name string
 	Span kv.Span
 	// From is the first revision that was requested. For a watch that starts at the current
-	// state, it is the revision after the one in the answer that created the watch.
+	// state, it is the revision after the one in the response that created the watch.
 	From kv.Revision
 	// FirstUnseen, if not 0, is the first revision that the client does not know yet, from an earlier
 	// connection or a read. If From is later, the watch must not miss any event in between.
@@ -51,17 +51,17 @@ type Batch struct {
 // checkWatches checks that each watch received the matching events of the log in order, exactly once, and in whole
 // revisions. A resumed watch misses nothing in between. A progress notification never overtakes an event, a watch is
 // canceled by compaction only if it needs a compacted revision, and a drained watch has reached the end of the log.
-func checkWatches(r *Record, t *replayedLog) linearize.Property {
+func checkWatches(r *Record, log *replayedLog) linearize.Property {
 	p := result{Name: WatchIsComplete, Checked: len(r.Watches)}
 	if len(r.Watches) == 0 {
 		return p.finish("")
 	}
-	if t.applied != nil {
+	if log.applied != nil {
 		for i := range r.Watches {
-			newWatchChecker(&r.Watches[i], t, &p).run()
+			newWatchChecker(&r.Watches[i], log, &p).run()
 		}
 	}
-	return p.finish(t.missingInput())
+	return p.finish(log.missingInput())
 }
 
 // watchChecker compares the batches of one watch with the events of the log.
@@ -77,8 +77,8 @@ type watchChecker struct {
 	progress, deliveredThrough kv.Revision
 }
 
-func newWatchChecker(x *Watch, t *replayedLog, p *result) *watchChecker {
-	return &watchChecker{Watch: x, replayedLog: t, property: p, next: max(2, x.From), deliveredThrough: max(0, x.From-1)}
+func newWatchChecker(x *Watch, log *replayedLog, p *result) *watchChecker {
+	return &watchChecker{Watch: x, replayedLog: log, property: p, next: max(2, x.From), deliveredThrough: max(0, x.From-1)}
 }
 
 func (w *watchChecker) run() {
@@ -92,7 +92,7 @@ func (w *watchChecker) run() {
 	}
 	w.skipUnmatched()
 	if w.Drained && w.next <= w.lastRevision() {
-		w.violatef(w.next, "watch %s never got revision %d, although the run ended quietly", w.Name, w.next)
+		w.violatef(w.next, "watch %s never got revision %d, although it had time to catch up", w.Name, w.next)
 	}
 }
 
@@ -159,7 +159,7 @@ func (w *watchChecker) checkEvent(e *kv.Event) bool {
 		w.violatef(r, "watch %s gets an event of revision %d: %s", w.Name, r, w.explainUnexpectedEvent())
 		return false
 	case r <= w.progress:
-		w.violatef(r, "watch %s gets an event of revision %d after a progress notice of %d", w.Name, r, w.progress)
+		w.violatef(r, "watch %s gets an event of revision %d after a progress notification of %d", w.Name, r, w.progress)
 		return false
 	}
 	want := wanted[w.offset]
@@ -214,7 +214,7 @@ func (w *watchChecker) checkProgress(r kv.Revision) bool {
 	w.skipUnmatched()
 	w.progress, w.deliveredThrough = max(w.progress, r), max(w.deliveredThrough, r)
 	if w.next <= min(r, w.lastRevision()) {
-		w.violatef(w.next, "watch %s gets a progress notice of revision %d before the events of %d", w.Name, r, w.next)
+		w.violatef(w.next, "watch %s gets a progress notification of revision %d before the events of %d", w.Name, r, w.next)
 		return false
 	}
 	return true

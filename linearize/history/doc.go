@@ -1,5 +1,5 @@
 // Package history reads and writes recorded histories, one operation at a time. Memory
-// grows with the operations under way, not with the size of the file.
+// grows with the operations in flight, not with the size of the file.
 //
 //	JSON          Castaway's own, or Jepsen's operations      NewWriter, NewReader
 //	EDN           Jepsen's history.edn                        NewReader

@@ -41,7 +41,7 @@ func (r *ednReader) next() (any, int, error) {
 		c, err := r.skipSpace()
 		if err != nil {
 			if errors.Is(err, io.EOF) && r.inVector {
-				err = errorAt(r.line, "the file ends within its vector: it was cut off")
+				err = errorAt(r.line, "the file ends within its vector: it is truncated")
 			}
 			return nil, r.line, err
 		}
@@ -65,7 +65,7 @@ func (r *ednReader) next() (any, int, error) {
 			err = errorAt(line, "a closing bracket without an opening one")
 		}
 		if errors.Is(err, io.EOF) {
-			err = errorAt(line, "the file ends within a value: it was cut off")
+			err = errorAt(line, "the file ends within a value: it is truncated")
 		}
 		return v, line, err
 	}

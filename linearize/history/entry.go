@@ -21,7 +21,7 @@ type Entry struct {
 	// Name is the client's name in the file.
 	Name string
 	// F is the name of the function, or "" for a request. Key and Value are its arguments,
-	// and Result is its answer.
+	// and Result is its response.
 	F             string
 	Key           string
 	Value, Result any
@@ -88,7 +88,7 @@ func (e *Entry) DescribeCall() string {
 func (e *Entry) DescribeResult() string {
 	switch {
 	case e.Outcome == linearize.Unknown:
-		return "no answer"
+		return "no response"
 	case e.Outcome == linearize.Refused:
 		return fmt.Sprintf("refused: %v", e.Err)
 	case e.Response != nil:

@@ -39,7 +39,7 @@ func withLine(line int, err error) error {
 const (
 	// MaxLine limits a line of a log, a value of EDN, and a JSON object of several lines, in bytes.
 	MaxLine = 16 << 20
-	// MaxJSONLine is larger, because one answer can contain all keys of a store.
+	// MaxJSONLine is larger, because one response can contain all keys of a store.
 	MaxJSONLine = 128 << 20
 	// maxDepth limits how deeply values are nested.
 	maxDepth = 100

@@ -226,7 +226,7 @@ type (
 		MemberID    string `json:"member-id"`
 		// ClientError is definite. After an Error the outcome is unknown.
 		ClientError, Error string
-		// These say that the request took effect, but not what the answer was.
+		// These say that the request took effect, but not what the response was.
 		PartialResponse, Persisted bool
 		PersistedRevision          kv.Revision
 	}

@@ -81,9 +81,9 @@ func TestOpenReport(t *testing.T) {
 		`4@1 [10,30] answered put a "(value of hash 00000007)": OK at revision 2`,
 		`5@1 [20,21] answered get --prefix a --limit=1: a="(value of hash 00000007)" (1 of 3) at revision 2`,
 		"5@16 [35,36] answered txn mod(a)=2 and version(b)=1 → get a; put a 1 --lease=3; get x: SUCCESS: (none); OK; (none) at revision 3",
-		"4@3 [40,0] unknown del a: no answer",
+		"4@3 [40,0] unknown del a: no response",
 		"9@4 [60,61] refused compaction 9: refused: required revision is a future revision",
-		"9@5 [62,0] unknown compaction 2: no answer",
+		"9@5 [62,0] unknown compaction 2: no response",
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
@@ -128,13 +128,13 @@ func TestReportHashesLongValues(t *testing.T) {
 func TestBadReports(t *testing.T) {
 	const operations, watch = "client-1/operations.json", "client-2/watch.json"
 	for _, test := range []struct{ name, file, old, new, want string }{
-		{"cut off", operations, `"Hash":7}`, `"Ha`, operations + ", line 1: a string without its closing quote: the line was cut off"},
-		{"no end", operations, `"Return":63}`, `"Return":63`, operations + ", line 5: the JSON object that begins here has no end: it was cut off"},
+		{"truncated", operations, `"Hash":7}`, `"Ha`, operations + ", line 1: a string without its closing quote: the line is truncated"},
+		{"no end", operations, `"Return":63}`, `"Return":63`, operations + ", line 5: the JSON object that begins here has no end: it is truncated"},
 		{"unknown field", operations, `"Input":{"Type":"compact","Compact":{"Revision":9}`, `"Input":{"Type":"compact","Compact":{"Force":true}`, operations + `, line 4: not an operation as etcd's robustness tests write it: unknown field "Force"`},
 		{"no request", operations, `"Compact":{"Revision":9}`, `"Compact":null`, operations + ", line 4: an operation of type \"compact\" has no request"},
-		{"another answer", operations, `{"Txn":{"Failure":false,`, `{"Range":{"KVs":[]},"Txn":{"Failure":true,`, operations + ", line 1: a transaction's branch"},
+		{"another response", operations, `{"Txn":{"Failure":false,`, `{"Range":{"KVs":[]},"Txn":{"Failure":true,`, operations + ", line 1: a transaction's branch"},
 		{"return before call", operations, `"Return":30`, `"Return":3`, operations + ", line 1: it returns at 3, before its call at 10"},
-		{"watches cut off", watch, `]}]}`, ``, watch + ": it does not contain a client's watches, or is incomplete"},
+		{"watches truncated", watch, `]}]}`, ``, watch + ": it does not contain a client's watches, or is incomplete"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			files := sampleReport()

@@ -50,7 +50,7 @@ func TestReaders(t *testing.T) {
 
 {"type":"operation","client":7,"call":3,"outcome":"unknown","request":{"range":{"key":"x"}},"error":"timed out"}
 {"type":"operation","client":"a","call":4,"return":5,"outcome":"refused","request":{"put":{"key":""}},"error":"no key"}`,
-			want: []string{"a@1 [1,2] answered put x 1: OK at revision 2", "7@4 [3,0] unknown get x: no answer", `a@5 [4,5] refused put "" "": refused: no key`},
+			want: []string{"a@1 [1,2] answered put x 1: OK at revision 2", "7@4 [3,0] unknown get x: no response", `a@5 [4,5] refused put "" "": refused: no key`},
 		},
 		{
 			name: "events", format: history.JSONLines,
@@ -61,7 +61,7 @@ func TestReaders(t *testing.T) {
 {"type":"info","client":"a","error":"timeout"}
 {"type":"fail","client":"b","error":"refused"}
 {"type":"invoke","client":"c","f":"read"}`,
-			want: []string{"a@1 [1,5] unknown write 3: no answer", "b@2 [2,3] answered cas k [3 4]: true", "b@4 [4,6] refused read: refused: refused", "c@7 [7,0] unknown read: no answer"},
+			want: []string{"a@1 [1,5] unknown write 3: no response", "b@2 [2,3] answered cas k [3 4]: true", "b@4 [4,6] refused read: refused: refused", "c@7 [7,0] unknown read: no response"},
 		},
 		{
 			name: "edn", format: history.EDN,
@@ -102,7 +102,7 @@ func TestReaders(t *testing.T) {
 		{
 			name: "history.txt", format: history.Log,
 			text: ":nemesis\t:info\t:start\tnil\r\n0\t:invoke\t:write\t[1 2]\r\n1\t:invoke\t:cas\t[1 2]\r\n0\t:info\t:write\t[1 2]\t:timeout\r\n1\t:fail\t:cas\t[1 2]\r\n",
-			want: []string{"0@2 [2,4] unknown write [1 2]: no answer", "1@3 [3,5] refused cas [1 2]: refused: failed"},
+			want: []string{"0@2 [2,4] unknown write [1 2]: no response", "1@3 [3,5] refused cas [1 2]: refused: failed"},
 		},
 		{
 			name: "log of today", format: history.Log,
@@ -166,7 +166,7 @@ func TestBadInput(t *testing.T) {
 		line       int
 		want       string
 	}{
-		{"cut off", `{"type":"operation"`, 1, "cut off"},
+		{"truncated", `{"type":"operation"`, 1, "truncated"},
 		{"no call", op(`,"return":2`), 1, `has no "call"`},
 		{"no return", op(`,"call":2`), 1, `has no "return"`},
 		{"negative", op(`,"call":-1,"return":2`), 1, "negative timestamp"},
@@ -185,9 +185,9 @@ func TestBadInput(t *testing.T) {
 		{"empty array", "[]", 1, `no operations found: looked for objects such as {"type":"invoke"`},
 		{"nemesis only", "{:process :nemesis, :type :info, :f :start}", 1, "no operations found: looked for maps such as {:process"},
 		{"band only", `{"type":"band","from":1,"to":2,"label":"cut"}`, 1, "no operations found"},
-		{"json text cut off", `{"type":"invoke","client":"a` + "\n" + `{"type":"ok","client":"a"}`, 1, "without its closing quote: the line was cut off"},
-		{"json object cut off", `{"type":"invoke","client":"a","f":"read"}` + "\n" + `{"type":"ok","client":` + "\n", 2, "has no end: it was cut off"},
-		{"json array cut off", `[{"type":"invoke","client":"a","f":"read"},` + "\n", 1, "within its array: it was cut off"},
+		{"json text truncated", `{"type":"invoke","client":"a` + "\n" + `{"type":"ok","client":"a"}`, 1, "without its closing quote: the line is truncated"},
+		{"json object truncated", `{"type":"invoke","client":"a","f":"read"}` + "\n" + `{"type":"ok","client":` + "\n", 2, "has no end: it is truncated"},
+		{"json array truncated", `[{"type":"invoke","client":"a","f":"read"},` + "\n", 1, "within its array: it is truncated"},
 		{"json no object", `["invoke"]`, 1, "expected a JSON object"},
 		{"UTF-16", "\xff\xfe{\x00", 1, "the file is UTF-16"},
 		{"UTF-16 without a mark", "{\x00}\x00", 1, "the file is UTF-16"},
@@ -197,15 +197,15 @@ func TestBadInput(t *testing.T) {
 		{"command", `{"type":"operation","client":"a","call":1,"outcome":"unknown","request":"put x 1"}`, 1, "use an object"},
 		{"wrong type", `{"type":"operation","client":"a","call":"one"}`, 1, "can't be a string"},
 		{"unknown type", "\n" + `{"type":"oper"}`, 2, "unknown type \"oper\": use operation"},
-		{"return without a call", `{"type":"ok","client":"a"}`, 1, "no operation under way"},
-		{"overlap", `{"type":"invoke","client":"a","f":"read"}` + "\n" + `{"type":"invoke","client":"a","f":"read"}`, 2, "is under way: a client has one operation at a time"},
+		{"return without a call", `{"type":"ok","client":"a"}`, 1, "no operation in flight"},
+		{"overlap", `{"type":"invoke","client":"a","f":"read"}` + "\n" + `{"type":"invoke","client":"a","f":"read"}`, 2, "is in flight: a client has one operation at a time"},
 		{"mixed", `{"type":"invoke","client":"a","f":"read"}` + "\n" + op(`,"call":1,"return":2`), 2, "can't be mixed"},
-		{"another answer", "{:process 0, :type :invoke, :f :read}\n{:process 0, :type :ok, :f :write}", 2, "line 1 called read"},
+		{"another response", "{:process 0, :type :invoke, :f :read}\n{:process 0, :type :ok, :f :write}", 2, "line 1 called read"},
 		{"edn misspelled value", "{:process 0, :type :invoke, :f :write, :valeu 1, :node n1}", 1, "did you mean :value?"},
-		{"history.txt cut off in a word", "0\t:invoke\t:read\tnil\n0\t:o", 2, "it was cut off"},
-		{"history.txt cut off before the value", "0\t:invoke\t:read\tnil\n0\t:ok\t:read\t", 2, "it was cut off"},
-		{"edn cut off", "{:process 0, :type :invoke\n", 1, "it was cut off"},
-		{"edn vector cut off", "[{:process 0, :type :invoke, :f :read}\n", 2, "within its vector"},
+		{"history.txt truncated in a word", "0\t:invoke\t:read\tnil\n0\t:o", 2, "it is truncated"},
+		{"history.txt truncated before the value", "0\t:invoke\t:read\tnil\n0\t:ok\t:read\t", 2, "it is truncated"},
+		{"edn truncated", "{:process 0, :type :invoke\n", 1, "it is truncated"},
+		{"edn vector truncated", "[{:process 0, :type :invoke, :f :read}\n", 2, "within its vector"},
 		{"edn bracket", "{:process 0}\n]", 1, "without :type"},
 		{"edn lone bracket", "{:process 0, :type :invoke, :f :read}\n]", 2, "closing bracket without"},
 		{"edn wrong bracket", "{:process [0}}", 1, `'}' where ']' was expected`},
@@ -215,7 +215,7 @@ func TestBadInput(t *testing.T) {
 		{"edn type", "{:process 0, :type :begin, :f :read}", 1, `unknown type "begin"`},
 		{"edn half a character", `{:process 0, :type :invoke, :f :write, :value "\ud83d"}`, 1, `\ud83d is an unpaired surrogate`},
 		{"edn two wrong halves", `{:process 0, :type :invoke, :f :write, :value "\ud83d\u0041"}`, 1, `\ud83d\u0041 is not a valid surrogate pair`},
-		{"log value", "INFO  jepsen.util - 0\t:invoke\t:cas\t[1 2", 1, "cut off"},
+		{"log value", "INFO  jepsen.util - 0\t:invoke\t:cas\t[1 2", 1, "truncated"},
 		{"neither", "hello", 1, `no operations found: looked for Jepsen's lines such as "1 :invoke :read nil", with tabs between the words; the file begins with "hello"`},
 		{"long line", `{"type":"` + strings.Repeat("x", history.MaxJSONLine) + `"}`, 1, "more than 134217728"},
 		{"long line of a log", strings.Repeat("x", history.MaxLine+1), 1, "more than 16777216"},

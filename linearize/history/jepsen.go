@@ -81,7 +81,7 @@ func checkValueSpelling(m map[string]any) error {
 	return nil
 }
 
-// setKind sets the event's kind from its name. For an answer, it moves the value to the
+// setKind sets the event's kind from its name. For a response, it moves the value to the
 // result.
 func (e *event) setKind(word string) error {
 	e.kind = eventType(word)
@@ -167,7 +167,7 @@ func parseLogLine(text string, line int) (event, bool, error) {
 	}
 	value, failed, err := parseLogValue(rest, line)
 	if f == "" || errors.Is(err, io.EOF) {
-		return event{}, false, errorAt(line, "the line ends before its value: it was cut off")
+		return event{}, false, errorAt(line, "the line ends before its value: it is truncated")
 	}
 	if err != nil {
 		return event{}, false, withLine(line, err)

@@ -36,7 +36,7 @@ func (o *jsonSplitter) next() ([]byte, int, error) {
 		case len(o.rest) == 0:
 			if err := o.nextLine(); err != nil {
 				if errors.Is(err, io.EOF) && o.inArray {
-					err = errorAt(max(1, o.line), "the file ends within its array: it was cut off")
+					err = errorAt(max(1, o.line), "the file ends within its array: it is truncated")
 				}
 				return nil, o.line, err
 			}
@@ -85,11 +85,11 @@ func (o *jsonSplitter) readObject() ([]byte, int, error) {
 			return object, first, nil
 		}
 		if len(before) > MaxLine {
-			return nil, first, errorAt(first, "a JSON object of more than %d bytes, or one that was cut off", MaxLine)
+			return nil, first, errorAt(first, "a JSON object of more than %d bytes, or one that is truncated", MaxLine)
 		}
 		if err := o.nextLine(); err != nil {
 			if errors.Is(err, io.EOF) {
-				err = errorAt(first, "the JSON object that begins here has no end: it was cut off")
+				err = errorAt(first, "the JSON object that begins here has no end: it is truncated")
 			}
 			return nil, first, err
 		}
@@ -110,7 +110,7 @@ func (o *jsonSplitter) scan(depth *int) (end int, err error) {
 		case '"':
 			n := stringEnd(o.rest[i+1:])
 			if n < 0 {
-				return 0, errorAt(o.line, "a string without its closing quote: the line was cut off")
+				return 0, errorAt(o.line, "a string without its closing quote: the line is truncated")
 			}
 			if *depth == 1 && o.isKnownField != nil {
 				o.checkField(o.rest[i+1:i+1+n], o.rest[i+n+2:])

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"errors"
 	"io"
 
@@ -13,7 +14,7 @@ type eventType string
 
 const (
 	eventInvoke eventType = "invoke" // the operation was called
-	eventOK     eventType = "ok"     // it took effect, and this is the answer
+	eventOK     eventType = "ok"     // it took effect, and this is the response
 	eventFail   eventType = "fail"   // it did not take effect
 	eventInfo   eventType = "info"   // the outcome is unknown
 )
@@ -104,10 +105,10 @@ func (p *eventPairer) addEvent(e *event) error {
 	}
 	w := p.inFlight[e.client]
 	if w == nil {
-		return errorAt(e.line, "client %s has an %q, but no operation under way: each needs an \"invoke\" line before it", e.client, e.kind)
+		return errorAt(e.line, "client %s has an %q, but no operation in flight: each needs an \"invoke\" line before it", e.client, e.kind)
 	}
 	if e.f != "" && w.F != "" && e.f != w.F {
-		return errorAt(e.line, "client %s gets an answer to %s, but line %d called %s", e.client, e.f, w.Line, w.F)
+		return errorAt(e.line, "client %s gets a response to %s, but line %d called %s", e.client, e.f, w.Line, w.F)
 	}
 	delete(p.inFlight, e.client)
 	w.done = true
@@ -120,8 +121,8 @@ func (p *eventPairer) addCall(e *event) error {
 		return errorAt(e.line, "client %s calls a function without a name", e.client)
 	}
 	if w := p.inFlight[e.client]; w != nil {
-		return errorAt(e.line, "client %s calls while its operation of line %d is under way: "+
-			"a client has one operation at a time; give concurrent ones different clients, or end one with \"info\" if it has no answer", e.client, w.Line)
+		return errorAt(e.line, "client %s calls while its operation of line %d is in flight: "+
+			"a client has one operation at a time; give concurrent ones different clients, or end one with \"info\" if it has no response", e.client, w.Line)
 	}
 	w := &pendingEntry{Entry: Entry{
 		Line: e.line, Name: e.client, F: e.f, Key: e.key, Value: e.value,
@@ -157,7 +158,7 @@ func (w *pendingEntry) finish(e *event) error {
 		w.Response = resp
 		return err
 	case eventFail:
-		w.Outcome, w.Err = linearize.Refused, parseError(or(e.errorText, "failed"))
+		w.Outcome, w.Err = linearize.Refused, parseError(cmp.Or(e.errorText, "failed"))
 	case eventInfo:
 		w.Outcome = linearize.Unknown
 		if e.errorText != "" {
@@ -166,13 +167,6 @@ func (w *pendingEntry) finish(e *event) error {
 	case eventInvoke:
 	}
 	return nil
-}
-
-func or(s, otherwise string) string {
-	if s == "" {
-		return otherwise
-	}
-	return s
 }
 
 // addNemesisEvent processes an event of the fault injector. It ends the current band if endsFault says so, and otherwise

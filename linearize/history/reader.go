@@ -15,7 +15,7 @@ import (
 type Format uint8
 
 const (
-	// Detect recognises the format by the first bytes.
+	// Detect recognizes the format by the first bytes.
 	Detect Format = iota
 	// JSONLines is Castaway's own format, and also Jepsen's operations as JSON: one object
 	// per line, or an array of objects.
@@ -131,7 +131,7 @@ func peekStart(b *bufio.Reader) ([]byte, error) {
 
 const byteOrderMark = "\ufeff"
 
-// detectFormat recognises the format by how a file begins. If it is neither JSON nor EDN, it is a
+// detectFormat recognizes the format by how a file begins. If it is neither JSON nor EDN, it is a
 // log, whose operations may come after many other lines.
 func detectFormat(head []byte) (Format, error) {
 	first, rest := cutByte(head)

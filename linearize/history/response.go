@@ -10,7 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize"
 )
 
-// responseJSON has the fields of all answers, with etcd's names. The request determines
+// responseJSON has the fields of all responses, with etcd's names. The request determines
 // which of them are used.
 type responseJSON struct {
 	Revision  kv.Revision    `json:"revision"`

@@ -15,7 +15,7 @@ import (
 
 // busyHistory returns a history of clients that are always busy, etcd-like: half of the
 // operations write, values are unique, an operation takes effect at a moment
-// between its call and its return, and some have no answer; the log tells what
+// between its call and its return, and some have no response; the log tells what
 // of those happened.
 func busyHistory(seed uint64, operations, clients, keys, unknown int) (linearize.History, []linearize.AppliedEntry) {
 	choose := kvtest.Seeded(seed)
@@ -138,9 +138,9 @@ func BenchmarkPorcupineAlone(b *testing.B) {
 }
 
 // porcupineAlone gives a history to porcupine as it is: an operation without an
-// answer lasts to the end.
+// response lasts to the end.
 func porcupineAlone(h linearize.History, timeout time.Duration) porcupine.CheckResult {
-	w := newStateTree(h, spec.Options{})
+	tree := newStateTree(h, spec.Options{})
 	end := int64(2 * len(h))
 	ops := make([]porcupine.Operation, len(h))
 	for i := range h {
@@ -150,18 +150,18 @@ func porcupineAlone(h linearize.History, timeout time.Duration) porcupine.CheckR
 		}
 	}
 	return porcupine.CheckOperationsTimeout(porcupine.Model{
-		Init: func() any { return w.path[0] },
+		Init: func() any { return tree.path[0] },
 		Step: func(s, input, _ any) (bool, any) {
 			i := input.(int)
-			w.moveTo(s.(*stateNode))
-			mark := w.store.Mark()
-			err := w.store.Apply(h[i].Request)
-			if h[i].Outcome == linearize.Answered && (err != nil || !w.store.Matches(h[i].Request, h[i].Response)) {
-				w.store.Undo(mark)
+			tree.moveTo(s.(*stateNode))
+			mark := tree.store.Mark()
+			err := tree.store.Apply(h[i].Request)
+			if h[i].Outcome == linearize.Answered && (err != nil || !tree.store.Matches(h[i].Request, h[i].Response)) {
+				tree.store.Undo(mark)
 				return false, s
 			}
-			next := &stateNode{tree: w, parent: s.(*stateNode), op: i, depth: s.(*stateNode).depth + 1, revision: w.store.Revision(), digest: w.store.Digest()}
-			w.path, w.marks = append(w.path, next), append(w.marks, mark)
+			next := &stateNode{tree: tree, parent: s.(*stateNode), op: i, depth: s.(*stateNode).depth + 1, revision: tree.store.Revision(), digest: tree.store.Digest()}
+			tree.path, tree.marks = append(tree.path, next), append(tree.marks, mark)
 			return true, next
 		},
 		Equal: func(a, b any) bool {
@@ -171,7 +171,7 @@ func porcupineAlone(h linearize.History, timeout time.Duration) porcupine.CheckR
 	}, ops, timeout)
 }
 
-// A history that is judged while it is read.
+// A history that is checked while it is read.
 func BenchmarkStream(b *testing.B) {
 	const n = 1_000_000
 	h, _ := busyHistory(1, n, 64, 100, 0)

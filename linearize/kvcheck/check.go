@@ -11,16 +11,16 @@ import (
 // Check decides whether a history is linearizable. It compares everything that a client saw: values, counts and
 // revisions. It skips, but counts, serializable reads and operations that were refused with a definite error.
 //
-// Check first uses the revisions in the answers. If that leaves too many possibilities for
-// revisions that appear in no answer, porcupine gets the rest of the budget. A history
-// without any revision is judged by CheckValues.
+// Check first uses the revisions in the responses. If that leaves too many possibilities for
+// revisions that appear in no response, porcupine gets the rest of the budget. A history
+// without any revision is checked by CheckValues.
 //
 // The result is Undecided if the budget does not suffice, or if History.Validate refuses
 // the history.
 func Check(h linearize.History, opts linearize.Options) linearize.Verdict {
 	if h.LacksRevisions() {
 		v := CheckValues(h, opts)
-		v.Rationale = "no answer contains a revision; " + v.Rationale
+		v.Rationale = "no response contains a revision; " + v.Rationale
 		return v
 	}
 	var v linearize.Verdict
@@ -49,7 +49,7 @@ type checker struct {
 func (c *checker) run() {
 	v := c.verdict
 	v.Algorithm = linearize.RevisionOrder
-	v.Rationale = "each answer contains a revision, which shows the order of writes"
+	v.Rationale = "each response contains a revision, which shows the order of writes"
 	if found := c.checkRevisions(); found != nil {
 		c.reportViolation(found)
 		return
@@ -59,10 +59,10 @@ func (c *checker) run() {
 		return
 	}
 	if len(c.gaps) > 0 && len(c.opts.Applied) > 0 {
-		w := newReplayer(c.replayPlan, &c.budget, c.opts.Applied)
-		if w.useLogFiller(c.opts.Applied) && w.run() {
-			v.Result, v.Order = linearize.Linearizable, w.linearization()
-			v.Rationale += fmt.Sprintf("; the applied log shows which operations made %s", c.formatGaps())
+		rp := newReplayer(c.replayPlan, &c.budget, c.opts.Applied)
+		if rp.useLogFiller(c.opts.Applied) && rp.run() {
+			v.Result, v.Order = linearize.Linearizable, rp.linearization()
+			v.Rationale += fmt.Sprintf("; the applied log shows which operations created %s", c.formatGaps())
 			return
 		}
 	}
@@ -78,38 +78,38 @@ func (c *checker) search() {
 			c.reportViolation(found)
 			return
 		}
-		v.Rationale += fmt.Sprintf("; a search chose the operations that made %s", c.formatGaps())
+		v.Rationale += fmt.Sprintf("; a search chose the operations that created %s", c.formatGaps())
 	}
 	total := c.budget.Limit
 	canFallBack := len(c.gaps) > 0 && !c.hasRevisionless && !c.hasUnknownGrant && len(c.order)+len(c.unknownWrites) <= maxFallbackOps
 	if canFallBack {
 		c.budget.Limit = min(total, linearize.DefaultSteps(len(c.history))/2)
 	}
-	w := newReplayer(c.replayPlan, &c.budget, c.opts.Applied)
-	w.useSearchFiller(c.opts.WatchEvents)
-	ok := w.run()
-	v.Order = w.linearization()
+	rp := newReplayer(c.replayPlan, &c.budget, c.opts.Applied)
+	rp.useSearchFiller(c.opts.WatchEvents)
+	ok := rp.run()
+	v.Order = rp.linearization()
 	switch {
 	case c.budget.Exhausted:
-		v.Reason = fmt.Sprintf("the budget of %d steps ended with %d of %d answers in order and %d revisions open: "+
-			"give more steps or time, the applied log, or a shorter history", total, w.deepest, len(c.order), len(c.gaps))
+		v.Reason = fmt.Sprintf("the budget of %d steps ran out with %d of %d responses linearized and %d unacknowledged revisions: "+
+			"give more steps or time, the applied log, or a shorter history", total, rp.deepest, len(c.order), len(c.gaps))
 		if canFallBack && c.budget.Steps < total && (c.opts.Poll == nil || c.opts.Poll(c.budget.Steps)) {
 			c.runFallback(total)
 		}
 	case ok:
 		v.Result = linearize.Linearizable
-	case w.ambiguousLeases:
-		v.Reason = w.violation().reason + "; but concurrent requests on leases could have another order: add the applied log to decide"
+	case rp.ambiguousLeases:
+		v.Reason = rp.violation().reason + "; but concurrent requests on leases could have another order: add the applied log to decide"
 	default:
-		c.reportViolation(w.violation())
+		c.reportViolation(rp.violation())
 	}
 }
 
 func (c *checker) formatGaps() string {
 	if len(c.gaps) == 1 {
-		return "the one revision that appears in no answer"
+		return "the one unacknowledged revision"
 	}
-	return fmt.Sprintf("the %d revisions that appear in no answer", len(c.gaps))
+	return fmt.Sprintf("the %d unacknowledged revisions", len(c.gaps))
 }
 
 // maxFallbackOps limits the length of the histories that are passed to the fallback search, whose memory grows
@@ -125,7 +125,7 @@ func (c *checker) runFallback(total int64) {
 	was := c.verdict
 	was.Result, was.Rule, was.Order, was.Conflict, was.Reason = v.Result, v.Rule, v.Order, v.Conflict, v.Reason
 	was.Algorithm = v.Algorithm
-	was.Rationale = "the revisions left too many orders open for the revision witness"
+	was.Rationale = "the revisions left too many possible orders"
 }
 
 // maxExpiries returns an upper bound for the revisions made by expiring leases.

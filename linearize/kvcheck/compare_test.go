@@ -13,10 +13,10 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
 )
 
-// comparisonCount returns how many histories both judges see: JUDGES, or 20,000.
+// comparisonCount returns how many histories both checks see: HISTORIES, or 20,000.
 func comparisonCount(t *testing.T) int {
 	n := 20_000
-	if text := os.Getenv("JUDGES"); text != "" {
+	if text := os.Getenv("HISTORIES"); text != "" {
 		var err error
 		if n, err = strconv.Atoi(text); err != nil {
 			t.Fatal(err)
@@ -25,7 +25,7 @@ func comparisonCount(t *testing.T) int {
 	return n
 }
 
-// checkByRevisionOrder and checkByFallback are the two judges, each alone.
+// checkByRevisionOrder and checkByFallback are the two checks, each alone.
 func checkByRevisionOrder(h linearize.History, steps int64) linearize.Result {
 	var v linearize.Verdict
 	c := &checker{verdict: &v, replayPlan: newReplayPlan(h, &v)}
@@ -33,9 +33,9 @@ func checkByRevisionOrder(h linearize.History, steps int64) linearize.Result {
 	if c.checkRevisions() != nil || c.findGaps(c.maxExpiries()) != nil {
 		return linearize.Violation
 	}
-	w := newReplayer(c.replayPlan, &c.budget, nil)
-	w.useSearchFiller(nil)
-	ok := w.run()
+	rp := newReplayer(c.replayPlan, &c.budget, nil)
+	rp.useSearchFiller(nil)
+	ok := rp.run()
 	switch {
 	case c.budget.Exhausted:
 		return linearize.Undecided
@@ -54,7 +54,7 @@ func checkByFallback(h linearize.History, steps int64) linearize.Result {
 	return checkAsModel(p, &budget.Budget{Limit: steps}).Result
 }
 
-// verifyAlgorithmsAgree: both judges say the same of a history that is small enough for both.
+// verifyAlgorithmsAgree: both checks say the same of a history that is small enough for both.
 func verifyAlgorithmsAgree(t kvtest.TB, h linearize.History) linearize.Result {
 	t.Helper()
 	a, b := checkByRevisionOrder(h, 1<<20), checkByFallback(h, 1<<20)
@@ -67,14 +67,14 @@ func verifyAlgorithmsAgree(t kvtest.TB, h linearize.History) linearize.Result {
 	return a
 }
 
-// comparisonParams returns what histories the judges are compared on.
+// comparisonParams returns what histories the checks are compared on.
 func comparisonParams(choose kvtest.Chooser, f kvtest.Fault) kvtest.Params {
 	return kvtest.Params{
 		Operations: 1 + choose(24), Clients: 1 + choose(6), Keys: 1 + choose(4), UnknownPercent: 15 * choose(4), Fault: f, PastReads: choose(2) == 0,
 	}
 }
 
-// Both judges agree on 20,000 small histories, right or corrupted in a named way.
+// Both checks agree on 20,000 small histories, right or corrupted in a named way.
 func TestAlgorithmsAgree(t *testing.T) {
 	n := comparisonCount(t)
 	for f := kvtest.NoFault; f < kvtest.NumFaults; f++ {

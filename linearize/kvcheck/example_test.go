@@ -26,10 +26,10 @@ func ExampleCheck() {
 	fmt.Println(verdict.Reason)
 	// Output:
 	// violation
-	// operation 1 (client 2: get x: (none) at revision 1) was called after operation 0 (client 1: put x 1: OK at revision 2) had been answered, but has an older revision
+	// operation 1 (client 2: get x: (none) at revision 1) was called after operation 0 (client 1: put x 1: OK at revision 2) had returned, but has an older revision
 }
 
-// Stream judges a history while it is read. Its memory does not grow with the history.
+// Stream checks a history while it is read. Its memory does not grow with the history.
 func ExampleStream() {
 	stream := kvcheck.NewStream(linearize.Options{})
 	for i := range int64(100_000) {

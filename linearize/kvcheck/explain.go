@@ -34,7 +34,7 @@ const (
 	maxMinimizeOps   = 400       // longer histories are not minimized
 )
 
-// FindCore returns, for a violation that Check found, operations whose answers contradict each
+// FindCore returns, for a violation that Check found, operations whose responses contradict each
 // other.
 func FindCore(h linearize.History, v linearize.Verdict, opts linearize.Options) linearize.Contradiction {
 	if v.Result != linearize.Violation || len(v.Conflict) == 0 {

@@ -56,19 +56,19 @@ func TestCores(t *testing.T) {
 
 func TestExplanation(t *testing.T) {
 	h := linearize.History{
-		kvtest.AnsweredOp(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
-		kvtest.AnsweredOp(1, 3, 4, kvtest.Put("x", "2"), kvtest.PutOK(3)),
-		kvtest.AnsweredOp(2, 5, 6, kvtest.Put("y", "9"), kvtest.PutOK(4)),
-		kvtest.AnsweredOp(2, 7, 8, kvtest.Get("x"), kvtest.Found(4, "x", "1", 2, 1)),
-		kvtest.AnsweredOp(3, 9, 10, kvtest.Get("y"), kvtest.Found(4, "y", "9", 4, 1)),
+		kvtest.Answered(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
+		kvtest.Answered(1, 3, 4, kvtest.Put("x", "2"), kvtest.PutOK(3)),
+		kvtest.Answered(2, 5, 6, kvtest.Put("y", "9"), kvtest.PutOK(4)),
+		kvtest.Answered(2, 7, 8, kvtest.Get("x"), kvtest.Found(4, "x", "1", 2, 1)),
+		kvtest.Answered(3, 9, 10, kvtest.Get("y"), kvtest.Found(4, "y", "9", 4, 1)),
 	}
 	v := Check(h, linearize.Options{})
 	e := Explain(h, v, linearize.Options{})
 	want := `violation (5 operations)
-judge: revision witness, because each answer contains a revision, which shows the order of writes
-rule: an answer shows the contents of the store at its revision
-reason: operation 3 (client 2: get x: x=1 at revision 4): at revision 4 the answer would be x=2 at revision 4
-these answers contradict each other, whatever else happened; each could be right without the others:
+algorithm: revision order, because each response contains a revision, which shows the order of writes
+rule: a response shows the contents of the store at its revision
+reason: operation 3 (client 2: get x: x=1 at revision 4): at revision 4 the response would be x=2 at revision 4
+these responses contradict each other, whatever else happened; each could be right without the others:
   operation 1 of client 1, from 3 to 4: put x 2: OK at revision 3
   operation 3 of client 2, from 7 to 8: get x: x=1 at revision 4
 the values alone: violation`
@@ -85,7 +85,7 @@ the values alone: violation`
 	}
 }
 
-// A long history with a wrong answer in it has a core of two.
+// A long history with a wrong response in it has a core of two.
 func TestCoreOfLongHistory(t *testing.T) {
 	h, _ := busyHistory(3, 20_000, 16, 50, 10)
 	if !kvtest.CorruptRead(h, func(op *linearize.Operation) bool { return op.Call > 30_000 }) {

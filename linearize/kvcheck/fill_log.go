@@ -18,8 +18,8 @@ type logFiller struct {
 }
 
 // newLogFiller returns nil if the log doesn't cover every gap.
-func newLogFiller(w *replayer, applied []linearize.AppliedEntry) *logFiller {
-	f := &logFiller{replayer: w, applied: applied, entryOfGap: make([]int32, 0, len(w.gaps)), used: map[int]bool{}}
+func newLogFiller(rp *replayer, applied []linearize.AppliedEntry) *logFiller {
+	f := &logFiller{replayer: rp, applied: applied, entryOfGap: make([]int32, 0, len(rp.gaps)), used: map[int]bool{}}
 	revision := kv.Revision(1)
 	for k := range applied {
 		a := &applied[k]
@@ -30,11 +30,11 @@ func newLogFiller(w *replayer, applied []linearize.AppliedEntry) *logFiller {
 		if a.Revision != 0 {
 			revision = a.Revision
 		}
-		if n := len(f.entryOfGap); n < len(w.gaps) && w.gaps[n] == revision && (a.Op < 0 || a.Op < len(w.history)) {
+		if n := len(f.entryOfGap); n < len(rp.gaps) && rp.gaps[n] == revision && (a.Op < 0 || a.Op < len(rp.history)) {
 			f.entryOfGap = append(f.entryOfGap, int32(k))
 		}
 	}
-	if len(f.entryOfGap) < len(w.gaps) {
+	if len(f.entryOfGap) < len(rp.gaps) {
 		return nil
 	}
 	return f
@@ -95,7 +95,7 @@ func (f *logFiller) mayFill(a linearize.AppliedEntry, at int) bool {
 	if f.used[a.Op] || op.Call > f.firstReturn[at] || !spec.SameRequest(a.Request, op.Request) {
 		return false
 	}
-	_, revoked := op.Response.(kv.LeaseRevokeResponse) // which does not say whether it made a revision
+	_, revoked := op.Response.(kv.LeaseRevokeResponse) // which does not say whether it created a revision
 	return op.Outcome == linearize.Unknown || revoked && op.Response.At() == f.store.Revision()+1
 }
 

@@ -39,7 +39,7 @@ type choiceKind uint8
 
 const (
 	chooseCandidate choiceKind = iota
-	// chooseRevoke: an answered revoke. Its answer does not report whether it deleted keys.
+	// chooseRevoke: an answered revoke. Its response does not report whether it deleted keys.
 	chooseRevoke
 	// chooseExpiry: a lease expires.
 	chooseExpiry
@@ -63,13 +63,13 @@ type searchFrame struct {
 	conflicts keySet
 }
 
-func newSearchFiller(w *replayer, watched []kv.Event) *searchFiller {
-	f := &searchFiller{replayer: w, gapEvidence: newGapEvidence(w.replayPlan, watched), gaps: w.gaps, byPut: map[kv.KeyValue][]int32{}, byKey: map[string][]int32{}, byDelete: map[string][]int32{}}
+func newSearchFiller(rp *replayer, watched []kv.Event) *searchFiller {
+	f := &searchFiller{replayer: rp, gapEvidence: newGapEvidence(rp.replayPlan, watched), gaps: rp.gaps, byPut: map[kv.KeyValue][]int32{}, byKey: map[string][]int32{}, byDelete: map[string][]int32{}}
 	classes := map[string]int32{}
-	f.candidates = make([]candidateWrite, len(w.unknownWrites))
+	f.candidates = make([]candidateWrite, len(rp.unknownWrites))
 	var encoded []byte
-	for n, i := range w.unknownWrites {
-		r := w.history[i].Request
+	for n, i := range rp.unknownWrites {
+		r := rp.history[i].Request
 		encoded = kv.AppendRequest(encoded[:0], r)
 		class, ok := classes[string(encoded)]
 		if !ok {
@@ -81,7 +81,7 @@ func newSearchFiller(w *replayer, watched []kv.Event) *searchFiller {
 		f.indexCandidate(int32(n), r)
 	}
 	f.reserveCandidates()
-	leases := slices.ContainsFunc(w.history, func(op linearize.Operation) bool { return spec.IsLeaseRequest(op.Request) })
+	leases := slices.ContainsFunc(rp.history, func(op linearize.Operation) bool { return spec.IsLeaseRequest(op.Request) })
 	f.mayDelete = func(key string) bool { return leases || len(f.unindexed) > 0 || len(f.byDelete[key]) > 0 }
 	return f
 }
@@ -127,7 +127,7 @@ func (f *searchFiller) chooseNext(fr *searchFrame) bool {
 	}
 }
 
-// tryChoice applies a choice and reports whether the answers allow it.
+// tryChoice applies a choice and reports whether the responses allow it.
 func (f *searchFiller) tryChoice(fr *searchFrame, c gapChoice) bool {
 	f.store.SetGrantDeadline(f.firstReturn[fr.at])
 	switch c.kind {

@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// bruteForceLeases tries every order with every subset of what has no answer, and lets
+// bruteForceLeases tries every order with every subset of what has no response, and lets
 // leases with keys end at any time.
 func bruteForceLeases(h linearize.History, done []bool, s *spec.Store) bool {
 	pending, soonest := false, int64(math.MaxInt64)
@@ -78,15 +78,15 @@ func TestLeasesAgainstBruteForce(t *testing.T) {
 	}
 }
 
-// A list shows a lease whose grant had no answer; it must stand before the grant
+// A list shows a lease whose grant had no response; it must stand before the grant
 // of another one that overlaps it, or that one's put would find it gone.
 func TestListBeforeGrant(t *testing.T) {
 	h := linearize.History{
-		kvtest.UnknownOp(1, 1, kv.LeaseGrantRequest{ID: 1, TTL: 5}),
-		kvtest.AnsweredOp(2, 2, 5, kv.LeaseGrantRequest{ID: 2, TTL: 5}, kv.LeaseGrantResponse{Header: kvtest.Header(1), ID: 2, TTL: 5}),
-		kvtest.AnsweredOp(3, 3, 4, kv.LeaseListRequest{}, kv.LeaseListResponse{Header: kvtest.Header(1), Leases: []kv.LeaseID{1}}),
-		kvtest.AnsweredOp(2, 6, 7, kv.PutRequest{Key: "a", Lease: 2}, kvtest.PutOK(2)),
-		kvtest.AnsweredOp(3, 8, 9, kv.PutRequest{Key: "b", Lease: 1}, kvtest.PutOK(3)),
+		kvtest.Unknown(1, 1, kv.LeaseGrantRequest{ID: 1, TTL: 5}),
+		kvtest.Answered(2, 2, 5, kv.LeaseGrantRequest{ID: 2, TTL: 5}, kv.LeaseGrantResponse{Header: kvtest.Header(1), ID: 2, TTL: 5}),
+		kvtest.Answered(3, 3, 4, kv.LeaseListRequest{}, kv.LeaseListResponse{Header: kvtest.Header(1), Leases: []kv.LeaseID{1}}),
+		kvtest.Answered(2, 6, 7, kv.PutRequest{Key: "a", Lease: 2}, kvtest.PutOK(2)),
+		kvtest.Answered(3, 8, 9, kv.PutRequest{Key: "b", Lease: 1}, kvtest.PutOK(3)),
 	}
 	log := []linearize.AppliedEntry{{Index: 7, Revision: 1, Op: 1, Request: h[1].Request}}
 	for _, opts := range []linearize.Options{{}, {Applied: log}} {
@@ -96,30 +96,30 @@ func TestListBeforeGrant(t *testing.T) {
 	}
 }
 
-// A grant without an answer was called too late for an answer that depends on it,
+// A grant with an unknown outcome was called too late for a response that depends on it,
 // whatever shows the lease before.
 func TestGrantTooLate(t *testing.T) {
 	h := linearize.History{
-		kvtest.AnsweredOp(1, 1, 3, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: kvtest.Header(1), ID: 1, TTL: 5}),
-		kvtest.UnknownOp(2, 4, kv.LeaseGrantRequest{ID: 1, TTL: 5}),
-		kvtest.AnsweredOp(3, 2, 5, kv.LeaseTimeToLiveRequest{ID: 1}, kv.LeaseTimeToLiveResponse{Header: kvtest.Header(1), ID: 1, TTL: 5, Granted: 5}),
+		kvtest.Answered(1, 1, 3, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: kvtest.Header(1), ID: 1, TTL: 5}),
+		kvtest.Unknown(2, 4, kv.LeaseGrantRequest{ID: 1, TTL: 5}),
+		kvtest.Answered(3, 2, 5, kv.LeaseTimeToLiveRequest{ID: 1}, kv.LeaseTimeToLiveResponse{Header: kvtest.Header(1), ID: 1, TTL: 5, Granted: 5}),
 	}
 	if v := Check(h, linearize.Options{}); v.Result != linearize.Violation {
 		t.Error(v)
 	}
 }
 
-// A lease that ended may be granted anew, with another TTL, without an answer.
+// A lease that ended may be granted anew, with another TTL, without a response.
 func TestRegrantWithUnknownOutcome(t *testing.T) {
 	h := linearize.History{
-		kvtest.AnsweredOp(1, 1, 2, kv.LeaseGrantRequest{ID: 1, TTL: 5}, kv.LeaseGrantResponse{Header: kvtest.Header(1), ID: 1, TTL: 5}),
-		kvtest.UnknownOp(2, 3, kv.LeaseGrantRequest{ID: 1, TTL: 7}),
-		kvtest.AnsweredOp(3, 4, 5, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: kvtest.Header(1), ID: 1, TTL: 7}),
+		kvtest.Answered(1, 1, 2, kv.LeaseGrantRequest{ID: 1, TTL: 5}, kv.LeaseGrantResponse{Header: kvtest.Header(1), ID: 1, TTL: 5}),
+		kvtest.Unknown(2, 3, kv.LeaseGrantRequest{ID: 1, TTL: 7}),
+		kvtest.Answered(3, 4, 5, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: kvtest.Header(1), ID: 1, TTL: 7}),
 	}
 	if v := Check(h, linearize.Options{}); v.Result != linearize.Linearizable {
 		t.Error(v)
 	}
-	h[1] = kvtest.AnsweredOp(2, 3, 6, kvtest.Get("a"), kvtest.NotFound(1))
+	h[1] = kvtest.Answered(2, 3, 6, kvtest.Get("a"), kvtest.NotFound(1))
 	if v := Check(h, linearize.Options{}); v.Result != linearize.Violation {
 		t.Error(v)
 	}
@@ -150,24 +150,24 @@ func TestValidLeaseHistories(t *testing.T) {
 }
 
 func TestLeaseExpiry(t *testing.T) {
-	grant := kvtest.GrantOp(1, 1, 2, 1, 5)
-	attach := kvtest.AnsweredOp(1, 3, 4, kv.PutRequest{Key: "a", Lease: 1}, kvtest.PutOK(2))
-	gone := kvtest.AnsweredOp(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(3))
-	renew := kvtest.AnsweredOp(1, 7, 8, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: kvtest.Header(3), ID: 1, TTL: 5})
+	grant := kvtest.Granted(1, 1, 2, 1, 5)
+	attach := kvtest.Answered(1, 3, 4, kv.PutRequest{Key: "a", Lease: 1}, kvtest.PutOK(2))
+	gone := kvtest.Answered(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(3))
+	renew := kvtest.Answered(1, 7, 8, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: kvtest.Header(3), ID: 1, TTL: 5})
 	for _, test := range []struct {
 		name         string
 		h            linearize.History
 		want, values linearize.Result
 	}{
 		{"deletes keys", linearize.History{grant, attach, gone}, linearize.Linearizable, linearize.Linearizable},
-		{"makes a revision", linearize.History{grant, attach, kvtest.AnsweredOp(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(2))}, linearize.Violation, linearize.Linearizable},
-		{"makes only one", linearize.History{grant, attach, kvtest.AnsweredOp(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(4))}, linearize.Violation, linearize.Linearizable},
-		{"spares other keys", linearize.History{grant, kvtest.AnsweredOp(1, 3, 4, kvtest.Put("a", ""), kvtest.PutOK(2)), gone}, linearize.Violation, linearize.Violation},
+		{"creates a revision", linearize.History{grant, attach, kvtest.Answered(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(2))}, linearize.Violation, linearize.Linearizable},
+		{"makes only one", linearize.History{grant, attach, kvtest.Answered(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(4))}, linearize.Violation, linearize.Linearizable},
+		{"spares other keys", linearize.History{grant, kvtest.Answered(1, 3, 4, kvtest.Put("a", ""), kvtest.PutOK(2)), gone}, linearize.Violation, linearize.Violation},
 		{"is final", linearize.History{grant, attach, gone, renew}, linearize.Violation, linearize.Violation},
-		{"unknown grant", linearize.History{kvtest.UnknownOp(2, 4, grant.Request), attach, gone}, linearize.Linearizable, linearize.Linearizable},
-		{"unknown grant too late", linearize.History{kvtest.UnknownOp(2, 5, grant.Request), attach, gone}, linearize.Violation, linearize.Violation},
+		{"unknown grant", linearize.History{kvtest.Unknown(2, 4, grant.Request), attach, gone}, linearize.Linearizable, linearize.Linearizable},
+		{"unknown grant too late", linearize.History{kvtest.Unknown(2, 5, grant.Request), attach, gone}, linearize.Violation, linearize.Violation},
 		{"TTL is state", linearize.History{
-			kvtest.GrantOp(2, 0, 2, 1, 5), kvtest.GrantOp(1, 1, 2, 1, 9), attach, kvtest.AnsweredOp(1, 5, 6, kvtest.Put("b", ""), kvtest.PutOK(3)), renew,
+			kvtest.Granted(2, 0, 2, 1, 5), kvtest.Granted(1, 1, 2, 1, 9), attach, kvtest.Answered(1, 5, 6, kvtest.Put("b", ""), kvtest.PutOK(3)), renew,
 		}, linearize.Linearizable, linearize.Linearizable},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -179,13 +179,13 @@ func TestLeaseExpiry(t *testing.T) {
 	}
 }
 
-// A revoke can't have made a revision that a read saw before the revoke was called.
+// A revoke can't have created a revision that a read saw before the revoke was called.
 func TestRevokeRespectsRealTime(t *testing.T) {
 	for call, want := range map[int64]linearize.Result{5: linearize.Linearizable, 7: linearize.Violation} {
 		h := linearize.History{
-			kvtest.GrantOp(1, 1, 2, 1, 5), kvtest.AnsweredOp(1, 3, 4, kv.PutRequest{Key: "a", Lease: 1}, kvtest.PutOK(2)),
-			kvtest.AnsweredOp(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(3)),
-			kvtest.AnsweredOp(2, call, 8, kv.LeaseRevokeRequest{ID: 1}, kv.LeaseRevokeResponse{Header: kvtest.Header(3)}),
+			kvtest.Granted(1, 1, 2, 1, 5), kvtest.Answered(1, 3, 4, kv.PutRequest{Key: "a", Lease: 1}, kvtest.PutOK(2)),
+			kvtest.Answered(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(3)),
+			kvtest.Answered(2, call, 8, kv.LeaseRevokeRequest{ID: 1}, kv.LeaseRevokeResponse{Header: kvtest.Header(3)}),
 		}
 		wantFromPorcupine(t, crosscheck.ForStore, h, want)
 		if v := Check(h, linearize.Options{}); v.Result != want {
@@ -196,8 +196,8 @@ func TestRevokeRespectsRealTime(t *testing.T) {
 
 // Requests on leases that have only one order leave no doubt.
 func TestSequentialLeaseRequestsAreDecided(t *testing.T) {
-	revoke := kvtest.AnsweredOp(1, 3, 4, kv.LeaseRevokeRequest{ID: 1}, kv.LeaseRevokeResponse{Header: kvtest.Header(1)})
-	h := linearize.History{kvtest.GrantOp(1, 1, 2, 1, 5), revoke, kvtest.AnsweredOp(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(2))}
+	revoke := kvtest.Answered(1, 3, 4, kv.LeaseRevokeRequest{ID: 1}, kv.LeaseRevokeResponse{Header: kvtest.Header(1)})
+	h := linearize.History{kvtest.Granted(1, 1, 2, 1, 5), revoke, kvtest.Answered(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(2))}
 	if v := Check(h, linearize.Options{}); v.Result != linearize.Violation {
 		t.Error(v)
 	}

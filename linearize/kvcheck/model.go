@@ -56,43 +56,43 @@ func (n *stateNode) String() string {
 
 func newStateTree(h linearize.History, opts spec.Options) *stateTree {
 	opts.Journal, opts.Digest = true, true
-	w := &stateTree{history: h, store: spec.New(opts), valuesOnly: opts.ValuesOnly}
+	tree := &stateTree{history: h, store: spec.New(opts), valuesOnly: opts.ValuesOnly}
 	for i := range h {
-		addIfUnknownGrant(w.store, &h[i])
+		addIfUnknownGrant(tree.store, &h[i])
 	}
-	w.store.SetGrantDeadline(math.MaxInt64)
-	w.path = []*stateNode{{tree: w, op: -1, revision: 1, compacted: -1}}
-	w.marks = []int{0}
-	return w
+	tree.store.SetGrantDeadline(math.MaxInt64)
+	tree.path = []*stateNode{{tree: tree, op: -1, revision: 1, compacted: -1}}
+	tree.marks = []int{0}
+	return tree
 }
 
 // moveTo moves the store to a node.
-func (w *stateTree) moveTo(n *stateNode) {
+func (tree *stateTree) moveTo(n *stateNode) {
 	var down []*stateNode
-	for n.depth >= len(w.path) || w.path[n.depth] != n {
+	for n.depth >= len(tree.path) || tree.path[n.depth] != n {
 		down = append(down, n)
 		n = n.parent
 	}
-	if n.depth+1 < len(w.path) {
-		w.store.Undo(w.marks[n.depth+1])
-		w.path, w.marks = w.path[:n.depth+1], w.marks[:n.depth+1]
+	if n.depth+1 < len(tree.path) {
+		tree.store.Undo(tree.marks[n.depth+1])
+		tree.path, tree.marks = tree.path[:n.depth+1], tree.marks[:n.depth+1]
 	}
 	for k := len(down) - 1; k >= 0; k-- {
-		mark := w.store.Mark()
-		op := &w.history[down[k].op]
+		mark := tree.store.Mark()
+		op := &tree.history[down[k].op]
 		if spec.IsLeaseRequest(op.Request) {
-			w.store.ApplyLease(op.Request, op.Response)
+			tree.store.ApplyLease(op.Request, op.Response)
 		} else {
-			w.store.Apply(op.Request) //nolint:errcheck // it succeeded when the node was created
+			tree.store.Apply(op.Request) //nolint:errcheck // it succeeded when the node was created
 		}
-		w.path, w.marks = append(w.path, down[k]), append(w.marks, mark)
+		tree.path, tree.marks = append(tree.path, down[k]), append(tree.marks, mark)
 	}
 }
 
 // step applies operation i at a node. It compares the response only if hasResponse is set.
-func (w *stateTree) step(from *stateNode, i int, hasResponse bool) (*stateNode, bool) {
-	op := &w.history[i]
-	if hasResponse && !w.valuesOnly {
+func (tree *stateTree) step(from *stateNode, i int, hasResponse bool) (*stateNode, bool) {
+	op := &tree.history[i]
+	if hasResponse && !tree.valuesOnly {
 		made := kv.Revision(0)
 		if linearize.Wrote(op.Response) {
 			made = 1
@@ -101,56 +101,56 @@ func (w *stateTree) step(from *stateNode, i int, hasResponse bool) (*stateNode, 
 			return from, false
 		}
 	}
-	w.moveTo(from)
-	mark := w.store.Mark()
-	if !w.apply(op, hasResponse) {
-		w.store.Undo(mark)
+	tree.moveTo(from)
+	mark := tree.store.Mark()
+	if !tree.apply(op, hasResponse) {
+		tree.store.Undo(mark)
 		return from, false
 	}
-	next := &stateNode{tree: w, parent: from, op: i, depth: from.depth + 1, digest: w.store.Digest(), revision: w.store.Revision(), compacted: w.store.Compacted()}
-	if w.valuesOnly {
+	next := &stateNode{tree: tree, parent: from, op: i, depth: from.depth + 1, digest: tree.store.Digest(), revision: tree.store.Revision(), compacted: tree.store.Compacted()}
+	if tree.valuesOnly {
 		next.revision = 0
 	}
-	if w.store.Mark() == mark {
+	if tree.store.Mark() == mark {
 		return from, true // nothing changed
 	}
-	w.path, w.marks = append(w.path, next), append(w.marks, mark)
+	tree.path, tree.marks = append(tree.path, next), append(tree.marks, mark)
 	return next, true
 }
 
 // apply applies an operation and reports whether the specification allows it.
-func (w *stateTree) apply(op *linearize.Operation, hasResponse bool) bool {
+func (tree *stateTree) apply(op *linearize.Operation, hasResponse bool) bool {
 	seen := op.Response
 	if !hasResponse {
 		seen = nil
 	}
-	before := w.store.Revision()
-	if !w.store.Step(op.Request, seen) {
+	before := tree.store.Revision()
+	if !tree.store.Step(op.Request, seen) {
 		return false
 	}
-	return hasResponse || w.valuesOnly || w.store.Revision() == before || w.gaps[w.store.Revision()]
+	return hasResponse || tree.valuesOnly || tree.store.Revision() == before || tree.gaps[tree.store.Revision()]
 }
 
 // model returns the tree as a linearize.Model whose inputs are indices into the history.
-func (w *stateTree) model() linearize.Model[*stateNode, int, struct{}] {
+func (tree *stateTree) model() linearize.Model[*stateNode, int, struct{}] {
 	return linearize.Model[*stateNode, int, struct{}]{
-		Init: w.path[0],
+		Init: tree.path[0],
 		Step: func(s *stateNode, i int, out *struct{}) (*stateNode, bool) { return s.tree.step(s, i, out != nil) },
 		Equal: func(a, b *stateNode) bool {
 			return a == b || a.digest == b.digest && a.revision == b.revision && a.compacted == b.compacted
 		},
 		Hash: func(s *stateNode) uint64 { return s.digest.Hash() },
 		ReadOnly: func(i int, out *struct{}) bool {
-			r := w.history[i].Request
+			r := tree.history[i].Request
 			return kv.ReadOnly(r) && !spec.IsLeaseRequest(r) || out == nil && !spec.MayWrite(r)
 		},
-		Describe: func(i int, _ *struct{}) string { return w.history[i].Describe() },
+		Describe: func(i int, _ *struct{}) string { return tree.history[i].Describe() },
 	}
 }
 
 // events returns the operations to check and their indices in the history. If narrow is set, their intervals are
 // shrunk to what the revision order allows.
-func (w *stateTree) events(p *replayPlan, narrow bool) ([]linearize.Event[int, struct{}], []int) {
+func (tree *stateTree) events(p *replayPlan, narrow bool) ([]linearize.Event[int, struct{}], []int) {
 	events := make([]linearize.Event[int, struct{}], 0, len(p.order)+len(p.unknownWrites))
 	var indices []int
 	last := int64(math.MinInt64)
@@ -158,7 +158,7 @@ func (w *stateTree) events(p *replayPlan, narrow bool) ([]linearize.Event[int, s
 		to := p.slotEnd(k)
 		high := last
 		for ; k < to; k++ {
-			op := &w.history[p.order[k]]
+			op := &tree.history[p.order[k]]
 			e := linearize.Event[int, struct{}]{Client: op.Client, Call: op.Call, Return: op.Return, Input: int(p.order[k]), Outcome: linearize.Answered}
 			if narrow {
 				e.Call = max(e.Call, last)
@@ -177,14 +177,14 @@ func (w *stateTree) events(p *replayPlan, narrow bool) ([]linearize.Event[int, s
 			}
 			low := first
 			for k := from; k < to; k++ {
-				low = min(low, w.history[p.order[k]].Return)
+				low = min(low, tree.history[p.order[k]].Return)
 				events[k].Return = min(events[k].Return, first)
 			}
 			first, to = low, from
 		}
 	}
 	for _, i := range p.unknownWrites {
-		op := &w.history[i]
+		op := &tree.history[i]
 		events = append(events, linearize.Event[int, struct{}]{Client: op.Client, Call: op.Call, Input: int(i), Outcome: linearize.Unknown})
 		indices = append(indices, int(i))
 	}
@@ -194,13 +194,13 @@ func (w *stateTree) events(p *replayPlan, narrow bool) ([]linearize.Event[int, s
 // checkAsModel checks a plan with linearize.CheckModel. It first narrows the intervals by revision order, which
 // removes most of the search.
 func checkAsModel(p *replayPlan, b *budget.Budget) linearize.Verdict {
-	w := newStateTree(p.history, spec.Options{KeepPast: p.readsPast})
-	w.gaps = make(map[kv.Revision]bool, len(p.gaps))
+	tree := newStateTree(p.history, spec.Options{KeepPast: p.readsPast})
+	tree.gaps = make(map[kv.Revision]bool, len(p.gaps))
 	for _, r := range p.gaps {
-		w.gaps[r] = true
+		tree.gaps[r] = true
 	}
-	events, indices := w.events(p, true)
-	v := linearize.CheckModel(w.model(), events, linearize.Options{Steps: b.Limit - b.Steps, Poll: b.Poll})
+	events, indices := tree.events(p, true)
+	v := linearize.CheckModel(tree.model(), events, linearize.Options{Steps: b.Limit - b.Steps, Poll: b.Poll})
 	b.Steps += v.Steps
 	v.Renumber(indices)
 	return v

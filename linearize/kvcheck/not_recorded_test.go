@@ -8,7 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
 )
 
-// eraseNumbers makes numbers of the pairs in an answer unrecorded.
+// eraseNumbers makes numbers of the pairs in a response unrecorded.
 func eraseNumbers(choose kvtest.Chooser, resp kv.Response) {
 	get, ok := resp.(kv.RangeResponse)
 	if !ok {
@@ -63,7 +63,7 @@ func TestNotRecordedHidesNothingElse(t *testing.T) {
 		{"old revision", shows("2", 2), linearize.Violation},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			h := linearize.History{kvtest.AnsweredOp(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)), kvtest.AnsweredOp(1, 3, 4, kvtest.Put("x", "2"), kvtest.PutOK(3)), kvtest.AnsweredOp(1, 5, 6, kvtest.Get("x"), test.get)}
+			h := linearize.History{kvtest.Answered(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)), kvtest.Answered(1, 3, 4, kvtest.Put("x", "2"), kvtest.PutOK(3)), kvtest.Answered(1, 5, 6, kvtest.Get("x"), test.get)}
 			if v := Check(h, linearize.Options{}); v.Result != test.want {
 				t.Error(v)
 			}

@@ -66,7 +66,7 @@ func (p *replayPlan) checkObservedPair(w observedPair, puts []acknowledgedPut, w
 	maker, made := writerOf[w.pair.ModRevision]
 	switch {
 	case made && maker != w.op && (!ok || !puts[n].ignoreValue && puts[n].value != w.pair.Value):
-		return w.conflictWith(maker, fmt.Sprintf("%s shows %s as of revision %d, but %s made that revision",
+		return w.conflictWith(maker, fmt.Sprintf("%s shows %s as of revision %d, but %s created that revision",
 			p.describe(w.op), format.Shorten(w.pair.String()), w.pair.ModRevision, p.describe(maker)))
 	case w.pair.ModRevision > w.at:
 		return w.conflictWith(w.op, fmt.Sprintf("%s shows %s, which is newer than the revision %d that it reads", p.describe(w.op), format.KeyValue(*w.pair), w.at))

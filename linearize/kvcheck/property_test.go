@@ -12,7 +12,7 @@ import (
 )
 
 // linearizableByBruteForce returns the judge by brute force: it tries every order that real time
-// allows, with every subset of the operations without an answer.
+// allows, with every subset of the operations with an unknown outcome.
 func linearizableByBruteForce(h linearize.History) bool {
 	return bruteForce(h, make([]bool, len(h)), kvtest.NewNaiveStore())
 }
@@ -45,7 +45,7 @@ func bruteForce(h linearize.History, done []bool, store *kvtest.NaiveStore) bool
 	return false
 }
 
-// verifyFaultFreeHistory: what a right store answers is linearizable, and the order says how.
+// verifyFaultFreeHistory: what a right store responses is linearizable, and the order says how.
 func verifyFaultFreeHistory(t *rapid.T) {
 	h := kvtest.Generate(kvtest.RapidChooser(t), kvtest.Params{
 		Operations:     rapid.IntRange(0, 40).Draw(t, "operations"),
@@ -76,7 +76,7 @@ func countUnknownWrites(h linearize.History) int {
 	return n
 }
 
-// findOrderError replays an order of effect on the naive store.
+// findOrderError replays a linearization on the naive store.
 func findOrderError(h linearize.History, order []int) string {
 	store := kvtest.NewNaiveStore()
 	placed := make(map[int]bool)
@@ -88,13 +88,13 @@ func findOrderError(h linearize.History, order []int) string {
 		}
 		resp := store.Apply(h[at].Request)
 		if h[at].Outcome == linearize.Answered && (resp == nil || !reflect.DeepEqual(resp, h[at].Response)) {
-			return "another answer"
+			return "another response"
 		}
 		placed[at] = true
 	}
 	for i, op := range h {
 		if op.Outcome == linearize.Answered && !placed[i] && !spec.IsSerializable(op.Request) {
-			return "an answer without a place"
+			return "a response without a place"
 		}
 	}
 	return ""

@@ -17,9 +17,9 @@ func (p *replayPlan) formatReason(f *violation) string {
 	case linearize.RuleRealTime:
 		return p.formatRealTimeViolation(f.conflict[0], f.conflict[1])
 	case linearize.RuleOneWriter:
-		return fmt.Sprintf("%s and %s both made revision %d", a, p.describe(f.conflict[1]), h[f.conflict[0]].Response.At())
+		return fmt.Sprintf("%s and %s both created revision %d", a, p.describe(f.conflict[1]), h[f.conflict[0]].Response.At())
 	case linearize.RuleEveryRevision:
-		return fmt.Sprintf("%s has an impossible revision: an empty store is at 1, and the first change makes 2", a)
+		return fmt.Sprintf("%s has an impossible revision: an empty store is at 1, and the first change creates 2", a)
 	case linearize.NoRule, linearize.RuleResponse, linearize.RuleNoOrder:
 	}
 	return a + " fits no order"
@@ -29,53 +29,53 @@ func (p *replayPlan) formatReason(f *violation) string {
 func (p *replayPlan) formatRealTimeViolation(before, successor int) string {
 	h := p.history
 	if h[before].Response.At() == h[successor].Response.At() {
-		return fmt.Sprintf("%s was answered before %s was called, although that made the revision", p.describe(successor), p.describe(before))
+		return fmt.Sprintf("%s returned before %s was called, although the latter created that revision", p.describe(successor), p.describe(before))
 	}
-	return fmt.Sprintf("%s was called after %s had been answered, but has an older revision", p.describe(before), p.describe(successor))
+	return fmt.Sprintf("%s was called after %s had returned, but has an older revision", p.describe(before), p.describe(successor))
 }
 
 // formatTooFewWrites says that there are too few writes to reach the revision that operation i observed.
 func (p *replayPlan) formatTooFewWrites(i int, gap kv.Revision, maxGaps int) string {
 	a := p.describe(i)
 	if maxGaps == 0 {
-		return fmt.Sprintf("%s saw revision %d, but no operation can have made revision %d", a, p.history[i].Response.At(), gap)
+		return fmt.Sprintf("%s saw revision %d, but no operation can have created revision %d", a, p.history[i].Response.At(), gap)
 	}
-	return fmt.Sprintf("%s saw revision %d, but there are too few operations to make all revisions up to it, even with the %d without an answer",
+	return fmt.Sprintf("%s saw revision %d, but there are too few operations to create all revisions up to it, even with the %d without a response",
 		a, p.history[i].Response.At(), maxGaps)
 }
 
 // violation describes the furthest mismatch of a failed replay.
-func (w *replayer) violation() *violation {
-	s := w.mismatch
+func (rp *replayer) violation() *violation {
+	s := rp.mismatch
 	f := &violation{rule: linearize.RuleResponse, conflict: []int{s.op}}
-	a := w.describe(s.op)
-	op := &w.history[s.op]
+	a := rp.describe(s.op)
+	op := &rp.history[s.op]
 	switch {
 	case s.gap != 0:
 		f.rule = linearize.RuleEveryRevision
-		f.reason = fmt.Sprintf("%s saw revision %d, but no operation without an answer can have made revision %d in a way that fits the reads",
+		f.reason = fmt.Sprintf("%s saw revision %d, but no operation without a response can have created revision %d in a way that fits the reads",
 			a, op.Response.At(), s.gap)
 	case s.want == nil && s.err == nil:
-		f.reason = fmt.Sprintf("%s can't have this answer at revision %d", a, s.revision)
+		f.reason = fmt.Sprintf("%s can't have this response at revision %d", a, s.revision)
 	default:
 		f.reason = fmt.Sprintf("%s: at revision %d the %s", a, op.Response.At(), formatExpected(op, s))
 	}
-	if len(w.gaps) > 0 && s.gap == 0 {
-		f.reason += ", whichever operations made the revisions that appear in no answer"
+	if len(rp.gaps) > 0 && s.gap == 0 {
+		f.reason += ", whichever operations created the unacknowledged revisions"
 	}
 	return f
 }
 
-// formatExpected says what the answer would have been according to the specification.
+// formatExpected says what the response would have been according to the specification.
 func formatExpected(op *linearize.Operation, s *replayMismatch) string {
 	if s.err != nil {
 		return fmt.Sprintf("store would refuse it (%v)", s.err)
 	}
-	words := format.Response(s.want)
-	if words == format.Response(op.Response) {
-		return "answer would differ in " + formatDifference(op, s.want)
+	desc := format.Response(s.want)
+	if desc == format.Response(op.Response) {
+		return "response would differ in " + formatDifference(op, s.want)
 	}
-	return "answer would be " + words
+	return "response would be " + desc
 }
 
 // formatDifference names the first key-value pair that differs between two responses that print the same.

@@ -13,7 +13,7 @@ type replayer struct {
 	*replayPlan
 	*budget.Budget
 	store *spec.Store
-	// placed is the order of effect so far.
+	// placed is the linearization so far.
 	placed []int32
 	// filler fills gaps. It is nil if there are none.
 	filler gapFiller
@@ -37,7 +37,7 @@ type replayer struct {
 type replayMismatch struct {
 	op       int
 	revision kv.Revision
-	// want is the correct answer. It is nil for a lease request or an error.
+	// want is the correct response. It is nil for a lease request or an error.
 	want kv.Response
 	err  error
 	// gap is the revision that could not be filled, or 0.
@@ -56,19 +56,19 @@ type gapFiller interface {
 }
 
 func newReplayer(p *replayPlan, b *budget.Budget, applied []linearize.AppliedEntry) *replayer {
-	w := &replayer{replayPlan: p, Budget: b, store: spec.New(spec.Options{KeepPast: p.readsPast}), placed: make([]int32, 0, len(p.order)+len(p.gaps)), earlyRevokes: map[int32]bool{}}
+	rp := &replayer{replayPlan: p, Budget: b, store: spec.New(spec.Options{KeepPast: p.readsPast}), placed: make([]int32, 0, len(p.order)+len(p.gaps)), earlyRevokes: map[int32]bool{}}
 	if p.hasRevisionless {
-		w.logIndices = make(map[int32]uint64, len(applied))
+		rp.logIndices = make(map[int32]uint64, len(applied))
 		for _, a := range applied {
 			if a.Op >= 0 {
-				w.logIndices[int32(a.Op)] = a.Index
+				rp.logIndices[int32(a.Op)] = a.Index
 			}
 		}
 	}
 	for i := range p.history {
-		addIfUnknownGrant(w.store, &p.history[i])
+		addIfUnknownGrant(rp.store, &p.history[i])
 	}
-	return w
+	return rp
 }
 
 // addIfUnknownGrant passes op to the store if it is a lease grant with an unknown outcome.
@@ -79,35 +79,35 @@ func addIfUnknownGrant(s *spec.Store, op *linearize.Operation) {
 }
 
 // useLogFiller arranges for gaps to be filled from the applied log. It returns false if the log does not cover them all.
-func (w *replayer) useLogFiller(applied []linearize.AppliedEntry) bool {
-	f := newLogFiller(w, applied)
+func (rp *replayer) useLogFiller(applied []linearize.AppliedEntry) bool {
+	f := newLogFiller(rp, applied)
 	if f != nil {
-		w.filler = f
+		rp.filler = f
 	}
 	return f != nil
 }
 
 // useSearchFiller arranges for gaps to be filled by a search, with watch events as additional evidence.
-func (w *replayer) useSearchFiller(watched []kv.Event) {
-	if len(w.gaps) > 0 {
-		w.store.SetJournaling(true)
-		w.filler = newSearchFiller(w, watched)
+func (rp *replayer) useSearchFiller(watched []kv.Event) {
+	if len(rp.gaps) > 0 {
+		rp.store.SetJournaling(true)
+		rp.filler = newSearchFiller(rp, watched)
 	}
 }
 
 // run replays the whole plan and reports whether all responses match. The result is meaningless if the budget is used
 // up.
-func (w *replayer) run() bool { return w.runTo(len(w.order)) }
+func (rp *replayer) run() bool { return rp.runTo(len(rp.order)) }
 
 // runTo is like run, but stops before position end.
-func (w *replayer) runTo(end int) bool {
+func (rp *replayer) runTo(end int) bool {
 	for at := 0; at < end; {
-		next := w.advance(at)
-		if w.Exhausted {
+		next := rp.advance(at)
+		if rp.Exhausted {
 			return false
 		}
 		if next < 0 {
-			next = w.backtrack(w.failedKeys(at))
+			next = rp.backtrack(rp.failedKeys(at))
 			if next < 0 {
 				return false
 			}
@@ -119,115 +119,115 @@ func (w *replayer) runTo(end int) bool {
 
 // advance fills one gap before position at or, if there is none, replays the operation there. It returns the next
 // position, or −1 on a mismatch.
-func (w *replayer) advance(at int) int {
-	s := w.slots[at]
+func (rp *replayer) advance(at int) int {
+	s := rp.slots[at]
 	before := s.revision()
 	if !s.isRead() {
 		before--
 	}
-	if w.store.Revision() < before {
-		if w.filler == nil || !w.filler.fill(at) {
-			w.recordMismatch(at, &replayMismatch{op: int(w.order[at]), revision: w.store.Revision(), gap: w.store.Revision() + 1})
+	if rp.store.Revision() < before {
+		if rp.filler == nil || !rp.filler.fill(at) {
+			rp.recordMismatch(at, &replayMismatch{op: int(rp.order[at]), revision: rp.store.Revision(), gap: rp.store.Revision() + 1})
 			return -1
 		}
 		return at
 	}
-	if s.isRead() && w.hasRevisionless {
-		return w.placeReadSlot(at)
+	if s.isRead() && rp.hasRevisionless {
+		return rp.placeReadSlot(at)
 	}
-	if !w.place(at) {
+	if !rp.place(at) {
 		return -1
 	}
 	return at + 1
 }
 
 // place replays the operation at a position and, if its response matches, appends it to the linearization.
-func (w *replayer) place(at int) bool {
-	i := w.order[at]
-	op := &w.history[i]
-	if !w.Spend() {
+func (rp *replayer) place(at int) bool {
+	i := rp.order[at]
+	op := &rp.history[i]
+	if !rp.Spend() {
 		return false
 	}
-	if w.slots[at].isRead() != (w.store.Revision() == w.slots[at].revision()) {
-		w.recordMismatch(at, &replayMismatch{op: int(i), revision: w.store.Revision()})
+	if rp.slots[at].isRead() != (rp.store.Revision() == rp.slots[at].revision()) {
+		rp.recordMismatch(at, &replayMismatch{op: int(i), revision: rp.store.Revision()})
 		return false
 	}
 	until := op.Return
-	if w.firstReturn != nil && !w.slots[at].isRead() {
-		until = w.firstReturn[at]
+	if rp.firstReturn != nil && !rp.slots[at].isRead() {
+		until = rp.firstReturn[at]
 	}
-	if !w.replay(op, until) {
-		w.recordWrongResponse(at)
+	if !rp.replay(op, until) {
+		rp.recordWrongResponse(at)
 		return false
 	}
-	w.placed = append(w.placed, i)
+	rp.placed = append(rp.placed, i)
 	return true
 }
 
-// replay executes an operation and reports whether its answer fits. until is the earliest
+// replay executes an operation and reports whether its response fits. until is the earliest
 // return of this operation and all later ones.
-func (w *replayer) replay(op *linearize.Operation, until int64) bool {
-	w.store.SetGrantDeadline(until)
-	w.err = nil
-	if w.hasRevisionless && spec.IsLeaseRequest(op.Request) {
-		return w.store.ApplyLease(op.Request, op.Response)
+func (rp *replayer) replay(op *linearize.Operation, until int64) bool {
+	rp.store.SetGrantDeadline(until)
+	rp.err = nil
+	if rp.hasRevisionless && spec.IsLeaseRequest(op.Request) {
+		return rp.store.ApplyLease(op.Request, op.Response)
 	}
-	w.err = w.store.Apply(op.Request)
-	return w.err == nil && w.store.Matches(op.Request, op.Response)
+	rp.err = rp.store.Apply(op.Request)
+	return rp.err == nil && rp.store.Matches(op.Request, op.Response)
 }
 
 // recordMismatch records a mismatch, unless one at the same or a later position is known.
-func (w *replayer) recordMismatch(at int, s *replayMismatch) {
-	if w.mismatch == nil || at > w.deepest {
-		w.deepest, w.mismatch = at, s
+func (rp *replayer) recordMismatch(at int, s *replayMismatch) {
+	if rp.mismatch == nil || at > rp.deepest {
+		rp.deepest, rp.mismatch = at, s
 	}
 }
 
 // recordWrongResponse records a mismatch at a position, together with the response that the specification gave.
-func (w *replayer) recordWrongResponse(at int) {
-	if w.mismatch != nil && at <= w.deepest {
+func (rp *replayer) recordWrongResponse(at int) {
+	if rp.mismatch != nil && at <= rp.deepest {
 		return
 	}
-	op := &w.history[w.order[at]]
-	s := &replayMismatch{op: int(w.order[at]), revision: w.store.Revision()}
+	op := &rp.history[rp.order[at]]
+	s := &replayMismatch{op: int(rp.order[at]), revision: rp.store.Revision()}
 	switch {
 	case spec.IsLeaseRequest(op.Request):
-	case w.err != nil:
-		s.err = w.err
+	case rp.err != nil:
+		s.err = rp.err
 	default:
-		s.want = w.store.Response(op.Request)
+		s.want = rp.store.Response(op.Request)
 	}
-	w.recordMismatch(at, s)
+	rp.recordMismatch(at, s)
 }
 
 // failedKeys returns the keys on which the failure at a position depends.
-func (w *replayer) failedKeys(at int) *keySet {
-	if w.filler != nil {
-		if keys := w.filler.takeConflictKeys(); keys != nil {
+func (rp *replayer) failedKeys(at int) *keySet {
+	if rp.filler != nil {
+		if keys := rp.filler.takeConflictKeys(); keys != nil {
 			return keys
 		}
 	}
 	keys := &keySet{}
-	if w.hasRevisionless && w.slots[at].isRead() {
+	if rp.hasRevisionless && rp.slots[at].isRead() {
 		keys.all = true
 		return keys
 	}
-	keys.addRequest(w.history[w.order[at]].Request)
+	keys.addRequest(rp.history[rp.order[at]].Request)
 	return keys
 }
 
 // backtrack revises a choice of the filler. It returns the position at which to continue, or −1.
-func (w *replayer) backtrack(keys *keySet) int {
-	if w.filler == nil {
+func (rp *replayer) backtrack(keys *keySet) int {
+	if rp.filler == nil {
 		return -1
 	}
-	return w.filler.backtrack(keys)
+	return rp.filler.backtrack(keys)
 }
 
-// linearization returns the order of effect so far, as indices of the history.
-func (w *replayer) linearization() []int {
-	order := make([]int, len(w.placed))
-	for k, i := range w.placed {
+// linearization returns the linearization so far, as indices of the history.
+func (rp *replayer) linearization() []int {
+	order := make([]int, len(rp.placed))
+	for k, i := range rp.placed {
 		order[k] = int(i)
 	}
 	return order

@@ -13,55 +13,55 @@ import (
 // placeReadSlot linearizes all operations in the read slot that starts at position from, and returns the position after it,
 // or −1. Their order matters if they include compactions or lease requests. It respects real time, and follows the
 // applied log if that is known.
-func (w *replayer) placeReadSlot(from int) int {
-	to := w.slotEnd(from)
-	ops := slices.DeleteFunc(slices.Clone(w.order[from:to]), func(i int32) bool { return w.earlyRevokes[i] })
-	if !slices.ContainsFunc(ops, func(i int32) bool { return spec.IsRevisionless(w.history[i].Request) }) {
+func (rp *replayer) placeReadSlot(from int) int {
+	to := rp.slotEnd(from)
+	ops := slices.DeleteFunc(slices.Clone(rp.order[from:to]), func(i int32) bool { return rp.earlyRevokes[i] })
+	if !slices.ContainsFunc(ops, func(i int32) bool { return spec.IsRevisionless(rp.history[i].Request) }) {
 		for at := from; at < to; at++ {
-			if !w.earlyRevokes[w.order[at]] && !w.place(at) {
+			if !rp.earlyRevokes[rp.order[at]] && !rp.place(at) {
 				return -1
 			}
 		}
 		return to
 	}
 	until := int64(math.MaxInt64)
-	if w.firstReturn != nil {
-		until = w.firstReturn[to]
+	if rp.firstReturn != nil {
+		until = rp.firstReturn[to]
 	}
-	g := &slotSearch{replayer: w, remaining: ops, bestScore: -1, nextReturn: until}
+	g := &slotSearch{replayer: rp, remaining: ops, bestScore: -1, nextReturn: until}
 	slices.SortStableFunc(g.remaining, func(a, b int32) int {
-		return cmp.Or(cmp.Compare(w.logIndex(a), w.logIndex(b)), cmp.Compare(w.history[a].Call, w.history[b].Call))
+		return cmp.Or(cmp.Compare(rp.logIndex(a), rp.logIndex(b)), cmp.Compare(rp.history[a].Call, rp.history[b].Call))
 	})
-	g.needed = w.neededLeases(to)
+	g.needed = rp.neededLeases(to)
 	g.maxScore = g.maxLeaseScore(ops)
-	journaling := w.store.SetJournaling(true)
-	mark := w.store.Mark()
+	journaling := rp.store.SetJournaling(true)
+	mark := rp.store.Mark()
 	g.run()
-	w.store.Undo(mark)
-	w.store.SetJournaling(journaling)
+	rp.store.Undo(mark)
+	rp.store.SetJournaling(journaling)
 	if !journaling {
-		w.store.ClearJournal()
+		rp.store.ClearJournal()
 	}
 	if g.best == nil {
-		w.recordMismatch(from, &replayMismatch{op: int(g.opToBlame(w.order[from:to])), revision: w.store.Revision()})
+		rp.recordMismatch(from, &replayMismatch{op: int(g.opToBlame(rp.order[from:to])), revision: rp.store.Revision()})
 		return -1
 	}
 	untils := make([]int64, len(g.best))
 	for k := len(g.best) - 1; k >= 0; k-- {
-		until = min(until, w.history[g.best[k]].Return)
+		until = min(until, rp.history[g.best[k]].Return)
 		untils[k] = until
 	}
 	for k, i := range g.best {
-		w.replay(&w.history[i], untils[k])
+		rp.replay(&rp.history[i], untils[k])
 	}
-	w.placed = append(w.placed, g.best...)
-	w.ambiguousLeases = w.ambiguousLeases || g.bestScore < g.maxScore && g.ordersFound > 1 || g.hasConflictingTTLs(ops)
+	rp.placed = append(rp.placed, g.best...)
+	rp.ambiguousLeases = rp.ambiguousLeases || g.bestScore < g.maxScore && g.ordersFound > 1 || g.hasConflictingTTLs(ops)
 	return to
 }
 
 // logIndex returns an operation's index in the applied log. Operations without one come last.
-func (w *replayer) logIndex(i int32) uint64 {
-	if index, ok := w.logIndices[i]; ok {
+func (rp *replayer) logIndex(i int32) uint64 {
+	if index, ok := rp.logIndices[i]; ok {
 		return index
 	}
 	return math.MaxUint64
@@ -200,10 +200,10 @@ const leaseLookahead = 256
 
 // neededLeases returns the leases that must be alive at a position in the order, according to the next response that
 // mentions each.
-func (w *replayer) neededLeases(from int) map[kv.LeaseID]bool {
+func (rp *replayer) neededLeases(from int) map[kv.LeaseID]bool {
 	first := map[kv.LeaseID]bool{}
-	for _, i := range w.order[from:min(len(w.order), from+leaseLookahead)] {
-		eachObservedLease(&w.history[i], func(id kv.LeaseID, exists bool) {
+	for _, i := range rp.order[from:min(len(rp.order), from+leaseLookahead)] {
+		eachObservedLease(&rp.history[i], func(id kv.LeaseID, exists bool) {
 			if _, ok := first[id]; !ok && id != 0 {
 				first[id] = exists
 			}

@@ -32,7 +32,7 @@ type Stream struct {
 	lastCall int64
 	// completeBelow is a slot below which no further operation can arrive.
 	completeBelow slot
-	// lastChecked is the judged operation that was called last.
+	// lastChecked is the checked operation that was called last.
 	lastChecked      *linearize.Operation
 	lastCheckedIndex int
 	// threshold is the number of pending operations that triggers a check.
@@ -62,7 +62,7 @@ const (
 func NewStream(opts linearize.Options) *Stream {
 	s := &Stream{opts: opts, store: spec.New(spec.Options{KeepPast: true}), clients: map[int]clientState{}, threshold: streamThreshold, lastCall: math.MinInt64}
 	s.verdict.Algorithm = linearize.RevisionOrder
-	s.verdict.Rationale = "each answer contains a revision, which shows the order of writes; the history was judged while it was read"
+	s.verdict.Rationale = "each response contains a revision, which shows the order of writes; the history was checked while it was read"
 	s.budget.Limit, s.budget.Poll = opts.Steps, opts.Poll
 	if opts.Steps <= 0 {
 		s.budget.Limit = math.MaxInt64
@@ -70,17 +70,17 @@ func NewStream(opts linearize.Options) *Stream {
 	return s
 }
 
-// Add judges one more operation. It returns false when the verdict is known. An error says
+// Add checks one more operation. It returns false when the verdict is known. An error says
 // that the operation can't be part of a history (see History.Validate), or is ErrNotInCallOrder.
 func (s *Stream) Add(op linearize.Operation) (more bool, err error) {
 	if s.done {
 		return false, nil
 	}
 	if err := op.Validate(); err != nil {
-		return false, fmt.Errorf("linearize: operation %d of client %d: %w", s.count, op.Client, err)
+		return false, fmt.Errorf("linearize: operation %d of client %d: %rp", s.count, op.Client, err)
 	}
 	if op.Call < s.lastCall {
-		return false, fmt.Errorf("linearize: operation %d of client %d: %w", s.count, op.Client, linearize.ErrNotInCallOrder)
+		return false, fmt.Errorf("linearize: operation %d of client %d: %rp", s.count, op.Client, linearize.ErrNotInCallOrder)
 	}
 	s.lastCall = op.Call
 	if before, ok := s.clients[op.Client]; ok && before.hasReturned {
@@ -155,23 +155,23 @@ func (s *Stream) checkBelow(below slot) {
 		return
 	}
 	p.findGapsFrom(s.store.Revision()+1, math.MaxInt)
-	w := &replayer{replayPlan: p, Budget: &s.budget, store: s.store, earlyRevokes: map[int32]bool{}}
-	w.useSearchFiller(s.opts.WatchEvents)
-	if f, ok := w.filler.(*searchFiller); ok && below != math.MaxUint64 {
+	rp := &replayer{replayPlan: p, Budget: &s.budget, store: s.store, earlyRevokes: map[int32]bool{}}
+	rp.useSearchFiller(s.opts.WatchEvents)
+	if f, ok := rp.filler.(*searchFiller); ok && below != math.MaxUint64 {
 		f.mayDelete = func(string) bool { return true } // later operations may delete any key
 	}
-	ok := w.runTo(end)
+	ok := rp.runTo(end)
 	switch {
 	case s.budget.Exhausted:
-		s.reportUndecided(fmt.Sprintf("the budget of %d steps ended after %d operations: give more steps or time", s.budget.Steps, s.count))
+		s.reportUndecided(fmt.Sprintf("the budget of %d steps ran out after %d operations: give more steps or time", s.budget.Steps, s.count))
 	case ok:
-		s.dropChecked(w, end)
-	case errors.Is(w.err, spec.ErrForgotten):
-		s.reportUndecided("a read names a revision so long ago that it was let go to save memory: judge the history as a whole")
-	case s.ambiguous || w.ambiguousLeases:
-		s.reportUndecided("it fits no order with what was chosen for earlier revisions that nobody was told of: judge the history as a whole")
+		s.dropChecked(rp, end)
+	case errors.Is(rp.err, spec.ErrForgotten):
+		s.reportUndecided("a read needs an old revision that was dropped to save memory: check the history as a whole")
+	case s.ambiguous || rp.ambiguousLeases:
+		s.reportUndecided("a response contradicts the operations chosen for earlier unacknowledged revisions: check the history as a whole")
 	default:
-		s.reportViolation(p, w.violation())
+		s.reportViolation(p, rp.violation())
 	}
 }
 
@@ -185,24 +185,24 @@ func (s *Stream) checkRevisions(p *replayPlan) *violation {
 		op := &p.history[i]
 		if s.lastChecked != nil && s.lastChecked.Call > op.Return || slotOf(op) < slot(s.store.Revision())<<1 {
 			return &violation{rule: linearize.RuleRealTime, conflict: []int{int(i)}, reason: fmt.Sprintf(
-				"%s was called after operation %d, or answered before operation %d was called, but its revision contradicts that", p.describe(int(i)), s.lastCheckedIndex, s.lastCheckedIndex)}
+				"%s was called after operation %d, or returned before operation %d was called, but its revision contradicts that", p.describe(int(i)), s.lastCheckedIndex, s.lastCheckedIndex)}
 		}
 	}
 	return nil
 }
 
-// dropChecked drops the operations that have been judged.
-func (s *Stream) dropChecked(w *replayer, end int) {
-	s.ambiguous = s.ambiguous || w.ambiguousLeases
+// dropChecked drops the operations that have been checked.
+func (s *Stream) dropChecked(rp *replayer, end int) {
+	s.ambiguous = s.ambiguous || rp.ambiguousLeases
 	checked := make([]bool, len(s.pending))
-	for _, i := range w.order[:end] {
+	for _, i := range rp.order[:end] {
 		checked[i] = true
 		if op := &s.pending[i]; s.lastChecked == nil || op.Call > s.lastChecked.Call {
 			last := *op
 			s.lastChecked, s.lastCheckedIndex = &last, s.historyIndices[i]
 		}
 	}
-	if f, ok := w.filler.(*searchFiller); ok {
+	if f, ok := rp.filler.(*searchFiller); ok {
 		for k := range f.frames {
 			fr := &f.frames[k]
 			s.ambiguous = s.ambiguous || !fr.hasRequiredPut || len(fr.choices) > 1

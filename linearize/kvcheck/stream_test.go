@@ -20,7 +20,7 @@ func sortedByCall(h linearize.History) linearize.History {
 	return sorted
 }
 
-// checkAsStream judges a history with a small window, so that it is cut often.
+// checkAsStream checks a history with a small window, so that it is cut often.
 func checkAsStream(h linearize.History, threshold int) (linearize.Verdict, error) {
 	s := NewStream(linearize.Options{})
 	s.threshold = threshold
@@ -65,8 +65,8 @@ func TestStreamRefuses(t *testing.T) {
 		history linearize.History
 		want    error
 	}{
-		{"not by call", linearize.History{kvtest.AnsweredOp(1, 5, 6, kvtest.Get("x"), kvtest.NotFound(1)), kvtest.AnsweredOp(2, 4, 6, kvtest.Get("x"), kvtest.NotFound(1))}, linearize.ErrNotInCallOrder},
-		{"two at a time", linearize.History{kvtest.AnsweredOp(1, 5, 8, kvtest.Get("x"), kvtest.NotFound(1)), kvtest.AnsweredOp(1, 6, 9, kvtest.Get("x"), kvtest.NotFound(1))}, nil},
+		{"not by call", linearize.History{kvtest.Answered(1, 5, 6, kvtest.Get("x"), kvtest.NotFound(1)), kvtest.Answered(2, 4, 6, kvtest.Get("x"), kvtest.NotFound(1))}, linearize.ErrNotInCallOrder},
+		{"two at a time", linearize.History{kvtest.Answered(1, 5, 8, kvtest.Get("x"), kvtest.NotFound(1)), kvtest.Answered(1, 6, 9, kvtest.Get("x"), kvtest.NotFound(1))}, nil},
 		{"invalid", linearize.History{{}}, nil},
 	} {
 		if _, err := checkAsStream(test.history, 10); err == nil || test.want != nil && !errors.Is(err, test.want) {

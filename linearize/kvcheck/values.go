@@ -9,9 +9,9 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// CheckValues judges a history and ignores revisions and versions. Use it for stores that
+// CheckValues checks a history and ignores revisions and versions. Use it for stores that
 // don't have etcd's revisions, or to see whether a violation shows in the values alone. If
-// no request spans several keys, each key is judged separately.
+// no request spans several keys, each key is checked separately.
 func CheckValues(h linearize.History, opts linearize.Options) linearize.Verdict {
 	if grantsLeases(h) { // only porcupine's model lets them expire
 		v := crosscheck.ForValues(h).Check(opts)
@@ -43,14 +43,14 @@ func grantsLeases(h linearize.History) bool {
 	})
 }
 
-// valuesModel returns the store without revisions as a model, the operations to judge, and
+// valuesModel returns the store without revisions as a model, the operations to check, and
 // their indices in the history.
 func valuesModel(p *replayPlan) (linearize.Model[*stateNode, int, struct{}], []linearize.Event[int, struct{}], []int) {
-	w := newStateTree(p.history, spec.Options{ValuesOnly: true})
-	events, indices := w.events(p, false)
-	m := w.model()
+	tree := newStateTree(p.history, spec.Options{ValuesOnly: true})
+	events, indices := tree.events(p, false)
+	m := tree.model()
 	if allSingleKey(p) {
-		w.partitionByKey(&m)
+		tree.partitionByKey(&m)
 	}
 	return m, events, indices
 }
@@ -81,15 +81,15 @@ func findValuesCore(h linearize.History, v linearize.Verdict, opts linearize.Opt
 }
 
 // partitionByKey partitions the model by key, with a separate tree for each key.
-func (w *stateTree) partitionByKey(m *linearize.Model[*stateNode, int, struct{}]) {
-	m.Partition = func(i int) string { return spec.SingleKey(w.history[i].Request) }
+func (tree *stateTree) partitionByKey(m *linearize.Model[*stateNode, int, struct{}]) {
+	m.Partition = func(i int) string { return spec.SingleKey(tree.history[i].Request) }
 	roots := map[string]*stateNode{}
 	step := m.Step
 	m.Step = func(s *stateNode, i int, out *struct{}) (*stateNode, bool) {
-		if s == w.path[0] {
-			key := spec.SingleKey(w.history[i].Request)
+		if s == tree.path[0] {
+			key := spec.SingleKey(tree.history[i].Request)
 			if roots[key] == nil {
-				roots[key] = newStateTree(w.history, spec.Options{ValuesOnly: w.valuesOnly}).path[0]
+				roots[key] = newStateTree(tree.history, spec.Options{ValuesOnly: tree.valuesOnly}).path[0]
 			}
 			s = roots[key]
 		}

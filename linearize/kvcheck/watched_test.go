@@ -11,13 +11,13 @@ import (
 )
 
 // What watchers saw fills gaps that nothing else tells of: forty writes without
-// an answer, of which a watch says in which order they happened.
+// a response, of which a watch says in which order they happened.
 func TestWatchedEventsFillGaps(t *testing.T) {
 	var h linearize.History
 	var watched []kv.Event
 	for i := range 40 {
 		key := string(rune('a' + i%26))
-		h = append(h, kvtest.UnknownOp(1, int64(i), kvtest.Put(key, string(rune('A'+i)))))
+		h = append(h, kvtest.Unknown(1, int64(i), kvtest.Put(key, string(rune('A'+i)))))
 	}
 	s := spec.New(spec.Options{Journal: true})
 	for _, op := range slices.Backward(h) {
@@ -27,7 +27,7 @@ func TestWatchedEventsFillGaps(t *testing.T) {
 		}
 		watched = append(watched, s.EventsSince(0)...)
 	}
-	h = append(h, kvtest.AnsweredOp(2, 50, 51, kvtest.Delete("a", ""), kvtest.Deleted(42, 1)))
+	h = append(h, kvtest.Answered(2, 50, 51, kvtest.Delete("a", ""), kvtest.Deleted(42, 1)))
 	v := Check(h, linearize.Options{WatchEvents: watched, Steps: 200})
 	if v.Result != linearize.Linearizable || v.Order[0] != 39 || v.Order[39] != 0 {
 		t.Error(v, v.Order)

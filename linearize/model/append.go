@@ -48,17 +48,17 @@ var appendKVModel = linearize.Model[appendState, appendInput, string]{
 	ReadOnly:  func(in appendInput, _ *string) bool { return in.f == "get" },
 	Feasible:  appendFeasible,
 	Describe: func(in appendInput, out *string) string {
-		words := fmt.Sprintf("%s %s", in.f, in.key)
+		desc := fmt.Sprintf("%s %s", in.f, in.key)
 		if in.f != "get" {
-			words += " " + quoteSuffix(in.value)
+			desc += " " + quoteSuffix(in.value)
 		}
 		switch {
 		case out == nil:
-			return words + ": no answer"
+			return desc + ": no response"
 		case in.f == "get":
-			return words + ": " + quoteSuffix(*out)
+			return desc + ": " + quoteSuffix(*out)
 		}
-		return words + ": ok"
+		return desc + ": ok"
 	},
 }
 
@@ -101,7 +101,7 @@ func parseAppend(e *history.Entry) (in appendInput, out string, err error) {
 		case nil:
 			return in, "", err
 		case []any, map[string]any:
-			return in, "", fmt.Errorf("the answer of %s must be a text, found %s", e.F, history.Text(result))
+			return in, "", fmt.Errorf("the result of %s must be a text, found %s", e.F, history.Text(result))
 		}
 		return in, history.Text(result), err
 	case "put", "write":

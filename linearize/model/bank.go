@@ -46,20 +46,20 @@ var bankModel = linearize.Model[bankState, bankInput, sortedMap]{
 	Equal: func(a, b bankState) bool { return a.known == b.known && slices.Equal(a.balances, b.balances) },
 	Hash:  func(s bankState) uint64 { return s.balances.hash() },
 	// The first read shows the initial balances, so a read leaves the state unchanged only
-	// if it has no answer.
+	// if it has no response.
 	ReadOnly: func(in bankInput, out *sortedMap) bool { return !in.transfer && out == nil },
 	Describe: func(in bankInput, out *sortedMap) string {
-		words := "read"
+		desc := "read"
 		if in.transfer {
-			words = fmt.Sprintf("transfer %d from %s to %s", in.amount, in.from, in.to)
+			desc = fmt.Sprintf("transfer %d from %s to %s", in.amount, in.from, in.to)
 		}
 		switch {
 		case out == nil:
-			return words + ": no answer"
+			return desc + ": no response"
 		case in.transfer:
-			return words + ": ok"
+			return desc + ": ok"
 		}
-		return words + ": " + out.String()
+		return desc + ": " + out.String()
 	},
 }
 
@@ -82,7 +82,7 @@ func (c sortedMap) sameBalances(d sortedMap) bool {
 	return covers(c, d) && covers(d, c)
 }
 
-// bankAdapter reads histories of a bank. The initial balances are taken from the answers.
+// bankAdapter reads histories of a bank. The initial balances are taken from the responses.
 func bankAdapter([]history.Entry, Initial) *adapter[bankState, bankInput, sortedMap] {
 	return &adapter[bankState, bankInput, sortedMap]{model: bankModel, parse: parseBank, initialState: func(s initialValue) (bankState, error) {
 		if s.given && !s.observed {
@@ -116,7 +116,7 @@ func parseBank(e *history.Entry) (in bankInput, out sortedMap, err error) {
 	}
 	m, ok := e.Result.(map[string]any)
 	if !ok {
-		return in, out, fmt.Errorf("the answer of a read must be a map of balances, found %s", history.Text(e.Result))
+		return in, out, fmt.Errorf("the result of a read must be a map of balances, found %s", history.Text(e.Result))
 	}
 	//castaway:unordered the result is sorted by key
 	for k, v := range m {

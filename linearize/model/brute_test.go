@@ -21,7 +21,7 @@ type naiveModel struct {
 	// starts lists the possible initial states. Generated histories begin with one of the first eight.
 	starts [][]any
 	random func(r *rand.Rand) (f string, value any)
-	apply  func(state []any, e *history.Entry) (next []any, answer any, ok bool)
+	apply  func(state []any, e *history.Entry) (next []any, response any, ok bool)
 }
 
 // product lists the pairs of some values.
@@ -83,7 +83,7 @@ func randomRegister(r *rand.Rand) (string, any) {
 // applyTxn runs a transaction on two registers, x and y.
 func applyTxn(s []any, e *history.Entry) ([]any, any, bool) {
 	s = slices.Clone(s)
-	var answer []any
+	var response []any
 	for _, item := range e.Value.([]any) {
 		op := item.([]any)
 		i := 0
@@ -93,9 +93,9 @@ func applyTxn(s []any, e *history.Entry) ([]any, any, bool) {
 		if op[0] == "w" {
 			s[i] = op[2]
 		}
-		answer = append(answer, []any{op[0], op[1], s[i]})
+		response = append(response, []any{op[0], op[1], s[i]})
 	}
-	return s, answer, true
+	return s, response, true
 }
 
 func randomTxn(r *rand.Rand) (string, any) {
@@ -283,29 +283,29 @@ var naiveModels = []naiveModel{
 func (p *naiveModel) randomHistory(r *rand.Rand) []history.Entry {
 	var h []history.Entry
 	state := p.starts[r.IntN(min(8, len(p.starts)))]
-	answers := map[string][]any{}
+	responses := map[string][]any{}
 	for i := range 2 + r.IntN(6) {
 		moment := int64(10 * (i + 3))
 		e := history.Entry{Line: i + 1, Name: []string{"a", "b", "c"}[r.IntN(3)]}
 		e.Client, e.Call, e.Return, e.Outcome = i, moment-int64(r.IntN(16)), moment+int64(r.IntN(16)), linearize.Answered
 		e.F, e.Value = p.random(r)
-		next, answer, ok := p.apply(state, &e)
-		answers[e.F] = append(answers[e.F], answer)
+		next, response, ok := p.apply(state, &e)
+		responses[e.F] = append(responses[e.F], response)
 		switch choice := r.IntN(16); {
 		case !ok && choice > 3:
 			e.Outcome, e.Err = linearize.Refused, errors.New("no")
-		case choice < 3: // no answer, and perhaps no effect
+		case choice < 3: // no response, and perhaps no effect
 			e.Outcome = linearize.Unknown
 			if ok && choice == 0 {
 				state = next
 			}
 		case choice == 3: // the effect is lost, or the operation can't have happened
-			e.Result = answer
+			e.Result = response
 		default:
-			e.Result, state = answer, next
+			e.Result, state = response, next
 		}
 		if e.Outcome == linearize.Answered && r.IntN(6) == 0 && e.F != "txn" {
-			e.Result = answers[e.F][r.IntN(len(answers[e.F]))]
+			e.Result = responses[e.F][r.IntN(len(responses[e.F]))]
 		}
 		h = append(h, e)
 	}
@@ -313,7 +313,7 @@ func (p *naiveModel) randomHistory(r *rand.Rand) []history.Entry {
 }
 
 // isLinearizable tries every order that real time allows, with every subset of the
-// operations without an answer, from every state that the history may begin with.
+// operations with an unknown outcome, from every state that the history may begin with.
 func (p *naiveModel) isLinearizable(h []history.Entry) bool {
 	return slices.ContainsFunc(p.starts, func(s []any) bool { return p.search(h, make([]bool, len(h)), s) })
 }
@@ -333,8 +333,8 @@ func (p *naiveModel) search(h []history.Entry, done []bool, state []any) bool {
 		if done[i] || e.Outcome == linearize.Refused || e.Call > soonest {
 			continue
 		}
-		next, answer, ok := p.apply(state, e)
-		if !ok || e.Outcome == linearize.Answered && history.Text(answer) != history.Text(e.Result) {
+		next, response, ok := p.apply(state, e)
+		if !ok || e.Outcome == linearize.Answered && history.Text(response) != history.Text(e.Result) {
 			continue
 		}
 		done[i] = true

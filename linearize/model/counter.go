@@ -43,14 +43,14 @@ var counterModel = linearize.Model[counterState, counterInput, int64]{
 	Partition: func(in counterInput) string { return in.key },
 	ReadOnly:  func(in counterInput, _ *int64) bool { return in.add == 0 },
 	Describe: func(in counterInput, out *int64) string {
-		words := withKey("read", in.key)
+		desc := withKey("read", in.key)
 		if in.add != 0 || !in.read {
-			words = fmt.Sprintf("%s %d", withKey("add", in.key), in.add)
+			desc = fmt.Sprintf("%s %d", withKey("add", in.key), in.add)
 		}
 		if in.read && out != nil {
-			return fmt.Sprintf("%s: %d", words, *out)
+			return fmt.Sprintf("%s: %d", desc, *out)
 		}
-		return withOutcome(words, out != nil)
+		return withOutcome(desc, out != nil)
 	},
 }
 
@@ -93,7 +93,7 @@ func parseCounter(e *history.Entry) (in counterInput, out int64, err error) {
 	}
 	out, ok := toScalar(result).(int64)
 	if !ok && e.Outcome == linearize.Answered {
-		err = fmt.Errorf("the answer of %s must be a whole number, found %s", e.F, history.Text(result))
+		err = fmt.Errorf("the result of %s must be a whole number, found %s", e.F, history.Text(result))
 	}
 	return in, out, err
 }

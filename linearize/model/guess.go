@@ -114,7 +114,7 @@ func hasListAppend(txn any) bool {
 }
 
 // SplitKeys separates the keys from values that are pairs [key value], as Jepsen's independent
-// generators write them, and reports whether it did. It recognises such a history if all
+// generators write them, and reports whether it did. It recognizes such a history if all
 // values are pairs, including those of functions that need no value, such as a read of [7
 // nil].
 func SplitKeys(entries []history.Entry) ([]history.Entry, bool) {

@@ -158,7 +158,7 @@ func (t *hintSearch) failedOpHints() []string {
 			names[k] += fmt.Sprintf(", which failed with %v,", why)
 		}
 	}
-	return []string{fmt.Sprintf("%s would be linearizable if %s had happened: \"fail\" means that it did not; for a time-out, record \"info\"",
+	return []string{fmt.Sprintf("%s would be linearizable if %s had happened: \"fail\" means that it did not; for a timeout, record \"info\"",
 		t.subject, strings.Join(names, " and "))}
 }
 

@@ -27,7 +27,7 @@ type initialValue struct {
 	value any
 }
 
-// observedInitial is an unknown initial state. Any state that explains the answers is accepted.
+// observedInitial is an unknown initial state. Any state that explains the responses is accepted.
 var observedInitial = Initial{allKeys: initialValue{given: true, observed: true}}
 
 // ParseInitial reads initial values: VALUE for all keys, KEY=VALUE for one. A VALUE is a
@@ -156,7 +156,7 @@ func (s initialValue) list() ([]any, error) {
 }
 
 // errNotObservable is returned by models whose initial state can't be inferred from a response.
-var errNotObservable = errors.New("the answers can't show the initial state: give the value")
+var errNotObservable = errors.New("the responses can't show the initial state: give the value")
 
 // firstObserverFunc returns a predicate that reports whether an operation may be the first to reveal a key's initial value: it
 // was called before any operation on that key had returned. touched lists the keys that an operation reads or writes.

@@ -66,11 +66,11 @@ func lockModel(maxDepth int) linearize.Model[lockState, lockInput, int64] {
 		},
 		Partition: func(in lockInput) string { return in.key },
 		Describe: func(in lockInput, out *int64) string {
-			words := formatLockOp(in.acquire, in.key) + " by " + in.owner
+			desc := formatLockOp(in.acquire, in.key) + " by " + in.owner
 			if out != nil && *out > 0 {
-				return fmt.Sprintf("%s: fence %d", words, *out)
+				return fmt.Sprintf("%s: fence %d", desc, *out)
 			}
-			return withOutcome(words, out != nil)
+			return withOutcome(desc, out != nil)
 		},
 	}
 }
@@ -138,7 +138,7 @@ func (o ownerResolver) owner(e *history.Entry) (string, error) {
 	return history.Text(e.Value), nil
 }
 
-// clientOf returns the client that an answer names.
+// clientOf returns the client that a response names.
 func clientOf(e *history.Entry) (string, bool) {
 	m, ok := e.Result.(map[string]any)
 	if !ok || m["client"] == nil {
@@ -180,11 +180,11 @@ var semaphoreModel = linearize.Model[semaphoreState, semaphoreInput, struct{}]{
 	Hash:      func(s semaphoreState) uint64 { return s.held.hash() },
 	Partition: func(in semaphoreInput) string { return in.key },
 	Describe: func(in semaphoreInput, out *struct{}) string {
-		words := formatLockOp(in.acquire, in.key)
+		desc := formatLockOp(in.acquire, in.key)
 		if in.permits != 1 {
-			words += fmt.Sprintf(" %d", in.permits)
+			desc += fmt.Sprintf(" %d", in.permits)
 		}
-		return withOutcome(words+" by "+in.owner, out != nil)
+		return withOutcome(desc+" by "+in.owner, out != nil)
 	},
 }
 

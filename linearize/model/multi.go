@@ -41,11 +41,11 @@ func (c sortedMap) with(key string, value any) sortedMap {
 
 // String returns text such as `a 7, b 10`.
 func (c sortedMap) String() string {
-	words := make([]string, len(c))
+	items := make([]string, len(c))
 	for i, e := range c {
-		words[i] = e.key + " " + history.Text(e.value)
+		items[i] = e.key + " " + history.Text(e.value)
 	}
-	return strings.Join(words, ", ")
+	return strings.Join(items, ", ")
 }
 
 func (c sortedMap) hash() uint64 {
@@ -72,7 +72,7 @@ type multiOutput []any
 
 // multiRegisterModel returns a model of registers that transactions read and write. A
 // transaction takes effect at one moment, and sees its own writes. The state contains the
-// keys that were written or whose initial value an answer has shown.
+// keys that were written or whose initial value a response has shown.
 func multiRegisterModel(initial Initial) linearize.Model[sortedMap, multiInput, multiOutput] {
 	return linearize.Model[sortedMap, multiInput, multiOutput]{
 		Step: func(s sortedMap, in multiInput, out *multiOutput) (sortedMap, bool) {
@@ -108,21 +108,21 @@ func multiRegisterModel(initial Initial) linearize.Model[sortedMap, multiInput, 
 }
 
 func describeMulti(in multiInput, out *multiOutput) string {
-	words := make([]string, len(in))
+	items := make([]string, len(in))
 	reads := 0
 	for i, op := range in {
 		switch {
 		case op.write:
-			words[i] = fmt.Sprintf("%s := %s", op.key, history.Text(op.value))
+			items[i] = fmt.Sprintf("%s := %s", op.key, history.Text(op.value))
 			continue
 		case out == nil:
-			words[i] = op.key + " = ?"
+			items[i] = op.key + " = ?"
 		default:
-			words[i] = fmt.Sprintf("%s = %s", op.key, history.Text((*out)[reads]))
+			items[i] = fmt.Sprintf("%s = %s", op.key, history.Text((*out)[reads]))
 		}
 		reads++
 	}
-	return strings.Join(words, ", ")
+	return strings.Join(items, ", ")
 }
 
 // multiRegisterAdapter reads histories of transactions.
@@ -161,15 +161,15 @@ func parseMulti(e *history.Entry) (in multiInput, out multiOutput, err error) {
 	returned := requested
 	if e.Result != nil || slices.ContainsFunc(requested, func(op microOp) bool { return !op.write }) {
 		if returned, err = parseMicroOps(e.Result); err != nil {
-			return nil, nil, fmt.Errorf("the answer: %w", err)
+			return nil, nil, fmt.Errorf("the response: %w", err)
 		}
 	}
 	if len(returned) != len(requested) {
-		return nil, nil, fmt.Errorf("the request has %d micro-operations, but the answer has %d", len(requested), len(returned))
+		return nil, nil, fmt.Errorf("the request has %d micro-operations, but the response has %d", len(requested), len(returned))
 	}
 	for i, op := range requested {
 		if returned[i].key != op.key || returned[i].write != op.write || op.write && returned[i].value != op.value {
-			return nil, nil, fmt.Errorf("micro-operation %d of the answer differs from the one in the request", i)
+			return nil, nil, fmt.Errorf("micro-operation %d of the response differs from the one in the request", i)
 		}
 		if !op.write {
 			out = append(out, returned[i].value)

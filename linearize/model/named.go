@@ -33,19 +33,19 @@ type Options struct {
 
 // Prepared is a history that has been converted for a model, ready to be checked.
 type Prepared interface {
-	// Check judges the history.
+	// Check checks the history.
 	Check(linearize.Options) linearize.Verdict
 	// Porcupine returns a checker that uses porcupine alone.
 	Porcupine() *crosscheck.Checker
 	// Core returns a small set of operations that contradict each other; see
 	// linearize.FindModelCore.
 	Core(linearize.Verdict, linearize.Options) linearize.Contradiction
-	// Describe describes operation i and its answer.
+	// Describe describes operation i and its response.
 	Describe(i int) string
 	// Hints returns changes of the input that would make a violation disappear, one
 	// sentence each. Each change was tried.
 	Hints(linearize.Verdict, linearize.Options) []string
-	// Stream judges the history together with the entries that are still to be read.
+	// Stream checks the history together with the entries that are still to be read.
 	Stream(linearize.Options) (Stream, error)
 }
 
@@ -185,18 +185,18 @@ func initialError(n Named, err error) error {
 	return fmt.Errorf("--initial: the model %s: %w", n.Name, err)
 }
 
-// readOnlyIfUnknown restricts a ReadOnly to operations without an answer.
+// readOnlyIfUnknown restricts a ReadOnly to operations with an unknown outcome.
 func readOnlyIfUnknown[I, O any](readOnly func(I, *O) bool) func(I, *O) bool {
 	return func(in I, out *O) bool { return out == nil && readOnly != nil && readOnly(in, nil) }
 }
 
 // unknownFunctionText returns the message for a function that the model lacks. It lists the models that have it.
 func (n Named) unknownFunctionText(f string, guessed bool) string {
-	words := fmt.Sprintf("unknown function %q: the model %s", f, n.Name)
+	desc := fmt.Sprintf("unknown function %q: the model %s", f, n.Name)
 	if guessed {
-		words += ", which was guessed,"
+		desc += ", which was guessed,"
 	}
-	words += " has " + strings.Join(n.Functions, ", ")
+	desc += " has " + strings.Join(n.Functions, ", ")
 	var others []string
 	for _, m := range All {
 		if slices.Contains(m.Functions, f) {
@@ -204,9 +204,9 @@ func (n Named) unknownFunctionText(f string, guessed bool) string {
 		}
 	}
 	if others == nil {
-		return words + "; no model has " + f
+		return desc + "; no model has " + f
 	}
-	return fmt.Sprintf("%s; for %s use --model with %s", words, f, strings.Join(others, ", "))
+	return fmt.Sprintf("%s; for %s use --model with %s", desc, f, strings.Join(others, ", "))
 }
 
 func (p *prepared[S, I, O]) Check(opts linearize.Options) linearize.Verdict {

@@ -173,16 +173,16 @@ var stackModel = linearize.Model[*stackNode, collectionInput, any]{
 func foundEmpty(in collectionInput, out *any) bool { return !in.put && out != nil && *out == nil }
 
 func (in collectionInput) describe(out *any) string {
-	words := withKey(in.f, in.key)
+	desc := withKey(in.f, in.key)
 	switch {
 	case in.put:
-		return withOutcome(words+" "+history.Text(in.value), out != nil)
+		return withOutcome(desc+" "+history.Text(in.value), out != nil)
 	case out == nil:
-		return words + ": no answer"
+		return desc + ": no response"
 	case *out == nil:
-		return words + ": nothing"
+		return desc + ": nothing"
 	}
-	return words + ": " + history.Text(*out)
+	return desc + ": " + history.Text(*out)
 }
 
 // queueAdapter reads histories of queues. An initial list begins with the head.

@@ -25,8 +25,8 @@ func parseEntries(t *testing.T, text string) []history.Entry {
 		}
 		call, end, _ := strings.Cut(rest, " => ")
 		f, value, _ := strings.Cut(call, " ")
-		kind, answer, _ := strings.Cut(end, " ")
-		for _, e := range [][2]string{{"invoke", value}, {kind, answer}} {
+		kind, response, _ := strings.Cut(end, " ")
+		for _, e := range [][2]string{{"invoke", value}, {kind, response}} {
 			if e[1] == "" {
 				e[1] = "nil"
 			}
@@ -101,18 +101,18 @@ func TestInvalidEntries(t *testing.T) {
 	for _, c := range []struct{ model, initial, history, want string }{
 		{"register", "", "cas [1 2] => ok", `unknown function "cas": the model register has read, get, write, put; for cas use --model with cas-register`},
 		{"register", "", "fly => ok", "no model has fly"},
-		{"register", "", "write 1 => ok false", "write answered false"},
-		{"register", "", "write 1 => ok 2", "write answered 2, which this model can't judge"},
+		{"register", "", "write 1 => ok false", "write returned false"},
+		{"register", "", "write 1 => ok 2", "write returned 2, which this model can't check"},
 		{"register", "", "read 5 => ok", `a read with the value 5 but without a result`},
 		{"register", "", "read 5 => ok 6", "a read is called with 5"},
 		{"cas-register", "", "cas 1 => ok", "a pair [old new]"},
-		{"cas-register", "", "cas [1 2] => ok 1", "a cas answered 1"},
-		{"multi-register", "", "txn [[:r x nil]] => ok", "the answer: expected a list"},
+		{"cas-register", "", "cas [1 2] => ok 1", "a cas returned 1"},
+		{"multi-register", "", "txn [[:r x nil]] => ok", "the response: expected a list"},
 		{"multi-register", "", "txn [[:w x 1]] => ok [[:w x 2]]", "differs from the one in the request"},
 		{"multi-register", "", "txn [[:inc x 1]] => ok", `unknown micro-operation "inc"`},
 		{"multi-register", "", "read => ok 1", "read needs a key"},
 		{"append-kv", "", "append => ok", "append needs a value"},
-		{"append-kv", "", "get => ok [1 2]", "the answer of get must be a text"},
+		{"append-kv", "", "get => ok [1 2]", "the result of get must be a text"},
 		{"counter", "", "add x => ok", "a whole number, found x"},
 		{"counter", "", "add 1 => ok 7", "add-and-get"},
 		{"counter", "", "read => ok nil", "must be a whole number"},
@@ -122,7 +122,7 @@ func TestInvalidEntries(t *testing.T) {
 		{"set", "5", "read => ok [5]", "--initial: the model set: it contains several values"},
 		{"queue", "", "enqueue => ok", "enqueue needs a value"},
 		{"queue", "observed", "dequeue => ok", "can't show the initial state"},
-		{"mutex", "", "acquire => ok false", "acquire answered false"},
+		{"mutex", "", "acquire => ok false", "acquire returned false"},
 		{"mutex", "1", "acquire => ok", "free at first"},
 		{"lock", "", "acquire a => ok\n release a => ok\n release => ok", "names no owner"},
 		{"semaphore", "", "acquire => ok", "give the number of permits"},
@@ -164,13 +164,13 @@ func TestVerdictsAndHints(t *testing.T) {
 		{"no beginning helps", "register", "", "write 1 => ok\n write 2 => ok\n read => ok 1", linearize.Violation, ""},
 		{
 			"a failure that happened", "register", "", "write 5 => ok\n 1| write 6 => fail :timeout\n write 7 => fail :timeout\n read => ok 6", linearize.Violation,
-			`it would be linearizable if operation 1 (client 1: write 6), which failed with timeout, had happened: "fail" means that it did not; for a time-out, record "info"`,
+			`it would be linearizable if operation 1 (client 1: write 6), which failed with timeout, had happened: "fail" means that it did not; for a timeout, record "info"`,
 		},
 		{"a lock that somebody else releases", "lock", "", "1| acquire => ok\n 2| release => ok", linearize.Violation, ""},
 		{"which a mutex allows", "mutex", "", "1| acquire => ok\n 2| release => ok", linearize.Linearizable, ""},
 		{"owners as values", "lock", "", "1| acquire a => ok\n 2| release a => ok\n 2| acquire b => ok", linearize.Linearizable, ""},
 		{"numbers of operations as values", "lock", "", "1| acquire 1 => ok\n 1| release 2 => ok\n 1| acquire 3 => ok", linearize.Linearizable, ""},
-		{"Hazelcast's answers", "reentrant-lock", "", `1| acquire 1 => ok {:client "a" :fence 5 :uid 1}
+		{"Hazelcast's responses", "reentrant-lock", "", `1| acquire 1 => ok {:client "a" :fence 5 :uid 1}
 			1| acquire 2 => ok {:client "a" :fence 5 :uid 2}
 			1| release 3 => ok {:client "a" :fence 0 :uid 3}
 			1| release 4 => ok {:client "a" :fence 0 :uid 4}

@@ -76,8 +76,8 @@ var registerModel = linearize.Model[any, *registerInput, registerOutput]{
 	},
 }
 
-// step reads or swaps a value that no answer has shown: the new answer shows it. A swap
-// without an answer either found the expected value or did nothing.
+// step reads or swaps a value that no response has shown: the new response shows it. A swap
+// without a response either found the expected value or did nothing.
 func (u unknownValue) step(in *registerInput, out *registerOutput) (any, bool) {
 	switch {
 	case in.f == read && out == nil:
@@ -104,7 +104,7 @@ func (in *registerInput) describeCall() string {
 func (in *registerInput) describeResult(out *registerOutput) string {
 	switch {
 	case out == nil:
-		return "no answer"
+		return "no response"
 	case in.f == read:
 		return history.Text(out.value)
 	case in.f == cas && !out.ok:

@@ -89,18 +89,18 @@ func (e bitSet) equal(f bitSet) bool {
 // format lists the first elements by name.
 func (e bitSet) format(names []any) string {
 	const maxListed = 20
-	var words []string
+	var desc []string
 	for i, p := range e.pages {
 		for k, word := range p {
-			for ; word != 0 && len(words) < maxListed; word &= word - 1 {
-				words = append(words, history.Text(names[i*pageBits+k*64+bits.TrailingZeros64(word)]))
+			for ; word != 0 && len(desc) < maxListed; word &= word - 1 {
+				desc = append(desc, history.Text(names[i*pageBits+k*64+bits.TrailingZeros64(word)]))
 			}
 		}
 	}
 	if e.size > maxListed {
-		return fmt.Sprintf("%d elements: %s …", e.size, strings.Join(words, " "))
+		return fmt.Sprintf("%d elements: %s …", e.size, strings.Join(desc, " "))
 	}
-	return "{" + strings.Join(words, " ") + "}"
+	return "{" + strings.Join(desc, " ") + "}"
 }
 
 // setState is the state of a set. If partial is set, the initial elements are unknown, so an element that is in
@@ -158,17 +158,17 @@ var setModel = linearize.Model[setState, setInput, setOutput]{
 	ReadOnly:  func(in setInput, _ *setOutput) bool { return in.f == "read" || in.f == "contains" },
 	Feasible:  setFeasible,
 	Describe: func(in setInput, out *setOutput) string {
-		words := withKey(in.f, in.key)
+		desc := withKey(in.f, in.key)
 		if in.f != "read" {
-			words += " " + history.Text((*in.names)[in.element])
+			desc += " " + history.Text((*in.names)[in.element])
 		}
 		switch {
 		case in.f == "read" && out != nil:
-			return words + ": " + out.all.format(*in.names)
+			return desc + ": " + out.all.format(*in.names)
 		case in.f == "contains" && out != nil:
-			return fmt.Sprintf("%s: %t", words, out.has)
+			return fmt.Sprintf("%s: %t", desc, out.has)
 		}
-		return withOutcome(words, out != nil)
+		return withOutcome(desc, out != nil)
 	},
 }
 

@@ -5,9 +5,9 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// Stream judges a history while it is read; see linearize.ModelStream.
+// Stream checks a history while it is read; see linearize.ModelStream.
 type Stream interface {
-	// Add judges the next operation, in the order of calls. It returns false when further
+	// Add checks the next operation, in the order of calls. It returns false when further
 	// operations can't change the result. The error is a *history.Error.
 	Add(*history.Entry) (more bool, err error)
 	// Finish returns the verdict and, for a violation, its explanation.

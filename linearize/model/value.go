@@ -23,17 +23,17 @@ func toScalar(v any) any {
 	case nil, bool, int64, composite:
 		return v
 	case []any:
-		words := make([]string, len(v))
+		items := make([]string, len(v))
 		for i, e := range v {
-			words[i] = formatElement(e)
+			items[i] = formatElement(e)
 		}
-		return composite("[" + strings.Join(words, " ") + "]")
+		return composite("[" + strings.Join(items, " ") + "]")
 	case map[string]any:
-		words := make([]string, 0, len(v))
+		items := make([]string, 0, len(v))
 		for _, k := range slices.Sorted(maps.Keys(v)) {
-			words = append(words, formatElement(k)+" "+formatElement(v[k]))
+			items = append(items, formatElement(k)+" "+formatElement(v[k]))
 		}
-		return composite("{" + strings.Join(words, ", ") + "}")
+		return composite("{" + strings.Join(items, ", ") + "}")
 	}
 	text := history.Text(v)
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil && strconv.FormatInt(n, 10) == text {
@@ -51,8 +51,8 @@ func formatElement(v any) string {
 	return history.Text(v)
 }
 
-// readResult returns the answer of a read. A read is called without a value, or with the
-// value of its answer, as Knossos writes it.
+// readResult returns the result of a read. A read is called without a value, or with the
+// value of its response, as Knossos writes it.
 func readResult(e *history.Entry) (any, error) {
 	if e.Outcome != linearize.Answered || e.Value == nil || toScalar(e.Value) == toScalar(e.Result) {
 		return e.Result, nil
@@ -102,11 +102,11 @@ func hashValue(v any) uint64 {
 }
 
 // withOutcome appends "ok" or "no response" to the description of an operation.
-func withOutcome(words string, hasResponse bool) string {
+func withOutcome(desc string, hasResponse bool) string {
 	if hasResponse {
-		return words + ": ok"
+		return desc + ": ok"
 	}
-	return words + ": no answer"
+	return desc + ": no response"
 }
 
 // withKey returns a function's name with its key.

@@ -45,22 +45,22 @@ func Found(r kv.Revision, key, value string, created kv.Revision, version int64)
 	}}}
 }
 
-// AnsweredOp returns an operation with a response.
-func AnsweredOp(client int, call, ret int64, r kv.Request, resp kv.Response) linearize.Operation {
+// Answered returns an operation with a response.
+func Answered(client int, call, ret int64, r kv.Request, resp kv.Response) linearize.Operation {
 	return linearize.Operation{Client: client, Call: call, Return: ret, Request: r, Outcome: linearize.Answered, Response: resp}
 }
 
 // ErrTimeout is the error of operations with an unknown outcome.
 var ErrTimeout = errors.New("timed out")
 
-// UnknownOp returns an operation that timed out.
-func UnknownOp(client int, call int64, r kv.Request) linearize.Operation {
+// Unknown returns an operation that timed out.
+func Unknown(client int, call int64, r kv.Request) linearize.Operation {
 	return linearize.Operation{Client: client, Call: call, Request: r, Outcome: linearize.Unknown, Err: ErrTimeout}
 }
 
-// GrantOp returns a successful lease grant at revision 1.
-func GrantOp(client int, call, ret int64, id kv.LeaseID, ttl kv.TTL) linearize.Operation {
-	return AnsweredOp(client, call, ret,
+// Granted returns a successful lease grant at revision 1.
+func Granted(client int, call, ret int64, id kv.LeaseID, ttl kv.TTL) linearize.Operation {
+	return Answered(client, call, ret,
 		kv.LeaseGrantRequest{ID: id, TTL: ttl}, kv.LeaseGrantResponse{Header: Header(1), ID: id, TTL: ttl})
 }
 

@@ -50,7 +50,7 @@ func (f Fault) String() string {
 // Params says what kind of history to make.
 type Params struct {
 	Operations, Clients, Keys int
-	// UnknownPercent is the share of operations without an answer, in percent.
+	// UnknownPercent is the share of operations with an unknown outcome, in percent.
 	UnknownPercent int
 	Fault          Fault
 	// PastReads allows reads at an explicit revision.

@@ -37,7 +37,7 @@ func randomLeaseRequest(choose Chooser, s *spec.Store) kv.Request {
 	return kv.PutRequest{Key: string(rune('a' + choose(2))), Value: "v", Lease: kv.LeaseID(choose(3))}
 }
 
-// respond carries a request out and answers it as a store does; nil if it is
+// respond carries a request out and responses it as a store does; nil if it is
 // refused.
 func respond(s *spec.Store, r kv.Request) kv.Response {
 	switch r := r.(type) {
@@ -80,7 +80,7 @@ func respond(s *spec.Store, r kv.Request) kv.Response {
 }
 
 // LeaseHistory returns a history of leases and compactions with overlapping calls, in
-// which leases end by themselves; spoilt changes an answer.
+// which leases end by themselves; spoilt changes a response.
 func LeaseHistory(choose Chooser, operations int, corrupt bool) linearize.History {
 	s := spec.New(spec.Options{KeepPast: true})
 	var h linearize.History

@@ -117,7 +117,7 @@ func (s *Store) LeasesWithKeys() (ids []kv.LeaseID) {
 }
 
 // observeAlive reports whether the lease can be alive now, perhaps because of a grant
-// without an answer.
+// without a response.
 func (s *Store) observeAlive(id kv.LeaseID) bool {
 	l := s.leases[id]
 	if l != nil && l.state == leaseAlive {
@@ -130,7 +130,7 @@ func (s *Store) observeAlive(id kv.LeaseID) bool {
 	return true
 }
 
-// MayGrant reports whether a grant without an answer can have created the lease by now.
+// MayGrant reports whether a grant with an unknown outcome can have created the lease by now.
 func (s *Store) MayGrant(id kv.LeaseID) bool {
 	for _, grant := range s.unknownGrants {
 		if (grant.id == id || grant.id == 0) && grant.call <= s.grantDeadline {
@@ -210,7 +210,7 @@ func (l *lease) sortedKeys() []*KeyState {
 	return all
 }
 
-// ApplyLease executes a request on leases and reports whether it can have had this answer. A
+// ApplyLease executes a request on leases and reports whether it can have had this response. A
 // nil response means that the outcome is unknown. The remaining TTL depends on clocks and
 // elections, which a history does not show, so that any value is accepted.
 func (s *Store) ApplyLease(r kv.Request, seen kv.Response) bool {
@@ -252,7 +252,7 @@ func (s *Store) executeLease(r kv.Request, seen kv.Response) bool {
 	return false
 }
 
-// grant takes the lease's ID from the answer, because the request may leave the choice to
+// grant takes the lease's ID from the response, because the request may leave the choice to
 // the store.
 func (s *Store) grant(r kv.LeaseGrantRequest, seen kv.Response) bool {
 	id, ttl := r.ID, r.TTL

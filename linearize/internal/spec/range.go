@@ -9,7 +9,7 @@ import (
 )
 
 // ErrForgotten is returned for a read at a revision that was dropped to save memory. The correct response is unknown.
-var ErrForgotten = errors.New("the judge no longer has that revision")
+var ErrForgotten = errors.New("the checker no longer has that revision")
 
 // checkRead returns the error for a read at revision r outside a transaction, if any.
 func (s *Store) checkRead(r kv.Revision) error {
@@ -76,7 +76,7 @@ func finishRange(r *kv.RangeRequest, out *responseBuffer) {
 	}
 }
 
-// scansInKeyOrder reports whether the answer begins with the first keys of the range.
+// scansInKeyOrder reports whether the response begins with the first keys of the range.
 func scansInKeyOrder(r *kv.RangeRequest) bool {
 	return r.Order == kv.SortNone || r.Order == kv.SortAscend && r.Target == kv.SortByKey
 }

@@ -16,7 +16,7 @@ func IsLeaseRequest(r kv.Request) bool {
 	return false
 }
 
-// IsSerializable reports whether a request allows a stale answer: it is a serializable range,
+// IsSerializable reports whether a request allows a stale response: it is a serializable range,
 // or a transaction that contains nothing else.
 func IsSerializable(r kv.Request) bool {
 	switch r := r.(type) {
@@ -37,7 +37,7 @@ func IsSerializable(r kv.Request) bool {
 	return false
 }
 
-// MayWrite reports whether a request can make a revision.
+// MayWrite reports whether a request can create a revision.
 func MayWrite(r kv.Request) bool {
 	switch r := r.(type) {
 	case kv.PutRequest, kv.DeleteRangeRequest, kv.LeaseRevokeRequest:

@@ -58,13 +58,13 @@ func (a *responseBuffer) appendInner() *responseBuffer {
 	return last
 }
 
-// matchOptions says which parts of an answer are compared.
+// matchOptions says which parts of a response are compared.
 type matchOptions struct {
 	// valuesOnly excludes revisions and versions.
 	valuesOnly bool
 }
 
-// matches reports whether this is the answer that a client saw. Pairs that are equal for
+// matches reports whether this is the response that a client saw. Pairs that are equal for
 // the requested sort order can be in any order.
 func (a *responseBuffer) matches(r kv.Request, seen kv.Response, by matchOptions) bool {
 	if !by.valuesOnly && a.revision != seen.At() {

@@ -93,7 +93,7 @@ func TestApply(t *testing.T) {
 			t.Fatalf("step %d, %s:\n got %+v, %v\nwant %+v", i, step.request, got, err, step.want)
 		}
 		if (next.Revision() != s.Revision()) != linearize.Wrote(got) {
-			t.Fatalf("step %d, %s: a new state %v, an answer that tells of a change %v", i, step.request, next != s, linearize.Wrote(got))
+			t.Fatalf("step %d, %s: a new state %v, a response that tells of a change %v", i, step.request, next != s, linearize.Wrote(got))
 		}
 		s = next
 	}
@@ -239,7 +239,7 @@ func TestUndo(t *testing.T) {
 			mark     int
 			revision kv.Revision
 			digest   spec.Digest
-			answer   kv.Response
+			response kv.Response
 		}
 		everything := kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}}
 		readAll := func() kv.Response {
@@ -247,21 +247,21 @@ func TestUndo(t *testing.T) {
 			if err := st.Apply(everything); err != nil {
 				t.Fatal(err)
 			}
-			answer := st.Response(everything)
+			response := st.Response(everything)
 			st.Undo(mark)
-			return answer
+			return response
 		}
 		var marks []saved
 		for range rapid.IntRange(1, 20).Draw(t, "requests") {
 			r := kvtest.RandomRequest(choose, kvtest.Params{Keys: 3, PastReads: true}, model)
 			model.Apply(r)
-			answer := readAll()
-			marks = append(marks, saved{st.Mark(), st.Revision(), st.Digest(), answer})
+			response := readAll()
+			marks = append(marks, saved{st.Mark(), st.Revision(), st.Digest(), response})
 			st.Apply(r) //nolint:errcheck // some are refused
 		}
 		for _, m := range slices.Backward(marks) {
 			st.Undo(m.mark)
-			if st.Revision() != m.revision || st.Digest() != m.digest || !reflect.DeepEqual(readAll(), m.answer) {
+			if st.Revision() != m.revision || st.Digest() != m.digest || !reflect.DeepEqual(readAll(), m.response) {
 				t.Fatalf("revision %d after undo, digest %v; want %d, %v", st.Revision(), st.Digest(), m.revision, m.digest)
 			}
 		}
