@@ -20,7 +20,8 @@ func (c *Case) Annotated() string {
 	for line := range strings.Lines(c.String()) {
 		line = strings.TrimSuffix(line, "\n")
 		isAction := strings.HasPrefix(line, "at ")
-		if first := formatComment(notes.atStart); first != "" && at == 0 && (isAction || strings.HasPrefix(line, "run ")) {
+		first := formatComment(notes.atStart)
+		if first != "" && at == 0 && (isAction || strings.HasPrefix(line, "run ")) {
 			text.WriteString(strings.TrimPrefix(first, " ") + "\n")
 			notes.atStart = nil
 		}
@@ -97,7 +98,8 @@ func (s *annotations) observe(schedule []action.Scheduled, e *trace.Event, last 
 // it.
 func invokingAction(schedule []action.Scheduled, e *trace.Event) int {
 	for i, x := range slices.Backward(schedule) {
-		if a, ok := x.Action.(action.Invoke); ok && a.Client == e.Client && fmt.Sprint(a.Request) == fmt.Sprint(e.Request) {
+		a, ok := x.Action.(action.Invoke)
+		if ok && a.Client == e.Client && fmt.Sprint(a.Request) == fmt.Sprint(e.Request) {
 			return i
 		}
 	}
@@ -160,7 +162,8 @@ func describeMessage(m raft.Message) string {
 		case 1:
 			return fmt.Sprintf("entry %d, commit %d", m.Prev.Index+1, m.Commit)
 		}
-		return fmt.Sprintf("entries %d to %d, commit %d", m.Prev.Index+1, m.Prev.Index+raft.Index(len(m.Entries)), m.Commit)
+		return fmt.Sprintf("entries %d to %d, commit %d",
+			m.Prev.Index+1, m.Prev.Index+raft.Index(len(m.Entries)), m.Commit)
 	case *raft.AppendEntriesReply:
 		if m.Success {
 			return fmt.Sprintf("log matches up to index %d", m.Match)

@@ -128,7 +128,9 @@ func (k *Core) Apply(x *Case) {
 	}
 	k.Restrict(&x.Config)
 	x.Config.Core = k.Restore
-	x.Config.Schedule = slices.DeleteFunc(slices.Clone(x.Config.Schedule), func(s action.Scheduled) bool { return !k.Tolerates(s.Action) })
+	x.Config.Schedule = slices.DeleteFunc(slices.Clone(x.Config.Schedule), func(s action.Scheduled) bool {
+		return !k.Tolerates(s.Action)
+	})
 }
 
 // Allows reports whether an adversary may schedule the action.

@@ -19,7 +19,7 @@ func TestEveryViolationIsAFinding(t *testing.T) {
 			Guarantees: []linearize.Property{{Name: name, Result: linearize.Violated, Reason: "it is so"}},
 		})
 		if o.Property == "" || strings.Contains(o.Property, " ") || o.Detail != "it is so" {
-			t.Errorf("%s breaks, and the outcome is %+v", name, o)
+			t.Errorf("%s is violated, but the outcome is %+v", name, o)
 		}
 	}
 	var o Outcome

@@ -42,7 +42,8 @@ Exit status, unless the command says otherwise:
 		Args: cli.ArgCount(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	root.AddCommand(slices.Concat(play.Commands(), run.Commands(), check.Commands(), fuzz.Commands(), serve.Commands())...)
+	commands := slices.Concat(play.Commands(), run.Commands(), check.Commands(), fuzz.Commands(), serve.Commands())
+	root.AddCommand(commands...)
 	root.AddCommand(newVersion())
 	for _, group := range helpGroups {
 		root.AddGroup(&cobra.Group{ID: group.title, Title: group.title + ":"})
@@ -71,7 +72,8 @@ func newVersion() *cobra.Command {
 		Short: "Print the version",
 		Args:  cli.ArgCount(0, 0),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			_, err := fmt.Fprintf(cmd.OutOrStdout(), "castaway %s %s %s/%s\n", cli.Version(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
+			_, err := fmt.Fprintf(cmd.OutOrStdout(), "castaway %s %s %s/%s\n",
+				cli.Version(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 			return err
 		},
 	}

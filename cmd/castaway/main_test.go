@@ -138,7 +138,7 @@ func scriptWrite(ts *testscript.TestScript, neg bool, args []string) {
 // A binary without the playground explains how to build one with it.
 func TestPlayWithoutPlayground(t *testing.T) {
 	if _, built := web.Page(); built {
-		t.Skip("the page is built in")
+		t.Skip("the playground is built in")
 	}
 	var stderr bytes.Buffer
 	status := cli.Execute(context.Background(), newRoot(), []string{"play", "--no-open"}, strings.NewReader(""), io.Discard, &stderr)

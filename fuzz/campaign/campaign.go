@@ -148,7 +148,11 @@ func (c *Campaign) addToCorpus(x fuzz.Case) {
 	if err != nil {
 		return
 	}
-	c.Corpus = append(c.Corpus, CorpusEntry{read, c.runCoverage, SavedEntry{read.Digest(), c.runCoverage.EncodeSparse()}})
+	c.Corpus = append(c.Corpus, CorpusEntry{
+		read,
+		c.runCoverage,
+		SavedEntry{read.Digest(), c.runCoverage.EncodeSparse()},
+	})
 	if len(c.Corpus) > maxCorpus {
 		c.Corpus = minimizeCorpus(c.Corpus)
 	}

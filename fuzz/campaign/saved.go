@@ -43,8 +43,11 @@ type SavedEntry struct {
 func (c *Campaign) Save() State {
 	s := State{
 		Profile: c.Profile.Name, Bug: c.Bug, Seed: c.Seed, Shard: c.Shard.I, Shards: c.Shard.N, Runs: c.Runs,
-		Simulated: c.Simulated, Undecided: c.Undecided, Violations: maps.Clone(c.Violations), Reported: maps.Clone(c.Reported),
-		Features: c.Coverage.Size(), Coverage: c.Coverage.EncodeBitmap(), CrossChecks: c.CrossChecks,
+		Simulated:  c.Simulated,
+		Undecided:  c.Undecided,
+		Violations: maps.Clone(c.Violations),
+		Reported:   maps.Clone(c.Reported),
+		Features:   c.Coverage.Size(), Coverage: c.Coverage.EncodeBitmap(), CrossChecks: c.CrossChecks,
 	}
 	for i := range c.Corpus {
 		s.Corpus = append(s.Corpus, c.Corpus[i].Saved)
@@ -55,7 +58,8 @@ func (c *Campaign) Save() State {
 // Matches reports whether s was saved by a campaign with the same profile, bug, seed and shard
 // as c.
 func (s *State) Matches(c *Campaign) bool {
-	return s.Profile == c.Profile.Name && s.Bug == c.Bug && s.Seed == c.Seed && s.Shard == c.Shard.I && s.Shards == c.Shard.N
+	return s.Profile == c.Profile.Name && s.Bug == c.Bug && s.Seed == c.Seed &&
+		s.Shard == c.Shard.I && s.Shards == c.Shard.N
 }
 
 // Validate returns an error if s is not a valid state of a campaign.
@@ -99,7 +103,8 @@ func (c *Campaign) Restore(s *State, read func(digest string) (*fuzz.Case, error
 	c.Corpus, c.Coverage = corpus, fuzz.Coverage{}
 	c.Coverage.Add(&seen)
 	c.CrossChecks = s.CrossChecks
-	c.Runs, c.Simulated, c.Undecided, c.Violations, c.Reported = s.Runs, s.Simulated, s.Undecided, maps.Clone(s.Violations), maps.Clone(s.Reported)
+	c.Runs, c.Simulated, c.Undecided = s.Runs, s.Simulated, s.Undecided
+	c.Violations, c.Reported = maps.Clone(s.Violations), maps.Clone(s.Reported)
 	return nil
 }
 

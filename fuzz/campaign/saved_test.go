@@ -31,7 +31,7 @@ func TestResumedCampaignIsTheSame(t *testing.T) {
 			t.Errorf("%s: in the end\n%s; without interruption\n%s", name, b, a)
 		}
 		if len(one.Corpus) == 0 || len(one.Violations) == 0 {
-			t.Errorf("%s: the corpus is empty or nothing broke, so this test proves nothing", name)
+			t.Errorf("%s: the corpus is empty or nothing was found, so this test proves nothing", name)
 		}
 	}
 }

@@ -110,7 +110,8 @@ func (a *adversary) Observe(e *trace.Event) {
 // restartExpired restarts the sequences whose next step has waited too long.
 func (a *adversary) restartExpired() {
 	for i := range a.sequences {
-		if s := &a.sequences[i]; s.timeout > 0 && s.next > 0 && s.next < len(s.steps) && a.lastExpiryCheck > s.lastStepAt+s.timeout {
+		s := &a.sequences[i]
+		if s.timeout > 0 && s.next > 0 && s.next < len(s.steps) && a.lastExpiryCheck > s.lastStepAt+s.timeout {
 			a.addWaiters(s, -1)
 			s.next, s.skipped, s.bindings.held = 0, 0, nil
 			a.addWaiters(s, 1)

@@ -16,7 +16,8 @@ type attack struct {
 	sequences func(rng Source) []sequence
 }
 
-const maxFaultDuration = 400 * ms
+// longDelay is the upper bound of most long faults and delays. It exceeds the default election timeout.
+const longDelay = 400 * ms
 
 // attacks lists all attacks. Those that rarely succeed are repeated to give them more weight.
 var attacks = []attack{

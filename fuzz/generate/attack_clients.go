@@ -6,11 +6,18 @@ import "github.com/castaway-kv/castaway/raftsim/unit"
 func staleReads(rng Source) []sequence {
 	return oneSequence(sequence{repeats: 3, steps: []step{
 		{when: []trigger{isElected, isElected, completesRequest}[rng("when", 3)], maxDelay: 100 * ms, do: []injection{
-			[]injection{isolate(leader), pause(leader, maxFaultDuration), partition(leader)}[rng("partition", 3)], afterUpTo(100*ms, forceTimeout(other)), afterUpTo(200*ms, forceTimeout(other)),
+			[]injection{isolate(leader), pause(leader, longDelay), partition(leader)}[rng("partition", 3)],
+			afterUpTo(100*ms, forceTimeout(other)),
+			afterUpTo(200*ms, forceTimeout(other)),
 		}},
 		{when: isElected, member: otherMember, maxDelay: 3 * ms, do: []injection{
-			maybe(writeAt(self)), readAt(self), afterUpTo(10*ms, readAt(first)), afterUpTo(20*ms, readAt(first)), afterUpTo(40*ms, readAt(first)), maybe(readAt(other)),
-			afterUpTo(maxFaultDuration, healAll),
+			maybe(writeAt(self)),
+			readAt(self),
+			afterUpTo(10*ms, readAt(first)),
+			afterUpTo(20*ms, readAt(first)),
+			afterUpTo(40*ms, readAt(first)),
+			maybe(readAt(other)),
+			afterUpTo(longDelay, healAll),
 		}},
 	}})
 }
@@ -21,11 +28,23 @@ func staleLeases(rng Source) []sequence {
 	return oneSequence(sequence{repeats: 3, timeout: 2 * unit.Second, steps: []step{
 		{when: isElected, maxDelay: 100 * ms, do: []injection{
 			writeAt(self), slowClock(self), maybe(fastClock(other)), maybe(fastClock(other)),
-			afterUpTo(50*ms, []injection{isolate(self), isolate(self), transferTo(anyOther), partition(self)}[rng("partition", 4)]),
-			afterElectionTimeout(forceTimeout(other)), afterElectionTimeout(forceTimeout(other)), afterElectionTimeout(forceTimeout(other)), afterElectionTimeout(forceTimeout(other)),
+			afterUpTo(50*ms, []injection{
+				isolate(self),
+				isolate(self),
+				transferTo(anyOther),
+				partition(self),
+			}[rng("partition", 4)]),
+			afterElectionTimeout(forceTimeout(other)),
+			afterElectionTimeout(forceTimeout(other)),
+			afterElectionTimeout(forceTimeout(other)),
+			afterElectionTimeout(forceTimeout(other)),
 		}},
 		{when: isElected, member: otherMember, do: []injection{
-			writeAt(self), afterUpTo(30*ms, readAt(first)), afterUpTo(60*ms, readAt(first)), afterUpTo(100*ms, readAt(first)), afterUpTo(maxFaultDuration, healAll),
+			writeAt(self),
+			afterUpTo(30*ms, readAt(first)),
+			afterUpTo(60*ms, readAt(first)),
+			afterUpTo(100*ms, readAt(first)),
+			afterUpTo(longDelay, healAll),
 		}},
 	}})
 }
@@ -34,21 +53,43 @@ func staleLeases(rng Source) []sequence {
 // as its successor has received TimeoutNow.
 func interruptedTransfers(rng Source) []sequence {
 	list := oneSequence(sequence{repeats: 5, steps: []step{
-		{when: []trigger{isElected, appliesEntry, sendsEntries}[rng("when", 3)], skip: rng("skip", 20), maxDelay: 50 * ms, do: []injection{transferTo(anyOther)}},
+		{
+			when:     []trigger{isElected, appliesEntry, sendsEntries}[rng("when", 3)],
+			skip:     rng("skip", 20),
+			maxDelay: 50 * ms,
+			do: []injection{
+				transferTo(anyOther),
+			},
+		},
 	}})
 	if rng.coinFlip("received") {
 		return append(list, sequence{repeats: 5, timeout: 700 * ms, steps: []step{
-			{when: receivesTimeoutNow, do: []injection{isolate(peer), afterUpTo(maxFaultDuration, healAll)}},
+			{when: receivesTimeoutNow, do: []injection{isolate(peer), afterUpTo(longDelay, healAll)}},
 			{when: isElected, member: sameMember, do: []injection{
-				writeAt(self), afterUpTo(30*ms, writeAt(self)), afterUpTo(40*ms, readAt(firstPeer)), afterUpTo(80*ms, readAt(firstPeer)), afterUpTo(160*ms, readAt(firstPeer)),
+				writeAt(self),
+				afterUpTo(30*ms, writeAt(self)),
+				afterUpTo(40*ms, readAt(firstPeer)),
+				afterUpTo(80*ms, readAt(firstPeer)),
+				afterUpTo(160*ms, readAt(firstPeer)),
 			}},
 		}})
 	}
 	return append(list, sequence{repeats: 5, steps: []step{
 		{when: sendsTimeoutNow, maxDelay: 6 * ms, do: []injection{
-			[]injection{isolate(self), partition(self), crash(self, 20*ms), crash(peer, 20*ms), pause(self, 100*ms), holdMessage}[rng("injection", 6)],
-			maybe(writeAt(peer)), maybe(afterUpTo(30*ms, writeAt(peer))), afterUpTo(30*ms, readAt(self)), afterUpTo(60*ms, readAt(self)), afterUpTo(maxFaultDuration, healAll),
-			afterUpTo(maxFaultDuration, releaseHeld),
+			[]injection{
+				isolate(self),
+				partition(self),
+				crash(self, 20*ms),
+				crash(peer, 20*ms),
+				pause(self, 100*ms),
+				holdMessage,
+			}[rng("injection", 6)],
+			maybe(writeAt(peer)),
+			maybe(afterUpTo(30*ms, writeAt(peer))),
+			afterUpTo(30*ms, readAt(self)),
+			afterUpTo(60*ms, readAt(self)),
+			afterUpTo(longDelay, healAll),
+			afterUpTo(longDelay, releaseHeld),
 		}},
 	}})
 }

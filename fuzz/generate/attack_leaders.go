@@ -5,11 +5,17 @@ import "github.com/castaway-kv/castaway/raftsim/unit"
 // splitVotes makes several members candidates in one term and delays their votes.
 func splitVotes(rng Source) []sequence {
 	list := []sequence{{repeats: 1 + rng("repeats", 6), steps: []step{
-		{when: startsElection, maxDelay: 6 * ms, do: []injection{forceTimeout(anyOther), maybe(forceTimeout(anyOther)), maybe(blockLinkRandomly(self, anyOther))}},
+		{when: startsElection, maxDelay: 6 * ms, do: []injection{
+			forceTimeout(anyOther),
+			maybe(forceTimeout(anyOther)),
+			maybe(blockLinkRandomly(self, anyOther)),
+		}},
 	}}}
 	late := []trigger{grantsVote, requestsVote, grantsVote, requestsVote, sendsEntries}[rng("late", 5)]
 	return append(list, sequence{repeats: 10, steps: []step{
-		{when: late, skip: rng("skip", 2), do: []injection{delayMessage([]unit.Time{20 * ms, 60 * ms, maxFaultDuration}[rng("by", 3)])}},
+		{when: late, skip: rng("skip", 2), do: []injection{
+			delayMessage([]unit.Time{20 * ms, 60 * ms, longDelay}[rng("by", 3)]),
+		}},
 	}})
 }
 
@@ -19,18 +25,26 @@ func splitVotes(rng Source) []sequence {
 func rivalCandidates(rng Source) []sequence {
 	next := together(afterUpTo(40*ms, forceTimeout(other)), afterUpTo(80*ms, forceTimeout(other)))
 	if rng("same candidate", 4) > 0 {
-		next = together(crash(self, 4*ms), after(30*ms, healForHeld(self)), after(31*ms, afterUpTo(30*ms, forceTimeout(self))))
+		next = together(
+			crash(self, 4*ms),
+			after(30*ms, healForHeld(self)),
+			after(31*ms, afterUpTo(30*ms, forceTimeout(self))))
 	}
 	steps := []step{
 		{when: startsElection, do: []injection{forceTimeout(other)}},
 		{when: startsElection, member: otherMember, sameTerm: true},
 	}
 	for range 2 + rng("held", 4)/3 {
-		steps = append(steps, step{when: requestsVote, member: sameMember, do: []injection{holdMessage, afterUpTo(20*ms, isolate(self))}})
+		steps = append(steps, step{when: requestsVote, member: sameMember, do: []injection{
+			holdMessage,
+			afterUpTo(20*ms, isolate(self)),
+		}})
 	}
 	return oneSequence(sequence{repeats: 6, timeout: 150 * ms, steps: append(steps,
 		step{when: isElected, member: firstMember, sameTerm: true, do: []injection{isolate(self), next}},
-		step{when: learnsTerm, member: heldRecipient, maxDelay: 300 * unit.Microsecond, do: []injection{crashMidWrite(self)}},
+		step{when: learnsTerm, member: heldRecipient, maxDelay: 300 * unit.Microsecond, do: []injection{
+			crashMidWrite(self),
+		}},
 		step{when: memberStarts, member: sameMember, do: []injection{releaseTo(self)}},
 	)})
 }
@@ -39,8 +53,8 @@ func rivalCandidates(rng Source) []sequence {
 // before the others notice.
 func crashesAfterAck(rng Source) []sequence {
 	acks := []trigger{
-		grantsVote, receivesVoteRequest, learnsTerm, acceptsEntries, receivesEntries, sendsEntries, writesDisk, isElected,
-		startsElection, syncsDisk, completesRequest,
+		grantsVote, receivesVoteRequest, learnsTerm, acceptsEntries, receivesEntries, sendsEntries,
+		writesDisk, isElected, startsElection, syncsDisk, completesRequest,
 	}
 	when := acks[rng("ack", len(acks))]
 	list := oneSequence(sequence{repeats: 1 + rng("repeats", 4), steps: []step{
@@ -50,7 +64,9 @@ func crashesAfterAck(rng Source) []sequence {
 		list = append(list, sequence{repeats: 3, steps: []step{{when: when, do: []injection{slowDisk(self, 30*ms)}}}})
 	}
 	if rng.coinFlip("race") {
-		list = append(list, sequence{repeats: 3, steps: []step{{when: startsElection, maxDelay: 5 * ms, do: []injection{forceTimeout(other)}}}})
+		list = append(list, sequence{repeats: 3, steps: []step{{when: startsElection, maxDelay: 5 * ms, do: []injection{
+			forceTimeout(other),
+		}}}})
 	}
 	return list
 }
@@ -60,10 +76,18 @@ func deposedLeaders(rng Source) []sequence {
 	return oneSequence(sequence{repeats: 1 + rng("repeats", 3), steps: []step{
 		{when: isElected, maxDelay: 60 * ms, do: []injection{
 			[]injection{isolate(self), partition(self), partitionFromSome(self)}[rng("partition", 3)],
-			writeAt(self), maybe(writeAt(self)), maybe(writeAt(self)), afterUpTo(160*ms, forceTimeout(other)), afterUpTo(160*ms, forceTimeout(other)),
+			writeAt(self),
+			maybe(writeAt(self)),
+			maybe(writeAt(self)),
+			afterUpTo(160*ms, forceTimeout(other)),
+			afterUpTo(160*ms, forceTimeout(other)),
 		}},
 		{when: isElected, member: otherMember, maxDelay: 40 * ms, do: []injection{
-			maybe(writeAt(self)), maybe(readAt(first)), maybe(crash(self, 50*ms)), afterUpTo(maxFaultDuration, healAll), maybe(afterUpTo(maxFaultDuration, forceTimeout(first))),
+			maybe(writeAt(self)),
+			maybe(readAt(first)),
+			maybe(crash(self, 50*ms)),
+			afterUpTo(longDelay, healAll),
+			maybe(afterUpTo(longDelay, forceTimeout(first))),
 		}},
 	}})
 }
@@ -72,15 +96,29 @@ func deposedLeaders(rng Source) []sequence {
 // entries, and brings back earlier leaders.
 func leaderChurn(rng Source) []sequence {
 	depose := []injection{
-		together(healAll, isolate(self)), together(restartAll, crashOnly(self)), partition(self), together(healAll, partitionFromSome(self)), together(healAll, restartAll, isolate(self)),
-		crash(self, 20*ms), together(maybe(healAll), maybe(isolate(self)), maybe(crash(self, 20*ms)), maybe(partitionFromSome(self))),
+		together(healAll, isolate(self)),
+		together(restartAll, crashOnly(self)),
+		partition(self),
+		together(healAll, partitionFromSome(self)),
+		together(healAll, restartAll, isolate(self)),
+		crash(self, 20*ms),
+		together(maybe(healAll), maybe(isolate(self)), maybe(crash(self, 20*ms)), maybe(partitionFromSome(self))),
 	}[rng("depose", 7)]
 	soon := []unit.Time{3 * ms, 12 * ms, 40 * ms}[rng("soon", 3)]
 	next := []memberSelector{previous, previous, anyOther, first}[rng("next", 4)]
 	return oneSequence(sequence{repeats: 10, steps: []step{
-		{when: []trigger{isElected, isElected, isElected, acceptsEntries}[rng("when", 4)], maxDelay: soon, do: []injection{
-			depose, maybe(writeAt(self)), afterUpTo(20*ms, forceTimeout(next)), afterUpTo(40*ms, forceTimeout(next)), afterUpTo(120*ms, forceTimeout(next)), maybe(afterUpTo(200*ms, forceTimeout(anyOther))),
-		}},
+		{
+			when:     []trigger{isElected, isElected, isElected, acceptsEntries}[rng("when", 4)],
+			maxDelay: soon,
+			do: []injection{
+				depose,
+				maybe(writeAt(self)),
+				afterUpTo(20*ms, forceTimeout(next)),
+				afterUpTo(40*ms, forceTimeout(next)),
+				afterUpTo(120*ms, forceTimeout(next)),
+				maybe(afterUpTo(200*ms, forceTimeout(anyOther))),
+			},
+		},
 	}})
 }
 
@@ -90,24 +128,54 @@ func leaderChurn(rng Source) []sequence {
 func alternatingLeaders(rng Source) []sequence {
 	return oneSequence(sequence{repeats: 3, timeout: 700 * ms, steps: []step{
 		{when: isElected, maxDelay: []unit.Time{0, ms}[rng("within", 2)], do: []injection{
-			isolate(self), maybe(writeAt(self)), afterUpTo(40*ms, forceTimeout(other)), afterUpTo(200*ms, forceTimeout(other)), afterUpTo(400*ms, forceTimeout(other)),
+			isolate(self),
+			maybe(writeAt(self)),
+			afterUpTo(40*ms, forceTimeout(other)),
+			afterUpTo(200*ms, forceTimeout(other)),
+			afterUpTo(400*ms, forceTimeout(other)),
 		}},
 		{when: isElected, member: otherMember, maxDelay: []unit.Time{0, ms}[rng("within", 2)], do: []injection{
-			healAll, isolate(self), crash(first, 5*ms), afterUpTo(100*ms, forceTimeout(first)), afterUpTo(200*ms, forceTimeout(first)), afterUpTo(400*ms, forceTimeout(first)),
+			healAll,
+			isolate(self),
+			crash(first, 5*ms),
+			afterUpTo(100*ms, forceTimeout(first)),
+			afterUpTo(200*ms, forceTimeout(first)),
+			afterUpTo(400*ms, forceTimeout(first)),
 		}},
 		{when: receivesAcceptance, member: firstMember, skip: rng("skip", 2), do: []injection{
-			healAll, isolate(self), afterUpTo(100*ms, forceTimeout(previous)), afterUpTo(200*ms, forceTimeout(previous)), afterUpTo(400*ms, forceTimeout(previous)),
+			healAll,
+			isolate(self),
+			afterUpTo(100*ms, forceTimeout(previous)),
+			afterUpTo(200*ms, forceTimeout(previous)),
+			afterUpTo(400*ms, forceTimeout(previous)),
 		}},
 	}})
 }
 
 // diskFaults damages state that a member has reported as durable, and restarts the member.
 func diskFaults(rng Source) []sequence {
-	injections := []injection{failSync(self, 20*ms), loseSync(self, 20*ms), damageDisk(self, 20*ms), wipe(self), crash(self, 5*ms), together(failSync(self, 20*ms), afterUpTo(20*ms, crash(self, 5*ms)))}
+	injections := []injection{
+		failSync(self, 20*ms),
+		loseSync(self, 20*ms),
+		damageDisk(self, 20*ms),
+		wipe(self),
+		crash(self, 5*ms),
+		together(failSync(self, 20*ms), afterUpTo(20*ms, crash(self, 5*ms))),
+	}
 	return oneSequence(sequence{repeats: 1 + rng("repeats", 5), steps: []step{
-		{when: []trigger{syncsDisk, writesDisk, acceptsEntries, grantsVote, isElected, savesSnapshot}[rng("when", 6)], skip: rng("skip", 20), maxDelay: 5 * ms, do: []injection{
-			injections[rng("injection", len(injections))], maybe(afterUpTo(50*ms, forceTimeout(self))), maybe(afterUpTo(20*ms, isolate(leader))), maybe(afterUpTo(maxFaultDuration, healAll)),
-		}},
+		{
+			when: []trigger{
+				syncsDisk, writesDisk, acceptsEntries, grantsVote, isElected, savesSnapshot,
+			}[rng("when", 6)],
+			skip:     rng("skip", 20),
+			maxDelay: 5 * ms,
+			do: []injection{
+				injections[rng("injection", len(injections))],
+				maybe(afterUpTo(50*ms, forceTimeout(self))),
+				maybe(afterUpTo(20*ms, isolate(leader))),
+				maybe(afterUpTo(longDelay, healAll)),
+			},
+		},
 	}})
 }
 
@@ -118,8 +186,11 @@ func lostWrites(rng Source) []sequence {
 	return oneSequence(sequence{repeats: 3, timeout: 300 * ms, steps: []step{
 		{when: receivesEntries, skip: rng("skip", 8), do: []injection{loss, blockLink(peer, other)}},
 		{when: acceptsEntries, member: sameMember, maxDelay: 10 * ms, do: []injection{
-			after(10*ms, isolate(peer)), after(15*ms, crash(self, 4*ms)), after(30*ms, afterUpTo(30*ms, forceTimeout(self))), after(60*ms, afterUpTo(maxFaultDuration, forceTimeout(self))),
-			after(100*ms, afterUpTo(maxFaultDuration, healAll)),
+			after(10*ms, isolate(peer)),
+			after(15*ms, crash(self, 4*ms)),
+			after(30*ms, afterUpTo(30*ms, forceTimeout(self))),
+			after(60*ms, afterUpTo(longDelay, forceTimeout(self))),
+			after(100*ms, afterUpTo(longDelay, healAll)),
 		}},
 	}})
 }

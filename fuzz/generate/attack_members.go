@@ -4,7 +4,16 @@ import "github.com/castaway-kv/castaway/raftsim/unit"
 
 // randomChange generates a membership change.
 func randomChange(rng Source) injection {
-	return []injection{addMembers, addTwoMembers, addTwoMembers, removeMember(self), removeMember(anyOther), removeMember(previous), replaceMember(anyOther), removeMember(first)}[rng("change", 8)]
+	return []injection{
+		addMembers,
+		addTwoMembers,
+		addTwoMembers,
+		removeMember(self),
+		removeMember(anyOther),
+		removeMember(previous),
+		replaceMember(anyOther),
+		removeMember(first),
+	}[rng("change", 8)]
 }
 
 // partitionedChanges changes the membership while the cluster is partitioned.
@@ -14,12 +23,31 @@ func partitionedChanges(rng Source) []sequence {
 	return []sequence{
 		{repeats: 2, steps: []step{{when: isElected, maxDelay: 50 * ms, do: []injection{randomChange(rng)}}}},
 		{repeats: 2, steps: []step{
-			{when: when, skip: rng("skip", 4), maxDelay: 4 * ms, do: []injection{split, afterUpTo(30*ms, forceTimeout(other)), maybe(afterUpTo(30*ms, forceTimeout(other)))}},
-			{when: isElected, member: otherMember, maxDelay: 5 * ms, do: []injection{maybe(partitionFromSome(self)), maybe(randomChange(rng)), maybe(crash(previous, 20*ms))}},
-			{when: []trigger{commitsConfig, appliesEntry, acceptsEntries, receivesConfig}[rng("then", 4)], maxDelay: 100 * ms, do: []injection{
-				[]injection{healAll, partition(first), together(healAll, isolate(self)), together(healAll, blockLinkRandomly(self, first))}[rng("heal", 4)],
-				afterUpTo(20*ms, forceTimeout(first)), maybe(afterUpTo(50*ms, forceTimeout(first))), maybe(crash(first, 10*ms)),
+			{when: when, skip: rng("skip", 4), maxDelay: 4 * ms, do: []injection{
+				split,
+				afterUpTo(30*ms, forceTimeout(other)),
+				maybe(afterUpTo(30*ms, forceTimeout(other))),
 			}},
+			{when: isElected, member: otherMember, maxDelay: 5 * ms, do: []injection{
+				maybe(partitionFromSome(self)),
+				maybe(randomChange(rng)),
+				maybe(crash(previous, 20*ms)),
+			}},
+			{
+				when:     []trigger{commitsConfig, appliesEntry, acceptsEntries, receivesConfig}[rng("then", 4)],
+				maxDelay: 100 * ms,
+				do: []injection{
+					[]injection{
+						healAll,
+						partition(first),
+						together(healAll, isolate(self)),
+						together(healAll, blockLinkRandomly(self, first)),
+					}[rng("heal", 4)],
+					afterUpTo(20*ms, forceTimeout(first)),
+					maybe(afterUpTo(50*ms, forceTimeout(first))),
+					maybe(crash(first, 10*ms)),
+				},
+			},
 		}},
 	}
 }
@@ -28,12 +56,23 @@ func partitionedChanges(rng Source) []sequence {
 // leader makes a different change, and then the first one returns with the members that the
 // second has not reached.
 func conflictingChanges(rng Source) []sequence {
-	change := []injection{addUnreachable, addUnreachable, addUnreachable, addTwoMembers, addMembers, removeMember(initialMember)}[rng("change", 6)]
+	change := []injection{
+		addUnreachable,
+		addUnreachable,
+		addUnreachable,
+		addTwoMembers,
+		addMembers,
+		removeMember(initialMember),
+	}[rng("change", 6)]
 	return []sequence{
 		{steps: []step{{when: isElected, maxDelay: 50 * ms, do: []injection{change}}}},
 		{repeats: rng("repeats", 2), timeout: 700 * ms, steps: []step{
 			partialChangeStep(rng),
-			{when: isElected, member: otherMember, do: []injection{removeWithNewest(first), afterUpTo(150*ms, partitionInHalves(self)), campaignAgain}},
+			{when: isElected, member: otherMember, do: []injection{
+				removeWithNewest(first),
+				afterUpTo(150*ms, partitionInHalves(self)),
+				campaignAgain,
+			}},
 		}},
 	}
 }
@@ -47,20 +86,39 @@ func revertedChanges(rng Source) []sequence {
 	begins.do = []injection{blockSendsToInitial(self)}
 	return []sequence{
 		{steps: []step{{when: isElected, maxDelay: 50 * ms, do: []injection{
-			addUnreachable, slowDisk(self, maxFaultDuration), afterUpTo(maxFaultDuration, writeAt(self)), afterUpTo(maxFaultDuration, writeAt(self)), afterUpTo(maxFaultDuration, writeAt(self)), afterUpTo(maxFaultDuration, writeAt(self)),
+			addUnreachable,
+			slowDisk(self, longDelay),
+			afterUpTo(longDelay, writeAt(self)),
+			afterUpTo(longDelay, writeAt(self)),
+			afterUpTo(longDelay, writeAt(self)),
+			afterUpTo(longDelay, writeAt(self)),
 		}}}},
 		{timeout: 700 * ms, steps: []step{
 			begins,
 			{when: savesSnapshot, member: sameMember, do: others},
-			{when: isElected, member: otherMember, do: []injection{removeWithNewest(first), healAll, blockLink(self, firstPeer)}},
-			{when: sendsConfig, member: sameMember, do: []injection{partitionInHalves(self), crash(first, 5*ms), campaignAgain}},
+			{when: isElected, member: otherMember, do: []injection{
+				removeWithNewest(first),
+				healAll,
+				blockLink(self, firstPeer),
+			}},
+			{when: sendsConfig, member: sameMember, do: []injection{
+				partitionInHalves(self),
+				crash(first, 5*ms),
+				campaignAgain,
+			}},
 		}},
 	}
 }
 
 // campaignAgain makes the leader that began the change a candidate several times.
 func campaignAgain(a *adversary, b *bindings, at unit.Time) {
-	do := together(maybe(crash(first, 5*ms)), afterUpTo(100*ms, forceTimeout(first)), afterUpTo(300*ms, forceTimeout(first)), afterUpTo(600*ms, forceTimeout(first)), afterUpTo(900*ms, forceTimeout(first)))
+	do := together(
+		maybe(crash(first, 5*ms)),
+		afterUpTo(100*ms, forceTimeout(first)),
+		afterUpTo(300*ms, forceTimeout(first)),
+		afterUpTo(600*ms, forceTimeout(first)),
+		afterUpTo(900*ms, forceTimeout(first)),
+	)
 	do(a, b, at)
 }
 
@@ -68,7 +126,10 @@ func campaignAgain(a *adversary, b *bindings, at unit.Time) {
 // members receive.
 func partialChangeStep(rng Source) step {
 	m := step{when: sendsNewVoter, do: []injection{
-		partitionFromInitial(self), afterUpTo(20*ms, forceTimeout(initialMember)), afterUpTo(100*ms, forceTimeout(initialMember)), afterUpTo(300*ms, forceTimeout(initialMember)),
+		partitionFromInitial(self),
+		afterUpTo(20*ms, forceTimeout(initialMember)),
+		afterUpTo(100*ms, forceTimeout(initialMember)),
+		afterUpTo(300*ms, forceTimeout(initialMember)),
 	}}
 	if rng("otherwise", 4) == 3 {
 		m.when, m.skip, m.maxDelay = sendsConfig, rng("skip", 15), 2*ms
@@ -79,11 +140,26 @@ func partialChangeStep(rng Source) step {
 
 // lateChanges keeps changing the membership until all faults end.
 func lateChanges(rng Source) []sequence {
-	list := []injection{removeMember(leader), removeMember(leader), removeMember(anyOther), replaceMember(leader), replaceMember(anyOther), addMembers, addTwoMembers}
+	list := []injection{
+		removeMember(leader),
+		removeMember(leader),
+		removeMember(anyOther),
+		replaceMember(leader),
+		replaceMember(anyOther),
+		addMembers,
+		addTwoMembers,
+	}
 	return oneSequence(sequence{repeats: 3, steps: []step{
-		{when: []trigger{isElected, commitsConfig, appliesEntry}[rng("when", 3)], skip: rng("skip", 10), maxDelay: maxFaultDuration, do: []injection{
-			list[rng("change", len(list))], maybe(afterUpTo(20*ms, partitionFromSome(leader))), afterUpTo(maxFaultDuration, healAll),
-		}},
+		{
+			when:     []trigger{isElected, commitsConfig, appliesEntry}[rng("when", 3)],
+			skip:     rng("skip", 10),
+			maxDelay: longDelay,
+			do: []injection{
+				list[rng("change", len(list))],
+				maybe(afterUpTo(20*ms, partitionFromSome(leader))),
+				afterUpTo(longDelay, healAll),
+			},
+		},
 	}})
 }
 
@@ -91,11 +167,24 @@ func lateChanges(rng Source) []sequence {
 // received.
 func unreplicatedChanges(rng Source) []sequence {
 	return []sequence{
-		{repeats: 3, steps: []step{{when: []trigger{isElected, commitsConfig}[rng("when", 2)], maxDelay: 100 * ms, do: []injection{
-			[]injection{addMembers, addMembers, addTwoMembers, removeMember(anyOther), replaceMember(anyOther)}[rng("change", 5)],
-		}}}},
+		{repeats: 3, steps: []step{{
+			when:     []trigger{isElected, commitsConfig}[rng("when", 2)],
+			maxDelay: 100 * ms,
+			do: []injection{
+				[]injection{
+					addMembers,
+					addMembers,
+					addTwoMembers,
+					removeMember(anyOther),
+					replaceMember(anyOther),
+				}[rng("change", 5)],
+			},
+		}}},
 		{repeats: 2, steps: []step{{when: sendsConfig, skip: rng("skip", 8), maxDelay: ms, do: []injection{
-			isolate(self), afterUpTo(30*ms, crash(self, 20*ms)), afterUpTo(100*ms, healAll), maybe(afterUpTo(100*ms, forceTimeout(self))),
+			isolate(self),
+			afterUpTo(30*ms, crash(self, 20*ms)),
+			afterUpTo(100*ms, healAll),
+			maybe(afterUpTo(100*ms, forceTimeout(self))),
 		}}}},
 	}
 }

@@ -4,8 +4,13 @@ import "github.com/castaway-kv/castaway/raftsim/unit"
 
 // delayedMessages delays, duplicates or drops messages of one or two kinds.
 func delayedMessages(rng Source) []sequence {
-	by := []unit.Time{10 * ms, 50 * ms, maxFaultDuration}[rng("by", 3)]
-	edit := []injection{delayMessage(by), duplicateMessage(by), together(duplicateMessage(by), delayMessage(by/2)), dropMessage}[rng("edit", 4)]
+	by := []unit.Time{10 * ms, 50 * ms, longDelay}[rng("by", 3)]
+	edit := []injection{
+		delayMessage(by),
+		duplicateMessage(by),
+		together(duplicateMessage(by), delayMessage(by/2)),
+		dropMessage,
+	}[rng("edit", 4)]
 	var list []sequence
 	for range 1 + rng("kinds", 2) {
 		list = append(list, sequence{repeats: 40, steps: []step{
@@ -18,7 +23,8 @@ func delayedMessages(rng Source) []sequence {
 // heldBackMessages holds messages back until some other event happens.
 func heldBackMessages(rng Source) []sequence {
 	until := []trigger{
-		isElected, startsElection, memberStarts, learnsTerm, installsSnapshot, commitsConfig, syncsDisk, requestsReadIndex,
+		isElected, startsElection, memberStarts, learnsTerm, installsSnapshot, commitsConfig, syncsDisk,
+		requestsReadIndex,
 		triggers[rng("trigger", len(triggers))],
 	}
 	kind := messageTriggers[rng("kind", len(messageTriggers))]
@@ -26,10 +32,14 @@ func heldBackMessages(rng Source) []sequence {
 	for range 1 + rng("messages", 3) {
 		s.steps = append(s.steps, step{when: kind, skip: rng("skip", 4), do: []injection{holdMessage}})
 	}
-	s.steps = append(s.steps, step{when: until[rng("until", len(until))], maxDelay: 10 * ms, do: []injection{releaseHeld}})
+	s.steps = append(s.steps, step{when: until[rng("until", len(until))], maxDelay: 10 * ms, do: []injection{
+		releaseHeld,
+	}})
 	list := oneSequence(s)
 	if rng.coinFlip("elections") {
-		list = append(list, sequence{repeats: 5, steps: []step{{when: isElected, maxDelay: 100 * ms, do: []injection{forceTimeout(anyOther)}}}})
+		list = append(list, sequence{repeats: 5, steps: []step{{when: isElected, maxDelay: 100 * ms, do: []injection{
+			forceTimeout(anyOther),
+		}}}})
 	}
 	return list
 }
@@ -37,13 +47,21 @@ func heldBackMessages(rng Source) []sequence {
 // repliesAcrossRestart delays a reply until the requesting member has restarted and sent a new request.
 func repliesAcrossRestart(rng Source) []sequence {
 	kind := rng("kind", 6)
-	reply := []trigger{repliesToReadIndex, repliesToReadIndex, repliesToReadIndex, acceptsEntries, acksSnapshot, grantsVote}[kind]
-	again := []trigger{requestsReadIndex, requestsReadIndex, requestsReadIndex, sendsEntries, sendsSnapshot, requestsVote}[kind]
+	reply := []trigger{
+		repliesToReadIndex, repliesToReadIndex, repliesToReadIndex, acceptsEntries, acksSnapshot,
+		grantsVote,
+	}[kind]
+	again := []trigger{
+		requestsReadIndex, requestsReadIndex, requestsReadIndex, sendsEntries, sendsSnapshot, requestsVote,
+	}[kind]
 	return oneSequence(sequence{repeats: 5, timeout: 700 * ms, steps: []step{
 		{when: reply, skip: rng("skip", 3), do: []injection{holdMessage, afterUpTo(10*ms, crash(peer, 5*ms))}},
 		{when: memberStarts, member: peerMember},
 		{when: receivesAppend, member: sameMember, maxDelay: 10 * ms, do: []injection{
-			blockOneWay(leader, self), writeAt(leader), afterUpTo(100*ms, readAt(self)), maybe(afterUpTo(100*ms, readAt(self))),
+			blockOneWay(leader, self),
+			writeAt(leader),
+			afterUpTo(100*ms, readAt(self)),
+			maybe(afterUpTo(100*ms, readAt(self))),
 		}},
 		{when: again, member: sameMember, maxDelay: 10 * ms, do: []injection{healAll, releaseHeld}},
 	}})
@@ -54,12 +72,22 @@ func repliesAcrossRestart(rng Source) []sequence {
 func laggingMembers(rng Source) []sequence {
 	return oneSequence(sequence{repeats: 3, steps: []step{
 		{when: isElected, maxDelay: 50 * ms, do: []injection{
-			[]injection{isolate(self), isolate(anyOther), pause(anyOther, maxFaultDuration), partition(self)}[rng("partition", 4)],
-			writeAt(self), writeAt(self), maybe(writeAt(self)), afterUpTo(maxFaultDuration, forceTimeout(other)),
+			[]injection{
+				isolate(self),
+				isolate(anyOther),
+				pause(anyOther, longDelay),
+				partition(self),
+			}[rng("partition", 4)],
+			writeAt(self), writeAt(self), maybe(writeAt(self)), afterUpTo(longDelay, forceTimeout(other)),
 		}},
-		{when: []trigger{savesSnapshot, appliesEntry, isElected}[rng("then", 3)], skip: rng("skip", 30), maxDelay: 100 * ms, do: []injection{
-			healAll, maybe(forceTimeout(first)), maybe(crash(first, 20*ms)),
-		}},
+		{
+			when:     []trigger{savesSnapshot, appliesEntry, isElected}[rng("then", 3)],
+			skip:     rng("skip", 30),
+			maxDelay: 100 * ms,
+			do: []injection{
+				healAll, maybe(forceTimeout(first)), maybe(crash(first, 20*ms)),
+			},
+		},
 	}})
 }
 
@@ -69,26 +97,56 @@ func overtakenAppends(rng Source) []sequence {
 	holdStep := step{when: sendsEntries, member: firstPair, do: []injection{holdMessage}}
 	dropStep := step{when: sendsEntries, member: firstPair, do: []injection{dropMessage}}
 	return oneSequence(sequence{repeats: 5, timeout: 700 * ms, steps: []step{
-		{when: []trigger{appliesEntry, completesRequest, savesSnapshot}[rng("when", 3)], skip: rng("skip", 8), maxDelay: 50 * ms, do: []injection{
-			writeAt(leader), writeAt(leader), afterUpTo(2*ms, writeAt(leader)), afterUpTo(2*ms, writeAt(leader)),
-		}},
+		{
+			when:     []trigger{appliesEntry, completesRequest, savesSnapshot}[rng("when", 3)],
+			skip:     rng("skip", 8),
+			maxDelay: 50 * ms,
+			do: []injection{
+				writeAt(leader), writeAt(leader), afterUpTo(2*ms, writeAt(leader)), afterUpTo(2*ms, writeAt(leader)),
+			},
+		},
 		{when: sendsEntries, do: []injection{holdMessage, bindFirst}},
-		{when: receivesAcceptance, member: firstMember, skip: rng("acks", 6), whileWaiting: &holdStep, do: []injection{blockLink(self, peer)}},
+		{when: receivesAcceptance, member: firstMember, skip: rng("acks", 6), whileWaiting: &holdStep, do: []injection{
+			blockLink(self, peer),
+		}},
 		{when: sendsSnapshot, member: firstPair, whileWaiting: &dropStep, do: []injection{
-			releaseHeld, maybe(afterUpTo(10*ms, slowDisk(self, maxFaultDuration))), after(50*ms, afterUpTo(50*ms, isolate(self))), after(110*ms, forceTimeout(peer)), afterUpTo(maxFaultDuration, healAll),
+			releaseHeld,
+			maybe(afterUpTo(10*ms, slowDisk(self, longDelay))),
+			after(50*ms, afterUpTo(50*ms, isolate(self))),
+			after(110*ms, forceTimeout(peer)),
+			afterUpTo(longDelay, healAll),
 		}},
 	}})
 }
 
 // snapshotFaults injects faults while snapshots are saved, sent and installed.
 func snapshotFaults(rng Source) []sequence {
-	when := []trigger{savesSnapshot, sendsSnapshot, sendsSnapshot, receivesSnapshot, acksSnapshot, installsSnapshot}[rng("when", 6)]
+	when := []trigger{
+		savesSnapshot, sendsSnapshot, sendsSnapshot, receivesSnapshot, acksSnapshot, installsSnapshot,
+	}[rng("when", 6)]
 	injections := []injection{
-		crash(self, 20*ms), crash(peer, 20*ms), delayMessage(maxFaultDuration), duplicateMessage(maxFaultDuration), isolate(self), forceTimeout(anyOther), slowDisk(self, maxFaultDuration), pause(peer, 100*ms), holdMessage,
-		damageDisk(self, 20*ms), together(delayMessage(50*ms), duplicateMessage(maxFaultDuration)),
+		crash(self, 20*ms),
+		crash(peer, 20*ms),
+		delayMessage(longDelay),
+		duplicateMessage(longDelay),
+		isolate(self),
+		forceTimeout(anyOther),
+		slowDisk(self, longDelay),
+		pause(peer, 100*ms),
+		holdMessage,
+		damageDisk(self, 20*ms), together(delayMessage(50*ms), duplicateMessage(longDelay)),
 	}
 	return append(laggingMembers(rng), sequence{repeats: 8, steps: []step{
-		{when: when, skip: rng("skip", 4), maxDelay: []unit.Time{0, 5 * ms}[rng("within", 2)], do: []injection{injections[rng("injection", len(injections))]}},
-		{when: []trigger{receivesEntries, acceptsEntries, isElected, sendsEntries}[rng("then", 4)], maxDelay: 10 * ms, do: []injection{releaseHeld, maybe(injections[rng("injection", len(injections))])}},
+		{when: when, skip: rng("skip", 4), maxDelay: []unit.Time{0, 5 * ms}[rng("within", 2)], do: []injection{
+			injections[rng("injection", len(injections))],
+		}},
+		{
+			when:     []trigger{receivesEntries, acceptsEntries, isElected, sendsEntries}[rng("then", 4)],
+			maxDelay: 10 * ms,
+			do: []injection{
+				releaseHeld,
+				maybe(injections[rng("injection", len(injections))]),
+			},
+		},
 	}})
 }

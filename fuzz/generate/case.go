@@ -29,7 +29,8 @@ func Case(p *Profile, rng Source) fuzz.Case {
 	randomizeCluster(rng, &s, &c)
 	length := rng.millis("length", 300, 600<<rng("longer", 4))
 	addRandomClients(rng, &s, &c, length)
-	c.Schedule = append(randomSchedule(rng, &s, &c, length), action.Scheduled{At: length, Action: action.Settle{Within: settleLimit}})
+	settle := action.Scheduled{At: length, Action: action.Settle{Within: settleLimit}}
+	c.Schedule = append(randomSchedule(rng, &s, &c, length), settle)
 	return fuzz.Case{Config: c, Length: length + settleLimit}
 }
 
@@ -72,13 +73,17 @@ func randomizeOptions(rng Source, s *featureSet, c *raftsim.Config) {
 
 func randomizeCluster(rng Source, s *featureSet, c *raftsim.Config) {
 	if s[clockFaults] {
-		c.Clocks = raftsim.Clocks{Offset: rng.millis("offset", 0, 2000), Drift: int64(rng("drift", 100_000<<rng("more drift", 3)))}
+		c.Clocks = raftsim.Clocks{
+			Offset: rng.millis("offset", 0, 2000),
+			Drift:  int64(rng("drift", 100_000<<rng("more drift", 3))),
+		}
 	}
 	c.Timing = timings[rng("timing", len(timings))]
 	c.Batch = []int{64, 64, 1, 2}[rng("batch", 4)]
 	longest := rng.millis("latency", 1, 20)
 	c.Network.Latency = action.Latency{
-		Range: unit.Range{Min: longest / unit.Time(1+rng("shortest", 4)), Max: longest}, Shape: random.Shape(rng("shape", 3)),
+		Range: unit.Range{Min: longest / unit.Time(1+rng("shortest", 4)), Max: longest},
+		Shape: random.Shape(rng("shape", 3)),
 	}
 	c.Network.Reorder = unit.PerMillion(rng("reorder", 3)) * unit.Always / 2
 	c.Network.Bandwidth = int64(rng("bandwidth", 3)) * 1_000_000
@@ -91,7 +96,9 @@ func randomizeCluster(rng Source, s *featureSet, c *raftsim.Config) {
 	c.Disk.Sync.Max = c.Disk.Sync.Min + rng.millis("sync", 0, 20)
 	if s[snapshots] {
 		c.Snapshots = raftsim.Snapshots{
-			Every: 1 + rng("snapshots", 2<<rng("seldom", 6)), Keep: rng("keep", 1<<rng("more", 5)), Chunk: 64 + rng("chunk", 4000),
+			Every: 1 + rng("snapshots", 2<<rng("seldom", 6)),
+			Keep:  rng("keep", 1<<rng("more", 5)),
+			Chunk: 64 + rng("chunk", 4000),
 		}
 	}
 }
@@ -161,7 +168,12 @@ func enabledWorkloads(s *featureSet) (list []raftsim.Workload) {
 	add(registers, &workload.Register{Keys: 3, Prefix: "k", Writes: unit.Always / 2, Serializable: unit.Always / 4})
 	add(banks, &workload.Bank{Prefix: "b/", Accounts: 3, Balance: 50})
 	add(locks, lockWorkload())
-	add(elections, &workload.Election{Prefix: "e/", TTL: 1, Term: unit.Range{Max: unit.Second}, Pause: unit.Range{Max: 300 * ms}})
+	add(elections, &workload.Election{
+		Prefix: "e/",
+		TTL:    1,
+		Term:   unit.Range{Max: unit.Second},
+		Pause:  unit.Range{Max: 300 * ms},
+	})
 	add(leases, &workload.Lease{Prefix: "s/", TTL: 1, Lifetime: unit.Range{Max: unit.Second}, Expire: unit.Always / 2})
 	add(mixedWorkload, &workload.Mixed{
 		Keys: 3, Prefix: "k", Serializable: unit.Always / 4, Compact: unit.Always / 30, Leases: unit.Always / 5, TTL: 1,
@@ -174,7 +186,14 @@ func enabledWorkloads(s *featureSet) (list []raftsim.Workload) {
 
 // lockWorkload returns the workload of clients that compete for one lock.
 func lockWorkload() raftsim.Workload {
-	return &workload.Lock{Key: "lock", Resource: "precious", Fenced: true, TTL: 1, Work: unit.Range{Max: 300 * ms}, Writes: 3}
+	return &workload.Lock{
+		Key:      "lock",
+		Resource: "precious",
+		Fenced:   true,
+		TTL:      1,
+		Work:     unit.Range{Max: 300 * ms},
+		Writes:   3,
+	}
 }
 
 func watchClients() []raftsim.Client {
@@ -185,8 +204,10 @@ func watchClients() []raftsim.Client {
 			Think: unit.Range{Min: 50 * ms, Max: 300 * ms},
 		},
 		{
-			Name: "late", Watch: &action.Watch{Span: kv.Prefix("k"), Start: 1, PrevKV: true, Progress: true, Window: 1}, Timeout: 200 * ms,
-			Think: unit.Range{Min: 20 * ms, Max: 200 * ms},
+			Name:    "late",
+			Watch:   &action.Watch{Span: kv.Prefix("k"), Start: 1, PrevKV: true, Progress: true, Window: 1},
+			Timeout: 200 * ms,
+			Think:   unit.Range{Min: 20 * ms, Max: 200 * ms},
 		},
 	}
 }

@@ -19,11 +19,11 @@ func TestSwarm(t *testing.T) {
 			case action.Crash:
 				seen["crash"]++
 			case action.Partition:
-				seen["cut"]++
+				seen["partition"]++
 			}
 		}
 	}
-	if seen["crash"] == 0 || seen["cut"] == 0 {
+	if seen["crash"] == 0 || seen["partition"] == 0 {
 		t.Errorf("%v", seen)
 	}
 }

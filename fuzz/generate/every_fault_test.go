@@ -76,7 +76,7 @@ func TestEveryFault(t *testing.T) {
 			continue
 		case "ForceNewCluster", "SaveSnapshot", "RestoreSnapshot": // later violations would be excused
 			continue
-		case "Calm": // Settle does the same, and more
+		case "EndFaults": // Settle does the same, and more
 			continue
 		case "When", "Each", "Split": // combinators, which the fuzzer does not need
 			continue

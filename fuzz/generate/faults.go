@@ -39,7 +39,8 @@ func randomSchedule(rng Source, s *featureSet, c *raftsim.Config, until unit.Tim
 		f := &possible[rng("fault", len(possible))]
 		a := f.generate(&x)
 		x.actions = append(x.actions, action.Scheduled{At: x.at, Action: a})
-		if lost, ok := a.(action.LoseSync); ok && rng.coinFlip("power") { // a lost sync shows only after a power failure
+		// a lost sync shows only after a power failure
+		if lost, ok := a.(action.LoseSync); ok && rng.coinFlip("power") {
 			x.at = min(x.at+rng.millis("soon", 1, 40), until-1)
 			x.actions = append(x.actions, action.Scheduled{At: x.at, Action: action.Crash{Member: lost.Member}})
 		}
@@ -52,7 +53,8 @@ func randomSchedule(rng Source, s *featureSet, c *raftsim.Config, until unit.Tim
 // faults end, and the cluster must recover.
 func Faults(c *raftsim.Config, until unit.Time, rng Source) []action.Scheduled {
 	s := Profiles[len(Profiles)-1].randomSubset(rng)
-	return append(randomSchedule(rng, &s, c, until), action.Scheduled{At: until, Action: action.Settle{Within: settleLimit}})
+	settle := action.Scheduled{At: until, Action: action.Settle{Within: settleLimit}}
+	return append(randomSchedule(rng, &s, c, until), settle)
 }
 
 func (s *scheduleBuilder) anyMember() action.Target {

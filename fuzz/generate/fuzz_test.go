@@ -36,7 +36,7 @@ func FuzzWorld(f *testing.F) {
 		if o.Property == "" || o.Excuse != "" || planted && (o.Property != b.Violates || !fuzz.PassesWithoutBug(&c)) {
 			return
 		}
-		t.Fatalf("%s is broken in\n%s", o.Property, shrunkText(&c, o))
+		t.Fatalf("%s is violated in\n%s", o.Property, shrunkText(&c, o))
 	})
 }
 

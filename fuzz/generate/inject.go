@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raft"
 	"github.com/castaway-kv/castaway/raftsim/action"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -59,7 +60,9 @@ func pause(x memberSelector, limit unit.Time) injection {
 }
 
 func forceTimeout(x memberSelector) injection {
-	return onMember(x, func(a *adversary, id action.Target, at unit.Time) { a.schedule(at, action.Timeout{Member: id}) })
+	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
+		a.schedule(at, action.Timeout{Member: id})
+	})
 }
 
 func transferTo(x memberSelector) injection {
@@ -196,3 +199,6 @@ func pauseClient(limit unit.Time) injection {
 		a.schedule(at, action.PauseClient{Client: client, For: ms + unit.Time(a.rng("pause", int(limit/ms)))*ms})
 	}
 }
+
+// targets returns a target list with a single member.
+func targets(id raft.ID) []action.Target { return []action.Target{action.Target(id)} }

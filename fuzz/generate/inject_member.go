@@ -12,7 +12,7 @@ func addMembers(a *adversary, _ *bindings, at unit.Time) {
 			return
 		}
 		a.newest++
-		a.schedule(at, action.Reconfigure{Add: []action.Target{action.Target(a.newest)}})
+		a.schedule(at, action.Reconfigure{Add: targets(a.newest)})
 	}
 }
 
@@ -31,7 +31,7 @@ func addUnreachable(a *adversary, _ *bindings, at unit.Time) {
 		return
 	}
 	a.newest++
-	added := []action.Target{action.Target(a.newest)}
+	added := targets(a.newest)
 	a.schedule(at, action.Reconfigure{Add: added})
 	a.schedule(at+1, action.Partition{A: added})
 	a.schedule(at+a.w.Config().Timing.Heartbeat+a.randomDuration(200*ms), action.Heal{A: added})
@@ -61,7 +61,7 @@ func replaceMember(x memberSelector) injection {
 	return onMember(x, func(a *adversary, id action.Target, at unit.Time) {
 		if a.canRemove && a.newest+1 < action.MaxIDs {
 			a.newest++
-			a.schedule(at, action.Reconfigure{Add: []action.Target{action.Target(a.newest)}, Remove: []action.Target{id}})
+			a.schedule(at, action.Reconfigure{Add: targets(a.newest), Remove: []action.Target{id}})
 		}
 	})
 }

@@ -47,7 +47,7 @@ func releaseTo(x memberSelector) injection {
 // release delivers messages and clears the list of held ones.
 func (a *adversary) release(b *bindings, at unit.Time, list []action.MessageName) {
 	for _, name := range list {
-		a.schedule(at, action.Heal{A: []action.Target{action.Target(name.From)}, B: []action.Target{action.Target(name.To)}})
+		a.schedule(at, action.Heal{A: targets(name.From), B: targets(name.To)})
 		a.schedule(at, action.MessageFault{Fault: action.Deliver, Message: name})
 	}
 	b.held = nil
@@ -57,7 +57,7 @@ func (a *adversary) release(b *bindings, at unit.Time, list []action.MessageName
 func healForHeld(x memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		for _, name := range b.held {
-			a.schedule(at, action.Heal{A: []action.Target{action.Target(x.resolve(a, b))}, B: []action.Target{action.Target(name.To)}})
+			a.schedule(at, action.Heal{A: targets(x.resolve(a, b)), B: targets(name.To)})
 		}
 	}
 }

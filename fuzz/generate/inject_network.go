@@ -17,7 +17,7 @@ func isolate(x memberSelector) injection {
 func blockLinkRandomly(x, y memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		if from, to := x.resolve(a, b), y.resolve(a, b); from != to && from != 0 && to != 0 {
-			a.schedule(at, action.Partition{A: []action.Target{action.Target(from)}, B: []action.Target{action.Target(to)}, OneWay: a.rng.coinFlip("one way")})
+			a.schedule(at, action.Partition{A: targets(from), B: targets(to), OneWay: a.rng.coinFlip("one way")})
 		}
 	}
 }
@@ -26,7 +26,7 @@ func blockLinkRandomly(x, y memberSelector) injection {
 func blockLink(x, y memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		if one, two := x.resolve(a, b), y.resolve(a, b); one != two && one != 0 && two != 0 {
-			a.schedule(at, action.Partition{A: []action.Target{action.Target(one)}, B: []action.Target{action.Target(two)}})
+			a.schedule(at, action.Partition{A: targets(one), B: targets(two)})
 		}
 	}
 }
@@ -35,7 +35,7 @@ func blockLink(x, y memberSelector) injection {
 func blockOneWay(from, to memberSelector) injection {
 	return func(a *adversary, b *bindings, at unit.Time) {
 		if one, two := from.resolve(a, b), to.resolve(a, b); one != two && one != 0 && two != 0 {
-			a.schedule(at, action.Partition{A: []action.Target{action.Target(one)}, B: []action.Target{action.Target(two)}, OneWay: true})
+			a.schedule(at, action.Partition{A: targets(one), B: targets(two), OneWay: true})
 		}
 	}
 }
@@ -77,9 +77,10 @@ func partitionInHalves(x memberSelector) injection {
 		if one == two || two == 0 {
 			return
 		}
-		side, initialCount := []action.Target{action.Target(one)}, 1
+		side, initialCount := targets(one), 1
 		for _, other := range a.shuffled(a.membersExcept(one, two)) {
-			joins := other == b.firstPeer || other > a.initialMembers && a.rng.coinFlip("side") || other <= a.initialMembers && initialCount < int(a.initialMembers)/2
+			joins := other == b.firstPeer || other > a.initialMembers && a.rng.coinFlip("side") ||
+				other <= a.initialMembers && initialCount < int(a.initialMembers)/2
 			if joins {
 				side = append(side, action.Target(other))
 			}

@@ -49,16 +49,45 @@ const (
 )
 
 // commonFeatures lists the features of all profiles.
-var commonFeatures = []feature{crashes, kills, pauses, partitions, partialPartitions, drops, duplicates, heldMessages, timeouts, paperRules, counters, registers}
+var commonFeatures = []feature{
+	crashes, kills, pauses, partitions, partialPartitions, drops, duplicates, heldMessages, timeouts,
+	paperRules, counters, registers,
+}
 
 // Profiles lists the profiles of campaigns. The last one has all features.
 var Profiles = []Profile{
-	{"elections", "partitions, crashes, timeouts, transfers", commonFeaturesAnd(flaps, slowLinks, transfers, slowDisks)},
-	{"disks", "failed and lost syncs, bit flips, wiped and full disks", commonFeaturesAnd(slowDisks, failedSyncs, lostSyncs, diskDamage, fullDisks, wipes, snapshots)},
-	{"membership", "adding and removing members", commonFeaturesAnd(membershipChanges, transfers, snapshots, wipes)},
-	{"reads", "lease reads, clocks, transfers", commonFeaturesAnd(transfers, clockFaults, leaseReads, slowDisks, retries)},
-	{"leases", "leases, locks, elections, watches, paused clients", commonFeaturesAnd(slowDisks, clientPauses, locks, elections, leases, mixedWorkload, watches, retries)},
-	{"everything", "all faults and workloads", allFeatures()},
+	{
+		Name:        "elections",
+		Description: "partitions, crashes, timeouts, transfers",
+		features:    commonFeaturesAnd(flaps, slowLinks, transfers, slowDisks),
+	},
+	{
+		Name:        "disks",
+		Description: "failed and lost syncs, bit flips, wiped and full disks",
+		features:    commonFeaturesAnd(slowDisks, failedSyncs, lostSyncs, diskDamage, fullDisks, wipes, snapshots),
+	},
+	{
+		Name:        "membership",
+		Description: "adding and removing members",
+		features:    commonFeaturesAnd(membershipChanges, transfers, snapshots, wipes),
+	},
+	{
+		Name:        "reads",
+		Description: "lease reads, clocks, transfers",
+		features:    commonFeaturesAnd(transfers, clockFaults, leaseReads, slowDisks, retries),
+	},
+	{
+		Name:        "leases",
+		Description: "leases, locks, elections, watches, paused clients",
+		features: commonFeaturesAnd(
+			slowDisks, clientPauses, locks, elections, leases, mixedWorkload, watches, retries,
+		),
+	},
+	{
+		Name:        "everything",
+		Description: "all faults and workloads",
+		features:    allFeatures(),
+	},
 }
 
 func commonFeaturesAnd(list ...feature) []feature {

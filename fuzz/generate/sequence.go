@@ -137,7 +137,8 @@ func (x memberSelector) resolve(a *adversary, b *bindings) raft.ID {
 		}
 		return a.pickMember(a.membersExcept(b.member, b.previous))
 	case initialMember:
-		return a.pickMember(slices.DeleteFunc(a.membersExcept(b.member, b.peer, b.first), func(id raft.ID) bool { return id > a.initialMembers }))
+		others := a.membersExcept(b.member, b.peer, b.first)
+		return a.pickMember(slices.DeleteFunc(others, func(id raft.ID) bool { return id > a.initialMembers }))
 	case newest:
 		return a.newest
 	default:

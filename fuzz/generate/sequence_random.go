@@ -21,7 +21,9 @@ func randomSequences(p *Profile, rng Source) (list []sequence) {
 		s := sequence{repeats: rng("repeats", 8)}
 		for range 1 + rng("steps", 3) {
 			s.steps = append(s.steps, step{
-				when: some[rng("trigger", len(some))], member: memberFilter(rng("member", int(firstPair)+1)), skip: rng("skip", 2) * rng("skipped", 12),
+				when:     some[rng("trigger", len(some))],
+				member:   memberFilter(rng("member", int(firstPair)+1)),
+				skip:     rng("skip", 2) * rng("skipped", 12),
 				maxDelay: randomDelay(rng), do: []injection{injections[rng("injection", len(injections))]},
 			})
 			if rng.oneInThree("two injections") {
@@ -36,7 +38,7 @@ func randomSequences(p *Profile, rng Source) (list []sequence) {
 
 // randomDelay generates a limit for a delay: none, some milliseconds, or long.
 func randomDelay(rng Source) unit.Time {
-	return []unit.Time{0, 2 * ms, 20 * ms, maxFaultDuration}[rng("span", 4)]
+	return []unit.Time{0, 2 * ms, 20 * ms, longDelay}[rng("span", 4)]
 }
 
 func randomMember(rng Source) memberSelector { return memberSelector(rng("who", int(anyOther)+1)) }
@@ -63,7 +65,7 @@ func randomInjection(p *Profile, rng Source) injection {
 		{partialPartitions, partitionFromSome(x)},
 		{partitions, healAll},
 		{partitions, healAll},
-		{slowDisks, slowDisk(x, maxFaultDuration)},
+		{slowDisks, slowDisk(x, longDelay)},
 		{failedSyncs, failSync(x, limit)},
 		{lostSyncs, loseSync(x, limit)},
 		{diskDamage, damageDisk(x, limit)},
@@ -80,7 +82,7 @@ func randomInjection(p *Profile, rng Source) injection {
 		{membershipChanges, replaceMember(x)},
 		{registers, readAt(x)},
 		{registers, writeAt(x)},
-		{clientPauses, pauseClient(maxFaultDuration)},
+		{clientPauses, pauseClient(longDelay)},
 	}
 	for {
 		if s := &all[rng("injection", len(all))]; slices.Contains(p.features, s.needs) {

@@ -15,7 +15,10 @@ func prepareForAttack(c *fuzz.Case, rng Source) {
 	end := rng.millis("end", 800, 2500)
 	c.Config.Schedule[len(c.Config.Schedule)-1].At = end
 	if c.Config.Timing.Election.Min >= unit.Second {
-		c.Config.Schedule = slices.Insert(c.Config.Schedule, 0, action.Scheduled{At: ms, Action: action.Timeout{Member: 1}})
+		c.Config.Schedule = slices.Insert(c.Config.Schedule, 0, action.Scheduled{
+			At:     ms,
+			Action: action.Timeout{Member: 1},
+		})
 	}
 	c.Length = end + settleLimit
 	working := 0
@@ -52,7 +55,8 @@ func longElections(rng Source, c *fuzz.Case) {
 func smallBatches(rng Source, c *fuzz.Case) {
 	c.Config.Members = []int{3, 3, 4, 5}[rng("members", 4)]
 	c.Config.Batch = []int{1, 1, 2, 64}[rng("batch", 4)]
-	c.Config.Options.PreVote, c.Config.Options.Stickiness, c.Config.Options.LeaseRead = rng("pre-vote", 4) == 3, false, false
+	c.Config.Options.PreVote = rng("pre-vote", 4) == 3
+	c.Config.Options.Stickiness, c.Config.Options.LeaseRead = false, false
 	c.Config.Timing = timings[len(timings)-1-rng("timing", 2)*rng("usual", 3)]
 	prepareForAttack(c, rng)
 }
@@ -125,5 +129,9 @@ func frequentSnapshots(rng Source, c *fuzz.Case) {
 }
 
 func smallSnapshots(rng Source, c *fuzz.Case) {
-	c.Config.Snapshots = raftsim.Snapshots{Every: 1 + rng("every", 1<<rng("seldom", 5)), Keep: rng("keep", 4), Chunk: 64 + rng("chunk", 400)}
+	c.Config.Snapshots = raftsim.Snapshots{
+		Every: 1 + rng("every", 1<<rng("seldom", 5)),
+		Keep:  rng("keep", 4),
+		Chunk: 64 + rng("chunk", 400),
+	}
 }

@@ -46,8 +46,10 @@ var (
 	receivesRequest  = memberEvent(trace.OpArrived)
 	completesRequest = memberEvent(trace.OpCompleted)
 	appliesEntry     = memberEvent(trace.EntryApplied)
-	claimsLock       = trigger{trace.LockClaimed, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) { return 0, 0, true }}
-	deliversWatch    = memberEvent(trace.WatchDelivered)
+	claimsLock       = trigger{trace.LockClaimed, func(_ *adversary, e *trace.Event) (member, peer raft.ID, ok bool) {
+		return 0, 0, true
+	}}
+	deliversWatch = memberEvent(trace.WatchDelivered)
 
 	// commitsConfig: a membership change is committed.
 	commitsConfig = trigger{trace.MembersChanged, func(a *adversary, _ *trace.Event) (member, peer raft.ID, ok bool) {
@@ -70,11 +72,14 @@ var (
 
 // triggers lists the triggers from which random sequences are built.
 var triggers = []trigger{
-	startsElection, isElected, isElected, stepsDown, learnsTerm, requestsVote, receivesVoteRequest, grantsVote, sendsEntries,
-	receivesEntries, sendsHeartbeat, acceptsEntries, rejectsEntries, sendsConfig, receivesConfig, sendsNewVoter,
-	sendsSnapshot, receivesSnapshot, acksSnapshot, sendsTimeoutNow, receivesAppend, requestsReadIndex, repliesToReadIndex,
-	forwardsProposal, writesDisk, syncsDisk, savesSnapshot, installsSnapshot, memberStarts, memberCrashes, receivesRequest, completesRequest,
-	appliesEntry, deliversWatch, claimsLock, commitsConfig, changesLease,
+	startsElection, isElected, isElected, stepsDown, learnsTerm, requestsVote, receivesVoteRequest,
+	grantsVote, sendsEntries, receivesEntries, sendsHeartbeat, acceptsEntries, rejectsEntries,
+	sendsConfig, receivesConfig, sendsNewVoter,
+	sendsSnapshot, receivesSnapshot, acksSnapshot, sendsTimeoutNow, receivesAppend, requestsReadIndex,
+	repliesToReadIndex,
+	forwardsProposal, writesDisk, syncsDisk, savesSnapshot, installsSnapshot, memberStarts,
+	memberCrashes, receivesRequest, completesRequest, appliesEntry, deliversWatch, claimsLock,
+	commitsConfig, changesLease,
 }
 
 // messageTriggers lists the triggers for sending a message, which can then be dropped, delayed

@@ -50,7 +50,8 @@ func (s *Shrinker) simplifications(a action.Action) (list []action.Action) {
 	switch a := a.(type) {
 	case action.Settle:
 		for _, within := range []unit.Time{5, 10, 20} {
-			if s.RequireBug && within*unit.Second < a.Within { // the cluster without the bug must settle in that time too
+			// the cluster without the bug must settle in that time too
+			if s.RequireBug && within*unit.Second < a.Within {
 				list = append(list, action.Settle{Within: within * unit.Second})
 			}
 		}
@@ -62,7 +63,11 @@ func (s *Shrinker) simplifications(a action.Action) (list []action.Action) {
 	case action.Bridge:
 		return []action.Action{action.Partition{A: []action.Target{a.Member}}}
 	case action.Flap:
-		return []action.Action{action.Partition{A: a.A}, action.Partition{A: a.A, B: a.B}, action.Partition{A: a.A, B: a.B, OneWay: a.OneWay}}
+		return []action.Action{
+			action.Partition{A: a.A},
+			action.Partition{A: a.A, B: a.B},
+			action.Partition{A: a.A, B: a.B, OneWay: a.OneWay},
+		}
 	case action.Partition:
 		return simplerPartitions(a)
 	case action.Heal:
@@ -91,7 +96,11 @@ func simplerLinks(a action.SetLink) []action.Action {
 	if a.Link == nil || len(a.A) == 0 {
 		return nil
 	}
-	list := []action.Action{action.Partition{A: a.A}, action.Partition{A: a.A, B: a.B}, action.Partition{A: a.A, B: a.B, OneWay: a.OneWay}}
+	list := []action.Action{
+		action.Partition{A: a.A},
+		action.Partition{A: a.A, B: a.B},
+		action.Partition{A: a.A, B: a.B, OneWay: a.OneWay},
+	}
 	if a.Link.Drop > 0 {
 		lossless := *a.Link
 		lossless.Drop = 0
@@ -188,7 +197,9 @@ func mergedActions(a, b action.Action) []action.Action {
 func mergedPartitions(a, b action.Partition) []action.Action {
 	list := []action.Action{action.Partition{A: union(a.A, b.A)}}
 	if a.B != nil && b.B != nil {
-		list = append(list, action.Partition{A: union(a.A, b.A), B: union(a.B, b.B)}, action.Partition{A: union(a.A, b.B), B: union(a.B, b.A)})
+		list = append(list,
+			action.Partition{A: union(a.A, b.A), B: union(a.B, b.B)},
+			action.Partition{A: union(a.A, b.B), B: union(a.B, b.A)})
 	}
 	return list
 }

@@ -40,7 +40,12 @@ func Explain(c *fuzz.Case) (Cause, error) {
 	if whole.Property == "" {
 		return Cause{}, errors.New("fuzz: the case violates no property")
 	}
-	cause := Cause{Property: whole.Property, Detail: whole.Detail, At: violationTime(c, &whole), Action: lastRequiredAction(c)}
+	cause := Cause{
+		Property: whole.Property,
+		Detail:   whole.Detail,
+		At:       violationTime(c, &whole),
+		Action:   lastRequiredAction(c),
+	}
 	var t ruleExperiment
 	if !t.interceptRule(c) {
 		return cause, ErrNoRule

@@ -194,7 +194,8 @@ func recordRequests(c *fuzz.Case, client int) (list []action.Scheduled) {
 		op := w.Op(i)
 		if op.Client == client {
 			list = append(list, action.Scheduled{
-				At: op.Called, Action: action.Invoke{Client: op.Name, Member: action.Target(op.Member), Request: op.Request},
+				At:     op.Called,
+				Action: action.Invoke{Client: op.Name, Member: action.Target(op.Member), Request: op.Request},
 			})
 		}
 	}
@@ -213,7 +214,11 @@ func replaceClient(c *fuzz.Case, client int, requests []action.Scheduled) {
 	name := c.Config.Clients[client].Name
 	c.Config.Clients = slices.Delete(c.Config.Clients, client, client+1)
 	if !slices.ContainsFunc(c.Config.Clients, func(x raftsim.Client) bool { return x.Name == scenario.ConsoleClient }) {
-		c.Config.Clients = append(c.Config.Clients, raftsim.Client{Name: scenario.ConsoleClient, Manual: true, Timeout: unit.Second})
+		c.Config.Clients = append(c.Config.Clients, raftsim.Client{
+			Name:    scenario.ConsoleClient,
+			Manual:  true,
+			Timeout: unit.Second,
+		})
 	}
 	c.Config.Schedule = slices.DeleteFunc(c.Config.Schedule, func(x action.Scheduled) bool {
 		pause, ok := x.Action.(action.PauseClient)
@@ -241,7 +246,8 @@ func (s *Shrinker) simplifyRequests() {
 		if !ok {
 			continue
 		}
-		for _, simple := range []kv.Request{kv.PutRequest{Key: "x", Value: "1"}, kv.RangeRequest{Span: kv.Span{Key: "x"}}} {
+		candidates := []kv.Request{kv.PutRequest{Key: "x", Value: "1"}, kv.RangeRequest{Span: kv.Span{Key: "x"}}}
+		for _, simple := range candidates {
 			for _, member := range []action.Target{action.Leader, a.Member} {
 				change := func(c *fuzz.Case) {
 					c.Config.Schedule[i].Action = action.Invoke{Client: a.Client, Member: member, Request: simple}

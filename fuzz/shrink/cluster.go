@@ -146,7 +146,8 @@ func (s *Shrinker) snapshotMoreOften() {
 		return // the violation does not depend on snapshots
 	}
 	for _, every := range []int{1, 2, 5, 10} {
-		if every >= s.Best.Config.Snapshots.Every || s.tryWithSeeds(func(c *fuzz.Case) { c.Config.Snapshots.Every, c.Config.Snapshots.Keep = every, 0 }) {
+		change := func(c *fuzz.Case) { c.Config.Snapshots.Every, c.Config.Snapshots.Keep = every, 0 }
+		if every >= s.Best.Config.Snapshots.Every || s.tryWithSeeds(change) {
 			return
 		}
 	}

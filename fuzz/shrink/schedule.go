@@ -29,7 +29,8 @@ func (s *Shrinker) shortenRun() {
 func (s *Shrinker) roundEnd() {
 	for _, granularity := range []unit.Time{unit.Second, 100 * ms, 10 * ms, ms} {
 		at := (s.Best.Length + granularity - 1) / granularity * granularity
-		if at == s.Best.Length || at-s.Best.Length < granularity/2 && s.trySameSeed(func(c *fuzz.Case) { c.Length = at }) {
+		if at == s.Best.Length ||
+			at-s.Best.Length < granularity/2 && s.trySameSeed(func(c *fuzz.Case) { c.Length = at }) {
 			return
 		}
 	}
@@ -105,7 +106,8 @@ func (s *Shrinker) roundTimes() {
 	for i := range s.Best.Config.Schedule {
 		for _, granularity := range roundingUnits {
 			at := s.Best.Config.Schedule[i].At
-			if at%granularity == 0 || s.moveTo(i, at/granularity*granularity) || s.moveTo(i, (at/granularity+1)*granularity) {
+			if at%granularity == 0 || s.moveTo(i, at/granularity*granularity) ||
+				s.moveTo(i, (at/granularity+1)*granularity) {
 				break
 			}
 		}

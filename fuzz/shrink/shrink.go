@@ -27,8 +27,8 @@ type Shrinker struct {
 
 	property string
 	excused  bool
-	// hasCustomCode is set if the case contains user code, and therefore can't be written as a scenario. Its clients then
-	// keep their names, and their workloads are not replaced by simpler ones.
+	// hasCustomCode is set if the case contains user code, and therefore can't be written as a scenario. Its clients
+	// then keep their names, and their workloads are not replaced by simpler ones.
 	hasCustomCode bool
 	// tried holds the digests of the cases that were tried.
 	tried map[string]bool
@@ -46,7 +46,12 @@ func New(c *fuzz.Case, o fuzz.Outcome) *Shrinker {
 	best := c.Clone()
 	best.CrossCheck = c.CrossCheck && o.IsCastawayBug() // other properties do not depend on porcupine
 	return &Shrinker{
-		Best: best, Outcome: o, property: o.Property, excused: o.Excuse != "", hasCustomCode: err != nil, tried: map[string]bool{},
+		Best:          best,
+		Outcome:       o,
+		property:      o.Property,
+		excused:       o.Excuse != "",
+		hasCustomCode: err != nil,
+		tried:         map[string]bool{},
 	}
 }
 
@@ -82,8 +87,9 @@ const targetLines = 6
 // runPasses runs all passes until they no longer make the case smaller.
 func (s *Shrinker) runPasses() {
 	passes := []func(){
-		s.shortenRun, s.removeActions, s.removeClients, s.removeMembers, s.removeActionPairs, s.removeConfigWords, s.resetSettings, s.removePins, s.simplifyClients,
-		s.simplifyActions, s.removeIdleTime, s.roundTimes, s.shortenRun,
+		s.shortenRun, s.removeActions, s.removeClients, s.removeMembers, s.removeActionPairs,
+		s.removeConfigWords, s.resetSettings, s.removePins, s.simplifyClients, s.simplifyActions,
+		s.removeIdleTime, s.roundTimes, s.shortenRun,
 	}
 	const limit = 5
 	for range limit {
@@ -133,7 +139,8 @@ func (s *Shrinker) trySameSeed(change func(*fuzz.Case)) bool {
 	s.Runs++
 	o, err := fuzz.Run(&c, nil)
 	s.Events += o.Events
-	if err != nil || c.Bug == "" && !c.IsFair() || o.Property != s.property || (o.Excuse != "") != s.excused || s.RequireBug && !s.passesWithoutBug(&c) {
+	if err != nil || c.Bug == "" && !c.IsFair() || o.Property != s.property ||
+		(o.Excuse != "") != s.excused || s.RequireBug && !s.passesWithoutBug(&c) {
 		return false
 	}
 	if _, err := c.Text(); err != nil && !s.hasCustomCode {

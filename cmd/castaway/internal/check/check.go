@@ -53,15 +53,20 @@ input, 3 if one is undecided. Errors begin with FILE:LINE.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&flags.model, "model", "", "`name` of the model: "+strings.Join(modelNames(), ", ")+" (default: inferred from the history)")
+	f.StringVar(&flags.model, "model", "",
+		"`name` of the model: "+strings.Join(modelNames(), ", ")+" (default: inferred from the history)")
 	f.StringVar(&flags.checker, "checker", castawayChecker,
 		"`name` of the checker: castaway, or porcupine, whose --report is its own visualization")
-	f.StringArrayVar(&flags.initial, "initial", nil, "initial `value`, such as 0, or KEY=VALUE for a single key; \"observed\" takes it from the responses (can be repeated)")
+	f.StringArrayVar(&flags.initial, "initial", nil,
+		"initial `value`, such as 0, or KEY=VALUE for one key; \"observed\" infers it from responses (repeatable)")
 	f.StringVar(&flags.format, "format", "detect", "read this `format`: detect, jsonl, edn, jepsen-log, etcd-report")
-	f.DurationVar(&flags.timeout, "timeout", 0, "stop after this `time`, such as 30s, with the result undecided (default: no limit)")
-	f.Int64Var(&flags.steps, "steps", 0, "stop after this `number` of steps, with the result undecided; unlike a time, it gives the same result on every machine")
+	f.DurationVar(&flags.timeout, "timeout", 0,
+		"stop after this `time`, such as 30s, with the result undecided (default: no limit)")
+	f.Int64Var(&flags.steps, "steps", 0,
+		"stop after this `number` of steps, with the result undecided; unlike --timeout, this is deterministic")
 	f.StringVar(&flags.report, "report", "", "also write the verdict and a picture of the history to this HTML `file`")
-	f.BoolVar(&flags.independent, "independent", false, "each value is a pair [key value], as from Jepsen's independent generators")
+	f.BoolVar(&flags.independent, "independent", false,
+		"each value is a pair [key value], as from Jepsen's independent generators")
 	f.BoolVar(&flags.json, "json", false, "print each verdict as a JSON object")
 	f.BoolVar(&flags.quiet, "quiet", false, "do not show progress")
 	return cmd
@@ -87,7 +92,8 @@ func runCheck(cmd *cobra.Command, args []string, flags *checkFlags) error {
 		return fmt.Errorf("--model: unknown model %q: use one of %s", flags.model, strings.Join(modelNames(), ", "))
 	}
 	if flags.checker != castawayChecker && flags.checker != porcupineChecker {
-		return fmt.Errorf("--checker: unknown checker %q: use %s or %s", flags.checker, castawayChecker, porcupineChecker)
+		return fmt.Errorf("--checker: unknown checker %q: use %s or %s",
+			flags.checker, castawayChecker, porcupineChecker)
 	}
 	format, err := history.ParseFormat(flags.format)
 	if err != nil {
@@ -101,15 +107,25 @@ func runCheck(cmd *cobra.Command, args []string, flags *checkFlags) error {
 		return fmt.Errorf("--initial: %w", err)
 	}
 	if flags.report != "" && len(args) > 1 {
-		return fmt.Errorf("--report: expected a single history, found %d files: call castaway check once for each", len(args))
+		return fmt.Errorf("--report: expected a single history, found %d files: call castaway check once for each",
+			len(args))
 	}
 	if flags.report != "" && sameFile(flags.report, args[0]) {
-		return fmt.Errorf("--report: %s is the history itself, which the report would overwrite: choose another name", flags.report)
+		return fmt.Errorf("--report: %s is the history itself, which the report would overwrite: choose another name",
+			flags.report)
 	}
 	out := cli.Buffered(cmd.OutOrStdout())
 	var worst error
 	for _, name := range args {
-		c := &fileChecker{flags: flags, format: format, initial: initial, name: name, out: out, ctx: cmd.Context(), multipleFiles: len(args) > 1}
+		c := &fileChecker{
+			flags:         flags,
+			format:        format,
+			initial:       initial,
+			name:          name,
+			out:           out,
+			ctx:           cmd.Context(),
+			multipleFiles: len(args) > 1,
+		}
 		c.progress = cli.NewProgress(cmd.ErrOrStderr(), flags.quiet)
 		err := c.checkFile(cmd.InOrStdin())
 		c.progress.Clear()

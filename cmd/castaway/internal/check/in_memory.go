@@ -27,7 +27,9 @@ func (c *fileChecker) checkInMemory() error {
 		return c.checkWithPorcupine(p.Porcupine(), p.Describe)
 	}
 	v := p.Check(c.options())
-	e := linearize.NewExplanation(v, p.Core(v, c.options()), func(i int) linearize.CoreOperation { return c.describeOperation(i, p.Describe(i)) })
+	e := linearize.NewExplanation(v, p.Core(v, c.options()), func(i int) linearize.CoreOperation {
+		return c.describeOperation(i, p.Describe(i))
+	})
 	e.Hints = p.Hints(v, c.options())
 	return c.reportVerdict(v, &reportData{Explanation: e, clientName: c.clientName, bars: c.timelineBars(p.Describe)})
 }
@@ -106,12 +108,22 @@ func (c *fileChecker) loadAppliedLog(h linearize.History) (linearize.Options, *g
 	options := c.options()
 	for _, a := range c.reader.Applied() {
 		if a.Op >= len(h) || a.Request == nil && a.Op < 0 {
-			return options, nil, historyError(c.name, &history.Error{Line: a.Line, Text: fmt.Sprintf("an applied record belongs to operation %d, which is not in the history, and has no request: add one of them", a.Op)})
+			problem := fmt.Sprintf("an applied record belongs to operation %d, which is not in the history, and has "+
+				"no request: add one of them", a.Op)
+			return options, nil, historyError(c.name, &history.Error{Line: a.Line, Text: problem})
 		}
 		if n := len(options.Applied); n > 0 && options.Applied[n-1].Index >= a.Index {
-			return options, nil, historyError(c.name, &history.Error{Line: a.Line, Text: fmt.Sprintf("the index %d comes after %d: put the applied records in the order of the log", a.Index, options.Applied[n-1].Index)})
+			problem := fmt.Sprintf("the index %d comes after %d: put the applied records in the order of the log",
+				a.Index, options.Applied[n-1].Index)
+			return options, nil, historyError(c.name, &history.Error{Line: a.Line, Text: problem})
 		}
-		r := linearize.AppliedEntry{Index: a.Index, Revision: a.Revision, Op: a.Op, Request: a.Request, Changed: a.Revision > 0}
+		r := linearize.AppliedEntry{
+			Index:    a.Index,
+			Revision: a.Revision,
+			Op:       a.Op,
+			Request:  a.Request,
+			Changed:  a.Revision > 0,
+		}
 		if r.Request == nil {
 			r.Request = h[a.Op].Request
 		}
@@ -137,7 +149,14 @@ func (c *fileChecker) timelineBars(describe func(int) string) func() []report.Ba
 		bars := make([]report.Bar, len(c.entries))
 		for i := range c.entries {
 			e := &c.entries[i]
-			bars[i] = report.Bar{Op: i, Client: e.Name, Call: e.Call, Return: e.Return, Outcome: e.Outcome, Words: describe(i)}
+			bars[i] = report.Bar{
+				Op:      i,
+				Client:  e.Name,
+				Call:    e.Call,
+				Return:  e.Return,
+				Outcome: e.Outcome,
+				Words:   describe(i),
+			}
 		}
 		return bars
 	}

@@ -83,7 +83,8 @@ func rejectPartialReport(name string) error {
 	report := filepath.Dir(filepath.Dir(name))
 	parts, err := filepath.Glob(filepath.Join(report, "client-*", "operations.json"))
 	if err == nil && len(parts) > 1 && slices.Contains(parts, filepath.Clean(name)) {
-		return fmt.Errorf("%s: this file contains only one of %d clients: use the directory %s, which contains the whole history", name, len(parts), report)
+		return fmt.Errorf("%s: this file contains only one of %d clients: "+
+			"use the directory %s, which contains the whole history", name, len(parts), report)
 	}
 	return nil
 }
@@ -111,17 +112,24 @@ func (c *fileChecker) readAndCheck() error {
 		case err != nil:
 			return historyError(c.name, err)
 		case len(c.entries)%4096 == 4095 && !c.hasTimeLeft():
-			return c.reportVerdict(linearize.Verdict{Reason: "the time limit was reached while reading the history: use a longer --timeout"}, nil)
+			return c.reportTimeout("while reading the history")
 		}
 		c.entries = append(c.entries, *e)
-		if len(c.entries) == maxInMemoryOps && c.flags.checker != porcupineChecker { // porcupine needs the whole history
+		// porcupine needs the whole history.
+		if len(c.entries) == maxInMemoryOps && c.flags.checker != porcupineChecker {
 			return c.checkStreaming()
 		}
 	}
 	if !c.hasTimeLeft() {
-		return c.reportVerdict(linearize.Verdict{Reason: "the time limit was reached before checking began: use a longer --timeout"}, nil)
+		return c.reportTimeout("before checking began")
 	}
 	return c.checkInMemory()
+}
+
+// reportTimeout reports the verdict undecided because --timeout has expired.
+func (c *fileChecker) reportTimeout(when string) error {
+	reason := "the time limit was reached " + when + ": use a longer --timeout"
+	return c.reportVerdict(linearize.Verdict{Reason: reason}, nil)
 }
 
 // hasTimeLeft reports whether the check is neither canceled nor past its deadline.

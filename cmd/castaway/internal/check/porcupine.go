@@ -28,7 +28,9 @@ func (c *fileChecker) checkWithPorcupine(checker *crosscheck.Checker, describe f
 		return cli.FileError(c.name, v.Err)
 	}
 	e := &reportData{
-		Explanation: linearize.NewExplanation(v, linearize.Contradiction{}, nil), clientName: c.clientName, bars: c.timelineBars(describe),
+		Explanation: linearize.NewExplanation(v, linearize.Contradiction{}, nil),
+		clientName:  c.clientName,
+		bars:        c.timelineBars(describe),
 	}
 	if model, partitions := checker.Decided(); len(partitions) > 0 {
 		e.visualize = func(w io.Writer) error { return c.visualize(w, model, partitions) }

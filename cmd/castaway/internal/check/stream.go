@@ -34,7 +34,7 @@ func (c *fileChecker) checkStreaming() error {
 		}
 	}
 	if !c.hasTimeLeft() {
-		return c.reportVerdict(linearize.Verdict{Reason: "the time limit was reached while reading the history: use a longer --timeout"}, nil)
+		return c.reportTimeout("while reading the history")
 	}
 	v, core := s.Finish()
 	held := s.AroundViolation()
@@ -48,7 +48,14 @@ func (c *fileChecker) checkStreaming() error {
 		bars: func() []report.Bar {
 			var bars []report.Bar
 			for _, op := range held {
-				b := report.Bar{Op: op.Op, Client: op.Client, Call: op.Call, Return: op.Return, Outcome: linearize.Answered, Words: op.Description}
+				b := report.Bar{
+					Op:      op.Op,
+					Client:  op.Client,
+					Call:    op.Call,
+					Return:  op.Return,
+					Outcome: linearize.Answered,
+					Words:   op.Description,
+				}
 				if op.Return == 0 {
 					b.Outcome = linearize.Unknown
 				}

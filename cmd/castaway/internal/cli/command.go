@@ -80,7 +80,8 @@ func Execute(ctx context.Context, root *cobra.Command, args []string, stdin io.R
 func executeAndRecover(ctx context.Context, root *cobra.Command) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = Failure(fmt.Errorf("panic: %v\n\n%s\nThis is a bug in Castaway %s: please report it with the command and its input",
+			err = Failure(fmt.Errorf("panic: %v\n\n%s\nThis is a bug in Castaway %s: "+
+				"please report it with the command and its input",
 				p, debug.Stack(), Version()))
 		}
 	}()

@@ -64,7 +64,9 @@ func (p *Progress) set(phase string, n, total int64) {
 		p.Clear()
 		p.phase = phase
 		p.bar = p.newBar(total, progressbar.OptionSetDescription(phase),
-			progressbar.OptionShowBytes(phase == "reading"), progressbar.OptionShowCount(), progressbar.OptionFullWidth())
+			progressbar.OptionShowBytes(phase == "reading"),
+			progressbar.OptionShowCount(),
+			progressbar.OptionFullWidth())
 	}
 	p.bar.Set64(n) //nolint:errcheck // without a terminal there is nothing to show
 }
@@ -86,7 +88,9 @@ func (p *Progress) ShowStatus(text string) {
 // turns the spinner of a bar without a known end, and races with Clear.
 func (p *Progress) newBar(total int64, options ...progressbar.Option) *progressbar.ProgressBar {
 	return progressbar.NewOptions64(total, append(options,
-		progressbar.OptionSetSpinnerChangeInterval(0), progressbar.OptionSetWriter(p.out), progressbar.OptionThrottle(100*time.Millisecond),
+		progressbar.OptionSetSpinnerChangeInterval(0),
+		progressbar.OptionSetWriter(p.out),
+		progressbar.OptionThrottle(100*time.Millisecond),
 		progressbar.OptionClearOnFinish(), progressbar.OptionSetElapsedTime(true))...)
 }
 

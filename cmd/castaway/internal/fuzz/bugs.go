@@ -24,7 +24,8 @@ each one violates. The line "bug NAME" in a scenario plants one.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			table := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
 			for _, b := range bugs.All() {
-				fmt.Fprintf(table, "%s\t%s\t%s\n", b.Name, b.Violates, b.Summary) //nolint:errcheck // Flush returns the error
+				//nolint:errcheck // Flush returns the error
+				fmt.Fprintf(table, "%s\t%s\t%s\n", b.Name, b.Violates, b.Summary)
 			}
 			if err := table.Flush(); err != nil {
 				return cli.Failure(err)

@@ -21,7 +21,7 @@ import (
 //
 //	shard-I-of-N.json   state of each shard
 //	corpus/             runs that reached new coverage
-//	found/              runs that violated a property: whole, shrunk, and as a page
+//	found/              runs that violated a property: whole, shrunk, and as a report
 //
 // Files are written under a temporary name and then renamed, so that an interrupt never leaves
 // a partial file. Files that can't be read are renamed to end in .broken.
@@ -54,7 +54,8 @@ func shardFile(s campaign.Shard) string { return fmt.Sprintf("shard-%d-of-%d.jso
 func (d *campaignDir) lock() error {
 	d.fileLock = flock.New(d.path, flock.SetFlag(os.O_RDONLY))
 	if locked, err := d.fileLock.TryLock(); err == nil && !locked {
-		return cli.Failure(fmt.Errorf("%s: another castaway fuzz uses this directory: wait until it ends, or use another --out", d.path))
+		return cli.Failure(fmt.Errorf("%s: another castaway fuzz uses this directory: "+
+			"wait until it ends, or use another --out", d.path))
 	}
 	return nil
 }
@@ -93,7 +94,8 @@ func (d *campaignDir) loadState(c *campaign.Campaign) (*campaign.State, error) {
 	case err != nil:
 		return nil, cli.Failure(err)
 	case !saved.Matches(c):
-		return nil, fmt.Errorf("%s: it belongs to another campaign (profile %s, bug %q, seed %d): use another --out", name, saved.Profile, saved.Bug, saved.Seed)
+		return nil, fmt.Errorf("%s: it belongs to another campaign (profile %s, bug %q, seed %d): use another --out",
+			name, saved.Profile, saved.Bug, saved.Seed)
 	}
 	return saved, nil
 }

@@ -57,7 +57,8 @@ invalid input.`,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return runFuzz(cmd, &flags) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&flags.profile, "profile", "everything", "`name` of the fault profile: "+strings.Join(profileNames(), ", "))
+	f.StringVar(&flags.profile, "profile", "everything",
+		"`name` of the fault profile: "+strings.Join(profileNames(), ", "))
 	f.StringVar(&flags.bug, "bug", "", "`name` of a bug to plant")
 	f.DurationVar(&flags.duration, "for", 0, "stop after this `time`, such as 10m (default: when interrupted)")
 	f.IntVar(&flags.runs, "seeds", 0, "stop after this `number` of runs")
@@ -115,7 +116,8 @@ func runFuzz(cmd *cobra.Command, flags *fuzzFlags) error {
 // validate returns an error that names the first invalid flag.
 func (f *fuzzFlags) validate() error {
 	if _, ok := generate.FindProfile(f.profile); !ok {
-		return fmt.Errorf("--profile: there is no profile %q: use one of %s", f.profile, strings.Join(profileNames(), ", "))
+		return fmt.Errorf("--profile: there is no profile %q: use one of %s",
+			f.profile, strings.Join(profileNames(), ", "))
 	}
 	if f.bug != "" {
 		if _, err := findBug(f.bug); err != nil {
@@ -163,7 +165,10 @@ func openCampaigns(stderr io.Writer, flags *fuzzFlags) ([]*campaign.Campaign, *c
 	var list []*campaign.Campaign
 	for i := range flags.jobs {
 		list = append(list, &campaign.Campaign{
-			Profile: &profile, Bug: flags.bug, Seed: flags.seed, Shard: campaign.Shard{I: part*flags.jobs + i, N: parts * flags.jobs},
+			Profile:         &profile,
+			Bug:             flags.bug,
+			Seed:            flags.seed,
+			Shard:           campaign.Shard{I: part*flags.jobs + i, N: parts * flags.jobs},
 			CrossCheckEvery: flags.crossCheck,
 		})
 	}
@@ -224,11 +229,19 @@ type invocationSummary struct {
 
 func (s *search) printSummary(total *campaign.Total) error {
 	seconds := time.Since(s.started).Seconds()
-	this := invocationSummary{s.runs, int64(s.simulated / unit.Second), seconds, s.found, s.flags.bug, append([]reportedFinding{}, s.reported...)}
+	this := invocationSummary{
+		Runs:       s.runs,
+		Simulated:  int64(s.simulated / unit.Second),
+		Seconds:    seconds,
+		Violations: s.found,
+		Bug:        s.flags.bug,
+		Found:      append([]reportedFinding{}, s.reported...),
+	}
 	if s.flags.json {
 		return json.NewEncoder(s.out).Encode(jsonSummary{total, this})
 	}
-	text := formatTotal(total) + fmt.Sprintf("this invocation: %d runs of %d simulated seconds in %.1f s, %.0f per second; %d failed\n",
+	text := formatTotal(total) + fmt.Sprintf("this invocation: "+
+		"%d runs of %d simulated seconds in %.1f s, %.0f per second; %d failed\n",
 		this.Runs, this.Simulated, seconds, float64(s.runs)/seconds, s.found)
 	if s.flags.bug != "" && s.found == 0 {
 		text += fmt.Sprintf("%s was not found: try more time, another --seed or another --profile\n", s.flags.bug)
@@ -238,7 +251,8 @@ func (s *search) printSummary(total *campaign.Total) error {
 }
 
 func formatTotal(t *campaign.Total) string {
-	text := fmt.Sprintf("runs: %d\nsimulated: %d s\nfeatures: %d\nundecided: %d\n", t.Runs, t.Simulated, t.Features, t.Undecided)
+	text := fmt.Sprintf("runs: %d\nsimulated: %d s\nfeatures: %d\nundecided: %d\n",
+		t.Runs, t.Simulated, t.Features, t.Undecided)
 	text += fmt.Sprintf("porcupine: %d agreed, %d disagreed, %d out of budget, %d not compared\n",
 		t.CrossChecks.Agreed, t.CrossChecks.Disagreed, t.CrossChecks.OutOfBudget, t.CrossChecks.NotCompared)
 	if len(t.Violations) == 0 {

@@ -72,7 +72,7 @@ func searchOnFullDisk(t *testing.T, room int, canPrint bool) {
 		t.Fatalf("%v in\n%s", err, text)
 	}
 	if o, err := fuzz.Run(&x, nil); err != nil || o.Property != "CommittedIsDurable" {
-		t.Errorf("what was kept breaks %q, %v:\n%s", o.Property, err, text)
+		t.Errorf("the saved case violates %q, %v:\n%s", o.Property, err, text)
 	}
 }
 

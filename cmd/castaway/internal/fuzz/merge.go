@@ -53,7 +53,8 @@ func merge(dirs []string, into string) (*campaign.Total, error) {
 			return nil, fmt.Errorf("%s: %w", dir, err)
 		}
 		if len(shards) == 0 {
-			return nil, fmt.Errorf("%s: there is no saved campaign in this directory: use one that castaway fuzz --out has written", dir)
+			return nil, fmt.Errorf("%s: there is no saved campaign in this directory: "+
+				"use one that castaway fuzz --out has written", dir)
 		}
 		for _, name := range shards {
 			if err := mergeShard(&total, name, seen); err != nil {

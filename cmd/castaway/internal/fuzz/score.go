@@ -74,7 +74,9 @@ type bugScore struct {
 func (s *scoreCommand) printTable(cmd *cobra.Command) error {
 	debug.SetGCPercent(fuzzGCPercent)
 	out := cmd.OutOrStdout()
-	if _, err := fmt.Fprint(out, "| bug | violates | found | runs | seconds | lines | seconds to shrink |\n|---|---|---|---|---|---|---|\n"); err != nil {
+	const header = "| bug | violates | found | runs | seconds | lines | seconds to shrink |\n" +
+		"|---|---|---|---|---|---|---|\n"
+	if _, err := fmt.Fprint(out, header); err != nil {
 		return cli.Failure(err)
 	}
 	for _, b := range bugs.All() {
@@ -137,7 +139,8 @@ func (s *scoreCommand) shrink(f *campaign.Finding, result *bugScore) {
 }
 
 func (r *bugScore) print(out io.Writer, b *bugs.Bug) error {
-	line := fmt.Sprintf("| %s | %s | %d of %d | ", b.Name, cmp.Or(r.mostViolated(), b.Violates), len(r.runs), r.searches)
+	line := fmt.Sprintf("| %s | %s | %d of %d | ",
+		b.Name, cmp.Or(r.mostViolated(), b.Violates), len(r.runs), r.searches)
 	if len(r.runs) > 0 {
 		line += fmt.Sprintf("%d | %.1f | ", median(r.runs), median(r.seconds))
 	} else {

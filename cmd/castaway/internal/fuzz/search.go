@@ -140,7 +140,8 @@ func (s *search) save(c *campaign.Campaign) error {
 		return nil
 	}
 	if err := s.dir.save(c); err != nil {
-		return cli.Failure(fmt.Errorf("%w: earlier findings are saved; free some space and repeat the command to resume", err))
+		return cli.Failure(fmt.Errorf("%w: earlier findings are saved; "+
+			"free some space and repeat the command to resume", err))
 	}
 	return nil
 }
@@ -161,7 +162,7 @@ func (s *search) countRun(c *campaign.Campaign, simulated unit.Time) {
 func (s *search) status() string {
 	seconds := time.Since(s.started).Seconds()
 	return fmt.Sprintf("%d runs, %.0f/s, %v simulated, %d features, %d failed",
-		s.runs, float64(s.runs)/seconds, (time.Duration(s.simulated) * time.Nanosecond).Round(time.Second), s.features, s.found)
+		s.runs, float64(s.runs)/seconds, time.Duration(s.simulated).Round(time.Second), s.features, s.found)
 }
 
 // acceptFinding counts a finding and reports whether to report it. With a planted bug it must be a
@@ -267,9 +268,11 @@ func (s *search) printUnsaved(f *campaign.Finding, scenario string, cause error)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.progress.Clear()
-	text := fmt.Sprintf("# %s was violated in run %d, but the scenario can't be saved:\n%s\n", f.Outcome.Property, f.Run, scenario)
+	text := fmt.Sprintf("# %s was violated in run %d, but the scenario can't be saved:\n%s\n",
+		f.Outcome.Property, f.Run, scenario)
 	if _, err := io.WriteString(s.out, text); err != nil {
 		io.WriteString(s.stderr, text) //nolint:errcheck // nowhere to report it
 	}
-	return cli.Failure(fmt.Errorf("%w: keep the printed scenario, which violates %s; free some space and repeat the command to resume", cause, f.Outcome.Property))
+	return cli.Failure(fmt.Errorf("%w: keep the printed scenario, which violates %s; "+
+		"free some space and repeat the command to resume", cause, f.Outcome.Property))
 }

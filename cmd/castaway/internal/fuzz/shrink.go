@@ -43,7 +43,8 @@ shrinks to the same result.`,
 	}
 	f := cmd.Flags()
 	f.IntVar(&flags.maxRuns, "shrink", 20_000, "maximum number of `runs`")
-	f.StringVar(&flags.out, "out", "", "write to `NAME`.scenario and NAME.html; \"-\" writes no files (default: next to FILE)")
+	f.StringVar(&flags.out, "out", "",
+		"write to `NAME`.scenario and NAME.html; \"-\" writes no files (default: next to FILE)")
 	f.BoolVar(&flags.quiet, "quiet", false, "do not show progress")
 	return cmd
 }
@@ -69,7 +70,8 @@ func runShrink(cmd *cobra.Command, file string, flags *shrinkFlags) error {
 	s.Progress = func(s *shrink.Shrinker) {
 		if name != "" && time.Since(saved) > time.Second {
 			saved = time.Now()
-			_ = cli.WriteFileAtomic(name+".scenario", []byte(s.Best.Annotated())) // it is written again at the end, where an error is reported
+			// The final write reports any error.
+			_ = cli.WriteFileAtomic(name+".scenario", []byte(s.Best.Annotated()))
 		}
 	}
 	s.Run()
@@ -104,12 +106,13 @@ func readFailingCase(file string, stdin io.Reader) (fuzz.Case, fuzz.Outcome, err
 		return c, o, cli.FileError(file, err)
 	}
 	if o.Property == "" {
-		return c, o, fmt.Errorf("%s: the scenario violates no property, so there is nothing to shrink: inspect it with castaway run", cli.DisplayName(file))
+		return c, o, fmt.Errorf("%s: the scenario violates no property, so there is nothing to shrink: "+
+			"inspect it with castaway run", cli.DisplayName(file))
 	}
 	return c, o, nil
 }
 
-// writeShrunk prints the smallest scenario, and writes it to a file together with its page.
+// writeShrunk prints the smallest scenario, and writes it to a file together with its report.
 func writeShrunk(cmd *cobra.Command, s *shrink.Shrinker, name string) error {
 	text := s.Best.Annotated()
 	_, failed := io.WriteString(cmd.OutOrStdout(), text)
@@ -138,14 +141,16 @@ func renderReport(c *fuzz.Case, o *fuzz.Outcome, title string) ([]byte, error) {
 	}
 	var file bytes.Buffer
 	about := report.Page{
-		Title: title, Engine: cli.Version(), Broken: &report.Broken{Property: o.Property, Detail: o.Detail, Excuse: o.Excuse},
-		Again: []string{"castaway run " + title + ".scenario"},
+		Title:  title,
+		Engine: cli.Version(),
+		Broken: &report.Broken{Property: o.Property, Detail: o.Detail, Excuse: o.Excuse},
+		Again:  []string{"castaway run " + title + ".scenario"},
 	}
 	err = recorder.HTML(&file, about, s, result)
 	return file.Bytes(), err
 }
 
-// saveReport writes the page of a case next to its scenario. A run that panics has none.
+// saveReport writes the HTML report of a case next to its scenario. A run that panics has none.
 func saveReport(write func(name string, data []byte) error, c *fuzz.Case, o *fuzz.Outcome, name string) error {
 	if o.Property == fuzz.NoPanic {
 		return nil

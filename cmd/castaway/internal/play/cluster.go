@@ -39,7 +39,7 @@ func newCluster() *cobra.Command {
 and programs in every language can use it as they use etcd. Its members fail as a
 scenario says (FILE), at random (--seed), or as you type:
 
-  isolate leader          crash S2          restart
+  isolate leader      crash S2          restart
   heal                pause S1          disconnect c1
   help                status            quit
 
@@ -68,8 +68,10 @@ Exit status: 0 if the verdict holds, 1 if not, 2 for invalid input.`,
 	flags.StringVar(&o.seed, "seed", "", "inject random faults, seeded by this `number`")
 	flags.DurationVar(&o.duration, "for", 0, "end after this `time`; without it, Ctrl-C or quit ends the cluster")
 	flags.StringVar(&o.save, "save", "", "save the run to this `file`, as a scenario that replays it")
-	flags.StringVar(&o.record, "record", "", "write all requests and responses to this `file`, which castaway check reads")
-	flags.BoolVar(&o.playground, "page", false, "show the cluster and its clients in the playground, to inject faults there")
+	flags.StringVar(&o.record, "record", "",
+		"write all requests and responses to this `file`, which castaway check reads")
+	flags.BoolVar(&o.playground, "page", false,
+		"show the cluster and its clients in the playground, to inject faults there")
 	flags.BoolVar(&o.noOpen, "no-open", false, "with --page: do not open a browser")
 	flags.Lookup("page").Hidden = !HasPlayground()
 	flags.Lookup("no-open").Hidden = !HasPlayground()
@@ -79,10 +81,12 @@ Exit status: 0 if the verdict holds, 1 if not, 2 for invalid input.`,
 // config returns the configuration of the cluster.
 func (o *clusterOptions) config(args []string, stdin io.Reader) (raftsim.Config, error) {
 	if o.members < 1 || o.members > action.MaxMembers {
-		return raftsim.Config{}, fmt.Errorf("--members: expected a number from 1 to %d, found %d", action.MaxMembers, o.members)
+		return raftsim.Config{}, fmt.Errorf("--members: expected a number from 1 to %d, found %d",
+			action.MaxMembers, o.members)
 	}
 	c := raftsim.DefaultConfig(o.members)
-	c.Clients = []raftsim.Client{{Name: scenario.ConsoleClient, Manual: true, Timeout: unit.Second}} // the console client of every scenario
+	// Every scenario has the console client.
+	c.Clients = []raftsim.Client{{Name: scenario.ConsoleClient, Manual: true, Timeout: unit.Second}}
 	if len(args) > 0 {
 		s, err := cli.ReadScenario(args[0], stdin)
 		if err != nil {

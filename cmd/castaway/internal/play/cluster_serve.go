@@ -56,7 +56,8 @@ func (o *clusterOptions) run(ctx context.Context, config raftsim.Config, console
 	if err != nil {
 		return cli.Failure(err)
 	}
-	s.printf("castaway: %d members serve etcd's API. For etcdctl:\n  export ETCDCTL_ENDPOINTS=%s\n", s.members, strings.Join(urls, ","))
+	s.printf("castaway: %d members serve etcd's API. For etcdctl:\n  export ETCDCTL_ENDPOINTS=%s\n",
+		s.members, strings.Join(urls, ","))
 	ctx, quit := context.WithCancel(ctx)
 	defer quit()
 	if o.playground {
@@ -68,7 +69,13 @@ func (o *clusterOptions) run(ctx context.Context, config raftsim.Config, console
 		time.AfterFunc(o.duration, quit)
 	}
 	if o.seed != "" {
-		i := simserver.Injector{Cluster: s.cluster, Seed: config.Seed, Members: s.members, Clients: s.countClients, Begins: func(simserver.Attack) bool { return true }}
+		i := simserver.Injector{
+			Cluster: s.cluster,
+			Seed:    config.Seed,
+			Members: s.members,
+			Clients: s.countClients,
+			Begins:  func(simserver.Attack) bool { return true },
+		}
 		go i.Run(ctx, forever)
 	}
 	go s.runConsole(console, quit)
@@ -202,14 +209,14 @@ func parseAction(c *simserver.Cluster, text string) (a action.Action, err error)
 	return schedule[len(schedule)-1].Action, nil
 }
 
-const clusterHelp = `  isolate leader, isolate S1 S2, heal           partition the network, and heal it
-  crash S1, kill S1, restart            a crash loses unsynced data, a kill does not
-  pause S1, resume                      stop a process for a while
-  transfer S2                           transfer leadership
-  disk S1 slow 100, disk S1 full 0B     also fail-sync, lose-sync and mend
-  pause client c1 5s, disconnect c1     c1 is the first connection
+const clusterHelp = `  isolate leader, partition S1 | S2       partition the network; heal undoes it
+  crash S1, kill S1, restart              a crash loses unsynced data, a kill does not
+  pause S1, resume                        stop a process for a while
+  transfer S2                             transfer leadership
+  disk S1 slow 100, disk S1 full 0B       also fail-sync, lose-sync and repair
+  pause client c1 5s, disconnect c1       c1 is the first connection
   when op-arrived of put drop response    the next put takes effect, but its response is lost
-  calm                                  end all faults
+  end-faults                              end all faults
   status, quit
 `
 

@@ -56,7 +56,8 @@ func (s *servedCluster) servePlayground(ctx context.Context, assets fs.FS, port 
 	if err != nil {
 		return "", err
 	}
-	s.serving.Go(func() { _ = serveHTTP(ctx, listener, requireLocalHost(mux)) }) // the playground reports a lost connection
+	// The error can be ignored, because the playground reports a lost connection.
+	s.serving.Go(func() { _ = serveHTTP(ctx, listener, requireLocalHost(mux)) })
 	return fmt.Sprintf("http://%s/lab.html#live=%s", listener.Addr(), l.token), nil
 }
 
@@ -77,7 +78,8 @@ func (l *liveAPI) authorize(handle func(http.ResponseWriter, *http.Request) erro
 		site := r.Header.Get("Sec-Fetch-Site") // programs other than browsers do not send it
 		authorized := subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+l.token)) == 1
 		if !authorized || site != "" && site != "same-origin" {
-			http.Error(w, "this cluster can be seen only at the address that castaway cluster has printed", http.StatusForbidden)
+			http.Error(w, "this cluster can be seen only at the address that castaway cluster has printed",
+				http.StatusForbidden)
 			return
 		}
 		if err := handle(w, r); err != nil {

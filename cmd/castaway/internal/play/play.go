@@ -108,7 +108,8 @@ func (p *playgroundServer) listen(ctx context.Context) (net.Listener, error) {
 	listener, err := config.Listen(ctx, "tcp", net.JoinHostPort(p.addr, strconv.Itoa(int(p.port))))
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
-		return nil, fmt.Errorf("port %d of %s is in use: stop the program that uses it, or use a free port with --port 0", p.port, p.addr)
+		return nil, fmt.Errorf("port %d of %s is in use: "+
+			"stop the program that uses it, or use a free port with --port 0", p.port, p.addr)
 	case err != nil:
 		return nil, fmt.Errorf("can't listen on %s, port %d: %w: try another --addr or --port", p.addr, p.port, err)
 	}

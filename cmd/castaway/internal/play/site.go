@@ -42,7 +42,8 @@ var encodings = []struct{ name, suffix string }{
 // securityHeaders are sent with every response. They allow the engine's worker to run only its own script and the
 // engine, and to connect only to this server.
 var securityHeaders = map[string]string{
-	"Content-Security-Policy":      "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+	"Content-Security-Policy": "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; connect-src 'self'; " +
+		"base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
 	"Cross-Origin-Opener-Policy":   "same-origin",
 	"Cross-Origin-Resource-Policy": "same-origin",
 	"Referrer-Policy":              "no-referrer",
@@ -184,7 +185,8 @@ func acceptsEncoding(accept, encoding string) bool {
 func requireLocalHost(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !isLocal(r.Host) {
-			http.Error(w, "the playground is only available on this machine: use the address with localhost", http.StatusForbidden)
+			http.Error(w, "the playground is only available on this machine: use the address with localhost",
+				http.StatusForbidden)
 			return
 		}
 		next.ServeHTTP(w, r)

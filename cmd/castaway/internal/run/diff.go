@@ -50,12 +50,14 @@ func newDiff() *cobra.Command {
 side that differs.
 
 Exit status: 0 if the runs are the same, 1 if not, 2 for invalid input.`,
-		Example: "  castaway diff --only responses examples/lease-reads.scenario examples/lease-reads-and-a-bad-clock.scenario",
-		Args:    cli.ArgCount(2, 2),
+		Example: "  castaway diff --only responses examples/lease-reads.scenario " +
+			"examples/lease-reads-and-a-bad-clock.scenario",
+		Args: cli.ArgCount(2, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			filter, ok := eventFilters[filterName]
 			if filterName != "" && !ok {
-				return fmt.Errorf("--only: unknown kind of events %q: use one of %s", filterName, strings.Join(eventFilterNames, ", "))
+				return fmt.Errorf("--only: unknown kind of events %q: use one of %s",
+					filterName, strings.Join(eventFilterNames, ", "))
 			}
 			var worlds []*raftsim.World
 			var ends []unit.Time
@@ -79,7 +81,8 @@ Exit status: 0 if the runs are the same, 1 if not, 2 for invalid input.`,
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&filterName, "only", "", "compare only this kind of `events`: "+strings.Join(eventFilterNames, ", "))
+	cmd.Flags().StringVar(&filterName, "only", "",
+		"compare only this kind of `events`: "+strings.Join(eventFilterNames, ", "))
 	return cmd
 }
 
@@ -88,7 +91,8 @@ func describeDifference(left, right *raftsim.World, filter func(*trace.Event) bo
 	d, differ, err := timeline.FirstDifference(left, right, filter, until, maxDiffEvents)
 	switch {
 	case errors.Is(err, timeline.ErrBudget):
-		return "", cli.Failure(fmt.Errorf("the first %d events are the same; the rest was not compared: make the runs shorter", int64(maxDiffEvents)))
+		return "", cli.Failure(fmt.Errorf("the first %d events are the same; the rest was not compared: "+
+			"make the runs shorter", int64(maxDiffEvents)))
 	case err != nil:
 		return "", err
 	case !differ:

@@ -156,7 +156,8 @@ func (g *grader) gradeSubmission(s *submission) gradeResult {
 		return gradeResult{reason: reason}
 	}
 	if run.Length() > maxSubmissionLength {
-		return gradeResult{reason: fmt.Sprintf("the run lasts %v: expected at most %v", run.Length(), maxSubmissionLength)}
+		return gradeResult{reason: fmt.Sprintf("the run lasts %v: expected at most %v",
+			run.Length(), maxSubmissionLength)}
 	}
 	w, err := raftsim.New(run.Config())
 	if err != nil {

@@ -36,7 +36,8 @@ input.`,
 			}
 			text := strings.TrimSuffix(base, "#") + l.String()
 			if len(text) > link.MaxText {
-				return fmt.Errorf("%s: the link has %d characters, but only %d are allowed: share the file instead", cli.DisplayName(args[0]), len(text), link.MaxText)
+				return fmt.Errorf("%s: the link has %d characters, but only %d are allowed: share the file instead",
+					cli.DisplayName(args[0]), len(text), link.MaxText)
 			}
 			_, err = fmt.Fprintln(cmd.OutOrStdout(), text)
 			return cli.Failure(err)
@@ -101,7 +102,13 @@ func parseLink(text string, stdin io.Reader) (*link.Link, error) {
 // replayLink runs the scenario of a link.
 func replayLink(l *link.Link, out *cli.Output, reportPath string) error {
 	marks := link.NewReplay(l)
-	r := &runOutput{printer: &replayPrinter{textPrinter{out: out}, marks}, out: out, name: "link", reportPath: reportPath, observers: []func(*raftsim.World){marks.Observe}}
+	r := &runOutput{
+		printer:    &replayPrinter{textPrinter{out: out}, marks},
+		out:        out,
+		name:       "link",
+		reportPath: reportPath,
+		observers:  []func(*raftsim.World){marks.Observe},
+	}
 	if err := execute(l.Scenario, r); err != nil {
 		return err
 	}

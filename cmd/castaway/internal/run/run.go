@@ -113,9 +113,11 @@ func execute(s *scenario.Scenario, r *runOutput) error {
 }
 
 // writeReport writes the HTML report.
-func (r *runOutput) writeReport(recorder *report.Recorder, marks []link.Mark, s *scenario.Scenario, result *scenario.Result) error {
+func (r *runOutput) writeReport(
+	recorder *report.Recorder, marks []link.Mark, s *scenario.Scenario, result *scenario.Result,
+) error {
 	about := report.Page{Title: filepath.Base(cli.DisplayName(r.name)), Engine: cli.Version()}
-	const maxLinkLength = 4000 // a longer link would clutter the page
+	const maxLinkLength = 4000 // a longer link would clutter the report
 	again := &link.Link{Scenario: s, Engine: cli.Version(), Marks: marks}
 	if text := again.String(); len(text) <= maxLinkLength {
 		about.Again = append(about.Again, "castaway open '"+text+"'")

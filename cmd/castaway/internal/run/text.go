@@ -97,7 +97,9 @@ func (f *repeatFolder) flush() {
 			what = fmt.Sprintf("these %d lines ", f.period)
 		}
 		end := last[len(last)-1].at
-		fmt.Fprintf(f.out, "%15s(%s%d times until %d.%03d s)\n", "", what, f.repetitions+1, end/unit.Second, end%unit.Second/unit.Millisecond) //nolint:errcheck // Flush returns the error
+		//nolint:errcheck // Flush returns the error
+		fmt.Fprintf(f.out, "%15s(%s%d times until %d.%03d s)\n",
+			"", what, f.repetitions+1, end/unit.Second, end%unit.Second/unit.Millisecond)
 		f.printed = nil
 	default:
 		partial = slices.Concat(last, partial)

@@ -45,17 +45,23 @@ func (o *serveOptions) addTo(f *pflag.FlagSet) {
 	f.StringVar(&o.name, "name", "default", "`name` of the member")
 	f.StringVar(&o.dataDir, "data-dir", "", "data `directory` (default NAME.castaway)")
 	f.StringVar(&o.configFile, "config-file", "", "YAML `file` with the other flags")
-	f.StringSliceVar(&o.listenClient, "listen-client-urls", []string{"http://127.0.0.1:2379"}, "`URLs` to serve clients at: http, https, unix or unixs")
-	f.StringSliceVar(&o.advertiseClient, "advertise-client-urls", nil, "`URLs` to advertise to clients (default --listen-client-urls)")
+	f.StringSliceVar(&o.listenClient, "listen-client-urls", []string{"http://127.0.0.1:2379"},
+		"`URLs` to serve clients at: http, https, unix or unixs")
+	f.StringSliceVar(&o.advertiseClient, "advertise-client-urls", nil,
+		"`URLs` to advertise to clients (default --listen-client-urls)")
 	f.StringSliceVar(&o.metrics, "listen-metrics-urls", nil, "more `URLs` to serve /metrics and the health checks at")
-	f.StringSliceVar(&o.cors, "cors", []string{"*"}, "`origins` whose pages may use the server in a browser; * means all")
+	f.StringSliceVar(&o.cors, "cors", []string{"*"},
+		"`origins` whose pages may use the server in a browser; * means all")
 	f.StringVar(&o.initialCluster, "initial-cluster", "", "initial `members`; only one is supported")
-	f.Int64Var(&o.quota, "quota-backend-bytes", 0, "maximum size of the store in `bytes`; 0 means 2 GiB, less than 0 no limit")
+	f.Int64Var(&o.quota, "quota-backend-bytes", 0,
+		"maximum size of the store in `bytes`; 0 means 2 GiB, less than 0 no limit")
 	f.IntVar(&o.requestBytes, "max-request-bytes", kv.MaxRequestBytes, "maximum request size in `bytes`")
 	f.IntVar(&o.txnOps, "max-txn-ops", kv.MaxTxnOps, "maximum `number` of operations in a transaction")
 	f.StringVar(&o.compactionMode, "auto-compaction-mode", "periodic", "compaction `mode`: periodic or revision")
-	f.StringVar(&o.compactionRetention, "auto-compaction-retention", "0", "`amount` of history to keep: 1h, 30m, or a number of hours or revisions; 0 means all")
-	f.DurationVar(&o.progressInterval, "watch-progress-notify-interval", 10*time.Minute, "`interval` between progress notifications to idle watchers")
+	f.StringVar(&o.compactionRetention, "auto-compaction-retention", "0",
+		"`amount` of history to keep: 1h, 30m, or a number of hours or revisions; 0 means all")
+	f.DurationVar(&o.progressInterval, "watch-progress-notify-interval", 10*time.Minute,
+		"`interval` between progress notifications to idle watchers")
 	f.StringVar(&o.record, "record", "", "write all requests and responses to this `file`, which castaway check reads")
 	f.StringVar(&o.logLevel, "log-level", "info", "log `level`: debug, info, warn or error")
 	f.StringVar(&o.logFormat, "log-format", "json", "log `format`: json or console")
@@ -149,7 +155,8 @@ func parseURLs(flag string, texts []string) (urls []*url.URL, err error) {
 	for _, text := range texts {
 		u, err := url.Parse(text)
 		if err != nil || !slices.Contains([]string{"http", "https", "unix", "unixs"}, u.Scheme) || u.Host+u.Path == "" {
-			return nil, fmt.Errorf("--%s: %q is not a URL such as http://127.0.0.1:2379 or unix://castaway.sock", flag, text)
+			return nil, fmt.Errorf("--%s: %q is not a URL such as http://127.0.0.1:2379 or unix://castaway.sock",
+				flag, text)
 		}
 		urls = append(urls, u)
 	}

@@ -17,12 +17,17 @@ var ignoredFlags = []struct {
 	{
 		why: "a single member has no peers",
 		values: []string{
-			"initial-advertise-peer-urls", "listen-peer-urls", "initial-cluster-state", "initial-cluster-token", "max-learners",
-			"peer-cert-file", "peer-key-file", "peer-client-cert-file", "peer-client-key-file", "peer-trusted-ca-file",
-			"peer-cert-allowed-cn", "peer-cert-allowed-hostname", "peer-crl-file", "raft-read-timeout", "raft-write-timeout",
-			"snapshot-catchup-entries", "corrupt-check-time", "compact-hash-check-time", "downgrade-check-time",
+			"initial-advertise-peer-urls", "listen-peer-urls", "initial-cluster-state", "initial-cluster-token",
+			"max-learners", "peer-cert-file", "peer-key-file", "peer-client-cert-file", "peer-client-key-file",
+			"peer-trusted-ca-file",
+			"peer-cert-allowed-cn", "peer-cert-allowed-hostname", "peer-crl-file", "raft-read-timeout",
+			"raft-write-timeout", "snapshot-catchup-entries", "corrupt-check-time", "compact-hash-check-time",
+			"downgrade-check-time",
 		},
-		toggles: []string{"strict-reconfig-check", "peer-client-cert-auth", "peer-auto-tls", "peer-skip-client-san-verification"},
+		toggles: []string{
+			"strict-reconfig-check", "peer-client-cert-auth", "peer-auto-tls",
+			"peer-skip-client-san-verification",
+		},
 	},
 	{
 		why:     "a single member always leads",
@@ -38,8 +43,11 @@ var ignoredFlags = []struct {
 		values: []string{"max-snapshots", "max-wals"},
 	},
 	{
-		why:    "the store is in memory",
-		values: []string{"backend-batch-interval", "backend-batch-limit", "backend-bbolt-freelist-type", "bootstrap-defrag-threshold-megabytes"},
+		why: "the store is in memory",
+		values: []string{
+			"backend-batch-interval", "backend-batch-limit", "backend-bbolt-freelist-type",
+			"bootstrap-defrag-threshold-megabytes",
+		},
 	},
 	{
 		why:    "a compaction is a single step",

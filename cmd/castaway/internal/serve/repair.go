@@ -51,9 +51,11 @@ func repair(dir, backup string, yes bool, in io.Reader, out io.Writer) (err erro
 	r.Backup = cmp.Or(backup, r.Backup)
 	lost := "Later writes are lost, if there were any."
 	if r.Last > 0 {
-		lost = fmt.Sprintf("Later writes are lost: the entries %d to %d of the log, and others if there were any.", r.First, r.Last)
+		lost = fmt.Sprintf("Later writes are lost: the entries %d to %d of the log, and others if there were any.",
+			r.First, r.Last)
 	}
-	if _, err := fmt.Fprintf(out, "%s is damaged: %s.\nIt can go back to revision %d, with %d keys. %s\nThe directory as it is now will be kept in %s.\n",
+	if _, err := fmt.Fprintf(out, "%s is damaged: %s.\nIt can go back to revision %d, with %d keys. %s\n"+
+		"The directory as it is now will be kept in %s.\n",
 		dir, r.Damage.Detail, r.Revision, r.Keys, lost, r.Backup); err != nil {
 		return err
 	}
@@ -68,7 +70,8 @@ func repair(dir, backup string, yes bool, in io.Reader, out io.Writer) (err erro
 	if err := r.Apply(); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(out, "%s is repaired\nRevisions after %d will be used again: restart clients that watch, or that remember what they have read.\n", dir, r.Revision)
+	_, err = fmt.Fprintf(out, "%s is repaired\nRevisions after %d will be used again: "+
+		"restart clients that watch, or that remember what they have read.\n", dir, r.Revision)
 	return err
 }
 

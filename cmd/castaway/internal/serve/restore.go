@@ -48,10 +48,14 @@ input.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.dataDir, "data-dir", cmp.Or(os.Getenv("ETCD_DATA_DIR"), "default.castaway"), "`directory` to create; also ETCD_DATA_DIR")
-	f.BoolVar(&o.DropAuth, "drop-auth", false, "accept a snapshot with authentication: every client can then read and change its data")
-	f.BoolVar(&o.NoChecksum, "skip-hash-check", false, "accept a file without a checksum, such as member/snap/db of a stopped etcd")
-	f.Uint64Var(&o.bump, "bump-revision", 0, "raise the revision by this `number` and compact, so that clients that have seen later writes read again")
+	f.StringVar(&o.dataDir, "data-dir", cmp.Or(os.Getenv("ETCD_DATA_DIR"), "default.castaway"),
+		"`directory` to create; also ETCD_DATA_DIR")
+	f.BoolVar(&o.DropAuth, "drop-auth", false,
+		"accept a snapshot with authentication: every client can then read and change its data")
+	f.BoolVar(&o.NoChecksum, "skip-hash-check", false,
+		"accept a file without a checksum, such as member/snap/db of a stopped etcd")
+	f.Uint64Var(&o.bump, "bump-revision", 0,
+		"raise the revision by this `number` and compact, so that clients that have seen later writes read again")
 	return cmd
 }
 
@@ -75,7 +79,8 @@ func (o *restoreOptions) restore(file string, out io.Writer) error {
 	if state.Size() > machine.DefaultQuota/2 {
 		quota = fmt.Sprint(" --quota-backend-bytes ", 2*state.Size())
 	}
-	_, err = fmt.Fprintf(out, "restored revision %d, with the history from revision %d on; keys: %d, leases: %d\nTo serve it: castaway serve --data-dir %s%s\n",
+	_, err = fmt.Fprintf(out, "restored revision %d, with the history from revision %d on; keys: %d, leases: %d\n"+
+		"To serve it: castaway serve --data-dir %s%s\n",
 		store.Revision(), max(1, store.Compacted()), store.Len(), state.Leases().Len(), o.dataDir, quota)
 	return err
 }

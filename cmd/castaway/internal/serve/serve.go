@@ -49,7 +49,8 @@ Exit status: 0 after SIGINT or SIGTERM, 1 if it can't serve, 2 for invalid input
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if o.version {
-				_, err := fmt.Fprintf(cmd.OutOrStdout(), "etcd Version: %s\nGit SHA: castaway\nGo Version: %s\nGo OS/Arch: %s/%s\n",
+				_, err := fmt.Fprintf(cmd.OutOrStdout(), "etcd Version: %s\nGit SHA: castaway\nGo Version: %s\n"+
+					"Go OS/Arch: %s/%s\n",
 					api.Version, runtime.Version(), runtime.GOOS, runtime.GOARCH)
 				return err
 			}
@@ -104,8 +105,12 @@ func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
 	}
 	v2, runV2 := o.newV2(backend, urls, log)
 	s, err := api.New(backend, api.Config{
-		Name: o.name, ClientURLs: urls, Quota: o.quota, RequestBytes: o.requestBytes, ProgressInterval: o.progressInterval,
-		Metrics: []prometheus.Collector{syncs}, Origins: o.cors, Profile: o.profile, V2: v2,
+		Name:             o.name,
+		ClientURLs:       urls,
+		Quota:            o.quota,
+		RequestBytes:     o.requestBytes,
+		ProgressInterval: o.progressInterval,
+		Metrics:          []prometheus.Collector{syncs}, Origins: o.cors, Profile: o.profile, V2: v2,
 	})
 	if err != nil {
 		return errors.Join(err, node.Close())
@@ -124,7 +129,8 @@ func (o *serveOptions) serve(ctx context.Context, log *slog.Logger) error {
 	serving.Go(func() { paceGC(background) })
 	serving.Go(func() { runV2(background) })
 
-	log.Info("ready to serve client requests", "listen-client-urls", strings.Join(boundURLs(listeners), ","), "data-dir", config.Dir)
+	log.Info("ready to serve client requests",
+		"listen-client-urls", strings.Join(boundURLs(listeners), ","), "data-dir", config.Dir)
 	_, _ = daemon.SdNotify(false, daemon.SdNotifyReady) // a no-op without systemd
 	select {
 	case <-ctx.Done():
@@ -160,7 +166,8 @@ func (o *serveOptions) newV2(b server.Backend, urls []string, log *slog.Logger) 
 		return nil, func(context.Context) {}
 	}
 	if o.compaction == (server.Compaction{}) {
-		log.Warn("clients of v2 never compact, so the history grows until the quota is used up: set --auto-compaction-retention")
+		log.Warn("clients of v2 never compact, so the history grows until the quota is used up: " +
+			"set --auto-compaction-retention")
 	}
 	h := apiv2.New(b, o.name, urls)
 	return h, h.Run
@@ -185,7 +192,8 @@ func (o *serveOptions) rejectEtcdDir() error {
 	if _, err := os.Stat(filepath.Join(o.dataDir, "member")); errors.Is(err, fs.ErrNotExist) || o.memory {
 		return nil
 	}
-	return fmt.Errorf("%s is a data directory of etcd: nothing was changed; give castaway another one with --data-dir; "+
+	return fmt.Errorf("%s is a data directory of etcd: nothing was changed; "+
+		"give castaway another one with --data-dir; "+
 		"castaway restore takes over etcd's data", o.dataDir)
 }
 

@@ -25,8 +25,8 @@ type testServer struct {
 	url string
 	// warnings holds the warnings logged before the server was ready.
 	warnings []string
-	// stop stops the command, unless it has stopped by itself, and returns its exit status and the rest of what it wrote to
-	// the standard error.
+	// stop stops the command, unless it has stopped by itself, and returns its exit status and the rest of what it
+	// wrote to the standard error.
 	stop func() (int, string)
 }
 
@@ -151,7 +151,7 @@ func TestServeOnFailingDisk(t *testing.T) {
 	for status := http.StatusOK; status == http.StatusOK; {
 		response, err := http.Post(s.url+"/v3/kv/put", "application/json", strings.NewReader(`{"key":"Zm9v"}`)) //nolint:noctx // it ends
 		if err != nil {
-			break // the connection can end before the answer
+			break // the connection can end before the response
 		}
 		status = response.StatusCode
 		_ = response.Body.Close() // it is not read
