@@ -14,7 +14,8 @@ import (
 )
 
 // The benchmarks drive both cores directly, because the adapter's conversions would count against etcd's. The network
-// is a queue, and writes are durable immediately. Each log is in memory once: etcd's in MemoryStorage, ours in the core.
+// is a queue, and writes are durable immediately. Each log is in memory once: etcd's in MemoryStorage, ours in the
+// core.
 
 func BenchmarkReplicate(b *testing.B)      { benchmarkCores(b, 3, 1) }
 func BenchmarkReplicateBatch(b *testing.B) { benchmarkCores(b, 3, 64) }

@@ -39,7 +39,8 @@ func runCampaign(t *testing.T, p *generate.Profile, core *fuzz.Core) {
 			t.Errorf("run %d: %+v in\n%s", found.Run, found.Outcome, found.Case.Annotated())
 		}
 	}
-	t.Logf("%d runs, %d s simulated, %d undecided, %d features", c.Runs, c.Simulated/unit.Second, c.Undecided, c.Coverage.Size())
+	t.Logf("%d runs, %d s simulated, %d undecided, %d features",
+		c.Runs, c.Simulated/unit.Second, c.Undecided, c.Coverage.Size())
 }
 
 func step(t *testing.T, c *campaign.Campaign) *campaign.Finding {

@@ -185,8 +185,8 @@ func (c *Core) requestReadIndex(request raft.RequestID) {
 	c.node.ReadIndex(encodeRequest(request))
 }
 
-// mustDeferReads reports whether this member is a leader that has not yet committed an entry in its term, and so may not
-// know the commit index (§8). etcd's Raft checks that itself, except for a single voter.
+// mustDeferReads reports whether this member is a leader that has not yet committed an entry in its term, and so may
+// not know the commit index (§8). etcd's Raft checks that itself, except for a single voter.
 func (c *Core) mustDeferReads() bool {
 	return c.Role() == raft.Leader && c.position(c.commit).Term != c.Term() && !c.options.ReadBeforeCommit
 }

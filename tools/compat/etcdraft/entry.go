@@ -25,7 +25,9 @@ func decodeCommand(b []byte) (r raft.RequestID, data string) {
 		x, n := binary.Uvarint(b)
 		words[i], b = x, b[n:]
 	}
-	return raft.RequestID{Member: raft.ID(words[0]), Incarnation: raft.Incarnation(words[1]), Sequence: words[2]}, string(b)
+	return raft.RequestID{
+		Member: raft.ID(words[0]), Incarnation: raft.Incarnation(words[1]), Sequence: words[2],
+	}, string(b)
 }
 
 func toEntries(list []*pb.Entry) []raft.Entry {

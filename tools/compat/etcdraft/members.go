@@ -73,7 +73,8 @@ func (c *Core) reconfigure() bool {
 	case !voter:
 		c.transfer(0)
 	case c.haveCaughtUp(newest.Promoting):
-		c.proposeConfiguration(raft.RequestID{}, nextConfiguration(newest.Configuration, promoteLearners(newest.Configuration)))
+		c.proposeConfiguration(raft.RequestID{},
+			nextConfiguration(newest.Configuration, promoteLearners(newest.Configuration)))
 	default:
 		return false
 	}
@@ -162,7 +163,8 @@ func confChangeBetween(from, to raft.Configuration) *pb.ConfChangeV2 {
 	return change
 }
 
-// nextConfiguration returns the next configuration on the path to a target: a joint one if more than one member changes.
+// nextConfiguration returns the next configuration on the path to a target: a joint one if more than one member
+// changes.
 func nextConfiguration(from, to raft.Configuration) raft.Configuration {
 	if len(diffConfigurations(from, to).Changes) <= 1 {
 		return to
@@ -216,7 +218,8 @@ func diffConfigurations(now, target raft.Configuration) *pb.ConfChangeV2 {
 	add := func(kind pb.ConfChangeType, ids, except []raft.ID) {
 		for _, id := range ids {
 			if !slices.Contains(except, id) {
-				change.Changes = append(change.Changes, &pb.ConfChangeSingle{Type: kind.Enum(), NodeId: new(uint64(id))})
+				change.Changes = append(change.Changes,
+					&pb.ConfChangeSingle{Type: kind.Enum(), NodeId: new(uint64(id))})
 			}
 		}
 	}

@@ -91,7 +91,8 @@ func toEtcd(from, to raft.ID, m raft.Message) *pb.Message {
 	case *raft.ReadIndex:
 		x.Type, x.Term, x.Entries = pb.MsgReadIndex.Enum(), nil, []*pb.Entry{{Data: encodeRequest(m.Request)}}
 	case *raft.ReadIndexReply:
-		x.Type, x.Index, x.Entries = pb.MsgReadIndexResp.Enum(), new(uint64(m.Index)), []*pb.Entry{{Data: encodeRequest(m.Request)}}
+		x.Type, x.Index, x.Entries = pb.MsgReadIndexResp.Enum(), new(uint64(m.Index)),
+			[]*pb.Entry{{Data: encodeRequest(m.Request)}}
 	default:
 		panic(fmt.Sprintf("etcdraft: cannot convert %T", m))
 	}
@@ -146,5 +147,7 @@ func encodeRequest(r raft.RequestID) []byte {
 
 func decodeRequest(b []byte) raft.RequestID {
 	x := decodeContext(b)
-	return raft.RequestID{Member: raft.ID(x >> 56), Incarnation: raft.Incarnation(x << 8 >> 40), Sequence: x & (1<<32 - 1)}
+	return raft.RequestID{
+		Member: raft.ID(x >> 56), Incarnation: raft.Incarnation(x << 8 >> 40), Sequence: x & (1<<32 - 1),
+	}
 }

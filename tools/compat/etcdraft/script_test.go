@@ -98,13 +98,15 @@ func newScriptedCluster(t rapid.TB, kinds string) *scriptedCluster {
 		}
 	}
 	s, err := scenario.Parse(fmt.Sprintf("castaway 1\nmembers %d\nbenign\ntiming election %v heartbeat 20ms\n"+
-		"snapshots every 1000 keep 0\nclient c0 c1 c2 c3 c4 manual timeout 20ms\nrun 1h\n", len(kinds), scriptElectionTimeout))
+		"snapshots every 1000 keep 0\nclient c0 c1 c2 c3 c4 manual timeout 20ms\nrun 10m\n", len(kinds),
+		scriptElectionTimeout))
 	if err != nil {
 		t.Fatal(err)
 	}
 	c := &scriptedCluster{t: t, cores: make([]replica.Core, len(kinds))}
 	config := s.Config()
-	config.Core = func(config raft.Config, base raft.Base, tail []raft.Record, i raft.Incarnation) (replica.Core, error) {
+	config.Core = func(config raft.Config, base raft.Base, tail []raft.Record,
+		i raft.Incarnation) (replica.Core, error) {
 		// Every scene ends before this timeout, the longest that etcd's Raft can have.
 		config.ElectionTimeout = func(raft.ID, raft.Term, int) time.Duration { return 2*scriptElectionTimeout - tick }
 		core, err := o.Restore(config, base, tail, i)

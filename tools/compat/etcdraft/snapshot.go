@@ -78,7 +78,8 @@ func (c *Core) installSnapshot(from raft.ID, m *raft.InstallSnapshot) {
 		state.Learners = append(state.Learners, uint64(c.config.ID))
 	}
 	x := &pb.Message{
-		Type: pb.MsgSnap.Enum(), From: new(uint64(from)), To: new(uint64(c.config.ID)), Term: new(uint64(m.Term)), Snapshot: s,
+		Type: pb.MsgSnap.Enum(), From: new(uint64(from)), To: new(uint64(c.config.ID)),
+		Term: new(uint64(m.Term)), Snapshot: s,
 	}
 	switch {
 	case m.Snapshot.Last.Index <= c.commit:

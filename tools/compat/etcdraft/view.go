@@ -80,9 +80,11 @@ func (c *Core) Snapshots() []raft.Snapshot { return []raft.Snapshot{c.snapshot} 
 // State implements replica.Core. Its timer is the next tick.
 func (c *Core) State() raft.State {
 	s := raft.State{
-		ID: c.config.ID, Incarnation: c.incarnation, Term: c.Term(), Vote: raft.ID(c.node.BasicStatus().GetVote()), Role: c.Role(),
+		ID: c.config.ID, Incarnation: c.incarnation, Term: c.Term(),
+		Vote: raft.ID(c.node.BasicStatus().GetVote()), Role: c.Role(),
 		Leader: c.Leader(), Commit: c.commit, Durable: c.log.durable, Last: c.Last(), First: c.First(),
-		TimerFrom: c.ticker.next - tick, TimerUntil: c.ticker.next, Snapshot: c.snapshot.Last.Index, Members: c.Members(),
+		TimerFrom: c.ticker.next - tick, TimerUntil: c.ticker.next, Snapshot: c.snapshot.Last.Index,
+		Members:    c.Members(),
 		TransferTo: raft.ID(c.node.BasicStatus().LeadTransferee),
 	}
 	if s.Role == raft.Leader {
