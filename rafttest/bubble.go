@@ -49,7 +49,9 @@ func simulate(t *testing.T, start Start, seed uint64, plan faults.Plan, configur
 // seededReader replaces crypto/rand.Reader with the seeded math/rand, because the labs' clerks generate IDs from it.
 type seededReader struct{}
 
-func (seededReader) Read(b []byte) (int, error) { return rand.Read(b) } //nolint:staticcheck // the global source is seeded
+func (seededReader) Read(b []byte) (int, error) {
+	return rand.Read(b) //nolint:staticcheck // the global source is seeded
+}
 
 // stop stops all members and clients, and gives their goroutines time to exit.
 func (c *cluster) stop() {

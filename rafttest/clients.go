@@ -38,7 +38,12 @@ func (c *cluster) serviceStarted(m *member, s *lab.Server) {
 	}
 	c.describeSnapshotLimit(m.node.maxRaftState())
 	for i := range clientCount {
-		client := &serviceClient{node: &Node{cluster: c, id: len(c.members) + i}, versioned: s.Versioned(), currentOp: &clients.Operation{Client: i}, observedVersions: map[string]uint64{}}
+		client := &serviceClient{
+			node:             &Node{cluster: c, id: len(c.members) + i},
+			versioned:        s.Versioned(),
+			currentOp:        &clients.Operation{Client: i},
+			observedVersions: map[string]uint64{},
+		}
 		c.clients = append(c.clients, client)
 		start := func() {
 			clerk := s.NewClient(labNode{client.node})
@@ -52,7 +57,7 @@ func (c *cluster) serviceStarted(m *member, s *lab.Server) {
 func (c *cluster) describeSnapshotLimit(bytes int) {
 	for _, f := range c.plan.Faults {
 		if f.Action == faults.Snapshots {
-			i := slices.IndexFunc(c.recorder.faults, func(recorded trace.Fault) bool { return recorded.Number == f.Number })
+			i := slices.IndexFunc(c.recorder.faults, func(r trace.Fault) bool { return r.Number == f.Number })
 			c.recorder.faults[i].Text = fmt.Sprintf("maxraftstate is %d", bytes)
 		}
 	}
@@ -69,14 +74,20 @@ func (c *cluster) startOperation(client *serviceClient, clerk lab.Client) {
 		c.post(client.node.id, func() {
 			o.Response, o.Outcome, o.Return = response, outcome, c.now()
 			c.operationReturned(client, o)
-			c.after(time.Duration((0.05+0.3*rng())*float64(c.electionTimeout())), func() { c.startOperation(client, clerk) })
+			thinkTime := time.Duration((0.05 + 0.3*rng()) * float64(c.electionTimeout()))
+			c.after(thinkTime, func() { c.startOperation(client, clerk) })
 		})
 	}()
 }
 
 // generateOperation chooses a client's next operation.
 func (c *cluster) generateOperation(client *serviceClient, rng func() float64) *clients.Operation {
-	o := &clients.Operation{Client: client.node.id - len(c.members), Member: -1, Call: c.now(), Key: clientKeys[int(rng()*float64(len(clientKeys)))]}
+	o := &clients.Operation{
+		Client: client.node.id - len(c.members),
+		Member: -1,
+		Call:   c.now(),
+		Key:    clientKeys[int(rng()*float64(len(clientKeys)))],
+	}
 	write := rng() < 0.55
 	if c.recovery.start > 0 {
 		write = client.recoveryOps == 0
@@ -113,8 +124,14 @@ func (c *cluster) operationReturned(client *serviceClient, o *clients.Operation)
 	default:
 		client.observedVersions[o.Key] = o.Response.Version
 	}
-	c.recorder.hash.String(fmt.Sprint(o.Client, o.Key, o.Value, o.Response.Value, o.Response.Version, o.Response.VersionMismatch))
-	c.record(trace.Event{Kind: trace.ClientResponse, Member: o.Member, Peer: -1, Text: fmt.Sprintf("has responded to client %s: %v: %s", clients.Name(o.Client), o, o.FormatResult())})
+	c.recorder.hash.String(fmt.Sprint(o.Client, o.Key, o.Value, o.Response.Value, o.Response.Version,
+		o.Response.VersionMismatch))
+	c.record(trace.Event{
+		Kind:   trace.ClientResponse,
+		Member: o.Member,
+		Peer:   -1,
+		Text:   fmt.Sprintf("has responded to client %s: %v: %s", clients.Name(o.Client), o, o.FormatResult()),
+	})
 	if c.recovery.start == 0 || client.recoveryOps <= len(clientKeys) {
 		return
 	}
@@ -186,8 +203,14 @@ func (c *cluster) checkHistory() *trace.Finding {
 // explainStuckClient fills in a finding about a client request to which a member never replied.
 func (c *cluster) explainStuckClient(f *trace.Finding, pending *rpcCall, at time.Duration) {
 	name := clients.Name(pending.operation.Client)
-	f.Summary = fmt.Sprintf("Client %s got no response in the %.0f seconds after all faults ended.", name, recoveryTimeout.Seconds())
-	f.Steps = []trace.Step{{At: at, Member: pending.to, Text: fmt.Sprintf("gets a request from client %s in term %d, and never replies: %v", name, pending.receiverTerm, pending.operation)}}
+	f.Summary = fmt.Sprintf("Client %s got no response in the %.0f seconds after all faults ended.",
+		name, recoveryTimeout.Seconds())
+	f.Steps = []trace.Step{{
+		At:     at,
+		Member: pending.to,
+		Text: fmt.Sprintf("gets a request from client %s in term %d, and never replies: %v",
+			name, pending.receiverTerm, pending.operation),
+	}}
 	if now := c.checker.Term(pending.to); now != pending.receiverTerm {
 		f.Steps = append(f.Steps, trace.Step{At: c.now(), Member: pending.to, Text: fmt.Sprintf("is in term %d", now)})
 		clients.TermChanged.Explain(f)

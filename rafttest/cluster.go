@@ -80,7 +80,12 @@ type callback struct {
 // newCluster prepares a run. It must be called in the bubble.
 func newCluster(start Start, seed uint64, plan faults.Plan) *cluster {
 	c := &cluster{
-		start: start, seed: seed, plan: plan, startTime: time.Now(), checker: check.New(plan.Members), wake: make(chan struct{}, 1),
+		start:         start,
+		seed:          seed,
+		plan:          plan,
+		startTime:     time.Now(),
+		checker:       check.New(plan.Members),
+		wake:          make(chan struct{}, 1),
 		appliedHashes: map[int]uint64{},
 	}
 	c.network.seedHash.Word(seed)
@@ -181,7 +186,8 @@ func (c *cluster) finish(f *trace.Finding) {
 		message.BlameUnexportedFields(f, c.unexportedFields)
 	}
 	if f != nil && f.Consequence != "" && !c.noCrashes && !slices.ContainsFunc(c.members, (*member).hasSaved) {
-		f.Consequence += " Your Raft has saved nothing. As long as it can't, add the option rafttest.NoCrashes() to Run."
+		f.Consequence += " Your Raft has saved nothing. " +
+			"As long as it can't, add the option rafttest.NoCrashes() to Run."
 	}
 	c.recorder.finding = f
 	if f != nil {
@@ -229,7 +235,7 @@ func (a eventQueue) Less(i, k int) bool {
 	return a[i].at < a[k].at || a[i].at == a[k].at && a[i].order < a[k].order
 }
 func (a eventQueue) Swap(i, k int) { a[i], a[k] = a[k], a[i] }
-func (a *eventQueue) Push(x any)   { *a = append(*a, x.(scheduledEvent)) } //nolint:forcetypeassert // only cluster.after pushes
+func (a *eventQueue) Push(x any)   { *a = append(*a, x.(scheduledEvent)) } //nolint:forcetypeassert // see after
 func (a *eventQueue) Pop() any {
 	last := (*a)[len(*a)-1]
 	*a = (*a)[:len(*a)-1]

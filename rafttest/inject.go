@@ -66,19 +66,34 @@ func (c *cluster) fireTrigger(m triggerEvent) {
 // observeRequest infers from a request that its sender has become candidate or leader, and fires those triggers.
 func (c *cluster) observeRequest(call *rpcCall) {
 	r := &call.request
-	if !r.Readable || r.Term <= c.checker.Term(call.from) && (r.Class == trace.RequestVote || c.checker.IsLeader(call.from)) {
+	if !r.Readable {
+		return
+	}
+	if r.Term <= c.checker.Term(call.from) && (r.Class == trace.RequestVote || c.checker.IsLeader(call.from)) {
 		return
 	}
 	switch r.Class {
 	case trace.RequestVote:
-		c.record(trace.Event{Kind: trace.BecameCandidate, Member: call.from, Peer: -1, Term: r.Term, Text: fmt.Sprintf("becomes a candidate in term %d", r.Term)})
+		c.record(trace.Event{
+			Kind:   trace.BecameCandidate,
+			Member: call.from,
+			Peer:   -1,
+			Term:   r.Term,
+			Text:   fmt.Sprintf("becomes a candidate in term %d", r.Term),
+		})
 		c.fireTrigger(triggerEvent{faults.OnCampaign, call.from, call.to})
 		c.lastCampaign = c.now()
 	case trace.AppendEntries, trace.Heartbeat, trace.InstallSnapshot:
 		if r.Term < c.checker.Term(call.from) {
 			return
 		}
-		c.record(trace.Event{Kind: trace.BecameLeader, Member: call.from, Peer: -1, Term: r.Term, Text: fmt.Sprintf("leads term %d", r.Term)})
+		c.record(trace.Event{
+			Kind:   trace.BecameLeader,
+			Member: call.from,
+			Peer:   -1,
+			Term:   r.Term,
+			Text:   fmt.Sprintf("leads term %d", r.Term),
+		})
 		if c.measuredTimeout == 0 {
 			c.measuredTimeout = min(max(c.lastCampaign, 100*time.Millisecond), time.Second)
 			c.scheduleFaults()
@@ -95,7 +110,13 @@ func (c *cluster) observeReply(call *rpcCall, reply *message.Message) {
 	}
 	switch call.request.Class {
 	case trace.RequestVote:
-		c.record(trace.Event{Kind: trace.Voted, Member: call.to, Peer: call.from, Term: call.request.Term, Text: fmt.Sprintf("votes for %d in term %d", call.from, call.request.Term)})
+		c.record(trace.Event{
+			Kind:   trace.Voted,
+			Member: call.to,
+			Peer:   call.from,
+			Term:   call.request.Term,
+			Text:   fmt.Sprintf("votes for %d in term %d", call.from, call.request.Term),
+		})
 		c.fireTrigger(triggerEvent{faults.OnVote, call.to, call.from})
 	case trace.AppendEntries:
 		c.fireTrigger(triggerEvent{faults.OnAppend, call.to, call.from})
@@ -138,12 +159,19 @@ func (c *cluster) inject(f faults.Fault, m triggerEvent) {
 			}
 		}
 		end = func() {
-			c.network.activeFaults = slices.DeleteFunc(c.network.activeFaults, func(b *activeFault) bool { return a == b })
+			isThis := func(b *activeFault) bool { return a == b }
+			c.network.activeFaults = slices.DeleteFunc(c.network.activeFaults, isThis)
 		}
 	}
 	c.after(c.timeouts(f.For), func() {
 		if c.recovery.start == 0 {
-			c.record(trace.Event{Kind: trace.FaultEnded, Member: targets[0], Peer: -1, RPC: f.Number, Text: "ends: " + recorded.Text})
+			c.record(trace.Event{
+				Kind:   trace.FaultEnded,
+				Member: targets[0],
+				Peer:   -1,
+				RPC:    f.Number,
+				Text:   "ends: " + recorded.Text,
+			})
 			end()
 		}
 	})
@@ -248,7 +276,9 @@ func (c *cluster) route(call *rpcCall, reply bool, rng func() float64) (delay ti
 	vote := call.request.Class == trace.RequestVote
 	for _, a := range c.network.activeFaults {
 		switch {
-		case a.Action == faults.DelayRequests && !reply, a.Action == faults.DelayReplies && reply, a.Action == faults.DelayVoteRequests && vote && !reply:
+		case a.Action == faults.DelayRequests && !reply,
+			a.Action == faults.DelayReplies && reply,
+			a.Action == faults.DelayVoteRequests && vote && !reply:
 			if rng() < 0.7 {
 				delay += time.Duration(rng() * a.Strength * float64(c.electionTimeout()))
 			}

@@ -2,13 +2,13 @@ package rafttest
 
 import "github.com/castaway-kv/castaway/rafttest/internal/lab"
 
-// Labrpc runs a Raft that was written for the labs of MIT's course 6.824, which is now 6.5840. The argument is the function Make of
-// the lab, in the form of any year since 2016:
+// Labrpc runs a Raft that was written for the labs of MIT's course 6.824, which is now 6.5840. The argument is the
+// function Make of the lab, in the form of any year since 2016:
 //
 //	func Make(peers []*labrpc.ClientEnd, me int, persister *Persister, applyCh chan ApplyMsg) *Raft
 //
-// Packages and names of these types may differ. The simulated network takes the place of labrpc.Network: it receives the requests
-// that ClientEnd.Call sends.
+// Packages and names of these types may differ. The simulated network takes the place of labrpc.Network: it receives
+// the requests that ClientEnd.Call sends.
 func Labrpc(make any) Start {
 	adapter, err := lab.NewRaftAdapter(make)
 	if err != nil {
@@ -17,8 +17,9 @@ func Labrpc(make any) Start {
 	return func(n *Node) Raft { return adapter.Start(labNode{n}) }
 }
 
-// LabKV runs the key-value service that students of MIT's course 6.824 or 6.5840 write on top of their Raft, with its clients. The
-// arguments are the functions StartKVServer and MakeClerk of the lab, in the form of any year since 2016:
+// LabKV runs the key-value service that students of MIT's course 6.824 or 6.5840 write on top of their Raft, with its
+// clients. The arguments are the functions StartKVServer and MakeClerk of the lab, in the form of any year since
+// 2016:
 //
 //	func StartKVServer(servers []*labrpc.ClientEnd, me int, persister *raft.Persister, maxraftstate int) *KVServer
 //	func MakeClerk(servers []*labrpc.ClientEnd) *Clerk

@@ -81,7 +81,9 @@ func (n *Node) ApplySnapshot(index int, snapshot []byte) {
 		if !ok || contained != index {
 			f := &trace.Finding{Property: "StateMachineSafety"}
 			check.WrongIndexAfterSnapshot.Explain(f)
-			f.Summary = fmt.Sprintf("Member %d has received a snapshot of entries up to %d, and believes that it ends at entry %d.", n.id, contained, index)
+			f.Summary = fmt.Sprintf(
+				"Member %d has received a snapshot of entries up to %d, and believes that it ends at entry %d.",
+				n.id, contained, index)
 			c.finish(f)
 			return
 		}
@@ -116,7 +118,14 @@ func decodeSnapshot(data []byte) (index int, hash mix.Hash, ok bool) {
 
 // entryApplied records and checks an entry that a state machine has applied.
 func (c *cluster) entryApplied(n *Node, index int, command string, hash uint64) {
-	c.record(trace.Event{Kind: trace.Applied, Member: n.id, Peer: -1, Index: index, Command: command, Text: fmt.Sprintf("applies entry %d: “%s”", index, command)})
+	c.record(trace.Event{
+		Kind:    trace.Applied,
+		Member:  n.id,
+		Peer:    -1,
+		Index:   index,
+		Command: command,
+		Text:    fmt.Sprintf("applies entry %d: “%s”", index, command),
+	})
 	c.checker.Applied(n.id, index, command)
 	if _, ok := c.appliedHashes[index]; !ok {
 		c.appliedHashes[index] = hash
@@ -128,16 +137,31 @@ func (c *cluster) entryApplied(n *Node, index int, command string, hash uint64) 
 // snapshotTaken records that a state machine has allowed its member to compact the log up to index.
 func (c *cluster) snapshotTaken(n *Node, index int) {
 	c.checker.SnapshotTaken(n.id, index)
-	c.record(trace.Event{Kind: trace.SnapshotTaken, Member: n.id, Peer: -1, Index: index, Text: fmt.Sprintf("takes a snapshot of entries up to %d", index)})
+	c.record(trace.Event{
+		Kind:   trace.SnapshotTaken,
+		Member: n.id,
+		Peer:   -1,
+		Index:  index,
+		Text:   fmt.Sprintf("takes a snapshot of entries up to %d", index),
+	})
 }
 
 // snapshotApplied records and checks a snapshot that has replaced a state machine.
 func (c *cluster) snapshotApplied(n *Node, index int, hash uint64) {
-	c.record(trace.Event{Kind: trace.SnapshotApplied, Member: n.id, Peer: -1, Index: index, Text: fmt.Sprintf("applies a snapshot of entries up to %d", index)})
+	c.record(trace.Event{
+		Kind:   trace.SnapshotApplied,
+		Member: n.id,
+		Peer:   -1,
+		Index:  index,
+		Text:   fmt.Sprintf("applies a snapshot of entries up to %d", index),
+	})
 	c.checker.SnapshotApplied(n.id, index)
 	if want, ok := c.appliedHashes[index]; ok && want != hash {
 		c.finish(&trace.Finding{
-			Property: "StateMachineSafety", Summary: fmt.Sprintf("Member %d has received a snapshot of entry %d with other commands than other members have applied.", n.id, index),
+			Property: "StateMachineSafety",
+			Summary: fmt.Sprintf(
+				"Member %d has received a snapshot of entry %d with other commands than other members have applied.",
+				n.id, index),
 		})
 	}
 	c.trackRecovery(n.id, index, "")

@@ -27,7 +27,9 @@ func (c *cluster) boot(m *member) {
 	if m.node != nil {
 		return
 	}
-	node := &Node{cluster: c, id: m.id, pendingCalls: map[*rpcCall]time.Duration{}, state: m.state, snapshot: m.snapshot}
+	node := &Node{
+		cluster: c, id: m.id, pendingCalls: map[*rpcCall]time.Duration{}, state: m.state, snapshot: m.snapshot,
+	}
 	m.node = node
 	m.incarnation++
 	if m.incarnation > 1 {

@@ -65,7 +65,8 @@ type link struct {
 }
 
 func compareCalls(a, b *rpcCall) int {
-	return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to), cmp.Compare(a.method, b.method), bytes.Compare(a.args, b.args))
+	return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to), cmp.Compare(a.method, b.method),
+		bytes.Compare(a.args, b.args))
 }
 
 // newRNG returns a generator of numbers in [0, 1) for the next message on a link.
@@ -116,7 +117,8 @@ func (c *cluster) sendRequest(call *rpcCall) {
 		call.operation = c.clients[client].currentOp
 	}
 	call.request.Class = trace.OtherRPC
-	if args := c.newArgumentsFor(call.method); args != nil && call.operation == nil && gobDecode(call.args, args) == nil {
+	args := c.newArgumentsFor(call.method)
+	if args != nil && call.operation == nil && gobDecode(call.args, args) == nil {
 		call.request = message.ReadRequest(message.Classify(call.method, args), args)
 		call.decoded[0] = args
 	}

@@ -52,9 +52,9 @@ func (n *Node) ID() int { return n.id }
 // Members returns the number of members.
 func (n *Node) Members() int { return len(n.cluster.members) }
 
-// Call calls a method of another member, such as "Raft.RequestVote" or "RequestVote", and waits for the reply. It returns false if
-// no reply came: the request or the reply was lost, or the other member has crashed. Arguments and replies are encoded with
-// encoding/gob, so that only exported fields arrive.
+// Call calls a method of another member, such as "Raft.RequestVote" or "RequestVote", and waits for the reply. It
+// returns false if no reply came: the request or the reply was lost, or the other member has crashed. Arguments and
+// replies are encoded with encoding/gob, so that only exported fields arrive.
 func (n *Node) Call(peer int, method string, args, reply any) bool {
 	data, err := gobEncode(args)
 	if err != nil {

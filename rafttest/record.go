@@ -95,7 +95,12 @@ func (c *cluster) proposalAccepted(node *Node, index, term, command int) {
 // buildTrace returns the trace of the finished run.
 func (c *cluster) buildTrace() *trace.Run {
 	run := &trace.Run{
-		Seed: c.seed, Members: len(c.members), Length: c.now(), Hash: c.formatHash(), Faults: c.recorder.faults, Finding: c.recorder.finding,
+		Seed:    c.seed,
+		Members: len(c.members),
+		Length:  c.now(),
+		Hash:    c.formatHash(),
+		Faults:  c.recorder.faults,
+		Finding: c.recorder.finding,
 	}
 	for _, t := range c.recorder.events {
 		t.describe()
@@ -145,13 +150,15 @@ func formatRequest(c *rpcCall, r *message.Message) string {
 	case trace.RequestVote:
 		return fmt.Sprintf("asks member %d for its vote in term %d; its %s", c.to, r.Term, r.FormatLastEntry())
 	case trace.Heartbeat:
-		return fmt.Sprintf("sends member %d a heartbeat of term %d; entries up to %d are committed", c.to, r.Term, r.Commit)
+		return fmt.Sprintf("sends member %d a heartbeat of term %d; entries up to %d are committed",
+			c.to, r.Term, r.Commit)
 	case trace.AppendEntries:
 		entries := fmt.Sprintf("entry %d", r.Index+1)
 		if len(r.Entries) > 1 {
 			entries = fmt.Sprintf("entries %d to %d", r.Index+1, r.Index+len(r.Entries))
 		}
-		return fmt.Sprintf("sends member %d %s in term %d; entries up to %d are committed", c.to, entries, r.Term, r.Commit)
+		return fmt.Sprintf("sends member %d %s in term %d; entries up to %d are committed",
+			c.to, entries, r.Term, r.Commit)
 	case trace.InstallSnapshot:
 		return fmt.Sprintf("sends member %d a snapshot of entries up to %d in term %d", c.to, r.Index, r.Term)
 	case trace.OtherRPC:
@@ -173,7 +180,8 @@ func formatReply(c *rpcCall, reply *message.Message) string {
 	case c.request.Class == trace.OtherRPC, c.request.Class == trace.InstallSnapshot:
 		return fmt.Sprintf("replies to member %d", c.from)
 	case reply.OK:
-		return fmt.Sprintf("tells member %d that it has entries up to %d", c.from, c.request.Index+len(c.request.Entries))
+		return fmt.Sprintf("tells member %d that it has entries up to %d",
+			c.from, c.request.Index+len(c.request.Entries))
 	default:
 		return fmt.Sprintf("rejects the entries of member %d", c.from) + own
 	}

@@ -32,7 +32,9 @@ const (
 
 // startRecovery ends all faults. With faults.ReplayStale, it crashes the leader, which the others must then replace.
 func (c *cluster) startRecovery() {
-	c.recovery = recoveryPhase{start: c.now(), firstCommand: c.lastCommand + 1, targetIndex: math.MaxInt, waitingFor: map[int]bool{}}
+	c.recovery = recoveryPhase{
+		start: c.now(), firstCommand: c.lastCommand + 1, targetIndex: math.MaxInt, waitingFor: map[int]bool{},
+	}
 	c.network.activeFaults, c.armedFaults = nil, nil
 	c.record(trace.Event{Kind: trace.AllFaultsEnded, Member: -1, Peer: -1, Text: "all faults have ended"})
 	leader := c.checker.Leader()
@@ -134,14 +136,19 @@ func (c *cluster) replayStaleRequests() {
 // keepForReplay keeps the first request of each class to each receiver, for replayStaleRequests.
 func (c *cluster) keepForReplay(sent *rpcCall) {
 	same := func(old *rpcCall) bool { return old.to == sent.to && old.request.Class == sent.request.Class }
-	if c.replayStale && c.recovery.start == 0 && sent.request.Readable && !slices.ContainsFunc(c.network.staleRequests, same) {
+	eligible := c.replayStale && c.recovery.start == 0 && sent.request.Readable
+	if eligible && !slices.ContainsFunc(c.network.staleRequests, same) {
 		c.network.staleRequests = append(c.network.staleRequests, sent)
 	}
 }
 
 // reportNoLeader ends a run in which no leader was elected even before the first fault.
 func (c *cluster) reportNoLeader() {
-	f := &trace.Finding{Property: "Liveness", Summary: fmt.Sprintf("No member became leader in the first %.0f seconds, without any fault.", firstLeaderTimeout.Seconds())}
+	f := &trace.Finding{
+		Property: "Liveness",
+		Summary: fmt.Sprintf("No member became leader in the first %.0f seconds, without any fault.",
+			firstLeaderTimeout.Seconds()),
+	}
 	if c.network.callCount == 0 {
 		f.Summary += " No member has sent a request."
 	}
@@ -180,7 +187,10 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 		waiting := slices.IndexFunc(c.clients, func(k *serviceClient) bool { return c.recovery.waitingFor[k.node.id] })
 		text = fmt.Sprintf("Client %s got no response", clients.Name(waiting))
 	}
-	f := &trace.Finding{Property: "Liveness", Summary: text + fmt.Sprintf(" in the %.0f seconds after all faults ended.", recoveryTimeout.Seconds())}
+	f := &trace.Finding{
+		Property: "Liveness",
+		Summary:  text + fmt.Sprintf(" in the %.0f seconds after all faults ended.", recoveryTimeout.Seconds()),
+	}
 	switch pending, at := c.oldestStuckCall(); {
 	case pending != nil && pending.operation != nil:
 		c.explainStuckClient(f, pending, at)
@@ -190,8 +200,13 @@ func (c *cluster) explainNoProgress() *trace.Finding {
 		if c.members[pending.to].node.isApplying() {
 			f.Mistake = "a member handles no requests while an entry is applied"
 		}
-		f.Steps = []trace.Step{{At: at, Member: pending.to, Text: fmt.Sprintf("gets %s from member %d, and never replies", pending.method, pending.from)}}
-		f.Rule, f.RuleSource = "A member handles requests at any time, also while it waits for replies or applies entries.", "Section 5.1"
+		f.Steps = []trace.Step{{
+			At:     at,
+			Member: pending.to,
+			Text:   fmt.Sprintf("gets %s from member %d, and never replies", pending.method, pending.from),
+		}}
+		f.Rule = "A member handles requests at any time, even while it waits for replies or applies entries."
+		f.RuleSource = "Section 5.1"
 		f.Consequence = "Two members that wait for each other's replies wait forever."
 	case c.replayStale && c.lastCampaign < c.recovery.start:
 		check.TimerAlwaysReset.Explain(f)

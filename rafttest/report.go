@@ -56,7 +56,9 @@ func formatFailure(run *trace.Run, plannedFaults int) string {
 	if f.Mistake != "" {
 		fmt.Fprintf(&b, "\nThe likely mistake: %s.\n", f.Mistake)
 	}
-	steps := slices.SortedStableFunc(slices.Values(f.Steps), func(a, b trace.Step) int { return cmp.Compare(a.At, b.At) })
+	steps := slices.SortedStableFunc(slices.Values(f.Steps), func(a, b trace.Step) int {
+		return cmp.Compare(a.At, b.At)
+	})
 	for _, s := range steps {
 		who := ""
 		if s.Member >= 0 {

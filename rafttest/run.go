@@ -81,8 +81,8 @@ func runSingleSeed(t *testing.T, start Start, seed uint64, s settings) {
 	reportFailure(t, run, len(plan.Faults))
 }
 
-// VirtualTime runs the tests of a package in virtual time, so that tests which mostly sleep take seconds instead of minutes. The tests
-// need no change. It is called by TestMain:
+// VirtualTime runs the tests of a package in virtual time, so that tests which mostly sleep take seconds instead of
+// minutes. The tests need no change. It is called by TestMain:
 //
 //	func TestMain(m *testing.M) { rafttest.VirtualTime(m) }
 //

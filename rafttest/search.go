@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 
@@ -73,9 +72,12 @@ func (s *seedSearch) run() {
 	case found != nil:
 		reportFailure(s.t, found, len(faults.Generate(found.Seed, s.settings.members).Faults))
 	case s.undecidedRuns > 0:
-		s.t.Errorf("%d runs: no violation found, but linearizability is undecided in %d of them: the history is too complex.", s.runs, s.undecidedRuns)
+		s.t.Errorf(
+			"%d runs: no violation found, but linearizability is undecided in %d of them: the history is too complex.",
+			s.runs, s.undecidedRuns)
 	case s.electionsOnly:
-		logf(s.t, "%d runs: no violation found. Only elections were tested, because Start gives commands no index yet.", s.runs)
+		logf(s.t, "%d runs: no violation found. Only elections were tested, because Start gives commands no index yet.",
+			s.runs)
 	default:
 		logf(s.t, "%d runs: no violation found.", s.runs)
 	}
@@ -138,7 +140,8 @@ func (s *seedSearch) spawnWorker(t workerTask) workerResults {
 	_ = run.Run() // the result file shows how far the worker got
 	lines, err := readRecords(t.ResultFile)
 	if err != nil {
-		return workerResults{setupError: fmt.Sprintf("rafttest: the worker process exited before its first run: %v\n%s", err, output.Bytes())}
+		return workerResults{setupError: fmt.Sprintf("rafttest: the worker process exited before its first run: %v\n%s",
+			err, output.Bytes())}
 	}
 	return collectResults(t, lines, output.Bytes())
 }
@@ -165,7 +168,8 @@ func (s *seedSearch) shrink(found *trace.Run) *trace.Run {
 	})
 	fails := func(list []faults.Fault) bool {
 		run := s.rerun(found.Seed, &faults.Plan{Members: plan.Members, Faults: list}, stream)
-		same := run != nil && run.Finding.Property == found.Finding.Property && run.Finding.DeviationOnly == found.Finding.DeviationOnly
+		same := run != nil && run.Finding.Property == found.Finding.Property &&
+			run.Finding.DeviationOnly == found.Finding.DeviationOnly
 		if same {
 			best, needed = run, list
 		}
@@ -179,7 +183,9 @@ func (s *seedSearch) shrink(found *trace.Run) *trace.Run {
 		list = shorter
 	}
 	snapshots := slices.ContainsFunc(needed, func(f faults.Fault) bool { return f.Action == faults.Snapshots })
-	if f := best.Finding; snapshots && f.Property == "NoPanic" && f.Mistake != failure.StaleIndices && !strings.Contains(f.Rule, "sends the snapshot") {
+	f := best.Finding
+	explained := f.Mistake == failure.StaleIndices || f.Mistake == failure.IndexBeforeLog
+	if snapshots && f.Property == "NoPanic" && !explained {
 		check.WrongIndexAfterSnapshot.Explain(f)
 	} else if snapshots && f.Mistake == "" {
 		f.Mistake = "something about snapshots: without them, the run passes"

@@ -117,7 +117,9 @@ func (t *workerTask) plan(seed uint64) faults.Plan {
 		plan = *t.Plan
 	}
 	if t.NoReentrancy {
-		plan.Faults = slices.DeleteFunc(slices.Clone(plan.Faults), func(f faults.Fault) bool { return f.Action == faults.QueryOnApply || f.Action == faults.Snapshots })
+		plan.Faults = slices.DeleteFunc(slices.Clone(plan.Faults), func(f faults.Fault) bool {
+			return f.Action == faults.QueryOnApply || f.Action == faults.Snapshots
+		})
 	}
 	return plan
 }

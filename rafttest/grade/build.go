@@ -35,8 +35,8 @@ const (
 // build compiles the test binary and returns its path. If the submission does not compile, program is empty and
 // output has the errors.
 //
-// Nothing is written to the submission. An overlay puts the test beside the student's code, and hides the student's own tests. A workspace
-// adds rafttest to the module, which keeps its own version of the language.
+// Nothing is written to the submission. An overlay puts the test beside the student's code, and hides the student's
+// own tests. A workspace adds rafttest to the module, which keeps its own version of the language.
 func (g *grader) build(ctx context.Context, r raftPackage, dir string) (program string, output []byte, err error) {
 	test := filepath.Join(dir, "castaway_test.go")
 	text := fmt.Appendf(nil, defaultTest, r.name)
@@ -68,7 +68,8 @@ func (g *grader) build(ctx context.Context, r raftPackage, dir string) (program 
 		return "", nil, err
 	}
 	program = filepath.Join(dir, "raft.test")
-	cmd := limitedCommand(ctx, "go", "test", "-c", "-mod=readonly", "-ldflags=-w", "-overlay", filepath.Join(dir, "overlay.json"), "-o", program, ".")
+	cmd := limitedCommand(ctx, "go", "test", "-c", "-mod=readonly", "-ldflags=-w", "-overlay",
+		filepath.Join(dir, "overlay.json"), "-o", program, ".")
 	cmd.Dir = r.dir
 	cmd.Env = append(os.Environ(), "GOWORK="+work)
 	output, err = runAndCapture(cmd)

@@ -63,10 +63,18 @@ func (g *grader) runTest(ctx context.Context, program, dir string) (outcome, err
 		return outcome{}, err
 	}
 	result, page := filepath.Join(dir, "result.json"), filepath.Join(dir, "page.html")
-	cmd := limitedCommand(ctx, program, "-test.failfast", "-castaway.json="+result, "-castaway.report="+page, fmt.Sprintf("-castaway.seeds=%d", g.runs))
+	cmd := limitedCommand(ctx, program, "-test.failfast",
+		"-castaway.json="+result, "-castaway.report="+page, fmt.Sprintf("-castaway.seeds=%d", g.runs))
 	cmd.Dir = temp
 	// Every submission gets one CPU, for fairness. The rest of the environment is withheld: it may contain secrets.
-	cmd.Env = []string{"GOMAXPROCS=1", "GOTRACEBACK=crash", "PATH=" + os.Getenv("PATH"), "HOME=" + temp, "TMPDIR=" + temp, "TMP=" + temp}
+	cmd.Env = []string{
+		"GOMAXPROCS=1",
+		"GOTRACEBACK=crash",
+		"PATH=" + os.Getenv("PATH"),
+		"HOME=" + temp,
+		"TMPDIR=" + temp,
+		"TMP=" + temp,
+	}
 	output, failed := runAndCapture(cmd)
 	if cmd.Process == nil {
 		return outcome{}, failed

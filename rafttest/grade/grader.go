@@ -42,7 +42,8 @@ func (g *grader) gradeAll(ctx context.Context, submissions []submission) error {
 		return slices.ContainsFunc(g.table.rows, func(r row) bool { return r.ID == s.id })
 	})
 	if n := len(g.table.rows); n > 0 {
-		g.printf("Submissions in %s already: %d. To test one again, delete its line.\n", filepath.Join(g.out, "results.csv"), n)
+		g.printf("Submissions in %s already: %d. To test one again, delete its line.\n",
+			filepath.Join(g.out, "results.csv"), n)
 	}
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -111,6 +112,7 @@ func (g *grader) recordRow(r row, todo int) error {
 	}
 	g.done++
 	left := time.Since(g.started) / time.Duration(g.done) * time.Duration(todo-g.done)
-	g.printf("%*d of %d, %v left: %s: %s\n", len(fmt.Sprint(todo)), g.done, todo, left.Round(time.Second), r.ID, r.formatResult())
+	g.printf("%*d of %d, %v left: %s: %s\n",
+		len(fmt.Sprint(todo)), g.done, todo, left.Round(time.Second), r.ID, r.formatResult())
 	return writeIndex(filepath.Join(g.out, "index.html"), g.table.rows)
 }

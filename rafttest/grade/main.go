@@ -48,14 +48,18 @@ type options struct {
 func run(ctx context.Context, args []string, stdout io.Writer) error {
 	var o options
 	flags := flag.NewFlagSet("grade", flag.ContinueOnError)
-	flags.StringVar(&o.test, "test", "", "the `file` with the test that calls rafttest.Run (default: a test of the function Make of MIT's labs)")
-	flags.StringVar(&o.pkg, "package", "", "the `directory` of the tested package in each submission (default: the one with the labs' function Make)")
+	flags.StringVar(&o.test, "test", "",
+		"the `file` with the test that calls rafttest.Run (default: a test of the function Make of MIT's labs)")
+	flags.StringVar(&o.pkg, "package", "",
+		"the `directory` of the tested package in each submission (default: the one with the labs' function Make)")
 	flags.StringVar(&o.out, "out", "grades", "the `directory` for the results")
 	flags.IntVar(&o.runs, "runs", 500, "test each submission with this `number` of seeds")
 	flags.IntVar(&o.parallel, "parallel", runtime.NumCPU(), "test this `number` of submissions at the same time")
 	flags.DurationVar(&o.timeout, "timeout", 10*time.Minute, "give up on a submission after this `time`")
 	flags.Usage = func() {
-		_, _ = fmt.Fprint(flags.Output(), "Usage: grade [flags] SUBMISSION…\n\nEach submission is a directory, a .zip or a .tar.gz with a Go module.\n\n")
+		_, _ = fmt.Fprint(flags.Output(),
+			"Usage: grade [flags] SUBMISSION…\n\n",
+			"Each submission is a directory, a .zip or a .tar.gz with a Go module.\n\n")
 		flags.PrintDefaults()
 	}
 	if err := flags.Parse(args); err != nil {

@@ -59,7 +59,8 @@ type raftPackage struct {
 // makeFuncPattern matches the function that students of MIT's labs write.
 var makeFuncPattern = regexp.MustCompile(`(?m)^func Make\([^)]*\bClientEnd\b`)
 
-// findRaft looks for the tested package below root. pkg is its directory, or empty for the one with the labs' function Make.
+// findRaft looks for the tested package below root. pkg is its directory, or empty for the one with the labs'
+// function Make.
 func findRaft(root, pkg string) (raftPackage, error) {
 	files, err := goFiles(filepath.Join(root, pkg), false)
 	missing := "there is no Go file in " + pkg
@@ -76,7 +77,8 @@ func findRaft(root, pkg string) (raftPackage, error) {
 	r := raftPackage{dir: filepath.Dir(files[0])}
 	for _, file := range files {
 		if dir := filepath.Dir(file); dir != r.dir {
-			return r, fmt.Errorf("there is a function Make in %s and in %s", displayPath(r.dir, root), displayPath(dir, root))
+			return r, fmt.Errorf("there is a function Make in %s and in %s",
+				displayPath(r.dir, root), displayPath(dir, root))
 		}
 	}
 	source, err := parser.ParseFile(token.NewFileSet(), files[0], nil, parser.PackageClauseOnly)

@@ -39,7 +39,14 @@ var columns = []string{"id", "result", "property", "mistake", "sentence", "seed"
 
 func (r *row) fields() []string {
 	return []string{
-		r.ID, r.Result, r.Property, sanitizeCell(r.Mistake), sanitizeCell(r.Sentence), r.Seed, r.Faults, strconv.Itoa(r.Runs),
+		r.ID,
+		r.Result,
+		r.Property,
+		sanitizeCell(r.Mistake),
+		sanitizeCell(r.Sentence),
+		r.Seed,
+		r.Faults,
+		strconv.Itoa(r.Runs),
 		fmt.Sprintf("%.1f", r.Seconds), r.Page,
 	}
 }

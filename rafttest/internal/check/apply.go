@@ -32,13 +32,16 @@ func (c *Checker) Applied(id, index int, command string) {
 		}
 		c.committed[index] = committedEntry{entry, id, max(m.term, m.maxReceivedTerm), c.now}
 		if by, ok := c.skippedBy[index]; ok {
-			c.violate("ApplyOrder", fmt.Sprintf("Member %d has never applied entry %d, but member %d has.", by, index, id))
+			c.violate("ApplyOrder",
+				fmt.Sprintf("Member %d has never applied entry %d, but member %d has.", by, index, id))
 		}
 		c.checkAppliedOnce(id, index, command)
 		return
 	}
 	if known.Command != command {
-		c.violate("StateMachineSafety", fmt.Sprintf("Members %d and %d have applied different commands as entry %d.", known.member, id, index),
+		c.violate("StateMachineSafety",
+			fmt.Sprintf("Members %d and %d have applied different commands as entry %d.",
+				known.member, id, index),
 			step(known.at, known.member, "applies entry %d: “%s”", index, known.Command),
 			step(c.now, id, "applies entry %d: “%s”", index, command))
 	}
@@ -47,9 +50,12 @@ func (c *Checker) Applied(id, index int, command string) {
 // reportReapplied reports that a state machine has received an entry that it already has.
 func (c *Checker) reportReapplied(m *memberModel, index int) {
 	if m.justRestored {
-		c.violate("ApplyOrder", fmt.Sprintf("Member %d has a snapshot of entries up to %d, and then applied entry %d again.", m.id, m.nextApply-1, index))
+		c.violate("ApplyOrder",
+			fmt.Sprintf("Member %d has a snapshot of entries up to %d, and then applied entry %d again.",
+				m.id, m.nextApply-1, index))
 	} else {
-		c.violate("ApplyOrder", fmt.Sprintf("Member %d has applied entry %d again, after entry %d.", m.id, index, m.nextApply-1))
+		c.violate("ApplyOrder",
+			fmt.Sprintf("Member %d has applied entry %d again, after entry %d.", m.id, index, m.nextApply-1))
 	}
 }
 
@@ -59,7 +65,9 @@ func (c *Checker) checkSkipped(m *memberModel, skipped, index int) {
 	_, applied := c.committed[skipped]
 	e, ok := m.log.entries[skipped]
 	if applied || ok && c.logIsKnown(m) && c.isProposed(e.Command) {
-		c.violate("ApplyOrder", fmt.Sprintf("After entry %d, member %d has applied entry %d. Entry %d is missing.", m.nextApply-1, m.id, index, skipped))
+		c.violate("ApplyOrder",
+			fmt.Sprintf("After entry %d, member %d has applied entry %d. Entry %d is missing.",
+				m.nextApply-1, m.id, index, skipped))
 	}
 	c.skippedBy[skipped] = m.id
 }
@@ -74,9 +82,13 @@ func (c *Checker) checkAppliedOnce(id, index int, text string) {
 	case !ok: // the implementation's own entry
 		return
 	case known.appliedIndex != noIndex:
-		c.violate("AppliedOnce", fmt.Sprintf("Member %d has applied “%s” as entry %d. It was already entry %d.", id, text, index, known.appliedIndex))
+		c.violate("AppliedOnce",
+			fmt.Sprintf("Member %d has applied “%s” as entry %d. It was already entry %d.",
+				id, text, index, known.appliedIndex))
 	case known.assignedIndex != index:
-		c.violate("Index", fmt.Sprintf("Member %d has applied “%s” as entry %d, but its leader had said that it is entry %d.", id, text, index, known.assignedIndex))
+		c.violate("Index",
+			fmt.Sprintf("Member %d has applied “%s” as entry %d, but its leader had said that it is entry %d.",
+				id, text, index, known.assignedIndex))
 	}
 	known.appliedIndex = index
 }
@@ -100,7 +112,9 @@ func (c *Checker) SnapshotTaken(id, index int) {
 func (c *Checker) SnapshotApplied(id, index int) {
 	m := c.members[id]
 	if m.applyStarted && index < m.nextApply-1 {
-		c.violate("ApplyOrder", fmt.Sprintf("Member %d has gone back from entry %d to a snapshot that ends at %d.", id, m.nextApply-1, index))
+		c.violate("ApplyOrder",
+			fmt.Sprintf("Member %d has gone back from entry %d to a snapshot that ends at %d.",
+				id, m.nextApply-1, index))
 	}
 	if !m.hasApplied(index) {
 		m.log.installSnapshot(index, c.committed[index].Term, c.now)

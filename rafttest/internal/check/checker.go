@@ -100,11 +100,20 @@ type vote struct {
 // New returns a checker for a cluster of the given size.
 func New(members int) *Checker {
 	c := &Checker{
-		leaders: map[int]int{}, entryCommands: map[position]string{}, prevTerms: map[position]int{}, committed: map[int]committedEntry{},
-		skippedBy: map[int]int{}, proposals: map[string]*proposal{},
+		leaders:       map[int]int{},
+		entryCommands: map[position]string{},
+		prevTerms:     map[position]int{},
+		committed:     map[int]committedEntry{},
+		skippedBy:     map[int]int{}, proposals: map[string]*proposal{},
 	}
 	for id := range members {
-		m := &memberModel{id: id, votes: map[int]vote{}, votesReceived: map[int]map[int]bool{}, pendingRequests: map[*message.Message]time.Duration{}, log: newLog()}
+		m := &memberModel{
+			id:              id,
+			votes:           map[int]vote{},
+			votesReceived:   map[int]map[int]bool{},
+			pendingRequests: map[*message.Message]time.Duration{},
+			log:             newLog(),
+		}
 		c.members = append(c.members, m)
 	}
 	return c

@@ -4,7 +4,8 @@ package check
 func (c *Checker) maxCommittable(m *memberModel) int {
 	reached := m.commit
 	for index := m.commit + 1; index <= m.log.last; index++ {
-		if e, ok := m.log.entries[index]; ok && e.Term == m.term && c.countReplicas(m, position{index, e.Term}) > len(c.members)/2 {
+		e, ok := m.log.entries[index]
+		if ok && e.Term == m.term && c.countReplicas(m, position{index, e.Term}) > len(c.members)/2 {
 			reached = index
 		}
 	}

@@ -32,9 +32,11 @@ func (c *Checker) checkSingleVote(m *memberModel, candidate, term int) {
 	second := step(c.now, m.id, "votes for member %d in the same term", candidate)
 	switch {
 	case m.restartedAt > earlier.at:
-		c.deviate(VoteNotSaved, "A member has voted twice in one term.", first, step(m.restartedAt, m.id, "restarts with what it has saved"), second)
+		c.deviate(VoteNotSaved, "A member has voted twice in one term.",
+			first, step(m.restartedAt, m.id, "restarts with what it has saved"), second)
 	case earlier.candidate == m.id:
-		c.hint(CandidateVotesForRival, "A candidate has given its vote to another one.", step(earlier.at, m.id, "becomes a candidate in term %d, and votes for itself", term), second)
+		c.hint(CandidateVotesForRival, "A candidate has given its vote to another one.",
+			step(earlier.at, m.id, "becomes a candidate in term %d, and votes for itself", term), second)
 	default:
 		c.deviate(VotesTwice, "A member has voted twice in one term.", first, second)
 	}
@@ -52,9 +54,11 @@ func (c *Checker) checkVoteAllowed(m *memberModel, candidate int, r *message.Mes
 		vote := step(c.now, m.id, "votes for member %d, whose %s", candidate, r.FormatLastEntry())
 		switch {
 		case m.restartedAt > had.At && c.hasDeviation(LogNotSaved):
-			c.deviate(LogNotSaved, "A member has forgotten entries.", had, step(m.restartedAt, m.id, "restarts with what it has saved"), vote)
+			c.deviate(LogNotSaved, "A member has forgotten entries.",
+				had, step(m.restartedAt, m.id, "restarts with what it has saved"), vote)
 		case m.log.shortAppendTime > had.At && r.Index >= m.log.shortAppendEnd && r.EntryTerm == last.term:
-			c.deviate(TruncateAlways, "A member has deleted entries without a conflict.", had, c.truncationStep(m), vote)
+			c.deviate(TruncateAlways, "A member has deleted entries without a conflict.",
+				had, c.truncationStep(m), vote)
 		default:
 			c.deviate(LogsNotCompared, "A member has voted for a candidate whose log is behind its own.", had, vote)
 		}
@@ -86,8 +90,11 @@ func (c *Checker) ClaimedLeadership(id, term int) {
 // checkElected checks that a new leader has received votes from a majority in its term.
 func (c *Checker) checkElected(m *memberModel, term int) {
 	if got := len(m.votesReceived[term]); c.votesReadable && got+1 <= len(c.members)/2 {
-		steps := append([]trace.Step{step(m.votes[term].at, m.id, "becomes a candidate in term %d", term)}, c.staleVoteSteps(m, term)...)
-		steps = append(steps, step(c.now, m.id, "leads term %d, but only %d of %d members have voted for it in this term", term, got+1, len(c.members)))
+		steps := append([]trace.Step{step(m.votes[term].at, m.id, "becomes a candidate in term %d", term)},
+			c.staleVoteSteps(m, term)...)
+		steps = append(steps,
+			step(c.now, m.id, "leads term %d, but only %d of %d members have voted for it in this term",
+				term, got+1, len(c.members)))
 		c.deviate(StaleVotesCounted, "A member leads without the votes of a majority.", steps...)
 	}
 }
@@ -110,7 +117,8 @@ func (c *Checker) checkReplyTerm(m *memberModel, r, reply *message.Message) {
 		return // the reply has no term, or may just repeat the request's
 	}
 	if reply.Term < m.term && m.term > m.termBeforeRestart {
-		c.deviate(TermDecreases, "The term of a member has decreased.", step(c.now, m.id, "was in term %d, and is in term %d now", m.term, reply.Term))
+		c.deviate(TermDecreases, "The term of a member has decreased.",
+			step(c.now, m.id, "was in term %d, and is in term %d now", m.term, reply.Term))
 	}
 	c.observeTerm(m, reply.Term)
 }
@@ -132,7 +140,8 @@ func (c *Checker) observeTerm(m *memberModel, term int) {
 
 // truncationStep describes the request after which a member has probably truncated its log.
 func (c *Checker) truncationStep(m *memberModel) trace.Step {
-	return step(m.log.shortAppendTime, m.id, "gets AppendEntries that end at entry %d, such as a heartbeat or an old message", m.log.shortAppendEnd)
+	return step(m.log.shortAppendTime, m.id,
+		"gets AppendEntries that end at entry %d, such as a heartbeat or an old message", m.log.shortAppendEnd)
 }
 
 // checkCandidateLog checks that a candidate's last entry is not older than the one that it must have.
@@ -152,9 +161,11 @@ func (c *Checker) checkCandidateLog(m *memberModel, r *message.Message) {
 	case l.shortAppendTime > accepted && l.shortAppendEnd == r.Index:
 		c.deviate(TruncateAlways, "A member has deleted entries without a conflict.", had, c.truncationStep(m), now)
 	case m.restartedAt > accepted:
-		c.deviate(LogNotSaved, "A member has forgotten entries.", had, step(m.restartedAt, m.id, "restarts with what it has saved"), now)
+		c.deviate(LogNotSaved, "A member has forgotten entries.",
+			had, step(m.restartedAt, m.id, "restarts with what it has saved"), now)
 	case l.snapshotIndex != noIndex:
-		c.deviate(WrongIndexAfterSnapshot, "A member has lost entries of its log since it deleted those in its snapshot.", had, now)
+		c.deviate(WrongIndexAfterSnapshot,
+			"A member has lost entries of its log since it deleted those in its snapshot.", had, now)
 	default:
 		c.deviate(EntriesLost, "A member has lost entries of its log.", had, now)
 	}
@@ -165,5 +176,6 @@ func (c *Checker) checkCandidateLog(m *memberModel, r *message.Message) {
 // member has not applied yet.
 func (c *Checker) lastEntry(m *memberModel) (p position, known bool) {
 	l := &m.log
-	return position{l.last, l.entries[l.last].Term}, c.logIsKnown(m) && (l.last > l.snapshotIndex || l.last != noIndex && l.last < m.nextApply)
+	settled := l.last > l.snapshotIndex || l.last != noIndex && l.last < m.nextApply
+	return position{l.last, l.entries[l.last].Term}, c.logIsKnown(m) && settled
 }

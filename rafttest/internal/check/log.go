@@ -25,7 +25,8 @@ const noIndex = -1
 type logEntry struct {
 	message.Entry
 	at time.Duration
-	// writtenAsLeader is set if the member wrote the entry as leader. It may replicate such an entry before it has saved it.
+	// writtenAsLeader is set if the member wrote the entry as leader. It may replicate such an entry before it has
+	// saved it.
 	writtenAsLeader bool
 }
 

@@ -105,8 +105,9 @@ var mistakeTexts = map[Mistake]mistakeText{
 		consequence: "A leader that was replaced can still change logs.",
 	},
 	LogsNotCompared: {
-		diagnosis:   "the logs are not compared before a vote",
-		rule:        "A member votes only for candidates whose log is at least as up to date. The later last term wins, then the longer log.",
+		diagnosis: "the logs are not compared before a vote",
+		rule: "A member votes only for candidates whose log is at least as up to date. " +
+			"The later last term wins, then the longer log.",
 		ruleSource:  "RequestVote, receiver, 2, and section 5.4.1",
 		consequence: "A member without committed entries can become leader, and delete them everywhere.",
 		relatedBug:  "uptodate-by-length",
@@ -118,11 +119,12 @@ var mistakeTexts = map[Mistake]mistakeText{
 		consequence: "Two logs then differ before an entry that both have.",
 	},
 	TruncateAlways: {
-		diagnosis:   "the log is truncated without a conflict",
-		rule:        "Only an entry that conflicts with a new one is deleted, with all that follow it.",
-		ruleSource:  "AppendEntries, receiver, 3",
-		consequence: "Messages can arrive late or twice. An old one then deletes entries that were already counted as committed.",
-		relatedBug:  "truncate-without-conflict",
+		diagnosis:  "the log is truncated without a conflict",
+		rule:       "Only an entry that conflicts with a new one is deleted, with all that follow it.",
+		ruleSource: "AppendEntries, receiver, 3",
+		consequence: "Messages can arrive late or twice. " +
+			"An old one then deletes entries that were already counted as committed.",
+		relatedBug: "truncate-without-conflict",
 	},
 	OldTermCommit: {
 		diagnosis:   "an entry of an earlier term is committed by counting",
@@ -132,8 +134,9 @@ var mistakeTexts = map[Mistake]mistakeText{
 		relatedBug:  "commit-old-term",
 	},
 	CommitWithoutMajority: {
-		diagnosis:   "an entry is committed without a majority",
-		rule:        "A leader commits an entry when a majority of matchIndex values reach it. They start at 0 after each election.",
+		diagnosis: "an entry is committed without a majority",
+		rule: "A leader commits an entry when a majority of matchIndex values reach it. " +
+			"They start at 0 after each election.",
 		ruleSource:  "Rules for servers, leaders; volatile state on leaders",
 		consequence: "A member without the entry can become leader, and the entry is lost.",
 		relatedBug:  "quorum-miscounted",
@@ -146,8 +149,9 @@ var mistakeTexts = map[Mistake]mistakeText{
 		relatedBug:  "commit-past-verified",
 	},
 	TimerAlwaysReset: {
-		diagnosis:   "the election timer is reset by every request",
-		rule:        "The election timer is reset only by a request of the current leader, or when the member grants its vote.",
+		diagnosis: "the election timer is reset by every request",
+		rule: "The election timer is reset only by a request of the current leader, " +
+			"or when the member grants its vote.",
 		ruleSource:  "Rules for servers, followers",
 		consequence: "Old messages, or a member that can't win, keep the others from electing a leader.",
 	},

@@ -75,8 +75,10 @@ func (c *Checker) Proposed(id, index, term int, text string) {
 	if term < m.term {
 		return
 	}
-	if e, ok := m.log.entries[index]; ok && index <= m.log.last && e.Term == term && c.isProposed(e.Command) && e.Command != text {
-		c.violate("LeaderAppendOnly", fmt.Sprintf("Member %d has replaced entry %d of its own term %d.", id, index, term),
+	e, ok := m.log.entries[index]
+	if ok && index <= m.log.last && e.Term == term && c.isProposed(e.Command) && e.Command != text {
+		c.violate("LeaderAppendOnly", fmt.Sprintf("Member %d has replaced entry %d of its own term %d.",
+			id, index, term),
 			step(e.at, id, "has “%s” as entry %d", e.Command, index), step(c.now, id, "puts “%s” there", text))
 	}
 	c.proposals[text] = &proposal{assignedIndex: index, appliedIndex: noIndex}
@@ -91,7 +93,8 @@ func (c *Checker) Proposed(id, index, term int, text string) {
 // checkSentEntries checks the entries that a leader sends, and adds them to the model of its log.
 func (c *Checker) checkSentEntries(m *memberModel, r *message.Message) {
 	before := position{r.Index, r.EntryTerm}
-	if known, ok := c.committed[r.Index]; ok && c.offsetKnown && known.Term != 0 && r.EntryTerm > 0 && known.maxCommitTerm < r.Term && known.Term != r.EntryTerm {
+	if known, ok := c.committedBefore(r.Index, r.Term); ok &&
+		known.Term != 0 && r.EntryTerm > 0 && known.Term != r.EntryTerm {
 		c.reportIncompleteLeader(m, r.Index, r.Term, known, fmt.Sprintf("has an entry of term %d there", r.EntryTerm))
 	}
 	for i, e := range r.Entries {
@@ -101,8 +104,9 @@ func (c *Checker) checkSentEntries(m *memberModel, r *message.Message) {
 		}
 		p := position{r.Index + 1 + i, e.Term}
 		c.checkLogMatching(m, p, e.Command, before.term)
-		if known, ok := c.committed[p.index]; ok && c.offsetKnown && known.maxCommitTerm < r.Term && c.conflictsWithCommitted(known.Entry, e) {
-			c.reportIncompleteLeader(m, p.index, r.Term, known, fmt.Sprintf("sends another entry of term %d there", e.Term))
+		if known, ok := c.committedBefore(p.index, r.Term); ok && c.conflictsWithCommitted(known.Entry, e) {
+			c.reportIncompleteLeader(m, p.index, r.Term, known,
+				fmt.Sprintf("sends another entry of term %d there", e.Term))
 		}
 		if m.term == r.Term {
 			m.log.set(p.index, logEntry{e, c.now, true})
@@ -125,19 +129,31 @@ func (c *Checker) checkLogMatching(m *memberModel, p position, command string, p
 		return
 	}
 	if old != command {
-		c.violate("LogMatching", fmt.Sprintf("Entry %d of term %d is “%s” in one log and “%s” in that of member %d.", p.index, p.term, old, command, m.id))
+		c.violate("LogMatching",
+			fmt.Sprintf("Entry %d of term %d is “%s” in one log and “%s” in that of member %d.",
+				p.index, p.term, old, command, m.id))
 	} else if c.prevTerms[p] != prevTerm && prevTerm > 0 && c.prevTerms[p] > 0 {
-		c.violate("LogMatching", fmt.Sprintf("Two logs have the same entry %d of term %d, but different ones before it.", p.index, p.term))
+		c.violate("LogMatching",
+			fmt.Sprintf("Two logs have the same entry %d of term %d, but different ones before it.", p.index, p.term))
 	}
 }
 
 // reportIncompleteLeader reports a leader that lacks a committed entry.
 func (c *Checker) reportIncompleteLeader(m *memberModel, index, term int, known committedEntry, instead string) {
-	if e, ok := m.log.entries[index]; ok && index <= m.log.last && e.Term == known.Term && e.Term != 0 && m.restartedAt > e.at {
+	e, ok := m.log.entries[index]
+	if ok && index <= m.log.last && e.Term == known.Term && e.Term != 0 && m.restartedAt > e.at {
 		c.deviate(LogNotSaved, "A member has forgotten entries.",
-			step(e.at, m.id, "has entry %d of term %d", index, e.Term), step(m.restartedAt, m.id, "restarts with what it has saved"))
+			step(e.at, m.id, "has entry %d of term %d",
+				index, e.Term), step(m.restartedAt, m.id, "restarts with what it has saved"))
 	}
-	c.violate("LeaderCompleteness", fmt.Sprintf("Member %d leads term %d without entry %d, which was committed.", m.id, term, index),
+	c.violate("LeaderCompleteness", fmt.Sprintf("Member %d leads term %d without entry %d, which was committed.",
+		m.id, term, index),
 		step(known.at, known.member, "applies entry %d: “%s”", index, known.Command),
 		step(c.now, m.id, "leads term %d, and %s", term, instead))
+}
+
+// committedBefore returns the entry at a message's index, if it is known to have been committed before term.
+func (c *Checker) committedBefore(index, term int) (committedEntry, bool) {
+	known, ok := c.committed[index]
+	return known, ok && c.offsetKnown && known.maxCommitTerm < term
 }

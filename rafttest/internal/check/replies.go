@@ -72,7 +72,8 @@ func (c *Checker) checkVoteGranted(m *memberModel, candidate int, r *message.Mes
 	c.checkVoteAllowed(m, candidate, r)
 	if !again && !saved {
 		c.hint(VoteNotSaved, "A member has voted without saving its vote.",
-			step(c.now, m.id, "votes for member %d in term %d, and has not written that to its disk", candidate, r.Term))
+			step(c.now, m.id, "votes for member %d in term %d, and has not written that to its disk",
+				candidate, r.Term))
 	}
 }
 
@@ -80,10 +81,12 @@ func (c *Checker) checkVoteGranted(m *memberModel, candidate int, r *message.Mes
 func (c *Checker) checkAppendAccepted(m *memberModel, from int, r *message.Message, saved bool) {
 	if r.Term < m.term {
 		c.deviate(OldTermAccepted, "A member has accepted a request from the leader of a stale term.",
-			step(c.now, m.id, "accepts AppendEntries of term %d from member %d, although it knows term %d", r.Term, from, m.term))
+			step(c.now, m.id, "accepts AppendEntries of term %d from member %d, although it knows term %d",
+				r.Term, from, m.term))
 		return
 	}
-	if e, ok := m.log.entries[r.Index]; ok && c.logIsKnown(m) && r.Index > m.log.snapshotIndex && r.Index <= m.log.last && e.Term != r.EntryTerm && len(r.Entries) > 0 {
+	inLog := c.logIsKnown(m) && r.Index > m.log.snapshotIndex && r.Index <= m.log.last
+	if e, ok := m.log.entries[r.Index]; ok && inLog && e.Term != r.EntryTerm && len(r.Entries) > 0 {
 		c.deviate(PreviousNotCompared, "A member has accepted entries that don't match its log.",
 			step(e.at, m.id, "has entry %d of term %d", r.Index, e.Term),
 			step(c.now, from, "sends entries that follow entry %d of term %d", r.Index, r.EntryTerm),
@@ -93,7 +96,8 @@ func (c *Checker) checkAppendAccepted(m *memberModel, from int, r *message.Messa
 	m.commit = max(m.commit, min(r.Commit, m.log.appendEntries(r, c.now)))
 	if m.log.writeCount > before && !saved && c.logIsKnown(m) {
 		c.hint(LogNotSaved, "A member has accepted entries without saving them.",
-			step(c.now, m.id, "accepts entries up to %d from member %d, and has not written them to its disk", r.Index+len(r.Entries), from))
+			step(c.now, m.id, "accepts entries up to %d from member %d, and has not written them to its disk",
+				r.Index+len(r.Entries), from))
 	}
 }
 

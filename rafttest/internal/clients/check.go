@@ -50,7 +50,8 @@ func isViolation(ops []*Operation) bool {
 
 // isClearlyLinearizable reports whether a short search finds a linearization.
 func isClearlyLinearizable(ops []*Operation) bool {
-	return linearize.CheckModel(storeModel, toEvents(ops), linearize.Options{Steps: 50_000}).Result == linearize.Linearizable
+	return linearize.CheckModel(storeModel, toEvents(ops),
+		linearize.Options{Steps: 50_000}).Result == linearize.Linearizable
 }
 
 // shortestViolatingPrefix returns the history up to the first response that makes it non-linearizable, and that

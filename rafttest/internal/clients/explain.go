@@ -20,24 +20,29 @@ func formatViolation(cause Cause, affected, wrong *Operation, conflicting []*Ope
 			return fmt.Sprintf("Client %s has read %s, and got what was written to %s.", name, wrong.Key, affected.Key)
 		}
 		for _, o := range slices.Backward(conflicting) {
-			if o.Kind != Get && o.Outcome == Completed && o.Return < wrong.Call && !strings.Contains(wrong.Response.Value, o.Value) {
-				return fmt.Sprintf("Client %s has read %s without %s, which client %s had already written.", name, wrong.Key, formatValue(o.Value), Name(o.Client))
+			earlierWrite := o.Kind != Get && o.Outcome == Completed && o.Return < wrong.Call
+			if earlierWrite && !strings.Contains(wrong.Response.Value, o.Value) {
+				return fmt.Sprintf("Client %s has read %s without %s, which client %s had already written.",
+					name, wrong.Key, formatValue(o.Value), Name(o.Client))
 			}
 		}
 		for _, o := range conflicting {
 			if cause == readsWithoutLog && o.Kind == Get && o.Return < wrong.Call && o.Response != wrong.Response {
-				return fmt.Sprintf("Client %s has read an older value of %s than client %s before.", name, wrong.Key, Name(o.Client))
+				return fmt.Sprintf("Client %s has read an older value of %s than client %s before.",
+					name, wrong.Key, Name(o.Client))
 			}
 		}
 	}
-	return fmt.Sprintf("Client %s got a response that no order of all operations explains: %v: %s.", name, wrong, wrong.FormatResult())
+	return fmt.Sprintf("Client %s got a response that no order of all operations explains: %v: %s.",
+		name, wrong, wrong.FormatResult())
 }
 
 func operationStep(o *Operation) trace.Step {
 	if o.Outcome != Completed {
 		return trace.Step{At: o.Call, Member: -1, Text: fmt.Sprintf("client %s begins: %v", Name(o.Client), o)}
 	}
-	text := fmt.Sprintf("responds to client %s, which called at %.4f s: %v: %s", Name(o.Client), o.Call.Seconds(), o, o.FormatResult())
+	text := fmt.Sprintf("responds to client %s, which called at %.4f s: %v: %s",
+		Name(o.Client), o.Call.Seconds(), o, o.FormatResult())
 	if o.Attempts > 1 {
 		text += fmt.Sprintf(" (sent %d times)", o.Attempts)
 	}

@@ -63,15 +63,15 @@ func matchesObservedOrder(ops []linearize.Event[*Operation, Response]) func(keyS
 		}
 	}
 	return func(c keyState) bool {
-		rest, last := cutLast(c.value)
-		_, before := cutLast(rest)
+		rest, last := splitLast(c.value)
+		_, before := splitLast(rest)
 		follows, ok := next[before]
 		return !ok || follows == last || follows == several
 	}
 }
 
-// cutLast separates the last of several values that end with a space each.
-func cutLast(values string) (rest, last string) {
+// splitLast separates the last of several values that end with a space each.
+func splitLast(values string) (rest, last string) {
 	values = strings.TrimSuffix(values, " ")
 	i := strings.LastIndexByte(values, ' ') + 1
 	return values[:i], values[i:]

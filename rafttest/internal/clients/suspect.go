@@ -16,7 +16,9 @@ func diagnose(ops []*Operation, wrong *Operation) (Cause, *Operation) {
 	if o := findWriteToOtherKey(ops, wrong); o != nil {
 		return resultOfOtherEntry, o
 	}
-	if o := findByRelaxing(ops, func(o *Operation) bool { return o.Kind == Get && o.RepliedLocally }, func(o *Operation) { o.Call = 0 }); o != nil {
+	isLocalRead := func(o *Operation) bool { return o.Kind == Get && o.RepliedLocally }
+	allowStale := func(o *Operation) { o.Call = 0 }
+	if o := findByRelaxing(ops, isLocalRead, allowStale); o != nil {
 		return readsWithoutLog, o
 	}
 	lost := findLostAppend(ops, wrong)
@@ -24,7 +26,9 @@ func diagnose(ops []*Operation, wrong *Operation) (Cause, *Operation) {
 		return ackBeforeCommit, lost
 	}
 	for _, o := range ops {
-		if o.Kind != Get && o.Key == wrong.Key && o.Attempts > 1 && isClearlyLinearizable(append(slices.Clip(ops), modifiedCopy(o, func(o *Operation) { o.Outcome = Indeterminate }))) {
+		retriedWrite := o.Kind != Get && o.Key == wrong.Key && o.Attempts > 1
+		duplicate := modifiedCopy(o, func(o *Operation) { o.Outcome = Indeterminate })
+		if retriedWrite && isClearlyLinearizable(append(slices.Clip(ops), duplicate)) {
 			return appliedTwice, o
 		}
 	}
@@ -47,7 +51,8 @@ func findLostAppend(ops []*Operation, read *Operation) *Operation {
 		}
 	}
 	for _, o := range ops {
-		if o.Kind == Append && o.Key == read.Key && o.Outcome == Completed && o.Call > put && o.Return < read.Call && !strings.Contains(read.Response.Value, o.Value) {
+		mustBeVisible := o.Key == read.Key && o.Outcome == Completed && o.Call > put && o.Return < read.Call
+		if o.Kind == Append && mustBeVisible && !strings.Contains(read.Response.Value, o.Value) {
 			return o
 		}
 	}

@@ -55,7 +55,8 @@ var explanations = map[deadlockCause]explanation{
 		"%[1]s holds a lock while it waits for the reply to an RPC, and %[2]s waits for this lock.",
 		"the lock is held during an RPC",
 		releaseFirstRule, lockingAdviceSource,
-		"A member that waits can't reply, so the others hold an election. Two members that call each other wait forever.",
+		"A member that waits can't reply, so the others hold an election. " +
+			"Two members that call each other wait forever.",
 	},
 	heldDuringWaitGroup: {
 		"%[1]s holds a lock while it waits for other goroutines, and %[2]s waits for this lock.",
@@ -73,7 +74,8 @@ var explanations = map[deadlockCause]explanation{
 		"%[1]s holds a lock while it sleeps, and %[2]s waits for this lock.",
 		"the lock is held during a sleep",
 		releaseFirstRule, lockingAdviceSource,
-		"The member can't reply while it sleeps, so the others hold an election. In this test, virtual time can't even advance.",
+		"The member can't reply while it sleeps, so the others hold an election. " +
+			"In this test, virtual time can't even advance.",
 	},
 	notReleased: {
 		"%[2]s waits for a lock that no goroutine seems to hold any more.",
@@ -86,7 +88,14 @@ var explanations = map[deadlockCause]explanation{
 // explain returns the finding for a blocked goroutine.
 func (b lockWait) explain(s *sourceCache) *trace.Finding {
 	e := explanations[b.cause]
-	f := &trace.Finding{Property: "Liveness", Mistake: e.mistake, Rule: e.rule, RuleSource: e.ruleSource, Consequence: e.consequence, Locations: b.locations()}
+	f := &trace.Finding{
+		Property:    "Liveness",
+		Mistake:     e.mistake,
+		Rule:        e.rule,
+		RuleSource:  e.ruleSource,
+		Consequence: e.consequence,
+		Locations:   b.locations(),
+	}
 	waiter := b.waiter.Frames[b.waiter.userFrame]
 	f.DeviationOnly = b.cause == heldDuringApply // harmless if the state machine never calls the member
 	holder := waiter
@@ -103,11 +112,16 @@ func (b lockWait) explain(s *sourceCache) *trace.Finding {
 // explainLeak adds to f the function that returned without releasing the lock, if the source reveals it.
 func (s *sourceCache) explainLeak(f *trace.Finding, wanted lockRef, waiter stackFrame) {
 	if s.file(waiter.File) == nil { // another goroutine may hold it after all
-		*f = trace.Finding{Property: f.Property, Summary: waiter.displayName() + " waits for a lock forever.", Locations: f.Locations}
+		*f = trace.Finding{
+			Property:  f.Property,
+			Summary:   waiter.displayName() + " waits for a lock forever.",
+			Locations: f.Locations,
+		}
 		return
 	}
 	if leak, ok := s.findLeak(wanted, waiter); ok {
-		f.Summary = fmt.Sprintf("%s returns without releasing a lock, and %s waits for it.", leak.displayName(), waiter.displayName())
+		f.Summary = fmt.Sprintf("%s returns without releasing a lock, and %s waits for it.",
+			leak.displayName(), waiter.displayName())
 		f.Locations = append([]string{leak.String()}, f.Locations...)
 	}
 }

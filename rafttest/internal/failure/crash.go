@@ -74,7 +74,8 @@ func explainPanic(message, stacks string) *trace.Finding {
 		source += l.funcName() + src.lineText(l) + "\n"
 	}
 	for _, h := range panicHints {
-		if h.message.MatchString(message) && (h.source == nil || h.source.MatchString(source)) && (!h.senderOnly || !inHandler) {
+		sourceMatches := h.source == nil || h.source.MatchString(source)
+		if h.message.MatchString(message) && sourceMatches && (!h.senderOnly || !inHandler) {
 			h.explain(f)
 			break
 		}
@@ -99,7 +100,8 @@ func lastLine(text string) string {
 	last := ""
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
-		if line != "" && line != "FAIL" && !strings.HasPrefix(line, "exit status ") && !strings.HasPrefix(line, "=== ") {
+		fromTesting := line == "FAIL" || strings.HasPrefix(line, "exit status ") || strings.HasPrefix(line, "=== ")
+		if line != "" && !fromTesting {
 			last = line
 		}
 	}

@@ -141,7 +141,9 @@ func (w *waiter) holderDistance(h *waiter, l lockRef) uint64 {
 
 // calledFromApply reports whether w is blocked in a call from the state machine to its member.
 func (w *waiter) calledFromApply() bool {
-	return slices.ContainsFunc(w.Frames, func(f stackFrame) bool { return strings.HasPrefix(f.Function, rafttestPath+".(*Node).Apply") })
+	return slices.ContainsFunc(w.Frames, func(f stackFrame) bool {
+		return strings.HasPrefix(f.Function, rafttestPath+".(*Node).Apply")
+	})
 }
 
 // lockWait describes a goroutine that can't acquire a lock.
@@ -204,7 +206,8 @@ func (w *waiter) sortKey() string { return fmt.Sprint(w.Frames) }
 
 // compareLockWaits sorts the most certain cause first, and then the one with the most source locations.
 func compareLockWaits(a, b lockWait) int {
-	return cmp.Or(cmp.Compare(a.cause, b.cause), cmp.Compare(len(b.locations()), len(a.locations())), slices.Compare(a.locations(), b.locations()))
+	return cmp.Or(cmp.Compare(a.cause, b.cause), cmp.Compare(len(b.locations()), len(a.locations())),
+		slices.Compare(a.locations(), b.locations()))
 }
 
 // locations lists where the holder is blocked, where it acquired the lock, and where the waiter wants it.

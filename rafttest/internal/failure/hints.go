@@ -25,6 +25,9 @@ func (h panicHint) explain(f *trace.Finding) {
 	}
 }
 
+// IndexBeforeLog is the mistake behind a panic with a negative index into the log.
+const IndexBeforeLog = "an index lies before the first entry of the log"
+
 // StaleIndices is the mistake behind a panic of a leader that prepares a request.
 const StaleIndices = "nextIndex and matchIndex are not reset after an election"
 
@@ -43,13 +46,15 @@ var (
 var panicHints = []panicHint{
 	{
 		message: regexp.MustCompile(`out of range \[(-|:-)`), source: regexp.MustCompile(`(?i)log|entr`),
-		mistake:     "an index lies before the first entry of the log",
+		mistake:     IndexBeforeLog,
 		rule:        "If a follower needs entries that a snapshot has replaced, the leader sends the snapshot.",
 		ruleSource:  "section 7, InstallSnapshot",
 		consequence: "After a snapshot, the log begins later. Without one, nextIndex must stay above 0.",
 	},
 	{
-		message: outOfRange, source: regexp.MustCompile(`(?i)nextIndex|matchIndex|prev|appendEntries|replicat|heartbeat|broadcast`), senderOnly: true,
+		message:     outOfRange,
+		source:      regexp.MustCompile(`(?i)nextIndex|matchIndex|prev|appendEntries|replicat|heartbeat|broadcast`),
+		senderOnly:  true,
 		mistake:     StaleIndices,
 		rule:        "After each election, nextIndex starts after the leader's last entry, and matchIndex at 0.",
 		ruleSource:  "Volatile state on leaders",
@@ -95,9 +100,10 @@ var panicHints = []panicHint{
 		consequence: "After a restart, a map that was not saved is nil again.",
 	},
 	{
-		message:     regexp.MustCompile(`nil pointer dereference`),
-		mistake:     "a nil pointer is used",
-		rule:        "All fields are set before the first goroutine starts, and replies are only read if the call has succeeded.",
+		message: regexp.MustCompile(`nil pointer dereference`),
+		mistake: "a nil pointer is used",
+		rule: "All fields are set before the first goroutine starts, " +
+			"and replies are only read if the call has succeeded.",
 		consequence: "RPCs can arrive while a member still starts, and replies can be lost.",
 	},
 	dataRaceHint,

@@ -44,7 +44,8 @@ func (s *sourceCache) leakingReturn(f funcSource, wanted lockRef) int {
 			return false
 		case *ast.DeferStmt:
 			_, isLiteral := n.Call.Fun.(*ast.FuncLit)
-			released = released || isLiteral || strings.HasSuffix(strings.ToLower(types.ExprString(n.Call.Fun)), "unlock")
+			isUnlock := strings.HasSuffix(strings.ToLower(types.ExprString(n.Call.Fun)), "unlock")
+			released = released || isLiteral || isUnlock
 		case *ast.ReturnStmt:
 			ends = append(ends, s.line(n.Pos()))
 		}

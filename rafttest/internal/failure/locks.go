@@ -34,8 +34,8 @@ func lockDelta(method string) int {
 	}
 }
 
-// heldLocks returns the locks that a goroutine holds, as far as the source shows. It follows the calls on the stack from the outermost one:
-// a function can release what its caller has taken.
+// heldLocks returns the locks that a goroutine holds, as far as the source shows. It follows the calls on the stack
+// from the outermost one: a function can release what its caller has taken.
 func (s *sourceCache) heldLocks(g *goroutine) []lockRef {
 	var held []lockRef
 	for i, f := range slices.Backward(g.Frames) {
@@ -89,12 +89,15 @@ func (s *sourceCache) visitLockCalls(f funcSource, line int, do func(l lockRef, 
 			return false
 		case *ast.BlockStmt, *ast.CaseClause, *ast.CommClause:
 			// Skip branches that exit early, and the siblings of the branch that contains line.
-			return len(stack) == 0 || s.containsLine(n, line) || !s.exitsEarly(n, stack, line) && !s.containsLine(stack[len(stack)-1], line)
+			return len(stack) == 0 || s.containsLine(n, line) ||
+				!s.exitsEarly(n, stack, line) && !s.containsLine(stack[len(stack)-1], line)
 		case *ast.CallExpr:
 			if sel, ok := n.Fun.(*ast.SelectorExpr); ok && lockDelta(sel.Sel.Name) != 0 && s.line(n.Pos()) <= line {
 				l := f.resolveLock(sel.X)
 				l.line = s.line(n.Pos())
-				l.conditional = slices.ContainsFunc(stack, func(n ast.Node) bool { return isBranch(n) && !s.containsLine(n, line) })
+				l.conditional = slices.ContainsFunc(stack, func(n ast.Node) bool {
+					return isBranch(n) && !s.containsLine(n, line)
+				})
 				do(l, lockDelta(sel.Sel.Name))
 			}
 		}

@@ -30,7 +30,7 @@ func (f stackFrame) isUserCode() bool {
 		return false
 	case strings.Contains(f.Function, "(*ClientEnd)."):
 		return false
-	case strings.Contains(f.Function, ".gowrap"), strings.Contains(f.Function, ".deferwrap"): // generated for go and defer
+	case strings.Contains(f.Function, ".gowrap"), strings.Contains(f.Function, ".deferwrap"): // generated wrappers
 		return false
 	case strings.HasPrefix(f.Function, rafttestPath):
 		return strings.HasSuffix(f.File, "_test.go") || strings.HasPrefix(f.Function, rafttestPath+"/internal/rafts/")
@@ -94,7 +94,8 @@ func (g *goroutine) firstUserFrame() int {
 	return found
 }
 
-// inNewestBubble returns the goroutines of the newest bubble, or all if there is none. Older bubbles are left over from earlier runs.
+// inNewestBubble returns the goroutines of the newest bubble, or all if there is none. Older bubbles are left over
+// from earlier runs.
 func inNewestBubble(all []goroutine) []goroutine {
 	bubble := 0
 	for _, g := range all {

@@ -24,7 +24,8 @@ func raceForTerm() {
 	<-done
 }
 
-// TestDataRace reads what a program built with -race has printed, so that it also runs without gcc. TestCrash has a real race.
+// TestDataRace reads what a program built with -race has printed, so that it also runs without gcc. TestCrash has a
+// real race.
 func TestDataRace(t *testing.T) {
 	output, err := os.ReadFile("testdata/race.txt")
 	if err != nil {

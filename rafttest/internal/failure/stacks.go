@@ -31,7 +31,8 @@ type stackFrame struct {
 	Function string
 	File     string
 	Line     int
-	// Args are the words of the arguments, such as "0xc000012008, 0x3". A question mark follows those that may be wrong.
+	// Args are the words of the arguments, such as "0xc000012008, 0x3". A question mark follows those that may be
+	// wrong.
 	Args string
 }
 
@@ -87,7 +88,8 @@ func (g *goroutine) addFrame(call, location string) {
 	}
 }
 
-// parseFrame reads a line such as "raft.(*Raft).send(0xc000012008, 0x3)" and the one below it, "/home/me/raft.go:7 +0x91".
+// parseFrame reads a line such as "raft.(*Raft).send(0xc000012008, 0x3)" and the one below it, "/home/me/raft.go:7
+// +0x91".
 func parseFrame(call, location string) (f stackFrame, ok bool) {
 	f.Function = strings.TrimSpace(call)
 	if i := strings.LastIndexByte(f.Function, '('); i >= 0 && strings.HasSuffix(f.Function, ")") {

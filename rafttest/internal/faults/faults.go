@@ -81,5 +81,6 @@ const (
 
 // String formats the fault for debugging.
 func (f Fault) String() string {
-	return fmt.Sprintf("%d: after %.2f, trigger %d: action %d at %d for %.2f, strength %.2f", f.Number, f.After, f.When, f.Action, f.Target, f.For, f.Strength)
+	return fmt.Sprintf("%d: after %.2f, trigger %d: action %d at %d for %.2f, strength %.2f",
+		f.Number, f.After, f.When, f.Action, f.Target, f.For, f.Strength)
 }

@@ -41,7 +41,7 @@ func Generate(seed uint64, members int) Plan {
 			p.Members = 5
 		}
 	}
-	p.Faults = slices.DeleteFunc(p.Faults, func(f Fault) bool { return f.After >= PhaseLength }) // too late to be injected
+	p.Faults = slices.DeleteFunc(p.Faults, func(f Fault) bool { return f.After >= PhaseLength }) // never injected
 	slices.SortStableFunc(p.Faults, func(a, b Fault) int { return cmp.Compare(a.After, b.After) })
 	for i := range p.Faults {
 		p.Faults[i].Number = i + 1
@@ -86,8 +86,10 @@ func pick[T any](r *rng, list ...T) T { return list[r.IntN(len(list))] }
 func randomFaults(r *rng) (list []Fault) {
 	for range 4 + r.IntN(12) {
 		list = append(list, Fault{
-			After: r.Float64() * PhaseLength, When: pick(r, Immediately, Immediately, OnCampaign, OnElected, OnVote, OnAppend, OnPropose, OnApply),
-			Action: pick(r, Isolate, Isolate, Isolate, IsolateOutbound, IsolateInbound, IsolateExceptOne, Crash, Crash, Crash, CrashAll, DelayRequests, DelayReplies, DelayVoteRequests, Drop, Duplicate),
+			After: r.Float64() * PhaseLength,
+			When:  pick(r, Immediately, Immediately, OnCampaign, OnElected, OnVote, OnAppend, OnPropose, OnApply),
+			Action: pick(r, Isolate, Isolate, Isolate, IsolateOutbound, IsolateInbound, IsolateExceptOne, Crash, Crash,
+				Crash, CrashAll, DelayRequests, DelayReplies, DelayVoteRequests, Drop, Duplicate),
 			Target: pick(r, Self, Self, Peer, Other, Minority), For: r.skewedBetween(0.05, 5), Strength: r.Float64(),
 		})
 	}
@@ -102,8 +104,20 @@ func crashAfterAck(r *rng) []Fault {
 	}
 	for at := r.Float64(); at < PhaseLength; at += 0.8 + 2*r.Float64() {
 		list = append(list,
-			Fault{After: at, When: pick(r, Immediately, Immediately, OnAppend, OnApply), Action: pick(r, Isolate, Crash), Target: Self, For: 1 + 2*r.Float64()},
-			Fault{After: at + 0.01, When: pick(r, OnVote, OnVote, OnVote, OnAppend), Action: Crash, Target: Self, For: r.skewedBetween(0.01, 0.2)})
+			Fault{
+				After:  at,
+				When:   pick(r, Immediately, Immediately, OnAppend, OnApply),
+				Action: pick(r, Isolate, Crash),
+				Target: Self,
+				For:    1 + 2*r.Float64(),
+			},
+			Fault{
+				After:  at + 0.01,
+				When:   pick(r, OnVote, OnVote, OnVote, OnAppend),
+				Action: Crash,
+				Target: Self,
+				For:    r.skewedBetween(0.01, 0.2),
+			})
 	}
 	return list
 }
@@ -113,8 +127,11 @@ func staleLeaders(r *rng) (list []Fault) {
 	length := r.skewedBetween(1, 5)
 	for at := r.Float64(); at < PhaseLength; at += 0.5 + r.Float64()*length {
 		list = append(list, Fault{
-			After: at, When: pick(r, OnElected, OnPropose, OnAppend, OnApply), Action: pick(r, Isolate, Isolate, Isolate, IsolateExceptOne, IsolateInbound, IsolateOutbound), Target: pick(r, Self, Self, Self, Minority),
-			For: length * (0.5 + r.Float64()),
+			After:  at,
+			When:   pick(r, OnElected, OnPropose, OnAppend, OnApply),
+			Action: pick(r, Isolate, Isolate, Isolate, IsolateExceptOne, IsolateInbound, IsolateOutbound),
+			Target: pick(r, Self, Self, Self, Minority),
+			For:    length * (0.5 + r.Float64()),
 		})
 	}
 	if r.oneIn(2) {
@@ -130,7 +147,9 @@ func returningLeaders(r *rng) (list []Fault) {
 		alone := 1.5 + 1.5*r.Float64()
 		list = append(list, Fault{After: at, When: pick(r, OnElected, OnPropose), Action: IsolateExceptOne, For: alone})
 		for at += alone + 0.3; r.IntN(3) > 0; at += 1.2 {
-			list = append(list, Fault{After: at, When: pick(r, Immediately, OnPropose), Action: Isolate, For: 1 + r.Float64()})
+			list = append(list, Fault{
+				After: at, When: pick(r, Immediately, OnPropose), Action: Isolate, For: 1 + r.Float64(),
+			})
 		}
 	}
 	return list
@@ -141,9 +160,17 @@ func figure8(r *rng) (list []Fault) {
 	fails := pick(r, Crash, Isolate)
 	for at := r.Float64(); at < PhaseLength; at += 0.6 + 1.2*r.Float64() {
 		if r.oneIn(2) {
-			list = append(list, Fault{After: at, When: OnElected, Action: IsolateExceptOne, Target: Self, For: 0.5 + r.Float64()})
+			list = append(list, Fault{
+				After: at, When: OnElected, Action: IsolateExceptOne, Target: Self, For: 0.5 + r.Float64(),
+			})
 		}
-		list = append(list, Fault{After: at, When: pick(r, OnPropose, OnPropose, OnAppend, OnElected), Action: fails, Target: pick(r, Self, Self, Self, Peer), For: 0.8 + 2.5*r.Float64()})
+		list = append(list, Fault{
+			After:  at,
+			When:   pick(r, OnPropose, OnPropose, OnAppend, OnElected),
+			Action: fails,
+			Target: pick(r, Self, Self, Self, Peer),
+			For:    0.8 + 2.5*r.Float64(),
+		})
 	}
 	return list
 }
@@ -152,10 +179,21 @@ func figure8(r *rng) (list []Fault) {
 func reorderedMessages(r *rng) (list []Fault) {
 	late := r.skewedBetween(0.3, 4)
 	for range 1 + r.IntN(3) {
-		list = append(list, Fault{After: r.Float64() * 2, Action: pick(r, DelayRequests, DelayReplies, DelayReplies, Duplicate, Duplicate, DelayVoteRequests), For: PhaseLength, Strength: late})
+		list = append(list, Fault{
+			After:    r.Float64() * 2,
+			Action:   pick(r, DelayRequests, DelayReplies, DelayReplies, Duplicate, Duplicate, DelayVoteRequests),
+			For:      PhaseLength,
+			Strength: late,
+		})
 	}
 	for at := 1 + r.Float64(); at < PhaseLength; at += 1 + 3*r.Float64() {
-		list = append(list, Fault{After: at, When: pick(r, Immediately, OnAppend, OnApply, OnElected), Action: pick(r, Crash, Isolate), Target: pick(r, Self, Self, Other), For: 0.5 + 2*r.Float64()})
+		list = append(list, Fault{
+			After:  at,
+			When:   pick(r, Immediately, OnAppend, OnApply, OnElected),
+			Action: pick(r, Crash, Isolate),
+			Target: pick(r, Self, Self, Other),
+			For:    0.5 + 2*r.Float64(),
+		})
 	}
 	return list
 }
@@ -166,7 +204,13 @@ func laggingFollower(r *rng) (list []Fault) {
 		away := 2 + 2*r.Float64()
 		list = append(list,
 			Fault{After: at, Action: pick(r, Isolate, Crash), Target: Other, For: away},
-			Fault{After: at + away - 0.1, When: pick(r, Immediately, OnAppend, OnApply), Action: pick(r, Isolate, Crash), Target: Self, For: 1 + 2*r.Float64()})
+			Fault{
+				After:  at + away - 0.1,
+				When:   pick(r, Immediately, OnAppend, OnApply),
+				Action: pick(r, Isolate, Crash),
+				Target: Self,
+				For:    1 + 2*r.Float64(),
+			})
 	}
 	return list
 }

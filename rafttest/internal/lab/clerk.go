@@ -13,8 +13,9 @@ type Client interface {
 	Do(o *clients.Operation) (clients.Response, clients.Outcome)
 }
 
-// canMakeClerk reports whether the function MakeClerk can be called, and its result can be used. Until 2024, its parameter is a list of
-// ClientEnds. Since 2025, it is a Clnt, which contains them in a map, and the names of the members.
+// canMakeClerk reports whether the function MakeClerk can be called, and its result can be used. Until 2024, its
+// parameter is a list of ClientEnds. Since 2025, it is a Clnt, which contains them in a map, and the names of the
+// members.
 func (l *ServiceAdapter) canMakeClerk() bool {
 	t := l.makeClerk.Type()
 	if t.NumOut() != 1 {
@@ -33,20 +34,23 @@ func (l *ServiceAdapter) canMakeClerk() bool {
 	return false
 }
 
-// isClnt reports whether t is a pointer to a struct with the field ends, a map from names to structs with the field end.
+// isClnt reports whether t is a pointer to a struct with the field ends, a map from names to structs with the field
+// end.
 func (l *ServiceAdapter) isClnt(t reflect.Type) bool {
 	if !isPointerToStruct(t) {
 		return false
 	}
 	ends, ok := t.Elem().FieldByName("ends")
-	if !ok || ends.Type.Kind() != reflect.Map || ends.Type.Key().Kind() != reflect.String || ends.Type.Elem().Kind() != reflect.Struct {
+	if !ok || ends.Type.Kind() != reflect.Map || ends.Type.Key().Kind() != reflect.String ||
+		ends.Type.Elem().Kind() != reflect.Struct {
 		return false
 	}
 	end, ok := ends.Type.Elem().FieldByName("end")
 	return ok && end.Type == reflect.PointerTo(l.clientEndType)
 }
 
-// isVersionedClerk reports whether t has the methods of a clerk since 2025: Get(key) (value, version, err), and Put(key, value, version) err.
+// isVersionedClerk reports whether t has the methods of a clerk since 2025: Get(key) (value, version, err), and
+// Put(key, value, version) err.
 func isVersionedClerk(t reflect.Type) bool {
 	get, ok := t.MethodByName("Get")
 	put, ok2 := t.MethodByName("Put")
@@ -59,7 +63,8 @@ func isVersionedClerk(t reflect.Type) bool {
 	}
 	g, p := get.Type, put.Type
 	return g.NumIn() == self+1 && g.NumOut() == 3 && p.NumIn() == self+3 && p.NumOut() == 1 &&
-		g.Out(1).Kind() == reflect.Uint64 && p.In(self+2) == g.Out(1) && g.Out(2).Kind() == reflect.String && p.Out(0) == g.Out(2)
+		g.Out(1).Kind() == reflect.Uint64 && p.In(self+2) == g.Out(1) &&
+		g.Out(2).Kind() == reflect.String && p.Out(0) == g.Out(2)
 }
 
 // newClient calls MakeClerk for a client that sends its requests from m's node.

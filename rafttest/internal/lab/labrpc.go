@@ -4,8 +4,8 @@ import (
 	"reflect"
 )
 
-// A ClientEnd sends its requests to the channel ch, and each request has a channel for its reply. These fields have had the same names
-// in every year, and none is exported:
+// A ClientEnd sends its requests to the channel ch, and each request has a channel for its reply. These fields have
+// had the same names in every year, and none is exported:
 //
 //	ClientEnd  ch
 //	request    svcMeth, args, replyCh
@@ -59,7 +59,8 @@ func (m *raftMember) forwardRequests(peer int, requests reflect.Value) {
 func (m *raftMember) forwardCall(peer int, received reflect.Value) {
 	request := reflect.New(received.Type()).Elem()
 	request.Set(received)
-	reply, ok := m.node.CallEncoded(peer, unexportedField(request, "svcMeth").String(), unexportedField(request, "args").Bytes())
+	reply, ok := m.node.CallEncoded(peer, unexportedField(request, "svcMeth").String(),
+		unexportedField(request, "args").Bytes())
 	if m.stopped.Load() {
 		return
 	}

@@ -24,7 +24,7 @@ func NewRaftAdapter(makeRaft any) (*RaftAdapter, error) {
 	}
 	t := fn.Type()
 	if t.NumIn() != 4 || t.NumOut() != 1 {
-		return nil, fmt.Errorf("rafttest.Labrpc can't call %v, because the function Make of the lab has four parameters and one result. "+
+		return nil, fmt.Errorf("rafttest.Labrpc can't call %v: the lab's Make has four parameters and one result. "+
 			"Write a function that calls yours:\n\t%s", t, makeSignature)
 	}
 	parameters := []struct {
@@ -38,14 +38,20 @@ func NewRaftAdapter(makeRaft any) (*RaftAdapter, error) {
 	}
 	for i, p := range parameters {
 		if !p.fits(t.In(i)) {
-			return nil, fmt.Errorf("rafttest.Labrpc can't use parameter %d of Make: it is %v, want %s", i+1, t.In(i), p.want)
+			return nil, fmt.Errorf("rafttest.Labrpc can't use parameter %d of Make: it is %v, want %s",
+				i+1, t.In(i), p.want)
 		}
 	}
 	if !t.Out(0).Implements(reflect.TypeFor[studentRaft]()) {
 		return nil, fmt.Errorf("rafttest.Labrpc can't use the result of Make: %v should have the methods "+
 			"Start(command interface{}) (int, int, bool) and GetState() (int, bool)", t.Out(0))
 	}
-	return &RaftAdapter{makeRaft: fn, clientEndType: t.In(0).Elem().Elem(), persisterType: t.In(2).Elem(), applyChanType: t.In(3)}, nil
+	return &RaftAdapter{
+		makeRaft:      fn,
+		clientEndType: t.In(0).Elem().Elem(),
+		persisterType: t.In(2).Elem(),
+		applyChanType: t.In(3),
+	}, nil
 }
 
 func isPeerList(t reflect.Type) bool {
@@ -93,8 +99,8 @@ func (l *RaftAdapter) newPersister(state, snapshot []byte) persister {
 	return disk
 }
 
-// saveMethod returns the method that writes state and snapshot: Save since 2023, SaveStateAndSnapshot since 2018, and before that, two
-// methods. If there is none, it returns nil.
+// saveMethod returns the method that writes state and snapshot: Save since 2023, SaveStateAndSnapshot since 2018, and
+// before that, two methods. If there is none, it returns nil.
 func saveMethod(disk persister) func(state, snapshot []byte) {
 	switch d := disk.(type) {
 	case interface{ Save(state, snapshot []byte) }:

@@ -15,15 +15,16 @@ type ServiceAdapter struct {
 }
 
 const (
-	serverSignature = "func StartKVServer(servers []*labrpc.ClientEnd, me int, persister *raft.Persister, maxraftstate int) *KVServer"
-	clerkSignature  = "func MakeClerk(servers []*labrpc.ClientEnd) rafttest.Clerk"
+	serverSignature = "func StartKVServer(servers []*labrpc.ClientEnd, me int, persister *raft.Persister, " +
+		"maxraftstate int) *KVServer"
+	clerkSignature = "func MakeClerk(servers []*labrpc.ClientEnd) rafttest.Clerk"
 )
 
 // NewServiceAdapter returns an error unless the functions have the signatures of the lab, in any year's version.
 func NewServiceAdapter(startKVServer, makeClerk any) (*ServiceAdapter, error) {
 	server, clerk := reflect.ValueOf(startKVServer), reflect.ValueOf(makeClerk)
 	if server.Kind() != reflect.Func || clerk.Kind() != reflect.Func || server.IsNil() || clerk.IsNil() {
-		return nil, errors.New("rafttest.LabKV takes two functions of the lab: rafttest.LabKV(StartKVServer, MakeClerk)")
+		return nil, errors.New("rafttest.LabKV takes two functions: rafttest.LabKV(StartKVServer, MakeClerk)")
 	}
 	t := server.Type()
 	groups := t.NumIn() == 5
@@ -34,15 +35,24 @@ func NewServiceAdapter(startKVServer, makeClerk any) (*ServiceAdapter, error) {
 		}
 	}
 	number := reflect.TypeFor[int]()
-	if len(parameters) != 4 || !isPeerList(parameters[0]) || parameters[1] != number || !isPersister(parameters[2]) || parameters[3] != number ||
+	if len(parameters) != 4 || !isPeerList(parameters[0]) || parameters[1] != number ||
+		!isPersister(parameters[2]) || parameters[3] != number ||
 		t.NumOut() != 1 || !isServer(t.Out(0)) {
-		return nil, fmt.Errorf("rafttest.LabKV can't call %v. Write a function that calls yours:\n\t%s\nKVServer must have its Raft in the field rf",
+		return nil, fmt.Errorf("rafttest.LabKV can't call %v. Write a function that calls yours:\n\t%s\n"+
+			"KVServer must have its Raft in the field rf",
 			t, serverSignature)
 	}
-	l := &ServiceAdapter{RaftAdapter: RaftAdapter{clientEndType: parameters[0].Elem().Elem(), persisterType: parameters[2].Elem()}, startServer: server, makeClerk: clerk, hasGroupParameter: groups}
+	l := &ServiceAdapter{
+		RaftAdapter:       RaftAdapter{clientEndType: parameters[0].Elem().Elem(), persisterType: parameters[2].Elem()},
+		startServer:       server,
+		makeClerk:         clerk,
+		hasGroupParameter: groups,
+	}
 	if !l.canMakeClerk() {
-		return nil, fmt.Errorf("rafttest.LabKV can't use the clients that %v makes. Write a function that returns one with the methods "+
-			"Get(key string) string, Put(key, value string) and Append(key, value string):\n\t%s", clerk.Type(), clerkSignature)
+		return nil, fmt.Errorf("rafttest.LabKV can't use the clients that %v makes. "+
+			"Write a function that returns one with the methods "+
+			"Get(key string) string, Put(key, value string) and Append(key, value string):\n\t%s",
+			clerk.Type(), clerkSignature)
 	}
 	return l, nil
 }
@@ -84,8 +94,8 @@ func (l *ServiceAdapter) Start(n Node, maxRaftState int) *Server {
 	return s
 }
 
-// servicesOf returns the services in the result of StartKVServer: since 2025 it is a list of them, and before that a server with its
-// Raft in the field rf.
+// servicesOf returns the services in the result of StartKVServer: since 2025 it is a list of them, and before that a
+// server with its Raft in the field rf.
 func servicesOf(result reflect.Value) []any {
 	if result.Kind() != reflect.Slice {
 		return []any{result.Interface(), unexportedField(result.Elem(), "rf").Interface()}

@@ -52,7 +52,8 @@ func (f *fieldPaths) classify(name string, field reflect.StructField) {
 	}
 	aboutEntry := has("last", "prev", "prelog", "log", "included", "include", "snap", "conflict", "xterm")
 	switch field.Type.Kind() {
-	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64, reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
+	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64,
+		reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
 		switch {
 		case has("term") && aboutEntry:
 			set(&f.entryTerm)

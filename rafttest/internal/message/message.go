@@ -15,7 +15,8 @@ import (
 type Message struct {
 	Class trace.Class
 	Term  int
-	// Index and EntryTerm belong to the candidate's last entry, to the entry before Entries, or to the last one of a snapshot.
+	// Index and EntryTerm belong to the candidate's last entry, to the entry before Entries, or to the last one of a
+	// snapshot.
 	Index, EntryTerm int
 	Entries          []Entry
 	Commit           int
@@ -101,10 +102,16 @@ func readMessage(class trace.Class, message any) (Message, *fieldPaths) {
 	}
 	f := fieldPathsOf(v.Type())
 	m := Message{
-		Class: class, Term: intField(v, f.term), Index: intField(v, f.index), EntryTerm: intField(v, f.entryTerm), Commit: intField(v, f.commit),
-		OK: boolField(v, f.ok),
+		Class:     class,
+		Term:      intField(v, f.term),
+		Index:     intField(v, f.index),
+		EntryTerm: intField(v, f.entryTerm),
+		Commit:    intField(v, f.commit),
+		OK:        boolField(v, f.ok),
 	}
-	if class == trace.RequestVote && boolField(v, f.preVote) || class == trace.InstallSnapshot && f.done != nil && !boolField(v, f.done) {
+	preVote := class == trace.RequestVote && boolField(v, f.preVote)
+	partialSnapshot := class == trace.InstallSnapshot && f.done != nil && !boolField(v, f.done)
+	if preVote || partialSnapshot {
 		m.Class = trace.OtherRPC // pre-votes and partial snapshots change neither vote nor log
 	}
 	if f.entries != nil {

@@ -158,7 +158,8 @@ func (f *Finding) AddCause(cause *Finding) {
 	}
 	f.Steps = slices.Concat(cause.Steps, f.Steps)
 	slices.SortStableFunc(f.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
-	f.Mistake, f.Rule, f.RuleSource, f.Consequence, f.RelatedBug = cause.Mistake, cause.Rule, cause.RuleSource, cause.Consequence, cause.RelatedBug
+	f.Mistake, f.Rule, f.RuleSource = cause.Mistake, cause.Rule, cause.RuleSource
+	f.Consequence, f.RelatedBug = cause.Consequence, cause.RelatedBug
 }
 
 // Step is one step of an explanation.

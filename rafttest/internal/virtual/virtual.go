@@ -20,7 +20,9 @@ import (
 func RunTests(m *testing.M) {
 	tests := testingField[[]testing.InternalTest](m, "tests")
 	if tests == nil {
-		fmt.Fprintf(os.Stderr, "rafttest.VirtualTime does not work with %s yet. Remove it from TestMain to test in real time.\n", runtime.Version())
+		fmt.Fprintf(os.Stderr,
+			"rafttest.VirtualTime does not work with %s yet. Remove it from TestMain to test in real time.\n",
+			runtime.Version())
 		os.Exit(2)
 	}
 	for i, test := range *tests {
@@ -100,7 +102,8 @@ func runCleanups(t *testing.T) {
 		f()
 	}
 	if parallel := testingField[[]*testing.T](t, "sub"); parallel != nil && len(*parallel) > 0 {
-		fmt.Fprintf(os.Stderr, "rafttest.VirtualTime can't run the subtests of %s in parallel. Remove t.Parallel from them.\n", t.Name())
+		fmt.Fprintf(os.Stderr,
+			"rafttest.VirtualTime can't run the subtests of %s in parallel. Remove t.Parallel from them.\n", t.Name())
 		os.Exit(2)
 	}
 }

@@ -1,4 +1,5 @@
-// Package channels is a Raft without a mutex: one goroutine owns the state, and all others give it work through a channel.
+// Package channels is a Raft without a mutex: one goroutine owns the state, and all others give it work through a
+// channel.
 package channels
 
 import (

@@ -43,7 +43,11 @@ func (r *Raft) replicate(peer int, heartbeat bool) {
 
 func (r *Raft) sendSnapshot(peer int) {
 	request := SnapshotRequest{
-		Term: r.Term, Leader: r.node.ID(), SnapshotIndex: r.SnapshotIndex, SnapshotTerm: r.SnapshotTerm, Snapshot: r.snapshot,
+		Term:          r.Term,
+		Leader:        r.node.ID(),
+		SnapshotIndex: r.SnapshotIndex,
+		SnapshotTerm:  r.SnapshotTerm,
+		Snapshot:      r.snapshot,
 	}
 	send(r, peer, "InstallSnapshot", request, func(reply SnapshotReply) {
 		r.observeTerm(reply.Term)

@@ -8,7 +8,8 @@ const (
 	None Mistake = ""
 	// NoDeduplication: a client gets no response and retries. Both requests are applied.
 	NoDeduplication Mistake = "NoDeduplication"
-	// SessionsNotInSnapshot: a member starts from a snapshot, and applies a request again that the snapshot already contains.
+	// SessionsNotInSnapshot: a member starts from a snapshot, and applies a request again that the snapshot already
+	// contains.
 	SessionsNotInSnapshot Mistake = "SessionsNotInSnapshot"
 	// ReadsFromMemory: a deposed leader serves stale reads.
 	ReadsFromMemory Mistake = "ReadsFromMemory"

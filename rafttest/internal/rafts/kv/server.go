@@ -11,8 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/rafts/mutex"
 )
 
-// Op is a request of a client, and the command that Raft replicates. Kind is Get, Put, Append or PutVersion, which writes only if the
-// key still has the version.
+// Op is a request of a client, and the command that Raft replicates. Kind is Get, Put, Append or PutVersion, which
+// writes only if the key still has the version.
 type Op struct {
 	Kind, Key, Value string
 	Version          uint64
@@ -61,7 +61,8 @@ type applied struct {
 	Item
 }
 
-// StartKVServer starts a member. It takes a snapshot when the state of its Raft has more than maxraftstate bytes, unless that is -1.
+// StartKVServer starts a member. It takes a snapshot when the state of its Raft has more than maxraftstate bytes,
+// unless that is -1.
 func StartKVServer(servers []*labrpc.ClientEnd, me int, persister *mutex.Persister, maxraftstate int) *KVServer {
 	return With(None)(servers, me, persister, maxraftstate)
 }

@@ -37,8 +37,11 @@ func (e *ClientEnd) Call(svcMeth string, args interface{}, reply interface{}) bo
 		panic(err)
 	}
 	resultCh := make(chan replyMsg)
+	request := reqMsg{
+		endname: e.endname, svcMeth: svcMeth, argsType: reflect.TypeOf(args), args: body.Bytes(), replyCh: resultCh,
+	}
 	select {
-	case e.ch <- reqMsg{endname: e.endname, svcMeth: svcMeth, argsType: reflect.TypeOf(args), args: body.Bytes(), replyCh: resultCh}:
+	case e.ch <- request:
 	case <-e.done:
 		return false
 	}

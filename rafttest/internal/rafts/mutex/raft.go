@@ -1,5 +1,5 @@
-// Package mutex is a Raft as students of MIT's course on distributed systems write it: one mutex, a goroutine for each RPC, and
-// goroutines that sleep.
+// Package mutex is a Raft as students of MIT's course on distributed systems write it: one mutex, a goroutine for
+// each RPC, and goroutines that sleep.
 package mutex
 
 import (
@@ -100,7 +100,8 @@ func With(mistake rafts.Mistake) func([]*labrpc.ClientEnd, int, *Persister, chan
 	}
 }
 
-// Start appends a command to the log if this member leads. It returns the command's index, the term, and whether it leads.
+// Start appends a command to the log if this member leads. It returns the command's index, the term, and whether it
+// leads.
 func (rf *Raft) Start(command interface{}) (int, int, bool) {
 	rf.mu.Lock()
 	defer rf.mu.Unlock()
@@ -194,7 +195,12 @@ func (rf *Raft) applier() {
 		switch first := rf.log[0]; {
 		case rf.lastApplied < first.Index: // the leader sent a snapshot
 			rf.lastApplied = first.Index
-			rf.deliver(ApplyMsg{SnapshotValid: true, Snapshot: rf.snapshot, SnapshotIndex: first.Index, SnapshotTerm: first.Term})
+			rf.deliver(ApplyMsg{
+				SnapshotValid: true,
+				Snapshot:      rf.snapshot,
+				SnapshotIndex: first.Index,
+				SnapshotTerm:  first.Term,
+			})
 		case rf.lastApplied < rf.commitIndex:
 			rf.lastApplied++
 			entry := rf.at(rf.lastApplied)

@@ -47,7 +47,11 @@ func (rf *Raft) replicate(peer, term int, heartbeat bool) {
 	}
 	previous := rf.at(next - 1)
 	args := AppendEntriesArgs{
-		Term: term, LeaderID: rf.me, PrevLogIndex: previous.Index, PrevLogTerm: previous.Term, LeaderCommit: rf.commitIndex,
+		Term:         term,
+		LeaderID:     rf.me,
+		PrevLogIndex: previous.Index,
+		PrevLogTerm:  previous.Term,
+		LeaderCommit: rf.commitIndex,
 	}
 	if !heartbeat {
 		args.Entries = slices.Clone(rf.log[next-rf.log[0].Index:])
@@ -78,8 +82,8 @@ func (rf *Raft) sendSnapshot(peer int) {
 	}
 }
 
-// recordMatch records that a follower's log equals the leader's up to index, and commits what a majority has. Replies can arrive out of
-// order, so matchIndex only grows.
+// recordMatch records that a follower's log equals the leader's up to index, and commits what a majority has. Replies
+// can arrive out of order, so matchIndex only grows.
 func (rf *Raft) recordMatch(peer, index int) {
 	rf.matchIndex[peer] = max(rf.matchIndex[peer], index)
 	rf.nextIndex[peer] = rf.matchIndex[peer] + 1
@@ -145,8 +149,8 @@ func (rf *Raft) AppendEntries(args *AppendEntriesArgs, reply *AppendEntriesReply
 	rf.commit(min(args.LeaderCommit, lastNew))
 }
 
-// matches reports whether the log has an entry. If not, it returns the index with which the leader should continue: it skips a whole
-// term at a time.
+// matches reports whether the log has an entry. If not, it returns the index with which the leader should continue:
+// it skips a whole term at a time.
 func (rf *Raft) matches(index, term int) (next int, ok bool) {
 	first := rf.log[0].Index
 	if index < first {
@@ -165,7 +169,8 @@ func (rf *Raft) matches(index, term int) (next int, ok bool) {
 	return index, false
 }
 
-// appendNew adds the entries that the log lacks. Only a conflict may shorten it: this request can be older than what the log has.
+// appendNew adds the entries that the log lacks. Only a conflict may shorten it: this request can be older than what
+// the log has.
 func (rf *Raft) appendNew(entries []Entry) {
 	for i, entry := range entries {
 		if entry.Index <= rf.last().Index && rf.at(entry.Index).Term == entry.Term {

@@ -1,5 +1,5 @@
-// Package peers is a Raft on net/rpc, with a goroutine for each peer that sends it new entries. The first index of its log is 0, and
-// it has no snapshots. It knows nothing of rafttest, except in Start.
+// Package peers is a Raft on net/rpc, with a goroutine for each peer that sends it new entries. The first index of
+// its log is 0, and it has no snapshots. It knows nothing of rafttest, except in Start.
 package peers
 
 import (

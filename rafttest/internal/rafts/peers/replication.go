@@ -145,8 +145,8 @@ func (r *Raft) handleAppend(args AppendEntriesArgs) bool {
 	return true
 }
 
-// store adds the entries that are missing, and removes those that conflict with them. It keeps all others, because a request can be
-// late.
+// store adds the entries that are missing, and removes those that conflict with them. It keeps all others, because a
+// request can be late.
 func (r *Raft) store(index int, entries []Entry) {
 	for len(entries) > 0 && index <= r.lastIndex() && r.Log[index].Term == entries[0].Term {
 		index++

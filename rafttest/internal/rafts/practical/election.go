@@ -40,7 +40,13 @@ func (r *Raft) campaign() {
 }
 
 func (r *Raft) requestVotes(preVote bool) {
-	args := VoteArgs{PreVote: preVote, Term: r.Term, Candidate: r.node.ID(), LastLogIndex: len(r.Log) - 1, LastLogTerm: r.termBefore(len(r.Log))}
+	args := VoteArgs{
+		PreVote:      preVote,
+		Term:         r.Term,
+		Candidate:    r.node.ID(),
+		LastLogIndex: len(r.Log) - 1,
+		LastLogTerm:  r.termBefore(len(r.Log)),
+	}
 	if preVote {
 		args.Term++
 	}

@@ -1,6 +1,6 @@
 // Package practical is a correct Raft with common extensions of the paper. rafttest must not report any of them:
 //
-//   - A candidate first asks whether it would win (a pre-vote), and members ignore candidates while their leader is alive.
+//   - Elections start with a pre-vote, and members ignore candidates while their leader is alive.
 //   - A leader begins its term with an entry without a command, and sends entries before they are on its own disk.
 //   - The disk is slow. Members keep working during a write, and reply when it completes.
 //   - Requests are repeated unchanged until a reply comes, however late.

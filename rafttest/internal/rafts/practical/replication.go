@@ -45,7 +45,11 @@ func (r *Raft) broadcast() {
 		if peer != r.node.ID() {
 			next := r.next[peer]
 			go r.replicate(peer, next, AppendArgs{
-				Term: r.Term, PrevLogIndex: next - 1, PrevLogTerm: r.termBefore(next), Entries: slices.Clone(r.Log[next:]), LeaderCommit: r.commit - 1,
+				Term:         r.Term,
+				PrevLogIndex: next - 1,
+				PrevLogTerm:  r.termBefore(next),
+				Entries:      slices.Clone(r.Log[next:]),
+				LeaderCommit: r.commit - 1,
 			})
 		}
 	}
