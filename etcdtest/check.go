@@ -11,44 +11,44 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/check"
 )
 
-// Check judges what the program has seen and done so far, and fails the test if something can't be right:
-//   - the answers to its calls are not linearizable;
-//   - a resource was touched by somebody who had lost its Lock;
-//   - the cluster itself has broken a promise.
+// Check fails the test if, in the run so far:
+//   - the history of the program's calls is not linearizable;
+//   - a client has accessed a [Lock] after losing it; or
+//   - the cluster itself has violated a guarantee.
 func (c *Cluster) Check() {
 	c.t.Helper()
-	if err := c.judge(); err != nil {
+	if err := c.findViolation(); err != nil {
 		c.t.Errorf("etcdtest: %v", err)
 	}
 }
 
-func (c *Cluster) judge() error {
-	if err := c.stale(); err != nil {
+func (c *Cluster) findViolation() error {
+	if err := c.firstLockViolation(); err != nil {
 		return err
 	}
-	history := c.recorder.record()
+	history := c.recorder.snapshot()
 	options, err := linearize.Options{}, error(nil)
-	c.cluster.Look(func(w *raftsim.World) {
+	c.sim.Observe(func(w *raftsim.World) {
 		options.Applied = w.Record().AppliedLog()
 		if v := check.Run(w); v.Result != linearize.Linearizable && w.Excuse() == "" {
 			err = errors.New(v.Reason())
 		}
 	})
 	if err != nil {
-		return fmt.Errorf("the cluster broke a promise: %w", err)
+		return fmt.Errorf("the cluster violated a guarantee: %w", err)
 	}
-	c.renumber(options.Applied, len(history))
+	c.renumberOps(options.Applied, len(history))
 	if v := kvcheck.Check(history, options); v.Result != linearize.Linearizable {
-		return fmt.Errorf("what the program saw is %v: %s", v.Result, v.Reason)
+		return fmt.Errorf("the program's history: %v: %s", v.Result, v.Reason)
 	}
 	return nil
 }
 
-// renumber gives the records of the log the numbers that their operations have in the program's history.
-func (c *Cluster) renumber(log []linearize.AppliedEntry, operations int) {
+// renumberOps changes the operation numbers in the applied log from the world's to those of the program's history.
+func (c *Cluster) renumberOps(log []linearize.AppliedEntry, operations int) {
 	calls := map[int]int{}
 	for i := range operations {
-		if op, ok := c.cluster.Op(strconv.Itoa(i)); ok {
+		if op, ok := c.sim.OpForCall(strconv.Itoa(i)); ok {
 			calls[op] = i
 		}
 	}
@@ -61,9 +61,9 @@ func (c *Cluster) renumber(log []linearize.AppliedEntry, operations int) {
 	}
 }
 
-// Hash returns a hash of everything that has happened in the cluster. In a bubble of testing/synctest, the same test has
-// the same hash each time, unless the program itself behaves differently.
+// Hash returns a hash of everything that has happened in the cluster. In a bubble of testing/synctest, the same test
+// has the same hash each time, unless the program itself behaves differently.
 func (c *Cluster) Hash() (hash uint64) {
-	c.cluster.Look(func(w *raftsim.World) { hash = w.Hash() })
+	c.sim.Observe(func(w *raftsim.World) { hash = w.Hash() })
 	return hash
 }

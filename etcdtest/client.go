@@ -18,15 +18,15 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// clientv3 keeps a channel that is never closed. Made outside of a bubble, it would keep the time in the bubble from
-// passing while a watch waits for it. Nothing ever comes from a nil channel either.
+// clientv3 has a global channel that is never closed. Because it is created outside the bubble, a watch that waits
+// for it would stall virtual time. A nil channel blocks in the same way, without that problem.
 //
 //go:linkname valCtxCh go.etcd.io/etcd/client/v3.valCtxCh
 var valCtxCh chan struct{}
 
 func init() { valCtxCh = nil }
 
-// Client returns a new client of the cluster. It is closed with the test.
+// Client returns a new client of the cluster. It is closed when the test ends.
 func (c *Cluster) Client() *clientv3.Client {
 	c.t.Helper()
 	client, err := clientv3.New(c.Config())
@@ -47,21 +47,29 @@ func (c *Cluster) Config() clientv3.Config {
 	c.clients++
 	number := c.clients
 	c.mu.Unlock()
-	if err := c.cluster.Join(nameOf(number)); err != nil {
+	if err := c.sim.Join(clientName(number)); err != nil {
 		c.t.Fatalf("etcdtest: %v", err)
 	}
 	config := clientv3.Config{
-		Logger: zap.NewNop(), DialTimeout: 2 * time.Second, DialKeepAliveTime: 10 * time.Second, DialKeepAliveTimeout: 3 * time.Second,
+		Logger:                zap.NewNop(),
+		DialTimeout:           2 * time.Second,
+		DialKeepAliveTime:     10 * time.Second,
+		DialKeepAliveTimeout:  3 * time.Second,
 		BackoffJitterFraction: 1e-300, // 0 would mean the default
 		DialOptions: []grpc.DialOption{
 			grpc.WithTransportCredentials(insecure.NewCredentials()),
-			grpc.WithChainUnaryInterceptor(c.recorder.unary),
-			grpc.WithChainStreamInterceptor(openLater),
-			grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) { return c.dial(ctx, address, number) }),
+			grpc.WithChainUnaryInterceptor(c.recorder.intercept),
+			grpc.WithChainStreamInterceptor(delayStreamOpen),
+			grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
+				return c.dial(ctx, address, number)
+			}),
 			// The default, round_robin, begins at a random member.
 			grpc.WithDisableServiceConfig(),
 			grpc.WithConnectParams(grpc.ConnectParams{
-				Backoff: backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, MaxDelay: 3 * time.Second}, MinConnectTimeout: time.Second,
+				Backoff: backoff.Config{
+					BaseDelay: 100 * time.Millisecond, Multiplier: 1.6, MaxDelay: 3 * time.Second,
+				},
+				MinConnectTimeout: time.Second,
 			}),
 		},
 	}
@@ -71,30 +79,35 @@ func (c *Cluster) Config() clientv3.Config {
 	return config
 }
 
-// openLater lets the opening of a stream take a moment. Without that, clientv3 would look at one and the same time for leases
-// to renew and for leases that have run out, and one that has run out would be renewed once more, or not.
-func openLater(
-	ctx context.Context, d *grpc.StreamDesc, cc *grpc.ClientConn, method string, open grpc.Streamer, options ...grpc.CallOption,
+// delayStreamOpen delays each new stream slightly. Otherwise clientv3's timers for renewing leases and for expiring
+// them would fire at the same instant, in nondeterministic order.
+func delayStreamOpen(
+	ctx context.Context,
+	d *grpc.StreamDesc,
+	cc *grpc.ClientConn,
+	method string,
+	open grpc.Streamer,
+	options ...grpc.CallOption,
 ) (grpc.ClientStream, error) {
 	time.Sleep(10 * time.Microsecond)
 	return open(ctx, d, cc, method, options...)
 }
 
-// nameOf returns the name of a client, from its number.
-func nameOf(client int) string { return fmt.Sprint("c", client) }
+// clientName returns the name of the client with the given number: c1, c2 and so on.
+func clientName(client int) string { return fmt.Sprint("c", client) }
 
-// dial connects a client to a member. When no member was up for a while, a client calls all of them at once, and takes the one
-// that answers first. So each of them takes another time, in the order of the client's endpoints.
+// dial connects a client to a member. After an outage, a client dials all members at once and picks the first to
+// respond. To make that deterministic, each dial takes a different time, in the order of the client's endpoints.
 func (c *Cluster) dial(ctx context.Context, address string, client int) (net.Conn, error) {
 	member, err := strconv.Atoi(strings.TrimPrefix(strings.TrimSuffix(address, ":2379"), "S"))
 	if err != nil || member < 1 || member > c.members {
 		return nil, fmt.Errorf("etcdtest: there is no member at %s", address)
 	}
-	place := (member - client + c.members*client) % c.members
+	position := (member - client + c.members*client) % c.members
 	select {
-	case <-time.After(time.Duration(1+place) * time.Millisecond):
+	case <-time.After(time.Duration(1+position) * time.Millisecond):
 	case <-ctx.Done(): // a closed client does not wait for this goroutine, and the bubble can't end before it
 		return nil, ctx.Err()
 	}
-	return c.cluster.Member(raft.ID(member)).Dial(ctx, nameOf(client))
+	return c.sim.Member(raft.ID(member)).Dial(ctx, clientName(client))
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest"
 )
 
-// When the cluster itself has broken a promise, its run ends. Clients are told so at once.
-func TestEnded(t *testing.T) {
+// When the cluster violates a safety property, the run ends, and requests fail immediately.
+func TestRequestsFailAfterViolation(t *testing.T) {
 	text, err := os.ReadFile("../examples/bugs/vote-not-persisted.scenario")
 	if err != nil {
 		t.Fatal(err)
@@ -20,10 +20,10 @@ func TestEnded(t *testing.T) {
 		client := etcdtest.New(t, etcdtest.Scenario(string(text))).Client()
 		time.Sleep(time.Second)
 		for range 3 {
-			asked := time.Now()
+			sent := time.Now()
 			_, err := client.Put(t.Context(), "k", "v")
-			if err == nil || !strings.Contains(err.Error(), "the run has ended") || time.Since(asked) > time.Second {
-				t.Fatalf("after %v: %v", time.Since(asked), err)
+			if err == nil || !strings.Contains(err.Error(), "the run has ended") || time.Since(sent) > time.Second {
+				t.Fatalf("after %v: %v", time.Since(sent), err)
 			}
 		}
 	})

@@ -12,19 +12,20 @@ func (c *Cluster) Endpoint() string {
 	return c.Endpoints()[0]
 }
 
-// Endpoints returns a URL on this machine for each member, for programs in other processes: gRPC, and JSON over HTTP. They
-// need real time, so that it fails in a bubble of testing/synctest.
+// Endpoints returns a local URL for each member, for programs in other processes: gRPC, and JSON over HTTP. They need
+// real time, so Endpoints fails the test in a bubble of testing/synctest.
 //
-// Check does not know what such programs saw, only what the cluster answered.
+// For such programs, Check covers only the responses that the cluster sent, not which of them arrived.
 func (c *Cluster) Endpoints() []string {
 	c.t.Helper()
 	if inBubble() {
-		c.t.Fatal("etcdtest: Endpoints: programs in other processes need real time: call New and Endpoints outside of synctest.Test and etcdtest.Run")
+		c.t.Fatal("etcdtest: Endpoints: programs in other processes need real time: " +
+			"call New and Endpoints outside of synctest.Test and etcdtest.Run")
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for id := raft.ID(len(c.ports) + 1); int(id) <= c.members; id++ {
-		p, err := c.cluster.Member(id).Open(c.ctx, "127.0.0.1:0", c.nameOutside)
+		p, err := c.sim.Member(id).Open(c.ctx, "127.0.0.1:0", c.nextClientName)
 		if err != nil {
 			c.t.Fatalf("etcdtest: Endpoints: %v", err)
 		}
@@ -37,12 +38,12 @@ func (c *Cluster) Endpoints() []string {
 	return urls
 }
 
-// nameOutside names a new connection from another process.
-func (c *Cluster) nameOutside() string {
+// nextClientName names a new connection from another process.
+func (c *Cluster) nextClientName() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.clients++
-	return nameOf(c.clients)
+	return clientName(c.clients)
 }
 
 // inBubble reports whether it is called in a bubble of testing/synctest.

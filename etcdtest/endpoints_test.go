@@ -33,19 +33,19 @@ func TestEndpoints(t *testing.T) {
 	cluster.Check()
 }
 
-// failing notes how a test fails, instead.
-type failing struct {
+// fatalRecorder records the message of Fatal instead of failing the test.
+type fatalRecorder struct {
 	testing.TB
 	text string
 }
 
-func (f *failing) Fatal(text ...any) {
+func (f *fatalRecorder) Fatal(text ...any) {
 	f.text = text[0].(string)
 	f.SkipNow()
 }
 
 func TestEndpointsInBubble(t *testing.T) {
-	f := &failing{}
+	f := &fatalRecorder{}
 	t.Run("bubble", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			f.TB = t

@@ -1,7 +1,7 @@
-// Package etcdtest tests programs that use etcd against a cluster that breaks.
+// Package etcdtest tests programs that use etcd against a simulated cluster with injected faults.
 //
-// The clients are those of go.etcd.io/etcd/client/v3, unchanged. The members are simulated, within the test's process:
-// without ports, files or global state. Run tries many seeds, each with other faults:
+// The program uses the unmodified go.etcd.io/etcd/client/v3. The members run inside the test's process, without
+// ports, files or global state. [Run] tries many seeds, each with different faults:
 //
 //	func TestCounter(t *testing.T) {
 //		etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
@@ -10,8 +10,8 @@
 //		})
 //	}
 //
-// Time is virtual in a bubble of testing/synctest, so that hours pass at once and the same seed gives the same run. Run makes
-// the bubble. With New, the test does:
+// In a bubble of testing/synctest, time is virtual: hours pass in seconds, and the same seed gives the same run. Run
+// creates the bubble for you. With [New], you create it yourself:
 //
 //	synctest.Test(t, func(t *testing.T) {
 //		cluster := etcdtest.New(t, etcdtest.Members(3))
@@ -49,19 +49,19 @@ import (
 // Cluster is a simulated etcd cluster. Its methods can be called from several goroutines.
 type Cluster struct {
 	t       testing.TB
-	cluster *simserver.Cluster
+	sim     *simserver.Cluster
 	members int
 	servers []*grpc.Server
 	serving sync.WaitGroup
 
-	recorder recorder
-	story    story
-	// ctx ends with the test, and injecting waits for the random faults.
-	ctx       context.Context //nolint:containedctx // it is that of the cluster
+	recorder  historyRecorder
+	traceTail traceTail
+	// ctx is canceled when the test ends. injecting waits for the goroutine that injects random faults.
+	ctx       context.Context //nolint:containedctx // bounds the cluster's lifetime
 	cancel    context.CancelFunc
 	injecting sync.WaitGroup
-	// calm ends the random faults.
-	calm context.CancelFunc
+	// stopInjecting prevents further random faults.
+	stopInjecting context.CancelFunc
 	// seed is the value of -castaway.seed that selects this cluster.
 	seed uint64
 	// repeatCommand repeats this seed of Run. It is empty for a cluster from New.
@@ -73,10 +73,10 @@ type Cluster struct {
 	// ports are the endpoints for other processes, one for each member.
 	ports []*simserver.Port
 	locks map[string]*Lock
-	// wrong is the first thing that the program did wrong.
-	wrong error
-	// faults are the random ones so far.
-	faults []simserver.Attack
+	// lockViolation describes the first access to a Lock with a stale token.
+	lockViolation error
+	// injectedFaults lists the random faults so far.
+	injectedFaults []simserver.Fault
 }
 
 // Run calls test with a new cluster for each seed, and then calls the cluster's Check. Each seed is a subtest in
@@ -119,46 +119,46 @@ func newCluster(t testing.TB, s settings, seed uint64, repeatCommand string) *Cl
 	if world.RunWhile(func(w *raftsim.World) bool { return w.Leader() == 0 }, 60*unit.Second) {
 		t.Fatal("etcdtest: the cluster has no leader after a minute")
 	}
-	c := &Cluster{t: t, members: config.Members, locks: map[string]*Lock{}, calm: func() {}}
+	c := &Cluster{t: t, members: config.Members, locks: map[string]*Lock{}, stopInjecting: func() {}}
 	c.seed, c.repeatCommand = seed, repeatCommand
-	c.story.failed = t.Failed
+	c.traceTail.testFailed = t.Failed
 	c.ctx, c.cancel = context.WithCancel(context.Background())
-	c.cluster = simserver.Start(world, c.story.see)
+	c.sim = simserver.Start(world, c.traceTail.observe)
 	t.Cleanup(c.close)
 	for id := range c.members {
-		c.serve(c.cluster.Member(raft.ID(id + 1)))
+		c.serve(c.sim.Member(raft.ID(id + 1)))
 	}
 	if s.faults {
-		c.inject(s.seed)
+		c.startInjecting(s.seed)
 	}
 	return c
 }
 
-// faultsFor is how long random faults go on.
-const faultsFor = time.Minute
+// faultPhaseLength is how long random faults are injected.
+const faultPhaseLength = time.Minute
 
-// inject lets the random faults of the seed happen.
-func (c *Cluster) inject(seed uint64) {
-	ctx, calm := context.WithCancel(c.ctx)
-	c.calm = calm
+// startInjecting injects the seed's random faults in the background.
+func (c *Cluster) startInjecting(seed uint64) {
+	ctx, cancel := context.WithCancel(c.ctx)
+	c.stopInjecting = cancel
 	i := simserver.Injector{
-		Cluster: c.cluster, Seed: seed, Members: c.members,
+		Cluster: c.sim, Seed: seed, Members: c.members,
 		Clients: func() int {
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			return c.clients
 		},
-		Begins: func(a simserver.Attack) bool {
+		BeforeFault: func(a simserver.Fault) bool {
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			enabled := seedtest.FaultEnabled(c.seed, a.Number)
 			if enabled {
-				c.faults = append(c.faults, a)
+				c.injectedFaults = append(c.injectedFaults, a)
 			}
 			return enabled
 		},
 	}
-	c.injecting.Go(func() { i.Run(ctx, faultsFor) })
+	c.injecting.Go(func() { i.Run(ctx, faultPhaseLength) })
 }
 
 // serve serves a member to clients within the process.
@@ -170,16 +170,16 @@ func (c *Cluster) serve(m *simserver.Member) {
 	)
 	api.Register(g, m, api.Config{ProgressInterval: 10 * time.Minute})
 	c.servers = append(c.servers, g)
-	c.serving.Go(func() { _ = g.Serve(m.Listener()) }) // it ends with the cluster
+	c.serving.Go(func() { _ = g.Serve(m.Listener()) }) // returns when the cluster is closed
 }
 
-// close ends clients, servers and cluster, in this order, so that no goroutine is left.
+// close reports a failure, and then stops the clients, the cluster and the servers, so that no goroutine is left.
 func (c *Cluster) close() {
 	c.t.Helper()
 	if file := os.Getenv(scenarioFileEnv); file != "" {
 		c.saveForParent(file)
 	} else if c.t.Failed() {
-		c.report()
+		c.reportFailure()
 	}
 	c.cancel()
 	c.injecting.Wait()
@@ -193,7 +193,7 @@ func (c *Cluster) close() {
 	if err := errors.Join(errs...); err != nil {
 		c.t.Errorf("etcdtest: %v", err)
 	}
-	c.cluster.Close()
+	c.sim.Close()
 	for _, s := range c.servers {
 		s.Stop()
 	}

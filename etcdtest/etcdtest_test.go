@@ -15,9 +15,9 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
-// repeat runs a program with random faults, twice for each seed. Both runs must be the same, and so must the one that their
-// scenario makes without the program.
-func repeat(t *testing.T, program func(*testing.T, *etcdtest.Cluster)) {
+// checkDeterministic runs a program twice for each seed. Both runs, and a replay of their scenario, must have the
+// same hash.
+func checkDeterministic(t *testing.T, program func(*testing.T, *etcdtest.Cluster)) {
 	seedtest.NewQueue(t, 10).RunSubtests(t, func(t *testing.T, seed uint64) {
 		var hashes [2]uint64
 		for i := range hashes {
@@ -55,7 +55,7 @@ func replay(t *testing.T, text string) uint64 {
 	return w.Hash()
 }
 
-// increment adds 1 to a counter. It returns false if it can't tell whether it has.
+// increment adds 1 to a counter. It returns false if the outcome is unknown.
 func increment(t *testing.T, client *clientv3.Client, key string) bool {
 	for {
 		r, err := client.Get(t.Context(), key)
@@ -76,7 +76,7 @@ func increment(t *testing.T, client *clientv3.Client, key string) bool {
 }
 
 func TestCounter(t *testing.T) {
-	repeat(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+	checkDeterministic(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		var workers sync.WaitGroup
 		var mu sync.Mutex
 		counted := map[bool]int{}

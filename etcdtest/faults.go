@@ -12,62 +12,64 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// Do does something to the cluster, or waits for a moment to do it, in the language of docs/reference/scenario.md:
+// Do executes an action of the scenario language (docs/reference/scenario.md), now or when an event occurs:
 //
-//	isolate leader                          the leader is cut off from the others
-//	heal                                all can talk again
-//	crash S2, kill S2, restart          with the loss of what was not synced, or without
-//	pause S1, resume                    the process stops for a while
-//	pause client c1 8s                  so does that of a client: c1 is the first
-//	disconnect c1                       its connection breaks, and its watches with it
+//	isolate leader                      partition the leader from the others
+//	heal                                end all partitions
+//	crash S2, kill S2, restart          a crash loses unsynced data, a kill does not
+//	pause S1, resume                    suspend a member's process
+//	pause client c1 8s                  suspend a client; c1 is the first
+//	disconnect c1                       close a client's connection and its watches
 //	disk S1 full 0B, disk S1 slow 100   also fail-sync, lose-sync and others
-//	transfer S2                         another member leads
-//	when op-invoked of txn drop request        the next transaction never arrives
-//	when op-arrived of put on k drop response    the next put of k takes effect, and its client does not hear of it
-//	when op-arrived by c2 delay response by 3s   the next answer to c2 comes late
-//	when entry-committed of put crash leader   the leader crashes before it answers
+//	transfer S2                         transfer leadership
+//
+//	when op-invoked of txn drop request          the next transaction never arrives
+//	when op-arrived of put on k drop response    the next put of k takes effect, but its client gets an error
+//	when op-arrived by c2 delay response by 3s   the next response to c2 is delayed
+//	when entry-committed of put crash leader     the leader crashes before it responds
 func (c *Cluster) Do(command string) {
 	c.t.Helper()
 	a, err := scenario.ParseAction(command, c.members)
 	if err == nil {
-		err = c.cluster.Do(a)
+		err = c.sim.Do(a)
 	}
 	if err != nil {
 		c.t.Fatalf("etcdtest: %s: %v", command, err)
 	}
 }
 
-// Calm ends all faults: those of Do, of the scenario and of the seed. From then on, all is well, unless Do says otherwise.
-func (c *Cluster) Calm() {
+// EndFaults ends all current faults, and stops the random ones. Do can still inject new faults.
+func (c *Cluster) EndFaults() {
 	c.t.Helper()
-	c.calm()
+	c.stopInjecting()
 	c.injecting.Wait()
 	c.Do(action.EndFaults{}.String())
 }
 
-// Compact removes all revisions before the present one. Watches that have not seen them yet end, and reads of the past fail.
+// Compact compacts the store up to the current revision. Lagging watches are canceled, and reads of older revisions
+// fail.
 func (c *Cluster) Compact() {
 	c.t.Helper()
-	c.operate(kv.CompactRequest{Revision: c.cluster.Member(c.leader()).Status().Revision})
+	c.sendAsOperator(kv.CompactRequest{Revision: c.sim.Member(c.leader()).Status().Revision})
 }
 
-// ExpireLease ends a lease, as if nobody had kept it alive.
+// ExpireLease revokes a lease, as if it had not been kept alive.
 func (c *Cluster) ExpireLease(id clientv3.LeaseID) {
 	c.t.Helper()
-	c.operate(kv.LeaseRevokeRequest{ID: kv.LeaseID(id)})
+	c.sendAsOperator(kv.LeaseRevokeRequest{ID: kv.LeaseID(id)})
 }
 
-// operate sends a request that does not come from the program.
-func (c *Cluster) operate(r kv.Request) {
+// sendAsOperator sends a request to the leader without recording it in the program's history.
+func (c *Cluster) sendAsOperator(r kv.Request) {
 	c.t.Helper()
 	ctx := metadata.NewIncomingContext(c.ctx, metadata.Pairs(server.ClientKey, "operator"))
-	if _, err := c.cluster.Member(c.leader()).Do(ctx, r); err != nil {
+	if _, err := c.sim.Member(c.leader()).Do(ctx, r); err != nil {
 		c.t.Fatalf("etcdtest: %v: %v", r, err)
 	}
 }
 
 // leader returns the leader, or the first member if there is none.
 func (c *Cluster) leader() (id raft.ID) {
-	c.cluster.Look(func(w *raftsim.World) { id = max(1, w.Leader()) })
+	c.sim.Observe(func(w *raftsim.World) { id = max(1, w.Leader()) })
 	return id
 }

@@ -6,16 +6,16 @@ import (
 	"time"
 )
 
-// Lock is a resource outside of etcd, such as a file or a printer, that only the holder of a lock may touch.
+// Lock models a resource outside etcd, such as a file, that only the holder of a distributed lock may access.
 type Lock struct {
 	cluster *Cluster
 	name    string
-	// newest is the highest token so far, and since when it is known.
-	newest int64
-	since  time.Time
+	// maxToken is the highest fencing token so far, first used at maxTokenSince.
+	maxToken      int64
+	maxTokenSince time.Time
 }
 
-// ErrStale: somebody with a newer token has already touched the resource.
+// ErrStale is returned by TouchFenced if the resource has already been accessed with a higher token.
 var ErrStale = errors.New("etcdtest: the token is stale")
 
 // Lock returns the resource with that name. In a program, it stands for whatever the lock protects.
@@ -30,17 +30,17 @@ func (c *Cluster) Lock(name string) *Lock {
 	return l
 }
 
-// Touch touches the resource. The token must grow from holder to holder: for concurrency.Mutex, it is the revision of
-// Mutex.Header. If another holder has touched the resource in the meantime, this one has lost the lock and does not know it,
-// and Check fails.
+// Touch accesses the resource without fencing. The token must increase from holder to holder: for concurrency.Mutex,
+// use the revision of Mutex.Header. If a later holder has already accessed the resource, Check fails.
 func (l *Lock) Touch(token int64) {
 	if newest, since, ok := l.touch(token); !ok {
-		l.cluster.note(fmt.Errorf("%s was touched with token %d, %v after the holder of token %d had touched it: the lock was lost, and its holder did not know it",
+		l.cluster.recordLockViolation(fmt.Errorf("%s was touched with token %d, %v after the holder of token %d had touched it: "+
+			"the lock was lost, and its holder did not know it",
 			l.name, token, time.Since(since), newest))
 	}
 }
 
-// TouchFenced touches a resource that checks the token itself: it refuses a stale one with ErrStale, and nothing is harmed.
+// TouchFenced accesses a resource that checks fencing tokens: it rejects a stale one with ErrStale, and Check passes.
 func (l *Lock) TouchFenced(token int64) error {
 	if _, _, ok := l.touch(token); !ok {
 		return ErrStale
@@ -51,25 +51,25 @@ func (l *Lock) TouchFenced(token int64) error {
 func (l *Lock) touch(token int64) (newest int64, since time.Time, ok bool) {
 	l.cluster.mu.Lock()
 	defer l.cluster.mu.Unlock()
-	if token > l.newest {
-		l.newest, l.since = token, time.Now()
+	if token > l.maxToken {
+		l.maxToken, l.maxTokenSince = token, time.Now()
 	}
-	return l.newest, l.since, token == l.newest
+	return l.maxToken, l.maxTokenSince, token == l.maxToken
 }
 
-// note keeps the first thing that a program did wrong.
-func (c *Cluster) note(err error) {
+// recordLockViolation keeps the first access with a stale token for Check.
+func (c *Cluster) recordLockViolation(err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.wrong == nil {
-		c.wrong = err
-		c.story.end()
+	if c.lockViolation == nil {
+		c.lockViolation = err
+		c.traceTail.freeze()
 	}
 }
 
-// stale returns what note has kept.
-func (c *Cluster) stale() error {
+// firstLockViolation returns the error for the first access with a stale token, or nil.
+func (c *Cluster) firstLockViolation() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.wrong
+	return c.lockViolation
 }

@@ -11,15 +11,15 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Option configures a cluster.
+// Option configures Run or New.
 type Option func(*settings) error
 
 type settings struct {
 	members, seeds int
-	// seed is that of the random faults, if there are any.
+	// seed determines the random faults, which are injected if faults is set.
 	seed   uint64
 	faults bool
-	// scenario replaces everything else.
+	// scenario, if set, provides the whole configuration of the cluster.
 	scenario *scenario.Scenario
 }
 
@@ -60,7 +60,7 @@ func Seeds(n int) Option {
 }
 
 // Members makes a cluster of n members, with the delays of a data center: 1 to 5 ms for a message, 0.5 to 2 ms for an
-// fsync.
+// fsync. With Run, the flag -castaway.members takes precedence.
 func Members(n int) Option {
 	return func(s *settings) error {
 		if n < 1 || n > action.MaxMembers {
@@ -71,9 +71,8 @@ func Members(n int) Option {
 	}
 }
 
-// Faults lets the cluster misbehave for a minute: members crash, pause and are cut off, disks hang, requests and answers are
-// lost, clients stall for longer than their leases. The seed decides when and how. Afterwards, all is well again. Without
-// Members, there are three.
+// Faults injects the seed's random faults for a minute: crashes, pauses, partitions, slow disks, dropped requests and
+// responses, and client pauses that outlast leases. The default cluster size is then three. Run implies this option.
 func Faults(seed uint64) Option {
 	return func(s *settings) error {
 		s.seed, s.faults = seed, true
@@ -81,8 +80,8 @@ func Faults(seed uint64) Option {
 	}
 }
 
-// Scenario makes the cluster of a scenario, in the language of docs/reference/scenario.md, with its faults at their times. Its clients
-// work beside the program. It replaces the other options.
+// Scenario configures the cluster from a scenario (docs/reference/scenario.md), including its scheduled faults. The
+// scenario's clients run alongside the program. Members is ignored.
 func Scenario(text string) Option {
 	return func(s *settings) (err error) {
 		s.scenario, err = scenario.Parse(text)

@@ -13,10 +13,9 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest"
 )
 
-// Three clients take turns at a resource that checks their tokens, because clients that are paused lose the lock without
-// knowing it.
+// Three clients share a lock. The resource uses fencing, because a paused client can lose the lock without noticing.
 func TestLock(t *testing.T) {
-	repeat(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+	checkDeterministic(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		ledger := cluster.Lock("ledger")
 		var workers sync.WaitGroup
 		for range 3 {
@@ -38,7 +37,7 @@ func useLedger(t *testing.T, client *clientv3.Client, ledger *etcdtest.Lock) {
 	if err != nil {
 		return
 	}
-	defer session.Close() //nolint:errcheck // else the lease ends
+	defer session.Close() //nolint:errcheck // otherwise the lease expires
 	mutex := concurrency.NewMutex(session, "lock")
 	if mutex.Lock(t.Context()) != nil {
 		return
@@ -51,12 +50,12 @@ func useLedger(t *testing.T, client *clientv3.Client, ledger *etcdtest.Lock) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	_ = mutex.Unlock(ctx) // else the lease ends
+	_ = mutex.Unlock(ctx) // otherwise the lease expires
 }
 
-// A watch misses nothing, whatever breaks.
+// A watch misses no event, whatever the faults.
 func TestWatch(t *testing.T) {
-	repeat(t, func(t *testing.T, cluster *etcdtest.Cluster) {
+	checkDeterministic(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		writer, reader := cluster.Client(), cluster.Client()
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
@@ -78,7 +77,7 @@ func TestWatch(t *testing.T) {
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
-		time.Sleep(time.Minute) // then there are no faults any more
+		time.Sleep(time.Minute) // outlast the faults
 		cancel()
 		watching.Wait()
 		if len(seen) < puts {

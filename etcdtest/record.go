@@ -19,43 +19,51 @@ import (
 	"github.com/castaway-kv/castaway/server/api"
 )
 
-// recorder notes what the program's calls saw. It sits within the clients, because only they know when a call was given up:
-// its outcome is then unknown, whatever the cluster made of it.
-type recorder struct {
+// historyRecorder records the program's calls. It runs in the clients, because only they know whether a response
+// arrived.
+type historyRecorder struct {
 	mu      sync.Mutex
 	history linearize.History
-	// clock counts calls and returns.
-	clock int64
-	// busy are the calls in progress. In a history, a client does one thing at a time, so that each of them has a number of
-	// its own.
+	// logicalTime orders calls and returns.
+	logicalTime int64
+	// busy marks the client numbers with a call in flight. A client of a history is sequential, so concurrent calls
+	// get different numbers.
 	busy []bool
 }
 
-// unary records a call.
-func (r *recorder) unary(
-	ctx context.Context, method string, request, reply any, cc *grpc.ClientConn, next grpc.UnaryInvoker, options ...grpc.CallOption,
+// intercept is the grpc.UnaryClientInterceptor that records a call.
+func (r *historyRecorder) intercept(
+	ctx context.Context,
+	method string,
+	request,
+	reply any,
+	cc *grpc.ClientConn,
+	next grpc.UnaryInvoker,
+	options ...grpc.CallOption,
 ) error {
-	ctx = metadata.AppendToOutgoingContext(ctx, simserver.LabelKey, labels(ctx))
-	if !isJudged(request) {
+	ctx = metadata.AppendToOutgoingContext(ctx, simserver.LabelKey, pprofLabels(ctx))
+	if !isStoreRequest(request) {
 		return next(ctx, method, request, reply, cc, options...)
 	}
-	number := r.call(request)
-	err := next(metadata.AppendToOutgoingContext(ctx, simserver.CallKey, strconv.Itoa(number)), method, request, reply, cc, options...)
-	r.end(number, reply, err)
+	number := r.recordCall(request)
+	ctx = metadata.AppendToOutgoingContext(ctx, simserver.CallKey, strconv.Itoa(number))
+	err := next(ctx, method, request, reply, cc, options...)
+	r.recordReturn(number, reply, err)
 	return err
 }
 
-// isJudged reports whether a request is about the store.
-func isJudged(request any) bool {
+// isStoreRequest reports whether a request belongs in the history.
+func isStoreRequest(request any) bool {
 	switch request.(type) {
-	case *pb.RangeRequest, *pb.PutRequest, *pb.DeleteRangeRequest, *pb.TxnRequest, *pb.CompactionRequest, *pb.LeaseGrantRequest, *pb.LeaseRevokeRequest:
+	case *pb.RangeRequest, *pb.PutRequest, *pb.DeleteRangeRequest, *pb.TxnRequest,
+		*pb.CompactionRequest, *pb.LeaseGrantRequest, *pb.LeaseRevokeRequest:
 		return true
 	}
 	return false
 }
 
-// labels returns the labels that runtime/pprof has put into a context.
-func labels(ctx context.Context) string {
+// pprofLabels returns the labels that runtime/pprof has put into a context.
+func pprofLabels(ctx context.Context) string {
 	var text []string
 	pprof.ForLabels(ctx, func(key, value string) bool {
 		text = append(text, key+"="+value)
@@ -64,7 +72,7 @@ func labels(ctx context.Context) string {
 	return strings.Join(text, ",")
 }
 
-func (r *recorder) call(request any) (number int) {
+func (r *historyRecorder) recordCall(request any) (number int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	client := slices.Index(r.busy, false)
@@ -73,17 +81,19 @@ func (r *recorder) call(request any) (number int) {
 		r.busy = append(r.busy, false)
 	}
 	r.busy[client] = true
-	r.clock++
-	r.history = append(r.history, linearize.Operation{Client: client, Call: r.clock, Request: api.RequestFromWire(request), Outcome: linearize.Unknown})
+	r.logicalTime++
+	r.history = append(r.history, linearize.Operation{
+		Client: client, Call: r.logicalTime, Request: api.RequestFromWire(request), Outcome: linearize.Unknown,
+	})
 	return len(r.history) - 1
 }
 
-func (r *recorder) end(number int, reply any, err error) {
+func (r *historyRecorder) recordReturn(number int, reply any, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	op := &r.history[number]
-	r.clock++
-	r.busy[op.Client], op.Return, op.Err = false, r.clock, err
+	r.logicalTime++
+	r.busy[op.Client], op.Return, op.Err = false, r.logicalTime, err
 	switch {
 	case err == nil:
 		op.Outcome, op.Response = linearize.Answered, api.ResponseFromWire(reply)
@@ -92,7 +102,7 @@ func (r *recorder) end(number int, reply any, err error) {
 	}
 }
 
-// isDefinite reports whether an error says that the request had no effect and never will. Others can come too late to know.
+// isDefinite reports whether an error means that the request had no effect and never will.
 func isDefinite(err error) bool {
 	switch status.Code(err) {
 	case codes.InvalidArgument, codes.NotFound, codes.FailedPrecondition, codes.OutOfRange, codes.ResourceExhausted:
@@ -102,8 +112,8 @@ func isDefinite(err error) bool {
 	}
 }
 
-// record returns a copy of the history so far.
-func (r *recorder) record() linearize.History {
+// snapshot returns a copy of the history so far.
+func (r *historyRecorder) snapshot() linearize.History {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.history)

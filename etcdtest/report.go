@@ -14,40 +14,40 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// story keeps the last events that are worth telling, up to the moment at which the test fails.
-type story struct {
-	failed func() bool
+// traceTail keeps the last significant events before the test fails.
+type traceTail struct {
+	testFailed func() bool
 
 	mu     sync.Mutex
 	events []trace.Event
-	over   bool
+	frozen bool
 }
 
-const storyLines = 5
+const maxTailEvents = 5
 
-func (s *story) see(e *trace.Event) {
-	if _, worth := e.Sentence(); !worth || s.failed() {
+func (s *traceTail) observe(e *trace.Event) {
+	if _, significant := e.Sentence(); !significant || s.testFailed() {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.over {
+	if s.frozen {
 		return
 	}
-	if len(s.events) == storyLines {
+	if len(s.events) == maxTailEvents {
 		s.events = slices.Delete(s.events, 0, 1)
 	}
 	s.events = append(s.events, *e)
 }
 
-// end keeps what comes later out of the story: the test is going to fail.
-func (s *story) end() {
+// freeze ignores all later events. It is called when the test is certain to fail.
+func (s *traceTail) freeze() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.over = true
+	s.frozen = true
 }
 
-func (s *story) String() string {
+func (s *traceTail) String() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var text strings.Builder
@@ -58,24 +58,24 @@ func (s *story) String() string {
 	return text.String()
 }
 
-// Scenario returns what has happened in the cluster so far as a scenario, which makes the same run without the program. It
-// can be run by `castaway run` and opened in the playground. The error says why there are no words for the run.
+// Scenario returns a scenario that repeats the run so far without the program, for castaway run or the playground. It
+// returns an error if the scenario language can't express part of the run.
 func (c *Cluster) Scenario() (text string, err error) {
-	c.cluster.Look(func(w *raftsim.World) { text, err = simserver.Scenario(w) })
+	c.sim.Observe(func(w *raftsim.World) { text, err = simserver.Scenario(w) })
 	return text, err
 }
 
-// report explains a failed test.
-func (c *Cluster) report() {
-	text := "What happened in the cluster before that:\n" + c.story.String()
+// reportFailure logs the last events of a failed test, how to repeat it, and the faults that it needs.
+func (c *Cluster) reportFailure() {
+	text := "The last events in the cluster:\n" + c.traceTail.String()
 	if saved, err := c.Scenario(); err != nil {
 		text += fmt.Sprintf("The run can't be saved: %v\n", err)
 	} else {
 		text += "To see it: castaway play " + seedtest.SaveReport(c.t, ".scenario", []byte(saved)) + "\n"
 	}
 	text += "To repeat it: " + cmp.Or(c.repeatCommand, seedtest.Command(c.t.Name()))
-	if few := c.shrink(); few != "" {
-		text += "\n" + few
+	if shrunk := c.shrink(); shrunk != "" {
+		text += "\n" + shrunk
 	}
 	c.t.Log(text)
 }

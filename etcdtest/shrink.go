@@ -26,14 +26,14 @@ const maxShrinkRuns = 40
 // shrink repeats the failed test in child processes with fewer faults, and describes the smallest set that still fails.
 func (c *Cluster) shrink() string {
 	c.mu.Lock()
-	injected := slices.Clone(c.faults)
+	injected := slices.Clone(c.injectedFaults)
 	c.mu.Unlock()
 	if len(injected) == 0 || hasShrunk.Swap(true) {
 		return ""
 	}
 	scenarioFile := filepath.Join(c.t.TempDir(), "child.scenario")
 	runs := 0
-	fails := func(faults []simserver.Attack) bool {
+	fails := func(faults []simserver.Fault) bool {
 		runs++
 		return runs <= maxShrinkRuns && c.failsWith(faults, scenarioFile)
 	}
@@ -52,14 +52,14 @@ func (c *Cluster) shrink() string {
 }
 
 // failsWith reports whether the test fails if only the given faults are injected. It saves that run in scenarioFile.
-func (c *Cluster) failsWith(faults []simserver.Attack, scenarioFile string) bool {
+func (c *Cluster) failsWith(faults []simserver.Fault, scenarioFile string) bool {
 	child := seedtest.Reexec(c.t.Name(), time.Minute, seedtest.SeedFlag(c.seed), faultsFlag(faults))
 	child.Env = append(child.Env, scenarioFileEnv+"="+scenarioFile)
 	return child.Run() != nil
 }
 
 // faultsFlag returns the flag that enables only the given faults.
-func faultsFlag(faults []simserver.Attack) string {
+func faultsFlag(faults []simserver.Fault) string {
 	var numbers []int
 	for _, f := range faults {
 		numbers = append(numbers, f.Number)

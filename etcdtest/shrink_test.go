@@ -12,16 +12,16 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest"
 )
 
-// fickle lets TestFickle fail, but not when it is run again.
-const fickle = "CASTAWAY_TEST_FICKLE"
+// nondeterministicEnv enables TestNondeterministicChild, which fails, but passes when the shrinker repeats it.
+const nondeterministicEnv = "CASTAWAY_TEST_NONDETERMINISTIC"
 
-func TestFickle(t *testing.T) {
-	if os.Getenv(fickle) == "" {
-		t.Skip("TestParting runs it")
+func TestNondeterministicChild(t *testing.T) {
+	if os.Getenv(nondeterministicEnv) == "" {
+		t.Skip("TestDivergenceIsReported runs it")
 	}
 	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		client := cluster.Client()
-		for _, value := range []string{"same", strconv.Itoa(rand.Int())} { //nolint:gosec // it is to differ each time
+		for _, value := range []string{"same", strconv.Itoa(rand.Int())} { //nolint:gosec // must differ between runs
 			if _, err := client.Put(t.Context(), "k", value); err != nil {
 				t.Fatal(err)
 			}
@@ -33,13 +33,13 @@ func TestFickle(t *testing.T) {
 	}, etcdtest.Seeds(1))
 }
 
-// A program that does something else each time is told where.
-func TestParting(t *testing.T) {
-	run := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestFickle$", "-test.v") //nolint:gosec // it is this program
-	run.Env = append(os.Environ(), fickle+"=1", "CASTAWAY_RUN=")
+// For a nondeterministic program, the output shows where two runs diverge.
+func TestDivergenceIsReported(t *testing.T) {
+	run := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestNondeterministicChild$", "-test.v") //nolint:gosec // this test binary
+	run.Env = append(os.Environ(), nondeterministicEnv+"=1", "CASTAWAY_RUN=")
 	out, err := run.CombinedOutput()
-	_, parting, _ := strings.Cut(string(out), "The first difference:\n")
-	lines := strings.Split(parting, "\n")
+	_, divergence, _ := strings.Cut(string(out), "The first difference:\n")
+	lines := strings.Split(divergence, "\n")
 	if err == nil || len(lines) < 2 || !strings.Contains(lines[0], "put k ") || !strings.Contains(lines[1], "put k ") || lines[0] == lines[1] {
 		t.Errorf("%v, and it says\n%s", err, out)
 	}

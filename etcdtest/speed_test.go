@@ -5,7 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"net"
-	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -21,67 +20,62 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest/programs"
 )
 
-var rounds = flag.Int("speed", 0, "measure the speed, so many times")
+var rounds = flag.Int("speed", 0, "run this `number` of rounds of each measurement")
 
-// A bar is how fast something must be, as a time or as simulated seconds in a second.
-type bar struct {
-	what string
-	bar  float64
-	unit string
-	// span is how many seconds are simulated, 0 to measure the time.
-	span float64
-	run  func(t *testing.T)
+// measurements can't be ordinary benchmarks, because synctest.Test needs a *testing.T.
+var measurements = []struct {
+	name string
+	// simulatedSeconds is the virtual time that run covers, or 0 if only the real time matters.
+	simulatedSeconds float64
+	run              func(t *testing.T)
+}{
+	// Each client sends 60 requests per second. Targets: 60 and 20 simulated seconds per second.
+	{"Put/clients=1", 60, func(t *testing.T) { putToCluster(t, 1, 60*60) }},
+	{"Put/clients=3", 20, func(t *testing.T) { putToCluster(t, 3, 20*60) }},
+	// The same load on grpc-go alone is the upper bound.
+	{"GRPCOnly/clients=1", 60, func(t *testing.T) { putToEchoServer(t, 1, 60*60) }},
+	{"GRPCOnly/clients=3", 20, func(t *testing.T) { putToEchoServer(t, 3, 20*60) }},
+	// Target: 6 s.
+	{"KeepAliveSixHours", 0, keepAlive},
+	// From New to the first response, in real time. Targets: 3 ms and 80 ms.
+	{"FirstPut/members=1", 0, func(t *testing.T) { firstPut(t) }},
+	{"FirstPut/members=3", 0, func(t *testing.T) { firstPut(t, etcdtest.Members(3)) }},
+	// With faults, on all CPUs. Target: 60 s.
+	{"Counter100Seeds", 0, runCounterSeeds},
 }
 
-var bars = []bar{
-	{"one client, 60 requests a second, three members", 60, "simulated s/s", 60, func(t *testing.T) { request(t, 1, 60*60) }},
-	{"three clients, 60 requests a second each, three members", 20, "simulated s/s", 20, func(t *testing.T) { request(t, 3, 20*60) }},
-	{"the limit: one client, 60 requests a second, grpc-go without etcd", 0, "simulated s/s", 60, func(t *testing.T) { echo(t, 1, 60*60) }},
-	{"the limit: three clients, 60 requests a second each, grpc-go without etcd", 0, "simulated s/s", 20, func(t *testing.T) { echo(t, 3, 20*60) }},
-	{"six hours of keep-alives, three members", 6, "s", 0, keepAlive},
-	{"from New to the first put, one member, real time", 0.003, "s", 0, func(t *testing.T) { firstPut(t) }},
-	{"from New to the first put, three members, real time", 0.08, "s", 0, func(t *testing.T) { firstPut(t, etcdtest.Members(3)) }},
-	{"100 seeds of a counter with faults, all processors", 60, "s", 0, countSeeds},
-}
-
-// TestSpeed prints medians beside their bars, for make bench-applications.
+// TestSpeed prints its measurements in the format that benchstat reads.
 func TestSpeed(t *testing.T) {
 	if *rounds == 0 {
 		t.Skip("without -speed")
 	}
-	for _, b := range bars {
-		var results []float64
-		for i := range *rounds {
-			t.Run(fmt.Sprint(b.what, " ", i), func(t *testing.T) {
-				began := time.Now()
-				b.run(t)
-				result := time.Since(began).Seconds()
-				if b.span > 0 {
-					result = b.span / result
+	for _, m := range measurements {
+		for range *rounds {
+			t.Run(m.name, func(t *testing.T) {
+				start := time.Now()
+				m.run(t)
+				elapsed := time.Since(start)
+				fmt.Printf("Benchmark%s 1 %d ns/op", m.name, elapsed.Nanoseconds())
+				if m.simulatedSeconds > 0 {
+					fmt.Printf(" %.1f simulated-s/s", m.simulatedSeconds/elapsed.Seconds())
 				}
-				results = append(results, result)
+				fmt.Println()
 			})
 		}
-		slices.Sort(results)
-		fmt.Printf("%-75s %8.3g %s", b.what, results[len(results)/2], b.unit)
-		if b.bar > 0 {
-			fmt.Printf(" (bar: %.3g)", b.bar)
-		}
-		fmt.Println()
 	}
 }
 
-// pace is the time between two requests of a client.
-const pace = time.Second / 60
+// requestInterval is the time between two requests of a client.
+const requestInterval = time.Second / 60
 
-func request(t *testing.T, clients, requests int) {
+func putToCluster(t *testing.T, clients, requests int) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := etcdtest.New(t, etcdtest.Members(3))
 		var all sync.WaitGroup
 		for i := range clients {
 			client := cluster.Client()
 			all.Go(func() {
-				tick := time.NewTicker(pace)
+				tick := time.NewTicker(requestInterval)
 				for range requests {
 					if _, err := client.Put(t.Context(), fmt.Sprint("k", i), "v"); err != nil {
 						t.Error(err)
@@ -95,14 +89,14 @@ func request(t *testing.T, clients, requests int) {
 	})
 }
 
-// echoServer answers puts at once.
+// echoServer responds to puts immediately.
 type echoServer struct{ *pb.UnimplementedKVServer }
 
 func (echoServer) Put(context.Context, *pb.PutRequest) (*pb.PutResponse, error) {
 	return &pb.PutResponse{}, nil
 }
 
-func echo(t *testing.T, clients, requests int) {
+func putToEchoServer(t *testing.T, clients, requests int) {
 	synctest.Test(t, func(t *testing.T) {
 		listener := bufconn.Listen(1 << 16)
 		server := grpc.NewServer(grpc.WaitForHandlers(true))
@@ -117,7 +111,7 @@ func echo(t *testing.T, clients, requests int) {
 			}
 			all.Go(func() {
 				defer func() { _ = conn.Close() }()
-				tick := time.NewTicker(pace)
+				tick := time.NewTicker(requestInterval)
 				for range requests {
 					if _, err := pb.NewKVClient(conn).Put(t.Context(), &pb.PutRequest{Key: []byte("k"), Value: []byte("v")}); err != nil {
 						t.Error(err)
@@ -154,14 +148,14 @@ func firstPut(t *testing.T, options ...etcdtest.Option) {
 	}
 }
 
-func countSeeds(t *testing.T) {
+func runCounterSeeds(t *testing.T) {
 	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		var all sync.WaitGroup
 		for range 3 {
 			client := cluster.Client()
 			all.Go(func() {
 				for range 100 {
-					_ = programs.Add(t.Context(), client, "n") // Check judges
+					_ = programs.Add(t.Context(), client, "n") // Run checks the history
 					time.Sleep(50 * time.Millisecond)
 				}
 			})

@@ -17,8 +17,8 @@ type Cache struct {
 	values map[string]string
 }
 
-// FollowOnce reads all keys, and then follows their changes. That alone is wrong: the watch ends when it has missed changes
-// that are compacted by now, and the cache stays as it is.
+// FollowOnce reads all keys, and then watches for changes. That alone is wrong: the watch is canceled if the
+// revisions that it needs are compacted, and the cache goes stale.
 func (c *Cache) FollowOnce(ctx context.Context) error {
 	r, err := c.Client.Get(ctx, c.Prefix, clientv3.WithPrefix())
 	if err != nil {
@@ -40,7 +40,7 @@ func (c *Cache) FollowOnce(ctx context.Context) error {
 // Follow keeps the cache up to date. When a watch ends, it reads all keys again.
 func (c *Cache) Follow(ctx context.Context) error {
 	for ctx.Err() == nil {
-		if err := untilDone(ctx, func() error { return c.FollowOnce(ctx) }); err != nil {
+		if err := retry(ctx, func() error { return c.FollowOnce(ctx) }); err != nil {
 			return err
 		}
 	}
@@ -59,7 +59,7 @@ func (c *Cache) apply(events []*clientv3.Event) {
 	}
 }
 
-// Values returns what the cache knows.
+// Values returns a copy of the cache's contents.
 func (c *Cache) Values() map[string]string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

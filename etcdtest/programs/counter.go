@@ -9,7 +9,7 @@ import (
 
 // AddBlindly adds 1 to a counter. It is wrong: two clients that read the same number write the same sum.
 func AddBlindly(ctx context.Context, client *clientv3.Client, counter string) error {
-	n, _, err := number(ctx, client, counter)
+	n, _, err := getInt(ctx, client, counter)
 	if err != nil {
 		return err
 	}
@@ -20,7 +20,7 @@ func AddBlindly(ctx context.Context, client *clientv3.Client, counter string) er
 // Add adds 1 to a counter. It writes only if nobody has written since it read, and otherwise tries again.
 func Add(ctx context.Context, client *clientv3.Client, counter string) error {
 	for {
-		n, revision, err := number(ctx, client, counter)
+		n, revision, err := getInt(ctx, client, counter)
 		if err != nil {
 			return err
 		}
@@ -34,8 +34,8 @@ func Add(ctx context.Context, client *clientv3.Client, counter string) error {
 	}
 }
 
-// number reads a number, and the revision that wrote it. Both are 0 if there is none.
-func number(ctx context.Context, client *clientv3.Client, key string) (n int, revision int64, err error) {
+// getInt returns the integer value and the mod revision of a key. Both are 0 if the key does not exist.
+func getInt(ctx context.Context, client *clientv3.Client, key string) (n int, revision int64, err error) {
 	r, err := client.Get(ctx, key)
 	if err != nil || len(r.Kvs) == 0 {
 		return 0, 0, err

@@ -1,3 +1,3 @@
-// Package programs has six programs that use etcd, each of them first wrong and then right. docs/test/etcd-clients.md explains
-// them.
+// Package programs contains small programs that use etcd, each in a faulty and a correct version. See
+// docs/test/etcd-clients.md.
 package programs

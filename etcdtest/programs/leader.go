@@ -9,10 +9,10 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 )
 
-// NumberBlindly issues invoice numbers while it is the leader. It is wrong: a leader whose lease has expired does not know
-// that there is another one, and both issue the same numbers.
-func NumberBlindly(ctx context.Context, client *clientv3.Client, issue func(n int)) error {
-	return lead(ctx, client, func(_ *concurrency.Election, n int) error {
+// IssueInvoicesBlindly issues invoice numbers while it is the leader. It is wrong: a leader whose lease has expired
+// does not know that there is another one, and both issue the same numbers.
+func IssueInvoicesBlindly(ctx context.Context, client *clientv3.Client, issue func(n int)) error {
+	return whileLeader(ctx, client, func(_ *concurrency.Election, n int) error {
 		_, err := client.Put(ctx, "invoice", strconv.Itoa(n))
 		if err == nil {
 			issue(n)
@@ -21,9 +21,10 @@ func NumberBlindly(ctx context.Context, client *clientv3.Client, issue func(n in
 	})
 }
 
-// Number issues invoice numbers while it is the leader. It writes each number only if it still leads at that moment.
-func Number(ctx context.Context, client *clientv3.Client, issue func(n int)) error {
-	return lead(ctx, client, func(election *concurrency.Election, n int) error {
+// IssueInvoices issues invoice numbers while it is the leader. It writes each number only if it still leads at that
+// moment.
+func IssueInvoices(ctx context.Context, client *clientv3.Client, issue func(n int)) error {
+	return whileLeader(ctx, client, func(election *concurrency.Election, n int) error {
 		r, err := client.Txn(ctx).
 			If(clientv3.Compare(clientv3.CreateRevision(election.Key()), "=", election.Rev())).
 			Then(clientv3.OpPut("invoice", strconv.Itoa(n))).
@@ -39,8 +40,8 @@ func Number(ctx context.Context, client *clientv3.Client, issue func(n int)) err
 	})
 }
 
-// lead waits until it is the leader, and then calls a function with one number after the other until that fails.
-func lead(ctx context.Context, client *clientv3.Client, next func(election *concurrency.Election, n int) error) error {
+// whileLeader wins an election, and then calls next with consecutive numbers until it fails.
+func whileLeader(ctx context.Context, client *clientv3.Client, next func(election *concurrency.Election, n int) error) error {
 	session, err := concurrency.NewSession(client, concurrency.WithTTL(2))
 	if err != nil {
 		return err
@@ -50,7 +51,7 @@ func lead(ctx context.Context, client *clientv3.Client, next func(election *conc
 	if err := election.Campaign(ctx, "me"); err != nil {
 		return err
 	}
-	n, _, err := number(ctx, client, "invoice")
+	n, _, err := getInt(ctx, client, "invoice")
 	for err == nil {
 		n++
 		err = next(election, n)

@@ -10,8 +10,8 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest"
 )
 
-// WriteLocked writes to a ledger while it holds a lock. It is wrong: if the process stalls for longer than its lease lasts,
-// somebody else gets the lock, and this one writes nevertheless.
+// WriteLocked writes to a ledger while it holds a lock. It is wrong: if the process pauses for longer than its lease,
+// another client gets the lock, and this one keeps writing.
 func WriteLocked(ctx context.Context, client *clientv3.Client, ledger *etcdtest.Lock) error {
 	return withLock(ctx, client, func(token int64) error {
 		ledger.Touch(token)
@@ -19,8 +19,8 @@ func WriteLocked(ctx context.Context, client *clientv3.Client, ledger *etcdtest.
 	})
 }
 
-// WriteFenced writes to a ledger while it holds a lock. The ledger compares the token with the highest that it has seen, and
-// refuses whoever has lost the lock.
+// WriteFenced writes to a ledger while it holds a lock. The ledger rejects a fencing token that is lower than one
+// that it has already seen.
 func WriteFenced(ctx context.Context, client *clientv3.Client, ledger *etcdtest.Lock) error {
 	return withLock(ctx, client, ledger.TouchFenced)
 }

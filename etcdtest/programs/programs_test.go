@@ -19,7 +19,7 @@ import (
 
 var (
 	wrong  = flag.Bool("wrong", false, "test the wrong programs")
-	update = flag.Bool("update", false, "write what tests print into the page")
+	update = flag.Bool("update", false, "write what tests print into the guide")
 )
 
 // seeds keeps the tests short. Use -castaway.seeds for more.
@@ -49,7 +49,7 @@ func TestCounter(t *testing.T) {
 	add := choose(programs.AddBlindly, programs.Add)
 	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		var done, unknown atomic.Int64
-		together(3, func(int) {
+		inParallel(3, func(int) {
 			client := cluster.Client()
 			for range 20 {
 				if add(t.Context(), client, "n") == nil {
@@ -61,15 +61,15 @@ func TestCounter(t *testing.T) {
 			}
 		})
 		if n := finalNumber(t, cluster, "n"); n < done.Load() || n > done.Load()+unknown.Load() {
-			t.Errorf("%d additions are done, %d perhaps, and the counter is %d", done.Load(), unknown.Load(), n)
+			t.Errorf("%d additions succeeded, %d may have, and the counter is %d", done.Load(), unknown.Load(), n)
 		}
 	}, seeds)
 }
 
 func TestRetry(t *testing.T) {
-	sell := choose(programs.SellAgain, programs.SellOnce)
+	sell := choose(programs.SellAtLeastOnce, programs.SellOnce)
 	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
-		together(2, func(counter int) {
+		inParallel(2, func(counter int) {
 			client := cluster.Client()
 			for i := range 20 {
 				if err := sell(t.Context(), client, fmt.Sprint("ticket/", counter, "/", i)); err != nil {
@@ -87,10 +87,10 @@ func TestRetry(t *testing.T) {
 func TestLock(t *testing.T) {
 	write := choose(programs.WriteLocked, programs.WriteFenced)
 	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
-		together(3, func(int) {
+		inParallel(3, func(int) {
 			client := cluster.Client()
 			for range 4 {
-				_ = write(t.Context(), client, cluster.Lock("ledger")) // whoever loses the lock tries again
+				_ = write(t.Context(), client, cluster.Lock("ledger")) // after losing the lock, try again
 				time.Sleep(time.Second)
 			}
 		})
@@ -103,16 +103,16 @@ func TestCache(t *testing.T) {
 		cache := &programs.Cache{Client: cluster.Client(), Prefix: "config/"}
 		ctx, cancel := context.WithCancel(t.Context())
 		var following sync.WaitGroup
-		following.Go(func() { _ = follow(cache, ctx) }) // it ends with the context
+		following.Go(func() { _ = follow(cache, ctx) }) // returns when ctx is canceled
 		writer := cluster.Client()
 		for i := range 40 {
 			r, err := writer.Put(ctx, fmt.Sprint("config/", i%5), strconv.Itoa(i))
 			if err == nil && i%5 == 0 {
-				_, _ = writer.Compact(ctx, r.Header.Revision) // or the next time
+				_, _ = writer.Compact(ctx, r.Header.Revision) // a later one will succeed
 			}
 			time.Sleep(time.Second)
 		}
-		cluster.Calm()
+		cluster.EndFaults()
 		time.Sleep(20 * time.Second)
 		r, err := writer.Get(ctx, "config/", clientv3.WithPrefix())
 		if err != nil {
@@ -131,16 +131,16 @@ func TestCache(t *testing.T) {
 }
 
 func TestLeader(t *testing.T) {
-	number := choose(programs.NumberBlindly, programs.Number)
+	number := choose(programs.IssueInvoicesBlindly, programs.IssueInvoices)
 	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		ctx, cancel := context.WithTimeout(t.Context(), 40*time.Second)
 		defer cancel()
 		var mu sync.Mutex
 		issued := map[int]bool{}
-		together(3, func(int) {
+		inParallel(3, func(int) {
 			client := cluster.Client()
 			for ctx.Err() == nil {
-				_ = number(ctx, client, func(n int) { // whoever does not lead any more tries again
+				_ = number(ctx, client, func(n int) { // after losing leadership, campaign again
 					mu.Lock()
 					defer mu.Unlock()
 					if issued[n] && !t.Failed() {
@@ -160,9 +160,9 @@ func TestRegistration(t *testing.T) {
 		client := cluster.Client()
 		ctx, cancel := context.WithCancel(t.Context())
 		var registered sync.WaitGroup
-		registered.Go(func() { _ = register(ctx, client, "service/web", "10.0.0.7:80") }) // it ends with the context
+		registered.Go(func() { _ = register(ctx, client, "service/web", "10.0.0.7:80") }) // returns when ctx is canceled
 		time.Sleep(time.Minute)
-		cluster.Calm()
+		cluster.EndFaults()
 		time.Sleep(20 * time.Second)
 		if r, err := client.Get(ctx, "service/web"); err != nil {
 			t.Error(err)
@@ -174,8 +174,8 @@ func TestRegistration(t *testing.T) {
 	}, seeds)
 }
 
-// together calls a function n times at once, and waits until all calls have returned.
-func together(n int, do func(i int)) {
+// inParallel calls do concurrently n times, and waits for all calls.
+func inParallel(n int, do func(i int)) {
 	var all sync.WaitGroup
 	for i := range n {
 		all.Go(func() { do(i) })
@@ -183,10 +183,10 @@ func together(n int, do func(i int)) {
 	all.Wait()
 }
 
-// finalNumber ends all faults and returns a number.
+// finalNumber ends all faults and reads the integer value of a key.
 func finalNumber(t *testing.T, cluster *etcdtest.Cluster, key string) int64 {
 	t.Helper()
-	cluster.Calm()
+	cluster.EndFaults()
 	time.Sleep(10 * time.Second)
 	r, err := cluster.Client().Get(t.Context(), key)
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// RegisterOnce tells others where a service is, for as long as it runs. That alone is wrong: after an outage that lasts longer
-// than the lease, the key is gone, although the service still runs.
+// RegisterOnce publishes a service's address under a lease. That alone is wrong: after an outage that outlasts the
+// lease, the key is gone, although the service still runs.
 func RegisterOnce(ctx context.Context, client *clientv3.Client, service, address string) error {
 	lease, err := client.Grant(ctx, 5)
 	if err != nil {
@@ -25,10 +25,10 @@ func RegisterOnce(ctx context.Context, client *clientv3.Client, service, address
 	return nil
 }
 
-// Register tells others where a service is, and does so again whenever the lease has expired.
+// Register publishes a service's address, and does so again whenever the lease has expired.
 func Register(ctx context.Context, client *clientv3.Client, service, address string) error {
 	for ctx.Err() == nil {
-		if err := untilDone(ctx, func() error { return RegisterOnce(ctx, client, service, address) }); err != nil {
+		if err := retry(ctx, func() error { return RegisterOnce(ctx, client, service, address) }); err != nil {
 			return err
 		}
 	}

@@ -9,10 +9,10 @@ import (
 	"go.etcd.io/etcd/client/v3/concurrency"
 )
 
-// SellAgain counts a sold ticket, and tries until that succeeds. It is wrong: an error can also mean that the ticket was
-// counted, and only the answer got lost.
-func SellAgain(ctx context.Context, client *clientv3.Client, _ string) error {
-	return untilDone(ctx, func() error {
+// SellAtLeastOnce counts a sold ticket, and retries on errors. It is wrong: an error can also mean that the ticket
+// was counted, and only the response was lost.
+func SellAtLeastOnce(ctx context.Context, client *clientv3.Client, _ string) error {
+	return retry(ctx, func() error {
 		_, err := concurrency.NewSTM(client, func(s concurrency.STM) error {
 			n, _ := strconv.Atoi(s.Get("sold"))
 			s.Put("sold", strconv.Itoa(n+1))
@@ -22,10 +22,10 @@ func SellAgain(ctx context.Context, client *clientv3.Client, _ string) error {
 	})
 }
 
-// SellOnce counts a sold ticket, and tries until that succeeds. It writes down the ticket in the same transaction, and so
-// knows whether an earlier try has counted it.
+// SellOnce counts a sold ticket, and retries on errors. It is idempotent, because it records the ticket in the same
+// transaction.
 func SellOnce(ctx context.Context, client *clientv3.Client, ticket string) error {
-	return untilDone(ctx, func() error {
+	return retry(ctx, func() error {
 		_, err := concurrency.NewSTM(client, func(s concurrency.STM) error {
 			if s.Get(ticket) != "" {
 				return nil
@@ -39,8 +39,8 @@ func SellOnce(ctx context.Context, client *clientv3.Client, ticket string) error
 	})
 }
 
-// untilDone repeats something until it succeeds or the context ends.
-func untilDone(ctx context.Context, do func() error) error {
+// retry calls do until it succeeds or ctx is canceled.
+func retry(ctx context.Context, do func() error) error {
 	for {
 		if err := do(); err == nil || ctx.Err() != nil {
 			return err

@@ -16,48 +16,48 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// client is somebody who talks to the cluster, perhaps about many things at once. In the world, a client does one thing
-// at a time, so that this one has several names there: c1, c1/2, c1/3 and so on.
-type client struct {
-	names int
-	// free are those names that nothing is done under, in order.
+// clientSlots maps a real client to simulated ones. A real client has many requests and watches in flight, but a
+// simulated one has only one. So each uses a slot: a simulated client named c1, c1/2, c1/3 and so on.
+type clientSlots struct {
+	count int
+	// free lists the numbers of the unused slots in ascending order.
 	free []int
 }
 
-func nameOf(client string, number int) string {
+func slotName(client string, number int) string {
 	if number == 1 {
 		return client
 	}
 	return fmt.Sprintf("%s/%d", client, number)
 }
 
-// Join makes a client known to the world, so that faults can be about it before it has asked for anything.
+// Join adds a client to the world, so that faults can target it before its first request.
 func (c *Cluster) Join(client string) error {
 	joined := make(chan error, 1)
-	c.submit(arrival{client: client, take: func(unit.Time) {
+	c.submit(input{client: client, schedule: func(unit.Time) {
 		if c.clients[client] != nil {
 			joined <- nil
 			return
 		}
-		number, err := c.takeName(client)
+		number, err := c.acquireSlot(client)
 		if err == nil {
-			c.release(client, number)
+			c.releaseSlot(client, number)
 		}
 		joined <- err
 	}})
 	select {
 	case err := <-joined:
 		return err
-	case <-c.ended:
-		return errEnded
+	case <-c.closing:
+		return errRunEnded
 	}
 }
 
-// takeName returns the lowest free name of a client.
-func (c *Cluster) takeName(name string) (int, error) {
+// acquireSlot returns the number of a client's lowest free slot, and adds a slot if there is none.
+func (c *Cluster) acquireSlot(name string) (int, error) {
 	x := c.clients[name]
 	if x == nil {
-		x = &client{}
+		x = &clientSlots{}
 		c.clients[name] = x
 	}
 	if len(x.free) > 0 {
@@ -65,22 +65,23 @@ func (c *Cluster) takeName(name string) (int, error) {
 		x.free = x.free[1:]
 		return number, nil
 	}
-	if err := c.world.AddClient(raftsim.Client{Name: nameOf(name, x.names+1), Manual: true, Timeout: c.patience}); err != nil {
+	err := c.world.AddClient(raftsim.Client{Name: slotName(name, x.count+1), Manual: true, Timeout: c.requestTimeout})
+	if err != nil {
 		return 0, err
 	}
-	x.names++
-	return x.names, nil
+	x.count++
+	return x.count, nil
 }
 
-// parts returns the actions that do to each connection of a client in the world what is to be done to the client.
-func (c *Cluster) parts(a action.Action) (list []action.Action) {
+// expandToSlots replaces a fault of a client by the same fault for each of its slots. Other actions are unchanged.
+func (c *Cluster) expandToSlots(a action.Action) (list []action.Action) {
 	switch a := a.(type) {
 	case action.PauseClient:
-		for _, name := range c.namesOf(a.Client) {
+		for _, name := range c.slotNames(a.Client) {
 			list = append(list, action.PauseClient{Client: name, For: a.For})
 		}
 	case action.Disconnect:
-		for _, name := range c.namesOf(a.Client) {
+		for _, name := range c.slotNames(a.Client) {
 			list = append(list, action.Disconnect{Client: name})
 		}
 	default:
@@ -89,87 +90,87 @@ func (c *Cluster) parts(a action.Action) (list []action.Action) {
 	return list
 }
 
-// namesOf returns the names that a client has in the world.
-func (c *Cluster) namesOf(client string) []string {
+// slotNames returns the names of all slots of a client.
+func (c *Cluster) slotNames(client string) []string {
 	list := []string{client}
 	if x := c.clients[client]; x != nil {
-		for number := 2; number <= x.names; number++ {
-			list = append(list, nameOf(client, number))
+		for number := 2; number <= x.count; number++ {
+			list = append(list, slotName(client, number))
 		}
 	}
 	return list
 }
 
-// begin plans an action of a client, under a name of its own. The caller hears what happens to it.
-func (c *Cluster) begin(client string, at unit.Time, who caller, command func(name string) action.Action) (string, error) {
-	number, err := c.takeName(client)
+// startInSlot schedules an action in a free slot of a client, subscribes to that slot's events, and returns its name.
+func (c *Cluster) startInSlot(client string, at unit.Time, sub subscriber, command func(name string) action.Action) (string, error) {
+	number, err := c.acquireSlot(client)
 	if err != nil {
 		return "", err
 	}
-	name := nameOf(client, number)
+	name := slotName(client, number)
 	if err := c.world.Schedule(action.Scheduled{At: at, Action: command(name)}); err != nil {
-		c.release(client, number)
+		c.releaseSlot(client, number)
 		return "", err
 	}
-	c.callers[name] = &called{who, client, number}
+	c.subscriptions[name] = &subscription{sub, client, number}
 	return name, nil
 }
 
-// called is a caller with the name that it uses.
-type called struct {
-	caller
+// subscription is a subscriber together with the slot that it occupies.
+type subscription struct {
+	subscriber
 	client string
-	number int
+	slot   int
 }
 
-// forget frees a name.
-func (c *Cluster) forget(name string) {
-	if x := c.callers[name]; x != nil {
-		delete(c.callers, name)
-		c.release(x.client, x.number)
+// unsubscribe removes the subscriber of the named slot and frees the slot.
+func (c *Cluster) unsubscribe(name string) {
+	if x := c.subscriptions[name]; x != nil {
+		delete(c.subscriptions, name)
+		c.releaseSlot(x.client, x.slot)
 	}
 }
 
-func (c *Cluster) release(client string, number int) {
+func (c *Cluster) releaseSlot(client string, number int) {
 	x := c.clients[client]
 	i, _ := slices.BinarySearch(x.free, number)
 	x.free = slices.Insert(x.free, i, number)
 }
 
-// Keys of metadata that a client can send with a request.
+// Keys of gRPC metadata that a client can send with a request.
 const (
-	// LabelKey tells equal requests of a client at the same moment apart.
+	// LabelKey orders otherwise identical requests that a client sends at the same instant.
 	LabelKey = "castaway-label"
-	// CallKey is what the client calls the request; see Cluster.Op.
+	// CallKey gives a request an ID for Cluster.OpForCall.
 	CallKey = "castaway-call"
 )
 
-// Op returns the number that an operation of raftsim.World has, by the name that its client gave it. It returns false for
-// requests that never reached the cluster.
-func (c *Cluster) Op(call string) (int, bool) {
+// OpForCall returns the number of the world's operation for the request with the given CallKey. It returns false if
+// that request never reached the cluster.
+func (c *Cluster) OpForCall(call string) (int, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	op, ok := c.ops[call]
+	op, ok := c.opsByCallID[call]
 	return op, ok
 }
 
-// caller's identity, as the context of a request has it.
-func identify(ctx context.Context) (client, label string) {
-	client = first(ctx, server.ClientKey)
+// identifyClient returns the client's name and the LabelKey from the context of a request.
+func identifyClient(ctx context.Context) (client, label string) {
+	client = metadataValue(ctx, server.ClientKey)
 	if p, ok := peer.FromContext(ctx); ok && client == "" {
 		client = p.Addr.String()
 	}
-	return cmp.Or(client, "client"), first(ctx, LabelKey)
+	return cmp.Or(client, "client"), metadataValue(ctx, LabelKey)
 }
 
-// requiresLeader reports whether a client wants no answer from a member without a leader: clientv3.WithRequireLeader.
-func requiresLeader(ctx context.Context) bool { return first(ctx, "hasleader") == "true" }
+// requiresLeader reports whether the client used clientv3.WithRequireLeader.
+func requiresLeader(ctx context.Context) bool { return metadataValue(ctx, "hasleader") == "true" }
 
-func first(ctx context.Context, key string) string {
+func metadataValue(ctx context.Context, key string) string {
 	if list := metadata.ValueFromIncomingContext(ctx, key); len(list) > 0 {
 		return list[0]
 	}
 	return ""
 }
 
-var errEnded = errors.New("castaway: the run has ended")
+var errRunEnded = errors.New("castaway: the run has ended")

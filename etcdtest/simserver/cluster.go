@@ -17,106 +17,116 @@ import (
 
 // Cluster is a simulated cluster for real clients. Its methods can be called from several goroutines.
 type Cluster struct {
-	// began is the time at which the world was at 0.
-	began time.Time
-	// arrived has a value while there is something new in arrivals.
-	arrived chan struct{}
-	// ended is closed when the cluster stops, and done when its goroutine has ended.
-	ended, done chan struct{}
-	end         sync.Once
+	// epoch is the clock time that corresponds to the world's time 0.
+	epoch time.Time
+	// inputReady wakes the run loop when an input has been queued.
+	inputReady chan struct{}
+	// closing is closed by Close, and done when the run loop has exited.
+	closing, done chan struct{}
+	closeOnce     sync.Once
 
 	// mu guards everything below, and the world.
-	mu       sync.Mutex
-	world    *raftsim.World
-	arrivals []arrival
-	members  map[raft.ID]*Member
-	clients  map[string]*client
-	// callers are those who wait for something, by the name that their client has in the world.
-	callers map[string]*called
-	// ops are the numbers of operations, by the names that their clients gave them.
-	ops map[string]int
-	// patience is how long a member works on a request.
-	patience unit.Time
-	conns    map[*conn]struct{}
-	// paused are the clients that are paused.
-	paused  map[string]bool
-	observe func(*trace.Event)
-	// awaited are conditions that somebody waits for.
-	awaited []awaited
+	mu      sync.Mutex
+	world   *raftsim.World
+	inputs  []input
+	members map[raft.ID]*Member
+	clients map[string]*clientSlots
+	// subscriptions holds the requests and watches in flight, by slot name.
+	subscriptions map[string]*subscription
+	// opsByCallID maps the CallKey of a request to the number of its operation in the world.
+	opsByCallID map[string]int
+	// requestTimeout is the time after which a request fails with an unknown outcome.
+	requestTimeout unit.Time
+	conns          map[*serverConn]struct{}
+	// pausedClients is the set of clients whose connections are paused.
+	pausedClients map[string]bool
+	onEvent       func(*trace.Event)
+	// waiters are the blocked calls of Await.
+	waiters []conditionWaiter
 }
 
-// arrival is something for the world to do. Those of the same moment are ordered by their other fields.
-type arrival struct {
+// input is a request or action on its way into the world. Inputs with the same time are sorted by their other fields.
+type input struct {
 	at                     time.Duration
 	member                 raft.ID
 	client, label, content string
-	// take plans it for a time.
-	take func(at unit.Time)
+	// schedule adds the input to the world. It is called with the cluster's mutex held.
+	schedule func(at unit.Time)
 }
 
-// caller is somebody who waits for events about a client of the world.
-type caller interface {
-	// hear processes an event. It returns false when there is nothing more to wait for.
-	hear(*trace.Event) bool
-	// fail tells that the cluster has ended.
+// subscriber receives the events of one simulated client.
+type subscriber interface {
+	// handleEvent processes an event. It returns false to end the subscription.
+	handleEvent(*trace.Event) bool
+	// fail is called if the cluster stops or the run ends first.
 	fail(error)
 }
 
-// Start lets a world go on with the clock. From then on, it belongs to the cluster. Observe, if set, sees all events; it
-// must not call the cluster. Close the cluster to stop it.
+// Start takes ownership of a world and advances it in step with the clock, until Close. If observe is not nil, it is
+// called for each event, and must not call the cluster.
 func Start(w *raftsim.World, observe func(*trace.Event)) *Cluster {
 	c := &Cluster{
-		began: time.Now().Add(-time.Duration(w.Now())), arrived: make(chan struct{}, 1), ended: make(chan struct{}), done: make(chan struct{}),
-		world: w, members: map[raft.ID]*Member{}, clients: map[string]*client{}, callers: map[string]*called{}, ops: map[string]int{}, conns: map[*conn]struct{}{},
-		paused: map[string]bool{}, observe: observe, patience: 6*unit.Second + 2*w.Config().Timing.Election.Min,
+		epoch:          time.Now().Add(-time.Duration(w.Now())),
+		inputReady:     make(chan struct{}, 1),
+		closing:        make(chan struct{}),
+		done:           make(chan struct{}),
+		world:          w,
+		members:        map[raft.ID]*Member{},
+		clients:        map[string]*clientSlots{},
+		subscriptions:  map[string]*subscription{},
+		opsByCallID:    map[string]int{},
+		conns:          map[*serverConn]struct{}{},
+		pausedClients:  map[string]bool{},
+		onEvent:        observe,
+		requestTimeout: 6*unit.Second + 2*w.Config().Timing.Election.Min,
 	}
 	go c.run()
 	return c
 }
 
-// Close stops the cluster. Whoever waits for an answer gets server.ErrStopped.
+// Close stops the cluster. Requests in flight fail with server.ErrStopped.
 func (c *Cluster) Close() {
-	c.end.Do(func() { close(c.ended) })
+	c.closeOnce.Do(func() { close(c.closing) })
 	<-c.done
 }
 
-// Look calls a function with the world as it is now. The function must not change it, nor call the cluster.
-func (c *Cluster) Look(at func(*raftsim.World)) {
+// Observe calls f with the world in its current state. f must neither modify the world nor call the cluster.
+func (c *Cluster) Observe(f func(*raftsim.World)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	at(c.world)
+	f(c.world)
 }
 
-// Do carries out an action, such as a fault, and returns when that has happened. The errors are those of
-// raftsim.World.Plan, and server.ErrStopped.
+// Do executes an action, such as a fault, and waits for it. It returns the errors of raftsim.World.Schedule, or
+// server.ErrStopped.
 func (c *Cluster) Do(a action.Action) error {
-	planned := make(chan error, 1)
-	c.submit(arrival{content: a.String(), take: func(at unit.Time) {
+	scheduled := make(chan error, 1)
+	c.submit(input{content: a.String(), schedule: func(at unit.Time) {
 		var err error
-		for _, part := range c.parts(a) {
+		for _, part := range c.expandToSlots(a) {
 			if err == nil {
 				err = c.world.Schedule(action.Scheduled{At: at, Action: part})
 			}
 		}
-		planned <- err
+		scheduled <- err
 	}})
 	select {
-	case err := <-planned:
+	case err := <-scheduled:
 		return err
-	case <-c.ended:
+	case <-c.closing:
 		return server.ErrStopped
 	}
 }
 
-// submit passes something to the world.
-func (c *Cluster) submit(a arrival) {
+// submit queues an input for the run loop.
+func (c *Cluster) submit(a input) {
 	c.mu.Lock()
-	a.at = time.Since(c.began)
-	c.arrivals = append(c.arrivals, a)
+	a.at = time.Since(c.epoch)
+	c.inputs = append(c.inputs, a)
 	c.mu.Unlock()
 	select {
-	case c.arrived <- struct{}{}:
-	default: // there is a signal already
+	case c.inputReady <- struct{}{}:
+	default: // already signaled
 	}
 }
 
@@ -128,70 +138,72 @@ func (c *Cluster) run() {
 	defer timer.Stop()
 	for {
 		select {
-		case <-c.ended:
+		case <-c.closing:
 			return
 		case <-timer.C:
-		case <-c.arrived:
+		case <-c.inputReady:
 		}
-		timer.Reset(c.turn())
+		timer.Reset(c.advance())
 	}
 }
 
-// turn hands in what has arrived before now, runs the world up to now, and returns how long it then has nothing to do.
-func (c *Cluster) turn() time.Duration {
+// advance schedules the queued inputs, runs the world up to the current time, and returns how long it can then sleep.
+func (c *Cluster) advance() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	now := time.Since(c.began)
-	for _, a := range c.takeArrivals(now) {
-		a.take(unit.Time(now))
+	now := time.Since(c.epoch)
+	for _, a := range c.takeInputs(now) {
+		a.schedule(unit.Time(now))
 	}
 	next, more := c.world.NextStepTime()
 	for more && next <= unit.Time(now) {
 		c.world.Step()
 		for i := range c.world.Events() {
-			c.tell(&c.world.Events()[i])
+			c.dispatch(&c.world.Events()[i])
 		}
 		next, more = c.world.NextStepTime()
 	}
 	c.world.RunUntil(unit.Time(now))
 	if c.world.Violation() != nil {
-		c.failAll(errEnded)
+		c.failAll(errRunEnded)
 	}
 	switch {
-	case len(c.arrivals) > 0:
+	case len(c.inputs) > 0:
 		return 1
 	case more:
-		return max(1, time.Duration(next)-time.Since(c.began))
+		return max(1, time.Duration(next)-time.Since(c.epoch))
 	}
-	return time.Hour // nothing happens by itself
+	return time.Hour // the world is idle
 }
 
-// takeArrivals returns what has arrived before a moment, in order. What arrives at that very moment may not be complete
-// yet, so that it stays.
-func (c *Cluster) takeArrivals(now time.Duration) []arrival {
+// takeInputs removes and returns the inputs from before now, sorted. Those of the current instant stay, because more
+// may follow.
+func (c *Cluster) takeInputs(now time.Duration) []input {
 	if unit.Time(now) <= c.world.Now() {
-		return nil // the clock has not moved since the last turn
+		return nil // the clock has not moved since the last call
 	}
-	slices.SortStableFunc(c.arrivals, func(a, b arrival) int {
+	slices.SortStableFunc(c.inputs, func(a, b input) int {
 		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.member, b.member), cmp.Compare(a.client, b.client),
 			cmp.Compare(a.label, b.label), cmp.Compare(a.content, b.content))
 	})
-	n, _ := slices.BinarySearchFunc(c.arrivals, now, func(a arrival, now time.Duration) int { return cmp.Compare(a.at, now) })
-	list := c.arrivals[:n:n]
-	c.arrivals = slices.Clone(c.arrivals[n:])
+	n, _ := slices.BinarySearchFunc(c.inputs, now, func(a input, now time.Duration) int {
+		return cmp.Compare(a.at, now)
+	})
+	list := c.inputs[:n:n]
+	c.inputs = slices.Clone(c.inputs[n:])
 	return list
 }
 
-// tell passes an event to those whom it concerns.
-func (c *Cluster) tell(e *trace.Event) {
-	if c.observe != nil {
-		c.observe(e)
+// dispatch passes an event to the observer, its client's subscriber, the connections and the waiters.
+func (c *Cluster) dispatch(e *trace.Event) {
+	if c.onEvent != nil {
+		c.onEvent(e)
 	}
-	if who := c.callers[e.Client]; who != nil && !who.hear(e) {
-		c.forget(e.Client)
+	if sub := c.subscriptions[e.Client]; sub != nil && !sub.handleEvent(e) {
+		c.unsubscribe(e.Client)
 	}
-	c.noteConns(e)
-	c.awaited = slices.DeleteFunc(c.awaited, func(x awaited) bool {
+	c.updateConns(e)
+	c.waiters = slices.DeleteFunc(c.waiters, func(x conditionWaiter) bool {
 		holds := x.condition(c.world)
 		if holds {
 			close(x.met)
@@ -200,46 +212,46 @@ func (c *Cluster) tell(e *trace.Event) {
 	})
 }
 
-// awaited is a condition that somebody waits for.
-type awaited struct {
+// conditionWaiter is a blocked call of Await.
+type conditionWaiter struct {
 	condition func(*raftsim.World) bool
 	met       chan struct{}
 }
 
 // Await returns when a condition holds. The condition must not change the world, nor call the cluster.
 func (c *Cluster) Await(ctx context.Context, condition func(*raftsim.World) bool) error {
-	x := awaited{condition, make(chan struct{})}
+	x := conditionWaiter{condition, make(chan struct{})}
 	c.mu.Lock()
 	if condition(c.world) {
 		c.mu.Unlock()
 		return nil
 	}
-	c.awaited = append(c.awaited, x)
+	c.waiters = append(c.waiters, x)
 	c.mu.Unlock()
 	select {
 	case <-x.met:
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-c.ended:
+	case <-c.closing:
 		return server.ErrStopped
 	}
 }
 
-// stop ends everything that waits for the world.
+// stop fails all requests and watches, and severs all connections.
 func (c *Cluster) stop() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.failAll(server.ErrStopped)
 	for x := range c.conns {
-		_ = x.cut() // it was to break
+		_ = x.sever()
 	}
 }
 
-// failAll tells everybody who waits that there is nothing to wait for.
+// failAll ends all subscriptions with an error.
 func (c *Cluster) failAll(err error) {
-	for _, who := range c.callers {
-		who.fail(err)
+	for _, sub := range c.subscriptions {
+		sub.fail(err)
 	}
-	clear(c.callers)
+	clear(c.subscriptions)
 }

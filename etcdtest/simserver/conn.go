@@ -15,108 +15,108 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// conn is a member's end of a connection. It breaks when the member stops. While the member or the client is paused,
-// nothing passes: neither notices that the other one is gone.
-type conn struct {
+// serverConn is a member's end of a connection. It is severed when the member stops. While the member or the client
+// is paused, no data passes, and neither side gets an error.
+type serverConn struct {
 	net.Conn
 	cluster *Cluster
 	member  raft.ID
 	client  string
-	// frozen is closed when the pause ends, nil if there is none.
-	frozen atomic.Pointer[chan struct{}]
-	broken chan struct{}
-	once   sync.Once
+	// resumed is nil unless the connection is paused. The channel is closed when the pause ends.
+	resumed atomic.Pointer[chan struct{}]
+	severed chan struct{}
+	once    sync.Once
 }
 
-// address is the name of a client.
-type address string
+// nameAddr is a net.Addr that consists of the name of a client or member.
+type nameAddr string
 
-func (address) Network() string  { return "simulated" }
-func (a address) String() string { return string(a) }
+func (nameAddr) Network() string  { return "simulated" }
+func (a nameAddr) String() string { return string(a) }
 
 // RemoteAddr returns the client's name.
-func (x *conn) RemoteAddr() net.Addr { return address(x.client) }
+func (x *serverConn) RemoteAddr() net.Addr { return nameAddr(x.client) }
 
-func (x *conn) Read(b []byte) (int, error) {
+func (x *serverConn) Read(b []byte) (int, error) {
 	n, err := x.Conn.Read(b)
-	if x.wait(); x.isBroken() {
-		return 0, net.ErrClosed // what arrived during the pause is lost
+	if x.waitUntilResumed(); x.isSevered() {
+		return 0, net.ErrClosed // data that arrived during the pause is lost
 	}
 	return n, err
 }
 
-func (x *conn) Write(b []byte) (int, error) {
-	x.wait()
+func (x *serverConn) Write(b []byte) (int, error) {
+	x.waitUntilResumed()
 	return x.Conn.Write(b)
 }
 
-func (x *conn) isBroken() bool {
+func (x *serverConn) isSevered() bool {
 	select {
-	case <-x.broken:
+	case <-x.severed:
 		return true
 	default:
 		return false
 	}
 }
 
-// wait returns when there is no pause any more. Members go on one after the other: during the pause, a client may have
-// called all of them, and now takes the one that answers first.
-func (x *conn) wait() {
-	for thawed := x.frozen.Load(); thawed != nil; thawed = x.frozen.Load() {
+// waitUntilResumed blocks while the connection is paused. Members resume a millisecond apart, because a client that
+// has dialed all of them picks the first to respond, and that choice must be deterministic.
+func (x *serverConn) waitUntilResumed() {
+	for resumed := x.resumed.Load(); resumed != nil; resumed = x.resumed.Load() {
 		select {
-		case <-*thawed:
+		case <-*resumed:
 			select {
 			case <-time.After(time.Duration(x.member) * time.Millisecond):
-			case <-x.broken:
+			case <-x.severed:
 			}
-		case <-x.broken:
+		case <-x.severed:
 			return
 		}
 	}
 }
 
 // Close ends the connection from the member's side.
-func (x *conn) Close() error {
+func (x *serverConn) Close() error {
 	x.cluster.mu.Lock()
 	delete(x.cluster.conns, x)
 	x.cluster.mu.Unlock()
-	return x.cut()
+	return x.sever()
 }
 
-func (x *conn) cut() (err error) {
+func (x *serverConn) sever() (err error) {
 	x.once.Do(func() {
-		close(x.broken)
+		close(x.severed)
 		err = x.Conn.Close()
 	})
 	return err
 }
 
-// freeze pauses the connection, or ends the pause.
-func (x *conn) freeze(paused bool) {
-	thawed := x.frozen.Load()
+// setPaused pauses or resumes the connection.
+func (x *serverConn) setPaused(paused bool) {
+	resumed := x.resumed.Load()
 	switch {
-	case paused && thawed == nil:
+	case paused && resumed == nil:
 		c := make(chan struct{})
-		x.frozen.Store(&c)
-	case !paused && thawed != nil:
-		x.frozen.Store(nil)
-		close(*thawed)
+		x.resumed.Store(&c)
+	case !paused && resumed != nil:
+		x.resumed.Store(nil)
+		close(*resumed)
 	}
 }
 
-// noteConns breaks and pauses connections according to an event.
-func (c *Cluster) noteConns(e *trace.Event) {
+// updateConns severs, pauses or resumes the connections that an event affects.
+func (c *Cluster) updateConns(e *trace.Event) {
 	switch e.Kind {
 	case trace.ClientResumed:
-		delete(c.paused, e.Client)
+		delete(c.pausedClients, e.Client)
 	case trace.ActionDone:
 		switch a := e.Action.(type) {
 		case action.PauseClient:
-			c.paused[a.Client] = true
+			c.pausedClients[a.Client] = true
 		case action.Disconnect:
 			for x := range c.conns {
 				if x.client == a.Client {
-					_ = x.cut() // it was to break
+					_ = x.sever()
 				}
 			}
 		}
@@ -125,119 +125,121 @@ func (c *Cluster) noteConns(e *trace.Event) {
 		return
 	}
 	for x := range c.conns {
-		c.check(x)
+		c.updateConn(x)
 	}
 }
 
-// check breaks or pauses a connection according to the state of its ends.
-func (c *Cluster) check(x *conn) {
+// updateConn severs, pauses or resumes a connection according to the state of its member and client.
+func (c *Cluster) updateConn(x *serverConn) {
 	if c.world.Replica(x.member) == nil {
-		_ = x.cut() // it was to break
+		_ = x.sever()
 		return
 	}
-	x.freeze(c.paused[x.client] || !c.world.IsResponsive(x.member))
+	x.setPaused(c.pausedClients[x.client] || !c.world.IsResponsive(x.member))
 }
 
 var errRefused = errors.New("connection refused")
 
-// accept takes a client's connection to a member, unless the member is down.
-func (m *Member) accept(raw net.Conn, client string) (*conn, error) {
-	x := &conn{Conn: raw, cluster: m.cluster, member: m.id, client: client, broken: make(chan struct{})}
+// accept registers a client's connection. If the member is down, it closes the connection instead.
+func (m *Member) accept(raw net.Conn, client string) (*serverConn, error) {
+	x := &serverConn{Conn: raw, cluster: m.cluster, member: m.id, client: client, severed: make(chan struct{})}
 	m.cluster.mu.Lock()
 	defer m.cluster.mu.Unlock()
 	if m.cluster.world.Replica(m.id) == nil {
-		_ = raw.Close() // that is how it is refused
+		_ = raw.Close()
 		return nil, errRefused
 	}
 	m.cluster.conns[x] = struct{}{}
-	m.cluster.check(x)
+	m.cluster.updateConn(x)
 	return x, nil
 }
 
-// bufferBytes is how much a connection holds that the other end has not read.
+// bufferBytes is the capacity of an in-process connection.
 const bufferBytes = 256 << 10
 
-// Dial connects a client to the member within the process. Serve the member's Listener.
+// Dial connects the named client to the member within the process. It blocks until the member's Listener accepts.
 func (m *Member) Dial(ctx context.Context, client string) (net.Conn, error) {
 	pair := bufconn.Listen(bufferBytes)
-	defer func() { _ = pair.Close() }() // it has served its purpose
+	defer func() { _ = pair.Close() }() // only needed for this one connection
 	ends := make(chan net.Conn, 1)
 	go func() {
 		end, _ := pair.Accept() // nil after an error
 		ends <- end
 	}()
-	near, err := pair.DialContext(ctx)
+	clientEnd, err := pair.DialContext(ctx)
 	if err != nil {
 		return nil, err
 	}
-	far, err := m.accept(<-ends, client)
+	serverEnd, err := m.accept(<-ends, client)
 	if err != nil {
 		return nil, err
 	}
 	select {
-	case m.dialed <- far:
-		return &clientEnd{near, far}, nil
+	case m.dialed <- serverEnd:
+		return &clientConn{clientEnd, serverEnd}, nil
 	case <-ctx.Done():
-		return nil, errors.Join(ctx.Err(), far.Close())
-	case <-m.cluster.ended:
-		return nil, errors.Join(errRefused, far.Close())
+		return nil, errors.Join(ctx.Err(), serverEnd.Close())
+	case <-m.cluster.closing:
+		return nil, errors.Join(errRefused, serverEnd.Close())
 	}
 }
 
-// clientEnd is a client's end of a connection.
-type clientEnd struct {
+// clientConn is a client's end of a connection.
+type clientConn struct {
 	net.Conn
-	far *conn
+	serverEnd *serverConn
 }
 
-// Close ends the connection. What the member has not read because of a pause is lost.
-func (x *clientEnd) Close() error {
-	if x.far.frozen.Load() != nil {
-		_ = x.far.cut() // the client's end counts
+// Close closes the connection. Data that the member has not read because of a pause is lost.
+func (x *clientConn) Close() error {
+	if x.serverEnd.resumed.Load() != nil {
+		_ = x.serverEnd.sever() // only the client's own error is reported
 	}
 	return x.Conn.Close()
 }
 
-// Listener returns the listener for connections made by Dial. It ends with the cluster, or by Close.
-func (m *Member) Listener() net.Listener { return &inside{m, make(chan struct{}), sync.Once{}} }
+// Listener returns a listener for the connections that Dial makes. It is closed with the cluster.
+func (m *Member) Listener() net.Listener {
+	return &inProcessListener{m, make(chan struct{}), sync.Once{}}
+}
 
-type inside struct {
+type inProcessListener struct {
 	member *Member
 	closed chan struct{}
 	once   sync.Once
 }
 
-func (l *inside) Accept() (net.Conn, error) {
+func (l *inProcessListener) Accept() (net.Conn, error) {
 	select {
 	case x := <-l.member.dialed:
 		return x, nil
 	case <-l.closed:
-	case <-l.member.cluster.ended:
+	case <-l.member.cluster.closing:
 	}
 	return nil, net.ErrClosed
 }
 
-func (l *inside) Close() error {
+func (l *inProcessListener) Close() error {
 	l.once.Do(func() { close(l.closed) })
 	return nil
 }
 
-func (l *inside) Addr() net.Addr { return address(raft.Name(l.member.id)) }
+func (l *inProcessListener) Addr() net.Addr { return nameAddr(raft.Name(l.member.id)) }
 
-// outside is a listener whose connections are those of a member: they break when it stops.
-type outside struct {
+// tcpListener subjects the connections of a real listener to the member's crashes and pauses.
+type tcpListener struct {
 	net.Listener
-	member *Member
-	name   func() string
+	member         *Member
+	nextClientName func() string
 }
 
-func (l *outside) Accept() (net.Conn, error) {
+func (l *tcpListener) Accept() (net.Conn, error) {
 	for {
 		raw, err := l.Listener.Accept()
 		if err != nil {
 			return nil, err
 		}
-		if x, err := l.member.accept(raw, l.name()); err == nil {
+		if x, err := l.member.accept(raw, l.nextClientName()); err == nil {
 			return x, nil
 		}
 	}

@@ -1,9 +1,10 @@
-// Package simserver lets real clients use a simulated cluster: a raftsim.World that keeps step with the clock.
+// Package simserver lets real clients use a simulated cluster: a raftsim.World that advances in step with the clock.
 //
-// Each member is a server.Backend, which server/api serves. Requests become actions of the world's schedule, so that
-// raftsim.World.Config describes a run that needs no client any more, and is the same run.
+// Each [Member] is a server.Backend, which server/api can serve. Requests become actions in the world's schedule, so
+// [Scenario] can write a file that repeats the run without the clients.
 //
-// In a bubble of testing/synctest, time is virtual, and the run depends on nothing but what the clients do. Time stands
-// still there while any goroutine has something to do. So what the clients ask for at one moment is complete a nanosecond
-// later. It is then handed to the world, in an order that does not depend on the goroutines.
+// The simulator is deterministic, but the goroutines of clients are not: two requests that are sent at the same time
+// may arrive in either order. In a bubble of testing/synctest, however, time advances only when all goroutines are
+// blocked. So one nanosecond later, all requests of an instant have arrived. The cluster waits that long, sorts them
+// by member, client and content, and only then passes them to the world.
 package simserver

@@ -12,122 +12,130 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Attack is a fault that begins and ends. Both are actions in the language of scenarios; End is "" if it ends by itself.
-type Attack struct {
-	// Number of the attack among those of its seed, from 1.
+// Fault is a pair of actions in the scenario language that begin and end a fault. End is "" if none is needed.
+type Fault struct {
+	// Number identifies the fault within its seed. The first one is 1.
 	Number     int
 	Begin, End string
 }
 
-// attacks draw faults that are likely to meet a program at a bad moment. Those who matter most are there twice.
-var attacks = []func(d *dice) Attack{
-	func(*dice) Attack { return Attack{Begin: "isolate leader", End: "heal"} },
-	func(d *dice) Attack { return Attack{Begin: "isolate " + d.minority(), End: "heal"} },
-	func(d *dice) Attack {
-		return Attack{Begin: "partition " + strings.Join(d.all()[:min(2, d.members)], " > "), End: "heal"}
+// faultGenerators generate the faults that are most likely to expose a bug in a client. One that is listed twice is
+// chosen twice as often.
+var faultGenerators = []func(r *faultRNG) Fault{
+	func(*faultRNG) Fault { return Fault{Begin: "isolate leader", End: "heal"} },
+	func(r *faultRNG) Fault { return Fault{Begin: "isolate " + r.minority(), End: "heal"} },
+	func(r *faultRNG) Fault {
+		return Fault{Begin: "partition " + strings.Join(r.shuffledMembers()[:min(2, r.members)], " > "), End: "heal"}
 	},
-	func(*dice) Attack { return Attack{Begin: "crash leader", End: "restart"} },
-	func(d *dice) Attack { return Attack{Begin: "crash " + d.member(), End: "restart"} },
-	func(d *dice) Attack { return Attack{Begin: "crash " + strings.Join(d.all(), " "), End: "restart"} },
-	func(*dice) Attack { return Attack{Begin: "pause leader", End: "resume"} },
-	func(d *dice) Attack {
-		slow := d.member()
-		return Attack{Begin: fmt.Sprintf("disk %s slow %d", slow, 20<<d.IntN(6)), End: "disk " + slow + " slow 1"}
+	func(*faultRNG) Fault { return Fault{Begin: "crash leader", End: "restart"} },
+	func(r *faultRNG) Fault { return Fault{Begin: "crash " + r.member(), End: "restart"} },
+	func(r *faultRNG) Fault {
+		return Fault{Begin: "crash " + strings.Join(r.shuffledMembers(), " "), End: "restart"}
 	},
-	func(d *dice) Attack { return Attack{Begin: "transfer " + d.member()} },
-	func(d *dice) Attack {
-		return Attack{Begin: "when entry-committed of " + d.write() + " crash leader", End: "restart"}
+	func(*faultRNG) Fault { return Fault{Begin: "pause leader", End: "resume"} },
+	func(r *faultRNG) Fault {
+		slow := r.member()
+		return Fault{Begin: fmt.Sprintf("disk %s slow %d", slow, 20<<r.IntN(6)), End: "disk " + slow + " slow 1"}
 	},
-	func(d *dice) Attack { return Attack{Begin: "when op-arrived of " + d.write() + " drop response"} },
-	func(d *dice) Attack { return Attack{Begin: "when op-arrived of " + d.write() + " drop response"} },
-	func(d *dice) Attack { return Attack{Begin: "when op-invoked of " + d.write() + " drop request"} },
-	func(d *dice) Attack {
-		return Attack{Begin: "when op-arrived of " + d.write() + " delay response by " + d.span(100<<d.IntN(6))}
+	func(r *faultRNG) Fault { return Fault{Begin: "transfer " + r.member()} },
+	func(r *faultRNG) Fault {
+		return Fault{Begin: "when entry-committed of " + r.writeKind() + " crash leader", End: "restart"}
 	},
-	func(d *dice) Attack { return Attack{Begin: "disconnect " + d.client()} },
-	func(d *dice) Attack {
-		return Attack{Begin: "pause client " + d.client() + " " + d.span(500<<d.IntN(6))}
+	func(r *faultRNG) Fault { return Fault{Begin: "when op-arrived of " + r.writeKind() + " drop response"} },
+	func(r *faultRNG) Fault { return Fault{Begin: "when op-arrived of " + r.writeKind() + " drop response"} },
+	func(r *faultRNG) Fault { return Fault{Begin: "when op-invoked of " + r.writeKind() + " drop request"} },
+	func(r *faultRNG) Fault {
+		return Fault{Begin: "when op-arrived of " + r.writeKind() + " delay response by " + r.formatJittered(100<<r.IntN(6))}
 	},
-	func(d *dice) Attack {
-		return Attack{Begin: "pause client " + d.client() + " " + d.span(500<<d.IntN(6))}
+	func(r *faultRNG) Fault { return Fault{Begin: "disconnect " + r.client()} },
+	func(r *faultRNG) Fault {
+		return Fault{Begin: "pause client " + r.client() + " " + r.formatJittered(500<<r.IntN(6))}
+	},
+	func(r *faultRNG) Fault {
+		return Fault{Begin: "pause client " + r.client() + " " + r.formatJittered(500<<r.IntN(6))}
 	},
 }
 
-// dice draw the details of an attack.
-type dice struct {
+// faultRNG chooses the parameters of a fault.
+type faultRNG struct {
 	*rand.Rand
 	members, clients int
 }
 
-func (d *dice) member() string { return fmt.Sprint("S", 1+d.IntN(d.members)) }
+func (r *faultRNG) member() string { return fmt.Sprint("S", 1+r.IntN(r.members)) }
 
-func (d *dice) client() string { return fmt.Sprint("c", 1+d.IntN(max(1, d.clients))) }
+func (r *faultRNG) client() string { return fmt.Sprint("c", 1+r.IntN(max(1, r.clients))) }
 
-func (d *dice) write() string { return []string{"put", "txn"}[d.IntN(2)] }
+func (r *faultRNG) writeKind() string { return []string{"put", "txn"}[r.IntN(2)] }
 
-func (d *dice) all() (list []string) {
-	for _, i := range d.Perm(d.members) {
+func (r *faultRNG) shuffledMembers() (list []string) {
+	for _, i := range r.Perm(r.members) {
 		list = append(list, fmt.Sprint("S", i+1))
 	}
 	return list
 }
 
-// span draws a time of that many milliseconds, and a part of one. Clients do many things every half second, and what happens
-// to them at the very same moment could happen before or after.
-func (d *dice) span(ms int) string { return unit.Time(d.time(ms)).String() }
+// formatJittered formats a duration of ms milliseconds plus a random fraction of one. Without the jitter, a fault
+// could coincide with a client's periodic timer, and their order would not be deterministic.
+func (r *faultRNG) formatJittered(ms int) string { return unit.Time(r.jittered(ms)).String() }
 
-func (d *dice) time(ms int) time.Duration {
-	return time.Duration(ms)*time.Millisecond + time.Duration(d.IntN(int(time.Millisecond)))
+func (r *faultRNG) jittered(ms int) time.Duration {
+	return time.Duration(ms)*time.Millisecond + time.Duration(r.IntN(int(time.Millisecond)))
 }
 
-// minority draws fewer than half of the members, and at least one.
-func (d *dice) minority() string { return strings.Join(d.all()[:max(1, d.IntN((d.members+1)/2))], " ") }
+// minority chooses fewer than half of the members, but at least one.
+func (r *faultRNG) minority() string {
+	return strings.Join(r.shuffledMembers()[:max(1, r.IntN((r.members+1)/2))], " ")
+}
 
-// Injector attacks a cluster with random faults, one after the other.
+// Injector injects random faults into a cluster, one at a time.
 type Injector struct {
 	Cluster *Cluster
-	// Seed decides which faults there are, and when.
+	// Seed determines the faults and their times.
 	Seed uint64
-	// Members and Clients are numbers of those that can be attacked. Clients are called c1, c2 and so on.
+	// Members is the size of the cluster. Clients returns the current number of clients, which are named c1, c2 and
+	// so on.
 	Members int
 	Clients func() int
-	// Begins is called before each attack. If it returns false, there is a pause instead, and the others stay the same.
-	Begins func(Attack) bool
+	// BeforeFault is called before each fault. Returning false skips that fault without changing the others.
+	BeforeFault func(Fault) bool
 }
 
-// Run attacks for some time, or until the context ends, and then ends all faults.
-func (i *Injector) Run(ctx context.Context, span time.Duration) {
-	until := time.Now().Add(span)
+// Run injects faults for the given duration, and then ends all of them. If ctx is canceled, it returns at once and
+// leaves the current fault in place.
+func (i *Injector) Run(ctx context.Context, duration time.Duration) {
+	until := time.Now().Add(duration)
 	for number := 1; time.Now().Before(until) && ctx.Err() == nil; number++ {
-		d := &dice{rand.New(rand.NewPCG(i.Seed, uint64(number))), i.Members, i.Clients()} //nolint:gosec // they are to be the same each time
-		a := attacks[d.IntN(len(attacks))](d)
-		a.Number = number
-		pause, lasts := d.time(100+d.IntN(4000)), d.time(50+d.IntN(200<<d.IntN(6)))
+		rng := rand.New(rand.NewPCG(i.Seed, uint64(number))) //nolint:gosec // must be reproducible
+		r := &faultRNG{rng, i.Members, i.Clients()}
+		fault := faultGenerators[r.IntN(len(faultGenerators))](r)
+		fault.Number = number
+		pause, lasts := r.jittered(100+r.IntN(4000)), r.jittered(50+r.IntN(200<<r.IntN(6)))
 		sleep(ctx, pause)
-		if i.Begins(a) {
-			i.act(ctx, a.Begin)
+		if i.BeforeFault(fault) {
+			i.execute(ctx, fault.Begin)
 			sleep(ctx, lasts)
-			i.act(ctx, a.End)
+			i.execute(ctx, fault.End)
 		} else {
 			sleep(ctx, lasts)
 		}
 	}
-	i.act(ctx, action.EndFaults{}.String())
+	i.execute(ctx, action.EndFaults{}.String())
 }
 
-// act carries out an action of an attack, unless the context has ended.
-func (i *Injector) act(ctx context.Context, command string) {
+// execute parses and executes an action, unless it is empty or ctx is canceled.
+func (i *Injector) execute(ctx context.Context, command string) {
 	if command == "" || ctx.Err() != nil {
 		return
 	}
 	a, err := scenario.ParseAction(command, i.Members)
 	if err != nil {
-		panic(fmt.Sprintf("sim: %s: %v", command, err)) // the table of attacks is wrong
+		panic(fmt.Sprintf("simserver: %s: %v", command, err)) // a bug in faultGenerators
 	}
-	_ = i.Cluster.Do(a) // the run has ended, or the client of the attack does not exist
+	_ = i.Cluster.Do(a) // fails only if the run has ended or the client does not exist
 }
 
-// sleep waits, but not longer than the context lasts.
+// sleep waits for d, or until ctx is canceled.
 func sleep(ctx context.Context, d time.Duration) {
 	select {
 	case <-time.After(d):

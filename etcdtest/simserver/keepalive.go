@@ -10,43 +10,43 @@ import (
 	"google.golang.org/grpc"
 )
 
-// OrderKeepAlives is an interceptor for servers whose clients must get the same answers each time. clientv3 renews all its
-// leases at once, in the order of a map. The interceptor passes them on in the order of their numbers.
+// OrderKeepAlives is a server interceptor that makes lease renewals deterministic. clientv3 renews all its leases at
+// once, in map order; the interceptor sorts them by ID.
 func OrderKeepAlives(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {
 	if info.FullMethod != "/etcdserverpb.Lease/LeaseKeepAlive" {
 		return next(srv, stream)
 	}
-	s := &ordered{ServerStream: stream, arrived: make(chan struct{}, 1)}
-	go s.read()
+	s := &sortedKeepAliveStream{ServerStream: stream, arrived: make(chan struct{}, 1)}
+	go s.readLoop()
 	return next(srv, s)
 }
 
-// ordered is a stream of keep-alives that sorts those that arrive at one moment.
-type ordered struct {
+// sortedKeepAliveStream sorts the keep-alive requests that arrive at the same virtual time.
+type sortedKeepAliveStream struct {
 	grpc.ServerStream
 	arrived chan struct{}
-	// sorted are to be passed on next.
+	// sorted holds the requests that RecvMsg returns next.
 	sorted []*pb.LeaseKeepAliveRequest
 
-	mu   sync.Mutex
-	list []*pb.LeaseKeepAliveRequest
-	err  error
+	mu       sync.Mutex
+	unsorted []*pb.LeaseKeepAliveRequest
+	err      error
 }
 
-// read receives requests until the stream ends.
-func (s *ordered) read() {
+// readLoop receives requests until the stream ends.
+func (s *sortedKeepAliveStream) readLoop() {
 	for {
 		r := &pb.LeaseKeepAliveRequest{}
 		err := s.ServerStream.RecvMsg(r)
 		s.mu.Lock()
 		if err == nil {
-			s.list = append(s.list, r)
+			s.unsorted = append(s.unsorted, r)
 		}
 		s.err = err
 		s.mu.Unlock()
 		select {
 		case s.arrived <- struct{}{}:
-		default: // there is a signal already
+		default: // already signaled
 		}
 		if err != nil {
 			return
@@ -55,12 +55,12 @@ func (s *ordered) read() {
 }
 
 // RecvMsg implements grpc.ServerStream.
-func (s *ordered) RecvMsg(m any) error {
+func (s *sortedKeepAliveStream) RecvMsg(m any) error {
 	for len(s.sorted) == 0 {
 		<-s.arrived
-		time.Sleep(time.Nanosecond) // then all that were sent at that moment are here
+		time.Sleep(time.Nanosecond) // wait for the other requests of this instant
 		s.mu.Lock()
-		s.sorted, s.list = s.list, nil
+		s.sorted, s.unsorted = s.unsorted, nil
 		err := s.err
 		s.mu.Unlock()
 		slices.SortFunc(s.sorted, func(a, b *pb.LeaseKeepAliveRequest) int { return cmp.Compare(a.ID, b.ID) })

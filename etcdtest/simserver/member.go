@@ -18,32 +18,31 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// Member is a member of the cluster, as its clients reach it.
+// Member is the server.Backend of one simulated member.
 type Member struct {
 	cluster *Cluster
 	id      raft.ID
-	// urls are the addresses that clients are told.
+	// urls are the advertised client URLs.
 	urls []string
-	// dialed are connections within the process.
-	dialed chan *conn
+	// dialed passes connections from Dial to the Listener.
+	dialed chan *serverConn
 }
 
 var _ server.ClusterBackend = (*Member)(nil)
 
-// Member returns a member by its number, from 1.
+// Member returns the member with the given ID. IDs start at 1.
 func (c *Cluster) Member(id raft.ID) *Member {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	m := c.members[id]
 	if m == nil {
-		m = &Member{cluster: c, id: id, dialed: make(chan *conn)}
+		m = &Member{cluster: c, id: id, dialed: make(chan *serverConn)}
 		c.members[id] = m
 	}
 	return m
 }
 
-// Do implements server.Backend. An error that says that the connection broke or that time ran out leaves open whether the
-// request has taken effect.
+// Do implements server.Backend. After a connection error or a timeout, the request may or may not have taken effect.
 func (m *Member) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
 	if err := kv.Validate(request); err != nil {
 		return nil, err
@@ -51,63 +50,63 @@ func (m *Member) Do(ctx context.Context, request kv.Request) (kv.Response, error
 	if requiresLeader(ctx) && m.Status().Leader == 0 {
 		return nil, kv.ErrNoLeader
 	}
-	answer := &call{m.cluster, first(ctx, CallKey), make(chan replica.Reply, 1)}
-	client, label := identify(ctx)
-	m.cluster.submit(arrival{
+	call := &pendingCall{m.cluster, metadataValue(ctx, CallKey), make(chan replica.Reply, 1)}
+	client, label := identifyClient(ctx)
+	m.cluster.submit(input{
 		member: m.id, client: client, label: label, content: string(kv.AppendRequest(nil, request)),
-		take: func(at unit.Time) {
+		schedule: func(at unit.Time) {
 			if ctx.Err() != nil {
-				return // a client that was paused has sent the request and its cancellation at once
+				return // a paused client's request arrived together with its cancellation
 			}
-			_, err := m.cluster.begin(client, at, answer, func(name string) action.Action {
+			_, err := m.cluster.startInSlot(client, at, call, func(name string) action.Action {
 				return action.Invoke{Client: name, Member: action.Target(m.id), Request: request}
 			})
 			if err != nil {
-				answer.fail(err)
+				call.fail(err)
 			}
 		},
 	})
 	select {
-	case r := <-answer.reply:
+	case r := <-call.reply:
 		return r.Response, r.Err
 	case <-ctx.Done():
 		return nil, ctx.Err()
-	case <-m.cluster.ended:
+	case <-m.cluster.closing:
 		return nil, server.ErrStopped
 	}
 }
 
-// call waits for the answer to a request.
-type call struct {
+// pendingCall is the subscriber that waits for the response to one request.
+type pendingCall struct {
 	cluster *Cluster
-	// name is what the client calls the request, "" if it does not say; see CallKey.
-	name  string
-	reply chan replica.Reply
+	// callID is the request's CallKey metadata, or "".
+	callID string
+	reply  chan replica.Reply
 }
 
-func (c *call) hear(e *trace.Event) bool {
+func (c *pendingCall) handleEvent(e *trace.Event) bool {
 	switch e.Kind {
 	case trace.OpInvoked:
-		if c.name != "" {
-			c.cluster.ops[c.name] = e.Op
+		if c.callID != "" {
+			c.cluster.opsByCallID[c.callID] = e.Op
 		}
 		return true
 	case trace.OpCompleted:
 		c.reply <- replica.Reply{Response: e.Response}
 	case trace.OpRefused:
-		c.fail(refusal(e.Err))
+		c.fail(definiteError(e.Err))
 	case trace.OpUnknown:
-		c.fail(unknown(e.Cause))
+		c.fail(indeterminateError(e.Cause))
 	default:
 		return true
 	}
 	return false
 }
 
-func (c *call) fail(err error) { c.reply <- replica.Reply{Err: err} }
+func (c *pendingCall) fail(err error) { c.reply <- replica.Reply{Err: err} }
 
-// refusal returns the error that etcd's clients know for one of the simulation.
-func refusal(err error) error {
+// definiteError translates the simulator's error for a rejected request into the one that etcd would return.
+func definiteError(err error) error {
 	switch {
 	case errors.Is(err, raftsim.ErrConnectionRefused):
 		return status.Error(codes.Unavailable, err.Error())
@@ -122,38 +121,41 @@ func refusal(err error) error {
 	return err
 }
 
-// unknown returns the error for a request whose outcome nobody can tell.
-func unknown(why trace.Cause) error {
-	if why == trace.CauseTimeout {
+// indeterminateError returns the error for a request whose outcome is unknown.
+func indeterminateError(cause trace.Cause) error {
+	if cause == trace.CauseTimeout {
 		return kv.ErrTimeout
 	}
-	return status.Error(codes.Unavailable, "connection error: "+why.Describe("the member"))
+	return status.Error(codes.Unavailable, "connection error: "+cause.Describe("the member"))
 }
 
 // State implements server.Backend.
 func (m *Member) State(context.Context) (state *machine.Machine, err error) {
 	err = server.ErrStopped
-	m.look(func(r *replica.Replica) { state, err = r.Machine().Clone(), nil })
+	m.withReplica(func(r *replica.Replica) { state, err = r.Machine().Clone(), nil })
 	return state, err
 }
 
-// Status implements server.Backend. That of a member that is down is empty.
+// Status implements server.Backend. It returns the zero value while the member is down.
 func (m *Member) Status() (s server.Status) {
-	m.look(func(r *replica.Replica) {
+	m.withReplica(func(r *replica.Replica) {
 		core, state := r.Node(), r.Machine()
 		s = server.Status{
 			Term: core.Term(), Leader: uint64(core.Leader()), Index: core.Last().Index, Applied: r.Applied(),
-			Revision: state.Store().Revision(), Compacted: state.Store().Compacted(), Size: state.Size(), Alarms: state.Alarms(),
+			Revision:  state.Store().Revision(),
+			Compacted: state.Store().Compacted(),
+			Size:      state.Size(),
+			Alarms:    state.Alarms(),
 		}
 	})
 	return s
 }
 
-// look calls a function with the member's replica, unless it is down.
-func (m *Member) look(at func(*replica.Replica)) {
-	m.cluster.Look(func(w *raftsim.World) {
+// withReplica calls f with the member's replica, unless the member is down.
+func (m *Member) withReplica(f func(*replica.Replica)) {
+	m.cluster.Observe(func(w *raftsim.World) {
 		if r := w.Replica(m.id); r != nil {
-			at(r)
+			f(r)
 		}
 	})
 }
@@ -165,16 +167,16 @@ func (m *Member) Identity() server.Identity {
 
 const clusterID = 0xca57a3a7
 
-// advertise sets the addresses under which clients are told to reach the member.
+// advertise sets the client URLs that Members reports for this member.
 func (m *Member) advertise(urls ...string) {
 	m.cluster.mu.Lock()
 	defer m.cluster.mu.Unlock()
 	m.urls = urls
 }
 
-// Members implements server.Peer.
+// Members implements server.ClusterBackend.
 func (m *Member) Members() (list []server.Member) {
-	m.cluster.Look(func(w *raftsim.World) {
+	m.cluster.Observe(func(w *raftsim.World) {
 		for _, id := range w.MemberIDs() {
 			if v := w.Member(id); !v.Removed {
 				x := server.Member{ID: uint64(id), Name: raft.Name(id), Learner: !v.Members.IsVoter(id)}
@@ -188,7 +190,7 @@ func (m *Member) Members() (list []server.Member) {
 	return list
 }
 
-// MoveLeader implements server.Peer.
+// MoveLeader implements server.ClusterBackend.
 func (m *Member) MoveLeader(ctx context.Context, to uint64) error {
 	if m.Status().Leader != uint64(m.id) {
 		return status.Error(codes.FailedPrecondition, "etcdserver: not leader")

@@ -9,15 +9,15 @@ import (
 	"github.com/castaway-kv/castaway/server/api"
 )
 
-// Port is an endpoint of a member on this machine, for clients in other processes. Close it after the cluster.
+// Port is a TCP endpoint of a member, for clients in other processes. Close it after the cluster.
 type Port struct {
-	// URL of the endpoint, which clients are told too.
+	// URL is the endpoint's address, which the member also advertises.
 	URL    string
 	server *api.Server
 	done   chan struct{}
 }
 
-// Open serves the member at an address such as 127.0.0.1:0. The function names each new connection.
+// Open serves the member at an address such as 127.0.0.1:0. It calls name for the client name of each new connection.
 func (m *Member) Open(ctx context.Context, address string, name func() string) (*Port, error) {
 	var config net.ListenConfig
 	l, err := config.Listen(ctx, "tcp", address)
@@ -28,18 +28,18 @@ func (m *Member) Open(ctx context.Context, address string, name func() string) (
 	m.advertise(p.URL)
 	p.server, err = api.New(m, api.Config{Name: raft.Name(m.id), ClientURLs: []string{p.URL}})
 	if err != nil {
-		_ = l.Close() // the first error counts
+		_ = l.Close() // report the first error
 		return nil, err
 	}
 	go func() {
 		defer close(p.done)
-		_ = p.server.Serve(&outside{l, m, name}, nil) // it ends with the server
+		_ = p.server.Serve(&tcpListener{l, m, name}, nil) // returns after Close
 	}()
 	return p, nil
 }
 
-// Close ends the endpoint.
+// Close stops serving and waits for the server to exit.
 func (p *Port) Close() {
-	_ = p.server.Stop() // its connections are gone
+	_ = p.server.Stop() // the cluster has already severed its connections
 	<-p.done
 }

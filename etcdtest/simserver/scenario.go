@@ -9,13 +9,13 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Scenario returns what has happened in a world so far as a scenario, which makes the same run without the clients. The error
-// says for which part there are no words.
-func Scenario(w *raftsim.World) (string, error) { return Part(w, -1, "") }
+// Scenario returns a scenario that repeats the world's run so far without its real clients. It returns an error if
+// the scenario language can't express part of the run.
+func Scenario(w *raftsim.World) (string, error) { return ScenarioSince(w, -1, "") }
 
-// Part returns what was done to a world after a time as a scenario, which ends now. It has all clients, and the earlier
-// changes of members, because actions may name the new ones. Bug is the name of the bug in the world, "" for none.
-func Part(w *raftsim.World, after unit.Time, bug string) (string, error) {
+// ScenarioSince is like Scenario, but includes only the actions after the given time. It keeps all clients and all
+// membership changes, to which later actions may refer. bug names the bug that is enabled in the world, or is "".
+func ScenarioSince(w *raftsim.World, after unit.Time, bug string) (string, error) {
 	c := w.Config()
 	c.Schedule = slices.DeleteFunc(slices.Clone(c.Schedule), func(s action.Scheduled) bool {
 		_, changes := action.Innermost(s.Action).(action.Reconfigure)

@@ -14,9 +14,9 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// stream is a client's stream of watch responses. The world knows each of its watchers as a watch of its own, so that a
-// run shows what each of them received. The cluster's lock guards its fields.
-type stream struct {
+// watchStream implements server.WatchStream. Each of its watchers is a separate watch in the world, so that the trace
+// shows what each received. The cluster's mutex guards all fields.
+type watchStream struct {
 	member        *Member
 	client, label string
 	requireLeader bool
@@ -25,69 +25,78 @@ type stream struct {
 	// queue holds what does not fit into responses.
 	queue    []watch.Response
 	watchers map[watch.ID]*watcher
-	next     watch.ID
-	// asked is how many watchers have yet to answer a request for the progress of the whole stream, and progress the lowest
-	// revision so far.
-	asked    int
-	progress kv.Revision
-	ended    bool
-	err      error
+	nextID   watch.ID
+	// progressPending counts the watchers that have yet to respond to RequestProgress. minProgress is the lowest
+	// revision that the others have reported.
+	progressPending int
+	minProgress     kv.Revision
+	ended           bool
+	err             error
 }
 
-// watcher is one of a stream's watchers.
+// watcher is the subscriber for one watch of a stream.
 type watcher struct {
-	stream *stream
+	stream *watchStream
 	id     watch.ID
 	create watch.CreateRequest
-	// name is that of its client in the world.
-	name string
-	// asked reports whether the stream waits for its progress, and quiet that it had no events since the last Tick.
-	asked, quiet bool
+	// slotName is the simulated client that runs the watch.
+	slotName string
+	// progressPending is set while the stream waits for this watcher's progress. idle means no events since the last
+	// Tick.
+	progressPending, idle bool
 }
 
-// window is how many responses wait for the client's reader.
-const window = 16
+// responseBuffer is the capacity of a stream's response channel.
+const responseBuffer = 16
 
 // Watch implements server.Backend.
 func (m *Member) Watch(ctx context.Context) server.WatchStream {
-	s := &stream{member: m, requireLeader: requiresLeader(ctx), responses: make(chan watch.Response, window), watchers: map[watch.ID]*watcher{}}
-	s.client, s.label = identify(ctx)
+	s := &watchStream{
+		member:        m,
+		requireLeader: requiresLeader(ctx),
+		responses:     make(chan watch.Response, responseBuffer),
+		watchers:      map[watch.ID]*watcher{},
+	}
+	s.client, s.label = identifyClient(ctx)
 	return s
 }
 
-// submit passes something to do to the world.
-func (s *stream) submit(content string, take func(at unit.Time)) {
-	s.member.cluster.submit(arrival{member: s.member.id, client: s.client, label: s.label, content: content, take: func(at unit.Time) {
-		if !s.ended {
-			take(at)
-		}
-	}})
+// submit queues an input for the world. It is skipped if the stream has ended by then.
+func (s *watchStream) submit(content string, schedule func(at unit.Time)) {
+	s.member.cluster.submit(input{
+		member: s.member.id, client: s.client, label: s.label, content: content,
+		schedule: func(at unit.Time) {
+			if !s.ended {
+				schedule(at)
+			}
+		},
+	})
 }
 
-// Responses implements server.Watcher.
-func (s *stream) Responses() <-chan watch.Response { return s.responses }
+// Responses implements server.WatchStream.
+func (s *watchStream) Responses() <-chan watch.Response { return s.responses }
 
-// Err implements server.Watcher.
-func (s *stream) Err() error {
+// Err implements server.WatchStream.
+func (s *watchStream) Err() error {
 	s.member.cluster.mu.Lock()
 	defer s.member.cluster.mu.Unlock()
 	return s.err
 }
 
-// Next implements server.Watcher.
-func (s *stream) Next() {
+// Next implements server.WatchStream.
+func (s *watchStream) Next() {
 	s.member.cluster.mu.Lock()
 	defer s.member.cluster.mu.Unlock()
 	s.flush()
 }
 
 // send passes a response to the reader.
-func (s *stream) send(r watch.Response) {
+func (s *watchStream) send(r watch.Response) {
 	s.queue = append(s.queue, r)
 	s.flush()
 }
 
-func (s *stream) flush() {
+func (s *watchStream) flush() {
 	for len(s.queue) > 0 && !s.ended {
 		select {
 		case s.responses <- s.queue[0]:
@@ -99,15 +108,15 @@ func (s *stream) flush() {
 }
 
 // finish ends the stream.
-func (s *stream) finish(err error) {
+func (s *watchStream) finish(err error) {
 	if !s.ended {
 		s.ended, s.err = true, err
 		close(s.responses)
 	}
 }
 
-// Create implements server.Watcher.
-func (s *stream) Create(r watch.CreateRequest) {
+// Create implements server.WatchStream.
+func (s *watchStream) Create(r watch.CreateRequest) {
 	s.submit(fmt.Sprintf("watch %+v", r), func(at unit.Time) {
 		if err := s.create(r, at); err != nil {
 			s.send(watch.Response{ID: watch.NoID, Created: true, Canceled: true, Reason: err.Error()})
@@ -115,7 +124,7 @@ func (s *stream) Create(r watch.CreateRequest) {
 	})
 }
 
-func (s *stream) create(r watch.CreateRequest, at unit.Time) (err error) {
+func (s *watchStream) create(r watch.CreateRequest, at unit.Time) (err error) {
 	if r.Key == "" {
 		r.Key = "\x00" // as in etcd
 	}
@@ -126,13 +135,13 @@ func (s *stream) create(r watch.CreateRequest, at unit.Time) (err error) {
 	case r.ID != 0 && s.watchers[r.ID] != nil:
 		return watch.ErrDuplicateID
 	case r.ID == 0:
-		for s.watchers[s.next] != nil {
-			s.next++
+		for s.watchers[s.nextID] != nil {
+			s.nextID++
 		}
-		x.id = s.next
-		s.next++
+		x.id = s.nextID
+		s.nextID++
 	}
-	x.name, err = s.member.cluster.begin(s.client, at, x, func(name string) action.Action {
+	x.slotName, err = s.member.cluster.startInSlot(s.client, at, x, func(name string) action.Action {
 		return action.StartWatch{Client: name, Member: action.Target(s.member.id), Watch: action.Watch{
 			Span: r.Span, Start: r.Start, PrevKV: r.PrevKV, RequireLeader: s.requireLeader, Once: true,
 		}}
@@ -143,80 +152,84 @@ func (s *stream) create(r watch.CreateRequest, at unit.Time) (err error) {
 	return err
 }
 
-// Cancel implements server.Watcher.
-func (s *stream) Cancel(id watch.ID) {
+// Cancel implements server.WatchStream.
+func (s *watchStream) Cancel(id watch.ID) {
 	s.submit(fmt.Sprint("cancel ", id), func(at unit.Time) {
 		if x := s.watchers[id]; x != nil {
-			s.end(x, at)
+			s.stopWatcher(x, at)
 			s.send(watch.Response{ID: id, Canceled: true, Revision: s.revision()})
 		}
 	})
 }
 
-// end ends a watcher.
-func (s *stream) end(x *watcher, at unit.Time) {
+// stopWatcher removes a watcher from the stream and stops its watch in the world.
+func (s *watchStream) stopWatcher(x *watcher, at unit.Time) {
 	delete(s.watchers, x.id)
-	c := s.member.cluster
-	_ = c.world.Schedule(action.Scheduled{At: at, Action: action.StopWatch{Client: x.name}}) // the run has ended otherwise
+	s.schedule(at, action.StopWatch{Client: x.slotName})
 }
 
-func (s *stream) revision() kv.Revision {
+func (s *watchStream) revision() kv.Revision {
 	if r := s.member.cluster.world.Replica(s.member.id); r != nil {
 		return r.Store().Revision()
 	}
 	return 0
 }
 
-// RequestProgress implements server.Watcher.
-func (s *stream) RequestProgress() {
+// RequestProgress implements server.WatchStream.
+func (s *watchStream) RequestProgress() {
 	s.submit("progress", func(at unit.Time) {
-		s.asked, s.progress = len(s.watchers), 0
-		if s.asked == 0 {
+		s.progressPending, s.minProgress = len(s.watchers), 0
+		if s.progressPending == 0 {
 			s.send(watch.Response{ID: watch.NoID, Revision: s.revision()})
 		}
-		for _, id := range s.ids() {
-			s.ask(s.watchers[id], at)
-			s.watchers[id].asked = true
+		for _, id := range s.sortedIDs() {
+			s.requestWatcherProgress(s.watchers[id], at)
+			s.watchers[id].progressPending = true
 		}
 	})
 }
 
-// Tick implements server.Watcher.
-func (s *stream) Tick() {
+// Tick implements server.WatchStream.
+func (s *watchStream) Tick() {
 	s.submit("tick", func(at unit.Time) {
-		for _, id := range s.ids() {
+		for _, id := range s.sortedIDs() {
 			x := s.watchers[id]
-			if x.create.ProgressNotify && x.quiet {
-				s.ask(x, at)
+			if x.create.ProgressNotify && x.idle {
+				s.requestWatcherProgress(x, at)
 			}
-			x.quiet = true
+			x.idle = true
 		}
 	})
 }
 
-func (s *stream) ids() []watch.ID {
+func (s *watchStream) sortedIDs() []watch.ID {
 	return slices.Sorted(maps.Keys(s.watchers))
 }
 
-func (s *stream) ask(x *watcher, at unit.Time) {
-	_ = s.member.cluster.world.Schedule(action.Scheduled{At: at, Action: action.RequestProgress{Client: x.name}}) // the run has ended otherwise
+func (s *watchStream) requestWatcherProgress(x *watcher, at unit.Time) {
+	s.schedule(at, action.RequestProgress{Client: x.slotName})
 }
 
-// Close implements server.Watcher.
-func (s *stream) Close() {
+// schedule adds an action to the world. That fails only after the end of the run, which also ends the stream.
+func (s *watchStream) schedule(at unit.Time, a action.Action) {
+	_ = s.member.cluster.world.Schedule(action.Scheduled{At: at, Action: a})
+}
+
+// Close implements server.WatchStream.
+func (s *watchStream) Close() {
 	s.submit("close", func(at unit.Time) {
-		for _, id := range s.ids() {
-			s.end(s.watchers[id], at)
+		for _, id := range s.sortedIDs() {
+			s.stopWatcher(s.watchers[id], at)
 		}
 		s.finish(nil)
 	})
 }
 
-// hear implements caller.
-func (x *watcher) hear(e *trace.Event) bool {
+// handleEvent implements subscriber.
+func (x *watcher) handleEvent(e *trace.Event) bool {
 	switch e.Kind {
 	case trace.WatchDelivered:
-		x.receive(*e.WatchResponse)
+		x.forward(*e.WatchResponse)
 	case trace.WatchClosed:
 		delete(x.stream.watchers, x.id)
 		return false
@@ -228,11 +241,11 @@ func (x *watcher) hear(e *trace.Event) bool {
 	return true
 }
 
-// fail implements caller.
+// fail implements subscriber.
 func (x *watcher) fail(err error) { x.stream.finish(err) }
 
-// receive passes a response on, with the ID that the client knows.
-func (x *watcher) receive(r watch.Response) {
+// forward sends a response of the simulated watch to the stream, under the client's watch ID.
+func (x *watcher) forward(r watch.Response) {
 	s := x.stream
 	switch {
 	case r.ID == watch.NoID && r.Canceled && r.Reason == kv.ErrNoLeader.Error():
@@ -243,11 +256,11 @@ func (x *watcher) receive(r watch.Response) {
 		return
 	case r.Created || r.Canceled:
 	case len(r.Events) == 0:
-		x.report(r)
+		x.forwardProgress(r)
 		return
 	default:
-		x.quiet = false
-		if r.Events = x.wanted(r.Events); len(r.Events) == 0 {
+		x.idle = false
+		if r.Events = x.filterEvents(r.Events); len(r.Events) == 0 {
 			return
 		}
 	}
@@ -255,8 +268,8 @@ func (x *watcher) receive(r watch.Response) {
 	s.send(r)
 }
 
-// wanted returns the events that the client has not excluded.
-func (x *watcher) wanted(events []kv.Event) []kv.Event {
+// filterEvents applies the watch's NoPut and NoDelete filters.
+func (x *watcher) filterEvents(events []kv.Event) []kv.Event {
 	if !x.create.NoPut && !x.create.NoDelete {
 		return events
 	}
@@ -265,19 +278,20 @@ func (x *watcher) wanted(events []kv.Event) []kv.Event {
 	})
 }
 
-// report passes a notification of progress on. That of a whole stream is that of its slowest watcher.
-func (x *watcher) report(r watch.Response) {
+// forwardProgress sends a progress notification. For RequestProgress, it sends a single one with the revision of the
+// slowest watcher.
+func (x *watcher) forwardProgress(r watch.Response) {
 	s := x.stream
-	if !x.asked {
+	if !x.progressPending {
 		r.ID = x.id
 		s.send(r)
 		return
 	}
-	x.asked = false
-	if s.asked--; s.progress == 0 || r.Revision < s.progress {
-		s.progress = r.Revision
+	x.progressPending = false
+	if s.progressPending--; s.minProgress == 0 || r.Revision < s.minProgress {
+		s.minProgress = r.Revision
 	}
-	if s.asked == 0 {
-		s.send(watch.Response{ID: watch.NoID, Revision: s.progress})
+	if s.progressPending == 0 {
+		s.send(watch.Response{ID: watch.NoID, Revision: s.minProgress})
 	}
 }

@@ -9,8 +9,7 @@ import (
 	"testing"
 )
 
-// Every piece of Go code in docs/test/state-machines.md is a file that can be pasted: in a package of its own, in
-// another module, it compiles and its tests pass.
+// Each Go block in docs/test/state-machines.md is a complete file: in another module, it compiles and its tests pass.
 func TestTestingPage(t *testing.T) {
 	root, err := filepath.Abs("../..")
 	if err != nil {

@@ -11,23 +11,23 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/scenario"
 )
 
-// failure is a shrunk run that breaks a property, with what happens in it.
-type failure struct {
+// shrunkFailure is a minimized run that violates a property.
+type shrunkFailure struct {
 	outcome fuzz.Outcome
-	// steps list the run line by line.
+	// steps is the run as annotated scenario text.
 	steps string
-	// story holds the last lines of what happens.
-	story []string
-	page  []byte
+	// traceTail holds the last lines of the trace.
+	traceTail []string
+	html      []byte
 }
 
-// explain shrinks a run and runs the result once more, to see what happens in it.
-func explain(c *fuzz.Case, o fuzz.Outcome) *failure {
+// explainFailure shrinks a failing case, and replays the result to record its trace and HTML report.
+func explainFailure(c *fuzz.Case, o fuzz.Outcome) *shrunkFailure {
 	s := shrinkCase(c, o)
-	f := &failure{outcome: s.Outcome, steps: strings.TrimPrefix(s.Best.Annotated(), "castaway 1\n")}
+	f := &shrunkFailure{outcome: s.Outcome, steps: strings.TrimPrefix(s.Best.Annotated(), "castaway 1\n")}
 	w, err := raftsim.New(s.Best.Config)
 	if err != nil {
-		panic(err) // it ran before
+		panic(err) // the shrinker has already run this configuration
 	}
 	recorder := report.New()
 	for _, more := w.NextStepTime(); more && w.Steps() < s.Outcome.Events; _, more = w.NextStepTime() {
@@ -35,27 +35,27 @@ func explain(c *fuzz.Case, o fuzz.Outcome) *failure {
 		recorder.Look(w)
 		for i := range w.Events() {
 			if line, ok := scenario.FormatEvent(&w.Events()[i]); ok {
-				f.story = append(f.story, strings.TrimPrefix(line, "   "))
+				f.traceTail = append(f.traceTail, strings.TrimPrefix(line, "   "))
 			}
 		}
 	}
-	const last = 12
-	f.story = f.story[max(0, len(f.story)-last):]
+	const maxTailLines = 12
+	f.traceTail = f.traceTail[max(0, len(f.traceTail)-maxTailLines):]
 	var page bytes.Buffer
 	err = recorder.WorldHTML(&page, report.Page{
 		Title: o.Property, Steps: f.steps, Broken: &report.Broken{Property: o.Property, Detail: f.outcome.Detail},
 	}, w)
 	if err != nil {
-		panic(err) // memory takes all
+		panic(err) // writing to a bytes.Buffer can't fail
 	}
-	f.page = page.Bytes()
+	f.html = page.Bytes()
 	return f
 }
 
-// String is the failure in words.
-func (f *failure) String() string {
-	return fmt.Sprintf("%s (%s)\nThe smallest run found in which that happens:\n%s\nIts last events:\n%s",
-		f.outcome.Detail, f.outcome.Property, indent(strings.TrimSuffix(f.steps, "\n")), indent(strings.Join(f.story, "\n")))
+// String formats the failure for the test's output.
+func (f *shrunkFailure) String() string {
+	return fmt.Sprintf("%s (%s)\nThe smallest failing run found:\n%s\nIts last events:\n%s",
+		f.outcome.Detail, f.outcome.Property, indent(strings.TrimSuffix(f.steps, "\n")), indent(strings.Join(f.traceTail, "\n")))
 }
 
 func indent(text string) string { return "    " + strings.ReplaceAll(text, "\n", "\n    ") }

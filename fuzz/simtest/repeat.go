@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// nondeterministic is the property of runs that differ the second time.
+// nondeterministic takes the place of a property's name if two runs of a seed differ.
 const nondeterministic = "your workload or state machine is not deterministic"
 
 // hashAfter returns the hash of a run after a number of events.
@@ -24,9 +24,9 @@ func hashAfter(config raftsim.Config, events int64) uint64 {
 	return w.Hash()
 }
 
-// difference says where two runs of a seed part. Two runs may agree by chance, so that it may take
-// more than one attempt.
-func (r *runner) difference(seed uint64) string {
+// describeDivergence describes the first event in which two runs of a seed differ. It may need several attempts,
+// because two runs can happen to agree.
+func (r *runner) describeDivergence(seed uint64) string {
 	const attempts = 100
 	for range attempts {
 		c, again := r.newCase(seed), r.newCase(seed)
@@ -40,14 +40,15 @@ func (r *runner) difference(seed uint64) string {
 		}
 		d, differ, err := timeline.FirstDifference(left, right, nil, c.Length, math.MaxInt64)
 		if err == nil && differ {
-			return fmt.Sprintf("two runs are alike for %d events, and then differ:\n    first:  %v\n    second: %v", d.EqualEvents, words(d.Left), words(d.Right))
+			return fmt.Sprintf("two runs are identical for %d events, and then differ:\n    first:  %v\n    second: %v",
+				d.EqualEvents, formatSide(d.Left), formatSide(d.Right))
 		}
 	}
 	return fmt.Sprintf("two runs differed, but %d more pairs did not", attempts)
 }
 
-// words says what happens on one side, with the answer of a command that a member applies.
-func words(s timeline.Side) string {
+// formatSide describes one run's event at a divergence. For an applied command, it adds the request and response.
+func formatSide(s timeline.Side) string {
 	text := s.String()
 	if s.Event.Kind == trace.EntryApplied && s.Event.Response != nil {
 		text += fmt.Sprintf(", %v → %v", s.Event.Request, s.Event.Response)

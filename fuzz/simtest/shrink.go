@@ -16,7 +16,7 @@ import (
 func Shrink(config raftsim.Config, length unit.Time, fails func(*raftsim.World) error) (*fuzz.Case, error) {
 	c := fuzz.Case{Config: config, Length: length, Check: func(w *raftsim.World) (property, detail string) {
 		if err := fails(w); err != nil {
-			return nameOf(fails), err.Error()
+			return funcName(fails), err.Error()
 		}
 		return "", ""
 	}}
@@ -25,22 +25,22 @@ func Shrink(config raftsim.Config, length unit.Time, fails func(*raftsim.World) 
 		return nil, err
 	}
 	if o.Property == "" {
-		return nil, errors.New("simtest: this run does not fail, so that there is nothing to shrink")
+		return nil, errors.New("simtest: this run does not fail, so there is nothing to shrink")
 	}
 	return &shrinkCase(&c, o).Best, nil
 }
 
-// maxEvents bounds the events that are simulated to shrink one run. They take some seconds.
-const maxEvents = 4_000_000
+// maxShrinkEvents limits the events that are simulated to shrink one run, to a few seconds of CPU time.
+const maxShrinkEvents = 4_000_000
 
 func shrinkCase(c *fuzz.Case, o fuzz.Outcome) *shrink.Shrinker {
-	x, judge := *c, c.Check
+	x, userCheck := *c, c.Check
 	x.Check = func(w *raftsim.World) (string, string) {
-		defer func() { _ = recover() }() // a check may rely on something that is not in a smaller run
-		return judge(w)
+		defer func() { _ = recover() }() // a check may panic on a run that lacks a client or member
+		return userCheck(w)
 	}
 	s := shrink.New(&x, o)
-	s.Stop = func() bool { return s.Events >= maxEvents }
+	s.Stop = func() bool { return s.Events >= maxShrinkEvents }
 	s.Run()
 	return s
 }

@@ -1,7 +1,7 @@
 // Package simtest runs simulated clusters in Go tests.
 //
-// Run tries many seeds. If one fails, it shrinks the run to the few actions that matter, prints
-// them with what happened, and says how to repeat that seed alone:
+// Run tries many seeds. If one fails, it shrinks the run to the few actions that matter, and prints them with the end
+// of the trace and the command that repeats the seed:
 //
 //	func TestCounter(t *testing.T) {
 //		simtest.Run(t, func(seed uint64) raftsim.Config {
@@ -58,16 +58,16 @@ func Run(t *testing.T, config func(seed uint64) raftsim.Config, options ...Optio
 	t.Helper()
 	_, file, line, _ := runtime.Caller(1)
 	r := &runner{
-		testName: t.Name(),
-		callSite: fmt.Sprintf("%s:%d", filepath.Base(file), line),
-		seeds:    seedtest.DefaultSeeds(100),
-		config:   config,
-		broken:   map[string]int{},
+		testName:   t.Name(),
+		callSite:   fmt.Sprintf("%s:%d", filepath.Base(file), line),
+		seeds:      seedtest.DefaultSeeds(100),
+		config:     config,
+		violations: map[string]int{},
 	}
 	for _, option := range options {
 		option(r)
 	}
-	seedtest.NewQueue(t, r.seeds).RunSubtests(t, r.test)
+	seedtest.NewQueue(t, r.seeds).RunSubtests(t, r.testSeed)
 	r.summarize(t)
 }
 
@@ -81,12 +81,12 @@ type runner struct {
 	checks   []func(*raftsim.World) error
 
 	mu sync.Mutex
-	// tested counts the seeds so far, and broken those that broke each property.
-	tested int
-	broken map[string]int
+	// tested counts the finished seeds, and violations the seeds that violated each property.
+	tested     int
+	violations map[string]int
 }
 
-func (r *runner) test(t *testing.T, seed uint64) {
+func (r *runner) testSeed(t *testing.T, seed uint64) {
 	t.Helper()
 	c := r.newCase(seed)
 	o, err := fuzz.Run(&c, nil)
@@ -94,17 +94,17 @@ func (r *runner) test(t *testing.T, seed uint64) {
 		t.Fatal(err)
 	}
 	if hashAfter(r.newCase(seed).Config, o.Events) != o.Hash {
-		o.Property, o.Detail = nondeterministic, r.difference(seed)
+		o.Property, o.Detail = nondeterministic, r.describeDivergence(seed)
 	}
-	switch first := r.count(o.Property); {
+	switch first := r.countResult(o.Property); {
 	case o.Property == "":
 	case !first:
-		t.Skipf("seed %d: %s (%s): another seed shows the same", seed, o.Detail, o.Property)
+		t.Skipf("seed %d: %s (%s): already reported for another seed", seed, o.Detail, o.Property)
 	case o.Property == nondeterministic, o.Property == undecided:
 		r.fail(t, seed, o.Property+": "+o.Detail)
 	default:
-		f := explain(&c, o)
-		r.fail(t, seed, fmt.Sprintf("%v\nReport: %s", f, seedtest.SaveReport(t, ".html", f.page)))
+		f := explainFailure(&c, o)
+		r.fail(t, seed, fmt.Sprintf("%v\nReport: %s", f, seedtest.SaveReport(t, ".html", f.html)))
 	}
 }
 
@@ -115,39 +115,39 @@ func (r *runner) fail(t *testing.T, seed uint64, message string) {
 	t.Fail()
 }
 
-// count counts a seed, and reports whether it is the first that broke the property. The others
-// need no explanation: they would show the same.
-func (r *runner) count(property string) (first bool) {
+// countResult counts a finished seed, and reports whether it is the first to violate the property. Only that one is
+// shrunk and explained.
+func (r *runner) countResult(property string) (first bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.tested++
-	r.broken[property]++
-	return r.broken[property] == 1
+	r.violations[property]++
+	return r.violations[property] == 1
 }
 
-// summarize logs how many seeds broke each property, once all have ended.
+// summarize logs how many seeds violated each property.
 func (r *runner) summarize(t *testing.T) {
 	t.Helper()
-	delete(r.broken, "")
-	for _, property := range slices.Sorted(maps.Keys(r.broken)) {
-		t.Logf("%d of %d seeds fail: %s", r.broken[property], r.tested, property)
+	delete(r.violations, "")
+	for _, property := range slices.Sorted(maps.Keys(r.violations)) {
+		t.Logf("%d of %d seeds fail: %s", r.violations[property], r.tested, property)
 	}
 }
 
 const (
-	// faultsFor is how long random faults are injected.
-	faultsFor = 5 * unit.Second
-	// settleAfter is the time between the last action of a schedule and its end, settleWithin
-	// that in which the cluster must then recover.
+	// faultPhaseLength is how long random faults are injected.
+	faultPhaseLength = 5 * unit.Second
+	// settleAfter is the delay between a schedule's last action and the end of all faults. The cluster must then
+	// recover within settleWithin.
 	settleAfter  = unit.Second
 	settleWithin = 30 * unit.Second
 )
 
-// newCase returns the run of a seed.
+// newCase returns the test case of a seed, with random faults and a final Settle where the configuration lacks them.
 func (r *runner) newCase(seed uint64) fuzz.Case {
 	config := r.config(seed)
 	if len(config.Schedule) == 0 {
-		config.Schedule = generate.Faults(&config, faultsFor, generate.NewSource(seed))
+		config.Schedule = generate.Faults(&config, faultPhaseLength, generate.NewSource(seed))
 	}
 	last, length := unit.Time(0), unit.Time(0)
 	for _, s := range config.Schedule {
@@ -161,5 +161,5 @@ func (r *runner) newCase(seed uint64) fuzz.Case {
 		config.Schedule = append(slices.Clip(config.Schedule), end)
 		length = end.At + settleWithin
 	}
-	return fuzz.Case{Config: config, Length: length, Check: func(w *raftsim.World) (string, string) { return judge(w, r.checks) }}
+	return fuzz.Case{Config: config, Length: length, Check: func(w *raftsim.World) (string, string) { return checkRun(w, r.checks) }}
 }

@@ -19,11 +19,11 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// ballot counts votes: "ann 3" is ann's third vote, and is answered with the number of hers.
+// ballot counts votes: "ann 3" is ann's third vote, and returns her total.
 type ballot struct {
 	votes map[string]int
-	// bug is "repeated" if a vote that is sent again counts again, "forgotten" if snapshots lack the
-	// votes, "random" if answers are sometimes wrong by chance.
+	// bug is "repeated" if a retried vote counts again, "forgotten" if snapshots omit the votes, and "random" if
+	// results are nondeterministic.
 	bug string
 }
 
@@ -59,7 +59,7 @@ func (b *ballot) Restore(state string) (machine.StateMachine, error) {
 	return c, json.Unmarshal([]byte(state), &c.votes)
 }
 
-// voter votes again and again. It repeats a vote until it is answered.
+// voter votes continuously, and retries each vote until it gets a response.
 type voter struct{ n int }
 
 func (v *voter) Next(t *raftsim.Turn) (kv.Request, bool) {
@@ -92,7 +92,7 @@ func countedOnce(w *raftsim.World) error {
 	for _, op := range w.History() {
 		command := op.Request.(kv.CommandRequest).Command
 		if _, n, _ := strings.Cut(command, " "); op.Response != nil && op.Response.(kv.CommandResponse).Result != n {
-			return fmt.Errorf("vote %q is answered %v", command, op.Response)
+			return fmt.Errorf("vote %q returned %v", command, op.Response)
 		}
 	}
 	return nil
@@ -107,8 +107,8 @@ func TestPlanted(t *testing.T) {
 	}
 }
 
-// planted runs TestPlanted in a process of its own, which must fail, and returns its output.
-func planted(t *testing.T, bug, pattern string, flags ...string) (output, temp string) {
+// runPlanted runs TestPlanted in a process of its own, which must fail, and returns its output.
+func runPlanted(t *testing.T, bug, pattern string, flags ...string) (output, temp string) {
 	t.Helper()
 	temp = t.TempDir()
 	cmd := exec.Command(os.Args[0], append(flags, "-test.run", pattern)...)
@@ -124,10 +124,10 @@ func planted(t *testing.T, bug, pattern string, flags ...string) (output, temp s
 // exactly that seed.
 func TestFindings(t *testing.T) {
 	for bug, sentence := range map[string]string{
-		"repeated":  `seed \d+: vote "(ann|bob) \d+" is answered \d+ \(countedOnce\)`,
+		"repeated":  `seed \d+: vote "(ann|bob) \d+" returned \d+ \(countedOnce\)`,
 		"forgotten": `seed \d+: the state machine of S\d answers "\w+ \d+" at index \d+ with "\d+", and that of another member answered "\d+" \(StateMachineSafety\)`,
 	} {
-		out, temp := planted(t, bug, "^TestPlanted$")
+		out, temp := runPlanted(t, bug, "^TestPlanted$")
 		t.Log(out)
 		if !regexp.MustCompile(`simtest_test\.go:\d+: ` + sentence).MatchString(out) {
 			t.Errorf("%s: there is no %s", bug, sentence)
@@ -137,14 +137,14 @@ func TestFindings(t *testing.T) {
 		}
 		page, err := os.ReadFile(between(out, "Report: ", "\n"))
 		if err != nil || !strings.Contains(string(page), "The way there") {
-			t.Errorf("%s: the page is missing: %v", bug, err)
+			t.Errorf("%s: the report is missing: %v", bug, err)
 		}
 		pattern, seed := between(out, "go test -run '", "'"), between(out, ": seed ", ":")
 		seedFlag := "-castaway.seed=" + seed
 		if pattern != "^TestPlanted$" || !strings.Contains(out, seedFlag+"\n") {
 			t.Errorf("%s: the command runs %s, want TestPlanted with %s", bug, pattern, seedFlag)
 		}
-		if again, _ := planted(t, bug, pattern, seedFlag); between(again, ": seed ", "Its last") != between(out, ": seed ", "Its last") {
+		if again, _ := runPlanted(t, bug, pattern, seedFlag); between(again, ": seed ", "Its last") != between(out, ": seed ", "Its last") {
 			t.Errorf("%s: alone, the seed shows something else:\n%s", bug, again)
 		}
 		if pages, _ := filepath.Glob(temp + "/*.html"); len(pages) != 1 {
@@ -160,23 +160,23 @@ func between(text, before, after string) string {
 	return text
 }
 
-// Run says where two runs of a seed part if something in them is random.
+// Run reports where two runs of a nondeterministic state machine diverge.
 func TestNondeterministic(t *testing.T) {
-	out, _ := planted(t, "random", "^TestPlanted$")
+	out, _ := runPlanted(t, "random", "^TestPlanted$")
 	t.Log(out)
-	for _, want := range []string{"your workload or state machine is not deterministic: two runs are alike for ", "first: ", "second: ", "many"} {
+	for _, want := range []string{"your workload or state machine is not deterministic: two runs are identical for ", "first: ", "second: ", "many"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("%q is missing", want)
 		}
 	}
 }
 
-// With -artifacts, pages are kept with the artifacts.
+// With -artifacts, reports are kept with the test's artifacts.
 func TestArtifacts(t *testing.T) {
 	dir := t.TempDir()
-	out, _ := planted(t, "repeated", "^TestPlanted$", "-test.artifacts", "-test.outputdir", dir)
+	out, _ := runPlanted(t, "repeated", "^TestPlanted$", "-test.artifacts", "-test.outputdir", dir)
 	if page := between(out, "Report: ", "\n"); !strings.HasPrefix(page, dir) {
-		t.Errorf("the page is %s, not in %s", page, dir)
+		t.Errorf("the report is %s, not in %s", page, dir)
 	}
 }
 

@@ -30,13 +30,13 @@ type guide struct {
 	needsGRPC     bool
 }
 
-var applications = guide{
+var etcdClientsGuide = guide{
 	page: "test/etcd-clients.md", file: "seats_test.go", needsGRPC: true,
 	command: "go test -run TestBook -castaway.seed=0", want: "is taken, and nobody else books seats",
 }
 
 var guides = []guide{
-	applications,
+	etcdClientsGuide,
 	{
 		page: "teach/your-raft.md", file: "castaway_test.go", hasRaft: true,
 		command: "go test -v -run Castaway .", want: "The likely mistake: " + mistake,
@@ -59,7 +59,7 @@ func TestFromClone(t *testing.T) {
 		for _, match := range prompt.FindAllStringSubmatch(read(t, "web/src/front/site-links.tsx"), -1) {
 			script += "\n" + match[1]
 		}
-		applications.setUp(t, offline, script)
+		etcdClientsGuide.setUp(t, offline, script)
 	})
 }
 

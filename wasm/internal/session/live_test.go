@@ -46,9 +46,9 @@ func (f *mirror) sync(seekToEnd bool) protocol.Frame {
 		c.Kind = protocol.CmdFollow
 	}
 	var count int64
-	f.cluster.Look(func(w *raftsim.World) {
+	f.cluster.Observe(func(w *raftsim.World) {
 		var err error
-		if c.Text, err = simserver.Part(w, f.until, ""); err != nil {
+		if c.Text, err = simserver.ScenarioSince(w, f.until, ""); err != nil {
 			f.Fatal(err)
 		}
 		f.until, c.Hash, count = w.Now(), view.Hash(w), w.Steps()

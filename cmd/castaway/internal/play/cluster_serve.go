@@ -70,11 +70,11 @@ func (o *clusterOptions) run(ctx context.Context, config raftsim.Config, console
 	}
 	if o.seed != "" {
 		i := simserver.Injector{
-			Cluster: s.cluster,
-			Seed:    config.Seed,
-			Members: s.members,
-			Clients: s.countClients,
-			Begins:  func(simserver.Attack) bool { return true },
+			Cluster:     s.cluster,
+			Seed:        config.Seed,
+			Members:     s.members,
+			Clients:     s.countClients,
+			BeforeFault: func(simserver.Fault) bool { return true },
 		}
 		go i.Run(ctx, forever)
 	}
@@ -171,7 +171,7 @@ func (s *servedCluster) runConsole(console io.Reader, quit func()) {
 		case "help":
 			s.printf("%s", clusterHelp)
 		case "status":
-			s.cluster.Look(func(w *raftsim.World) { s.printf("%s", formatMembers(w)) })
+			s.cluster.Observe(func(w *raftsim.World) { s.printf("%s", formatMembers(w)) })
 		default:
 			a, err := parseAction(s.cluster, line)
 			if err == nil {
@@ -190,7 +190,7 @@ func hasStarted(w *raftsim.World) bool { return w.Now() > 0 }
 // parseAction reads an action as the next line of a cluster's run, so that it can name members that were added.
 func parseAction(c *simserver.Cluster, text string) (a action.Action, err error) {
 	var now string
-	c.Look(func(w *raftsim.World) { now, err = simserver.Part(w, w.Now(), "") })
+	c.Observe(func(w *raftsim.World) { now, err = simserver.ScenarioSince(w, w.Now(), "") })
 	if err != nil {
 		return nil, err
 	}
@@ -250,7 +250,7 @@ func (s *servedCluster) stop() {
 
 // finish checks the run, and writes the files for --save and --record.
 func (o *clusterOptions) finish(s *servedCluster) (err error) {
-	s.cluster.Look(func(w *raftsim.World) {
+	s.cluster.Observe(func(w *raftsim.World) {
 		v := check.Run(w)
 		switch {
 		case v.Operations() == 0:
@@ -275,7 +275,7 @@ func (o *clusterOptions) saveRun(w *raftsim.World) error {
 	if o.save == "" {
 		return nil
 	}
-	text, err := simserver.Part(w, -1, o.bug)
+	text, err := simserver.ScenarioSince(w, -1, o.bug)
 	if err != nil {
 		return fmt.Errorf("--save: %w", err)
 	}

@@ -95,12 +95,12 @@ func (l *liveAPI) handleUpdate(w http.ResponseWriter, r *http.Request) error {
 		return errors.New("after: expected a time in nanoseconds")
 	}
 	var p liveUpdate
-	l.cluster.Look(func(world *raftsim.World) {
+	l.cluster.Observe(func(world *raftsim.World) {
 		if world.Now() > unit.MaxDuration {
 			err = errors.New("the cluster is still running, but the playground can follow it only for an hour")
 			return
 		}
-		p.Run, err = simserver.Part(world, unit.Time(after), l.bug)
+		p.Run, err = simserver.ScenarioSince(world, unit.Time(after), l.bug)
 		p.Until, p.Hash = int64(world.Now()), fmt.Sprintf("%016x", world.Hash())
 	})
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest"
 )
 
-// book books a seat, and returns false if it is taken. It tries again until there is an answer.
+// book books a seat, and returns false if it is taken. It retries until it gets a response.
 func book(ctx context.Context, client *clientv3.Client, seat string) bool {
 	for {
 		r, err := client.Txn(ctx).
