@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/castaway-kv/castaway/internal/seedtest"
-	"github.com/castaway-kv/castaway/rafttest/internal/page"
+	"github.com/castaway-kv/castaway/rafttest/internal/report"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -34,7 +34,7 @@ func reportFailure(t *testing.T, run *trace.Run, plannedFaults int) {
 func saveHTML(t *testing.T, run *trace.Run, repeatCommand string) string {
 	t.Helper()
 	var b bytes.Buffer
-	if err := page.Write(&b, run, []string{repeatCommand}); err != nil {
+	if err := report.Write(&b, run, []string{repeatCommand}); err != nil {
 		return fmt.Sprintf("(not saved: %v)", err)
 	}
 	return seedtest.SaveReport(t, ".html", b.Bytes())

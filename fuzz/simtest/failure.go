@@ -32,7 +32,7 @@ func explainFailure(c *fuzz.Case, o fuzz.Outcome) *shrunkFailure {
 	recorder := report.New()
 	for _, more := w.NextStepTime(); more && w.Steps() < s.Outcome.Events; _, more = w.NextStepTime() {
 		w.Step()
-		recorder.Look(w)
+		recorder.Observe(w)
 		for i := range w.Events() {
 			if line, ok := scenario.FormatEvent(&w.Events()[i]); ok {
 				f.traceTail = append(f.traceTail, strings.TrimPrefix(line, "   "))
@@ -43,7 +43,7 @@ func explainFailure(c *fuzz.Case, o fuzz.Outcome) *shrunkFailure {
 	f.traceTail = f.traceTail[max(0, len(f.traceTail)-maxTailLines):]
 	var page bytes.Buffer
 	err = recorder.WorldHTML(&page, report.Page{
-		Title: o.Property, Steps: f.steps, Broken: &report.Broken{Property: o.Property, Detail: f.outcome.Detail},
+		Title: o.Property, Steps: f.steps, Violation: &report.Violation{Property: o.Property, Detail: f.outcome.Detail},
 	}, w)
 	if err != nil {
 		panic(err) // writing to a bytes.Buffer can't fail

@@ -136,7 +136,7 @@ func TestFindings(t *testing.T) {
 			t.Errorf("%s: %d actions are left", bug, n)
 		}
 		page, err := os.ReadFile(between(out, "Report: ", "\n"))
-		if err != nil || !strings.Contains(string(page), "The way there") {
+		if err != nil || !strings.Contains(string(page), "Steps to reproduce") {
 			t.Errorf("%s: the report is missing: %v", bug, err)
 		}
 		pattern, seed := between(out, "go test -run '", "'"), between(out, ": seed ", ":")

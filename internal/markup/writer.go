@@ -14,8 +14,8 @@ type Writer struct {
 	text strings.Builder
 }
 
-// Put writes a constant format with its arguments, which are numbers or text.
-func (w *Writer) Put(format string, args ...any) {
+// Printf writes a constant format with its arguments, which are numbers or text.
+func (w *Writer) Printf(format string, args ...any) {
 	for i, a := range args {
 		switch a := a.(type) {
 		case int, int64, uint64:
@@ -37,16 +37,19 @@ func (w *Writer) JSON(id string, data any) error {
 	if err != nil {
 		return err
 	}
-	w.Put(`<script type="application/json" id="%s">`, id)
+	w.Printf(`<script type="application/json" id="%s">`, id)
 	w.text.Write(text)
 	w.text.WriteString("</script>\n")
 	return nil
 }
 
-// Nest appends the output of another writer.
-func (w *Writer) Nest(inner *Writer) { w.text.WriteString(inner.text.String()) }
+// Append appends the output of another writer.
+func (w *Writer) Append(inner *Writer) { w.text.WriteString(inner.text.String()) }
 
-// WriteTo writes everything to out.
+// String returns the markup written so far.
+func (w *Writer) String() string { return w.text.String() }
+
+// WriteTo writes the markup to out.
 func (w *Writer) WriteTo(out io.Writer) (int64, error) {
 	n, err := io.WriteString(out, w.text.String())
 	return int64(n), err

@@ -11,7 +11,7 @@ import (
 func TestArgumentsAreText(t *testing.T) {
 	evil := "</title><script>alert(1)</script>\"'&\x00\xff\u202e%d"
 	w := &markup.Writer{}
-	w.Put(`<p title="%s">%s, %d times</p>`, evil, struct{ string }{evil}, 3)
+	w.Printf(`<p title="%s">%s, %d times</p>`, evil, struct{ string }{evil}, 3)
 	if err := w.JSON("data", evil); err != nil {
 		t.Fatal(err)
 	}

@@ -1,5 +1,5 @@
 // Package spacetime draws what members of a cluster did as a space-time diagram: time runs to the right, and each
 // member has a lane. It knows nothing about where the run comes from.
 //
-//	Picture ─► Draw: strips of SVG ─► a page with the style sheet Style
+//	Diagram ─► Draw: strips of SVG ─► a page with the style sheet Style
 package spacetime

@@ -4,22 +4,22 @@ import "fmt"
 
 // drawMessages draws messages as lines between the lanes. Each class is a single path, so
 // that thousands of messages still give a small file. A lost message ends in a cross.
-func (v *view) drawMessages() {
-	var paths [Classes]path
-	var crosses path
-	v.Put(`<g transform="scale(.1)">`)
+func (v *stripRenderer) drawMessages() {
+	var paths [NumClasses]svgPath
+	var crosses svgPath
+	v.Printf(`<g transform="scale(.1)">`)
 	for i := range v.Messages {
 		m := &v.Messages[i]
 		ended := m.Ended
-		if m.Fate == UnderWay {
+		if m.Status == InFlight {
 			ended = v.End
 		}
-		if !v.Drawn[m.Class] || !v.shows(m.Sent, ended) {
+		if !v.VisibleClasses[m.Class] || !v.overlaps(m.Sent, ended) {
 			continue
 		}
-		from, to := 10*v.laneFor(m.From), 10*v.laneFor(m.To)
+		from, to := 10*v.memberY(m.From), 10*v.memberY(m.To)
 		x1, x2 := v.x10(m.Sent), v.x10(ended)
-		if m.Fate == Lost {
+		if m.Status == Dropped {
 			const stub = 80
 			if x2 == x1 { // it was never sent
 				x2 = x1 + stub
@@ -33,50 +33,51 @@ func (v *view) drawMessages() {
 		}
 		paths[m.Class].line(x1, from, x2, to)
 	}
-	for c := range Classes {
-		if k := int(Classes) - 1 - int(c); paths[k].text != nil {
-			v.Put(`<path class="%s" d="%s"/>`, classStyle[k], string(paths[k].text))
+	for c := range NumClasses {
+		if k := int(NumClasses) - 1 - int(c); paths[k].text != nil {
+			v.Printf(`<path class="%s" d="%s"/>`, classStyle[k], string(paths[k].text))
 		}
 	}
 	if crosses.text != nil {
-		v.Put(`<path class="lost" d="%s"/>`, string(crosses.text))
+		v.Printf(`<path class="lost" d="%s"/>`, string(crosses.text))
 	}
-	v.Put("</g>\n")
+	v.Printf("</g>\n")
 }
 
-// drawMessage draws a single message with an arrowhead, from the edge of a bar to that of another one. A wide invisible line makes it easy to point at.
-func (v *view) drawMessage(m *Message, x1, y1, x2, y2 int) {
-	edge := 5 * barHigh // half the height of a bar
+// drawMessage draws a single message with an arrowhead. A wide invisible line makes its tooltip easy to reach.
+func (v *stripRenderer) drawMessage(m *Message, x1, y1, x2, y2 int) {
+	edge := 5 * barHeight // half the height of a bar
 	if y2 < y1 {
 		edge = -edge
 	}
 	y1 += edge
-	if m.Fate != Lost {
+	if m.Status != Dropped {
 		y2 -= edge
 	}
-	var p path
+	var p svgPath
 	p.line(x1, y1, x2, y2)
-	if m.Fate == Arrived {
-		p.head(x1, y1, x2, y2)
+	if m.Status == Delivered {
+		p.arrowhead(x1, y1, x2, y2)
 	}
-	v.Put(`<g><title>%s</title><line x1="%d" y1="%d" x2="%d" y2="%d" stroke="transparent" stroke-width="120"/><path class="%s" d="%s"/></g>`+"\n",
+	v.Printf(`<g><title>%s</title><line x1="%d" y1="%d" x2="%d" y2="%d" stroke="transparent" stroke-width="120"/>`+
+		`<path class="%s" d="%s"/></g>`+"\n",
 		m.Text, x1, y1, x2, y2, classStyle[m.Class], string(p.text))
 }
 
-// path is the data of an SVG path.
-type path struct{ text []byte }
+// svgPath is the data of an SVG path.
+type svgPath struct{ text []byte }
 
-func (p *path) line(x1, y1, x2, y2 int) {
+func (p *svgPath) line(x1, y1, x2, y2 int) {
 	p.text = fmt.Appendf(p.text, "M%d %dL%d %d", x1, y1, x2, y2)
 }
 
-func (p *path) cross(x, y int) {
+func (p *svgPath) cross(x, y int) {
 	const arm = 30
 	p.text = fmt.Appendf(p.text, "M%d %dl%d %dm0 -%dl-%d %d", x-arm, y-arm, 2*arm, 2*arm, 2*arm, 2*arm, 2*arm)
 }
 
-// head adds the arrowhead of a line. Its size is not exact, because that would take floating point.
-func (p *path) head(x1, y1, x2, y2 int) {
+// arrowhead adds the arrowhead of a line. Its size is not exact, because that would take floating point.
+func (p *svgPath) arrowhead(x1, y1, x2, y2 int) {
 	dx, dy := x2-x1, y2-y1
 	long, short := max(abs(dx), abs(dy)), min(abs(dx), abs(dy))
 	length := max(long+short/2, 1)

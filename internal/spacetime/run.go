@@ -18,22 +18,23 @@ type State uint8
 
 // The states that the picture shows.
 const (
-	Follows State = iota
-	AsksForPreVotes
-	AsksForVotes
-	Leads
-	IsPaused
-	IsDown
-	IsDead
-	IsRemoved
+	Follower State = iota
+	PreCandidate
+	Candidate
+	Leader
+	Paused
+	Down
+	Dead
+	Removed
 )
 
-var stateWords = [...]string{
-	"follows", "asks for pre-votes", "is a candidate", "leads", "is paused", "is down", "is dead: its identity is lost", "is no member any more",
+var stateLabels = [...]string{
+	"follows", "is a pre-candidate", "is a candidate", "leads", "is paused", "is down",
+	"is dead: its identity is lost", "was removed",
 }
 
 // String returns the state in words: "leads".
-func (s State) String() string { return stateWords[s] }
+func (s State) String() string { return stateLabels[s] }
 
 // Forever is later than the end of every run. It marks what has not ended.
 const Forever = time.Duration(1 << 62)
@@ -58,24 +59,26 @@ const (
 	Reads
 	Entries
 	Replies
-	Beats
-	Classes
+	Heartbeats
+	NumClasses
 )
 
-var classWords = [Classes]string{"votes", "snapshots", "forwarded requests", "read rounds", "entries", "replies", "heartbeats"}
+var classLabels = [NumClasses]string{
+	"votes", "snapshots", "forwarded requests", "read rounds", "entries", "replies", "heartbeats",
+}
 
 // classStyle is the name of each class in the style sheet.
-var classStyle = [Classes]string{"votes", "snapshots", "forwards", "reads", "entries", "replies", "beats"}
+var classStyle = [NumClasses]string{"votes", "snapshots", "forwards", "reads", "entries", "replies", "beats"}
 
 // String returns the name of a class in the legend: "heartbeats".
-func (c Class) String() string { return classWords[c] }
+func (c Class) String() string { return classLabels[c] }
 
-// Selection says of each class whether it is selected.
-type Selection [Classes]bool
+// ClassSet is a set of message classes.
+type ClassSet [NumClasses]bool
 
-// All selects all classes.
-func All() Selection {
-	var all Selection
+// AllClasses selects all classes.
+func AllClasses() ClassSet {
+	var all ClassSet
 	for c := range all {
 		all[c] = true
 	}
@@ -87,36 +90,36 @@ type Message struct {
 	From, To    int
 	Sent, Ended time.Duration
 	Class       Class
-	// Fate says whether the message arrived, was lost, or is in flight.
-	Fate Fate
-	// Text describes the message to those who point at it. Messages without a text are drawn together, as one element.
+	// Status says whether the message arrived, was lost, or is in flight.
+	Status Status
+	// Text is the message's tooltip. Messages without one are merged into a single SVG element.
 	Text string
 }
 
-// Fate is what became of a message.
-type Fate uint8
+// Status is the delivery status of a message.
+type Status uint8
 
-// The fates of messages.
+// The delivery statuses.
 const (
-	UnderWay Fate = iota
-	Arrived
-	Lost
+	InFlight Status = iota
+	Delivered
+	Dropped
 )
 
-// Band is a period during which something was wrong with the whole cluster or its network.
+// Band is a period with a cluster-wide fault, such as a partition.
 type Band struct {
 	From, To time.Duration
 	Text     string
 }
 
-// Mark is an event.
+// Mark is an event at a single moment, such as a crash.
 type Mark struct {
 	At time.Duration
-	// Member is the ID of a member. An event of none is drawn as a line across all lanes, with its text.
+	// Member is the ID of a member. If no member has it, the mark is a labelled line across all lanes.
 	Member int
 	// Sign is a character for the member's lane, or "".
 	Sign string
-	// Class is one more class of the sign, for style sheets.
+	// Class is an additional CSS class for the sign.
 	Class string
 	Text  string
 }
@@ -126,12 +129,12 @@ type Operation struct {
 	Number   int
 	Client   string
 	From, To time.Duration
-	// Class says how it ended, in the words of the style sheet: answered, failed, refused or unknown.
+	// Class is the CSS class of the outcome: succeeded, failed, refused or unknown.
 	Class string
-	// Words describe the request, and Ending its outcome.
-	Words, Ending string
-	Member        string
-	// Place is the operation's place in the order of effect, from 1, or 0 if it has none.
+	// Request and Outcome are the formatted request and its result.
+	Request, Outcome string
+	Member           string
+	// Place is the operation's place in the linearization order, from 1, or 0 if it has none.
 	// At is the time when it takes effect.
 	Place int
 	At    time.Duration
@@ -139,26 +142,27 @@ type Operation struct {
 	Conflict bool
 }
 
-// MaxTitle is the length to which requests and answers are shortened, in characters.
+// MaxTitle is the length to which requests and responses are shortened, in characters.
 const MaxTitle = 120
 
 // title returns the full description of an operation.
 func (o *Operation) title() string {
-	text := fmt.Sprintf("operation %d: %s at %s\n%s\n→ %s", o.Number, o.Client, o.Member, markup.Clip(o.Words, MaxTitle), markup.Clip(o.Ending, MaxTitle))
+	text := fmt.Sprintf("operation %d: %s at %s\n%s\n→ %s",
+		o.Number, o.Client, o.Member, markup.Clip(o.Request, MaxTitle), markup.Clip(o.Outcome, MaxTitle))
 	if o.Place > 0 {
-		text += fmt.Sprintf("\nplace %d in the order of effect", o.Place)
+		text += fmt.Sprintf("\nplace %d in the linearization order", o.Place)
 	}
 	return text
 }
 
-// label returns the text inside a bar: the place in the order of effect, and the request.
+// label returns the text inside a bar: the place in the linearization order, and the request.
 func (o *Operation) label() string {
 	sign := ""
 	if o.Conflict {
 		sign = "✗ "
 	}
 	if o.Place > 0 {
-		return fmt.Sprintf("%s%d·%s", sign, o.Place, o.Words)
+		return fmt.Sprintf("%s%d·%s", sign, o.Place, o.Request)
 	}
-	return sign + o.Words
+	return sign + o.Request
 }

@@ -18,7 +18,10 @@ import (
 func long(n int) *report.Picture {
 	p := &report.Picture{Bands: []history.Band{{From: 10, To: 40, Label: "partition S1 | S2"}}}
 	for i := range n {
-		b := report.Bar{Op: i, Client: fmt.Sprint(i % 7), Call: int64(3 * i), Return: int64(3*i + 8), Outcome: linearize.Answered, Words: fmt.Sprintf("put x %d", i)}
+		b := report.Bar{
+			Op: i, Client: fmt.Sprint(i % 7), Call: int64(3 * i), Return: int64(3*i + 8), Outcome: linearize.Answered,
+			Description: fmt.Sprintf("put x %d", i),
+		}
 		if i%10 == 9 {
 			b.Outcome, b.Return = linearize.Unknown, 0
 		}
@@ -56,55 +59,64 @@ func svg(t *testing.T, p *report.Picture) string {
 	return out.String()
 }
 
-// Every operation is drawn with its words, however many there are up to 1,000;
-// beyond, those around the core, and the picture says what it leaves out.
+// Up to 1,000 operations are all drawn. Of more, those around the core are, and the rest are counted.
 func TestSVG(t *testing.T) {
 	for _, n := range []int{0, 1, 60, 1000} {
 		text := svg(t, long(n))
 		if elements := wellFormed(t, text); elements["title"] < n {
 			t.Errorf("%d operations: %d bars", n, elements["title"])
 		}
-		if n == 60 && (!strings.Contains(text, "partition S1 | S2") || !strings.Contains(text, "1·put x 0") || !strings.Contains(text, `class="open"`)) {
+		if n == 60 && (!strings.Contains(text, "partition S1 | S2") || !strings.Contains(text, "1·put x 0") ||
+			!strings.Contains(text, `class="open"`)) {
 			t.Error("a band, a place in the order or an open bar is missing")
 		}
 	}
 	p := long(5000)
 	p.Core = []int{4000, 4321}
 	text := svg(t, p)
-	if elements := wellFormed(t, text); elements["title"] > 1000 || strings.Count(text, "✗") < 2 || !strings.Contains(text, "operations are not drawn") {
+	if elements := wellFormed(t, text); elements["title"] > 1000 || strings.Count(text, "✗") < 2 ||
+		!strings.Contains(text, "operations are not drawn") {
 		t.Errorf("%v", elements)
 	}
 }
 
-// What a history holds is text, never markup.
-func TestStrangersText(t *testing.T) {
+// Text from a history never becomes markup.
+func TestTextIsEscaped(t *testing.T) {
 	p := long(3)
 	evil := "</title></svg><script>alert(1)</script>\x00\xff&\"'"
-	p.Bars[0].Words, p.Bars[1].Client, p.Bands[0].Label = evil, evil, evil
+	p.Bars[0].Description, p.Bars[1].Client, p.Bands[0].Label = evil, evil, evil
 	p.Core = []int{0}
 	wellFormed(t, svg(t, p))
 	var out bytes.Buffer
-	e := linearize.Explanation{Result: evil, Reason: evil, Rationale: evil, Model: evil, GuessReason: evil, Hints: []string{evil}, Core: []linearize.CoreOperation{{Description: evil}}}
+	e := linearize.Explanation{
+		Result: evil, Reason: evil, Rationale: evil, Model: evil, GuessReason: evil, Hints: []string{evil},
+		Core: []linearize.CoreOperation{{Description: evil}},
+	}
 	if err := report.HTML(&out, evil, e, p); err != nil {
 		t.Fatal(err)
 	}
 	if strings.Contains(out.String(), "<script>alert") || strings.Contains(out.String(), "</svg><script") {
-		t.Error("markup of a stranger")
+		t.Error("untrusted text became markup")
 	}
 }
 
 func TestHTML(t *testing.T) {
 	var out bytes.Buffer
 	e := linearize.Explanation{
-		Result: "violation", Algorithm: "porcupine", Rationale: "w", Rule: "the rule", Reason: "the reason", ValuesResult: "violation",
-		Model: "register", GuessReason: "it has read", Hints: []string{"the hint"}, Core: []linearize.CoreOperation{{Op: 1, Client: "c", Description: "put x 1"}},
+		Result: "violation", Algorithm: "porcupine", Rationale: "w", Rule: "the rule", Reason: "the reason",
+		ValuesResult: "violation",
+		Model:        "register", GuessReason: "it has read", Hints: []string{"the hint"},
+		Core: []linearize.CoreOperation{{Op: 1, Client: "c", Description: "put x 1"}},
 	}
 	p := long(30)
 	p.Core = []int{1}
 	if err := report.HTML(&out, "h.jsonl", e, p); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"h.jsonl", "✗ violation", "the rule", "the reason", "register, guessed because it has read", "<b>Hint:</b> the hint", "operation 1 of client c", `id="explanation">{"result":"violation"`} {
+	for _, want := range []string{
+		"h.jsonl", "✗ violation", "the rule", "the reason", "register, guessed because it has read",
+		"<b>Hint:</b> the hint", "operation 1 of client c", `id="explanation">{"result":"violation"`,
+	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is missing", want)
 		}
@@ -116,16 +128,21 @@ func TestHTML(t *testing.T) {
 
 // A verdict under a model of one's own has a page, too.
 func TestModel(t *testing.T) {
-	counter := linearize.Model[int, int, int]{Step: func(n, add int, out *int) (int, bool) { return n + add, out == nil || *out == n+add }}
+	counter := linearize.Model[int, int, int]{
+		Step: func(n, add int, out *int) (int, bool) { return n + add, out == nil || *out == n+add },
+	}
 	history := []linearize.Event[int, int]{
 		{Client: 4, Call: 1, Return: 2, Input: 5, Outcome: linearize.Answered, Output: 5},
 		{Client: 7, Call: 3, Return: 4, Input: 1, Outcome: linearize.Answered, Output: 1},
 	}
 	var out bytes.Buffer
-	if err := report.Model(&out, "a counter", counter, history, linearize.CheckModel(counter, history, linearize.Options{})); err != nil {
+	if err := report.Model(&out, "a counter", counter, history,
+		linearize.CheckModel(counter, history, linearize.Options{})); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"a counter", "✗ violation", "operation 0 of client 4, from 1 to 2: 5: 5", "operation 1 of client 7"} {
+	for _, want := range []string{
+		"a counter", "✗ violation", "operation 0 of client 4, from 1 to 2: 5: 5", "operation 1 of client 7",
+	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is missing", want)
 		}

@@ -13,96 +13,100 @@ import (
 func stateOf(v raftsim.MemberView) spacetime.State {
 	switch {
 	case !v.Up && v.Removed:
-		return spacetime.IsRemoved
+		return spacetime.Removed
 	case v.Dead:
-		return spacetime.IsDead
+		return spacetime.Dead
 	case !v.Up:
-		return spacetime.IsDown
+		return spacetime.Down
 	case v.Paused:
-		return spacetime.IsPaused
+		return spacetime.Paused
 	}
 	switch v.Role {
 	case raft.Leader:
-		return spacetime.Leads
+		return spacetime.Leader
 	case raft.Candidate:
-		return spacetime.AsksForVotes
+		return spacetime.Candidate
 	case raft.PreCandidate:
-		return spacetime.AsksForPreVotes
+		return spacetime.PreCandidate
 	case raft.Follower:
 	}
-	return spacetime.Follows
+	return spacetime.Follower
 }
 
 // now returns the time of the world, for pictures.
 func now(w *raftsim.World) time.Duration { return time.Duration(w.Now()) }
 
-// lookAtMembers begins a new span for each member whose state or term has changed.
-func (r *Recorder) lookAtMembers(w *raftsim.World) {
+// recordMemberStates begins a new span for each member whose state or term has changed.
+func (r *Recorder) recordMemberStates(w *raftsim.World) {
 	for _, id := range w.MemberIDs() {
-		for len(r.present) <= int(id) {
-			r.present = append(r.present, 0)
+		for len(r.currentSpans) <= int(id) {
+			r.currentSpans = append(r.currentSpans, 0)
 		}
 		v := w.Member(id)
-		next := spacetime.Span{Member: int(id), From: now(w), To: spacetime.Forever, State: stateOf(v), Term: uint64(v.Term)}
-		if k := r.present[id]; k > 0 {
+		next := spacetime.Span{
+			Member: int(id), From: now(w), To: spacetime.Forever, State: stateOf(v), Term: uint64(v.Term),
+		}
+		if k := r.currentSpans[id]; k > 0 {
 			old := &r.spans[k-1]
-			if old.State == next.State && (old.Term == next.Term || next.State >= spacetime.IsDown) {
+			if old.State == next.State && (old.Term == next.Term || next.State >= spacetime.Down) {
 				continue
 			}
 			old.To = now(w)
 		}
 		r.spans = append(r.spans, next)
-		r.present[id] = len(r.spans)
+		r.currentSpans[id] = len(r.spans)
 	}
 }
 
 // link is the link from one member to another.
 type link struct{ from, to raft.ID }
 
-// band is a period during which links were cut.
+// band is a period during which the given links were partitioned.
 type band struct {
 	spacetime.Band
 	links []link
 }
 
-// lookAtLinks begins a band for new cuts, and ends the bands whose links have all healed.
-func (r *Recorder) lookAtLinks(w *raftsim.World) {
+// recordPartitions starts a band for a new partition, and ends the bands whose links have all healed.
+func (r *Recorder) recordPartitions(w *raftsim.World) {
 	var fresh []link
 	ids := w.MemberIDs()
 	for _, from := range ids {
 		for _, to := range ids {
 			l := link{from, to}
-			is, was := from != to && w.IsBlocked(from, to), r.cuts[l]
+			is, was := from != to && w.IsBlocked(from, to), r.blocked[l]
 			if is && !was {
 				fresh = append(fresh, l)
 			}
 			if is != was {
-				r.cuts[l] = is
+				r.blocked[l] = is
 			}
 		}
 	}
 	for i := range r.bands {
-		if b := &r.bands[i]; b.To == spacetime.Forever && !r.stands(b) {
+		if b := &r.bands[i]; b.To == spacetime.Forever && !r.isPartitioned(b) {
 			b.To = now(w)
 		}
 	}
 	if len(fresh) > 0 {
-		r.bands = append(r.bands, band{spacetime.Band{From: now(w), To: spacetime.Forever, Text: cause(w)}, fresh})
+		r.bands = append(r.bands, band{
+			spacetime.Band{From: now(w), To: spacetime.Forever, Text: describePartition(w)}, fresh,
+		})
 	}
 }
 
-// stands reports whether some link of a cut is still cut.
-func (r *Recorder) stands(b *band) bool {
+// isPartitioned reports whether any link of a partition is still blocked.
+func (r *Recorder) isPartitioned(b *band) bool {
 	for _, l := range b.links {
-		if r.cuts[l] {
+		if r.blocked[l] {
 			return true
 		}
 	}
 	return false
 }
 
-// cause returns the action that has just cut the links.
-func cause(w *raftsim.World) string {
+// describePartition describes the action that has just partitioned the network.
+func describePartition(w *raftsim.World) string {
 	for i := range w.Events() {
 		switch e := &w.Events()[i]; e.Kind {
 		case trace.LinkFlapped:
@@ -113,5 +117,5 @@ func cause(w *raftsim.World) string {
 		default:
 		}
 	}
-	return "cut"
+	return "partition"
 }

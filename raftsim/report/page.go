@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	_ "embed" // for the style sheet
 	"fmt"
 	"io"
 	"slices"
@@ -24,16 +25,16 @@ type Page struct {
 	Title string
 	// Engine is the version that ran the scenario.
 	Engine string
-	// Again lists commands that repeat the run.
-	Again []string
-	// Broken is the broken property that a search reported, if there is one.
-	Broken *Broken
+	// RerunCommands lists commands that repeat the run.
+	RerunCommands []string
+	// Violation is the violation that the fuzzer reported, or nil.
+	Violation *Violation
 	// Steps describe a run without a scenario, line by line.
 	Steps string
 }
 
-// Broken is a property that broke.
-type Broken struct {
+// Violation describes a violated property.
+type Violation struct {
 	Property, Detail string
 	// Excuse is the fault that no replicated system can survive, or "".
 	Excuse string
@@ -41,245 +42,250 @@ type Broken struct {
 
 // HTML writes a page about the recorded run, as one self-contained file. It returns the
 // first error of out.
-func (r *Recorder) HTML(out io.Writer, about Page, s *scenario.Scenario, result *scenario.Result) error {
+func (r *Recorder) HTML(out io.Writer, info Page, s *scenario.Scenario, result *scenario.Result) error {
 	r.annotate(s)
-	return r.html(out, about, s, result)
+	return r.html(out, info, s, result)
 }
 
-// WorldHTML is HTML for a run without a scenario. It judges the run as it stands.
-func (r *Recorder) WorldHTML(out io.Writer, about Page, w *raftsim.World) error {
+// WorldHTML is like HTML for a run without a scenario. It checks the history so far.
+func (r *Recorder) WorldHTML(out io.Writer, info Page, w *raftsim.World) error {
 	v := check.Run(w)
-	result := &scenario.Result{World: w, History: v.History, Verdict: v.Store, Guarantees: v.Guarantees, Elections: r.elections}
+	result := &scenario.Result{
+		World: w, History: v.History, Verdict: v.Store, Guarantees: v.Guarantees, Elections: r.elections,
+	}
 	if v.Store.Operations == 0 || v.Commands.Result == linearize.Violation {
 		result.Verdict = v.Commands
 	}
-	return r.html(out, about, nil, result)
+	return r.html(out, info, nil, result)
 }
 
 // html writes the page; s is nil for a run without a scenario.
-func (r *Recorder) html(out io.Writer, about Page, s *scenario.Scenario, result *scenario.Result) error {
-	w := &markup.Writer{}
-	p := newPicture(r, result)
-	w.Put(`<!doctype html>
-<html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">
-<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
-<title>%s</title>
-`, about.Title)
-	w.Style(style)
-	w.Put("<h1>%s</h1>\n", about.Title)
-	summary(w, about, s, result)
-	p.glance(w)
-	p.closer(w)
-	p.film(w)
-	r.tell(w, s)
-	again(w, about, s)
-	w.Put("</html>\n")
+func (r *Recorder) html(out io.Writer, info Page, s *scenario.Scenario, result *scenario.Result) error {
+	w := markup.NewPage(info.Title, spacetime.Style+style)
+	p := newRunDiagram(r, result)
+	w.Printf("<h1>%s</h1>\n", info.Title)
+	writeSummary(w, info, s, result)
+	p.writeOverview(w)
+	p.writeCloseUps(w)
+	p.writeStrips(w)
+	r.writeTrace(w, s)
+	writeRerun(w, info, s)
 	_, err := w.WriteTo(out)
 	return err
 }
 
-// again says how to repeat the run.
-func again(w *markup.Writer, about Page, s *scenario.Scenario) {
-	if s == nil && len(about.Again) == 0 {
+// writeRerun writes the commands and the scenario that reproduce the run.
+func writeRerun(w *markup.Writer, info Page, s *scenario.Scenario) {
+	if s == nil && len(info.RerunCommands) == 0 {
 		return
 	}
-	w.Put("<h2>Run it again</h2>\n")
+	w.Printf("<h2>Run it again</h2>\n")
 	if s != nil {
-		w.Put("<p>The same text gives the same run on every machine, to the last bit of its hash.</p>\n")
+		w.Printf("<p>The same text gives the same run on every machine, to the last bit of its hash.</p>\n")
 	}
-	for _, command := range about.Again {
-		w.Put("<pre>%s</pre>\n", command)
+	for _, command := range info.RerunCommands {
+		w.Printf("<pre>%s</pre>\n", command)
 	}
 	if s != nil {
-		w.Put("<pre>%s</pre>\n", s.String())
+		w.Printf("<pre>%s</pre>\n", s.String())
 	}
 }
 
-// tell begins the page with the broken property and the steps that break it.
-func (b *Broken) tell(w *markup.Writer, s *scenario.Scenario) {
-	w.Put(`<p><span class="chip violation">✗ %s is broken</span></p>`+"\n<p>%s</p>\n", b.Property, b.Detail)
-	meaning(w, b.Property)
+// write writes the violated property and the steps that lead to it.
+func (b *Violation) write(w *markup.Writer, s *scenario.Scenario) {
+	w.Verdict("violation", b.Property+" is violated", "")
+	w.Printf("<p>%s</p>\n", b.Detail)
+	writeMeaning(w, b.Property)
 	if b.Excuse != "" {
-		w.Put("<p class=\"soft\">It is excused by a fault that no replication survives: %s.</p>\n", b.Excuse)
+		w.Printf("<p class=\"soft\">It is excused by a fault that no replication survives: %s.</p>\n", b.Excuse)
 	}
 	if s != nil {
-		w.Put("<h2>The way there</h2>\n<table class=\"steps\">\n")
+		w.Printf("<h2>Steps to reproduce</h2>\n<table class=\"steps\">\n")
 		for step, comment := range s.Lines() {
-			w.Put("<tr><td><code>%s</code></td><td>%s</td></tr>\n", step, comment)
+			w.Printf("<tr><td><code>%s</code></td><td>%s</td></tr>\n", step, comment)
 		}
-		w.Put("</table>\n")
+		w.Printf("</table>\n")
 	}
 }
 
-// summary writes the result of the run.
-func summary(w *markup.Writer, about Page, s *scenario.Scenario, result *scenario.Result) {
-	if about.Broken != nil {
-		about.Broken.tell(w, s)
+// writeSummary writes the result of the run.
+func writeSummary(w *markup.Writer, info Page, s *scenario.Scenario, result *scenario.Result) {
+	if info.Violation != nil {
+		info.Violation.write(w, s)
 	}
-	if about.Steps != "" {
-		w.Put("<h2>The way there</h2>\n<pre>%s</pre>\n", about.Steps)
+	if info.Steps != "" {
+		w.Printf("<h2>Steps to reproduce</h2>\n<pre>%s</pre>\n", info.Steps)
 	}
-	if about.Broken != nil || about.Steps != "" {
-		w.Put("<h2>The run</h2>\n")
+	if info.Violation != nil || info.Steps != "" {
+		w.Printf("<h2>The run</h2>\n")
 	}
-	if about.Broken == nil || !strings.Contains(result.Reason(), about.Broken.Detail) {
-		judgement(w, result)
+	if info.Violation == nil || !strings.Contains(result.Reason(), info.Violation.Detail) {
+		writeVerdict(w, result)
 	}
 	c := result.World.Config()
-	figures(w, result)
-	w.Put("<dl><dt>members</dt><dd>%d</dd><dt>seed</dt><dd>%s</dd><dt>length</dt><dd>%s, %d events</dd><dt>elections</dt><dd>%d won</dd><dt>hash</dt><dd><code>%s</code></dd>",
-		c.Members, strconv.FormatUint(c.Seed, 10), spacetime.Clock(now(result.World)), result.World.Steps(), result.Elections, result.Hash())
-	if about.Engine != "" {
-		w.Put("<dt>engine</dt><dd>castaway %s</dd>", about.Engine)
+	writeResults(w, result)
+	w.Printf("<dl><dt>members</dt><dd>%d</dd><dt>seed</dt><dd>%s</dd><dt>length</dt><dd>%s, %d events</dd>"+
+		"<dt>elections</dt><dd>%d won</dd><dt>hash</dt><dd><code>%s</code></dd>",
+		c.Members, strconv.FormatUint(c.Seed, 10), spacetime.FormatTime(now(result.World)), result.World.Steps(),
+		result.Elections, result.Hash())
+	if info.Engine != "" {
+		w.Printf("<dt>engine</dt><dd>castaway %s</dd>", info.Engine)
 	}
-	w.Put("</dl>\n")
+	w.Printf("</dl>\n")
 }
 
-// meaning explains a broken property to readers who don't know its name.
-func meaning(w *markup.Writer, property string) {
+// writeMeaning explains a violated property to readers who don't know its name.
+func writeMeaning(w *markup.Writer, property string) {
 	if text := check.Meaning(property); text != "" {
-		w.Put("<p class=\"soft\"><b>%s</b> means: %s</p>\n", property, text)
+		w.Printf("<p class=\"soft\"><b>%s</b> means: %s</p>\n", property, text)
 	}
 }
 
-// judgement writes the judge's verdict.
-func judgement(w *markup.Writer, result *scenario.Result) {
-	verdict := result.OverallResult()
-	sign := map[linearize.Result]string{linearize.Linearizable: "✓", linearize.Violation: "✗"}[verdict]
-	w.Put(`<p><span class="chip %s">%s %s</span> <span class="soft">%d operations judged</span></p>`+"\n",
-		verdict, cmp.Or(sign, "?"), result.VerdictName(), result.Verdict.Operations)
+// writeVerdict writes the checker's verdict.
+func writeVerdict(w *markup.Writer, result *scenario.Result) {
+	w.Verdict(result.OverallResult().String(), result.VerdictName(),
+		fmt.Sprintf("%d operations checked", result.Verdict.Operations))
 	if reason := result.Reason(); reason != "" {
-		w.Put("<p><b>Why:</b> %s</p>\n", reason)
+		w.Printf("<p><b>Why:</b> %s</p>\n", reason)
 	}
-	meaning(w, result.ViolatedProperty())
-	w.Put("<p class=\"soft\"><b>Checkers:</b> %s</p>\n", result.CrossCheck.String())
+	writeMeaning(w, result.ViolatedProperty())
+	w.Printf("<p class=\"soft\"><b>Checkers:</b> %s</p>\n", result.CrossCheck.String())
 }
 
-// figures lists expectations, goals, properties and counters.
-func figures(w *markup.Writer, result *scenario.Result) {
-	w.Put("<ul>\n")
+// writeResults lists expectations, goals, properties and counters.
+func writeResults(w *markup.Writer, result *scenario.Result) {
+	w.Printf("<ul>\n")
 	for _, e := range result.Expectations {
-		item(w, e.Holds, e.String())
+		writeResultItem(w, e.Holds, e.String())
 	}
 	for _, g := range result.Goals {
-		item(w, g.Reached, g.String())
+		writeResultItem(w, g.Reached, g.String())
 	}
 	for _, p := range result.Guarantees {
 		if p.Result != linearize.NotChecked {
-			item(w, p.Result == linearize.Holds, p.String())
+			writeResultItem(w, p.Result == linearize.Holds, p.String())
 		}
 	}
 	for _, c := range result.Counters {
-		w.Put("<li>%s</li>\n", c)
+		w.Printf("<li>%s</li>\n", c)
 	}
-	w.Put("</ul>\n")
+	w.Printf("</ul>\n")
 }
 
-// item writes something that holds or fails.
-func item(w *markup.Writer, holds bool, text string) {
+// writeResultItem writes a list item marked as passed or failed.
+func writeResultItem(w *markup.Writer, holds bool, text string) {
 	class := "no"
 	if holds {
 		class = "yes"
 	}
-	w.Put(`<li class="%s">%s</li>`+"\n", class, text)
+	w.Printf(`<li class="%s">%s</li>`+"\n", class, text)
 }
 
-// annotate adds the captions and marks of a scenario to the story and the picture.
+// annotate adds the captions and marks of a scenario to the trace and the diagram.
 func (r *Recorder) annotate(s *scenario.Scenario) {
 	for _, c := range s.Captions() {
-		r.story = append(r.story, line{at: time.Duration(c.At), said: true, text: c.Text})
+		r.lines = append(r.lines, traceLine{at: time.Duration(c.At), isCaption: true, text: c.Text})
 	}
 	for _, m := range s.Marks() {
-		r.story = append(r.story, line{at: time.Duration(m.At), said: true, text: "◆ " + m.Name})
-		r.marks = append(r.marks, mark{at: time.Duration(m.At), kind: trace.ActionDone, text: "◆ " + m.Name, score: 200, named: true})
+		r.lines = append(r.lines, traceLine{at: time.Duration(m.At), isCaption: true, text: "◆ " + m.Name})
+		r.marks = append(r.marks, mark{
+			at: time.Duration(m.At), kind: trace.ActionDone, text: "◆ " + m.Name, score: 200, named: true,
+		})
 	}
-	slices.SortStableFunc(r.story, func(a, b line) int { return cmp.Compare(a.at, b.at) })
+	slices.SortStableFunc(r.lines, func(a, b traceLine) int { return cmp.Compare(a.at, b.at) })
 	slices.SortStableFunc(r.marks, func(a, b mark) int { return cmp.Compare(a.at, b.at) })
 }
 
-// glance draws the whole run in one strip, without messages.
-func (p *picture) glance(w *markup.Writer) {
-	w.Put("<h2>The run at a glance</h2>\n")
-	p.legend(w)
-	w.Put(`<div class="strips" tabindex="0">`)
-	p.Plain = true
+// writeOverview draws the whole run in one strip, without messages.
+func (p *runDiagram) writeOverview(w *markup.Writer) {
+	w.Printf("<h2>The run at a glance</h2>\n")
+	p.writeLegend(w)
+	w.Printf(`<div class="strips" tabindex="0">`)
+	p.HideOperationText = true
 	p.Draw(w, 0, max(p.End, time.Millisecond))
-	p.Plain = false
-	w.Put("</div>\n")
+	p.HideOperationText = false
+	w.Printf("</div>\n")
 }
 
-// closer draws a few short periods in which single messages can be seen.
-func (p *picture) closer(w *markup.Writer) {
+// writeCloseUps draws a few short periods in which single messages can be seen.
+func (p *runDiagram) writeCloseUps(w *markup.Writer) {
 	list := p.closeUps()
 	if len(list) == 0 {
 		return
 	}
-	w.Put("<h2>A closer look</h2>\n")
-	p.Drawn = spacetime.All()
+	w.Printf("<h2>A closer look</h2>\n")
+	p.VisibleClasses = spacetime.AllClasses()
 	for _, s := range list {
-		w.Put(`<h3>%s: %s</h3><div class="strips" tabindex="0">`, spacetime.Clock(s.from), s.title)
+		w.Printf(`<h3>%s: %s</h3><div class="strips" tabindex="0">`, spacetime.FormatTime(s.from), s.title)
 		p.Draw(w, s.from, s.to)
-		w.Put("</div>\n")
+		w.Printf("</div>\n")
 	}
 }
 
-// film draws the run in consecutive strips.
-func (p *picture) film(w *markup.Writer) {
-	strips, leftOut := p.strips()
-	p.Drawn = spacetime.Selection{}
+// writeStrips draws the run in consecutive strips.
+func (p *runDiagram) writeStrips(w *markup.Writer) {
+	strips, omitted := p.strips()
+	p.VisibleClasses = spacetime.ClassSet{}
 	unseen := p.chooseClasses(strips)
 	if n := len(p.Operations) - maxBars; n > 0 {
 		p.Operations = p.Operations[:maxBars]
 		unseen = append(unseen, fmt.Sprintf("the last %d operations", n))
 	}
-	w.Put("<h2>Space and time</h2>\n<p class=\"soft\">Time goes to the right, and on to the next strip. A lane is a member, below them a client; " +
-		"a slanted line is a message. A number in a bar is the operation's place in the order of effect, the dot its moment. Point at anything to read all of it.</p>\n")
+	w.Printf("<h2>Space and time</h2>\n<p class=\"soft\">Time goes to the right, and on to the next strip. " +
+		"A lane is a member, below them a client; " +
+		"a slanted line is a message. A number in a bar is the operation's place in the linearization order, the " +
+		"dot its moment. Point at anything to read all of it.</p>\n")
 	if len(unseen) > 0 {
-		w.Put("<p class=\"soft\">Too many to draw them here: %s.</p>\n", strings.Join(unseen, ", "))
+		w.Printf("<p class=\"soft\">Too many to draw them here: %s.</p>\n", strings.Join(unseen, ", "))
 	}
-	if p.unkept > 0 {
-		w.Put("<p class=\"soft\">Messages after the first %d are not kept: %d.</p>\n", maxMessages, p.unkept)
+	if p.omittedMessages > 0 {
+		w.Printf("<p class=\"soft\">Only the first %d messages were recorded; %d are omitted.</p>\n",
+			maxMessages, p.omittedMessages)
 	}
-	if leftOut > 0 {
-		w.Put("<p class=\"soft\">%d strips are left out, in which the least happens.</p>\n", leftOut)
+	if omitted > 0 {
+		w.Printf("<p class=\"soft\">%d strips are omitted because little happens in them.</p>\n", omitted)
 	}
-	w.Put(`<div class="strips" tabindex="0">`)
+	w.Printf(`<div class="strips" tabindex="0">`)
 	at := time.Duration(0)
 	for _, s := range strips {
 		if s.from > at {
-			w.Put("<p class=\"gap\">… from %s to %s, where little happens</p>\n", spacetime.Clock(at), spacetime.Clock(s.from))
+			w.Printf("<p class=\"gap\">… from %s to %s, where little happens</p>\n",
+				spacetime.FormatTime(at), spacetime.FormatTime(s.from))
 		}
 		p.Draw(w, s.from, s.to)
 		at = s.to
 	}
 	if at < p.End {
-		w.Put("<p class=\"gap\">… from %s to the end, where little happens</p>\n", spacetime.Clock(at))
+		w.Printf("<p class=\"gap\">… from %s to the end, where little happens</p>\n", spacetime.FormatTime(at))
 	}
-	w.Put("</div>\n")
+	w.Printf("</div>\n")
 }
 
-// legend explains the signs and colours.
-func (p *picture) legend(w *markup.Writer) {
-	w.Put(`<div class="legend">`)
+// writeLegend explains the signs and colours.
+func (p *runDiagram) writeLegend(w *markup.Writer) {
+	w.Printf(`<div class="legend">`)
 	spacetime.StateLegend(w)
-	spacetime.MessageLegend(w, spacetime.All())
+	spacetime.MessageLegend(w, spacetime.AllClasses())
 	for _, k := range []struct{ kind, words string }{
-		{"answered", "answered"}, {"failed", "a compare failed"}, {"unknown", "no answer: unknown"}, {"refused", "refused: it did not happen"},
+		{"succeeded", "succeeded"}, {"failed", "a compare failed"}, {"unknown", "no response: unknown"},
+		{"refused", "refused: it did not happen"},
 	} {
-		w.Put(`<span><svg class="key"><rect class="%s" x="1" y="1" width="24" height="10"/></svg>%s</span>`, k.kind, k.words)
+		w.Printf(`<span><svg class="key"><rect class="%s" x="1" y="1" width="24" height="10"/></svg>%s</span>`,
+			k.kind, k.words)
 	}
-	w.Put("<span>✕ crash</span><span>▲ restart</span><span>▣ snapshot installed</span></div>\n")
+	w.Printf("<span>✕ crash</span><span>▲ restart</span><span>▣ snapshot installed</span></div>\n")
 }
 
-// tell writes the events as text.
-func (r *Recorder) tell(w *markup.Writer, s *scenario.Scenario) {
-	w.Put("<h2>The story</h2>\n<table>\n")
-	for _, l := range r.story {
+// writeTrace writes the events as text.
+func (r *Recorder) writeTrace(w *markup.Writer, s *scenario.Scenario) {
+	w.Printf("<h2>Trace</h2>\n<table>\n")
+	for _, l := range r.lines {
 		class := ""
 		switch l.kind {
 		case trace.RoleChanged:
 			class = "election"
-		case trace.ActionDone, trace.MemberCrashed, trace.MemberStarted, trace.DiskFailed, trace.DataLossDetected, trace.LinkFlapped:
+		case trace.ActionDone, trace.MemberCrashed, trace.MemberStarted, trace.DiskFailed,
+			trace.DataLossDetected, trace.LinkFlapped:
 			class = "fault"
 		case trace.OpUnknown:
 			class = "open"
@@ -287,17 +293,21 @@ func (r *Recorder) tell(w *markup.Writer, s *scenario.Scenario) {
 			class = "bad"
 		default:
 		}
-		if l.said {
-			class = "said"
+		if l.isCaption {
+			class = "caption"
 		}
-		w.Put(`<tr class="%s"><td>%s</td><td>%s</td></tr>`+"\n", class, spacetime.Clock(l.at), markup.Clip(l.text, 4*spacetime.MaxTitle))
+		w.Printf(`<tr class="%s"><td>%s</td><td>%s</td></tr>`+"\n", class, spacetime.FormatTime(l.at),
+			markup.Clip(l.text, 4*spacetime.MaxTitle))
 	}
-	w.Put("</table>\n")
-	if r.untold > 0 {
+	w.Printf("</table>\n")
+	if r.omittedLines > 0 {
 		hint := ""
 		if s != nil {
 			hint = "; castaway run prints them all"
 		}
-		w.Put("<p class=\"soft\">%d more lines are left out%s.</p>\n", r.untold, hint)
+		w.Printf("<p class=\"soft\">%d more lines are omitted%s.</p>\n", r.omittedLines, hint)
 	}
 }
+
+//go:embed style.css
+var style string

@@ -28,31 +28,30 @@ type strip struct {
 	conflict bool
 }
 
-// spansOfStrips are the possible lengths of a strip, in ascending order.
-var spansOfStrips = []time.Duration{
+// stripLengths are the possible lengths of a strip, in ascending order.
+var stripLengths = []time.Duration{
 	20 * time.Millisecond, 50 * time.Millisecond, 100 * time.Millisecond, 200 * time.Millisecond,
 	300 * time.Millisecond, 500 * time.Millisecond, time.Second, 2 * time.Second,
 }
 
-// strips splits a run into strips. If there are too many, it returns those with the most
-// important events, and the number of the others as leftOut.
-func (p *picture) strips() (list []strip, leftOut int) {
-	size := spansOfStrips[len(spansOfStrips)-1]
-	for _, s := range spansOfStrips {
+// strips splits a run into strips. If there are too many, it keeps the most eventful ones and counts the rest.
+func (p *runDiagram) strips() (list []strip, omitted int) {
+	size := stripLengths[len(stripLengths)-1]
+	for _, s := range stripLengths {
 		if s*maxStrips >= p.End {
 			size = s
 			break
 		}
 	}
 	for from := time.Duration(0); from < p.End || from == 0; from += size {
-		if s := (strip{from: from, to: from + size}); from == 0 || !p.quiet(s) {
+		if s := (strip{from: from, to: from + size}); from == 0 || !p.isQuiet(s) {
 			list = append(list, s)
 		}
 	}
 	if len(list) <= maxStrips {
 		return list, 0
 	}
-	leftOut = len(list) - maxStrips
+	omitted = len(list) - maxStrips
 	score := p.scores(list)
 	numbers := make([]int, len(list))
 	for i := range numbers {
@@ -65,11 +64,11 @@ func (p *picture) strips() (list []strip, leftOut int) {
 	for _, i := range numbers {
 		kept = append(kept, list[i])
 	}
-	return kept, leftOut
+	return kept, omitted
 }
 
-// quiet reports whether nothing except messages begins or ends in a strip.
-func (p *picture) quiet(s strip) bool {
+// isQuiet reports whether nothing except messages begins or ends in a strip.
+func (p *runDiagram) isQuiet(s strip) bool {
 	here := func(t time.Duration) bool { return t >= s.from && t < s.to }
 	return !slices.ContainsFunc(p.marks, func(m mark) bool { return here(m.at) }) &&
 		!slices.ContainsFunc(p.Operations, func(o spacetime.Operation) bool { return here(o.From) || here(o.To) }) &&
@@ -78,7 +77,7 @@ func (p *picture) quiet(s strip) bool {
 }
 
 // scores returns the importance of each strip.
-func (p *picture) scores(list []strip) []int {
+func (p *runDiagram) scores(list []strip) []int {
 	score := make([]int, len(list))
 	add := func(t time.Duration, n int) {
 		i, _ := slices.BinarySearchFunc(list, t, func(s strip, t time.Duration) int { return cmp.Compare(s.to, t+1) })
@@ -98,11 +97,11 @@ func (p *picture) scores(list []strip) []int {
 	return score
 }
 
-// closeUps returns short periods around moments with a name, broken properties, and the
+// closeUps returns short periods around moments with a name, violated properties, and the
 // first elections.
-func (p *picture) closeUps() []strip {
+func (p *runDiagram) closeUps() []strip {
 	const size = 40 * time.Millisecond
-	list := p.contradiction()
+	list := p.conflictStrip()
 	add := func(at, before time.Duration, title string) {
 		if k := len(list); k < maxCloseUps && (k == 0 || list[k-1].to < at || list[k-1].conflict) {
 			from := max(0, at-before)
@@ -121,17 +120,17 @@ func (p *picture) closeUps() []strip {
 	return list
 }
 
-// contradiction returns the period of the operations that contradict each other, if there
+// conflictStrip returns the period of the operations that contradict each other, if there
 // are any and the period is short enough to show details.
-func (p *picture) contradiction() []strip {
-	const most = 2 * time.Second
+func (p *runDiagram) conflictStrip() []strip {
+	const limit = 2 * time.Second
 	s := strip{from: p.End, title: "the operations that contradict each other", conflict: true}
 	for i := range p.Operations {
 		if o := &p.Operations[i]; o.Conflict {
 			s.from, s.to = min(s.from, o.From), max(s.to, o.To)
 		}
 	}
-	if s.from >= s.to || s.to-s.from > most {
+	if s.from >= s.to || s.to-s.from > limit {
 		return nil
 	}
 	margin := (s.to - s.from) / 4
@@ -142,8 +141,8 @@ func (p *picture) contradiction() []strip {
 
 // chooseClasses selects the message classes to draw, in their order, as long as there is
 // room for all messages of a class. It returns the names of the others.
-func (p *picture) chooseClasses(strips []strip) (leftOut []string) {
-	var count [spacetime.Classes]int
+func (p *runDiagram) chooseClasses(strips []strip) (omitted []string) {
+	var count [spacetime.NumClasses]int
 	for i := range p.Messages {
 		m := &p.Messages[i]
 		if slices.ContainsFunc(strips, func(s strip) bool { return m.Sent < s.to && m.Sent >= s.from }) {
@@ -151,20 +150,20 @@ func (p *picture) chooseClasses(strips []strip) (leftOut []string) {
 		}
 	}
 	room := maxDrawn
-	for c := range spacetime.Classes {
+	for c := range spacetime.NumClasses {
 		if room -= count[c]; room >= 0 {
-			p.Drawn[c] = true
+			p.VisibleClasses[c] = true
 		} else if count[c] > 0 {
-			leftOut = append(leftOut, fmt.Sprintf("%d %s", count[c], c))
+			omitted = append(omitted, fmt.Sprintf("%d %s", count[c], c))
 		}
 	}
-	return leftOut
+	return omitted
 }
 
 // membersOf returns all members that existed at some time.
 func membersOf(r *Recorder) []spacetime.Member {
 	var list []spacetime.Member
-	for id, k := range r.present {
+	for id, k := range r.currentSpans {
 		if k > 0 {
 			list = append(list, spacetime.Member{ID: id, Name: raft.Name(raft.ID(id))})
 		}

@@ -1,14 +1,14 @@
 package main
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
-	"html/template"
+	"net/url"
 	"os"
 	"slices"
 	"strings"
 
+	"github.com/castaway-kv/castaway/internal/markup"
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
@@ -56,64 +56,59 @@ func topics(rows []row) []topic {
 // writeIndex writes the overview.
 func writeIndex(name string, rows []row) error {
 	rows = slices.SortedFunc(slices.Values(rows), func(a, b row) int { return cmp.Compare(a.ID, b.ID) })
-	var text bytes.Buffer
-	err := pages.ExecuteTemplate(&text, "index", map[string]any{"Summary": summary(rows), "Topics": topics(rows), "Rows": rows})
-	if err != nil {
-		return err
+	w := markup.NewPage("Results", "table { width: 100%; } th, td { border-bottom: 1px solid var(--line); }")
+	w.Printf("<h1>%d submissions</h1>\n<p>%s</p>\n", len(rows), summary(rows))
+	if list := topics(rows); len(list) > 0 {
+		w.Printf("<h2>What to explain again</h2>\n<table><tr><th>Students<th>Mistake<th>Who\n")
+		for _, t := range list {
+			w.Printf("<tr><td>%d<td>%s<td>", len(t.Rows), t.Name)
+			for i, r := range t.Rows {
+				if i > 0 {
+					w.Printf(", ")
+				}
+				writeLink(w, r)
+			}
+		}
+		w.Printf("</table>\n")
 	}
-	return os.WriteFile(name, text.Bytes(), 0o644)
+	w.Printf("<h2>All submissions</h2>\n<table><tr><th>Submission<th>Result<th>Likely mistake<th>What happened\n")
+	for _, r := range rows {
+		w.Printf("<tr><td>")
+		writeLink(w, r)
+		w.Printf("<td>%s<td>%s<td>%s\n", r.Result, r.Mistake, r.Sentence)
+	}
+	w.Printf("</table>\n")
+	return os.WriteFile(name, []byte(w.String()), 0o644)
 }
 
-// mostShown is how much of a program's output a page shows.
-const mostShown = 10_000
+// writeLink writes the ID of a submission, linked to its report if it has one.
+func writeLink(w *markup.Writer, r row) {
+	if r.Page == "" {
+		w.Printf("%s", r.ID)
+		return
+	}
+	w.Printf(`<a href="%s">%s</a>`, &url.URL{Path: r.Page}, r.ID)
+}
 
-// notice returns a page about a submission whose test could not write one.
+// maxOutputBytes limits the program output that a report shows.
+const maxOutputBytes = 10_000
+
+// notice returns a report for a submission whose test could not write one.
 func notice(r row, f *trace.Finding, output []byte) []byte {
-	if len(output) > mostShown {
-		output = append([]byte("…"), output[len(output)-mostShown:]...)
+	if len(output) > maxOutputBytes {
+		output = append([]byte("…"), output[len(output)-maxOutputBytes:]...)
 	}
-	var text bytes.Buffer
-	if err := pages.ExecuteTemplate(&text, "notice", map[string]any{"Row": r, "Finding": f, "Output": string(output)}); err != nil {
-		panic(err) // text takes everything, so it is the template
+	w := markup.NewPage(r.Result, "")
+	optional := func(format, text string) {
+		if text != "" {
+			w.Printf(format, text)
+		}
 	}
-	return text.Bytes()
+	w.Printf("<p>%s</p>\n<h1>%s</h1>\n", r.Result, f.Summary)
+	optional("<p>The likely mistake: <b>%s</b>.</p>\n", f.Mistake)
+	optional("<pre>%s</pre>\n", strings.Join(f.Locations, "\n"))
+	optional("<p>%s</p>\n", f.Rule)
+	optional("<p><b>Why it matters.</b> %s</p>\n", f.Consequence)
+	optional("<h2>Output</h2><pre>%s</pre>\n", string(output))
+	return []byte(w.String())
 }
-
-var pages = template.Must(template.New("").Parse(`
-{{define "head"}}<!doctype html>
-<html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">
-<style>
-:root { color-scheme: light dark; font: 16px/1.5 system-ui, sans-serif }
-body { max-width: 70rem; margin: 2rem auto; padding: 0 1rem }
-table { border-collapse: collapse; width: 100% }
-th, td { padding: .35rem 1rem .35rem 0; border-bottom: 1px solid #8884; text-align: left; vertical-align: top }
-td:first-child { white-space: nowrap }
-.number { text-align: right; width: 1% }
-pre { overflow-x: auto; padding: 1rem; background: #8881 }
-</style>
-{{end}}
-
-{{define "index"}}{{template "head"}}<title>Results</title>
-<h1>{{len .Rows}} submissions</h1>
-<p>{{.Summary}}</p>
-{{with .Topics}}<h2>What to explain again</h2>
-<table><tr><th class="number">Students<th>Mistake<th>Who
-{{range .}}<tr><td class="number">{{len .Rows}}<td>{{.Name}}<td>{{range $i, $r := .Rows}}{{if $i}}, {{end}}<a href="{{.Page}}">{{.ID}}</a>{{end}}
-{{end}}</table>{{end}}
-<h2>All submissions</h2>
-<table><tr><th>Submission<th>Result<th>Likely mistake<th>What happened
-{{range .Rows}}<tr><td>{{if .Page}}<a href="{{.Page}}">{{.ID}}</a>{{else}}{{.ID}}{{end}}<td>{{.Result}}<td>{{.Mistake}}<td>{{.Sentence}}
-{{end}}</table>
-{{end}}
-
-{{define "notice"}}{{template "head"}}<title>{{.Row.Result}}</title>
-<p>{{.Row.Result}}</p>
-<h1>{{.Finding.Summary}}</h1>
-{{with .Finding}}{{with .Mistake}}<p>The likely mistake: <b>{{.}}</b>.</p>{{end}}
-{{with .Locations}}<pre>{{range .}}{{.}}
-{{end}}</pre>{{end}}
-{{with .Rule}}<p>{{.}}</p>{{end}}
-{{with .Consequence}}<p><b>Why it matters.</b> {{.}}</p>{{end}}{{end}}
-{{with .Output}}<h2>Output</h2><pre>{{.}}</pre>{{end}}
-{{end}}
-`))

@@ -150,12 +150,12 @@ func (c *fileChecker) timelineBars(describe func(int) string) func() []report.Ba
 		for i := range c.entries {
 			e := &c.entries[i]
 			bars[i] = report.Bar{
-				Op:      i,
-				Client:  e.Name,
-				Call:    e.Call,
-				Return:  e.Return,
-				Outcome: e.Outcome,
-				Words:   describe(i),
+				Op:          i,
+				Client:      e.Name,
+				Call:        e.Call,
+				Return:      e.Return,
+				Outcome:     e.Outcome,
+				Description: describe(i),
 			}
 		}
 		return bars

@@ -49,12 +49,12 @@ func (c *fileChecker) checkStreaming() error {
 			var bars []report.Bar
 			for _, op := range held {
 				b := report.Bar{
-					Op:      op.Op,
-					Client:  op.Client,
-					Call:    op.Call,
-					Return:  op.Return,
-					Outcome: linearize.Answered,
-					Words:   op.Description,
+					Op:          op.Op,
+					Client:      op.Client,
+					Call:        op.Call,
+					Return:      op.Return,
+					Outcome:     linearize.Answered,
+					Description: op.Description,
 				}
 				if op.Return == 0 {
 					b.Outcome = linearize.Unknown

@@ -135,16 +135,16 @@ func renderReport(c *fuzz.Case, o *fuzz.Outcome, title string) ([]byte, error) {
 		return nil, err
 	}
 	recorder := report.New()
-	result, err := scenario.Run(s, scenario.Options{AfterStep: recorder.Look})
+	result, err := scenario.Run(s, scenario.Options{AfterStep: recorder.Observe})
 	if err != nil {
 		return nil, err
 	}
 	var file bytes.Buffer
 	about := report.Page{
-		Title:  title,
-		Engine: cli.Version(),
-		Broken: &report.Broken{Property: o.Property, Detail: o.Detail, Excuse: o.Excuse},
-		Again:  []string{"castaway run " + title + ".scenario"},
+		Title:         title,
+		Engine:        cli.Version(),
+		Violation:     &report.Violation{Property: o.Property, Detail: o.Detail, Excuse: o.Excuse},
+		RerunCommands: []string{"castaway run " + title + ".scenario"},
 	}
 	err = recorder.HTML(&file, about, s, result)
 	return file.Bytes(), err

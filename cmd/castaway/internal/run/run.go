@@ -87,7 +87,7 @@ func execute(s *scenario.Scenario, r *runOutput) error {
 	r.begin(s)
 	recorder, marker := report.New(), link.NewMarker(s)
 	if r.reportPath != "" {
-		r.observers = append(r.observers, recorder.Look, marker.Observe)
+		r.observers = append(r.observers, recorder.Observe, marker.Observe)
 	}
 	options := scenario.Options{Observe: r.event, AfterStep: func(w *raftsim.World) {
 		for _, observe := range r.observers {
@@ -120,7 +120,7 @@ func (r *runOutput) writeReport(
 	const maxLinkLength = 4000 // a longer link would clutter the report
 	again := &link.Link{Scenario: s, Engine: cli.Version(), Marks: marks}
 	if text := again.String(); len(text) <= maxLinkLength {
-		about.Again = append(about.Again, "castaway open '"+text+"'")
+		about.RerunCommands = append(about.RerunCommands, "castaway open '"+text+"'")
 	}
 	var html bytes.Buffer
 	if err := recorder.HTML(&html, about, s, result); err != nil {

@@ -1,4 +1,4 @@
-package page
+package report
 
 import (
 	"cmp"
@@ -16,7 +16,8 @@ type message struct {
 	reply bool
 }
 
-// messagesOf returns all messages of a run, in the order in which they were sent. One that arrives twice is there twice.
+// messagesOf returns all messages of a run, in the order in which they were sent. One that arrives twice is there
+// twice.
 func messagesOf(run *trace.Run) []message {
 	type key struct {
 		rpc   int
@@ -26,15 +27,17 @@ func messagesOf(run *trace.Run) []message {
 	latest := map[key]int{}
 	for _, e := range run.Events {
 		k := key{e.RPC, e.Kind == trace.ReplySent || e.Kind == trace.ReplyArrived || e.Kind == trace.ReplyLost}
-		fate := spacetime.Arrived
+		fate := spacetime.Delivered
 		switch e.Kind {
 		case trace.RequestSent, trace.ReplySent:
-			e.Text = cmp.Or(e.Text, "answers")
+			e.Text = cmp.Or(e.Text, "replies")
 			latest[k] = len(list)
-			list = append(list, message{spacetime.Message{From: e.Member, To: e.Peer, Sent: e.At, Class: classOf(e.Class, k.reply)}, e, k.reply})
+			list = append(list, message{
+				spacetime.Message{From: e.Member, To: e.Peer, Sent: e.At, Class: classOf(e.Class, k.reply)}, e, k.reply,
+			})
 			continue
 		case trace.RequestLost, trace.ReplyLost:
-			fate = spacetime.Lost
+			fate = spacetime.Dropped
 		case trace.RequestArrived, trace.ReplyArrived:
 		default:
 			continue
@@ -43,11 +46,11 @@ func messagesOf(run *trace.Run) []message {
 		if !ok {
 			continue
 		}
-		if list[i].Fate != spacetime.UnderWay {
+		if list[i].Status != spacetime.InFlight {
 			list = append(list, list[i])
 			i = len(list) - 1
 		}
-		list[i].Ended, list[i].Fate = e.At, fate
+		list[i].Ended, list[i].Status = e.At, fate
 	}
 	for i := range list {
 		list[i].Text = list[i].title()
@@ -55,7 +58,7 @@ func messagesOf(run *trace.Run) []message {
 	return list
 }
 
-// classOf returns how a message is drawn. What an unknown RPC is for, only its text can tell.
+// classOf returns the diagram's class for a message. Unknown RPCs are drawn like heartbeats.
 func classOf(class trace.Class, reply bool) spacetime.Class {
 	switch {
 	case class == trace.RequestVote:
@@ -67,36 +70,37 @@ func classOf(class trace.Class, reply bool) spacetime.Class {
 	case class == trace.AppendEntries:
 		return spacetime.Replies
 	default:
-		return spacetime.Beats
+		return spacetime.Heartbeats
 	}
 }
 
 // title describes a message completely.
 func (m *message) title() string {
-	return fmt.Sprintf("member %d %s\n%s\nsent at %s, %s", m.From, m.sent.Text, m.sent.Fields, clock(m.Sent), m.end())
+	return fmt.Sprintf("member %d %s\n%s\nsent at %s, %s",
+		m.From, m.sent.Text, m.sent.Fields, formatTime(m.Sent), m.formatStatus())
 }
 
-// last returns the time of the last event of a message.
-func (m *message) last() time.Duration { return max(m.Sent, m.Ended) }
+// lastEventTime returns the time of the last event of a message.
+func (m *message) lastEventTime() time.Duration { return max(m.Sent, m.Ended) }
 
-// end says what became of a message.
-func (m *message) end() string {
-	switch m.Fate {
-	case spacetime.Arrived:
-		return "arrived at " + clock(m.Ended)
-	case spacetime.Lost:
-		return "lost"
+// formatStatus formats the delivery status of a message.
+func (m *message) formatStatus() string {
+	switch m.Status {
+	case spacetime.Delivered:
+		return "arrived at " + formatTime(m.Ended)
+	case spacetime.Dropped:
+		return "dropped"
 	default:
-		return "not arrived yet"
+		return "in flight"
 	}
 }
 
-// word is what a message says, for an arrow.
-func (m *message) word() string {
+// arrowLabel returns the short label of a message's arrow.
+func (m *message) arrowLabel() string {
 	ok := m.sent.OK
 	switch class := m.sent.Class; {
 	case class == trace.RequestVote && !m.reply:
-		return "asks"
+		return "request"
 	case class == trace.RequestVote && ok:
 		return "vote"
 	case class == trace.RequestVote:
@@ -116,13 +120,13 @@ func (m *message) word() string {
 	}
 }
 
-// shows reports whether a message was sent, arrived or was lost in a period.
-func (m *message) shows(from, to time.Duration) bool {
+// hasEventIn reports whether a message was sent, arrived or was lost in a period.
+func (m *message) hasEventIn(from, to time.Duration) bool {
 	here := func(t time.Duration) bool { return from <= t && t <= to }
-	return here(m.Sent) || m.Fate != spacetime.UnderWay && here(m.Ended)
+	return here(m.Sent) || m.Status != spacetime.InFlight && here(m.Ended)
 }
 
-// clock returns a time in seconds, to a tenth of a millisecond.
-func clock(t time.Duration) string {
+// formatTime returns a time in seconds, to a tenth of a millisecond.
+func formatTime(t time.Duration) string {
 	return fmt.Sprintf("%d.%04d s", t/time.Second, t%time.Second/(100*time.Microsecond))
 }

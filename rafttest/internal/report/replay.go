@@ -1,4 +1,4 @@
-package page
+package report
 
 import (
 	"slices"
@@ -8,25 +8,25 @@ import (
 	"github.com/castaway-kv/castaway/rafttest/internal/trace"
 )
 
-// cluster is what messages tell about the members at some moment.
+// cluster is the state of the members at some moment, reconstructed from their messages.
 type cluster struct {
 	members []member
 	// leaders has the members that have led each term.
 	leaders map[int][]int
-	// requests has those whose replies may still come, by the number of the RPC.
+	// requests maps RPC numbers to their requests.
 	requests map[int]trace.Event
 }
 
-// member is what messages tell about a member.
+// member is the reconstructed state of one member.
 type member struct {
 	state spacetime.State
 	term  int
 	// votes has the candidates for which it has voted in each term, itself included.
 	votes map[int][]int
-	// kept is how many of the votes in its term it has given since it started last.
-	kept int
-	log  map[int]trace.Entry
-	last int
+	// votesSinceStart counts the votes that the member has cast in this term since its last restart.
+	votesSinceStart int
+	log             map[int]trace.Entry
+	last            int
 	// applied is the index of the last entry of the log that was applied.
 	applied int
 }
@@ -38,7 +38,7 @@ func replay(run *trace.Run, until time.Duration) *cluster {
 		if e.At > until {
 			break
 		}
-		c.see(e)
+		c.observe(e)
 	}
 	return c
 }
@@ -51,27 +51,27 @@ func newCluster(run *trace.Run) *cluster {
 	return c
 }
 
-// see follows an event.
-func (c *cluster) see(e trace.Event) {
+// observe updates the state with an event.
+func (c *cluster) observe(e trace.Event) {
 	if e.Member < 0 || e.Member >= len(c.members) {
 		return
 	}
 	m := &c.members[e.Member]
 	switch e.Kind {
 	case trace.Started:
-		m.state = spacetime.Follows
+		m.state = spacetime.Follower
 	case trace.Crashed:
-		m.state, m.kept = spacetime.IsDown, 0
+		m.state, m.votesSinceStart = spacetime.Down, 0
 	case trace.BecameCandidate:
-		m.state, m.term, m.kept = spacetime.AsksForVotes, e.Term, 0
+		m.state, m.term, m.votesSinceStart = spacetime.Candidate, e.Term, 0
 		m.vote(e.Term, e.Member)
 	case trace.BecameLeader:
-		m.state, m.term = spacetime.Leads, e.Term
-		c.leaders[e.Term] = include(c.leaders[e.Term], e.Member)
+		m.state, m.term = spacetime.Leader, e.Term
+		c.leaders[e.Term] = appendUnique(c.leaders[e.Term], e.Member)
 	case trace.BecameFollower:
-		m.state, m.term = spacetime.Follows, e.Term
+		m.state, m.term = spacetime.Follower, e.Term
 	case trace.Voted:
-		m.learn(e.Term)
+		m.observeTerm(e.Term)
 		m.vote(e.Term, e.Peer)
 	case trace.Proposed:
 		m.write(e.Index, trace.Entry{Term: e.Term, Command: e.Command})
@@ -82,74 +82,74 @@ func (c *cluster) see(e trace.Event) {
 	case trace.RequestSent:
 		c.requests[e.RPC] = e
 		if e.Class == trace.RequestVote { // it names the last entry
-			m.cut(e.Index)
+			m.truncate(e.Index)
 		}
 		m.accept(&e)
 	case trace.ReplySent:
-		m.learn(e.Term)
-		c.answers(m, &e)
+		m.observeTerm(e.Term)
+		c.observeReply(m, &e)
 	case trace.ReplyArrived:
 		if e.Peer >= 0 && e.Peer < len(c.members) {
-			c.members[e.Peer].learn(e.Term)
+			c.members[e.Peer].observeTerm(e.Term)
 		}
 	default:
 	}
 }
 
-// answers follows a member that replies to a leader.
-func (c *cluster) answers(m *member, reply *trace.Event) {
+// observeReply updates a member that has replied to a leader.
+func (c *cluster) observeReply(m *member, reply *trace.Event) {
 	request, ok := c.requests[reply.RPC]
 	if !ok || request.Class == trace.RequestVote || request.Class == trace.OtherRPC {
 		return
 	}
-	if m.state == spacetime.AsksForVotes && request.Term == m.term {
-		m.state = spacetime.Follows
+	if m.state == spacetime.Candidate && request.Term == m.term {
+		m.state = spacetime.Follower
 	}
 	if reply.OK {
 		m.accept(&request)
 	}
 }
 
-// learn notes that a member knows a term. If it is a later one, the member follows.
-func (m *member) learn(term int) {
+// observeTerm raises the member's term and makes it a follower, if the given term is higher.
+func (m *member) observeTerm(term int) {
 	if term > m.term {
-		m.term, m.kept = term, 0
-		if m.state != spacetime.IsDown {
-			m.state = spacetime.Follows
+		m.term, m.votesSinceStart = term, 0
+		if m.state != spacetime.Down {
+			m.state = spacetime.Follower
 		}
 	}
 }
 
 func (m *member) vote(term, candidate int) {
-	m.votes[term] = include(m.votes[term], candidate)
-	m.kept++
+	m.votes[term] = appendUnique(m.votes[term], candidate)
+	m.votesSinceStart++
 }
 
-// accept writes the entries of a request to the log, as Figure 2 asks for.
+// accept appends the entries of a request to the log, as in Figure 2.
 func (m *member) accept(request *trace.Event) {
 	for i, entry := range request.Entries {
 		m.write(request.Index+1+i, entry)
 	}
 }
 
-// write sets an entry of the log. If it replaces another one, those behind it are gone.
+// write sets a log entry. If it conflicts with an existing one, the log is truncated there first.
 func (m *member) write(index int, entry trace.Entry) {
 	if old, ok := m.log[index]; ok && old.Term != entry.Term && old.Term != 0 {
-		m.cut(index - 1)
+		m.truncate(index - 1)
 	}
 	m.log[index] = entry
 	m.last = max(m.last, index)
 }
 
-// cut removes the entries behind an index.
-func (m *member) cut(index int) {
+// truncate removes the entries after an index.
+func (m *member) truncate(index int) {
 	for i := index + 1; i <= m.last; i++ {
 		delete(m.log, i)
 	}
 	m.last, m.applied = min(m.last, index), min(m.applied, index)
 }
 
-// apply notes an entry in the state machine, which may be the first time that anybody sees it.
+// apply records an applied entry, which may not have appeared in any message.
 func (m *member) apply(index int, command string) {
 	m.applied = index
 	if _, ok := m.log[index]; !ok {
@@ -158,7 +158,7 @@ func (m *member) apply(index int, command string) {
 	}
 }
 
-func include(list []int, n int) []int {
+func appendUnique(list []int, n int) []int {
 	if slices.Contains(list, n) {
 		return list
 	}

@@ -1,0 +1,121 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/spacetime"
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/record"
+	"github.com/castaway-kv/castaway/raftsim/scenario"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// runDiagram is a space-time diagram of a recorded run, with the operations of its clients.
+type runDiagram struct {
+	*Recorder
+	spacetime.Diagram
+}
+
+func newRunDiagram(r *Recorder, result *scenario.Result) *runDiagram {
+	p := &runDiagram{Recorder: r, Diagram: spacetime.Diagram{
+		End: now(result.World), Members: membersOf(r), Spans: r.spans, Messages: r.messages,
+		Operations: operations(result),
+	}}
+	p.Clients = clientsOf(p.Operations)
+	for i := range r.bands {
+		p.Bands = append(p.Bands, r.bands[i].Band)
+	}
+	for i := range r.marks {
+		m := &r.marks[i]
+		p.Marks = append(p.Marks, spacetime.Mark{
+			At: m.at, Member: int(m.member), Sign: signs[m.kind], Class: fmt.Sprintf("k%d", m.kind), Text: m.text,
+		})
+	}
+	return p
+}
+
+// signs mark events on a member's lane.
+var signs = map[trace.Kind]string{
+	trace.MemberCrashed: "✕", trace.MemberStarted: "▲", trace.StartFailed: "⊘", trace.MemberRemoved: "⊘",
+	trace.DiskFailed:       "!",
+	trace.DataLossDetected: "?", trace.DataLossUndetected: "?", trace.BeyondModel: "!", trace.SnapshotDamaged: "!",
+	trace.SnapshotInstalled: "▣", trace.PropertyViolated: "✗", trace.ClusterCreated: "!", trace.ClusterSplit: "!",
+}
+
+func classOf(m raft.Message) spacetime.Class {
+	switch m := m.(type) {
+	case *raft.AppendEntries:
+		if len(m.Entries) > 0 {
+			return spacetime.Entries
+		}
+		return spacetime.Heartbeats
+	case *raft.AppendEntriesReply:
+		return spacetime.Replies
+	case *raft.InstallSnapshot, *raft.InstallSnapshotReply:
+		return spacetime.Snapshots
+	case *raft.ForwardProposal:
+		return spacetime.Forwards
+	case *raft.ReadIndex, *raft.ReadIndexReply:
+		return spacetime.Reads
+	default:
+		return spacetime.Votes
+	}
+}
+
+// operations returns the operations of a run, in the order of their calls.
+func operations(result *scenario.Result) []spacetime.Operation {
+	w := result.World
+	list := make([]spacetime.Operation, 0, w.NumOps())
+	for i := range w.NumOps() {
+		list = append(list, newOperation(i, w.Op(i), w.Now()))
+	}
+	at := time.Duration(0)
+	for n, i := range result.Verdict.Order {
+		at = max(at, list[i].From) // as early as possible, after those before it
+		list[i].Place, list[i].At = n+1, at
+	}
+	for _, i := range result.Verdict.Conflict {
+		list[i].Conflict = true
+	}
+	return list
+}
+
+func newOperation(i int, op record.Op, now unit.Time) spacetime.Operation {
+	o := spacetime.Operation{
+		Number: i, Client: op.Name, From: time.Duration(op.Called), To: time.Duration(now),
+		Member: raft.Name(op.Member), Request: fmt.Sprint(op.Request),
+	}
+	if op.Ended {
+		o.To = time.Duration(op.Returned)
+	}
+	switch {
+	case op.Outcome == linearize.Answered:
+		o.Class, o.Outcome = "succeeded", fmt.Sprintf("%v (revision %d)", op.Response, op.Response.At())
+		if txn, ok := op.Response.(kv.TxnResponse); ok && !txn.Succeeded {
+			o.Class = "failed"
+		}
+	case op.Outcome == linearize.Refused:
+		o.Class, o.Outcome = "refused", fmt.Sprintf("refused, it did not happen: %v", op.Err)
+	case op.Ended:
+		o.Class, o.Outcome = "unknown", "unknown: "+op.Cause.Describe(o.Member)
+	default:
+		o.Class, o.Outcome = "unknown", "no response yet"
+	}
+	return o
+}
+
+// clientsOf returns the names of the clients in the order of their first requests.
+func clientsOf(list []spacetime.Operation) []string {
+	var names []string
+	for i := range list {
+		if !slices.Contains(names, list[i].Client) {
+			names = append(names, list[i].Client)
+		}
+	}
+	return names
+}

@@ -1,0 +1,233 @@
+package report
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/castaway-kv/castaway/internal/markup"
+	"github.com/castaway-kv/castaway/internal/spacetime"
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+)
+
+// Sizes of a figure in pixels. It is narrow enough for a phone without being scaled down.
+const (
+	figureWidth = 350
+	rowHeight   = 62
+	topHeight   = 14
+	// arcX is where arrows begin and end, circleX is the centre of the members, and labelX is where labels and logs
+	// begin.
+	arcX      = 62
+	circleX   = 86
+	labelX    = 118
+	cellWidth = 25
+)
+
+// figure shows the members at a moment: a row for each, with its role, its vote and its log, and what it sends.
+type figure struct {
+	*markup.Writer
+	*cluster
+	messages []message
+	logWindow
+}
+
+// logWindow is the range of log indexes that a figure shows. If it is empty, the figure shows no logs.
+type logWindow struct {
+	from, to int
+	// highlighted is the index of the entry that the finding concerns, or 0.
+	highlighted int
+}
+
+// y returns the middle of a member's row.
+func (f *figure) y(id int) int { return id*rowHeight + topHeight + 32 }
+
+// draw draws the figure, cropping cropLeft pixels from its left edge.
+func (f *figure) draw(label string, cropLeft int) {
+	height := len(f.members)*rowHeight + topHeight
+	f.Printf(`<svg class="figure" viewBox="%d 0 %d %d" preserveAspectRatio="xMinYMin" role="img" aria-label="%s">`,
+		cropLeft, figureWidth-cropLeft, height, label+": "+f.String())
+	for i := f.from; i < f.to; i++ {
+		f.Printf(`<text class="index" x="%d" y="12">%d</text>`, f.column(i)+cellWidth/2-1, i)
+	}
+	for i := range f.messages {
+		f.drawArrow(&f.messages[i])
+	}
+	for id := range f.members {
+		f.drawMember(id)
+	}
+	f.Printf("</svg>\n")
+}
+
+// drawMember draws a member.
+func (f *figure) drawMember(id int) {
+	m, y := &f.members[id], f.y(id)
+	class := [...]string{"follower", "candidate", "candidate", "leader", "down", "down", "down", "down"}[m.state]
+	wrong := ""
+	if f.isDuplicateLeader(id) {
+		wrong = "wrong"
+	}
+	f.Printf(`<g class="%s %s">`, class, wrong)
+	switch class {
+	case "leader":
+		f.Printf(`<circle class="ring" cx="%d" cy="%d" r="23"/><circle class="body" cx="%d" cy="%d" r="19"/>`,
+			circleX, y, circleX, y)
+		f.Printf(`<path class="crown" d="M%d %dl-3-12 6 5 5-8 5 8 6-5-3 12z"/>`, circleX-8, y-17)
+	case "candidate":
+		f.Printf(`<path class="body" d="M%d %dh22l11 19-11 19h-22l-11-19z"/>`, circleX-11, y-19)
+	default:
+		f.Printf(`<circle class="body" cx="%d" cy="%d" r="19"/>`, circleX, y)
+	}
+	f.Printf(`<text class="name" x="%d" y="%d">%d</text>`, circleX, y+6, id)
+	f.drawLabels(m, id, y)
+	f.Printf("</g>")
+}
+
+// drawLabels writes a member's role, and below it either its vote or its log.
+func (f *figure) drawLabels(m *member, id, y int) {
+	vote, twice := m.formatVotes(id)
+	if f.from < f.to {
+		f.Printf(`<text class="role" x="%d" y="%d">%s</text>`, labelX, y-7, m.formatRole())
+		f.drawLog(m, y)
+		return
+	}
+	if vote == "" {
+		f.Printf(`<text class="role" x="%d" y="%d">%s</text>`, labelX, y+6, m.formatRole())
+		return
+	}
+	wrong := ""
+	if twice {
+		wrong = "wrong"
+	}
+	f.Printf(`<text class="role" x="%d" y="%d">%s</text><text class="vote %s" x="%d" y="%d">%s</text>`,
+		labelX, y-3, m.formatRole(), wrong, labelX, y+16, vote)
+}
+
+// drawLog draws the entries of the window with their terms.
+func (f *figure) drawLog(m *member, y int) {
+	for i := f.from; i < f.to; i++ {
+		entry, ok := m.log[i]
+		if !ok {
+			continue
+		}
+		f.Printf(`<g class="%s"><rect x="%d" y="%d" width="%d" height="22" rx="4"/><text x="%d" y="%d">%s</text></g>`,
+			cellClass(m, i, i == f.highlighted), f.column(i), y, cellWidth-3, f.column(i)+cellWidth/2-1,
+			y+16, formatTerm(entry))
+	}
+}
+
+// column returns where the entry with an index is drawn.
+func (f *figure) column(index int) int { return labelX + (index-f.from)*cellWidth }
+
+// cellClass returns the classes of an entry for the style sheet.
+func cellClass(m *member, index int, highlighted bool) string {
+	class := fmt.Sprintf("entry e%d", m.log[index].Term%6)
+	if index <= m.applied {
+		class += " applied"
+	}
+	if highlighted {
+		class += " highlighted"
+	}
+	return class
+}
+
+// formatTerm returns the term of an entry, if it is known.
+func formatTerm(e trace.Entry) string {
+	if e.Term == 0 {
+		return "?"
+	}
+	return fmt.Sprint(e.Term)
+}
+
+// isDuplicateLeader reports whether a member is one of several leaders of its term.
+func (f *figure) isDuplicateLeader(id int) bool {
+	m := &f.members[id]
+	return m.state == spacetime.Leader && len(f.leaders[m.term]) > 1
+}
+
+// formatRole formats a member's role and term.
+func (m *member) formatRole() string {
+	switch m.state {
+	case spacetime.Leader:
+		return fmt.Sprintf("leads term %d", m.term)
+	case spacetime.Candidate:
+		return fmt.Sprintf("candidate in term %d", m.term)
+	case spacetime.Down:
+		return "down"
+	default:
+		if m.term == 0 {
+			return "follower"
+		}
+		return fmt.Sprintf("follower in term %d", m.term)
+	}
+}
+
+// formatVotes formats a member's votes in its term, and reports whether it voted twice. A lone vote for itself is
+// omitted.
+func (m *member) formatVotes(self int) (text string, twice bool) {
+	var names []string
+	for _, candidate := range m.votes[m.term] {
+		if candidate == self {
+			names = append(names, "itself")
+		} else {
+			names = append(names, fmt.Sprint(candidate))
+		}
+	}
+	if len(names) == 0 || len(names) == 1 && names[0] == "itself" {
+		return "", false
+	}
+	text = "voted for " + strings.Join(names, ", then for ")
+	if m.votesSinceStart == 0 {
+		text += " before it crashed"
+	}
+	return text, len(names) > 1
+}
+
+// drawArrow draws a message as an arrow from member to member.
+func (f *figure) drawArrow(m *message) {
+	from, to := f.y(m.From), f.y(m.To)
+	bend := arcX - 58
+	class := ""
+	if m.Status == spacetime.Dropped {
+		class = "dropped"
+	}
+	f.Printf(`<path class="arc %s" marker-end="url(#head)" d="M%d %dC%d %d %d %d %d %d"/>`,
+		class, arcX, from, bend, from, bend, to, arcX-2, to)
+	y := to - rowHeight/2 // between two members
+	if to < from {
+		y = to + rowHeight/2
+	}
+	f.Printf(`<text class="label" x="%d" y="%d">%s</text>`, max(arcX-43, 9*len(m.arrowLabel())/2), y+5, m.arrowLabel())
+}
+
+// String describes the figure for screen readers.
+func (f *figure) String() string {
+	var list []string
+	for id := range f.members {
+		m := &f.members[id]
+		text := fmt.Sprintf("member %d: %s", id, m.formatRole())
+		if vote, _ := m.formatVotes(id); vote != "" {
+			text += ", " + vote
+		}
+		list = append(list, text)
+	}
+	return strings.Join(list, "; ")
+}
+
+// sentAt returns the messages that a step is about: those that its member sends at that moment, or else those that
+// arrive.
+func sentAt(list []message, member int, at time.Duration) []message {
+	const limit = 3
+	var sent, arrived []message
+	for i := range list {
+		switch m := &list[i]; {
+		case m.Sent == at && m.From == member:
+			sent = append(sent, *m)
+		case m.Status == spacetime.Delivered && m.Ended == at && (m.From == member || m.To == member):
+			arrived = append(arrived, *m)
+		}
+	}
+	if len(sent) == 0 {
+		sent = arrived
+	}
+	return sent[:min(len(sent), limit)]
+}

@@ -1,0 +1,91 @@
+package report
+
+import (
+	"regexp"
+	"strconv"
+
+	"github.com/castaway-kv/castaway/internal/markup"
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+)
+
+// entryNumber finds the entry that a sentence is about.
+var entryNumber = regexp.MustCompile(`\bentr(?:y|ies) (\d+)`)
+
+// entryIn returns the index of the first entry that one of the sentences names, or 0.
+func entryIn(sentences ...string) int {
+	for _, s := range sentences {
+		if found := entryNumber.FindStringSubmatch(s); found != nil {
+			if index, err := strconv.Atoi(found[1]); err == nil {
+				return index
+			}
+		}
+	}
+	return 0
+}
+
+// entryOf returns the index of the entry that a finding is about, or 0 if it is not about entries.
+func entryOf(f *trace.Finding) int {
+	sentences := []string{f.Summary}
+	for _, s := range f.Steps {
+		sentences = append(sentences, s.Text)
+	}
+	return entryIn(sentences...)
+}
+
+// windowAround returns the window around the highlighted entry. It is empty if highlighted is 0.
+func windowAround(highlighted int, c *cluster) logWindow {
+	const before, columns = 5, 9
+	if highlighted == 0 {
+		return logWindow{}
+	}
+	from := max(firstIndex(c), highlighted-before)
+	return logWindow{from, from + columns, highlighted}
+}
+
+// firstIndex returns the first index that a log has: 0 or 1.
+func firstIndex(c *cluster) int {
+	for id := range c.members {
+		if _, ok := c.members[id].log[0]; ok {
+			return 0
+		}
+	}
+	return 1
+}
+
+// writeLogs writes the end of the members' logs as a table: a column for each index.
+func writeLogs(w *markup.Writer, c *cluster, highlighted int) {
+	const columns = 16
+	last := 0
+	for id := range c.members {
+		last = max(last, c.members[id].last)
+	}
+	if last == 0 {
+		return
+	}
+	from := max(firstIndex(c), last-columns+1)
+	if highlighted > 0 {
+		from = max(firstIndex(c), min(from, highlighted-3))
+	}
+	to := min(last, from+columns-1)
+	w.Printf(`<section><h2>The logs at that moment</h2><p class="soft">Reconstructed from the messages. ` +
+		`A number is the entry's term; below it is the command. ` +
+		`Entries with a solid border were applied.</p>` + "\n" + `<div class="scroll" role="group" aria-label="logs" tabindex="0"><table class="logs"><tr><td></td>`)
+	for i := from; i <= to; i++ {
+		w.Printf(`<th scope="col">%d</th>`, i)
+	}
+	w.Printf("</tr>\n")
+	for id := range c.members {
+		m := &c.members[id]
+		w.Printf(`<tr><th scope="row">member %d</th>`, id)
+		for i := from; i <= to; i++ {
+			if e, ok := m.log[i]; ok {
+				w.Printf(`<td class="%s"><b>%s</b>%s</td>`,
+					cellClass(m, i, i == highlighted), formatTerm(e), markup.Clip(e.Command, 12))
+			} else {
+				w.Printf("<td></td>")
+			}
+		}
+		w.Printf("</tr>\n")
+	}
+	w.Printf("</table></div></section>\n")
+}

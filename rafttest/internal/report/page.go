@@ -1,0 +1,199 @@
+package report
+
+import (
+	"cmp"
+	_ "embed" // for the style sheet
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/castaway-kv/castaway/internal/markup"
+	"github.com/castaway-kv/castaway/internal/spacetime"
+	"github.com/castaway-kv/castaway/rafttest/internal/trace"
+)
+
+// narrativesURL is the base URL of the narratives of known bugs.
+const narrativesURL = "https://github.com/castaway-kv/castaway/blob/main/examples/bugs/"
+
+// Write writes the report of a run with a finding, and lists the commands that reproduce it. It returns out's error.
+func Write(out io.Writer, run *trace.Run, rerunCommands []string) error {
+	f := run.Finding
+	if f == nil {
+		return fmt.Errorf("report: the run of seed %d has no finding", run.Seed)
+	}
+	steps := slices.Clone(f.Steps)
+	slices.SortStableFunc(steps, func(a, b trace.Step) int { return cmp.Compare(a.At, b.At) })
+	w := markup.NewPage(markup.Clip(run.Finding.Summary, 100)+" · "+run.Test, spacetime.Style+style)
+	writeHeader(w, run)
+	at := run.Length // a mere deviation from Figure 2 does not end the run
+	if f.DeviationOnly && len(steps) > 0 {
+		at = steps[len(steps)-1].At
+	}
+	end := replay(run, at)
+	highlighted := entryOf(f)
+	writeFinding(w, f, &figure{w, end, nil, windowAround(highlighted, end)})
+	messages := messagesOf(run)
+	writeSteps(w, run, steps, messages, highlighted)
+	writeRule(w, f)
+	if len(run.Events) > 0 {
+		writeOverview(w, run, steps)
+		periods := closeUpsOf(steps)
+		if len(steps) == 0 || !f.DeviationOnly && at > periods[len(periods)-1].to {
+			periods = append(periods, finalCloseUp(run, messages))
+		}
+		if len(messages) > 0 {
+			writeCloseUps(w, run, periods, steps, messages)
+		}
+		writeLogs(w, end, highlighted)
+	}
+	writeFaults(w, run)
+	writeRerun(w, run, rerunCommands)
+	w.Printf("</main>\n")
+	_, err := w.WriteTo(out)
+	return err
+}
+
+// writeHeader begins the page. It contains the arrowhead that all figures use.
+func writeHeader(w *markup.Writer, run *trace.Run) {
+	w.Printf(`<svg class="hidden" aria-hidden="true"><defs>` +
+		`<marker id="head" viewBox="0 0 10 10" refX="9" refY="5" markerWidth="7" markerHeight="7" orient="auto">` +
+		`<path class="tip" d="M0 0 10 5 0 10z"/></marker></defs></svg>` + "\n")
+	w.Printf(`<header><b>castaway</b> <span>%s, seed %s</span></header><main>`+"\n", run.Test,
+		strconv.FormatUint(run.Seed, 10))
+}
+
+// writeFinding writes the violation and draws the members at that moment. The first line of its description is the
+// heading.
+func writeFinding(w *markup.Writer, f *trace.Finding, end *figure) {
+	headline, rest, _ := strings.Cut(f.Summary, "\n")
+	w.Printf(`<section class="top"><div>`)
+	switch {
+	case f.DeviationOnly:
+		w.Printf(`<p class="result">No property is violated yet, but this differs from Figure 2</p>`)
+	case f.Property == "NoPanic":
+		w.Printf(`<p class="result violation">✗ Your program panics</p>`)
+	default:
+		w.Printf(`<p class="result violation">✗ %s is violated</p>`, f.Property)
+	}
+	if w.Printf("<h1"); len(headline) > 70 {
+		w.Printf(` class="long"`)
+	}
+	w.Printf(">%s</h1>\n", markup.Clip(headline, 200))
+	if f.Mistake != "" {
+		w.Printf(`<p class="mistake">The likely mistake: <b>%s</b>.</p>`+"\n", f.Mistake)
+	}
+	if rest != "" {
+		w.Printf("<pre>%s</pre>\n", rest)
+	}
+	w.Printf("</div>")
+	if len(f.Locations) > 0 {
+		writeStack(w, f.Locations)
+	} else if len(end.members) > 0 {
+		end.draw("the members at that moment", arcX-2)
+	}
+	w.Printf("</section>\n")
+}
+
+// writeStack shows lines of the tested program, the most important first.
+func writeStack(w *markup.Writer, lines []string) {
+	w.Printf(`<ol class="code">`)
+	for _, line := range lines {
+		place, function, _ := strings.Cut(line, " ")
+		w.Printf("<li><code><b>%s</b> %s</code></li>\n", place, function)
+	}
+	w.Printf("</ol>")
+}
+
+// writeSteps writes the steps that led to the finding. highlighted is the index of the entry that it concerns, or 0.
+func writeSteps(w *markup.Writer, run *trace.Run, steps []trace.Step, messages []message, highlighted int) {
+	if len(steps) == 0 {
+		return
+	}
+	w.Printf("<section><h2>How it happened</h2>\n")
+	if highlighted > 0 {
+		w.Printf(`<p class="soft">A square is an entry of the log, with its term. ` +
+			`Those with a solid border were applied. The logs follow Figure 2; your program's may differ.</p>` + "\n")
+	}
+	w.Printf(`<ol class="steps">` + "\n")
+	entry := highlighted
+	for i, s := range steps {
+		if i > 0 && s.Member != steps[i-1].Member { // consecutive steps of one member usually concern the same entry
+			entry = highlighted
+		}
+		entry = cmp.Or(entryIn(s.Text), entry)
+		w.Printf(`<li><i>%d</i><h3>%s</h3><p class="soft">at %s</p>`, i+1, formatStep(s), formatTime(s.At))
+		then := replay(run, s.At)
+		f := &figure{w, then, sentAt(messages, s.Member, s.At), windowAround(entry, then)}
+		f.draw("the members at "+formatTime(s.At), 0)
+		w.Printf("</li>\n")
+	}
+	w.Printf("</ol></section>\n")
+}
+
+// formatStep returns a step as a sentence.
+func formatStep(s trace.Step) string {
+	if s.Member < 0 {
+		return s.Text
+	}
+	return fmt.Sprintf("Member %d %s", s.Member, s.Text)
+}
+
+// writeRule writes the rule of Raft that was missed, and why it matters.
+func writeRule(w *markup.Writer, f *trace.Finding) {
+	if f.Rule == "" && f.Consequence == "" {
+		return
+	}
+	w.Printf(`<section class="rule"><h2>The rule that was missed</h2>` + "\n")
+	if f.Rule != "" {
+		w.Printf("<blockquote>%s</blockquote>\n", f.Rule)
+	}
+	if other, ok := strings.CutPrefix(f.RuleSource, "not in Figure 2; "); ok {
+		w.Printf(`<p class="soft">Not in the Raft paper, but in %s.</p>`+"\n", other)
+	} else if f.RuleSource != "" {
+		w.Printf(`<p class="soft">In the Raft paper: %s.</p>`+"\n", f.RuleSource)
+	}
+	if f.Consequence != "" {
+		w.Printf("<p><b>Why it matters.</b> %s</p>\n", f.Consequence)
+	}
+	if f.RelatedBug != "" {
+		w.Printf(`<p><a href="%s">The same mistake in a real system</a></p>`+"\n", narrativesURL+f.RelatedBug+".md")
+	}
+	w.Printf("</section>\n")
+}
+
+// writeFaults lists what the test did to the cluster.
+func writeFaults(w *markup.Writer, run *trace.Run) {
+	w.Printf("<section><h2>The faults</h2>\n")
+	if len(run.Faults) == 0 {
+		w.Printf("<p>None: it happens without any fault.</p></section>\n")
+		return
+	}
+	w.Printf(`<table class="faults">`)
+	for _, f := range run.Faults {
+		when := "the whole time"
+		if f.From < f.To {
+			when = formatTime(f.From) + " to " + formatTime(min(f.To, run.Length))
+		}
+		w.Printf("<tr><td>%s</td><td>%s</td></tr>\n", when, f.Text)
+	}
+	w.Printf("</table></section>\n")
+}
+
+// writeRerun writes the commands that reproduce the run.
+func writeRerun(w *markup.Writer, run *trace.Run, rerunCommands []string) {
+	w.Printf("<section><h2>Run it again</h2>\n")
+	for _, command := range rerunCommands {
+		w.Printf(`<pre>%s</pre>`+"\n", command)
+	}
+	w.Printf(`<p class="soft">%d members, %s of virtual time, %d events.`,
+		run.Members, formatTime(run.Length), len(run.Events))
+	if run.Hash != "" {
+		w.Printf(" Hash %s: it changes when your program does something else.", run.Hash)
+	}
+	w.Printf("</p></section>\n")
+}
+
+//go:embed style.css
+var style string
