@@ -72,11 +72,12 @@ func Nearest(found string, valid []string) string {
 	}
 	best, bestDistance := "", 0
 	for _, candidate := range valid {
-		if maxDistance := max(1, len(candidate)/3); len(candidate)-len(found) > maxDistance || len(found)-len(candidate) > maxDistance {
+		maxDistance := max(1, len(candidate)/3)
+		if len(candidate)-len(found) > maxDistance || len(found)-len(candidate) > maxDistance {
 			continue
 		}
 		d := spell.Distance(strings.ToLower(found), strings.ToLower(candidate))
-		if d <= max(1, len(candidate)/3) && (best == "" || d < bestDistance) {
+		if d <= maxDistance && (best == "" || d < bestDistance) {
 			best, bestDistance = candidate, d
 		}
 	}

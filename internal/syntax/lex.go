@@ -101,10 +101,15 @@ func CutPiece(s string) (piece, rest string, err error) {
 func CheckText(line string) error {
 	if !utf8.ValidString(line) {
 		at := 0
-		for r, size := utf8.DecodeRuneInString(line); r != utf8.RuneError || size != 1; r, size = utf8.DecodeRuneInString(line[at:]) {
+		for {
+			r, size := utf8.DecodeRuneInString(line[at:])
+			if r == utf8.RuneError && size == 1 {
+				break
+			}
 			at += size
 		}
-		return ErrorAt(at, errors.New(`not UTF-8: save the file as UTF-8, and write other bytes as "\xff" in double quotes`))
+		return ErrorAt(at, errors.New(
+			`not UTF-8: save the file as UTF-8, and write other bytes as "\xff" in double quotes`))
 	}
 	for i, r := range line {
 		if unicode.IsControl(r) && r != '\t' {

@@ -55,7 +55,9 @@ func (b *Bug) Code() string {
 // Find returns the bug with a name or a code. It returns false if there is none.
 func Find(name string) (Bug, bool) {
 	all := All()
-	i := slices.IndexFunc(all, func(b Bug) bool { return b.Name == name || strings.HasPrefix(name, codePrefix) && b.Code() == name })
+	i := slices.IndexFunc(all, func(b Bug) bool {
+		return b.Name == name || strings.HasPrefix(name, codePrefix) && b.Code() == name
+	})
 	if i < 0 {
 		return Bug{}, false
 	}

@@ -9,57 +9,85 @@ import (
 func electionBugs() []Bug {
 	return []Bug{
 		{
-			Name: "vote-not-persisted", Source: "nodedb#161", Rule: "Raft.SendAfter", Violates: "ElectionSafety",
-			Summary: "A member answers a candidate before its vote is on disk. After a crash, it votes for another one.",
+			Name:     "vote-not-persisted",
+			Source:   "nodedb#161",
+			Rule:     "Raft.SendAfter",
+			Violates: "ElectionSafety",
+			Summary: "A member answers a candidate before its vote is on disk. After a crash, it votes for another " +
+				"one.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.SendAfter = func(contents, _ uint64) uint64 { return contents }
 			},
 		},
 		{
-			Name: "vote-cleared-in-term", Source: "redpanda#19; camunda#5356", Rule: "Raft.ForgetsVote", Violates: "ElectionSafety",
-			Summary: "A member forgets its vote when it begins to follow a leader of the same term, and votes again.",
+			Name:     "vote-cleared-in-term",
+			Source:   "redpanda#19; camunda#5356",
+			Rule:     "Raft.ForgetsVote",
+			Violates: "ElectionSafety",
+			Summary:  "A member forgets its vote when it begins to follow a leader of the same term, and votes again.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.ForgetsVote = func(received, current raft.Term) bool { return received >= current }
 			},
 		},
 		{
-			Name: "vote-two-writes", Source: "hashicorp/raft#661", Rule: "Raft.WritesVoteSeparately", Violates: "ElectionSafety",
-			Summary: "Vote and term are written separately. A crash in between leaves a vote that belongs to another term.",
-			Note: "In the original, the remaining pair let a candidate win without a check of its log (LeaderCompleteness). Here logs are " +
-				"always compared, and the vote is lost.",
+			Name:     "vote-two-writes",
+			Source:   "hashicorp/raft#661",
+			Rule:     "Raft.WritesVoteSeparately",
+			Violates: "ElectionSafety",
+			Summary: "Vote and term are written separately. A crash in between leaves a vote that belongs to " +
+				"another term.",
+			Note: "In the original, the remaining pair let a candidate win without a check of its log " +
+				"(LeaderCompleteness). Here logs are always compared, and the vote is lost.",
 			apply: func(c *raftsim.Config) { c.Rules.Raft.WritesVoteSeparately = always },
 		},
 		{
-			Name: "duplicate-vote-counted", Source: "xraft#27", Rule: "Raft.VoteCounts", Violates: "ElectionSafety",
-			Summary: "A candidate counts replies instead of voters, so a duplicated reply counts twice.",
+			Name:     "duplicate-vote-counted",
+			Source:   "xraft#27",
+			Rule:     "Raft.VoteCounts",
+			Violates: "ElectionSafety",
+			Summary:  "A candidate counts replies instead of voters, so a duplicated reply counts twice.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.VoteCounts = func(reply, current raft.Term, _ bool) bool { return reply == current }
 			},
 		},
 		{
-			Name: "stale-vote-counted", Source: "little-raft#44", Rule: "Raft.VoteCounts", Violates: "ElectionSafety",
-			Summary: "A candidate counts a vote that it got in an earlier term.",
+			Name:     "stale-vote-counted",
+			Source:   "little-raft#44",
+			Rule:     "Raft.VoteCounts",
+			Violates: "ElectionSafety",
+			Summary:  "A candidate counts a vote that it got in an earlier term.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.VoteCounts = func(_, _ raft.Term, counted bool) bool { return !counted }
 			},
 		},
 		{
-			Name: "uptodate-by-length", Source: "openraft, commit a48a3282", Rule: "Raft.UpToDate", Violates: "LeaderCompleteness",
-			Summary: "The longer log wins an election, even if its last entry has an older term.",
+			Name:     "uptodate-by-length",
+			Source:   "openraft, commit a48a3282",
+			Rule:     "Raft.UpToDate",
+			Violates: "LeaderCompleteness",
+			Summary:  "The longer log wins an election, even if its last entry has an older term.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.UpToDate = func(candidate, own raft.Position) bool { return candidate.Index >= own.Index }
 			},
 		},
 		{
-			Name: "prevote-deadlock", Source: "etcd#8243; etcd#8501", Rule: "Raft.RepliesToStaleTerm", Violates: "Liveness",
-			Summary: "A leader never learns of a member's later term. The member's log is too short to win, and neither accepts the other.",
-			apply:   func(c *raftsim.Config) { c.Rules.Raft.RepliesToStaleTerm = never },
+			Name:     "prevote-deadlock",
+			Source:   "etcd#8243; etcd#8501",
+			Rule:     "Raft.RepliesToStaleTerm",
+			Violates: "Liveness",
+			Summary: "A leader never learns of a member's later term. The member's log is too short to win, and " +
+				"neither accepts the other.",
+			apply: func(c *raftsim.Config) { c.Rules.Raft.RepliesToStaleTerm = never },
 		},
 		{
-			Name: "partial-partition", Source: "Cloudflare's report of November 2020", Rule: "Options.PreVote", Violates: "Stability",
-			Summary: "A member that the leader can't reach asks for votes again and again, and gets them, although the leader works.",
-			Note:    "This replaces the options, not a rule: it uses those of the paper instead of etcd's.",
-			apply:   func(c *raftsim.Config) { c.Options = raft.PaperOptions() },
+			Name:     "partial-partition",
+			Source:   "Cloudflare's report of November 2020",
+			Rule:     "Options.PreVote",
+			Violates: "Stability",
+			Summary: "A member that the leader can't reach asks for votes again and again, and gets them, although " +
+				"the leader works.",
+			Note:  "This replaces the options, not a rule: it uses those of the paper instead of etcd's.",
+			apply: func(c *raftsim.Config) { c.Options = raft.PaperOptions() },
 		},
 	}
 }

@@ -11,39 +11,57 @@ import (
 func readBugs() []Bug {
 	return []Bug{
 		{
-			Name: "local-leader-read", Source: "Aphyr's post on etcd and Consul", Rule: "Raft.ReadConfirmed", Violates: "Linearizability",
-			Summary: "A leader answers reads without checking that it still leads.",
+			Name:     "local-leader-read",
+			Source:   "Aphyr's post on etcd and Consul",
+			Rule:     "Raft.ReadConfirmed",
+			Violates: "Linearizability",
+			Summary:  "A leader answers reads without checking that it still leads.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.ReadConfirmed = func(_, _ uint64) bool { return true }
 			},
 		},
 		{
-			Name: "readindex-too-early", Source: "etcd#7331", Rule: "Raft.MayRead", Violates: "Linearizability",
-			Summary: "A new leader answers reads before it has committed an entry in its own term, so its commit index may be old.",
+			Name:     "readindex-too-early",
+			Source:   "etcd#7331",
+			Rule:     "Raft.MayRead",
+			Violates: "Linearizability",
+			Summary: "A new leader answers reads before it has committed an entry in its own term, so its commit " +
+				"index may be old.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.MayRead = func(_, _ raft.Term) bool { return true }
 			},
 		},
 		{
-			Name: "readindex-id-reuse", Source: "etcd#20418; etcd#21399", Rule: "Replica.ReadIncarnation", Violates: "Linearizability",
-			Summary: "After a restart, the IDs of reads repeat. A late answer to an old read releases a new one.",
+			Name:     "readindex-id-reuse",
+			Source:   "etcd#20418; etcd#21399",
+			Rule:     "Replica.ReadIncarnation",
+			Violates: "Linearizability",
+			Summary:  "After a restart, the IDs of reads repeat. A late answer to an old read releases a new one.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Replica.ReadIncarnation = func(raft.Incarnation) raft.Incarnation { return 1 }
 			},
 		},
 		{
-			Name: "lease-read-transfer", Source: "openraft#1749", Rule: "Raft.TransferEndsLease", Violates: "Linearizability",
-			Summary: "A leader that hands over still trusts its lease, although the next one may already lead.",
+			Name:     "lease-read-transfer",
+			Source:   "openraft#1749",
+			Rule:     "Raft.TransferEndsLease",
+			Violates: "Linearizability",
+			Summary:  "A leader that hands over still trusts its lease, although the next one may already lead.",
 			apply: func(c *raftsim.Config) {
-				c.Options.PreVote, c.Options.CheckQuorum, c.Options.Stickiness, c.Options.LeaseRead = true, true, true, true
+				c.Options.PreVote, c.Options.CheckQuorum, c.Options.Stickiness = true, true, true
+				c.Options.LeaseRead = true
 				c.Rules.Raft.TransferEndsLease = never
 			},
 		},
 		{
-			Name: "lease-read-drift", Source: "tikv#964", Rule: "Raft.LeaseHolds", Violates: "Linearizability",
-			Summary: "A lease does not allow for clock drift, so a member with a slow clock trusts it for too long.",
+			Name:     "lease-read-drift",
+			Source:   "tikv#964",
+			Rule:     "Raft.LeaseHolds",
+			Violates: "Linearizability",
+			Summary:  "A lease does not allow for clock drift, so a member with a slow clock trusts it for too long.",
 			apply: func(c *raftsim.Config) {
-				c.Options.PreVote, c.Options.CheckQuorum, c.Options.Stickiness, c.Options.LeaseRead = true, true, true, true
+				c.Options.PreVote, c.Options.CheckQuorum, c.Options.Stickiness = true, true, true
+				c.Options.LeaseRead = true
 				c.Rules.Raft.LeaseHolds = func(sentAt, now, timeout time.Duration, _ int64) bool {
 					return now < sentAt+timeout
 				}

@@ -12,35 +12,56 @@ import (
 func serviceBugs() []Bug {
 	return []Bug{
 		{
-			Name: "retry-without-session", Source: "Jepsen's report on jetcd 0.8.2", Rule: "Client.MayRetry", Violates: "Linearizability",
-			Summary: "A client repeats a write because the answer was lost, and the write takes effect twice.",
+			Name:     "retry-without-session",
+			Source:   "Jepsen's report on jetcd 0.8.2",
+			Rule:     "Client.MayRetry",
+			Violates: "Linearizability",
+			Summary:  "A client repeats a write because the answer was lost, and the write takes effect twice.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Client.MayRetry = func(kv.Request, linearize.Outcome) bool { return true }
 			},
 		},
 		{
-			Name: "deposed-revokes-lease", Source: "etcd#15247", Rule: "Replica.MayExpire", Violates: "LeaseIsKept",
-			Summary: "A deposed leader lets leases expire by its own clock, although clients have renewed them at the next leader.",
+			Name:     "deposed-revokes-lease",
+			Source:   "etcd#15247",
+			Rule:     "Replica.MayExpire",
+			Violates: "LeaseIsKept",
+			Summary: "A deposed leader lets leases expire by its own clock, although clients have renewed them at " +
+				"the next leader.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Replica.MayExpire = func(bool, raft.Term, raft.Term) bool { return true }
 			},
 		},
 		{
-			Name: "lock-without-fencing", Source: "Jepsen's report on etcd 3.4.3", Rule: "Lock.Fenced", Violates: "Fencing",
-			Summary: "The holder of a lock pauses until its lease expires. When it continues, it overwrites what the next holder wrote.",
-			Note:    "No member is at fault: a lock alone can't prevent this. With a fencing token, the late write is refused.",
-			apply:   unfence,
+			Name:     "lock-without-fencing",
+			Source:   "Jepsen's report on etcd 3.4.3",
+			Rule:     "Lock.Fenced",
+			Violates: "Fencing",
+			Summary: "The holder of a lock pauses until its lease expires. When it continues, it overwrites what " +
+				"the next holder wrote.",
+			Note: "No member is at fault: a lock alone can't prevent this. With a fencing token, the late write " +
+				"is refused.",
+			apply: unfence,
 		},
 		{
-			Name: "progress-overtakes", Source: "etcd#15220", Rule: "Watch.MayReportProgress", Violates: "WatchIsComplete",
-			Summary: "A progress notification arrives before events that it reports as sent.",
+			Name:     "progress-overtakes",
+			Source:   "etcd#15220",
+			Rule:     "Watch.MayReportProgress",
+			Violates: "WatchIsComplete",
+			Summary:  "A progress notification arrives before events that it reports as sent.",
 			apply: func(c *raftsim.Config) {
-				c.Rules.Watch.MayReportProgress = func(_ bool, start, current kv.Revision) bool { return start <= current }
+				c.Rules.Watch.MayReportProgress = func(_ bool, start, current kv.Revision) bool {
+					return start <= current
+				}
 			},
 		},
 		{
-			Name: "watch-gap-on-compact", Source: "etcd#18089; etcd#19179", Rule: "Watch.IsCompacted", Violates: "WatchIsComplete",
-			Summary: "A watcher that lags behind a compaction continues with the remaining events, and does not learn that it missed some.",
+			Name:     "watch-gap-on-compact",
+			Source:   "etcd#18089; etcd#19179",
+			Rule:     "Watch.IsCompacted",
+			Violates: "WatchIsComplete",
+			Summary: "A watcher that lags behind a compaction continues with the remaining events, and does not " +
+				"learn that it missed some.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Watch.IsCompacted = func(kv.Revision, kv.Revision) bool { return false }
 			},

@@ -96,7 +96,9 @@ func (j *commandChecker) boundQueries() {
 	for i := range j.queries {
 		byReturn[i] = &j.queries[i]
 	}
-	slices.SortFunc(byReturn, func(a, b *boundedQuery) int { return cmp.Compare(j.history[b.op].Return, j.history[a.op].Return) })
+	slices.SortFunc(byReturn, func(a, b *boundedQuery) int {
+		return cmp.Compare(j.history[b.op].Return, j.history[a.op].Return)
+	})
 	maxPosition, k := len(j.commands), 0
 	for _, q := range byReturn {
 		for ; k < len(called) && called[k].logicalTime > j.history[q.op].Return; k++ {
@@ -126,7 +128,8 @@ func (j *commandChecker) replay() {
 		i := j.commands[k]
 		op := &j.history[i]
 		if latest >= 0 && op.Outcome == linearize.Answered && op.Return < j.history[latest].Call {
-			j.reportViolation([]int{latest, i}, "%q took effect before %q, which had returned before it was called", j.command(latest), j.command(i))
+			j.reportViolation([]int{latest, i}, "%q took effect before %q, which had returned before it was called",
+				j.command(latest), j.command(i))
 			return
 		}
 		if latest < 0 || op.Call > j.history[latest].Call {
@@ -134,7 +137,8 @@ func (j *commandChecker) replay() {
 		}
 		j.verdict.Order = append(j.verdict.Order, i)
 		if result := m.Apply(j.command(i)); op.Outcome == linearize.Answered && commandResult(op.Response) != result {
-			j.reportViolation([]int{i}, "%q returned %q, but replaying the log gives %q", j.command(i), commandResult(op.Response), result)
+			j.reportViolation([]int{i}, "%q returned %q, but replaying the log gives %q",
+				j.command(i), commandResult(op.Response), result)
 			return
 		}
 		ok = j.placeQueries(m.Query, k+1)
@@ -156,7 +160,9 @@ func (j *commandChecker) placeQueries(runQuery func(string) string, position int
 			continue
 		}
 		if q.maxPosition <= position {
-			j.reportViolation([]int{q.op}, "the query %q returned %q, which fits no state between its call and its return", j.command(q.op), commandResult(op.Response))
+			j.reportViolation([]int{q.op},
+				"the query %q returned %q, which fits no state between its call and its return",
+				j.command(q.op), commandResult(op.Response))
 			return false
 		}
 		first = min(first, op.Return)

@@ -112,7 +112,8 @@ func (f *Incremental) processClientEvent(w *raftsim.World) {
 // processReturn processes the end of an operation.
 func (f *Incremental) processReturn(w *raftsim.World, number int, op *record.Op) {
 	if f.history != nil && !isAlarm(op.Request) {
-		f.history.Return(number, &op.Operation, guarantee.Process{Member: uint64(op.Member), Incarnation: op.Incarnation})
+		process := guarantee.Process{Member: uint64(op.Member), Incarnation: op.Incarnation}
+		f.history.Return(number, &op.Operation, process)
 	}
 	f.invariants.processReturn(w, f.logicalTime, number, op)
 	if f.OnOpEnd != nil {
@@ -131,8 +132,9 @@ func (f *Incremental) processWatchEvent(w *raftsim.World) {
 		}
 		return
 	}
-	if f.deliveries < w.Record().Deliveries().Len() && w.Record().Deliveries().At(f.deliveries).LogicalTime == f.logicalTime {
-		d := w.Record().Deliveries().At(f.deliveries)
+	deliveries := w.Record().Deliveries()
+	if f.deliveries < deliveries.Len() && deliveries.At(f.deliveries).LogicalTime == f.logicalTime {
+		d := deliveries.At(f.deliveries)
 		f.deliveries++
 		if s := w.Record().Streams().At(int(d.Stream - 1)); d.Response.Created && s.Create.Start == 0 {
 			x := record.WatchRecord(&s)

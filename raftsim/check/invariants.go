@@ -66,8 +66,12 @@ type keepAlive struct {
 }
 
 func newInvariantChecker(w *raftsim.World) *invariantChecker {
-	v := &invariantChecker{owners: map[trace.Claim]int{}, keepAlives: map[kv.LeaseID]keepAlive{}, expirations: map[kv.LeaseID][]record.LeaseExpiry{}}
-	v.grantedAt = map[kv.LeaseID]unit.Time{}
+	v := &invariantChecker{
+		owners:      map[trace.Claim]int{},
+		keepAlives:  map[kv.LeaseID]keepAlive{},
+		grantedAt:   map[kv.LeaseID]unit.Time{},
+		expirations: map[kv.LeaseID][]record.LeaseExpiry{},
+	}
 	v.locks.Property = unchecked(LockOwnership)
 	v.leases.Property = unchecked(LeaseIsKept)
 	clients := w.Config().Clients
@@ -91,7 +95,8 @@ func (v *invariantChecker) declare(x raftsim.Invariant) {
 	i := slices.IndexFunc(v.declared, func(s workloadInvariant) bool { return s.Name == x.Name })
 	if i < 0 {
 		i = len(v.declared)
-		v.declared = append(v.declared, workloadInvariant{InvariantResult: InvariantResult{Property: unchecked(x.Name)}})
+		result := InvariantResult{Property: unchecked(x.Name)}
+		v.declared = append(v.declared, workloadInvariant{InvariantResult: result})
 	}
 	v.declared[i].observers = append(v.declared[i].observers, x.Observe)
 }
@@ -123,8 +128,12 @@ func (v *invariantChecker) observe(logicalTime int64, number int, op *record.Op,
 
 // processApplied processes a record of the applied log.
 func (v *invariantChecker) processApplied(w *raftsim.World, logicalTime int64, a *linearize.AppliedEntry) {
-	for ; v.numExpirations < w.Record().LeaseExpiries().Len() && uint64(w.Record().LeaseExpiries().At(v.numExpirations).Index) <= a.Index; v.numExpirations++ {
-		v.processExpiration(w, logicalTime, w.Record().LeaseExpiries().At(v.numExpirations))
+	expiries := w.Record().LeaseExpiries()
+	for ; v.numExpirations < expiries.Len(); v.numExpirations++ {
+		if uint64(expiries.At(v.numExpirations).Index) > a.Index {
+			break
+		}
+		v.processExpiration(w, logicalTime, expiries.At(v.numExpirations))
 	}
 	grant, grants := a.Request.(kv.LeaseGrantRequest)
 	if a.Op < 0 || len(v.declared) == 0 && !grants {
@@ -170,7 +179,8 @@ func (v *invariantChecker) processLockHold(w *raftsim.World, logicalTime int64, 
 	if first, ok := v.owners[x.Claim]; !ok {
 		v.owners[x.Claim] = x.Client
 	} else if first != x.Client {
-		v.locks.setViolated(logicalTime, fmt.Sprintf("%s and %s both hold lock %s with token %d", w.Config().Clients[first].Name, x.Name, x.Key, x.Token))
+		v.locks.setViolated(logicalTime, fmt.Sprintf("%s and %s both hold lock %s with token %d",
+			w.Config().Clients[first].Name, x.Name, x.Key, x.Token))
 	}
 }
 
@@ -183,15 +193,16 @@ func (v *invariantChecker) processExpiration(w *raftsim.World, logicalTime int64
 	v.checkExpiration(w, logicalTime, v.keepAlives[end.Lease], end)
 }
 
-// checkExpiration reports a violation if a lease expired within the TTL of a keep-alive. A later expiration can belong to
-// another lease with the same ID.
+// checkExpiration reports a violation if a lease expired within the TTL of a keep-alive. A later expiration can
+// belong to another lease with the same ID.
 func (v *invariantChecker) checkExpiration(w *raftsim.World, logicalTime int64, k keepAlive, end record.LeaseExpiry) {
 	if v.leases.Result == linearize.Violated || end.At <= k.from || k.until <= end.At || !clocksWithinDrift(w) {
 		return
 	}
 	op := w.Op(k.op)
 	ttl := unit.Time(op.Response.(kv.LeaseKeepAliveResponse).TTL) * unit.Second
-	v.leases.setViolated(logicalTime, fmt.Sprintf("lease %d ends by itself at %v, at index %d of the log, though %s was told after %v that it lives for %v more",
+	v.leases.setViolated(logicalTime, fmt.Sprintf(
+		"lease %d expires at %v, at index %d of the log, although %s renewed it at %v for %v",
 		end.Lease, end.At, end.Index, op.Name, op.Called, ttl), k.op)
 }
 

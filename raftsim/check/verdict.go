@@ -49,12 +49,17 @@ func RunUntil(w *raftsim.World, logicalTime int64, options linearize.Options) Ve
 	return checkUntil(w, logicalTime, nil, options)
 }
 
-func checkUntil(w *raftsim.World, logicalTime int64, invariants []linearize.Property, options linearize.Options) Verdict {
+func checkUntil(
+	w *raftsim.World, logicalTime int64, invariants []linearize.Property, options linearize.Options,
+) Verdict {
 	recorded := w.Record().GuaranteeInput(logicalTime)
 	if options.Poll != nil {
 		recorded.Poll = func() { options.Poll(0) }
 	}
-	v := Verdict{Violation: w.Violation(), History: recorded.History, Guarantees: append(guarantee.Check(recorded), invariants...)}
+	v := Verdict{
+		Violation: w.Violation(), History: recorded.History,
+		Guarantees: append(guarantee.Check(recorded), invariants...),
+	}
 	store, numbers := storeHistory(v.History)
 	if options.Applied == nil {
 		options.Applied = renumberApplied(recorded.Applied, numbers)
@@ -67,7 +72,8 @@ func checkUntil(w *raftsim.World, logicalTime int64, invariants []linearize.Prop
 	}
 	v.Commands = checkCommands(w, logicalTime)
 	switch {
-	case v.Violation != nil || linearize.FirstViolated(v.Guarantees) != nil || v.Store.Result == linearize.Violation || v.Commands.Result == linearize.Violation:
+	case v.Violation != nil, linearize.FirstViolated(v.Guarantees) != nil,
+		v.Store.Result == linearize.Violation, v.Commands.Result == linearize.Violation:
 		v.Result = linearize.Violation
 	case v.Store.Result == linearize.Linearizable && v.Commands.Result == linearize.Linearizable:
 		v.Result = linearize.Linearizable

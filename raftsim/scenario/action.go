@@ -8,6 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/internal/syntax"
 	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // parsedAction is an action together with its canonical text, which is empty if it equals the action's String.
@@ -29,7 +30,9 @@ var actions = []keywordParser[action.Action]{
 	{"crash", parseCrash},
 	{"kill", multiMemberParser(func(t action.Target) action.Action { return action.Kill{Member: t} })},
 	{"restart", parseRestart},
-	{"force-new-cluster", singleMemberParser(func(t action.Target) action.Action { return action.ForceNewCluster{Member: t} })},
+	{"force-new-cluster", singleMemberParser(func(t action.Target) action.Action {
+		return action.ForceNewCluster{Member: t}
+	})},
 	{"snapshot", parseSnapshotAction},
 	{"pause", parsePause},
 	{"resume", parseResume},
@@ -114,6 +117,19 @@ func (s *Scenario) readAction(text string) (d parsedAction, at int, err error) {
 	return d, syntax.OffsetOf(err, r.Offset()), err
 }
 
+// action reads an action keyword and its arguments.
+func (r *parser) action() (parsedAction, error) {
+	name, err := r.Choice("action", actionNames...)
+	if err != nil {
+		return parsedAction{}, err
+	}
+	d, err := parseActionArgs(r, name)
+	if err != nil {
+		err = fmt.Errorf("%s: %w", name, err)
+	}
+	return d, err
+}
+
 // parseActionArgs reads the arguments of the action with the given keyword.
 func parseActionArgs(r *parser, name string) (parsedAction, error) {
 	switch name {
@@ -142,14 +158,92 @@ func parseWhen(r *parser) (parsedAction, error) {
 	if when.Times, err = parseTimes(r); err != nil {
 		return parsedAction{}, err
 	}
-	name, err := r.Choice("action", actionNames...)
+	d, err := r.action()
 	if err != nil {
 		return parsedAction{}, err
 	}
-	d, err := parseActionArgs(r, name)
-	if err != nil {
-		return parsedAction{}, fmt.Errorf("%s: %w", name, err)
-	}
 	when.Action = d.action
 	return parsedAction{action: when, text: strings.TrimSuffix(when.String(), d.action.String()) + d.format()}, nil
+}
+
+// timedStatement is a statement that begins with `at TIME`.
+type timedStatement interface {
+	statement
+	when() unit.Time
+}
+
+// statementTime is the time of a timed statement.
+type statementTime unit.Time
+
+func (m statementTime) when() unit.Time { return unit.Time(m) }
+
+func (m statementTime) prefix() string { return "at " + m.when().String() + " " }
+
+// advanceSchedule checks that the time is within the run and not before that of an earlier line, and records it.
+func (m statementTime) advanceSchedule(sc *Scenario) error {
+	at := m.when()
+	if at < sc.lastTime {
+		return fmt.Errorf("%v is earlier than %v in a line before: put the lines in order of time", at, sc.lastTime)
+	}
+	if at > sc.length {
+		return fmt.Errorf("%v is after the end of the run at %v: make the run longer, or choose an earlier time",
+			at, sc.length)
+	}
+	sc.lastTime = at
+	return nil
+}
+
+// atStatement is `at TIME ACTION`.
+type atStatement struct {
+	statementTime
+	parsedAction
+}
+
+func parseAt(r *parser) (statement, error) {
+	at, err := parseWord(r, "a time", unit.ParseTime)
+	if err != nil {
+		return nil, err
+	}
+	pos := r.Offset()
+	name, err := r.Choice("action", timedKeywords...)
+	if err != nil {
+		return nil, err
+	}
+	var st timedStatement
+	if parse := findLessonParser(name); parse != nil {
+		st, err = parse(r, statementTime(at))
+	} else {
+		var d parsedAction
+		d, err = parseActionArgs(r, name)
+		st = &atStatement{statementTime(at), d}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	if err := st.(interface{ advanceSchedule(*Scenario) error }).advanceSchedule(r.sc); err != nil {
+		return nil, syntax.ErrorAt(pos, err)
+	}
+	return st, nil
+}
+
+func (s *atStatement) format() string { return s.prefix() + s.parsedAction.format() }
+
+func (s *atStatement) apply(sc *Scenario) error {
+	sc.config.Schedule = append(sc.config.Schedule, action.Scheduled{At: s.when(), Action: s.action})
+	return nil
+}
+
+// runStatement is `run TIME`.
+type runStatement unit.Time
+
+func parseRun(r *parser) (statement, error) {
+	length, err := parseWord(r, "how long to run, such as 20s", unit.ParsePositiveTime)
+	return runStatement(length), err
+}
+
+func (s runStatement) format() string { return "run " + unit.Time(s).String() }
+
+func (s runStatement) apply(sc *Scenario) error {
+	sc.length = unit.Time(s)
+	return nil
 }

@@ -52,13 +52,16 @@ func parseInvoke(r *parser) (parsedAction, error) {
 		return parsedAction{}, err
 	}
 	if c.Watch == nil {
-		d := parsedAction{action: action.Invoke{Client: name, Member: member, Request: c.Request, Then: c.Then, Ranged: c.Ranged, JSON: c.JSON}}
+		d := parsedAction{action: action.Invoke{
+			Client: name, Member: member, Request: c.Request, Then: c.Then, Ranged: c.Ranged, JSON: c.JSON,
+		}}
 		if c.ShortForm != "" {
 			d.text = fmt.Sprintf("client %s@%v %s", name, member, c.ShortForm)
 		}
 		return d, nil
 	}
-	return parsedAction{action: action.StartWatch{Client: name, Member: member, Watch: *c.Watch}}, r.sc.checkManual(name, pos)
+	watch := action.StartWatch{Client: name, Member: member, Watch: *c.Watch}
+	return parsedAction{action: watch}, r.sc.checkManual(name, pos)
 }
 
 // checkManual returns an error at the given byte offset if the client runs a workload, because only manual clients
@@ -68,7 +71,8 @@ func (s *Scenario) checkManual(client string, pos int) error {
 	if i < 0 || s.config.Clients[i].Manual {
 		return nil
 	}
-	return syntax.ErrorAt(pos, fmt.Errorf("client %s has a workload: only a manual client accepts watch commands", client))
+	return syntax.ErrorAt(pos, fmt.Errorf("client %s has a workload: only a manual client accepts watch commands",
+		client))
 }
 
 // parseDisconnect reads a client's name.

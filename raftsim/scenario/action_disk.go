@@ -8,7 +8,9 @@ import (
 )
 
 // diskFaults are the keywords that can follow `disk MEMBER`.
-var diskFaults = []string{"slow", "full", "fail-sync", "lose-sync", "flip", "unreadable", "copy", "revert", "corrupt-value", "repair", "wipe"}
+var diskFaults = []string{
+	"slow", "full", "fail-sync", "lose-sync", "flip", "unreadable", "copy", "revert", "corrupt-value", "repair", "wipe",
+}
 
 // parseDisk reads `MEMBER FAULT …`.
 func parseDisk(r *parser) (action.Action, error) {

@@ -49,7 +49,8 @@ func parseRestart(r *parser) (action.Action, error) {
 		return action.Restart{}, nil
 	}
 	if r.Accept(action.Leader.String()) {
-		return nil, fmt.Errorf("the leader is running: expected a member, or nothing to restart all members that are down")
+		return nil, fmt.Errorf(
+			"the leader is running: expected a member, or nothing to restart all members that are down")
 	}
 	return multiMemberParser(func(t action.Target) action.Action { return action.Restart{Member: t} })(r)
 }
@@ -104,7 +105,8 @@ func parseSettle(r *parser) (action.Action, error) {
 	return action.Settle{Within: within}, err
 }
 
-// membershipChanges lists the keywords of the `members` action in canonical order. isNew marks those that take new members.
+// membershipChanges lists the keywords of the `members` action in canonical order. isNew marks those that take new
+// members.
 var membershipChanges = []struct {
 	word  string
 	isNew bool
@@ -163,7 +165,8 @@ func (r *parser) changedMember(isNew bool) (action.Target, error) {
 	}
 	t, err := parseWord(r, "a new member", parseMemberID)
 	if err == nil && int(t) <= r.sc.config.Members {
-		err = fmt.Errorf("%v exists from the beginning: expected a new member from S%d to S%d", t, r.sc.config.Members+1, action.MaxIDs)
+		err = fmt.Errorf("%v exists from the beginning: expected a new member from S%d to S%d",
+			t, r.sc.config.Members+1, action.MaxIDs)
 	}
 	return t, err
 }

@@ -93,7 +93,8 @@ func parseIsValue(r *parser) (condition, error) {
 		return condition{}, err
 	}
 	want := e.(expectValue)
-	return parseKeyCondition(r, want.key, kv.Quote(want.key)+" "+kv.Quote(want.value), func(value string, ok bool) bool { return ok && value == want.value })
+	text := kv.Quote(want.key) + " " + kv.Quote(want.value)
+	return parseKeyCondition(r, want.key, text, func(value string, ok bool) bool { return ok && value == want.value })
 }
 
 // parseIsAbsent reads `KEY [at MEMBER]`.
@@ -109,7 +110,9 @@ func parseIsAbsent(r *parser) (condition, error) {
 // or of the one that has applied the most entries.
 func parseKeyCondition(r *parser, key, words string, matches func(value string, ok bool) bool) (condition, error) {
 	if !r.Accept(atMember) {
-		return condition{words, func(w *raftsim.World) bool { return matches(lookupValue(w.CommittedStore(), key)) }}, nil
+		return condition{words, func(w *raftsim.World) bool {
+			return matches(lookupValue(w.CommittedStore(), key))
+		}}, nil
 	}
 	t, err := r.numberedMember()
 	return condition{words + " at " + t.String(), func(w *raftsim.World) bool {
@@ -126,7 +129,9 @@ func parseIsViolated(r *parser) (condition, error) {
 		return condition{holds: func(w *raftsim.World) bool { return w.Violation() != nil }}, nil
 	}
 	name, err := r.Choice("property", check.Properties()...)
-	return condition{name, func(w *raftsim.World) bool { return w.Violation() != nil && w.Violation().Property == name }}, err
+	return condition{name, func(w *raftsim.World) bool {
+		return w.Violation() != nil && w.Violation().Property == name
+	}}, err
 }
 
 // runningReplicas returns all running members.

@@ -173,7 +173,7 @@ type expectGoals struct{}
 func (expectGoals) format() string { return "goals" }
 
 func (expectGoals) apply(sc *Scenario) error {
-	if len(sc.goals) == 0 && !slices.ContainsFunc(sc.lines, func(l line) bool { return l.kind != nil && l.kind.keyword == "goal" }) {
+	if sc.findLine("goal") < 0 {
 		return fmt.Errorf("goals: there is no goal")
 	}
 	return nil

@@ -16,7 +16,9 @@ import (
 const verdictExcused = "excused"
 
 // verdicts are the keywords that can follow `expect verdict`.
-var verdicts = []string{linearize.Linearizable.String(), linearize.Violation.String(), verdictExcused, linearize.Undecided.String()}
+var verdicts = []string{
+	linearize.Linearizable.String(), linearize.Violation.String(), verdictExcused, linearize.Undecided.String(),
+}
 
 // expectVerdict is `expect verdict linearizable|violation|excused|undecided`.
 type expectVerdict struct {
@@ -54,7 +56,8 @@ var guaranteeNames = func() (names []string) {
 		if kind.newWorkload == nil {
 			continue
 		}
-		if w, ok := kind.newWorkload(make([]string, len(kind.args))).(raftsim.CheckedWorkload); ok && w.Invariant().Name != "" {
+		w, ok := kind.newWorkload(make([]string, len(kind.args))).(raftsim.CheckedWorkload)
+		if ok && w.Invariant().Name != "" {
 			names = append(names, string(w.Invariant().Name))
 		}
 	}
@@ -117,8 +120,8 @@ func (r *Result) findGuarantee(name string) *linearize.Property {
 	return nil
 }
 
-// findViolation describes the outcome for linearizability or a cluster property, and reports whether it was violated. A run
-// ends at the first violation of a cluster property.
+// findViolation describes the outcome for linearizability or a cluster property, and reports whether it was violated.
+// A run ends at the first violation of a cluster property.
 func (r *Result) findViolation(property string) (string, bool) {
 	violation := r.World.Violation()
 	switch {

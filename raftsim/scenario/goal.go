@@ -225,8 +225,8 @@ func (s *Scenario) TrackGoals(w *raftsim.World) {
 	}
 }
 
-// updateGoals returns the []goalState after a step of a world. It never modifies the previous slice, which clones of the
-// world share.
+// updateGoals returns the []goalState after a step of a world. It never modifies the previous slice, which clones of
+// the world share.
 func (s *Scenario) updateGoals(w *raftsim.World, before any) any {
 	old, _ := before.([]goalState)
 	if old == nil {
@@ -286,14 +286,7 @@ func parseOffer(r *parser) (statement, error) {
 	if err != nil {
 		return nil, err
 	}
-	name, err := r.Choice("action", actionNames...)
-	if err != nil {
-		return nil, err
-	}
-	d, err := parseActionArgs(r, name)
-	if err != nil {
-		err = fmt.Errorf("%s: %w", name, err)
-	}
+	d, err := r.action()
 	return offerStatement{text, d}, err
 }
 
@@ -312,7 +305,8 @@ func (s offerStatement) apply(sc *Scenario) error {
 	// The action must be valid after those of the schedule, which may add the member that it names.
 	c := sc.config
 	c.Schedule = append(c.Schedule[:len(c.Schedule):len(c.Schedule)], action.Scheduled{At: sc.length, Action: s.action})
-	if invalid := (*raftsim.ScheduleError)(nil); errors.As(c.Validate(), &invalid) && invalid.Index == len(sc.config.Schedule) {
+	var invalid *raftsim.ScheduleError
+	if errors.As(c.Validate(), &invalid) && invalid.Index == len(sc.config.Schedule) {
 		return invalid.Err
 	}
 	g.Offers = append(g.Offers, Offer{s.text, s.action, s.parsedAction.format()})

@@ -36,7 +36,7 @@ func (r *parser) member() (action.Target, error) { return parseWord(r, "a member
 func (r *parser) members(ends ...string) ([]action.Target, error) {
 	var list []action.Target
 	for len(list) == 0 || !r.Done() && !slices.Contains(ends, r.Peek()) {
-		t, err := parseWord(r, "a member", func(text string) (action.Target, error) { return r.sc.parseMemberOrSuggest(text, ends) })
+		t, err := r.memberOrSuggest("a member", ends)
 		if err == nil && slices.Contains(list, t) {
 			err = fmt.Errorf("%v is named twice", t)
 		}
@@ -98,7 +98,7 @@ func (r *parser) groups(ends ...string) (a, b []action.Target, oneWay bool, err 
 			group, sides, oneWay = &b, sides+1, sign == ">"
 			continue
 		}
-		member, err := parseWord(r, "a member", func(text string) (action.Target, error) { return r.sc.parseMemberOrSuggest(text, ends) })
+		member, err := r.memberOrSuggest("a member", ends)
 		if err != nil {
 			return nil, nil, false, err
 		}
@@ -113,14 +113,18 @@ func (r *parser) groups(ends ...string) (a, b []action.Target, oneWay bool, err 
 	return a, b, oneWay, nil
 }
 
-// parseMemberOrSuggest parses a member at a position where the keywords in others are also valid, and suggests one of them for a
-// misspelling.
-func (s *Scenario) parseMemberOrSuggest(text string, others []string) (action.Target, error) {
-	member, err := s.parseMember(text)
+// memberOrSuggest reads a member at a position where the keywords in others are also valid, and suggests one of
+// them for a misspelling.
+func (r *parser) memberOrSuggest(expected string, others []string) (action.Target, error) {
+	text, err := r.Next(expected)
+	if err != nil {
+		return 0, err
+	}
+	member, err := r.sc.parseMember(text)
 	if err == nil {
 		return member, nil
 	}
-	if near := syntax.Nearest(text, others); near != "" && syntax.Nearest(text, s.memberNames()) == "" {
+	if near := syntax.Nearest(text, others); near != "" && syntax.Nearest(text, r.sc.memberNames()) == "" {
 		return 0, fmt.Errorf("unknown word %s: did you mean %q?", syntax.Quote(text), near)
 	}
 	return member, err

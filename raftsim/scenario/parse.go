@@ -153,7 +153,9 @@ func Parse(text string) (*Scenario, error) {
 	s.config.Seed = defaultSeed
 	for text := range strings.Lines(text) {
 		if len(s.lines) == MaxLines {
-			return nil, &Error{Line: MaxLines + 1, Column: 1, Text: fmt.Sprintf("the text is longer than %d lines", MaxLines)}
+			return nil, &Error{
+				Line: MaxLines + 1, Column: 1, Text: fmt.Sprintf("the text is longer than %d lines", MaxLines),
+			}
 		}
 		l, err := splitLine(text, len(s.lines) == 0)
 		s.lines = append(s.lines, l)
@@ -201,7 +203,8 @@ func checkVersion(words []syntax.Word) error {
 		return nil
 	}
 	if len(words) > 1 && words[0].Text == "castaway" {
-		return syntax.ErrorAt(words[1].Offset, fmt.Errorf("version %s of the language is unknown: expected %q", syntax.Quote(words[1].Text), versionLine))
+		return syntax.ErrorAt(words[1].Offset, fmt.Errorf("version %s of the language is unknown: expected %q",
+			syntax.Quote(words[1].Text), versionLine))
 	}
 	if found == "" {
 		return fmt.Errorf("the first line must be %q, found an empty line or a comment", versionLine)
@@ -342,7 +345,8 @@ func (s *Scenario) checkStatementCounts() error {
 		seen[l.kind.keyword] = i + 1
 	}
 	if seen["run"] == 0 {
-		return s.errorInLine(len(s.lines)-1, 0, errors.New(`the length of the run is missing: add a line such as "run 20s"`))
+		return s.errorInLine(len(s.lines)-1, 0, errors.New(
+			`the length of the run is missing: add a line such as "run 20s"`))
 	}
 	return nil
 }

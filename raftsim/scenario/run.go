@@ -157,8 +157,8 @@ func (r *Result) finalValue(key string) (string, bool) {
 	return lookupValue(r.World.CommittedStore(), key)
 }
 
-// OverallResult returns the verdict on the whole run. A violated cluster property or guarantee makes it a violation, even
-// if the history is linearizable. Otherwise it is undecided if the two checkers disagree.
+// OverallResult returns the verdict on the whole run. A violated cluster property or guarantee makes it a violation,
+// even if the history is linearizable. Otherwise it is undecided if the two checkers disagree.
 func (r *Result) OverallResult() linearize.Result {
 	if r.World.Violation() != nil || linearize.FirstViolated(r.Guarantees) != nil {
 		return linearize.Violation

@@ -84,7 +84,8 @@ func (r *Result) ViolatedProperty() string {
 
 // String returns the counter and its increments on one line.
 func (c Counter) String() string {
-	return fmt.Sprintf("%s is %s at the end; increments: %d acknowledged, %d unknown of which %d took effect; %d lost races",
+	return fmt.Sprintf(
+		"%s is %s at the end; increments: %d acknowledged, %d unknown of which %d took effect; %d lost races",
 		kv.Quote(c.Key), cmp.Or(c.Final, "0"), c.Acknowledged, c.Unknown, c.TookEffect, c.LostRaces)
 }
 
@@ -105,8 +106,8 @@ func (e Expectation) String() string {
 	return fmt.Sprintf("%s: %s: %s", e.Text, holds, e.Found)
 }
 
-// FormatEvent formats an event as a line of the trace, with its time and without a line break. It returns false for events
-// that the trace omits.
+// FormatEvent formats an event as a line of the trace, with its time and without a line break. It returns false for
+// events that the trace omits.
 func FormatEvent(e *trace.Event) (string, bool) {
 	sentence, ok := e.Sentence()
 	if !ok {

@@ -148,8 +148,8 @@ func rulesStatementFor(o raft.Options) rulesStatement {
 	return etcd
 }
 
-// writeClients writes the clients. Consecutive clients with equal settings share a line. The console's client need not be
-// written if it is the last one, as in a scenario without it.
+// writeClients writes the clients. Consecutive clients with equal settings share a line. The console's client need
+// not be written if it is the last one, as in a scenario without it.
 func (w *printer) writeClients(clients []raftsim.Client) {
 	if n := len(clients); n > 0 && clients[n-1].Manual && clients[n-1] == newClient(ConsoleClient) {
 		clients = clients[:n-1]

@@ -33,8 +33,8 @@ type branch struct {
 	committed int
 }
 
-// scheduleVersion identifies a schedule by pointer. A checkpoint whose version differs from that of its branch is rescheduled
-// when it is restored.
+// scheduleVersion identifies a schedule by pointer. A checkpoint whose version differs from that of its branch is
+// rescheduled when it is restored.
 type scheduleVersion struct{ schedule []action.Scheduled }
 
 // checkpoint is a clone of the world, with the schedule that the clone contains.

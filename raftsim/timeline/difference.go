@@ -32,7 +32,9 @@ var ErrBudget = errors.New("timeline: the budget of events was used up before a 
 // Compare finds the first difference between two branches, up to the time until. It compares only the events that
 // match accepts, or all events if match is nil. It returns false if there is no difference. Compare simulates at most
 // budget events of each branch, and returns ErrBudget if that is not enough. The playhead does not move.
-func (t *Timeline) Compare(left, right BranchID, match func(*trace.Event) bool, until unit.Time, budget int64) (Difference, bool, error) {
+func (t *Timeline) Compare(
+	left, right BranchID, match func(*trace.Event) bool, until unit.Time, budget int64,
+) (Difference, bool, error) {
 	a, err := t.branchOf(left)
 	if err != nil {
 		return Difference{}, false, err
@@ -52,7 +54,9 @@ func (t *Timeline) Compare(left, right BranchID, match func(*trace.Event) bool, 
 // FirstDifference runs two worlds until they diverge, at most until the given time, and returns the difference, or
 // false if there is none. It compares only the events that match accepts, or all events if match is nil. It runs at
 // most budget events of each world, and returns ErrBudget if that is not enough.
-func FirstDifference(left, right *raftsim.World, match func(*trace.Event) bool, until unit.Time, budget int64) (Difference, bool, error) {
+func FirstDifference(
+	left, right *raftsim.World, match func(*trace.Event) bool, until unit.Time, budget int64,
+) (Difference, bool, error) {
 	x, y := newEventIterator(left, match, until, budget), newEventIterator(right, match, until, budget)
 	var d Difference
 	for {

@@ -35,7 +35,9 @@ func markOf(e *trace.Event) (Mark, bool) {
 		return MarkElection, e.Role == raft.Leader
 	case trace.OpCompleted, trace.OpRefused, trace.OpUnknown:
 		return MarkResponse, true
-	case trace.MemberCrashed, trace.StartFailed, trace.MemberRemoved, trace.DataLossDetected, trace.DataLossUndetected, trace.BeyondModel, trace.DiskFailed, trace.SnapshotDamaged, trace.LinkFlapped, trace.ActionDone,
+	case trace.MemberCrashed, trace.StartFailed, trace.MemberRemoved, trace.DataLossDetected,
+		trace.DataLossUndetected, trace.BeyondModel, trace.DiskFailed, trace.SnapshotDamaged, trace.LinkFlapped,
+		trace.ActionDone,
 		trace.ClusterSplit, trace.PropertyViolated:
 		return MarkFault, true
 	case trace.MemberStarted:

@@ -69,7 +69,10 @@ func (l *landmarkList) truncate(n int, w *raftsim.World) {
 
 // add adds an event of a world.
 func (l *landmarkList) add(w *raftsim.World, e *trace.Event) {
-	x := packedLandmark{time: e.Time, count: uint32(w.Steps()), kind: e.Kind, member: uint8(e.Member), ref: int32(e.Op), cause: e.Cause}
+	x := packedLandmark{
+		time: e.Time, count: uint32(w.Steps()), kind: e.Kind, member: uint8(e.Member), ref: int32(e.Op),
+		cause: e.Cause,
+	}
 	if !canRebuild(e) {
 		x.ref = int32(-1 - l.fullEvents.Len())
 		l.fullEvents.Append(*e)
@@ -99,7 +102,8 @@ func canRebuild(e *trace.Event) bool {
 // trimEvent returns a copy of an operation's event with only the fields that a landmark needs.
 func trimEvent(e *trace.Event) trace.Event {
 	return trace.Event{
-		Time: e.Time, Kind: e.Kind, Member: e.Member, Client: e.Client, Op: e.Op, Request: e.Request, Response: e.Response, Err: e.Err, Cause: e.Cause,
+		Time: e.Time, Kind: e.Kind, Member: e.Member, Client: e.Client, Op: e.Op, Request: e.Request,
+		Response: e.Response, Err: e.Err, Cause: e.Cause,
 	}
 }
 
@@ -114,7 +118,8 @@ func (l *landmarkList) at(i int) Landmark {
 	}
 	op := l.ops.At(int(x.ref))
 	e := trace.Event{
-		Time: x.time, Kind: x.kind, Member: raft.ID(x.member), Client: op.Name, Op: int(x.ref), Request: op.Request, Cause: x.cause,
+		Time: x.time, Kind: x.kind, Member: raft.ID(x.member), Client: op.Name, Op: int(x.ref),
+		Request: op.Request, Cause: x.cause,
 	}
 	switch e.Kind {
 	case trace.OpCompleted:

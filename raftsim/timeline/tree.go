@@ -102,7 +102,9 @@ func (t *Timeline) ForkWithAction(a action.Action) (BranchID, error) {
 func withAction(schedule []action.Scheduled, s action.Scheduled) []action.Scheduled {
 	list := slices.Clone(schedule)
 	slices.SortStableFunc(list, func(a, b action.Scheduled) int { return cmp.Compare(a.At, b.At) })
-	i, _ := slices.BinarySearchFunc(list, s.At+1, func(x action.Scheduled, at unit.Time) int { return cmp.Compare(x.At, at) })
+	i, _ := slices.BinarySearchFunc(list, s.At+1, func(x action.Scheduled, at unit.Time) int {
+		return cmp.Compare(x.At, at)
+	})
 	return slices.Insert(list, i, s)
 }
 
@@ -131,7 +133,8 @@ func (t *Timeline) validateSchedule(schedule []action.Scheduled) error {
 	old := t.world.Config().Schedule
 	for i, s := range list[:done] {
 		if !same(s, old[i]) {
-			return fmt.Errorf("timeline: the schedule has %v at %s, but %v was done at %s", s.Action, s.At.String(), old[i].Action, old[i].At.String())
+			return fmt.Errorf("timeline: the schedule has %v at %s, but %v was done at %s",
+				s.Action, s.At.String(), old[i].Action, old[i].At.String())
 		}
 	}
 	for i, s := range list[done:] {

@@ -38,7 +38,8 @@ func ParseTime(text string) (Time, error) {
 		}
 		return Time(n), nil
 	}
-	return 0, fmt.Errorf("%s is not a time: expected one such as 20ms or 1.5s, in ns, us, ms, s or m", syntax.Quote(text))
+	return 0, fmt.Errorf("%s is not a time: expected one such as 20ms or 1.5s, in ns, us, ms, s or m",
+		syntax.Quote(text))
 }
 
 // ParsePositiveTime is like ParseTime, but rejects 0.
@@ -179,7 +180,8 @@ func ParseSize(text string) (int64, error) {
 		}
 		return n * u.size, nil
 	}
-	return 0, fmt.Errorf("%s is not a size: expected one such as 512B or 64KiB, a whole number of B, KiB, MiB or GiB", syntax.Quote(text))
+	return 0, fmt.Errorf("%s is not a size: expected one such as 512B or 64KiB, a whole number of B, KiB, MiB or GiB",
+		syntax.Quote(text))
 }
 
 // MaxSize is the largest size that ParseSize accepts, in bytes.

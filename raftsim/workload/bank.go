@@ -70,7 +70,9 @@ func (b *Bank) afterRead(t *raftsim.Turn, all kv.RangeResponse) (kv.Request, boo
 func (b *Bank) createAccounts() kv.Request {
 	r := kv.TxnRequest{Compare: []kv.Compare{{Key: withNumber(b.Prefix, 0), Target: kv.TargetCreate}}}
 	for i := range b.Accounts {
-		r.Success = append(r.Success, kv.PutRequest{Key: withNumber(b.Prefix, i), Value: strconv.FormatInt(b.Balance, 10)})
+		r.Success = append(r.Success, kv.PutRequest{
+			Key: withNumber(b.Prefix, i), Value: strconv.FormatInt(b.Balance, 10),
+		})
 	}
 	return r
 }

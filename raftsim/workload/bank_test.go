@@ -99,7 +99,8 @@ func (b *carelessBank) Clone() raftsim.Workload {
 	return &clone
 }
 
-// newContendedWorld returns a world in which three clients run a workload on the same keys, during a partition and a crash.
+// newContendedWorld returns a world in which three clients run a workload on the same keys, during a partition and a
+// crash.
 func newContendedWorld(t *testing.T, seed uint64, workload func() raftsim.Workload) *raftsim.World {
 	t.Helper()
 	c := raftsim.DefaultConfig(3)

@@ -107,8 +107,8 @@ func (e *Election) handleTxn(t *raftsim.Turn, response kv.TxnResponse) {
 	}
 }
 
-// handleOldestKey processes the read of the oldest key. If there is none, or if it is newer than the candidate's key, the
-// candidate's key has been deleted.
+// handleOldestKey processes the read of the oldest key. If there is none, or if it is newer than the candidate's key,
+// the candidate's key has been deleted.
 func (e *Election) handleOldestKey(t *raftsim.Turn, response kv.RangeResponse) {
 	switch {
 	case e.step != electionObserve || e.token == 0:
@@ -139,7 +139,9 @@ func (e *Election) proclaim(t *raftsim.Turn) kv.Request {
 	e.values++
 	return kv.TxnRequest{
 		Compare: []kv.Compare{{Key: e.key(), Target: kv.TargetCreate, Number: int64(e.token)}},
-		Success: []kv.Request{kv.PutRequest{Key: e.key(), Value: withNumber(t.Name+".", e.values), Lease: e.session.id}},
+		Success: []kv.Request{kv.PutRequest{
+			Key: e.key(), Value: withNumber(t.Name+".", e.values), Lease: e.session.id,
+		}},
 	}
 }
 

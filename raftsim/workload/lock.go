@@ -240,7 +240,8 @@ func (l *Lock) Fencing() raftsim.Invariant {
 		if l.isAcquisition(r, response) {
 			newest = response.At()
 		} else if token, ok := l.tokenOf(r, response); ok && token < newest {
-			return fmt.Sprintf("writes to %s with token %d, though the lock %q has another holder since, with token %d", l.Resource, token, l.Key, newest)
+			return fmt.Sprintf("writes to %s with token %d, although lock %q has since been acquired with token %d",
+				l.Resource, token, l.Key, newest)
 		}
 		return ""
 	}}

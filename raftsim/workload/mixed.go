@@ -218,7 +218,8 @@ func (m *Mixed) Validate() error {
 		}
 	}
 	return cmp.Or(
-		notEmpty("prefix", m.Prefix), validProbability("serializable", m.Serializable), validProbability("compact", m.Compact),
+		notEmpty("prefix", m.Prefix), validProbability("serializable", m.Serializable),
+		validProbability("compact", m.Compact),
 		validProbability("leases", m.Leases), notNegative("requests", m.Requests),
 	)
 }

@@ -144,7 +144,8 @@ func parsePut(r *syntax.Reader, output syntax.Option) (kv.Request, error) {
 func parseDel(r *syntax.Reader, output syntax.Option) (request kv.Request, ranged bool, err error) {
 	var del kv.DeleteRangeRequest
 	var span spanOptions
-	args, err := (&syntax.OptionSet{Options: span.options(syntax.Option{Name: "prev-kv", Flag: &del.PrevKV}, output)}).Parse(r)
+	set := syntax.OptionSet{Options: span.options(syntax.Option{Name: "prev-kv", Flag: &del.PrevKV}, output)}
+	args, err := set.Parse(r)
 	if err == nil {
 		del.Span, err = span.span(args)
 	}
@@ -170,7 +171,8 @@ func leaseIDSetter(id *kv.LeaseID) func(string) error {
 func parseLeaseID(text string) (kv.LeaseID, error) {
 	n, err := strconv.ParseInt(text, 16, 64)
 	if err != nil {
-		return 0, fmt.Errorf("expected the id of a lease in hexadecimal digits, such as 1f, found %s", syntax.Quote(text))
+		return 0, fmt.Errorf("expected the id of a lease in hexadecimal digits, such as 1f, found %s",
+			syntax.Quote(text))
 	}
 	return kv.LeaseID(n), nil
 }
@@ -214,7 +216,8 @@ func (o *spanOptions) options(more ...syntax.Option) []syntax.Option {
 func (o *spanOptions) span(args []string) (kv.Span, error) {
 	switch {
 	case len(args) > 2:
-		return kv.Span{}, fmt.Errorf("expected a key, or a key and the end of a range, found %d words: use one command for each key", len(args))
+		return kv.Span{}, fmt.Errorf(
+			"expected a key, or a key and the end of a range, found %d words: use one command for each key", len(args))
 	case len(args) == 0:
 		return kv.Span{}, fmt.Errorf("expected a key, or a key and the end of a range, found 0 words")
 	case o.prefix && o.fromKey:

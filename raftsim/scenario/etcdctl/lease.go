@@ -63,7 +63,8 @@ func parseLeaseArguments(r *syntax.Reader, name string) (kv.Request, error) {
 // etcdctl leaves to the server.
 func parseGrant(r *syntax.Reader) (kv.Request, error) {
 	var grant kv.LeaseGrantRequest
-	args, err := (&syntax.OptionSet{Dashes: true, Options: []syntax.Option{{Name: "id", Set: leaseIDSetter(&grant.ID)}}}).Parse(r)
+	set := syntax.OptionSet{Dashes: true, Options: []syntax.Option{{Name: "id", Set: leaseIDSetter(&grant.ID)}}}
+	args, err := set.Parse(r)
 	if err != nil {
 		return nil, err
 	}

@@ -42,7 +42,8 @@ func parseTxn(r *syntax.Reader, depth int) (Command, error) {
 		c.writeOutOption(),
 	}}).Parse(r)
 	if err == nil && len(args) > 0 {
-		err = fmt.Errorf("unexpected %s: expected --compare, --then, --else, --key or --action before it", syntax.Quote(args[0]))
+		err = fmt.Errorf("unexpected %s: expected --compare, --then, --else, --key or --action before it",
+			syntax.Quote(args[0]))
 	}
 	c.Request, c.Then = t.TxnRequest, t.then
 	if t.short {
@@ -168,7 +169,8 @@ func (t *txnBuilder) addAction(text string) error {
 		return t.setCompaction(parts[1:])
 	}
 	if len(parts) < 2 {
-		return fmt.Errorf("%s is not an action: expected one such as /counter,put,6 or /counter,delete or compaction", syntax.Quote(text))
+		return fmt.Errorf("%s is not an action: expected one such as /counter,put,6 or /counter,delete or compaction",
+			syntax.Quote(text))
 	}
 	key, verb := parts[0], parts[1]
 	switch {

@@ -140,8 +140,8 @@ func decodePayload(payload []byte) (*Link, error) {
 	return l, nil
 }
 
-// readUvarint reads an unsigned varint. If it is missing or exceeds limit, the result is limit, which makes decoding the
-// rest fail. The checksum has already excluded accidental damage.
+// readUvarint reads an unsigned varint. If it is missing or exceeds limit, the result is limit, which makes decoding
+// the rest fail. The checksum has already excluded accidental damage.
 func readUvarint(r io.ByteReader, limit uint64) uint64 {
 	n, err := binary.ReadUvarint(r)
 	if err != nil {
