@@ -183,7 +183,7 @@ test-compat: ## Run random programs and clients made for etcd on the real etcd a
 	@[ -z "$(COMPLETE)" ] || LEFT_OUT= tools/scripts/need "testing etcd's client for Python" python3-etcd3 || true # only Debian has it
 	@[ -z "$(COMPLETE)" ] || LEFT_OUT= tools/scripts/need "testing the v2 API with Python" python3-etcd || true
 	@tools/scripts/need "testing the v2 API with curl" curl || true # the tests skip it
-	$(Q)cd tools/compat && RAPID_CHECKS=300 $(GO_TEST) $(call quick,-short -skip '^TestOutgrow$$') . ./etcdraft
+	$(Q)cd tools/compat && RAPID_CHECKS=300 $(GO_TEST) $(call quick,-short -skip '^TestMigration$$') . ./etcdraft
 
 .PHONY: test-etcdtest
 test-etcdtest: ## Test programs that use etcd's client against simulated clusters with faults.

@@ -6,13 +6,11 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/anishathalye/porcupine"
 
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/history"
-	"github.com/castaway-kv/castaway/linearize/model"
 )
 
 // etcdInput and etcdOutput are copied from porcupine's test for these logs.
@@ -86,52 +84,27 @@ func referenceEvents(entries []history.Entry) []porcupine.Event {
 	return events
 }
 
-// BenchmarkRecordedLogs runs our checker and porcupine alternately on each log, and compares their median times. It
-// reports the worst ratio, the number of logs on which ours is over 10% slower, and the totals.
+// BenchmarkRecordedLogs runs porcupine and our checker on each Jepsen log. Compare them with benchstat -col /impl.
 func BenchmarkRecordedLogs(b *testing.B) {
-	const rounds = 31
-	type log struct {
-		ours   model.Prepared
-		theirs []porcupine.Event
-	}
-	var logs []log
 	published := publishedVerdicts(b)
 	for n := range 103 {
 		if _, ok := published[n]; !ok {
 			continue // it is empty
 		}
 		entries, p := readAndPrepare(b, filepath.Join(porcupineDir(b), "test_data/jepsen", fmt.Sprintf("etcd_%03d.log", n)), "cas-register")
-		logs = append(logs, log{p, referenceEvents(entries)})
-	}
-	median := func(times []time.Duration) time.Duration { slices.Sort(times); return times[len(times)/2] }
-	worst, slower, sumOurs, sumTheirs := 0.0, 0, time.Duration(0), time.Duration(0)
-	for b.Loop() {
-		worst, slower, sumOurs, sumTheirs = 0, 0, 0, 0
-		for n, l := range logs {
-			var ours, alone []time.Duration
-			for range rounds {
-				start := time.Now()
-				v := l.ours.Check(linearize.Options{})
-				ours = append(ours, time.Since(start))
-				start = time.Now()
-				ok := porcupine.CheckEvents(referenceModel, l.theirs)
-				alone = append(alone, time.Since(start))
-				if ok != (v.Result == linearize.Linearizable) {
-					b.Fatalf("log %d: %v, porcupine %v", n, v, ok)
+		events := referenceEvents(entries)
+		want := porcupine.CheckEvents(referenceModel, events)
+		b.Run(fmt.Sprintf("log=%d/impl=porcupine", n), func(b *testing.B) {
+			for b.Loop() {
+				porcupine.CheckEvents(referenceModel, events)
+			}
+		})
+		b.Run(fmt.Sprintf("log=%d/impl=castaway", n), func(b *testing.B) {
+			for b.Loop() {
+				if v := p.Check(linearize.Options{}); want != (v.Result == linearize.Linearizable) {
+					b.Fatalf("got %v, but porcupine reports %v", v, want)
 				}
 			}
-			a, t := median(ours), median(alone)
-			sumOurs, sumTheirs = sumOurs+a, sumTheirs+t
-			ratio := float64(a) / float64(t)
-			worst = max(worst, ratio)
-			if ratio > 1.1 {
-				slower++
-				b.Logf("log %d: %v, porcupine alone %v", n, a, t)
-			}
-		}
+		})
 	}
-	b.ReportMetric(worst, "worst-ratio")
-	b.ReportMetric(float64(slower), "slower")
-	b.ReportMetric(float64(sumOurs.Microseconds()), "µs-all")
-	b.ReportMetric(float64(sumTheirs.Microseconds()), "µs-porcupine")
 }

@@ -3,7 +3,6 @@ package compat
 import (
 	"context"
 	"encoding/binary"
-	"flag"
 	"fmt"
 	"strings"
 	"testing"
@@ -21,18 +20,11 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 )
 
-// Each benchmark measures etcd's store and ours in turn, so that both meet the
-// same machine: a request in, a response out, in this process. Etcd's are the
-// functions that its server applies requests with, on its mvcc with the usual file;
-// ours is kv/mvcc, which validates each request besides, while etcd leaves that to
-// its server. medians turns the output into ratios.
-var rounds = flag.Int("rounds", 1, "how often to measure etcd and castaway in turn")
-
-func inTurn(b *testing.B, etcd, castaway func(b *testing.B)) {
-	for range *rounds {
-		b.Run("etcd", etcd)
-		b.Run("castaway", castaway)
-	}
+// runBoth runs a benchmark on etcd's store and on ours, in this process. For etcd, it measures the functions with
+// which its server applies requests, on the usual bbolt file. Ours is kv/mvcc, which also validates each request.
+func runBoth(b *testing.B, etcd, castaway func(b *testing.B)) {
+	b.Run("impl=etcd", etcd)
+	b.Run("impl=castaway", castaway)
 }
 
 // newEtcdStore is etcd's store, with leases but without a server.
@@ -49,7 +41,7 @@ func newEtcdStore(b *testing.B) (etcdmvcc.WatchableKV, lease.Lessor) {
 	return store, lessor
 }
 
-// keys are n different keys of 32 bytes, in no order.
+// keys returns n distinct keys of 32 bytes, in scrambled order.
 func keys(n int) []string {
 	all := make([]string, n)
 	for i := range all {
@@ -75,7 +67,7 @@ func bytesOf(keys []string) [][]byte {
 	return all
 }
 
-// The stores that reads are measured on.
+// filledEtcd returns an etcd store that contains the keys.
 func filledEtcd(b *testing.B, keys []string) etcdmvcc.WatchableKV {
 	store, _ := newEtcdStore(b)
 	const batch = 10_000
@@ -100,8 +92,7 @@ func filledCastaway(b *testing.B, keys []string) *mvcc.Store {
 	return store
 }
 
-// etcdRange reads as etcd's server does, which has the count of all keys in its
-// answer.
+// etcdRange reads as etcd's server does, including the total count of keys.
 func etcdRange(b *testing.B, store etcdmvcc.KV, r *pb.RangeRequest) *pb.RangeResponse {
 	response, _, err := txn.Range(context.Background(), zap.NewNop(), store, r, true)
 	if err != nil {
@@ -123,7 +114,7 @@ func apply(b *testing.B, store *mvcc.Store, r kv.Request) kv.Response {
 func BenchmarkPut(b *testing.B) {
 	all := keys(100_000)
 	raw, value := bytesOf(all), []byte(benchValue)
-	inTurn(b, func(b *testing.B) {
+	runBoth(b, func(b *testing.B) {
 		store, lessor := newEtcdStore(b)
 		i := 0
 		for b.Loop() {
@@ -133,7 +124,8 @@ func BenchmarkPut(b *testing.B) {
 				i = 0
 				b.StartTimer()
 			}
-			_, _, err := txn.Put(context.Background(), zap.NewNop(), lessor, store, &pb.PutRequest{Key: raw[i], Value: value})
+			_, _, err := txn.Put(context.Background(), zap.NewNop(), lessor, store,
+				&pb.PutRequest{Key: raw[i], Value: value})
 			if err != nil {
 				b.Fatal(err)
 			}
@@ -157,7 +149,7 @@ func BenchmarkGet(b *testing.B) {
 	all := keys(100_000)
 	raw := bytesOf(all)
 	etcd, castaway := filledEtcd(b, all), filledCastaway(b, all)
-	inTurn(b, func(b *testing.B) {
+	runBoth(b, func(b *testing.B) {
 		i := 0
 		for b.Loop() {
 			if r := etcdRange(b, etcd, &pb.RangeRequest{Key: raw[i%len(raw)]}); len(r.Kvs) != 1 {
@@ -181,7 +173,7 @@ func BenchmarkGet(b *testing.B) {
 func BenchmarkTxn(b *testing.B) {
 	all := keys(1000)
 	raw, value := bytesOf(all), []byte(benchValue)
-	inTurn(b, func(b *testing.B) {
+	runBoth(b, func(b *testing.B) {
 		store, lessor := newEtcdStore(b)
 		i := 0
 		for b.Loop() {
@@ -191,7 +183,9 @@ func BenchmarkTxn(b *testing.B) {
 					Key: key, Target: pb.Compare_VERSION, Result: pb.Compare_GREATER,
 					TargetUnion: &pb.Compare_Version{Version: -1},
 				}},
-				Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: key, Value: value}}}},
+				Success: []*pb.RequestOp{
+					{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: key, Value: value}}},
+				},
 			}, true, store, lessor, false)
 			if err != nil || !r.Succeeded {
 				b.Fatal(r, err)
@@ -222,7 +216,7 @@ func BenchmarkTxn(b *testing.B) {
 func BenchmarkCount(b *testing.B) {
 	all := keys(100_000)
 	etcd, castaway := filledEtcd(b, all), filledCastaway(b, all)
-	inTurn(b, func(b *testing.B) {
+	runBoth(b, func(b *testing.B) {
 		for b.Loop() {
 			r := etcdRange(b, etcd, &pb.RangeRequest{Key: []byte{0}, RangeEnd: []byte{0}, CountOnly: true})
 			if int(r.Count) != len(all) {
@@ -244,7 +238,7 @@ func BenchmarkCountHalf(b *testing.B) {
 	all := keys(100_000)
 	etcd, castaway := filledEtcd(b, all), filledCastaway(b, all)
 	from := "/registry/pods/8"
-	inTurn(b, func(b *testing.B) {
+	runBoth(b, func(b *testing.B) {
 		for b.Loop() {
 			r := etcdRange(b, etcd, &pb.RangeRequest{Key: []byte(from), RangeEnd: []byte{0}, CountOnly: true})
 			if int(r.Count) < len(all)/3 {
@@ -266,7 +260,7 @@ func BenchmarkPage(b *testing.B) {
 	all := keys(1_000_000)
 	etcd, castaway := filledEtcd(b, all), filledCastaway(b, all)
 	middle := "/registry/pods/8"
-	inTurn(b, func(b *testing.B) {
+	runBoth(b, func(b *testing.B) {
 		for b.Loop() {
 			r := etcdRange(b, etcd, &pb.RangeRequest{Key: []byte(middle), RangeEnd: []byte{0}, Limit: 100})
 			if len(r.Kvs) != 100 || int(r.Count) < len(all)/3 {
@@ -283,15 +277,15 @@ func BenchmarkPage(b *testing.B) {
 	})
 }
 
-// BenchmarkUnwatched and BenchmarkWatched put 10,000 keys over and over, without
-// watchers and with one for each key, whose events are read: what do watchers cost?
+// BenchmarkUnwatched and BenchmarkWatched measure the cost of watchers. They put 10,000 keys repeatedly, without
+// watchers and with one per key.
 func BenchmarkUnwatched(b *testing.B) { benchmarkWatched(b, 0) }
 func BenchmarkWatched(b *testing.B)   { benchmarkWatched(b, 10_000) }
 
 func benchmarkWatched(b *testing.B, watchers int) {
 	all := keys(10_000)
 	raw, value := bytesOf(all), []byte(benchValue)
-	inTurn(b, func(b *testing.B) {
+	runBoth(b, func(b *testing.B) {
 		store, lessor := newEtcdStore(b)
 		stream := store.NewWatchStream()
 		b.Cleanup(stream.Close)
@@ -306,7 +300,8 @@ func benchmarkWatched(b *testing.B, watchers int) {
 		}
 		i := 0
 		for b.Loop() {
-			_, _, err := txn.Put(context.Background(), zap.NewNop(), lessor, store, &pb.PutRequest{Key: raw[i%len(raw)], Value: value})
+			_, _, err := txn.Put(context.Background(), zap.NewNop(), lessor, store,
+				&pb.PutRequest{Key: raw[i%len(raw)], Value: value})
 			if err != nil {
 				b.Fatal(err)
 			}

@@ -16,17 +16,16 @@ import (
 	"github.com/castaway-kv/castaway/server/api"
 )
 
-// Castaway plays a program's steps to our state machine, as its leader.
+// Castaway executes the steps of a program on our state machine, as the leader would.
 type Castaway struct {
 	config  machine.Config
 	machine *machine.Machine
 	now     time.Duration
-	// streams are by their number in the program, and in the hub by their id.
+	// streams holds the watch streams by their number in the program.
 	streams map[int]watch.StreamID
 }
 
-// NewCastaway is a fresh state machine that grants the same times to live as the
-// judge does.
+// NewCastaway returns an empty state machine with the same minimum lease TTL as StartEtcd.
 func NewCastaway() *Castaway {
 	config := machine.Config{
 		Member: 1,
@@ -38,15 +37,14 @@ func NewCastaway() *Castaway {
 	return c
 }
 
-// Revision is the newest one.
+// Revision returns the current revision.
 func (c *Castaway) Revision() int64 { return int64(c.machine.Store().Revision()) }
 
 // Compacted is the oldest revision, less than 1 before any compaction.
 func (c *Castaway) Compacted() int64 { return int64(c.machine.Store().Compacted()) }
 
-// Do plays a step, a millisecond after the one before, and returns all that came
-// of it. The error says what was wrong by itself, whatever etcd does: a state that
-// changed though there was an error, or in a clone.
+// Do advances time by a millisecond, executes a step and returns its outcome. It returns an error if the store
+// violates one of its own invariants: a failed request changed the state, or a clone changed.
 func (c *Castaway) Do(step Step) (Outcome, error) {
 	c.now += stepInterval
 	before := c.machine.Clone()
@@ -62,10 +60,10 @@ func (c *Castaway) Do(step Step) (Outcome, error) {
 	default:
 		response, err := c.machine.Apply(c.now, api.RequestFromWire(request))
 		if err == nil {
-			o.Answer = oneLine(api.ResponseToWire(response).(proto.Message))
+			o.Response = oneLine(api.ResponseToWire(response).(proto.Message))
 			break
 		}
-		o.Answer = errorLine(api.Code(err), err.Error())
+		o.Response = errorLine(api.Code(err), err.Error())
 		if c.machine.Hash() != hash {
 			return o, fmt.Errorf("%s: the error %w has changed the state", step, err)
 		}
@@ -73,11 +71,11 @@ func (c *Castaway) Do(step Step) (Outcome, error) {
 	if before.Hash() != hash {
 		return o, fmt.Errorf("%s: a clone has changed with its original", step)
 	}
-	c.read(&o)
+	c.drainStreams(&o)
 	return o, nil
 }
 
-// wait lets time pass and leases end.
+// wait advances time and revokes expired leases.
 func (c *Castaway) wait(duration time.Duration) error {
 	c.now += duration
 	for request := range c.machine.DueProposals(c.now) {
@@ -108,8 +106,8 @@ func (c *Castaway) watch(stream *watch.Stream, request *pb.WatchRequest) {
 	}
 }
 
-// read takes all that the streams have to say.
-func (c *Castaway) read(o *Outcome) {
+// drainStreams adds all pending watch responses to the outcome.
+func (c *Castaway) drainStreams(o *Outcome) {
 	for number := range c.streams {
 		stream := c.stream(number)
 		for response, ok := stream.Next(); ok; response, ok = stream.Next() {
@@ -119,7 +117,7 @@ func (c *Castaway) read(o *Outcome) {
 	o.sort()
 }
 
-// Check says whether a snapshot of the state brings back the same.
+// Check verifies that a snapshot restores the same state.
 func (c *Castaway) Check() error {
 	var snapshot bytes.Buffer
 	if err := c.machine.Save(&snapshot); err != nil {

@@ -10,20 +10,20 @@ import (
 	"pgregory.net/rapid"
 )
 
-// wrong is our store with a mistake: in what it does, or in what it says.
-type wrong struct {
+// faultyStore is our store with a planted bug, which alters a request or an outcome.
+type faultyStore struct {
 	*Castaway
 	do  func(Step) Step
 	say func(*Outcome)
 }
 
-func (w wrong) Do(step Step) (Outcome, error) {
+func (w faultyStore) Do(step Step) (Outcome, error) {
 	o, err := w.Castaway.Do(w.do(step))
 	w.say(&o)
 	return o, err
 }
 
-// TestMistakesAreFound makes sure that the comparison compares.
+// TestMistakesAreFound checks that the comparison detects planted bugs.
 func TestMistakesAreFound(t *testing.T) {
 	program, err := Parse(`
 		grant ID:1 TTL:60
@@ -44,7 +44,7 @@ func TestMistakesAreFound(t *testing.T) {
 	for name, test := range map[string]struct {
 		do   func(Step) Step
 		say  func(*Outcome)
-		step int // where it shows
+		step int // the first step that differs
 	}{
 		"nothing": {rightly, nothing, nowhere},
 		"another value, never read": {func(step Step) Step {
@@ -66,12 +66,12 @@ func TestMistakesAreFound(t *testing.T) {
 			return step
 		}, nothing, 6},
 		"an event that is not told": {rightly, func(o *Outcome) { o.Deliveries = nil }, 1},
-		"wrong only the first time": {rightly, func(o *Outcome) { once.Do(func() { o.Answer = "" }) }, 0},
-		"another text":              {rightly, func(o *Outcome) { o.Answer += " " }, 0},
+		"wrong only the first time": {rightly, func(o *Outcome) { once.Do(func() { o.Response = "" }) }, 0},
+		"another text":              {rightly, func(o *Outcome) { o.Response += " " }, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			ours, err := record(program, wrong{NewCastaway(), test.do, test.say})
+			ours, err := record(program, faultyStore{NewCastaway(), test.do, test.say})
 			must(t, err)
 			err = ours.compareWithEtcd(t)
 			var d *Difference
@@ -89,7 +89,7 @@ func TestMistakesAreFound(t *testing.T) {
 	}
 }
 
-// TestText makes sure that a program that is kept as text is the same program.
+// TestText checks that programs round-trip through their text form.
 func TestText(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := Generate(t)
@@ -116,8 +116,8 @@ func TestParseErrors(t *testing.T) {
 	}
 }
 
-// TestWhatCrashesEtcd has the programs that can't be put to the judge.
-func TestWhatCrashesEtcd(t *testing.T) {
+// TestProgramsThatCrashEtcd runs programs on our store alone, because they crash etcd.
+func TestProgramsThatCrashEtcd(t *testing.T) {
 	const again = `txn success:{request_delete_range:{key:"a" range_end:"\x00"}} success:{request_put:{key:"a" `
 	for name, test := range map[string]struct{ program, last string }{
 		"put with ignore_value what was just deleted": {
@@ -141,8 +141,8 @@ func TestWhatCrashesEtcd(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if err := c.Check(); err != nil || o.Answer != test.last {
-				t.Fatalf("%v, answer %s", err, o.Answer)
+			if err := c.Check(); err != nil || o.Response != test.last {
+				t.Fatalf("%v, answer %s", err, o.Response)
 			}
 		})
 	}

@@ -11,16 +11,17 @@ import (
 	"testing"
 )
 
-// simulated is a running castaway cluster with its console.
-type simulated struct {
+// clusterProcess is a running castaway cluster with its console.
+type clusterProcess struct {
 	stdin io.Writer
 	lines *bufio.Scanner
 }
 
 // startCluster starts castaway cluster and returns it with its endpoints.
-func startCluster(t *testing.T, flags ...string) (c simulated, endpoints string) {
+func startCluster(t *testing.T, flags ...string) (c clusterProcess, endpoints string) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), build(t, "castaway", "../..", "./cmd/castaway"), append([]string{"cluster", "--port", "0"}, flags...)...)
+	cmd := exec.CommandContext(t.Context(), build(t, "castaway", "../..", "./cmd/castaway"),
+		append([]string{"cluster", "--port", "0"}, flags...)...)
 	stdin, err := cmd.StdinPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -34,13 +35,13 @@ func startCluster(t *testing.T, flags ...string) (c simulated, endpoints string)
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = cmd.Wait() }) // its context has ended
-	c = simulated{stdin, bufio.NewScanner(stdout)}
+	c = clusterProcess{stdin, bufio.NewScanner(stdout)}
 	_, endpoints, _ = strings.Cut(c.await(t, "ETCDCTL_ENDPOINTS="), "=")
 	return c, endpoints
 }
 
-// say types a line.
-func (c simulated) say(t *testing.T, line string) {
+// typeLine writes a line to the console.
+func (c clusterProcess) typeLine(t *testing.T, line string) {
 	t.Helper()
 	if _, err := io.WriteString(c.stdin, line+"\n"); err != nil {
 		t.Fatal(err)
@@ -48,7 +49,7 @@ func (c simulated) say(t *testing.T, line string) {
 }
 
 // await returns the next line that contains a text.
-func (c simulated) await(t *testing.T, text string) string {
+func (c clusterProcess) await(t *testing.T, text string) string {
 	t.Helper()
 	var before []string
 	for c.lines.Scan() {
@@ -61,8 +62,8 @@ func (c simulated) await(t *testing.T, text string) string {
 	return ""
 }
 
-// etcd's own client uses a simulated cluster, whose leader crashes in the meantime. (If it were cut off, a client that has
-// chosen it would get no answer, as with a real one.)
+// etcdctl keeps working while the leader of a simulated cluster crashes. (Isolating the leader would block the
+// clients connected to it, as with real etcd.)
 func TestCluster(t *testing.T) {
 	record, saved := filepath.Join(t.TempDir(), "history"), filepath.Join(t.TempDir(), "run")
 	cluster, endpoints := startCluster(t, "--record", record, "--save", saved)
@@ -82,7 +83,7 @@ func TestCluster(t *testing.T) {
 		{"until_lines 3 etcdctl watch a --rev 3", "PUT\na\n2\n"},
 	} {
 		if step.want == "" {
-			cluster.say(t, step.line)
+			cluster.typeLine(t, step.line)
 			for _, event := range consequences[step.line] {
 				cluster.await(t, event)
 			}
@@ -90,10 +91,11 @@ func TestCluster(t *testing.T) {
 			t.Errorf("%s: %q, want %q", step.line, got, step.want)
 		}
 	}
-	cluster.say(t, "quit")
+	cluster.typeLine(t, "quit")
 	cluster.await(t, "verdict: linearizable")
 	for _, command := range []string{"check " + record, "run " + saved} {
-		out, err := exec.CommandContext(t.Context(), build(t, "castaway", "../..", "./cmd/castaway"), strings.Fields(command)...).CombinedOutput()
+		out, err := exec.CommandContext(t.Context(), build(t, "castaway", "../..", "./cmd/castaway"),
+			strings.Fields(command)...).CombinedOutput()
 		if err != nil || !strings.Contains(string(out), "linearizable") {
 			t.Errorf("castaway %s: %v\n%s", command, err, out)
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/castaway-kv/castaway/server/api"
 )
 
-// startServer serves a node that keeps nothing at an address of this machine.
+// startServer starts an in-memory server on loopback and returns a client for it.
 func startServer(t *testing.T) *clientv3.Client {
 	t.Helper()
 	node, err := server.Open(server.Config{})
@@ -85,7 +85,8 @@ func TestConcurrency(t *testing.T) {
 		t.Fatal(err)
 	}
 	if counter != workers*rounds || string(stored.Kvs[0].Value) != strconv.Itoa(workers*rounds) {
-		t.Errorf("counted %d under the mutex and %s in transactions, want %d", counter, stored.Kvs[0].Value, workers*rounds)
+		t.Errorf("counted %d under the mutex and %s in transactions, want %d",
+			counter, stored.Kvs[0].Value, workers*rounds)
 	}
 }
 

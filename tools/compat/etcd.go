@@ -24,7 +24,7 @@ import (
 
 // Etcd is a fresh etcd server of one member, in this process.
 type Etcd struct {
-	// Conn speaks its gRPC API.
+	// Conn is a connection to its gRPC API.
 	Conn *grpc.ClientConn
 
 	server   *etcdserver.EtcdServer
@@ -58,9 +58,8 @@ func init() {
 //go:linkname watchResyncPeriod go.etcd.io/etcd/server/v3/storage/mvcc.watchResyncPeriod
 var watchResyncPeriod time.Duration
 
-// StartEtcd starts a server with an empty store. Its files are in memory where
-// the system has a place for that. Should it crash, and this process with it, it
-// says for what program.
+// StartEtcd starts a server with an empty store, on a RAM disk if there is one. If the server crashes, the panic
+// includes p.
 func StartEtcd(p Program) (e *Etcd, err error) {
 	parent := "/dev/shm"
 	if info, err := os.Stat(parent); err != nil || !info.IsDir() {
@@ -75,7 +74,7 @@ func StartEtcd(p Program) (e *Etcd, err error) {
 	if e.dir, err = os.MkdirTemp(parent, "castaway-compat-"); err != nil {
 		return nil, err
 	}
-	if e.server, err = etcdserver.NewServer(serverConfig(e.dir, lastWords(p).logger())); err != nil {
+	if e.server, err = etcdserver.NewServer(serverConfig(e.dir, fatalHook(p).logger())); err != nil {
 		return nil, fmt.Errorf("etcd: %w", err)
 	}
 	e.server.Start()
@@ -89,7 +88,9 @@ func StartEtcd(p Program) (e *Etcd, err error) {
 	go func() { _ = e.grpc.Serve(e.listener) }() // ends with Close
 	e.Conn, err = grpc.NewClient("passthrough:etcd",
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return e.listener.DialContext(ctx) }),
+		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
+			return e.listener.DialContext(ctx)
+		}),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(64<<20)))
 	return e, err
 }
@@ -110,15 +111,14 @@ func (e *Etcd) Close() {
 	}
 }
 
-// lastWords panics where etcd would exit without a trace, or with one that doesn't
-// name the program.
-type lastWords Program
+// fatalHook is a zap hook that turns etcd's fatal errors into a panic that includes the program.
+type fatalHook Program
 
-func (w lastWords) OnWrite(entry *zapcore.CheckedEntry, fields []zapcore.Field) {
+func (w fatalHook) OnWrite(entry *zapcore.CheckedEntry, fields []zapcore.Field) {
 	panic(fmt.Sprintf("etcd: %s %v\nof the program\n%s", entry.Message, fields, Program(w)))
 }
 
-func (w lastWords) logger() *zap.Logger {
+func (w fatalHook) logger() *zap.Logger {
 	return zap.New(zapcore.NewNopCore(), zap.WithFatalHook(w), zap.WithPanicHook(w))
 }
 

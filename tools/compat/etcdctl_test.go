@@ -17,13 +17,17 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// varying is what differs between any two servers: names, times, sizes and hashes.
-var varying = []struct {
+// varyingOutput matches output that differs between any two servers: names, times, sizes and hashes.
+var varyingOutput = []struct {
 	pattern *regexp.Regexp
 	text    string
 }{
-	{regexp.MustCompile(`"(cluster_id|member_id|memberID|ID|id|lease|leader|raft_?[tT]erm|raft(Applied)?Index|dbSize(InUse)?|hash)":[1-9]\d*`), `"$1":N`},
-	{regexp.MustCompile(`"(ClusterID|MemberID|ID|Lease|Leader|Raft(Term|Index|AppliedIndex)|DBSize(InUse)?|Hash)" : [1-9a-f][0-9a-f]*`), `"$1" : N`},
+	{
+		regexp.MustCompile(`"(cluster_id|member_id|memberID|ID|id|lease|leader|raft_?[tT]erm|raft(Applied)?Index|dbSize(InUse)?|hash)":[1-9]\d*`), `"$1":N`,
+	},
+	{
+		regexp.MustCompile(`"(ClusterID|MemberID|ID|Lease|Leader|Raft(Term|Index|AppliedIndex)|DBSize(InUse)?|Hash)" : [1-9a-f][0-9a-f]*`), `"$1" : N`,
+	},
 	{regexp.MustCompile(`("ttl":|"TTL" : )[1-9]\d\d\b`), "${1}N"}, // what is left of 1000 s
 	{regexp.MustCompile(`\b[0-9a-f]{13,16}\b`), "ID"},
 	{regexp.MustCompile(`\b[\d.]+([mµ]?s\b| [kM]?B\b|%)`), "N"},
@@ -38,8 +42,8 @@ type etcdctl struct {
 	program, endpoint, dir string
 }
 
-// functions are what scripts can call besides etcdctl.
-const functions = `
+// shellFunctions are what scripts can call besides etcdctl.
+const shellFunctions = `
 await_lines() { until [ "$(wc -l <printed)" -ge $1 ]; do sleep 0.01; done; }
 until_lines() {
 	lines=$1; shift
@@ -53,7 +57,7 @@ member() { etcdctl member list | cut -d, -f1; }
 `
 
 func (e etcdctl) command(ctx context.Context, script string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, "sh", "-c", functions+script)
+	cmd := exec.CommandContext(ctx, "sh", "-c", shellFunctions+script)
 	cmd.Dir = e.dir
 	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(e.program)+":"+os.Getenv("PATH"))
 	for _, timeout := range []string{"DIAL", "COMMAND", "KEEPALIVE"} { // the defaults are 2 to 6 seconds
@@ -81,13 +85,13 @@ func (e etcdctl) run(t *testing.T, line string) string {
 	return string(out)
 }
 
-// normal replaces what differs between any two servers.
-func (e etcdctl) normal(line, output string) string {
+// normalize replaces what differs between any two servers.
+func (e etcdctl) normalize(line, output string) string {
 	if strings.Contains(line, "-w protobuf") {
 		return withoutHeader(output)
 	}
 	output = strings.ReplaceAll(output, strings.TrimPrefix(e.endpoint, "unix://"), "ENDPOINT")
-	for _, v := range varying {
+	for _, v := range varyingOutput {
 		output = v.pattern.ReplaceAllString(output, v.text)
 	}
 	return output
@@ -126,8 +130,8 @@ func comparePrinted(t *testing.T, flags ...string) {
 		}
 		var want, got string
 		var both sync.WaitGroup
-		both.Go(func() { want = etcd.normal(line, etcd.run(t, line)) })
-		both.Go(func() { got = castaway.normal(line, castaway.run(t, line)) })
+		both.Go(func() { want = etcd.normalize(line, etcd.run(t, line)) })
+		both.Go(func() { got = castaway.normalize(line, castaway.run(t, line)) })
 		both.Wait()
 		if got != want {
 			t.Errorf("%s\nprints with etcd\n%s\nand with castaway\n%s", line, indent(want), indent(got))
@@ -135,7 +139,7 @@ func comparePrinted(t *testing.T, flags ...string) {
 	}
 }
 
-// What a server of one member without authentication refuses, it refuses in clear words.
+// Commands that need a cluster or authentication are refused with a clear message.
 func TestEtcdctlRefused(t *testing.T) {
 	castaway := etcdctl{buildEtcdctl(t), startCastaway(t).endpoint(), t.TempDir()}
 	for line, want := range map[string]string{

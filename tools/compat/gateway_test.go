@@ -21,7 +21,7 @@ import (
 // request is a line of testdata/gateway.requests.
 type request struct {
 	method, path, body string
-	// lines is how much to read of an answer without end, 0 for others.
+	// lines is the number of lines to read from a streaming response, or 0 for other responses.
 	lines int
 }
 
@@ -40,16 +40,17 @@ func parseRequest(t *testing.T, line string) (r request) {
 	return r
 }
 
-// answer is what a server says to a request. Of the header, it has what doesn't depend on how it was sent.
-type answer struct {
+// httpResponse is an HTTP response, with only those headers that do not depend on the transport.
+type httpResponse struct {
 	status int
 	header [4]string
 	body   string
 }
 
-func (r request) newAnswer(status int, h http.Header, body *bufio.Reader) (answer, error) {
-	a := answer{status: status, header: [4]string{
-		h.Get("Content-Type"), h.Get("Access-Control-Allow-Origin"), h.Get("Access-Control-Allow-Methods"), h.Get("Access-Control-Allow-Headers"),
+func (r request) newResponse(status int, h http.Header, body *bufio.Reader) (httpResponse, error) {
+	a := httpResponse{status: status, header: [4]string{
+		h.Get("Content-Type"), h.Get("Access-Control-Allow-Origin"), h.Get("Access-Control-Allow-Methods"),
+		h.Get("Access-Control-Allow-Headers"),
 	}}
 	var lines []string
 	for r.lines == 0 || len(lines) < r.lines {
@@ -57,7 +58,7 @@ func (r request) newAnswer(status int, h http.Header, body *bufio.Reader) (answe
 		if err != nil && (err != io.EOF || r.lines > 0) {
 			return a, err
 		}
-		lines = append(lines, normalJSON(line))
+		lines = append(lines, normalizeJSON(line))
 		if err != nil {
 			break
 		}
@@ -73,8 +74,8 @@ var varyingJSON = regexp.MustCompile(`"(raft_?[tT]erm|raft(Applied)?Index|dbSize
 // remainingTTL matches what is left of a lease of 1000 s.
 var remainingTTL = regexp.MustCompile(`"TTL":"\d{3}"`)
 
-func normalJSON(line string) string {
-	line = strings.ReplaceAll(line, "\u00a0", " ") // protobuf's errors have either, by chance
+func normalizeJSON(line string) string {
+	line = strings.ReplaceAll(line, "\u00a0", " ") // protobuf's errors randomly use either kind of space
 	var compact bytes.Buffer
 	if json.Compact(&compact, []byte(line)) != nil {
 		return line
@@ -82,19 +83,21 @@ func normalJSON(line string) string {
 	return varyingJSON.ReplaceAllString(remainingTTL.ReplaceAllString(compact.String(), `"TTL":N`), "…")
 }
 
-// curl asks with the program.
-func curl(ctx context.Context, r request, socket, url string) (answer, error) {
-	args := []string{"--silent", "--no-buffer", "--insecure", "--include", "--unix-socket", socket, "--request", r.method, url}
+// curl sends a request with the curl program.
+func curl(ctx context.Context, r request, socket, url string) (httpResponse, error) {
+	args := []string{
+		"--silent", "--no-buffer", "--insecure", "--include", "--unix-socket", socket, "--request", r.method, url,
+	}
 	if r.body != "" {
 		args = append(args, "--data", r.body)
 	}
 	cmd := exec.CommandContext(ctx, "curl", args...)
 	out, err := cmd.StdoutPipe()
 	if err != nil {
-		return answer{}, err
+		return httpResponse{}, err
 	}
 	if err := cmd.Start(); err != nil {
-		return answer{}, err
+		return httpResponse{}, err
 	}
 	defer func() {
 		_ = cmd.Process.Kill()
@@ -104,47 +107,48 @@ func curl(ctx context.Context, r request, socket, url string) (answer, error) {
 	head := textproto.NewReader(reader)
 	first, err := head.ReadLine()
 	if err != nil {
-		return answer{}, err
+		return httpResponse{}, err
 	}
 	var protocol string
 	var status int
 	if _, err := fmt.Sscan(first, &protocol, &status); err != nil {
-		return answer{}, fmt.Errorf("%q: %w", first, err)
+		return httpResponse{}, fmt.Errorf("%q: %w", first, err)
 	}
 	if want := map[bool]string{true: "HTTP/2", false: "HTTP/1.1"}[strings.HasPrefix(url, "https")]; protocol != want {
-		return answer{}, fmt.Errorf("the answer is in %s, not in %s", protocol, want)
+		return httpResponse{}, fmt.Errorf("the answer is in %s, not in %s", protocol, want)
 	}
 	header, err := head.ReadMIMEHeader()
 	if err != nil {
-		return answer{}, err
+		return httpResponse{}, err
 	}
-	return r.newAnswer(status, http.Header(header), reader)
+	return r.newResponse(status, http.Header(header), reader)
 }
 
-// goClient asks with Go's client.
-func goClient(ctx context.Context, r request, socket, url string) (answer, error) {
+// goClient sends a request with net/http.
+func goClient(ctx context.Context, r request, socket, url string) (httpResponse, error) {
 	q, err := http.NewRequestWithContext(ctx, r.method, url, strings.NewReader(r.body))
 	if err != nil {
-		return answer{}, err
+		return httpResponse{}, err
 	}
 	q.Header.Set("Content-Type", "application/x-www-form-urlencoded") // as curl does
 	client := httpClient(socket)
 	defer client.CloseIdleConnections()
 	a, err := client.Do(q)
 	if err != nil {
-		return answer{}, err
+		return httpResponse{}, err
 	}
 	defer a.Body.Close() //nolint:errcheck // it was only read
-	return r.newAnswer(a.StatusCode, a.Header, bufio.NewReader(a.Body))
+	return r.newResponse(a.StatusCode, a.Header, bufio.NewReader(a.Body))
 }
 
-// JSON clients get the same answers from etcd and from castaway.
+// JSON clients get the same responses from etcd and from castaway.
 func TestGateway(t *testing.T) {
 	script, err := os.ReadFile("testdata/gateway.requests")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, ask := range map[string]func(context.Context, request, string, string) (answer, error){"curl": curl, "Go": goClient} {
+	for name, ask := range map[string]func(context.Context, request, string, string) (httpResponse,
+		error){"curl": curl, "Go": goClient} {
 		for _, scheme := range []string{"http", "https"} {
 			t.Run(name+"/"+scheme, func(t *testing.T) {
 				if testing.Short() && (name == "curl" || scheme == "https") {
@@ -159,7 +163,7 @@ func TestGateway(t *testing.T) {
 						continue
 					}
 					r := parseRequest(t, line)
-					var answers [2]answer
+					var answers [2]httpResponse
 					for i, p := range []process{etcd, castaway} {
 						answers[i], err = ask(beforeTimeout(t), r, p.socket(scheme), scheme+"://localhost"+r.path)
 						if err != nil {

@@ -9,10 +9,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// The programs are about few keys, values, leases and revisions, so that
-// requests meet, and lean towards the edges: empty keys, inverted ranges,
-// negative numbers, 129 operations. In each list the plainest comes first: that is
-// what a failing program shrinks to.
+// Programs use few keys, values, leases and revisions, so that requests interact. They favour edge cases: empty keys,
+// inverted ranges, negative numbers, 129 operations. Each list starts with the simplest value, which shrinking
+// prefers.
 var (
 	someKeys      = []string{"a", "b", "c", "a\x00", "ab", "\x00", "\xff", "b200", "b333", ""}
 	someEnds      = []string{"", "c", "\x00", "b", "a\x00", "\xff", "b333", "a", "\x00\x00"}
@@ -27,19 +26,19 @@ var (
 // Streams is the number of watch streams that programs use.
 const Streams = 2
 
-// Generate draws a program of up to 40 steps.
+// Generate returns a random program of up to 40 steps.
 func Generate(t *rapid.T) Program {
-	// rapid's slices are short unless they must not be.
+	// rapid favours short slices, so vary the minimum length.
 	atLeast := pick(t, 1, 10, 20, 30)
-	steps := Program(rapid.SliceOfN(rapid.Custom(drawStep), atLeast, 40).Draw(t, "steps"))
-	if !rarely(t) {
+	steps := Program(rapid.SliceOfN(rapid.Custom(generateStep), atLeast, 40).Draw(t, "steps"))
+	if !oneIn8(t) {
 		return steps
 	}
-	return append(fill(1+below(t, 6)), withoutTies(steps)...)
+	return append(fill(1+uniformBelow(t, 6)), withoutTies(steps)...)
 }
 
-// fill puts many keys, out of order, by transactions of 100: enough for the parts
-// of a store that only grow with it.
+// fill returns transactions that put 100 keys each, in scrambled order, to exercise code that only large stores
+// reach.
 func fill(transactions int) (steps Program) {
 	const each = 100
 	n := transactions * each
@@ -55,8 +54,7 @@ func fill(transactions int) (steps Program) {
 	return steps
 }
 
-// withoutTies takes out the orders in which many keys are equal: etcd sorts those
-// any way, except when there are few.
+// withoutTies removes the sort orders in which many keys compare equal, because etcd's sort is not stable.
 func withoutTies(steps Program) Program {
 	for _, step := range steps {
 		switch r := step.Request.(type) {
@@ -79,9 +77,8 @@ func sortByKey(r *pb.RangeRequest) {
 	}
 }
 
-// below draws a number below n, each as often as another. rapid's own numbers lean
-// towards 0.
-func below(t *rapid.T, n int) int {
+// uniformBelow returns a uniformly distributed number less than n. rapid's own generators favour small numbers.
+func uniformBelow(t *rapid.T, n int) int {
 	const bits = 10
 	var drawn int
 	for range bits {
@@ -93,135 +90,138 @@ func below(t *rapid.T, n int) int {
 	return drawn * n >> bits
 }
 
-// pick draws one of several values.
-func pick[T any](t *rapid.T, values ...T) T { return values[below(t, len(values))] }
+// pick returns a random one of the values.
+func pick[T any](t *rapid.T, values ...T) T { return values[uniformBelow(t, len(values))] }
 
-// choice is something to draw, and how often.
-type choice struct {
-	weight int
-	draw   func(*rapid.T) Step
+// weightedStep is a generator of steps and its relative frequency.
+type weightedStep struct {
+	weight   int
+	generate func(*rapid.T) Step
 }
 
-var choices = []choice{
-	{24, func(t *rapid.T) Step { return Step{Request: drawPut(t)} }},
-	{10, func(t *rapid.T) Step { return Step{Request: drawDelete(t)} }},
-	{14, func(t *rapid.T) Step { return Step{Request: drawRange(t)} }},
-	{20, func(t *rapid.T) Step { return Step{Request: drawTxn(t)} }},
-	{5, func(t *rapid.T) Step { return Step{Request: drawCompact(t)} }},
-	{14, drawWatch},
-	{13, func(t *rapid.T) Step { return Step{Request: drawLease(t)} }},
-	{1, func(t *rapid.T) Step { return Step{Request: drawAlarm(t)} }},
+var weightedSteps = []weightedStep{
+	{24, func(t *rapid.T) Step { return Step{Request: generatePut(t)} }},
+	{10, func(t *rapid.T) Step { return Step{Request: generateDelete(t)} }},
+	{14, func(t *rapid.T) Step { return Step{Request: generateRange(t)} }},
+	{20, func(t *rapid.T) Step { return Step{Request: generateTxn(t)} }},
+	{5, func(t *rapid.T) Step { return Step{Request: generateCompact(t)} }},
+	{14, generateWatch},
+	{13, func(t *rapid.T) Step { return Step{Request: generateLease(t)} }},
+	{1, func(t *rapid.T) Step { return Step{Request: generateAlarm(t)} }},
 }
 
-func drawStep(t *rapid.T) Step {
+func generateStep(t *rapid.T) Step {
 	total := 0
-	for _, c := range choices {
+	for _, c := range weightedSteps {
 		total += c.weight
 	}
-	n := below(t, total)
-	for _, c := range choices {
+	n := uniformBelow(t, total)
+	for _, c := range weightedSteps {
 		if n < c.weight {
-			return c.draw(t)
+			return c.generate(t)
 		}
 		n -= c.weight
 	}
 	panic("compat: unreachable: n is less than the sum of the weights")
 }
 
-// key is empty one time in five hundred.
-func key(t *rapid.T) []byte {
+// generateKey returns a random key, which is empty once in 500 times.
+func generateKey(t *rapid.T) []byte {
 	k := pick(t, someKeys...)
-	if k == "" && !hardlyEver(t) {
+	if k == "" && !oneIn64(t) {
 		k = someKeys[0]
 	}
 	return []byte(k)
 }
 
-// end is that of one key half of the time.
-func end(t *rapid.T) []byte {
-	if half(t) {
+// generateRangeEnd returns a random range end. Half of the time it selects a single key.
+func generateRangeEnd(t *rapid.T) []byte {
+	if oneIn2(t) {
 		return []byte(pick(t, someEnds...))
 	}
 	return nil
 }
 
-func value(t *rapid.T) []byte { return []byte(pick(t, someValues...)) }
+func generateValue(t *rapid.T) []byte { return []byte(pick(t, someValues...)) }
 
-// revision is one that a program may have come to, or an odd one.
-func revision(t *rapid.T) int64 {
-	if rarely(t) {
+// generateRevision returns a revision that the program may have reached, or an edge case.
+func generateRevision(t *rapid.T) int64 {
+	if oneIn8(t) {
 		return pick(t, someRevisions...)
 	}
-	if half(t) {
-		return int64(1 + below(t, 8))
+	if oneIn2(t) {
+		return int64(1 + uniformBelow(t, 8))
 	}
-	return int64(1 + below(t, 20))
+	return int64(1 + uniformBelow(t, 20))
 }
 
-func leaseID(t *rapid.T) int64 { return pick(t, someLeases...) }
+func generateLeaseID(t *rapid.T) int64 { return pick(t, someLeases...) }
 
-// half is true one time in two, sometimes one in four, rarely one in eight,
-// hardlyEver one in sixty-four. They shrink to false.
-func half(t *rapid.T) bool       { return below(t, 2) == 1 }
-func sometimes(t *rapid.T) bool  { return below(t, 4) == 3 }
-func rarely(t *rapid.T) bool     { return below(t, 8) == 7 }
-func hardlyEver(t *rapid.T) bool { return below(t, 64) == 63 }
+// oneIn2 is true one time in two, and so on.
+// They shrink to false.
+func oneIn2(t *rapid.T) bool  { return uniformBelow(t, 2) == 1 }
+func oneIn4(t *rapid.T) bool  { return uniformBelow(t, 4) == 3 }
+func oneIn8(t *rapid.T) bool  { return uniformBelow(t, 8) == 7 }
+func oneIn64(t *rapid.T) bool { return uniformBelow(t, 64) == 63 }
 
-func drawPut(t *rapid.T) *pb.PutRequest {
-	r := &pb.PutRequest{Key: key(t), Value: value(t), PrevKv: sometimes(t), IgnoreValue: half(t) && rarely(t), IgnoreLease: half(t) && rarely(t)}
-	if sometimes(t) {
-		r.Lease = leaseID(t)
+func generatePut(t *rapid.T) *pb.PutRequest {
+	r := &pb.PutRequest{
+		Key: generateKey(t), Value: generateValue(t), PrevKv: oneIn4(t), IgnoreValue: oneIn2(t) && oneIn8(t),
+		IgnoreLease: oneIn2(t) && oneIn8(t),
 	}
-	// Most of the time what is ignored is also not given.
-	if r.IgnoreValue && !rarely(t) {
+	if oneIn4(t) {
+		r.Lease = generateLeaseID(t)
+	}
+	// Usually omit the value or lease that the request ignores, since providing it is an error.
+	if r.IgnoreValue && !oneIn8(t) {
 		r.Value = nil
 	}
-	if r.IgnoreLease && !rarely(t) {
+	if r.IgnoreLease && !oneIn8(t) {
 		r.Lease = 0
 	}
 	return r
 }
 
-func drawDelete(t *rapid.T) *pb.DeleteRangeRequest {
-	return &pb.DeleteRangeRequest{Key: key(t), RangeEnd: end(t), PrevKv: sometimes(t)}
+func generateDelete(t *rapid.T) *pb.DeleteRangeRequest {
+	return &pb.DeleteRangeRequest{Key: generateKey(t), RangeEnd: generateRangeEnd(t), PrevKv: oneIn4(t)}
 }
 
-func drawRange(t *rapid.T) *pb.RangeRequest {
-	r := &pb.RangeRequest{Key: key(t), RangeEnd: end(t)}
-	if sometimes(t) {
-		r.Revision = revision(t)
+func generateRange(t *rapid.T) *pb.RangeRequest {
+	r := &pb.RangeRequest{Key: generateKey(t), RangeEnd: generateRangeEnd(t)}
+	if oneIn4(t) {
+		r.Revision = generateRevision(t)
 	}
-	if sometimes(t) {
+	if oneIn4(t) {
 		r.Limit = pick(t, someNumbers...)
 	}
-	if sometimes(t) {
-		r.SortOrder = pb.RangeRequest_SortOrder(enum(t, 3))
-		r.SortTarget = pb.RangeRequest_SortTarget(enum(t, 5))
+	if oneIn4(t) {
+		r.SortOrder = pb.RangeRequest_SortOrder(generateEnum(t, 3))
+		r.SortTarget = pb.RangeRequest_SortTarget(generateEnum(t, 5))
 	}
 	for _, bound := range []*int64{&r.MinModRevision, &r.MaxModRevision, &r.MinCreateRevision, &r.MaxCreateRevision} {
-		if rarely(t) {
-			*bound = revision(t)
+		if oneIn8(t) {
+			*bound = generateRevision(t)
 		}
 	}
-	r.KeysOnly, r.CountOnly, r.Serializable = rarely(t), rarely(t), sometimes(t)
+	r.KeysOnly, r.CountOnly, r.Serializable = oneIn8(t), oneIn8(t), oneIn4(t)
 	return r
 }
 
-// enum is a number below n, or rarely one that the enumeration doesn't have.
-func enum(t *rapid.T, n int32) int32 {
-	if hardlyEver(t) {
+// generateEnum is a number below n, or rarely one that the enumeration doesn't have.
+func generateEnum(t *rapid.T, n int32) int32 {
+	if oneIn64(t) {
 		return pick(t, n, -1)
 	}
-	return int32(below(t, int(n)))
+	return int32(uniformBelow(t, int(n)))
 }
 
-func drawCompact(t *rapid.T) *pb.CompactionRequest {
-	return &pb.CompactionRequest{Revision: revision(t), Physical: sometimes(t)}
+func generateCompact(t *rapid.T) *pb.CompactionRequest {
+	return &pb.CompactionRequest{Revision: generateRevision(t), Physical: oneIn4(t)}
 }
 
-func drawLease(t *rapid.T) proto.Message {
-	id := leaseID(t)
-	switch below(t, 8) {
+func generateLease(t *rapid.T) proto.Message {
+	id := generateLeaseID(t)
+	switch uniformBelow(t, 8) {
 	default:
 		return &pb.LeaseGrantRequest{ID: id, TTL: pick(t, someTTLs...)}
 	case 4:
@@ -229,28 +229,28 @@ func drawLease(t *rapid.T) proto.Message {
 	case 5:
 		return &pb.LeaseKeepAliveRequest{ID: id}
 	case 6:
-		return &pb.LeaseTimeToLiveRequest{ID: id, Keys: half(t)}
+		return &pb.LeaseTimeToLiveRequest{ID: id, Keys: oneIn2(t)}
 	case 7:
 		return &pb.LeaseLeasesRequest{}
 	}
 }
 
-// drawAlarm lists, raises or disarms an alarm. Unknown actions and kinds crash
-// the judge.
-func drawAlarm(t *rapid.T) *pb.AlarmRequest {
+// generateAlarm generates a request to list, raise or disarm an alarm. Unknown actions and types would crash etcd.
+func generateAlarm(t *rapid.T) *pb.AlarmRequest {
 	return &pb.AlarmRequest{
-		Action:   pick(t, pb.AlarmRequest_GET, pb.AlarmRequest_ACTIVATE, pb.AlarmRequest_DEACTIVATE, pb.AlarmRequest_DEACTIVATE),
+		Action: pick(t, pb.AlarmRequest_GET, pb.AlarmRequest_ACTIVATE, pb.AlarmRequest_DEACTIVATE,
+			pb.AlarmRequest_DEACTIVATE),
 		MemberID: pick(t, uint64(1), 0, 2),
 		Alarm:    pick(t, pb.AlarmType_NOSPACE, pb.AlarmType_NONE, pb.AlarmType_CORRUPT),
 	}
 }
 
-func drawWatch(t *rapid.T) Step {
+func generateWatch(t *rapid.T) Step {
 	r := &pb.WatchRequest{}
-	step := Step{Request: r, Stream: below(t, Streams)}
-	switch kind := below(t, 32); {
+	step := Step{Request: r, Stream: uniformBelow(t, Streams)}
+	switch kind := uniformBelow(t, 32); {
 	case kind < 22:
-		r.RequestUnion = &pb.WatchRequest_CreateRequest{CreateRequest: drawWatchCreate(t)}
+		r.RequestUnion = &pb.WatchRequest_CreateRequest{CreateRequest: generateWatchCreate(t)}
 	case kind < 26:
 		r.RequestUnion = &pb.WatchRequest_CancelRequest{CancelRequest: &pb.WatchCancelRequest{
 			WatchId: pick(t, someWatchIDs...),
@@ -261,16 +261,19 @@ func drawWatch(t *rapid.T) Step {
 	return step
 }
 
-func drawWatchCreate(t *rapid.T) *pb.WatchCreateRequest {
-	r := &pb.WatchCreateRequest{Key: key(t), RangeEnd: end(t), PrevKv: sometimes(t), ProgressNotify: rarely(t), Fragment: rarely(t)}
-	if half(t) {
-		r.StartRevision = revision(t)
+func generateWatchCreate(t *rapid.T) *pb.WatchCreateRequest {
+	r := &pb.WatchCreateRequest{
+		Key: generateKey(t), RangeEnd: generateRangeEnd(t), PrevKv: oneIn4(t), ProgressNotify: oneIn8(t),
+		Fragment: oneIn8(t),
 	}
-	if sometimes(t) {
+	if oneIn2(t) {
+		r.StartRevision = generateRevision(t)
+	}
+	if oneIn4(t) {
 		r.WatchId = pick(t, someWatchIDs...)
 	}
-	for range below(t, 6) / 4 * 2 {
-		r.Filters = append(r.Filters, pb.WatchCreateRequest_FilterType(enum(t, 2)))
+	for range uniformBelow(t, 6) / 4 * 2 {
+		r.Filters = append(r.Filters, pb.WatchCreateRequest_FilterType(generateEnum(t, 2)))
 	}
 	return r
 }

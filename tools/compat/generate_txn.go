@@ -11,12 +11,11 @@ import (
 // maxDepth is how deep transactions are nested in one another.
 const maxDepth = 3
 
-// drawTxn draws a transaction that doesn't crash the judge. Where a key is
-// deleted and then put, which etcd prevents except for deletes without an end, it
-// panics if the put ignores value or lease, and else when the revision has been
-// compacted and the key is read.
-func drawTxn(t *rapid.T) *pb.TxnRequest {
-	r := drawTxnAt(t, 1)
+// generateTxn generates a transaction that does not crash etcd. etcd rejects a delete followed by a put of the same
+// key, except for open-ended deletes. It then panics: immediately if the put ignores the value or lease, and
+// otherwise when the key is read after a compaction.
+func generateTxn(t *rapid.T) *pb.TxnRequest {
+	r := generateTxnAt(t, 1)
 	var puts [][]byte
 	for _, op := range slices.Backward(flatten(r)) {
 		if put := op.GetRequestPut(); put != nil {
@@ -43,49 +42,51 @@ func flatten(r *pb.TxnRequest) (all []*pb.RequestOp) {
 	return all
 }
 
-func drawTxnAt(t *rapid.T, depth int) *pb.TxnRequest {
+func generateTxnAt(t *rapid.T, depth int) *pb.TxnRequest {
 	r := &pb.TxnRequest{}
-	for range below(t, 3) {
-		r.Compare = append(r.Compare, drawCompare(t))
+	for range uniformBelow(t, 3) {
+		r.Compare = append(r.Compare, generateCompare(t))
 	}
-	r.Success = drawOps(t, depth)
-	r.Failure = drawOps(t, depth)
-	if hardlyEver(t) {
+	r.Success = generateOps(t, depth)
+	r.Failure = generateOps(t, depth)
+	if oneIn64(t) {
 		widen(t, r)
 	}
 	return r
 }
 
-func drawOps(t *rapid.T, depth int) (ops []*pb.RequestOp) {
+func generateOps(t *rapid.T, depth int) (ops []*pb.RequestOp) {
 	for range pick(t, 0, 1, 1, 2, 2, 4) {
-		ops = append(ops, drawOp(t, depth))
+		ops = append(ops, generateOp(t, depth))
 	}
 	return ops
 }
 
-func drawOp(t *rapid.T, depth int) *pb.RequestOp {
-	switch kind := below(t, 20); {
+func generateOp(t *rapid.T, depth int) *pb.RequestOp {
+	switch kind := uniformBelow(t, 20); {
 	case kind < 7:
-		return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: drawPut(t)}}
+		return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: generatePut(t)}}
 	case kind < 10:
-		return &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: drawDelete(t)}}
+		return &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: generateDelete(t)}}
 	case kind < 15:
-		return &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: drawRange(t)}}
+		return &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: generateRange(t)}}
 	case kind < 19 && depth < maxDepth:
-		return &pb.RequestOp{Request: &pb.RequestOp_RequestTxn{RequestTxn: drawTxnAt(t, depth+1)}}
-	case kind < 19 || !rarely(t):
-		return &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: drawRange(t)}}
+		return &pb.RequestOp{Request: &pb.RequestOp_RequestTxn{RequestTxn: generateTxnAt(t, depth+1)}}
+	case kind < 19 || !oneIn8(t):
+		return &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: generateRange(t)}}
 	default:
 		return &pb.RequestOp{} // no operation at all
 	}
 }
 
-// widen fills one of the three lists up to about the limit of 128, or to about
-// what an outer list of 100 leaves of it.
+// widen extends one of a transaction's three lists to about the limit of 128 operations, or to about 28, the limit
+// inside an outer list of 100.
 func widen(t *rapid.T, r *pb.TxnRequest) {
 	n := pick(t, 128, 129, 100, 28, 29)
-	read := &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: []byte("a"), CountOnly: true}}}
-	switch below(t, 3) {
+	read := &pb.RequestOp{
+		Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: []byte("a"), CountOnly: true}},
+	}
+	switch uniformBelow(t, 3) {
 	case 0:
 		for len(r.Success) < n {
 			r.Success = append(r.Success, read)
@@ -104,18 +105,18 @@ func widen(t *rapid.T, r *pb.TxnRequest) {
 	}
 }
 
-func drawCompare(t *rapid.T) *pb.Compare {
+func generateCompare(t *rapid.T) *pb.Compare {
 	c := &pb.Compare{
-		Key:      key(t),
-		Target:   pb.Compare_CompareTarget(enum(t, 5)),
-		Result:   pb.Compare_CompareResult(enum(t, 4)),
-		RangeEnd: end(t),
+		Key:      generateKey(t),
+		Target:   pb.Compare_CompareTarget(generateEnum(t, 5)),
+		Result:   pb.Compare_CompareResult(generateEnum(t, 4)),
+		RangeEnd: generateRangeEnd(t),
 	}
 	target := c.Target
-	if hardlyEver(t) {
-		target = pb.Compare_CompareTarget(enum(t, 5)) // a union that isn't the target's
+	if oneIn64(t) {
+		target = pb.Compare_CompareTarget(generateEnum(t, 5)) // a union that isn't the target's
 	}
-	switch number := drawCompared(t); target {
+	switch number := generateComparedValue(t); target {
 	case pb.Compare_VERSION:
 		c.TargetUnion = &pb.Compare_Version{Version: number}
 	case pb.Compare_CREATE:
@@ -125,14 +126,14 @@ func drawCompare(t *rapid.T) *pb.Compare {
 	case pb.Compare_LEASE:
 		c.TargetUnion = &pb.Compare_Lease{Lease: number}
 	case pb.Compare_VALUE:
-		c.TargetUnion = &pb.Compare_Value{Value: value(t)}
+		c.TargetUnion = &pb.Compare_Value{Value: generateValue(t)}
 	}
 	return c
 }
 
-func drawCompared(t *rapid.T) int64 {
-	if half(t) {
-		return revision(t)
+func generateComparedValue(t *rapid.T) int64 {
+	if oneIn2(t) {
+		return generateRevision(t)
 	}
 	return pick(t, someNumbers...)
 }

@@ -9,11 +9,13 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// graphed are the metrics in the dashboard and the alerts that etcd's maintainers publish (contrib/mixin), without those
-// that a single member can't have: of its peers, and of a database file.
-var graphed = []string{
-	"etcd_disk_wal_fsync_duration_seconds", "etcd_mvcc_db_total_size_in_bytes", "etcd_mvcc_db_total_size_in_use_in_bytes",
-	"etcd_network_client_grpc_received_bytes_total", "etcd_network_client_grpc_sent_bytes_total", "etcd_server_has_leader",
+// dashboardMetrics are the metrics in the dashboard and the alerts that etcd's maintainers publish (contrib/mixin),
+// without those that a single member can't have: of its peers, and of a database file.
+var dashboardMetrics = []string{
+	"etcd_disk_wal_fsync_duration_seconds", "etcd_mvcc_db_total_size_in_bytes",
+	"etcd_mvcc_db_total_size_in_use_in_bytes",
+	"etcd_network_client_grpc_received_bytes_total", "etcd_network_client_grpc_sent_bytes_total",
+	"etcd_server_has_leader",
 	"etcd_server_leader_changes_seen_total", "etcd_server_proposals_failed_total", "etcd_server_quota_backend_bytes",
 	"grpc_server_handled_total", "grpc_server_started_total", "process_resident_memory_bytes",
 }
@@ -33,12 +35,12 @@ func metrics(t *testing.T, p process) (types map[string]string, calls map[string
 	if err != nil {
 		t.Fatal(err)
 	}
-	answer, err := httpClient(p.plain).Do(r)
+	response, err := httpClient(p.plain).Do(r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer answer.Body.Close() //nolint:errcheck // it was only read
-	text, err := io.ReadAll(answer.Body)
+	defer response.Body.Close() //nolint:errcheck // it was only read
+	text, err := io.ReadAll(response.Body)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +51,9 @@ func metrics(t *testing.T, p process) (types map[string]string, calls map[string
 	for _, m := range regexp.MustCompile(`(?m)^(grpc_server_(?:started|handled)_total\{.*\}) `).FindAllStringSubmatch(string(text), -1) {
 		calls[m[1]] = true
 	}
-	for _, name := range []string{"etcd_disk_wal_fsync_duration_seconds_count", "etcd_network_client_grpc_received_bytes_total"} {
+	for _, name := range []string{
+		"etcd_disk_wal_fsync_duration_seconds_count", "etcd_network_client_grpc_received_bytes_total",
+	} {
 		if !regexp.MustCompile(`(?m)^` + name + ` [1-9]`).Match(text) {
 			t.Errorf("%s doesn't count", name)
 		}
@@ -57,11 +61,11 @@ func metrics(t *testing.T, p process) (types map[string]string, calls map[string
 	return types, calls
 }
 
-// Dashboards made for etcd find their metrics, and what has the name of one of etcd's has its type and labels.
+// Dashboards made for etcd find their metrics, with the same types and labels.
 func TestMetrics(t *testing.T) {
 	theirs, theirCalls := metrics(t, startRealEtcd(t))
 	ours, ourCalls := metrics(t, startCastaway(t))
-	for _, name := range graphed {
+	for _, name := range dashboardMetrics {
 		if ours[name] == "" {
 			t.Errorf("castaway has no %s", name)
 		}

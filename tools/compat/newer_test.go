@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/etcdtest"
 )
 
-// This module has a newer client than etcdtest asks for. Both work: here with sessions, watches and locks that are waited for.
+// etcdtest also works with the newer etcd client that this module requires.
 func TestNewerClient(t *testing.T) {
 	etcdtest.Run(t, func(t *testing.T, cluster *etcdtest.Cluster) {
 		ledger := cluster.Lock("ledger")

@@ -11,11 +11,10 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Outcome is all that a step brings about, as text to be compared.
+// Outcome is the observable result of a step, as text.
 type Outcome struct {
-	// Answer is the response, or the error's code and text; empty for a step
-	// that has no answer of its own.
-	Answer string
+	// Response is the formatted response or error. It is empty for steps without one, such as watch requests.
+	Response string
 	// Deliveries are the messages on the watch streams.
 	Deliveries []Delivery
 }
@@ -33,19 +32,18 @@ func (o *Outcome) deliver(stream int, response *pb.WatchResponse) {
 	o.Deliveries = append(o.Deliveries, Delivery{stream, response.WatchId, oneLine(canonical(response))})
 }
 
-// sort puts the deliveries of different watchers in an order: etcd's is chance.
-// Those of one watcher keep theirs.
+// sort orders the deliveries by watcher, because etcd's order across watchers is nondeterministic.
 func (o *Outcome) sort() {
 	slices.SortStableFunc(o.Deliveries, func(a, b Delivery) int {
 		return cmp.Or(cmp.Compare(a.Stream, b.Stream), cmp.Compare(a.WatchID, b.WatchID))
 	})
 }
 
-// String is the outcome as text, a line for the answer and for each message.
+// String formats the response and the deliveries, one per line.
 func (o Outcome) String() string {
 	var lines []string
-	if o.Answer != "" {
-		lines = append(lines, o.Answer)
+	if o.Response != "" {
+		lines = append(lines, o.Response)
 	}
 	for _, d := range o.Deliveries {
 		lines = append(lines, fmt.Sprintf("stream %d: %s", d.Stream, d.Text))
@@ -56,9 +54,7 @@ func (o Outcome) String() string {
 	return strings.Join(lines, "\n")
 }
 
-// canonical takes out of a response what a store can't know, the identity of the
-// server and its term, and orders what has no order: the keys of a lease,
-// the alarms.
+// canonical removes the server's identity and term from a response, and sorts its unordered lists.
 func canonical(response proto.Message) proto.Message {
 	switch r := response.(type) {
 	case *pb.RangeResponse:
@@ -70,7 +66,7 @@ func canonical(response proto.Message) proto.Message {
 	case *pb.TxnResponse:
 		canonicalHeader(&r.Header)
 		for _, op := range r.Responses {
-			canonical(operation(op))
+			canonical(unwrapResponse(op))
 		}
 	case *pb.CompactionResponse:
 		canonicalHeader(&r.Header)
@@ -98,7 +94,7 @@ func canonical(response proto.Message) proto.Message {
 	return response
 }
 
-func operation(op *pb.ResponseOp) proto.Message {
+func unwrapResponse(op *pb.ResponseOp) proto.Message {
 	switch r := op.Response.(type) {
 	case *pb.ResponseOp_ResponseRange:
 		return r.ResponseRange

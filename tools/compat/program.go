@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 )
 
-// Program is what both stores do, from a fresh start. As text it has a line for
-// each step; empty lines and those that begin with "#" are ignored.
+// Program is a sequence of steps to run on an empty store. Its text form has one line per step; empty lines and lines
+// that begin with "#" are ignored.
 type Program []Step
 
 // Step is one request, as it goes over the wire, or a wait. As text it is a word

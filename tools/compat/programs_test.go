@@ -56,20 +56,19 @@ func TestExpiry(t *testing.T) {
 	programs := rapid.Custom(Generate)
 	for i := range 12 {
 		p := Program{{Request: &pb.LeaseGrantRequest{ID: id, TTL: minLeaseTTL}}}
-		p = append(p, outlasting(programs.Example(2*i))...)
+		p = append(p, withLongLeases(programs.Example(2*i))...)
 		for _, key := range []string{"b", "d", "a"} {
 			p = append(p, Step{Request: &pb.PutRequest{Key: []byte(key), Lease: id}})
 		}
 		p = append(p, Step{Request: &durationpb.Duration{Seconds: 3}})
-		p = append(p, outlasting(programs.Example(2*i+1))...)
+		p = append(p, withLongLeases(programs.Example(2*i+1))...)
 		must(t, Compare(t, p))
 	}
 }
 
-// outlasting makes all leases outlast the wait: when several run out together,
-// the order in which etcd revokes them is chance. The alarms are taken out, or
-// there would be no lease.
-func outlasting(p Program) (out Program) {
+// withLongLeases makes all leases outlast the wait, because etcd revokes simultaneously expired leases in a
+// nondeterministic order. It also removes alarms, which would prevent grants.
+func withLongLeases(p Program) (out Program) {
 	for _, step := range p {
 		switch r := step.Request.(type) {
 		case *pb.LeaseGrantRequest:

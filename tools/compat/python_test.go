@@ -23,11 +23,14 @@ func TestPython(t *testing.T) {
 		t.Skip("without -short")
 	}
 	python := pythonWithClient(t, "etcd3")
-	for name, start := range map[string]func(*testing.T, ...string) process{"etcd": startRealEtcd, "castaway": startCastaway} {
+	for name, start := range map[string]func(*testing.T, ...string) process{
+		"etcd": startRealEtcd, "castaway": startCastaway,
+	} {
 		t.Run(name, func(t *testing.T) {
 			server := start(t)
 			ctx := beforeTimeout(t)
-			if out, err := exec.CommandContext(ctx, python, "testdata/client.py", server.plain).CombinedOutput(); err != nil {
+			if out, err := exec.CommandContext(ctx, python, "testdata/client.py",
+				server.plain).CombinedOutput(); err != nil {
 				t.Errorf("%v\n%s", err, out)
 			}
 		})

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 )
 
-// Remote plays a program's steps to a server by its gRPC API. Both must be in the same synctest bubble.
+// Remote executes the steps of a program on a gRPC server in the same synctest bubble.
 type Remote struct {
 	ctx         context.Context
 	cancel      context.CancelFunc
@@ -25,14 +25,13 @@ type Remote struct {
 	streams     map[int]*watchStream
 }
 
-// watchStream is a stream of watches with what has come on it.
+// watchStream is a watch stream and its received responses.
 type watchStream struct {
 	pb.Watch_WatchClient
 	received chan *pb.WatchResponse
 }
 
-// NewRemote is a Remote on a connection, which stays the caller's. Close it to
-// end its streams.
+// NewRemote returns a Remote that uses conn but does not own it.
 func NewRemote(conn grpc.ClientConnInterface) *Remote {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Remote{
@@ -49,7 +48,7 @@ func NewRemote(conn grpc.ClientConnInterface) *Remote {
 // Close ends the streams.
 func (r *Remote) Close() { r.cancel() }
 
-// Do plays a step and returns its outcome, with all that the server sends to watchers until the next step is due.
+// Do executes a step and returns its outcome, including the watch responses that arrive before the next step.
 func (r *Remote) Do(step Step) (Outcome, error) {
 	var o Outcome
 	var err error
@@ -62,9 +61,9 @@ func (r *Remote) Do(step Step) (Outcome, error) {
 		var response proto.Message
 		response, err = r.call(request)
 		if s, ok := status.FromError(err); err != nil && ok {
-			o.Answer, err = errorLine(s.Code(), s.Message()), nil
+			o.Response, err = errorLine(s.Code(), s.Message()), nil
 		} else if err == nil {
-			o.Answer = oneLine(canonical(response))
+			o.Response = oneLine(canonical(response))
 		}
 	}
 	if err != nil {

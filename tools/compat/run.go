@@ -15,7 +15,7 @@ import (
 // Difference is a step at which the stores did not do the same.
 type Difference struct {
 	Program      Program
-	Step         int // index into Program, or beyond it: one of the closing steps
+	Step         int // index into Program, or past its end for one of the final steps
 	Request      Step
 	Ours, Theirs Outcome
 }
@@ -23,7 +23,8 @@ type Difference struct {
 // Error implements error: the program, to be kept in testdata, and what differed.
 func (d *Difference) Error() string {
 	return fmt.Sprintf("step %d, %s\n  etcd:\n%s\n  castaway:\n%s\nof the program\n%s",
-		d.Step+1, d.Request, indent(d.Theirs.String()), indent(d.Ours.String()), indent(strings.TrimSuffix(d.Program.String(), "\n")))
+		d.Step+1, d.Request, indent(d.Theirs.String()), indent(d.Ours.String()),
+		indent(strings.TrimSuffix(d.Program.String(), "\n")))
 }
 
 func indent(text string) string { return "    " + strings.ReplaceAll(text, "\n", "\n    ") }
@@ -35,20 +36,19 @@ const etcdAttempts = 3
 // stepInterval is the virtual time between two steps of a program.
 const stepInterval = time.Millisecond
 
-// player is a store that plays a program's steps.
-type player interface {
+// executor is a store that executes the steps of a program.
+type executor interface {
 	Do(Step) (Outcome, error)
-	// Revision is the newest one, Compacted the oldest one, less than 1 before any
-	// compaction.
+	// Revision returns the current revision. Compacted returns the compaction revision, or less than 1 if there is
+	// none.
 	Revision() int64
 	Compacted() int64
-	// Check says what is wrong with the state by itself, if anything is.
+	// Check verifies the store's own invariants.
 	Check() error
 }
 
-// Compare runs a program on both stores, and at its end compares the contents at
-// each revision and what is left of the leases. The error is a *Difference, or
-// says what is wrong with our store by itself, or why etcd couldn't be asked.
+// Compare runs a program on both stores, and finally compares the contents at each revision and the remaining leases.
+// It returns a *Difference, a violated invariant of our store, or an error from running etcd.
 //
 // etcd runs in a synctest bubble, so that remaining TTLs do not depend on the speed of the machine.
 func Compare(t *testing.T, p Program) error {
@@ -68,18 +68,18 @@ type recording struct {
 }
 
 // record runs a program and its closing steps on our store.
-func record(p Program, ours player) (*recording, error) {
+func record(p Program, ours executor) (*recording, error) {
 	r := &recording{program: p}
 	if err := r.add(p, ours); err != nil {
 		return nil, err
 	}
-	if err := r.add(closing(p, ours), ours); err != nil {
+	if err := r.add(finalSteps(p, ours), ours); err != nil {
 		return nil, err
 	}
 	return r, ours.Check()
 }
 
-func (r *recording) add(steps Program, ours player) error {
+func (r *recording) add(steps Program, ours executor) error {
 	for _, step := range steps {
 		outcome, err := ours.Do(step)
 		if err != nil {
@@ -123,34 +123,35 @@ func (r *recording) replayOnEtcd() error {
 	return nil
 }
 
-// oneMessage is a size of programs, in bytes, whose events fit in one message to a
-// watcher. In how many a longer past comes is for each store to decide.
-const oneMessage = 100_000
+// maxSingleResponseBytes is the size in bytes up to which all events of a program fit in one watch response. Each
+// store may split longer histories in its own way.
+const maxSingleResponseBytes = 100_000
 
-func size(p Program) (bytes int) {
+func programBytes(p Program) (bytes int) {
 	for _, step := range p {
 		bytes += proto.Size(step.Request)
 	}
 	return bytes
 }
 
-// closing is what comes after a program: a last event for each stream, so that a
-// message too many before it shows; all events that are kept; all leases with
-// their keys; and all keys at each revision.
-func closing(p Program, ours player) Program {
+// finalSteps returns the steps that follow a program. They trigger a last event on each stream, to expose extra
+// messages, and read all retained events, all leases with their keys, and all keys at each revision.
+func finalSteps(p Program, ours executor) Program {
 	var steps Program
 	create := func(stream int, r *pb.WatchCreateRequest) {
 		union := &pb.WatchRequest_CreateRequest{CreateRequest: r}
 		steps = append(steps, Step{Stream: stream, Request: &pb.WatchRequest{RequestUnion: union}})
 	}
 	const last = "the end"
-	n := streams(p)
+	n := countStreams(p)
 	for stream := range n {
 		create(stream, &pb.WatchCreateRequest{Key: []byte(last), WatchId: 100})
 	}
 	all := []byte{0}
-	if size(p) < oneMessage {
-		create(n, &pb.WatchCreateRequest{Key: all, RangeEnd: all, StartRevision: max(1, ours.Compacted()), PrevKv: true})
+	if programBytes(p) < maxSingleResponseBytes {
+		create(n, &pb.WatchCreateRequest{
+			Key: all, RangeEnd: all, StartRevision: max(1, ours.Compacted()), PrevKv: true,
+		})
 	}
 	steps = append(steps, Step{Request: &pb.PutRequest{Key: []byte(last)}}, Step{Request: &pb.LeaseLeasesRequest{}})
 	for _, id := range someLeases {
@@ -162,8 +163,8 @@ func closing(p Program, ours player) Program {
 	return steps
 }
 
-// streams is one more than the highest number of a watch stream.
-func streams(p Program) (n int) {
+// countStreams is one more than the highest number of a watch stream.
+func countStreams(p Program) (n int) {
 	for _, step := range p {
 		if _, ok := step.Request.(*pb.WatchRequest); ok {
 			n = max(n, step.Stream+1)

@@ -8,8 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/server/api"
 )
 
-// Served plays a program's steps to `castaway serve` by its gRPC API, in a synctest bubble. A bare state machine plays
-// them too, and provides the revisions for the closing steps.
+// Served executes the steps of a program on `castaway serve` through gRPC, in a synctest bubble. A bare state machine
+// also executes them, and provides the revisions for the final steps.
 type Served struct {
 	*Castaway
 	node   *server.Node
@@ -17,7 +17,7 @@ type Served struct {
 	remote *Remote
 }
 
-// NewServed starts a server that keeps nothing and grants the same times to live as the judge does.
+// NewServed starts an in-memory server with the same minimum lease TTL as StartEtcd.
 func NewServed() (*Served, error) {
 	node, err := server.Open(server.Config{ElectionTimeout: electionTicks * tickMs * time.Millisecond})
 	if err != nil {
@@ -30,7 +30,7 @@ func NewServed() (*Served, error) {
 	return &Served{Castaway: NewCastaway(), node: node, api: s, remote: NewRemote(s.Conn())}, nil
 }
 
-// Do plays a step.
+// Do executes a step.
 func (s *Served) Do(step Step) (Outcome, error) {
 	if _, err := s.Castaway.Do(step); err != nil {
 		return Outcome{}, err

@@ -57,8 +57,7 @@ func buildEtcd(t *testing.T) string {
 	return build(t, "etcd", ".", "go.etcd.io/etcd/server/v3")
 }
 
-// process is a server that runs as a user starts it. It listens at sockets in the file system, which nobody else can
-// take.
+// process is a server process. It listens on Unix sockets, so tests cannot collide on ports.
 type process struct {
 	// plain and secure are the paths of the sockets without and with TLS.
 	plain, secure string
@@ -84,10 +83,11 @@ func startRealEtcd(t *testing.T, flags ...string) process {
 	return start(t, buildEtcd(t), append(flags, "--listen-peer-urls", "http://127.0.0.1:0")...)
 }
 
-// httpClient returns a client that asks at a socket, whatever the URL. It trusts every certificate.
+// httpClient returns a client that connects to a Unix socket, whatever the URL. It trusts every certificate.
 func httpClient(socket string) *http.Client {
 	return &http.Client{Transport: &http.Transport{
-		ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // the server makes one for each run
+		//nolint:gosec // the server makes one for each run
+		ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			var d net.Dialer
 			return d.DialContext(ctx, "unix", socket)
@@ -102,8 +102,10 @@ func start(t *testing.T, program string, args ...string) process {
 		t.Fatal(err)
 	}
 	p := process{filepath.Join(dir, "plain"), filepath.Join(dir, "secure")}
-	cmd := exec.CommandContext(beforeTimeout(t), program, append(args, "--data-dir", filepath.Join(dir, "data"), "--log-level", "error",
-		"--listen-client-urls", p.endpoint()+",unixs://"+p.secure, "--advertise-client-urls", p.endpoint(), "--auto-tls")...)
+	cmd := exec.CommandContext(beforeTimeout(t), program,
+		append(args, "--data-dir", filepath.Join(dir, "data"), "--log-level", "error",
+			"--listen-client-urls", p.endpoint()+",unixs://"+p.secure, "--advertise-client-urls",
+			p.endpoint(), "--auto-tls")...)
 	cmd.Env = append(os.Environ(), "GOGC=") // make test sets it, and castaway serve would not tune its collector
 	cmd.Stderr = t.Output()
 	if err := cmd.Start(); err != nil {
@@ -116,10 +118,10 @@ func start(t *testing.T, program string, args ...string) process {
 		_ = os.RemoveAll(dir)
 	})
 	for ; ; time.Sleep(10 * time.Millisecond) {
-		answer, err := httpClient(p.plain).Get("http://localhost/health")
+		response, err := httpClient(p.plain).Get("http://localhost/health")
 		if err == nil {
-			_ = answer.Body.Close()
-			if answer.StatusCode == http.StatusOK {
+			_ = response.Body.Close()
+			if response.StatusCode == http.StatusOK {
 				return p
 			}
 		}

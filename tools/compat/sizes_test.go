@@ -40,7 +40,11 @@ func TestRequestSizes(t *testing.T) {
 			&pb.RangeRequest{Key: large},
 			&pb.TxnRequest{Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestPut{RequestPut: put}}}},
 			&pb.TxnRequest{Failure: []*pb.RequestOp{{Request: &pb.RequestOp_RequestPut{RequestPut: put}}}},
-			&pb.TxnRequest{Success: []*pb.RequestOp{{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: large}}}}},
+			&pb.TxnRequest{
+				Success: []*pb.RequestOp{
+					{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: large}}},
+				},
+			},
 			&pb.DeleteRangeRequest{Key: []byte("a"), RangeEnd: large},
 		)
 	}
@@ -53,18 +57,20 @@ func TestFragments(t *testing.T) {
 	t.Parallel()
 	var requests []proto.Message
 	for i := range 3 {
-		requests = append(requests, &pb.PutRequest{Key: fmt.Append(nil, i), Value: bytes.Repeat([]byte("x"), 1_000_000)})
+		requests = append(requests, &pb.PutRequest{
+			Key: fmt.Append(nil, i), Value: bytes.Repeat([]byte("x"), 1_000_000),
+		})
 	}
 	for _, fragment := range []bool{true, false} {
-		requests = append(requests, &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{
-			Key: []byte{0}, RangeEnd: []byte{0}, PrevKv: true, Fragment: fragment,
-		}}})
+		requests = append(requests,
+			&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{
+				Key: []byte{0}, RangeEnd: []byte{0}, PrevKv: true, Fragment: fragment,
+			}}})
 	}
 	run(t, append(requests, &pb.DeleteRangeRequest{Key: []byte{0}, RangeEnd: []byte{0}})...)
 }
 
-// TestCatchUp reads 2,500 revisions of the past. In how many messages is for each
-// store to decide, so only the events are compared.
+// TestCatchUp watches 2,500 past revisions. Stores may batch them differently, so only the events are compared.
 func TestCatchUp(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, testCatchUp)

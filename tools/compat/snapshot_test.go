@@ -26,12 +26,12 @@ func must(t rapid.TB, err error) {
 	}
 }
 
-// After the same random program, both servers have the same hashes and the same records in their snapshots. etcd's snapshot
-// gives the state that ours has.
+// After the same random program, both servers have the same hashes and the same records in their snapshots. etcd's
+// snapshot gives the state that ours has.
 func TestSnapshots(t *testing.T) {
 	ourFile, theirFile := filepath.Join(t.TempDir(), "ours"), filepath.Join(t.TempDir(), "theirs")
 	property := func(t *rapid.T) {
-		ctx, p := t.Context(), timeless(Generate(t))
+		ctx, p := t.Context(), deterministicWrites(Generate(t))
 		etcd, err := StartEtcd(p)
 		must(t, err)
 		defer etcd.Close()
@@ -63,8 +63,9 @@ func TestSnapshots(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) { rapid.SyncTest(t, property) })
 }
 
-// timeless returns the writes of a program. No lease expires, and no compaction goes on in the background.
-func timeless(p Program) (out Program) {
+// deterministicWrites returns the writes of a program, changed so that no lease expires and compactions are
+// synchronous.
+func deterministicWrites(p Program) (out Program) {
 	for _, step := range p {
 		switch r := step.Request.(type) {
 		case *pb.LeaseGrantRequest:
@@ -91,7 +92,7 @@ func saveSnapshot(ctx context.Context, t rapid.TB, conn grpc.ClientConnInterface
 	must(t, os.WriteFile(file, data, 0o600))
 }
 
-// hashes lists a server's hashes. For the revisions of its compactions, etcd answers with hashes that it remembers.
+// hashes lists a server's hashes. For compaction revisions, etcd returns cached ones.
 func hashes(ctx context.Context, conn grpc.ClientConnInterface, compacted, revision int64) string {
 	var text strings.Builder
 	for r := int64(-1); r <= revision+1; r++ {

@@ -38,7 +38,8 @@ func TestTutorial(t *testing.T) {
 	}
 }
 
-// RangeStream came with etcd 3.7. Its parts make up what Range returns, and each is within gRPC's default limit of 4 MiB.
+// RangeStream came with etcd 3.7. Its parts make up what Range returns, and each is within gRPC's default limit of 4
+// MiB.
 func TestRangeStream(t *testing.T) {
 	conn, err := grpc.NewClient(startCastaway(t).endpoint(), grpc.WithTransportCredentials(insecure.NewCredentials()))
 	if err != nil {
@@ -48,7 +49,9 @@ func TestRangeStream(t *testing.T) {
 	client := pb.NewKVClient(conn)
 	const keys = 2500
 	for i := range keys {
-		if _, err := client.Put(t.Context(), &pb.PutRequest{Key: fmt.Appendf(nil, "k%d", i), Value: make([]byte, 5000)}); err != nil {
+		if _, err := client.Put(t.Context(), &pb.PutRequest{
+			Key: fmt.Appendf(nil, "k%d", i), Value: make([]byte, 5000),
+		}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -16,18 +16,18 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Random requests get the same answers from etcd 3.5 and from castaway, and random watchers the same events. All programs use
-// the same two servers, whose indexes stay equal.
+// Random requests get the same responses from etcd 3.5 and from castaway, and random watchers the same events. All
+// programs use the same two servers, whose indexes stay equal.
 func TestV2Programs(t *testing.T) {
 	theirs, ours, outcomes := startTheirV2(t), startOurV2(t), map[string]int{}
 	rapid.Check(t, func(t *rapid.T) {
 		p := &v2Pair{t: t, ours: ours, theirs: theirs, outcomes: outcomes, replaced: map[string]bool{}}
 		p.do("DELETE", "/r?recursive=true")
-		watched := pick(t, "/r", drawPath(t))
+		watched := pick(t, "/r", generatePath(t))
 		query := watched + "?wait=true&stream=true&recursive=" + pick(t, "true", "false")
 		ourStream, theirStream := ours.open(t, "GET", query), theirs.open(t, "GET", query)
-		for range 1 + below(t, 60) {
-			p.do(p.draw())
+		for range 1 + uniformBelow(t, 60) {
+			p.do(p.generateRequest())
 		}
 		p.do("GET", "/?recursive=true&sorted=true")
 		p.do("DELETE", "/r?recursive=true")
@@ -47,14 +47,15 @@ type v2Pair struct {
 	outcomes map[string]int
 }
 
-func drawPath(t *rapid.T) string {
-	return "/r/" + strings.Join(rapid.SliceOfN(rapid.SampledFrom([]string{"a", "a", "b", "a-", "_h"}), 1, pick(t, 1, 2, 3)).Draw(t, "path"), "/")
+func generatePath(t *rapid.T) string {
+	return "/r/" + strings.Join(rapid.SliceOfN(rapid.SampledFrom([]string{"a", "a", "b", "a-", "_h"}), 1,
+		pick(t, 1, 2, 3)).Draw(t, "path"), "/")
 }
 
-func (p *v2Pair) draw() (method, query string) {
+func (p *v2Pair) generateRequest() (method, query string) {
 	t, form := p.t, url.Values{"sorted": {"true"}}
 	maybe := func(oneIn int, name string, values ...string) {
-		if below(t, oneIn) == oneIn-1 {
+		if uniformBelow(t, oneIn) == oneIn-1 {
 			form.Set(name, pick(t, values...))
 		}
 	}
@@ -69,7 +70,7 @@ func (p *v2Pair) draw() (method, query string) {
 	maybe(4, "prevExist", "true", "false")
 	maybe(4, "prevValue", "1", "2")
 	maybe(6, "prevIndex", strconv.Itoa(p.index), strconv.Itoa(p.index-1), "0")
-	return pick(t, "PUT", "PUT", "DELETE", "PUT", "GET", "POST", "DELETE"), drawPath(t) + "?" + form.Encode()
+	return pick(t, "PUT", "PUT", "DELETE", "PUT", "GET", "POST", "DELETE"), generatePath(t) + "?" + form.Encode()
 }
 
 var (
@@ -78,22 +79,22 @@ var (
 )
 
 func (p *v2Pair) do(method, query string) {
-	want, index := p.theirs.ask(p.t, method, query)
+	want, index := p.theirs.send(p.t, method, query)
 	if strings.Contains(want, `"cause":"nodePath`) {
 		return // etcd 3.5 fails to update a directory
 	}
 	if strings.HasPrefix(want, "200") && strings.Contains(want, `"action":"set"`) {
 		p.replaced[v2File.FindStringSubmatch(want)[2]] = true
 	}
-	got, _ := p.ours.ask(p.t, method, query)
+	got, _ := p.ours.send(p.t, method, query)
 	p.compare(method+" "+query, got, want)
 	p.index = max(p.index, index)
 	p.outcomes[v2Outcome.FindStringSubmatch(want)[1]]++
 }
 
 func (p *v2Pair) compare(what, got, want string) {
-	normal := func(answer string) string {
-		return v2File.ReplaceAllStringFunc(timeToLive.ReplaceAllString(answer, "TTL"), func(node string) string {
+	normal := func(response string) string {
+		return v2File.ReplaceAllStringFunc(timeToLive.ReplaceAllString(response, "TTL"), func(node string) string {
 			if parts := v2File.FindStringSubmatch(node); p.replaced[parts[2]] {
 				return parts[1]
 			}
@@ -108,19 +109,19 @@ func (p *v2Pair) compare(what, got, want string) {
 func (s v2Server) open(t *rapid.T, method, query string) *http.Response {
 	request, err := http.NewRequestWithContext(t.Context(), method, "http://"+s.address+"/v2/keys"+query, nil)
 	must(t, err)
-	answer, err := http.DefaultClient.Do(request)
+	response, err := http.DefaultClient.Do(request)
 	must(t, err)
-	t.Cleanup(func() { _ = answer.Body.Close() })
-	return answer
+	t.Cleanup(func() { _ = response.Body.Close() })
+	return response
 }
 
-func (s v2Server) ask(t *rapid.T, method, query string) (text string, index int) {
-	answer := s.open(t, method, query)
-	body, err := io.ReadAll(answer.Body)
+func (s v2Server) send(t *rapid.T, method, query string) (text string, index int) {
+	response := s.open(t, method, query)
+	body, err := io.ReadAll(response.Body)
 	must(t, err)
-	index, err = strconv.Atoi(answer.Header.Get("X-Etcd-Index"))
+	index, err = strconv.Atoi(response.Header.Get("X-Etcd-Index"))
 	must(t, err)
-	return fmt.Sprintf("%d %d %s", answer.StatusCode, index, body), index
+	return fmt.Sprintf("%d %d %s", response.StatusCode, index, body), index
 }
 
 // untilEnd returns the events of a stream. etcd sends the deletion of the watched key twice.

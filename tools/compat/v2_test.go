@@ -24,7 +24,7 @@ type v2Server struct {
 	address string
 }
 
-// onPort passes connections from a port on to a server, because old clients know no sockets in the file system.
+// onPort proxies a TCP port to a server, because old clients do not support Unix sockets.
 func onPort(t *testing.T, p process) v2Server {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -109,7 +109,8 @@ func TestV2Page(t *testing.T) {
 
 func TestV2Transcript(t *testing.T) {
 	const file = "testdata/v2.transcript"
-	const prelude = `curl() { command curl -sD header "$@"; echo $(tr -d '\r' <header | awk '/^(HTTP|X-Etcd-Index)/ { print $2 }'); }; `
+	const prelude = `curl() { command curl -sD header "$@"; echo $(tr -d '\r' <header | awk '/^(HTTP|X-Etcd-Index)/ ` +
+		`{ print $2 }'); }; `
 	t.Run("etcd", func(t *testing.T) { startTheirV2(t).replay(t, file, prelude, *update) })
 	t.Run("castaway", func(t *testing.T) { startOurV2(t).replay(t, file, prelude, false) })
 }
@@ -136,9 +137,12 @@ func TestV2Etcdctl(t *testing.T) {
 	theirs, ours := startTheirV2(t), startOurV2(t)
 	program := build(t, "3.5/etcdctl", "etcd35", "go.etcd.io/etcd/etcdctl/v3")
 	for _, args := range []string{
-		"set /a/b 1", "mk /a/b 2", "mk --in-order /q job", "update /a/b 3", "set --swap-with-value 1 /a/b 4", "set --swap-with-value 3 /a/b 4",
-		"-o extended get --quorum /a/b", "mkdir /d", "setdir /d", "ls --recursive --sort -p", "watch --recursive --after-index 4 /a",
-		"rmdir /a", "rmdir /d", "rm --with-index 1 /a/b", "rm --recursive /a", "get /a/b", "member list | grep -o 'isLeader.*'",
+		"set /a/b 1", "mk /a/b 2", "mk --in-order /q job", "update /a/b 3", "set --swap-with-value 1 /a/b 4",
+		"set --swap-with-value 3 /a/b 4",
+		"-o extended get --quorum /a/b", "mkdir /d", "setdir /d", "ls --recursive --sort -p",
+		"watch --recursive --after-index 4 /a",
+		"rmdir /a", "rmdir /d", "rm --with-index 1 /a/b", "rm --recursive /a", "get /a/b",
+		"member list | grep -o 'isLeader.*'",
 	} {
 		run := func(s v2Server) string {
 			return s.at("http://"+s.address).run(t, "ETCDCTL_API=2 "+program+" --no-sync "+args)

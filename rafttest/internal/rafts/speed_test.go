@@ -3,13 +3,11 @@
 package rafts_test
 
 import (
-	"cmp"
 	"flag"
 	"fmt"
 	"os"
 	"os/exec"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -29,7 +27,7 @@ type detection struct {
 	faults int
 }
 
-// TestSpeed prints measurements next to their targets, for make bench PART=rafttest.
+// TestSpeed prints measurements in the format that benchstat reads. Each mistake is one sample of Detect.
 func TestSpeed(t *testing.T) {
 	if !*speed {
 		t.Skip("without -speed")
@@ -41,25 +39,18 @@ func TestSpeed(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s\n%v", output, err)
 		}
-		fmt.Printf("%-40s %6.0f runs per minute on one CPU (target: 500)\n", style.name+", three members", runs/time.Since(began).Minutes())
+		fmt.Printf("BenchmarkRuns/%s 1 %.0f runs/min\n", style.name, runs/time.Since(began).Minutes())
 	}
-	var detections []detection
 	for _, style := range styles {
 		for _, known := range rafts.Mistakes {
 			if style.name == "peers" && known.Mistake == rafts.SnapshotOffByOne {
 				continue // it has no snapshots
 			}
 			f := measure(t, style.name, known.Mistake)
-			fmt.Printf("%-40s %6.1f s  %4d MB  %2d faults\n", f.name, f.took.Seconds(), f.memory>>20, f.faults)
-			detections = append(detections, f)
+			fmt.Printf("BenchmarkDetect 1 %d ns/op %d peak-B %d faults\n", f.took, f.memory, f.faults)
+			t.Logf("%s: %v", f.name, f.took)
 		}
 	}
-	slices.SortFunc(detections, func(a, b detection) int { return cmp.Compare(a.took, b.took) })
-	fmt.Printf("found: median %.1f s (target: 5), slowest %.1f s (target: 60)\n", detections[len(detections)/2].took.Seconds(), detections[len(detections)-1].took.Seconds())
-	slices.SortFunc(detections, func(a, b detection) int { return cmp.Compare(a.faults, b.faults) })
-	fmt.Printf("faults after shrinking: median %d (target: 8), maximum %d\n", detections[len(detections)/2].faults, detections[len(detections)-1].faults)
-	largest := slices.MaxFunc(detections, func(a, b detection) int { return cmp.Compare(a.memory, b.memory) })
-	fmt.Printf("memory: at most %d MB (target: 300)\n", largest.memory>>20)
 }
 
 var lastFaults = regexp.MustCompile(`-castaway\.faults=([\d,]+)`)

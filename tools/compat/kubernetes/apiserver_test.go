@@ -33,10 +33,12 @@ func startAPIServer(t *testing.T, endpoints string, compaction time.Duration, fl
 		"--etcd-servers", endpoints, "--etcd-compaction-interval", compaction.String(),
 		"--bind-address", "127.0.0.1", "--advertise-address", "192.0.2.1", "--secure-port", port, "--cert-dir", dir,
 		"--token-auth-file", tokens, "--authorization-mode", "RBAC", "--service-cluster-ip-range", "10.96.0.0/16",
-		"--service-account-issuer", "https://kubernetes.default.svc", "--service-account-key-file", key, "--service-account-signing-key-file", key,
+		"--service-account-issuer", "https://kubernetes.default.svc", "--service-account-key-file", key,
+		"--service-account-signing-key-file", key,
 	)...)}
 	s.CoreV1Client, err = corev1.NewForConfig(&rest.Config{
-		Host: "https://127.0.0.1:" + port, BearerToken: token, QPS: -1, TLSClientConfig: rest.TLSClientConfig{Insecure: true},
+		Host: "https://127.0.0.1:" + port, BearerToken: token, QPS: -1,
+		TLSClientConfig: rest.TLSClientConfig{Insecure: true},
 	})
 	must(t, err)
 	s.awaitReady(t)
@@ -46,7 +48,9 @@ func startAPIServer(t *testing.T, endpoints string, compaction time.Duration, fl
 func (s apiserver) awaitReady(t *testing.T) {
 	t.Helper()
 	for _, path := range []string{"/readyz", "/api/v1/namespaces/" + namespace} {
-		await(t, "kube-apiserver's "+path, func() bool { return s.RESTClient().Get().AbsPath(path).Do(t.Context()).Error() == nil })
+		await(t, "kube-apiserver's "+path, func() bool {
+			return s.RESTClient().Get().AbsPath(path).Do(t.Context()).Error() == nil
+		})
 	}
 }
 
@@ -57,7 +61,9 @@ func (s apiserver) metric(t *testing.T, name string, labels ...string) (sum floa
 	must(t, err)
 	for line := range strings.Lines(string(page)) {
 		series, value, _ := strings.Cut(line, "} ")
-		if strings.HasPrefix(series, name+"{") && !slices.ContainsFunc(labels, func(l string) bool { return !strings.Contains(series, l) }) {
+		if strings.HasPrefix(series, name+"{") && !slices.ContainsFunc(labels, func(l string) bool {
+			return !strings.Contains(series, l)
+		}) {
 			n, err := strconv.ParseFloat(strings.TrimSpace(value), 64)
 			must(t, err)
 			sum += n

@@ -18,10 +18,11 @@ import (
 
 var compaction = flag.Duration("compaction", 30*time.Second, "how often kube-apiserver compacts; its own default is 5m")
 
-// Events live for an hour by default. Those of a minute share a lease, but at most those of a twentieth of their life.
+// Kubernetes events expire after an hour by default. They share a lease for a minute, or for 5% of their TTL if that
+// is less.
 const eventTTL = "--event-ttl=40s"
 
-// kube-apiserver goes on after castaway serve is killed in the middle of its writes, and later on a real etcd.
+// kube-apiserver continues after castaway serve is killed during writes, and after a migration to real etcd.
 func TestServe(t *testing.T) {
 	url, dir := "unix://"+t.TempDir()+"/socket", t.TempDir()
 	data, record, snapshot := filepath.Join(dir, "data"), filepath.Join(dir, "record"), filepath.Join(dir, "snapshot")
@@ -106,18 +107,22 @@ func changeLeaders(t *testing.T, cluster *process) (stop func()) {
 	}
 }
 
-// checkFeatures checks what Kubernetes asks for and other clients don't. kube-apiserver can do without much of it and says
-// nothing, so its metrics must show what it used.
+// checkFeatures checks the features that only Kubernetes uses. kube-apiserver silently falls back if they are
+// missing, so the test reads its metrics.
 func checkFeatures(t *testing.T, w *workload, endpoints string) {
 	s, ctx := w.server, t.Context()
 	const events = 100
 	for i := range events {
-		e := &core.Event{ObjectMeta: meta.ObjectMeta{Name: fmt.Sprint("event-", i)}, InvolvedObject: core.ObjectReference{Namespace: namespace}}
+		e := &core.Event{
+			ObjectMeta:     meta.ObjectMeta{Name: fmt.Sprint("event-", i)},
+			InvolvedObject: core.ObjectReference{Namespace: namespace},
+		}
 		_, err := s.Events(namespace).Create(ctx, e, meta.CreateOptions{})
 		must(t, err)
 	}
 	stored := func() string {
-		return run(t, "etcdctl", "--endpoints", endpoints, "get", "--prefix", "/registry/events/default/event-", "-w", "fields")
+		return run(t, "etcdctl", "--endpoints", endpoints, "get", "--prefix",
+			"/registry/events/default/event-", "-w", "fields")
 	}
 	leases := regexp.MustCompile(`"Lease" : [1-9]\d*`).FindAllString(stored(), -1)
 	distinct := len(slices.Compact(slices.Sorted(slices.Values(leases))))
@@ -135,18 +140,20 @@ func checkFeatures(t *testing.T, w *workload, endpoints string) {
 
 	await(t, "the events to expire", func() bool { return strings.Contains(stored(), `"Count" : 0`) })
 	await(t, "a compaction", func() bool {
-		out, _ := command(t, "etcdctl", "--endpoints", endpoints, "get", "x", "--rev", w.written["object-0"]).CombinedOutput()
+		out, _ := command(t, "etcdctl", "--endpoints", endpoints, "get", "x", "--rev",
+			w.written["object-0"]).CombinedOutput()
 		return strings.Contains(string(out), "has been compacted")
 	})
 	w.check(s)
 }
 
-// checkCachedLists lists a resource that never changes, after writes to another one. The cache can answer only after it has
-// heard of the store's progress, and waits three seconds for that. The store tells it unasked only every five.
+// checkCachedLists lists an unchanged resource after writes to another one. The watch cache needs a progress
+// notification within three seconds. Periodic ones come only every five, so it must request one.
 func checkCachedLists(t *testing.T, s apiserver) {
 	const lists = 20
 	cached := func() float64 {
-		return s.metric(t, "apiserver_watch_cache_consistent_read_total", `resource="podtemplates"`, `fallback="false"`, `success="true"`)
+		return s.metric(t, "apiserver_watch_cache_consistent_read_total", `resource="podtemplates"`,
+			`fallback="false"`, `success="true"`)
 	}
 	await(t, "the cache", func() bool {
 		_, err := s.PodTemplates(namespace).List(t.Context(), meta.ListOptions{})
@@ -154,7 +161,9 @@ func checkCachedLists(t *testing.T, s apiserver) {
 	})
 	before := cached()
 	for range lists {
-		secret, err := s.Secrets(namespace).Create(t.Context(), &core.Secret{ObjectMeta: meta.ObjectMeta{GenerateName: "s"}}, meta.CreateOptions{})
+		secret, err := s.Secrets(namespace).Create(t.Context(), &core.Secret{
+			ObjectMeta: meta.ObjectMeta{GenerateName: "s"},
+		}, meta.CreateOptions{})
 		must(t, err)
 		list, err := s.PodTemplates(namespace).List(t.Context(), meta.ListOptions{})
 		must(t, err)

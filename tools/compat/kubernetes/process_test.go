@@ -46,7 +46,8 @@ func run(t *testing.T, program string, args ...string) string {
 	return string(out)
 }
 
-// process is a program that runs until it is killed or the test ends. If the test fails, it shows the end of the output.
+// process is a program that runs until it is killed or the test ends. If the test fails, it shows the end of the
+// output.
 type process struct {
 	*exec.Cmd
 	stdin io.Writer
@@ -100,6 +101,8 @@ func startStore(t *testing.T, program, url, dir string, flags ...string) *proces
 	}
 	p := start(t, program, append(flags, "--data-dir", dir, "--listen-client-urls", url, "--advertise-client-urls", url,
 		"--listen-peer-urls", "http://127.0.0.1:0", "--watch-progress-notify-interval", "5s")...) // as kubeadm sets it
-	await(t, program, func() bool { return command(t, "etcdctl", "--endpoints", url, "endpoint", "health").Run() == nil })
+	await(t, program, func() bool {
+		return command(t, "etcdctl", "--endpoints", url, "endpoint", "health").Run() == nil
+	})
 	return p
 }

@@ -30,7 +30,8 @@ type versions map[string]string
 type workload struct {
 	t      *testing.T
 	server apiserver
-	// done counts acknowledged writes, retries failed ones, and relists how often the watch could not go on.
+	// done counts acknowledged writes, retries counts failed ones, and relists counts the watches that could not
+	// resume.
 	done, retries, relists atomic.Int64
 
 	mu               sync.Mutex
@@ -75,7 +76,7 @@ func (w *workload) write(create bool) {
 			return client.Update(ctx, m, meta.UpdateOptions{})
 		}
 		stored, err := client.Create(ctx, m, meta.CreateOptions{})
-		if again && errors.IsAlreadyExists(err) { // only the answer was lost
+		if again && errors.IsAlreadyExists(err) { // only the response was lost
 			return client.Get(ctx, m.Name, meta.GetOptions{})
 		}
 		return stored, err
@@ -131,8 +132,10 @@ func (w *workload) receive(events watch.Interface, last string) (string, error) 
 			return last, errors.FromObject(e.Object)
 		}
 		w.mu.Lock()
-		if before := w.watched[m.Name]; revision(m.ResourceVersion) <= revision(last) || (before == "") != (e.Type == watch.Added) {
-			w.t.Errorf("%s is %s at %s; it had the version %q, and the last event was at %s", m.Name, e.Type, m.ResourceVersion, before, last)
+		if before := w.watched[m.Name]; revision(m.ResourceVersion) <= revision(last) ||
+			(before == "") != (e.Type == watch.Added) {
+			w.t.Errorf("%s is %s at %s; it had the version %q, and the last event was at %s",
+				m.Name, e.Type, m.ResourceVersion, before, last)
 		}
 		w.watched[m.Name], last = m.ResourceVersion, m.ResourceVersion
 		w.mu.Unlock()
@@ -145,7 +148,8 @@ func revision(version string) int {
 	return n
 }
 
-// check compares what was acknowledged with the lists of a server and with what the watch has seen. No write may be under way.
+// check compares the acknowledged writes with a server's lists and with the watched events. No write may be in
+// flight.
 func (w *workload) check(s apiserver) {
 	w.t.Helper()
 	for _, limit := range []int64{0, 500} {
@@ -155,7 +159,8 @@ func (w *workload) check(s apiserver) {
 			return listed != nil
 		})
 		if len(listed) != objects || !maps.Equal(listed, w.written) {
-			w.t.Fatalf("a list with the limit %d has %d objects, and differs from the %d that were written", limit, len(listed), len(w.written))
+			w.t.Fatalf("a list with the limit %d has %d objects, and differs from the %d that were written",
+				limit, len(listed), len(w.written))
 		}
 	}
 	await(w.t, "the watch to see all writes", func() bool {

@@ -17,96 +17,77 @@ const (
 	manyKeys = 1_000_000
 	// batch is how many keys one transaction puts.
 	batch = 100
-	// rest is how long a server has nothing to do before its memory at rest is read.
-	rest = 30 * time.Second
+	// idleTime is how long a server idles before its idle memory is read.
+	idleTime = 30 * time.Second
 )
 
-// largeFigures are what is measured with many keys, in this order.
-var largeFigures = [...]string{
-	"put 1,000,000 keys, s", "highest memory meanwhile, MB", "memory at rest, MB", "the same without mapped files, MB",
-	"highest memory during a snapshot, MB", "restart to first get, ms",
-}
-
-func compareLarge(castaway, etcd string, rounds int) error {
-	var results [len(largeFigures)][2][]float64
-	for range rounds {
-		for i, command := range [][]string{{castaway, "serve"}, {etcd}} {
-			figures, err := measureLarge(command)
-			if err != nil {
-				return fmt.Errorf("%s: %w", command[0], err)
-			}
-			for f, value := range figures {
-				results[f][i] = append(results[f][i], value)
-			}
-		}
-	}
-	header()
-	for f, name := range largeFigures {
-		row(name, results[f][0], results[f][1])
-	}
-	return nil
-}
-
 // measureLarge fills a server, lets it rest, takes a snapshot, and restarts it.
-func measureLarge(command []string) (figures [len(largeFigures)]float64, err error) {
+func measureLarge(impl implementation) error {
 	dir, err := os.MkdirTemp(".", "serverbench-")
 	if err != nil {
-		return figures, err
+		return err
 	}
-	defer os.RemoveAll(dir) //nolint:errcheck // what is left is seen
-	s, err := launch(command, dir)
+	defer os.RemoveAll(dir) //nolint:errcheck // best effort
+	s, err := launch(impl.command, dir)
 	if err != nil {
-		return figures, err
+		return err
 	}
-	defer func() { s.kill() }() // the one that runs then
+	defer func() { s.kill() }() // s changes at the restart
 	clients, err := s.connect()
 	if err != nil {
-		return figures, err
+		return err
 	}
 	defer closeAll(clients)
 
 	began := time.Now()
 	if err := fill(clients); err != nil {
-		return figures, err
+		return err
 	}
-	figures[0] = time.Since(began).Seconds()
-	if figures[1], err = memory(s.process.Pid, "VmHWM"); err != nil {
-		return figures, err
+	impl.report("PutMillionKeys", time.Since(began).Seconds(), "sec/op")
+	reportMemory := func(benchmark, field string) error {
+		megabytes, err := memory(s.process.Pid, field)
+		if err == nil {
+			impl.report(benchmark, megabytes, "MB")
+		}
+		return err
 	}
-	time.Sleep(rest)
-	if figures[2], err = memory(s.process.Pid, "VmRSS"); err != nil {
-		return figures, err
+	if err := reportMemory("PeakDuringPuts", "VmHWM"); err != nil {
+		return err
 	}
-	if figures[3], err = memory(s.process.Pid, "RssAnon"); err != nil {
-		return figures, err
+	time.Sleep(idleTime)
+	if err := reportMemory("Idle", "VmRSS"); err != nil {
+		return err
 	}
-	if err := forgetPeak(s.process.Pid); err != nil {
-		return figures, err
+	if err := reportMemory("IdleWithoutMappedFiles", "RssAnon"); err != nil {
+		return err
+	}
+	if err := resetPeakMemory(s.process.Pid); err != nil {
+		return err
 	}
 	if err := snapshot(clients[0]); err != nil {
-		return figures, err
+		return err
 	}
-	if figures[4], err = memory(s.process.Pid, "VmHWM"); err != nil {
-		return figures, err
+	if err := reportMemory("PeakDuringSnapshot", "VmHWM"); err != nil {
+		return err
 	}
 
 	if err := s.process.Signal(syscall.SIGTERM); err != nil {
-		return figures, err
+		return err
 	}
 	_ = s.wait() // etcd's status says that there was a signal
-	again, err := launch(command, dir)
+	again, err := launch(impl.command, dir)
 	if err != nil {
-		return figures, err
+		return err
 	}
 	s = again
 	restarted, err := s.connect()
 	if err != nil {
-		return figures, err
+		return err
 	}
 	defer closeAll(restarted)
 	err = get(context.Background(), restarted[0], 0)
-	figures[5] = time.Since(s.began).Seconds() * 1000
-	return figures, err
+	impl.report("RestartToFirstGet", time.Since(s.began).Seconds(), "sec/op")
+	return err
 }
 
 // fill puts all keys.

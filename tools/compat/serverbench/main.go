@@ -1,5 +1,5 @@
-// Command serverbench measures castaway serve in turn with a real etcd: the same load by clientv3, on the same machine.
-// It prints medians, and how they compare.
+// Command serverbench runs the same clientv3 load alternately on castaway serve and on real etcd. It prints the
+// results in the format that benchstat reads.
 package main
 
 import (
@@ -7,7 +7,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -16,10 +15,10 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// connections that the clients share.
+// connections is the number of gRPC connections that the clients share.
 const connections = 16
 
-// load is one kind of work.
+// load is a benchmark: a request that some clients send in a loop.
 type load struct {
 	name    string
 	clients int
@@ -39,106 +38,84 @@ func get(ctx context.Context, c *clientv3.Client, i int64) error {
 }
 
 var loads = []load{
-	{"put, 1 client", 1, put}, {"put, 64 clients", 64, put}, {"put, 256 clients", 256, put}, {"get, 64 clients", 64, get},
+	{"Put", 1, put}, {"Put", 64, put}, {"Put", 256, put}, {"Get", 64, get},
 }
 
-// figures of one run: operations a second, and the server's processor time for each.
-type figures struct{ rate, cpu float64 }
+// loadResult is the throughput in operations per second, and the server's CPU time per operation in nanoseconds.
+type loadResult struct{ rate, cpu float64 }
 
 func main() {
 	castaway := flag.String("castaway", "bin/castaway", "the program to measure")
 	etcd := flag.String("etcd", "", "the etcd to compare it with")
-	rounds := flag.Int("rounds", 5, "how often each load runs")
+	rounds := flag.Int("rounds", 6, "how often each load runs")
 	span := flag.Duration("for", 3*time.Second, "how long each load runs")
 	large := flag.Bool("large", false, "measure memory and restarts with 1,000,000 keys instead")
 	flag.Parse()
-	var err error
-	if *large {
-		err = compareLarge(*castaway, *etcd, *rounds)
-	} else {
-		err = compare(*castaway, *etcd, *rounds, *span)
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "serverbench:", err)
-		os.Exit(1)
-	}
-}
-
-func compare(castaway, etcd string, rounds int, span time.Duration) error {
-	ours, theirs := map[string][]figures{}, map[string][]figures{}
-	var starts [2][]float64
-	for range rounds {
-		for i, s := range []struct {
-			command []string
-			results map[string][]figures
-		}{{[]string{castaway, "serve"}, ours}, {[]string{etcd}, theirs}} {
-			start, err := measure(s.command, span, s.results)
-			if err != nil {
-				return fmt.Errorf("%s: %w", s.command[0], err)
+	for range *rounds {
+		for _, impl := range []implementation{{"etcd", []string{*etcd}}, {"castaway", []string{*castaway, "serve"}}} {
+			var err error
+			if *large {
+				err = measureLarge(impl)
+			} else {
+				err = measureLoads(impl, *span)
 			}
-			starts[i] = append(starts[i], start.Seconds()*1000)
+			if err != nil {
+				fmt.Fprintf(os.Stderr, "serverbench: %s: %v\n", impl.name, err)
+				os.Exit(1)
+			}
 		}
 	}
-	header()
-	row("start to first put, ms", starts[0], starts[1])
-	for _, l := range loads {
-		rate, cpu := func(f figures) float64 { return f.rate }, func(f figures) float64 { return f.cpu }
-		row(l.name+", a second", each(ours[l.name], rate), each(theirs[l.name], rate))
-		row(l.name+", server's µs each", each(ours[l.name], cpu), each(theirs[l.name], cpu))
-	}
-	return nil
 }
 
-func header() { fmt.Printf("%-44s %10s %10s %7s\n", "medians", "castaway", "etcd", "ratio") }
-
-// row prints medians, and the median and the range of the ratios of each round.
-func row(name string, ours, theirs []float64) {
-	var ratios []float64
-	for i := range ours {
-		ratios = append(ratios, ours[i]/theirs[i])
-	}
-	fmt.Printf("%-44s %10.1f %10.1f %7.2f (%.2f to %.2f)\n",
-		name, median(ours), median(theirs), median(ratios), slices.Min(ratios), slices.Max(ratios))
+// implementation is a server to measure, and the command that starts it.
+type implementation struct {
+	name    string
+	command []string
 }
 
-// measure starts a server with an empty store and puts all loads on it. It returns how long the first put took from the
-// start of the process on.
-func measure(command []string, span time.Duration, results map[string][]figures) (start time.Duration, err error) {
+func (i implementation) report(benchmark string, value float64, unit string) {
+	fmt.Printf("Benchmark%s/impl=%s 1 %g %s\n", benchmark, i.name, value, unit)
+}
+
+// measureLoads starts a server with an empty store, and runs each load on it for span.
+func measureLoads(impl implementation, span time.Duration) error {
 	dir, err := os.MkdirTemp(".", "serverbench-")
 	if err != nil {
-		return 0, err
+		return err
 	}
-	defer os.RemoveAll(dir) //nolint:errcheck // what is left is seen
-	server, err := launch(command, dir)
+	defer os.RemoveAll(dir) //nolint:errcheck // best effort
+	server, err := launch(impl.command, dir)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	defer server.kill()
 	clients, err := server.connect()
 	if err != nil {
-		return 0, err
+		return err
 	}
 	defer closeAll(clients)
 	if err := put(context.Background(), clients[0], 0); err != nil {
-		return 0, err
+		return err
 	}
-	start = time.Since(server.began)
+	impl.report("StartToFirstPut", time.Since(server.began).Seconds(), "sec/op")
 	for _, l := range loads {
 		f, err := l.run(clients, server.process.Pid, span)
 		if err != nil {
-			return start, err
+			return err
 		}
-		results[l.name] = append(results[l.name], f)
+		name := fmt.Sprintf("%s/clients=%d", l.name, l.clients)
+		impl.report(name, f.rate, "ops/s")
+		impl.report(name, f.cpu, "server-cpu-ns/op")
 	}
-	return start, nil
+	return nil
 }
 
-func (l load) run(connections []*clientv3.Client, pid int, span time.Duration) (figures, error) {
+func (l load) run(connections []*clientv3.Client, pid int, span time.Duration) (loadResult, error) {
 	var done, next atomic.Int64
 	var all sync.WaitGroup
-	before, err := processorTime(pid)
+	before, err := cpuTime(pid)
 	if err != nil {
-		return figures{}, err
+		return loadResult{}, err
 	}
 	began := time.Now()
 	ctx, cancel := context.WithTimeout(context.Background(), span)
@@ -154,20 +131,7 @@ func (l load) run(connections []*clientv3.Client, pid int, span time.Duration) (
 	}
 	all.Wait()
 	took := time.Since(began)
-	after, err := processorTime(pid)
+	after, err := cpuTime(pid)
 	n := float64(done.Load())
-	return figures{n / took.Seconds(), float64((after - before).Microseconds()) / n}, err
-}
-
-func median(list []float64) float64 {
-	sorted := slices.Sorted(slices.Values(list))
-	return sorted[len(sorted)/2]
-}
-
-// each returns one of the figures of every round.
-func each(list []figures, field func(figures) float64) (values []float64) {
-	for _, f := range list {
-		values = append(values, field(f))
-	}
-	return values
+	return loadResult{n / took.Seconds(), float64(after-before) / n}, err
 }

@@ -88,8 +88,8 @@ func closeAll(clients []*clientv3.Client) {
 	}
 }
 
-// processorTime returns what a process has used so far, in the hundredths of a second that Linux tells.
-func processorTime(pid int) (time.Duration, error) {
+// cpuTime returns the CPU time of a process. Linux reports it in units of 10 ms.
+func cpuTime(pid int) (time.Duration, error) {
 	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return 0, err
@@ -101,7 +101,7 @@ func processorTime(pid int) (time.Duration, error) {
 	return time.Duration(user+system) * 10 * time.Millisecond, errors.Join(err1, err2)
 }
 
-// memory returns a line of what Linux tells about a process, such as VmRSS, in MB.
+// memory returns a field of /proc/PID/status, such as VmRSS, in MB.
 func memory(pid int, name string) (float64, error) {
 	data, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
@@ -113,7 +113,7 @@ func memory(pid int, name string) (float64, error) {
 	return kilobytes * 1024 / 1e6, err
 }
 
-// forgetPeak lets VmHWM, the highest memory, begin anew.
-func forgetPeak(pid int) error {
+// resetPeakMemory resets VmHWM, the peak resident memory.
+func resetPeakMemory(pid int) error {
 	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("5"), 0)
 }

@@ -43,8 +43,8 @@ func (e etcdctl) background(t *testing.T, script string) {
 // at returns a client in the same directory for another server.
 func (e etcdctl) at(endpoint string) etcdctl { return etcdctl{e.program, endpoint, e.dir} }
 
-// someHistory makes a lease, a compaction that keeps a part of a transaction, and changes after it.
-const someHistory = `
+// historyScript makes a lease, a compaction that keeps a part of a transaction, and changes after it.
+const historyScript = `
 etcdctl lease grant 1000 >lease
 printf '\nput z 1\nput m 1\nput a 1\n\n\n' | etcdctl txn
 etcdctl put z 2
@@ -55,8 +55,8 @@ etcdctl put z 3
 etcdctl put m 2
 `
 
-// everything prints what someHistory has left.
-const everything = `
+// dumpScript is a script that prints the state that historyScript creates.
+const dumpScript = `
 for r in 4 5 7; do etcdctl get '' --prefix --rev $r -w fields | grep -Ev 'ClusterID|MemberID|RaftTerm'; done
 etcdctl get a --rev 3 2>&1 | tail -1
 until_lines 12 etcdctl watch '' --prefix --rev 4 || true
@@ -66,17 +66,19 @@ etcdctl endpoint hashkv | cut -d, -f2
 
 const awaitHealth = "until etcdctl endpoint health >health 2>&1; do sleep 0.05; done\n"
 
-// sameData compares what two servers have of someHistory.
+// sameData checks that two servers have the same state after historyScript.
 func sameData(t *testing.T, from, to etcdctl) {
 	t.Helper()
 	to.succeed(t, awaitHealth)
-	if want, got := from.succeed(t, everything), to.succeed(t, everything); got != want || !strings.Contains(got, "keys([app/leased])") {
+	if want, got := from.succeed(t, dumpScript), to.succeed(t, dumpScript); got != want ||
+		!strings.Contains(got, "keys([app/leased])") {
 		t.Errorf("%s has\n%s\nand %s has\n%s", from.endpoint, indent(want), to.endpoint, indent(got))
 	}
 }
 
-// The commands of docs/serve/migrate.md lead to three real members and back. Sockets in one directory stand for the machines.
-func TestOutgrow(t *testing.T) {
+// The commands of docs/serve/migrate.md lead to three real members and back. Sockets in one directory stand for the
+// machines.
+func TestMigration(t *testing.T) {
 	blocks := codeBlocks(t, "../../docs/serve/migrate.md", "sh")
 	for i := range blocks {
 		blocks[i] = strings.ReplaceAll(blocks[i], "http://", "unix://")
@@ -89,7 +91,7 @@ func TestOutgrow(t *testing.T) {
 	t.Setenv("CASTAWAY", castaway.endpoint)
 	t.Setenv("ETCD_LOG_LEVEL", "error")
 
-	castaway.succeed(t, someHistory)
+	castaway.succeed(t, historyScript)
 	shell.succeed(t, save+"etcdutl snapshot status move.db")
 	for i, name := range []string{"a", "b", "c"} {
 		shell.background(t, fmt.Sprintf("set -e; NAME=%s HOST=10.0.0.%d\n%s", name, i+1, member))
@@ -121,21 +123,26 @@ func TestOutgrow(t *testing.T) {
 	t.Run("bump", func(t *testing.T) { testBump(t, shell) })
 }
 
-// testBump moves a store to etcd whose revision has no change.
+// testBump migrates a store whose current revision has no change.
 func testBump(t *testing.T, shell etcdctl) {
 	ours, theirs := shell.at("unix://ours:2379"), shell.at("unix://theirs:2379")
-	shell.background(t, "export ETCD_DATA_DIR=ours; castaway restore move.db --bump-revision 1000; castaway serve --listen-client-urls "+ours.endpoint)
-	if got := ours.succeed(t, awaitHealth+"etcdctl snapshot save bump.db; etcdutl snapshot status bump.db"); !strings.Contains(got, ", 1007, 4, ") {
+	shell.background(t, "export ETCD_DATA_DIR=ours; castaway restore move.db --bump-revision 1000; castaway serve "+
+		"--listen-client-urls "+ours.endpoint)
+	if got := ours.succeed(t,
+		awaitHealth+"etcdctl snapshot save bump.db; etcdutl snapshot status bump.db"); !strings.Contains(got,
+		", 1007, 4, ") {
 		t.Errorf("want revision 1007 and 4 keys:\n%s", got)
 	}
-	shell.background(t, fmt.Sprintf("etcdutl snapshot restore bump.db; etcd --listen-peer-urls unix://theirs:2380 --listen-client-urls %s --advertise-client-urls %[1]s", theirs.endpoint))
-	const script = awaitHealth + `etcdctl endpoint hashkv | cut -d, -f2-; etcdctl put next 1; until_lines 3 etcdctl watch '' --prefix --rev 1007 || true`
+	shell.background(t, fmt.Sprintf("etcdutl snapshot restore bump.db; etcd --listen-peer-urls unix://theirs:2380 "+
+		"--listen-client-urls %s --advertise-client-urls %[1]s", theirs.endpoint))
+	const script = awaitHealth + `etcdctl endpoint hashkv | cut -d, -f2-; etcdctl put next 1; until_lines 3 etcdctl ` +
+		`watch '' --prefix --rev 1007 || true`
 	if got, want := theirs.succeed(t, script), ours.succeed(t, script); got != want {
 		t.Errorf("castaway has\n%s\nand etcd\n%s", want, got)
 	}
 }
 
-// testRestore tries castaway restore on unusual files, in the directory of TestOutgrow.
+// testRestore tries castaway restore on unusual files, in the directory of TestMigration.
 func testRestore(t *testing.T, etcd etcdctl) {
 	etcd.succeed(t, `
 		etcdutl snapshot restore move.db --data-dir bumped --bump-revision 1000 --mark-compacted
@@ -154,8 +161,10 @@ func testRestore(t *testing.T, etcd etcdctl) {
 		{"move.db --data-dir a.etcd", "a.etcd: the directory is not empty, and nothing was changed"},
 	} {
 		got := etcd.run(t, "rm -rf default.castaway; castaway restore "+c.args+"; echo $?; ls")
-		if !strings.Contains(got, c.want) || strings.Contains(got, "\ndefault.castaway\n") != strings.HasPrefix(got, "restored") {
-			t.Errorf("castaway restore %s\nprints\n%s\nwant %q, and a directory only after a success", c.args, indent(got), c.want)
+		if !strings.Contains(got, c.want) ||
+			strings.Contains(got, "\ndefault.castaway\n") != strings.HasPrefix(got, "restored") {
+			t.Errorf("castaway restore %s\nprints\n%s\nwant %q, and a directory only after a success",
+				c.args, indent(got), c.want)
 		}
 	}
 }
