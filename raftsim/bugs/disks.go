@@ -13,7 +13,7 @@ func diskBugs() []Bug {
 			Source:   "etcd#14370",
 			Rule:     "Raft.LeaderMatch",
 			Violates: "CommittedIsDurable",
-			Summary: "A leader counts its own copy of an entry before the entry is on its disk, and answers the " +
+			Summary: "A leader counts its own copy of an entry before the entry is on its disk, and responds to the " +
 				"client.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.LeaderMatch = func(_, last raft.Index) raft.Index { return last }
@@ -49,7 +49,7 @@ func diskBugs() []Bug {
 			Violates: "LeaderCompleteness",
 			Summary: "A failed fsync is repeated and succeeds, although the operating system has already dropped " +
 				"the data.",
-			Note: "The scenario shows a member that leads without the lost entries. Another consequence are " +
+			Note: "The scenario shows a member that leads without the lost entries. Another consequence is " +
 				"entries that are committed on too few disks (CommittedIsDurable).",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Host.TrustsDisk = func(error) bool { return true }

@@ -15,7 +15,7 @@ func readBugs() []Bug {
 			Source:   "Aphyr's post on etcd and Consul",
 			Rule:     "Raft.ReadConfirmed",
 			Violates: "Linearizability",
-			Summary:  "A leader answers reads without checking that it still leads.",
+			Summary:  "A leader serves reads without checking that it still leads.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.ReadConfirmed = func(_, _ uint64) bool { return true }
 			},
@@ -25,7 +25,7 @@ func readBugs() []Bug {
 			Source:   "etcd#7331",
 			Rule:     "Raft.MayRead",
 			Violates: "Linearizability",
-			Summary: "A new leader answers reads before it has committed an entry in its own term, so its commit " +
+			Summary: "A new leader serves reads before it has committed an entry in its own term, so its commit " +
 				"index may be old.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Raft.MayRead = func(_, _ raft.Term) bool { return true }
@@ -36,7 +36,7 @@ func readBugs() []Bug {
 			Source:   "etcd#20418; etcd#21399",
 			Rule:     "Replica.ReadIncarnation",
 			Violates: "Linearizability",
-			Summary:  "After a restart, the IDs of reads repeat. A late answer to an old read releases a new one.",
+			Summary:  "After a restart, the IDs of reads repeat. A late response to an old read releases a new one.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Replica.ReadIncarnation = func(raft.Incarnation) raft.Incarnation { return 1 }
 			},
@@ -46,7 +46,7 @@ func readBugs() []Bug {
 			Source:   "openraft#1749",
 			Rule:     "Raft.TransferEndsLease",
 			Violates: "Linearizability",
-			Summary:  "A leader that hands over still trusts its lease, although the next one may already lead.",
+			Summary:  "A leader that transfers leadership still trusts its lease, although the next one may already lead.",
 			apply: func(c *raftsim.Config) {
 				c.Options.PreVote, c.Options.CheckQuorum, c.Options.Stickiness = true, true, true
 				c.Options.LeaseRead = true

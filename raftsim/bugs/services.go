@@ -16,7 +16,7 @@ func serviceBugs() []Bug {
 			Source:   "Jepsen's report on jetcd 0.8.2",
 			Rule:     "Client.MayRetry",
 			Violates: "Linearizability",
-			Summary:  "A client repeats a write because the answer was lost, and the write takes effect twice.",
+			Summary:  "A client repeats a write because the response was lost, and the write takes effect twice.",
 			apply: func(c *raftsim.Config) {
 				c.Rules.Client.MayRetry = func(kv.Request, linearize.Outcome) bool { return true }
 			},

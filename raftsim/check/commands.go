@@ -35,48 +35,48 @@ type boundedQuery struct {
 
 // checkCommands checks the requests to the custom state machine up to a logical time.
 func checkCommands(w *raftsim.World, logicalTime int64) linearize.Verdict {
-	j := commandChecker{machine: w.Config().Machine}
-	j.verdict.Result = linearize.Linearizable
-	if j.machine != nil {
-		j.history = w.Record().HistoryUntil(logicalTime)
-		j.collect(w)
-		j.boundQueries()
-		j.replay()
+	c := commandChecker{machine: w.Config().Machine}
+	c.verdict.Result = linearize.Linearizable
+	if c.machine != nil {
+		c.history = w.Record().HistoryUntil(logicalTime)
+		c.collect(w)
+		c.boundQueries()
+		c.replay()
 	}
-	return j.verdict
+	return c.verdict
 }
 
 // collect sorts the state machine's requests into commands and queries.
-func (j *commandChecker) collect(w *raftsim.World) {
-	for i := range j.history {
-		r, ok := j.history[i].Request.(kv.CommandRequest)
+func (c *commandChecker) collect(w *raftsim.World) {
+	for i := range c.history {
+		r, ok := c.history[i].Request.(kv.CommandRequest)
 		op := w.Op(i)
-		op.Operation = j.history[i]
+		op.Operation = c.history[i]
 		switch {
 		case !ok:
 			continue
 		case op.Outcome == linearize.Refused:
-			j.verdict.Refused++
+			c.verdict.Refused++
 			continue
 		case r.Query && op.Outcome == linearize.Answered:
-			j.queries = append(j.queries, boundedQuery{op: i})
+			c.queries = append(c.queries, boundedQuery{op: i})
 		case !r.Query && op.Effect.Applied && !op.Effect.Lost:
-			j.commands = append(j.commands, i)
+			c.commands = append(c.commands, i)
 		case !r.Query && op.Outcome == linearize.Answered:
-			j.reportViolation([]int{i}, "%q was acknowledged, but a new cluster does not have it", j.command(i))
+			c.reportViolation([]int{i}, "%q was acknowledged, but a new cluster does not have it", c.command(i))
 		}
-		j.verdict.Operations++
+		c.verdict.Operations++
 	}
-	slices.SortFunc(j.commands, func(a, b int) int { return cmp.Compare(w.Op(a).Effect.Index, w.Op(b).Effect.Index) })
+	slices.SortFunc(c.commands, func(a, b int) int { return cmp.Compare(w.Op(a).Effect.Index, w.Op(b).Effect.Index) })
 }
 
 // boundQueries computes the allowed positions of each query: after all commands that returned before
 // its call, and before all commands that were called after its return. The history is ordered
 // by calls.
-func (j *commandChecker) boundQueries() {
+func (c *commandChecker) boundQueries() {
 	var ended, called []timedPosition
-	for k, i := range j.commands {
-		op := &j.history[i]
+	for k, i := range c.commands {
+		op := &c.history[i]
 		called = append(called, timedPosition{op.Call, k})
 		if op.Outcome == linearize.Answered {
 			ended = append(ended, timedPosition{op.Return, k + 1})
@@ -85,23 +85,23 @@ func (j *commandChecker) boundQueries() {
 	slices.SortFunc(ended, func(a, b timedPosition) int { return cmp.Compare(a.logicalTime, b.logicalTime) })
 	slices.SortFunc(called, func(a, b timedPosition) int { return cmp.Compare(b.logicalTime, a.logicalTime) })
 	minPosition, k := 0, 0
-	for i := range j.queries {
-		q := &j.queries[i]
-		for ; k < len(ended) && ended[k].logicalTime < j.history[q.op].Call; k++ {
+	for i := range c.queries {
+		q := &c.queries[i]
+		for ; k < len(ended) && ended[k].logicalTime < c.history[q.op].Call; k++ {
 			minPosition = max(minPosition, ended[k].position)
 		}
 		q.minPosition = minPosition
 	}
-	byReturn := make([]*boundedQuery, len(j.queries))
-	for i := range j.queries {
-		byReturn[i] = &j.queries[i]
+	byReturn := make([]*boundedQuery, len(c.queries))
+	for i := range c.queries {
+		byReturn[i] = &c.queries[i]
 	}
 	slices.SortFunc(byReturn, func(a, b *boundedQuery) int {
-		return cmp.Compare(j.history[b.op].Return, j.history[a.op].Return)
+		return cmp.Compare(c.history[b.op].Return, c.history[a.op].Return)
 	})
-	maxPosition, k := len(j.commands), 0
+	maxPosition, k := len(c.commands), 0
 	for _, q := range byReturn {
-		for ; k < len(called) && called[k].logicalTime > j.history[q.op].Return; k++ {
+		for ; k < len(called) && called[k].logicalTime > c.history[q.op].Return; k++ {
 			maxPosition = min(maxPosition, called[k].position)
 		}
 		q.maxPosition = maxPosition
@@ -115,65 +115,65 @@ type timedPosition struct {
 }
 
 // replay executes the commands in the order of the log.
-func (j *commandChecker) replay() {
+func (c *commandChecker) replay() {
 	defer func() { // a panic of the user's state machine
 		if x := recover(); x != nil {
-			j.verdict.Result, j.verdict.Reason = linearize.Undecided, fmt.Sprintf("the state machine panics: %v", x)
+			c.verdict.Result, c.verdict.Reason = linearize.Undecided, fmt.Sprintf("the state machine panics: %v", x)
 		}
 	}()
-	m := j.machine.Clone()
+	m := c.machine.Clone()
 	latest := -1 // the executed command with the latest call
-	ok := j.placeQueries(m.Query, 0)
-	for k := 0; ok && k < len(j.commands); k++ {
-		i := j.commands[k]
-		op := &j.history[i]
-		if latest >= 0 && op.Outcome == linearize.Answered && op.Return < j.history[latest].Call {
-			j.reportViolation([]int{latest, i}, "%q took effect before %q, which had returned before it was called",
-				j.command(latest), j.command(i))
+	ok := c.placeQueries(m.Query, 0)
+	for k := 0; ok && k < len(c.commands); k++ {
+		i := c.commands[k]
+		op := &c.history[i]
+		if latest >= 0 && op.Outcome == linearize.Answered && op.Return < c.history[latest].Call {
+			c.reportViolation([]int{latest, i}, "%q took effect before %q, which had returned before it was called",
+				c.command(latest), c.command(i))
 			return
 		}
-		if latest < 0 || op.Call > j.history[latest].Call {
+		if latest < 0 || op.Call > c.history[latest].Call {
 			latest = i
 		}
-		j.verdict.Order = append(j.verdict.Order, i)
-		if result := m.Apply(j.command(i)); op.Outcome == linearize.Answered && commandResult(op.Response) != result {
-			j.reportViolation([]int{i}, "%q returned %q, but replaying the log gives %q",
-				j.command(i), commandResult(op.Response), result)
+		c.verdict.Order = append(c.verdict.Order, i)
+		if result := m.Apply(c.command(i)); op.Outcome == linearize.Answered && commandResult(op.Response) != result {
+			c.reportViolation([]int{i}, "%q returned %q, but replaying the log gives %q",
+				c.command(i), commandResult(op.Response), result)
 			return
 		}
-		ok = j.placeQueries(m.Query, k+1)
+		ok = c.placeQueries(m.Query, k+1)
 	}
 }
 
 // placeQueries places each waiting query at this log position if the state machine gives the observed response here. It
 // returns false if a query has no possible position left.
-func (j *commandChecker) placeQueries(runQuery func(string) string, position int) bool {
-	for len(j.queries) > 0 && j.queries[0].minPosition <= position {
-		j.waiting, j.queries = append(j.waiting, j.queries[0]), j.queries[1:]
+func (c *commandChecker) placeQueries(runQuery func(string) string, position int) bool {
+	for len(c.queries) > 0 && c.queries[0].minPosition <= position {
+		c.waiting, c.queries = append(c.waiting, c.queries[0]), c.queries[1:]
 	}
-	waiting := j.waiting[:0]
+	waiting := c.waiting[:0]
 	first := int64(math.MaxInt64) // earliest return of the queries that remain
-	for _, q := range j.waiting {
-		op := &j.history[q.op]
-		if first >= op.Call && runQuery(j.command(q.op)) == commandResult(op.Response) {
-			j.verdict.Order = append(j.verdict.Order, q.op)
+	for _, q := range c.waiting {
+		op := &c.history[q.op]
+		if first >= op.Call && runQuery(c.command(q.op)) == commandResult(op.Response) {
+			c.verdict.Order = append(c.verdict.Order, q.op)
 			continue
 		}
 		if q.maxPosition <= position {
-			j.reportViolation([]int{q.op},
+			c.reportViolation([]int{q.op},
 				"the query %q returned %q, which fits no state between its call and its return",
-				j.command(q.op), commandResult(op.Response))
+				c.command(q.op), commandResult(op.Response))
 			return false
 		}
 		first = min(first, op.Return)
 		waiting = append(waiting, q)
 	}
-	j.waiting = waiting
+	c.waiting = waiting
 	return true
 }
 
-func (j *commandChecker) command(i int) string {
-	return j.history[i].Request.(kv.CommandRequest).Command
+func (c *commandChecker) command(i int) string {
+	return c.history[i].Request.(kv.CommandRequest).Command
 }
 
 // commandResult returns the result in a state machine's response, or "" for other responses.
@@ -182,6 +182,6 @@ func commandResult(r kv.Response) string {
 	return command.Result
 }
 
-func (j *commandChecker) reportViolation(conflict []int, format string, args ...any) {
-	j.verdict.Result, j.verdict.Conflict, j.verdict.Reason = linearize.Violation, conflict, fmt.Sprintf(format, args...)
+func (c *commandChecker) reportViolation(conflict []int, format string, args ...any) {
+	c.verdict.Result, c.verdict.Conflict, c.verdict.Reason = linearize.Violation, conflict, fmt.Sprintf(format, args...)
 }

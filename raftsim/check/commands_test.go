@@ -43,10 +43,10 @@ func TestCommandChecker(t *testing.T) {
 // generateCommands generates a short history of additions and queries. The additions' responses fit some order.
 func generateCommands(t *rapid.T) *commandChecker {
 	n := rapid.IntRange(1, 7).Draw(t, "operations")
-	stamps := rapid.Permutation(slices.Collect(countTo(2*n))).Draw(t, "stamps")
+	times := rapid.Permutation(slices.Collect(countTo(2*n))).Draw(t, "times")
 	j := &commandChecker{machine: &simtestutil.Accumulator{}, verdict: linearize.Verdict{Result: linearize.Linearizable}}
 	for i := range n {
-		op := linearize.Operation{Client: i, Call: min(stamps[2*i], stamps[2*i+1]), Return: max(stamps[2*i], stamps[2*i+1]), Outcome: linearize.Answered}
+		op := linearize.Operation{Client: i, Call: min(times[2*i], times[2*i+1]), Return: max(times[2*i], times[2*i+1]), Outcome: linearize.Answered}
 		op.Request = kv.CommandRequest{Command: "1", Query: rapid.Bool().Draw(t, "query")}
 		j.history = append(j.history, op)
 	}
@@ -55,7 +55,7 @@ func generateCommands(t *rapid.T) *commandChecker {
 	for i := range j.history {
 		op := &j.history[i]
 		if op.Request.(kv.CommandRequest).Query {
-			op.Response = kv.CommandResponse{Result: strconv.Itoa(rapid.IntRange(0, n).Draw(t, "answer"))}
+			op.Response = kv.CommandResponse{Result: strconv.Itoa(rapid.IntRange(0, n).Draw(t, "result"))}
 			j.queries = append(j.queries, boundedQuery{op: i})
 			continue
 		}

@@ -33,123 +33,123 @@ type Incremental struct {
 func NewIncremental() *Incremental { return &Incremental{history: guarantee.NewIncremental()} }
 
 // LogicalTime returns the logical time up to which the run has been processed.
-func (f *Incremental) LogicalTime() int64 { return f.logicalTime }
+func (c *Incremental) LogicalTime() int64 { return c.logicalTime }
 
 // SuspectedViolation returns the logical time and a description of the first suspected violation, or 0 if the run is
 // consistent so far.
-func (f *Incremental) SuspectedViolation() (logicalTime int64, what string) {
-	return f.suspectedAt, f.suspicion
+func (c *Incremental) SuspectedViolation() (logicalTime int64, what string) {
+	return c.suspectedAt, c.suspicion
 }
 
 // Invariants returns the results so far for LockOwnership, LeaseIsKept and the workloads' own invariants.
-func (f *Incremental) Invariants() []InvariantResult {
-	if f.invariants == nil {
+func (c *Incremental) Invariants() []InvariantResult {
+	if c.invariants == nil {
 		return nil
 	}
-	return f.invariants.results()
+	return c.invariants.results()
 }
 
 // Advance processes a run up to a logical time, including the entries applied before the next one. w must continue
 // the run of the previous call.
-func (f *Incremental) Advance(w *raftsim.World, logicalTime int64) {
-	if f.invariants == nil {
-		f.invariants = newInvariantChecker(w)
+func (c *Incremental) Advance(w *raftsim.World, logicalTime int64) {
+	if c.invariants == nil {
+		c.invariants = newInvariantChecker(w)
 	}
-	if f.history != nil {
-		f.history.Log = func(recorded int) linearize.AppliedEntry { return w.Record().Applied(recorded - 1) }
+	if c.history != nil {
+		c.history.Log = func(recorded int) linearize.AppliedEntry { return w.Record().Applied(recorded - 1) }
 	}
-	for f.processApplied(w); f.logicalTime < logicalTime; f.processApplied(w) {
-		f.logicalTime++
-		f.processClientEvent(w)
+	for c.processApplied(w); c.logicalTime < logicalTime; c.processApplied(w) {
+		c.logicalTime++
+		c.processClientEvent(w)
 	}
 }
 
 // processApplied processes the log entries that were applied before the next logical time.
-func (f *Incremental) processApplied(w *raftsim.World) {
-	for ; f.applied < w.Record().NumApplied() && w.Record().AppliedTime(f.applied) <= f.logicalTime; f.applied++ {
-		a := w.Record().Applied(f.applied)
-		f.invariants.processApplied(w, f.logicalTime, &a)
-		if f.history != nil {
-			f.history.Apply(&a)
+func (c *Incremental) processApplied(w *raftsim.World) {
+	for ; c.applied < w.Record().NumApplied() && w.Record().AppliedTime(c.applied) <= c.logicalTime; c.applied++ {
+		a := w.Record().Applied(c.applied)
+		c.invariants.processApplied(w, c.logicalTime, &a)
+		if c.history != nil {
+			c.history.Apply(&a)
 		}
 	}
-	if f.history != nil && f.history.SuspectedViolation() != "" {
-		f.suspectedAt, f.suspicion, f.history = f.logicalTime, f.history.SuspectedViolation(), nil
+	if c.history != nil && c.history.SuspectedViolation() != "" {
+		c.suspectedAt, c.suspicion, c.history = c.logicalTime, c.history.SuspectedViolation(), nil
 	}
-	if lost, _ := w.Record().FirstLoss(); f.history != nil && lost > 0 && lost <= f.logicalTime {
-		f.suspectedAt, f.suspicion, f.history = f.logicalTime, "a new cluster lacks records that were applied", nil
+	if lost, _ := w.Record().FirstLoss(); c.history != nil && lost > 0 && lost <= c.logicalTime {
+		c.suspectedAt, c.suspicion, c.history = c.logicalTime, "a new cluster lacks records that were applied", nil
 	}
 }
 
 // processClientEvent processes the call, return, lock acquisition or watch event at the current logical time.
-func (f *Incremental) processClientEvent(w *raftsim.World) {
-	if f.ops < w.NumOps() && w.Op(f.ops).Call == f.logicalTime {
-		if f.history != nil && !isAlarm(w.Op(f.ops).Request) {
-			f.history.Call(f.ops, f.logicalTime)
+func (c *Incremental) processClientEvent(w *raftsim.World) {
+	if c.ops < w.NumOps() && w.Op(c.ops).Call == c.logicalTime {
+		if c.history != nil && !isAlarm(w.Op(c.ops).Request) {
+			c.history.Call(c.ops, c.logicalTime)
 		}
-		f.pendingOps = append(f.pendingOps, f.ops)
-		f.ops++
+		c.pendingOps = append(c.pendingOps, c.ops)
+		c.ops++
 		return
 	}
-	for i, number := range f.pendingOps {
-		if op := w.Op(number); op.Return == f.logicalTime {
-			f.pendingOps = slices.Delete(f.pendingOps, i, i+1)
-			f.processReturn(w, number, &op)
+	for i, number := range c.pendingOps {
+		if op := w.Op(number); op.Return == c.logicalTime {
+			c.pendingOps = slices.Delete(c.pendingOps, i, i+1)
+			c.processReturn(w, number, &op)
 			return
 		}
 	}
-	if f.holdings < w.Record().LockHolds().Len() && w.Record().LockHolds().At(f.holdings).From == f.logicalTime {
-		x := w.Record().LockHolds().At(f.holdings)
-		f.invariants.processLockHold(w, f.logicalTime, &x)
-		f.holdings++
+	if c.holdings < w.Record().LockHolds().Len() && w.Record().LockHolds().At(c.holdings).From == c.logicalTime {
+		x := w.Record().LockHolds().At(c.holdings)
+		c.invariants.processLockHold(w, c.logicalTime, &x)
+		c.holdings++
 		return
 	}
-	if f.history != nil {
-		f.processWatchEvent(w)
+	if c.history != nil {
+		c.processWatchEvent(w)
 	}
 }
 
 // processReturn processes the end of an operation.
-func (f *Incremental) processReturn(w *raftsim.World, number int, op *record.Op) {
-	if f.history != nil && !isAlarm(op.Request) {
+func (c *Incremental) processReturn(w *raftsim.World, number int, op *record.Op) {
+	if c.history != nil && !isAlarm(op.Request) {
 		process := guarantee.Process{Member: uint64(op.Member), Incarnation: op.Incarnation}
-		f.history.Return(number, &op.Operation, process)
+		c.history.Return(number, &op.Operation, process)
 	}
-	f.invariants.processReturn(w, f.logicalTime, number, op)
-	if f.OnOpEnd != nil {
-		f.OnOpEnd(op)
+	c.invariants.processReturn(w, c.logicalTime, number, op)
+	if c.OnOpEnd != nil {
+		c.OnOpEnd(op)
 	}
 }
 
 // processWatchEvent processes an event of a watch stream.
-func (f *Incremental) processWatchEvent(w *raftsim.World) {
-	if f.streams < w.Record().Streams().Len() && w.Record().Streams().At(f.streams).Opened == f.logicalTime {
-		s := w.Record().Streams().At(f.streams)
-		f.streams++
-		f.openStreams = append(f.openStreams, f.streams)
+func (c *Incremental) processWatchEvent(w *raftsim.World) {
+	if c.streams < w.Record().Streams().Len() && w.Record().Streams().At(c.streams).Opened == c.logicalTime {
+		s := w.Record().Streams().At(c.streams)
+		c.streams++
+		c.openStreams = append(c.openStreams, c.streams)
 		if s.Create.Start > 0 {
-			f.history.Watch(f.streams, record.WatchRecord(&s))
+			c.history.Watch(c.streams, record.WatchRecord(&s))
 		}
 		return
 	}
 	deliveries := w.Record().Deliveries()
-	if f.deliveries < deliveries.Len() && deliveries.At(f.deliveries).LogicalTime == f.logicalTime {
-		d := deliveries.At(f.deliveries)
-		f.deliveries++
+	if c.deliveries < deliveries.Len() && deliveries.At(c.deliveries).LogicalTime == c.logicalTime {
+		d := deliveries.At(c.deliveries)
+		c.deliveries++
 		if s := w.Record().Streams().At(int(d.Stream - 1)); d.Response.Created && s.Create.Start == 0 {
 			x := record.WatchRecord(&s)
 			x.From = d.Response.Revision + 1
-			f.history.Watch(int(d.Stream), x)
+			c.history.Watch(int(d.Stream), x)
 		}
 		if b, ok := record.WatchBatch(&d.Response); ok {
-			f.history.Receive(int(d.Stream), &b)
+			c.history.Receive(int(d.Stream), &b)
 		}
 		return
 	}
-	for i, number := range f.openStreams {
-		if w.Record().Streams().At(number-1).Closed == f.logicalTime {
-			f.history.Unwatch(number)
-			f.openStreams = slices.Delete(f.openStreams, i, i+1)
+	for i, number := range c.openStreams {
+		if w.Record().Streams().At(number-1).Closed == c.logicalTime {
+			c.history.Unwatch(number)
+			c.openStreams = slices.Delete(c.openStreams, i, i+1)
 			return
 		}
 	}
