@@ -287,7 +287,7 @@ hashes: ## Compare the hashes of RUNS random configurations natively, on 32 bits
 
 .PHONY: harsh
 harsh: ## Make SEEDS runs with every fault there is.
-	go test ./raftsim -run '^TestHarshSeeds$$' -count=1 -timeout 3h -seeds $(SEEDS)
+	go test ./raftsim -run '^TestStressSeeds$$' -count=1 -timeout 3h -seeds $(SEEDS)
 
 .PHONY: compat
 compat: ## Run PROGRAMS random programs on the real etcd and on ours.

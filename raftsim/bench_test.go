@@ -1,16 +1,18 @@
-package raftsim
+package raftsim_test
 
 import (
 	"fmt"
 	"testing"
 
 	"github.com/castaway-kv/castaway/kv"
+	. "github.com/castaway-kv/castaway/raftsim"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// idle returns an idle cluster of five members, one second after its start.
-func idle(b *testing.B) *World {
-	w := newWorld(b, DefaultConfig(5))
+// idleWorld returns an idle cluster of five members, one second after its start.
+func idleWorld(b *testing.B) *World {
+	w := simtestutil.NewWorld(b, DefaultConfig(5))
 	w.RunUntil(unit.Second)
 	return w
 }
@@ -18,21 +20,12 @@ func idle(b *testing.B) *World {
 // BenchmarkIdle measures simulated seconds per second, with five members that only send
 // heartbeats.
 func BenchmarkIdle(b *testing.B) {
-	w := idle(b)
+	w := idleWorld(b)
 	b.ReportAllocs()
 	for b.Loop() {
 		w.RunUntil(w.Now() + unit.Second)
 	}
 	b.ReportMetric(float64(b.N)/b.Elapsed().Seconds(), "sim-s/s")
-}
-
-// busy returns a cluster of five members with ten clients that put as fast as they can.
-func busy(b *testing.B) *World {
-	c := DefaultConfig(5)
-	for i := range 10 {
-		c.Clients = append(c.Clients, Client{Name: fmt.Sprint(i), Timeout: unit.Second, Workload: &putter{key: fmt.Sprint("k", i)}})
-	}
-	return newWorld(b, c)
 }
 
 // BenchmarkBusy measures events per second under load. Each iteration is a new run, because the
@@ -41,7 +34,7 @@ func BenchmarkBusy(b *testing.B) {
 	b.ReportAllocs()
 	events, ops := int64(0), 0
 	for b.Loop() {
-		w := busy(b)
+		w := simtestutil.BusyWorld(b)
 		w.RunUntil(2 * unit.Second)
 		events += w.Steps()
 		ops += w.NumOps()
@@ -58,7 +51,7 @@ func BenchmarkFaults(b *testing.B) {
 	events, ops, seed := int64(0), 0, uint64(0)
 	for b.Loop() {
 		seed++
-		w := newWorld(b, faulty(seed, length))
+		w := simtestutil.NewWorld(b, longStressConfig(seed, length))
 		w.RunUntil(length)
 		if w.Violation() != nil {
 			b.Fatal(w.Violation())
@@ -72,9 +65,9 @@ func BenchmarkFaults(b *testing.B) {
 	b.ReportMetric(float64(ops)/runs, "ops/sim-s")
 }
 
-// faulty returns a long run with five faults or repairs per second.
-func faulty(seed uint64, length unit.Time) Config {
-	roll := seededDice(seed)
+// longStressConfig returns a long run with five faults or repairs per second.
+func longStressConfig(seed uint64, length unit.Time) Config {
+	rng := simtestutil.SeededRand(seed)
 	c := DefaultConfig(5)
 	c.Seed = seed
 	c.Options.LeaseRead = true
@@ -84,22 +77,22 @@ func faulty(seed uint64, length unit.Time) Config {
 	for i := range 8 {
 		c.Clients = append(c.Clients, Client{
 			Name: fmt.Sprint("c", i), Timeout: 500 * unit.Millisecond, Think: unit.Range{Min: 40 * unit.Millisecond, Max: 60 * unit.Millisecond},
-			Workload: &counter{key: fmt.Sprint("k", i/2), left: -1},
+			Workload: &simtestutil.Counter{Key: fmt.Sprint("k", i/2), Remaining: -1},
 		})
 	}
-	c.Schedule = harshSchedule(roll, &c, length)
+	c.Schedule = simtestutil.StressSchedule(rng, &c, length)
 	return c
 }
 
-// large returns a world whose members have 10,000 keys and as many log entries.
-func large(b *testing.B) *World {
+// largeWorld returns a world whose members have 10,000 keys and as many log entries.
+func largeWorld(b *testing.B) *World {
 	c := DefaultConfig(5)
 	c.Snapshots.Every = 0
 	for i := range 8 {
-		c.Clients = append(c.Clients, Client{Name: fmt.Sprint(i), Timeout: unit.Second, Workload: &filler{prefix: fmt.Sprint("k", i, "/")}})
+		c.Clients = append(c.Clients, Client{Name: fmt.Sprint(i), Timeout: unit.Second, Workload: &keyFiller{prefix: fmt.Sprint("k", i, "/")}})
 	}
-	w := newWorld(b, c)
-	for w.safety.CommitIndex() < 10_000 {
+	w := simtestutil.NewWorld(b, c)
+	for w.CommitIndex() < 10_000 {
 		w.RunUntil(w.Now() + 100*unit.Millisecond)
 	}
 	if n := w.CommittedStore().Revision(); n < 10_000 {
@@ -108,20 +101,20 @@ func large(b *testing.B) *World {
 	return w
 }
 
-// filler puts one key after the other.
-type filler struct {
+// keyFiller puts one key after the other.
+type keyFiller struct {
 	prefix string
 	n      int
 }
 
 // Next implements Workload.
-func (f *filler) Next(*Turn) (kv.Request, bool) {
+func (f *keyFiller) Next(*Turn) (kv.Request, bool) {
 	f.n++
 	return kv.PutRequest{Key: fmt.Sprint(f.prefix, f.n), Value: "0123456789abcdef"}, true
 }
 
 // Clone implements Workload.
-func (f *filler) Clone() Workload {
+func (f *keyFiller) Clone() Workload {
 	c := *f
 	return &c
 }
@@ -129,7 +122,7 @@ func (f *filler) Clone() Workload {
 // BenchmarkClone measures the clone of a world whose members have 10,000 keys and as many log
 // entries.
 func BenchmarkClone(b *testing.B) {
-	w := large(b)
+	w := largeWorld(b)
 	b.ReportAllocs()
 	for b.Loop() {
 		w.Clone()
@@ -139,7 +132,7 @@ func BenchmarkClone(b *testing.B) {
 // BenchmarkCheckpoint measures the cost of a clone of the same world, and of the next 256
 // events. The number of bytes is proportional to the changes.
 func BenchmarkCheckpoint(b *testing.B) {
-	w := large(b)
+	w := largeWorld(b)
 	b.ReportAllocs()
 	for b.Loop() {
 		checkpoints = append(checkpoints[:0], w.Clone())

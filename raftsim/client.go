@@ -167,10 +167,10 @@ func (w *World) memberFor(c *client, t action.Target) raft.ID {
 }
 
 // invoke starts an operation.
-func (w *World) invoke(i int, entry action.Target, request kv.Request, byHand bool) {
+func (w *World) invoke(i int, entry action.Target, request kv.Request, manual bool) {
 	c := &w.clients[i]
 	c.op = w.record.BeginOp(i, w.config.Clients[i].Name, request, w.now)
-	c.entry, c.byHand = entry, byHand
+	c.entry, c.byHand = entry, manual
 	w.sendRequest(i, trace.OpInvoked)
 }
 

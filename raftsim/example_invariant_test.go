@@ -50,7 +50,7 @@ func (k *Worker) Clone() raftsim.Workload {
 	return &c
 }
 
-// Invariant implements raftsim.Checked: no job is taken twice.
+// Invariant implements raftsim.CheckedWorkload: no job is taken twice.
 func (k *Worker) Invariant() raftsim.Invariant {
 	taken := map[string]bool{}
 	return raftsim.Invariant{Name: "JobIsTakenOnce", Observe: func(r kv.Request, response kv.Response) string {

@@ -14,17 +14,15 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Till is an example of a user's state machine: an account. With Forgetful it has a bug: its
-// snapshots do not contain that it is closed.
-type Till struct {
-	Forgetful bool
-	cents     int
-	closed    bool
+// Account is an example of a user's state machine. With Buggy, its snapshots omit whether it is closed.
+type Account struct {
+	Buggy  bool
+	cents  int
+	closed bool
 }
 
-// Apply implements machine.StateMachine: "add 5" adds five cents and returns the balance,
-// "close" ends that.
-func (t *Till) Apply(command string) string {
+// Apply implements machine.StateMachine: "add 5" adds five cents, unless "close" came before. It returns the balance.
+func (t *Account) Apply(command string) string {
 	if command == "close" {
 		t.closed = true
 	} else if n, err := strconv.Atoi(strings.TrimPrefix(command, "add ")); err == nil && !t.closed {
@@ -34,25 +32,25 @@ func (t *Till) Apply(command string) string {
 }
 
 // Query implements machine.StateMachine and returns the balance.
-func (t *Till) Query(string) string { return strconv.Itoa(t.cents) }
+func (t *Account) Query(string) string { return strconv.Itoa(t.cents) }
 
 // Clone implements machine.StateMachine.
-func (t *Till) Clone() machine.StateMachine {
+func (t *Account) Clone() machine.StateMachine {
 	c := *t
 	return &c
 }
 
 // Save implements machine.StateMachine.
-func (t *Till) Save() string { return fmt.Sprint(t.cents, " ", t.closed && !t.Forgetful) }
+func (t *Account) Save() string { return fmt.Sprint(t.cents, " ", t.closed && !t.Buggy) }
 
 // Restore implements machine.StateMachine.
-func (t *Till) Restore(state string) (machine.StateMachine, error) {
-	c := Till{Forgetful: t.Forgetful}
+func (t *Account) Restore(state string) (machine.StateMachine, error) {
+	c := Account{Buggy: t.Buggy}
 	_, err := fmt.Sscan(state, &c.cents, &c.closed)
 	return &c, err
 }
 
-// Cashier is a workload for the state machine: it adds to the till, and closes it at some time.
+// Cashier is a workload for the state machine: it pays into the account, and closes it halfway through.
 type Cashier struct {
 	Adds int
 	made int
@@ -79,10 +77,10 @@ func (c *Cashier) Clone() raftsim.Workload {
 	return &d
 }
 
-// tillConfig returns a cluster with a till, whose members crash and restart.
-func tillConfig(seed uint64, till *Till) raftsim.Config {
+// accountConfig returns a cluster that replicates an account, and whose members crash and restart.
+func accountConfig(seed uint64, account *Account) raftsim.Config {
 	config := raftsim.DefaultConfig(3)
-	config.Seed, config.Machine = seed, till
+	config.Seed, config.Machine = seed, account
 	config.Snapshots = raftsim.Snapshots{Every: 20, Keep: 5, Chunk: 1000}
 	for _, name := range []string{"ann", "bob"} {
 		config.Clients = append(config.Clients, raftsim.Client{Name: name, Timeout: unit.Second, Workload: &Cashier{Adds: 60}})
@@ -96,11 +94,11 @@ func tillConfig(seed uint64, till *Till) raftsim.Config {
 	return config
 }
 
-// firstBroken runs many seeds and returns the first failure. Another run with the same seed
+// firstFailure runs many seeds and returns the first failure. Another run with the same seed
 // fails in the same way.
-func firstBroken(seeds uint64, till *Till) error {
+func firstFailure(seeds uint64, account *Account) error {
 	for seed := range seeds {
-		w, err := raftsim.New(tillConfig(seed, till))
+		w, err := raftsim.New(accountConfig(seed, account))
 		if err != nil {
 			return err
 		}
@@ -113,15 +111,15 @@ func firstBroken(seeds uint64, till *Till) error {
 }
 
 // A test over many seeds.
-func TestTill(t *testing.T) {
-	if err := firstBroken(100, &Till{}); err != nil {
+func TestAccount(t *testing.T) {
+	if err := firstFailure(100, &Account{}); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // A bug in a user's state machine, which the simulation finds.
 func ExampleConfig_machine() {
-	fmt.Println(firstBroken(100, &Till{Forgetful: true}))
+	fmt.Println(firstFailure(100, &Account{Buggy: true}))
 	// Output:
 	// seed 0, event 1725: raftsim: violation (111 operations): StateMachineSafety is broken: the state machine of S3 answers "add 75" at index 82 with "2236", and that of another member answered "2161"
 }

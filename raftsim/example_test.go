@@ -11,7 +11,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// A cluster with a client, a cut and a crash, step by step.
+// A cluster with a client, a partition and a crash, step by step.
 func Example() {
 	config := raftsim.DefaultConfig(3)
 	config.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: 500 * unit.Millisecond}}
@@ -22,8 +22,8 @@ func Example() {
 	w.RunWhile(func(w *raftsim.World) bool { return w.Leader() == 0 }, 10*unit.Second)
 	leader := action.Target(w.Leader())
 
-	// The leader is cut off from the others. Clients can reach it, but it can't reach a
-	// majority. Therefore the outcome of the request is unknown.
+	// The leader is isolated. Clients can reach it, but it can't reach a majority, so the outcome of the request is
+	// unknown.
 	must(w.Do(action.Partition{A: []action.Target{leader}}))
 	_, err = w.Send("ann", leader, kv.PutRequest{Key: "color", Value: "red"})
 	fmt.Println("unknown:", errors.Is(err, raftsim.ErrUnknownOutcome))

@@ -1,35 +1,43 @@
 package raftsim
 
-import "github.com/castaway-kv/castaway/raft"
-
-// These are shared with the external tests, which use package workload. That package imports
-// this one.
-var (
-	NewWorld     = newWorld
-	RoughConfig  = roughConfig
-	HarshConfig  = harshConfig
-	RunHarsh     = runHarsh
-	Unsettled    = unsettled
-	CheckHistory = checkHistory
-	CheckEffects = checkEffects
-	Watching     = watching
-	EventsOf     = eventsOf
-	RunBursts    = runBursts
-	Words        = words
-	RapidDice    = rapidDice
-	SeededDice   = seededDice
+import (
+	"github.com/castaway-kv/castaway/raft"
+	"github.com/castaway-kv/castaway/raftsim/internal/disk"
+	"github.com/castaway-kv/castaway/raftsim/internal/safety"
+	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Types and constants of the harness.
-type (
-	Dice    = dice
-	Checker = checker
-)
+// Most tests are external, because package simtestutil imports this one. These are the internals that they need.
 
 const (
-	Rough    = rough
-	Patience = patience
+	MaxQueuedRequests = maxWaiting
+	MinBackoff        = retryPause
 )
 
-// IsMember reports whether a member belongs to the committed configuration.
-func (w *World) IsMember(id raft.ID) bool { return w.safety.Config().IsMember(id) }
+var Backoff = pauseAfter
+
+func (w *World) Safety() *safety.Checker { return &w.safety }
+
+func (w *World) Storage(id raft.ID) *disk.Storage { return &w.host(id).storage }
+
+func (w *World) Workload(client int) Workload { return w.clients[client].workload }
+
+// HasSettled reports whether a Settle action has completed.
+func (w *World) HasSettled() bool { return w.draining && w.settleDeadline == 0 }
+
+// MinResponseDeadline returns the time after which a request is overdue in a cluster without a backlog.
+func (c *Config) MinResponseDeadline() unit.Time { return maxResponseRounds * c.responseRound() }
+
+// QueuedClientTimers counts the turns and the timeouts of clients in the event queue.
+func (w *World) QueuedClientTimers() (turns, timeouts int) {
+	for _, k := range w.queue.heap {
+		switch w.queue.arena[k.slot()].kind {
+		case doThink:
+			turns++
+		case doTimeout:
+			timeouts++
+		default:
+		}
+	}
+	return turns, timeouts
+}

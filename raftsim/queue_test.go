@@ -15,13 +15,13 @@ import (
 type modelEvent struct {
 	at    unit.Time
 	class int
-	// place among the events of its class: a sequence number, or a timer's owner.
-	place int
-	h     scheduledEvent
+	// rank among the events of its class: a sequence number, or a timer's owner.
+	rank  int
+	event scheduledEvent
 }
 
-func comparePlanned(a, b modelEvent) int {
-	return slices.Compare([]int{int(a.at), a.class, a.place}, []int{int(b.at), b.class, b.place})
+func compareModelEvents(a, b modelEvent) int {
+	return slices.Compare([]int{int(a.at), a.class, a.rank}, []int{int(b.at), b.class, b.rank})
 }
 
 // The queue behaves like a sorted list.
@@ -32,36 +32,36 @@ func TestQueue(t *testing.T) {
 		n := 0
 		take := func(t *rapid.T, q *queue, model []modelEvent) []modelEvent {
 			at, h := q.take()
-			if want := model[0]; at != want.at || h.kind != want.h.kind || h.number != want.h.number {
-				t.Fatalf("took %v %d at %d, want %v %d at %d", h.kind, h.number, at, want.h.kind, want.h.number, want.at)
+			if want := model[0]; at != want.at || h.kind != want.event.kind || h.number != want.event.number {
+				t.Fatalf("took %v %d at %d, want %v %d at %d", h.kind, h.number, at, want.event.kind, want.event.number, want.at)
 			}
 			return model[1:]
 		}
 		t.Repeat(map[string]func(*rapid.T){
 			"add": func(t *rapid.T) {
 				n++
-				p := modelEvent{at: unit.Time(rapid.IntRange(0, 5).Draw(t, "at")), place: n}
-				p.h = scheduledEvent{kind: rapid.SampledFrom([]scheduledKind{doStart, doAction, doDeliver, doReply, doWake, doTimeout}).Draw(t, "kind")}
-				p.h.number = uint64(n)
-				switch p.h.kind {
+				p := modelEvent{at: unit.Time(rapid.IntRange(0, 5).Draw(t, "at")), rank: n}
+				p.event = scheduledEvent{kind: rapid.SampledFrom([]scheduledKind{doStart, doAction, doDeliver, doReply, doWake, doTimeout}).Draw(t, "kind")}
+				p.event.number = uint64(n)
+				switch p.event.kind {
 				case doStart:
 				case doAction:
-					p.class, p.place = 1, 0
+					p.class, p.rank = 1, 0
 				case doWake:
-					p.h.member = raft.ID(rapid.IntRange(1, action.MaxMembers).Draw(t, "member"))
-					p.class, p.place = 3, int(p.h.member)
+					p.event.member = raft.ID(rapid.IntRange(1, action.MaxMembers).Draw(t, "member"))
+					p.class, p.rank = 3, int(p.event.member)
 				case doTimeout:
-					p.h.client = rapid.IntRange(0, MaxClients-1).Draw(t, "client")
-					p.class, p.place = 3, 1000+p.h.client
+					p.event.client = rapid.IntRange(0, MaxClients-1).Draw(t, "client")
+					p.class, p.rank = 3, 1000+p.event.client
 				default:
 					p.class = 2
 				}
-				if (p.class == 1 || p.class == 3) && slices.ContainsFunc(model, func(o modelEvent) bool { return comparePlanned(o, p) == 0 }) {
-					t.Skip("a timer stands once at one moment")
+				if (p.class == 1 || p.class == 3) && slices.ContainsFunc(model, func(o modelEvent) bool { return compareModelEvents(o, p) == 0 }) {
+					t.Skip("a timer is queued at most once for the same time")
 				}
-				q.add(p.at, p.h)
+				q.add(p.at, p.event)
 				model = append(model, p)
-				slices.SortFunc(model, comparePlanned)
+				slices.SortFunc(model, compareModelEvents)
 			},
 			"take": func(t *rapid.T) {
 				if len(model) == 0 {

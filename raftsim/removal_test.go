@@ -1,4 +1,4 @@
-package raftsim
+package raftsim_test
 
 import (
 	"strings"
@@ -6,90 +6,92 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
+	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// watched returns a cluster of three with a client that watches at S3.
-func watched(schedule ...action.Scheduled) Config {
+// watchAtS3Config returns a cluster of three with a client that watches at S3.
+func watchAtS3Config(schedule ...action.Scheduled) Config {
 	c := DefaultConfig(3)
 	c.Clients = []Client{{Name: "you", Manual: true, Timeout: unit.Second}, {Name: "v", Manual: true, Timeout: unit.Second}}
 	c.Schedule = append([]action.Scheduled{{At: unit.Second, Action: action.StartWatch{Client: "v", Member: 3, Watch: action.Watch{Span: kv.Span{Key: "k"}}}}}, schedule...)
 	return c
 }
 
-func at(member action.Target, request kv.Request) action.Action {
+func invokeAt(member action.Target, request kv.Request) action.Action {
 	return action.Invoke{Client: "you", Member: member, Request: request}
 }
 
-// storyOf runs a world until a moment and returns its story.
-func storyOf(w *World, until unit.Time) string {
-	var story strings.Builder
+// traceUntil runs a world until the given time and returns its trace.
+func traceUntil(w *World, until unit.Time) string {
+	var lines strings.Builder
 	for next, ok := w.NextStepTime(); ok && next <= until; next, ok = w.NextStepTime() {
 		w.Step()
 		for i := range w.Events() {
 			if text, ok := w.Events()[i].Sentence(); ok {
-				story.WriteString(text + "\n")
+				lines.WriteString(text + "\n")
 			}
 		}
 	}
-	return story.String()
+	return lines.String()
 }
 
-// A removed member stops as soon as it can reach one that knows, and does not start again. Its
-// clients go on elsewhere.
+// A removed member stops as soon as it reaches a member that knows of the removal, and can't restart. Its clients
+// move to other members.
 func TestRemovedMemberStops(t *testing.T) {
 	stale := kv.RangeRequest{Span: kv.Span{Key: "k"}, Serializable: true}
-	w := newWorld(t, watched(
+	w := simtestutil.NewWorld(t, watchAtS3Config(
 		action.Scheduled{At: 2 * unit.Second, Action: action.Partition{A: []action.Target{3}}},
 		action.Scheduled{At: 3 * unit.Second, Action: action.Reconfigure{Remove: []action.Target{3}}},
-		action.Scheduled{At: 4 * unit.Second, Action: at(action.Leader, kv.PutRequest{Key: "k", Value: "new"})},
-		action.Scheduled{At: 5 * unit.Second, Action: at(3, stale)},
+		action.Scheduled{At: 4 * unit.Second, Action: invokeAt(action.Leader, kv.PutRequest{Key: "k", Value: "new"})},
+		action.Scheduled{At: 5 * unit.Second, Action: invokeAt(3, stale)},
 		action.Scheduled{At: 6 * unit.Second, Action: action.Heal{}},
-		action.Scheduled{At: 7 * unit.Second, Action: at(3, stale)},
+		action.Scheduled{At: 7 * unit.Second, Action: invokeAt(3, stale)},
 		action.Scheduled{At: 8 * unit.Second, Action: action.Restart{Member: 3}},
 		action.Scheduled{At: 9 * unit.Second, Action: action.Settle{Within: 10 * unit.Second}},
 	))
-	story := storyOf(w, 20*unit.Second)
-	mustTell(t, story,
+	lines := traceUntil(w, 20*unit.Second)
+	requireSentences(t, lines,
 		"you: get k --consistency=s → (none)",
 		"S3 hears from S1 that it was removed from the cluster: it stops for good",
 		"v: the watch ends: the connection to S3 broke",
 		"you: get k --consistency=s → refused by S3, it did not happen: connection refused",
 		"skipped: restart S3: a removed member does not come back: add one with a new number",
 	)
-	heard := w.Record().Deliveries().Slice()
-	if last := heard[len(heard)-1]; last.Member == 3 || len(last.Response.Events) != 1 || !strings.Contains(story, "the cluster has settled") {
-		t.Errorf("%+v\n%s", last, story)
+	received := w.Record().Deliveries().Slice()
+	if last := received[len(received)-1]; last.Member == 3 || len(last.Response.Events) != 1 || !strings.Contains(lines, "the cluster has settled") {
+		t.Errorf("%+v\n%s", last, lines)
 	}
 	if m := w.Member(3); m.Up || !m.Removed || !m.Dead {
 		t.Errorf("%+v", m)
 	}
 }
 
-// A member that was down while it was removed hears of that when it is back, and a learner too.
+// A voter or learner that was removed while it was down learns of that when it restarts.
 func TestRemovedWhileDown(t *testing.T) {
 	for _, add := range []action.Reconfigure{{Add: []action.Target{4}}, {AddLearner: []action.Target{4}}} {
-		story := storyOf(newWorld(t, watched(
+		lines := traceUntil(simtestutil.NewWorld(t, watchAtS3Config(
 			action.Scheduled{At: unit.Second, Action: add},
 			action.Scheduled{At: 2 * unit.Second, Action: action.Kill{Member: 4}},
 			action.Scheduled{At: 3 * unit.Second, Action: action.Reconfigure{Remove: []action.Target{4}}},
 			action.Scheduled{At: 4 * unit.Second, Action: action.Restart{Member: 4}},
 		)), 5*unit.Second)
-		mustTell(t, story, "S4 hears from S1 that it was removed from the cluster: it stops for good")
+		requireSentences(t, lines, "S4 hears from S1 that it was removed from the cluster: it stops for good")
 	}
 }
 
-// With the rules of the paper, removed members go on, whether they know of their removal or not (§6).
+// With the paper's options, removed members keep running, whether or not they know of their removal (§6).
 func TestRemovedMemberOfThePaper(t *testing.T) {
 	for _, of := range []string{"a follower", "the leader"} {
-		c := watched()
+		c := watchAtS3Config()
 		c.Options = raft.PaperOptions()
-		w := newWorld(t, c)
+		w := simtestutil.NewWorld(t, c)
 		w.RunUntil(2 * unit.Second)
 		id := w.Leader()
 		if of == "a follower" {
-			id = w.nextEndpoint(id)
+			id = id%3 + 1
 		}
 		if err := w.Do(action.Reconfigure{Remove: []action.Target{action.Target(id)}}); err != nil {
 			t.Fatal(err)
@@ -100,8 +102,8 @@ func TestRemovedMemberOfThePaper(t *testing.T) {
 	}
 }
 
-// A member that has not applied the removal itself does not tell of it.
-func TestUnawareMembersDontTell(t *testing.T) {
+// Only a member that has applied a removal reports it to the removed member.
+func TestRemovalIsReportedOnlyAfterApply(t *testing.T) {
 	c := DefaultConfig(5)
 	c.Schedule = []action.Scheduled{
 		{At: 0, Action: action.Timeout{Member: 1}},
@@ -109,11 +111,11 @@ func TestUnawareMembersDontTell(t *testing.T) {
 		{At: 2 * unit.Second, Action: action.Reconfigure{Remove: []action.Target{5}}},
 		{At: 4 * unit.Second, Action: action.Heal{}},
 	}
-	w := newWorld(t, c)
+	w := simtestutil.NewWorld(t, c)
 	if w.RunUntil(4*unit.Second - 1); !w.Member(5).Removed || !w.Member(5).Up {
 		t.Errorf("with S4 alone: %+v", w.Member(5))
 	}
 	if w.RunUntil(5 * unit.Second); w.Member(5).Up {
-		t.Error("it goes on when it reaches the others")
+		t.Error("S5 keeps running after the partition heals")
 	}
 }

@@ -1,8 +1,9 @@
-package raftsim
+package raftsim_test
 
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -12,15 +13,18 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/linearize/guarantee"
+	"github.com/castaway-kv/castaway/raft"
+	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// watching adds clients that watch: all keys from the start; one key from then on, slowly; and
+// withWatchers adds clients that watch: all keys from the start; one key from then on, slowly; and
 // all keys with their previous values.
-func watching(c Config, timeout unit.Time) Config {
+func withWatchers(c Config, timeout unit.Time) Config {
 	for _, x := range []Client{
 		{Name: "all", Watch: &action.Watch{Span: kv.Prefix(""), Start: 1, RequireLeader: true}},
 		{Name: "slow", Watch: &action.Watch{Span: kv.Span{Key: "k0"}, Window: 1}, Think: unit.Range{Min: 50 * unit.Millisecond, Max: 300 * unit.Millisecond}},
@@ -32,8 +36,8 @@ func watching(c Config, timeout unit.Time) Config {
 	return c
 }
 
-// heard returns what a client has received on all its streams.
-func heard(w *World, client int) (events []kv.Event, compactions int) {
+// receivedEvents returns what a client has received on all its streams.
+func receivedEvents(w *World, client int) (events []kv.Event, compactions int) {
 	for _, d := range w.Record().Deliveries().Slice() {
 		if d.Client == client {
 			events = append(events, d.Response.Events...)
@@ -68,17 +72,17 @@ func eventsOf(t interface{ Fatal(...any) }, store *mvcc.Store, x *action.Watch, 
 	return events
 }
 
-// words returns events as text, for comparisons.
-func words(events []kv.Event) (all []string) {
+// formatEvents returns events as text, for comparisons.
+func formatEvents(events []kv.Event) (all []string) {
 	for _, e := range events {
 		all = append(all, watch.Response{Events: []kv.Event{e}}.String())
 	}
 	return all
 }
 
-// firstHeard returns the first revision whose events a client must receive: the one after the
+// firstWatchedRevision returns the first revision whose events a client must receive: the one after the
 // revision at which its first stream was created.
-func firstHeard(w *World, client int, x *action.Watch) kv.Revision {
+func firstWatchedRevision(w *World, client int, x *action.Watch) kv.Revision {
 	for _, d := range w.Record().Deliveries().Slice() {
 		if d.Client == client && x.Start == 0 {
 			return d.Response.Revision + 1
@@ -87,21 +91,17 @@ func firstHeard(w *World, client int, x *action.Watch) kv.Revision {
 	return x.Start
 }
 
-func checkWatchers(t interface {
-	Fatal(...any)
-	Errorf(string, ...any)
-}, w *World,
-) {
-	for i := range w.config.Clients {
-		x := w.config.Clients[i].Watch
+func checkWatchers(t testingT, w *World) {
+	for i := range w.Config().Clients {
+		x := w.Config().Clients[i].Watch
 		if x == nil {
 			continue
 		}
-		got, _ := heard(w, i)
+		got, _ := receivedEvents(w, i)
 		store := w.CommittedStore()
-		want := words(eventsOf(t, store, x, firstHeard(w, i, x), store.Revision()))
-		if !slices.Equal(words(got), want) {
-			t.Errorf("client %s heard\n%v\nwant\n%v", w.config.Clients[i].Name, words(got), want)
+		want := formatEvents(eventsOf(t, store, x, firstWatchedRevision(w, i, x), store.Revision()))
+		if !slices.Equal(formatEvents(got), want) {
+			t.Errorf("client %s received\n%v\nwant\n%v", w.Config().Clients[i].Name, formatEvents(got), want)
 		}
 	}
 }
@@ -111,25 +111,25 @@ func checkWatchers(t interface {
 func TestWatchers(t *testing.T) {
 	streams := map[trace.Cause]int{}
 	rapid.Check(t, func(t *rapid.T) {
-		c := watching(roughConfig(rapidDice(t)), 700*unit.Millisecond)
+		c := withWatchers(simtestutil.FaultyConfig(simtestutil.RapidRand(t)), 700*unit.Millisecond)
 		c.Options.NoOp = true // the last events must come without another request
-		w := newWorld(t, c)
-		half := unit.Time(rapid.Int64Range(0, int64(rough)).Draw(t, "half"))
+		w := simtestutil.NewWorld(t, c)
+		half := unit.Time(rapid.Int64Range(0, int64(simtestutil.FaultPeriod)).Draw(t, "half"))
 		w.RunUntil(half)
 		clone := w.Clone()
 		missing := "?"
-		for at := rough; at <= rough+60*unit.Second && missing != "" && w.violation == nil; at += unit.Second {
+		for at := simtestutil.FaultPeriod; at <= simtestutil.FaultPeriod+60*unit.Second && missing != "" && w.Violation() == nil; at += unit.Second {
 			w.RunUntil(at)
-			missing = unsettled(w)
+			missing = whyNotConverged(w)
 		}
-		if w.violation != nil || missing != "" {
-			t.Fatal(w.violation, missing)
+		if w.Violation() != nil || missing != "" {
+			t.Fatal(w.Violation(), missing)
 		}
 		w.RunUntil(w.Now() + 20*unit.Second) // the slow client
 		checkWatchers(t, w)
 		clone.RunUntil(w.Now())
 		if clone.Hash() != w.Hash() || clone.Record().Deliveries().Len() != w.Record().Deliveries().Len() {
-			t.Errorf("the clone of %d ns went another way", half)
+			t.Errorf("the clone of %d ns diverged", half)
 		}
 		for _, s := range w.Record().Streams().Slice() {
 			streams[s.Cause]++
@@ -144,22 +144,22 @@ func TestWatchers(t *testing.T) {
 
 // A stream without events stays open. Only a client that requests progress notifications notices
 // that its member has hung.
-func TestSilence(t *testing.T) {
+func TestIdleStream(t *testing.T) {
 	c := DefaultConfig(3)
 	c.Clients = []Client{
 		{Name: "waits", Endpoint: 2, Timeout: unit.Second, Watch: &action.Watch{Span: kv.Prefix("")}},
-		{Name: "asks", Timeout: unit.Second, Watch: &action.Watch{Span: kv.Prefix(""), Progress: true}},
+		{Name: "polls", Timeout: unit.Second, Watch: &action.Watch{Span: kv.Prefix(""), Progress: true}},
 	}
-	w := newWorld(t, c)
+	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(10 * unit.Second)
 	if n := w.Record().Streams().Len(); n != 2 {
 		t.Errorf("%d streams", n)
 	}
 	if n := w.Record().Deliveries().Len(); n < 15 {
-		t.Errorf("%d responses are heard", n)
+		t.Errorf("%d responses are received", n)
 	}
-	asked := w.Client(1).Member
-	if err := w.Do(action.Pause{Member: action.Target(asked)}); err != nil {
+	member := w.Client(1).Member
+	if err := w.Do(action.Pause{Member: action.Target(member)}); err != nil {
 		t.Fatal(err)
 	}
 	if err := w.Do(action.Pause{Member: 2}); err != nil {
@@ -167,55 +167,31 @@ func TestSilence(t *testing.T) {
 	}
 	w.Run(3 * unit.Second)
 	for _, s := range w.Record().Streams().Slice()[:2] {
-		if closed := s.Closed != 0; closed != (s.Name == "asks") || closed && s.Cause != trace.CauseTimeout {
+		if closed := s.Closed != 0; closed != (s.Name == "polls") || closed && s.Cause != trace.CauseTimeout {
 			t.Errorf("%+v", s)
 		}
 	}
 }
 
-// A client that was asleep processes what has arrived before it gives up its stream.
-func TestSilenceAfterSleep(t *testing.T) {
+// A client that resumes after a pause processes the responses that have arrived before it times out its stream.
+func TestIdleStreamAfterPause(t *testing.T) {
 	c := DefaultConfig(3)
 	c.Clients = []Client{{Name: "w", Timeout: unit.Second, Watch: &action.Watch{Span: kv.Prefix(""), Progress: true}}}
 	c.Schedule = []action.Scheduled{{At: 1200 * unit.Millisecond, Action: action.PauseClient{Client: "w", For: 5 * unit.Second}}}
-	w := newWorld(t, c)
+	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(10 * unit.Second)
 	if n := w.Record().Streams().Len(); n != 1 {
 		t.Errorf("%d streams", n)
 	}
 }
 
-// missesRevisions returns a run in which a client is away while the revisions that it needs are
-// compacted.
-func missesRevisions() Config {
-	c := DefaultConfig(3)
-	c.Clients = []Client{
-		{Name: "you", Manual: true, Timeout: unit.Second},
-		{Name: "w", Timeout: 5 * unit.Second, Endpoint: 1, Watch: &action.Watch{Span: kv.Prefix("k"), Start: 1}},
-	}
-	by := func(at unit.Time, r kv.Request) {
-		c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: action.Invoke{Client: "you", Member: action.Leader, Request: r, Then: nil, Ranged: false, JSON: false}})
-	}
-	for i := range 10 {
-		by(unit.Second+unit.Time(i)*100*unit.Millisecond, put("k", fmt.Sprint(i)))
-	}
-	c.Schedule = append(c.Schedule, action.Scheduled{At: 1250 * unit.Millisecond, Action: action.PauseClient{Client: "w", For: 4 * unit.Second}},
-		action.Scheduled{At: 2500 * unit.Millisecond, Action: action.Crash{Member: 1}}, action.Scheduled{At: 2600 * unit.Millisecond, Action: action.Restart{Member: 1}})
-	for i := range 20 {
-		by(2*unit.Second+unit.Time(i)*10*unit.Millisecond, put("k", fmt.Sprint(10+i)))
-	}
-	by(4*unit.Second, kv.CompactRequest{Revision: 25})
-	by(8*unit.Second, put("k", "last"))
-	return c
-}
-
-// A client that is told of a compaction reads the keys, and continues right after the answer.
+// After a compaction error, a client reads the keys and resumes its watch right after the revision of that read.
 func TestWatchCompacted(t *testing.T) {
-	w := newWorld(t, missesRevisions())
+	w := simtestutil.NewWorld(t, simtestutil.CompactedWatchConfig())
 	w.RunUntil(10 * unit.Second)
-	events, compactions := heard(w, 1)
+	events, compactions := receivedEvents(w, 1)
 	if compactions != 1 {
-		t.Fatalf("%d compactions are heard of", compactions)
+		t.Fatalf("%d compactions were reported", compactions)
 	}
 	var read record.Op
 	for i := range w.NumOps() {
@@ -235,33 +211,9 @@ func TestWatchCompacted(t *testing.T) {
 	}
 }
 
-func TestAfter(t *testing.T) {
-	event := func(r kv.Revision) []kv.Event {
-		return []kv.Event{{KV: kv.KeyValue{ModRevision: 2}}, {KV: kv.KeyValue{ModRevision: r}}}
-	}
-	for _, test := range []struct {
-		next kv.Revision
-		r    watch.Response
-		want kv.Revision
-	}{
-		{0, watch.Response{Created: true, Revision: 7}, 8},
-		{3, watch.Response{Created: true, Revision: 7}, 3},
-		{3, watch.Response{Revision: 9, Events: event(5)}, 6},
-		{3, watch.Response{Revision: 9, Events: event(5), Fragment: true}, 5},
-		{6, watch.Response{Revision: 9}, 10},
-		{20, watch.Response{Revision: 9}, 20},
-		{6, watch.Response{Canceled: true, CompactRevision: 9}, 6},
-		{6, watch.Response{Canceled: true, Revision: 9}, 6},
-	} {
-		if got := after(test.next, &test.r); got != test.want {
-			t.Errorf("after %v, %d is next and not %d", test.r, got, test.want)
-		}
-	}
-}
-
 // The messages of watch streams are visible in flight.
 func TestStreamsInFlight(t *testing.T) {
-	w := newWorld(t, watching(storyConfig(), 700*unit.Millisecond))
+	w := simtestutil.NewWorld(t, withWatchers(goldenConfig(), 700*unit.Millisecond))
 	var there, back int
 	for w.Now() < 4*unit.Second {
 		w.Step()
@@ -285,5 +237,73 @@ func TestStreamsInFlight(t *testing.T) {
 	}
 	if there == 0 || back == 0 {
 		t.Errorf("%d messages to members, %d to clients", there, back)
+	}
+}
+
+// A manual client watches the requested keys at the requested member until the next request. It
+// stays with a member that has no events.
+func TestManualWatch(t *testing.T) {
+	c := DefaultConfig(3)
+	c.Clients = []Client{{Name: "you", Manual: true, Timeout: 500 * unit.Millisecond}}
+	watch := func(member action.Target, key string, start kv.Revision) action.Action {
+		return action.StartWatch{Client: "you", Member: member, Watch: action.Watch{Span: kv.Span{Key: key}, Start: start}}
+	}
+	put := func(key string) action.Action {
+		return action.Invoke{Client: "you", Member: action.Leader, Request: kv.PutRequest{Key: key, Value: "v"}}
+	}
+	for i, a := range []action.Action{put("a"), watch(2, "a", 1), put("a"), watch(3, "b", 0), put("a"), put("b")} {
+		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Second * unit.Time(i+1), Action: a})
+	}
+	w := simtestutil.NewWorld(t, c)
+	w.RunUntil(10 * unit.Second)
+	var received []string
+	for _, d := range w.Record().Deliveries().Slice() {
+		for _, e := range d.Response.Events {
+			received = append(received, raft.Name(d.Member)+" "+e.KV.Key)
+		}
+	}
+	if got := strings.Join(received, ", "); got != "S2 a, S2 a, S3 b" || w.Record().Streams().Len() != 2 {
+		t.Errorf("received %s on %d streams", got, w.Record().Streams().Len())
+	}
+	if s := w.Record().Streams().At(0); s.Cause != trace.CauseReplaced {
+		t.Errorf("the first one ends because of %v", s.Cause)
+	}
+}
+
+// A client that requires a leader leaves an isolated member. Other clients receive nothing there until the partition
+// heals.
+func TestRequireLeader(t *testing.T) {
+	c := DefaultConfig(3)
+	keys := kv.Span{Key: "k"}
+	c.Clients = []Client{
+		{Name: "you", Manual: true, Timeout: unit.Second},
+		{Name: "careful", Watch: &action.Watch{Span: keys, RequireLeader: true}, Timeout: unit.Second},
+	}
+	w := simtestutil.NewWorld(t, c)
+	w.RunUntil(unit.Second)
+	isolated := w.Record().Streams().Slice()[w.Client(1).Stream-1].Member
+	do := func(a action.Action) {
+		if err := w.Do(a); err != nil {
+			t.Fatal(err)
+		}
+		w.Run(2 * unit.Second)
+	}
+	received := func() (at []string) {
+		for _, d := range w.Record().Deliveries().Slice() {
+			if len(d.Response.Events) > 0 {
+				at = append(at, fmt.Sprintf("%s from S%d", w.Config().Clients[d.Client].Name, d.Member))
+			}
+		}
+		return at
+	}
+	do(action.StartWatch{Client: "you", Member: action.Target(isolated), Watch: action.Watch{Span: keys}})
+	do(action.Partition{A: []action.Target{action.Target(isolated)}})
+	do(action.Invoke{Client: "you", Member: action.Leader, Request: kv.PutRequest{Key: "k"}})
+	if at := received(); len(at) != 1 || at[0] == fmt.Sprintf("careful from S%d", isolated) || !strings.HasPrefix(at[0], "careful") {
+		t.Errorf("while S%d is isolated: %v", isolated, at)
+	}
+	do(action.Heal{})
+	if at := received(); len(at) != 2 || at[1] != fmt.Sprintf("you from S%d", isolated) {
+		t.Errorf("after that: %v", at)
 	}
 }

@@ -14,16 +14,17 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
-// leaseRun returns a rough run whose clients have leases, are paused, and pause members. After
-// the faults, the cluster must settle. The run is long enough for leases to expire.
-func leaseRun(roll Dice, make func(i int) Workload) Config {
-	c := RoughConfig(roll)
+// leaseConfig returns a run with faults in which clients hold leases, and both clients and leaders are paused. After the
+// faults, the cluster must settle. The run is long enough for leases to expire.
+func leaseConfig(rng simtestutil.Rand, make func(i int) Workload) Config {
+	c := simtestutil.FaultyConfig(rng)
 	c.Clocks = Clocks{Offset: unit.Second, Drift: 1000}
 	c.Clients = nil
 	for i := range 3 {
@@ -31,21 +32,21 @@ func leaseRun(roll Dice, make func(i int) Workload) Config {
 			Name: string(rune('a' + i)), Timeout: 400 * unit.Millisecond, Think: unit.Range{Min: unit.Millisecond, Max: 40 * unit.Millisecond}, Workload: make(i),
 		})
 	}
-	for at := unit.Time(0); at < 3*Rough; at += unit.Time(1+roll("awake", 3000)) * unit.Millisecond {
-		asleep := unit.Time(1+roll("asleep", 4000)) * unit.Millisecond
-		c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: action.PauseClient{Client: c.Clients[roll("client", 3)].Name, For: asleep}})
-		if roll("leader falls", 3) == 0 {
-			c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: action.Pause{Member: action.Leader}}, action.Scheduled{At: at + asleep/2, Action: action.Resume{}})
+	for at := unit.Time(0); at < 3*simtestutil.FaultPeriod; at += unit.Time(1+rng("interval", 3000)) * unit.Millisecond {
+		pause := unit.Time(1+rng("pause", 4000)) * unit.Millisecond
+		c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: action.PauseClient{Client: c.Clients[rng("client", 3)].Name, For: pause}})
+		if rng("pause leader", 3) == 0 {
+			c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: action.Pause{Member: action.Leader}}, action.Scheduled{At: at + pause/2, Action: action.Resume{}})
 		}
 	}
-	c.Schedule = append(c.Schedule, action.Scheduled{At: 3 * Rough, Action: action.Settle{Within: 60 * unit.Second}})
+	c.Schedule = append(c.Schedule, action.Scheduled{At: 3 * simtestutil.FaultPeriod, Action: action.Settle{Within: 60 * unit.Second}})
 	return c
 }
 
 // runLeases runs until the cluster has settled.
 func runLeases(t *rapid.T, c Config) *World {
-	w := NewWorld(t, c)
-	half := unit.Time(rapid.Int64Range(0, int64(3*Rough)).Draw(t, "half"))
+	w := simtestutil.NewWorld(t, c)
+	half := unit.Time(rapid.Int64Range(0, int64(3*simtestutil.FaultPeriod)).Draw(t, "half"))
 	w.RunUntil(half)
 	clone := w.Clone()
 	if !untilSettled(w, func() {}) {
@@ -54,7 +55,7 @@ func runLeases(t *rapid.T, c Config) *World {
 	w.RunUntil(w.Now())
 	clone.RunUntil(w.Now())
 	if clone.Hash() != w.Hash() || clone.Record().LockHolds().Len() != w.Record().LockHolds().Len() {
-		t.Fatalf("the clone of %d ns went another way", half)
+		t.Fatalf("the clone of %d ns diverged", half)
 	}
 	return w
 }
@@ -72,11 +73,10 @@ func untilSettled(w *World, afterStep func()) (settled bool) {
 	return true
 }
 
-// overlaps returns the number of pairs of holdings of one lock that overlap in time, and
-// whether two have the same token.
-func overlaps(holdings []record.LockHold) (n int, same bool) {
-	for i, a := range holdings {
-		for _, b := range holdings[:i] {
+// overlaps returns how many pairs of holds of the same lock overlap in time, and whether two have the same token.
+func overlaps(holds []record.LockHold) (n int, same bool) {
+	for i, a := range holds {
+		for _, b := range holds[:i] {
 			if a.Key != b.Key || a.Client == b.Client {
 				continue
 			}
@@ -94,20 +94,20 @@ func overlaps(holdings []record.LockHold) (n int, same bool) {
 func TestLockRuns(t *testing.T) {
 	for _, fenced := range []bool{true, false} {
 		t.Run(fmt.Sprint("fenced ", fenced), func(t *testing.T) {
-			stale, overlapping, holdings := 0, 0, 0
+			stale, overlapping, holds := 0, 0, 0
 			rapid.Check(t, func(t *rapid.T) {
 				lock := workload.Lock{Key: "lock", Resource: "precious", Fenced: fenced, TTL: 1, Work: unit.Range{Min: 0, Max: 500 * unit.Millisecond}, Writes: 3}
-				w := runLeases(t, leaseRun(RapidDice(t), func(int) Workload { return lock.Clone() }))
+				w := runLeases(t, leaseConfig(simtestutil.RapidRand(t), func(int) Workload { return lock.Clone() }))
 				n, same := overlaps(w.Record().LockHolds().Slice())
 				if same {
 					t.Fatalf("two have the same token: %+v", w.Record().LockHolds().Slice())
 				}
 				overlapping += n
-				holdings += w.Record().LockHolds().Len()
+				holds += w.Record().LockHolds().Len()
 				stale += len(lock.StaleWrites(w))
 			})
-			if !testing.Short() && (fenced != (stale == 0) || overlapping == 0 || holdings < 500) {
-				t.Errorf("%d holdings, %d overlap, %d stale writes", holdings, overlapping, stale)
+			if !testing.Short() && (fenced != (stale == 0) || overlapping == 0 || holds < 500) {
+				t.Errorf("%d lock holds, %d overlap, %d stale writes", holds, overlapping, stale)
 			}
 		})
 	}
@@ -118,7 +118,7 @@ func TestLockRuns(t *testing.T) {
 func TestElectionRuns(t *testing.T) {
 	overlapping, terms := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
-		w := runLeases(t, leaseRun(RapidDice(t), func(int) Workload {
+		w := runLeases(t, leaseConfig(simtestutil.RapidRand(t), func(int) Workload {
 			return &workload.Election{Prefix: "e/", TTL: 1, Term: unit.Range{Min: 0, Max: 2 * unit.Second}, Pause: unit.Range{Min: 0, Max: 300 * unit.Millisecond}}
 		}))
 		n, same := overlaps(w.Record().LockHolds().Slice())
@@ -127,7 +127,7 @@ func TestElectionRuns(t *testing.T) {
 		}
 		overlapping += n
 		terms += w.Record().LockHolds().Len()
-		CheckEffects(t, w)
+		checkEffects(t, w)
 	})
 	if !testing.Short() && (overlapping == 0 || terms < 300) {
 		t.Errorf("%d terms, %d overlap", terms, overlapping)
@@ -139,14 +139,14 @@ func TestElectionRuns(t *testing.T) {
 func TestLeaseRuns(t *testing.T) {
 	registered, revoked, gone := 0, 0, 0
 	rapid.Check(t, func(t *rapid.T) {
-		w := runLeases(t, leaseRun(RapidDice(t), func(int) Workload {
+		w := runLeases(t, leaseConfig(simtestutil.RapidRand(t), func(int) Workload {
 			return &workload.Lease{Prefix: "s/", TTL: 1, Lifetime: unit.Range{Min: 0, Max: 3 * unit.Second}, Expire: unit.Always / 2}
 		}))
 		w.RunUntil(w.Now() + 60*unit.Second)
 		if left, _ := w.CommittedStore().Range(kv.RangeRequest{Span: kv.Prefix("s/")}); left.Count != 0 {
 			t.Errorf("a minute after the last keep-alive there are %v", left.KVs)
 		}
-		CheckEffects(t, w)
+		checkEffects(t, w)
 		for i := range w.NumOps() {
 			op := w.Op(i)
 			found, ok := op.Response.(kv.RangeResponse)
@@ -163,43 +163,43 @@ func TestLeaseRuns(t *testing.T) {
 		}
 	})
 	if !testing.Short() && (registered < 300 || revoked < 50 || gone < 50) {
-		t.Errorf("%d registrations, %d are revoked, %d found to have run out", registered, revoked, gone)
+		t.Errorf("%d registrations, %d are revoked, %d found to have expired", registered, revoked, gone)
 	}
 }
 
 // A bank in a cluster with faults keeps its money, and all clients finish.
 func TestBankRun(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := RoughConfig(RapidDice(t))
+		c := simtestutil.FaultyConfig(simtestutil.RapidRand(t))
 		bank := workload.Bank{Prefix: "b/", Accounts: 2 + rapid.IntRange(0, 3).Draw(t, "accounts"), Balance: 100, Transfers: 10}
 		for i := range c.Clients {
 			b := bank
 			c.Clients[i].Workload = &b
 		}
-		w := NewWorld(t, c)
+		w := simtestutil.NewWorld(t, c)
 		missing := "?"
-		for at := Rough; at <= Rough+60*unit.Second && missing != ""; at += unit.Second {
+		for at := simtestutil.FaultPeriod; at <= simtestutil.FaultPeriod+60*unit.Second && missing != ""; at += unit.Second {
 			w.RunUntil(at)
-			missing = Unsettled(w)
+			missing = whyNotConverged(w)
 		}
 		if missing != "" || w.Violation() != nil {
 			t.Fatal(missing, w.Violation())
 		}
-		CheckHistory(t, w)
+		checkHistory(t, w)
 		if err := bank.Check(w.History()); err != nil {
 			t.Error(err)
 		}
 	})
 }
 
-// mirror applies what the cluster applies, but never compacts.
-type mirror struct {
+// referenceStore applies what the cluster applies, but never compacts.
+type referenceStore struct {
 	machine *machine.Machine
 	applied raft.Index
 }
 
-// see processes one step of a world.
-func (m *mirror) see(w *World) {
+// observe processes one step of a world.
+func (m *referenceStore) observe(w *World) {
 	for _, e := range w.Events() {
 		if e.Kind != trace.EntryApplied || e.Index <= m.applied {
 			continue
@@ -216,20 +216,20 @@ func (m *mirror) see(w *World) {
 func TestMixedRuns(t *testing.T) {
 	kinds, compactions, streams := map[string]int{}, 0, 0
 	rapid.Check(t, func(t *rapid.T) {
-		c := leaseRun(RapidDice(t), func(int) Workload {
+		c := leaseConfig(simtestutil.RapidRand(t), func(int) Workload {
 			return &workload.Mixed{Keys: 4, Prefix: "k", Serializable: unit.Always / 5, Compact: unit.Always / 40, Leases: unit.Always / 5, TTL: 1}
 		})
 		c.Snapshots.Every, c.Snapshots.Keep = 50, 10
-		w := NewWorld(t, Watching(c, 700*unit.Millisecond))
-		m := &mirror{machine: machine.New(machine.DefaultConfig(1))}
-		if !untilSettled(w, func() { m.see(w) }) {
+		w := simtestutil.NewWorld(t, withWatchers(c, 700*unit.Millisecond))
+		m := &referenceStore{machine: machine.New(machine.DefaultConfig(1))}
+		if !untilSettled(w, func() { m.observe(w) }) {
 			t.Fatal(w.Violation())
 		}
 		for until := w.Now() + 20*unit.Second; w.Now() < until; {
 			w.Step()
-			m.see(w)
+			m.observe(w)
 		}
-		CheckEffects(t, w)
+		checkEffects(t, w)
 		for i := range w.NumOps() {
 			kinds[fmt.Sprintf("%T", w.Op(i).Request)]++
 		}
@@ -247,12 +247,12 @@ func TestMixedRuns(t *testing.T) {
 
 // checkStreams checks all streams of a client against a store with the whole history. It
 // returns the number of streams that ended with a compaction.
-func checkStreams(t Checker, w *World, client int, store *mvcc.Store) (compactions int) {
+func checkStreams(t testingT, w *World, client int, store *mvcc.Store) (compactions int) {
 	x := w.Config().Clients[client].Watch
 	next := x.Start
-	told := map[uint64][]watch.Response{}
+	responses := map[uint64][]watch.Response{}
 	for _, d := range w.Record().Deliveries().Slice() {
-		told[d.Stream] = append(told[d.Stream], d.Response)
+		responses[d.Stream] = append(responses[d.Stream], d.Response)
 	}
 	for i, s := range w.Record().Streams().Slice() {
 		if s.Client != client {
@@ -262,26 +262,26 @@ func checkStreams(t Checker, w *World, client int, store *mvcc.Store) (compactio
 			next = max(next, lastRead(w, client, s.Opened)+1)
 		}
 		if s.Create.Start != next {
-			t.Fatalf("client %s goes on at %d, and should at %d", s.Name, s.Create.Start, next)
+			t.Fatalf("client %s resumes at %d, want %d", s.Name, s.Create.Start, next)
 		}
-		for _, r := range told[uint64(i+1)] {
+		for _, r := range responses[uint64(i+1)] {
 			next = checkResponse(t, &r, x, next, store)
 		}
 		if s.Cause == trace.CauseCompacted {
 			compactions++
 		}
 	}
-	if last := w.Client(client).Member; !w.IsMember(last) {
+	if last := w.Client(client).Member; !w.Safety().Config().IsMember(last) {
 		return compactions // the member was removed, and receives no new events
 	}
-	if rest := EventsOf(t, store, x, next, store.Revision()); len(rest) > 0 {
-		t.Errorf("client %s never hears %v", w.Config().Clients[client].Name, Words(rest))
+	if rest := eventsOf(t, store, x, next, store.Revision()); len(rest) > 0 {
+		t.Errorf("client %s never receives %v", w.Config().Clients[client].Name, formatEvents(rest))
 	}
 	return compactions
 }
 
-// lastRead returns the revision of the last answer that a client got before a stamp, or 0. A
-// watching client only reads after a compaction.
+// lastRead returns the revision of the last response that a client received before a logical time, or 0. A watching
+// client only reads after a compaction.
 func lastRead(w *World, client int, logicalTime int64) (revision kv.Revision) {
 	for i := range w.NumOps() {
 		if op := w.Op(i); op.Client == client && op.Ended && op.Return < logicalTime && op.Response != nil {
@@ -292,7 +292,7 @@ func lastRead(w *World, client int, logicalTime int64) (revision kv.Revision) {
 }
 
 // checkResponse checks a response and returns the next revision.
-func checkResponse(t Checker, r *watch.Response, x *action.Watch, next kv.Revision, store *mvcc.Store) kv.Revision {
+func checkResponse(t testingT, r *watch.Response, x *action.Watch, next kv.Revision, store *mvcc.Store) kv.Revision {
 	until := r.Revision
 	switch {
 	case r.Canceled: // a learner refuses a watch with the response that creates it
@@ -304,14 +304,14 @@ func checkResponse(t Checker, r *watch.Response, x *action.Watch, next kv.Revisi
 	case len(r.Events) > 0:
 		until = r.Events[len(r.Events)-1].KV.ModRevision
 	}
-	want := EventsOf(t, store, x, next, until)
+	want := eventsOf(t, store, x, next, until)
 	for i := range min(len(want), len(r.Events)) {
 		if r.Events[i].Prev == nil {
 			want[i].Prev = nil // compacted
 		}
 	}
-	if !slices.Equal(Words(want), Words(r.Events)) {
-		t.Fatalf("heard %v, want %v", r, Words(want))
+	if !slices.Equal(formatEvents(want), formatEvents(r.Events)) {
+		t.Fatalf("received %v, want %v", r, formatEvents(want))
 	}
 	return max(next, until+1)
 }
@@ -326,13 +326,13 @@ func TestPauseTheHolder(t *testing.T) {
 			{Name: "ann", Timeout: unit.Second, Workload: lock.Clone()},
 			{Name: "bob", Timeout: unit.Second, Think: unit.Range{Min: 100 * unit.Millisecond, Max: 500 * unit.Millisecond}, Workload: lock.Clone()},
 		}
-		var asleep unit.Time
-		w := NewWorld(t, c)
-		for asleep == 0 {
+		var pausedAt unit.Time
+		w := simtestutil.NewWorld(t, c)
+		for pausedAt == 0 {
 			w.Step()
 			if held := w.Record().LockHolds().Slice(); len(held) > 0 {
-				asleep = w.Now() + 100*unit.Millisecond
-				w.Reschedule([]action.Scheduled{{At: asleep, Action: action.PauseClient{Client: held[0].Name, For: 10 * unit.Second}}})
+				pausedAt = w.Now() + 100*unit.Millisecond
+				w.Reschedule([]action.Scheduled{{At: pausedAt, Action: action.PauseClient{Client: held[0].Name, For: 10 * unit.Second}}})
 			}
 		}
 		w.RunUntil(20 * unit.Second)
@@ -340,14 +340,14 @@ func TestPauseTheHolder(t *testing.T) {
 		if len(held) != 2 || held[0].Name == held[1].Name {
 			t.Fatalf("fenced %v: %+v", fenced, held)
 		}
-		if n, _ := overlaps(held); n != 1 || held[1].Since > asleep+5*unit.Second {
-			t.Errorf("fenced %v: the second holder does not come while the first one sleeps: %+v", fenced, held)
+		if n, _ := overlaps(held); n != 1 || held[1].Since > pausedAt+5*unit.Second {
+			t.Errorf("fenced %v: the second holder does not acquire the lock while the first one is paused: %+v", fenced, held)
 		}
 		last, _ := w.CommittedStore().Range(kv.RangeRequest{Span: kv.Span{Key: "precious"}})
-		sleeper := fmt.Sprintf("%d %s.1", held[0].Token, held[0].Name)
-		if over := last.KVs[0].Value == sleeper; over == fenced || (len(stale) == 1) == fenced {
+		staleValue := fmt.Sprintf("%d %s.1", held[0].Token, held[0].Name)
+		if over := last.KVs[0].Value == staleValue; over == fenced || (len(stale) == 1) == fenced {
 			t.Errorf("fenced %v: in the end there is %q, stale writes: %v", fenced, last.KVs[0].Value, stale)
 		}
-		CheckEffects(t, w)
+		checkEffects(t, w)
 	}
 }

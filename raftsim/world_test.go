@@ -1,4 +1,4 @@
-package raftsim
+package raftsim_test
 
 import (
 	"testing"
@@ -7,40 +7,42 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
+	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"github.com/castaway-kv/castaway/replica"
 )
 
-// After any rough run, no property is violated, the history is linearizable, all members are
-// equal, and all clients get an answer.
-func TestRoughRuns(t *testing.T) {
+// After any run with faults, no property is violated, the history is linearizable, all members are equal, and all
+// clients finish.
+func TestFaultyRuns(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := newWorld(t, roughConfig(rapidDice(t)))
-		const patience = 60 * unit.Second
+		w := simtestutil.NewWorld(t, simtestutil.FaultyConfig(simtestutil.RapidRand(t)))
 		missing := "?"
-		for at := rough; at <= rough+patience && missing != "" && w.violation == nil; at += unit.Second {
+		for at := simtestutil.FaultPeriod; at <= simtestutil.FaultPeriod+simtestutil.SettleTimeout && missing != "" && w.Violation() == nil; at += unit.Second {
 			w.RunUntil(at)
-			missing = unsettled(w)
+			missing = whyNotConverged(w)
 		}
-		if w.violation != nil {
-			t.Fatal(w.violation)
+		if w.Violation() != nil {
+			t.Fatal(w.Violation())
 		}
 		if missing != "" {
-			t.Errorf("%d s after the faults: %s", patience/unit.Second, missing)
+			t.Errorf("%d s after the faults: %s", simtestutil.SettleTimeout/unit.Second, missing)
 		}
 		checkHistory(t, w)
 	})
 }
 
-// With latencies above all time-outs there may be no progress, but no property is violated.
+// With latencies above all timeouts there may be no progress, but no property is violated.
 func TestSlowNetwork(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := roughConfig(rapidDice(t))
+		c := simtestutil.FaultyConfig(simtestutil.RapidRand(t))
 		c.Network.Latency.Range = unit.Range{Min: action.MinLatency, Max: unit.Time(rapid.IntRange(20, 1500).Draw(t, "slowest")) * unit.Millisecond}
-		w := newWorld(t, c)
-		w.RunUntil(3 * rough)
-		if w.violation != nil {
-			t.Fatal(w.violation)
+		w := simtestutil.NewWorld(t, c)
+		w.RunUntil(3 * simtestutil.FaultPeriod)
+		if w.Violation() != nil {
+			t.Fatal(w.Violation())
 		}
 		checkHistory(t, w)
 	})
@@ -49,31 +51,31 @@ func TestSlowNetwork(t *testing.T) {
 // The same configuration gives the same run, and a clone behaves like its original.
 func TestDeterminism(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := roughConfig(rapidDice(t))
-		a, b := newWorld(t, c), newWorld(t, c)
-		half := unit.Time(rapid.Int64Range(0, int64(rough)).Draw(t, "half"))
+		c := simtestutil.FaultyConfig(simtestutil.RapidRand(t))
+		a, b := simtestutil.NewWorld(t, c), simtestutil.NewWorld(t, c)
+		half := unit.Time(rapid.Int64Range(0, int64(simtestutil.FaultPeriod)).Draw(t, "half"))
 		a.RunUntil(half)
 		clone := a.Clone()
 		hash := a.Hash()
-		a.RunUntil(rough + unit.Second)
+		a.RunUntil(simtestutil.FaultPeriod + unit.Second)
 		if clone.Hash() != hash {
 			t.Fatal("the clone moves when its original does")
 		}
-		clone.RunUntil(rough + unit.Second)
-		b.RunUntil(rough + unit.Second)
+		clone.RunUntil(simtestutil.FaultPeriod + unit.Second)
+		b.RunUntil(simtestutil.FaultPeriod + unit.Second)
 		if a.Hash() != b.Hash() || a.Steps() != b.Steps() {
 			t.Errorf("two runs of one configuration: %d events, hash %x; %d events, hash %x", a.Steps(), a.Hash(), b.Steps(), b.Hash())
 		}
 		if a.Hash() != clone.Hash() {
-			t.Errorf("the clone of %d ns went another way", half)
+			t.Errorf("the clone of %d ns diverged", half)
 		}
 	})
 }
 
-// rigidConfig returns a run with many events at the same time.
-func rigidConfig(roll dice) Config {
-	c := roughConfig(roll)
-	if roll("tie", 2) == 1 {
+// fixedTimingConfig returns a run with many events at the same time.
+func fixedTimingConfig(rng simtestutil.Rand) Config {
+	c := simtestutil.FaultyConfig(rng)
+	if rng("tie", 2) == 1 {
 		c.Timing.Election.Max = c.Timing.Election.Min
 	}
 	for _, s := range []*unit.Range{&c.Network.Latency.Range, &c.Disk.Write, &c.Disk.Sync} {
@@ -89,16 +91,16 @@ func rigidConfig(roll dice) Config {
 // from the start.
 func TestReschedule(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := rapid.SampledFrom([]func(dice) Config{roughConfig, rigidConfig}).Draw(t, "config")(rapidDice(t))
-		a := newWorld(t, c)
+		c := rapid.SampledFrom([]func(simtestutil.Rand) Config{simtestutil.FaultyConfig, fixedTimingConfig}).Draw(t, "config")(simtestutil.RapidRand(t))
+		a := simtestutil.NewWorld(t, c)
 		c.Schedule = nil
-		b := newWorld(t, c)
-		for i, s := range a.config.Schedule {
+		b := simtestutil.NewWorld(t, c)
+		for i, s := range a.Config().Schedule {
 			b.RunUntil(s.At - 1)
-			b.Reschedule(a.config.Schedule[:i+1])
+			b.Reschedule(a.Config().Schedule[:i+1])
 		}
-		a.RunUntil(rough + unit.Second)
-		b.RunUntil(rough + unit.Second)
+		a.RunUntil(simtestutil.FaultPeriod + unit.Second)
+		b.RunUntil(simtestutil.FaultPeriod + unit.Second)
 		if a.Hash() != b.Hash() || a.Steps() != b.Steps() {
 			t.Errorf("%d events, hash %x; rescheduled %d events, hash %x", a.Steps(), a.Hash(), b.Steps(), b.Hash())
 		}
@@ -115,15 +117,15 @@ func TestSeedMatters(t *testing.T) {
 	}
 }
 
-// aClient returns a change of a configuration that adds one client.
-func aClient(change func(*Client)) func(*Config) {
+// withClient returns a change of a configuration that adds one client.
+func withClient(change func(*Client)) func(*Config) {
 	return func(c *Config) {
 		c.Clients = []Client{{Name: "a", Timeout: unit.Second, Manual: true}}
 		change(&c.Clients[0])
 	}
 }
 
-func TestNewRefuses(t *testing.T) {
+func TestNewRejectsInvalidConfig(t *testing.T) {
 	tests := []struct {
 		want   string
 		change func(*Config)
@@ -134,32 +136,32 @@ func TestNewRefuses(t *testing.T) {
 		{"raftsim: network drop: 1000001 millionths are more than 100%", func(c *Config) { c.Network.Drop = unit.Always + 1 }},
 		{"raftsim: network latency: a message takes at least 1000 ns", func(c *Config) { c.Network.Latency.Min = 0 }},
 		{"raftsim: disk sync: 2 to 1 ns is not a range between 0 and 1 h", func(c *Config) { c.Disk.Sync = unit.Range{Min: 2, Max: 1} }},
-		{"raftsim: timing: the heartbeat interval must be at least 1ms and less than the shortest election time-out", func(c *Config) { c.Timing.Heartbeat = 0 }},
+		{"raftsim: timing: the heartbeat interval must be at least 1ms and less than the shortest election timeout", func(c *Config) { c.Timing.Heartbeat = 0 }},
 		{`raftsim: client "": the name must be set and unique`, func(c *Config) { c.Clients = []Client{{}} }},
 		{"raftsim: client a: timeout: 0 ns is not more than 0 and at most 1 h", func(c *Config) { c.Clients = []Client{{Name: "a"}} }},
-		{"raftsim: client a: workload: it is missing: set Workload, Watch or Manual", aClient(func(c *Client) { c.Manual = false })},
-		{"raftsim: client a: manual: a manual client has neither a workload nor a watch", aClient(func(c *Client) { c.Workload = &putter{key: "k"} })},
-		{"raftsim: client a: watch: a client can't have both a watch and a workload", aClient(func(c *Client) {
-			c.Manual, c.Watch, c.Workload = false, &action.Watch{}, &putter{key: "k"}
+		{"raftsim: client a: workload: it is missing: set Workload, Watch or Manual", withClient(func(c *Client) { c.Manual = false })},
+		{"raftsim: client a: manual: a manual client has neither a workload nor a watch", withClient(func(c *Client) { c.Workload = &simtestutil.Putter{Key: "k"} })},
+		{"raftsim: client a: watch: a client can't have both a watch and a workload", withClient(func(c *Client) {
+			c.Manual, c.Watch, c.Workload = false, &action.Watch{}, &simtestutil.Putter{Key: "k"}
 		})},
-		{"raftsim: client a: watch: start: revision -1 is negative", aClient(func(c *Client) { c.Manual, c.Watch = false, &action.Watch{Span: kv.Prefix(""), Start: -1} })},
-		{"raftsim: client a: watch: the range contains no key", aClient(func(c *Client) { c.Manual, c.Watch = false, &action.Watch{Span: kv.Span{Key: "b", End: "a"}} })},
-		{"raftsim: client a: watch: window: -1 is not between 0 and 1048576", aClient(func(c *Client) {
+		{"raftsim: client a: watch: start: revision -1 is negative", withClient(func(c *Client) { c.Manual, c.Watch = false, &action.Watch{Span: kv.Prefix(""), Start: -1} })},
+		{"raftsim: client a: watch: the range contains no key", withClient(func(c *Client) { c.Manual, c.Watch = false, &action.Watch{Span: kv.Span{Key: "b", End: "a"}} })},
+		{"raftsim: client a: watch: window: -1 is not between 0 and 1048576", withClient(func(c *Client) {
 			c.Manual, c.Watch = false, &action.Watch{Span: kv.Prefix(""), Window: -1}
 		})},
-		{"raftsim: client a: think: 2 to 1 ns is not a range between 0 and 1 h", aClient(func(c *Client) { c.Think = unit.Range{Min: 2, Max: 1} })},
-		{"raftsim: client a: retries: -1 is not between 0 and 1000", aClient(func(c *Client) { c.Retries = -1 })},
-		{"raftsim: client a: entry: member S4 does not exist: there are S1 to S3", aClient(func(c *Client) { c.Endpoint = 4 })},
+		{"raftsim: client a: think: 2 to 1 ns is not a range between 0 and 1 h", withClient(func(c *Client) { c.Think = unit.Range{Min: 2, Max: 1} })},
+		{"raftsim: client a: retries: -1 is not between 0 and 1000", withClient(func(c *Client) { c.Retries = -1 })},
+		{"raftsim: client a: entry: member S4 does not exist: there are S1 to S3", withClient(func(c *Client) { c.Endpoint = 4 })},
 		{"raftsim: rules: Client is not set: use StandardRules", func(c *Config) { c.Rules.Client = ClientRules{} }},
 		{`raftsim: schedule: client "x" does not exist`, func(c *Config) {
 			c.Schedule = []action.Scheduled{{At: 0, Action: action.PauseClient{Client: "x", For: unit.Second}}}
 		}},
 		{"raftsim: schedule: pause of client a: 0 ns is not more than 0 and at most 1 h", func(c *Config) {
-			aClient(func(*Client) {})(c)
+			withClient(func(*Client) {})(c)
 			c.Schedule = []action.Scheduled{{At: 0, Action: action.PauseClient{Client: "a"}}}
 		}},
 		{"raftsim: schedule: the time -1 ns is negative", func(c *Config) { c.Schedule = []action.Scheduled{{At: -1, Action: action.Restart{}}} }},
-		{"raftsim: schedule: action &raftsim.Crash{…} is a pointer: pass the value raftsim.Crash{…}", func(c *Config) {
+		{"raftsim: schedule: action &action.Crash{…} is a pointer: pass the value action.Crash{…}", func(c *Config) {
 			c.Schedule = []action.Scheduled{{At: 5, Action: &action.Crash{Member: 1}}}
 		}},
 		{"raftsim: schedule: no member is named: set it to TheLeader or a number from 1 to 3", func(c *Config) {
@@ -172,7 +174,7 @@ func TestNewRefuses(t *testing.T) {
 		}},
 		{"raftsim: schedule: partition: no member is named", func(c *Config) { c.Schedule = []action.Scheduled{{At: 0, Action: action.Partition{}}} }},
 		{`raftsim: schedule: client "x" does not exist`, func(c *Config) {
-			c.Schedule = []action.Scheduled{{At: 0, Action: action.Invoke{Client: "x", Member: 1, Request: read("k"), Then: nil, Ranged: false, JSON: false}}}
+			c.Schedule = []action.Scheduled{{At: 0, Action: action.Invoke{Client: "x", Member: 1, Request: simtestutil.Get("k")}}}
 		}},
 		{"raftsim: replica: raft: Config.Rules must be set; see StandardRules", func(c *Config) { c.Rules.Raft = raft.Rules{} }},
 	}
@@ -182,5 +184,77 @@ func TestNewRefuses(t *testing.T) {
 		if _, err := New(c); err == nil || err.Error() != test.want {
 			t.Errorf("New: %v; want %s", err, test.want)
 		}
+	}
+}
+
+// Our core behaves the same behind the interface. But a world with a replaced core can't be
+// cloned.
+func TestCore(t *testing.T) {
+	for seed := range uint64(3) {
+		c := longStressConfig(seed, 10*unit.Second)
+		own := simtestutil.NewWorld(t, c)
+		own.RunUntil(10 * unit.Second)
+		c.Core = func(config raft.Config, base raft.Base, tail []raft.Record, incarnation raft.Incarnation) (replica.Core, error) {
+			return raft.Restore(config, base, tail, incarnation)
+		}
+		other := simtestutil.NewWorld(t, c)
+		other.RunUntil(10 * unit.Second)
+		if own.Hash() != other.Hash() || own.Steps() == 0 {
+			t.Errorf("seed %d: %d events with hash %x, behind the interface %d with %x", seed, own.Steps(), own.Hash(), other.Steps(), other.Hash())
+		}
+		if other.Clone() != nil {
+			t.Error("a world with a custom core was cloned")
+		}
+	}
+}
+
+// An action added by Schedule gives the same run as one that was in Config.Schedule from the start.
+func TestSchedule(t *testing.T) {
+	c := DefaultConfig(3)
+	c.Schedule = []action.Scheduled{{At: 100 * unit.Millisecond, Action: action.Timeout{Member: 1}}, {At: 2 * unit.Second, Action: action.Settle{Within: 10 * unit.Second}}}
+	w, err := New(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.RunUntil(300 * unit.Millisecond)
+	partition := action.Scheduled{At: 500 * unit.Millisecond, Action: action.Partition{A: []action.Target{1}}}
+	if err := w.Schedule(partition); err != nil {
+		t.Fatal(err)
+	}
+	for _, wrong := range []action.Scheduled{
+		{At: 300 * unit.Millisecond, Action: action.Crash{Member: 1}}, {At: 400 * unit.Millisecond, Action: nil}, {At: 400 * unit.Millisecond, Action: action.Crash{Member: 9}},
+	} {
+		if w.Schedule(wrong) == nil {
+			t.Errorf("%v was accepted", wrong)
+		}
+	}
+	w.RunUntil(5 * unit.Second)
+
+	again, err := New(w.Config())
+	if err != nil {
+		t.Fatal(err)
+	}
+	again.RunUntil(5 * unit.Second)
+	if again.Hash() != w.Hash() || len(w.Config().Schedule) != 3 || w.Config().Schedule[1].At != partition.At {
+		t.Errorf("hash %x, and from its own configuration %x; schedule %v", w.Hash(), again.Hash(), w.Config().Schedule)
+	}
+}
+
+// A message can be found by its number as long as it is in flight.
+func TestMessageName(t *testing.T) {
+	w, err := New(DefaultConfig(3))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for len(w.InFlight()) == 0 {
+		w.Step()
+	}
+	f := w.InFlight()[0]
+	if name, ok := w.MessageName(uint64(f.ID)); !ok || name != f.Name {
+		t.Errorf("message %d is %v, %v, and not %v", f.ID, name, ok, f.Name)
+	}
+	w.RunUntil(f.Arrives)
+	if name, ok := w.MessageName(uint64(f.ID)); ok {
+		t.Errorf("%v was delivered but is still in flight", name)
 	}
 }

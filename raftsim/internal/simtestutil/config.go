@@ -16,13 +16,15 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Rand draws numbers in [0, n), with rapid or from a seed.
+// Rand returns a random number in [0, n). The label names the choice in rapid's output.
 type Rand func(label string, n int) int
 
+// RapidRand returns a Rand whose choices rapid makes and shrinks.
 func RapidRand(t *rapid.T) Rand {
 	return func(label string, n int) int { return rapid.IntRange(0, n-1).Draw(t, label) }
 }
 
+// SeededRand returns a Rand whose choices depend only on the seed.
 func SeededRand(seed uint64) Rand {
 	state := mix.Hash(seed)
 	return func(_ string, n int) int {
@@ -31,11 +33,11 @@ func SeededRand(seed uint64) Rand {
 	}
 }
 
-// FaultPeriod is the period with faults in a rough run.
+// FaultPeriod is how long the generated configurations inject faults.
 const FaultPeriod = 4 * unit.Second
 
-// FaultyConfig returns a run full of faults, on a network with which Raft can make progress.
-// After the time rough, there are no cuts and all members are up.
+// FaultyConfig returns a run with crashes and partitions, on a network that lets Raft make progress. After
+// FaultPeriod, all partitions are healed and all members are up.
 func FaultyConfig(rng Rand) raftsim.Config {
 	c := raftsim.DefaultConfig(1 + rng("members", action.MaxMembers))
 	c.Seed = uint64(rng("seed", 1<<30))
@@ -49,17 +51,18 @@ func FaultyConfig(rng Rand) raftsim.Config {
 	c.Disk.Sync.Max = c.Disk.Sync.Min + unit.Time(rng("sync", 20))*unit.Millisecond
 	for i := range 1 + rng("clients", 4) {
 		c.Clients = append(c.Clients, raftsim.Client{
-			Name: fmt.Sprint("c", i), Timeout: 500 * unit.Millisecond, Think: unit.Range{Min: unit.Millisecond, Max: 40 * unit.Millisecond},
-			Workload: &counter{key: fmt.Sprint("k", i/3), left: 10},
+			Name: fmt.Sprint("c", i), Timeout: 500 * unit.Millisecond,
+			Think:    unit.Range{Min: unit.Millisecond, Max: 40 * unit.Millisecond},
+			Workload: &Counter{Key: fmt.Sprint("k", i/3), Remaining: 10},
 		})
 	}
-	c.Schedule = roughSchedule(rng, c.Members)
+	c.Schedule = faultySchedule(rng, c.Members)
 	return c
 }
 
-func roughSchedule(rng Rand, members int) []action.Scheduled {
+func faultySchedule(rng Rand, members int) []action.Scheduled {
 	var list []action.Scheduled
-	someone := func() action.Target {
+	anyMember := func() action.Target {
 		if rng("leader", 3) == 0 {
 			return action.Leader
 		}
@@ -73,23 +76,25 @@ func roughSchedule(rng Rand, members int) []action.Scheduled {
 		var a action.Action
 		switch rng("action", 5) {
 		case 0:
-			a = action.Crash{Member: someone()}
+			a = action.Crash{Member: anyMember()}
 		case 1, 2:
 			a = action.Restart{}
 		case 3:
-			cut := action.Partition{A: []action.Target{someone()}}
-			if other := someone(); !slices.Contains(cut.A, other) && rng("more", 2) == 1 {
-				cut.A = append(cut.A, other)
+			partition := action.Partition{A: []action.Target{anyMember()}}
+			if other := anyMember(); !slices.Contains(partition.A, other) && rng("more", 2) == 1 {
+				partition.A = append(partition.A, other)
 			}
-			a = cut
+			a = partition
 		case 4:
 			a = action.Heal{}
 		}
 		list = append(list, action.Scheduled{At: at, Action: a})
 	}
-	return append(list, action.Scheduled{At: FaultPeriod, Action: action.Heal{}}, action.Scheduled{At: FaultPeriod, Action: action.Restart{}})
+	return append(list,
+		action.Scheduled{At: FaultPeriod, Action: action.Heal{}}, action.Scheduled{At: FaultPeriod, Action: action.Restart{}})
 }
 
+// NewWorld is like raftsim.New, but fails the test on an error.
 func NewWorld(t interface{ Fatal(...any) }, c raftsim.Config) *raftsim.World {
 	w, err := raftsim.New(c)
 	if err != nil {
@@ -101,111 +106,114 @@ func NewWorld(t interface{ Fatal(...any) }, c raftsim.Config) *raftsim.World {
 // SettleTimeout is the time in which a cluster must settle.
 const SettleTimeout = 60 * unit.Second
 
-// StressConfig returns a run with every fault that a cluster must survive, followed by the end
-// of all faults. It does not use fuzz.Draw, which leaves out half of the faults in each run and
-// changes with the search. Here all faults occur together, with up to seven members, and the
-// benchmark's run stays the same.
+// StressConfig returns a run with every fault that a cluster must survive, followed by Settle. It does not use the
+// fuzzer's generator, which omits half of the faults in each run and changes as the fuzzer evolves. Here all faults
+// occur together, with up to seven members, and benchmarks stay comparable.
 func StressConfig(rng Rand) raftsim.Config {
 	c := FaultyConfig(rng)
 	c.Members = 1 + rng("members", 7)
 	if c.Options.PreVote && rng("lease reads", 2) == 1 {
 		c.Options.LeaseRead = true
 	}
-	c.Clocks = raftsim.Clocks{Offset: unit.Time(rng("offset", 2000)) * unit.Millisecond, Drift: int64(rng("drift", 20_000))}
+	c.Clocks.Offset = unit.Time(rng("offset", 2000)) * unit.Millisecond
+	c.Clocks.Drift = int64(rng("drift", 20_000))
 	c.Network.Duplicate = unit.PerMillion(rng("duplicate", 100_000))
 	c.Network.Reorder = unit.PerMillion(rng("reorder", 1_000_001))
 	c.Network.Latency.Shape = random.Shape(rng("shape", 3))
 	c.Network.Bandwidth = int64(rng("bandwidth", 3)) * 1_000_000
 	c.Snapshots = raftsim.Snapshots{Every: 1 + rng("snapshots", 60), Keep: rng("keep", 20), Chunk: 64 + rng("chunk", 4000)}
-	c.Schedule = append(StressSchedule(rng, &c, FaultPeriod), action.Scheduled{At: FaultPeriod, Action: action.Settle{Within: SettleTimeout}})
+	settle := action.Scheduled{At: FaultPeriod, Action: action.Settle{Within: SettleTimeout}}
+	c.Schedule = append(StressSchedule(rng, &c, FaultPeriod), settle)
 	return c
 }
 
 // StressSchedule returns faults and repairs up to a time.
 func StressSchedule(rng Rand, c *raftsim.Config, until unit.Time) []action.Scheduled {
 	var list []action.Scheduled
-	next := c.Members
+	lastID := c.Members
 	for at := unit.Time(0); ; {
 		at += unit.Time(1+rng("pause", 400)) * unit.Millisecond
 		if at >= until {
 			return list
 		}
-		a := harshAction(rng, c, &next)
+		a := stressAction(rng, c, &lastID)
 		list = append(list, action.Scheduled{At: at, Action: a})
-		if lie, ok := a.(action.LoseSync); ok && rng("power", 2) == 1 { // a lost sync is noticed only after a power failure
+		// A lost sync has an effect only after a power failure.
+		if lostSync, ok := a.(action.LoseSync); ok && rng("power", 2) == 1 {
 			at = min(at+unit.Time(1+rng("soon", 40))*unit.Millisecond, until-1)
-			list = append(list, action.Scheduled{At: at, Action: action.Crash{Member: lie.Member}})
+			list = append(list, action.Scheduled{At: at, Action: action.Crash{Member: lostSync.Member}})
 		}
 	}
 }
 
-// harshAction returns a fault or a repair.
-func harshAction(rng Rand, c *raftsim.Config, next *int) action.Action {
-	someone := func() action.Target {
+// stressAction returns a fault or a repair.
+func stressAction(rng Rand, c *raftsim.Config, lastID *int) action.Action {
+	anyMember := func() action.Target {
 		if rng("leader", 3) == 0 {
 			return action.Leader
 		}
 		return action.Target(1 + rng("member", c.Members))
 	}
-	group := func() []action.Target { return []action.Target{someone()} }
+	group := func() []action.Target { return []action.Target{anyMember()} }
 	part := action.DiskPart(rng("part", 2))
-	yes := func(label string) bool { return rng(label, 2) == 1 }
+	randomBool := func(label string) bool { return rng(label, 2) == 1 }
 	switch rng("action", 26) {
 	case 0:
-		return action.Crash{Member: someone(), Torn: yes("torn")}
+		return action.Crash{Member: anyMember(), Torn: randomBool("torn")}
 	case 1:
-		return action.Kill{Member: someone()}
+		return action.Kill{Member: anyMember()}
 	case 2, 3, 4:
 		return action.Restart{}
 	case 5:
-		return action.Pause{Member: someone()}
+		return action.Pause{Member: anyMember()}
 	case 6, 7:
 		return action.Resume{}
 	case 8:
-		return action.Partition{A: group(), OneWay: yes("one way")}
+		return action.Partition{A: group(), OneWay: randomBool("one way")}
 	case 9, 10:
 		return action.Heal{}
 	case 11:
-		return action.Bridge{Member: someone()}
+		return action.Bridge{Member: anyMember()}
 	case 12:
 		return action.Ring{}
 	case 13:
-		return action.Flap{A: group(), OneWay: yes("one way"), Period: unit.Time(1+rng("period", 300)) * unit.Millisecond}
+		return action.Flap{A: group(), OneWay: randomBool("one way"), Period: unit.Time(1+rng("period", 300)) * unit.Millisecond}
 	case 14:
-		slow := action.Link{Latency: action.Latency{Range: unit.Range{Min: unit.Millisecond, Max: unit.Time(1+rng("slow", 200)) * unit.Millisecond}}, Drop: unit.PerMillion(rng("loss", 500_000))}
-		return action.SetLink{A: group(), OneWay: yes("one way"), Link: &slow}
+		latency := unit.Range{Min: unit.Millisecond, Max: unit.Time(1+rng("slow", 200)) * unit.Millisecond}
+		slow := action.Link{Latency: action.Latency{Range: latency}, Drop: unit.PerMillion(rng("loss", 500_000))}
+		return action.SetLink{A: group(), OneWay: randomBool("one way"), Link: &slow}
 	case 15:
-		return action.SlowDisk{Member: someone(), Factor: int64(1 + rng("factor", 100))}
+		return action.SlowDisk{Member: anyMember(), Factor: int64(1 + rng("factor", 100))}
 	case 16:
-		return action.FillDisk{Member: someone(), Bytes: int64(rng("bytes", 4000))}
+		return action.FillDisk{Member: anyMember(), Bytes: int64(rng("bytes", 4000))}
 	case 17:
-		return action.FailSync{Member: someone()}
+		return action.FailSync{Member: anyMember()}
 	case 18:
-		return action.LoseSync{Member: someone()}
+		return action.LoseSync{Member: anyMember()}
 	case 19:
-		return action.FlipBit{Member: someone(), Part: part, FromEnd: int64(rng("bit", 2)*(1+rng("byte", 800))) - 1}
+		return action.FlipBit{Member: anyMember(), Part: part, FromEnd: int64(rng("bit", 2)*(1+rng("byte", 800))) - 1}
 	case 20:
-		return action.UnreadableSector{Member: someone(), Part: part, FromEnd: int64(rng("bit", 2)*(1+rng("byte", 800))) - 1}
+		return action.UnreadableSector{Member: anyMember(), Part: part, FromEnd: int64(rng("bit", 2)*(1+rng("byte", 800))) - 1}
 	case 21:
-		return action.RepairDisk{Member: someone()}
+		return action.RepairDisk{Member: anyMember()}
 	case 22:
-		return action.Wipe{Member: someone()}
+		return action.Wipe{Member: anyMember()}
 	case 23:
-		return []action.Action{action.ClockJump{Member: someone(), By: unit.Time(rng("jump", 1000)-500) * unit.Millisecond}, action.ClockRate{Member: someone(), Rate: int64(rng("rate", 40_000) - 20_000)}}[rng("clock", 2)]
+		return []action.Action{action.ClockJump{Member: anyMember(), By: unit.Time(rng("jump", 1000)-500) * unit.Millisecond}, action.ClockRate{Member: anyMember(), Rate: int64(rng("rate", 40_000) - 20_000)}}[rng("clock", 2)]
 	case 24:
-		return []action.Action{action.Timeout{Member: someone()}, action.Transfer{To: someone()}}[rng("leadership", 2)]
+		return []action.Action{action.Timeout{Member: anyMember()}, action.Transfer{To: anyMember()}}[rng("leadership", 2)]
 	}
-	return harshChange(rng, c, next)
+	return randomReconfigure(rng, c, lastID)
 }
 
-// harshChange returns a membership change. If candidates are heard even while there is a
-// leader, it removes nobody, because a removed member would disturb the others forever (§6).
-func harshChange(rng Rand, c *raftsim.Config, next *int) action.Action {
+// randomReconfigure returns a membership change. Without leader stickiness it removes nobody, because a removed member
+// would disrupt the others forever (§6).
+func randomReconfigure(rng Rand, c *raftsim.Config, lastID *int) action.Action {
 	old := []action.Target{action.Target(1 + rng("member", c.Members))}
 	if !c.Options.Stickiness {
 		old = nil
 	}
-	if *next == action.MaxIDs {
+	if *lastID == action.MaxIDs {
 		return action.Heal{}
 	}
 	switch rng("change", 4) {
@@ -215,18 +223,18 @@ func harshChange(rng Rand, c *raftsim.Config, next *int) action.Action {
 		}
 		return action.Reconfigure{Remove: old}
 	case 1:
-		*next++
-		return action.Reconfigure{AddLearner: []action.Target{action.Target(*next)}}
+		*lastID++
+		return action.Reconfigure{AddLearner: []action.Target{action.Target(*lastID)}}
 	case 2:
-		*next++
-		return action.Reconfigure{Add: []action.Target{action.Target(*next)}, Remove: old}
+		*lastID++
+		return action.Reconfigure{Add: []action.Target{action.Target(*lastID)}, Remove: old}
 	}
-	*next++
-	return action.Reconfigure{Add: []action.Target{action.Target(*next)}}
+	*lastID++
+	return action.Reconfigure{Add: []action.Target{action.Target(*lastID)}}
 }
 
-// RecoveryConfig returns a run with all faults, in which an operator founds one or two new clusters, from a survivor or a
-// snapshot.
+// RecoveryConfig returns a run with all faults, in which an operator creates one or two new clusters from a surviving
+// member or a snapshot.
 func RecoveryConfig(rng Rand) raftsim.Config {
 	c := StressConfig(rng)
 	add := func(a action.Action) {
@@ -234,20 +242,20 @@ func RecoveryConfig(rng Rand) raftsim.Config {
 		i := slices.IndexFunc(c.Schedule, func(s action.Scheduled) bool { return s.At >= at })
 		c.Schedule = slices.Insert(c.Schedule, i, action.Scheduled{At: at, Action: a})
 	}
-	someone := func() action.Target { return action.Target(1 + rng("member", c.Members)) }
+	anyMember := func() action.Target { return action.Target(1 + rng("member", c.Members)) }
 	if kind := rng("recovery", 3); kind != 0 {
-		add(action.SaveSnapshot{Name: "backup", Member: someone()})
+		add(action.SaveSnapshot{Name: "backup", Member: anyMember()})
 		add(action.SaveSnapshot{Name: "backup", Member: action.Leader})
-		add(action.RestoreSnapshot{Name: "backup", Members: []action.Target{someone(), someone(), someone()}, Bump: kv.Revision(1000 * rng("bump", 2))})
+		add(action.RestoreSnapshot{Name: "backup", Members: []action.Target{anyMember(), anyMember(), anyMember()}, Bump: kv.Revision(1000 * rng("bump", 2))})
 		if kind == 1 {
 			return c
 		}
 	}
-	add(action.ForceNewCluster{Member: someone()})
+	add(action.ForceNewCluster{Member: anyMember()})
 	return c
 }
 
-// CompactedWatchConfig returns a run in which a client is away while the revisions that it needs are
+// CompactedWatchConfig returns a run in which a watching client is paused while the revisions that it needs are
 // compacted.
 func CompactedWatchConfig() raftsim.Config {
 	c := raftsim.DefaultConfig(3)
@@ -255,24 +263,26 @@ func CompactedWatchConfig() raftsim.Config {
 		{Name: "you", Manual: true, Timeout: unit.Second},
 		{Name: "w", Timeout: 5 * unit.Second, Endpoint: 1, Watch: &action.Watch{Span: kv.Prefix("k"), Start: 1}},
 	}
-	by := func(at unit.Time, r kv.Request) {
-		c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: action.Invoke{Client: "you", Member: action.Leader, Request: r, Then: nil, Ranged: false, JSON: false}})
+	invokeAt := func(at unit.Time, r kv.Request) {
+		c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: action.Invoke{Client: "you", Member: action.Leader, Request: r}})
 	}
 	for i := range 10 {
-		by(unit.Second+unit.Time(i)*100*unit.Millisecond, Put("k", fmt.Sprint(i)))
+		invokeAt(unit.Second+unit.Time(i)*100*unit.Millisecond, Put("k", fmt.Sprint(i)))
 	}
-	c.Schedule = append(c.Schedule, action.Scheduled{At: 1250 * unit.Millisecond, Action: action.PauseClient{Client: "w", For: 4 * unit.Second}},
-		action.Scheduled{At: 2500 * unit.Millisecond, Action: action.Crash{Member: 1}}, action.Scheduled{At: 2600 * unit.Millisecond, Action: action.Restart{Member: 1}})
+	c.Schedule = append(c.Schedule,
+		action.Scheduled{At: 1250 * unit.Millisecond, Action: action.PauseClient{Client: "w", For: 4 * unit.Second}},
+		action.Scheduled{At: 2500 * unit.Millisecond, Action: action.Crash{Member: 1}},
+		action.Scheduled{At: 2600 * unit.Millisecond, Action: action.Restart{Member: 1}})
 	for i := range 20 {
-		by(2*unit.Second+unit.Time(i)*10*unit.Millisecond, Put("k", fmt.Sprint(10+i)))
+		invokeAt(2*unit.Second+unit.Time(i)*10*unit.Millisecond, Put("k", fmt.Sprint(10+i)))
 	}
-	by(4*unit.Second, kv.CompactRequest{Revision: 25})
-	by(8*unit.Second, Put("k", "last"))
+	invokeAt(4*unit.Second, kv.CompactRequest{Revision: 25})
+	invokeAt(8*unit.Second, Put("k", "last"))
 	return c
 }
 
 // TriggerConfig returns a run in which the leader crashes as soon as the third put is committed, and
-// the next leader is cut off as soon as it is elected.
+// the next leader is isolated as soon as it is elected.
 func TriggerConfig() raftsim.Config {
 	c := raftsim.DefaultConfig(5)
 	c.Clients = []raftsim.Client{{Name: "you", Manual: true, Timeout: unit.Second}}
@@ -292,7 +302,7 @@ func TriggerConfig() raftsim.Config {
 func BusyWorld(b *testing.B) *raftsim.World {
 	c := raftsim.DefaultConfig(5)
 	for i := range 10 {
-		c.Clients = append(c.Clients, raftsim.Client{Name: fmt.Sprint(i), Timeout: unit.Second, Workload: &putter{key: fmt.Sprint("k", i)}})
+		c.Clients = append(c.Clients, raftsim.Client{Name: fmt.Sprint(i), Timeout: unit.Second, Workload: &Putter{Key: fmt.Sprint("k", i)}})
 	}
 	return NewWorld(b, c)
 }

@@ -11,106 +11,113 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// putter puts one number after the other, regardless of the results.
-type putter struct {
-	key string
+// Putter puts one number after the other, regardless of the results.
+type Putter struct {
+	Key string
 	n   int
 }
 
 // Next implements Workload.
-func (p *putter) Next(*raftsim.Turn) (kv.Request, bool) {
+func (p *Putter) Next(*raftsim.Turn) (kv.Request, bool) {
 	p.n++
-	return kv.PutRequest{Key: p.key, Value: fmt.Sprint(p.n)}, true
+	return kv.PutRequest{Key: p.Key, Value: fmt.Sprint(p.n)}, true
 }
 
 // Clone implements Workload.
-func (p *putter) Clone() raftsim.Workload {
+func (p *Putter) Clone() raftsim.Workload {
 	c := *p
 	return &c
 }
 
-// counter increments a number with compare-and-swap until left is 0, or forever if left is
-// negative. (workload.CASCounter can't be used here, because that package imports this one.)
-type counter struct {
-	key  string
-	left int
+// Counter increments a number with compare-and-swap until Remaining is 0, or forever if it is negative. Unlike
+// workload.CASCounter, it counts an unknown outcome as an increment.
+type Counter struct {
+	Key       string
+	Remaining int
 }
 
 // Next implements Workload.
-func (c *counter) Next(t *raftsim.Turn) (kv.Request, bool) {
+func (c *Counter) Next(t *raftsim.Turn) (kv.Request, bool) {
 	if last := t.Last; last != nil {
 		switch response := last.Response.(type) {
 		case kv.RangeResponse:
 			return c.increment(response.KVs), true
 		case kv.TxnResponse:
 			if response.Succeeded {
-				c.left--
+				c.Remaining--
 			}
 		case nil:
 			if _, ok := last.Request.(kv.TxnRequest); ok && last.Unknown() {
-				c.left--
+				c.Remaining--
 			}
 		}
 	}
-	return Get(c.key), c.left != 0
+	return Get(c.Key), c.Remaining != 0
 }
 
-func (c *counter) increment(found []kv.KeyValue) kv.Request {
-	compare, n := kv.Compare{Key: c.key, Target: kv.TargetCreate}, 0
+func (c *Counter) increment(found []kv.KeyValue) kv.Request {
+	compare, n := kv.Compare{Key: c.Key, Target: kv.TargetCreate}, 0
 	if len(found) > 0 {
-		compare = kv.Compare{Key: c.key, Target: kv.TargetValue, Value: found[0].Value}
+		compare = kv.Compare{Key: c.Key, Target: kv.TargetValue, Value: found[0].Value}
 		n, _ = strconv.Atoi(found[0].Value)
 	}
-	return kv.TxnRequest{Compare: []kv.Compare{compare}, Success: []kv.Request{Put(c.key, strconv.Itoa(n+1))}}
+	return kv.TxnRequest{Compare: []kv.Compare{compare}, Success: []kv.Request{Put(c.Key, strconv.Itoa(n+1))}}
 }
 
 // Clone implements Workload.
-func (c *counter) Clone() raftsim.Workload {
+func (c *Counter) Clone() raftsim.Workload {
 	clone := *c
 	return &clone
 }
 
+// Put returns a request that writes one key.
 func Put(key, value string) kv.Request { return kv.PutRequest{Key: key, Value: value} }
 
+// Get returns a request that reads one key.
 func Get(key string) kv.Request { return kv.RangeRequest{Span: kv.Span{Key: key}} }
 
 // Accumulator is a user's state machine that adds numbers.
 type Accumulator struct {
 	sum int
-	// Poison is a number at which it panics, or 0. With differs, each clone behaves
-	// differently.
-	Poison  int
-	differs *int
-	salt    int
-	// mute makes it return no answers.
-	mute bool
+	// Poison is a number at which Apply panics, or 0. If Clones is set, it counts the clones, and each of them adds a
+	// different salt, so that members diverge.
+	Poison int
+	Clones *int
+	salt   int
+	// Silent makes Apply return empty results.
+	Silent bool
 }
 
+// Apply implements machine.StateMachine.
 func (m *Accumulator) Apply(command string) string {
 	n, _ := strconv.Atoi(command)
 	if n == m.Poison && n != 0 {
 		panic(fmt.Sprint("can't add ", n))
 	}
 	m.sum += n + m.salt
-	if m.mute {
+	if m.Silent {
 		return ""
 	}
 	return strconv.Itoa(m.sum)
 }
 
+// Query implements machine.StateMachine.
 func (m *Accumulator) Query(string) string { return strconv.Itoa(m.sum) }
 
+// Clone implements machine.StateMachine.
 func (m *Accumulator) Clone() machine.StateMachine {
 	c := *m
-	if m.differs != nil {
-		*m.differs++
-		c.salt = *m.differs
+	if m.Clones != nil {
+		*m.Clones++
+		c.salt = *m.Clones
 	}
 	return &c
 }
 
+// Save implements machine.StateMachine.
 func (m *Accumulator) Save() string { return strconv.Itoa(m.sum) }
 
+// Restore implements machine.StateMachine.
 func (m *Accumulator) Restore(state string) (machine.StateMachine, error) {
 	c := *m
 	var err error
@@ -118,12 +125,12 @@ func (m *Accumulator) Restore(state string) (machine.StateMachine, error) {
 	return &c, err
 }
 
-// adder is a workload for it.
-type adder struct{ n, most int }
+// adder is a workload that sends the numbers from 1 to limit to an Accumulator.
+type adder struct{ n, limit int }
 
 func (a *adder) Next(*raftsim.Turn) (kv.Request, bool) {
 	a.n++
-	return kv.CommandRequest{Command: strconv.Itoa(a.n)}, a.n <= a.most
+	return kv.CommandRequest{Command: strconv.Itoa(a.n)}, a.n <= a.limit
 }
 
 func (a *adder) Clone() raftsim.Workload {
@@ -131,13 +138,16 @@ func (a *adder) Clone() raftsim.Workload {
 	return &c
 }
 
+// AccumulatorConfig returns a run that replicates m, in which one member needs a snapshot to catch up.
 func AccumulatorConfig(m *Accumulator) raftsim.Config {
 	c := raftsim.DefaultConfig(3)
 	c.Machine = m
 	c.Snapshots = raftsim.Snapshots{Every: 10, Keep: 2, Chunk: 100}
-	c.Clients = []raftsim.Client{{Name: "a", Workload: &adder{most: 50}, Timeout: unit.Second}}
+	c.Clients = []raftsim.Client{{Name: "a", Workload: &adder{limit: 50}, Timeout: unit.Second}}
 	c.Schedule = []action.Scheduled{
-		{At: 100 * unit.Millisecond, Action: action.Crash{Member: 2}}, {At: unit.Second, Action: action.Restart{}}, {At: 2 * unit.Second, Action: action.Settle{Within: 10 * unit.Second}},
+		{At: 100 * unit.Millisecond, Action: action.Crash{Member: 2}},
+		{At: unit.Second, Action: action.Restart{}},
+		{At: 2 * unit.Second, Action: action.Settle{Within: 10 * unit.Second}},
 	}
 	return c
 }

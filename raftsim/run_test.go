@@ -7,8 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"pgregory.net/rapid"
-
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
 	"github.com/castaway-kv/castaway/raftsim"
@@ -17,15 +15,16 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/record"
 	"github.com/castaway-kv/castaway/raftsim/unit"
+	"pgregory.net/rapid"
 )
 
 // A run that is controlled by calls is equal to a run with the resulting schedule, even if the
 // world is cloned in between.
-func TestDoIsLikeTheSchedule(t *testing.T) {
+func TestDoEqualsSchedule(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rng := simtestutil.RapidRand(t)
 		c := simtestutil.FaultyConfig(rng)
-		c.Clients = append(c.Clients, raftsim.Client{Name: "hand", Manual: true, Timeout: 300 * unit.Millisecond})
+		c.Clients = append(c.Clients, raftsim.Client{Name: "manual", Manual: true, Timeout: 300 * unit.Millisecond})
 		actions := append(slices.Clip(c.Schedule), action.Scheduled{Action: action.Reconfigure{Add: []action.Target{action.Target(c.Members + 1)}}})
 		c.Schedule = c.Schedule[:rng("scheduled", len(c.Schedule))]
 		w := simtestutil.NewWorld(t, c)
@@ -42,15 +41,15 @@ func TestDoIsLikeTheSchedule(t *testing.T) {
 					t.Fatalf("%v: %v", act, err)
 				}
 			case 2:
-				_, err := w.Send("hand", action.Leader, kv.PutRequest{Key: "k", Value: strconv.Itoa(w.NumOps())})
-				if op := lastOp(w, "hand"); (err == nil) != (op.Outcome == linearize.Answered) {
+				_, err := w.Send("manual", action.Leader, kv.PutRequest{Key: "k", Value: strconv.Itoa(w.NumOps())})
+				if op := lastOp(w, "manual"); (err == nil) != (op.Outcome == linearize.Answered) {
 					t.Fatalf("%v, and it was %v", err, op.Outcome)
 				}
 			case 3:
 				w.Run(unit.Time(rng("run", 1000)) * unit.Millisecond)
 			}
 		}
-		w.Run(0) // Ask ends between two events of the same time
+		w.Run(0) // Send can return between two steps with the same time
 		again := simtestutil.NewWorld(t, w.Config())
 		again.RunUntil(w.Now())
 		if again.Hash() != w.Hash() || again.Steps() != w.Steps() {
@@ -72,7 +71,7 @@ func lastOp(w *raftsim.World, client string) (last record.Op) {
 	return last
 }
 
-func TestDoRefuses(t *testing.T) {
+func TestDoRejectsInvalidActions(t *testing.T) {
 	w := simtestutil.NewWorld(t, raftsim.DefaultConfig(3))
 	for _, a := range []action.Action{nil, (*action.Crash)(nil), action.Crash{}, action.Crash{Member: 4}, action.Invoke{Client: "nobody", Member: 1}, action.Invoke{Client: "nobody", Member: 1, Request: kv.PutRequest{Key: "k"}}} {
 		if err := w.Do(a); err == nil || w.Now() != 0 {
@@ -80,7 +79,7 @@ func TestDoRefuses(t *testing.T) {
 		}
 	}
 	if _, err := w.Send("nobody", 1, kv.PutRequest{Key: "k"}); err == nil {
-		t.Error("nobody asked")
+		t.Error("Send accepted an unknown client")
 	}
 	c := raftsim.DefaultConfig(3)
 	c.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: unit.Second}}
@@ -89,13 +88,13 @@ func TestDoRefuses(t *testing.T) {
 	}
 }
 
-// The possible results of Ask.
-func TestAsk(t *testing.T) {
+// Send returns a response, a definite error or ErrUnknownOutcome.
+func TestSend(t *testing.T) {
 	c := raftsim.DefaultConfig(3)
 	c.Clients = []raftsim.Client{{Name: "ann", Manual: true, Timeout: 200 * unit.Millisecond}}
 	w := simtestutil.NewWorld(t, c)
 	if w.RunWhile(func(w *raftsim.World) bool { return w.Leader() == 0 }, 10*unit.Second) {
-		t.Fatal("nobody leads")
+		t.Fatal("there is no leader")
 	}
 	if r, err := w.Send("ann", action.Leader, kv.PutRequest{Key: "k", Value: "v"}); err != nil || r.At() != 2 {
 		t.Errorf("%v, %v", r, err)
@@ -145,7 +144,7 @@ func TestBurstAtAFollower(t *testing.T) {
 		c := raftsim.DefaultConfig(3)
 		c.Seed, c.Network.Duplicate = seed, 10*unit.Percent
 		c.Snapshots.Every, c.Snapshots.Keep = 100, 10 // the follower lags by more than that
-		w := raftsim.RunBursts(t, c, 256, 7*unit.Second, kv.PutRequest{Key: "k"})
+		w := runBursts(t, c, 256, 7*unit.Second, kv.PutRequest{Key: "k"})
 		if err := check.Run(w).Err(); err != nil || w.CommittedStore().Revision() != 1+3*256 {
 			t.Fatalf("seed %d: revision %d: %v", seed, w.CommittedStore().Revision(), err)
 		}

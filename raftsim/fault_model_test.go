@@ -1,33 +1,34 @@
-package raftsim
+package raftsim_test
 
 import (
 	"strings"
 	"testing"
 
 	"github.com/castaway-kv/castaway/raft"
+	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// liar returns a cluster in which S1 loses the data of one fsync without a trace on its disk. A
-// client writes all the time.
-func liar(members int) Config {
+// steadyWriteConfig returns a cluster with fixed sync times and a client that keeps writing to S1.
+func steadyWriteConfig(members int) Config {
 	c := DefaultConfig(members)
 	c.Snapshots.Every = 0
 	c.Disk.Sync = unit.Range{Min: unit.Millisecond, Max: unit.Millisecond}
-	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Think: unit.Range{Min: 40 * unit.Millisecond, Max: 40 * unit.Millisecond}, Workload: &putter{key: "k"}, Endpoint: 1}}
+	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Think: unit.Range{Min: 40 * unit.Millisecond, Max: 40 * unit.Millisecond}, Workload: &simtestutil.Putter{Key: "k"}, Endpoint: 1}}
 	return c
 }
 
-// lose makes S1 forget its last writes at a moment for which at returns true.
-func lose(t *testing.T, c Config, at func(w *World) bool) *World {
+// loseLastSync runs until at returns true, and then schedules a lost sync, a crash and a restart of S1.
+func loseLastSync(t *testing.T, c Config, at func(w *World) bool) *World {
 	t.Helper()
-	w := newWorld(t, c)
+	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(unit.Second)
 	for !at(w) {
 		if w.Now() > 5*unit.Second {
-			t.Fatal("the moment does not come")
+			t.Fatal("the condition never became true")
 		}
 		w.Step()
 	}
@@ -41,8 +42,8 @@ func lose(t *testing.T, c Config, at func(w *World) bool) *World {
 	return w
 }
 
-// tellAll runs a world to its end and counts the events of each kind.
-func tellAll(w *World) map[trace.Kind]int {
+// countEvents runs a world to its end and counts the events of each kind.
+func countEvents(w *World) map[trace.Kind]int {
 	kinds := map[trace.Kind]int{}
 	for next, ok := w.NextStepTime(); ok && next <= 30*unit.Second; next, ok = w.NextStepTime() {
 		w.Step()
@@ -53,31 +54,31 @@ func tellAll(w *World) map[trace.Kind]int {
 	return kinds
 }
 
-// search tries seeds until a run contains an event of a kind.
-func search(t *testing.T, c Config, kind trace.Kind) (*World, map[trace.Kind]int) {
+// findRunWithEvent tries seeds until a run contains an event of a kind.
+func findRunWithEvent(t *testing.T, c Config, kind trace.Kind) (*World, map[trace.Kind]int) {
 	t.Helper()
 	for c.Seed = range uint64(200) {
-		w := lose(t, c, func(w *World) bool { return w.Leader() != 0 })
-		if kinds := tellAll(w); kinds[kind] > 0 {
+		w := loseLastSync(t, c, func(w *World) bool { return w.Leader() != 0 })
+		if kinds := countEvents(w); kinds[kind] > 0 {
 			return w, kinds
 		}
 	}
-	t.Fatalf("of 200 runs none tells event %d", kind)
+	t.Fatalf("none of 200 runs has the event %v", kind)
 	return nil, nil
 }
 
-// A member may forget entries that the others have as well.
-func TestForgettingIsStood(t *testing.T) {
-	w, kinds := search(t, liar(5), trace.DataLossUndetected)
+// A member may silently lose entries that the others have as well.
+func TestSilentLossIsTolerated(t *testing.T) {
+	w, kinds := findRunWithEvent(t, steadyWriteConfig(5), trace.DataLossUndetected)
 	if w.Violation() != nil || kinds[trace.Settled] != 1 || kinds[trace.FaultSkipped] > 0 {
 		t.Errorf("%v, %v", w.Violation(), kinds)
 	}
 	checkHistory(t, w)
 }
 
-// A single member must not forget anything, so that its disk is repaired.
-func TestForgettingIsSkipped(t *testing.T) {
-	w, kinds := search(t, liar(1), trace.FaultSkipped)
+// A cluster of one tolerates no silent loss, so the simulation undoes it.
+func TestSilentLossIsUndone(t *testing.T) {
+	w, kinds := findRunWithEvent(t, steadyWriteConfig(1), trace.FaultSkipped)
 	if w.Violation() != nil || kinds[trace.Settled] != 1 || kinds[trace.DataLossUndetected] > 0 {
 		t.Errorf("%v, %v", w.Violation(), kinds)
 	}
@@ -86,25 +87,25 @@ func TestForgettingIsSkipped(t *testing.T) {
 
 // If the run permits faults beyond the model, the fault excuses later violations, and is named.
 func TestBeyondModel(t *testing.T) {
-	c := liar(1)
+	c := steadyWriteConfig(1)
 	c.BeyondModel = true
-	w, _ := search(t, c, trace.BeyondModel)
+	w, _ := findRunWithEvent(t, c, trace.BeyondModel)
 	v := w.Violation()
 	if v == nil || !strings.Contains(v.Excuse, "S1: it forgot what it had promised") || !strings.Contains(v.Error(), "excused") {
 		t.Errorf("%v", v)
 	}
 }
 
-// If one of three members is cut off, the cluster can't tolerate that another one forgets.
-func TestForgettingIsSkippedByCount(t *testing.T) {
-	c := liar(3)
+// If one of three members is isolated, the cluster can't tolerate a silent loss at another one.
+func TestSilentLossIsUndoneWithoutQuorum(t *testing.T) {
+	c := steadyWriteConfig(3)
 	for c.Seed = range uint64(200) {
-		w := lose(t, c, func(w *World) bool { return w.Leader() != 0 })
-		schedule := append([]action.Scheduled{{At: w.Now() + 1, Action: action.Partition{A: []action.Target{3}}}}, w.config.Schedule...)
+		w := loseLastSync(t, c, func(w *World) bool { return w.Leader() != 0 })
+		schedule := append([]action.Scheduled{{At: w.Now() + 1, Action: action.Partition{A: []action.Target{3}}}}, w.Config().Schedule...)
 		w.Reschedule(schedule)
-		kinds := tellAll(w)
+		kinds := countEvents(w)
 		if w.Violation() != nil || kinds[trace.DataLossUndetected] > 0 {
-			t.Fatalf("seed %d: %v, forgotten %d times", c.Seed, w.Violation(), kinds[trace.DataLossUndetected])
+			t.Fatalf("seed %d: %v, %d undetected losses", c.Seed, w.Violation(), kinds[trace.DataLossUndetected])
 		}
 		if kinds[trace.FaultSkipped] > 0 {
 			return
@@ -113,8 +114,8 @@ func TestForgettingIsSkippedByCount(t *testing.T) {
 	t.Error("no run had to be skipped")
 }
 
-// damaged returns a cluster in which S2 restarts with a damaged disk.
-func damaged(c Config, damage action.Action) Config {
+// withDamagedDisk returns a cluster in which S2 restarts with a damaged disk.
+func withDamagedDisk(c Config, damage action.Action) Config {
 	const at = 2 * unit.Second
 	c.Schedule = []action.Scheduled{
 		{At: at, Action: damage}, {At: at + 1, Action: action.Crash{Member: 2}}, {At: at + unit.Second, Action: action.Restart{Member: 2}}, {At: at + 2*unit.Second, Action: action.Settle{Within: 20 * unit.Second}},
@@ -124,8 +125,8 @@ func damaged(c Config, damage action.Action) Config {
 
 // A cluster survives damage that a later record proves: the member knows that it has lost
 // something, and recovers it.
-func TestProvenLoss(t *testing.T) {
-	w := newWorld(t, damaged(liar(3), action.FlipBit{Member: 2, Part: action.LogPart, FromEnd: 2000}))
+func TestDetectedLoss(t *testing.T) {
+	w := simtestutil.NewWorld(t, withDamagedDisk(steadyWriteConfig(3), action.FlipBit{Member: 2, Part: action.LogPart, FromEnd: 2000}))
 	lost, leads := raft.Position{}, false
 	for next, ok := w.NextStepTime(); ok && next <= 20*unit.Second; next, ok = w.NextStepTime() {
 		w.Step()
@@ -133,7 +134,7 @@ func TestProvenLoss(t *testing.T) {
 			if e.Kind == trace.DataLossDetected {
 				lost = raft.Position{Term: e.Term, Index: e.Index}
 			}
-			leads = leads || e.Kind == trace.RoleChanged && e.Member == 2 && e.Role == raft.Leader && w.host(2).replica.Node().State().Lost != raft.Position{}
+			leads = leads || e.Kind == trace.RoleChanged && e.Member == 2 && e.Role == raft.Leader && w.Replica(2).Node().State().Lost != raft.Position{}
 		}
 	}
 	if w.Violation() != nil || lost.Index == 0 || leads || w.Member(2).Lost != (raft.Position{}) || w.Member(2).Last != w.Member(1).Last {
@@ -144,10 +145,10 @@ func TestProvenLoss(t *testing.T) {
 
 // A damaged snapshot is lost together with the log after it. The member recovers both.
 func TestDamagedSnapshot(t *testing.T) {
-	c := liar(3)
+	c := steadyWriteConfig(3)
 	c.Snapshots = Snapshots{Every: 10, Keep: 2, Chunk: 500}
-	w := newWorld(t, damaged(c, action.FlipBit{Member: 2, Part: action.SnapshotPart, FromEnd: 5}))
-	kinds := tellAll(w)
+	w := simtestutil.NewWorld(t, withDamagedDisk(c, action.FlipBit{Member: 2, Part: action.SnapshotPart, FromEnd: 5}))
+	kinds := countEvents(w)
 	if w.Violation() != nil || kinds[trace.DataLossDetected] != 1 || kinds[trace.SnapshotInstalled] != 1 || kinds[trace.Settled] != 1 {
 		t.Errorf("%v, %v", w.Violation(), kinds)
 	}
@@ -156,7 +157,7 @@ func TestDamagedSnapshot(t *testing.T) {
 
 // A leader does not send a damaged snapshot. It makes a new one.
 func TestDamagedSnapshotIsNotServed(t *testing.T) {
-	c := liar(3)
+	c := steadyWriteConfig(3)
 	c.Seed = 1 // with seed 0, the snapshot is already on its way when it is damaged
 	c.Snapshots = Snapshots{Every: 10, Keep: 0, Chunk: 500}
 	c.Schedule = []action.Scheduled{
@@ -166,8 +167,8 @@ func TestDamagedSnapshotIsNotServed(t *testing.T) {
 		{At: 2*unit.Second + 1, Action: action.Restart{Member: 2}},
 		{At: 3 * unit.Second, Action: action.Settle{Within: 20 * unit.Second}},
 	}
-	w := newWorld(t, c)
-	kinds := tellAll(w)
+	w := simtestutil.NewWorld(t, c)
+	kinds := countEvents(w)
 	if w.Violation() != nil || kinds[trace.SnapshotDamaged] == 0 || kinds[trace.SnapshotInstalled] == 0 || kinds[trace.Settled] != 1 {
 		t.Errorf("%v, %v", w.Violation(), kinds)
 	}
@@ -176,8 +177,8 @@ func TestDamagedSnapshotIsNotServed(t *testing.T) {
 
 // A member with an empty disk must not start again. It has lost its identity, and is replaced.
 func TestWipedMember(t *testing.T) {
-	w := newWorld(t, damaged(liar(3), action.Wipe{Member: 2}))
-	kinds := tellAll(w)
+	w := simtestutil.NewWorld(t, withDamagedDisk(steadyWriteConfig(3), action.Wipe{Member: 2}))
+	kinds := countEvents(w)
 	if w.Violation() != nil || kinds[trace.StartFailed] == 0 || kinds[trace.Settled] != 1 || !w.Member(2).Dead || !w.Member(2).Removed || !w.Member(4).Up {
 		t.Errorf("%v, %v", w.Violation(), kinds)
 	}
@@ -187,10 +188,10 @@ func TestWipedMember(t *testing.T) {
 // Members with failing disks stop, and restart when the disks work again.
 func TestFailingDisks(t *testing.T) {
 	for _, a := range []action.Action{action.FailSync{Member: 2}, action.FillDisk{Member: 2, Bytes: 500}} {
-		c := liar(3)
+		c := steadyWriteConfig(3)
 		c.Schedule = []action.Scheduled{{At: 2 * unit.Second, Action: a}, {At: 4 * unit.Second, Action: action.Settle{Within: 20 * unit.Second}}}
-		w := newWorld(t, c)
-		kinds := tellAll(w)
+		w := simtestutil.NewWorld(t, c)
+		kinds := countEvents(w)
 		if w.Violation() != nil || kinds[trace.DiskFailed] != 1 || kinds[trace.Settled] != 1 {
 			t.Errorf("%v: %v, %v", a, w.Violation(), kinds)
 		}
@@ -198,8 +199,8 @@ func TestFailingDisks(t *testing.T) {
 }
 
 // An unreadable sector prevents a member from starting. The error contains its position.
-func TestReadErrorRefuses(t *testing.T) {
-	w := newWorld(t, damaged(liar(3), action.UnreadableSector{Member: 2, Part: action.LogPart, FromEnd: 600}))
+func TestReadErrorPreventsStart(t *testing.T) {
+	w := simtestutil.NewWorld(t, withDamagedDisk(steadyWriteConfig(3), action.UnreadableSector{Member: 2, Part: action.LogPart, FromEnd: 600}))
 	var refusal error
 	for next, ok := w.NextStepTime(); ok && next <= 20*unit.Second; next, ok = w.NextStepTime() {
 		w.Step()
@@ -211,5 +212,45 @@ func TestReadErrorRefuses(t *testing.T) {
 	}
 	if w.Violation() != nil || refusal == nil || !strings.Contains(refusal.Error(), "can't be read") || !w.Member(2).Up {
 		t.Errorf("%v, %v", w.Violation(), refusal)
+	}
+}
+
+// addDiskCopies adds CopyDisk and RevertDisk actions to a schedule.
+func addDiskCopies(rng simtestutil.Rand, c *Config) {
+	var list []action.Scheduled
+	for _, s := range c.Schedule {
+		member := action.Target(1 + rng("member", c.Members))
+		switch rng("copy", 5) {
+		case 0:
+			list = append(list, action.Scheduled{At: s.At, Action: action.CopyDisk{Member: member}})
+		case 1:
+			list = append(list, action.Scheduled{At: s.At, Action: action.RevertDisk{Member: member}}, action.Scheduled{At: s.At, Action: action.Restart{Member: member}})
+		}
+		list = append(list, s)
+	}
+	c.Schedule = list
+}
+
+// Reverting a member's disk to an old copy loses nothing that the cluster needs, even combined with other faults.
+func TestOldCopiesWithFaults(t *testing.T) {
+	seen := map[trace.Kind]int{}
+	for seed := range uint64(100) {
+		rng := simtestutil.SeededRand(seed)
+		c := simtestutil.StressConfig(rng)
+		addDiskCopies(rng, &c)
+		w := simtestutil.NewWorld(t, c)
+		for w.Violation() == nil && w.Now() <= simtestutil.FaultPeriod+simtestutil.SettleTimeout && !w.HasSettled() {
+			w.Step()
+			for _, e := range w.Events() {
+				seen[e.Kind]++
+			}
+		}
+		if w.Violation() != nil {
+			t.Fatalf("seed %d: %v", seed, w.Violation())
+		}
+		checkHistory(t, w)
+	}
+	if seen[trace.DataLossUndetected] == 0 || seen[trace.FaultSkipped] == 0 {
+		t.Errorf("%d losses were tolerated and %d undone; want both", seen[trace.DataLossUndetected], seen[trace.FaultSkipped])
 	}
 }

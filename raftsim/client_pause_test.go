@@ -1,4 +1,4 @@
-package raftsim
+package raftsim_test
 
 import (
 	"testing"
@@ -7,28 +7,30 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/linearize"
+	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
 // A paused client sends nothing and receives nothing. When it resumes, it processes the
-// postponed messages first, and then its time-out.
+// postponed messages first, and then its timeout.
 func TestPauseClient(t *testing.T) {
 	c := DefaultConfig(1)
 	c.Network.Latency.Range = unit.Range{Min: 50 * unit.Millisecond, Max: 50 * unit.Millisecond}
-	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Workload: &script{lines: []func(*Turn) (kv.Request, bool){
-		say(put("k", "1"), unit.Second, trace.Claim{}),                        // answered during the pause
-		say(put("k", "2"), 4*unit.Second, trace.Claim{Key: "lock", Token: 1}), // chosen before the pause, and sent after it
-		say(nil, unit.Second, trace.Claim{}),
+	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Workload: &script{steps: []func(*Turn) (kv.Request, bool){
+		scriptStep(simtestutil.Put("k", "1"), unit.Second, trace.Claim{}),                        // the response arrives during the pause
+		scriptStep(simtestutil.Put("k", "2"), 4*unit.Second, trace.Claim{Key: "lock", Token: 1}), // chosen before the pause, and sent after it
+		scriptStep(nil, unit.Second, trace.Claim{}),
 	}}}}
 	c.Schedule = []action.Scheduled{
 		{At: 1020 * unit.Millisecond, Action: action.PauseClient{Client: "a", For: 2 * unit.Second}},
-		{At: 1500 * unit.Millisecond, Action: action.PauseClient{Client: "a", For: unit.Second}},                                        // shorter: no effect
-		{At: 2 * unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: read("k"), Then: nil, Ranged: false, JSON: false}}, // waits
+		{At: 1500 * unit.Millisecond, Action: action.PauseClient{Client: "a", For: unit.Second}},            // shorter: no effect
+		{At: 2 * unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: simtestutil.Get("k")}}, // waits
 		{At: 5 * unit.Second, Action: action.PauseClient{Client: "a", For: 5 * unit.Second}},
 	}
-	w := newWorld(t, c)
+	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(20 * unit.Second)
 	for i, want := range []struct {
 		request          string
@@ -45,78 +47,78 @@ func TestPauseClient(t *testing.T) {
 		}
 	}
 	if held := w.Record().LockHolds().Slice(); len(held) != 1 || held[0].Since >= 5*unit.Second || held[0].To <= 10*unit.Second {
-		t.Errorf("it did not sleep over its lock: %+v", held)
+		t.Errorf("the lock hold does not span the pause: %+v", held)
 	}
 }
 
-// If no answer arrived during the pause, the time-out has expired when the client resumes.
-func TestTimeoutInSleep(t *testing.T) {
+// If no response arrived during the pause, the timeout has expired when the client resumes.
+func TestTimeoutDuringPause(t *testing.T) {
 	c := DefaultConfig(3)
-	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Endpoint: 1, Workload: forever(put("k", "1"))}}
+	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Endpoint: 1, Workload: repeatRequest(simtestutil.Put("k", "1"))}}
 	c.Schedule = []action.Scheduled{
 		{At: unit.Second, Action: action.Partition{A: []action.Target{1}}},
 		{At: 1500 * unit.Millisecond, Action: action.PauseClient{Client: "a", For: 5 * unit.Second}},
 		{At: 2 * unit.Second, Action: action.Heal{}}, // too late for the request to S1: it is refused before that, or never
 	}
-	w := newWorld(t, c)
+	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(10 * unit.Second)
-	woken := 0
+	resumed := 0
 	for i := range w.NumOps() {
 		op := w.Op(i)
 		if op.Ended && op.Called < 1500*unit.Millisecond && op.Returned > 1500*unit.Millisecond {
-			if woken++; op.Returned != 6500*unit.Millisecond {
+			if resumed++; op.Returned != 6500*unit.Millisecond {
 				t.Errorf("%v ended at %d", op.Request, op.Returned)
 			}
 		}
 	}
-	if woken != 1 {
-		t.Errorf("%d operations were under way", woken)
+	if resumed != 1 {
+		t.Errorf("%d operations were in flight", resumed)
 	}
 	checkHistory(t, w)
 }
 
 // Pauses of clients do not weaken any guarantee: operations are executed one after the other,
-// and in the end all have an answer.
-func TestRoughSleep(t *testing.T) {
+// and in the end all have a response.
+func TestClientPausesWithFaults(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		roll := rapidDice(t)
-		c := roughConfig(roll)
-		for at := unit.Time(0); at < rough; at += unit.Time(1+roll("awake", 600)) * unit.Millisecond {
-			a := action.PauseClient{Client: c.Clients[roll("client", len(c.Clients))].Name, For: unit.Time(1+roll("asleep", 1000)) * unit.Millisecond}
+		rng := simtestutil.RapidRand(t)
+		c := simtestutil.FaultyConfig(rng)
+		for at := unit.Time(0); at < simtestutil.FaultPeriod; at += unit.Time(1+rng("interval", 600)) * unit.Millisecond {
+			a := action.PauseClient{Client: c.Clients[rng("client", len(c.Clients))].Name, For: unit.Time(1+rng("pause", 1000)) * unit.Millisecond}
 			c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: a})
 		}
-		w := newWorld(t, c)
-		half := unit.Time(rapid.Int64Range(0, int64(rough)).Draw(t, "half"))
+		w := simtestutil.NewWorld(t, c)
+		half := unit.Time(rapid.Int64Range(0, int64(simtestutil.FaultPeriod)).Draw(t, "half"))
 		w.RunUntil(half)
 		clone := w.Clone()
 		missing := "?"
-		for at := rough; at <= rough+60*unit.Second && missing != "" && w.violation == nil; at += unit.Second {
+		for at := simtestutil.FaultPeriod; at <= simtestutil.FaultPeriod+60*unit.Second && missing != "" && w.Violation() == nil; at += unit.Second {
 			w.RunUntil(at)
-			missing = unsettled(w)
+			missing = whyNotConverged(w)
 		}
-		if w.violation != nil || missing != "" {
-			t.Fatal(w.violation, missing)
+		if w.Violation() != nil || missing != "" {
+			t.Fatal(w.Violation(), missing)
 		}
 		clone.RunUntil(w.Now())
 		if clone.Hash() != w.Hash() {
-			t.Errorf("the clone of %d ns went another way", half)
+			t.Errorf("the clone of %d ns diverged", half)
 		}
 		checkHistory(t, w)
 	})
 }
 
 // Settle resumes paused clients, once. A client that does not exist can't be paused.
-func TestWokenClients(t *testing.T) {
+func TestSettleResumesClients(t *testing.T) {
 	c := DefaultConfig(1)
 	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Manual: true}}
 	c.Schedule = []action.Scheduled{
 		{At: unit.Second, Action: action.PauseClient{Client: "a", For: 5 * unit.Second}},
-		{At: 2 * unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: read("k"), Then: nil, Ranged: false, JSON: false}},
+		{At: 2 * unit.Second, Action: action.Invoke{Client: "a", Member: 1, Request: simtestutil.Get("k")}},
 		{At: 3 * unit.Second, Action: action.Settle{Within: 10 * unit.Second}},
 	}
-	w := newWorld(t, c)
+	w := simtestutil.NewWorld(t, c)
 	w.RunUntil(500 * unit.Millisecond)
-	w.Reschedule(append(c.Schedule, action.Scheduled{At: unit.Second, Action: action.PauseClient{Client: "b", For: unit.Second}}, action.Scheduled{At: unit.Second, Action: action.Invoke{Client: "b", Member: 1, Request: read("k"), Then: nil, Ranged: false, JSON: false}}))
+	w.Reschedule(append(c.Schedule, action.Scheduled{At: unit.Second, Action: action.PauseClient{Client: "b", For: unit.Second}}, action.Scheduled{At: unit.Second, Action: action.Invoke{Client: "b", Member: 1, Request: simtestutil.Get("k")}}))
 	resumed, skipped := 0, 0
 	for w.Now() < 8*unit.Second {
 		w.Step()
@@ -130,6 +132,6 @@ func TestWokenClients(t *testing.T) {
 		}
 	}
 	if op := w.Op(0); resumed != 1 || skipped != 2 || op.Called != 3*unit.Second || op.Outcome != linearize.Answered {
-		t.Errorf("%d times it goes on, %d actions are skipped; %+v", resumed, skipped, op)
+		t.Errorf("resumed %d times, %d actions are skipped; %+v", resumed, skipped, op)
 	}
 }

@@ -1,4 +1,4 @@
-package raftsim
+package raftsim_test
 
 import (
 	"fmt"
@@ -6,18 +6,20 @@ import (
 	"testing"
 
 	"github.com/castaway-kv/castaway/raft"
+	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// changing returns a cluster under load whose members change. Snapshots are frequent, so that
+// membershipConfig returns a cluster under load whose members change. Snapshots are frequent, so that
 // new members receive one.
-func changing(members int, changes ...action.Action) Config {
+func membershipConfig(members int, changes ...action.Action) Config {
 	c := DefaultConfig(members)
 	c.Snapshots = Snapshots{Every: 20, Keep: 5, Chunk: 500}
-	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Workload: &putter{key: "k"}, Think: unit.Range{Min: 5 * unit.Millisecond, Max: 10 * unit.Millisecond}}}
+	c.Clients = []Client{{Name: "a", Timeout: unit.Second, Workload: &simtestutil.Putter{Key: "k"}, Think: unit.Range{Min: 5 * unit.Millisecond, Max: 10 * unit.Millisecond}}}
 	for i, a := range changes {
 		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Time(i+1) * unit.Second, Action: a})
 	}
@@ -25,11 +27,11 @@ func changing(members int, changes ...action.Action) Config {
 	return c
 }
 
-// runSettled runs a world to its end and returns its story.
+// runSettled runs a world until it has settled, and returns its trace without client events.
 func runSettled(t *testing.T, c Config) (*World, string) {
 	t.Helper()
-	w := newWorld(t, c)
-	var story strings.Builder
+	w := simtestutil.NewWorld(t, c)
+	var lines strings.Builder
 	end := false
 	for next, ok := w.NextStepTime(); ok && next <= 60*unit.Second && !end; next, ok = w.NextStepTime() {
 		w.Step()
@@ -37,15 +39,15 @@ func runSettled(t *testing.T, c Config) (*World, string) {
 			e := &w.Events()[i]
 			end = end || e.Kind == trace.Settled
 			if text, ok := e.Sentence(); ok && e.Client == "" {
-				fmt.Fprintln(&story, text)
+				fmt.Fprintln(&lines, text)
 			}
 		}
 	}
 	if w.Violation() != nil || !end {
-		t.Fatalf("%v\n%s", w.Violation(), &story)
+		t.Fatalf("%v\n%s", w.Violation(), &lines)
 	}
 	checkHistory(t, w)
-	return w, story.String()
+	return w, lines.String()
 }
 
 // A cluster grows from one member to nine and shrinks to one again, while a client writes. New
@@ -58,26 +60,26 @@ func TestGrowAndShrink(t *testing.T) {
 	for id := action.Target(1); id < action.MaxMembers; id++ {
 		changes = append(changes, action.Reconfigure{Remove: []action.Target{id}})
 	}
-	w, story := runSettled(t, changing(1, changes...))
+	w, lines := runSettled(t, membershipConfig(1, changes...))
 	members := w.Member(action.MaxMembers).Members
 	if len(members.Voters) != 1 || members.Voters[0] != action.MaxMembers || w.Leader() != action.MaxMembers {
 		t.Errorf("%v; S%d leads", members, w.Leader())
 	}
-	if !strings.Contains(story, "the members are now S1 S2 S3 S4 S5 S6 S7 S8 S9\n") || !strings.Contains(story, "S9 installs a snapshot") {
-		t.Error(story)
+	if !strings.Contains(lines, "the members are now S1 S2 S3 S4 S5 S6 S7 S8 S9\n") || !strings.Contains(lines, "S9 installs a snapshot") {
+		t.Error(lines)
 	}
 	if !w.Member(1).Removed || w.Member(9).Removed {
-		t.Error("who is removed?")
+		t.Error("want S1 removed and S9 not")
 	}
 }
 
 // All members are replaced by one change, with a joint configuration.
 func TestReplaceAll(t *testing.T) {
-	w, story := runSettled(t, changing(3, action.Reconfigure{Add: []action.Target{4, 5, 6}, Remove: []action.Target{1, 2, 3}}))
+	w, lines := runSettled(t, membershipConfig(3, action.Reconfigure{Add: []action.Target{4, 5, 6}, Remove: []action.Target{1, 2, 3}}))
 	if got := fmt.Sprint(w.Member(6).Members.Voters); got != "[4 5 6]" {
-		t.Errorf("the voters are %s\n%s", got, story)
+		t.Errorf("the voters are %s\n%s", got, lines)
 	}
-	mustTell(t, story, "the members are now S4 S5 S6; until the change is complete, decisions also need a majority of S1 S2 S3")
+	requireSentences(t, lines, "the members are now S4 S5 S6; until the change is complete, decisions also need a majority of S1 S2 S3")
 }
 
 // Three connected members are enough to replace one member while another one is down, in one step
@@ -93,20 +95,20 @@ func TestReplaceWithOneDown(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := changing(3, changes...)
-			w := newWorld(t, c)
+			c := membershipConfig(3, changes...)
+			w := simtestutil.NewWorld(t, c)
 			w.RunUntil(unit.Time(len(changes)+1) * unit.Second) // S1 is still down
-			if got := fmt.Sprint(w.present()); got != "[1 2 4]" || w.Leader() == 0 || w.Violation() != nil {
+			if got := fmt.Sprint(w.Safety().Config().Members()); got != "[1 2 4]" || w.Leader() == 0 || w.Violation() != nil {
 				t.Errorf("the members are %s, S%d leads, %v", got, w.Leader(), w.Violation())
 			}
 		})
 	}
 }
 
-// A change that can't go on says what it waits for. Removing the member that does not come gives
-// it up, and the member that was to be replaced stays.
-func TestChangeWaits(t *testing.T) {
-	c := changing(3)
+// A blocked membership change reports what it waits for. Removing the new member that never catches up cancels the
+// change, and the member that it was to replace stays.
+func TestReconfigureBlocked(t *testing.T) {
+	c := membershipConfig(3)
 	c.Schedule = []action.Scheduled{
 		{At: unit.Second, Action: action.Reconfigure{Add: []action.Target{4}, Remove: []action.Target{3}}},
 		{At: unit.Second, Action: action.Crash{Member: 4}},
@@ -116,11 +118,11 @@ func TestChangeWaits(t *testing.T) {
 		{At: 5 * unit.Second, Action: action.Reconfigure{Remove: []action.Target{1}}},
 		{At: 7 * unit.Second, Action: action.Settle{Within: 20 * unit.Second}},
 	}
-	w, story := runSettled(t, c)
-	if got := fmt.Sprint(w.present()); got != "[2 3]" {
+	w, lines := runSettled(t, c)
+	if got := fmt.Sprint(w.Safety().Config().Members()); got != "[2 3]" {
 		t.Errorf("the members are %s", got)
 	}
-	mustTell(t, story,
+	requireSentences(t, lines,
 		"members add S4 remove S3 waits until S4 has caught up; S4 is down",
 		"skipped: members add S4 remove S3: another change removes a member for which this one waits",
 		"members remove S1 waits for a majority of S1 S2 S3; S1 S2 are down",
@@ -128,8 +130,8 @@ func TestChangeWaits(t *testing.T) {
 }
 
 // Without a no-op, a new leader can't continue a change until a client writes.
-func TestChangeWaitsForAWrite(t *testing.T) {
-	c := changing(3)
+func TestReconfigureWaitsForWrite(t *testing.T) {
+	c := membershipConfig(3)
 	c.Options, c.Clients = raft.PaperOptions(), nil
 	c.Schedule = []action.Scheduled{
 		{At: 0, Action: action.Timeout{Member: 1}},
@@ -139,33 +141,33 @@ func TestChangeWaitsForAWrite(t *testing.T) {
 		{At: 3 * unit.Second, Action: action.Heal{}},
 		{At: 5 * unit.Second, Action: action.Settle{Within: 20 * unit.Second}},
 	}
-	w, story := runSettled(t, c)
-	if got := fmt.Sprint(w.present()); got != "[1 2 3 4]" {
+	w, lines := runSettled(t, c)
+	if got := fmt.Sprint(w.Safety().Config().Members()); got != "[1 2 3 4]" {
 		t.Errorf("the members are %s", got)
 	}
-	if !strings.Contains(story, "must first commit an entry of its term") {
-		t.Error(story)
+	if !strings.Contains(lines, "must first commit an entry of its term") {
+		t.Error(lines)
 	}
 }
 
-// mustTell checks that a story contains some sentences.
-func mustTell(t *testing.T, story string, sentences ...string) {
+// requireSentences checks that a trace contains the sentences.
+func requireSentences(t *testing.T, lines string, sentences ...string) {
 	t.Helper()
 	for _, want := range sentences {
-		if !strings.Contains(story, want+"\n") {
-			t.Errorf("nobody says %q in\n%s", want, story)
+		if !strings.Contains(lines, want+"\n") {
+			t.Errorf("%q is missing from\n%s", want, lines)
 		}
 	}
 }
 
 // A learner has no vote until it is promoted.
 func TestLearner(t *testing.T) {
-	c := changing(3, action.Reconfigure{AddLearner: []action.Target{4}})
+	c := membershipConfig(3, action.Reconfigure{AddLearner: []action.Target{4}})
 	w, _ := runSettled(t, c)
 	if m := w.Member(4); m.Members.IsVoter(4) || m.Applied == 0 {
 		t.Errorf("%v", m.State)
 	}
-	w, _ = runSettled(t, changing(3, action.Reconfigure{AddLearner: []action.Target{4}}, action.Reconfigure{Promote: []action.Target{4}}))
+	w, _ = runSettled(t, membershipConfig(3, action.Reconfigure{AddLearner: []action.Target{4}}, action.Reconfigure{Promote: []action.Target{4}}))
 	if m := w.Member(4); !m.Members.IsVoter(4) {
 		t.Errorf("%v, members %v", m.State, m.Members)
 	}
@@ -173,7 +175,7 @@ func TestLearner(t *testing.T) {
 
 // Impossible changes are skipped, with the reason.
 func TestChangesSkipped(t *testing.T) {
-	_, story := runSettled(t, changing(3,
+	_, lines := runSettled(t, membershipConfig(3,
 		action.Reconfigure{Add: []action.Target{4}},
 		action.Reconfigure{Add: []action.Target{4}},
 		action.Reconfigure{Promote: []action.Target{1}},
@@ -185,7 +187,7 @@ func TestChangesSkipped(t *testing.T) {
 		action.Reconfigure{Add: []action.Target{10, 11, 12, 13, 14, 15, 16}},
 		action.Reconfigure{Remove: []action.Target{1, 2, 3}},
 	))
-	mustTell(t, story,
+	requireSentences(t, lines,
 		"skipped: members add S4: this member exists already",
 		"skipped: members add S4: a removed member does not come back: add one with a new number",
 		"skipped: members add S10 S11 S12 S13 S14 S15 S16: there would be more than 9 members",
@@ -197,9 +199,9 @@ func TestChangesSkipped(t *testing.T) {
 // The leader transfers its leadership on request, and continues if the other member can't take
 // over.
 func TestTransferLeadership(t *testing.T) {
-	c := changing(3)
+	c := membershipConfig(3)
 	c.Schedule = []action.Scheduled{{At: unit.Second, Action: action.Transfer{To: 1}}, {At: 2 * unit.Second, Action: action.Transfer{To: 2}}, {At: 3 * unit.Second, Action: action.Crash{Member: 3}}, {At: 3*unit.Second + 1, Action: action.Transfer{To: 3}}}
-	w := newWorld(t, c)
+	w := simtestutil.NewWorld(t, c)
 	for i, want := range []raft.ID{1, 2, 2} {
 		if w.RunUntil(unit.Time(i+1)*unit.Second + 900*unit.Millisecond); w.Leader() != want {
 			t.Errorf("at %d: S%d leads, want S%d", w.Now(), w.Leader(), want)
@@ -221,8 +223,8 @@ func TestMemberNotStarted(t *testing.T) {
 		{action.Reconfigure{Add: []action.Target{2}, NotStarted: true}, true},
 		{action.Reconfigure{AddVoter: []action.Target{2}, NotStarted: true}, false},
 	} {
-		c := changing(1, x.change)
-		w := newWorld(t, c)
+		c := membershipConfig(1, x.change)
+		w := simtestutil.NewWorld(t, c)
 		w.RunUntil(3*unit.Second - 1)
 		if leads := w.Leader() != 0; leads != x.leads {
 			t.Errorf("%v: there is a leader: %v", x.change, leads)

@@ -1,4 +1,4 @@
-package raftsim
+package raftsim_test
 
 import (
 	"flag"
@@ -7,35 +7,32 @@ import (
 	"strings"
 	"testing"
 
-	"pgregory.net/rapid"
-
 	"github.com/castaway-kv/castaway/kv"
-	"github.com/castaway-kv/castaway/kv/watch"
-	"github.com/castaway-kv/castaway/raft"
+	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
-	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-var update = flag.Bool("update", false, "rewrite the story in testdata")
+var update = flag.Bool("update", false, "rewrite the golden trace in testdata")
 
-// storyConfig returns a run with a little of everything.
-func storyConfig() Config {
+// goldenConfig returns a run with a little of everything.
+func goldenConfig() Config {
 	you := func(member action.Target, r kv.Request) action.Action {
-		return action.Invoke{Client: "you", Member: member, Request: r, Then: nil, Ranged: false, JSON: false}
+		return action.Invoke{Client: "you", Member: member, Request: r}
 	}
 	put := func(value string) kv.Request { return kv.PutRequest{Key: "k", Value: value} }
 	c := DefaultConfig(3)
 	c.Seed = 3
 	c.Clients = []Client{
 		{Name: "you", Timeout: unit.Second, Manual: true},
-		{Name: "c", Timeout: 500 * unit.Millisecond, Think: unit.Range{Min: 200 * unit.Millisecond, Max: 400 * unit.Millisecond}, Workload: &counter{key: "n", left: 4}},
+		{Name: "c", Timeout: 500 * unit.Millisecond, Think: unit.Range{Min: 200 * unit.Millisecond, Max: 400 * unit.Millisecond}, Workload: &simtestutil.Counter{Key: "n", Remaining: 4}},
 	}
 	c.Schedule = []action.Scheduled{
 		{At: 500 * unit.Millisecond, Action: you(2, put("1"))},
 		{At: 600 * unit.Millisecond, Action: you(3, kv.TxnRequest{
 			Compare: []kv.Compare{{Key: "k", Target: kv.TargetValue, Value: "2"}},
-			Success: []kv.Request{put("3")}, Failure: []kv.Request{read("k")},
+			Success: []kv.Request{put("3")}, Failure: []kv.Request{simtestutil.Get("k")},
 		})},
 		{At: unit.Second, Action: action.Partition{A: []action.Target{action.Leader}}},
 		{At: 1100 * unit.Millisecond, Action: you(action.Leader, put("4"))},
@@ -44,7 +41,7 @@ func storyConfig() Config {
 		{At: 2500 * unit.Millisecond, Action: action.Crash{Member: 1}},
 		{At: 2600 * unit.Millisecond, Action: action.Crash{Member: action.Leader}},
 		{At: 2600 * unit.Millisecond, Action: action.Crash{Member: action.Leader}},
-		{At: 2700 * unit.Millisecond, Action: you(1, read("k"))},
+		{At: 2700 * unit.Millisecond, Action: you(1, simtestutil.Get("k"))},
 		{At: 3 * unit.Second, Action: action.Restart{}},
 		{At: 3 * unit.Second, Action: action.Restart{}},
 		{At: 3 * unit.Second, Action: action.Restart{Member: 2}},
@@ -54,51 +51,35 @@ func storyConfig() Config {
 	return c
 }
 
-// The story of one run, as people read it, and the hash of all its events.
-func TestStory(t *testing.T) {
-	const file = "testdata/story.txt"
-	w := newWorld(t, storyConfig())
-	var story strings.Builder
+// The trace of one run and the hash of its events match the golden file.
+func TestGoldenTrace(t *testing.T) {
+	const file = "testdata/trace.txt"
+	w := simtestutil.NewWorld(t, goldenConfig())
+	var lines strings.Builder
 	for next, ok := w.NextStepTime(); ok && next <= 5*unit.Second; next, ok = w.NextStepTime() {
 		w.Step()
 		for _, e := range w.Events() {
 			if text, ok := e.Sentence(); ok {
-				fmt.Fprintf(&story, "%11d  %s\n", e.Time, text)
+				fmt.Fprintf(&lines, "%11d  %s\n", e.Time, text)
 			}
 		}
 	}
-	fmt.Fprintf(&story, "%d events, hash %016x\n", w.Steps(), w.Hash())
+	fmt.Fprintf(&lines, "%d events, hash %016x\n", w.Steps(), w.Hash())
 	checkHistory(t, w)
 	if *update {
-		if err := os.WriteFile(file, []byte(story.String()), 0o644); err != nil {
+		if err := os.WriteFile(file, []byte(lines.String()), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 	want, err := os.ReadFile(file)
-	if err != nil || story.String() != string(want) {
-		t.Errorf("%v; rerun with -update if this is meant; got:\n%s", err, &story)
+	if err != nil || lines.String() != string(want) {
+		t.Errorf("%v; rerun with -update if this is meant; got:\n%s", err, &lines)
 	}
 }
 
-// Every event and cause has a description, and every message in flight a kind.
-func TestWords(t *testing.T) {
-	for _, kind := range trace.Kinds() {
-		e := trace.Event{Kind: kind, Member: 1, N: 2, Action: action.Partition{}, Err: ErrConnectionRefused, Request: read("k"), Members: &raft.Configuration{}, Watch: &watch.CreateRequest{}, WatchResponse: &watch.Response{}, Claim: &trace.Claim{}}
-		if text, ok := e.Sentence(); ok && text == "" {
-			t.Errorf("event %d is worth telling and has no words", kind)
-		}
-		e.IsLandmark()
-	}
-	for _, cause := range trace.Causes() {
-		if cause.Describe("S1") == "" {
-			t.Errorf("cause %d has no words", cause)
-		}
-	}
-}
-
-// The messages in flight that a picture shows: between members, and to and from clients.
+// InFlight lists the messages between members, and those to and from clients.
 func TestInFlight(t *testing.T) {
-	w := newWorld(t, storyConfig())
+	w := simtestutil.NewWorld(t, goldenConfig())
 	var messages, requests, replies, lost int
 	for w.Now() < 4*unit.Second {
 		w.Step()
@@ -124,19 +105,4 @@ func TestInFlight(t *testing.T) {
 	if messages == 0 || requests == 0 || replies == 0 || lost == 0 {
 		t.Errorf("%d messages, %d requests, %d replies, %d of them lost", messages, requests, replies, lost)
 	}
-}
-
-// All events have a description.
-func TestEveryEventHasWords(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		w := newWorld(t, roughConfig(rapidDice(t)))
-		for next, ok := w.NextStepTime(); ok && next <= unit.Second; next, ok = w.NextStepTime() {
-			w.Step()
-			for i := range w.Events() {
-				if w.Events()[i].Describe() == "" {
-					t.Fatalf("%+v has no words", w.Events()[i])
-				}
-			}
-		}
-	})
 }

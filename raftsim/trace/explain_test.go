@@ -1,45 +1,47 @@
-package raftsim
+package trace_test
 
 import (
 	"strings"
 	"testing"
 
 	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// byHand runs a cluster without faults in which one client executes one action after the other.
-// It returns what the story says about each.
-func byHand(t *testing.T, invokes ...action.Invoke) []string {
+// describeResults runs a fault-free cluster in which one client sends the requests in order. It returns the trace's
+// description of each result.
+func describeResults(t *testing.T, invokes ...action.Invoke) []string {
 	t.Helper()
-	c := DefaultConfig(3)
-	c.Clients = []Client{{Name: "you", Manual: true, Timeout: unit.Second}}
+	c := raftsim.DefaultConfig(3)
+	c.Clients = []raftsim.Client{{Name: "you", Manual: true, Timeout: unit.Second}}
 	for i, a := range invokes {
 		a.Client, a.Member = "you", action.Leader
 		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Second + unit.Time(i)*100*unit.Millisecond, Action: a})
 	}
-	w := newWorld(t, c)
-	var said []string
+	w := simtestutil.NewWorld(t, c)
+	var lines []string
 	for next, ok := w.NextStepTime(); ok && next < 10*unit.Second; next, ok = w.NextStepTime() {
 		w.Step()
 		for _, e := range w.Events() {
 			if e.Kind == trace.OpCompleted || e.Kind == trace.OpRefused {
 				sentence, _ := e.Sentence()
-				said = append(said, sentence)
+				lines = append(lines, sentence)
 			}
 		}
 	}
-	return said
+	return lines
 }
 
 func compareOf(key string, t kv.Target, o kv.Operator, n int64) kv.Request {
 	return kv.TxnRequest{Compare: []kv.Compare{{Key: key, Target: t, Operator: o, Number: n}}}
 }
 
-// For a failed comparison, the story says what was found and what was probably meant.
-func TestUnmet(t *testing.T) {
+// For a failed comparison, the trace shows the actual value and what was probably meant.
+func TestFailedCompareHints(t *testing.T) {
 	put := action.Invoke{Request: kv.PutRequest{Key: "k", Value: "v"}}
 	changing := kv.TxnRequest{
 		Compare: []kv.Compare{{Key: "k", Target: kv.TargetValue, Value: "x"}},
@@ -61,19 +63,19 @@ func TestUnmet(t *testing.T) {
 		{changing, `(value(k) is "v")`},
 	} {
 		first := action.Invoke{Request: kv.PutRequest{Key: "other", Value: "v"}}
-		said := byHand(t, first, put, put, action.Invoke{Request: test.request})
-		if len(said) != 4 || !strings.HasSuffix(said[3], " "+test.want) {
-			t.Errorf("%q; want %s", said, test.want)
+		lines := describeResults(t, first, put, put, action.Invoke{Request: test.request})
+		if len(lines) != 4 || !strings.HasSuffix(lines[3], " "+test.want) {
+			t.Errorf("%q; want %s", lines, test.want)
 		}
 	}
 }
 
-// Values are compared as bytes. The story says so if numbers would be in another order.
+// Values are compared as bytes. The trace points that out if a numeric comparison would have succeeded.
 func TestNumbersAsText(t *testing.T) {
 	for _, test := range []struct {
 		value, than string
 		operator    kv.Operator
-		told        bool
+		wantHint    bool
 	}{
 		{"9", "10", kv.Less, true},
 		{"10", "9", kv.Greater, true},
@@ -82,16 +84,16 @@ func TestNumbersAsText(t *testing.T) {
 		{"b", "a", kv.Less, false},
 	} {
 		txn := kv.TxnRequest{Compare: []kv.Compare{{Key: "n", Target: kv.TargetValue, Operator: test.operator, Value: test.than}}}
-		said := byHand(t, action.Invoke{Request: kv.PutRequest{Key: "n", Value: test.value}}, action.Invoke{Request: txn})
-		if len(said) != 2 || !strings.Contains(said[1], "FAILURE") || strings.Contains(said[1], "byte by byte") != test.told {
-			t.Errorf("%s %v %s: %q", test.value, test.operator, test.than, said)
+		lines := describeResults(t, action.Invoke{Request: kv.PutRequest{Key: "n", Value: test.value}}, action.Invoke{Request: txn})
+		if len(lines) != 2 || !strings.Contains(lines[1], "FAILURE") || strings.Contains(lines[1], "byte by byte") != test.wantHint {
+			t.Errorf("%s %v %s: %q", test.value, test.operator, test.than, lines)
 		}
 	}
 }
 
-// Only a request that changes something may have happened without an answer.
-func TestUnanswered(t *testing.T) {
-	for _, request := range []kv.Request{read("k"), put("k", "v")} {
+// Only for a write does the trace warn that a request without a response may have taken effect.
+func TestUnknownOutcomeSentence(t *testing.T) {
+	for _, request := range []kv.Request{simtestutil.Get("k"), simtestutil.Put("k", "v")} {
 		e := trace.Event{Kind: trace.OpUnknown, Client: "you", Member: 1, Request: request, Cause: trace.CauseTimeout}
 		if text, _ := e.Sentence(); strings.Contains(text, "may have happened") == kv.ReadOnly(request) {
 			t.Errorf("%v: %s", request, text)
@@ -99,12 +101,11 @@ func TestUnanswered(t *testing.T) {
 	}
 }
 
-// Two arguments are a range. The story explains that where a person may have meant something
-// else.
-func TestRangesAreTold(t *testing.T) {
+// Two arguments are a range. The trace explains that where the user may have meant two keys.
+func TestRangeHints(t *testing.T) {
 	for _, test := range []struct {
-		a    action.Invoke
-		told bool
+		a        action.Invoke
+		wantHint bool
 	}{
 		{action.Invoke{Request: kv.RangeRequest{Span: kv.Span{Key: "a", End: "c"}}}, true},
 		{action.Invoke{Request: kv.RangeRequest{Span: kv.Span{Key: "c", End: "a"}}}, true},
@@ -114,23 +115,23 @@ func TestRangesAreTold(t *testing.T) {
 		{action.Invoke{Request: kv.RangeRequest{Span: kv.Span{Key: "a"}}}, false},
 		{action.Invoke{Request: kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}}}, false},
 	} {
-		if said := byHand(t, test.a); len(said) != 1 || strings.Contains(said[0], "two words are a range") != test.told {
-			t.Errorf("%v says %q", test.a, said)
+		if lines := describeResults(t, test.a); len(lines) != 1 || strings.Contains(lines[0], "two words are a range") != test.wantHint {
+			t.Errorf("%v says %q", test.a, lines)
 		}
 	}
 }
 
 // The compaction follows a successful transaction, and only that.
-func TestThen(t *testing.T) {
+func TestFollowUpCompaction(t *testing.T) {
 	txn := compareOf("k", kv.TargetMod, kv.Equal, 0).(kv.TxnRequest)
 	txn.Success = []kv.Request{kv.PutRequest{Key: "k", Value: "v"}}
 	twice := []action.Invoke{{Request: txn, Then: kv.CompactRequest{}}, {Request: txn, Then: kv.CompactRequest{Revision: 2}}}
-	said := byHand(t, twice...)
-	if len(said) != 3 || said[1] != "you: compaction 2 → compacted" || !strings.Contains(said[2], "FAILURE") {
-		t.Errorf("%q", said)
+	lines := describeResults(t, twice...)
+	if len(lines) != 3 || lines[1] != "you: compaction 2 → compacted" || !strings.Contains(lines[2], "FAILURE") {
+		t.Errorf("%q", lines)
 	}
-	c := DefaultConfig(1)
-	c.Clients = []Client{{Name: "you", Manual: true, Timeout: unit.Second}}
+	c := raftsim.DefaultConfig(1)
+	c.Clients = []raftsim.Client{{Name: "you", Manual: true, Timeout: unit.Second}}
 	c.Schedule = []action.Scheduled{{At: 1, Action: action.Invoke{Client: "you", Member: 1, Request: txn, Then: txn}}}
 	if err := c.Validate(); err == nil || !strings.Contains(err.Error(), "only a compaction") {
 		t.Errorf("another transaction may follow: %v", err)

@@ -1,4 +1,4 @@
-package raftsim
+package raftsim_test
 
 import (
 	"slices"
@@ -6,7 +6,9 @@ import (
 
 	"github.com/castaway-kv/castaway/kv"
 	"github.com/castaway-kv/castaway/raft"
+	. "github.com/castaway-kv/castaway/raftsim"
 	"github.com/castaway-kv/castaway/raftsim/action"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
 	"github.com/castaway-kv/castaway/raftsim/trace"
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
@@ -27,7 +29,7 @@ func corruptConfig(member action.Target) Config {
 // runCorrupt runs a world for some time and returns the members that raised an alarm.
 func runCorrupt(t *testing.T, c Config, until unit.Time) (w *World, raised []raft.ID) {
 	t.Helper()
-	w = newWorld(t, c)
+	w = simtestutil.NewWorld(t, c)
 	for next, ok := w.NextStepTime(); ok && next <= until; next, ok = w.NextStepTime() {
 		w.Step()
 		for _, e := range w.Events() {
@@ -72,8 +74,8 @@ func TestCorruptValueIsFound(t *testing.T) {
 	}
 }
 
-// Answers and snapshots of the corrupt member differ, which is no violation of Raft. The same
-// difference without the fault is one.
+// Responses and snapshots of the corrupt member differ, which does not violate Raft. The same difference without the
+// fault does.
 func TestCorruptValueIsNoViolation(t *testing.T) {
 	c := corruptConfig(2)
 	c.CorruptCheckTime, c.Snapshots.Every = 0, 2
@@ -84,7 +86,7 @@ func TestCorruptValueIsNoViolation(t *testing.T) {
 	}
 	runCorrupt(t, c, 3*unit.Second)
 	w, _ := runCorrupt(t, c, 1500*unit.Millisecond)
-	w.safety.SetStoresMayDiffer(false)
+	w.Safety().SetStoresMayDiffer(false)
 	w.RunUntil(3 * unit.Second)
 	if v := w.Violation(); v == nil || v.Property != "StateMachineSafety" {
 		t.Errorf("the difference without a fault: %v, want StateMachineSafety", v)
@@ -94,11 +96,11 @@ func TestCorruptValueIsNoViolation(t *testing.T) {
 // Equal stores never raise the alarm, whatever else happens.
 func TestCorruptCheckWithFaults(t *testing.T) {
 	for seed := range uint64(100) {
-		c := harshConfig(seededDice(seed))
+		c := simtestutil.StressConfig(simtestutil.SeededRand(seed))
 		c.CorruptCheckTime = 20 * unit.Millisecond
-		w := runHarsh(t, c)
-		for i := range w.hosts {
-			if r := w.hosts[i].replica; r != nil && len(r.Machine().Alarms()) > 0 {
+		w := runStress(t, c)
+		for _, id := range w.MemberIDs() {
+			if r := w.Replica(id); r != nil && len(r.Machine().Alarms()) > 0 {
 				t.Errorf("seed %d: %v", seed, r.Machine().Alarms())
 				break
 			}

@@ -1,0 +1,35 @@
+package raftsim_test
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/castaway-kv/castaway/linearize"
+	"github.com/castaway-kv/castaway/raftsim/check"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"pgregory.net/rapid"
+)
+
+// A new cluster satisfies all properties and settles, no matter when it is created. Clients notice it only if
+// committed entries are lost, the revision has jumped, or the former cluster has a leader too. The incremental
+// checker must then suspect a violation.
+func TestNewClusters(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		w := simtestutil.NewWorld(t, simtestutil.RecoveryConfig(simtestutil.RapidRand(t)))
+		settled := false
+		for next, ok := w.NextStepTime(); ok && next <= simtestutil.FaultPeriod+simtestutil.SettleTimeout && !settled; next, ok = w.NextStepTime() {
+			w.Step()
+			settled = slices.ContainsFunc(w.Events(), func(e trace.Event) bool { return e.Kind == trace.Settled || e.Kind == trace.QuorumLost })
+		}
+		if w.Violation() != nil || !settled {
+			t.Fatalf("settled: %v; %v", settled, w.Violation())
+		}
+		f := check.NewIncremental()
+		f.Advance(w, w.Record().LogicalTime())
+		suspectedAt, _ := f.SuspectedViolation()
+		if v := check.Run(w); v.Result == linearize.Violation && (w.Excuse() == "" || suspectedAt == 0) {
+			t.Fatalf("%v; excuse %q, first suspected violation at %d", v, w.Excuse(), suspectedAt)
+		}
+	})
+}

@@ -1,0 +1,70 @@
+package raftsim_test
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"testing"
+
+	"github.com/castaway-kv/castaway/kv"
+	"github.com/castaway-kv/castaway/raftsim/internal/simtestutil"
+	"github.com/castaway-kv/castaway/raftsim/trace"
+	"github.com/castaway-kv/castaway/raftsim/unit"
+)
+
+// A user's state machine is replicated like the store, including snapshots.
+func TestUserMachine(t *testing.T) {
+	w := simtestutil.NewWorld(t, simtestutil.AccumulatorConfig(&simtestutil.Accumulator{}))
+	installed := false
+	for next, ok := w.NextStepTime(); ok && next <= 12*unit.Second; next, ok = w.NextStepTime() {
+		w.Step()
+		for _, e := range w.Events() {
+			installed = installed || e.Kind == trace.SnapshotInstalled
+		}
+	}
+	if w.Violation() != nil {
+		t.Fatal(w.Violation())
+	}
+	sum := 0
+	for i := range w.NumOps() {
+		if n, _ := strconv.Atoi(w.Op(i).Request.(kv.CommandRequest).Command); w.Op(i).Effect.Applied {
+			sum += n
+		}
+	}
+	for _, id := range w.MemberIDs() {
+		response, err := w.Replica(id).Machine().Apply(0, kv.CommandRequest{Query: true})
+		if err != nil || sum < 1000 || fmt.Sprint(response) != strconv.Itoa(sum) {
+			t.Errorf("S%d has %v (%v), want %d", id, response, err, sum)
+		}
+	}
+	if !installed {
+		t.Error("nobody installed a snapshot")
+	}
+}
+
+// It is a violation if the state machine panics, or has different results or states on two members. The run ends, and
+// the violation names the difference.
+func TestUserMachineAtFault(t *testing.T) {
+	for _, test := range []struct {
+		machine   *simtestutil.Accumulator
+		snapshots int
+		want      string
+	}{
+		{&simtestutil.Accumulator{Poison: 20}, 10, `panics: can't add 20`},
+		{&simtestutil.Accumulator{Clones: new(int)}, 10, `the state machine of S\d answers "\d+" at index \d+ with "\d+", and that of another member answered "\d+"$`},
+		{&simtestutil.Accumulator{Clones: new(int), Silent: true}, 10, `the state of S\d after index \d+ is not that of another member: its state machine saves "\d+", that of S\d "\d+"$`},
+		{&simtestutil.Accumulator{Clones: new(int), Silent: true}, 0, `^after index \d+ of the log, the state machine of S\d saves "\d+", that of S\d "\d+"$`},
+	} {
+		c := simtestutil.AccumulatorConfig(test.machine)
+		c.Snapshots.Every = test.snapshots
+		w := simtestutil.NewWorld(t, c)
+		w.RunUntil(12 * unit.Second)
+		v := w.Violation()
+		if v == nil || v.Property != "StateMachineSafety" || !regexp.MustCompile(test.want).MatchString(v.Detail) || len(v.Members) == 0 || v.Step == 0 {
+			t.Errorf("%+v; want %q", v, test.want)
+		}
+		if _, ok := w.NextStepTime(); ok {
+			t.Error("the run continues")
+		}
+	}
+}
