@@ -10,8 +10,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// report ends the run with a violation. It does nothing if v is nil or the run has already ended.
-func (w *World) report(v *trace.Violation) {
+// reportViolation ends the run with a violation. It does nothing if v is nil or the run has already ended.
+func (w *World) reportViolation(v *trace.Violation) {
 	if v == nil || w.violation != nil {
 		return
 	}
@@ -26,7 +26,7 @@ func (w *World) report(v *trace.Violation) {
 
 // violate reports a violation of a property.
 func (w *World) violate(property string, members []raft.ID, format string, args ...any) {
-	w.report(&trace.Violation{Property: property, Members: members, Detail: fmt.Sprintf(format, args...)})
+	w.reportViolation(&trace.Violation{Property: property, Members: members, Detail: fmt.Sprintf(format, args...)})
 }
 
 // responseCheck holds the state of the property Responsiveness: without faults, every request gets

@@ -23,62 +23,62 @@ var ErrConnectionRefused = errors.New("connection refused")
 type client struct {
 	// workload is nil when it has finished.
 	workload Workload
-	source   source
-	// last is the result of the workload's last request, until the workload has seen it. next
+	source   turnSource
+	// lastResult is the result of the workload's last request, until the workload has seen it. next
 	// is a request that waits for the end of its pause.
-	last *LastResult
-	next kv.Request
-	// thinking reports whether the client's next turn, or the sending of next, is scheduled.
-	thinking bool
-	// claim is the number of the current holding, or −1.
-	claim int
+	lastResult  *LastResult
+	nextRequest kv.Request
+	// turnScheduled reports whether the client's next turn, or the sending of next, is scheduled.
+	turnScheduled bool
+	// lockHold is the number of the current holding, or −1.
+	lockHold int
 
-	// op is the current operation, or −1. entry is its target, byHand reports whether it comes
+	// op is the current operation, or −1. entry is its target, isManual reports whether it comes
 	// from the schedule, and arrived whether it has reached its member. The timer is its
 	// time-out.
-	op    int
-	entry action.Target
-	// done is the number of the last finished operation plus one, or 0.
-	done    int
-	byHand  bool
-	arrived bool
-	timer   timer
+	op     int
+	target action.Target
+	// lastOpPlusOne is the number of the last finished operation plus one, or 0.
+	lastOpPlusOne int
+	isManual      bool
+	arrived       bool
+	timer         timer
 	// backingOff is set during the pause between two attempts, when no request is in flight.
 	backingOff bool
-	// answer is what an RequestFault has decided about the answer.
-	answer answerEdit
+	// responseFault is what an RequestFault has decided about the answer.
+	responseFault pendingResponseFault
 	// manual is the current manual request.
 	manual action.Invoke
-	// waiting are the queued manual requests.
-	waiting []action.Invoke
+	// queued are the queued manual requests.
+	queued []action.Invoke
 
 	// endpoint is the member to which requests for AnyMember go.
 	endpoint raft.ID
-	// lines are the connections to the members, by member number minus one.
-	lines []line
-	// draws counts this client's choices, except those of its workload.
-	draws   uint64
-	sleep   sleep
+	// connections are the connections to the members, by member number minus one.
+	connections []connection
+	// choices counts this client's choices, except those of its workload.
+	choices uint64
+	pause   clientPause
 	watcher watcher
 }
 
-// line is a connection. It preserves the order of messages in each direction.
-type line struct {
-	// requests and replies are the arrival times of the last message in each direction.
-	requests, replies unit.Time
+// connection is a connection. It preserves the order of messages in each direction.
+type connection struct {
+	// lastRequestArrival and lastReplyArrival are the arrival times of the last message in each direction.
+	lastRequestArrival, lastReplyArrival unit.Time
 }
 
 const (
-	// maxWaiting limits the queued manual requests of a client.
-	maxWaiting = 100
-	// retryPause is the minimum pause of a client after a refusal. maxRetryPause limits the pause
+	// maxQueuedRequests limits the queued manual requests of a client.
+	maxQueuedRequests = 100
+	// minBackoff is the minimum pause of a client after a refusal. maxBackoff limits the pause
 	// between two attempts of the same request.
-	retryPause    = 10 * unit.Millisecond
-	maxRetryPause = 500 * unit.Millisecond
+	minBackoff = 10 * unit.Millisecond
+	maxBackoff = 500 * unit.Millisecond
 )
 
-// pauseAfter returns the pause before the next attempt, which doubles with each earlier failure.
-func pauseAfter(failures int) unit.Time { return min(retryPause<<min(failures, 10), maxRetryPause) }
+// backoff returns the pause before the next attempt, which doubles with each earlier failure.
+func backoff(failures int) unit.Time { return min(minBackoff<<min(failures, 10), maxBackoff) }
 
 type reply struct {
 	response kv.Response
@@ -86,15 +86,15 @@ type reply struct {
 }
 
 func (w *World) newClient(i int) client {
-	c := client{op: -1, claim: -1, timer: stopped, source: source{rng: w.rng}}
+	c := client{op: -1, lockHold: -1, timer: stoppedTimer, source: turnSource{rng: w.rng}}
 	config := &w.config.Clients[i]
 	if config.Manual {
 		return c
 	}
-	c.endpoint = raft.ID(1 + w.rng.Choose(c.key(random.Endpoint, i), uint64(w.config.Members)))
+	c.endpoint = raft.ID(1 + w.rng.Choose(c.nextKey(random.Endpoint, i), uint64(w.config.Members)))
 	if config.Watch != nil {
-		c.watcher = watcher{watch: config.Watch, entry: config.Endpoint, next: config.Watch.Start}
-		w.watchLater(i, w.rng.Duration(c.key(random.ThinkTime, i), config.Think))
+		c.watcher = watcher{watch: config.Watch, target: config.Endpoint, next: config.Watch.Start}
+		w.watchLater(i, w.rng.Duration(c.nextKey(random.ThinkTime, i), config.Think))
 		return c
 	}
 	c.workload = config.Workload.Clone()
@@ -107,45 +107,45 @@ func (c *client) clone() client {
 	if c.workload != nil {
 		d.workload = c.workload.Clone()
 	}
-	d.waiting = slices.Clone(c.waiting)
-	d.lines = slices.Clone(c.lines)
-	d.sleep.held = slices.Clone(c.sleep.held)
+	d.queued = slices.Clone(c.queued)
+	d.connections = slices.Clone(c.connections)
+	d.pause.postponed = slices.Clone(c.pause.postponed)
 	return d
 }
 
-// key returns the key of the client's next choice.
-func (c *client) key(d random.Purpose, i int) random.Key {
-	c.draws++
-	return random.Key{Purpose: d, From: uint16(i), Ordinal: c.draws}
+// nextKey returns the key of the client's next choice.
+func (c *client) nextKey(d random.Purpose, i int) random.Key {
+	c.choices++
+	return random.Key{Purpose: d, From: uint16(i), Ordinal: c.choices}
 }
 
-// line returns the connection to a member.
-func (c *client) line(member raft.ID) *line {
-	for len(c.lines) < int(member) {
-		c.lines = append(c.lines, line{})
+// connection returns the connection to a member.
+func (c *client) connection(member raft.ID) *connection {
+	for len(c.connections) < int(member) {
+		c.connections = append(c.connections, connection{})
 	}
-	return &c.lines[member-1]
+	return &c.connections[member-1]
 }
 
 // sendToMember sends h from a client to a member.
-func (w *World) sendToMember(c *client, member raft.ID, h scheduledEvent) {
-	at := &c.line(member).requests
-	*at = max(*at, w.now+w.rng.Duration(c.key(random.RequestLatency, h.client), w.config.Network.Latency.Range))
-	h.member, h.sent = member, w.now
-	w.queue.add(*at, h)
+func (w *World) sendToMember(c *client, member raft.ID, x scheduledEvent) {
+	at := &c.connection(member).lastRequestArrival
+	*at = max(*at, w.now+w.rng.Duration(c.nextKey(random.RequestLatency, x.client), w.config.Network.Latency.Range))
+	x.member, x.sent = member, w.now
+	w.queue.add(*at, x)
 }
 
 // sendToClient sends h from a member to a client.
-func (w *World) sendToClient(member raft.ID, h scheduledEvent) {
-	c := &w.clients[h.client]
-	at := &c.line(member).replies
-	*at = max(*at, w.now+w.rng.Duration(c.key(random.ResponseLatency, h.client), w.config.Network.Latency.Range))
-	h.from, h.sent = member, w.now
-	w.queue.add(*at, h)
+func (w *World) sendToClient(member raft.ID, x scheduledEvent) {
+	c := &w.clients[x.client]
+	at := &c.connection(member).lastReplyArrival
+	*at = max(*at, w.now+w.rng.Duration(c.nextKey(random.ResponseLatency, x.client), w.config.Network.Latency.Range))
+	x.from, x.sent = member, w.now
+	w.queue.add(*at, x)
 }
 
-// clientNamed returns the number of a client, or −1.
-func (w *World) clientNamed(name string) int {
+// clientIndex returns the number of a client, or −1.
+func (w *World) clientIndex(name string) int {
 	return slices.IndexFunc(w.config.Clients, func(c Client) bool { return c.Name == name })
 }
 
@@ -155,7 +155,7 @@ func (w *World) memberFor(c *client, t action.Target) raft.ID {
 	if t == action.AnyMember {
 		return c.endpoint
 	}
-	if h := w.resolve(t); h != nil {
+	if h := w.resolveTarget(t); h != nil {
 		return h.id
 	}
 	for i := range w.hosts {
@@ -167,10 +167,10 @@ func (w *World) memberFor(c *client, t action.Target) raft.ID {
 }
 
 // invoke starts an operation.
-func (w *World) invoke(i int, entry action.Target, request kv.Request, manual bool) {
+func (w *World) invoke(i int, target action.Target, request kv.Request, manual bool) {
 	c := &w.clients[i]
 	c.op = w.record.BeginOp(i, w.config.Clients[i].Name, request, w.now)
-	c.entry, c.byHand = entry, manual
+	c.target, c.isManual = target, manual
 	w.sendRequest(i, trace.OpInvoked)
 }
 
@@ -179,50 +179,50 @@ func (w *World) sendRequest(i int, kind trace.Kind) {
 	c := &w.clients[i]
 	op := w.record.Op(c.op)
 	e := trace.Event{Kind: kind, Client: op.Name, Op: c.op, Request: op.Request, Cause: op.Cause, Err: op.Err}
-	op.Member, op.Cause, op.Err = w.memberFor(c, c.entry), trace.NoCause, nil
+	op.Member, op.Cause, op.Err = w.memberFor(c, c.target), trace.NoCause, nil
 	e.Member = op.Member
 	w.record.SetOp(c.op, op)
 	w.emit(e)
-	w.sendToMember(c, op.Member, scheduledEvent{kind: doArrive, client: i, number: uint64(newAttempt(c.op, op.Retries))})
-	w.set(&c.timer, w.now+w.config.Clients[i].Timeout, scheduledEvent{kind: doTimeout, client: i})
+	w.sendToMember(c, op.Member, scheduledEvent{kind: doRequest, client: i, number: uint64(newAttempt(c.op, op.Retries))})
+	w.setTimer(&c.timer, w.now+w.config.Clients[i].Timeout, scheduledEvent{kind: doTimeout, client: i})
 }
 
 // handleClientEvent handles messages to a client and the client's own timers. If the client is
 // paused, they are postponed.
-func (w *World) handleClientEvent(h scheduledEvent) {
-	c := &w.clients[h.client]
-	if w.sleeps(c) && h.kind != doResume {
-		w.postpone(c, h)
+func (w *World) handleClientEvent(x scheduledEvent) {
+	c := &w.clients[x.client]
+	if w.isPaused(c) && x.kind != doResume {
+		w.postpone(c, x)
 		return
 	}
-	switch h.kind {
-	case doThink:
-		w.think(h.client)
+	switch x.kind {
+	case doTurn:
+		w.runTurn(x.client)
 	case doReply:
-		w.receiveReply(h)
-	case doBreak:
-		w.connectionBroken(h)
+		w.receiveReply(x)
+	case doConnectionLost:
+		w.connectionBroken(x)
 	case doTimeout:
-		c.timer = stopped
-		w.endUnanswered(c.op, trace.CauseTimeout)
+		c.timer = stoppedTimer
+		w.endWithoutResponse(c.op, trace.CauseTimeout)
 	case doRetry:
 		c.backingOff = false
-		w.sendRequest(h.client, trace.OpRetried)
+		w.sendRequest(x.client, trace.OpRetried)
 	case doResume:
-		w.wakeUp(h.client)
+		w.resumeClient(x.client)
 	default:
-		w.handleWatcherEvent(h)
+		w.handleWatcherEvent(x)
 	}
 }
 
-// arrive delivers a request to its member.
-func (w *World) arrive(x scheduledEvent) {
+// deliverRequest delivers a request to its member.
+func (w *World) deliverRequest(x scheduledEvent) {
 	a := attempt(x.number)
 	h, op := w.host(x.member), w.record.Op(a.op())
-	if h.replica != nil && w.isUnderWay(x.client, a) {
+	if h.replica != nil && w.isAwaiting(x.client, a) {
 		w.clients[x.client].arrived = true
 	}
-	if h.defers(x) {
+	if h.postponeIfSuspended(x) {
 		return
 	}
 	e := trace.Event{Kind: trace.OpArrived, Member: x.member, Client: op.Name, Op: a.op(), Request: op.Request, Sent: x.sent}
@@ -234,19 +234,19 @@ func (w *World) arrive(x scheduledEvent) {
 	}
 	w.emit(e)
 	w.expectResponse(h, a)
-	patience := time.Duration(w.config.Clients[x.client].Timeout)
-	w.drive(h, replica.Request{Ticket: a.ticket(), Request: op.Request, Timeout: patience})
+	timeout := time.Duration(w.config.Clients[x.client].Timeout)
+	w.stepMember(h, replica.Request{Ticket: a.ticket(), Request: op.Request, Timeout: timeout})
 }
 
-// isUnderWay reports whether a client still waits for the result of an attempt.
-func (w *World) isUnderWay(client int, a attempt) bool {
+// isAwaiting reports whether a client still waits for the result of an attempt.
+func (w *World) isAwaiting(client int, a attempt) bool {
 	return w.clients[client].op == a.op() && w.record.Op(a.op()).Retries == a.retries()
 }
 
 // sendReply sends a member's reply to the client.
 func (w *World) sendReply(member raft.ID, r replica.Reply) {
 	if r.Ticket >= operatorTicket {
-		w.operatorAnswered(r.Ticket, r.Err)
+		w.handleOperatorReply(r.Ticket, r.Err)
 		return
 	}
 	a := attempt(r.Ticket - 1)
@@ -255,7 +255,7 @@ func (w *World) sendReply(member raft.ID, r replica.Reply) {
 		kind: doReply, client: w.record.Op(a.op()).Client, incarnation: w.host(member).incarnation, number: uint64(a), reply: &reply{r.Response, r.Err},
 	}
 	w.sendToClient(member, x)
-	w.editAnswer(&w.clients[x.client], a)
+	w.applyResponseFault(&w.clients[x.client], a)
 }
 
 // breakConnections notifies the clients that wait for a crashed member.
@@ -266,59 +266,59 @@ func (w *World) breakConnections(id raft.ID) {
 			continue
 		}
 		if op := w.record.Op(c.op); op.Member == id {
-			w.sendToClient(id, scheduledEvent{kind: doBreak, client: i, number: uint64(newAttempt(c.op, op.Retries))})
+			w.sendToClient(id, scheduledEvent{kind: doConnectionLost, client: i, number: uint64(newAttempt(c.op, op.Retries))})
 		}
 	}
 }
 
 // receiveReply delivers a reply to its client, unless the client has stopped waiting.
-func (w *World) receiveReply(h scheduledEvent) {
-	if !w.isUnderWay(h.client, attempt(h.number)) {
+func (w *World) receiveReply(x scheduledEvent) {
+	if !w.isAwaiting(x.client, attempt(x.number)) {
 		return
 	}
-	number := attempt(h.number).op()
+	number := attempt(x.number).op()
 	op := w.record.Op(number)
-	e := trace.Event{Kind: trace.OpCompleted, Member: h.from, Client: op.Name, Op: number, Request: op.Request, Sent: h.sent}
-	op.Outcome, op.Response, op.Err, op.Incarnation = linearize.Answered, h.reply.response, h.reply.err, uint64(h.incarnation)
+	e := trace.Event{Kind: trace.OpCompleted, Member: x.from, Client: op.Name, Op: number, Request: op.Request, Sent: x.sent}
+	op.Outcome, op.Response, op.Err, op.Incarnation = linearize.Answered, x.reply.response, x.reply.err, uint64(x.incarnation)
 	if op.Err != nil {
 		e.Kind, op.Outcome = trace.OpRefused, linearize.Refused
 	}
 	e.Response, e.Err = op.Response, op.Err
-	if w.clients[op.Client].byHand {
+	if w.clients[op.Client].isManual {
 		manual := &w.clients[op.Client].manual
-		e.Manual, e.Ranged, e.JSON, e.FailedCompares = true, manual.Ranged, manual.JSON, w.unmet(op.Request, op.Response)
-		w.follow(&w.clients[op.Client], op)
+		e.Manual, e.Ranged, e.JSON, e.FailedCompares = true, manual.Ranged, manual.JSON, w.failedCompares(op.Request, op.Response)
+		w.queueFollowUps(&w.clients[op.Client], op)
 	}
-	w.conclude(number, op, e)
+	w.endAttempt(number, op, e)
 }
 
-// follow queues the requests that follow an answer, before all other waiting requests.
-func (w *World) follow(c *client, op record.Op) {
+// queueFollowUps queues the requests that follow an answer, before all other waiting requests.
+func (w *World) queueFollowUps(c *client, op record.Op) {
 	for i, request := range c.manual.FollowUps(op.Response) {
-		c.waiting = slices.Insert(c.waiting, i, action.Invoke{Client: op.Name, Member: c.entry, Request: request})
+		c.queued = slices.Insert(c.queued, i, action.Invoke{Client: op.Name, Member: c.target, Request: request})
 	}
 }
 
 // connectionBroken handles the loss of the connection on which a client waits.
-func (w *World) connectionBroken(h scheduledEvent) {
-	if w.isUnderWay(h.client, attempt(h.number)) {
-		w.endUnanswered(attempt(h.number).op(), trace.CauseConnection)
+func (w *World) connectionBroken(x scheduledEvent) {
+	if w.isAwaiting(x.client, attempt(x.number)) {
+		w.endWithoutResponse(attempt(x.number).op(), trace.CauseConnection)
 	}
 }
 
-// endUnanswered ends an attempt without a reply.
-func (w *World) endUnanswered(number int, cause trace.Cause) {
+// endWithoutResponse ends an attempt without a reply.
+func (w *World) endWithoutResponse(number int, cause trace.Cause) {
 	op := w.record.Op(number)
 	op.Outcome, op.Cause, op.Err = linearize.Unknown, cause, nil
-	w.conclude(number, op, trace.Event{
+	w.endAttempt(number, op, trace.Event{
 		Kind: trace.OpUnknown, Member: op.Member, Client: op.Name, Op: number, Request: op.Request, Cause: cause,
 	})
 }
 
-// conclude ends an attempt. It finishes the operation or schedules a retry.
-func (w *World) conclude(number int, op record.Op, e trace.Event) {
+// endAttempt ends an attempt. It finishes the operation or schedules a retry.
+func (w *World) endAttempt(number int, op record.Op, e trace.Event) {
 	c := &w.clients[op.Client]
-	c.timer.due, c.arrived = never, false
+	c.timer.deadline, c.arrived = never, false
 	w.chooseEndpoint(c, op)
 	if w.mayRetry(op) {
 		w.retryLater(number, op)
@@ -326,30 +326,30 @@ func (w *World) conclude(number int, op record.Op, e trace.Event) {
 	}
 	w.record.EndOp(number, &op, w.now)
 	w.emit(e)
-	c.op, c.done = -1, number+1
-	if !c.byHand {
-		c.last = &LastResult{op.Request, op.Called, op.Response, op.Err}
+	c.op, c.lastOpPlusOne = -1, number+1
+	if !c.isManual {
+		c.lastResult = &LastResult{op.Request, op.Called, op.Response, op.Err}
 	}
-	if c.watcher.read == number+1 {
-		w.hasRead(&op)
+	if c.watcher.resyncOpPlusOne == number+1 {
+		w.finishResync(&op)
 	}
-	if !w.invokeWaiting(op.Client) && c.workload != nil {
-		least := unit.Time(0)
+	if !w.invokeQueued(op.Client) && c.workload != nil {
+		minPause := unit.Time(0)
 		if op.Outcome != linearize.Answered {
-			least = retryPause
+			minPause = minBackoff
 		}
-		w.scheduleTurn(c, op.Client, least)
+		w.scheduleTurn(c, op.Client, minPause)
 	}
 }
 
-// invokeWaiting starts the next manual request. It reports whether there is one.
-func (w *World) invokeWaiting(i int) bool {
+// invokeQueued starts the next manual request. It reports whether there is one.
+func (w *World) invokeQueued(i int) bool {
 	c := &w.clients[i]
-	if len(c.waiting) == 0 {
+	if len(c.queued) == 0 {
 		return false
 	}
-	next := c.waiting[0]
-	c.waiting, c.manual = c.waiting[1:], next
+	next := c.queued[0]
+	c.queued, c.manual = c.queued[1:], next
 	w.invoke(i, next.Member, next.Request, true)
 	return true
 }
@@ -374,13 +374,13 @@ func (w *World) retryLater(number int, op record.Op) {
 	op.Retries++
 	op.Outcome = linearize.Unknown
 	w.record.SetOp(number, op)
-	w.queue.add(w.now+pauseAfter(op.Retries-1), scheduledEvent{kind: doRetry, client: op.Client})
+	w.queue.add(w.now+backoff(op.Retries-1), scheduledEvent{kind: doRetry, client: op.Client})
 }
 
 // chooseEndpoint selects the leader that a refusal named, or the next member if there was no
 // reply.
 func (w *World) chooseEndpoint(c *client, op record.Op) {
-	if c.entry != 0 || op.Outcome == linearize.Answered {
+	if c.target != 0 || op.Outcome == linearize.Answered {
 		return
 	}
 	if refusal, ok := errors.AsType[*replica.NotLeaderError](op.Err); ok && refusal.Leader != 0 {
@@ -393,8 +393,8 @@ func (w *World) chooseEndpoint(c *client, op record.Op) {
 // nextEndpoint returns the member after id, in a ring.
 func (w *World) nextEndpoint(id raft.ID) raft.ID { return id%raft.ID(len(w.hosts)) + 1 }
 
-// unmet explains a failed transaction. It returns nil for any other response.
-func (w *World) unmet(request kv.Request, response kv.Response) []trace.FailedCompare {
+// failedCompares explains a failed transaction. It returns nil for any other response.
+func (w *World) failedCompares(request kv.Request, response kv.Response) []trace.FailedCompare {
 	txn, isTxn := request.(kv.TxnRequest)
 	result, ok := response.(kv.TxnResponse)
 	if !isTxn || !ok || result.Succeeded {

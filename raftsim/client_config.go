@@ -103,11 +103,11 @@ func (x *Client) validate(c *Config) error {
 			return fmt.Errorf("entry: %w", err)
 		}
 	}
-	return x.validateWork()
+	return x.validateRole()
 }
 
-// validateWork: a client has exactly one job.
-func (x *Client) validateWork() error {
+// validateRole: a client has exactly one job.
+func (x *Client) validateRole() error {
 	switch {
 	case x.Workload == nil && x.Watch == nil && !x.Manual:
 		return fmt.Errorf("workload: it is missing: set Workload, Watch or Manual")

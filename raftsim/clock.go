@@ -20,20 +20,20 @@ type clock struct {
 
 const million = 1_000_000
 
-// ahead returns the clock's value without the guarantee that it is monotonic.
-func (c *clock) ahead(now unit.Time) unit.Time {
+// rawReading returns the clock's value without the guarantee that it is monotonic.
+func (c *clock) rawReading(now unit.Time) unit.Time {
 	d, rate := now-c.since, unit.Time(million+c.rate)
 	return c.reading + d/million*rate + d%million*rate/million
 }
 
 // read returns the clock's current value.
 func (c *clock) read(now unit.Time) time.Duration {
-	c.latest = max(c.latest, time.Duration(c.ahead(now)))
+	c.latest = max(c.latest, time.Duration(c.rawReading(now)))
 	return c.latest
 }
 
-// when returns the first time, not before now, at which the clock reaches t.
-func (c *clock) when(t time.Duration, now unit.Time) unit.Time {
+// timeOfReading returns the first time, not before now, at which the clock reaches t.
+func (c *clock) timeOfReading(t time.Duration, now unit.Time) unit.Time {
 	if t == raft.Never {
 		return never
 	}
@@ -44,19 +44,19 @@ func (c *clock) when(t time.Duration, now unit.Time) unit.Time {
 	return max(now, c.since+x/rate*million+(x%rate*million+rate-1)/rate)
 }
 
-// moment converts t to the world's time, approximately. It assumes the current rate for the
+// toWorldTime converts t to the world's time, approximately. It assumes the current rate for the
 // past as well.
-func (c *clock) moment(t time.Duration) unit.Time {
+func (c *clock) toWorldTime(t time.Duration) unit.Time {
 	x, rate := unit.Time(t)-c.reading, unit.Time(million+c.rate)
 	return c.since + x/rate*million + x%rate*million/rate
 }
 
 // setRate makes the clock gain rate millionths from now on.
 func (c *clock) setRate(now unit.Time, rate int64) {
-	c.reading, c.since, c.rate = c.ahead(now), now, rate
+	c.reading, c.since, c.rate = c.rawReading(now), now, rate
 }
 
 // jump changes the clock's value at once.
 func (c *clock) jump(now, by unit.Time) {
-	c.reading, c.since = c.ahead(now)+by, now
+	c.reading, c.since = c.rawReading(now)+by, now
 }

@@ -24,9 +24,9 @@ func TestClock(t *testing.T) {
 				c.jump(now, unit.Time(rapid.Int64Range(-1e11, 1e11).Draw(t, "by")))
 			case 2:
 				due := time.Duration(rapid.Int64Range(0, 1e13).Draw(t, "due"))
-				at := c.when(due, now)
-				if at < now || c.ahead(at) < unit.Time(due) || at > now && c.ahead(at-1) >= unit.Time(due) {
-					t.Fatalf("%+v should first reach %d at %d, but reads %d then and %d just before", c, due, at, c.ahead(at), c.ahead(at-1))
+				at := c.timeOfReading(due, now)
+				if at < now || c.rawReading(at) < unit.Time(due) || at > now && c.rawReading(at-1) >= unit.Time(due) {
+					t.Fatalf("%+v should first reach %d at %d, but reads %d then and %d just before", c, due, at, c.rawReading(at), c.rawReading(at-1))
 				}
 			}
 			if got := c.read(now); got < last {
@@ -35,7 +35,7 @@ func TestClock(t *testing.T) {
 				last = got
 			}
 		}
-		if c.when(raft.Never, now) != never {
+		if c.timeOfReading(raft.Never, now) != never {
 			t.Fatal("the clock reaches raft.Never")
 		}
 	})

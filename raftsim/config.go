@@ -175,14 +175,14 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("quota: %d bytes are less than 0", c.Quota)
 	}
 	for _, s := range []struct {
-		name   string
-		spread unit.Range
+		name      string
+		durations unit.Range
 	}{
 		{"timing election", c.Timing.Election},
 		{"disk write", c.Disk.Write},
 		{"disk sync", c.Disk.Sync},
 	} {
-		if err := s.spread.Validate(); err != nil {
+		if err := s.durations.Validate(); err != nil {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
 	}

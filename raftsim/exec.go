@@ -8,8 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// act carries out an action, or traces why it is skipped.
-func (w *World) act(a action.Action) {
+// runAction carries out an action, or traces why it is skipped.
+func (w *World) runAction(a action.Action) {
 	if disturbsCluster(a) {
 		w.responses = responseCheck{disabled: true}
 	}
@@ -18,8 +18,8 @@ func (w *World) act(a action.Action) {
 	}
 }
 
-// done traces an action that was carried out.
-func (w *World) done(a action.Action) { w.emit(trace.Event{Kind: trace.ActionDone, Action: a}) }
+// traceAction traces an action that was carried out.
+func (w *World) traceAction(a action.Action) { w.emit(trace.Event{Kind: trace.ActionDone, Action: a}) }
 
 // exec executes and traces an action. It returns the reason why the action is impossible now, or NoCause.
 func (w *World) exec(a action.Action) trace.Cause {
@@ -35,7 +35,7 @@ func (w *World) exec(a action.Action) trace.Cause {
 	case action.Resume:
 		return w.execResume(a)
 	case action.Timeout:
-		return w.execTimeOut(a)
+		return w.execTimeout(a)
 	case action.Transfer:
 		return w.execTransfer(a)
 	case action.ClockRate:
@@ -45,9 +45,9 @@ func (w *World) exec(a action.Action) trace.Cause {
 	case action.SetWallClock:
 		return w.execSetWallClock(a)
 	case action.Partition:
-		return w.execCut(a)
+		return w.execPartition(a)
 	case action.MultiPartition:
-		return w.execSplit(a)
+		return w.execMultiPartition(a)
 	case action.Heal:
 		return w.execHeal(a)
 	case action.Bridge:
@@ -59,7 +59,7 @@ func (w *World) exec(a action.Action) trace.Cause {
 	case action.SetLink:
 		return w.execSetLink(a)
 	case action.MessageFault:
-		return w.execEditMessage(a)
+		return w.execMessageFault(a)
 	case action.SlowDisk:
 		return w.execSlowDisk(a)
 	case action.FillDisk:
@@ -69,13 +69,13 @@ func (w *World) exec(a action.Action) trace.Cause {
 	case action.LoseSync:
 		return w.execLoseSync(a)
 	case action.RepairDisk:
-		return w.execMendDisk(a)
+		return w.execRepairDisk(a)
 	case action.Wipe:
 		return w.execWipe(a)
 	case action.FlipBit:
 		return w.execFlipBit(a)
 	case action.UnreadableSector:
-		return w.execBreakSector(a)
+		return w.execUnreadableSector(a)
 	case action.CopyDisk:
 		return w.execCopyDisk(a)
 	case action.RevertDisk:
@@ -89,11 +89,11 @@ func (w *World) exec(a action.Action) trace.Cause {
 	case action.StopWatch:
 		return w.execStopWatch(a)
 	case action.RequestProgress:
-		return w.execAskProgress(a)
+		return w.execRequestProgress(a)
 	case action.PauseClient:
 		return w.execPauseClient(a)
 	case action.RequestFault:
-		return w.execEditRequest(a)
+		return w.execRequestFault(a)
 	case action.Disconnect:
 		return w.execDisconnect(a)
 	case action.Reconfigure:
@@ -111,13 +111,13 @@ func (w *World) exec(a action.Action) trace.Cause {
 	case action.Settle:
 		return w.execSettle(a)
 	case action.EndFaults:
-		return w.execCalm(a)
+		return w.execEndFaults(a)
 	}
 	panic(fmt.Sprintf("raftsim: World.exec has no case for %T", a))
 }
 
-// resolve returns the member that a target selects now, or nil if there is none.
-func (w *World) resolve(t action.Target) *host {
+// resolveTarget returns the member that a target selects now, or nil if there is none.
+func (w *World) resolveTarget(t action.Target) *host {
 	id := raft.ID(t)
 	if t == action.Leader {
 		id = w.Leader()
@@ -130,9 +130,9 @@ func (w *World) resolve(t action.Target) *host {
 
 // onMember applies do to a member.
 func (w *World) onMember(t action.Target, do func(*host) trace.Cause) trace.Cause {
-	h := w.resolve(t)
+	h := w.resolveTarget(t)
 	if h == nil {
-		return absence(t)
+		return missingTargetCause(t)
 	}
 	return do(h)
 }
@@ -145,15 +145,15 @@ func (w *World) onMembers(t action.Target, do func(*host) trace.Cause) trace.Cau
 	}
 	cause := trace.CauseUp
 	for i := range w.hosts {
-		if h := &w.hosts[i]; !h.absent && !w.leftBehind(h) && do(h) == trace.NoCause {
+		if h := &w.hosts[i]; !h.absent && !w.isAbandoned(h) && do(h) == trace.NoCause {
 			cause = trace.NoCause
 		}
 	}
 	return cause
 }
 
-// absence returns the reason why a target selects no member.
-func absence(t action.Target) trace.Cause {
+// missingTargetCause returns the reason why a target selects no member.
+func missingTargetCause(t action.Target) trace.Cause {
 	if t == action.Leader {
 		return trace.CauseNoLeader
 	}
@@ -161,37 +161,37 @@ func absence(t action.Target) trace.Cause {
 }
 
 func (w *World) execWhen(a action.When) trace.Cause {
-	w.done(a)
-	w.awaited = append(w.awaited, awaited{When: a})
+	w.traceAction(a)
+	w.triggers = append(w.triggers, trigger{When: a})
 	return trace.NoCause
 }
 
-// awaited is a When that has begun to wait.
-type awaited struct {
+// trigger is a When that has begun to wait.
+type trigger struct {
 	action.When
-	// seen counts the occurrences, and over reports whether it no longer waits.
-	seen int
-	over bool
+	// matches counts the occurrences, and over reports whether it no longer waits.
+	matches  int
+	disarmed bool
 }
 
-// notice schedules the actions that wait for an event.
-func (w *World) notice(e *trace.Event) {
-	for i := range w.awaited {
-		x := &w.awaited[i]
-		if x.over || !e.Matches(&x.Pattern) {
+// fireTriggers schedules the actions that wait for an event.
+func (w *World) fireTriggers(e *trace.Event) {
+	for i := range w.triggers {
+		x := &w.triggers[i]
+		if x.disarmed || !e.Matches(&x.Pattern) {
 			continue
 		}
-		if x.seen++; x.seen >= x.Times {
-			x.over = true
-			w.queue.add(w.now, scheduledEvent{kind: doAwaited, number: uint64(i)})
+		if x.matches++; x.matches >= x.Times {
+			x.disarmed = true
+			w.queue.add(w.now, scheduledEvent{kind: doTrigger, number: uint64(i)})
 		}
 	}
 }
 
 // PendingTriggers returns the actions whose event has not occurred.
 func (w *World) PendingTriggers() (list []action.When) {
-	for _, x := range w.awaited {
-		if x.seen < max(1, x.Times) {
+	for _, x := range w.triggers {
+		if x.matches < max(1, x.Times) {
 			list = append(list, x.When)
 		}
 	}
@@ -200,7 +200,7 @@ func (w *World) PendingTriggers() (list []action.When) {
 
 func (w *World) execEach(a action.Each) trace.Cause {
 	for _, one := range a.Expand() {
-		w.act(one)
+		w.runAction(one)
 	}
 	return trace.NoCause
 }

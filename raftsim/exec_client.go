@@ -8,16 +8,16 @@ import (
 
 // execInvoke starts the request, or queues it behind the client's current operation.
 func (w *World) execInvoke(a action.Invoke) trace.Cause {
-	i := w.clientNamed(a.Client)
+	i := w.clientIndex(a.Client)
 	if i < 0 {
 		return trace.CauseNoClient
 	}
 	c := &w.clients[i]
-	if c.op >= 0 || w.sleeps(c) {
-		if len(c.waiting) == maxWaiting {
+	if c.op >= 0 || w.isPaused(c) {
+		if len(c.queued) == maxQueuedRequests {
 			return trace.CauseBusy
 		}
-		c.waiting = append(c.waiting, a)
+		c.queued = append(c.queued, a)
 		return trace.NoCause
 	}
 	c.manual = a
@@ -26,20 +26,20 @@ func (w *World) execInvoke(a action.Invoke) trace.Cause {
 }
 
 func (w *World) execStartWatch(a action.StartWatch) trace.Cause {
-	i := w.clientNamed(a.Client)
+	i := w.clientIndex(a.Client)
 	c := &w.clients[i]
-	w.done(a)
+	w.traceAction(a)
 	if c.watcher.stream != 0 {
 		w.cancelStream(i, trace.CauseReplaced)
 	}
 	watch := a.Watch
-	c.watcher = watcher{watch: &watch, entry: a.Member, next: watch.Start}
+	c.watcher = watcher{watch: &watch, target: a.Member, next: watch.Start}
 	w.watchLater(i, 0)
 	return trace.NoCause
 }
 
 func (w *World) execStopWatch(a action.StopWatch) trace.Cause {
-	i := w.clientNamed(a.Client)
+	i := w.clientIndex(a.Client)
 	if w.clients[i].watcher.watch == nil {
 		return trace.CauseNoWatch
 	}
@@ -51,104 +51,104 @@ func (w *World) execStopWatch(a action.StopWatch) trace.Cause {
 	return trace.NoCause
 }
 
-func (w *World) execAskProgress(a action.RequestProgress) trace.Cause {
-	i := w.clientNamed(a.Client)
+func (w *World) execRequestProgress(a action.RequestProgress) trace.Cause {
+	i := w.clientIndex(a.Client)
 	c := &w.clients[i]
 	if c.watcher.stream == 0 {
 		return trace.CauseNoWatch
 	}
-	w.done(a)
-	w.sendToMember(c, c.endpoint, scheduledEvent{kind: doProgress, client: i, number: c.watcher.stream})
+	w.traceAction(a)
+	w.sendToMember(c, c.endpoint, scheduledEvent{kind: doWatchProgress, client: i, number: c.watcher.stream})
 	return trace.NoCause
 }
 
 // execPauseClient pauses the client. If it is already paused, the later end counts.
 func (w *World) execPauseClient(a action.PauseClient) trace.Cause {
-	i := w.clientNamed(a.Client)
+	i := w.clientIndex(a.Client)
 	if i < 0 {
 		return trace.CauseNoClient
 	}
 	c := &w.clients[i]
 	until := w.now + a.For
-	w.done(a)
-	if until > c.sleep.until {
-		c.sleep.until = until
+	w.traceAction(a)
+	if until > c.pause.until {
+		c.pause.until = until
 		w.queue.add(until, scheduledEvent{kind: doResume, client: i})
 	}
 	return trace.NoCause
 }
 
-// sleep is the pause of a client.
-type sleep struct {
+// clientPause is the pause of a client.
+type clientPause struct {
 	// until is the end of the pause, or 0 if the client is awake.
 	until unit.Time
-	// held are the postponed events of the client, in order.
-	held []scheduledEvent
+	// postponed are the postponed events of the client, in order.
+	postponed []scheduledEvent
 }
 
-// sleeps reports whether a client is paused.
-func (w *World) sleeps(c *client) bool { return c.sleep.until > 0 }
+// isPaused reports whether a client is paused.
+func (w *World) isPaused(c *client) bool { return c.pause.until > 0 }
 
 // postpone keeps an event of a paused client until the client resumes.
-func (w *World) postpone(c *client, h scheduledEvent) {
-	if h.kind == doTimeout {
-		c.timer.queued = never // wakeUp checks whether it has expired
+func (w *World) postpone(c *client, x scheduledEvent) {
+	if x.kind == doTimeout {
+		c.timer.queuedAt = never // resumeClient checks whether it has expired
 		return
 	}
-	c.sleep.held = append(c.sleep.held, h)
+	c.pause.postponed = append(c.pause.postponed, x)
 }
 
-// wakeUp resumes a paused client. It processes the postponed events first, and then an expired
+// resumeClient resumes a paused client. It processes the postponed events first, and then an expired
 // time-out.
-func (w *World) wakeUp(i int) {
+func (w *World) resumeClient(i int) {
 	c := &w.clients[i]
-	if !w.sleeps(c) || w.now < c.sleep.until {
+	if !w.isPaused(c) || w.now < c.pause.until {
 		return // the client is already awake, or its pause was extended
 	}
-	held := c.sleep.held
-	c.sleep = sleep{}
+	postponed := c.pause.postponed
+	c.pause = clientPause{}
 	w.emit(trace.Event{Kind: trace.ClientResumed, Client: w.config.Clients[i].Name})
-	for _, h := range held {
-		w.handleClientEvent(h)
+	for _, x := range postponed {
+		w.handleClientEvent(x)
 	}
-	if c.timer.due <= w.now {
+	if c.timer.deadline <= w.now {
 		w.handleClientEvent(scheduledEvent{kind: doTimeout, client: i})
 	} else if c.op < 0 {
-		w.invokeWaiting(i)
+		w.invokeQueued(i)
 	}
 }
 
-// wakeAll resumes all paused clients.
-func (w *World) wakeAll() {
+// resumeAllClients resumes all paused clients.
+func (w *World) resumeAllClients() {
 	for i := range w.clients {
-		if c := &w.clients[i]; w.sleeps(c) {
-			c.sleep.until = w.now
-			w.wakeUp(i)
+		if c := &w.clients[i]; w.isPaused(c) {
+			c.pause.until = w.now
+			w.resumeClient(i)
 		}
 	}
 }
 
-func (w *World) execEditRequest(a action.RequestFault) trace.Cause {
-	i := w.newestCaller(a.Client)
+func (w *World) execRequestFault(a action.RequestFault) trace.Cause {
+	i := w.clientWithNewestOp(a.Client)
 	if i < 0 {
 		return trace.CauseNotInFlight
 	}
 	c := &w.clients[i]
-	which := newAttempt(c.op, w.record.Op(c.op).Retries)
+	current := newAttempt(c.op, w.record.Op(c.op).Retries)
 	if !a.Response {
-		if !w.queue.edit(a, i, doArrive, which) {
+		if !w.queue.applyRequestFault(a, i, doRequest, current) {
 			return trace.CauseNotInFlight
 		}
-	} else if !w.queue.edit(a, i, doReply, which) {
-		c.answer = answerEdit{which.ticket(), a}
+	} else if !w.queue.applyRequestFault(a, i, doReply, current) {
+		c.responseFault = pendingResponseFault{current.ticket(), a}
 	}
 	w.emit(trace.Event{Kind: trace.ActionDone, Action: a, Client: w.config.Clients[i].Name})
 	return trace.NoCause
 }
 
-// newestCaller returns the client that waits for the answer to the newest request, or −1. With
+// clientWithNewestOp returns the client that waits for the answer to the newest request, or −1. With
 // a name, it considers only that client and its other connections.
-func (w *World) newestCaller(name string) int {
+func (w *World) clientWithNewestOp(name string) int {
 	found := -1
 	for i := range w.clients {
 		if op := w.clients[i].op; op >= 0 && (name == "" || trace.IsConnectionOf(w.config.Clients[i].Name, name)) && (found < 0 || op > w.clients[found].op) {
@@ -158,24 +158,24 @@ func (w *World) newestCaller(name string) int {
 	return found
 }
 
-// answerEdit is an RequestFault that waits for the answer with a ticket.
-type answerEdit struct {
+// pendingResponseFault is an RequestFault that waits for the answer with a ticket.
+type pendingResponseFault struct {
 	ticket uint64
-	edit   action.RequestFault
+	fault  action.RequestFault
 }
 
-// editAnswer changes an answer that was just sent, if an RequestFault waits for it.
-func (w *World) editAnswer(c *client, which attempt) {
-	if c.answer.ticket == which.ticket() {
-		w.queue.edit(c.answer.edit, w.record.Op(which.op()).Client, doReply, which)
-		c.answer = answerEdit{}
+// applyResponseFault changes an answer that was just sent, if an RequestFault waits for it.
+func (w *World) applyResponseFault(c *client, current attempt) {
+	if c.responseFault.ticket == current.ticket() {
+		w.queue.applyRequestFault(c.responseFault.fault, w.record.Op(current.op()).Client, doReply, current)
+		c.responseFault = pendingResponseFault{}
 	}
 }
 
-// edit changes a message of a client in flight. It reports whether there is one.
-func (q *queue) edit(a action.RequestFault, client int, kind scheduledKind, which attempt) bool {
+// applyRequestFault changes a message of a client in flight. It reports whether there is one.
+func (q *queue) applyRequestFault(a action.RequestFault, client int, kind scheduledKind, current attempt) bool {
 	list := q.remove(func(x *scheduledEvent) bool {
-		return x.kind == kind && x.client == client && attempt(x.number) == which
+		return x.kind == kind && x.client == client && attempt(x.number) == current
 	})
 	for _, x := range list {
 		if a.Fault == action.Delay {
@@ -186,18 +186,18 @@ func (q *queue) edit(a action.RequestFault, client int, kind scheduledKind, whic
 }
 
 func (w *World) execDisconnect(a action.Disconnect) trace.Cause {
-	i := w.clientNamed(a.Client)
+	i := w.clientIndex(a.Client)
 	if i < 0 {
 		return trace.CauseNoClient
 	}
 	c := &w.clients[i]
-	w.done(a)
+	w.traceAction(a)
 	if c.op >= 0 && !c.backingOff {
-		w.handleClientEvent(scheduledEvent{kind: doBreak, client: i, number: uint64(newAttempt(c.op, w.record.Op(c.op).Retries))})
+		w.handleClientEvent(scheduledEvent{kind: doConnectionLost, client: i, number: uint64(newAttempt(c.op, w.record.Op(c.op).Retries))})
 	}
 	if number := c.watcher.stream; number != 0 {
-		w.sendToMember(c, c.endpoint, scheduledEvent{kind: doUnwatch, client: i, number: number})
-		w.handleClientEvent(scheduledEvent{kind: doWatchBreak, client: i, number: number, cause: trace.CauseConnection})
+		w.sendToMember(c, c.endpoint, scheduledEvent{kind: doWatchClose, client: i, number: number})
+		w.handleClientEvent(scheduledEvent{kind: doStreamLost, client: i, number: number, cause: trace.CauseConnection})
 	}
 	return trace.NoCause
 }

@@ -9,7 +9,7 @@ import (
 )
 
 func (w *World) execSlowDisk(a action.SlowDisk) trace.Cause {
-	return w.onDisk(a.Member, a, func(h *host) { w.setDiskSpeed(h, a.Factor) })
+	return w.onDisk(a.Member, a, func(h *host) { w.setDiskSlowdown(h, a.Factor) })
 }
 
 func (w *World) execFillDisk(a action.FillDisk) trace.Cause {
@@ -30,25 +30,25 @@ func (w *World) execLoseSync(a action.LoseSync) trace.Cause {
 	})
 }
 
-func (w *World) execMendDisk(a action.RepairDisk) trace.Cause {
-	return w.onDisk(a.Member, a, w.mendDisk)
+func (w *World) execRepairDisk(a action.RepairDisk) trace.Cause {
+	return w.onDisk(a.Member, a, w.repairDisk)
 }
 
-func (w *World) mendDisk(h *host) {
-	w.setDiskSpeed(h, 1)
+func (w *World) repairDisk(h *host) {
+	w.setDiskSlowdown(h, 1)
 	h.storage.ClearFaults()
 }
 
 func (w *World) execWipe(a action.Wipe) trace.Cause {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
 		if h.replica != nil {
-			w.crash(h, false)
+			w.crashMember(h, false)
 		}
 		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: action.Wipe{Member: action.Target(h.id)}})
 		h.storage.MarkFault()
 		h.storage.Wipe()
 		h.storage.Close()
-		h.offline = w.readOffline(h)
+		h.offlineCore = w.readOfflineCore(h)
 		return trace.NoCause
 	})
 }
@@ -63,20 +63,20 @@ func (w *World) onDisk(t action.Target, a action.Action, do func(*host)) trace.C
 }
 
 func (w *World) execFlipBit(a action.FlipBit) trace.Cause {
-	return w.damage(a.Member, a, a.Part, a.FromEnd, func(h *host, name string, at int64) { h.storage.FlipBit(name, 8*at) })
+	return w.damageByte(a.Member, a, a.Part, a.FromEnd, func(h *host, name string, at int64) { h.storage.FlipBit(name, 8*at) })
 }
 
-func (w *World) execBreakSector(a action.UnreadableSector) trace.Cause {
-	return w.damage(a.Member, a, a.Part, a.FromEnd, func(h *host, name string, at int64) {
+func (w *World) execUnreadableSector(a action.UnreadableSector) trace.Cause {
+	return w.damageByte(a.Member, a, a.Part, a.FromEnd, func(h *host, name string, at int64) {
 		h.storage.BreakSector(name, int(at/disk.SectorSize))
 	})
 }
 
-// damage applies do to one byte of a part of the disk.
-func (w *World) damage(t action.Target, a action.Action, part action.DiskPart, fromEnd int64, do func(h *host, name string, at int64)) trace.Cause {
-	h := w.resolve(t)
+// damageByte applies do to one byte of a part of the disk.
+func (w *World) damageByte(t action.Target, a action.Action, part action.DiskPart, fromEnd int64, do func(h *host, name string, at int64)) trace.Cause {
+	h := w.resolveTarget(t)
 	if h == nil {
-		return absence(t)
+		return missingTargetCause(t)
 	}
 	prefix := disk.LogDir
 	if part == action.SnapshotPart {
@@ -88,8 +88,8 @@ func (w *World) damage(t action.Target, a action.Action, part action.DiskPart, f
 	}
 	at := size - 1 - fromEnd
 	if fromEnd < 0 {
-		h.damages++
-		at = int64(w.rng.Choose(random.Key{Purpose: random.DamageOffset, From: uint16(h.id), Ordinal: h.damages}, uint64(size)))
+		h.damageChoices++
+		at = int64(w.rng.Choose(random.Key{Purpose: random.DamageOffset, From: uint16(h.id), Ordinal: h.damageChoices}, uint64(size)))
 	}
 	if at < 0 {
 		return trace.CauseEmpty
@@ -109,15 +109,15 @@ func (w *World) execRevertDisk(a action.RevertDisk) trace.Cause {
 		switch {
 		case !h.storage.HasCopy():
 			return trace.CauseNoCopy
-		case h.dead != nil:
+		case h.fatalErr != nil:
 			return trace.CauseDead
 		}
 		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: action.RevertDisk{Member: action.Target(h.id)}})
 		if h.replica != nil {
-			w.stop(h)
+			w.stopMember(h)
 		}
 		h.storage.RevertToCopy()
-		h.offline = w.readOffline(h)
+		h.offlineCore = w.readOfflineCore(h)
 		return trace.NoCause
 	})
 }
@@ -127,7 +127,7 @@ func (w *World) execCorruptValue(a action.CorruptValue) trace.Cause {
 		switch {
 		case h.replica == nil:
 			return trace.CauseDown
-		case !h.up():
+		case !h.isResponsive():
 			return trace.CausePaused
 		case !w.config.BeyondModel:
 			return trace.CauseBeyondModel
@@ -137,7 +137,7 @@ func (w *World) execCorruptValue(a action.CorruptValue) trace.Cause {
 		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: action.CorruptValue{Member: action.Target(h.id), Key: a.Key}})
 		w.allowBeyondModel(h, "a value in its store has changed by itself")
 		w.safety.SetStoresMayDiffer(true)
-		w.drive(h, replica.TakeSnapshot{})
+		w.stepMember(h, replica.TakeSnapshot{})
 		return trace.NoCause
 	})
 }

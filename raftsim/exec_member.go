@@ -12,7 +12,7 @@ func (w *World) execCrash(a action.Crash) trace.Cause {
 		if h.replica == nil {
 			return trace.CauseDown
 		}
-		w.crash(h, a.Torn)
+		w.crashMember(h, a.Torn)
 		return trace.NoCause
 	})
 }
@@ -22,8 +22,8 @@ func (w *World) execKill(a action.Kill) trace.Cause {
 		if h.replica == nil {
 			return trace.CauseDown
 		}
-		w.done(action.Kill{Member: action.Target(h.id)})
-		w.stop(h)
+		w.traceAction(action.Kill{Member: action.Target(h.id)})
+		w.stopMember(h)
 		return trace.NoCause
 	})
 }
@@ -33,12 +33,12 @@ func (w *World) execRestart(a action.Restart) trace.Cause {
 		switch {
 		case h.replica != nil:
 			return trace.CauseUp
-		case h.removed():
+		case h.isRemoved():
 			return trace.CauseRemoved
-		case h.dead != nil:
+		case h.fatalErr != nil:
 			return trace.CauseDead
 		}
-		w.start(h)
+		w.startMember(h)
 		return trace.NoCause
 	})
 }
@@ -51,8 +51,8 @@ func (w *World) execPause(a action.Pause) trace.Cause {
 		case h.paused:
 			return trace.CausePaused
 		}
-		w.done(action.Pause{Member: action.Target(h.id)})
-		h.paused, h.timer.due = true, never
+		w.traceAction(action.Pause{Member: action.Target(h.id)})
+		h.paused, h.timer.deadline = true, never
 		return trace.NoCause
 	})
 }
@@ -62,13 +62,13 @@ func (w *World) execResume(a action.Resume) trace.Cause {
 		if !h.paused {
 			return trace.CauseUp
 		}
-		w.done(action.Resume{Member: action.Target(h.id)})
-		w.resume(h)
+		w.traceAction(action.Resume{Member: action.Target(h.id)})
+		w.resumeMember(h)
 		return trace.NoCause
 	})
 }
 
-func (w *World) execTimeOut(a action.Timeout) trace.Cause {
+func (w *World) execTimeout(a action.Timeout) trace.Cause {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
 		switch {
 		case h.replica == nil:
@@ -78,33 +78,33 @@ func (w *World) execTimeOut(a action.Timeout) trace.Cause {
 		case h.stalled:
 			return trace.CauseDiskStalled
 		}
-		w.done(action.Timeout{Member: action.Target(h.id)})
-		w.drive(h, replica.Campaign{})
+		w.traceAction(action.Timeout{Member: action.Target(h.id)})
+		w.stepMember(h, replica.Campaign{})
 		return trace.NoCause
 	})
 }
 
 func (w *World) execTransfer(a action.Transfer) trace.Cause {
 	return w.onMember(a.To, func(h *host) trace.Cause {
-		leader := w.resolve(action.Leader)
+		leader := w.resolveTarget(action.Leader)
 		switch {
 		case leader == nil:
 			return trace.CauseNoLeader
 		case leader.stalled:
 			return trace.CauseDiskStalled
 		}
-		w.done(action.Transfer{To: action.Target(h.id)})
-		w.drive(leader, replica.Transfer{To: h.id})
-		if cause := w.cannotLead(leader, h); cause != trace.NoCause {
+		w.traceAction(action.Transfer{To: action.Target(h.id)})
+		w.stepMember(leader, replica.Transfer{To: h.id})
+		if cause := w.transferObstacle(leader, h); cause != trace.NoCause {
 			w.emit(trace.Event{Kind: trace.ActionWithoutEffect, Member: h.id, Action: a, Cause: cause})
 		}
 		return trace.NoCause
 	})
 }
 
-// cannotLead returns the reason why a leader can't hand over to a member now, or NoCause.
-func (w *World) cannotLead(leader, h *host) trace.Cause {
-	members := leader.node().Members()
+// transferObstacle returns the reason why a leader can't hand over to a member now, or NoCause.
+func (w *World) transferObstacle(leader, h *host) trace.Cause {
+	members := leader.core().Members()
 	switch {
 	case h == leader:
 		return trace.CauseAlreadyLeader
@@ -133,7 +133,7 @@ func (w *World) execClockJump(a action.ClockJump) trace.Cause {
 
 func (w *World) execSetWallClock(a action.SetWallClock) trace.Cause {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
-		w.done(action.SetWallClock{Member: action.Target(h.id), By: a.By})
+		w.traceAction(action.SetWallClock{Member: action.Target(h.id), By: a.By})
 		return trace.NoCause
 	})
 }
@@ -147,12 +147,12 @@ func (w *World) setClock(h *host, rate int64, by unit.Time) trace.Cause {
 		return trace.CauseBeyondModel
 	}
 	if by != 0 {
-		w.done(action.ClockJump{Member: action.Target(h.id), By: by})
+		w.traceAction(action.ClockJump{Member: action.Target(h.id), By: by})
 	} else {
-		w.done(action.ClockRate{Member: action.Target(h.id), Rate: rate})
+		w.traceAction(action.ClockRate{Member: action.Target(h.id), Rate: rate})
 	}
 	h.clock.jump(w.now, by)
 	h.clock.setRate(w.now, rate)
-	w.arm(h)
+	w.armMemberTimer(h)
 	return trace.NoCause
 }

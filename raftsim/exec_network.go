@@ -9,18 +9,18 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-func (w *World) execCut(a action.Partition) trace.Cause {
+func (w *World) execPartition(a action.Partition) trace.Cause {
 	s, cause := w.resolveLinks(a.A, a.B, a.OneWay)
 	if cause == trace.NoCause {
 		w.network.Partition(s)
-		w.done(action.Partition{A: w.targets(s.A), B: w.targets(s.B), OneWay: a.OneWay})
+		w.traceAction(action.Partition{A: w.targetsOf(s.A), B: w.targetsOf(s.B), OneWay: a.OneWay})
 	}
 	return cause
 }
 
-func (w *World) execSplit(a action.MultiPartition) trace.Cause {
+func (w *World) execMultiPartition(a action.MultiPartition) trace.Cause {
 	for i, part := range a.Parts[:len(a.Parts)-1] {
-		if cause := w.execCut(action.Partition{A: part, B: slices.Concat(a.Parts[i+1:]...)}); cause != trace.NoCause {
+		if cause := w.execPartition(action.Partition{A: part, B: slices.Concat(a.Parts[i+1:]...)}); cause != trace.NoCause {
 			return cause
 		}
 	}
@@ -31,22 +31,22 @@ func (w *World) execHeal(a action.Heal) trace.Cause {
 	s, cause := w.resolveLinks(a.A, a.B, a.OneWay)
 	if cause == trace.NoCause {
 		w.network.Heal(s)
-		w.done(action.Heal{A: w.targets(s.A), B: w.targets(s.B), OneWay: a.OneWay})
+		w.traceAction(action.Heal{A: w.targetsOf(s.A), B: w.targetsOf(s.B), OneWay: a.OneWay})
 	}
 	return cause
 }
 
 func (w *World) execBridge(a action.Bridge) trace.Cause {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
-		others := slices.DeleteFunc(w.targets(network.Everyone), func(t action.Target) bool { return t == action.Target(h.id) })
-		w.done(action.Bridge{Member: action.Target(h.id)})
-		return w.execCut(action.Partition{A: others[:len(others)/2], B: others[len(others)/2:]})
+		others := slices.DeleteFunc(w.targetsOf(network.Everyone), func(t action.Target) bool { return t == action.Target(h.id) })
+		w.traceAction(action.Bridge{Member: action.Target(h.id)})
+		return w.execPartition(action.Partition{A: others[:len(others)/2], B: others[len(others)/2:]})
 	})
 }
 
 func (w *World) execRing(a action.Ring) trace.Cause {
-	all := w.targets(network.Everyone)
-	w.done(a)
+	all := w.targetsOf(network.Everyone)
+	w.traceAction(a)
 	for i, t := range all {
 		for j := i + 2; j < len(all); j++ {
 			if i > 0 || j < len(all)-1 {
@@ -68,7 +68,7 @@ func (w *World) execFlap(a action.Flap) trace.Cause {
 // toggleFlap starts the next phase of a flapping partition, unless it has been healed.
 func (w *World) toggleFlap(id uint64) {
 	if f, ok := w.network.ToggleFlap(id); ok {
-		a := action.Flap{A: w.targets(f.A), B: w.targets(f.B), OneWay: f.OneWay, Period: f.Period}
+		a := action.Flap{A: w.targetsOf(f.A), B: w.targetsOf(f.B), OneWay: f.OneWay, Period: f.Period}
 		w.emit(trace.Event{Kind: trace.LinkFlapped, N: bit(f.Blocked), Action: a})
 		w.queue.add(w.now+f.Period, scheduledEvent{kind: doFlap, number: id})
 	}
@@ -81,10 +81,10 @@ func (w *World) execSetLink(a action.SetLink) trace.Cause {
 	}
 	w.network.SetLink(s, a.Link)
 	if len(a.A) == 0 && len(a.B) == 0 {
-		w.done(a)
+		w.traceAction(a)
 		return trace.NoCause
 	}
-	w.done(action.SetLink{A: w.targets(s.A), B: w.targets(s.B), OneWay: a.OneWay, Link: a.Link})
+	w.traceAction(action.SetLink{A: w.targetsOf(s.A), B: w.targetsOf(s.B), OneWay: a.OneWay, Link: a.Link})
 	return trace.NoCause
 }
 
@@ -92,10 +92,10 @@ func (w *World) execSetLink(a action.SetLink) trace.Cause {
 // are empty, both mean all members.
 func (w *World) resolveLinks(a, b []action.Target, oneWay bool) (s network.LinkSet, cause trace.Cause) {
 	s.OneWay = oneWay
-	if s.A, cause = w.mask(a); cause != trace.NoCause {
+	if s.A, cause = w.resolveSet(a); cause != trace.NoCause {
 		return s, cause
 	}
-	if s.B, cause = w.mask(b); cause != trace.NoCause {
+	if s.B, cause = w.resolveSet(b); cause != trace.NoCause {
 		return s, cause
 	}
 	switch {
@@ -110,32 +110,32 @@ func (w *World) resolveLinks(a, b []action.Target, oneWay bool) (s network.LinkS
 	return s, trace.NoCause
 }
 
-// mask returns the set of the given members. The cause is set if one does not exist.
-func (w *World) mask(group []action.Target) (network.MemberSet, trace.Cause) {
-	side := network.MemberSet(0)
+// resolveSet returns the set of the given members. The cause is set if one does not exist.
+func (w *World) resolveSet(group []action.Target) (network.MemberSet, trace.Cause) {
+	set := network.MemberSet(0)
 	for _, t := range group {
-		h := w.resolve(t)
+		h := w.resolveTarget(t)
 		if h == nil {
-			return 0, absence(t)
+			return 0, missingTargetCause(t)
 		}
-		side |= 1 << h.id
+		set |= 1 << h.id
 	}
-	return side, trace.NoCause
+	return set, trace.NoCause
 }
 
-// targets returns the members of a set.
-func (w *World) targets(side network.MemberSet) []action.Target {
+// targetsOf returns the members of a set.
+func (w *World) targetsOf(set network.MemberSet) []action.Target {
 	var list []action.Target
 	for i := range w.hosts {
-		if id := w.hosts[i].id; !w.hosts[i].absent && side.Has(id) {
+		if id := w.hosts[i].id; !w.hosts[i].absent && set.Has(id) {
 			list = append(list, action.Target(id))
 		}
 	}
 	return list
 }
 
-// cutOff reports whether cuts separate a member from every majority.
-func (w *World) cutOff(id raft.ID) bool {
+// isIsolated reports whether cuts separate a member from every majority.
+func (w *World) isIsolated(id raft.ID) bool {
 	reached, all := 1, 0
 	for i := range w.hosts {
 		other := &w.hosts[i]
@@ -150,12 +150,12 @@ func (w *World) cutOff(id raft.ID) bool {
 	return reached <= all/2
 }
 
-func (w *World) execEditMessage(a action.MessageFault) trace.Cause {
+func (w *World) execMessageFault(a action.MessageFault) trace.Cause {
 	list := w.queue.remove(func(x *scheduledEvent) bool { return x.kind == doDeliver && x.name == a.Message })
 	if len(list) == 0 {
 		return trace.CauseNotInFlight
 	}
-	w.done(a)
+	w.traceAction(a)
 	for _, x := range list {
 		switch a.Fault {
 		case action.Drop:
@@ -165,7 +165,7 @@ func (w *World) execEditMessage(a action.MessageFault) trace.Cause {
 			})
 		case action.Duplicate:
 			w.queue.add(x.at, x.scheduledEvent)
-			w.double(x.scheduledEvent, x.at+a.By)
+			w.duplicateMessage(x.scheduledEvent, x.at+a.By)
 		case action.Delay:
 			w.queue.add(x.at+a.By, x.scheduledEvent)
 		case action.Deliver:

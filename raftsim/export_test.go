@@ -10,11 +10,11 @@ import (
 // Most tests are external, because package simtestutil imports this one. These are the internals that they need.
 
 const (
-	MaxQueuedRequests = maxWaiting
-	MinBackoff        = retryPause
+	MaxQueuedRequests = maxQueuedRequests
+	MinBackoff        = minBackoff
 )
 
-var Backoff = pauseAfter
+var Backoff = backoff
 
 func (w *World) Safety() *safety.Checker { return &w.safety }
 
@@ -32,7 +32,7 @@ func (c *Config) MinResponseDeadline() unit.Time { return maxResponseRounds * c.
 func (w *World) QueuedClientTimers() (turns, timeouts int) {
 	for _, k := range w.queue.heap {
 		switch w.queue.arena[k.slot()].kind {
-		case doThink:
+		case doTurn:
 			turns++
 		case doTimeout:
 			timeouts++

@@ -10,13 +10,13 @@ import (
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
-// open recovers a member from its disk, and enforces the fault model of docs/reference/faults.md. A member may lose
+// openReplica recovers a member from its disk, and enforces the fault model of docs/reference/faults.md. A member may lose
 // acknowledged data if it can detect that, because it then takes precautions. An undetectable loss is allowed only if
 // the other members can tolerate it, or with Config.BeyondModel. Otherwise open undoes the loss and traces that.
-func (w *World) open(h *host) (*replica.Replica, replica.OpenReport, error) {
-	r, opening, err := w.openAsIs(h)
-	if err != nil || w.leftBehind(h) || !w.safety.HasLostState(h.id, r.Node()) || w.isAware(h, r, &opening) {
-		return r, opening, err
+func (w *World) openReplica(h *host) (*replica.Replica, replica.OpenReport, error) {
+	r, report, err := w.openUnchecked(h)
+	if err != nil || w.isAbandoned(h) || !w.safety.HasLostState(h.id, r.Node()) || w.isAwareOfLoss(h, r, &report) {
+		return r, report, err
 	}
 	switch {
 	case w.safety.ToleratesLoss(h.id, r.Node(), w.configsInUse()):
@@ -27,32 +27,32 @@ func (w *World) open(h *host) (*replica.Replica, replica.OpenReport, error) {
 	default:
 		w.emit(trace.Event{Kind: trace.FaultSkipped, Member: h.id, Cause: trace.CauseBeyondModel})
 		h.storage.UndoLoss()
-		return w.openAsIs(h)
+		return w.openUnchecked(h)
 	}
 	h.storage.Accept()
-	return r, opening, nil
+	return r, report, nil
 }
 
 // configsInUse returns the configuration of each member of the current cluster.
 func (w *World) configsInUse() (configs []raft.Configuration) {
 	for i := range w.hosts {
-		if n := w.hosts[i].node(); n != nil && !w.leftBehind(&w.hosts[i]) {
+		if n := w.hosts[i].core(); n != nil && !w.isAbandoned(&w.hosts[i]) {
 			configs = append(configs, n.Members())
 		}
 	}
 	return configs
 }
 
-// isAware reports whether a member with a loss knows its full extent: its term, its vote and
+// isAwareOfLoss reports whether a member with a loss knows its full extent: its term, its vote and
 // the length of its log. Damage in several places can prove a loss and hide its extent.
-func (w *World) isAware(h *host, r *replica.Replica, opening *replica.OpenReport) bool {
-	if opening.Loss == nil && opening.SnapshotErr == nil {
-		return w.isProvable(h) // a replaced rule can hide a loss that the disk proves
+func (w *World) isAwareOfLoss(h *host, r *replica.Replica, report *replica.OpenReport) bool {
+	if report.Loss == nil && report.SnapshotErr == nil {
+		return w.isLossDetectable(h) // a replaced rule can hide a loss that the disk proves
 	}
-	return w.safety.KnowsExtentOfLoss(h.id, r.Node(), opening.Lost.Index)
+	return w.safety.KnowsExtentOfLoss(h.id, r.Node(), report.Lost.Index)
 }
 
-func (w *World) openAsIs(h *host) (*replica.Replica, replica.OpenReport, error) {
+func (w *World) openUnchecked(h *host) (*replica.Replica, replica.OpenReport, error) {
 	found, err := h.storage.Contents()
 	if err != nil {
 		return nil, replica.OpenReport{}, err
@@ -60,8 +60,8 @@ func (w *World) openAsIs(h *host) (*replica.Replica, replica.OpenReport, error) 
 	return replica.Open(w.replicaConfig(h), found)
 }
 
-// isProvable reports whether a member's disk proves a loss to a member with the standard rules.
-func (w *World) isProvable(h *host) bool {
+// isLossDetectable reports whether a member's disk proves a loss to a member with the standard rules.
+func (w *World) isLossDetectable(h *host) bool {
 	found, err := h.storage.Contents()
 	if err != nil {
 		return true
@@ -70,8 +70,8 @@ func (w *World) isProvable(h *host) bool {
 	return err != nil || log.Loss != nil
 }
 
-// isDead reports whether a member can never start again.
-func isDead(err error) bool {
+// isFatal reports whether a member can never start again.
+func isFatal(err error) bool {
 	var noBase *wal.NoBaseError
 	return errors.Is(err, replica.ErrWiped) || errors.As(err, &noBase)
 }

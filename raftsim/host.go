@@ -44,12 +44,12 @@ type host struct {
 	// stalled reports that the process waits for its disk, see stall.go.
 	stalled bool
 	inbox   []scheduledEvent
-	// dead is the reason why the member can never start again, or nil.
-	dead error
+	// fatalErr is the reason why the member can never start again, or nil.
+	fatalErr error
 	// removedAt is the index of the entry that removed the member from the cluster, or 0.
 	removedAt raft.Index
-	// offline is the core that a stopped member would start with, or nil if it can't start.
-	offline replica.Core
+	// offlineCore is the core that a stopped member would start with, or nil if it can't start.
+	offlineCore replica.Core
 	// incarnation counts the starts.
 	incarnation int
 	// timer expires when the replica wants to be called, by the world's clock.
@@ -63,8 +63,8 @@ type host struct {
 	diskSlowdown int64
 	// logSyncs counts the syncs of the log in this incarnation.
 	logSyncs uint64
-	// damages counts the random positions of damage.
-	damages uint64
+	// damageChoices counts the random positions of damage.
+	damageChoices uint64
 }
 
 func (h *host) clone() host {
@@ -77,11 +77,11 @@ func (h *host) clone() host {
 	return c
 }
 
-// up reports whether the member's process is running and responds.
-func (h *host) up() bool { return h.replica != nil && !h.paused && !h.stalled }
+// isResponsive reports whether the member's process is running and responds.
+func (h *host) isResponsive() bool { return h.replica != nil && !h.paused && !h.stalled }
 
-// defers postpones an event if the member is paused or stalled. It reports whether it did.
-func (h *host) defers(x scheduledEvent) bool {
+// postponeIfSuspended postpones an event if the member is paused or stalled. It reports whether it did.
+func (h *host) postponeIfSuspended(x scheduledEvent) bool {
 	if !h.paused && !h.stalled {
 		return false
 	}
@@ -93,7 +93,7 @@ func (h *host) defers(x scheduledEvent) bool {
 func (w *World) addHost(id raft.ID) {
 	for len(w.hosts) < int(id) {
 		w.network.AddMember()
-		w.hosts = append(w.hosts, host{id: raft.ID(len(w.hosts) + 1), absent: true, timer: stopped})
+		w.hosts = append(w.hosts, host{id: raft.ID(len(w.hosts) + 1), absent: true, timer: stoppedTimer})
 	}
 	w.safety.AddMember(id)
 	h := w.host(id)
@@ -125,7 +125,7 @@ func (w *World) replicaConfig(h *host) replica.Config {
 	state := machine.DefaultConfig(uint64(h.id))
 	state.Quota = c.Quota
 	state.Lease.MinTTL, state.Lease.Rules = lease.MinTTL(time.Duration(c.Timing.Election.Max)), c.Rules.Lease
-	state.Watch.Rules, state.User = c.Rules.Watch, guarded(c.Machine)
+	state.Watch.Rules, state.User = c.Rules.Watch, wrapUserMachine(c.Machine)
 	return replica.Config{
 		Raft: core, Core: c.Core, Members: members, FirstStart: !w.safety.HasSynced(h.id), Machine: state,
 		Wal: c.Rules.Wal, Rules: c.Rules.Replica, SnapshotEvery: c.Snapshots.Every,
@@ -133,101 +133,101 @@ func (w *World) replicaConfig(h *host) replica.Config {
 	}
 }
 
-// start starts a new incarnation of a member.
-func (w *World) start(h *host) {
+// startMember starts a new incarnation of a member.
+func (w *World) startMember(h *host) {
 	if h.absent || h.replica != nil {
 		return
 	}
-	r, opening, err := w.open(h)
+	r, report, err := w.openReplica(h)
 	if !h.storage.HadFault() {
-		w.report(safety.CheckCleanRecovery(h.id, &opening, err))
+		w.reportViolation(safety.CheckCleanRecovery(h.id, &report, err))
 	}
 	if err != nil {
-		w.refuse(h, err)
+		w.failStart(h, err)
 		return
 	}
-	h.storage.OpenLog(opening.Torn, opening.End)
+	h.storage.OpenLog(report.Torn, report.End)
 	h.incarnation++
-	h.replica, h.offline, h.paused = r, nil, false
+	h.replica, h.offlineCore, h.paused = r, nil, false
 	h.role, h.term = raft.Follower, r.Node().Term()
 	w.emit(trace.Event{Kind: trace.MemberStarted, Member: h.id, Term: h.term, Index: r.Node().Last().Index, N: uint64(h.incarnation)})
-	lostData := opening.Loss != nil || opening.SnapshotErr != nil
+	lostData := report.Loss != nil || report.SnapshotErr != nil
 	if lostData {
-		w.emit(trace.Event{Kind: trace.DataLossDetected, Member: h.id, Term: opening.Lost.Term, Index: opening.Lost.Index, Err: opening.SnapshotErr})
+		w.emit(trace.Event{Kind: trace.DataLossDetected, Member: h.id, Term: report.Lost.Term, Index: report.Lost.Index, Err: report.SnapshotErr})
 	}
-	w.report(w.safety.Started(h.id, r.Node(), lostData))
-	w.drive(h, replica.Wake{})
+	w.reportViolation(w.safety.Started(h.id, r.Node(), lostData))
+	w.stepMember(h, replica.Wake{})
 	w.connectLater(h)
 }
 
-// refuse records that a member can't start from its disk.
-func (w *World) refuse(h *host, err error) {
-	if isDead(err) {
-		h.dead = err
+// failStart records that a member can't start from its disk.
+func (w *World) failStart(h *host, err error) {
+	if isFatal(err) {
+		h.fatalErr = err
 	}
 	w.emit(trace.Event{Kind: trace.StartFailed, Member: h.id, Err: err})
 }
 
-// crash simulates a power failure of a member.
-func (w *World) crash(h *host, torn bool) {
+// crashMember simulates a power failure of a member.
+func (w *World) crashMember(h *host, torn bool) {
 	w.emit(trace.Event{Kind: trace.MemberCrashed, Member: h.id, Term: h.term, N: uint64(h.incarnation)})
 	w.powerLoss(h, torn)
-	w.stop(h)
+	w.stopMember(h)
 }
 
-// stop ends a member's process without changing its disk.
-func (w *World) stop(h *host) {
-	h.replica, h.inbox, h.paused, h.stalled, h.timer.due = nil, nil, false, false, never
+// stopMember ends a member's process without changing its disk.
+func (w *World) stopMember(h *host) {
+	h.replica, h.inbox, h.paused, h.stalled, h.timer.deadline = nil, nil, false, false, never
 	h.logSyncs, h.wakeAt = 0, raft.Never
 	w.safety.Stopped(h.id)
 	h.storage.Close()
-	h.offline = w.readOffline(h)
+	h.offlineCore = w.readOfflineCore(h)
 	w.breakConnections(h.id)
 	w.breakStreams(h.id)
 }
 
-// wake handles the member's expired timer.
-func (w *World) wake(h *host) {
-	h.timer = stopped
+// fireMemberTimer handles the member's expired timer.
+func (w *World) fireMemberTimer(h *host) {
+	h.timer = stoppedTimer
 	w.emit(trace.Event{Kind: trace.TimerFired, Member: h.id})
-	w.drive(h, replica.Wake{})
+	w.stepMember(h, replica.Wake{})
 }
 
-// resume continues a member after a pause or a stall. All postponed events happen now, in order.
-func (w *World) resume(h *host) {
+// resumeMember continues a member after a pause or a stall. All postponed events happen now, in order.
+func (w *World) resumeMember(h *host) {
 	h.paused = false
 	for _, x := range h.inbox {
 		w.queue.add(w.now, x)
 	}
 	h.inbox = nil
-	w.arm(h)
+	w.armMemberTimer(h)
 }
 
-// arm sets the timer to the time at which the replica wants to be called.
-func (w *World) arm(h *host) {
-	if h.up() {
-		w.set(&h.timer, h.clock.when(h.wakeAt, w.now), scheduledEvent{kind: doWake, member: h.id})
+// armMemberTimer sets the timer to the time at which the replica wants to be called.
+func (w *World) armMemberTimer(h *host) {
+	if h.isResponsive() {
+		w.setTimer(&h.timer, h.clock.timeOfReading(h.wakeAt, w.now), scheduledEvent{kind: doMemberTimer, member: h.id})
 	}
 }
 
-// drive passes an input to a member and carries out the effects.
-func (w *World) drive(h *host, in replica.Input) {
-	w.stepping = h.id
+// stepMember passes an input to a member and carries out the effects.
+func (w *World) stepMember(h *host, in replica.Input) {
+	w.lastStepped = h.id
 	e := h.replica.Step(h.clock.read(w.now), in)
 	w.persist(h, e)
 	if h.replica == nil {
 		return // the disk has failed
 	}
-	w.noteRole(h)
+	w.traceRoleChange(h)
 	if s := e.Installed; s != nil {
 		w.emit(trace.Event{Kind: trace.SnapshotInstalled, Member: h.id, Term: s.Last.Term, Index: s.Last.Index, N: s.Size})
 		w.responses.excusePending()
-		w.report(w.safety.SnapshotInstalled(h.id, s.Last.Index))
+		w.reportViolation(w.safety.SnapshotInstalled(h.id, s.Last.Index))
 	}
-	w.report(w.safety.LogChanged(h.id, h.replica.Node(), e.Appended))
+	w.reportViolation(w.safety.LogChanged(h.id, h.replica.Node(), e.Appended))
 	unreadable, removed := false, e.Removed
 	for i := range e.Sends {
-		unreadable = !w.dispatch(h, &e.Sends[i]) || unreadable
+		unreadable = !w.sendEnvelope(h, &e.Sends[i]) || unreadable
 	}
 	for i := range e.Applied {
 		w.traceApplied(h, &e.Applied[i])
@@ -235,25 +235,25 @@ func (w *World) drive(h *host, in replica.Input) {
 	for i := range e.Replies {
 		w.sendReply(h.id, e.Replies[i])
 	}
-	w.sendResponses(h, e.WatchResponses)
+	w.sendWatchResponses(h, e.WatchResponses)
 	h.wakeAt = e.Wake
-	w.arm(h)
-	w.report(w.safety.AdvanceCommit(h.id, h.replica.Node()))
+	w.armMemberTimer(h)
+	w.reportViolation(w.safety.AdvanceCommit(h.id, h.replica.Node()))
 	if e.Violation != nil {
 		w.violate(e.Violation.Name, []raft.ID{h.id}, "%v", e.Violation)
 	}
 	if unreadable && w.violation == nil {
 		w.emit(trace.Event{Kind: trace.SnapshotDamaged, Member: h.id})
-		w.drive(h, replica.SnapshotUnreadable{})
+		w.stepMember(h, replica.SnapshotUnreadable{})
 	}
 	if removed {
-		w.remove(h, 0)
+		w.stopRemovedMember(h, 0)
 	}
 }
 
-// dispatch sends a message and records what it promises. It returns false if the message needs
+// sendEnvelope sends a message and records what it promises. It returns false if the message needs
 // a part of the snapshot that can't be read.
-func (w *World) dispatch(h *host, s *replica.Envelope) bool {
+func (w *World) sendEnvelope(h *host, s *replica.Envelope) bool {
 	if chunk, ok := s.Message.(*raft.InstallSnapshot); ok {
 		data, ok := h.storage.ReadChunk(chunk)
 		if !ok {
@@ -262,18 +262,18 @@ func (w *World) dispatch(h *host, s *replica.Envelope) bool {
 		s.Message = replica.WithData(chunk, data)
 	}
 	w.safety.Sent(h.id, s.To, s.Message)
-	w.send(h.id, s.To, s.Message)
+	w.sendMessage(h.id, s.To, s.Message)
 	return true
 }
 
-// noteRole traces a change of role or term.
-func (w *World) noteRole(h *host) {
+// traceRoleChange traces a change of role or term.
+func (w *World) traceRoleChange(h *host) {
 	n := h.replica.Node()
 	if n.Role() == h.role && n.Term() == h.term {
 		return
 	}
 	before := h.role
-	w.report(w.safety.RoleChanged(h.id, n.Role(), n.Term()))
+	w.reportViolation(w.safety.RoleChanged(h.id, n.Role(), n.Term()))
 	h.role, h.term = n.Role(), n.Term()
 	w.responses.excusePending()
 	e := trace.Event{Kind: trace.RoleChanged, Member: h.id, Term: h.term, Role: h.role, Before: before, Index: n.Last().Index}
@@ -283,23 +283,23 @@ func (w *World) noteRole(h *host) {
 	w.emit(e)
 	switch {
 	case h.role != raft.Leader:
-	case w.leftBehind(h):
-		w.goesOn(h)
+	case w.isAbandoned(h):
+		w.reportSplitBrain(h)
 	default:
-		w.report(w.safety.Elected(h.id))
+		w.reportViolation(w.safety.Elected(h.id))
 	}
 }
 
 // traceApplied traces and checks an applied entry.
 func (w *World) traceApplied(h *host, a *replica.AppliedEntry) {
-	first := a.Position.Index > w.safety.AppliedIndex() && !w.leftBehind(h)
+	first := a.Position.Index > w.safety.AppliedIndex() && !w.isAbandoned(h)
 	w.emit(trace.Event{
 		Kind: trace.EntryApplied, Member: h.id, Term: a.Position.Term, Index: a.Position.Index,
 		N: a.Ticket, Request: a.Request, Response: a.Response, Err: a.Err, First: first,
 	})
 	if v := w.safety.Applied(h.id, a); v != nil {
-		v.Detail = cmp.Or(w.otherAnswer(h, a), v.Detail)
-		w.report(v)
+		v.Detail = cmp.Or(w.describeResultMismatch(h, a), v.Detail)
+		w.reportViolation(v)
 	}
 	if first {
 		w.recordFirstApply(h, a)
@@ -311,9 +311,9 @@ func (w *World) recordFirstApply(h *host, a *replica.AppliedEntry) {
 	w.record.Apply(a, opOfTicket(a.Ticket), w.now, w.steps)
 	term, index := a.Position.Term, a.Position.Index
 	if a.Members != nil {
-		w.noteRemoved(w.safety.Config(), a)
+		w.markRemoved(w.safety.Config(), a)
 		w.emit(trace.Event{Kind: trace.MembersChanged, Member: h.id, Term: term, Index: index, Members: a.Members})
-		w.report(w.safety.ConfigCommitted(h.id, a.Members))
+		w.reportViolation(w.safety.ConfigCommitted(h.id, a.Members))
 	}
 	if r, ok := a.Request.(kv.AlarmRequest); ok && r.Action == kv.RaiseAlarm && a.Err == nil {
 		w.emit(trace.Event{Kind: trace.AlarmRaised, Member: raft.ID(r.Member), Term: term, Index: index, Request: r})

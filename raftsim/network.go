@@ -7,8 +7,8 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// send traces a message between members and schedules its delivery.
-func (w *World) send(from, to raft.ID, m raft.Message) {
+// sendMessage traces a message between members and schedules its delivery.
+func (w *World) sendMessage(from, to raft.ID, m raft.Message) {
 	if int(to) > len(w.hosts) {
 		return // the member does not exist
 	}
@@ -24,12 +24,12 @@ func (w *World) send(from, to raft.ID, m raft.Message) {
 	x := scheduledEvent{kind: doDeliver, from: from, member: to, number: id, sent: w.now, message: m, name: route.Name}
 	w.queue.add(route.Arrival, x)
 	if route.DuplicateArrival != 0 {
-		w.double(x, route.DuplicateArrival)
+		w.duplicateMessage(x, route.DuplicateArrival)
 	}
 }
 
-// double sends a duplicate of a message in flight.
-func (w *World) double(x scheduledEvent, at unit.Time) {
+// duplicateMessage sends a duplicate of a message in flight.
+func (w *World) duplicateMessage(x scheduledEvent, at unit.Time) {
 	x.number = w.network.NextID()
 	w.emit(trace.Event{
 		Kind: trace.MessageSent, Member: x.from, Peer: x.member, Term: x.message.MessageTerm(), Message: x.message,
@@ -38,10 +38,10 @@ func (w *World) double(x scheduledEvent, at unit.Time) {
 	w.queue.add(at, x)
 }
 
-// deliver delivers a message to its receiver.
-func (w *World) deliver(x scheduledEvent) {
+// deliverMessage delivers a message to its receiver.
+func (w *World) deliverMessage(x scheduledEvent) {
 	to := w.host(x.member)
-	if to.defers(x) {
+	if to.postponeIfSuspended(x) {
 		return
 	}
 	e := trace.Event{
@@ -53,12 +53,12 @@ func (w *World) deliver(x scheduledEvent) {
 		e.Kind, e.Cause = trace.MessageDropped, trace.CausePartition
 	case to.replica == nil:
 		e.Kind, e.Cause = trace.MessageDropped, trace.CauseDown
-	case w.host(x.from).cluster != to.cluster, w.cluster > 0 && to.cluster == w.cluster && x.sent <= w.founded:
+	case w.host(x.from).cluster != to.cluster, w.cluster > 0 && to.cluster == w.cluster && x.sent <= w.clusterCreatedAt:
 		e.Kind, e.Cause = trace.MessageDropped, trace.CauseOtherCluster
 	}
 	w.emit(e)
 	if e.Kind == trace.MessageDelivered {
-		w.drive(to, replica.Receive{From: x.from, Message: x.message})
+		w.stepMember(to, replica.Receive{From: x.from, Message: x.message})
 	}
 }
 

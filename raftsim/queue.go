@@ -51,70 +51,70 @@ func (a heapKey) before(b heapKey) bool {
 func (a heapKey) slot() uint32 { return uint32(a.order & (1<<slotBits - 1)) }
 
 // add schedules h.
-func (q *queue) add(at unit.Time, h scheduledEvent) {
+func (q *queue) add(at unit.Time, x scheduledEvent) {
 	var slot uint32
 	if k := len(q.free); k > 0 {
 		slot = q.free[k-1]
 		q.free = q.free[:k-1]
-		q.arena[slot] = h
+		q.arena[slot] = x
 	} else {
 		slot = uint32(len(q.arena))
 		if slot >= 1<<slotBits {
 			panic(fmt.Sprintf("raftsim: more than %d scheduled events", slot))
 		}
-		q.arena = append(q.arena, h)
+		q.arena = append(q.arena, x)
 	}
 	q.heap = append(q.heap, heapKey{at, q.rank(&q.arena[slot])<<slotBits | uint64(slot)})
 	q.up(len(q.heap) - 1)
 }
 
 // rank returns an event's position among those of the same time: class and sequence.
-func (q *queue) rank(h *scheduledEvent) uint64 {
-	switch h.kind {
-	case doWake:
-		return classTimer | uint64(h.member)
+func (q *queue) rank(x *scheduledEvent) uint64 {
+	switch x.kind {
+	case doMemberTimer:
+		return classTimer | uint64(x.member)
 	case doTimeout:
-		return classTimer | uint64(action.MaxIDs+1+h.client)
+		return classTimer | uint64(action.MaxIDs+1+x.client)
 	case doStart:
-		return classStart | q.count()
+		return classStart | q.nextSequence()
 	case doAction:
 		return classAction // before those that have waited for an event
-	case doAwaited:
-		return classAction | q.count()
+	case doTrigger:
+		return classAction | q.nextSequence()
 	default:
-		return classOrdinary | q.count()
+		return classOrdinary | q.nextSequence()
 	}
 }
 
-func (q *queue) count() uint64 {
+func (q *queue) nextSequence() uint64 {
 	q.sequence++
 	return q.sequence
 }
 
-// next returns the time of the next event, or false if there is none.
-func (q *queue) next() (unit.Time, bool) {
+// nextTime returns the time of the next event, or false if there is none.
+func (q *queue) nextTime() (unit.Time, bool) {
 	if len(q.heap) == 0 {
 		return 0, false
 	}
 	return q.heap[0].at, true
 }
 
-// take removes and returns the next event.
-func (q *queue) take() (unit.Time, scheduledEvent) {
+// pop removes and returns the next event.
+func (q *queue) pop() (unit.Time, scheduledEvent) {
 	k := q.heap[0]
 	last := len(q.heap) - 1
 	q.heap[0] = q.heap[last]
 	q.heap = q.heap[:last]
 	q.down(0)
 	slot := k.slot()
-	h := q.arena[slot]
+	x := q.arena[slot]
 	q.arena[slot] = scheduledEvent{}
 	q.free = append(q.free, slot)
-	return k.at, h
+	return k.at, x
 }
 
 // reschedule moves every event to the time that the function returns for it.
-func (q *queue) reschedule(move func(h *scheduledEvent, at unit.Time) unit.Time) {
+func (q *queue) reschedule(move func(x *scheduledEvent, at unit.Time) unit.Time) {
 	for i := range q.heap {
 		q.heap[i].at = move(&q.arena[q.heap[i].slot()], q.heap[i].at)
 	}
@@ -155,25 +155,25 @@ func (q *queue) clone() queue {
 	return queue{slices.Clone(q.heap), slices.Clone(q.arena), slices.Clone(q.free), q.sequence}
 }
 
-// due is a scheduled event with its time.
-type due struct {
+// timedEvent is a scheduled event with its time.
+type timedEvent struct {
 	at unit.Time
 	scheduledEvent
 }
 
 // remove takes the events for which which returns true out of the queue, and returns them in
 // order.
-func (q *queue) remove(which func(*scheduledEvent) bool) []due {
+func (q *queue) remove(matches func(*scheduledEvent) bool) []timedEvent {
 	var found []heapKey
 	for _, k := range q.heap {
-		if which(&q.arena[k.slot()]) {
+		if matches(&q.arena[k.slot()]) {
 			found = append(found, k)
 		}
 	}
 	slices.SortFunc(found, func(a, b heapKey) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.order, b.order)) })
-	var list []due
+	var list []timedEvent
 	for _, k := range found {
-		list = append(list, due{k.at, q.arena[k.slot()]})
+		list = append(list, timedEvent{k.at, q.arena[k.slot()]})
 		q.arena[k.slot()] = scheduledEvent{}
 		q.free = append(q.free, k.slot())
 	}
@@ -187,33 +187,33 @@ func (q *queue) remove(which func(*scheduledEvent) bool) []due {
 // timer is a timer that is cheap to postpone. The queue contains it at its expiration time or
 // earlier. If it comes up too early, it is added again.
 type timer struct {
-	// due is the expiration time, or never. queued is the earliest time at which the timer is
+	// deadline is the expiration time, or never. queued is the earliest time at which the timer is
 	// in the queue, or never. Invariant: queued ≤ due.
-	due, queued unit.Time
+	deadline, queuedAt unit.Time
 }
 
-// stopped is a timer that is not running.
-var stopped = timer{never, never}
+// stoppedTimer is a timer that is not running.
+var stoppedTimer = timer{never, never}
 
-// set makes the timer of event h expire at due.
-func (w *World) set(t *timer, due unit.Time, h scheduledEvent) {
-	t.due = due
-	if t.due < t.queued {
-		t.queued = max(t.due, w.now)
-		w.queue.add(t.queued, h)
+// setTimer makes the timer of event h expire at due.
+func (w *World) setTimer(t *timer, deadline unit.Time, x scheduledEvent) {
+	t.deadline = deadline
+	if t.deadline < t.queuedAt {
+		t.queuedAt = max(t.deadline, w.now)
+		w.queue.add(t.queuedAt, x)
 	}
 }
 
-// skip removes the timer of event h from the head of the queue if it is not due yet. It reports
+// skipIfEarly removes the timer of event h from the head of the queue if it is not due yet. It reports
 // whether it did.
-func (w *World) skip(t *timer, at unit.Time, h scheduledEvent) bool {
-	if t.due <= at {
+func (w *World) skipIfEarly(t *timer, at unit.Time, x scheduledEvent) bool {
+	if t.deadline <= at {
 		return false
 	}
-	w.queue.take()
-	if t.queued == at {
-		t.queued = never
-		w.set(t, t.due, h)
+	w.queue.pop()
+	if t.queuedAt == at {
+		t.queuedAt = never
+		w.setTimer(t, t.deadline, x)
 	}
 	return true
 }
@@ -237,58 +237,58 @@ type scheduledEvent struct {
 	response *watch.Response
 	cause    trace.Cause
 	// snapshot that was written. heard reports whether the disk operation has ended.
-	snapshot *raft.Snapshot
-	heard    bool
+	snapshot  *raft.Snapshot
+	syncEnded bool
 }
 
 type scheduledKind uint8
 
 const (
 	doAction scheduledKind = iota
-	doAwaited
+	doTrigger
 	doStart
-	doWake
+	doMemberTimer
 	doDeliver
-	doSynced
-	doSaved
-	doReceived
+	doLogSynced
+	doSnapshotSaved
+	doSnapshotReceived
 	doFlap
-	doOperate
-	doSettle
+	doOperatorStep
+	doSettleCheck
 	doConnect
-	doArrive
-	doWatch
-	doPull
-	doProgress
-	doUnwatch
+	doRequest
+	doWatchCreate
+	doWatchCredit
+	doWatchProgress
+	doWatchClose
 	// The following events belong to clients.
-	doThink
+	doTurn
 	doReply
-	doBreak
+	doConnectionLost
 	doTimeout
 	doRetry
 	doResume
-	doWatched
-	doWatchBreak
-	doOpen
-	doTook
-	doSilence
-	doAlive
+	doWatchResponse
+	doStreamLost
+	doOpenStream
+	doResponseProcessed
+	doIdleCheck
+	doStreamAlive
 )
 
-// skipStale removes timers that are not due yet from the head of the queue. It runs after every
+// skipEarlyTimers removes timers that are not due yet from the head of the queue. It runs after every
 // event, so that the head is always a real event.
-func (w *World) skipStale() {
+func (w *World) skipEarlyTimers() {
 	for stale := true; stale && len(w.queue.heap) > 0; {
 		k := w.queue.heap[0]
-		h := &w.queue.arena[k.slot()]
-		switch h.kind {
+		x := &w.queue.arena[k.slot()]
+		switch x.kind {
 		case doAction:
-			stale = w.skip(&w.actionTimer, k.at, *h)
-		case doWake:
-			stale = w.skip(&w.host(h.member).timer, k.at, *h)
+			stale = w.skipIfEarly(&w.actionTimer, k.at, *x)
+		case doMemberTimer:
+			stale = w.skipIfEarly(&w.host(x.member).timer, k.at, *x)
 		case doTimeout:
-			stale = w.skip(&w.clients[h.client].timer, k.at, *h)
+			stale = w.skipIfEarly(&w.clients[x.client].timer, k.at, *x)
 		default:
 			stale = false
 		}

@@ -31,7 +31,7 @@ func TestQueue(t *testing.T) {
 		var model []modelEvent
 		n := 0
 		take := func(t *rapid.T, q *queue, model []modelEvent) []modelEvent {
-			at, h := q.take()
+			at, h := q.pop()
 			if want := model[0]; at != want.at || h.kind != want.event.kind || h.number != want.event.number {
 				t.Fatalf("took %v %d at %d, want %v %d at %d", h.kind, h.number, at, want.event.kind, want.event.number, want.at)
 			}
@@ -41,13 +41,13 @@ func TestQueue(t *testing.T) {
 			"add": func(t *rapid.T) {
 				n++
 				p := modelEvent{at: unit.Time(rapid.IntRange(0, 5).Draw(t, "at")), rank: n}
-				p.event = scheduledEvent{kind: rapid.SampledFrom([]scheduledKind{doStart, doAction, doDeliver, doReply, doWake, doTimeout}).Draw(t, "kind")}
+				p.event = scheduledEvent{kind: rapid.SampledFrom([]scheduledKind{doStart, doAction, doDeliver, doReply, doMemberTimer, doTimeout}).Draw(t, "kind")}
 				p.event.number = uint64(n)
 				switch p.event.kind {
 				case doStart:
 				case doAction:
 					p.class, p.rank = 1, 0
-				case doWake:
+				case doMemberTimer:
 					p.event.member = raft.ID(rapid.IntRange(1, action.MaxMembers).Draw(t, "member"))
 					p.class, p.rank = 3, int(p.event.member)
 				case doTimeout:
@@ -76,7 +76,7 @@ func TestQueue(t *testing.T) {
 				}
 			},
 			"": func(t *rapid.T) {
-				if at, ok := q.next(); ok != (len(model) > 0) || ok && at != model[0].at {
+				if at, ok := q.nextTime(); ok != (len(model) > 0) || ok && at != model[0].at {
 					t.Fatalf("next is %d, %v of %d", at, ok, len(model))
 				}
 				if len(q.arena)-len(q.free) != len(model) {

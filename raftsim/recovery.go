@@ -16,23 +16,23 @@ import (
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
-// leftBehind reports whether a member belongs to a former cluster.
-func (w *World) leftBehind(h *host) bool { return h.cluster != w.cluster }
+// isAbandoned reports whether a member belongs to a former cluster.
+func (w *World) isAbandoned(h *host) bool { return h.cluster != w.cluster }
 
-// foundCluster makes some members, which are not running, a new cluster. It has the committed log up
+// createCluster makes some members, which are not running, a new cluster. It has the committed log up
 // to kept. What was committed after that is lost.
-func (w *World) foundCluster(members raft.Configuration, kept raft.Index) {
+func (w *World) createCluster(members raft.Configuration, kept raft.Index) {
 	w.cluster++
-	w.founded, w.forks = w.now, append(slices.Clip(w.forks), kept)
+	w.clusterCreatedAt, w.inheritedIndexes = w.now, append(slices.Clip(w.inheritedIndexes), kept)
 	for _, id := range members.Voters {
 		h := w.host(id)
-		h.cluster, h.dead, h.removedAt = w.cluster, nil, 0
+		h.cluster, h.fatalErr, h.removedAt = w.cluster, nil, 0
 	}
 	first, before := members.Voters[0], w.safety.CommitIndex()
-	w.safety.NewCluster(members, kept, w.host(first).offline.Snapshot().Last.Index)
-	gone := w.record.DiscardAfter(kept, w.now)
-	w.emit(trace.Event{Kind: trace.ClusterCreated, Member: first, Index: kept, N: uint64(len(gone)), Members: &members})
-	for _, number := range gone {
+	w.safety.NewCluster(members, kept, w.host(first).offlineCore.Snapshot().Last.Index)
+	lostOps := w.record.DiscardAfter(kept, w.now)
+	w.emit(trace.Event{Kind: trace.ClusterCreated, Member: first, Index: kept, N: uint64(len(lostOps)), Members: &members})
+	for _, number := range lostOps {
 		op := w.record.Op(number)
 		w.emit(trace.Event{Kind: trace.OpLost, Member: first, Client: op.Name, Op: number, Request: op.Request})
 	}
@@ -44,27 +44,27 @@ func (w *World) foundCluster(members raft.Configuration, kept raft.Index) {
 	}
 	w.operator.changes, w.operator.ticket = nil, 0
 	for i := range w.hosts {
-		if x := &w.hosts[i]; x.replica != nil && x.role == raft.Leader && w.leftBehind(x) {
-			w.goesOn(x)
+		if x := &w.hosts[i]; x.replica != nil && x.role == raft.Leader && w.isAbandoned(x) {
+			w.reportSplitBrain(x)
 		}
 	}
 }
 
-// goesOn records that a former cluster has a leader: what its clients write there is not in the
+// reportSplitBrain records that a former cluster has a leader: what its clients write there is not in the
 // new cluster.
-func (w *World) goesOn(h *host) {
+func (w *World) reportSplitBrain(h *host) {
 	w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s leads members that were left behind, so that there is more than one cluster", raft.Name(h.id)))
 	w.emit(trace.Event{Kind: trace.ClusterSplit, Member: h.id, Term: h.term})
 }
 
-// commonWith returns the last index up to which the log of a stopped member agrees with the committed
+// committedPrefix returns the last index up to which the log of a stopped member agrees with the committed
 // one.
-func (w *World) commonWith(h *host) raft.Index {
-	most := w.safety.CommitIndex()
-	for _, kept := range w.forks[h.cluster:] { // the member may have compacted what shows the difference
-		most = min(most, kept)
+func (w *World) committedPrefix(h *host) raft.Index {
+	limit := w.safety.CommitIndex()
+	for _, kept := range w.inheritedIndexes[h.cluster:] { // the member may have compacted what shows the difference
+		limit = min(limit, kept)
 	}
-	return w.safety.CommittedPrefix(h.offline, most)
+	return w.safety.CommittedPrefix(h.offlineCore, limit)
 }
 
 // backup is a member's state that an operator has saved outside of the cluster.
@@ -79,15 +79,15 @@ type backup struct {
 func (w *World) execSaveSnapshot(a action.SaveSnapshot) trace.Cause {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
 		switch {
-		case !h.up():
+		case !h.isResponsive():
 			return trace.CauseDown
-		case w.leftBehind(h):
+		case w.isAbandoned(h):
 			return trace.CauseOtherCluster
 		case h.replica.Applied() == 0: // no leader has told it yet what is committed
 			return trace.CauseNoLeader
 		}
 		a.Member = action.Target(h.id)
-		w.done(a)
+		w.traceAction(a)
 		var state bytes.Buffer
 		_ = h.replica.Machine().Save(&state) // writing to memory can't fail
 		b := backup{name: a.Name, last: raft.Position{Term: h.term, Index: h.replica.Applied()}, state: state.String()}
@@ -108,9 +108,9 @@ func (w *World) execRestoreSnapshot(a action.RestoreSnapshot) trace.Cause {
 	}
 	var members raft.Configuration
 	for i, t := range a.Members {
-		h := w.resolve(t)
+		h := w.resolveTarget(t)
 		if h == nil {
-			return absence(t)
+			return missingTargetCause(t)
 		}
 		a.Members = slices.Clone(a.Members)
 		a.Members[i] = action.Target(h.id)
@@ -118,13 +118,13 @@ func (w *World) execRestoreSnapshot(a action.RestoreSnapshot) trace.Cause {
 	}
 	slices.Sort(members.Voters)
 	members.Voters = slices.Compact(members.Voters)
-	w.done(a)
-	w.restore(&b, members, a.Bump)
+	w.traceAction(a)
+	w.restoreBackup(&b, members, a.Bump)
 	return trace.NoCause
 }
 
-// restore starts a new cluster from a saved state.
-func (w *World) restore(b *backup, members raft.Configuration, bump kv.Revision) {
+// restoreBackup starts a new cluster from a saved state.
+func (w *World) restoreBackup(b *backup, members raft.Configuration, bump kv.Revision) {
 	var file strings.Builder
 	cluster := replica.Backup{Last: b.last, Members: members, Bump: bump}
 	name, log, err := cluster.Restore(w.replicaConfig(w.host(members.Voters[0])).Machine, strings.NewReader(b.state), &file)
@@ -134,54 +134,54 @@ func (w *World) restore(b *backup, members raft.Configuration, bump kv.Revision)
 	for _, id := range members.Voters {
 		w.replaceDisk(w.host(id), &name, file.String(), log)
 	}
-	w.foundCluster(members, b.last.Index)
+	w.createCluster(members, b.last.Index)
 	if bump > 0 { // no request explains the revisions from now on
 		w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s went on with a revision that is %d higher", raft.Names(members.Voters), bump))
 	}
 	for _, id := range members.Voters {
-		w.start(w.host(id))
+		w.startMember(w.host(id))
 	}
 }
 
 // replaceDisk stops a member and gives it an empty disk with a snapshot and the start of a log.
 func (w *World) replaceDisk(h *host, name *raft.Snapshot, file string, log wal.Encoded) {
 	if h.replica != nil {
-		w.stop(h)
+		w.stopMember(h)
 	}
 	h.storage, h.diskSlowdown = disk.FromBackup(name, file, log), 1
-	h.offline = w.readOffline(h)
+	h.offlineCore = w.readOfflineCore(h)
 }
 
 func (w *World) execForceNewCluster(a action.ForceNewCluster) trace.Cause {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
-		if h.dead != nil {
+		if h.fatalErr != nil {
 			return trace.CauseDead
 		}
-		w.done(action.ForceNewCluster{Member: action.Target(h.id)})
+		w.traceAction(action.ForceNewCluster{Member: action.Target(h.id)})
 		if h.replica != nil {
-			w.stop(h)
+			w.stopMember(h)
 		}
-		if err := w.separate(h); err != nil {
-			w.refuse(h, err)
+		if err := w.rewriteAsSingleMember(h); err != nil {
+			w.failStart(h, err)
 			return trace.NoCause
 		}
-		h.offline = w.readOffline(h)
+		h.offlineCore = w.readOfflineCore(h)
 		before := h.cluster
-		w.foundCluster(h.offline.Members(), w.commonWith(h))
-		w.disown(before, h.offline.Last().Index)
-		w.start(h)
+		w.createCluster(h.offlineCore.Members(), w.committedPrefix(h))
+		w.markFormerPeersRemoved(before, h.offlineCore.Last().Index)
+		w.startMember(h)
 		return trace.NoCause
 	})
 }
 
-// separate rewrites the disk of a stopped member for a cluster of its own.
-func (w *World) separate(h *host) error {
-	_, opening, err := w.openAsIs(h)
+// rewriteAsSingleMember rewrites the disk of a stopped member for a cluster of its own.
+func (w *World) rewriteAsSingleMember(h *host) error {
+	_, report, err := w.openUnchecked(h)
 	if err != nil {
 		return err
 	}
-	if opening.SnapshotErr != nil {
-		return opening.SnapshotErr
+	if report.SnapshotErr != nil {
+		return report.SnapshotErr
 	}
 	found, err := h.storage.Contents()
 	if err != nil {

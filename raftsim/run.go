@@ -38,7 +38,7 @@ func (w *World) Do(a action.Action) error {
 }
 
 // Run runs all events within the given duration.
-func (w *World) Run(span unit.Time) { w.RunUntil(w.now + max(0, span)) }
+func (w *World) Run(duration unit.Time) { w.RunUntil(w.now + max(0, duration)) }
 
 // RunWhile runs events as long as the condition holds, for at most the given duration. It
 // reports whether the condition still holds. A violation ends the run as well. For example, to
@@ -47,8 +47,8 @@ func (w *World) Run(span unit.Time) { w.RunUntil(w.now + max(0, span)) }
 //	if w.RunWhile(func(w *World) bool { return w.Leader() == 0 }, 10*Second) {
 //		t.Fatal("no leader after 10 s")
 //	}
-func (w *World) RunWhile(condition func(*World) bool, span unit.Time) bool {
-	until := w.now + max(0, span)
+func (w *World) RunWhile(condition func(*World) bool, duration unit.Time) bool {
+	until := w.now + max(0, duration)
 	for condition(w) {
 		if next, ok := w.NextStepTime(); !ok || next > until {
 			w.RunUntil(until)
@@ -72,8 +72,8 @@ func (w *World) Send(client string, member action.Target, request kv.Request) (k
 	if err := action.Validate(w.config.Scope(), invoke); err != nil {
 		return nil, fmt.Errorf("raftsim: %w", err)
 	}
-	c := &w.clients[w.clientNamed(client)]
-	if w.RunWhile(func(w *World) bool { return c.op >= 0 || w.sleeps(c) }, unit.MaxDuration) && w.violation == nil {
+	c := &w.clients[w.clientIndex(client)]
+	if w.RunWhile(func(w *World) bool { return c.op >= 0 || w.isPaused(c) }, unit.MaxDuration) && w.violation == nil {
 		return nil, fmt.Errorf("raftsim: client %s was busy for more than an hour", client)
 	}
 	number := w.NumOps()
@@ -123,8 +123,8 @@ func (w *World) Reschedule(schedule []action.Scheduled) {
 // ShareSchedule replaces the schedule by one that is in order, and that other worlds may have too.
 func (w *World) ShareSchedule(schedule []action.Scheduled) {
 	w.config.Schedule, w.ownsSchedule = schedule, false
-	w.awaitAction()
-	w.skipStale()
+	w.armActionTimer()
+	w.skipEarlyTimers()
 }
 
 // Schedule adds a future action to the schedule, after existing ones of the same time. As with Do,
@@ -136,22 +136,22 @@ func (w *World) Schedule(s action.Scheduled) error {
 	if w.violation != nil {
 		return ErrRunEnded
 	}
-	if err := w.allows(s.Action); err != nil {
+	if err := w.validateNewAction(s.Action); err != nil {
 		return fmt.Errorf("raftsim: %w", err)
 	}
 	if !w.ownsSchedule {
 		w.config.Schedule, w.ownsSchedule = slices.Clone(w.config.Schedule), true
 	}
-	rest := w.config.Schedule[w.acted:]
+	rest := w.config.Schedule[w.actionsDone:]
 	later := sort.Search(len(rest), func(i int) bool { return rest[i].At > s.At })
-	w.config.Schedule = slices.Insert(w.config.Schedule, w.acted+later, s)
-	w.awaitAction()
-	w.skipStale()
+	w.config.Schedule = slices.Insert(w.config.Schedule, w.actionsDone+later, s)
+	w.armActionTimer()
+	w.skipEarlyTimers()
 	return nil
 }
 
-// allows returns an error if an action is not valid.
-func (w *World) allows(a action.Action) error {
+// validateNewAction returns an error if an action is not valid.
+func (w *World) validateNewAction(a action.Action) error {
 	c := w.config
 	if _, ok := action.Innermost(a).(action.Reconfigure); ok {
 		c.Schedule = append(slices.Clip(c.Schedule), action.Scheduled{Action: a}) // the change may name new members
@@ -159,23 +159,23 @@ func (w *World) allows(a action.Action) error {
 	return action.Validate(c.Scope(), a)
 }
 
-// awaitAction sets the timer of the schedule to the next action.
-func (w *World) awaitAction() {
-	if w.acted == len(w.config.Schedule) {
-		w.actionTimer.due = never
+// armActionTimer sets the timer of the schedule to the next action.
+func (w *World) armActionTimer() {
+	if w.actionsDone == len(w.config.Schedule) {
+		w.actionTimer.deadline = never
 		return
 	}
-	w.set(&w.actionTimer, w.config.Schedule[w.acted].At, scheduledEvent{kind: doAction})
+	w.setTimer(&w.actionTimer, w.config.Schedule[w.actionsDone].At, scheduledEvent{kind: doAction})
 }
 
-// takeAction carries out the next action of the schedule.
-func (w *World) takeAction() {
-	a := w.config.Schedule[w.acted].Action
-	w.acted++
-	w.actionTimer = stopped
-	w.awaitAction()
-	w.act(a)
+// runNextAction carries out the next action of the schedule.
+func (w *World) runNextAction() {
+	a := w.config.Schedule[w.actionsDone].Action
+	w.actionsDone++
+	w.actionTimer = stoppedTimer
+	w.armActionTimer()
+	w.runAction(a)
 }
 
 // ActionsDone returns how many actions of the schedule have been executed or skipped.
-func (w *World) ActionsDone() int { return w.acted }
+func (w *World) ActionsDone() int { return w.actionsDone }

@@ -15,11 +15,11 @@ import (
 
 // execSettle ends all faults.
 func (w *World) execSettle(a action.Settle) trace.Cause {
-	w.done(a)
+	w.traceAction(a)
 	w.settleDeadline, w.draining = w.now+a.Within, true
 	w.quorumDeadline = min(w.settleDeadline, w.now+quorumTimeout)
 	w.endFaults()
-	w.queue.add(w.now+settleStep, scheduledEvent{kind: doSettle})
+	w.queue.add(w.now+settleCheckInterval, scheduledEvent{kind: doSettleCheck})
 	return trace.NoCause
 }
 
@@ -28,42 +28,42 @@ func (w *World) endFaults() {
 	w.network.EndFaults()
 	for i := range w.hosts {
 		if h := &w.hosts[i]; !h.absent {
-			w.revive(h)
+			w.endMemberFaults(h)
 		}
 	}
-	w.wakeAll()
+	w.resumeAllClients()
 	for i := range w.clients {
-		w.clients[i].answer = answerEdit{}
+		w.clients[i].responseFault = pendingResponseFault{}
 	}
-	for i := range w.awaited {
-		w.awaited[i].over = true
+	for i := range w.triggers {
+		w.triggers[i].disarmed = true
 	}
 }
 
-func (w *World) execCalm(a action.EndFaults) trace.Cause {
-	w.done(a)
+func (w *World) execEndFaults(a action.EndFaults) trace.Cause {
+	w.traceAction(a)
 	w.endFaults()
 	return trace.NoCause
 }
 
-// settleStep is the time between two checks of a settling cluster.
-const settleStep = 50 * unit.Millisecond
+// settleCheckInterval is the time between two checks of a settling cluster.
+const settleCheckInterval = 50 * unit.Millisecond
 
 // quorumTimeout is the time that a cluster without an intact quorum gets to settle. Such a
 // cluster may stay without a leader, so that waiting longer would prove nothing.
 const quorumTimeout = 5 * unit.Second
 
-// revive ends all faults of a member.
-func (w *World) revive(h *host) {
-	w.mendDisk(h)
+// endMemberFaults ends all faults of a member.
+func (w *World) endMemberFaults(h *host) {
+	w.repairDisk(h)
 	h.clock.setRate(w.now, 0)
 	switch {
 	case h.paused:
-		w.resume(h)
-	case h.replica == nil && h.dead == nil && !w.leftBehind(h):
-		w.start(h)
+		w.resumeMember(h)
+	case h.replica == nil && h.fatalErr == nil && !w.isAbandoned(h):
+		w.startMember(h)
 	default:
-		w.arm(h)
+		w.armMemberTimer(h)
 	}
 	w.replaceIfDead(h)
 }
@@ -72,19 +72,19 @@ func (w *World) revive(h *host) {
 // called repeatedly, because an earlier change may still add a dead member to the
 // configuration.
 func (w *World) replaceIfDead(h *host) {
-	if h.dead != nil && !w.operator.removes(h.id) && w.safety.Config().IsMember(h.id) && len(w.hosts) < action.MaxIDs {
+	if h.fatalErr != nil && !w.operator.removes(h.id) && w.safety.Config().IsMember(h.id) && len(w.hosts) < action.MaxIDs {
 		w.execReconfigure(action.Reconfigure{Add: []action.Target{action.Target(len(w.hosts) + 1)}, Remove: []action.Target{action.Target(h.id)}})
 	}
 }
 
-// settle checks whether the cluster has settled. At the deadline, it reports a violation if it
+// checkSettled checks whether the cluster has settled. At the deadline, it reports a violation if it
 // has not.
-func (w *World) settle() {
+func (w *World) checkSettled() {
 	for i := range w.hosts {
 		w.replaceIfDead(w.host(raft.ID(i + 1)))
 	}
-	w.writeFirst()
-	missing := w.unsettled()
+	w.proposeNoOp()
+	missing := w.whyNotSettled()
 	switch {
 	case w.violation != nil: // the run has ended
 	case missing == "":
@@ -94,18 +94,18 @@ func (w *World) settle() {
 		w.emit(trace.Event{Kind: trace.QuorumLost})
 		w.settleDeadline = 0
 	case w.now >= w.settleDeadline:
-		w.violate("Liveness", w.present(), "no faults any more, and yet %s", missing)
+		w.violate("Liveness", w.committedMembers(), "no faults any more, and yet %s", missing)
 	default:
-		w.queue.add(min(w.now+settleStep, w.settleDeadline), scheduledEvent{kind: doSettle})
+		w.queue.add(min(w.now+settleCheckInterval, w.settleDeadline), scheduledEvent{kind: doSettleCheck})
 	}
 }
 
-// writeFirst writes an entry if the leader has none of its term. Without raft.Options.NoOp, it could
+// proposeNoOp writes an entry if the leader has none of its term. Without raft.Options.NoOp, it could
 // otherwise not commit earlier entries, although nothing is broken: in a real cluster, a client sends
 // a request sooner or later. Lease 0 never exists, so this request changes nothing.
-func (w *World) writeFirst() {
-	if h := w.resolve(action.Leader); h != nil && h.up() && h.node().Last().Term < h.term {
-		w.drive(h, replica.Request{Ticket: operatorTicket, Request: kv.LeaseRevokeRequest{}})
+func (w *World) proposeNoOp() {
+	if h := w.resolveTarget(action.Leader); h != nil && h.isResponsive() && h.core().Last().Term < h.term {
+		w.stepMember(h, replica.Request{Ticket: operatorTicket, Request: kv.LeaseRevokeRequest{}})
 	}
 }
 
@@ -115,25 +115,25 @@ func (w *World) writeFirst() {
 func (w *World) hasIntactQuorum() bool {
 	var intact []raft.ID
 	for i := range w.hosts {
-		if h := &w.hosts[i]; h.replica != nil && !w.leftBehind(h) && h.replica.Node().State().Lost == (raft.Position{}) {
+		if h := &w.hosts[i]; h.replica != nil && !w.isAbandoned(h) && h.replica.Node().State().Lost == (raft.Position{}) {
 			intact = append(intact, h.id)
 		}
 	}
 	for i := range w.hosts {
-		if n := w.hosts[i].node(); n != nil && !w.hosts[i].removed() && !w.leftBehind(&w.hosts[i]) && !safety.IsQuorum(intact, n.Members()) {
+		if n := w.hosts[i].core(); n != nil && !w.hosts[i].isRemoved() && !w.isAbandoned(&w.hosts[i]) && !safety.IsQuorum(intact, n.Members()) {
 			return false
 		}
 	}
-	return w.Leader() != 0 || slices.ContainsFunc(intact, func(id raft.ID) bool { return w.canWin(id, intact) })
+	return w.Leader() != 0 || slices.ContainsFunc(intact, func(id raft.ID) bool { return w.canWinElection(id, intact) })
 }
 
-// canWin reports whether the intact members can elect a member, judging by their logs. During a
+// canWinElection reports whether the intact members can elect a member, judging by their logs. During a
 // membership change, it is possible that nobody can be elected although each configuration has
 // a majority: only a learner has the newest entries, and the leader that sent them is gone. A
 // learner does not campaign, because it can't know that another member counts on its vote
 // (etcd#10998). A removed member that may not know about its removal does campaign (thesis
 // §4.2.2).
-func (w *World) canWin(id raft.ID, intact []raft.ID) bool {
+func (w *World) canWinElection(id raft.ID, intact []raft.ID) bool {
 	n := w.host(id).replica.Node()
 	var votes []raft.ID
 	for _, other := range intact {
@@ -144,9 +144,9 @@ func (w *World) canWin(id raft.ID, intact []raft.ID) bool {
 	return !slices.Contains(n.Members().Learners, id) && safety.IsQuorum(votes, n.Members())
 }
 
-// unsettled returns what prevents the cluster from being settled, or "". It can find a
+// whyNotSettled returns what prevents the cluster from being settled, or "". It can find a
 // violation.
-func (w *World) unsettled() string {
+func (w *World) whyNotSettled() string {
 	leader := w.Leader()
 	switch {
 	case leader == 0:
@@ -167,8 +167,8 @@ func (w *World) unsettled() string {
 		return w.formatPending(pending[0])
 	}
 	last := w.host(leader).replica.Node().Last()
-	for _, id := range w.present() {
-		if text := w.behind(w.host(id), last); text != "" {
+	for _, id := range w.committedMembers() {
+		if text := w.describeLag(w.host(id), last); text != "" {
 			return text
 		}
 		if w.host(id).replica.Machine().Hash() != w.host(leader).replica.Machine().Hash() {
@@ -179,8 +179,8 @@ func (w *World) unsettled() string {
 	return ""
 }
 
-// behind returns what a member lacks compared with a log that ends at last, or "".
-func (w *World) behind(h *host, last raft.Position) string {
+// describeLag returns what a member lacks compared with a log that ends at last, or "".
+func (w *World) describeLag(h *host, last raft.Position) string {
 	if h.replica == nil {
 		return raft.Name(h.id) + " is down"
 	}

@@ -26,100 +26,100 @@ func (w *World) persist(h *host, e *replica.Effects) {
 	if e.Sync {
 		s.BeginSync(disk.LogDir)
 		h.logSyncs++
-		w.stall(h, w.later(h, h.logSyncs, scheduledEvent{kind: doSynced}))
+		w.stall(h, w.scheduleSyncEnd(h, h.logSyncs, scheduledEvent{kind: doLogSynced}))
 	}
 	if e.Trim > 0 {
 		s.Trim(e.Trim, h.replica.Node())
 	}
 	for i := range e.Chunks {
-		if w.receive(h, &e.Chunks[i]); h.replica == nil {
+		if w.receiveChunk(h, &e.Chunks[i]); h.replica == nil {
 			return
 		}
 	}
 	if e.Save != nil {
-		w.save(h, e.Save)
+		w.saveSnapshot(h, e.Save)
 	}
 }
 
-// later schedules the end of a disk operation, after the duration of a write and a sync, which it
+// scheduleSyncEnd schedules the end of a disk operation, after the duration of a write and a sync, which it
 // returns.
-func (w *World) later(h *host, ordinal uint64, x scheduledEvent) unit.Time {
+func (w *World) scheduleSyncEnd(h *host, ordinal uint64, x scheduledEvent) unit.Time {
 	k := random.Key{Purpose: random.DiskWrite, From: uint16(h.id), Term: uint64(h.incarnation), Ordinal: ordinal}
-	span := w.rng.Duration(k, w.config.Disk.Write)
+	duration := w.rng.Duration(k, w.config.Disk.Write)
 	k.Purpose = random.DiskSync
-	span += w.rng.Duration(k, w.config.Disk.Sync)
-	span *= unit.Time(h.diskSlowdown)
+	duration += w.rng.Duration(k, w.config.Disk.Sync)
+	duration *= unit.Time(h.diskSlowdown)
 	x.member, x.incarnation = h.id, h.incarnation
-	w.queue.add(w.now+span, x)
-	return span
+	w.queue.add(w.now+duration, x)
+	return duration
 }
 
-// filesOrdinal separates the choices for snapshot files from those for the log.
-const filesOrdinal = 1 << 40
+// snapshotOrdinalBase separates the choices for snapshot files from those for the log.
+const snapshotOrdinalBase = 1 << 40
 
-// save writes a member's own snapshot.
-func (w *World) save(h *host, save *replica.SnapshotJob) {
+// saveSnapshot writes a member's own snapshot.
+func (w *World) saveSnapshot(h *host, save *replica.SnapshotJob) {
 	var file bytes.Buffer
 	size, checksum, _ := save.Encode(&file) // writing to memory can't fail
 	name := raft.Snapshot{Last: save.Last, Size: size, Checksum: checksum}
-	w.copied += int64(file.Len())
+	w.copiedBytes += int64(file.Len())
 	// Members save equal snapshots. Their disks share the memory.
-	if text := file.String(); w.savedFile != text {
-		w.savedFile = text
+	if text := file.String(); w.lastSnapshot != text {
+		w.lastSnapshot = text
 	}
-	if err := h.storage.WriteSnapshot(&name, w.savedFile); err != nil {
+	if err := h.storage.WriteSnapshot(&name, w.lastSnapshot); err != nil {
 		w.diskFailed(h, err)
 		return
 	}
-	w.syncFile(h, &name, doSaved)
+	w.syncSnapshot(h, &name, doSnapshotSaved)
 }
 
-// receive writes a chunk of another member's snapshot.
-func (w *World) receive(h *host, c *raft.Chunk) {
+// receiveChunk writes a chunk of another member's snapshot.
+func (w *World) receiveChunk(h *host, c *raft.Chunk) {
 	if err := h.storage.WriteChunk(c); err != nil {
 		w.diskFailed(h, err)
 		return
 	}
 	if c.Offset+uint64(len(c.Data)) == c.Snapshot.Size {
-		w.syncFile(h, &c.Snapshot, doReceived)
+		w.syncSnapshot(h, &c.Snapshot, doSnapshotReceived)
 	}
 }
 
-func (w *World) syncFile(h *host, name *raft.Snapshot, then scheduledKind) {
+func (w *World) syncSnapshot(h *host, name *raft.Snapshot, then scheduledKind) {
 	h.storage.BeginSync(disk.SnapshotName(name))
-	w.later(h, filesOrdinal+uint64(name.Last.Index), scheduledEvent{kind: then, snapshot: name})
+	w.scheduleSyncEnd(h, snapshotOrdinalBase+uint64(name.Last.Index), scheduledEvent{kind: then, snapshot: name})
 }
 
-// synced handles the end of a log sync.
-func (w *World) synced(x scheduledEvent) {
+// onLogSynced handles the end of a log sync.
+func (w *World) onLogSynced(x scheduledEvent) {
 	h := w.host(x.member)
-	if !w.persisted(h, &x, disk.LogDir) || w.endStall(h, x) || h.defers(x) {
+	if !w.endSync(h, &x, disk.LogDir) || w.endStall(h, x) || h.postponeIfSuspended(x) {
 		return
 	}
 	w.safety.Synced(h.id, h.replica.Node().State().Incarnation)
-	w.drive(h, replica.Synced{})
+	w.stepMember(h, replica.Synced{})
 }
 
-// saved handles the end of a member's own snapshot.
-func (w *World) saved(x scheduledEvent) {
+// onSnapshotSaved handles the end of a member's own snapshot.
+func (w *World) onSnapshotSaved(x scheduledEvent) {
 	h := w.host(x.member)
 	name := disk.SnapshotName(x.snapshot)
-	if !w.persisted(h, &x, name) || h.defers(x) {
+	if !w.endSync(h, &x, name) || h.postponeIfSuspended(x) {
 		return
 	}
 	if v := w.safety.SnapshotSaved(h.id, x.snapshot); v != nil {
-		v.Detail += w.otherState(h, x.snapshot)
-		w.report(v)
+		v.Detail += w.describeSnapshotMismatch(h, x.snapshot)
+		w.reportViolation(v)
 	}
 	w.emit(trace.Event{Kind: trace.SnapshotSaved, Member: h.id, Term: x.snapshot.Last.Term, Index: x.snapshot.Last.Index, N: x.snapshot.Size})
-	w.drive(h, replica.SnapshotSaved{Index: x.snapshot.Last.Index, Size: x.snapshot.Size, Checksum: x.snapshot.Checksum})
+	w.stepMember(h, replica.SnapshotSaved{Index: x.snapshot.Last.Index, Size: x.snapshot.Size, Checksum: x.snapshot.Checksum})
 }
 
-// received handles the end of a received snapshot.
-func (w *World) received(x scheduledEvent) {
+// onSnapshotReceived handles the end of a received snapshot.
+func (w *World) onSnapshotReceived(x scheduledEvent) {
 	h := w.host(x.member)
 	name := disk.SnapshotName(x.snapshot)
-	if !w.persisted(h, &x, name) || h.defers(x) {
+	if !w.endSync(h, &x, name) || h.postponeIfSuspended(x) {
 		return
 	}
 	data, err := h.storage.Read(name) // empty if the file was trimmed: it is no longer needed
@@ -127,27 +127,27 @@ func (w *World) received(x scheduledEvent) {
 		w.diskFailed(h, err)
 		return
 	}
-	w.drive(h, replica.SnapshotReceived{Snapshot: *x.snapshot, File: bytes.NewReader(data)})
+	w.stepMember(h, replica.SnapshotReceived{Snapshot: *x.snapshot, File: bytes.NewReader(data)})
 }
 
-// persisted ends a sync. It reports whether the member is still running and can be notified.
-func (w *World) persisted(h *host, x *scheduledEvent, files string) bool {
+// endSync ends a sync. It reports whether the member is still running and can be notified.
+func (w *World) endSync(h *host, x *scheduledEvent, files string) bool {
 	if h.replica == nil || h.incarnation != x.incarnation {
 		return false
 	}
-	if x.heard {
+	if x.syncEnded {
 		return true // a paused member is notified later
 	}
-	x.heard = true
+	x.syncEnded = true
 	if h.storage.SyncFails() {
-		h.storage.EndFailedSync(files, w.sectors(h))
+		h.storage.EndFailedSync(files, w.sectorLoss(h))
 		if w.config.Rules.Host.TrustsDisk(errSync) {
 			w.emit(trace.Event{Kind: trace.DiskSynced, Member: h.id, N: bit(files != disk.LogDir)})
 			return true
 		}
 		w.diskFailed(h, errSync)
 		w.powerLoss(h, false) // the page cache can no longer be trusted
-		h.offline = w.readOffline(h)
+		h.offlineCore = w.readOfflineCore(h)
 		return false
 	}
 	h.storage.EndSync(files)
@@ -158,7 +158,7 @@ func (w *World) persisted(h *host, x *scheduledEvent, files string) bool {
 // diskFailed stops a member after a disk error, because it can't know what is durable.
 func (w *World) diskFailed(h *host, err error) {
 	w.emit(trace.Event{Kind: trace.DiskFailed, Member: h.id, Err: err})
-	w.stop(h)
+	w.stopMember(h)
 }
 
 // powerLoss keeps the synced data and a random part of the rest.
@@ -170,11 +170,11 @@ func (w *World) powerLoss(h *host, torn bool) {
 			return n - int(w.rng.Choose(k, uint64(n)+1))
 		}
 	}
-	h.storage.Crash(w.sectors(h), kept)
+	h.storage.Crash(w.sectorLoss(h), kept)
 }
 
-// sectors returns a function that decides which sectors are lost.
-func (w *World) sectors(h *host) func(i int) bool {
+// sectorLoss returns a function that decides which sectors are lost.
+func (w *World) sectorLoss(h *host) func(i int) bool {
 	return func(i int) bool {
 		k := random.Key{Purpose: random.SectorLoss, From: uint16(h.id), Term: uint64(h.incarnation), Ordinal: uint64(i)}
 		return w.rng.Choose(k, 2) == 1
@@ -193,12 +193,12 @@ var errSync = errors.New("fsync: input/output error")
 // the others don't notice. Members don't stall for it, so that runs with healthy disks stay fast.
 
 // stall suspends a member until the sync of its log ends after the given time.
-func (w *World) stall(h *host, span unit.Time) {
-	if h.stalled || !w.config.Options.BlockingSync || span <= w.config.Timing.Heartbeat {
+func (w *World) stall(h *host, duration unit.Time) {
+	if h.stalled || !w.config.Options.BlockingSync || duration <= w.config.Timing.Heartbeat {
 		return
 	}
-	h.stalled, h.timer.due = true, never
-	if h.role == raft.Leader && span >= w.config.Timing.Election.Min && len(w.present()) > 1 {
+	h.stalled, h.timer.deadline = true, never
+	if h.role == raft.Leader && duration >= w.config.Timing.Election.Min && len(w.committedMembers()) > 1 {
 		w.emit(trace.Event{Kind: trace.DiskStalled, Member: h.id})
 	}
 }
@@ -212,28 +212,28 @@ func (w *World) endStall(h *host, x scheduledEvent) bool {
 	}
 	h.stalled, h.inbox = false, append(h.inbox, x)
 	if !h.paused {
-		w.resume(h)
+		w.resumeMember(h)
 	}
 	return true
 }
 
-// setDiskSpeed sets the factor by which a member's disk is slower. It also applies to what is left
+// setDiskSlowdown sets the factor by which a member's disk is slower. It also applies to what is left
 // of the operations in progress.
-func (w *World) setDiskSpeed(h *host, slow int64) {
+func (w *World) setDiskSlowdown(h *host, factor int64) {
 	before := h.diskSlowdown
-	h.diskSlowdown = slow
-	if slow == before {
+	h.diskSlowdown = factor
+	if factor == before {
 		return
 	}
 	w.queue.reschedule(func(x *scheduledEvent, at unit.Time) unit.Time {
-		isDisk := x.kind == doSynced || x.kind == doSaved || x.kind == doReceived
-		if !isDisk || x.heard || x.member != h.id || x.incarnation != h.incarnation {
+		isDisk := x.kind == doLogSynced || x.kind == doSnapshotSaved || x.kind == doSnapshotReceived
+		if !isDisk || x.syncEnded || x.member != h.id || x.incarnation != h.incarnation {
 			return at
 		}
-		left := (at - w.now) / unit.Time(before) * unit.Time(slow)
-		if x.kind == doSynced && h.replica != nil {
-			w.stall(h, left)
+		remaining := (at - w.now) / unit.Time(before) * unit.Time(factor)
+		if x.kind == doLogSynced && h.replica != nil {
+			w.stall(h, remaining)
 		}
-		return w.now + left
+		return w.now + remaining
 	})
 }

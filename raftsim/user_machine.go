@@ -18,8 +18,8 @@ type userPanic struct{ value any }
 // own.
 type userMachine struct{ machine.StateMachine }
 
-// guarded wraps the user's state machine. nil stays nil.
-func guarded(m machine.StateMachine) machine.StateMachine {
+// wrapUserMachine wraps the user's state machine. nil stays nil.
+func wrapUserMachine(m machine.StateMachine) machine.StateMachine {
 	if m == nil {
 		return nil
 	}
@@ -40,9 +40,9 @@ func (u userMachine) Apply(command string) string {
 }
 
 // Query implements machine.StateMachine.
-func (u userMachine) Query(question string) string {
+func (u userMachine) Query(query string) string {
 	defer markUserPanic()
-	return u.StateMachine.Query(question)
+	return u.StateMachine.Query(query)
 }
 
 // Clone implements machine.StateMachine.
@@ -74,26 +74,26 @@ func (w *World) recoverUserPanic() {
 	if x == nil {
 		return
 	}
-	blamed, ok := x.(userPanic)
+	wrapped, ok := x.(userPanic)
 	if !ok {
 		panic(x)
 	}
 	var members []raft.ID
 	text := "the state machine panics"
-	if w.stepping != 0 {
-		members = []raft.ID{w.stepping}
-		text = fmt.Sprintf("the state machine of %s panics", raft.Name(w.stepping))
+	if w.lastStepped != 0 {
+		members = []raft.ID{w.lastStepped}
+		text = fmt.Sprintf("the state machine of %s panics", raft.Name(w.lastStepped))
 	}
-	w.violate("StateMachineSafety", members, "%s: %v", text, blamed.value)
+	w.violate("StateMachineSafety", members, "%s: %v", text, wrapped.value)
 }
 
-// otherAnswer describes the difference if the user's state machine answers a command
+// describeResultMismatch describes the difference if the user's state machine answers a command
 // differently on this member than on the first one that applied it. Otherwise it returns "".
-func (w *World) otherAnswer(h *host, a *replica.AppliedEntry) string {
+func (w *World) describeResultMismatch(h *host, a *replica.AppliedEntry) string {
 	command, ok := a.Request.(kv.CommandRequest)
 	for i := 0; ok && i < w.record.NumOps(); i++ {
 		op := w.record.Op(i)
-		if mine, other := answerOf(a.Response), answerOf(op.Effect.Response); op.Effect.Index == a.Position.Index && mine != other {
+		if mine, other := commandResult(a.Response), commandResult(op.Effect.Response); op.Effect.Index == a.Position.Index && mine != other {
 			return fmt.Sprintf("the state machine of %s answers %q at index %d with %q, and that of another member answered %q",
 				raft.Name(h.id), command.Command, a.Position.Index, mine, other)
 		}
@@ -114,15 +114,15 @@ func (w *World) checkUserState(id, other raft.ID) {
 	}
 }
 
-// otherState describes the difference between the user's state machine in this member's
+// describeSnapshotMismatch describes the difference between the user's state machine in this member's
 // snapshot and in another member's snapshot of the same index. It returns "" if there is none,
 // or if it is unknown.
-func (w *World) otherState(h *host, s *raft.Snapshot) string {
-	mine, ok := w.savedState(h, disk.SnapshotName(s))
+func (w *World) describeSnapshotMismatch(h *host, s *raft.Snapshot) string {
+	mine, ok := w.userStateInSnapshot(h, disk.SnapshotName(s))
 	for i := 0; ok && i < len(w.hosts); i++ {
 		x := &w.hosts[i]
 		for _, name := range x.storage.SnapshotsAt(s.Last.Index) {
-			if other, ok := w.savedState(x, name); ok && other != mine {
+			if other, ok := w.userStateInSnapshot(x, name); ok && other != mine {
 				return fmt.Sprintf(": its state machine saves %q, that of %s %q", mine, raft.Name(x.id), other)
 			}
 		}
@@ -130,8 +130,8 @@ func (w *World) otherState(h *host, s *raft.Snapshot) string {
 	return ""
 }
 
-// savedState returns the state of the user's state machine in a snapshot file.
-func (w *World) savedState(h *host, file string) (string, bool) {
+// userStateInSnapshot returns the state of the user's state machine in a snapshot file.
+func (w *World) userStateInSnapshot(h *host, file string) (string, bool) {
 	data, err := h.storage.Read(file)
 	if err != nil || w.config.Machine == nil {
 		return "", false
@@ -143,8 +143,8 @@ func (w *World) savedState(h *host, file string) (string, bool) {
 	return m.User().Save(), true
 }
 
-// answerOf returns the answer of a state machine, or "" for other responses.
-func answerOf(r kv.Response) string {
+// commandResult returns the answer of a state machine, or "" for other responses.
+func commandResult(r kv.Response) string {
 	command, _ := r.(kv.CommandResponse)
 	return command.Result
 }

@@ -41,13 +41,13 @@ type MemberView struct {
 func (w *World) Member(id raft.ID) MemberView {
 	h := w.host(id)
 	v := MemberView{
-		DiskBytes: h.storage.Size(), UnsyncedBytes: h.storage.Unsynced(), Isolated: w.cutOff(id),
-		Absent: h.absent, Paused: h.paused, Dead: h.dead != nil, Removed: !h.absent && !w.safety.Config().IsMember(id),
-		Clock: h.clock.ahead(w.now), ClockRate: h.clock.rate, DeadReason: h.dead, Disk: DiskView{max(1, h.diskSlowdown), h.storage.Faults()},
+		DiskBytes: h.storage.Size(), UnsyncedBytes: h.storage.Unsynced(), Isolated: w.isIsolated(id),
+		Absent: h.absent, Paused: h.paused, Dead: h.fatalErr != nil, Removed: !h.absent && !w.safety.Config().IsMember(id),
+		Clock: h.clock.rawReading(w.now), ClockRate: h.clock.rate, DeadReason: h.fatalErr, Disk: DiskView{max(1, h.diskSlowdown), h.storage.Faults()},
 	}
-	if n := h.node(); n != nil {
+	if n := h.core(); n != nil {
 		v.State = n.State()
-		v.TimerFrom, v.TimerUntil = time.Duration(h.clock.moment(v.TimerFrom)), time.Duration(h.clock.moment(v.TimerUntil))
+		v.TimerFrom, v.TimerUntil = time.Duration(h.clock.toWorldTime(v.TimerFrom)), time.Duration(h.clock.toWorldTime(v.TimerUntil))
 	}
 	v.ID = id
 	if r := h.replica; r != nil {
@@ -70,24 +70,24 @@ func (w *World) MemberIDs() []raft.ID {
 // Entry returns an entry of a member's log, or false if there is none. For a stopped member, it
 // reads the log on disk.
 func (w *World) Entry(id raft.ID, i raft.Index) (raft.Entry, bool) {
-	if n := w.host(id).node(); n != nil {
+	if n := w.host(id).core(); n != nil {
 		return n.Entry(i)
 	}
 	return raft.Entry{}, false
 }
 
-// node returns the member's core. For a stopped member, it returns the core that would start,
+// core returns the member's core. For a stopped member, it returns the core that would start,
 // or nil.
-func (h *host) node() replica.Core {
+func (h *host) core() replica.Core {
 	if h.replica != nil {
 		return h.replica.Node()
 	}
-	return h.offline
+	return h.offlineCore
 }
 
-// readOffline returns the core with which a stopped member would start, or nil.
-func (w *World) readOffline(h *host) replica.Core {
-	r, _, err := w.openAsIs(h)
+// readOfflineCore returns the core with which a stopped member would start, or nil.
+func (w *World) readOfflineCore(h *host) replica.Core {
+	r, _, err := w.openUnchecked(h)
 	if err != nil {
 		return nil
 	}
@@ -167,25 +167,25 @@ const (
 	StreamResponse
 )
 
-// streamFlights separates the IDs of watch messages from those of other messages.
-const streamFlights = 1 << 50
+// streamMessageIDBase separates the IDs of watch messages from those of other messages.
+const streamMessageIDBase = 1 << 50
 
 // InFlight returns the messages in flight, ordered by ID.
 func (w *World) InFlight() []MessageView {
 	var list []MessageView
 	for _, k := range w.queue.heap {
-		h := &w.queue.arena[k.slot()]
-		f := MessageView{From: h.from, To: h.member, Sent: h.sent, Arrives: k.at, Op: -1, Message: h.message}
-		switch h.kind {
+		x := &w.queue.arena[k.slot()]
+		f := MessageView{From: x.from, To: x.member, Sent: x.sent, Arrives: k.at, Op: -1, Message: x.message}
+		switch x.kind {
 		case doDeliver:
-			f.ID = int64(h.number)
-			f.Name = h.name
+			f.ID = int64(x.number)
+			f.Name = x.name
 			f.Lost = w.IsBlocked(f.From, f.To) || w.host(f.To).replica == nil
-		case doArrive, doReply:
-			w.clientFlight(&f, h)
-		case doWatch, doPull, doProgress, doUnwatch, doWatched:
-			f.ID = -streamFlights - int64(k.order>>slotBits)
-			w.streamFlight(&f, h)
+		case doRequest, doReply:
+			w.fillClientMessage(&f, x)
+		case doWatchCreate, doWatchCredit, doWatchProgress, doWatchClose, doWatchResponse:
+			f.ID = -streamMessageIDBase - int64(k.order>>slotBits)
+			w.fillStreamMessage(&f, x)
 		default:
 			continue
 		}
@@ -199,34 +199,34 @@ func (w *World) InFlight() []MessageView {
 // flight.
 func (w *World) MessageName(number uint64) (action.MessageName, bool) {
 	for _, k := range w.queue.heap {
-		if h := &w.queue.arena[k.slot()]; h.kind == doDeliver && h.number == number {
-			return h.name, true
+		if x := &w.queue.arena[k.slot()]; x.kind == doDeliver && x.number == number {
+			return x.name, true
 		}
 	}
 	return action.MessageName{}, false
 }
 
-// clientFlight fills in the fields of a message between a client and a member.
-func (w *World) clientFlight(f *MessageView, h *scheduledEvent) {
-	a := attempt(h.number)
+// fillClientMessage fills in the fields of a message between a client and a member.
+func (w *World) fillClientMessage(f *MessageView, x *scheduledEvent) {
+	a := attempt(x.number)
 	f.Op, f.Retry = a.op(), a.retries()
 	f.Client = w.record.Op(f.Op).Name
-	if h.kind == doArrive {
-		f.ID, f.Lost = -int64(2*h.number+1), w.host(f.To).replica == nil
+	if x.kind == doRequest {
+		f.ID, f.Lost = -int64(2*x.number+1), w.host(f.To).replica == nil
 		return
 	}
-	f.ID, f.Lost = -int64(2*h.number+2), !w.isUnderWay(h.client, a)
-	f.Response, f.Err = h.reply.response, h.reply.err
+	f.ID, f.Lost = -int64(2*x.number+2), !w.isAwaiting(x.client, a)
+	f.Response, f.Err = x.reply.response, x.reply.err
 }
 
-// streamFlight fills in the fields of a watch stream's message.
-func (w *World) streamFlight(f *MessageView, h *scheduledEvent) {
-	f.Stream, f.Client, f.WatchResponse = h.number, w.config.Clients[h.client].Name, h.response
+// fillStreamMessage fills in the fields of a watch stream's message.
+func (w *World) fillStreamMessage(f *MessageView, x *scheduledEvent) {
+	f.Stream, f.Client, f.WatchResponse = x.number, w.config.Clients[x.client].Name, x.response
 	f.StreamKind = map[scheduledKind]StreamMessageKind{
-		doWatch: StreamOpen, doPull: StreamCredit, doProgress: StreamProgress, doUnwatch: StreamClose, doWatched: StreamResponse,
-	}[h.kind]
-	if h.kind == doWatched {
-		f.Lost = w.clients[h.client].watcher.stream != h.number
+		doWatchCreate: StreamOpen, doWatchCredit: StreamCredit, doWatchProgress: StreamProgress, doWatchClose: StreamClose, doWatchResponse: StreamResponse,
+	}[x.kind]
+	if x.kind == doWatchResponse {
+		f.Lost = w.clients[x.client].watcher.stream != x.number
 	} else {
 		f.Lost = w.host(f.To).replica == nil
 	}

@@ -39,12 +39,12 @@ type ClientView struct {
 func (w *World) Client(i int) ClientView {
 	c := &w.clients[i]
 	v := ClientView{
-		Name: w.config.Clients[i].Name, Member: c.endpoint, Op: c.op, Queued: len(c.waiting),
-		LastOp: c.done - 1, PausedUntil: c.sleep.until, Claim: w.claimOf(c), Stream: c.watcher.stream, Next: c.watcher.next,
+		Name: w.config.Clients[i].Name, Member: c.endpoint, Op: c.op, Queued: len(c.queued),
+		LastOp: c.lastOpPlusOne - 1, PausedUntil: c.pause.until, Claim: w.claimOf(c), Stream: c.watcher.stream, Next: c.watcher.next,
 	}
 	if c.op >= 0 {
 		v.Member = w.record.Op(c.op).Member
-	} else if h := w.resolve(cmp.Or(w.config.Clients[i].Endpoint, c.entry)); h != nil {
+	} else if h := w.resolveTarget(cmp.Or(w.config.Clients[i].Endpoint, c.target)); h != nil {
 		v.Member = h.id
 	}
 	if c.workload != nil {
@@ -58,7 +58,7 @@ func (w *World) LastOp(i int) (record.Op, bool) {
 	c := &w.clients[i]
 	last := c.op
 	if last < 0 {
-		last = c.done - 1
+		last = c.lastOpPlusOne - 1
 	}
 	if last < 0 {
 		return record.Op{}, false
@@ -86,7 +86,7 @@ func (w *World) LeaseRemaining(id kv.LeaseID) int64 {
 	if !ok {
 		return -1
 	}
-	return max(0, int64(deadline)-max(int64(h.clock.latest), int64(h.clock.ahead(w.now))))
+	return max(0, int64(deadline)-max(int64(h.clock.latest), int64(h.clock.rawReading(w.now))))
 }
 
 // WatcherView describes the current state of a watching client.
@@ -118,17 +118,17 @@ func (w *World) Watchers() []WatcherView {
 // be known, because the store's history is compacted.
 func (w *World) IsStaleRead(op *record.Op) bool {
 	read, ok := op.Request.(kv.RangeRequest)
-	answer, answered := op.Response.(kv.RangeResponse)
-	if !ok || !answered || op.Outcome != linearize.Answered || read.Revision > 0 {
+	response, isRange := op.Response.(kv.RangeResponse)
+	if !ok || !isRange || op.Outcome != linearize.Answered || read.Revision > 0 {
 		return false
 	}
 	committed, ok := w.record.RevisionBefore(op.Call)
-	if !ok || committed <= answer.At() {
+	if !ok || committed <= response.At() {
 		return false
 	}
 	read.Revision = committed
-	then, err := w.CommittedStore().Range(read)
-	return err == nil && (then.Count != answer.Count || !slices.Equal(then.KVs, answer.KVs))
+	expected, err := w.CommittedStore().Range(read)
+	return err == nil && (expected.Count != response.Count || !slices.Equal(expected.KVs, response.KVs))
 }
 
 // HasLostWrite reports whether the leader lacks a write that a client takes for done.

@@ -25,7 +25,7 @@ func TestNextRevision(t *testing.T) {
 		{6, watch.Response{Canceled: true, CompactRevision: 9}, 6},
 		{6, watch.Response{Canceled: true, Revision: 9}, 6},
 	} {
-		if got := after(test.next, &test.r); got != test.want {
+		if got := nextRevision(test.next, &test.r); got != test.want {
 			t.Errorf("after %v, %d is next and not %d", test.r, got, test.want)
 		}
 	}

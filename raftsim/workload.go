@@ -46,7 +46,7 @@ type Turn struct {
 	// persists until it is changed.
 	Claim trace.Claim
 
-	source *source
+	source *turnSource
 }
 
 // LastResult is the result of a client's previous request.
@@ -65,8 +65,8 @@ type LastResult struct {
 // still do so.
 func (e *LastResult) Unknown() bool { return e.Response == nil && e.Err == nil }
 
-// source provides a client's random choices and IDs.
-type source struct {
+// turnSource provides a client's random choices and IDs.
+type turnSource struct {
 	rng     *random.Source
 	choices uint64
 	ids     int64
@@ -75,7 +75,7 @@ type source struct {
 // NewTurn returns a first turn with its own random choices, for testing a workload without a
 // world. For the following turns, change Now and Last. For another client, change Client too.
 func NewTurn(seed uint64) *Turn {
-	return &Turn{Name: "client", source: &source{rng: random.New(random.Options{Seed: seed})}}
+	return &Turn{Name: "client", source: &turnSource{rng: random.New(random.Options{Seed: seed})}}
 }
 
 // Choose returns a random number below n, for n > 0. If one of the options is the most
@@ -86,8 +86,8 @@ func (t *Turn) Choose(n uint64) uint64 {
 }
 
 // Happens returns true with the given probability.
-func (t *Turn) Happens(chance unit.PerMillion) bool {
-	return chance > 0 && t.Choose(uint64(unit.Always)) >= uint64(unit.Always-chance)
+func (t *Turn) Happens(p unit.PerMillion) bool {
+	return p > 0 && t.Choose(uint64(unit.Always)) >= uint64(unit.Always-p)
 }
 
 // Duration returns a random duration from r.
@@ -123,82 +123,82 @@ type CheckedWorkload interface {
 }
 
 // scheduleTurn schedules the client's next turn after its think time, at least after least.
-func (w *World) scheduleTurn(c *client, i int, least unit.Time) {
-	if c.thinking {
+func (w *World) scheduleTurn(c *client, i int, minPause unit.Time) {
+	if c.turnScheduled {
 		return
 	}
-	c.thinking = true
-	pause := max(least, w.rng.Duration(c.key(random.ThinkTime, i), w.config.Clients[i].Think))
-	w.queue.add(w.now+pause, scheduledEvent{kind: doThink, client: i})
+	c.turnScheduled = true
+	pause := max(minPause, w.rng.Duration(c.nextKey(random.ThinkTime, i), w.config.Clients[i].Think))
+	w.queue.add(w.now+pause, scheduledEvent{kind: doTurn, client: i})
 }
 
-// think sends the workload's next request. If a manual request is in progress, it does nothing,
+// runTurn sends the workload's next request. If a manual request is in progress, it does nothing,
 // because the client gets another turn afterwards.
-func (w *World) think(i int) {
+func (w *World) runTurn(i int) {
 	c := &w.clients[i]
-	c.thinking = false
+	c.turnScheduled = false
 	if w.draining {
-		w.finish(c, i)
+		w.finishWorkload(c, i)
 		return
 	}
-	if c.op >= 0 || c.next == nil && !w.takeTurn(c, i) {
+	if c.op >= 0 || c.nextRequest == nil && !w.pollWorkload(c, i) {
 		return
 	}
-	request := c.next
-	c.next = nil
+	request := c.nextRequest
+	c.nextRequest = nil
 	w.invoke(i, w.config.Clients[i].Endpoint, request, false)
 }
 
-// takeTurn asks the workload for a request. It reports whether the request can be sent now.
-func (w *World) takeTurn(c *client, i int) bool {
-	t := Turn{Client: i, Name: w.config.Clients[i].Name, Now: w.now, Last: c.last, Claim: w.claimOf(c), source: &c.source}
-	c.last = nil
+// pollWorkload asks the workload for a request. It reports whether the request can be sent now.
+func (w *World) pollWorkload(c *client, i int) bool {
+	t := Turn{Client: i, Name: w.config.Clients[i].Name, Now: w.now, Last: c.lastResult, Claim: w.claimOf(c), source: &c.source}
+	c.lastResult = nil
 	request, more := c.workload.Next(&t)
 	if !more {
-		w.finish(c, i)
+		w.finishWorkload(c, i)
 		return false
 	}
-	w.claim(c, i, t.Claim)
-	c.next = request
+	w.setClaim(c, i, t.Claim)
+	c.nextRequest = request
 	pause := t.Pause
 	if request == nil && pause <= 0 {
-		pause = retryPause
+		pause = minBackoff
 	}
 	if pause <= 0 {
 		return true
 	}
-	c.thinking = true
-	w.queue.add(w.now+min(pause, unit.MaxDuration), scheduledEvent{kind: doThink, client: i})
+	c.turnScheduled = true
+	w.queue.add(w.now+min(pause, unit.MaxDuration), scheduledEvent{kind: doTurn, client: i})
 	return false
 }
 
-// finish ends the client's workload and gives up its lock.
-func (w *World) finish(c *client, i int) {
-	c.workload, c.next = nil, nil
-	w.claim(c, i, trace.Claim{})
+// finishWorkload ends the client's workload and gives up its lock.
+func (w *World) finishWorkload(c *client, i int) {
+	c.workload, c.nextRequest = nil, nil
+	w.setClaim(c, i, trace.Claim{})
 }
 
 // claimOf returns the lock that a client believes it holds.
 func (w *World) claimOf(c *client) trace.Claim {
-	if c.claim < 0 {
+	if c.lockHold < 0 {
 		return trace.Claim{}
 	}
-	return w.record.LockHolds().At(c.claim).Claim
+	return w.record.LockHolds().At(c.lockHold).Claim
 }
 
-// claim records the lock that a client now believes it holds.
-func (w *World) claim(c *client, i int, claim trace.Claim) {
+// setClaim records the lock that a client now believes it holds.
+func (w *World) setClaim(c *client, i int, claim trace.Claim) {
 	if w.claimOf(c) == claim {
 		return
 	}
-	if c.claim >= 0 {
-		held := w.record.EndLockHold(c.claim, w.now)
+	if c.lockHold >= 0 {
+		held := w.record.EndLockHold(c.lockHold, w.now)
 		w.emit(trace.Event{Kind: trace.LockReleased, Client: held.Name, Claim: &held.Claim})
-		c.claim = -1
+		c.lockHold = -1
 	}
 	if claim != (trace.Claim{}) {
 		held := record.LockHold{Client: i, Name: w.config.Clients[i].Name, Claim: claim, Since: w.now}
-		c.claim = w.record.BeginLockHold(held)
+		c.lockHold = w.record.BeginLockHold(held)
 		w.emit(trace.Event{Kind: trace.LockClaimed, Client: held.Name, Claim: &held.Claim})
 	}
 }

@@ -25,24 +25,24 @@ type World struct {
 	now    unit.Time
 	// steps is the number of events, stamps the number of stamps, and acted the number of
 	// executed actions of the schedule.
-	steps int64
-	acted int
-	queue queue
+	steps       int64
+	actionsDone int
+	queue       queue
 	// actionTimer is the timer of the next action of the schedule.
 	actionTimer timer
 
 	hosts []host
 	// cluster is the number of the newest cluster, 0 for the first one. founded is when it began. forks
 	// contains, for each cluster after the first one, the last index that it has taken over.
-	cluster int
-	founded unit.Time
-	forks   []raft.Index
-	backups []backup
+	cluster          int
+	clusterCreatedAt unit.Time
+	inheritedIndexes []raft.Index
+	backups          []backup
 
 	network  network.Network
 	operator operator
-	// awaited are the actions that wait for an event, or did so.
-	awaited   []awaited
+	// triggers are the actions that wait for an event, or did so.
+	triggers  []trigger
 	clients   []client
 	record    record.Log
 	safety    safety.Checker
@@ -54,21 +54,21 @@ type World struct {
 	quorumDeadline unit.Time
 	// draining reports that workloads start nothing new.
 	draining bool
-	// stepping is the member that was driven last.
-	stepping raft.ID
+	// lastStepped is the member that was driven last.
+	lastStepped raft.ID
 	// excuse is the first fault that no replication can survive, or "".
 	excuse string
 
 	// ownsSchedule reports that no clone shares the schedule, so that it can be extended in
 	// place.
 	ownsSchedule bool
-	// savedFile is the contents of the last snapshot that a member saved.
-	savedFile string
-	// copied is the number of bytes of whole files that the last step read or wrote.
-	copied    int64
-	events    []trace.Event
-	hash      mix.Hash
-	violation *trace.Violation
+	// lastSnapshot is the contents of the last snapshot that a member saved.
+	lastSnapshot string
+	// copiedBytes is the number of bytes of whole files that the last step read or wrote.
+	copiedBytes int64
+	events      []trace.Event
+	hash        mix.Hash
+	violation   *trace.Violation
 	// derive and derived are those of Derive.
 	derive  func(*World, any) any
 	derived any
@@ -82,7 +82,7 @@ func New(c Config) (*World, error) {
 	rng := random.New(random.Options{
 		Pinned: c.Choices, Override: c.Choose, Benign: c.Benign, Seed: c.Seed, OnChoice: c.OnChoice,
 	})
-	w := &World{config: c, rng: rng, network: network.New(rng, c.Network), safety: safety.New(c.Members), actionTimer: stopped}
+	w := &World{config: c, rng: rng, network: network.New(rng, c.Network), safety: safety.New(c.Members), actionTimer: stoppedTimer}
 	w.responses.disabled = c.Network.Drop > 0 || c.Network.Bandwidth > 0
 	for i := range c.Members {
 		w.addHost(raft.ID(i + 1))
@@ -130,7 +130,7 @@ func (w *World) NextStepTime() (unit.Time, bool) {
 	if w.violation != nil {
 		return 0, false
 	}
-	return w.queue.next()
+	return w.queue.nextTime()
 }
 
 // RunUntil runs all events up to and including time t, and advances the clock to t.
@@ -149,19 +149,19 @@ func (w *World) RunUntil(t unit.Time) {
 
 // Step runs the next event, if there is one.
 func (w *World) Step() {
-	w.events, w.copied = w.events[:0], 0
+	w.events, w.copiedBytes = w.events[:0], 0
 	if _, ok := w.NextStepTime(); !ok {
 		return
 	}
-	at, h := w.queue.take()
+	at, x := w.queue.pop()
 	w.now = at
 	w.steps++
 	if w.config.Machine != nil {
 		defer w.recoverUserPanic()
 	}
-	w.execute(h)
+	w.handleEvent(x)
 	w.checkResponses()
-	w.skipStale()
+	w.skipEarlyTimers()
 	if w.derive != nil {
 		w.derived = w.derive(w, w.derived)
 	}
@@ -175,39 +175,39 @@ func (w *World) Derive(next func(w *World, before any) any) { w.derive = next }
 // Derived returns the value of Derive.
 func (w *World) Derived() any { return w.derived }
 
-// execute executes an event.
-func (w *World) execute(h scheduledEvent) {
-	switch h.kind {
+// handleEvent executes an event.
+func (w *World) handleEvent(x scheduledEvent) {
+	switch x.kind {
 	case doAction:
-		w.takeAction()
-	case doAwaited:
-		w.act(w.awaited[h.number].Action)
+		w.runNextAction()
+	case doTrigger:
+		w.runAction(w.triggers[x.number].Action)
 	case doStart:
-		w.start(w.host(h.member))
-	case doWake:
-		w.wake(w.host(h.member))
+		w.startMember(w.host(x.member))
+	case doMemberTimer:
+		w.fireMemberTimer(w.host(x.member))
 	case doDeliver:
-		w.deliver(h)
-	case doSynced:
-		w.synced(h)
-	case doSaved:
-		w.saved(h)
-	case doReceived:
-		w.received(h)
+		w.deliverMessage(x)
+	case doLogSynced:
+		w.onLogSynced(x)
+	case doSnapshotSaved:
+		w.onSnapshotSaved(x)
+	case doSnapshotReceived:
+		w.onSnapshotReceived(x)
 	case doFlap:
-		w.toggleFlap(h.number)
-	case doOperate:
-		w.operate()
-	case doSettle:
-		w.settle()
+		w.toggleFlap(x.number)
+	case doOperatorStep:
+		w.stepOperator()
+	case doSettleCheck:
+		w.checkSettled()
 	case doConnect:
-		w.connect(h)
-	case doArrive:
-		w.arrive(h)
-	case doWatch, doPull, doProgress, doUnwatch:
-		w.deliverToStream(h)
+		w.connectRemovedMember(x)
+	case doRequest:
+		w.deliverRequest(x)
+	case doWatchCreate, doWatchCredit, doWatchProgress, doWatchClose:
+		w.deliverToStream(x)
 	default:
-		w.handleClientEvent(h)
+		w.handleClientEvent(x)
 	}
 }
 
@@ -218,8 +218,8 @@ func (w *World) emit(e trace.Event) {
 		e.Hash(&w.hash)
 	}
 	w.events = append(w.events, e)
-	if len(w.awaited) > 0 {
-		w.notice(&w.events[len(w.events)-1])
+	if len(w.triggers) > 0 {
+		w.fireTriggers(&w.events[len(w.events)-1])
 	}
 }
 
@@ -233,7 +233,7 @@ func (w *World) Clone() *World {
 	c := *w
 	c.queue = w.queue.clone()
 	c.network = w.network.Clone()
-	c.operator, c.awaited = w.operator.clone(), slices.Clone(w.awaited)
+	c.operator, c.triggers = w.operator.clone(), slices.Clone(w.triggers)
 	c.hosts = slices.Clone(w.hosts)
 	for i := range c.hosts {
 		c.hosts[i] = w.hosts[i].clone()
@@ -258,7 +258,7 @@ func (w *World) Leader() raft.ID {
 	var term raft.Term
 	for i := range w.hosts {
 		r := w.hosts[i].replica
-		if r != nil && !w.hosts[i].paused && !w.leftBehind(&w.hosts[i]) && r.Node().Role() == raft.Leader && r.Node().Term() > term {
+		if r != nil && !w.hosts[i].paused && !w.isAbandoned(&w.hosts[i]) && r.Node().Role() == raft.Leader && r.Node().Term() > term {
 			leader, term = w.hosts[i].id, r.Node().Term()
 		}
 	}
@@ -269,7 +269,7 @@ func (w *World) Leader() raft.ID {
 func (w *World) Replica(id raft.ID) *replica.Replica { return w.host(id).replica }
 
 // IsResponsive reports whether a member runs, and is neither paused nor waiting for a disk that hangs.
-func (w *World) IsResponsive(id raft.ID) bool { return w.host(id).up() }
+func (w *World) IsResponsive(id raft.ID) bool { return w.host(id).isResponsive() }
 
 // Store returns the store of a member, or nil if it is down. The caller must not change it.
 func (w *World) Store(id raft.ID) *mvcc.Store {
@@ -284,7 +284,7 @@ func (w *World) Store(id raft.ID) *mvcc.Store {
 func (w *World) CommittedStore() *mvcc.Store {
 	best, applied := mvcc.New(), raft.Index(0)
 	for i := range w.hosts {
-		if r := w.hosts[i].replica; r != nil && r.Applied() > applied && !w.leftBehind(&w.hosts[i]) {
+		if r := w.hosts[i].replica; r != nil && r.Applied() > applied && !w.isAbandoned(&w.hosts[i]) {
 			best, applied = r.Store(), r.Applied()
 		}
 	}
@@ -299,7 +299,7 @@ func (w *World) History() linearize.History { return w.record.HistoryUntil(w.rec
 // copied bytes instead of measuring time, so that it is the same on every machine.
 func (w *World) StepCost() int64 {
 	const bytesPerUnit = 64
-	return 1 + int64(len(w.events)) + w.copied/bytesPerUnit
+	return 1 + int64(len(w.events)) + w.copiedBytes/bytesPerUnit
 }
 
 // Record returns the record of what clients have observed and members have applied. The caller must not change it.

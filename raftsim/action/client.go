@@ -25,8 +25,8 @@ type Invoke struct {
 	JSON bool
 }
 
-// disarm is what follows a list of alarms.
-var disarm = kv.AlarmRequest{Action: kv.DisarmAlarm}
+// disarmAll is what follows a list of alarms.
+var disarmAll = kv.AlarmRequest{Action: kv.DisarmAlarm}
 
 func (a Invoke) String() string {
 	text := fmt.Sprintf("client %s@%v %s", a.Client, a.Member, a.command())
@@ -60,19 +60,19 @@ func (a Invoke) validate(s Scope) error {
 
 // disarms reports whether the client disarms all alarms, as etcdctl does.
 func (a Invoke) disarms() bool {
-	return a.Request == kv.Request(kv.AlarmRequest{}) && a.Then == kv.Request(disarm)
+	return a.Request == kv.Request(kv.AlarmRequest{}) && a.Then == kv.Request(disarmAll)
 }
 
 // FollowUps returns the requests that a client sends after an answer.
-func (a Invoke) FollowUps(answer kv.Response) (list []kv.Request) {
-	switch answer := answer.(type) {
+func (a Invoke) FollowUps(response kv.Response) (list []kv.Request) {
+	switch response := response.(type) {
 	case kv.TxnResponse:
-		if then, compacts := a.Then.(kv.CompactRequest); compacts && answer.Succeeded {
-			then.Revision = cmp.Or(then.Revision, answer.Revision)
+		if then, compacts := a.Then.(kv.CompactRequest); compacts && response.Succeeded {
+			then.Revision = cmp.Or(then.Revision, response.Revision)
 			list = append(list, then)
 		}
 	case kv.AlarmResponse:
-		for _, raised := range answer.Alarms {
+		for _, raised := range response.Alarms {
 			if a.disarms() {
 				list = append(list, kv.AlarmRequest{Action: kv.DisarmAlarm, Member: raised.Member, Alarm: raised.Alarm})
 			}
@@ -90,7 +90,7 @@ func (a Invoke) retarget(rename func(Target) Target) Action {
 // with two ends.
 func (a Invoke) command() string {
 	if a.disarms() {
-		return kv.Command(disarm)
+		return kv.Command(disarmAll)
 	}
 	text := kv.Command(a.Request)
 	span := kv.Span{}

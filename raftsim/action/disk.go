@@ -18,9 +18,9 @@ type SlowDisk struct {
 func (a SlowDisk) String() string { return fmt.Sprintf("disk %v slow %d", a.Member, a.Factor) }
 
 func (a SlowDisk) validate(s Scope) error {
-	const most = 1_000_000
-	if a.Factor < 1 || a.Factor > most {
-		return fmt.Errorf("disk: a factor of %d is not between 1 and %d", a.Factor, most)
+	const maxFactor = 1_000_000
+	if a.Factor < 1 || a.Factor > maxFactor {
+		return fmt.Errorf("disk: a factor of %d is not between 1 and %d", a.Factor, maxFactor)
 	}
 	return a.Member.Validate(s)
 }
@@ -125,7 +125,7 @@ type FlipBit struct {
 	FromEnd int64
 }
 
-func (a FlipBit) String() string { return damageWords("flip", a.Member, a.Part, a.FromEnd) }
+func (a FlipBit) String() string { return formatDamage("flip", a.Member, a.Part, a.FromEnd) }
 
 func (a FlipBit) validate(s Scope) error { return a.Part.validate(s, a.Member) }
 
@@ -143,7 +143,7 @@ type UnreadableSector struct {
 }
 
 func (a UnreadableSector) String() string {
-	return damageWords("unreadable", a.Member, a.Part, a.FromEnd)
+	return formatDamage("unreadable", a.Member, a.Part, a.FromEnd)
 }
 
 func (a UnreadableSector) validate(s Scope) error { return a.Part.validate(s, a.Member) }
@@ -160,7 +160,7 @@ func (d DiskPart) validate(s Scope, member Target) error {
 	return member.Validate(s)
 }
 
-func damageWords(word string, t Target, part DiskPart, fromEnd int64) string {
+func formatDamage(word string, t Target, part DiskPart, fromEnd int64) string {
 	text := fmt.Sprintf("disk %v %s %v", t, word, part)
 	if fromEnd >= 0 {
 		text += fmt.Sprintf(" %d", fromEnd)

@@ -43,7 +43,7 @@ func (a Kill) retarget(rename func(Target) Target) Action {
 // Restart starts a member that is down, or with AllMembers all of them.
 type Restart struct{ Member Target }
 
-func (a Restart) String() string { return orAll("restart", a.Member) }
+func (a Restart) String() string { return formatOptionalTarget("restart", a.Member) }
 
 func (a Restart) validate(s Scope) error { return validateOrAll(s, a.Member) }
 
@@ -67,7 +67,7 @@ func (a Pause) retarget(rename func(Target) Target) Action {
 // Resume resumes a paused member, or with AllMembers all of them.
 type Resume struct{ Member Target }
 
-func (a Resume) String() string { return orAll("resume", a.Member) }
+func (a Resume) String() string { return formatOptionalTarget("resume", a.Member) }
 
 func (a Resume) validate(s Scope) error { return validateOrAll(s, a.Member) }
 
@@ -131,7 +131,9 @@ type ClockJump struct {
 	By     unit.Time
 }
 
-func (a ClockJump) String() string { return fmt.Sprintf("clock %v jump %s", a.Member, signed(a.By)) }
+func (a ClockJump) String() string {
+	return fmt.Sprintf("clock %v jump %s", a.Member, formatSigned(a.By))
+}
 
 func (a ClockJump) validate(s Scope) error {
 	if a.By < -unit.MaxDuration || a.By > unit.MaxDuration {
@@ -152,7 +154,9 @@ type SetWallClock struct {
 	By     unit.Time
 }
 
-func (a SetWallClock) String() string { return fmt.Sprintf("clock %v wall %s", a.Member, signed(a.By)) }
+func (a SetWallClock) String() string {
+	return fmt.Sprintf("clock %v wall %s", a.Member, formatSigned(a.By))
+}
 
 func (a SetWallClock) validate(s Scope) error { return ClockJump(a).validate(s) }
 
@@ -161,8 +165,8 @@ func (a SetWallClock) retarget(rename func(Target) Target) Action {
 	return a
 }
 
-// signed formats a time with its sign.
-func signed(t unit.Time) string {
+// formatSigned formats a time with its sign.
+func formatSigned(t unit.Time) string {
 	if t < 0 {
 		return t.String()
 	}

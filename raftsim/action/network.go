@@ -19,9 +19,9 @@ type Partition struct {
 
 func (a Partition) String() string {
 	if len(a.B) == 0 {
-		return withGroups("isolate", a.A, nil, false)
+		return formatGroups("isolate", a.A, nil, false)
 	}
-	return withGroups("partition", a.A, a.B, a.OneWay)
+	return formatGroups("partition", a.A, a.B, a.OneWay)
 }
 
 func (a Partition) validate(s Scope) error {
@@ -78,7 +78,7 @@ type Heal struct {
 	OneWay bool
 }
 
-func (a Heal) String() string { return withGroups("heal", a.A, a.B, a.OneWay) }
+func (a Heal) String() string { return formatGroups("heal", a.A, a.B, a.OneWay) }
 
 func (a Heal) validate(s Scope) error { return validateGroups(s, a.A, a.B) }
 
@@ -117,7 +117,7 @@ type Flap struct {
 }
 
 func (a Flap) String() string {
-	return withGroups("flap "+a.Period.String(), a.A, a.B, a.OneWay)
+	return formatGroups("flap "+a.Period.String(), a.A, a.B, a.OneWay)
 }
 
 func (a Flap) validate(s Scope) error {
@@ -145,7 +145,7 @@ type SetLink struct {
 }
 
 func (a SetLink) String() string {
-	text := withGroups("link", a.A, a.B, a.OneWay)
+	text := formatGroups("link", a.A, a.B, a.OneWay)
 	if a.Link == nil {
 		return text + " normal"
 	}
@@ -213,11 +213,11 @@ func (l *Link) Validate() error {
 		return fmt.Errorf("latency: shape %d does not exist", l.Latency.Shape)
 	}
 	for _, x := range []struct {
-		name   string
-		chance unit.PerMillion
+		name        string
+		probability unit.PerMillion
 	}{{"drop", l.Drop}, {"duplicate", l.Duplicate}, {"reorder", l.Reorder}} {
-		if x.chance > unit.Always {
-			return fmt.Errorf("%s: %d millionths are more than 100%%", x.name, x.chance)
+		if x.probability > unit.Always {
+			return fmt.Errorf("%s: %d millionths are more than 100%%", x.name, x.probability)
 		}
 	}
 	if l.Bandwidth < 0 {

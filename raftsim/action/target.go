@@ -35,7 +35,7 @@ func FormatTargets(ts []Target) string {
 	return strings.Join(names, " ")
 }
 
-func withGroups(word string, a, b []Target, oneWay bool) string {
+func formatGroups(word string, a, b []Target, oneWay bool) string {
 	if len(a) > 0 {
 		word += " " + FormatTargets(a)
 	}
@@ -47,7 +47,7 @@ func withGroups(word string, a, b []Target, oneWay bool) string {
 	return word
 }
 
-func orAll(word string, t Target) string {
+func formatOptionalTarget(word string, t Target) string {
 	if t == 0 {
 		return word
 	}

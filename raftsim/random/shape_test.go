@@ -11,9 +11,9 @@ func TestShapes(t *testing.T) {
 	const n, span = 20_000, 1_000_000
 	for _, test := range []struct {
 		shape Shape
-		// most and least are the limits for how many of 100 latencies lie in the first
+		// upper and lower are the limits for how many of 100 latencies lie in the first
 		// hundredth, the first half, and the first 84 hundredths of the range.
-		most, least [3]int
+		upper, lower [3]int
 	}{
 		{Uniform, [3]int{2, 52, 86}, [3]int{0, 48, 82}},
 		{Normal, [3]int{1, 52, 99}, [3]int{0, 48, 97}},
@@ -34,8 +34,8 @@ func TestShapes(t *testing.T) {
 			}
 		}
 		for k := range counts {
-			if percent := counts[k] * 100 / n; percent > test.most[k] || percent < test.least[k] {
-				t.Errorf("%v: %d of 100 lie in part %d, want %d to %d", test.shape, percent, k, test.least[k], test.most[k])
+			if percent := counts[k] * 100 / n; percent > test.upper[k] || percent < test.lower[k] {
+				t.Errorf("%v: %d of 100 lie in part %d, want %d to %d", test.shape, percent, k, test.lower[k], test.upper[k])
 			}
 		}
 	}

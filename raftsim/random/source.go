@@ -70,14 +70,14 @@ const numPurposes = int(Workload) + 1
 // Purposes returns all draws.
 func Purposes() []Purpose {
 	list := make([]Purpose, numPurposes)
-	for d := range list {
-		list[d] = Purpose(d)
+	for p := range list {
+		list[p] = Purpose(p)
 	}
 	return list
 }
 
 // String returns the draw's name in scenarios, which never changes.
-func (d Purpose) String() string {
+func (p Purpose) String() string {
 	return [...]string{
 		Latency:          "latency",
 		Drop:             "drop",
@@ -97,7 +97,7 @@ func (d Purpose) String() string {
 		TornWrite:        "torn",
 		DamageOffset:     "damage",
 		Workload:         "workload",
-	}[d]
+	}[p]
 }
 
 // Scope is the kind of object that a draw belongs to.
@@ -111,8 +111,8 @@ const (
 )
 
 // Scope returns the kind of object that From and To identify in the draw's keys.
-func (d Purpose) Scope() Scope {
-	switch d {
+func (p Purpose) Scope() Scope {
+	switch p {
 	case Latency, Drop, Duplicate, Reorder, DuplicateLatency:
 		return PerLink
 	case ElectionTimeout, DiskWrite, DiskSync, SectorLoss, ClockOffset, ClockRate, TornWrite, DamageOffset:
@@ -211,8 +211,8 @@ func (s *Source) Duration(k Key, r unit.Range) unit.Time {
 }
 
 // Happens draws true with the given probability.
-func (s *Source) Happens(k Key, chance unit.PerMillion) bool {
-	return chance > 0 && s.Choose(k, uint64(unit.Always)) >= uint64(unit.Always-chance)
+func (s *Source) Happens(k Key, p unit.PerMillion) bool {
+	return p > 0 && s.Choose(k, uint64(unit.Always)) >= uint64(unit.Always-p)
 }
 
 // ElectionTimeout returns the function for raft.Config.ElectionTimeout.

@@ -6,7 +6,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-func TestSpreadAndChance(t *testing.T) {
+func TestDurationAndHappens(t *testing.T) {
 	c := New(Options{Seed: 7})
 	s := unit.Range{Min: 5, Max: 9}
 	var seen [5]bool

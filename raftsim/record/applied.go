@@ -56,7 +56,7 @@ func (l *Log) lastSurviving(n int) int {
 
 // DiscardAfter marks the effects of all entries after kept as lost. It returns the operations whose
 // changes had been acknowledged.
-func (l *Log) DiscardAfter(kept raft.Index, now unit.Time) (gone []int) {
+func (l *Log) DiscardAfter(kept raft.Index, now unit.Time) (lostOps []int) {
 	n := l.applied.Len()
 	from := n
 	for i := l.lastSurviving(n); i >= 0 && raft.Index(l.applied.At(i).Index) > kept; i = l.lastSurviving(i) {
@@ -71,12 +71,12 @@ func (l *Log) DiscardAfter(kept raft.Index, now unit.Time) (gone []int) {
 			continue
 		}
 		if op.Outcome == linearize.Answered && linearize.Wrote(op.Response) {
-			gone = append(gone, i)
+			lostOps = append(lostOps, i)
 		}
 		op.Effect.Lost = true
 		l.ops.Set(i, op)
 	}
-	return gone
+	return lostOps
 }
 
 // LeaseExpiry is the expiration of a lease: a revocation in the log that no client requested.

@@ -17,10 +17,10 @@ type opCodec struct{}
 
 func (opCodec) Pack(ops []Op) cow.Block {
 	p := packer{bytes: make([]byte, 0, 2048)}
-	var before Op
+	var previous Op
 	for i := range ops {
-		p.op(&ops[i], &before)
-		before = ops[i]
+		p.op(&ops[i], &previous)
+		previous = ops[i]
 	}
 	return p.block()
 }
@@ -28,66 +28,66 @@ func (opCodec) Pack(ops []Op) cow.Block {
 func (opCodec) Unpack(b cow.Block) []Op {
 	u := unpacker{b.Bytes, b.Rest}
 	var ops []Op
-	var before Op
+	var previous Op
 	for len(u.bytes) > 0 {
-		before = u.op(&before)
-		ops = append(ops, before)
+		previous = u.op(&previous)
+		ops = append(ops, previous)
 	}
 	return ops
 }
 
-func (p *packer) op(o, before *Op) {
+func (p *packer) op(o, previous *Op) {
 	p.int(int64(o.Client))
-	p.int(o.Call - before.Call)
+	p.int(o.Call - previous.Call)
 	p.int(o.Return - o.Call)
 	p.request(o.Request)
 	p.int(int64(o.Outcome))
 	p.response(o.Response)
 	p.flag(o.Err != nil)
 	if o.Err != nil {
-		p.other(o.Err)
+		p.opaque(o.Err)
 	}
 	p.text(o.Name)
 	p.int(int64(o.Member))
 	p.int(int64(o.Incarnation))
-	p.int(int64(o.Called - before.Called))
+	p.int(int64(o.Called - previous.Called))
 	p.int(int64(o.Returned - o.Called))
 	p.flag(o.Ended)
 	p.int(int64(o.Retries))
 	p.int(int64(o.Cause))
 	p.flag(o.Effect != Effect{})
 	if o.Effect != (Effect{}) {
-		p.effect(o, before)
+		p.effect(o, previous)
 	}
 }
 
-func (u *unpacker) op(before *Op) (o Op) {
+func (u *unpacker) op(previous *Op) (o Op) {
 	o.Client = int(u.int())
-	o.Call = before.Call + u.int()
+	o.Call = previous.Call + u.int()
 	o.Return = o.Call + u.int()
 	o.Request = u.request()
 	o.Outcome = linearize.Outcome(u.int())
 	o.Response = u.response()
 	if u.flag() {
-		o.Err = u.other().(error)
+		o.Err = u.opaque().(error)
 	}
 	o.Name = u.text()
 	o.Member = raft.ID(u.int())
 	o.Incarnation = uint64(u.int())
-	o.Called = before.Called + unit.Time(u.int())
+	o.Called = previous.Called + unit.Time(u.int())
 	o.Returned = o.Called + unit.Time(u.int())
 	o.Ended = u.flag()
 	o.Retries = int(u.int())
 	o.Cause = trace.Cause(u.int())
 	if u.flag() {
-		o.Effect = u.effect(&o, before)
+		o.Effect = u.effect(&o, previous)
 	}
 	return o
 }
 
 // effect encodes the effect of an operation. The response is usually the one that the client
 // received.
-func (p *packer) effect(o, before *Op) {
+func (p *packer) effect(o, previous *Op) {
 	e := &o.Effect
 	var flags int64
 	if e.Applied {
@@ -97,25 +97,25 @@ func (p *packer) effect(o, before *Op) {
 		flags |= 2
 	}
 	p.int(flags)
-	p.int(int64(e.Index) - int64(before.Effect.Index))
+	p.int(int64(e.Index) - int64(previous.Effect.Index))
 	p.int(int64(e.At - o.Called))
-	p.int(e.Step - before.Effect.Step)
-	p.int(int64(e.Revision - before.Effect.Revision))
+	p.int(e.Step - previous.Effect.Step)
+	p.int(int64(e.Revision - previous.Effect.Revision))
 	p.int(int64(e.ReappliedAt))
-	same := p.alike(e.Response, o.Response)
+	same := p.sameEncoding(e.Response, o.Response)
 	p.flag(same)
 	if !same {
 		p.response(e.Response)
 	}
 }
 
-func (u *unpacker) effect(o, before *Op) (e Effect) {
+func (u *unpacker) effect(o, previous *Op) (e Effect) {
 	flags := u.int()
 	e.Applied, e.Lost = flags&1 != 0, flags&2 != 0
-	e.Index = raft.Index(int64(before.Effect.Index) + u.int())
+	e.Index = raft.Index(int64(previous.Effect.Index) + u.int())
 	e.At = o.Called + unit.Time(u.int())
-	e.Step = before.Effect.Step + u.int()
-	e.Revision = before.Effect.Revision + kv.Revision(u.int())
+	e.Step = previous.Effect.Step + u.int()
+	e.Revision = previous.Effect.Revision + kv.Revision(u.int())
 	e.ReappliedAt = raft.Index(u.int())
 	if e.Response = o.Response; !u.flag() {
 		e.Response = u.response()
@@ -123,15 +123,15 @@ func (u *unpacker) effect(o, before *Op) (e Effect) {
 	return e
 }
 
-// alike reports whether two responses have the same encoding.
-func (p *packer) alike(a, b kv.Response) bool {
+// sameEncoding reports whether two responses have the same encoding.
+func (p *packer) sameEncoding(a, b kv.Response) bool {
 	start, rest := len(p.bytes), len(p.rest)
 	p.response(a)
 	middle := len(p.bytes)
 	p.response(b)
-	alike := len(p.rest) == rest && bytes.Equal(p.bytes[start:middle], p.bytes[middle:])
+	same := len(p.rest) == rest && bytes.Equal(p.bytes[start:middle], p.bytes[middle:])
 	p.bytes, p.rest = p.bytes[:start], p.rest[:rest]
-	return alike
+	return same
 }
 
 // appliedCodec encodes applied records in a few bytes each.
@@ -139,18 +139,18 @@ type appliedCodec struct{}
 
 func (appliedCodec) Pack(list []appliedEntry) cow.Block {
 	p := packer{bytes: make([]byte, 0, 256)}
-	var before appliedEntry
+	var previous appliedEntry
 	for _, a := range list {
-		p.int(int64(a.Index - before.Index))
-		p.int(int64(a.Revision - before.Revision))
-		p.int(int64(a.Op - before.Op))
+		p.int(int64(a.Index - previous.Index))
+		p.int(int64(a.Revision - previous.Revision))
+		p.int(int64(a.Op - previous.Op))
 		p.flag(a.Changed)
-		p.int(a.logicalTime - before.logicalTime)
+		p.int(a.logicalTime - previous.logicalTime)
 		p.flag(a.Request != nil)
 		if a.Request != nil {
 			p.request(a.Request)
 		}
-		before = a
+		previous = a
 	}
 	return p.block()
 }

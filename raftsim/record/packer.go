@@ -31,7 +31,7 @@ func (p *packer) text(s string) {
 	p.bytes = append(p.bytes, s...)
 }
 
-func (p *packer) other(x any) { p.rest = append(p.rest, x) }
+func (p *packer) opaque(x any) { p.rest = append(p.rest, x) }
 
 func (p *packer) request(r kv.Request) {
 	b := kv.AppendRequest(make([]byte, 0, 128), r)
@@ -56,7 +56,7 @@ func (p *packer) response(r kv.Response) {
 	case kv.RangeResponse:
 		p.int(rangeResponse)
 		p.int(int64(r.Revision))
-		p.pairs(r.KVs)
+		p.keyValues(r.KVs)
 		p.flag(r.More)
 		p.int(r.Count)
 	case kv.PutResponse:
@@ -64,13 +64,13 @@ func (p *packer) response(r kv.Response) {
 		p.int(int64(r.Revision))
 		p.flag(r.PrevKV != nil)
 		if r.PrevKV != nil {
-			p.pair(r.PrevKV)
+			p.keyValue(r.PrevKV)
 		}
 	case kv.DeleteRangeResponse:
 		p.int(deleteResponse)
 		p.int(int64(r.Revision))
 		p.int(r.Deleted)
-		p.pairs(r.PrevKVs)
+		p.keyValues(r.PrevKVs)
 	case kv.TxnResponse:
 		p.int(txnResponse)
 		p.int(int64(r.Revision))
@@ -81,18 +81,18 @@ func (p *packer) response(r kv.Response) {
 		}
 	default:
 		p.int(otherResponse)
-		p.other(r)
+		p.opaque(r)
 	}
 }
 
-func (p *packer) pairs(list []kv.KeyValue) {
+func (p *packer) keyValues(list []kv.KeyValue) {
 	p.int(int64(len(list)))
 	for i := range list {
-		p.pair(&list[i])
+		p.keyValue(&list[i])
 	}
 }
 
-func (p *packer) pair(x *kv.KeyValue) {
+func (p *packer) keyValue(x *kv.KeyValue) {
 	p.text(x.Key)
 	p.text(x.Value)
 	p.int(int64(x.CreateRevision))
@@ -128,7 +128,7 @@ func (u *unpacker) text() string {
 	return s
 }
 
-func (u *unpacker) other() any {
+func (u *unpacker) opaque() any {
 	x := u.rest[0]
 	u.rest = u.rest[1:]
 	return x
@@ -147,16 +147,16 @@ func (u *unpacker) response() kv.Response {
 	case noResponse:
 		return nil
 	case rangeResponse:
-		return kv.RangeResponse{Header: u.header(), KVs: u.pairs(), More: u.flag(), Count: u.int()}
+		return kv.RangeResponse{Header: u.header(), KVs: u.keyValues(), More: u.flag(), Count: u.int()}
 	case putResponse:
 		r := kv.PutResponse{Header: u.header()}
 		if u.flag() {
-			x := u.pair()
+			x := u.keyValue()
 			r.PrevKV = &x
 		}
 		return r
 	case deleteResponse:
-		return kv.DeleteRangeResponse{Header: u.header(), Deleted: u.int(), PrevKVs: u.pairs()}
+		return kv.DeleteRangeResponse{Header: u.header(), Deleted: u.int(), PrevKVs: u.keyValues()}
 	case txnResponse:
 		r := kv.TxnResponse{Header: u.header(), Succeeded: u.flag()}
 		for range u.int() {
@@ -164,25 +164,25 @@ func (u *unpacker) response() kv.Response {
 		}
 		return r
 	default:
-		return u.other().(kv.Response)
+		return u.opaque().(kv.Response)
 	}
 }
 
 func (u *unpacker) header() kv.Header { return kv.Header{Revision: kv.Revision(u.int())} }
 
-func (u *unpacker) pairs() []kv.KeyValue {
+func (u *unpacker) keyValues() []kv.KeyValue {
 	n := u.int()
 	if n == 0 {
 		return nil
 	}
 	list := make([]kv.KeyValue, n)
 	for i := range list {
-		list[i] = u.pair()
+		list[i] = u.keyValue()
 	}
 	return list
 }
 
-func (u *unpacker) pair() kv.KeyValue {
+func (u *unpacker) keyValue() kv.KeyValue {
 	return kv.KeyValue{
 		Key: u.text(), Value: u.text(), CreateRevision: kv.Revision(u.int()), ModRevision: kv.Revision(u.int()),
 		Version: u.int(), Lease: kv.LeaseID(u.int()),

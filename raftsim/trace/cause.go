@@ -87,7 +87,7 @@ const (
 
 // Causes returns all causes.
 func Causes() []Cause {
-	list := make([]Cause, len(causes))
+	list := make([]Cause, len(causeTemplates))
 	for i := range list {
 		list[i] = Cause(i)
 	}
@@ -136,8 +136,8 @@ var causeNames = [...]string{
 	CauseBeyondModel:   "model",
 }
 
-// causes describes each cause. % stands for the member or thing in question.
-var causes = [...]string{
+// causeTemplates describes each cause. % stands for the member or thing in question.
+var causeTemplates = [...]string{
 	NoCause:            "the reason is unknown",
 	CausePartition:     "the link is cut",
 	CauseLoss:          "the network lost it",
@@ -177,4 +177,4 @@ var causes = [...]string{
 }
 
 // Describe describes a cause. name is the member or thing in question.
-func (c Cause) Describe(name string) string { return strings.ReplaceAll(causes[c], "%", name) }
+func (c Cause) Describe(name string) string { return strings.ReplaceAll(causeTemplates[c], "%", name) }

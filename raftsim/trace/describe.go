@@ -74,10 +74,10 @@ func (e *Event) memberSentence() (string, bool) {
 	case SnapshotInstalled:
 		return fmt.Sprintf("%s installs a snapshot up to index %d", name, e.Index), true
 	case MembersChanged:
-		return fmt.Sprintf("the members are now %s", memberWords(e.Members)), true
+		return fmt.Sprintf("the members are now %s", formatConfig(e.Members)), true
 	case AlarmRaised:
 		raised, _ := e.Request.(kv.AlarmRequest)
-		return alarmWords(name, raised.Alarm), true
+		return alarmSentence(name, raised.Alarm), true
 	case MemberRemoved:
 		if e.Peer != 0 {
 			return fmt.Sprintf("%s hears from %s that it was removed from the cluster: it stops for good", name, raft.Name(e.Peer)), true
@@ -88,7 +88,7 @@ func (e *Event) memberSentence() (string, bool) {
 	case QuorumLost:
 		return "the cluster must stay without a leader: the voters with intact data can't elect one", true
 	case ClusterCreated:
-		return e.foundedSentence(), true
+		return e.newClusterSentence(), true
 	case ClusterSplit:
 		return fmt.Sprintf("%s leads members that were left behind: there is more than one cluster now, and each accepts writes of its own", name), true
 	default:
@@ -96,15 +96,15 @@ func (e *Event) memberSentence() (string, bool) {
 	}
 }
 
-// alarmWords describes an alarm and what it means for clients.
-func alarmWords(name string, alarm kv.Alarm) string {
+// alarmSentence describes an alarm and what it means for clients.
+func alarmSentence(name string, alarm kv.Alarm) string {
 	if alarm == kv.NoSpace {
 		return fmt.Sprintf("%s raises the alarm %v: the quota is used up, and until the alarm is disarmed, keys can only be read and deleted", name, alarm)
 	}
 	return fmt.Sprintf("%s raises the alarm %v: its store differs from the leader's, and until the alarm is disarmed, keys can only be read", name, alarm)
 }
 
-func (e *Event) foundedSentence() string {
+func (e *Event) newClusterSentence() string {
 	text := raft.Name(e.Member) + " goes on alone, as a new cluster: "
 	if len(e.Members.Voters) > 1 {
 		text = raft.Names(e.Members.Voters) + " are a new cluster: "
@@ -127,8 +127,8 @@ func (e *Event) lossSentence() string {
 	return text
 }
 
-// memberWords describes a configuration.
-func memberWords(c *raft.Configuration) string {
+// formatConfig describes a configuration.
+func formatConfig(c *raft.Configuration) string {
 	text := raft.Names(c.Voters)
 	if c.Joint() {
 		text = fmt.Sprintf("%s; until the change is complete, decisions also need a majority of %s", text, raft.Names(c.Outgoing))
@@ -169,9 +169,9 @@ func (e *Event) opSentence() string {
 		return fmt.Sprintf("%s: %v is sent again, to %s", e.Client, e.Request, name)
 	case OpCompleted:
 		if e.JSON {
-			return fmt.Sprintf("%s: %v → %s%s", e.Client, e.Request, kv.JSON(e.Response), e.explanation())
+			return fmt.Sprintf("%s: %v → %s%s", e.Client, e.Request, kv.JSON(e.Response), e.hint())
 		}
-		return fmt.Sprintf("%s: %v → %v%s", e.Client, e.Request, e.Response, e.explanation())
+		return fmt.Sprintf("%s: %v → %v%s", e.Client, e.Request, e.Response, e.hint())
 	case OpLost:
 		return fmt.Sprintf("%s: %v was acknowledged, and is gone", e.Client, e.Request)
 	case OpRefused:
@@ -189,7 +189,7 @@ func (e *Event) clientSentence() string {
 	name := raft.Name(e.Member)
 	switch e.Kind {
 	case WatchOpened:
-		return fmt.Sprintf("%s: watch %s, at %s", e.Client, watchWords(e.Watch), name)
+		return fmt.Sprintf("%s: watch %s, at %s", e.Client, formatWatch(e.Watch), name)
 	case WatchClosed:
 		return fmt.Sprintf("%s: the watch ends: %s", e.Client, e.Cause.Describe(name))
 	case LockClaimed:
@@ -211,12 +211,12 @@ func (e *Event) deliverySentence() (string, bool) {
 	if len(r.Events) == 0 {
 		return "", false
 	}
-	const most = 3
-	words := make([]string, 0, most+1)
-	for i := range r.Events[:min(most, len(r.Events))] {
+	const maxShown = 3
+	words := make([]string, 0, maxShown+1)
+	for i := range r.Events[:min(maxShown, len(r.Events))] {
 		words = append(words, FormatChange(&r.Events[i]))
 	}
-	if n := len(r.Events) - most; n > 0 {
+	if n := len(r.Events) - maxShown; n > 0 {
 		words = append(words, plural(n, "1 more change", fmt.Sprint(n, " more changes")))
 	}
 	return fmt.Sprintf("%s: watch → %s", e.Client, strings.Join(words, ", ")), true
@@ -231,7 +231,7 @@ func FormatChange(e *kv.Event) string {
 	return fmt.Sprintf("%s (revision %d)", change, e.KV.ModRevision)
 }
 
-func watchWords(r *watch.CreateRequest) string {
+func formatWatch(r *watch.CreateRequest) string {
 	if r.Start == 0 {
 		return fmt.Sprintf("%v from now on", r.Span)
 	}
@@ -252,7 +252,7 @@ func (e *Event) actionSentence() string {
 		if a.OneWay {
 			return action.FormatTargets(a.A) + " can't reach " + action.FormatTargets(a.B)
 		}
-		return isOrAre(a.A) + " cut off from " + action.FormatTargets(a.B)
+		return formatTargetsWithVerb(a.A) + " cut off from " + action.FormatTargets(a.B)
 	case action.Heal:
 		switch {
 		case slices.Equal(a.A, a.B):
@@ -260,9 +260,9 @@ func (e *Event) actionSentence() string {
 		case a.OneWay:
 			return action.FormatTargets(a.A) + " can reach " + action.FormatTargets(a.B) + " again"
 		}
-		return isOrAre(a.A) + " connected to " + action.FormatTargets(a.B) + " again"
+		return formatTargetsWithVerb(a.A) + " connected to " + action.FormatTargets(a.B) + " again"
 	case action.RequestFault:
-		return e.editSentence(a)
+		return e.requestFaultSentence(a)
 	case action.EndFaults:
 		return "all faults end"
 	case action.Disconnect:
@@ -283,8 +283,8 @@ func (e *Event) actionSentence() string {
 	return diskSentence(e.Action)
 }
 
-// isOrAre returns the names of members with their verb.
-func isOrAre(ts []action.Target) string {
+// formatTargetsWithVerb returns the names of members with their verb.
+func formatTargetsWithVerb(ts []action.Target) string {
 	return action.FormatTargets(ts) + plural(len(ts), " is", " are")
 }
 
@@ -317,7 +317,7 @@ func diskSentence(a action.Action) string {
 	return fmt.Sprint(a)
 }
 
-func (e *Event) editSentence(a action.RequestFault) string {
+func (e *Event) requestFaultSentence(a action.RequestFault) string {
 	text := "the request of " + e.Client
 	if a.Response {
 		text = "the answer to " + e.Client
@@ -329,7 +329,7 @@ func (e *Event) editSentence(a action.RequestFault) string {
 }
 
 func (e *Event) skippedSentence() string {
-	why := e.Cause.Describe(subject(e.Action))
+	why := e.Cause.Describe(actionSubject(e.Action))
 	switch {
 	case e.Kind == ActionWithoutEffect:
 		return fmt.Sprintf("no effect: %v: %s", e.Action, why)
@@ -340,8 +340,8 @@ func (e *Event) skippedSentence() string {
 	}
 }
 
-// subject names the member that an action is about, if there is only one.
-func subject(a action.Action) string {
+// actionSubject names the member that an action is about, if there is only one.
+func actionSubject(a action.Action) string {
 	var named []action.Target
 	action.Retarget(a, func(t action.Target) action.Target {
 		named = append(named, t)
@@ -384,12 +384,12 @@ func (e *Event) Describe() string {
 	case RoleChanged:
 		return fmt.Sprintf("%s follows in term %d", name, e.Term)
 	default:
-		return e.diskWords()
+		return e.describeDiskEvent()
 	}
 }
 
-// diskWords describes a frequent event at a member, its disk or its links.
-func (e *Event) diskWords() string {
+// describeDiskEvent describes a frequent event at a member, its disk or its links.
+func (e *Event) describeDiskEvent() string {
 	name := raft.Name(e.Member)
 	words, ok := map[Kind]string{
 		MemberStarted: name + " starts",

@@ -92,8 +92,8 @@ func (u *FailedCompare) holds() bool {
 	}
 }
 
-// isTextual reports whether a comparison of values would hold if they were compared as numbers.
-func (u *FailedCompare) isTextual() bool {
+// holdsNumerically reports whether a comparison of values would hold if they were compared as numbers.
+func (u *FailedCompare) holdsNumerically() bool {
 	found, err1 := strconv.ParseInt(u.Found.Value, 10, 64)
 	expected, err2 := strconv.ParseInt(u.Value, 10, 64)
 	return err1 == nil && err2 == nil && (u.Operator == kv.Less && found < expected || u.Operator == kv.Greater && found > expected)
@@ -118,10 +118,10 @@ func (u *FailedCompare) number(t kv.Target) int64 {
 	}
 }
 
-// numberWords are the numbers of a key that people confuse.
-var numberWords = []struct {
+// confusableTargets are the numbers of a key that people confuse.
+var confusableTargets = []struct {
 	target kv.Target
-	words  string
+	name   string
 }{{kv.TargetMod, "mod revision"}, {kv.TargetVersion, "version"}, {kv.TargetCreate, "create revision"}}
 
 // String says what was found instead, and suggests what was probably meant.
@@ -133,7 +133,7 @@ func (u FailedCompare) String() string {
 		return fmt.Sprintf("%s does not exist, and no comparison with its value holds: create=0 asks for that", kv.Span{Key: u.Key})
 	case u.Found == nil:
 		return fmt.Sprintf("%s does not exist: its %v is 0", kv.Span{Key: u.Key}, u.Target)
-	case u.Target == kv.TargetValue && u.isTextual():
+	case u.Target == kv.TargetValue && u.holdsNumerically():
 		return fmt.Sprintf("%s is %q: values are compared byte by byte, not as numbers", operand, u.Found.Value)
 	case u.Target == kv.TargetValue:
 		return fmt.Sprintf("%s is %q", operand, u.Found.Value)
@@ -144,9 +144,9 @@ func (u FailedCompare) String() string {
 	if u.Target == kv.TargetCreate && u.Operator == kv.Equal && u.Number == 0 {
 		return text + ": the key exists"
 	}
-	for _, n := range numberWords {
+	for _, n := range confusableTargets {
 		if u.Operator == kv.Equal && n.target != u.Target && u.number(n.target) == u.Number && u.cannotBeStale() {
-			return fmt.Sprintf("%s; its %s is %d: did you mean %v=%d?", text, n.words, u.Number, n.target, u.Number)
+			return fmt.Sprintf("%s; its %s is %d: did you mean %v=%d?", text, n.name, u.Number, n.target, u.Number)
 		}
 	}
 	return text
@@ -161,9 +161,9 @@ func (u *FailedCompare) cannotBeStale() bool {
 	return u.Number > u.number(u.Target)
 }
 
-// explanation returns a hint about a possible mistake in a manual request, in parentheses, or
+// hint returns a hint about a possible mistake in a manual request, in parentheses, or
 // "".
-func (e *Event) explanation() string {
+func (e *Event) hint() string {
 	if !e.Manual {
 		return ""
 	}

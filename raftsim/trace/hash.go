@@ -81,7 +81,7 @@ func hashMessage(h *mix.Hash, m raft.Message) {
 		h.Word(uint64(m.Prev)<<1 | bit(m.Success))
 		h.Word(uint64(m.Match))
 		hashPosition(h, m.Conflict)
-		hashEcho(h, m.ReplyHeader)
+		hashReplyHeader(h, m.ReplyHeader)
 	case *raft.InstallSnapshot:
 		hashPosition(h, m.Snapshot.Last)
 		h.Word(m.Snapshot.Checksum)
@@ -92,7 +92,7 @@ func hashMessage(h *mix.Hash, m raft.Message) {
 		h.Word(m.Checksum)
 		h.Word(m.Offset)
 		h.Word(uint64(m.Match))
-		hashEcho(h, m.ReplyHeader)
+		hashReplyHeader(h, m.ReplyHeader)
 	case *raft.ForwardProposal:
 		h.Word(m.Request.Sequence)
 		h.String(m.Data)
@@ -110,7 +110,7 @@ func hashMessage(h *mix.Hash, m raft.Message) {
 	}
 }
 
-func hashEcho(h *mix.Hash, e raft.ReplyHeader) {
+func hashReplyHeader(h *mix.Hash, e raft.ReplyHeader) {
 	h.Word(e.Round)
 	h.Word(uint64(e.Incarnation)<<1 | bit(e.Lost))
 }

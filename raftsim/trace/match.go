@@ -9,10 +9,10 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
-// eventTests lists events that depend on more than their kind.
-var eventTests = []struct {
-	name string
-	is   func(*Event) bool
+// derivedEvents lists events that depend on more than their kind.
+var derivedEvents = []struct {
+	name    string
+	matches func(*Event) bool
 }{
 	{"becomes-follower", becomes(raft.Follower)},
 	{"becomes-pre-candidate", becomes(raft.PreCandidate)},
@@ -39,7 +39,7 @@ func EventNames() []string {
 	for _, k := range Kinds() {
 		names = append(names, k.String())
 	}
-	for _, x := range eventTests {
+	for _, x := range derivedEvents {
 		names = append(names, x.name)
 	}
 	return names
@@ -48,13 +48,13 @@ func EventNames() []string {
 // Matches reports whether the pattern matches an event.
 func (e *Event) Matches(p *action.Pattern) bool {
 	return e.hasName(p.Event) && (p.Member == 0 || e.Member == p.Member) && (p.Client == "" || IsConnectionOf(e.Client, p.Client)) &&
-		(p.Of == "" || e.carries(p.Of)) && (p.On == "" || isOn(e, p.On))
+		(p.Of == "" || e.carries(p.Of)) && (p.On == "" || concernsKey(e, p.On))
 }
 
 func (e *Event) hasName(name string) bool {
-	for i := range eventTests {
-		if eventTests[i].name == name {
-			return eventTests[i].is(e)
+	for i := range derivedEvents {
+		if derivedEvents[i].name == name {
+			return derivedEvents[i].matches(e)
 		}
 	}
 	return e.Kind.String() == name
@@ -68,17 +68,17 @@ func (e *Event) carries(kind string) bool {
 	return e.Message != nil && raft.KindOf(e.Message).String() == kind
 }
 
-// isOn reports whether an event concerns a key.
-func isOn(e *Event, key string) bool {
+// concernsKey reports whether an event concerns a key.
+func concernsKey(e *Event, key string) bool {
 	if e.WatchResponse != nil {
 		return slices.ContainsFunc(e.WatchResponse.Events, func(x kv.Event) bool { return x.KV.Key == key })
 	}
-	return touches(e.Request, key)
+	return touchesKey(e.Request, key)
 }
 
-// touches reports whether a request reads, compares or changes a key.
-func touches(r kv.Request, key string) bool {
-	touch := func(r kv.Request) bool { return touches(r, key) }
+// touchesKey reports whether a request reads, compares or changes a key.
+func touchesKey(r kv.Request, key string) bool {
+	touch := func(r kv.Request) bool { return touchesKey(r, key) }
 	switch r := r.(type) {
 	case kv.PutRequest:
 		return r.Key == key

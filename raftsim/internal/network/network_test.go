@@ -57,7 +57,7 @@ func TestEndFaultsEndsFlaps(t *testing.T) {
 	}
 }
 
-func drawMessage(t *rapid.T) raft.Message {
+func genMessage(t *rapid.T) raft.Message {
 	term := raft.Term(rapid.IntRange(1, 4).Draw(t, "term"))
 	return rapid.SampledFrom([]raft.Message{
 		&raft.RequestPreVoteReply{Term: term}, &raft.AppendEntries{Term: term}, &raft.RequestVote{Term: term},
@@ -72,10 +72,10 @@ func TestKeys(t *testing.T) {
 		seen := map[random.Key]bool{}
 		for range rapid.IntRange(1, 30).Draw(t, "messages") {
 			if rapid.Bool().Draw(t, "elsewhere") {
-				busy.link(2, 1).nextKey(2, 1, drawMessage(t))
-				busy.link(1, 3).nextKey(1, 3, drawMessage(t))
+				busy.link(2, 1).nextKey(2, 1, genMessage(t))
+				busy.link(1, 3).nextKey(1, 3, genMessage(t))
 			}
-			m := drawMessage(t)
+			m := genMessage(t)
 			key := alone.link(1, 2).nextKey(1, 2, m)
 			if other := busy.link(1, 2).nextKey(1, 2, m); other != key {
 				t.Fatalf("%+v beside other links, %+v alone", other, key)
@@ -89,7 +89,7 @@ func TestKeys(t *testing.T) {
 }
 
 // A lost message does not change the choices for messages of other kinds and terms after it.
-func TestLossDisturbsNothingElse(t *testing.T) {
+func TestKeysAreIndependentOfOtherKinds(t *testing.T) {
 	alone, edited := newNetwork(2), newNetwork(2)
 	vote := &raft.RequestVote{Term: 1}
 	heartbeat, later := &raft.AppendEntries{Term: 1}, &raft.RequestVote{Term: 2}
