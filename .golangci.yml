@@ -24,7 +24,8 @@ linters:
             - "**/raft/*.go"
             - "**/raftsim/**/*.go"
             - "**/replica/**/*.go"
-            - "**/linearize/*.go"
+            - "**/linearize/**/*.go"
+            - "!**/kvtest/*.go"
             - "!**/compat/**/*.go"
             - "!$test"
           deny:

@@ -19,8 +19,8 @@ const yieldInterval = 1024
 type modelChecker[S, I, O any] struct {
 	Model[S, I, O]
 	history []Event[I, O]
-	// historyIndices maps indices in history to those in the whole history, if this is a window of a stream; otherwise it is
-	// nil.
+	// historyIndices maps indices in history to those in the whole history, if this is a window of a stream;
+	// otherwise it is nil.
 	historyIndices []int
 	// maxSteps is the budget, and steps the part of it that is used.
 	maxSteps, steps int64
@@ -40,7 +40,9 @@ type modelChecker[S, I, O any] struct {
 const defaultMaxConfigs = 512
 
 func newModelChecker[S, I, O any](m Model[S, I, O], history []Event[I, O], opts Options) *modelChecker[S, I, O] {
-	mc := &modelChecker[S, I, O]{Model: m, history: history, maxSteps: opts.Steps, poll: opts.Poll, maxConfigs: defaultMaxConfigs}
+	mc := &modelChecker[S, I, O]{
+		Model: m, history: history, maxSteps: opts.Steps, poll: opts.Poll, maxConfigs: defaultMaxConfigs,
+	}
 	if mc.maxSteps <= 0 {
 		mc.maxSteps = DefaultModelSteps(len(history))
 	}
@@ -147,8 +149,8 @@ const (
 	roundGrowthFactor = 16
 )
 
-// searchSegments linearizes the segments that the sweeps gave up on, and sets the verdict. orders holds the linearizations of
-// the other partitions.
+// searchSegments linearizes the segments that the sweeps gave up on, and sets the verdict. orders holds the
+// linearizations of the other partitions.
 func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []segment[S], orders [][]int) {
 	outOfMemory := false
 	for share := int64(0); len(unfinished) > 0; share = max(firstRoundSteps, share*roundGrowthFactor) {
@@ -173,7 +175,8 @@ func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []segment
 				outOfMemory = true
 			case s.stopped && (mc.stopped || mc.steps >= mc.maxSteps):
 				v.Result, v.Steps, v.Order = Undecided, mc.steps, nil
-				v.Reason = fmt.Sprintf("after %d steps, %d of %d operations were in order: give more steps or time, or check a shorter history",
+				v.Reason = fmt.Sprintf("after %d steps, %d of %d operations were in order: "+
+					"give more steps or time, or check a shorter history",
 					mc.steps, s.longestLength(), part.partitionSize)
 				return
 			case s.stopped:
@@ -190,7 +193,8 @@ func (mc *modelChecker[S, I, O]) searchSegments(v *Verdict, unfinished []segment
 	}
 	v.Steps = mc.steps
 	if outOfMemory {
-		v.Reason = fmt.Sprintf("too many operations are concurrent: a search would need more than %d MB; check a shorter history, or one with fewer clients", budget.MaxSearchBytes>>20)
+		v.Reason = fmt.Sprintf("too many operations are concurrent: a search would need more than %d MB; "+
+			"check a shorter history, or one with fewer clients", budget.MaxSearchBytes>>20)
 		return
 	}
 	v.Result, v.Order = Linearizable, mc.mergeOrders(orders)
@@ -219,7 +223,8 @@ func (mc *modelChecker[S, I, O]) searchSegment(part segment[S], share int64) (*m
 	return s, s.runPorcupine()
 }
 
-// partitions groups the operations to check by partition. It omits refused operations, and reads with an unknown outcome.
+// partitions groups the operations to check by partition. It omits refused operations, and reads with an unknown
+// outcome.
 func (mc *modelChecker[S, I, O]) partitions() [][]int {
 	var parts [][]int
 	numbers := map[string]int{}
@@ -245,8 +250,8 @@ func (mc *modelChecker[S, I, O]) partitions() [][]int {
 	return parts
 }
 
-// mergeOrders merges the linearizations of the partitions into one. An operation's linearization point is the latest call
-// among it and its predecessors in its partition.
+// mergeOrders merges the linearizations of the partitions into one. An operation's linearization point is the latest
+// call among it and its predecessors in its partition.
 func (mc *modelChecker[S, I, O]) mergeOrders(orders [][]int) []int {
 	if len(orders) == 1 {
 		return orders[0]

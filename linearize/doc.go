@@ -1,37 +1,94 @@
-// Package linearize checks histories of a key-value store. It decides whether the responses
-// that clients got can be explained by a single copy of the store that executes one
-// operation at a time, each at some moment between its call and its response (Herlihy and
-// Wing, "Linearizability: a correctness condition for concurrent objects", 1990). It also
-// explains the verdict.
+// Package linearize checks whether a concurrent history is linearizable with respect to a sequential [Model]. It
+// also defines the histories and verdicts that all of Castaway's checkers share.
 //
-//	verdict := kvcheck.Check(history, linearize.Options{})
+// A history is linearizable if its responses could have come from a single copy of the data that executes each
+// operation atomically, at some point between its call and its return (Herlihy and Wing, "Linearizability: A
+// Correctness Condition for Concurrent Objects", 1990). An operation whose outcome is [Unknown], for example after
+// a timeout, may take effect at any time after its call, or never.
+//
+//	verdict := linearize.CheckModel(model, history, linearize.Options{})
 //	if verdict.Result != linearize.Linearizable {
-//		fmt.Println(kvcheck.Explain(history, verdict, linearize.Options{}))
+//		fmt.Println(linearize.ExplainModel(model, history, verdict, linearize.Options{}))
 //	}
 //
-// A [History] contains every operation of every client, on a store that was empty at the
-// beginning. The specification (spec.go) uses plain maps and slices and the types of
-// package kv. It shares no code with the store, so that a bug in the store can't hide
-// itself.
+// The problem is NP-complete, so every check has a budget and may end [Undecided], which never counts as a pass.
+// Budgets count steps and bytes rather than seconds, so a verdict is the same on every machine.
 //
-// The revisions in the responses determine the order of writes, so most histories are checked
-// in nearly linear time (plan.go, witness.go). Some revisions may appear in no response.
-// Which operation made them is read from the applied log, or else found by a search that
-// uses what others read (facts.go, fill_search.go). Without revisions, [CheckValues], or
-// [CheckModel] for your own [Model], keeps all states that are possible over time
-// (model_sweep.go). If too many operations are concurrent, [porcupine] searches for an
-// order. [Stream] and [ModelStream] judge a history while it is read.
+// The packages below this one are:
 //
-// There are three results. The zero value is [Undecided]: it means that nothing is known,
-// and never counts as a pass. A violation has a [Contradiction], a minimal set of responses
-// that can't all be right.
+//	kvcheck     linearizability of a History of etcd requests, in nearly linear time
+//	guarantee   the store's other guarantees, and incremental checking of a running cluster
+//	crosscheck  a second opinion from porcupine, without any of our own searches
+//	model       registers, locks, queues and other common models, by name
+//	history     readers and a writer for history files
+//	report      verdicts as HTML
 //
-// [CheckRecord] runs the checks beyond linearizability: serializable reads, reads at
-// explicit revisions, watches, leases, locks and fencing, compaction, durability, and
-// definite errors. [Record] contains their input.
+// [CheckModel] checks each partition of the state separately, and tries the following three algorithms in order.
 //
-// Subpackages: history reads and writes files, model contains common models by name, and
-// report draws pictures.
+// # The sweep
+//
+// The sweep processes calls and returns in time order, and tracks every configuration that is possible at that
+// time: a state, and the set of operations in flight that have already taken effect in it. Writes take effect as
+// late as possible. When an operation returns, each configuration that lacks it is extended by it, possibly after
+// other operations in flight. Configurations in which its response is wrong are dropped. If none is left, the
+// history is not linearizable. For a register that starts at 0:
+//
+//	event                    configurations afterwards
+//	A calls write 1          (0, {})
+//	B calls write 2          (0, {})
+//	A returns                (1, {})  (1, {B})
+//	C calls read, gets 2     (2, {B})
+//	C calls read, gets 1     none: a violation
+//
+// An operation with an unknown outcome stays in flight forever. Operations that have returned are not needed
+// again, which lets [ModelStream] check a history of any length. But the number of configurations grows
+// exponentially with the number of concurrent writes. When there are too many, the sweep gives up, and passes on
+// the segment of the history since it last had a single configuration. The method is Lowe's just-in-time
+// linearization ("Testing for Linearizability", 2017).
+//
+// # Registers with unique values
+//
+// If the model is a register (see Model.Access) and every observed value was written only once, each read
+// identifies its write, and no search is needed (Gibbons and Korach, "Testing Shared Memories", 1997). A write and
+// the reads of its value form a group, which is contiguous in every linearization. A successful compare-and-swap
+// ends one group and starts the next, and so chains them into a block. These are two blocks:
+//
+//	[write 1, read 1, cas 1→2, read 2]    [write 3, read 3]
+//
+// Block A must precede block B if an operation of A returned before one of B was called. Sorting the blocks by
+// their first return or their last call, whichever is earlier, satisfies all these constraints if any order does.
+// One pass over the result then either confirms it or finds the violation, in O(n log n) time overall.
+//
+// A write with an unknown outcome is included only if its value was observed. A failed compare-and-swap identifies
+// no write, and is inserted into the finished order. If it fits nowhere, another order might have room for it, so
+// the segment goes to the search. The same happens if observed values repeat, unless one of them was never
+// written.
+//
+// # Depth-first search
+//
+// The general algorithm repeatedly picks an operation that no remaining one precedes in real time, applies it, and
+// backtracks if the model rejects it (Wing and Gong, "Testing and Verifying Concurrent Objects", 1993). It caches
+// the visited combinations of state and linearized operations (Lowe). A lightweight implementation gets a few
+// steps per operation, which is enough for most histories. Then [porcupine] takes over, with a model that hides
+// equivalent orders from it:
+//
+//   - A read-only operation that is valid now is linearized at once.
+//   - An operation with an unknown outcome takes effect directly before one that depends on it, or never.
+//   - Identical operations with unknown outcomes take effect in call order.
+//
+// # Minimal explanations
+//
+// A violation is explained by a core: a small set of responses that contradict each other. Deleting operations
+// would not find one, because deleting a write makes a correct read look wrong. Instead, an operation is relaxed:
+// its outcome becomes unknown. That only adds possible linearizations, so a violation that survives is caused by
+// the remaining responses.
+//
+// [FindModelCore] first finds the shortest violating prefix of the history by binary search. It then relaxes
+// halves, quarters and finally single operations, and keeps each relaxation that preserves the violation, as in
+// delta debugging (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002). Because
+// relaxation is monotonic, one pass over single operations leaves a minimal core. In the example above, the core
+// is write 1 and the two reads. The response to write 2 is not needed, because the first read proves that it took
+// effect.
 //
 // [porcupine]: https://github.com/anishathalye/porcupine
 package linearize

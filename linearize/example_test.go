@@ -11,8 +11,7 @@ type push *int
 
 // stack is a model of your own, for a stack of numbers.
 var stack = linearize.Model[string, push, int]{
-	// The state is a text, so that it can be compared with ==. States are never changed in
-	// place.
+	// The state is a string, so that it is immutable and can be compared with ==.
 	Step: func(state string, in push, out *int) (string, bool) {
 		if in != nil {
 			return fmt.Sprint(*in) + " " + state, true

@@ -27,7 +27,8 @@ type Explanation struct {
 	Minimal       bool            `json:"minimal,omitempty"`
 	// Hints suggest changes of the input that would make the violation disappear.
 	Hints []string `json:"hints,omitempty"`
-	// ValuesResult is the result of checking a violation again while ignoring revisions. It is empty if that was not done.
+	// ValuesResult is the result of checking a violation again while ignoring revisions. It is empty if that was not
+	// done.
 	ValuesResult string `json:"values,omitempty"`
 	// Guarantees holds the results of guarantee.Check, if it was run.
 	Guarantees []Property `json:"beyond,omitempty"`
@@ -48,8 +49,10 @@ type CoreOperation struct {
 // NewExplanation explains a verdict and its contradiction. describe returns operation i of the history.
 func NewExplanation(v Verdict, c Contradiction, describe func(i int) CoreOperation) Explanation {
 	e := Explanation{
-		Result: v.Result.String(), Algorithm: v.Algorithm.String(), Rationale: v.Rationale, Operations: v.Operations, Refused: v.Refused,
-		Serializable: v.Serializable, Steps: v.Steps, Rule: v.Rule.String(), Reason: v.Reason, Unconditional: c.Unconditional, Minimal: c.Minimal, Order: v.Order,
+		Result: v.Result.String(), Algorithm: v.Algorithm.String(), Rationale: v.Rationale,
+		Operations: v.Operations, Refused: v.Refused,
+		Serializable: v.Serializable, Steps: v.Steps, Rule: v.Rule.String(), Reason: v.Reason,
+		Unconditional: c.Unconditional, Minimal: c.Minimal, Order: v.Order,
 	}
 	for _, i := range c.Operations {
 		e.Core = append(e.Core, describe(i))
@@ -122,7 +125,8 @@ func (e Explanation) CoreHeading() string {
 	case e.Unconditional:
 		return "these responses contradict each other, whatever else happened; each could be right without the others"
 	}
-	return "these responses contradict each other, even if no other operation had one; without any one of them, the others fit"
+	return "these responses contradict each other, even if no other operation had one; " +
+		"without any one of them, the others fit"
 }
 
 // String returns a line such as `operation 3 of client 2, from 5 to 9: get x: x=1 at
@@ -139,7 +143,9 @@ func (w CoreOperation) String() string {
 func ExplainModel[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdict, opts Options) Explanation {
 	return NewExplanation(v, FindModelCore(m, history, v, opts), func(i int) CoreOperation {
 		op := &history[i]
-		w := CoreOperation{Op: i, Client: fmt.Sprint(op.Client), Call: op.Call, Return: op.Return, Description: m.DescribeEvent(op)}
+		w := CoreOperation{
+			Op: i, Client: fmt.Sprint(op.Client), Call: op.Call, Return: op.Return, Description: m.DescribeEvent(op),
+		}
 		if op.Outcome == Unknown {
 			w.Return = 0
 		}

@@ -22,7 +22,12 @@ func FindModelCore[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdi
 	if v.Result != Violation || len(v.Conflict) == 0 {
 		return Contradiction{}
 	}
-	c := &modelMinimizer[S, I, O]{model: m, stepsLeft: maxCoreSteps, stepsPerTrial: max(coreTrialSteps, min(v.Steps, maxCoreSteps/10)), poll: opts.Poll}
+	c := &modelMinimizer[S, I, O]{
+		model:         m,
+		stepsLeft:     maxCoreSteps,
+		stepsPerTrial: max(coreTrialSteps, min(v.Steps, maxCoreSteps/10)),
+		poll:          opts.Poll,
+	}
 	suspects := suspectOperations(m, history, v)
 	c.ops = c.shortestViolatingPrefix(partitionContaining(m, history, v.Conflict[0]), v.Conflict)
 	c.minimize(suspects)
@@ -39,8 +44,8 @@ func FindModelCore[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdi
 	return found
 }
 
-// suspectOperations returns the violation's conflict, plus up to two operations of the longest partial linearization: the last
-// one that produced a state in which the stuck operation is valid, and the one that ended that state.
+// suspectOperations returns the violation's conflict, plus up to two operations of the longest partial linearization:
+// the last one that produced a state in which the stuck operation is valid, and the one that ended that state.
 func suspectOperations[S, I, O any](m Model[S, I, O], history []Event[I, O], v Verdict) []int {
 	stuck := &history[v.Conflict[0]]
 	state := m.InitialState(stuck.Input)
@@ -106,9 +111,11 @@ func partitionContaining[S, I, O any](m Model[S, I, O], history []Event[I, O], i
 	return ops
 }
 
-// shortestViolatingPrefix returns the shortest prefix in time that is not linearizable. Operations that are in flight at its end get
-// an unknown outcome.
-func (c *modelMinimizer[S, I, O]) shortestViolatingPrefix(ops []indexedEvent[I, O], conflict []int) []indexedEvent[I, O] {
+// shortestViolatingPrefix returns the shortest prefix in time that is not linearizable. Operations that are in flight
+// at its end get an unknown outcome.
+func (c *modelMinimizer[S, I, O]) shortestViolatingPrefix(
+	ops []indexedEvent[I, O], conflict []int,
+) []indexedEvent[I, O] {
 	last := int64(0)
 	var returns []int64
 	for _, op := range ops {

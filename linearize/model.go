@@ -103,7 +103,8 @@ func (op *Event[I, O]) validate(i int) error {
 	case op.Outcome < Answered || op.Outcome > Unknown:
 		return fmt.Errorf("linearize: operation %d of client %d: %w", i, op.Client, errNoOutcome)
 	case op.Outcome != Unknown && op.Return < op.Call:
-		return fmt.Errorf("linearize: operation %d of client %d: it returns at %d, before its call at %d: take all timestamps from one counter",
+		return fmt.Errorf("linearize: operation %d of client %d: it returns at %d, before its call at %d: "+
+			"take all timestamps from one counter",
 			i, op.Client, op.Return, op.Call)
 	}
 	return nil

@@ -20,24 +20,23 @@ func rapidChooser(t *rapid.T) chooser {
 	return func(n int) int { return rapid.IntRange(0, n-1).Draw(t, "choice") }
 }
 
-// tester is the part of testing.tester that rapid.T also implements.
+// tester is the part of testing.TB that rapid.T also implements.
 type tester interface {
 	Helper()
 	Fatalf(format string, args ...any)
 }
 
-// cellInput is what a test model is asked: of a cell that is read, written,
-// swapped, locked by a write of 1 over 0, or emptied.
+// cellInput is an operation on the test model: a read, a write, a compare-and-swap or a lock.
 type cellInput struct{ f, arg, old int }
 
 const (
 	cellRead = iota
 	cellWrite
 	cellSwap
-	cellLock // only if it is 0: else it can't happen
+	cellLock // sets the cell to 1; impossible unless it is 0
 )
 
-// cellModel returns a register with a lock, with all that narrows a search or without.
+// cellModel returns a register with a lock. If narrow is set, it has the optional functions that prune a search.
 func cellModel(narrow bool) Model[int, cellInput, int] {
 	m := Model[int, cellInput, int]{
 		Step: func(s int, in cellInput, out *int) (int, bool) {
@@ -64,15 +63,20 @@ func cellModel(narrow bool) Model[int, cellInput, int] {
 	return m
 }
 
-// cellHistory returns a random history, mostly right: operations take effect at
-// moments within their intervals, and some responses are spoilt.
+// cellHistory returns a random history that is linearizable, except that an output is occasionally corrupted.
 func cellHistory(choose chooser) []Event[cellInput, int] {
 	var h []Event[cellInput, int]
 	s, m := 0, cellModel(false)
 	for i := range 1 + choose(7) {
 		in := cellInput{choose(4), choose(3), choose(3)}
 		moment := int64(10 * i)
-		e := Event[cellInput, int]{Client: i, Call: moment - int64(choose(25)), Return: moment + int64(choose(25)), Input: in, Outcome: Answered}
+		e := Event[cellInput, int]{
+			Client:  i,
+			Call:    moment - int64(choose(25)),
+			Return:  moment + int64(choose(25)),
+			Input:   in,
+			Outcome: Answered,
+		}
 		switch in.f {
 		case cellRead:
 			e.Output = s
@@ -131,9 +135,8 @@ func bruteForceModel(m Model[int, cellInput, int], h []Event[cellInput, int], re
 	return false
 }
 
-// verifyModelChecker: the verdict is that of brute force, in the quick round as in the
-// others, with and without what narrows the search; the order explains all
-// responses; and a core is a minimal contradiction.
+// VerifyModelChecker compares every algorithm with brute force on a random history, and validates the linearization
+// or the core. It is exported because only an external test can import package crosscheck.
 func VerifyModelChecker(
 	t tester, choose chooser, crossCheck func(Model[int, cellInput, int], []Event[cellInput, int]) Verdict,
 ) Result {
@@ -207,7 +210,7 @@ func VerifyModelChecker(
 	return want
 }
 
-// verifyOrder replays an order.
+// verifyOrder checks that an order respects real time and explains every response.
 func verifyOrder(t tester, m Model[int, cellInput, int], h []Event[cellInput, int], order []int) {
 	t.Helper()
 	s := m.Init
@@ -236,10 +239,12 @@ func verifyOrder(t tester, m Model[int, cellInput, int], h []Event[cellInput, in
 	}
 }
 
-// A violation names all states that a response could have been about.
+// The reason for a violation lists all states that the operation could have observed.
 func TestReasonNamesPossibleStates(t *testing.T) {
 	write := func(client int, call, ret int64, value int, outcome Outcome) Event[cellInput, int] {
-		return Event[cellInput, int]{Client: client, Call: call, Return: ret, Input: cellInput{f: cellWrite, arg: value}, Outcome: outcome}
+		return Event[cellInput, int]{
+			Client: client, Call: call, Return: ret, Input: cellInput{f: cellWrite, arg: value}, Outcome: outcome,
+		}
 	}
 	wrong := Event[cellInput, int]{Client: 2, Call: 3, Return: 6, Input: cellInput{f: cellRead}, Outcome: Answered, Output: 9}
 	for _, c := range []struct {
@@ -248,12 +253,17 @@ func TestReasonNamesPossibleStates(t *testing.T) {
 	}{
 		{"one", "only be 1", []Event[cellInput, int]{write(1, 1, 2, 1, Answered), write(1, 7, 8, 2, Answered)}},
 		{"written meanwhile", "be 1 or 2", []Event[cellInput, int]{write(1, 1, 2, 1, Answered), write(1, 4, 5, 2, Answered)}},
-		{"written without a response", "be 1 or 2", []Event[cellInput, int]{write(1, 1, 2, 1, Answered), write(3, 1, 0, 2, Unknown)}},
+		{
+			"written without a response",
+			"be 1 or 2",
+			[]Event[cellInput, int]{write(1, 1, 2, 1, Answered), write(3, 1, 0, 2, Unknown)},
+		},
 		{"overwritten in time", "only be 2", []Event[cellInput, int]{write(1, 0, 1, 1, Answered), write(1, 2, 2, 2, Answered)}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			v := CheckModel(cellModel(true), append(c.others, wrong), Options{})
-			if want := "between its call and its return the state could " + c.want; v.Result != Violation || !strings.HasSuffix(v.Reason, want) {
+			if want := "between its call and its return the state could " + c.want; v.Result != Violation ||
+				!strings.HasSuffix(v.Reason, want) {
 				t.Errorf("%v; want a violation: %s", v, want)
 			}
 		})

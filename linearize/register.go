@@ -48,7 +48,8 @@ type valueGroup struct {
 	next *valueGroup
 }
 
-// valueBlock is a chain of value groups linked by compare-and-swaps. Its operations are adjacent in every linearization.
+// valueBlock is a chain of value groups linked by compare-and-swaps. Its operations are adjacent in every
+// linearization.
 type valueBlock struct {
 	ops                       []*registerOp
 	firstToReturn, lastCalled *registerOp
@@ -62,7 +63,9 @@ type registerViolation struct {
 
 // checkRegister returns a linearization of a segment, or the reason why there is none. It returns neither if it can't
 // decide.
-func checkRegister[S, I, O any](mc *modelChecker[S, I, O], part segment[S]) (order []int, violation *registerViolation) {
+func checkRegister[S, I, O any](
+	mc *modelChecker[S, I, O], part segment[S],
+) (order []int, violation *registerViolation) {
 	if mc.Access == nil {
 		return nil, nil
 	}
@@ -70,7 +73,9 @@ func checkRegister[S, I, O any](mc *modelChecker[S, I, O], part segment[S]) (ord
 	if !known {
 		return nil, nil
 	}
-	r := &registerChecker{writers: map[any][]*registerOp{}, byValue: map[any]*valueGroup{}, ops: make([]registerOp, len(part.ops))}
+	r := &registerChecker{
+		writers: map[any][]*registerOp{}, byValue: map[any]*valueGroup{}, ops: make([]registerOp, len(part.ops)),
+	}
 	for n, i := range part.ops {
 		a := &r.ops[n]
 		a.index, a.hasResponse, a.call, a.ret = i, mc.hasResponse(i), mc.history[i].Call, mc.returnTime(i)
@@ -81,7 +86,13 @@ func checkRegister[S, I, O any](mc *modelChecker[S, I, O], part segment[S]) (ord
 		a.Access = mc.Access(mc.history[i].Input, out)
 	}
 	mc.steps += int64(len(part.ops))
-	start := registerOp{Access: Access{Writes: true, Written: initial}, index: -1, hasResponse: true, call: math.MinInt64, ret: math.MinInt64}
+	start := registerOp{
+		Access:      Access{Writes: true, Written: initial},
+		index:       -1,
+		hasResponse: true,
+		call:        math.MinInt64,
+		ret:         math.MinInt64,
+	}
 	decided, violation := r.check(&start)
 	if violation != nil || !decided {
 		return nil, violation
@@ -159,7 +170,8 @@ func (r *registerChecker) groupByValue(start *registerOp) (decided bool, violati
 		return false, nil
 	}
 	for n := range r.ops {
-		if a := &r.ops[n]; a.hasResponse && a.Writes && (r.byValue[a.Written] == nil || r.byValue[a.Written].writer != a) {
+		a := &r.ops[n]
+		if a.hasResponse && a.Writes && (r.byValue[a.Written] == nil || r.byValue[a.Written].writer != a) {
 			r.newGroup(a) // no operation found its value
 		}
 	}
@@ -180,7 +192,8 @@ func (r *registerChecker) linkGroups() *registerViolation {
 		}
 		before := r.byValue[c.writer.Read]
 		if before.next != nil {
-			reason := fmt.Sprintf("replaced %v, which was written only once and had already been replaced", c.writer.Read)
+			reason := fmt.Sprintf("replaced %v, which was written only once and had already been replaced",
+				c.writer.Read)
 			return &registerViolation{reason, []*registerOp{c.writer, before.next.writer}}
 		}
 		before.next = c
@@ -212,7 +225,8 @@ func (r *registerChecker) sortedBlocks() ([]valueBlock, *registerViolation) {
 	}
 	for _, c := range r.groups {
 		if unreached[c] {
-			return nil, &registerViolation{fmt.Sprintf("found %v, which could only result from its own write", c.writer.Read), []*registerOp{c.writer}}
+			reason := fmt.Sprintf("found %v, which could only result from its own write", c.writer.Read)
+			return nil, &registerViolation{reason, []*registerOp{c.writer}}
 		}
 	}
 	slices.SortStableFunc(blocks, func(a, b valueBlock) int {
@@ -275,8 +289,8 @@ func realTimeViolation(a *valueBlock, late *registerOp, b *valueBlock, early *re
 	return m
 }
 
-// insertMismatches inserts each failed compare-and-swap at a position where the register differs from the expected value.
-// It returns false if there is no such position.
+// insertMismatches inserts each failed compare-and-swap at a position where the register differs from the expected
+// value. It returns false if there is no such position.
 func (r *registerChecker) insertMismatches() bool {
 	if len(r.mismatches) == 0 {
 		return true
@@ -312,8 +326,8 @@ func (r *registerChecker) insertMismatches() bool {
 	return true
 }
 
-// insertionIndex indexes the positions at which an operation can be inserted into an order. Position n is before the n-th
-// operation.
+// insertionIndex indexes the positions at which an operation can be inserted into an order. Position n is before the
+// n-th operation.
 type insertionIndex struct {
 	// values holds the register's value at each position, and nextChange the next position with a different value.
 	values     []any
@@ -330,7 +344,12 @@ type positionBound struct {
 
 func newInsertionIndex(order []*registerOp) *insertionIndex {
 	n := len(order)
-	p := &insertionIndex{values: make([]any, n+1), nextChange: make([]int, n+1), byReturn: make([]positionBound, n), byCall: make([]positionBound, n)}
+	p := &insertionIndex{
+		values:     make([]any, n+1),
+		nextChange: make([]int, n+1),
+		byReturn:   make([]positionBound, n),
+		byCall:     make([]positionBound, n),
+	}
 	for k, a := range order {
 		p.values[k+1] = p.values[k]
 		if a.Writes {
@@ -357,7 +376,9 @@ func newInsertionIndex(order []*registerOp) *insertionIndex {
 
 // minPosition returns the first position after all operations that returned before a time.
 func (p *insertionIndex) minPosition(moment int64) int {
-	k, _ := slices.BinarySearchFunc(p.byReturn, moment, func(e positionBound, m int64) int { return cmp.Compare(e.time, m) })
+	k, _ := slices.BinarySearchFunc(p.byReturn, moment, func(e positionBound, m int64) int {
+		return cmp.Compare(e.time, m)
+	})
 	if k == 0 {
 		return 0
 	}
@@ -366,7 +387,9 @@ func (p *insertionIndex) minPosition(moment int64) int {
 
 // maxPosition returns the last position before all operations that were called after a time.
 func (p *insertionIndex) maxPosition(moment int64) int {
-	k, _ := slices.BinarySearchFunc(p.byCall, moment+1, func(e positionBound, m int64) int { return cmp.Compare(e.time, m) })
+	k, _ := slices.BinarySearchFunc(p.byCall, moment+1, func(e positionBound, m int64) int {
+		return cmp.Compare(e.time, m)
+	})
 	if k == len(p.byCall) {
 		return len(p.byCall)
 	}

@@ -6,7 +6,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// registerModel is cellModel without its lock, for the judge of registers.
+// registerModel is cellModel without its lock, and with the functions that checkRegister needs.
 func registerModel(initial int) Model[int, cellInput, int] {
 	m := cellModel(true)
 	m.Init = initial
@@ -29,8 +29,7 @@ func registerModel(initial int) Model[int, cellInput, int] {
 	return m
 }
 
-// registerHistory returns a random history of a register in which each value is
-// written once, but for a few.
+// registerHistory returns a random history of a register in which nearly all written values are unique.
 func registerHistory(choose chooser, initial int) []Event[cellInput, int] {
 	var h []Event[cellInput, int]
 	s, m, written := initial, cellModel(false), 0
@@ -48,7 +47,13 @@ func registerHistory(choose chooser, initial int) []Event[cellInput, int] {
 		if choose(20) == 0 {
 			in.arg = choose(4)
 		}
-		e := Event[cellInput, int]{Client: i, Call: moment - int64(choose(25)), Return: moment + int64(choose(25)), Input: in, Outcome: Answered}
+		e := Event[cellInput, int]{
+			Client:  i,
+			Call:    moment - int64(choose(25)),
+			Return:  moment + int64(choose(25)),
+			Input:   in,
+			Outcome: Answered,
+		}
 		switch {
 		case in.f == cellRead:
 			e.Output = s
@@ -72,7 +77,7 @@ func registerHistory(choose chooser, initial int) []Event[cellInput, int] {
 	return h
 }
 
-// verifyRegisterChecker: where the judge of registers decides, it does as brute force.
+// verifyRegisterChecker checks that checkRegister agrees with brute force whenever it decides.
 func verifyRegisterChecker(t tester, choose chooser) (decided bool, want Result) {
 	t.Helper()
 	initial := choose(3)

@@ -34,7 +34,8 @@ type modelSearch[S, I, O any] struct {
 	duplicates map[int]duplicateBits
 }
 
-// duplicateBits holds the bits in searchNode.usedUnknown of an operation and of its previous duplicate, or 0 if there is none.
+// duplicateBits holds the bits in searchNode.usedUnknown of an operation and of its previous duplicate, or 0 if there
+// is none.
 type duplicateBits struct{ own, previous uint64 }
 
 // searchNode is a partial linearization and the state that it leads to.
@@ -55,7 +56,9 @@ type searchNode[S any] struct {
 }
 
 func newModelSearch[S, I, O any](mc *modelChecker[S, I, O], part segment[S], maxSteps int64) *modelSearch[S, I, O] {
-	s := &modelSearch[S, I, O]{modelChecker: mc, segment: part, stepLimit: mc.steps + maxSteps, bytesLeft: budget.MaxSearchBytes}
+	s := &modelSearch[S, I, O]{
+		modelChecker: mc, segment: part, stepLimit: mc.steps + maxSteps, bytesLeft: budget.MaxSearchBytes,
+	}
 	for _, i := range part.ops {
 		if mc.hasResponse(i) {
 			s.completed++
@@ -75,7 +78,14 @@ func (s *modelSearch[S, I, O]) newNode(state S, before *searchNode[S], last int)
 	}
 	p := &s.arena[0]
 	s.arena = s.arena[1:]
-	*p = searchNode[S]{state: state, parent: before, placed: before.placed + 1, completed: before.completed, last: int32(last), usedUnknown: before.usedUnknown}
+	*p = searchNode[S]{
+		state:       state,
+		parent:      before,
+		placed:      before.placed + 1,
+		completed:   before.completed,
+		last:        int32(last),
+		usedUnknown: before.usedUnknown,
+	}
 	if p.placed > s.deepest.placed {
 		s.deepest = p
 	}
@@ -91,7 +101,9 @@ func (s *modelSearch[S, I, O]) runPorcupine() bool {
 	s.bytesPerNode = int64(len(s.ops)/8) + searchNodeBytes
 	ops := make([]porcupine.Operation, len(s.ops))
 	for n, i := range s.ops {
-		ops[n] = porcupine.Operation{ClientId: s.history[i].Client, Input: i, Call: s.history[i].Call, Return: s.returnTime(i)}
+		ops[n] = porcupine.Operation{
+			ClientId: s.history[i].Client, Input: i, Call: s.history[i].Call, Return: s.returnTime(i),
+		}
 	}
 	model := porcupine.Model{
 		Init: func() any { return start },
@@ -149,7 +161,8 @@ func (s *modelSearch[S, I, O]) stepUnknown(from *searchNode[S], i int) *searchNo
 		return nil
 	}
 	state, ok := s.Step(from.state, s.history[i].Input, nil)
-	if !ok || s.equal(state, from.state) || s.feasible != nil && !s.feasible(state) || from.lastUnknown && !s.dependsOnLast(from, state, i) {
+	if !ok || s.equal(state, from.state) || s.feasible != nil && !s.feasible(state) ||
+		from.lastUnknown && !s.dependsOnLast(from, state, i) {
 		return nil
 	}
 	next := s.newNode(state, from, i)
@@ -158,8 +171,8 @@ func (s *modelSearch[S, I, O]) stepUnknown(from *searchNode[S], i int) *searchNo
 	return next
 }
 
-// dependsOnLast reports whether operation i, which leads from a node to state, depends on the node's last operation, whose
-// outcome is unknown. It does if omitting that operation, or swapping the two, gives a different result.
+// dependsOnLast reports whether operation i, which leads from a node to state, depends on the node's last operation,
+// whose outcome is unknown. It does if omitting that operation, or swapping the two, gives a different result.
 func (s *modelSearch[S, I, O]) dependsOnLast(from *searchNode[S], state S, i int) bool {
 	op := &s.history[i]
 	var out *O
@@ -239,7 +252,8 @@ func (s *modelSearch[S, I, O]) explain() (string, []int) {
 			stuck = i
 		}
 	}
-	reason := s.describeOp(stuck) + fmt.Sprintf(" fits nowhere: the longest order has %d of %d operations", s.longestLength(), s.partitionSize)
+	reason := s.describeOp(stuck) + fmt.Sprintf(" fits nowhere: the longest order has %d of %d operations",
+		s.longestLength(), s.partitionSize)
 	if s.longestLength() > 0 {
 		reason += fmt.Sprintf(" and ends in the state %v", s.deepest.state)
 	}

@@ -33,8 +33,9 @@ type quickSearch[S, I, O any] struct {
 	table []int32
 }
 
-// visitedState is a state with its set of placed operations: all before word low, plus those in quickSearch.bits[from:to].
-// Its size depends on the number of concurrent operations, not on the length of the history.
+// visitedState is a state with its set of placed operations: all before word low, plus those in
+// quickSearch.bits[from:to]. Its size depends on the number of concurrent operations, not on the length of the
+// history.
 type visitedState[S any] struct {
 	hash          uint64
 	state         S
@@ -190,7 +191,8 @@ func (q *quickSearch[S, I, O]) markVisited(state S) bool {
 	slot := hash & uint64(len(q.table)-1)
 	for ; q.table[slot] != 0; slot = (slot + 1) & uint64(len(q.table)-1) {
 		r := &q.seen[q.table[slot]-1]
-		if r.hash == hash && int(r.low) == q.low && slices.Equal(q.bits[r.from:r.to], placed) && q.equal(r.state, state) {
+		if r.hash == hash && int(r.low) == q.low && slices.Equal(q.bits[r.from:r.to], placed) &&
+			q.equal(r.state, state) {
 			return false
 		}
 	}

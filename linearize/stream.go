@@ -56,7 +56,13 @@ func NewModelStream[S, I, O any](m Model[S, I, O], opts Options) *ModelStream[S,
 	if opts.Steps <= 0 {
 		checker.maxSteps = math.MaxInt64
 	}
-	return &ModelStream[S, I, O]{checker: checker, opts: opts, byName: map[string]*streamPartition[S, I, O]{}, lastCall: math.MinInt64, windowSize: defaultWindowSize}
+	return &ModelStream[S, I, O]{
+		checker:    checker,
+		opts:       opts,
+		byName:     map[string]*streamPartition[S, I, O]{},
+		lastCall:   math.MinInt64,
+		windowSize: defaultWindowSize,
+	}
 }
 
 // Add checks one more operation. It returns false when further operations can't change the
@@ -125,7 +131,8 @@ func (s *ModelStream[S, I, O]) Finish() (Verdict, Contradiction) {
 	case s.violated != nil:
 		return s.checkWindow(s.violated.mergedWindows())
 	case s.buffered >= maxBufferedOps:
-		s.verdict.Reason = fmt.Sprintf("too many operations are concurrent: a search would have to keep %d of them; check a shorter history", maxBufferedOps)
+		s.verdict.Reason = fmt.Sprintf("too many operations are concurrent: a search would have to keep %d of them; "+
+			"check a shorter history", maxBufferedOps)
 		return s.verdict, Contradiction{}
 	}
 	for _, p := range s.partitions {
@@ -150,7 +157,8 @@ func (p *streamPartition[S, I, O]) mergedWindows() opWindow[S, I, O] {
 	all := slices.Concat(p.older.ops, p.newer.ops)
 	byNumber := func(a, b sweepOp[I, O]) int { return cmp.Compare(a.index, b.index) }
 	slices.SortFunc(all, byNumber)
-	return opWindow[S, I, O]{p.older.start, slices.CompactFunc(all, func(a, b sweepOp[I, O]) bool { return a.index == b.index })}
+	all = slices.CompactFunc(all, func(a, b sweepOp[I, O]) bool { return a.index == b.index })
+	return opWindow[S, I, O]{p.older.start, all}
 }
 
 // checkWindow checks a window as a separate history.

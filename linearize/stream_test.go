@@ -9,8 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// verifyModelStream: checking while reading gives the verdict of the whole, and the
-// operations that it names contradict each other.
+// verifyModelStream checks that a stream gives the same verdict as CheckModel, and keeps the operations of its core.
 func verifyModelStream(t tester, choose chooser) Result {
 	t.Helper()
 	initial := choose(3)
@@ -68,7 +67,7 @@ func FuzzModelStream(f *testing.F) {
 	f.Fuzz(rapid.MakeFuzz(func(t *rapid.T) { verifyModelStream(t, rapidChooser(t)) }))
 }
 
-// A long history is explained by what came last.
+// A stream forgets old operations, but can still explain a violation at the end.
 func TestModelStreamForgets(t *testing.T) {
 	s := NewModelStream(registerModel(0), Options{})
 	at := int64(0)
@@ -95,7 +94,7 @@ func TestModelStreamForgets(t *testing.T) {
 	}
 }
 
-// A search without room for a response is no pass.
+// A search that runs out of budget must not report a pass.
 func TestModelStreamOutOfBudget(t *testing.T) {
 	s := NewModelStream(cellModel(true), Options{})
 	for i := range 2000 {

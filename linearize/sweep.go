@@ -24,8 +24,8 @@ type sweep[S, I, O any] struct {
 	unknownByInput           map[any]*unknownClass[I, O]
 	unknownByWritten         map[any][]*unknownClass[I, O]
 
-	// checkpoint is the last single configuration, and sinceCheckpoint holds the operations with a response that have not
-	// taken effect in it. If the sweep gives up, a search continues from there.
+	// checkpoint is the last single configuration, and sinceCheckpoint holds the operations with a response that have
+	// not taken effect in it. If the sweep gives up, a search continues from there.
 	checkpoint      configuration[S]
 	sinceCheckpoint []sweepOp[I, O]
 	gaveUp          bool
@@ -221,7 +221,14 @@ func (s *sweep[S, I, O]) place(from *configuration[S], t *sweepOp[I, O], bit uin
 	if !ok || s.feasible != nil && !s.feasible(state) {
 		return configuration[S]{}, false
 	}
-	after := configuration[S]{state: state, hash: s.hash(state), placed: from.placed | bit, placedUnknown: from.placedUnknown, last: s.extendOrder(from.last, t.index), probeState: from.probeState}
+	after := configuration[S]{
+		state:         state,
+		hash:          s.hash(state),
+		placed:        from.placed | bit,
+		placedUnknown: from.placedUnknown,
+		last:          s.extendOrder(from.last, t.index),
+		probeState:    from.probeState,
+	}
 	s.placeReads(&after)
 	return after, true
 }
@@ -244,7 +251,8 @@ func (s *sweep[S, I, O]) placeUnknown(from *configuration[S], c *unknownClass[I,
 	}
 }
 
-// placeReads linearizes all read-only operations in flight that are valid in a configuration. Delaying them could not help.
+// placeReads linearizes all read-only operations in flight that are valid in a configuration. Delaying them could not
+// help.
 func (s *sweep[S, I, O]) placeReads(c *configuration[S]) {
 	for slots := s.readOnlySlots &^ c.placed; slots != 0; slots &= slots - 1 {
 		slot := bits.TrailingZeros64(slots)
@@ -257,8 +265,8 @@ func (s *sweep[S, I, O]) placeReads(c *configuration[S]) {
 	}
 }
 
-// relevantUnknown returns the classes of operations with an unknown outcome that may be needed now. For a register, these
-// write a value that an operation in flight observed; a failed compare-and-swap may need any of them.
+// relevantUnknown returns the classes of operations with an unknown outcome that may be needed now. For a register,
+// these write a value that an operation in flight observed; a failed compare-and-swap may need any of them.
 func (s *sweep[S, I, O]) relevantUnknown() []*unknownClass[I, O] {
 	if s.Access == nil {
 		return s.unknown
@@ -298,7 +306,8 @@ func (s *sweep[S, I, O]) relevantUnknown() []*unknownClass[I, O] {
 func (s *sweep[S, I, O]) appendIfNew(list []configuration[S], c *configuration[S]) []configuration[S] {
 	for k := range list {
 		old := &list[k]
-		if old.hash == c.hash && old.placed == c.placed && old.probeState == c.probeState && containsAll(c.placedUnknown, old.placedUnknown) && s.equal(old.state, c.state) {
+		if old.hash == c.hash && old.placed == c.placed && old.probeState == c.probeState &&
+			containsAll(c.placedUnknown, old.placedUnknown) && s.equal(old.state, c.state) {
 			return list
 		}
 	}
@@ -317,13 +326,15 @@ func containsAll(all, some []int32) bool {
 	return true
 }
 
-// takeCheckpoint makes the only remaining configuration the checkpoint, and forgets the operations that have taken effect in
-// it.
+// takeCheckpoint makes the only remaining configuration the checkpoint, and forgets the operations that have taken
+// effect in it.
 func (s *sweep[S, I, O]) takeCheckpoint() {
 	c := &s.configs[0]
 	if len(c.placedUnknown) > 0 {
 		for _, class := range s.unknown {
-			class.ops = slices.DeleteFunc(class.ops, func(t sweepOp[I, O]) bool { return slices.Contains(c.placedUnknown, int32(t.index)) })
+			class.ops = slices.DeleteFunc(class.ops, func(t sweepOp[I, O]) bool {
+				return slices.Contains(c.placedUnknown, int32(t.index))
+			})
 		}
 		c.placedUnknown = nil
 	}
@@ -357,10 +368,13 @@ func (s *sweep[S, I, O]) remainingSegment() segment[S] {
 	for n, t := range rest {
 		ops[n] = t.index
 	}
-	return segment[S]{start: s.checkpoint.state, before: s.checkpoint.last, ops: ops, partitionSize: s.count, feasible: s.feasible}
+	return segment[S]{
+		start: s.checkpoint.state, before: s.checkpoint.last, ops: ops, partitionSize: s.count, feasible: s.feasible,
+	}
 }
 
-// reportViolation sets the verdict for the stuck operation. possible lists the states in which it could have taken effect.
+// reportViolation sets the verdict for the stuck operation. possible lists the states in which it could have taken
+// effect.
 func (s *sweep[S, I, O]) reportViolation(v *Verdict, possible []S) {
 	longest := s.checkpoint.last
 	for _, c := range s.configs {
@@ -370,7 +384,8 @@ func (s *sweep[S, I, O]) reportViolation(v *Verdict, possible []S) {
 	}
 	v.Result, v.Steps, v.Rule, v.Order = Violation, s.steps, RuleNoOrder, longest.order()
 	v.Conflict = []int{s.stuck.index}
-	v.Reason = fmt.Sprintf("%s can't be right: between its call and its return the state could %s", s.describeOp(s.stuck.index), formatStates(possible))
+	v.Reason = fmt.Sprintf("%s can't be right: between its call and its return the state could %s",
+		s.describeOp(s.stuck.index), formatStates(possible))
 }
 
 // extendOrder appends an operation to a linearization. It returns nil if the caller needs only the result.
@@ -412,8 +427,8 @@ func (s *sweep[S, I, O]) recordProbeState(state S) int {
 	return len(s.probeStates)
 }
 
-// possibleStates returns the states that are possible between the call and the return of operation probe, according to the
-// other responses. It returns nil if the sweep gives up.
+// possibleStates returns the states that are possible between the call and the return of operation probe, according
+// to the other responses. It returns nil if the sweep gives up.
 func (mc *modelChecker[S, I, O]) possibleStates(part []int, probe int) []S {
 	checker, op := *mc, &mc.history[probe]
 	checker.maxSteps, checker.resultOnly = 2*mc.steps+firstRoundSteps, true

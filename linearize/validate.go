@@ -11,7 +11,8 @@ import (
 )
 
 // ErrNotInCallOrder is returned by a streaming checker if operations are not added in the order of their calls.
-var ErrNotInCallOrder = errors.New("operations are not in the order of their calls: sort them, or check the history as a whole")
+var ErrNotInCallOrder = errors.New("operations are not in the order of their calls: " +
+	"sort them, or check the history as a whole")
 
 // errNoOutcome reports an Outcome that is zero or out of range.
 var errNoOutcome = errors.New("it has no outcome: set Outcome to Answered, Refused or Unknown")
@@ -57,7 +58,8 @@ func (h History) validateClients() error {
 		}
 		op := &h[i]
 		if p, ok := latest.get(op.Client); ok && h[p].Outcome != Unknown && h[p].Return > op.Call {
-			return fmt.Errorf("linearize: operation %d of client %d is called at %d, while operation %d of the same client lasts until %d: "+
+			return fmt.Errorf("linearize: operation %d of client %d is called at %d, "+
+				"while operation %d of the same client lasts until %d: "+
 				"give concurrent operations different clients", i, op.Client, op.Call, p, h[p].Return)
 		}
 		latest.set(op.Client, i)
@@ -95,12 +97,14 @@ func (op *Operation) validate(valuesOnly bool) error {
 		return err
 	}
 	if op.Return < op.Call && (op.Outcome != Unknown || op.Return != 0) {
-		return fmt.Errorf("it returns at %d, before its call at %d: take all timestamps from one counter", op.Return, op.Call)
+		return fmt.Errorf("it returns at %d, before its call at %d: take all timestamps from one counter",
+			op.Return, op.Call)
 	}
 	switch op.Outcome {
 	case Unknown, Refused:
 		if op.Response != nil {
-			return fmt.Errorf("it is %v but has a response: make the outcome answered, or remove the response", op.Outcome)
+			return fmt.Errorf("it is %v but has a response: make the outcome answered, or remove the response",
+				op.Outcome)
 		}
 		if op.Outcome == Refused && op.Err == nil {
 			return fmt.Errorf("it is refused without an error: name the error, or make the outcome unknown")
@@ -108,7 +112,8 @@ func (op *Operation) validate(valuesOnly bool) error {
 		return nil
 	case Answered:
 		if op.Err != nil {
-			return fmt.Errorf("it is answered but has an error, %w: make the outcome refused if the error is definite, else unknown", op.Err)
+			return fmt.Errorf("it is answered but has an error, %w: "+
+				"make the outcome refused if the error is definite, else unknown", op.Err)
 		}
 		return validateResponse(op.Request, op.Response)
 	}
@@ -157,7 +162,8 @@ func validateTxnResponse(r kv.TxnRequest, resp kv.TxnResponse) error {
 		branch = r.Success
 	}
 	if len(resp.Responses) != len(branch) {
-		return fmt.Errorf("a transaction's branch has %d operations, but %d responses", len(branch), len(resp.Responses))
+		return fmt.Errorf("a transaction's branch has %d operations, but %d responses",
+			len(branch), len(resp.Responses))
 	}
 	for i, op := range branch {
 		if err := validateResponse(op, resp.Responses[i]); err != nil {
@@ -167,18 +173,20 @@ func validateTxnResponse(r kv.TxnRequest, resp kv.TxnResponse) error {
 	return nil
 }
 
-// validateRequest returns an error for requests that the specification does not cover: alarms and, if valuesOnly is set,
-// requests that depend on revisions.
+// validateRequest returns an error for requests that the specification does not cover: alarms and, if valuesOnly is
+// set, requests that depend on revisions.
 func validateRequest(r kv.Request, valuesOnly bool) error {
 	switch r := r.(type) {
 	case nil:
 		return fmt.Errorf("it has no request")
 	case kv.RangeRequest:
-		if valuesOnly && (r.Revision > 0 || spec.HasRevisionBounds(&r) || r.Target != kv.SortByKey && r.Target != kv.SortByValue) {
+		if valuesOnly &&
+			(r.Revision > 0 || spec.HasRevisionBounds(&r) || r.Target != kv.SortByKey && r.Target != kv.SortByValue) {
 			return fmt.Errorf("%q contains a revision, which can't be checked by values alone", r)
 		}
 	case kv.PutRequest, kv.DeleteRangeRequest, kv.CompactRequest,
-		kv.LeaseGrantRequest, kv.LeaseRevokeRequest, kv.LeaseKeepAliveRequest, kv.LeaseTimeToLiveRequest, kv.LeaseListRequest:
+		kv.LeaseGrantRequest, kv.LeaseRevokeRequest, kv.LeaseKeepAliveRequest,
+		kv.LeaseTimeToLiveRequest, kv.LeaseListRequest:
 	case kv.TxnRequest:
 		return validateTxnRequest(r, valuesOnly)
 	case kv.AlarmRequest:
@@ -194,7 +202,8 @@ func validateTxnRequest(r kv.TxnRequest, valuesOnly bool) error {
 		for _, c := range r.Compare {
 			byNumber := c.Target == kv.TargetCreate || c.Target == kv.TargetMod || c.Target == kv.TargetVersion
 			if byNumber && c.Number != 0 {
-				return fmt.Errorf("%q compares a revision or version, which can't be checked by values alone: only 0 is allowed, for a missing key", r)
+				return fmt.Errorf("%q compares a revision or version, which can't be checked by values alone: "+
+					"only 0 is allowed, for a missing key", r)
 			}
 		}
 	}

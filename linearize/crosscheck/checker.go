@@ -83,7 +83,8 @@ func (a *porcupineAdapter[S, I, O]) partitions() (all [][]porcupine.Operation) {
 	index := map[string]int{}
 	for i := range a.history {
 		e := &a.history[i]
-		if e.Outcome == linearize.Refused || e.Outcome == linearize.Unknown && a.ReadOnly != nil && a.ReadOnly(e.Input, nil) {
+		if e.Outcome == linearize.Refused ||
+			e.Outcome == linearize.Unknown && a.ReadOnly != nil && a.ReadOnly(e.Input, nil) {
 			continue
 		}
 		name := a.partitionOf(e.Input)
@@ -250,7 +251,8 @@ func (c *Checker) withoutLookAhead(ops []porcupine.Operation, longest *partialLi
 		return longest
 	}
 	defer func(b budget.Budget) { c.budget = b }(c.budget)
-	c.lookAhead, c.budget = false, budget.Budget{Limit: 10 * (c.budget.Steps + budget.YieldInterval), Poll: c.budget.Poll}
+	c.lookAhead = false
+	c.budget = budget.Budget{Limit: 10 * (c.budget.Steps + budget.YieldInterval), Poll: c.budget.Poll}
 	if result, longer := c.search(ops, math.MaxInt64); result == linearize.Violation {
 		return longer
 	}
@@ -278,7 +280,9 @@ func (c *Checker) describeViolation(v *linearize.Verdict, ops []porcupine.Operat
 	for _, i := range v.Order {
 		linearized[i] = true
 	}
-	rest := slices.DeleteFunc(slices.Clone(ops), func(op porcupine.Operation) bool { return linearized[op.Input.(int)] })
+	rest := slices.DeleteFunc(slices.Clone(ops), func(op porcupine.Operation) bool {
+		return linearized[op.Input.(int)]
+	})
 	first := slices.MinFunc(rest, func(a, b porcupine.Operation) int { return cmp.Compare(a.Return, b.Return) })
 	v.Conflict = []int{first.Input.(int)}
 	v.Reason = fmt.Sprintf("the longest partial linearization has %d of %d operations, "+

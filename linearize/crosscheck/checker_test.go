@@ -56,7 +56,9 @@ func TestPorcupinePanicReachesCaller(t *testing.T) {
 		}
 	}()
 	m := linearize.Model[int, int, int]{Step: func(int, int, *int) (int, bool) { panic("step") }}
-	ForModel(m, []linearize.Event[int, int]{{Outcome: linearize.Answered}, {Outcome: linearize.Answered}}).Check(linearize.Options{})
+	ForModel(m, []linearize.Event[int, int]{
+		{Outcome: linearize.Answered}, {Outcome: linearize.Answered},
+	}).Check(linearize.Options{})
 }
 
 func TestAgreement(t *testing.T) {
@@ -75,7 +77,10 @@ func TestAgreement(t *testing.T) {
 }
 
 func TestPorcupineNamesTheStaleRead(t *testing.T) {
-	h := linearize.History{kvtest.Answered(1, 1, 2, kvtest.Put("a", "1"), kvtest.PutOK(2)), kvtest.Answered(1, 3, 4, kvtest.Get("a"), kvtest.NotFound(1))}
+	h := linearize.History{
+		kvtest.Answered(1, 1, 2, kvtest.Put("a", "1"), kvtest.PutOK(2)),
+		kvtest.Answered(1, 3, 4, kvtest.Get("a"), kvtest.NotFound(1)),
+	}
 	if v := ForStore(h).Check(linearize.Options{}); v.Result != linearize.Violation || v.Conflict[0] != 1 {
 		t.Error(v)
 	}

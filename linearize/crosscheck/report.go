@@ -62,7 +62,11 @@ func (c Report) String() string {
 	if c.Porcupine.Err != nil {
 		return fmt.Sprintf("porcupine could not check the history: %v", c.Porcupine.Err)
 	}
-	is := [...]string{linearize.Undecided: "undecided", linearize.Linearizable: "linearizable", linearize.Violation: "not linearizable"}
+	is := [...]string{
+		linearize.Undecided:    "undecided",
+		linearize.Linearizable: "linearizable",
+		linearize.Violation:    "not linearizable",
+	}
 	switch c.Agreement() {
 	case Agreed:
 		return "Castaway's checker and porcupine agree that the history is " + is[c.Main]

@@ -90,7 +90,8 @@ func newStoreChecker(h linearize.History, valuesOnly bool) *Checker {
 		Step: m.step, Equal: storeState.equal, Hash: storeState.hash,
 		Describe: func(i int, _ *struct{}) string { return h[i].Describe() },
 	}
-	if valuesOnly && !slices.ContainsFunc(h, func(op linearize.Operation) bool { return spec.SingleKey(op.Request) == "" }) {
+	spansKeys := func(op linearize.Operation) bool { return spec.SingleKey(op.Request) == "" }
+	if valuesOnly && !slices.ContainsFunc(h, spansKeys) {
 		model.Partition = func(i int) string { return spec.SingleKey(h[i].Request) }
 	}
 	m.checker = ForModel(model, events)
@@ -107,7 +108,9 @@ func (m *storeModel) add(i int, counts *linearize.Verdict) linearize.Event[int, 
 		return skipped
 	}
 	counts.Count(op.Outcome)
-	e := linearize.Event[int, struct{}]{Client: op.Client, Call: op.Call, Return: op.Return, Input: i, Outcome: op.Outcome}
+	e := linearize.Event[int, struct{}]{
+		Client: op.Client, Call: op.Call, Return: op.Return, Input: i, Outcome: op.Outcome,
+	}
 	switch {
 	case op.Outcome == linearize.Answered:
 		m.revisions = append(m.revisions, op.Response.At())
@@ -191,7 +194,8 @@ func (m *storeModel) run(s storeState, v *storeVersion, op *linearize.Operation)
 		return nil
 	}
 	next := m.derive(v, storeChange{op: op, grantsUntil: s.grantsUntil})
-	if next == nil || op.Outcome == linearize.Unknown && next == v || next.id.revision > v.id.revision && !m.mayAdvance(s, v) {
+	if next == nil || op.Outcome == linearize.Unknown && next == v ||
+		next.id.revision > v.id.revision && !m.mayAdvance(s, v) {
 		return nil
 	}
 	return next

@@ -60,7 +60,8 @@ func (p *result) violatef(operations []int, revision kv.Revision, message string
 	if p.Result == linearize.Violated {
 		return
 	}
-	p.Result, p.Operations, p.Revision, p.Reason = linearize.Violated, operations, revision, fmt.Sprintf(message, args...)
+	p.Result, p.Reason = linearize.Violated, fmt.Sprintf(message, args...)
+	p.Operations, p.Revision = operations, revision
 }
 
 // finish ends a check and returns its outcome. missing names the input that it lacked, if any.

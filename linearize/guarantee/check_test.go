@@ -23,7 +23,9 @@ func validRecord(seed uint64) *Record {
 	now := int64(0)
 	add := func(req kv.Request, served Process, outcome linearize.Outcome, resp kv.Response, err error) int {
 		now += 2
-		r.History = append(r.History, linearize.Operation{Client: 1, Call: now, Return: now + 1, Request: req, Outcome: outcome, Response: resp, Err: err})
+		r.History = append(r.History, linearize.Operation{
+			Client: 1, Call: now, Return: now + 1, Request: req, Outcome: outcome, Response: resp, Err: err,
+		})
 		r.ServedBy = append(r.ServedBy, served)
 		return len(r.History) - 1
 	}
@@ -38,7 +40,7 @@ func validRecord(seed uint64) *Record {
 				Compare: []kv.Compare{{Key: key, Target: kv.TargetVersion, Operator: kv.Greater, Number: 1}},
 				Success: []kv.Request{kvtest.Put(key, fmt.Sprint(n)), kvtest.Put("z", fmt.Sprint(n))},
 			}
-		case 2: // a lagging member responses
+		case 2: // a serializable read from a lagging member
 			m := choose(3)
 			lag[m] += kv.Revision(choose(int(s.Revision()-lag[m]) + 1))
 			get := kv.RangeRequest{Span: kv.Span{Key: key}, Serializable: true}
@@ -51,7 +53,7 @@ func validRecord(seed uint64) *Record {
 			resp.Revision = lag[m]
 			add(get, Process{uint64(m + 1), 1}, linearize.Answered, resp, nil)
 			continue
-		case 3: // the past, the future
+		case 3: // a read of a past or future revision
 			get := kv.RangeRequest{Span: kv.Span{Key: key}, Revision: kv.Revision(1 + choose(int(s.Revision())+3))}
 			if err := s.Apply(get); err != nil {
 				add(get, Process{1, 1}, linearize.Refused, nil, err)
@@ -82,11 +84,13 @@ func validRecord(seed uint64) *Record {
 	r.addWatch(Watch{Name: "all", Span: kv.Prefix(""), From: 2, PrevKV: true, Drained: true}, choose)
 	r.addWatch(Watch{Name: "a", Span: kv.Span{Key: "a"}, From: 5, NoDelete: true, Drained: true}, choose)
 	r.Compactions = []MemberCompaction{{Process{1, 1}, 3}, {Process{2, 1}, 3}, {Process{1, 1}, 8}, {Process{1, 2}, 3}}
-	r.Hashes = []MemberHash{{Process{1, 1}, 9, 3, 7}, {Process{2, 1}, 9, 3, 7}, {Process{1, 1}, 9, 8, 5}, {Process{1, 1}, 10, 8, 6}}
+	r.Hashes = []MemberHash{
+		{Process{1, 1}, 9, 3, 7}, {Process{2, 1}, 9, 3, 7}, {Process{1, 1}, 9, 8, 5}, {Process{1, 1}, 10, 8, 6},
+	}
 	return r
 }
 
-// addWatch delivers what a watch asks for.
+// addWatch adds a watch that has received the correct events, in random batches.
 func (r *Record) addWatch(w Watch, choose kvtest.Chooser) {
 	t := newReplayedLog(r.Applied, nil)
 	c := watchChecker{Watch: &w, replayedLog: t}
@@ -138,12 +142,13 @@ func TestEmptyRecordIsNotChecked(t *testing.T) {
 	}
 }
 
-// findOp returns the first operation of a kind.
+// findOp returns the index of the first operation that satisfies a predicate, or −1.
 func (r *Record) findOp(which func(*linearize.Operation) bool) int {
 	return slices.IndexFunc(r.History, func(op linearize.Operation) bool { return which(&op) })
 }
 
-// corruption is a way to break a good record, with the check that must find it and words of its reason.
+// corruption modifies a valid record. It names the guarantee that must then be violated, and a substring of the
+// reason.
 type corruption struct {
 	name   string
 	check  linearize.PropertyName
@@ -183,19 +188,19 @@ var corruptions = []corruption{
 		}
 		return false
 	}},
-	{"another past", ExplicitRevisions, "not what the store held at revision", func(r *Record) bool {
+	{"a wrong value at an old revision", ExplicitRevisions, "not what the store held at revision", func(r *Record) bool {
 		return kvtest.CorruptRead(r.History, func(op *linearize.Operation) bool {
 			get, ok := op.Request.(kv.RangeRequest)
 			return ok && get.Revision > 0
 		})
 	}},
-	{"compacted that was not", ExplicitRevisions, "nothing above revision", func(r *Record) bool {
+	{"a false ErrCompacted", ExplicitRevisions, "nothing above revision", func(r *Record) bool {
 		r.History = append(r.History, linearize.Operation{
 			Call: 1000, Return: 1001, Request: kv.RangeRequest{Span: kv.Span{Key: "a"}, Revision: 9}, Outcome: linearize.Refused, Err: kv.ErrCompacted,
 		})
 		return true
 	}},
-	{"a future that was past", ExplicitRevisions, "had returned before", func(r *Record) bool {
+	{"a false ErrFutureRevision", ExplicitRevisions, "had returned before", func(r *Record) bool {
 		r.History = append(r.History, linearize.Operation{
 			Call: 1000, Return: 1001, Request: kv.RangeRequest{Span: kv.Span{Key: "a"}, Revision: 2}, Outcome: linearize.Refused, Err: kv.ErrFutureRevision,
 		})
@@ -226,7 +231,7 @@ var corruptions = []corruption{
 		r.findBatch(1).Events[0].KV.Value += "?"
 		return true
 	}},
-	{"another pair before", WatchIsComplete, "wrong previous pair", func(r *Record) bool {
+	{"a wrong previous pair", WatchIsComplete, "wrong previous pair", func(r *Record) bool {
 		for _, b := range r.Watches[0].Batches {
 			for k := range b.Events {
 				if b.Events[k].Prev != nil {
@@ -268,7 +273,7 @@ var corruptions = []corruption{
 		w.FirstUnseen = 2
 		return newWatchChecker(w, newReplayedLog(r.Applied, nil), &result{}).checkStart() == false
 	}},
-	{"ended without need", WatchIsComplete, "although it only needed revisions from", func(r *Record) bool {
+	{"canceled without a compaction", WatchIsComplete, "although it only needed revisions from", func(r *Record) bool {
 		w := &r.Watches[0]
 		w.Batches = append(w.Batches, Batch{Compacted: 8})
 		return true
@@ -294,7 +299,7 @@ var corruptions = []corruption{
 		}
 		return false
 	}},
-	{"a lie", Honesty, "but the log has it", func(r *Record) bool {
+	{"a refused write in the log", Honesty, "but the log has it", func(r *Record) bool {
 		a := &r.Applied[len(r.Applied)-1]
 		op := &r.History[a.Op]
 		op.Outcome, op.Response, op.Err = linearize.Refused, nil, kv.ErrTimeout
@@ -315,7 +320,7 @@ func (r *Record) findBatch(n int) *Batch {
 func TestCorruptionsAreDetected(t *testing.T) {
 	for _, name := range Names() {
 		if !slices.ContainsFunc(corruptions, func(e corruption) bool { return e.check == name }) {
-			t.Errorf("no enemy breaks %q: add one to enemies", name)
+			t.Errorf("no corruption violates %q: add one to corruptions", name)
 		}
 	}
 	for _, e := range corruptions {
@@ -331,34 +336,44 @@ func TestCorruptionsAreDetected(t *testing.T) {
 					return p.Name == e.check && p.Result == linearize.Violated && strings.Contains(p.Reason, e.reason)
 				})
 				if !found {
-					t.Fatalf("seed %d: %v; want that %s is broken: %q", seed, Check(r), e.check, e.reason)
+					t.Fatalf("seed %d: %v; want that %s is violated: %q", seed, Check(r), e.check, e.reason)
 				}
 			}
 			if planted == 0 {
-				t.Error("the enemy was never planted")
+				t.Error("the corruption never applied")
 			}
 		})
 	}
 }
 
-// A watch whose next revision was given up may be ended, also if that revision had
-// nothing for it: whoever ended it could not know any more.
+// A watch may be canceled if its next revision is compacted, even if that revision had no matching event.
 func TestWatchEndedByCompaction(t *testing.T) {
 	put := func(index uint64, key string) linearize.AppliedEntry {
-		return linearize.AppliedEntry{Index: index, Revision: kv.Revision(index + 1), Op: -1, Request: kv.PutRequest{Key: key, Value: "v"}, Changed: true}
+		return linearize.AppliedEntry{
+			Index:    index,
+			Revision: kv.Revision(index + 1),
+			Op:       -1,
+			Request:  kv.PutRequest{Key: key, Value: "v"},
+			Changed:  true,
+		}
 	}
 	applied := []linearize.AppliedEntry{
 		put(1, "other"), put(2, "other"), put(3, "mine"),
 		{Index: 4, Revision: 4, Op: -1, Request: kv.CompactRequest{Revision: 4}},
 	}
 	for _, test := range []struct {
-		told kv.Revision
-		want linearize.PropertyResult
+		progress kv.Revision
+		want     linearize.PropertyResult
 	}{{1, linearize.Holds}, {2, linearize.Holds}, {3, linearize.Violated}} {
-		watch := Watch{Name: "w", Span: kv.Span{Key: "mine"}, From: 1, Batches: []Batch{{Revision: test.told, Progress: true}, {Compacted: 4}}}
+		watch := Watch{
+			Name:    "w",
+			Span:    kv.Span{Key: "mine"},
+			From:    1,
+			Batches: []Batch{{Revision: test.progress, Progress: true}, {Compacted: 4}},
+		}
 		for _, p := range Check(&Record{Applied: applied, Watches: []Watch{watch}}) {
 			if p.Name == WatchIsComplete && p.Result != test.want {
-				t.Errorf("told of all up to %d: %v", test.told, p)
+				t.Errorf("after a progress notification of %d: %v", test.progress, p)
 			}
 		}
 	}

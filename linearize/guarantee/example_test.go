@@ -8,13 +8,14 @@ import (
 	"github.com/castaway-kv/castaway/linearize/guarantee"
 )
 
-// This example shows a check beyond linearizability: an acknowledged write is missing in
-// the log.
+// An acknowledged write is missing from the log.
 func ExampleCheck() {
 	put := kv.PutRequest{Key: "x", Value: "1"}
 	record := guarantee.Record{
 		History: linearize.History{{
-			Client: 1, Call: 1, Return: 2, Request: put, Outcome: linearize.Answered, Response: kv.PutResponse{Header: kv.Header{Revision: 2}},
+			Client: 1, Call: 1, Return: 2, Request: put, Outcome: linearize.Answered, Response: kv.PutResponse{
+				Header: kv.Header{Revision: 2},
+			},
 		}},
 		Applied: []linearize.AppliedEntry{},
 	}

@@ -101,7 +101,9 @@ func (inc *Incremental) suspectf(message string, args ...any) {
 
 // Call records that an operation begins. op is its index in the history.
 func (inc *Incremental) Call(op int, call int64) {
-	inc.inFlight = append(inc.inFlight, inFlightOp{op: op, call: call, minPosition: inc.maxPosition, minRevision: inc.maxRevision})
+	inc.inFlight = append(inc.inFlight, inFlightOp{
+		op: op, call: call, minPosition: inc.maxPosition, minRevision: inc.maxRevision,
+	})
 }
 
 // Apply records the next log entry, when the first member applies it.
@@ -112,7 +114,8 @@ func (inc *Incremental) Apply(a *linearize.AppliedEntry) {
 	inc.recent = append(inc.recent, recentEntry{a.Request, mark, inc.store.Revision()})
 	changed := inc.store.Revision() != before
 	if a.Changed != changed || changed && a.Revision != 0 && a.Revision != inc.store.Revision() {
-		inc.suspectf("log entry %d claims to have created revision %d, but by the specification it creates %s", a.Index, a.Revision, formatNewRevision(changed, inc.store.Revision()))
+		inc.suspectf("log entry %d claims to have created revision %d, but by the specification it creates %s",
+			a.Index, a.Revision, formatNewRevision(changed, inc.store.Revision()))
 	}
 	if c, ok := a.Request.(kv.CompactRequest); ok && err == nil {
 		inc.watchLog.compactions = []appliedCompaction{{inc.entries, c.Revision}}
@@ -201,7 +204,8 @@ func (inc *Incremental) Return(op int, o *linearize.Operation, by Process) {
 		fits = at > 0
 	}
 	if !fits {
-		inc.suspectf("operation %d (%s) was %v in a way that contradicts the log", op, format.Shorten(o.Request.String()), o.Outcome)
+		inc.suspectf("operation %d (%s) was %v in a way that contradicts the log",
+			op, format.Shorten(o.Request.String()), o.Outcome)
 	}
 }
 
@@ -258,7 +262,9 @@ func (inc *Incremental) entriesToReach(r kv.Revision) int {
 	if r <= inc.baseRevision {
 		return 0
 	}
-	n, _ := slices.BinarySearchFunc(inc.recent, r, func(x recentEntry, r kv.Revision) int { return int(x.revision - r) })
+	n, _ := slices.BinarySearchFunc(inc.recent, r, func(x recentEntry, r kv.Revision) int {
+		return int(x.revision - r)
+	})
 	return n + 1
 }
 
@@ -270,8 +276,8 @@ func (inc *Incremental) revisionAfter(k int) kv.Revision {
 	return inc.baseRevision
 }
 
-// matchesAfterEntry reports whether an operation's response matches the store after log entry k. It undoes the later entries
-// for the comparison and then applies them again.
+// matchesAfterEntry reports whether an operation's response matches the store after log entry k. It undoes the later
+// entries for the comparison and then applies them again.
 func (inc *Incremental) matchesAfterEntry(k int, o *linearize.Operation) bool {
 	n := k - inc.droppedEntries()
 	if n < 0 {
@@ -333,16 +339,19 @@ func (inc *Incremental) storeAt(r kv.Revision) *spec.Store {
 	}
 	for inc.oldStore.Revision() < r {
 		inc.oldStoreEntries++
-		inc.oldStore.ApplyLogged(inc.Log(inc.oldStoreEntries).Request) //nolint:errcheck // a replay has the same result as the first time
+		entry := inc.Log(inc.oldStoreEntries)
+		inc.oldStore.ApplyLogged(entry.Request) //nolint:errcheck // a replay has the same result as the first time
 	}
 	return inc.oldStore
 }
 
-// checkMonotonicRead records a serializable read, and reports whether its revision is at least that of every such read that the
-// same process had returned before the call.
+// checkMonotonicRead records a serializable read, and reports whether its revision is at least that of every such
+// read that the same process had returned before the call.
 func (inc *Incremental) checkMonotonicRead(u *inFlightOp, o *linearize.Operation, by Process) bool {
 	reads := inc.serializableReads[by]
-	n, _ := slices.BinarySearchFunc(reads, u.call, func(x serializableRead, call int64) int { return int(x.returned - call) })
+	n, _ := slices.BinarySearchFunc(reads, u.call, func(x serializableRead, call int64) int {
+		return int(x.returned - call)
+	})
 	r := o.Response.At()
 	if n > 0 && reads[n-1].revision > r {
 		return false

@@ -69,7 +69,8 @@ func (log *replayedLog) indexEntry(k int, s *spec.Store, before kv.Revision, err
 	}
 	if log.mismatch == nil && (a.Changed != changed || changed && a.Revision != 0 && a.Revision != s.Revision()) {
 		log.mismatch = &result{}
-		log.mismatch.violatef(opsOf(a), s.Revision(), "log entry %d (%s) claims to have created revision %d, but by the specification it creates %s",
+		log.mismatch.violatef(opsOf(a), s.Revision(),
+			"log entry %d (%s) claims to have created revision %d, but by the specification it creates %s",
 			a.Index, format.Shorten(a.Request.String()), a.Revision, formatNewRevision(changed, s.Revision()))
 	}
 }
@@ -93,7 +94,7 @@ func opsOf(a *linearize.AppliedEntry) []int {
 func (log *replayedLog) checkAppliedLog() linearize.Property {
 	p := result{Name: AppliedLog, Checked: len(log.applied)}
 	if log.mismatch != nil {
-		p.Result, p.Operations, p.Revision, p.Reason = linearize.Violated, log.mismatch.Operations, log.mismatch.Revision, log.mismatch.Reason
+		p.violatef(log.mismatch.Operations, log.mismatch.Revision, "%s", log.mismatch.Reason)
 	}
 	return p.finish(log.missingInput())
 }

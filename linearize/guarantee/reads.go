@@ -10,8 +10,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// checkSerializableReads checks that a serializable read with header revision r shows the store at r, which may be stale,
-// and that r never decreases within one incarnation of a member.
+// checkSerializableReads checks that a serializable read with header revision r shows the store at r, which may be
+// stale, and that r never decreases within one incarnation of a member.
 func checkSerializableReads(r *Record, log *replayedLog) linearize.Property {
 	p := result{Name: SerializableReads}
 	var reads []int
@@ -43,7 +43,8 @@ func (r *Record) checkReadContents(reads []int, log *replayedLog, p *result) {
 			i := byRevision[next]
 			mark := s.Mark()
 			if s.Revision() != h[i].Response.At() || !s.Step(h[i].Request, h[i].Response) {
-				p.violatef([]int{i}, h[i].Response.At(), "%s is not what the store held at that revision", h.Describe(i))
+				p.violatef([]int{i}, h[i].Response.At(), "%s is not what the store held at that revision",
+					h.Describe(i))
 			}
 			s.Undo(mark)
 		}
@@ -52,7 +53,8 @@ func (r *Record) checkReadContents(reads []int, log *replayedLog, p *result) {
 	log.replay(func(_ int, s *spec.Store) { checkReadsUpTo(s) })
 	if next < len(byRevision) {
 		i := byRevision[next]
-		p.violatef([]int{i}, h[i].Response.At(), "%s names a revision that the log never reached: it ends at %d", h.Describe(i), log.lastRevision())
+		p.violatef([]int{i}, h[i].Response.At(), "%s names a revision that the log never reached: it ends at %d",
+			h.Describe(i), log.lastRevision())
 	}
 }
 
@@ -83,7 +85,8 @@ func (r *Record) checkMonotonicReads(reads []int, p *result) {
 				}
 			}
 			if newest >= 0 && h[newest].Response.At() > h[i].Response.At() {
-				p.violatef([]int{newest, i}, h[i].Response.At(), "member %d went back to an older revision without a restart: %s came before %s",
+				p.violatef([]int{newest, i}, h[i].Response.At(),
+					"member %d went back to an older revision without a restart: %s came before %s",
 					process.Member, h.Describe(newest), h.Describe(i))
 			}
 		}
@@ -134,11 +137,13 @@ func (r *Record) checkPastReads(reads []int, log *replayedLog, p *result) {
 	for _, i := range reads {
 		get := h[i].Request.(kv.RangeRequest)
 		if get.Revision > last.Revision() {
-			p.violatef([]int{i}, get.Revision, "%s reads a revision that the log never reached: it ends at %d", h.Describe(i), last.Revision())
+			p.violatef([]int{i}, get.Revision, "%s reads a revision that the log never reached: it ends at %d",
+				h.Describe(i), last.Revision())
 			continue
 		}
 		if !last.MatchesRange(get, h[i].Response) {
-			p.violatef([]int{i}, get.Revision, "%s is not what the store held at revision %d", h.Describe(i), get.Revision)
+			p.violatef([]int{i}, get.Revision, "%s is not what the store held at revision %d",
+				h.Describe(i), get.Revision)
 		}
 	}
 }
@@ -165,7 +170,8 @@ func (r *Record) checkFutureRevisionError(i int, get kv.RangeRequest, p *result)
 	for k := range r.History {
 		op := &r.History[k]
 		if op.Outcome == linearize.Answered && op.Return < r.History[i].Call && op.Response.At() >= get.Revision {
-			p.violatef([]int{k, i}, get.Revision, "%s, but %s had returned before", r.History.Describe(i), r.History.Describe(k))
+			p.violatef([]int{k, i}, get.Revision, "%s, but %s had returned before",
+				r.History.Describe(i), r.History.Describe(k))
 			return
 		}
 	}

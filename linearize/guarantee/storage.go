@@ -62,12 +62,14 @@ func checkDurability(r *Record, log *replayedLog) linearize.Property {
 		}
 		at := op.Response.At()
 		if at < 2 || at > log.lastRevision() {
-			p.violatef([]int{i}, at, "%s was acknowledged, but the log ends at revision %d", r.History.Describe(i), log.lastRevision())
+			p.violatef([]int{i}, at, "%s was acknowledged, but the log ends at revision %d",
+				r.History.Describe(i), log.lastRevision())
 			continue
 		}
 		a := &log.applied[log.entryOfRevision[at-2]]
 		if a.Op != i && a.Op >= 0 || !spec.SameRequest(a.Request, op.Request) {
-			p.violatef(append([]int{i}, opsOf(a)...), at, "%s was acknowledged, but in the log that revision was made by %s",
+			p.violatef(append([]int{i}, opsOf(a)...), at,
+				"%s was acknowledged, but in the log that revision was made by %s",
 				r.History.Describe(i), format.Shorten(a.Request.String()))
 		}
 	}
@@ -98,7 +100,8 @@ func checkHonesty(r *Record) linearize.Property {
 	})
 	if at >= 0 {
 		a := &r.Applied[at]
-		p.violatef([]int{a.Op}, a.Revision, "%s (%v), but the log has it at index %d", r.History.Describe(a.Op), r.History[a.Op].Err, a.Index)
+		p.violatef([]int{a.Op}, a.Revision, "%s (%v), but the log has it at index %d",
+			r.History.Describe(a.Op), r.History[a.Op].Err, a.Index)
 	}
 	return p.finish("")
 }

@@ -78,7 +78,9 @@ type watchChecker struct {
 }
 
 func newWatchChecker(x *Watch, log *replayedLog, p *result) *watchChecker {
-	return &watchChecker{Watch: x, replayedLog: log, property: p, next: max(2, x.From), deliveredThrough: max(0, x.From-1)}
+	return &watchChecker{
+		Watch: x, replayedLog: log, property: p, next: max(2, x.From), deliveredThrough: max(0, x.From-1),
+	}
 }
 
 func (w *watchChecker) run() {
@@ -100,7 +102,8 @@ func (w *watchChecker) run() {
 func (w *watchChecker) checkStart() bool {
 	for r := max(w.FirstUnseen, w.firstRevision); w.FirstUnseen > 0 && r < w.From && r <= w.lastRevision(); r++ {
 		if len(w.matchingEvents(r)) > 0 {
-			w.violatef(r, "watch %s continues with revision %d, and its client never learns of revision %d", w.Name, w.From, r)
+			w.violatef(r, "watch %s continues with revision %d, and its client never learns of revision %d",
+				w.Name, w.From, r)
 			return false
 		}
 	}
@@ -135,7 +138,8 @@ func (w *watchChecker) matchingEvents(r kv.Revision) []kv.Event {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(w.events[r-w.firstRevision]), func(e kv.Event) bool {
-		return !spec.SpanContains(w.Span, e.KV.Key) || w.NoPut && e.Kind == kv.EventPut || w.NoDelete && e.Kind == kv.EventDelete
+		return !spec.SpanContains(w.Span, e.KV.Key) || w.NoPut && e.Kind == kv.EventPut ||
+			w.NoDelete && e.Kind == kv.EventDelete
 	})
 }
 
@@ -153,18 +157,21 @@ func (w *watchChecker) checkEvent(e *kv.Event) bool {
 	wanted := w.matchingEvents(w.next)
 	switch {
 	case r < w.next:
-		w.violatef(r, "watch %s gets an event of revision %d twice or too late: it expects revision %d", w.Name, r, w.next)
+		w.violatef(r, "watch %s gets an event of revision %d twice or too late: it expects revision %d",
+			w.Name, r, w.next)
 		return false
 	case r > w.next || len(wanted) == 0:
 		w.violatef(r, "watch %s gets an event of revision %d: %s", w.Name, r, w.explainUnexpectedEvent())
 		return false
 	case r <= w.progress:
-		w.violatef(r, "watch %s gets an event of revision %d after a progress notification of %d", w.Name, r, w.progress)
+		w.violatef(r, "watch %s gets an event of revision %d after a progress notification of %d",
+			w.Name, r, w.progress)
 		return false
 	}
 	want := wanted[w.offset]
 	if e.Kind != want.Kind || e.KV != want.KV {
-		w.violatef(r, "watch %s gets a wrong event at revision %d: %s, but the log contains %s", w.Name, r, formatEvent(e), formatEvent(&want))
+		w.violatef(r, "watch %s gets a wrong event at revision %d: %s, but the log contains %s",
+			w.Name, r, formatEvent(e), formatEvent(&want))
 		return false
 	}
 	if !w.prevKVMatches(e, &want) {
@@ -214,16 +221,19 @@ func (w *watchChecker) checkProgress(r kv.Revision) bool {
 	w.skipUnmatched()
 	w.progress, w.deliveredThrough = max(w.progress, r), max(w.deliveredThrough, r)
 	if w.next <= min(r, w.lastRevision()) {
-		w.violatef(w.next, "watch %s gets a progress notification of revision %d before the events of %d", w.Name, r, w.next)
+		w.violatef(w.next, "watch %s gets a progress notification of revision %d before the events of %d",
+			w.Name, r, w.next)
 		return false
 	}
 	return true
 }
 
-// checkCanceled checks a watch that was canceled by compaction: the next revision that it needed must have been compacted. It
-// is irrelevant whether that revision had a matching event, because the member can no longer know.
+// checkCanceled checks a watch that was canceled by compaction: the next revision that it needed must have been
+// compacted. It is irrelevant whether that revision had a matching event, because the member can no longer know.
 func (w *watchChecker) checkCanceled(compacted kv.Revision) {
 	if needed := w.deliveredThrough + 1; needed >= compacted || !w.isCompacted(compacted-1) {
-		w.violatef(compacted, "watch %s was canceled because of a compaction at %d, although it only needed revisions from %d on", w.Name, compacted, needed)
+		w.violatef(compacted,
+			"watch %s was canceled because of a compaction at %d, although it only needed revisions from %d on",
+			w.Name, compacted, needed)
 	}
 }

@@ -190,7 +190,8 @@ func (r *ednReader) readDispatch(depth int) (any, error) {
 	}
 	if c == '{' {
 		set, err := r.readList('}', depth)
-		slices.SortFunc(set, func(a, b any) int { return cmp.Compare(Text(a), Text(b)) }) // the order of a set has no meaning
+		// Sort the elements, so that equal sets become equal lists.
+		slices.SortFunc(set, func(a, b any) int { return cmp.Compare(Text(a), Text(b)) })
 		return set, err
 	}
 	discard := c == '_'

@@ -23,7 +23,8 @@ func OpenReport(report fs.FS) (*Reader, error) {
 		return nil, err
 	}
 	if len(names) == 0 {
-		return nil, errors.New("there is no client-*/operations.json in this directory: give the directory of one report of etcd's robustness tests")
+		return nil, errors.New("there is no client-*/operations.json in this directory: " +
+			"give the directory of one report of etcd's robustness tests")
 	}
 	m := &etcdMerger{}
 	r := &Reader{format: EtcdReport, nextEntry: m.nextEntry, close: m.close}
@@ -155,7 +156,8 @@ func readEtcdWatchFile(report fs.FS, name string, each func(kv.Event)) error {
 					each(kv.Event{Kind: kv.EventDelete, KV: kv.KeyValue{Key: e.Key, ModRevision: e.Revision}})
 				case e.IsCreate:
 					each(kv.Event{KV: kv.KeyValue{
-						Key: e.Key, Value: e.Value.text(), CreateRevision: e.Revision, ModRevision: e.Revision, Version: 1, Lease: linearize.NotRecorded,
+						Key: e.Key, Value: e.Value.text(), CreateRevision: e.Revision, ModRevision: e.Revision,
+						Version: 1, Lease: linearize.NotRecorded,
 					}})
 				default:
 					each(kv.Event{KV: etcdPair{Key: e.Key, Value: e.Value, ModRevision: e.Revision}.pair()})
@@ -272,7 +274,8 @@ func (v etcdValue) text() string {
 
 func (p etcdPair) pair() kv.KeyValue {
 	return kv.KeyValue{
-		Key: p.Key, Value: p.Value.text(), CreateRevision: linearize.NotRecorded, ModRevision: decodeOptional(p.ModRevision), Version: decodeOptional(p.Version),
+		Key: p.Key, Value: p.Value.text(), CreateRevision: linearize.NotRecorded,
+		ModRevision: decodeOptional(p.ModRevision), Version: decodeOptional(p.Version),
 		Lease: linearize.NotRecorded,
 	}
 }
@@ -349,7 +352,9 @@ func (in *etcdInput) request() (kv.Request, error) {
 }
 
 func (r *etcdRange) request() kv.Request {
-	return kv.RangeRequest{Span: kv.Span{Key: r.Start, End: r.End}, Limit: r.Limit, KeysOnly: r.KeysOnly, Revision: r.Revision}
+	return kv.RangeRequest{
+		Span: kv.Span{Key: r.Start, End: r.End}, Limit: r.Limit, KeysOnly: r.KeysOnly, Revision: r.Revision,
+	}
 }
 
 // request returns the transaction, or the single request in it, because a put or a deletion
@@ -391,7 +396,8 @@ func convertEtcdBranch(changes []etcdTxnOp) ([]kv.Request, error) {
 		case etcdDelete:
 			branch = append(branch, kv.DeleteRangeRequest{Span: kv.Span{Key: c.Delete.Key}})
 		default:
-			return nil, fmt.Errorf("unknown operation %s in a transaction: use %s, %s or %s", quoteExcerpt(c.Type), etcdGet, etcdPut, etcdDelete)
+			return nil, fmt.Errorf("unknown operation %s in a transaction: use %s, %s or %s",
+				quoteExcerpt(c.Type), etcdGet, etcdPut, etcdDelete)
 		}
 	}
 	return branch, nil
@@ -430,7 +436,8 @@ func (op *etcdOperation) txnResponse(h kv.Header) (kv.Response, error) {
 		branch = t.OperationsOnFailure
 	}
 	if len(branch) != len(out.Results) || t.isSingleOp() && out.Failure {
-		return nil, fmt.Errorf("a transaction's branch has %d operations, but %d results", len(branch), len(out.Results))
+		return nil, fmt.Errorf("a transaction's branch has %d operations, but %d results",
+			len(branch), len(out.Results))
 	}
 	changes := func(i int) bool { return branch[i].Type == etcdPut || out.Results[i].Deleted > 0 }
 	now := h

@@ -16,16 +16,21 @@ var (
 		"op", "call", "return", "outcome", "model", "from", "to", "label", "index", "revision",
 	}
 	// ignoredFields are further fields of Jepsen and of castaway run --json.
-	ignoredFields = []string{"time", "node", "thread", "exception", "final?", "member", "called", "returned", "cause", "command"}
+	ignoredFields = []string{
+		"time", "node", "thread", "exception", "final?", "member", "called", "returned", "cause", "command",
+	}
 
 	requestFields = []string{
-		"range", "put", "delete_range", "txn", "compact", "lease_grant", "lease_revoke", "lease_keep_alive", "lease_time_to_live", "lease_list",
+		"range", "put", "delete_range", "txn", "compact", "lease_grant", "lease_revoke",
+		"lease_keep_alive", "lease_time_to_live", "lease_list",
 		"key", "end", "revision", "limit", "order", "sort_by", "keys_only", "count_only", "serializable",
 		"min_mod_revision", "max_mod_revision", "min_create_revision", "max_create_revision",
-		"value", "lease", "prev_kv", "ignore_value", "ignore_lease", "compare", "success", "failure", "target", "operator", "number", "id", "ttl", "keys",
+		"value", "lease", "prev_kv", "ignore_value", "ignore_lease", "compare", "success", "failure",
+		"target", "operator", "number", "id", "ttl", "keys",
 	}
 	responseFields = []string{
-		"revision", "kvs", "more", "count", "prev_kv", "deleted", "prev_kvs", "succeeded", "responses", "id", "ttl", "granted", "granted_ttl", "keys", "leases",
+		"revision", "kvs", "more", "count", "prev_kv", "deleted", "prev_kvs", "succeeded", "responses",
+		"id", "ttl", "granted", "granted_ttl", "keys", "leases",
 		"key", "value", "create_revision", "mod_revision", "version", "lease",
 	}
 )

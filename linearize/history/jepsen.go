@@ -29,7 +29,8 @@ func ednEvents(r *ednReader, independent bool) func() (event, error) {
 		}
 		m, ok := v.(map[string]any)
 		if !ok {
-			return event{}, errorAt(line, "expected a map such as {:process 0, :type :invoke, :f :read, :value nil}, found %s", quoteExcerpt(Text(v)))
+			return event{}, errorAt(line, "expected a map such as {:process 0, :type :invoke, :f :read, :value nil}, "+
+				"found %s", quoteExcerpt(Text(v)))
 		}
 		e, err := parseEDNEvent(m, line)
 		if err == nil && independent {

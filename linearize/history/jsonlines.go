@@ -96,7 +96,8 @@ func (j *jsonReader) nextEntry() (*Entry, error) {
 }
 
 func (j *jsonReader) mixedFormsError() error {
-	return errorAt(j.lineNumber, `"operation" lines and "invoke", "ok", "fail", "info" lines can't be mixed: they count time differently`)
+	return errorAt(j.lineNumber, `"operation" lines and "invoke", "ok", "fail", "info" lines can't be mixed: `+
+		`they count time differently`)
 }
 
 func isEvent(kind string) bool {
@@ -165,7 +166,8 @@ func (j *jsonReader) readMetadata(l *jsonLine) error {
 		j.model = l.Model
 	case "band":
 		if l.From < 0 || l.To < l.From {
-			return fmt.Errorf("a band from %d to %d: it must end after it begins, and timestamps can't be negative", l.From, l.To)
+			return fmt.Errorf("a band from %d to %d: it must end after it begins, and timestamps can't be negative",
+				l.From, l.To)
 		}
 		j.bands = append(j.bands, Band{l.From, l.To, l.Label})
 	case "alarm":
@@ -186,7 +188,8 @@ func (j *jsonReader) readMetadata(l *jsonLine) error {
 		if isIgnoredType(l.Type) {
 			return nil
 		}
-		return fmt.Errorf("unknown type %s: use operation, or invoke, ok, fail and info; or history, band, applied", quoteExcerpt(l.Type))
+		return fmt.Errorf("unknown type %s: use operation, or invoke, ok, fail and info; or history, band, applied",
+			quoteExcerpt(l.Type))
 	}
 	return nil
 }
@@ -228,7 +231,8 @@ func (l *jsonLine) readTimes(e *Entry) error {
 }
 
 func returnBeforeCallError(call, ret int64) error {
-	return fmt.Errorf("it returns at %d, before its call at %d: take all timestamps from one counter or clock", ret, call)
+	return fmt.Errorf("it returns at %d, before its call at %d: take all timestamps from one counter or clock",
+		ret, call)
 }
 
 // readInput reads the request, or the function with its key and value.
@@ -296,7 +300,14 @@ func (j *jsonReader) parseRequest(b json.RawMessage) (kv.Request, error) {
 
 // toEvent converts a line to an event.
 func (j *jsonReader) toEvent(l *jsonLine) (e event, err error) {
-	e = event{line: j.lineNumber, kind: eventType(l.Type), client: scalarText(l.Client), f: l.F, key: scalarText(l.Key), errorText: errorText(l.Error)}
+	e = event{
+		line:      j.lineNumber,
+		kind:      eventType(l.Type),
+		client:    scalarText(l.Client),
+		f:         l.F,
+		key:       scalarText(l.Key),
+		errorText: errorText(l.Error),
+	}
 	if e.client == "" {
 		e.client = scalarText(l.Process)
 		e.fromNemesis = strings.TrimPrefix(e.client, ":") == "nemesis"
@@ -311,7 +322,8 @@ func (j *jsonReader) toEvent(l *jsonLine) (e event, err error) {
 			return e, err
 		}
 		if e.request == nil && e.f == "" {
-			return e, errors.New(`an invoke needs a "request" (of a store with revisions) or an "f" (of a simple model)`)
+			return e, errors.New(`an invoke needs a "request" (of a store with revisions) ` +
+				`or an "f" (of a simple model)`)
 		}
 		e.value, err = l.decodeValue(l.Value)
 		return e, err

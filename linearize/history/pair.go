@@ -59,7 +59,9 @@ type pendingEntry struct {
 }
 
 func newEventPairer(next func() (event, error)) *eventPairer {
-	return &eventPairer{nextEvent: next, inFlight: map[string]*pendingEntry{}, clientIDs: map[string]int{}, openBand: -1}
+	return &eventPairer{
+		nextEvent: next, inFlight: map[string]*pendingEntry{}, clientIDs: map[string]int{}, openBand: -1,
+	}
 }
 
 // nextEntry returns the next operation in the order of calls, or io.EOF.
@@ -105,7 +107,8 @@ func (p *eventPairer) addEvent(e *event) error {
 	}
 	w := p.inFlight[e.client]
 	if w == nil {
-		return errorAt(e.line, "client %s has an %q, but no operation in flight: each needs an \"invoke\" line before it", e.client, e.kind)
+		return errorAt(e.line, "client %s has an %q, but no operation in flight: "+
+			"each needs an \"invoke\" line before it", e.client, e.kind)
 	}
 	if e.f != "" && w.F != "" && e.f != w.F {
 		return errorAt(e.line, "client %s gets a response to %s, but line %d called %s", e.client, e.f, w.Line, w.F)
@@ -122,11 +125,14 @@ func (p *eventPairer) addCall(e *event) error {
 	}
 	if w := p.inFlight[e.client]; w != nil {
 		return errorAt(e.line, "client %s calls while its operation of line %d is in flight: "+
-			"a client has one operation at a time; give concurrent ones different clients, or end one with \"info\" if it has no response", e.client, w.Line)
+			"a client has one operation at a time; "+
+			"give concurrent ones different clients, or end one with \"info\" if it has no response", e.client, w.Line)
 	}
 	w := &pendingEntry{Entry: Entry{
 		Line: e.line, Name: e.client, F: e.f, Key: e.key, Value: e.value,
-		Operation: linearize.Operation{Client: p.clientID(e.client), Call: p.logicalTime, Request: e.request, Outcome: linearize.Unknown},
+		Operation: linearize.Operation{
+			Client: p.clientID(e.client), Call: p.logicalTime, Request: e.request, Outcome: linearize.Unknown,
+		},
 	}}
 	p.inFlight[e.client] = w
 	p.queue = append(p.queue, w)
@@ -169,8 +175,8 @@ func (w *pendingEntry) finish(e *event) error {
 	return nil
 }
 
-// addNemesisEvent processes an event of the fault injector. It ends the current band if endsFault says so, and otherwise
-// starts a new one.
+// addNemesisEvent processes an event of the fault injector. It ends the current band if endsFault says so, and
+// otherwise starts a new one.
 func (p *eventPairer) addNemesisEvent(e *event) {
 	ends := endsFault(e.f)
 	if p.openBand >= 0 && (ends || p.bands[p.openBand].Label != e.f) {

@@ -120,13 +120,19 @@ func peekStart(b *bufio.Reader) ([]byte, error) {
 	switch {
 	case bytes.HasPrefix(head, []byte("\x1f\x8b")):
 		return nil, errorAt(1, "the file is compressed: decompress it with gunzip -c")
-	case bytes.HasPrefix(head, []byte("\xff\xfe")), bytes.HasPrefix(head, []byte("\xfe\xff")), len(head) > 1 && (head[0] == 0) != (head[1] == 0):
+	case isUTF16(head):
 		return nil, errorAt(1, "the file is UTF-16: convert it with iconv -f UTF-16 -t UTF-8")
 	case bytes.HasPrefix(head, []byte(byteOrderMark)):
 		b.Discard(len(byteOrderMark)) //nolint:errcheck // they were just peeked at
 		head = head[len(byteOrderMark):]
 	}
 	return bytes.TrimLeft(head, " \t\r\n"), nil
+}
+
+// isUTF16 reports whether a file starts with a UTF-16 byte order mark or a two-byte ASCII character.
+func isUTF16(head []byte) bool {
+	return bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff")) ||
+		len(head) > 1 && (head[0] == 0) != (head[1] == 0)
 }
 
 const byteOrderMark = "\ufeff"
@@ -145,7 +151,8 @@ func detectFormat(head []byte) (Format, error) {
 	case first == '{' && bytes.HasPrefix(rest, []byte(`"ClientId"`)):
 		return EtcdReport, nil
 	case first == '{' && bytes.HasPrefix(rest, []byte(`"Request"`)):
-		return Detect, errorAt(1, "the watch.json of a report of etcd's robustness tests has no operations: give the directory of the report")
+		return Detect, errorAt(1, "the watch.json of a report of etcd's robustness tests has no operations: "+
+			"give the directory of the report")
 	case first == 0, first == '{' && (len(rest) == 0 || rest[0] == '"' || rest[0] == '}'):
 		return JSONLines, nil
 	case bytes.IndexByte([]byte("{(#;"), first) >= 0:
@@ -178,7 +185,8 @@ func (r *Reader) noOperationsError() error {
 	case EtcdReport:
 		expected = `objects such as {"ClientId":1,"Input":{…},"Call":10,"Output":{…},"Return":20}`
 	}
-	return errorAt(1, "no operations found: looked for %s; the file begins with %s", expected, quoteExcerpt(r.firstLine))
+	return errorAt(1, "no operations found: looked for %s; the file begins with %s",
+		expected, quoteExcerpt(r.firstLine))
 }
 
 // Next returns the next operation, or io.EOF after the last one. Operations are in the

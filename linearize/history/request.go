@@ -207,16 +207,19 @@ func (r *requestJSON) request() (kv.Request, error) {
 		return kv.LeaseListRequest{}, nil
 	}
 	return nil, errors.New(`a request is an object such as {"put": {"key": "x", "value": "1"}}: ` +
-		"range, put, delete_range, txn, compact, lease_grant, lease_revoke, lease_keep_alive, lease_time_to_live or lease_list")
+		"range, put, delete_range, txn, compact, lease_grant, lease_revoke, lease_keep_alive, " +
+		"lease_time_to_live or lease_list")
 }
 
 func (r *rangeJSON) request() (kv.Request, error) {
 	order, err1 := parseAPIEnum("order", r.Order, sortOrders)
 	target, err2 := parseAPIEnum("sort_by", r.Target, sortTargets)
 	return kv.RangeRequest{
-		Span: kv.Span{Key: string(r.Key), End: string(r.End)}, Revision: r.Revision, Limit: r.Limit, Order: order, Target: target,
+		Span: kv.Span{Key: string(r.Key), End: string(r.End)}, Revision: r.Revision,
+		Limit: r.Limit, Order: order, Target: target,
 		KeysOnly: r.KeysOnly, CountOnly: r.CountOnly, Serializable: r.Serializable,
-		MinModRevision: r.MinMod, MaxModRevision: r.MaxMod, MinCreateRevision: r.MinCreate, MaxCreateRevision: r.MaxCreate,
+		MinModRevision: r.MinMod, MaxModRevision: r.MaxMod, MinCreateRevision: r.MinCreate,
+		MaxCreateRevision: r.MaxCreate,
 	}, errors.Join(err1, err2)
 }
 
@@ -229,7 +232,8 @@ func (t *txnJSON) request() (kv.Request, error) {
 			return nil, err
 		}
 		txn.Compare = append(txn.Compare, kv.Compare{
-			Key: string(c.Key), End: string(c.End), Target: target, Operator: operator, Value: string(c.Value), Number: c.Number,
+			Key: string(c.Key), End: string(c.End), Target: target, Operator: operator,
+			Value: string(c.Value), Number: c.Number,
 		})
 	}
 	for _, branch := range []struct {
@@ -260,7 +264,9 @@ func encodeRequest(r kv.Request) (*requestJSON, error) {
 			PrevKV: r.PrevKV, IgnoreValue: r.IgnoreValue, IgnoreLease: r.IgnoreLease,
 		}}, nil
 	case kv.DeleteRangeRequest:
-		return &requestJSON{DeleteRange: &deleteJSON{Key: byteString(r.Key), End: byteString(r.End), PrevKV: r.PrevKV}}, nil
+		return &requestJSON{
+			DeleteRange: &deleteJSON{Key: byteString(r.Key), End: byteString(r.End), PrevKV: r.PrevKV},
+		}, nil
 	case kv.TxnRequest:
 		return encodeTxn(r)
 	case kv.CompactRequest:
@@ -283,7 +289,8 @@ func encodeRange(r kv.RangeRequest) *rangeJSON {
 	j := &rangeJSON{
 		Key: byteString(r.Key), End: byteString(r.End), Revision: r.Revision, Limit: r.Limit,
 		KeysOnly: r.KeysOnly, CountOnly: r.CountOnly, Serializable: r.Serializable,
-		MinMod: r.MinModRevision, MaxMod: r.MaxModRevision, MinCreate: r.MinCreateRevision, MaxCreate: r.MaxCreateRevision,
+		MinMod: r.MinModRevision, MaxMod: r.MaxModRevision, MinCreate: r.MinCreateRevision,
+		MaxCreate: r.MaxCreateRevision,
 	}
 	if r.Order != kv.SortNone {
 		j.Order = r.Order.String()

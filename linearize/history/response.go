@@ -41,7 +41,8 @@ func (id *leaseID) UnmarshalJSON(b []byte) error {
 	}
 	n, err := strconv.ParseInt(digits, base, 64)
 	if err != nil {
-		return fmt.Errorf("%s is not the ID of a lease: use a number, or hexadecimal digits in quotes", quoteExcerpt(string(b)))
+		return fmt.Errorf("%s is not the ID of a lease: use a number, or hexadecimal digits in quotes",
+			quoteExcerpt(string(b)))
 	}
 	*id = leaseID(n)
 	return nil
@@ -56,7 +57,8 @@ type pairJSON struct {
 	Lease          leaseID     `json:"lease,omitempty"`
 }
 
-// decodeOptional decodes a number that can't be 0, such as the version of an existing key: 0 becomes linearize.NotRecorded.
+// decodeOptional decodes a number that can't be 0, such as the version of an existing key: 0 becomes
+// linearize.NotRecorded.
 func decodeOptional[T ~int64](n T) T {
 	if n == 0 {
 		return linearize.NotRecorded
@@ -74,8 +76,9 @@ func encodeOptional[T ~int64](n T) T {
 
 func (p pairJSON) pair() kv.KeyValue {
 	return kv.KeyValue{
-		Key: string(p.Key), Value: string(p.Value), CreateRevision: decodeOptional(p.CreateRevision), ModRevision: decodeOptional(p.ModRevision),
-		Version: decodeOptional(p.Version), Lease: kv.LeaseID(p.Lease),
+		Key: string(p.Key), Value: string(p.Value), CreateRevision: decodeOptional(p.CreateRevision),
+		ModRevision: decodeOptional(p.ModRevision),
+		Version:     decodeOptional(p.Version), Lease: kv.LeaseID(p.Lease),
 	}
 }
 
@@ -125,7 +128,9 @@ func (j *responseJSON) response(r kv.Request) (kv.Response, error) {
 	case kv.LeaseKeepAliveRequest:
 		return kv.LeaseKeepAliveResponse{Header: h, ID: kv.LeaseID(j.ID), TTL: j.TTL}, nil
 	case kv.LeaseTimeToLiveRequest:
-		resp := kv.LeaseTimeToLiveResponse{Header: h, ID: kv.LeaseID(j.ID), TTL: j.TTL, Granted: max(j.Granted, j.GrantedTTL)}
+		resp := kv.LeaseTimeToLiveResponse{
+			Header: h, ID: kv.LeaseID(j.ID), TTL: j.TTL, Granted: max(j.Granted, j.GrantedTTL),
+		}
 		for _, k := range j.Keys {
 			resp.Keys = append(resp.Keys, string(k))
 		}
@@ -146,7 +151,8 @@ func (j *responseJSON) txnResponse(h kv.Header, r kv.TxnRequest) (kv.Response, e
 		branch = r.Success
 	}
 	if len(branch) != len(j.Responses) {
-		return nil, fmt.Errorf("a transaction's branch has %d operations, but %d responses", len(branch), len(j.Responses))
+		return nil, fmt.Errorf("a transaction's branch has %d operations, but %d responses",
+			len(branch), len(j.Responses))
 	}
 	resp := kv.TxnResponse{Header: h, Succeeded: j.Succeeded}
 	for i := range branch {
@@ -160,7 +166,14 @@ func (j *responseJSON) txnResponse(h kv.Header, r kv.TxnRequest) (kv.Response, e
 }
 
 func encodePair(p kv.KeyValue) pairJSON {
-	return pairJSON{byteString(p.Key), byteString(p.Value), encodeOptional(p.CreateRevision), encodeOptional(p.ModRevision), encodeOptional(p.Version), leaseID(p.Lease)}
+	return pairJSON{
+		byteString(p.Key),
+		byteString(p.Value),
+		encodeOptional(p.CreateRevision),
+		encodeOptional(p.ModRevision),
+		encodeOptional(p.Version),
+		leaseID(p.Lease),
+	}
 }
 
 func encodePairs(list []kv.KeyValue) []pairJSON {

@@ -13,10 +13,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// busyHistory returns a history of clients that are always busy, etcd-like: half of the
-// operations write, values are unique, an operation takes effect at a moment
-// between its call and its return, and some have no response; the log tells what
-// of those happened.
+// busyHistory returns a linearizable history and its applied log. Every client always has a request in flight, about
+// half of them write unique values, and unknown is the percentage without a response.
 func busyHistory(seed uint64, operations, clients, keys, unknown int) (linearize.History, []linearize.AppliedEntry) {
 	choose := kvtest.Seeded(seed)
 	store := spec.New(spec.Options{})
@@ -68,7 +66,9 @@ func busyHistory(seed uint64, operations, clients, keys, unknown int) (linearize
 			}
 			index++
 			if store.Revision() != before {
-				applied = append(applied, linearize.AppliedEntry{Index: index, Revision: store.Revision(), Op: inflight[client], Request: op.Request, Changed: true})
+				applied = append(applied, linearize.AppliedEntry{
+					Index: index, Revision: store.Revision(), Op: inflight[client], Request: op.Request, Changed: true,
+				})
 			}
 		}
 		now++
@@ -120,8 +120,8 @@ func BenchmarkWithoutLog(b *testing.B) {
 	}
 }
 
-// Porcupine alone, on the same kind of history: without the slots that revisions
-// give. It doesn't finish; the metric says so.
+// For comparison: porcupine without the revision order. The metric "finished" is the share of runs that don't time
+// out.
 func BenchmarkPorcupineAlone(b *testing.B) {
 	for _, n := range []int{100, 1000} {
 		b.Run(fmt.Sprintf("clients=64/operations=%d", n), func(b *testing.B) {
@@ -137,8 +137,7 @@ func BenchmarkPorcupineAlone(b *testing.B) {
 	}
 }
 
-// porcupineAlone gives a history to porcupine as it is: an operation without an
-// response lasts to the end.
+// porcupineAlone passes a history to porcupine unchanged. Operations with an unknown outcome return at the end.
 func porcupineAlone(h linearize.History, timeout time.Duration) porcupine.CheckResult {
 	tree := newStateTree(h, spec.Options{})
 	end := int64(2 * len(h))
@@ -160,7 +159,14 @@ func porcupineAlone(h linearize.History, timeout time.Duration) porcupine.CheckR
 				tree.store.Undo(mark)
 				return false, s
 			}
-			next := &stateNode{tree: tree, parent: s.(*stateNode), op: i, depth: s.(*stateNode).depth + 1, revision: tree.store.Revision(), digest: tree.store.Digest()}
+			next := &stateNode{
+				tree:     tree,
+				parent:   s.(*stateNode),
+				op:       i,
+				depth:    s.(*stateNode).depth + 1,
+				revision: tree.store.Revision(),
+				digest:   tree.store.Digest(),
+			}
 			tree.path, tree.marks = append(tree.path, next), append(tree.marks, mark)
 			return true, next
 		},

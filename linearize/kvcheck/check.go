@@ -81,7 +81,8 @@ func (c *checker) search() {
 		v.Rationale += fmt.Sprintf("; a search chose the operations that created %s", c.formatGaps())
 	}
 	total := c.budget.Limit
-	canFallBack := len(c.gaps) > 0 && !c.hasRevisionless && !c.hasUnknownGrant && len(c.order)+len(c.unknownWrites) <= maxFallbackOps
+	canFallBack := len(c.gaps) > 0 && !c.hasRevisionless && !c.hasUnknownGrant &&
+		len(c.order)+len(c.unknownWrites) <= maxFallbackOps
 	if canFallBack {
 		c.budget.Limit = min(total, linearize.DefaultSteps(len(c.history))/2)
 	}
@@ -91,15 +92,17 @@ func (c *checker) search() {
 	v.Order = rp.linearization()
 	switch {
 	case c.budget.Exhausted:
-		v.Reason = fmt.Sprintf("the budget of %d steps ran out with %d of %d responses linearized and %d unacknowledged revisions: "+
-			"give more steps or time, the applied log, or a shorter history", total, rp.deepest, len(c.order), len(c.gaps))
+		v.Reason = fmt.Sprintf("the budget of %d steps ran out with %d of %d responses linearized "+
+			"and %d unacknowledged revisions: give more steps or time, the applied log, or a shorter history",
+			total, rp.deepest, len(c.order), len(c.gaps))
 		if canFallBack && c.budget.Steps < total && (c.opts.Poll == nil || c.opts.Poll(c.budget.Steps)) {
 			c.runFallback(total)
 		}
 	case ok:
 		v.Result = linearize.Linearizable
 	case rp.ambiguousLeases:
-		v.Reason = rp.violation().reason + "; but concurrent requests on leases could have another order: add the applied log to decide"
+		v.Reason = rp.violation().reason + "; but concurrent requests on leases could have another order: " +
+			"add the applied log to decide"
 	default:
 		c.reportViolation(rp.violation())
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// increment makes a counter that is 5 one more; otherwise it reads.
+// increment returns a transaction that changes the counter from 5 to 6, or else reads it.
 func increment() kv.Request {
 	return kv.TxnRequest{
 		Compare: []kv.Compare{{Key: "counter", Target: kv.TargetValue, Value: "5"}},
@@ -30,7 +30,7 @@ var histories = []struct {
 	name    string
 	history linearize.History
 	result  linearize.Result
-	// order, or the operations in conflict and a part of the reason.
+	// The expected linearization or, for a violation, the conflict and a substring of the reason.
 	order, conflict []int
 	reason          string
 }{
@@ -232,7 +232,8 @@ func TestCheck(t *testing.T) {
 			}
 			wantFromPorcupine(t, crosscheck.ForStore, test.history, test.result)
 			small := len(test.history) <= 6
-			if small && !slices.ContainsFunc(test.history, func(op linearize.Operation) bool { return spec.IsSerializable(op.Request) }) {
+			if small &&
+				!slices.ContainsFunc(test.history, func(op linearize.Operation) bool { return spec.IsSerializable(op.Request) }) {
 				if linearizableByBruteForce(test.history) != (test.result == linearize.Linearizable) {
 					t.Error("brute force disagrees")
 				}
@@ -246,7 +247,9 @@ func TestVerdictCounts(t *testing.T) {
 		kvtest.Answered(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
 		kvtest.Unknown(2, 3, kvtest.Get("x")),
 		{Client: 3, Call: 4, Return: 5, Request: kvtest.Put("", ""), Outcome: linearize.Refused, Err: kv.ErrEmptyKey},
-		kvtest.Answered(4, 6, 7, kv.TxnRequest{Success: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true}}},
+		kvtest.Answered(4, 6, 7, kv.TxnRequest{
+			Success: []kv.Request{kv.RangeRequest{Span: kv.Span{Key: "x"}, Serializable: true}},
+		},
 			kv.TxnResponse{Header: kvtest.Header(1), Succeeded: true, Responses: []kv.Response{kvtest.NotFound(1)}}),
 	}, linearize.Options{})
 	if v.Operations != 2 || v.Refused != 1 || v.Serializable != 1 || v.String() != "linearizable (2 operations)" {
@@ -254,12 +257,13 @@ func TestVerdictCounts(t *testing.T) {
 	}
 }
 
-// While the budget lasts the verdict is the same; when it ends nothing is known,
-// whether the history is right or wrong.
+// With too small a budget, the result is undecided whether or not the history is linearizable.
 func TestBudget(t *testing.T) {
 	for _, f := range []kvtest.Fault{kvtest.NoFault, kvtest.PhantomValue, kvtest.LostWrite} {
 		for seed := range uint64(20) {
-			h := kvtest.Generate(kvtest.Seeded(seed), kvtest.Params{Operations: 30, Clients: 3, Keys: 2, UnknownPercent: 10, Fault: f})
+			h := kvtest.Generate(kvtest.Seeded(seed), kvtest.Params{
+				Operations: 30, Clients: 3, Keys: 2, UnknownPercent: 10, Fault: f,
+			})
 			full := Check(h, linearize.Options{})
 			if full.Result == linearize.Undecided {
 				t.Fatalf("%v", full)
@@ -287,8 +291,8 @@ func TestInvalidHistoryIsUndecided(t *testing.T) {
 	}
 }
 
-// Forty writes with an unknown outcome happened in the reverse order of their calls;
-// the reads that show which was which keep the search straight.
+// Forty writes with an unknown outcome took effect in reverse call order. The mod revisions in later reads must guide
+// the search to that order.
 func TestReadsNarrowTheSearch(t *testing.T) {
 	const writes = 40
 	var h linearize.History

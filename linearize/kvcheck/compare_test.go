@@ -13,7 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
 )
 
-// comparisonCount returns how many histories both checks see: HISTORIES, or 20,000.
+// comparisonCount returns the number of histories in TestAlgorithmsAgree: $HISTORIES, or 20,000.
 func comparisonCount(t *testing.T) int {
 	n := 20_000
 	if text := os.Getenv("HISTORIES"); text != "" {
@@ -25,7 +25,7 @@ func comparisonCount(t *testing.T) int {
 	return n
 }
 
-// checkByRevisionOrder and checkByFallback are the two checks, each alone.
+// checkByRevisionOrder is like Check without the fallback search.
 func checkByRevisionOrder(h linearize.History, steps int64) linearize.Result {
 	var v linearize.Verdict
 	c := &checker{verdict: &v, replayPlan: newReplayPlan(h, &v)}
@@ -54,12 +54,12 @@ func checkByFallback(h linearize.History, steps int64) linearize.Result {
 	return checkAsModel(p, &budget.Budget{Limit: steps}).Result
 }
 
-// verifyAlgorithmsAgree: both checks say the same of a history that is small enough for both.
+// verifyAlgorithmsAgree checks that the replay, the fallback search and the cross-check don't contradict each other.
 func verifyAlgorithmsAgree(t kvtest.TB, h linearize.History) linearize.Result {
 	t.Helper()
 	a, b := checkByRevisionOrder(h, 1<<20), checkByFallback(h, 1<<20)
 	if a != b && a != linearize.Undecided && b != linearize.Undecided {
-		t.Fatalf("the witness says %v, porcupine %v\n%s", a, b, kvtest.Format(h))
+		t.Fatalf("the replay says %v, the fallback %v\n%s", a, b, kvtest.Format(h))
 	}
 	if c := crosscheck.Run(h, a); c.Agreement() == crosscheck.Disagreed {
 		t.Fatalf("%v\n%s", c, kvtest.Format(h))
@@ -67,14 +67,14 @@ func verifyAlgorithmsAgree(t kvtest.TB, h linearize.History) linearize.Result {
 	return a
 }
 
-// comparisonParams returns what histories the checks are compared on.
+// comparisonParams returns random parameters for a history that is small enough for all algorithms.
 func comparisonParams(choose kvtest.Chooser, f kvtest.Fault) kvtest.Params {
 	return kvtest.Params{
 		Operations: 1 + choose(24), Clients: 1 + choose(6), Keys: 1 + choose(4), UnknownPercent: 15 * choose(4), Fault: f, PastReads: choose(2) == 0,
 	}
 }
 
-// Both checks agree on 20,000 small histories, right or corrupted in a named way.
+// The algorithms agree on small histories, with and without faults.
 func TestAlgorithmsAgree(t *testing.T) {
 	n := comparisonCount(t)
 	for f := kvtest.NoFault; f < kvtest.NumFaults; f++ {
@@ -84,7 +84,8 @@ func TestAlgorithmsAgree(t *testing.T) {
 				choose := kvtest.Seeded(seed<<8 | uint64(f))
 				results[verifyAlgorithmsAgree(t, kvtest.Generate(choose, comparisonParams(choose, f)))]++
 			}
-			t.Logf("%d linearizable, %d violations, %d undecided", results[linearize.Linearizable], results[linearize.Violation], results[linearize.Undecided])
+			t.Logf("%d linearizable, %d violations, %d undecided",
+				results[linearize.Linearizable], results[linearize.Violation], results[linearize.Undecided])
 			if (f == kvtest.NoFault) != (results[linearize.Violation] == 0) || results[linearize.Linearizable] == 0 {
 				t.Errorf("%v", results)
 			}

@@ -20,15 +20,15 @@ type keyFacts struct {
 	absentAt []kv.Revision
 }
 
-// observedVersion says that a key was put at revision mod and was unchanged through revision until. pair is nil if a comparison
-// revealed only the revision.
+// observedVersion says that a key was put at revision mod and was unchanged through revision until. pair is nil if a
+// comparison revealed only the revision.
 type observedVersion struct {
 	mod, until kv.Revision
 	pair       *kv.KeyValue
 }
 
-// requiredWrite is a write that the operation in a particular gap must have made. pair is the result of the put, or nil if
-// unknown. created means that the key did not exist before.
+// requiredWrite is a write that the operation in a particular gap must have made. pair is the result of the put, or
+// nil if unknown. created means that the key did not exist before.
 type requiredWrite struct {
 	key     string
 	pair    *kv.KeyValue
@@ -37,8 +37,8 @@ type requiredWrite struct {
 	deleted bool
 }
 
-// gapConstraint says that some gaps between the revisions from and to must put a key, because its version rose by more than
-// the acknowledged puts explain; or that one must delete it, because it disappeared.
+// gapConstraint says that some gaps between the revisions from and to must put a key, because its version rose by
+// more than the acknowledged puts explain; or that one must delete it, because it disappeared.
 type gapConstraint struct {
 	key      string
 	from, to kv.Revision
@@ -111,7 +111,9 @@ func (s *observedVersion) merge(other observedVersion) {
 
 // addResponse records what one operation's response reveals.
 func (e *gapEvidence) addResponse(op *linearize.Operation, s slot) {
-	spec.EachPair(op.Request, op.Response, func(p *kv.KeyValue, at kv.Revision) { e.addVersion(p.Key, p.ModRevision, at, p) })
+	spec.EachPair(op.Request, op.Response, func(p *kv.KeyValue, at kv.Revision) {
+		e.addVersion(p.Key, p.ModRevision, at, p)
+	})
 	switch r := op.Request.(type) {
 	case kv.RangeRequest:
 		if resp := op.Response.(kv.RangeResponse); r.End == "" && resp.Count == 0 && r.Revision <= 0 {
@@ -214,10 +216,13 @@ func (e *gapEvidence) deriveConstraints(key string, f *keyFacts) {
 // inferDeletion adds a constraint if an observed version later disappears without an acknowledged deletion.
 func (e *gapEvidence) inferDeletion(f *keyFacts, s observedVersion) {
 	n, _ := slices.BinarySearch(f.absentAt, s.until+1)
-	if n == len(f.absentAt) || countBetween(f.deletes, s.until, f.absentAt[n]+1)+countBetween(e.rangeDeletes, s.until, f.absentAt[n]+1) > 0 {
+	if n == len(f.absentAt) ||
+		countBetween(f.deletes, s.until, f.absentAt[n]+1)+countBetween(e.rangeDeletes, s.until, f.absentAt[n]+1) > 0 {
 		return
 	}
-	e.constraints = append(e.constraints, gapConstraint{key: s.pair.Key, from: s.until, to: f.absentAt[n] + 1, observed: s.pair, deletes: true})
+	e.constraints = append(e.constraints, gapConstraint{
+		key: s.pair.Key, from: s.until, to: f.absentAt[n] + 1, observed: s.pair, deletes: true,
+	})
 }
 
 // inferPuts derives the puts that must lie between two consecutive observed versions of a key.
@@ -227,7 +232,8 @@ func (e *gapEvidence) inferPuts(f *keyFacts, last, p *kv.KeyValue) {
 	}
 	sameGeneration := last != nil && last.CreateRevision == p.CreateRevision && last.Version != linearize.NotRecorded
 	if !sameGeneration && p.CreateRevision != p.ModRevision && e.isGap(p.CreateRevision) {
-		e.requiredWrites[p.CreateRevision] = append(e.requiredWrites[p.CreateRevision], requiredWrite{key: p.Key, created: true})
+		e.requiredWrites[p.CreateRevision] = append(e.requiredWrites[p.CreateRevision],
+			requiredWrite{key: p.Key, created: true})
 	}
 	from, version := p.CreateRevision, int64(1)
 	if sameGeneration {
@@ -266,14 +272,16 @@ func (e *gapEvidence) isGap(r kv.Revision) bool {
 	return ok
 }
 
-// allowsKeyState reports whether a gap can have left a key in state c. The key must not have been observed unchanged across
-// the gap, and its next observed version must still be reachable.
+// allowsKeyState reports whether a gap can have left a key in state c. The key must not have been observed unchanged
+// across the gap, and its next observed version must still be reachable.
 func (e *gapEvidence) allowsKeyState(c *spec.KeyState, gap kv.Revision) bool {
 	f := e.facts[c.Pair().Key]
 	if f == nil {
 		return true
 	}
-	n, _ := slices.BinarySearchFunc(f.versions, gap, func(s observedVersion, r kv.Revision) int { return cmp.Compare(s.mod, r) })
+	n, _ := slices.BinarySearchFunc(f.versions, gap, func(s observedVersion, r kv.Revision) int {
+		return cmp.Compare(s.mod, r)
+	})
 	if n > 0 && f.versions[n-1].until >= gap {
 		return false
 	}
@@ -289,7 +297,8 @@ func (e *gapEvidence) allowsKeyState(c *spec.KeyState, gap kv.Revision) bool {
 			continue
 		case next.ModRevision == gap:
 			return c.Exists() && spec.SamePair(c.Pair(), next)
-		case next.CreateRevision > gap, next.CreateRevision == linearize.NotRecorded, next.Version == linearize.NotRecorded:
+		case next.CreateRevision > gap, next.CreateRevision == linearize.NotRecorded,
+			next.Version == linearize.NotRecorded:
 			return true
 		}
 		need := next.Version - c.Pair().Version - 1 - f.putsBetween(gap, next.ModRevision)
@@ -307,7 +316,8 @@ func (e *gapEvidence) mayBeDeletedInTime(key string, f *keyFacts, gap kv.Revisio
 		return true
 	}
 	at := f.absentAt[n]
-	return countBetween(f.deletes, gap, at+1) > 0 || countBetween(e.rangeDeletes, gap, at+1) > 0 || e.mayDelete(key) && countBetween(e.gaps, gap, at+1) > 0
+	return countBetween(f.deletes, gap, at+1) > 0 || countBetween(e.rangeDeletes, gap, at+1) > 0 ||
+		e.mayDelete(key) && countBetween(e.gaps, gap, at+1) > 0
 }
 
 // missingWrites returns how many writes a constraint still needs at a gap, given the key's state before that gap.

@@ -14,7 +14,9 @@ func Explain(h linearize.History, v linearize.Verdict, opts linearize.Options) l
 	c := FindCore(h, v, opts)
 	e := linearize.NewExplanation(v, c, func(i int) linearize.CoreOperation {
 		op := &h[i]
-		w := linearize.CoreOperation{Op: i, Client: fmt.Sprint(op.Client), Call: op.Call, Return: op.Return, Description: op.Describe()}
+		w := linearize.CoreOperation{
+			Op: i, Client: fmt.Sprint(op.Client), Call: op.Call, Return: op.Return, Description: op.Describe(),
+		}
 		if op.Outcome == linearize.Unknown {
 			w.Return = 0
 		}
@@ -45,7 +47,9 @@ func FindCore(h linearize.History, v linearize.Verdict, opts linearize.Options) 
 	}
 	k := &coreMinimizer{history: h, stepsLeft: maxMinimizeSteps, poll: opts.Poll}
 	if v.Rule == linearize.RuleRealTime || v.Rule == linearize.RuleOneWriter {
-		return sortedCore(linearize.Contradiction{Operations: slices.Clone(v.Conflict), Unconditional: true, Minimal: true})
+		return sortedCore(linearize.Contradiction{
+			Operations: slices.Clone(v.Conflict), Unconditional: true, Minimal: true,
+		})
 	}
 	var scratch linearize.Verdict
 	if found := newReplayPlan(h, &scratch).findConflictingPair(); found != nil {
@@ -100,8 +104,8 @@ func (k *coreMinimizer) minimize(v linearize.Verdict) {
 	}
 }
 
-// isViolation reports whether the responses of the kept operations contradict each other. It returns false if the budget
-// runs out.
+// isViolation reports whether the responses of the kept operations contradict each other. It returns false if the
+// budget runs out.
 func (k *coreMinimizer) isViolation(kept []int) bool {
 	if k.stepsLeft <= 0 {
 		k.minimal = false
@@ -130,7 +134,9 @@ func (k *coreMinimizer) relaxedHistory(kept []int) linearize.History {
 		case keep[i]:
 			h = append(h, op)
 		case op.Outcome != linearize.Refused && (spec.MayWrite(op.Request) || spec.IsLeaseRequest(op.Request)):
-			h = append(h, linearize.Operation{Client: op.Client, Call: op.Call, Request: op.Request, Outcome: linearize.Unknown})
+			h = append(h, linearize.Operation{
+				Client: op.Client, Call: op.Call, Request: op.Request, Outcome: linearize.Unknown,
+			})
 		}
 	}
 	return h

@@ -10,8 +10,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
 )
 
-// verifyCore: by brute force, a core contradicts itself whatever the others
-// did, and if it is minimal, no part of it does.
+// verifyCore checks by brute force that a violation's core is a contradiction, and minimal if it claims to be. It
+// reports whether there was a violation.
 func verifyCore(t kvtest.TB, h linearize.History) bool {
 	t.Helper()
 	v := Check(h, linearize.Options{})
@@ -24,7 +24,7 @@ func verifyCore(t kvtest.TB, h linearize.History) bool {
 		t.Fatalf("core %v is no contradiction: %v\n%s", c.Operations, v, kvtest.Format(h))
 	}
 	if !c.Minimal || c.Unconditional {
-		return true // an open one is not about what else was recorded
+		return true // an unconditional core need not be minimal relative to the recorded requests
 	}
 	for i := range c.Operations {
 		if rest := slices.Delete(slices.Clone(c.Operations), i, i+1); !linearizableByBruteForce(k.relaxedHistory(rest)) {
@@ -39,7 +39,13 @@ func TestCores(t *testing.T) {
 	for f := kvtest.NoFault + 1; f < kvtest.NumFaults; f++ {
 		for seed := range uint64(300) {
 			choose := kvtest.Seeded(seed<<8 | uint64(f))
-			h := kvtest.Generate(choose, kvtest.Params{Operations: 2 + choose(6), Clients: 1 + choose(3), Keys: 1 + choose(2), UnknownPercent: 15 * choose(2), Fault: f})
+			h := kvtest.Generate(choose, kvtest.Params{
+				Operations:     2 + choose(6),
+				Clients:        1 + choose(3),
+				Keys:           1 + choose(2),
+				UnknownPercent: 15 * choose(2),
+				Fault:          f,
+			})
 			if verifyCore(t, h) {
 				cores++
 				if FindCore(h, Check(h, linearize.Options{}), linearize.Options{}).Minimal {

@@ -77,7 +77,8 @@ func (f *searchFiller) addLikelyChoices(fr *searchFrame) {
 	fr.hasRequiredPut = len(required) > 0 && !required[0].deleted
 	for k := fr.at; k < len(f.order) && f.slots[k].revision() == fr.gap; k++ {
 		op := &f.history[f.order[k]]
-		if _, ok := op.Request.(kv.LeaseRevokeRequest); ok && !f.earlyRevokes[f.order[k]] && op.Call <= f.firstReturn[fr.at] {
+		_, isRevoke := op.Request.(kv.LeaseRevokeRequest)
+		if isRevoke && !f.earlyRevokes[f.order[k]] && op.Call <= f.firstReturn[fr.at] {
 			fr.choices = append(fr.choices, gapChoice{kind: chooseRevoke, index: f.order[k]})
 		}
 	}
@@ -98,12 +99,14 @@ func (f *searchFiller) addLikelyChoices(fr *searchFrame) {
 	f.addConstrainedChoices(fr)
 }
 
-// addConstrainedChoices adds the candidates that satisfy the open constraints at a gap. If a constraint can't wait for a later
-// gap, only its candidates are added. Otherwise those called last come first, because most operations take effect
-// soon after their call.
+// addConstrainedChoices adds the candidates that satisfy the open constraints at a gap. If a constraint can't wait
+// for a later gap, only its candidates are added. Otherwise those called last come first, because most operations
+// take effect soon after their call.
 func (f *searchFiller) addConstrainedChoices(fr *searchFrame) {
 	revokes := len(fr.choices)
-	first, _ := slices.BinarySearchFunc(f.constraints, fr.gap+1, func(d gapConstraint, r kv.Revision) int { return cmp.Compare(d.to, r) })
+	first, _ := slices.BinarySearchFunc(f.constraints, fr.gap+1, func(d gapConstraint, r kv.Revision) int {
+		return cmp.Compare(d.to, r)
+	})
 	for n := first; n < len(f.constraints); n++ {
 		d := &f.constraints[n]
 		if d.from >= fr.gap {
@@ -147,8 +150,8 @@ func (f *searchFiller) addCandidates(fr *searchFrame, list []int32) {
 	}
 }
 
-// addRemainingChoices adds every candidate and lease expiry that may fill the gap. It returns false if that was already done, or if
-// the evidence excludes them.
+// addRemainingChoices adds every candidate and lease expiry that may fill the gap. It returns false if that was
+// already done, or if the evidence excludes them.
 func (f *searchFiller) addRemainingChoices(fr *searchFrame) bool {
 	if fr.exhaustive || fr.hasRequiredPut {
 		return false

@@ -64,7 +64,14 @@ type searchFrame struct {
 }
 
 func newSearchFiller(rp *replayer, watched []kv.Event) *searchFiller {
-	f := &searchFiller{replayer: rp, gapEvidence: newGapEvidence(rp.replayPlan, watched), gaps: rp.gaps, byPut: map[kv.KeyValue][]int32{}, byKey: map[string][]int32{}, byDelete: map[string][]int32{}}
+	f := &searchFiller{
+		replayer:    rp,
+		gapEvidence: newGapEvidence(rp.replayPlan, watched),
+		gaps:        rp.gaps,
+		byPut:       map[kv.KeyValue][]int32{},
+		byKey:       map[string][]int32{},
+		byDelete:    map[string][]int32{},
+	}
 	classes := map[string]int32{}
 	f.candidates = make([]candidateWrite, len(rp.unknownWrites))
 	var encoded []byte
@@ -81,7 +88,9 @@ func newSearchFiller(rp *replayer, watched []kv.Event) *searchFiller {
 		f.indexCandidate(int32(n), r)
 	}
 	f.reserveCandidates()
-	leases := slices.ContainsFunc(rp.history, func(op linearize.Operation) bool { return spec.IsLeaseRequest(op.Request) })
+	leases := slices.ContainsFunc(rp.history, func(op linearize.Operation) bool {
+		return spec.IsLeaseRequest(op.Request)
+	})
 	f.mayDelete = func(key string) bool { return leases || len(f.unindexed) > 0 || len(f.byDelete[key]) > 0 }
 	return f
 }
@@ -137,14 +146,16 @@ func (f *searchFiller) tryChoice(fr *searchFrame, c gapChoice) bool {
 			return false
 		}
 		fr.triedClasses = append(fr.triedClasses, p.class)
-		if !f.store.Step(f.history[p.op].Request, nil) || f.store.Revision() != fr.gap || !f.agreesWithEvidence(fr.gap) {
+		if !f.store.Step(f.history[p.op].Request, nil) || f.store.Revision() != fr.gap ||
+			!f.agreesWithEvidence(fr.gap) {
 			return false
 		}
 		p.used = true
 		f.placed = append(f.placed, p.op)
 	case chooseRevoke:
 		op := &f.history[c.index]
-		if !f.Spend() || !f.store.ApplyLease(op.Request, op.Response) || f.store.Revision() != fr.gap || !f.agreesWithEvidence(fr.gap) {
+		if !f.Spend() || !f.store.ApplyLease(op.Request, op.Response) || f.store.Revision() != fr.gap ||
+			!f.agreesWithEvidence(fr.gap) {
 			return false
 		}
 		f.earlyRevokes[c.index] = true
@@ -167,7 +178,8 @@ func (f *searchFiller) agreesWithEvidence(gap kv.Revision) bool {
 		if m.deleted && c != nil && !c.Exists() && c.Pair().ModRevision == gap {
 			continue
 		}
-		if m.deleted || c == nil || !c.Exists() || c.Pair().ModRevision != gap || m.created && c.Pair().CreateRevision != gap {
+		if m.deleted || c == nil || !c.Exists() || c.Pair().ModRevision != gap ||
+			m.created && c.Pair().CreateRevision != gap {
 			return false
 		}
 	}

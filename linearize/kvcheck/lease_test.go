@@ -11,8 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// bruteForceLeases tries every order with every subset of what has no response, and lets
-// leases with keys end at any time.
+// bruteForceLeases tries every order with every subset of the operations with an unknown outcome, and lets leases
+// with keys expire at any time.
 func bruteForceLeases(h linearize.History, done []bool, s *spec.Store) bool {
 	pending, soonest := false, int64(math.MaxInt64)
 	for i, op := range h {
@@ -72,18 +72,21 @@ func TestLeasesAgainstBruteForce(t *testing.T) {
 		}
 		results[v.Result]++
 	}
-	t.Logf("%d linearizable, %d violations, %d undecided", results[linearize.Linearizable], results[linearize.Violation], results[linearize.Undecided])
+	t.Logf("%d linearizable, %d violations, %d undecided",
+		results[linearize.Linearizable], results[linearize.Violation], results[linearize.Undecided])
 	if results[linearize.Violation] < 100 || results[linearize.Undecided] > 40 {
 		t.Error(results)
 	}
 }
 
-// A list shows a lease whose grant had no response; it must stand before the grant
-// of another one that overlaps it, or that one's put would find it gone.
+// The list must be linearized before the concurrent grant of lease 2. Otherwise it would prove that lease 2 had
+// expired, and the later put would be impossible.
 func TestListBeforeGrant(t *testing.T) {
 	h := linearize.History{
 		kvtest.Unknown(1, 1, kv.LeaseGrantRequest{ID: 1, TTL: 5}),
-		kvtest.Answered(2, 2, 5, kv.LeaseGrantRequest{ID: 2, TTL: 5}, kv.LeaseGrantResponse{Header: kvtest.Header(1), ID: 2, TTL: 5}),
+		kvtest.Answered(2, 2, 5, kv.LeaseGrantRequest{ID: 2, TTL: 5}, kv.LeaseGrantResponse{
+			Header: kvtest.Header(1), ID: 2, TTL: 5,
+		}),
 		kvtest.Answered(3, 3, 4, kv.LeaseListRequest{}, kv.LeaseListResponse{Header: kvtest.Header(1), Leases: []kv.LeaseID{1}}),
 		kvtest.Answered(2, 6, 7, kv.PutRequest{Key: "a", Lease: 2}, kvtest.PutOK(2)),
 		kvtest.Answered(3, 8, 9, kv.PutRequest{Key: "b", Lease: 1}, kvtest.PutOK(3)),
@@ -96,25 +99,32 @@ func TestListBeforeGrant(t *testing.T) {
 	}
 }
 
-// A grant with an unknown outcome was called too late for a response that depends on it,
-// whatever shows the lease before.
+// A grant with an unknown outcome can't explain a response that preceded its call, even through a concurrent request.
 func TestGrantTooLate(t *testing.T) {
 	h := linearize.History{
-		kvtest.Answered(1, 1, 3, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: kvtest.Header(1), ID: 1, TTL: 5}),
+		kvtest.Answered(1, 1, 3, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{
+			Header: kvtest.Header(1), ID: 1, TTL: 5,
+		}),
 		kvtest.Unknown(2, 4, kv.LeaseGrantRequest{ID: 1, TTL: 5}),
-		kvtest.Answered(3, 2, 5, kv.LeaseTimeToLiveRequest{ID: 1}, kv.LeaseTimeToLiveResponse{Header: kvtest.Header(1), ID: 1, TTL: 5, Granted: 5}),
+		kvtest.Answered(3, 2, 5, kv.LeaseTimeToLiveRequest{ID: 1}, kv.LeaseTimeToLiveResponse{
+			Header: kvtest.Header(1), ID: 1, TTL: 5, Granted: 5,
+		}),
 	}
 	if v := Check(h, linearize.Options{}); v.Result != linearize.Violation {
 		t.Error(v)
 	}
 }
 
-// A lease that ended may be granted anew, with another TTL, without a response.
+// An expired lease may be granted again with another TTL, by a grant with an unknown outcome.
 func TestRegrantWithUnknownOutcome(t *testing.T) {
 	h := linearize.History{
-		kvtest.Answered(1, 1, 2, kv.LeaseGrantRequest{ID: 1, TTL: 5}, kv.LeaseGrantResponse{Header: kvtest.Header(1), ID: 1, TTL: 5}),
+		kvtest.Answered(1, 1, 2, kv.LeaseGrantRequest{ID: 1, TTL: 5}, kv.LeaseGrantResponse{
+			Header: kvtest.Header(1), ID: 1, TTL: 5,
+		}),
 		kvtest.Unknown(2, 3, kv.LeaseGrantRequest{ID: 1, TTL: 7}),
-		kvtest.Answered(3, 4, 5, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: kvtest.Header(1), ID: 1, TTL: 7}),
+		kvtest.Answered(3, 4, 5, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{
+			Header: kvtest.Header(1), ID: 1, TTL: 7,
+		}),
 	}
 	if v := Check(h, linearize.Options{}); v.Result != linearize.Linearizable {
 		t.Error(v)
@@ -125,8 +135,7 @@ func TestRegrantWithUnknownOutcome(t *testing.T) {
 	}
 }
 
-// Longer ones without a fault are never violations, whole or streamed, and seldom
-// undecided: which of several leases ended is not always told.
+// Longer valid histories are never violations, and are rarely undecided because of ambiguous lease expiries.
 func TestValidLeaseHistories(t *testing.T) {
 	undecided := 0
 	for seed := range uint64(300) {
@@ -153,19 +162,46 @@ func TestLeaseExpiry(t *testing.T) {
 	grant := kvtest.Granted(1, 1, 2, 1, 5)
 	attach := kvtest.Answered(1, 3, 4, kv.PutRequest{Key: "a", Lease: 1}, kvtest.PutOK(2))
 	gone := kvtest.Answered(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(3))
-	renew := kvtest.Answered(1, 7, 8, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{Header: kvtest.Header(3), ID: 1, TTL: 5})
+	renew := kvtest.Answered(1, 7, 8, kv.LeaseKeepAliveRequest{ID: 1}, kv.LeaseKeepAliveResponse{
+		Header: kvtest.Header(3), ID: 1, TTL: 5,
+	})
 	for _, test := range []struct {
 		name         string
 		h            linearize.History
 		want, values linearize.Result
 	}{
 		{"deletes keys", linearize.History{grant, attach, gone}, linearize.Linearizable, linearize.Linearizable},
-		{"creates a revision", linearize.History{grant, attach, kvtest.Answered(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(2))}, linearize.Violation, linearize.Linearizable},
-		{"makes only one", linearize.History{grant, attach, kvtest.Answered(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(4))}, linearize.Violation, linearize.Linearizable},
-		{"spares other keys", linearize.History{grant, kvtest.Answered(1, 3, 4, kvtest.Put("a", ""), kvtest.PutOK(2)), gone}, linearize.Violation, linearize.Violation},
+		{
+			"creates a revision",
+			linearize.History{grant, attach, kvtest.Answered(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(2))},
+			linearize.Violation,
+			linearize.Linearizable,
+		},
+		{
+			"makes only one",
+			linearize.History{grant, attach, kvtest.Answered(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(4))},
+			linearize.Violation,
+			linearize.Linearizable,
+		},
+		{
+			"spares other keys",
+			linearize.History{grant, kvtest.Answered(1, 3, 4, kvtest.Put("a", ""), kvtest.PutOK(2)), gone},
+			linearize.Violation,
+			linearize.Violation,
+		},
 		{"is final", linearize.History{grant, attach, gone, renew}, linearize.Violation, linearize.Violation},
-		{"unknown grant", linearize.History{kvtest.Unknown(2, 4, grant.Request), attach, gone}, linearize.Linearizable, linearize.Linearizable},
-		{"unknown grant too late", linearize.History{kvtest.Unknown(2, 5, grant.Request), attach, gone}, linearize.Violation, linearize.Violation},
+		{
+			"unknown grant",
+			linearize.History{kvtest.Unknown(2, 4, grant.Request), attach, gone},
+			linearize.Linearizable,
+			linearize.Linearizable,
+		},
+		{
+			"unknown grant too late",
+			linearize.History{kvtest.Unknown(2, 5, grant.Request), attach, gone},
+			linearize.Violation,
+			linearize.Violation,
+		},
 		{"TTL is state", linearize.History{
 			kvtest.Granted(2, 0, 2, 1, 5), kvtest.Granted(1, 1, 2, 1, 9), attach, kvtest.Answered(1, 5, 6, kvtest.Put("b", ""), kvtest.PutOK(3)), renew,
 		}, linearize.Linearizable, linearize.Linearizable},
@@ -194,7 +230,7 @@ func TestRevokeRespectsRealTime(t *testing.T) {
 	}
 }
 
-// Requests on leases that have only one order leave no doubt.
+// Lease requests with only one possible order must not turn a violation into an undecided result.
 func TestSequentialLeaseRequestsAreDecided(t *testing.T) {
 	revoke := kvtest.Answered(1, 3, 4, kv.LeaseRevokeRequest{ID: 1}, kv.LeaseRevokeResponse{Header: kvtest.Header(1)})
 	h := linearize.History{kvtest.Granted(1, 1, 2, 1, 5), revoke, kvtest.Answered(1, 5, 6, kvtest.Get("a"), kvtest.NotFound(2))}

@@ -12,8 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// stateTree adapts the specification to linearize.Model. A search keeps many states, but a spec.Store holds only one. So
-// a state is a node in a tree of requests, and the store moves between nodes by undoing and applying requests.
+// stateTree adapts the specification to linearize.Model. A search keeps many states, but a spec.Store holds only one.
+// So a state is a node in a tree of requests, and the store moves between nodes by undoing and applying requests.
 type stateTree struct {
 	history linearize.History
 	store   *spec.Store
@@ -107,7 +107,15 @@ func (tree *stateTree) step(from *stateNode, i int, hasResponse bool) (*stateNod
 		tree.store.Undo(mark)
 		return from, false
 	}
-	next := &stateNode{tree: tree, parent: from, op: i, depth: from.depth + 1, digest: tree.store.Digest(), revision: tree.store.Revision(), compacted: tree.store.Compacted()}
+	next := &stateNode{
+		tree:      tree,
+		parent:    from,
+		op:        i,
+		depth:     from.depth + 1,
+		digest:    tree.store.Digest(),
+		revision:  tree.store.Revision(),
+		compacted: tree.store.Compacted(),
+	}
 	if tree.valuesOnly {
 		next.revision = 0
 	}
@@ -159,7 +167,13 @@ func (tree *stateTree) events(p *replayPlan, narrow bool) ([]linearize.Event[int
 		high := last
 		for ; k < to; k++ {
 			op := &tree.history[p.order[k]]
-			e := linearize.Event[int, struct{}]{Client: op.Client, Call: op.Call, Return: op.Return, Input: int(p.order[k]), Outcome: linearize.Answered}
+			e := linearize.Event[int, struct{}]{
+				Client:  op.Client,
+				Call:    op.Call,
+				Return:  op.Return,
+				Input:   int(p.order[k]),
+				Outcome: linearize.Answered,
+			}
 			if narrow {
 				e.Call = max(e.Call, last)
 			}
@@ -185,7 +199,9 @@ func (tree *stateTree) events(p *replayPlan, narrow bool) ([]linearize.Event[int
 	}
 	for _, i := range p.unknownWrites {
 		op := &tree.history[i]
-		events = append(events, linearize.Event[int, struct{}]{Client: op.Client, Call: op.Call, Input: int(i), Outcome: linearize.Unknown})
+		events = append(events, linearize.Event[int, struct{}]{
+			Client: op.Client, Call: op.Call, Input: int(i), Outcome: linearize.Unknown,
+		})
 		indices = append(indices, int(i))
 	}
 	return events, indices

@@ -8,7 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
 )
 
-// eraseNumbers makes numbers of the pairs in a response unrecorded.
+// eraseNumbers randomly replaces revisions and versions in a response by NotRecorded.
 func eraseNumbers(choose kvtest.Chooser, resp kv.Response) {
 	get, ok := resp.(kv.RangeResponse)
 	if !ok {
@@ -25,11 +25,13 @@ func eraseNumbers(choose kvtest.Chooser, resp kv.Response) {
 	}
 }
 
-// A right history stays right when some numbers were not recorded.
+// Erasing numbers from a linearizable history never causes a violation.
 func TestNotRecordedMatchesAll(t *testing.T) {
 	for seed := range uint64(3000) {
 		choose := kvtest.Seeded(seed)
-		h := kvtest.Generate(choose, kvtest.Params{Operations: 1 + choose(25), Clients: 1 + choose(4), Keys: 1 + choose(2), UnknownPercent: 10 * choose(3)})
+		h := kvtest.Generate(choose, kvtest.Params{
+			Operations: 1 + choose(25), Clients: 1 + choose(4), Keys: 1 + choose(2), UnknownPercent: 10 * choose(3),
+		})
 		if Check(h, linearize.Options{}).Result != linearize.Linearizable {
 			continue // undecided: many ways to fill the gaps
 		}
@@ -44,12 +46,14 @@ func TestNotRecordedMatchesAll(t *testing.T) {
 	}
 }
 
-// What was recorded still counts.
+// The fields that were recorded are still compared.
 func TestNotRecordedHidesNothingElse(t *testing.T) {
 	shows := func(value string, mod kv.Revision) kv.RangeResponse {
 		return kv.RangeResponse{
 			Header: kv.Header{Revision: 3}, Count: linearize.NotRecorded,
-			KVs: []kv.KeyValue{{Key: "x", Value: value, CreateRevision: linearize.NotRecorded, ModRevision: mod, Version: linearize.NotRecorded}},
+			KVs: []kv.KeyValue{
+				{Key: "x", Value: value, CreateRevision: linearize.NotRecorded, ModRevision: mod, Version: linearize.NotRecorded},
+			},
 		}
 	}
 	for _, test := range []struct {
@@ -63,7 +67,11 @@ func TestNotRecordedHidesNothingElse(t *testing.T) {
 		{"old revision", shows("2", 2), linearize.Violation},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			h := linearize.History{kvtest.Answered(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)), kvtest.Answered(1, 3, 4, kvtest.Put("x", "2"), kvtest.PutOK(3)), kvtest.Answered(1, 5, 6, kvtest.Get("x"), test.get)}
+			h := linearize.History{
+				kvtest.Answered(1, 1, 2, kvtest.Put("x", "1"), kvtest.PutOK(2)),
+				kvtest.Answered(1, 3, 4, kvtest.Put("x", "2"), kvtest.PutOK(3)),
+				kvtest.Answered(1, 5, 6, kvtest.Get("x"), test.get),
+			}
 			if v := Check(h, linearize.Options{}); v.Result != test.want {
 				t.Error(v)
 			}

@@ -58,18 +58,23 @@ func (p *replayPlan) findConflictingPair() *violation {
 	return nil
 }
 
-func (p *replayPlan) checkObservedPair(w observedPair, puts []acknowledgedPut, writerOf map[kv.Revision]int, seen map[kv.KeyValue]observedPair) *violation {
+func (p *replayPlan) checkObservedPair(
+	w observedPair, puts []acknowledgedPut, writerOf map[kv.Revision]int, seen map[kv.KeyValue]observedPair,
+) *violation {
 	if w.pair.ModRevision == linearize.NotRecorded {
 		return nil
 	}
-	n, ok := slices.BinarySearchFunc(puts, w.pair.ModRevision, func(q acknowledgedPut, r kv.Revision) int { return cmp.Compare(q.revision, r) })
+	n, ok := slices.BinarySearchFunc(puts, w.pair.ModRevision, func(q acknowledgedPut, r kv.Revision) int {
+		return cmp.Compare(q.revision, r)
+	})
 	maker, made := writerOf[w.pair.ModRevision]
 	switch {
 	case made && maker != w.op && (!ok || !puts[n].ignoreValue && puts[n].value != w.pair.Value):
 		return w.conflictWith(maker, fmt.Sprintf("%s shows %s as of revision %d, but %s created that revision",
 			p.describe(w.op), format.Shorten(w.pair.String()), w.pair.ModRevision, p.describe(maker)))
 	case w.pair.ModRevision > w.at:
-		return w.conflictWith(w.op, fmt.Sprintf("%s shows %s, which is newer than the revision %d that it reads", p.describe(w.op), format.KeyValue(*w.pair), w.at))
+		return w.conflictWith(w.op, fmt.Sprintf("%s shows %s, which is newer than the revision %d that it reads",
+			p.describe(w.op), format.KeyValue(*w.pair), w.at))
 	}
 	if ok {
 		n++
@@ -82,7 +87,8 @@ func (p *replayPlan) checkObservedPair(w observedPair, puts []acknowledgedPut, w
 	if first, ok := seen[id]; !ok {
 		seen[id] = w
 	} else if !spec.SamePair(first.pair, w.pair) {
-		return w.conflictWith(first.op, fmt.Sprintf("%s shows %s, but %s shows %s", p.describe(w.op), format.KeyValue(*w.pair), p.describe(first.op), format.KeyValue(*first.pair)))
+		return w.conflictWith(first.op, fmt.Sprintf("%s shows %s, but %s shows %s",
+			p.describe(w.op), format.KeyValue(*w.pair), p.describe(first.op), format.KeyValue(*first.pair)))
 	}
 	return nil
 }

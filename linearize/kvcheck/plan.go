@@ -106,8 +106,8 @@ func classify(r kv.Request) requestTraits {
 	return requestTraits{revisionless: spec.IsRevisionless(r)}
 }
 
-// sortBySlot sorts order and fills in slots. It uses a counting sort if slots are dense and the history is in call order,
-// as most are.
+// sortBySlot sorts order and fills in slots. It uses a counting sort if slots are dense and the history is in call
+// order, as most are.
 func (p *replayPlan) sortBySlot() {
 	n := len(p.order)
 	p.slots = make([]slot, n)
@@ -200,7 +200,11 @@ func (p *replayPlan) findGapsFrom(next kv.Revision, maxGaps int) *violation {
 		}
 		for ; next < end; next++ {
 			if len(p.gaps) == maxGaps {
-				return &violation{rule: linearize.RuleEveryRevision, conflict: []int{int(p.order[k])}, reason: p.formatTooFewWrites(int(p.order[k]), next, maxGaps)}
+				return &violation{
+					rule:     linearize.RuleEveryRevision,
+					conflict: []int{int(p.order[k])},
+					reason:   p.formatTooFewWrites(int(p.order[k]), next, maxGaps),
+				}
 			}
 			p.gaps = append(p.gaps, next)
 		}

@@ -11,8 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// linearizableByBruteForce returns the judge by brute force: it tries every order that real time
-// allows, with every subset of the operations with an unknown outcome.
+// linearizableByBruteForce tries every order that real time allows, with every subset of the operations with an
+// unknown outcome.
 func linearizableByBruteForce(h linearize.History) bool {
 	return bruteForce(h, make([]bool, len(h)), kvtest.NewNaiveStore())
 }
@@ -45,7 +45,7 @@ func bruteForce(h linearize.History, done []bool, store *kvtest.NaiveStore) bool
 	return false
 }
 
-// verifyFaultFreeHistory: what a right store responses is linearizable, and the order says how.
+// verifyFaultFreeHistory checks that a correct store's history is linearizable, with a valid order.
 func verifyFaultFreeHistory(t *rapid.T) {
 	h := kvtest.Generate(kvtest.RapidChooser(t), kvtest.Params{
 		Operations:     rapid.IntRange(0, 40).Draw(t, "operations"),
@@ -56,7 +56,7 @@ func verifyFaultFreeHistory(t *rapid.T) {
 	})
 	v := Check(h, linearize.Options{})
 	if v.Result == linearize.Undecided && countUnknownWrites(h) > 8 {
-		return // honest: many ways to fill the gaps
+		return // acceptable, because there are many ways to fill the gaps
 	}
 	if v.Result != linearize.Linearizable {
 		t.Fatalf("%v\n%s", v, kvtest.Format(h))
@@ -100,8 +100,8 @@ func findOrderError(h linearize.History, order []int) string {
 	return ""
 }
 
-// compareWithBruteForce: on histories small enough to try every order, right or spoilt, the
-// verdict is that of brute force. It returns whether brute force found an order.
+// compareWithBruteForce generates a tiny history and compares Check with brute force. It reports whether the history
+// is linearizable.
 func compareWithBruteForce(t kvtest.TB, choose kvtest.Chooser, f kvtest.Fault) bool {
 	t.Helper()
 	h := kvtest.Generate(choose, kvtest.Params{
@@ -135,7 +135,7 @@ func againstBruteForce(t *rapid.T) {
 	compareWithBruteForce(t, kvtest.RapidChooser(t), kvtest.Fault(rapid.IntRange(0, int(kvtest.NumFaults)-1).Draw(t, "fault")))
 }
 
-// Each fault shows in some histories and not in others; none shows without one.
+// Each fault causes violations in some histories but not in all. Without a fault there are none.
 func TestFaultsAreFound(t *testing.T) {
 	for f := kvtest.NoFault; f < kvtest.NumFaults; f++ {
 		t.Run(f.String(), func(t *testing.T) {

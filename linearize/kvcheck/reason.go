@@ -17,7 +17,8 @@ func (p *replayPlan) formatReason(f *violation) string {
 	case linearize.RuleRealTime:
 		return p.formatRealTimeViolation(f.conflict[0], f.conflict[1])
 	case linearize.RuleOneWriter:
-		return fmt.Sprintf("%s and %s both created revision %d", a, p.describe(f.conflict[1]), h[f.conflict[0]].Response.At())
+		return fmt.Sprintf("%s and %s both created revision %d",
+			a, p.describe(f.conflict[1]), h[f.conflict[0]].Response.At())
 	case linearize.RuleEveryRevision:
 		return fmt.Sprintf("%s has an impossible revision: an empty store is at 1, and the first change creates 2", a)
 	case linearize.NoRule, linearize.RuleResponse, linearize.RuleNoOrder:
@@ -29,18 +30,22 @@ func (p *replayPlan) formatReason(f *violation) string {
 func (p *replayPlan) formatRealTimeViolation(before, successor int) string {
 	h := p.history
 	if h[before].Response.At() == h[successor].Response.At() {
-		return fmt.Sprintf("%s returned before %s was called, although the latter created that revision", p.describe(successor), p.describe(before))
+		return fmt.Sprintf("%s returned before %s was called, although the latter created that revision",
+			p.describe(successor), p.describe(before))
 	}
-	return fmt.Sprintf("%s was called after %s had returned, but has an older revision", p.describe(before), p.describe(successor))
+	return fmt.Sprintf("%s was called after %s had returned, but has an older revision",
+		p.describe(before), p.describe(successor))
 }
 
 // formatTooFewWrites says that there are too few writes to reach the revision that operation i observed.
 func (p *replayPlan) formatTooFewWrites(i int, gap kv.Revision, maxGaps int) string {
 	a := p.describe(i)
 	if maxGaps == 0 {
-		return fmt.Sprintf("%s saw revision %d, but no operation can have created revision %d", a, p.history[i].Response.At(), gap)
+		return fmt.Sprintf("%s saw revision %d, but no operation can have created revision %d",
+			a, p.history[i].Response.At(), gap)
 	}
-	return fmt.Sprintf("%s saw revision %d, but there are too few operations to create all revisions up to it, even with the %d without a response",
+	return fmt.Sprintf("%s saw revision %d, but there are too few operations to create all revisions up to it, "+
+		"even with the %d without a response",
 		a, p.history[i].Response.At(), maxGaps)
 }
 
@@ -53,7 +58,8 @@ func (rp *replayer) violation() *violation {
 	switch {
 	case s.gap != 0:
 		f.rule = linearize.RuleEveryRevision
-		f.reason = fmt.Sprintf("%s saw revision %d, but no operation without a response can have created revision %d in a way that fits the reads",
+		f.reason = fmt.Sprintf("%s saw revision %d, "+
+			"but no operation without a response can have created revision %d in a way that fits the reads",
 			a, op.Response.At(), s.gap)
 	case s.want == nil && s.err == nil:
 		f.reason = fmt.Sprintf("%s can't have this response at revision %d", a, s.revision)

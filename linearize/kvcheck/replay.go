@@ -17,14 +17,14 @@ type replayer struct {
 	placed []int32
 	// filler fills gaps. It is nil if there are none.
 	filler gapFiller
-	// earlyRevokes holds the revokes that were placed before their read slot, because they created its revision. A revoke's
-	// response does not say whether it did.
+	// earlyRevokes holds the revokes that were placed before their read slot, because they created its revision. A
+	// revoke's response does not say whether it did.
 	earlyRevokes map[int32]bool
 	// logIndices maps operations to their indices in the applied log. It is used only to order compactions and lease
 	// requests.
 	logIndices map[int32]uint64
-	// ambiguousLeases is set if another order of concurrent lease requests might have left other leases alive. A later mismatch
-	// then proves nothing.
+	// ambiguousLeases is set if another order of concurrent lease requests might have left other leases alive. A
+	// later mismatch then proves nothing.
 	ambiguousLeases bool
 	// err is the error with which the specification refused the last operation.
 	err error
@@ -56,7 +56,13 @@ type gapFiller interface {
 }
 
 func newReplayer(p *replayPlan, b *budget.Budget, applied []linearize.AppliedEntry) *replayer {
-	rp := &replayer{replayPlan: p, Budget: b, store: spec.New(spec.Options{KeepPast: p.readsPast}), placed: make([]int32, 0, len(p.order)+len(p.gaps)), earlyRevokes: map[int32]bool{}}
+	rp := &replayer{
+		replayPlan:   p,
+		Budget:       b,
+		store:        spec.New(spec.Options{KeepPast: p.readsPast}),
+		placed:       make([]int32, 0, len(p.order)+len(p.gaps)),
+		earlyRevokes: map[int32]bool{},
+	}
 	if p.hasRevisionless {
 		rp.logIndices = make(map[int32]uint64, len(applied))
 		for _, a := range applied {
@@ -78,7 +84,8 @@ func addIfUnknownGrant(s *spec.Store, op *linearize.Operation) {
 	}
 }
 
-// useLogFiller arranges for gaps to be filled from the applied log. It returns false if the log does not cover them all.
+// useLogFiller arranges for gaps to be filled from the applied log. It returns false if the log does not cover them
+// all.
 func (rp *replayer) useLogFiller(applied []linearize.AppliedEntry) bool {
 	f := newLogFiller(rp, applied)
 	if f != nil {
@@ -127,7 +134,9 @@ func (rp *replayer) advance(at int) int {
 	}
 	if rp.store.Revision() < before {
 		if rp.filler == nil || !rp.filler.fill(at) {
-			rp.recordMismatch(at, &replayMismatch{op: int(rp.order[at]), revision: rp.store.Revision(), gap: rp.store.Revision() + 1})
+			rp.recordMismatch(at, &replayMismatch{
+				op: int(rp.order[at]), revision: rp.store.Revision(), gap: rp.store.Revision() + 1,
+			})
 			return -1
 		}
 		return at

@@ -10,9 +10,9 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// placeReadSlot linearizes all operations in the read slot that starts at position from, and returns the position after it,
-// or −1. Their order matters if they include compactions or lease requests. It respects real time, and follows the
-// applied log if that is known.
+// placeReadSlot linearizes all operations in the read slot that starts at position from, and returns the position
+// after it, or −1. Their order matters if they include compactions or lease requests. It respects real time, and
+// follows the applied log if that is known.
 func (rp *replayer) placeReadSlot(from int) int {
 	to := rp.slotEnd(from)
 	ops := slices.DeleteFunc(slices.Clone(rp.order[from:to]), func(i int32) bool { return rp.earlyRevokes[i] })
@@ -55,7 +55,8 @@ func (rp *replayer) placeReadSlot(from int) int {
 		rp.replay(&rp.history[i], untils[k])
 	}
 	rp.placed = append(rp.placed, g.best...)
-	rp.ambiguousLeases = rp.ambiguousLeases || g.bestScore < g.maxScore && g.ordersFound > 1 || g.hasConflictingTTLs(ops)
+	rp.ambiguousLeases = rp.ambiguousLeases || g.bestScore < g.maxScore && g.ordersFound > 1 ||
+		g.hasConflictingTTLs(ops)
 	return to
 }
 

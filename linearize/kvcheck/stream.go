@@ -60,9 +60,16 @@ const (
 
 // NewStream returns a checker for one history. It ignores opts.Applied.
 func NewStream(opts linearize.Options) *Stream {
-	s := &Stream{opts: opts, store: spec.New(spec.Options{KeepPast: true}), clients: map[int]clientState{}, threshold: streamThreshold, lastCall: math.MinInt64}
+	s := &Stream{
+		opts:      opts,
+		store:     spec.New(spec.Options{KeepPast: true}),
+		clients:   map[int]clientState{},
+		threshold: streamThreshold,
+		lastCall:  math.MinInt64,
+	}
 	s.verdict.Algorithm = linearize.RevisionOrder
-	s.verdict.Rationale = "each response contains a revision, which shows the order of writes; the history was checked while it was read"
+	s.verdict.Rationale = "each response contains a revision, which shows the order of writes; " +
+		"the history was checked while it was read"
 	s.budget.Limit, s.budget.Poll = opts.Steps, opts.Poll
 	if opts.Steps <= 0 {
 		s.budget.Limit = math.MaxInt64
@@ -77,15 +84,17 @@ func (s *Stream) Add(op linearize.Operation) (more bool, err error) {
 		return false, nil
 	}
 	if err := op.Validate(); err != nil {
-		return false, fmt.Errorf("linearize: operation %d of client %d: %rp", s.count, op.Client, err)
+		return false, fmt.Errorf("linearize: operation %d of client %d: %w", s.count, op.Client, err)
 	}
 	if op.Call < s.lastCall {
-		return false, fmt.Errorf("linearize: operation %d of client %d: %rp", s.count, op.Client, linearize.ErrNotInCallOrder)
+		return false, fmt.Errorf("linearize: operation %d of client %d: %w",
+			s.count, op.Client, linearize.ErrNotInCallOrder)
 	}
 	s.lastCall = op.Call
 	if before, ok := s.clients[op.Client]; ok && before.hasReturned {
 		if before.returned > op.Call {
-			return false, fmt.Errorf("linearize: operation %d of client %d is called at %d, while another of the same client lasts until %d: "+
+			return false, fmt.Errorf("linearize: operation %d of client %d is called at %d, "+
+				"while another of the same client lasts until %d: "+
 				"give concurrent operations different clients", s.count, op.Client, op.Call, before.returned)
 		}
 		if before.returned < op.Call {
@@ -163,13 +172,15 @@ func (s *Stream) checkBelow(below slot) {
 	ok := rp.runTo(end)
 	switch {
 	case s.budget.Exhausted:
-		s.reportUndecided(fmt.Sprintf("the budget of %d steps ran out after %d operations: give more steps or time", s.budget.Steps, s.count))
+		s.reportUndecided(fmt.Sprintf("the budget of %d steps ran out after %d operations: give more steps or time",
+			s.budget.Steps, s.count))
 	case ok:
 		s.dropChecked(rp, end)
 	case errors.Is(rp.err, spec.ErrForgotten):
 		s.reportUndecided("a read needs an old revision that was dropped to save memory: check the history as a whole")
 	case s.ambiguous || rp.ambiguousLeases:
-		s.reportUndecided("a response contradicts the operations chosen for earlier unacknowledged revisions: check the history as a whole")
+		s.reportUndecided("a response contradicts the operations chosen for earlier unacknowledged revisions: " +
+			"check the history as a whole")
 	default:
 		s.reportViolation(p, rp.violation())
 	}
@@ -185,7 +196,8 @@ func (s *Stream) checkRevisions(p *replayPlan) *violation {
 		op := &p.history[i]
 		if s.lastChecked != nil && s.lastChecked.Call > op.Return || slotOf(op) < slot(s.store.Revision())<<1 {
 			return &violation{rule: linearize.RuleRealTime, conflict: []int{int(i)}, reason: fmt.Sprintf(
-				"%s was called after operation %d, or returned before operation %d was called, but its revision contradicts that", p.describe(int(i)), s.lastCheckedIndex, s.lastCheckedIndex)}
+				"%s was called after operation %d, or returned before operation %d was called, "+
+					"but its revision contradicts that", p.describe(int(i)), s.lastCheckedIndex, s.lastCheckedIndex)}
 		}
 	}
 	return nil

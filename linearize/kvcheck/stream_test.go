@@ -20,7 +20,7 @@ func sortedByCall(h linearize.History) linearize.History {
 	return sorted
 }
 
-// checkAsStream checks a history with a small window, so that it is cut often.
+// checkAsStream checks a history with a Stream that starts checking after threshold operations.
 func checkAsStream(h linearize.History, threshold int) (linearize.Verdict, error) {
 	s := NewStream(linearize.Options{})
 	s.threshold = threshold
@@ -36,8 +36,7 @@ func checkAsStream(h linearize.History, threshold int) (linearize.Verdict, error
 	return s.Finish(), nil
 }
 
-// A stream's verdict is that of the whole; it may be undecided, but not on right
-// histories in which everything was answered.
+// Stream agrees with Check. It may be undecided only if some write has an unknown outcome.
 func TestStreamMatchesCheck(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		choose := kvtest.RapidChooser(t)
@@ -50,7 +49,8 @@ func TestStreamMatchesCheck(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v.Result != whole.Result && v.Result != linearize.Undecided || v.Operations == whole.Operations && v.Refused != whole.Refused {
+		if v.Result != whole.Result && v.Result != linearize.Undecided ||
+			v.Operations == whole.Operations && v.Refused != whole.Refused {
 			t.Fatalf("streamed %v\nwhole %v\n%s", v, whole, kvtest.Format(h))
 		}
 		if v.Result == linearize.Undecided && countUnknownWrites(h) == 0 {
@@ -65,8 +65,22 @@ func TestStreamRefuses(t *testing.T) {
 		history linearize.History
 		want    error
 	}{
-		{"not by call", linearize.History{kvtest.Answered(1, 5, 6, kvtest.Get("x"), kvtest.NotFound(1)), kvtest.Answered(2, 4, 6, kvtest.Get("x"), kvtest.NotFound(1))}, linearize.ErrNotInCallOrder},
-		{"two at a time", linearize.History{kvtest.Answered(1, 5, 8, kvtest.Get("x"), kvtest.NotFound(1)), kvtest.Answered(1, 6, 9, kvtest.Get("x"), kvtest.NotFound(1))}, nil},
+		{
+			"not by call",
+			linearize.History{
+				kvtest.Answered(1, 5, 6, kvtest.Get("x"), kvtest.NotFound(1)),
+				kvtest.Answered(2, 4, 6, kvtest.Get("x"), kvtest.NotFound(1)),
+			},
+			linearize.ErrNotInCallOrder,
+		},
+		{
+			"two at a time",
+			linearize.History{
+				kvtest.Answered(1, 5, 8, kvtest.Get("x"), kvtest.NotFound(1)),
+				kvtest.Answered(1, 6, 9, kvtest.Get("x"), kvtest.NotFound(1)),
+			},
+			nil,
+		},
 		{"invalid", linearize.History{{}}, nil},
 	} {
 		if _, err := checkAsStream(test.history, 10); err == nil || test.want != nil && !errors.Is(err, test.want) {
@@ -105,8 +119,15 @@ func TestStreamMemory(t *testing.T) {
 func FuzzStream(f *testing.F) {
 	f.Fuzz(rapid.MakeFuzz(func(t *rapid.T) {
 		choose := kvtest.RapidChooser(t)
-		h := sortedByCall(kvtest.Generate(choose, kvtest.Params{Operations: 1 + choose(40), Clients: 1 + choose(4), Keys: 1 + choose(3), UnknownPercent: 10, Fault: kvtest.Fault(choose(int(kvtest.NumFaults)))}))
-		if v, err := checkAsStream(h, 1+choose(8)); err != nil || v.Result == linearize.Linearizable && Check(h, linearize.Options{}).Result == linearize.Violation {
+		h := sortedByCall(kvtest.Generate(choose, kvtest.Params{
+			Operations:     1 + choose(40),
+			Clients:        1 + choose(4),
+			Keys:           1 + choose(3),
+			UnknownPercent: 10,
+			Fault:          kvtest.Fault(choose(int(kvtest.NumFaults))),
+		}))
+		if v, err := checkAsStream(h, 1+choose(8)); err != nil ||
+			v.Result == linearize.Linearizable && Check(h, linearize.Options{}).Result == linearize.Violation {
 			t.Fatalf("%v, %v\n%s", v, err, kvtest.Format(h))
 		}
 	}))

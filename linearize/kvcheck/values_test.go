@@ -11,13 +11,19 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/kvtest"
 )
 
-// The values alone: brute force on the naive store, revisions left out.
+// CheckValues agrees with a brute-force search that ignores revisions.
 func TestValuesAgainstBruteForce(t *testing.T) {
 	results := [3]int{}
 	for f := kvtest.NoFault; f < kvtest.NumFaults; f++ {
 		for seed := range uint64(400) {
 			choose := kvtest.Seeded(seed<<8 | uint64(f))
-			h := kvtest.Generate(choose, kvtest.Params{Operations: 1 + choose(6), Clients: 1 + choose(4), Keys: 1 + choose(2), UnknownPercent: 30 * choose(2), Fault: f})
+			h := kvtest.Generate(choose, kvtest.Params{
+				Operations:     1 + choose(6),
+				Clients:        1 + choose(4),
+				Keys:           1 + choose(2),
+				UnknownPercent: 30 * choose(2),
+				Fault:          f,
+			})
 			want := linearize.Violation
 			if bruteForceValues(h, make([]bool, len(h)), kvtest.NewNaiveStore()) {
 				want = linearize.Linearizable
@@ -32,7 +38,8 @@ func TestValuesAgainstBruteForce(t *testing.T) {
 				continue
 			}
 			core := FindCore(h, v, linearize.Options{})
-			if rest := (&coreMinimizer{history: h}).relaxedHistory(core.Operations); len(core.Operations) == 0 || core.Minimal && bruteForceValues(rest, make([]bool, len(rest)), kvtest.NewNaiveStore()) {
+			if rest := (&coreMinimizer{history: h}).relaxedHistory(core.Operations); len(core.Operations) == 0 ||
+				core.Minimal && bruteForceValues(rest, make([]bool, len(rest)), kvtest.NewNaiveStore()) {
 				t.Fatalf("%v, seed %d: %v is no contradiction\n%s", f, seed, core, kvtest.Format(h))
 			}
 		}

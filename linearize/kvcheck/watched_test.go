@@ -10,8 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// What watchers saw fills gaps that nothing else tells of: forty writes without
-// a response, of which a watch says in which order they happened.
+// Watch events reveal the order of forty writes with an unknown outcome, which no response shows.
 func TestWatchedEventsFillGaps(t *testing.T) {
 	var h linearize.History
 	var watched []kv.Event
@@ -39,13 +38,18 @@ func TestWatchedEventsFillGaps(t *testing.T) {
 	}
 }
 
-// With the events of all revisions the verdict is the same as without, on right
-// histories and on wrong ones.
+// A linearizable history stays linearizable when the watch events of its linearization are added.
 func TestWatchedEventsChangeNoVerdict(t *testing.T) {
 	for f := kvtest.NoFault; f < kvtest.NumFaults; f++ {
 		for seed := range uint64(300) {
 			choose := kvtest.Seeded(seed<<8 | uint64(f))
-			h := kvtest.Generate(choose, kvtest.Params{Operations: 1 + choose(12), Clients: 1 + choose(4), Keys: 1 + choose(3), UnknownPercent: 15 * choose(3), Fault: f})
+			h := kvtest.Generate(choose, kvtest.Params{
+				Operations:     1 + choose(12),
+				Clients:        1 + choose(4),
+				Keys:           1 + choose(3),
+				UnknownPercent: 15 * choose(3),
+				Fault:          f,
+			})
 			v := Check(h, linearize.Options{})
 			if v.Result != linearize.Linearizable {
 				continue

@@ -14,7 +14,8 @@ type appendInput struct {
 	value string
 }
 
-// appendState is the value of a key. If unknownPrefix is set, text follows an initial value that no response has shown yet.
+// appendState is the value of a key. If unknownPrefix is set, text follows an initial value that no response has
+// shown yet.
 type appendState struct {
 	text          string
 	unknownPrefix bool
@@ -62,8 +63,8 @@ var appendKVModel = linearize.Model[appendState, appendInput, string]{
 	},
 }
 
-// appendFeasible implements Model.Feasible. Without puts, a value only grows, so every state is a prefix or an extension of
-// the longest value that was read.
+// appendFeasible implements Model.Feasible. Without puts, a value only grows, so every state is a prefix or an
+// extension of the longest value that was read.
 func appendFeasible(ops []linearize.Event[appendInput, string]) func(appendState) bool {
 	longest := ""
 	for _, op := range ops {
@@ -83,12 +84,16 @@ func appendFeasible(ops []linearize.Event[appendInput, string]) func(appendState
 
 // appendKVAdapter reads histories for appendKVModel.
 func appendKVAdapter([]history.Entry, Initial) *adapter[appendState, appendInput, string] {
-	return &adapter[appendState, appendInput, string]{model: appendKVModel, parse: parseAppend, initialState: func(s initialValue) (appendState, error) {
-		if s.observed || s.value == nil {
-			return appendState{unknownPrefix: s.observed}, nil
-		}
-		return appendState{text: history.Text(s.value)}, nil
-	}}
+	return &adapter[appendState, appendInput, string]{
+		model: appendKVModel,
+		parse: parseAppend,
+		initialState: func(s initialValue) (appendState, error) {
+			if s.observed || s.value == nil {
+				return appendState{unknownPrefix: s.observed}, nil
+			}
+			return appendState{text: history.Text(s.value)}, nil
+		},
+	}
 }
 
 func parseAppend(e *history.Entry) (in appendInput, out string, err error) {

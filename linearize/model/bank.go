@@ -84,12 +84,16 @@ func (c sortedMap) sameBalances(d sortedMap) bool {
 
 // bankAdapter reads histories of a bank. The initial balances are taken from the responses.
 func bankAdapter([]history.Entry, Initial) *adapter[bankState, bankInput, sortedMap] {
-	return &adapter[bankState, bankInput, sortedMap]{model: bankModel, parse: parseBank, initialState: func(s initialValue) (bankState, error) {
-		if s.given && !s.observed {
-			return bankState{}, errors.New("the first read shows the initial balances: leave it out")
-		}
-		return bankState{}, nil
-	}}
+	return &adapter[bankState, bankInput, sortedMap]{
+		model: bankModel,
+		parse: parseBank,
+		initialState: func(s initialValue) (bankState, error) {
+			if s.given && !s.observed {
+				return bankState{}, errors.New("the first read shows the initial balances: leave it out")
+			}
+			return bankState{}, nil
+		},
+	}
 }
 
 // parseBank reads transfers, whose value contains from, to and amount, and reads, whose
@@ -103,7 +107,8 @@ func parseBank(e *history.Entry) (in bankInput, out sortedMap, err error) {
 		m, ok := e.Value.(map[string]any)
 		amount, isNumber := toScalar(m["amount"]).(int64)
 		if !ok || !isNumber || m["from"] == nil || m["to"] == nil {
-			return in, out, fmt.Errorf(`the value of a transfer must have "from", "to" and a whole "amount", found %s`, history.Text(e.Value))
+			return in, out, fmt.Errorf(`the value of a transfer must have "from", "to" and a whole "amount", found %s`,
+				history.Text(e.Value))
 		}
 		in.from, in.to, in.amount = history.Text(m["from"]), history.Text(m["to"]), amount
 		return in, out, expectAck(e)

@@ -8,8 +8,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// counterState is the value of a counter. If relative is set, no response has shown the initial value yet, and n is the sum
-// of the additions so far.
+// counterState is the value of a counter. If relative is set, no response has shown the initial value yet, and n is
+// the sum of the additions so far.
 type counterState struct {
 	n        int64
 	relative bool
@@ -56,13 +56,17 @@ var counterModel = linearize.Model[counterState, counterInput, int64]{
 
 // counterAdapter reads histories of counters.
 func counterAdapter([]history.Entry, Initial) *adapter[counterState, counterInput, int64] {
-	return &adapter[counterState, counterInput, int64]{model: counterModel, parse: parseCounter, initialState: func(s initialValue) (counterState, error) {
-		n, ok := toScalar(s.value).(int64)
-		if s.value != nil && !ok {
-			return counterState{}, errors.New("the value must be a whole number")
-		}
-		return counterState{n, s.observed}, nil
-	}}
+	return &adapter[counterState, counterInput, int64]{
+		model: counterModel,
+		parse: parseCounter,
+		initialState: func(s initialValue) (counterState, error) {
+			n, ok := toScalar(s.value).(int64)
+			if s.value != nil && !ok {
+				return counterState{}, errors.New("the value must be a whole number")
+			}
+			return counterState{n, s.observed}, nil
+		},
+	}
 }
 
 func parseCounter(e *history.Entry) (in counterInput, out int64, err error) {

@@ -20,7 +20,8 @@ func Guess(entries []history.Entry) (name, why string, err error) {
 	s := shapeOf(entries)
 	switch {
 	case s.appends:
-		return "", "", errors.New("no model here supports transactions that append to lists (list-append): check them with Elle")
+		return "", "", errors.New("no model here supports transactions that append to lists (list-append): " +
+			"check them with Elle")
 	case s.has("txn"):
 		return "multi-register", "it has txn", nil
 	case s.has("transfer"):
@@ -31,7 +32,8 @@ func Guess(entries []history.Entry) (name, why string, err error) {
 		return "stack", "it has " + s.matched, nil
 	case s.has("acquire", "release", "lock", "unlock"):
 		if s.namesClients {
-			return "", "", errors.New("acquire and release fit several models: use --model with one of lock, reentrant-lock, semaphore")
+			return "", "", errors.New("acquire and release fit several models: " +
+				"use --model with one of lock, reentrant-lock, semaphore")
 		}
 		return "mutex", "it has " + s.matched, nil
 	case s.has("increment", "decrement", "add-and-get"):
@@ -125,7 +127,8 @@ func SplitKeys(entries []history.Entry) ([]history.Entry, bool) {
 		if !ok || e.Key != "" || e.Request != nil {
 			return entries, false
 		}
-		if resultKey, _, isPair := asKeyValue(e.Result); e.Result != nil && e.Result != false && (!isPair || resultKey != key) {
+		resultKey, _, isPair := asKeyValue(e.Result)
+		if e.Result != nil && e.Result != false && (!isPair || resultKey != key) {
 			return entries, false
 		}
 		marked = marked || value == nil

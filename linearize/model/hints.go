@@ -93,11 +93,13 @@ func (t *hintSearch) initialValueHints() []string {
 			}
 			tried = append(tried, v)
 			if t.isLinearizable(t.entries, Initial{allKeys: initialValue{given: true, value: v}}) {
-				return []string{fmt.Sprintf("%s would be linearizable if the initial value were %s: --initial %s%s", t.subject, formatForHint(v), flag, history.Text(v))}
+				return []string{fmt.Sprintf("%s would be linearizable if the initial value were %s: --initial %s%s",
+					t.subject, formatForHint(v), flag, history.Text(v))}
 			}
 		}
 	}
-	return []string{fmt.Sprintf("%s would be linearizable with other initial data: --initial %sobserved", t.subject, flag)}
+	return []string{fmt.Sprintf("%s would be linearizable with other initial data: --initial %sobserved",
+		t.subject, flag)}
 }
 
 // needsNoQuotes reports whether a value can be passed to --initial without quotes.
@@ -158,7 +160,8 @@ func (t *hintSearch) failedOpHints() []string {
 			names[k] += fmt.Sprintf(", which failed with %v,", why)
 		}
 	}
-	return []string{fmt.Sprintf("%s would be linearizable if %s had happened: \"fail\" means that it did not; for a timeout, record \"info\"",
+	return []string{fmt.Sprintf("%s would be linearizable if %s had happened: \"fail\" means that it did not; "+
+		"for a timeout, record \"info\"",
 		t.subject, strings.Join(names, " and "))}
 }
 
@@ -172,7 +175,8 @@ func (t *hintSearch) passesIfUnknown(failed []int) bool {
 	return t.isLinearizable(entries, t.options.Initial)
 }
 
-// similarValueHints looks for two similar values, such as true and "true", that would explain the history if they were equal.
+// similarValueHints looks for two similar values, such as true and "true", that would explain the history if they
+// were equal.
 func (t *hintSearch) similarValueHints() []string {
 	alike := map[string][]any{}
 	var order []string
@@ -193,10 +197,12 @@ func (t *hintSearch) similarValueHints() []string {
 		}
 		entries := slices.Clone(t.entries)
 		for i := range entries {
-			entries[i].Value, entries[i].Result = replaceScalar(entries[i].Value, one, other), replaceScalar(entries[i].Result, one, other)
+			entries[i].Value = replaceScalar(entries[i].Value, one, other)
+			entries[i].Result = replaceScalar(entries[i].Result, one, other)
 		}
 		if t.isLinearizable(entries, t.options.Initial) {
-			return []string{fmt.Sprintf("%s would be linearizable if %s and %s were the same", t.subject, formatForHint(one), formatForHint(other))}
+			return []string{fmt.Sprintf("%s would be linearizable if %s and %s were the same",
+				t.subject, formatForHint(one), formatForHint(other))}
 		}
 	}
 	return nil
@@ -217,7 +223,8 @@ func replaceScalar(v, old, by any) any {
 	return v
 }
 
-// normalizeLoosely normalizes case, white space, number format and spellings of nil, so that similar values become equal.
+// normalizeLoosely normalizes case, white space, number format and spellings of nil, so that similar values become
+// equal.
 func normalizeLoosely(v any) string {
 	text := strings.ToLower(strings.TrimSpace(history.Text(v)))
 	switch text {

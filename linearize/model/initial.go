@@ -39,7 +39,8 @@ func ParseInitial(args []string) (Initial, error) {
 		key, value, keyed := strings.Cut(arg, "=")
 		if !keyed || strings.ContainsAny(key, `"[`) {
 			if i.allKeys.given {
-				return i, fmt.Errorf("there are two values for all keys, the second is %q: for a single key write KEY=VALUE", arg)
+				return i, fmt.Errorf("there are two values for all keys, the second is %q: "+
+					"for a single key write KEY=VALUE", arg)
 			}
 			i.allKeys = parseInitialValue(arg)
 			continue
@@ -158,9 +159,12 @@ func (s initialValue) list() ([]any, error) {
 // errNotObservable is returned by models whose initial state can't be inferred from a response.
 var errNotObservable = errors.New("the responses can't show the initial state: give the value")
 
-// firstObserverFunc returns a predicate that reports whether an operation may be the first to reveal a key's initial value: it
-// was called before any operation on that key had returned. touched lists the keys that an operation reads or writes.
-func firstObserverFunc[I, O any](ops []linearize.Event[I, O], touched func(*linearize.Event[I, O]) []string) func(call int64, key string) bool {
+// firstObserverFunc returns a predicate that reports whether an operation may be the first to reveal a key's initial
+// value: it was called before any operation on that key had returned. touched lists the keys that an operation reads
+// or writes.
+func firstObserverFunc[I, O any](
+	ops []linearize.Event[I, O], touched func(*linearize.Event[I, O]) []string,
+) func(call int64, key string) bool {
 	settled := map[string]int64{}
 	for i := range ops {
 		if op := &ops[i]; op.Outcome == linearize.Answered {

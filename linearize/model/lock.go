@@ -34,9 +34,9 @@ type lockInput struct {
 	key, owner string
 }
 
-// lockModel returns the model of an initially free lock. Its owner may acquire it up to maxDepth times, and must release
-// it as often. Others can't acquire or release it in the meantime. Responses may contain a fencing token, which must
-// increase with each owner.
+// lockModel returns the model of an initially free lock. Its owner may acquire it up to maxDepth times, and must
+// release it as often. Others can't acquire or release it in the meantime. Responses may contain a fencing token,
+// which must increase with each owner.
 func lockModel(maxDepth int) linearize.Model[lockState, lockInput, int64] {
 	return linearize.Model[lockState, lockInput, int64]{
 		Step: func(s lockState, in lockInput, out *int64) (lockState, bool) {
@@ -79,17 +79,21 @@ func lockModel(maxDepth int) linearize.Model[lockState, lockInput, int64] {
 func lockAdapter(maxDepth int) func([]history.Entry, Initial) *adapter[lockState, lockInput, int64] {
 	return func(entries []history.Entry, _ Initial) *adapter[lockState, lockInput, int64] {
 		owners := newOwnerResolver(entries)
-		return &adapter[lockState, lockInput, int64]{model: lockModel(maxDepth), initialState: initiallyFree[lockState], parse: func(e *history.Entry) (in lockInput, fence int64, err error) {
-			in = lockInput{acquire: isAcquire(e), key: e.Key}
-			if in.owner, err = owners.owner(e); err != nil {
-				return in, 0, err
-			}
-			if _, named := clientOf(e); !named {
-				return in, 0, expectAck(e)
-			}
-			fence, _ = toScalar(e.Result.(map[string]any)["fence"]).(int64)
-			return in, fence, nil
-		}}
+		return &adapter[lockState, lockInput, int64]{
+			model:        lockModel(maxDepth),
+			initialState: initiallyFree[lockState],
+			parse: func(e *history.Entry) (in lockInput, fence int64, err error) {
+				in = lockInput{acquire: isAcquire(e), key: e.Key}
+				if in.owner, err = owners.owner(e); err != nil {
+					return in, 0, err
+				}
+				if _, named := clientOf(e); !named {
+					return in, 0, expectAck(e)
+				}
+				fence, _ = toScalar(e.Result.(map[string]any)["fence"]).(int64)
+				return in, fence, nil
+			},
+		}
 	}
 }
 
@@ -202,20 +206,25 @@ func semaphoreAdapter(entries []history.Entry, _ Initial) *adapter[semaphoreStat
 		if e.Value != nil {
 			n, ok := toScalar(e.Value).(int64)
 			if !ok || n <= 0 {
-				return in, out, fmt.Errorf("the value of %s must be a number of permits, found %s", e.F, history.Text(e.Value))
+				return in, out, fmt.Errorf("the value of %s must be a number of permits, found %s",
+					e.F, history.Text(e.Value))
 			}
 			in.permits = n
 		}
 		return in, out, expectAck(e)
 	}
-	return &adapter[semaphoreState, semaphoreInput, struct{}]{model: semaphoreModel, parse: parse, initialState: func(s initialValue) (semaphoreState, error) {
-		if s.observed {
-			return semaphoreState{}, errNotObservable
-		}
-		n, ok := toScalar(s.value).(int64)
-		if !ok || n < 0 {
-			return semaphoreState{}, errors.New("give the number of permits, such as --initial 2")
-		}
-		return semaphoreState{free: n}, nil
-	}}
+	return &adapter[semaphoreState, semaphoreInput, struct{}]{
+		model: semaphoreModel,
+		parse: parse,
+		initialState: func(s initialValue) (semaphoreState, error) {
+			if s.observed {
+				return semaphoreState{}, errNotObservable
+			}
+			n, ok := toScalar(s.value).(int64)
+			if !ok || n < 0 {
+				return semaphoreState{}, errors.New("give the number of permits, such as --initial 2")
+			}
+			return semaphoreState{free: n}, nil
+		},
+	}
 }

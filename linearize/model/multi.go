@@ -101,7 +101,9 @@ func multiRegisterModel(initial Initial) linearize.Model[sortedMap, multiInput, 
 		Equal: slices.Equal[sortedMap],
 		Hash:  sortedMap.hash,
 		ReadOnly: func(in multiInput, out *multiOutput) bool {
-			return !slices.ContainsFunc(in, func(op microOp) bool { return op.write || out != nil && op.mayRevealInitial })
+			return !slices.ContainsFunc(in, func(op microOp) bool {
+				return op.write || out != nil && op.mayRevealInitial
+			})
 		},
 		Describe: describeMulti,
 	}
@@ -165,7 +167,8 @@ func parseMulti(e *history.Entry) (in multiInput, out multiOutput, err error) {
 		}
 	}
 	if len(returned) != len(requested) {
-		return nil, nil, fmt.Errorf("the request has %d micro-operations, but the response has %d", len(requested), len(returned))
+		return nil, nil, fmt.Errorf("the request has %d micro-operations, but the response has %d",
+			len(requested), len(returned))
 	}
 	for i, op := range requested {
 		if returned[i].key != op.key || returned[i].write != op.write || op.write && returned[i].value != op.value {
@@ -181,7 +184,8 @@ func parseMulti(e *history.Entry) (in multiInput, out multiOutput, err error) {
 // parseSingleOp reads a read or write of one register.
 func parseSingleOp(e *history.Entry) (in multiInput, out multiOutput, err error) {
 	if e.Key == "" {
-		return nil, nil, fmt.Errorf("%s needs a key: add one, use txn with a list of [f key value], or use the model register", e.F)
+		return nil, nil, fmt.Errorf("%s needs a key: "+
+			"add one, use txn with a list of [f key value], or use the model register", e.F)
 	}
 	if e.F == "write" {
 		return multiInput{{write: true, key: e.Key, value: toScalar(e.Value)}}, nil, expectAck(e)

@@ -43,13 +43,17 @@ var mutexModel = linearize.Model[mutexState, mutexInput, struct{}]{
 
 // mutexAdapter reads histories of locks that any client may release.
 func mutexAdapter([]history.Entry, Initial) *adapter[mutexState, mutexInput, struct{}] {
-	return &adapter[mutexState, mutexInput, struct{}]{model: mutexModel, initialState: initiallyFree[mutexState], parse: func(e *history.Entry) (mutexInput, struct{}, error) {
-		in := mutexInput{acquire: isAcquire(e), key: e.Key}
-		if _, named := clientOf(e); named {
-			return in, struct{}{}, nil
-		}
-		return in, struct{}{}, expectAck(e)
-	}}
+	return &adapter[mutexState, mutexInput, struct{}]{
+		model:        mutexModel,
+		initialState: initiallyFree[mutexState],
+		parse: func(e *history.Entry) (mutexInput, struct{}, error) {
+			in := mutexInput{acquire: isAcquire(e), key: e.Key}
+			if _, named := clientOf(e); named {
+				return in, struct{}{}, nil
+			}
+			return in, struct{}{}, expectAck(e)
+		},
+	}
 }
 
 func formatLockOp(acquire bool, key string) string {

@@ -51,19 +51,60 @@ type Prepared interface {
 
 // All lists the built-in models. Stores with revisions are checked by package kvcheck instead.
 var All = []Named{
-	{"register", "a value that is read and written", []string{"read", "get", "write", "put"}, prepareWith(registerAdapter)},
-	{"cas-register", "a register with compare-and-swap: cas [old new]", []string{"read", "get", "write", "put", "cas"}, prepareWith(registerAdapter)},
-	{"multi-register", "transactions of reads and writes over many registers: [[read x nil] [write y 1]]", []string{"txn", "read", "write"}, prepareWith(multiRegisterAdapter)},
-	{"append-kv", "keys with strings: get, put, append", []string{"get", "read", "put", "write", "append"}, prepareWith(appendKVAdapter)},
-	{"counter", "a number: add, increment, decrement, read", []string{"add", "increment", "decrement", "add-and-get", "read"}, prepareWith(counterAdapter)},
-	{"set", "elements: add, remove, contains, read", []string{"add", "remove", "contains", "read"}, prepareWith(setAdapter)},
-	{"queue", "first in, first out: enqueue, dequeue", []string{"enqueue", "dequeue"}, prepareWith(queueAdapter)},
-	{"stack", "last in, first out: push, pop", []string{"push", "pop"}, prepareWith(stackAdapter)},
-	{"mutex", "a lock that anybody may release: acquire, release", lockFunctions, prepareWith(mutexAdapter)},
-	{"lock", "a lock that only its owner may release: acquire, release", lockFunctions, prepareWith(lockAdapter(1))},
-	{"reentrant-lock", "a lock that its owner may acquire again", lockFunctions, prepareWith(lockAdapter(1 << 30))},
-	{"semaphore", "permits, as many as --initial says: acquire, release", lockFunctions[:2], prepareWith(semaphoreAdapter)},
-	{"bank", "accounts: transfer {from, to, amount}, read", []string{"transfer", "read"}, prepareWith(bankAdapter)},
+	{
+		Name: "register", Doc: "a value that is read and written",
+		Functions: []string{"read", "get", "write", "put"}, prepare: prepareWith(registerAdapter),
+	},
+	{
+		Name: "cas-register", Doc: "a register with compare-and-swap: cas [old new]",
+		Functions: []string{"read", "get", "write", "put", "cas"}, prepare: prepareWith(registerAdapter),
+	},
+	{
+		Name:      "multi-register",
+		Doc:       "transactions of reads and writes over many registers: [[read x nil] [write y 1]]",
+		Functions: []string{"txn", "read", "write"}, prepare: prepareWith(multiRegisterAdapter),
+	},
+	{
+		Name: "append-kv", Doc: "keys with strings: get, put, append",
+		Functions: []string{"get", "read", "put", "write", "append"}, prepare: prepareWith(appendKVAdapter),
+	},
+	{
+		Name: "counter", Doc: "a number: add, increment, decrement, read",
+		Functions: []string{"add", "increment", "decrement", "add-and-get", "read"},
+		prepare:   prepareWith(counterAdapter),
+	},
+	{
+		Name: "set", Doc: "elements: add, remove, contains, read",
+		Functions: []string{"add", "remove", "contains", "read"}, prepare: prepareWith(setAdapter),
+	},
+	{
+		Name: "queue", Doc: "first in, first out: enqueue, dequeue",
+		Functions: []string{"enqueue", "dequeue"}, prepare: prepareWith(queueAdapter),
+	},
+	{
+		Name: "stack", Doc: "last in, first out: push, pop",
+		Functions: []string{"push", "pop"}, prepare: prepareWith(stackAdapter),
+	},
+	{
+		Name: "mutex", Doc: "a lock that anybody may release: acquire, release",
+		Functions: lockFunctions, prepare: prepareWith(mutexAdapter),
+	},
+	{
+		Name: "lock", Doc: "a lock that only its owner may release: acquire, release",
+		Functions: lockFunctions, prepare: prepareWith(lockAdapter(1)),
+	},
+	{
+		Name: "reentrant-lock", Doc: "a lock that its owner may acquire again",
+		Functions: lockFunctions, prepare: prepareWith(lockAdapter(1 << 30)),
+	},
+	{
+		Name: "semaphore", Doc: "permits, as many as --initial says: acquire, release",
+		Functions: lockFunctions[:2], prepare: prepareWith(semaphoreAdapter),
+	},
+	{
+		Name: "bank", Doc: "accounts: transfer {from, to, amount}, read",
+		Functions: []string{"transfer", "read"}, prepare: prepareWith(bankAdapter),
+	},
 }
 
 var lockFunctions = []string{"acquire", "release", "lock", "unlock"}
@@ -95,7 +136,8 @@ func (n Named) Prepare(entries []history.Entry, options Options) (Prepared, erro
 // validateEntry returns an error if the model does not have the operation's function.
 func (n Named) validateEntry(e *history.Entry, guessed bool) error {
 	if e.Request != nil {
-		return &history.Error{Line: e.Line, Text: "this is a request to a store with revisions: use --model etcd or --model etcd-no-revisions"}
+		return &history.Error{Line: e.Line, Text: "this is a request to a store with revisions: " +
+			"use --model etcd or --model etcd-no-revisions"}
 	}
 	if !slices.Contains(n.Functions, e.F) {
 		return &history.Error{Line: e.Line, Text: n.unknownFunctionText(e.F, guessed)}
@@ -178,7 +220,9 @@ func toEvent[I, O any](e *history.Entry, parse func(*history.Entry) (I, O, error
 	if err != nil {
 		err = &history.Error{Line: e.Line, Text: err.Error()}
 	}
-	return linearize.Event[I, O]{Client: e.Client, Call: e.Call, Return: e.Return, Input: in, Outcome: e.Outcome, Output: out}, err
+	return linearize.Event[I, O]{
+		Client: e.Client, Call: e.Call, Return: e.Return, Input: in, Outcome: e.Outcome, Output: out,
+	}, err
 }
 
 func initialError(n Named, err error) error {
@@ -222,8 +266,8 @@ func (p *prepared[S, I, O]) Core(v linearize.Verdict, opts linearize.Options) li
 	return linearize.FindModelCore(p.modelForSubset(), p.ops, v, opts)
 }
 
-// modelForSubset returns the model for checking only part of the history. If the initial state is unknown, any response may
-// then reveal it, and so none counts as read-only.
+// modelForSubset returns the model for checking only part of the history. If the initial state is unknown, any
+// response may then reveal it, and so none counts as read-only.
 func (p *prepared[S, I, O]) modelForSubset() linearize.Model[S, I, O] {
 	m := p.model
 	if p.options.Initial.anyObserved() {

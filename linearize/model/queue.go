@@ -88,7 +88,14 @@ const (
 )
 
 func (l queueState) enqueue(v any) queueState {
-	return queueState{front: l.front, back: l.back.push(v), hash: l.hash*hashBase + hashValue(v), power: l.power * hashBase, enqueued: l.enqueued.push(v), lastStep: stepEnqueue}
+	return queueState{
+		front:    l.front,
+		back:     l.back.push(v),
+		hash:     l.hash*hashBase + hashValue(v),
+		power:    l.power * hashBase,
+		enqueued: l.enqueued.push(v),
+		lastStep: stepEnqueue,
+	}
 }
 
 // dequeue returns the head, or nil if the queue is empty, and the rest of the queue.
@@ -118,7 +125,8 @@ func (l queueState) list() []any {
 }
 
 func (l queueState) equal(m queueState) bool {
-	return l.hash == m.hash && l.power == m.power && (l.front == m.front && l.back == m.back || slices.Equal(l.list(), m.list()))
+	return l.hash == m.hash && l.power == m.power &&
+		(l.front == m.front && l.back == m.back || slices.Equal(l.list(), m.list()))
 }
 
 // String returns text such as `[1 2 3]`, with the head first.
@@ -189,20 +197,28 @@ func (in collectionInput) describe(out *any) string {
 func queueAdapter(_ []history.Entry, initial Initial) *adapter[queueState, collectionInput, any] {
 	m := queueModel
 	m.Feasible = queueFeasible(initial.listElements())
-	return &adapter[queueState, collectionInput, any]{model: m, parse: parseCollectionOp, initialState: func(s initialValue) (queueState, error) {
-		l := queueState{power: 1}
-		err := s.eachElement(func(v any) { l = l.enqueue(v) })
-		return l, err
-	}}
+	return &adapter[queueState, collectionInput, any]{
+		model: m,
+		parse: parseCollectionOp,
+		initialState: func(s initialValue) (queueState, error) {
+			l := queueState{power: 1}
+			err := s.eachElement(func(v any) { l = l.enqueue(v) })
+			return l, err
+		},
+	}
 }
 
 // stackAdapter reads histories of stacks. An initial list ends with the top.
 func stackAdapter([]history.Entry, Initial) *adapter[*stackNode, collectionInput, any] {
-	return &adapter[*stackNode, collectionInput, any]{model: stackModel, parse: parseCollectionOp, initialState: func(s initialValue) (*stackNode, error) {
-		var p *stackNode
-		err := s.eachElement(func(v any) { p = p.push(v) })
-		return p, err
-	}}
+	return &adapter[*stackNode, collectionInput, any]{
+		model: stackModel,
+		parse: parseCollectionOp,
+		initialState: func(s initialValue) (*stackNode, error) {
+			var p *stackNode
+			err := s.eachElement(func(v any) { p = p.push(v) })
+			return p, err
+		},
+	}
 }
 
 // eachElement calls put with each initial value.

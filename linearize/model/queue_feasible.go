@@ -13,9 +13,9 @@ const orderLookback = 32
 // dequeueInterval is the time interval in which a value was dequeued.
 type dequeueInterval struct{ call, ret int64 }
 
-// queueFeasible returns the Model.Feasible of a queue with the given initial values. If a value was enqueued only once, the
-// responses show when it was dequeued. So the search can abandon a state as soon as two values are in the wrong
-// order, instead of when they reach the head.
+// queueFeasible returns the Model.Feasible of a queue with the given initial values. If a value was enqueued only
+// once, the responses show when it was dequeued. So the search can abandon a state as soon as two values are in the
+// wrong order, instead of when they reach the head.
 func queueFeasible(initial []any) func([]linearize.Event[collectionInput, any]) func(queueState) bool {
 	return func(ops []linearize.Event[collectionInput, any]) func(queueState) bool {
 		intervals, duplicated := dequeueIntervals(initial, ops)
@@ -42,10 +42,12 @@ func queueFeasible(initial []any) func([]linearize.Event[collectionInput, any]) 
 	}
 }
 
-// dequeueIntervals returns when each value was dequeued, and which values were enqueued more than once. An enqueue with an
-// unknown outcome need not have happened if no dequeue returned its value. Such a value gets a negative interval, so
-// that queueFeasible rejects states that contain it.
-func dequeueIntervals(initial []any, ops []linearize.Event[collectionInput, any]) (intervals map[any]dequeueInterval, duplicated map[any]bool) {
+// dequeueIntervals returns when each value was dequeued, and which values were enqueued more than once. An enqueue
+// with an unknown outcome need not have happened if no dequeue returned its value. Such a value gets a negative
+// interval, so that queueFeasible rejects states that contain it.
+func dequeueIntervals(
+	initial []any, ops []linearize.Event[collectionInput, any],
+) (intervals map[any]dequeueInterval, duplicated map[any]bool) {
 	intervals, duplicated = map[any]dequeueInterval{}, map[any]bool{}
 	enter := func(v any, e dequeueInterval) {
 		_, entered := intervals[v]
@@ -72,9 +74,11 @@ func dequeueIntervals(initial []any, ops []linearize.Event[collectionInput, any]
 	return intervals, duplicated
 }
 
-// boundUnobservedDequeues sets the earliest dequeue time for each value that no dequeue returned. Only a dequeue with an unknown outcome
-// can have removed such a value, and each one enqueued earlier uses up another of those.
-func boundUnobservedDequeues(ops []linearize.Event[collectionInput, any], intervals map[any]dequeueInterval, duplicated map[any]bool) {
+// boundUnobservedDequeues sets the earliest dequeue time for each value that no dequeue returned. Only a dequeue with
+// an unknown outcome can have removed such a value, and each one enqueued earlier uses up another of those.
+func boundUnobservedDequeues(
+	ops []linearize.Event[collectionInput, any], intervals map[any]dequeueInterval, duplicated map[any]bool,
+) {
 	var unknownDequeues, entered []int64
 	var unobserved []int
 	for i, op := range ops {

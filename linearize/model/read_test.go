@@ -9,8 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/linearize/model"
 )
 
-// parseEntries parses a sequential history with one operation per line, such as `1| write 5 => ok`. The client defaults to
-// 0.
+// parseEntries parses a sequential history with one operation per line, such as `1| write 5 => ok`. The client
+// defaults to 0.
 func parseEntries(t *testing.T, text string) []history.Entry {
 	t.Helper()
 	var edn strings.Builder

@@ -30,8 +30,8 @@ type registerOutput struct {
 	ok    bool
 }
 
-// registerModel is a value with reads, writes and compare-and-swaps. With keys, each key has its own register. The initial
-// value is nil, a given value, or an unknownValue.
+// registerModel is a value with reads, writes and compare-and-swaps. With keys, each key has its own register. The
+// initial value is nil, a given value, or an unknownValue.
 var registerModel = linearize.Model[any, *registerInput, registerOutput]{
 	Step: func(s any, in *registerInput, out *registerOutput) (any, bool) {
 		if u, ok := s.(unknownValue); ok && in.f != write {
@@ -157,7 +157,8 @@ func parseRegister(e *history.Entry) (in *registerInput, out registerOutput, err
 	in.f, in.old, in.value = cas, toScalar(pair[0]), toScalar(pair[1])
 	out.ok = e.Result != false
 	if out.ok && expectAck(e) != nil {
-		err = fmt.Errorf("a cas returned %s: it must return true, or false if it found another value", history.Text(e.Result))
+		err = fmt.Errorf("a cas returned %s: it must return true, or false if it found another value",
+			history.Text(e.Result))
 	}
 	return in, out, err
 }

@@ -87,7 +87,8 @@ func TestLongConcurrentHistory(t *testing.T) {
 	}
 }
 
-// concurrentWrites returns n concurrent writes of different values, followed by reads of 1, 2 and 1, which is a violation.
+// concurrentWrites returns n concurrent writes of different values, followed by reads of 1, 2 and 1, which is a
+// violation.
 func concurrentWrites(n int) []registerEvent {
 	var h []registerEvent
 	for i := range n {

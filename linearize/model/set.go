@@ -181,8 +181,8 @@ func (c setState) with(n int, present bool) setState {
 	return c
 }
 
-// setFeasible implements Model.Feasible. If nothing is removed, every state is a subset or a superset of the largest set
-// that was read.
+// setFeasible implements Model.Feasible. If nothing is removed, every state is a subset or a superset of the largest
+// set that was read.
 func setFeasible(ops []linearize.Event[setInput, setOutput]) func(setState) bool {
 	var largest bitSet
 	for _, op := range ops {
@@ -230,7 +230,8 @@ func setAdapter([]history.Entry, Initial) *adapter[setState, setInput, setOutput
 			}
 			list, ok := result.([]any)
 			if !ok {
-				return in, out, fmt.Errorf("a read of a set must return a list of its elements, found %s", history.Text(result))
+				return in, out, fmt.Errorf("a read of a set must return a list of its elements, found %s",
+					history.Text(result))
 			}
 			out.all, err = all(list)
 			return in, out, err
@@ -248,12 +249,16 @@ func setAdapter([]history.Entry, Initial) *adapter[setState, setInput, setOutput
 		}
 		return in, setOutput{has: has}, err
 	}
-	return &adapter[setState, setInput, setOutput]{model: setModel, parse: parse, initialState: func(s initialValue) (setState, error) {
-		list, err := s.list()
-		if err != nil {
-			return setState{}, err
-		}
-		in, err := all(list)
-		return setState{present: in, partial: s.observed, names: names}, err
-	}}
+	return &adapter[setState, setInput, setOutput]{
+		model: setModel,
+		parse: parse,
+		initialState: func(s initialValue) (setState, error) {
+			list, err := s.list()
+			if err != nil {
+				return setState{}, err
+			}
+			in, err := all(list)
+			return setState{present: in, partial: s.observed, names: names}, err
+		},
+	}
 }

@@ -59,7 +59,13 @@ func (s *stream[S, I, O]) add(e *history.Entry, op linearize.Event[I, O]) (more 
 func (s *stream[S, I, O]) AroundViolation() []linearize.CoreOperation {
 	var all []linearize.CoreOperation
 	for i, op := range s.ModelStream.AroundViolation() {
-		w := linearize.CoreOperation{Op: i, Client: s.clients[op.Client], Call: op.Call, Return: op.Return, Description: s.model.DescribeEvent(&op)}
+		w := linearize.CoreOperation{
+			Op:          i,
+			Client:      s.clients[op.Client],
+			Call:        op.Call,
+			Return:      op.Return,
+			Description: s.model.DescribeEvent(&op),
+		}
 		if op.Outcome == linearize.Unknown {
 			w.Return = 0
 		}

@@ -58,9 +58,11 @@ func readResult(e *history.Entry) (any, error) {
 		return e.Result, nil
 	}
 	if e.Result == nil {
-		return nil, fmt.Errorf(`a %s with the value %s but without a result: put the value that was read in "result"`, e.F, history.Text(e.Value))
+		return nil, fmt.Errorf(`a %s with the value %s but without a result: put the value that was read in "result"`,
+			e.F, history.Text(e.Value))
 	}
-	return nil, fmt.Errorf(`a %s is called with %s, which this model does not expect: put a key in "key", or use --independent for pairs [key value]`,
+	return nil, fmt.Errorf(`a %s is called with %s, which this model does not expect: `+
+		`put a key in "key", or use --independent for pairs [key value]`,
 		e.F, history.Text(e.Value))
 }
 
@@ -71,13 +73,15 @@ func expectAck(e *history.Entry) error {
 		return nil
 	}
 	result := toScalar(e.Result)
-	if text, ok := result.(string); ok && strings.EqualFold(text, "ok") || result == nil || result == true || result == toScalar(e.Value) {
+	text, _ := result.(string)
+	if strings.EqualFold(text, "ok") || result == nil || result == true || result == toScalar(e.Value) {
 		return nil
 	}
 	if result == false {
 		return fmt.Errorf(`%s returned false: record an operation that had no effect as "fail" or refused`, e.F)
 	}
-	return fmt.Errorf("%s returned %s, which this model can't check: it expects nothing, true, ok, or the value again", e.F, history.Text(e.Result))
+	return fmt.Errorf("%s returned %s, which this model can't check: it expects nothing, true, ok, or the value again",
+		e.F, history.Text(e.Result))
 }
 
 func hashUint(x uint64) uint64 { return mix.Bits(x + 1) }

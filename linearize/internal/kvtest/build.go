@@ -41,13 +41,16 @@ func NotFound(r kv.Revision) kv.Response { return kv.RangeResponse{Header: Heade
 // revisions, starting at created.
 func Found(r kv.Revision, key, value string, created kv.Revision, version int64) kv.Response {
 	return kv.RangeResponse{Header: Header(r), Count: 1, KVs: []kv.KeyValue{{
-		Key: key, Value: value, CreateRevision: created, ModRevision: created + kv.Revision(version) - 1, Version: version,
+		Key: key, Value: value, CreateRevision: created,
+		ModRevision: created + kv.Revision(version) - 1, Version: version,
 	}}}
 }
 
 // Answered returns an operation with a response.
 func Answered(client int, call, ret int64, r kv.Request, resp kv.Response) linearize.Operation {
-	return linearize.Operation{Client: client, Call: call, Return: ret, Request: r, Outcome: linearize.Answered, Response: resp}
+	return linearize.Operation{
+		Client: client, Call: call, Return: ret, Request: r, Outcome: linearize.Answered, Response: resp,
+	}
 }
 
 // ErrTimeout is the error of operations with an unknown outcome.

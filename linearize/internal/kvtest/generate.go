@@ -28,26 +28,30 @@ type TB interface {
 	Fatalf(format string, args ...any)
 }
 
-// Fault is a named way in which a store or a recorder can be wrong.
+// Fault is a kind of bug that Generate can inject into one operation.
 type Fault int
 
+// The faults. Tests iterate from NoFault up to, but not including, NumFaults.
 const (
 	NoFault Fault = iota
-	staleRead
+	StaleRead
 	LostWrite
-	doubledWrite
+	DoubledWrite
 	PhantomValue
-	wrongRevision
-	revisionReused
-	reordered
+	WrongRevision
+	RevisionReused
+	Reordered
 	NumFaults
 )
 
 func (f Fault) String() string {
-	return []string{"none", "stale read", "lost write", "doubled write", "phantom value", "wrong revision", "revision reused", "reordered"}[f]
+	return []string{
+		"none", "stale read", "lost write", "doubled write", "phantom value",
+		"wrong revision", "revision reused", "reordered",
+	}[f]
 }
 
-// Params says what kind of history to make.
+// Params describes the history to generate.
 type Params struct {
 	Operations, Clients, Keys int
 	// UnknownPercent is the share of operations with an unknown outcome, in percent.
@@ -57,9 +61,8 @@ type Params struct {
 	PastReads bool
 }
 
-// Generate runs requests one after another on a naive store, each at a later
-// moment, and gives each an interval around its moment, so that without a fault
-// the history is linearizable by construction.
+// Generate runs random requests sequentially on a NaiveStore, and gives each an interval around its execution time.
+// Without a fault, the history is therefore linearizable by construction.
 func Generate(choose Chooser, r Params) linearize.History {
 	store := NewNaiveStore()
 	older := NewNaiveStore()
@@ -70,7 +73,7 @@ func Generate(choose Chooser, r Params) linearize.History {
 		at = choose(r.Operations)
 	}
 	moment := int64(0)
-	var late []kv.Request // lost operations that happen at a later moment
+	var late []kv.Request // timed-out requests that will take effect later
 	for i := range r.Operations {
 		if len(late) > 0 && choose(3) == 0 {
 			store.Apply(late[0])
@@ -109,20 +112,20 @@ func Generate(choose Chooser, r Params) linearize.History {
 	return h
 }
 
-// injectFault corrupts one operation; it returns the store to go on with.
+// injectFault corrupts one operation, and returns the store to continue with.
 func injectFault(f Fault, op *linearize.Operation, older, before, after *NaiveStore) *NaiveStore {
 	switch f {
-	case staleRead:
+	case StaleRead:
 		op.Response = older.Clone().Apply(op.Request)
 	case LostWrite:
 		return before
-	case doubledWrite:
+	case DoubledWrite:
 		after.Apply(op.Request)
 	case PhantomValue:
 		if get, ok := op.Response.(kv.RangeResponse); ok && len(get.KVs) > 0 {
 			get.KVs[0].Value += "?"
 		}
-	case wrongRevision:
+	case WrongRevision:
 		if put, ok := op.Response.(kv.PutResponse); ok {
 			op.Response = kv.PutResponse{Header: kv.Header{Revision: put.Revision + 1}}
 		}
@@ -130,11 +133,11 @@ func injectFault(f Fault, op *linearize.Operation, older, before, after *NaiveSt
 			get.Revision++
 			op.Response = get
 		}
-	case revisionReused:
+	case RevisionReused:
 		if put, ok := op.Response.(kv.PutResponse); ok && put.Revision > 2 {
 			op.Response = kv.PutResponse{Header: kv.Header{Revision: put.Revision - 1}}
 		}
-	case reordered: // it took effect before its call
+	case Reordered: // it took effect before its call
 		op.Call += 100
 		op.Return = op.Call + 5
 	default:
@@ -143,7 +146,7 @@ func injectFault(f Fault, op *linearize.Operation, older, before, after *NaiveSt
 	return after
 }
 
-// freeClient returns a client that can call by the moment, if there is one.
+// freeClient returns a client that is idle at the given time, if there is one.
 func freeClient(choose Chooser, free []int64, moment int64) int {
 	c := choose(len(free))
 	for range free {
@@ -180,7 +183,8 @@ func RandomRequest(choose Chooser, r Params, store *NaiveStore) kv.Request {
 	return kv.RangeRequest{Span: kv.Span{Key: key}}
 }
 
-// CorruptRead changes a value that a read of a kind showed.
+// CorruptRead changes a value in the first non-empty read that satisfies a predicate. It reports whether there was
+// one.
 func CorruptRead(h linearize.History, which func(*linearize.Operation) bool) bool {
 	i := slices.IndexFunc(h, func(op linearize.Operation) bool {
 		get, ok := op.Response.(kv.RangeResponse)

@@ -15,7 +15,7 @@ func isAlive(s *spec.Store, id kv.LeaseID) bool {
 	return slices.Contains(slices.Collect(s.LiveLeases()), id)
 }
 
-// randomLeaseRequest returns one on leases and compactions, and on what depends on them.
+// randomLeaseRequest returns a lease request, a compaction, or a put or read that depends on them.
 func randomLeaseRequest(choose Chooser, s *spec.Store) kv.Request {
 	id := kv.LeaseID(1 + choose(2))
 	switch choose(9) {
@@ -37,8 +37,7 @@ func randomLeaseRequest(choose Chooser, s *spec.Store) kv.Request {
 	return kv.PutRequest{Key: string(rune('a' + choose(2))), Value: "v", Lease: kv.LeaseID(choose(3))}
 }
 
-// respond carries a request out and responses it as a store does; nil if it is
-// refused.
+// respond executes a request and returns its response, or nil if it is refused.
 func respond(s *spec.Store, r kv.Request) kv.Response {
 	switch r := r.(type) {
 	case kv.LeaseGrantRequest:
@@ -79,8 +78,8 @@ func respond(s *spec.Store, r kv.Request) kv.Response {
 	return s.Response(r)
 }
 
-// LeaseHistory returns a history of leases and compactions with overlapping calls, in
-// which leases end by themselves; spoilt changes a response.
+// LeaseHistory returns a concurrent history with leases, expiries and compactions. If corrupt is set, one operation
+// may be falsified.
 func LeaseHistory(choose Chooser, operations int, corrupt bool) linearize.History {
 	s := spec.New(spec.Options{KeepPast: true})
 	var h linearize.History
@@ -91,7 +90,14 @@ func LeaseHistory(choose Chooser, operations int, corrupt bool) linearize.Histor
 		r := randomLeaseRequest(choose, s)
 		resp := respond(s, r)
 		moment := int64(10*i + 50)
-		op := linearize.Operation{Client: i, Call: moment - int64(choose(30)), Return: moment + int64(choose(30)), Request: r, Response: resp, Outcome: linearize.Answered}
+		op := linearize.Operation{
+			Client:   i,
+			Call:     moment - int64(choose(30)),
+			Return:   moment + int64(choose(30)),
+			Request:  r,
+			Response: resp,
+			Outcome:  linearize.Answered,
+		}
 		switch {
 		case resp == nil:
 			op.Outcome, op.Err = linearize.Refused, kv.ErrLeaseNotFound

@@ -7,15 +7,17 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// NaiveStore is a second store, written differently from State: a map per revision,
-// flat transactions only. It makes the histories of the tests, and the judge
-// by brute force replays on it.
+// NaiveStore is a minimal store that shares no code with the specification. It keeps one map per revision, and
+// supports neither leases nor nested transactions.
 type NaiveStore struct{ states []map[string]kv.KeyValue }
 
+// NewNaiveStore returns an empty store at revision 1.
 func NewNaiveStore() *NaiveStore { return &NaiveStore{states: []map[string]kv.KeyValue{{}}} }
 
+// Clone returns an independent copy.
 func (n *NaiveStore) Clone() *NaiveStore { return &NaiveStore{states: slices.Clone(n.states)} }
 
+// Revision returns the current revision.
 func (n *NaiveStore) Revision() kv.Revision { return kv.Revision(len(n.states)) }
 
 // Apply runs a request; a nil response means that the store refused it.

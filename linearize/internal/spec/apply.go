@@ -92,7 +92,9 @@ func (s *Store) put(r *kv.PutRequest, out *responseBuffer) {
 	c := s.ensureKey(r.Key)
 	s.changed = true
 	now := s.pendingRevision()
-	pair := kv.KeyValue{Key: c.pair.Key, Value: r.Value, CreateRevision: now, ModRevision: now, Version: 1, Lease: r.Lease}
+	pair := kv.KeyValue{
+		Key: c.pair.Key, Value: r.Value, CreateRevision: now, ModRevision: now, Version: 1, Lease: r.Lease,
+	}
 	if c.live {
 		pair.CreateRevision, pair.Version = c.pair.CreateRevision, c.pair.Version+1
 		if r.IgnoreValue {
@@ -153,8 +155,8 @@ func (s *Store) txn(r kv.TxnRequest) error {
 	return nil
 }
 
-// openEndedDeletes lists a transaction's deletions without an upper bound so far. A later put does not see the keys that they
-// deleted.
+// openEndedDeletes lists a transaction's deletions without an upper bound so far. A later put does not see the keys
+// that they deleted.
 type openEndedDeletes []kv.Span
 
 func (s *Store) checkTxn(r kv.TxnRequest, cleared *openEndedDeletes) error {

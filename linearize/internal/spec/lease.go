@@ -140,9 +140,9 @@ func (s *Store) MayGrant(id kv.LeaseID) bool {
 	return false
 }
 
-// observeTTL reports whether the lease can have been granted with this TTL, and if so adopts it. If the grant's outcome is
-// unknown, the first observed TTL counts. A lease without keys may also have expired and been recreated by such a
-// grant.
+// observeTTL reports whether the lease can have been granted with this TTL, and if so adopts it. If the grant's
+// outcome is unknown, the first observed TTL counts. A lease without keys may also have expired and been recreated by
+// such a grant.
 func (s *Store) observeTTL(id kv.LeaseID, ttl kv.TTL) bool {
 	l := s.leases[id]
 	if l.ttl == 0 || l.ttl != ttl && len(l.keys) == 0 && s.MayGrant(id) {

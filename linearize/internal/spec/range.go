@@ -19,9 +19,9 @@ func (s *Store) checkRead(r kv.Revision) error {
 	return s.checkReadInTxn(r)
 }
 
-// readRange executes a range request. It first applies the bounds on revisions, then sorts, then applies the limit. There
-// is one exception, as in etcd: with a sort target other than the key, but no order and no bounds, only the first
-// Limit+1 keys are sorted.
+// readRange executes a range request. It first applies the bounds on revisions, then sorts, then applies the limit.
+// There is one exception, as in etcd: with a sort target other than the key, but no order and no bounds, only the
+// first Limit+1 keys are sorted.
 func (s *Store) readRange(r *kv.RangeRequest, out *responseBuffer) {
 	out.revision = s.pendingRevision()
 	at := s.pendingRevision()
@@ -91,7 +91,8 @@ func inRevisionBounds(p *kv.KeyValue, r *kv.RangeRequest) bool {
 		return true
 	}
 	within := func(v, low, high kv.Revision) bool { return (low == 0 || v >= low) && (high == 0 || v <= high) }
-	return within(p.ModRevision, r.MinModRevision, r.MaxModRevision) && within(p.CreateRevision, r.MinCreateRevision, r.MaxCreateRevision)
+	return within(p.ModRevision, r.MinModRevision, r.MaxModRevision) &&
+		within(p.CreateRevision, r.MinCreateRevision, r.MaxCreateRevision)
 }
 
 // sortPairs sorts pairs as the request specifies. They must be in key order to begin with.

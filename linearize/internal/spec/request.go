@@ -10,7 +10,8 @@ import (
 // IsLeaseRequest reports whether a request is one for ApplyLease rather than Apply.
 func IsLeaseRequest(r kv.Request) bool {
 	switch r.(type) {
-	case kv.LeaseGrantRequest, kv.LeaseRevokeRequest, kv.LeaseKeepAliveRequest, kv.LeaseTimeToLiveRequest, kv.LeaseListRequest:
+	case kv.LeaseGrantRequest, kv.LeaseRevokeRequest, kv.LeaseKeepAliveRequest,
+		kv.LeaseTimeToLiveRequest, kv.LeaseListRequest:
 		return true
 	}
 	return false
@@ -48,8 +49,8 @@ func MayWrite(r kv.Request) bool {
 	return false
 }
 
-// IsRevisionless reports whether a request is a compaction or a lease request, which can change the store without creating a
-// revision.
+// IsRevisionless reports whether a request is a compaction or a lease request, which can change the store without
+// creating a revision.
 func IsRevisionless(r kv.Request) bool {
 	_, compacts := r.(kv.CompactRequest)
 	return compacts || IsLeaseRequest(r)

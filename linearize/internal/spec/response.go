@@ -111,7 +111,8 @@ func matchPair(a, b *kv.KeyValue, by matchOptions) bool {
 // SamePair reports whether two key-value pairs are equal in all fields that were recorded.
 func SamePair(a, b *kv.KeyValue) bool {
 	return a.Key == b.Key && a.Value == b.Value && sameNumber(a.Lease, b.Lease) &&
-		sameNumber(a.CreateRevision, b.CreateRevision) && sameNumber(a.ModRevision, b.ModRevision) && sameNumber(a.Version, b.Version)
+		sameNumber(a.CreateRevision, b.CreateRevision) && sameNumber(a.ModRevision, b.ModRevision) &&
+		sameNumber(a.Version, b.Version)
 }
 
 // sameNumber reports whether two numbers are equal, as far as they were recorded.

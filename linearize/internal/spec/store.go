@@ -26,8 +26,8 @@ type Store struct {
 	changed bool
 	// oldestKept is the revision below which the past was dropped to save memory.
 	oldestKept kv.Revision
-	// branchesTaken holds the outcome of the current transaction's comparisons, and those of nested ones, in depth-first
-	// order.
+	// branchesTaken holds the outcome of the current transaction's comparisons, and those of nested ones, in
+	// depth-first order.
 	branchesTaken []bool
 
 	// unknownGrants holds the lease grants with an unknown outcome. Those called by grantDeadline may have taken
@@ -284,7 +284,9 @@ func (o *sortedKeys) insert(c *KeyState) {
 
 // chunkIndex returns the index of the chunk to which a key belongs.
 func (o *sortedKeys) chunkIndex(key string) int {
-	n, ok := slices.BinarySearchFunc(o.chunks, key, func(chunk []*KeyState, key string) int { return strings.Compare(chunk[0].pair.Key, key) })
+	n, ok := slices.BinarySearchFunc(o.chunks, key, func(chunk []*KeyState, key string) int {
+		return strings.Compare(chunk[0].pair.Key, key)
+	})
 	if !ok && n > 0 {
 		n--
 	}
@@ -292,7 +294,9 @@ func (o *sortedKeys) chunkIndex(key string) int {
 }
 
 func findKey(chunk []*KeyState, key string) (int, bool) {
-	return slices.BinarySearchFunc(chunk, key, func(c *KeyState, key string) int { return strings.Compare(c.pair.Key, key) })
+	return slices.BinarySearchFunc(chunk, key, func(c *KeyState, key string) int {
+		return strings.Compare(c.pair.Key, key)
+	})
 }
 
 // eachInSpan visits the keys of a span in order, including deleted ones, until visit returns false.

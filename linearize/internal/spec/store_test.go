@@ -15,17 +15,16 @@ import (
 	"github.com/castaway-kv/castaway/linearize/internal/spec"
 )
 
-// immutableStore is the specification as tests use it: a state that never changes, by the
-// requests that led to it.
+// immutableStore represents a state of the specification by the requests that led to it.
 type immutableStore struct{ requests []kv.Request }
 
 func newImmutableStore() *immutableStore { return &immutableStore{} }
 
-// build returns a store in the state.
+// build replays the requests on a new store.
 func (s *immutableStore) build() *spec.Store {
 	st := spec.New(spec.Options{KeepPast: true, Digest: true, Journal: true})
 	for _, r := range s.requests {
-		st.Apply(r) //nolint:errcheck // as it was
+		st.Apply(r) //nolint:errcheck // it succeeded before
 	}
 	return st
 }
@@ -44,7 +43,7 @@ func txnOK(r kv.Revision, inner ...kv.Response) kv.Response {
 	return kv.TxnResponse{Header: kvtest.Header(r), Succeeded: true, Responses: inner}
 }
 
-// Each step goes on from the one before.
+// The steps run in sequence on one store.
 func TestApply(t *testing.T) {
 	a4 := kv.KeyValue{Key: "a", Value: "2", CreateRevision: 2, ModRevision: 4, Version: 2}
 	b3 := kv.KeyValue{Key: "b", Value: "1", CreateRevision: 3, ModRevision: 3, Version: 1}
@@ -58,11 +57,23 @@ func TestApply(t *testing.T) {
 		{kvtest.Put("a", "1"), kvtest.PutOK(2)},
 		{kvtest.Put("b", "1"), kvtest.PutOK(3)},
 		{kvtest.Put("a", "2"), kvtest.PutOK(4)},
-		{kv.RangeRequest{Span: kv.Span{Key: "a", End: "c"}}, kv.RangeResponse{Header: kvtest.Header(4), KVs: []kv.KeyValue{a4, b3}, Count: 2}},
-		{kv.RangeRequest{Span: kv.Span{Key: "a", End: "b"}}, kv.RangeResponse{Header: kvtest.Header(4), KVs: []kv.KeyValue{a4}, Count: 1}},
+		{
+			kv.RangeRequest{Span: kv.Span{Key: "a", End: "c"}},
+			kv.RangeResponse{Header: kvtest.Header(4), KVs: []kv.KeyValue{a4, b3}, Count: 2},
+		},
+		{
+			kv.RangeRequest{Span: kv.Span{Key: "a", End: "b"}},
+			kv.RangeResponse{Header: kvtest.Header(4), KVs: []kv.KeyValue{a4}, Count: 1},
+		},
 		{kv.RangeRequest{Span: kv.Span{Key: "b", End: "a"}}, kvtest.NotFound(4)},
-		{kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}, Limit: 1}, kv.RangeResponse{Header: kvtest.Header(4), KVs: []kv.KeyValue{a4}, Count: 2, More: true}},
-		{kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}, Limit: 2}, kv.RangeResponse{Header: kvtest.Header(4), KVs: []kv.KeyValue{a4, b3}, Count: 2}},
+		{
+			kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}, Limit: 1},
+			kv.RangeResponse{Header: kvtest.Header(4), KVs: []kv.KeyValue{a4}, Count: 2, More: true},
+		},
+		{
+			kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}, Limit: 2},
+			kv.RangeResponse{Header: kvtest.Header(4), KVs: []kv.KeyValue{a4, b3}, Count: 2},
+		},
 		{kv.RangeRequest{Span: kv.Span{Key: "a"}, Revision: 3}, kvtest.Found(4, "a", "1", 2, 1)},
 		{kv.RangeRequest{Span: kv.Span{Key: "a"}, Revision: 1}, kvtest.NotFound(4)},
 		{kv.RangeRequest{Span: kv.Span{Key: "b"}, Revision: -1}, kvtest.Found(4, "b", "1", 3, 1)},
@@ -85,7 +96,10 @@ func TestApply(t *testing.T) {
 		{kvtest.Put("a", "3"), kvtest.PutOK(8)},
 		{kvtest.Get("a"), kvtest.Found(8, "a", "3", 8, 1)},
 		// A key put by one inner transaction and deleted by the next.
-		{kvtest.Txn(kvtest.Txn(kvtest.Put("d", "1")), kvtest.Txn(kvtest.Delete("d", ""))), txnOK(9, txnOK(0, kvtest.PutOK(9)), txnOK(0, kvtest.Deleted(9, 1)))},
+		{
+			kvtest.Txn(kvtest.Txn(kvtest.Put("d", "1")), kvtest.Txn(kvtest.Delete("d", ""))),
+			txnOK(9, txnOK(0, kvtest.PutOK(9)), txnOK(0, kvtest.Deleted(9, 1))),
+		},
 		{kvtest.Get("d"), kvtest.NotFound(9)},
 	} {
 		next, got, err := s.Apply(step.request)
@@ -93,7 +107,8 @@ func TestApply(t *testing.T) {
 			t.Fatalf("step %d, %s:\n got %+v, %v\nwant %+v", i, step.request, got, err, step.want)
 		}
 		if (next.Revision() != s.Revision()) != linearize.Wrote(got) {
-			t.Fatalf("step %d, %s: a new state %v, a response that tells of a change %v", i, step.request, next != s, linearize.Wrote(got))
+			t.Fatalf("step %d, %s: state changed: %v, response shows a write: %v",
+				i, step.request, next != s, linearize.Wrote(got))
 		}
 		s = next
 	}
@@ -180,8 +195,7 @@ func TestInvalidRequests(t *testing.T) {
 	}
 }
 
-// What the specification refuses at sight is what the vocabulary's own check
-// refuses; the two were written apart.
+// The specification and kv.Validate, which were written independently, reject the same requests.
 func TestRefusalsAgree(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := anyTxn(kvtest.RapidChooser(t), 3)
@@ -218,7 +232,7 @@ func anyRequest(choose kvtest.Chooser, depth int) kv.Request {
 	return kvtest.Put(key, "1")
 }
 
-// Reads of the past see the past, so states with another past differ.
+// Past revisions can be read, so stores that differ only in their past have different digests.
 func TestDigest(t *testing.T) {
 	after := func(requests ...kv.Request) spec.Digest { return (&immutableStore{requests}).build().Digest() }
 	a := after(kvtest.Put("x", "1"), kvtest.Delete("x", ""), kvtest.Put("x", "3"))
@@ -230,7 +244,7 @@ func TestDigest(t *testing.T) {
 	}
 }
 
-// Undo brings back all that a request changed, and its digest.
+// Undo restores the keys, the revision and the digest.
 func TestUndo(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		choose, model := kvtest.RapidChooser(t), kvtest.NewNaiveStore()
@@ -268,7 +282,7 @@ func TestUndo(t *testing.T) {
 	})
 }
 
-// The model and the naive store were written apart, and agree.
+// The specification agrees with the independently written naive store.
 func TestAgainstNaiveStore(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		choose, store, model := kvtest.RapidChooser(t), kvtest.NewNaiveStore(), newImmutableStore()
