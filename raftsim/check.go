@@ -65,14 +65,14 @@ func disturbsCluster(a action.Action) bool {
 		return false
 	case action.Timeout: // see excusePending
 		return false
-	case action.When, action.Each: // their actions count when they are carried out
+	case action.When, action.Each: // their actions count when they are executed
 		return false
 	}
 	return true
 }
 
-// excusePending excuses all pending requests. As in etcd, a proposal can be lost in an election, and a
-// member that installs a snapshot never learns the results of the proposals in it.
+// excusePending stops expecting responses to the pending requests. As in etcd, a proposal can be lost in an election,
+// and a member that installs a snapshot never learns the results of the proposals in it.
 func (c *responseCheck) excusePending() { c.pending, c.roundIndex = c.pending[:0], 0 }
 
 // remove records that a request has its response.

@@ -16,7 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// ErrConnectionRefused: the member was down when the request arrived.
+// ErrConnectionRefused is the error of a request that arrives at a member that is down.
 var ErrConnectionRefused = errors.New("connection refused")
 
 // client is the state of a client.
@@ -24,45 +24,44 @@ type client struct {
 	// workload is nil when it has finished.
 	workload Workload
 	source   turnSource
-	// lastResult is the result of the workload's last request, until the workload has seen it. next
-	// is a request that waits for the end of its pause.
+	// lastResult is the result of the workload's last request, until the workload has seen it. nextRequest is a
+	// request that Turn.Pause delays.
 	lastResult  *LastResult
 	nextRequest kv.Request
-	// turnScheduled reports whether the client's next turn, or the sending of next, is scheduled.
+	// turnScheduled reports whether a doTurn event for this client is in the queue.
 	turnScheduled bool
-	// lockHold is the number of the current holding, or −1.
+	// lockHold is the index of the client's current record.LockHold, or −1.
 	lockHold int
 
-	// op is the current operation, or −1. entry is its target, isManual reports whether it comes
-	// from the schedule, and arrived whether it has reached its member. The timer is its
-	// time-out.
+	// op is the index of the current operation, or −1. target selects the member to send it to.
 	op     int
 	target action.Target
-	// lastOpPlusOne is the number of the last finished operation plus one, or 0.
+	// isManual is set if the operation comes from an Invoke action, and arrived once it has reached its member.
+	isManual, arrived bool
+	// timer is the timeout of the current attempt.
+	timer timer
+	// lastOpPlusOne is the index of the last finished operation plus one, or 0.
 	lastOpPlusOne int
-	isManual      bool
-	arrived       bool
-	timer         timer
 	// backingOff is set during the pause between two attempts, when no request is in flight.
 	backingOff bool
-	// responseFault is what an RequestFault has decided about the answer.
+	// responseFault is a fault to apply to the response when the member sends it.
 	responseFault pendingResponseFault
 	// manual is the current manual request.
 	manual action.Invoke
-	// queued are the queued manual requests.
+	// queued holds the manual requests that wait for the current operation or a pause to end.
 	queued []action.Invoke
 
 	// endpoint is the member to which requests for AnyMember go.
 	endpoint raft.ID
-	// connections are the connections to the members, by member number minus one.
+	// connections is indexed by member ID minus one.
 	connections []connection
-	// choices counts this client's choices, except those of its workload.
+	// choices counts this client's random choices, except those of its workload.
 	choices uint64
 	pause   clientPause
 	watcher watcher
 }
 
-// connection is a connection. It preserves the order of messages in each direction.
+// connection links a client to a member. Like TCP, it preserves the order of messages in each direction.
 type connection struct {
 	// lastRequestArrival and lastReplyArrival are the arrival times of the last message in each direction.
 	lastRequestArrival, lastReplyArrival unit.Time
@@ -113,7 +112,7 @@ func (c *client) clone() client {
 	return d
 }
 
-// nextKey returns the key of the client's next choice.
+// nextKey returns the key for the next random choice of client i.
 func (c *client) nextKey(d random.Purpose, i int) random.Key {
 	c.choices++
 	return random.Key{Purpose: d, From: uint16(i), Ordinal: c.choices}
@@ -127,7 +126,7 @@ func (c *client) connection(member raft.ID) *connection {
 	return &c.connections[member-1]
 }
 
-// sendToMember sends h from a client to a member.
+// sendToMember schedules the arrival of a client's message x at a member.
 func (w *World) sendToMember(c *client, member raft.ID, x scheduledEvent) {
 	at := &c.connection(member).lastRequestArrival
 	*at = max(*at, w.now+w.rng.Duration(c.nextKey(random.RequestLatency, x.client), w.config.Network.Latency.Range))
@@ -135,7 +134,7 @@ func (w *World) sendToMember(c *client, member raft.ID, x scheduledEvent) {
 	w.queue.add(*at, x)
 }
 
-// sendToClient sends h from a member to a client.
+// sendToClient schedules the arrival of a member's message x at a client.
 func (w *World) sendToClient(member raft.ID, x scheduledEvent) {
 	c := &w.clients[x.client]
 	at := &c.connection(member).lastReplyArrival
@@ -144,7 +143,7 @@ func (w *World) sendToClient(member raft.ID, x scheduledEvent) {
 	w.queue.add(*at, x)
 }
 
-// clientIndex returns the number of a client, or −1.
+// clientIndex returns the index of the client with that name, or −1.
 func (w *World) clientIndex(name string) int {
 	return slices.IndexFunc(w.config.Clients, func(c Client) bool { return c.Name == name })
 }
@@ -292,7 +291,7 @@ func (w *World) receiveReply(x scheduledEvent) {
 	w.endAttempt(number, op, e)
 }
 
-// queueFollowUps queues the requests that follow an answer, before all other waiting requests.
+// queueFollowUps queues the requests that follow a response, before all other waiting requests.
 func (w *World) queueFollowUps(c *client, op record.Op) {
 	for i, request := range c.manual.FollowUps(op.Response) {
 		c.queued = slices.Insert(c.queued, i, action.Invoke{Client: op.Name, Member: c.target, Request: request})
@@ -377,8 +376,8 @@ func (w *World) retryLater(number int, op record.Op) {
 	w.queue.add(w.now+backoff(op.Retries-1), scheduledEvent{kind: doRetry, client: op.Client})
 }
 
-// chooseEndpoint selects the leader that a refusal named, or the next member if there was no
-// reply.
+// chooseEndpoint switches members after a failed attempt: to the leader if the error names one, and otherwise to the
+// next member.
 func (w *World) chooseEndpoint(c *client, op record.Op) {
 	if c.target != 0 || op.Outcome == linearize.Answered {
 		return

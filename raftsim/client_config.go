@@ -12,7 +12,7 @@ import (
 // Client configures one client, which has at most one operation in progress. It has a Workload
 // or a Watch, or is Manual. In addition, it executes the schedule's Invoke actions.
 //
-// Cuts between members do not affect clients: they can reach every member. A connection
+// Partitions between members do not affect clients: they can reach every member. A connection
 // preserves the order of messages in each direction. It breaks only when the member crashes.
 type Client struct {
 	// Name of the client in the history; unique, without spaces. A/2, A/3 and so on are further
@@ -35,15 +35,15 @@ type Client struct {
 	// Timeout is how long the client waits for a reply. After that, the outcome is unknown. For a
 	// watch, see Watch.Progress.
 	Timeout unit.Time
-	// Retries is how often the client repeats a request after a time-out, a broken connection
-	// or a temporary refusal, as client libraries do. Each attempt has its own time-out, and the
+	// Retries is how often the client repeats a request after a timeout, a broken connection
+	// or a temporary refusal, as client libraries do. Each attempt has its own timeout, and the
 	// pauses between them become longer. The client repeats a request only if Rules.Client allows
 	// it. In the history, all attempts are one operation.
 	Retries int
 }
 
-// ClientRules are the decisions of clients on which correct histories depend. A run can replace
-// one to show why it is needed.
+// ClientRules are the client-side decisions that correctness depends on. A run can replace one to show why it is
+// needed.
 type ClientRules struct {
 	// MayRetry: a request may be repeated if it changes nothing, or if it certainly had no
 	// effect. A write with an unknown outcome may already have taken effect, and would then
@@ -106,7 +106,7 @@ func (x *Client) validate(c *Config) error {
 	return x.validateRole()
 }
 
-// validateRole: a client has exactly one job.
+// validateRole checks that exactly one of Workload, Watch and Manual is set, and that it is valid.
 func (x *Client) validateRole() error {
 	switch {
 	case x.Workload == nil && x.Watch == nil && !x.Manual:

@@ -10,7 +10,7 @@ import (
 // clock is a member's monotonic clock. It has its own rate, continues while the member is down
 // or paused, and never runs backward.
 type clock struct {
-	// reading is the clock's value at the time since. From then on, it gains rate millionths.
+	// reading was the clock's value at the world time since. From then on, it runs fast by rate parts per million.
 	reading, since unit.Time
 	rate           int64
 	// latest is the highest value returned so far. After a jump backward, the clock stands
@@ -51,7 +51,7 @@ func (c *clock) toWorldTime(t time.Duration) unit.Time {
 	return c.since + x/rate*million + x%rate*million/rate
 }
 
-// setRate makes the clock gain rate millionths from now on.
+// setRate makes the clock run fast by rate parts per million from now on.
 func (c *clock) setRate(now unit.Time, rate int64) {
 	c.reading, c.since, c.rate = c.rawReading(now), now, rate
 }

@@ -35,9 +35,9 @@ type Config struct {
 	Members int
 	// Seed of all random choices.
 	Seed uint64
-	// Choices replace single choices of the seed, in any order, with each key at most once.
+	// Choices pins individual random choices. Each key may occur at most once.
 	Choices []random.Choice
-	// Benign replaces the seed: every choice that is not in Choices is the benign one, 0.
+	// Benign ignores the seed: every choice that is not in Choices is 0, which means the shortest delay and no loss.
 	Benign bool
 	// Choose, if set, makes the choices that are not in Choices, for example from a fuzzer's
 	// input. It returns a number below n, or false to leave the choice to Seed and Benign. It
@@ -74,14 +74,14 @@ type Config struct {
 	// synced data without leaving a trace. Violations after such a fault are excused, see
 	// Violation.Excuse.
 	BeyondModel bool
-	// SkipInvariants disables the core's own invariants. They detect many a replaced rule long
-	// before data is lost. Without them, the run continues to the failure that the rule
-	// prevents. The properties of the whole cluster are always checked.
+	// SkipInvariants disables the Raft core's internal assertions, which often catch a replaced rule long before data
+	// is lost. Without them, the run continues to the failure that the rule prevents. Cluster-wide properties are
+	// always checked.
 	SkipInvariants bool
 }
 
-// Rules are the decisions of all parts of a member, and of the clients. Start with
-// StandardRules and replace one to see why it is needed.
+// Rules collects the replaceable safety decisions of members and clients. Start with StandardRules and replace one to
+// inject a bug.
 type Rules struct {
 	Raft    raft.Rules
 	Replica replica.Rules
@@ -102,7 +102,7 @@ func StandardRules() Rules {
 
 // Timing configures the Raft cores.
 type Timing struct {
-	// Election is the range of election time-outs. Each attempt draws a new one.
+	// Election is the range of election timeouts. Each attempt uses a new random one.
 	Election unit.Range
 	// Heartbeat is the time between two heartbeats of a leader.
 	Heartbeat unit.Time
@@ -112,8 +112,8 @@ type Timing struct {
 type Clocks struct {
 	// Offset is the maximum initial difference between two clocks.
 	Offset unit.Time
-	// Drift is the maximum difference between the rates of two clocks, in millionths. Lease
-	// reads rely on it. Each rate is drawn from −Drift/2 to +Drift/2.
+	// Drift is the maximum difference between the rates of two clocks, in parts per million. Lease reads rely on it.
+	// Each clock gets a random rate between −Drift/2 and +Drift/2.
 	Drift int64
 }
 
@@ -133,8 +133,8 @@ type Snapshots struct {
 	Chunk int
 }
 
-// DefaultConfig returns a cluster of n members with the paper's time-outs (§9.3), and a network and
-// disks as in a data center.
+// DefaultConfig returns a cluster with the paper's timeouts (§9.3), and with network and disk latencies typical of a
+// data center.
 func DefaultConfig(members int) Config {
 	return Config{
 		Members:   members,

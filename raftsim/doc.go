@@ -1,46 +1,47 @@
-// Package raftsim is a simulated world: a cluster of replicas with its network,
-// disks and clients, in virtual time, in one goroutine.
+// Package raftsim is a deterministic simulator: it runs a cluster of replicas with its network, disks, clocks and
+// clients in virtual time, in one goroutine.
 //
 //	schedule ─┐
 //	clients ──┼─► queue, by (time, sequence) ─► one event ─► replica.Step ─► effects
 //	network ──┤                                    │                           │
 //	disks ────┘◄───────────────────────────────────┼───────────────────────────┘
 //	                                               ▼
-//	                                    trace, hash, checks, history
+//	                                trace, hash, safety checks, record
 //
-// The Config determines the whole run: every random choice is derived from a seed and a
-// key, times are integers, and nothing depends on the machine. The same Config gives the
-// same Hash everywhere. World.Clone copies a moment of a run, and Timeline uses such copies
-// to go back and forth.
+// A [Config] determines the whole run: every random choice is derived from a seed and a key, times are integers, and
+// nothing depends on the machine. The same Config gives the same [World.Hash] everywhere.
+//
+// Start with [DefaultConfig] and [New]. [World.Step] and [World.Run] advance the simulation, [World.Do] injects a
+// fault, and [World.Send] sends a request. [World.Member] and the other views show the current state, and
+// [World.Clone] copies it cheaply.
 //
 // # Faults
 //
-// docs/reference/faults.md is the fault model: which faults of networks, disks, clocks, clients and
-// membership changes the cluster must survive, and which the simulation prevents unless
-// Config.BeyondModel permits them. After every event, the properties of the whole cluster
-// are checked. The first violation ends the run (World.Violation). The action Settle ends all
-// faults, and then the cluster must recover.
+// docs/reference/faults.md is the fault model: which faults the cluster must survive, and which the simulation
+// prevents unless Config.BeyondModel permits them. Raft's safety properties are checked after every step, and the first
+// violation ends the run ([World.Violation]). [action.Settle] ends all faults and checks that the cluster recovers.
 //
 // # Clients
 //
-// A client's Workload decides what it does. Package workload contains registers, counters,
-// locks and more, or write your own. A client with a Watch only watches. The world records
-// what clients observe: operations (History), the locks that they believed they held
-// (Holdings), and responses on watch streams (Streams, Deliveries). One counter stamps all of
-// them, so that they can be ordered. Clients can reach every member. Their connections
-// preserve the order of messages, and can only break.
+// A [Client] runs a [Workload], watches keys, or sends only manual requests. Clients can reach every member, over
+// connections that preserve the order of messages. [World.Record] holds everything that they have observed.
 //
-// # What belongs together
+// # Subpackages
 //
-//   - describe a run: [Config], [Default], [Client], [Watch], [Scheduled]
-//   - break things: [Action] and the types that implement it, in fault_*.go and action_*.go, one
-//     family in each
-//   - run it: [New], [World.Run], [World.Do], [World.Ask], in world.go, queue.go, host.go, storage.go
-//     and network.go
-//   - clients of your own: [Workload], [Turn], [Invariant], in client.go, watcher.go and turn.go
-//   - judge it: [World.Violation], [World.Judge], [Verdict], in check.go, model.go, verdict.go and
-//     follower.go
-//   - tell it: [Event], [Event.Sentence], in event.go, tell.go and explain.go
-//   - go back and forth: [Timeline], [Branch], [FirstDifference], in timeline.go, branch.go and tree.go
-//   - look inside: [World.Member] and the other views, in view.go
+// The simulator is built on these packages:
+//
+//   - unit: virtual time and probabilities
+//   - random: keyed random choices
+//   - action: faults and other inputs, as data; exec*.go in this package executes them
+//   - trace: the events that a run emits
+//   - record: the history of operations, watches and applied entries
+//
+// These are built on the simulator:
+//
+//   - check: linearizability and the other guarantees to clients
+//   - timeline: seeking backward and forward, and branching
+//   - workload: ready-made workloads
+//   - scenario: the text format of a run
+//   - bugs: known bugs, as replaced rules
+//   - report: a run as an HTML page
 package raftsim

@@ -8,7 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/trace"
 )
 
-// runAction carries out an action, or traces why it is skipped.
+// runAction executes an action, or traces why it is skipped.
 func (w *World) runAction(a action.Action) {
 	if disturbsCluster(a) {
 		w.responses = responseCheck{disabled: true}
@@ -18,7 +18,7 @@ func (w *World) runAction(a action.Action) {
 	}
 }
 
-// traceAction traces an action that was carried out.
+// traceAction traces an action that was executed.
 func (w *World) traceAction(a action.Action) { w.emit(trace.Event{Kind: trace.ActionDone, Action: a}) }
 
 // exec executes and traces an action. It returns the reason why the action is impossible now, or NoCause.
@@ -128,7 +128,7 @@ func (w *World) resolveTarget(t action.Target) *host {
 	return w.host(id)
 }
 
-// onMember applies do to a member.
+// onMember calls do for the member that t selects, or returns why there is none.
 func (w *World) onMember(t action.Target, do func(*host) trace.Cause) trace.Cause {
 	h := w.resolveTarget(t)
 	if h == nil {
@@ -137,8 +137,8 @@ func (w *World) onMember(t action.Target, do func(*host) trace.Cause) trace.Caus
 	return do(h)
 }
 
-// onMembers applies do to a member, or to all possible ones if t is AllMembers. Members that a new
-// cluster has left behind must be named.
+// onMembers is like onMember, but also accepts AllMembers, which excludes abandoned members. It then succeeds if do
+// succeeds for any member.
 func (w *World) onMembers(t action.Target, do func(*host) trace.Cause) trace.Cause {
 	if t != action.AllMembers {
 		return w.onMember(t, do)
@@ -166,15 +166,15 @@ func (w *World) execWhen(a action.When) trace.Cause {
 	return trace.NoCause
 }
 
-// trigger is a When that has begun to wait.
+// trigger is the state of an executed action.When.
 type trigger struct {
 	action.When
-	// matches counts the occurrences, and over reports whether it no longer waits.
+	// matches counts the matching events. disarmed is set once the trigger has fired or was canceled.
 	matches  int
 	disarmed bool
 }
 
-// fireTriggers schedules the actions that wait for an event.
+// fireTriggers schedules the actions of the triggers that e completes.
 func (w *World) fireTriggers(e *trace.Event) {
 	for i := range w.triggers {
 		x := &w.triggers[i]
@@ -188,7 +188,7 @@ func (w *World) fireTriggers(e *trace.Event) {
 	}
 }
 
-// PendingTriggers returns the actions whose event has not occurred.
+// PendingTriggers returns the executed When actions that have not fired.
 func (w *World) PendingTriggers() (list []action.When) {
 	for _, x := range w.triggers {
 		if x.matches < max(1, x.Times) {

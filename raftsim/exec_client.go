@@ -78,11 +78,11 @@ func (w *World) execPauseClient(a action.PauseClient) trace.Cause {
 	return trace.NoCause
 }
 
-// clientPause is the pause of a client.
+// clientPause is the state of a client that action.PauseClient has suspended.
 type clientPause struct {
-	// until is the end of the pause, or 0 if the client is awake.
+	// until is the end of the pause, or 0 if the client is not paused.
 	until unit.Time
-	// postponed are the postponed events of the client, in order.
+	// postponed holds the events to handle when the client resumes, in order.
 	postponed []scheduledEvent
 }
 
@@ -99,11 +99,11 @@ func (w *World) postpone(c *client, x scheduledEvent) {
 }
 
 // resumeClient resumes a paused client. It processes the postponed events first, and then an expired
-// time-out.
+// timeout.
 func (w *World) resumeClient(i int) {
 	c := &w.clients[i]
 	if !w.isPaused(c) || w.now < c.pause.until {
-		return // the client is already awake, or its pause was extended
+		return // the client has already resumed, or its pause was extended
 	}
 	postponed := c.pause.postponed
 	c.pause = clientPause{}
@@ -146,8 +146,8 @@ func (w *World) execRequestFault(a action.RequestFault) trace.Cause {
 	return trace.NoCause
 }
 
-// clientWithNewestOp returns the client that waits for the answer to the newest request, or −1. With
-// a name, it considers only that client and its other connections.
+// clientWithNewestOp returns the client whose operation in progress began last, or −1. With a name, it considers only
+// that client's connections.
 func (w *World) clientWithNewestOp(name string) int {
 	found := -1
 	for i := range w.clients {
@@ -158,13 +158,13 @@ func (w *World) clientWithNewestOp(name string) int {
 	return found
 }
 
-// pendingResponseFault is an RequestFault that waits for the answer with a ticket.
+// pendingResponseFault is a fault for a response that has not been sent yet. ticket identifies the attempt.
 type pendingResponseFault struct {
 	ticket uint64
 	fault  action.RequestFault
 }
 
-// applyResponseFault changes an answer that was just sent, if an RequestFault waits for it.
+// applyResponseFault applies the client's pending fault, if any, to the response that was just sent.
 func (w *World) applyResponseFault(c *client, current attempt) {
 	if c.responseFault.ticket == current.ticket() {
 		w.queue.applyRequestFault(c.responseFault.fault, w.record.Op(current.op()).Client, doReply, current)
@@ -172,7 +172,7 @@ func (w *World) applyResponseFault(c *client, current attempt) {
 	}
 }
 
-// applyRequestFault changes a message of a client in flight. It reports whether there is one.
+// applyRequestFault drops or delays a request or a response. It reports whether that message was in flight.
 func (q *queue) applyRequestFault(a action.RequestFault, client int, kind scheduledKind, current attempt) bool {
 	list := q.remove(func(x *scheduledEvent) bool {
 		return x.kind == kind && x.client == client && attempt(x.number) == current

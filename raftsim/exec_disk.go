@@ -53,7 +53,7 @@ func (w *World) execWipe(a action.Wipe) trace.Cause {
 	})
 }
 
-// onDisk applies do to a member's host. The trace contains the action with the member's number.
+// onDisk traces a disk action with its target resolved, and calls do for that member.
 func (w *World) onDisk(t action.Target, a action.Action, do func(*host)) trace.Cause {
 	return w.onMember(t, func(h *host) trace.Cause {
 		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: action.Retarget(a, func(action.Target) action.Target { return action.Target(h.id) })})
@@ -68,7 +68,7 @@ func (w *World) execFlipBit(a action.FlipBit) trace.Cause {
 
 func (w *World) execUnreadableSector(a action.UnreadableSector) trace.Cause {
 	return w.damageByte(a.Member, a, a.Part, a.FromEnd, func(h *host, name string, at int64) {
-		h.storage.BreakSector(name, int(at/disk.SectorSize))
+		h.storage.MakeUnreadable(name, int(at/disk.SectorSize))
 	})
 }
 

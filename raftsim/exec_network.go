@@ -134,7 +134,7 @@ func (w *World) targetsOf(set network.MemberSet) []action.Target {
 	return list
 }
 
-// isIsolated reports whether cuts separate a member from every majority.
+// isIsolated reports whether partitions separate a member from every majority.
 func (w *World) isIsolated(id raft.ID) bool {
 	reached, all := 1, 0
 	for i := range w.hosts {

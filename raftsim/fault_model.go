@@ -10,9 +10,9 @@ import (
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
-// openReplica recovers a member from its disk, and enforces the fault model of docs/reference/faults.md. A member may lose
-// acknowledged data if it can detect that, because it then takes precautions. An undetectable loss is allowed only if
-// the other members can tolerate it, or with Config.BeyondModel. Otherwise open undoes the loss and traces that.
+// openReplica recovers a member from its disk, and enforces the fault model of docs/reference/faults.md. A member may
+// lose acknowledged data if it can detect that, because it then takes precautions. An undetectable loss is allowed
+// only if the other members can tolerate it, or with Config.BeyondModel. Otherwise the loss is undone.
 func (w *World) openReplica(h *host) (*replica.Replica, replica.OpenReport, error) {
 	r, report, err := w.openUnchecked(h)
 	if err != nil || w.isAbandoned(h) || !w.safety.HasLostState(h.id, r.Node()) || w.isAwareOfLoss(h, r, &report) {
@@ -43,15 +43,15 @@ func (w *World) configsInUse() (configs []raft.Configuration) {
 	return configs
 }
 
-// isAwareOfLoss reports whether a member with a loss knows its full extent: its term, its vote and
-// the length of its log. Damage in several places can prove a loss and hide its extent.
+// isAwareOfLoss reports whether a member that has lost data knows, or should know, the full extent of the loss.
 func (w *World) isAwareOfLoss(h *host, r *replica.Replica, report *replica.OpenReport) bool {
 	if report.Loss == nil && report.SnapshotErr == nil {
-		return w.isLossDetectable(h) // a replaced rule can hide a loss that the disk proves
+		return w.isLossDetectable(h) // if a replaced rule overlooks the loss, that bug must take effect
 	}
 	return w.safety.KnowsExtentOfLoss(h.id, r.Node(), report.Lost.Index)
 }
 
+// openUnchecked recovers a member from its disk without enforcing the fault model.
 func (w *World) openUnchecked(h *host) (*replica.Replica, replica.OpenReport, error) {
 	found, err := h.storage.Contents()
 	if err != nil {
@@ -60,7 +60,7 @@ func (w *World) openUnchecked(h *host) (*replica.Replica, replica.OpenReport, er
 	return replica.Open(w.replicaConfig(h), found)
 }
 
-// isLossDetectable reports whether a member's disk proves a loss to a member with the standard rules.
+// isLossDetectable reports whether recovery with the standard rules would detect a loss on a member's disk.
 func (w *World) isLossDetectable(h *host) bool {
 	found, err := h.storage.Contents()
 	if err != nil {
@@ -70,7 +70,7 @@ func (w *World) isLossDetectable(h *host) bool {
 	return err != nil || log.Loss != nil
 }
 
-// isFatal reports whether a member can never start again.
+// isFatal reports whether an error of replica.Open means that the member can never start again.
 func isFatal(err error) bool {
 	var noBase *wal.NoBaseError
 	return errors.Is(err, replica.ErrWiped) || errors.As(err, &noBase)

@@ -17,8 +17,8 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// HostRules are the decisions of the driver of a member. A run can replace one to show why it
-// is needed.
+// HostRules are the safety decisions of the code that does a replica's I/O. A run can replace one to show why it is
+// needed.
 type HostRules struct {
 	// TrustsDisk: a failed fsync can lose data although the page cache still contains it and
 	// the next fsync succeeds. Therefore the member stops after an error, and restarts from the
@@ -41,7 +41,7 @@ type host struct {
 	clock   clock
 	// paused reports that the process is suspended. Its events wait in inbox.
 	paused bool
-	// stalled reports that the process waits for its disk, see stall.go.
+	// stalled reports that the process is blocked on a slow sync; see World.stall.
 	stalled bool
 	inbox   []scheduledEvent
 	// fatalErr is the reason why the member can never start again, or nil.
@@ -54,7 +54,7 @@ type host struct {
 	incarnation int
 	// timer expires when the replica wants to be called, by the world's clock.
 	timer timer
-	// role and term are those that were traced last.
+	// role and term are the last values in the trace, for detecting changes.
 	role raft.Role
 	term raft.Term
 	// wakeAt is the time at which the replica wants to be stepped, by its own clock.
@@ -63,7 +63,7 @@ type host struct {
 	diskSlowdown int64
 	// logSyncs counts the syncs of the log in this incarnation.
 	logSyncs uint64
-	// damageChoices counts the random positions of damage.
+	// damageChoices counts the random offsets chosen for disk damage, so that each has its own key.
 	damageChoices uint64
 }
 
@@ -77,7 +77,7 @@ func (h *host) clone() host {
 	return c
 }
 
-// isResponsive reports whether the member's process is running and responds.
+// isResponsive reports whether the member is up, and neither paused nor stalled.
 func (h *host) isResponsive() bool { return h.replica != nil && !h.paused && !h.stalled }
 
 // postponeIfSuspended postpones an event if the member is paused or stalled. It reports whether it did.
@@ -210,7 +210,7 @@ func (w *World) armMemberTimer(h *host) {
 	}
 }
 
-// stepMember passes an input to a member and carries out the effects.
+// stepMember passes an input to a member and executes the effects.
 func (w *World) stepMember(h *host, in replica.Input) {
 	w.lastStepped = h.id
 	e := h.replica.Step(h.clock.read(w.now), in)
@@ -251,8 +251,8 @@ func (w *World) stepMember(h *host, in replica.Input) {
 	}
 }
 
-// sendEnvelope sends a message and records what it promises. It returns false if the message needs
-// a part of the snapshot that can't be read.
+// sendEnvelope sends a replica's message, after filling in snapshot data from disk. It returns false if that data
+// can't be read.
 func (w *World) sendEnvelope(h *host, s *replica.Envelope) bool {
 	if chunk, ok := s.Message.(*raft.InstallSnapshot); ok {
 		data, ok := h.storage.ReadChunk(chunk)

@@ -62,6 +62,7 @@ func (w *World) deliverMessage(x scheduledEvent) {
 	}
 }
 
+// bit returns 1 for true and 0 for false.
 func bit(b bool) uint64 {
 	if b {
 		return 1

@@ -12,18 +12,17 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// operator carries out the membership changes one after the other. It repeats each request
-// until the leader has accepted it, and then waits until the change is complete.
+// operator simulates the administrator who applies membership changes, one at a time. It retries each request until
+// the leader has accepted it, and then waits until the change is complete.
 type operator struct {
 	changes []action.Reconfigure
 	// running reports whether the operator's next step is scheduled.
 	running bool
-	// requests counts the requests. ticket belongs to the current one, and is 0 if there is none.
+	// requests is the number of requests sent so far. ticket identifies the one in flight, or is 0.
 	requests, ticket uint64
-	// retryAt is the time at which an unanswered request is repeated.
+	// retryAt is the time at which the request in flight times out.
 	retryAt unit.Time
-	// startedAt is when the operator started the first change, and told the obstacle that it
-	// reported last.
+	// startedAt is when work on changes[0] began. lastObstacle is the last reason traced for its delay.
 	startedAt    unit.Time
 	lastObstacle string
 }
@@ -31,8 +30,8 @@ type operator struct {
 const (
 	// operatorTicket distinguishes the operator's tickets from those of clients.
 	operatorTicket = uint64(1) << 63
-	// operatorInterval is the time between two steps of the operator, operatorTimeout its
-	// time-out for an answer, and how long a change may take before the operator reports why.
+	// operatorInterval is the time between two steps of the operator. operatorTimeout is its request timeout, and
+	// also how long a change may take before the trace explains the delay.
 	operatorInterval = 100 * unit.Millisecond
 	operatorTimeout  = unit.Second
 )
@@ -109,15 +108,15 @@ func (w *World) stepOperator() {
 	w.stepMember(leader, replica.Reconfigure{Ticket: o.ticket, Change: toChange(o.changes[0])})
 }
 
-// isChangePending reports whether the first change can't begin yet, or has begun.
+// isChangePending reports whether a membership change in progress keeps the operator from sending its request.
 func (w *World) isChangePending() bool {
 	_, err := toChange(w.operator.changes[0]).Target(w.safety.Config())
 	return errors.Is(err, replica.ErrChangePending)
 }
 
-// dropSupersededChange ends the first change if it waits for a new member that a later change removes, and
-// continues with that one. If that one replaces the new member, its successor also takes the place
-// of those that the new member was to replace.
+// dropSupersededChange cancels the current change if it waits for a new member that a queued change removes, and
+// moves the queued change to the front. If the queued change adds a replacement, it also takes over the removals of
+// the canceled one.
 func (w *World) dropSupersededChange() {
 	o := &w.operator
 	for i, a := range o.changes[1:] {
@@ -134,8 +133,7 @@ func (w *World) dropSupersededChange() {
 	}
 }
 
-// traceObstacle reports for what the first change waits, if it takes long. It repeats itself only
-// when that changes.
+// traceObstacle traces why the current change is taking long, once for each new reason.
 func (w *World) traceObstacle() {
 	o := &w.operator
 	if w.now < o.startedAt+operatorTimeout || w.isChangeComplete(o.changes[0]) {
@@ -147,7 +145,7 @@ func (w *World) traceObstacle() {
 	}
 }
 
-// describeObstacle describes for whom a membership change waits.
+// describeObstacle describes what the current membership change is waiting for.
 func (w *World) describeObstacle() string {
 	c := w.newestConfig()
 	list := c.Promoting
@@ -230,7 +228,7 @@ func (w *World) isChangeComplete(a action.Reconfigure) bool {
 	return true
 }
 
-// handleOperatorReply handles the leader's answer to the operator. After a temporary error, the
+// handleOperatorReply handles the leader's response to the operator. After a temporary error, the
 // operator tries again later.
 func (w *World) handleOperatorReply(ticket uint64, err error) {
 	o := &w.operator
@@ -268,7 +266,7 @@ func (w *World) execReconfigure(a action.Reconfigure) trace.Cause {
 			return w.duplicateMemberCause(raft.ID(t))
 		}
 	}
-	if n := w.membersAfter(a); n > action.MaxMembers && n > len(w.committedMembers()) { // members of a change that was given up may remain
+	if n := w.membersAfter(a); n > action.MaxMembers && n > len(w.committedMembers()) { // a canceled change may have left extra members
 		return trace.CauseTooMany
 	}
 	a.Remove = slices.Clone(a.Remove)
@@ -292,7 +290,7 @@ func (w *World) execReconfigure(a action.Reconfigure) trace.Cause {
 	return trace.NoCause
 }
 
-// duplicateMemberCause returns why a member can't be added that has been started before.
+// duplicateMemberCause returns why an ID that has already been used can't be added again.
 func (w *World) duplicateMemberCause(id raft.ID) trace.Cause {
 	if w.safety.Config().IsMember(id) || w.operator.adds(id) {
 		return trace.CauseExists

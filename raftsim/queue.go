@@ -35,8 +35,7 @@ const (
 	sequenceBits = 62 - slotBits
 )
 
-// The classes of events with the same time, in their order: members start, actions of the
-// schedule, everything else, timers.
+// Events with the same time run in this order: member starts, actions, everything else, timers.
 const (
 	classStart = iota << sequenceBits
 	classAction
@@ -50,7 +49,7 @@ func (a heapKey) before(b heapKey) bool {
 
 func (a heapKey) slot() uint32 { return uint32(a.order & (1<<slotBits - 1)) }
 
-// add schedules h.
+// add schedules x for the given time.
 func (q *queue) add(at unit.Time, x scheduledEvent) {
 	var slot uint32
 	if k := len(q.free); k > 0 {
@@ -78,7 +77,7 @@ func (q *queue) rank(x *scheduledEvent) uint64 {
 	case doStart:
 		return classStart | q.nextSequence()
 	case doAction:
-		return classAction // before those that have waited for an event
+		return classAction // before triggered actions
 	case doTrigger:
 		return classAction | q.nextSequence()
 	default:
@@ -161,8 +160,7 @@ type timedEvent struct {
 	scheduledEvent
 }
 
-// remove takes the events for which which returns true out of the queue, and returns them in
-// order.
+// remove removes the matching events from the queue, and returns them in order.
 func (q *queue) remove(matches func(*scheduledEvent) bool) []timedEvent {
 	var found []heapKey
 	for _, k := range q.heap {
@@ -184,18 +182,18 @@ func (q *queue) remove(matches func(*scheduledEvent) bool) []timedEvent {
 	return list
 }
 
-// timer is a timer that is cheap to postpone. The queue contains it at its expiration time or
-// earlier. If it comes up too early, it is added again.
+// timer is a deadline that is cheap to postpone, because its event stays in the queue. If the event reaches the head
+// too early, it is queued again.
 type timer struct {
-	// deadline is the expiration time, or never. queued is the earliest time at which the timer is
-	// in the queue, or never. Invariant: queued ≤ due.
+	// deadline is the expiration time, or never. queuedAt is the time of the timer's earliest event in the queue, or
+	// never. Invariant: queuedAt ≤ deadline.
 	deadline, queuedAt unit.Time
 }
 
 // stoppedTimer is a timer that is not running.
 var stoppedTimer = timer{never, never}
 
-// setTimer makes the timer of event h expire at due.
+// setTimer sets a timer's deadline. x is the event to run when it expires.
 func (w *World) setTimer(t *timer, deadline unit.Time, x scheduledEvent) {
 	t.deadline = deadline
 	if t.deadline < t.queuedAt {
@@ -204,8 +202,8 @@ func (w *World) setTimer(t *timer, deadline unit.Time, x scheduledEvent) {
 	}
 }
 
-// skipIfEarly removes the timer of event h from the head of the queue if it is not due yet. It reports
-// whether it did.
+// skipIfEarly pops x, the timer's event at the head of the queue, if the deadline has moved to a later time. It
+// reports whether it did.
 func (w *World) skipIfEarly(t *timer, at unit.Time, x scheduledEvent) bool {
 	if t.deadline <= at {
 		return false
@@ -225,7 +223,7 @@ type scheduledEvent struct {
 	from   raft.ID
 	// incarnation of the member to which the event belongs.
 	incarnation int
-	// number of an operation, a message, a stream or an action of the schedule.
+	// number identifies an attempt, a message, a stream, a flap or a trigger, depending on kind.
 	number  uint64
 	client  int
 	sent    unit.Time
@@ -236,11 +234,13 @@ type scheduledEvent struct {
 	// response of a watch stream, or the cause of its end.
 	response *watch.Response
 	cause    trace.Cause
-	// snapshot that was written. heard reports whether the disk operation has ended.
+	// snapshot is the snapshot being synced. syncEnded is set if the sync has ended but the member, being suspended,
+	// has not been notified yet.
 	snapshot  *raft.Snapshot
 	syncEnded bool
 }
 
+// scheduledKind selects the handler of a scheduledEvent; see World.handleEvent.
 type scheduledKind uint8
 
 const (

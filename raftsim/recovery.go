@@ -16,11 +16,15 @@ import (
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
+// This file implements disaster recovery: an operator creates a new cluster from a snapshot or a surviving member.
+// From then on, the world checks only the new cluster. The other members are abandoned: they can still run, and even
+// elect a leader among themselves, but no message passes between the two clusters.
+
 // isAbandoned reports whether a member belongs to a former cluster.
 func (w *World) isAbandoned(h *host) bool { return h.cluster != w.cluster }
 
-// createCluster makes some members, which are not running, a new cluster. It has the committed log up
-// to kept. What was committed after that is lost.
+// createCluster turns stopped members into a new cluster that keeps the committed log up to kept. Later entries are
+// lost.
 func (w *World) createCluster(members raft.Configuration, kept raft.Index) {
 	w.cluster++
 	w.clusterCreatedAt, w.inheritedIndexes = w.now, append(slices.Clip(w.inheritedIndexes), kept)
@@ -50,8 +54,7 @@ func (w *World) createCluster(members raft.Configuration, kept raft.Index) {
 	}
 }
 
-// reportSplitBrain records that a former cluster has a leader: what its clients write there is not in the
-// new cluster.
+// reportSplitBrain records that a former cluster has a leader, and so accepts writes that the new cluster never sees.
 func (w *World) reportSplitBrain(h *host) {
 	w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s leads members that were left behind, so that there is more than one cluster", raft.Name(h.id)))
 	w.emit(trace.Event{Kind: trace.ClusterSplit, Member: h.id, Term: h.term})
@@ -61,7 +64,7 @@ func (w *World) reportSplitBrain(h *host) {
 // one.
 func (w *World) committedPrefix(h *host) raft.Index {
 	limit := w.safety.CommitIndex()
-	for _, kept := range w.inheritedIndexes[h.cluster:] { // the member may have compacted what shows the difference
+	for _, kept := range w.inheritedIndexes[h.cluster:] { // the member may have compacted the entries that differ
 		limit = min(limit, kept)
 	}
 	return w.safety.CommittedPrefix(h.offlineCore, limit)
@@ -71,7 +74,7 @@ func (w *World) committedPrefix(h *host) raft.Index {
 type backup struct {
 	name string
 	last raft.Position
-	// digest is that of the log up to last.
+	// digest is the digest of the committed log up to last.
 	digest uint64
 	state  string
 }
@@ -83,7 +86,7 @@ func (w *World) execSaveSnapshot(a action.SaveSnapshot) trace.Cause {
 			return trace.CauseDown
 		case w.isAbandoned(h):
 			return trace.CauseOtherCluster
-		case h.replica.Applied() == 0: // no leader has told it yet what is committed
+		case h.replica.Applied() == 0: // it has not learned the commit index yet
 			return trace.CauseNoLeader
 		}
 		a.Member = action.Target(h.id)
@@ -104,7 +107,7 @@ func (w *World) execRestoreSnapshot(a action.RestoreSnapshot) trace.Cause {
 	}
 	b := w.backups[i]
 	if w.safety.CommittedDigest(b.last.Index) != b.digest {
-		return trace.CauseOtherCluster // a newer cluster has lost a part of it
+		return trace.CauseOtherCluster // an earlier recovery has discarded entries that the backup contains
 	}
 	var members raft.Configuration
 	for i, t := range a.Members {
@@ -135,7 +138,7 @@ func (w *World) restoreBackup(b *backup, members raft.Configuration, bump kv.Rev
 		w.replaceDisk(w.host(id), &name, file.String(), log)
 	}
 	w.createCluster(members, b.last.Index)
-	if bump > 0 { // no request explains the revisions from now on
+	if bump > 0 { // the checkers can't account for the jump in revisions
 		w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s went on with a revision that is %d higher", raft.Names(members.Voters), bump))
 	}
 	for _, id := range members.Voters {

@@ -9,18 +9,18 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// A removed member gets no more entries, so that it rarely learns of its removal from the log. In
-// etcd, the others then refuse its connections and say why. Connections between members matter only
-// in that case, so that only removed members make some.
+// A removed member gets no more entries, so it rarely learns of its removal from the log. In etcd, its peers reject
+// its connections with an error that says so. That is the only case in which connections between members matter, so
+// they are simulated only for removed members.
 
 // reconnectInterval is the time between two attempts of a member to connect to the others, as in etcd.
 const reconnectInterval = 100 * unit.Millisecond
 
-// isRemoved reports whether a member has stopped for good because it was removed from the cluster.
+// isRemoved reports whether a member has stopped permanently because it was removed from the cluster.
 func (h *host) isRemoved() bool { return errors.Is(h.fatalErr, replica.ErrRemoved) }
 
-// stopRemovedMember stops a member for good. It has heard of its removal from another member, or has applied it
-// if by is 0.
+// stopRemovedMember stops a member permanently. by is the peer that reported the removal, or 0 if the member has
+// applied it itself.
 func (w *World) stopRemovedMember(h *host, by raft.ID) {
 	if h.replica == nil {
 		return
@@ -40,15 +40,15 @@ func (w *World) markRemoved(before raft.Configuration, a *replica.AppliedEntry) 
 	}
 }
 
-// connectLater lets a removed member connect to the others after a pause. With the rules of the
-// paper, nobody tells it (§6).
+// connectLater schedules a removed member's next attempt to connect to its peers. With the paper's options, a removed
+// member is never notified (§6).
 func (w *World) connectLater(h *host) {
 	if h.replica != nil && h.removedAt > 0 && w.config.Options.Forward {
 		w.queue.add(w.now+reconnectInterval, scheduledEvent{kind: doConnect, member: h.id, incarnation: h.incarnation})
 	}
 }
 
-// markFormerPeersRemoved lets a member that goes on alone remove those with which it was a cluster. Its log has them removed at an index.
+// markFormerPeersRemoved marks the remaining members of a cluster as removed at an index, after ForceNewCluster.
 func (w *World) markFormerPeersRemoved(cluster int, at raft.Index) {
 	for i := range w.hosts {
 		if h := &w.hosts[i]; h.cluster == cluster && !h.absent {
@@ -58,14 +58,14 @@ func (w *World) markFormerPeersRemoved(cluster int, at raft.Index) {
 	}
 }
 
-// connectsTo reports whether a removed member connects to another one that can tell it. Members that were left behind know only
-// those of their own cluster.
+// connectsTo reports whether the removed member h would connect to other, a member of the current cluster. An
+// abandoned member knows only the peers in its own configuration.
 func (w *World) connectsTo(h, other *host) bool {
 	return !w.isAbandoned(other) && (!w.isAbandoned(h) || h.replica.Node().Members().IsMember(other.id))
 }
 
-// connectRemovedMember connects a removed member to the others. The first one that it can reach and that has
-// applied the removal refuses.
+// connectRemovedMember stops a removed member if it can reach a peer that has applied the removal, and otherwise
+// tries again later.
 func (w *World) connectRemovedMember(x scheduledEvent) {
 	h := w.host(x.member)
 	if h.replica == nil || h.incarnation != x.incarnation {

@@ -14,10 +14,10 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// ErrUnknownOutcome: a request was not answered. It may have taken effect, or may still do so.
+// ErrUnknownOutcome reports that a request got no response. It may have taken effect, or may still do so.
 var ErrUnknownOutcome = errors.New("raftsim: the outcome is unknown")
 
-// ErrRunEnded: the run has ended with a violation; see World.Violation.
+// ErrRunEnded reports that a violation has ended the run; see World.Violation.
 var ErrRunEnded = errors.New("raftsim: the run has ended with a violation")
 
 // Do executes an action now. It advances the time by one nanosecond and executes the action
@@ -59,11 +59,11 @@ func (w *World) RunWhile(condition func(*World) bool, duration unit.Time) bool {
 	return false
 }
 
-// Send makes a client send a request to a member, waits for the answer and returns it. If the
-// client is busy, Ask waits until its current operation has ended.
+// Send makes a client send a request to a member, runs the world until the response arrives, and returns it. If the
+// client is busy, Send first waits for its current operation to end.
 //
-// Ask returns the store's error if the request was refused and had no effect, ErrUnknownOutcome if
-// there was no answer, and ErrRunEnded if the run has ended before. Other errors say why the
+// Send returns the store's error if the request was refused and had no effect, ErrUnknownOutcome if
+// there was no response, and ErrRunEnded if the run has ended before. Other errors say why the
 // request is not valid.
 //
 // A schedule with Invoke gives the same run.
@@ -95,14 +95,13 @@ func (w *World) Send(client string, member action.Target, request kv.Request) (k
 	}
 }
 
-// AddClient adds a manual client to a run that goes on. Config then contains it, and a run that has
-// it from the start is the same run.
+// AddClient adds a manual client to a run in progress. Config then includes the client, and still reproduces the run.
 func (w *World) AddClient(c Client) error {
 	if !c.Manual {
 		return errors.New("raftsim: only a manual client can be added to a run")
 	}
 	config := w.config
-	config.Clients = append(slices.Clip(config.Clients), c) // clones have the old ones
+	config.Clients = append(slices.Clip(config.Clients), c) // clones share the old slice
 	if err := config.validateClients(); err != nil {
 		return fmt.Errorf("raftsim: %w", err)
 	}
@@ -120,7 +119,8 @@ func (w *World) Reschedule(schedule []action.Scheduled) {
 	w.ownsSchedule = true
 }
 
-// ShareSchedule replaces the schedule by one that is in order, and that other worlds may have too.
+// ShareSchedule is like Reschedule for a sorted schedule. It neither copies nor modifies the slice, so many worlds
+// can share it.
 func (w *World) ShareSchedule(schedule []action.Scheduled) {
 	w.config.Schedule, w.ownsSchedule = schedule, false
 	w.armActionTimer()
@@ -168,7 +168,7 @@ func (w *World) armActionTimer() {
 	w.setTimer(&w.actionTimer, w.config.Schedule[w.actionsDone].At, scheduledEvent{kind: doAction})
 }
 
-// runNextAction carries out the next action of the schedule.
+// runNextAction executes the next action of the schedule.
 func (w *World) runNextAction() {
 	a := w.config.Schedule[w.actionsDone].Action
 	w.actionsDone++

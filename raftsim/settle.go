@@ -13,7 +13,7 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// execSettle ends all faults.
+// execSettle ends all faults and starts checking whether the cluster has recovered.
 func (w *World) execSettle(a action.Settle) trace.Cause {
 	w.traceAction(a)
 	w.settleDeadline, w.draining = w.now+a.Within, true
@@ -23,7 +23,7 @@ func (w *World) execSettle(a action.Settle) trace.Cause {
 	return trace.NoCause
 }
 
-// endFaults ends all faults, and the waiting for events.
+// endFaults ends all faults and cancels all triggers.
 func (w *World) endFaults() {
 	w.network.EndFaults()
 	for i := range w.hosts {
@@ -50,7 +50,7 @@ func (w *World) execEndFaults(a action.EndFaults) trace.Cause {
 const settleCheckInterval = 50 * unit.Millisecond
 
 // quorumTimeout is the time that a cluster without an intact quorum gets to settle. Such a
-// cluster may stay without a leader, so that waiting longer would prove nothing.
+// cluster may stay without a leader, so waiting longer would prove nothing.
 const quorumTimeout = 5 * unit.Second
 
 // endMemberFaults ends all faults of a member.
@@ -100,9 +100,9 @@ func (w *World) checkSettled() {
 	}
 }
 
-// proposeNoOp writes an entry if the leader has none of its term. Without raft.Options.NoOp, it could
-// otherwise not commit earlier entries, although nothing is broken: in a real cluster, a client sends
-// a request sooner or later. Lease 0 never exists, so this request changes nothing.
+// proposeNoOp proposes an entry if the leader has none in its term. Without raft.Options.NoOp, it could otherwise
+// never commit earlier entries; in a real cluster, a client would send a request sooner or later. Lease 0 never
+// exists, so revoking it changes nothing.
 func (w *World) proposeNoOp() {
 	if h := w.resolveTarget(action.Leader); h != nil && h.isResponsive() && h.core().Last().Term < h.term {
 		w.stepMember(h, replica.Request{Ticket: operatorTicket, Request: kv.LeaseRevokeRequest{}})
@@ -127,7 +127,7 @@ func (w *World) hasIntactQuorum() bool {
 	return w.Leader() != 0 || slices.ContainsFunc(intact, func(id raft.ID) bool { return w.canWinElection(id, intact) })
 }
 
-// canWinElection reports whether the intact members can elect a member, judging by their logs. During a
+// canWinElection reports whether the intact members can elect a member, given their logs. During a
 // membership change, it is possible that nobody can be elected although each configuration has
 // a majority: only a learner has the newest entries, and the leader that sent them is gone. A
 // learner does not campaign, because it can't know that another member counts on its vote

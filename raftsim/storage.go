@@ -12,7 +12,7 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// persist writes to the disk what a member wants to persist, and starts the syncs.
+// persist performs the disk writes of a replica's step, and starts the syncs.
 func (w *World) persist(h *host, e *replica.Effects) {
 	s := &h.storage
 	if len(e.Write) > 0 {
@@ -41,8 +41,7 @@ func (w *World) persist(h *host, e *replica.Effects) {
 	}
 }
 
-// scheduleSyncEnd schedules the end of a disk operation, after the duration of a write and a sync, which it
-// returns.
+// scheduleSyncEnd schedules x after the random duration of a write and a sync, and returns that duration.
 func (w *World) scheduleSyncEnd(h *host, ordinal uint64, x scheduledEvent) unit.Time {
 	k := random.Key{Purpose: random.DiskWrite, From: uint16(h.id), Term: uint64(h.incarnation), Ordinal: ordinal}
 	duration := w.rng.Duration(k, w.config.Disk.Write)
@@ -100,7 +99,7 @@ func (w *World) onLogSynced(x scheduledEvent) {
 	w.stepMember(h, replica.Synced{})
 }
 
-// onSnapshotSaved handles the end of a member's own snapshot.
+// onSnapshotSaved handles the end of the sync of a member's own snapshot.
 func (w *World) onSnapshotSaved(x scheduledEvent) {
 	h := w.host(x.member)
 	name := disk.SnapshotName(x.snapshot)
@@ -115,7 +114,7 @@ func (w *World) onSnapshotSaved(x scheduledEvent) {
 	w.stepMember(h, replica.SnapshotSaved{Index: x.snapshot.Last.Index, Size: x.snapshot.Size, Checksum: x.snapshot.Checksum})
 }
 
-// onSnapshotReceived handles the end of a received snapshot.
+// onSnapshotReceived handles the end of the sync of a snapshot from the leader.
 func (w *World) onSnapshotReceived(x scheduledEvent) {
 	h := w.host(x.member)
 	name := disk.SnapshotName(x.snapshot)
@@ -203,9 +202,8 @@ func (w *World) stall(h *host, duration unit.Time) {
 	}
 }
 
-// endStall continues a stalled member after the end x of its sync. It reports whether the member
-// was stalled. The events that have waited come first, and x last, so that the next sync includes
-// everything that they write.
+// endStall resumes a stalled member when its sync ends with event x, and reports whether it was stalled. The
+// postponed events run before x, so that the next sync includes everything that they write.
 func (w *World) endStall(h *host, x scheduledEvent) bool {
 	if !h.stalled {
 		return false

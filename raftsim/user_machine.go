@@ -87,8 +87,8 @@ func (w *World) recoverUserPanic() {
 	w.violate("StateMachineSafety", members, "%s: %v", text, wrapped.value)
 }
 
-// describeResultMismatch describes the difference if the user's state machine answers a command
-// differently on this member than on the first one that applied it. Otherwise it returns "".
+// describeResultMismatch describes how a command's result on this member differs from its result on the first member
+// that applied it. It returns "" if they are equal.
 func (w *World) describeResultMismatch(h *host, a *replica.AppliedEntry) string {
 	command, ok := a.Request.(kv.CommandRequest)
 	for i := 0; ok && i < w.record.NumOps(); i++ {
@@ -101,8 +101,8 @@ func (w *World) describeResultMismatch(h *host, a *replica.AppliedEntry) string 
 	return ""
 }
 
-// checkUserState: StateMachineSafety, the user's state machines of two members that have
-// applied the same log are in the same state.
+// checkUserState checks StateMachineSafety for the user's state machine: two members that have applied the same log
+// are in the same state.
 func (w *World) checkUserState(id, other raft.ID) {
 	a, b := w.host(id).replica, w.host(other).replica
 	if w.config.Machine == nil {
@@ -143,7 +143,7 @@ func (w *World) userStateInSnapshot(h *host, file string) (string, bool) {
 	return m.User().Save(), true
 }
 
-// commandResult returns the answer of a state machine, or "" for other responses.
+// commandResult returns the result of a command for the user's state machine, or "" for other responses.
 func commandResult(r kv.Response) string {
 	command, _ := r.(kv.CommandResponse)
 	return command.Result

@@ -22,12 +22,12 @@ type MemberView struct {
 	// Absent means that the member never existed, Paused that its process is suspended, Dead
 	// that it can never start again, and Removed that it is not in the committed configuration.
 	Absent, Paused, Dead, Removed bool
-	// DeadReason is the reason if it is dead.
+	// DeadReason is the error that prevents a dead member from starting.
 	DeadReason error
-	// Clock is the value of its clock, and ClockRate how many millionths the clock gains.
+	// Clock is the reading of the member's clock, and ClockRate its drift in parts per million.
 	Clock     unit.Time
 	ClockRate int64
-	// Isolated reports whether cuts separate the member from every majority.
+	// Isolated reports whether partitions separate the member from every majority.
 	Isolated bool
 	Applied  raft.Index
 	// Revision of its store, or 0 while it is down.
@@ -94,19 +94,19 @@ func (w *World) readOfflineCore(h *host) replica.Core {
 	return r.Node()
 }
 
-// IsBlocked reports whether the link from one member to another is cut.
+// IsBlocked reports whether a partition blocks the link from one member to another.
 func (w *World) IsBlocked(from, to raft.ID) bool { return w.network.IsBlocked(from, to) }
 
 // LinkView describes a link that differs from the network's defaults.
 type LinkView struct {
 	From, To raft.ID
-	// Link is nil if the link has the default quality.
+	// Link is nil if the link has the default settings.
 	Link *action.Link
-	// FlapPeriod is the period of a flapping cut, or 0.
+	// FlapPeriod is the period of a flapping partition, or 0.
 	FlapPeriod unit.Time
 }
 
-// Links returns all links that have another quality than the default, or flap.
+// Links returns all links that flap or have non-default settings.
 func (w *World) Links() []LinkView {
 	var list []LinkView
 	for _, from := range w.MemberIDs() {
@@ -138,7 +138,7 @@ type MessageView struct {
 	Retry    int
 	Response kv.Response
 	Err      error
-	// Client is the name of the client, if any. Step is the kind of a watch stream's message,
+	// Client is the name of the client, if any. StreamKind is the kind of a watch stream's message,
 	// and WatchResponse its contents.
 	Client        string
 	StreamKind    StreamMessageKind
@@ -151,7 +151,7 @@ type MessageView struct {
 // StreamMessageKind is the kind of a message of a watch stream.
 type StreamMessageKind uint8
 
-// The steps.
+// The kinds of messages on a watch stream.
 const (
 	// NoStream: the message belongs to no watch stream.
 	NoStream StreamMessageKind = iota

@@ -19,7 +19,7 @@ type ClientView struct {
 	Name string
 	// Member is the member that the client uses, or will use next.
 	Member raft.ID
-	// Op is the current operation, or −1. Waiting is the number of queued manual requests.
+	// Op is the current operation, or −1. Queued is the number of queued manual requests.
 	Op, Queued int
 	// LastOp is the last finished operation, or −1.
 	LastOp int
@@ -94,8 +94,8 @@ type WatcherView struct {
 	Name   string
 	Member raft.ID
 	Span   kv.Span
-	// Next is the first revision whose events the client has not received completely, or 0 if
-	// that is not known yet. Heard is the number of received events.
+	// Next is the first revision whose events the client has not received completely, or 0 if that is not known yet.
+	// Received counts the events so far.
 	Next     kv.Revision
 	Received int64
 }
@@ -113,9 +113,8 @@ func (w *World) Watchers() []WatcherView {
 	return list
 }
 
-// IsStaleRead reports whether an answer to a read was out of date before the client sent the
-// request: a change that had been committed by then is missing. It returns false if that can't
-// be known, because the store's history is compacted.
+// IsStaleRead reports whether a read missed a change that was committed before the client sent the request. It
+// returns false if compaction makes that impossible to determine.
 func (w *World) IsStaleRead(op *record.Op) bool {
 	read, ok := op.Request.(kv.RangeRequest)
 	response, isRange := op.Response.(kv.RangeResponse)
@@ -131,7 +130,7 @@ func (w *World) IsStaleRead(op *record.Op) bool {
 	return err == nil && (expected.Count != response.Count || !slices.Equal(expected.KVs, response.KVs))
 }
 
-// HasLostWrite reports whether the leader lacks a write that a client takes for done.
+// HasLostWrite reports whether the leader's log lacks a write that was acknowledged to a client.
 func (w *World) HasLostWrite() bool {
 	leader, last := w.Leader(), w.safety.CommitIndex()
 	if leader == 0 || w.safety.HasCommitted(leader, last) {

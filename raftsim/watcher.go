@@ -18,17 +18,17 @@ import (
 
 // watcher is the state of a watching client.
 //
-//	open ─► created ─► events … ─┬─ crash, no answer ─► open at the next member
+//	open ─► created ─► events … ─┬─ crash, no response ─► open at the next member
 //	                             └─ compacted ────────► read the keys, then open
 type watcher struct {
-	// watch is what the client watches, or nil. entry selects the member.
+	// watch is what the client watches, or nil. target selects the member.
 	watch  *action.Watch
 	target action.Target
 	// next is the first revision whose events the client does not know completely, or 0 if
 	// there is none yet.
 	next kv.Revision
-	// compactRevision is the oldest revision that is left if next is compacted, and otherwise 0. read is
-	// one more than the number of the operation that reads the keys in that case, or 0.
+	// compactRevision is the oldest available revision if next is compacted, and otherwise 0. The client then resyncs
+	// by reading the keys; resyncOpPlusOne is the index of that operation plus one, or 0.
 	compactRevision kv.Revision
 	resyncOpPlusOne int
 	// failures counts the attempts since the last response.
@@ -37,7 +37,7 @@ type watcher struct {
 	// reached the member.
 	stream  uint64
 	arrived bool
-	// lastResponseAt is the time of the last response. asked reports whether the client has requested a
+	// lastResponseAt is the time of the last response. progressRequested reports whether the client has requested a
 	// progress notification since then.
 	lastResponseAt    unit.Time
 	progressRequested bool
@@ -77,8 +77,8 @@ func (w *World) startResync(i int) {
 	w.invoke(i, c.watcher.target, kv.RangeRequest{Span: c.watcher.watch.Span}, false)
 }
 
-// finishResync handles the end of the operation that startResync started. The watch continues right
-// after the revision of the answer.
+// finishResync handles the end of the read that startResync sent. The watch resumes right after the revision of that
+// read.
 func (w *World) finishResync(op *record.Op) {
 	x := &w.clients[op.Client].watcher
 	x.resyncOpPlusOne = 0
@@ -240,7 +240,7 @@ func nextRevision(next kv.Revision, r *watch.Response) kv.Revision {
 }
 
 // checkIdleStream requests a progress notification if a stream has been silent for half of the
-// client's time-out. If the member does not react within the other half, it closes the stream. A
+// client's timeout. If the member does not react within the other half, it closes the stream. A
 // member that can't report progress reacts as well: like etcd, it is silent about a watch that
 // starts after the newest revision, but its connection is alive.
 func (w *World) checkIdleStream(event scheduledEvent) {

@@ -15,8 +15,8 @@ import (
 //
 //	Validate() error // names the field
 //
-// it is called before the run starts. A workload with an invariant for the whole run implements
-// Checked. Package workload contains ready-made workloads, which also serve as examples.
+// it is called before the run starts. A workload with an invariant for the whole run implements CheckedWorkload.
+// Package workload contains ready-made workloads, which also serve as examples.
 //
 // Descriptions of a client contain its workload, printed with %v.
 type Workload interface {
@@ -106,15 +106,14 @@ func (t *Turn) ID() int64 {
 type Invariant struct {
 	// Name of the property, such as BankKeepsMoney.
 	Name linearize.PropertyName
-	// Observe is called for every request that takes effect, no matter which client sent it:
-	// for a write when it is in the log, even if its client never learns that, and for other
-	// requests when they are answered. If the invariant is broken, Observe returns the rest of
-	// a sentence that begins with "operation 7 of ann": "gets job 3, which bob has". Otherwise
-	// it returns "".
+	// Observe is called for every request that takes effect, no matter which client sent it: for a write when it is
+	// applied, even if its client never learns that, and for other requests when their response arrives. If the
+	// invariant is violated, Observe returns the rest of a sentence that begins with "operation 7 of ann": "gets job
+	// 3, which bob has". Otherwise it returns "".
 	Observe func(r kv.Request, response kv.Response) string
 }
 
-// CheckedWorkload is a workload with an invariant. World.Judge and Follower check it.
+// CheckedWorkload is a workload with an invariant, which package check verifies.
 type CheckedWorkload interface {
 	Workload
 	// Invariant returns a new check that has not observed anything. Observe is nil if the
@@ -122,7 +121,7 @@ type CheckedWorkload interface {
 	Invariant() Invariant
 }
 
-// scheduleTurn schedules the client's next turn after its think time, at least after least.
+// scheduleTurn schedules the client's next turn after its think time or minPause, whichever is longer.
 func (w *World) scheduleTurn(c *client, i int, minPause unit.Time) {
 	if c.turnScheduled {
 		return

@@ -23,8 +23,7 @@ type World struct {
 	config Config
 	rng    *random.Source
 	now    unit.Time
-	// steps is the number of events, stamps the number of stamps, and acted the number of
-	// executed actions of the schedule.
+	// steps counts the scheduled events that have run, and actionsDone the actions of the schedule among them.
 	steps       int64
 	actionsDone int
 	queue       queue
@@ -32,8 +31,8 @@ type World struct {
 	actionTimer timer
 
 	hosts []host
-	// cluster is the number of the newest cluster, 0 for the first one. founded is when it began. forks
-	// contains, for each cluster after the first one, the last index that it has taken over.
+	// cluster numbers the current cluster: it starts at 0, and each disaster recovery increments it and sets
+	// clusterCreatedAt. inheritedIndexes[i] is the last log index that cluster i+1 kept from its predecessor.
 	cluster          int
 	clusterCreatedAt unit.Time
 	inheritedIndexes []raft.Index
@@ -41,7 +40,7 @@ type World struct {
 
 	network  network.Network
 	operator operator
-	// triggers are the actions that wait for an event, or did so.
+	// triggers lists all executed When actions, including those that have fired.
 	triggers  []trigger
 	clients   []client
 	record    record.Log
@@ -49,14 +48,13 @@ type World struct {
 	responses responseCheck
 	// settleDeadline is the time by which the cluster must have settled, or 0.
 	settleDeadline unit.Time
-	// quorumDeadline is the time by which a settling cluster without an intact quorum must have
-	// settled. After that, it is given up.
+	// quorumDeadline is the time at which Settle stops waiting for a cluster without an intact quorum.
 	quorumDeadline unit.Time
-	// draining reports that workloads start nothing new.
+	// draining is set by Settle: workloads send no new requests.
 	draining bool
-	// lastStepped is the member that was driven last.
+	// lastStepped is the member to blame if the user's state machine panics.
 	lastStepped raft.ID
-	// excuse is the first fault that no replication can survive, or "".
+	// excuse describes the first fault beyond the fault model, or is "".
 	excuse string
 
 	// ownsSchedule reports that no clone shares the schedule, so that it can be extended in
@@ -69,7 +67,7 @@ type World struct {
 	events      []trace.Event
 	hash        mix.Hash
 	violation   *trace.Violation
-	// derive and derived are those of Derive.
+	// derive is the function passed to Derive, and derived its latest result.
 	derive  func(*World, any) any
 	derived any
 }
@@ -101,13 +99,13 @@ func New(c Config) (*World, error) {
 // Now returns the current time: that of the last event or the last call of RunUntil.
 func (w *World) Now() unit.Time { return w.now }
 
-// Steps returns the number of events so far.
+// Steps returns the number of steps so far. Each step runs one scheduled event.
 func (w *World) Steps() int64 { return w.steps }
 
 // Hash returns a hash of all events so far. Runs with equal hashes are equal.
 func (w *World) Hash() uint64 { return w.hash.Sum() }
 
-// Config returns the configuration. Its schedule includes the actions of Do and Plan.
+// Config returns the configuration. Its schedule includes the actions of Do and Schedule.
 func (w *World) Config() Config {
 	c := w.config
 	c.Schedule = slices.Clip(c.Schedule) // Do can append to it
@@ -117,8 +115,8 @@ func (w *World) Config() Config {
 // Violation returns the first failed check, or nil. It ends the run.
 func (w *World) Violation() *trace.Violation { return w.violation }
 
-// Excuse returns the first fault that no replication can survive, or "". Violations after it
-// prove nothing.
+// Excuse describes the first fault beyond the fault model, or returns "". Violations after such a fault do not
+// indicate a bug.
 func (w *World) Excuse() string { return w.excuse }
 
 // Events returns the events of the last Step. They are valid until the next one.
@@ -167,12 +165,12 @@ func (w *World) Step() {
 	}
 }
 
-// Derive makes the world keep a value that follows from its events, such as the progress of a
-// lesson. After each step, next returns the value that replaces the one before, which is nil at
-// first. It must not change that one, because clones have it too.
+// Derive attaches a value that is computed from the world's events, such as the progress of a lesson. After each
+// step, next gets the previous value, initially nil, and returns the new one. It must not modify the previous value,
+// which clones share.
 func (w *World) Derive(next func(w *World, before any) any) { w.derive = next }
 
-// Derived returns the value of Derive.
+// Derived returns the latest result of the function passed to Derive.
 func (w *World) Derived() any { return w.derived }
 
 // handleEvent executes an event.
@@ -251,8 +249,8 @@ func (w *World) Clone() *World {
 
 func (w *World) host(id raft.ID) *host { return &w.hosts[id-1] }
 
-// Leader returns the leader of the highest term, or 0. A member that is cut off may still
-// consider itself the leader.
+// Leader returns the leader with the highest term, or 0. That can be an isolated member that still considers itself
+// the leader.
 func (w *World) Leader() raft.ID {
 	var leader raft.ID
 	var term raft.Term
@@ -268,7 +266,7 @@ func (w *World) Leader() raft.ID {
 // Replica returns a member's replica, or nil if the member is down. The caller must not change it.
 func (w *World) Replica(id raft.ID) *replica.Replica { return w.host(id).replica }
 
-// IsResponsive reports whether a member runs, and is neither paused nor waiting for a disk that hangs.
+// IsResponsive reports whether a member is up, and neither paused nor stalled on its disk.
 func (w *World) IsResponsive(id raft.ID) bool { return w.host(id).isResponsive() }
 
 // Store returns the store of a member, or nil if it is down. The caller must not change it.
@@ -291,7 +289,7 @@ func (w *World) CommittedStore() *mvcc.Store {
 	return best
 }
 
-// History returns what the clients have observed so far. Operations without an answer are
+// History returns what the clients have observed so far. Operations without a response are
 // unknown.
 func (w *World) History() linearize.History { return w.record.HistoryUntil(w.record.LogicalTime()) }
 

@@ -46,7 +46,7 @@ const (
 	MinLatency = unit.Microsecond
 )
 
-// Validate returns an error if a is not possible in a run of c.
+// Validate returns an error if a is malformed, or refers to a member, client or event that is not in the scope.
 func Validate(s Scope, a Action) error {
 	if name, ok := strings.CutPrefix(fmt.Sprintf("%T", a), "*"); ok {
 		return fmt.Errorf("action &%s{…} is a pointer: pass the value %s{…}", name, name)
@@ -58,7 +58,7 @@ func Validate(s Scope, a Action) error {
 // any) and newly added members stay as they are.
 func Retarget(a Action, rename func(Target) Target) Action { return a.retarget(rename) }
 
-// Scheduled is an action with its time. It comes before all other events of the same time.
+// Scheduled is an action and the time at which it runs. It runs before all other events with the same time.
 type Scheduled struct {
 	At     unit.Time
 	Action Action

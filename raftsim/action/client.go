@@ -15,17 +15,17 @@ type Invoke struct {
 	Client  string
 	Member  Target
 	Request kv.Request
-	// Then, if set, follows Request. After a successful transaction it is a compaction, at the
-	// transaction's revision if it has none of its own. After a list of alarms it disarms them.
+	// Then is an optional follow-up request. It is either a compaction, sent if Request is a transaction that
+	// succeeds (revision 0 means the transaction's), or a request to disarm each alarm that Request lists.
 	Then kv.Request
 	// Ranged reports whether the keys were given as a range with two ends, and not as a prefix.
 	// It only affects how the request is described.
 	Ranged bool
-	// JSON shows the whole answer with its revisions, like etcdctl's -w json.
+	// JSON shows the whole response with its revisions, like etcdctl's -w json.
 	JSON bool
 }
 
-// disarmAll is what follows a list of alarms.
+// disarmAll is the value of Invoke.Then that disarms all listed alarms.
 var disarmAll = kv.AlarmRequest{Action: kv.DisarmAlarm}
 
 func (a Invoke) String() string {
@@ -45,7 +45,7 @@ func (a Invoke) validate(s Scope) error {
 	if a.Request == nil {
 		return fmt.Errorf("client %s: the request is missing", a.Client)
 	}
-	// Other mistakes are for the member to refuse.
+	// Other invalid requests are sent, so that the member rejects them.
 	if err := kv.Validate(a.Request); errors.Is(err, kv.ErrNotAnOperation) || errors.Is(err, kv.ErrUnknownAlarm) || errors.Is(err, kv.ErrKeyNotFound) {
 		return err
 	}
@@ -63,7 +63,7 @@ func (a Invoke) disarms() bool {
 	return a.Request == kv.Request(kv.AlarmRequest{}) && a.Then == kv.Request(disarmAll)
 }
 
-// FollowUps returns the requests that a client sends after an answer.
+// FollowUps returns the requests that a client sends after a response.
 func (a Invoke) FollowUps(response kv.Response) (list []kv.Request) {
 	switch response := response.(type) {
 	case kv.TxnResponse:
@@ -86,8 +86,7 @@ func (a Invoke) retarget(rename func(Target) Target) Action {
 	return a
 }
 
-// command returns the request as a command. A range that was given with two ends is printed
-// with two ends.
+// command formats the request in etcdctl syntax. With Ranged, it prints both ends of the range instead of a prefix.
 func (a Invoke) command() string {
 	if a.disarms() {
 		return kv.Command(disarmAll)
@@ -116,7 +115,7 @@ func validateClient(s Scope, name string) error {
 }
 
 // PauseClient pauses a client, like a long garbage collection or a closed laptop. The client
-// sends nothing and does not read what arrives. When it resumes, its time-outs may have
+// sends nothing and does not read what arrives. When it resumes, its timeouts may have
 // expired.
 type PauseClient struct {
 	Client string
@@ -137,16 +136,17 @@ func (a PauseClient) validate(s Scope) error {
 
 func (a PauseClient) retarget(func(Target) Target) Action { return a }
 
-// RequestFault changes what happens to the request that a client has in progress, or to its
-// answer. Neither the client nor the member notices.
+// RequestFault drops or delays a client's current request, or the response to it. Neither the client nor the member
+// is notified.
 type RequestFault struct {
 	// Fault is Drop or Delay.
 	Fault DeliveryFault
-	// Response selects the answer, wherever it is. A request can only be changed on its way.
+	// Response applies the fault to the response, even if that has not been sent yet. Otherwise the request must
+	// still be in flight.
 	Response bool
-	// Client is whose request it is; "" stands for the client that has sent the newest one.
+	// Client names the sender of the request; "" means the client with the most recent one.
 	Client string
-	// By is the delay of Delay.
+	// By is the additional latency if Fault is Delay.
 	By unit.Time
 }
 
@@ -179,8 +179,8 @@ func (a RequestFault) validate(s Scope) error {
 
 func (a RequestFault) retarget(func(Target) Target) Action { return a }
 
-// Disconnect breaks the connection of a client. It learns nothing about a request in progress,
-// and its watches end.
+// Disconnect breaks a client's connection. The outcome of its current request becomes unknown, and its watch stream
+// ends.
 type Disconnect struct{ Client string }
 
 func (a Disconnect) String() string { return "disconnect " + a.Client }

@@ -28,7 +28,7 @@ type Reconfigure struct {
 	NotStarted bool
 }
 
-// NewMembers returns the new members.
+// NewMembers returns all members that the change adds, as voters or as learners.
 func (a Reconfigure) NewMembers() []Target { return slices.Concat(a.Add, a.AddVoter, a.AddLearner) }
 
 func (a Reconfigure) String() string {
@@ -136,9 +136,9 @@ func (a RestoreSnapshot) retarget(rename func(Target) Target) Action {
 	return a
 }
 
-// ForceNewCluster restarts a member as the only one of a new cluster, with its own data, like
-// etcd's flag --force-new-cluster. It is the last resort of an operator whose cluster has lost its
-// majority for good. What only the other members had is gone, and they must never come back.
+// ForceNewCluster restarts a member as a single-member cluster with its own data, like etcd's --force-new-cluster. It
+// is the last resort after a permanent loss of quorum. Entries that only other members had are lost, and those
+// members must never rejoin.
 type ForceNewCluster struct{ Member Target }
 
 func (a ForceNewCluster) String() string { return "force-new-cluster " + a.Member.String() }

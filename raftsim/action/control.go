@@ -10,8 +10,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// When waits for an event, and then carries out an action: immediately after the event, before
-// anything else happens. The event must occur after When itself. Settle ends the waiting.
+// When is a trigger: it waits for a later event that matches Pattern, and executes Action immediately after it.
+// Settle and EndFaults cancel all pending triggers.
 type When struct {
 	Pattern
 	// Times is the number of occurrences to wait for; 0 means 1.
@@ -28,7 +28,7 @@ func (a When) String() string {
 	return text + " " + a.Action.String()
 }
 
-// MaxWhenDepth limits how many events an action can wait for, one after the other.
+// MaxWhenDepth limits the nesting of When actions.
 const MaxWhenDepth = 10
 
 func (a When) validate(s Scope) error {
@@ -55,13 +55,13 @@ func (a When) validate(s Scope) error {
 
 func (a When) retarget(rename func(Target) Target) Action {
 	if a.Member != 0 {
-		a.Member = raft.ID(max(1, rename(Target(a.Member)))) // an event can't happen at "the leader"
+		a.Member = raft.ID(max(1, rename(Target(a.Member)))) // a pattern needs a number, not Leader
 	}
 	a.Action = a.Action.retarget(rename)
 	return a
 }
 
-// Innermost returns the action that a, if it is a When, finally carries out.
+// Innermost returns a without any enclosing When.
 func Innermost(a Action) Action {
 	for {
 		when, ok := a.(When)
@@ -74,9 +74,9 @@ func Innermost(a Action) Action {
 
 // Pattern matches events of one kind. Fields that are not set match everything.
 type Pattern struct {
-	// Event is one of EventNames.
+	// Event is one of trace.EventNames.
 	Event string
-	// Member and Client are those of the event.
+	// Member and Client restrict the pattern to events at that member or of that client.
 	Member raft.ID
 	Client string
 	// Of is a kind of message, or the command of a request such as put.
@@ -85,7 +85,7 @@ type Pattern struct {
 	On string
 }
 
-// String returns the pattern in the language of scenarios.
+// String returns the pattern in scenario syntax.
 func (p Pattern) String() string {
 	words := p.Event
 	if p.Member != 0 {
@@ -103,10 +103,10 @@ func (p Pattern) String() string {
 	return words
 }
 
-// Each carries out an action on several members at the same moment, for example the crash of a
+// Each executes an action on several members at the same moment, for example the crash of a
 // whole site.
 type Each struct {
-	// Action is the one on the first of the Members.
+	// Action is the action for the first of the Members. It is retargeted for the others.
 	Action  Action
 	Members []Target
 }
@@ -127,7 +127,7 @@ func (a Each) validate(s Scope) error {
 	return nil
 }
 
-// Expand returns the actions on the single members.
+// Expand returns one action for each member.
 func (a Each) Expand() (list []Action) {
 	for _, t := range a.Members {
 		list = append(list, a.Action.retarget(func(Target) Target { return t }))
@@ -139,11 +139,10 @@ func (a Each) retarget(rename func(Target) Target) Action {
 	return Each{a.Action.retarget(rename), renameAll(a.Members, rename)}
 }
 
-// Settle ends all faults of the run. It heals all cuts, makes links and disks fast and
-// reliable, corrects the clocks, restarts or resumes members, replaces members that can never
-// start again, and wakes paused clients. Nothing waits for an event any more, and workloads start
-// nothing new. If there is no leader, an
-// unanswered client or a difference between members after that time, Liveness is violated.
+// Settle ends all faults and requires the cluster to recover. It heals partitions, makes links and disks fast and
+// reliable, corrects clock rates, restarts or resumes members, replaces those that can never start again, resumes
+// paused clients and cancels triggers. Workloads send no new requests. Liveness is violated if, after Within, there
+// is no leader, a client still waits for a response, or members differ.
 type Settle struct{ Within unit.Time }
 
 func (a Settle) String() string { return "settle " + a.Within.String() }
@@ -157,7 +156,7 @@ func (a Settle) validate(Scope) error {
 
 func (a Settle) retarget(func(Target) Target) Action { return a }
 
-// EndFaults ends all faults as Settle does, and requires nothing: workloads continue.
+// EndFaults ends all faults as Settle does, but sets no deadline for recovery, and workloads continue.
 type EndFaults struct{}
 
 func (EndFaults) String() string { return "end-faults" }

@@ -106,7 +106,7 @@ func (a Wipe) retarget(rename func(Target) Target) Action {
 // DiskPart is a part of a disk that can be damaged.
 type DiskPart uint8
 
-// The parts.
+// The parts of a disk that can be damaged.
 const (
 	// LogPart: the segments of the log.
 	LogPart DiskPart = iota
@@ -138,7 +138,8 @@ func (a FlipBit) retarget(rename func(Target) Target) Action {
 type UnreadableSector struct {
 	Member Target
 	Part   DiskPart
-	// FromEnd is as in FlipBit.
+	// FromEnd selects the sector by a distance in bytes from the end of the part. If it is negative, the sector is
+	// random.
 	FromEnd int64
 }
 
@@ -181,8 +182,8 @@ func (a CopyDisk) retarget(rename func(Target) Target) Action {
 	return a
 }
 
-// RevertDisk replaces the files of a member by their copy, and ends its process first if it is
-// running. At its next start, the member has forgotten everything since then, and does not know it.
+// RevertDisk stops a member and replaces its files with the copy from CopyDisk. The member loses everything that it
+// has written since, and can't detect that.
 type RevertDisk struct{ Member Target }
 
 func (a RevertDisk) String() string { return "disk " + a.Member.String() + " revert" }
@@ -194,9 +195,9 @@ func (a RevertDisk) retarget(rename func(Target) Target) Action {
 	return a
 }
 
-// CorruptValue flips a bit in the value of a key, only in the store of one member. The member then
-// saves a snapshot, so that the wrong value is still there after a restart. No replication survives
-// that; Config.CorruptCheckTime makes members find it.
+// CorruptValue flips a bit of a key's value in the store of one member. The member then saves a snapshot, so the
+// corruption survives a restart. This is beyond the fault model; raftsim.Config.CorruptCheckTime lets members detect
+// it.
 type CorruptValue struct {
 	Member Target
 	Key    string

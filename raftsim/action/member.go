@@ -101,7 +101,7 @@ func (a Transfer) retarget(rename func(Target) Target) Action {
 	return a
 }
 
-// ClockRate changes the rate of a member's clock: from now on it gains Rate millionths.
+// ClockRate makes a member's clock run fast by Rate parts per million, or slow if Rate is negative.
 type ClockRate struct {
 	Member Target
 	Rate   int64
@@ -148,7 +148,7 @@ func (a ClockJump) retarget(rename func(Target) Target) Action {
 }
 
 // SetWallClock sets a member's wall clock forward or backward, as NTP does. No member reads that
-// clock: elections, time-outs and leases use the monotonic one. etcd has done the same since 3.1.
+// clock: elections, timeouts and leases use the monotonic one. etcd has done the same since 3.1.
 type SetWallClock struct {
 	Member Target
 	By     unit.Time

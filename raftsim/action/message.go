@@ -23,10 +23,10 @@ func (n MessageName) String() string {
 	return fmt.Sprintf("%s>%s %v %d.%d", raft.Name(n.From), raft.Name(n.To), n.Kind, n.Term, n.Ordinal)
 }
 
-// DeliveryFault is a change to a message in flight.
+// DeliveryFault is a way to interfere with a message in flight.
 type DeliveryFault uint8
 
-// The edits.
+// The delivery faults.
 const (
 	// Drop: the message never arrives.
 	Drop DeliveryFault = iota
@@ -42,7 +42,7 @@ func (e DeliveryFault) String() string {
 	return [...]string{"drop", "duplicate", "delay", "deliver"}[e]
 }
 
-// MessageFault changes a message in flight, together with its duplicates.
+// MessageFault drops, duplicates, delays or delivers one message in flight, and any duplicates of it.
 type MessageFault struct {
 	Fault   DeliveryFault
 	Message MessageName

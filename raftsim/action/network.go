@@ -36,8 +36,7 @@ func (a Partition) retarget(rename func(Target) Target) Action {
 	return a
 }
 
-// MultiPartition cuts all links between the parts of the cluster. Members that are in no part keep their
-// links.
+// MultiPartition blocks all links between different parts. Members that are in no part keep their links.
 type MultiPartition struct{ Parts [][]Target }
 
 func (a MultiPartition) String() string {
@@ -71,8 +70,7 @@ func (a MultiPartition) retarget(rename func(Target) Target) Action {
 	return MultiPartition{parts}
 }
 
-// Heal removes the cuts between A and B, including flapping ones. If both are empty, it removes
-// all cuts.
+// Heal ends the partitions between A and B, including flapping ones. If both are empty, it ends all partitions.
 type Heal struct {
 	A, B   []Target
 	OneWay bool
@@ -99,7 +97,7 @@ func (a Bridge) retarget(rename func(Target) Target) Action {
 	return a
 }
 
-// Ring cuts all links except those between neighbours in a ring.
+// Ring blocks all links except those between neighbours in a ring.
 type Ring struct{}
 
 func (Ring) String() string { return "ring" }
@@ -108,8 +106,7 @@ func (Ring) validate(Scope) error { return nil }
 
 func (a Ring) retarget(func(Target) Target) Action { return a }
 
-// Flap cuts and heals the links between A and B alternately, each for Period, until Heal ends
-// it.
+// Flap alternately blocks and unblocks the links between A and B, each time for Period, until Heal ends it.
 type Flap struct {
 	A, B   []Target
 	OneWay bool
@@ -202,6 +199,7 @@ func (l Latency) String() string {
 	return l.Range.String() + " " + l.Shape.String()
 }
 
+// Validate returns an error that names the first invalid field.
 func (l *Link) Validate() error {
 	if err := l.Latency.Validate(); err != nil {
 		return fmt.Errorf("latency: %w", err)

@@ -16,7 +16,7 @@ const (
 	Leader Target = -1
 	// AllMembers selects all members to which Restart or Resume can be applied.
 	AllMembers Target = 0
-	// AnyMember lets a client choose the member, see Client.Entry.
+	// AnyMember lets a client choose the member, see raftsim.Client.Endpoint.
 	AnyMember Target = 0
 )
 
@@ -27,6 +27,7 @@ func (t Target) String() string {
 	return "S" + strconv.Itoa(int(t))
 }
 
+// FormatTargets returns the targets separated by spaces, as in a scenario.
 func FormatTargets(ts []Target) string {
 	var names []string
 	for _, t := range ts {
@@ -35,6 +36,7 @@ func FormatTargets(ts []Target) string {
 	return strings.Join(names, " ")
 }
 
+// formatGroups formats a keyword and two groups: "heal S1 | S2 S3", or with ">" if oneWay is set.
 func formatGroups(word string, a, b []Target, oneWay bool) string {
 	if len(a) > 0 {
 		word += " " + FormatTargets(a)
@@ -54,6 +56,7 @@ func formatOptionalTarget(word string, t Target) string {
 	return word + " " + t.String()
 }
 
+// Validate returns an error unless t is Leader or a member in the scope.
 func (t Target) Validate(s Scope) error {
 	if t == Leader || t >= 1 && int(t) <= s.InitialMembers() || s.Joins(t) {
 		return nil

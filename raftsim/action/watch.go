@@ -42,8 +42,8 @@ func (a StopWatch) validate(s Scope) error { return validateManualClient(s, a.Cl
 
 func (a StopWatch) retarget(func(Target) Target) Action { return a }
 
-// RequestProgress makes a watching client ask up to which revision it has seen everything. There is no
-// answer as long as events are still on their way.
+// RequestProgress makes a watching client request a progress notification. The member sends none while it still has
+// events to deliver.
 type RequestProgress struct{ Client string }
 
 func (a RequestProgress) String() string { return "client " + a.Client + " progress" }
@@ -60,9 +60,9 @@ func validateManualClient(s Scope, name string) error {
 	return validateClient(s, name)
 }
 
-// Watch configures what a client watches. If a stream breaks, the client continues at another
-// member, after the last revision that it has received completely. If the next one is compacted,
-// the client reads the keys, and continues after the revision of the answer.
+// Watch configures what a client watches. If a stream breaks, the client resumes at another member, after the last
+// revision that it has received completely. If the next revision is compacted, the client reads the keys, and resumes
+// after the revision of that read.
 type Watch struct {
 	kv.Span
 	// Start is the first revision to watch; 0 means the next one when the first stream is
@@ -73,8 +73,8 @@ type Watch struct {
 	// RequireLeader ends a stream at a member that has known no leader for some time, and refuses one
 	// there, as clientv3.WithRequireLeader does.
 	RequireLeader bool
-	// Once makes the watch end with its first stream, whatever ended that. A program whose library
-	// opens the next stream by itself needs this.
+	// Once disables resuming: the watch ends with its first stream. It is for real client libraries, which open the
+	// next stream themselves.
 	Once bool
 	// Window is the maximum number of responses in flight to the client; 0 means DefaultWindow.
 	// With a long Client.Think, the client is a slow reader.
@@ -91,6 +91,7 @@ const DefaultWindow = 16
 // maxWindow limits Watch.Window.
 const maxWindow = 1 << 20
 
+// Validate returns an error that names the first invalid field.
 func (x *Watch) Validate() error {
 	const noEnd = "\x00"
 	if x.Key == "" || x.End != "" && x.End != noEnd && x.End <= x.Key {

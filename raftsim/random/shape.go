@@ -2,12 +2,12 @@ package random
 
 import "github.com/castaway-kv/castaway/raftsim/unit"
 
-// Shape is the shape of a probability distribution between two ends.
+// Shape is a probability distribution over a range.
 type Shape uint8
 
 func (s Shape) String() string { return [...]string{"uniform", "normal", "heavy-tail"}[s] }
 
-// value returns the value for a draw u below 1<<16, as an offset into span.
+// value maps a uniform random number u below 1<<16 to an offset between 0 and span.
 func (s Shape) value(u uint64, span unit.Time) unit.Time {
 	table := &quantiles[s]
 	i, rest := u>>11, u&(1<<11-1)
@@ -15,7 +15,7 @@ func (s Shape) value(u uint64, span unit.Time) unit.Time {
 	return unit.Time(q>>7)*(span>>20) + unit.Time(q>>7)*(span&(1<<20-1))>>20
 }
 
-// The shapes.
+// The supported distributions.
 const (
 	// Uniform: all values are equally likely. If Min equals Max, the latency is constant.
 	Uniform Shape = iota

@@ -25,16 +25,16 @@ type Key struct {
 	Ordinal uint64
 }
 
-// Purpose is the kind of a random choice.
+// Purpose says what a random choice decides.
 type Purpose uint8
 
-// The draws.
+// The purposes. Their numeric values are hashed, so add new ones at the end.
 const (
 	// Latency: the latency of a message, beyond the minimum.
 	Latency Purpose = iota
 	// Drop: whether a message is lost.
 	Drop
-	// ElectionTimeout: the election time-out, beyond the minimum.
+	// ElectionTimeout: the election timeout, beyond the minimum.
 	ElectionTimeout
 	// DiskWrite and DiskSync: the duration of a write and of a sync.
 	DiskWrite
@@ -64,10 +64,9 @@ const (
 	Workload
 )
 
-// numPurposes is the number of draws.
 const numPurposes = int(Workload) + 1
 
-// Purposes returns all draws.
+// Purposes returns all purposes, in numeric order.
 func Purposes() []Purpose {
 	list := make([]Purpose, numPurposes)
 	for p := range list {
@@ -76,7 +75,7 @@ func Purposes() []Purpose {
 	return list
 }
 
-// String returns the draw's name in scenarios, which never changes.
+// String returns the purpose's name in scenarios, which never changes.
 func (p Purpose) String() string {
 	return [...]string{
 		Latency:          "latency",
@@ -100,17 +99,17 @@ func (p Purpose) String() string {
 	}[p]
 }
 
-// Scope is the kind of object that a draw belongs to.
+// Scope says whether a random choice is about a link, a member or a client.
 type Scope uint8
 
-// The places: a link, a member, a client.
+// The scopes of random choices.
 const (
 	PerLink Scope = iota
 	PerMember
 	PerClient
 )
 
-// Scope returns the kind of object that From and To identify in the draw's keys.
+// Scope returns what From and To identify in keys with this purpose.
 func (p Purpose) Scope() Scope {
 	switch p {
 	case Latency, Drop, Duplicate, Reorder, DuplicateLatency:
@@ -122,7 +121,7 @@ func (p Purpose) Scope() Scope {
 	}
 }
 
-// String returns the key in the language of scenarios, but with the number of a client instead
+// String returns the key in scenario syntax, but with the number of a client instead
 // of its name: `latency S1>S2 AppendEntries 3.7`, `election S2 3.1`, `think 0 0.5`.
 func (k Key) String() string {
 	switch k.Purpose.Scope() {
@@ -135,7 +134,7 @@ func (k Key) String() string {
 	}
 }
 
-// Choice replaces the seed's choice for a key.
+// Choice is the value of the random choice with a given key.
 type Choice struct {
 	Key Key
 	// Value is reduced modulo the number of options. 0 is always the benign option: the
@@ -205,12 +204,12 @@ func (s *Source) decide(k Key, n uint64) uint64 {
 	return h.Sum() % n
 }
 
-// Duration draws a duration from r.
+// Duration returns a uniformly distributed duration from r.
 func (s *Source) Duration(k Key, r unit.Range) unit.Time {
 	return r.Min + unit.Time(s.Choose(k, uint64(r.Max-r.Min)+1))
 }
 
-// Happens draws true with the given probability.
+// Happens returns true with probability p.
 func (s *Source) Happens(k Key, p unit.PerMillion) bool {
 	return p > 0 && s.Choose(k, uint64(unit.Always)) >= uint64(unit.Always-p)
 }

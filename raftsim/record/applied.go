@@ -13,28 +13,25 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// appliedEntry is an applied record of the log. Its request is nil if it equals that of its
-// operation.
+// appliedEntry is an element of the applied log. To save memory, Request is nil if it equals the request of the
+// entry's operation.
 type appliedEntry struct {
 	linearize.AppliedEntry
-	// logicalTime is the number of stamps at that time.
+	// logicalTime orders this entry relative to client calls and returns.
 	logicalTime int64
 }
 
-// This file is about operators who start a new cluster from the remains of an old one. From then
-// on, the world checks the new cluster. The other members are left behind: they can still run,
-// and even elect a leader among themselves, but no message passes between the two clusters.
-
-// lostRange is a part of the applied log that a new cluster does not have.
+// lostRange is a part of the applied log that disaster recovery has discarded.
 type lostRange struct {
-	// from and to are the first lost record and the one after the last.
+	// from and to delimit the lost entries, as in applied[from:to].
 	from, to int
-	// logicalTime is the number of stamps at that time.
+	// logicalTime and at are the logical and the virtual time of the loss.
 	logicalTime int64
 	at          unit.Time
 }
 
-// FirstLoss returns the stamp and the time at which a new cluster first lost a part of the applied log, or 0.
+// FirstLoss returns the logical and the virtual time at which disaster recovery first discarded applied entries, or
+// zeros.
 func (l *Log) FirstLoss() (logicalTime int64, at unit.Time) {
 	if len(l.losses) == 0 {
 		return 0, 0
@@ -42,8 +39,7 @@ func (l *Log) FirstLoss() (logicalTime int64, at unit.Time) {
 	return l.losses[0].logicalTime, l.losses[0].at
 }
 
-// lastSurviving returns the last record of the applied log before record n that no new cluster has lost, or
-// −1.
+// lastSurviving returns the last position before n in the applied log that has not been discarded, or −1.
 func (l *Log) lastSurviving(n int) int {
 	i := n - 1
 	for k := len(l.losses) - 1; k >= 0; k-- {
@@ -83,8 +79,7 @@ func (l *Log) DiscardAfter(kept raft.Index, now unit.Time) (lostOps []int) {
 type LeaseExpiry struct {
 	Lease kv.LeaseID
 	Index raft.Index
-	// At is the time at which the first member applied it, stamp the number of stamps at that
-	// time.
+	// At is the time at which the first member applied the revocation.
 	At unit.Time
 }
 
@@ -100,8 +95,8 @@ func (l *Log) Apply(a *replica.AppliedEntry, op int, now unit.Time, step int64) 
 	}
 }
 
-// appendApplied records an applied entry. It skips alarms and user state machine commands, which
-// the judge does not model, and requests that had no effect because of an alarm or the quota.
+// appendApplied appends an entry to the applied log. It skips alarms and commands for a user's state machine, which
+// the checkers do not model, and requests that an alarm or the quota rejected.
 func (l *Log) appendApplied(a *replica.AppliedEntry, op int, now unit.Time) {
 	if errors.Is(a.Err, kv.ErrNoSpace) || errors.Is(a.Err, kv.ErrCorrupt) {
 		return
@@ -139,7 +134,7 @@ func (l *Log) isRequestOf(op int, r kv.Request) bool {
 	return bytes.Equal(b[:n], b[n:])
 }
 
-// Applied returns record i of the applied log.
+// Applied returns entry i of the applied log. i is a position from 0, not a Raft index.
 func (l *Log) Applied(i int) linearize.AppliedEntry {
 	a := l.applied.At(i).AppliedEntry
 	if a.Request == nil {
@@ -148,11 +143,11 @@ func (l *Log) Applied(i int) linearize.AppliedEntry {
 	return a
 }
 
-// AppliedLog returns all records that the members have applied, including those whose clients
-// do not know that. It leaves out those that a new cluster has lost.
+// AppliedLog returns all applied entries, even if their clients never got a response. It omits those that disaster
+// recovery has discarded.
 func (l *Log) AppliedLog() []linearize.AppliedEntry { return l.appliedBefore(l.logicalTime + 1) }
 
-// appliedBefore returns the records that were applied before a stamp, and not lost before it.
+// appliedBefore returns the applied log as it was just before a logical time.
 func (l *Log) appliedBefore(logicalTime int64) []linearize.AppliedEntry {
 	n := l.numAppliedBefore(logicalTime)
 	log := make([]linearize.AppliedEntry, 0, n)
@@ -164,16 +159,15 @@ func (l *Log) appliedBefore(logicalTime int64) []linearize.AppliedEntry {
 	return log
 }
 
-// NumApplied returns the number of applied records, without alarms and user state machine
-// commands.
+// NumApplied returns the length of the applied log, which excludes alarms and commands for a user's state machine.
 func (l *Log) NumApplied() int { return l.applied.Len() }
 
-// HasApplied reports whether any record was applied before a stamp.
+// HasApplied reports whether any entry was applied before a logical time.
 func (l *Log) HasApplied(logicalTime int64) bool {
 	return l.applied.Len() > 0 && l.applied.At(0).logicalTime < logicalTime
 }
 
-// AppliedTime returns the logical time at which record i of the applied log was first applied.
+// AppliedTime returns the logical time at which entry i of the applied log was first applied.
 func (l *Log) AppliedTime(i int) int64 { return l.applied.At(i).logicalTime }
 
 // RevisionBefore returns the revision of the last entry that was applied before a logical time and has not been

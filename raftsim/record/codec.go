@@ -134,7 +134,7 @@ func (p *packer) sameEncoding(a, b kv.Response) bool {
 	return same
 }
 
-// appliedCodec encodes applied records in a few bytes each.
+// appliedCodec encodes applied entries in a few bytes each.
 type appliedCodec struct{}
 
 func (appliedCodec) Pack(list []appliedEntry) cow.Block {

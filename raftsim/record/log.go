@@ -71,10 +71,9 @@ type LockHold struct {
 	Client int
 	Name   string
 	trace.Claim
-	// From and Until are the stamps of the start and the end of the period. They use the same
-	// counter as the history. Until is 0 if the period has not ended.
+	// From and Until are the logical times of the start and the end. Until is 0 if the period has not ended.
 	From, Until int64
-	// Since and To are the times of From and Until.
+	// Since and To are the virtual times of the start and the end.
 	Since, To unit.Time
 }
 

@@ -15,13 +15,13 @@ import (
 // Op is a client's operation: what the client observed, and what really happened.
 type Op struct {
 	linearize.Operation
-	// Name of the client. Member is the last member that received the request, and Incarnation
-	// that member's incarnation when it answered, or 0.
+	// Name is the client's name. Member is the member to which the last attempt was sent, and Incarnation that
+	// member's incarnation when it responded, or 0.
 	Name        string
 	Member      raft.ID
 	Incarnation uint64
-	// Called and Returned are the times of the start and the end. Ended reports whether there
-	// is an end.
+	// Called and Returned are the virtual times of the call and the return. Ended reports whether the operation has
+	// returned.
 	Called, Returned unit.Time
 	Ended            bool
 	// Retries is the number of repeated requests.
@@ -39,12 +39,12 @@ type Effect struct {
 	Index   raft.Index
 	// Response from the store, or nil after an error.
 	Response kv.Response
-	// At and Count are the time and the number of the event in which the first member applied
-	// the operation. Revision is the store's revision after it.
+	// At and Step are the time and the simulation step at which the first member applied the operation. Revision is
+	// the store's revision after it.
 	At       unit.Time
 	Step     int64
 	Revision kv.Revision
-	// Lost reports that a new cluster does not have the entry.
+	// Lost reports that disaster recovery has discarded the entry.
 	Lost bool
 	// ReappliedAt is the index at which a retry took effect a second time, or 0.
 	ReappliedAt raft.Index
@@ -80,8 +80,8 @@ func (l *Log) EndOp(i int, op *Op, now unit.Time) {
 	l.ops.Set(i, *op)
 }
 
-// HistoryUntil returns the history as it was at a stamp. Operations that had not returned are
-// unknown.
+// HistoryUntil returns the history as it was at a logical time. Operations that had not returned by then have an
+// unknown outcome.
 func (l *Log) HistoryUntil(logicalTime int64) linearize.History {
 	n := sort.Search(l.ops.Len(), func(i int) bool { return l.ops.At(i).Call > logicalTime })
 	if n == 0 {
@@ -109,7 +109,7 @@ func (l *Log) OpOfEffect(i int) int { return int(l.effects.At(i)) }
 func (l *Log) setEffect(a *replica.AppliedEntry, number int, now unit.Time, step int64) {
 	op := l.ops.At(number)
 	switch {
-	case op.Effect.Lost: // members that were left behind had it, and became a new cluster
+	case op.Effect.Lost: // a later recovery has restored the entry from an abandoned member
 		op.Effect.Lost = false
 	case op.Effect.Response == nil:
 		op.Effect = Effect{

@@ -19,8 +19,8 @@ type WatchStream struct {
 	// Next is the first revision whose events the client did not know when it opened the
 	// stream, or 0 if this is its first one.
 	Next kv.Revision
-	// Opened and Closed are the stamps of the stream's start and end. They use the same counter
-	// as the history. Closed is 0 while the stream is open. Cause is the reason for the end.
+	// Opened and Closed are the logical times of the stream's start and end. Closed is 0 while the stream is open.
+	// Cause is the reason why it ended.
 	Opened, Closed int64
 	Cause          trace.Cause
 }
@@ -31,8 +31,7 @@ type Delivery struct {
 	// Stream is the number of the stream, from 1, in the order of Streams.
 	Stream uint64
 	Member raft.ID
-	// LogicalTime and At are the stamp and the time at which the response was received. Stamp uses
-	// the same counter as the history.
+	// LogicalTime and At are the logical and the virtual time at which the response was received.
 	LogicalTime int64
 	At          unit.Time
 	Response    watch.Response
@@ -71,12 +70,12 @@ func (l *Log) Deliver(d Delivery) {
 // SetDelivery replaces delivery i. Tests of checkers use it to corrupt a correct run.
 func (l *Log) SetDelivery(i int, d Delivery) { l.deliveries.Set(i, d) }
 
-// HasWatched reports whether a client had opened a watch stream at a stamp.
+// HasWatched reports whether any client had opened a watch stream by a logical time.
 func (l *Log) HasWatched(logicalTime int64) bool {
 	return l.streams.Len() > 0 && l.streams.At(0).Opened <= logicalTime
 }
 
-// GuaranteeInput returns the record as it was at a stamp.
+// GuaranteeInput returns the run up to a logical time, as input for guarantee.Check.
 func (l *Log) GuaranteeInput(logicalTime int64) *guarantee.Record {
 	r := &guarantee.Record{History: l.HistoryUntil(logicalTime), Applied: l.appliedBefore(logicalTime)}
 	r.ServedBy = make([]guarantee.Process, 0, len(r.History))
@@ -100,7 +99,7 @@ func (l *Log) GuaranteeInput(logicalTime int64) *guarantee.Record {
 	return r
 }
 
-// WatchRecord returns the record of a watch stream without any responses.
+// WatchRecord converts a watch stream for package guarantee, without its responses.
 func WatchRecord(s *WatchStream) guarantee.Watch {
 	return guarantee.Watch{
 		Name: s.Name, Span: s.Create.Span, FirstUnseen: s.Next, From: s.Create.Start, PrevKV: s.Create.PrevKV,
@@ -118,7 +117,8 @@ func addDelivery(x *guarantee.Watch, d *Delivery) {
 	}
 }
 
-// WatchBatch converts a response. It returns false if the response says nothing about the log.
+// WatchBatch converts a watch response for package guarantee. It returns false if the response carries no events,
+// progress or compaction.
 func WatchBatch(r *watch.Response) (guarantee.Batch, bool) {
 	progress := !r.Created && !r.Canceled && len(r.Events) == 0
 	return guarantee.Batch{

@@ -7,13 +7,13 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
-// Cause is the reason why something did not happen.
+// Cause is the reason why a message was dropped, an action was skipped, a request got no response or a watch ended.
 type Cause uint8
 
 // The causes.
 const (
 	NoCause Cause = iota
-	// CausePartition: the link between the members is cut.
+	// CausePartition: a partition blocks the link between the members.
 	CausePartition
 	// CauseLoss: the network lost the message.
 	CauseLoss
@@ -23,7 +23,7 @@ const (
 	CauseUp
 	// CauseNoLeader: there is no leader.
 	CauseNoLeader
-	// CauseTimeout: there was no answer in time.
+	// CauseTimeout: there was no response in time.
 	CauseTimeout
 	// CauseConnection: the connection broke when the member crashed.
 	CauseConnection
@@ -77,7 +77,7 @@ const (
 	CauseOtherCluster
 	// CauseNoBackup: there is no snapshot with this name.
 	CauseNoBackup
-	// CauseNewCluster: a new cluster was founded before the change of the old one's members was complete.
+	// CauseNewCluster: disaster recovery replaced the cluster before the membership change was complete.
 	CauseNewCluster
 	// CauseNoWatch: the client watches nothing.
 	CauseNoWatch
@@ -136,7 +136,7 @@ var causeNames = [...]string{
 	CauseBeyondModel:   "model",
 }
 
-// causeTemplates describes each cause. % stands for the member or thing in question.
+// causeTemplates holds the text of each cause. % stands for the argument of Describe.
 var causeTemplates = [...]string{
 	NoCause:            "the reason is unknown",
 	CausePartition:     "the link is cut",
@@ -176,5 +176,5 @@ var causeTemplates = [...]string{
 	CauseBeyondModel:   "the cluster could not survive it, and the scenario does not say beyond-model",
 }
 
-// Describe describes a cause. name is the member or thing in question.
+// Describe returns the cause as a clause, such as "S2 is down". name is the member that it is about.
 func (c Cause) Describe(name string) string { return strings.ReplaceAll(causeTemplates[c], "%", name) }

@@ -12,8 +12,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// Sentence describes an event in English. It returns false for frequent events that are not
-// important, which Words describes.
+// Sentence describes a significant event in English. It returns false for routine events, such as messages and disk
+// writes; Describe covers those too.
 func (e *Event) Sentence() (string, bool) {
 	switch e.Kind {
 	case MemberStarted, StartFailed, DataLossDetected, DataLossUndetected, FaultSkipped, BeyondModel, MemberCrashed, DiskFailed,
@@ -30,7 +30,7 @@ func (e *Event) Sentence() (string, bool) {
 	case ActionDone:
 		switch e.Action.(type) {
 		case action.StartWatch, action.StopWatch, action.RequestProgress:
-			return "", false // the watch's own events tell what comes of it
+			return "", false // the watch events that follow describe the result
 		}
 		return e.actionSentence(), true
 	case ActionSkipped, ActionWithoutEffect:
@@ -283,12 +283,12 @@ func (e *Event) actionSentence() string {
 	return diskSentence(e.Action)
 }
 
-// formatTargetsWithVerb returns the names of members with their verb.
+// formatTargetsWithVerb returns "S1 is" or "S1 S2 are".
 func formatTargetsWithVerb(ts []action.Target) string {
 	return action.FormatTargets(ts) + plural(len(ts), " is", " are")
 }
 
-// diskSentence describes a change of a disk, and any other action as in a scenario.
+// diskSentence describes a disk action. It returns any other action in scenario syntax.
 func diskSentence(a action.Action) string {
 	switch a := a.(type) {
 	case action.SlowDisk:

@@ -35,9 +35,9 @@ type Event struct {
 	Request  kv.Request
 	Response kv.Response
 	Err      error
-	// Manual reports whether the operation comes from the schedule or a person, and not from a
-	// workload. Ranged and JSON are those of Invoke. Unmet are the comparisons that failed. These
-	// fields are not part of the hash.
+	// Manual reports whether the operation comes from an action.Invoke rather than a workload. Ranged and JSON are
+	// that action's display options, and FailedCompares explains its failed transaction. These fields are not part of
+	// the hash.
 	Manual, Ranged, JSON bool
 	FailedCompares       []FailedCompare
 	// First reports whether no other member has applied the entry before. It is not part of the
@@ -48,7 +48,7 @@ type Event struct {
 	// Watch is what a client asked to watch, WatchResponse what it received.
 	Watch         *watch.CreateRequest
 	WatchResponse *watch.Response
-	// Action that was carried out or skipped.
+	// Action that was executed or skipped.
 	Action action.Action
 	// Members is the committed configuration.
 	Members *raft.Configuration
@@ -70,7 +70,7 @@ const (
 	// The other members can tolerate that.
 	DataLossUndetected
 	// FaultSkipped: Member would have lost, without detecting it, data on which the cluster
-	// relies. The fault model excludes that, so that its disk was repaired.
+	// relies. The fault model excludes that, so its disk was repaired.
 	FaultSkipped
 	// BeyondModel: Member has a fault that no replication can survive. It excuses all later
 	// violations.
@@ -79,8 +79,8 @@ const (
 	MemberCrashed
 	// TimerFired: a timer of Member expired.
 	TimerFired
-	// RoleChanged: Member changed to Role in Term. N is the number of entries of which a new leader
-	// can't know whether they are committed until a client sends a request.
+	// RoleChanged: Member changed to Role in Term. For a leader without a no-op entry, N is the number of entries
+	// that it can't commit until a client sends a request.
 	RoleChanged
 	// MessageSent, MessageDelivered, MessageDropped: message N from Member to Peer.
 	MessageSent
@@ -101,7 +101,7 @@ const (
 	// SnapshotInstalled: Member has installed another member's snapshot of the state after
 	// Index.
 	SnapshotInstalled
-	// LinkFlapped: the flapping cut of Action was made (N is 1) or healed (N is 0).
+	// LinkFlapped: the flapping partition of Action began (N is 1) or healed (N is 0).
 	LinkFlapped
 	// MembersChanged: the configuration Members was committed at Index.
 	MembersChanged
@@ -132,7 +132,7 @@ const (
 	LockReleased
 	// ClientResumed: Client continues after a pause.
 	ClientResumed
-	// ActionDone: Action of the schedule or of a person was carried out.
+	// ActionDone: Action was executed.
 	ActionDone
 	// ActionSkipped: Action was impossible because of Cause.
 	ActionSkipped
@@ -143,7 +143,7 @@ const (
 	QuorumLost
 	// PropertyViolated: a check failed; Err is the *Violation.
 	PropertyViolated
-	// ReconfigureBlocked: the membership change Action can't go on yet. Err says for what it waits.
+	// ReconfigureBlocked: the membership change Action can't proceed yet. Err says what it is waiting for.
 	ReconfigureBlocked
 	// ActionWithoutEffect: Action was requested, but has no effect, because of Cause. This only
 	// explains the run, and is not part of the hash.
@@ -152,15 +152,15 @@ const (
 	DiskStalled
 	// AlarmRaised: Member has raised the alarm of Request.
 	AlarmRaised
-	// MemberRemoved: Member stops for good, because it was removed from the cluster. It has heard
-	// that from Peer, or has applied the change itself if Peer is 0.
+	// MemberRemoved: Member stops permanently, because it was removed from the cluster. It learned that from Peer, or
+	// from its own log if Peer is 0.
 	MemberRemoved
 	// ClusterCreated: Members are a new cluster, which has the committed log up to Index. N acknowledged
 	// changes are gone.
 	ClusterCreated
 	// OpLost: a new cluster lacks the acknowledged change of operation Op of Client.
 	OpLost
-	// ClusterSplit: Member leads those that a new cluster has left behind, so that there are two.
+	// ClusterSplit: Member leads a former cluster while a new one exists (split brain).
 	ClusterSplit
 )
 
@@ -244,18 +244,18 @@ func (e *Event) IsLandmark() bool {
 	panic("raftsim: unknown event")
 }
 
-// Violation is a broken property of the whole cluster.
+// Violation reports that a cluster-wide property does not hold.
 type Violation struct {
 	// Property is its usual name: ElectionSafety, LogMatching, …
 	Property string
 	Members  []raft.ID
 	// Detail is a sentence that describes the contradiction.
 	Detail string
-	// Time and Count belong to the event that broke the property.
+	// Time and Step identify the simulation step that violated the property.
 	Time unit.Time
 	Step int64
-	// Excuse is an earlier fault that no replication can survive, or "". Such faults need
-	// Config.BeyondModel.
+	// Excuse describes an earlier fault beyond the fault model, or is "". After such a fault, a violation does not
+	// indicate a bug.
 	Excuse string
 }
 

@@ -13,7 +13,7 @@ import (
 // FailedCompare is a failed comparison of a transaction.
 type FailedCompare struct {
 	kv.Compare
-	// Found is the key at that time, or nil if it did not exist.
+	// Found is the key-value pair that was compared, or nil if the key did not exist.
 	Found *kv.KeyValue
 }
 
@@ -27,7 +27,7 @@ func FailedCompares(store *mvcc.Store, txn kv.TxnRequest, response kv.TxnRespons
 	return failedComparesAt(store, txn.Compare, before)
 }
 
-// hasChanged reports whether a transaction has changed the store, judging by its response.
+// hasChanged reports whether a transaction has changed the store, according to its response.
 func hasChanged(r kv.TxnResponse) bool {
 	for _, response := range r.Responses {
 		switch x := response.(type) {
@@ -99,7 +99,7 @@ func (u *FailedCompare) holdsNumerically() bool {
 	return err1 == nil && err2 == nil && (u.Operator == kv.Less && found < expected || u.Operator == kv.Greater && found > expected)
 }
 
-// number returns the key's number with which t compares, or 0 if the key does not exist.
+// number returns the key's version, revision or lease, as t selects, or 0 if the key does not exist.
 func (u *FailedCompare) number(t kv.Target) int64 {
 	if u.Found == nil {
 		return 0
@@ -118,7 +118,7 @@ func (u *FailedCompare) number(t kv.Target) int64 {
 	}
 }
 
-// confusableTargets are the numbers of a key that people confuse.
+// confusableTargets are the comparison targets that users tend to mix up.
 var confusableTargets = []struct {
 	target kv.Target
 	name   string
@@ -152,8 +152,8 @@ func (u FailedCompare) String() string {
 	return text
 }
 
-// cannotBeStale reports whether the expected number can't be an earlier one of the key. Then it
-// was confused with another number; otherwise another client may simply have been faster.
+// cannotBeStale reports whether the key can never have had the expected number. If so, the user probably chose the
+// wrong target; otherwise another client may simply have written first.
 func (u *FailedCompare) cannotBeStale() bool {
 	if u.Target == kv.TargetMod {
 		return u.Number < u.number(kv.TargetCreate)

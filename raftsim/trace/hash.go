@@ -20,7 +20,7 @@ func (e *Event) Hash(h *mix.Hash) {
 	if e.Message != nil {
 		hashMessage(h, e.Message)
 	}
-	if e.Request != nil && e.Kind != OpArrived { // that one is in the hash since OpInvoked
+	if e.Request != nil && e.Kind != OpArrived { // OpInvoked has already hashed that request
 		h.Bytes(kv.AppendRequest(make([]byte, 0, 128), e.Request))
 	}
 	HashResponse(h, e.Response)

@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/action"
 )
 
-// derivedEvents lists events that depend on more than their kind.
+// derivedEvents lists the event names for patterns that test more than the kind.
 var derivedEvents = []struct {
 	name    string
 	matches func(*Event) bool
@@ -32,8 +32,8 @@ func endsTxn(e *Event, succeeded bool) bool {
 	return ok && e.Kind == OpCompleted && txn.Succeeded == succeeded
 }
 
-// EventNames returns the names that a Pattern can have: those of all kinds of events, and of some
-// events that depend on more than their kind.
+// EventNames returns the valid values of action.Pattern.Event: the names of all kinds, and derived names such as
+// "becomes-leader".
 func EventNames() []string {
 	var names []string
 	for _, k := range Kinds() {
@@ -60,6 +60,7 @@ func (e *Event) hasName(name string) bool {
 	return e.Kind.String() == name
 }
 
+// carries reports whether the event has a request or a message of that kind, such as "put" or "RequestVote".
 func (e *Event) carries(kind string) bool {
 	if e.Request != nil {
 		command, _, _ := strings.Cut(kv.Command(e.Request), " ")
@@ -94,8 +95,7 @@ func touchesKey(r kv.Request, key string) bool {
 	}
 }
 
-// IsConnectionOf reports whether a name is that of a client, or of one of its other connections:
-// A/2 belongs to A.
+// IsConnectionOf reports whether name is client itself or one of its additional connections, such as A/2 for A.
 func IsConnectionOf(name, client string) bool {
 	rest, ok := strings.CutPrefix(name, client)
 	return ok && (rest == "" || rest[0] == '/')

@@ -21,8 +21,7 @@ const (
 // MaxDuration limits every duration in a configuration or an action.
 const MaxDuration = 3600 * Second
 
-// Range is a range of durations, from Min to Max inclusive. Durations are drawn from it
-// uniformly.
+// Range is a range of durations, from Min to Max inclusive.
 type Range struct{ Min, Max Time }
 
 // Validate returns an error unless 0 ≤ Min ≤ Max ≤ MaxDuration.

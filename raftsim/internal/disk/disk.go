@@ -1,16 +1,3 @@
-// Package disk simulates the disk of one machine: files in a page cache and on a
-// medium, syncs that take time, and what can go wrong with them.
-//
-//	Append ──► cache, dirty ──BeginSync──► syncing ──EndSync──► medium
-//
-// A write changes the cache at once. It is sure to survive a Crash only after a sync
-// that began later has ended; of all other writes a crash keeps any subset of sectors.
-// A disk has no clock and draws no random numbers: the caller says when a sync ends and
-// which sectors a crash loses.
-//
-// Faults break these rules: a sync that lies, flipped bits, sectors that can't be read.
-// The disk remembers what the medium should hold, so that a fault can be undone with
-// Repair, or made final with Accept.
 package disk
 
 import (
@@ -25,7 +12,7 @@ import (
 // unless a crash tears the write.
 const SectorSize = 512
 
-// Errors of a disk. Their texts are part of the hashes of runs.
+// Errors of a disk.
 var (
 	// ErrFull reports that only a part of the data fitted.
 	ErrFull = errors.New("raftsim: no space left on the disk")
@@ -50,8 +37,8 @@ type Disk struct {
 	files []file
 	// limit is the number of bytes that fit, 0 for any number.
 	limit int64
-	// lies and fails determine the result of the next sync that ends.
-	lies, fails bool
+	// loseNextSync and failNextSync determine the result of the next sync that ends.
+	loseNextSync, failNextSync bool
 }
 
 // file is one file. Invariant: it is present or durable, or expected is not empty.
@@ -64,16 +51,16 @@ type file struct {
 	// dirty contains the sectors written since the last sync began, syncing those that the
 	// current sync writes. A later write of a sector contains the earlier ones.
 	dirty, syncing []sectorWrite
-	// covered reports whether a current sync makes the file, or its removal, durable.
-	covered bool
-	// synced is the size that was reported as durable, covers the size that the current sync
-	// will report.
-	synced, covers int64
+	// inSync reports whether a sync in progress includes the file, or its removal.
+	inSync bool
+	// synced is the size that was reported as durable, and syncingSize the size that the sync in progress will
+	// report.
+	synced, syncingSize int64
 
-	// lied contains the sectors that a lying sync did not write.
-	lied []sectorWrite
+	// skipped contains the writes that a lost sync has skipped.
+	skipped []sectorWrite
 	// expected contains, in order, the correct contents of all sectors that are wrong on the
-	// medium because of a lying sync or a flipped bit.
+	// medium because of a lost sync or a flipped bit.
 	expected []sectorWrite
 	// unreadable contains the unreadable sectors of the medium, in order.
 	unreadable []int
@@ -90,8 +77,8 @@ func (d *Disk) find(name string) (int, bool) {
 	return slices.BinarySearchFunc(d.files, name, func(f file, name string) int { return cmp.Compare(f.name, name) })
 }
 
-// present returns the file that the process sees under a name, or nil.
-func (d *Disk) present(name string) *file {
+// visibleFile returns the file that the process sees under a name, or nil.
+func (d *Disk) visibleFile(name string) *file {
 	if i, ok := d.find(name); ok && d.files[i].present {
 		return &d.files[i]
 	}
@@ -109,7 +96,7 @@ func appendTo[T []byte | string](d *Disk, name string, data T) (err error) {
 	if free := d.Free(); int64(len(data)) > free {
 		data, err = data[:free], ErrFull
 	}
-	f := d.present(name)
+	f := d.visibleFile(name)
 	if f == nil {
 		f = d.create(name)
 	}
@@ -146,7 +133,7 @@ func write[T []byte | string](f *file, data T) {
 // Truncate keeps the first size bytes of a file, durably. The caller must have synced
 // the file before.
 func (d *Disk) Truncate(name string, size int64) error {
-	f := d.present(name)
+	f := d.visibleFile(name)
 	if f == nil {
 		return fmt.Errorf("%w: %s", ErrNotExist, name)
 	}
@@ -155,9 +142,9 @@ func (d *Disk) Truncate(name string, size int64) error {
 	}
 	f.cache.truncate(size)
 	f.medium = f.cache.clone()
-	f.durable, f.covered = true, false
-	f.dirty, f.syncing, f.lied = nil, nil, nil
-	f.synced, f.covers = size, 0
+	f.durable, f.inSync = true, false
+	f.dirty, f.syncing, f.skipped = nil, nil, nil
+	f.synced, f.syncingSize = size, 0
 	sectors := f.cache.sectors.Len()
 	f.expected = slices.DeleteFunc(f.expected, func(w sectorWrite) bool { return w.index >= sectors-1 })
 	f.unreadable = slices.DeleteFunc(f.unreadable, func(i int) bool { return i >= sectors })
@@ -193,14 +180,14 @@ func (d *Disk) List(prefix string) []string {
 // Read returns a whole file as the process sees it. If a sector can't be read, it holds
 // zeros, and the error is a *SectorError that names the first one.
 func (d *Disk) Read(name string) ([]byte, error) {
-	f := d.present(name)
+	f := d.visibleFile(name)
 	if f == nil {
 		return nil, fmt.Errorf("%w: %s", ErrNotExist, name)
 	}
 	data := f.cache.bytes()
 	var err error
 	for _, i := range f.unreadable {
-		if !f.isRead(i) {
+		if !f.readsFromMedium(i) {
 			continue
 		}
 		clear(data[i*SectorSize : min(len(data), (i+1)*SectorSize)])
@@ -214,8 +201,8 @@ func (d *Disk) Read(name string) ([]byte, error) {
 // ReadPart returns n bytes at an offset of what Read returns, without copying the rest. It
 // returns false if Read fails or the file is too short.
 func (d *Disk) ReadPart(name string, offset, n int) (string, bool) {
-	f := d.present(name)
-	if f == nil || int64(offset+n) > f.cache.size || slices.ContainsFunc(f.unreadable, f.isRead) {
+	f := d.visibleFile(name)
+	if f == nil || int64(offset+n) > f.cache.size || slices.ContainsFunc(f.unreadable, f.readsFromMedium) {
 		return "", false
 	}
 	var part strings.Builder
@@ -226,9 +213,9 @@ func (d *Disk) ReadPart(name string, offset, n int) (string, bool) {
 	return part.String()[offset%SectorSize:][:n], true
 }
 
-// isRead reports whether reading the file needs a sector from the medium.
-func (f *file) isRead(index int) bool {
-	return !f.inFlight(index) && int64(index)*SectorSize < f.cache.size
+// readsFromMedium reports whether reading the file needs a sector from the medium.
+func (f *file) readsFromMedium(index int) bool {
+	return !f.isUnsynced(index) && int64(index)*SectorSize < f.cache.size
 }
 
 // ReadDurable returns a whole file as it is on the medium.
@@ -243,7 +230,7 @@ func (d *Disk) ReadDurable(name string) ([]byte, error) {
 // Tail returns the last sectors of a file as the process sees it, with at least the last n
 // bytes. It returns nil if the file does not exist.
 func (d *Disk) Tail(name string, n int64) []byte {
-	f := d.present(name)
+	f := d.visibleFile(name)
 	if f == nil {
 		return nil
 	}
@@ -255,10 +242,10 @@ func (d *Disk) Tail(name string, n int64) []byte {
 	return tail
 }
 
-// inFlight reports whether the cache has a newer sector than the medium.
-func (f *file) inFlight(index int) bool {
-	is := func(w sectorWrite) bool { return w.index == index }
-	return slices.ContainsFunc(f.dirty, is) || slices.ContainsFunc(f.syncing, is)
+// isUnsynced reports whether the cache has a newer sector than the medium.
+func (f *file) isUnsynced(index int) bool {
+	sameSector := func(w sectorWrite) bool { return w.index == index }
+	return slices.ContainsFunc(f.dirty, sameSector) || slices.ContainsFunc(f.syncing, sameSector)
 }
 
 // Size returns the number of bytes in all files, as the process sees them.
@@ -293,7 +280,7 @@ func (d *Disk) Clone() Disk {
 		f, from := &c.files[i], &d.files[i]
 		f.cache, f.medium = from.cache.clone(), from.medium.clone()
 		f.dirty, f.syncing = slices.Clone(from.dirty), slices.Clone(from.syncing)
-		f.lied, f.expected = slices.Clone(from.lied), slices.Clone(from.expected)
+		f.skipped, f.expected = slices.Clone(from.skipped), slices.Clone(from.expected)
 		f.unreadable = slices.Clone(from.unreadable)
 	}
 	return c

@@ -17,10 +17,10 @@ type fileModel struct {
 	// durable, and a current sync covers the first syncing bytes (−1 if there is none).
 	written         []byte
 	synced, syncing int
-	// told is the size that was reported as durable, even by a lying sync. holes are the
-	// sectors that only a lying sync has covered.
-	told  int
-	holes map[int]bool
+	// reported is the size that was reported as durable, even by a lost sync. holes are the sectors that only a lost sync
+	// has covered.
+	reported int
+	holes    map[int]bool
 	// dirty is the start of the dirty bytes, wasDirty the start of those that the current sync
 	// covers.
 	dirty, wasDirty int
@@ -32,11 +32,11 @@ type fileModel struct {
 
 // diskModel controls a disk and records what it must contain.
 type diskModel struct {
-	disk  Disk
-	files map[string]*fileModel
-	next  byte
-	busy  bool
-	lying bool
+	disk      Disk
+	files     map[string]*fileModel
+	next      byte
+	busy      bool
+	losesSync bool
 }
 
 var diskNames = []string{"log/1", "log/2", "snapshot/1"}
@@ -83,7 +83,7 @@ func (p *diskModel) sync(t *rapid.T) {
 
 func (p *diskModel) end(t *rapid.T, failed bool) {
 	if !p.busy {
-		t.Skip("no sync is under way")
+		t.Skip("no sync is in progress")
 	}
 	p.busy = false
 	switch {
@@ -95,32 +95,32 @@ func (p *diskModel) end(t *rapid.T, failed bool) {
 	for _, name := range p.names(true) {
 		f := p.files[name]
 		if f.syncing >= 0 && !failed {
-			f.report(p.lying)
-			if f.removing && !p.lying {
+			f.endSync(p.losesSync)
+			if f.removing && !p.losesSync {
 				delete(p.files, name)
 			}
 		}
 		f.syncing, f.removing = -1, false
 	}
 	if !failed {
-		p.lying = false
+		p.losesSync = false
 	}
 }
 
-// settled returns the model of a file that is completely durable.
-func settled(data []byte) *fileModel {
+// durableFile returns the model of a file that is completely durable.
+func durableFile(data []byte) *fileModel {
 	n := len(data)
-	return &fileModel{written: data, synced: n, told: n, dirty: n, syncing: -1, ends: []int{n}}
+	return &fileModel{written: data, synced: n, reported: n, dirty: n, syncing: -1, ends: []int{n}}
 }
 
-// report ends a sync.
-func (f *fileModel) report(lie bool) {
-	f.told = f.syncing
+// endSync ends a sync.
+func (f *fileModel) endSync(lost bool) {
+	f.reported = f.syncing
 	for i := f.wasDirty / SectorSize; i*SectorSize < f.syncing && f.wasDirty < f.syncing; i++ {
 		if f.holes == nil {
 			f.holes = map[int]bool{}
 		}
-		if f.holes[i] = true; !lie {
+		if f.holes[i] = true; !lost {
 			delete(f.holes, i)
 		}
 	}
@@ -136,7 +136,7 @@ func (p *diskModel) crash(t *rapid.T) {
 		torn = func(_, n int) int { return rapid.IntRange(0, n).Draw(t, "kept") }
 	}
 	p.disk.Crash(func(int) bool { return rapid.Bool().Draw(t, "lost") }, torn)
-	p.busy, p.lying = false, false
+	p.busy, p.losesSync = false, false
 	repaired := p.disk.Clone()
 	repaired.Repair()
 	for _, name := range diskNames {
@@ -150,7 +150,7 @@ func (p *diskModel) crash(t *rapid.T) {
 		after, err := p.disk.Read(name)
 		delete(p.files, name)
 		if err == nil {
-			p.files[name] = settled(after)
+			p.files[name] = durableFile(after)
 		}
 	}
 }
@@ -158,36 +158,36 @@ func (p *diskModel) crash(t *rapid.T) {
 func (p *diskModel) checkCrash(t *rapid.T, name string, repaired *Disk, torn bool) {
 	f := p.files[name]
 	after, err := p.disk.Read(name)
-	should, errShould := repaired.Read(name)
+	want, errWant := repaired.Read(name)
 	durable, errDurable := p.disk.ReadDurable(name)
 	switch {
 	case (err == nil) != (errDurable == nil) || !bytes.Equal(after, durable):
 		t.Fatalf("%s: after a crash the cache is not what the medium holds", name)
 	case f == nil:
-		if err == nil || errShould == nil {
-			t.Fatalf("%s has come from nowhere", name)
+		if err == nil || errWant == nil {
+			t.Fatalf("%s exists but was never created", name)
 		}
 		return
 	case f.removed:
 		return // the file may exist or not, and its contents do not matter
-	case err != nil && f.synced > 0, errShould != nil && f.told > 0:
+	case err != nil && f.synced > 0, errWant != nil && f.reported > 0:
 		t.Fatalf("%s is gone", name)
 	}
 	if err == nil {
-		p.survives(t, name, after, f.synced, torn)
+		p.checkSurvivors(t, name, after, f.synced, torn)
 	}
-	if errShould == nil {
-		p.survives(t, name, should, f.told, torn)
+	if errWant == nil {
+		p.checkSurvivors(t, name, want, f.reported, torn)
 	}
-	if differs := !bytes.Equal(after, should); differs && f.told == f.synced || differs && !p.disk.damaged() {
-		t.Fatalf("%s should hold other bytes, though no sync lied: %v", name, f.told == f.synced)
+	if differs := !bytes.Equal(after, want); differs && f.reported == f.synced || differs && !p.disk.damaged() {
+		t.Fatalf("%s should hold other bytes, though no sync was lost: %v", name, f.reported == f.synced)
 	}
 }
 
-// survives checks the contents of a file after a crash: it has all synced data, and of each
+// checkSurvivors checks the contents of a file after a crash: it has all synced data, and of each
 // later sector a beginning that it had at some sync or at the end, or with torn writes a
 // beginning of any length.
-func (p *diskModel) survives(t *rapid.T, name string, after []byte, synced int, torn bool) {
+func (p *diskModel) checkSurvivors(t *rapid.T, name string, after []byte, synced int, torn bool) {
 	f := p.files[name]
 	written := f.written
 	if len(after) < synced || len(after) > len(written) || !bytes.Equal(after[:synced], written[:synced]) {
@@ -222,7 +222,7 @@ func (p *diskModel) check(t *rapid.T) {
 		}
 		names = append(names, name)
 		size += len(f.written)
-		unsynced += len(f.written) - f.told
+		unsynced += len(f.written) - f.reported
 		if err != nil || !bytes.Equal(got, f.written) {
 			t.Fatalf("%s: what was written is not what is read: %v", name, err)
 		}
@@ -240,7 +240,7 @@ func (p *diskModel) check(t *rapid.T) {
 	}
 }
 
-// The disk behaves like a simple model: three files, syncs that end, fail and lie, removals,
+// The disk behaves like a simple model: three files, syncs that succeed, fail or are lost, removals,
 // crashes with torn writes, and independent clones.
 func TestDisk(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -249,9 +249,9 @@ func TestDisk(t *testing.T) {
 			"append": p.append,
 			"sync":   p.sync,
 			"synced": func(t *rapid.T) { p.end(t, false) },
-			"lie": func(*rapid.T) {
+			"lose sync": func(*rapid.T) {
 				p.disk.LoseNextSync()
-				p.lying = true
+				p.losesSync = true
 			},
 			"fails": func(t *rapid.T) {
 				p.end(t, true)
@@ -273,17 +273,17 @@ func TestDisk(t *testing.T) {
 			"truncate": func(t *rapid.T) {
 				names := p.names(false)
 				if p.busy || len(names) == 0 {
-					t.Skip("only a member that starts cuts its log")
+					t.Skip("only a member that starts truncates its log")
 				}
 				f := p.files[names[0]]
-				if f.told < len(f.written) || f.synced < f.told {
+				if f.reported < len(f.written) || f.synced < f.reported {
 					t.Skip("something is dirty")
 				}
 				size := rapid.IntRange(0, len(f.written)).Draw(t, "size")
 				if err := p.disk.Truncate(names[0], int64(size)); err != nil {
 					t.Fatal(err)
 				}
-				*f = *settled(f.written[:size:size])
+				*f = *durableFile(f.written[:size:size])
 			},
 			"clone": func(t *rapid.T) {
 				c := p.disk.Clone()
@@ -305,8 +305,8 @@ func (p *diskModel) durable(name string) bool {
 
 func letters(c string, n int) []byte { return []byte(strings.Repeat(c, n)) }
 
-// durably returns a disk with one synced file of 3 sectors.
-func durably() Disk {
+// syncedDisk returns a disk with one synced file of 3 sectors.
+func syncedDisk() Disk {
 	var d Disk
 	_ = d.Append("f", letters("a", 1300))
 	d.BeginSync("")
@@ -319,7 +319,7 @@ func always(int) bool { return true }
 
 func TestCrashExtremes(t *testing.T) {
 	for _, lost := range []bool{false, true} {
-		d := durably()
+		d := syncedDisk()
 		_ = d.Append("f", letters("b", 700))
 		d.BeginSync("f")
 		_ = d.Append("f", letters("c", 700))
@@ -335,8 +335,8 @@ func TestCrashExtremes(t *testing.T) {
 }
 
 // The data of a lost sync is missing after the next crash, and can be repaired then.
-func TestLyingSync(t *testing.T) {
-	d := durably()
+func TestLostSync(t *testing.T) {
+	d := syncedDisk()
 	d.LoseNextSync()
 	_ = d.Append("f", letters("b", 100))
 	_ = d.Append("new", letters("n", 10))
@@ -381,8 +381,8 @@ func TestLyingSync(t *testing.T) {
 }
 
 // Repair restores a lost sector between sectors that were written later.
-func TestLieInTheMiddle(t *testing.T) {
-	d := durably()
+func TestLostSyncBeforeLaterWrites(t *testing.T) {
+	d := syncedDisk()
 	d.LoseNextSync()
 	_ = d.Append("f", letters("b", 100))
 	d.BeginSync("")
@@ -400,7 +400,7 @@ func TestLieInTheMiddle(t *testing.T) {
 
 // A later sync does not write the data that a failed sync has lost (fsyncgate).
 func TestFailedSync(t *testing.T) {
-	d := durably()
+	d := syncedDisk()
 	_ = d.Append("f", letters("b", 1000))
 	d.FailNextSync()
 	d.BeginSync("f")
@@ -423,7 +423,7 @@ func TestFailedSync(t *testing.T) {
 }
 
 func TestTornWrite(t *testing.T) {
-	d := durably()
+	d := syncedDisk()
 	_ = d.Append("f", letters("b", 300))
 	d.Crash(never, func(i, n int) int {
 		if n != SectorSize && n != 64 {
@@ -438,7 +438,7 @@ func TestTornWrite(t *testing.T) {
 }
 
 func TestBitFlip(t *testing.T) {
-	d := durably()
+	d := syncedDisk()
 	_ = d.Append("f", letters("b", 100)) // sector 2 is dirty
 	for _, bit := range []int64{8*700 + 3, 8*1299 + 1} {
 		if !d.FlipBit("f", bit) {
@@ -459,7 +459,7 @@ func TestBitFlip(t *testing.T) {
 	}
 	c.Repair()
 	if got, _ := c.Read("f"); !bytes.Equal(got, letters("a", 1300)) {
-		t.Error("repaired it is not what it was")
+		t.Error("Repair did not restore the contents")
 	}
 	d.BeginSync("f")
 	d.EndSync("f") // writes sector 2 again
@@ -473,8 +473,8 @@ func TestBitFlip(t *testing.T) {
 }
 
 func TestReadError(t *testing.T) {
-	d := durably()
-	if !d.BreakSector("f", 2) || d.BreakSector("f", 3) || d.BreakSector("g", 0) {
+	d := syncedDisk()
+	if !d.MakeUnreadable("f", 2) || d.MakeUnreadable("f", 3) || d.MakeUnreadable("g", 0) {
 		t.Error("the wrong sectors are there")
 	}
 	got, err := d.Read("f")
@@ -502,7 +502,7 @@ func TestReadError(t *testing.T) {
 }
 
 func TestFull(t *testing.T) {
-	d := durably()
+	d := syncedDisk()
 	d.SetLimit(1310)
 	if err := d.Append("g", letters("b", 11)); !errors.Is(err, ErrFull) {
 		t.Errorf("one byte too many: %v", err)
@@ -522,7 +522,7 @@ func TestFull(t *testing.T) {
 
 // A removal is durable after the next sync. A crash before that can undo it.
 func TestRemoval(t *testing.T) {
-	d := durably()
+	d := syncedDisk()
 	d.Remove("f")
 	c := d.Clone()
 	c.Crash(always, nil)
@@ -535,21 +535,21 @@ func TestRemoval(t *testing.T) {
 		t.Error("a removal that is not lost")
 	}
 	d.LoseNextSync()
-	for _, lie := range []bool{true, false} {
+	for _, lost := range []bool{true, false} {
 		d.BeginSync("f")
 		d.EndSync("f")
-		if c = d.Clone(); lie {
+		if c = d.Clone(); lost {
 			c.Crash(always, nil)
 		}
-		if _, err := c.Read("f"); lie != (err == nil) {
-			t.Errorf("the removal was a lie: %v; then %v", lie, err)
+		if _, err := c.Read("f"); lost != (err == nil) {
+			t.Errorf("the sync of the removal was lost: %v; then %v", lost, err)
 		}
 	}
 	d.Crash(always, nil)
 	if len(d.files) > 0 {
 		t.Error("a removal that is synced is lost")
 	}
-	d = durably()
+	d = syncedDisk()
 	d.Wipe()
 	if d.Crash(always, nil); len(d.files) > 0 {
 		t.Error("a wiped disk has files")
@@ -580,25 +580,25 @@ func BenchmarkClone(b *testing.B) {
 // Writing to a clone shows the cost of a checkpoint.
 func BenchmarkCloneAndWrite(b *testing.B) {
 	d := bigDisk()
-	recorded := letters("r", 250)
+	record := letters("r", 250)
 	b.ReportAllocs()
 	for b.Loop() {
 		c := d.Clone()
-		_ = c.Append("log/1", recorded)
+		_ = c.Append("log/1", record)
 		c.BeginSync("log/")
 		c.EndSync("log/")
 	}
 }
 
 func BenchmarkWrite(b *testing.B) {
-	recorded := letters("r", 250)
+	record := letters("r", 250)
 	b.ReportAllocs()
 	var d Disk
 	for b.Loop() {
 		if d.Size() > 1<<20 {
 			d = Disk{}
 		}
-		_ = d.Append("log/1", recorded)
+		_ = d.Append("log/1", record)
 		d.BeginSync("log/")
 		d.EndSync("log/")
 	}
@@ -625,4 +625,9 @@ func TestRepairKeepsWhatFollows(t *testing.T) {
 	if data, _ := d.Read("f"); string(data) != "before after" {
 		t.Errorf("repaired, it has %q", data)
 	}
+}
+
+// damaged reports whether the medium has an unreadable or wrong sector.
+func (d *Disk) damaged() bool {
+	return slices.ContainsFunc(d.files, func(f file) bool { return len(f.expected) > 0 || len(f.unreadable) > 0 })
 }

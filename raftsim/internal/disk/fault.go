@@ -5,12 +5,12 @@ import (
 	"slices"
 )
 
-// LoseNextSync makes the next sync that ends a lie: it reports success, but until a later sync
-// covers the same sectors, a crash may lose them.
-func (d *Disk) LoseNextSync() { d.lies = true }
+// LoseNextSync makes the next sync that ends report success without writing anything. Until a later sync covers the
+// same sectors, a crash may lose them.
+func (d *Disk) LoseNextSync() { d.loseNextSync = true }
 
 // FailNextSync makes the next sync that ends fail, see SyncFails.
-func (d *Disk) FailNextSync() { d.fails = true }
+func (d *Disk) FailNextSync() { d.failNextSync = true }
 
 // SetLimit sets the size of the disk in bytes; 0 means unlimited.
 func (d *Disk) SetLimit(bytes int64) { d.limit = bytes }
@@ -31,25 +31,25 @@ func (d *Disk) FlipBit(name string, bit int64) bool {
 	}
 	f := &d.files[i]
 	index := int(bit / 8 / SectorSize)
-	was := f.medium.at(index)
-	flipped := []byte(was)
+	original := f.medium.at(index)
+	flipped := []byte(original)
 	flipped[bit/8%SectorSize] ^= 1 << (bit % 8)
 	contents := string(flipped)
 	expected, ok := f.expectedAt(index)
 	if !ok {
-		expected = was
+		expected = original
 	}
-	f.expect(index, expected, contents)
+	f.setExpected(index, expected, contents)
 	f.medium.put(index, contents)
-	if f.present && f.cache.at(index) == was {
+	if f.present && f.cache.at(index) == original {
 		f.cache.put(index, contents)
 	}
 	return true
 }
 
-// BreakSector makes a sector of a file unreadable until it is written again. It reports
+// MakeUnreadable makes a sector of a file unreadable until it is written again. It reports
 // whether the file has that sector.
-func (d *Disk) BreakSector(name string, sector int) bool {
+func (d *Disk) MakeUnreadable(name string, sector int) bool {
 	i, ok := d.find(name)
 	if !ok || sector < 0 || sector >= d.files[i].medium.sectors.Len() {
 		return false
@@ -64,18 +64,13 @@ func (d *Disk) BreakSector(name string, sector int) bool {
 // ClearFaults makes all sectors readable, and removes the size limit and the faults of the next
 // sync. Wrong contents stay wrong.
 func (d *Disk) ClearFaults() {
-	d.limit, d.lies, d.fails = 0, false, false
+	d.limit, d.loseNextSync, d.failNextSync = 0, false, false
 	for i := range d.files {
 		d.files[i].unreadable = nil
 	}
 }
 
-// damaged reports whether the medium has an unreadable or wrong sector.
-func (d *Disk) damaged() bool {
-	return slices.ContainsFunc(d.files, func(f file) bool { return len(f.expected) > 0 || len(f.unreadable) > 0 })
-}
-
-// Repair undoes all damage, as if no sync had lied, no bit had flipped and every sector were
+// Repair undoes all damage, as if no sync had been lost, no bit had flipped and every sector were
 // readable. Call it after a crash, before the process starts again.
 func (d *Disk) Repair() {
 	for i := range d.files {
@@ -98,15 +93,15 @@ func (d *Disk) Accept() {
 	for i := range d.files {
 		d.files[i].expected = nil
 	}
-	d.sweep()
+	d.dropDeletedFiles()
 }
 
-// lie ends a sync of the file without writing anything.
-func (f *file) lie() {
+// loseSync ends a sync of the file without writing anything.
+func (f *file) loseSync() {
 	for _, w := range f.syncing {
-		f.expect(w.index, w.contents, f.medium.at(w.index))
+		f.setExpected(w.index, w.contents, f.medium.at(w.index))
 	}
-	f.lied = append(f.lied, f.syncing...)
+	f.skipped = append(f.skipped, f.syncing...)
 }
 
 func (f *file) findExpected(index int) (int, bool) {
@@ -121,16 +116,16 @@ func (f *file) expectedAt(index int) (string, bool) {
 	return "", false
 }
 
-// expect records the correct contents of a sector, given its actual ones.
-func (f *file) expect(index int, should, does string) {
+// setExpected records the correct contents of a sector, given its actual ones.
+func (f *file) setExpected(index int, want, actual string) {
 	i, ok := f.findExpected(index)
 	switch {
-	case should == does && ok:
+	case want == actual && ok:
 		f.expected = slices.Delete(f.expected, i, i+1)
-	case should == does:
+	case want == actual:
 	case ok:
-		f.expected[i].contents = should
+		f.expected[i].contents = want
 	default:
-		f.expected = slices.Insert(f.expected, i, sectorWrite{index, should})
+		f.expected = slices.Insert(f.expected, i, sectorWrite{index, want})
 	}
 }

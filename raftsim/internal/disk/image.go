@@ -38,7 +38,7 @@ func (m *image) put(index int, contents string) {
 	default:
 		m.set(index, contents)
 	}
-	m.measure()
+	m.updateSize()
 }
 
 // set replaces an existing sector. If nothing changes, memory stays shared.
@@ -58,7 +58,7 @@ func (m *image) truncate(size int64) {
 	m.size = size
 }
 
-func (m *image) measure() {
+func (m *image) updateSize() {
 	last := m.sectors.Len() - 1
 	m.size = int64(last)*SectorSize + int64(len(m.sectors.At(last)))
 }

@@ -49,13 +49,13 @@ func (s *Storage) Clone() Storage {
 	return c
 }
 
-// Close discards the state of the process. Syncs that are in progress will finish without it.
+// Close is called when the member's process stops. Syncs in progress still complete.
 func (s *Storage) Close() {
 	s.EndSync("")
 	s.segment = ""
 }
 
-// Contents returns the data with which a member starts.
+// Contents returns the log and the snapshots, as input for replica.Open.
 func (s *Storage) Contents() (replica.DiskContents, error) {
 	f := replica.DiskContents{Snapshot: func(name raft.Snapshot) (io.Reader, error) {
 		data, err := s.Read(SnapshotName(&name))
@@ -71,8 +71,7 @@ func (s *Storage) Contents() (replica.DiskContents, error) {
 	return f, nil
 }
 
-// OpenLog prepares the log for writing. It syncs what the member has read and cuts off a torn
-// tail.
+// OpenLog prepares the log for writing. It syncs what the member has read and truncates a torn tail.
 func (s *Storage) OpenLog(torn bool, c wal.LogEnd) {
 	s.beforeRevert = nil
 	s.BeginSync(LogDir)
@@ -118,7 +117,7 @@ func (s *Storage) ReplaceLog(base wal.Encoded) error {
 	}
 	s.BeginSync(LogDir)
 	s.EndSync(LogDir)
-	s.Accept()                             // nobody repairs what the new log does not need
+	s.Accept()                             // damage to the old log no longer needs to be undone
 	s.savedCopy, s.beforeRevert = nil, nil // they belong to a former cluster
 	return nil
 }
@@ -172,7 +171,7 @@ func (s *Storage) LimitFreeSpace(bytes int64) {
 	s.SetLimit(max(1, s.Size()+bytes))
 }
 
-// SaveCopy returns a disk with the files as a process reads them. Unreadable sectors become zeros.
+// SaveCopy saves a copy of all files for RevertToCopy. Unreadable sectors are copied as zeros.
 func (s *Storage) SaveCopy() {
 	var c Disk
 	for _, name := range s.List("") {
@@ -187,18 +186,18 @@ func (s *Storage) SaveCopy() {
 // HasCopy reports whether there is a copy to revert to.
 func (s *Storage) HasCopy() bool { return s.savedCopy != nil }
 
-// RevertToCopy puts the copy in the place of the disk.
+// RevertToCopy replaces all files with the copy from SaveCopy.
 func (s *Storage) RevertToCopy() {
 	if s.beforeRevert == nil {
 		before := s.Disk.Clone()
-		before.ClearFaults() // repair must not bring back a fault that has ended since
+		before.ClearFaults() // UndoLoss must not bring back a fault that has ended since
 		s.beforeRevert = &before
 	}
 	s.hadFault = true
 	s.ReplaceFiles(s.savedCopy)
 }
 
-// UndoLoss gives the member back what its disk has lost.
+// UndoLoss undoes RevertToCopy and all damage to the disk.
 func (s *Storage) UndoLoss() {
 	if s.beforeRevert != nil {
 		s.ReplaceFiles(s.beforeRevert)
@@ -206,7 +205,7 @@ func (s *Storage) UndoLoss() {
 	s.Repair()
 }
 
-// NewestFile returns the newest file of a part, and the size of its durable data.
+// NewestFile returns the newest file with a prefix, and the size of its durable data.
 func (s *Storage) NewestFile(prefix string) (name string, size int64) {
 	names := s.List(prefix)
 	if len(names) == 0 {

@@ -6,23 +6,23 @@ import (
 	"strings"
 )
 
-// A Lost function decides whether the i-th unsynced write of a sector is lost. Writes are
+// A LossFunc decides whether the i-th unsynced write of a sector is lost. Writes are
 // numbered by file name, and within a file from the oldest to the newest.
-type Lost func(i int) bool
+type LossFunc func(i int) bool
 
-// A Torn function returns how many of the n bytes of the i-th write reach the medium.
-type Torn func(i, n int) int
+// A TearFunc returns how many of the n bytes of the i-th write reach the medium.
+type TearFunc func(i, n int) int
 
-// survival numbers unsynced writes and decides how much of each survives.
-type survival struct {
-	lost Lost
-	torn Torn // nil if no write is torn
+// writeFilter numbers unsynced writes and decides how much of each survives.
+type writeFilter struct {
+	lost LossFunc
+	torn TearFunc // nil if no write is torn
 	next int
 }
 
-// kept returns how many of the next write's n bytes reach the medium, or −1 if the write is
+// nextKeptBytes returns how many of the next write's n bytes reach the medium, or −1 if the write is
 // lost.
-func (x *survival) kept(n int) int {
+func (x *writeFilter) nextKeptBytes(n int) int {
 	i := x.next
 	x.next++
 	switch {
@@ -42,27 +42,27 @@ func (d *Disk) BeginSync(prefix string) {
 		if !strings.HasPrefix(f.name, prefix) {
 			continue
 		}
-		if f.covered {
-			panic(fmt.Sprintf("disk: a sync of %s while one is under way", f.name))
+		if f.inSync {
+			panic(fmt.Sprintf("disk: a sync of %s while one is in progress", f.name))
 		}
-		f.covered, f.covers = true, f.cache.size
+		f.inSync, f.syncingSize = true, f.cache.size
 		f.syncing, f.dirty = f.dirty, nil
 	}
 }
 
-// EndSync ends a sync with success. After LoseNextSync, that is a lie.
+// EndSync ends a sync successfully. After LoseNextSync, it writes nothing.
 func (d *Disk) EndSync(prefix string) {
-	lies := d.lies
-	d.lies = false
-	d.eachCovered(prefix, func(f *file) {
-		f.synced = f.covers
+	lost := d.loseNextSync
+	d.loseNextSync = false
+	d.finishSync(prefix, func(f *file) {
+		f.synced = f.syncingSize
 		switch {
-		case lies && f.present:
-			f.lie()
-		case lies: // a crash may still undo the removal
+		case lost && f.present:
+			f.loseSync()
+		case lost: // a crash may still undo the removal
 		case f.present:
 			for _, w := range f.syncing {
-				f.reach(w, len(w.contents))
+				f.persist(w, len(w.contents))
 			}
 			f.durable = true
 		default:
@@ -72,74 +72,74 @@ func (d *Disk) EndSync(prefix string) {
 }
 
 // SyncFails reports whether the next sync must end with EndFailedSync.
-func (d *Disk) SyncFails() bool { return d.fails }
+func (d *Disk) SyncFails() bool { return d.failNextSync }
 
 // EndFailedSync ends a sync with an error. The lost writes never reach the medium, not even by
 // a later sync, although the cache still contains them. Therefore the process must restart from
 // the contents of the medium.
-func (d *Disk) EndFailedSync(prefix string, lost Lost) {
-	d.fails = false
-	x := survival{lost: lost}
-	d.eachCovered(prefix, func(f *file) {
+func (d *Disk) EndFailedSync(prefix string, lost LossFunc) {
+	d.failNextSync = false
+	x := writeFilter{lost: lost}
+	d.finishSync(prefix, func(f *file) {
 		if !f.present {
-			f.durable = x.kept(0) < 0
+			f.durable = x.nextKeptBytes(0) < 0
 			return
 		}
-		f.settle(f.syncing, &x)
+		f.persistSurvivors(f.syncing, &x)
 	})
 }
 
-// eachCovered calls end for each file of a sync, and ends the sync.
-func (d *Disk) eachCovered(prefix string, end func(f *file)) {
+// finishSync calls end for each file of a sync, and ends the sync.
+func (d *Disk) finishSync(prefix string, end func(f *file)) {
 	for i := range d.files {
-		if f := &d.files[i]; f.covered && strings.HasPrefix(f.name, prefix) {
+		if f := &d.files[i]; f.inSync && strings.HasPrefix(f.name, prefix) {
 			end(f)
-			f.covered, f.covers, f.syncing = false, 0, nil
+			f.inSync, f.syncingSize, f.syncing = false, 0, nil
 		}
 	}
-	d.sweep()
+	d.dropDeletedFiles()
 }
 
 // Crash discards the cache, as in a power failure. The function lost decides which unsynced
 // writes are lost, and torn, if it is not nil, how much of the others reaches the medium.
 // Removals count as writes: if one is lost, the file reappears.
-func (d *Disk) Crash(lost Lost, torn Torn) {
-	x := survival{lost: lost, torn: torn}
+func (d *Disk) Crash(lost LossFunc, torn TearFunc) {
+	x := writeFilter{lost: lost, torn: torn}
 	for i := range d.files {
 		f := &d.files[i]
 		if f.durable && !f.present {
-			f.durable = x.kept(0) < 0
+			f.durable = x.nextKeptBytes(0) < 0
 		}
-		f.settle(slices.Concat(f.lied, f.syncing, f.dirty), &x)
+		f.persistSurvivors(slices.Concat(f.skipped, f.syncing, f.dirty), &x)
 		*f = file{
 			name: f.name, present: f.durable, durable: f.durable, cache: f.medium.clone(), medium: f.medium,
 			synced: f.medium.size, expected: f.expected, unreadable: f.unreadable,
 		}
 	}
-	d.lies, d.fails = false, false
-	d.sweep()
+	d.loseNextSync, d.failNextSync = false, false
+	d.dropDeletedFiles()
 }
 
-// settle writes to the medium what survives.
-func (f *file) settle(writes []sectorWrite, x *survival) {
+// persistSurvivors writes the surviving parts of unsynced writes to the medium.
+func (f *file) persistSurvivors(writes []sectorWrite, x *writeFilter) {
 	for _, w := range writes {
-		if n := x.kept(len(w.contents)); n >= 0 {
-			f.reach(w, n)
+		if n := x.nextKeptBytes(len(w.contents)); n >= 0 {
+			f.persist(w, n)
 			f.durable = true
 		}
 	}
 }
 
-// reach writes the first n bytes of a write to the medium.
-func (f *file) reach(w sectorWrite, n int) {
+// persist writes the first n bytes of a write to the medium.
+func (f *file) persist(w sectorWrite, n int) {
 	contents := overwrite(f.medium.at(w.index), w.contents[:n])
 	if expected, ok := f.expectedAt(w.index); ok {
 		// The write was based on the damaged contents, so that only its new bytes are correct.
-		f.expect(w.index, overwrite(w.contents[:n], expected), contents)
+		f.setExpected(w.index, overwrite(w.contents[:n], expected), contents)
 	}
 	f.medium.put(w.index, contents)
-	is := func(x sectorWrite) bool { return x.index == w.index }
-	f.lied = slices.DeleteFunc(f.lied, is)
+	sameSector := func(x sectorWrite) bool { return x.index == w.index }
+	f.skipped = slices.DeleteFunc(f.skipped, sameSector)
 	f.unreadable = slices.DeleteFunc(f.unreadable, func(i int) bool { return i == w.index })
 }
 
@@ -151,7 +151,7 @@ func overwrite(old, contents string) string {
 	return contents
 }
 
-// sweep removes files that neither the process nor the medium has.
-func (d *Disk) sweep() {
+// dropDeletedFiles removes files that neither the process nor the medium has.
+func (d *Disk) dropDeletedFiles() {
 	d.files = slices.DeleteFunc(d.files, func(f file) bool { return !f.present && !f.durable && len(f.expected) == 0 })
 }

@@ -72,8 +72,8 @@ type Faults struct {
 	// Limited reports whether there is a size limit. Free is the number of free bytes.
 	Limited bool
 	Free    int64
-	// Fails and Lies describe the result of the next sync.
-	Fails, Lies bool
+	// NextSyncFails and NextSyncLost report a pending FailNextSync or LoseNextSync.
+	NextSyncFails, NextSyncLost bool
 	// Unreadable counts sectors that can't be read, Differing those that don't hold what
 	// the disk has reported durable.
 	Unreadable, Differing int
@@ -81,7 +81,7 @@ type Faults struct {
 
 // Faults returns what is wrong with the disk.
 func (d *Disk) Faults() Faults {
-	v := Faults{Limited: d.limit > 0, Free: d.Free(), Fails: d.fails, Lies: d.lies}
+	v := Faults{Limited: d.limit > 0, Free: d.Free(), NextSyncFails: d.failNextSync, NextSyncLost: d.loseNextSync}
 	for i := range d.files {
 		v.Unreadable += len(d.files[i].unreadable)
 		v.Differing += len(d.files[i].expected)
