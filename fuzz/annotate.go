@@ -75,7 +75,7 @@ func (c *Case) annotate() (s annotations) {
 		}
 	})
 	if o, _ := Run(c, nil); o.Property != "" && len(s.atEnd) == 0 {
-		s.atEnd = append(s.atEnd, o.Property+" is broken: "+o.Detail)
+		s.atEnd = append(s.atEnd, o.Property+" is violated: "+o.Detail)
 	}
 	return s
 }

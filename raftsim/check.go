@@ -108,7 +108,7 @@ func (w *World) checkResponses() {
 	}
 	c.round, c.roundStart, c.roundIndex = c.round+1, w.now, w.host(w.Leader()).replica.Node().Last().Index
 	if p := c.pending[0]; c.round >= p.round+maxResponseRounds {
-		w.violate("Responsiveness", []raft.ID{p.member}, "there was no fault, and yet %s", w.formatPending(p))
+		w.violate("Responsiveness", []raft.ID{p.member}, "there was no fault, but %s", w.formatPending(p))
 	}
 }
 

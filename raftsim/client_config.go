@@ -93,7 +93,7 @@ func (x *Client) validate(c *Config) error {
 		return fmt.Errorf("think: %w", err)
 	}
 	if x.Timeout <= 0 || x.Timeout > unit.MaxDuration {
-		return fmt.Errorf("timeout: %d ns is not more than 0 and at most 1 h", x.Timeout)
+		return fmt.Errorf("timeout: %d ns is not between 1 ns and 1 h", x.Timeout)
 	}
 	if x.Retries < 0 || x.Retries > maxRetries {
 		return fmt.Errorf("retries: %d is not between 0 and %d", x.Retries, maxRetries)
@@ -110,7 +110,7 @@ func (x *Client) validate(c *Config) error {
 func (x *Client) validateRole() error {
 	switch {
 	case x.Workload == nil && x.Watch == nil && !x.Manual:
-		return fmt.Errorf("workload: it is missing: set Workload, Watch or Manual")
+		return fmt.Errorf("nothing to do: set Workload, Watch or Manual")
 	case x.Manual && (x.Workload != nil || x.Watch != nil):
 		return fmt.Errorf("manual: a manual client has neither a workload nor a watch")
 	case x.Workload != nil && x.Watch != nil:

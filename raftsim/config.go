@@ -157,7 +157,7 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("batch: %d is not between 1 and %d", c.Batch, MaxBatch)
 	}
 	if c.Timing.Heartbeat < MinHeartbeat || c.Timing.Heartbeat >= c.Timing.Election.Min {
-		return fmt.Errorf("timing: the heartbeat interval must be at least 1ms and less than the shortest election time-out")
+		return fmt.Errorf("timing: the heartbeat interval must be at least 1ms and less than the shortest election timeout")
 	}
 	if c.Clocks.Offset < 0 || c.Clocks.Offset > unit.MaxDuration {
 		return fmt.Errorf("clocks offset: %d ns is not between 0 and 1 h", c.Clocks.Offset)
@@ -214,9 +214,6 @@ func (c *Config) validateSchedule() error {
 	}
 	return nil
 }
-
-// ValidateAction returns an error if an action is not valid in a run with this configuration.
-func (c *Config) ValidateAction(a action.Action) error { return action.Validate(c.Scope(), a) }
 
 // Scope returns the members, clients and events that actions may refer to in a run of c.
 func (c *Config) Scope() action.Scope { return (*configScope)(c) }

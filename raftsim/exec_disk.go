@@ -135,7 +135,7 @@ func (w *World) execCorruptValue(a action.CorruptValue) trace.Cause {
 			return trace.CauseEmpty
 		}
 		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: action.CorruptValue{Member: action.Target(h.id), Key: a.Key}})
-		w.allowBeyondModel(h, "a value in its store has changed by itself")
+		w.allowBeyondModel(h, "a value in its store was corrupted")
 		w.safety.SetStoresMayDiffer(true)
 		w.stepMember(h, replica.TakeSnapshot{})
 		return trace.NoCause

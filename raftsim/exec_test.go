@@ -119,11 +119,11 @@ func TestWithoutEffect(t *testing.T) {
 	}
 	want := []string{
 		"no effect: transfer S4: S4 is a learner and can't lead",
-		"no effect: transfer S1: S1 leads already",
+		"no effect: transfer S1: S1 is already the leader",
 		"no effect: transfer S4: S4 is not a member of the cluster",
-		"skipped: members add S4: a removed member does not come back: add one with a new number",
+		"skipped: members add S4: a removed member can't rejoin: add one with a new number",
 		"no effect: transfer S2: S2 is down",
-		"no effect: transfer S2: the link is cut",
+		"no effect: transfer S2: the link is partitioned",
 		"skipped: crash S2: S2 is down",
 	}
 	if strings.Join(lines, "\n") != strings.Join(want, "\n") {

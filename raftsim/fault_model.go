@@ -22,7 +22,7 @@ func (w *World) openReplica(h *host) (*replica.Replica, replica.OpenReport, erro
 	case w.safety.ToleratesLoss(h.id, r.Node(), w.configsInUse()):
 		term, index := w.safety.AcceptLoss(h.id, r.Node())
 		w.emit(trace.Event{Kind: trace.DataLossUndetected, Member: h.id, Term: term, Index: index})
-	case w.allowBeyondModel(h, "it forgot what it had promised, and could not know it"):
+	case w.allowBeyondModel(h, "it lost acknowledged state without detecting it"):
 		w.safety.ResetAcked(h.id)
 	default:
 		w.emit(trace.Event{Kind: trace.FaultSkipped, Member: h.id, Cause: trace.CauseBeyondModel})

@@ -91,7 +91,7 @@ func TestBeyondModel(t *testing.T) {
 	c.BeyondModel = true
 	w, _ := findRunWithEvent(t, c, trace.BeyondModel)
 	v := w.Violation()
-	if v == nil || !strings.Contains(v.Excuse, "S1: it forgot what it had promised") || !strings.Contains(v.Error(), "excused") {
+	if v == nil || !strings.Contains(v.Excuse, "S1: it lost acknowledged state") || !strings.Contains(v.Error(), "excused") {
 		t.Errorf("%v", v)
 	}
 }

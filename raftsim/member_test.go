@@ -119,7 +119,7 @@ func TestStalledRequestsShareASync(t *testing.T) {
 	}
 }
 
-// A leader whose disk hangs does nothing, and continues when the disk works again, even if its
+// A leader whose disk stalls does nothing, and continues when the disk works again, even if its
 // process was paused and resumed in the meantime.
 func TestPauseDuringStall(t *testing.T) {
 	for _, test := range []struct {

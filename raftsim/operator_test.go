@@ -124,7 +124,7 @@ func TestReconfigureBlocked(t *testing.T) {
 	}
 	requireSentences(t, lines,
 		"members add S4 remove S3 waits until S4 has caught up; S4 is down",
-		"skipped: members add S4 remove S3: another change removes a member for which this one waits",
+		"skipped: members add S4 remove S3: another change removes a member that this one is waiting for",
 		"members remove S1 waits for a majority of S1 S2 S3; S1 S2 are down",
 	)
 }
@@ -188,10 +188,10 @@ func TestChangesSkipped(t *testing.T) {
 		action.Reconfigure{Remove: []action.Target{1, 2, 3}},
 	))
 	requireSentences(t, lines,
-		"skipped: members add S4: this member exists already",
-		"skipped: members add S4: a removed member does not come back: add one with a new number",
+		"skipped: members add S4: this member already exists",
+		"skipped: members add S4: a removed member can't rejoin: add one with a new number",
 		"skipped: members add S10 S11 S12 S13 S14 S15 S16: there would be more than 9 members",
-		"skipped: members remove S1 S2 S3: this change of the members is not possible: "+replica.ErrNoVoter.Error(),
+		"skipped: members remove S1 S2 S3: this membership change is not possible: "+replica.ErrNoVoter.Error(),
 		"no effect: transfer S5: S5 is a learner and can't lead",
 	)
 }

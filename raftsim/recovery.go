@@ -41,7 +41,7 @@ func (w *World) createCluster(members raft.Configuration, kept raft.Index) {
 		w.emit(trace.Event{Kind: trace.OpLost, Member: first, Client: op.Name, Op: number, Request: op.Request})
 	}
 	if kept < before {
-		w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s went on without what had been committed after index %d", raft.Names(members.Voters), kept))
+		w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s restarted without the entries committed after index %d", raft.Names(members.Voters), kept))
 	}
 	for _, a := range w.operator.changes {
 		w.emit(trace.Event{Kind: trace.ActionSkipped, Action: a, Cause: trace.CauseNewCluster})
@@ -56,7 +56,7 @@ func (w *World) createCluster(members raft.Configuration, kept raft.Index) {
 
 // reportSplitBrain records that a former cluster has a leader, and so accepts writes that the new cluster never sees.
 func (w *World) reportSplitBrain(h *host) {
-	w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s leads members that were left behind, so that there is more than one cluster", raft.Name(h.id)))
+	w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s leads a former cluster (split brain)", raft.Name(h.id)))
 	w.emit(trace.Event{Kind: trace.ClusterSplit, Member: h.id, Term: h.term})
 }
 
@@ -139,7 +139,7 @@ func (w *World) restoreBackup(b *backup, members raft.Configuration, bump kv.Rev
 	}
 	w.createCluster(members, b.last.Index)
 	if bump > 0 { // the checkers can't account for the jump in revisions
-		w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s went on with a revision that is %d higher", raft.Names(members.Voters), bump))
+		w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s restarted with a revision that is %d higher", raft.Names(members.Voters), bump))
 	}
 	for _, id := range members.Voters {
 		w.startMember(w.host(id))

@@ -55,10 +55,10 @@ func TestRemovedMemberStops(t *testing.T) {
 	lines := traceUntil(w, 20*unit.Second)
 	requireSentences(t, lines,
 		"you: get k --consistency=s → (none)",
-		"S3 hears from S1 that it was removed from the cluster: it stops for good",
+		"S3 learns from S1 that it was removed from the cluster: it stops permanently",
 		"v: the watch ends: the connection to S3 broke",
 		"you: get k --consistency=s → refused by S3, it did not happen: connection refused",
-		"skipped: restart S3: a removed member does not come back: add one with a new number",
+		"skipped: restart S3: a removed member can't rejoin: add one with a new number",
 	)
 	received := w.Record().Deliveries().Slice()
 	if last := received[len(received)-1]; last.Member == 3 || len(last.Response.Events) != 1 || !strings.Contains(lines, "the cluster has settled") {
@@ -78,7 +78,7 @@ func TestRemovedWhileDown(t *testing.T) {
 			action.Scheduled{At: 3 * unit.Second, Action: action.Reconfigure{Remove: []action.Target{4}}},
 			action.Scheduled{At: 4 * unit.Second, Action: action.Restart{Member: 4}},
 		)), 5*unit.Second)
-		requireSentences(t, lines, "S4 hears from S1 that it was removed from the cluster: it stops for good")
+		requireSentences(t, lines, "S4 learns from S1 that it was removed from the cluster: it stops permanently")
 	}
 }
 

@@ -131,7 +131,7 @@ func (w *World) ShareSchedule(schedule []action.Scheduled) {
 // Config then contains it.
 func (w *World) Schedule(s action.Scheduled) error {
 	if s.Action == nil || s.At <= w.now {
-		return errors.New("raftsim: an action can be planned only for the future")
+		return errors.New("raftsim: an action can be scheduled only for the future")
 	}
 	if w.violation != nil {
 		return ErrRunEnded

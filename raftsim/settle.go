@@ -94,7 +94,7 @@ func (w *World) checkSettled() {
 		w.emit(trace.Event{Kind: trace.QuorumLost})
 		w.settleDeadline = 0
 	case w.now >= w.settleDeadline:
-		w.violate("Liveness", w.committedMembers(), "no faults any more, and yet %s", missing)
+		w.violate("Liveness", w.committedMembers(), "all faults have ended, but %s", missing)
 	default:
 		w.queue.add(min(w.now+settleCheckInterval, w.settleDeadline), scheduledEvent{kind: doSettleCheck})
 	}
@@ -150,17 +150,17 @@ func (w *World) whyNotSettled() string {
 	leader := w.Leader()
 	switch {
 	case leader == 0:
-		return "nobody leads"
+		return "there is no leader"
 	case !w.safety.Config().IsVoter(leader) && w.safety.CommitTerm() >= w.host(leader).term:
 		return raft.Name(leader) + " leads and is no voter any more"
 	case len(w.operator.changes) > 0:
-		return "a change of the members is not done"
+		return "a membership change is not complete"
 	case w.safety.IsReconfiguring():
-		return "the members are still changing"
+		return "the configuration is still changing"
 	}
 	for i := range w.clients {
 		if c := &w.clients[i]; c.op >= 0 {
-			return fmt.Sprintf("client %s has no answer", w.config.Clients[i].Name)
+			return fmt.Sprintf("client %s has no response", w.config.Clients[i].Name)
 		}
 	}
 	if pending := w.responses.pending; len(pending) > 0 {
@@ -173,7 +173,7 @@ func (w *World) whyNotSettled() string {
 		}
 		if w.host(id).replica.Machine().Hash() != w.host(leader).replica.Machine().Hash() {
 			w.checkUserState(id, leader)
-			return fmt.Sprintf("%s has another state than %s", raft.Name(id), raft.Name(leader))
+			return fmt.Sprintf("%s has a different state than %s", raft.Name(id), raft.Name(leader))
 		}
 	}
 	return ""
@@ -190,7 +190,7 @@ func (w *World) describeLag(h *host, last raft.Position) string {
 			raft.Name(h.id), n.Last(), n.Durable(), h.replica.Applied(), last)
 	}
 	if n.State().Lost != (raft.Position{}) {
-		return raft.Name(h.id) + " has not got back what it had lost"
+		return raft.Name(h.id) + " has not recovered its lost entries"
 	}
 	return ""
 }

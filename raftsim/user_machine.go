@@ -94,7 +94,7 @@ func (w *World) describeResultMismatch(h *host, a *replica.AppliedEntry) string 
 	for i := 0; ok && i < w.record.NumOps(); i++ {
 		op := w.record.Op(i)
 		if mine, other := commandResult(a.Response), commandResult(op.Effect.Response); op.Effect.Index == a.Position.Index && mine != other {
-			return fmt.Sprintf("the state machine of %s answers %q at index %d with %q, and that of another member answered %q",
+			return fmt.Sprintf("the state machine of %s responds to %q at index %d with %q, but another member's responded with %q",
 				raft.Name(h.id), command.Command, a.Position.Index, mine, other)
 		}
 	}

@@ -275,12 +275,3 @@ func (w *World) FileTail(id raft.ID, name string, n int64) []byte {
 
 // CommitIndex returns the highest index that any member knows to be committed.
 func (w *World) CommitIndex() raft.Index { return w.safety.CommitIndex() }
-
-// FileBytes returns the contents of a member's file in the page cache and on the medium, or nil
-// where the file does not exist.
-func (w *World) FileBytes(id raft.ID, name string) (cache, medium []byte) {
-	d := &w.host(id).storage
-	cache, _ = d.Read(name)
-	medium, _ = d.ReadDurable(name)
-	return cache, medium
-}

@@ -138,8 +138,8 @@ func TestNewRejectsInvalidConfig(t *testing.T) {
 		{"raftsim: disk sync: 2 to 1 ns is not a range between 0 and 1 h", func(c *Config) { c.Disk.Sync = unit.Range{Min: 2, Max: 1} }},
 		{"raftsim: timing: the heartbeat interval must be at least 1ms and less than the shortest election timeout", func(c *Config) { c.Timing.Heartbeat = 0 }},
 		{`raftsim: client "": the name must be set and unique`, func(c *Config) { c.Clients = []Client{{}} }},
-		{"raftsim: client a: timeout: 0 ns is not more than 0 and at most 1 h", func(c *Config) { c.Clients = []Client{{Name: "a"}} }},
-		{"raftsim: client a: workload: it is missing: set Workload, Watch or Manual", withClient(func(c *Client) { c.Manual = false })},
+		{"raftsim: client a: timeout: 0 ns is not between 1 ns and 1 h", func(c *Config) { c.Clients = []Client{{Name: "a"}} }},
+		{"raftsim: client a: nothing to do: set Workload, Watch or Manual", withClient(func(c *Client) { c.Manual = false })},
 		{"raftsim: client a: manual: a manual client has neither a workload nor a watch", withClient(func(c *Client) { c.Workload = &simtestutil.Putter{Key: "k"} })},
 		{"raftsim: client a: watch: a client can't have both a watch and a workload", withClient(func(c *Client) {
 			c.Manual, c.Watch, c.Workload = false, &action.Watch{}, &simtestutil.Putter{Key: "k"}
@@ -156,7 +156,7 @@ func TestNewRejectsInvalidConfig(t *testing.T) {
 		{`raftsim: schedule: client "x" does not exist`, func(c *Config) {
 			c.Schedule = []action.Scheduled{{At: 0, Action: action.PauseClient{Client: "x", For: unit.Second}}}
 		}},
-		{"raftsim: schedule: pause of client a: 0 ns is not more than 0 and at most 1 h", func(c *Config) {
+		{"raftsim: schedule: pause of client a: 0 ns is not between 1 ns and 1 h", func(c *Config) {
 			withClient(func(*Client) {})(c)
 			c.Schedule = []action.Scheduled{{At: 0, Action: action.PauseClient{Client: "a"}}}
 		}},
@@ -164,7 +164,7 @@ func TestNewRejectsInvalidConfig(t *testing.T) {
 		{"raftsim: schedule: action &action.Crash{…} is a pointer: pass the value action.Crash{…}", func(c *Config) {
 			c.Schedule = []action.Scheduled{{At: 5, Action: &action.Crash{Member: 1}}}
 		}},
-		{"raftsim: schedule: no member is named: set it to TheLeader or a number from 1 to 3", func(c *Config) {
+		{"raftsim: schedule: no member is named: set it to action.Leader or a number from 1 to 3", func(c *Config) {
 			c.Schedule = []action.Scheduled{{At: 5, Action: action.Crash{}}}
 		}},
 		{"raftsim: schedule: the action at 5 ns is missing", func(c *Config) { c.Schedule = []action.Scheduled{{At: 5}} }},

@@ -125,7 +125,7 @@ func runPlanted(t *testing.T, bug, pattern string, flags ...string) (output, tem
 func TestFindings(t *testing.T) {
 	for bug, sentence := range map[string]string{
 		"repeated":  `seed \d+: vote "(ann|bob) \d+" returned \d+ \(countedOnce\)`,
-		"forgotten": `seed \d+: the state machine of S\d answers "\w+ \d+" at index \d+ with "\d+", and that of another member answered "\d+" \(StateMachineSafety\)`,
+		"forgotten": `seed \d+: the state machine of S\d responds to "\w+ \d+" at index \d+ with "\d+", but another member's responded with "\d+" \(StateMachineSafety\)`,
 	} {
 		out, temp := runPlanted(t, bug, "^TestPlanted$")
 		t.Log(out)

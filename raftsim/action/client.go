@@ -129,7 +129,7 @@ func (a PauseClient) validate(s Scope) error {
 		return err
 	}
 	if a.For <= 0 || a.For > unit.MaxDuration {
-		return fmt.Errorf("pause of client %s: %d ns is not more than 0 and at most 1 h", a.Client, a.For)
+		return fmt.Errorf("pause of client %s: %d ns is not between 1 ns and 1 h", a.Client, a.For)
 	}
 	return nil
 }

@@ -149,7 +149,7 @@ func (a Settle) String() string { return "settle " + a.Within.String() }
 
 func (a Settle) validate(Scope) error {
 	if a.Within <= 0 || a.Within > unit.MaxDuration {
-		return fmt.Errorf("settle: %d ns is not more than 0 and at most 1 h", a.Within)
+		return fmt.Errorf("settle: %d ns is not between 1 ns and 1 h", a.Within)
 	}
 	return nil
 }

@@ -60,7 +60,7 @@ func (a MessageFault) String() string {
 
 func (a MessageFault) validate(s Scope) error {
 	if a.Fault > Deliver {
-		return fmt.Errorf("edit %d does not exist", a.Fault)
+		return fmt.Errorf("delivery fault %d does not exist", a.Fault)
 	}
 	if a.By < 0 || a.By > unit.MaxDuration {
 		return fmt.Errorf("%v: %d ns is not between 0 and 1 h", a.Fault, a.By)

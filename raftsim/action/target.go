@@ -62,7 +62,7 @@ func (t Target) Validate(s Scope) error {
 		return nil
 	}
 	if t == 0 {
-		return fmt.Errorf("no member is named: set it to TheLeader or a number from 1 to %d", s.InitialMembers())
+		return fmt.Errorf("no member is named: set it to action.Leader or a number from 1 to %d", s.InitialMembers())
 	}
 	return fmt.Errorf("member %v does not exist: there are S1 to S%d", t, s.InitialMembers())
 }

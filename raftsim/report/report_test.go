@@ -135,7 +135,7 @@ expect value n 7
 	for _, want := range []string{
 		`<span class="chip linearizable">`, `<li class="yes">expect verdict linearizable`,
 		`<li class="no">expect value n 7`,
-		"leads · term 1", " is cut off from S", "all cuts are healed", "✕<title>", "▲<title>",
+		"leads · term 1", " is partitioned from S", "all partitions are healed", "✕<title>", "▲<title>",
 		"place 1 in the linearization order", `class="unknown"`,
 		`class="entries" d="M`, `class="lost" d="M`, "castaway run x.scenario", "at 2.5s crash S1",
 		"<dt>hash</dt><dd><code>",

@@ -44,7 +44,7 @@ func (r *Result) formatVerdict() string {
 		words += ": " + reason
 	}
 	if r.VerdictName() == verdictExcused && r.World.Violation() == nil { // a Violation already names the fault
-		words += " (excused, for this is beyond the fault model: " + r.World.Excuse() + ")"
+		words += " (excused, because this is beyond the fault model: " + r.World.Excuse() + ")"
 	}
 	return words
 }

@@ -63,7 +63,7 @@ func (t *Timeline) validateExtension(schedule []action.Scheduled, n int) error {
 		if a.At <= t.branch.head || i > 0 && a.At < schedule[i-1].At {
 			return fmt.Errorf("timeline: %v at %s comes too late", a.Action, a.At.String())
 		}
-		if err := c.ValidateAction(a.Action); err != nil {
+		if err := action.Validate(c.Scope(), a.Action); err != nil {
 			return fmt.Errorf("timeline: %w", err)
 		}
 	}

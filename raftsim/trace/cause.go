@@ -61,13 +61,13 @@ const (
 	CauseReplaced
 	// CauseRemoved: the member was removed, and its name is not used again.
 	CauseRemoved
-	// CauseSuperseded: another change removes a member for which this one waits.
+	// CauseSuperseded: another change removes a member that this one is waiting for.
 	CauseSuperseded
 	// CauseLearner: the member is a learner, and can't lead.
 	CauseLearner
 	// CauseNotMember: the member does not belong to the cluster any more, or not yet.
 	CauseNotMember
-	// CauseAlreadyLeader: the member leads already.
+	// CauseAlreadyLeader: the member is already the leader.
 	CauseAlreadyLeader
 	// CauseDiskStalled: the member, or the leader, does nothing until its disk has synced its log.
 	CauseDiskStalled
@@ -84,15 +84,6 @@ const (
 	// CauseStopped: the client has ended the watch.
 	CauseStopped
 )
-
-// Causes returns all causes.
-func Causes() []Cause {
-	list := make([]Cause, len(causeTemplates))
-	for i := range list {
-		list[i] = Cause(i)
-	}
-	return list
-}
 
 // Name returns the name of the cause in JSON, which never changes.
 func (c Cause) Name() string { return causeNames[c] }
@@ -139,40 +130,40 @@ var causeNames = [...]string{
 // causeTemplates holds the text of each cause. % stands for the argument of Describe.
 var causeTemplates = [...]string{
 	NoCause:            "the reason is unknown",
-	CausePartition:     "the link is cut",
+	CausePartition:     "the link is partitioned",
 	CauseLoss:          "the network lost it",
 	CauseDown:          "% is down",
 	CauseUp:            "% is up",
 	CauseNoLeader:      "there is no leader",
-	CauseTimeout:       "% did not answer in time",
+	CauseTimeout:       "% did not respond in time",
 	CauseConnection:    "the connection to % broke",
 	CauseBusy:          "too many requests are waiting",
 	CauseDuplicate:     "the network duplicated it",
 	CauseManualDrop:    "an action dropped it",
 	CauseNotInFlight:   "no such message is in flight",
 	CauseAbsent:        "there is no such member",
-	CauseExists:        "this member exists already",
+	CauseExists:        "this member already exists",
 	CauseTooMany:       fmt.Sprintf("there would be more than %d members", action.MaxMembers),
-	CauseRefused:       "this change of the members is not possible",
+	CauseRefused:       "this membership change is not possible",
 	CausePaused:        "% is paused",
-	CauseDead:          "% can never start again: replace it by a new member",
+	CauseDead:          "% can never start again: replace it with a new member",
 	CauseEmpty:         "there is nothing to damage",
 	CauseNoClient:      "there is no such client",
 	CauseCompacted:     "% has compacted the revisions that come next",
 	CauseCanceled:      "% has canceled it",
 	CauseReplaced:      "another watch replaces it",
-	CauseRemoved:       "a removed member does not come back: add one with a new number",
-	CauseSuperseded:    "another change removes a member for which this one waits",
+	CauseRemoved:       "a removed member can't rejoin: add one with a new number",
+	CauseSuperseded:    "another change removes a member that this one is waiting for",
 	CauseLearner:       "% is a learner and can't lead",
 	CauseNotMember:     "% is not a member of the cluster",
-	CauseAlreadyLeader: "% leads already",
-	CauseDiskStalled:   "% waits for a disk that hangs",
+	CauseAlreadyLeader: "% is already the leader",
+	CauseDiskStalled:   "% waits for a stalled disk",
 	CauseNoCopy:        "there is no copy of the disk of %",
 	CauseOtherCluster:  "% belongs to another cluster",
 	CauseNoBackup:      "no snapshot was saved under this name",
-	CauseNewCluster:    "there is a new cluster, and only the old one was asked for it",
+	CauseNewCluster:    "a new cluster has replaced the one that it applied to",
 	CauseNoWatch:       "there is no watch",
-	CauseStopped:       "it needs it no more",
+	CauseStopped:       "the client has stopped it",
 	CauseBeyondModel:   "the cluster could not survive it, and the scenario does not say beyond-model",
 }
 

@@ -43,7 +43,7 @@ func (e *Event) Sentence() (string, bool) {
 		EntryApplied, OpInvoked, OpArrived:
 		return "", false
 	}
-	panic(fmt.Sprintf("raftsim: unknown event %d", e.Kind))
+	panic(fmt.Sprintf("trace: unknown event %d", e.Kind))
 }
 
 // memberSentence describes an event at a member.
@@ -62,13 +62,13 @@ func (e *Event) memberSentence() (string, bool) {
 	case DataLossUndetected:
 		return fmt.Sprintf("%s has lost synced data up to index %d without noticing; the other members still have it", name, e.Index), true
 	case FaultSkipped:
-		return fmt.Sprintf("the disk of %s gets its lost data back, because the cluster needs it and no member could notice the loss", name), true
+		return fmt.Sprintf("the disk of %s is restored, because the cluster needs the lost data and no member could detect the loss", name), true
 	case BeyondModel:
 		return fmt.Sprintf("%s has a fault that no replicated system survives: later violations are excused", name), true
 	case DiskFailed:
 		return fmt.Sprintf("the disk of %s fails, so it stops: %v", name, e.Err), true
 	case DiskStalled:
-		return fmt.Sprintf("the disk of %s hangs: until its log is synced, it sends no heartbeats", name), true
+		return fmt.Sprintf("the disk of %s stalls: until its log is synced, it sends no heartbeats", name), true
 	case SnapshotDamaged:
 		return fmt.Sprintf("%s finds that its snapshot is damaged, and makes a new one", name), true
 	case SnapshotInstalled:
@@ -80,17 +80,17 @@ func (e *Event) memberSentence() (string, bool) {
 		return alarmSentence(name, raised.Alarm), true
 	case MemberRemoved:
 		if e.Peer != 0 {
-			return fmt.Sprintf("%s hears from %s that it was removed from the cluster: it stops for good", name, raft.Name(e.Peer)), true
+			return fmt.Sprintf("%s learns from %s that it was removed from the cluster: it stops permanently", name, raft.Name(e.Peer)), true
 		}
-		return name + " was removed from the cluster: it stops for good", true
+		return name + " was removed from the cluster: it stops permanently", true
 	case Settled:
-		return fmt.Sprintf("the cluster has settled: %s leads, all requests are answered, and all members agree", name), true
+		return fmt.Sprintf("the cluster has settled: %s leads, all requests have completed, and all members agree", name), true
 	case QuorumLost:
 		return "the cluster must stay without a leader: the voters with intact data can't elect one", true
 	case ClusterCreated:
 		return e.newClusterSentence(), true
 	case ClusterSplit:
-		return fmt.Sprintf("%s leads members that were left behind: there is more than one cluster now, and each accepts writes of its own", name), true
+		return fmt.Sprintf("%s leads a former cluster (split brain): each cluster now accepts its own writes", name), true
 	default:
 		return name + " crashes", true
 	}
@@ -105,17 +105,17 @@ func alarmSentence(name string, alarm kv.Alarm) string {
 }
 
 func (e *Event) newClusterSentence() string {
-	text := raft.Name(e.Member) + " goes on alone, as a new cluster: "
+	text := raft.Name(e.Member) + " restarts alone, as a new cluster: "
 	if len(e.Members.Voters) > 1 {
 		text = raft.Names(e.Members.Voters) + " are a new cluster: "
 	}
 	switch e.N {
 	case 0:
-		return text + "no acknowledged write is gone"
+		return text + "no acknowledged write is lost"
 	case 1:
-		return text + "1 acknowledged write is gone"
+		return text + "1 acknowledged write is lost"
 	}
-	return text + fmt.Sprintf("%d acknowledged writes are gone", e.N)
+	return text + fmt.Sprintf("%d acknowledged writes are lost", e.N)
 }
 
 func (e *Event) lossSentence() string {
@@ -134,7 +134,7 @@ func formatConfig(c *raft.Configuration) string {
 		text = fmt.Sprintf("%s; until the change is complete, decisions also need a majority of %s", text, raft.Names(c.Outgoing))
 	}
 	if len(c.Learners) > 0 {
-		text += "; learning: " + raft.Names(c.Learners)
+		text += "; learners: " + raft.Names(c.Learners)
 	}
 	if len(c.Removing) > 0 {
 		text += fmt.Sprintf("; %s will replace %s", raft.Names(c.Promoting), raft.Names(c.Removing))
@@ -155,11 +155,11 @@ func (e *Event) roleSentence() (string, bool) {
 	case raft.Candidate:
 		return fmt.Sprintf("%s is a candidate in term %d", name, e.Term), true
 	case raft.PreCandidate:
-		return fmt.Sprintf("%s hears from no leader and asks for pre-votes in term %d", name, e.Term), true
+		return fmt.Sprintf("%s has no leader and requests pre-votes in term %d", name, e.Term), true
 	case raft.Follower:
 		return fmt.Sprintf("%s follows in term %d", name, e.Term), e.Before != raft.Follower
 	}
-	panic(fmt.Sprintf("raftsim: unknown role %d", e.Role))
+	panic(fmt.Sprintf("trace: unknown role %d", e.Role))
 }
 
 func (e *Event) opSentence() string {
@@ -173,7 +173,7 @@ func (e *Event) opSentence() string {
 		}
 		return fmt.Sprintf("%s: %v → %v%s", e.Client, e.Request, e.Response, e.hint())
 	case OpLost:
-		return fmt.Sprintf("%s: %v was acknowledged, and is gone", e.Client, e.Request)
+		return fmt.Sprintf("%s: %v was acknowledged, but is lost", e.Client, e.Request)
 	case OpRefused:
 		return fmt.Sprintf("%s: %v → refused by %s, it did not happen: %v", e.Client, e.Request, name, e.Err)
 	default:
@@ -197,7 +197,7 @@ func (e *Event) clientSentence() string {
 	case LockReleased:
 		return fmt.Sprintf("%s no longer believes that it holds %s (token %d)", e.Client, e.Claim.Key, e.Claim.Token)
 	default:
-		return e.Client + " continues"
+		return e.Client + " resumes"
 	}
 }
 
@@ -245,18 +245,18 @@ func (e *Event) actionSentence() string {
 	case action.CopyDisk:
 		return fmt.Sprintf("the files of %v are copied", a.Member)
 	case action.RevertDisk:
-		return fmt.Sprintf("%v is stopped, and its files are replaced by their copy", a.Member)
+		return fmt.Sprintf("%v is stopped, and its files are reverted to their copy", a.Member)
 	case action.CorruptValue:
 		return fmt.Sprintf("a bit flips in the value of %s in the store of %v, and nobody notices", kv.Quote(a.Key), a.Member)
 	case action.Partition:
 		if a.OneWay {
 			return action.FormatTargets(a.A) + " can't reach " + action.FormatTargets(a.B)
 		}
-		return formatTargetsWithVerb(a.A) + " cut off from " + action.FormatTargets(a.B)
+		return formatTargetsWithVerb(a.A) + " partitioned from " + action.FormatTargets(a.B)
 	case action.Heal:
 		switch {
 		case slices.Equal(a.A, a.B):
-			return "all cuts are healed"
+			return "all partitions are healed"
 		case a.OneWay:
 			return action.FormatTargets(a.A) + " can reach " + action.FormatTargets(a.B) + " again"
 		}
@@ -270,11 +270,11 @@ func (e *Event) actionSentence() string {
 	case action.ClockJump:
 		return fmt.Sprintf("%v: this is the monotonic clock, which NTP does not set", a)
 	case action.SetWallClock:
-		return fmt.Sprintf("%v: nothing changes, because elections, time-outs and leases use the monotonic clock", a)
+		return fmt.Sprintf("%v: nothing changes, because elections, timeouts and leases use the monotonic clock", a)
 	case action.Pause:
 		return fmt.Sprintf("%v is paused", a.Member)
 	case action.Resume:
-		return fmt.Sprintf("%v continues", a.Member)
+		return fmt.Sprintf("%v resumes", a.Member)
 	case action.Kill:
 		return fmt.Sprintf("the process of %v is killed", a.Member)
 	case action.Timeout:
@@ -320,12 +320,12 @@ func diskSentence(a action.Action) string {
 func (e *Event) requestFaultSentence(a action.RequestFault) string {
 	text := "the request of " + e.Client
 	if a.Response {
-		text = "the answer to " + e.Client
+		text = "the response to " + e.Client
 	}
 	if a.Fault == action.Delay {
 		return text + " is delayed by " + a.By.String()
 	}
-	return text + " is lost on its way"
+	return text + " is dropped"
 }
 
 func (e *Event) skippedSentence() string {
@@ -396,10 +396,10 @@ func (e *Event) describeDiskEvent() string {
 		DiskWritten:   fmt.Sprintf("%s writes %d bytes", name, e.N),
 		DiskSynced:    name + " has synced its disk",
 		SnapshotSaved: fmt.Sprintf("%s has saved a snapshot up to index %d", name, e.Index),
-		LinkFlapped:   fmt.Sprintf("%v: now %s", e.Action, [...]string{"healed", "cut"}[e.N&1]),
+		LinkFlapped:   fmt.Sprintf("%v: now %s", e.Action, [...]string{"healed", "partitioned"}[e.N&1]),
 	}[e.Kind]
 	if !ok {
-		panic(fmt.Sprintf("raftsim: event %d has no words", e.Kind))
+		panic(fmt.Sprintf("raftsim: event %d has no description", e.Kind))
 	}
 	return words
 }

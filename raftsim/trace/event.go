@@ -241,7 +241,7 @@ func (e *Event) IsLandmark() bool {
 	case TimerFired, MessageSent, MessageDelivered, MessageDropped, DiskWritten, DiskSynced, EntryApplied, OpArrived:
 		return false
 	}
-	panic("raftsim: unknown event")
+	panic("trace: unknown event")
 }
 
 // Violation reports that a cluster-wide property does not hold.
@@ -260,9 +260,9 @@ type Violation struct {
 }
 
 func (v *Violation) Error() string {
-	text := v.Property + " is broken: " + v.Detail
+	text := v.Property + " is violated: " + v.Detail
 	if v.Excuse != "" {
-		text += " (excused, for this is beyond the fault model: " + v.Excuse + ")"
+		text += " (excused, because this is beyond the fault model: " + v.Excuse + ")"
 	}
 	return text
 }

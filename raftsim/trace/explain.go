@@ -130,7 +130,7 @@ func (u FailedCompare) String() string {
 	operand = operand[:strings.LastIndex(operand, "=")]
 	switch {
 	case u.Found == nil && u.Target == kv.TargetValue:
-		return fmt.Sprintf("%s does not exist, and no comparison with its value holds: create=0 asks for that", kv.Span{Key: u.Key})
+		return fmt.Sprintf("%s does not exist, and no comparison with its value holds: use create=0 to test for that", kv.Span{Key: u.Key})
 	case u.Found == nil:
 		return fmt.Sprintf("%s does not exist: its %v is 0", kv.Span{Key: u.Key}, u.Target)
 	case u.Target == kv.TargetValue && u.holdsNumerically():
@@ -186,7 +186,7 @@ func (e *Event) hint() string {
 	}
 	from, to := kv.Span{Key: span.Key}, kv.Span{Key: span.End}
 	if span.End <= span.Key {
-		return fmt.Sprintf(" (two words are a range, from %v up to, not including, %v: there is nothing in it)", from, to)
+		return fmt.Sprintf(" (two arguments are a range, from %v up to, not including, %v: there is nothing in it)", from, to)
 	}
-	return fmt.Sprintf(" (two words are a range, from %v up to, not including, %v; two keys are two commands)", from, to)
+	return fmt.Sprintf(" (two arguments are a range, from %v up to, not including, %v; two keys are two commands)", from, to)
 }

@@ -115,7 +115,7 @@ func TestRangeHints(t *testing.T) {
 		{action.Invoke{Request: kv.RangeRequest{Span: kv.Span{Key: "a"}}}, false},
 		{action.Invoke{Request: kv.RangeRequest{Span: kv.Span{Key: "a", End: "\x00"}}}, false},
 	} {
-		if lines := describeResults(t, test.a); len(lines) != 1 || strings.Contains(lines[0], "two words are a range") != test.wantHint {
+		if lines := describeResults(t, test.a); len(lines) != 1 || strings.Contains(lines[0], "two arguments are a range") != test.wantHint {
 			t.Errorf("%v says %q", test.a, lines)
 		}
 	}

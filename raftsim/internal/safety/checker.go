@@ -116,7 +116,7 @@ func (c *Checker) RoleChanged(id raft.ID, role raft.Role, term raft.Term) *trace
 	}
 	if term < m.acked.term {
 		return violate("MonotonicTerm", id,
-			"%s is in term %d and has spoken in term %d", raft.Name(id), term, m.acked.term)
+			"%s is in term %d but has sent messages in term %d", raft.Name(id), term, m.acked.term)
 	}
 	return nil
 }

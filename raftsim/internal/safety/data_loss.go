@@ -80,7 +80,7 @@ func CheckCleanRecovery(id raft.ID, report *replica.OpenReport, err error) *trac
 	default:
 		return nil
 	}
-	return violate("SyncedIsKept", id, "the disk of %s never had a fault, and yet %s", raft.Name(id), problem)
+	return violate("SyncedIsKept", id, "the disk of %s never had a fault, but %s", raft.Name(id), problem)
 }
 
 // HasLostState reports whether n, which a member has recovered from disk, lacks acknowledged state. That includes its

@@ -128,7 +128,7 @@ func (c *Checker) extendChain(id raft.ID, log *hashChain, n replica.Core) (v *tr
 		log.digests.Append(digest)
 		if !c.recordDigest(i, e.Term, digest) && v == nil {
 			v = violate("LogMatching", id,
-				"the log of %s has index %d of term %d like another member's, but differs from it at or before there",
+				"the log of %s has index %d of term %d like another member's, but differs from it at or before that index",
 				raft.Name(id), i, e.Term)
 		}
 	}
@@ -160,7 +160,7 @@ func (c *Checker) AdvanceCommit(id raft.ID, n replica.Core) (v *trace.Violation)
 	}
 	if !c.HasCommitted(id, before) {
 		v = violate("CommittedLogAppendOnly", id,
-			"%s takes index %d for committed, but its log differs from what was committed up to %d",
+			"%s considers index %d committed, but its log differs from what was committed up to %d",
 			raft.Name(id), commit, before)
 	}
 	for i := before + 1; i <= commit; i++ {
@@ -179,7 +179,7 @@ func (c *Checker) AdvanceCommit(id raft.ID, n replica.Core) (v *trace.Violation)
 	}
 	if config := n.CommittedBy(); v == nil && !IsQuorum(holders, config) {
 		v = violate("CommittedIsDurable", id,
-			"%s takes index %d for committed, but only %d of the %d voters have it on disk",
+			"%s considers index %d committed, but only %d of the %d voters have it on disk",
 			raft.Name(id), commit, len(holders), len(config.Voters))
 	}
 	return v

@@ -42,7 +42,7 @@ func (c *Checker) Applied(id raft.ID, a *replica.AppliedEntry) *trace.Violation 
 		c.applied.Set(i, h.Sum())
 	} else if first != h.Sum() && !c.storesMayDiffer {
 		return violate("StateMachineSafety", id,
-			"%s applied something else at index %d than another member before it, or got another answer",
+			"%s applied a different entry at index %d than another member, or got a different result",
 			raft.Name(id), a.Position.Index)
 	}
 	return nil
@@ -61,7 +61,7 @@ func (c *Checker) SnapshotSaved(id raft.ID, s *raft.Snapshot) *trace.Violation {
 		c.snapshots = slices.Insert(c.snapshots, i, snapshotChecksum{index, s.Checksum})
 	} else if c.snapshots[i].checksum != s.Checksum && !c.storesMayDiffer {
 		return violate("StateMachineSafety", id,
-			"the state of %s after index %d is not that of another member", raft.Name(id), index)
+			"the state of %s after index %d differs from another member's", raft.Name(id), index)
 	}
 	return nil
 }
