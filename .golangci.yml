@@ -6,6 +6,7 @@ linters:
     - depguard
     - errorlint
     - exhaustive
+    - gochecksumtype
     - gocritic
     - misspell
     - nolintlint
@@ -41,6 +42,8 @@ linters:
               desc: its seed differs from run to run; use internal/mix
     exhaustive:
       default-signifies-exhaustive: true
+    gochecksumtype:
+      default-signifies-exhaustive: false
     nolintlint:
       require-explanation: true
       require-specific: true

@@ -60,7 +60,7 @@ func TestScripts(t *testing.T) {
 
 // reportSkipped records for tools/scripts/test what this machine can't test, and why.
 func reportSkipped(what string) error {
-	name := os.Getenv("LEFT_OUT")
+	name := os.Getenv("SKIPPED_FILE")
 	if name == "" {
 		return nil
 	}
@@ -149,7 +149,7 @@ func TestPlayWithoutPlayground(t *testing.T) {
 	}
 }
 
-// Help and suggestions offer the playground only if it is built in. make test-install checks a binary that has it.
+// Help and suggestions offer the playground only if it is built in. make test PART=install checks a binary that has it.
 func TestHelpOffersPlayground(t *testing.T) {
 	offer := regexp.MustCompile(`\bplay\b|--page`)
 	commands := []string{"--help", "plai"}

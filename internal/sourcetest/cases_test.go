@@ -39,8 +39,8 @@ var cases = []struct {
 		import "os"
 		func f() ([]byte, error) { return os.ReadFile("log") }`, []string{"import"}},
 	{"renamed import", "raftsim", `
-		import chance "math/rand"
-		func f() int { return chance.Int() }`, []string{"import"}},
+		import rng "math/rand"
+		func f() int { return rng.Int() }`, []string{"import"}},
 	{"blank import", "kv", `import _ "hash/maphash"`, []string{"import"}},
 	{"dot import", "kv", `
 		import . "fmt"

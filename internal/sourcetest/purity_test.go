@@ -146,7 +146,7 @@ func TestPurePackages(t *testing.T) {
 	}
 }
 
-// onePlatform tells whether a file's name binds it to an operating system or an
+// onePlatform reports whether a file's name binds it to an operating system or an
 // architecture.
 func onePlatform(t *testing.T, name string) bool {
 	t.Helper()
@@ -161,7 +161,7 @@ func onePlatform(t *testing.T, name string) bool {
 	return !ok
 }
 
-// The page on the architecture shows the layers as they are.
+// The architecture page lists the layers in the enforced order.
 func TestArchitecturePage(t *testing.T) {
 	page, err := os.ReadFile(root + "/docs/internals/architecture.md")
 	if err != nil {

@@ -175,7 +175,7 @@ func (s *source) ident(id *ast.Ident, stack []ast.Node) {
 // sort the keys of a map by a comparison are trusted not to.)
 var orderFree = []string{"slices.Sorted", "slices.SortedFunc", "slices.SortedStableFunc", "maps.Collect", "maps.Insert"}
 
-// consumed tells whether the name on top of the stack is called, and the result
+// consumed reports whether the name on top of the stack is called, and the result
 // is an argument to a function that hides its order.
 func (s *source) consumed(stack []ast.Node) bool {
 	up := slices.Clone(stack)
@@ -220,7 +220,7 @@ func (s *source) order(pos token.Pos, what string) {
 	s.report(pos, "map order", what+": sort it with slices.Sorted(maps.Keys(m)), or mark it "+unordered+" with the reason")
 }
 
-// isMap tells whether ranging over t ranges over a map, for a type parameter if
+// isMap reports whether ranging over t ranges over a map, for a type parameter if
 // it may.
 func isMap(t types.Type) bool {
 	if t == nil {
@@ -233,7 +233,7 @@ func isMap(t types.Type) bool {
 	return ok
 }
 
-// anyTerm tells whether the constraint allows a type that holds for f.
+// anyTerm reports whether the constraint allows a type that holds for f.
 func anyTerm(constraint types.Type, f func(types.Type) bool) bool {
 	iface, ok := constraint.Underlying().(*types.Interface)
 	if !ok {
@@ -256,13 +256,13 @@ func anyTerm(constraint types.Type, f func(types.Type) bool) bool {
 	return false
 }
 
-// isDuration tells whether a name of package time is the type Duration or one of its constants.
+// isDuration reports whether a name of package time is the type Duration or one of its constants.
 func isDuration(obj types.Object) bool {
 	_, constant := obj.(*types.Const)
 	return obj.Name() == "Duration" || constant && obj.Type().String() == "time.Duration"
 }
 
-// hasFloat tells whether t is a floating-point or complex number, or a list of
+// hasFloat reports whether t is a floating-point or complex number, or a list of
 // results with one.
 func hasFloat(t types.Type) bool {
 	switch t := t.(type) {

@@ -65,9 +65,9 @@ func TestMistakesAreFound(t *testing.T) {
 			}
 			return step
 		}, nothing, 6},
-		"an event that is not told": {rightly, func(o *Outcome) { o.Deliveries = nil }, 1},
-		"wrong only the first time": {rightly, func(o *Outcome) { once.Do(func() { o.Response = "" }) }, 0},
-		"another text":              {rightly, func(o *Outcome) { o.Response += " " }, 0},
+		"an event that is not delivered": {rightly, func(o *Outcome) { o.Deliveries = nil }, 1},
+		"wrong only the first time":      {rightly, func(o *Outcome) { once.Do(func() { o.Response = "" }) }, 0},
+		"another text":                   {rightly, func(o *Outcome) { o.Response += " " }, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -142,7 +142,7 @@ func TestProgramsThatCrashEtcd(t *testing.T) {
 				}
 			}
 			if err := c.Check(); err != nil || o.Response != test.last {
-				t.Fatalf("%v, answer %s", err, o.Response)
+				t.Fatalf("%v, response %s", err, o.Response)
 			}
 		})
 	}

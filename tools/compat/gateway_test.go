@@ -115,7 +115,7 @@ func curl(ctx context.Context, r request, socket, url string) (httpResponse, err
 		return httpResponse{}, fmt.Errorf("%q: %w", first, err)
 	}
 	if want := map[bool]string{true: "HTTP/2", false: "HTTP/1.1"}[strings.HasPrefix(url, "https")]; protocol != want {
-		return httpResponse{}, fmt.Errorf("the answer is in %s, not in %s", protocol, want)
+		return httpResponse{}, fmt.Errorf("the response uses %s, not %s", protocol, want)
 	}
 	header, err := head.ReadMIMEHeader()
 	if err != nil {
@@ -147,7 +147,7 @@ func TestGateway(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, ask := range map[string]func(context.Context, request, string, string) (httpResponse,
+	for name, send := range map[string]func(context.Context, request, string, string) (httpResponse,
 		error){"curl": curl, "Go": goClient} {
 		for _, scheme := range []string{"http", "https"} {
 			t.Run(name+"/"+scheme, func(t *testing.T) {
@@ -155,7 +155,7 @@ func TestGateway(t *testing.T) {
 					t.Skip("without -short")
 				}
 				if _, err := exec.LookPath("curl"); err != nil && name == "curl" {
-					t.Skip("there is no curl; Go's client asks the same")
+					t.Skip("there is no curl; Go's client sends the same requests")
 				}
 				etcd, castaway := startRealEtcd(t), startCastaway(t)
 				for line := range strings.Lines(string(script)) {
@@ -163,15 +163,15 @@ func TestGateway(t *testing.T) {
 						continue
 					}
 					r := parseRequest(t, line)
-					var answers [2]httpResponse
+					var responses [2]httpResponse
 					for i, p := range []process{etcd, castaway} {
-						answers[i], err = ask(beforeTimeout(t), r, p.socket(scheme), scheme+"://localhost"+r.path)
+						responses[i], err = send(beforeTimeout(t), r, p.socket(scheme), scheme+"://localhost"+r.path)
 						if err != nil {
 							t.Errorf("%s: %v", line, err)
 						}
 					}
-					if answers[0] != answers[1] {
-						t.Errorf("%s\netcd says\n%+v\nand castaway\n%+v", line, answers[0], answers[1])
+					if responses[0] != responses[1] {
+						t.Errorf("%s\netcd says\n%+v\nand castaway\n%+v", line, responses[0], responses[1])
 					}
 				}
 			})

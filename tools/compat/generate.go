@@ -80,14 +80,14 @@ func sortByKey(r *pb.RangeRequest) {
 // uniformBelow returns a uniformly distributed number less than n. rapid's own generators favour small numbers.
 func uniformBelow(t *rapid.T, n int) int {
 	const bits = 10
-	var drawn int
+	var x int
 	for range bits {
-		drawn <<= 1
+		x <<= 1
 		if rapid.Bool().Draw(t, "bit") {
-			drawn |= 1
+			x |= 1
 		}
 	}
-	return drawn * n >> bits
+	return x * n >> bits
 }
 
 // pick returns a random one of the values.

@@ -97,12 +97,12 @@ func testCatchUp(t *testing.T) {
 	for i := range revisions {
 		both(&pb.PutRequest{Key: fmt.Appendf(nil, "%d", i%7), Value: fmt.Append(nil, i)})
 	}
-	told, theirsTold := both(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{
+	ourOutcome, etcdOutcome := both(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{
 		Key: []byte{0}, RangeEnd: []byte{0}, StartRevision: 1, PrevKv: true,
 	}}})
-	got, want := events(t, told), events(t, theirsTold)
+	got, want := events(t, ourOutcome), events(t, etcdOutcome)
 	if len(want) != revisions || !slices.Equal(got, want) {
-		t.Fatalf("etcd tells %d events, we %d, or others", len(want), len(got))
+		t.Fatalf("the events differ: etcd sent %d, and we sent %d", len(want), len(got))
 	}
 }
 

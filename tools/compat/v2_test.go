@@ -15,7 +15,7 @@ import (
 
 var (
 	withEtcd35 = flag.Bool("etcd35", false, "build etcd 3.5, and compare the v2 API with it")
-	update     = flag.Bool("update", false, "rewrite the answers in transcripts")
+	update     = flag.Bool("update", false, "rewrite the responses in transcripts")
 )
 
 // v2Server is a server with the v2 API, and a shell in which $V2 is its address.
@@ -59,7 +59,7 @@ func startOurV2(t *testing.T) v2Server {
 func startTheirV2(t *testing.T) v2Server {
 	t.Helper()
 	if !*withEtcd35 {
-		t.Skip("make compat-v2 runs it")
+		t.Skip("make soak PART=v2 runs it")
 	}
 	program := build(t, "3.5/etcd", "etcd35", "go.etcd.io/etcd/server/v3")
 	dir := t.TempDir() // etcd 3.5 knows only sockets in its working directory

@@ -69,7 +69,8 @@ func writeLogs(w *markup.Writer, c *cluster, highlighted int) {
 	to := min(last, from+columns-1)
 	w.Printf(`<section><h2>The logs at that moment</h2><p class="soft">Reconstructed from the messages. ` +
 		`A number is the entry's term; below it is the command. ` +
-		`Entries with a solid border were applied.</p>` + "\n" + `<div class="scroll" role="group" aria-label="logs" tabindex="0"><table class="logs"><tr><td></td>`)
+		`Entries with a solid border were applied.</p>` + "\n" +
+		`<div class="scroll" role="group" aria-label="logs" tabindex="0"><table class="logs"><tr><td></td>`)
 	for i := from; i <= to; i++ {
 		w.Printf(`<th scope="col">%d</th>`, i)
 	}

@@ -25,12 +25,12 @@ var scenes = []string{
 	"crash $L; wait; timeout $F; restart $L",
 	"transfer $F",
 	"crash all; restart; wait; timeout $F",
-	"snapshot $L; snapshot $F; snapshot $G",
 	laggingFollowerScene,
 	"isolate $L $G; put $L; wait; timeout $F; put $F; put $F; heal", // needs five members
 }
 
-const laggingFollowerScene = "isolate $F; put $L; put $L; snapshot $L; heal"
+// With enough puts, the leader compacts the entries that the follower lacks.
+const laggingFollowerScene = "isolate $F; put $L; put $L; put $L; put $L; heal"
 
 // The same script must give the same terms, roles, commit indexes and logs with either core, and in mixed clusters.
 func TestScripts(t *testing.T) {
@@ -72,8 +72,9 @@ func TestScriptsDetectDifferences(t *testing.T) {
 func TestSnapshotsCrossCores(t *testing.T) {
 	for _, kinds := range []string{"ccc", "eee", "cec", "ece"} {
 		c := newScriptedCluster(t, kinds)
-		c.perform(laggingFollowerScene, 1, 3)
-		if c.cores[1].Snapshot().Last != c.cores[0].Last() {
+		c.perform(laggingFollowerScene, 1, 5)
+		// A snapshot of its own would have a later index.
+		if last := c.cores[1].Snapshot().Last; last.Index == 0 || last != c.cores[0].Snapshot().Last {
 			t.Errorf("%s: S2 did not install the leader's snapshot:\n%s", kinds, c.state())
 		}
 	}
@@ -98,7 +99,7 @@ func newScriptedCluster(t rapid.TB, kinds string) *scriptedCluster {
 		}
 	}
 	s, err := scenario.Parse(fmt.Sprintf("castaway 1\nmembers %d\nbenign\ntiming election %v heartbeat 20ms\n"+
-		"snapshots every 1000 keep 0\nclient c0 c1 c2 c3 c4 manual timeout 20ms\nrun 10m\n", len(kinds),
+		"snapshots every 16 keep 0\nclient c0 c1 c2 c3 c4 manual timeout 20ms\nrun 10m\n", len(kinds),
 		scriptElectionTimeout))
 	if err != nil {
 		t.Fatal(err)
@@ -134,6 +135,10 @@ func (c *scriptedCluster) perform(scene string, follower, puts int) {
 			}
 		case step == "wait":
 			c.world.Run(unit.Time(scriptElectionTimeout))
+		case step == "crash all":
+			for i := range n {
+				c.do("crash " + name(i))
+			}
 		default:
 			c.do(step)
 		}

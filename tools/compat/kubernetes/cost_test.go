@@ -9,19 +9,15 @@ import (
 	"github.com/prometheus/procfs"
 )
 
-var rounds = flag.Int("rounds", 0, "how often TestCost measures each store; it needs Linux")
+var cost = flag.Bool("cost", false, "run TestCost, which needs Linux")
 
 // TestCost measures the figures of docs/serve/kubernetes.md, and prints them in the format that benchstat reads.
 func TestCost(t *testing.T) {
-	if *rounds == 0 {
+	if !*cost {
 		t.Skip("make bench PART=kubernetes runs it")
 	}
-	for range *rounds {
-		for _, program := range []string{"etcd", "castaway"} {
-			if !t.Run(program, func(t *testing.T) { measure(t, program) }) {
-				return
-			}
-		}
+	for _, program := range []string{"etcd", "castaway"} {
+		t.Run(program, func(t *testing.T) { measure(t, program) })
 	}
 }
 

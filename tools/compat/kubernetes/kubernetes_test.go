@@ -39,7 +39,7 @@ func TestServe(t *testing.T) {
 	writing.Wait()
 	w.check(s)
 	if t.Log(w); w.relists.Load() > 0 {
-		t.Error("the watch did not go on after the restart")
+		t.Error("the watch did not resume after the restart")
 	}
 	checkFeatures(t, w, url)
 
@@ -172,6 +172,6 @@ func checkCachedLists(t *testing.T, s apiserver) {
 		}
 	}
 	if n := cached() - before; n < lists {
-		t.Errorf("the cache answered %v of %d consistent lists", n, lists)
+		t.Errorf("the cache served %v of %d consistent lists", n, lists)
 	}
 }

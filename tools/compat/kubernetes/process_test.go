@@ -31,7 +31,7 @@ func command(t *testing.T, program string, args ...string) *exec.Cmd {
 	t.Helper()
 	path := filepath.Join("../../../bin/compat", program)
 	if _, err := os.Stat(path); err != nil {
-		t.Fatalf("%v: make kubernetes builds it", err)
+		t.Fatalf("%v: make soak PART=kubernetes builds it", err)
 	}
 	return exec.CommandContext(t.Context(), path, args...)
 }

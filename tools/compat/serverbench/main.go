@@ -1,4 +1,4 @@
-// Command serverbench runs the same clientv3 load alternately on castaway serve and on real etcd. It prints the
+// Command serverbench runs the same clientv3 load on castaway serve and on real etcd. It prints the
 // results in the format that benchstat reads.
 package main
 
@@ -47,22 +47,19 @@ type loadResult struct{ rate, cpu float64 }
 func main() {
 	castaway := flag.String("castaway", "bin/castaway", "the program to measure")
 	etcd := flag.String("etcd", "", "the etcd to compare it with")
-	rounds := flag.Int("rounds", 6, "how often each load runs")
 	span := flag.Duration("for", 3*time.Second, "how long each load runs")
 	large := flag.Bool("large", false, "measure memory and restarts with 1,000,000 keys instead")
 	flag.Parse()
-	for range *rounds {
-		for _, impl := range []implementation{{"etcd", []string{*etcd}}, {"castaway", []string{*castaway, "serve"}}} {
-			var err error
-			if *large {
-				err = measureLarge(impl)
-			} else {
-				err = measureLoads(impl, *span)
-			}
-			if err != nil {
-				fmt.Fprintf(os.Stderr, "serverbench: %s: %v\n", impl.name, err)
-				os.Exit(1)
-			}
+	for _, impl := range []implementation{{"etcd", []string{*etcd}}, {"castaway", []string{*castaway, "serve"}}} {
+		var err error
+		if *large {
+			err = measureLarge(impl)
+		} else {
+			err = measureLoads(impl, *span)
+		}
+		if err != nil {
+			fmt.Fprintf(os.Stderr, "serverbench: %s: %v\n", impl.name, err)
+			os.Exit(1)
 		}
 	}
 }

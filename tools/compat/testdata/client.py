@@ -38,16 +38,16 @@ class Client(unittest.TestCase):
         self.assertTrue(self.client.replace("k", "1", "2"))
         self.assertFalse(self.client.replace("k", "1", "3"))
         t = self.client.transactions
-        succeeded, answers = self.client.transaction(
+        succeeded, responses = self.client.transaction(
             compare=[t.value("k") == "2", t.version("k") > 1, t.create("k") > 0, t.mod("other") == 0],
             success=[t.put("other", "x"), t.get("k"), t.delete("k")],
             failure=[],
         )
         self.assertTrue(succeeded)
-        self.assertEqual(answers[1][0][0], b"2")
-        succeeded, answers = self.client.transaction(compare=[t.version("k") > 0], success=[], failure=[t.get("other")])
+        self.assertEqual(responses[1][0][0], b"2")
+        succeeded, responses = self.client.transaction(compare=[t.version("k") > 0], success=[], failure=[t.get("other")])
         self.assertFalse(succeeded)
-        self.assertEqual(answers[0][0][0], b"x")
+        self.assertEqual(responses[0][0][0], b"x")
 
     def test_watches(self):
         seen, done = [], threading.Event()

@@ -1,0 +1,49 @@
+# The parts of `make bench`. Raw results stay in bin/bench, for comparisons with benchstat.
+
+BENCH ?= .
+# benchstat needs six samples for a confidence interval.
+ROUNDS ?= 6
+
+# $(call measure,COMMAND) runs a command that prints benchmark results ROUNDS times, and summarizes them. Each
+# implementation runs once per round, so they alternate.
+define measure
+	@mkdir -p bin/bench
+	$(Q)for ((round = 0; round < $(ROUNDS); round++)); do ($(1)); done | tee bin/bench/$(@:bench-%=%).txt
+	$(Q)$(BENCHSTAT) -col /impl bin/bench/$(@:bench-%=%).txt
+endef
+
+GO_BENCH = go test -vet=off -run '^$$' -benchmem -timeout 1h
+
+bench-go: $(BENCHSTAT) ## The Go benchmarks (BENCH: a regular expression; ARGS: packages; ROUNDS: samples).
+	$(call measure,$(GO_BENCH) -bench '$(BENCH)' $(or $(ARGS),./...))
+
+bench-wasm: $(BENCHSTAT) ## The checker and the timeline, compiled to wasm.
+	$(call measure,GOOS=js GOARCH=wasm $(GO_BENCH) -exec="'$(CURDIR)/tools/scripts/in-node'" \
+		-bench 'Seek|StepBack|With(out)?Log/clients=(16|64)/.*operations=10000$$' ./linearize/kvcheck ./raftsim/timeline)
+
+bench-web: build ## The playground in Chromium: download, start-up, frame times and memory.
+	@$(NEED_BROWSER)
+	$(Q)$(NPM_WITH_BROWSER) bench
+
+bench-engine: $(WASM) ## The playground's engine in Node: frames, seeks and memory over a simulated hour.
+	node web/e2e/engine.mjs
+
+bench-compat: $(BENCHSTAT) ## The store and the Raft core, compared with etcd's (BENCH: a regular expression).
+	$(call measure,cd tools/compat && $(GO_BENCH) -bench '$(BENCH)' . ./etcdraft)
+
+bench-server: $(BENCHSTAT) bin/compat/castaway bin/compat/etcd ## castaway serve, compared with etcd (ARGS=-large: 1,000,000 keys).
+	$(Q)cd tools/compat && go build -o ../../bin/compat/ ./serverbench
+	$(call measure,cd bin/compat && ./serverbench -castaway ./castaway -etcd ./etcd $(ARGS))
+
+bench-kubernetes: $(BENCHSTAT) kubernetes-programs ## castaway serve and etcd under kube-apiserver.
+	$(call measure,cd tools/compat/kubernetes && go test -count=1 -timeout 1h -run TestCost -cost $(ARGS))
+
+bench-etcdtest: $(BENCHSTAT) ## etcd's client against simulated clusters.
+	$(call measure,cd etcdtest && go test -count=1 -run '^TestSpeed$$' -speed 1)
+
+bench-rafttest: ROUNDS = 1
+bench-rafttest: $(BENCHSTAT) ## Runs per minute, and the time to find each known mistake in a Raft.
+	$(call measure,cd rafttest/internal/rafts && go test -count=1 -timeout 1h -run '^TestSpeed$$' -speed)
+
+bench-bugs: ## How soon the fuzzer finds each known bug: the table of docs/learn/bugs.md.
+	go run ./cmd/castaway fuzz score $(ARGS)

@@ -1,0 +1,55 @@
+# The parts of `make soak`. RUNS replaces the number of runs, seeds or programs of a part.
+
+FUZZTIME ?= 10s
+
+SOAK_TEST = go test -count=1 -timeout 3h
+
+soak-fuzz: ## Run the fuzzer for ten minutes (ARGS: other flags of castaway fuzz).
+	go run ./cmd/castaway fuzz $(or $(ARGS),--for 10m)
+
+soak-campaign: ## Run the fuzzer until interrupted, resuming the campaign in bin/campaign.
+	go build -o bin/castaway-fuzz ./cmd/castaway
+	nice -n 19 bin/castaway-fuzz fuzz --out bin/campaign
+
+soak-go-fuzz: ## Run each native Go fuzz target for FUZZTIME.
+	tools/scripts/fuzz $(FUZZTIME)
+
+soak-stress: ## Run 20,000 simulations with all kinds of faults.
+	$(SOAK_TEST) ./raftsim -run '^TestStressSeeds$$' -seeds $(or $(RUNS),20000)
+
+soak-hashes: ## Compare the hashes of 1,000 runs on 64 bits, on 32 bits and in wasm.
+	tools/scripts/same-hash $(or $(RUNS),1000)
+
+soak-crash: ## Inject 1,000 power failures and disk errors into a server under load.
+	$(SOAK_TEST) ./server -run 'PowerCuts|FailingDisk' -crashes $(or $(RUNS),1000)
+
+soak-etcdtest: ## Run the programs of docs/test/etcd-clients.md with 1,000 seeds each.
+	$(SOAK_TEST) ./etcdtest/programs -castaway.seeds=$(or $(RUNS),1000)
+
+soak-rafttest: ## Run each of our small Rafts with 2,000 seeds, and find every planted mistake.
+	$(SOAK_TEST) ./rafttest/internal/rafts -castaway.seeds=$(or $(RUNS),2000)
+
+soak-compat: ## Run 10,000 random programs on etcd and on our store.
+	cd tools/compat && $(SOAK_TEST) . -v -run '^TestPrograms$$' -rapid.checks=$(or $(RUNS),10000)
+
+soak-v2: ## Compare the v2 API with etcd 3.5 on 1,000 random programs (ARGS=-update records its responses).
+	cd tools/compat && $(SOAK_TEST) . -v -run '^TestV2' -etcd35 -rapid.checks=$(or $(RUNS),1000) $(ARGS)
+
+soak-etcd-raft: ## Fuzz our Raft core, etcd's, and mixed clusters with 1,000 runs per profile.
+	cd tools/compat && $(SOAK_TEST) ./etcdraft -v -run '^TestCampaigns$$' -runs $(or $(RUNS),1000)
+
+soak-kubernetes: kubernetes-programs ## Run a real kube-apiserver on castaway serve and on castaway cluster.
+	cd tools/compat/kubernetes && $(SOAK_TEST) -v $(ARGS)
+
+bin/compat/castaway: FORCE
+	$(Q)go build -o $@ ./cmd/castaway
+
+bin/compat/etcd: FORCE
+	$(Q)cd tools/compat && go build -o ../../$@ go.etcd.io/etcd/server/v3
+
+# The first build of kube-apiserver takes about ten minutes.
+kubernetes-programs: bin/compat/castaway bin/compat/etcd
+	cd tools/compat && go build -o ../../bin/compat/ go.etcd.io/etcd/etcdctl/v3 go.etcd.io/etcd/etcdutl/v3
+	cd tools/compat/kubernetes && go build -o ../../../bin/compat/ \
+		-ldflags "-X k8s.io/component-base/version.gitVersion=$$(go list -m -f '{{.Version}}' k8s.io/kubernetes)" \
+		k8s.io/kubernetes/cmd/kube-apiserver

@@ -1,0 +1,64 @@
+# The parts of `make test`.
+
+test-all:
+	@MAKE="$(MAKE)" CHROMIUM="$(CHROMIUM)" tools/scripts/test
+
+# Property tests get a fixed seed, so that a commit passes every time or never; go test ./... generates new cases.
+# Most tests have small heaps, and a higher GOGC saves them many collections. The timeout only ends a test that hangs.
+GO_TEST := RAPID_SEED=1 go test -vet=off -timeout 30m -exec 'env GOGC=400'
+
+# $(call quick,FLAGS) are flags that reduce the depth of tests, unless COMPLETE is set.
+quick = $(if $(COMPLETE),,$(1))
+
+# Some tests run go test themselves, whose vetting analyzes every dependency first.
+GOFLAGS += $(call quick,-vet=off)
+
+test-go: ## The Go packages that have no part of their own, and the first steps of the guides.
+	$(Q)$(GO_TEST) $(call quick,-short -skip '^Test(TestingPage|Nondeterministic)$$') \
+		$$(go list ./... | grep -Ev '/castaway/(etcdtest|rafttest|fuzz)(/|$$)') ./fuzz/simtest
+
+# The runs of a campaign depend on the number of jobs.
+test-campaign: ## 20,000 fuzz runs with a fixed seed.
+	$(Q)go run ./cmd/castaway fuzz --seeds 20000 --seed 1 --jobs 2 --quiet
+
+test-fuzz: ## The fuzzer and the shrinker.
+	$(Q)$(GO_TEST) -short $(call quick,-skip '^TestShrink(Hidden|EditedMessages)$$') $$(go list ./fuzz/... | grep -v /simtest)
+
+test-install: ## make install, into bin/installed.
+	$(Q)GOBIN="$(CURDIR)/bin/installed" $(MAKE) --no-print-directory install
+	$(Q)bin/installed/castaway --help | grep '^  play '
+
+# The skipped tests are slow and use only one goroutine.
+test-race: ## The concurrent packages, with the race detector.
+	@$(NEED) "the race detector" gcc gcc libc6-dev
+	$(Q)$(GO_TEST) -race -skip '^Test(Readme|RepairEveryDamage|RoundTripOf.*|PlantedCheckerBugs)$$|^TestScripts$$/^fuzz-(shrink|resume)$$' \
+		./cmd/... ./server ./server/api ./server/apiv2 ./linearize/model
+	$(Q)$(GO_TEST) -race ./linearize ./linearize/{kvcheck,crosscheck} -rapid.checks=10
+
+test-hashes: ## Equal hashes on 64 bits, on 32 bits and in wasm.
+	$(Q)tools/scripts/same-hash 20
+
+test-compat: ## The store, the server and the Raft core, compared with etcd's.
+	@[ -z "$(COMPLETE)" ] || SKIPPED_FILE= $(NEED) "testing etcd's client for Python" python3-etcd3 || true # only Debian has it
+	@[ -z "$(COMPLETE)" ] || SKIPPED_FILE= $(NEED) "testing the v2 API with Python" python3-etcd || true
+	@$(NEED) "testing the v2 API with curl" curl || true # the tests skip it
+	$(Q)cd tools/compat && RAPID_CHECKS=300 $(GO_TEST) $(call quick,-short -skip '^TestMigration$$') . ./etcdraft
+
+test-etcdtest: ## etcd clients against simulated clusters with faults.
+	$(Q)$(GO_TEST) -short ./etcdtest/...
+
+test-rafttest: ## Small Rafts with and without known mistakes.
+	$(Q)$(GO_TEST) -short $(call quick,-skip '^TestGrade$$|^TestExamples$$/service|^TestMistakes$$/^(channels|peers)$$') \
+		./rafttest/...
+
+test-web: $(PAGE) ## The playground's types, unit tests and build.
+	$(NPM) run --silent typecheck
+	$(NPM) run --silent test
+
+test-e2e: build site ## The playground in Chromium (CHROMIUM: its path; ARGS: for playwright test).
+	@$(NEED_BROWSER)
+	$(Q)$(NPM_WITH_BROWSER) e2e -- $(ARGS)
+
+test-e2e-main: override ARGS += --grep @main
+test-e2e-main: test-e2e ## The playground's main functions in Chromium.
+	@true
