@@ -61,7 +61,8 @@ const maxResponseRounds = 4
 // disturbsCluster reports whether an action can make a correct cluster lose or delay a request.
 func disturbsCluster(a action.Action) bool {
 	switch a.(type) {
-	case action.Invoke, action.StartWatch, action.StopWatch, action.RequestProgress, action.SaveSnapshot, action.Settle, action.EndFaults:
+	case action.Invoke, action.StartWatch, action.StopWatch, action.RequestProgress, action.SaveSnapshot,
+		action.Settle, action.EndFaults:
 		return false
 	case action.Timeout: // see excusePending
 		return false

@@ -182,7 +182,8 @@ func (w *World) sendRequest(i int, kind trace.Kind) {
 	e.Member = op.Member
 	w.record.SetOp(c.op, op)
 	w.emit(e)
-	w.sendToMember(c, op.Member, scheduledEvent{kind: doRequest, client: i, number: uint64(newAttempt(c.op, op.Retries))})
+	current := newAttempt(c.op, op.Retries)
+	w.sendToMember(c, op.Member, scheduledEvent{kind: doRequest, client: i, number: uint64(current)})
 	w.setTimer(&c.timer, w.now+w.config.Clients[i].Timeout, scheduledEvent{kind: doTimeout, client: i})
 }
 
@@ -224,7 +225,9 @@ func (w *World) deliverRequest(x scheduledEvent) {
 	if h.postponeIfSuspended(x) {
 		return
 	}
-	e := trace.Event{Kind: trace.OpArrived, Member: x.member, Client: op.Name, Op: a.op(), Request: op.Request, Sent: x.sent}
+	e := trace.Event{
+		Kind: trace.OpArrived, Member: x.member, Client: op.Name, Op: a.op(), Request: op.Request, Sent: x.sent,
+	}
 	if h.replica == nil {
 		e.Cause = trace.CauseDown
 		w.emit(e)
@@ -251,7 +254,11 @@ func (w *World) sendReply(member raft.ID, r replica.Reply) {
 	a := attempt(r.Ticket - 1)
 	w.responses.remove(a)
 	x := scheduledEvent{
-		kind: doReply, client: w.record.Op(a.op()).Client, incarnation: w.host(member).incarnation, number: uint64(a), reply: &reply{r.Response, r.Err},
+		kind:        doReply,
+		client:      w.record.Op(a.op()).Client,
+		incarnation: w.host(member).incarnation,
+		number:      uint64(a),
+		reply:       &reply{r.Response, r.Err},
 	}
 	w.sendToClient(member, x)
 	w.applyResponseFault(&w.clients[x.client], a)
@@ -265,7 +272,8 @@ func (w *World) breakConnections(id raft.ID) {
 			continue
 		}
 		if op := w.record.Op(c.op); op.Member == id {
-			w.sendToClient(id, scheduledEvent{kind: doConnectionLost, client: i, number: uint64(newAttempt(c.op, op.Retries))})
+			current := newAttempt(c.op, op.Retries)
+			w.sendToClient(id, scheduledEvent{kind: doConnectionLost, client: i, number: uint64(current)})
 		}
 	}
 }
@@ -277,15 +285,19 @@ func (w *World) receiveReply(x scheduledEvent) {
 	}
 	number := attempt(x.number).op()
 	op := w.record.Op(number)
-	e := trace.Event{Kind: trace.OpCompleted, Member: x.from, Client: op.Name, Op: number, Request: op.Request, Sent: x.sent}
-	op.Outcome, op.Response, op.Err, op.Incarnation = linearize.Answered, x.reply.response, x.reply.err, uint64(x.incarnation)
+	e := trace.Event{
+		Kind: trace.OpCompleted, Member: x.from, Client: op.Name, Op: number, Request: op.Request, Sent: x.sent,
+	}
+	op.Outcome, op.Response, op.Err = linearize.Answered, x.reply.response, x.reply.err
+	op.Incarnation = uint64(x.incarnation)
 	if op.Err != nil {
 		e.Kind, op.Outcome = trace.OpRefused, linearize.Refused
 	}
 	e.Response, e.Err = op.Response, op.Err
 	if w.clients[op.Client].isManual {
 		manual := &w.clients[op.Client].manual
-		e.Manual, e.Ranged, e.JSON, e.FailedCompares = true, manual.Ranged, manual.JSON, w.failedCompares(op.Request, op.Response)
+		e.Manual, e.Ranged, e.JSON = true, manual.Ranged, manual.JSON
+		e.FailedCompares = w.failedCompares(op.Request, op.Response)
 		w.queueFollowUps(&w.clients[op.Client], op)
 	}
 	w.endAttempt(number, op, e)
@@ -362,9 +374,11 @@ func (w *World) mayRetry(op record.Op) bool {
 // store itself is final.
 func isTransient(op record.Op) bool {
 	var notLeader *replica.NotLeaderError
-	return op.Outcome == linearize.Unknown || errors.Is(op.Err, ErrConnectionRefused) || errors.As(op.Err, &notLeader) ||
+	return op.Outcome == linearize.Unknown || errors.Is(op.Err, ErrConnectionRefused) ||
+		errors.As(op.Err, &notLeader) ||
 		errors.Is(op.Err, kv.ErrNoLeader) || errors.Is(op.Err, kv.ErrLeaderChanged) ||
-		errors.Is(op.Err, kv.ErrTimeout) || errors.Is(op.Err, kv.ErrDeadlineExceeded) || errors.Is(op.Err, replica.ErrTransferring) || errors.Is(op.Err, replica.ErrTooManyRequests)
+		errors.Is(op.Err, kv.ErrTimeout) || errors.Is(op.Err, kv.ErrDeadlineExceeded) ||
+		errors.Is(op.Err, replica.ErrTransferring) || errors.Is(op.Err, replica.ErrTooManyRequests)
 }
 
 // retryLater schedules another attempt of the current operation.

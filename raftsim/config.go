@@ -1,6 +1,7 @@
 package raftsim
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -95,8 +96,13 @@ type Rules struct {
 // StandardRules returns the correct rules.
 func StandardRules() Rules {
 	return Rules{
-		Raft: raft.StandardRules(), Replica: replica.StandardRules(), Wal: wal.StandardRules(),
-		Lease: lease.StandardRules(), Watch: watch.StandardRules(), Client: ClientRules{mayRetry, mustRead}, Host: HostRules{trustsDisk},
+		Raft:    raft.StandardRules(),
+		Replica: replica.StandardRules(),
+		Wal:     wal.StandardRules(),
+		Lease:   lease.StandardRules(),
+		Watch:   watch.StandardRules(),
+		Client:  ClientRules{mayRetry, mustRead},
+		Host:    HostRules{trustsDisk},
 	}
 }
 
@@ -137,13 +143,22 @@ type Snapshots struct {
 // data center.
 func DefaultConfig(members int) Config {
 	return Config{
-		Members:   members,
-		Options:   raft.EtcdOptions(),
-		Rules:     StandardRules(),
-		Batch:     64,
-		Timing:    Timing{Election: unit.Range{Min: 150 * unit.Millisecond, Max: 300 * unit.Millisecond}, Heartbeat: 50 * unit.Millisecond},
-		Network:   action.Link{Latency: action.Latency{Range: unit.Range{Min: 1 * unit.Millisecond, Max: 5 * unit.Millisecond}}, Reorder: unit.Always},
-		Disk:      Disk{Write: unit.Range{Min: 10 * unit.Microsecond, Max: 50 * unit.Microsecond}, Sync: unit.Range{Min: 500 * unit.Microsecond, Max: 2 * unit.Millisecond}},
+		Members: members,
+		Options: raft.EtcdOptions(),
+		Rules:   StandardRules(),
+		Batch:   64,
+		Timing: Timing{
+			Election:  unit.Range{Min: 150 * unit.Millisecond, Max: 300 * unit.Millisecond},
+			Heartbeat: 50 * unit.Millisecond,
+		},
+		Network: action.Link{
+			Latency: action.Latency{Range: unit.Range{Min: 1 * unit.Millisecond, Max: 5 * unit.Millisecond}},
+			Reorder: unit.Always,
+		},
+		Disk: Disk{
+			Write: unit.Range{Min: 10 * unit.Microsecond, Max: 50 * unit.Microsecond},
+			Sync:  unit.Range{Min: 500 * unit.Microsecond, Max: 2 * unit.Millisecond},
+		},
 		Snapshots: Snapshots{Every: 1000, Keep: 100, Chunk: 64 << 10},
 	}
 }
@@ -157,7 +172,8 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("batch: %d is not between 1 and %d", c.Batch, MaxBatch)
 	}
 	if c.Timing.Heartbeat < MinHeartbeat || c.Timing.Heartbeat >= c.Timing.Election.Min {
-		return fmt.Errorf("timing: the heartbeat interval must be at least 1ms and less than the shortest election timeout")
+		return errors.New(
+			"timing: the heartbeat interval must be at least 1ms and less than the shortest election timeout")
 	}
 	if c.Clocks.Offset < 0 || c.Clocks.Offset > unit.MaxDuration {
 		return fmt.Errorf("clocks offset: %d ns is not between 0 and 1 h", c.Clocks.Offset)
@@ -166,7 +182,8 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("clocks drift: %d millionths are not between 0 and %d", c.Clocks.Drift, unit.MaxDrift)
 	}
 	if s := c.Snapshots; s.Every < 0 || s.Keep < 0 || s.Chunk < 1 {
-		return fmt.Errorf("snapshots: every %d, keep %d, chunk %d: they must be at least 0, 0 and 1", s.Every, s.Keep, s.Chunk)
+		return fmt.Errorf("snapshots: every %d, keep %d, chunk %d: they must be at least 0, 0 and 1",
+			s.Every, s.Keep, s.Chunk)
 	}
 	if c.CorruptCheckTime < 0 || c.CorruptCheckTime > unit.MaxDuration {
 		return fmt.Errorf("corrupt-check-time: %d ns is not between 0 and 1 h", c.CorruptCheckTime)

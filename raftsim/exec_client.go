@@ -151,7 +151,8 @@ func (w *World) execRequestFault(a action.RequestFault) trace.Cause {
 func (w *World) clientWithNewestOp(name string) int {
 	found := -1
 	for i := range w.clients {
-		if op := w.clients[i].op; op >= 0 && (name == "" || trace.IsConnectionOf(w.config.Clients[i].Name, name)) && (found < 0 || op > w.clients[found].op) {
+		selected := name == "" || trace.IsConnectionOf(w.config.Clients[i].Name, name)
+		if op := w.clients[i].op; op >= 0 && selected && (found < 0 || op > w.clients[found].op) {
 			found = i
 		}
 	}
@@ -193,7 +194,8 @@ func (w *World) execDisconnect(a action.Disconnect) trace.Cause {
 	c := &w.clients[i]
 	w.traceAction(a)
 	if c.op >= 0 && !c.backingOff {
-		w.handleClientEvent(scheduledEvent{kind: doConnectionLost, client: i, number: uint64(newAttempt(c.op, w.record.Op(c.op).Retries))})
+		current := newAttempt(c.op, w.record.Op(c.op).Retries)
+		w.handleClientEvent(scheduledEvent{kind: doConnectionLost, client: i, number: uint64(current)})
 	}
 	if number := c.watcher.stream; number != 0 {
 		w.sendToMember(c, c.endpoint, scheduledEvent{kind: doWatchClose, client: i, number: number})

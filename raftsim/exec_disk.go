@@ -56,14 +56,17 @@ func (w *World) execWipe(a action.Wipe) trace.Cause {
 // onDisk traces a disk action with its target resolved, and calls do for that member.
 func (w *World) onDisk(t action.Target, a action.Action, do func(*host)) trace.Cause {
 	return w.onMember(t, func(h *host) trace.Cause {
-		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: action.Retarget(a, func(action.Target) action.Target { return action.Target(h.id) })})
+		resolved := action.Retarget(a, func(action.Target) action.Target { return action.Target(h.id) })
+		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: resolved})
 		do(h)
 		return trace.NoCause
 	})
 }
 
 func (w *World) execFlipBit(a action.FlipBit) trace.Cause {
-	return w.damageByte(a.Member, a, a.Part, a.FromEnd, func(h *host, name string, at int64) { h.storage.FlipBit(name, 8*at) })
+	return w.damageByte(a.Member, a, a.Part, a.FromEnd, func(h *host, name string, at int64) {
+		h.storage.FlipBit(name, 8*at)
+	})
 }
 
 func (w *World) execUnreadableSector(a action.UnreadableSector) trace.Cause {
@@ -73,7 +76,9 @@ func (w *World) execUnreadableSector(a action.UnreadableSector) trace.Cause {
 }
 
 // damageByte applies do to one byte of a part of the disk.
-func (w *World) damageByte(t action.Target, a action.Action, part action.DiskPart, fromEnd int64, do func(h *host, name string, at int64)) trace.Cause {
+func (w *World) damageByte(
+	t action.Target, a action.Action, part action.DiskPart, fromEnd int64, do func(h *host, name string, at int64),
+) trace.Cause {
 	h := w.resolveTarget(t)
 	if h == nil {
 		return missingTargetCause(t)
@@ -89,7 +94,8 @@ func (w *World) damageByte(t action.Target, a action.Action, part action.DiskPar
 	at := size - 1 - fromEnd
 	if fromEnd < 0 {
 		h.damageChoices++
-		at = int64(w.rng.Choose(random.Key{Purpose: random.DamageOffset, From: uint16(h.id), Ordinal: h.damageChoices}, uint64(size)))
+		key := random.Key{Purpose: random.DamageOffset, From: uint16(h.id), Ordinal: h.damageChoices}
+		at = int64(w.rng.Choose(key, uint64(size)))
 	}
 	if at < 0 {
 		return trace.CauseEmpty
@@ -112,7 +118,8 @@ func (w *World) execRevertDisk(a action.RevertDisk) trace.Cause {
 		case h.fatalErr != nil:
 			return trace.CauseDead
 		}
-		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: action.RevertDisk{Member: action.Target(h.id)}})
+		a.Member = action.Target(h.id)
+		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: a})
 		if h.replica != nil {
 			w.stopMember(h)
 		}
@@ -134,7 +141,8 @@ func (w *World) execCorruptValue(a action.CorruptValue) trace.Cause {
 		case !h.replica.Store().Corrupt(a.Key):
 			return trace.CauseEmpty
 		}
-		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: action.CorruptValue{Member: action.Target(h.id), Key: a.Key}})
+		a.Member = action.Target(h.id)
+		w.emit(trace.Event{Kind: trace.ActionDone, Member: h.id, Action: a})
 		w.allowBeyondModel(h, "a value in its store was corrupted")
 		w.safety.SetStoresMayDiffer(true)
 		w.stepMember(h, replica.TakeSnapshot{})

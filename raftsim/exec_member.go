@@ -143,7 +143,8 @@ func (w *World) execSetWallClock(a action.SetWallClock) trace.Cause {
 // support of a lease early, and backward, it extends the leader's lease (thesis §6.4.1).
 func (w *World) setClock(h *host, rate int64, by unit.Time) trace.Cause {
 	drifts := by != 0 || 2*rate > w.config.Clocks.Drift || -2*rate > w.config.Clocks.Drift
-	if drifts && w.config.Options.LeaseRead && !w.allowBeyondModel(h, "its clock error exceeds what lease reads allow") {
+	if drifts && w.config.Options.LeaseRead &&
+		!w.allowBeyondModel(h, "its clock error exceeds what lease reads allow") {
 		return trace.CauseBeyondModel
 	}
 	if by != 0 {

@@ -20,7 +20,8 @@ func (w *World) execPartition(a action.Partition) trace.Cause {
 
 func (w *World) execMultiPartition(a action.MultiPartition) trace.Cause {
 	for i, part := range a.Parts[:len(a.Parts)-1] {
-		if cause := w.execPartition(action.Partition{A: part, B: slices.Concat(a.Parts[i+1:]...)}); cause != trace.NoCause {
+		rest := slices.Concat(a.Parts[i+1:]...)
+		if cause := w.execPartition(action.Partition{A: part, B: rest}); cause != trace.NoCause {
 			return cause
 		}
 	}
@@ -38,7 +39,7 @@ func (w *World) execHeal(a action.Heal) trace.Cause {
 
 func (w *World) execBridge(a action.Bridge) trace.Cause {
 	return w.onMember(a.Member, func(h *host) trace.Cause {
-		others := slices.DeleteFunc(w.targetsOf(network.Everyone), func(t action.Target) bool { return t == action.Target(h.id) })
+		others := w.targetsOf(network.Everyone &^ (1 << h.id))
 		w.traceAction(action.Bridge{Member: action.Target(h.id)})
 		return w.execPartition(action.Partition{A: others[:len(others)/2], B: others[len(others)/2:]})
 	})

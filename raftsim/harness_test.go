@@ -13,8 +13,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/unit"
 )
 
-// whyNotConverged returns why the cluster has not converged yet, or "" if it has a leader, all members are equal, and all
-// clients have finished.
+// whyNotConverged returns why the cluster has not converged yet, or "" if it has a leader, all members are equal, and
+// all clients have finished.
 func whyNotConverged(w *World) string {
 	leader := w.Leader()
 	if leader == 0 {

@@ -150,10 +150,18 @@ func (w *World) startMember(h *host) {
 	h.incarnation++
 	h.replica, h.offlineCore, h.paused = r, nil, false
 	h.role, h.term = raft.Follower, r.Node().Term()
-	w.emit(trace.Event{Kind: trace.MemberStarted, Member: h.id, Term: h.term, Index: r.Node().Last().Index, N: uint64(h.incarnation)})
+	w.emit(trace.Event{
+		Kind: trace.MemberStarted, Member: h.id, Term: h.term, Index: r.Node().Last().Index, N: uint64(h.incarnation),
+	})
 	lostData := report.Loss != nil || report.SnapshotErr != nil
 	if lostData {
-		w.emit(trace.Event{Kind: trace.DataLossDetected, Member: h.id, Term: report.Lost.Term, Index: report.Lost.Index, Err: report.SnapshotErr})
+		w.emit(trace.Event{
+			Kind:   trace.DataLossDetected,
+			Member: h.id,
+			Term:   report.Lost.Term,
+			Index:  report.Lost.Index,
+			Err:    report.SnapshotErr,
+		})
 	}
 	w.reportViolation(w.safety.Started(h.id, r.Node(), lostData))
 	w.stepMember(h, replica.Wake{})
@@ -220,7 +228,9 @@ func (w *World) stepMember(h *host, in replica.Input) {
 	}
 	w.traceRoleChange(h)
 	if s := e.Installed; s != nil {
-		w.emit(trace.Event{Kind: trace.SnapshotInstalled, Member: h.id, Term: s.Last.Term, Index: s.Last.Index, N: s.Size})
+		w.emit(trace.Event{
+			Kind: trace.SnapshotInstalled, Member: h.id, Term: s.Last.Term, Index: s.Last.Index, N: s.Size,
+		})
 		w.responses.excusePending()
 		w.reportViolation(w.safety.SnapshotInstalled(h.id, s.Last.Index))
 	}
@@ -276,7 +286,9 @@ func (w *World) traceRoleChange(h *host) {
 	w.reportViolation(w.safety.RoleChanged(h.id, n.Role(), n.Term()))
 	h.role, h.term = n.Role(), n.Term()
 	w.responses.excusePending()
-	e := trace.Event{Kind: trace.RoleChanged, Member: h.id, Term: h.term, Role: h.role, Before: before, Index: n.Last().Index}
+	e := trace.Event{
+		Kind: trace.RoleChanged, Member: h.id, Term: h.term, Role: h.role, Before: before, Index: n.Last().Index,
+	}
 	if h.role == raft.Leader && !w.config.Options.NoOp {
 		e.N = uint64(n.Last().Index - n.Commit())
 	}

@@ -51,7 +51,9 @@ func (o *operator) adds(id raft.ID) bool {
 
 // removes reports whether a change that is not complete removes a member.
 func (o *operator) removes(id raft.ID) bool {
-	return slices.ContainsFunc(o.changes, func(a action.Reconfigure) bool { return slices.Contains(a.Remove, action.Target(id)) })
+	return slices.ContainsFunc(o.changes, func(a action.Reconfigure) bool {
+		return slices.Contains(a.Remove, action.Target(id))
+	})
 }
 
 // committedMembers returns the members of the newest committed configuration.
@@ -66,7 +68,9 @@ func (w *World) membersAfter(a action.Reconfigure) int {
 				members = append(members, id)
 			}
 		}
-		members = slices.DeleteFunc(members, func(id raft.ID) bool { return slices.Contains(x.Remove, action.Target(id)) })
+		members = slices.DeleteFunc(members, func(id raft.ID) bool {
+			return slices.Contains(x.Remove, action.Target(id))
+		})
 	}
 	return len(members)
 }
@@ -120,7 +124,8 @@ func (w *World) isChangePending() bool {
 func (w *World) dropSupersededChange() {
 	o := &w.operator
 	for i, a := range o.changes[1:] {
-		if slices.ContainsFunc(w.safety.Config().Promoting, func(id raft.ID) bool { return slices.Contains(a.Remove, action.Target(id)) }) {
+		isRemoved := func(id raft.ID) bool { return slices.Contains(a.Remove, action.Target(id)) }
+		if slices.ContainsFunc(w.safety.Config().Promoting, isRemoved) {
 			w.emit(trace.Event{Kind: trace.ActionSkipped, Action: o.changes[0], Cause: trace.CauseSuperseded})
 			if len(a.Add) > 0 {
 				a.Remove = slices.Concat(a.Remove, o.changes[0].Remove)
@@ -195,7 +200,11 @@ func plural(n int, one, many string) string {
 // toChange converts an action whose targets are resolved to the request for the leader.
 func toChange(a action.Reconfigure) replica.Change {
 	return replica.Change{
-		Add: toIDs(a.Add), AddVoter: toIDs(a.AddVoter), AddLearner: toIDs(a.AddLearner), Promote: toIDs(a.Promote), Remove: toIDs(a.Remove),
+		Add:        toIDs(a.Add),
+		AddVoter:   toIDs(a.AddVoter),
+		AddLearner: toIDs(a.AddLearner),
+		Promote:    toIDs(a.Promote),
+		Remove:     toIDs(a.Remove),
 	}
 }
 
@@ -266,7 +275,8 @@ func (w *World) execReconfigure(a action.Reconfigure) trace.Cause {
 			return w.duplicateMemberCause(raft.ID(t))
 		}
 	}
-	if n := w.membersAfter(a); n > action.MaxMembers && n > len(w.committedMembers()) { // a canceled change may have left extra members
+	// A canceled change may have left too many members, so only growth is rejected.
+	if n := w.membersAfter(a); n > action.MaxMembers && n > len(w.committedMembers()) {
 		return trace.CauseTooMany
 	}
 	a.Remove = slices.Clone(a.Remove)

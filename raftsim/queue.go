@@ -168,7 +168,9 @@ func (q *queue) remove(matches func(*scheduledEvent) bool) []timedEvent {
 			found = append(found, k)
 		}
 	}
-	slices.SortFunc(found, func(a, b heapKey) int { return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.order, b.order)) })
+	slices.SortFunc(found, func(a, b heapKey) int {
+		return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.order, b.order))
+	})
 	var list []timedEvent
 	for _, k := range found {
 		list = append(list, timedEvent{k.at, q.arena[k.slot()]})

@@ -35,13 +35,16 @@ func (w *World) createCluster(members raft.Configuration, kept raft.Index) {
 	first, before := members.Voters[0], w.safety.CommitIndex()
 	w.safety.NewCluster(members, kept, w.host(first).offlineCore.Snapshot().Last.Index)
 	lostOps := w.record.DiscardAfter(kept, w.now)
-	w.emit(trace.Event{Kind: trace.ClusterCreated, Member: first, Index: kept, N: uint64(len(lostOps)), Members: &members})
+	w.emit(trace.Event{
+		Kind: trace.ClusterCreated, Member: first, Index: kept, N: uint64(len(lostOps)), Members: &members,
+	})
 	for _, number := range lostOps {
 		op := w.record.Op(number)
 		w.emit(trace.Event{Kind: trace.OpLost, Member: first, Client: op.Name, Op: number, Request: op.Request})
 	}
 	if kept < before {
-		w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s restarted without the entries committed after index %d", raft.Names(members.Voters), kept))
+		w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s restarted without the entries committed after index %d",
+			raft.Names(members.Voters), kept))
 	}
 	for _, a := range w.operator.changes {
 		w.emit(trace.Event{Kind: trace.ActionSkipped, Action: a, Cause: trace.CauseNewCluster})
@@ -95,7 +98,8 @@ func (w *World) execSaveSnapshot(a action.SaveSnapshot) trace.Cause {
 		_ = h.replica.Machine().Save(&state) // writing to memory can't fail
 		b := backup{name: a.Name, last: raft.Position{Term: h.term, Index: h.replica.Applied()}, state: state.String()}
 		b.digest = w.safety.CommittedDigest(b.last.Index)
-		w.backups = append(slices.DeleteFunc(slices.Clone(w.backups), func(old backup) bool { return old.name == a.Name }), b)
+		others := slices.DeleteFunc(slices.Clone(w.backups), func(old backup) bool { return old.name == a.Name })
+		w.backups = slices.Concat(others, []backup{b})
 		return trace.NoCause
 	})
 }
@@ -130,7 +134,8 @@ func (w *World) execRestoreSnapshot(a action.RestoreSnapshot) trace.Cause {
 func (w *World) restoreBackup(b *backup, members raft.Configuration, bump kv.Revision) {
 	var file strings.Builder
 	cluster := replica.Backup{Last: b.last, Members: members, Bump: bump}
-	name, log, err := cluster.Restore(w.replicaConfig(w.host(members.Voters[0])).Machine, strings.NewReader(b.state), &file)
+	config := w.replicaConfig(w.host(members.Voters[0]))
+	name, log, err := cluster.Restore(config.Machine, strings.NewReader(b.state), &file)
 	if err != nil {
 		panic("raftsim: " + err.Error()) // the state was saved by a member, and can't be damaged
 	}
@@ -139,7 +144,8 @@ func (w *World) restoreBackup(b *backup, members raft.Configuration, bump kv.Rev
 	}
 	w.createCluster(members, b.last.Index)
 	if bump > 0 { // the checkers can't account for the jump in revisions
-		w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s restarted with a revision that is %d higher", raft.Names(members.Voters), bump))
+		w.excuse = cmp.Or(w.excuse, fmt.Sprintf("%s restarted with a revision that is %d higher",
+			raft.Names(members.Voters), bump))
 	}
 	for _, id := range members.Voters {
 		w.startMember(w.host(id))

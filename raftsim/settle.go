@@ -72,8 +72,11 @@ func (w *World) endMemberFaults(h *host) {
 // called repeatedly, because an earlier change may still add a dead member to the
 // configuration.
 func (w *World) replaceIfDead(h *host) {
-	if h.fatalErr != nil && !w.operator.removes(h.id) && w.safety.Config().IsMember(h.id) && len(w.hosts) < action.MaxIDs {
-		w.execReconfigure(action.Reconfigure{Add: []action.Target{action.Target(len(w.hosts) + 1)}, Remove: []action.Target{action.Target(h.id)}})
+	if h.fatalErr != nil && !w.operator.removes(h.id) && w.safety.Config().IsMember(h.id) &&
+		len(w.hosts) < action.MaxIDs {
+		w.execReconfigure(action.Reconfigure{
+			Add: []action.Target{action.Target(len(w.hosts) + 1)}, Remove: []action.Target{action.Target(h.id)},
+		})
 	}
 }
 
@@ -115,12 +118,14 @@ func (w *World) proposeNoOp() {
 func (w *World) hasIntactQuorum() bool {
 	var intact []raft.ID
 	for i := range w.hosts {
-		if h := &w.hosts[i]; h.replica != nil && !w.isAbandoned(h) && h.replica.Node().State().Lost == (raft.Position{}) {
+		h := &w.hosts[i]
+		if h.replica != nil && !w.isAbandoned(h) && h.replica.Node().State().Lost == (raft.Position{}) {
 			intact = append(intact, h.id)
 		}
 	}
 	for i := range w.hosts {
-		if n := w.hosts[i].core(); n != nil && !w.hosts[i].isRemoved() && !w.isAbandoned(&w.hosts[i]) && !safety.IsQuorum(intact, n.Members()) {
+		h := &w.hosts[i]
+		if n := h.core(); n != nil && !h.isRemoved() && !w.isAbandoned(h) && !safety.IsQuorum(intact, n.Members()) {
 			return false
 		}
 	}

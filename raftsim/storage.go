@@ -110,8 +110,9 @@ func (w *World) onSnapshotSaved(x scheduledEvent) {
 		v.Detail += w.describeSnapshotMismatch(h, x.snapshot)
 		w.reportViolation(v)
 	}
-	w.emit(trace.Event{Kind: trace.SnapshotSaved, Member: h.id, Term: x.snapshot.Last.Term, Index: x.snapshot.Last.Index, N: x.snapshot.Size})
-	w.stepMember(h, replica.SnapshotSaved{Index: x.snapshot.Last.Index, Size: x.snapshot.Size, Checksum: x.snapshot.Checksum})
+	s := x.snapshot
+	w.emit(trace.Event{Kind: trace.SnapshotSaved, Member: h.id, Term: s.Last.Term, Index: s.Last.Index, N: s.Size})
+	w.stepMember(h, replica.SnapshotSaved{Index: s.Last.Index, Size: s.Size, Checksum: s.Checksum})
 }
 
 // onSnapshotReceived handles the end of the sync of a snapshot from the leader.
@@ -165,7 +166,9 @@ func (w *World) powerLoss(h *host, torn bool) {
 	var kept func(i, n int) int
 	if torn {
 		kept = func(i, n int) int {
-			k := random.Key{Purpose: random.TornWrite, From: uint16(h.id), Term: uint64(h.incarnation), Ordinal: uint64(i)}
+			k := random.Key{
+				Purpose: random.TornWrite, From: uint16(h.id), Term: uint64(h.incarnation), Ordinal: uint64(i),
+			}
 			return n - int(w.rng.Choose(k, uint64(n)+1))
 		}
 	}

@@ -93,8 +93,10 @@ func (w *World) describeResultMismatch(h *host, a *replica.AppliedEntry) string 
 	command, ok := a.Request.(kv.CommandRequest)
 	for i := 0; ok && i < w.record.NumOps(); i++ {
 		op := w.record.Op(i)
-		if mine, other := commandResult(a.Response), commandResult(op.Effect.Response); op.Effect.Index == a.Position.Index && mine != other {
-			return fmt.Sprintf("the state machine of %s responds to %q at index %d with %q, but another member's responded with %q",
+		mine, other := commandResult(a.Response), commandResult(op.Effect.Response)
+		if op.Effect.Index == a.Position.Index && mine != other {
+			return fmt.Sprintf("the state machine of %s responds to %q at index %d with %q, "+
+				"but another member's responded with %q",
 				raft.Name(h.id), command.Command, a.Position.Index, mine, other)
 		}
 	}
@@ -109,7 +111,8 @@ func (w *World) checkUserState(id, other raft.ID) {
 		return
 	}
 	if x, y := a.Machine().User().Save(), b.Machine().User().Save(); x != y {
-		w.violate("StateMachineSafety", []raft.ID{id, other}, "after index %d of the log, the state machine of %s saves %q, that of %s %q",
+		w.violate("StateMachineSafety", []raft.ID{id, other},
+			"after index %d of the log, the state machine of %s saves %q, that of %s %q",
 			a.Applied(), raft.Name(id), x, raft.Name(other), y)
 	}
 }

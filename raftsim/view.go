@@ -41,13 +41,22 @@ type MemberView struct {
 func (w *World) Member(id raft.ID) MemberView {
 	h := w.host(id)
 	v := MemberView{
-		DiskBytes: h.storage.Size(), UnsyncedBytes: h.storage.Unsynced(), Isolated: w.isIsolated(id),
-		Absent: h.absent, Paused: h.paused, Dead: h.fatalErr != nil, Removed: !h.absent && !w.safety.Config().IsMember(id),
-		Clock: h.clock.rawReading(w.now), ClockRate: h.clock.rate, DeadReason: h.fatalErr, Disk: DiskView{max(1, h.diskSlowdown), h.storage.Faults()},
+		DiskBytes:     h.storage.Size(),
+		UnsyncedBytes: h.storage.Unsynced(),
+		Isolated:      w.isIsolated(id),
+		Absent:        h.absent,
+		Paused:        h.paused,
+		Dead:          h.fatalErr != nil,
+		Removed:       !h.absent && !w.safety.Config().IsMember(id),
+		Clock:         h.clock.rawReading(w.now),
+		ClockRate:     h.clock.rate,
+		DeadReason:    h.fatalErr,
+		Disk:          DiskView{max(1, h.diskSlowdown), h.storage.Faults()},
 	}
 	if n := h.core(); n != nil {
 		v.State = n.State()
-		v.TimerFrom, v.TimerUntil = time.Duration(h.clock.toWorldTime(v.TimerFrom)), time.Duration(h.clock.toWorldTime(v.TimerUntil))
+		v.TimerFrom = time.Duration(h.clock.toWorldTime(v.TimerFrom))
+		v.TimerUntil = time.Duration(h.clock.toWorldTime(v.TimerUntil))
 	}
 	v.ID = id
 	if r := h.replica; r != nil {
@@ -111,7 +120,9 @@ func (w *World) Links() []LinkView {
 	var list []LinkView
 	for _, from := range w.MemberIDs() {
 		for _, to := range w.MemberIDs() {
-			v := LinkView{From: from, To: to, Link: w.network.Override(from, to), FlapPeriod: w.network.FlapPeriod(from, to)}
+			v := LinkView{
+				From: from, To: to, Link: w.network.Override(from, to), FlapPeriod: w.network.FlapPeriod(from, to),
+			}
 			if v.Link != nil || v.FlapPeriod > 0 {
 				list = append(list, v)
 			}
@@ -223,7 +234,11 @@ func (w *World) fillClientMessage(f *MessageView, x *scheduledEvent) {
 func (w *World) fillStreamMessage(f *MessageView, x *scheduledEvent) {
 	f.Stream, f.Client, f.WatchResponse = x.number, w.config.Clients[x.client].Name, x.response
 	f.StreamKind = map[scheduledKind]StreamMessageKind{
-		doWatchCreate: StreamOpen, doWatchCredit: StreamCredit, doWatchProgress: StreamProgress, doWatchClose: StreamClose, doWatchResponse: StreamResponse,
+		doWatchCreate:   StreamOpen,
+		doWatchCredit:   StreamCredit,
+		doWatchProgress: StreamProgress,
+		doWatchClose:    StreamClose,
+		doWatchResponse: StreamResponse,
 	}[x.kind]
 	if x.kind == doWatchResponse {
 		f.Lost = w.clients[x.client].watcher.stream != x.number

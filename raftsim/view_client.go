@@ -39,8 +39,15 @@ type ClientView struct {
 func (w *World) Client(i int) ClientView {
 	c := &w.clients[i]
 	v := ClientView{
-		Name: w.config.Clients[i].Name, Member: c.endpoint, Op: c.op, Queued: len(c.queued),
-		LastOp: c.lastOpPlusOne - 1, PausedUntil: c.pause.until, Claim: w.claimOf(c), Stream: c.watcher.stream, Next: c.watcher.next,
+		Name:        w.config.Clients[i].Name,
+		Member:      c.endpoint,
+		Op:          c.op,
+		Queued:      len(c.queued),
+		LastOp:      c.lastOpPlusOne - 1,
+		PausedUntil: c.pause.until,
+		Claim:       w.claimOf(c),
+		Stream:      c.watcher.stream,
+		Next:        c.watcher.next,
 	}
 	if c.op >= 0 {
 		v.Member = w.record.Op(c.op).Member
@@ -108,7 +115,9 @@ func (w *World) Watchers() []WatcherView {
 		if x.watch == nil {
 			continue
 		}
-		list = append(list, WatcherView{w.config.Clients[i].Name, w.clients[i].endpoint, x.watch.Span, x.next, x.events})
+		list = append(list, WatcherView{
+			w.config.Clients[i].Name, w.clients[i].endpoint, x.watch.Span, x.next, x.events,
+		})
 	}
 	return list
 }

@@ -120,7 +120,9 @@ func (w *World) deliverToStream(x scheduledEvent) {
 	}
 	switch {
 	case x.kind == doWatchCreate && h.replica == nil:
-		w.sendToClient(x.member, scheduledEvent{kind: doStreamLost, client: x.client, number: x.number, cause: trace.CauseDown})
+		w.sendToClient(x.member, scheduledEvent{
+			kind: doStreamLost, client: x.client, number: x.number, cause: trace.CauseDown,
+		})
 	case x.kind == doWatchCreate:
 		w.stepMember(h, replica.WatchCreate{
 			Stream: x.number, Create: w.record.Stream(x.number).Create, RequireLeader: c.watcher.watch.RequireLeader,
@@ -150,7 +152,9 @@ func (w *World) sendWatchResponses(h *host, list []replica.WatchResponse) {
 	for i := range list {
 		x := list[i]
 		client := w.record.Stream(x.Stream).Client
-		w.sendToClient(h.id, scheduledEvent{kind: doWatchResponse, client: client, number: x.Stream, response: &x.Response})
+		w.sendToClient(h.id, scheduledEvent{
+			kind: doWatchResponse, client: client, number: x.Stream, response: &x.Response,
+		})
 	}
 }
 
@@ -159,7 +163,9 @@ func (w *World) breakStreams(id raft.ID) {
 	for i := range w.clients {
 		x := &w.clients[i].watcher
 		if x.stream != 0 && x.arrived && w.record.Stream(x.stream).Member == id {
-			w.sendToClient(id, scheduledEvent{kind: doStreamLost, client: i, number: x.stream, cause: trace.CauseConnection})
+			w.sendToClient(id, scheduledEvent{
+				kind: doStreamLost, client: i, number: x.stream, cause: trace.CauseConnection,
+			})
 		}
 	}
 }
@@ -175,7 +181,9 @@ func (w *World) handleWatcherEvent(event scheduledEvent) {
 	case event.kind == doWatchResponse:
 		w.receiveWatchResponse(event)
 	case event.kind == doResponseProcessed:
-		w.sendToMember(&w.clients[event.client], event.member, scheduledEvent{kind: doWatchCredit, client: event.client, number: event.number})
+		w.sendToMember(&w.clients[event.client], event.member, scheduledEvent{
+			kind: doWatchCredit, client: event.client, number: event.number,
+		})
 	case event.kind == doIdleCheck:
 		w.checkIdleStream(event)
 	case event.kind == doStreamAlive:
@@ -195,7 +203,14 @@ func (w *World) receiveWatchResponse(event scheduledEvent) {
 	w.record.Deliver(record.Delivery{
 		Client: event.client, Stream: event.number, Member: event.from, At: w.now, Response: r,
 	})
-	w.emit(trace.Event{Kind: trace.WatchDelivered, Member: event.from, Client: w.config.Clients[event.client].Name, N: event.number, WatchResponse: event.response, Sent: event.sent})
+	w.emit(trace.Event{
+		Kind:          trace.WatchDelivered,
+		Member:        event.from,
+		Client:        w.config.Clients[event.client].Name,
+		N:             event.number,
+		WatchResponse: event.response,
+		Sent:          event.sent,
+	})
 	x := &c.watcher
 	x.lastResponseAt, x.progressRequested = w.now, false
 	if !r.Created || !r.Canceled { // else the member refuses the watch
@@ -216,8 +231,11 @@ func (w *World) receiveWatchResponse(event scheduledEvent) {
 		w.openAtNextMember(event.client)
 		return
 	}
-	x.busyUntil = max(x.busyUntil, w.now) + w.rng.Duration(c.nextKey(random.ThinkTime, event.client), w.config.Clients[event.client].Think)
-	w.queue.add(x.busyUntil, scheduledEvent{kind: doResponseProcessed, client: event.client, member: event.from, number: event.number})
+	think := w.rng.Duration(c.nextKey(random.ThinkTime, event.client), w.config.Clients[event.client].Think)
+	x.busyUntil = max(x.busyUntil, w.now) + think
+	w.queue.add(x.busyUntil, scheduledEvent{
+		kind: doResponseProcessed, client: event.client, member: event.from, number: event.number,
+	})
 }
 
 // nextRevision returns the client's next revision after a response, where next is the one before it.

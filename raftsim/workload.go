@@ -82,7 +82,8 @@ func NewTurn(seed uint64) *Turn {
 // harmless, make it 0, because a failing run is shrunk towards it.
 func (t *Turn) Choose(n uint64) uint64 {
 	t.source.choices++
-	return t.source.rng.Choose(random.Key{Purpose: random.Workload, From: uint16(t.Client), Ordinal: t.source.choices}, n)
+	key := random.Key{Purpose: random.Workload, From: uint16(t.Client), Ordinal: t.source.choices}
+	return t.source.rng.Choose(key, n)
 }
 
 // Happens returns true with the given probability.
@@ -150,7 +151,14 @@ func (w *World) runTurn(i int) {
 
 // pollWorkload asks the workload for a request. It reports whether the request can be sent now.
 func (w *World) pollWorkload(c *client, i int) bool {
-	t := Turn{Client: i, Name: w.config.Clients[i].Name, Now: w.now, Last: c.lastResult, Claim: w.claimOf(c), source: &c.source}
+	t := Turn{
+		Client: i,
+		Name:   w.config.Clients[i].Name,
+		Now:    w.now,
+		Last:   c.lastResult,
+		Claim:  w.claimOf(c),
+		source: &c.source,
+	}
 	c.lastResult = nil
 	request, more := c.workload.Next(&t)
 	if !more {

@@ -21,8 +21,8 @@ import (
 	"github.com/castaway-kv/castaway/raftsim/workload"
 )
 
-// leaseConfig returns a run with faults in which clients hold leases, and both clients and leaders are paused. After the
-// faults, the cluster must settle. The run is long enough for leases to expire.
+// leaseConfig returns a run with faults in which clients hold leases, and both clients and leaders are paused. After
+// the faults, the cluster must settle. The run is long enough for leases to expire.
 func leaseConfig(rng simtestutil.Rand, make func(i int) Workload) Config {
 	c := simtestutil.FaultyConfig(rng)
 	c.Clocks = Clocks{Offset: unit.Second, Drift: 1000}

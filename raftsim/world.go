@@ -80,7 +80,13 @@ func New(c Config) (*World, error) {
 	rng := random.New(random.Options{
 		Pinned: c.Choices, Override: c.Choose, Benign: c.Benign, Seed: c.Seed, OnChoice: c.OnChoice,
 	})
-	w := &World{config: c, rng: rng, network: network.New(rng, c.Network), safety: safety.New(c.Members), actionTimer: stoppedTimer}
+	w := &World{
+		config:      c,
+		rng:         rng,
+		network:     network.New(rng, c.Network),
+		safety:      safety.New(c.Members),
+		actionTimer: stoppedTimer,
+	}
 	w.responses.disabled = c.Network.Drop > 0 || c.Network.Bandwidth > 0
 	for i := range c.Members {
 		w.addHost(raft.ID(i + 1))
@@ -256,7 +262,8 @@ func (w *World) Leader() raft.ID {
 	var term raft.Term
 	for i := range w.hosts {
 		r := w.hosts[i].replica
-		if r != nil && !w.hosts[i].paused && !w.isAbandoned(&w.hosts[i]) && r.Node().Role() == raft.Leader && r.Node().Term() > term {
+		if r != nil && !w.hosts[i].paused && !w.isAbandoned(&w.hosts[i]) &&
+			r.Node().Role() == raft.Leader && r.Node().Term() > term {
 			leader, term = w.hosts[i].id, r.Node().Term()
 		}
 	}

@@ -46,7 +46,8 @@ func (a Invoke) validate(s Scope) error {
 		return fmt.Errorf("client %s: the request is missing", a.Client)
 	}
 	// Other invalid requests are sent, so that the member rejects them.
-	if err := kv.Validate(a.Request); errors.Is(err, kv.ErrNotAnOperation) || errors.Is(err, kv.ErrUnknownAlarm) || errors.Is(err, kv.ErrKeyNotFound) {
+	err := kv.Validate(a.Request)
+	if errors.Is(err, kv.ErrNotAnOperation) || errors.Is(err, kv.ErrUnknownAlarm) || errors.Is(err, kv.ErrKeyNotFound) {
 		return err
 	}
 	if _, compacts := a.Then.(kv.CompactRequest); a.Then != nil && !compacts && !a.disarms() {

@@ -36,7 +36,13 @@ func (a Reconfigure) String() string {
 	for _, part := range []struct {
 		word string
 		list []Target
-	}{{"add", a.Add}, {"add-voter", a.AddVoter}, {"add-learner", a.AddLearner}, {"promote", a.Promote}, {"remove", a.Remove}} {
+	}{
+		{"add", a.Add},
+		{"add-voter", a.AddVoter},
+		{"add-learner", a.AddLearner},
+		{"promote", a.Promote},
+		{"remove", a.Remove},
+	} {
 		if len(part.list) > 0 {
 			words = append(words, part.word+" "+FormatTargets(part.list))
 		}
@@ -56,7 +62,8 @@ func (a Reconfigure) validate(s Scope) error {
 	}
 	for _, t := range a.NewMembers() {
 		if t <= Target(s.InitialMembers()) || t > MaxIDs {
-			return fmt.Errorf("members: a new member needs a number from %d to %d, not %d", s.InitialMembers()+1, MaxIDs, t)
+			return fmt.Errorf("members: a new member needs a number from %d to %d, not %d",
+				s.InitialMembers()+1, MaxIDs, t)
 		}
 	}
 	for _, t := range slices.Concat(a.Promote, a.Remove) {

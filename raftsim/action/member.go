@@ -113,7 +113,8 @@ func (a ClockRate) String() string {
 
 func (a ClockRate) validate(s Scope) error {
 	if a.Rate < -unit.MaxDrift || a.Rate > unit.MaxDrift {
-		return fmt.Errorf("clock: a rate of %d millionths is not between -%d and %d", a.Rate, unit.MaxDrift, unit.MaxDrift)
+		return fmt.Errorf("clock: a rate of %d millionths is not between -%d and %d",
+			a.Rate, unit.MaxDrift, unit.MaxDrift)
 	}
 	return a.Member.Validate(s)
 }

@@ -110,8 +110,14 @@ func (l *Log) appendApplied(a *replica.AppliedEntry, op int, now unit.Time) {
 		return
 	}
 	x := appliedEntry{
-		AppliedEntry: linearize.AppliedEntry{Index: uint64(a.Position.Index), Revision: a.Revision, Op: op, Request: a.Request, Changed: a.Revision != before},
-		logicalTime:  l.logicalTime,
+		AppliedEntry: linearize.AppliedEntry{
+			Index:    uint64(a.Position.Index),
+			Revision: a.Revision,
+			Op:       op,
+			Request:  a.Request,
+			Changed:  a.Revision != before,
+		},
+		logicalTime: l.logicalTime,
 	}
 	if l.isRequestOf(op, a.Request) {
 		x.Request = nil
@@ -152,7 +158,8 @@ func (l *Log) appliedBefore(logicalTime int64) []linearize.AppliedEntry {
 	n := l.numAppliedBefore(logicalTime)
 	log := make([]linearize.AppliedEntry, 0, n)
 	for i := range n {
-		if !slices.ContainsFunc(l.losses, func(x lostRange) bool { return x.from <= i && i < x.to && x.logicalTime < logicalTime }) {
+		discards := func(x lostRange) bool { return x.from <= i && i < x.to && x.logicalTime < logicalTime }
+		if !slices.ContainsFunc(l.losses, discards) {
 			log = append(log, l.Applied(i))
 		}
 	}

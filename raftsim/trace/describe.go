@@ -16,8 +16,9 @@ import (
 // writes; Describe covers those too.
 func (e *Event) Sentence() (string, bool) {
 	switch e.Kind {
-	case MemberStarted, StartFailed, DataLossDetected, DataLossUndetected, FaultSkipped, BeyondModel, MemberCrashed, DiskFailed,
-		DiskStalled, SnapshotDamaged, SnapshotInstalled, MembersChanged, AlarmRaised, Settled, QuorumLost, MemberRemoved, ClusterCreated, ClusterSplit:
+	case MemberStarted, StartFailed, DataLossDetected, DataLossUndetected, FaultSkipped, BeyondModel,
+		MemberCrashed, DiskFailed, DiskStalled, SnapshotDamaged, SnapshotInstalled, MembersChanged, AlarmRaised,
+		Settled, QuorumLost, MemberRemoved, ClusterCreated, ClusterSplit:
 		return e.memberSentence()
 	case RoleChanged:
 		return e.roleSentence()
@@ -60,11 +61,14 @@ func (e *Event) memberSentence() (string, bool) {
 	case DataLossDetected:
 		return e.lossSentence(), true
 	case DataLossUndetected:
-		return fmt.Sprintf("%s has lost synced data up to index %d without noticing; the other members still have it", name, e.Index), true
+		return fmt.Sprintf("%s has lost synced data up to index %d without noticing; the other members still have it",
+			name, e.Index), true
 	case FaultSkipped:
-		return fmt.Sprintf("the disk of %s is restored, because the cluster needs the lost data and no member could detect the loss", name), true
+		return fmt.Sprintf("the disk of %s is restored, "+
+			"because the cluster needs the lost data and no member could detect the loss", name), true
 	case BeyondModel:
-		return fmt.Sprintf("%s has a fault that no replicated system survives: later violations are excused", name), true
+		return fmt.Sprintf("%s has a fault that no replicated system survives: later violations are excused",
+			name), true
 	case DiskFailed:
 		return fmt.Sprintf("the disk of %s fails, so it stops: %v", name, e.Err), true
 	case DiskStalled:
@@ -80,17 +84,20 @@ func (e *Event) memberSentence() (string, bool) {
 		return alarmSentence(name, raised.Alarm), true
 	case MemberRemoved:
 		if e.Peer != 0 {
-			return fmt.Sprintf("%s learns from %s that it was removed from the cluster: it stops permanently", name, raft.Name(e.Peer)), true
+			return fmt.Sprintf("%s learns from %s that it was removed from the cluster: it stops permanently",
+				name, raft.Name(e.Peer)), true
 		}
 		return name + " was removed from the cluster: it stops permanently", true
 	case Settled:
-		return fmt.Sprintf("the cluster has settled: %s leads, all requests have completed, and all members agree", name), true
+		return fmt.Sprintf("the cluster has settled: %s leads, all requests have completed, and all members agree",
+			name), true
 	case QuorumLost:
 		return "the cluster must stay without a leader: the voters with intact data can't elect one", true
 	case ClusterCreated:
 		return e.newClusterSentence(), true
 	case ClusterSplit:
-		return fmt.Sprintf("%s leads a former cluster (split brain): each cluster now accepts its own writes", name), true
+		return fmt.Sprintf("%s leads a former cluster (split brain): each cluster now accepts its own writes",
+			name), true
 	default:
 		return name + " crashes", true
 	}
@@ -99,9 +106,11 @@ func (e *Event) memberSentence() (string, bool) {
 // alarmSentence describes an alarm and what it means for clients.
 func alarmSentence(name string, alarm kv.Alarm) string {
 	if alarm == kv.NoSpace {
-		return fmt.Sprintf("%s raises the alarm %v: the quota is used up, and until the alarm is disarmed, keys can only be read and deleted", name, alarm)
+		return fmt.Sprintf("%s raises the alarm %v: the quota is used up, and until the alarm is disarmed, "+
+			"keys can only be read and deleted", name, alarm)
 	}
-	return fmt.Sprintf("%s raises the alarm %v: its store differs from the leader's, and until the alarm is disarmed, keys can only be read", name, alarm)
+	return fmt.Sprintf("%s raises the alarm %v: its store differs from the leader's, "+
+		"and until the alarm is disarmed, keys can only be read", name, alarm)
 }
 
 func (e *Event) newClusterSentence() string {
@@ -131,7 +140,8 @@ func (e *Event) lossSentence() string {
 func formatConfig(c *raft.Configuration) string {
 	text := raft.Names(c.Voters)
 	if c.Joint() {
-		text = fmt.Sprintf("%s; until the change is complete, decisions also need a majority of %s", text, raft.Names(c.Outgoing))
+		text = fmt.Sprintf("%s; until the change is complete, decisions also need a majority of %s",
+			text, raft.Names(c.Outgoing))
 	}
 	if len(c.Learners) > 0 {
 		text += "; learners: " + raft.Names(c.Learners)
@@ -247,7 +257,8 @@ func (e *Event) actionSentence() string {
 	case action.RevertDisk:
 		return fmt.Sprintf("%v is stopped, and its files are reverted to their copy", a.Member)
 	case action.CorruptValue:
-		return fmt.Sprintf("a bit flips in the value of %s in the store of %v, and nobody notices", kv.Quote(a.Key), a.Member)
+		return fmt.Sprintf("a bit flips in the value of %s in the store of %v, and nobody notices",
+			kv.Quote(a.Key), a.Member)
 	case action.Partition:
 		if a.OneWay {
 			return action.FormatTargets(a.A) + " can't reach " + action.FormatTargets(a.B)
@@ -370,7 +381,8 @@ func (e *Event) Describe() string {
 	case MessageDelivered:
 		return fmt.Sprintf("%s receives %s from %s", raft.Name(e.Peer), message, name)
 	case MessageDropped:
-		return fmt.Sprintf("%s from %s to %s is lost: %s", message, name, raft.Name(e.Peer), e.Cause.Describe(raft.Name(e.Peer)))
+		return fmt.Sprintf("%s from %s to %s is lost: %s",
+			message, name, raft.Name(e.Peer), e.Cause.Describe(raft.Name(e.Peer)))
 	case EntryApplied:
 		return fmt.Sprintf("%s applies index %d", name, e.Index)
 	case OpInvoked:

@@ -232,11 +232,12 @@ func (k Kind) String() string {
 // IsLandmark reports whether an overview of the whole run shows the event.
 func (e *Event) IsLandmark() bool {
 	switch e.Kind {
-	case MemberStarted, StartFailed, DataLossDetected, DataLossUndetected, FaultSkipped, BeyondModel, MemberCrashed, DiskFailed,
-		SnapshotSaved, SnapshotDamaged, SnapshotInstalled, LinkFlapped, MembersChanged, AlarmRaised, RoleChanged, ActionDone, ActionSkipped, ReconfigureBlocked, Settled, QuorumLost, PropertyViolated, ActionWithoutEffect, DiskStalled, MemberRemoved,
-		OpInvoked, OpRetried, OpCompleted, OpRefused, OpUnknown,
-		WatchOpened, WatchDelivered, WatchClosed, LockClaimed, LockReleased, ClientResumed,
-		ClusterCreated, OpLost, ClusterSplit:
+	case MemberStarted, StartFailed, DataLossDetected, DataLossUndetected, FaultSkipped, BeyondModel,
+		MemberCrashed, DiskFailed, SnapshotSaved, SnapshotDamaged, SnapshotInstalled, LinkFlapped, MembersChanged,
+		AlarmRaised, RoleChanged, ActionDone, ActionSkipped, ReconfigureBlocked, Settled, QuorumLost, PropertyViolated,
+		ActionWithoutEffect, DiskStalled, MemberRemoved, OpInvoked, OpRetried, OpCompleted, OpRefused, OpUnknown,
+		WatchOpened, WatchDelivered, WatchClosed, LockClaimed, LockReleased, ClientResumed, ClusterCreated, OpLost,
+		ClusterSplit:
 		return true
 	case TimerFired, MessageSent, MessageDelivered, MessageDropped, DiskWritten, DiskSynced, EntryApplied, OpArrived:
 		return false

@@ -96,7 +96,8 @@ func (u *FailedCompare) holds() bool {
 func (u *FailedCompare) holdsNumerically() bool {
 	found, err1 := strconv.ParseInt(u.Found.Value, 10, 64)
 	expected, err2 := strconv.ParseInt(u.Value, 10, 64)
-	return err1 == nil && err2 == nil && (u.Operator == kv.Less && found < expected || u.Operator == kv.Greater && found > expected)
+	return err1 == nil && err2 == nil &&
+		(u.Operator == kv.Less && found < expected || u.Operator == kv.Greater && found > expected)
 }
 
 // number returns the key's version, revision or lease, as t selects, or 0 if the key does not exist.
@@ -130,7 +131,8 @@ func (u FailedCompare) String() string {
 	operand = operand[:strings.LastIndex(operand, "=")]
 	switch {
 	case u.Found == nil && u.Target == kv.TargetValue:
-		return fmt.Sprintf("%s does not exist, and no comparison with its value holds: use create=0 to test for that", kv.Span{Key: u.Key})
+		return fmt.Sprintf("%s does not exist, and no comparison with its value holds: use create=0 to test for that",
+			kv.Span{Key: u.Key})
 	case u.Found == nil:
 		return fmt.Sprintf("%s does not exist: its %v is 0", kv.Span{Key: u.Key}, u.Target)
 	case u.Target == kv.TargetValue && u.holdsNumerically():
@@ -186,7 +188,9 @@ func (e *Event) hint() string {
 	}
 	from, to := kv.Span{Key: span.Key}, kv.Span{Key: span.End}
 	if span.End <= span.Key {
-		return fmt.Sprintf(" (two arguments are a range, from %v up to, not including, %v: there is nothing in it)", from, to)
+		return fmt.Sprintf(" (two arguments are a range, from %v up to, not including, %v: there is nothing in it)",
+			from, to)
 	}
-	return fmt.Sprintf(" (two arguments are a range, from %v up to, not including, %v; two keys are two commands)", from, to)
+	return fmt.Sprintf(" (two arguments are a range, from %v up to, not including, %v; two keys are two commands)",
+		from, to)
 }

@@ -10,11 +10,13 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// Hash adds the event to a run's hash. No text that Castaway formats is hashed, so that rewording a message or a keyword
-// changes no hash. An action is an input of the run: the hash covers its time and its effects, not its parameters.
+// Hash adds the event to a run's hash. No text that Castaway formats is hashed, so that rewording a message or a
+// keyword changes no hash. An action is an input of the run: the hash covers its time and its effects, not its
+// parameters.
 func (e *Event) Hash(h *mix.Hash) {
 	h.Word(uint64(e.Time))
-	h.Word(uint64(e.Kind) | uint64(e.Cause)<<8 | uint64(e.Role)<<16 | uint64(e.Member)<<24 | uint64(e.Peer)<<32 | uint64(e.Op)<<40)
+	h.Word(uint64(e.Kind) | uint64(e.Cause)<<8 | uint64(e.Role)<<16 | uint64(e.Member)<<24 |
+		uint64(e.Peer)<<32 | uint64(e.Op)<<40)
 	h.Word(uint64(e.Term))
 	h.Word(uint64(e.Index) ^ e.N<<32)
 	if e.Message != nil {

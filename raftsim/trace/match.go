@@ -47,7 +47,8 @@ func EventNames() []string {
 
 // Matches reports whether the pattern matches an event.
 func (e *Event) Matches(p *action.Pattern) bool {
-	return e.hasName(p.Event) && (p.Member == 0 || e.Member == p.Member) && (p.Client == "" || IsConnectionOf(e.Client, p.Client)) &&
+	return e.hasName(p.Event) && (p.Member == 0 || e.Member == p.Member) &&
+		(p.Client == "" || IsConnectionOf(e.Client, p.Client)) &&
 		(p.Of == "" || e.carries(p.Of)) && (p.On == "" || concernsKey(e, p.On))
 }
 
@@ -89,7 +90,9 @@ func touchesKey(r kv.Request, key string) bool {
 		return r.Contains(key)
 	case kv.TxnRequest:
 		return slices.ContainsFunc(r.Success, touch) || slices.ContainsFunc(r.Failure, touch) ||
-			slices.ContainsFunc(r.Compare, func(c kv.Compare) bool { return kv.Span{Key: c.Key, End: c.End}.Contains(key) })
+			slices.ContainsFunc(r.Compare, func(c kv.Compare) bool {
+				return kv.Span{Key: c.Key, End: c.End}.Contains(key)
+			})
 	default:
 		return false
 	}

@@ -17,8 +17,8 @@ type fileModel struct {
 	// durable, and a current sync covers the first syncing bytes (−1 if there is none).
 	written         []byte
 	synced, syncing int
-	// reported is the size that was reported as durable, even by a lost sync. holes are the sectors that only a lost sync
-	// has covered.
+	// reported is the size that was reported as durable, even by a lost sync. holes are the sectors that only a lost
+	// sync has covered.
 	reported int
 	holes    map[int]bool
 	// dirty is the start of the dirty bytes, wasDirty the start of those that the current sync

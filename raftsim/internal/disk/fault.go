@@ -83,7 +83,12 @@ func (d *Disk) Repair() {
 			f.medium.put(w.index, w.contents)
 		}
 		*f = file{
-			name: f.name, present: true, durable: true, cache: f.medium.clone(), medium: f.medium, synced: f.medium.size,
+			name:    f.name,
+			present: true,
+			durable: true,
+			cache:   f.medium.clone(),
+			medium:  f.medium,
+			synced:  f.medium.size,
 		}
 	}
 }
@@ -105,7 +110,9 @@ func (f *file) loseSync() {
 }
 
 func (f *file) findExpected(index int) (int, bool) {
-	return slices.BinarySearchFunc(f.expected, index, func(w sectorWrite, index int) int { return cmp.Compare(w.index, index) })
+	return slices.BinarySearchFunc(f.expected, index, func(w sectorWrite, index int) int {
+		return cmp.Compare(w.index, index)
+	})
 }
 
 // expectedAt returns the correct contents of a sector, or false if the medium has them.

@@ -128,7 +128,8 @@ func (c *Checker) extendChain(id raft.ID, log *hashChain, n replica.Core) (v *tr
 		log.digests.Append(digest)
 		if !c.recordDigest(i, e.Term, digest) && v == nil {
 			v = violate("LogMatching", id,
-				"the log of %s has index %d of term %d like another member's, but differs from it at or before that index",
+				"the log of %s has index %d of term %d like another member's, "+
+					"but differs from it at or before that index",
 				raft.Name(id), i, e.Term)
 		}
 	}

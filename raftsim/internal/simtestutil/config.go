@@ -91,7 +91,9 @@ func faultySchedule(rng Rand, members int) []action.Scheduled {
 		list = append(list, action.Scheduled{At: at, Action: a})
 	}
 	return append(list,
-		action.Scheduled{At: FaultPeriod, Action: action.Heal{}}, action.Scheduled{At: FaultPeriod, Action: action.Restart{}})
+		action.Scheduled{
+			At: FaultPeriod, Action: action.Heal{},
+		}, action.Scheduled{At: FaultPeriod, Action: action.Restart{}})
 }
 
 // NewWorld is like raftsim.New, but fails the test on an error.
@@ -121,7 +123,9 @@ func StressConfig(rng Rand) raftsim.Config {
 	c.Network.Reorder = unit.PerMillion(rng("reorder", 1_000_001))
 	c.Network.Latency.Shape = random.Shape(rng("shape", 3))
 	c.Network.Bandwidth = int64(rng("bandwidth", 3)) * 1_000_000
-	c.Snapshots = raftsim.Snapshots{Every: 1 + rng("snapshots", 60), Keep: rng("keep", 20), Chunk: 64 + rng("chunk", 4000)}
+	c.Snapshots = raftsim.Snapshots{
+		Every: 1 + rng("snapshots", 60), Keep: rng("keep", 20), Chunk: 64 + rng("chunk", 4000),
+	}
 	settle := action.Scheduled{At: FaultPeriod, Action: action.Settle{Within: SettleTimeout}}
 	c.Schedule = append(StressSchedule(rng, &c, FaultPeriod), settle)
 	return c
@@ -177,7 +181,9 @@ func stressAction(rng Rand, c *raftsim.Config, lastID *int) action.Action {
 	case 12:
 		return action.Ring{}
 	case 13:
-		return action.Flap{A: group(), OneWay: randomBool("one way"), Period: unit.Time(1+rng("period", 300)) * unit.Millisecond}
+		return action.Flap{
+			A: group(), OneWay: randomBool("one way"), Period: unit.Time(1+rng("period", 300)) * unit.Millisecond,
+		}
 	case 14:
 		latency := unit.Range{Min: unit.Millisecond, Max: unit.Time(1+rng("slow", 200)) * unit.Millisecond}
 		slow := action.Link{Latency: action.Latency{Range: latency}, Drop: unit.PerMillion(rng("loss", 500_000))}
@@ -193,15 +199,22 @@ func stressAction(rng Rand, c *raftsim.Config, lastID *int) action.Action {
 	case 19:
 		return action.FlipBit{Member: anyMember(), Part: part, FromEnd: int64(rng("bit", 2)*(1+rng("byte", 800))) - 1}
 	case 20:
-		return action.UnreadableSector{Member: anyMember(), Part: part, FromEnd: int64(rng("bit", 2)*(1+rng("byte", 800))) - 1}
+		return action.UnreadableSector{
+			Member: anyMember(), Part: part, FromEnd: int64(rng("bit", 2)*(1+rng("byte", 800))) - 1,
+		}
 	case 21:
 		return action.RepairDisk{Member: anyMember()}
 	case 22:
 		return action.Wipe{Member: anyMember()}
 	case 23:
-		return []action.Action{action.ClockJump{Member: anyMember(), By: unit.Time(rng("jump", 1000)-500) * unit.Millisecond}, action.ClockRate{Member: anyMember(), Rate: int64(rng("rate", 40_000) - 20_000)}}[rng("clock", 2)]
+		return []action.Action{
+			action.ClockJump{Member: anyMember(), By: unit.Time(rng("jump", 1000)-500) * unit.Millisecond},
+			action.ClockRate{Member: anyMember(), Rate: int64(rng("rate", 40_000) - 20_000)},
+		}[rng("clock", 2)]
 	case 24:
-		return []action.Action{action.Timeout{Member: anyMember()}, action.Transfer{To: anyMember()}}[rng("leadership", 2)]
+		return []action.Action{
+			action.Timeout{Member: anyMember()}, action.Transfer{To: anyMember()},
+		}[rng("leadership", 2)]
 	}
 	return randomReconfigure(rng, c, lastID)
 }
@@ -246,7 +259,11 @@ func RecoveryConfig(rng Rand) raftsim.Config {
 	if kind := rng("recovery", 3); kind != 0 {
 		add(action.SaveSnapshot{Name: "backup", Member: anyMember()})
 		add(action.SaveSnapshot{Name: "backup", Member: action.Leader})
-		add(action.RestoreSnapshot{Name: "backup", Members: []action.Target{anyMember(), anyMember(), anyMember()}, Bump: kv.Revision(1000 * rng("bump", 2))})
+		add(action.RestoreSnapshot{
+			Name:    "backup",
+			Members: []action.Target{anyMember(), anyMember(), anyMember()},
+			Bump:    kv.Revision(1000 * rng("bump", 2)),
+		})
 		if kind == 1 {
 			return c
 		}
@@ -264,7 +281,9 @@ func CompactedWatchConfig() raftsim.Config {
 		{Name: "w", Timeout: 5 * unit.Second, Endpoint: 1, Watch: &action.Watch{Span: kv.Prefix("k"), Start: 1}},
 	}
 	invokeAt := func(at unit.Time, r kv.Request) {
-		c.Schedule = append(c.Schedule, action.Scheduled{At: at, Action: action.Invoke{Client: "you", Member: action.Leader, Request: r}})
+		c.Schedule = append(c.Schedule, action.Scheduled{
+			At: at, Action: action.Invoke{Client: "you", Member: action.Leader, Request: r},
+		})
 	}
 	for i := range 10 {
 		invokeAt(unit.Second+unit.Time(i)*100*unit.Millisecond, Put("k", fmt.Sprint(i)))
@@ -288,12 +307,27 @@ func TriggerConfig() raftsim.Config {
 	c.Clients = []raftsim.Client{{Name: "you", Manual: true, Timeout: unit.Second}}
 	committed := action.Pattern{Event: "entry-committed", Of: "put", On: "a"}
 	c.Schedule = []action.Scheduled{
-		{At: unit.Second, Action: action.When{Pattern: committed, Times: 3, Action: action.Crash{Member: action.Leader}}},
-		{At: unit.Second, Action: action.When{Pattern: action.Pattern{Event: "member-crashed"}, Action: action.When{Pattern: action.Pattern{Event: "becomes-leader"}, Action: action.Partition{A: []action.Target{action.Leader}}}}},
-		{At: unit.Second, Action: action.When{Pattern: action.Pattern{Event: "settled"}, Action: action.Crash{Member: 1}}},
+		{
+			At:     unit.Second,
+			Action: action.When{Pattern: committed, Times: 3, Action: action.Crash{Member: action.Leader}},
+		},
+		{At: unit.Second, Action: action.When{
+			Pattern: action.Pattern{Event: "member-crashed"},
+			Action: action.When{
+				Pattern: action.Pattern{Event: "becomes-leader"},
+				Action:  action.Partition{A: []action.Target{action.Leader}},
+			},
+		}},
+		{
+			At:     unit.Second,
+			Action: action.When{Pattern: action.Pattern{Event: "settled"}, Action: action.Crash{Member: 1}},
+		},
 	}
 	for i := range 3 {
-		c.Schedule = append(c.Schedule, action.Scheduled{At: unit.Time(i+2) * unit.Second, Action: action.Invoke{Client: "you", Member: action.Leader, Request: Put("a", "v")}})
+		c.Schedule = append(c.Schedule, action.Scheduled{
+			At:     unit.Time(i+2) * unit.Second,
+			Action: action.Invoke{Client: "you", Member: action.Leader, Request: Put("a", "v")},
+		})
 	}
 	return c
 }
@@ -302,7 +336,9 @@ func TriggerConfig() raftsim.Config {
 func BusyWorld(b *testing.B) *raftsim.World {
 	c := raftsim.DefaultConfig(5)
 	for i := range 10 {
-		c.Clients = append(c.Clients, raftsim.Client{Name: fmt.Sprint(i), Timeout: unit.Second, Workload: &Putter{Key: fmt.Sprint("k", i)}})
+		c.Clients = append(c.Clients, raftsim.Client{
+			Name: fmt.Sprint(i), Timeout: unit.Second, Workload: &Putter{Key: fmt.Sprint("k", i)},
+		})
 	}
 	return NewWorld(b, c)
 }

@@ -12,7 +12,8 @@ import (
 func genText() *rapid.Generator[string] {
 	return rapid.Custom(func(t *rapid.T) string {
 		pieces := rapid.SliceOfN(rapid.SampledFrom([]string{
-			"a", "B", "7", "-", "--prefix", " ", "\t", "\n", "#", `"`, "'", `\`, "|", "=", "(", ")", "ü", "\u00a0", "\u202e", "\xff", "\x00",
+			"a", "B", "7", "-", "--prefix", " ", "\t", "\n", "#", `"`, "'", `\`, "|", "=", "(", ")", "ü", "\u00a0",
+			"\u202e", "\xff", "\x00",
 		}), 1, 5).Draw(t, "pieces")
 		return strings.Join(pieces, "")
 	})
@@ -41,25 +42,38 @@ func genOperation() *rapid.Generator[kv.Request] {
 		switch rapid.IntRange(0, 2).Draw(t, "kind") {
 		case 0:
 			return kv.PutRequest{
-				Key: genText().Draw(t, "key"), Value: rapid.OneOf(genText(), rapid.Just("")).Draw(t, "value"),
-				Lease: genLease().Draw(t, "lease"), PrevKV: flag("prev"), IgnoreValue: flag("ignore value"), IgnoreLease: flag("ignore lease"),
+				Key:         genText().Draw(t, "key"),
+				Value:       rapid.OneOf(genText(), rapid.Just("")).Draw(t, "value"),
+				Lease:       genLease().Draw(t, "lease"),
+				PrevKV:      flag("prev"),
+				IgnoreValue: flag("ignore value"),
+				IgnoreLease: flag("ignore lease"),
 			}
 		case 1:
 			return kv.DeleteRangeRequest{Span: genSpan().Draw(t, "span"), PrevKV: flag("prev")}
 		default:
 			return kv.RangeRequest{
-				Span: genSpan().Draw(t, "span"), Revision: kv.Revision(number("revision")), Limit: number("limit"),
-				Order: rapid.SampledFrom(sortOrders).Draw(t, "order"), Target: rapid.SampledFrom(sortTargets).Draw(t, "target"),
-				KeysOnly: flag("keys"), CountOnly: flag("count"), Serializable: flag("serializable"),
-				MinModRevision: kv.Revision(number("a")), MaxModRevision: kv.Revision(number("b")),
-				MinCreateRevision: kv.Revision(number("c")), MaxCreateRevision: kv.Revision(number("d")),
+				Span:              genSpan().Draw(t, "span"),
+				Revision:          kv.Revision(number("revision")),
+				Limit:             number("limit"),
+				Order:             rapid.SampledFrom(sortOrders).Draw(t, "order"),
+				Target:            rapid.SampledFrom(sortTargets).Draw(t, "target"),
+				KeysOnly:          flag("keys"),
+				CountOnly:         flag("count"),
+				Serializable:      flag("serializable"),
+				MinModRevision:    kv.Revision(number("a")),
+				MaxModRevision:    kv.Revision(number("b")),
+				MinCreateRevision: kv.Revision(number("c")),
+				MaxCreateRevision: kv.Revision(number("d")),
 			}
 		}
 	})
 }
 
 func genLease() *rapid.Generator[kv.LeaseID] {
-	return rapid.Map(rapid.OneOf(rapid.Just(int64(0)), rapid.Int64()), func(n int64) kv.LeaseID { return kv.LeaseID(n) })
+	return rapid.Map(rapid.OneOf(rapid.Just(int64(0)), rapid.Int64()), func(n int64) kv.LeaseID {
+		return kv.LeaseID(n)
+	})
 }
 
 // genNonTxnRequest generates commands that can't be in a transaction.
