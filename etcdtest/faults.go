@@ -26,7 +26,7 @@ import (
 //	when op-invoked of txn drop request          the next transaction never arrives
 //	when op-arrived of put on k drop response    the next put of k takes effect, but its client gets an error
 //	when op-arrived by c2 delay response by 3s   the next response to c2 is delayed
-//	when entry-committed of put crash leader     the leader crashes before it responds
+//	when entry-committed of put crash leader     the leader crashes right after it commits the next put
 func (c *Cluster) Do(command string) {
 	c.t.Helper()
 	a, err := scenario.ParseAction(command, c.members)

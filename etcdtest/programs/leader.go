@@ -41,7 +41,7 @@ func IssueInvoices(ctx context.Context, client *clientv3.Client, issue func(n in
 }
 
 // whileLeader wins an election, and then calls next with consecutive numbers until it fails.
-func whileLeader(ctx context.Context, client *clientv3.Client, next func(election *concurrency.Election, n int) error) error {
+func whileLeader(ctx context.Context, client *clientv3.Client, next func(*concurrency.Election, int) error) error {
 	session, err := concurrency.NewSession(client, concurrency.WithTTL(2))
 	if err != nil {
 		return err

@@ -102,7 +102,9 @@ func (c *Cluster) slotNames(client string) []string {
 }
 
 // startInSlot schedules an action in a free slot of a client, subscribes to that slot's events, and returns its name.
-func (c *Cluster) startInSlot(client string, at unit.Time, sub subscriber, command func(name string) action.Action) (string, error) {
+func (c *Cluster) startInSlot(
+	client string, at unit.Time, sub subscriber, command func(name string) action.Action,
+) (string, error) {
 	number, err := c.acquireSlot(client)
 	if err != nil {
 		return "", err

@@ -45,7 +45,8 @@ var faultGenerators = []func(r *faultRNG) Fault{
 	func(r *faultRNG) Fault { return Fault{Begin: "when op-arrived of " + r.writeKind() + " drop response"} },
 	func(r *faultRNG) Fault { return Fault{Begin: "when op-invoked of " + r.writeKind() + " drop request"} },
 	func(r *faultRNG) Fault {
-		return Fault{Begin: "when op-arrived of " + r.writeKind() + " delay response by " + r.formatJittered(100<<r.IntN(6))}
+		kind, delay := r.writeKind(), r.formatJittered(100<<r.IntN(6))
+		return Fault{Begin: "when op-arrived of " + kind + " delay response by " + delay}
 	},
 	func(r *faultRNG) Fault { return Fault{Begin: "disconnect " + r.client()} },
 	func(r *faultRNG) Fault {

@@ -55,7 +55,8 @@ func explainFailure(c *fuzz.Case, o fuzz.Outcome) *shrunkFailure {
 // String formats the failure for the test's output.
 func (f *shrunkFailure) String() string {
 	return fmt.Sprintf("%s (%s)\nThe smallest failing run found:\n%s\nIts last events:\n%s",
-		f.outcome.Detail, f.outcome.Property, indent(strings.TrimSuffix(f.steps, "\n")), indent(strings.Join(f.traceTail, "\n")))
+		f.outcome.Detail, f.outcome.Property,
+		indent(strings.TrimSuffix(f.steps, "\n")), indent(strings.Join(f.traceTail, "\n")))
 }
 
 func indent(text string) string { return "    " + strings.ReplaceAll(text, "\n", "\n    ") }

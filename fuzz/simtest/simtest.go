@@ -161,5 +161,6 @@ func (r *runner) newCase(seed uint64) fuzz.Case {
 		config.Schedule = append(slices.Clip(config.Schedule), end)
 		length = end.At + settleWithin
 	}
-	return fuzz.Case{Config: config, Length: length, Check: func(w *raftsim.World) (string, string) { return checkRun(w, r.checks) }}
+	check := func(w *raftsim.World) (property, detail string) { return checkRun(w, r.checks) }
+	return fuzz.Case{Config: config, Length: length, Check: check}
 }
