@@ -17,7 +17,7 @@ export interface Bug {
 export const bugs: readonly Bug[] = [
   {
     name: "vote-not-persisted",
-    sentence: "A member answers a candidate before its vote is on disk. After a crash, it votes for another one.",
+    sentence: "A member replies to a candidate before its vote is on disk. After a crash, it votes for another one.",
     breaks: "ElectionSafety",
     sources: [{ name: "nodedb#161", address: "https://github.com/NodeDB-Lab/nodedb/issues/161" }],
     story: true,
@@ -199,28 +199,28 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: "local-leader-read",
-    sentence: "A leader answers reads without checking that it still leads.",
+    sentence: "A leader serves reads without checking that it still leads.",
     breaks: "Linearizability",
     sources: [{ name: "Aphyr's post on etcd and Consul", address: "https://aphyr.com/posts/316-jepsen-etcd-and-consul" }],
     story: true,
   },
   {
     name: "readindex-too-early",
-    sentence: "A new leader answers reads before it has committed an entry in its own term, so its commit index may be old.",
+    sentence: "A new leader serves reads before it has committed an entry in its own term, so its commit index may be old.",
     breaks: "Linearizability",
     sources: [{ name: "etcd#7331", address: "https://github.com/etcd-io/etcd/issues/7331" }],
     story: true,
   },
   {
     name: "readindex-id-reuse",
-    sentence: "After a restart, the IDs of reads repeat. A late answer to an old read releases a new one.",
+    sentence: "After a restart, the IDs of reads repeat. A late response to an old read releases a new one.",
     breaks: "Linearizability",
     sources: [{ name: "etcd#20418", address: "https://github.com/etcd-io/etcd/issues/20418" }, { name: "etcd#21399", address: "https://github.com/etcd-io/etcd/pull/21399" }],
     story: true,
   },
   {
     name: "lease-read-transfer",
-    sentence: "A leader that hands over still trusts its lease, although the next one may already lead.",
+    sentence: "A leader that transfers leadership still trusts its lease, although the next one may already lead.",
     breaks: "Linearizability",
     sources: [{ name: "openraft#1749", address: "https://github.com/databendlabs/openraft/pull/1749" }],
     story: true,
@@ -234,7 +234,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: "retry-without-session",
-    sentence: "A client repeats a write because the answer was lost, and the write takes effect twice.",
+    sentence: "A client repeats a write because the response was lost, and the write takes effect twice.",
     breaks: "Linearizability",
     sources: [{ name: "Jepsen's report on jetcd 0.8.2", address: "https://jepsen.io/analyses/jetcd-0.8.2" }],
     story: true,
@@ -269,7 +269,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: "ack-before-fsync",
-    sentence: "A leader counts its own copy of an entry before the entry is on its disk, and answers the client.",
+    sentence: "A leader counts its own copy of an entry before the entry is on its disk, and responds to the client.",
     breaks: "CommittedIsDurable",
     sources: [{ name: "etcd#14370", address: "https://github.com/etcd-io/etcd/issues/14370" }],
     story: true,

@@ -25,7 +25,7 @@ export const causes: readonly Cause[] = [
     name: "vote-cleared-in-term",
     moments: [102020000, 104020000, 122020000],
     rule: "Raft.ForgetsVote",
-    wrong: "heard >= current",
+    wrong: "received >= current",
     right: "heard > current",
   },
   {
@@ -135,7 +135,7 @@ export const causes: readonly Cause[] = [
   },
   {
     name: "snapshot-truncates-newer",
-    moments: [58500000, 59530000, 60320000],
+    moments: [56500000, 57530000, 58320000],
     rule: "Raft.SnapshotIsRedundant",
     wrong: "false",
     right: "holds",
@@ -228,7 +228,7 @@ export const causes: readonly Cause[] = [
     name: "lease-read-drift",
     moments: [1000000000, 1934510000, 2052000000],
     rule: "Raft.LeaseHolds",
-    wrong: "now < asked+timeout",
+    wrong: "now < sentAt+timeout",
     right: "now < asked+timeout-(timeout/million+1)*time.Duration(drift)",
   },
   {
