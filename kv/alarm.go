@@ -37,7 +37,7 @@ type MemberAlarm struct {
 	Alarm  Alarm
 }
 
-// AlarmResponse answers an AlarmRequest.
+// AlarmResponse is the response to an AlarmRequest.
 type AlarmResponse struct {
 	Header
 	// Alarms that were listed, raised or disarmed.

@@ -106,8 +106,7 @@ func AppendRequest(dst []byte, r Request) []byte {
 		dst = appendSpan(append(dst, kindDeleteRange), r.Span)
 		dst = appendFlag(dst, deletePrevKV, r.PrevKV)
 	case TxnRequest:
-		// Here and not in a function of its own: with mutual recursion the compiler would
-		// move every caller's buffer to the heap.
+		// This is inline because mutual recursion would make every caller's buffer escape to the heap.
 		dst = append(dst, kindTxn)
 		for _, c := range r.Compare {
 			dst = appendCompare(append(dst, txnCompare), c)
@@ -225,7 +224,7 @@ func decode(from wire.Reader) (Request, error) {
 	return r, nil
 }
 
-// decoder reads requests. After the first error next gives 0, so that all loops end.
+// decoder reads requests. After the first error nextField returns 0, so that all loops end.
 type decoder struct{ wire.Reader }
 
 // request reads a request in which at most depth transactions are nested.
@@ -257,7 +256,7 @@ func (d *decoder) request(depth int) Request {
 }
 
 func (d *decoder) rangeRequest() (r RangeRequest) {
-	for field := d.next(1); field != 0; field = d.next(field + 1) {
+	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
 		switch field {
 		case spanKey:
 			r.Key = d.text()
@@ -270,9 +269,9 @@ func (d *decoder) rangeRequest() (r RangeRequest) {
 		case rangeSerializable:
 			r.Serializable = d.flag()
 		case rangeOrder:
-			r.Order = SortOrder(d.small(0xff))
+			r.Order = SortOrder(d.boundedNumber(0xff))
 		case rangeTarget:
-			r.Target = SortTarget(d.small(0xff))
+			r.Target = SortTarget(d.boundedNumber(0xff))
 		case rangeKeysOnly:
 			r.KeysOnly = d.flag()
 		case rangeCountOnly:
@@ -293,7 +292,7 @@ func (d *decoder) rangeRequest() (r RangeRequest) {
 }
 
 func (d *decoder) putRequest() (r PutRequest) {
-	for field := d.next(1); field != 0; field = d.next(field + 1) {
+	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
 		switch field {
 		case putKey:
 			r.Key = d.text()
@@ -315,7 +314,7 @@ func (d *decoder) putRequest() (r PutRequest) {
 }
 
 func (d *decoder) deleteRangeRequest() (r DeleteRangeRequest) {
-	for field := d.next(1); field != 0; field = d.next(field + 1) {
+	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
 		switch field {
 		case spanKey:
 			r.Key = d.text()
@@ -331,7 +330,7 @@ func (d *decoder) deleteRangeRequest() (r DeleteRangeRequest) {
 }
 
 func (d *decoder) txnRequest(depth int) (r TxnRequest) {
-	for field := d.next(1); field != 0; field = d.next(field) {
+	for field := d.nextField(1); field != 0; field = d.nextField(field) {
 		switch field {
 		case txnCompare:
 			r.Compare = append(r.Compare, d.compare())
@@ -347,14 +346,14 @@ func (d *decoder) txnRequest(depth int) (r TxnRequest) {
 }
 
 func (d *decoder) compare() (c Compare) {
-	for field := d.next(1); field != 0; field = d.next(field + 1) {
+	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
 		switch field {
 		case compareKey:
 			c.Key = d.text()
 		case compareTarget:
-			c.Target = Target(d.small(0xff))
+			c.Target = Target(d.boundedNumber(0xff))
 		case compareOperator:
-			c.Operator = Operator(d.small(0xff))
+			c.Operator = Operator(d.boundedNumber(0xff))
 		case compareNumber:
 			c.Number = int64(d.number())
 		case compareValue:
@@ -369,7 +368,7 @@ func (d *decoder) compare() (c Compare) {
 }
 
 func (d *decoder) compactRequest() (r CompactRequest) {
-	for field := d.next(1); field != 0; field = d.next(field + 1) {
+	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
 		switch field {
 		case compactRevision:
 			r.Revision = Revision(d.number())
@@ -385,14 +384,14 @@ func (d *decoder) compactRequest() (r CompactRequest) {
 func (d *decoder) leaseRequest(kind uint64) Request {
 	var id LeaseID
 	var second uint64
-	for field := d.next(1); field != 0; field = d.next(field + 1) {
+	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
 		switch {
 		case field == leaseID && kind != kindLeaseList:
 			id = LeaseID(d.number())
 		case field == leaseTTL && kind == kindLeaseGrant:
 			second = d.number()
 		case field == leaseKeys && kind == kindLeaseTimeToLive:
-			second = d.small(1)
+			second = d.boundedNumber(1)
 		default:
 			d.Fail("a lease request of kind %d has no field %d", kind, field)
 		}
@@ -412,14 +411,14 @@ func (d *decoder) leaseRequest(kind uint64) Request {
 }
 
 func (d *decoder) alarmRequest() (r AlarmRequest) {
-	for field := d.next(1); field != 0; field = d.next(field + 1) {
+	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
 		switch field {
 		case alarmAction:
-			r.Action = AlarmAction(d.small(0xff))
+			r.Action = AlarmAction(d.boundedNumber(0xff))
 		case alarmMember:
 			r.Member = d.number()
 		case alarmAlarm:
-			r.Alarm = Alarm(d.small(0xff))
+			r.Alarm = Alarm(d.boundedNumber(0xff))
 		default:
 			d.Fail("an alarm request has no field %d", field)
 		}
@@ -428,7 +427,7 @@ func (d *decoder) alarmRequest() (r AlarmRequest) {
 }
 
 func (d *decoder) commandRequest() (r CommandRequest) {
-	for field := d.next(1); field != 0; field = d.next(field + 1) {
+	for field := d.nextField(1); field != 0; field = d.nextField(field + 1) {
 		switch field {
 		case commandText:
 			r.Command = d.text()
@@ -441,11 +440,10 @@ func (d *decoder) commandRequest() (r CommandRequest) {
 	return r
 }
 
-// next reads the number of the next field, which must be at least least. It returns 0 after
-// the last field.
-func (d *decoder) next(least uint64) uint64 {
+// nextField reads the next field number, which must be at least minField. It returns 0 after the last field.
+func (d *decoder) nextField(minField uint64) uint64 {
 	field := d.Uvarint()
-	if field != 0 && field < least {
+	if field != 0 && field < minField {
 		d.Fail("field %d out of order", field)
 	}
 	if d.Err() != nil {
@@ -458,10 +456,10 @@ func (d *decoder) next(least uint64) uint64 {
 func (d *decoder) text() string { return d.Text(d.number()) }
 
 // flag reads a flag. It can't be false, because false flags are not encoded.
-func (d *decoder) flag() bool { return d.small(1) == 1 }
+func (d *decoder) flag() bool { return d.boundedNumber(1) == 1 }
 
-// small reads a number up to limit.
-func (d *decoder) small(limit uint64) uint64 {
+// boundedNumber reads a number up to limit.
+func (d *decoder) boundedNumber(limit uint64) uint64 {
 	n := d.number()
 	if n > limit {
 		d.Fail("number %d above %d", n, limit)
@@ -474,7 +472,7 @@ func (d *decoder) small(limit uint64) uint64 {
 func (d *decoder) number() uint64 {
 	n := d.Uvarint()
 	if n == 0 {
-		d.Fail("a zero that should be left out")
+		d.Fail("a zero that should be omitted")
 	}
 	return n
 }

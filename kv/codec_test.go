@@ -106,8 +106,8 @@ func TestDecodeInvertsAppend(t *testing.T) {
 		if !found {
 			t.Fatal("AppendRequest changed what was in dst")
 		}
-		if len(encoded) > maxSize(want) {
-			t.Fatalf("%d bytes, more than maxSize says (%d)", len(encoded), maxSize(want))
+		if len(encoded) > maxEncodedSize(want) {
+			t.Fatalf("%d bytes, more than maxSize says (%d)", len(encoded), maxEncodedSize(want))
 		}
 		got, err := DecodeRequest(encoded)
 		if err != nil || !reflect.DeepEqual(got, want) {

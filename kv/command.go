@@ -1,14 +1,14 @@
 package kv
 
-// CommandRequest is a command for a state machine of your own, which is replicated together
-// with the store. The store does not interpret it.
+// CommandRequest is a command for a user-defined state machine, which is replicated together with the store. The
+// store does not interpret it.
 type CommandRequest struct {
 	Command string
 	// Query means that the command changes nothing, so that it needs no log entry.
 	Query bool
 }
 
-// CommandResponse answers a CommandRequest. Its revision is that of the store, which the
+// CommandResponse is the response to a CommandRequest. Its revision is that of the store, which the
 // command does not change.
 type CommandResponse struct {
 	Header
@@ -21,10 +21,10 @@ func (CommandResponse) response() {}
 // String returns the command, in quotes if necessary.
 func (r CommandRequest) String() string {
 	if r.Query {
-		return "query " + word(r.Command)
+		return "query " + quoteIfNeeded(r.Command)
 	}
-	return "command " + word(r.Command)
+	return "command " + quoteIfNeeded(r.Command)
 }
 
-// String returns the answer, in quotes if necessary.
-func (r CommandResponse) String() string { return word(r.Result) }
+// String returns the result, in quotes if necessary.
+func (r CommandResponse) String() string { return quoteIfNeeded(r.Result) }

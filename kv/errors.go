@@ -43,23 +43,23 @@ var (
 	ErrLeaseNotFound = errors.New("etcdserver: requested lease not found")
 	// ErrLeaseExists: a grant names a lease that exists.
 	ErrLeaseExists = errors.New("etcdserver: lease already exists")
-	// ErrTTLTooLarge: a grant asks for more than MaxTTL.
+	// ErrTTLTooLarge: a grant requests more than MaxTTL.
 	ErrTTLTooLarge = errors.New("etcdserver: too large lease TTL")
 )
 
 // The errors of requests to a cluster, with etcd's texts.
 var (
-	// ErrNoLeader: the member knows no leader, and the client asked for one.
+	// ErrNoLeader: the request requires a leader, and the member knows none.
 	ErrNoLeader = errors.New("etcdserver: no leader")
 	// ErrNotLeader: only the leader can do this, and this member is not the leader.
 	ErrNotLeader = errors.New("etcdserver: not leader")
 	// ErrLeaderChanged: the leader changed before the request was committed, or before the read
 	// was confirmed.
 	ErrLeaderChanged = errors.New("etcdserver: leader changed")
-	// ErrTimeout: the member knew no leader in time that could confirm a read.
+	// ErrTimeout: a read timed out while waiting for a leader.
 	ErrTimeout = errors.New("etcdserver: request timed out")
-	// ErrDeadlineExceeded: the member knew no leader in time to which it could pass a write. The
-	// write has not taken effect. etcd's text is that of Go's package context.
+	// ErrDeadlineExceeded: a write timed out while waiting for a leader, and has not taken effect. etcd uses the text
+	// of context.DeadlineExceeded.
 	ErrDeadlineExceeded = errors.New("context deadline exceeded")
 	// ErrNotSupportedForLearner: a learner serves only serializable reads.
 	ErrNotSupportedForLearner = errors.New("etcdserver: rpc not supported for learner")
@@ -69,16 +69,8 @@ var (
 	ErrMemberNotLearner = errors.New("etcdserver: can only promote a learner member")
 )
 
-// The errors of requests by users, with etcd's texts.
+// Authentication errors, with etcd's texts.
 var (
-	// ErrUserEmpty: the request has no token, but authentication is on.
-	ErrUserEmpty = errors.New("etcdserver: user name is empty")
-	// ErrInvalidAuthToken: the token is unknown or has expired.
-	ErrInvalidAuthToken = errors.New("etcdserver: invalid auth token")
-	// ErrPermissionDenied: the user is not allowed to do this.
-	ErrPermissionDenied = errors.New("etcdserver: permission denied")
-	// ErrAuthFailed: the user does not exist, or the password is wrong.
-	ErrAuthFailed = errors.New("etcdserver: authentication failed, invalid user ID or password")
 	// ErrAuthNotEnabled: the request requires authentication, which is off.
 	ErrAuthNotEnabled = errors.New("etcdserver: authentication is not enabled")
 	// ErrRootUserNotExist: authentication can't be turned on without the user root.
@@ -97,9 +89,8 @@ var (
 
 // Limits on requests. They are etcd's defaults.
 const (
-	// MaxTxnOps is the maximum number of comparisons, and of operations in each branch, of
-	// a transaction. A nested transaction may only use what the largest of these three
-	// leaves. Nested transactions side by side don't count together.
+	// MaxTxnOps is the maximum number of comparisons in a transaction, and of operations in each branch. The limit of
+	// a nested transaction is reduced by the longest of its parent's three lists. Siblings are counted separately.
 	MaxTxnOps = 128
 	// MaxRequestBytes is the maximum size of an encoded request: 1.5 MiB. It does not apply
 	// to reads.

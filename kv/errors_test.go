@@ -26,10 +26,6 @@ func TestErrorTexts(t *testing.T) {
 		"request timed out":                                  ErrTimeout,
 		"member not found":                                   ErrMemberNotFound,
 		"can only promote a learner member":                  ErrMemberNotLearner,
-		"user name is empty":                                 ErrUserEmpty,
-		"invalid auth token":                                 ErrInvalidAuthToken,
-		"permission denied":                                  ErrPermissionDenied,
-		"authentication failed, invalid user ID or password": ErrAuthFailed,
 		"authentication is not enabled":                      ErrAuthNotEnabled,
 		"root user does not exist":                           ErrRootUserNotExist,
 	} {

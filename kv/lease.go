@@ -34,17 +34,17 @@ type LeaseKeepAliveRequest struct {
 	ID LeaseID
 }
 
-// LeaseTimeToLiveRequest asks for the remaining time of a lease.
+// LeaseTimeToLiveRequest queries the remaining time of a lease.
 type LeaseTimeToLiveRequest struct {
 	ID LeaseID
-	// Keys asks for the attached keys too.
+	// Keys also requests the attached keys.
 	Keys bool
 }
 
-// LeaseListRequest asks for all leases.
+// LeaseListRequest lists all leases.
 type LeaseListRequest struct{}
 
-// LeaseGrantResponse answers a LeaseGrantRequest.
+// LeaseGrantResponse is the response to a LeaseGrantRequest.
 type LeaseGrantResponse struct {
 	Header
 	ID LeaseID
@@ -52,12 +52,12 @@ type LeaseGrantResponse struct {
 	TTL TTL
 }
 
-// LeaseRevokeResponse answers a LeaseRevokeRequest.
+// LeaseRevokeResponse is the response to a LeaseRevokeRequest.
 type LeaseRevokeResponse struct {
 	Header
 }
 
-// LeaseKeepAliveResponse answers a LeaseKeepAliveRequest.
+// LeaseKeepAliveResponse is the response to a LeaseKeepAliveRequest.
 type LeaseKeepAliveResponse struct {
 	Header
 	ID LeaseID
@@ -65,7 +65,7 @@ type LeaseKeepAliveResponse struct {
 	TTL TTL
 }
 
-// LeaseTimeToLiveResponse answers a LeaseTimeToLiveRequest.
+// LeaseTimeToLiveResponse is the response to a LeaseTimeToLiveRequest.
 type LeaseTimeToLiveResponse struct {
 	Header
 	ID LeaseID
@@ -82,7 +82,7 @@ type LeaseTimeToLiveResponse struct {
 // Exists reports whether the lease was found. It may have expired without being revoked yet.
 func (r LeaseTimeToLiveResponse) Exists() bool { return r.TTL >= 0 || r.Granted > 0 }
 
-// LeaseListResponse answers a LeaseListRequest.
+// LeaseListResponse is the response to a LeaseListRequest.
 type LeaseListResponse struct {
 	Header
 	// Leases in the order in which they expire.

@@ -10,21 +10,21 @@ type Limits struct {
 	RequestBytes int
 }
 
-// Validate is the function Validate with other limits.
+// Validate is like the package-level Validate, but applies the limits in l.
 func (l Limits) Validate(r Request) error {
 	if err := checkRequest(r, cmp.Or(l.TxnOps, MaxTxnOps)); err != nil {
 		return err
 	}
 	if txn, ok := r.(TxnRequest); ok {
-		if err := checkChanges(txn.Success); err != nil {
+		if err := checkDuplicateKeys(txn.Success); err != nil {
 			return err
 		}
-		if err := checkChanges(txn.Failure); err != nil {
+		if err := checkDuplicateKeys(txn.Failure); err != nil {
 			return err
 		}
 	}
-	most := cmp.Or(l.RequestBytes, MaxRequestBytes)
-	if !ReadOnly(r) && maxSize(r) > most && len(AppendRequest(nil, r)) > most {
+	maxBytes := cmp.Or(l.RequestBytes, MaxRequestBytes)
+	if !ReadOnly(r) && maxEncodedSize(r) > maxBytes && len(AppendRequest(nil, r)) > maxBytes {
 		return ErrTooLarge
 	}
 	return nil

@@ -28,9 +28,9 @@ type KeyValue struct {
 //   - on leases: LeaseGrantRequest, LeaseRevokeRequest, LeaseKeepAliveRequest,
 //     LeaseTimeToLiveRequest, LeaseListRequest;
 //   - on alarms: AlarmRequest;
-//   - on a state machine of the user's own: CommandRequest.
+//   - on a user-defined state machine: CommandRequest.
 //
-// Its String is the request in etcdctl's words.
+// String formats the request as an etcdctl command.
 type Request interface {
 	request()
 	String() string
@@ -61,7 +61,7 @@ type RangeRequest struct {
 	// SortAscend. Pairs with equal targets are always in ascending order of their keys.
 	Order  SortOrder
 	Target SortTarget
-	// KeysOnly omits the values. As in etcd, it also omits the leases, unless the answer is
+	// KeysOnly omits the values. As in etcd, it also omits the leases, unless the result is
 	// sorted by value.
 	KeysOnly bool
 	// CountOnly requests only the count.
@@ -70,8 +70,7 @@ type RangeRequest struct {
 	// means no limit.
 	MinModRevision, MaxModRevision       Revision
 	MinCreateRevision, MaxCreateRevision Revision
-	// Serializable allows the member to answer from its own state, which may be old. The
-	// store ignores it.
+	// Serializable lets the member read its local state, which may be stale. The store ignores it.
 	Serializable bool
 }
 
@@ -85,7 +84,7 @@ const (
 	SortDescend
 )
 
-// SortTarget is the field by which an answer is sorted.
+// SortTarget is the field by which the result of a range is sorted.
 type SortTarget uint8
 
 // The targets of a sort.

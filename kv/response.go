@@ -1,8 +1,7 @@
 package kv
 
-// Response is the answer to a request, of the corresponding type: a RangeResponse answers a
-// RangeRequest and so on. Its String method returns the answer on one line, in the format
-// of etcdctl.
+// Response is the result of a Request: a RangeResponse for a RangeRequest, and so on. String formats it on one line,
+// in the style of etcdctl.
 type Response interface {
 	response()
 	String() string
@@ -21,7 +20,7 @@ type Header struct {
 // At implements Response.
 func (h Header) At() Revision { return h.Revision }
 
-// RangeResponse answers a RangeRequest.
+// RangeResponse is the response to a RangeRequest.
 type RangeResponse struct {
 	Header
 	KVs []KeyValue
@@ -32,14 +31,14 @@ type RangeResponse struct {
 	Count int64
 }
 
-// PutResponse answers a PutRequest.
+// PutResponse is the response to a PutRequest.
 type PutResponse struct {
 	Header
 	// PrevKV is the previous pair. It is nil if there was none or it was not requested.
 	PrevKV *KeyValue
 }
 
-// DeleteRangeResponse answers a DeleteRangeRequest.
+// DeleteRangeResponse is the response to a DeleteRangeRequest.
 type DeleteRangeResponse struct {
 	Header
 	// Deleted is the number of keys deleted.
@@ -48,17 +47,17 @@ type DeleteRangeResponse struct {
 	PrevKVs []KeyValue
 }
 
-// CompactResponse answers a CompactRequest.
+// CompactResponse is the response to a CompactRequest.
 type CompactResponse struct {
 	Header
 }
 
-// TxnResponse answers a TxnRequest.
+// TxnResponse is the response to a TxnRequest.
 type TxnResponse struct {
 	Header
 	// Succeeded reports whether all comparisons held, so that the branch Success ran.
 	Succeeded bool
-	// Responses are the answers to the operations of that branch, in order. Until the
+	// Responses holds the results of the operations of that branch, in order. Until the
 	// transaction's first change, they contain the revision before the transaction.
 	Responses []Response
 }

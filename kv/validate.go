@@ -97,18 +97,18 @@ func checkTxn(r TxnRequest, maxOps int) error {
 	return nil
 }
 
-// checkChanges finds keys that a list of operations changes twice.
-func checkChanges(ops []Request) error {
-	if !mayRepeat(ops) {
+// checkDuplicateKeys finds keys that a list of operations changes twice.
+func checkDuplicateKeys(ops []Request) error {
+	if !mayHaveDuplicates(ops) {
 		return nil
 	}
-	_, err := collectChanges(ops)
+	_, err := collectWriteSet(ops)
 	return err
 }
 
-// mayRepeat is a quick check. It returns false if a list obviously can't change a key
+// mayHaveDuplicates is a quick check. It returns false if a list obviously can't change a key
 // twice, so that small transactions are cheap.
-func mayRepeat(ops []Request) bool {
+func mayHaveDuplicates(ops []Request) bool {
 	changing := 0
 	for _, op := range ops {
 		switch op.(type) {
@@ -121,50 +121,50 @@ func mayRepeat(ops []Request) bool {
 	return changing > 1
 }
 
-// changes are the keys that a list of operations may change, including all branches of its
+// writeSet are the keys that a list of operations may change, including all branches of its
 // nested transactions.
-type changes struct {
+type writeSet struct {
 	puts []string // sorted
 	dels []Span   // sorted, disjoint, each a nonempty [Key, End)
 }
 
-// collectChanges collects the changes of ops, or returns ErrDuplicateKey. It follows etcd's
+// collectWriteSet collects the changes of ops, or returns ErrDuplicateKey. It follows etcd's
 // rules, including their gaps, because programs may rely on them. Deletions can overlap
 // each other. The two branches of a nested transaction can change the same key. A put in a
 // nested transaction can change a key that a later operation of the outer one deletes, but
 // not an earlier one. A deletion without an upper bound is ignored.
-func collectChanges(ops []Request) (changes, error) {
-	all := changes{dels: disjoint(directDeletes(ops))}
+func collectWriteSet(ops []Request) (writeSet, error) {
+	all := writeSet{dels: mergeSpans(directDeletes(ops))}
 	for _, op := range ops {
 		txn, ok := op.(TxnRequest)
 		if !ok {
 			continue
 		}
-		then, err := collectChanges(txn.Success)
+		then, err := collectWriteSet(txn.Success)
 		if err != nil {
-			return changes{}, err
+			return writeSet{}, err
 		}
-		otherwise, err := collectChanges(txn.Failure)
+		otherwise, err := collectWriteSet(txn.Failure)
 		if err != nil {
-			return changes{}, err
+			return writeSet{}, err
 		}
 		// Only one branch runs, so a key that both branches put is put once.
-		puts := slices.Compact(sorted(then.puts, otherwise.puts))
+		puts := slices.Compact(sortedConcat(then.puts, otherwise.puts))
 		if slices.ContainsFunc(puts, all.deletes) {
-			return changes{}, ErrDuplicateKey
+			return writeSet{}, ErrDuplicateKey
 		}
 		all.puts = append(all.puts, puts...)
 		if len(then.dels)+len(otherwise.dels) > 0 {
-			all.dels = disjoint(slices.Concat(all.dels, then.dels, otherwise.dels))
+			all.dels = mergeSpans(slices.Concat(all.dels, then.dels, otherwise.dels))
 		}
 	}
 	puts := directPuts(ops)
 	if slices.ContainsFunc(puts, all.deletes) {
-		return changes{}, ErrDuplicateKey
+		return writeSet{}, ErrDuplicateKey
 	}
-	all.puts = sorted(all.puts, puts)
+	all.puts = sortedConcat(all.puts, puts)
 	if len(slices.Compact(slices.Clone(all.puts))) < len(all.puts) {
-		return changes{}, ErrDuplicateKey
+		return writeSet{}, ErrDuplicateKey
 	}
 	return all, nil
 }
@@ -199,7 +199,7 @@ func directDeletes(ops []Request) (spans []Span) {
 
 // deletes reports whether one of the spans contains key. That can only be the last one that
 // begins at or before key.
-func (c *changes) deletes(key string) bool {
+func (c *writeSet) deletes(key string) bool {
 	after, _ := slices.BinarySearchFunc(c.dels, key, func(s Span, key string) int {
 		if s.Key <= key {
 			return -1
@@ -209,15 +209,15 @@ func (c *changes) deletes(key string) bool {
 	return after > 0 && key < c.dels[after-1].End
 }
 
-// sorted returns a new sorted list of the elements of both lists.
-func sorted(a, b []string) []string {
+// sortedConcat returns a new sorted list of the elements of both lists.
+func sortedConcat(a, b []string) []string {
 	all := slices.Concat(a, b)
 	slices.Sort(all)
 	return all
 }
 
-// disjoint sorts the spans and merges those that overlap or touch.
-func disjoint(spans []Span) []Span {
+// mergeSpans sorts the spans and merges those that overlap or touch.
+func mergeSpans(spans []Span) []Span {
 	slices.SortFunc(spans, func(a, b Span) int { return strings.Compare(a.Key, b.Key) })
 	joined := spans[:0]
 	for _, s := range spans {
@@ -230,9 +230,9 @@ func disjoint(spans []Span) []Span {
 	return joined
 }
 
-// maxSize returns an upper bound of r's encoded size that is quick to compute: the length
+// maxEncodedSize returns an upper bound of r's encoded size that is quick to compute: the length
 // of its strings, and a generous allowance for the rest.
-func maxSize(r Request) int {
+func maxEncodedSize(r Request) int {
 	const rest = 128
 	switch r := r.(type) {
 	case RangeRequest:
@@ -248,7 +248,7 @@ func maxSize(r Request) int {
 		}
 		for _, ops := range [...][]Request{r.Success, r.Failure} {
 			for _, op := range ops {
-				size += maxSize(op)
+				size += maxEncodedSize(op)
 			}
 		}
 		return size

@@ -7,35 +7,35 @@ import (
 	"unicode"
 )
 
-// String returns the request as a command of etcdctl, such as `get --prefix config/`.
+// String returns the request as an etcdctl command, such as `get --prefix config/`.
 // Where etcdctl has no option, the option is named after the field.
 func (r RangeRequest) String() string {
-	var words strings.Builder
-	words.WriteString("get " + r.Span.String())
+	var text strings.Builder
+	text.WriteString("get " + r.Span.String())
 	number := func(option string, n int64) {
 		if n != 0 {
-			fmt.Fprintf(&words, " --%s=%d", option, n)
+			fmt.Fprintf(&text, " --%s=%d", option, n)
 		}
 	}
 	number("rev", int64(r.Revision))
 	number("limit", r.Limit)
 	if r.Order != SortNone {
-		fmt.Fprintf(&words, " --order=%v", r.Order)
+		fmt.Fprintf(&text, " --order=%v", r.Order)
 	}
 	if r.Target != SortByKey {
-		fmt.Fprintf(&words, " --sort-by=%v", r.Target)
+		fmt.Fprintf(&text, " --sort-by=%v", r.Target)
 	}
 	number("min-mod-rev", int64(r.MinModRevision))
 	number("max-mod-rev", int64(r.MaxModRevision))
 	number("min-create-rev", int64(r.MinCreateRevision))
 	number("max-create-rev", int64(r.MaxCreateRevision))
-	words.WriteString(option("keys-only", r.KeysOnly) + option("count-only", r.CountOnly))
-	words.WriteString(option("consistency=s", r.Serializable))
-	return words.String()
+	text.WriteString(formatFlag("keys-only", r.KeysOnly) + formatFlag("count-only", r.CountOnly))
+	text.WriteString(formatFlag("consistency=s", r.Serializable))
+	return text.String()
 }
 
-// option returns an option of etcdctl with a blank before it, or "" if it is not set.
-func option(name string, set bool) string {
+// formatFlag returns " --name", or "" if the flag is not set.
+func formatFlag(name string, set bool) string {
 	if set {
 		return " --" + name
 	}
@@ -74,62 +74,62 @@ func (t SortTarget) String() string {
 	}
 }
 
-// String returns the request as a command of etcdctl, such as `put counter 6`.
+// String returns the request as an etcdctl command, such as `put counter 6`.
 func (r PutRequest) String() string {
-	words := "put " + word(r.Key)
+	text := "put " + quoteIfNeeded(r.Key)
 	if !r.IgnoreValue || r.Value != "" {
-		words += " " + word(r.Value)
+		text += " " + quoteIfNeeded(r.Value)
 	}
 	if r.Lease != 0 {
-		words += " --lease=" + r.Lease.String()
+		text += " --lease=" + r.Lease.String()
 	}
-	return words + option("prev-kv", r.PrevKV) + option("ignore-value", r.IgnoreValue) + option("ignore-lease", r.IgnoreLease)
+	return text + formatFlag("prev-kv", r.PrevKV) + formatFlag("ignore-value", r.IgnoreValue) + formatFlag("ignore-lease", r.IgnoreLease)
 }
 
-// String returns the request as a command of etcdctl, such as `del --from-key m`.
+// String returns the request as an etcdctl command, such as `del --from-key m`.
 func (r DeleteRangeRequest) String() string {
-	return "del " + r.Span.String() + option("prev-kv", r.PrevKV)
+	return "del " + r.Span.String() + formatFlag("prev-kv", r.PrevKV)
 }
 
-// String returns the request as a command of etcdctl, such as `compaction 7`.
+// String returns the request as an etcdctl command, such as `compaction 7`.
 func (r CompactRequest) String() string { return fmt.Sprintf("compaction %d", r.Revision) }
 
-// String returns the request as a command of etcdctl, such as `lease grant 60`, followed by
+// String returns the request as an etcdctl command, such as `lease grant 60`, followed by
 // the ID, which etcdctl leaves to the server.
 func (r LeaseGrantRequest) String() string {
-	words := fmt.Sprintf("lease grant %d", r.TTL)
+	text := fmt.Sprintf("lease grant %d", r.TTL)
 	if r.ID != 0 {
-		words += " --id=" + r.ID.String()
+		text += " --id=" + r.ID.String()
 	}
-	return words
+	return text
 }
 
-// String returns the request as a command of etcdctl, such as `lease revoke 1f`.
+// String returns the request as an etcdctl command, such as `lease revoke 1f`.
 func (r LeaseRevokeRequest) String() string { return "lease revoke " + r.ID.String() }
 
-// String returns the request as a command of etcdctl, such as
+// String returns the request as an etcdctl command, such as
 // `lease keep-alive --once 1f`.
 func (r LeaseKeepAliveRequest) String() string { return "lease keep-alive --once " + r.ID.String() }
 
-// String returns the request as a command of etcdctl, such as `lease timetolive 1f`.
+// String returns the request as an etcdctl command, such as `lease timetolive 1f`.
 func (r LeaseTimeToLiveRequest) String() string {
-	return "lease timetolive " + r.ID.String() + option("keys", r.Keys)
+	return "lease timetolive " + r.ID.String() + formatFlag("keys", r.Keys)
 }
 
-// String returns the request as a command of etcdctl: `lease list`.
+// String returns the request as an etcdctl command: `lease list`.
 func (LeaseListRequest) String() string { return "lease list" }
 
 // String returns the request in the style of etcdctl, such as `alarm list` or `alarm disarm
 // NOSPACE --member=2`.
 func (r AlarmRequest) String() string {
-	words := fmt.Sprintf("alarm %v", r.Action)
+	text := fmt.Sprintf("alarm %v", r.Action)
 	if r.Alarm != NoAlarm {
-		words += fmt.Sprintf(" %v", r.Alarm)
+		text += fmt.Sprintf(" %v", r.Alarm)
 	}
 	if r.Member != 0 {
-		words += fmt.Sprintf(" --member=%d", r.Member)
+		text += fmt.Sprintf(" --member=%d", r.Member)
 	}
-	return words
+	return text
 }
 
 // String returns etcdctl's name of the action.
@@ -163,29 +163,29 @@ func (a Alarm) String() string {
 // String returns the transaction in one line, such as
 // `txn value(counter)="5" → put counter 6; put status ok else get counter`.
 func (r TxnRequest) String() string {
-	words := "txn "
+	text := "txn "
 	if len(r.Compare) > 0 {
-		words += join(r.Compare, " and ") + " "
+		text += join(r.Compare, " and ") + " "
 	}
-	words += "→ " + branchWords(r.Success)
+	text += "→ " + formatBranch(r.Success)
 	if len(r.Failure) > 0 {
-		words += " else " + branchWords(r.Failure)
+		text += " else " + formatBranch(r.Failure)
 	}
-	return words
+	return text
 }
 
-func branchWords(ops []Request) string {
+func formatBranch(ops []Request) string {
 	if len(ops) == 0 {
 		return "nothing"
 	}
-	words := make([]string, len(ops))
+	text := make([]string, len(ops))
 	for i, op := range ops {
-		words[i] = fmt.Sprint(op)
+		text[i] = fmt.Sprint(op)
 		if _, nested := op.(TxnRequest); nested {
-			words[i] = "(" + words[i] + ")"
+			text[i] = "(" + text[i] + ")"
 		}
 	}
-	return strings.Join(words, "; ")
+	return strings.Join(text, "; ")
 }
 
 // String returns the span as arguments of etcdctl: one key, a key and an end, `--prefix p`
@@ -193,15 +193,15 @@ func branchWords(ops []Request) string {
 func (s Span) String() string {
 	switch {
 	case s.End == "":
-		return word(s.Key)
+		return quoteIfNeeded(s.Key)
 	case s == Prefix(""):
 		return `--prefix ""`
 	case s == Prefix(s.Key):
-		return "--prefix " + word(s.Key)
+		return "--prefix " + quoteIfNeeded(s.Key)
 	case s.End == endOfKeys:
-		return "--from-key " + word(s.Key)
+		return "--from-key " + quoteIfNeeded(s.Key)
 	default:
-		return word(s.Key) + " " + word(s.End)
+		return quoteIfNeeded(s.Key) + " " + quoteIfNeeded(s.End)
 	}
 }
 
@@ -253,21 +253,21 @@ func (o Operator) String() string {
 }
 
 func join[T any](items []T, separator string) string {
-	words := make([]string, len(items))
+	text := make([]string, len(items))
 	for i, item := range items {
-		words[i] = fmt.Sprint(item)
+		text[i] = fmt.Sprint(item)
 	}
-	return strings.Join(words, separator)
+	return strings.Join(text, separator)
 }
 
-// word returns s as one word, in Go's quotes if necessary.
-func word(s string) string {
-	if s == "" || s[0] == '-' || s[0] == '#' || strings.ContainsFunc(s, breaksWord) {
+// quoteIfNeeded returns s as one word, in Go's quotes if necessary.
+func quoteIfNeeded(s string) string {
+	if s == "" || s[0] == '-' || s[0] == '#' || strings.ContainsFunc(s, needsQuotes) {
 		return strconv.Quote(s)
 	}
 	return s
 }
 
-func breaksWord(r rune) bool {
+func needsQuotes(r rune) bool {
 	return r == unicode.ReplacementChar || !unicode.IsGraphic(r) || unicode.IsSpace(r) || strings.ContainsRune(`"'\;()=`, r)
 }

@@ -18,18 +18,18 @@ func Command(r Request) string {
 	if !ok {
 		return r.String()
 	}
-	var words strings.Builder
-	words.WriteString("txn")
+	var text strings.Builder
+	text.WriteString("txn")
 	for _, c := range txn.Compare {
-		words.WriteString(" --compare " + Quote(compareCommand(c)))
+		text.WriteString(" --compare " + Quote(formatCompare(c)))
 	}
 	for _, op := range txn.Success {
-		words.WriteString(" --then " + quoteOperation(op))
+		text.WriteString(" --then " + quoteOperation(op))
 	}
 	for _, op := range txn.Failure {
-		words.WriteString(" --else " + quoteOperation(op))
+		text.WriteString(" --else " + quoteOperation(op))
 	}
-	return words.String()
+	return text.String()
 }
 
 // quoteOperation returns an operation of a transaction as one word.
@@ -43,9 +43,9 @@ func quoteOperation(op Request) string {
 	return `"` + strings.NewReplacer(`\\`, `\x5c`, `\"`, `\x22`).Replace(quoted[1:len(quoted)-1]) + `"`
 }
 
-// compareCommand returns c in the syntax of etcdctl, with both operands in quotes.
+// formatCompare returns c in the syntax of etcdctl, with both operands in quotes.
 // Comparisons of several keys are not supported.
-func compareCommand(c Compare) string {
+func formatCompare(c Compare) string {
 	if c.End != "" {
 		return c.String()
 	}
@@ -64,17 +64,17 @@ func compareCommand(c Compare) string {
 // double quotes with Go's escapes if the text does not fit in single quotes.
 func Quote(text string) string {
 	plain := text != "" && text[0] != '#' && text[0] != '-' && utf8.ValidString(text) &&
-		!strings.ContainsAny(text, "'\"\\") && !strings.ContainsFunc(text, isOdd)
+		!strings.ContainsAny(text, "'\"\\") && !strings.ContainsFunc(text, isSpaceOrUnprintable)
 	switch {
 	case plain:
 		return text
-	case strings.ContainsFunc(text, isUnspeakable) || strings.Contains(text, "'") || !utf8.ValidString(text):
+	case strings.ContainsFunc(text, isUnprintable) || strings.Contains(text, "'") || !utf8.ValidString(text):
 		return strconv.Quote(text)
 	default:
 		return "'" + text + "'"
 	}
 }
 
-func isOdd(r rune) bool { return unicode.IsSpace(r) || isUnspeakable(r) }
+func isSpaceOrUnprintable(r rune) bool { return unicode.IsSpace(r) || isUnprintable(r) }
 
-func isUnspeakable(r rune) bool { return r != ' ' && !unicode.IsGraphic(r) }
+func isUnprintable(r rune) bool { return r != ' ' && !unicode.IsGraphic(r) }

@@ -6,7 +6,7 @@ import (
 )
 
 // JSON returns r on one line, with the names of etcdctl's `-w json`. Keys and values are text here
-// and not base64. Bytes that are not UTF-8 become U+FFFD. The answers to requests other than put,
+// and not base64. Bytes that are not UTF-8 become U+FFFD. The responses to requests other than put,
 // get, del and txn have only a header.
 func JSON(r Response) string {
 	fields := fmt.Sprintf(`{"header":{"revision":%d}`, r.At())
@@ -48,14 +48,14 @@ func pairsJSON(pairs []KeyValue) string {
 
 func (p *KeyValue) json() string {
 	text := fmt.Sprintf(`{"key":%s,"create_revision":%d,"mod_revision":%d,"version":%d,"value":%s`,
-		textJSON(p.Key), p.CreateRevision, p.ModRevision, p.Version, textJSON(p.Value))
+		quoteJSON(p.Key), p.CreateRevision, p.ModRevision, p.Version, quoteJSON(p.Value))
 	if p.Lease != 0 {
 		text += fmt.Sprintf(`,"lease":%d`, int64(p.Lease))
 	}
 	return text + "}"
 }
 
-func textJSON(s string) string {
+func quoteJSON(s string) string {
 	var text strings.Builder
 	text.WriteByte('"')
 	for _, r := range s { // an invalid byte becomes U+FFFD

@@ -6,7 +6,7 @@ import (
 )
 
 // String returns the pair as `key=value`.
-func (p KeyValue) String() string { return word(p.Key) + "=" + word(p.Value) }
+func (p KeyValue) String() string { return quoteIfNeeded(p.Key) + "=" + quoteIfNeeded(p.Value) }
 
 // String lists the pairs, and the total number if the limit hid some.
 func (r RangeResponse) String() string {
@@ -16,11 +16,11 @@ func (r RangeResponse) String() string {
 	if len(r.KVs) == 0 {
 		return fmt.Sprintf("(0 of %d)", r.Count)
 	}
-	words := join(r.KVs, " ")
+	text := join(r.KVs, " ")
 	if r.More {
-		words += fmt.Sprintf(" (%d of %d)", len(r.KVs), r.Count)
+		text += fmt.Sprintf(" (%d of %d)", len(r.KVs), r.Count)
 	}
-	return words
+	return text
 }
 
 // String returns `OK` like etcdctl, with the previous pair if it was requested.
@@ -33,11 +33,11 @@ func (r PutResponse) String() string {
 
 // String returns the number of deleted keys, and the deleted pairs if they were requested.
 func (r DeleteRangeResponse) String() string {
-	words := fmt.Sprintf("deleted %d", r.Deleted)
+	text := fmt.Sprintf("deleted %d", r.Deleted)
 	if len(r.PrevKVs) > 0 {
-		words += ": " + join(r.PrevKVs, " ")
+		text += ": " + join(r.PrevKVs, " ")
 	}
-	return words
+	return text
 }
 
 // String returns `compacted`.
@@ -65,24 +65,24 @@ func (r LeaseTimeToLiveResponse) String() string {
 	if !r.Exists() {
 		return fmt.Sprintf("lease %v already expired", r.ID)
 	}
-	words := fmt.Sprintf("lease %v granted with TTL(%ds), remaining(%ds)", r.ID, r.Granted, r.TTL)
+	text := fmt.Sprintf("lease %v granted with TTL(%ds), remaining(%ds)", r.ID, r.Granted, r.TTL)
 	if len(r.Keys) > 0 {
 		keys := make([]string, len(r.Keys))
 		for i, key := range r.Keys {
-			keys[i] = word(key)
+			keys[i] = quoteIfNeeded(key)
 		}
-		words += ", attached keys([" + strings.Join(keys, " ") + "])"
+		text += ", attached keys([" + strings.Join(keys, " ") + "])"
 	}
-	return words
+	return text
 }
 
 // String lists the leases, such as `found 2 leases: 1f 2a`.
 func (r LeaseListResponse) String() string {
-	words := fmt.Sprintf("found %d leases", len(r.Leases))
+	text := fmt.Sprintf("found %d leases", len(r.Leases))
 	if len(r.Leases) > 0 {
-		words += ": " + join(r.Leases, " ")
+		text += ": " + join(r.Leases, " ")
 	}
-	return words
+	return text
 }
 
 // String lists the alarms, such as `2:NOSPACE`.
@@ -96,15 +96,15 @@ func (r AlarmResponse) String() string {
 // String returns the member's ID and the alarm, such as `2:NOSPACE`.
 func (a MemberAlarm) String() string { return fmt.Sprintf("%d:%v", a.Member, a.Alarm) }
 
-// String returns `SUCCESS` or `FAILURE` like etcdctl, with the answers of the branch that
+// String returns `SUCCESS` or `FAILURE` like etcdctl, with the responses of the branch that
 // ran.
 func (r TxnResponse) String() string {
-	words := "FAILURE"
+	text := "FAILURE"
 	if r.Succeeded {
-		words = "SUCCESS"
+		text = "SUCCESS"
 	}
 	if len(r.Responses) > 0 {
-		words += ": " + join(r.Responses, "; ")
+		text += ": " + join(r.Responses, "; ")
 	}
-	return words
+	return text
 }

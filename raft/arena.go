@@ -12,8 +12,8 @@ type arena[T any] struct {
 	used int
 }
 
-// take returns a new zero value.
-func (s *arena[T]) take() *T {
+// alloc returns a new zero value.
+func (s *arena[T]) alloc() *T {
 	if s.used == len(s.block) {
 		s.block, s.used = make([]T, arenaSize), 0
 	}

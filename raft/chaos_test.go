@@ -167,7 +167,7 @@ func (c *chaos) agreed() bool {
 }
 
 // retire turns off the members that were removed and don't know it: their
-// elections would go on for ever (thesis §4.2.3).
+// elections would go on forever (thesis §4.2.3).
 func (c *chaos) retire() {
 	needed := map[raft.ID]bool{}
 	for _, id := range c.judge.configuration().Members() {

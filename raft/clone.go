@@ -17,7 +17,7 @@ func (n *Node) Clone() *Node {
 	for i := range c.lead.progress {
 		c.lead.progress[i].inflight = slices.Clone(n.lead.progress[i].inflight)
 	}
-	c.reads.queue, c.reads.asked = slices.Clone(n.reads.queue), slices.Clone(n.reads.asked)
+	c.reads.queue, c.reads.forwarded = slices.Clone(n.reads.queue), slices.Clone(n.reads.forwarded)
 	c.forwards = slices.Clone(n.forwards)
 	for i := range c.forwards {
 		c.forwards[i].gaps = slices.Clone(n.forwards[i].gaps)
@@ -31,9 +31,9 @@ func (n *Node) Clone() *Node {
 // hash, however they got there.
 func (n *Node) Hash() uint64 {
 	var h mix.Hash
-	hashWords(&h,
+	hashUints(&h,
 		uint64(n.incarnation), uint64(n.term), uint64(n.vote), uint64(n.role), uint64(n.leader), uint64(n.commit), uint64(n.delivered),
-		uint64(n.log.durable), uint64(n.now), n.number, n.written, n.termWrite, uint64(n.broken),
+		uint64(n.log.durable), uint64(n.now), n.lastWrite, n.durableWrite, n.termWrite, uint64(n.committedConflict),
 		uint64(n.lost.Term), uint64(n.lost.Index))
 	n.snapshot.hash(&h)
 	n.log.hash(&h)
@@ -41,11 +41,11 @@ func (n *Node) Hash() uint64 {
 	n.lead.hash(&h)
 	n.reads.hash(&h)
 	n.incoming.hash(&h)
-	hashWords(&h, n.forwarded, uint64(len(n.forwards)))
+	hashUints(&h, n.numForwarded, uint64(len(n.forwards)))
 	for _, o := range n.forwards {
-		hashWords(&h, uint64(o.member), uint64(o.incarnation), o.next, uint64(len(o.gaps)))
+		hashUints(&h, uint64(o.member), uint64(o.incarnation), o.next, uint64(len(o.gaps)))
 		for _, g := range o.gaps {
-			hashWords(&h, g.from, g.to)
+			hashUints(&h, g.from, g.to)
 		}
 	}
 	h.Word(uint64(len(n.configurations)))
@@ -58,13 +58,13 @@ func (n *Node) Hash() uint64 {
 	return h.Sum()
 }
 
-func hashWords(h *mix.Hash, words ...uint64) {
+func hashUints(h *mix.Hash, words ...uint64) {
 	for _, w := range words {
 		h.Word(w)
 	}
 }
 
-func bit(b bool) uint64 {
+func boolToUint(b bool) uint64 {
 	if b {
 		return 1
 	}
@@ -78,16 +78,16 @@ func hashIDs(h *mix.Hash, ids []ID) {
 	}
 }
 
-func (e *election) hash(h *mix.Hash) {
-	hashWords(h, uint64(e.deadline), uint64(e.armed), uint64(e.attempt), uint64(e.heard), uint64(e.quiet))
+func (e *electionState) hash(h *mix.Hash) {
+	hashUints(h, uint64(e.deadline), uint64(e.resetAt), uint64(e.attempt), uint64(e.lastLeaderContact), uint64(e.abstainUntil))
 	hashIDs(h, e.granted)
 	hashIDs(h, e.refused)
 }
 
-func (l *leading) hash(h *mix.Hash) {
-	hashWords(h, uint64(l.heartbeatDue), uint64(l.quorumDue), l.round, uint64(l.uncommitted),
-		uint64(l.transfer.to), uint64(l.transfer.until), bit(l.transfer.failed), bit(l.leaseEnded),
-		uint64(l.catchUp.goal), uint64(l.catchUp.began), uint64(len(l.progress)))
+func (l *leaderState) hash(h *mix.Hash) {
+	hashUints(h, uint64(l.nextHeartbeat), uint64(l.nextQuorumCheck), l.round, uint64(l.uncommitted),
+		uint64(l.transfer.to), uint64(l.transfer.deadline), boolToUint(l.transfer.failed), boolToUint(l.leaseEnded),
+		uint64(l.catchUp.goal), uint64(l.catchUp.startedAt), uint64(len(l.progress)))
 	l.committedBy.hash(h)
 	for i := range l.progress {
 		l.progress[i].hash(h)
@@ -95,22 +95,22 @@ func (l *leading) hash(h *mix.Hash) {
 }
 
 func (p *progress) hash(h *mix.Hash) {
-	hashWords(h, uint64(p.id), uint64(p.match), uint64(p.next), uint64(p.state), bit(p.paused), uint64(p.sentCommit),
-		p.round, uint64(p.sent), uint64(p.heard), uint64(p.incarnation), p.offset, uint64(len(p.inflight)))
-	p.sending.hash(h)
+	hashUints(h, uint64(p.id), uint64(p.match), uint64(p.next), uint64(p.state), boolToUint(p.paused), uint64(p.sentCommit),
+		p.ackedRound, uint64(p.ackedSendTime), uint64(p.lastContact), uint64(p.incarnation), p.offset, uint64(len(p.inflight)))
+	p.pendingSnapshot.hash(h)
 	for _, f := range p.inflight {
-		hashWords(h, uint64(f.last), uint64(f.bytes))
+		hashUints(h, uint64(f.last), uint64(f.bytes))
 	}
 }
 
-func (r *reads) hash(h *mix.Hash) {
-	hashWords(h, uint64(r.retryAt), uint64(len(r.queue)))
+func (r *readState) hash(h *mix.Hash) {
+	hashUints(h, uint64(r.retryAt), uint64(len(r.queue)))
 	for _, q := range r.queue {
-		hashWords(h, uint64(q.from), uint64(q.index), q.round)
+		hashUints(h, uint64(q.from), uint64(q.index), q.round)
 		q.request.hash(h)
 	}
-	h.Word(uint64(len(r.asked)))
-	for _, a := range r.asked {
+	h.Word(uint64(len(r.forwarded)))
+	for _, a := range r.forwarded {
 		a.Request.hash(h)
 		if a.Query != "" {
 			h.String(a.Query)
@@ -118,13 +118,13 @@ func (r *reads) hash(h *mix.Hash) {
 	}
 }
 
-func (x *incoming) hash(h *mix.Hash) {
+func (x *incomingSnapshot) hash(h *mix.Hash) {
 	x.snapshot.hash(h)
-	hashWords(h, x.offset, uint64(x.from))
+	hashUints(h, x.offset, uint64(x.from))
 }
 
 func (s *Snapshot) hash(h *mix.Hash) {
-	hashWords(h, uint64(s.Last.Term), uint64(s.Last.Index), s.Size, s.Checksum)
+	hashUints(h, uint64(s.Last.Term), uint64(s.Last.Index), s.Size, s.Checksum)
 	s.Members.hash(h)
 }
 
@@ -135,24 +135,24 @@ func (c *Configuration) hash(h *mix.Hash) {
 }
 
 func (l *log) hash(h *mix.Hash) {
-	hashWords(h, uint64(l.base.Term), uint64(l.base.Index), uint64(l.entries.Len()))
+	hashUints(h, uint64(l.base.Term), uint64(l.base.Index), uint64(l.entries.Len()))
 	for i := range l.entries.Len() {
 		e := l.entries.At(i)
 		e.Hash(h)
 	}
 	h.Word(uint64(len(l.pending)))
 	for _, p := range l.pending {
-		hashWords(h, p.number, uint64(p.last))
+		hashUints(h, p.number, uint64(p.last))
 	}
 }
 
 // Hash adds the entry to h.
 func (e *Entry) Hash(h *mix.Hash) {
-	hashWords(h, uint64(e.Term), uint64(e.Index), uint64(e.Kind))
+	hashUints(h, uint64(e.Term), uint64(e.Index), uint64(e.Kind))
 	e.Request.hash(h)
 	h.String(e.Data)
 }
 
 func (id RequestID) hash(h *mix.Hash) {
-	hashWords(h, uint64(id.Member), uint64(id.Incarnation), id.Sequence)
+	hashUints(h, uint64(id.Member), uint64(id.Incarnation), id.Sequence)
 }

@@ -71,7 +71,7 @@ func (c *chaos) inputFor(m *member) raft.Input {
 	case 4:
 		return raft.SnapshotTaken{Index: m.node.Commit(), Size: 1}
 	case 5:
-		target := leave(m.node.Members())
+		target := leaveJoint(m.node.Members())
 		c.place(&target, raft.ID(1+c.choose("who", 3)))
 		return raft.Change{Request: m.request(), Target: target}
 	case 6:

@@ -41,7 +41,7 @@ type member struct {
 	clock time.Duration
 	// rate of the clock in a timed cluster, in millionths of true time.
 	rate        int64
-	wake        time.Duration
+	nextWake    time.Duration
 	incarnation raft.Incarnation
 	// stalled: the process is stopped, time goes on, and nothing reaches it.
 	stalled bool
@@ -73,7 +73,7 @@ func firstIDs(n int) (list []raft.ID) {
 	return list
 }
 
-// testConfig has time-outs of 100 to 199 ms that differ between members, terms
+// testConfig has timeouts of 100 to 199 ms that differ between members, terms
 // and attempts, and heartbeats every 20 ms.
 func testConfig(options raft.Options) raft.Config {
 	return raft.Config{
@@ -125,7 +125,7 @@ func (c *cluster) step(m *member, in raft.Input) {
 	before := m.node.State()
 	c.judge.before(in)
 	out := m.node.Step(m.clock, in)
-	m.wake = out.Wake
+	m.nextWake = out.Wake
 	m.cache = append(m.cache, out.Writes...)
 	for _, x := range out.Chunks {
 		m.keep(x)
@@ -295,8 +295,8 @@ func (c *cluster) pass(m *member, d time.Duration) {
 func (c *cluster) next() {
 	first, wait := c.members[0], raft.Never
 	for _, m := range c.members {
-		if m.node != nil && !m.stalled && m.wake-m.clock < wait {
-			first, wait = m, m.wake-m.clock
+		if m.node != nil && !m.stalled && m.nextWake-m.clock < wait {
+			first, wait = m, m.nextWake-m.clock
 		}
 	}
 	if wait == raft.Never {

@@ -25,7 +25,7 @@ const (
 	headerSize     = 9
 )
 
-// ErrMalformed means that bytes are not what this package has encoded.
+// ErrMalformed means that the input is not a valid encoding.
 var ErrMalformed = errors.New("raft: malformed encoding")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -38,7 +38,7 @@ func AppendMessage(dst []byte, from, to ID, m Message) []byte {
 	for _, x := range [...]uint64{m.kind(), uint64(from), uint64(to)} {
 		c.out = binary.AppendUvarint(c.out, x)
 	}
-	m.fields(c)
+	m.codeFields(c)
 	frame := c.out[start:]
 	frame[0] = messageVersion
 	binary.LittleEndian.PutUint32(frame[lengthOffset:], uint32(len(frame)-headerSize))
@@ -53,11 +53,11 @@ func DecodeMessage(b []byte, to ID) (Receive, error) {
 	if err := checkFrame(b); err != nil {
 		return Receive{}, err
 	}
-	c := &codec{reading: true, Reader: wire.NewReader(b[headerSize:], ErrMalformed)}
+	c := &codec{decoding: true, Reader: wire.NewReader(b[headerSize:], ErrMalformed)}
 	m := c.message()
 	from, receiver := ID(c.Uvarint()), ID(c.Uvarint())
 	if m != nil {
-		m.fields(c)
+		m.codeFields(c)
 	}
 	if err := c.End(); err != nil {
 		return Receive{}, err
@@ -89,16 +89,16 @@ func checksum(frame []byte) uint32 {
 	return crc32.Update(crc32.Checksum(frame[:checksumOffset], castagnoli), castagnoli, frame[headerSize:])
 }
 
-// codec writes fields to out, or reads them. The method fields of a message describes both, so
-// that they can't differ.
+// codec encodes fields to out, or decodes them. Each message has a single codeFields method for both directions, so
+// that they can't diverge.
 type codec struct {
-	reading bool
+	decoding bool
 	wire.Reader
 	out []byte
 }
 
-func number[T ~uint64 | ~int64](c *codec, x *T) {
-	if c.reading {
+func codeUvarint[T ~uint64 | ~int64](c *codec, x *T) {
+	if c.decoding {
 		*x = T(c.Uvarint())
 	} else {
 		c.out = binary.AppendUvarint(c.out, uint64(*x))
@@ -110,18 +110,18 @@ func (c *codec) flag(x *bool) {
 	if *x {
 		n = 1
 	}
-	if number(c, &n); n > 1 {
+	if codeUvarint(c, &n); n > 1 {
 		c.Fail("%d instead of 0 or 1", n)
 	}
-	if c.reading {
+	if c.decoding {
 		*x = n == 1
 	}
 }
 
 func (c *codec) text(s *string) {
 	n := uint64(len(*s))
-	number(c, &n)
-	if c.reading {
+	codeUvarint(c, &n)
+	if c.decoding {
 		*s = c.Text(n)
 	} else {
 		c.out = append(c.out, *s...)
@@ -129,7 +129,7 @@ func (c *codec) text(s *string) {
 }
 
 func (c *codec) configuration(x *Configuration) {
-	if !c.reading {
+	if !c.decoding {
 		data := x.Encode()
 		c.text(&data)
 		return
@@ -143,34 +143,34 @@ func (c *codec) configuration(x *Configuration) {
 }
 
 func (c *codec) entries(list *[]Entry) {
-	if c.reading {
+	if c.decoding {
 		*list = readEntries(&c.Reader)
 	} else {
 		c.out = EncodeEntries(c.out, *list)
 	}
 }
 
-func (p *Position) fields(c *codec) {
-	number(c, &p.Term)
-	number(c, &p.Index)
+func (p *Position) codeFields(c *codec) {
+	codeUvarint(c, &p.Term)
+	codeUvarint(c, &p.Index)
 }
 
-func (id *RequestID) fields(c *codec) {
-	number(c, &id.Member)
-	number(c, &id.Incarnation)
-	number(c, &id.Sequence)
+func (id *RequestID) codeFields(c *codec) {
+	codeUvarint(c, &id.Member)
+	codeUvarint(c, &id.Incarnation)
+	codeUvarint(c, &id.Sequence)
 }
 
-func (e *ReplyHeader) fields(c *codec) {
-	number(c, &e.Round)
-	number(c, &e.Sent)
-	number(c, &e.Incarnation)
+func (e *ReplyHeader) codeFields(c *codec) {
+	codeUvarint(c, &e.Round)
+	codeUvarint(c, &e.Sent)
+	codeUvarint(c, &e.Incarnation)
 	c.flag(&e.Lost)
 }
 
-func (s *Snapshot) fields(c *codec) {
-	s.Last.fields(c)
-	number(c, &s.Size)
-	number(c, &s.Checksum)
+func (s *Snapshot) codeFields(c *codec) {
+	s.Last.codeFields(c)
+	codeUvarint(c, &s.Size)
+	codeUvarint(c, &s.Checksum)
 	c.configuration(&s.Members)
 }

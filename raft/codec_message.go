@@ -62,82 +62,82 @@ func (*ForwardProposal) kind() uint64      { return kindForwardProposal }
 func (*ReadIndex) kind() uint64            { return kindReadIndex }
 func (*ReadIndexReply) kind() uint64       { return kindReadIndexReply }
 
-func (m *RequestVote) fields(c *codec) {
-	number(c, &m.Term)
-	m.Last.fields(c)
+func (m *RequestVote) codeFields(c *codec) {
+	codeUvarint(c, &m.Term)
+	m.Last.codeFields(c)
 	c.flag(&m.Transfer)
 }
 
-func (m *RequestVoteReply) fields(c *codec) {
-	number(c, &m.Term)
+func (m *RequestVoteReply) codeFields(c *codec) {
+	codeUvarint(c, &m.Term)
 	c.flag(&m.Granted)
 }
 
-func (m *RequestPreVote) fields(c *codec) {
-	number(c, &m.Term)
-	m.Last.fields(c)
+func (m *RequestPreVote) codeFields(c *codec) {
+	codeUvarint(c, &m.Term)
+	m.Last.codeFields(c)
 }
 
-func (m *RequestPreVoteReply) fields(c *codec) {
-	number(c, &m.Term)
+func (m *RequestPreVoteReply) codeFields(c *codec) {
+	codeUvarint(c, &m.Term)
 	c.flag(&m.Granted)
 }
 
-func (m *AppendEntries) fields(c *codec) {
-	number(c, &m.Term)
-	m.Prev.fields(c)
-	number(c, &m.Commit)
-	number(c, &m.Round)
-	number(c, &m.Sent)
+func (m *AppendEntries) codeFields(c *codec) {
+	codeUvarint(c, &m.Term)
+	m.Prev.codeFields(c)
+	codeUvarint(c, &m.Commit)
+	codeUvarint(c, &m.Round)
+	codeUvarint(c, &m.Sent)
 	c.entries(&m.Entries)
 }
 
-func (m *AppendEntriesReply) fields(c *codec) {
-	number(c, &m.Term)
+func (m *AppendEntriesReply) codeFields(c *codec) {
+	codeUvarint(c, &m.Term)
 	c.flag(&m.Success)
-	number(c, &m.Prev)
-	number(c, &m.Match)
-	m.Conflict.fields(c)
-	m.ReplyHeader.fields(c)
+	codeUvarint(c, &m.Prev)
+	codeUvarint(c, &m.Match)
+	m.Conflict.codeFields(c)
+	m.ReplyHeader.codeFields(c)
 }
 
-func (m *InstallSnapshot) fields(c *codec) {
-	number(c, &m.Term)
-	m.Snapshot.fields(c)
-	number(c, &m.Offset)
-	number(c, &m.Length)
-	number(c, &m.Round)
-	number(c, &m.Sent)
+func (m *InstallSnapshot) codeFields(c *codec) {
+	codeUvarint(c, &m.Term)
+	m.Snapshot.codeFields(c)
+	codeUvarint(c, &m.Offset)
+	codeUvarint(c, &m.Length)
+	codeUvarint(c, &m.Round)
+	codeUvarint(c, &m.Sent)
 	c.text(&m.Data)
 }
 
-func (m *InstallSnapshotReply) fields(c *codec) {
-	number(c, &m.Term)
-	number(c, &m.Checksum)
-	number(c, &m.Offset)
-	number(c, &m.Match)
-	m.ReplyHeader.fields(c)
+func (m *InstallSnapshotReply) codeFields(c *codec) {
+	codeUvarint(c, &m.Term)
+	codeUvarint(c, &m.Checksum)
+	codeUvarint(c, &m.Offset)
+	codeUvarint(c, &m.Match)
+	m.ReplyHeader.codeFields(c)
 }
 
-func (m *TimeoutNow) fields(c *codec) { number(c, &m.Term) }
+func (m *TimeoutNow) codeFields(c *codec) { codeUvarint(c, &m.Term) }
 
-func (m *ForwardProposal) fields(c *codec) {
-	number(c, &m.Term)
-	number(c, &m.Leader)
-	m.Request.fields(c)
+func (m *ForwardProposal) codeFields(c *codec) {
+	codeUvarint(c, &m.Term)
+	codeUvarint(c, &m.Leader)
+	m.Request.codeFields(c)
 	c.text(&m.Data)
-	number(c, &m.Number)
+	codeUvarint(c, &m.Number)
 }
 
-func (m *ReadIndex) fields(c *codec) {
-	number(c, &m.Term)
-	m.Request.fields(c)
+func (m *ReadIndex) codeFields(c *codec) {
+	codeUvarint(c, &m.Term)
+	m.Request.codeFields(c)
 	c.text(&m.Query)
 }
 
-func (m *ReadIndexReply) fields(c *codec) {
-	number(c, &m.Term)
-	m.Request.fields(c)
-	number(c, &m.Index)
+func (m *ReadIndexReply) codeFields(c *codec) {
+	codeUvarint(c, &m.Term)
+	m.Request.codeFields(c)
+	codeUvarint(c, &m.Index)
 	c.text(&m.Result)
 }

@@ -7,20 +7,20 @@ import (
 	"github.com/castaway-kv/castaway/internal/mix"
 )
 
-// Config configures one member. Except for ID and the time-outs, all members of a cluster
+// Config configures one member. Except for ID and the timeouts, all members of a cluster
 // should use the same values.
 type Config struct {
 	ID ID
 	// ElectionTimeout returns how long a member waits for a leader before it starts an
 	// election. Its arguments are the member, the term, and the number of earlier attempts in
-	// that term. Time-outs should differ between members (§5.2). It must be a pure function,
-	// and shorter values are raised to MinElectionTimeout. If it is nil, time-outs are spread
+	// that term. Timeouts should differ between members (§5.2). It must be a pure function,
+	// and shorter values are raised to MinElectionTimeout. If it is nil, timeouts are spread
 	// from MinElectionTimeout to twice that.
 	ElectionTimeout func(ID, Term, int) time.Duration
-	// MinElectionTimeout is the lower bound of all election time-outs.
+	// MinElectionTimeout is the lower bound of all election timeouts.
 	MinElectionTimeout time.Duration
 	// HeartbeatInterval is the longest time between two messages of a leader. It should be
-	// about ten times shorter than the election time-out and ten times longer than a round trip
+	// about ten times shorter than the election timeout and ten times longer than a round trip
 	// (§5.6).
 	HeartbeatInterval time.Duration
 	// MaxEntries is the largest number of entries in one message.
@@ -40,12 +40,12 @@ type Config struct {
 	KeepEntries int
 	// MaxKeepEntries is how many stay at most while a leader sends an earlier snapshot, because
 	// its receiver continues from there. If the transfer takes longer, it starts again with a
-	// newer snapshot. With 0, it starts again whenever KeepEntries are not enough.
+	// newer snapshot. With 0, it starts again whenever KeepEntries is not enough.
 	MaxKeepEntries int
 	// ClockDrift is the largest assumed difference between the rates of two members' clocks, in
 	// millionths. Lease reads are linearizable only if this assumption holds.
 	ClockDrift int64
-	// Priority returns a member's priority. A leader hands over to a voter with a higher
+	// Priority returns a member's priority. A leader transfers leadership to a voter with a higher
 	// priority that has caught up. If Priority is nil, all members are equal.
 	Priority func(ID) int
 	Options  Options
@@ -57,10 +57,10 @@ type Config struct {
 
 // Options enables the parts of Raft that the thesis makes optional.
 type Options struct {
-	// PreVote: a candidate asks whether it would win before it increases its term (thesis
+	// PreVote: a candidate checks whether it would win before it increases its term (thesis
 	// §9.6).
 	PreVote bool
-	// CheckQuorum: a leader steps down if no majority answers within an election time-out
+	// CheckQuorum: a leader steps down if no majority responds within an election timeout
 	// (thesis §6.2).
 	CheckQuorum bool
 	// Stickiness: a member that has recently heard from a leader grants no votes (thesis
@@ -69,8 +69,8 @@ type Options struct {
 	// FastBacktrack: after a rejection, the leader skips all entries of a conflicting term at
 	// once (§5.3).
 	FastBacktrack bool
-	// LeaseRead: a leader serves reads without a round of heartbeats if a majority has answered
-	// within an election time-out (thesis §6.4.1). It requires CheckQuorum and Stickiness.
+	// LeaseRead: a leader serves reads without a round of heartbeats if a majority has responded
+	// within an election timeout (thesis §6.4.1). It requires CheckQuorum and Stickiness.
 	LeaseRead bool
 	// Forward: followers pass proposals and reads on to the leader. Without it, they refuse
 	// them and name the leader, as in the paper (§8).
@@ -80,9 +80,8 @@ type Options struct {
 	// the logs agree. Without this option, heartbeats carry entries if the follower may receive
 	// some.
 	EmptyHeartbeat bool
-	// NoOp: a leader begins its term with an empty entry, which commits all earlier ones (§8).
-	// Without this option, they wait for the first request of a client, which is an entry in Figure
-	// 2, even if it only reads.
+	// NoOp: a leader begins its term with an empty entry, which commits all earlier ones (§8). Without this option
+	// they are committed with the first client request, which in Figure 2 is an entry even if it only reads.
 	NoOp bool
 	// BlockingSync: a member does nothing else while a slow disk syncs its log, as in etcd, where
 	// one goroutine drives the core and saves the log. Without this option, a leader writes to its
@@ -100,7 +99,7 @@ func EtcdOptions() Options {
 	}
 }
 
-// DefaultConfig returns a configuration for a member with etcd's options and time-outs: a leader sends
+// DefaultConfig returns a configuration for a member with etcd's options and timeouts: a leader sends
 // heartbeats every 100 ms, and an election starts after one to two seconds without any.
 func DefaultConfig(id ID) Config {
 	return Config{
@@ -111,9 +110,9 @@ func DefaultConfig(id ID) Config {
 	}
 }
 
-// spread returns the time-outs of a Config without ElectionTimeout. They look random, and so
+// defaultElectionTimeout returns the default for Config.ElectionTimeout. Its timeouts are pseudo-random, so that
 // members rarely start an election at the same time (§5.2).
-func spread(shortest time.Duration) func(ID, Term, int) time.Duration {
+func defaultElectionTimeout(shortest time.Duration) func(ID, Term, int) time.Duration {
 	return func(id ID, term Term, attempt int) time.Duration {
 		var h mix.Hash
 		h.Word(uint64(id))
@@ -128,17 +127,18 @@ func (c *Config) validate() error {
 	case c.ID == 0:
 		return errors.New("raft: Config.ID is 0, which means no member")
 	case c.MinElectionTimeout <= 0:
-		return errors.New("raft: Config.MinElectionTimeout must be set; see Default")
+		return errors.New("raft: Config.MinElectionTimeout must be set; see DefaultConfig")
 	case c.HeartbeatInterval <= 0 || c.HeartbeatInterval >= c.MinElectionTimeout:
 		return errors.New("raft: Config.HeartbeatInterval must lie between 0 and MinElectionTimeout")
 	case c.MaxEntries < 1 || c.MaxInflight < 1 || c.MaxMessageBytes < 1 || c.MaxInflightBytes < 1 ||
 		c.MaxUncommittedBytes < 1 || c.MaxChunk < 1 || c.KeepEntries < 0 || c.MaxKeepEntries < 0:
-		return errors.New("raft: the bounds in Config must be at least 1 (KeepEntries and MaxKeepEntries 0); see Default")
+		return errors.New("raft: the bounds in Config must be at least 1 (KeepEntries and MaxKeepEntries 0); " +
+			"see DefaultConfig")
 	case c.ClockDrift < 0 || c.ClockDrift >= million:
 		return errors.New("raft: Config.ClockDrift must lie between 0 and a million millionths")
 	case c.Options.LeaseRead && (!c.Options.CheckQuorum || !c.Options.Stickiness):
 		return errors.New("raft: Options.LeaseRead needs CheckQuorum and Stickiness")
-	case !c.Rules.complete():
+	case !c.Rules.allSet():
 		return errors.New("raft: Config.Rules must be set; see StandardRules")
 	}
 	return nil

@@ -37,10 +37,12 @@ func (c *Configuration) lists() [6]*[]ID {
 func (c Configuration) Joint() bool { return len(c.Outgoing) > 0 }
 
 // IsVoter reports whether a member has a vote, in Voters or Outgoing.
-func (c Configuration) IsVoter(id ID) bool { return has(c.Voters, id) || has(c.Outgoing, id) }
+func (c Configuration) IsVoter(id ID) bool {
+	return containsID(c.Voters, id) || containsID(c.Outgoing, id)
+}
 
 // IsMember reports whether a member belongs to the cluster, as a voter or learner.
-func (c Configuration) IsMember(id ID) bool { return c.IsVoter(id) || has(c.Learners, id) }
+func (c Configuration) IsMember(id ID) bool { return c.IsVoter(id) || containsID(c.Learners, id) }
 
 // Members returns all voters and learners in ascending order.
 func (c Configuration) Members() []ID {
@@ -95,32 +97,32 @@ func (c Configuration) Validate() error {
 		return fmt.Errorf("raft: a member can't be voter and learner at once: %v", c)
 	}
 	for _, id := range c.Promoting {
-		if !has(c.Learners, id) {
+		if !containsID(c.Learners, id) {
 			return fmt.Errorf("raft: member %d can't be promoted: it is not a learner", id)
 		}
 	}
 	for _, id := range c.Demoting {
-		if !has(c.Outgoing, id) || has(c.Voters, id) {
+		if !containsID(c.Outgoing, id) || containsID(c.Voters, id) {
 			return fmt.Errorf("raft: member %d can't be demoted: it is not an outgoing voter", id)
 		}
 	}
 	return c.validateRemoving()
 }
 
-// validateRemoving checks Removing. Voters that wait for nobody leave without that list.
+// validateRemoving checks that Removing lists only voters, and only while a promotion is pending.
 func (c Configuration) validateRemoving() error {
 	if len(c.Removing) > 0 && (c.Joint() || len(c.Promoting) == 0) {
 		return fmt.Errorf("raft: removing %v must wait for a learner to be promoted: %v", c.Removing, c)
 	}
 	for _, id := range c.Removing {
-		if !has(c.Voters, id) {
+		if !containsID(c.Voters, id) {
 			return fmt.Errorf("raft: member %d can't be removed: it is not a voter", id)
 		}
 	}
 	return nil
 }
 
-// Encode returns the configuration as the data of an entry. Removing is left out if it is empty.
+// Encode returns the configuration as the data of an entry. Removing is omitted if it is empty.
 func (c Configuration) Encode() string {
 	var b []byte
 	for _, list := range c.lists() {
@@ -145,7 +147,7 @@ func DecodeConfiguration(data string) (Configuration, error) {
 		}
 		n := r.Uvarint()
 		if list == &c.Removing && n == 0 {
-			r.Fail("an empty list that should be left out")
+			r.Fail("an empty list that should be omitted")
 		}
 		for ; n > 0 && r.Err() == nil; n-- {
 			*list = append(*list, ID(r.Uvarint()))
@@ -166,8 +168,8 @@ func (e *Entry) validate() error {
 	return err
 }
 
-// has reports whether an ascending list contains id. Lists are short.
-func has(list []ID, id ID) bool {
+// containsID reports whether an ascending list contains id. Lists are short.
+func containsID(list []ID, id ID) bool {
 	for _, x := range list {
 		if x >= id {
 			return x == id
@@ -177,16 +179,16 @@ func has(list []ID, id ID) bool {
 }
 
 func intersects(a, b []ID) bool {
-	return slices.ContainsFunc(a, func(id ID) bool { return has(b, id) })
+	return slices.ContainsFunc(a, func(id ID) bool { return containsID(b, id) })
 }
 
-// insert adds id to an ascending list.
-func insert(list []ID, id ID) []ID {
+// insertID adds id to an ascending list.
+func insertID(list []ID, id ID) []ID {
 	i, _ := slices.BinarySearch(list, id)
 	return slices.Insert(list, i, id)
 }
 
 // without returns the list without the IDs in remove.
 func without(list, remove []ID) []ID {
-	return slices.DeleteFunc(slices.Clone(list), func(id ID) bool { return has(remove, id) })
+	return slices.DeleteFunc(slices.Clone(list), func(id ID) bool { return containsID(remove, id) })
 }

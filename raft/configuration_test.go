@@ -31,7 +31,7 @@ func TestConfigurationEncodes(t *testing.T) {
 func TestEveryChangeArrives(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		from, to := anyConfiguration(t), anyConfiguration(t)
-		step := enter(from, to)
+		step := firstChangeStep(from, to)
 		if err := step.Validate(); err != nil {
 			t.Fatalf("from %v to %v by %v: %v", from, to, step, err)
 		}
@@ -47,7 +47,7 @@ func TestEveryChangeArrives(t *testing.T) {
 		if !slices.Equal(step.Outgoing, from.Voters) || !slices.Equal(step.Voters, to.Voters) {
 			t.Fatalf("from %v to %v by %v", from, to, step)
 		}
-		end := leave(step)
+		end := leaveJoint(step)
 		if err := end.Validate(); err != nil || !slices.Equal(end.Voters, to.Voters) || !slices.Equal(end.Learners, to.Learners) {
 			t.Fatalf("from %v to %v by %v ends in %v: %v", from, to, step, end, err)
 		}
@@ -59,7 +59,7 @@ func TestEveryChangeArrives(t *testing.T) {
 func TestPromote(t *testing.T) {
 	from := Configuration{Voters: []ID{1, 2, 3}, Learners: []ID{4, 5, 6}, Promoting: []ID{4, 6}, Removing: []ID{1, 3}}
 	want := Configuration{Voters: []ID{2, 4, 6}, Learners: []ID{5}}
-	if got := promote(from); !got.Equal(want) {
+	if got := promoteLearners(from); !got.Equal(want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -3,8 +3,7 @@
 // it to replicate a state machine of their own; package replica does so with a key-value
 // store. The example runs three members in one process.
 //
-// A Node does no I/O. The driver, which is the program around it, passes in what happens
-// and carries out what Step returns:
+// A Node does no I/O. The driver, which is the program around it, passes events to Step and executes the Output:
 //
 //	Input ──► Step(now, in) ──► Output
 //	                             Writes     records to write, in order, numbered
@@ -14,13 +13,13 @@
 //	                             Refused    proposals and reads that were rejected
 //	                             Wake       the latest time for the next call
 //
-// What belongs together:
+// The API by topic:
 //
-//   - to start a member: [Restore], [Default], [Config], [Options], [Configuration]
+//   - to start a member: [Restore], [DefaultConfig], [Config], [Options], [Configuration]
 //   - to run it: [Node.Step], [Input], [Output]
 //   - on the network: [Message], [AppendMessage], [DecodeMessage]
 //   - on the disk: [Record], [Snapshot]; package replica/wal encodes records and recovers them
-//   - to look inside, and to break things on purpose: [State], [Violation], [Rules]
+//   - to inspect a member, and to inject bugs: [State], [Violation], [Rules]
 //
 // It follows Ongaro and Ousterhout, "In Search of an Understandable Consensus
 // Algorithm (Extended Version)", 2014 (cited as §), and Ongaro's thesis
@@ -29,16 +28,15 @@
 //
 // # Writes and sends
 //
-// A member must not send a promise before it is durable. Every write therefore has
-// a number, counted from 1 in each incarnation of the member, and every send names
-// in After the write that it must wait for. The driver reports completed writes with
-// the input Written. It may send a message late, even in a later term, but always
-// unchanged.
+// A member must not send a vote or an acknowledgement before the state behind it is durable. Every write therefore
+// has a number, counted from 1 in each incarnation of the member, and every send names in After the write that it
+// must wait for. The driver reports completed writes with the input Written. It may send a message late, even in a
+// later term, but always unchanged.
 //
 // # Time and randomness
 //
 // The time passed to Step is the member's own monotonic clock, which may differ from
 // all others. There is no ticker: Output.Wake says when the next timer expires. There
-// is no randomness: election time-outs come from Config.ElectionTimeout, a function
+// is no randomness: election timeouts come from Config.ElectionTimeout, a function
 // of member, term and attempt.
 package raft

@@ -5,39 +5,39 @@ import (
 	"time"
 )
 
-// election is a member's view of the current or next election.
-type election struct {
+// electionState is a member's view of the current or next election.
+type electionState struct {
 	// deadline is when this member starts an election unless it hears from a leader.
 	deadline time.Duration
-	// armed is when the timer was last reset.
-	armed time.Duration
+	// resetAt is when the timer was last reset.
+	resetAt time.Duration
 	// attempt counts this member's elections in the term, so that each split vote is followed
-	// by a new time-out. timeout is the current one.
+	// by a new timeout. timeout is the current one.
 	attempt int
 	timeout time.Duration
-	// heard is when this member last heard from a leader.
-	heard time.Duration
-	// quiet is until when a restarted member takes no part in elections.
-	quiet time.Duration
-	// granted and refused list the members that answered, in ascending order.
+	// lastLeaderContact is when this member last heard from a leader.
+	lastLeaderContact time.Duration
+	// abstainUntil keeps a restarted member out of elections while a leader's lease may still rely on it.
+	abstainUntil time.Duration
+	// granted and refused list the members that replied, in ascending order.
 	granted, refused []ID
 }
 
-// armElection resets the election timer (§5.2).
-func (n *Node) armElection() {
-	n.election.armed = n.now
+// resetElectionTimer resets the election timer (§5.2).
+func (n *Node) resetElectionTimer() {
+	n.election.resetAt = n.now
 	n.election.deadline = n.now + n.election.timeout
 }
 
-// setAttempt chooses the time-out for the next election in this term (§5.2).
+// setAttempt chooses the timeout for the next election in this term (§5.2).
 func (n *Node) setAttempt(attempt int) {
 	timeout := n.config.ElectionTimeout(n.config.ID, n.term, attempt)
 	n.election.attempt, n.election.timeout = attempt, max(timeout, n.config.MinElectionTimeout)
 }
 
-// endTimeout ends the election time-out now, unless a leader may hold a lease that relies on
+// expireElectionTimer ends the election timeout now, unless a leader may hold a lease that relies on
 // this member waiting for all of it (thesis §6.4.1).
-func (n *Node) endTimeout() {
+func (n *Node) expireElectionTimer() {
 	if n.supportsLease() {
 		n.ignore(Sticky)
 		return
@@ -47,7 +47,7 @@ func (n *Node) endTimeout() {
 
 // mayCampaign reports whether this member may start an election.
 func (n *Node) mayCampaign() bool {
-	return n.config.Rules.MayCampaign(n.mayBeVoter(), n.isLost())
+	return n.config.Rules.MayCampaign(n.mayBeVoter(), n.hasLostEntries())
 }
 
 // mayBeVoter reports whether this member has a vote, or had one and does not know that its
@@ -72,48 +72,48 @@ func (n *Node) mayBeVoter() bool {
 func (n *Node) campaign() {
 	n.setAttempt(n.election.attempt + 1)
 	if !n.mayCampaign() {
-		n.armElection()
+		n.resetElectionTimer()
 		return
 	}
 	n.leader = 0
 	n.abortReads()
 	if n.config.Options.PreVote {
-		n.askPreVotes()
+		n.becomePreCandidate()
 		return
 	}
-	n.askVotes(false)
+	n.becomeCandidate(false)
 }
 
-// askPreVotes asks for pre-votes without increasing the term (thesis §9.6).
-func (n *Node) askPreVotes() {
+// becomePreCandidate requests pre-votes without increasing the term (thesis §9.6).
+func (n *Node) becomePreCandidate() {
 	n.role = PreCandidate
 	n.election.granted, n.election.refused = n.election.granted[:0], n.election.refused[:0]
-	n.armElection()
+	n.resetElectionTimer()
 	n.broadcast(&RequestPreVote{Term: n.term + 1, Last: n.log.last()})
 	n.countPreVote(n.config.ID, true)
 }
 
-// askVotes implements Figure 2, Candidates: increment the term, vote for self, reset the timer,
-// and ask all others. The member's own vote counts once it is durable.
-func (n *Node) askVotes(transfer bool) {
+// becomeCandidate implements Figure 2, Candidates: increment the term, vote for self, reset the timer,
+// and send RequestVote to all others. The member's own vote counts once it is durable.
+func (n *Node) becomeCandidate(transfer bool) {
 	n.role = Candidate
 	n.election.granted, n.election.refused = n.election.granted[:0], n.election.refused[:0]
 	n.setTermVote(n.term+1, n.config.ID)
 	n.setAttempt(0)
-	n.armElection()
+	n.resetElectionTimer()
 	n.broadcast(&RequestVote{Term: n.term, Last: n.log.last(), Transfer: transfer})
 }
 
-// requestVote implements Figure 2, RequestVote RPC, receiver. It also answers candidates that
+// handleRequestVote implements Figure 2, RequestVote RPC, receiver. It also replies to candidates that
 // are not in this member's configuration, because the entry that adds them may not have arrived
 // yet (thesis §4.1).
-func (n *Node) requestVote(from ID, m *RequestVote) {
+func (n *Node) handleRequestVote(from ID, m *RequestVote) {
 	if m.Term > n.term {
 		n.ignore(Sticky)
 		return
 	}
 	granted := m.Term == n.term && (m.Transfer || !n.supportsLease()) && n.config.Rules.MayVote(n.mayBeVoter()) &&
-		n.config.Rules.MayGrantVote(n.vote, from) && n.config.Rules.UpToDate(m.Last, n.promised())
+		n.config.Rules.MayGrantVote(n.vote, from) && n.config.Rules.UpToDate(m.Last, n.lastForVoting())
 	if granted {
 		n.grantVote(from)
 	}
@@ -122,26 +122,26 @@ func (n *Node) requestVote(from ID, m *RequestVote) {
 
 // grantVote votes for a candidate. The vote is durable before the reply is sent (§5.2).
 func (n *Node) grantVote(candidate ID) {
-	n.follow(n.term, n.leader)
+	n.becomeFollower(n.term, n.leader)
 	if n.vote != candidate {
 		n.setTermVote(n.term, candidate)
 	}
-	n.armElection()
+	n.resetElectionTimer()
 }
 
-// requestPreVote replies whether this member would grant a vote. It changes no state (thesis
+// handleRequestPreVote replies whether this member would grant a vote. It changes no state (thesis
 // §9.6).
-func (n *Node) requestPreVote(from ID, m *RequestPreVote) {
-	if m.Term > n.term && !n.ignoresCandidates() && n.config.Rules.MayVote(n.mayBeVoter()) && n.config.Rules.UpToDate(m.Last, n.promised()) {
+func (n *Node) handleRequestPreVote(from ID, m *RequestPreVote) {
+	if m.Term > n.term && !n.ignoresCandidates() && n.config.Rules.MayVote(n.mayBeVoter()) && n.config.Rules.UpToDate(m.Last, n.lastForVoting()) {
 		n.send(from, &RequestPreVoteReply{Term: m.Term, Granted: true}, 0)
 		return
 	}
 	n.send(from, &RequestPreVoteReply{Term: n.term}, 0)
 }
 
-// requestVoteReply implements Figure 2, Candidates: a candidate with votes from a majority
+// handleRequestVoteReply implements Figure 2, Candidates: a candidate with votes from a majority
 // becomes leader.
-func (n *Node) requestVoteReply(from ID, m *RequestVoteReply) {
+func (n *Node) handleRequestVoteReply(from ID, m *RequestVoteReply) {
 	if n.role != Candidate {
 		n.ignore(Stale)
 		return
@@ -149,7 +149,7 @@ func (n *Node) requestVoteReply(from ID, m *RequestVoteReply) {
 	n.countVote(from, m.Term, m.Granted)
 }
 
-func (n *Node) requestPreVoteReply(from ID, m *RequestPreVoteReply) {
+func (n *Node) handleRequestPreVoteReply(from ID, m *RequestPreVoteReply) {
 	if n.role != PreCandidate || m.Granted && m.Term != n.term+1 {
 		n.ignore(Stale)
 		return
@@ -158,30 +158,30 @@ func (n *Node) requestPreVoteReply(from ID, m *RequestPreVoteReply) {
 }
 
 func (n *Node) countVote(from ID, term Term, granted bool) {
-	if n.countAnswer(from, term, granted) {
+	if n.recordVote(from, term, granted) {
 		n.becomeLeader()
 	}
 }
 
 func (n *Node) countPreVote(from ID, granted bool) {
-	if n.countAnswer(from, n.term, granted) {
-		n.askVotes(false)
+	if n.recordVote(from, n.term, granted) {
+		n.becomeCandidate(false)
 	}
 }
 
-// countAnswer records a member's answer and reports whether a majority has granted its votes.
-func (n *Node) countAnswer(from ID, term Term, granted bool) bool {
+// recordVote records a member's vote and reports whether a majority has granted its votes.
+func (n *Node) recordVote(from ID, term Term, granted bool) bool {
 	e := &n.election
-	counted := has(e.granted, from) || has(e.refused, from)
+	counted := containsID(e.granted, from) || containsID(e.refused, from)
 	if !n.members.IsVoter(from) || !n.config.Rules.VoteCounts(term, n.term, counted) {
 		n.ignoreVote(from, counted)
 		return false
 	}
 	if !granted {
-		e.refused = insert(e.refused, from)
+		e.refused = insertID(e.refused, from)
 		return false
 	}
-	e.granted = insert(e.granted, from)
+	e.granted = insertID(e.granted, from)
 	return n.hasQuorum(e.granted)
 }
 
@@ -205,7 +205,7 @@ func (n *Node) ignoresCandidates() bool {
 		return false
 	}
 	return n.role == Leader || n.supportsLease() ||
-		n.leader != 0 && n.now < n.election.heard+n.config.MinElectionTimeout
+		n.leader != 0 && n.now < n.election.lastLeaderContact+n.config.MinElectionTimeout
 }
 
 // supportsLease reports whether a leader may hold a lease that relies on this member. The
@@ -214,7 +214,7 @@ func (n *Node) ignoresCandidates() bool {
 func (n *Node) supportsLease() bool {
 	e := &n.election
 	return n.config.Options.LeaseRead &&
-		(n.now < e.quiet || n.now < e.heard+n.config.MinElectionTimeout)
+		(n.now < e.abstainUntil || n.now < e.lastLeaderContact+n.config.MinElectionTimeout)
 }
 
 // broadcast sends m to all other voters.

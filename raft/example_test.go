@@ -43,7 +43,7 @@ func Example() {
 		}
 	}
 
-	run(1, raft.Campaign{}) // instead of waiting for an election time-out
+	run(1, raft.Campaign{}) // instead of waiting for an election timeout
 	fmt.Println("member 3 follows member", nodes[3].Leader())
 	run(1, raft.Propose{Request: raft.RequestID{Member: 1, Incarnation: 1, Sequence: 1}, Data: "x = 1"})
 	// Output:

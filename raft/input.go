@@ -4,11 +4,11 @@ package raft
 // Propose, ProposeBatch, Read, Change, Transfer, Written, SnapshotTaken and SnapshotReceived.
 type Input interface{ input() }
 
-// Wake reports that time has passed. It is due at Output.Wake, and an early one does no harm.
+// Wake reports that time has passed. Pass it no later than Output.Wake; an early one does no harm.
 type Wake struct{}
 
-// Campaign ends the election time-out now, so that a member that does not lead starts an
-// election. It is ignored while a leader may hold a lease that relies on full time-outs.
+// Campaign ends the election timeout now, so that a member that does not lead starts an
+// election. It is ignored while a leader may hold a lease that relies on full timeouts.
 type Campaign struct{}
 
 // Receive delivers a message from another member.
@@ -17,7 +17,7 @@ type Receive struct {
 	Message Message
 }
 
-// Propose asks for a command to be appended to the log. It is ignored unless Request contains the
+// Propose requests that a command be appended to the log. It is ignored unless Request contains the
 // member's own ID and incarnation.
 type Propose struct {
 	Request RequestID
@@ -30,21 +30,21 @@ type ProposeBatch struct {
 	Proposals []Propose
 }
 
-// Read asks for an index at which a linearizable read can be served.
+// Read requests an index at which a linearizable read can be served.
 type Read struct {
 	Request RequestID
-	// Query, if not empty, is for the driver of the leader: it asks what is not in the log, such
-	// as a reading of the leader's clock. It is not passed on if this member leads.
+	// Query is an optional opaque request to the leader's driver, for state that is not in the log, such as the
+	// remaining time of a lease. It is not forwarded if this member is the leader.
 	Query string
 }
 
-// QueryResponse answers another member's Question, which was in a ReadReady.
+// QueryResponse is the response of a leader's driver to the Query in a ReadReady.
 type QueryResponse struct {
 	Read   ReadReady
 	Result string
 }
 
-// Change asks for another configuration. Target must have no Outgoing and no Demoting members.
+// Change requests a membership change. Target must have no Outgoing and no Demoting members.
 // If it differs in more than one voter, the leader uses a joint configuration in between. The
 // request is complete when a ConfigChange entry with its ID and without Outgoing members is
 // committed.
@@ -53,8 +53,8 @@ type Change struct {
 	Target  Configuration
 }
 
-// Transfer asks the leader to hand leadership over to another voter (thesis §3.10). If To is 0,
-// the leader chooses the voter with the most entries. It gives up after an election time-out.
+// Transfer requests a leadership transfer to another voter (thesis §3.10). If To is 0,
+// the leader chooses the voter with the most entries. It gives up after an election timeout.
 type Transfer struct {
 	To ID
 }

@@ -5,13 +5,12 @@ import (
 	"fmt"
 )
 
-// Violation is a broken invariant. It is caused by a bug or by a rule that was replaced on
-// purpose.
+// Violation describes a violated invariant. It is caused by a bug, or by a rule that was replaced on purpose.
 type Violation struct {
 	// Number and Name identify the invariant.
 	Number int
 	Name   string
-	// Detail explains how the invariant is broken.
+	// Detail explains how the invariant is violated.
 	Detail string
 }
 
@@ -19,8 +18,8 @@ func (v *Violation) Error() string {
 	return fmt.Sprintf("raft: invariant %d, %s: %s", v.Number, v.Name, v.Detail)
 }
 
-// milestone is the part of the previous step's state that the invariants compare with.
-type milestone struct {
+// invariantState is the part of the previous step's state that the invariants compare with.
+type invariantState struct {
 	term   Term
 	vote   ID
 	role   Role
@@ -28,11 +27,11 @@ type milestone struct {
 	commit Index
 }
 
-func (n *Node) milestone() milestone {
-	return milestone{n.term, n.vote, n.role, n.log.last(), n.commit}
+func (n *Node) invariantState() invariantState {
+	return invariantState{n.term, n.vote, n.role, n.log.last(), n.commit}
 }
 
-// check checks the invariants of one member and returns the first that does not hold.
+// checkInvariants checks the invariants of one member and returns the first that does not hold.
 //
 //  1. MonotonicTerm: the term never decreases.
 //  2. CommitInLog: delivered ≤ commit ≤ last, and commit never decreases.
@@ -51,44 +50,46 @@ func (n *Node) milestone() milestone {
 //  13. BytesCounted: the bytes that are uncommitted or in flight are never negative, and
 //     0 if there are no such entries.
 //  14. LostNeverLeads: a member that has lost entries is neither candidate nor leader.
-func (n *Node) check() *Violation {
-	before := n.before
-	n.before = n.milestone()
+func (n *Node) checkInvariants() *Violation {
+	before := n.previous
+	n.previous = n.invariantState()
 	last := n.log.last()
 	switch {
 	case n.term < before.term:
-		return broken(1, "MonotonicTerm", "term %d after %d", n.term, before.term)
+		return newViolation(1, "MonotonicTerm", "term %d after %d", n.term, before.term)
 	case n.delivered > n.commit || n.commit > last.Index || n.commit < before.commit:
-		return broken(2, "CommitInLog", "delivered %d, commit %d after %d, last %d", n.delivered, n.commit, before.commit, last.Index)
+		return newViolation(2, "CommitInLog", "delivered %d, commit %d after %d, last %d", n.delivered, n.commit, before.commit, last.Index)
 	case n.term == before.term && before.vote != 0 && n.vote != before.vote:
-		return broken(3, "OneVote", "voted for %d, then for %d in term %d", before.vote, n.vote, n.term)
+		return newViolation(3, "OneVote", "voted for %d, then for %d in term %d", before.vote, n.vote, n.term)
 	case n.log.durable > last.Index:
-		return broken(4, "DurableInLog", "durable %d, last %d", n.log.durable, last.Index)
-	case n.role == Leader && before.role == Leader && n.term == before.term && !n.keeps(before.last):
-		return broken(6, "LeaderAppendOnly", "%v is gone from the leader's log", before.last)
+		return newViolation(4, "DurableInLog", "durable %d, last %d", n.log.durable, last.Index)
+	case n.role == Leader && before.role == Leader && n.term == before.term && !n.hasOrCompacted(before.last):
+		return newViolation(6, "LeaderAppendOnly", "%v is gone from the leader's log", before.last)
 	case n.role >= Candidate && n.vote != n.config.ID || last.Term > n.term:
-		return broken(7, "RoleFitsVote", "%v in term %d with vote for %d and last %v", n.role, n.term, n.vote, last)
-	case n.broken != 0:
-		return broken(8, "CommittedIsKept", "asked to replace entry %d, though %d is committed", n.broken, n.commit)
+		return newViolation(7, "RoleFitsVote", "%v in term %d with vote for %d and last %v", n.role, n.term, n.vote, last)
+	case n.committedConflict != 0:
+		return newViolation(8, "CommittedIsKept", "asked to replace entry %d, though %d is committed", n.committedConflict, n.commit)
 	case n.log.base.Index > n.snapshot.Last.Index || n.snapshot.Last.Index > n.delivered:
-		return broken(11, "CompactedIsApplied", "base %d, snapshot %d, delivered %d", n.log.base.Index, n.snapshot.Last.Index, n.delivered)
+		return newViolation(11, "CompactedIsApplied", "base %d, snapshot %d, delivered %d", n.log.base.Index, n.snapshot.Last.Index, n.delivered)
 	case n.incoming.offset > n.incoming.snapshot.Size:
-		return broken(12, "PieceInSnapshot", "received %d of %d bytes", n.incoming.offset, n.incoming.snapshot.Size)
-	case n.role > PreCandidate && n.isLost():
-		return broken(14, "LostNeverLeads", "%v, but its log up to %v was lost", n.role, n.lost)
+		return newViolation(12, "PieceInSnapshot", "received %d of %d bytes", n.incoming.offset, n.incoming.snapshot.Size)
+	case n.role > PreCandidate && n.hasLostEntries():
+		return newViolation(14, "LostNeverLeads", "%v, but its log up to %v was lost", n.role, n.lost)
 	}
 	return cmp.Or(n.checkConfigurations(), n.checkFollowers(), n.checkSends())
 }
 
-// keeps reports whether an entry is in the log or was compacted.
-func (n *Node) keeps(p Position) bool { return p.Index < n.log.base.Index || n.log.holds(p) }
+// hasOrCompacted reports whether an entry is in the log or was compacted.
+func (n *Node) hasOrCompacted(p Position) bool {
+	return p.Index < n.log.base.Index || n.log.contains(p)
+}
 
 // checkConfigurations checks invariant 10.
 func (n *Node) checkConfigurations() *Violation {
 	last := n.log.last().Index
 	for k := range n.configurations {
 		if i := n.configurations[k].index; i > last || k > 0 && i <= n.configurations[k-1].index {
-			return broken(10, "ConfigurationsInOrder", "configuration %d is at index %d, last %d", k, i, last)
+			return newViolation(10, "ConfigurationsInOrder", "configuration %d is at index %d, last %d", k, i, last)
 		}
 	}
 	return nil
@@ -101,36 +102,36 @@ func (n *Node) checkFollowers() *Violation {
 		p := &n.lead.progress[i]
 		switch {
 		case p.match >= p.next || p.match > last:
-			return broken(5, "ProgressInLog", "member %d: match %d, next %d, last %d", p.id, p.match, p.next, last)
-		case p.offset > p.sending.Size:
-			return broken(12, "PieceInSnapshot", "sent %d of %d bytes to member %d", p.offset, p.sending.Size, p.id)
+			return newViolation(5, "ProgressInLog", "member %d: match %d, next %d, last %d", p.id, p.match, p.next, last)
+		case p.offset > p.pendingSnapshot.Size:
+			return newViolation(12, "PieceInSnapshot", "sent %d of %d bytes to member %d", p.offset, p.pendingSnapshot.Size, p.id)
 		case p.inflightBytes < 0 || len(p.inflight) == 0 && p.inflightBytes != 0:
-			return broken(13, "BytesCounted", "%d bytes in %d messages to %d", p.inflightBytes, len(p.inflight), p.id)
+			return newViolation(13, "BytesCounted", "%d bytes in %d messages to %d", p.inflightBytes, len(p.inflight), p.id)
 		}
 	}
 	if n.lead.uncommitted < 0 || n.lead.uncommitted > 0 && n.commit == last {
-		return broken(13, "BytesCounted", "%d bytes are uncommitted, commit %d, last %d", n.lead.uncommitted, n.commit, last)
+		return newViolation(13, "BytesCounted", "%d bytes are uncommitted, commit %d, last %d", n.lead.uncommitted, n.commit, last)
 	}
 	return nil
 }
 
 // checkSends checks invariant 9.
 func (n *Node) checkSends() *Violation {
-	if n.written >= n.termWrite {
+	if n.durableWrite >= n.termWrite {
 		return nil
 	}
 	for i := range n.out.Sends {
 		s := &n.out.Sends[i]
-		if s.After < n.termWrite && s.Message.MessageTerm() >= n.term && !hypothetical(s.Message) {
-			return broken(9, "PromisesWait", "%T waits for write %d, its term for %d", s.Message, s.After, n.termWrite)
+		if s.After < n.termWrite && s.Message.MessageTerm() >= n.term && !isPreVoteForNextTerm(s.Message) {
+			return newViolation(9, "PromisesWait", "%T waits for write %d, its term for %d", s.Message, s.After, n.termWrite)
 		}
 	}
 	return nil
 }
 
-// hypothetical reports whether a message is about a term that its sender has not entered, so
-// that it promises nothing.
-func hypothetical(m Message) bool {
+// isPreVoteForNextTerm reports whether m carries a term that its sender has not entered, and so need not have
+// persisted.
+func isPreVoteForNextTerm(m Message) bool {
 	switch m := m.(type) {
 	case *RequestPreVote:
 		return true
@@ -140,6 +141,6 @@ func hypothetical(m Message) bool {
 	return false
 }
 
-func broken(number int, name, format string, args ...any) *Violation {
+func newViolation(number int, name, format string, args ...any) *Violation {
 	return &Violation{number, name, fmt.Sprintf(format, args...)}
 }

@@ -104,7 +104,7 @@ func (j *judge) originate(entries []raft.Entry, log []raft.Position) {
 			j.violated("LogMatching", "entry %v is not written in its place", e.Position())
 			return
 		}
-		o := origin{entry: e}
+		o := seenProposals{entry: e}
 		if e.Index > 1 {
 			o.prev = log[e.Index-2].Term
 		}

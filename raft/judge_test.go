@@ -40,7 +40,7 @@ type judge struct {
 	first     raft.Configuration
 	leaders   map[raft.Term]raft.ID
 	elected   map[raft.Term][]raft.Position
-	past      map[raft.Position]origin
+	past      map[raft.Position]seenProposals
 	votes     map[ballot]raft.ID
 	committed []commitment
 	reads     map[raft.RequestID]int
@@ -59,9 +59,9 @@ type judge struct {
 	verdicts map[string]string
 }
 
-// origin describes the proposals of one member: its incarnation, the highest accepted sequence
+// seenProposals describes the proposals of one member: its incarnation, the highest accepted sequence
 // number, and which of the 64 numbers up to it were accepted.
-type origin struct {
+type seenProposals struct {
 	entry raft.Entry
 	prev  raft.Term
 }
@@ -89,7 +89,7 @@ type proposal struct {
 func newJudge(first raft.Configuration) *judge {
 	return &judge{
 		first: first, leaders: map[raft.Term]raft.ID{}, elected: map[raft.Term][]raft.Position{},
-		past: map[raft.Position]origin{}, votes: map[ballot]raft.ID{}, reads: map[raft.RequestID]int{},
+		past: map[raft.Position]seenProposals{}, votes: map[ballot]raft.ID{}, reads: map[raft.RequestID]int{},
 		proposals: map[raft.RequestID]proposal{}, logs: map[raft.ID][]raft.Position{},
 		disks: map[raft.ID][]raft.Position{}, lost: map[raft.ID]raft.Position{},
 		applied: map[raft.ID]int{}, said: map[raft.ID]raft.Term{}, verdicts: map[string]string{},

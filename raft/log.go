@@ -57,8 +57,8 @@ func (l *log) term(i Index) (Term, bool) {
 // at returns the entry at i, which must be in the log.
 func (l *log) at(i Index) Entry { return l.entries.At(int(i - l.first())) }
 
-// holds reports whether the log has an entry at p.Index with p.Term (§5.3).
-func (l *log) holds(p Position) bool {
+// contains reports whether the log has an entry at p.Index with p.Term (§5.3).
+func (l *log) contains(p Position) bool {
 	t, ok := l.term(p.Index)
 	return ok && t == p.Term
 }
@@ -95,13 +95,13 @@ func (l *log) add(e Entry) {
 	l.end = e.Position()
 }
 
-// writing records that the write with this number contains the entries up to last.
-func (l *log) writing(number uint64, last Index) {
+// trackWrite records that the write with this number contains the entries up to last.
+func (l *log) trackWrite(number uint64, last Index) {
 	l.pending = append(l.pending, pendingWrite{number, last})
 }
 
-// bytes returns the size of the data in the entries after index after, up to and including last.
-func (l *log) bytes(after, last Index) (sum int) {
+// dataSize returns the size of the data in the entries after index after, up to and including last.
+func (l *log) dataSize(after, last Index) (sum int) {
 	for after < last {
 		part := l.slice(after+1, int(last-after))
 		for i := range part {
@@ -144,8 +144,8 @@ func (l *log) compact(i Index) {
 // reset empties the log and sets its base. The caller must write it.
 func (l *log) reset(base Position) { *l = log{base: base, end: base} }
 
-// written records that all writes up to number are durable.
-func (l *log) written(number uint64) {
+// markDurable records that all writes up to number are durable.
+func (l *log) markDurable(number uint64) {
 	k := 0
 	for k < len(l.pending) && l.pending[k].number <= number {
 		l.durable = l.pending[k].last
@@ -154,9 +154,9 @@ func (l *log) written(number uint64) {
 	l.pending = l.pending[:copy(l.pending, l.pending[k:])]
 }
 
-// writeOf returns the number of the write that makes the log durable up to i, 0 if it already
+// writeCovering returns the number of the write that makes the log durable up to i, 0 if it already
 // is.
-func (l *log) writeOf(i Index) uint64 {
+func (l *log) writeCovering(i Index) uint64 {
 	if i <= l.durable {
 		return 0
 	}
@@ -164,9 +164,9 @@ func (l *log) writeOf(i Index) uint64 {
 	return l.pending[k].number
 }
 
-// conflict returns where the leader should continue when prev does not match: the term at prev
+// conflictHint returns where the leader should continue when prev does not match: the term at prev
 // with its first index, or the end of a log that is too short (§5.3).
-func (l *log) conflict(prev Index) Position {
+func (l *log) conflictHint(prev Index) Position {
 	if last := l.last().Index; prev > last {
 		return Position{Index: last + 1}
 	}

@@ -32,7 +32,7 @@ func TestLogAgainstModel(t *testing.T) {
 					model = append(model, slot{e, number})
 				}
 				l.append(entries)
-				l.writing(number, l.last().Index)
+				l.trackWrite(number, l.last().Index)
 			case 2:
 				number++
 				last := rapid.IntRange(int(l.base.Index), len(model)).Draw(t, "last")
@@ -40,7 +40,7 @@ func TestLogAgainstModel(t *testing.T) {
 				l.truncate(Index(last))
 			case 3:
 				written += uint64(rapid.IntRange(0, int(number-written)).Draw(t, "more written"))
-				l.written(written)
+				l.markDurable(written)
 			case 4:
 				l.compact(Index(rapid.IntRange(0, len(model)).Draw(t, "compacted")))
 			}
@@ -65,10 +65,10 @@ func compareLogs(t *rapid.T, l *log, model []slot, written uint64) {
 		if i < durable {
 			want = 0
 		}
-		if got := l.writeOf(Index(i + 1)); got != want {
+		if got := l.writeCovering(Index(i + 1)); got != want {
 			t.Fatalf("entry %d waits for write %d, want %d", i+1, got, want)
 		}
-		if !l.holds(s.entry.Position()) || l.holds(Position{s.entry.Term + 1, s.entry.Index}) {
+		if !l.contains(s.entry.Position()) || l.contains(Position{s.entry.Term + 1, s.entry.Index}) {
 			t.Fatalf("entry %d is not %v", i+1, s.entry.Position())
 		}
 	}
@@ -77,7 +77,7 @@ func compareLogs(t *rapid.T, l *log, model []slot, written uint64) {
 // TestForwardsTakeOnce: every proposal of the newest incarnation is taken exactly once, in any order.
 func TestForwardsTakeOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var f forwards
+		var f forwardTracker
 		taken := map[RequestID]bool{}
 		incarnation := map[ID]Incarnation{}
 		for range rapid.IntRange(1, 300).Draw(t, "requests") {
@@ -87,7 +87,7 @@ func TestForwardsTakeOnce(t *testing.T) {
 				Sequence:    rapid.Uint64Range(0, 2000).Draw(t, "number"),
 			}
 			want := !taken[id] && id.Incarnation >= incarnation[id.Member]
-			if got := f.take(id.Member, id.Incarnation, id.Sequence); got != want {
+			if got := f.markSeen(id.Member, id.Incarnation, id.Sequence); got != want {
 				t.Fatalf("%v: taken %v, want %v", id, got, want)
 			}
 			taken[id] = true
@@ -97,7 +97,7 @@ func TestForwardsTakeOnce(t *testing.T) {
 }
 
 func TestForwardsAreBounded(t *testing.T) {
-	var o origin
+	var o seenProposals
 	for i := range uint64(10 * maxGaps) {
 		o.add(i + 1)
 	}

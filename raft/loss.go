@@ -10,21 +10,21 @@ package raft
 //   - it acknowledges only entries that it has. A leader probes every restarted follower
 //     from scratch, and so forgets earlier acknowledgements.
 
-// promised returns the position that a candidate's log must match to get this member's vote
-// (§5.4.1).
-func (n *Node) promised() Position {
+// lastForVoting returns the position with which a candidate's log is compared (§5.4.1): the end of the log, or its
+// end before a loss if that is later.
+func (n *Node) lastForVoting() Position {
 	if last := n.log.last(); n.lost == (Position{}) || UpToDate(last, n.lost) {
 		return last
 	}
 	return n.lost
 }
 
-// isLost reports whether lost entries are still missing.
-func (n *Node) isLost() bool { return n.lost != Position{} }
+// hasLostEntries reports whether lost entries are still missing.
+func (n *Node) hasLostEntries() bool { return n.lost != Position{} }
 
 // checkRecovered records the recovery once the log on disk has reached its former end.
 func (n *Node) checkRecovered() {
-	if !n.isLost() {
+	if !n.hasLostEntries() {
 		return
 	}
 	t, _ := n.log.term(n.log.durable)

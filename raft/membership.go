@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// placedConfiguration is a configuration and the entry that introduced it.
-type placedConfiguration struct {
+// configurationEntry is a configuration and the entry that introduced it.
+type configurationEntry struct {
 	index   Index
 	request RequestID
 	Configuration
@@ -20,10 +20,10 @@ func (n *Node) refreshMembers() {
 		k--
 	}
 	placed := &n.configurations[k]
-	if placed.index == n.inForce {
+	if placed.index == n.membersIndex {
 		return
 	}
-	n.members, n.inForce = placed.Configuration, placed.index
+	n.members, n.membersIndex = placed.Configuration, placed.index
 	if n.role == Leader {
 		n.lead.progress = n.progressFor(n.members, n.lead.progress, n.commit+1)
 	}
@@ -42,13 +42,13 @@ func (n *Node) progressFor(c Configuration, known []progress, next Index) []prog
 			list = append(list, known[i])
 			continue
 		}
-		list = append(list, progress{id: id, next: next, heard: n.now})
+		list = append(list, progress{id: id, next: next, lastContact: n.now})
 	}
 	return list
 }
 
-// noteConfigurations records the configurations in entries that were added to the log.
-func (n *Node) noteConfigurations(entries []Entry) {
+// trackConfigurations records the configurations in entries that were added to the log.
+func (n *Node) trackConfigurations(entries []Entry) {
 	for i := range entries {
 		e := &entries[i]
 		if e.Kind != ConfigChange {
@@ -58,14 +58,14 @@ func (n *Node) noteConfigurations(entries []Entry) {
 		if err != nil {
 			panic("raft: an unchecked configuration: " + err.Error())
 		}
-		n.configurations = append(n.configurations, placedConfiguration{e.Index, e.Request, c})
+		n.configurations = append(n.configurations, configurationEntry{e.Index, e.Request, c})
 	}
 	n.refreshMembers()
 }
 
-// forgetConfigurations removes the configurations after last, whose entries were removed from
+// truncateConfigurations removes the configurations after last, whose entries were removed from
 // the log.
-func (n *Node) forgetConfigurations(last Index) {
+func (n *Node) truncateConfigurations(last Index) {
 	k := len(n.configurations)
 	for k > 1 && n.configurations[k-1].index > last {
 		k--
@@ -84,8 +84,8 @@ func (n *Node) configurationAt(i Index) Configuration {
 	return n.configurations[k].Configuration
 }
 
-// change starts a membership change (§6, thesis §4).
-func (n *Node) change(in Change) {
+// proposeChange starts a membership change (§6, thesis §4).
+func (n *Node) proposeChange(in Change) {
 	if to := &in.Target; !n.config.Rules.RemovalWaits() {
 		to.Voters, to.Removing = without(to.Voters, to.Removing), nil
 	}
@@ -98,32 +98,32 @@ func (n *Node) change(in Change) {
 		n.refuse(in.Request, NotLeader)
 	case n.lead.transfer.to != 0:
 		n.refuse(in.Request, Transferring)
-	case !isPossible(newest.Configuration, in.Target):
+	case !isValidChange(newest.Configuration, in.Target):
 		n.refuse(in.Request, BadChange)
 	case newest.Joint() || !n.config.Rules.MayChange(newest.index <= n.commit, committed, n.term):
-		n.beginTerm()
+		n.ensureEntryInTerm()
 		n.refuse(in.Request, ChangePending)
 	default:
-		n.appendConfiguration(in.Request, enter(newest.Configuration, in.Target))
+		n.appendConfiguration(in.Request, firstChangeStep(newest.Configuration, in.Target))
 	}
 }
 
-// isPossible reports whether a change may lead from one configuration to another. Voters that
-// wait until they are replaced are a plan for the present voters, not for others.
-func isPossible(from, to Configuration) bool {
+// isValidChange reports whether a change may lead from one configuration to another. A target with Removing must keep
+// the current voters, because the removal is deferred until the promotion.
+func isValidChange(from, to Configuration) bool {
 	return to.Validate() == nil && !to.Joint() && !to.Equal(from) &&
 		(len(to.Removing) == 0 || slices.Equal(from.Voters, to.Voters))
 }
 
-// enter returns the first step from one configuration to another: the target itself if at most
+// firstChangeStep returns the first step from one configuration to another: the target itself if at most
 // one voter differs (thesis §4.1), and otherwise a joint configuration (§6).
-func enter(from, to Configuration) Configuration {
+func firstChangeStep(from, to Configuration) Configuration {
 	if len(without(from.Voters, to.Voters))+len(without(to.Voters, from.Voters)) <= 1 {
 		return to
 	}
 	joint := Configuration{Voters: to.Voters, Outgoing: from.Voters}
 	for _, id := range to.Learners {
-		if has(from.Voters, id) {
+		if containsID(from.Voters, id) {
 			joint.Demoting = append(joint.Demoting, id)
 		} else {
 			joint.Learners = append(joint.Learners, id)
@@ -133,31 +133,31 @@ func enter(from, to Configuration) Configuration {
 	return joint
 }
 
-// leave returns the configuration that follows a joint one.
-func leave(c Configuration) Configuration {
+// leaveJoint returns the configuration that follows a joint one.
+func leaveJoint(c Configuration) Configuration {
 	learners := slices.Concat(c.Learners, c.Demoting)
 	slices.Sort(learners)
 	return Configuration{Voters: c.Voters, Learners: learners, Promoting: c.Promoting}
 }
 
-// promote returns the configuration after the promotion of all learners that are to become
+// promoteLearners returns the configuration after the promotion of all learners that are to become
 // voters, and the removal of the voters that they replace.
-func promote(c Configuration) Configuration {
+func promoteLearners(c Configuration) Configuration {
 	voters := slices.Concat(c.Voters, c.Promoting)
 	slices.Sort(voters)
 	return Configuration{Voters: without(voters, c.Removing), Learners: without(c.Learners, c.Promoting)}
 }
 
 func (n *Node) appendConfiguration(request RequestID, c Configuration) {
-	n.appendOwn(Entry{Kind: ConfigChange, Request: request, Data: c.Encode()})
-	n.noteConfigurations(n.log.slice(n.log.last().Index, 1))
+	n.appendAsLeader(Entry{Kind: ConfigChange, Request: request, Data: c.Encode()})
+	n.trackConfigurations(n.log.slice(n.log.last().Index, 1))
 	n.replicateAll()
 }
 
-// reconfigure continues a membership change once the newest configuration is committed, even if
+// advanceChange continues a membership change once the newest configuration is committed, even if
 // an earlier leader started it. The leader leaves a joint configuration, promotes the learners
 // as soon as all have caught up, and steps down if it is no longer a voter (thesis §4.2.2, §4.3).
-func (n *Node) reconfigure() {
+func (n *Node) advanceChange() {
 	newest := &n.configurations[len(n.configurations)-1]
 	voter := newest.IsVoter(n.config.ID)
 	if n.role != Leader || voter && !newest.Joint() && len(newest.Promoting) == 0 {
@@ -169,24 +169,24 @@ func (n *Node) reconfigure() {
 	}
 	switch {
 	case newest.Joint():
-		n.appendConfiguration(newest.request, leave(newest.Configuration))
+		n.appendConfiguration(newest.request, leaveJoint(newest.Configuration))
 	case n.config.Rules.MustStepDown(voter):
 		n.replicateAll() // the others learn that it is committed
-		n.follow(n.term, 0)
+		n.becomeFollower(n.term, 0)
 	case len(newest.Promoting) > 0 && n.haveCaughtUp(newest.Promoting):
-		n.appendConfiguration(RequestID{}, enter(newest.Configuration, promote(newest.Configuration)))
+		n.appendConfiguration(RequestID{}, firstChangeStep(newest.Configuration, promoteLearners(newest.Configuration)))
 	}
 }
 
 // catchUpRound is a round of replication to learners that are to become voters (thesis §4.2.1).
 // It ends when they have all entries up to goal, the end of the log when the round began.
 type catchUpRound struct {
-	goal  Index
-	began time.Duration
+	goal      Index
+	startedAt time.Duration
 }
 
 // haveCaughtUp reports whether learners have caught up: the last round took no longer than an
-// election time-out. After a longer one, another round begins, because clients have gone on
+// election timeout. After a longer one, another round begins, because clients have kept
 // writing. All learners take part in the same round, so that none is far behind at its end.
 func (n *Node) haveCaughtUp(learners []ID) bool {
 	round := &n.lead.catchUp
@@ -196,7 +196,7 @@ func (n *Node) haveCaughtUp(learners []ID) bool {
 				return false
 			}
 		}
-		if round.goal > 0 && n.now <= round.began+n.config.MinElectionTimeout {
+		if round.goal > 0 && n.now <= round.startedAt+n.config.MinElectionTimeout {
 			return true
 		}
 		*round = catchUpRound{n.log.last().Index, n.now}

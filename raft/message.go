@@ -5,15 +5,15 @@ import "time"
 // Message is sent from one member to another. Messages are immutable, so that sender, network
 // and receivers can share them.
 type Message interface {
-	// kind and fields describe the message's encoding.
+	// kind and codeFields describe the message's encoding.
 	kind() uint64
-	fields(*codec)
+	codeFields(*codec)
 	// MessageTerm returns the sender's term. For a pre-vote it is the term of the election that
 	// the sender would start.
 	MessageTerm() Term
 }
 
-// RequestVote asks for a vote (Figure 2, RequestVote RPC).
+// RequestVote requests a vote (Figure 2, RequestVote RPC).
 type RequestVote struct {
 	Term Term
 	// Last is the position of the candidate's last entry.
@@ -23,13 +23,13 @@ type RequestVote struct {
 	Transfer bool
 }
 
-// RequestVoteReply answers RequestVote.
+// RequestVoteReply is the reply to RequestVote.
 type RequestVoteReply struct {
 	Term    Term
 	Granted bool
 }
 
-// RequestPreVote asks whether the receiver would grant a vote, before the sender increases its
+// RequestPreVote checks whether the receiver would grant a vote, before the sender increases its
 // term (thesis §9.6).
 type RequestPreVote struct {
 	// Term is the term of the election that the sender would start: one above its own.
@@ -37,7 +37,7 @@ type RequestPreVote struct {
 	Last Position
 }
 
-// RequestPreVoteReply answers RequestPreVote.
+// RequestPreVoteReply is the reply to RequestPreVote.
 type RequestPreVoteReply struct {
 	// Term is the requested term if the pre-vote is granted, and otherwise the receiver's own.
 	Term    Term
@@ -60,7 +60,7 @@ type AppendEntries struct {
 	Sent time.Duration
 }
 
-// AppendEntriesReply answers AppendEntries.
+// AppendEntriesReply is the reply to AppendEntries.
 type AppendEntriesReply struct {
 	Term    Term
 	Success bool
@@ -81,8 +81,8 @@ type ReplyHeader struct {
 	// Round and Sent are copied from the request.
 	Round uint64
 	Sent  time.Duration
-	// Incarnation is that of the replying member. Lost means that this member has lost a part
-	// of its log and has not recovered it yet.
+	// Incarnation is the replying member's incarnation. Lost means that it has lost a part of its log and has not
+	// recovered it yet.
 	Incarnation Incarnation
 	Lost        bool
 }
@@ -99,7 +99,7 @@ type InstallSnapshot struct {
 	Sent  time.Duration
 }
 
-// InstallSnapshotReply answers InstallSnapshot.
+// InstallSnapshotReply is the reply to InstallSnapshot.
 type InstallSnapshotReply struct {
 	Term Term
 	// Checksum identifies the snapshot.
@@ -112,7 +112,7 @@ type InstallSnapshotReply struct {
 	ReplyHeader
 }
 
-// TimeoutNow asks a member to start an election immediately (thesis §3.10).
+// TimeoutNow makes a member start an election immediately (thesis §3.10).
 type TimeoutNow struct {
 	Term Term
 }
@@ -129,20 +129,20 @@ type ForwardProposal struct {
 	Number uint64
 }
 
-// ReadIndex asks the leader for the index that a linearizable read must wait for (thesis §6.4).
+// ReadIndex requests from the leader the index that a linearizable read must wait for (thesis §6.4).
 type ReadIndex struct {
 	Term    Term
 	Request RequestID
-	// Query is that of the Read, usually empty.
+	// Query is copied from Read.Query. It is usually empty.
 	Query string
 }
 
-// ReadIndexReply answers ReadIndex.
+// ReadIndexReply is the reply to ReadIndex.
 type ReadIndexReply struct {
 	Term    Term
 	Request RequestID
 	Index   Index
-	// Result of the leader's driver to the Question, if there was one.
+	// Result is the response of the leader's driver to ReadIndex.Query, if there was one.
 	Result string
 }
 

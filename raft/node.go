@@ -21,10 +21,10 @@ type Node struct {
 	// configurations lists the configurations in the log, by index. The first one is in force
 	// at the log's base, and the newest is in force now: members. Invariant 10: the indices
 	// ascend, and none is after the last entry.
-	configurations []placedConfiguration
+	configurations []configurationEntry
 	members        Configuration
-	// inForce is the index of the entry that introduced members.
-	inForce Index
+	// membersIndex is the index of the entry that introduced members.
+	membersIndex Index
 
 	// Volatile state.
 	role Role
@@ -36,20 +36,20 @@ type Node struct {
 	// delivered is the highest index that was returned in Output.Committed.
 	delivered Index
 
-	election election
-	lead     leading
-	reads    reads
-	forwards forwards
-	incoming incoming
-	// forwarded counts the proposals that this incarnation has forwarded.
-	forwarded uint64
+	election electionState
+	lead     leaderState
+	reads    readState
+	forwards forwardTracker
+	incoming incomingSnapshot
+	// numForwarded counts the proposals that this incarnation has forwarded.
+	numForwarded uint64
 
 	// now is the latest time passed to Step. It never decreases.
 	now time.Duration
-	// number is the number of the newest write.
-	number uint64
-	// written is the number of the newest write known to be durable.
-	written uint64
+	// lastWrite is the number of the newest write.
+	lastWrite uint64
+	// durableWrite is the number of the newest write known to be durable.
+	durableWrite uint64
 	// termWrite is the number of the write with the current term and vote. All sends wait for
 	// it.
 	termWrite uint64
@@ -59,22 +59,22 @@ type Node struct {
 	appends arena[AppendEntries]
 	replies arena[AppendEntriesReply]
 	records arena[Append]
-	// before is the state after the previous step, for the invariants.
-	before milestone
-	// broken is the index of a committed entry that a leader tried to replace, 0 for none.
-	broken Index
+	// previous is the state after the previous step, for the invariants.
+	previous invariantState
+	// committedConflict is the index of a committed entry that a leader tried to replace, 0 for none.
+	committedConflict Index
 }
 
 // Step processes one input at local time now and returns the work for the driver. The first
 // input after a start should be a Wake, which starts the timers. The output is valid until the
 // next Step.
 func (n *Node) Step(now time.Duration, in Input) *Output {
-	n.begin(now)
+	n.beginStep(now)
 	switch in := in.(type) {
 	case Wake:
 		// Every step ends by running the expired timers.
 	case Campaign:
-		n.endTimeout()
+		n.expireElectionTimer()
 	case Receive:
 		n.receive(in.From, in.Message)
 	case Propose:
@@ -84,29 +84,29 @@ func (n *Node) Step(now time.Duration, in Input) *Output {
 	case Read:
 		n.read(in)
 	case QueryResponse:
-		n.answer(in)
+		n.sendQueryResponse(in)
 	case Change:
-		n.change(in)
+		n.proposeChange(in)
 	case Transfer:
 		n.transferTo(in.To)
 	case Written:
-		n.writesDurable(in.Number)
+		n.handleWritten(in.Number)
 	case SnapshotTaken:
-		n.snapshotTaken(in)
+		n.handleSnapshotTaken(in)
 	case SnapshotReceived:
-		n.snapshotReceived(in)
+		n.handleSnapshotReceived(in)
 	default:
 		panic("raft: unknown type of input, or nil") // formatting it would move every input to the heap
 	}
-	if n.now >= n.wake() {
+	if n.now >= n.nextWake() {
 		n.tick()
 	}
-	n.finish()
+	n.finishStep()
 	return &n.out
 }
 
-// begin resets the output of the previous step.
-func (n *Node) begin(now time.Duration) {
+// beginStep resets the output of the previous step.
+func (n *Node) beginStep(now time.Duration) {
 	n.now = max(n.now, now)
 	n.out.reset()
 	if n.election.deadline == 0 {
@@ -117,35 +117,35 @@ func (n *Node) begin(now time.Duration) {
 // startTimers starts the timers of a new incarnation.
 func (n *Node) startTimers() {
 	n.setAttempt(0)
-	n.armElection()
-	n.election.heard = -n.config.MinElectionTimeout // never
+	n.resetElectionTimer()
+	n.election.lastLeaderContact = -n.config.MinElectionTimeout // never
 	if n.config.Options.LeaseRead && n.incarnation > 1 {
 		// A leader may hold a lease that relies on this member.
-		n.election.quiet = n.now + n.config.MinElectionTimeout
+		n.election.abstainUntil = n.now + n.config.MinElectionTimeout
 	}
 	// The crash may have happened after the missing entries were written, but before the
 	// record of their recovery.
 	n.checkRecovered()
 }
 
-// finish returns newly committed entries to the driver and computes the next wake-up time.
-func (n *Node) finish() {
+// finishStep returns newly committed entries to the driver and computes the next wake-up time.
+func (n *Node) finishStep() {
 	if n.delivered < n.commit {
 		n.out.Committed = n.log.between(n.delivered, n.commit)
 		n.delivered = n.commit
 	}
-	n.out.Wake = n.wake()
+	n.out.Wake = n.nextWake()
 	if n.config.CheckInvariants {
-		n.out.Violation = n.check()
+		n.out.Violation = n.checkInvariants()
 	}
 }
 
-// wake returns when the next timer expires.
-func (n *Node) wake() time.Duration {
+// nextWake returns when the next timer expires.
+func (n *Node) nextWake() time.Duration {
 	switch {
 	case n.role == Leader:
-		return n.lead.wake()
-	case len(n.reads.asked) > 0:
+		return n.lead.nextWake()
+	case len(n.reads.forwarded) > 0:
 		return min(n.election.deadline, n.reads.retryAt)
 	}
 	return n.election.deadline
@@ -159,40 +159,40 @@ const (
 )
 
 // receive dispatches a message. A higher term replaces ours. A message from a lower term is
-// answered with our term, so that its sender learns it (§5.1).
+// rejected with our term, so that its sender learns it (§5.1).
 func (n *Node) receive(from ID, m Message) {
 	if m == nil || m.MessageTerm() > maxTerm || from == 0 || from == n.config.ID {
 		n.ignore(Malformed)
 		return
 	}
 	if term := m.MessageTerm(); n.term < term && n.adoptsTerm(m) {
-		n.follow(term, 0)
+		n.becomeFollower(term, 0)
 	}
 	switch m := m.(type) {
 	case *RequestVote:
-		n.requestVote(from, m)
+		n.handleRequestVote(from, m)
 	case *RequestVoteReply:
-		n.requestVoteReply(from, m)
+		n.handleRequestVoteReply(from, m)
 	case *RequestPreVote:
-		n.requestPreVote(from, m)
+		n.handleRequestPreVote(from, m)
 	case *RequestPreVoteReply:
-		n.requestPreVoteReply(from, m)
+		n.handleRequestPreVoteReply(from, m)
 	case *AppendEntries:
-		n.appendEntries(from, m)
+		n.handleAppendEntries(from, m)
 	case *AppendEntriesReply:
-		n.appendEntriesReply(from, m)
+		n.handleAppendEntriesReply(from, m)
 	case *InstallSnapshot:
-		n.installSnapshot(from, m)
+		n.handleInstallSnapshot(from, m)
 	case *InstallSnapshotReply:
-		n.installSnapshotReply(from, m)
+		n.handleInstallSnapshotReply(from, m)
 	case *TimeoutNow:
-		n.timeoutNow(from, m)
+		n.handleTimeoutNow(from, m)
 	case *ForwardProposal:
-		n.forwardedProposal(from, m)
+		n.handleForwardProposal(from, m)
 	case *ReadIndex:
-		n.readIndex(from, m)
+		n.handleReadIndex(from, m)
 	case *ReadIndexReply:
-		n.readIndexReply(m)
+		n.handleReadIndexReply(m)
 	default:
 		panic(fmt.Sprintf("raft: unknown message %T", m))
 	}
@@ -219,8 +219,8 @@ func (n *Node) ignore(why IgnoreReason) {
 	}
 }
 
-// follow makes this member a follower in term. A leader of 0 means that it is unknown.
-func (n *Node) follow(term Term, leader ID) {
+// becomeFollower makes this member a follower in term. A leader of 0 means that it is unknown.
+func (n *Node) becomeFollower(term Term, leader ID) {
 	wasLeader := n.role == Leader
 	if n.config.Rules.ForgetsVote(term, n.term) {
 		n.enterTerm(term)
@@ -231,8 +231,8 @@ func (n *Node) follow(term Term, leader ID) {
 		n.abortReads()
 	}
 	if wasLeader {
-		n.lead = leading{}
-		n.armElection()
+		n.lead = leaderState{}
+		n.resetElectionTimer()
 	}
 }
 
@@ -261,45 +261,44 @@ func (n *Node) setTermVote(term Term, vote ID) {
 
 // write adds a record to the output and returns its number.
 func (n *Node) write(r Record) uint64 {
-	n.number++
-	n.out.Writes = append(n.out.Writes, Write{n.number, r})
-	return n.number
+	n.lastWrite++
+	n.out.Writes = append(n.out.Writes, Write{n.lastWrite, r})
+	return n.lastWrite
 }
 
 // writeEntries writes entries that were added to the log.
 func (n *Node) writeEntries(entries []Entry) {
-	r := n.records.take()
+	r := n.records.alloc()
 	r.Entries = entries
-	n.log.writing(n.write(r), entries[len(entries)-1].Index)
+	n.log.trackWrite(n.write(r), entries[len(entries)-1].Index)
 }
 
 // send adds a message to the output. It is sent once the write with number after and the record
 // of the current term are durable.
 func (n *Node) send(to ID, m Message, after uint64) {
 	after = n.config.Rules.SendAfter(after, n.termWrite)
-	if after <= n.written {
+	if after <= n.durableWrite {
 		after = 0
 	}
 	n.out.Sends = append(n.out.Sends, Send{to, after, m})
 }
 
-// echo returns the common fields of replies to a leader.
-func (n *Node) echo(round uint64, sent time.Duration) ReplyHeader {
-	return ReplyHeader{Round: round, Sent: sent, Incarnation: n.incarnation, Lost: n.isLost()}
+// replyHeader returns the common fields of replies to a leader.
+func (n *Node) replyHeader(round uint64, sent time.Duration) ReplyHeader {
+	return ReplyHeader{Round: round, Sent: sent, Incarnation: n.incarnation, Lost: n.hasLostEntries()}
 }
 
-// staleEcho is the Echo for a message of an earlier term. It confirms no round and no lease: the
+// staleheader is the header for a message of an earlier term. It confirms no round and no lease: the
 // sender may lead the current term too, in which it numbers its rounds from 1 again.
-func (n *Node) staleEcho() ReplyHeader { return n.echo(0, 0) }
+func (n *Node) staleReplyHeader() ReplyHeader { return n.replyHeader(0, 0) }
 
-// writesDurable counts what this member may count only when it is on disk: its own vote, and
-// its own copy of entries.
-func (n *Node) writesDurable(number uint64) {
-	n.written = max(n.written, min(number, n.number))
-	n.log.written(n.written)
+// handleWritten counts this member's own vote and its own copy of entries, now that they are durable.
+func (n *Node) handleWritten(number uint64) {
+	n.durableWrite = max(n.durableWrite, min(number, n.lastWrite))
+	n.log.markDurable(n.durableWrite)
 	n.checkRecovered()
 	switch {
-	case n.role == Candidate && n.written >= n.termWrite:
+	case n.role == Candidate && n.durableWrite >= n.termWrite:
 		n.countVote(n.config.ID, n.term, true)
 	case n.role == Leader && n.log.durable > n.commit:
 		n.advanceCommit()
@@ -315,7 +314,7 @@ func (n *Node) tick() {
 	if n.now >= n.election.deadline {
 		n.campaign()
 	}
-	if len(n.reads.asked) > 0 && n.now >= n.reads.retryAt {
+	if len(n.reads.forwarded) > 0 && n.now >= n.reads.retryAt {
 		n.retryReads()
 	}
 }

@@ -79,7 +79,7 @@ func (c *chaos) deliverAny() {
 	}
 	travel := travels[c.choose("travel", len(travels))]
 	if c.choose("late", 32) == 0 {
-		travel = 120 // outlasts some election time-outs
+		travel = 120 // outlasts some election timeouts
 	}
 	c.pass(c.member(c.flight[i].to), travel*time.Millisecond)
 	c.deliver(i)
@@ -122,12 +122,12 @@ func (c *chaos) wakeAny() { c.wakeOne(c.up()) }
 
 func (c *chaos) wakeOne(m *member) {
 	if m != nil {
-		c.pass(m, max(0, m.wake-m.clock))
+		c.pass(m, max(0, m.nextWake-m.clock))
 		c.step(m, raft.Wake{})
 	}
 }
 
-// timeOutAny moves one member's clock past any time-out.
+// timeOutAny moves one member's clock past any timeout.
 func (c *chaos) timeOutAny() {
 	if m := c.up(); m != nil {
 		c.pass(m, 200*time.Millisecond)
@@ -168,7 +168,7 @@ func (c *chaos) changeAny() {
 	if m == nil {
 		return
 	}
-	target := leave(m.node.Members())
+	target := leaveJoint(m.node.Members())
 	if c.choose("any change", 3) == 0 {
 		target = raft.Configuration{}
 		for _, id := range firstIDs(len(c.members)) {
@@ -181,8 +181,8 @@ func (c *chaos) changeAny() {
 	c.step(m, raft.Change{Request: m.request(), Target: target})
 }
 
-// leave returns the configuration that follows a joint one.
-func leave(c raft.Configuration) raft.Configuration {
+// leaveJoint returns the configuration that follows a joint one.
+func leaveJoint(c raft.Configuration) raft.Configuration {
 	learners := append(slices.Clone(c.Learners), c.Demoting...)
 	slices.Sort(learners)
 	return raft.Configuration{Voters: slices.Clone(c.Voters), Learners: learners, Promoting: slices.Clone(c.Promoting)}

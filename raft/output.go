@@ -55,10 +55,11 @@ type Write struct {
 // its records.
 type Record interface{ record() }
 
-// Base replaces all earlier records. It is the first record of a log on disk.
+// Base is a checkpoint of all persistent state, which replaces all earlier records. Every log on disk starts with
+// one.
 type Base struct {
 	TermVote
-	// Lost has the same meaning as Loss.Last.
+	// Lost is where the log ended before the disk lost entries, or zero; see Loss.
 	Lost Position
 	// Snapshot describes the newest snapshot. In a new log it contains only the first
 	// configuration.
@@ -77,8 +78,8 @@ type Snapshot struct {
 	Checksum uint64
 }
 
-// same reports whether both describe the same file.
-func (s *Snapshot) same(t *Snapshot) bool {
+// sameFile reports whether both describe the same file.
+func (s *Snapshot) sameFile(t *Snapshot) bool {
 	return s.Last == t.Last && s.Size == t.Size && s.Checksum == t.Checksum
 }
 
@@ -127,15 +128,14 @@ type Send struct {
 	Message Message
 }
 
-// ReadReady completes a Read, or asks this leader's driver a Question.
+// ReadReady completes a Read, or passes a follower's query to the leader's driver.
 type ReadReady struct {
 	Request RequestID
 	// Index must be applied before the read is served.
 	Index Index
-	// Query, if not empty, is that of another member, Request.Member. The driver replies with
-	// the input Answer.
+	// Query, if not empty, comes from the follower Request.Member. The driver must respond with a QueryResponse.
 	Query string
-	// Result is that of the leader's driver to this member's question.
+	// Result is the leader's response to this member's Read.Query.
 	Result string
 }
 
@@ -143,7 +143,7 @@ type ReadReady struct {
 type Refusal struct {
 	Request RequestID
 	Reason  RefusalReason
-	// Leader is the member to ask instead, 0 if unknown.
+	// Leader is the member to retry on, 0 if unknown.
 	Leader ID
 }
 
@@ -158,7 +158,7 @@ const (
 	NotLeader
 	// LeaderChanged: the leader changed while the read was waiting.
 	LeaderChanged
-	// Transferring: the leader is handing over to another member (thesis §3.10).
+	// Transferring: a leadership transfer is in progress (thesis §3.10).
 	Transferring
 	// TooMuchUncommitted: Config.MaxUncommittedBytes of data are waiting for a majority.
 	TooMuchUncommitted
@@ -185,17 +185,17 @@ const (
 	NotIgnored IgnoreReason = iota
 	// Stale: it belongs to an earlier term, round or incarnation.
 	Stale
-	// UnknownSender: it is a reply from a member that was not asked.
+	// UnknownSender: it is a reply from a non-member, or a vote from a non-voter.
 	UnknownSender
 	// Malformed: no correct member sends such a message, there was none in the input, or a
 	// proposal has the RequestID of another member or incarnation.
 	Malformed
-	// Sticky: it asks for a vote while this member hears from a leader (thesis §4.2.3).
+	// Sticky: it requests a vote while this member hears from a leader (thesis §4.2.3).
 	Sticky
 	// Duplicate: the same request or reply was processed before.
 	Duplicate
 )
 
 func (i IgnoreReason) String() string {
-	return [...]string{"heeded", "stale", "stranger", "malformed", "sticky", "doubled"}[i]
+	return [...]string{"not ignored", "stale", "unknown sender", "malformed", "sticky", "duplicate"}[i]
 }

@@ -16,26 +16,26 @@ type progress struct {
 	paused bool
 	// inflight lists the unacknowledged messages with entries, oldest first, and inflightBytes
 	// is the size of their data. Invariant 13: inflightBytes ≥ 0, and 0 if there are none.
-	inflight      []flight
+	inflight      []inflightAppend
 	inflightBytes int
 	// sentCommit is the highest commit index sent to the member.
 	sentCommit Index
-	// round is the highest confirmation round answered. sent is when the latest answered
-	// message was sent, by the leader's clock.
-	round uint64
-	sent  time.Duration
-	// heard is when the member last answered.
-	heard time.Duration
+	// ackedRound is the highest confirmation round that the member has acknowledged. ackedSendTime is when the latest
+	// acknowledged message was sent, by the leader's clock.
+	ackedRound    uint64
+	ackedSendTime time.Duration
+	// lastContact is when the member last replied.
+	lastContact time.Duration
 	// incarnation is the latest known incarnation of the member.
 	incarnation Incarnation
-	// sending is the snapshot being sent, and offset the start of the next chunk. Both stay set
+	// pendingSnapshot is the snapshot being sent, and offset the start of the next chunk. Both stay set
 	// until the member has caught up. Invariant 12: offset ≤ size.
-	sending Snapshot
-	offset  uint64
+	pendingSnapshot Snapshot
+	offset          uint64
 }
 
-// flight is an unacknowledged message with entries.
-type flight struct {
+// inflightAppend is an unacknowledged message with entries.
+type inflightAppend struct {
 	last  Index
 	bytes int
 }
@@ -58,9 +58,9 @@ func (s progressState) String() string {
 	return [...]string{"probe", "replicate", "snapshot"}[s]
 }
 
-// accept records that the member's log agrees up to match. first is the first entry in the
+// advanceMatch records that the member's log agrees up to match. first is the first entry in the
 // leader's log.
-func (p *progress) accept(match, first Index) {
+func (p *progress) advanceMatch(match, first Index) {
 	p.match = max(p.match, match)
 	p.next = max(p.next, match+1)
 	if p.state == snapshotting && p.next < first {
@@ -75,32 +75,32 @@ func (p *progress) accept(match, first Index) {
 	p.inflight = p.inflight[:copy(p.inflight, p.inflight[k:])]
 }
 
-// probe searches for the last common entry, starting at next.
-func (p *progress) probe(next Index) {
+// becomeProbing searches for the last common entry, starting at next.
+func (p *progress) becomeProbing(next Index) {
 	p.next = max(p.match+1, next)
 	p.state, p.paused = probing, false
 	p.inflight, p.inflightBytes = p.inflight[:0], 0
 }
 
-// snapshot starts sending a snapshot.
-func (p *progress) snapshot(s Snapshot) {
-	p.probe(p.next)
-	p.state, p.sending, p.offset = snapshotting, s, 0
+// becomeSnapshotting starts sending a snapshot.
+func (p *progress) becomeSnapshotting(s Snapshot) {
+	p.becomeProbing(p.next)
+	p.state, p.pendingSnapshot, p.offset = snapshotting, s, 0
 }
 
-// sentEntries records a message with entries.
-func (p *progress) sentEntries(last Index, bytes int) {
+// trackSent records a message with entries.
+func (p *progress) trackSent(last Index, bytes int) {
 	if p.state == probing {
 		p.paused = true
 		return
 	}
 	p.next = last + 1
-	p.inflight = append(p.inflight, flight{last, bytes})
+	p.inflight = append(p.inflight, inflightAppend{last, bytes})
 	p.inflightBytes += bytes
 }
 
-// ready reports whether entries may be sent now.
-func (p *progress) ready(c *Config) bool {
+// canSend reports whether entries may be sent now.
+func (p *progress) canSend(c *Config) bool {
 	if p.state == replicating {
 		return len(p.inflight) < c.MaxInflight && p.inflightBytes < c.MaxInflightBytes
 	}
@@ -116,15 +116,14 @@ func (p *progress) observeIncarnation(e ReplyHeader) bool {
 	}
 	if e.Incarnation > p.incarnation && p.incarnation > 0 {
 		p.match = 0
-		p.probe(p.next)
+		p.becomeProbing(p.next)
 	}
 	p.incarnation = e.Incarnation
 	return true
 }
 
-// awaits reports whether a reply is news about the snapshot being sent. A reply to a duplicate
-// of a chunk is not. If each one triggered another chunk, duplicates would multiply for as long
-// as the transfer lasts.
-func (p *progress) awaits(m *InstallSnapshotReply) bool {
-	return p.state == snapshotting && m.Checksum == p.sending.Checksum && m.Offset <= p.sending.Size && m.Offset != p.offset
+// advancesSnapshot reports whether a reply moves the snapshot transfer to a new offset. A reply to a duplicate chunk
+// does not. If each of those triggered another chunk, duplicates would multiply for the rest of the transfer.
+func (p *progress) advancesSnapshot(m *InstallSnapshotReply) bool {
+	return p.state == snapshotting && m.Checksum == p.pendingSnapshot.Checksum && m.Offset <= p.pendingSnapshot.Size && m.Offset != p.offset
 }

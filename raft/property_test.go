@@ -13,7 +13,7 @@ import (
 var seeds = flag.Int("seeds", 300, "number of seeds of TestSeededChaos")
 
 // livenessRounds bounds how often time moves on to the next appointment before
-// a healed cluster must have done its work: a dozen election time-outs.
+// a healed cluster must have done its work: a dozen election timeouts.
 const livenessRounds = 400
 
 // TestChaos draws clusters, options and deeds with rapid, which shrinks what it finds.

@@ -2,52 +2,52 @@ package raft
 
 import "slices"
 
-// measure selects a value that a leader tracks for every member, to find out what a majority
+// quorumMetric selects a value that a leader tracks for every member, to find out what a majority
 // has reached.
-type measure uint8
+type quorumMetric uint8
 
 const (
-	// measureMatch: the last index up to which the logs agree, durably.
-	measureMatch measure = iota
-	// measureRound: the newest confirmation round answered.
-	measureRound
-	// measureHeard: when the member last answered.
-	measureHeard
-	// measureSent: when the latest answered message was sent.
-	measureSent
+	// metricMatch: the last index up to which the logs agree, durably.
+	metricMatch quorumMetric = iota
+	// metricAckedRound: the newest confirmation round acknowledged.
+	metricAckedRound
+	// metricLastContact: when the member last replied.
+	metricLastContact
+	// metricAckedSendTime: when the latest acknowledged message was sent.
+	metricAckedSendTime
 )
 
-// own returns the leader's value for itself. For entries it counts only what is durable.
-func (n *Node) own(m measure) uint64 {
+// leaderMetric returns the leader's value for itself. For entries it counts only what is durable.
+func (n *Node) leaderMetric(m quorumMetric) uint64 {
 	switch m {
-	case measureMatch:
+	case metricMatch:
 		return uint64(n.config.Rules.LeaderMatch(n.log.durable, n.log.last().Index))
-	case measureRound:
+	case metricAckedRound:
 		return n.lead.round
-	case measureHeard, measureSent:
+	case metricLastContact, metricAckedSendTime:
 		return uint64(n.now)
 	}
-	panic("raft: unknown measure")
+	panic("raft: unknown metric")
 }
 
-// measured returns the value for a follower.
-func (p *progress) measured(m measure) uint64 {
+// metric returns the value for a follower.
+func (p *progress) metric(m quorumMetric) uint64 {
 	switch m {
-	case measureMatch:
+	case metricMatch:
 		return uint64(p.match)
-	case measureRound:
-		return p.round
-	case measureHeard:
-		return uint64(p.heard)
-	case measureSent:
-		return uint64(p.sent)
+	case metricAckedRound:
+		return p.ackedRound
+	case metricLastContact:
+		return uint64(p.lastContact)
+	case metricAckedSendTime:
+		return uint64(p.ackedSendTime)
 	}
-	panic("raft: unknown measure")
+	panic("raft: unknown metric")
 }
 
 // quorumValue returns the highest value that a majority of the voters has reached. In a joint
 // configuration both majorities must have reached it (§6).
-func (n *Node) quorumValue(m measure) uint64 {
+func (n *Node) quorumValue(m quorumMetric) uint64 {
 	value := n.majorityValue(n.members.Voters, m)
 	if n.members.Joint() {
 		value = min(value, n.majorityValue(n.members.Outgoing, m))
@@ -55,15 +55,15 @@ func (n *Node) quorumValue(m measure) uint64 {
 	return value
 }
 
-func (n *Node) majorityValue(voters []ID, m measure) uint64 {
+func (n *Node) majorityValue(voters []ID, m quorumMetric) uint64 {
 	var space [8]uint64
 	values := space[:0]
-	if has(voters, n.config.ID) {
-		values = append(values, n.own(m))
+	if containsID(voters, n.config.ID) {
+		values = append(values, n.leaderMetric(m))
 	}
 	for i := range n.lead.progress {
-		if p := &n.lead.progress[i]; has(voters, p.id) {
-			values = append(values, p.measured(m))
+		if p := &n.lead.progress[i]; containsID(voters, p.id) {
+			values = append(values, p.metric(m))
 		}
 	}
 	slices.Sort(values)
@@ -85,7 +85,7 @@ func (n *Node) hasQuorum(list []ID) bool {
 func (n *Node) isMajority(list, voters []ID) bool {
 	count := 0
 	for _, id := range list {
-		if has(voters, id) {
+		if containsID(voters, id) {
 			count++
 		}
 	}
@@ -95,17 +95,17 @@ func (n *Node) isMajority(list, voters []ID) bool {
 // advanceCommit implements Figure 2, Leaders, last rule: commit the highest index that a
 // majority has, if its entry is from the current term (§5.3, §5.4.2).
 func (n *Node) advanceCommit() {
-	index := Index(n.quorumValue(measureMatch))
+	index := Index(n.quorumValue(metricMatch))
 	if index <= n.commit {
 		return
 	}
 	if t, _ := n.log.term(index); !n.config.Rules.MayCommit(t, n.term) {
 		return
 	}
-	n.lead.uncommitted -= n.log.bytes(n.commit, index)
+	n.lead.uncommitted -= n.log.dataSize(n.commit, index)
 	n.commit, n.lead.committedBy = index, n.members
 	n.refreshMembers()
-	n.reconfigure()
+	n.advanceChange()
 	if n.role != Leader {
 		return
 	}

@@ -5,27 +5,27 @@ import (
 	"time"
 )
 
-// reads tracks the linearizable reads in progress (ReadIndex, thesis §6.4).
-type reads struct {
-	// queue holds a leader's waiting reads, oldest first. Each waits until a majority answers a
+// readState tracks the linearizable reads in progress (ReadIndex, thesis §6.4).
+type readState struct {
+	// queue holds a leader's waiting reads, oldest first. Each waits until a majority acknowledges a
 	// round of heartbeats that started after the read.
 	queue []queuedRead
-	// asked lists this member's reads that the leader has not answered. They are sent again at
-	// retryAt, because a message may have been lost.
-	asked   []Read
-	retryAt time.Duration
+	// forwarded lists this member's reads that await the leader's reply. They are resent at retryAt, because a
+	// message may have been lost.
+	forwarded []Read
+	retryAt   time.Duration
 }
 
 // queuedRead is one read at the leader. Round 0 means that no round has started for it yet.
 type queuedRead struct {
-	from     ID
-	request  RequestID
-	question string
-	index    Index
-	round    uint64
+	from    ID
+	request RequestID
+	query   string
+	index   Index
+	round   uint64
 }
 
-// read asks for the index at which a linearizable read can be served.
+// read requests the index at which a linearizable read can be served.
 func (n *Node) read(in Read) {
 	if n.role == Leader {
 		n.requireCommitInTerm(in.Query)
@@ -33,53 +33,53 @@ func (n *Node) read(in Read) {
 		return
 	}
 	if n.mayForward(in.Request) {
-		if len(n.reads.asked) == 0 {
+		if len(n.reads.forwarded) == 0 {
 			n.reads.retryAt = n.now + n.config.MinElectionTimeout
 		}
-		n.reads.asked = append(n.reads.asked, in)
-		n.askLeader(in)
+		n.reads.forwarded = append(n.reads.forwarded, in)
+		n.sendReadIndex(in)
 	}
 }
 
-// retryReads sends the unanswered reads to the leader again.
+// retryReads resends the pending reads to the leader.
 func (n *Node) retryReads() {
 	n.reads.retryAt = n.now + n.config.MinElectionTimeout
-	for _, r := range n.reads.asked {
-		n.askLeader(r)
+	for _, r := range n.reads.forwarded {
+		n.sendReadIndex(r)
 	}
 }
 
-func (n *Node) askLeader(r Read) {
+func (n *Node) sendReadIndex(r Read) {
 	n.send(n.leader, &ReadIndex{Term: n.term, Request: r.Request, Query: r.Query}, 0)
 }
 
-// readIndex handles a follower's read.
-func (n *Node) readIndex(from ID, m *ReadIndex) {
+// handleReadIndex handles a follower's read.
+func (n *Node) handleReadIndex(from ID, m *ReadIndex) {
 	if n.role != Leader || m.Term != n.term {
 		n.ignore(Stale)
 		return
 	}
 	n.requireCommitInTerm(m.Query)
-	n.queueRead(queuedRead{from: from, request: m.Request, question: m.Query})
+	n.queueRead(queuedRead{from: from, request: m.Request, query: m.Query})
 }
 
-// requireCommitInTerm delays a read with a question until an entry of this term is committed. Before
+// requireCommitInTerm delays a read with a query until an entry of this term is committed. Before
 // that, an entry that only a deposed leader has can still be committed (Figure 8), and may
-// contradict the answer: for example, the expiry of a lease that this leader has renewed.
-func (n *Node) requireCommitInTerm(question string) {
-	if question != "" {
-		n.beginTerm()
+// contradict the result: for example, the expiry of a lease that this leader has renewed.
+func (n *Node) requireCommitInTerm(query string) {
+	if query != "" {
+		n.ensureEntryInTerm()
 	}
 }
 
-// readIndexReply completes a read that this member had sent to the leader.
-func (n *Node) readIndexReply(m *ReadIndexReply) {
-	i := slices.IndexFunc(n.reads.asked, func(r Read) bool { return r.Request == m.Request })
+// handleReadIndexReply completes a read that this member had sent to the leader.
+func (n *Node) handleReadIndexReply(m *ReadIndexReply) {
+	i := slices.IndexFunc(n.reads.forwarded, func(r Read) bool { return r.Request == m.Request })
 	if i < 0 || m.Term != n.term {
 		n.ignore(Stale)
 		return
 	}
-	n.reads.asked = slices.Delete(n.reads.asked, i, i+1)
+	n.reads.forwarded = slices.Delete(n.reads.forwarded, i, i+1)
 	n.out.Reads = append(n.out.Reads, ReadReady{Request: m.Request, Index: m.Index, Result: m.Result})
 }
 
@@ -91,7 +91,7 @@ func (n *Node) queueRead(r queuedRead) {
 	}
 	n.reads.queue = append(n.reads.queue, r)
 	if !n.mayRead() {
-		n.beginTerm()
+		n.ensureEntryInTerm()
 	}
 	n.serveReads()
 }
@@ -101,14 +101,14 @@ func (n *Node) holdsLease() bool {
 	if !n.config.Options.LeaseRead || n.lead.leaseEnded {
 		return false
 	}
-	asked := time.Duration(n.quorumValue(measureSent))
-	if asked == 0 {
+	sent := time.Duration(n.quorumValue(metricAckedSendTime))
+	if sent == 0 {
 		return false // no majority has acknowledged a message of this term, and votes grant no lease
 	}
-	return n.config.Rules.LeaseHolds(asked, n.now, n.config.MinElectionTimeout, n.config.ClockDrift)
+	return n.config.Rules.LeaseHolds(sent, n.now, n.config.MinElectionTimeout, n.config.ClockDrift)
 }
 
-// serveReads completes the reads whose round a majority has answered. Then it starts one round
+// serveReads completes the reads whose round a majority has acknowledged. Then it starts one round
 // for all waiting reads, so that reads are batched.
 func (n *Node) serveReads() {
 	n.releaseReads()
@@ -118,14 +118,14 @@ func (n *Node) serveReads() {
 	}
 }
 
-// mayRead reports whether this leader knows what is committed (§8). It does if its whole log is:
-// that contains everything that earlier leaders have committed (§5.4).
+// mayRead reports whether this leader knows the latest commit index (§8). That also holds if its whole log is
+// committed, because the log contains everything that earlier leaders committed (§5.4).
 func (n *Node) mayRead() bool {
 	t, _ := n.log.term(n.commit)
 	return n.commit == n.log.last().Index || n.config.Rules.MayRead(t, n.term)
 }
 
-// startRound asks all followers to confirm that this member still leads. The reads of the round
+// startRound sends heartbeats to confirm that this member still leads. The reads of the round
 // will see everything that is committed now.
 func (n *Node) startRound() {
 	n.lead.round++
@@ -136,7 +136,7 @@ func (n *Node) startRound() {
 }
 
 func (n *Node) releaseReads() {
-	confirmed := n.quorumValue(measureRound)
+	confirmed := n.quorumValue(metricAckedRound)
 	k := 0
 	for ; k < len(n.reads.queue); k++ {
 		r := n.reads.queue[k]
@@ -149,16 +149,15 @@ func (n *Node) releaseReads() {
 }
 
 func (n *Node) releaseRead(r queuedRead) {
-	if r.from == n.config.ID || r.question != "" {
-		n.out.Reads = append(n.out.Reads, ReadReady{Request: r.request, Index: r.index, Query: r.question})
+	if r.from == n.config.ID || r.query != "" {
+		n.out.Reads = append(n.out.Reads, ReadReady{Request: r.request, Index: r.index, Query: r.query})
 		return
 	}
 	n.send(r.from, &ReadIndexReply{Term: n.term, Request: r.request, Index: r.index}, 0)
 }
 
-// answer sends the answer of this leader's driver to the member that asked. If another one leads
-// meanwhile, the member asks it again.
-func (n *Node) answer(in QueryResponse) {
+// sendQueryResponse sends the driver's result to the follower that sent the query, if this member still leads.
+func (n *Node) sendQueryResponse(in QueryResponse) {
 	if n.role == Leader {
 		r := in.Read
 		n.send(r.Request.Member, &ReadIndexReply{Term: n.term, Request: r.Request, Index: r.Index, Result: in.Result}, 0)
@@ -173,8 +172,8 @@ func (n *Node) abortReads() {
 			n.refuse(r.request, LeaderChanged)
 		}
 	}
-	for _, r := range n.reads.asked {
+	for _, r := range n.reads.forwarded {
 		n.refuse(r.Request, LeaderChanged)
 	}
-	n.reads = reads{}
+	n.reads = readState{}
 }

@@ -5,35 +5,35 @@ import (
 	"time"
 )
 
-// leading is a leader's state, created anew for each term (Figure 2, volatile state on
+// leaderState is a leader's state, created anew for each term (Figure 2, volatile state on
 // leaders).
-type leading struct {
+type leaderState struct {
 	// progress lists the other members, by ascending ID.
 	progress []progress
-	// heartbeatDue is when the next heartbeat is due (§5.2).
-	heartbeatDue time.Duration
-	// quorumDue is when the leader next checks whether it hears from a majority (thesis §6.2)
+	// nextHeartbeat is when the next heartbeat is due (§5.2).
+	nextHeartbeat time.Duration
+	// nextQuorumCheck is when the leader next checks whether it hears from a majority (thesis §6.2)
 	// and whether a member with a higher priority should lead.
-	quorumDue time.Duration
+	nextQuorumCheck time.Duration
 	// round is the newest confirmation round (thesis §6.4).
 	round uint64
 	// uncommitted is the size of the data in uncommitted entries. Invariant 13: ≥ 0, and 0 if
 	// all entries are committed.
 	uncommitted int
-	transfer    transfer
+	transfer    leaderTransfer
 	// committedBy is the configuration whose majority has decided on the commit index.
 	committedBy Configuration
-	// catchUp is the round in which learners catch up that are to become voters.
+	// catchUp is the current catch-up round of the learners that are being promoted.
 	catchUp catchUpRound
 	// leaseEnded means that reads in this term need a confirmation round.
 	leaseEnded bool
 }
 
-// wake returns when the leader's next timer expires.
-func (l *leading) wake() time.Duration {
-	due := min(l.heartbeatDue, l.quorumDue)
+// nextWake returns when the leader's next timer expires.
+func (l *leaderState) nextWake() time.Duration {
+	due := min(l.nextHeartbeat, l.nextQuorumCheck)
 	if l.transfer.to != 0 {
-		due = min(due, l.transfer.until)
+		due = min(due, l.transfer.deadline)
 	}
 	return due
 }
@@ -44,42 +44,42 @@ func (l *leading) wake() time.Duration {
 func (n *Node) becomeLeader() {
 	n.role, n.leader = Leader, n.config.ID
 	n.forwards = nil
-	n.lead = leading{
-		quorumDue: n.now + n.config.MinElectionTimeout,
-		progress:  n.progressFor(n.members, nil, n.log.last().Index+1),
+	n.lead = leaderState{
+		nextQuorumCheck: n.now + n.config.MinElectionTimeout,
+		progress:        n.progressFor(n.members, nil, n.log.last().Index+1),
 		// Entries of earlier leaders.
-		uncommitted: n.log.bytes(n.commit, n.log.last().Index),
+		uncommitted: n.log.dataSize(n.commit, n.log.last().Index),
 	}
 	if n.config.Options.NoOp {
-		n.appendOwn(Entry{Kind: NoOp})
+		n.appendAsLeader(Entry{Kind: NoOp})
 	}
 	n.heartbeat()
 }
 
-// beginTerm appends an empty entry for a request that depends on the commitment of earlier ones,
-// if this leader has no entry of its term. That happens only without the option NoOp.
-func (n *Node) beginTerm() {
+// ensureEntryInTerm appends an empty entry if the log has none of this term, so that earlier entries can be
+// committed. That is only needed without Options.NoOp.
+func (n *Node) ensureEntryInTerm() {
 	if n.log.last().Term < n.term {
-		n.appendOwn(Entry{Kind: NoOp})
+		n.appendAsLeader(Entry{Kind: NoOp})
 		n.replicateAll()
 	}
 }
 
-// appendOwn appends and writes an entry of the leader's term.
-func (n *Node) appendOwn(e Entry) {
-	n.addOwn(e)
-	n.writeOwn(n.log.last().Index)
+// appendAsLeader appends and writes an entry of the leader's term.
+func (n *Node) appendAsLeader(e Entry) {
+	n.stageEntry(e)
+	n.writeStaged(n.log.last().Index)
 }
 
-// addOwn adds an entry of the leader's term to the log without writing it.
-func (n *Node) addOwn(e Entry) {
+// stageEntry adds an entry of the leader's term to the log without writing it.
+func (n *Node) stageEntry(e Entry) {
 	e.Term, e.Index = n.term, n.log.last().Index+1
 	n.lead.uncommitted += len(e.Data)
 	n.log.add(e)
 }
 
-// writeOwn writes the leader's new entries from i on.
-func (n *Node) writeOwn(i Index) {
+// writeStaged writes the leader's new entries from i on.
+func (n *Node) writeStaged(i Index) {
 	for last := n.log.last().Index; i <= last; {
 		entries := n.log.slice(i, int(last-i)+1)
 		n.writeEntries(entries)
@@ -90,20 +90,20 @@ func (n *Node) writeOwn(i Index) {
 // tickLeader runs the leader's expired timers.
 func (n *Node) tickLeader() {
 	n.tickTransfer()
-	if n.now >= n.lead.quorumDue {
-		n.lead.quorumDue = n.now + n.config.MinElectionTimeout
+	if n.now >= n.lead.nextQuorumCheck {
+		n.lead.nextQuorumCheck = n.now + n.config.MinElectionTimeout
 		n.checkQuorum()
 	}
-	if n.role == Leader && n.now >= n.lead.heartbeatDue {
+	if n.role == Leader && n.now >= n.lead.nextHeartbeat {
 		n.heartbeat()
 	}
 }
 
-// checkQuorum steps down if no majority has answered for an election time-out (thesis §6.2).
+// checkQuorum steps down if no majority has replied for an election timeout (thesis §6.2).
 func (n *Node) checkQuorum() {
-	heard := time.Duration(n.quorumValue(measureHeard))
+	heard := time.Duration(n.quorumValue(metricLastContact))
 	if n.config.Options.CheckQuorum && n.now >= heard+n.config.MinElectionTimeout {
-		n.follow(n.term, 0)
+		n.becomeFollower(n.term, 0)
 		return
 	}
 	n.yieldToPriority()
@@ -112,11 +112,11 @@ func (n *Node) checkQuorum() {
 // heartbeat sends a message to every follower (§5.2). It carries entries if the follower may
 // receive some, unless EmptyHeartbeat is set.
 func (n *Node) heartbeat() {
-	n.lead.heartbeatDue = n.now + n.config.HeartbeatInterval
+	n.lead.nextHeartbeat = n.now + n.config.HeartbeatInterval
 	for i := range n.lead.progress {
 		p := &n.lead.progress[i]
 		p.paused = false
-		if p.next < n.log.first() || !n.config.Options.EmptyHeartbeat && p.ready(&n.config) && p.next <= n.log.last().Index {
+		if p.next < n.log.first() || !n.config.Options.EmptyHeartbeat && p.canSend(&n.config) && p.next <= n.log.last().Index {
 			n.replicate(p)
 			continue
 		}
@@ -139,18 +139,18 @@ func (n *Node) replicate(p *progress) {
 		n.sendChunk(p)
 		return
 	}
-	for p.ready(&n.config) && p.next <= n.log.last().Index {
-		entries, bytes := n.batch(p.next)
+	for p.canSend(&n.config) && p.next <= n.log.last().Index {
+		entries, bytes := n.nextBatch(p.next)
 		n.sendAppend(p, entries)
-		p.sentEntries(entries[len(entries)-1].Index, bytes)
+		p.trackSent(entries[len(entries)-1].Index, bytes)
 	}
 	if p.sentCommit < min(n.commit, p.match) {
 		n.sendAppend(p, nil)
 	}
 }
 
-// batch returns the entries for one message from i on, and the size of their data.
-func (n *Node) batch(i Index) (entries []Entry, bytes int) {
+// nextBatch returns the entries for one message from i on, and the size of their data.
+func (n *Node) nextBatch(i Index) (entries []Entry, bytes int) {
 	entries = n.log.slice(i, n.config.MaxEntries)
 	for k := range entries {
 		bytes += len(entries[k].Data)
@@ -175,59 +175,59 @@ func (n *Node) appendMessage(prev Position, entries []Entry) *AppendEntries {
 	m := n.appends.newest()
 	if m == nil || m.Term != n.term || m.Prev != prev || len(m.Entries) != len(entries) ||
 		m.Commit != n.commit || m.Round != n.lead.round || m.Sent != n.now {
-		m = n.appends.take()
+		m = n.appends.alloc()
 		m.Term, m.Prev, m.Entries, m.Commit, m.Round, m.Sent = n.term, prev, entries, n.commit, n.lead.round, n.now
 	}
 	return m
 }
 
-// hearLeader follows a leader and resets the election timer (§5.2).
-func (n *Node) hearLeader(term Term, leader ID) {
+// recordLeaderContact follows a leader and resets the election timer (§5.2).
+func (n *Node) recordLeaderContact(term Term, leader ID) {
 	if n.term != term || n.leader != leader || n.role != Follower {
-		n.follow(term, leader)
+		n.becomeFollower(term, leader)
 	}
-	n.election.heard = n.now
-	n.armElection()
+	n.election.lastLeaderContact = n.now
+	n.resetElectionTimer()
 }
 
-// appendEntries implements Figure 2, AppendEntries RPC, receiver.
-func (n *Node) appendEntries(from ID, m *AppendEntries) {
+// handleAppendEntries implements Figure 2, AppendEntries RPC, receiver.
+func (n *Node) handleAppendEntries(from ID, m *AppendEntries) {
 	if m.Term < n.term {
 		n.ignore(Stale)
 		if !n.config.Rules.RepliesToStaleTerm() {
 			return
 		}
-		n.send(from, &AppendEntriesReply{Term: n.term, Prev: m.Prev.Index, ReplyHeader: n.staleEcho()}, 0)
+		n.send(from, &AppendEntriesReply{Term: n.term, Prev: m.Prev.Index, ReplyHeader: n.staleReplyHeader()}, 0)
 		return
 	}
 	if n.role == Leader || !m.wellFormed() {
 		n.ignore(Malformed)
 		return
 	}
-	n.hearLeader(m.Term, from)
+	n.recordLeaderContact(m.Term, from)
 	if m.Prev.Index < n.log.base.Index {
 		n.acknowledge(from, m, n.commit) // a late message: all these entries are committed
 		return
 	}
-	if !n.log.holds(m.Prev) {
+	if !n.log.contains(m.Prev) {
 		n.send(from, &AppendEntriesReply{
-			Term: n.term, Prev: m.Prev.Index, Conflict: n.log.conflict(m.Prev.Index), ReplyHeader: n.echo(m.Round, m.Sent),
+			Term: n.term, Prev: m.Prev.Index, Conflict: n.log.conflictHint(m.Prev.Index), ReplyHeader: n.replyHeader(m.Round, m.Sent),
 		}, 0)
 		return
 	}
-	if len(m.Entries) > 0 && !n.merge(m.Entries) {
+	if len(m.Entries) > 0 && !n.mergeEntries(m.Entries) {
 		return
 	}
 	verified := m.Prev.Index + Index(len(m.Entries))
 	if verified < n.log.last().Index && n.config.Rules.TruncatesAfterAppend(len(m.Entries)) {
 		n.truncate(verified)
 	}
-	n.learnCommit(min(n.config.Rules.CommitBound(m.Commit, verified), n.log.last().Index))
+	n.commitTo(min(n.config.Rules.CommitBound(m.Commit, verified), n.log.last().Index))
 	n.acknowledge(from, m, n.config.Rules.AckIndex(verified, n.log.last().Index))
 }
 
-// learnCommit implements Figure 2, AppendEntries 5.
-func (n *Node) learnCommit(i Index) {
+// commitTo implements Figure 2, AppendEntries 5.
+func (n *Node) commitTo(i Index) {
 	if i > n.commit {
 		n.commit = i
 		n.refreshMembers()
@@ -235,16 +235,16 @@ func (n *Node) learnCommit(i Index) {
 }
 
 // acknowledge replies that the log agrees up to match, once that part is durable. Heartbeats
-// are answered immediately with what is durable now, so that a slow disk does not look like a
+// are acknowledged immediately with what is durable now, so that a slow disk does not look like a
 // failed member.
 func (n *Node) acknowledge(from ID, m *AppendEntries, match Index) {
 	if len(m.Entries) == 0 {
 		match = min(match, n.log.durable)
 	}
-	reply := n.replies.take()
+	reply := n.replies.alloc()
 	reply.Term, reply.Success, reply.Prev, reply.Match = n.term, true, m.Prev.Index, match
-	reply.ReplyHeader = n.echo(m.Round, m.Sent)
-	n.send(from, reply, n.log.writeOf(match))
+	reply.ReplyHeader = n.replyHeader(m.Round, m.Sent)
+	n.send(from, reply, n.log.writeCovering(match))
 }
 
 // wellFormed reports whether the entries continue Prev without a gap and contain only valid
@@ -264,9 +264,9 @@ func (m *AppendEntries) wellFormed() bool {
 	return true
 }
 
-// merge implements Figure 2, AppendEntries 3 and 4: remove conflicting entries, add new ones,
+// mergeEntries implements Figure 2, AppendEntries 3 and 4: remove conflicting entries, add new ones,
 // and keep the rest. It returns false if that would remove a committed entry.
-func (n *Node) merge(entries []Entry) bool {
+func (n *Node) mergeEntries(entries []Entry) bool {
 	for i := range entries {
 		e := &entries[i]
 		t, ok := n.log.term(e.Index)
@@ -275,7 +275,7 @@ func (n *Node) merge(entries []Entry) bool {
 		}
 		if ok {
 			if e.Index <= n.commit {
-				n.broken = e.Index
+				n.committedConflict = e.Index
 				return false
 			}
 			entries = n.withTail(entries)
@@ -283,7 +283,7 @@ func (n *Node) merge(entries []Entry) bool {
 		}
 		n.log.append(entries[i:])
 		n.writeEntries(entries[i:])
-		n.noteConfigurations(entries[i:])
+		n.trackConfigurations(entries[i:])
 		return true
 	}
 	return true
@@ -303,12 +303,12 @@ func (n *Node) withTail(entries []Entry) []Entry {
 func (n *Node) truncate(last Index) {
 	n.log.truncate(last)
 	n.write(Truncate{n.log.last()})
-	n.forgetConfigurations(last)
+	n.truncateConfigurations(last)
 }
 
-// appendEntriesReply implements Figure 2, Leaders: advance after a success, and try an earlier
+// handleAppendEntriesReply implements Figure 2, Leaders: advance after a success, and try an earlier
 // entry after a failure.
-func (n *Node) appendEntriesReply(from ID, m *AppendEntriesReply) {
+func (n *Node) handleAppendEntriesReply(from ID, m *AppendEntriesReply) {
 	p := n.acceptReply(from, m.Term, m.ReplyHeader)
 	if p == nil {
 		return
@@ -318,7 +318,7 @@ func (n *Node) appendEntriesReply(from ID, m *AppendEntriesReply) {
 		n.ignore(Malformed)
 		return
 	case m.Success:
-		p.accept(m.Match, n.log.first())
+		p.advanceMatch(m.Match, n.log.first())
 	default:
 		n.backtrack(p, m)
 	}
@@ -340,9 +340,9 @@ func (n *Node) acceptReply(from ID, term Term, e ReplyHeader) *progress {
 		n.ignore(Stale)
 		return nil
 	}
-	p.heard = n.now
-	p.round = max(p.round, min(e.Round, n.lead.round))
-	p.sent = max(p.sent, min(e.Sent, n.now))
+	p.lastContact = n.now
+	p.ackedRound = max(p.ackedRound, min(e.Round, n.lead.round))
+	p.ackedSendTime = max(p.ackedSendTime, min(e.Sent, n.now))
 	return p
 }
 
@@ -356,7 +356,7 @@ func (n *Node) afterReply(p *progress) {
 		n.serveReads()
 	}
 	if len(n.members.Promoting) > 0 {
-		n.reconfigure()
+		n.advanceChange()
 	}
 	if p = n.progressOf(id); p == nil {
 		return // this member has stepped down, or the other was removed
@@ -384,7 +384,7 @@ func (n *Node) backtrack(p *progress, m *AppendEntriesReply) {
 		// per entry in flight, each time that a message is lost or overtaken.
 		next = p.match + 1
 	}
-	p.probe(next)
+	p.becomeProbing(next)
 }
 
 // skipConflict returns the next index to try: the one after our last entry of the conflicting

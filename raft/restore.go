@@ -10,7 +10,7 @@ func Restore(config Config, base Base, tail []Record, incarnation Incarnation) (
 		return nil, err
 	}
 	if config.ElectionTimeout == nil {
-		config.ElectionTimeout = spread(config.MinElectionTimeout)
+		config.ElectionTimeout = defaultElectionTimeout(config.MinElectionTimeout)
 	}
 	if err := base.Snapshot.Members.Validate(); err != nil {
 		return nil, err
@@ -22,8 +22,8 @@ func Restore(config Config, base Base, tail []Record, incarnation Incarnation) (
 	n := &Node{
 		config: config, incarnation: incarnation, term: base.Term, vote: base.Vote, lost: base.Lost,
 		snapshot: base.Snapshot, commit: last.Index, delivered: last.Index,
-		configurations: []placedConfiguration{{index: last.Index, Configuration: base.Snapshot.Members}},
-		members:        base.Snapshot.Members, inForce: last.Index,
+		configurations: []configurationEntry{{index: last.Index, Configuration: base.Snapshot.Members}},
+		members:        base.Snapshot.Members, membersIndex: last.Index,
 	}
 	n.log.reset(last)
 	if err := n.replayAppend(base.Entries); err != nil {
@@ -35,7 +35,7 @@ func Restore(config Config, base Base, tail []Record, incarnation Incarnation) (
 		}
 	}
 	n.log.durable = n.log.last().Index
-	n.before = n.milestone()
+	n.previous = n.invariantState()
 	return n, nil
 }
 
@@ -50,11 +50,11 @@ func (n *Node) replay(r Record) error {
 	case *Append:
 		return n.replayAppend(r.Entries)
 	case Truncate:
-		if !n.log.holds(r.Last) {
+		if !n.log.contains(r.Last) {
 			return fmt.Errorf("truncation to %v, which the log up to %v does not hold", r.Last, n.log.last())
 		}
 		n.log.truncate(r.Last.Index)
-		n.forgetConfigurations(r.Last.Index)
+		n.truncateConfigurations(r.Last.Index)
 	case Loss:
 		if !UpToDate(n.lost, r.Last) || r.Last == (Position{}) {
 			n.lost = r.Last
@@ -76,7 +76,7 @@ func (n *Node) replayAppend(entries []Entry) error {
 		}
 		n.log.add(*e)
 	}
-	n.noteConfigurations(entries)
+	n.trackConfigurations(entries)
 	return nil
 }
 

@@ -23,7 +23,7 @@ func TestRestoreRejects(t *testing.T) {
 		want   string
 	}{
 		{name: "nobody", config: func(c *raft.Config) { c.ID = 0 }, want: "Config.ID"},
-		{name: "no time-out", config: func(c *raft.Config) { c.MinElectionTimeout = 0 }, want: "MinElectionTimeout"},
+		{name: "no timeout", config: func(c *raft.Config) { c.MinElectionTimeout = 0 }, want: "MinElectionTimeout"},
 		{name: "slow heartbeat", config: func(c *raft.Config) { c.HeartbeatInterval = c.MinElectionTimeout }, want: "HeartbeatInterval"},
 		{name: "empty messages", config: func(c *raft.Config) { c.MaxEntries = 0 }, want: "bounds"},
 		{name: "no rules", config: func(c *raft.Config) { c.Rules = raft.Rules{} }, want: "StandardRules"},
@@ -58,7 +58,7 @@ func TestRestoreRejects(t *testing.T) {
 }
 
 // TestObserverNeverCampaigns: a member that is not a voter waits for a leader
-// for ever, and follows the one that comes.
+// forever, and follows the one that comes.
 func TestObserverNeverCampaigns(t *testing.T) {
 	config := testConfig(raft.EtcdOptions())
 	config.ID = 9

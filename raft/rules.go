@@ -14,11 +14,11 @@ type Rules struct {
 	MayGrantVote func(vote, candidate ID) bool
 	// ForgetsVote: Figure 2, votedFor is the vote in the current term. It is cleared when the
 	// term increases, not when a candidate steps down within a term.
-	ForgetsVote func(heard, current Term) bool
+	ForgetsVote func(received, current Term) bool
 	// WritesVoteSeparately: Figure 2, currentTerm and votedFor are written to disk together. It returns
 	// true to write the vote before the term.
 	WritesVoteSeparately func() bool
-	// MayVote: thesis §4.1 and §4.2.1, a member answers vote requests even if it is not a
+	// MayVote: thesis §4.1 and §4.2.1, a member handles vote requests even if it is not a
 	// voter by its own log, because the entry that made it one may be missing.
 	MayVote func(voter bool) bool
 	// VoteCounts: §5.2, a vote counts only in the term in which it was given, and only once for
@@ -34,7 +34,7 @@ type Rules struct {
 	// vote.
 	SendAfter func(contents, termVote uint64) uint64
 
-	// RepliesToStaleTerm: §5.1, a sender from an earlier term is told the current one. Otherwise a leader
+	// RepliesToStaleTerm: §5.1, a request from an earlier term is rejected with the current term. Otherwise a leader
 	// without followers would never learn it.
 	RepliesToStaleTerm func() bool
 	// LeaderMatch: thesis §10.2.1, a leader counts its own copy of an entry only when it is on
@@ -67,13 +67,13 @@ type Rules struct {
 	// MayRead: §8, a leader knows what is committed only after it has committed an entry of its
 	// own term.
 	MayRead func(committed, current Term) bool
-	// ReadConfirmed: thesis §6.4, a read waits until a majority has answered a round that
+	// ReadConfirmed: thesis §6.4, a read waits until a majority has acknowledged a round that
 	// started after the read.
 	ReadConfirmed func(round, confirmed uint64) bool
-	// LeaseHolds: thesis §6.4.1, after a majority was asked, no other member can be elected for
-	// an election time-out, minus the possible clock drift.
-	LeaseHolds func(asked, now, timeout time.Duration, drift int64) bool
-	// TransferEndsLease: thesis §6.4.1, a member that is told to take over starts an election
+	// LeaseHolds: thesis §6.4.1, once a majority has acknowledged a heartbeat, no other member can be elected for an
+	// election timeout after it was sent, minus the possible clock drift.
+	LeaseHolds func(sent, now, timeout time.Duration, drift int64) bool
+	// TransferEndsLease: thesis §6.4.1, the target of a leadership transfer starts an election
 	// before the lease expires.
 	TransferEndsLease func() bool
 
@@ -98,7 +98,7 @@ type Rules struct {
 	InstallKeepsLog func(last, snapshot Index) bool
 	// SnapshotMembers: thesis §5.1, a snapshot contains the configuration at its last index,
 	// not the newest one in the log.
-	SnapshotMembers func(there, newest Configuration) Configuration
+	SnapshotMembers func(atSnapshot, newest Configuration) Configuration
 }
 
 // UpToDate reports whether a candidate's log is at least as up to date as one's own, given the
@@ -112,7 +112,7 @@ func StandardRules() Rules {
 	return Rules{
 		UpToDate:             UpToDate,
 		MayGrantVote:         func(vote, candidate ID) bool { return vote == 0 || vote == candidate },
-		ForgetsVote:          func(heard, current Term) bool { return heard > current },
+		ForgetsVote:          func(received, current Term) bool { return received > current },
 		WritesVoteSeparately: func() bool { return false },
 		MayVote:              func(bool) bool { return true },
 		VoteCounts:           func(reply, current Term, counted bool) bool { return reply == current && !counted },
@@ -144,28 +144,28 @@ func StandardRules() Rules {
 
 		SnapshotIsRedundant: func(holds bool) bool { return holds },
 		InstallKeepsLog:     func(Index, Index) bool { return false },
-		SnapshotMembers:     func(there, _ Configuration) Configuration { return there },
+		SnapshotMembers:     func(atSnapshot, _ Configuration) Configuration { return atSnapshot },
 	}
 }
 
-func leaseHolds(asked, now, timeout time.Duration, drift int64) bool {
-	return now < asked+timeout-(timeout/million+1)*time.Duration(drift)
+func leaseHolds(sent, now, timeout time.Duration, drift int64) bool {
+	return now < sent+timeout-(timeout/million+1)*time.Duration(drift)
 }
 
-// complete reports whether all rules are set.
-func (r *Rules) complete() bool {
-	return r.completeElections() && r.completeLog() &&
+// allSet reports whether all rules are set.
+func (r *Rules) allSet() bool {
+	return r.electionRulesSet() && r.logRulesSet() &&
 		r.MayRead != nil && r.ReadConfirmed != nil && r.LeaseHolds != nil && r.TransferEndsLease != nil &&
 		r.MayChange != nil && r.ConfigurationCounts != nil && r.RemovalWaits != nil && r.MustStepDown != nil &&
 		r.SnapshotIsRedundant != nil && r.InstallKeepsLog != nil && r.SnapshotMembers != nil
 }
 
-func (r *Rules) completeElections() bool {
+func (r *Rules) electionRulesSet() bool {
 	return r.UpToDate != nil && r.MayGrantVote != nil && r.ForgetsVote != nil && r.WritesVoteSeparately != nil &&
 		r.MayVote != nil && r.VoteCounts != nil && r.MayCampaign != nil && r.IsQuorum != nil && r.SendAfter != nil
 }
 
-func (r *Rules) completeLog() bool {
+func (r *Rules) logRulesSet() bool {
 	return r.RepliesToStaleTerm != nil && r.LeaderMatch != nil && r.FollowerAppends != nil && r.TruncatesOnNewTerm != nil &&
 		r.MustTruncate != nil && r.ConflictRemovesTail != nil && r.TruncatesAfterAppend != nil &&
 		r.AckIndex != nil && r.CommitBound != nil && r.MayCommit != nil

@@ -32,15 +32,15 @@ func (s *script) cluster(args []string) error {
 	config.ElectionTimeout = func(id raft.ID, _ raft.Term, attempt int) time.Duration {
 		return (100 + 10*time.Duration(id) + time.Duration(attempt)) * time.Millisecond
 	}
-	members := number(args[0])
+	members := codeUvarint(args[0])
 	voters := members
 	for i := 2; i < len(args); i += 2 {
 		value := args[i+1]
 		switch args[i] {
 		case "voters":
-			voters = number(value)
+			voters = codeUvarint(value)
 		case "drift":
-			config.ClockDrift = int64(number(value))
+			config.ClockDrift = int64(codeUvarint(value))
 		case "prefer":
 			config.Priority = func(id raft.ID) int { return map[string]int{value: 1}[who(id)] }
 		case "rule":
@@ -52,7 +52,7 @@ func (s *script) cluster(args []string) error {
 			if bound == nil {
 				return fmt.Errorf("unknown %s", args[i])
 			}
-			*bound(&config) = number(value)
+			*bound(&config) = codeUvarint(value)
 		}
 	}
 	s.c = newCluster(members, voters, config)

@@ -20,7 +20,7 @@ func (s *script) change(args []string) error {
 			list = lists[word]
 			continue
 		}
-		*list = append(*list, raft.ID(number(word)))
+		*list = append(*list, raft.ID(codeUvarint(word)))
 	}
 	s.c.step(m, raft.Change{Request: m.request(), Target: target})
 	return nil
@@ -39,7 +39,7 @@ func (s *script) snapshot(args []string) error {
 	m := s.named(args[0])
 	i := raft.Index(s.c.judge.applied[m.id])
 	if len(args) > 1 {
-		i = raft.Index(number(args[1]))
+		i = raft.Index(codeUvarint(args[1]))
 	}
 	s.c.snapshot(m, i)
 	return nil
@@ -59,7 +59,7 @@ func (s *script) lose(args []string) error {
 	if m.node != nil {
 		return fmt.Errorf("%v must be down", m)
 	}
-	if m.lose(number(args[1])) {
+	if m.lose(codeUvarint(args[1])) {
 		s.c.judge.lose(m)
 	}
 	base, tail := m.recover()

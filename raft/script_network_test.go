@@ -13,7 +13,7 @@ func (s *script) pick(args []string, do func(i int)) error {
 	link, args := args[0], args[1:]
 	kind, nth, all := "", 1, false
 	for _, a := range args {
-		switch n := number(a); {
+		switch n := codeUvarint(a); {
 		case a == "all":
 			all = true
 		case n > 0:
@@ -79,8 +79,8 @@ func (s *script) inject(args []string) error {
 	index, term, _ := strings.Cut(args[2], "@")
 	m := &raft.AppendEntries{
 		Term:   sender.node.Term(),
-		Prev:   raft.Position{Index: raft.Index(number(index)), Term: raft.Term(number(term))},
-		Commit: raft.Index(number(args[4])),
+		Prev:   raft.Position{Index: raft.Index(codeUvarint(index)), Term: raft.Term(codeUvarint(term))},
+		Commit: raft.Index(codeUvarint(args[4])),
 	}
 	s.c.flight = append(s.c.flight, packet{sender.id, s.named(to).id, m})
 	return nil

@@ -165,13 +165,13 @@ func (s *script) disk(args []string) error {
 	if m == nil || at < 0 {
 		return fmt.Errorf("want a member, term, vote, and log with terms")
 	}
-	vote := raft.TermVote{Term: raft.Term(number(args[2]))}
+	vote := raft.TermVote{Term: raft.Term(codeUvarint(args[2]))}
 	if args[3] == "vote" {
 		vote.Vote = s.named(args[4]).id
 	}
 	m.records = append(m.records, vote)
 	for i, t := range args[at+1:] {
-		e := raft.Entry{Term: raft.Term(number(t)), Index: raft.Index(i + 1), Kind: raft.NoOp}
+		e := raft.Entry{Term: raft.Term(codeUvarint(t)), Index: raft.Index(i + 1), Kind: raft.NoOp}
 		m.records = append(m.records, &raft.Append{Entries: []raft.Entry{e}})
 	}
 	return nil
@@ -204,7 +204,7 @@ func (s *script) elect(m *member) error {
 }
 
 func (s *script) timeout(m *member) error {
-	m.clock = max(m.clock, m.wake)
+	m.clock = max(m.clock, m.nextWake)
 	s.c.step(m, raft.Wake{})
 	return nil
 }
@@ -212,7 +212,7 @@ func (s *script) timeout(m *member) error {
 func (s *script) wait(args []string) error {
 	for _, m := range s.c.members {
 		if len(args) == 1 || slices.Contains(args[1:], m.String()) {
-			m.clock += time.Duration(number(args[0])) * time.Millisecond
+			m.clock += time.Duration(codeUvarint(args[0])) * time.Millisecond
 		}
 	}
 	return nil
@@ -230,10 +230,10 @@ func (s *script) sync(m *member) {
 
 func (s *script) persist(args []string) error {
 	m := s.named(args[0])
-	if number(args[1]) > len(m.cache) {
+	if codeUvarint(args[1]) > len(m.cache) {
 		return fmt.Errorf("only %d records wait", len(m.cache))
 	}
-	s.c.persist(m, number(args[1]))
+	s.c.persist(m, codeUvarint(args[1]))
 	s.say("%v has #%d on disk", m, m.synced)
 	return nil
 }
@@ -261,7 +261,7 @@ func (s *script) read(m *member) error {
 func (s *script) crash(args []string) error {
 	m, keep := s.named(args[0]), 0
 	if len(args) == 3 {
-		keep = number(args[2])
+		keep = codeUvarint(args[2])
 	}
 	lost := len(m.cache) - keep
 	s.c.crash(m, keep)
@@ -308,8 +308,8 @@ func (s *script) named(name string) *member {
 	return nil
 }
 
-// number reads a number, 0 if it is none.
-func number(word string) int {
+// codeUvarint reads a number, 0 if it is none.
+func codeUvarint(word string) int {
 	n, _ := strconv.Atoi(word)
 	return n
 }

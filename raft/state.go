@@ -20,7 +20,7 @@ type State struct {
 	Durable Index
 	Last    Position
 	// TimerFrom and TimerUntil are the start and end of the running timer: the election
-	// time-out, or the interval until a leader's next heartbeat.
+	// timeout, or the interval until a leader's next heartbeat.
 	TimerFrom, TimerUntil time.Duration
 	// First is the first index in the log, and Snapshot the last one in the newest snapshot.
 	First, Snapshot Index
@@ -31,11 +31,11 @@ type State struct {
 	// MembersAt is the index of the entry that introduced Members, 0 for the initial
 	// configuration.
 	MembersAt Index
-	// TransferTo is the member that a leader is handing over to, 0 for none.
+	// TransferTo is the target of a leadership transfer, 0 for none.
 	TransferTo ID
 	// Followers describes what a leader knows about the other members.
 	Followers []FollowerState
-	// Granted and Refused list the members that have answered a candidate.
+	// Granted and Refused list the members that have replied to a candidate.
 	Granted, Refused []ID
 	// Reads counts the reads that wait for the leader to confirm them.
 	Reads int
@@ -44,7 +44,7 @@ type State struct {
 // FollowerState is what a leader knows about one other member.
 type FollowerState struct {
 	ID ID
-	// Incarnation is the member's latest known incarnation, 0 until it has answered.
+	// Incarnation is the member's latest known incarnation, 0 until it has replied.
 	Incarnation Incarnation
 	Match       Index
 	Next        Index
@@ -58,15 +58,15 @@ func (n *Node) State() State {
 	s := State{
 		ID: n.config.ID, Incarnation: n.incarnation, Term: n.term, Vote: n.vote, Role: n.role, Leader: n.leader,
 		Commit: n.commit, Durable: n.log.durable, Last: n.log.last(),
-		TimerFrom: n.election.armed, TimerUntil: n.election.deadline,
-		First: n.log.first(), Snapshot: n.snapshot.Last.Index, Lost: n.lost, Members: n.members, MembersAt: n.inForce,
-		TransferTo: n.lead.transfer.to, Reads: len(n.reads.queue) + len(n.reads.asked),
+		TimerFrom: n.election.resetAt, TimerUntil: n.election.deadline,
+		First: n.log.first(), Snapshot: n.snapshot.Last.Index, Lost: n.lost, Members: n.members, MembersAt: n.membersIndex,
+		TransferTo: n.lead.transfer.to, Reads: len(n.reads.queue) + len(n.reads.forwarded),
 	}
 	if n.role == Candidate || n.role == PreCandidate {
 		s.Granted, s.Refused = slices.Clone(n.election.granted), slices.Clone(n.election.refused)
 	}
 	if n.role == Leader {
-		s.TimerUntil = n.lead.heartbeatDue
+		s.TimerUntil = n.lead.nextHeartbeat
 		s.TimerFrom = s.TimerUntil - n.config.HeartbeatInterval
 	}
 	for i := range n.lead.progress {

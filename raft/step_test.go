@@ -89,7 +89,7 @@ func TestClockNeverGoesBack(t *testing.T) {
 	}
 	out := m.node.Step(0, raft.Receive{From: 2, Message: &raft.AppendEntries{Term: 2}})
 	if out.Wake < late+100*time.Millisecond {
-		t.Errorf("the election time-out counts from an earlier time: %d", out.Wake)
+		t.Errorf("the election timeout counts from an earlier time: %d", out.Wake)
 	}
 }
 
@@ -143,7 +143,7 @@ func TestOldRoundsConfirmNothing(t *testing.T) {
 }
 
 // TestBackAfterALoss: a crash between the last missing entry and the record that
-// says so leaves no member that waits for ever.
+// says so leaves no member that waits forever.
 func TestBackAfterALoss(t *testing.T) {
 	config := testConfig(raft.EtcdOptions())
 	config.ID = 1

@@ -2,13 +2,13 @@ package raft
 
 import "time"
 
-// transfer is a leader's attempt to hand over leadership (thesis §3.10). Meanwhile it refuses
+// leaderTransfer is a leadership transfer in progress (thesis §3.10). Meanwhile the leader refuses
 // proposals, so that the other member can catch up.
-type transfer struct {
-	// to is the member to hand over to, 0 for none.
+type leaderTransfer struct {
+	// to is the target of the transfer, 0 for none.
 	to ID
-	// until is when the leader gives up and continues to lead.
-	until time.Duration
+	// deadline is when the leader gives up and continues to lead.
+	deadline time.Duration
 	// failed means that a transfer has failed in this term. The leader then starts no more by
 	// itself, because a member that can't take over would block all proposals again and again.
 	failed bool
@@ -20,30 +20,30 @@ func (n *Node) transferTo(to ID) {
 		return
 	}
 	if to == 0 {
-		to = n.mostCaughtUp()
+		to = n.bestTransferTarget()
 	}
-	if to == n.config.ID || !has(n.members.Voters, to) || n.progressOf(to) == nil {
+	if to == n.config.ID || !containsID(n.members.Voters, to) || n.progressOf(to) == nil {
 		return
 	}
-	n.lead.transfer.to, n.lead.transfer.until = to, n.now+n.config.MinElectionTimeout
+	n.lead.transfer.to, n.lead.transfer.deadline = to, n.now+n.config.MinElectionTimeout
 	p := n.progressOf(to)
 	n.replicate(p)
 	n.tryTransfer(p)
 }
 
-// mostCaughtUp returns the voter with the highest match, 0 if there is no other voter.
-func (n *Node) mostCaughtUp() ID {
+// bestTransferTarget returns the voter with the highest match, 0 if there is no other voter.
+func (n *Node) bestTransferTarget() ID {
 	var best ID
 	var match Index
 	for i := range n.lead.progress {
-		if p := &n.lead.progress[i]; has(n.members.Voters, p.id) && (best == 0 || p.match > match) {
+		if p := &n.lead.progress[i]; containsID(n.members.Voters, p.id) && (best == 0 || p.match > match) {
 			best, match = p.id, p.match
 		}
 	}
 	return best
 }
 
-// tryTransfer tells the other member to start an election once it has the whole log. The leader
+// tryTransfer sends TimeoutNow to the target once it has the whole log. The leader
 // can't know when it will be deposed, so its lease ends here.
 func (n *Node) tryTransfer(p *progress) {
 	if p.match != n.log.last().Index {
@@ -53,8 +53,8 @@ func (n *Node) tryTransfer(p *progress) {
 	n.send(p.id, &TimeoutNow{Term: n.term}, 0)
 }
 
-// timeoutNow starts an election at the leader's request.
-func (n *Node) timeoutNow(from ID, m *TimeoutNow) {
+// handleTimeoutNow starts an election at the leader's request.
+func (n *Node) handleTimeoutNow(from ID, m *TimeoutNow) {
 	if m.Term != n.term || n.role == Leader || from != n.leader {
 		n.ignore(Stale)
 		return
@@ -62,26 +62,26 @@ func (n *Node) timeoutNow(from ID, m *TimeoutNow) {
 	if n.mayCampaign() {
 		n.leader = 0
 		n.abortReads()
-		n.askVotes(true)
+		n.becomeCandidate(true)
 	}
 }
 
 // tickTransfer gives up a transfer that takes too long.
 func (n *Node) tickTransfer() {
-	if t := &n.lead.transfer; t.to != 0 && n.now >= t.until {
-		*t = transfer{failed: true}
+	if t := &n.lead.transfer; t.to != 0 && n.now >= t.deadline {
+		*t = leaderTransfer{failed: true}
 	}
 }
 
-// yieldToPriority hands over to the voter with the highest priority above this member's own
-// that has the whole log and has recently answered.
+// yieldToPriority transfers leadership to the voter with the highest priority above this member's own
+// that has the whole log and has recently replied.
 func (n *Node) yieldToPriority() {
 	if n.config.Priority == nil || n.lead.transfer.failed {
 		return
 	}
 	caughtUp := func(p *progress) bool {
-		return has(n.members.Voters, p.id) && p.match == n.log.last().Index &&
-			n.now < p.heard+n.config.MinElectionTimeout
+		return containsID(n.members.Voters, p.id) && p.match == n.log.last().Index &&
+			n.now < p.lastContact+n.config.MinElectionTimeout
 	}
 	var best ID
 	priority := n.config.Priority(n.config.ID)

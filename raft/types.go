@@ -101,7 +101,7 @@ func readEntries(r *wire.Reader) []Entry {
 	if n == 0 {
 		return nil
 	}
-	// An entry takes 7 bytes at least: a count can't ask for more memory than that.
+	// An entry takes at least 7 bytes, which bounds the allocation for a corrupt count.
 	entries := make([]Entry, 0, min(n, uint64(r.Remaining()/7)))
 	for ; n > 0 && r.Err() == nil; n-- {
 		e := Entry{Term: Term(r.Uvarint()), Index: Index(r.Uvarint())}
@@ -120,7 +120,7 @@ func readEntries(r *wire.Reader) []Entry {
 // Role is what a member does in the current term (§5.1, Figure 4).
 type Role uint8
 
-// The roles. A pre-candidate asks whether it would win before it raises its
+// The roles. A pre-candidate checks whether it would win before it raises its
 // term (thesis §9.6).
 const (
 	Follower Role = iota

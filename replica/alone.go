@@ -8,15 +8,15 @@ import (
 )
 
 // ForceNewCluster makes a member that is not running the only member of a new cluster, with the data on its
-// disk. This is for a cluster that has lost its majority for good. Raft's guarantees end here:
+// disk. This is for a cluster that has lost its majority permanently. Raft's guarantees end here:
 // entries that only the other members had are gone.
 //
-// Alone returns the record that replaces the log. The driver must write it to a new segment, sync
+// It returns the record that replaces the log. The driver must write it to a new segment, sync
 // it, and delete the older segments. Then it starts the member with Open.
 //
 // The member keeps its whole log, because it can't know which entries are committed.
-func ForceNewCluster(config Config, found DiskContents) (wal.Encoded, error) {
-	log, err := wal.Recover(found.Log, config.Wal)
+func ForceNewCluster(config Config, contents DiskContents) (wal.Encoded, error) {
+	log, err := wal.Recover(contents.Log, config.Wal)
 	if err != nil {
 		return wal.Encoded{}, err
 	}
@@ -28,7 +28,7 @@ func ForceNewCluster(config Config, found DiskContents) (wal.Encoded, error) {
 		return wal.Encoded{}, err
 	}
 	base := r.node.Base()
-	base.Lost = raft.Position{} // nobody has it any more
+	base.Lost = raft.Position{} // no member can supply the lost entries
 	only := raft.Configuration{Voters: []raft.ID{config.Raft.ID}}
 	base.Entries = append(slices.Clip(base.Entries), raft.Entry{
 		Term: base.Term, Index: r.node.Last().Index + 1, Kind: raft.ConfigChange, Data: only.Encode(),

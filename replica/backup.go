@@ -16,13 +16,12 @@ type Backup struct {
 	Last raft.Position
 	// Members is the configuration of the new cluster.
 	Members raft.Configuration
-	// Bump, if not 0, is added to the revision, and everything before the result is compacted. Then
-	// watches and reads of clients that have seen later revisions than the state's fail, and do not miss
-	// anything.
+	// Bump, if not 0, is added to the revision, and the store is compacted at the result. Clients that have seen
+	// revisions newer than the backup then get an error instead of silently missing changes.
 	Bump kv.Revision
 }
 
-// Restore is Begin for a saved state. It returns the record with which the members' logs begin.
+// Restore is like Bootstrap, but reads a saved state and returns the encoded first record of the members' logs.
 func (b Backup) Restore(config machine.Config, state io.Reader, snapshot io.Writer) (raft.Snapshot, wal.Encoded, error) {
 	m := machine.New(config)
 	if err := m.Restore(state); err != nil {
@@ -36,8 +35,8 @@ func (b Backup) Restore(config machine.Config, state io.Reader, snapshot io.Writ
 	return base.Snapshot, log.Append(base), nil
 }
 
-// Bootstrap writes the snapshot with which every member of the new cluster starts, and returns the beginning
-// of their logs. Bump changes the state.
+// Bootstrap writes the snapshot with which every member of the new cluster starts, and returns the first record of
+// their logs. It modifies state if b.Bump is set.
 func (b Backup) Bootstrap(state *machine.Machine, snapshot io.Writer) (raft.Base, error) {
 	if b.Bump > 0 {
 		if err := state.Store().BumpRevision(b.Bump); err != nil {

@@ -21,10 +21,9 @@ var (
 	ErrNoVoter = errors.New("etcdserver: re-configuration failed due to not enough started members")
 )
 
-// Change is a membership change. The new members learn first. When all of them have caught up,
-// they get their votes in the same step in which the removed voters lose theirs (joint
-// consensus, §6). Until then the present voters decide alone, so that the cluster never survives
-// fewer failures than before the change or after it.
+// Change is a membership change. New members start as learners. When all of them have caught up, they become voters
+// in the same step in which the removed voters leave (joint consensus, §6). So the cluster never tolerates fewer
+// failures during the change than before or after it.
 type Change struct {
 	// Add lists new members. They start as learners and become voters when they have caught up
 	// (thesis §4.2.1).
@@ -42,7 +41,7 @@ type Change struct {
 
 // Target returns the configuration with which the change begins. While an earlier change waits
 // for learners to catch up, it returns ErrChangePending, unless this change removes one of them.
-// That gives the earlier change up: its other learners remain learners, and nobody else leaves.
+// That aborts the earlier change: its other learners remain learners, and nobody else leaves.
 func (c Change) Target(from raft.Configuration) (raft.Configuration, error) {
 	isRemoved := func(id raft.ID) bool { return slices.Contains(c.Remove, id) }
 	if from.Joint() || len(from.Promoting) > 0 && !slices.ContainsFunc(from.Promoting, isRemoved) {
@@ -53,7 +52,7 @@ func (c Change) Target(from raft.Configuration) (raft.Configuration, error) {
 		return to, ErrMemberExists
 	}
 	to.Learners = slices.Concat(to.Learners, c.Add, c.AddLearner)
-	to.Voters = sorted(slices.Concat(to.Voters, c.AddVoter))
+	to.Voters = sortedUnique(slices.Concat(to.Voters, c.AddVoter))
 	for _, id := range c.Promote {
 		switch {
 		case !from.IsMember(id):
@@ -67,8 +66,8 @@ func (c Change) Target(from raft.Configuration) (raft.Configuration, error) {
 			return to, kv.ErrMemberNotFound
 		}
 	}
-	to.Learners = sorted(slices.DeleteFunc(to.Learners, isRemoved))
-	to.Promoting = sorted(slices.DeleteFunc(slices.Concat(c.Add, c.Promote), isRemoved))
+	to.Learners = sortedUnique(slices.DeleteFunc(to.Learners, isRemoved))
+	to.Promoting = sortedUnique(slices.DeleteFunc(slices.Concat(c.Add, c.Promote), isRemoved))
 	if len(to.Promoting) > 0 {
 		to.Removing = slices.DeleteFunc(slices.Clone(to.Voters), func(id raft.ID) bool { return !isRemoved(id) })
 		return to, nil
@@ -80,8 +79,8 @@ func (c Change) Target(from raft.Configuration) (raft.Configuration, error) {
 	return to, nil
 }
 
-// sorted returns a list in ascending order without duplicates.
-func sorted(list []raft.ID) []raft.ID {
+// sortedUnique returns a list in ascending order without duplicates.
+func sortedUnique(list []raft.ID) []raft.ID {
 	slices.Sort(list)
 	return slices.Compact(list)
 }
@@ -99,17 +98,17 @@ func (r *Replica) reconfigure(now time.Duration, in Reconfigure) {
 	r.stepCore(now, raft.Change{Request: id, Target: target})
 }
 
-// reconfigured processes a committed configuration. It answers the client unless the
+// applyConfigChange processes a committed configuration. It replies to the client unless the
 // configuration is joint, because then the change is only half done. New members need not have
 // caught up: they can start only when the client knows that they were added.
-func (r *Replica) reconfigured(e *raft.Entry) *raft.Configuration {
+func (r *Replica) applyConfigChange(e *raft.Entry) *raft.Configuration {
 	members, err := raft.DecodeConfiguration(e.Data)
 	if err != nil {
 		panic(fmt.Sprintf("replica: the core has committed an invalid configuration: %v", err))
 	}
-	r.enter(members)
+	r.setAppliedMembers(members)
 	if !members.Joint() {
-		r.answer(e, nil, nil)
+		r.replyToProposer(e, nil, nil)
 	}
 	return &members
 }

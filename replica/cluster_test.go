@@ -26,7 +26,7 @@ type member struct {
 	file            []byte
 	synced, syncing int
 	busy            bool
-	// removed means that it has asked to be stopped for good.
+	// removed means that it has asked to be stopped permanently.
 	removed bool
 }
 
@@ -72,7 +72,7 @@ func newCluster(n int, story *strings.Builder) *cluster {
 	return c
 }
 
-// config gives the members election time-outs of 150 ms, 200 ms, …
+// config gives the members election timeouts of 150 ms, 200 ms, …
 func (c *cluster) config(id raft.ID) replica.Config {
 	var members raft.Configuration
 	for _, m := range c.members {
@@ -94,12 +94,12 @@ func (c *cluster) config(id raft.ID) replica.Config {
 func found(file []byte) replica.DiskContents { return replica.DiskContents{Log: [][]byte{file}} }
 
 func (c *cluster) start(m *member) {
-	r, opening, err := replica.Open(c.config(m.id), found(m.file))
+	r, report, err := replica.Open(c.config(m.id), found(m.file))
 	if err != nil {
 		c.fail("S%d can't start: %v", m.id, err)
 		return
 	}
-	m.file = m.file[:opening.End.Size:opening.End.Size]
+	m.file = m.file[:report.End.Size:report.End.Size]
 	m.replica, m.synced, m.busy = r, len(m.file), false
 	c.step(m, replica.Wake{})
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
-// Config configures one member. Start from Default.
+// Config configures one member. Start from DefaultConfig.
 type Config struct {
 	Raft raft.Config
 	// Core starts the member's consensus core. Nil means raft.Restore.
@@ -18,7 +18,7 @@ type Config struct {
 	// later.
 	Members raft.Configuration
 	// FirstStart means that this member has never been started before. Any other member must not start
-	// with an empty disk, because it would not remember its promises.
+	// with an empty disk, because it would not remember its votes and acknowledged entries.
 	FirstStart bool
 	Machine    machine.Config
 	Wal        wal.Rules
@@ -33,7 +33,7 @@ type Config struct {
 
 // DefaultConfig returns a configuration for a member of a cluster that began with these voters. It has
 // the defaults of raft and machine, and a snapshot after every 10,000 entries. The caller must set
-// New for the first start.
+// FirstStart for the first start.
 func DefaultConfig(id raft.ID, voters ...raft.ID) Config {
 	return Config{
 		Raft: raft.DefaultConfig(id), Members: raft.Configuration{Voters: voters},
@@ -44,10 +44,10 @@ func DefaultConfig(id raft.ID, voters ...raft.ID) Config {
 
 func (c *Config) validate() error {
 	switch {
-	case !c.Rules.complete():
-		return errors.New("replica: Config.Rules must be set; see Default")
+	case !c.Rules.allSet():
+		return errors.New("replica: Config.Rules must be set; see DefaultConfig")
 	case c.Machine.Lease.Rules.Expired == nil || c.Machine.Watch.Rules.MayReportProgress == nil:
-		return errors.New("replica: Config.Machine must be set; see Default")
+		return errors.New("replica: Config.Machine must be set; see DefaultConfig")
 	}
 	return nil
 }

@@ -41,21 +41,21 @@ func (r *Replica) setCore(base raft.Base, tail []raft.Record) (err error) {
 		r.node, err = r.config.Core(r.config.Raft, base, tail, r.incarnation)
 		return err
 	}
-	r.own, err = raft.Restore(r.config.Raft, base, tail, r.incarnation)
-	r.node = r.own
+	r.raftNode, err = raft.Restore(r.config.Raft, base, tail, r.incarnation)
+	r.node = r.raftNode
 	return err
 }
 
-// drive passes an input to the core. It calls raft.Node directly, because a call through the
+// callCore passes an input to the core. It calls raft.Node directly, because a call through the
 // interface would move every input to the heap.
-func (r *Replica) drive(now time.Duration, in raft.Input) *raft.Output {
-	if r.own != nil {
-		return r.own.Step(now, in)
+func (r *Replica) callCore(now time.Duration, in raft.Input) *raft.Output {
+	if r.raftNode != nil {
+		return r.raftNode.Step(now, in)
 	}
-	return r.driveOther(now, in)
+	return r.callCustomCore(now, in)
 }
 
-func (r *Replica) driveOther(now time.Duration, in raft.Input) *raft.Output {
+func (r *Replica) callCustomCore(now time.Duration, in raft.Input) *raft.Output {
 	switch in := in.(type) {
 	case raft.Wake:
 		return r.node.Step(now, in)

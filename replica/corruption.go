@@ -9,69 +9,67 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// Nothing in Raft shows that the store of a member differs from the others'. Like etcd's, members
-// therefore compare hashes of their stores. In etcd the leader asks the others; here they ask the
-// leader, as for leases.
+// Raft does not notice if a member's store diverges. As in etcd, members therefore compare hashes of their stores. In
+// etcd the leader polls the followers; here each follower queries the leader, as it does for leases.
 
-// comparison is a member's comparison of its store with the leader's.
-type comparison struct {
-	// next is when the next one begins.
-	next time.Duration
-	// sequence is that of the question in progress, 0 if there is none.
+// corruptionCheck is the state of the periodic comparison of this member's store with the leader's.
+type corruptionCheck struct {
+	// nextAt is when the next check starts.
+	nextAt time.Duration
+	// sequence identifies the query in flight, 0 if there is none.
 	sequence uint64
-	// hash of this member's store at the revision in question.
+	// hash is the hash of the local store at the queried revision.
 	hash string
-	// differs means that the alarm must be raised.
-	differs bool
+	// mismatch means that the leader's hash differed, and the alarm has yet to be proposed.
+	mismatch bool
 }
 
-// compareStores asks the leader for its hash when it is time, and raises the alarm if it has
-// answered with another one than this member's. An alarm that is lost is raised after the next
-// comparison.
-func (r *Replica) compareStores(now time.Duration) {
+// checkCorruption periodically queries the leader's hash, and proposes the Corrupt alarm after a mismatch. If that
+// proposal is lost, the next check repeats it.
+func (r *Replica) checkCorruption(now time.Duration) {
 	if r.config.CorruptCheckTime <= 0 {
 		return
 	}
-	c := &r.comparison
-	if c.differs {
-		c.differs = false
+	c := &r.corruptionCheck
+	if c.mismatch {
+		c.mismatch = false
 		alarm := kv.AlarmRequest{Action: kv.RaiseAlarm, Member: uint64(r.id), Alarm: kv.Corrupt}
-		r.stepCore(now, raft.Propose{Request: r.nextID(), Data: encode(Request{Request: alarm})})
+		r.stepCore(now, raft.Propose{Request: r.nextID(), Data: encodeEntry(Request{Request: alarm})})
 	}
-	if c.next <= now {
-		*c = comparison{next: now + r.config.CorruptCheckTime}
+	if c.nextAt <= now {
+		*c = corruptionCheck{nextAt: now + r.config.CorruptCheckTime}
 		if leader := r.node.Leader(); leader != 0 && leader != r.id && !r.hasRaised(kv.Corrupt) {
 			revision := r.Store().Revision()
 			id := r.nextID()
 			c.sequence, c.hash = id.Sequence, r.hashAt(revision)
-			r.stepCore(now, raft.Read{Request: id, Query: hashQuestion(revision)})
+			r.stepCore(now, raft.Read{Request: id, Query: hashQuery(revision)})
 		}
 	}
-	r.out.Wake = min(r.out.Wake, c.next)
+	r.out.Wake = min(r.out.Wake, c.nextAt)
 }
 
-// compared takes the leader's answer. It is "" if the leader has compacted the revision.
-func (c *comparison) compared(answer string) {
-	c.sequence, c.differs = 0, answer != "" && answer != c.hash
+// compareHash records the leader's hash, which is "" if the leader has compacted the revision.
+func (c *corruptionCheck) compareHash(leaderHash string) {
+	c.sequence, c.mismatch = 0, leaderHash != "" && leaderHash != c.hash
 }
 
 func (r *Replica) hasRaised(alarm kv.Alarm) bool {
 	return slices.Contains(r.machine.Alarms(), kv.MemberAlarm{Member: uint64(r.id), Alarm: alarm})
 }
 
-// asksHash is the first byte of a question for a hash. No request begins with it.
-const asksHash = 0
+// hashQueryTag is the first byte of a hash query. No encoded kv.Request starts with it.
+const hashQueryTag = 0
 
-func hashQuestion(at kv.Revision) string {
-	return string(binary.AppendUvarint([]byte{asksHash}, uint64(at)))
+func hashQuery(at kv.Revision) string {
+	return string(binary.AppendUvarint([]byte{hashQueryTag}, uint64(at)))
 }
 
-// answerHash answers a question for a hash. ok is false for other questions.
-func (r *Replica) answerHash(question string) (answer string, ok bool) {
-	if question[0] != asksHash {
+// serveHashQuery returns the result of a hash query. ok is false for other queries.
+func (r *Replica) serveHashQuery(query string) (hash string, ok bool) {
+	if query[0] != hashQueryTag {
 		return "", false
 	}
-	revision, _ := binary.Uvarint([]byte(question[1:]))
+	revision, _ := binary.Uvarint([]byte(query[1:]))
 	return r.hashAt(kv.Revision(revision)), true
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
-// disk tracks the records that are being written, by record number.
-type disk struct {
+// diskState tracks the records that are being written, by record number.
+type diskState struct {
 	writer wal.Writer
 	// started is set once the records written by Open have been returned to the driver.
 	started bool
@@ -31,7 +31,7 @@ type disk struct {
 func (r *Replica) writeAll(list []raft.Write) {
 	if !r.config.Rules.TermFirst() {
 		list = slices.Clone(list)
-		slices.SortStableFunc(list, func(a, b raft.Write) int { return cmp.Compare(isTerm(a.Record), isTerm(b.Record)) })
+		slices.SortStableFunc(list, func(a, b raft.Write) int { return cmp.Compare(termVoteRank(a.Record), termVoteRank(b.Record)) })
 	}
 	for i := range list {
 		r.write(list[i].Record)
@@ -52,17 +52,17 @@ func (r *Replica) write(record raft.Record) {
 	}
 }
 
-// sync requests a Sync for all written records, unless one is in progress. The next one then
+// requestSync requests a Sync for all written records, unless one is in progress. The next one then
 // includes them.
-func (r *Replica) sync() {
+func (r *Replica) requestSync() {
 	if d := &r.disk; d.syncing == 0 && d.writer.Number() > d.durable {
 		d.syncing = d.writer.Number()
 		r.out.Sync = true
 	}
 }
 
-// synced processes the end of a Sync.
-func (r *Replica) synced(now time.Duration) {
+// handleSynced processes the end of a Sync.
+func (r *Replica) handleSynced(now time.Duration) {
 	d := &r.disk
 	if d.syncing == 0 { // no Sync was requested, so nothing more is durable
 		r.stepCore(now, raft.Wake{})
@@ -76,16 +76,16 @@ func (r *Replica) synced(now time.Duration) {
 	r.stepCore(now, raft.Written{Number: d.durable - d.offset})
 }
 
-// await queues messages until the records that they depend on are durable.
-func (d *disk) await(sends []raft.Send) {
+// holdUntilDurable queues messages until the records that they depend on are durable.
+func (d *diskState) holdUntilDurable(sends []raft.Send) {
 	for _, s := range sends {
 		s.After += d.offset
 		d.waiting = append(d.waiting, s)
 	}
 }
 
-// release sends the messages whose records are durable.
-func (r *Replica) release() {
+// releaseSends sends the messages whose records are durable.
+func (r *Replica) releaseSends() {
 	d := &r.disk
 	if len(d.waiting) == 0 {
 		return
@@ -102,8 +102,8 @@ func (r *Replica) release() {
 	d.waiting = kept
 }
 
-// isTerm returns 1 for a record of term and vote, and 0 for others.
-func isTerm(r raft.Record) int {
+// termVoteRank returns 1 for a record of term and vote, and 0 for others.
+func termVoteRank(r raft.Record) int {
 	if _, ok := r.(raft.TermVote); ok {
 		return 1
 	}

@@ -3,7 +3,7 @@
 // replicated key-value store with etcd's semantics. The example runs a cluster of one.
 //
 // A Replica does no I/O. The driver, which is the program around it, passes in requests
-// and messages, and carries out the effects that Step returns. The simulator and the
+// and messages, and executes the effects that Step returns. The simulator and the
 // server drive the same code.
 //
 //	request ─► propose ─► raft ─► log records ─► disk
@@ -15,7 +15,7 @@
 // At most one Sync is in progress. Everything written meanwhile shares the next one
 // (group commit).
 //
-// Snapshots bound the size of the log. Save asks the driver to write a clone of the
+// Snapshots bound the size of the log. Effects.Save makes the driver write a clone of the
 // state to a file. Once that file is durable, the log continues with a Base record.
 // Once the Base is durable too, Trim allows the driver to delete all earlier records.
 package replica

@@ -14,10 +14,10 @@ import (
 // Input is an event for a member to process: a value of one of the types below, not a pointer.
 type Input interface{ input() }
 
-// Wake reports that time has passed. It is due at Effects.Wake.
+// Wake reports that time has passed. Pass it no later than Effects.Wake.
 type Wake struct{}
 
-// Campaign ends the member's election time-out now.
+// Campaign ends the member's election timeout now.
 type Campaign struct{}
 
 // Receive delivers a message from another member. An InstallSnapshot must include its Data.
@@ -36,22 +36,22 @@ type Request struct {
 	Timeout time.Duration
 }
 
-// Reconfigure asks the leader for a membership change. Its Reply has no Response. It comes as soon
+// Reconfigure requests a membership change. Its Reply has no Response. It comes as soon
 // as new members are learners, and before they vote: Core.Members shows when the change is complete.
 type Reconfigure struct {
 	Ticket uint64
 	Change Change
 }
 
-// Transfer asks the leader to hand over to another member. If To is 0, the leader chooses the
-// one with the most entries. It gives up after an election time-out. There is no reply.
+// Transfer requests a leadership transfer to another member. If To is 0, the leader chooses the
+// one with the most entries. It gives up after an election timeout. There is no reply.
 type Transfer struct{ To raft.ID }
 
 // Synced reports that the requested Sync is complete: everything written before it is durable.
 type Synced struct{}
 
-// SnapshotSaved reports that the file of a Save is durable, with the size and checksum returned by
-// Save.To. If writing fails, the driver must stop the member and restart it from its disk.
+// SnapshotSaved reports that the file of a SnapshotJob is durable, with the size and checksum that Encode returned.
+// If writing fails, the driver must stop the member and restart it from its disk.
 type SnapshotSaved struct {
 	Index          raft.Index
 	Size, Checksum uint64
@@ -61,7 +61,7 @@ type SnapshotSaved struct {
 // new one.
 type SnapshotUnreadable struct{}
 
-// TakeSnapshot asks for a snapshot now, unless one is being saved.
+// TakeSnapshot requests a snapshot now, unless one is being saved.
 type TakeSnapshot struct{}
 
 // SnapshotReceived reports that all chunks of a snapshot are in a durable file. The member reads the
@@ -76,8 +76,8 @@ type SnapshotReceived struct {
 type WatchCreate struct {
 	Stream uint64
 	Create watch.CreateRequest
-	// RequireLeader refuses the watcher if the member knows no leader, and ends the stream if it knows
-	// none for long. Otherwise the stream is silent while the member is cut off.
+	// RequireLeader rejects the watcher if the member has no leader, and cancels the stream after three election
+	// timeouts without one. Otherwise the stream is silent while the member is partitioned.
 	RequireLeader bool
 }
 
@@ -94,11 +94,11 @@ type WatchCancel struct {
 	ID     watch.ID
 }
 
-// WatchTick notifies those watchers of a stream that asked for it (ProgressNotify) that there was nothing to
-// tell since the last Tick.
+// WatchTick sends a progress notification to each watcher of a stream that set ProgressNotify and has had no events
+// since the last tick.
 type WatchTick struct{ Stream uint64 }
 
-// WatchProgress asks for a notification that all events so far have been sent. There is none while
+// WatchProgress requests a notification that all events so far have been sent. There is none while
 // the watcher lags.
 type WatchProgress struct{ Stream uint64 }
 
@@ -128,30 +128,29 @@ type Effects struct {
 	// Write lists records to append to the log, in this order. Their bytes can be kept. A Base
 	// starts a new segment.
 	Write []wal.Encoded
-	// Sync asks the driver to make everything written so far durable, including Write, and then
-	// to report Synced. No other Sync is requested before that.
+	// Sync means that the driver must make everything written so far durable, including Write, and then
+	// report Synced. No other Sync is requested before that.
 	Sync bool
 	// Trim, if not 0, means that records with lower numbers can be deleted, and so can all
 	// snapshot files except the newest and those in Core.Snapshots.
 	Trim uint64
-	// Save asks for a snapshot file, after which the driver must report Saved. It is nil if
-	// none is needed. No other one is requested before that.
+	// Save is a snapshot to write, or nil. No other one is requested until the driver reports SnapshotSaved.
 	Save *SnapshotJob
 	// Chunks are parts of another member's snapshot to write to a file, in order. After the
-	// last one, the driver must report Received.
+	// last one, the driver must report SnapshotReceived.
 	Chunks []raft.Chunk
 	// Installed is another member's snapshot that has replaced the state, or nil.
 	Installed *raft.Snapshot
 	// Removed means that this member has applied its own removal from the cluster. After the other
-	// effects, the driver must stop it for good.
+	// effects, the driver must stop it permanently.
 	Removed bool
 	// Sends are messages to send now. An InstallSnapshot has no Data: the driver adds it from
 	// the file (WithData). At offset 0 it must first check the whole file (IsSnapshotIntact). If the
-	// file is damaged or missing, it drops the message and reports Unreadable.
+	// file is damaged or missing, it drops the message and reports SnapshotUnreadable.
 	Sends []Envelope
 	// Appended is the first log index written by this step, 0 if there is none.
 	Appended raft.Index
-	// Replies answer requests that this member received.
+	// Replies lists the replies to requests that this member received.
 	Replies []Reply
 	// Applied lists the log entries applied to the state machine, in order.
 	Applied []AppliedEntry
@@ -161,7 +160,7 @@ type Effects struct {
 	Ignored raft.IgnoreReason
 	// Wake is the latest time for the next Step.
 	Wake time.Duration
-	// Violation is a broken invariant of the core, or nil.
+	// Violation is a violated invariant of the core, or nil.
 	Violation *raft.Violation
 }
 
@@ -178,13 +177,13 @@ type SnapshotJob struct {
 	machine *machine.Machine
 }
 
-// Reply answers a Request with a Response or an error. An error is definite: the request has
+// Reply is the outcome of a Request: a Response or an error. An error is definite: the request has
 // not taken effect and never will. Some requests get no reply.
 type Reply struct {
 	Ticket   uint64
 	Response kv.Response
 	Err      error
-	// Index is that of the log entry, 0 if the request needed none.
+	// Index is the index of the request's log entry, 0 if it needed none.
 	Index raft.Index
 }
 
@@ -193,7 +192,7 @@ type AppliedEntry struct {
 	Position raft.Position
 	// Members is the configuration that the entry introduced, or nil.
 	Members *raft.Configuration
-	// Ticket and Request are those of the client's operation. Request is nil for an entry
+	// Ticket and Request come from the client's operation. Request is nil for an entry
 	// without a command. Ticket is then 0, and also for commands that members propose
 	// themselves.
 	Ticket   uint64

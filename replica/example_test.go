@@ -35,7 +35,7 @@ func Example() {
 		}
 	}
 
-	run(replica.Campaign{}) // instead of waiting for an election time-out
+	run(replica.Campaign{}) // instead of waiting for an election timeout
 	fmt.Println("role:", member.Node().Role())
 	run(replica.Request{Ticket: 1, Request: kv.PutRequest{Key: "x", Value: "1"}})
 	run(replica.Request{Ticket: 2, Request: kv.RangeRequest{Span: kv.Span{Key: "x"}}})

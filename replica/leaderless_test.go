@@ -122,7 +122,7 @@ func TestPaperRefusesAtOnce(t *testing.T) {
 	}
 }
 
-// A watch that needs a leader is refused without one, and ends after three election time-outs
+// A watch that needs a leader is refused without one, and ends after three election timeouts
 // without one. Other watches are silent.
 func TestWatchNeedsLeader(t *testing.T) {
 	c := newCluster(3, nil)
@@ -165,7 +165,7 @@ func TestWatchNeedsLeader(t *testing.T) {
 		m.now = m.wake
 		step(replica.Wake{})
 	}
-	check("for less than three election time-outs")
+	check("for less than three election timeouts")
 	m.now = lost + 300*time.Millisecond
 	step(replica.Wake{})
 	check("after them", replica.WatchResponse{Stream: 3, Response: watch.Response{ID: watch.NoID, Canceled: true, Reason: kv.ErrNoLeader.Error()}})

@@ -11,7 +11,7 @@ import (
 )
 
 // ErrWiped: the disk of a member that was started before is empty. The member has lost its
-// promises and must not start again. Replace it by a new member with another ID.
+// votes and its log, and must not start again. Replace it by a new member with another ID.
 var ErrWiped = errors.New("replica: the disk is empty, but this member has been started before: " +
 	"its votes and its log are gone, and it must be replaced under a new id")
 
@@ -27,7 +27,7 @@ type DiskContents struct {
 type OpenReport struct {
 	// Records is the number of the last record that was found.
 	Records uint64
-	// Torn means that the driver must durably cut the log at Cut before it writes anything.
+	// Torn means that the driver must durably truncate the log at End before it writes anything.
 	Torn bool
 	End  wal.LogEnd
 	// Loss is proof that synced records are missing, nil if there is none.
@@ -44,11 +44,11 @@ type OpenReport struct {
 //
 // Open returns ErrWiped, the errors of wal.Recover, and errors for an invalid configuration.
 // After any of them the member must not run.
-func Open(config Config, found DiskContents) (*Replica, OpenReport, error) {
+func Open(config Config, contents DiskContents) (*Replica, OpenReport, error) {
 	if err := config.validate(); err != nil {
 		return nil, OpenReport{}, err
 	}
-	log, err := wal.Recover(found.Log, config.Wal)
+	log, err := wal.Recover(contents.Log, config.Wal)
 	if err != nil {
 		return nil, OpenReport{}, err
 	}
@@ -57,18 +57,18 @@ func Open(config Config, found DiskContents) (*Replica, OpenReport, error) {
 	}
 	r := &Replica{
 		config: config, id: config.Raft.ID, incarnation: log.Incarnation + 1, machine: machine.New(config.Machine),
-		disk: disk{writer: log.Writer, durable: log.Writer.Number()},
+		disk: diskState{writer: log.Writer, durable: log.Writer.Number()},
 	}
-	opening := OpenReport{Records: log.Writer.Number(), Torn: log.Torn, End: log.End, Loss: log.Loss, Lost: log.Lost}
-	if err := r.restore(log, found, &opening); err != nil {
+	report := OpenReport{Records: log.Writer.Number(), Torn: log.Torn, End: log.End, Loss: log.Loss, Lost: log.Lost}
+	if err := r.restore(log, contents, &report); err != nil {
 		return nil, OpenReport{}, fmt.Errorf("replica: %w", err)
 	}
-	r.begun(log.Base == nil || log.Loss != nil || opening.SnapshotErr != nil)
-	return r, opening, nil
+	r.writeStart(log.Base == nil || log.Loss != nil || report.SnapshotErr != nil)
+	return r, report, nil
 }
 
 // restore rebuilds the core from the log, and the state machine from the snapshot.
-func (r *Replica) restore(log *wal.Recovery, found DiskContents, opening *OpenReport) (err error) {
+func (r *Replica) restore(log *wal.Recovery, contents DiskContents, report *OpenReport) (err error) {
 	base := log.Base
 	if base == nil {
 		base = &raft.Base{Snapshot: raft.Snapshot{Members: r.config.Members}}
@@ -77,23 +77,23 @@ func (r *Replica) restore(log *wal.Recovery, found DiskContents, opening *OpenRe
 		return err
 	}
 	if base.Snapshot.Last.Index > 0 {
-		if found.Snapshot == nil {
-			return errors.New("the log depends on a snapshot, but Found.Snapshot is not set")
+		if contents.Snapshot == nil {
+			return errors.New("the log depends on a snapshot, but DiskContents.Snapshot is not set")
 		}
-		opening.SnapshotErr = r.readSnapshot(base.Snapshot, found)
+		report.SnapshotErr = r.readSnapshot(base.Snapshot, contents)
 	}
-	if opening.SnapshotErr == nil {
+	if report.SnapshotErr == nil {
 		r.members = base.Snapshot.Members
 		return nil
 	}
-	return r.forget(opening)
+	return r.discardLog(report)
 }
 
 // readSnapshot loads the state from a snapshot file.
-func (r *Replica) readSnapshot(s raft.Snapshot, found DiskContents) error {
-	file, err := found.Snapshot(s)
+func (r *Replica) readSnapshot(s raft.Snapshot, contents DiskContents) error {
+	file, err := contents.Snapshot(s)
 	if err == nil {
-		r.machine, err = r.load(s, file)
+		r.machine, err = r.loadSnapshot(s, file)
 	}
 	if err != nil {
 		r.machine = machine.New(r.config.Machine)
@@ -105,23 +105,23 @@ func (r *Replica) readSnapshot(s raft.Snapshot, found DiskContents) error {
 	return nil
 }
 
-// forget starts without the log if the snapshot that it depends on can't be read. The member
+// discardLog starts without the log if the snapshot that it depends on can't be read. The member
 // then knows that it has lost all entries.
-func (r *Replica) forget(opening *OpenReport) (err error) {
+func (r *Replica) discardLog(report *OpenReport) (err error) {
 	whole := r.node.Base()
 	lost := whole.Lost
 	if last := r.node.Last(); raft.UpToDate(last, lost) {
 		lost = last
 	}
-	opening.Lost = lost
+	report.Lost = lost
 	empty := raft.Base{TermVote: whole.TermVote, Lost: lost, Snapshot: raft.Snapshot{Members: r.node.Members()}}
 	return r.setCore(empty, nil)
 }
 
-// begun writes the start of a new incarnation. If anew is set, it first writes a Base that
+// writeStart writes the record that starts a new incarnation. If withBase is set, it first writes a Base that
 // replaces the log.
-func (r *Replica) begun(anew bool) {
-	if anew {
+func (r *Replica) writeStart(withBase bool) {
+	if withBase {
 		r.write(r.node.Base())
 	}
 	r.out.Write = append(r.out.Write, r.disk.writer.AppendStart(r.incarnation))

@@ -11,12 +11,12 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// Only the leader's clock decides how long a lease lasts, so that only the leader can renew one or
-// say how much time is left. Another member passes such a request on with its read index, as
-// etcd's members do on a path of their own.
+// Only the leader's clock decides when a lease expires, so only the leader can renew one or report its remaining
+// time. A follower attaches such a request to its ReadIndex message as a query. etcd uses a separate HTTP endpoint
+// for this.
 
-// question returns what the leader must be asked besides the read index, "" for other requests.
-func question(request kv.Request) string {
+// leaderQuery encodes a request that only the leader can serve. It returns "" for other requests.
+func leaderQuery(request kv.Request) string {
 	switch request.(type) {
 	case kv.LeaseKeepAliveRequest, kv.LeaseTimeToLiveRequest:
 		return string(kv.AppendRequest(nil, request))
@@ -24,35 +24,35 @@ func question(request kv.Request) string {
 	return ""
 }
 
-// answerQuestions answers the members whose questions' index has been applied.
-func (r *Replica) answerQuestions(now time.Duration) {
-	asked := r.questions
-	r.questions = nil
-	for _, q := range asked {
+// serveQueries responds to the followers' queries whose read index has been applied.
+func (r *Replica) serveQueries(now time.Duration) {
+	pending := r.queries
+	r.queries = nil
+	for _, q := range pending {
 		if !r.config.Rules.MayServe(q.Index, r.applied.Index) {
-			r.questions = append(r.questions, q)
+			r.queries = append(r.queries, q)
 			continue
 		}
-		if hash, ok := r.answerHash(q.Query); ok {
+		if hash, ok := r.serveHashQuery(q.Query); ok {
 			r.stepCore(now, raft.QueryResponse{Read: q, Result: hash})
 			continue
 		}
 		request, err := kv.DecodeRequest([]byte(q.Query))
 		if err != nil {
-			continue // no member sends that
+			continue // no correct member sends this
 		}
 		switch response, err := r.machine.Apply(now, request); {
 		case err == nil:
-			r.stepCore(now, raft.QueryResponse{Read: q, Result: encodeAnswer(response)})
+			r.stepCore(now, raft.QueryResponse{Read: q, Result: encodeQueryResult(response)})
 		case errors.Is(err, lease.ErrExpired):
-			r.questions = append(r.questions, q) // until the lease is revoked
-		default: // this member does not keep the deadlines, and the follower will ask again
+			r.queries = append(r.queries, q) // until the lease is revoked
+		default: // this member is not the primary lessor; the follower will retry
 		}
 	}
 }
 
-// encodeAnswer encodes the response to a question.
-func encodeAnswer(response kv.Response) string {
+// encodeQueryResult encodes the response to a lease query.
+func encodeQueryResult(response kv.Response) string {
 	b := make([]byte, 0, 32)
 	switch x := response.(type) {
 	case kv.LeaseKeepAliveResponse:
@@ -71,9 +71,9 @@ func encodeAnswer(response kv.Response) string {
 	return string(b)
 }
 
-// decodeAnswer decodes the response to a request that another member answered.
-func decodeAnswer(request kv.Request, answer string) (kv.Response, error) {
-	r := wire.NewReader([]byte(answer), kv.ErrMalformed)
+// decodeQueryResult decodes the leader's response to a lease query.
+func decodeQueryResult(request kv.Request, result string) (kv.Response, error) {
+	r := wire.NewReader([]byte(result), kv.ErrMalformed)
 	header := kv.Header{Revision: kv.Revision(r.Uvarint())}
 	ttl := kv.TTL(r.Uvarint())
 	if x, ok := request.(kv.LeaseKeepAliveRequest); ok {

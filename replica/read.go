@@ -10,16 +10,16 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// read is a request that needs no log entry.
-type read struct {
+// pendingRead is a request that needs no log entry.
+type pendingRead struct {
 	sequence uint64
 	ticket   uint64
 	request  kv.Request
-	// index must be applied first. It is valid once ready is set.
+	// index is the read index, which must be applied first. It is valid once ready is set.
 	index raft.Index
 	ready bool
-	// answer is that of the leader, if it was asked a question.
-	answer string
+	// result is the leader's encoded response, if the read carried a query.
+	result string
 }
 
 // isRead reports whether a request needs no log entry, because it only reads or extends a
@@ -31,54 +31,54 @@ func isRead(request kv.Request) bool {
 	return kv.ReadOnly(request)
 }
 
-// read asks the core for the index that the read must wait for.
-func (r *Replica) read(now time.Duration, in Request) {
+// startRead requests a read index from the core.
+func (r *Replica) startRead(now time.Duration, in Request) {
 	id := r.nextID()
 	id.Incarnation = r.config.Rules.ReadIncarnation(id.Incarnation)
-	q := read{sequence: id.Sequence, ticket: in.Ticket, request: in.Request}
+	q := pendingRead{sequence: id.Sequence, ticket: in.Ticket, request: in.Request}
 	if _, ok := in.Request.(kv.LeaseKeepAliveRequest); ok && !r.config.Rules.KeepAliveWaits() {
 		q.ready = true
 	}
 	r.reads = append(r.reads, q)
-	r.stepCore(now, raft.Read{Request: id, Query: question(in.Request)})
+	r.stepCore(now, raft.Read{Request: id, Query: leaderQuery(in.Request)})
 }
 
-// readReady records the index that a read must wait for.
-func (r *Replica) readReady(x raft.ReadReady) {
+// handleReadReady records the index that a read must wait for.
+func (r *Replica) handleReadReady(x raft.ReadReady) {
 	if x.Query != "" {
-		r.questions = append(r.questions, x)
+		r.queries = append(r.queries, x)
 		return
 	}
-	if x.Request.Sequence == r.comparison.sequence {
-		r.comparison.compared(x.Result)
+	if x.Request.Sequence == r.corruptionCheck.sequence {
+		r.corruptionCheck.compareHash(x.Result)
 		return
 	}
 	for i := range r.reads {
 		if r.reads[i].sequence == x.Request.Sequence {
-			r.reads[i].index, r.reads[i].ready, r.reads[i].answer = x.Index, true, x.Result
+			r.reads[i].index, r.reads[i].ready, r.reads[i].result = x.Index, true, x.Result
 		}
 	}
 }
 
 // takeRead removes a read.
-func (r *Replica) takeRead(sequence uint64) (read, bool) {
-	i := slices.IndexFunc(r.reads, func(q read) bool { return q.sequence == sequence })
+func (r *Replica) takeRead(sequence uint64) (pendingRead, bool) {
+	i := slices.IndexFunc(r.reads, func(q pendingRead) bool { return q.sequence == sequence })
 	if i < 0 {
-		return read{}, false
+		return pendingRead{}, false
 	}
 	q := r.reads[i]
 	r.reads = slices.Delete(r.reads, i, i+1)
 	return q, true
 }
 
-// serveReads answers the reads whose index has been applied.
+// serveReads serves the reads whose index has been applied.
 func (r *Replica) serveReads(now time.Duration) {
 	if len(r.reads) == 0 {
 		return
 	}
 	kept := r.reads[:0]
 	for _, q := range r.reads {
-		if q.ready && r.config.Rules.MayServe(q.index, r.applied.Index) && r.complete(now, &q) {
+		if q.ready && r.config.Rules.MayServe(q.index, r.applied.Index) && r.completeRead(now, &q) {
 			continue
 		}
 		kept = append(kept, q)
@@ -87,19 +87,19 @@ func (r *Replica) serveReads(now time.Duration) {
 	r.reads = kept
 }
 
-// complete responds to a read whose index has been applied, and reports whether it did.
-func (r *Replica) complete(now time.Duration, q *read) bool {
-	if q.answer == "" || question(q.request) == "" { // a replaced rule can mix up the answers of two reads
-		return r.serve(now, q.ticket, q.request)
+// completeRead responds to a read whose index has been applied, and reports whether it did.
+func (r *Replica) completeRead(now time.Duration, q *pendingRead) bool {
+	if q.result == "" || leaderQuery(q.request) == "" { // a replaced rule can mix up the results of two reads
+		return r.serveLocally(now, q.ticket, q.request)
 	}
-	response, err := decodeAnswer(q.request, q.answer)
+	response, err := decodeQueryResult(q.request, q.result)
 	r.reply(Reply{Ticket: q.ticket, Response: response, Err: err})
 	return true
 }
 
-// serve responds to a request from the current state, and reports whether it did. As in etcd, a
+// serveLocally responds to a request from the current state, and reports whether it did. As in etcd, a
 // keep-alive of an expired lease has to wait until the lease is revoked.
-func (r *Replica) serve(now time.Duration, ticket uint64, request kv.Request) bool {
+func (r *Replica) serveLocally(now time.Duration, ticket uint64, request kv.Request) bool {
 	response, err := r.machine.Apply(now, request)
 	switch {
 	case errors.Is(err, lease.ErrExpired):

@@ -14,42 +14,40 @@ type Replica struct {
 	config      Config
 	id          raft.ID
 	incarnation raft.Incarnation
-	// node is the core. own is the same core if it is a raft.Node, and otherwise nil.
-	node    Core
-	own     *raft.Node
-	machine *machine.Machine
+	// node is the consensus core. raftNode is the same core if it is a raft.Node, and otherwise nil.
+	node     Core
+	raftNode *raft.Node
+	machine  *machine.Machine
 	// applied is the position of the last applied entry.
 	applied raft.Position
-	// members is the configuration after that entry. It is empty if the state is lost.
+	// members is the configuration as of the last applied entry. It is empty if the state is lost.
 	members raft.Configuration
-	// primary is the term in which this member's clock decides when leases expire, 0 if it does
+	// primaryTerm is the term in which this member's clock decides when leases expire, 0 if it does
 	// not.
-	primary raft.Term
+	primaryTerm raft.Term
 
-	disk    disk
+	disk    diskState
 	pending []proposal
-	reads   []read
-	// questions are those of other members that wait for their index, see question.go.
-	questions []raft.ReadReady
-	// comparison is of this member's store with the leader's, see corruption.go.
-	comparison comparison
-	streams    []stream
-	// leaderless is what waits for a leader, see leaderless.go.
-	leaderless leaderless
+	reads   []pendingRead
+	// queries holds the followers' queries whose read index is not applied yet.
+	queries         []raft.ReadReady
+	corruptionCheck corruptionCheck
+	streams         []watchStream
+	leaderless      leaderlessState
 	// sequence numbers the proposals and reads of this incarnation.
 	sequence uint64
-	// saving means that a Save is in progress, and wanted that one is needed before
-	// SnapshotEvery is reached.
-	saving, wanted bool
-	// received is the state from a snapshot that is about to be installed.
-	received *machine.Machine
+	// saving means that a SnapshotJob is in progress. snapshotRequested means that one is needed before SnapshotEvery
+	// is reached.
+	saving, snapshotRequested bool
+	// receivedState is the state from a snapshot that is about to be installed.
+	receivedState *machine.Machine
 
 	out Effects
 }
 
 // Step processes one input at local time now and returns the work for the driver.
 func (r *Replica) Step(now time.Duration, in Input) *Effects {
-	r.begin()
+	r.beginStep()
 	switch in := in.(type) {
 	case Wake:
 		r.stepCore(now, raft.Wake{})
@@ -58,48 +56,48 @@ func (r *Replica) Step(now time.Duration, in Input) *Effects {
 	case Receive:
 		r.stepCore(now, raft.Receive(in))
 	case Request:
-		r.request(now, in)
+		r.handleRequest(now, in)
 	case Reconfigure:
 		r.reconfigure(now, in)
 	case Transfer:
 		r.stepCore(now, raft.Transfer(in))
 	case Synced:
-		r.synced(now)
+		r.handleSynced(now)
 	case SnapshotSaved:
-		r.saved(now, in)
+		r.handleSnapshotSaved(now, in)
 	case SnapshotUnreadable, TakeSnapshot:
-		r.wanted = true
+		r.snapshotRequested = true
 		r.stepCore(now, raft.Wake{})
 	case SnapshotReceived:
-		r.receivedSnapshot(now, in)
+		r.handleSnapshotReceived(now, in)
 	case WatchCreate:
-		r.watch(in)
+		r.createWatcher(in)
 		r.stepCore(now, raft.Wake{})
 	case WatchCredit:
-		r.pull(in)
+		r.addCredit(in)
 		r.stepCore(now, raft.Wake{})
 	case WatchProgress:
-		r.progress(in)
+		r.requestProgress(in)
 		r.stepCore(now, raft.Wake{})
 	case WatchCancel:
-		r.cancel(in)
+		r.cancelWatcher(in)
 		r.stepCore(now, raft.Wake{})
 	case WatchTick:
-		r.tick(in)
+		r.tickStream(in)
 		r.stepCore(now, raft.Wake{})
 	case WatchClose:
-		r.unwatch(in)
+		r.closeStream(in)
 		r.stepCore(now, raft.Wake{})
 	default:
 		panic("replica: unknown type of input, or nil") // formatting it would move every input to the heap
 	}
-	r.finish(now)
+	r.finishStep(now)
 	return &r.out
 }
 
-// begin resets the effects of the previous step. The records written by Open are returned with
+// beginStep resets the effects of the previous step. The records written by Open are returned with
 // the first step.
-func (r *Replica) begin() {
+func (r *Replica) beginStep() {
 	o := &r.out
 	if r.disk.started {
 		o.Write = o.Write[:0]
@@ -112,38 +110,38 @@ func (r *Replica) begin() {
 	o.Ignored, o.Violation = raft.NotIgnored, nil
 }
 
-// finish does the work that may follow from any input.
-func (r *Replica) finish(now time.Duration) {
+// finishStep does the work that may follow from any input.
+func (r *Replica) finishStep(now time.Duration) {
 	r.serveWaiting(now)
-	r.endWatches(now)
-	r.propose(now)
+	r.cancelLeaderlessWatches(now)
+	r.proposeDue(now)
 	r.serveReads(now)
-	r.answerQuestions(now)
-	r.compareStores(now)
-	r.deliver()
-	r.save()
-	r.out.Wake = min(r.out.Wake, r.machine.Wake(), r.endOfWaiting())
-	r.sync()
+	r.serveQueries(now)
+	r.checkCorruption(now)
+	r.deliverWatchResponses()
+	r.maybeSnapshot()
+	r.out.Wake = min(r.out.Wake, r.machine.Wake(), r.leaderlessDeadline())
+	r.requestSync()
 }
 
 // stepCore passes an input to the core and processes its output.
 func (r *Replica) stepCore(now time.Duration, in raft.Input) {
-	out := r.drive(now, in)
+	out := r.callCore(now, in)
 	r.writeAll(out.Writes)
-	r.disk.await(out.Sends)
-	r.release()
+	r.disk.holdUntilDurable(out.Sends)
+	r.releaseSends()
 	r.out.Chunks = append(r.out.Chunks, out.Chunks...)
 	if out.Installed != nil {
-		r.install(out.Installed)
+		r.installSnapshot(out.Installed)
 	}
 	for i := range out.Committed {
 		r.apply(now, &out.Committed[i])
 	}
 	for _, x := range out.Refused {
-		r.refused(x)
+		r.handleRefusal(x)
 	}
 	for _, x := range out.Reads {
-		r.readReady(x)
+		r.handleReadReady(x)
 	}
 	r.out.Wake = out.Wake
 	if r.out.Ignored == raft.NotIgnored {
@@ -152,41 +150,41 @@ func (r *Replica) stepCore(now time.Duration, in raft.Input) {
 	if r.out.Violation == nil {
 		r.out.Violation = out.Violation
 	}
-	r.follow()
-	r.leadAtOnce(now)
+	r.demoteIfDeposed()
+	r.promoteIfCaughtUp(now)
 }
 
-// follow stops this member's clock from expiring leases when it no longer leads.
-func (r *Replica) follow() {
-	if r.primary != 0 && !r.isPrimary() {
-		r.primary = 0
+// demoteIfDeposed stops this member's clock from expiring leases when it no longer leads.
+func (r *Replica) demoteIfDeposed() {
+	if r.primaryTerm != 0 && !r.isPrimary() {
+		r.primaryTerm = 0
 		r.machine.Demote()
 	}
 }
 
 func (r *Replica) isPrimary() bool {
-	return r.config.Rules.MayExpire(r.node.Role() == raft.Leader, r.primary, r.node.Term())
+	return r.config.Rules.MayExpire(r.node.Role() == raft.Leader, r.primaryTerm, r.node.Term())
 }
 
-// lead lets this member's clock expire leases if it leads and is about to apply the first entry of
+// promoteIfOwnTerm lets this member's clock expire leases if it leads and is about to apply the first entry of
 // its term, and has therefore applied all earlier ones.
-func (r *Replica) lead(now time.Duration, e *raft.Entry) {
+func (r *Replica) promoteIfOwnTerm(now time.Duration, e *raft.Entry) {
 	if r.node.Role() == raft.Leader && e.Term == r.node.Term() {
 		r.promote(now)
 	}
 }
 
-// leadAtOnce does the same for a leader whose log contains nothing more to apply. Without
-// raft.Options.NoOp, there is no entry of its term until a client writes.
-func (r *Replica) leadAtOnce(now time.Duration) {
+// promoteIfCaughtUp makes a leader the primary lessor once it has applied its whole log. Without raft.Options.NoOp,
+// there is no entry of its term until a client writes.
+func (r *Replica) promoteIfCaughtUp(now time.Duration) {
 	if r.node.Role() == raft.Leader && r.applied.Index == r.node.Last().Index {
 		r.promote(now)
 	}
 }
 
 func (r *Replica) promote(now time.Duration) {
-	if term := r.node.Term(); r.primary != term {
-		r.primary = term
+	if term := r.node.Term(); r.primaryTerm != term {
+		r.primaryTerm = term
 		r.machine.Promote(now, r.config.Raft.MinElectionTimeout)
 	}
 }
@@ -194,17 +192,17 @@ func (r *Replica) promote(now time.Duration) {
 // Clone returns an independent copy, or nil if Config.Core is set, because other cores can't be
 // copied.
 func (r *Replica) Clone() *Replica {
-	if r.own == nil {
+	if r.raftNode == nil {
 		return nil
 	}
 	c := *r
-	c.own = r.own.Clone()
-	c.node = c.own
+	c.raftNode = r.raftNode.Clone()
+	c.node = c.raftNode
 	c.machine = r.machine.Clone()
 	c.disk.waiting = slices.Clone(r.disk.waiting)
 	c.pending = slices.Clone(r.pending)
 	c.reads = slices.Clone(r.reads)
-	c.questions = slices.Clone(r.questions)
+	c.queries = slices.Clone(r.queries)
 	c.streams = slices.Clone(r.streams)
 	c.leaderless.requests = slices.Clone(r.leaderless.requests)
 	c.out = Effects{}

@@ -315,9 +315,9 @@ func TestOpenRefuses(t *testing.T) {
 	c.settle()
 	damaged := slices.Clone(m.file)
 	damaged[210] ^= 1
-	_, opening, err := replica.Open(c.config(1), found(damaged))
-	if err != nil || opening.Loss == nil || opening.Lost.Index == 0 {
-		t.Errorf("a log that lost synced records: %+v, %v", opening, err)
+	_, report, err := replica.Open(c.config(1), found(damaged))
+	if err != nil || report.Loss == nil || report.Lost.Index == 0 {
+		t.Errorf("a log that lost synced records: %+v, %v", report, err)
 	}
 	config := c.config(1)
 	config.FirstStart = false

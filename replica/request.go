@@ -16,14 +16,14 @@ import (
 // effect and never will.
 var ErrTooManyRequests = errors.New("etcdserver: too many requests")
 
-// ErrTransferring: the leader is handing over to another member, and accepts no requests until that has succeeded
-// or failed. The text is that of etcd's core.
+// ErrTransferring means that the leader accepts no requests because a leadership transfer is in progress. The text
+// comes from etcd-io/raft.
 var ErrTransferring = errors.New("raft proposal dropped")
 
 // NotLeaderError refuses a request that only the leader can serve, such as one about the
 // remaining time of a lease, or any request if the member does not forward (§8).
 type NotLeaderError struct {
-	// Leader is the member to ask instead.
+	// Leader is the member to retry on.
 	Leader raft.ID
 }
 
@@ -31,7 +31,7 @@ func (e *NotLeaderError) Error() string {
 	return fmt.Sprintf("etcdserver: not leader; ask member %d", e.Leader)
 }
 
-// notLeader names the leader, if there is one.
+// notLeader returns a NotLeaderError, or kv.ErrNoLeader if the leader is unknown.
 func notLeader(leader raft.ID) error {
 	if leader == 0 {
 		return kv.ErrNoLeader
@@ -43,20 +43,20 @@ func notLeader(leader raft.ID) error {
 type proposal struct {
 	sequence uint64
 	ticket   uint64
-	// term is when it was proposed or forwarded. It can't be appended in any other term.
+	// term is the term in which it was proposed or forwarded. It can't be appended in any other.
 	term raft.Term
 	// maybeApplied is set if an installed snapshot may include it, so that it must not be refused.
 	maybeApplied bool
 }
 
-// request processes a client's operation.
-func (r *Replica) request(now time.Duration, in Request) {
+// handleRequest processes a client's operation.
+func (r *Replica) handleRequest(now time.Duration, in Request) {
 	if err := r.config.Machine.Limits.Validate(in.Request); err != nil {
 		r.refuse(now, in.Ticket, err)
 		return
 	}
 	if x, ok := in.Request.(kv.RangeRequest); ok && x.Serializable {
-		r.serve(now, in.Ticket, x)
+		r.serveLocally(now, in.Ticket, x)
 		r.stepCore(now, raft.Wake{})
 		return
 	}
@@ -69,28 +69,28 @@ func (r *Replica) request(now time.Duration, in Request) {
 		r.stepCore(now, raft.Wake{})
 		return
 	}
-	r.pass(now, in)
+	r.submit(now, in)
 }
 
-// pass passes a request to the core.
-func (r *Replica) pass(now time.Duration, in Request) {
+// submit passes a request to the core.
+func (r *Replica) submit(now time.Duration, in Request) {
 	if x, ok := in.Request.(kv.LeaseGrantRequest); ok {
-		in.Request = r.named(x)
+		in.Request = r.assignLeaseID(x)
 	}
 	if isRead(in.Request) {
-		r.read(now, in)
+		r.startRead(now, in)
 		return
 	}
 	id := r.nextID()
 	r.pending = append(r.pending, proposal{sequence: id.Sequence, ticket: in.Ticket, term: r.node.Term()})
-	r.stepCore(now, raft.Propose{Request: id, Data: encode(in)})
+	r.stepCore(now, raft.Propose{Request: id, Data: encodeEntry(in)})
 }
 
 // isLearner reports whether this member has no vote. Like etcd's, it then serves only serializable
 // reads, because it may be far behind.
 func (r *Replica) isLearner() bool { return slices.Contains(r.node.Members().Learners, r.id) }
 
-// refuse answers with an error immediately.
+// refuse replies with an error immediately.
 func (r *Replica) refuse(now time.Duration, ticket uint64, err error) {
 	r.reply(Reply{Ticket: ticket, Err: err})
 	r.stepCore(now, raft.Wake{})
@@ -102,8 +102,8 @@ func (r *Replica) nextID() raft.RequestID {
 	return raft.RequestID{Member: r.id, Incarnation: r.incarnation, Sequence: r.sequence}
 }
 
-// named gives a lease without an ID one that is unique in the cluster.
-func (r *Replica) named(x kv.LeaseGrantRequest) kv.LeaseGrantRequest {
+// assignLeaseID chooses a cluster-wide unique ID for a grant that has none.
+func (r *Replica) assignLeaseID(x kv.LeaseGrantRequest) kv.LeaseGrantRequest {
 	for x.ID == 0 {
 		x.ID = kv.LeaseID(uint64(r.id)<<48&(1<<63-1) | uint64(r.incarnation)<<32&(1<<48-1) | (r.sequence+1)&(1<<32-1))
 		if r.machine.Leases().Granted(x.ID) { // a client has chosen it, or it comes from a backup
@@ -114,10 +114,10 @@ func (r *Replica) named(x kv.LeaseGrantRequest) kv.LeaseGrantRequest {
 	return x
 }
 
-// propose proposes what is due by the leader's clock: expired leases and alarms. These
-// proposals are valid only in the leader's own term and are never forwarded.
-func (r *Replica) propose(now time.Duration) {
-	if r.primary == 0 || r.machine.Wake() > now {
+// proposeDue proposes the revocation of expired leases, and alarms. These proposals are valid only in the leader's
+// own term and are never forwarded.
+func (r *Replica) proposeDue(now time.Duration) {
+	if r.primaryTerm == 0 || r.machine.Wake() > now {
 		return
 	}
 	var due []kv.Request
@@ -125,12 +125,12 @@ func (r *Replica) propose(now time.Duration) {
 		due = append(due, request)
 	}
 	for _, request := range due {
-		r.stepCore(now, raft.Propose{Request: r.nextID(), Data: encode(Request{Request: request})})
+		r.stepCore(now, raft.Propose{Request: r.nextID(), Data: encodeEntry(Request{Request: request})})
 	}
 }
 
-// encode returns the data of a log entry: the ticket, then the request.
-func encode(in Request) string {
+// encodeEntry returns the data of a log entry: the ticket, then the request.
+func encodeEntry(in Request) string {
 	b := binary.AppendUvarint(make([]byte, 0, 64), in.Ticket)
 	return string(kv.AppendRequest(b, in.Request))
 }
@@ -146,9 +146,9 @@ func DecodeEntry(data string) (ticket uint64, request kv.Request, err error) {
 	return ticket, request, err
 }
 
-// apply applies a committed entry and answers the client that waits for it.
+// apply applies a committed entry and replies to the client that waits for it.
 func (r *Replica) apply(now time.Duration, e *raft.Entry) {
-	r.lead(now, e)
+	r.promoteIfOwnTerm(now, e)
 	r.applied = e.Position()
 	a := AppliedEntry{Position: e.Position()}
 	switch e.Kind {
@@ -157,28 +157,28 @@ func (r *Replica) apply(now time.Duration, e *raft.Entry) {
 		if a.Err == nil {
 			a.Response, a.Err = r.machine.Apply(now, a.Request)
 		}
-		r.answer(e, a.Response, a.Err)
+		r.replyToProposer(e, a.Response, a.Err)
 	case raft.ConfigChange:
-		a.Members = r.reconfigured(e)
+		a.Members = r.applyConfigChange(e)
 	case raft.NoOp:
 	}
 	a.Revision = r.machine.Store().Revision()
 	r.out.Applied = append(r.out.Applied, a)
-	r.refuseBefore(e.Term)
+	r.refuseStaleProposals(e.Term)
 }
 
-// answer replies to the client if the entry came from this member.
-func (r *Replica) answer(e *raft.Entry, response kv.Response, err error) {
+// replyToProposer replies to the client if the entry came from this member.
+func (r *Replica) replyToProposer(e *raft.Entry, response kv.Response, err error) {
 	if e.Request.Member != r.id || e.Request.Incarnation != r.incarnation {
 		return
 	}
-	if p, ok := r.take(e.Request.Sequence); ok {
+	if p, ok := r.takeProposal(e.Request.Sequence); ok {
 		r.reply(Reply{p.ticket, response, err, e.Index})
 	}
 }
 
-// take removes a pending proposal.
-func (r *Replica) take(sequence uint64) (proposal, bool) {
+// takeProposal removes a pending proposal.
+func (r *Replica) takeProposal(sequence uint64) (proposal, bool) {
 	i, ok := slices.BinarySearchFunc(r.pending, sequence, func(p proposal, s uint64) int {
 		return cmp.Compare(p.sequence, s)
 	})
@@ -190,10 +190,10 @@ func (r *Replica) take(sequence uint64) (proposal, bool) {
 	return p, true
 }
 
-// refuseBefore refuses proposals from terms before term once an entry of term is applied.
+// refuseStaleProposals refuses proposals from terms before term once an entry of term is applied.
 // Entries of earlier terms can't follow it, so proposals that are not applied by now never will
 // be.
-func (r *Replica) refuseBefore(term raft.Term) {
+func (r *Replica) refuseStaleProposals(term raft.Term) {
 	k := 0
 	for ; k < len(r.pending) && r.config.Rules.IsRefused(r.pending[k].term, term); k++ {
 		if !r.pending[k].maybeApplied {
@@ -211,10 +211,10 @@ func (r *Replica) markMaybeApplied(term raft.Term) {
 	}
 }
 
-// refused passes on a refusal by the core.
-func (r *Replica) refused(x raft.Refusal) {
+// handleRefusal returns an error to the client whose request the core has refused.
+func (r *Replica) handleRefusal(x raft.Refusal) {
 	err := refusalError(x)
-	if p, ok := r.take(x.Request.Sequence); ok {
+	if p, ok := r.takeProposal(x.Request.Sequence); ok {
 		r.reply(Reply{Ticket: p.ticket, Err: err})
 	} else if q, ok := r.takeRead(x.Request.Sequence); ok {
 		r.reply(Reply{Ticket: q.ticket, Err: err})

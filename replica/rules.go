@@ -2,20 +2,20 @@ package replica
 
 import "github.com/castaway-kv/castaway/raft"
 
-// Rules are the decisions on which the promises to clients depend. A simulation can replace a
+// Rules are the decisions on which the guarantees to clients depend. A simulation can replace a
 // rule to show why it is needed.
 type Rules struct {
 	// MayServe: a linearizable read is served once the state machine has applied everything
 	// that was committed when the leader confirmed the read (thesis §6.4, step 4).
 	MayServe func(index, applied raft.Index) bool
 	// IsRefused: a proposal from an earlier term than that of an applied entry will never be
-	// applied, unless the log already contains it. Only then may the client be told that it
+	// applied, unless the log already contains it. Only then may the client learn that it
 	// failed.
 	IsRefused func(proposed, applied raft.Term) bool
 	// MayExpire: leases expire by the clock of the member that leads the current term and has
 	// applied all earlier entries. No other member may propose it.
 	MayExpire func(leads bool, primary, current raft.Term) bool
-	// KeepAliveWaits: a keep-alive is answered only after a majority has confirmed, in a round
+	// KeepAliveWaits: a keep-alive is acknowledged only after a majority has confirmed, in a round
 	// that started after the request, that this member still leads.
 	KeepAliveWaits func() bool
 	// ReadIncarnation: the ID of a read contains the incarnation of the member, so that a late
@@ -31,7 +31,7 @@ type Rules struct {
 	TermFirst func() bool
 }
 
-// StandardRules returns the rules that keep all promises.
+// StandardRules returns the correct rules.
 func StandardRules() Rules {
 	return Rules{
 		MayServe:        func(index, applied raft.Index) bool { return index <= applied },
@@ -45,7 +45,7 @@ func StandardRules() Rules {
 	}
 }
 
-func (r *Rules) complete() bool {
+func (r *Rules) allSet() bool {
 	return r.MayServe != nil && r.IsRefused != nil && r.MayExpire != nil && r.KeepAliveWaits != nil &&
 		r.ReadIncarnation != nil && r.MayStart != nil && r.HasState != nil && r.TermFirst != nil
 }

@@ -19,15 +19,15 @@ var crcTable = crc64.MakeTable(crc64.ECMA)
 // Encode writes the snapshot and returns its size in bytes and its checksum. It can run
 // concurrently with the member's next steps. It fails only if w does.
 func (s *SnapshotJob) Encode(w io.Writer) (size, checksum uint64, err error) {
-	sum := &summer{}
+	sum := &checksumWriter{}
 	err = s.machine.Save(io.MultiWriter(w, sum))
 	return sum.size, sum.crc, err
 }
 
-// summer computes the size and checksum of the data written to it.
-type summer struct{ size, crc uint64 }
+// checksumWriter computes the size and checksum of the data written to it.
+type checksumWriter struct{ size, crc uint64 }
 
-func (s *summer) Write(b []byte) (int, error) {
+func (s *checksumWriter) Write(b []byte) (int, error) {
 	s.size += uint64(len(b))
 	s.crc = crc64.Update(s.crc, crcTable, b)
 	return len(b), nil
@@ -45,37 +45,37 @@ func WithData(m *raft.InstallSnapshot, data string) *raft.InstallSnapshot {
 	return &filled
 }
 
-// save requests a snapshot if enough entries were applied since the previous one.
-func (r *Replica) save() {
+// maybeSnapshot requests a snapshot if enough entries were applied since the previous one.
+func (r *Replica) maybeSnapshot() {
 	since := r.applied.Index - r.node.Snapshot().Last.Index
 	due := r.config.SnapshotEvery > 0 && since >= raft.Index(r.config.SnapshotEvery)
-	if r.saving || !due && !r.wanted {
+	if r.saving || !due && !r.snapshotRequested {
 		return
 	}
-	r.saving, r.wanted = true, false
+	r.saving, r.snapshotRequested = true, false
 	r.out.Save = &SnapshotJob{Last: r.applied, machine: r.machine.Clone()}
 }
 
-// saved lets the core compact its log.
-func (r *Replica) saved(now time.Duration, in SnapshotSaved) {
+// handleSnapshotSaved lets the core compact its log.
+func (r *Replica) handleSnapshotSaved(now time.Duration, in SnapshotSaved) {
 	r.saving = false
 	r.stepCore(now, raft.SnapshotTaken(in))
 }
 
-// receivedSnapshot checks another member's snapshot and reports the result to the core.
-func (r *Replica) receivedSnapshot(now time.Duration, in SnapshotReceived) {
-	m, err := r.load(in.Snapshot, in.File)
-	r.received = m
+// handleSnapshotReceived checks another member's snapshot and reports the result to the core.
+func (r *Replica) handleSnapshotReceived(now time.Duration, in SnapshotReceived) {
+	m, err := r.loadSnapshot(in.Snapshot, in.File)
+	r.receivedState = m
 	r.stepCore(now, raft.SnapshotReceived{Snapshot: in.Snapshot, OK: err == nil})
-	r.received = nil
+	r.receivedState = nil
 }
 
-// load reads the state from a snapshot file.
-func (r *Replica) load(s raft.Snapshot, file io.Reader) (*machine.Machine, error) {
+// loadSnapshot reads the state from a snapshot file.
+func (r *Replica) loadSnapshot(s raft.Snapshot, file io.Reader) (*machine.Machine, error) {
 	if file == nil {
 		return nil, errors.New("replica: there is no snapshot file")
 	}
-	sum := &summer{}
+	sum := &checksumWriter{}
 	m := machine.New(r.config.Machine)
 	if err := m.Restore(io.TeeReader(file, sum)); err != nil {
 		return nil, fmt.Errorf("replica: %w", err)
@@ -86,13 +86,13 @@ func (r *Replica) load(s raft.Snapshot, file io.Reader) (*machine.Machine, error
 	return m, nil
 }
 
-// install replaces the state by the received one. Watchers continue where they were. Clients
-// whose proposals may be included get no answer, because this member can't tell whether they
+// installSnapshot replaces the state by the received one. Watchers continue where they were. Clients
+// whose proposals may be included get no reply, because this member can't know whether they
 // are.
-func (r *Replica) install(s *raft.Snapshot) {
+func (r *Replica) installSnapshot(s *raft.Snapshot) {
 	r.out.Installed = s
-	r.machine.Adopt(r.received)
-	r.applied, r.primary = s.Last, 0
-	r.enter(s.Members)
+	r.machine.Adopt(r.receivedState)
+	r.applied, r.primaryTerm = s.Last, 0
+	r.setAppliedMembers(s.Members)
 	r.markMaybeApplied(s.Last.Term)
 }

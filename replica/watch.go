@@ -8,27 +8,27 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 )
 
-// stream is one client's stream of watch responses.
-type stream struct {
+// watchStream is one client's stream of watch responses.
+type watchStream struct {
 	// number is the driver's number for the stream, and id the watch hub's.
 	number uint64
 	id     watch.StreamID
 	// credit is how many more responses the client accepts.
 	credit int
-	// needsLeader is Watch.RequireLeader.
-	needsLeader bool
+	// requireLeader means that the stream is canceled if the member stays without a leader.
+	requireLeader bool
 }
 
-func (r *Replica) watch(in WatchCreate) {
+func (r *Replica) createWatcher(in WatchCreate) {
 	switch {
 	case r.isLearner():
 		r.refuseWatch(in.Stream, kv.ErrNotSupportedForLearner)
 	case in.RequireLeader && !r.knowsLeader():
 		r.refuseWatch(in.Stream, kv.ErrNoLeader)
 	default:
-		r.open(in.Stream).Create(in.Create)
-		s := r.stream(in.Stream)
-		s.needsLeader = s.needsLeader || in.RequireLeader
+		r.openStream(in.Stream).Create(in.Create)
+		s := r.findStream(in.Stream)
+		s.requireLeader = s.requireLeader || in.RequireLeader
 	}
 }
 
@@ -37,68 +37,68 @@ func (r *Replica) refuseWatch(stream uint64, err error) {
 	r.out.WatchResponses = append(r.out.WatchResponses, WatchResponse{stream, refusal})
 }
 
-// open returns the stream with that number, a new one if there is none.
-func (r *Replica) open(number uint64) *watch.Stream {
-	if s := r.stream(number); s != nil {
+// openStream returns the stream with that number, a new one if there is none.
+func (r *Replica) openStream(number uint64) *watch.Stream {
+	if s := r.findStream(number); s != nil {
 		return r.machine.Watches().Stream(s.id)
 	}
 	s := r.machine.Watches().Open()
-	r.streams = append(r.streams, stream{number: number, id: s.ID()})
+	r.streams = append(r.streams, watchStream{number: number, id: s.ID()})
 	return s
 }
 
-func (r *Replica) cancel(in WatchCancel) {
-	if s := r.stream(in.Stream); s != nil {
+func (r *Replica) cancelWatcher(in WatchCancel) {
+	if s := r.findStream(in.Stream); s != nil {
 		r.machine.Watches().Stream(s.id).Cancel(in.ID)
 	}
 }
 
-func (r *Replica) tick(in WatchTick) {
-	if s := r.stream(in.Stream); s != nil {
+func (r *Replica) tickStream(in WatchTick) {
+	if s := r.findStream(in.Stream); s != nil {
 		r.machine.Watches().Stream(s.id).Tick()
 	}
 }
 
-func (r *Replica) pull(in WatchCredit) {
-	if s := r.stream(in.Stream); s != nil {
+func (r *Replica) addCredit(in WatchCredit) {
+	if s := r.findStream(in.Stream); s != nil {
 		s.credit += in.N
 	}
 }
 
-func (r *Replica) progress(in WatchProgress) {
-	if s := r.stream(in.Stream); s != nil {
+func (r *Replica) requestProgress(in WatchProgress) {
+	if s := r.findStream(in.Stream); s != nil {
 		r.machine.Watches().Stream(s.id).RequestProgress()
 	}
 }
 
-func (r *Replica) unwatch(in WatchClose) {
-	if s := r.stream(in.Stream); s != nil {
+func (r *Replica) closeStream(in WatchClose) {
+	if s := r.findStream(in.Stream); s != nil {
 		r.machine.Watches().Stream(s.id).Close()
-		r.streams = slices.DeleteFunc(r.streams, func(x stream) bool { return x.number == in.Stream })
+		r.streams = slices.DeleteFunc(r.streams, func(x watchStream) bool { return x.number == in.Stream })
 	}
 }
 
-// stream returns the stream with that number, nil if there is none.
-func (r *Replica) stream(number uint64) *stream {
-	i := slices.IndexFunc(r.streams, func(s stream) bool { return s.number == number })
+// findStream returns the stream with that number, nil if there is none.
+func (r *Replica) findStream(number uint64) *watchStream {
+	i := slices.IndexFunc(r.streams, func(s watchStream) bool { return s.number == number })
 	if i < 0 {
 		return nil
 	}
 	return &r.streams[i]
 }
 
-// deliver returns the responses that clients are ready for.
-func (r *Replica) deliver() {
+// deliverWatchResponses returns the responses that clients are ready for.
+func (r *Replica) deliverWatchResponses() {
 	if len(r.streams) == 0 {
 		return
 	}
 	for s := range r.machine.Watches().Ready() {
-		i, _ := slices.BinarySearchFunc(r.streams, s.ID(), func(x stream, id watch.StreamID) int { return cmp.Compare(x.id, id) })
+		i, _ := slices.BinarySearchFunc(r.streams, s.ID(), func(x watchStream, id watch.StreamID) int { return cmp.Compare(x.id, id) })
 		r.deliverTo(&r.streams[i], s)
 	}
 }
 
-func (r *Replica) deliverTo(to *stream, s *watch.Stream) {
+func (r *Replica) deliverTo(to *watchStream, s *watch.Stream) {
 	for to.credit > 0 {
 		response, ok := s.Next()
 		if !ok {

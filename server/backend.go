@@ -9,38 +9,41 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 )
 
-// ClientKey is the metadata in which the JSON gateway passes on who has sent a request.
+// ClientKey is the gRPC metadata key under which the JSON gateway forwards the client's address.
 const ClientKey = "castaway-client"
 
-// Backend is a member that clients talk to. A Node is one.
+// Backend is a member as the API layers see it. Node implements it, and so do simulated members.
 type Backend interface {
-	// Do carries out a request. The errors are documented at Node.Do.
+	// Do executes a request. The errors are documented at Node.Do.
 	Do(ctx context.Context, request kv.Request) (kv.Response, error)
 	// Watch opens a stream of watch responses for the client to which the context belongs.
 	Watch(ctx context.Context) WatchStream
-	// State returns an independent copy of the member's state. It costs the same whatever the state holds.
+	// State returns a copy-on-write clone of the member's state machine.
 	State(ctx context.Context) (*machine.Machine, error)
 	Status() Status
 	Identity() Identity
 }
 
-// WatchStream is a client's stream of watch responses; see Stream.
+// WatchStream is a client's stream of watch responses. It can have many watchers.
 type WatchStream interface {
-	// Responses is closed when the member ends the stream. Err then says why.
-	Responses() <-chan watch.Response
-	Err() error
-	Next()
-	Create(watch.CreateRequest)
-	Cancel(watch.ID)
-	RequestProgress()
-	Tick()
-	Close()
+	// Responses is closed when the member ends the stream. Err then returns the reason.
+Responses() <-chan watch.Response
+Err() error
+// Next must be called after each response, to make room for another.
+Next()
+
+// The remaining methods behave like those of watch.Stream.
+Create(watch.CreateRequest)
+Cancel(watch.ID)
+RequestProgress()
+Tick()
+Close()
 }
 
-// PeerURL is in lists of members, because clients expect one. Nothing listens there.
+// PeerURL is a placeholder for member lists, where clients expect one. Nothing listens on it.
 const PeerURL = "http://localhost:2380"
 
-// ErrSingleMember refuses changes of the members.
+// ErrSingleMember is the error for all membership changes.
 var ErrSingleMember = errors.New("castaway: this server is a cluster of one member, which can't change")
 
 // Member is a member of a cluster, as clients know it.
@@ -56,7 +59,7 @@ type ClusterBackend interface {
 	Backend
 	// Members returns all members of the cluster.
 	Members() []Member
-	// MoveLeader makes another member lead. It returns as soon as that one does.
+	// MoveLeader transfers leadership, and returns when the target has become leader.
 	MoveLeader(ctx context.Context, to uint64) error
 }
 

@@ -13,7 +13,7 @@ import (
 
 // Compaction says how much history a node keeps, as etcd's automatic compaction does. The zero value keeps all.
 type Compaction struct {
-	// Age keeps the history of a span of time, Revisions that of a number of revisions.
+	// Age is the retention in periodic mode, and Revisions the retention in revision mode.
 	Age       time.Duration
 	Revisions int64
 }

@@ -13,37 +13,37 @@ import (
 type Config struct {
 	// Dir is the data directory. Empty means that nothing is kept when the node stops.
 	Dir string
-	// NoSync answers before a write is synced: after a power failure, acknowledged writes may be missing.
+	// NoSync responds before a write is synced: after a power failure, acknowledged writes may be missing.
 	NoSync bool
-	// ElectionTimeout is that of a cluster. Here it only says how short leases can be: one and a half times as long,
-	// rounded up to a second. 0 means 1 s, as in etcd.
+	// ElectionTimeout only determines the minimum lease TTL, which is 1.5 times as long, rounded up to whole seconds.
+	// 0 means 1 s, as in etcd.
 	ElectionTimeout time.Duration
 	// Limits on requests. They are checked before a request enters the log, and never when the log is replayed:
 	// so they can be changed between two starts without losing anything.
 	Limits Limits
 
-	// OnSync, unless it is nil, is told how many seconds each sync of the log took.
+	// OnSync, if not nil, is called with the duration of each log sync.
 	OnSync func(seconds float64)
 
-	// snapshotBytes, in tests, replaces leastSnapshotBytes.
+	// snapshotBytes overrides minSnapshotLogBytes in tests.
 	snapshotBytes int64
-	// noteAfter, in tests, replaces the constant.
-	noteAfter time.Duration
+	// syncMarkerDelay overrides the constant of that name in tests.
+	syncMarkerDelay time.Duration
 	// open, in tests, replaces files.Open.
 	open func(dir string) (storage, error)
 }
 
-// Limits bound what clients may ask for. Zero fields mean etcd's defaults.
+// Limits restricts client requests. Zero fields mean etcd's defaults.
 type Limits struct {
 	kv.Limits
 	// Quota bounds the size of the store in bytes. Less than 0 means no bound.
 	Quota int64
 }
 
-// unlimited is for requests that are in the log already.
+// unlimited disables the limits for requests that are already in the log.
 var unlimited = kv.Limits{TxnOps: math.MaxInt, RequestBytes: math.MaxInt}
 
-// fits reports whether the quota has room for a request.
-func (n *Node) fits(r kv.Request) bool {
+// fitsQuota reports whether the quota has room for a request.
+func (n *Node) fitsQuota(r kv.Request) bool {
 	return n.replica.Machine().FitsQuota(r, cmp.Or(n.config.Limits.Quota, machine.DefaultQuota))
 }

@@ -85,7 +85,7 @@ func powerCuts(t *testing.T, times int, noSync bool) (linearize.Verdict, error) 
 	}
 	var clients crowd
 	for range times {
-		n, err := Open(Config{Dir: d.dir, NoSync: noSync, noteAfter: noteAfter, open: d.open})
+		n, err := Open(Config{Dir: d.dir, NoSync: noSync, syncMarkerDelay: noteAfter, open: d.open})
 		if err != nil {
 			return linearize.Verdict{}, err
 		}
@@ -195,7 +195,7 @@ func (d *disk) failLife(t *testing.T, clients *crowd) {
 	t.Helper()
 	d.rare = d.random.IntN(2) == 0
 	d.left.Store(int64(1 + d.random.IntN(map[bool]int{false: 200, true: 30}[d.rare])))
-	n, err := Open(Config{Dir: d.dir, noteAfter: 5 * time.Millisecond, snapshotBytes: 10_000, open: d.open})
+	n, err := Open(Config{Dir: d.dir, syncMarkerDelay: 5 * time.Millisecond, snapshotBytes: 10_000, open: d.open})
 	if err == nil {
 		clients.start(n, d.random).Wait() // they go on until the node stops
 		err = n.Close()

@@ -27,7 +27,7 @@ func TestEveryDamage(t *testing.T) {
 	} {
 		t.Run(stop.name, func(t *testing.T) {
 			dir := t.TempDir()
-			n := open(t, Config{Dir: dir, noteAfter: stop.noteAfter})
+			n := open(t, Config{Dir: dir, syncMarkerDelay: stop.noteAfter})
 			for _, key := range []string{"a", "b", "c"} {
 				put(t, n, key, "value")
 			}
@@ -71,7 +71,7 @@ func crashed(t *testing.T, n *Node, noted bool) string {
 	t.Helper()
 	for noted {
 		log, err := recoverLog(n.config.Dir)
-		synced, err2 := readSynced(n.config.Dir)
+		synced, err2 := readSyncMarker(n.config.Dir)
 		if err := errors.Join(err, err2); err != nil {
 			t.Fatal(err)
 		}

@@ -33,7 +33,7 @@ type disk struct {
 	// chance decides how a step fails, and failed counts those that have, by name.
 	chance *rand.Rand
 	failed map[string]int
-	// durable are the sizes up to which the log's files are on the medium. Those in stale are so for good: a sync has
+	// durable are the sizes up to which the log's files are on the medium. Those in stale are so permanently: a sync has
 	// failed, the kernel takes them for written, and only what is written once more gets there.
 	durable, stale map[string]int64
 	// entries are all that were in the log, also those that a snapshot has replaced.
@@ -210,7 +210,7 @@ func (d *disk) collect() error {
 	if err != nil {
 		return err
 	}
-	for _, e := range entries(log) {
+	for _, e := range logEntries(log) {
 		d.entries = append(d.entries[:e.Index-1], e)
 	}
 	return nil

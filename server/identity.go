@@ -12,14 +12,14 @@ import (
 	"path/filepath"
 )
 
-// Identity is what a node is called in the headers of its answers. It never changes, so that clients notice if they
-// are connected to another cluster.
+// Identity holds the cluster and member IDs in a node's response headers. It never changes, so that clients notice if
+// they are connected to another cluster.
 type Identity struct {
 	Cluster uint64 `json:"cluster_id,string"`
 	Member  uint64 `json:"member_id,string"`
 }
 
-// identityFile is where the identity stands in the data directory.
+// identityFile stores the Identity in the data directory.
 const identityFile = "identity.json"
 
 func newIdentity() Identity {
@@ -28,7 +28,7 @@ func newIdentity() Identity {
 	return Identity{binary.LittleEndian.Uint64(b[:]) | 1, binary.LittleEndian.Uint64(b[8:]) | 1}
 }
 
-// savedIdentity is the content of the file. Without a checksum, a flipped bit would make another cluster of it.
+// savedIdentity is the content of identityFile. Without the checksum, a flipped bit would silently change an ID.
 type savedIdentity struct {
 	Identity
 	Checksum uint32 `json:"checksum"`
@@ -47,7 +47,7 @@ func readIdentity(dir string) (Identity, error) {
 	}
 	var saved savedIdentity
 	if json.Unmarshal(data, &saved) != nil || saved.Checksum != saved.checksum() {
-		return Identity{}, &DamagedError{dir, fmt.Sprintf("%s, which says what clients call the node, can't be read", path)}
+		return Identity{}, &DamagedError{dir, fmt.Sprintf("%s, which holds the cluster and member IDs, can't be read", path)}
 	}
 	return saved.Identity, nil
 }

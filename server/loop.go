@@ -12,22 +12,23 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// leastSnapshotBytes is the least size that the log reaches between two snapshots. Until then it stays in memory too.
-const leastSnapshotBytes = 16 << 20
+// minSnapshotLogBytes is how much the log must grow before the next snapshot. Until then its entries also stay in
+// memory.
+const minSnapshotLogBytes = 16 << 20
 
-// task is something for the goroutine that steps the replica.
+// task is a function to run on the goroutine that steps the replica.
 type task func()
 
-// Do carries out a request and returns the answer. The errors are those of kv, ErrStopped, and that of the context;
-// after the last two, the request may have taken effect or may still do so.
+// Do executes a request. It returns the errors of package kv, ErrStopped, or the context's error. After the last two,
+// the request may have taken effect or may still do so.
 func (n *Node) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
 	if err := n.config.Limits.Validate(request); err != nil {
 		return nil, err
 	}
-	answer := make(chan replica.Reply, 1)
-	n.submit(func() { n.request(request, answer) })
+	replies := make(chan replica.Reply, 1)
+	n.submit(func() { n.handleRequest(request, replies) })
 	select {
-	case reply := <-answer:
+	case reply := <-replies:
 		return reply.Response, reply.Err
 	case <-ctx.Done():
 		return nil, ctx.Err()
@@ -36,22 +37,22 @@ func (n *Node) Do(ctx context.Context, request kv.Request) (kv.Response, error) 
 	}
 }
 
-// request passes a client's request to the replica. If the quota has no room for it, the client hears that as soon as
-// the alarm about it is raised.
-func (n *Node) request(request kv.Request, answer chan<- replica.Reply) {
-	if n.fits(request) {
-		n.ask(request, func(r replica.Reply) { answer <- r })
+// handleRequest passes a client's request to the replica. If it would exceed the quota, the node raises the NoSpace
+// alarm and then returns kv.ErrNoSpace.
+func (n *Node) handleRequest(request kv.Request, replies chan<- replica.Reply) {
+	if n.fitsQuota(request) {
+		n.stepRequest(request, func(r replica.Reply) { replies <- r })
 		return
 	}
 	alarm := kv.AlarmRequest{Action: kv.RaiseAlarm, Member: n.identity.Member, Alarm: kv.NoSpace}
-	n.ask(alarm, func(replica.Reply) { answer <- replica.Reply{Err: kv.ErrNoSpace} })
+	n.stepRequest(alarm, func(replica.Reply) { replies <- replica.Reply{Err: kv.ErrNoSpace} })
 }
 
-// ask passes a request to the replica and calls then with the reply.
-func (n *Node) ask(request kv.Request, then func(replica.Reply)) {
-	n.tickets++
-	n.calls[n.tickets] = then
-	n.step(replica.Request{Ticket: n.tickets, Request: request})
+// stepRequest passes a request to the replica, and arranges for onReply to be called with the reply.
+func (n *Node) stepRequest(request kv.Request, onReply func(replica.Reply)) {
+	n.lastTicket++
+	n.callbacks[n.lastTicket] = onReply
+	n.step(replica.Request{Ticket: n.lastTicket, Request: request})
 }
 
 // submit queues a task.
@@ -60,14 +61,14 @@ func (n *Node) submit(t task) {
 	n.queue = append(n.queue, t)
 	n.mu.Unlock()
 	select {
-	case n.arrived <- struct{}{}:
-	default: // there is a signal already
+	case n.taskQueued <- struct{}{}:
+	default: // a signal is already pending
 	}
 }
 
 // run steps the replica until the node stops.
 func (n *Node) run() {
-	defer n.working.Done()
+	defer n.workers.Done()
 	defer close(n.jobs)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -78,7 +79,7 @@ func (n *Node) run() {
 			return
 		case <-timer.C:
 			n.step(replica.Wake{})
-		case <-n.arrived:
+		case <-n.taskQueued:
 		}
 		n.mu.Lock()
 		tasks, n.queue = n.queue, tasks[:0]
@@ -90,44 +91,44 @@ func (n *Node) run() {
 		if n.wantsSnapshot() {
 			n.step(replica.TakeSnapshot{})
 		}
-		n.publish()
+		n.publishStatus()
 		timer.Reset(n.untilWake())
 	}
 }
 
-func (n *Node) now() time.Duration { return time.Since(n.began) }
+func (n *Node) now() time.Duration { return time.Since(n.startTime) }
 
 // untilWake returns how long the replica can wait for its next step.
 func (n *Node) untilWake() time.Duration {
 	const longest = time.Hour
-	if wait := n.wake - n.now(); wait < longest {
+	if wait := n.wakeAt - n.now(); wait < longest {
 		return max(0, wait)
 	}
 	return longest
 }
 
-// step passes an input to the replica and carries out the effects.
+// step passes an input to the replica and executes the effects.
 func (n *Node) step(in replica.Input) {
 	e := n.replica.Step(n.now(), in)
-	n.wake = e.Wake
+	n.wakeAt = e.Wake
 	for i := range e.Write {
-		n.logged += int64(len(e.Write[i].Data))
+		n.logBytes += int64(len(e.Write[i].Data))
 	}
-	n.records = append(n.records, e.Write...)
+	n.unwritten = append(n.unwritten, e.Write...)
 	if e.Sync {
-		n.jobs <- job{records: n.records}
-		n.records = nil
+		n.jobs <- storageJob{records: n.unwritten}
+		n.unwritten = nil
 	}
 	if e.Trim > 0 {
 		n.trim(e.Trim)
 	}
 	if e.Save != nil {
-		n.save(e.Save)
+		n.saveSnapshot(e.Save)
 	}
 	for i := range e.Replies {
 		reply := e.Replies[i]
-		n.calls[reply.Ticket](reply)
-		delete(n.calls, reply.Ticket)
+		n.callbacks[reply.Ticket](reply)
+		delete(n.callbacks, reply.Ticket)
 	}
 	for i := range e.WatchResponses {
 		if s := n.streams[e.WatchResponses[i].Stream]; s != nil {
@@ -144,18 +145,18 @@ func (n *Node) trim(number uint64) {
 	for _, s := range n.replica.Node().Snapshots() {
 		keep = append(keep, snapshotName(&s))
 	}
-	n.jobs <- job{trim: number, keep: keep}
+	n.jobs <- storageJob{trim: number, keep: keep}
 }
 
 // wantsSnapshot reports whether the log has outgrown the last snapshot.
 func (n *Node) wantsSnapshot() bool {
-	return !n.saving && n.logged > max(cmp.Or(n.config.snapshotBytes, leastSnapshotBytes), n.saved)
+	return !n.saving && n.logBytes > max(cmp.Or(n.config.snapshotBytes, minSnapshotLogBytes), n.snapshotSize)
 }
 
-// save writes a snapshot while the replica goes on.
-func (n *Node) save(s *replica.SnapshotJob) {
-	n.saving, n.logged = true, 0
-	n.working.Go(func() {
+// saveSnapshot writes a snapshot in the background.
+func (n *Node) saveSnapshot(s *replica.SnapshotJob) {
+	n.saving, n.logBytes = true, 0
+	n.workers.Go(func() {
 		var taken raft.Snapshot
 		err := n.storage.SaveSnapshot(func(w io.Writer) (string, error) {
 			size, checksum, err := s.Encode(w)
@@ -167,7 +168,7 @@ func (n *Node) save(s *replica.SnapshotJob) {
 			return
 		}
 		n.submit(func() {
-			n.saving, n.saved = false, int64(taken.Size)
+			n.saving, n.snapshotSize = false, int64(taken.Size)
 			n.step(replica.SnapshotSaved{Index: taken.Last.Index, Size: taken.Size, Checksum: taken.Checksum})
 		})
 	})

@@ -19,45 +19,46 @@ import (
 // ErrStopped: the node has stopped. A request that it was working on may have taken effect.
 var ErrStopped = errors.New("etcdserver: server stopped")
 
-// member is the number of the only member in the log. Clients see Identity.Member instead.
-const member raft.ID = 1
+// memberID is the Raft ID of the only member. Clients see Identity.Member instead.
+const memberID raft.ID = 1
 
 // Node is a cluster of one member. Its methods can be called from several goroutines.
 type Node struct {
-	config   Config
-	identity Identity
-	storage  storage
-	replica  *replica.Replica
-	began    time.Time
+	config    Config
+	identity  Identity
+	storage   storage
+	replica   *replica.Replica
+	startTime time.Time
 
-	// queue holds what the replica has to process; arrived has a value while there is something new.
-	mu      sync.Mutex
-	queue   []task
-	arrived chan struct{}
+	// queue holds the tasks for the goroutine that steps the replica. taskQueued signals that there are new ones.
+	mu         sync.Mutex
+	queue      []task
+	taskQueued chan struct{}
 
-	// What follows belongs to the goroutine that steps the replica. calls are those who wait for an answer, by ticket.
-	calls   map[uint64]func(replica.Reply)
-	tickets uint64
-	streams map[uint64]*nodeStream
-	opened  uint64
-	// records are not yet given to the storage, and wake is when the replica wants to be woken.
-	records []wal.Encoded
-	wake    time.Duration
-	// logged counts the bytes of the log since the last snapshot, and saved is the size of that one. saving says that
-	// another one is being written.
-	logged, saved int64
-	saving        bool
+	// The following fields belong to the goroutine that steps the replica. callbacks holds the requests in flight, by
+	// ticket.
+	callbacks  map[uint64]func(replica.Reply)
+	lastTicket uint64
+	streams    map[uint64]*nodeStream
+	lastStream uint64
+	// unwritten holds the records for the next storage job. wakeAt is the latest time for the next step.
+	unwritten []wal.Encoded
+	wakeAt    time.Duration
+	// logBytes is the size of the log since the last snapshot, and snapshotSize the size of that snapshot. saving
+	// means that another one is being written.
+	logBytes, snapshotSize int64
+	saving                 bool
 
-	jobs chan job
-	// written is the number of the last record that is synced, and noted that in the file about it. They belong to the
-	// goroutine that owns the storage.
-	written, noted uint64
-	working        sync.WaitGroup
-	status         atomic.Pointer[Status]
-	// leading is closed when the replica leads and has applied everything that was committed before.
-	leading chan struct{}
+	jobs chan storageJob
+	// lastSynced is the number of the last synced record, and lastMarked the number in syncMarkerFile. Both belong to
+	// the storage goroutine.
+	lastSynced, lastMarked uint64
+	workers                sync.WaitGroup
+	status                 atomic.Pointer[Status]
+	// ready is closed when the replica leads and has applied everything that was committed before.
+	ready chan struct{}
 
-	// stopped is closed when the node stops; err then says why, nil if Close has stopped it.
+	// stopped is closed when the node stops. err is the cause, or nil after Close.
 	stopped chan struct{}
 	stop    sync.Once
 	err     error
@@ -67,20 +68,26 @@ type Node struct {
 // files.Open and replica.Open, and a *DamagedError if acknowledged data is missing.
 func Open(config Config) (*Node, error) {
 	n := &Node{
-		config: config, began: time.Now(), arrived: make(chan struct{}, 1), calls: map[uint64]func(replica.Reply){},
-		streams: map[uint64]*nodeStream{}, jobs: make(chan job, 4), leading: make(chan struct{}), stopped: make(chan struct{}),
+		config:     config,
+		startTime:  time.Now(),
+		taskQueued: make(chan struct{}, 1),
+		callbacks:  map[uint64]func(replica.Reply){},
+		streams:    map[uint64]*nodeStream{},
+		jobs:       make(chan storageJob, 4),
+		ready:      make(chan struct{}),
+		stopped:    make(chan struct{}),
 	}
 	if err := n.open(); err != nil {
 		if n.storage != nil {
-			_ = n.storage.Close() // the first error counts
+			_ = n.storage.Close() // report the first error
 		}
 		return nil, err
 	}
-	n.working.Add(2)
-	go n.persist()
+	n.workers.Add(2)
+	go n.runStorage()
 	go n.run()
-	if err := n.lead(); err != nil {
-		_ = n.Close() // the first error counts
+	if err := n.campaign(); err != nil {
+		_ = n.Close() // report the first error
 		return nil, err
 	}
 	return n, nil
@@ -100,22 +107,22 @@ func (n *Node) open() (err error) {
 	if err != nil {
 		return err
 	}
-	r, opening, err := replica.Open(n.replicaConfig(), replica.DiskContents{Log: log.Segments, Snapshot: snapshots(n.storage)})
+	r, report, err := replica.Open(n.replicaConfig(), replica.DiskContents{Log: log.Segments, Snapshot: snapshotOpener(n.storage)})
 	if err != nil {
-		return damaged(n.config.Dir, log, err)
+		return asDamagedError(n.config.Dir, log, err)
 	}
-	if err := findDamage(n.config.Dir, log, opening); err != nil {
+	if err := findDamage(n.config.Dir, log, report); err != nil {
 		return err
 	}
-	if opening.Torn {
-		if err := n.storage.Truncate(opening.End); err != nil {
+	if report.Torn {
+		if err := n.storage.Truncate(report.End); err != nil {
 			return err
 		}
 	}
 	for _, segment := range log.Segments {
-		n.logged += int64(len(segment))
+		n.logBytes += int64(len(segment))
 	}
-	n.saved = int64(r.Node().Snapshot().Size) //nolint:gosec // no file is that large
+	n.snapshotSize = int64(r.Node().Snapshot().Size) //nolint:gosec // no file is that large
 	n.replica = r
 	return nil
 }
@@ -125,7 +132,7 @@ func (n *Node) openStorage() (storage, error) {
 	case n.config.open != nil:
 		return n.config.open(n.config.Dir)
 	case n.config.Dir == "":
-		return forgetful{}, nil
+		return nopStorage{}, nil
 	}
 	dir, err := files.Open(n.config.Dir)
 	if err != nil {
@@ -135,21 +142,21 @@ func (n *Node) openStorage() (storage, error) {
 }
 
 func (n *Node) replicaConfig() replica.Config {
-	c := replica.DefaultConfig(member, member)
+	c := replica.DefaultConfig(memberID, memberID)
 	c.FirstStart = true    // findDamage notices a log that is missing
-	c.SnapshotEvery = 0    // the node asks for snapshots itself
-	c.Raft.KeepEntries = 0 // nobody else needs them
+	c.SnapshotEvery = 0    // the node triggers snapshots itself
+	c.Raft.KeepEntries = 0 // there are no followers that need them
 	c.Machine = machine.DefaultConfig(n.identity.Member)
 	c.Machine.Lease.MinTTL = lease.MinTTL(cmp.Or(n.config.ElectionTimeout, time.Second))
 	c.Machine.Quota, c.Machine.Limits = -1, unlimited // see Config.Limits
 	return c
 }
 
-// lead makes the only member lead at once, and waits until it has applied its log.
-func (n *Node) lead() error {
+// campaign elects the only member immediately, and waits until it has applied its log.
+func (n *Node) campaign() error {
 	n.submit(func() { n.step(replica.Campaign{}) })
 	select {
-	case <-n.leading:
+	case <-n.ready:
 		return nil
 	case <-n.stopped:
 		return n.err
@@ -170,10 +177,10 @@ func (n *Node) State(ctx context.Context) (*machine.Machine, error) {
 	}
 }
 
-// Identity returns the names under which clients know the node.
+// Identity returns the node's cluster and member IDs.
 func (n *Node) Identity() Identity { return n.identity }
 
-// Stopped is closed when the node stops, by Close or because of its disk.
+// Stopped returns a channel that is closed when the node stops, after Close or a disk error.
 func (n *Node) Stopped() <-chan struct{} { return n.stopped }
 
 // fail stops the node because of an error.
@@ -184,14 +191,14 @@ func (n *Node) fail(err error) {
 	})
 }
 
-// Close stops the node and releases its directory. What was acknowledged is on the disk already. It returns the first
-// error since the start.
+// Close stops the node and releases its directory. Acknowledged writes are already on disk. It returns the first
+// error since Open.
 func (n *Node) Close() error {
 	n.fail(nil)
-	n.working.Wait()
+	n.workers.Wait()
 	err := n.err
 	if err == nil {
-		err = n.noteSynced()
+		err = n.updateSyncMarker()
 	}
 	return cmp.Or(err, n.storage.Close())
 }

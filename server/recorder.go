@@ -16,46 +16,48 @@ import (
 	"github.com/castaway-kv/castaway/linearize/history"
 )
 
-// Recorder is a Backend that writes what clients ask and get to a file, which castaway check judges. The file survives a crash of the
-// process, and the next one goes on with it.
+// Recorder is a Backend that writes all requests and responses to a history file for castaway check. The file
+// survives a crash of the process, and is appended to after a restart.
 type Recorder struct {
 	Backend
-	// failed is told once why the file can't be written any more.
-	failed func(error)
+	// onError is called once if writing to the file fails.
+	onError func(error)
 
 	mu   sync.Mutex
 	file *os.File
 	out  *history.Writer
-	// Each request under way has a client's name of its own, because a client has one at a time. idle are names that were used before.
-	start string
-	names int
-	idle  []string
-	err   error
+	// A client in a history has one request in flight at a time, so concurrent requests get different client names.
+	// idleClients holds the names that can be reused.
+	clientPrefix string
+	numClients   int
+	idleClients  []string
+	err          error
 }
 
-// NewRecorder returns a recorder in front of a backend. A history begins with an empty store. So the file must be new if the store is, and
-// otherwise contain the history up to now.
-func NewRecorder(b Backend, name string, failed func(error)) (*Recorder, error) {
+// NewRecorder wraps a backend in a Recorder. A history starts with an empty store, so the file must be new if the
+// store is, and must otherwise contain the history so far.
+func NewRecorder(b Backend, name string, onError func(error)) (*Recorder, error) {
 	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, err
 	}
-	size, err := endOfLine(file)
+	size, err := truncatePartialLine(file)
 	switch isNew := b.Status().Revision <= 1; {
 	case err != nil:
 	case isNew && size > 0:
 		err = fmt.Errorf("%s contains the history of another store, and this one is empty: choose a new file", name)
 	case !isNew && size == 0:
-		err = fmt.Errorf("%s is empty, but the store is not: a history begins with an empty store, so choose an empty data directory", name)
+		err = fmt.Errorf("%s is empty, but the store is not: "+
+			"a history begins with an empty store, so choose an empty data directory", name)
 	}
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
-	return &Recorder{Backend: b, failed: failed, file: file, out: history.NewWriter(file), start: strconv.FormatInt(time.Now().UnixMilli(), 36)}, nil
+	return &Recorder{Backend: b, onError: onError, file: file, out: history.NewWriter(file), clientPrefix: strconv.FormatInt(time.Now().UnixMilli(), 36)}, nil
 }
 
-// endOfLine removes an incomplete last line, which a crash can leave, and moves to the end of the file.
-func endOfLine(file *os.File) (size int64, err error) {
+// truncatePartialLine removes an incomplete last line, which a crash can leave, and moves to the end of the file.
+func truncatePartialLine(file *os.File) (size int64, err error) {
 	const piece = 64 << 10
 	if size, err = file.Seek(0, io.SeekEnd); err != nil {
 		return 0, err
@@ -79,12 +81,12 @@ func endOfLine(file *os.File) (size int64, err error) {
 	return size, err
 }
 
-// Do carries out a request, and records it.
+// Do executes a request, and records it.
 func (r *Recorder) Do(ctx context.Context, request kv.Request) (kv.Response, error) {
 	if _, ok := request.(kv.AlarmRequest); ok {
-		return r.Backend.Do(ctx, request) // no answer depends on alarms but refusals
+		return r.Backend.Do(ctx, request) // alarms only cause refusals, which need no explanation
 	}
-	client := r.begin(request)
+	client := r.recordCall(request)
 	response, err := r.Backend.Do(ctx, request)
 	outcome := linearize.Answered
 	switch {
@@ -93,37 +95,37 @@ func (r *Recorder) Do(ctx context.Context, request kv.Request) (kv.Response, err
 	case err != nil:
 		outcome = linearize.Refused
 	}
-	r.end(client, response, outcome, err)
+	r.recordReturn(client, response, outcome, err)
 	return response, err
 }
 
-func (r *Recorder) begin(request kv.Request) (client string) {
+func (r *Recorder) recordCall(request kv.Request) (client string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if n := len(r.idle); n > 0 {
-		client, r.idle = r.idle[n-1], r.idle[:n-1]
+	if n := len(r.idleClients); n > 0 {
+		client, r.idleClients = r.idleClients[n-1], r.idleClients[:n-1]
 	} else {
-		r.names++
-		client = fmt.Sprint(r.start, "-", r.names)
+		r.numClients++
+		client = fmt.Sprint(r.clientPrefix, "-", r.numClients)
 	}
-	r.wrote(func() error { return r.out.Call(client, request) })
+	r.writeUnlessFailed(func() error { return r.out.Call(client, request) })
 	return client
 }
 
-func (r *Recorder) end(client string, response kv.Response, outcome linearize.Outcome, err error) {
+func (r *Recorder) recordReturn(client string, response kv.Response, outcome linearize.Outcome, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.wrote(func() error { return r.out.Return(client, response, outcome, err) })
-	r.idle = append(r.idle, client)
+	r.writeUnlessFailed(func() error { return r.out.Return(client, response, outcome, err) })
+	r.idleClients = append(r.idleClients, client)
 }
 
-// wrote writes something. After an error it writes nothing more: a history may end early, but not lack anything before its end.
-func (r *Recorder) wrote(write func() error) {
+// writeUnlessFailed calls write unless an earlier write has failed: a history may end early, but must have no gaps.
+func (r *Recorder) writeUnlessFailed(write func() error) {
 	if r.err != nil {
 		return
 	}
 	if r.err = write(); r.err != nil {
-		r.failed(r.err)
+		r.onError(r.err)
 	}
 }
 

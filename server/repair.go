@@ -16,16 +16,16 @@ import (
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
-// RepairPlan is what can be done about a damaged data directory. The directory stays locked until Close.
+// RepairPlan describes how a damaged data directory will be repaired. The directory stays locked until Close.
 type RepairPlan struct {
 	// Damage says what is wrong.
 	Damage *DamagedError
-	// Revision and Keys are what the store will have: it goes back to the last moment up to which nothing is missing.
+	// Revision and Keys describe the repaired store, which is rolled back to just before the first missing entry.
 	Revision kv.Revision
 	Keys     int64
 	// First and Last are the entries of the log that are known to be lost, 0 if none are.
 	First, Last raft.Index
-	// Backup is where the directory is copied to before.
+	// Backup is the path to which the directory is copied before the repair.
 	Backup string
 
 	dir *files.Dir
@@ -34,8 +34,8 @@ type RepairPlan struct {
 	writer wal.Writer
 }
 
-// PlanRepair finds out what can be saved of a data directory, and changes nothing yet. It returns nil if the directory is
-// not damaged, and the errors of Verify that no repair can help against.
+// PlanRepair determines what can be salvaged from a data directory, without modifying it. It returns nil if the
+// directory is not damaged, and any error of Verify that a repair can't fix.
 func PlanRepair(path string) (*RepairPlan, error) {
 	r := &RepairPlan{}
 	if _, err := Verify(path); err == nil || !errors.As(err, &r.Damage) {
@@ -46,10 +46,10 @@ func PlanRepair(path string) (*RepairPlan, error) {
 		return nil, err
 	}
 	if err = r.plan(path); err == nil {
-		r.Backup, err = freeName(path)
+		r.Backup, err = unusedBackupPath(path)
 	}
 	if err != nil {
-		_ = r.Close() // the first error counts
+		_ = r.Close() // report the first error
 		return nil, err
 	}
 	return r, nil
@@ -60,7 +60,7 @@ func (r *RepairPlan) plan(path string) error {
 	if err != nil && !errors.Is(err, syscall.EIO) {
 		return err
 	}
-	number, _ := readSynced(path) // if it can't be read, the log's own numbers have to do
+	number, _ := readSyncMarker(path) // if it is unreadable, rely on the record numbers in the log
 	if n := len(log.Files); n > 0 {
 		first, err := strconv.ParseUint(filepath.Base(log.Files[n-1]), 10, 64)
 		if err != nil {
@@ -68,17 +68,17 @@ func (r *RepairPlan) plan(path string) error {
 		}
 		number = max(number, first)
 	}
-	left, err := wal.ReadDamaged(log.Segments, number)
+	salvage, err := wal.ReadDamaged(log.Segments, number)
 	if err != nil {
 		return err
 	}
-	snapshots, err := wholeSnapshots(path)
+	snapshots, err := intactSnapshots(path)
 	if err != nil {
 		return err
 	}
-	r.writer = left.Writer
-	r.base = furthest(snapshots, left.Entries)
-	r.base.TermVote = left.TermVote
+	r.writer = salvage.Writer
+	r.base = longestPrefix(snapshots, salvage.Entries)
+	r.base.TermVote = salvage.TermVote
 	end := r.base.Snapshot.Last
 	if n := len(r.base.Entries); n > 0 {
 		end = r.base.Entries[n-1].Position()
@@ -86,8 +86,8 @@ func (r *RepairPlan) plan(path string) error {
 	if r.base.Term < end.Term {
 		r.base.TermVote = raft.TermVote{Term: end.Term}
 	}
-	if left.Last.Index > end.Index {
-		r.First, r.Last = end.Index+1, left.Last.Index
+	if salvage.Last.Index > end.Index {
+		r.First, r.Last = end.Index+1, salvage.Last.Index
 	}
 	var report Report
 	if err := report.replay(path, &wal.Recovery{Base: &r.base}); err != nil {
@@ -97,11 +97,12 @@ func (r *RepairPlan) plan(path string) error {
 	return nil
 }
 
-// furthest returns the snapshot, or none, from which the entries lead furthest without a gap, and these entries.
-func furthest(snapshots []raft.Snapshot, entries []raft.Entry) (best raft.Base) {
+// longestPrefix returns the snapshot (possibly none) and the consecutive entries after it that reach the highest
+// index.
+func longestPrefix(snapshots []raft.Snapshot, entries []raft.Entry) (best raft.Base) {
 	var end raft.Index
 	for _, s := range append([]raft.Snapshot{{}}, snapshots...) {
-		s.Members = raft.Configuration{Voters: []raft.ID{member}}
+		s.Members = raft.Configuration{Voters: []raft.ID{memberID}}
 		next, last := raft.Base{Snapshot: s}, s.Last.Index
 		for _, e := range entries {
 			if e.Index == last+1 {
@@ -116,8 +117,8 @@ func furthest(snapshots []raft.Snapshot, entries []raft.Entry) (best raft.Base) 
 	return best
 }
 
-// wholeSnapshots returns the undamaged snapshots of a directory.
-func wholeSnapshots(path string) (whole []raft.Snapshot, err error) {
+// intactSnapshots returns the undamaged snapshots of a directory.
+func intactSnapshots(path string) (intact []raft.Snapshot, err error) {
 	entries, err := os.ReadDir(filepath.Join(path, "snapshot"))
 	if err != nil {
 		return nil, err
@@ -133,14 +134,14 @@ func wholeSnapshots(path string) (whole []raft.Snapshot, err error) {
 		}
 		s.Size = uint64(len(data))
 		if replica.IsSnapshotIntact(&s, data) {
-			whole = append(whole, s)
+			intact = append(intact, s)
 		}
 	}
-	return whole, nil
+	return intact, nil
 }
 
-// freeName returns where a backup of a directory can go.
-func freeName(path string) (string, error) {
+// unusedBackupPath returns a path for the backup of a directory that does not exist yet.
+func unusedBackupPath(path string) (string, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return "", err
@@ -155,7 +156,7 @@ func freeName(path string) (string, error) {
 	}
 }
 
-// Apply copies the directory and repairs it. If that is interrupted, nothing more is lost, and it can be done again.
+// Apply backs up the directory and repairs it. An interrupted repair loses no further data, and can be repeated.
 func (r *RepairPlan) Apply() error {
 	if err := r.dir.Backup(r.Backup); err != nil {
 		return fmt.Errorf("server: can't make a copy before the repair, and nothing was changed: %w", err)
@@ -167,7 +168,7 @@ func (r *RepairPlan) Apply() error {
 	if err := r.dir.Sync(); err != nil {
 		return err
 	}
-	if err := writeSynced(r.dir, base.Number); err != nil {
+	if err := writeSyncMarker(r.dir, base.Number); err != nil {
 		return err
 	}
 	if _, err := readIdentity(r.Damage.Dir); err != nil {

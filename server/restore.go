@@ -21,8 +21,8 @@ import (
 // ErrNotEmpty: Restore never replaces data.
 var ErrNotEmpty = errors.New("the directory is not empty, and nothing was changed")
 
-// Restore makes a data directory with which a node starts from a state, under a new identity. For bump, see replica.Backup.
-// The directory must be empty or not exist. If Restore fails half-way, Open refuses the directory as damaged.
+// Restore creates a data directory that contains state, with a new identity. For bump, see replica.Backup. The
+// directory must be empty or not exist. If Restore fails midway, Open rejects the directory as damaged.
 func Restore(path string, state *machine.Machine, bump kv.Revision) error {
 	entries, err := os.ReadDir(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -47,10 +47,10 @@ func restore(to storage, state *machine.Machine, bump kv.Revision) error {
 	}
 	// This comes first, so that an unfinished directory can't pass for an empty store.
 	const records = 2
-	if err := writeSynced(to, records); err != nil {
+	if err := writeSyncMarker(to, records); err != nil {
 		return err
 	}
-	backup := replica.Backup{Last: raft.Position{Term: 1, Index: 1}, Members: raft.Configuration{Voters: []raft.ID{member}}, Bump: bump}
+	backup := replica.Backup{Last: raft.Position{Term: 1, Index: 1}, Members: raft.Configuration{Voters: []raft.ID{memberID}}, Bump: bump}
 	var base raft.Base
 	if err := to.SaveSnapshot(func(w io.Writer) (name string, err error) {
 		base, err = backup.Bootstrap(state, w)

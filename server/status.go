@@ -10,7 +10,7 @@ type Status struct {
 	Term raft.Term
 	// Leader is the ID of the leader that the member knows, 0 if it knows none.
 	Leader uint64
-	// Index of the last entry of the log, and Applied of the last that took effect.
+	// Index is the index of the last log entry, and Applied that of the last applied one.
 	Index, Applied raft.Index
 	Revision       kv.Revision
 	// Compacted is the oldest revision that can be read.
@@ -23,14 +23,14 @@ type Status struct {
 // Status returns the node's latest status.
 func (n *Node) Status() Status { return *n.status.Load() }
 
-// publish makes the present status visible to other goroutines, from the moment on at which the node can serve.
-func (n *Node) publish() {
+// publishStatus makes the current status visible to other goroutines, once the node is ready to serve.
+func (n *Node) publishStatus() {
 	core, state := n.replica.Node(), n.replica.Machine()
 	if n.status.Load() == nil {
 		if core.Role() != raft.Leader || n.replica.Applied() < core.Last().Index {
 			return
 		}
-		defer close(n.leading)
+		defer close(n.ready)
 	}
 	n.status.Store(&Status{
 		Term: core.Term(), Leader: n.identity.Member, Index: core.Last().Index, Applied: n.replica.Applied(),

@@ -31,20 +31,20 @@ type storage interface {
 
 var _ storage = (*files.Dir)(nil)
 
-// forgetful is the storage of a node that keeps nothing.
-type forgetful struct{}
+// nopStorage discards everything. It is used if there is no data directory.
+type nopStorage struct{}
 
-func (forgetful) Load() (files.Log, error)                { return files.Log{}, nil }
-func (forgetful) Truncate(wal.LogEnd) error               { return nil }
-func (forgetful) Append([]wal.Encoded) error              { return nil }
-func (forgetful) Sync() error                             { return nil }
-func (forgetful) Trim(uint64) error                       { return nil }
-func (forgetful) OpenSnapshot(string) (*os.File, error)   { return nil, os.ErrNotExist }
-func (forgetful) RemoveSnapshots(string, ...string) error { return nil }
-func (forgetful) WriteFile(string, []byte) error          { return nil }
-func (forgetful) Close() error                            { return nil }
+func (nopStorage) Load() (files.Log, error)                { return files.Log{}, nil }
+func (nopStorage) Truncate(wal.LogEnd) error               { return nil }
+func (nopStorage) Append([]wal.Encoded) error              { return nil }
+func (nopStorage) Sync() error                             { return nil }
+func (nopStorage) Trim(uint64) error                       { return nil }
+func (nopStorage) OpenSnapshot(string) (*os.File, error)   { return nil, os.ErrNotExist }
+func (nopStorage) RemoveSnapshots(string, ...string) error { return nil }
+func (nopStorage) WriteFile(string, []byte) error          { return nil }
+func (nopStorage) Close() error                            { return nil }
 
-func (forgetful) SaveSnapshot(save func(io.Writer) (string, error)) error {
+func (nopStorage) SaveSnapshot(save func(io.Writer) (string, error)) error {
 	_, err := save(io.Discard)
 	return err
 }
@@ -54,40 +54,40 @@ func snapshotName(s *raft.Snapshot) string {
 	return fmt.Sprintf("%016x-%016x-%016x", uint64(s.Last.Index), uint64(s.Last.Term), s.Checksum)
 }
 
-// snapshots opens the snapshots of a storage, for replica.Open.
-func snapshots(s storage) func(raft.Snapshot) (io.Reader, error) {
+// snapshotOpener opens the snapshots of a storage, for replica.Open.
+func snapshotOpener(s storage) func(raft.Snapshot) (io.Reader, error) {
 	return func(name raft.Snapshot) (io.Reader, error) {
 		file, err := s.OpenSnapshot(snapshotName(&name))
 		if err != nil {
 			return nil, err
 		}
-		return &closing{file}, nil
+		return &closeAtEOF{file}, nil
 	}
 }
 
-// closing is a file that is closed when it has been read to its end.
-type closing struct{ *os.File }
+// closeAtEOF is a file that is closed when it has been read to its end.
+type closeAtEOF struct{ *os.File }
 
-func (c *closing) Read(b []byte) (int, error) {
+func (c *closeAtEOF) Read(b []byte) (int, error) {
 	n, err := c.File.Read(b)
 	if errors.Is(err, io.EOF) {
-		_ = c.Close() // it was only read
+		_ = c.Close() // read-only
 	}
 	return n, err
 }
 
-// job is work for the goroutine that owns the storage: records to append and sync, or a number to trim to.
-type job struct {
+// storageJob is work for the goroutine that owns the storage: records to append and sync, or the record before which to trim the log.
+type storageJob struct {
 	records []wal.Encoded
 	trim    uint64
 	// keep are the snapshots that are still in use after a trim, the newest first.
 	keep []string
 }
 
-// persist does one job after the other and reports each sync to the replica. After an error all jobs fail.
-func (n *Node) persist() {
-	defer n.working.Done()
-	var note <-chan time.Time
+// runStorage performs the storage jobs in order and reports each sync to the replica. After an error all jobs fail.
+func (n *Node) runStorage() {
+	defer n.workers.Done()
+	var markerTimer <-chan time.Time
 	for {
 		select {
 		case j, more := <-n.jobs:
@@ -97,21 +97,21 @@ func (n *Node) persist() {
 			if err := n.perform(j); err != nil {
 				n.fail(err)
 			}
-			if note == nil {
-				note = time.After(cmp.Or(n.config.noteAfter, noteAfter))
+			if markerTimer == nil {
+				markerTimer = time.After(cmp.Or(n.config.syncMarkerDelay, syncMarkerDelay))
 			}
-		case <-note:
-			note = nil
-			if err := n.noteSynced(); err != nil {
+		case <-markerTimer:
+			markerTimer = nil
+			if err := n.updateSyncMarker(); err != nil {
 				n.fail(err)
 			}
 		}
 	}
 }
 
-func (n *Node) perform(j job) error {
+func (n *Node) perform(j storageJob) error {
 	if j.trim > 0 {
-		if n.config.NoSync { // what replaces the old records must be on the disk
+		if n.config.NoSync { // the Base that replaces the old records must be durable
 			if err := n.storage.Sync(); err != nil {
 				return err
 			}
@@ -133,7 +133,7 @@ func (n *Node) perform(j job) error {
 			n.config.OnSync(time.Since(began).Seconds())
 		}
 	}
-	n.written = j.records[len(j.records)-1].Number
+	n.lastSynced = j.records[len(j.records)-1].Number
 	n.submit(func() { n.step(replica.Synced{}) })
 	return nil
 }

@@ -17,20 +17,21 @@ import (
 	"github.com/castaway-kv/castaway/server/internal/files"
 )
 
-// Report says what a data directory holds.
+// Report summarizes the contents of a data directory.
 type Report struct {
-	// Entries after the snapshot, Bytes of the log, and the position of its Last entry.
+	// Entries counts the entries after the snapshot. Bytes is the size of the log, and Last the position of its last
+	// entry.
 	Entries  int
 	Bytes    int64
 	Last     raft.Position
 	Revision kv.Revision
 	Keys     int64
-	// Torn is how many bytes at the end of the log a crash has left behind: the next start removes them, and nothing that
-	// was acknowledged is among them.
+	// Torn is the size in bytes of the torn tail that a crash left. It contains no acknowledged data, and the next
+	// start removes it.
 	Torn int64
 }
 
-// Verify reads a data directory as a start would, and changes nothing. The error says what is wrong, and where.
+// Verify reads a data directory as Open would, without modifying it. The error describes the damage and its location.
 func Verify(dir string) (Report, error) {
 	var r Report
 	log, err := files.Read(dir)
@@ -45,7 +46,7 @@ func Verify(dir string) (Report, error) {
 	}
 	recovered, err := wal.Recover(log.Segments, wal.StandardRules())
 	if err != nil {
-		return r, damaged(dir, log, err)
+		return r, asDamagedError(dir, log, err)
 	}
 	if err := findDamage(dir, log, replica.OpenReport{
 		Records: recovered.Writer.Number(), Torn: recovered.Torn, End: recovered.End, Loss: recovered.Loss,
@@ -81,7 +82,7 @@ func (r *Report) replay(dir string, log *wal.Recovery) error {
 			return &DamagedError{dir, fmt.Sprintf("the snapshot %s, on which the log depends: %v", name, err)}
 		}
 	}
-	all := entries(log)
+	all := logEntries(log)
 	r.Entries = len(all)
 	for _, e := range all {
 		r.Last = e.Position()
@@ -92,14 +93,14 @@ func (r *Report) replay(dir string, log *wal.Recovery) error {
 		if err != nil {
 			return fmt.Errorf("server: the entry %v: %w", e.Position(), err)
 		}
-		_, _ = state.Apply(time.Duration(0), request) // it was refused then too
+		_, _ = state.Apply(time.Duration(0), request) // a request that fails now also failed originally
 	}
 	r.Revision, r.Keys = state.Store().Revision(), state.Store().Len()
 	return nil
 }
 
-// entries returns the entries of a log. The only member never truncates any.
-func entries(log *wal.Recovery) (all []raft.Entry) {
+// logEntries returns the entries of a log. The only member never truncates any.
+func logEntries(log *wal.Recovery) (all []raft.Entry) {
 	if log.Base != nil {
 		all = log.Base.Entries
 	}
@@ -116,7 +117,7 @@ func readState(dir, name string, s *raft.Snapshot, into *machine.Machine) error 
 	if err != nil {
 		return err
 	}
-	defer file.Close() //nolint:errcheck // it was only read
+	defer file.Close() //nolint:errcheck // read-only
 	data, err := io.ReadAll(file)
 	if err != nil {
 		return err

@@ -7,12 +7,11 @@ import (
 	"github.com/castaway-kv/castaway/replica"
 )
 
-// window is how many responses a stream holds for its reader. A slower reader lags: it then reads what it missed from
-// the history of the store, and costs no memory.
-const window = 16
+// watchBufferLen is how many responses a stream buffers. A slower reader lags, and later catches up from the store's
+// history at no cost in memory.
+const watchBufferLen = 16
 
-// nodeStream is a client's stream of watch responses. It can have many watchers. Its methods can be called from several
-// goroutines. Close it when the client is gone.
+// nodeStream implements WatchStream for a Node. It is safe for concurrent use.
 type nodeStream struct {
 	node      *Node
 	responses chan watch.Response
@@ -23,10 +22,10 @@ type nodeStream struct {
 
 // Watch opens a stream.
 func (n *Node) Watch(context.Context) WatchStream {
-	s := &nodeStream{node: n, responses: make(chan watch.Response, window)}
+	s := &nodeStream{node: n, responses: make(chan watch.Response, watchBufferLen)}
 	n.submit(func() {
-		n.opened++
-		s.number = n.opened
+		n.lastStream++
+		s.number = n.lastStream
 		n.streams[s.number] = s
 	})
 	return s
@@ -35,7 +34,7 @@ func (n *Node) Watch(context.Context) WatchStream {
 // Responses returns the stream's responses in order. The reader must call Next after each of them.
 func (s *nodeStream) Responses() <-chan watch.Response { return s.responses }
 
-// Err returns ErrStopped: only the end of the node ends a stream.
+// Err returns ErrStopped, because a stream only ends when the node stops.
 func (*nodeStream) Err() error { return ErrStopped }
 
 // Next makes room for one more response.
@@ -48,8 +47,8 @@ func (s *nodeStream) Create(r watch.CreateRequest) {
 	s.node.submit(func() {
 		s.node.step(replica.WatchCreate{Stream: s.number, Create: r})
 		if !s.open {
-			s.open = true // only now the replica knows it
-			s.node.step(replica.WatchCredit{Stream: s.number, N: window})
+			s.open = true // the replica has just created the stream
+			s.node.step(replica.WatchCredit{Stream: s.number, N: watchBufferLen})
 		}
 	})
 }
@@ -59,12 +58,12 @@ func (s *nodeStream) Cancel(id watch.ID) {
 	s.submit(func() replica.Input { return replica.WatchCancel{Stream: s.number, ID: id} })
 }
 
-// RequestProgress asks for a notification that all events so far have been sent. There is none while a watcher lags.
+// RequestProgress requests a notification that all events so far have been sent. There is none while a watcher lags.
 func (s *nodeStream) RequestProgress() {
 	s.submit(func() replica.Input { return replica.WatchProgress{Stream: s.number} })
 }
 
-// Tick sends a progress notification to each watcher that asked for them and has had no events since the last one.
+// Tick sends a progress notification to each watcher that requested them and has had no events since the last one.
 func (s *nodeStream) Tick() {
 	s.submit(func() replica.Input { return replica.WatchTick{Stream: s.number} })
 }
@@ -77,7 +76,8 @@ func (s *nodeStream) Close() {
 	})
 }
 
-// submit passes an input to the replica. It is made there, because only then the stream has its number.
+// submit passes an input to the replica. The input is built on the replica's goroutine, which assigns the stream's
+// number.
 func (s *nodeStream) submit(in func() replica.Input) {
 	s.node.submit(func() { s.node.step(in()) })
 }

@@ -21,11 +21,11 @@ import (
 // BlockSize is the size of a full block's contents in bytes.
 const BlockSize = 64 * 1024
 
-// ErrDamaged: the bytes were not written by a Writer, or are in the wrong order, or have no
-// meaning. Errors that wrap it name the block and the byte.
+// ErrDamaged means that a stream is corrupt, truncated or invalid. Errors that wrap it name the block and the byte
+// offset.
 var ErrDamaged = errors.New("damaged")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// headSize is the size of the header of a block.
-const headSize = 8
+// headerSize is the size of the header of a block.
+const headerSize = 8

@@ -85,7 +85,7 @@ func TestDamageIsFound(t *testing.T) {
 		refuse("a flipped bit", damaged)
 		refuse("a cut", whole[:i])
 	}
-	start, size := len(kind)+2, headSize+BlockSize
+	start, size := len(kind)+2, headerSize+BlockSize
 	first, second := whole[start:start+size], whole[start+size:start+2*size]
 	refuse("swapped", bytes.Join([][]byte{whole[:start], second, first, whole[start+2*size:]}, nil))
 	refuse("doubled", bytes.Join([][]byte{whole[:start+size], whole[start:]}, nil))

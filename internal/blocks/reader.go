@@ -16,14 +16,14 @@ type Reader struct {
 	kind string
 	// block is the unread part of the current block.
 	block []byte
-	// full is the buffer for a block; last is the size of the current one.
-	full []byte
-	last uint32
-	crc  uint32
-	// number of the current block, from 1, and offset of its end in the stream.
-	number, offset int64
-	ended          bool
-	err            error
+	// buffer holds the current block, and blockLen is its length.
+	buffer   []byte
+	blockLen uint32
+	crc      uint32
+	// blockNumber counts the blocks from 1. offset is where the current one ends in the stream.
+	blockNumber, offset int64
+	ended               bool
+	err                 error
 }
 
 // NewReader returns a reader for a stream of a certain kind and version.
@@ -33,7 +33,7 @@ func NewReader(in io.Reader, kind string, version byte) *Reader {
 	switch got := r.read(magic); {
 	case r.err != nil:
 	case string(magic[:len(kind)+1]) != kind+"\n":
-		r.Fail("begins with %q: this is no %s", magic[:len(kind)+1], kind)
+		r.Fail("begins with %q: this is not a %s", magic[:len(kind)+1], kind)
 	case magic[got-1] != version:
 		r.Fail("version %d of the format, want %d: read it with the program that wrote it", magic[got-1], version)
 	}
@@ -44,11 +44,11 @@ func NewReader(in io.Reader, kind string, version byte) *Reader {
 // Err returns the first error, or nil.
 func (r *Reader) Err() error { return r.err }
 
-// Fail stops the reader with an error that wraps ErrDamaged and names the place.
+// Fail stops the reader with an error that wraps ErrDamaged and names the current offset.
 func (r *Reader) Fail(format string, args ...any) {
 	if r.err == nil {
 		why := fmt.Sprintf(format, args...)
-		r.err = fmt.Errorf("%s is %w: block %d, byte %d: %s", r.kind, ErrDamaged, r.number, r.offset-int64(len(r.block)), why)
+		r.err = fmt.Errorf("%s is %w: block %d, byte %d: %s", r.kind, ErrDamaged, r.blockNumber, r.offset-int64(len(r.block)), why)
 	}
 }
 
@@ -62,16 +62,16 @@ func (r *Reader) Uvarint(limit uint64) uint64 {
 		buffer[i] = r.block[0]
 		r.block = r.block[1:]
 		if buffer[i] < 0x80 {
-			return r.shortest(buffer[:i+1], limit)
+			return r.decodeCanonical(buffer[:i+1], limit)
 		}
 	}
 	r.Fail("an integer of more than 64 bits")
 	return 0
 }
 
-// shortest decodes an integer and checks that it has the shortest encoding and is at most
+// decodeCanonical decodes an integer and checks that it has the shortest encoding and is at most
 // limit.
-func (r *Reader) shortest(b []byte, limit uint64) uint64 {
+func (r *Reader) decodeCanonical(b []byte, limit uint64) uint64 {
 	n, size := binary.Uvarint(b)
 	switch {
 	case size <= 0:
@@ -116,7 +116,7 @@ func (r *Reader) Close() error {
 	if r.err == nil && len(r.block) > 0 {
 		r.Fail("%d bytes more than expected", len(r.block))
 	}
-	if r.err == nil && r.next() {
+	if r.err == nil && r.nextBlock() {
 		r.Fail("%d bytes more than expected", len(r.block))
 	}
 	return r.err
@@ -127,45 +127,45 @@ func (r *Reader) fill() bool {
 	if r.err != nil {
 		return false
 	}
-	if len(r.block) == 0 && !r.next() {
+	if len(r.block) == 0 && !r.nextBlock() {
 		r.Fail("ends too early")
 	}
 	return r.err == nil
 }
 
-// next reads and checks the next block. It returns false at the end mark and after an
+// nextBlock reads and checks the next block. It returns false at the end mark and after an
 // error.
-func (r *Reader) next() bool {
+func (r *Reader) nextBlock() bool {
 	if r.err != nil || r.ended {
 		return false
 	}
-	r.number++
-	var head [headSize]byte
+	r.blockNumber++
+	var head [headerSize]byte
 	r.read(head[:])
 	length := binary.LittleEndian.Uint32(head[:])
 	switch {
 	case r.err != nil:
 	case length > BlockSize:
 		r.Fail("a block of %d bytes, expected at most %d", length, BlockSize)
-	case length > 0 && r.full != nil && r.last < BlockSize:
-		r.Fail("a block after one of %d bytes, which is not full", r.last)
+	case length > 0 && r.buffer != nil && r.blockLen < BlockSize:
+		r.Fail("a block after one of %d bytes, which is not full", r.blockLen)
 	}
 	if r.err != nil {
 		return false
 	}
-	if uint32(len(r.full)) < length {
-		r.full = make([]byte, length)
+	if uint32(len(r.buffer)) < length {
+		r.buffer = make([]byte, length)
 	}
-	r.read(r.full[:length])
+	r.read(r.buffer[:length])
 	r.crc = crc32.Update(r.crc, castagnoli, head[:4])
-	r.crc = crc32.Update(r.crc, castagnoli, r.full[:length])
+	r.crc = crc32.Update(r.crc, castagnoli, r.buffer[:length])
 	if want := binary.LittleEndian.Uint32(head[4:]); r.err == nil && want != r.crc {
-		r.Fail("the checksum is %08x, the bytes before make %08x", want, r.crc)
+		r.Fail("the checksum is %08x, but the data hashes to %08x", want, r.crc)
 	}
 	if r.err != nil {
 		return false
 	}
-	r.block, r.last, r.ended = r.full[:length], length, length == 0
+	r.block, r.blockLen, r.ended = r.buffer[:length], length, length == 0
 	return !r.ended
 }
 
@@ -181,7 +181,7 @@ func (r *Reader) read(b []byte) int {
 		r.block = nil
 		r.Fail("the stream ends here")
 	case err != nil:
-		r.err = fmt.Errorf("%s: block %d, byte %d: %w", r.kind, r.number, r.offset, err)
+		r.err = fmt.Errorf("%s: block %d, byte %d: %w", r.kind, r.blockNumber, r.offset, err)
 	}
 	return n
 }

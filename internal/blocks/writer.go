@@ -16,21 +16,21 @@ type Writer struct {
 	err   error
 }
 
-// firstRoom is the initial capacity of a block, because most streams in a simulated run are
+// initialCapacity is the initial capacity of a block, because most streams in a simulated run are
 // short.
-const firstRoom = 512
+const initialCapacity = 512
 
 // NewWriter returns a writer for a stream of a certain kind, such as "castaway store", and
 // version.
 func NewWriter(out io.Writer, kind string, version byte) *Writer {
-	w := &Writer{out: out, block: make([]byte, headSize, firstRoom)}
+	w := &Writer{out: out, block: make([]byte, headerSize, initialCapacity)}
 	magic := append([]byte(kind), '\n', version)
 	w.crc = crc32.Checksum(magic, castagnoli)
 	_, w.err = out.Write(magic)
 	return w
 }
 
-// Uvarint writes an integer, small ones in few bytes.
+// Uvarint writes a variable-length integer.
 func (w *Writer) Uvarint(n uint64) {
 	var buffer [binary.MaxVarintLen64]byte
 	write(w, binary.AppendUvarint(buffer[:0], n))
@@ -44,7 +44,7 @@ func (w *Writer) Text(s string) {
 
 // Close writes the remaining data and the end mark. It does not close the stream.
 func (w *Writer) Close() error {
-	if len(w.block) > headSize {
+	if len(w.block) > headerSize {
 		w.flush()
 	}
 	w.flush()
@@ -53,9 +53,9 @@ func (w *Writer) Close() error {
 
 func write[T string | []byte](w *Writer, s T) {
 	for len(s) > 0 && w.err == nil {
-		n := min(len(s), headSize+BlockSize-len(w.block))
+		n := min(len(s), headerSize+BlockSize-len(w.block))
 		w.block, s = append(w.block, s[:n]...), s[n:]
-		if len(w.block) == headSize+BlockSize {
+		if len(w.block) == headerSize+BlockSize {
 			w.flush()
 		}
 	}
@@ -65,10 +65,10 @@ func (w *Writer) flush() {
 	if w.err != nil {
 		return
 	}
-	binary.LittleEndian.PutUint32(w.block, uint32(len(w.block)-headSize))
+	binary.LittleEndian.PutUint32(w.block, uint32(len(w.block)-headerSize))
 	w.crc = crc32.Update(w.crc, castagnoli, w.block[:4])
-	w.crc = crc32.Update(w.crc, castagnoli, w.block[headSize:])
+	w.crc = crc32.Update(w.crc, castagnoli, w.block[headerSize:])
 	binary.LittleEndian.PutUint32(w.block[4:], w.crc)
 	_, w.err = w.out.Write(w.block)
-	w.block = w.block[:headSize]
+	w.block = w.block[:headerSize]
 }

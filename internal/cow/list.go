@@ -1,9 +1,9 @@
 package cow
 
-// fanBits is how many bits of an index each level of a List decides.
+// Each level of a List consumes fanoutBits bits of an index.
 const (
-	fanBits = 5
-	fan     = 1 << fanBits
+	fanoutBits = 5
+	fanout     = 1 << fanoutBits
 )
 
 // List is a list of values that grows and may become long. It is a tree whose nodes have up
@@ -16,8 +16,7 @@ type List[T any] struct {
 	// height is the number of levels above the leaves.
 	height int
 	n      int
-	// owner identifies the list in the nodes that no clone shares. Only these can be
-	// changed.
+	// owner marks the nodes that no clone shares. Only those may be modified in place.
 	owner *listOwner
 	// tail is the last leaf, if the list owns it.
 	tail *listNode[T]
@@ -25,9 +24,9 @@ type List[T any] struct {
 
 type listNode[T any] struct {
 	owner *listOwner
-	// kids of an inner node, or values of a leaf.
-	kids   []*listNode[T]
-	values []T
+	// An inner node has children, a leaf has values.
+	children []*listNode[T]
+	values   []T
 }
 
 // listOwner is not empty, because pointers to different empty structs can be equal.
@@ -42,15 +41,15 @@ func (l *List[T]) At(i int) T {
 		panic("cow: index out of range")
 	}
 	n := l.root
-	for shift := l.height * fanBits; shift > 0; shift -= fanBits {
-		n = n.kids[i>>shift%fan]
+	for shift := l.height * fanoutBits; shift > 0; shift -= fanoutBits {
+		n = n.children[i>>shift%fanout]
 	}
-	return n.values[i%fan]
+	return n.values[i%fanout]
 }
 
 // Append adds a value at the end.
 func (l *List[T]) Append(x T) {
-	if l.tail == nil || len(l.tail.values) == fan {
+	if l.tail == nil || len(l.tail.values) == fanout {
 		l.grow()
 	}
 	l.tail.values = append(l.tail.values, x)
@@ -59,11 +58,11 @@ func (l *List[T]) Append(x T) {
 
 // grow makes tail a leaf that the list owns, with room for the next value.
 func (l *List[T]) grow() {
-	if l.root != nil && l.n == fan<<(l.height*fanBits) {
-		l.root = &listNode[T]{kids: []*listNode[T]{l.root}}
+	if l.root != nil && l.n == fanout<<(l.height*fanoutBits) {
+		l.root = &listNode[T]{children: []*listNode[T]{l.root}}
 		l.height++
 	}
-	l.tail = l.leaf(l.n)
+	l.tail = l.ownedLeaf(l.n)
 }
 
 // Set replaces value i, 0 ≤ i < Len.
@@ -71,7 +70,7 @@ func (l *List[T]) Set(i int, x T) {
 	if i < 0 || i >= l.n {
 		panic("cow: index out of range")
 	}
-	l.leaf(i).values[i%fan] = x
+	l.ownedLeaf(i).values[i%fanout] = x
 }
 
 // Truncate keeps the first n values.
@@ -85,42 +84,42 @@ func (l *List[T]) Truncate(n int) {
 		return
 	}
 	last := n - 1
-	leaf := l.leaf(last)
-	leaf.values = cut(leaf.values, last%fan+1)
+	leaf := l.ownedLeaf(last)
+	leaf.values = truncateSlice(leaf.values, last%fanout+1)
 	at := l.root
-	for shift := l.height * fanBits; shift > 0; shift -= fanBits {
-		at.kids = cut(at.kids, last>>shift%fan+1)
-		at = at.kids[len(at.kids)-1]
+	for shift := l.height * fanoutBits; shift > 0; shift -= fanoutBits {
+		at.children = truncateSlice(at.children, last>>shift%fanout+1)
+		at = at.children[len(at.children)-1]
 	}
 }
 
-// cut keeps the first n elements and clears the others.
-func cut[E any](list []E, n int) []E {
+// truncateSlice keeps the first n elements and clears the others.
+func truncateSlice[E any](list []E, n int) []E {
 	clear(list[n:])
 	return list[:n]
 }
 
-// leaf returns the leaf of value i, which may be the next one to be added. The list owns
+// ownedLeaf returns the leaf of value i, which may be the next one to be added. The list owns
 // the leaf and all nodes above it.
-func (l *List[T]) leaf(i int) *listNode[T] {
+func (l *List[T]) ownedLeaf(i int) *listNode[T] {
 	if l.owner == nil {
 		l.owner = &listOwner{}
 	}
 	at := &l.root
-	for shift := l.height * fanBits; ; shift -= fanBits {
+	for shift := l.height * fanoutBits; ; shift -= fanoutBits {
 		n := l.own(*at)
 		*at = n
 		if shift == 0 {
 			if n.values == nil {
-				n.values = make([]T, 0, min(fan, max(4, l.n)))
+				n.values = make([]T, 0, min(fanout, max(4, l.n)))
 			}
 			return n
 		}
-		k := i >> shift % fan
-		if k == len(n.kids) {
-			n.kids = append(n.kids, nil)
+		k := i >> shift % fanout
+		if k == len(n.children) {
+			n.children = append(n.children, nil)
 		}
-		at = &n.kids[k]
+		at = &n.children[k]
 	}
 }
 
@@ -133,10 +132,10 @@ func (l *List[T]) own(n *listNode[T]) *listNode[T] {
 		return n
 	}
 	c := &listNode[T]{owner: l.owner}
-	if n.kids != nil {
-		c.kids = append(make([]*listNode[T], 0, fan), n.kids...)
+	if n.children != nil {
+		c.children = append(make([]*listNode[T], 0, fanout), n.children...)
 	} else {
-		c.values = append(make([]T, 0, fan), n.values...)
+		c.values = append(make([]T, 0, fanout), n.values...)
 	}
 	return c
 }

@@ -29,14 +29,14 @@ type Vector[T any] struct {
 	// owned reports which chunks no clone shares. Only these can be changed. It is ignored
 	// while shared is set.
 	owned []bool
-	// shared means that a clone may use the same two lists, so they can't be changed.
+	// shared means that a clone may share the slices chunks and owned, so they must be copied before a write.
 	shared bool
 	// used is the number of slots of the last chunk that any of the vectors sharing it has
 	// filled. It matters only while the chunk is not owned. It is nil if unknown.
 	used *atomic.Int64
 	n    int
-	// skip is the number of discarded slots in the first chunk.
-	skip int
+	// discarded is the number of discarded slots in the first chunk.
+	discarded int
 }
 
 // Len returns the number of values.
@@ -44,13 +44,13 @@ func (v *Vector[T]) Len() int { return v.n }
 
 // At returns value i, 0 ≤ i < Len.
 func (v *Vector[T]) At(i int) T {
-	i += v.skip
+	i += v.discarded
 	return v.chunks[i/chunkSize][i%chunkSize]
 }
 
 // Append adds a value at the end.
 func (v *Vector[T]) Append(x T) {
-	k := v.room(1)
+	k := v.reserve(1)
 	v.chunks[k] = append(v.chunks[k], x)
 	v.n++
 }
@@ -58,19 +58,19 @@ func (v *Vector[T]) Append(x T) {
 // Extend adds values at the end.
 func (v *Vector[T]) Extend(list []T) {
 	for len(list) > 0 {
-		n := min(len(list), chunkSize-(v.skip+v.n)%chunkSize)
-		k := v.room(n)
+		n := min(len(list), chunkSize-(v.discarded+v.n)%chunkSize)
+		k := v.reserve(n)
 		v.chunks[k] = append(v.chunks[k], list[:n]...)
 		v.n += n
 		list = list[n:]
 	}
 }
 
-// room makes sure that the last chunk has free slots, n of them if possible, and returns
+// reserve makes sure that the last chunk has free slots, n of them if possible, and returns
 // its index.
-func (v *Vector[T]) room(n int) int {
+func (v *Vector[T]) reserve(n int) int {
 	v.detach()
-	k := (v.skip + v.n) / chunkSize
+	k := (v.discarded + v.n) / chunkSize
 	if k == len(v.chunks) {
 		v.chunks = append(v.chunks, make([]T, 0, chunkSize))
 		v.owned = append(v.owned, true)
@@ -86,7 +86,7 @@ func (v *Vector[T]) room(n int) int {
 
 // Set replaces value i, 0 ≤ i < Len.
 func (v *Vector[T]) Set(i int, x T) {
-	i += v.skip
+	i += v.discarded
 	v.detach()
 	v.own(i / chunkSize)
 	v.chunks[i/chunkSize][i%chunkSize] = x
@@ -99,7 +99,7 @@ func (v *Vector[T]) Truncate(n int) {
 	}
 	v.detach()
 	v.n, v.used = n, nil
-	end := v.skip + n
+	end := v.discarded + n
 	k := (end + chunkSize - 1) / chunkSize
 	clear(v.chunks[k:])
 	v.chunks, v.owned = v.chunks[:k], v.owned[:k]
@@ -115,17 +115,17 @@ func (v *Vector[T]) Discard(n int) {
 	n = min(n, v.n)
 	v.detach()
 	v.n -= n
-	v.skip += n
-	k := v.skip / chunkSize
+	v.discarded += n
+	k := v.discarded / chunkSize
 	v.chunks, v.owned = slices.Delete(v.chunks, 0, k), slices.Delete(v.owned, 0, k)
-	v.skip %= chunkSize
+	v.discarded %= chunkSize
 }
 
 // Slice returns the values from i to j without copying them. It stops earlier at the end of
 // i's chunk; call it again for the rest.
 func (v *Vector[T]) Slice(i, j int) []T {
-	chunk := v.chunks[(v.skip+i)/chunkSize]
-	from := (v.skip + i) % chunkSize
+	chunk := v.chunks[(v.discarded+i)/chunkSize]
+	from := (v.discarded + i) % chunkSize
 	to := min(from+j-i, len(chunk))
 	return chunk[from:to:to]
 }

@@ -1,4 +1,4 @@
-// Package minimize makes lists shorter that still show a failure.
+// Package minimize shrinks a list while preserving a failure (delta debugging).
 package minimize
 
 import "slices"

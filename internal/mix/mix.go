@@ -4,10 +4,10 @@
 // which has no 128-bit multiplication.
 package mix
 
-// golden is 2^64 divided by the golden ratio, splitmix64's increment.
-const golden = 0x9e3779b97f4a7c15
+// goldenGamma is 2^64 divided by the golden ratio, splitmix64's increment.
+const goldenGamma = 0x9e3779b97f4a7c15
 
-// Bits mixes the bits of x. Different numbers have different results.
+// Bits mixes the bits of x. It is a bijection.
 func Bits(x uint64) uint64 {
 	x ^= x >> 30
 	x *= 0xbf58476d1ce4e5b9
@@ -20,16 +20,16 @@ func Bits(x uint64) uint64 {
 type Hash uint64
 
 // Word adds one word.
-func (h *Hash) Word(x uint64) { *h = Hash(Bits(uint64(*h) + golden ^ Bits(x+golden))) }
+func (h *Hash) Word(x uint64) { *h = Hash(Bits(uint64(*h) + goldenGamma ^ Bits(x+goldenGamma))) }
 
 // String adds a string and its length.
 func (h *Hash) String(s string) { h.Bytes([]byte(s)) } // copies nothing
 
-// Bytes adds the same as String.
+// Bytes adds a byte slice and its length. It is equivalent to String.
 func (h *Hash) Bytes(b []byte) {
 	h.Word(uint64(len(b)))
 	for len(b) >= 8 {
-		h.Word(word(b))
+		h.Word(littleEndian64(b))
 		b = b[8:]
 	}
 	if len(b) > 0 {
@@ -44,8 +44,8 @@ func (h *Hash) Bytes(b []byte) {
 // Sum returns the hash so far.
 func (h *Hash) Sum() uint64 { return uint64(*h) }
 
-// word reads eight bytes, lowest first.
-func word(b []byte) uint64 {
+// littleEndian64 decodes the first eight bytes of b.
+func littleEndian64(b []byte) uint64 {
 	return uint64(b[0]) | uint64(b[1])<<8 | uint64(b[2])<<16 | uint64(b[3])<<24 |
 		uint64(b[4])<<32 | uint64(b[5])<<40 | uint64(b[6])<<48 | uint64(b[7])<<56
 }

@@ -10,7 +10,7 @@ import (
 func TestBitsIsSplitmix(t *testing.T) {
 	want := []uint64{0xe220a8397b1dcdaf, 0x6e789e6aa1b965f4, 0x06c45d188009454f}
 	for i, w := range want {
-		if got := Bits(uint64(i+1) * golden); got != w {
+		if got := Bits(uint64(i+1) * goldenGamma); got != w {
 			t.Errorf("word %d: got %#x, want %#x", i, got, w)
 		}
 	}

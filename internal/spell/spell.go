@@ -1,8 +1,8 @@
-// Package spell compares words, for errors that ask "did you mean".
+// Package spell computes edit distances, for "did you mean" suggestions.
 package spell
 
 // Distance returns the number of letters to insert, delete, replace or swap with a
-// neighbour to turn a into b (optimal string alignment).
+// neighbor to turn a into b (optimal string alignment).
 func Distance(a, b string) int {
 	previous, above := make([]int, len(b)+1), make([]int, len(b)+1)
 	for j := range above {

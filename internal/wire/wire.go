@@ -1,6 +1,5 @@
-// Package wire reads the integers and strings of which logs and messages consist. The
-// bytes may be damaged or hostile: a read never panics, and never allocates more than
-// there are bytes.
+// Package wire decodes the integers and strings in logs and messages. The input may be corrupt or hostile: a read
+// never panics, and never allocates more than the size of the input.
 package wire
 
 import (
@@ -15,24 +14,24 @@ type Reader struct {
 	offset int
 	// source is data as a string, or empty; see NewStringReader.
 	source string
-	// malformed is what all errors wrap.
+	// malformed is the sentinel that all errors wrap.
 	malformed error
 	err       error
 }
 
-// NewReader returns a Reader for data. Its errors wrap malformed and name the place.
+// NewReader returns a Reader for data. Its errors wrap malformed and name the offset.
 func NewReader(data []byte, malformed error) Reader {
 	return Reader{data: data, malformed: malformed}
 }
 
-// NewStringReader is NewReader for a string. A long text that makes up most of it shares its
-// memory. Others are copied, so that they don't keep all of it alive.
+// NewStringReader is like NewReader, but reads a string. A long value that makes up most of data shares its memory.
+// Other values are copied, so that they don't keep all of data alive.
 func NewStringReader(data string, malformed error) Reader {
 	return Reader{data: []byte(data), source: data, malformed: malformed}
 }
 
-// longText is the length from which sharing pays.
-const longText = 512
+// minSharedLen is the length of the shortest string that is shared rather than copied.
+const minSharedLen = 512
 
 // Err returns the first error.
 func (r *Reader) Err() error { return r.err }
@@ -40,7 +39,7 @@ func (r *Reader) Err() error { return r.err }
 // Remaining returns the number of bytes that were not read yet.
 func (r *Reader) Remaining() int { return len(r.data) - r.offset }
 
-// Fail records an error at the current place, unless there is one already.
+// Fail records an error at the current offset, unless there is one already.
 func (r *Reader) Fail(format string, args ...any) {
 	if r.err == nil {
 		r.err = fmt.Errorf("%w: byte %d of %d: %s", r.malformed, r.offset, len(r.data), fmt.Sprintf(format, args...))
@@ -79,13 +78,13 @@ func (r *Reader) Text(length uint64) string {
 	}
 	start := r.offset
 	r.offset += int(length)
-	if r.source != "" && int(length) >= max(longText, len(r.source)/4*3) {
+	if r.source != "" && int(length) >= max(minSharedLen, len(r.source)/4*3) {
 		return r.source[start:r.offset]
 	}
 	return string(r.data[start:r.offset])
 }
 
-// End returns the first error. Bytes that were not read are one.
+// End returns the first error. Unread bytes count as an error.
 func (r *Reader) End() error {
 	if r.Remaining() > 0 {
 		r.Fail("%d bytes after its end", r.Remaining())

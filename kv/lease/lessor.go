@@ -34,28 +34,31 @@ type Lessor struct {
 
 	// primary reports whether this member's clock decides when leases expire.
 	primary bool
-	// timers has an entry for every lease on a primary, and queue has the same entries
-	// ordered by due time (invariant 3). On other members both are empty.
+	// On a primary, timers has an entry for every lease, and queue has the same entries ordered by fireAt (invariant
+	// 3). On other members both are empty.
 	timers cow.Map[kv.LeaseID, timer]
-	queue  cow.Map[appointment, struct{}]
+	queue  cow.Map[queueItem, struct{}]
 }
 
+// attachment records that a key is attached to a lease.
 type attachment struct {
 	lease kv.LeaseID
 	key   string
 }
 
+// timer tracks the expiry of one lease on the primary.
 type timer struct {
 	// deadline is when the lease expires.
 	deadline time.Duration
-	// due is when Expired returns the lease: at its deadline, and again after retryInterval
+	// fireAt is when Expired returns the lease: at its deadline, and again after retryInterval
 	// if its revocation was lost.
-	due time.Duration
+	fireAt time.Duration
 }
 
-type appointment struct {
-	due   time.Duration
-	lease kv.LeaseID
+// queueItem is a lease in the expiry queue.
+type queueItem struct {
+	fireAt time.Duration
+	lease  kv.LeaseID
 }
 
 // New returns a lessor without leases that is not primary.
@@ -76,9 +79,9 @@ func newTimers() cow.Map[kv.LeaseID, timer] {
 	return cow.NewMap[kv.LeaseID, timer](cmp.Less[kv.LeaseID])
 }
 
-func newQueue() cow.Map[appointment, struct{}] {
-	return cow.NewMap[appointment, struct{}](func(a, b appointment) bool {
-		return a.due < b.due || a.due == b.due && a.lease < b.lease
+func newQueue() cow.Map[queueItem, struct{}] {
+	return cow.NewMap[queueItem, struct{}](func(a, b queueItem) bool {
+		return a.fireAt < b.fireAt || a.fireAt == b.fireAt && a.lease < b.lease
 	})
 }
 

@@ -15,7 +15,7 @@ func granted(t *testing.T, l *Lessor, now time.Duration, id kv.LeaseID, ttl kv.T
 	}
 }
 
-// etcd's values: election time-outs of 1 s and 5 s.
+// etcd's values: election timeouts of 1 s and 5 s.
 func TestMinTTL(t *testing.T) {
 	for timeout, want := range map[time.Duration]kv.TTL{time.Second: 2, 5 * time.Second: 8, time.Second / 5: 1, 2 * time.Second: 3} {
 		if got := MinTTL(timeout); got != want {
@@ -76,12 +76,12 @@ func TestPromoteSpreads(t *testing.T) {
 	perSecond := map[time.Duration]int{}
 	for id, x := range l.timers.All() {
 		perSecond[x.deadline/time.Second]++
-		if ttl := l.TTL(id); x.deadline < promoted(now, time.Second, ttl) {
+		if ttl := l.TTL(id); x.deadline < promotionDeadline(now, time.Second, ttl) {
 			t.Fatalf("lease %v of %d s runs out %d ns after its promotion", id, ttl, x.deadline-now)
 		}
 	}
 	for second, n := range perSecond {
-		if n > maxPerSecond {
+		if n > maxExpiriesPerSecond {
 			t.Errorf("%d leases run out in second %d", n, second)
 		}
 	}

@@ -22,8 +22,8 @@ type model struct {
 }
 
 type modelLease struct {
-	ttl           kv.TTL
-	deadline, due time.Duration
+	ttl              kv.TTL
+	deadline, fireAt time.Duration
 }
 
 const (
@@ -56,7 +56,7 @@ func (m *model) grant(now time.Duration, id kv.LeaseID, ttl kv.TTL) (kv.TTL, err
 
 func (x *modelLease) renew(now time.Duration) {
 	x.deadline = now + time.Duration(x.ttl)*time.Second
-	x.due = x.deadline
+	x.fireAt = x.deadline
 }
 
 func (m *model) revoke(id kv.LeaseID) (keys []string, err error) {
@@ -117,10 +117,10 @@ func (m *model) expired(now time.Duration) (ids []kv.LeaseID) {
 	if !m.primary {
 		return nil
 	}
-	ids = slices.DeleteFunc(slices.Sorted(maps.Keys(m.leases)), func(id kv.LeaseID) bool { return now < m.leases[id].due })
-	slices.SortStableFunc(ids, func(a, b kv.LeaseID) int { return cmp.Compare(m.leases[a].due, m.leases[b].due) })
+	ids = slices.DeleteFunc(slices.Sorted(maps.Keys(m.leases)), func(id kv.LeaseID) bool { return now < m.leases[id].fireAt })
+	slices.SortStableFunc(ids, func(a, b kv.LeaseID) int { return cmp.Compare(m.leases[a].fireAt, m.leases[b].fireAt) })
 	for _, id := range ids {
-		m.leases[id].due = now + retryInterval
+		m.leases[id].fireAt = now + retryInterval
 	}
 	return ids
 }
@@ -129,7 +129,7 @@ func (m *model) wake() time.Duration {
 	wake := Never
 	for _, x := range m.leases {
 		if m.primary {
-			wake = min(wake, x.due)
+			wake = min(wake, x.fireAt)
 		}
 	}
 	return wake
@@ -248,7 +248,7 @@ func (l *Lessor) checkInvariants(t *rapid.T) {
 		t.Fatalf("invariant 3: primary %v, %d leases, %d timers, %d queued", l.primary, l.leases.Len(), l.timers.Len(), l.queue.Len())
 	}
 	for id, x := range l.timers.All() {
-		if _, ok := l.queue.Get(appointment{x.due, id}); !ok || !l.Granted(id) {
+		if _, ok := l.queue.Get(queueItem{x.fireAt, id}); !ok || !l.Granted(id) {
 			t.Fatalf("invariant 3: lease %v has a timer but no place in the queue, or does not exist", id)
 		}
 	}

@@ -13,36 +13,36 @@ const (
 	// retryInterval is the time after which Expired returns an expired lease again, if its
 	// revocation has not been applied.
 	retryInterval = 3 * time.Second
-	// maxPerSecond limits how many leases expire in one second after a change of leader. It
-	// is three quarters of the 1,000 that etcd revokes in a second.
-	maxPerSecond = 750
+	// maxExpiriesPerSecond limits how many leases expire per second after a leader change. It is three quarters of
+	// etcd's revocation rate of 1,000 per second.
+	maxExpiriesPerSecond = 750
 )
 
 // Promote makes this member's clock decide when leases expire. Call it when the member has
 // become leader and has applied all earlier entries. Every lease has its full time to live
-// again, plus extend, which is the election time-out in etcd. If very many leases would
+// again, plus extend, which is the election timeout in etcd. If very many leases would
 // expire at once, some get a little more.
 func (l *Lessor) Promote(now, extend time.Duration) {
 	l.Demote()
 	l.primary = true
-	all := make([]appointment, 0, l.leases.Len())
+	all := make([]queueItem, 0, l.leases.Len())
 	for id, ttl := range l.leases.All() {
-		all = append(all, appointment{l.config.Rules.PromotionDeadline(now, extend, ttl), id})
+		all = append(all, queueItem{l.config.Rules.PromotionDeadline(now, extend, ttl), id})
 	}
-	sortByDue(all)
+	sortByFireTime(all)
 	for i := range all {
-		if i >= maxPerSecond {
-			all[i].due = max(all[i].due, after(all[i-maxPerSecond].due, time.Second))
+		if i >= maxExpiriesPerSecond {
+			all[i].fireAt = max(all[i].fireAt, saturatingAdd(all[i-maxExpiriesPerSecond].fireAt, time.Second))
 		}
-		l.schedule(all[i].lease, all[i].due)
+		l.schedule(all[i].lease, all[i].fireAt)
 	}
 }
 
-func sortByDue(all []appointment) {
-	slices.SortStableFunc(all, func(a, b appointment) int { return cmp.Compare(a.due, b.due) })
+func sortByFireTime(all []queueItem) {
+	slices.SortStableFunc(all, func(a, b queueItem) int { return cmp.Compare(a.fireAt, b.fireAt) })
 }
 
-// Demote stops this member from letting leases expire, until the next Promote.
+// Demote stops this member from expiring leases until the next Promote.
 func (l *Lessor) Demote() {
 	l.primary = false
 	l.timers, l.queue = newTimers(), newQueue()
@@ -60,25 +60,25 @@ func (l *Lessor) Deadline(id kv.LeaseID) (time.Duration, bool) {
 
 // schedule gives a lease a new deadline.
 func (l *Lessor) schedule(id kv.LeaseID, deadline time.Duration) {
-	l.set(id, timer{deadline: deadline, due: deadline})
+	l.setTimer(id, timer{deadline: deadline, fireAt: deadline})
 }
 
 // postpone changes when Expired returns the lease again, but not its deadline.
-func (l *Lessor) postpone(id kv.LeaseID, due time.Duration) {
+func (l *Lessor) postpone(id kv.LeaseID, fireAt time.Duration) {
 	t, _ := l.timers.Get(id)
-	l.set(id, timer{deadline: t.deadline, due: due})
+	l.setTimer(id, timer{deadline: t.deadline, fireAt: fireAt})
 }
 
-func (l *Lessor) set(id kv.LeaseID, t timer) {
+func (l *Lessor) setTimer(id kv.LeaseID, t timer) {
 	l.unschedule(id)
 	l.timers.Set(id, t)
-	l.queue.Set(appointment{t.due, id}, struct{}{})
+	l.queue.Set(queueItem{t.fireAt, id}, struct{}{})
 }
 
 func (l *Lessor) unschedule(id kv.LeaseID) {
 	if t, ok := l.timers.Get(id); ok {
 		l.timers.Delete(id)
-		l.queue.Delete(appointment{t.due, id})
+		l.queue.Delete(queueItem{t.fireAt, id})
 	}
 }
 
@@ -122,12 +122,12 @@ func (l *Lessor) timer(id kv.LeaseID) (timer, error) {
 // List returns the IDs of all leases in the order in which they expire. Leases that expire
 // at the same time, and all leases on a member that is not primary, are in ascending order.
 func (l *Lessor) List() []kv.LeaseID {
-	all := make([]appointment, 0, l.leases.Len())
+	all := make([]queueItem, 0, l.leases.Len())
 	for id := range l.leases.All() {
 		t, _ := l.timers.Get(id)
-		all = append(all, appointment{t.deadline, id})
+		all = append(all, queueItem{t.deadline, id})
 	}
-	sortByDue(all)
+	sortByFireTime(all)
 	ids := make([]kv.LeaseID, len(all))
 	for i, x := range all {
 		ids[i] = x.lease
@@ -135,17 +135,16 @@ func (l *Lessor) List() []kv.LeaseID {
 	return ids
 }
 
-// Expired iterates over the expired leases, the first one first. The leader must propose
-// their revocation. If a lease still exists after three seconds, it is returned again. The
-// caller can stop early: the remaining leases stay due.
+// Expired iterates over the expired leases, earliest first. The leader must propose their revocation. If a lease
+// still exists after three seconds, it is returned again. If the caller stops early, the next call returns the rest.
 func (l *Lessor) Expired(now time.Duration) iter.Seq[kv.LeaseID] {
 	return func(yield func(kv.LeaseID) bool) {
 		for range l.queue.Len() {
 			next, _, ok := l.queue.Min()
-			if !ok || !l.config.Rules.Expired(next.due, now) {
+			if !ok || !l.config.Rules.Expired(next.fireAt, now) {
 				return
 			}
-			l.postpone(next.lease, after(now, retryInterval))
+			l.postpone(next.lease, saturatingAdd(now, retryInterval))
 			if !yield(next.lease) {
 				return
 			}
@@ -159,5 +158,5 @@ func (l *Lessor) Wake() time.Duration {
 	if !ok {
 		return Never
 	}
-	return next.due
+	return next.fireAt
 }

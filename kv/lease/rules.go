@@ -25,11 +25,13 @@ func expired(deadline, now time.Duration) bool { return now >= deadline }
 
 func mayRenew(deadline, now time.Duration) bool { return now < deadline }
 
-func renewed(now time.Duration, ttl kv.TTL) time.Duration { return after(now, duration(ttl)) }
+func renewalDeadline(now time.Duration, ttl kv.TTL) time.Duration {
+	return saturatingAdd(now, ttlDuration(ttl))
+}
 
-func promoted(now, extend time.Duration, ttl kv.TTL) time.Duration {
-	return after(after(now, extend), duration(ttl))
+func promotionDeadline(now, extend time.Duration, ttl kv.TTL) time.Duration {
+	return saturatingAdd(saturatingAdd(now, extend), ttlDuration(ttl))
 }
 
 // StandardRules returns etcd's rules.
-func StandardRules() Rules { return Rules{expired, mayRenew, renewed, promoted} }
+func StandardRules() Rules { return Rules{expired, mayRenew, renewalDeadline, promotionDeadline} }

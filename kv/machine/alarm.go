@@ -26,18 +26,17 @@ func (m *Machine) Size() int64 { return m.store.Size() + leaseCost*int64(m.lease
 // Alarms returns the alarms that are raised, by member and kind.
 func (m *Machine) Alarms() []kv.MemberAlarm { return slices.Clone(m.alarms) }
 
-// admit returns an error if a request must not be tried. It does not raise the alarm
-// NoSpace; the leader does so with a separate request, see Due. etcd can apply a request
-// and answer nevertheless that there was no space, if the store fills up in the meantime.
-// Here, a refused request has never taken effect.
+// admit returns an error if the quota or an alarm forbids a request. It does not raise NoSpace; the leader proposes
+// that separately, see DueProposals. If the store fills up concurrently, etcd can apply a request and still return
+// ErrNoSpace. Here, a refused request has never taken effect.
 func (m *Machine) admit(now time.Duration, r kv.Request) error {
 	if !m.FitsQuota(r, cmp.Or(m.config.Quota, DefaultQuota)) {
-		if m.alarmDue == lease.Never && !m.raised(kv.NoSpace) {
-			m.alarmDue = now
+		if m.proposeAlarmAt == lease.Never && !m.isRaised(kv.NoSpace) {
+			m.proposeAlarmAt = now
 		}
 		return kv.ErrNoSpace
 	}
-	err := m.forbidden(r)
+	err := m.checkAlarms(r)
 	if err == nil {
 		return nil
 	}
@@ -47,22 +46,22 @@ func (m *Machine) admit(now time.Duration, r kv.Request) error {
 	return err
 }
 
-// forbidden returns an error if an alarm forbids a request.
-func (m *Machine) forbidden(r kv.Request) error {
+// checkAlarms returns an error if an alarm forbids a request.
+func (m *Machine) checkAlarms(r kv.Request) error {
 	if len(m.alarms) == 0 {
 		return nil
 	}
-	if m.raised(kv.Corrupt) && changes(r) {
+	if m.isRaised(kv.Corrupt) && isMutation(r) {
 		return kv.ErrCorrupt
 	}
-	if m.raised(kv.NoSpace) && kv.Grows(r) {
+	if m.isRaised(kv.NoSpace) && kv.Grows(r) {
 		return kv.ErrNoSpace
 	}
 	return nil
 }
 
-// changes reports whether a request can change keys or leases.
-func changes(r kv.Request) bool {
+// isMutation reports whether a request can change keys or leases.
+func isMutation(r kv.Request) bool {
 	switch r.(type) {
 	case kv.AlarmRequest, kv.LeaseKeepAliveRequest:
 		return false
@@ -71,45 +70,45 @@ func changes(r kv.Request) bool {
 	}
 }
 
-// FitsQuota reports whether a quota in bytes has room for a request. A quota less than 0 means no bound.
+// FitsQuota reports whether the store stays within quota bytes if r is applied. A negative quota means no limit.
 func (m *Machine) FitsQuota(r kv.Request, quota int64) bool {
 	if quota < 0 {
 		return true
 	}
-	need := cost(r)
+	need := quotaCost(r)
 	return need == 0 || m.Size()+need < quota
 }
 
-// cost returns an upper estimate of what a request adds to the store. 0 means nothing.
-func cost(r kv.Request) (bytes int64) {
+// quotaCost returns an upper estimate of the bytes that a request adds to the store.
+func quotaCost(r kv.Request) (bytes int64) {
 	switch r := r.(type) {
 	case kv.PutRequest:
 		return putCost + int64(len(r.Key)+len(r.Value))
 	case kv.LeaseGrantRequest:
 		return leaseCost
 	case kv.TxnRequest:
-		return max(costs(r.Success), costs(r.Failure))
+		return max(totalQuotaCost(r.Success), totalQuotaCost(r.Failure))
 	default:
 		return 0
 	}
 }
 
-func costs(ops []kv.Request) (bytes int64) {
+func totalQuotaCost(ops []kv.Request) (bytes int64) {
 	for _, op := range ops {
-		bytes += cost(op)
+		bytes += quotaCost(op)
 	}
 	return bytes
 }
 
-// raised reports whether any member has raised an alarm.
-func (m *Machine) raised(alarm kv.Alarm) bool {
+// isRaised reports whether any member has raised an alarm.
+func (m *Machine) isRaised(alarm kv.Alarm) bool {
 	return slices.ContainsFunc(m.alarms, func(a kv.MemberAlarm) bool { return a.Alarm == alarm })
 }
 
-// alarm lists, raises or disarms alarms. As in etcd, a list includes all members, but a
+// applyAlarm lists, raises or disarms alarms. As in etcd, a list includes all members, but a
 // disarm request only affects the alarm that it names. To disarm all, a client lists them
 // first.
-func (m *Machine) alarm(r kv.AlarmRequest) (kv.Response, error) {
+func (m *Machine) applyAlarm(r kv.AlarmRequest) (kv.Response, error) {
 	if err := kv.Validate(r); err != nil {
 		return nil, err
 	}
@@ -152,7 +151,7 @@ func (m *Machine) raise(r kv.AlarmRequest) []kv.MemberAlarm {
 		m.alarms = slices.Insert(slices.Clone(m.alarms), i, a)
 	}
 	if r.Alarm == kv.NoSpace {
-		m.alarmDue = lease.Never
+		m.proposeAlarmAt = lease.Never
 	}
 	return []kv.MemberAlarm{a}
 }

@@ -33,9 +33,9 @@ func (m *Machine) Apply(now time.Duration, r kv.Request) (kv.Response, error) {
 	case kv.LeaseListRequest:
 		return kv.LeaseListResponse{Header: m.header(), Leases: m.leases.List()}, nil
 	case kv.AlarmRequest:
-		return m.alarm(r)
+		return m.applyAlarm(r)
 	case kv.CommandRequest:
-		return m.command(r)
+		return m.applyCommand(r)
 	default:
 		if err := m.config.Limits.Validate(r); err != nil {
 			return nil, err
@@ -47,11 +47,11 @@ func (m *Machine) Apply(now time.Duration, r kv.Request) (kv.Response, error) {
 	}
 }
 
-// header returns the header of an answer after the request has been applied.
+// header returns a response header with the current revision.
 func (m *Machine) header() kv.Header { return kv.Header{Revision: m.store.Revision()} }
 
-// publish sends the events of the new revision to leases and watchers, if the store has
-// moved on from before.
+// publish passes the events of the newest revision to the lessor and the watchers, unless the store is still at
+// revision before.
 func (m *Machine) publish(before kv.Revision) {
 	if m.store.Revision() == before {
 		return

@@ -8,8 +8,7 @@ import (
 	"github.com/castaway-kv/castaway/kv/lease"
 )
 
-// retryInterval is the time after which Due returns the alarm again, if it has not been
-// raised.
+// retryInterval is how long the leader waits before it proposes the NoSpace alarm again.
 const retryInterval = 3 * time.Second
 
 // Promote makes this member the leader. Call it when all entries of earlier terms have been
@@ -19,15 +18,14 @@ func (m *Machine) Promote(now, extend time.Duration) { m.leases.Promote(now, ext
 // Demote ends this member's leadership.
 func (m *Machine) Demote() { m.leases.Demote() }
 
-// DueProposals iterates over the requests that the leader must propose for the machine: revocations
-// of expired leases, and the alarm if the store is full. They must only be valid in the
-// leader's own term, so that a deposed leader can't commit them. A request that has not
-// been applied after three seconds is returned again. The caller can stop early: the
-// remaining requests stay due. On other members, Due returns nothing.
+// DueProposals iterates over the requests that the leader must propose now: revocations of expired leases, and the
+// alarm if the store is full. They must only be valid in the leader's own term, so that a deposed leader can't commit
+// them. A request that has not been applied after three seconds is returned again. If the caller stops early, the
+// next call returns the rest. On other members the sequence is empty.
 func (m *Machine) DueProposals(now time.Duration) iter.Seq[kv.Request] {
 	return func(yield func(kv.Request) bool) {
-		if m.leases.Primary() && m.alarmDue <= now {
-			m.alarmDue = now + retryInterval
+		if m.leases.Primary() && m.proposeAlarmAt <= now {
+			m.proposeAlarmAt = now + retryInterval
 			if !yield(kv.AlarmRequest{Action: kv.RaiseAlarm, Member: m.config.Member, Alarm: kv.NoSpace}) {
 				return
 			}
@@ -40,10 +38,10 @@ func (m *Machine) DueProposals(now time.Duration) iter.Seq[kv.Request] {
 	}
 }
 
-// Wake returns the time at which Due may return something new, or lease.Never.
+// Wake returns the time at which DueProposals may return something new, or lease.Never.
 func (m *Machine) Wake() time.Duration {
 	if !m.leases.Primary() {
 		return lease.Never
 	}
-	return min(m.alarmDue, m.leases.Wake())
+	return min(m.proposeAlarmAt, m.leases.Wake())
 }

@@ -22,12 +22,12 @@ type Config struct {
 	Limits kv.Limits
 	Lease  lease.Config
 	Watch  watch.Config
-	// User is a state machine of your own in its initial state, or nil.
+	// User is the initial state of a user-defined state machine, or nil.
 	User StateMachine
 }
 
 // DefaultConfig returns the defaults of etcd: a quota of 2 GiB and leases of at least two
-// seconds, for an election time-out of one second.
+// seconds, for an election timeout of one second.
 func DefaultConfig(member uint64) Config {
 	return Config{
 		Member: member,
@@ -45,9 +45,9 @@ type Machine struct {
 	watches *watch.Hub
 	// alarms that are raised, by member and kind. The slice is immutable.
 	alarms []kv.MemberAlarm
-	// alarmDue is when to propose the alarm NoSpace. It is lease.Never if the store is not
+	// proposeAlarmAt is when to propose the alarm NoSpace. It is lease.Never if the store is not
 	// full or the alarm is already raised.
-	alarmDue time.Duration
+	proposeAlarmAt time.Duration
 	// user is the user's state machine, or nil.
 	user StateMachine
 }
@@ -55,7 +55,7 @@ type Machine struct {
 // New returns a machine with an empty store at revision 1, on a member that is not the
 // leader.
 func New(config Config) *Machine {
-	m := &Machine{config: config, store: mvcc.New(), leases: lease.New(config.Lease), alarmDue: lease.Never}
+	m := &Machine{config: config, store: mvcc.New(), leases: lease.New(config.Lease), proposeAlarmAt: lease.Never}
 	m.watches = watch.New(config.Watch, m.store)
 	if config.User != nil {
 		m.user = config.User.Clone()
@@ -63,17 +63,16 @@ func New(config Config) *Machine {
 	return m
 }
 
-// Store returns the store. Only read from it.
+// Store returns the store. The caller must not modify it.
 func (m *Machine) Store() *mvcc.Store { return m.store }
 
-// Leases returns the leases. Only read from them.
+// Leases returns the lessor. The caller must not modify it.
 func (m *Machine) Leases() *lease.Lessor { return m.leases }
 
-// Watches returns the watchers, which have their own requests. They receive the changes
-// that Apply makes.
+// Watches returns the watch hub, which is notified of every change that Apply makes.
 func (m *Machine) Watches() *watch.Hub { return m.watches }
 
-// User returns the user's own machine, nil if there is none. Only read from it.
+// User returns the user-defined state machine, or nil. The caller must not modify it.
 func (m *Machine) User() StateMachine { return m.user }
 
 // Clone returns an independent copy of the machine. The cost depends only on the number of

@@ -47,11 +47,10 @@ func (m *Machine) Save(w io.Writer) error {
 	return m.store.Save(w)
 }
 
-// Restore replaces the state by one that Save wrote, and reads not a byte more. The member
-// is not the leader afterwards. Watchers continue where they were. If the snapshot lacks
-// revisions that they need, they are canceled as after a compaction. If the snapshot is
-// damaged or incomplete, the error wraps mvcc.ErrDamaged. Other errors are those of r.
-// After an error, nothing has changed.
+// Restore replaces the state with one that Save wrote, without reading past its end. The machine is demoted. Watchers
+// keep their positions; if the snapshot lacks revisions that they need, they are canceled as after a compaction. If
+// the snapshot is damaged or incomplete, the error wraps mvcc.ErrDamaged. Other errors come from r. After an error,
+// nothing has changed.
 func (m *Machine) Restore(r io.Reader) error {
 	n := New(m.config)
 	if err := n.restoreLeases(r); err != nil {
@@ -61,15 +60,15 @@ func (m *Machine) Restore(r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	if err := n.attach(store); err != nil {
+	if err := n.attachStore(store); err != nil {
 		return fmt.Errorf("snapshot: %w: %w", mvcc.ErrDamaged, err)
 	}
 	m.Adopt(n)
 	return nil
 }
 
-// Assemble returns a machine with a store, which then belongs to it, and with leases. It
-// fails if a lease can't be granted, or if a key has a lease that is not among them.
+// Assemble builds a machine from leases and a store, of which it takes ownership. It fails if a lease can't be
+// granted, or if a key is attached to a lease that is not listed.
 func Assemble(config Config, store *mvcc.Store, leases iter.Seq2[kv.LeaseID, kv.TTL]) (*Machine, error) {
 	m := New(config)
 	for id, ttl := range leases {
@@ -77,20 +76,20 @@ func Assemble(config Config, store *mvcc.Store, leases iter.Seq2[kv.LeaseID, kv.
 			return nil, fmt.Errorf("the lease %v of %d seconds: %w", id, ttl, err)
 		}
 	}
-	if err := m.attach(store); err != nil {
+	if err := m.attachStore(store); err != nil {
 		return nil, err
 	}
 	return m, nil
 }
 
-// attach gives a new machine its store, and attaches the keys to their leases.
-func (m *Machine) attach(store *mvcc.Store) error {
+// attachStore gives a new machine its store, and attaches the keys to their leases.
+func (m *Machine) attachStore(store *mvcc.Store) error {
 	for pair := range store.All() {
 		if pair.Lease == 0 {
 			continue
 		}
 		if !m.leases.Granted(pair.Lease) {
-			return fmt.Errorf("the key %q has the lease %v, which is not there", pair.Key, pair.Lease)
+			return fmt.Errorf("the key %q has the lease %v, which does not exist", pair.Key, pair.Lease)
 		}
 		m.leases.Attach(pair.Key, pair.Lease)
 	}
@@ -102,7 +101,7 @@ func (m *Machine) attach(store *mvcc.Store) error {
 // Adopt replaces the state by that of another machine, as Restore does. The other machine
 // must not be used any more.
 func (m *Machine) Adopt(n *Machine) {
-	m.store, m.leases, m.alarms, m.alarmDue, m.user = n.store, n.leases, n.alarms, lease.Never, n.user
+	m.store, m.leases, m.alarms, m.proposeAlarmAt, m.user = n.store, n.leases, n.alarms, lease.Never, n.user
 	m.watches.Restore(m.store)
 }
 
@@ -116,7 +115,7 @@ func (m *Machine) restoreLeases(r io.Reader) error {
 		a := kv.AlarmRequest{Member: b.Uvarint(math.MaxUint64), Alarm: kv.Alarm(b.Uvarint(uint64(kv.Corrupt)))}
 		before := len(m.alarms)
 		if m.raise(a); len(m.alarms) == before && b.Err() == nil {
-			b.Fail("the alarm %v of member %d, which is none or there already", a.Alarm, a.Member)
+			b.Fail("the alarm %v of member %d is invalid or a duplicate", a.Alarm, a.Member)
 		}
 	}
 	m.restoreUser(b)
@@ -129,7 +128,7 @@ func (m *Machine) restoreUser(b *blocks.Reader) {
 		return
 	}
 	if m.user == nil {
-		b.Fail("the state of a state machine of the user's own, but there is none")
+		b.Fail("it contains a user-defined state machine, but Config.User is not set")
 		return
 	}
 	user, err := m.user.Restore(state)

@@ -2,14 +2,14 @@ package machine
 
 import "github.com/castaway-kv/castaway/kv"
 
-// StateMachine is a state machine of your own, which the cluster replicates together with
+// StateMachine is a user-defined state machine, which the cluster replicates together with
 // the store. It executes kv.CommandRequest. Its result must depend only on the sequence of
 // commands; otherwise the members' states differ, and a simulated run reports that.
 type StateMachine interface {
-	// Apply executes a command and returns the answer.
-	Apply(command string) (answer string)
-	// Query answers a question without changing anything.
-	Query(question string) (answer string)
+	// Apply executes a command and returns its result.
+	Apply(command string) (result string)
+	// Query executes a read-only command and returns its result.
+	Query(query string) (result string)
 	// Clone returns an independent copy of the machine.
 	Clone() StateMachine
 	// Save returns the whole state. Restore returns a machine with a saved state.
@@ -17,8 +17,8 @@ type StateMachine interface {
 	Restore(state string) (StateMachine, error)
 }
 
-// command executes a command on the user's state machine.
-func (m *Machine) command(r kv.CommandRequest) (kv.Response, error) {
+// applyCommand executes a command on the user's state machine.
+func (m *Machine) applyCommand(r kv.CommandRequest) (kv.Response, error) {
 	if m.user == nil {
 		return nil, kv.ErrNoStateMachine
 	}

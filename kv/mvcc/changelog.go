@@ -22,7 +22,7 @@ const segmentSize = 128
 // stack", 1983).
 type changelog struct {
 	newest *segment
-	// tail are the changes after the last full segment, at most segmentSize.
+	// tail holds the changes after the last full segment, at most segmentSize.
 	tail []*version
 	// shared reports whether a clone may use the same array as tail.
 	shared bool
@@ -43,10 +43,10 @@ func (l *changelog) clone() changelog {
 }
 
 // len returns the number of changes.
-func (l *changelog) len() int { return l.full() + len(l.tail) }
+func (l *changelog) len() int { return l.sealedLen() + len(l.tail) }
 
-// full returns the number of changes in full segments.
-func (l *changelog) full() int {
+// sealedLen returns the number of changes in full segments.
+func (l *changelog) sealedLen() int {
 	if l.newest == nil {
 		return 0
 	}
@@ -100,10 +100,10 @@ func (l *changelog) segment(number int) *segment {
 	return s
 }
 
-// run returns consecutive changes beginning with change i. It is empty at the end of the
+// sliceFrom returns consecutive changes beginning with change i. It is empty at the end of the
 // log.
-func (l *changelog) run(i int) []*version {
-	if full := l.full(); i >= full {
+func (l *changelog) sliceFrom(i int) []*version {
+	if full := l.sealedLen(); i >= full {
 		return l.tail[i-full:]
 	}
 	return l.segment(i / segmentSize).changes[i%segmentSize:]
@@ -112,7 +112,7 @@ func (l *changelog) run(i int) []*version {
 // search returns the number of the first change at or after a revision.
 func (l *changelog) search(revision kv.Revision) int {
 	if l.newest == nil || len(l.tail) > 0 && l.tail[0].mod < revision {
-		return l.full() + searchChanges(l.tail, revision)
+		return l.sealedLen() + searchChanges(l.tail, revision)
 	}
 	// Go back to a segment that begins before the revision.
 	s := l.newest

@@ -17,7 +17,7 @@ func logOf(mods ...kv.Revision) (l changelog) {
 // mods returns what a log holds from change i on.
 func mods(l *changelog, i int) (all []kv.Revision) {
 	for i < l.len() {
-		run := l.run(i)
+		run := l.sliceFrom(i)
 		for _, v := range run {
 			all = append(all, v.mod)
 		}
@@ -76,7 +76,7 @@ func TestChangelogSearch(t *testing.T) {
 		}
 	}
 	for s := l.newest; s.number > 0; s = s.older {
-		if s.older.number != s.number-1 || s.jump.number >= s.number || s.changes[0] != l.run(s.number * segmentSize)[0] {
+		if s.older.number != s.number-1 || s.jump.number >= s.number || s.changes[0] != l.sliceFrom(s.number * segmentSize)[0] {
 			t.Fatalf("segment %d links to %d and %d", s.number, s.older.number, s.jump.number)
 		}
 	}

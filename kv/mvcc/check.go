@@ -6,35 +6,34 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// checker finds everything that can fail in a request before its first change, and
+// precheck finds everything that can fail in a request before its first change, and
 // evaluates all comparisons.
-type checker struct {
+type precheck struct {
 	store  *Store
 	leases Leases
-	// taken records which branch the transaction takes and, depth first, those of each
+	// branches records which branch the transaction takes and, depth first, those of each
 	// transaction nested in that branch.
-	taken []bool
-	// clears are the deletions without an upper bound so far. kv.Validate refuses a
-	// transaction that changes a key twice, but not after one of these.
-	clears []kv.Span
+	branches []bool
+	// unboundedDeletes lists the deletions so far that have no upper bound. kv.Validate rejects a transaction that
+	// changes a key twice, but overlooks these.
+	unboundedDeletes []kv.Span
 }
 
 // put applies etcd's checks of a put, using the state before the request.
-func (c *checker) put(r kv.PutRequest) error {
+func (c *precheck) put(r kv.PutRequest) error {
 	if r.Lease != 0 && (c.leases == nil || !c.leases.Granted(r.Lease)) {
 		return kv.ErrLeaseNotFound
 	}
-	if (r.IgnoreValue || r.IgnoreLease) && !c.there(r.Key) {
+	if (r.IgnoreValue || r.IgnoreLease) && !c.keyExists(r.Key) {
 		return kv.ErrKeyNotFound
 	}
 	return nil
 }
 
-// there reports whether a put finds its key. If a transaction deletes the key with a
-// deletion without an upper bound and then puts it, keeping its value or lease, etcd 3.7
-// panics. Here the key is not found.
-func (c *checker) there(key string) bool {
-	for _, span := range c.clears {
+// keyExists reports whether a key exists at this point of the transaction. etcd 3.7 panics if an unbounded deletion
+// is followed by a put with IgnoreValue or IgnoreLease. Here the key is not found.
+func (c *precheck) keyExists(key string) bool {
+	for _, span := range c.unboundedDeletes {
 		if span.Contains(key) {
 			return false
 		}
@@ -42,9 +41,9 @@ func (c *checker) there(key string) bool {
 	return c.store.index.get(key).live()
 }
 
-func (c *checker) txn(r kv.TxnRequest) error {
+func (c *precheck) txn(r kv.TxnRequest) error {
 	succeeded := c.store.allHold(r.Compare)
-	c.taken = append(c.taken, succeeded)
+	c.branches = append(c.branches, succeeded)
 	for _, op := range branch(r, succeeded) {
 		var err error
 		switch op := op.(type) {
@@ -54,7 +53,7 @@ func (c *checker) txn(r kv.TxnRequest) error {
 			err = c.put(op)
 		case kv.DeleteRangeRequest:
 			if op.End == "\x00" {
-				c.clears = append(c.clears, op.Span)
+				c.unboundedDeletes = append(c.unboundedDeletes, op.Span)
 			}
 		case kv.TxnRequest:
 			err = c.txn(op)
@@ -68,7 +67,7 @@ func (c *checker) txn(r kv.TxnRequest) error {
 
 // readInTxn applies etcd's check of a read inside a transaction. It is stricter than
 // outside, where all negative revisions mean the newest one.
-func (c *checker) readInTxn(r kv.Revision) error {
+func (c *precheck) readInTxn(r kv.Revision) error {
 	switch {
 	case r == 0:
 		return nil
@@ -94,20 +93,20 @@ func (s *Store) allHold(compares []kv.Compare) bool {
 // key if the span is empty.
 func (s *Store) holds(c kv.Compare) bool {
 	found := false
-	for v := range s.live(c.Span(), s.revision) {
+	for v := range s.liveVersions(c.Span(), s.revision) {
 		found = true
-		if !satisfies(c.Operator, difference(v, c)) {
+		if !satisfies(c.Operator, compareTarget(v, c)) {
 			return false
 		}
 	}
 	if found {
 		return true
 	}
-	return c.Target != kv.TargetValue && satisfies(c.Operator, difference(&version{}, c))
+	return c.Target != kv.TargetValue && satisfies(c.Operator, compareTarget(&version{}, c))
 }
 
-// difference compares the actual value with the one in the comparison.
-func difference(v *version, c kv.Compare) int {
+// compareTarget compares the actual value with the one in the comparison.
+func compareTarget(v *version, c kv.Compare) int {
 	switch c.Target {
 	case kv.TargetVersion:
 		return cmp.Compare(v.number, c.Number)

@@ -20,7 +20,8 @@ type chunk struct {
 	owner     *owner
 }
 
-// owner identifies an index between two clones. No clone can see what it owns.
+// owner is a copy-on-write token. An index gets a new one after each clone, and may modify only the chunks that carry
+// it.
 type owner struct{ _ byte }
 
 // find returns the index of key, or the one at which it would be inserted.
@@ -34,8 +35,8 @@ func (c *chunk) set(i int, v *version) {
 
 // insert adds a key before key i.
 func (c *chunk) insert(i int, v *version) {
-	c.keys = slices.Insert(roomy(c.keys), i, v.key)
-	c.heads = slices.Insert(roomy(c.heads), i, v)
+	c.keys = slices.Insert(growByOne(c.keys), i, v.key)
+	c.heads = slices.Insert(growByOne(c.heads), i, v)
 	c.live.insert(i, v.live())
 }
 
@@ -43,24 +44,24 @@ func (c *chunk) insert(i int, v *version) {
 func (c *chunk) remove(i int) {
 	c.keys = slices.Delete(c.keys, i, i+1)
 	c.heads = slices.Delete(c.heads, i, i+1)
-	c.live = liveOf(c.heads)
+	c.live = liveBitmap(c.heads)
 }
 
-// part returns a new chunk of keys i up to j.
-func (c *chunk) part(i, j int, o *owner) *chunk {
+// slice returns a new chunk of keys i up to j.
+func (c *chunk) slice(i, j int, o *owner) *chunk {
 	heads := slices.Clone(c.heads[i:j])
-	return &chunk{keys: slices.Clone(c.keys[i:j]), heads: heads, live: liveOf(heads), keysOwner: o, owner: o}
+	return &chunk{keys: slices.Clone(c.keys[i:j]), heads: heads, live: liveBitmap(heads), keysOwner: o, owner: o}
 }
 
 // join returns a new chunk with the keys of c and then those of d.
 func (c *chunk) join(d *chunk, o *owner) *chunk {
 	heads := slices.Concat(c.heads, d.heads)
-	return &chunk{keys: slices.Concat(c.keys, d.keys), heads: heads, live: liveOf(heads), keysOwner: o, owner: o}
+	return &chunk{keys: slices.Concat(c.keys, d.keys), heads: heads, live: liveBitmap(heads), keysOwner: o, owner: o}
 }
 
-// roomy returns a list with room for one more element. It grows in steps instead of
+// growByOne returns a list with room for one more element. It grows in steps instead of
 // doubling, because chunks that are split repeatedly would otherwise stay half empty.
-func roomy[T any](list []T) []T {
+func growByOne[T any](list []T) []T {
 	const step = 32
 	if len(list) < cap(list) {
 		return list
@@ -68,7 +69,7 @@ func roomy[T any](list []T) []T {
 	return append(make([]T, 0, min(len(list)+step, chunkSize)), list...)
 }
 
-func liveOf(heads []*version) (m bitmap) {
+func liveBitmap(heads []*version) (m bitmap) {
 	for i, v := range heads {
 		m.set(i, v.live())
 	}
@@ -106,8 +107,8 @@ func (m *bitmap) count(i, j int) (n int) {
 	return n
 }
 
-// all returns the number of bits set.
-func (m *bitmap) all() (n int) {
+// countAll returns the number of bits set.
+func (m *bitmap) countAll() (n int) {
 	for _, word := range m {
 		n += bits.OnesCount64(word)
 	}

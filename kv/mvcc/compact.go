@@ -21,13 +21,13 @@ func (s *Store) compact(r kv.Revision) error {
 			c.trim(v.key)
 		}
 	}
-	s.log = c.log()
+	s.log = c.rebuildLog()
 	s.compacted = r
 	return nil
 }
 
-// BumpRevision raises the revision by n, which must be positive, without a change, and removes all states before the new revision. A
-// store from a backup then has no revision in common with what its clients may have seen after the backup.
+// BumpRevision adds n > 0 to the revision and compacts at the result. A store restored from a backup then reuses no
+// revision that clients may have seen after the backup was taken.
 func (s *Store) BumpRevision(n kv.Revision) error {
 	s.revision += n
 	return s.compact(s.revision)
@@ -50,7 +50,7 @@ type compaction struct {
 func (c *compaction) trim(key string) {
 	p := c.store.index.find(key)
 	newest := p.newest()
-	base := newest.last(c.at)
+	base := newest.newestAt(c.at)
 	c.free(base.older)
 	kept := base
 	switch {
@@ -100,9 +100,9 @@ func (c *compaction) copy(v, older *version) *version {
 	return &w
 }
 
-// log returns the log after the compaction: the later changes, and those at the revision
+// rebuildLog returns the log after the compaction: the later changes, and those at the revision
 // itself that are still the current state there.
-func (c *compaction) log() (l changelog) {
+func (c *compaction) rebuildLog() (l changelog) {
 	for v := range c.store.changes(c.at) {
 		w, copied := c.copies[v]
 		if !copied {

@@ -1,6 +1,6 @@
 // Package mvcc implements the store: a multi-version key-value store in memory with the
 // data model of etcd v3. It has no clock, goroutines or I/O. The same requests in the same
-// order give the same answers and the same snapshot, byte for byte.
+// order give the same responses and the same snapshot, byte for byte.
 //
 // # Revisions
 //
@@ -26,7 +26,7 @@
 //
 // # Keys: an index of chunks
 //
-// The keys are in chunks of up to 256 neighbours. The chunks are in a B-tree
+// The keys are in chunks of up to 256 neighbors. The chunks are in a B-tree
 // (github.com/google/btree), ordered by their lower bounds:
 //
 //	B-tree      ""            "counter"           "status"
@@ -37,11 +37,10 @@
 //	 live   │ 1 1 1    │   │ 1       0 1 1 │   │ 0      1   │   is the key there now?
 //	        └──────────┘   └───────────────┘   └────────────┘
 //
-// Finding a key takes one search in the tree and one in a chunk. Counting a range looks
-// only at the bits of each chunk, not at its keys. That matters because etcd's answers
-// contain the total count, even if a limit leaves out nearly all keys. Counting at an older
-// revision does visit the keys. Keys that are added in ascending order fill their chunks.
-// Other full chunks are split in halves, and chunks that a compaction empties are merged.
+// Finding a key takes one search in the tree and one in a chunk. Counting a range reads only the bitmap of each
+// chunk, not its keys. That matters because etcd's responses contain the total count, even if a limit omits nearly
+// all keys. Counting at an older revision does visit the keys. Keys that are added in ascending order fill their
+// chunks. Other full chunks are split in half, and chunks that a compaction empties are merged.
 //
 // # Changes: the changelog
 //

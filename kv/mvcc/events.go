@@ -46,7 +46,7 @@ func (s *Store) LatestEvents() (events []kv.Event) {
 func (s *Store) changes(since kv.Revision) iter.Seq[*version] {
 	return func(yield func(*version) bool) {
 		for i := s.log.search(since); i < s.log.len(); {
-			run := s.log.run(i)
+			run := s.log.sliceFrom(i)
 			for _, v := range run {
 				if !yield(v) {
 					return
@@ -62,7 +62,7 @@ func (v *version) event() kv.Event {
 	if !v.live() {
 		e.Kind = kv.EventDelete
 	}
-	if before := v.before(); before != nil {
+	if before := v.previousLive(); before != nil {
 		pair := before.keyValue()
 		e.Prev = &pair
 	}

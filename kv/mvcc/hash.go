@@ -25,7 +25,7 @@ func (s *Store) HashAt(r kv.Revision) (uint64, error) {
 func (s *Store) hash(at kv.Revision) uint64 {
 	var h mix.Hash
 	h.Word(uint64(at))
-	for v := range s.live(kv.Prefix(""), at) {
+	for v := range s.liveVersions(kv.Prefix(""), at) {
 		h.String(v.key)
 		h.String(v.value)
 		h.Word(uint64(v.create))

@@ -19,27 +19,26 @@ const degree = 32
 // Invariants: a chunk contains 1 to chunkSize keys in ascending order. None is below its
 // own low, or at or above the low of the next chunk. The low of the first chunk is "".
 type index struct {
-	tree *btree.BTreeG[lowChunk]
+	tree *btree.BTreeG[treeItem]
 	// owner of the chunks that no clone shares. It is nil directly after a clone.
 	owner *owner
 }
 
-// lowChunk is a chunk with a lower bound for its keys, by which the tree orders the chunks.
-type lowChunk struct {
+// treeItem is a chunk with a lower bound for its keys, by which the tree orders the chunks.
+type treeItem struct {
 	low string
 	*chunk
 }
 
-// place is the place of a key, or the one where it would be inserted. It is invalid after a
-// write to the index.
-type place struct {
-	lowChunk
+// slot is the position of a key in the index, or where it would be inserted. A write to the index invalidates it.
+type slot struct {
+	treeItem
 	i     int
 	found bool
 }
 
 func newIndex() index {
-	return index{tree: btree.NewG(degree, func(a, b lowChunk) bool { return a.low < b.low })}
+	return index{tree: btree.NewG(degree, func(a, b treeItem) bool { return a.low < b.low })}
 }
 
 // clone returns an independent copy of the index, in constant time. Neither of the two owns
@@ -49,10 +48,10 @@ func (x *index) clone() index {
 	return index{tree: x.tree.Clone()}
 }
 
-// find returns the place of key.
-func (x *index) find(key string) (p place) {
-	x.tree.DescendLessOrEqual(lowChunk{low: key}, func(c lowChunk) bool {
-		p.lowChunk = c
+// find returns the slot of key.
+func (x *index) find(key string) (p slot) {
+	x.tree.DescendLessOrEqual(treeItem{low: key}, func(c treeItem) bool {
+		p.treeItem = c
 		return false
 	})
 	if p.chunk != nil {
@@ -62,7 +61,7 @@ func (x *index) find(key string) (p place) {
 }
 
 // newest returns the newest version of the key at p, or nil if the key never existed.
-func (p *place) newest() *version {
+func (p *slot) newest() *version {
 	if !p.found {
 		return nil
 	}
@@ -75,8 +74,8 @@ func (x *index) get(key string) *version {
 	return p.newest()
 }
 
-// put adds v as the newest version of its key, whose place is p.
-func (x *index) put(p place, v *version) {
+// put adds v as the newest version of its key, whose slot is p.
+func (x *index) put(p slot, v *version) {
 	if x.owner == nil {
 		x.owner = new(owner)
 	}
@@ -84,7 +83,7 @@ func (x *index) put(p place, v *version) {
 	case p.chunk == nil:
 		c := &chunk{keysOwner: x.owner, owner: x.owner}
 		c.insert(0, v)
-		x.tree.ReplaceOrInsert(lowChunk{chunk: c})
+		x.tree.ReplaceOrInsert(treeItem{chunk: c})
 	case p.found:
 		x.own(&p)
 		p.set(p.i, v)
@@ -100,29 +99,29 @@ func (x *index) put(p place, v *version) {
 
 // split makes room at p in a full chunk. After the last key of the index it begins a new
 // chunk, so that keys that are added in ascending order fill their chunks.
-func (x *index) split(p *place, key string) {
+func (x *index) split(p *slot, key string) {
 	if last, _ := x.tree.Max(); p.i == chunkSize && last.chunk == p.chunk {
-		*p = place{lowChunk: lowChunk{key, &chunk{keysOwner: x.owner, owner: x.owner}}}
-		x.tree.ReplaceOrInsert(p.lowChunk)
+		*p = slot{treeItem: treeItem{key, &chunk{keysOwner: x.owner, owner: x.owner}}}
+		x.tree.ReplaceOrInsert(p.treeItem)
 		return
 	}
 	const half = chunkSize / 2
-	left := lowChunk{p.low, p.part(0, half, x.owner)}
-	right := lowChunk{p.keys[half], p.part(half, chunkSize, x.owner)}
+	left := treeItem{p.low, p.slice(0, half, x.owner)}
+	right := treeItem{p.keys[half], p.slice(half, chunkSize, x.owner)}
 	x.tree.ReplaceOrInsert(left)
 	x.tree.ReplaceOrInsert(right)
 	// A key between the halves belongs to the left one, because the right one begins at its
 	// low.
 	if p.i <= half {
-		p.lowChunk = left
+		p.treeItem = left
 		return
 	}
-	p.lowChunk, p.i = right, p.i-half
+	p.treeItem, p.i = right, p.i-half
 }
 
 // remove removes the key at p and all its versions. Small chunks are merged with a
-// neighbour.
-func (x *index) remove(p place) {
+// neighbor.
+func (x *index) remove(p slot) {
 	if x.owner == nil {
 		x.owner = new(owner)
 	}
@@ -132,41 +131,41 @@ func (x *index) remove(p place) {
 	if len(p.keys) >= chunkSize/4 {
 		return
 	}
-	if next, ok := x.after(p.low); ok && x.join(p.lowChunk, next) {
+	if next, ok := x.nextChunk(p.low); ok && x.join(p.treeItem, next) {
 		return
 	}
-	if previous, ok := x.before(p.low); ok && x.join(previous, p.lowChunk) {
+	if previous, ok := x.previousChunk(p.low); ok && x.join(previous, p.treeItem) {
 		return
 	}
 	if len(p.keys) == 0 {
-		x.tree.Delete(p.lowChunk)
+		x.tree.Delete(p.treeItem)
 	}
 }
 
-// join merges two neighbouring chunks, if one is empty or if the result still has some
+// join merges two neighboring chunks, if one is empty or if the result still has some
 // room.
-func (x *index) join(left, right lowChunk) bool {
+func (x *index) join(left, right treeItem) bool {
 	n := len(left.keys) + len(right.keys)
 	if n > chunkSize*3/4 && len(left.keys) > 0 && len(right.keys) > 0 {
 		return false
 	}
 	x.tree.Delete(right)
-	x.tree.ReplaceOrInsert(lowChunk{left.low, left.join(right.chunk, x.owner)})
+	x.tree.ReplaceOrInsert(treeItem{left.low, left.join(right.chunk, x.owner)})
 	return true
 }
 
-// after returns the chunk after the one with the given low.
-func (x *index) after(low string) (next lowChunk, ok bool) {
-	x.tree.AscendGreaterOrEqual(lowChunk{low: low}, func(c lowChunk) bool {
+// nextChunk returns the chunk after the one with the given low.
+func (x *index) nextChunk(low string) (next treeItem, ok bool) {
+	x.tree.AscendGreaterOrEqual(treeItem{low: low}, func(c treeItem) bool {
 		next, ok = c, c.low > low
 		return !ok
 	})
 	return next, ok
 }
 
-// before returns the chunk before the one with the given low.
-func (x *index) before(low string) (previous lowChunk, ok bool) {
-	x.tree.DescendLessOrEqual(lowChunk{low: low}, func(c lowChunk) bool {
+// previousChunk returns the chunk before the one with the given low.
+func (x *index) previousChunk(low string) (previous treeItem, ok bool) {
+	x.tree.DescendLessOrEqual(treeItem{low: low}, func(c treeItem) bool {
 		previous, ok = c, c.low < low
 		return !ok
 	})
@@ -174,7 +173,7 @@ func (x *index) before(low string) (previous lowChunk, ok bool) {
 }
 
 // own copies the heads of p's chunk if a clone shares them.
-func (x *index) own(p *place) {
+func (x *index) own(p *slot) {
 	if p.owner == x.owner {
 		return
 	}
@@ -182,11 +181,11 @@ func (x *index) own(p *place) {
 	c.heads = slices.Clone(c.heads)
 	c.owner = x.owner
 	p.chunk = &c
-	x.tree.ReplaceOrInsert(p.lowChunk)
+	x.tree.ReplaceOrInsert(p.treeItem)
 }
 
 // ownKeys copies the keys of p's chunk if a clone shares them. x must own the chunk.
-func (x *index) ownKeys(p *place) {
+func (x *index) ownKeys(p *slot) {
 	if p.keysOwner == x.owner {
 		return
 	}
@@ -198,7 +197,7 @@ func (x *index) ownKeys(p *place) {
 // must not be changed during the iteration.
 func (x *index) scan(span kv.Span) iter.Seq[*version] {
 	return func(yield func(*version) bool) {
-		x.runs(span, func(c *chunk, i, j int) bool {
+		x.visitChunks(span, func(c *chunk, i, j int) bool {
 			for _, v := range c.heads[i:j] {
 				if !yield(v) {
 					return false
@@ -212,9 +211,9 @@ func (x *index) scan(span kv.Span) iter.Seq[*version] {
 // count returns the number of keys in span that exist in their newest versions. It looks at
 // each chunk once, regardless of its keys.
 func (x *index) count(span kv.Span) (n int64) {
-	x.runs(span, func(c *chunk, i, j int) bool {
+	x.visitChunks(span, func(c *chunk, i, j int) bool {
 		if i == 0 && j == len(c.keys) {
-			n += int64(c.live.all())
+			n += int64(c.live.countAll())
 		} else {
 			n += int64(c.live.count(i, j))
 		}
@@ -223,10 +222,10 @@ func (x *index) count(span kv.Span) (n int64) {
 	return n
 }
 
-// runs visits the keys of span in ascending order, as ranges i to j of a chunk each, until
+// visitChunks visits the keys of span in ascending order, as ranges i to j of a chunk each, until
 // visit returns false.
-func (x *index) runs(span kv.Span, visit func(c *chunk, i, j int) bool) {
-	first, last := x.find(span.Key), place{}
+func (x *index) visitChunks(span kv.Span, visit func(c *chunk, i, j int) bool) {
+	first, last := x.find(span.Key), slot{}
 	switch span.End {
 	case "":
 		if first.found {
@@ -240,7 +239,7 @@ func (x *index) runs(span kv.Span, visit func(c *chunk, i, j int) bool) {
 		}
 		last = x.find(span.End)
 	}
-	x.tree.AscendGreaterOrEqual(lowChunk{low: first.low}, func(c lowChunk) bool {
+	x.tree.AscendGreaterOrEqual(treeItem{low: first.low}, func(c treeItem) bool {
 		i, j := 0, len(c.keys)
 		if c.chunk == first.chunk {
 			i = first.i

@@ -13,9 +13,9 @@ import (
 // checkIndex checks the invariants of the index, in the type's comment.
 func checkIndex(t rapid.TB, x *index) {
 	t.Helper()
-	var last lowChunk
+	var last treeItem
 	first := true
-	x.tree.Ascend(func(c lowChunk) bool {
+	x.tree.Ascend(func(c treeItem) bool {
 		switch {
 		case first != (c.low == ""):
 			t.Fatalf("the low %q, is it the first: %v", c.low, first)
@@ -25,8 +25,8 @@ func checkIndex(t rapid.TB, x *index) {
 			t.Fatalf("keys out of order: %q", c.keys)
 		case c.keys[0] < c.low || !first && last.keys[len(last.keys)-1] >= c.low:
 			t.Fatalf("the low %q of %q after %q", c.low, c.keys, last.low)
-		case c.live != liveOf(c.heads):
-			t.Fatalf("live %b, want %b", c.live, liveOf(c.heads))
+		case c.live != liveBitmap(c.heads):
+			t.Fatalf("live %b, want %b", c.live, liveBitmap(c.heads))
 		case slices.ContainsFunc(c.keys[len(c.keys):cap(c.keys)], func(s string) bool { return s != "" }):
 			t.Fatalf("keys held behind the end")
 		}
@@ -282,8 +282,8 @@ func TestBitmap(t *testing.T) {
 				}
 			}
 		}
-		if m.count(i, j) != in || m.all() != all {
-			t.Fatalf("%d from %d to %d, want %d; %d in all, want %d", m.count(i, j), i, j, in, m.all(), all)
+		if m.count(i, j) != in || m.countAll() != all {
+			t.Fatalf("%d from %d to %d, want %d; %d in all, want %d", m.count(i, j), i, j, in, m.countAll(), all)
 		}
 	})
 }

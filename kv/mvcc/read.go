@@ -26,7 +26,7 @@ func (s *Store) Range(r kv.RangeRequest) (kv.RangeResponse, error) {
 // store must not be changed during the iteration, but a clone may be.
 func (s *Store) All() iter.Seq[kv.KeyValue] {
 	return func(yield func(kv.KeyValue) bool) {
-		for v := range s.live(kv.Prefix(""), s.revision) {
+		for v := range s.liveVersions(kv.Prefix(""), s.revision) {
 			if !yield(v.keyValue()) {
 				return
 			}
@@ -63,18 +63,18 @@ func (s *Store) checkRead(r kv.Revision) error {
 	}
 }
 
-// live iterates over the keys of span that exist at a revision.
-func (s *Store) live(span kv.Span, at kv.Revision) iter.Seq[*version] {
+// liveVersions iterates over the keys of span that exist at a revision.
+func (s *Store) liveVersions(span kv.Span, at kv.Revision) iter.Seq[*version] {
 	return func(yield func(*version) bool) {
 		for newest := range s.index.scan(span) {
-			if v := newest.at(at); v != nil && !yield(v) {
+			if v := newest.liveAt(at); v != nil && !yield(v) {
 				return
 			}
 		}
 	}
 }
 
-// read answers a range whose revision has been checked. current is the newest revision,
+// read executes a range whose revision has been checked. current is the newest revision,
 // which the header contains. In a transaction that has made a change, it is one higher than
 // the store's.
 func (s *Store) read(r kv.RangeRequest, current kv.Revision) kv.RangeResponse {
@@ -93,11 +93,11 @@ func (s *Store) read(r kv.RangeRequest, current kv.Revision) kv.RangeResponse {
 	if limit > 0 && response.Count == limit {
 		response.Count = s.count(r.Span, at, current)
 	}
-	found = arrange(found, r)
+	found = filterAndSort(found, r)
 	if r.Limit > 0 && int64(len(found)) > r.Limit {
 		found, response.More = found[:r.Limit], true
 	}
-	response.KVs = pairs(found, r)
+	response.KVs = toKeyValues(found, r)
 	return response
 }
 
@@ -105,12 +105,12 @@ func (s *Store) read(r kv.RangeRequest, current kv.Revision) kv.RangeResponse {
 // limit is 0.
 func (s *Store) fetch(span kv.Span, at kv.Revision, limit int64) (found []*version) {
 	if span.End == "" {
-		if v := s.index.get(span.Key).at(at); v != nil {
+		if v := s.index.get(span.Key).liveAt(at); v != nil {
 			found = []*version{v}
 		}
 		return found
 	}
-	for v := range s.live(span, at) {
+	for v := range s.liveVersions(span, at) {
 		found = append(found, v)
 		if int64(len(found)) == limit {
 			break
@@ -125,7 +125,7 @@ func (s *Store) count(span kv.Span, at, current kv.Revision) (n int64) {
 	if at == current {
 		return s.index.count(span)
 	}
-	for range s.live(span, at) {
+	for range s.liveVersions(span, at) {
 		n++
 	}
 	return n
@@ -136,7 +136,7 @@ func (s *Store) count(span kv.Span, at, current kv.Revision) (n int64) {
 // whether there are more.
 func fetchLimit(r kv.RangeRequest) int64 {
 	switch {
-	case r.Limit <= 0, bounded(r), !inKeyOrder(r.Order, r.Target):
+	case r.Limit <= 0, hasRevisionBounds(r), !inKeyOrder(r.Order, r.Target):
 		return 0
 	case r.Limit == math.MaxInt64:
 		return r.Limit
@@ -145,7 +145,7 @@ func fetchLimit(r kv.RangeRequest) int64 {
 	}
 }
 
-func bounded(r kv.RangeRequest) bool {
+func hasRevisionBounds(r kv.RangeRequest) bool {
 	return r.MinModRevision != 0 || r.MaxModRevision != 0 || r.MinCreateRevision != 0 || r.MaxCreateRevision != 0
 }
 
@@ -153,13 +153,13 @@ func inKeyOrder(o kv.SortOrder, t kv.SortTarget) bool {
 	return o == kv.SortNone || o == kv.SortAscend && t == kv.SortByKey
 }
 
-// arrange removes versions out of bounds and sorts the rest. Equal ones stay in the order
+// filterAndSort removes versions out of bounds and sorts the rest. Equal ones stay in the order
 // of their keys.
-func arrange(found []*version, r kv.RangeRequest) []*version {
-	if bounded(r) {
+func filterAndSort(found []*version, r kv.RangeRequest) []*version {
+	if hasRevisionBounds(r) {
 		found = slices.DeleteFunc(found, func(v *version) bool {
-			return outside(v.mod, r.MinModRevision, r.MaxModRevision) ||
-				outside(v.create, r.MinCreateRevision, r.MaxCreateRevision)
+			return outOfBounds(v.mod, r.MinModRevision, r.MaxModRevision) ||
+				outOfBounds(v.create, r.MinCreateRevision, r.MaxCreateRevision)
 		})
 	}
 	order := r.Order
@@ -178,9 +178,9 @@ func arrange(found []*version, r kv.RangeRequest) []*version {
 	return found
 }
 
-// outside reports whether a revision is out of bounds. A bound of 0 is no limit.
-func outside(r, least, most kv.Revision) bool {
-	return least != 0 && r < least || most != 0 && r > most
+// outOfBounds reports whether a revision is out of bounds. A bound of 0 is no limit.
+func outOfBounds(r, lower, upper kv.Revision) bool {
+	return lower != 0 && r < lower || upper != 0 && r > upper
 }
 
 func compareBy(t kv.SortTarget, a, b *version) int {
@@ -198,8 +198,8 @@ func compareBy(t kv.SortTarget, a, b *version) int {
 	}
 }
 
-// pairs returns the versions as a range shows them, or nil if there are none.
-func pairs(found []*version, r kv.RangeRequest) []kv.KeyValue {
+// toKeyValues converts versions to the pairs of a response to r. It returns nil if there are none.
+func toKeyValues(found []*version, r kv.RangeRequest) []kv.KeyValue {
 	if len(found) == 0 {
 		return nil
 	}
@@ -208,8 +208,7 @@ func pairs(found []*version, r kv.RangeRequest) []kv.KeyValue {
 		kvs[i] = v.keyValue()
 		if r.KeysOnly {
 			kvs[i].Value = ""
-			// etcd answers from its index, which does not contain leases, except in this
-			// case.
+			// Unless it sorts by value, etcd serves KeysOnly from its index, which has no leases.
 			if r.Target != kv.SortByValue {
 				kvs[i].Lease = 0
 			}

@@ -25,10 +25,10 @@ func (c *Change) Deletion() bool { return c.Version == 0 }
 func (s *Store) Versions() iter.Seq[Change] {
 	return func(yield func(Change) bool) {
 		var last Change
-		for _, part := range []iter.Seq[*version]{slices.Values(slices.SortedStableFunc(s.survivors(), byRevision)), s.changes(0)} {
+		for _, part := range []iter.Seq[*version]{slices.Values(slices.SortedStableFunc(s.versionsBeforeCompaction(), byRevision)), s.changes(0)} {
 			for v := range part {
 				c := Change{v.keyValue(), v.sub}
-				if c.ModRevision == last.ModRevision { // a snapshot may leave out sub-revisions
+				if c.ModRevision == last.ModRevision { // a snapshot may omit sub-revisions
 					c.Sub = max(c.Sub, last.Sub+1)
 				}
 				if last = c; !yield(c) {
@@ -39,11 +39,11 @@ func (s *Store) Versions() iter.Seq[Change] {
 	}
 }
 
-// survivors iterates over the versions from before the compacted revision, by key.
-func (s *Store) survivors() iter.Seq[*version] {
+// versionsBeforeCompaction iterates over the versions from before the compacted revision, by key.
+func (s *Store) versionsBeforeCompaction() iter.Seq[*version] {
 	return func(yield func(*version) bool) {
 		for newest := range s.index.scan(kv.Prefix("")) {
-			if v := newest.last(s.compacted); v != nil && v.mod < s.compacted && !yield(v) {
+			if v := newest.newestAt(s.compacted); v != nil && v.mod < s.compacted && !yield(v) {
 				return
 			}
 		}
@@ -54,14 +54,15 @@ func byRevision(a, b *version) int {
 	return cmp.Or(cmp.Compare(a.mod, b.mod), cmp.Compare(a.sub, b.sub))
 }
 
-// Rebuild returns the store that has a history and a compacted revision, which is -1 if there was no compaction. The history
-// may still contain versions that the compaction removes. After the compacted revision it must be complete. The error is the
-// first one of the history, or names the first change that no store can have had.
+// Rebuild builds a store from a history of changes and the compacted revision, which is -1 if there was no
+// compaction. The history may still contain versions that the compaction removes, and must be complete after the
+// compacted revision. Rebuild returns the first error that history yields, or one that names the first impossible
+// change.
 func Rebuild(history iter.Seq2[Change, error], compacted kv.Revision) (*Store, error) {
 	if compacted < neverCompacted || compacted > math.MaxInt64/2 {
 		return nil, fmt.Errorf("a compaction at revision %d", compacted)
 	}
-	s, last := New(), &version{mod: 1, sub: maxSub}
+	s, last := New(), &version{mod: 1, sub: maxSubRevision}
 	s.revision = max(compacted, 1)
 	for c, err := range history {
 		if err != nil {
@@ -72,7 +73,7 @@ func Rebuild(history iter.Seq2[Change, error], compacted kv.Revision) (*Store, e
 		if !c.Deletion() {
 			v.value, v.create, v.number, v.lease = c.Value, c.CreateRevision, c.Version, c.Lease
 		}
-		if why := contradiction(v, last, compacted); why != "" {
+		if why := describeInconsistency(v, last, compacted); why != "" {
 			return nil, fmt.Errorf("the change of the key %q at revision %d: %s", v.key, v.mod, why)
 		}
 		s.add(p, v)
@@ -84,8 +85,8 @@ func Rebuild(history iter.Seq2[Change, error], compacted kv.Revision) (*Store, e
 	return s, s.compact(compacted)
 }
 
-// contradiction returns why v can't follow last in a history, or "" if it can.
-func contradiction(v, last *version, compacted kv.Revision) string {
+// describeInconsistency returns why v can't follow last in a history, or "" if it can.
+func describeInconsistency(v, last *version, compacted kv.Revision) string {
 	create, number := v.mod, int64(1)
 	if v.older.live() {
 		create, number = v.older.create, v.older.number+1
@@ -93,7 +94,7 @@ func contradiction(v, last *version, compacted kv.Revision) string {
 	switch {
 	case v.key == "":
 		return "the key is empty"
-	case v.sub < 0 || v.sub > maxSub || byRevision(last, v) >= 0:
+	case v.sub < 0 || v.sub > maxSubRevision || byRevision(last, v) >= 0:
 		return "it is out of order"
 	case v.number != 0 && !v.plausible():
 		return fmt.Sprintf("it has version %d and create revision %d", v.number, v.create)
@@ -102,7 +103,7 @@ func contradiction(v, last *version, compacted kv.Revision) string {
 	case v.mod > max(last.mod, compacted)+1, v.mod > last.mod && v.sub != 0, v.mod == last.mod && v.sub != last.sub+1:
 		return "a change before it is missing"
 	case !v.live() && !v.older.live():
-		return "it deletes a key that is not there"
+		return "it deletes a key that does not exist"
 	case v.live() && v.older.live() && v.older.mod == v.mod:
 		return "it is a second put"
 	case v.live() && (v.create != create || v.number != number):

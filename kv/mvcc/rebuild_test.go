@@ -63,7 +63,7 @@ func TestImpossibleHistories(t *testing.T) {
 		change("b", 4, 4, 0, 1): "a change before it is missing",
 		change("b", 3, 3, 1, 1): "a change before it is missing",
 		change("b", 2, 2, 2, 1): "a change before it is missing",
-		change("b", 0, 3, 0, 0): "deletes a key that is not there",
+		change("b", 0, 3, 0, 0): "deletes a key that does not exist",
 		change("a", 2, 2, 1, 1): "a second put",
 		change("a", 2, 3, 0, 3): "expected 2 and 2",
 	} {

@@ -14,28 +14,27 @@ import (
 //	revision, compacted+1
 //	kept · key value create mod number lease …  before the compacted revision, by key
 //	kept · key value create mod number lease, or
-//	gone · key …                                changes at the compacted revision
+//	delete · key …                                changes at the compacted revision
 //	put  · key value lease, or
-//	gone · key …                                changes after it; in front of those of
+//	delete · key …                                changes after it; in front of those of
 //	next                                        each revision
 //
-// Each of the three lists ends with end. In the first two, "sub · number" stands before an
-// element whose sub-revision is not 0. The other fields of a change after the compacted
-// revision follow from the changes before it. So equal stores have equal snapshots, and a
-// snapshot can hardly contradict itself.
+// Each of the three lists ends with tagEnd. In the first two, "sub · number" precedes an element whose sub-revision
+// is not 0. The other fields of a change after the compacted revision are derived from earlier changes. So equal
+// stores have equal snapshots, and there is little redundancy that could be inconsistent.
 const (
 	snapshotKind    = "castaway store"
 	snapshotVersion = 1
 )
 
-// The marks before each element of a list.
+// The tags that precede the elements of a list.
 const (
-	markEnd = iota
-	markKept
-	markPut
-	markGone
-	markNext
-	markSub
+	tagEnd = iota
+	tagKept
+	tagPut
+	tagDelete
+	tagNextRevision
+	tagSubRevision
 )
 
 // ErrDamaged: the bytes are not a valid snapshot. Errors that wrap it name the block and
@@ -48,64 +47,64 @@ func (s *Store) Save(w io.Writer) error {
 	b := blocks.NewWriter(w, snapshotKind, snapshotVersion)
 	b.Uvarint(uint64(s.revision))
 	b.Uvarint(uint64(s.compacted + 1))
-	s.saveBefore(b)
-	s.saveAt(b)
-	s.saveAfter(b)
+	s.saveBeforeCompaction(b)
+	s.saveAtCompaction(b)
+	s.saveAfterCompaction(b)
 	return b.Close()
 }
 
-// saveBefore writes the versions from before the compacted revision.
-func (s *Store) saveBefore(b *blocks.Writer) {
-	for v := range s.survivors() {
+// saveBeforeCompaction writes the versions from before the compacted revision.
+func (s *Store) saveBeforeCompaction(b *blocks.Writer) {
+	for v := range s.versionsBeforeCompaction() {
 		saveKept(b, v)
 	}
-	b.Uvarint(markEnd)
+	b.Uvarint(tagEnd)
 }
 
-// saveAt writes the remaining changes at the compacted revision.
-func (s *Store) saveAt(b *blocks.Writer) {
+// saveAtCompaction writes the remaining changes at the compacted revision.
+func (s *Store) saveAtCompaction(b *blocks.Writer) {
 	for v := range s.changes(s.compacted) {
 		if v.mod > s.compacted {
 			break
 		}
 		saveKept(b, v)
 	}
-	b.Uvarint(markEnd)
+	b.Uvarint(tagEnd)
 }
 
-// saveAfter writes the changes after the compacted revision.
-func (s *Store) saveAfter(b *blocks.Writer) {
+// saveAfterCompaction writes the changes after the compacted revision.
+func (s *Store) saveAfterCompaction(b *blocks.Writer) {
 	revision := s.compacted
 	for v := range s.changes(s.compacted + 1) {
 		if v.mod > revision {
-			b.Uvarint(markNext)
+			b.Uvarint(tagNextRevision)
 			revision = v.mod
 		}
 		if !v.live() {
-			b.Uvarint(markGone)
+			b.Uvarint(tagDelete)
 			b.Text(v.key)
 			continue
 		}
-		b.Uvarint(markPut)
+		b.Uvarint(tagPut)
 		b.Text(v.key)
 		b.Text(v.value)
 		b.Uvarint(uint64(v.lease))
 	}
-	b.Uvarint(markEnd)
+	b.Uvarint(tagEnd)
 }
 
 // saveKept writes a version from the compacted revision or before.
 func saveKept(b *blocks.Writer, v *version) {
 	if v.sub != 0 {
-		b.Uvarint(markSub)
+		b.Uvarint(tagSubRevision)
 		b.Uvarint(uint64(v.sub))
 	}
 	if !v.live() {
-		b.Uvarint(markGone)
+		b.Uvarint(tagDelete)
 		b.Text(v.key)
 		return
 	}
-	b.Uvarint(markKept)
+	b.Uvarint(tagKept)
 	b.Text(v.key)
 	b.Text(v.value)
 	b.Uvarint(uint64(v.create))
@@ -114,7 +113,7 @@ func saveKept(b *blocks.Writer, v *version) {
 	b.Uvarint(uint64(v.lease))
 }
 
-// Restore reads a store that Save wrote, and not a byte more. If the snapshot is damaged or
+// Restore reads a store that Save wrote, without reading past its end. If the snapshot is damaged or
 // incomplete, the error wraps ErrDamaged. Other errors are those of r.
 func Restore(r io.Reader) (*Store, error) {
 	b := blocks.NewReader(r, snapshotKind, snapshotVersion)
@@ -127,7 +126,7 @@ func Restore(r io.Reader) (*Store, error) {
 }
 
 // loader fills a store from a snapshot. Its reader remembers the first error. After that,
-// all marks are markEnd.
+// all tags read as tagEnd.
 type loader struct {
 	*blocks.Reader
 	store *Store
@@ -152,14 +151,14 @@ func (l *loader) load() {
 // loadKept reads the versions from before the compacted revision.
 func (l *loader) loadKept() {
 	last := ""
-	for mark, sub := l.subMark(markKept); mark != markEnd; mark, sub = l.subMark(markKept) {
+	for tag, sub := l.readTagWithSub(tagKept); tag != tagEnd; tag, sub = l.readTagWithSub(tagKept) {
 		key := l.key()
 		if l.Err() == nil && key <= last {
 			l.Fail("the key %q after %q", key, last)
 			return
 		}
 		last = key
-		if v := l.kept(key, sub); v.mod >= l.store.compacted {
+		if v := l.readKeptVersion(key, sub); v.mod >= l.store.compacted {
 			l.Fail("mod revision %d, expected one before %d", v.mod, l.store.compacted)
 		} else {
 			l.add(v)
@@ -167,8 +166,8 @@ func (l *loader) loadKept() {
 	}
 }
 
-// kept reads the part after the key.
-func (l *loader) kept(key string, sub int64) *version {
+// readKeptVersion reads the fields that follow the key in a tagKept element.
+func (l *loader) readKeptVersion(key string, sub int64) *version {
 	v := &version{
 		key: key, value: l.text(), create: l.revision(), mod: l.revision(),
 		number: int64(l.revision()), lease: l.lease(), sub: sub,
@@ -182,10 +181,10 @@ func (l *loader) kept(key string, sub int64) *version {
 // loadCompacted reads the remaining changes at the compacted revision.
 func (l *loader) loadCompacted() {
 	at := l.store.compacted
-	for mark, sub := l.subMark(markKept, markGone); mark != markEnd; mark, sub = l.subMark(markKept, markGone) {
+	for tag, sub := l.readTagWithSub(tagKept, tagDelete); tag != tagEnd; tag, sub = l.readTagWithSub(tagKept, tagDelete) {
 		v := &version{key: l.key(), mod: at, sub: sub}
-		if mark == markKept {
-			v = l.kept(v.key, sub)
+		if tag == tagKept {
+			v = l.readKeptVersion(v.key, sub)
 		}
 		switch {
 		case v.mod != at || at < 2:
@@ -201,31 +200,31 @@ func (l *loader) loadCompacted() {
 // loadChanges reads the changes after the compacted revision.
 func (l *loader) loadChanges() {
 	w := writer{store: l.store}
-	mark := l.mark(markNext)
-	for mark != markEnd {
-		for mark = l.mark(markPut, markGone, markNext); mark == markPut || mark == markGone; mark = l.mark(markPut, markGone, markNext) {
-			l.change(&w, mark)
+	tag := l.readTag(tagNextRevision)
+	for tag != tagEnd {
+		for tag = l.readTag(tagPut, tagDelete, tagNextRevision); tag == tagPut || tag == tagDelete; tag = l.readTag(tagPut, tagDelete, tagNextRevision) {
+			l.loadChange(&w, tag)
 		}
 		if w.changes == 0 {
-			l.Fail("revision %d has no change", w.next())
+			l.Fail("revision %d has no change", w.nextRevision())
 		}
 		l.store.revision = w.revision()
 		w.changes = 0
 	}
 }
 
-// change reads one change after the compacted revision and applies it.
-func (l *loader) change(w *writer, mark uint64) {
+// loadChange reads one change after the compacted revision and applies it.
+func (l *loader) loadChange(w *writer, tag uint64) {
 	key := l.key()
 	p := l.store.index.find(key)
 	old := p.newest()
 	switch {
-	case mark == markGone && !old.live():
-		l.Fail("a deletion of the key %q, which is not there", key)
-	case mark == markGone:
+	case tag == tagDelete && !old.live():
+		l.Fail("a deletion of the key %q, which does not exist", key)
+	case tag == tagDelete:
 		w.remove(p)
-	case old.live() && old.mod == w.next():
-		l.Fail("a second put of the key %q at revision %d", key, w.next())
+	case old.live() && old.mod == w.nextRevision():
+		l.Fail("a second put of the key %q at revision %d", key, w.nextRevision())
 	default:
 		put := kv.PutRequest{Key: key, Value: l.text(), Lease: l.lease()}
 		if l.Err() == nil {
@@ -244,32 +243,34 @@ func (l *loader) add(v *version) bool {
 	return true
 }
 
-// mark reads a mark, which must be markEnd or one of the expected ones.
-func (l *loader) mark(expected ...uint64) uint64 { return l.expect(l.Uvarint(markNext), expected) }
-
-// subMark is mark for lists in which a sub-revision can stand before an element.
-func (l *loader) subMark(expected ...uint64) (mark uint64, sub int64) {
-	if mark = l.Uvarint(markSub); mark != markSub {
-		return l.expect(mark, expected), 0
-	}
-	sub, mark = int64(l.Uvarint(maxSub)), l.mark(expected...)
-	if sub == 0 || mark == markEnd {
-		l.Fail("the sub-revision %d before the mark %d", sub, mark)
-	}
-	return mark, sub
+// readTag reads a tag, which must be tagEnd or one of the expected ones.
+func (l *loader) readTag(expected ...uint64) uint64 {
+	return l.expectTag(l.Uvarint(tagNextRevision), expected)
 }
 
-func (l *loader) expect(mark uint64, expected []uint64) uint64 {
-	if mark == markEnd {
-		return markEnd
+// readTagWithSub is like readTag, but also reads the sub-revision that may precede the tag.
+func (l *loader) readTagWithSub(expected ...uint64) (tag uint64, sub int64) {
+	if tag = l.Uvarint(tagSubRevision); tag != tagSubRevision {
+		return l.expectTag(tag, expected), 0
+	}
+	sub, tag = int64(l.Uvarint(maxSubRevision)), l.readTag(expected...)
+	if sub == 0 || tag == tagEnd {
+		l.Fail("the sub-revision %d before the tag %d", sub, tag)
+	}
+	return tag, sub
+}
+
+func (l *loader) expectTag(tag uint64, expected []uint64) uint64 {
+	if tag == tagEnd {
+		return tagEnd
 	}
 	for _, e := range expected {
-		if mark == e {
-			return mark
+		if tag == e {
+			return tag
 		}
 	}
-	l.Fail("the mark %d, expected %d or one of %d", mark, markEnd, expected)
-	return markEnd
+	l.Fail("the tag %d, expected %d or one of %d", tag, tagEnd, expected)
+	return tagEnd
 }
 
 // key reads a key.
@@ -281,11 +282,11 @@ func (l *loader) key() string {
 	return key
 }
 
-// maxText bounds a key or a value. The limits on requests may change between two starts, so they don't matter here.
-const maxText = 1 << 30
+// maxStringLen bounds a key or a value. Request limits don't apply here, because they may change across restarts.
+const maxStringLen = 1 << 30
 
 // text reads a string.
-func (l *loader) text() string { return l.Text(maxText) }
+func (l *loader) text() string { return l.Text(maxStringLen) }
 
 func (l *loader) revision() kv.Revision { return kv.Revision(l.Uvarint(math.MaxInt64)) }
 

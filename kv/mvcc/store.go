@@ -86,7 +86,7 @@ func (s *Store) Execute(r kv.Request, leases Leases) (kv.Response, error) {
 	return s.ExecuteValid(r, leases)
 }
 
-// ExecuteValid is Execute for a request that kv.Limits.Validate has found valid, by whatever limits.
+// ExecuteValid is like Execute, but skips validation. The request must have passed kv.Limits.Validate.
 func (s *Store) ExecuteValid(r kv.Request, leases Leases) (kv.Response, error) {
 	switch r := r.(type) {
 	case kv.RangeRequest:
@@ -106,9 +106,9 @@ func (s *Store) ExecuteValid(r kv.Request, leases Leases) (kv.Response, error) {
 	}
 }
 
-// write carries out a request that may make a revision.
+// write executes a put, a delete or a transaction.
 func (s *Store) write(r kv.Request, leases Leases) (response kv.Response, err error) {
-	c := checker{store: s, leases: leases}
+	c := precheck{store: s, leases: leases}
 	w := writer{store: s}
 	switch r := r.(type) {
 	case kv.PutRequest:
@@ -122,7 +122,7 @@ func (s *Store) write(r kv.Request, leases Leases) (response kv.Response, err er
 		if err := c.txn(r); err != nil {
 			return nil, err
 		}
-		txn, _ := w.txn(r, c.taken)
+		txn, _ := w.txn(r, c.branches)
 		txn.Revision = w.revision()
 		response = txn
 	}
@@ -130,9 +130,8 @@ func (s *Store) write(r kv.Request, leases Leases) (response kv.Response, err er
 	return response, nil
 }
 
-// Delete deletes those of the keys that are there, in one revision and in the
-// order given, and says how many they were: what the end of a lease does. It
-// leaves the revision when there were none.
+// Delete deletes the given keys in order, in one revision, as revoking a lease does. It returns how many of them
+// existed. If none did, the revision is unchanged.
 func (s *Store) Delete(keys []string) (deleted int64) {
 	w := writer{store: s}
 	for _, key := range keys {

@@ -23,34 +23,34 @@ type version struct {
 // live reports whether the key exists in this version. For nil, it does not.
 func (v *version) live() bool { return v != nil && v.number > 0 }
 
-// maxSub bounds the sub-revisions that are read from files.
-const maxSub = 1 << 40
+// maxSubRevision bounds the sub-revisions that are read from files.
+const maxSubRevision = 1 << 40
 
-// plausible reports whether puts can have given the version its revisions and its number.
+// plausible reports whether some sequence of puts can produce v's revisions and version number.
 func (v *version) plausible() bool {
 	return 2 <= v.create && v.create <= v.mod && v.number >= 1 && (v.create == v.mod) == (v.number == 1)
 }
 
-// last returns the newest version at a revision, starting from v. It may be a deletion. If
+// newestAt returns the newest version at a revision, starting from v. It may be a deletion. If
 // there is none, last returns nil.
-func (v *version) last(at kv.Revision) *version {
+func (v *version) newestAt(at kv.Revision) *version {
 	for v != nil && v.mod > at {
 		v = v.older
 	}
 	return v
 }
 
-// at returns the state at a revision, starting from v, or nil if the key did not exist.
-func (v *version) at(revision kv.Revision) *version {
-	if v = v.last(revision); v.live() {
+// liveAt returns the state at a revision, starting from v, or nil if the key did not exist.
+func (v *version) liveAt(revision kv.Revision) *version {
+	if v = v.newestAt(revision); v.live() {
 		return v
 	}
 	return nil
 }
 
-// before returns the state before the revision that made v. It is nil if the key did not
+// previousLive returns the state before the revision that made v. It is nil if the key did not
 // exist or if that state is no longer kept.
-func (v *version) before() *version { return v.older.at(v.mod - 1) }
+func (v *version) previousLive() *version { return v.older.liveAt(v.mod - 1) }
 
 // keyValue returns the version as a pair of the API. For a deletion, all fields except the
 // key and ModRevision are zero.

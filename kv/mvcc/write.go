@@ -14,29 +14,29 @@ type writer struct {
 	changes int64
 }
 
-// revision returns the revision for the next answer. Until the first change, it is the
+// revision returns the revision for the next response. Until the first change, it is the
 // store's.
 func (w *writer) revision() kv.Revision {
 	if w.changes > 0 {
-		return w.next()
+		return w.nextRevision()
 	}
 	return w.store.revision
 }
 
-// next returns the revision of the changes.
-func (w *writer) next() kv.Revision { return w.store.revision + 1 }
+// nextRevision returns the revision of the changes.
+func (w *writer) nextRevision() kv.Revision { return w.store.revision + 1 }
 
 func (w *writer) header() kv.Header { return kv.Header{Revision: w.revision()} }
 
-// change adds the request's next change.
-func (w *writer) change(p place, v *version) {
+// addChange adds the request's next change.
+func (w *writer) addChange(p slot, v *version) {
 	v.sub = w.changes
 	w.store.add(p, v)
 	w.changes++
 }
 
-// add makes v the newest version of its key, whose place is p.
-func (s *Store) add(p place, v *version) {
+// add makes v the newest version of its key, whose slot is p.
+func (s *Store) add(p slot, v *version) {
 	s.index.put(p, v)
 	s.log.append(v)
 	s.size += v.size()
@@ -45,7 +45,7 @@ func (s *Store) add(p place, v *version) {
 func (w *writer) put(r kv.PutRequest) kv.PutResponse {
 	p := w.store.index.find(r.Key)
 	old := p.newest()
-	v := &version{key: r.Key, value: r.Value, create: w.next(), mod: w.next(), number: 1, lease: r.Lease, older: old}
+	v := &version{key: r.Key, value: r.Value, create: w.nextRevision(), mod: w.nextRevision(), number: 1, lease: r.Lease, older: old}
 	var response kv.PutResponse
 	if old != nil {
 		v.key = old.key // share the bytes
@@ -63,32 +63,32 @@ func (w *writer) put(r kv.PutRequest) kv.PutResponse {
 			response.PrevKV = &pair
 		}
 	}
-	w.change(p, v)
+	w.addChange(p, v)
 	response.Header = w.header()
 	return response
 }
 
 func (w *writer) deleteRange(r kv.DeleteRangeRequest) kv.DeleteRangeResponse {
-	var doomed []*version
+	var deleted []*version
 	for newest := range w.store.index.scan(r.Span) {
 		if newest.live() {
-			doomed = append(doomed, newest)
+			deleted = append(deleted, newest)
 		}
 	}
-	for _, v := range doomed {
+	for _, v := range deleted {
 		w.remove(w.store.index.find(v.key))
 	}
-	response := kv.DeleteRangeResponse{Header: w.header(), Deleted: int64(len(doomed))}
+	response := kv.DeleteRangeResponse{Header: w.header(), Deleted: int64(len(deleted))}
 	if r.PrevKV {
-		response.PrevKVs = pairs(doomed, kv.RangeRequest{})
+		response.PrevKVs = toKeyValues(deleted, kv.RangeRequest{})
 	}
 	return response
 }
 
 // remove deletes the key at p, which must exist.
-func (w *writer) remove(p place) {
+func (w *writer) remove(p slot) {
 	old := p.newest()
-	w.change(p, &version{key: old.key, mod: w.next(), older: old})
+	w.addChange(p, &version{key: old.key, mod: w.nextRevision(), older: old})
 }
 
 // txn runs the branches in taken, which the checker has chosen, and returns the rest of
@@ -97,20 +97,20 @@ func (w *writer) txn(r kv.TxnRequest, taken []bool) (kv.TxnResponse, []bool) {
 	response := kv.TxnResponse{Succeeded: taken[0]}
 	taken = taken[1:]
 	for _, op := range branch(r, response.Succeeded) {
-		var answer kv.Response
+		var result kv.Response
 		switch op := op.(type) {
 		case kv.RangeRequest:
-			answer = w.store.read(op, w.revision())
+			result = w.store.read(op, w.revision())
 		case kv.PutRequest:
-			answer = w.put(op)
+			result = w.put(op)
 		case kv.DeleteRangeRequest:
-			answer = w.deleteRange(op)
+			result = w.deleteRange(op)
 		case kv.TxnRequest:
-			answer, taken = w.txn(op, taken)
+			result, taken = w.txn(op, taken)
 		default:
 			panic(fmt.Sprintf("mvcc: unknown operation %T", op))
 		}
-		response.Responses = append(response.Responses, answer)
+		response.Responses = append(response.Responses, result)
 	}
 	return response, taken
 }

@@ -6,25 +6,25 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// batchRevisions is the number of revisions with events that are read from history at a
+// maxBatchRevisions is the number of revisions with events that are read from history at a
 // time, as in etcd.
-const batchRevisions = 1000
+const maxBatchRevisions = 1000
 
 // catchUp reads the next batch of history for all watchers of the stream that lag, and adds
 // the events to the queue. Watchers that have reached the newest revision are up to date
 // again.
 func (s *Stream) catchUp() {
 	s.cancelCompacted()
-	if len(s.behind) == 0 {
+	if len(s.lagging) == 0 {
 		s.full = false
 		return
 	}
-	from := s.behind[0].next
-	for _, w := range s.behind {
+	from := s.lagging[0].next
+	for _, w := range s.lagging {
 		from = min(from, w.next)
 	}
-	s.hub.makeIndexes()
-	b := batch{stream: s, reached: s.hub.revision}
+	s.hub.ensureIndexes()
+	b := catchUpBatch{stream: s, reached: s.hub.revision}
 	b.read(from)
 	for _, w := range b.watchers {
 		s.push(w, Response{ID: w.id, Revision: s.hub.revision, Events: w.batch})
@@ -37,7 +37,7 @@ func (s *Stream) catchUp() {
 func (s *Stream) cancelCompacted() {
 	compacted := s.hub.history.Compacted()
 	var lost []*watcher
-	for _, w := range s.behind {
+	for _, w := range s.lagging {
 		if s.hub.config.Rules.IsCompacted(w.next, compacted) {
 			lost = append(lost, w)
 		}
@@ -50,25 +50,25 @@ func (s *Stream) cancelCompacted() {
 
 // advance records that all events up to a revision are in the queue.
 func (s *Stream) advance(reached kv.Revision) {
-	still := s.behind[:0]
-	for _, w := range s.behind {
+	still := s.lagging[:0]
+	for _, w := range s.lagging {
 		w.next = max(w.next, reached+1)
-		w.behind = reached < s.hub.revision
-		if w.behind {
+		w.lagging = reached < s.hub.revision
+		if w.lagging {
 			still = append(still, w)
 		}
 	}
-	clear(s.behind[len(still):])
-	s.behind = still
+	clear(s.lagging[len(still):])
+	s.lagging = still
 	if len(still) == 0 {
 		s.full = false
 	}
 }
 
-// batch is a part of history that is being read.
-type batch struct {
+// catchUpBatch is a part of history that is being read.
+type catchUpBatch struct {
 	stream *Stream
-	// watchers that the batch is for. Each one's events are in watcher.batch.
+	// watchers receive events from this batch. Each one's events are in watcher.batch.
 	watchers []*watcher
 	// revisions is the number of revisions with events so far, and last the last of them.
 	revisions int
@@ -80,7 +80,7 @@ type batch struct {
 }
 
 // read reads history until the batch has reached its maximum size.
-func (b *batch) read(from kv.Revision) {
+func (b *catchUpBatch) read(from kv.Revision) {
 	store := b.stream.hub.history
 	history, err := store.Events(max(from, store.Compacted()))
 	if err != nil {
@@ -89,7 +89,7 @@ func (b *batch) read(from kv.Revision) {
 	last := from - 1
 	for revision, events := range history {
 		for _, e := range events {
-			if b.enough() && b.stream.hub.config.Rules.MayEndBatch(last, revision) {
+			if b.isFull() && b.stream.hub.config.Rules.MayEndBatch(last, revision) {
 				b.reached = last
 				return
 			}
@@ -99,18 +99,18 @@ func (b *batch) read(from kv.Revision) {
 	}
 }
 
-func (b *batch) enough() bool {
-	return b.revisions >= batchRevisions || b.size >= b.stream.hub.config.Buffer
+func (b *catchUpBatch) isFull() bool {
+	return b.revisions >= maxBatchRevisions || b.size >= b.stream.hub.config.Buffer
 }
 
-func (b *batch) add(w *watcher, e kv.Event) {
-	if !w.behind || !w.hears(&e) {
+func (b *catchUpBatch) add(w *watcher, e kv.Event) {
+	if !w.lagging || !w.wantsEvent(&e) {
 		return
 	}
 	if len(w.batch) == 0 {
 		b.watchers = append(b.watchers, w)
 	}
-	w.gather(e)
+	w.addToBatch(e)
 	b.size += eventSize(&e)
 	if b.last != e.KV.ModRevision {
 		b.last = e.KV.ModRevision

@@ -1,4 +1,4 @@
-// Package watch sends changes of keys to the watchers that asked for them. It has no clock,
+// Package watch delivers key changes to watchers. It has no clock,
 // goroutines or channels. Call Hub.Notify after each revision, and read each Stream for its
 // client.
 //
@@ -20,10 +20,10 @@
 // watcher that lags needs no memory for its events. They are read from the store's history
 // when there is room in the queue. So a slow reader does not delay others and misses
 // nothing. Only if a compaction removes the history first, the watcher is canceled, and the
-// client is told why.
+// response carries the compacted revision.
 //
 // A watcher receives all events of a revision in one response, in the order of the changes.
-// Revisions are in ascending order without duplicates. All details of the answers follow
+// Revisions are in ascending order without duplicates. All details of the responses follow
 // etcd.
 //
 // A Hub and its streams must be used by one goroutine at a time.

@@ -9,7 +9,7 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// History is the store's history, as watchers need it.
+// History is the part of the store that lagging watchers read from.
 type History interface {
 	// Revision returns the newest revision.
 	Revision() kv.Revision
@@ -48,12 +48,12 @@ type Hub struct {
 	// clone needs them only when it is used.
 	unindexed bool
 
-	streams map[StreamID]*Stream
-	opened  StreamID
-	// watched is the number of watchers created so far. It orders them by age.
-	watched uint64
-	// ready contains exactly the streams that are marked as listed (invariant 1). They
-	// include all streams with something to read.
+	streams      map[StreamID]*Stream
+	lastStreamID StreamID
+	// numCreated counts the watchers created so far, and provides their sequence numbers.
+	numCreated uint64
+	// ready contains exactly the streams with inReadyList set (invariant 1). They include all streams with something
+	// to read.
 	ready []*Stream
 	// notified are the watchers that receive events of the current revision.
 	notified []*watcher
@@ -69,8 +69,8 @@ func New(config Config, history History) *Hub {
 
 // Open creates a stream, usually one for each client.
 func (h *Hub) Open() *Stream {
-	h.opened++
-	s := &Stream{hub: h, id: h.opened, watchers: map[ID]*watcher{}, index: newIndex()}
+	h.lastStreamID++
+	s := &Stream{hub: h, id: h.lastStreamID, watchers: map[ID]*watcher{}, index: newIndex()}
 	h.streams[s.id] = s
 	return s
 }
@@ -84,19 +84,19 @@ func (h *Hub) Stream(id StreamID) *Stream { return h.streams[id] }
 func (h *Hub) Notify(events []kv.Event) {
 	revision := events[0].KV.ModRevision
 	if revision != h.revision+1 {
-		panic(fmt.Sprintf("watch: told of revision %d after %d", revision, h.revision))
+		panic(fmt.Sprintf("watch: notified of revision %d after %d", revision, h.revision))
 	}
 	h.revision = revision
-	h.makeIndexes()
+	h.ensureIndexes()
 	for _, e := range events {
 		h.index.find(e.KV.Key, func(w *watcher) {
-			if w.behind || !w.hears(&e) {
+			if w.lagging || !w.wantsEvent(&e) {
 				return
 			}
 			if len(w.batch) == 0 {
 				h.notified = append(h.notified, w)
 			}
-			w.gather(e)
+			w.addToBatch(e)
 		})
 	}
 	for _, w := range h.notified {
@@ -111,8 +111,8 @@ func (h *Hub) Notify(events []kv.Event) {
 // Watchers continue where they were.
 func (h *Hub) Restore(history History) {
 	h.history = history
-	for _, w := range h.byAge() {
-		if w.canceled || w.behind {
+	for _, w := range h.watchersByAge() {
+		if w.canceled || w.lagging {
 			continue
 		}
 		w.fallBehind(max(w.next, h.revision+1))
@@ -125,8 +125,8 @@ func (h *Hub) Restore(history History) {
 func (h *Hub) Ready() iter.Seq[*Stream] {
 	return func(yield func(*Stream) bool) {
 		h.ready = slices.DeleteFunc(h.ready, func(s *Stream) bool {
-			s.listed = s.pending()
-			return !s.listed
+			s.inReadyList = s.pending()
+			return !s.inReadyList
 		})
 		for _, s := range slices.Clone(h.ready) {
 			if s.pending() && !yield(s) {
@@ -141,7 +141,7 @@ func (h *Hub) Ready() iter.Seq[*Stream] {
 // events are shared.
 func (h *Hub) Clone(history History) *Hub {
 	c := New(h.config, history)
-	c.revision, c.opened, c.watched, c.unindexed = h.revision, h.opened, h.watched, true
+	c.revision, c.lastStreamID, c.numCreated, c.unindexed = h.revision, h.lastStreamID, h.numCreated, true
 	copies := map[*watcher]*watcher{}
 	//castaway:unordered it fills a map
 	for id, s := range h.streams {
@@ -155,13 +155,13 @@ func (h *Hub) Clone(history History) *Hub {
 	return c
 }
 
-// makeIndexes builds the indexes of a clone when they are needed.
-func (h *Hub) makeIndexes() {
+// ensureIndexes builds the indexes of a clone when they are needed.
+func (h *Hub) ensureIndexes() {
 	if !h.unindexed {
 		return
 	}
 	h.unindexed = false
-	for _, w := range h.byAge() {
+	for _, w := range h.watchersByAge() {
 		if !w.canceled {
 			h.index.add(w)
 			w.stream.index.add(w)
@@ -169,8 +169,8 @@ func (h *Hub) makeIndexes() {
 	}
 }
 
-// byAge returns all watchers, the oldest first.
-func (h *Hub) byAge() (all []*watcher) {
+// watchersByAge returns all watchers, the oldest first.
+func (h *Hub) watchersByAge() (all []*watcher) {
 	//castaway:unordered they are sorted afterwards
 	for _, s := range h.streams {
 		//castaway:unordered they are sorted afterwards
@@ -178,6 +178,6 @@ func (h *Hub) byAge() (all []*watcher) {
 			all = append(all, w)
 		}
 	}
-	slices.SortFunc(all, func(a, b *watcher) int { return cmp.Compare(a.age, b.age) })
+	slices.SortFunc(all, func(a, b *watcher) int { return cmp.Compare(a.sequence, b.sequence) })
 	return all
 }

@@ -6,7 +6,7 @@ import "slices"
 type index struct {
 	// keys contains the watchers of single keys, the oldest first.
 	keys   map[string][]*watcher
-	ranges intervals
+	ranges intervalTree
 }
 
 func newIndex() index { return index{keys: map[string][]*watcher{}} }

@@ -10,42 +10,42 @@ import (
 // unbounded as the End of a span means that it has no upper bound.
 const unbounded = "\x00"
 
-// intervals finds the ranges that contain a key without visiting all of them. It is a tree
+// intervalTree finds the ranges that contain a key without visiting all of them. It is a tree
 // of spans ordered by key and end, and each node knows the furthest end below it. It is a
 // treap (Seidel, Aragon, "Randomized Search Trees", 1996) whose priorities are hashes of
 // the spans, so that equal sets of spans give equal trees.
-type intervals struct {
-	root *interval
+type intervalTree struct {
+	root *intervalNode
 }
 
-type interval struct {
+type intervalNode struct {
 	span     kv.Span
 	priority uint64
-	// furthest is the greatest end in the subtree, as ordered by beyond.
-	furthest    string
-	left, right *interval
+	// maxEnd is the greatest end in the subtree, as ordered by endGreater.
+	maxEnd      string
+	left, right *intervalNode
 	// watchers of exactly this span, the oldest first.
 	watchers []*watcher
 }
 
-// beyond reports whether end a is further than end b.
-func beyond(a, b string) bool { return b != unbounded && (a == unbounded || a > b) }
+// endGreater compares two range ends. An unbounded end is greater than any other.
+func endGreater(a, b string) bool { return b != unbounded && (a == unbounded || a > b) }
 
 // endsAfter reports whether key is before an end.
 func endsAfter(end, key string) bool { return end == unbounded || key < end }
 
-// before orders spans by key and end.
-func before(a, b kv.Span) bool { return a.Key < b.Key || a.Key == b.Key && a.End < b.End }
+// spanLess orders spans by key and end.
+func spanLess(a, b kv.Span) bool { return a.Key < b.Key || a.Key == b.Key && a.End < b.End }
 
-func (t *intervals) add(w *watcher) { t.root = t.root.insert(w) }
+func (t *intervalTree) add(w *watcher) { t.root = t.root.insert(w) }
 
-func (t *intervals) remove(w *watcher) { t.root = t.root.without(w) }
+func (t *intervalTree) remove(w *watcher) { t.root = t.root.without(w) }
 
 // find yields the watchers whose span contains key.
-func (t *intervals) find(key string, yield func(*watcher)) { t.root.find(key, yield) }
+func (t *intervalTree) find(key string, yield func(*watcher)) { t.root.find(key, yield) }
 
-func (n *interval) find(key string, yield func(*watcher)) {
-	if n == nil || !endsAfter(n.furthest, key) {
+func (n *intervalNode) find(key string, yield func(*watcher)) {
+	if n == nil || !endsAfter(n.maxEnd, key) {
 		return
 	}
 	n.left.find(key, yield)
@@ -60,16 +60,16 @@ func (n *interval) find(key string, yield func(*watcher)) {
 	n.right.find(key, yield)
 }
 
-func (n *interval) insert(w *watcher) *interval {
+func (n *intervalNode) insert(w *watcher) *intervalNode {
 	switch {
 	case n == nil:
 		var h mix.Hash
 		h.String(w.span.Key)
 		h.String(w.span.End)
-		n = &interval{span: w.span, priority: h.Sum(), watchers: []*watcher{w}}
+		n = &intervalNode{span: w.span, priority: h.Sum(), watchers: []*watcher{w}}
 	case n.span == w.span:
 		n.watchers = append(n.watchers, w)
-	case before(w.span, n.span):
+	case spanLess(w.span, n.span):
 		n.left = n.left.insert(w)
 		if n.left.priority > n.priority {
 			return n.rotateRight()
@@ -84,14 +84,14 @@ func (n *interval) insert(w *watcher) *interval {
 	return n
 }
 
-func (n *interval) without(w *watcher) *interval {
+func (n *intervalNode) without(w *watcher) *intervalNode {
 	switch {
 	case n.span == w.span:
 		n.watchers = slices.DeleteFunc(n.watchers, func(x *watcher) bool { return x == w })
 		if len(n.watchers) == 0 {
 			return merge(n.left, n.right)
 		}
-	case before(w.span, n.span):
+	case spanLess(w.span, n.span):
 		n.left = n.left.without(w)
 	default:
 		n.right = n.right.without(w)
@@ -101,7 +101,7 @@ func (n *interval) without(w *watcher) *interval {
 }
 
 // merge combines two trees. All spans of a must come before those of b.
-func merge(a, b *interval) *interval {
+func merge(a, b *intervalNode) *intervalNode {
 	switch {
 	case a == nil:
 		return b
@@ -118,7 +118,7 @@ func merge(a, b *interval) *interval {
 	}
 }
 
-func (n *interval) rotateRight() *interval {
+func (n *intervalNode) rotateRight() *intervalNode {
 	top := n.left
 	n.left, top.right = top.right, n
 	n.update()
@@ -126,7 +126,7 @@ func (n *interval) rotateRight() *interval {
 	return top
 }
 
-func (n *interval) rotateLeft() *interval {
+func (n *intervalNode) rotateLeft() *intervalNode {
 	top := n.right
 	n.right, top.left = top.left, n
 	n.update()
@@ -134,12 +134,12 @@ func (n *interval) rotateLeft() *interval {
 	return top
 }
 
-// update recomputes furthest from the children.
-func (n *interval) update() {
-	n.furthest = n.span.End
-	for _, child := range [...]*interval{n.left, n.right} {
-		if child != nil && beyond(child.furthest, n.furthest) {
-			n.furthest = child.furthest
+// update recomputes maxEnd from the children.
+func (n *intervalNode) update() {
+	n.maxEnd = n.span.End
+	for _, child := range [...]*intervalNode{n.left, n.right} {
+		if child != nil && endGreater(child.maxEnd, n.maxEnd) {
+			n.maxEnd = child.maxEnd
 		}
 	}
 }

@@ -38,7 +38,7 @@ type CreateRequest struct {
 	Fragment bool
 	// ProgressNotify requests progress notifications from time to time; see Stream.Tick.
 	ProgressNotify bool
-	// NoPut and NoDelete leave out events of that kind.
+	// NoPut and NoDelete filter out events of that kind.
 	NoPut    bool
 	NoDelete bool
 }
@@ -59,7 +59,7 @@ type Response struct {
 	// CompactRevision is set if the watcher was canceled because its next events have been
 	// compacted. Start a new watcher at this revision or later.
 	CompactRevision kv.Revision
-	// Reason for which no watcher was created.
+	// Reason explains why the watcher could not be created.
 	Reason string
 	// Fragment: the next response continues this one.
 	Fragment bool
@@ -68,31 +68,31 @@ type Response struct {
 
 // String returns the response on one line.
 func (r Response) String() string {
-	var words []string
+	var parts []string
 	add := func(when bool, format string, args ...any) {
 		if when {
-			words = append(words, fmt.Sprintf(format, args...))
+			parts = append(parts, fmt.Sprintf(format, args...))
 		}
 	}
 	add(r.Created, "created")
 	add(r.Canceled, "canceled")
 	add(r.CompactRevision != 0, "compacted at %d", r.CompactRevision)
 	add(r.Reason != "", "%q", r.Reason)
-	add(len(words) == 0 && len(r.Events) == 0, "progress")
+	add(len(parts) == 0 && len(r.Events) == 0, "progress")
 	for _, e := range r.Events {
-		add(true, "%s", eventWords(e))
+		add(true, "%s", formatEvent(e))
 	}
 	add(r.Fragment, "...")
-	return fmt.Sprintf("%d @%d %s", r.ID, r.Revision, strings.Join(words, ", "))
+	return fmt.Sprintf("%d @%d %s", r.ID, r.Revision, strings.Join(parts, ", "))
 }
 
-func eventWords(e kv.Event) string {
-	words := fmt.Sprintf("%d put %v", e.KV.ModRevision, e.KV)
+func formatEvent(e kv.Event) string {
+	text := fmt.Sprintf("%d put %v", e.KV.ModRevision, e.KV)
 	if e.Kind == kv.EventDelete {
-		words = fmt.Sprintf("%d delete %s", e.KV.ModRevision, e.KV.Key)
+		text = fmt.Sprintf("%d delete %s", e.KV.ModRevision, e.KV.Key)
 	}
 	if e.Prev != nil {
-		words += fmt.Sprintf(" (was %v)", *e.Prev)
+		text += fmt.Sprintf(" (was %v)", *e.Prev)
 	}
-	return words
+	return text
 }

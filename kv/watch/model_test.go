@@ -260,20 +260,20 @@ func (w *world) previous(t *rapid.T, x *expectation, e kv.Event) {
 func (w *world) checkInvariants(t *rapid.T) {
 	for _, c := range w.clients {
 		s := w.hub.Stream(c.id)
-		if s.pending() && !slices.Contains(w.hub.ready, s) || s.listed != slices.Contains(w.hub.ready, s) {
-			t.Fatalf("invariant 1: stream %d has something to say: %v, listed: %v", c.id, s.pending(), s.listed)
+		if s.pending() && !slices.Contains(w.hub.ready, s) || s.inReadyList != slices.Contains(w.hub.ready, s) {
+			t.Fatalf("invariant 1: stream %d has something to say: %v, listed: %v", c.id, s.pending(), s.inReadyList)
 		}
 		behind := 0
 		for _, x := range s.watchers {
-			if x.behind {
+			if x.lagging {
 				behind++
 			}
-			if x.behind != slices.Contains(s.behind, x) {
-				t.Fatalf("invariant 2: watcher %d behind: %v, in the list: %v", x.id, x.behind, !x.behind)
+			if x.lagging != slices.Contains(s.lagging, x) {
+				t.Fatalf("invariant 2: watcher %d behind: %v, in the list: %v", x.id, x.lagging, !x.lagging)
 			}
 		}
-		if behind != len(s.behind) {
-			t.Fatalf("invariant 2: %d behind, %d in the list", behind, len(s.behind))
+		if behind != len(s.lagging) {
+			t.Fatalf("invariant 2: %d behind, %d in the list", behind, len(s.lagging))
 		}
 		size := 0
 		for _, d := range s.queue.items[s.queue.head:] {

@@ -8,7 +8,7 @@ const FragmentBytes = 2 * 1024 * 1024
 // moment.
 func (s *Stream) Next() (Response, bool) {
 	for s.queue.len() == 0 {
-		if len(s.behind) == 0 {
+		if len(s.lagging) == 0 {
 			return Response{}, false
 		}
 		s.catchUp()
@@ -18,7 +18,7 @@ func (s *Stream) Next() (Response, bool) {
 		defer s.queue.pop()
 		return d.response, true
 	}
-	d.watcher.due = false
+	d.watcher.notifyOnTick = false
 	if part, ok := d.split(); ok {
 		return part, true
 	}
@@ -28,7 +28,7 @@ func (s *Stream) Next() (Response, bool) {
 
 // split removes and returns the first part of a response that is too long. It returns false
 // if the response is short enough or must not be split.
-func (d *delivery) split() (Response, bool) {
+func (d *queuedResponse) split() (Response, bool) {
 	if !d.watcher.fragment {
 		return Response{}, false
 	}

@@ -2,8 +2,8 @@ package watch
 
 import "github.com/castaway-kv/castaway/kv"
 
-// delivery is a response that has not been read yet.
-type delivery struct {
+// queuedResponse is a response that has not been read yet.
+type queuedResponse struct {
 	// watcher that the events are for; nil for other responses.
 	watcher  *watcher
 	response Response
@@ -12,7 +12,7 @@ type delivery struct {
 
 // queue contains the unread responses of a stream, first in, first out.
 type queue struct {
-	items []delivery
+	items []queuedResponse
 	head  int
 	// size is the sum of the sizes, in bytes.
 	size int
@@ -20,9 +20,9 @@ type queue struct {
 
 func (q *queue) len() int { return len(q.items) - q.head }
 
-func (q *queue) front() *delivery { return &q.items[q.head] }
+func (q *queue) front() *queuedResponse { return &q.items[q.head] }
 
-func (q *queue) push(d delivery) {
+func (q *queue) push(d queuedResponse) {
 	if q.head > 0 && len(q.items) == cap(q.items) {
 		n := copy(q.items, q.items[q.head:])
 		clear(q.items[n:])
@@ -34,7 +34,7 @@ func (q *queue) push(d delivery) {
 
 func (q *queue) pop() {
 	q.size -= q.front().size
-	q.items[q.head] = delivery{}
+	q.items[q.head] = queuedResponse{}
 	q.head++
 	if q.len() == 0 {
 		q.items, q.head = q.items[:0], 0
@@ -44,7 +44,7 @@ func (q *queue) pop() {
 // clone copies the queue for a cloned stream. copies maps the original's watchers to the
 // clone's.
 func (q *queue) clone(s *Stream, copies map[*watcher]*watcher) queue {
-	c := queue{items: append([]delivery(nil), q.items[q.head:]...), size: q.size}
+	c := queue{items: append([]queuedResponse(nil), q.items[q.head:]...), size: q.size}
 	for i := range c.items {
 		if w := c.items[i].watcher; w != nil {
 			c.items[i].watcher = w.copyTo(s, copies)
@@ -57,8 +57,8 @@ func (q *queue) clone(s *Stream, copies map[*watcher]*watcher) queue {
 // Its encoding for the network is not larger.
 const overhead = 128
 
-// sizeOf estimates the size of a response with these events, in bytes.
-func sizeOf(events []kv.Event) int {
+// responseSize estimates the size of a response with these events, in bytes.
+func responseSize(events []kv.Event) int {
 	size := overhead
 	for i := range events {
 		size += eventSize(&events[i])

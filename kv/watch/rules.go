@@ -7,7 +7,7 @@ import "github.com/castaway-kv/castaway/kv"
 type Rules struct {
 	// MayReportProgress: a progress notification means that all events up to the current revision
 	// have been sent. So the watcher must be up to date, and must not start in the future.
-	MayReportProgress func(inStep bool, start, current kv.Revision) bool
+	MayReportProgress func(upToDate bool, start, current kv.Revision) bool
 	// IsCompacted: a watcher may have missed events if its next revision is lower than the
 	// compacted one. At the compacted revision itself, the events are still kept.
 	IsCompacted func(next, compacted kv.Revision) bool
@@ -15,11 +15,13 @@ type Rules struct {
 	MayEndBatch func(last, next kv.Revision) bool
 }
 
-func mayReport(inStep bool, start, current kv.Revision) bool { return inStep && start <= current }
+func mayReportProgress(upToDate bool, start, current kv.Revision) bool {
+	return upToDate && start <= current
+}
 
 func isCompacted(next, compacted kv.Revision) bool { return next < compacted }
 
-func mayCut(last, next kv.Revision) bool { return last != next }
+func mayEndBatch(last, next kv.Revision) bool { return last != next }
 
 // StandardRules returns etcd's rules.
-func StandardRules() Rules { return Rules{mayReport, isCompacted, mayCut} }
+func StandardRules() Rules { return Rules{mayReportProgress, isCompacted, mayEndBatch} }

@@ -19,39 +19,39 @@ type Stream struct {
 	index index
 
 	queue queue
-	// behind contains the watchers that lag: exactly those whose field behind is set
-	// (invariant 2).
-	behind []*watcher
+	// lagging contains exactly the watchers whose lagging field is set (invariant 2).
+	lagging []*watcher
 	// full means that the queue had no room for some event. Until all watchers are up to
 	// date again, only events from history are added, so that the watchers that lag get
 	// their turn.
 	full bool
-	// listed reports whether the hub's ready list contains the stream. It does if there is
+	// inReadyList reports whether the hub's ready list contains the stream. It does if there is
 	// something to read (invariant 1).
-	listed bool
+	inReadyList bool
 }
 
-// watcher is one watch.
+// watcher is a subscription to the changes in one span.
 type watcher struct {
-	stream *Stream
-	id     ID
-	age    uint64
-	span   kv.Span
+	stream   *Stream
+	id       ID
+	sequence uint64
+	span     kv.Span
 	// start is the requested first revision, or 0.
 	start kv.Revision
 	// next is the first revision whose events are neither in the queue nor read, if the
 	// watcher lags. If it is up to date, next is an old revision, or the future one at
 	// which it starts.
-	next   kv.Revision
-	behind bool
+	next    kv.Revision
+	lagging bool
 	// canceled watchers receive no more events. If a compaction canceled one, its ID
 	// remains known until the client cancels it too.
 	canceled bool
 
 	prevKV, fragment bool
 	noPut, noDelete  bool
-	// progress: the client requested notifications. due: the next tick sends one.
-	progress, due bool
+	// progressNotify means that the client requested progress notifications, and notifyOnTick that the next Tick
+	// sends one.
+	progressNotify, notifyOnTick bool
 	// batch collects the events of the current revision or part of history.
 	batch []kv.Event
 }
@@ -63,12 +63,12 @@ func (s *Stream) ID() StreamID { return s.id }
 func (s *Stream) Watchers() int { return len(s.watchers) }
 
 // Buffered returns the size of the unread responses in bytes. Config.Buffer limits
-// notifications and events. To limit the answers to requests too, stop accepting requests
+// notifications and events. To limit the responses to requests too, stop accepting requests
 // from a client while Buffered is larger than that.
 func (s *Stream) Buffered() int { return s.queue.size }
 
-// Create adds a watcher. Next returns the answer, which has Created set, before any event.
-// If the request is refused, the answer also has Canceled set, the ID NoID and a Reason:
+// Create adds a watcher. Next returns the response, which has Created set, before any event.
+// If the request is refused, the response also has Canceled set, the ID NoID and a Reason:
 // kv.ErrCompacted for a negative start, ErrEmptyRange or ErrDuplicateID. A watcher whose
 // start has been compacted is first created, and then canceled when its events would be
 // read.
@@ -76,22 +76,22 @@ func (s *Stream) Create(r CreateRequest) {
 	if r.Key == "" {
 		r.Key = "\x00"
 	}
-	if err := s.refuse(r); err != nil {
-		s.answer(Response{ID: NoID, Created: true, Canceled: true, Reason: err.Error()})
+	if err := s.validateCreate(r); err != nil {
+		s.respond(Response{ID: NoID, Created: true, Canceled: true, Reason: err.Error()})
 		return
 	}
-	s.hub.makeIndexes()
+	s.hub.ensureIndexes()
 	w := s.hub.newWatcher(s, r)
 	s.watchers[w.id] = w
 	s.index.add(w)
 	s.hub.index.add(w)
-	s.answer(Response{ID: w.id, Created: true})
+	s.respond(Response{ID: w.id, Created: true})
 	if w.start > 0 && w.start <= s.hub.revision {
 		w.fallBehind(w.start)
 	}
 }
 
-func (s *Stream) refuse(r CreateRequest) error {
+func (s *Stream) validateCreate(r CreateRequest) error {
 	if r.Start < 0 {
 		return kv.ErrCompacted
 	}
@@ -108,12 +108,12 @@ func (h *Hub) newWatcher(s *Stream, r CreateRequest) *watcher {
 	if r.ID == 0 {
 		r.ID = s.freeID()
 	}
-	h.watched++
+	h.numCreated++
 	return &watcher{
-		stream: s, id: r.ID, age: h.watched, span: r.Span,
+		stream: s, id: r.ID, sequence: h.numCreated, span: r.Span,
 		start: r.Start, next: max(r.Start, h.revision+1),
 		prevKV: r.PrevKV, fragment: r.Fragment, noPut: r.NoPut, noDelete: r.NoDelete,
-		progress: r.ProgressNotify, due: r.ProgressNotify,
+		progressNotify: r.ProgressNotify, notifyOnTick: r.ProgressNotify,
 	}
 }
 
@@ -126,8 +126,8 @@ func (s *Stream) freeID() ID {
 	return s.nextID - 1
 }
 
-// Cancel removes a watcher. The answer has Canceled set. It follows the events that are
-// already in the queue, and no events come after it. There is no answer for an unknown ID,
+// Cancel removes a watcher. The response has Canceled set. It follows the events that are
+// already in the queue, and no events come after it. There is no response for an unknown ID,
 // but there is one for a watcher that a compaction has canceled.
 func (s *Stream) Cancel(id ID) {
 	w := s.watchers[id]
@@ -136,7 +136,7 @@ func (s *Stream) Cancel(id ID) {
 	}
 	s.drop(w)
 	delete(s.watchers, id)
-	s.answer(Response{ID: id, Canceled: true})
+	s.respond(Response{ID: id, Canceled: true})
 }
 
 // drop stops the events of a watcher.
@@ -144,30 +144,30 @@ func (s *Stream) drop(w *watcher) {
 	if w.canceled {
 		return
 	}
-	s.hub.makeIndexes()
+	s.hub.ensureIndexes()
 	w.canceled = true
 	s.index.remove(w)
 	s.hub.index.remove(w)
-	if w.behind {
-		w.behind = false
-		s.behind = slices.DeleteFunc(s.behind, func(x *watcher) bool { return x == w })
+	if w.lagging {
+		w.lagging = false
+		s.lagging = slices.DeleteFunc(s.lagging, func(x *watcher) bool { return x == w })
 	}
 }
 
 // RequestProgress requests a notification that everything up to the current revision has
 // been sent. The stream sends it only if it has watchers, and all of them are up to date
-// and have started. Otherwise there is no answer, not even later.
+// and have started. Otherwise there is no response, not even later.
 func (s *Stream) RequestProgress() {
 	if len(s.watchers) == 0 || s.queue.size > s.hub.config.Buffer {
 		return
 	}
 	//castaway:unordered the order does not matter
 	for _, w := range s.watchers {
-		if !w.mayReport() {
+		if !w.mayReportProgress() {
 			return
 		}
 	}
-	s.answer(Response{ID: NoID})
+	s.respond(Response{ID: NoID})
 }
 
 // Tick sends a progress notification to each watcher that requested them, received no
@@ -176,15 +176,15 @@ func (s *Stream) RequestProgress() {
 func (s *Stream) Tick() {
 	for _, id := range slices.Sorted(maps.Keys(s.watchers)) {
 		w := s.watchers[id]
-		if w.due && w.mayReport() && s.queue.size <= s.hub.config.Buffer {
-			s.answer(Response{ID: id})
+		if w.notifyOnTick && w.mayReportProgress() && s.queue.size <= s.hub.config.Buffer {
+			s.respond(Response{ID: id})
 		}
-		w.due = w.progress
+		w.notifyOnTick = w.progressNotify
 	}
 }
 
-func (w *watcher) mayReport() bool {
-	return w.stream.hub.config.Rules.MayReportProgress(!w.behind && !w.canceled, w.start, w.stream.hub.revision)
+func (w *watcher) mayReportProgress() bool {
+	return w.stream.hub.config.Rules.MayReportProgress(!w.lagging && !w.canceled, w.start, w.stream.hub.revision)
 }
 
 // Close removes the stream and all its watchers. Unread responses are lost.
@@ -196,8 +196,8 @@ func (s *Stream) Close() {
 	s.watchers, s.queue = nil, queue{}
 }
 
-// answer adds a response without events to the queue.
-func (s *Stream) answer(r Response) {
+// respond adds a response without events to the queue.
+func (s *Stream) respond(r Response) {
 	r.Revision = s.hub.revision
 	s.push(nil, r)
 }
@@ -205,7 +205,7 @@ func (s *Stream) answer(r Response) {
 // offer adds the events of the newest revision to the queue. If there is no room, the
 // watcher reads them from history later.
 func (s *Stream) offer(w *watcher, events []kv.Event) {
-	size := sizeOf(events)
+	size := responseSize(events)
 	if s.full || s.queue.size > 0 && s.queue.size+size > s.hub.config.Buffer {
 		s.full = true
 		w.fallBehind(s.hub.revision)
@@ -215,39 +215,39 @@ func (s *Stream) offer(w *watcher, events []kv.Event) {
 }
 
 func (s *Stream) push(w *watcher, r Response) {
-	s.queue.push(delivery{watcher: w, response: r, size: sizeOf(r.Events)})
-	s.list()
+	s.queue.push(queuedResponse{watcher: w, response: r, size: responseSize(r.Events)})
+	s.markReady()
 }
 
-// list adds the stream to the hub's ready list.
-func (s *Stream) list() {
-	if !s.listed {
-		s.listed = true
+// markReady adds the stream to the hub's ready list.
+func (s *Stream) markReady() {
+	if !s.inReadyList {
+		s.inReadyList = true
 		s.hub.ready = append(s.hub.ready, s)
 	}
 }
 
 // pending reports whether the stream has something to read, now or after catching up.
-func (s *Stream) pending() bool { return s.queue.len() > 0 || len(s.behind) > 0 }
+func (s *Stream) pending() bool { return s.queue.len() > 0 || len(s.lagging) > 0 }
 
 // fallBehind makes a watcher read from history, from revision next on.
 func (w *watcher) fallBehind(next kv.Revision) {
-	w.behind, w.next = true, next
-	w.stream.behind = append(w.stream.behind, w)
-	w.stream.list()
+	w.lagging, w.next = true, next
+	w.stream.lagging = append(w.stream.lagging, w)
+	w.stream.markReady()
 }
 
-// hears reports whether the watcher receives an event of one of its keys.
-func (w *watcher) hears(e *kv.Event) bool {
+// wantsEvent reports whether an event in the watcher's span passes its filters and start revision.
+func (w *watcher) wantsEvent(e *kv.Event) bool {
 	if w.noPut && e.Kind == kv.EventPut || w.noDelete && e.Kind == kv.EventDelete {
 		return false
 	}
 	return e.KV.ModRevision >= w.next
 }
 
-// gather adds an event to the batch. As in etcd, a newly created key has no previous pair,
+// addToBatch adds an event to the batch. As in etcd, a newly created key has no previous pair,
 // even if the same revision deleted it first.
-func (w *watcher) gather(e kv.Event) {
+func (w *watcher) addToBatch(e kv.Event) {
 	if !w.prevKV || e.Kind == kv.EventPut && e.KV.CreateRevision == e.KV.ModRevision {
 		e.Prev = nil
 	}
@@ -256,15 +256,15 @@ func (w *watcher) gather(e kv.Event) {
 
 func (s *Stream) clone(h *Hub, copies map[*watcher]*watcher) *Stream {
 	c := &Stream{
-		hub: h, id: s.id, nextID: s.nextID, full: s.full, listed: s.listed,
+		hub: h, id: s.id, nextID: s.nextID, full: s.full, inReadyList: s.inReadyList,
 		watchers: make(map[ID]*watcher, len(s.watchers)), index: newIndex(),
 	}
 	//castaway:unordered it fills maps
 	for id, w := range s.watchers {
 		c.watchers[id] = w.copyTo(c, copies)
 	}
-	for _, w := range s.behind {
-		c.behind = append(c.behind, copies[w])
+	for _, w := range s.lagging {
+		c.lagging = append(c.lagging, copies[w])
 	}
 	c.queue = s.queue.clone(c, copies)
 	return c

@@ -62,31 +62,31 @@ func TestIndexAgainstScan(t *testing.T) {
 }
 
 // check checks that the tree is a search tree, a heap, and right about ends.
-func (n *interval) check(t *rapid.T) {
+func (n *intervalNode) check(t *rapid.T) {
 	if n == nil {
 		return
 	}
 	furthest := n.span.End
-	for i, child := range [...]*interval{n.left, n.right} {
+	for i, child := range [...]*intervalNode{n.left, n.right} {
 		if child == nil {
 			continue
 		}
 		child.check(t)
-		if before(child.span, n.span) != (i == 0) || child.priority > n.priority {
+		if spanLess(child.span, n.span) != (i == 0) || child.priority > n.priority {
 			t.Fatalf("%v is in the wrong place below %v", child.span, n.span)
 		}
-		if beyond(child.furthest, furthest) {
-			furthest = child.furthest
+		if endGreater(child.maxEnd, furthest) {
+			furthest = child.maxEnd
 		}
 	}
-	if len(n.watchers) == 0 || n.furthest != furthest {
-		t.Fatalf("%v: furthest end %q, want %q", n.span, n.furthest, furthest)
+	if len(n.watchers) == 0 || n.maxEnd != furthest {
+		t.Fatalf("%v: furthest end %q, want %q", n.span, n.maxEnd, furthest)
 	}
 }
 
 // A tree of many spans in order stays shallow.
 func TestIntervalsAreShallow(t *testing.T) {
-	var tree intervals
+	var tree intervalTree
 	for i := range 10_000 {
 		tree.add(&watcher{span: kv.Prefix(string([]byte{byte(i >> 8), byte(i), 'x'}))})
 	}
@@ -95,7 +95,7 @@ func TestIntervalsAreShallow(t *testing.T) {
 	}
 }
 
-func (n *interval) depth() int {
+func (n *intervalNode) depth() int {
 	if n == nil {
 		return 0
 	}
@@ -129,8 +129,8 @@ func TestFragments(t *testing.T) {
 	}
 	var keys []string
 	for i, part := range parts {
-		if last := i == len(parts)-1; part.Fragment == last || sizeOf(part.Events) > FragmentBytes {
-			t.Errorf("part %d of %d: %d bytes, fragment %v", i, len(parts), sizeOf(part.Events), part.Fragment)
+		if last := i == len(parts)-1; part.Fragment == last || responseSize(part.Events) > FragmentBytes {
+			t.Errorf("part %d of %d: %d bytes, fragment %v", i, len(parts), responseSize(part.Events), part.Fragment)
 		}
 		for _, e := range part.Events {
 			keys = append(keys, e.KV.Key)

@@ -29,7 +29,7 @@ type book struct {
 type written struct {
 	record  any // raft.Incarnation for a Start
 	number  uint64
-	through uint64
+	synced  uint64
 	facts   facts
 	segment int
 	at, end int
@@ -48,7 +48,7 @@ func (b *book) note(r any, e Encoded) {
 	s := len(b.segments) - 1
 	at := len(b.segments[s])
 	b.segments[s] = append(b.segments[s], e.Data...)
-	b.written = append(b.written, written{r, e.Number, b.writer.through, b.now, s, at, len(b.segments[s])})
+	b.written = append(b.written, written{r, e.Number, b.writer.synced, b.now, s, at, len(b.segments[s])})
 }
 
 func (b *book) start(incarnation raft.Incarnation) {
@@ -202,7 +202,7 @@ func (b *book) find(segments [][]byte) read {
 	for i := range left {
 		if w := &b.written[i]; left[i] {
 			r.newest = i
-			if w.number > bad && w.through >= bad && r.proof < 0 {
+			if w.number > bad && w.synced >= bad && r.proof < 0 {
 				r.proof = i
 			}
 		}
@@ -256,7 +256,7 @@ func (b *book) compare(got *Recovery, want read) string {
 		got = &Recovery{Base: got.Base, Tail: got.Tail[:len(got.Tail)-2]}
 	case got.Loss != nil:
 		return fmt.Sprintf("loss of record %d, which nothing proves", got.Loss.Number)
-	case got.Writer.number != last.number || got.Writer.through != last.number || got.End != (LogEnd{last.segment, int64(last.end)}):
+	case got.Writer.number != last.number || got.Writer.synced != last.number || got.End != (LogEnd{last.segment, int64(last.end)}):
 		return fmt.Sprintf("the log ends with record %d at %v; want %d at %d of segment %d",
 			got.Writer.number, got.End, last.number, last.end, last.segment)
 	}
@@ -291,7 +291,7 @@ func (b *book) compareLoss(got *Recovery, want read) string {
 		return fmt.Sprintf("incarnation %d, want %d", got.Incarnation, newest.facts.incarnation)
 	case n < 2 || got.Tail[n-2] != newest.facts.TermVote || got.Tail[n-1] != raft.Loss{Last: got.Lost}:
 		return fmt.Sprintf("the tail ends with %v; want %v and a loss", got.Tail, newest.facts.TermVote)
-	case got.Torn || got.Writer.number != newest.number || got.Writer.based:
+	case got.Torn || got.Writer.number != newest.number || got.Writer.hasBase:
 		return fmt.Sprintf("the log goes on with %+v behind record %d", got.Writer, newest.number)
 	}
 	return ""

@@ -95,7 +95,7 @@ func checkDamage(t interface{ Fatalf(string, ...any) }, b *book, segments [][]by
 	default:
 		got.unnoticed++
 		for i, w := range b.written {
-			if w.number > r.Writer.number+1 && w.through > r.Writer.number && b.left(segments, i) {
+			if w.number > r.Writer.number+1 && w.synced > r.Writer.number && b.left(segments, i) {
 				t.Fatalf("record %d is gone, record %d proves it, and nobody notices", r.Writer.number+1, w.number)
 			}
 		}
@@ -233,12 +233,12 @@ func TestContradictions(t *testing.T) {
 			return w.Append(raft.TermVote{Term: 3}).Data
 		}, "contradicts"},
 		{"synced before it was written", func(w *Writer) []byte {
-			w.through = w.number + 1
+			w.synced = w.number + 1
 			return w.Append(raft.TermVote{Term: 3}).Data
 		}, "synced before"},
 		{"loss, and the term goes back", func(w *Writer) []byte {
 			w.number++
-			w.through, w.state.term = w.number, 1
+			w.synced, w.state.term = w.number, 1
 			return forge(w, kindTermVote)
 		}, "lower"},
 	}

@@ -6,57 +6,56 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// Describe returns a sentence for each of the last records of a segment, at limit limit of them.
-// It skips damaged records.
+// Describe formats the last limit records of a segment, one line each. It skips damaged records.
 func Describe(segment []byte, limit int) []string {
 	records, err := scan([][]byte{segment})
 	if err != nil {
 		return []string{err.Error()}
 	}
-	var words []string
+	var lines []string
 	for i := max(0, len(records)-limit); i < len(records); i++ {
-		words = append(words, records[i].words())
+		lines = append(lines, records[i].describe())
 	}
-	return words
+	return lines
 }
 
-func (r *record) words() string {
-	what := ""
+func (r *record) describe() string {
+	text := ""
 	switch r.kind {
 	case kindBase:
-		b, _ := decodeBase(r.payload(), r.state)
-		what = fmt.Sprintf("a log begins: term %d, vote %s", r.term, voteWords(r.vote))
+		b, _ := decodeBase(r.payload(), r.memberState)
+		text = fmt.Sprintf("a log begins: term %d, vote %s", r.term, formatVote(r.vote))
 		if b.Snapshot.Last.Index > 0 {
-			what += fmt.Sprintf(", a snapshot up to %v", b.Snapshot.Last)
+			text += fmt.Sprintf(", a snapshot up to %v", b.Snapshot.Last)
 		}
 		if n := len(b.Entries); n > 0 {
-			what += fmt.Sprintf(", %d entries", n)
+			text += fmt.Sprintf(", %d entries", n)
 		}
 	case kindStart:
-		what = fmt.Sprintf("incarnation %d starts", r.incarnation)
+		text = fmt.Sprintf("incarnation %d starts", r.incarnation)
 	case kindTermVote:
-		what = fmt.Sprintf("term %d, vote %s", r.term, voteWords(r.vote))
+		text = fmt.Sprintf("term %d, vote %s", r.term, formatVote(r.vote))
 	case kindAppend:
 		entries, _ := raft.DecodeEntries(r.payload())
-		what = appendWords(entries)
+		text = formatEntries(entries)
 	case kindTruncate:
-		what = fmt.Sprintf("the log ends at %v", r.last)
+		text = fmt.Sprintf("the log ends at %v", r.last)
 	case kindLoss:
-		what = fmt.Sprintf("the log was lost from somewhere up to %v", r.lost)
+		text = fmt.Sprintf("the log was lost from somewhere up to %v", r.lost)
 	default:
-		what = fmt.Sprintf("kind %d", r.kind)
+		text = fmt.Sprintf("kind %d", r.kind)
 	}
-	return fmt.Sprintf("%d: %s", r.number, what)
+	return fmt.Sprintf("%d: %s", r.number, text)
 }
 
-func voteWords(id raft.ID) string {
+func formatVote(id raft.ID) string {
 	if id == 0 {
 		return "none"
 	}
 	return fmt.Sprintf("S%d", id)
 }
 
-func appendWords(entries []raft.Entry) string {
+func formatEntries(entries []raft.Entry) string {
 	switch len(entries) {
 	case 0:
 		return "no entries"

@@ -14,7 +14,7 @@
 //	12  version   of the format, uint16        ┘
 //	14  kind      uint16
 //	16  number    of the record, counted from 1
-//	24  through   the highest number known synced when this was written
+//	24  synced     the highest number known synced when this was written
 //	32  incarnation ┐
 //	40  term        │
 //	48  vote        │ of the member after this record: recovery checks them, and
@@ -30,8 +30,8 @@
 //
 // Recovery starts at the undamaged Base with the highest number and follows the chain
 // (number, previous) up to the first record k that is damaged or missing. If a later
-// undamaged record has through ≥ k, then k was synced: this proves a loss. Otherwise
-// everything from k on is a torn tail. Nothing depends on it yet, so it is cut off.
+// undamaged record has synced ≥ k, then k was synced: this proves a loss. Otherwise
+// everything from k on is a torn tail. Nothing depends on it yet, so it is truncated.
 // Damage to the last synced records looks like a torn tail if no later record proves
 // that they were synced. A single disk can't distinguish the two.
 package wal

@@ -8,15 +8,16 @@ import (
 // NoBaseError means that the disk still has records, but not the Base that they depend on. The
 // member's log is lost, so it must not start again under the same ID.
 type NoBaseError struct {
-	// Records counts the remaining records. The first has the number First and is at Place.
+	// Records counts the remaining records. The first has the number First and is at Location.
 	Records int
 	First   uint64
 	Location
 }
 
 func (e *NoBaseError) Error() string {
-	return fmt.Sprintf("wal: %d records are left, the first is record %d at byte %d of segment %d, but no Base that they build on: "+
-		"the disk has lost what this member promised; remove the member from the cluster and add it under a new id with an empty disk",
+	return fmt.Sprintf("wal: %d records are left, the first is record %d at byte %d of segment %d, "+
+		"but no Base that they build on: the disk has lost this member's votes and log; "+
+		"remove the member from the cluster and add it under a new id with an empty disk",
 		e.Records, e.First, e.Offset, e.Segment)
 }
 
@@ -27,8 +28,9 @@ type VersionError struct {
 }
 
 func (e *VersionError) Error() string {
-	return fmt.Sprintf("wal: the record at byte %d of segment %d is in version %d of the format, this program reads version %d: "+
-		"start the member with the program that wrote it", e.Offset, e.Segment, e.Version, Version)
+	return fmt.Sprintf("wal: the record at byte %d of segment %d is in version %d of the format, "+
+		"this program reads version %d: start the member with the program that wrote it",
+		e.Offset, e.Segment, e.Version, Version)
 }
 
 // ContradictionError means that a record is undamaged but contradicts earlier ones. Only a bug
@@ -41,15 +43,16 @@ type ContradictionError struct {
 }
 
 func (e *ContradictionError) Error() string {
-	return fmt.Sprintf("wal: record %d at byte %d of segment %d is whole, but %v: keep a copy of the directory for a bug report, "+
-		"and replace the member under a new id", e.Number, e.Offset, e.Segment, e.Reason)
+	return fmt.Sprintf("wal: record %d at byte %d of segment %d is intact, but %v: "+
+		"keep a copy of the directory for a bug report, and replace the member under a new id",
+		e.Number, e.Offset, e.Segment, e.Reason)
 }
 
 func (e *ContradictionError) Unwrap() error { return e.Reason }
 
-// TornTailError means that the rule MayTruncateTail refuses to cut a torn tail.
+// TornTailError means that the rule MayTruncateTail refuses to truncate a torn tail.
 type TornTailError struct {
-	// Number is that of the first damaged or missing record.
+	// Number identifies the first damaged or missing record.
 	Number uint64
 	Location
 }
@@ -60,12 +63,12 @@ func (e *TornTailError) Error() string {
 
 var errRules = errors.New("wal: rules are missing; see StandardRules")
 
-// What a record may contradict.
+// The reasons for a ContradictionError.
 var (
-	errHeader      = errors.New("it is too short for its header")
-	errPayload     = errors.New("its payload does not decode")
-	errIncarnation = errors.New("its incarnation is not higher than the previous one")
-	errTerm        = errors.New("its term is lower than the previous one")
-	errThrough     = errors.New("it says that it was synced before it was written")
-	errState       = errors.New("its incarnation, term, vote, last or lost position contradicts the records before it")
+	errHeader         = errors.New("it is too short for its header")
+	errPayload        = errors.New("its payload does not decode")
+	errIncarnation    = errors.New("its incarnation is not higher than the previous one")
+	errTerm           = errors.New("its term is lower than the previous one")
+	errSyncedTooEarly = errors.New("it says that it was synced before it was written")
+	errState          = errors.New("its incarnation, term, vote, last or lost position contradicts the records before it")
 )

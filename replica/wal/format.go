@@ -26,7 +26,7 @@ const (
 	crcOffset      = 8
 	versionOffset  = 12
 	kindOffset     = 14
-	frameSize      = 16 // what all versions have in common
+	frameSize      = 16 // the part of the header that all versions share
 	numberOffset   = 16 // seven words of 8 bytes, two of them positions
 	previousOffset = 88
 	maskOffset     = 92
@@ -35,29 +35,29 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// header is what each record says beside its payload.
+// header holds the fixed-size fields of a record; the package comment shows their layout.
 type header struct {
-	kind    uint16
-	number  uint64
-	through uint64
-	state
-	previous uint32
+	kind   uint16
+	number uint64
+	synced uint64
+	memberState
+	previousCRC uint32
 }
 
-// state is what the records so far add up to.
-type state struct {
+// memberState is the member's persistent state after a record. Every header repeats it.
+type memberState struct {
 	incarnation raft.Incarnation
 	term        raft.Term
 	vote        raft.ID
 	last        raft.Position
-	// lost is as in raft.Loss.
+	// lost is where the log ended before the disk lost entries, or zero; see raft.Loss.
 	lost raft.Position
 }
 
-func (s state) termVote() raft.TermVote { return raft.TermVote{Term: s.term, Vote: s.vote} }
+func (s memberState) termVote() raft.TermVote { return raft.TermVote{Term: s.term, Vote: s.vote} }
 
-// promised is the furthest position that the member is known to have had.
-func (s state) promised() raft.Position {
+// furthestPosition returns the latest position that the member's log is known to have reached.
+func (s memberState) furthestPosition() raft.Position {
 	if s.lost == (raft.Position{}) || raft.UpToDate(s.last, s.lost) {
 		return s.last
 	}
@@ -71,12 +71,12 @@ func appendHeader(b []byte, h *header) []byte {
 	b = binary.LittleEndian.AppendUint16(b, Version)
 	b = binary.LittleEndian.AppendUint16(b, h.kind)
 	for _, x := range [...]uint64{
-		h.number, h.through, uint64(h.incarnation), uint64(h.term), uint64(h.vote),
+		h.number, h.synced, uint64(h.incarnation), uint64(h.term), uint64(h.vote),
 		uint64(h.last.Term), uint64(h.last.Index), uint64(h.lost.Term), uint64(h.lost.Index),
 	} {
 		b = binary.LittleEndian.AppendUint64(b, x)
 	}
-	b = binary.LittleEndian.AppendUint32(b, h.previous)
+	b = binary.LittleEndian.AppendUint32(b, h.previousCRC)
 	return binary.LittleEndian.AppendUint32(b, 0)
 }
 
@@ -87,26 +87,26 @@ func decodeHeader(b []byte) header {
 		return raft.Position{Term: raft.Term(word(i)), Index: raft.Index(word(i + 1))}
 	}
 	return header{
-		kind: binary.LittleEndian.Uint16(b[kindOffset:]), number: word(0), through: word(1),
-		state: state{
+		kind: binary.LittleEndian.Uint16(b[kindOffset:]), number: word(0), synced: word(1),
+		memberState: memberState{
 			incarnation: raft.Incarnation(word(2)), term: raft.Term(word(3)), vote: raft.ID(word(4)),
 			last: position(5), lost: position(7),
 		},
-		previous: binary.LittleEndian.Uint32(b[previousOffset:]),
+		previousCRC: binary.LittleEndian.Uint32(b[previousOffset:]),
 	}
 }
 
-// checksum of a whole record, but for its magic and the checksum itself.
+// checksum returns the CRC of a record, excluding its magic and its crc field.
 func checksum(record []byte) uint32 {
 	c := crc32.Update(0, castagnoli, record[lengthOffset:crcOffset])
 	return crc32.Update(c, castagnoli, record[versionOffset:])
 }
 
-// seal masks a record and fills in what its header still misses. It returns the crc.
+// seal masks a record's payload and fills in the length, mask and crc fields. It returns the crc.
 func seal(record []byte) uint32 {
 	payload := record[headerSize:]
 	m := chooseMask(payload)
-	xor(payload, m)
+	applyMask(payload, m)
 	binary.LittleEndian.PutUint32(record[maskOffset:], m)
 	binary.LittleEndian.PutUint32(record[lengthOffset:], uint32(len(record)-frameSize))
 	crc := checksum(record)

@@ -58,7 +58,7 @@ func TestGoldenLog(t *testing.T) {
 
 // A client may store anything, records of a log too. In a torn tail they prove nothing.
 func TestRecordAsValue(t *testing.T) {
-	forged := Writer{number: 1000, through: 1000, based: true}
+	forged := Writer{number: 1000, synced: 1000, hasBase: true}
 	value := string(forged.Append(raft.TermVote{Term: 1}).Data)
 	for pad := range 9 {
 		b := begin()
@@ -109,9 +109,9 @@ func TestMaskAgainstSearch(t *testing.T) {
 		want := uint32(0)
 		for ; ; want++ {
 			masked := bytes.Clone(payload)
-			xor(masked, want)
+			applyMask(masked, want)
 			if !bytes.Contains(masked, magicBytes) {
-				xor(masked, want)
+				applyMask(masked, want)
 				if !bytes.Equal(masked, payload) {
 					t.Fatal("masked twice it is not what it was")
 				}
@@ -125,7 +125,7 @@ func TestMaskAgainstSearch(t *testing.T) {
 }
 
 // FuzzRecover: whatever stands on the disk, recovery ends, and what it took for
-// good it takes for good again. Repaired, the records have the checksums of
+// good it takes permanently again. Repaired, the records have the checksums of
 // what stands in them, so that it comes to that.
 func FuzzRecover(f *testing.F) {
 	b := small()

@@ -8,8 +8,8 @@ import (
 
 var magicBytes = []byte(magic)
 
-// xor masks the payload, byte i with byte i mod 4 of the mask; to do it twice undoes it.
-func xor(payload []byte, mask uint32) {
+// applyMask XORs byte i of the payload with byte i mod 4 of the mask. It is its own inverse.
+func applyMask(payload []byte, mask uint32) {
 	if mask == 0 {
 		return
 	}
@@ -21,12 +21,10 @@ func xor(payload []byte, mask uint32) {
 	}
 }
 
-// chooseMask returns the lowest mask under which the magic stands nowhere in
-// the payload. (Nor does it across its borders: no proper end of the magic is
-// one of its beginnings, and the mask before it is far too low.)
+// chooseMask returns the lowest mask with which the payload does not contain the magic. The magic can't straddle the
+// payload's ends either: no proper suffix of it is also a prefix, and the mask field before the payload is too small.
 //
-// Each four bytes of the payload rule out one mask. So of the masks up to their
-// number one is free.
+// Each four-byte window of the payload rules out one mask, so with n windows one of the masks 0 to n is free.
 func chooseMask(payload []byte) uint32 {
 	if !bytes.Contains(payload, magicBytes) {
 		return 0
@@ -35,7 +33,7 @@ func chooseMask(payload []byte) uint32 {
 	taken := make([]uint64, windows/64+1)
 	want := binary.LittleEndian.Uint32(magicBytes)
 	for i := range windows {
-		// The four bytes from i on meet the mask rotated by i bytes.
+		// The window at offset i is XORed with the mask rotated by i bytes.
 		m := bits.RotateLeft32(binary.LittleEndian.Uint32(payload[i:])^want, 8*(i%4))
 		if uint64(m) <= uint64(windows) {
 			taken[m/64] |= 1 << (m % 64)

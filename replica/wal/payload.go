@@ -7,7 +7,7 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// appendBase appends what the header does not say of a Base.
+// appendBase appends the fields of a Base that are not in the header.
 func appendBase(b []byte, r raft.Base) []byte {
 	b = binary.AppendUvarint(b, uint64(r.Snapshot.Last.Term))
 	b = binary.AppendUvarint(b, uint64(r.Snapshot.Last.Index))
@@ -20,7 +20,7 @@ func appendBase(b []byte, r raft.Base) []byte {
 }
 
 // decodeBase reads a Base from its payload and from the state in its header.
-func decodeBase(payload []byte, s state) (raft.Base, error) {
+func decodeBase(payload []byte, s memberState) (raft.Base, error) {
 	r := wire.NewReader(payload, errPayload)
 	last := raft.Position{Term: raft.Term(r.Uvarint()), Index: raft.Index(r.Uvarint())}
 	snapshot := raft.Snapshot{Last: last, Size: r.Uvarint(), Checksum: r.Uvarint()}
@@ -36,8 +36,8 @@ func decodeBase(payload []byte, s state) (raft.Base, error) {
 	return raft.Base{TermVote: s.termVote(), Lost: s.lost, Snapshot: snapshot, Entries: entries}, nil
 }
 
-// room is about how many bytes the entries take.
-func room(entries []raft.Entry) int {
+// estimateSize returns the approximate encoded size of the entries.
+func estimateSize(entries []raft.Entry) int {
 	n := 8
 	for i := range entries {
 		n += 24 + len(entries[i].Data)

@@ -14,28 +14,28 @@ type Recovery struct {
 	// Tail lists the records after Base, oldest first. After a loss, it ends with the last
 	// known TermVote and a Loss with Lost.
 	Tail []raft.Record
-	// Incarnation is the highest one that was started.
+	// Incarnation is the highest incarnation in any record.
 	Incarnation raft.Incarnation
 
 	// Loss is nil unless synced records are provably missing. In that case the next record,
 	// except for a Start, must be a Base with the content of Base and Tail, in a new segment.
-	// Nothing is cut.
+	// Nothing is truncated.
 	Loss *Loss
 	// Lost is the last position that the log once reached, if Loss is set. It is zero if Base
 	// and Tail still reach it: then only term and vote were lost, or the entries had been
 	// truncated.
 	Lost raft.Position
 
-	// Torn means that there are bytes after Cut. The driver must durably remove them before it
+	// Torn means that there are bytes after End. The driver must durably remove them before it
 	// writes anything.
 	Torn bool
-	// End is the end of the log. If Torn is set, the driver must cut it there.
+	// End is the end of the log. If Torn is set, the driver must truncate it there.
 	End LogEnd
 	// Writer continues the log at its end.
 	Writer Writer
 }
 
-// LogEnd is the end of a log: earlier segments are kept, Segment is cut to Size bytes, and later
+// LogEnd is the end of a log: earlier segments are kept, Segment is truncated to Size bytes, and later
 // ones are deleted.
 type LogEnd struct {
 	Segment int
@@ -44,7 +44,7 @@ type LogEnd struct {
 
 // Loss is the proof that synced records are missing.
 type Loss struct {
-	// Number is that of the first damaged or missing record, which should be at Place.
+	// Number identifies the first damaged or missing record, which should be at Location.
 	Number uint64
 	Location
 	// Proof is the number of a later record that was written when Number was known to be
@@ -67,21 +67,21 @@ func Recover(segments [][]byte, rules Rules) (*Recovery, error) {
 	}
 	c := chain{records: records}
 	if !c.findBase() {
-		return c.withoutBase(segments, rules)
+		return c.recoverWithoutBase(segments, rules)
 	}
-	if err := c.follow(); err != nil {
+	if err := c.replay(); err != nil {
 		return nil, err
 	}
-	if proof := provesLoss(records, c.last.number+1, rules); proof != nil {
-		return c.lost(segments, proof)
+	if proof := findLossProof(records, c.last.number+1, rules); proof != nil {
+		return c.recoverAfterLoss(segments, proof)
 	}
-	return c.whole(segments, rules)
+	return c.recoverIntact(segments, rules)
 }
 
-// provesLoss is the first record that proves that record bad is lost, nil if none does.
-func provesLoss(records []record, bad uint64, rules Rules) *record {
+// findLossProof returns the first record which proves that record bad had been synced, or nil.
+func findLossProof(records []record, bad uint64, rules Rules) *record {
 	for i := range records {
-		if r := &records[i]; r.number > bad && rules.ProvesLoss(r.through, bad) {
+		if r := &records[i]; r.number > bad && rules.ProvesLoss(r.synced, bad) {
 			return r
 		}
 	}
@@ -90,7 +90,7 @@ func provesLoss(records []record, bad uint64, rules Rules) *record {
 
 // chain is the log from its last Base on.
 type chain struct {
-	// records are all good ones; base is the index of the last Base among them.
+	// records holds all intact records. base is the index of the last Base among them.
 	records []record
 	base    int
 	// last record of the chain so far.
@@ -109,9 +109,9 @@ func (c *chain) findBase() bool {
 	return c.last != nil
 }
 
-// follow takes over the Base and the records that follow it one by one.
-func (c *chain) follow() error {
-	base, err := decodeBase(c.last.payload(), c.last.state)
+// replay decodes the Base and the unbroken chain of records that follows it.
+func (c *chain) replay() error {
+	base, err := decodeBase(c.last.payload(), c.last.memberState)
 	if err == nil {
 		err = c.checkBase(base)
 	}
@@ -121,7 +121,7 @@ func (c *chain) follow() error {
 	c.recovery.Base = &base
 	for i := c.base + 1; i < len(c.records); i++ {
 		r := &c.records[i]
-		if r.number != c.last.number+1 || r.previous != c.last.crc {
+		if r.number != c.last.number+1 || r.previousCRC != c.last.crc {
 			continue
 		}
 		if err := c.add(r); err != nil {
@@ -133,18 +133,18 @@ func (c *chain) follow() error {
 
 func (c *chain) checkBase(base raft.Base) error {
 	switch {
-	case baseState(base, c.last.incarnation) != c.last.state:
+	case baseState(base, c.last.incarnation) != c.last.memberState:
 		return errState
-	case c.last.through >= c.last.number:
-		return errThrough
+	case c.last.synced >= c.last.number:
+		return errSyncedTooEarly
 	}
 	return nil
 }
 
-// add takes a good record over.
+// add checks an intact record against the state so far, and appends it to the chain.
 func (c *chain) add(r *record) error {
 	payload := r.payload()
-	s := c.last.state
+	s := c.last.memberState
 	switch r.kind {
 	case kindStart:
 		if r.incarnation <= s.incarnation {
@@ -156,7 +156,7 @@ func (c *chain) add(r *record) error {
 			return errTerm
 		}
 		s.term, s.vote = r.term, r.vote
-		c.keep(r.termVote())
+		c.appendTail(r.termVote())
 	case kindAppend:
 		entries, err := raft.DecodeEntries(payload)
 		if err != nil || len(entries) == 0 {
@@ -164,45 +164,44 @@ func (c *chain) add(r *record) error {
 		}
 		payload = nil // all of it is read
 		s.last = entries[len(entries)-1].Position()
-		c.keep(&raft.Append{Entries: entries})
+		c.appendTail(&raft.Append{Entries: entries})
 	case kindTruncate:
 		s.last = r.last
-		c.keep(raft.Truncate{Last: r.last})
+		c.appendTail(raft.Truncate{Last: r.last})
 	case kindLoss:
 		s.lost = r.lost
-		c.keep(raft.Loss{Last: r.lost})
+		c.appendTail(raft.Loss{Last: r.lost})
 	default:
 		return fmt.Errorf("its kind %d is unknown", r.kind)
 	}
 	switch {
 	case len(payload) > 0:
 		return errPayload
-	case s != r.state:
+	case s != r.memberState:
 		return errState
-	case r.through >= r.number:
-		return errThrough
+	case r.synced >= r.number:
+		return errSyncedTooEarly
 	}
 	c.last = r
 	return nil
 }
 
-func (c *chain) keep(r raft.Record) { c.recovery.Tail = append(c.recovery.Tail, r) }
+func (c *chain) appendTail(r raft.Record) { c.recovery.Tail = append(c.recovery.Tail, r) }
 
-// whole is the recovery of a log that has lost nothing but perhaps a torn tail.
-func (c *chain) whole(segments [][]byte, rules Rules) (*Recovery, error) {
+// recoverIntact completes the recovery of a log that has lost at most a torn tail.
+func (c *chain) recoverIntact(segments [][]byte, rules Rules) (*Recovery, error) {
 	r := &c.recovery
-	if err := r.cut(segments, c.end(), c.last.number+1, rules); err != nil {
+	if err := r.setEnd(segments, c.end(), c.last.number+1, rules); err != nil {
 		return nil, err
 	}
 	r.Incarnation = c.newestIncarnation()
-	r.Writer = Writer{number: c.last.number, crc: c.last.crc, based: true, through: c.last.number, state: c.last.state}
+	r.Writer = Writer{number: c.last.number, crc: c.last.crc, hasBase: true, synced: c.last.number, state: c.last.memberState}
 	return r, nil
 }
 
-// lost is the recovery of a log that has provably lost records: what they added
-// up to stands in the last one that is left. Numbers go on behind it, so that
-// none is used twice.
-func (c *chain) lost(segments [][]byte, proof *record) (*Recovery, error) {
+// recoverAfterLoss completes the recovery of a log that has provably lost records. The member's state comes from the
+// header of the newest surviving record. Numbering continues after that record, so that no number is reused.
+func (c *chain) recoverAfterLoss(segments [][]byte, proof *record) (*Recovery, error) {
 	newest := c.last
 	for i := range c.records {
 		if x := &c.records[i]; x.number > newest.number {
@@ -214,33 +213,32 @@ func (c *chain) lost(segments [][]byte, proof *record) (*Recovery, error) {
 	}
 	r := &c.recovery
 	r.Loss = &Loss{c.last.number + 1, Location{c.last.at.Segment, c.last.end()}, proof.number}
-	if promised := newest.promised(); !raft.UpToDate(c.last.last, promised) {
-		r.Lost = promised
+	if furthest := newest.furthestPosition(); !raft.UpToDate(c.last.last, furthest) {
+		r.Lost = furthest
 	}
-	c.keep(newest.termVote())
-	c.keep(raft.Loss{Last: r.Lost})
+	c.appendTail(newest.termVote())
+	c.appendTail(raft.Loss{Last: r.Lost})
 	r.Incarnation = c.newestIncarnation()
 	r.End = LogEnd{len(segments) - 1, int64(len(segments[len(segments)-1]))}
-	r.Writer = Writer{number: newest.number, crc: newest.crc, through: newest.number, state: newest.state}
+	r.Writer = Writer{number: newest.number, crc: newest.crc, synced: newest.number, state: newest.memberState}
 	return r, nil
 }
 
-// withoutBase is for a log without any Base: either nothing was ever synced, or
-// what was is lost.
-func (c *chain) withoutBase(segments [][]byte, rules Rules) (*Recovery, error) {
-	if provesLoss(c.records, 1, rules) != nil {
+// recoverWithoutBase handles a log that has no Base: either nothing was ever synced, or the Base was lost.
+func (c *chain) recoverWithoutBase(segments [][]byte, rules Rules) (*Recovery, error) {
+	if findLossProof(c.records, 1, rules) != nil {
 		first := &c.records[0]
 		return nil, &NoBaseError{len(c.records), first.number, first.at}
 	}
-	if err := c.recovery.cut(segments, LogEnd{}, 1, rules); err != nil {
+	if err := c.recovery.setEnd(segments, LogEnd{}, 1, rules); err != nil {
 		return nil, err
 	}
 	c.recovery.Incarnation = c.newestIncarnation()
 	return &c.recovery, nil
 }
 
-// cut notes that the log ends at c, where record bad is torn if anything follows.
-func (r *Recovery) cut(segments [][]byte, c LogEnd, bad uint64, rules Rules) error {
+// setEnd records that the log ends at c. Any bytes after it are the torn remains of record bad.
+func (r *Recovery) setEnd(segments [][]byte, c LogEnd, bad uint64, rules Rules) error {
 	r.End = c
 	for i := c.Segment; i < len(segments); i++ {
 		size := int64(len(segments[i]))

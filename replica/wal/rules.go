@@ -5,16 +5,16 @@ package wal
 type Rules struct {
 	// ProvesLoss: if record bad was known to be synced when a later record was written, but
 	// can't be read now, the disk has lost it.
-	ProvesLoss func(through, bad uint64) bool
+	ProvesLoss func(synced, bad uint64) bool
 	// MayTruncateTail: a crash may damage records at the end that were not synced. Nothing depends
 	// on them, so the member starts without them.
 	MayTruncateTail func() bool
 }
 
-// StandardRules returns the rules that keep all promises.
+// StandardRules returns the correct rules.
 func StandardRules() Rules {
 	return Rules{
-		ProvesLoss:      func(through, bad uint64) bool { return through >= bad },
+		ProvesLoss:      func(synced, bad uint64) bool { return synced >= bad },
 		MayTruncateTail: func() bool { return true },
 	}
 }

@@ -7,21 +7,21 @@ import (
 	"github.com/castaway-kv/castaway/raft"
 )
 
-// Salvage is what can still be read of a damaged log.
+// Salvage is the readable part of a damaged log.
 type Salvage struct {
 	// Entries lists the entries by index. Some may be missing between them.
 	Entries []raft.Entry
-	// TermVote is the last one known, and Last the last position that the log is known to have reached.
+	// TermVote and Last are the term, vote and last log position in the newest readable record.
 	TermVote raft.TermVote
 	Last     raft.Position
-	// Writer continues behind all records. The next one must be a Base, which replaces them.
+	// Writer continues after all records. The next one must be a Base, which replaces them.
 	Writer Writer
 }
 
-// ReadDamaged reads all undamaged records of a log, whatever is missing between them. number is the highest that a record
-// is known to have had, besides those that can be read. It returns a *VersionError like Recover.
+// ReadDamaged reads all intact records of a log, ignoring gaps. number is the highest record number that is known
+// from other sources. Like Recover, it can return a *VersionError.
 //
-// Only a cluster of one can go on from there: other members may have seen what is missing.
+// Only a single-member cluster can safely continue from the result: other members may have seen the missing entries.
 func ReadDamaged(segments [][]byte, number uint64) (Salvage, error) {
 	s := Salvage{Writer: Writer{number: number}}
 	records, err := scan(segments)
@@ -37,7 +37,7 @@ func ReadDamaged(segments [][]byte, number uint64) (Salvage, error) {
 		var entries []raft.Entry
 		switch r.kind {
 		case kindBase:
-			base, err := decodeBase(r.payload(), r.state)
+			base, err := decodeBase(r.payload(), r.memberState)
 			if err != nil {
 				return s, &ContradictionError{r.number, r.at, err}
 			}

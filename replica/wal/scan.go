@@ -5,14 +5,14 @@ import (
 	"encoding/binary"
 )
 
-// Location is where something stands in a log.
+// Location is a byte position in a log.
 type Location struct {
 	// Segment counts from 0, Offset in bytes from its beginning.
 	Segment int
 	Offset  int64
 }
 
-// record is one good record as it stands in the log.
+// record is an intact record and its location.
 type record struct {
 	header
 	crc  uint32
@@ -20,7 +20,7 @@ type record struct {
 	data []byte
 }
 
-// end is the offset behind it.
+// end returns the offset just after the record.
 func (r *record) end() int64 { return r.at.Offset + int64(len(r.data)) }
 
 // payload of the record, unmasked.
@@ -28,13 +28,12 @@ func (r *record) payload() []byte {
 	b := r.data[headerSize:]
 	if m := binary.LittleEndian.Uint32(r.data[maskOffset:]); m != 0 {
 		b = bytes.Clone(b)
-		xor(b, m)
+		applyMask(b, m)
 	}
 	return b
 }
 
-// scan finds all good records, in the order they stand in. It returns a
-// *VersionError if there is a record of another version.
+// scan returns all intact records in file order. It returns a *VersionError if there is a record of another version.
 func scan(segments [][]byte) ([]record, error) {
 	var found []record
 	for s, data := range segments {
@@ -63,8 +62,7 @@ func scan(segments [][]byte) ([]record, error) {
 	return found, nil
 }
 
-// frameAt is the whole record, of whatever version, at the beginning of data;
-// nil if no good one stands there.
+// frameAt returns the intact record, of any version, at the start of data, or nil if there is none.
 func frameAt(data []byte) []byte {
 	if len(data) < frameSize {
 		return nil
@@ -80,7 +78,7 @@ func frameAt(data []byte) []byte {
 	return frame
 }
 
-// IsPartialRecord reports whether b can be the beginning of a record of a certain length, but not all of it.
+// IsPartialRecord reports whether b can be a proper prefix of a record of the given length.
 func IsPartialRecord(b []byte, length uint64) bool {
 	n := min(len(b), len(magic))
 	return uint64(len(b)) < length && string(b[:n]) == magic[:n] &&

@@ -8,7 +8,7 @@ import (
 
 // Encoded is one record as bytes. Data is immutable and can be kept.
 type Encoded struct {
-	// Number is that of the record. Records are numbered without gaps.
+	// Number is the record's sequence number. There are no gaps.
 	Number uint64
 	Data   []byte
 	// Base means that the record starts a new segment. Once it is durable, older segments can
@@ -22,18 +22,18 @@ type Writer struct {
 	// number and crc of the last record.
 	number uint64
 	crc    uint32
-	// based says that a Base stands before the next record, in one chain with it.
-	based bool
-	// through is the highest number known synced.
-	through uint64
-	state   state
+	// hasBase means that the current chain of records starts with a Base.
+	hasBase bool
+	// synced is the highest number known synced.
+	synced uint64
+	state  memberState
 }
 
 // Number returns the number of the last record.
 func (w *Writer) Number() uint64 { return w.number }
 
 // Synced records that all records up to number are synced.
-func (w *Writer) Synced(number uint64) { w.through = max(w.through, number) }
+func (w *Writer) Synced(number uint64) { w.synced = max(w.synced, number) }
 
 // AppendStart encodes the record that starts an incarnation of the member.
 func (w *Writer) AppendStart(incarnation raft.Incarnation) Encoded {
@@ -44,20 +44,20 @@ func (w *Writer) AppendStart(incarnation raft.Incarnation) Encoded {
 // Append encodes a record. It panics if a Base must come first.
 func (w *Writer) Append(r raft.Record) Encoded {
 	base, isBase := r.(raft.Base)
-	if !w.based && !isBase {
+	if !w.hasBase && !isBase {
 		panic(fmt.Sprintf("wal: a %T with no Base before it", r))
 	}
 	switch r := r.(type) {
 	case raft.Base:
-		w.based = true
+		w.hasBase = true
 		w.state = baseState(base, w.state.incarnation)
-		return w.finish(kindBase, appendBase(w.begin(kindBase, 64+room(r.Entries)), r))
+		return w.finish(kindBase, appendBase(w.begin(kindBase, 64+estimateSize(r.Entries)), r))
 	case raft.TermVote:
 		w.state.term, w.state.vote = r.Term, r.Vote
 		return w.finish(kindTermVote, w.begin(kindTermVote, 0))
 	case *raft.Append:
 		w.state.last = r.Entries[len(r.Entries)-1].Position()
-		return w.finish(kindAppend, raft.EncodeEntries(w.begin(kindAppend, room(r.Entries)), r.Entries))
+		return w.finish(kindAppend, raft.EncodeEntries(w.begin(kindAppend, estimateSize(r.Entries)), r.Entries))
 	case raft.Truncate:
 		w.state.last = r.Last
 		return w.finish(kindTruncate, w.begin(kindTruncate, 0))
@@ -69,10 +69,10 @@ func (w *Writer) Append(r raft.Record) Encoded {
 }
 
 // begin makes the header of the next record, with room for its payload.
-func (w *Writer) begin(kind uint16, room int) []byte {
+func (w *Writer) begin(kind uint16, payloadSize int) []byte {
 	w.number++
-	h := header{kind: kind, number: w.number, through: w.through, state: w.state, previous: w.crc}
-	return appendHeader(make([]byte, 0, headerSize+room), &h)
+	h := header{kind: kind, number: w.number, synced: w.synced, memberState: w.state, previousCRC: w.crc}
+	return appendHeader(make([]byte, 0, headerSize+payloadSize), &h)
 }
 
 func (w *Writer) finish(kind uint16, record []byte) Encoded {
@@ -80,9 +80,9 @@ func (w *Writer) finish(kind uint16, record []byte) Encoded {
 	return Encoded{Number: w.number, Data: record, Base: kind == kindBase}
 }
 
-// baseState is what a Base alone adds up to.
-func baseState(r raft.Base, incarnation raft.Incarnation) state {
-	s := state{incarnation: incarnation, term: r.Term, vote: r.Vote, last: r.Snapshot.Last, lost: r.Lost}
+// baseState returns the member's state after a Base record.
+func baseState(r raft.Base, incarnation raft.Incarnation) memberState {
+	s := memberState{incarnation: incarnation, term: r.Term, vote: r.Vote, last: r.Snapshot.Last, lost: r.Lost}
 	if n := len(r.Entries); n > 0 {
 		s.last = r.Entries[n-1].Position()
 	}

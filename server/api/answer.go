@@ -9,8 +9,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// ResponseFromWire translates one of etcd's responses, a pointer to a message of etcdserverpb, as ResponseToWire does the other way.
-// It panics for other types.
+// ResponseFromWire converts a pointer to an etcdserverpb response. It is the inverse of ResponseToWire, and panics
+// for other types.
 func ResponseFromWire(response any) kv.Response {
 	header := func(h *pb.ResponseHeader) kv.Header { return kv.Header{Revision: kv.Revision(h.GetRevision())} }
 	switch r := response.(type) {

@@ -16,26 +16,26 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// Version is the version of etcd whose API is served. Clients switch features by it.
+// Version is the version of etcd whose API is served. Clients use it to detect features.
 const (
 	Version        = "3.7.1"
 	storageVersion = "3.7.0"
 )
 
-// Config of the services.
+// Config configures the services.
 type Config struct {
 	// Name of the member, and the URLs under which clients reach it.
 	Name       string
 	ClientURLs []string
-	// Quota is the bound on the size of the store that Status tells, in bytes.
+	// Quota is the storage quota in bytes, as reported by Status and the metrics.
 	Quota int64
 	// RequestBytes bounds requests; larger ones are refused before they are read.
 	RequestBytes int
-	// ProgressInterval is how often watchers that ask for it are told that nothing has happened.
+	// ProgressInterval is the time between progress notifications to idle watchers that requested them.
 	ProgressInterval time.Duration
-	// Metrics are served beside those of the services.
+	// Metrics are additional collectors to serve under /metrics.
 	Metrics []prometheus.Collector
-	// Origins are those whose pages may use the server in a browser; * stands for all.
+	// Origins lists the allowed CORS origins; * allows all.
 	Origins []string
 	// Profile serves profiles of the process under /debug/pprof/.
 	Profile bool
@@ -43,35 +43,35 @@ type Config struct {
 	V2 http.Handler
 }
 
-// service has what all services need.
+// service holds the dependencies that all gRPC services share.
 type service struct {
 	config  Config
 	backend server.Backend
 }
 
-// header completes a response's header.
-func (s *service) header(h *pb.ResponseHeader) *pb.ResponseHeader {
+// fillHeader adds the cluster ID, member ID and term to a response header.
+func (s *service) fillHeader(h *pb.ResponseHeader) *pb.ResponseHeader {
 	id := s.backend.Identity()
 	h.ClusterId, h.MemberId, h.RaftTerm = id.Cluster, id.Member, uint64(s.backend.Status().Term)
 	return h
 }
 
-// newHeader returns the header of an answer that is about the present.
+// newHeader returns a response header with the current revision.
 func (s *service) newHeader() *pb.ResponseHeader {
-	return s.header(&pb.ResponseHeader{Revision: int64(s.backend.Status().Revision)})
+	return s.fillHeader(&pb.ResponseHeader{Revision: int64(s.backend.Status().Revision)})
 }
 
-// response is one of etcd's that has a header.
-type response interface{ GetHeader() *pb.ResponseHeader }
+// wireResponse is an etcdserverpb response that has a header.
+type wireResponse interface{ GetHeader() *pb.ResponseHeader }
 
-// do carries out a request and translates the answer.
-func do[R response](ctx context.Context, s *service, request any) (r R, err error) {
-	answer, err := s.backend.Do(ctx, RequestFromWire(request))
+// execute runs an etcdserverpb request on the backend and converts the response.
+func execute[R wireResponse](ctx context.Context, s *service, request any) (r R, err error) {
+	resp, err := s.backend.Do(ctx, RequestFromWire(request))
 	if err != nil {
 		return r, wireError(err)
 	}
-	r = ResponseToWire(answer).(R)
-	s.header(r.GetHeader())
+	r = ResponseToWire(resp).(R)
+	s.fillHeader(r.GetHeader())
 	return r, nil
 }
 

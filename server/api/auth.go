@@ -11,8 +11,8 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// authService says that authentication is off, and that there are no users and roles. Clients that log in all the same go
-// on without it, as with etcd.
+// authService reports that authentication is disabled and that there are no users or roles. As with etcd, clients
+// that have credentials continue without them.
 type authService struct {
 	pb.UnimplementedAuthServer
 	service

@@ -10,10 +10,10 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// callCounter counts gRPC calls by method, under the names that all gRPC servers have for that.
+// callCounter counts gRPC calls by method, under the conventional grpc_server_* metric names.
 type callCounter struct {
 	started, handled *prometheus.CounterVec
-	// methods has the counters of each method by its full name, so that a call need not look for them.
+	// methods caches the counters by full method name, to avoid a label lookup per call.
 	methods map[string]*methodCounter
 }
 
@@ -25,16 +25,27 @@ type methodCounter struct {
 func newCallCounter() *callCounter {
 	labels := []string{"grpc_type", "grpc_service", "grpc_method"}
 	return &callCounter{
-		started: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "grpc_server_started_total", Help: "Calls that began."}, labels),
-		handled: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "grpc_server_handled_total", Help: "Calls that ended, by the code of the answer."},
-			append(labels, "grpc_code")),
+		started: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "grpc_server_started_total", Help: "Number of RPCs started.",
+		}, labels),
+		handled: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "grpc_server_handled_total", Help: "Number of RPCs completed, by status code.",
+		}, append(labels, "grpc_code")),
 		methods: map[string]*methodCounter{},
 	}
 }
 
-// add counts the calls of a method from now on. It must not be called when the server is serving.
-func (c *callCounter) add(name string, toServer, toClient bool) {
-	kind := map[[2]bool]string{{}: "unary", {true, false}: "client_stream", {false, true}: "server_stream", {true, true}: "bidi_stream"}[[2]bool{toServer, toClient}]
+// add creates the counters for a method. It must be called before the server starts serving.
+func (c *callCounter) add(name string, clientStreams, serverStreams bool) {
+	kind := "unary"
+	switch {
+	case clientStreams && serverStreams:
+		kind = "bidi_stream"
+	case clientStreams:
+		kind = "client_stream"
+	case serverStreams:
+		kind = "server_stream"
+	}
 	service, method, _ := strings.Cut(strings.TrimPrefix(name, "/"), "/")
 	m := &methodCounter{started: c.started.WithLabelValues(kind, service, method)}
 	for code := range m.handled {
@@ -43,7 +54,7 @@ func (c *callCounter) add(name string, toServer, toClient bool) {
 	c.methods[name] = m
 }
 
-// addAll counts the calls of all methods that a server has.
+// addAll creates the counters for all methods of a server.
 func (c *callCounter) addAll(s *grpc.Server) {
 	for service, info := range s.GetServiceInfo() {
 		for _, m := range info.Methods {
@@ -56,9 +67,9 @@ func (c *callCounter) addAll(s *grpc.Server) {
 func (c *callCounter) unary(ctx context.Context, r any, info *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
 	m := c.methods[info.FullMethod]
 	m.started.Inc()
-	answer, err := next(ctx, r)
-	m.end(err)
-	return answer, err
+	resp, err := next(ctx, r)
+	m.countHandled(err)
+	return resp, err
 }
 
 func (c *callCounter) stream(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {
@@ -68,11 +79,11 @@ func (c *callCounter) stream(srv any, stream grpc.ServerStream, info *grpc.Strea
 	}
 	m.started.Inc()
 	err := next(srv, stream)
-	m.end(err)
+	m.countHandled(err)
 	return err
 }
 
-func (m *methodCounter) end(err error) {
+func (m *methodCounter) countHandled(err error) {
 	s, isStatus := status.FromError(err)
 	if !isStatus {
 		s = status.FromContextError(err) // as gRPC sends it

@@ -10,7 +10,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-var errAlone = status.Error(codes.FailedPrecondition, server.ErrSingleMember.Error())
+var errSingleMember = status.Error(codes.FailedPrecondition, server.ErrSingleMember.Error())
 
 type clusterService struct {
 	pb.UnimplementedClusterServer
@@ -23,29 +23,29 @@ func (s *clusterService) MemberList(context.Context, *pb.MemberListRequest) (*pb
 	if peer, ok := s.backend.(server.ClusterBackend); ok {
 		list = peer.Members()
 	}
-	answer := &pb.MemberListResponse{
+	resp := &pb.MemberListResponse{
 		Header: &pb.ResponseHeader{ClusterId: id.Cluster, MemberId: id.Member, RaftTerm: uint64(s.backend.Status().Term)},
 	}
 	for _, m := range list {
-		answer.Members = append(answer.Members, &pb.Member{
+		resp.Members = append(resp.Members, &pb.Member{
 			ID: m.ID, Name: m.Name, ClientURLs: m.ClientURLs, PeerURLs: []string{server.PeerURL}, IsLearner: m.Learner,
 		})
 	}
-	return answer, nil
+	return resp, nil
 }
 
 func (*clusterService) MemberAdd(context.Context, *pb.MemberAddRequest) (*pb.MemberAddResponse, error) {
-	return nil, errAlone
+	return nil, errSingleMember
 }
 
 func (*clusterService) MemberRemove(context.Context, *pb.MemberRemoveRequest) (*pb.MemberRemoveResponse, error) {
-	return nil, errAlone
+	return nil, errSingleMember
 }
 
 func (*clusterService) MemberUpdate(context.Context, *pb.MemberUpdateRequest) (*pb.MemberUpdateResponse, error) {
-	return nil, errAlone
+	return nil, errSingleMember
 }
 
 func (*clusterService) MemberPromote(context.Context, *pb.MemberPromoteRequest) (*pb.MemberPromoteResponse, error) {
-	return nil, errAlone
+	return nil, errSingleMember
 }

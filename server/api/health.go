@@ -13,24 +13,24 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// serveHealth answers as etcd does, so that health checks made for it work: without a type of the content, too. Alarms can
-// be excluded by name.
+// serveHealth serves /health exactly as etcd does, which includes not setting a Content-Type. The query parameter
+// "exclude" names alarms to ignore.
 func serveHealth(w http.ResponseWriter, r *http.Request, b server.Backend) {
-	answer, code := healthAnswer{Health: "true"}, http.StatusOK
-	if why := unhealthy(r.Context(), b, r.URL.Query()["exclude"]); why != "" {
-		answer, code = healthAnswer{"false", why}, http.StatusServiceUnavailable
+	resp, code := healthResponse{Health: "true"}, http.StatusOK
+	if why := unhealthyReason(r.Context(), b, r.URL.Query()["exclude"]); why != "" {
+		resp, code = healthResponse{"false", why}, http.StatusServiceUnavailable
 	}
 	w.WriteHeader(code)
-	_ = json.NewEncoder(w).Encode(answer) // the client is gone
+	_ = json.NewEncoder(w).Encode(resp) // fails only if the client has disconnected
 }
 
-type healthAnswer struct {
+type healthResponse struct {
 	Health string `json:"health"`
 	Reason string `json:"reason"`
 }
 
-// unhealthy says why the server can't do its work, empty if it can.
-func unhealthy(ctx context.Context, b server.Backend, excluded []string) string {
+// unhealthyReason returns why the server is unhealthy, or "" if it is healthy.
+func unhealthyReason(ctx context.Context, b server.Backend, excluded []string) string {
 	for _, a := range b.Status().Alarms {
 		name := "NOSPACE"
 		if a.Alarm == kv.Corrupt {
@@ -40,29 +40,29 @@ func unhealthy(ctx context.Context, b server.Backend, excluded []string) string 
 			return "ALARM " + name
 		}
 	}
-	if err := canRead(ctx, b); err != nil {
+	if err := checkRead(ctx, b); err != nil {
 		return "RANGE ERROR:" + err.Error()
 	}
 	return ""
 }
 
-// check is a part of what /livez or /readyz checks, under etcd's name for it.
-type check struct {
+// healthCheck is one of the checks of /livez or /readyz, under etcd's name.
+type healthCheck struct {
 	name string
 	run  func(context.Context, server.Backend) error
 }
 
 var (
-	liveChecks  = []check{{"serializable_read", canRead}}
-	readyChecks = []check{{"data_corruption", isIntact}, {"serializable_read", canRead}, {"linearizable_read", canRead}, {"non_learner", votes}}
+	liveChecks  = []healthCheck{{"serializable_read", checkRead}}
+	readyChecks = []healthCheck{{"data_corruption", checkNotCorrupt}, {"serializable_read", checkRead}, {"linearizable_read", checkRead}, {"non_learner", checkNotLearner}}
 )
 
-func canRead(ctx context.Context, b server.Backend) error {
+func checkRead(ctx context.Context, b server.Backend) error {
 	_, err := b.Do(ctx, kv.RangeRequest{Span: kv.Span{Key: "health"}})
 	return err
 }
 
-func isIntact(_ context.Context, b server.Backend) error {
+func checkNotCorrupt(_ context.Context, b server.Backend) error {
 	for _, a := range b.Status().Alarms {
 		if a.Alarm == kv.Corrupt {
 			return errors.New("alarm activated: CORRUPT")
@@ -71,18 +71,18 @@ func isIntact(_ context.Context, b server.Backend) error {
 	return nil
 }
 
-// votes finds that the only member is no learner.
-func votes(context.Context, server.Backend) error { return nil }
+// checkNotLearner always passes, because the only member is a voter.
+func checkNotLearner(context.Context, server.Backend) error { return nil }
 
 // serveChecks serves all checks at a path, and each of them below it.
-func serveChecks(mux *http.ServeMux, path string, b server.Backend, checks []check) {
+func serveChecks(mux *http.ServeMux, path string, b server.Backend, checks []healthCheck) {
 	mux.HandleFunc("GET "+path, func(w http.ResponseWriter, r *http.Request) { runChecks(w, r, b, checks) })
 	for _, c := range checks {
-		mux.HandleFunc("GET "+path+"/"+c.name, func(w http.ResponseWriter, r *http.Request) { runChecks(w, r, b, []check{c}) })
+		mux.HandleFunc("GET "+path+"/"+c.name, func(w http.ResponseWriter, r *http.Request) { runChecks(w, r, b, []healthCheck{c}) })
 	}
 }
 
-func runChecks(w http.ResponseWriter, r *http.Request, b server.Backend, checks []check) {
+func runChecks(w http.ResponseWriter, r *http.Request, b server.Backend, checks []healthCheck) {
 	query := r.URL.Query()
 	var report strings.Builder
 	failed := false
@@ -104,5 +104,5 @@ func runChecks(w http.ResponseWriter, r *http.Request, b server.Backend, checks 
 	if !query.Has("verbose") {
 		report.Reset()
 	}
-	_, _ = fmt.Fprint(w, report.String(), "ok\n") // the client is gone
+	_, _ = fmt.Fprint(w, report.String(), "ok\n") // fails only if the client has disconnected
 }

@@ -61,37 +61,38 @@ func serveCoordination(gateway *runtime.ServeMux, c *coordinator) error {
 // jsonMethod serves a method to JSON clients.
 func jsonMethod[Q, A any](gateway *runtime.ServeMux, do func(context.Context, *Q) (*A, error)) runtime.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request, _ map[string]string) {
-		var answer *A
-		request, err := decode[Q](r)
+		var resp *A
+		request, err := decodeJSON[Q](r)
 		if err == nil {
-			answer, err = do(r.Context(), request)
+			resp, err = do(r.Context(), request)
 		}
 		if err != nil {
 			runtime.DefaultHTTPErrorHandler(r.Context(), gateway, marshaler, w, r, err)
 			return
 		}
 		w.Header().Set("Content-Type", "application/json")
-		_ = marshaler.NewEncoder(w).Encode(answer) // the client is gone
+		_ = marshaler.NewEncoder(w).Encode(resp) // fails only if the client has disconnected
 	}
 }
 
-// jsonStream serves a method with a stream of answers to JSON clients, a line for each.
+// jsonStream serves a server-streaming method to JSON clients, one response per line.
 func jsonStream[Q, A any](gateway *runtime.ServeMux, do func(context.Context, *Q, func(*A) error) error) runtime.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request, _ map[string]string) {
-		request, err := decode[Q](r)
+		request, err := decodeJSON[Q](r)
 		if err == nil {
-			err = do(r.Context(), request, func(answer *A) error {
+			err = do(r.Context(), request, func(resp *A) error {
 				w.Header().Set("Content-Type", "application/json")
-				return errors.Join(marshaler.NewEncoder(w).Encode(map[string]any{"result": answer}), http.NewResponseController(w).Flush())
+				err := marshaler.NewEncoder(w).Encode(map[string]any{"result": resp})
+				return errors.Join(err, http.NewResponseController(w).Flush())
 			})
 		}
-		if r.Context().Err() == nil { // else nobody listens
+		if r.Context().Err() == nil { // otherwise the client has disconnected
 			runtime.DefaultHTTPErrorHandler(r.Context(), gateway, marshaler, w, r, err)
 		}
 	}
 }
 
-func decode[Q any](r *http.Request) (*Q, error) {
+func decodeJSON[Q any](r *http.Request) (*Q, error) {
 	request := new(Q)
 	if err := marshaler.NewDecoder(r.Body).Decode(request); err != nil && !errors.Is(err, io.EOF) {
 		return nil, status.Error(codes.InvalidArgument, err.Error())
@@ -99,7 +100,7 @@ func decode[Q any](r *http.Request) (*Q, error) {
 	return request, nil
 }
 
-// allowOrigins lets pages of other origins use the server; * stands for all.
+// allowOrigins adds CORS headers for the given origins; * allows all.
 func allowOrigins(origins []string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		allowed := r.Header.Get("Origin")
@@ -117,8 +118,8 @@ func allowOrigins(origins []string, next http.Handler) http.Handler {
 	})
 }
 
-// newHTTP returns what is served over HTTP: the gateway, also below the paths of older clients, and status pages.
-func newHTTP(b server.Backend, gateway, metrics http.Handler) *http.ServeMux {
+// newHTTPMux routes to the JSON gateway, also under the prefixes of older clients, and to the status endpoints.
+func newHTTPMux(b server.Backend, gateway, metrics http.Handler) *http.ServeMux {
 	mux := http.NewServeMux()
 	mux.Handle("/v3/", gateway)
 	for _, old := range []string{"/v3alpha/", "/v3beta/"} {
@@ -127,12 +128,12 @@ func newHTTP(b server.Backend, gateway, metrics http.Handler) *http.ServeMux {
 			gateway.ServeHTTP(w, r)
 		})
 	}
-	mux.Handle("/", newStatusPages(b, metrics))
+	mux.Handle("/", newStatusHandler(b, metrics))
 	return mux
 }
 
-// newStatusPages returns the pages for health checks, the version, and the metrics.
-func newStatusPages(b server.Backend, metrics http.Handler) http.Handler {
+// newStatusHandler serves the health checks, /version and /metrics.
+func newStatusHandler(b server.Backend, metrics http.Handler) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", metrics)
 	mux.HandleFunc("GET /health", func(w http.ResponseWriter, r *http.Request) { serveHealth(w, r, b) })
@@ -140,12 +141,12 @@ func newStatusPages(b server.Backend, metrics http.Handler) http.Handler {
 	serveChecks(mux, "/readyz", b, readyChecks)
 	mux.HandleFunc("GET /version", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(versions{Version, storageVersion, storageVersion}) // the client is gone
+		_ = json.NewEncoder(w).Encode(versionResponse{Version, storageVersion, storageVersion}) // fails only if the client has disconnected
 	})
 	return mux
 }
 
-type versions struct {
+type versionResponse struct {
 	Server  string `json:"etcdserver"`
 	Cluster string `json:"etcdcluster"`
 	Storage string `json:"storage"`

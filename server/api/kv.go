@@ -12,21 +12,21 @@ type kvService struct {
 }
 
 func (s *kvService) Range(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {
-	return do[*pb.RangeResponse](ctx, &s.service, r)
+	return execute[*pb.RangeResponse](ctx, &s.service, r)
 }
 
 func (s *kvService) Put(ctx context.Context, r *pb.PutRequest) (*pb.PutResponse, error) {
-	return do[*pb.PutResponse](ctx, &s.service, r)
+	return execute[*pb.PutResponse](ctx, &s.service, r)
 }
 
 func (s *kvService) DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest) (*pb.DeleteRangeResponse, error) {
-	return do[*pb.DeleteRangeResponse](ctx, &s.service, r)
+	return execute[*pb.DeleteRangeResponse](ctx, &s.service, r)
 }
 
 func (s *kvService) Txn(ctx context.Context, r *pb.TxnRequest) (*pb.TxnResponse, error) {
-	return do[*pb.TxnResponse](ctx, &s.service, r)
+	return execute[*pb.TxnResponse](ctx, &s.service, r)
 }
 
 func (s *kvService) Compact(ctx context.Context, r *pb.CompactionRequest) (*pb.CompactionResponse, error) {
-	return do[*pb.CompactionResponse](ctx, &s.service, r)
+	return execute[*pb.CompactionResponse](ctx, &s.service, r)
 }

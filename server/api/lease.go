@@ -14,19 +14,19 @@ type leaseService struct {
 }
 
 func (s *leaseService) LeaseGrant(ctx context.Context, r *pb.LeaseGrantRequest) (*pb.LeaseGrantResponse, error) {
-	return do[*pb.LeaseGrantResponse](ctx, &s.service, r)
+	return execute[*pb.LeaseGrantResponse](ctx, &s.service, r)
 }
 
 func (s *leaseService) LeaseRevoke(ctx context.Context, r *pb.LeaseRevokeRequest) (*pb.LeaseRevokeResponse, error) {
-	return do[*pb.LeaseRevokeResponse](ctx, &s.service, r)
+	return execute[*pb.LeaseRevokeResponse](ctx, &s.service, r)
 }
 
 func (s *leaseService) LeaseTimeToLive(ctx context.Context, r *pb.LeaseTimeToLiveRequest) (*pb.LeaseTimeToLiveResponse, error) {
-	return do[*pb.LeaseTimeToLiveResponse](ctx, &s.service, r)
+	return execute[*pb.LeaseTimeToLiveResponse](ctx, &s.service, r)
 }
 
 func (s *leaseService) LeaseLeases(ctx context.Context, r *pb.LeaseLeasesRequest) (*pb.LeaseLeasesResponse, error) {
-	return do[*pb.LeaseLeasesResponse](ctx, &s.service, r)
+	return execute[*pb.LeaseLeasesResponse](ctx, &s.service, r)
 }
 
 func (s *leaseService) LeaseKeepAlive(stream pb.Lease_LeaseKeepAliveServer) error {
@@ -38,11 +38,11 @@ func (s *leaseService) LeaseKeepAlive(stream pb.Lease_LeaseKeepAliveServer) erro
 		if err != nil {
 			return err
 		}
-		answer, err := do[*pb.LeaseKeepAliveResponse](stream.Context(), &s.service, r)
+		resp, err := execute[*pb.LeaseKeepAliveResponse](stream.Context(), &s.service, r)
 		if err != nil {
 			return err
 		}
-		if err := stream.Send(answer); err != nil {
+		if err := stream.Send(resp); err != nil {
 			return err
 		}
 	}

@@ -19,32 +19,32 @@ type maintenanceService struct {
 }
 
 func (s *maintenanceService) Alarm(ctx context.Context, r *pb.AlarmRequest) (*pb.AlarmResponse, error) {
-	return do[*pb.AlarmResponse](ctx, &s.service, r)
+	return execute[*pb.AlarmResponse](ctx, &s.service, r)
 }
 
 func (s *maintenanceService) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
 	now := s.backend.Status()
 	size := max(1, now.Size) // etcdctl divides by it
-	answer := &pb.StatusResponse{
+	resp := &pb.StatusResponse{
 		Header: s.newHeader(), Version: Version, StorageVersion: storageVersion, Leader: now.Leader,
 		DbSize: size, DbSizeInUse: size, DbSizeQuota: s.config.Quota,
 		RaftTerm: uint64(now.Term), RaftIndex: uint64(now.Index), RaftAppliedIndex: uint64(now.Applied),
 		DowngradeInfo: &pb.DowngradeInfo{},
 	}
 	for _, a := range now.Alarms {
-		answer.Errors = append(answer.Errors, alarmText(a))
+		resp.Errors = append(resp.Errors, formatAlarm(a))
 	}
-	return answer, nil
+	return resp, nil
 }
 
-// alarmText names an alarm as etcd does.
-func alarmText(a kv.MemberAlarm) string {
+// formatAlarm formats an alarm as etcd does.
+func formatAlarm(a kv.MemberAlarm) string {
 	return fmt.Sprintf("memberID:%d alarm:%v", a.Member, pb.AlarmType(a.Alarm))
 }
 
 // Downgrade is refused: no other version reads the data directory.
 func (*maintenanceService) Downgrade(context.Context, *pb.DowngradeRequest) (*pb.DowngradeResponse, error) {
-	return nil, status.Error(codes.FailedPrecondition, "castaway: this server can't become one of an older etcd")
+	return nil, status.Error(codes.FailedPrecondition, "castaway: this server does not support downgrades")
 }
 
 // Defragment has nothing to do: space is free as soon as a compaction ends.
@@ -57,7 +57,7 @@ func (s *maintenanceService) Hash(ctx context.Context, _ *pb.HashRequest) (*pb.H
 	if err != nil {
 		return nil, wireError(err)
 	}
-	return &pb.HashResponse{Header: s.newHeader(), Hash: fold(state.Hash())}, nil
+	return &pb.HashResponse{Header: s.newHeader(), Hash: foldHash(state.Hash())}, nil
 }
 
 func (s *maintenanceService) HashKV(ctx context.Context, r *pb.HashKVRequest) (*pb.HashKVResponse, error) {
@@ -79,10 +79,10 @@ func (s *maintenanceService) HashKV(ctx context.Context, r *pb.HashKVRequest) (*
 	}, nil
 }
 
-// fold makes 32 bits of 64.
-func fold(hash uint64) uint32 { return uint32(hash ^ hash>>32) }
+// foldHash reduces a 64-bit hash to 32 bits.
+func foldHash(hash uint64) uint32 { return uint32(hash ^ hash>>32) }
 
-// MoveLeader finds that the only member of a cluster leads already.
+// MoveLeader transfers leadership. In a single-member cluster, the only valid target is the member itself.
 func (s *maintenanceService) MoveLeader(ctx context.Context, r *pb.MoveLeaderRequest) (*pb.MoveLeaderResponse, error) {
 	if peer, ok := s.backend.(server.ClusterBackend); ok {
 		if err := peer.MoveLeader(ctx, r.TargetID); err != nil {
@@ -94,7 +94,7 @@ func (s *maintenanceService) MoveLeader(ctx context.Context, r *pb.MoveLeaderReq
 	return &pb.MoveLeaderResponse{Header: s.newHeader()}, nil
 }
 
-// Snapshot sends the state as a database of etcd.
+// Snapshot streams the state in etcd's snapshot format.
 func (s *maintenanceService) Snapshot(_ *pb.SnapshotRequest, stream pb.Maintenance_SnapshotServer) error {
 	state, err := s.backend.State(stream.Context())
 	if err != nil {

@@ -14,14 +14,14 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// rangeStreamMethod came with etcd 3.7. The types of 3.6, which this module requires so as not to force newer ones on its
-// users, don't have it: so it is served apart, and its answers are encoded by hand.
+// rangeStreamMethod was added in etcd 3.7. This module requires only the 3.6 API, so as not to force an upgrade on
+// its users. The method is therefore served by an interceptor, and its responses are encoded manually.
 const rangeStreamMethod = "/etcdserverpb.KV/RangeStream"
 
-// A message of a stream ends after pageKeys keys or pageBytes bytes of keys and values, whichever comes first.
+// A RangeStream message ends after maxPageKeys keys or maxPageBytes bytes of keys and values, whichever comes first.
 const (
-	pageKeys  = 1000
-	pageBytes = 512 << 10
+	maxPageKeys  = 1000
+	maxPageBytes = 512 << 10
 )
 
 // rangeStreamer returns an interceptor that serves RangeStream, whether the generated code knows it or not.
@@ -35,53 +35,54 @@ func rangeStreamer(b server.Backend) grpc.StreamServerInterceptor {
 	}
 }
 
-// unknownMethod answers calls of methods that are none.
+// unknownMethod rejects calls to methods that are not registered.
 func unknownMethod(_ any, stream grpc.ServerStream) error {
 	method, _ := grpc.MethodFromServerStream(stream)
 	return status.Errorf(codes.Unimplemented, "unknown method %s", method)
 }
 
-// rangeStream answers with parts that make up the response of Range. Header, More and Count come with the last one.
+// rangeStream streams a Range response in pages. Only the last one has Header, More and Count.
 func (s *service) rangeStream(stream grpc.ServerStream) error {
 	var r pb.RangeRequest
 	if err := stream.RecvMsg(&r); err != nil {
 		return err
 	}
-	answer, err := s.backend.Do(stream.Context(), RequestFromWire(&r))
+	resp, err := s.backend.Do(stream.Context(), RequestFromWire(&r))
 	if err != nil {
 		return wireError(err)
 	}
-	// The answer shares its bytes with the store. Only one part at a time is copied.
-	rest := answer.(kv.RangeResponse)
+	// The response shares its bytes with the store. Only one part at a time is copied.
+	rest := resp.(kv.RangeResponse)
 	for n := pageLength(rest.KVs); n < len(rest.KVs); n = pageLength(rest.KVs) {
-		if err := sendPart(stream, &pb.RangeResponse{Kvs: pairsToWire(rest.KVs[:n])}); err != nil {
+		if err := sendPage(stream, &pb.RangeResponse{Kvs: pairsToWire(rest.KVs[:n])}); err != nil {
 			return err
 		}
 		rest.KVs = rest.KVs[n:]
 	}
 	last := ResponseToWire(rest).(*pb.RangeResponse)
-	s.header(last.Header)
-	return sendPart(stream, last)
+	s.fillHeader(last.Header)
+	return sendPage(stream, last)
 }
 
 // pageLength returns how many of the pairs go into the next message.
 func pageLength(pairs []kv.KeyValue) (n int) {
-	for bytes := 0; n < min(len(pairs), pageKeys) && bytes < pageBytes; n++ {
+	for bytes := 0; n < min(len(pairs), maxPageKeys) && bytes < maxPageBytes; n++ {
 		bytes += len(pairs[n].Key) + len(pairs[n].Value)
 	}
 	return n
 }
 
-// sendPart sends a RangeStreamResponse, whose only field, number 1, is a RangeResponse.
-func sendPart(stream grpc.ServerStream, part *pb.RangeResponse) error {
+// sendPage sends a RangeStreamResponse, whose only field, number 1, is a RangeResponse.
+func sendPage(stream grpc.ServerStream, part *pb.RangeResponse) error {
 	data, err := marshal(part)
 	if err != nil {
 		return err
 	}
 	var message emptypb.Empty
-	message.ProtoReflect().SetUnknown(protowire.AppendBytes(protowire.AppendTag(nil, 1, protowire.BytesType), data))
+	tag := protowire.AppendTag(nil, 1, protowire.BytesType)
+	message.ProtoReflect().SetUnknown(protowire.AppendBytes(tag, data))
 	return stream.SendMsg(&message)
 }
 
-// marshal encodes a message of etcdserverpb, whichever generator made its type: that of etcd 3.6 or of 3.7.
+// marshal encodes an etcdserverpb message. It works with the generated types of both etcd 3.6 and 3.7.
 func marshal(m protoadapt.MessageV1) ([]byte, error) { return proto.Marshal(protoadapt.MessageV2Of(m)) }

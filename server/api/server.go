@@ -22,15 +22,15 @@ import (
 
 // Server serves etcd's API on any number of listeners.
 type Server struct {
-	grpc    *grpc.Server
-	http    *http.Server
-	secure  *http.Server
-	pages   *http.Server
-	inner   *bufconn.Listener
-	gateway *grpc.ClientConn
+	grpc     *grpc.Server
+	http     *http.Server
+	https    *http.Server
+	status   *http.Server
+	loopback *bufconn.Listener
+	gateway  *grpc.ClientConn
 }
 
-// New returns a server for a backend. Stop it to free what it holds.
+// New returns a server for a backend. Call Stop to release its resources.
 func New(b server.Backend, c Config) (*Server, error) {
 	if c.ProgressInterval <= 0 {
 		c.ProgressInterval = 10 * time.Minute
@@ -38,7 +38,7 @@ func New(b server.Backend, c Config) (*Server, error) {
 	if c.RequestBytes <= 0 {
 		c.RequestBytes = kv.MaxRequestBytes
 	}
-	// The limit on requests leaves room for what surrounds them on the wire, as in etcd.
+	// As in etcd, the message size limit allows for gRPC's overhead.
 	const overhead = 512 << 10
 	calls, messages := newCallCounter(), newCodec()
 	s := &Server{
@@ -50,13 +50,13 @@ func New(b server.Backend, c Config) (*Server, error) {
 			grpc.UnknownServiceHandler(unknownMethod),
 			grpc.UnaryInterceptor(calls.unary), grpc.ChainStreamInterceptor(calls.stream, rangeStreamer(b)),
 		),
-		inner: bufconn.Listen(1 << 20),
+		loopback: bufconn.Listen(1 << 20),
 	}
 	Register(s.grpc, b, c)
 	calls.addAll(s.grpc)
 	var err error
 	s.gateway, err = grpc.NewClient("passthrough:gateway", grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return s.inner.DialContext(ctx) }),
+		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return s.loopback.DialContext(ctx) }),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1<<31-1)),
 	)
 	if err != nil {
@@ -69,8 +69,9 @@ func New(b server.Backend, c Config) (*Server, error) {
 	if err := serveCoordination(gateway, &coordinator{service{c, b}}); err != nil {
 		return nil, err
 	}
-	metrics := newMetrics(b, c.Quota, append(c.Metrics, calls.started, calls.handled, messages.received, messages.sent)...)
-	handler := newHTTP(b, gateway, metrics)
+	collectors := append(c.Metrics, calls.started, calls.handled, messages.received, messages.sent)
+	metrics := newMetrics(b, c.Quota, collectors...)
+	handler := newHTTPMux(b, gateway, metrics)
 	if c.Profile {
 		handler.Handle("/debug/pprof/", http.DefaultServeMux)
 	}
@@ -78,19 +79,19 @@ func New(b server.Backend, c Config) (*Server, error) {
 		handler.Handle("/v2/", c.V2)
 	}
 	s.http = &http.Server{Handler: allowOrigins(c.Origins, handler), ReadHeaderTimeout: time.Minute}
-	s.secure = &http.Server{
-		Handler: http.HandlerFunc(s.serveBoth), ReadHeaderTimeout: time.Minute, TLSConfig: withHTTP2(&tls.Config{MinVersion: tls.VersionTLS12}),
+	s.https = &http.Server{
+		Handler: http.HandlerFunc(s.serveGRPCOrHTTP), ReadHeaderTimeout: time.Minute, TLSConfig: withHTTP2(&tls.Config{MinVersion: tls.VersionTLS12}),
 		HTTP2: &http.HTTP2Config{MaxConcurrentStreams: 1 << 20},
 	}
-	s.pages = &http.Server{Handler: newStatusPages(b, metrics), ReadHeaderTimeout: time.Minute}
-	go func() { _ = s.grpc.Serve(s.inner) }() // it ends with Stop
+	s.status = &http.Server{Handler: newStatusHandler(b, metrics), ReadHeaderTimeout: time.Minute}
+	go func() { _ = s.grpc.Serve(s.loopback) }() // it ends with Stop
 	return s, nil
 }
 
-// Serve serves gRPC and HTTP on a listener until Stop, with TLS unless it is nil. It returns nil after Stop.
-func (s *Server) Serve(l net.Listener, secure *tls.Config) error {
-	if secure != nil {
-		return closed(s.secure.Serve(tls.NewListener(l, withHTTP2(secure))))
+// Serve serves gRPC and HTTP on a listener, with TLS if tlsConfig is not nil. It returns nil after Stop.
+func (s *Server) Serve(l net.Listener, tlsConfig *tls.Config) error {
+	if tlsConfig != nil {
+		return ignoreClosed(s.https.Serve(tls.NewListener(l, withHTTP2(tlsConfig))))
 	}
 	m := cmux.New(l)
 	m.SetReadTimeout(time.Minute)
@@ -98,7 +99,7 @@ func (s *Server) Serve(l net.Listener, secure *tls.Config) error {
 	requests := m.Match(cmux.Any())
 	go func() { _ = s.grpc.Serve(calls) }()    // they end with Stop,
 	go func() { _ = s.http.Serve(requests) }() // or with the listener
-	return closed(m.Serve())
+	return ignoreClosed(m.Serve())
 }
 
 func withHTTP2(c *tls.Config) *tls.Config {
@@ -107,9 +108,9 @@ func withHTTP2(c *tls.Config) *tls.Config {
 	return c
 }
 
-// serveBoth serves connections with TLS, on which others than gRPC clients speak HTTP/2 too: only the requests differ.
-// gRPC is slower this way.
-func (s *Server) serveBoth(w http.ResponseWriter, r *http.Request) {
+// serveGRPCOrHTTP dispatches a request that arrived over TLS. There, plain HTTP clients also speak HTTP/2, so only
+// the content type identifies gRPC. This path is slower than gRPC's own transport.
+func (s *Server) serveGRPCOrHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.ProtoMajor == 2 && strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
 		s.grpc.ServeHTTP(w, r)
 		return
@@ -117,11 +118,11 @@ func (s *Server) serveBoth(w http.ResponseWriter, r *http.Request) {
 	s.http.Handler.ServeHTTP(w, r)
 }
 
-// ServeStatus serves only the pages for health checks and metrics.
-func (s *Server) ServeStatus(l net.Listener) error { return closed(s.pages.Serve(l)) }
+// ServeStatus serves only the health checks, /version and /metrics.
+func (s *Server) ServeStatus(l net.Listener) error { return ignoreClosed(s.status.Serve(l)) }
 
-// closed drops the errors that say that the server was stopped.
-func closed(err error) error {
+// ignoreClosed returns nil if err only reports that the server was stopped.
+func ignoreClosed(err error) error {
 	if errors.Is(err, net.ErrClosed) || errors.Is(err, http.ErrServerClosed) || errors.Is(err, cmux.ErrServerClosed) || errors.Is(err, cmux.ErrListenerClosed) {
 		return nil
 	}
@@ -131,8 +132,8 @@ func closed(err error) error {
 // Conn returns a connection to the gRPC services from within the process. It ends with Stop.
 func (s *Server) Conn() grpc.ClientConnInterface { return s.gateway }
 
-// Stop ends all connections. Requests that are in progress may take effect without an answer.
+// Stop ends all connections. Requests that are in progress may take effect without a response.
 func (s *Server) Stop() error {
 	s.grpc.Stop() // it can close the listener that HTTP shares with it
-	return errors.Join(s.gateway.Close(), closed(s.http.Close()), s.secure.Close(), s.pages.Close())
+	return errors.Join(s.gateway.Close(), ignoreClosed(s.http.Close()), s.https.Close(), s.status.Close())
 }

@@ -47,14 +47,14 @@ func TestOnePort(t *testing.T) {
 	}
 	for major := 1; major <= 2; major++ {
 		client := &http.Client{Transport: &http.Transport{TLSClientConfig: trusted.Clone(), ForceAttemptHTTP2: major == 2}}
-		answer, err := client.Get("https://" + l.Addr().String() + "/version") //nolint:noctx // the test ends it
+		resp, err := client.Get("https://" + l.Addr().String() + "/version") //nolint:noctx // the test ends it
 		if err != nil {
 			t.Fatal(err)
 		}
-		text, err := io.ReadAll(answer.Body)
-		if err != nil || answer.ProtoMajor != major || answer.StatusCode != http.StatusOK {
-			t.Errorf("by HTTP/%d: %s %s, %v", answer.ProtoMajor, answer.Status, text, err)
+		text, err := io.ReadAll(resp.Body)
+		if err != nil || resp.ProtoMajor != major || resp.StatusCode != http.StatusOK {
+			t.Errorf("by HTTP/%d: %s %s, %v", resp.ProtoMajor, resp.Status, text, err)
 		}
-		_ = answer.Body.Close() // it was read
+		_ = resp.Body.Close() // it was read
 	}
 }

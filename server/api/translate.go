@@ -16,7 +16,7 @@ import (
 	"github.com/castaway-kv/castaway/server"
 )
 
-// RequestFromWire translates one of etcd's requests, a pointer to a message of etcdserverpb. It panics for other types.
+// RequestFromWire converts a pointer to an etcdserverpb request. It panics for other types.
 func RequestFromWire(request any) kv.Request {
 	switch r := request.(type) {
 	case *pb.RangeRequest:
@@ -27,7 +27,7 @@ func RequestFromWire(request any) kv.Request {
 			PrevKV: r.PrevKv, IgnoreValue: r.IgnoreValue, IgnoreLease: r.IgnoreLease,
 		}
 	case *pb.DeleteRangeRequest:
-		return kv.DeleteRangeRequest{Span: span(r.Key, r.RangeEnd), PrevKV: r.PrevKv}
+		return kv.DeleteRangeRequest{Span: spanFromWire(r.Key, r.RangeEnd), PrevKV: r.PrevKv}
 	case *pb.TxnRequest:
 		return txnFromWire(r)
 	case *pb.CompactionRequest:
@@ -43,21 +43,21 @@ func RequestFromWire(request any) kv.Request {
 	case *pb.LeaseLeasesRequest:
 		return kv.LeaseListRequest{}
 	case *pb.AlarmRequest:
-		return kv.AlarmRequest{Action: kv.AlarmAction(constant(int32(r.Action))), Member: r.MemberID, Alarm: kv.Alarm(constant(int32(r.Alarm)))}
+		return kv.AlarmRequest{Action: kv.AlarmAction(enumFromWire(int32(r.Action))), Member: r.MemberID, Alarm: kv.Alarm(enumFromWire(int32(r.Alarm)))}
 	default:
 		panic(fmt.Sprintf("api: unknown request %T", request))
 	}
 }
 
-func span(key, end []byte) kv.Span { return kv.Span{Key: string(key), End: string(end)} }
+func spanFromWire(key, end []byte) kv.Span { return kv.Span{Key: string(key), End: string(end)} }
 
 func rangeFromWire(r *pb.RangeRequest) kv.RangeRequest {
 	return kv.RangeRequest{
-		Span:              span(r.Key, r.RangeEnd),
+		Span:              spanFromWire(r.Key, r.RangeEnd),
 		Revision:          kv.Revision(r.Revision),
 		Limit:             r.Limit,
-		Order:             kv.SortOrder(constant(int32(r.SortOrder))),
-		Target:            kv.SortTarget(constant(int32(r.SortTarget))),
+		Order:             kv.SortOrder(enumFromWire(int32(r.SortOrder))),
+		Target:            kv.SortTarget(enumFromWire(int32(r.SortTarget))),
 		KeysOnly:          r.KeysOnly,
 		CountOnly:         r.CountOnly,
 		MinModRevision:    kv.Revision(r.MinModRevision),
@@ -68,9 +68,9 @@ func rangeFromWire(r *pb.RangeRequest) kv.RangeRequest {
 	}
 }
 
-// constant is a number of one of etcd's enumerations, which ours equal; what
-// doesn't fit in a byte is unknown in either.
-func constant(n int32) uint8 {
+// enumFromWire converts a value of one of etcd's enums, which are numbered like those of package kv. A value that
+// does not fit in a byte becomes 255, which is also invalid.
+func enumFromWire(n int32) uint8 {
 	if n != int32(uint8(n)) {
 		return 255
 	}
@@ -82,9 +82,9 @@ func txnFromWire(r *pb.TxnRequest) kv.TxnRequest {
 	for _, c := range r.Compare {
 		txn.Compare = append(txn.Compare, kv.Compare{
 			Key: string(c.Key), End: string(c.RangeEnd),
-			Target:   kv.Target(constant(int32(c.Target))),
-			Operator: kv.Operator(constant(int32(c.Result))),
-			Number:   compared(c),
+			Target:   kv.Target(enumFromWire(int32(c.Target))),
+			Operator: kv.Operator(enumFromWire(int32(c.Result))),
+			Number:   compareOperand(c),
 			Value:    string(c.GetValue()),
 		})
 	}
@@ -93,9 +93,8 @@ func txnFromWire(r *pb.TxnRequest) kv.TxnRequest {
 	return txn
 }
 
-// compared is the number that belongs to the comparison's target; without one it
-// is 0.
-func compared(c *pb.Compare) int64 {
+// compareOperand returns the numeric operand for the comparison's target, or 0 if there is none.
+func compareOperand(c *pb.Compare) int64 {
 	switch c.Target {
 	case pb.Compare_VERSION:
 		return c.GetVersion()
@@ -128,8 +127,7 @@ func operationsFromWire(ops []*pb.RequestOp) (requests []kv.Request) {
 	return requests
 }
 
-// ResponseToWire translates a response into one of etcd's, a pointer to a message of etcdserverpb. Its header has only the
-// revision.
+// ResponseToWire converts a response to a pointer to an etcdserverpb message. Its header has only the revision.
 func ResponseToWire(response kv.Response) any {
 	header := &pb.ResponseHeader{Revision: int64(response.At())}
 	switch r := response.(type) {
@@ -219,7 +217,7 @@ func eventToWire(e *kv.Event) *mvccpb.Event {
 // WatchFromWire translates a request for a watcher.
 func WatchFromWire(r *pb.WatchCreateRequest) watch.CreateRequest {
 	return watch.CreateRequest{
-		Span:           span(r.Key, r.RangeEnd),
+		Span:           spanFromWire(r.Key, r.RangeEnd),
 		ID:             watch.ID(r.WatchId),
 		Start:          kv.Revision(r.StartRevision),
 		PrevKV:         r.PrevKv,
@@ -247,7 +245,7 @@ func WatchToWire(r watch.Response) *pb.WatchResponse {
 	return response
 }
 
-// codes of errors, as etcd sends them. Their texts are those of the errors.
+// errorCodes maps errors to the gRPC status codes that etcd uses for them.
 var errorCodes = []struct {
 	code codes.Code
 	errs []error
@@ -278,7 +276,7 @@ func Code(err error) codes.Code {
 	return codes.Unknown
 }
 
-// wireError returns the error as it is sent to a client, nil for nil.
+// wireError converts an error to a gRPC status error. It returns nil for nil.
 func wireError(err error) error {
 	if _, isStatus := status.FromError(err); isStatus { // or nil
 		return err

@@ -16,21 +16,21 @@ type watchService struct {
 	service
 }
 
-// Watch serves a stream: one goroutine reads what the client asks for, another sends what there is to say.
+// Watch serves a watch stream. One goroutine receives requests while this one sends responses.
 func (s *watchService) Watch(stream pb.Watch_WatchServer) error {
 	w := s.backend.Watch(stream.Context())
 	defer w.Close()
-	asked := make(chan error, 1)
-	go func() { asked <- listen(stream, w) }()
+	recvErr := make(chan error, 1)
+	go func() { recvErr <- receiveWatchRequests(stream, w) }()
 	tick := time.NewTicker(s.config.ProgressInterval)
 	defer tick.Stop()
 	for {
 		select {
-		case err := <-asked:
+		case err := <-recvErr:
 			if err != nil {
 				return err
 			}
-			asked = nil // it has no more to ask, and goes on listening
+			recvErr = nil // the client has half-closed the stream, and still receives
 		case <-stream.Context().Done():
 			return wireError(stream.Context().Err())
 		case <-tick.C:
@@ -39,9 +39,9 @@ func (s *watchService) Watch(stream pb.Watch_WatchServer) error {
 			if !open {
 				return wireError(w.Err())
 			}
-			answer := WatchToWire(r)
-			s.header(answer.Header)
-			if err := stream.Send(answer); err != nil {
+			resp := WatchToWire(r)
+			s.fillHeader(resp.Header)
+			if err := stream.Send(resp); err != nil {
 				return err
 			}
 			w.Next()
@@ -49,8 +49,8 @@ func (s *watchService) Watch(stream pb.Watch_WatchServer) error {
 	}
 }
 
-// listen passes on what a client asks for until it has nothing more to ask.
-func listen(stream pb.Watch_WatchServer, w server.WatchStream) error {
+// receiveWatchRequests passes a client's requests to w until the client closes its side of the stream.
+func receiveWatchRequests(stream pb.Watch_WatchServer, w server.WatchStream) error {
 	for {
 		r, err := stream.Recv()
 		if errors.Is(err, io.EOF) {

@@ -24,17 +24,17 @@ import (
 
 // Handler serves the paths below /v2/ for a cluster of one member.
 type Handler struct {
-	backend server.Backend
-	self    member
-	began   time.Time
-	mux     *http.ServeMux
-	turns   turns
-	stats   stats
+	backend   server.Backend
+	self      member
+	startTime time.Time
+	mux       *http.ServeMux
+	locks     pathLocks
+	stats     stats
 }
 
 // New returns a handler for the member with a name and client URLs. Directories expire only while Run runs.
 func New(b server.Backend, name string, urls []string) *Handler {
-	h := &Handler{backend: b, began: time.Now(), mux: http.NewServeMux(), stats: newStats(), self: member{
+	h := &Handler{backend: b, startTime: time.Now(), mux: http.NewServeMux(), stats: newStats(), self: member{
 		ID: fmt.Sprintf("%x", b.Identity().Member), Name: name, PeerURLs: []string{server.PeerURL}, ClientURLs: urls,
 	}}
 	for _, method := range []string{"GET ", "PUT ", "POST ", "DELETE "} {
@@ -52,29 +52,29 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func (h *Handler) serveKeys(w http.ResponseWriter, r *http.Request) {
-	q, err := parse(r)
+	q, err := parseRequest(r)
 	switch {
 	case err != nil:
 	case q.wait:
-		err = h.wait(r.Context(), w, q)
+		err = h.serveWatch(r.Context(), w, q)
 	default:
-		err = h.answer(r.Context(), w, q)
+		err = h.respond(r.Context(), w, q)
 		h.stats.count(q.action, err)
 	}
 	if err != nil {
-		f := asFailure(err)
-		h.begin(w, f.status, f.Index)
-		send(w, f)
+		f := asAPIError(err)
+		h.writeHeader(w, f.status, f.Index)
+		writeJSON(w, f)
 	}
 }
 
-// answer serves a request that does not wait. After an error it has sent nothing.
-func (h *Handler) answer(ctx context.Context, w http.ResponseWriter, q *request) error {
-	carryOut := h.write
+// respond serves a request other than a watch. If it returns an error, it has sent nothing.
+func (h *Handler) respond(ctx context.Context, w http.ResponseWriter, q *request) error {
+	handle := h.write
 	if q.action == actionGet {
-		carryOut = h.get
+		handle = h.get
 	}
-	e, index, err := carryOut(ctx, q)
+	e, index, err := handle(ctx, q)
 	if err != nil {
 		return err
 	}
@@ -85,13 +85,13 @@ func (h *Handler) answer(ctx context.Context, w http.ResponseWriter, q *request)
 	if q.action.puts() && q.noValue {
 		e.Node, e.PrevNode = nil, nil
 	}
-	h.begin(w, status, index)
-	send(w, e)
+	h.writeHeader(w, status, index)
+	writeJSON(w, e)
 	return nil
 }
 
-// begin writes the header of an answer about keys.
-func (h *Handler) begin(w http.ResponseWriter, status int, index kv.Revision) {
+// writeHeader writes the HTTP header of a response from /v2/keys.
+func (h *Handler) writeHeader(w http.ResponseWriter, status int, index kv.Revision) {
 	now := h.backend.Status()
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("X-Etcd-Index", fmt.Sprint(index))
@@ -100,13 +100,13 @@ func (h *Handler) begin(w http.ResponseWriter, status int, index kv.Revision) {
 	w.WriteHeader(status)
 }
 
-func send(w http.ResponseWriter, v any) {
-	_ = json.NewEncoder(w).Encode(v) // the client is gone
+func writeJSON(w http.ResponseWriter, v any) {
+	_ = json.NewEncoder(w).Encode(v) // fails only if the client has disconnected
 }
 
-// do carries out a request whose response has the type R.
-func do[R kv.Response](ctx context.Context, h *Handler, r kv.Request) (R, error) {
-	answer, err := h.backend.Do(ctx, r)
-	typed, _ := answer.(R)
+// execute runs a request on the backend. Its response must have type R.
+func execute[R kv.Response](ctx context.Context, h *Handler, r kv.Request) (R, error) {
+	resp, err := h.backend.Do(ctx, r)
+	typed, _ := resp.(R)
 	return typed, err
 }

@@ -57,17 +57,17 @@ func (c client) ask(request string) string {
 	c.ServeHTTP(w, httptest.NewRequestWithContext(ctx, method, keysPath+target, nil))
 	var lines []string
 	for in := json.NewDecoder(w.Body); in.More(); {
-		var answer struct {
+		var resp struct {
 			event
-			failure
+			apiError
 		}
-		switch err := in.Decode(&answer); {
+		switch err := in.Decode(&resp); {
 		case err != nil:
 			return err.Error()
-		case answer.Number != 0:
-			lines = append(lines, fmt.Sprint(answer.Number, " ", answer.Cause))
+		case resp.Number != 0:
+			lines = append(lines, fmt.Sprint(resp.Number, " ", resp.Cause))
 		default:
-			lines = append(lines, fmt.Sprint(answer.Action, " ", answer.Node))
+			lines = append(lines, fmt.Sprint(resp.Action, " ", resp.Node))
 		}
 	}
 	return strings.Join(lines, "\n")
@@ -98,11 +98,11 @@ func (c client) expect(request, want string) {
 
 func (c client) v3(r kv.Request) kv.Response {
 	c.t.Helper()
-	answer, err := c.backend.Do(c.t.Context(), r)
+	resp, err := c.backend.Do(c.t.Context(), r)
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	return answer
+	return resp
 }
 
 func (c client) leases() []kv.LeaseID {
@@ -121,8 +121,8 @@ func TestTimeToLive(t *testing.T) {
 			t.Errorf("one key has the leases %v", c.leases())
 		}
 		c.expect("GET /a?wait=true&waitIndex=3", "expire /a@4")
-		if synctest.Wait(); time.Since(began) != 23500*time.Millisecond || c.stats[expiries].Load() != 1 {
-			t.Errorf("%d expiries after %v", c.stats[expiries].Load(), time.Since(began))
+		if synctest.Wait(); time.Since(began) != 23500*time.Millisecond || c.stats[statExpirations].Load() != 1 {
+			t.Errorf("%d expiries after %v", c.stats[statExpirations].Load(), time.Since(began))
 		}
 		c.expect("PUT /a?ttl=18446744073709551615", "set /a=@5(9000000000s)")
 	})
@@ -191,18 +191,18 @@ func TestWatch(t *testing.T) {
 		watching.Go(func() { c.expect("GET /d/a?wait=true&waitIndex=5", "set /d/a=@5") })
 		watching.Go(func() { c.expect("GET /d?wait=true", "") })
 		synctest.Wait()
-		waiting := c.stats[watchers].Load()
+		waiting := c.stats[statWatchers].Load()
 		for _, key := range []string{"/d-", "/d/_h/a", "/d/a", "/d/a"} {
 			c.ask("PUT " + key)
 		}
-		if watching.Wait(); waiting != 4 || c.stats[watchers].Load() != 0 {
-			t.Errorf("%d watchers, and then %d", waiting, c.stats[watchers].Load())
+		if watching.Wait(); waiting != 4 || c.stats[statWatchers].Load() != 0 {
+			t.Errorf("%d watchers, and then %d", waiting, c.stats[statWatchers].Load())
 		}
 		c.v3(kv.CompactRequest{Revision: 4})
 		synctest.Wait()
 		c.expect("GET /d/a?wait=true&waitIndex=4", "401 the requested history has been cleared [5/4]")
 		c.expect("GET /d/a?wait=true&waitIndex=5", "set /d/a=@5")
-		for range window {
+		for range maxWatchLag {
 			c.v3(kv.PutRequest{Key: "other"})
 		}
 		synctest.Wait()
@@ -250,8 +250,8 @@ func TestEveryRace(t *testing.T) {
 		if !race {
 			askFirst()
 		}
-		answer := client{t: t, Handler: New(interrupted{c.backend, askFirst}, "", nil)}.ask(second)
-		return fmt.Sprintln(result, answer, c.v3(kv.RangeRequest{Span: kv.Prefix("/")})), raced
+		resp := client{t: t, Handler: New(interrupted{c.backend, askFirst}, "", nil)}.ask(second)
+		return fmt.Sprintln(result, resp, c.v3(kv.RangeRequest{Span: kv.Prefix("/")})), raced
 	}
 	races := 0
 	for _, setup := range requests {
@@ -300,7 +300,7 @@ func TestKeysInOrder(t *testing.T) {
 func FuzzRequest(f *testing.F) {
 	f.Add("/a//b/", "", "/a", "recursive=true&ttl=1&dir=true")
 	f.Add("/a/", "directory expires 2000-01-01T00:00:01Z", "/a/b", "wait=true&waitIndex=1&stream=true")
-	f.Add(noteKey, "delete /", "/", "wait=true&waitIndex=1&recursive=true")
+	f.Add(actionKey, "delete /", "/", "wait=true&waitIndex=1&recursive=true")
 	f.Fuzz(func(t *testing.T, key, value, path, query string) {
 		inVirtualTime(t, func(c client) {
 			ctx, cancel := context.WithTimeout(c.t.Context(), time.Minute)

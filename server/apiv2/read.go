@@ -10,14 +10,14 @@ import (
 	"github.com/castaway-kv/castaway/kv"
 )
 
-// event is the answer to a request, and what watchers get.
+// event is the JSON body of a successful response or a watch notification.
 type event struct {
 	Action   action `json:"action"`
 	Node     *node  `json:"node,omitempty"`
 	PrevNode *node  `json:"prevNode,omitempty"`
 }
 
-// node is a key or a directory, as clients get it.
+// node is the JSON form of a key or a directory.
 type node struct {
 	Key        string      `json:"key,omitempty"`
 	Value      *string     `json:"value,omitempty"`
@@ -29,8 +29,8 @@ type node struct {
 	Created    kv.Revision `json:"createdIndex,omitempty"`
 }
 
-// node returns an entry without its contents, or nil if there is nothing.
-func (h *Handler) node(ctx context.Context, e entry) *node {
+// toNode converts an entry, without its children. It returns nil if the entry does not exist.
+func (h *Handler) toNode(ctx context.Context, e entry) *node {
 	n := &node{Key: e.path, Dir: e.isDir(), Modified: e.pair.ModRevision, Created: e.pair.CreateRevision}
 	switch {
 	case !e.exists():
@@ -38,9 +38,9 @@ func (h *Handler) node(ctx context.Context, e entry) *node {
 	case e.path == "/":
 		return &node{Dir: true}
 	case e.isFile():
-		n.Value, n.Expiration = &e.pair.Value, h.leaseEnd(ctx, e.pair.Lease)
-	case e.pair.Key == marker(e.path):
-		n.Expiration = deadline(&e.pair)
+		n.Value, n.Expiration = &e.pair.Value, h.leaseExpiration(ctx, e.pair.Lease)
+	case e.pair.Key == markerKey(e.path):
+		n.Expiration = markerDeadline(&e.pair)
 	}
 	if left := time.Until(n.Expiration); left > 0 {
 		n.TTL = kv.TTL((left-1)/time.Second + 1)
@@ -48,29 +48,29 @@ func (h *Handler) node(ctx context.Context, e entry) *node {
 	return n
 }
 
-// change returns the event for a change of an entry at a revision.
-func (h *Handler) change(ctx context.Context, a action, at kv.Revision, before, after entry) *event {
-	e := &event{Action: a, PrevNode: h.node(ctx, before)}
+// changeEvent returns the event for a change of an entry at a revision.
+func (h *Handler) changeEvent(ctx context.Context, a action, at kv.Revision, before, after entry) *event {
+	e := &event{Action: a, PrevNode: h.toNode(ctx, before)}
 	if a.deletes() {
 		e.Node = &node{Key: before.path, Dir: before.isDir(), Modified: at, Created: before.pair.CreateRevision}
 	} else {
-		e.Node = h.node(ctx, after)
+		e.Node = h.toNode(ctx, after)
 	}
 	return e
 }
 
 func (h *Handler) get(ctx context.Context, q *request) (*event, kv.Revision, error) {
-	v, err := h.look(ctx, q.path, 0)
+	v, err := h.readPath(ctx, q.path, 0)
 	if err == nil {
-		err = v.reach(true)
+		err = v.checkReachable(true)
 	}
 	if err != nil {
 		return nil, 0, err
 	}
 	entries := v.list(q.recursive)
-	nodes := map[string]*node{q.path: h.node(ctx, v.target)}
+	nodes := map[string]*node{q.path: h.toNode(ctx, v.target)}
 	for _, p := range slices.Sorted(maps.Keys(entries)) { // parents come first
-		nodes[p] = h.node(ctx, entries[p])
+		nodes[p] = h.toNode(ctx, entries[p])
 		parent := nodes[path.Dir(p)]
 		parent.Nodes = append(parent.Nodes, nodes[p])
 	}
@@ -78,10 +78,10 @@ func (h *Handler) get(ctx context.Context, q *request) (*event, kv.Revision, err
 }
 
 // list returns the visible entries in the target, by path.
-func (v *view) list(recursive bool) map[string]entry {
+func (v *pathView) list(recursive bool) map[string]entry {
 	entries := map[string]entry{}
 	for _, pair := range v.contents {
-		for p := range descent(v.target.path, pathOf(pair.Key)) {
+		for p := range pathsBetween(v.target.path, pathOf(pair.Key)) {
 			if known := entries[p]; !known.isDir() {
 				if !visible(v.target.path, p) {
 					break

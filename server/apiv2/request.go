@@ -14,7 +14,7 @@ import (
 
 const (
 	keysPath = "/v2/keys"
-	// maxDepth bounds the names in a path. Each takes two of a transaction's kv.MaxTxnOps operations.
+	// maxDepth bounds the number of path components. Each takes two of a transaction's kv.MaxTxnOps operations.
 	maxDepth = 60
 )
 
@@ -51,9 +51,9 @@ type request struct {
 	dir, recursive, refresh, noValue, wait, stream bool
 }
 
-func parse(r *http.Request) (*request, error) {
+func parseRequest(r *http.Request) (*request, error) {
 	if err := r.ParseForm(); err != nil {
-		return nil, &failure{code: invalidForm, Cause: err.Error()}
+		return nil, &apiError{errorCode: invalidForm, Cause: err.Error()}
 	}
 	f := form{Values: r.Form}
 	q := &request{
@@ -65,12 +65,12 @@ func parse(r *http.Request) (*request, error) {
 	f.flag("sorted") // all lists are sorted,
 	f.flag("quorum") // and all reads are linearizable
 	q.action = f.action(r.Method, q.prevValue != "" || q.prevIndex != 0)
-	f.refuse(q.wait && r.Method != http.MethodGet, invalidField, `"wait" can only be used with GET requests`)
-	f.refuse(f.Has("prevValue") && q.prevValue == "", noPrevValue, `"prevValue" cannot be empty`)
-	f.refuse(q.refresh && q.value != "", refreshValue, "A value was provided on a refresh")
-	f.refuse(q.refresh && q.ttl == 0, refreshNoTTL, "No TTL value set")
+	f.rejectIf(q.wait && r.Method != http.MethodGet, invalidField, `"wait" can only be used with GET requests`)
+	f.rejectIf(f.Has("prevValue") && q.prevValue == "", noPrevValue, `"prevValue" cannot be empty`)
+	f.rejectIf(q.refresh && q.value != "", refreshValue, "A value was provided on a refresh")
+	f.rejectIf(q.refresh && q.ttl == 0, refreshNoTTL, "No TTL value set")
 	depth := strings.Count(q.path, "/")
-	f.refuse(depth > maxDepth || q.inOrder && depth == maxDepth, invalidField, "a key can have at most "+strconv.Itoa(maxDepth)+" levels")
+	f.rejectIf(depth > maxDepth || q.inOrder && depth == maxDepth, invalidField, "a key can have at most "+strconv.Itoa(maxDepth)+" levels")
 	q.refresh = q.refresh && q.action.puts() && q.action != actionCreate
 	return q, f.err
 }
@@ -81,9 +81,9 @@ type form struct {
 	err error
 }
 
-func (f *form) refuse(wrong bool, c code, cause string) {
+func (f *form) rejectIf(wrong bool, c errorCode, cause string) {
 	if wrong && f.err == nil {
-		f.err = &failure{code: c, Cause: cause}
+		f.err = &apiError{errorCode: c, Cause: cause}
 	}
 }
 
@@ -95,14 +95,14 @@ func (f *form) flag(name string) bool {
 	if name != "prevExist" && name != "refresh" { // as in etcd
 		name = strconv.Quote(name)
 	}
-	f.refuse(err != nil, invalidField, "invalid value for "+name)
+	f.rejectIf(err != nil, invalidField, "invalid value for "+name)
 	return value
 }
 
-// number reads a number. One that is too large for the store counts as the limit.
-func (f *form) number(name string, limit uint64, invalid code) uint64 {
+// number parses an unsigned integer field and clamps it to limit.
+func (f *form) number(name string, limit uint64, invalid errorCode) uint64 {
 	n, err := strconv.ParseUint(f.Get(name), 10, 64)
-	f.refuse(err != nil, invalid, fmt.Sprintf("invalid value for %q", name))
+	f.rejectIf(err != nil, invalid, fmt.Sprintf("invalid value for %q", name))
 	return min(n, limit)
 }
 
@@ -113,7 +113,7 @@ func (f *form) index(name string) kv.Revision {
 	return kv.Revision(f.number(name, math.MaxInt64, invalidIndex))
 }
 
-// ttl reads the time to live. An empty one means for ever, and 0 as short as possible.
+// ttl parses the TTL field. An empty value means no expiry, and 0 the shortest possible TTL.
 func (f *form) ttl() kv.TTL {
 	if f.Get("ttl") == "" {
 		return 0

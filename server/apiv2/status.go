@@ -25,7 +25,7 @@ func (h *Handler) routeStatus() {
 		h.mux.HandleFunc(pattern, func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
 			w.WriteHeader(status)
-			send(w, page())
+			writeJSON(w, page())
 		})
 	}
 	for _, pattern := range []string{"GET /v2/members", "GET /v2/members/{$}"} {
@@ -35,33 +35,33 @@ func (h *Handler) routeStatus() {
 		route(pattern, http.StatusForbidden, func() any { return object{"message": server.ErrSingleMember.Error()} })
 	}
 	route("GET /v2/members/leader", http.StatusOK, func() any { return h.self })
-	route("GET /v2/stats/store", http.StatusOK, h.stats.page)
+	route("GET /v2/stats/store", http.StatusOK, h.stats.values)
 	route("GET /v2/stats/leader", http.StatusOK, func() any { return object{"leader": h.self.ID, "followers": object{}} })
 	route("GET /v2/stats/self", http.StatusOK, func() any {
 		return object{
-			"name": h.self.Name, "id": h.self.ID, "state": "StateLeader", "startTime": h.began,
-			"leaderInfo":           object{"leader": h.self.ID, "uptime": time.Since(h.began).String(), "startTime": h.began},
+			"name": h.self.Name, "id": h.self.ID, "state": "StateLeader", "startTime": h.startTime,
+			"leaderInfo":           object{"leader": h.self.ID, "uptime": time.Since(h.startTime).String(), "startTime": h.startTime},
 			"recvAppendRequestCnt": 0, "sendAppendRequestCnt": 0, // there are no peers
 		}
 	})
 	h.mux.HandleFunc("GET /v2/machines", func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = io.WriteString(w, strings.Join(h.self.ClientURLs, ", ")) // the client is gone
+		_, _ = io.WriteString(w, strings.Join(h.self.ClientURLs, ", ")) // fails only if the client has disconnected
 	})
 }
 
 // stats are the counters of /v2/stats/store since the start, by name. The map itself never changes.
 type stats map[string]*atomic.Int64
 
-const watchers, expiries = "watchers", "expireCount"
+const statWatchers, statExpirations = "watchers", "expireCount"
 
-// counterNames are followed by Success or Fail.
+// counterNames maps each action to the prefix of its two counters, such as getsSuccess and getsFail.
 var counterNames = map[action]string{
 	actionGet: "gets", actionSet: "sets", actionCreate: "create", actionUpdate: "update", actionDelete: "delete",
 	actionCompareAndSwap: "compareAndSwap", actionCompareAndDelete: "compareAndDelete",
 }
 
 func newStats() stats {
-	s := stats{watchers: {}, expiries: {}}
+	s := stats{statWatchers: {}, statExpirations: {}}
 	for _, name := range counterNames {
 		s[name+"Success"], s[name+"Fail"] = new(atomic.Int64), new(atomic.Int64)
 	}
@@ -76,7 +76,7 @@ func (s stats) count(a action, err error) {
 	s[counterNames[a]+outcome].Add(1)
 }
 
-func (s stats) page() any {
+func (s stats) values() any {
 	page := object{}
 	for name, n := range s {
 		page[name] = n.Load()

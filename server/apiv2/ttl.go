@@ -18,8 +18,8 @@ const (
 	randomBits = 40
 )
 
-// grant returns a new lease, or 0 for no time to live.
-func (h *Handler) grant(ctx context.Context, ttl kv.TTL) (kv.LeaseID, error) {
+// grantLease returns a new lease, or 0 for no time to live.
+func (h *Handler) grantLease(ctx context.Context, ttl kv.TTL) (kv.LeaseID, error) {
 	if ttl == 0 {
 		return 0, nil
 	}
@@ -31,54 +31,57 @@ func (h *Handler) grant(ctx context.Context, ttl kv.TTL) (kv.LeaseID, error) {
 	return id, err
 }
 
-// release revokes a lease of ours that has no keys. If that fails, it expires.
-func (h *Handler) release(ctx context.Context, id kv.LeaseID) {
+// releaseLease revokes a lease that this package granted, if it has no keys. If that fails, the lease expires later.
+func (h *Handler) releaseLease(ctx context.Context, id kv.LeaseID) {
 	if id>>randomBits != leaseTag {
 		return
 	}
-	if l, err := do[kv.LeaseTimeToLiveResponse](ctx, h, kv.LeaseTimeToLiveRequest{ID: id, Keys: true}); err == nil && len(l.Keys) == 0 {
+	l, err := execute[kv.LeaseTimeToLiveResponse](ctx, h, kv.LeaseTimeToLiveRequest{ID: id, Keys: true})
+	if err == nil && len(l.Keys) == 0 {
 		_, _ = h.backend.Do(ctx, kv.LeaseRevokeRequest{ID: id})
 	}
 }
 
-// releaseAll releases the leases of deleted keys, many at a time, so that they share syncs.
-func (h *Handler) releaseAll(ctx context.Context, deleted []kv.KeyValue) {
+// releaseLeases releases the leases of deleted keys, many at a time, so that they share syncs.
+func (h *Handler) releaseLeases(ctx context.Context, deleted []kv.KeyValue) {
 	const workers = 64
 	var all sync.WaitGroup
 	for part := range slices.Chunk(deleted, 1+len(deleted)/workers) {
 		all.Go(func() {
 			for _, pair := range part {
-				h.release(ctx, pair.Lease)
+				h.releaseLease(ctx, pair.Lease)
 			}
 		})
 	}
 	all.Wait()
 }
 
-// leaseEnd returns when a lease ends, up to a second late. It is now for a lease that has ended, and zero for none.
-func (h *Handler) leaseEnd(ctx context.Context, id kv.LeaseID) time.Time {
+// leaseExpiration returns when a lease expires, rounded up by at most one second. It returns the current time for an
+// expired lease, and the zero time for ID 0.
+func (h *Handler) leaseExpiration(ctx context.Context, id kv.LeaseID) time.Time {
 	if id == 0 {
 		return time.Time{}
 	}
-	l, _ := do[kv.LeaseTimeToLiveResponse](ctx, h, kv.LeaseTimeToLiveRequest{ID: id}) // it fails only if the client or the server is gone
-	return after(min(l.TTL+1, l.Granted))
+	// This fails only if the client has disconnected or the server has stopped.
+	l, _ := execute[kv.LeaseTimeToLiveResponse](ctx, h, kv.LeaseTimeToLiveRequest{ID: id})
+	return timeAfter(min(l.TTL+1, l.Granted))
 }
 
-func after(ttl kv.TTL) time.Time { return time.Now().Add(time.Duration(ttl) * time.Second).UTC() }
+func timeAfter(ttl kv.TTL) time.Time { return time.Now().Add(time.Duration(ttl) * time.Second).UTC() }
 
-// deadlineFormat is that of the marker of a directory with a time to live. A lease can't delete the contents, because these can
-// have leases of their own.
+// deadlineFormat is the time layout of the marker's value in a directory with a TTL. A lease can't be used instead,
+// because the keys in the directory may have leases of their own.
 const deadlineFormat = "directory expires " + time.RFC3339Nano
 
 func markerValue(ttl kv.TTL) string {
 	if ttl == 0 {
 		return ""
 	}
-	return after(ttl).Format(deadlineFormat)
+	return timeAfter(ttl).Format(deadlineFormat)
 }
 
-// deadline returns when a directory expires. It is zero if it doesn't, or if the pair is no marker.
-func deadline(pair *kv.KeyValue) (t time.Time) {
+// markerDeadline returns when a directory expires. It is zero if it doesn't, or if the pair is not a marker.
+func markerDeadline(pair *kv.KeyValue) (t time.Time) {
 	if strings.HasPrefix(pair.Key, "/") && strings.HasSuffix(pair.Key[1:], "/") {
 		t, _ = time.Parse(deadlineFormat, pair.Value)
 	}
@@ -88,15 +91,15 @@ func deadline(pair *kv.KeyValue) (t time.Time) {
 // retryAfter is how long expiry waits after an error of the backend.
 const retryAfter = time.Second
 
-// Run deletes directories whose time is over, until the context ends.
+// Run deletes expired directories until the context is done.
 func (h *Handler) Run(ctx context.Context) {
-	for again := true; again; again = pause(ctx) {
+	for again := true; again; again = waitBeforeRetry(ctx) {
 		h.trackDeadlines(ctx)
 	}
 }
 
-// pause waits before another attempt. It returns false if the context ends first.
-func pause(ctx context.Context) bool {
+// waitBeforeRetry waits before another attempt. It returns false if the context ends first.
+func waitBeforeRetry(ctx context.Context) bool {
 	select {
 	case <-time.After(retryAfter):
 		return true
@@ -105,7 +108,7 @@ func pause(ctx context.Context) bool {
 	}
 }
 
-// trackDeadlines keeps a timer for each marker with a deadline, as long as it can follow the store.
+// trackDeadlines keeps a timer for each marker with a deadline, until its watch is canceled.
 func (h *Handler) trackDeadlines(ctx context.Context) {
 	timers := map[string]*time.Timer{}
 	defer func() {
@@ -118,7 +121,7 @@ func (h *Handler) trackDeadlines(ctx context.Context) {
 			t.Stop()
 			delete(timers, pair.Key)
 		}
-		if at := deadline(&pair); !at.IsZero() {
+		if at := markerDeadline(&pair); !at.IsZero() {
 			q := &request{action: actionExpire, path: pathOf(pair.Key), prevIndex: pair.ModRevision, recursive: true}
 			timers[pair.Key] = time.AfterFunc(time.Until(at), func() { h.expire(ctx, q) })
 		}
@@ -130,11 +133,12 @@ func (h *Handler) trackDeadlines(ctx context.Context) {
 	for pair := range state.Store().All() {
 		track(pair)
 	}
-	for changes := range h.revisions(ctx, kv.Span{Key: noteKey, End: kv.Prefix("/").End}, state.Store().Revision()+1) {
-		noted := slices.ContainsFunc(changes, func(c kv.Event) bool { return c.KV.Key == noteKey })
+	span := kv.Span{Key: actionKey, End: kv.Prefix("/").End}
+	for changes := range h.watchRevisions(ctx, span, state.Store().Revision()+1) {
+		fromV2 := slices.ContainsFunc(changes, func(c kv.Event) bool { return c.KV.Key == actionKey })
 		for _, c := range changes {
-			if track(c.KV); !noted && expired(c) {
-				h.stats[expiries].Add(1)
+			if track(c.KV); !fromV2 && isExpiry(c) {
+				h.stats[statExpirations].Add(1)
 			}
 		}
 	}
@@ -145,9 +149,9 @@ func (h *Handler) expire(ctx context.Context, q *request) {
 	for {
 		_, _, err := h.write(ctx, q)
 		if err == nil {
-			h.stats[expiries].Add(1)
+			h.stats[statExpirations].Add(1)
 		}
-		if err == nil || asFailure(err).code != internal || !pause(ctx) {
+		if err == nil || asAPIError(err).errorCode != internalError || !waitBeforeRetry(ctx) {
 			return
 		}
 	}

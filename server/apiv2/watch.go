@@ -13,72 +13,75 @@ import (
 	"github.com/castaway-kv/castaway/kv/watch"
 )
 
-// noteKey is written with every change. Its value, such as "compareAndSwap /a/b", tells watchers what the events of v3 don't.
-// It comes just before the keys of v2.
-const noteKey = ".v2-change"
+// actionKey is written with every v2 change. Its value, such as "compareAndSwap /a/b", gives watchers the action,
+// which v3 events lack. It sorts just before the v2 keys.
+const actionKey = ".v2-change"
 
-// refreshed stands in a note instead of the action, if watchers are not to hear of it.
-const refreshed = "refresh"
+// actionRefresh is stored in actionKey for a TTL refresh, which does not notify watchers.
+const actionRefresh = "refresh"
 
-func (q *request) note(path string) kv.PutRequest {
+func (q *request) actionPut(path string) kv.PutRequest {
 	word := string(q.action)
 	if q.refresh {
-		word = refreshed
+		word = actionRefresh
 	}
-	return kv.PutRequest{Key: noteKey, Value: word + " " + path}
+	return kv.PutRequest{Key: actionKey, Value: word + " " + path}
 }
 
-// wait serves a long poll or a stream. After an error it has sent nothing.
-func (h *Handler) wait(ctx context.Context, w http.ResponseWriter, q *request) error {
-	index, err := h.index(ctx)
+// serveWatch serves a long poll or a stream. If it returns an error, it has sent nothing.
+func (h *Handler) serveWatch(ctx context.Context, w http.ResponseWriter, q *request) error {
+	index, err := h.currentIndex(ctx)
 	if err != nil {
 		return err
 	}
 	from := cmp.Or(q.waitIndex, index+1)
-	if oldest := h.oldest(); q.waitIndex != 0 && from < oldest {
-		return &failure{indexCleared, fmt.Sprintf("the requested history has been cleared [%d/%d]", oldest, from), index}
+	if oldest := h.oldestWatchable(); q.waitIndex != 0 && from < oldest {
+		cause := fmt.Sprintf("the requested history has been cleared [%d/%d]", oldest, from)
+		return &apiError{indexCleared, cause, index}
 	}
-	h.stats[watchers].Add(1)
-	defer h.stats[watchers].Add(-1)
-	h.begin(w, http.StatusOK, index)
-	h.follow(ctx, w, q, from)
+	h.stats[statWatchers].Add(1)
+	defer h.stats[statWatchers].Add(-1)
+	h.writeHeader(w, http.StatusOK, index)
+	h.streamEvents(ctx, w, q, from)
 	return nil
 }
 
-// window is how many revisions a watcher can lag; etcd has 1,000 events. The older a note is, the longer the store needs to find it.
-const window = 10_000
+// maxWatchLag is how many revisions a watcher can lag; etcd keeps 1,000 events. It is limited because reading
+// actionKey takes longer at older revisions.
+const maxWatchLag = 10_000
 
-// oldest returns the first revision that can be watched. An event needs the revision before it, too.
-func (h *Handler) oldest() kv.Revision {
+// oldestWatchable returns the first revision that can be watched. An event needs the revision before it, too.
+func (h *Handler) oldestWatchable() kv.Revision {
 	now := h.backend.Status()
-	return max(now.Compacted, now.Revision-window) + 1
+	return max(now.Compacted, now.Revision-maxWatchLag) + 1
 }
 
-// follow sends events. If it can't go on, it ends the answer as etcd does, and the client asks again.
-func (h *Handler) follow(ctx context.Context, w http.ResponseWriter, q *request, from kv.Revision) {
+// streamEvents sends events from a revision on. If it can't continue, it ends the response as etcd does, and the
+// client retries.
+func (h *Handler) streamEvents(ctx context.Context, w http.ResponseWriter, q *request, from kv.Revision) {
 	flush := func() { _ = http.NewResponseController(w).Flush() } // the context ends if the client is gone
 	flush()
-	span := kv.Span{Key: q.path, End: kv.Prefix(marker(q.path)).End}
-	for changes := range h.revisions(ctx, span, from) {
-		events, err := h.translate(ctx, q, changes)
+	span := kv.Span{Key: q.path, End: kv.Prefix(markerKey(q.path)).End}
+	for changes := range h.watchRevisions(ctx, span, from) {
+		events, err := h.eventsForWatcher(ctx, q, changes)
 		if err != nil {
 			return
 		}
 		for _, e := range events {
-			if send(w, e); !q.stream {
+			if writeJSON(w, e); !q.stream {
 				return
 			}
 			flush()
 		}
-		if changes[0].KV.ModRevision+1 < h.oldest() {
+		if changes[0].KV.ModRevision+1 < h.oldestWatchable() {
 			return
 		}
 	}
 }
 
-// revisions iterates over the changes in a span, one revision at a time. It ends with the context, or if it falls behind a
+// watchRevisions iterates over the changes in a span, one revision at a time. It ends with the context, or if it falls behind a
 // compaction.
-func (h *Handler) revisions(ctx context.Context, span kv.Span, from kv.Revision) iter.Seq[[]kv.Event] {
+func (h *Handler) watchRevisions(ctx context.Context, span kv.Span, from kv.Revision) iter.Seq[[]kv.Event] {
 	return func(yield func([]kv.Event) bool) {
 		w := h.backend.Watch(ctx)
 		defer w.Close()
@@ -105,40 +108,42 @@ func (h *Handler) revisions(ctx context.Context, span kv.Span, from kv.Revision)
 	}
 }
 
-func (q *request) hears(path string) bool {
+func (q *request) watchesPath(path string) bool {
 	return path == q.path && path != "/" || q.recursive && visible(q.path, path)
 }
 
-// translate returns what a watcher gets of the changes of one revision.
-func (h *Handler) translate(ctx context.Context, q *request, changes []kv.Event) (events []*event, err error) {
+// eventsForWatcher converts the changes of one revision to the events that watcher q receives.
+func (h *Handler) eventsForWatcher(ctx context.Context, q *request, changes []kv.Event) (events []*event, err error) {
 	at := changes[0].KV.ModRevision
 	// A directory that v3 has made has no marker: its deletion shows only in its contents.
-	if !slices.ContainsFunc(changes, func(c kv.Event) bool { return c.Kind == kv.EventDelete || q.hears(pathOf(c.KV.Key)) }) {
+	relevant := func(c kv.Event) bool { return c.Kind == kv.EventDelete || q.watchesPath(pathOf(c.KV.Key)) }
+	if !slices.ContainsFunc(changes, relevant) {
 		return nil, nil
 	}
-	note, err := do[kv.RangeResponse](ctx, h, kv.RangeRequest{Span: kv.Span{Key: noteKey}, Revision: at, MinModRevision: at})
+	note, err := execute[kv.RangeResponse](ctx, h, kv.RangeRequest{Span: kv.Span{Key: actionKey}, Revision: at, MinModRevision: at})
 	if err != nil {
 		return nil, err
 	}
 	for _, pair := range note.KVs {
 		if word, path, ok := strings.Cut(pair.Value, " /"); ok {
-			return h.fromV2(ctx, q, action(word), "/"+path, changes)
+			return h.eventsFromV2(ctx, q, action(word), "/"+path, changes)
 		}
 	}
 	for _, c := range changes {
-		if q.hears(pathOf(c.KV.Key)) && (q.stream || events == nil) {
-			events = append(events, h.fromV3(ctx, c))
+		if q.watchesPath(pathOf(c.KV.Key)) && (q.stream || events == nil) {
+			events = append(events, h.eventFromV3(ctx, c))
 		}
 	}
 	return events, nil
 }
 
-// fromV2 returns the event for a request of v2, if the watcher hears of it. It does if a deleted directory takes its path along.
-func (h *Handler) fromV2(ctx context.Context, q *request, a action, path string, changes []kv.Event) ([]*event, error) {
+// eventsFromV2 returns the event for a v2 write, if it concerns the watcher. That includes the deletion of a
+// directory that contains the watched path.
+func (h *Handler) eventsFromV2(ctx context.Context, q *request, a action, path string, changes []kv.Event) ([]*event, error) {
 	at := changes[0].KV.ModRevision
-	taken := a.deletes() && strings.HasPrefix(q.path, marker(path)) &&
-		slices.ContainsFunc(changes, func(c kv.Event) bool { return strings.HasPrefix(c.KV.Key+"/", marker(q.path)) })
-	if a == refreshed || !q.hears(path) && !taken {
+	parentDeleted := a.deletes() && strings.HasPrefix(q.path, markerKey(path)) &&
+		slices.ContainsFunc(changes, func(c kv.Event) bool { return strings.HasPrefix(c.KV.Key+"/", markerKey(q.path)) })
+	if a == actionRefresh || !q.watchesPath(path) && !parentDeleted {
 		return nil, nil
 	}
 	before, after := entry{path: path}, entry{path: path}
@@ -151,28 +156,29 @@ func (h *Handler) fromV2(ctx context.Context, q *request, a action, path string,
 		}
 	}
 	if a.deletes() && !before.exists() { // a directory without a marker, or above the watched path
-		v, err := h.lookAt(ctx, []string{path}, at-1, 1)
+		v, err := h.readPathsAt(ctx, []string{path}, at-1, 1)
 		if err != nil {
 			return nil, err
 		}
 		before = v.target
 	}
-	return []*event{h.change(ctx, a, at, before, after)}, nil
+	return []*event{h.changeEvent(ctx, a, at, before, after)}, nil
 }
 
-// fromV3 returns the event for a change by v3, or by the end of a lease.
-func (h *Handler) fromV3(ctx context.Context, c kv.Event) *event {
+// eventFromV3 returns the event for a change by v3, or by the end of a lease.
+func (h *Handler) eventFromV3(ctx context.Context, c kv.Event) *event {
 	a, before := actionSet, entry{path: pathOf(c.KV.Key)}
 	if c.Prev != nil {
 		before.pair = *c.Prev
 	}
-	if expired(c) {
+	if isExpiry(c) {
 		a = actionExpire
 	} else if c.Kind == kv.EventDelete {
 		a = actionDelete
 	}
-	return h.change(ctx, a, c.KV.ModRevision, before, entry{before.path, c.KV})
+	return h.changeEvent(ctx, a, c.KV.ModRevision, before, entry{before.path, c.KV})
 }
 
-// expired reports whether a change without a note counts as an expiry. The store does not say why a key was deleted.
-func expired(c kv.Event) bool { return c.Kind == kv.EventDelete && c.Prev != nil && c.Prev.Lease != 0 }
+// isExpiry reports whether a change that was not made through v2 counts as an expiry. The store does not record why a
+// key was deleted.
+func isExpiry(c kv.Event) bool { return c.Kind == kv.EventDelete && c.Prev != nil && c.Prev.Lease != 0 }

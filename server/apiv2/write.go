@@ -15,14 +15,14 @@ import (
 // errConflict: the path has changed between the read and the transaction.
 var errConflict = errors.New("the path has changed")
 
-// turns lets writes to one path wait for each other, so that they need not try again. A key in order waits for all other
-// writes, because its name is the next index.
-type turns struct {
+// pathLocks serializes writes to the same path, so that they need not retry. Creating an in-order key excludes all
+// other writes, because its name is the next index.
+type pathLocks struct {
 	all   sync.RWMutex
 	paths [256]sync.Mutex
 }
 
-func (t *turns) take(q *request) (release func()) {
+func (t *pathLocks) lock(q *request) (release func()) {
 	if q.inOrder {
 		t.all.Lock()
 		return t.all.Unlock
@@ -36,12 +36,12 @@ func (t *turns) take(q *request) (release func()) {
 	}
 }
 
-// write carries out a request that changes something.
+// write executes a mutating request, and retries it after conflicts.
 func (h *Handler) write(ctx context.Context, q *request) (*event, kv.Revision, error) {
-	defer h.turns.take(q)()
+	defer h.locks.lock(q)()
 	for ctx.Err() == nil {
-		// An attempt keeps its turn until it is over, even if the client leaves.
-		switch e, err := h.attempt(context.WithoutCancel(ctx), q); {
+		// An attempt holds the lock until it completes, even if the client disconnects.
+		switch e, err := h.tryWrite(context.WithoutCancel(ctx), q); {
 		case err == nil:
 			return e, e.Node.Modified, nil
 		case !errors.Is(err, errConflict):
@@ -51,18 +51,18 @@ func (h *Handler) write(ctx context.Context, q *request) (*event, kv.Revision, e
 	return nil, 0, ctx.Err()
 }
 
-func (h *Handler) attempt(ctx context.Context, q *request) (*event, error) {
+func (h *Handler) tryWrite(ctx context.Context, q *request) (*event, error) {
 	target := q.path
 	if q.inOrder {
-		index, err := h.index(ctx)
+		index, err := h.currentIndex(ctx)
 		if err != nil {
 			return nil, err
 		}
 		target = path.Join(q.path, fmt.Sprintf("%020d", index+1))
 	}
-	v, err := h.look(ctx, target, 2) // a marker, and whether there is more
+	v, err := h.readPath(ctx, target, 2) // the marker, and one more key if the directory is not empty
 	if err == nil {
-		err = q.check(v)
+		err = q.checkPreconditions(v)
 	}
 	if err != nil {
 		return nil, err
@@ -73,19 +73,19 @@ func (h *Handler) attempt(ctx context.Context, q *request) (*event, error) {
 	return h.put(ctx, q, v)
 }
 
-// index returns the current revision. That of the backend's status can be older than the last answer.
-func (h *Handler) index(ctx context.Context) (kv.Revision, error) {
-	answer, err := do[kv.RangeResponse](ctx, h, kv.RangeRequest{Span: kv.Span{Key: noteKey}, CountOnly: true})
-	return answer.Revision, err
+// currentIndex reads the current revision. Backend.Status can lag behind the last response.
+func (h *Handler) currentIndex(ctx context.Context) (kv.Revision, error) {
+	resp, err := execute[kv.RangeResponse](ctx, h, kv.RangeRequest{Span: kv.Span{Key: actionKey}, CountOnly: true})
+	return resp.Revision, err
 }
 
-// check returns the error with which etcd refuses a write, if it does.
-func (q *request) check(v *view) error {
+// checkPreconditions returns etcd's error for a write that is not allowed in state v, or nil.
+func (q *request) checkPreconditions(v *pathView) error {
 	t := &v.target
 	if t.path == "/" {
 		return v.fail(rootReadOnly, "/")
 	}
-	if err := v.reach(!q.replaces() || q.refresh); err != nil {
+	if err := v.checkReachable(!q.replaces() || q.refresh); err != nil {
 		return err
 	}
 	switch {
@@ -95,7 +95,7 @@ func (q *request) check(v *view) error {
 		return nil
 	case t.isDir() && !q.acceptsDir():
 		return v.fail(notFile, t.path)
-	case t.isDir() && q.action.deletes() && !q.recursive && v.contents[len(v.contents)-1].Key != marker(t.path):
+	case t.isDir() && q.action.deletes() && !q.recursive && v.contents[len(v.contents)-1].Key != markerKey(t.path):
 		return v.fail(dirNotEmpty, t.path)
 	}
 	var differences []string
@@ -122,11 +122,11 @@ func (q *request) acceptsDir() bool {
 }
 
 // put writes the target, and the directories above it that are missing.
-func (h *Handler) put(ctx context.Context, q *request, v *view) (_ *event, err error) {
-	t, txn := v.target, kv.TxnRequest{Compare: v.unchanged()}
+func (h *Handler) put(ctx context.Context, q *request, v *pathView) (_ *event, err error) {
+	t, txn := v.target, kv.TxnRequest{Compare: v.unchangedGuards()}
 	for _, parent := range v.parents {
 		if !parent.exists() {
-			txn.Success = append(txn.Success, kv.PutRequest{Key: marker(parent.path)})
+			txn.Success = append(txn.Success, kv.PutRequest{Key: markerKey(parent.path)})
 		}
 	}
 	put := kv.PutRequest{Key: t.path, Value: q.value}
@@ -134,50 +134,50 @@ func (h *Handler) put(ctx context.Context, q *request, v *view) (_ *event, err e
 		put.Value = t.pair.Value
 	}
 	if t.isDir() || q.dir && q.replaces() {
-		put.Key, put.Value = marker(t.path), markerValue(q.ttl)
-	} else if put.Lease, err = h.grant(ctx, q.ttl); err != nil {
+		put.Key, put.Value = markerKey(t.path), markerValue(q.ttl)
+	} else if put.Lease, err = h.grantLease(ctx, q.ttl); err != nil {
 		return nil, err
 	}
 	if t.isFile() && put.Key != t.path {
 		txn.Success = append(txn.Success, kv.DeleteRangeRequest{Span: kv.Span{Key: t.path}})
 	}
-	txn.Success = append(txn.Success, put, q.note(t.path), kv.RangeRequest{Span: kv.Span{Key: put.Key}})
-	answer, err := h.commit(ctx, txn)
+	txn.Success = append(txn.Success, put, q.actionPut(t.path), kv.RangeRequest{Span: kv.Span{Key: put.Key}})
+	resp, err := h.commit(ctx, txn)
 	if err != nil {
-		h.release(ctx, put.Lease)
+		h.releaseLease(ctx, put.Lease)
 		return nil, err
 	}
-	defer h.release(ctx, t.pair.Lease) // the answer tells its time to live
-	stored := answer.Responses[len(answer.Responses)-1].(kv.RangeResponse).KVs[0]
-	return h.change(ctx, q.action, answer.Revision, t, entry{t.path, stored}), nil
+	defer h.releaseLease(ctx, t.pair.Lease) // deferred because the response includes the previous TTL
+	stored := resp.Responses[len(resp.Responses)-1].(kv.RangeResponse).KVs[0]
+	return h.changeEvent(ctx, q.action, resp.Revision, t, entry{t.path, stored}), nil
 }
 
 // remove deletes the target with its contents.
-func (h *Handler) remove(ctx context.Context, q *request, v *view) (*event, error) {
-	t, txn := v.target, kv.TxnRequest{Compare: v.unchanged()}
-	doomed := kv.Span{Key: t.path}
+func (h *Handler) remove(ctx context.Context, q *request, v *pathView) (*event, error) {
+	t, txn := v.target, kv.TxnRequest{Compare: v.unchangedGuards()}
+	span := kv.Span{Key: t.path}
 	if t.isDir() {
-		if doomed = kv.Prefix(marker(t.path)); !q.recursive {
-			txn.Compare = append(txn.Compare, absent(kv.Span{Key: doomed.Key + "\x00", End: doomed.End}))
+		if span = kv.Prefix(markerKey(t.path)); !q.recursive {
+			txn.Compare = append(txn.Compare, absentGuard(kv.Span{Key: span.Key + "\x00", End: span.End}))
 		}
 	}
-	txn.Success = []kv.Request{kv.DeleteRangeRequest{Span: doomed, PrevKV: true}, q.note(t.path)}
-	answer, err := h.commit(ctx, txn)
-	if errors.Is(err, kv.ErrNoSpace) { // a full store has no room for the note, and needs the deletion most
+	txn.Success = []kv.Request{kv.DeleteRangeRequest{Span: span, PrevKV: true}, q.actionPut(t.path)}
+	resp, err := h.commit(ctx, txn)
+	if errors.Is(err, kv.ErrNoSpace) { // a full store has no room for actionKey, but must allow deletions
 		txn.Success = txn.Success[:1]
-		answer, err = h.commit(ctx, txn)
+		resp, err = h.commit(ctx, txn)
 	}
 	if err != nil {
 		return nil, err
 	}
-	defer h.releaseAll(ctx, answer.Responses[0].(kv.DeleteRangeResponse).PrevKVs)
-	return h.change(ctx, q.action, answer.Revision, t, entry{}), nil
+	defer h.releaseLeases(ctx, resp.Responses[0].(kv.DeleteRangeResponse).PrevKVs)
+	return h.changeEvent(ctx, q.action, resp.Revision, t, entry{}), nil
 }
 
 func (h *Handler) commit(ctx context.Context, txn kv.TxnRequest) (kv.TxnResponse, error) {
-	answer, err := do[kv.TxnResponse](ctx, h, txn)
-	if err == nil && !answer.Succeeded {
+	resp, err := execute[kv.TxnResponse](ctx, h, txn)
+	if err == nil && !resp.Succeeded {
 		err = errConflict
 	}
-	return answer, err
+	return resp, err
 }

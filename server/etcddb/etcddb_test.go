@@ -76,7 +76,7 @@ func edited(t testing.TB, bucket, key, value []byte) string {
 }
 
 func TestSaveAndLoad(t *testing.T) {
-	for _, m := range []*machine.Machine{machine.New(machine.DefaultConfig(1)), someState(t, 0), someState(t, 2*batchBytes/256)} {
+	for _, m := range []*machine.Machine{machine.New(machine.DefaultConfig(1)), someState(t, 0), someState(t, 2*maxBatchBytes/256)} {
 		loaded, err := Load(file(t, saved(t, m)), Options{})
 		if err != nil {
 			t.Fatal(err)

@@ -30,7 +30,7 @@ var (
 	keyBucket, leaseBucket, metaBucket, authBucket = []byte("key"), []byte("lease"), []byte("meta"), []byte("auth")
 
 	versionKey, authKey = []byte("storageVersion"), []byte("authEnabled")
-	// compactionKeys differ in their values while etcd is compacting.
+	// The values of the two compactionKeys differ while etcd is compacting.
 	compactionKeys = [][]byte{[]byte("scheduledCompactRev"), []byte("finishedCompactRev")}
 )
 
@@ -39,8 +39,8 @@ const (
 	tombstone     = 't'
 )
 
-// leaseRecord has the same first two fields as etcd's record of a lease, whose own type only the module of etcd's server
-// has. Remaining_TTL stands for the full time to live.
+// leaseRecord has the same first two fields as etcd's leasepb.Lease, which is only available in etcd's server module.
+// Remaining_TTL holds the full TTL.
 type leaseRecord = pb.LeaseCheckpoint
 
 func encodeRevision(r kv.Revision, sub int64) []byte {
@@ -85,7 +85,8 @@ func decodeChange(key, value []byte) (c mvcc.Change, err error) {
 	if pair.Version < 1 || pair.ModRevision != int64(c.ModRevision) {
 		return c, fmt.Errorf("the put of the key %q at revision %d has version %d and mod revision %d", c.Key, c.ModRevision, pair.Version, pair.ModRevision)
 	}
-	c.Value, c.Version, c.Lease, c.CreateRevision = string(pair.Value), pair.Version, kv.LeaseID(pair.Lease), kv.Revision(pair.CreateRevision)
+	c.Value, c.Version = string(pair.Value), pair.Version
+c.Lease, c.CreateRevision = kv.LeaseID(pair.Lease), kv.Revision(pair.CreateRevision)
 	return c, nil
 }
 

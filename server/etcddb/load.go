@@ -24,24 +24,24 @@ import (
 
 // Errors of Load. They don't name the file.
 var (
-	// ErrNotSnapshot: the file is something else.
+	// ErrNotSnapshot: the file is not an etcd database.
 	ErrNotSnapshot = errors.New("it is not a snapshot of etcd")
 	// ErrNoChecksum: the file is incomplete, or was copied from a data directory.
 	ErrNoChecksum = errors.New("it does not end with a checksum")
 	// ErrDamaged: the checksum is wrong, or the database can't be read.
 	ErrDamaged = errors.New("it is damaged")
-	// ErrInconsistent: no store can have had these records. A bug of etcd can cause that.
+	// ErrInconsistent: the records do not form a valid history. A bug in etcd can cause that.
 	ErrInconsistent = errors.New("its records are inconsistent")
-	// ErrInUse: the file is the database of an etcd that runs.
+	// ErrInUse: the file is locked by a running etcd.
 	ErrInUse = errors.New("another process uses it")
-	// ErrAuth: the data was protected, and would not be here.
+	// ErrAuth: the snapshot has authentication enabled, which Castaway would not enforce.
 	ErrAuth = errors.New("it comes from a cluster with authentication")
 )
 
 // knownVersions are the storage versions that Load reads. Up to etcd 3.5, a database has none.
 var knownVersions = []string{"", "3.6.0", "3.7.0"}
 
-// Options say what Load accepts.
+// Options relaxes the checks of Load.
 type Options struct {
 	// NoChecksum accepts a database without a checksum. A wrong one is never accepted.
 	NoChecksum bool
@@ -51,14 +51,14 @@ type Options struct {
 
 // Load reads the keys, their history and the leases of a snapshot. It does not change the file.
 func Load(path string, o Options) (state *machine.Machine, err error) {
-	// bbolt trusts its files: it panics, or reads beyond what is mapped.
+	// bbolt trusts its files: it panics, or reads past the end of the mapping.
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {
 			state, err = nil, fmt.Errorf("%w: %v", ErrDamaged, p)
 		}
 	}()
-	if err := verify(path); err != nil && (!o.NoChecksum || !errors.Is(err, ErrNoChecksum)) {
+	if err := verifyChecksum(path); err != nil && (!o.NoChecksum || !errors.Is(err, ErrNoChecksum)) {
 		return nil, err
 	}
 	db, err := bbolt.Open(path, 0, &bbolt.Options{ReadOnly: true, Timeout: time.Millisecond})
@@ -67,9 +67,9 @@ func Load(path string, o Options) (state *machine.Machine, err error) {
 	} else if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
-	defer db.Close() //nolint:errcheck // it was only read
+	defer db.Close() //nolint:errcheck // read-only
 	err = db.View(func(tx *bbolt.Tx) error {
-		if err := o.admit(tx); err != nil {
+		if err := o.checkSupported(tx); err != nil {
 			return err
 		}
 		if state, err = readState(tx); err != nil {
@@ -80,14 +80,14 @@ func Load(path string, o Options) (state *machine.Machine, err error) {
 	return state, err
 }
 
-// verify checks that a file is a bbolt database with the right checksum.
-func verify(path string) error {
+// verifyChecksum checks that a file is a bbolt database with the right checksum.
+func verifyChecksum(path string) error {
 	const magic, magicOffset, sector = 0xed0cdaed, 16, 512
 	file, err := os.Open(path)
 	if err != nil {
 		return err
 	}
-	defer file.Close() //nolint:errcheck // it was only read
+	defer file.Close() //nolint:errcheck // read-only
 	var word [4]byte
 	if _, err := file.ReadAt(word[:], magicOffset); err != nil || binary.NativeEndian.Uint32(word[:]) != magic {
 		return ErrNotSnapshot
@@ -110,7 +110,7 @@ func verify(path string) error {
 	return err
 }
 
-func (o Options) admit(tx *bbolt.Tx) error {
+func (o Options) checkSupported(tx *bbolt.Tx) error {
 	if tx.Bucket(keyBucket) == nil || tx.Bucket(metaBucket) == nil {
 		return ErrNotSnapshot
 	}
@@ -134,7 +134,7 @@ func readState(tx *bbolt.Tx) (*machine.Machine, error) {
 			compacted = max(compacted, r)
 		}
 	}
-	store, err := mvcc.Rebuild(history(tx.Bucket(keyBucket)), compacted)
+	store, err := mvcc.Rebuild(readHistory(tx.Bucket(keyBucket)), compacted)
 	if err != nil {
 		return nil, err
 	}
@@ -144,7 +144,7 @@ func readState(tx *bbolt.Tx) (*machine.Machine, error) {
 	}
 	for pair := range store.All() {
 		if _, granted := leases[pair.Lease]; pair.Lease != 0 && !granted {
-			leases[pair.Lease] = kv.MaxTTL // etcd keeps a key for ever if its lease is missing
+			leases[pair.Lease] = kv.MaxTTL // etcd keeps a key forever if its lease is missing
 		}
 	}
 	config := machine.DefaultConfig(0)
@@ -152,7 +152,7 @@ func readState(tx *bbolt.Tx) (*machine.Machine, error) {
 	return machine.Assemble(config, store, maps.All(leases))
 }
 
-func history(keys *bbolt.Bucket) iter.Seq2[mvcc.Change, error] {
+func readHistory(keys *bbolt.Bucket) iter.Seq2[mvcc.Change, error] {
 	return func(yield func(mvcc.Change, error) bool) {
 		c := keys.Cursor()
 		for key, value := c.First(); key != nil; key, value = c.Next() {

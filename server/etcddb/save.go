@@ -17,41 +17,41 @@ import (
 const (
 	// partBytes is how much of a snapshot is sent at once, as in etcd.
 	partBytes = 32 << 10
-	// batchBytes bounds a transaction, which bbolt keeps in memory.
-	batchBytes = 4 << 20
+	// maxBatchBytes bounds a transaction, which bbolt keeps in memory.
+	maxBatchBytes = 4 << 20
 )
 
-// Save sends a snapshot of a state part by part, each with the number of the database's bytes that remain. The checksum is
-// the last part. Save builds the database in os.TempDir. Its errors are those of that file, of the context and of send.
+// Save streams a snapshot of state in parts, each with the number of database bytes that remain. The checksum is the
+// last part. Save builds the database in os.TempDir, and returns errors from that file, from ctx and from send.
 func Save(ctx context.Context, state *machine.Machine, send func(part []byte, remaining int64) error) error {
 	file, err := os.CreateTemp("", "castaway-snapshot-")
 	if err != nil {
-		return noRoom(err)
+		return tempFileError(err)
 	}
-	if os.Remove(file.Name()) != nil { // without a name, it is gone after a crash too
+	if os.Remove(file.Name()) != nil { // an unlinked file disappears even after a crash
 		defer os.Remove(file.Name()) //nolint:errcheck // there is nothing else to try
 	}
 	db, err := bbolt.Open(file.Name(), 0, &bbolt.Options{
 		NoSync: true, NoGrowSync: true, OpenFile: func(string, int, os.FileMode) (*os.File, error) { return file, nil },
 	})
 	if err != nil {
-		return noRoom(err)
+		return tempFileError(err)
 	}
 	defer db.Close() //nolint:errcheck // the file is not kept
-	if err := fill(ctx, db, state); err != nil {
-		return noRoom(err)
+	if err := writeBuckets(ctx, db, state); err != nil {
+		return tempFileError(err)
 	}
-	return db.View(func(tx *bbolt.Tx) error { return stream(io.NewSectionReader(file, 0, tx.Size()), send) })
+	return db.View(func(tx *bbolt.Tx) error { return sendParts(io.NewSectionReader(file, 0, tx.Size()), send) })
 }
 
-func noRoom(err error) error {
+func tempFileError(err error) error {
 	return fmt.Errorf("castaway: can't build the snapshot in %s: %w; the server's TMPDIR chooses another directory", os.TempDir(), err)
 }
 
-func fill(ctx context.Context, db *bbolt.DB, state *machine.Machine) error {
+func writeBuckets(ctx context.Context, db *bbolt.DB, state *machine.Machine) error {
 	store, keys := state.Store(), batch{db: db, bucket: keyBucket}
 	for c := range store.Versions() {
-		if keys.put(encodeChange(&c)); keys.bytes < batchBytes {
+		if keys.put(encodeChange(&c)); keys.bytes < maxBatchBytes {
 			continue
 		}
 		if err := keys.commit(ctx); err != nil {
@@ -108,7 +108,7 @@ func (b *batch) commit(ctx context.Context) error {
 	})
 }
 
-func stream(database *io.SectionReader, send func([]byte, int64) error) error {
+func sendParts(database *io.SectionReader, send func([]byte, int64) error) error {
 	sum := sha256.New()
 	for remaining := database.Size(); remaining > 0; {
 		part := make([]byte, min(partBytes, remaining))

@@ -697,7 +697,7 @@ func (x *ResignRequest) GetLeader() *LeaderKey {
 	return nil
 }
 
-// DoneResponse answers the requests that return only a header.
+// DoneResponse is the response to the requests that return only a header.
 type DoneResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Header        *Header                `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`

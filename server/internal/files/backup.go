@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// Backup makes a durable copy of the directory at a path where nothing is yet. Where the file system allows it, the copy
-// shares the files. So nothing may be written to the old ones afterwards.
+// Backup makes a durable copy of the directory at a path that does not exist yet. It uses hard links where possible,
+// so existing files must not be modified afterwards.
 func (d *Dir) Backup(to string) error {
 	if err := os.Mkdir(to, dirMode); err != nil {
 		return err
@@ -19,28 +19,28 @@ func (d *Dir) Backup(to string) error {
 		if err := errors.Join(err, err2); err != nil || name == "." {
 			return err
 		}
-		return backUp(path, filepath.Join(to, name), entry)
+		return linkOrCopy(path, filepath.Join(to, name), entry)
 	})
 	if err == nil {
 		err = syncDirs(to)
 	}
 	if err != nil {
-		_ = os.RemoveAll(to) // the first error counts
+		_ = os.RemoveAll(to) // report the first error
 	}
 	return err
 }
 
-func backUp(path, to string, entry fs.DirEntry) error {
+func linkOrCopy(path, to string, entry fs.DirEntry) error {
 	switch {
 	case entry.IsDir():
 		return os.Mkdir(to, dirMode)
-	case entry.Name() == "lock": // a shared one would lock both directories
+	case entry.Name() == "lock": // a hard link would lock both directories
 		return os.WriteFile(to, nil, fileMode)
 	case os.Link(path, to) == nil:
 		return nil
 	}
 	data, err := os.ReadFile(path)
-	if err != nil && !errors.Is(err, syscall.EIO) { // what stands before an unreadable sector is worth keeping
+	if err != nil && !errors.Is(err, syscall.EIO) { // keep the data before an unreadable sector
 		return err
 	}
 	if err := os.WriteFile(to, data, fileMode); err != nil {

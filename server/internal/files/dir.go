@@ -10,6 +10,13 @@ import (
 
 	"github.com/gofrs/flock"
 )
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+)
 
 // ErrLocked: another process has opened the directory.
 var ErrLocked = errors.New("the directory is in use by another process: stop that one first")
@@ -22,29 +29,28 @@ const (
 	fileMode = 0o640
 )
 
-// Dir is the directory of one member. Its methods can be called from several goroutines;
-// they wait for each other.
+// Dir is the data directory of one member. It is safe for concurrent use.
 type Dir struct {
 	mu   sync.Mutex
 	path string
 	lock *flock.Flock
-	log  volumes
+	log volumeLog
 	// err is the first error of a write or a sync. It is permanent.
 	err error
-	// steps runs the steps of all writes, nil means one after the other.
-	steps StepHook
+	// hook, if not nil, wraps every step of a write.
+	hook StepHook
 }
 
-// StepHook runs one step of a write. Tests inject faults with it: it can fail instead of the step, or after it.
+// StepHook wraps one file system operation. Tests use it to inject a failure before or after the operation.
 type StepHook func(name string, do func() error) error
 
 // Open opens a directory and locks it. It creates the directory if necessary, and removes
 // incomplete snapshots. It returns ErrLocked if another process has opened the directory.
 func Open(path string) (*Dir, error) { return OpenWithHook(path, nil) }
 
-// OpenWithHook is Open for tests with faults.
-func OpenWithHook(path string, steps StepHook) (*Dir, error) {
-	d := &Dir{path: path, steps: steps}
+// OpenWithHook is like Open, but runs every step of a write through a hook.
+func OpenWithHook(path string, hook StepHook) (*Dir, error) {
+	d := &Dir{path: path, hook: hook}
 	if err := d.prepare(); err != nil {
 		if d.lock != nil {
 			_ = d.lock.Close() // return the first error
@@ -64,7 +70,7 @@ func (d *Dir) prepare() error {
 	if d.lock, err = lockDir(d.path, os.O_CREATE|os.O_RDWR); err != nil {
 		return err
 	}
-	if err := d.removeParts(); err != nil {
+	if err := d.removePartialSnapshots(); err != nil {
 		return err
 	}
 	for _, path := range []string{filepath.Dir(d.path), d.path, d.snapshotPath()} {
@@ -78,8 +84,8 @@ func (d *Dir) prepare() error {
 func (d *Dir) logPath() string      { return filepath.Join(d.path, "log") }
 func (d *Dir) snapshotPath() string { return filepath.Join(d.path, "snapshot") }
 
-// do runs a function that writes, unless an earlier one has failed. Its error is permanent.
-func (d *Dir) do(what string, f func() error) error {
+// mutate runs a function that writes, unless an earlier one has failed. Its error is permanent.
+func (d *Dir) mutate(what string, f func() error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.err != nil {
@@ -92,8 +98,8 @@ func (d *Dir) do(what string, f func() error) error {
 }
 
 func (d *Dir) step(name string, do func() error) error {
-	if d.steps != nil {
-		return d.steps(name, do)
+	if d.hook != nil {
+		return d.hook(name, do)
 	}
 	return do()
 }
@@ -110,14 +116,14 @@ func (d *Dir) Close() error {
 	return err
 }
 
-// WriteFile makes a small file in the directory durable, all or nothing.
+// WriteFile writes a small file in the directory, atomically and durably.
 func (d *Dir) WriteFile(name string, data []byte) error {
-	return d.do("writing "+name, func() error {
+	return d.mutate("writing "+name, func() error {
 		path := filepath.Join(d.path, name)
-		if err := d.step("write file", func() error { return os.WriteFile(path+part, data, fileMode) }); err != nil {
+		if err := d.step("write file", func() error { return os.WriteFile(path+partSuffix, data, fileMode) }); err != nil {
 			return err
 		}
-		return d.publish(path+part, path)
+		return d.publish(path+partSuffix, path)
 	})
 }
 

@@ -397,12 +397,12 @@ func TestNamesOfNewFiles(t *testing.T) {
 		if err := errors.Join(m.entries(strings.Repeat("x", i), strings.Repeat("y", 23*i%9973)), m.sync()); err != nil {
 			t.Fatal(err)
 		}
-		if files := logFiles(t, path); m.dir.log.named != len(files) {
-			t.Fatalf("%d files, %d have durable names", len(files), m.dir.log.named)
+		if files := logFiles(t, path); m.dir.log.numDurable != len(files) {
+			t.Fatalf("%d files, %d have durable names", len(files), m.dir.log.numDurable)
 		}
 	}
-	if m.dir.log.files < 3 {
-		t.Errorf("only %d files", m.dir.log.files)
+	if m.dir.log.numFiles < 3 {
+		t.Errorf("only %d files", m.dir.log.numFiles)
 	}
 	if err := m.dir.Close(); err != nil {
 		t.Fatal(err)
@@ -421,8 +421,8 @@ func TestManyFiles(t *testing.T) {
 		if err := errors.Join(m.entries(big, big+"."), m.sync()); err != nil {
 			t.Fatal(err)
 		}
-		if files := logFiles(t, path); m.dir.log.named != len(files) || len(files) != i+2 {
-			t.Errorf("%d files, %d have durable names", len(files), m.dir.log.named)
+		if files := logFiles(t, path); m.dir.log.numDurable != len(files) || len(files) != i+2 {
+			t.Errorf("%d files, %d have durable names", len(files), m.dir.log.numDurable)
 		}
 	}
 	if err := m.dir.Close(); err != nil {
@@ -458,7 +458,7 @@ func TestTrim(t *testing.T) {
 		if err := m.dir.Trim(trim.number); err != nil {
 			t.Fatal(err)
 		}
-		if names, err := list(m.dir.logPath()); err != nil || len(names) != trim.want {
+		if names, err := listNumbered(m.dir.logPath()); err != nil || len(names) != trim.want {
 			t.Errorf("after trimming before %d: %v, %v; bases %v", trim.number, names, err, bases)
 		}
 	}

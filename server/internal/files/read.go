@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 )
 
-// Log is what a directory holds of a log.
+// Log holds the raw contents of a directory's log files.
 type Log struct {
 	// Files are the paths of the segments, oldest first, and Segments their contents.
 	Files    []string
@@ -26,20 +26,20 @@ func Read(path string) (l Log, err error) {
 	return readLog(filepath.Join(path, "log"))
 }
 
-// ReadLog returns what can be read of the log, and the first error. It changes nothing.
+// ReadLog returns the readable part of the log, and the first error. It modifies nothing.
 func (d *Dir) ReadLog() (Log, error) { return readLog(d.logPath()) }
 
 func readLog(path string) (l Log, first error) {
-	volumes, first := list(path)
+	volumes, first := listNumbered(path)
 	if errors.Is(first, fs.ErrNotExist) {
 		return l, nil
 	}
 	for _, volume := range volumes {
-		names, err := list(filepath.Join(path, volume))
+		names, err := listNumbered(filepath.Join(path, volume))
 		first = cmp.Or(first, err)
 		for _, name := range names {
 			file := filepath.Join(path, volume, name)
-			data, err := os.ReadFile(file) // also what it has read before an error
+			data, err := os.ReadFile(file) // returns partial data on error
 			first = cmp.Or(first, err)
 			l.Files, l.Segments = append(l.Files, file), append(l.Segments, data)
 		}

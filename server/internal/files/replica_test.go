@@ -237,7 +237,7 @@ func (s *site) receive(c *raft.Chunk) {
 	if err := s.dir.ReceiveSnapshot(name, int64(c.Offset), []byte(c.Data)); err != nil {
 		s.t.Fatal(err)
 	}
-	part := s.memory.snapshots[name+part]
+	part := s.memory.snapshots[name+partSuffix]
 	s.memory.snapshots[name+".part"] = append(part[:c.Offset:c.Offset], c.Data...)
 	if c.Offset+uint64(len(c.Data)) < snapshot.Size {
 		return
@@ -282,7 +282,7 @@ func (s *site) crash(power, lose bool) (lost bool) {
 		s.memory.powerLoss()
 	}
 	for name := range s.memory.snapshots {
-		if strings.HasSuffix(name, part) {
+		if strings.HasSuffix(name, partSuffix) {
 			delete(s.memory.snapshots, name)
 		}
 	}

@@ -11,11 +11,11 @@ import (
 	"strings"
 )
 
-// part is the file name extension of a snapshot that is being written.
-const part = ".part"
+// partSuffix is the file name extension of a snapshot that is being written.
+const partSuffix = ".part"
 
 // ErrGap: a chunk of a snapshot does not follow the previous one.
-var ErrGap = errors.New("files: a piece of the snapshot is missing before this one")
+var ErrGap = errors.New("files: a chunk of the snapshot is missing before this one")
 
 // SaveSnapshot writes a snapshot that is either complete and durable or absent. save writes
 // the contents and returns the snapshot's name, which may depend on them. An existing
@@ -28,13 +28,13 @@ func (d *Dir) SaveSnapshot(save func(w io.Writer) (name string, err error)) erro
 	if failed != nil {
 		return failed
 	}
-	path := filepath.Join(d.snapshotPath(), "own"+part)
+	path := filepath.Join(d.snapshotPath(), "own"+partSuffix)
 	name, err := d.writeSnapshot(path, save)
-	return d.do("saving a snapshot", func() error {
+	return d.mutate("saving a snapshot", func() error {
 		if err != nil {
 			return err
 		}
-		to, err := d.snapshot(name)
+		to, err := d.snapshotFile(name)
 		if err != nil {
 			return err
 		}
@@ -56,14 +56,14 @@ func (d *Dir) writeSnapshot(path string, save func(w io.Writer) (string, error))
 		if err := w.Flush(); err != nil {
 			return err
 		}
-		return fsync(f) // here, other methods need not wait for it
+		return fsync(f) // outside the mutex, so that other methods need not wait
 	})
 	return name, err
 }
 
-// snapshot returns the path of a snapshot.
-func (d *Dir) snapshot(name string) (string, error) {
-	if name == "" || name != filepath.Base(name) || strings.HasPrefix(name, ".") || strings.HasSuffix(name, part) {
+// snapshotFile returns the path of a snapshot.
+func (d *Dir) snapshotFile(name string) (string, error) {
+	if name == "" || name != filepath.Base(name) || strings.HasPrefix(name, ".") || strings.HasSuffix(name, partSuffix) {
 		return "", fmt.Errorf("%q can't be the name of a snapshot: it must be letters and digits", name)
 	}
 	return filepath.Join(d.snapshotPath(), name), nil
@@ -74,8 +74,8 @@ func (d *Dir) snapshot(name string) (string, error) {
 // returns ErrGap, which is not permanent.
 func (d *Dir) ReceiveSnapshot(name string, offset int64, data []byte) error {
 	gap := false
-	err := d.do("receiving a snapshot", func() error {
-		path, err := d.snapshot(name)
+	err := d.mutate("receiving a snapshot", func() error {
+		path, err := d.snapshotFile(name)
 		if err != nil {
 			return err
 		}
@@ -83,7 +83,7 @@ func (d *Dir) ReceiveSnapshot(name string, offset int64, data []byte) error {
 		if offset == 0 {
 			flags |= os.O_TRUNC
 		}
-		f, err := os.OpenFile(path+part, flags, fileMode)
+		f, err := os.OpenFile(path+partSuffix, flags, fileMode)
 		if err != nil {
 			return err
 		}
@@ -102,38 +102,38 @@ func (d *Dir) ReceiveSnapshot(name string, offset int64, data []byte) error {
 
 // SnapshotReceived makes a received snapshot durable. Call it after the last chunk.
 func (d *Dir) SnapshotReceived(name string) error {
-	return d.do("keeping a snapshot", func() error {
-		path, err := d.snapshot(name)
+	return d.mutate("keeping a snapshot", func() error {
+		path, err := d.snapshotFile(name)
 		if err != nil {
 			return err
 		}
-		return d.publish(path+part, path)
+		return d.publish(path+partSuffix, path)
 	})
 }
 
 // OpenSnapshot opens a snapshot for reading. If it does not exist, the error matches
 // fs.ErrNotExist.
 func (d *Dir) OpenSnapshot(name string) (*os.File, error) {
-	path, err := d.snapshot(name)
+	path, err := d.snapshotFile(name)
 	if err != nil {
 		return nil, fmt.Errorf("files: %w", err)
 	}
 	return os.Open(path)
 }
 
-// RemoveSnapshots removes the snapshots whose names come before that of the newest that is in use, except others in use.
-// Later ones stay, because they may have been saved in the meantime. After a crash, removed ones may exist again.
+// RemoveSnapshots removes the snapshots whose names sort before newest, except those in others. Later ones are kept,
+// because they may have just been saved. Removed snapshots may reappear after a crash.
 func (d *Dir) RemoveSnapshots(newest string, others ...string) error {
-	return d.do("removing snapshots", func() error {
+	return d.mutate("removing snapshots", func() error {
 		return d.removeWhere(func(name string) bool {
-			return name < newest && !strings.HasSuffix(name, part) && !slices.Contains(others, name)
+			return name < newest && !strings.HasSuffix(name, partSuffix) && !slices.Contains(others, name)
 		})
 	})
 }
 
-// removeParts removes incomplete snapshots.
-func (d *Dir) removeParts() error {
-	return d.removeWhere(func(name string) bool { return strings.HasSuffix(name, part) })
+// removePartialSnapshots removes incomplete snapshots.
+func (d *Dir) removePartialSnapshots() error {
+	return d.removeWhere(func(name string) bool { return strings.HasSuffix(name, partSuffix) })
 }
 
 func (d *Dir) removeWhere(which func(name string) bool) error {

@@ -7,11 +7,11 @@ import (
 	"github.com/castaway-kv/castaway/replica/wal"
 )
 
-// sector is the least that a disk writes at once.
-const sector = 512
+// sectorSize is the smallest unit that a disk writes atomically.
+const sectorSize = 512
 
-// IsTorn reports whether what a log holds after its end can be what a crash has left of a write: some of its sectors are
-// on the disk, and the others are missing or zero. Otherwise it was written to its end and damaged later.
+// IsTorn reports whether the bytes after the end of a log look like a torn write, in which some sectors are missing
+// or zero. Otherwise the record was written completely and damaged later.
 func IsTorn(segments [][]byte, end wal.LogEnd) bool {
 	for i := end.Segment; i < len(segments); i++ {
 		from := int64(0)
@@ -19,14 +19,14 @@ func IsTorn(segments [][]byte, end wal.LogEnd) bool {
 			from = end.Size
 		}
 		if rest := segments[i][from:]; len(rest) > 0 {
-			return isCutShort(rest) || hasEmptySector(segments[i], from)
+			return endsMidRecord(rest) || hasEmptySector(segments[i], from)
 		}
 	}
 	return true
 }
 
-// isCutShort reports whether the file ends within a record. The library writes the length of each record before it.
-func isCutShort(b []byte) bool {
+// endsMidRecord reports whether the file ends within a record. The library writes the length of each record before it.
+func endsMidRecord(b []byte) bool {
 	length, n := binary.Uvarint(b)
 	return n == 0 || n > 0 && wal.IsPartialRecord(b[n:], length)
 }
@@ -34,7 +34,7 @@ func isCutShort(b []byte) bool {
 // hasEmptySector reports whether the part of some sector that is in data[from:] is zero.
 func hasEmptySector(data []byte, from int64) bool {
 	for from < int64(len(data)) {
-		to := min(int64(len(data)), (from/sector+1)*sector)
+		to := min(int64(len(data)), (from/sectorSize+1)*sectorSize)
 		if len(bytes.Trim(data[from:to], "\x00")) == 0 {
 			return true
 		}

@@ -46,12 +46,12 @@ func TestIsTorn(t *testing.T) {
 			check("bit flip in", at, flipped, false)
 		}
 	}
-	first := durable / sector
-	for kept := range 1 << (len(whole)/sector + 1 - first) {
+	first := durable / sectorSize
+	for kept := range 1 << (len(whole)/sectorSize + 1 - first) {
 		data := bytes.Clone(whole)
-		for i := first; i*sector < len(data); i++ {
+		for i := first; i*sectorSize < len(data); i++ {
 			if kept>>(i-first)&1 == 0 {
-				clear(data[max(durable, i*sector):min(len(data), (i+1)*sector)])
+				clear(data[max(durable, i*sectorSize):min(len(data), (i+1)*sectorSize)])
 			}
 		}
 		check("sectors", kept, data, true)

@@ -17,8 +17,8 @@ import (
 // in memory, and copies it as it grows.
 const segmentSize = 1 << 20
 
-// volumes is the log of a member.
-type volumes struct {
+// volumeLog is the log of a member.
+type volumeLog struct {
 	// loaded contains the paths of the files that Load returned.
 	loaded []string
 	// current is the volume to which records are appended, or nil before the first one.
@@ -28,19 +28,19 @@ type volumes struct {
 	next uint64
 	// batch is empty between two writes. It keeps its memory.
 	batch tidwall.Batch
-	// files is the number of files in current, and size that of the newest one. named is the
-	// number of files whose names are durable, or -1 if the volume's own name is not.
-	files, named int
-	size         int
+	// numFiles is the number of files in current, and size the size of the newest one. numDurable is how many of
+	// their directory entries are durable, or -1 if the volume's own entry is not.
+	numFiles, numDurable int
+	size                 int
 }
 
 // volumeName returns the name of a volume, or of a file in one, that begins with a record.
 // The library uses the same names for its files.
 func volumeName(number uint64) string { return fmt.Sprintf("%020d", number) }
 
-// list returns the names in a directory that are numbers, in order. They are volumes or the
+// listNumbered returns the names in a directory that are numbers, in order. They are volumes or the
 // files of one.
-func list(path string) (names []string, err error) {
+func listNumbered(path string) (names []string, err error) {
 	entries, err := os.ReadDir(path)
 	for _, e := range entries {
 		if number, err := strconv.ParseUint(e.Name(), 10, 64); err == nil && e.Name() == volumeName(number) {
@@ -54,7 +54,7 @@ func list(path string) (names []string, err error) {
 // but the machine did not, parts of them may exist only in the page cache. Load must not be called
 // after Append.
 func (d *Dir) Load() (l Log, err error) {
-	err = d.do("loading the log", func() error {
+	err = d.mutate("loading the log", func() error {
 		if l, err = readLog(d.logPath()); err != nil {
 			return err
 		}
@@ -83,9 +83,9 @@ func (d *Dir) Load() (l Log, err error) {
 	return l, err
 }
 
-// rewrite writes what a file contains once more. After a failed sync, the kernel may take the data
-// for written and keep it only in memory: another sync then succeeds and does nothing. Only the
-// last file can be in that state, because nothing is written after a failed sync.
+// rewrite overwrites a file with its own contents. After a failed sync, the kernel may mark the pages clean without
+// having written them, so that another sync succeeds and does nothing. Only the last file can be in that state,
+// because nothing is written after a failed sync.
 func rewrite(path string, data []byte) error {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
@@ -107,10 +107,9 @@ func syncFile(path string) error {
 // fsync is replaced in tests that sync ten thousand times.
 var fsync = (*os.File).Sync
 
-// Truncate permanently removes everything after a place in the log that Load returned. It is for
-// a torn tail, before the first Append.
+// Truncate durably removes a torn tail from the log that Load returned. Call it before the first Append.
 func (d *Dir) Truncate(c wal.LogEnd) error {
-	return d.do("cutting the log", func() error {
+	return d.mutate("truncating the log", func() error {
 		files := d.log.loaded
 		for i := len(files) - 1; i >= 0 && i >= c.Segment; i-- {
 			if i > c.Segment || c.Size == 0 {
@@ -137,7 +136,7 @@ func (d *Dir) remove(file string) error {
 	if err := d.step("remove", func() error { return os.Remove(file) }); err != nil {
 		return err
 	}
-	if files, err := list(volume); err != nil || len(files) > 0 {
+	if files, err := listNumbered(volume); err != nil || len(files) > 0 {
 		return errors.Join(err, d.step("sync", func() error { return syncDir(volume) }))
 	}
 	return d.step("remove", func() error { return os.RemoveAll(volume) })
@@ -146,14 +145,14 @@ func (d *Dir) remove(file string) error {
 // Append writes records to the log. They are durable after the next Sync. A new volume
 // begins with each Base record, each gap in the numbers, and the first record after Open.
 func (d *Dir) Append(records []wal.Encoded) error {
-	return d.do("appending to the log", func() error {
+	return d.mutate("appending to the log", func() error {
 		for len(records) > 0 {
-			n := d.log.run(records)
+			n := d.log.countAppendable(records)
 			if n == 0 {
-				if err := d.begin(records[0].Number); err != nil {
+				if err := d.startVolume(records[0].Number); err != nil {
 					return err
 				}
-				n = max(1, d.log.run(records))
+				n = max(1, d.log.countAppendable(records))
 			}
 			if err := d.write(records[:n]); err != nil {
 				return err
@@ -164,8 +163,8 @@ func (d *Dir) Append(records []wal.Encoded) error {
 	})
 }
 
-// run returns how many of the records belong to the current volume.
-func (v *volumes) run(records []wal.Encoded) int {
+// countAppendable returns how many of the records belong to the current volume.
+func (v *volumeLog) countAppendable(records []wal.Encoded) int {
 	if v.current == nil {
 		return 0
 	}
@@ -179,7 +178,7 @@ func (v *volumes) run(records []wal.Encoded) int {
 }
 
 // first returns the number of the first record of the current volume.
-func (v *volumes) first() uint64 {
+func (v *volumeLog) first() uint64 {
 	number, _ := strconv.ParseUint(filepath.Base(v.path), 10, 64) // the name was made from a number
 	return number
 }
@@ -190,29 +189,29 @@ func (d *Dir) write(records []wal.Encoded) error {
 	size := 0
 	for i := range records {
 		v.batch.Write(records[i].Number, records[i].Data)
-		v.grow(len(records[i].Data))
+		v.trackSize(len(records[i].Data))
 		size += len(records[i].Data)
 	}
 	v.next += uint64(len(records))
 	err := d.step("write", func() error { return v.current.WriteBatch(&v.batch) })
 	if size > segmentSize {
-		v.batch = tidwall.Batch{} // don't keep that much
+		v.batch = tidwall.Batch{} // release the large buffer
 	}
 	return err
 }
 
-// grow follows the library, which writes the length of a record before it, and begins a new file
-// after the record that fills one.
-func (v *volumes) grow(length int) {
+// trackSize mirrors the library's accounting: it prefixes each record with its length, and starts a new file after
+// the record that fills one.
+func (v *volumeLog) trackSize(length int) {
 	var prefix [binary.MaxVarintLen64]byte
 	if v.size += binary.PutUvarint(prefix[:], uint64(length)) + length; v.size >= segmentSize {
-		v.files, v.size = v.files+1, 0
+		v.numFiles, v.size = v.numFiles+1, 0
 	}
 }
 
-// begin creates a volume that begins with a certain record. If a volume with this name
+// startVolume creates a volume that begins with a certain record. If a volume with this name
 // exists, an earlier start has created it but written no records.
-func (d *Dir) begin(number uint64) error {
+func (d *Dir) startVolume(number uint64) error {
 	v := &d.log
 	if err := d.step("close", v.close); err != nil {
 		return err
@@ -238,12 +237,12 @@ func (d *Dir) begin(number uint64) error {
 	if err != nil {
 		return err
 	}
-	v.current, v.next, v.files, v.named, v.size = log, number, 1, -1, 0
+	v.current, v.next, v.numFiles, v.numDurable, v.size = log, number, 1, -1, 0
 	return nil
 }
 
 // close closes the current volume. The library syncs it.
-func (v *volumes) close() error {
+func (v *volumeLog) close() error {
 	if v.current == nil {
 		return nil
 	}
@@ -254,7 +253,7 @@ func (v *volumes) close() error {
 
 // Sync makes all appended records durable.
 func (d *Dir) Sync() error {
-	return d.do("syncing the log", func() error {
+	return d.mutate("syncing the log", func() error {
 		v := &d.log
 		if v.current == nil {
 			return nil
@@ -263,18 +262,18 @@ func (d *Dir) Sync() error {
 			return err
 		}
 		// The library creates new files but does not make their names durable.
-		if v.files == v.named {
+		if v.numFiles == v.numDurable {
 			return nil
 		}
 		if err := d.step("sync", func() error { return syncDir(v.path) }); err != nil {
 			return err
 		}
-		if v.named < 0 {
+		if v.numDurable < 0 {
 			if err := d.step("sync", func() error { return syncDir(d.logPath()) }); err != nil {
 				return err
 			}
 		}
-		v.named = v.files
+		v.numDurable = v.numFiles
 		return nil
 	})
 }
@@ -283,8 +282,8 @@ func (d *Dir) Sync() error {
 // record, because nothing before it is needed. After a crash, some removed volumes may
 // exist again.
 func (d *Dir) Trim(number uint64) error {
-	return d.do("trimming the log", func() error {
-		names, err := list(d.logPath())
+	return d.mutate("trimming the log", func() error {
+		names, err := listNumbered(d.logPath())
 		if err != nil {
 			return err
 		}
